@@ -279,3 +279,14 @@ func TestPods(t *testing.T) {
 		t.Errorf("trouble is %q, want %q", got, trouble)
 	}
 }
+
+// The operator finds a foreign EndpointSlice by its labels, although no Release owns it.
+func TestForeignSlice(t *testing.T) {
+	want := map[string]string{discoveryv1.LabelServiceName: "shop", discoveryv1.LabelManagedBy: "dev"}
+	m := Slice()
+	m.Labels, m.Annotations = maps.Clone(want), map[string]string{"large": "text"}
+	m.Labels["large"] = "text"
+	if leanForeignSlice(m); !maps.Equal(m.Labels, want) || m.Annotations != nil {
+		t.Errorf("the cache keeps %+v", m.ObjectMeta)
+	}
+}

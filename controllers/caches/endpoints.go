@@ -27,7 +27,7 @@ func ForeignSlices(mgr ctrl.Manager) (cache.Cache, error) {
 	}
 	c, err := cache.New(mgr.GetConfig(), cache.Options{
 		HTTPClient: mgr.GetHTTPClient(), Scheme: mgr.GetScheme(), Mapper: mgr.GetRESTMapper(),
-		DefaultLabelSelector: labels.NewSelector().Add(*foreign), DefaultTransform: identityOnly,
+		DefaultLabelSelector: labels.NewSelector().Add(*foreign), DefaultTransform: lean(leanForeignSlice),
 	})
 	if err != nil {
 		return nil, fmt.Errorf("cache of foreign EndpointSlices: %w", err)
@@ -36,6 +36,15 @@ func ForeignSlices(mgr ctrl.Manager) (cache.Cache, error) {
 		return nil, fmt.Errorf("add the cache of foreign EndpointSlices: %w", err)
 	}
 	return c, nil
+}
+
+// leanForeignSlice keeps the labels that say which Service gets the endpoints, and who wrote them.
+//
+//guard:i1
+func leanForeignSlice(m *metav1.PartialObjectMetadata) {
+	labels := pick(m.Labels, discoveryv1.LabelServiceName, discoveryv1.LabelManagedBy)
+	identity(m)
+	m.Labels = labels
 }
 
 // Slice returns an EndpointSlice for reading only its metadata.

@@ -32,8 +32,9 @@ import (
 )
 
 // previous is the revision of this repository that demo-install upgrades from. It has the current
-// names of the API. Replace it with a tag after the first version is published.
-const previous = "2c4f4d2320885a506368ed8d8f4198f0a8569583"
+// names of the API, and its keys end with the installation. Replace it with a tag
+// after the first version is published.
+const previous = "76d36e08a34f766b10ec4f10b91c1dea14f691b2"
 
 const (
 	previousTag = "previous"
@@ -339,16 +340,12 @@ func (i *installation) leftOver(ctx context.Context) (names []string) {
 func (i *installation) conclude(sum load.Summary, switches []string) error {
 	reasons := inOrder(i.history)
 	wantReasons := []string{"Promote to blue", "Promote to green", "Promote to blue", "Rollback to green", "Promote to blue"}
-	// The new leader numbers the interrupted switch again.
-	var colors []string
-	for _, s := range switches {
-		colors = append(colors, s[strings.LastIndexByte(s, ' ')+1:])
-	}
-	wantColors := []string{"blue", "green", "blue", "green", "blue"}
+	// The interrupted switch uses up epoch 2.
+	wantSwitches := []string{"epoch 1 blue", "epoch 3 green", "epoch 4 blue", "epoch 5 green", "epoch 6 blue"}
 	failed := sum.Failed + sum.Unexpected
 	verdict := "ok"
 	if failed > 0 || sum.Sent == 0 || !i.votesKept || !i.podsKept || len(i.left) > 0 ||
-		!slices.Equal(reasons, wantReasons) || !slices.Equal(colors, wantColors) {
+		!slices.Equal(reasons, wantReasons) || !slices.Equal(switches, wantSwitches) {
 		verdict = "FAILED"
 		fmt.Printf("# Remaining objects: %q; recorded switches: %q; observed switches: %q\n", i.left, reasons, switches)
 	}

@@ -135,3 +135,27 @@ func (s *shop) readService(t *testing.T) *corev1.Service {
 	}
 	return svc
 }
+
+// TestEarlierEndpoints uses the real caches of the operator, which keep only a part of each object.
+func TestEarlierEndpoints(t *testing.T) {
+	t.Run("sec/69", func(t *testing.T) {
+		s := openShop(t)
+		s.mustApply(t, "admin", object(t, `
+apiVersion: discovery.k8s.io/v1
+kind: EndpointSlice
+metadata: {name: earlier, namespace: `+s.namespace+`, labels: {kubernetes.io/service-name: shop}}
+addressType: IPv4
+endpoints: []`))
+		s.mustApply(t, "dev", s.manifest(t, "v1"))
+		s.await(t, "the Release names the EndpointSlice", func(r *v1alpha1.Release) bool {
+			return strings.Contains(r.Status.WaitingFor, "endpointslice/earlier")
+		})
+		if got := s.selector(t); got != "" {
+			t.Errorf("the operator took over the Service, which selects %s", got)
+		}
+		if err := s.admin.resource("endpointslices", s.namespace).Delete(within(t), "earlier", metav1.DeleteOptions{}); err != nil {
+			t.Fatal(err)
+		}
+		s.promote(t, "v1")
+	})
+}
