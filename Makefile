@@ -104,8 +104,8 @@ fuzz: ## Fuzz every parser; they share FUZZTIME (default 10m).
 	@GO=$(GO) hack/fuzz.sh $(FUZZTIME)
 
 .PHONY: bench
-bench: ## Create, update and promote N Releases (default 300) in NAMESPACES (default: 1, then 30, compared), and print what it takes.
-	$(GO) run ./hack/bench speed --n $(N) --namespaces $(NAMESPACES)
+bench: ## Create, update and promote N Releases (default 300) in NAMESPACES, beside Argo Rollouts; FLAGS=--help lists more options.
+	$(GO) run ./hack/bench speed --n $(N) --namespaces $(NAMESPACES) $(FLAGS)
 
 .PHONY: flood
 flood: ## Flood the cluster in each known way while a Release turns unhealthy: a line for each (root on Linux).

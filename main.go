@@ -49,7 +49,7 @@ const (
 type options struct {
 	controller, webhook                                               bool
 	namespace, metricsAddress, healthAddress, webhookHost, webhookURL string
-	clientCA, leaderIdentity, logins                                  string
+	clientCA, leaderIdentity, logins, pprofAddress                    string
 	webhookPort, workers                                              int
 	leaderElect, metricsSecure                                        bool
 	qps                                                               float64
@@ -67,6 +67,7 @@ func (o *options) bind() {
 	flag.StringVar(&o.metricsAddress, "metrics-bind-address", "0", "address for metrics, such as :8443; 0 disables them")
 	flag.BoolVar(&o.metricsSecure, "metrics-secure", true, "serve metrics over TLS, and only to clients that RBAC allows to get the URL /metrics; the ServiceAccount of this process must be allowed to create TokenReviews and SubjectAccessReviews")
 	flag.StringVar(&o.healthAddress, "health-probe-bind-address", ":8081", "address for /healthz and /readyz; 0 disables them")
+	flag.StringVar(&o.pprofAddress, "pprof-bind-address", "", "address for Go profiles, which need no login, such as 127.0.0.1:6060; empty disables them")
 	flag.StringVar(&o.webhookHost, "webhook-bind-host", "", "address on which the webhook listens; empty means all addresses")
 	flag.IntVar(&o.webhookPort, "webhook-port", 9443, "port on which the webhook listens")
 	flag.StringVar(&o.webhookURL, "webhook-url", "", "base URL of the webhook for the API server when the operator runs outside the cluster, such as https://127.0.0.1:9443; empty means the Service of the webhook")

@@ -53,7 +53,7 @@ func (p *process) manager(certificates *admission.Certificates) (ctrl.Manager, e
 		}
 	}
 	mgr, err := ctrl.NewManager(p.config, ctrl.Options{
-		Scheme: p.scheme, Cache: cached,
+		Scheme: p.scheme, Cache: cached, PprofBindAddress: p.options.pprofAddress,
 		Client:           client.Options{Cache: &client.CacheOptions{EnableReadYourWritesConsistency: new(true)}},
 		Metrics:          metricsserver.Options{BindAddress: "0"}, // setUpServers has it
 		LeaderElection:   p.options.leaderElect && p.options.controller,

@@ -4,6 +4,7 @@
 package speed
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,7 +12,9 @@ import (
 	"os"
 
 	"github.com/countersign/countersign/hack/bench/stand"
+	"github.com/countersign/countersign/hack/cluster/build"
 	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/runtime"
 )
 
 // Goals: other applications in the same namespace must not slow an application down.
@@ -20,66 +23,107 @@ const (
 	endpointGoal = 2.0 // largest ratio of the times of an endpoint update, with and without other applications in the namespace
 )
 
-// many is the number of namespaces in the second run.
+// many is the default number of namespaces.
 const many = 30
+
+type options struct {
+	trial
+	runs        int
+	alone, tags bool
+}
 
 // Command returns the subcommand.
 func Command() *cobra.Command {
-	var n, namespaces int
-	var o stand.Options
+	var o options
+	var memory int64
 	cmd := &cobra.Command{
 		Use: "speed", Short: "Measure how long it takes to create, update and promote many Releases", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if n < 1 || n > 10000 || namespaces < 0 || namespaces > n {
-				return fmt.Errorf("%d applications in %d namespaces: want 1 to 10000, and no more namespaces than applications", n, namespaces)
+			if o.n < 1 || o.n > 10000 || o.namespaces < 0 || o.namespaces > o.n || o.runs < 1 {
+				return errors.New("use 1 to 10000 applications, no more namespaces than applications, and at least one run")
 			}
-			o.Progress = os.Stderr
-			return run(cmd.Context(), o, n, namespaces, os.Stdout)
+			o.stand.Progress, o.stand.Memory = os.Stderr, memory<<20
+			return o.run(cmd.Context(), os.Stdout)
 		},
 	}
-	cmd.Flags().IntVar(&n, "n", 300, "number of Releases")
-	cmd.Flags().IntVar(&namespaces, "namespaces", 0, "number of namespaces; 0 runs with 1 and with 30, and compares the results")
-	cmd.Flags().BoolVar(&o.Unlimited, "unlimited", os.Getuid() != 0, "run the operator and the webhook without their memory limits, which need root on Linux")
+	flags := cmd.Flags()
+	flags.IntVar(&o.n, "n", 300, "number of Releases")
+	flags.IntVar(&o.namespaces, "namespaces", 0, "number of namespaces; 0 uses 30, and also measures Countersign in one namespace")
+	flags.IntVar(&o.runs, "runs", 1, "number of runs; the table shows their median and their range")
+	flags.BoolVar(&o.alone, "alone", false, "measure only Countersign")
+	flags.BoolVar(&o.tags, "tags", false, "name images by tags instead of digests; Countersign then starts a first Pod to resolve them")
+	flags.DurationVar(&o.idle, "idle", 0, "how long to count the requests of Countersign after all work is done, such as 2m")
+	flags.Int64Var(&memory, "memory", 0, "memory limit of the operator in MiB; 0 uses that of config/manager")
+	flags.StringVar(&o.stand.Program, "program", "", "path of another build of the operator; empty builds this checkout")
+	flags.BoolVar(&o.stand.Unlimited, "unlimited", os.Getuid() != 0, "run without memory limits, which need root on Linux")
 	return cmd
 }
 
-func run(ctx context.Context, o stand.Options, n, namespaces int, out io.Writer) error {
+func (o options) run(ctx context.Context, out io.Writer) error {
 	dir, err := os.MkdirTemp("", "countersign-bench-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	if o.Program, err = stand.Build(ctx, dir); err != nil {
+	trials, err := o.trials(ctx, dir)
+	if err != nil {
 		return err
 	}
-	counts := []int{namespaces}
-	if namespaces == 0 {
-		counts = []int{1, min(many, n)}
-	}
-	var runs []result
-	for _, count := range counts {
-		r, err := measure(ctx, o, n, count)
-		if err != nil {
-			return err
+	all := results{}
+	for range o.runs { // the contenders alternate, because the speed of a machine changes
+		for _, t := range trials {
+			run, err := t.measure(ctx)
+			if err != nil {
+				return fmt.Errorf("%s: %w", t.name, err)
+			}
+			all[t.name] = append(all[t.name], run)
 		}
-		runs = append(runs, r)
 	}
-	report(out, n, runs)
-	return judge(out, runs)
+	fmt.Fprintf(out, "\n%d applications of one Pod in %d namespaces, Kubernetes %s, %d CPUs\n\n",
+		o.n, trials[0].namespaces, build.KubernetesVersion, runtime.NumCPU())
+	all.print(out)
+	return all.judge(out)
 }
 
-// judge compares the run with one namespace with the other one.
-func judge(out io.Writer, runs []result) error {
-	endpoints := float64(runs[0].beside.at(50)) / float64(runs[0].elsewhere.at(50))
-	line := fmt.Sprintf("endpoint_update=%.2f (goal %.1f)", endpoints, endpointGoal)
-	met := endpoints <= endpointGoal
-	if len(runs) == 2 {
-		ratio := float64(runs[0].time()) / float64(runs[1].time())
-		line = fmt.Sprintf("time=%.2f (goal %.1f) %s", ratio, timeGoal, line)
-		met = met && ratio <= timeGoal
+// trials builds the programs, and returns a trial for each column.
+func (o options) trials(ctx context.Context, dir string) (all []trial, err error) {
+	t, v := o.trial, newVersions(o.tags)
+	if t.stand.Program == "" {
+		if t.stand.Program, err = stand.Build(ctx, dir); err != nil {
+			return nil, err
+		}
 	}
-	fmt.Fprintf(out, "\nbench: %s\n", line)
-	if !met {
+	add := func(name string, c contender, namespaces int) {
+		t.name, t.contender, t.namespaces = name, c, namespaces
+		all = append(all, t)
+	}
+	namespaces := cmp.Or(o.namespaces, min(many, o.n))
+	add(ours, &countersign{versions: v}, namespaces)
+	t.idle = 0
+	if o.namespaces == 0 {
+		add(oneNamespace, &countersign{versions: v}, 1)
+	}
+	if o.alone {
+		return all, nil
+	}
+	fmt.Fprintln(t.stand.Progress, "building Argo Rollouts (about 5 minutes on two cores, only the first time)")
+	other, err := buildArgo(ctx, v)
+	t.stand.Program = ""
+	add(neighbor, other, namespaces)
+	add(byHand, &floor{versions: v}, namespaces)
+	return all, err
+}
+
+// judge checks that Releases do not slow down their namespace.
+func (r results) judge(out io.Writer) error {
+	crowded, line, met := ours, "", true
+	if r[oneNamespace] != nil {
+		ratio := r.median(oneNamespace, row{whole, duration}) / r.median(ours, row{whole, duration})
+		crowded, line, met = oneNamespace, fmt.Sprintf("time=%.2f (goal %.1f) ", ratio, timeGoal), ratio <= timeGoal
+	}
+	endpoints := r.median(crowded, row{whole, endpointsBeside}) / r.median(crowded, row{whole, endpointsElsewhere})
+	fmt.Fprintf(out, "\nbench: %sendpoint_update=%.2f (goal %.1f)\n", line, endpoints, endpointGoal)
+	if !met || endpoints > endpointGoal {
 		return errors.New("many Releases in one namespace are too slow")
 	}
 	return nil

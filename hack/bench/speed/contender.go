@@ -3,20 +3,36 @@
 
 package speed
 
-import "context"
+import (
+	"context"
+	"fmt"
+	"strings"
 
-// contender is a controller that can be measured.
+	"github.com/countersign/countersign/hack/bench/stand"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// contender is a way to release applications.
 type contender interface {
+	// start connects to a stand. It calls saw each time an application reaches an event.
+	start(ctx context.Context, s *stand.Stand, objects cache.Cache, saw func(app, event)) (controller, error)
 	// create writes the first version of an application, as a developer. update writes the second.
 	create(ctx context.Context, a app) error
 	update(ctx context.Context, a app) error
 	// promote approves the waiting version, as an approver.
 	promote(ctx context.Context, a app) error
-	// watch calls saw each time an application waits for approval or is finished. It returns once
-	// it watches.
-	watch(ctx context.Context, saw func(app, event)) error
-	// accounts returns the users of the controller's API requests.
-	accounts() []string
+}
+
+// controller describes the processes of a contender.
+type controller struct {
+	pids []int
+	// accounts are the users of their API requests.
+	accounts []string
+	// gatesFirst is true if the first version needs a promotion too.
+	gatesFirst bool
 }
 
 // app is an application, with a Service of the same name.
@@ -26,7 +42,26 @@ type app struct{ namespace, name string }
 type event string
 
 const (
-	atGate   event = "at the gate"
+	ready    event = "ready"    // the Pods of the newest version are ready
 	switched event = "switched" // the Service has a new selector
 	finished event = "finished"
 )
+
+// versions are the two versions of the image.
+type versions struct{ first, second string }
+
+func newVersions(tags bool) versions {
+	if tags {
+		return versions{"v1", "v2"}
+	}
+	return versions{"v1@sha256:" + strings.Repeat("1", 64), "v2@sha256:" + strings.Repeat("2", 64)}
+}
+
+// template returns the Pod template that all contenders run.
+func (a app) template(version string) corev1.PodTemplateSpec {
+	return stand.Release(a.namespace, a.name, version).Spec.Template
+}
+
+func merge(format string, args ...any) client.Patch {
+	return client.RawPatch(types.MergePatchType, fmt.Appendf(nil, format, args...))
+}

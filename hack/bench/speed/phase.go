@@ -19,7 +19,6 @@ const writers = 8
 
 // phase has the times of one step of all applications.
 type phase struct {
-	name  string
 	total time.Duration
 	each  []time.Duration // time of each application from its request, sorted
 }
@@ -38,6 +37,8 @@ type step struct {
 	apps  []app
 	ask   func(context.Context, app) error
 	event event
+	// singly is true if each application waits for the one before it.
+	singly bool
 }
 
 // limit is the time limit of a step, which is about ten times the expected duration.
@@ -63,7 +64,7 @@ func (s step) run(ctx context.Context, b *board, progress io.Writer) (phase, err
 	if err != nil {
 		return phase{}, err
 	}
-	p := phase{name: s.name}
+	var p phase
 	for i, a := range s.apps {
 		p.each = append(p.each, seen[a].Sub(asked[i]))
 		p.total = max(p.total, seen[a].Sub(began))
@@ -91,10 +92,14 @@ func (s step) await(ctx context.Context, b *board, progress io.Writer) (map[app]
 	}
 }
 
-// runEach runs the step for one application after another.
-func (s step) runEach(ctx context.Context, b *board) (phase, error) {
-	all := phase{name: s.name}
+// runEach runs the step for one application after another. It waits in between, until the work for
+// the last one is done.
+func (s step) runEach(ctx context.Context, b *board, calm func() error) (phase, error) {
+	var all phase
 	for _, a := range s.apps {
+		if err := calm(); err != nil {
+			return all, err
+		}
 		one := s
 		one.apps = []app{a}
 		p, err := one.run(ctx, b, io.Discard)

@@ -6,80 +6,131 @@ package speed
 import (
 	"fmt"
 	"io"
-	"runtime"
+	"slices"
+	"strings"
 	"text/tabwriter"
-	"time"
-
-	"github.com/countersign/countersign/hack/bench/stand"
-	"github.com/countersign/countersign/hack/cluster/build"
 )
 
-// shownRequests is the number of request kinds in the table.
-const shownRequests = 12
+// What a run measures. CPU and requests are divided by the number of applications.
+const (
+	duration           = "time, s"
+	p50                = "p50, ms"
+	p99                = "p99, ms"
+	ownCPU             = "CPU of controller and webhook, ms each"
+	serverCPU          = "CPU of the API server, ms each"
+	aboveFloor         = "the same, less that of the floor"
+	ownMemory          = "peak memory of the controller, MiB"
+	webhookMemory      = "peak memory of the webhook, MiB"
+	serverMemory       = "peak memory of the API server, MiB"
+	endpointsBeside    = "endpoint update beside them, ms"
+	endpointsElsewhere = "endpoint update elsewhere, ms"
+	requests           = "API requests, each"
+	idleRequests       = "API requests in a minute"
+	// ofKind begins the rows for one verb and resource.
+	ofKind = "  "
+)
 
-// report prints a table with a column for each run.
-func report(out io.Writer, n int, runs []result) {
-	fmt.Fprintf(out, "\n%d applications of one Pod, Kubernetes %s, %d CPUs\n\n", n, build.KubernetesVersion, runtime.NumCPU())
-	table := tabwriter.NewWriter(out, 0, 0, 3, ' ', 0)
-	defer table.Flush()
-	row := func(name string, value func(result) string) {
-		fmt.Fprint(table, name)
-		for _, r := range runs {
-			fmt.Fprint(table, "\t", value(r))
+type row struct{ phase, what string }
+
+// figures are the results of one run.
+type figures map[row]float64
+
+// add adds a value to a phase, and to the sum of all phases.
+func (f figures) add(phase, what string, value float64) {
+	f[row{phase, what}] += value
+	f[row{whole, what}] += value
+}
+
+// The columns of the table.
+const (
+	byHand       = "floor"
+	neighbor     = "Argo Rollouts"
+	ours         = "Countersign"
+	oneNamespace = "in one namespace"
+)
+
+// results are the runs of each column.
+type results map[string][]figures
+
+// values returns the sorted values of all runs.
+func (r results) values(column string, at row) (values []float64) {
+	for i, run := range r[column] {
+		if value, has := run[at]; has {
+			values = append(values, value)
+		} else if server := (row{whole, serverCPU}); at == (row{whole, aboveFloor}) && column != byHand && r[byHand] != nil {
+			values = append(values, run[server]-r[byHand][i][server])
 		}
-		fmt.Fprintln(table)
 	}
-	row("namespaces", func(r result) string { return fmt.Sprint(r.namespaces) })
-	for i, p := range runs[0].phases {
-		row(p.name, func(r result) string { return r.phases[i].String() })
-	}
-	row("all at once, in total", func(r result) string { return seconds(r.time()) })
-	row("endpoint update beside them", func(r result) string { return r.beside.percentiles() })
-	row("endpoint update in another namespace", func(r result) string { return r.elsewhere.percentiles() })
-	for i, program := range programs {
-		row(program, func(r result) string { return used(r.used[i], n) })
-	}
-	row("restarts of operator and webhook", func(r result) string { return fmt.Sprint(r.restarts) })
-	row("API requests for each application", func(r result) string { return fmt.Sprintf("%.1f", r.each("")) })
-	for _, q := range runs[0].requests[:min(shownRequests, len(runs[0].requests))] {
-		row("  "+q.what, func(r result) string { return fmt.Sprintf("%.1f", r.each(q.what)) })
-	}
+	slices.Sort(values)
+	return values
 }
 
-// each returns the number of requests of a kind for each application, or of all kinds if what is
-// empty.
-func (r result) each(what string) (sum float64) {
-	for _, q := range r.requests {
-		if what == "" || q.what == what {
-			sum += q.each
-		}
+// median is 0 if no run has the row.
+func (r results) median(column string, at row) float64 {
+	values := r.values(column, at)
+	if len(values) == 0 {
+		return 0
 	}
-	return sum
+	return (values[(len(values)-1)/2] + values[len(values)/2]) / 2
 }
 
-func (p phase) String() string {
-	if p.name == promotedSingly {
-		return p.percentiles()
-	}
-	return fmt.Sprintf("%s (%s)", seconds(p.total), p.percentiles())
-}
-
-func (p phase) percentiles() string {
-	if len(p.each) == 0 {
+// cell returns the median and, after several runs, the lowest and the highest value.
+func (r results) cell(column string, at row) string {
+	values := r.values(column, at)
+	if len(values) == 0 {
 		return "-"
 	}
-	return fmt.Sprintf("p50 %s, p99 %s", short(p.at(50)), short(p.at(99)))
-}
-
-func short(d time.Duration) string {
-	if d < time.Second {
-		return fmt.Sprintf("%.1f ms", d.Seconds()*1000)
+	number := func(v float64) string {
+		if v < 100 {
+			return fmt.Sprintf("%.1f", v)
+		}
+		return fmt.Sprintf("%.0f", v)
 	}
-	return seconds(d)
+	text := number(r.median(column, at))
+	if low, high := number(values[0]), number(values[len(values)-1]); low != high {
+		text += " (" + low + "–" + high + ")"
+	}
+	return text
 }
 
-func seconds(d time.Duration) string { return fmt.Sprintf("%.1f s", d.Seconds()) }
+// rows returns the rows of a phase. It leaves out rare kinds of requests.
+func (r results) rows(phase string) []string {
+	var kinds []string
+	for _, runs := range r {
+		for at, value := range runs[0] {
+			if at.phase == phase && strings.HasPrefix(at.what, ofKind) && value >= 0.25 {
+				kinds = append(kinds, at.what)
+			}
+		}
+	}
+	slices.Sort(kinds)
+	return append([]string{
+		duration, p50, p99, ownCPU, serverCPU, aboveFloor, ownMemory, webhookMemory, serverMemory,
+		endpointsBeside, endpointsElsewhere, requests, idleRequests,
+	}, slices.Compact(kinds)...)
+}
 
-func used(u stand.Usage, n int) string {
-	return fmt.Sprintf("%s CPU (%.0f ms each), %d MiB", seconds(u.CPU), u.CPU.Seconds()*1000/float64(n), u.Peak>>20)
+// print prints the table. Its last column divides the figures of Countersign by those of Argo Rollouts.
+func (r results) print(out io.Writer) {
+	table := tabwriter.NewWriter(out, 0, 0, 3, ' ', 0)
+	defer table.Flush()
+	columns := slices.DeleteFunc([]string{byHand, neighbor, ours, oneNamespace}, func(c string) bool { return r[c] == nil })
+	for _, phase := range []string{created, firstPromoted, updated, promotedSingly, promotedAtOnce, whole, idle} {
+		heading := phase + "\t" + strings.Join(columns, "\t") + "\tratio\n"
+		for _, what := range r.rows(phase) {
+			at := row{phase, what}
+			if !slices.ContainsFunc(columns, func(c string) bool { return r.values(c, at) != nil }) {
+				continue
+			}
+			fmt.Fprint(table, heading, "  ", what, "\t")
+			heading = ""
+			for _, column := range columns {
+				fmt.Fprint(table, r.cell(column, at), "\t")
+			}
+			if we, they := r.median(ours, at), r.median(neighbor, at); we > 0 && they > 0 && !strings.HasPrefix(what, ofKind) {
+				fmt.Fprintf(table, "%.2f", we/they)
+			}
+			fmt.Fprintln(table)
+		}
+	}
 }

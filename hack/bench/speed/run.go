@@ -2,93 +2,88 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package speed measures how long many applications need from their first version to the promotion
-// of their second one, and how many resources that uses.
+// of their second one, and how many resources that uses. It does the same with Argo Rollouts and
+// with plain Deployments, each on a new API server.
 package speed
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"time"
 
 	"github.com/countersign/countersign/hack/bench/stand"
 	"github.com/countersign/countersign/hack/cluster/identity"
+	"github.com/countersign/countersign/hack/e2e/story"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 )
 
 // oneByOne is the highest number of applications that are promoted one after another.
 const oneByOne = 30
 
-// result is the result of one run.
-type result struct {
-	namespaces int
-	phases     []phase
-	used       [len(programs)]stand.Usage
-	restarts   int
-	requests   []requests
-	// beside and elsewhere are the times of an endpoint update in the namespace of the applications
-	// and in an empty one.
-	beside, elsewhere phase
+// The phases of a run.
+const (
+	created        = "created → first revision ready"
+	firstPromoted  = "first revision promoted → finished"
+	updated        = "second version → all at the gate"
+	promotedSingly = "vote → Service changed, one at a time"
+	promotedAtOnce = "votes at once → all switched"
+	idle           = "idle"
+	whole          = "all phases"
+)
+
+// trial describes one run of a contender.
+type trial struct {
+	name          string
+	contender     contender
+	stand         stand.Options
+	n, namespaces int
+	// idle is how long to count the requests after all work is done.
+	idle time.Duration
 }
 
-// time returns the total time, without the applications that were promoted one by one.
-func (r result) time() (sum time.Duration) {
-	for _, p := range r.phases {
-		if p.name != promotedSingly {
-			sum += p.total
-		}
-	}
-	return sum
+// meter measures one run.
+type meter struct {
+	trial
+	controller
+	s       *stand.Stand
+	board   *board
+	figures figures
+	// spans are the start and the end of each phase.
+	spans map[string][2]time.Time
 }
 
-const promotedSingly = "vote → switched, one at a time"
-
-// measure starts a test stand, and creates, updates and promotes n applications.
-func measure(ctx context.Context, o stand.Options, n, namespaces int) (r result, err error) {
-	fmt.Fprintf(o.Progress, "%d applications, %d to a namespace\n", n, (n+namespaces-1)/namespaces)
-	s, err := stand.Start(ctx, o)
+// measure starts a test stand, and creates, updates and promotes the applications.
+func (t trial) measure(ctx context.Context) (_ figures, err error) {
+	fmt.Fprintf(t.stand.Progress, "%s: %d applications in %d namespaces\n", t.name, t.n, t.namespaces)
+	s, err := stand.Start(ctx, t.stand)
 	if err != nil {
-		return r, err
+		return nil, err
 	}
 	defer func() { err = errors.Join(err, s.Stop()) }()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-
-	apps, err := spread(ctx, s, n, namespaces)
+	apps, err := spread(ctx, s, t.n, t.namespaces)
 	if err != nil {
-		return r, err
+		return nil, err
 	}
 	objects, err := startCache(ctx, s)
 	if err != nil {
-		return r, err
+		return nil, err
 	}
-	c, err := newCountersign(s, objects)
-	if err != nil {
-		return r, err
+	m := meter{trial: t, s: s, board: newBoard(), figures: figures{}, spans: map[string][2]time.Time{}}
+	if m.controller, err = t.contender.start(ctx, s, objects, m.board.saw); err != nil {
+		return nil, err
 	}
-	r.namespaces = namespaces
-	before, err := usageOf(s)
-	if err != nil {
-		return r, err
+	if err := errors.Join(m.board.watchServices(ctx, objects), m.calm(ctx, time.Second)); err != nil {
+		return nil, err
 	}
-	began := time.Now()
-	calm := func(ctx context.Context) error { return awaitCalm(ctx, s) }
-	if r.phases, err = live(ctx, c, apps, objects, calm, o.Progress); err != nil {
-		return r, err
+	if err := m.phases(ctx, apps); err != nil {
+		return nil, err
 	}
-	if r.used, err = usageOf(s); err != nil {
-		return r, err
-	}
-	for i := range r.used {
-		r.used[i].CPU -= before[i].CPU
-	}
-	r.restarts = s.Operator.Restarts() + s.Webhook.Restarts()
-	if r.requests, err = countRequests(s.Plane.AuditLog(), c.accounts(), began, n); err != nil {
-		return r, err
-	}
-	r.beside, r.elsewhere, err = endpointUpdates(ctx, s, apps[0])
-	return r, err
+	beside, elsewhere, err := endpointUpdates(ctx, s, apps[0])
+	m.figures[row{whole, endpointsBeside}], m.figures[row{whole, endpointsElsewhere}] = ms(beside.at(50)), ms(elsewhere.at(50))
+	return m.figures, errors.Join(err, m.countRequests())
 }
 
 // spread creates the namespaces and distributes the applications among them.
@@ -120,67 +115,123 @@ func startCache(ctx context.Context, s *stand.Stand) (cache.Cache, error) {
 	return objects, nil
 }
 
-// live creates, updates and promotes the applications.
-func live(ctx context.Context, c contender, apps []app, objects cache.Cache, calm func(context.Context) error, progress io.Writer) (all []phase, err error) {
-	b := newBoard()
-	if err := errors.Join(b.watchServices(ctx, objects), c.watch(ctx, b.saw)); err != nil {
-		return nil, err
-	}
-	singly := apps[:min(oneByOne, (len(apps)+9)/10)]
+func (m *meter) phases(ctx context.Context, apps []app) error {
+	c, some := m.contender, min(oneByOne, (len(apps)+9)/10)
 	for _, s := range []step{
-		{"created → at the gate", apps, c.create, atGate},
-		{"first version promoted → finished", apps, c.promote, finished},
-		{"updated → at the gate", apps, c.update, atGate},
-		{promotedSingly, singly, c.promote, switched},
-		{"votes → all switched", apps[len(singly):], c.promote, switched},
+		{name: created, apps: apps, ask: c.create, event: ready},
+		{name: firstPromoted, apps: apps, ask: c.promote, event: finished},
+		{name: updated, apps: apps, ask: c.update, event: ready},
+		{name: promotedSingly, apps: apps[:some], ask: c.promote, event: switched, singly: true},
+		{name: promotedAtOnce, apps: apps[some:], ask: c.promote, event: switched},
 	} {
-		var p phase
-		if s.name == promotedSingly {
-			if err := calm(ctx); err != nil {
-				return all, err
-			}
-			p, err = s.runEach(ctx, b)
-		} else {
-			p, err = s.run(ctx, b, progress)
+		if s.name == firstPromoted && !m.gatesFirst {
+			continue
 		}
-		if err != nil {
-			return all, err
-		}
-		fmt.Fprintf(progress, "  %s: %s\n", p.name, p.total.Round(10*time.Millisecond))
-		all = append(all, p)
-	}
-	return all, nil
-}
-
-// awaitCalm waits until the operator is idle, but at most for 30 seconds.
-func awaitCalm(ctx context.Context, s *stand.Stand) error {
-	var last time.Duration
-	for range 30 {
-		now, err := stand.UsageOf(s.Operator.Pid())
-		if err != nil {
+		if err := m.phase(ctx, s); err != nil {
 			return err
 		}
-		if now.CPU-last < 50*time.Millisecond {
-			break
-		}
-		last = now.CPU
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(time.Second):
-		}
+	}
+	if m.idle > 0 {
+		fmt.Fprintf(m.stand.Progress, "  idle for %s\n", m.idle)
+		m.spans[idle] = [2]time.Time{time.Now(), time.Now().Add(m.idle)}
+	}
+	return pause(ctx, m.idle)
+}
+
+// phase runs a step. Its costs include the work that follows the last event.
+func (m *meter) phase(ctx context.Context, s step) error {
+	began := time.Now()
+	before, err := m.usage()
+	if err != nil {
+		return err
+	}
+	var p phase
+	if s.singly {
+		p, err = s.runEach(ctx, m.board, func() error { return m.calm(ctx, 200*time.Millisecond) })
+	} else {
+		p, err = s.run(ctx, m.board, m.stand.Progress)
+		m.figures.add(s.name, duration, p.total.Seconds())
+	}
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(m.stand.Progress, "  %s: %s\n", s.name, p.total.Round(10*time.Millisecond))
+	if err := m.calm(ctx, 1500*time.Millisecond); err != nil {
+		return err
+	}
+	after, err := m.usage()
+	if err != nil {
+		return err
+	}
+	m.spans[s.name] = [2]time.Time{began, time.Now()}
+	m.figures[row{s.name, p50}], m.figures[row{s.name, p99}] = ms(p.at(50)), ms(p.at(99))
+	for i, what := range []struct{ cpu, memory string }{{serverCPU, serverMemory}, {ownCPU, ownMemory}, {ownCPU, webhookMemory}}[:len(after)] {
+		m.figures.add(s.name, what.cpu, ms(after[i].CPU-before[i].CPU)/float64(m.n))
+		m.figures[row{whole, what.memory}] = float64(after[i].Peak >> 20)
 	}
 	return nil
 }
 
-// programs are the measured processes.
-var programs = [...]string{"operator", "webhook", "API server"}
-
-func usageOf(s *stand.Stand) (all [len(programs)]stand.Usage, err error) {
-	for i, pid := range []int{s.Operator.Pid(), s.Webhook.Pid(), s.Plane.Pid("kube-apiserver")} {
-		if all[i], err = stand.UsageOf(pid); err != nil {
-			return all, err
+// usage returns the usage of the API server, and then that of each process of the contender.
+func (m *meter) usage() (all []stand.Usage, err error) {
+	for _, pid := range append([]int{m.s.Plane.Pid("kube-apiserver")}, m.pids...) {
+		used, err := stand.UsageOf(pid)
+		if err != nil {
+			return nil, fmt.Errorf("a process has ended, maybe for lack of memory: %w", err)
 		}
+		all = append(all, used)
 	}
 	return all, nil
 }
+
+// calm waits for a period in which the API server and the contender use less than a tenth of a CPU.
+// It gives up after 200 periods.
+func (m *meter) calm(ctx context.Context, period time.Duration) error {
+	var last time.Duration
+	for range 200 {
+		all, err := m.usage()
+		var now time.Duration
+		for _, used := range all {
+			now += used.CPU
+		}
+		if err != nil || now-last <= period/10 {
+			return err
+		}
+		last = now
+		if err := pause(ctx, period); err != nil {
+			return err
+		}
+	}
+	return errors.New("the processes stay busy although all work is done")
+}
+
+// countRequests counts the requests of the contender in the audit log.
+func (m *meter) countRequests() error {
+	all, err := story.Requests(m.s.Plane.AuditLog())
+	for phase, span := range m.spans {
+		for _, account := range m.accounts {
+			for _, r := range story.Between(all, account, span[0], span[1]) {
+				kind := ofKind + r.Verb + " " + path.Join(r.Resource, r.Subresource)
+				if phase == idle {
+					m.figures[row{idle, idleRequests}] += 1 / m.idle.Minutes()
+					m.figures[row{idle, kind}] += 1 / m.idle.Minutes()
+					continue
+				}
+				m.figures.add(phase, requests, 1/float64(m.n))
+				m.figures.add(phase, kind, 1/float64(m.n))
+			}
+		}
+	}
+	return err
+}
+
+func pause(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
+	}
+}
+
+func ms(d time.Duration) float64 { return d.Seconds() * 1000 }

@@ -4,10 +4,8 @@
 package speed
 
 import (
-	"bytes"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/countersign/countersign/hack/bench/stand"
 )
@@ -21,38 +19,51 @@ func TestMeasure(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := measure(t.Context(), stand.Options{Program: program, Unlimited: true, Progress: t.Output()}, 3, 1)
+	run, err := trial{
+		name: ours, contender: &countersign{versions: newVersions(true)}, n: 3, namespaces: 1,
+		stand: stand.Options{Program: program, Unlimited: true, Progress: t.Output()},
+	}.measure(t.Context()) // it fails if a process restarts
 	if err != nil {
 		t.Fatal(err)
 	}
-	var out bytes.Buffer
-	report(&out, 3, []result{r})
-	t.Logf("%s", &out)
-	if r.restarts > 0 || r.used[0].CPU == 0 || r.used[2].Peak == 0 || r.each("patch services") < 2 {
-		t.Error("a figure is missing, or the operator was restarted")
+	results{ours: {run}}.print(t.Output())
+	if run[row{whole, ownCPU}] == 0 || run[row{whole, serverMemory}] == 0 || run[row{whole, ofKind + "patch services"}] < 2 {
+		t.Error("a figure is missing")
+	}
+}
+
+func TestTable(t *testing.T) {
+	runs := func(values ...float64) (all []figures) {
+		for _, v := range values {
+			all = append(all, figures{{whole, serverCPU}: v})
+		}
+		return all
+	}
+	var out strings.Builder
+	results{byHand: runs(10, 10, 10), neighbor: runs(50, 30, 20), ours: runs(60, 60, 60)}.print(&out)
+	want := "all phases floor Argo Rollouts Countersign ratio " + serverCPU + " 10.0 30.0 (20.0–50.0) 60.0 2.00 " +
+		aboveFloor + " - 20.0 (10.0–40.0) 50.0 2.50"
+	if got := strings.Join(strings.Fields(out.String()), " "); got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }
 
 func TestJudge(t *testing.T) {
-	run := func(total, beside time.Duration) result {
-		return result{
-			phases: []phase{{total: total}, {name: promotedSingly, total: time.Hour}},
-			beside: phase{each: []time.Duration{beside}}, elsewhere: phase{each: []time.Duration{time.Millisecond}},
-		}
+	run := func(seconds, beside float64) []figures {
+		return []figures{{{whole, duration}: seconds, {whole, endpointsBeside}: beside, {whole, endpointsElsewhere}: 1}}
 	}
-	many := run(10*time.Second, time.Millisecond)
 	for name, c := range map[string]struct {
-		runs []result
+		runs results
 		met  bool
 	}{
-		"as fast":                {[]result{run(10*time.Second, time.Millisecond), many}, true},
-		"slower in one":          {[]result{run(14*time.Second, time.Millisecond), many}, false},
-		"endpoints slower":       {[]result{run(10*time.Second, 3*time.Millisecond), many}, false},
-		"one run":                {[]result{run(time.Hour, time.Millisecond)}, true},
-		"one run, slow endpoint": {[]result{run(time.Second, 3*time.Millisecond)}, false},
+		"as fast":                {results{oneNamespace: run(10, 1), ours: run(10, 1)}, true},
+		"slower in one":          {results{oneNamespace: run(14, 1), ours: run(10, 1)}, false},
+		"endpoints slower":       {results{oneNamespace: run(10, 3), ours: run(10, 1)}, false},
+		"one run":                {results{ours: run(3600, 1)}, true},
+		"one run, slow endpoint": {results{ours: run(1, 3)}, false},
 	} {
 		var out strings.Builder
-		if err := judge(&out, c.runs); (err == nil) != c.met {
+		if err := c.runs.judge(&out); (err == nil) != c.met {
 			t.Errorf("%s: %v after %s", name, err, &out)
 		}
 	}

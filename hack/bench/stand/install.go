@@ -23,17 +23,17 @@ const Namespaces = "tenant-"
 // install applies the manifests of config/ and the roles of people.
 func (s *Stand) install(ctx context.Context) error {
 	s.say("installing config/")
-	if err := s.kubectl(ctx, "apply", "--server-side", "-k", "config/crd"); err != nil {
+	if err := s.Kubectl(ctx, "apply", "--server-side", "-k", "config/crd"); err != nil {
 		return err
 	}
 	err := Until(ctx, patience, func(ctx context.Context) error {
-		return s.kubectl(ctx, "wait", "--for=condition=Established", "--timeout=30s", "-f", "config/crd/bases")
+		return s.Kubectl(ctx, "wait", "--for=condition=Established", "--timeout=30s", "-f", "config/crd/bases")
 	})
 	if err != nil {
 		return err
 	}
 	for _, part := range []string{"-k=config/rbac", "-k=config/policy", "-k=config/exec", "-f=config/manager/flowcontrol.yaml"} {
-		if err := s.kubectl(ctx, "apply", "--server-side", part); err != nil {
+		if err := s.Kubectl(ctx, "apply", "--server-side", part); err != nil {
 			return err
 		}
 	}

@@ -90,16 +90,19 @@ func (s *Stand) start(ctx context.Context, name, account string, more ...string)
 	if err != nil {
 		return nil, err
 	}
-	config, err := s.Plane.ServiceAccountConfig(ctx, operator.Namespace, account)
+	file, err := s.Kubeconfig(ctx, operator.Namespace, account)
 	if err != nil {
 		return nil, err
 	}
-	file := filepath.Join(s.Plane.Dir(), name+".kubeconfig")
-	kubeconfig := identity.NewKubeconfig(config.Host, s.Plane.CA())
-	identity.AddToken(kubeconfig, name, config.BearerToken)
-	if err := identity.WriteKubeconfig(kubeconfig, file); err != nil {
+	profiles, err := process.FreePort()
+	if err != nil {
 		return nil, err
 	}
+	if account == operator.Account && s.options.Memory > 0 {
+		as.memory, more = s.options.Memory, append(more, fmt.Sprint("--memory-limit=", s.options.Memory))
+	}
+	more = append(more, fmt.Sprint("--pprof-bind-address=127.0.0.1:", profiles))
+	s.say("profiles of the %s: http://127.0.0.1:%d/debug/pprof/", name, profiles)
 	health, err := process.FreePort()
 	if err != nil {
 		return nil, err
@@ -126,6 +129,18 @@ func (s *Stand) start(ctx context.Context, name, account string, more ...string)
 	watching, p.cancel = context.WithCancel(context.Background())
 	go p.keep(watching)
 	return p, nil
+}
+
+// Kubeconfig writes the kubeconfig of a ServiceAccount, and returns its path.
+func (s *Stand) Kubeconfig(ctx context.Context, namespace, account string) (string, error) {
+	config, err := s.Plane.ServiceAccountConfig(ctx, namespace, account)
+	if err != nil {
+		return "", err
+	}
+	file := filepath.Join(s.Plane.Dir(), account+".kubeconfig")
+	kubeconfig := identity.NewKubeconfig(config.Host, s.Plane.CA())
+	identity.AddToken(kubeconfig, account, config.BearerToken)
+	return file, identity.WriteKubeconfig(kubeconfig, file)
 }
 
 // keep restarts the process each time it ends.

@@ -38,8 +38,10 @@ const patience = time.Minute
 
 // Options are the options of Start.
 type Options struct {
-	// Program is the path that Build returned.
+	// Program is the path that Build returned. If it is empty, the stand has no Countersign.
 	Program string
+	// Memory replaces the memory limit of the operator, in bytes. Optional.
+	Memory int64
 	// Unlimited turns off the memory limits, which need root on Linux.
 	Unlimited bool
 	// Progress gets a line for each step.
@@ -80,9 +82,14 @@ func Start(ctx context.Context, o Options) (_ *Stand, err error) {
 	if s.root, err = operator.Root(); err != nil {
 		return nil, err
 	}
-	s.Plane, err = local.StartControlPlane(ctx, local.Options{ControllerManager: true, FakeNodes: 2, Progress: o.Progress})
+	s.Plane, err = local.StartControlPlane(ctx, local.Options{
+		APIServerArgs: []string{"--profiling"}, ControllerManager: true, FakeNodes: 2, Progress: o.Progress,
+	})
 	if err != nil {
 		return nil, err
+	}
+	if o.Program == "" {
+		return s, nil
 	}
 	for _, step := range []func(context.Context) error{s.install, s.startParts, s.awaitWebhook} {
 		if err := step(ctx); err != nil {
@@ -121,8 +128,8 @@ func (s *Stand) ClientFor(config *rest.Config) (client.WithWatch, error) {
 // Scheme returns a scheme with the kinds of Kubernetes and Countersign.
 func (s *Stand) Scheme() *runtime.Scheme { return s.scheme }
 
-// kubectl runs kubectl as admin in the root directory of this repository.
-func (s *Stand) kubectl(ctx context.Context, args ...string) error {
+// Kubectl runs kubectl as admin in the root directory of this repository.
+func (s *Stand) Kubectl(ctx context.Context, args ...string) error {
 	cmd := exec.CommandContext(ctx, s.Plane.Kubectl(), append([]string{"--kubeconfig=" + s.Plane.Kubeconfig()}, args...)...)
 	cmd.Dir = s.root
 	if out, err := cmd.CombinedOutput(); err != nil {

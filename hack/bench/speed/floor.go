@@ -1,0 +1,54 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package speed
+
+import (
+	"context"
+	"errors"
+
+	"github.com/countersign/countersign/hack/bench/stand"
+	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// floor is blue/green by hand: two Deployments, and a patch of the Service. It shows how much of
+// the time and the CPU belongs to Kubernetes itself.
+type floor struct {
+	versions
+	dev client.Client
+}
+
+func (f *floor) start(ctx context.Context, s *stand.Stand, objects cache.Cache, saw func(app, event)) (c controller, err error) {
+	if f.dev, err = s.Client("dev"); err != nil {
+		return c, err
+	}
+	return c, follow(ctx, objects, &appsv1.Deployment{}, func(before, d *appsv1.Deployment) {
+		if d.Status.AvailableReplicas > 0 && (before == nil || before.Status.AvailableReplicas == 0) {
+			saw(app{d.Namespace, d.Spec.Template.Labels["app"]}, ready)
+		}
+	})
+}
+
+func (f *floor) create(ctx context.Context, a app) error {
+	service := stand.Service(a.namespace, a.name)
+	service.Spec.Selector = map[string]string{"app": a.name, "color": "blue"}
+	return errors.Join(f.dev.Create(ctx, service), f.deploy(ctx, a, "blue", f.first))
+}
+
+func (f *floor) update(ctx context.Context, a app) error { return f.deploy(ctx, a, "green", f.second) }
+
+func (f *floor) deploy(ctx context.Context, a app, color, version string) error {
+	template := a.template(version)
+	template.Labels["color"] = color
+	return f.dev.Create(ctx, &appsv1.Deployment{
+		ObjectMeta: metav1.ObjectMeta{Namespace: a.namespace, Name: a.name + "-" + color},
+		Spec:       appsv1.DeploymentSpec{Selector: &metav1.LabelSelector{MatchLabels: template.Labels}, Template: template},
+	})
+}
+
+func (f *floor) promote(ctx context.Context, a app) error {
+	return f.dev.Patch(ctx, stand.Service(a.namespace, a.name), merge(`{"spec":{"selector":{"color":"green"}}}`))
+}
