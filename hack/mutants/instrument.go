@@ -24,6 +24,8 @@ type mutant struct {
 	file      string
 	line      int
 	what      string
+	// key identifies it after lines above it have changed.
+	key string
 }
 
 // String is how a mutant is named in the output, and found by -only.
@@ -38,7 +40,7 @@ type insertion struct {
 // instrument writes all mutants of a file into it, each behind a switch. first is the id of
 // the first one.
 //
-//	if a && b {   →   if !mutant_(3) && ((mutant_(1) || a) && (mutant_(2) || b)) {
+//	if a && b {   →   if (a || mutant_(2)) && (b || mutant_(3)) && !mutant_(1) {
 //	drop(x)       →   if !mutant_(4) { drop(x) }
 func instrument(path, text string, first int) (mutants []mutant, changed string, err error) {
 	fset := token.NewFileSet()
@@ -177,16 +179,17 @@ func unparen(e ast.Expr) ast.Expr {
 // plainError is a condition that linters look after.
 var plainError = regexp.MustCompile(`^err [!=]= nil$`)
 
-// wrap makes a mutant in which an expression has one value.
+// wrap makes a mutant in which an expression has one value. The switch comes last, so only those tests
+// reach it in which the expression has the other value.
 func (w *writer) wrap(e ast.Expr, value bool) {
 	if plainError.MatchString(w.source(e)) {
 		return
 	}
 	id := w.add(e, fmt.Sprintf("%s is %t", w.source(e), value))
 	if value {
-		w.around(e, fmt.Sprintf("(mutant_(%d) || ", id), ")")
+		w.around(e, "(", fmt.Sprintf(" || mutant_(%d))", id))
 	} else {
-		w.around(e, fmt.Sprintf("(!mutant_(%d) && ", id), ")")
+		w.around(e, "(", fmt.Sprintf(" && !mutant_(%d))", id))
 	}
 }
 
@@ -197,7 +200,11 @@ func (w *writer) effect(s ast.Stmt) {
 
 func (w *writer) add(n ast.Node, what string) int {
 	w.next++
-	w.mutants = append(w.mutants, mutant{w.next - 1, w.invariant, w.path, w.fset.Position(n.Pos()).Line, what})
+	key := w.path + " " + what
+	for slices.ContainsFunc(w.mutants, func(m mutant) bool { return m.key == key }) {
+		key += "'"
+	}
+	w.mutants = append(w.mutants, mutant{w.next - 1, w.invariant, w.path, w.fset.Position(n.Pos()).Line, what, key})
 	return w.next - 1
 }
 

@@ -51,7 +51,7 @@ func free(a, b bool) bool {
 		t.Errorf("it makes\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 	for _, part := range []string{
-		"if (!mutant_(7) && (mutant_(8) || a) && (mutant_(9) || ((!mutant_(10) && b) || (!mutant_(11) && n > 1)))) {",
+		"if ((a || mutant_(8)) && (((b && !mutant_(10)) || (n > 1 && !mutant_(11))) || mutant_(9)) && !mutant_(7)) {",
 		"if !mutant_(12) { drop(n) }",
 		"return a && b\n",
 	} {

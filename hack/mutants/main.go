@@ -24,6 +24,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"time"
 )
@@ -33,9 +34,10 @@ type tally struct{ tried, killed int }
 
 // options are those of the command line.
 type options struct {
-	in, by, only string
-	verbose      bool
-	began        time.Time
+	in, only           regexp.Regexp
+	by                 string
+	verbose, survivors bool
+	began              time.Time
 }
 
 // sets of mutants, by name.
@@ -44,9 +46,10 @@ var sets = map[string]func(options) (tally, error){"code": marked, "policy": exp
 func main() {
 	set := flag.String("set", "code,policy", "which mutants: code, policy")
 	var o options
-	flag.StringVar(&o.in, "in", "", "only packages with this in their directory")
+	flag.TextVar(&o.in, "in", regexp.MustCompile(""), "only packages whose directory matches this regular expression")
 	flag.StringVar(&o.by, "by", "", "directory of the tests that have to notice, if not those of the package")
-	flag.StringVar(&o.only, "only", "", "only mutants with this in what is printed of them")
+	flag.TextVar(&o.only, "only", regexp.MustCompile(""), "only mutants whose line of output matches this regular expression")
+	flag.BoolVar(&o.survivors, "survivors", false, "only mutants that no earlier run has killed")
 	flag.BoolVar(&o.verbose, "v", false, "print the mutants that are killed, too")
 	flag.Parse()
 	o.began = time.Now()

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -193,18 +194,17 @@ func (t *trial) overlay() (string, error) {
 func (t *trial) run(env []string, args ...string) (string, error) {
 	command := exec.Command(t.program, slices.Concat(args, t.args, []string{"-test.timeout=" + patience.String()})...)
 	command.Dir = t.testDir
-	command.Env = append(os.Environ(), env...)
+	command.Env = slices.Concat(os.Environ(), env, []string{"GOGC=400"})
 	out, err := command.CombinedOutput()
 	return string(out), err
 }
 
-// try runs the tests that reach a mutant until one fails. by is that one; empty when none
-// does.
-func (t *trial) try(m mutant) (by string, err error) {
-	for _, one := range t.tests {
-		if !one.reaches[m.id] {
-			continue
-		}
+// try runs the tests that reach a mutant until one fails, and returns its name. It begins with the
+// likely ones.
+func (t *trial) try(m mutant, likely []string) (by string, err error) {
+	tests := slices.DeleteFunc(slices.Clone(t.tests), func(one test) bool { return !one.reaches[m.id] })
+	slices.SortStableFunc(tests, func(a, b test) int { return slices.Index(likely, b.name) - slices.Index(likely, a.name) })
+	for _, one := range tests {
 		_, err := t.run([]string{"MUTANT=" + strconv.Itoa(m.id)}, "-test.failfast", "-test.run=^"+one.name+"$")
 		if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
 			return one.name, nil
@@ -213,6 +213,30 @@ func (t *trial) try(m mutant) (by string, err error) {
 		}
 	}
 	return "", nil
+}
+
+// killers has the test that killed each mutant in the last run, or an empty name for a survivor. It only
+// saves time: each run tries the test again.
+type killers map[string]string
+
+func killersFile(dir string) string {
+	cache, _ := os.UserCacheDir()
+	return filepath.Join(cmp.Or(cache, os.TempDir()), "countersign-mutants", strings.ReplaceAll(dir, "/", "_")+".json")
+}
+
+func loadKillers(dir string) killers {
+	known := killers{}
+	if raw, err := os.ReadFile(killersFile(dir)); err == nil {
+		_ = json.Unmarshal(raw, &known)
+	}
+	return known
+}
+
+func (k killers) save(dir string) error {
+	all := loadKillers(dir)
+	maps.Copy(all, k)
+	raw, err := json.Marshal(all)
+	return errors.Join(err, os.MkdirAll(filepath.Dir(killersFile(dir)), 0o755), os.WriteFile(killersFile(dir), raw, 0o600))
 }
 
 // marked tries all mutants of the marked code.
@@ -227,7 +251,7 @@ func marked(o options) (sum tally, err error) {
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(work)) }()
 	for _, dir := range dirs {
-		if !strings.Contains(dir, o.in) {
+		if !o.in.MatchString(dir) {
 			continue
 		}
 		t, err := prepare(dir, o.by, work)
@@ -249,14 +273,18 @@ const atOnce = 2
 
 // all tries all mutants of a package.
 func (t *trial) all(o options) (sum tally, err error) {
+	before, now := loadKillers(t.dir), killers{}
 	queue := make(chan mutant)
 	var wait sync.WaitGroup
 	var mu sync.Mutex
 	for range atOnce {
 		wait.Go(func() {
+			neighbor := "" // the test that killed the last mutant
 			for m := range queue {
-				by, failed := t.try(m)
+				by, failed := t.try(m, []string{neighbor, before[m.key]})
+				neighbor = cmp.Or(by, neighbor)
 				mu.Lock()
+				now[m.key] = by
 				err = errors.Join(err, failed)
 				sum.tried++
 				switch {
@@ -273,12 +301,12 @@ func (t *trial) all(o options) (sum tally, err error) {
 		})
 	}
 	for _, m := range t.mutants {
-		if strings.Contains(m.String(), o.only) {
+		if o.only.MatchString(m.String()) && (!o.survivors || before[m.key] == "") {
 			queue <- m
 		}
 	}
 	close(queue)
 	wait.Wait()
 	fmt.Printf("%4ds %s: %d mutants, %d killed\n", int(time.Since(o.began).Seconds()), t.dir, sum.tried, sum.killed)
-	return sum, err
+	return sum, errors.Join(err, now.save(t.dir))
 }
