@@ -22,6 +22,7 @@ import (
 	_ "time/tzdata" // change windows need time zones, and the image has no files for them
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/caches"
 	"github.com/countersign/countersign/controllers/logins"
 	"github.com/countersign/countersign/controllers/metrics"
 	corev1 "k8s.io/api/core/v1"
@@ -107,8 +108,10 @@ type process struct {
 	config  *rest.Config
 	scheme  *runtime.Scheme
 	// direct reads from and writes to the API server without a cache.
-	direct client.Client
-	mgr    ctrl.Manager
+	direct client.WithWatch
+	// watched reads the keys and certificates again only when they change.
+	watched client.Client
+	mgr     ctrl.Manager
 	// ready contains the checks of /readyz.
 	ready map[string]healthz.Checker
 	// cluster identifies the cluster: it is the UID of namespace kube-system.
@@ -141,9 +144,10 @@ func run(ctx context.Context, o options) error {
 	}
 	p.config.UserAgent = "countersign" // the name in metadata.managedFields
 	p.config.QPS, p.config.Burst = float32(o.qps), int(2*o.qps)
-	if p.direct, err = client.New(p.config, client.Options{Scheme: p.scheme}); err != nil {
+	if p.direct, err = client.NewWithWatch(p.config, client.Options{Scheme: p.scheme}); err != nil {
 		return fmt.Errorf("connect to the cluster: %w", err)
 	}
+	p.watched = &caches.Watched{WithWatch: p.direct}
 	if p.cluster, err = clusterID(ctx, p.direct); err != nil {
 		return err
 	}

@@ -93,7 +93,7 @@ func (p *process) setUpOperator(ctx context.Context) error {
 		}
 	}
 	ring := &keys.Ring{
-		Client: p.direct, Namespace: p.options.namespace, Verifier: verifier, Now: time.Now,
+		Client: p.watched, Namespace: p.options.namespace, Verifier: verifier, Now: time.Now,
 		Overlap: p.options.keyOverlap, Age: p.options.keyAge, Changed: judgeAgain, Recorder: recorder,
 	}
 	if err := ring.Load(ctx); err != nil {
@@ -194,7 +194,7 @@ func (p *process) tester(ctx context.Context, ring *keys.Ring) (*selftest.Tester
 		return nil, fmt.Errorf("connect to the cluster as the probe: %w", err)
 	}
 	t := &selftest.Tester{
-		Operator: p.direct, Probe: probe, Configuration: p.mgr.GetClient(), Manifests: manifests,
+		Operator: p.watched, Probe: probe, Configuration: p.mgr.GetClient(), Manifests: manifests,
 		Verifier: ring.Verifier, Keys: ring.Try,
 		Cluster: p.cluster, SystemNamespace: p.options.namespace, OperatorUser: p.options.operatorUser(),
 	}

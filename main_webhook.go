@@ -42,7 +42,7 @@ func (p *process) certificates(ctx context.Context) (*admission.Certificates, er
 		o.DNSNames = append(o.DNSNames, "localhost")
 		o.IPs = []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback}
 	}
-	return admission.EnsureCertificates(ctx, p.direct, o)
+	return admission.EnsureCertificates(ctx, p.watched, o)
 }
 
 // webhookServer serves the webhooks of controller-runtime with the limits of controllers/serve.
@@ -70,7 +70,7 @@ func (p *process) webhookServer(certificates *admission.Certificates) (webhook.S
 
 func (p *process) setUpWebhook(ctx context.Context, certificates *admission.Certificates) error {
 	signer, verifier := receipt.NewSigner(nil), receipt.NewVerifier()
-	holder := &keys.Holder{Reader: p.direct, Namespace: p.options.namespace, Signer: signer, Verifier: verifier, Now: time.Now}
+	holder := &keys.Holder{Reader: p.watched, Namespace: p.options.namespace, Signer: signer, Verifier: verifier, Now: time.Now}
 	err := admission.Register(p.mgr, admission.Webhook{
 		Reader: p.mgr.GetClient(), Live: p.direct, Signer: signer, Verifier: verifier, Logins: p.logins, Cluster: p.cluster, Now: time.Now,
 		ConfigKey:    func(ctx context.Context) ([]byte, error) { return configkey.Get(ctx, p.direct, p.options.namespace) },

@@ -21,7 +21,7 @@
 //	receipt            signs and verifies the statements of the webhook
 //	rollout      pure  decides the next step of a Release
 //	selftest           tests that the admission policies still work
-//	snapshot     pure  names the copies of ConfigMaps and Secrets
+//	configcopy   pure  names the copies of ConfigMaps and Secrets
 //	speccheck    pure  finds mistakes in the spec of a Release
 //
 // This is one promotion from blue to green. The switch is in the status before any Service

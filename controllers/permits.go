@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -45,6 +46,10 @@ func reviewed(before, after v1alpha1.ReleaseStatus) bool {
 //guard:i6
 func (r *Reconciler) decide(ctx context.Context, before v1alpha1.ReleaseStatus, s *rollout.World) (rollout.Decision, error) {
 	decision := rollout.Decide(*s)
+	gate := sync.OnceValue(func() rollout.Gate { return r.tryGate(ctx) })
+	if decision.Promotes() {
+		go gate() // it runs beside the other requests
+	}
 	var unasked error
 	if reviewed(before, decision.Status) {
 		var changed bool
@@ -68,7 +73,7 @@ func (r *Reconciler) decide(ctx context.Context, before v1alpha1.ReleaseStatus, 
 		decision = rollout.Decide(*s)
 	}
 	if decision.Promotes() {
-		if s.Gate = r.tryGate(ctx); !s.Gate.Intact {
+		if s.Gate = gate(); !s.Gate.Intact {
 			decision = rollout.Decide(*s)
 			decision.WakeBy(s.Now.Add(noAnswerDelay))
 		}

@@ -6,10 +6,12 @@ package controllers
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/access"
+	"github.com/countersign/countersign/controllers/approval"
 	"github.com/countersign/countersign/controllers/caches"
 	"github.com/countersign/countersign/controllers/checks"
 	"github.com/countersign/countersign/controllers/configcopy"
@@ -67,7 +69,7 @@ type Options struct {
 // Setup adds the reconciler to a manager.
 func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	changed := make(chan event.GenericEvent, 256)
-	live := caches.Live{Reader: mgr.GetAPIReader()}
+	live := &caches.Lists{Reader: caches.Live{Reader: mgr.GetAPIReader()}, API: mgr.GetAPIReader(), EmptyNamespace: o.ProbeNamespace}
 	runner := checks.NewProber(live, func(release types.NamespacedName) {
 		select {
 		case changed <- event.GenericEvent{Object: &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: release.Namespace, Name: release.Name}}}:
@@ -81,12 +83,12 @@ func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	if err != nil {
 		return err
 	}
-	slices, err := caches.ForeignSlices(mgr)
+	foreign, err := caches.ForeignSlices(mgr)
 	if err != nil {
 		return err
 	}
 	r := &Reconciler{
-		Client: caches.Client{Client: mgr.GetClient(), Live: live}, Live: live, Slices: slices, Checks: runner,
+		Client: caches.Client{Client: mgr.GetClient(), Live: live}, Live: live, Slices: foreign, Checks: runner,
 		Verifier: o.Verifier, Hasher: configcopy.NewHasher(o.ConfigKey), Memory: &observe.Memory{}, Gate: o.Gate,
 		ProbeNamespace: o.ProbeNamespace, Cluster: o.Cluster, Now: time.Now, Reporter: o.Reporter,
 		Access: reviewer,
@@ -118,12 +120,13 @@ func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		Watches(&corev1.Service{}, handler.EnqueueRequestsFromMapFunc(r.byService)).
 		WatchesMetadata(&corev1.ConfigMap{}, handler.EnqueueRequestsFromMapFunc(r.byConfig(v1alpha1.ConfigMap))).
 		WatchesMetadata(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(r.byConfig(v1alpha1.Secret))).
-		Watches(&v1alpha1.ApprovalPolicy{}, handler.EnqueueRequestsFromMapFunc(r.all)).
+		Watches(&v1alpha1.ApprovalPolicy{}, handler.EnqueueRequestsFromMapFunc(r.byPolicy)).
 		Watches(&v1alpha1.CheckTemplate{}, handler.EnqueueRequestsFromMapFunc(r.all)).
 		Watches(&v1alpha1.ReleaseIndex{}, listed).
-		WatchesRawSource(source.Kind[client.Object](slices, caches.Slice(), handler.EnqueueRequestsFromMapFunc(r.byEndpoints))).
+		WatchesRawSource(source.Kind[client.Object](foreign, caches.Slice(), handler.EnqueueRequestsFromMapFunc(r.byEndpoints))).
 		WatchesRawSource(source.Channel(changed, &handler.EnqueueRequestForObject{})).
 		WithOptions(controller.Options{
+			EnableWarmup:            new(true), // a new leader does not have to list all objects before a rollback
 			MaxConcurrentReconciles: o.Workers, NewQueue: newQueue(max(1, o.Workers)),
 			RateLimiter: workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](5*time.Millisecond, maxBackoff),
 		}).
@@ -185,39 +188,34 @@ func (r *Reconciler) byEndpoints(ctx context.Context, o client.Object) []reconci
 
 // naming finds the Releases that use a Service as their active or preview Service.
 func (r *Reconciler) naming(ctx context.Context, service types.NamespacedName) []reconcile.Request {
-	var named v1alpha1.ReleaseList
-	if err := r.Client.List(ctx, &named, client.InNamespace(service.Namespace), client.MatchingFields{serviceIndex: service.Name}); err != nil {
-		ctrl.LoggerFrom(ctx).Error(err, "Cannot list the Releases that use a Service", "service", service)
-	}
-	return requestsFor(named.Items)
+	return r.releases(ctx, client.InNamespace(service.Namespace), client.MatchingFields{serviceIndex: service.Name})
 }
 
 // byConfig finds the Releases whose template uses a ConfigMap or Secret. For a copy, it also
 // finds the Release that the copy belongs to.
 func (r *Reconciler) byConfig(kind v1alpha1.ConfigKind) handler.MapFunc {
 	return func(ctx context.Context, o client.Object) []reconcile.Request {
-		var named v1alpha1.ReleaseList
-		err := r.Client.List(ctx, &named, client.InNamespace(o.GetNamespace()), client.MatchingFields{configIndex: caches.Key(kind, o.GetName())})
-		if err != nil {
-			ctrl.LoggerFrom(ctx).Error(err, "Cannot list the Releases that use a ConfigMap or Secret",
-				"kind", kind, "object", client.ObjectKeyFromObject(o))
-		}
-		return append(byLabel(ctx, o), requestsFor(named.Items)...)
+		users := r.releases(ctx, client.InNamespace(o.GetNamespace()), client.MatchingFields{configIndex: caches.Key(kind, o.GetName())})
+		return append(byLabel(ctx, o), users...)
 	}
 }
 
-// byBudget finds the Release whose label the selector of a PodDisruptionBudget contains. Any
-// other budget can cover the Pods of all Releases in its namespace, so it returns them all.
-func (r *Reconciler) byBudget(ctx context.Context, o client.Object) []reconcile.Request {
-	if b, is := o.(*policyv1.PodDisruptionBudget); is && observe.BudgetOf(b) != "" {
-		return []reconcile.Request{{NamespacedName: types.NamespacedName{Namespace: o.GetNamespace(), Name: observe.BudgetOf(b)}}}
+// byBudget finds the Releases whose Pods a PodDisruptionBudget can cover, or whose budget has its name.
+func (r *Reconciler) byBudget(ctx context.Context, o client.Object) (requests []reconcile.Request) {
+	for _, name := range caches.Concerned(o) {
+		if name == caches.AnyRelease {
+			return r.releases(ctx, client.InNamespace(o.GetNamespace()))
+		}
+		requests = append(requests, reconcile.Request{NamespacedName: types.NamespacedName{Namespace: o.GetNamespace(), Name: name}})
 	}
-	var list v1alpha1.ReleaseList
-	if err := r.Client.List(ctx, &list, client.InNamespace(o.GetNamespace())); err != nil {
-		ctrl.LoggerFrom(ctx).Error(err, "Cannot list the Releases in the namespace of a PodDisruptionBudget",
-			"budget", client.ObjectKeyFromObject(o))
-	}
-	return requestsFor(list.Items)
+	return requests
+}
+
+// byPolicy finds the Releases in the namespaces of an ApprovalPolicy.
+func (r *Reconciler) byPolicy(ctx context.Context, o client.Object) []reconcile.Request {
+	return slices.DeleteFunc(r.releases(ctx), func(release reconcile.Request) bool {
+		return !approval.Covers(o.(*v1alpha1.ApprovalPolicy), release.Namespace)
+	})
 }
 
 // listed finds Releases whose Services are new in the ReleaseIndex. These Releases wait for
@@ -243,17 +241,18 @@ func addListed(queue workqueue.TypedRateLimitingInterface[reconcile.Request], be
 
 // all finds all Releases. It is for objects that many of them use and that rarely change.
 func (r *Reconciler) all(ctx context.Context, _ client.Object) []reconcile.Request {
-	var list v1alpha1.ReleaseList
-	if err := r.Client.List(ctx, &list); err != nil {
-		ctrl.LoggerFrom(ctx).Error(err, "Cannot list the Releases after an object changed that all of them can use")
-	}
-	return requestsFor(list.Items)
+	return r.releases(ctx)
 }
 
-func requestsFor(releases []v1alpha1.Release) []reconcile.Request {
-	requests := make([]reconcile.Request, len(releases))
-	for i := range releases {
-		requests[i].NamespacedName = client.ObjectKeyFromObject(&releases[i])
+// releases lists the names of Releases in the cache.
+func (r *Reconciler) releases(ctx context.Context, options ...client.ListOption) []reconcile.Request {
+	var list v1alpha1.ReleaseList
+	if err := r.Client.List(ctx, &list, append(options, client.UnsafeDisableDeepCopy)...); err != nil {
+		ctrl.LoggerFrom(ctx).Error(err, "Cannot list the Releases that use a changed object")
+	}
+	requests := make([]reconcile.Request, len(list.Items))
+	for i := range list.Items {
+		requests[i].NamespacedName = client.ObjectKeyFromObject(&list.Items[i])
 	}
 	return requests
 }

@@ -11,6 +11,7 @@ import (
 )
 
 // ReleaseStatus is the state of a Release that the operator observed and recorded.
+// +structType=atomic
 type ReleaseStatus struct {
 	// observedGeneration is the generation of the spec that this status describes.
 	// +optional

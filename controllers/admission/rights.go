@@ -168,6 +168,10 @@ func gains(before, after map[fieldManager]*fieldpath.Set, except *fieldpath.Set)
 	return more
 }
 
+// statusFields are left out, because nobody applies them. The API server rewrites their entry when an
+// upgrade changes the schema, and the next request may be a vote.
+var statusFields = fieldpath.NewSet(fieldpath.MakePathOrDie("status"))
+
 func managed(entries []metav1.ManagedFieldsEntry) (map[fieldManager]*fieldpath.Set, error) {
 	by := map[fieldManager]*fieldpath.Set{}
 	for _, e := range entries {
@@ -177,6 +181,7 @@ func managed(entries []metav1.ManagedFieldsEntry) (map[fieldManager]*fieldpath.S
 				return nil, fmt.Errorf("decode the fields of manager %s: %w", e.Manager, err)
 			}
 		}
+		fields = fields.RecursiveDifference(statusFields)
 		manager := fieldManager{e.Manager, string(e.Operation), e.Subresource}
 		if before := by[manager]; before != nil {
 			fields = fields.Union(before)

@@ -203,8 +203,7 @@ func Applicable(policies []v1alpha1.ApprovalPolicy, namespace string, added []v1
 	var covering []*v1alpha1.ApprovalPolicy
 	total := amount{rules: len(added)}
 	for i := range policies {
-		covers := func(pattern string) bool { return matches(pattern, namespace) }
-		if slices.ContainsFunc(policies[i].Spec.Namespaces, covers) {
+		if Covers(&policies[i], namespace) {
 			covering = append(covering, &policies[i])
 			total.add(&policies[i].Spec)
 		}
@@ -221,6 +220,11 @@ func Applicable(policies []v1alpha1.ApprovalPolicy, namespace string, added []v1
 	}
 	slices.SortStableFunc(applicable, func(a, b Policy) int { return cmp.Compare(a.Name, b.Name) })
 	return applicable
+}
+
+// Covers reports whether a policy applies to a namespace.
+func Covers(p *v1alpha1.ApprovalPolicy, namespace string) bool {
+	return slices.ContainsFunc(p.Spec.Namespaces, func(pattern string) bool { return matches(pattern, namespace) })
 }
 
 // excess replaces the rules of policies that are together too large by one policy that nobody can satisfy. Their

@@ -4,14 +4,19 @@
 package caches
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
+	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -30,7 +35,39 @@ func Index(ctx context.Context, cache client.FieldIndexer) error {
 			}
 		}
 	}
-	return nil
+	return errors.Join(
+		cache.IndexField(ctx, &corev1.Service{}, concernsIndex, Concerned),
+		cache.IndexField(ctx, &policyv1.PodDisruptionBudget{}, concernsIndex, Concerned),
+	)
+}
+
+const concernsIndex = "concerns"
+
+// Concerning limits a list of Services or PodDisruptionBudgets to those that concern one Release. Only
+// Client uses this option. Other readers return all objects.
+type Concerning string
+
+// AnyRelease stands for all Releases of a namespace.
+const AnyRelease = "*"
+
+// ApplyToList implements client.ListOption.
+func (Concerning) ApplyToList(*client.ListOptions) {}
+
+// Concerned returns the Releases that have to know a Service or a PodDisruptionBudget.
+//
+//guard:i12
+func Concerned(o client.Object) []string {
+	var selected, owner string
+	switch o := o.(type) {
+	case *corev1.Service:
+		selected, owner = o.Spec.Selector[v1alpha1.ReleaseLabel], o.Labels[v1alpha1.ReleaseLabel]
+	case *policyv1.PodDisruptionBudget:
+		if selected = AnyRelease; o.Spec.Selector != nil {
+			selected = cmp.Or(o.Spec.Selector.MatchLabels[v1alpha1.ReleaseLabel], AnyRelease)
+		}
+		owner = o.Name[:max(0, strings.LastIndex(o.Name, "-"))] // the budget of a color has the name RELEASE-COLOR
+	}
+	return slices.DeleteFunc(slices.Compact([]string{selected, owner}), func(name string) bool { return name == "" })
 }
 
 func metadataOf(kind string) client.Object {
@@ -39,8 +76,13 @@ func metadataOf(kind string) client.Object {
 	return m
 }
 
-// indexed adds the index for the label in a list's options.
+// indexed adds the index that fits the options of a list.
 func indexed(options []client.ListOption) []client.ListOption {
+	for _, option := range options {
+		if release, is := option.(Concerning); is {
+			return append(options, client.MatchingFields{concernsIndex: string(release)})
+		}
+	}
 	asked := (&client.ListOptions{}).ApplyOptions(options)
 	if asked.LabelSelector == nil || asked.FieldSelector != nil {
 		return options

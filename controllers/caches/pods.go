@@ -29,7 +29,13 @@ func leanPod(p *corev1.Pod) {
 	slices.Sort(lines)
 	p.OwnerReferences, p.Spec = owners, corev1.PodSpec{}
 	p.Annotations = map[string]string{imagesKey: strings.Join(lines, "\n"), troubleKey: trouble}
-	p.Status.InitContainerStatuses, p.Status.ContainerStatuses, p.Status.EphemeralContainerStatuses = nil, nil, nil
+	conditions := p.Status.Conditions
+	p.Status = corev1.PodStatus{Phase: p.Status.Phase, PodIP: p.Status.PodIP}
+	for _, c := range conditions {
+		if c.Type == corev1.PodReady {
+			p.Status.Conditions = append(p.Status.Conditions, corev1.PodCondition{Type: c.Type, Status: c.Status})
+		}
+	}
 }
 
 // cached reports whether a Pod is from the cache. The API server stores none without containers.

@@ -9,6 +9,7 @@ import (
 	"maps"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/caches"
 	"github.com/countersign/countersign/controllers/rollout"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -18,26 +19,17 @@ import (
 
 func (o *Observer) budgets(ctx context.Context, s *rollout.World) error {
 	rel := &s.Release
-	var list policyv1.PodDisruptionBudgetList
-	if err := o.Client.List(ctx, &list, client.InNamespace(rel.Namespace), client.UnsafeDisableDeepCopy); err != nil {
-		return fmt.Errorf("list PodDisruptionBudgets in namespace %s: %w", rel.Namespace, err)
-	}
-	for color, w := range map[v1alpha1.Color]*rollout.Workload{v1alpha1.Blue: &s.Blue, v1alpha1.Green: &s.Green} {
+	for _, concerning := range []caches.Concerning{caches.Concerning(rel.Name), caches.AnyRelease} {
+		var list policyv1.PodDisruptionBudgetList
+		if err := o.Client.List(ctx, &list, client.InNamespace(rel.Namespace), concerning, client.UnsafeDisableDeepCopy); err != nil {
+			return fmt.Errorf("list PodDisruptionBudgets in namespace %s: %w", rel.Namespace, err)
+		}
 		for i := range list.Items {
-			readBudget(rel.Name, color, &list.Items[i], w)
+			readBudget(rel.Name, v1alpha1.Blue, &list.Items[i], &s.Blue)
+			readBudget(rel.Name, v1alpha1.Green, &list.Items[i], &s.Green)
 		}
 	}
 	return nil
-}
-
-// BudgetOf returns the Release whose label the selector of a PodDisruptionBudget contains, as
-// the operator's own budgets do. It returns an empty name for any other budget, which can cover
-// the Pods of all Releases in the namespace.
-func BudgetOf(b *policyv1.PodDisruptionBudget) string {
-	if b.Spec.Selector == nil {
-		return ""
-	}
-	return b.Spec.Selector.MatchLabels[v1alpha1.ReleaseLabel]
 }
 
 //guard:i12
@@ -63,9 +55,6 @@ func readBudget(release string, color v1alpha1.Color, b *policyv1.PodDisruptionB
 // covers reports whether a budget selects Pods with these labels. An invalid selector selects
 // none.
 func covers(b *policyv1.PodDisruptionBudget, of map[string]string) bool {
-	if release := BudgetOf(b); release != "" && release != of[v1alpha1.ReleaseLabel] {
-		return false // most budgets, and faster than the selector
-	}
 	selector, err := metav1.LabelSelectorAsSelector(b.Spec.Selector)
 	return err == nil && len(of) > 0 && selector.Matches(labels.Set(of))
 }

@@ -15,9 +15,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// memoryLimit is the maximum number of objects to remember. When it is reached, Memory starts
-// again empty.
-const memoryLimit = 50_000
+// memoryLimit is the maximum number of objects to remember. When it is reached, each new object
+// replaces a random one.
+const memoryLimit = 100_000
 
 // Contents describes the data of an object.
 type Contents struct {
@@ -53,8 +53,8 @@ func (m *Memory) get(o client.Object, ref v1alpha1.ConfigRef, keys []configcopy.
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	e := m.known[place{o.GetNamespace(), ref}]
-	if e.version != o.GetResourceVersion() {
+	e, has := m.known[place{o.GetNamespace(), ref}]
+	if !has || e.version != o.GetResourceVersion() {
 		return Contents{}, false
 	}
 	for _, key := range keys {
@@ -71,8 +71,14 @@ func (m *Memory) put(o client.Object, ref v1alpha1.ConfigRef, contents Contents)
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.known == nil || len(m.known) >= memoryLimit {
+	if m.known == nil {
 		m.known = map[place]entry{}
+	}
+	for other := range m.known {
+		if len(m.known) < memoryLimit {
+			break
+		}
+		delete(m.known, other)
 	}
 	at := place{o.GetNamespace(), ref}
 	if e := m.known[at]; e.version == o.GetResourceVersion() {
@@ -123,4 +129,16 @@ func has[T, B any](keys []configcopy.Key, data map[string]T, binary map[string]B
 		found[key.Name] = text || bytes
 	}
 	return found
+}
+
+// hash returns the hash of this version of an object. It calls compute only for a new version.
+func (m *Memory) hash(kind v1alpha1.ConfigKind, o client.Object, compute func() (string, error)) (sum string, err error) {
+	ref := v1alpha1.ConfigRef{Kind: kind, Name: o.GetName()}
+	if known, has := m.get(o, ref, nil); has {
+		return known.hash, nil
+	}
+	if sum, err = compute(); err == nil {
+		m.put(o, ref, Contents{hash: sum})
+	}
+	return sum, err
 }

@@ -56,7 +56,8 @@ func (o *Observer) records(ctx context.Context, s *rollout.World) error {
 			r = live
 		}
 		if readable(r.Data.Raw) && json.Unmarshal(r.Data.Raw, &k.RevisionRecord) == nil {
-			k.Hash = o.hashOfRecord(r, k.RevisionRecord)
+			// Invalid data has no hash.
+			k.Hash, _ = o.Memory.hash("ControllerRevision", r, func() (string, error) { return digest.Kept(k.Content, k.Template) })
 		}
 		s.Records = append(s.Records, k)
 	}
@@ -73,16 +74,4 @@ const maxRecordBytes, maxRecordObjects = 512 << 10, 1 << 14
 //guard:i18
 func readable(raw []byte) bool {
 	return len(raw) <= maxRecordBytes && bytes.Count(raw, []byte("{")) <= maxRecordObjects
-}
-
-// hashOfRecord returns the hash of an earlier revision. It remembers the hash, because computing
-// it is slower than reading the record.
-func (o *Observer) hashOfRecord(r *appsv1.ControllerRevision, record rollout.RevisionRecord) string {
-	ref := v1alpha1.ConfigRef{Kind: "ControllerRevision", Name: r.Name}
-	known, ok := o.Memory.get(r, ref, nil)
-	if !ok {
-		known.hash, _ = digest.Kept(record.Content, record.Template) // invalid data has no hash
-		o.Memory.put(r, ref, known)
-	}
-	return known.hash
 }

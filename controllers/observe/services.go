@@ -45,7 +45,7 @@ func (o *Observer) services(ctx context.Context, s *rollout.World) error {
 func (o *Observer) unlistedServices(ctx context.Context, s *rollout.World) error {
 	rel := &s.Release
 	var all corev1.ServiceList
-	if err := o.Client.List(ctx, &all, client.InNamespace(rel.Namespace), client.UnsafeDisableDeepCopy); err != nil {
+	if err := o.Client.List(ctx, &all, client.InNamespace(rel.Namespace), caches.Concerning(rel.Name), client.UnsafeDisableDeepCopy); err != nil {
 		return fmt.Errorf("list the Services of namespace %s: %w", rel.Namespace, err)
 	}
 	var previews []string

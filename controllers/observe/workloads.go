@@ -85,7 +85,9 @@ func (o *Observer) workload(ctx context.Context, rel *v1alpha1.Release, color v1
 	if hidden || orphaned {
 		d, _, err = o.deployment(ctx, key, w)
 	} else if err == nil {
-		_ = fill(w, d) // without a hash it is no revision that was approved
+		fill(w, d)
+		// Without a hash, it is no revision that was approved.
+		w.TemplateHash, _ = o.Memory.hash("Deployment", d, func() (string, error) { return digest.TemplateHash(w.Template) })
 	}
 	if apierrors.IsNotFound(err) {
 		return nil
@@ -120,14 +122,15 @@ func (o *Observer) deployment(ctx context.Context, key client.ObjectKey, w *roll
 			d.Spec.Template.Labels = labels // Services select the Pods by them
 		}
 	}
-	if err := fill(w, d); err != nil {
+	fill(w, d)
+	if w.TemplateHash, err = digest.TemplateHash(w.Template); err != nil {
 		problem = err.Error()
 	}
 	return d, problem, nil
 }
 
-// fill copies the fields that all Deployments have. If its template has no hash, the error says why.
-func fill(w *rollout.Workload, d *appsv1.Deployment) error {
+// fill copies the fields that all Deployments have.
+func fill(w *rollout.Workload, d *appsv1.Deployment) {
 	w.Name, w.Exists, w.ResourceVersion = d.Name, d.DeletionTimestamp == nil, d.ResourceVersion
 	w.Generation, w.Paused = d.Generation, d.Spec.Paused
 	w.Revision = d.Spec.Template.Labels[v1alpha1.RevisionLabel]
@@ -147,9 +150,6 @@ func fill(w *rollout.Workload, d *appsv1.Deployment) error {
 			}
 		}
 	}
-	var err error
-	w.TemplateHash, err = digest.TemplateHash(d.Spec.Template)
-	return err
 }
 
 // expected reports whether the Deployment of a color should exist.

@@ -3,7 +3,10 @@
 
 package rollout
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Explanation describes an event: its meaning, and what a person does next. NAME and
 // NAMESPACE are placeholders for those of the Release.
@@ -66,4 +69,10 @@ func Catalogue() []Explanation {
 		{NoticeStalled, "The Release cannot continue until somebody acts. The message says what to do.", "Follow the message. " + look},
 		{NoticeWriteRefused, "The API server refuses a write of the operator, for example because of a quota or another admission policy.", "Fix the cause in the message. The operator retries automatically."},
 	}
+}
+
+// Routine reports whether a Notice only confirms a step that a condition shows too. The operator logs
+// it and sends it as a notification, but saves the write of a Kubernetes event.
+func Routine(reason string) bool {
+	return slices.Contains([]string{NoticeCandidateReady, NoticeReleaseApproved, NoticeTrafficSettled, NoticeReleaseFinished}, reason)
 }

@@ -255,6 +255,8 @@ func (p *plan) waitsFor(o obstacle) string {
 		return p.serving.waitsForCopy(c.Color)
 	case servicesNotOwned:
 		return "the operator to take ownership of the Services"
+	case canceledOften:
+		return "the next try. " + p.st.Switch.Message
 	case tooSmall:
 		return p.growth()
 	}

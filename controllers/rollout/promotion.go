@@ -77,6 +77,7 @@ const (
 	previewsIncomplete
 	noRollbackTarget
 	servicesNotOwned
+	canceledOften
 	tooSmall
 )
 
@@ -110,6 +111,8 @@ func (p *plan) holdback() obstacle {
 		return noRollbackTarget
 	case !p.traffic.ownsServices():
 		return servicesNotOwned
+	case p.traffic.backsOff():
+		return canceledOften
 	case c.Size != v1alpha1.FullSize:
 		return tooSmall
 	}

@@ -214,3 +214,23 @@ func (w *world) interrupt(image string) {
 	w.wants(v1alpha1.PhaseSwitching)
 	w.writes, w.did, w.told = 1<<30, nil, nil
 }
+
+// Another admission policy can refuse every switch. The operator must not retry at full speed.
+func TestCanceledAgainAndAgain(t *testing.T) {
+	w := decided(t)
+	for epoch := int64(3); epoch <= 4; epoch++ {
+		w.step() // cancels
+		w.writes = 0
+		w.step()
+		if sw := w.rel.Status.Switch; sw.Epoch != epoch || !sw.InFlight() {
+			t.Fatalf("the switch is %+v, want an immediate try with epoch %d", sw, epoch)
+		}
+		w.writes = 1 << 30
+	}
+	w.run()
+	w.wantsTraffic(blue)
+	w.wantsWaiting("the next try")
+	w.pass(10 * time.Second)
+	w.run()
+	w.wantsTraffic(green)
+}

@@ -267,6 +267,9 @@ func (t *traffic) progress(sw *v1alpha1.SwitchStatus) (all, some bool) {
 func (t *traffic) cancel(sw *v1alpha1.SwitchStatus) {
 	sw.CancelTime = t.microNow()
 	sw.Message = "The switch was interrupted before any traffic moved. The operator checks everything again"
+	if t.Refused != "" {
+		sw.Message = clip("The API server refused the switch: "+t.Refused, 1024)
+	}
 	t.note(true, NoticeSwitchCanceled, sw.Message)
 	deleted := func(ref v1alpha1.ServiceRef) bool {
 		svc := t.service(ref.Name)
@@ -276,6 +279,28 @@ func (t *traffic) cancel(sw *v1alpha1.SwitchStatus) {
 		t.forgetReview(sw.Epoch)
 	}
 	t.fence()
+}
+
+// After quickTries canceled switches in a row, the operator waits for retryDelay before each new one.
+const (
+	quickTries = 3
+	retryDelay = 10 * time.Second
+)
+
+// backsOff reports whether the next promotion has to wait, because the last ones were canceled. For
+// example, another admission policy can refuse each of them.
+//
+//guard:i18
+func (t *traffic) backsOff() bool {
+	sw := t.current
+	if sw == nil || sw.CancelTime == nil {
+		return false
+	}
+	tries := sw.Epoch // each switch uses one epoch
+	if t.active != nil {
+		tries -= t.active.Epoch
+	}
+	return tries >= quickTries && !t.due(sw.CancelTime.Add(retryDelay))
 }
 
 // fence makes sure that no slow process can carry out the last switch after it was canceled.

@@ -64,7 +64,7 @@ const (
 // Tester tests the gate. Add it to the manager as a Runnable. Before the first test, the gate
 // allows no promotions.
 type Tester struct {
-	// Operator sends requests as the operator, without a cache. Probe sends requests as the
+	// Operator sends requests as the operator. Probe sends requests as the
 	// probe, and all of them are dry runs.
 	Operator, Probe client.Client
 	// Configuration reads the policies, their bindings and the configuration of the webhook. It

@@ -61,7 +61,9 @@ func (r *Reporter) Report(rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, 
 		if len(note) > noteLimit {
 			note = strings.ToValidUTF8(note[:noteLimit], "")
 		}
-		r.Recorder.Eventf(rel, nil, kind, n.Reason, action(n), "%s", note)
+		if !rollout.Routine(n.Reason) {
+			r.Recorder.Eventf(rel, nil, kind, n.Reason, action(n), "%s", note)
+		}
 		r.Log.WithValues(LogValues(rel)...).Info(n.Message, "reason", n.Reason)
 		if r.Notifier != nil {
 			r.Notifier.Notify(rel, n)

@@ -39,6 +39,9 @@ kubectl get events -A --field-selector reason=RolledBack
 	} {
 		fmt.Fprintf(w, "\n## %s\n\n| reason | meaning | what to do |\n|---|---|---|\n", part.title)
 		for _, e := range part.events {
+			if rollout.Routine(e.Reason) {
+				e.Means += " Only the log and the notifications have this event."
+			}
 			fmt.Fprintf(w, "| `%s` | %s | %s |\n", e.Reason, e.Means, e.Next)
 		}
 	}

@@ -1,0 +1,84 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package caches
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// Lists reads current lists for many Releases at once.
+//
+// The API server delays a list for up to 100 ms, until it knows that its own cache is current. With
+// the four turns of Live, that would allow only 40 lists a second. So callers wait together, and
+// without a turn. Each of them still sees all writes that ended before its call.
+type Lists struct {
+	// Reader reads the objects of a tenant.
+	client.Reader
+	// API sends the shared requests.
+	API client.Reader
+	// EmptyNamespace is a namespace in which tenants cannot create objects.
+	EmptyNamespace string
+
+	kinds sync.Map // a *shared for each type of list
+}
+
+// List implements client.Reader. Callers share the items of a list without options, and must not change them.
+//
+//guard:i1
+func (l *Lists) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
+	if len(options) == 0 {
+		all, err := l.together(ctx, list)
+		if err == nil {
+			reflect.ValueOf(list).Elem().Set(reflect.ValueOf(all).Elem())
+		}
+		return err
+	}
+	asked := (&client.ListOptions{}).ApplyOptions(options)
+	if asked.Continue == "" { // later pages have the version of the first one
+		now, err := l.together(ctx, list, client.InNamespace(l.EmptyNamespace), client.Limit(1))
+		if err != nil {
+			return err
+		}
+		asked.Raw = &metav1.ListOptions{ResourceVersion: now.GetResourceVersion(), ResourceVersionMatch: metav1.ResourceVersionMatchNotOlderThan}
+	}
+	return l.Reader.List(ctx, list, asked)
+}
+
+// sharedLimit is the time limit of a shared request, because one without an answer delays all callers.
+const sharedLimit = 10 * time.Second
+
+// shared is the last answer to a request that callers share.
+type shared struct {
+	began atomic.Uint64 // the number of requests so far
+
+	mu     sync.Mutex
+	number uint64 // of the request that list answers
+	list   client.ObjectList
+	err    error
+}
+
+// together returns the answer to a request that began after this call.
+func (l *Lists) together(ctx context.Context, kind client.ObjectList, options ...client.ListOption) (client.ObjectList, error) {
+	entry, _ := l.kinds.LoadOrStore(fmt.Sprintf("%T %v", kind, options), &shared{})
+	s := entry.(*shared)
+	tooOld := s.began.Load()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, sharedLimit)
+	defer cancel()
+	//guard:i1
+	if s.number <= tooOld {
+		s.number, s.list = s.began.Add(1), kind.DeepCopyObject().(client.ObjectList)
+		s.err = l.API.List(ctx, s.list, options...)
+	}
+	return s.list, s.err
+}

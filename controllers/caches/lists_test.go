@@ -1,0 +1,94 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package caches
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// numbered answers each list with its number as the resourceVersion.
+type numbered struct {
+	client.Reader
+	count  atomic.Int64
+	during func()
+	last   *metav1.ListOptions
+}
+
+func (n *numbered) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
+	list.SetResourceVersion(fmt.Sprint(n.count.Add(1)))
+	n.last = (&client.ListOptions{}).ApplyOptions(options).AsListOptions()
+	n.during()
+	return ctx.Err()
+}
+
+// No caller gets the answer to a request that began before its call. It could miss a change freeze.
+func TestSharedListsAreCurrent(t *testing.T) {
+	api := &numbered{during: func() { time.Sleep(time.Millisecond) }} // the time of a request
+	lists := &Lists{API: api}
+	const callers, calls = 20, 20
+	var all sync.WaitGroup
+	for range callers {
+		all.Go(func() {
+			for range calls {
+				var list v1alpha1.ApprovalPolicyList
+				before := api.count.Load()
+				if err := lists.List(t.Context(), &list); err != nil || v1alpha1.ParseNumber(list.ResourceVersion) <= before {
+					t.Errorf("a call after request %d got answer %q, %v", before, list.ResourceVersion, err)
+				}
+			}
+		})
+	}
+	if all.Wait(); api.count.Load() == callers*calls {
+		t.Error("no callers shared a request")
+	}
+}
+
+func TestListsOfTenantsAreCurrent(t *testing.T) {
+	api, live := &numbered{during: func() {}}, &numbered{during: func() {}}
+	lists := &Lists{Reader: live, API: api, EmptyNamespace: "empty"}
+	for _, want := range []metav1.ListOptions{
+		{Limit: 50, LabelSelector: "a=b", ResourceVersion: "1", ResourceVersionMatch: metav1.ResourceVersionMatchNotOlderThan},
+		{Limit: 50, LabelSelector: "a=b", ResourceVersion: "2", ResourceVersionMatch: metav1.ResourceVersionMatchNotOlderThan},
+		{Limit: 50, LabelSelector: "a=b", Continue: "next"},
+	} {
+		err := lists.List(t.Context(), &corev1.PodList{}, client.Limit(50), client.MatchingLabels{"a": "b"}, client.Continue(want.Continue))
+		if err != nil || *live.last != want {
+			t.Errorf("it asks for %+v, %v, want %+v", live.last, err, want)
+		}
+	}
+}
+
+func TestConcerned(t *testing.T) {
+	of := func(release string) map[string]string { return map[string]string{v1alpha1.ReleaseLabel: release} }
+	service := func(owner, selected string) client.Object {
+		return &corev1.Service{ObjectMeta: metav1.ObjectMeta{Labels: of(owner)}, Spec: corev1.ServiceSpec{Selector: of(selected)}}
+	}
+	budget := func(name string, selector *metav1.LabelSelector) client.Object {
+		return &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: policyv1.PodDisruptionBudgetSpec{Selector: selector}}
+	}
+	for o, want := range map[client.Object]string{
+		service("", ""):                        "",
+		service("shop", "shop"):                "shop",
+		service("new", "old"):                  "old new",
+		budget("a-b-blue", nil):                "* a-b",
+		budget("all", &metav1.LabelSelector{}): AnyRelease,
+		budget("web-green", &metav1.LabelSelector{MatchLabels: of("shop")}): "shop web",
+	} {
+		if got := strings.Join(Concerned(o), " "); got != want {
+			t.Errorf("%v concerns %q, want %q", o, got, want)
+		}
+	}
+}
