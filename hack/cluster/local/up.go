@@ -153,7 +153,7 @@ func (s *state) start(ctx context.Context, progress io.Writer) error {
 		return err
 	}
 	program := s.file("cluster")
-	cmd := exec.CommandContext(ctx, "go", "build", "-o", program, ".")
+	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-o", program, ".") // the flags of the images, to share their cache
 	cmd.Dir = sources
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
