@@ -143,6 +143,7 @@ func run(ctx context.Context, o options) error {
 		return fmt.Errorf("find the cluster: %w; set KUBECONFIG or --kubeconfig", err)
 	}
 	p.config.UserAgent = "countersign" // the name in metadata.managedFields
+	p.config.DisableCompression = true // in a cluster, CPU costs more than bandwidth
 	p.config.QPS, p.config.Burst = float32(o.qps), int(2*o.qps)
 	if p.direct, err = client.NewWithWatch(p.config, client.Options{Scheme: p.scheme}); err != nil {
 		return fmt.Errorf("connect to the cluster: %w", err)

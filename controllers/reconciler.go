@@ -166,7 +166,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 //guard:i7
 func (r *Reconciler) commit(ctx context.Context, rel *v1alpha1.Release, d rollout.Decision) error {
 	same := equality.Semantic.DeepEqual(rel.Status, d.Status)
-	if len(d.Actions) == 0 && same {
+	if len(d.Actions) == 0 && (same || canWait(rel.Status, d)) {
 		return nil
 	}
 	patch := act.Patch{}.Test(rel.UID, "metadata", "uid")
@@ -187,6 +187,16 @@ func (r *Reconciler) commit(ctx context.Context, rel *v1alpha1.Release, d rollou
 	// The spec and metadata stay as they were when the operator decided on the actions.
 	rel.Status, rel.ResourceVersion = written.Status, written.ResourceVersion
 	return nil
+}
+
+// canWait reports whether a decision only notes the budgets while a candidate starts. The next write
+// includes them: it comes when the candidate is ready, or at its deadline.
+//
+//guard:i9
+func canWait(before v1alpha1.ReleaseStatus, d rollout.Decision) bool {
+	before.Budgets = d.Status.Budgets
+	starts := before.Candidate != nil && before.Candidate.ProgressTime != nil
+	return starts && len(d.Notices) == 0 && equality.Semantic.DeepEqual(before, d.Status)
 }
 
 // isPermanent reports whether the API server will refuse a write until somebody fixes the cause.
