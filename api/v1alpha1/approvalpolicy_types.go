@@ -11,7 +11,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // covers, unless another one sets withoutApproval.
 //
 // +kubebuilder:object:root=true
-// +kubebuilder:resource:scope=Cluster,shortName=apol,categories=all
+// +kubebuilder:resource:scope=Cluster,shortName=apol
 // +kubebuilder:printcolumn:name="Namespaces",type=string,JSONPath=`.spec.namespaces`
 // +kubebuilder:printcolumn:name="Valid-For",type=string,JSONPath=`.spec.validFor`
 // +kubebuilder:printcolumn:name="Change-Freeze",type=string,JSONPath=`.spec.changeFreeze.reason`

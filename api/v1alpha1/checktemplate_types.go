@@ -9,7 +9,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // with templateRef, and sets only when and how often the query runs.
 //
 // +kubebuilder:object:root=true
-// +kubebuilder:resource:scope=Cluster,categories=all
+// +kubebuilder:resource:scope=Cluster
 // +kubebuilder:printcolumn:name="Query",type=string,JSONPath=`.spec.prometheus.query`
 // +kubebuilder:printcolumn:name="Min",type=string,JSONPath=`.spec.prometheus.min`
 // +kubebuilder:printcolumn:name="Max",type=string,JSONPath=`.spec.prometheus.max`

@@ -209,6 +209,11 @@ type Content struct {
 	// +optional
 	// +kubebuilder:validation:MaxProperties=16
 	PortHashes map[string]string `json:"portHashes,omitempty"`
+	// checkHashes has a hash of each check that ran before the switch. The plugin uses
+	// them to show approvers which checks the next candidate changes.
+	// +optional
+	// +kubebuilder:validation:MaxProperties=16
+	CheckHashes map[string]string `json:"checkHashes,omitempty"`
 	// afterSwitch lists the approved checks for the observation.
 	// +optional
 	// +listType=map

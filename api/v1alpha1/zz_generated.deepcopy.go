@@ -710,6 +710,13 @@ func (in *Content) DeepCopyInto(out *Content) {
 			(*out)[key] = val
 		}
 	}
+	if in.CheckHashes != nil {
+		in, out := &in.CheckHashes, &out.CheckHashes
+		*out = make(map[string]string, len(*in))
+		for key, val := range *in {
+			(*out)[key] = val
+		}
+	}
 	if in.AfterSwitch != nil {
 		in, out := &in.AfterSwitch, &out.AfterSwitch
 		*out = make([]Check, len(*in))

@@ -177,7 +177,11 @@ func TestBreakGlass(t *testing.T) {
 	if err := s.client.Update(context.Background(), rel); err != nil {
 		t.Fatal(err)
 	}
-	s.wants(t, nil, "review shop", true, "by erin@example.com (INC-1: down)")
+	s.wants(t, nil, "status release/shop", true, "erin@example.com promoted", "The next release waits for that review")
+	s.wants(t, nil, "status -A", true, "shop/shop")
+	s.wants(t, nil, "review shop", false, `("INC-1": "down")`, "review shop -n shop --digest "+digest)
+	s.wants(t, nil, "review shop --digest "+other, false, "has no use of break-glass")
+	s.wants(t, nil, "review shop --digest "+digest, true, "by erin@example.com (INC-1: down)")
 	if got := s.release(t).Annotations[v1alpha1.ReviewPrefix+"bob"]; got != digest {
 		t.Errorf("the review is %q", got)
 	}

@@ -6,6 +6,7 @@ package digest
 import (
 	"encoding/hex"
 
+	"github.com/countersign/countersign/api/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -26,4 +27,17 @@ func Ports(ports []corev1.ServicePort) string {
 		return "" // ports always have a canonical form
 	}
 	return hex.EncodeToString(sum[:8])
+}
+
+// Checks returns a short hash of each check, by its name.
+func Checks(checks []v1alpha1.Check) (hashes map[string]string) {
+	for _, c := range checks {
+		if hashes == nil {
+			hashes = map[string]string{}
+		}
+		if sum, err := hash(c); err == nil { // a check without a canonical form has no digest either
+			hashes[c.Name] = hex.EncodeToString(sum[:16])
+		}
+	}
+	return hashes
 }

@@ -144,6 +144,8 @@ func (p *plan) waitingFor() string {
 			return fmt.Sprintf("the Pods of %s to restart", a.Color)
 		case p.Workload(a.Color).Ready == 0:
 			return fmt.Sprintf("a ready Pod of %s%s", a.Color, p.because(a.Color))
+		case len(p.st.Reviews) > 0:
+			return p.unapproved()
 		}
 	}
 	return ""

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/digest"
 )
 
 // promote asks for a switch to the candidate if there is no obstacle.
@@ -48,7 +49,7 @@ func (p *plan) promote() {
 		Color: c.Color, Digest: c.Digest, Revision: c.Revision, TemplateHash: c.TemplateHash, Sequence: c.Sequence,
 		SpecRevision: c.SpecRevision, Config: slices.Clone(c.Config), Images: slices.Clone(c.Images),
 		Authors: slices.Clone(c.Authors), Services: services, RemovedServices: removed, PortHashes: p.portHashes(services), AfterSwitch: afterSwitch(spec),
-		Irreversible: spec.Irreversible, DeletionPolicy: spec.DeletionPolicy, Approvers: approvers,
+		Irreversible: spec.Irreversible, DeletionPolicy: spec.DeletionPolicy, Approvers: approvers, CheckHashes: digest.Checks(beforeSwitch(spec)),
 	})})
 }
 

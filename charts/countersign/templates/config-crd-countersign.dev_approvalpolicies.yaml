@@ -10,8 +10,6 @@ metadata:
 spec:
   group: countersign.dev
   names:
-    categories:
-    - all
     kind: ApprovalPolicy
     listKind: ApprovalPolicyList
     plural: approvalpolicies

@@ -10871,6 +10871,14 @@ spec:
                     maxItems: 64
                     type: array
                     x-kubernetes-list-type: set
+                  checkHashes:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      checkHashes has a hash of each check that ran before the switch. The plugin uses
+                      them to show approvers which checks the next candidate changes.
+                    maxProperties: 16
+                    type: object
                   color:
                     description: color is the color that runs the revision.
                     enum:
@@ -12358,6 +12366,14 @@ spec:
                     maxItems: 64
                     type: array
                     x-kubernetes-list-type: set
+                  checkHashes:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      checkHashes has a hash of each check that ran before the switch. The plugin uses
+                      them to show approvers which checks the next candidate changes.
+                    maxProperties: 16
+                    type: object
                   color:
                     description: color is the color that runs the revision.
                     enum:
@@ -13413,6 +13429,14 @@ spec:
                         maxItems: 64
                         type: array
                         x-kubernetes-list-type: set
+                      checkHashes:
+                        additionalProperties:
+                          type: string
+                        description: |-
+                          checkHashes has a hash of each check that ran before the switch. The plugin uses
+                          them to show approvers which checks the next candidate changes.
+                        maxProperties: 16
+                        type: object
                       color:
                         description: color is the color that runs the revision.
                         enum:

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-var breakGlass = decision{verb: "break-glass"}
+var breakGlass, review = decision{verb: "break-glass"}, decision{verb: "review"}
 
 func (p *plugin) breakGlassCommand() *cobra.Command {
 	var digest, ticket, reason string
@@ -40,7 +40,8 @@ func (p *plugin) breakGlassCommand() *cobra.Command {
 }
 
 func (p *plugin) reviewCommand() *cobra.Command {
-	return p.about("review", "Confirm that you have looked at a use of break-glass by another person", func(cmd *cobra.Command, s *Session, name string) error {
+	var digest string
+	cmd := p.about("review", "Confirm that you have looked at a use of break-glass by another person", func(cmd *cobra.Command, s *Session, name string) error {
 		rel, err := s.release(cmd.Context(), name)
 		if err != nil {
 			return err
@@ -50,12 +51,18 @@ func (p *plugin) reviewCommand() *cobra.Command {
 			return err
 		}
 		i := slices.IndexFunc(rel.Status.Reviews, func(r v1alpha1.PendingReview) bool {
-			return r.By != person.User && !slices.Contains(r.Authors, person.User)
+			return r.By != person.User && !slices.Contains(r.Authors, person.User) && (digest == "" || digest == r.Digest)
 		})
 		if i < 0 {
 			return fmt.Errorf("Release %s has no use of break-glass that %s can review\nSee its state: %s", name, person.User, show.Line(rel, "status"))
 		}
 		r := rel.Status.Reviews[i]
+		if digest == "" {
+			p.say("%s", show.Review(r))
+			if err := p.confirm(review, rel, r.Digest); err != nil {
+				return err
+			}
+		}
 		slot := slotOf(rel, person.User, v1alpha1.ReviewReceiptPrefix)
 		if err := s.annotate(cmd.Context(), rel, map[string]any{v1alpha1.ReviewPrefix + slot: r.Digest}); err != nil {
 			return err
@@ -63,4 +70,6 @@ func (p *plugin) reviewCommand() *cobra.Command {
 		p.say("%s reviewed the promotion of %s by %s (%s: %s).", person.User, p.style().Digest(r.Digest), r.By, r.Ticket, r.Reason)
 		return nil
 	})
+	cmd.Flags().StringVar(&digest, "digest", "", "Full digest of the revision that you reviewed. Without it, the plugin asks you to confirm")
+	return cmd
 }

@@ -8,6 +8,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
@@ -113,9 +115,18 @@ func (p *plugin) about(use, short string, run func(cmd *cobra.Command, s *Sessio
 			if err != nil {
 				return err
 			}
-			return run(cmd, s, args[0])
+			return run(cmd, s, nameOf(args[0]))
 		},
 	}
+}
+
+// nameOf accepts both shop and release/shop, as kubectl get -o name prints it.
+func nameOf(argument string) string {
+	kind, name, _ := strings.Cut(argument, "/")
+	if kind, _, _ = strings.Cut(kind, "."); name != "" && slices.Contains([]string{"rel", "release", "releases"}, kind) {
+		return name
+	}
+	return argument
 }
 
 // names lists the Releases of the namespace for shell completion.

@@ -8,9 +8,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
+	"github.com/countersign/countersign/controllers/selftest"
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/fields"
@@ -19,7 +21,7 @@ import (
 )
 
 func (p *plugin) statusCommand() *cobra.Command {
-	var follow bool
+	var follow, everywhere bool
 	cmd := &cobra.Command{
 		Use: "status [RELEASE]", Short: "Show the state of one Release, or of all Releases in the namespace", ValidArgsFunction: p.names, Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -30,14 +32,20 @@ func (p *plugin) statusCommand() *cobra.Command {
 			switch {
 			case len(args) == 0 && follow:
 				return errors.New("--watch requires the name of a Release\nUsage: kubectl countersign status RELEASE --watch")
+			case len(args) > 0 && everywhere:
+				return errors.New("--all-namespaces takes no name\nUsage: kubectl countersign status -A")
+			case everywhere:
+				s.Namespace = ""
+				fallthrough
 			case len(args) == 0:
 				return p.all(cmd.Context(), s)
 			case follow:
-				return p.watch(cmd.Context(), s, args[0])
+				return p.watch(cmd.Context(), s, nameOf(args[0]))
 			}
-			return p.status(cmd.Context(), s, args[0])
+			return p.status(cmd.Context(), s, nameOf(args[0]))
 		},
 	}
+	cmd.Flags().BoolVarP(&everywhere, "all-namespaces", "A", false, "List the Releases of all namespaces")
 	cmd.Flags().BoolVarP(&follow, "watch", "w", false, "Print the state again after each change")
 	return cmd
 }
@@ -55,7 +63,8 @@ func (p *plugin) all(ctx context.Context, s *Session) error {
 	if err := s.Client.List(ctx, &list, client.InNamespace(s.Namespace)); err != nil {
 		return s.explain(err, "list", "releases")
 	}
-	return p.print(show.OverviewOf(s.Namespace, list.Items))
+	releases := slices.DeleteFunc(list.Items, func(r v1alpha1.Release) bool { return r.Namespace == selftest.Namespace })
+	return p.print(show.OverviewOf(s.Namespace, releases))
 }
 
 // watch prints the status after each change until the context ends. The API server ends

@@ -113,6 +113,9 @@ func expired(rel *v1alpha1.Release, slot, value string) bool {
 func votable(rel *v1alpha1.Release) (string, error) {
 	c := rel.Status.Candidate
 	switch {
+	case c == nil && rel.Status.Previous != nil:
+		return "", fmt.Errorf("Release %s has no candidate to vote on, because its newest revision is already promoted\nTo undo that: %s",
+			rel.Name, show.Line(rel, "rollback"))
 	case c == nil:
 		return "", fmt.Errorf("Release %s has no candidate to vote on\nSee its state: %s", rel.Name, show.Line(rel, "status"))
 	case c.Halted != nil:
@@ -125,14 +128,18 @@ func votable(rel *v1alpha1.Release) (string, error) {
 
 // confirm asks the user. A script has no terminal, so it must pass --digest.
 func (p *plugin) confirm(d decision, rel *v1alpha1.Release, digest string) error {
+	what, next := "candidate", "Vote on the current candidate"
+	if d == review {
+		what, next = "the promotion", "Confirm your review"
+	}
 	if !p.terminal.Asks {
 		flags := []string{"--digest", digest}
 		if d.verb == breakGlass.verb {
 			flags = append(flags, "--ticket", "TICKET", "--reason", "REASON")
 		}
-		return fmt.Errorf("--digest is required without a terminal\nVote on the current candidate: %s", show.Line(rel, d.verb, flags...))
+		return fmt.Errorf("--digest is required without a terminal\n%s: %s", next, show.Line(rel, d.verb, flags...))
 	}
-	_, _ = fmt.Fprintf(p.Out, "%s%s candidate %s of Release %s in namespace %s? [y/N] ", strings.ToUpper(d.verb[:1]), d.verb[1:], digest, rel.Name, rel.Namespace)
+	_, _ = fmt.Fprintf(p.Out, "%s%s %s %s of Release %s in namespace %s? [y/N] ", strings.ToUpper(d.verb[:1]), d.verb[1:], what, digest, rel.Name, rel.Namespace)
 	answer, _ := bufio.NewReader(p.In).ReadString('\n') // no answer is no
 	if answer = strings.ToLower(strings.TrimSpace(answer)); answer != "y" && answer != "yes" {
 		return errors.New("canceled: the plugin did not vote")

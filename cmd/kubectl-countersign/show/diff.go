@@ -5,6 +5,7 @@ package show
 
 import (
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -180,14 +181,17 @@ func (w *World) checks() Part {
 		part.Changes = append(part.Changes, changes("beforeSwitch", nil, now.BeforeSwitch)...)
 		return part
 	}
-	names := make([]string, 0, len(now.BeforeSwitch))
-	for _, c := range now.BeforeSwitch {
-		names = append(names, c.Name)
+	// The active revision has only hashes of these checks.
+	had, has := w.status().Active.CheckHashes, digest.Checks(now.BeforeSwitch)
+	for _, name := range slices.Sorted(maps.Keys(had)) {
+		if has[name] == "" {
+			part.Says = append(part.Says, "Check "+name+" no longer runs before the switch")
+		} else if has[name] != had[name] {
+			part.Says = append(part.Says, "Check "+name+" has changed. The plugin shows its new definition")
+		}
 	}
-	if len(names) > 0 {
-		part.Says = append(part.Says, "Checks before the switch: "+strings.Join(names, ", ")+". The active revision does not record these checks, so the plugin cannot compare them",
-			"See their definition: kubectl get release "+w.Release.Name+" -n "+w.Release.Namespace+" -o jsonpath='{.spec.checks.beforeSwitch}'")
-	}
+	changed := slices.DeleteFunc(slices.Clone(now.BeforeSwitch), func(c v1alpha1.Check) bool { return has[c.Name] == had[c.Name] })
+	part.Changes = append(part.Changes, changes("beforeSwitch", nil, changed)...)
 	return part
 }
 

@@ -37,6 +37,10 @@ func OverviewOf(namespace string, releases []v1alpha1.Release) Overview {
 // Text prints the report.
 func (o Overview) Text(style Style) string {
 	p := &page{Style: style}
+	if len(o.Releases) == 0 && o.Namespace == "" {
+		p.line(text("No Releases found."))
+		return p.String()
+	}
 	if len(o.Releases) == 0 {
 		p.line(text("No Releases found in namespace %s.", o.Namespace))
 		p.line(text("Search all namespaces: kubectl get releases -A"))
@@ -47,6 +51,9 @@ func (o Overview) Text(style Style) string {
 		phase := cell{string(s.Phase), plain}
 		if s.Wrong {
 			phase.tone = bad
+		}
+		if o.Namespace == "" {
+			s.Name = s.Namespace + "/" + s.Name
 		}
 		rows = append(rows, []cell{{s.Name, strong}, phase, text("%s", s.Approvals), text("%s", s.WaitingFor)})
 	}

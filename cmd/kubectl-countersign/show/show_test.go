@@ -17,6 +17,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/configcopy"
+	"github.com/countersign/countersign/controllers/digest"
 	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/secure-systems-lab/go-securesystemslib/dsse"
 	corev1 "k8s.io/api/core/v1"
@@ -222,22 +223,26 @@ func TestDiff(t *testing.T) {
 	w.Release.Name, w.Release.Namespace = "shop", "prod"
 	w.Release.Spec.Irreversible = true
 	w.Release.Spec.Checks = &v1alpha1.Checks{
-		BeforeSwitch: []v1alpha1.Check{{Name: "smoke"}}, AfterSwitch: []v1alpha1.Check{{Name: "live", PeriodSeconds: 9}},
+		BeforeSwitch: []v1alpha1.Check{{Name: "smoke", PeriodSeconds: 7}, {Name: "steady", PeriodSeconds: 1}}, AfterSwitch: []v1alpha1.Check{{Name: "live", PeriodSeconds: 9}},
 	}
 	w.Release.Status.Active = &v1alpha1.ActiveStatus{Content: v1alpha1.Content{
 		Color: v1alpha1.Blue, Digest: "sha256:1", AfterSwitch: []v1alpha1.Check{{Name: "live", PeriodSeconds: 5}},
+		CheckHashes: digest.Checks([]v1alpha1.Check{{Name: "smoke"}, {Name: "steady", PeriodSeconds: 1}, {Name: "e2e"}}),
 	}}
 	w.Release.Status.Candidate = &v1alpha1.CandidateStatus{Color: v1alpha1.Green, Digest: "sha256:2", Halted: &v1alpha1.HaltedStatus{Reason: v1alpha1.ReasonAborted}}
 	text := DiffOf(w).Text(Style{})
 	for _, want := range []string{
 		"marked irreversible", "halted (Aborted), so nobody can approve it", "~ irreversible: false -> true",
-		"~ afterSwitch[live].periodSeconds: 5 -> 9", "Checks before the switch: smoke; The active revision does not record these checks",
+		"~ afterSwitch[live].periodSeconds: 5 -> 9", "Check smoke has changed", "+ beforeSwitch[smoke].periodSeconds: 7", "Check e2e no longer runs",
 		"cannot read the active revision", "The green Deployment does not run the candidate yet", "The digest covers the current policies",
 		"not verified", "The ID of the cluster is unknown", "cannot read the green Deployment",
 	} {
 		if !strings.Contains(strings.ReplaceAll(text, "\n  ", "; "), want) && !strings.Contains(text, want) {
 			t.Errorf("it prints\n%s\nwant %q", text, want)
 		}
+	}
+	if strings.Contains(text, "steady") {
+		t.Errorf("it prints a check that has not changed:\n%s", text)
 	}
 	if _, same, _ := strings.Cut(text, "Unchanged\n"); strings.Contains(strings.SplitN(same, "\n", 2)[0], "Checks") {
 		t.Errorf("changed checks are listed as unchanged:\n%s", text)

@@ -75,7 +75,21 @@ func StatusOf(w *World) Status {
 		s.Observed = clock(a.CompletionTime.Time)
 	}
 	s.Because, s.Wrong = because(&w.Release)
+	for _, r := range st.Reviews {
+		s.Notes = append(s.Notes, Review(r))
+	}
+	for _, v := range st.Votes {
+		if comment := w.Release.Annotations[v1alpha1.CommentPrefix+v.Slot]; comment != "" && v.Counted && v.Decision == "reject" {
+			s.Notes = append(s.Notes, fmt.Sprintf("%s rejected the candidate with the comment %q", v.User, comment))
+		}
+	}
 	return s
+}
+
+// Review describes a use of break-glass that needs a review.
+func Review(r v1alpha1.PendingReview) string {
+	return fmt.Sprintf("%s promoted %s with break-glass (%q: %q). Its review is due at %s. The next release waits for that review.",
+		r.By, Style{}.Digest(r.Digest), r.Ticket, r.Reason, clock(r.DueTime.Time))
 }
 
 func (w *World) colors() (all []Color) {
@@ -247,7 +261,7 @@ func (s Status) Text(style Style) string {
 		phase.tone = doubtful
 	}
 	p.line(cell{fmt.Sprintf("Release %s in namespace %s:", s.Name, s.Namespace), strong}, phase)
-	if s.WaitingFor != "" {
+	if s.WaitingFor != "" && !strings.HasPrefix(s.Because, s.WaitingFor) { // the reason below has the whole sentence
 		p.line(text("Waiting for %s.", s.WaitingFor))
 	}
 	p.text.WriteByte('\n')

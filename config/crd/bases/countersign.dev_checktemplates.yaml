@@ -8,8 +8,6 @@ metadata:
 spec:
   group: countersign.dev
   names:
-    categories:
-    - all
     kind: CheckTemplate
     listKind: CheckTemplateList
     plural: checktemplates

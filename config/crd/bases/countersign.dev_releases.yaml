@@ -10869,6 +10869,14 @@ spec:
                     maxItems: 64
                     type: array
                     x-kubernetes-list-type: set
+                  checkHashes:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      checkHashes has a hash of each check that ran before the switch. The plugin uses
+                      them to show approvers which checks the next candidate changes.
+                    maxProperties: 16
+                    type: object
                   color:
                     description: color is the color that runs the revision.
                     enum:
@@ -12356,6 +12364,14 @@ spec:
                     maxItems: 64
                     type: array
                     x-kubernetes-list-type: set
+                  checkHashes:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      checkHashes has a hash of each check that ran before the switch. The plugin uses
+                      them to show approvers which checks the next candidate changes.
+                    maxProperties: 16
+                    type: object
                   color:
                     description: color is the color that runs the revision.
                     enum:
@@ -13411,6 +13427,14 @@ spec:
                         maxItems: 64
                         type: array
                         x-kubernetes-list-type: set
+                      checkHashes:
+                        additionalProperties:
+                          type: string
+                        description: |-
+                          checkHashes has a hash of each check that ran before the switch. The plugin uses
+                          them to show approvers which checks the next candidate changes.
+                        maxProperties: 16
+                        type: object
                       color:
                         description: color is the color that runs the revision.
                         enum:

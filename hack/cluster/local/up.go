@@ -165,7 +165,7 @@ func (s *state) start(ctx context.Context, progress io.Writer) error {
 			return err
 		}
 	}
-	report, err := s.launch(program)
+	report, err := s.launch(program, sources)
 	if err != nil {
 		return err
 	}
@@ -180,7 +180,7 @@ func (s *state) start(ctx context.Context, progress io.Writer) error {
 }
 
 // launch starts the first process in the background, with a pipe for its report.
-func (s *state) launch(program string) (io.ReadCloser, error) {
+func (s *state) launch(program, sources string) (io.ReadCloser, error) {
 	if err := os.MkdirAll(s.file("logs"), 0o755); err != nil {
 		return nil, err
 	}
@@ -195,7 +195,7 @@ func (s *state) launch(program string) (io.ReadCloser, error) {
 	}
 	defer w.Close()
 	first := exec.Command(program, "--name", s.Name, firstCommand(s.Form))
-	first.Dir = "/"
+	first.Dir = sources // the modules there say which programs it runs
 	first.Stdout, first.Stderr = log, log
 	first.ExtraFiles = []*os.File{w} // file descriptor 3
 	first.SysProcAttr = detached(s.Form)

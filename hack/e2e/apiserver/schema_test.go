@@ -6,6 +6,7 @@ package apiserver
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -310,4 +311,15 @@ func releaseCases() []schemaCase {
 		{"an unknown field of the template", set("spec.template.spec.container", "x"), `unknown field "spec.template.spec.container"`},
 		{"approval that would weaken", added(map[string]any{"name": "x", "requiredApprovals": int64(1), "groups": []any{"x"}, "validFor": "720h"}), `unknown field "spec.additionalApprovalRules[0].validFor"`},
 	}...)
+}
+
+// "kubectl delete all --all -n NAMESPACE" must not delete the policies of the whole cluster.
+func TestOnlyNamespacedKindsAreInAll(t *testing.T) {
+	for _, crd := range manifests(t, "crd") {
+		scope, _, _ := unstructured.NestedString(crd.Object, "spec", "scope")
+		categories, _, _ := unstructured.NestedStringSlice(crd.Object, "spec", "names", "categories")
+		if scope != "Namespaced" && slices.Contains(categories, "all") {
+			t.Errorf("%s is in category all", crd.GetName())
+		}
+	}
 }
