@@ -83,7 +83,7 @@ func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	if err != nil {
 		return err
 	}
-	foreign, err := caches.ForeignSlices(mgr)
+	foreign, err := caches.ForeignSlices(ctx, mgr)
 	if err != nil {
 		return err
 	}

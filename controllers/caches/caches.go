@@ -29,6 +29,7 @@ import (
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/selection"
+	"k8s.io/apimachinery/pkg/types"
 	toolscache "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -140,14 +141,17 @@ func leanNode(n *corev1.Node) {
 }
 
 func leanJob(j *batchv1.Job) {
-	owners, annotations := j.OwnerReferences, pick(j.Annotations, v1alpha1.DigestAnnotation, v1alpha1.TargetsAnnotation)
+	owners, annotations := controller(j), pick(j.Annotations, v1alpha1.DigestAnnotation, v1alpha1.TargetsAnnotation)
 	identity(j)
 	j.OwnerReferences, j.Annotations = owners, annotations
 	j.Spec, j.Status = batchv1.JobSpec{}, batchv1.JobStatus{Conditions: j.Status.Conditions}
+	for i := range j.Status.Conditions {
+		j.Status.Conditions[i].Message = ""
+	}
 }
 
 func leanRevision(r *appsv1.ControllerRevision) {
-	owners := r.OwnerReferences
+	owners := controller(r)
 	identity(r)
 	r.OwnerReferences = owners
 	if len(r.Data.Raw) > wholeBytes/4 {
@@ -166,7 +170,7 @@ func leanBudget(b *policyv1.PodDisruptionBudget) {
 	identity(b)
 	b.Status = policyv1.PodDisruptionBudgetStatus{}
 	if Footprint(b.Spec) > selectorBytes {
-		b.Spec.Selector = nil
+		b.Spec = policyv1.PodDisruptionBudgetSpec{}
 	}
 }
 
@@ -190,10 +194,21 @@ func identity(m metav1.Object) {
 	}
 	m.SetLabels(pick(labels, v1alpha1.ReleaseLabel, v1alpha1.ColorLabel, v1alpha1.RevisionLabel, v1alpha1.RoleLabel,
 		v1alpha1.DeletableLabel, v1alpha1.CheckLabel, v1alpha1.UnusedLabel, discoveryv1.LabelServiceName, discoveryv1.LabelManagedBy))
+	m.SetGenerateName("")
+	m.SetSelfLink("")
 	m.SetAnnotations(nil)
 	m.SetManagedFields(nil)
 	m.SetOwnerReferences(nil)
 	m.SetFinalizers(nil)
+}
+
+// controller returns the reference to the controller of an object, with only its UID.
+func controller(m metav1.Object) []metav1.OwnerReference {
+	owner := metav1.GetControllerOfNoCopy(m)
+	if owner == nil {
+		return nil
+	}
+	return []metav1.OwnerReference{{UID: types.UID(plain(string(owner.UID), 64)), Controller: owner.Controller}}
 }
 
 // pick returns the entries of a map with these keys, or nil if there are none.

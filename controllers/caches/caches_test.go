@@ -282,11 +282,77 @@ func TestPods(t *testing.T) {
 
 // The operator finds a foreign EndpointSlice by its labels, although no Release owns it.
 func TestForeignSlice(t *testing.T) {
-	want := map[string]string{discoveryv1.LabelServiceName: "shop", discoveryv1.LabelManagedBy: "dev"}
-	m := Slice()
-	m.Labels, m.Annotations = maps.Clone(want), map[string]string{"large": "text"}
-	m.Labels["large"] = "text"
-	if leanForeignSlice(m); !maps.Equal(m.Labels, want) || m.Annotations != nil {
-		t.Errorf("the cache keeps %+v", m.ObjectMeta)
+	for _, tc := range []struct {
+		manager    string
+		finalizers []string
+		foreign    bool
+	}{{"dev", nil, true}, {SliceManager, []string{"foregroundDeletion"}, true}, {SliceManager, nil, false}} {
+		want := map[string]string{discoveryv1.LabelServiceName: "shop", discoveryv1.LabelManagedBy: tc.manager}
+		m := Slice()
+		m.Labels, m.Annotations, m.Finalizers = maps.Clone(want), map[string]string{"large": "text"}, tc.finalizers
+		m.Labels["large"] = "text"
+		if !tc.foreign {
+			want = nil
+		}
+		if leanForeignSlice(m); !maps.Equal(m.Labels, want) || m.Annotations != nil || tc.foreign && !IsForeign(m) {
+			t.Errorf("the cache keeps %+v of %+v", m.ObjectMeta, tc)
+		}
+	}
+}
+
+// inflate writes a long text into every field of a value, also into those of future versions of Kubernetes.
+func inflate(v reflect.Value, text string) {
+	switch {
+	case !v.CanSet():
+	case v.Kind() == reflect.String:
+		v.SetString(text)
+	case v.Kind() == reflect.Bool:
+		v.SetBool(true)
+	case v.Kind() == reflect.Pointer:
+		v.Set(reflect.New(v.Type().Elem()))
+		inflate(v.Elem(), text)
+	case v.Kind() == reflect.Slice:
+		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
+		inflate(v.Index(0), text)
+	case v.Type() == reflect.TypeFor[map[string]string]():
+		v.Set(reflect.ValueOf(map[string]string{"key": text}))
+	case v.Kind() == reflect.Struct:
+		for i := range v.NumField() {
+			inflate(v.Field(i), text)
+		}
+	}
+}
+
+// No field that people can write makes a cached object large.
+func TestLongTexts(t *testing.T) {
+	options, err := Options()
+	if err != nil {
+		t.Fatal(err)
+	}
+	long := strings.Repeat("0", 2*wholeBytes) + "@sha256:" + strings.Repeat("1", 64)
+	for kind, by := range options.ByObject {
+		t.Run(fmt.Sprintf("sec/222 %T", kind), func(t *testing.T) {
+			o := kind.DeepCopyObject().(client.Object)
+			fields := reflect.ValueOf(o).Elem()
+			inflate(fields.FieldByName("ObjectMeta"), long)
+			switch o := o.(type) { // the others have a limit in their schema, or only Kubernetes writes them
+			case *corev1.Service, *policyv1.PodDisruptionBudget, *appsv1.Deployment, *batchv1.Job:
+				inflate(fields.FieldByName("Spec"), long)
+			case *corev1.Pod:
+				inflate(fields.FieldByName("Spec"), long)
+				o.Spec.InitContainers[0].Name, o.Spec.Containers[0].Name = "init", "app"
+				waiting := corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "InvalidImageName", Message: long}}
+				o.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "app", Image: long, State: waiting}}
+			}
+			// The API server limits these.
+			o.SetNamespace("prod")
+			o.SetName("shop")
+			o.SetUID("u")
+			o.SetResourceVersion("7")
+			o.SetLabels(map[string]string{v1alpha1.ReleaseLabel: "shop"})
+			if _, err := by.Transform(o); err != nil || Footprint(o) > wholeBytes {
+				t.Errorf("the cache keeps %d bytes, %v", Footprint(o), err)
+			}
+		})
 	}
 }

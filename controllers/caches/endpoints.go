@@ -4,47 +4,63 @@
 package caches
 
 import (
+	"context"
+	"errors"
 	"fmt"
 
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/selection"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // SliceManager is the manager of all EndpointSlices that Kubernetes creates from the selectors
 // of Services.
 const SliceManager = "endpointslice-controller.k8s.io"
 
-// ForeignSlices returns a cache with the metadata of all other EndpointSlices. There are few, so
-// the operator can watch the whole cluster.
-func ForeignSlices(mgr ctrl.Manager) (cache.Cache, error) {
-	foreign, err := labels.NewRequirement(discoveryv1.LabelManagedBy, selection.NotEquals, []string{SliceManager})
-	if err != nil {
-		return nil, fmt.Errorf("selector of foreign EndpointSlices: %w", err)
-	}
-	c, err := cache.New(mgr.GetConfig(), cache.Options{
-		HTTPClient: mgr.GetHTTPClient(), Scheme: mgr.GetScheme(), Mapper: mgr.GetRESTMapper(),
-		DefaultLabelSelector: labels.NewSelector().Add(*foreign), DefaultTransform: lean(leanForeignSlice),
-	})
-	if err != nil {
-		return nil, fmt.Errorf("cache of foreign EndpointSlices: %w", err)
-	}
-	if err := mgr.Add(c); err != nil {
-		return nil, fmt.Errorf("add the cache of foreign EndpointSlices: %w", err)
-	}
-	return c, nil
+// IsForeign reports whether the endpoints in an EndpointSlice can differ from the selector of its Service.
+// Anybody can write the label of SliceManager, but Kubernetes then corrects or deletes the slice. Only a
+// finalizer prevents that: nodes still use a terminating slice, and Kubernetes no longer updates it.
+//
+//guard:i1
+func IsForeign(slice metav1.Object) bool {
+	return slice.GetLabels()[discoveryv1.LabelManagedBy] != SliceManager || len(slice.GetFinalizers()) > 0
 }
 
-// leanForeignSlice keeps the labels that say which Service gets the endpoints, and who wrote them.
+// ForeignSlices returns a cache that finds foreign EndpointSlices by their Service. No label identifies
+// them, so it watches the metadata of all slices.
+func ForeignSlices(ctx context.Context, mgr ctrl.Manager) (cache.Cache, error) {
+	c, err := cache.New(mgr.GetConfig(), cache.Options{
+		HTTPClient: mgr.GetHTTPClient(), Scheme: mgr.GetScheme(), Mapper: mgr.GetRESTMapper(), DefaultTransform: lean(leanForeignSlice),
+	})
+	if err == nil {
+		err = errors.Join(indexLabel(ctx, c, Slice(), discoveryv1.LabelServiceName), mgr.Add(c))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("set up the cache of foreign EndpointSlices: %w", err)
+	}
+	return indexedCache{c}, nil
+}
+
+type indexedCache struct{ cache.Cache }
+
+// List implements client.Reader.
+func (c indexedCache) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
+	return c.Cache.List(ctx, list, indexed(options)...)
+}
+
+// leanForeignSlice keeps the Service of a foreign slice, and why it is foreign. Of others, it keeps the name.
 //
 //guard:i1
 func leanForeignSlice(m *metav1.PartialObjectMetadata) {
-	labels := pick(m.Labels, discoveryv1.LabelServiceName, discoveryv1.LabelManagedBy)
+	var labels map[string]string
+	if IsForeign(m) {
+		labels = pick(m.Labels, discoveryv1.LabelServiceName, discoveryv1.LabelManagedBy)
+	}
+	finalizers := make([]string, min(1, len(m.Finalizers)))
 	identity(m)
-	m.Labels = labels
+	m.Labels, m.Finalizers = labels, finalizers
 }
 
 // Slice returns an EndpointSlice for reading only its metadata.

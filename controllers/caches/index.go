@@ -29,8 +29,7 @@ func Index(ctx context.Context, cache client.FieldIndexer) error {
 		discoveryv1.LabelServiceName: {&discoveryv1.EndpointSlice{}},
 	} {
 		for _, kind := range kinds {
-			err := cache.IndexField(ctx, kind, label, func(o client.Object) []string { return []string{o.GetLabels()[label]} })
-			if err != nil {
+			if err := indexLabel(ctx, cache, kind, label); err != nil {
 				return fmt.Errorf("index %T by label %s: %w", kind, label, err)
 			}
 		}
@@ -39,6 +38,10 @@ func Index(ctx context.Context, cache client.FieldIndexer) error {
 		cache.IndexField(ctx, &corev1.Service{}, concernsIndex, Concerned),
 		cache.IndexField(ctx, &policyv1.PodDisruptionBudget{}, concernsIndex, Concerned),
 	)
+}
+
+func indexLabel(ctx context.Context, cache client.FieldIndexer, kind client.Object, label string) error {
+	return cache.IndexField(ctx, kind, label, func(o client.Object) []string { return strings.Fields(o.GetLabels()[label]) })
 }
 
 const concernsIndex = "concerns"

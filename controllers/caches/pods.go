@@ -19,8 +19,11 @@ const (
 	troubleKey = "trouble"
 )
 
+// imageBytes is more than the name of any image that a node can run. The API server accepts longer ones.
+const imageBytes = 512
+
 func leanPod(p *corev1.Pod) {
-	owners, images, trouble := p.OwnerReferences, Images(p), Trouble(p)
+	owners, images, trouble := controller(p), Images(p), Trouble(p)
 	identity(p)
 	lines := make([]string, 0, len(images))
 	for container, image := range images {
@@ -53,11 +56,11 @@ func Images(p *corev1.Pod) map[string]string {
 		return images
 	}
 	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
-		images[s.Name] = s.ImageID
+		images[s.Name] = plain(s.ImageID, imageBytes)
 	}
 	for _, c := range slices.Concat(p.Spec.InitContainers, p.Spec.Containers) {
 		if speccheck.ImageDigest(c.Image) != "" {
-			images[c.Name] = c.Image
+			images[c.Name] = plain(c.Image, imageBytes)
 		}
 	}
 	return images
@@ -88,7 +91,7 @@ func Trouble(p *corev1.Pod) string {
 		case waits != nil && waits.Reason == "CrashLoopBackOff":
 			return fmt.Sprintf("its container %s keeps ending (kubectl describe pod %s -n %s)", s.Name, p.Name, p.Namespace)
 		case waits != nil && waits.Reason != "" && waits.Reason != "ContainerCreating" && waits.Reason != "PodInitializing":
-			return fmt.Sprintf("its container %s cannot start with image %s (%s)", s.Name, s.Image, steady(waits.Reason))
+			return fmt.Sprintf("its container %s cannot start with image %s (%s)", s.Name, plain(s.Image, imageBytes), steady(waits.Reason))
 		}
 	}
 	return ""
@@ -110,5 +113,5 @@ func plain(text string, n int) string {
 	if len(text) > n {
 		text = strings.ToValidUTF8(text[:n/3], "") + "…" + strings.ToValidUTF8(text[len(text)-n*2/3:], "")
 	}
-	return text
+	return strings.Clone(text) // a part of a string keeps all of it in memory
 }

@@ -284,10 +284,10 @@ func (o *Observer) foreignEndpoints(ctx context.Context, namespace, service stri
 	first := ""
 	for i := range list.Items {
 		name := "endpointslice/" + list.Items[i].Name
-		switch list.Items[i].Labels[discoveryv1.LabelManagedBy] {
-		case caches.SliceManager:
+		switch slice := &list.Items[i]; {
+		case !caches.IsForeign(slice):
 			continue
-		case "endpointslicemirroring-controller.k8s.io":
+		case slice.Labels[discoveryv1.LabelManagedBy] == "endpointslicemirroring-controller.k8s.io" && len(slice.Finalizers) == 0:
 			name = "endpoints/" + service
 		}
 		if first == "" || name < first {

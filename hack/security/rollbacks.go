@@ -46,6 +46,8 @@ func rollbackRows() []row {
 			refused: "the operator reads 50 Pods at a time, and keeps only what it needs of them", defense: "controllers/observe"},
 		{number: 220, attacker: "developer", attack: "creates a Pod of 1.5 MiB that claims to belong to the ReplicaSet of a rollback, so that this ReplicaSet creates no Pods",
 			refused: "Pods and ReplicaSets with a controller can have at most 256 KiB, unless Kubernetes writes them", defense: "policy owner-guard"},
+		{number: 222, attacker: "tenant", attack: "creates 188 PodDisruptionBudgets with a percentage of a million digits, so that all operators run out of memory",
+			refused: "the caches keep no long text from any field", defense: "controllers/caches"},
 		{number: 205, attacker: "developer", attack: "deletes the Pods of a failing revision one by one before they answer a slow check",
 			refused: "two rounds in a row without an answer count as a failure", defense: "controllers/checks"},
 		{number: 138, attacker: "author", attack: "sets minReadySeconds to years, so that the Pods of an earlier revision never become available",

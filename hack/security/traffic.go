@@ -41,6 +41,8 @@ func trafficRows() []row {
 		{number: 67, attacker: "developer", attack: "leaves Pods of an unapproved revision that take hours to terminate, and deletes the Pods of the approved one",
 			refused: "a revision is not promoted or restored while its color still has a Pod of another revision", defense: "controllers/rollout; controllers/observe, which reads the Pods again from the API server",
 			residual: "such Pods delay the next promotion until somebody deletes them with --force; a rollback to the previous revision does not wait"},
+		{number: 221, attacker: "developer", attack: "keeps an EndpointSlice of Kubernetes terminating, with the address of an unapproved Pod, before a Release names its Service",
+			refused: "the operator watches all EndpointSlices, and one with a finalizer is foreign", defense: "controllers/caches; controllers/observe"},
 		{number: 69, attacker: "developer", attack: "creates an EndpointSlice for a Service before a Release names the Service, and keeps a part of its traffic",
 			refused: "the operator neither takes over nor switches a Service with endpoints that its selector does not explain. People with the right to delete EndpointSlices can delete them", defense: "controllers/observe, which reads EndpointSlices by the name of the Service; controllers/rollout; policy foreign-endpoints, which refuses new ones"},
 		{number: 82, attacker: "any", attack: "relies on condition TrafficSettled while other endpoints get traffic",

@@ -12,6 +12,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // TestServiceIsMade tests a Release whose Service the operator creates, until its deletion.
@@ -138,24 +140,37 @@ func (s *shop) readService(t *testing.T) *corev1.Service {
 
 // TestEarlierEndpoints uses the real caches of the operator, which keep only a part of each object.
 func TestEarlierEndpoints(t *testing.T) {
-	t.Run("sec/69", func(t *testing.T) {
-		s := openShop(t)
-		s.mustApply(t, "admin", object(t, `
+	for name, metadata := range map[string]string{
+		"sec/69": "labels: {kubernetes.io/service-name: shop}",
+		"sec/221": "labels: {kubernetes.io/service-name: shop, endpointslice.kubernetes.io/managed-by: endpointslice-controller.k8s.io}, " +
+			"finalizers: [example.com/keep]",
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := openShop(t)
+			s.mustApply(t, "admin", object(t, `
 apiVersion: discovery.k8s.io/v1
 kind: EndpointSlice
-metadata: {name: earlier, namespace: `+s.namespace+`, labels: {kubernetes.io/service-name: shop}}
+metadata: {name: earlier, namespace: `+s.namespace+`, `+metadata+`}
 addressType: IPv4
 endpoints: []`))
-		s.mustApply(t, "dev", s.manifest(t, "v1"))
-		s.await(t, "the Release names the EndpointSlice", func(r *v1alpha1.Release) bool {
-			return strings.Contains(r.Status.WaitingFor, "endpointslice/earlier")
+			s.mustApply(t, "dev", s.manifest(t, "v1"))
+			s.await(t, "the Release names the EndpointSlice", func(r *v1alpha1.Release) bool {
+				return strings.Contains(r.Status.WaitingFor, "endpointslice/earlier")
+			})
+			if got := s.selector(t); got != "" {
+				t.Errorf("the operator took over the Service, which selects %s", got)
+			}
+			slices := s.admin.resource("endpointslices", s.namespace)
+			if name == "sec/221" {
+				_, err := slices.Patch(within(t), "earlier", types.MergePatchType, []byte(`{"metadata":{"finalizers":null}}`), metav1.PatchOptions{})
+				if err != nil {
+					t.Fatal(err)
+				}
+			}
+			if err := client.IgnoreNotFound(slices.Delete(within(t), "earlier", metav1.DeleteOptions{})); err != nil {
+				t.Fatal(err)
+			}
+			s.promote(t, "v1")
 		})
-		if got := s.selector(t); got != "" {
-			t.Errorf("the operator took over the Service, which selects %s", got)
-		}
-		if err := s.admin.resource("endpointslices", s.namespace).Delete(within(t), "earlier", metav1.DeleteOptions{}); err != nil {
-			t.Fatal(err)
-		}
-		s.promote(t, "v1")
-	})
+	}
 }
