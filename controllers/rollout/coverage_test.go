@@ -50,7 +50,7 @@ func (c *covered) notice(reason string) {
 // report fails a full run in which some reason that is declared was never
 // given, or one was given that is not declared.
 func (c *covered) report(code *int) {
-	if *code != 0 || flag.Lookup("test.run").Value.String() != "" || flag.Lookup("test.fuzz").Value.String() != "" {
+	if *code != 0 || flag.Lookup("test.run").Value.String() != "" || flag.Lookup("test.fuzz").Value.String() != "" || flag.Lookup("test.list").Value.String() != "" {
 		return
 	}
 	for what, problems := range map[string][]string{
