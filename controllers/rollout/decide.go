@@ -23,23 +23,29 @@ type plan struct {
 	st v1alpha1.ReleaseStatus
 }
 
-// Decide computes the next writes from a World. It handles every input and is deterministic.
-// After all its actions are done, another call returns no actions.
-func Decide(s World) Decision {
-	p := plan{World: &s}
+// recordedPlan has all stages as the status records them.
+func recordedPlan(s *World) *plan {
+	p := &plan{World: s}
 	st := s.Release.Status.DeepCopy() // each stage changes only its own fields
-	p.inspection = &inspection{stage: stage{World: &s}, active: s.Release.Status.Active}
-	p.traffic = recordedTraffic(&s, st)
+	p.inspection = &inspection{stage: stage{World: s}, active: s.Release.Status.Active}
+	p.traffic = recordedTraffic(s, st)
 	p.serving = recordedServing(p.traffic, st)
 	p.candidate = recordedCandidate(p.inspection, p.traffic, p.serving, st)
 	p.gate = &gate{
-		stage: stage{World: &s}, traffic: p.traffic, serving: p.serving, candidate: p.candidate,
+		stage: stage{World: s}, traffic: p.traffic, serving: p.serving, candidate: p.candidate,
 		votes: st.Votes, approvals: st.Approvals,
 	}
 	p.upkeep = &upkeep{
-		stage: stage{World: &s}, traffic: p.traffic, serving: p.serving, candidate: p.candidate,
+		stage: stage{World: s}, traffic: p.traffic, serving: p.serving, candidate: p.candidate,
 		budgets: st.Budgets,
 	}
+	return p
+}
+
+// Decide computes the next writes from a World. It handles every input and is deterministic.
+// After all its actions are done, another call returns no actions.
+func Decide(s World) Decision {
+	p := recordedPlan(&s)
 	if s.Release.DeletionTimestamp != nil {
 		p.upkeep.remove()
 		return p.report()

@@ -26,7 +26,7 @@ func (u *upkeep) remove() {
 		if svc.Preview.Exists && !svc.Preview.Foreign {
 			u.do(DeletePreview{Name: svc.Preview.Name, ResourceVersion: svc.Preview.ResourceVersion})
 		}
-		if svc.Exists && svc.Owner == u.Release.Name {
+		if svc.Owner == u.Release.Name {
 			u.do(OrphanService{Seen: svc.seen()})
 		}
 	}

@@ -229,11 +229,11 @@ const policyJSONLimit = 32768
 //guard:i14
 func (s *World) covered(c *v1alpha1.CandidateStatus) []approval.Policy {
 	now := approval.Requirements(s.Policies)
-	if c.Digest == "" || c.Policies == "" {
+	if c.Digest == "" {
 		return now
 	}
 	subject := s.subject(c)
-	was, err := approval.DecodePolicies(c.Policies)
+	was, err := approval.DecodePolicies(c.Policies) // fails if they were too long to record
 	if err != nil || !approval.Tightens(was, now, subject) || approval.GainsVeto(was, now, subject, s.Votes) {
 		return now
 	}

@@ -472,7 +472,7 @@ func (a *serving) keepActive() {
 	switch {
 	case w.Exists && (w.Paused || w.Replicas != a.replicas()):
 		a.do(Scale{Color: now.Color, Generation: w.Generation, Replicas: a.replicas()})
-	case w.leaving() || !w.Exists && a.traffic.busy():
+	case w.leaving() || a.traffic.busy():
 	case w.Exists:
 		a.replacePods(w)
 	default:
