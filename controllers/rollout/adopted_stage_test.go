@@ -4,9 +4,12 @@
 package rollout
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/speccheck"
+	corev1 "k8s.io/api/core/v1"
 )
 
 // adopting is a Release before its first promotion. Blue has the copy of the adopted Deployment.
@@ -65,9 +68,22 @@ func TestCopyingTheAdoptedDeployment(t *testing.T) {
 		{"the original has no ready Pod", all(blueGone, func(p *plan) { p.AdoptedDeployment.Ready = 0 }), noEffect},
 		{"a ConfigMap is missing", func(p *plan) { p.AdoptedDeployment.Missing = []string{"settings"} }, "block AdoptedUnusable"},
 		{"a ConfigMap cannot be copied", all(blueGone, foreignCopy, func(p *plan) { p.AdoptedDeployment.Config = settingsOnly }), noEffect},
+		{"too many ConfigMaps", func(p *plan) { p.AdoptedDeployment.Config = make([]v1alpha1.ConfigCopy, speccheck.MaxCopies+1) },
+			"block AdoptedUnusable"},
+		{"too many containers", func(p *plan) {
+			p.AdoptedDeployment.Template.Spec.Containers = slices.Repeat(p.AdoptedDeployment.Template.Spec.Containers, 200)
+		},
+			"block AdoptedUnusable"},
+		{"a volume has an image by a tag", func(p *plan) {
+			image := &corev1.ImageVolumeSource{Reference: "data:1"}
+			p.AdoptedDeployment.Template.Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{Image: image}}}
+		},
+			"block AdoptedUnusable"},
 		{"a tag needs a first Pod", adoptedByTag, "ApplyDeployment(blue r1-first 1 Template)"},
+		{"the first Pod shows the image", all(adoptedByTag, func(p *plan) { p.Blue.Revision, p.Blue.Pods[0].Revision = "r1"+firstPod, "r1"+firstPod }),
+			"ApplyDeployment(blue r1 3 Images Template), -adopted.copyTemplateHash, adopted.images=[...]"},
 		{"recorded images are used again", all(adoptedByTag, blueGone, func(p *plan) { p.serving.adopted.Images = []string{"app@1"} }),
-			"ApplyDeployment(blue r1 3 [app@1] Template), -adopted.copyTemplateHash"},
+			"ApplyDeployment(blue r1 3 Images Template), -adopted.copyTemplateHash"},
 	})
 }
 

@@ -5,11 +5,13 @@ package rollout
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/approval"
+	"github.com/countersign/countersign/controllers/configcopy"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -18,6 +20,7 @@ func TestPickingTheCandidate(t *testing.T) {
 	testStep(t, all(withCandidate, greenGone), step, []row{
 		{"the same revision", asIs, noEffect},
 		{"a new revision", noCandidate, "event CandidateDetected, +candidate, sequence=3"},
+		{"its Deployment exists", all(withCandidate, noDigest), "candidate.digest=..., candidate.policies=..."},
 		{"a newer revision", func(p *plan) { p.Revision = "r3" },
 			"event CandidateDetected, -candidate.digest, -candidate.readyTime, candidate.revision=r3, candidate.sequence=3, " +
 				"-candidate.size, candidate.startTime=now, -candidate.templateHash, -candidate.testTime, -candidate.testedReplicas, " +
@@ -38,6 +41,11 @@ func TestUnknownAuthorOfTheCandidate(t *testing.T) {
 	step := func(p *plan) { p.candidate.addConfigAuthors() }
 	testStep(t, withCandidate, step, []row{
 		{"all authors are known", asIs, noEffect},
+		{"a known person changed a ConfigMap", all(settingsWanted, func(p *plan) {
+			ref := v1alpha1.ConfigRef{Kind: settings.Kind, Name: settings.Name}
+			p.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{ref: {{Hash: "c1", Authors: []string{"eve"}}}}
+		}),
+			"candidate.authors=[dev eve]"},
 		{"too many authors", manyAuthors, "candidate.unknownAuthorOf=..."},
 		{"the adopted Deployment is unchanged", adopting, noEffect},
 		{"the adopted Deployment changed", all(adopting, func(p *plan) { p.serving.adopted.Changed = true }),
@@ -73,16 +81,38 @@ func TestRefreshingTheDigest(t *testing.T) {
 		{"a port changed", portChanged,
 			"event CandidateDetected, candidate.digest=..., -candidate.readyTime, candidate.sequence=3, -candidate.testTime, " +
 				"candidate.votesEndedBy=..., sequence=3"},
+		{"the new digest is stable", all(portChanged, func(p *plan) { p.candidate.refreshDigest() }), noEffect},
 		{"a stricter policy", stricterPolicy, noEffect},
 		{"a new digest covers the stricter policy", all(stricterPolicy, portChanged),
 			"event CandidateDetected, candidate.digest=..., candidate.policies=..., -candidate.readyTime, candidate.sequence=3, " +
 				"-candidate.testTime, candidate.votesEndedBy=..., sequence=3"},
-		{"so does the first digest", all(stricterPolicy, noDigest), "candidate.digest=..., candidate.policies=..."},
+		{"the first digest covers the stricter policy", all(stricterPolicy, noDigest), "candidate.digest=..., candidate.policies=..."},
 		{"a veto keeps the digest", all(portChanged, vetoed, func(p *plan) { p.Release.Generation = 2 }), "candidate.observedGeneration=2"},
 		{"a changed Deployment", all(noDigest, greenChanged), noEffect},
 		{"a missing Service", all(noDigest, serviceGone), noEffect},
 		{"a fault", all(noDigest, func(p *plan) { p.inspection.block(v1alpha1.ReasonInvalidSpec, "") }), noEffect},
 		{"the cluster is unknown", func(p *plan) { p.Cluster = "" }, "block InvalidSpec"},
+	})
+}
+
+func TestPoliciesThatTheDigestCovers(t *testing.T) {
+	ask := func(p *plan) any { return p.covered(p.candidate.status)[0].ValidFor }
+	testAnswer(t, all(withCandidate, digestComputed, stricterPolicy), ask, []row{
+		{"the recorded ones if the current ones are stricter", asIs, "1h0m0s"},
+		{"the current ones if they are less strict", func(p *plan) { p.Policies[0].ValidFor = 2 * time.Hour }, "2h0m0s"},
+		{"the current ones if none are recorded", func(p *plan) { p.candidate.status.Policies = "" }, "1m0s"},
+		{"the current ones if a rejection may have become a veto", all(vetoed, func(p *plan) {
+			p.Votes[0].User = "eve"
+			p.Policies[0].Rules = append(p.Policies[0].Rules, approval.Rule{Name: "security", RequiredApprovals: 1, Groups: []string{"security"}, CanVeto: true})
+		}), "1m0s"},
+	})
+}
+
+func TestPoliciesFitInTheStatus(t *testing.T) {
+	ask := func(p *plan) any { return policyJSON(p.Policies) != "" }
+	testAnswer(t, asIs, ask, []row{
+		{"short", asIs, "true"},
+		{"too long", func(p *plan) { p.Policies[0].Name = strings.Repeat("a", policyJSONLimit) }, "false"},
 	})
 }
 
@@ -150,6 +180,7 @@ func TestPreparingTheCandidate(t *testing.T) {
 	testStep(t, withCandidate, step, []row{
 		{"it is complete", asIs, noEffect},
 		{"no candidate", noCandidate, noEffect},
+		{"its size is recorded", func(p *plan) { p.candidate.status.Size = "" }, "candidate.size=Full"},
 		{"the deadline starts", untested, "candidate.progressTime=now"},
 		{"the deadline continues", all(untested, func(p *plan) { p.candidate.status.ProgressTime = ago(5) }), noEffect},
 		{"a pause stops the deadline", func(p *plan) { p.Release.Spec.Paused, p.candidate.status.ProgressTime = true, ago(5) },

@@ -66,17 +66,17 @@ func stepOfJob(p *plan) string {
 	p.candidate.runJob(p.Release.Spec.Checks.BeforeSwitch[0], aims(targets(v1alpha1.Check{}, p.Green, 3)), check)
 	p.candidate.checks[0].Job = check.Job
 	return string(check.State) + ": " + says(check.Message,
-		"gives up", "was deleted", "have changed", "(run", "starts Job", "does not belong", "deleting", "running: quota", "running:", "running",
+		"gives up", "was deleted", "have changed", "(run", "starts Job", "does not belong", "deleting", "running: quota", "running (kubectl logs job/job -n prod -f)",
 		"waits to confirm", "succeeded", "did not finish", "failed", "would send traffic", "seconds after", "not ready", "not complete")
 }
 
 func TestRunningAJob(t *testing.T) {
 	ask := func(p *plan) any { return stepOfJob(p) }
 	testAnswer(t, withJob, ask, []row{
-		{"it runs", asIs, "Running: running"},
+		{"it runs", asIs, "Running: running (kubectl logs job/job -n prod -f)"},
 		{"the first run", all(jobGone, jobNotRecorded), "Running: starts Job, StartJob(green), +checks.e2e.job"},
 		{"recorded but not created", all(jobGone, jobNotSeen), "Running: starts Job, StartJob(green)"},
-		{"seen for the first time", jobNotSeen, "Running: running, checks.e2e.job.uid=u1"},
+		{"seen for the first time", jobNotSeen, "Running: running (kubectl logs job/job -n prod -f), checks.e2e.job.uid=u1"},
 		{"deleted", jobGone, "Running: was deleted, StartJob(green), checks.e2e.job.name=..., checks.e2e.job.run=2, -checks.e2e.job.uid"},
 		{"replaced", func(p *plan) { p.Jobs[0].UID = "u2" },
 			"Running: was deleted, StartJob(green), checks.e2e.job.name=..., checks.e2e.job.run=2, -checks.e2e.job.uid"},

@@ -49,10 +49,22 @@ func TestAskingForAPromotion(t *testing.T) {
 		{"the preview lacks endpoints", func(p *plan) { p.Services[0].Preview.Endpoints.Green = 2 }, noEffect},
 		{"the adopted Deployment has no copy", all(adopting, blueGone), noEffect},
 		{"the Service has no owner", noOwner, noEffect},
+		{"the last switches were canceled", all(canceled, func(p *plan) { p.traffic.current.Epoch, p.Services[0].Epoch = 4, 4 }), "wake 9s"},
+		{"an ignored break-glass is reported", all(untested, ignoredIn("a")), "event BreakGlassIgnored, candidate.ignored=[a: old]"},
 		{"a preview grows first", all(previewSized, func(p *plan) { p.Green.Available = 1 }),
 			"event CandidateScaledUp, candidate.attempt=1, candidate.progressTime=now, -candidate.readyTime, candidate.size=Full, " +
 				"-candidate.testTime, -candidate.testedReplicas"},
 	})
+}
+
+func TestPromotionRecordsApproversAndRemovedServices(t *testing.T) {
+	p := stable()
+	all(withCandidate, withAdminService, approved)(p)
+	p.gate.verdict.Seats = []approval.Seat{{User: "carol"}, {User: "bob"}, {User: "carol"}}
+	p.promote()
+	if to := p.traffic.next.to; list(to.Approvers) != "bob, carol" || list(to.RemovedServices) != "admin" {
+		t.Errorf("the approvers are %v and the removed Services are %v, want [bob carol] and [admin]", to.Approvers, to.RemovedServices)
+	}
 }
 
 func TestPodsThatRunSomethingElse(t *testing.T) {

@@ -66,7 +66,7 @@ func (t *traffic) takeOwnership(adopted *v1alpha1.AdoptedStatus) {
 			continue
 		}
 		rightly, caught := svc.Color != "" && t.servedRightly(t.active, svc.Color), t.catches(svc.Selector)
-		serves := t.hasOtherEndpoints(svc) || adopted != nil && maps.Equal(svc.Selector, adopted.Selector(svc.Name))
+		serves := t.hasOtherEndpoints(svc) || maps.Equal(svc.Selector, adopted.Selector(svc.Name))
 		switch {
 		case !rightly && caught && serves:
 			t.wake(t.Now.Add(unwatched))

@@ -53,10 +53,11 @@ func TestTakingOwnership(t *testing.T) {
 		{"it selects other Pods", all(selectsApp("old"), func(p *plan) { p.Services[0].Endpoints.Other = 1 }), "TakeOwnership(shop)"},
 		{"it selects other Pods and is owned", all(selectsApp("old"), owned), noEffect},
 		{"it would select the candidate", selectsApp("shop"), "TakeOwnership(shop Unroute)"},
-		{"it would while orphaned Pods run", all(selectsApp("shop"), noActive, withCandidate, greenForeign), "TakeOwnership(shop Unroute)"},
-		{"it would and has other endpoints", all(selectsApp("shop"), func(p *plan) { p.Services[0].Endpoints.Other = 1 }),
+		{"it would select the candidate while orphaned Pods run", all(selectsApp("shop"), noActive, withCandidate, greenForeign),
+			"TakeOwnership(shop Unroute)"},
+		{"it would select the candidate and has other endpoints", all(selectsApp("shop"), func(p *plan) { p.Services[0].Endpoints.Other = 1 }),
 			"block SelectorConflict, wake 30s"},
-		{"the adopted selector would", all(adopting, func(p *plan) {
+		{"the adopted selector would select the candidate", all(adopting, func(p *plan) {
 			p.Release.Spec.Template.Labels, p.Services[0].Endpoints = p.Services[0].Selector, Endpoints{}
 		}),
 			"block SelectorConflict, wake 30s"},

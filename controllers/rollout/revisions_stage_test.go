@@ -36,7 +36,7 @@ func TestKeepingTheHistory(t *testing.T) {
 		{"during a switch", promoting, noEffect},
 		{"a lower limit removes nothing", noHistoryWanted, noEffect},
 		{"a promotion applies the limit", all(noHistoryWanted, justLanded), "-revisions.d2"},
-		{"a repair does not", all(noHistoryWanted, justLanded, asRepair), noEffect},
+		{"a repair does not apply the limit", all(noHistoryWanted, justLanded, asRepair), noEffect},
 	})
 }
 

@@ -107,7 +107,7 @@ func describeAction(a Action) string {
 	for _, name := range strings.Fields("Service Color Colors To Revision Replicas Images Config Template Restore Unroute Deletable Unused Now Begun Policies") {
 		switch f := v.FieldByName(name); {
 		case !f.IsValid() || f.IsZero() && name != "Replicas":
-		case f.Kind() == reflect.String || f.CanInt() || name == "Images" || name == "Colors":
+		case f.Kind() == reflect.String || f.CanInt() || name == "Colors":
 			parts = append(parts, fmt.Sprint(f))
 		default:
 			parts = append(parts, name)

@@ -26,7 +26,7 @@ func TestResumingASwitch(t *testing.T) {
 		{"a canceled switch", canceled, "Fence"},
 		{"one of two Services has switched", all(withAdminService, shopSwitched), noEffect},
 		{"all Services have switched", shopSwitched, "landed, event TrafficSwitched, +history, switch.patchTime=now"},
-		{"so they have in a repair", all(shopSwitched, asRepair),
+		{"a repair has switched all Services", all(shopSwitched, asRepair),
 			"landed, event TrafficSwitched, event SelectorRepaired, +history, switch.patchTime=now"},
 		{"no Service is left", all(asRollback, approvedPorts, serviceGone), noEffect},
 		{"the endpoints lag", all(shopSwitched, patched), noEffect},
@@ -52,6 +52,30 @@ func TestShiftingTraffic(t *testing.T) {
 		{"a rollback switches the other Services first", all(asRollback, serviceGone), "ShiftTraffic(green)"},
 		{"a rollback creates the last Service", all(asRollback, serviceGone, func(p *plan) { p.Services = p.Services[:1] }), "CreateService(shop)"},
 		{"a promotion creates none", all(serviceGone, func(p *plan) { p.Services = p.Services[:1] }), noEffect},
+	})
+}
+
+func TestPromotionCarriesItsPolicies(t *testing.T) {
+	p := stable()
+	promoting(p)
+	p.Release.Spec.AdditionalApprovalRules = []v1alpha1.ApprovalRule{{Name: "team"}}
+	p.traffic.shift(p.traffic.current, p.gate)
+	if got := p.traffic.actions[0].(ShiftTraffic); len(got.Policies) != 1 || len(got.Added) != 1 {
+		t.Errorf("the switch has policies %v and additional rules %v, want one of each", got.Policies, got.Added)
+	}
+}
+
+func TestCancelingABreakGlass(t *testing.T) {
+	ask := func(p *plan) any {
+		p.traffic.cancel(p.traffic.current)
+		return says(p.traffic.current.Message, "interrupted", "refused")
+	}
+	testAnswer(t, all(promoting, func(p *plan) { p.traffic.reviews = []v1alpha1.PendingReview{{Digest: "d2", Epoch: 2}} }), ask, []row{
+		{"it needs no review", asIs, "interrupted, Fence, event SwitchCanceled, -reviews, switch.cancelTime=now, switch.message=..."},
+		{"the API server refused it", func(p *plan) { p.Refused = "forbidden" },
+			"refused, Fence, event SwitchCanceled, -reviews, switch.cancelTime=now, switch.message=..."},
+		{"a deleted Service may have moved", serviceGone, "interrupted, event SwitchCanceled, switch.cancelTime=now, switch.message=..."},
+		{"a Service that was not read may have moved", serviceNotRead, "interrupted, event SwitchCanceled, switch.cancelTime=now, switch.message=..."},
 	})
 }
 
