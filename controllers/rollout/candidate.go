@@ -165,14 +165,14 @@ func (c *candidate) succeed() {
 //guard:i1
 func (c *candidate) refreshDigest() {
 	st, w := c.status, c.Workload(c.status.Color)
-	if !materialised(st, w) || len(c.inspection.blockers)+len(c.serving.blockers) > 0 || !c.servicesThere() {
+	if !deployed(st, w) || len(c.inspection.blockers)+len(c.serving.blockers) > 0 || !c.servicesThere() {
 		return
 	}
 	adopted := (&v1alpha1.ReleaseStatus{Active: c.serving.active, Adopted: c.serving.adopted}).AdoptedContent()
 	policies := c.covered(st)
 	d, err := c.contentDigest(st.Sequence, w, policies, adopted)
 	if err == nil && st.Digest != "" && d != st.Digest {
-		if c.evaluate(st).Outcome == approval.Rejected {
+		if c.mayBeVetoed() {
 			st.ObservedGeneration = c.Release.Generation
 			return
 		}
@@ -191,11 +191,21 @@ func (c *candidate) refreshDigest() {
 	st.Policies = policyJSON(policies)
 }
 
-// materialised reports whether a Deployment has the template of the candidate, unchanged since
+// mayBeVetoed reports whether a new digest could end a veto. Without a policy or without known authors,
+// the operator counts no votes, so each rejection may be a veto.
+//
+//guard:i6
+func (c *candidate) mayBeVetoed() bool {
+	rejects := func(v approval.Vote) bool { return v.Decision == approval.Reject && v.Digest == c.status.Digest }
+	outcome := c.evaluate(c.status).Outcome
+	return outcome == approval.Rejected || outcome == approval.Blocked && slices.ContainsFunc(c.Votes, rejects)
+}
+
+// deployed reports whether a Deployment has the template of the candidate, unchanged since
 // the digest was computed. Each revision counts its own restarts, so a candidate has none.
 //
 //guard:i2
-func materialised(c *v1alpha1.CandidateStatus, w Workload) bool {
+func deployed(c *v1alpha1.CandidateStatus, w Workload) bool {
 	return w.Exists && !w.Foreign && w.Revision == c.Revision && w.Restarts == 0 &&
 		(c.TemplateHash == "" || c.TemplateHash == w.TemplateHash)
 }
@@ -265,7 +275,7 @@ func (c *candidate) prepare() {
 	if w.leaving() || !c.copyConfig(st.Config) {
 		return
 	}
-	if !materialised(st, w) {
+	if !deployed(st, w) {
 		c.deploy(w)
 		return
 	}
@@ -382,7 +392,7 @@ func (c *candidate) test() {
 		return
 	}
 	w := c.Workload(st.Color)
-	if !materialised(st, w) || !w.Complete(c.size()) {
+	if !deployed(st, w) || !w.Complete(c.size()) {
 		return
 	}
 	declared := beforeSwitch(c.spec())

@@ -95,6 +95,18 @@ func TestRefreshingTheDigest(t *testing.T) {
 	})
 }
 
+func TestVetoesThatKeepTheDigest(t *testing.T) {
+	noPolicy := func(p *plan) { p.Policies = nil }
+	testAnswer(t, all(withCandidate, digestComputed, vetoed), func(p *plan) any { return p.candidate.mayBeVetoed() }, []row{
+		{"a veto", asIs, "true"},
+		{"a rejection without a veto right", func(p *plan) { p.Votes[0].User = "eve" }, "false"},
+		{"somebody deleted the policy", noPolicy, "true"},
+		{"the authors are unknown", func(p *plan) { p.Authors.Known = false }, "true"},
+		{"an approval without a policy", all(noPolicy, func(p *plan) { p.Votes[0].Decision = approval.Approve }), "false"},
+		{"an old rejection without a policy", all(noPolicy, func(p *plan) { p.Votes[0].Digest = "other" }), "false"},
+	})
+}
+
 func TestPoliciesThatTheDigestCovers(t *testing.T) {
 	ask := func(p *plan) any { return p.covered(p.candidate.status)[0].ValidFor }
 	testAnswer(t, all(withCandidate, digestComputed, stricterPolicy), ask, []row{
@@ -117,7 +129,7 @@ func TestPoliciesFitInTheStatus(t *testing.T) {
 }
 
 func TestDeploymentOfTheCandidate(t *testing.T) {
-	ask := func(p *plan) any { return materialised(p.candidate.status, p.Green) }
+	ask := func(p *plan) any { return deployed(p.candidate.status, p.Green) }
 	testAnswer(t, withCandidate, ask, []row{
 		{"unchanged", asIs, "true"},
 		{"no hash is recorded yet", func(p *plan) { p.candidate.status.TemplateHash = "" }, "true"},

@@ -93,7 +93,7 @@ func (w *world) carry(a rollout.Action) bool {
 	case rollout.RemoveFinalizer:
 		w.rel.Finalizers = nil
 	case rollout.ApplyDeployment:
-		return w.materialise(a)
+		return w.applyDeployment(a)
 	case rollout.CopyConfig, rollout.MarkConfig, rollout.DeleteConfig, rollout.OrphanConfig:
 		return w.writeConfig(a)
 	case rollout.StartJob, rollout.DeleteJob:
@@ -176,7 +176,7 @@ func (w *world) touch(version *int, change func()) bool {
 	return true
 }
 
-func (w *world) materialise(a rollout.ApplyDeployment) bool {
+func (w *world) applyDeployment(a rollout.ApplyDeployment) bool {
 	m := w.colors[a.Color]
 	switch {
 	case a.Generation == 0 && (m.exists || m.leaving):

@@ -102,7 +102,7 @@ func (t *traffic) unroute(svc *Service) {
 
 // selectorAdvice says how to keep a selector from matching the candidate.
 func (s *World) selectorAdvice(svc *Service) string {
-	if s.catchesLabelled(svc.Selector, nil) {
+	if s.catchesLabeled(svc.Selector, nil) {
 		return fmt.Sprintf("Remove the labels of the operator from the selector, and use labels of the current Pods: kubectl edit service %s -n %s",
 			svc.Name, s.Release.Namespace)
 	}
@@ -116,10 +116,10 @@ func (s *World) selectorAdvice(svc *Service) string {
 
 // catches reports whether a selector would match Pods of the candidate in either color.
 func (s *World) catches(selector map[string]string) bool {
-	return s.catchesLabelled(selector, s.spec().Template.Labels)
+	return s.catchesLabeled(selector, s.spec().Template.Labels)
 }
 
-func (s *World) catchesLabelled(selector, by map[string]string) bool {
+func (s *World) catchesLabeled(selector, by map[string]string) bool {
 	labels := maps.Clone(by)
 	if labels == nil {
 		labels = map[string]string{}

@@ -90,7 +90,7 @@ func (p *plan) holdback() obstacle {
 	c := p.candidate.status
 	w := p.Workload(c.Color)
 	switch {
-	case c.Digest == "" || c.Revision != p.Revision || !materialised(c, w):
+	case c.Digest == "" || c.Revision != p.Revision || !deployed(c, w):
 		return notPrepared
 	case !p.copied(c.Config):
 		return copiesMissing

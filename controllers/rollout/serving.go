@@ -269,6 +269,14 @@ func (a *serving) rollbackTarget() *v1alpha1.Content {
 	return nil
 }
 
+// unfit says why the Pods of a color cannot take a rollback.
+func (s *World) unfit(c v1alpha1.Color) string {
+	if pod := s.Workload(c).stranger(Pod.Serves); pod != nil {
+		return "shares its color with Pod " + pod.Name + " of another revision"
+	}
+	return "has no ready Pod"
+}
+
 // rollBack starts a rollback if there is a target. Otherwise the active revision stays under
 // observation, because it may recover, and so may the target. The observation ends without a
 // rollback when neither can recover, or when a newer revision waits and the target did not
@@ -292,7 +300,8 @@ func (a *serving) rollBack(why string, final bool) {
 	}
 	if unchanged {
 		a.alarm(v1alpha1.ReasonRollbackImpossible, fmt.Sprintf(
-			"%s. The operator cannot roll back, because the previous revision in %s has no ready Pod. Check its Pods: %s", why, to.Color, a.lookAt(to.Content)))
+			"%s. The operator cannot roll back, because the previous revision in %s %s. Check its Pods: %s",
+			why, to.Color, a.unfit(to.Color), a.lookAt(to.Content)))
 		return
 	}
 	a.alarm(v1alpha1.ReasonRollbackImpossible, fmt.Sprintf(
@@ -389,7 +398,8 @@ func (a *serving) rollbackRequested() bool {
 		return true
 	case a.unchanged(to):
 		a.alarm(v1alpha1.ReasonRollbackImpossible, fmt.Sprintf(
-			"The operator cannot roll back, as %s requested, because the previous revision in %s has no ready Pod. Check its Pods: %s", by, to.Color, a.lookAt(to)))
+			"The operator cannot roll back, as %s requested, because the previous revision in %s %s. Check its Pods: %s",
+			by, to.Color, a.unfit(to.Color), a.lookAt(to)))
 	default:
 		a.alarm(v1alpha1.ReasonRollbackImpossible, fmt.Sprintf(
 			"The operator cannot roll back, as %s requested, because Deployment %s no longer has the previous revision. Apply the template that you need. %s",

@@ -37,7 +37,7 @@ func (c *candidate) enough() int32 {
 //guard:i1
 func (c *candidate) chooseSize(w Workload) {
 	previous := c.serving.previous
-	runs := previous != nil && previous.Color == c.status.Color && materialised(c.status, w)
+	runs := previous != nil && previous.Color == c.status.Color && deployed(c.status, w)
 	switch {
 	case c.status.Size == v1alpha1.FullSize:
 	case c.spec().PreviewReplicas == nil || runs:

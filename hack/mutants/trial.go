@@ -52,8 +52,8 @@ func mutant_(id int) bool {
 
 var packageName = regexp.MustCompile(`(?m)^package (\w+)$`)
 
-// patience with one run of a test: a mutant may make it endless.
-const patience = time.Minute
+// patience is added to ten times the usual time of a test. A mutant that takes longer has made it endless.
+const patience = 15 * time.Second
 
 // trial is the test program of one package, with all mutants of the package in it.
 type trial struct {
@@ -192,7 +192,7 @@ func (t *trial) overlay() (string, error) {
 
 // run runs the test program in the directory of its package.
 func (t *trial) run(env []string, args ...string) (string, error) {
-	command := exec.Command(t.program, slices.Concat(args, t.args, []string{"-test.timeout=" + patience.String()})...)
+	command := exec.Command(t.program, slices.Concat([]string{"-test.timeout=10m"}, args, t.args)...)
 	command.Dir = t.testDir
 	command.Env = slices.Concat(os.Environ(), env, []string{"GOGC=400"})
 	out, err := command.CombinedOutput()
@@ -205,7 +205,8 @@ func (t *trial) try(m mutant, likely []string) (by string, err error) {
 	tests := slices.DeleteFunc(slices.Clone(t.tests), func(one test) bool { return !one.reaches[m.id] })
 	slices.SortStableFunc(tests, func(a, b test) int { return slices.Index(likely, b.name) - slices.Index(likely, a.name) })
 	for _, one := range tests {
-		_, err := t.run([]string{"MUTANT=" + strconv.Itoa(m.id)}, "-test.failfast", "-test.run=^"+one.name+"$")
+		timeout := fmt.Sprint("-test.timeout=", patience+10*one.took)
+		_, err := t.run([]string{"MUTANT=" + strconv.Itoa(m.id)}, "-test.failfast", timeout, "-test.run=^"+one.name+"$")
 		if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
 			return one.name, nil
 		} else if err != nil {
