@@ -109,7 +109,7 @@ type process struct {
 	scheme  *runtime.Scheme
 	// direct reads from and writes to the API server without a cache.
 	direct client.WithWatch
-	// watched reads the keys and certificates again only when they change.
+	// watched reads certificates and the keys of the webhook again only when they change.
 	watched client.Client
 	mgr     ctrl.Manager
 	// ready contains the checks of /readyz.

@@ -93,7 +93,7 @@ func (p *process) setUpOperator(ctx context.Context) error {
 		}
 	}
 	ring := &keys.Ring{
-		Client: p.watched, Namespace: p.options.namespace, Verifier: verifier, Now: time.Now,
+		Client: p.direct, Namespace: p.options.namespace, Verifier: verifier, Now: time.Now,
 		Overlap: p.options.keyOverlap, Age: p.options.keyAge, Changed: judgeAgain, Recorder: recorder,
 	}
 	if err := ring.Load(ctx); err != nil {

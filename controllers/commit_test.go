@@ -181,29 +181,6 @@ func TestCommitAsRead(t *testing.T) {
 	}
 }
 
-func TestOnlyBudgetsWait(t *testing.T) {
-	starting := &v1alpha1.CandidateStatus{ProgressTime: &metav1.Time{}}
-	for name, tc := range map[string]struct {
-		candidate *v1alpha1.CandidateStatus
-		approvals string
-		notices   []rollout.Notice
-		waits     bool
-	}{
-		"the candidate starts":    {candidate: starting, waits: true},
-		"the candidate is tested": {candidate: &v1alpha1.CandidateStatus{}},
-		"there is no candidate":   {},
-		"another field changes":   {candidate: starting, approvals: "1/2"},
-		"there is an event":       {candidate: starting, notices: make([]rollout.Notice, 1)},
-	} {
-		rel := &v1alpha1.Release{Status: v1alpha1.ReleaseStatus{Candidate: tc.candidate}}
-		after := v1alpha1.ReleaseStatus{Candidate: tc.candidate, Approvals: tc.approvals, Budgets: make([]v1alpha1.BudgetStatus, 1)}
-		refusing := &Reconciler{Client: fake.NewClientBuilder().Build()} // it does not know Releases
-		if err := refusing.commit(t.Context(), rel, rollout.Decision{Status: after, Notices: tc.notices}); (err == nil) != tc.waits {
-			t.Errorf("%s: got %v, want no write: %t", name, err, tc.waits)
-		}
-	}
-}
-
 // asServer returns the error of the API server for a failed test in a JSON patch.
 func asServer(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
 	err := c.SubResource(sub).Patch(ctx, o, p, opts...)

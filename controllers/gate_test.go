@@ -209,3 +209,26 @@ func TestUnreleased(t *testing.T) {
 	}
 	r.wants()
 }
+
+// changingGate passes each test before a promotion. Its state comes from a function.
+type changingGate func() rollout.Gate
+
+func (g changingGate) State() rollout.Gate     { return g() }
+func (changingGate) Try(context.Context) error { return nil }
+
+func TestGateChangesDuringADecision(t *testing.T) {
+	for name, tc := range map[string]struct {
+		intact   func(r *rig, call int) bool
+		promotes bool
+	}{
+		"nothing changes":                                {func(*rig, int) bool { return true }, true},
+		"the periodic test fails late":                   {func(_ *rig, call int) bool { return call == 1 }, false},
+		"a new leader learns that its keys were revoked": {func(r *rig, _ int) bool { r.Verifier.Use(receipt.Keys{}); return true }, false},
+	} {
+		r, calls := newApprovedRig(t, &gate{}), 0
+		r.Gate = changingGate(func() rollout.Gate { calls++; return rollout.Gate{Intact: tc.intact(r, calls)} })
+		if _, err := r.reconcile(); err != nil || slices.Contains(r.log, "patch Service shop") != tc.promotes {
+			t.Errorf("%s: it did %q, %v", name, r.log, err)
+		}
+	}
+}

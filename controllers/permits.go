@@ -73,7 +73,10 @@ func (r *Reconciler) decide(ctx context.Context, before v1alpha1.ReleaseStatus, 
 		decision = rollout.Decide(*s)
 	}
 	if decision.Promotes() {
-		if s.Gate = gate(); !s.Gate.Intact {
+		if s.Gate = gate(); s.Gate.Intact {
+			s.Gate = r.Gate.State() // another test may have failed since
+		}
+		if !s.Gate.Intact {
 			decision = rollout.Decide(*s)
 			decision.WakeBy(s.Now.Add(noAnswerDelay))
 		}

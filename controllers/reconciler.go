@@ -111,22 +111,24 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		}
 		return reconcile.Result{}, fmt.Errorf("get Release %s: %w", req, err)
 	}
+	// The gate comes first. A new leader may still have old keys, and its gate is not intact until it has the current ones.
+	var gate rollout.Gate
+	if r.Gate != nil {
+		gate = r.Gate.State()
+	}
 	observer := observe.Observer{Client: r.Client, Live: r.Live, Slices: r.Slices, Verifier: r.Verifier, Hasher: r.Hasher, Memory: r.Memory, Cluster: r.Cluster}
 	world, err := observer.Read(ctx, rel, r.Checks.Results(req.NamespacedName), r.Now())
 	if err != nil {
 		return reconcile.Result{}, err
 	}
-	world.Refused = r.refusals.of(rel)
-	if r.Gate != nil {
-		world.Gate = r.Gate.State()
-	}
+	world.Gate, world.Refused = gate, r.refusals.of(rel)
 	decision, err := r.decide(ctx, rel.Status, &world)
 	if err != nil {
 		return reconcile.Result{}, err
 	}
 	before := rel.Status
 	if err := r.commit(ctx, rel, decision); err != nil {
-		return r.refused(err)
+		return r.retryAfter(err)
 	}
 	r.Checks.Sync(req.NamespacedName, decision.Checks)
 	actor := act.Actor{Client: r.Client, Live: r.Live, Hasher: r.Hasher, Now: r.Now}
@@ -148,7 +150,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		return next, nil
 	}
 	if err != nil {
-		return r.refused(err)
+		return r.retryAfter(err)
 	}
 	if over {
 		return reconcile.Result{RequeueAfter: time.Millisecond}, nil // the status still has the refusal
@@ -166,7 +168,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 //guard:i7
 func (r *Reconciler) commit(ctx context.Context, rel *v1alpha1.Release, d rollout.Decision) error {
 	same := equality.Semantic.DeepEqual(rel.Status, d.Status)
-	if len(d.Actions) == 0 && (same || canWait(rel.Status, d)) {
+	if len(d.Actions) == 0 && same {
 		return nil
 	}
 	patch := act.Patch{}.Test(rel.UID, "metadata", "uid")
@@ -189,24 +191,14 @@ func (r *Reconciler) commit(ctx context.Context, rel *v1alpha1.Release, d rollou
 	return nil
 }
 
-// canWait reports whether a decision only notes the budgets while a candidate starts. The next write
-// includes them: it comes when the candidate is ready, or at its deadline.
-//
-//guard:i9
-func canWait(before v1alpha1.ReleaseStatus, d rollout.Decision) bool {
-	before.Budgets = d.Status.Budgets
-	starts := before.Candidate != nil && before.Candidate.ProgressTime != nil
-	return starts && len(d.Notices) == 0 && equality.Semantic.DeepEqual(before, d.Status)
-}
-
 // isPermanent reports whether the API server will refuse a write until somebody fixes the cause.
 func isPermanent(err error) bool {
 	return (apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) || apierrors.IsRequestEntityTooLargeError(err)) &&
 		!apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause)
 }
 
-// refused handles errors. After a conflict, the operator decides again soon, and logs nothing.
-func (r *Reconciler) refused(err error) (reconcile.Result, error) {
+// retryAfter handles errors. After a conflict, the operator decides again soon, and logs nothing.
+func (r *Reconciler) retryAfter(err error) (reconcile.Result, error) {
 	if apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) {
 		return reconcile.Result{RequeueAfter: terminatingDelay}, nil
 	}

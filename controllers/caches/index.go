@@ -56,7 +56,7 @@ const AnyRelease = "*"
 // ApplyToList implements client.ListOption.
 func (Concerning) ApplyToList(*client.ListOptions) {}
 
-// Concerned returns the Releases that have to know a Service or a PodDisruptionBudget.
+// Concerned returns the Releases that own a Service or a PodDisruptionBudget, or whose Pods it can select.
 //
 //guard:i12
 func Concerned(o client.Object) []string {

@@ -19,7 +19,7 @@ import (
 // more than that. But with 200,000 empty values, it would take 10 times as much.
 const maxObject = 4 << 20
 
-// turns has a place for each read that the API server answers at the same time.
+// turns limits the number of concurrent reads.
 var turns = make(chan struct{}, 4)
 
 // Live reads objects from the API server that people can write. It limits the memory that they take:

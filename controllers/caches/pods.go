@@ -19,7 +19,7 @@ const (
 	troubleKey = "trouble"
 )
 
-// imageBytes is more than the name of any image that a node can run. The API server accepts longer ones.
+// imageBytes limits cached image names. No node can run an image with a longer name.
 const imageBytes = 512
 
 func leanPod(p *corev1.Pod) {

@@ -20,7 +20,7 @@ import (
 const watchLimit = 10 * time.Minute
 
 // Watched is a client for the few objects that the operator and the webhook check every few seconds, such
-// as their keys. It reads an object again only after a watch has reported a change, or has ended.
+// as the certificate. It reads an object again only after a watch has reported a change, or has ended.
 //
 // An informer cannot do this: it needs the right to list, and it keeps answering after its watch has failed.
 type Watched struct {

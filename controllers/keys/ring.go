@@ -77,16 +77,16 @@ func (r *Ring) Load(ctx context.Context) error {
 		case !apierrors.IsNotFound(err):
 			return err
 		}
-		if err := r.found(ctx); err != nil && !apierrors.IsAlreadyExists(err) {
+		if err := r.createFirst(ctx); err != nil && !apierrors.IsAlreadyExists(err) {
 			return err
 		}
 	}
 	return fmt.Errorf("ConfigMap %s/%s keeps disappearing", r.Namespace, ConfigMapName)
 }
 
-// found creates the list of trusted keys with the first key. If the Secret already has a key, it
+// createFirst creates the list of trusted keys with the first key. If the Secret already has a key, it
 // uses that one, because only the operator can write the Secret.
-func (r *Ring) found(ctx context.Context) error {
+func (r *Ring) createFirst(ctx context.Context) error {
 	private, err := readPrivate(ctx, r.Client, r.Namespace, slots[0])
 	if errors.Is(err, errNoKey) {
 		private, err = createPrivate(ctx, r.Client, r.Namespace, slots[0])

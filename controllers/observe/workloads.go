@@ -86,7 +86,7 @@ func (o *Observer) workload(ctx context.Context, rel *v1alpha1.Release, color v1
 		d, _, err = o.deployment(ctx, key, w)
 	} else if err == nil {
 		fill(w, d)
-		// Without a hash, it is no revision that was approved.
+		// An empty hash matches no approved revision.
 		w.TemplateHash, _ = o.Memory.hash("Deployment", d, func() (string, error) { return digest.TemplateHash(w.Template) })
 	}
 	if apierrors.IsNotFound(err) {

@@ -13,10 +13,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"k8s.io/utils/lru"
 	"sync/atomic"
 
 	"github.com/secure-systems-lab/go-securesystemslib/dsse"
+	"k8s.io/utils/lru"
 )
 
 // KeyID returns the ID of a public key in envelopes. It is the first 16 hex digits of the key's
@@ -140,6 +140,7 @@ func (k verifyingKey) Verify(_ context.Context, data, sig []byte) error {
 	if _, known := valid.Get(entry); known {
 		return nil
 	}
+	//guard:i6
 	if len(k) != ed25519.PublicKeySize || !ed25519.Verify(ed25519.PublicKey(k), data, sig) {
 		return errors.New("wrong signature")
 	}

@@ -97,7 +97,7 @@ func (c *candidate) pick() {
 		return
 	}
 	if c.status == nil || c.status.Revision != c.Revision {
-		c.succeed()
+		c.supersede()
 		c.note(false, NoticeCandidateDetected, sentences(fmt.Sprintf("The operator prepares revision %d in %s", c.status.Sequence, c.status.Color), c.irreversibleWarning()))
 		return
 	}
@@ -145,9 +145,9 @@ func (c *candidate) fresh(color v1alpha1.Color) *v1alpha1.CandidateStatus {
 	return next
 }
 
-// succeed replaces a candidate that was not promoted, if there is one. Its authors, known or not, are
+// supersede replaces a candidate that was not promoted, if there is one. Its authors, known or not, are
 // authors of the next candidate as well, because that contains their changes.
-func (c *candidate) succeed() {
+func (c *candidate) supersede() {
 	next := c.fresh(c.idle())
 	if c.status != nil {
 		next.Authors = allAuthors(next.Authors, c.status.Authors)
@@ -179,7 +179,7 @@ func (c *candidate) refreshDigest() {
 		c.sequence++
 		st.Sequence, st.ReadyTime, st.TestTime = c.sequence, nil, nil
 		st.VotesEndedBy = votesEndedBy(st.Policies, policies)
-		c.note(true, NoticeCandidateDetected, "The candidate needs new approvals, because "+st.VotesEndedBy+" changed that approvals cover")
+		c.note(true, NoticeCandidateDetected, "The candidate needs new approvals, because "+st.VotesEndedBy+" changed")
 		policies = approval.Requirements(c.Policies)
 		d, err = c.contentDigest(st.Sequence, w, policies, adopted)
 	}
@@ -249,7 +249,7 @@ func (c *candidate) retry() {
 	if by == "" {
 		return
 	}
-	c.succeed()
+	c.supersede()
 	c.status.TemplateHash = was.TemplateHash // detects changes to the Deployment since then
 	c.status.Images = was.Images
 	c.note(false, NoticeCandidateRetried, fmt.Sprintf("%s requested a retry of revision %d. It is now revision %d and needs new approvals", by, was.Sequence, c.status.Sequence))

@@ -92,14 +92,14 @@ func TestRequestingARollback(t *testing.T) {
 		if p.serving.rollbackRequested() {
 			return "started"
 		}
-		return faultSays(&p.serving.stage, "no ready Pod", "no longer has")
+		return faultSays(&p.serving.stage, "no ready Pod", "of another revision", "no longer has")
 	}
 	testAnswer(t, all(withPrevious, requested(v1alpha1.RollbackAnnotation, "d1")), ask, []row{
 		{"the target is healthy", asIs, "started, switch Rollback green, event RollbackStarted"},
 		{"no active revision", noActive, noEffect},
 		{"no previous revision", noPrevious, noEffect},
 		{"the target is down", greenDown, "no ready Pod, alarm RollbackImpossible"},
-		{"the target has a Pod of another revision", otherPodInGreen, "no ready Pod, alarm RollbackImpossible"},
+		{"the target has a Pod of another revision", otherPodInGreen, "of another revision, alarm RollbackImpossible"},
 		{"the target is changed", greenChanged, "no longer has, alarm RollbackImpossible"},
 		{"the target is terminating", greenTerminating, "no longer has, alarm RollbackImpossible"},
 		{"the target is foreign", greenForeign, "no longer has, alarm RollbackImpossible"},

@@ -268,7 +268,7 @@ func (t *traffic) cancel(sw *v1alpha1.SwitchStatus) {
 	sw.CancelTime = t.microNow()
 	sw.Message = "The switch was interrupted before any traffic moved. The operator checks everything again"
 	if t.Refused != "" {
-		sw.Message = clip("The API server refused the switch: "+t.Refused, 1024)
+		sw.Message = clip("No traffic moved. The API server last refused this write: "+t.Refused, 1024)
 	}
 	t.note(true, NoticeSwitchCanceled, sw.Message)
 	deleted := func(ref v1alpha1.ServiceRef) bool {

@@ -63,7 +63,7 @@ func (p *plugin) all(ctx context.Context, s *Session) error {
 	if err := s.Client.List(ctx, &list, client.InNamespace(s.Namespace)); err != nil {
 		return s.explain(err, "list", "releases")
 	}
-	releases := slices.DeleteFunc(list.Items, func(r v1alpha1.Release) bool { return r.Namespace == selftest.Namespace })
+	releases := slices.DeleteFunc(list.Items, func(r v1alpha1.Release) bool { return s.Namespace == "" && r.Namespace == selftest.Namespace })
 	return p.print(show.OverviewOf(s.Namespace, releases))
 }
 

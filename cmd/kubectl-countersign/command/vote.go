@@ -18,6 +18,7 @@ import (
 	"github.com/countersign/countersign/controllers/digest"
 	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/api/meta"
 )
 
 type decision struct {
@@ -113,7 +114,8 @@ func expired(rel *v1alpha1.Release, slot, value string) bool {
 func votable(rel *v1alpha1.Release) (string, error) {
 	c := rel.Status.Candidate
 	switch {
-	case c == nil && rel.Status.Previous != nil:
+	case c == nil && rel.Status.Previous != nil && rel.Status.ObservedGeneration == rel.Generation &&
+		meta.IsStatusConditionTrue(rel.Status.Conditions, v1alpha1.ConditionReleased):
 		return "", fmt.Errorf("Release %s has no candidate to vote on, because its newest revision is already promoted\nTo undo that: %s",
 			rel.Name, show.Line(rel, "rollback"))
 	case c == nil:
