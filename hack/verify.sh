@@ -2,7 +2,7 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# Checks formatting, the English of the docs, and that all generated files are up to date.
+# Checks formatting, the English of docs, messages and comments, and that all generated files are up to date.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -20,6 +20,10 @@ for module in hack/celcost hack/chart; do # the linter does not enter modules of
 done
 go -C hack/prose tool vale --config=.vale.ini --output=line ../../{README,SECURITY,ARCHITECTURE,CONTRIBUTING}.md ../../docs ||
   { echo 'these sentences are hard to read; see CONTRIBUTING.md, "Write plain English"'; exit 1; }
+git ls-files '*.go' | grep -vE '^hack/|_test.go$|zz_generated' | sed 's|^|../../|' | xargs go -C hack/prose run . >"$aside/go.md"
+go -C hack/prose tool vale --config=.vale.ini --output=line "$aside/go.md" | while IFS=: read -r _ line _ _ message; do
+  echo "$(sed -n "$((line - 2))p" "$aside/go.md") $message" # the Go file and its line
+done
 go mod tidy -diff || { echo 'go.mod is not tidy; run: go mod tidy'; exit 1; }
 
 go tool controller-gen crd:generateEmbeddedObjectMeta=true paths=./api/... output:crd:dir="$aside/crd"

@@ -70,7 +70,7 @@ func (w *Webhook) signReview(ctx context.Context, r *review, slot, value string)
 	case len(r.was.Status.Reviews) == 0:
 		return "", "", refuse("NoReview", "You cannot review a break-glass of Release %s, because none waits for a review.", r.now.Name)
 	case pending == nil:
-		return "", "", refuse("Digest", "You cannot review this digest, because no break-glass with it waits for a review.\nReview the first that waits: %s", r.assign(v1alpha1.ReviewPrefix+slot, r.reviewUsage()))
+		return "", "", refuse("Digest", "You cannot review this digest, because no break-glass for this digest waits for a review.\nReview the first that waits: %s", r.assign(v1alpha1.ReviewPrefix+slot, r.reviewUsage()))
 	}
 	policies, err := w.policies(ctx, r)
 	if err != nil {

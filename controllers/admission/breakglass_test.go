@@ -185,7 +185,7 @@ func TestReviews(t *testing.T) {
 		"OnCall":       by(write{by: person("sam@corp", onCallGroup)}, "sec/61: people on call need a rule to review it", cast, "Ineligible", "no rule names sam@corp"),
 		"Impersonated": by(write{by: with("", qa, "oidc:qa")}, "sec/61: impersonated users are refused", cast, "Credential", "You cannot review a break-glass", "--as"),
 		"Bot":          by(write{by: person(bot, "oidc:qa")}, "sec/61: programs cannot review it", cast, "Bot"),
-		"OtherDigest":  by(qaToo(qa), "no promotion with this digest waits for a review", set(seen+"bob", candidate), "Digest", "no break-glass with it waits for a review", reviewRun+"bob="+another),
+		"OtherDigest":  by(qaToo(qa), "no promotion with this digest waits for a review", set(seen+"bob", candidate), "Digest", "no break-glass for this digest waits for a review", reviewRun+"bob="+another),
 		"WithContent":  by(qaToo(qa), "a change of the spec in the same request is refused", both(cast, image("shop:2")), "WithChange"),
 		"ReceiptAlone": by(qaToo(qa), "sec/61: a forged receipt is refused", set(seenStamp+"bob", "v1 "+qa+" "+another+" x"), "Receipt", "To review a break-glass, run: "+reviewRun),
 	}

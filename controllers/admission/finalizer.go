@@ -10,7 +10,7 @@ import (
 	"gomodules.xyz/jsonpatch/v2"
 )
 
-// keepFinalizer restores the operator's finalizer if somebody else removes it. A kubectl replace
+// keepFinalizer restores the operator's finalizer if another user removes it. A kubectl replace
 // with a manifest that does not have the finalizer must neither fail nor remove it. The operator
 // removes it after the cleanup.
 //

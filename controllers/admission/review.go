@@ -174,7 +174,7 @@ func (r *review) owner(slot string) string { return r.ownerIn(v1alpha1.ReceiptPr
 // ownerIn does the same as owner for receipts with another prefix.
 func (r *review) ownerIn(receipts, slot string) string { return ownerOf(r.before(receipts + slot)) }
 
-// nobody is the owner of a slot with an unreadable receipt. It is not a valid username.
+// nobody stands for the owner of a slot with an unreadable receipt. It is not a valid username.
 const nobody = "an unknown user"
 
 func ownerOf(receiptText string, has bool) string {

@@ -64,7 +64,7 @@ var votes = []string{
 	v1alpha1.RollbackAnnotation, v1alpha1.AbortAnnotation, v1alpha1.RetryAnnotation, v1alpha1.RestartAnnotation,
 }
 
-// changesOnlyVotes reports whether a request changes nothing but votes and requests.
+// changesOnlyVotes reports whether a request changes only votes and requests.
 func changesOnlyVotes(was, now outline) bool {
 	others := func(annotations map[string]string) map[string]string {
 		annotations = maps.Clone(annotations)

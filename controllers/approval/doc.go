@@ -16,5 +16,5 @@
 //
 // The reconciler, the admission webhook and the kubectl plugin all call this package, so they
 // always agree. Its functions read no clock and no API object. The order of policies, rules and
-// votes does not matter. Empty or missing input never leads to an approval.
+// votes does not matter. Empty or missing input never causes an approval.
 package approval

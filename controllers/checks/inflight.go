@@ -18,7 +18,7 @@ const maxRequests = 64
 
 // inFlight shares the requests fairly among namespaces. A Pod that does not answer keeps its
 // request until the timeout. So if a namespace has fewer requests than another, it does not
-// wait: inFlight interrupts the latest request of the namespace with the most requests, and
+// wait. Instead, inFlight interrupts the latest request of the namespace with the most requests, and
 // repeats it later. Checks of active revisions come first, because they cause rollbacks.
 type inFlight struct {
 	mu       sync.Mutex

@@ -131,8 +131,8 @@ func IsCopyName(release, name string) bool {
 	return false
 }
 
-// copySuffix ends the name of every copy. The policy config-guard lets nobody else use such a name: a
-// kubelet never reads an immutable object again while a Pod on the node uses an object with its name.
+// copySuffix ends the name of every copy. The policy config-guard lets nobody else use such a name.
+// A kubelet never reads an immutable object again while a Pod on the node uses an object with its name.
 const copySuffix = ".countersign-copy"
 
 // CopyName returns the name of a copy. It depends on the data, so changed data gets a new copy.

@@ -33,7 +33,7 @@ const tendEvery = 15 * time.Second
 const attempts = 10
 
 // Ring creates and rotates the keys, and loads them into the operator's verifier. After the first
-// load, it trusts only the keys in its memory. If somebody else changes the ConfigMap, the operator
+// load, it trusts only the keys in its memory. If another user changes the ConfigMap, the operator
 // trusts no other keys, but it stops all promotions.
 type Ring struct {
 	// Client reads from the API server and writes to it.
@@ -154,7 +154,7 @@ func (r *Ring) Start(ctx context.Context) error {
 	return nil
 }
 
-// Check is a health check. It fails if the keys are not loaded or somebody else changed them.
+// Check is a health check. It fails if the keys are not loaded or another user changed them.
 func (r *Ring) Check(*http.Request) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -164,7 +164,7 @@ func (r *Ring) Check(*http.Request) error {
 	return r.fault
 }
 
-// Try checks whether somebody else changed the ConfigMap.
+// Try checks whether another user changed the ConfigMap.
 func (r *Ring) Try(ctx context.Context) error {
 	r.mu.Lock()
 	set := r.set

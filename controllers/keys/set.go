@@ -46,7 +46,7 @@ const (
 
 	// entry is the name of the list of keys in the ConfigMap's data.
 	entry = "keys.json"
-	// limit is how many keys the list has. If a key is no longer in the list, rejections with it
+	// limit is how many keys the list has. If a key is no longer in the list, its rejections
 	// are invalid, too.
 	limit = 16
 )

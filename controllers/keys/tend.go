@@ -14,8 +14,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 )
 
-// ErrForeign means that somebody else changed the ConfigMap.
-var ErrForeign = errors.New("somebody else changed it")
+// ErrForeign means that another user changed the ConfigMap.
+var ErrForeign = errors.New("another user changed it")
 
 // tend maintains the keys. It restores a deleted ConfigMap, performs requested rotations, and
 // replaces keys that are too old or missing.

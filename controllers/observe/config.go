@@ -82,7 +82,7 @@ func (o *Observer) withHashes(changes []configcopy.Change, rel *v1alpha1.Release
 func (o *Observer) found(ctx context.Context, namespace string, source configcopy.Source) (configcopy.Found, []configcopy.Change, error) {
 	ref := source.ConfigRef
 	if problems := content.IsPathSegmentName(ref.Name); len(problems) > 0 {
-		return configcopy.Found{Denied: "its name " + problems[0]}, nil, nil // it would lead to another object
+		return configcopy.Found{Denied: "its name " + problems[0]}, nil, nil // it would name another object
 	}
 	m, err := o.metadata(ctx, namespace, ref)
 	var contents Contents

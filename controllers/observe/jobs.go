@@ -20,7 +20,7 @@ import (
 )
 
 // jobs reads the Jobs of checks. If the status names a Job that is not in the cache, it asks the
-// API server: the cache can be late, and has only Jobs with the Release's label.
+// API server. The cache can be late, and has only Jobs with the Release's label.
 //
 //guard:i8
 func (o *Observer) jobs(ctx context.Context, s *rollout.World, pods []corev1.Pod) error {

@@ -161,7 +161,7 @@ func get(ctx context.Context, reader client.Reader, namespace, name string) (*co
 }
 
 // selectedColor returns the color that a selector selects. unrouted is true if the operator made the
-// Service select no Pods. For a selector from somebody else, it returns neither.
+// Service select no Pods. For a selector from another user, it returns neither.
 func selectedColor(release string, selector map[string]string) (color v1alpha1.Color, unrouted bool) {
 	if len(selector) != 2 || selector[v1alpha1.ReleaseLabel] != release {
 		return "", false

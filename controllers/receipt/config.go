@@ -50,7 +50,7 @@ func (s *Signer) AddConfigAuthors(ctx context.Context, annotation, user string, 
 	return strings.Join(entries[:min(len(entries), maxChanges)], ","), err
 }
 
-// ConfigChanges returns the recorded changes that led to the current data of an object, the oldest
+// ConfigChanges returns the recorded changes that produced the current data of an object, the oldest
 // first. The author of the first one is unknown, unless it created the object.
 //
 // Everybody who can connect to the webhook can get a signed entry. So the admission policy

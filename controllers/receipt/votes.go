@@ -149,7 +149,7 @@ func KnownAuthors(rel *v1alpha1.Release, revision, cluster string, v *Verifier) 
 func authors(rel *v1alpha1.Release, revision, cluster string, v *Verifier) (got Authors, err error) {
 	text, ok := rel.Annotations[v1alpha1.AuthorsAnnotation]
 	if !ok {
-		return got, fmt.Errorf("nobody is recorded as the author of this revision")
+		return got, fmt.Errorf("there is no record of the author of this revision")
 	}
 	names, err := ParseAuthors(text)
 	if err != nil {

@@ -105,8 +105,8 @@ func (a *serving) adoptedServes() bool {
 }
 
 // copyAdopted runs a copy of the adopted Deployment in the color that the candidate does
-// not use. The first promotion is rolled back to this copy, and not to the Deployment:
-// anybody can start a Pod with the labels that the Services selected before, but only the
+// not use. The first promotion is rolled back to this copy, and not to the Deployment.
+// Anybody can start a Pod with the labels that the Services selected before, but only the
 // operator writes the labels of a color.
 //
 //guard:i1
@@ -216,7 +216,7 @@ func (a *serving) scaleDownAdopted() {
 	}
 	w := a.AdoptedDeployment
 	switch {
-	case !w.Exists || w.Foreign || w.Replicas == 0: // it may be of another Release by now
+	case !w.Exists || w.Foreign || w.Replicas == 0: // another Release may own it now
 		o.DrainTime, o.UsedBy = a.nowPtr(), ""
 		a.note(false, NoticeAdoptedScaledDown, fmt.Sprintf("The adopted Deployment %s is scaled to zero, and the operator no longer manages it. Delete it when you no longer need it", o.Name))
 	case len(w.UsedBy) > 0:

@@ -328,7 +328,7 @@ func (c *candidate) deploy(w Workload) {
 
 // changedBeforeDigest detects that somebody changed the Deployment before its digest was computed. Then
 // the recorded template does not follow from the spec, and restoring the Deployment does not
-// lead to it. The restored Deployment becomes a new candidate, which needs new votes.
+// produce it. The restored Deployment becomes a new candidate, which needs new votes.
 //
 //guard:i1
 func (c *candidate) changedBeforeDigest(w Workload) bool {

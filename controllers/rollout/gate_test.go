@@ -45,7 +45,7 @@ func TestHoldback(t *testing.T) {
 		"D08 the preview leads to others, too": {after: func(w *world) { w.services["shop-preview"].others = 1 }, waiting: "preview"},
 		"no policy":                            {after: func(w *world) { w.policies = nil }, waiting: "no ApprovalPolicy with rules covers the namespace"},
 		"authors not known": {after: func(w *world) {
-			w.authors = rollout.Authors{Why: "nobody is recorded as the author of the content"}
+			w.authors = rollout.Authors{Why: "there is no record of the author of the content"}
 		}, waiting: "it is unknown who changed this release"},
 		"it is paused":                {before: func(w *world) {}, after: func(w *world) { w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true }) }, waiting: "spec.paused"},
 		"the gate is frozen":          {after: func(w *world) { w.frozen = "a guard is gone" }, waiting: "GateBroken"},

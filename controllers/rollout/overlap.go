@@ -16,7 +16,7 @@ import (
 // overlapSeconds only the target. Both colors run promoted revisions.
 
 // overlap is how many seconds a switch takes between these steps. It is 0 if the colors do not
-// change, if the Services already select both, or if the previous color has no ready Pod or somebody
+// change, or if the Services already select both. It is also 0 if the previous color has no ready Pod or somebody
 // changed its Deployment.
 //
 //guard:i4

@@ -71,7 +71,7 @@ func (t *traffic) takeOwnership(adopted *v1alpha1.AdoptedStatus) {
 		case !rightly && caught && serves:
 			t.wake(t.Now.Add(unwatched))
 			t.block(v1alpha1.ReasonSelectorConflict, fmt.Sprintf(
-				"The selector of Service %s matches the Pods of the candidate, which nobody has approved yet. %s", svc.Name, t.selectorAdvice(svc)))
+				"The selector of Service %s matches the Pods of the candidate, which is not approved yet. %s", svc.Name, t.selectorAdvice(svc)))
 		case svc.Owner == "" && (!svc.Listed || svc.ForeignEndpoints != ""): // later
 		case rightly, !caught && len(svc.Selector) > 0:
 			if svc.Owner == "" {

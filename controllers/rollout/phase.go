@@ -77,7 +77,7 @@ func (p *plan) stuck() bool {
 	return p.traffic.moving() == nil && p.Workload(p.st.Switch.To.Color).Ready == 0
 }
 
-// waitingFor is a short phrase for the column WAITING-FOR. What to do about it is in the
+// waitingFor is a short phrase for the column WAITING-FOR. The next step is in the
 // conditions.
 func (p *plan) waitingFor() string {
 	c := p.st.Candidate

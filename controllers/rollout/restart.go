@@ -20,7 +20,7 @@ func (a *serving) restart() {
 		return
 	}
 	w := a.Workload(now.Color)
-	// A restart does not begin before the endpoints follow a switch. One that has begun
+	// A restart does not begin before the endpoints follow a switch. A running restart
 	// continues: if no Pod becomes ready, the endpoints never follow, and people must know.
 	if r := a.requestedRestart(&now.Content); r != nil && a.traffic.settled() && (!w.Exists || a.unchanged(now.Content)) {
 		now.Restart = r

@@ -15,7 +15,7 @@ func (s *World) reviewCommand(digest string) string {
 	return s.annotate(v1alpha1.ReviewPrefix + "YOUR-NAME=" + digest)
 }
 
-// recordBreakGlass records who used break-glass, and that somebody else has to review it.
+// recordBreakGlass records who used break-glass, and that another user has to review it.
 //
 //guard:i1
 func (t *traffic) recordBreakGlass(sw *v1alpha1.SwitchStatus, g *approval.BreakGlassRequest) {

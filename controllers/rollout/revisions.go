@@ -190,7 +190,7 @@ func (a *serving) restore(record RevisionRecord, by string, hindrance func(strin
 const lastTime = 30 * time.Second
 
 // endOthers reports whether Pods in the color of a rollback still run something else. Their template says
-// how long they may take to end, and nobody has to approve a candidate before its Pods start. So after 30
+// how long they may take to end, and a candidate needs no approval before its Pods start. So after 30
 // seconds, the operator deletes them without waiting for their nodes. They then get no more traffic, and do
 // not use up a quota.
 //

@@ -86,7 +86,7 @@ func (a *serving) forgetDeleted() {
 }
 
 // rollbackServices are the Services that a rollback moves: those of the active revision. Another Service of
-// the target was deleted since, and may belong to somebody else now.
+// the target was deleted since, and may belong to another user now.
 //
 //guard:i1
 func (a *serving) rollbackServices(target []v1alpha1.ServiceRef) []v1alpha1.ServiceRef {
@@ -126,7 +126,7 @@ func (a *serving) rolledBack(sw *v1alpha1.SwitchStatus) {
 }
 
 // forgetLater removes the failed revision from the history, and all others that were promoted after the
-// target of a rollback. Otherwise a later rollback could lead to them without approval. The spec can
+// target of a rollback. Otherwise a later rollback could restore them without approval. The spec can
 // still contain their changes, so their authors become authors of the next candidate.
 //
 //guard:i1

@@ -31,7 +31,7 @@ type traffic struct {
 	landed *v1alpha1.SwitchStatus
 	// next is the switch to start at the end of this decision, or nil.
 	next *move
-	// enters is the color that the next switch leads to for the first time since its Pods were
+	// enters is the color that the next switch selects for the first time since its Pods were
 	// replaced, or empty.
 	enters v1alpha1.Color
 	// later has the writes that neither traffic nor the active revision waits for. People can make the API

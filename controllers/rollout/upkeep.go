@@ -13,7 +13,7 @@ import (
 	"github.com/countersign/countersign/controllers/approval"
 )
 
-// upkeep is the stage for everything that neither moves traffic nor changes what runs: copies of
+// upkeep is the stage for everything that neither moves traffic nor changes a Deployment: copies of
 // ConfigMaps and Secrets, records, Jobs, disruption budgets and old annotations.
 type upkeep struct {
 	stage

@@ -74,7 +74,7 @@ type Tester struct {
 	Manifests *Manifests
 	// Verifier verifies receipts.
 	Verifier *receipt.Verifier
-	// Keys returns an error if somebody else has replaced the trusted keys.
+	// Keys returns an error if another user has replaced the trusted keys.
 	Keys func(context.Context) error
 	// Cluster is the ID of the cluster. SystemNamespace and OperatorUser belong to the operator.
 	Cluster, SystemNamespace, OperatorUser string

@@ -71,7 +71,7 @@ func (s *shop) review(t *testing.T, digest string) {
 	refused(t, "the user of break-glass", sees("erin", digest), email("erin"))
 	refused(t, "the author of the revision", sees("dev", digest), email("dev"))
 	refused(t, "a person without rights to review", sees("mallory", digest), email("mallory"))
-	refused(t, "a review of another revision", sees("alice", next), "no break-glass with it waits for a review")
+	refused(t, "a review of another revision", sees("alice", next), "no break-glass for this digest waits for a review")
 	if err := sees("alice", digest); err != nil {
 		t.Fatalf("alice reviews: %v", err)
 	}
