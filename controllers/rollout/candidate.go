@@ -457,7 +457,7 @@ func (s *World) because(c v1alpha1.Color) string {
 
 // tryAgain says how to continue after a rollback. The operator never promotes the same
 // revision again, but another annotation is enough to make a new one.
-const tryAgain = "To try again, apply a fixed template, or the same one with a new annotation"
+const tryAgain = "To try again, apply a fixed template, or add an annotation to spec.template"
 
 // howToRetry says how to continue after a candidate was halted before it had any traffic. It has no command
 // if the message already has one about a Job.

@@ -20,6 +20,7 @@ import (
 	"github.com/countersign/countersign/controllers/digest"
 	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/secure-systems-lab/go-securesystemslib/dsse"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
@@ -339,5 +340,20 @@ func TestExplainOffersBreakGlass(t *testing.T) {
 		if text := ExplanationOf(&w).Text(Style{}); strings.Contains(text, "kubectl countersign break-glass shop -n prod --ticket") != want {
 			t.Errorf("%s reads %s", user, text)
 		}
+	}
+}
+
+// A candidate that waits for an observation has no Pods, although its color has.
+func TestQueuedCandidate(t *testing.T) {
+	w := &World{Deployments: map[v1alpha1.Color]*appsv1.Deployment{v1alpha1.Green: {}}}
+	st := &w.Release.Status
+	st.Active = &v1alpha1.ActiveStatus{Content: v1alpha1.Content{Color: v1alpha1.Blue, Digest: "sha256:2", ObservationSeconds: 600}}
+	st.Active.StartTime.Time = time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)
+	st.Previous = &v1alpha1.PreviousStatus{Content: v1alpha1.Content{Color: v1alpha1.Green}}
+	st.Candidate = &v1alpha1.CandidateStatus{Color: v1alpha1.Green}
+	w.Release.Annotations = map[string]string{v1alpha1.RollbackAnnotation: st.Active.RollbackRequest()}
+	text := StatusOf(w).Text(Style{})
+	if strings.Count(text, "Pods ready") != 1 || !strings.Contains(text, "12:10:00") || !strings.Contains(text, "requested a rollback") {
+		t.Errorf("it prints\n%s", text)
 	}
 }

@@ -4,9 +4,11 @@
 package show
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -75,6 +77,7 @@ func StatusOf(w *World) Status {
 		s.Observed = clock(a.CompletionTime.Time)
 	}
 	s.Because, s.Wrong = because(&w.Release)
+	s.Notes = append(s.Notes, pending(&w.Release)...)
 	for _, r := range st.Reviews {
 		s.Notes = append(s.Notes, Review(r))
 	}
@@ -84,6 +87,23 @@ func StatusOf(w *World) Status {
 		}
 	}
 	return s
+}
+
+// pending describes a rollback that has not happened yet, and a candidate that waits for an observation.
+func pending(rel *v1alpha1.Release) (notes []string) {
+	st, a := &rel.Status, rel.Status.Active
+	if a == nil || st.Previous == nil {
+		return nil
+	}
+	if rel.Annotations[v1alpha1.RollbackAnnotation] == a.RollbackRequest() {
+		by := cmp.Or(rel.Annotations[v1alpha1.RollbackAnnotation+v1alpha1.RequesterSuffix], "Somebody")
+		notes = append(notes, by+" requested a rollback. The operator has not finished it yet")
+	}
+	if a.CompletionTime == nil && st.Candidate != nil {
+		end := a.StartTime.Add(time.Duration(a.ObservationSeconds) * time.Second)
+		notes = append(notes, "The candidate starts after the observation, at "+clock(end)+" at the earliest. After a rollback, it starts at once")
+	}
+	return notes
 }
 
 // Review describes a use of break-glass that needs a review.
@@ -113,12 +133,17 @@ func (w *World) colors() (all []Color) {
 	}
 	if c := st.Candidate; c != nil {
 		about := "since " + clock(c.StartTime.Time)
+		queued := st.Previous != nil && st.Previous.Color == c.Color
 		if c.Halted != nil {
 			about = fmt.Sprintf("halted at %s (%s)", clock(c.Halted.Time.Time), c.Halted.Reason)
-		} else if st.Previous != nil && st.Previous.Color == c.Color {
+		} else if queued {
 			about += ", starts when " + string(c.Color) + " is no longer needed for a rollback"
 		}
-		all = append(all, w.color(RoleCandidate, c.Color, c.Digest, c.Sequence, c.Authors, about))
+		candidate := w.color(RoleCandidate, c.Color, c.Digest, c.Sequence, c.Authors, about)
+		if queued { // the Pods of its color run the previous revision
+			candidate.Ready, candidate.Replicas, candidate.Services = nil, nil, nil
+		}
+		all = append(all, candidate)
 	}
 	if st.Active != nil && len(all) == 1 {
 		all = append(all, w.color(RoleIdle, st.Active.Color.Other(), "", 0, nil, ""))

@@ -114,7 +114,7 @@ status:
     digest: sha256:fd5f464e046a016729b14407d67bdd034eec1983d6465329cc6886fbd5ba5619
     halted:
       time: "2026-11-28T22:58:38Z"
-      message: dev@example.com requested a rollback. To try again, apply a fixed template, or the same one with a new annotation
+      message: dev@example.com requested a rollback. To try again, apply a fixed template, or add an annotation to spec.template
       reason: RolledBack
     observedGeneration: 4
     policies: '[{"name":"shop","rules":[{"name":"qa","requiredApprovals":1,"groups":["qa"],"canVeto":false},{"name":"security","requiredApprovals":1,"groups":["security"],"canVeto":true}],"minDistinctApprovers":0,"validFor":"86400000000000"}]'
@@ -124,13 +124,13 @@ status:
     templateHash: sha256:98a4599b964c1c6ebc293ef1895e110b87dc9731e8f1322302c9178c0df87d48
   conditions:
   - lastTransitionTime: "2026-11-28T22:58:38Z"
-    message: dev@example.com requested a rollback. To try again, apply a fixed template, or the same one with a new annotation
+    message: dev@example.com requested a rollback. To try again, apply a fixed template, or add an annotation to spec.template
     observedGeneration: 4
     reason: RolledBack
     status: "False"
     type: Ready
   - lastTransitionTime: "2026-11-28T22:58:38Z"
-    message: dev@example.com requested a rollback. To try again, apply a fixed template, or the same one with a new annotation
+    message: dev@example.com requested a rollback. To try again, apply a fixed template, or add an annotation to spec.template
     observedGeneration: 4
     reason: RolledBack
     status: "False"
@@ -142,7 +142,7 @@ status:
     status: "True"
     type: Available
   - lastTransitionTime: "2026-11-28T22:58:38Z"
-    message: dev@example.com requested a rollback. To try again, apply a fixed template, or the same one with a new annotation
+    message: dev@example.com requested a rollback. To try again, apply a fixed template, or add an annotation to spec.template
     observedGeneration: 4
     reason: RolledBack
     status: "False"
@@ -172,7 +172,7 @@ status:
     status: "True"
     type: Verified
   - lastTransitionTime: "2026-11-28T22:58:38Z"
-    message: dev@example.com requested a rollback. To try again, apply a fixed template, or the same one with a new annotation
+    message: dev@example.com requested a rollback. To try again, apply a fixed template, or add an annotation to spec.template
     observedGeneration: 4
     reason: RolledBack
     status: "True"

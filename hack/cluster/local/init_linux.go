@@ -21,7 +21,6 @@ func Init(name string) error {
 	child := exec.Command("/proc/self/exe", "--name", name, "supervise")
 	child.Path, _ = os.Executable() // /proc still belongs to this machine and does not know this PID namespace
 	child.Args[0] = child.Path
-	child.Dir = "/"
 	child.Stdout, child.Stderr = os.Stdout, os.Stderr
 	child.ExtraFiles = []*os.File{report}
 	if err := child.Start(); err != nil {
