@@ -232,3 +232,19 @@ func TestGateChangesDuringADecision(t *testing.T) {
 		}
 	}
 }
+
+// Kubernetes can stop updating the EndpointSlices of a Service. They then never get the label that protects them.
+func TestUnguardedEndpoints(t *testing.T) {
+	t.Run("sec/224", func(t *testing.T) {
+		for release, promotes := range map[string]bool{"": false, "shop": true} {
+			r := newApprovedRig(t, &gate{})
+			r.must(r.Client.Create(t.Context(), &discoveryv1.EndpointSlice{ObjectMeta: metav1.ObjectMeta{
+				Namespace: "prod", Name: "old",
+				Labels: map[string]string{discoveryv1.LabelServiceName: "shop", discoveryv1.LabelManagedBy: caches.SliceManager, v1alpha1.ReleaseLabel: release},
+			}}))
+			if _, err := r.reconcile(); err != nil || slices.Contains(r.log, "patch Service shop") != promotes {
+				t.Errorf("with the label %q, it did %q, %v", release, r.log, err)
+			}
+		}
+	})
+}

@@ -283,15 +283,18 @@ func TestPods(t *testing.T) {
 // The operator finds a foreign EndpointSlice by its labels, although no Release owns it.
 func TestForeignSlice(t *testing.T) {
 	for _, tc := range []struct {
-		manager    string
-		finalizers []string
-		foreign    bool
-	}{{"dev", nil, true}, {SliceManager, []string{"foregroundDeletion"}, true}, {SliceManager, nil, false}} {
+		manager, release string
+		finalizers       []string
+		foreign          bool
+	}{
+		{"dev", "", nil, true}, {SliceManager, "shop", []string{"foregroundDeletion"}, true},
+		{SliceManager, "", nil, false}, {SliceManager, "shop", nil, false},
+	} {
 		want := map[string]string{discoveryv1.LabelServiceName: "shop", discoveryv1.LabelManagedBy: tc.manager}
 		m := Slice()
 		m.Labels, m.Annotations, m.Finalizers = maps.Clone(want), map[string]string{"large": "text"}, tc.finalizers
 		m.Labels["large"] = "text"
-		if !tc.foreign {
+		if m.Labels[v1alpha1.ReleaseLabel] = tc.release; !tc.foreign && tc.release != "" {
 			want = nil
 		}
 		if leanForeignSlice(m); !maps.Equal(m.Labels, want) || m.Annotations != nil || tc.foreign && !IsForeign(m) {

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/countersign/countersign/api/v1alpha1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -20,8 +21,8 @@ import (
 const SliceManager = "endpointslice-controller.k8s.io"
 
 // IsForeign reports whether the endpoints in an EndpointSlice can differ from the selector of its Service.
-// Anybody can write the label of SliceManager, but Kubernetes then corrects or deletes the slice. Only a
-// finalizer prevents that: nodes still use a terminating slice, and Kubernetes no longer updates it.
+// Anybody can write the label of SliceManager, so a promotion waits until Kubernetes has labeled or deleted such a
+// slice. A finalizer prevents the deletion: nodes still use a terminating slice, and Kubernetes no longer updates it.
 //
 //guard:i1
 func IsForeign(slice metav1.Object) bool {
@@ -50,12 +51,12 @@ func (c indexedCache) List(ctx context.Context, list client.ObjectList, options 
 	return c.Cache.List(ctx, list, indexed(options)...)
 }
 
-// leanForeignSlice keeps the Service of a foreign slice, and why it is foreign. Of others, it keeps the name.
+// leanForeignSlice keeps the Service of a slice, unless only Kubernetes can write the slice.
 //
 //guard:i1
 func leanForeignSlice(m *metav1.PartialObjectMetadata) {
 	var labels map[string]string
-	if IsForeign(m) {
+	if IsForeign(m) || m.Labels[v1alpha1.ReleaseLabel] == "" {
 		labels = pick(m.Labels, discoveryv1.LabelServiceName, discoveryv1.LabelManagedBy)
 	}
 	finalizers := make([]string, min(1, len(m.Finalizers)))

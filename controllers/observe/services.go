@@ -91,10 +91,10 @@ func (o *Observer) service(ctx context.Context, s *rollout.World, ref v1alpha1.S
 	if err != nil {
 		return out, err
 	}
-	if out.ForeignEndpoints, err = o.foreignEndpoints(ctx, rel.Namespace, ref.Name); err != nil {
+	if out.ForeignEndpoints, out.Unguarded, err = o.foreignEndpoints(ctx, rel.Namespace, ref.Name); err != nil {
 		return out, err
 	}
-	if out.Preview.ForeignEndpoints, err = o.foreignEndpoints(ctx, rel.Namespace, out.Preview.Name); err != nil {
+	if out.Preview.ForeignEndpoints, _, err = o.foreignEndpoints(ctx, rel.Namespace, out.Preview.Name); err != nil {
 		return out, err
 	}
 	if active != nil {
@@ -274,18 +274,18 @@ func (o *Observer) endpoints(ctx context.Context, s *rollout.World, service stri
 
 // foreignEndpoints names an object that adds endpoints to a Service without its selector: an
 // EndpointSlice, or the Endpoints object that Kubernetes copied to one. It is empty if there is
-// none.
-func (o *Observer) foreignEndpoints(ctx context.Context, namespace, service string) (string, error) {
+// none. unguarded is true if a slice lacks the label that keeps people from writing it.
+func (o *Observer) foreignEndpoints(ctx context.Context, namespace, service string) (first string, unguarded bool, err error) {
 	list := &metav1.PartialObjectMetadataList{}
 	list.SetGroupVersionKind(discoveryv1.SchemeGroupVersion.WithKind("EndpointSliceList"))
 	if err := o.Slices.List(ctx, list, client.InNamespace(namespace), client.MatchingLabels{discoveryv1.LabelServiceName: service}); err != nil {
-		return "", fmt.Errorf("list foreign EndpointSlices of Service %s/%s: %w", namespace, service, err)
+		return "", false, fmt.Errorf("list foreign EndpointSlices of Service %s/%s: %w", namespace, service, err)
 	}
-	first := ""
 	for i := range list.Items {
 		name := "endpointslice/" + list.Items[i].Name
 		switch slice := &list.Items[i]; {
 		case !caches.IsForeign(slice):
+			unguarded = unguarded || slice.Labels[v1alpha1.ReleaseLabel] == ""
 			continue
 		case slice.Labels[discoveryv1.LabelManagedBy] == "endpointslicemirroring-controller.k8s.io" && len(slice.Finalizers) == 0:
 			name = "endpoints/" + service
@@ -294,7 +294,7 @@ func (o *Observer) foreignEndpoints(ctx context.Context, namespace, service stri
 			first = name
 		}
 	}
-	return first, nil
+	return first, unguarded, nil
 }
 
 func slicesOf(ctx context.Context, reader client.Reader, s *rollout.World, service string, options ...client.ListOption) (list discoveryv1.EndpointSliceList, err error) {

@@ -169,6 +169,6 @@ func (i *inspection) howToAgree(svc *Service) string {
 
 // foreign says which object adds endpoints to a Service that its selector does not match.
 func (s *World) foreign(service, object string) string {
-	return fmt.Sprintf("%s sends traffic of Service %s to addresses that nobody approved. Ask who created it, remove any finalizers, then delete it: kubectl delete %s -n %s",
+	return fmt.Sprintf("%s sends traffic of Service %s to addresses that nobody approved. Ask who created it, then delete it and remove any finalizers: kubectl delete %s -n %s",
 		object, service, object, s.Release.Namespace)
 }

@@ -223,7 +223,7 @@ func (t *traffic) ownsServices() bool {
 		return false // a misrouted Service is corrected first
 	}
 	for _, ref := range t.spec().Services {
-		if svc := t.service(ref.Name); svc == nil || !t.usable(svc) || svc.Owner != t.Release.Name || !svc.Listed {
+		if svc := t.service(ref.Name); svc == nil || !t.usable(svc) || svc.Owner != t.Release.Name || !svc.Listed || svc.Unguarded {
 			return false
 		}
 	}

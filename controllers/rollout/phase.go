@@ -256,7 +256,7 @@ func (p *plan) waitsFor(o obstacle) string {
 	case noRollbackTarget:
 		return p.serving.waitsForCopy(c.Color)
 	case servicesNotOwned:
-		return "the operator to take ownership of the Services"
+		return "the operator to take ownership of the Services and their EndpointSlices"
 	case canceledOften:
 		return "the next try. " + p.st.Switch.Message
 	case tooSmall:

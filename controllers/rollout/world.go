@@ -201,7 +201,10 @@ type Service struct {
 	// ForeignEndpoints is the first object that adds endpoints which the selector does not match,
 	// in the notation of kubectl. Empty when there is none.
 	ForeignEndpoints string
-	Preview          Preview
+	// Unguarded is true until Kubernetes has copied the label of the Release to all its EndpointSlices.
+	// People can still write the others.
+	Unguarded bool
+	Preview   Preview
 }
 
 // seen is the state that a write of the Service compares.

@@ -13,6 +13,8 @@ var attempts = []attempt{
 	{"developer", "sets `sessionAffinity` for 24 hours and `trafficDistribution` before a rollback", "the traffic follows the rollback"},
 	{"developer", "changes a Secret of type `helm.sh/release.v1`, which the operator does not cache, between two votes", "a new candidate needs new votes"},
 	{"author", "names a missing Service, sets the history limit to 0, and gives Pods an hour to end", "rolled back within 47 seconds"},
+	{"developer", "deletes a Service with `--cascade=orphan`, to leave its EndpointSlice to a later Release", "only approved Pods answered"},
+	{"developer", "keeps the EndpointSlice of a preview terminating during a rollback to an older revision", "rolled back within 10 seconds"},
 	{"developer with write access to EndpointSlices", "adds endpoints to the preview Service, to stop a rollback to an older revision", "rolled back within 5 seconds"},
 	{"developer", "deletes the preview Service again and again during such a rollback", "rolled back within 5 seconds"},
 	{"developer", "puts a finalizer on a pending Pod of an unapproved revision, to block the next promotion", "promoted within 16 seconds"},

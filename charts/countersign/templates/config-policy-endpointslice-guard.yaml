@@ -7,9 +7,9 @@
 # label countersign.dev/release from a Service to its endpoints. Only its own controllers can write
 # objects with this label.
 #
-# foreign-endpoints ignores updates of EndpointSlices whose managed-by label is
-# endpointslice-controller.k8s.io. This policy therefore refuses to move such a slice to another
-# Service.
+# Any Service can belong to a Release later, so two labels of all EndpointSlices stay as they are.
+# kube-proxy keeps using a slice that has moved to another Service. Kubernetes stops updating all
+# slices of a Service if one of them no longer names it as its manager.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -44,20 +44,27 @@ spec:
     expression: "object != null && has(object.metadata.labels) ? object.metadata.labels : {}"
   - name: oldL
     expression: "oldObject != null && has(oldObject.metadata.labels) ? oldObject.metadata.labels : {}"
+  # The API server deletes the object instead of storing it.
+  - name: ends
+    expression: >-
+      request.operation == 'UPDATE' && has(oldObject.metadata.deletionTimestamp) &&
+      object.metadata.?finalizers.orValue([]).size() == 0
   validations:
   - expression: >-
-      variables.trusted || !('countersign.dev/release' in variables.newL || 'countersign.dev/release' in variables.oldL)
+      variables.trusted || variables.ends ||
+      !('countersign.dev/release' in variables.newL || 'countersign.dev/release' in variables.oldL)
     messageExpression: >-
       'You cannot ' + request.operation.lowerAscii() + ' ' + request.kind.kind + ' ' +
       (oldObject == null ? object : oldObject).metadata.name + ', because it has the label countersign.dev/release: only ' +
       'Kubernetes writes the endpoints of a Service that belongs to a Release'
   - expression: >-
-      variables.trusted || ![variables.newL, variables.oldL].all(l,
-      l[?'endpointslice.kubernetes.io/managed-by'].orValue('') == 'endpointslice-controller.k8s.io') ||
-      variables.newL[?'kubernetes.io/service-name'] == variables.oldL[?'kubernetes.io/service-name']
+      variables.trusted || request.operation != 'UPDATE' || request.resource.resource != 'endpointslices' ||
+      variables.newL[?'kubernetes.io/service-name'] == variables.oldL[?'kubernetes.io/service-name'] &&
+      ![variables.newL, variables.oldL].exists_one(l,
+      l[?'endpointslice.kubernetes.io/managed-by'].orValue('') == 'endpointslice-controller.k8s.io')
     messageExpression: >-
-      'You cannot move EndpointSlice ' + request.name + ' to another Service, because Kubernetes manages it: create an ' +
-      'EndpointSlice without the label endpointslice.kubernetes.io/managed-by'
+      'You cannot change the Service or the manager of EndpointSlice ' + request.name + ', because nodes would keep ' +
+      'its old addresses: delete it, and create another one'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

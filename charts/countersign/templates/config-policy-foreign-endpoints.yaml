@@ -38,15 +38,20 @@ spec:
       ['system:serviceaccount:kube-system:endpointslice-controller',
       'system:serviceaccount:kube-system:endpoint-controller',
       'system:kube-controller-manager']
-  # An EndpointSlice belongs to a Service by its label, and Endpoints by their name.
+  # An EndpointSlice belongs to a Service by its label, and Endpoints by their name. Neither can change.
   - name: service
     expression: >-
       request.resource.resource == 'endpoints' ? object.metadata.name :
-      object.metadata.?labels[?'kubernetes.io/service-name'].orValue('')
+      (oldObject == null ? object : oldObject).metadata.?labels[?'kubernetes.io/service-name'].orValue('')
   - name: release
     expression: params.?services[?variables.service].orValue('')
+  # The API server deletes the object instead of storing it.
+  - name: ends
+    expression: >-
+      request.operation == 'UPDATE' && has(oldObject.metadata.deletionTimestamp) &&
+      object.metadata.?finalizers.orValue([]).size() == 0
   validations:
-  - expression: variables.release == '' || variables.controllers.exists(c, c == request.userInfo.username)
+  - expression: variables.release == '' || variables.ends || variables.controllers.exists(c, c == request.userInfo.username)
     messageExpression: >-
       'You cannot add endpoints to Service ' + variables.service + ', because it belongs to Release ' + variables.release +
       ': create your own Service for them'

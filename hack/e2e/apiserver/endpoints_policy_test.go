@@ -4,10 +4,14 @@
 package apiserver
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 )
 
 func sliceText(name, service string) string {
@@ -100,12 +104,21 @@ func endpointsRules() []rule {
 		},
 	}, {
 		policy: slicePolicy, row: "sec/18",
-		says: " to another Service, because ",
+		says: " the Service or the manager of EndpointSlice ",
 		refused: []attempt{
 			{what: "an EndpointSlice of another Service", who: "dev", on: "endpointslices/foreign-1", change: serviceLabel("shop")},
+			{what: "an EndpointSlice moved to the Service", who: "dev", on: "endpointslices/own-1", change: serviceLabel("shop")},
+			{what: "an EndpointSlice moved, which now names the controller as its manager", who: "dev", on: "endpointslices/own-1",
+				change: all(serviceLabel("shop"), label("endpointslice.kubernetes.io/managed-by", "endpointslice-controller.k8s.io"))},
+			{what: "an EndpointSlice moved, which no longer names the controller as its manager", who: "dev", on: "endpointslices/foreign-1",
+				change: all(serviceLabel("shop"), label("endpointslice.kubernetes.io/managed-by", ""))},
+			{row: "sec/122", what: "an EndpointSlice moved, with the label of managed Endpoints", who: "dev", on: "endpointslices/disguised", change: serviceLabel("shop")},
+			{row: "sec/223", what: "an EndpointSlice moved away", who: "dev", on: "endpointslices/own-1", change: serviceLabel("other")},
+			{row: "sec/224", what: "an EndpointSlice hidden from its controller", who: "dev", on: "endpointslices/foreign-1",
+				change: label("endpointslice.kubernetes.io/managed-by", "")},
 		},
 		admitted: []attempt{
-			{what: "an EndpointSlice of another Service moved on", who: "dev", on: "endpointslices/own-1", change: serviceLabel("other")},
+			{what: "another label", who: "dev", on: "endpointslices/own-1", change: label("team", "shop")},
 		},
 	}, {
 		policy: foreignPolicy, row: "sec/18 D28",
@@ -118,12 +131,6 @@ func endpointsRules() []rule {
 			{what: "an EndpointSlice for a preview Service with its own name", who: "dev", create: sliceText("made", "admin-next")},
 			{what: "an EndpointSlice for a Service that only the active revision has", who: "dev", create: sliceText("made", "dropped")},
 			{what: "an EndpointSlice mirrored from Endpoints", who: "endpointslicemirroring-controller", create: sliceText("made", "shop")},
-			{what: "an EndpointSlice moved to the Service", who: "dev", on: "endpointslices/own-1", change: serviceLabel("shop")},
-			{what: "an EndpointSlice moved, which now names the controller as its manager", who: "dev", on: "endpointslices/own-1",
-				change: all(serviceLabel("shop"), label("endpointslice.kubernetes.io/managed-by", "endpointslice-controller.k8s.io"))},
-			{what: "an EndpointSlice moved, which no longer names the controller as its manager", who: "dev", on: "endpointslices/foreign-1",
-				change: all(serviceLabel("shop"), label("endpointslice.kubernetes.io/managed-by", ""))},
-			{row: "sec/122", what: "an EndpointSlice moved, with the label of managed Endpoints", who: "dev", on: "endpointslices/disguised", change: serviceLabel("shop")},
 			{row: "sec/69", what: "other addresses in an EndpointSlice that is older than the Release", who: "dev", on: "endpointslices/early",
 				change: elsewhere},
 			{what: "new Endpoints", who: "dev", create: endpointsText("admin"), not: []string{"create with generateName"}},
@@ -135,8 +142,6 @@ func endpointsRules() []rule {
 				create: byController("made", "shop", "")},
 			{what: "Endpoints changed by their controller", who: "endpoint-controller", on: "endpoints/dropped", change: subsets},
 			{what: "an EndpointSlice that is older than the Release deleted", who: "dev", on: "endpointslices/early"},
-			{what: "an EndpointSlice that is older than the Release moved to another Service", who: "dev", on: "endpointslices/early",
-				change: serviceLabel("own")},
 			{what: "a mirrored EndpointSlice deleted", who: "endpointslicemirroring-controller", on: "endpointslices/early"},
 			{what: "an EndpointSlice for a Service without a Release", who: "dev", create: sliceText("made", "own")},
 			{what: "Endpoints of a Service without a Release", who: "dev", on: "endpoints/foreign", change: subsets},
@@ -165,5 +170,28 @@ func TestEndpointsPolicy(t *testing.T) {
 	s := endpointsStage(t)
 	for _, r := range endpointsRules() {
 		t.Run(r.says, func(t *testing.T) { s.run(t, r) })
+	}
+}
+
+// People can follow the operator's advice for a terminating EndpointSlice, and can change nothing else.
+func TestTerminatingSlicePolicy(t *testing.T) {
+	s := endpointsStage(t)
+	for name, text := range map[string]string{"plain": sliceText("plain", "shop"), "labeled": byController("labeled", "shop", "shop")} {
+		s.put(t, "endpointslice-controller", object(t, transform(text, set("metadata.finalizers", []any{"example.com/keep"}))))
+		slices := s.actors["dev"].resource("endpointslices", s.namespace)
+		patch := func(text string) error {
+			_, err := slices.Patch(within(t), name, types.MergePatchType, []byte(text), metav1.PatchOptions{})
+			return err
+		}
+		const both = `{"metadata":{"finalizers":null},"endpoints":[{"addresses":["192.0.2.1"]}]}`
+		refused(t, "a change before the deletion", patch(both), "You cannot ")
+		err := s.actors["endpointslice-controller"].resource("endpointslices", s.namespace).Delete(within(t), name, metav1.DeleteOptions{})
+		refused(t, "other addresses", patch(`{"endpoints":[{"addresses":["192.0.2.1"]}]}`), "You cannot ")
+		if err := errors.Join(err, patch(both)); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := slices.Get(within(t), name, metav1.GetOptions{}); !apierrors.IsNotFound(err) {
+			t.Errorf("EndpointSlice %s still exists: %v", name, err)
+		}
 	}
 }
