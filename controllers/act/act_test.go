@@ -389,7 +389,7 @@ func TestFence(t *testing.T) {
 	}
 }
 
-func TestMaterialise(t *testing.T) {
+func TestApplyingADeployment(t *testing.T) {
 	c := newCluster(t)
 	c.must(release(), rollout.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3, MinReadySeconds: 5, ProgressDeadlineSeconds: 600})
 	d := get[appsv1.Deployment](c, "shop-blue")

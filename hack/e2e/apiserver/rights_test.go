@@ -22,13 +22,13 @@ var rights = map[string][]string{
 	"countersign-webhook": {
 		"cluster: create authentication.k8s.io/tokenreviews",
 		"cluster: create authorization.k8s.io/subjectaccessreviews",
-		"cluster: get,list,watch countersign.dev/approvalpolicies",
-		"cluster: list countersign.dev/releases",
-		"cluster: get admissionregistration.k8s.io/mutatingwebhookconfigurations [countersign]",
 		"cluster: get /namespaces [kube-system]",
-		"countersign-system: get /configmaps [countersign-trusted-keys]",
+		"cluster: get,list,watch countersign.dev/approvalpolicies",
+		"cluster: get,watch admissionregistration.k8s.io/mutatingwebhookconfigurations [countersign]",
+		"cluster: list countersign.dev/releases",
 		"countersign-system: get coordination.k8s.io/leases [countersign-operator]",
-		"countersign-system: get /secrets [countersign-config-key countersign-signing-key-a countersign-signing-key-b countersign-webhook-certificate]",
+		"countersign-system: get,watch /configmaps [countersign-trusted-keys]",
+		"countersign-system: get,watch /secrets [countersign-config-key countersign-signing-key-a countersign-signing-key-b countersign-webhook-certificate]",
 	},
 	"countersign-probe": {
 		"countersign-probe: create /bindings",
