@@ -48,6 +48,9 @@ func TestStartJob(t *testing.T) {
 			t.Errorf("it selects its Pods by %v", by)
 		}
 	})
+	if links := pod.Spec.EnableServiceLinks; links == nil || *links {
+		t.Error("anybody who creates a Service can add environment variables to its Pods")
+	}
 	if pod.Spec.RestartPolicy != corev1.RestartPolicyNever {
 		t.Errorf("its Pods are restarted %s", pod.Spec.RestartPolicy)
 	}

@@ -234,6 +234,9 @@ func TestDeploymentOfEarlierRevision(t *testing.T) {
 	if pod := d.Spec.Template; pod.Spec.Containers[0].Image != "shop:v1@sha256:1" || pod.Labels[v1alpha1.RevisionLabel] != "r0" || *pod.Spec.EnableServiceLinks {
 		t.Errorf("its template is %+v", pod)
 	}
+	if missing := d.Spec.Strategy.RollingUpdate.MaxUnavailable.String(); missing != "100%" {
+		t.Errorf("maxUnavailable is %s, so the Pods of a candidate can use up the quota that a rollback needs", missing)
+	}
 	if d.Spec.ProgressDeadlineSeconds != nil {
 		t.Error("its deadline is not after minReadySeconds, and the API server would refuse that")
 	}

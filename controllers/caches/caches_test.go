@@ -226,7 +226,14 @@ func TestClient(t *testing.T) {
 	small, large := &corev1.Service{}, &corev1.Service{}
 	small.Name, large.Name = "small", "large"
 	large.Spec.Selector, large.Labels = map[string]string{"app": "shop"}, map[string]string{"team": "shop"}
-	live := fake.NewClientBuilder().WithObjects(large).Build()
+	live := fake.NewClientBuilder().WithObjects(large).WithInterceptorFuncs(interceptor.Funcs{
+		Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, _ ...client.GetOption) error {
+			if len(o.GetAnnotations()) > 0 {
+				t.Error("a real client would merge the object into its outline")
+			}
+			return c.Get(ctx, key, o)
+		},
+	}).Build()
 	cached := large.DeepCopy()
 	leanService(cached)
 	c := Client{Client: fake.NewClientBuilder().WithObjects(small, cached).Build(), Live: live}

@@ -23,7 +23,7 @@ import (
 func TestLive(t *testing.T) { t.Run("sec/178", notKept) }
 
 func notKept(t *testing.T) {
-	many := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "many", UID: "u", Labels: map[string]string{v1alpha1.ReleaseLabel: "shop"}}, Data: map[string]string{}}
+	many := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "many", UID: "u", Labels: map[string]string{v1alpha1.ReleaseLabel: "shop", "team": "a"}}, Data: map[string]string{}}
 	for i := range 200_000 {
 		many.Data[fmt.Sprint(i)] = ""
 	}
@@ -36,6 +36,9 @@ func notKept(t *testing.T) {
 	err := live.Get(t.Context(), client.ObjectKeyFromObject(many), &got)
 	if !apierrors.IsRequestEntityTooLargeError(err) || len(got.Data) > 0 || got.Name != "many" || got.UID != "u" || got.Labels[v1alpha1.ReleaseLabel] != "shop" {
 		t.Errorf("it keeps %d entries of %s, and says %v", len(got.Data), got.Name, err)
+	}
+	if got.Namespace != "prod" || got.ResourceVersion == "" || len(got.Labels) != 1 {
+		t.Errorf("the metadata differs from that in a cache: %+v", got.ObjectMeta)
 	}
 }
 
@@ -57,5 +60,15 @@ func TestLiveTakesTurns(t *testing.T) {
 	}
 	if err := live.Get(ctx, client.ObjectKey{Name: "a"}, &corev1.Pod{}); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("it reads a Pod while others have all places: %v", err)
+	}
+}
+
+func TestLiveEndsItsTurns(t *testing.T) {
+	live := Live{fake.NewClientBuilder().Build()}
+	if err := live.List(t.Context(), &corev1.PodList{}); err != nil || len(turns) > 0 {
+		t.Errorf("after a list, %d turns are in use (%v)", len(turns), err)
+	}
+	if err := live.Get(t.Context(), client.ObjectKey{Name: "a"}, &corev1.Pod{}); !apierrors.IsNotFound(err) || len(turns) > 0 {
+		t.Errorf("after a failed read, %d turns are in use (%v)", len(turns), err)
 	}
 }
