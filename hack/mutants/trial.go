@@ -94,7 +94,7 @@ func packages() (found []string, err error) {
 
 // prepare builds the test program of a package, and runs each test once without a mutant.
 func prepare(dir, by, work string) (*trial, error) {
-	t := &trial{dir: dir, testDir: cmp.Or(by, dir), program: filepath.Join(work, strings.ReplaceAll(dir, "/", "_"))}
+	t := &trial{dir: dir, testDir: cmp.Or(by, dir), program: filepath.Join(work, "test_"+strings.ReplaceAll(dir, "/", "_"))}
 	for {
 		tests, err := filepath.Glob(filepath.Join(t.testDir, "*_test.go"))
 		if err != nil || t.testDir == "." && len(tests) == 0 {
