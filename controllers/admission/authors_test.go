@@ -182,3 +182,9 @@ func second() *v1alpha1.ApprovalPolicy {
 	p.Name = "second"
 	return p
 }
+
+func TestAuthorWithoutCredentialID(t *testing.T) {
+	w, by := webhook(t, prod()), emptyCredential(dev)
+	w.Logins["example.com/session"], by.Extra["example.com/session"] = "", []string{"1"}
+	write{reason: "any accepted proof of a login identifies an author", check: written(dev)}.judge(t, w, creating(t, by, manifest()))
+}

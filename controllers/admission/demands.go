@@ -147,8 +147,5 @@ func (w *Webhook) permitted(ctx context.Context, r *review, policies []approval.
 			rules = append(rules, rule)
 		}
 	}
-	if len(rules) == 0 {
-		return nil, nil, nil
-	}
 	return rules, slices.Clone(user.Groups), nil
 }

@@ -11,6 +11,7 @@ import (
 	"os"
 	"sync/atomic"
 	"testing"
+	"testing/iotest"
 	"testing/synctest"
 	"time"
 )
@@ -97,5 +98,26 @@ func TestSlowSenders(t *testing.T) {
 			}
 		}
 		time.Sleep(patience)
+	})
+}
+
+func TestIncompleteRequest(t *testing.T) {
+	w, r := httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), http.MethodPost, Path, iotest.ErrReader(io.ErrUnexpectedEOF))
+	if newLanes(1, 1).bound(http.NotFoundHandler()).ServeHTTP(w, r); w.Code != http.StatusBadRequest {
+		t.Errorf("the webhook answers with %d", w.Code)
+	}
+}
+
+// A large request that waits cannot interrupt a small one.
+func TestSmallRequestsKeepTheirLane(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLanes(1, 1)
+		l.bound(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+			select {
+			case <-l.yield:
+				t.Error("a small request leaves its lane")
+			case <-time.After(patience): // virtual time
+			}
+		})).ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), http.MethodPost, Path, http.NoBody))
 	})
 }

@@ -28,3 +28,15 @@ func TestRefusalsAreLogged(t *testing.T) {
 		}
 	}
 }
+
+func TestRefusedPoliciesAreLogged(t *testing.T) {
+	policy, req := prod(), creating(t, person(dev), manifest())
+	policy.Spec.Windows = &v1alpha1.Windows{Allow: []v1alpha1.Window{{Schedule: "never"}}}
+	req.Object.Raw = encoded(t, policy)
+	var line string
+	ctx := log.IntoContext(t.Context(), funcr.New(func(_, args string) { line = args }, funcr.Options{}))
+	(&PolicyWebhook{Reader: webhook(t).Reader, Now: noon}).Handle(ctx, req)
+	if want := `"level"=0 "msg"="Refused a policy" "policy"="prod" "user"="` + dev + `"`; line != want {
+		t.Errorf("it logs %q, want %q", line, want)
+	}
+}

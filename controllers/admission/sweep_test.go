@@ -26,6 +26,7 @@ func TestSweep(t *testing.T) {
 		"HalfReceipt": {reason: "the receipt cannot be removed without the vote", by: by, was: stored(t, earlier), change: drop(stamp + "bob"), warns: "receipt", want: map[string]string{stamp + "bob": "="}},
 		"HalfVote":    {reason: "the vote cannot be removed without the receipt", by: by, was: stored(t, earlier), change: drop(vote + "bob"), warns: "was kept", want: map[string]string{vote + "bob": "="}},
 		"Other":       {reason: "sec/36: other users cannot remove votes", by: person("eve@corp"), was: stored(t, earlier), change: slot, warns: "was kept", want: map[string]string{vote + "bob": "=", stamp + "bob": "="}},
+		"AddsReceipt": {reason: "the operator cannot write a receipt", by: by, change: set(stamp+"bob", "?"), refused: "Receipt"},
 		"Adds":        {reason: "the operator cannot vote", by: by, was: stored(t, earlier), change: both(slot, set(vote+"x", candidate)), refused: "Bot"},
 
 		"BreakGlass":       {reason: "sec/29: a break-glass request for an earlier revision can be removed", by: by, was: stored(t, withBreakGlass(t, "erin", erin), func(rel *v1alpha1.Release) { rel.Status.Candidate.Digest = another }), change: drop(breakGlass+"erin", breakGlassStamp+"erin"), want: map[string]string{breakGlass + "erin": "-", breakGlassStamp + "erin": "-"}},

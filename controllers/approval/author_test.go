@@ -104,3 +104,19 @@ func TestSeatlessPolicies(t *testing.T) {
 		}
 	})
 }
+
+func TestUnknownAuthorsByDefault(t *testing.T) {
+	if approval.FromSpec("p", v1alpha1.ApprovalPolicySpec{}).RefuseUnknownAuthor {
+		t.Error("a policy without unknownAuthorPolicy refuses unknown authors")
+	}
+}
+
+func TestUnknownAuthorWithOnlyAddedRules(t *testing.T) {
+	evaluation{
+		reason:   "if no policy has rules, an unknown author adds no seat",
+		policies: []approval.Policy{{Name: "test", WithoutApproval: true}, policy(approval.AddedName, users("qa", 1, "bob"))},
+		subject:  approval.Subject{Digest: candidate, Authors: []string{bot}, AuthorsKnown: true},
+		votes:    []approval.Vote{yes("bob")},
+		outcome:  approval.Approved, because: v1alpha1.ReasonQuorumMet, filled: "1/1", seats: []string{approval.AddedName + "/qa=bob"},
+	}.run(t)
+}

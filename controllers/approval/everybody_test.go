@@ -33,3 +33,18 @@ func fewVote(t *testing.T) {
 		}
 	}
 }
+
+// Invented voters replace a long list of users, but only in a copy of the ballot.
+func TestEverybodyWithManyUsers(t *testing.T) {
+	rule := Rule{Name: "r", RequiredApprovals: 1}
+	for i := range MaxVotes + 1 {
+		rule.Users = append(rule.Users, fmt.Sprint("user", i))
+	}
+	b := newBallot([]Policy{{Name: "p", ValidFor: 1, Rules: []Rule{rule}}}, Subject{}, nil)
+	if n := len(b.everybody().votes); n > 2*MaxVotes {
+		t.Errorf("%d people vote", n)
+	}
+	if got := b.places[0].among[0]; len(got.Users) != len(rule.Users) {
+		t.Errorf("the rule of the real ballot is now %+v", got)
+	}
+}

@@ -15,32 +15,39 @@ type persons struct {
 	name map[string]string // the person's name, by that account
 }
 
+// links has the next account of the same person for each account. The last one links to itself.
+type links map[string]string
+
+// last returns the account that represents the person.
+//
+//guard:i6
+func (next links) last(user string) string {
+	for next[user] != user {
+		next[user] = next[next[user]] // shortens the way, so that long lists stay fast
+		user = next[user]
+	}
+	return user
+}
+
 // merge combines the lists of people of all policies. If two policies list the same account, all
 // accounts of both entries belong to one person.
 //
 //guard:i6
 func merge(policies []Policy) persons {
 	p := persons{key: map[string]string{}, name: map[string]string{}}
-	next := map[string]string{} // leads from each account to the last one that represents the person
-	last := func(user string) string {
-		for next[user] != user {
-			next[user] = next[next[user]] // shortens the way, so that long lists stay fast
-			user = next[user]
-		}
-		return user
-	}
+	next := links{}
 	for i := range policies {
 		for _, person := range policies[i].Persons {
 			for _, user := range person.Users {
 				if next[user] == "" {
 					next[user] = user
 				}
-				next[last(user)] = last(person.Users[0])
+				next[next.last(user)] = next.last(person.Users[0])
 			}
 		}
 	}
 	for user := range next {
-		p.key[user] = last(user)
+		p.key[user] = next.last(user)
 	}
 	for i := range policies {
 		for _, person := range policies[i].Persons {

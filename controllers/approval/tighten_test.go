@@ -123,10 +123,14 @@ func TestTightensNotByLess(t *testing.T) {
 	}
 	strict := with(qa(1), distinct(3), func(p *approval.Policy) { p.RefuseUnknownAuthor, p.RequireImageDigests = true, true })
 	company := approval.Policy{Name: "company", Windows: nightly(), RefuseUnknownAuthor: true}
-	for name, same := range map[string][]approval.Policy{"veto": {whole}, "requirements": {strict}, "a policy without rules": {qa(1), company}} {
+	people := with(approval.Policy{Name: "people", WithoutApproval: true}, same("bob", "bob", "bob2"))
+	for name, same := range map[string][]approval.Policy{"veto": {whole}, "requirements": {strict}, "a policy without rules": {qa(1), company}, "a list of people": {qa(1), people}} {
 		if !approval.Tightens(same, same, known) {
 			t.Errorf("Tightens returns false for the same policies: %s", name)
 		}
+	}
+	if !approval.Tightens([]approval.Policy{qa(1), {Name: "freeze", ChangeFreeze: "x"}}, []approval.Policy{qa(1)}, known) {
+		t.Error("Tightens returns false after a change freeze has ended")
 	}
 	if !approval.Tightens([]approval.Policy{with(qa(2), distinct(2))}, []approval.Policy{with(qa(2), distinct(1))}, known) {
 		t.Error("Tightens returns false, although two seats always need two people")

@@ -106,6 +106,30 @@ func TestWindows(t *testing.T) {
 	}
 }
 
+// Two policies have the same windows. The message names the first one.
+func TestClosed(t *testing.T) {
+	exclude := func(from, to time.Time) approval.Windows {
+		return approval.Windows{Exclude: []approval.Window{{From: from, To: to}}}
+	}
+	later := noon().Add(time.Hour)
+	for name, tc := range map[string]struct {
+		windows approval.Windows
+		says    string
+		changes time.Time
+	}{
+		"the second window is open": {approval.Windows{Allow: append(weekly("0 9 * * *", time.Hour), weekly("0 12 * * *", time.Hour)...)}, "", later},
+		"closed for an hour":        {exclude(noon(), later), "policy a are closed now", later},
+		"closed for ten years":      {exclude(noon(), noon().AddDate(10, 0, 0)), "policy a are closed, and none opens later", time.Time{}},
+		"closed in the past":        {exclude(noon().Add(-time.Hour), noon()), "", time.Time{}},
+		"an unused time zone":       {approval.Windows{TimeZone: "Local"}, "", time.Time{}},
+	} {
+		why, changes := approval.Closed([]approval.Policy{{Name: "b", Windows: tc.windows}, {Name: "a", Windows: tc.windows}}, noon())
+		if !strings.Contains(why, tc.says) || (why == "") != (tc.says == "") || !changes.Equal(tc.changes) {
+			t.Errorf("%s: got %q until %s, want %q until %s", name, why, changes, tc.says, tc.changes)
+		}
+	}
+}
+
 // The windows change exactly at the announced time, also when the clocks change.
 func TestWindowsAreAsPromised(t *testing.T) {
 	zone := berlin(t)
@@ -210,11 +234,14 @@ func TestProblemsOfRules(t *testing.T) {
 		policy approval.Policy
 		says   string
 	}{
-		"sound":          {policy("prod", users("qa", 1, "bob")), ""},
-		"nobody":         {policy("prod", users("qa", 1)), "rule qa cannot be satisfied, because "},
-		"the second":     {policy("prod", users("qa", 1, "bob"), users("lead", 0, "erin")), "rule lead cannot be satisfied, because "},
-		"nothing at all": {policy("prod"), "add rules, windows or a change freeze"},
-		"a hold alone":   {approval.Policy{Name: "freeze", ChangeFreeze: "x"}, ""},
+		"sound":            {policy("prod", users("qa", 1, "bob")), ""},
+		"nobody":           {policy("prod", users("qa", 1)), "rule qa cannot be satisfied, because "},
+		"the second":       {policy("prod", users("qa", 1, "bob"), users("lead", 0, "erin")), "rule lead cannot be satisfied, because "},
+		"nothing at all":   {policy("prod"), "add rules, windows or a change freeze"},
+		"without a name":   {policy("prod", users("", 1, "bob")), ""},
+		"unused time zone": {approval.Policy{WithoutApproval: true, Windows: approval.Windows{TimeZone: "Local"}}, ""},
+		"closed for years": {approval.Policy{Windows: approval.Windows{Exclude: []approval.Window{{From: noon(), To: noon().AddDate(10, 0, 0)}}}}, "windows never open"},
+		"a hold alone":     {approval.Policy{Name: "freeze", ChangeFreeze: "x"}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := strings.Join(approval.Problems(tc.policy, noon()), "; "); !strings.Contains(got, tc.says) || tc.says == "" && got != "" {
