@@ -62,7 +62,7 @@ func outcome(asked []Target, errs []error, now []Target) error {
 			other = errPodsChanged
 		case errs[i] != nil && !isUnclear(errs[i]):
 			return errs[i]
-		case errs[i] != nil && other == nil:
+		case other == nil:
 			other = errs[i]
 		}
 	}
@@ -80,8 +80,7 @@ func outcome(asked []Target, errs []error, now []Target) error {
 //
 //guard:i8
 func (st *runState) count(err error, now time.Time) bool {
-	var u unclear
-	if errors.As(err, &u) && u.missing && st.run.Stage == v1alpha1.StageAfterSwitch {
+	if u, _ := errors.AsType[unclear](err); u.missing && st.run.Stage == v1alpha1.StageAfterSwitch {
 		err = errors.New(u.why) // otherwise, people could keep a failing revision active by deleting the object
 	}
 	noneLeft := errors.Is(err, errNoneLeft)
@@ -119,10 +118,10 @@ func (st *runState) verdict(err error) (v1alpha1.CheckState, string) {
 	}
 	switch {
 	case st.result.State == v1alpha1.CheckFailed:
-	case st.failures >= max(c.FailureThreshold, 1) && !isUnclear(err) && !errors.Is(err, errNotReady):
+	case st.failures >= max(c.FailureThreshold, 1):
 		return v1alpha1.CheckFailed, fmt.Sprintf("%d times in a row: %v", st.failures, err)
-	case st.result.State == v1alpha1.CheckPassed && (before || err == nil):
-	case err == nil && st.passes >= needed:
+	case st.result.State == v1alpha1.CheckPassed && before:
+	case st.passes >= needed:
 		return v1alpha1.CheckPassed, passedText(c)
 	case err == nil:
 		return v1alpha1.CheckRunning, fmt.Sprintf("passed, but has to pass %d times in a row", needed)

@@ -6,6 +6,7 @@ package checks
 import (
 	"context"
 	"fmt"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -63,5 +64,34 @@ func TestRequestsInFlight(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+// Each letter is a request of one namespace. A capital letter means that the request is sent.
+func TestOrderOfRequests(t *testing.T) {
+	a, b := strings.Repeat("A", maxRequests/2), strings.Repeat("B", maxRequests/2-1)
+	for name, tc := range map[string]struct{ was, want, interrupted string }{
+		"the namespace with fewer requests comes first": {a + b + "ab", a + b + "aB", ""},
+		"the earlier request comes first":               {a + b + "bb", a + b + "Bb", ""},
+		"a difference of one interrupts nothing":        {a + b + "Cb", a + b + "Cb", ""},
+		"the namespace with most requests loses one":    {"C" + a + b + "da", "C" + a[1:] + b + "Da", "A"},
+	} {
+		var f inFlight
+		var got, interrupted string
+		for letter := range strings.SplitSeq(tc.was, "") {
+			namespace := strings.ToLower(letter)
+			f.requests = append(f.requests, &request{namespace: namespace, sent: letter != namespace, begun: make(chan struct{}), interrupt: func() { interrupted += letter }})
+		}
+		f.share()
+		for _, r := range f.requests {
+			if r.sent {
+				got += strings.ToUpper(r.namespace)
+			} else {
+				got += r.namespace
+			}
+		}
+		if got != tc.want || interrupted != tc.interrupted {
+			t.Errorf("%s: got %s and interrupted %q, want %s and %q", name, got, interrupted, tc.want, tc.interrupted)
+		}
 	}
 }

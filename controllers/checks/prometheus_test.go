@@ -86,6 +86,7 @@ func TestPrometheus(t *testing.T) {
 		"text":                {handler: says(vector("hidden")), want: "not a finite number"},
 		"a histogram":         {handler: says(`{"status":"success","data":{"resultType":"vector","result":[{"metric":{},"histogram":[1,{}]}]}}`), want: "the result is not a number"},
 		"a number as number":  {handler: says(`{"status":"success","data":{"resultType":"scalar","result":[1,0]}}`), want: "the result is not a number"},
+		"only a time":         {handler: says(`{"status":"success","data":{"resultType":"scalar","result":[1]}}`), want: "the result is not a number"},
 		"a matrix":            {handler: says(`{"status":"success","data":{"resultType":"matrix","result":[]}}`), want: "neither a vector nor a scalar"},
 		"no series at all":    {handler: says(`{"status":"success","data":{"resultType":"vector","result":{}}}`), want: "not in the format of Prometheus"},
 		"no status":           {handler: says(`{"data":{"resultType":"scalar","result":[1,"0"]}}`), want: "the server answered 200 OK"},

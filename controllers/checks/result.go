@@ -85,7 +85,8 @@ func single(result json.RawMessage) (float64, error) {
 func sample(raw json.RawMessage) (float64, error) {
 	var pair []json.RawMessage
 	var text string
-	if json.Unmarshal(raw, &pair) != nil || len(pair) != 2 || json.Unmarshal(pair[1], &text) != nil {
+	_ = json.Unmarshal(raw, &pair) // after an error, pair is empty
+	if len(pair) != 2 || json.Unmarshal(pair[1], &text) != nil {
 		return 0, unclearf("the result is not a number")
 	}
 	value, err := strconv.ParseFloat(text, 64)

@@ -230,3 +230,11 @@ func TestMessagesDoNotCountOn(t *testing.T) {
 		}
 	})
 }
+
+func TestForgetBeforeStart(t *testing.T) {
+	p := NewProber(nil, nil)
+	p.Sync(shop, []Run{run(since, "d1", "a")})
+	if p.Forget(shop); len(p.releases) > 0 {
+		t.Errorf("the Prober still has %v", p.releases)
+	}
+}

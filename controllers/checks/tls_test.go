@@ -70,6 +70,7 @@ func TestTLS(t *testing.T) {
 		"no certificates":          {tls: v1alpha1.CheckTLS{CA: ca(v1alpha1.Secret, "empty"), ServerName: "example.com"}, objects: objects, want: "key empty of Secret ca contains no PEM certificates", unclear: true},
 		"another kind":             {tls: v1alpha1.CheckTLS{CA: ca("Pod", ""), ServerName: "example.com"}, objects: objects, want: "the operator cannot read Pod ca", unclear: true},
 		"no name":                  {tls: v1alpha1.CheckTLS{CA: ca(v1alpha1.Secret, "")}, objects: objects, want: "tls cannot verify the certificate", unclear: true},
+		"a name without a CA":      {tls: v1alpha1.CheckTLS{ServerName: "example.com"}, want: "tls cannot verify the certificate", unclear: true},
 		"neither":                  {want: "tls cannot verify the certificate", unclear: true},
 		"a CA and any certificate": {tls: v1alpha1.CheckTLS{CA: ca(v1alpha1.Secret, ""), InsecureSkipVerify: true}, objects: objects, want: "tls cannot verify the certificate", unclear: true},
 	} {
