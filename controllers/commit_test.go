@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"reflect"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -115,6 +116,59 @@ func TestCommitAsksAgain(t *testing.T) {
 	}
 }
 
+// Without the approval, no color gets traffic, so the operator does not read Pods.
+func TestNoPodsAreReadWithoutPermission(t *testing.T) {
+	s := approvedByRBAC(t, "bob")
+	live := interceptor.NewClient(nil, interceptor.Funcs{
+		List: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) error {
+			return errors.New("the operator reads Pods")
+		},
+	})
+	if d, err := (&Reconciler{Access: rbac{}, Live: live, Gate: intactGate{}}).decide(t.Context(), s.Release.Status, s); err != nil || d.Promotes() {
+		t.Errorf("it promotes: %t, %v", d.Promotes(), err)
+	}
+}
+
+func TestBreakGlassDoesNotWaitForRBAC(t *testing.T) {
+	s := approvedByRBAC(t, "nobody knows", func(s *rollout.World) {
+		s.Policies[0].Rules[0].RequiredApprovals = 2
+		s.Policies[0].BreakGlass = &approval.BreakGlass{Groups: []string{"oncall"}, ReviewWithin: time.Hour}
+	})
+	s.BreakGlassRequests = []approval.BreakGlassRequest{{
+		Slot: "erin", User: "erin", Groups: []string{"oncall"}, Digest: s.Votes[0].Digest, Ticket: "INC-1", Reason: "the shop is down", At: s.Now,
+	}}
+	r := &Reconciler{Access: rbac{}, Live: fake.NewClientBuilder().Build(), Gate: intactGate{}}
+	if d, err := r.decide(t.Context(), s.Release.Status, s); err != nil || !d.Promotes() {
+		t.Errorf("it promotes: %t, %v", d.Promotes(), err)
+	}
+}
+
+// signalingGate is closed when its self-test begins.
+type signalingGate chan struct{}
+
+func (signalingGate) State() rollout.Gate { return rollout.Gate{Intact: true} }
+func (g signalingGate) Try(context.Context) error {
+	close(g)
+	return nil
+}
+
+// The self-test runs in parallel to the other requests. If it passes, the decision stays the same.
+func TestSelfTestRunsInParallel(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, gate := approvedByRBAC(t, "bob"), make(signalingGate)
+		live := interceptor.NewClient(nil, interceptor.Funcs{
+			List: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) error {
+				<-gate // synctest fails if this blocks forever
+				return nil
+			},
+		})
+		got, err := (&Reconciler{Access: rbac{"bob prod p.owner": true}, Live: live, Gate: gate}).decide(t.Context(), s.Release.Status, s)
+		if want := rollout.Decide(*s); err != nil || !got.Promotes() || !reflect.DeepEqual(got, want) {
+			t.Errorf("got %+v, %v, want %+v", got, err, want)
+		}
+	})
+}
+
 // Constant changes of the metadata delay promotions, because votes are metadata, but nothing
 // else. If two operators decide from the same status, only one of them can commit.
 func TestCommitAsRead(t *testing.T) {
@@ -136,6 +190,7 @@ func TestCommitAsRead(t *testing.T) {
 		"the status, and only acts are decided": {writes: 3, meanwhile: status, actions: []rollout.Action{rollout.AddFinalizer{}}, same: true, conflict: true},
 		"a promotion, and nothing happens":      {writes: 3, actions: promotion},
 		"a promotion, and metadata change":      {writes: 3, meanwhile: label, actions: promotion, conflict: true},
+		"only actions are decided":              {writes: 3, actions: []rollout.Action{rollout.AddFinalizer{}}, same: true},
 		"the first write":                       {},
 		"the first write, and metadata change":  {meanwhile: label, conflict: true},
 	} {
@@ -171,7 +226,10 @@ func TestCommitAsRead(t *testing.T) {
 			if apierrors.IsConflict(err) != tc.conflict || (err != nil) != tc.conflict {
 				t.Fatalf("got %v, want a conflict: %t", err, tc.conflict)
 			}
-			if err == nil && (rel.Status.Approvals != "1/1" || rel.Status.Writes != tc.writes+1) {
+			if tc.same && rel.Status.Writes != tc.writes {
+				t.Errorf("it writes the same status again: %+v", rel.Status)
+			}
+			if err == nil && !tc.same && (rel.Status.Approvals != "1/1" || rel.Status.Writes != tc.writes+1) {
 				t.Errorf("the status is %+v", rel.Status)
 			}
 			if !reflect.DeepEqual(rel.Spec, read.Spec) || !reflect.DeepEqual(rel.Labels, read.Labels) {

@@ -38,7 +38,7 @@ func reviewed(before, after v1alpha1.ReleaseStatus) bool {
 
 // decide runs rollout.Decide, and verifies live what it depends on. Before a promotion, it asks
 // RBAC again about each approver, and tests the gate. Before traffic enters a color, it reads the Pods
-// from the API server. If a result differs from the snapshot, it decides again.
+// from the API server. It decides again with the results.
 //
 // If RBAC or the gate does not answer, the operator promotes nothing and accepts no review. A
 // rollback waits for neither.
@@ -52,19 +52,14 @@ func (r *Reconciler) decide(ctx context.Context, before v1alpha1.ReleaseStatus, 
 	}
 	var unasked error
 	if reviewed(before, decision.Status) {
-		var changed bool
-		if changed, unasked = r.recheckReviews(ctx, s); changed {
-			decision = rollout.Decide(*s)
-		}
+		unasked = r.recheckReviews(ctx, s)
+		decision = rollout.Decide(*s)
 	}
 	if decision.Promotes() && decision.Status.Switch.Reason == v1alpha1.SwitchPromote {
-		changed, err := r.recheckVotes(ctx, s)
-		if err != nil {
+		if err := r.recheckVotes(ctx, s); err != nil {
 			return rollout.Decision{}, err
 		}
-		if changed {
-			decision = rollout.Decide(*s)
-		}
+		decision = rollout.Decide(*s)
 	}
 	if decision.Enters != "" {
 		if err := observe.RereadPods(ctx, r.Live, s); err != nil {
@@ -99,22 +94,20 @@ func (r *Reconciler) tryGate(ctx context.Context) rollout.Gate {
 	return rollout.Gate{Why: err.Error()}
 }
 
-// recheckVotes asks RBAC whether each voter may still approve, and updates the votes. It reports
-// whether a vote changed. decide calls it only when everything else allows the promotion,
-// because it costs a request for each vote.
+// recheckVotes asks RBAC whether each voter may still approve, and updates the votes. decide calls it
+// only when everything else allows the promotion, because it costs a request for each vote.
 //
 //guard:i6
-func (r *Reconciler) recheckVotes(ctx context.Context, s *rollout.World) (changed bool, err error) {
+func (r *Reconciler) recheckVotes(ctx context.Context, s *rollout.World) error {
 	for i := range s.Votes {
 		v := &s.Votes[i]
 		still, err := r.stillPermitted(ctx, access.Person{User: v.User, Groups: v.Groups}, s.Release.Namespace, v.Permitted)
 		if err != nil {
-			return false, err
+			return err
 		}
-		changed = changed || !slices.Equal(still, v.Permitted)
 		v.Permitted = still
 	}
-	return changed, nil
+	return nil
 }
 
 // recheckReviews does the same as recheckVotes for the reviewers of a break-glass. If RBAC does not
@@ -122,18 +115,16 @@ func (r *Reconciler) recheckVotes(ctx context.Context, s *rollout.World) (change
 // still valid.
 //
 //guard:i6
-func (r *Reconciler) recheckReviews(ctx context.Context, s *rollout.World) (changed bool, unasked error) {
+func (r *Reconciler) recheckReviews(ctx context.Context, s *rollout.World) (unasked error) {
 	for i := range s.Reviews {
 		v := &s.Reviews[i]
 		still, err := r.stillPermitted(ctx, access.Person{User: v.User, Groups: v.Groups}, s.Release.Namespace, v.Permitted)
 		if err != nil {
 			still, unasked = nil, err
 		}
-		if !slices.Equal(still, v.Permitted) {
-			v.Permitted, changed = still, true
-		}
+		v.Permitted = still
 	}
-	return changed, unasked
+	return unasked
 }
 
 // stillPermitted returns the rules under which RBAC still allows a person to approve.

@@ -44,28 +44,27 @@ func TestAskAgain(t *testing.T) {
 		}
 	}
 	for name, tc := range map[string]struct {
-		access  Permitter
-		left    []string
-		changed bool
+		access Permitter
+		left   []string
 	}{
-		"sec/33 who is still let":          {rbac{"bob prod p.a": true, "bob prod p.b": true}, []string{"p.a", "p.b"}, false},
-		"sec/33 who lost one rule":         {rbac{"bob prod p.b": true}, []string{"p.b"}, true},
-		"sec/33 who lost all":              {rbac{}, nil, true},
-		"sec/33 another namespace":         {rbac{"bob test p.a": true}, nil, true},
-		"sec/33 nobody who could be asked": {nil, nil, true},
+		"sec/33 who is still let":          {rbac{"bob prod p.a": true, "bob prod p.b": true}, []string{"p.a", "p.b"}},
+		"sec/33 who lost one rule":         {rbac{"bob prod p.b": true}, []string{"p.b"}},
+		"sec/33 who lost all":              {rbac{}, nil},
+		"sec/33 another namespace":         {rbac{"bob test p.a": true}, nil},
+		"sec/33 nobody who could be asked": {nil, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := snapshot()
 			r := &Reconciler{Access: tc.access}
-			changed, err := r.recheckVotes(t.Context(), s)
-			if err != nil || changed != tc.changed || !slices.Equal(s.Votes[0].Permitted, tc.left) {
-				t.Errorf("got %v, changed %v, %v", s.Votes[0].Permitted, changed, err)
+			err := r.recheckVotes(t.Context(), s)
+			if err != nil || !slices.Equal(s.Votes[0].Permitted, tc.left) {
+				t.Errorf("got %v, %v", s.Votes[0].Permitted, err)
 			}
 		})
 	}
 	s := snapshot()
 	s.Votes[0].User = "nobody knows"
-	if _, err := (&Reconciler{Access: rbac{}}).recheckVotes(t.Context(), s); err == nil {
+	if err := (&Reconciler{Access: rbac{}}).recheckVotes(t.Context(), s); err == nil {
 		t.Error("no answer is taken for one")
 	}
 }

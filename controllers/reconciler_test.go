@@ -18,6 +18,7 @@ import (
 	"github.com/countersign/countersign/controllers"
 	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/countersign/countersign/controllers/rollout"
+	"github.com/go-logr/logr/funcr"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -28,6 +29,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
@@ -240,6 +242,56 @@ func TestRefusedForGood(t *testing.T) {
 	}
 }
 
+// The operator logs a refused write, and retries it after 10 seconds at the latest.
+func TestRetryOfRefusedWrite(t *testing.T) {
+	for name, tc := range map[string]struct {
+		change func(*v1alpha1.ReleaseSpec)
+		want   time.Duration
+	}{
+		"an earlier deadline": {func(s *v1alpha1.ReleaseSpec) { s.ProgressDeadlineSeconds = 5 }, 5 * time.Second},
+		"no deadline":         {func(s *v1alpha1.ReleaseSpec) { s.Paused = true }, 10 * time.Second},
+	} {
+		all, logged := objects(), ""
+		tc.change(&all[0].(*v1alpha1.Release).Spec)
+		r := newRig(t, all...)
+		r.refuse["patch Release shop"] = apierrors.NewBadRequest("not allowed")
+		ctx := log.IntoContext(t.Context(), funcr.New(func(_, args string) { logged += args }, funcr.Options{}))
+		result, err := r.Reconcile(ctx, reconcile.Request{NamespacedName: shop})
+		if err != nil || result.RequeueAfter != tc.want || !strings.Contains(logged, "not allowed") {
+			t.Errorf("%s: got %v, %v and the log %q, want a retry in %s", name, result, err, logged, tc.want)
+		}
+	}
+}
+
+// The status shows a refused write until the write succeeds, or the Release is deleted.
+func TestRefusalInStatus(t *testing.T) {
+	r := newRig(t, objects()...)
+	step := func(name string, shown bool) reconcile.Result {
+		result, err := r.reconcile()
+		rel := &v1alpha1.Release{}
+		r.must(errors.Join(err, r.Client.Get(t.Context(), shop, rel)))
+		if strings.Contains(rel.Status.WaitingFor, "not allowed") != shown {
+			t.Errorf("%s: the Release waits for %q", name, rel.Status.WaitingFor)
+		}
+		return result
+	}
+	r.refuse["create shop-blue"] = apierrors.NewBadRequest("not allowed")
+	step("the first attempt", false)
+	step("the second attempt", true)
+
+	r.refuse["get Release"] = apierrors.NewNotFound(schema.GroupResource{}, "shop")
+	_, err := r.reconcile()
+	r.must(err)
+	delete(r.refuse, "get Release")
+	step("a new Release with the same name", false)
+
+	clear(r.refuse)
+	if result := step("the write succeeds", true); result.RequeueAfter != time.Millisecond {
+		t.Errorf("the refusal stays in the status for %s", result.RequeueAfter)
+	}
+	step("after the write", false)
+}
+
 func TestErrorsAreReturned(t *testing.T) {
 	broken := errors.New("no answer")
 	for at, want := range map[string]string{
@@ -265,6 +317,10 @@ func TestAReleaseThatIsGone(t *testing.T) {
 		t.Errorf("got %v and %v", result, err)
 	}
 	r.wants("forget", "gone")
+	r.Reporter = nil
+	_, err := r.reconcile()
+	r.must(err)
+	r.wants("forget")
 }
 
 func TestWithoutATeller(t *testing.T) {

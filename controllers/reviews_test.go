@@ -10,7 +10,9 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/approval"
 	"github.com/countersign/countersign/controllers/rollout"
+	"github.com/go-logr/logr/funcr"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/log"
 )
 
 // reviewedByRBAC returns a Release with a reviewed break-glass. The reviewer's permission comes
@@ -46,12 +48,17 @@ func TestReviewIsAskedAgain(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := reviewedByRBAC(tc.user)
-			decision, err := (&Reconciler{Access: tc.access}).decide(t.Context(), s.Release.Status, s)
+			logged := false
+			ctx := log.IntoContext(t.Context(), funcr.New(func(_, _ string) { logged = true }, funcr.Options{}))
+			decision, err := (&Reconciler{Access: tc.access}).decide(ctx, s.Release.Status, s)
 			if err != nil {
 				t.Fatal(err)
 			}
 			if n := len(decision.Status.Reviews); n != tc.left {
 				t.Errorf("%d wait for a review, want %d", n, tc.left)
+			}
+			if logged != tc.again {
+				t.Errorf("it logs an error: %t", logged)
 			}
 			if again := decision.WakeAt.Equal(s.Now.Add(rbacRetryDelay)); again != tc.again {
 				t.Errorf("it looks again at %v", decision.WakeAt)
@@ -87,5 +94,13 @@ func TestReviewed(t *testing.T) {
 				t.Errorf("got %v", got)
 			}
 		})
+	}
+}
+
+func TestOldReviewIsNotAskedAgain(t *testing.T) {
+	s := reviewedByRBAC("bob")
+	s.Release.Status.Reviews = nil
+	if _, err := (&Reconciler{Access: rbac{}}).decide(t.Context(), s.Release.Status, s); err != nil || len(s.Reviews[0].Permitted) == 0 {
+		t.Errorf("it asks RBAC although no break-glass waits for a review: %+v, %v", s.Reviews, err)
 	}
 }
