@@ -19,6 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
@@ -112,6 +113,29 @@ func TestFullIndexKeepsWhatItHas(t *testing.T) {
 	got := fit(want, have)
 	if len(got) != v1alpha1.IndexLimit || got["zoo"] != "zoo" || got["gone"] != "" || got["flood-2047"] != "" {
 		t.Errorf("it has %d names, zoo is %q, gone is %q", len(got), got["zoo"], got["gone"])
+	}
+}
+
+func TestIndexHasALimit(t *testing.T) {
+	var services []string
+	for i := range v1alpha1.IndexLimit {
+		services = append(services, fmt.Sprint("flood-", i)) // each has a preview Service, too
+	}
+	if n := len(reconciled(t, cluster(t, release("flood", services...))).Services); n != v1alpha1.IndexLimit {
+		t.Errorf("the index has %d Services", n)
+	}
+}
+
+// An index that the operator cannot read does not count as missing.
+func TestUnreadableIndex(t *testing.T) {
+	broken := errors.New("no answer")
+	c := interceptor.NewClient(cluster(t).(client.WithWatch), interceptor.Funcs{
+		Get: func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
+			return broken
+		},
+	})
+	if _, err := (&Reconciler{Client: c}).Reconcile(t.Context(), reconcile.Request{}); !errors.Is(err, broken) {
+		t.Errorf("got %v", err)
 	}
 }
 

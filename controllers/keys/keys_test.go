@@ -292,7 +292,7 @@ func TestForeignKeys(t *testing.T) {
 	text, err := Set{Keys: []Key{keyOf(publicOf(attacker), "a", i.now)}}.format()
 	i.must(t, err)
 	c := i.configMap(t)
-	c.Data[entry] = text
+	c.Data = map[string]string{entry: text}
 	i.must(t, i.Update(t.Context(), c))
 	for what, err := range map[string]error{"tend": i.ring.tend(t.Context()), "try": i.ring.Try(t.Context())} {
 		if !errors.Is(err, ErrForeign) || !strings.Contains(err.Error(), "countersign.dev/rotate=compromised") {
@@ -302,6 +302,8 @@ func TestForeignKeys(t *testing.T) {
 	if _, err := i.verifier.Vote(approval); err != nil || i.current() != first {
 		t.Errorf("the operator trusts other keys now: %v", err)
 	}
+	c.Data["more.json"] = more.Data["more.json"] // the recovery below has to remove this entry, too
+	i.must(t, i.Update(t.Context(), c))
 	i.ask(t, "now")
 	if err := i.ring.tend(t.Context()); !errors.Is(err, ErrForeign) {
 		t.Errorf("an ordinary rotation replaced the changed ConfigMap: %v", err)

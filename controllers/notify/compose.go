@@ -45,9 +45,7 @@ func (s *Sender) compose(rel *v1alpha1.Release, n rollout.Notice) (message, erro
 	e.SetID(m.id)
 	e.SetType(typePrefix + n.Reason)
 	e.SetSource(fmt.Sprintf("/clusters/%s/namespaces/%s/releases/%s", s.options.Cluster, rel.Namespace, rel.Name))
-	if digest != "" {
-		e.SetSubject(digest)
-	}
+	e.SetSubject(digest) // without a digest, the event has no subject
 	e.SetTime(m.since)
 	err := e.SetData("application/json", data{
 		Namespace: rel.Namespace, Release: rel.Name, Reason: n.Reason, Warning: n.Warning, Digest: digest, Phase: string(rel.Status.Phase),

@@ -8,6 +8,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -24,6 +25,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rollout"
 	"github.com/go-logr/logr"
+	"github.com/go-logr/logr/funcr"
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
@@ -353,6 +355,17 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
+// The error names the status, and is permanent only if a retry cannot help.
+func TestStatusCodes(t *testing.T) {
+	s := sender(t, "http://127.0.0.1:1")
+	for code, permanent := range map[int]bool{101: false, 413: true, 415: true, 422: true, 503: false} {
+		err := s.judge(&http.Response{StatusCode: code, Status: http.StatusText(code)})
+		if err == nil || !strings.Contains(err.Error(), http.StatusText(code)) || errors.As(err, new(*backoff.PermanentError)) != permanent {
+			t.Errorf("%d: got %v, want a permanent error: %t", code, err, permanent)
+		}
+	}
+}
+
 // After 410 Gone, the endpoint gets no more notifications.
 func TestGone(t *testing.T) {
 	e := newEndpoint(t, status(http.StatusGone))
@@ -366,6 +379,38 @@ func TestGone(t *testing.T) {
 	counts(t, gone, before, 2)
 	if len(e.requests) != 1 {
 		t.Errorf("it was asked %d times", len(e.requests))
+	}
+}
+
+// After 410 Gone, the Sender also drops the notifications that are already in the queue.
+func TestGoneWhileWaiting(t *testing.T) {
+	e := newEndpoint(t, status(http.StatusGone))
+	s, gone := sender(t, e.URL), dropped.WithLabelValues(dropGone)
+	before := value(t, gone)
+	s.deliver(t.Context(), message{id: "first"})
+	s.deliver(t.Context(), message{id: "second"})
+	if n := value(t, gone) - before; n != 2 || len(e.requests) != 1 {
+		t.Errorf("it dropped %v notifications and sent %d", n, len(e.requests))
+	}
+}
+
+func TestRetriesAreLogged(t *testing.T) {
+	var logged string
+	s := sender(t, newEndpoint(t, status(http.StatusBadGateway)).URL, func(o *Options) {
+		o.Log = funcr.New(func(_, args string) { logged += args }, funcr.Options{Verbosity: 1})
+	})
+	s.deliver(t.Context(), message{id: "first", since: time.Now()})
+	if !strings.Contains(logged, "Retrying a notification") || !strings.Contains(logged, "502") {
+		t.Errorf("it logs %q", logged)
+	}
+}
+
+func TestQueueIsMeasured(t *testing.T) {
+	waiting.Set(0)
+	sender(t, "http://127.0.0.1:1").Notify(shop("7"), rolledBack)
+	var m dto.Metric
+	if err := waiting.Write(&m); err != nil || m.GetGauge().GetValue() != 1 {
+		t.Errorf("the metric says that %v notifications wait (%v)", m.GetGauge().GetValue(), err)
 	}
 }
 
@@ -480,6 +525,8 @@ func TestOptions(t *testing.T) {
 	for want, change := range map[string]func(*Options){
 		"--notify-url":                    func(o *Options) { o.URL = "hooks.example.com" },
 		"--notify-key-file: read the key": func(o *Options) { o.KeyFile = "" },
+		"is not a URL":                    func(o *Options) { o.URL = "https:///countersign" },
+		"use one such as https://":        func(o *Options) { o.URL = "ftp://hooks.example.com" },
 		"has 0 keys":                      func(o *Options) { o.KeyFile = file("empty", "\n") },
 		"has 5 keys":                      func(o *Options) { o.KeyFile = file("many", strings.Repeat(key("a")+"\n", 5)) },
 		"openssl rand -base64 32":         func(o *Options) { o.KeyFile = file("short", "whsec_YWJj") },

@@ -70,7 +70,7 @@ func comparePolicy(ctx context.Context, c client.Reader, want *admissionregistra
 	}
 	a, b := have.Spec.DeepCopy(), want.Spec.DeepCopy()
 	for i := range a.Variables {
-		if v := &a.Variables[i]; i < len(b.Variables) && b.Variables[i].Name == v.Name &&
+		if v := &a.Variables[i]; i < len(b.Variables) &&
 			slices.Contains(adjustable, v.Name) && partsOfKubernetes.MatchString(v.Expression) {
 			b.Variables[i].Expression = v.Expression
 		}

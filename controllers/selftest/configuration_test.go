@@ -71,6 +71,7 @@ func (s stored) client() client.Reader {
 func TestConfiguration(t *testing.T) {
 	const votes, pods = "release-votes.countersign.dev", "pod-guard.countersign.dev"
 	nothing := &admissionregistrationv1.MatchResources{NamespaceSelector: &metav1.LabelSelector{MatchLabels: map[string]string{"a": "b"}}}
+	makers := admissionregistrationv1.Variable{Name: "makers", Expression: "['system:kube-controller-manager']"}
 	never := []admissionregistrationv1.MatchCondition{{Name: "never", Expression: "false"}}
 	for name, tc := range map[string]struct {
 		change func(stored)
@@ -107,6 +108,15 @@ func TestConfiguration(t *testing.T) {
 		}, "spec.variables"},
 		"other controllers": {func(s stored) {
 			s.set("workload-guard.countersign.dev", "controllers", "['system:kube-controller-manager']")
+		}, ""},
+		"a controller as the operator": {func(s stored) {
+			s.set("workload-guard.countersign.dev", "operator", "['system:kube-controller-manager']")
+		}, "spec.variables"},
+		"an added variable":     {func(s stored) { s.policies[votes].Spec.Variables = append(s.policies[votes].Spec.Variables, makers) }, "spec.variables"},
+		"a replaced variable":   {func(s stored) { s.policies[votes].Spec.Variables[0] = makers }, "spec.variables"},
+		"default failurePolicy": {func(s stored) { s.policies[votes].Spec.FailurePolicy = nil }, ""},
+		"binding with defaults": {func(s stored) {
+			s.bindings[votes].Spec.MatchResources = normalMatch(s.bindings[votes].Spec.MatchResources)
 		}, ""},
 		"a person as one": {func(s stored) { s.set("workload-guard.countersign.dev", "controllers", "['mallory@example.com']") }, "spec.variables"},
 		"a tenant as one": {func(s stored) {

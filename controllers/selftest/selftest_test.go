@@ -31,6 +31,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
+	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
@@ -207,6 +208,8 @@ func TestGuards(t *testing.T) {
 		"names too many":  {func(w *world) { w.stamp = func(a *receipt.Authors) { a.Authors = append(a.Authors, "alice") } }, "the receipt names"},
 		"of before":       {func(w *world) { w.stamp = func(a *receipt.Authors) { a.Revision = "x" } }, "belongs to another object"},
 		"another cluster": {func(w *world) { w.stamp = func(a *receipt.Authors) { a.Cluster = "d" } }, "belongs to another object"},
+		"other namespace": {func(w *world) { w.stamp = func(a *receipt.Authors) { a.Namespace = "prod" } }, "belongs to another object"},
+		"other name":      {func(w *world) { w.stamp = func(a *receipt.Authors) { a.Name = "shop" } }, "belongs to another object"},
 		"not dry":         {func(w *world) { w.stamp = func(a *receipt.Authors) { a.DryRun = false } }, "not marked as a dry run"},
 		"configuration":   {func(w *world) { w.Manifests.Webhook.Name = "other" }, "other is missing"},
 	}
@@ -379,6 +382,45 @@ func TestTry(t *testing.T) {
 	w.wants(t, false, votesPolicy)
 	w.test(t.Context(), true)
 	w.wants(t, true, "")
+}
+
+// A promotion stops if another test finds a fault while its own test passes.
+func TestFaultDuringTry(t *testing.T) {
+	w := newWorld(t)
+	w.init()
+	w.test(t.Context(), true)
+	w.Keys = func(ctx context.Context) error {
+		_ = w.record(ctx, []finding{{"x", faultf("gone")}}, 9, true)
+		return nil
+	}
+	if err := w.Try(t.Context()); err == nil || err.Error() != "x: gone" {
+		t.Errorf("got %v", err)
+	}
+}
+
+// The test before a promotion also proves that a guard answers again.
+func TestAnswerBeforePromotion(t *testing.T) {
+	g := guard{missed: misses, silence: errNoWebhook}
+	if g.learn(nil, 1, false); g.silent() {
+		t.Errorf("the guard is %+v", g)
+	}
+}
+
+// The result is the first fault. An event and the metric of each guard report it, too.
+func TestFindingsAreReported(t *testing.T) {
+	recorder := events.NewFakeRecorder(1)
+	intact.WithLabelValues("x").Set(1)
+	err := (&Tester{Recorder: recorder}).record(t.Context(), []finding{{"x", faultf("gone")}, {"y", faultf("changed")}}, 1, true)
+	if err == nil || err.Error() != "x: gone" {
+		t.Errorf("got %v", err)
+	}
+	if len(recorder.Events) != 1 || !strings.Contains(<-recorder.Events, "promotions are stopped: x: gone") {
+		t.Error("no event names the fault")
+	}
+	var m dto.Metric
+	if err := intact.WithLabelValues("x").Write(&m); err != nil || m.GetGauge().GetValue() != 0 {
+		t.Errorf("the metric says that the guard works (%v)", err)
+	}
 }
 
 // A test cannot clear a fault that a later test found.

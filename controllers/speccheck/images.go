@@ -98,9 +98,9 @@ func UsePinned(template *corev1.PodTemplateSpec, pinned []string) {
 //
 //guard:i6
 func ImageDigest(image string) string {
-	name, digest, ok := strings.Cut(image, "@")
+	name, digest, _ := strings.Cut(image, "@")
 	hex, sha := strings.CutPrefix(digest, "sha256:")
-	if !ok || name == "" || !sha || len(hex) != 64 || strings.Trim(hex, "0123456789abcdef") != "" {
+	if name == "" || !sha || len(hex) != 64 || strings.Trim(hex, "0123456789abcdef") != "" {
 		return ""
 	}
 	return digest

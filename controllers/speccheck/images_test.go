@@ -28,6 +28,7 @@ func TestUnpinnedImages(t *testing.T) {
 		"sec/10 short digest":    {corev1.PodSpec{Containers: of("a@sha256:0a")}, "containers[name=c].image"},
 		"sec/10 upper case":      {corev1.PodSpec{Containers: of("a@sha256:" + strings.Repeat("0A", 32))}, "containers[name=c].image"},
 		"sec/10 other algorithm": {corev1.PodSpec{Containers: of("a@sha512:" + strings.Repeat("0a", 32))}, "containers[name=c].image"},
+		"sec/10 no algorithm":    {corev1.PodSpec{Containers: of("a@" + strings.Repeat("0a", 32))}, "containers[name=c].image"},
 		"sec/10 no name":         {corev1.PodSpec{Containers: of("@sha256:" + strings.Repeat("0a", 32))}, "containers[name=c].image"},
 		"sec/10 init":            {corev1.PodSpec{Containers: of(pinned), InitContainers: of("a:v1")}, "initContainers[name=c].image"},
 		"sec/10 ephemeral": {corev1.PodSpec{Containers: of(pinned), EphemeralContainers: []corev1.EphemeralContainer{

@@ -40,6 +40,8 @@ func TestJobProblems(t *testing.T) {
 		"OurLabel":        {pod(`{"metadata":{"labels":{"countersign.dev/color":"blue"}},"spec":{"containers":[{"name":"t","image":"i"}]}}`), at + ".job.template.metadata.labels has countersign.dev/color"},
 		"Always":          {pod(`{"spec":{"restartPolicy":"Always","containers":[{"name":"t","image":"i"}]}}`), "restartPolicy is Always; write Never or OnFailure"},
 		"OnFailure":       {pod(`{"spec":{"restartPolicy":"OnFailure","containers":[{"name":"t","image":"i"}]}}`), ""},
+		"Never":           {pod(`{"spec":{"restartPolicy":"Never","containers":[{"name":"t","image":"i"}]}}`), ""},
+		"Ephemeral":       {pod(`{"spec":{"ephemeralContainers":[{"name":"e","image":"i"}],"containers":[{"name":"t","image":"i"}]}}`), "ephemeralContainers is not allowed"},
 		"Deadline":        {pod(`{"spec":{"activeDeadlineSeconds":5,"containers":[{"name":"t","image":"i"}]}}`), "activeDeadlineSeconds is not allowed; use job.timeoutSeconds"},
 		"NoImage":         {pod(`{"spec":{"containers":[{"name":"t"}]}}`), `container "t" has no image`},
 		"Environment":     {container(`"env":[{"name":"COUNTERSIGN_ADDRESSES","value":"127.0.0.1"}]`), `container "test" sets COUNTERSIGN_ADDRESSES, which belongs to the operator; remove it`},

@@ -58,6 +58,10 @@ func TestProblems(t *testing.T) {
 		"sec/212 HostNetwork": {func(s *v1alpha1.ReleaseSpec) { s.Template.Spec.HostNetwork = true }, []string{"hostNetwork"}},
 		"Finalizers":          {func(s *v1alpha1.ReleaseSpec) { s.Template.Finalizers = []string{"a/b"} }, []string{"finalizers"}},
 		"ActiveDeadline":      {func(s *v1alpha1.ReleaseSpec) { s.Template.Spec.ActiveDeadlineSeconds = &deadline }, []string{"activeDeadlineSeconds"}},
+		"VolumesWithoutTags": {change: func(s *v1alpha1.ReleaseSpec) {
+			pinned := &corev1.ImageVolumeSource{Reference: "model@sha256:" + strings.Repeat("0a", 32)}
+			s.Template.Spec.Volumes = []corev1.Volume{{Name: "scratch"}, {Name: "model", VolumeSource: corev1.VolumeSource{Image: pinned}}}
+		}},
 		"sec/88 ImageVolume": {func(s *v1alpha1.ReleaseSpec) {
 			s.Template.Spec.Volumes = []corev1.Volume{{Name: "model", VolumeSource: corev1.VolumeSource{Image: &corev1.ImageVolumeSource{Reference: "model:v1"}}}}
 		}, []string{"volumes[name=model].image.reference"}},

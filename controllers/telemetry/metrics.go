@@ -146,7 +146,7 @@ func (r *Reporter) show(rel *v1alpha1.Release) {
 	if c := meta.FindStatusCondition(rel.Status.Conditions, v1alpha1.ConditionStalled); c != nil {
 		now.stalled = c.Reason
 	}
-	if was, had := r.shown[name]; had && was != now {
+	if was := r.shown[name]; was != now {
 		hide(name, was)
 	}
 	if r.shown == nil {

@@ -84,3 +84,26 @@ func TestSeriesOfARelease(t *testing.T) {
 		t.Errorf("it remembers %v", reporter.shown)
 	}
 }
+
+// A scrape must not miss the series of an unchanged Release. All series end with their Release.
+func TestSeriesLastAsLongAsTheRelease(t *testing.T) {
+	var r Reporter
+	show := func(name string) {
+		r.show(&v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: "lasting", Name: name}, Status: v1alpha1.ReleaseStatus{Phase: v1alpha1.PhaseStable}})
+	}
+	show("a")
+	series := phase.WithLabelValues("lasting", "a", "Stable")
+	if show("a"); phase.WithLabelValues("lasting", "a", "Stable") != series {
+		t.Error("the series was deleted and created again")
+	}
+	show("b")
+	waiting.WithLabelValues("lasting", "a").Set(1)
+	overdue.WithLabelValues("lasting", "a").Set(1)
+	r.forget(types.NamespacedName{Namespace: "lasting", Name: "a"})
+	r.forget(types.NamespacedName{Namespace: "lasting", Name: "b"})
+	for name, gauge := range map[string]*prometheus.GaugeVec{"phase": phase, "waiting": waiting, "overdue": overdue} {
+		if n := gauge.DeletePartialMatch(prometheus.Labels{"namespace": "lasting"}); n > 0 {
+			t.Errorf("%d series of %s are left", n, name)
+		}
+	}
+}

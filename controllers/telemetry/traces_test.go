@@ -223,6 +223,9 @@ func TestTracesWaitForNobody(t *testing.T) {
 }
 
 func TestTracesEndpoint(t *testing.T) {
+	if err := traces(t, "https://collector").provider.Shutdown(t.Context()); err != nil {
+		t.Error(err)
+	}
 	for _, endpoint := range []string{"collector:4318", "ftp://collector", "/v1/traces", "http://"} {
 		if _, err := NewTraces(t.Context(), endpoint, "", ""); err == nil {
 			t.Errorf("%q is taken", endpoint)
