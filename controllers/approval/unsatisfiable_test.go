@@ -36,6 +36,7 @@ func TestUnsatisfiable(t *testing.T) {
 		"TooMany":       {"sec/148: more seats than a Release can have votes", []approval.Policy{policy("a", group("qa", 20, "qa")), policy("b", group("qa", 13, "qa"))}, nil, []string{"the policies require 33 approvals in total, and a Release can have only 32 votes"}},
 		"TooManyPeople": {"sec/148: more people than a Release can have votes", []approval.Policy{with(policy("a", group("qa", 1, "qa")), distinct(33))}, nil, []string{"the policies require 33 approvals"}},
 		"AsManyAsVotes": {"as many seats as votes", []approval.Policy{policy("a", group("qa", 32, "qa"))}, nil, nil},
+		"OnlyAdded":     {"the rules of a Release get no extra seat for an unknown author", []approval.Policy{policy(approval.AddedName, group("qa", 32, "qa"))}, []string{bot}, nil},
 		"HoldOnly":      {"a change freeze has no seats", []approval.Policy{policy("prod", group("qa", 1, "qa")), {Name: "stop", ChangeFreeze: "x"}}, nil, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
