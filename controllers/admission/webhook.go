@@ -48,6 +48,8 @@ type Webhook struct {
 	Reader client.Reader
 	// Live counts Releases, without a cache.
 	Live client.Reader
+	// DryRun creates Deployments in ProbeNamespace as a dry run. Optional.
+	DryRun client.Writer
 	// Signer signs the receipts.
 	Signer *receipt.Signer
 	// Verifier verifies receipts, including those that older keys signed.
@@ -126,7 +128,10 @@ func (w *Webhook) handle(ctx context.Context, req admission.Request) (admission.
 	if w.isProbe(r) {
 		return admission.Allowed(""), "Probe"
 	}
-	steps := []func(context.Context, *review) error{w.checkSpec, w.checkRights, w.checkNumber, w.stampVote, w.stampEmergencies, w.keepComments, w.stampRequests, w.stampAuthors, w.checkRequirements}
+	steps := []func(context.Context, *review) error{
+		w.checkSpec, w.checkRights, w.checkNumber, w.stampVote, w.stampEmergencies, w.keepComments, w.stampRequests, w.stampAuthors,
+		w.checkRequirements, w.checkTemplate,
+	}
 	for _, step := range steps {
 		if err := step(ctx, r); err != nil {
 			var no *refusal

@@ -161,8 +161,8 @@ func TestKnownAuthors(t *testing.T) {
 	}{
 		"Proven":         {"the list matches the receipt", func(*v1alpha1.Release) {}, ""},
 		"AtCreation":     {"when a Release is created, it has no UID", stamped(func(a *Authors) { a.UID = "" }), ""},
-		"NoList":         {"a missing list is not an empty list", func(rel *v1alpha1.Release) { delete(rel.Annotations, v1alpha1.AuthorsAnnotation) }, "nobody is recorded"},
-		"Nothing":        {"a missing list is not an empty list", func(rel *v1alpha1.Release) { clear(rel.Annotations) }, "nobody is recorded"},
+		"NoList":         {"a missing list is not an empty list", func(rel *v1alpha1.Release) { delete(rel.Annotations, v1alpha1.AuthorsAnnotation) }, "no record of the author"},
+		"Nothing":        {"a missing list is not an empty list", func(rel *v1alpha1.Release) { clear(rel.Annotations) }, "no record of the author"},
 		"EmptyList":      {"every spec has an author", set(v1alpha1.AuthorsAnnotation, "[]"), "does not match its receipt"},
 		"Malformed":      {"the annotation is not valid", set(v1alpha1.AuthorsAnnotation, "dev"), "not a JSON array"},
 		"NoReceipt":      {"the webhook did not see the vote", func(rel *v1alpha1.Release) { delete(rel.Annotations, v1alpha1.AuthorsReceiptAnnotation) }, "has no receipt"},

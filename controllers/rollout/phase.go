@@ -80,12 +80,23 @@ func (p *plan) stuck() bool {
 // waitingFor is a short phrase for the column WAITING-FOR. The next step is in the
 // conditions.
 func (p *plan) waitingFor() string {
-	c := p.st.Candidate
 	switch p.st.Phase {
 	case v1alpha1.PhaseDeleting:
 		return "cleanup (" + p.traffic.deletionEffectShort() + ")"
 	case v1alpha1.PhaseRollingBack, v1alpha1.PhaseSwitching:
 		return "the Services to select " + string(p.st.Switch.To.Color)
+	}
+	if a := p.st.Active; a != nil && p.Workload(a.Color).Ready == 0 { // an outage comes first
+		outage := fmt.Sprintf("a ready Pod of %s%s", a.Color, p.because(a.Color))
+		return strings.TrimSuffix(outage+"; "+p.nextStep(), "; ")
+	}
+	return p.nextStep()
+}
+
+// nextStep says what the Release waits for while no traffic moves.
+func (p *plan) nextStep() string {
+	c := p.st.Candidate
+	switch p.st.Phase {
 	case v1alpha1.PhaseObserving:
 		if sw := p.st.Switch; sw != nil && p.traffic.overlapping() {
 			return fmt.Sprintf("%d seconds in which the Services select both colors", sw.OverlapSeconds)
@@ -142,8 +153,8 @@ func (p *plan) waitingFor() string {
 			return "a fixed template, because the active revision failed"
 		case a.Restart.Open():
 			return fmt.Sprintf("the Pods of %s to restart", a.Color)
-		case p.Workload(a.Color).Ready == 0:
-			return fmt.Sprintf("a ready Pod of %s%s", a.Color, p.because(a.Color))
+		case p.Workload(a.Color).Ready > 0 && p.because(a.Color) != "":
+			return fmt.Sprintf("more Pods of %s%s", a.Color, p.because(a.Color))
 		case len(p.st.Reviews) > 0:
 			return p.unapproved()
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rollout"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -233,4 +234,21 @@ func TestCanceledAgainAndAgain(t *testing.T) {
 	w.pass(10 * time.Second)
 	w.run()
 	w.wantsTraffic(green)
+}
+
+// People on call see the trouble of the active revision in kubectl get, whatever else the Release waits for.
+func TestTroubleOfTheActiveRevision(t *testing.T) {
+	w := serving(t)
+	s := w.snapshot()
+	s.Blue.Trouble = "exceeded quota"
+	if got := rollout.Decide(s).Status.WaitingFor; got != "more Pods of blue: Kubernetes cannot create them: exceeded quota" {
+		t.Errorf("it waits for %q", got)
+	}
+	w.edit("v2")
+	w.run()
+	s = w.snapshot()
+	s.Blue.Ready = 0
+	if got := rollout.Decide(s).Status.WaitingFor; got != "a ready Pod of blue; "+w.rel.Status.WaitingFor {
+		t.Errorf("it waits for %q", got)
+	}
 }

@@ -105,14 +105,22 @@ func compareBinding(ctx context.Context, c client.Reader, want *admissionregistr
 	if err := get(ctx, c, kind, &have); err != nil {
 		return err
 	}
+	return SameBinding(&have, want)
+}
+
+// SameBinding returns an error if a binding differs from its manifest.
+//
+//guard:i1
+func SameBinding(have, want *admissionregistrationv1.ValidatingAdmissionPolicyBinding) error {
+	const kind = "ValidatingAdmissionPolicyBinding"
 	a, b := have.Spec.DeepCopy(), want.Spec.DeepCopy()
 	a.MatchResources, b.MatchResources = normalMatch(a.MatchResources), normalMatch(b.MatchResources)
 	if !slices.Contains(a.ValidationActions, admissionregistrationv1.Deny) {
-		return differs(kind, &have, "spec.validationActions")
+		return differs(kind, have, "spec.validationActions")
 	}
 	a.ValidationActions = b.ValidationActions // additional actions do not weaken Deny
 	if !equality.Semantic.DeepEqual(a, b) {
-		return differs(kind, &have, "spec")
+		return differs(kind, have, "spec")
 	}
 	return nil
 }

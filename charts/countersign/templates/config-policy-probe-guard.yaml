@@ -4,7 +4,8 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # The self-test sends requests that the other policies must refuse. This policy allows its account
-# only dry-run requests, so that a missing policy never causes a real change.
+# only dry-run requests, so that a missing policy never causes a real change. The same holds for the
+# webhook, which validates templates with dry runs.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -42,11 +43,13 @@ spec:
       scope: Namespaced
   matchConditions:
   - name: by-the-probe
-    expression: request.userInfo.username == 'system:serviceaccount:countersign-probe:countersign-probe'
+    expression: >-
+      request.userInfo.username == 'system:serviceaccount:countersign-probe:countersign-probe' ||
+      request.userInfo.username.endsWith(':countersign-webhook') && request.namespace == 'countersign-probe'
   validations:
   - expression: request.?dryRun.orValue(false)
     message: >-
-      The account of the self-test may send only dry-run requests: use your own account
+      This account of Countersign may send only dry-run requests: use your own account
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

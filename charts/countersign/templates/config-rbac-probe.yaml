@@ -91,3 +91,28 @@ subjects:
 - kind: ServiceAccount
   namespace: {{ .Release.Namespace }}
   name: countersign-operator
+---
+# The webhook asks the API server whether a template is valid. probe-guard allows it only dry runs.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  namespace: countersign-probe
+  name: countersign-webhook
+rules:
+- apiGroups: [apps]
+  resources: [deployments]
+  verbs: [create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  namespace: countersign-probe
+  name: countersign-webhook
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: countersign-webhook
+subjects:
+- kind: ServiceAccount
+  namespace: {{ .Release.Namespace }}
+  name: countersign-webhook

@@ -105,6 +105,7 @@ func (s *Session) gate(ctx context.Context, system string, args []string) (*show
 			return nil, s.explain(part.read, "get", part.resource)
 		}
 	}
+	g.SameBinding = selftest.SameBinding
 	for i := range policies.Items {
 		g.Policies[policies.Items[i].Name] = &policies.Items[i]
 	}

@@ -19,6 +19,8 @@ import (
 // Gate holds the objects that protect promotions. A nil object does not exist, unless Unread
 // has an entry for it.
 type Gate struct {
+	// SameBinding compares a binding with its manifest, as the operator does.
+	SameBinding func(have, want *admissionregistrationv1.ValidatingAdmissionPolicyBinding) error
 	// WantedPolicies, WantedBindings and WantedWebhook are the manifests of this version.
 	WantedPolicies []admissionregistrationv1.ValidatingAdmissionPolicy
 	WantedBindings []admissionregistrationv1.ValidatingAdmissionPolicyBinding
@@ -151,7 +153,11 @@ func (c *Checkup) bindings(g *Gate) {
 		case !slices.Contains(b.Spec.ValidationActions, admissionregistrationv1.Deny):
 			c.find(GuardBindings, StateBroken, "ValidatingAdmissionPolicyBinding %s does not deny requests (validationActions %v). %s", name, b.Spec.ValidationActions, policy.Replace("ValidatingAdmissionPolicyBinding", name))
 		default:
-			continue
+			err := g.SameBinding(b, &g.WantedBindings[i])
+			if err == nil {
+				continue
+			}
+			c.find(GuardBindings, StateBroken, "%v", err)
 		}
 		broken++
 	}

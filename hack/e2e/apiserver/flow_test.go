@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/selftest"
 	"github.com/countersign/countersign/hack/e2e/story"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -249,4 +250,24 @@ func (s *shop) exists(t *testing.T, namespace string) bool {
 	t.Helper()
 	_, err := s.admin.resource("namespaces", "").Get(within(t), namespace, metav1.GetOptions{})
 	return !apierrors.IsNotFound(err)
+}
+
+// The webhook refuses a template that no Deployment can have, and cannot create a Deployment itself.
+func TestInvalidTemplate(t *testing.T) {
+	s := openShop(t)
+	o := s.manifest(t, "v1")
+	set("spec.template.spec.containers", []any{map[string]any{
+		"name": "app", "image": "app", "volumeMounts": []any{map[string]any{"name": "nope", "mountPath": "/data"}},
+	}})(o)
+	eventually(t, "the webhook refuses the template", func() string { // it allows the template if the API server is slow
+		_, err := s.people["dev"].of(o).Create(within(t), o, metav1.CreateOptions{DryRun: dryRun})
+		if strings.Contains(text(err), `spec.template.spec.containers[0].volumeMounts[0].name: Not found: "nope"`) {
+			return ""
+		}
+		return fmt.Sprint("got ", err)
+	})
+	d := object(t, "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: mine, namespace: "+selftest.Namespace+"}\n"+
+		"spec: {selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}, spec: {containers: [{name: app, image: app}]}}}")
+	_, err := s.asAccount(t, systemNamespace, "countersign-webhook").of(d).Create(within(t), d, metav1.CreateOptions{})
+	refused(t, "the webhook creates a Deployment", err, "probe-guard.countersign.dev")
 }

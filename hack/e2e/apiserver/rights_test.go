@@ -26,6 +26,7 @@ var rights = map[string][]string{
 		"cluster: get,list,watch countersign.dev/approvalpolicies",
 		"cluster: get,watch admissionregistration.k8s.io/mutatingwebhookconfigurations [countersign]",
 		"cluster: list countersign.dev/releases",
+		"countersign-probe: create apps/deployments",
 		"countersign-system: get coordination.k8s.io/leases [countersign-operator]",
 		"countersign-system: get,watch /configmaps [countersign-trusted-keys]",
 		"countersign-system: get,watch /secrets [countersign-config-key countersign-signing-key-a countersign-signing-key-b countersign-webhook-certificate]",
