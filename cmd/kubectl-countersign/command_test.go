@@ -14,11 +14,13 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 )
@@ -463,4 +465,14 @@ func TestDoctorWithoutOperator(t *testing.T) {
 	if err == nil || !strings.Contains(out, "no promotions, rollbacks or repairs") || strings.Contains(out, "Rollbacks still work") {
 		t.Errorf("%v\n%s", err, out)
 	}
+}
+
+func TestDoctorFindsANarrowedBinding(t *testing.T) {
+	s := sit(t, scene(t, "waiting"))
+	binding := &admissionregistrationv1.ValidatingAdmissionPolicyBinding{ObjectMeta: metav1.ObjectMeta{Name: "release-votes.countersign.dev"}}
+	narrow := client.RawPatch(types.MergePatchType, []byte(`{"spec":{"matchResources":{"objectSelector":{"matchLabels":{"a":"b"}}}}}`))
+	if err := s.client.Patch(t.Context(), binding, narrow); err != nil {
+		t.Fatal(err)
+	}
+	s.wants(t, nil, "doctor", false, "release-votes.countersign.dev was changed")
 }

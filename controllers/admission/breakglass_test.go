@@ -153,6 +153,8 @@ func TestBreakGlass(t *testing.T) {
 		"ReceiptDropped": {reason: "a missing receipt is restored", by: person(bot), was: mine(), change: drop(breakGlassStamp + "erin"), warns: "receipt", want: map[string]string{breakGlassStamp + "erin": "="}},
 		"Limit":          {reason: "after four promotions without a review, break-glass is refused", was: stored(t, pending(4)), change: cast, refused: "ReviewPending", says: []string{reviewRun + "my-name=" + another}},
 		"BelowLimit":     {reason: "three promotions without a review do not prevent another", was: stored(t, pending(3)), change: cast, check: validBreakGlassRequests("erin=" + erin + " INC-1")},
+		"SecondSlot": {reason: "one person could take all slots", was: stored(t, withBreakGlass(t, "first", erin)), change: cast,
+			refused: "SecondSlot", says: []string{"twice for one revision"}},
 		"TooMany": {reason: "sec/29: all eight slots are taken", was: stored(t, func(rel *v1alpha1.Release) {
 			for i := range receipt.MaxEmergencySlots {
 				withBreakGlass(t, fmt.Sprintf("s%d", i), fmt.Sprintf("u%d", i))(rel)

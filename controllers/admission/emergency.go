@@ -6,6 +6,7 @@ package admission
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/approval"
@@ -129,6 +130,12 @@ func (w *Webhook) state(ctx context.Context, r *review, e emergency, slot string
 	digest, envelope, err := e.sign(ctx, r, slot, r.now.Annotations[e.prefix+slot])
 	if err != nil {
 		return err
+	}
+	for key, text := range r.annotations { // one person must not take all slots
+		other := strings.TrimPrefix(key, e.receipts)
+		if other != slot && r.ownerIn(e.receipts, other) == r.user && !approval.Spent(text, digest) {
+			return refuse("SecondSlot", "You cannot %s twice for one revision.\nChange your annotation %s instead.", e.does, e.prefix+other)
+		}
 	}
 	r.annotations[e.receipts+slot] = receipt.FormatVote(r.user, digest, envelope)
 	return nil

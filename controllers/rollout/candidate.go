@@ -237,7 +237,7 @@ func (c *candidate) abort() {
 }
 
 // retry makes a new candidate of a halted revision that never had traffic. It needs new votes,
-// because the approvers did not know that the revision would fail.
+// because the approvers did not know that the revision would fail. It waits until a veto is withdrawn.
 //
 //guard:i1
 func (c *candidate) retry() {
@@ -246,7 +246,7 @@ func (c *candidate) retry() {
 		return
 	}
 	by := c.requesterOf(was, v1alpha1.RetryAnnotation)
-	if by == "" {
+	if by == "" || c.mayBeVetoed() {
 		return
 	}
 	c.supersede()

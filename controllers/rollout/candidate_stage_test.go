@@ -180,6 +180,7 @@ func TestRetryingTheCandidate(t *testing.T) {
 				"-candidate.size, candidate.startTime=now, -candidate.testTime, -candidate.testedReplicas, sequence=3"},
 		{"no request", func(p *plan) { p.Release.Annotations = nil }, noEffect},
 		{"no candidate", noCandidate, noEffect},
+		{"sec/225 a veto", vetoed, noEffect},
 		{"not halted", func(p *plan) { p.candidate.status.Halted = nil }, noEffect},
 		{"after a rollback", func(p *plan) { p.candidate.status.Halted.Reason = v1alpha1.ReasonRolledBack }, noEffect},
 		{"during a switch", switchRequested, noEffect},

@@ -103,14 +103,14 @@ func (p *plan) nextStep() string {
 		}
 		return fmt.Sprintf("%d seconds of observation", p.st.Active.ObservationSeconds)
 	case v1alpha1.PhaseHalted:
-		if c.Halted != nil && c.Halted.Retryable() {
+		if c.Halted != nil && c.Halted.Retryable() && len(p.gate.verdict.Vetoes) == 0 {
 			why := haltedBy(c.Halted.Reason)
 			if c.Halted.Reason == v1alpha1.ReasonProgressDeadlineExceeded {
 				why += p.because(c.Color)
 			}
 			return "a new version or a retry (" + why + ")"
 		}
-		if c.Halted != nil {
+		if c.Halted != nil && !c.Halted.Retryable() {
 			return "a new version (" + haltedBy(c.Halted.Reason) + ")"
 		}
 		return "a new version, or " + list(p.gate.verdict.Vetoes) + " to withdraw the veto"
@@ -267,7 +267,8 @@ func (p *plan) waitsFor(o obstacle) string {
 	case noRollbackTarget:
 		return p.serving.waitsForCopy(c.Color)
 	case servicesNotOwned:
-		return "the operator to take ownership of the Services and their EndpointSlices"
+		return "the operator to take ownership of the Services and their EndpointSlices (delete those that do not get the label " +
+			v1alpha1.ReleaseLabel + ")"
 	case canceledOften:
 		return "the next try. " + p.st.Switch.Message
 	case tooSmall:

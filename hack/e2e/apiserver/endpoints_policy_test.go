@@ -6,6 +6,7 @@ package apiserver
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -77,6 +78,9 @@ func endpointsRules() []rule {
 	serviceLabel := func(service string) func(*unstructured.Unstructured) {
 		return label("kubernetes.io/service-name", service)
 	}
+	ownerOf := func(length int) func(*unstructured.Unstructured) {
+		return set("metadata.ownerReferences", []any{map[string]any{"apiVersion": "v1", "kind": "ConfigMap", "name": strings.Repeat("a", length), "uid": "1"}})
+	}
 	made := transform(serviceText("made", "", "", "green"), all(drop("metadata.labels"), drop("metadata.annotations")))
 	return []rule{{
 		policy: slicePolicy, row: "sec/18 D28",
@@ -120,6 +124,14 @@ func endpointsRules() []rule {
 		admitted: []attempt{
 			{what: "another label", who: "dev", on: "endpointslices/own-1", change: label("team", "shop")},
 		},
+	}, {
+		policy: slicePolicy, row: "sec/226",
+		says: " is larger than 384 KiB",
+		refused: []attempt{
+			{what: "full Endpoints", who: "dev", on: "endpoints/foreign", change: ownerOf(400 << 10)},
+			{what: "a full EndpointSlice", who: "dev", on: "endpointslices/own-1", change: ownerOf(400 << 10)},
+		},
+		admitted: []attempt{{what: "Endpoints with an owner", who: "dev", on: "endpoints/foreign", change: ownerOf(63)}},
 	}, {
 		policy: foreignPolicy, row: "sec/18 D28",
 		says: " cannot add endpoints to Service ",
