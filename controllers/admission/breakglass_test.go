@@ -155,6 +155,9 @@ func TestBreakGlass(t *testing.T) {
 		"BelowLimit":     {reason: "three promotions without a review do not prevent another", was: stored(t, pending(3)), change: cast, check: validBreakGlassRequests("erin=" + erin + " INC-1")},
 		"SecondSlot": {reason: "one person could take all slots", was: stored(t, withBreakGlass(t, "first", erin)), change: cast,
 			refused: "SecondSlot", says: []string{"twice for one revision"}},
+		"EarlierSlot": {reason: "a slot for an earlier revision does not count", was: stored(t, func(rel *v1alpha1.Release) {
+			rel.Annotations[breakGlassStamp+"first"] = receipt.FormatVote(erin, "sha256:"+strings.Repeat("9", 64), "x")
+		}), change: cast, check: validBreakGlassRequests("erin=" + erin + " INC-1")},
 		"TooMany": {reason: "sec/29: all eight slots are taken", was: stored(t, func(rel *v1alpha1.Release) {
 			for i := range receipt.MaxEmergencySlots {
 				withBreakGlass(t, fmt.Sprintf("s%d", i), fmt.Sprintf("u%d", i))(rel)

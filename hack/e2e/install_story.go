@@ -291,7 +291,9 @@ func (i *installation) uninstallAndBack(ctx context.Context) {
 	i.Chapter("Countersign is installed again and continues with the existing Releases")
 	i.runHelm("install", "countersign", i.to, "--set", "image.tag="+currentTag)
 	i.rolledOut(ctx)
-	sequence := i.current().Status.Sequence
+	i.Say("The keys are new, so nothing proves who wrote the failed version 3. The developer starts again from the active one")
+	i.apply("dev", "v2", "")
+	sequence := i.AwaitPhase(v1alpha1.PhaseStable).Status.Sequence
 	i.apply("dev", "v4", "")
 	rel := i.AwaitCandidate(sequence)
 	i.approve("alice", rel)
