@@ -66,7 +66,8 @@ func (c Command) try(results string, files map[int][]string) (Evidence, error) {
 		}
 		return c.Read(bytes.NewReader(raw), os.Stderr)
 	}
-	args := append([]string{"test", "-json", "-count=1", "-timeout=30m"}, packages(files)...)
+	// The random runs of the simulation name no row, and take as long as all other tests. make sim runs them.
+	args := append([]string{"test", "-json", "-count=1", "-timeout=30m", "-skip=^Test(Seeds|BadSeeds|Rough.*)$"}, packages(files)...)
 	command := exec.Command("go", args...)
 	command.Stderr = os.Stderr
 	reader, err := command.StdoutPipe()

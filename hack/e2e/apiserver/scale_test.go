@@ -73,13 +73,14 @@ func (s *shop) restless(t *testing.T) {
 
 // disturb writes until the context ends.
 func (s *shop) disturb(ctx context.Context) error {
+	writing := context.WithoutCancel(ctx) // the API server could still apply a canceled write after the next one
 	for n := 0; ctx.Err() == nil; n++ {
-		if err := s.scale(ctx, 1+n%4); err != nil && ctx.Err() == nil {
+		if err := s.scale(writing, 1+n%4); err != nil {
 			return fmt.Errorf("scale, write %d: %w", n, err)
 		}
 		note := fmt.Sprintf(`{"metadata":{"annotations":{"example.com/seen":"%d"}}}`, n)
-		_, err := s.people["dev"].resource("releases", s.namespace).Patch(ctx, shopName, types.MergePatchType, []byte(note), metav1.PatchOptions{})
-		if err != nil && ctx.Err() == nil {
+		_, err := s.people["dev"].resource("releases", s.namespace).Patch(writing, shopName, types.MergePatchType, []byte(note), metav1.PatchOptions{})
+		if err != nil {
 			return fmt.Errorf("annotate, write %d: %w", n, err)
 		}
 		select {
