@@ -119,7 +119,11 @@ func (p *plan) nextStep() string {
 		if w := p.Workload(idle); w.Total == w.Updated && p.leftover(idle) != "" {
 			return p.leftover(idle)
 		}
-		return fmt.Sprintf("the Pods of %s for the rollback to %s%s", idle, short(p.serving.restoring.Digest), p.because(idle))
+		instead := ""
+		if c != nil && c.Halted == nil {
+			instead = " (to start the candidate instead, withdraw the request)"
+		}
+		return fmt.Sprintf("the Pods of %s for the rollback to %s%s%s", idle, short(p.serving.restoring.Digest), instead, p.because(idle))
 	}
 	if p.Refused != "" {
 		return "the API server to accept a write: " + p.Refused

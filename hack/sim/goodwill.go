@@ -94,13 +94,30 @@ func (s *sim) fixEverything() {
 func (s *sim) promoteHealthy() {
 	image := s.newImage(good)
 	s.apply(image, 0)
-	if !s.await(func() bool { s.followAdvice(); s.approveAll(); return s.serves(image) }) || !s.serves(image) {
+	promoted := func() bool {
+		return s.await(func() bool { s.followAdvice(); s.approveAll(); return s.serves(image) }) && s.serves(image)
+	}
+	if !promoted() && !(s.giveUpRollback() && promoted()) {
 		s.violate("liveness", "a healthy revision with all approvals is not promoted: %s", s.whyNot())
 	}
 	s.rest("after a promotion")
 	if !s.serves(image) {
 		s.violate("liveness", "a healthy revision does not stay active after its promotion: %s", s.whyNot())
 	}
+}
+
+// giveUpRollback withdraws a rollback to an application that never becomes ready again, if the status says
+// so. The operator does not give up by itself, because an author must not be able to end a rollback.
+func (s *sim) giveUpRollback() bool {
+	rel := s.release()
+	if rel == nil || !strings.Contains(rel.Status.WaitingFor, "withdraw the request") {
+		return false
+	}
+	d := s.deployment(rel.Status.Active.Color.Other())
+	if d == nil || d.Status.ReadyReplicas > 0 || !strings.Contains(held(d), unreadyLater) {
+		return false
+	}
+	return s.edit(olga, func(r *v1alpha1.Release) { delete(r.Annotations, v1alpha1.RollbackAnnotation) }) == nil
 }
 
 func (s *sim) whyNot() string {
