@@ -40,7 +40,6 @@ import (
 // These objects are shared by all replicas of the operator and the webhook.
 const (
 	leaseName            = "countersign-operator"
-	leaseRenewal         = 10 * time.Second // the leader stops if it cannot renew its lease for this long
 	certificateSecret    = "countersign-webhook-certificate"
 	webhookConfiguration = "countersign"
 	webhookService       = "countersign-webhook"
@@ -156,7 +155,7 @@ func run(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	if p.mgr, err = p.manager(certificates); err != nil {
+	if p.mgr, err = p.manager(ctx, certificates); err != nil {
 		return err
 	}
 	if err := metrics.Register(ctrlmetrics.Registry, metrics.Build()); err != nil {

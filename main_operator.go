@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"github.com/countersign/countersign/controllers/lease"
 	"net/http"
 	"strings"
 	"time"
@@ -37,12 +38,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook"
 )
 
-func (p *process) manager(certificates *admission.Certificates) (ctrl.Manager, error) {
+func (p *process) manager(ctx context.Context, certificates *admission.Certificates) (ctrl.Manager, error) {
 	cached, err := caches.Options()
 	if err != nil {
 		return nil, err
 	}
-	lock, err := p.lock()
+	lock, err := p.lock(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +59,8 @@ func (p *process) manager(certificates *admission.Certificates) (ctrl.Manager, e
 		Metrics:          metricsserver.Options{BindAddress: "0"}, // setUpServers has it
 		LeaderElection:   p.options.leaderElect && p.options.controller,
 		LeaderElectionID: leaseName, LeaderElectionNamespace: p.options.namespace,
-		LeaderElectionResourceLockInterface: lock, RenewDeadline: new(leaseRenewal),
+		LeaderElectionResourceLockInterface: lock,
+		RetryPeriod:                         new(lease.Period), RenewDeadline: new(lease.Deadline), LeaseDuration: new(lease.Duration),
 		LeaderElectionReleaseOnCancel: true,
 		WebhookServer:                 hooks,
 	})
@@ -70,16 +72,11 @@ func (p *process) manager(certificates *admission.Certificates) (ctrl.Manager, e
 
 // lock returns the lease for the leader election, if this process has a stable name. Otherwise it
 // returns nil, and the manager creates a lease with a random name for the process.
-func (p *process) lock() (resourcelock.Interface, error) {
+func (p *process) lock(ctx context.Context) (resourcelock.Interface, error) {
 	if p.options.leaderIdentity == "" || !p.options.leaderElect || !p.options.controller {
 		return nil, nil
 	}
-	lock, err := resourcelock.NewFromKubeconfig(resourcelock.LeasesResourceLock, p.options.namespace, leaseName,
-		resourcelock.ResourceLockConfig{Identity: p.options.leaderIdentity}, p.config, leaseRenewal)
-	if err != nil {
-		return nil, fmt.Errorf("set up the lease %s: %w", leaseName, err)
-	}
-	return lock, nil
+	return lease.New(ctx, p.config, p.options.namespace, leaseName, p.options.leaderIdentity)
 }
 
 func (p *process) setUpOperator(ctx context.Context) error {
@@ -93,7 +90,7 @@ func (p *process) setUpOperator(ctx context.Context) error {
 		}
 	}
 	ring := &keys.Ring{
-		Client: p.direct, Namespace: p.options.namespace, Verifier: verifier, Now: time.Now,
+		Client: p.watched, Live: p.direct, Namespace: p.options.namespace, Verifier: verifier, Now: time.Now,
 		Overlap: p.options.keyOverlap, Age: p.options.keyAge, Changed: judgeAgain, Recorder: recorder,
 	}
 	if err := ring.Load(ctx); err != nil {

@@ -71,8 +71,8 @@ func approvedByRBAC(t *testing.T, user string, changes ...func(*rollout.World)) 
 
 type intactGate struct{}
 
-func (intactGate) State() rollout.Gate       { return rollout.Gate{Intact: true} }
-func (intactGate) Try(context.Context) error { return nil }
+func (intactGate) State() rollout.Gate                  { return rollout.Gate{Intact: true} }
+func (intactGate) Try(context.Context, time.Time) error { return nil }
 
 // Before the operator records a promotion, it asks RBAC again. The approval of a person without
 // permission does not count. If RBAC does not answer, the operator decides nothing.
@@ -147,7 +147,7 @@ func TestBreakGlassDoesNotWaitForRBAC(t *testing.T) {
 type signalingGate chan struct{}
 
 func (signalingGate) State() rollout.Gate { return rollout.Gate{Intact: true} }
-func (g signalingGate) Try(context.Context) error {
+func (g signalingGate) Try(context.Context, time.Time) error {
 	close(g)
 	return nil
 }

@@ -34,7 +34,7 @@ type gate struct {
 }
 
 func (g *gate) State() rollout.Gate { return rollout.Gate{Intact: true} }
-func (g *gate) Try(context.Context) error {
+func (g *gate) Try(context.Context, time.Time) error {
 	g.tried++
 	return g.err
 }
@@ -213,8 +213,8 @@ func TestUnreleased(t *testing.T) {
 // changingGate passes each test before a promotion. Its state comes from a function.
 type changingGate func() rollout.Gate
 
-func (g changingGate) State() rollout.Gate     { return g() }
-func (changingGate) Try(context.Context) error { return nil }
+func (g changingGate) State() rollout.Gate                { return g() }
+func (changingGate) Try(context.Context, time.Time) error { return nil }
 
 func TestGateChangesDuringADecision(t *testing.T) {
 	for name, tc := range map[string]struct {

@@ -58,8 +58,8 @@ type Gate interface {
 	State() rollout.Gate
 	// Try runs the self-test now. It returns selftest.ErrNoAnswer if the API server or the
 	// webhook did not answer. Any other error means that the gate is not intact, and State
-	// reports that as well.
-	Try(ctx context.Context) error
+	// reports that as well. signed is when the webhook signed the latest valid vote.
+	Try(ctx context.Context, signed time.Time) error
 }
 
 // Reconciler reconciles Releases. It makes no decisions of its own: rollout.Decide does.

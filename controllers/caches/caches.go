@@ -17,6 +17,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/configcopy"
@@ -303,4 +304,22 @@ func (c Client) Get(ctx context.Context, key client.ObjectKey, o client.Object, 
 	}
 	reflect.ValueOf(o).Elem().SetZero() // the decoder would merge the object into the outline
 	return c.Live.Get(ctx, key, o, options...)
+}
+
+// createWait is how long Create waits for the cache.
+const createWait = 500 * time.Millisecond
+
+// Create implements client.Writer. The operator finds its budgets and records with List, so Create waits
+// briefly until the cache has them. Otherwise, the next decision would often try to create them again.
+func (c Client) Create(ctx context.Context, o client.Object, options ...client.CreateOption) error {
+	if err := c.Client.Create(ctx, o, options...); err != nil {
+		return err
+	}
+	switch o.(type) {
+	case *policyv1.PodDisruptionBudget, *appsv1.ControllerRevision:
+		ctx, cancel := context.WithTimeout(ctx, createWait)
+		defer cancel()
+		_ = c.Client.Get(ctx, client.ObjectKeyFromObject(o), o.DeepCopyObject().(client.Object)) // only the wait matters
+	}
+	return nil
 }

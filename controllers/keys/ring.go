@@ -36,8 +36,10 @@ const attempts = 10
 // load, it trusts only the keys in its memory. If another user changes the ConfigMap, the operator
 // trusts no other keys, but it stops all promotions.
 type Ring struct {
-	// Client reads from the API server and writes to it.
+	// Client maintains the keys. Its reads can be late.
 	Client client.Client
+	// Live reads from the API server, to load the keys and to check them before a promotion.
+	Live client.Reader
 	// Namespace is the namespace of the keys.
 	Namespace string
 	// Verifier gets the trusted keys.
@@ -66,7 +68,7 @@ type Ring struct {
 // time use the same key.
 func (r *Ring) Load(ctx context.Context) error {
 	for range attempts {
-		set, configMap, err := read(ctx, r.Client, r.Namespace)
+		set, configMap, err := read(ctx, r.Live, r.Namespace)
 		switch {
 		case err == nil:
 			r.use(set)
@@ -87,7 +89,7 @@ func (r *Ring) Load(ctx context.Context) error {
 // createFirst creates the list of trusted keys with the first key. If the Secret already has a key, it
 // uses that one, because only the operator can write the Secret.
 func (r *Ring) createFirst(ctx context.Context) error {
-	private, err := readPrivate(ctx, r.Client, r.Namespace, slots[0])
+	private, err := readPrivate(ctx, r.Live, r.Namespace, slots[0])
 	if errors.Is(err, errNoKey) {
 		private, err = createPrivate(ctx, r.Client, r.Namespace, slots[0])
 	}
@@ -172,6 +174,6 @@ func (r *Ring) Try(ctx context.Context) error {
 	if len(set.Keys) == 0 {
 		return errors.New("the keys for receipts are not loaded yet")
 	}
-	_, err := r.compare(ctx, set)
+	_, err := r.compare(ctx, r.Live, set)
 	return err
 }

@@ -51,6 +51,8 @@ const (
 	// firstTest is how long State waits for the first test. Otherwise, each new process would
 	// briefly report an untested gate.
 	firstTest = time.Second
+	// justSigned is how long a vote proves that the webhook works.
+	justSigned = 2 * time.Second
 )
 
 // These guards are not policies.
@@ -94,6 +96,7 @@ type Tester struct {
 	told   rollout.Gate // the state in the last event
 	began  uint64       // number of the latest test
 	tried  uint64       // number of the latest test that Try has finished
+	voted  time.Time    // time of the latest vote with a valid receipt
 	result error        // its result
 }
 
@@ -122,8 +125,11 @@ func (t *Tester) State() rollout.Gate {
 // test. If the gate does not work already, Try does not test it again, because Start does. It
 // returns ErrNoAnswer if the result is unknown.
 //
+// signed is the time of the latest vote with a valid receipt. If the webhook has just signed it, Try
+// does not ask for another signature.
+//
 //guard:i1
-func (t *Tester) Try(ctx context.Context) error {
+func (t *Tester) Try(ctx context.Context, signed time.Time) error {
 	if gate := t.State(); !gate.Intact {
 		return closed(gate)
 	}
@@ -131,6 +137,7 @@ func (t *Tester) Try(ctx context.Context) error {
 	defer cancel()
 	t.mu.Lock()
 	wanted := t.began + 1
+	t.voted = signed
 	t.mu.Unlock()
 	select {
 	case <-ctx.Done():
@@ -214,7 +221,13 @@ func (t *Tester) attempts(whole bool) []attempt {
 	list := []attempt{
 		{guardConfiguration, func(ctx context.Context) error { return t.Manifests.compare(ctx, t.Configuration) }},
 		{guardKeys, t.tryKeys},
-		{guardWebhook, t.roundTrip},
+	}
+	t.mu.Lock()
+	age := time.Since(t.voted)
+	t.mu.Unlock()
+	//guard:i1
+	if whole || age.Abs() > justSigned {
+		list = append(list, attempt{guardWebhook, t.roundTrip})
 	}
 	for _, p := range probes() {
 		if whole || p.policy == votesPolicy {

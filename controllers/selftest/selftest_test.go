@@ -190,7 +190,7 @@ func (w *world) wants(t *testing.T, intact bool, says string) {
 // Before the first test, the gate allows no promotions.
 func TestUntested(t *testing.T) {
 	w := newWorld(t)
-	if w.Check(nil) == nil || w.Try(t.Context()) == nil || w.asked.Load() != 0 {
+	if w.Check(nil) == nil || w.Try(t.Context(), time.Time{}) == nil || w.asked.Load() != 0 {
 		t.Error("it was let through")
 	}
 	w.wants(t, false, "has not been tested yet")
@@ -264,7 +264,7 @@ func TestSlowIsNotBroken(t *testing.T) {
 				w.Kick()
 				time.Sleep(patience - 2*Period)
 				w.wants(t, true, "")
-				if err := w.Try(t.Context()); !errors.Is(err, ErrNoAnswer) {
+				if err := w.Try(t.Context(), time.Time{}); !errors.Is(err, ErrNoAnswer) {
 					t.Errorf("a promotion goes on after %v, want that it asks again", err)
 				}
 				if w.changes != 1 {
@@ -279,7 +279,7 @@ func TestSlowIsNotBroken(t *testing.T) {
 				w.answer = nil
 				time.Sleep(time.Minute)
 				w.wants(t, true, "")
-				if err := w.Try(t.Context()); err != nil || w.changes != 3 {
+				if err := w.Try(t.Context(), time.Time{}); err != nil || w.changes != 3 {
 					t.Errorf("got %v, told %d times", err, w.changes)
 				}
 			})
@@ -313,7 +313,7 @@ func TestWebhookDown(t *testing.T) {
 		w.Kick()
 		time.Sleep(time.Second)
 		w.wants(t, true, "")
-		if err := w.Try(t.Context()); !errors.Is(err, ErrNoAnswer) {
+		if err := w.Try(t.Context(), time.Time{}); !errors.Is(err, ErrNoAnswer) {
 			t.Errorf("got %v", err)
 		}
 		time.Sleep(misses * again)
@@ -366,16 +366,16 @@ func TestTry(t *testing.T) {
 	w := newWorld(t)
 	w.init()
 	w.test(t.Context(), true)
-	if err := w.Try(t.Context()); err != nil {
+	if err := w.Try(t.Context(), time.Time{}); err != nil {
 		t.Fatal(err)
 	}
 	w.gone[votesPolicy] = true
-	if err := w.Try(t.Context()); err == nil || !strings.Contains(err.Error(), votesPolicy) {
+	if err := w.Try(t.Context(), time.Time{}); err == nil || !strings.Contains(err.Error(), votesPolicy) {
 		t.Errorf("got %v", err)
 	}
 	w.gone[votesPolicy] = false
 	asked := w.asked.Load()
-	if err := w.Try(t.Context()); err == nil || w.asked.Load() != asked {
+	if err := w.Try(t.Context(), time.Time{}); err == nil || w.asked.Load() != asked {
 		t.Errorf("got %v, and it was tried again", err)
 	}
 	w.test(t.Context(), false)
@@ -393,7 +393,7 @@ func TestFaultDuringTry(t *testing.T) {
 		_ = w.record(ctx, []finding{{"x", faultf("gone")}}, 9, true)
 		return nil
 	}
-	if err := w.Try(t.Context()); err == nil || err.Error() != "x: gone" {
+	if err := w.Try(t.Context(), time.Time{}); err == nil || err.Error() != "x: gone" {
 		t.Errorf("got %v", err)
 	}
 }
@@ -444,7 +444,7 @@ func TestShared(t *testing.T) {
 	w.trying <- struct{}{} // simulates a running test
 	results := make(chan error)
 	for range 20 {
-		go func() { results <- w.Try(t.Context()) }()
+		go func() { results <- w.Try(t.Context(), time.Time{}) }()
 	}
 	time.Sleep(50 * time.Millisecond) // until all are waiting; otherwise, there are more tests
 	<-w.trying
@@ -478,4 +478,20 @@ func TestStart(t *testing.T) {
 		t.Error(err)
 	}
 	w.wants(t, true, "")
+}
+
+// Only a vote of the last two seconds replaces the test of the webhook, and only before a promotion.
+func TestVoteProvesTheWebhook(t *testing.T) {
+	for age, proves := range map[time.Duration]bool{0: true, justSigned: true, justSigned + 1: false, -time.Minute: false} {
+		synctest.Test(t, func(t *testing.T) {
+			w := start(t)
+			w.sign = webhookDown
+			if err := w.Try(t.Context(), time.Now().Add(-age)); (err == nil) != proves {
+				t.Errorf("a vote that is %s old: %v", age, err)
+			}
+			if w.test(t.Context(), true) {
+				t.Error("the complete test did not call the webhook")
+			}
+		})
+	}
 }

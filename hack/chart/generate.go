@@ -131,6 +131,12 @@ const logLevel = `        {{- with .Values.logLevel }}
 const flags = logLevel + loginsFlag + `        {{- with .Values.operator.keyAge }}
         - --key-age={{ . }}
         {{- end }}
+        {{- with .Values.operator.workers }}
+        - --workers={{ . }}
+        {{- end }}
+        {{- with .Values.operator.qps }}
+        - --kube-api-qps={{ . }}
+        {{- end }}
         {{- with .Values.operator.keyOverlap }}
         - --key-overlap={{ . }}
         {{- end }}

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"time"
 
 	"github.com/countersign/countersign/controllers"
 	"github.com/countersign/countersign/controllers/rollout"
@@ -15,7 +16,9 @@ import (
 // lateGate passed its last self-test, but fails the test just before each promotion.
 type lateGate struct{ intactGate }
 
-func (lateGate) Try(context.Context) error { return errors.New("an admission policy is missing") }
+func (lateGate) Try(context.Context, time.Time) error {
+	return errors.New("an admission policy is missing")
+}
 
 // frozenGate has failed its last self-test.
 type frozenGate struct{ lateGate }

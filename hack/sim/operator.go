@@ -258,5 +258,5 @@ var _ client.Reader = &modelClient{}
 // deleted.
 type intactGate struct{}
 
-func (intactGate) State() rollout.Gate       { return rollout.Gate{Intact: true} }
-func (intactGate) Try(context.Context) error { return nil }
+func (intactGate) State() rollout.Gate                  { return rollout.Gate{Intact: true} }
+func (intactGate) Try(context.Context, time.Time) error { return nil }

@@ -75,7 +75,7 @@ var rights = map[string][]string{
 		"countersign-system: create coordination.k8s.io/leases",
 		"countersign-system: create,patch /events",
 		"countersign-system: delete,get /secrets [countersign-signing-key-a countersign-signing-key-b]",
-		"countersign-system: get,patch,update coordination.k8s.io/leases [countersign-operator]",
+		"countersign-system: get,list,update,watch coordination.k8s.io/leases [countersign-operator]",
 		"countersign-system: get,update /configmaps [countersign-trusted-keys]",
 		"countersign-system: get,update /secrets [countersign-webhook-certificate]",
 	},

@@ -12,6 +12,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/access"
+	"github.com/countersign/countersign/controllers/approval"
 	"github.com/countersign/countersign/controllers/observe"
 	"github.com/countersign/countersign/controllers/rollout"
 	"github.com/countersign/countersign/controllers/selftest"
@@ -46,7 +47,8 @@ func reviewed(before, after v1alpha1.ReleaseStatus) bool {
 //guard:i6
 func (r *Reconciler) decide(ctx context.Context, before v1alpha1.ReleaseStatus, s *rollout.World) (rollout.Decision, error) {
 	decision := rollout.Decide(*s)
-	gate := sync.OnceValue(func() rollout.Gate { return r.tryGate(ctx) })
+	signed := lastSigned(s.Votes)
+	gate := sync.OnceValue(func() rollout.Gate { return r.tryGate(ctx, signed) })
 	if decision.Promotes() {
 		go gate() // it runs beside the other requests
 	}
@@ -83,11 +85,21 @@ func (r *Reconciler) decide(ctx context.Context, before v1alpha1.ReleaseStatus, 
 	return decision, nil
 }
 
+// lastSigned returns the time of the latest approval. Only votes with a valid receipt have a time.
+func lastSigned(votes []approval.Vote) (last time.Time) {
+	for _, v := range votes {
+		if v.Decision == approval.Approve && v.At.After(last) {
+			last = v.At
+		}
+	}
+	return last
+}
+
 // tryGate runs the self-test of the gate.
 //
 //guard:i7
-func (r *Reconciler) tryGate(ctx context.Context) rollout.Gate {
-	err := r.Gate.Try(ctx)
+func (r *Reconciler) tryGate(ctx context.Context, signed time.Time) rollout.Gate {
+	err := r.Gate.Try(ctx, signed)
 	switch {
 	case err == nil:
 		return rollout.Gate{Intact: true}
