@@ -15,8 +15,8 @@ GO         ?= go
 ##@ First
 
 .PHONY: demo
-demo: ## Start a real cluster and play three releases on it (root on Linux).
-	$(GO) run ./hack/e2e demo
+demo: ## Start a real cluster and play three releases on it (root on Linux). FLAGS=--keep leaves it running.
+	$(GO) run ./hack/e2e demo $(FLAGS)
 
 .PHONY: demo-gate
 demo-gate: ## Play a veto, a change freeze, a stricter policy, and break-glass with its review.
@@ -60,6 +60,10 @@ test-apiserver: ## Test schema, policies, webhook and attacks on a real API serv
 .PHONY: test-e2e
 test-e2e: ## Test the operator on a real cluster (root on Linux).
 	COUNTERSIGN_REAL=1 $(GO) test -count=1 -timeout=20m -v ./hack/e2e/
+
+.PHONY: test-web
+test-web: ## Test and measure the web pages in Chromium, and write their screenshots into dist/screenshots/.
+	@hack/web/test.sh -v -bench=. -benchtime=1x
 
 .PHONY: soak
 soak: ## PROMOTIONS (default 100) and ROLLBACKS (20) on a real cluster, under traffic that may lose no request.

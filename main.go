@@ -8,7 +8,8 @@
 //   - The admission webhook records who changed a Release, and signs votes.
 //
 // A normal installation runs them as two Deployments with separate ServiceAccounts. The flags
-// --controller and --webhook select the parts of a process.
+// --controller and --webhook select the parts of a process. "countersign web" runs neither of
+// them, and serves the optional web pages.
 package main
 
 import (
@@ -16,6 +17,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"github.com/countersign/countersign/cmd/kubectl-countersign/web"
 	"os"
 	"runtime/debug"
 	"time"
@@ -25,6 +27,7 @@ import (
 	"github.com/countersign/countersign/controllers/caches"
 	"github.com/countersign/countersign/controllers/logins"
 	"github.com/countersign/countersign/controllers/metrics"
+	_ "golang.org/x/crypto/x509roots/fallback" // public CA certificates, which the image does not have either
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
@@ -49,7 +52,7 @@ const (
 type options struct {
 	controller, webhook                                               bool
 	namespace, metricsAddress, healthAddress, webhookHost, webhookURL string
-	clientCA, leaderIdentity, logins, pprofAddress                    string
+	clientCA, leaderIdentity, logins, pprofAddress, webURL            string
 	webhookPort, workers                                              int
 	leaderElect, metricsSecure                                        bool
 	qps                                                               float64
@@ -60,42 +63,51 @@ type options struct {
 	memoryLimit                                                       int64
 }
 
-func (o *options) bind() {
-	flag.BoolVar(&o.controller, "controller", true, "reconcile Releases, manage keys and certificates, and test the approval gate; requires the ServiceAccount countersign-operator")
-	flag.BoolVar(&o.webhook, "webhook", true, "serve the admission webhook; with --controller=false, the ServiceAccount countersign-webhook is sufficient")
-	flag.StringVar(&o.namespace, "namespace", "countersign-system", "namespace of the operator, where its keys and its lease are")
-	flag.StringVar(&o.metricsAddress, "metrics-bind-address", "0", "address for metrics, such as :8443; 0 disables them")
-	flag.BoolVar(&o.metricsSecure, "metrics-secure", true, "serve metrics over TLS, and only to clients that RBAC allows to get the URL /metrics. The ServiceAccount of this process must be allowed to create TokenReviews and SubjectAccessReviews")
-	flag.StringVar(&o.healthAddress, "health-probe-bind-address", ":8081", "address for /healthz and /readyz; 0 disables them")
-	flag.StringVar(&o.pprofAddress, "pprof-bind-address", "", "address for Go profiles, which need no login, such as 127.0.0.1:6060; empty disables them")
-	flag.StringVar(&o.webhookHost, "webhook-bind-host", "", "address on which the webhook listens; empty means all addresses")
-	flag.IntVar(&o.webhookPort, "webhook-port", 9443, "port on which the webhook listens")
-	flag.StringVar(&o.webhookURL, "webhook-url", "", "base URL of the webhook for the API server when the operator runs outside the cluster, such as https://127.0.0.1:9443; empty means the Service of the webhook")
-	flag.StringVar(&o.clientCA, "webhook-client-ca", "", "file with the CA of the client certificates that webhook callers must present. First configure the API server to present one (kubeConfigFile in its AdmissionConfiguration); empty allows all callers")
-	flag.StringVar(&o.logins, "logins", logins.Default, "entries in the extra information of a user that prove a personal login, with the beginning of their values; the admission policies must have the same list (docs/identity.md)")
-	flag.IntVar(&o.workers, "workers", 32, "number of Releases to reconcile at the same time; one namespace can use as many as it leaves free")
-	flag.BoolVar(&o.leaderElect, "leader-elect", true, "let only one replica reconcile Releases; all replicas serve the webhook")
-	flag.StringVar(&o.leaderIdentity, "leader-identity", "", "name of this process in the leader election, which must be unique. With a stable name, such as that of the Pod, a restarted container becomes the leader again without waiting for its lease to expire. Empty means a new name for each process")
-	flag.Float64Var(&o.qps, "kube-api-qps", 200, "maximum number of API requests per second of this process; bursts can be twice as large")
-	flag.DurationVar(&o.keyOverlap, "key-overlap", 7*24*time.Hour, "how long the previous receipt key is trusted after a rotation; set it to the longest validFor of your policies")
-	flag.DurationVar(&o.keyAge, "key-age", 90*24*time.Hour, "age at which the receipt key is replaced; 0 means never")
-	flag.StringVar(&o.tracesEndpoint, "traces-endpoint", "", "URL of an OTLP collector that receives a trace for each release, such as http://collector:4318/v1/traces; the environment variables OTEL_EXPORTER_OTLP_* set other options; empty disables traces")
-	flag.StringVar(&o.notifyURL, "notify-url", "", "URL that receives the events of Releases as CloudEvents, such as https://hooks.example.com/countersign; empty disables notifications")
-	flag.StringVar(&o.notifyKeyFile, "notify-key-file", "", "file with the key that signs notifications: whsec_ followed by at least 24 random bytes in base64. To rotate the key, add the new one on a line of its own; no restart is needed")
-	flag.StringVar(&o.notifyCAFile, "notify-ca-file", "", "file with the CA certificates for the endpoint of notifications; empty means the system's CA certificates")
-	flag.StringVar(&o.notifyReasons, "notify-reasons", "", "comma-separated reasons of the events to send, such as RolledBack,ReleaseHalted; empty means all")
-	flag.Int64Var(&o.memoryLimit, "memory-limit", 0, "memory limit of the container in bytes; Go may use 90% of it, because it does not count all memory of the process; 0 means that GOMEMLIMIT applies")
-	flag.DurationVar(&o.notifyRetryFor, "notify-retry-for", 15*time.Minute, "how long to retry a notification before it is dropped")
+// bindOperator defines the flags of the operator and the webhook, and returns the function that runs them.
+func bindOperator(flags *flag.FlagSet) func(context.Context) error {
+	var o options
+	flags.BoolVar(&o.controller, "controller", true, "reconcile Releases, manage keys and certificates, and test the approval gate; requires the ServiceAccount countersign-operator")
+	flags.BoolVar(&o.webhook, "webhook", true, "serve the admission webhook; with --controller=false, the ServiceAccount countersign-webhook is sufficient")
+	flags.StringVar(&o.namespace, "namespace", "countersign-system", "namespace of the operator, where its keys and its lease are")
+	flags.StringVar(&o.metricsAddress, "metrics-bind-address", "0", "address for metrics, such as :8443; 0 disables them")
+	flags.BoolVar(&o.metricsSecure, "metrics-secure", true, "serve metrics over TLS, and only to clients that RBAC allows to get the URL /metrics. The ServiceAccount of this process must be allowed to create TokenReviews and SubjectAccessReviews")
+	flags.StringVar(&o.healthAddress, "health-probe-bind-address", ":8081", "address for /healthz and /readyz; 0 disables them")
+	flags.StringVar(&o.pprofAddress, "pprof-bind-address", "", "address for Go profiles, which need no login, such as 127.0.0.1:6060; empty disables them")
+	flags.StringVar(&o.webhookHost, "webhook-bind-host", "", "address on which the webhook listens; empty means all addresses")
+	flags.IntVar(&o.webhookPort, "webhook-port", 9443, "port on which the webhook listens")
+	flags.StringVar(&o.webhookURL, "webhook-url", "", "base URL of the webhook for the API server when the operator runs outside the cluster, such as https://127.0.0.1:9443; empty means the Service of the webhook")
+	flags.StringVar(&o.clientCA, "webhook-client-ca", "", "file with the CA of the client certificates that webhook callers must present. First configure the API server to present one (kubeConfigFile in its AdmissionConfiguration); empty allows all callers")
+	flags.StringVar(&o.logins, "logins", logins.Default, "entries in the extra information of a user that prove a personal login, with the beginning of their values; the admission policies must have the same list (docs/identity.md)")
+	flags.Func("web-url", "address of the web pages, such as https://countersign.example.com; statuses, events and notifications link to it", func(text string) (err error) {
+		o.webURL, err = web.ParseURL(text)
+		return err
+	})
+	flags.IntVar(&o.workers, "workers", 32, "number of Releases to reconcile at the same time; one namespace can use as many as it leaves free")
+	flags.BoolVar(&o.leaderElect, "leader-elect", true, "let only one replica reconcile Releases; all replicas serve the webhook")
+	flags.StringVar(&o.leaderIdentity, "leader-identity", "", "name of this process in the leader election, which must be unique. With a stable name, such as that of the Pod, a restarted container becomes the leader again without waiting for its lease to expire. Empty means a new name for each process")
+	flags.Float64Var(&o.qps, "kube-api-qps", 200, "maximum number of API requests per second of this process; bursts can be twice as large")
+	flags.DurationVar(&o.keyOverlap, "key-overlap", 7*24*time.Hour, "how long the previous receipt key is trusted after a rotation; set it to the longest validFor of your policies")
+	flags.DurationVar(&o.keyAge, "key-age", 90*24*time.Hour, "age at which the receipt key is replaced; 0 means never")
+	flags.StringVar(&o.tracesEndpoint, "traces-endpoint", "", "URL of an OTLP collector that receives a trace for each release, such as http://collector:4318/v1/traces; the environment variables OTEL_EXPORTER_OTLP_* set other options; empty disables traces")
+	flags.StringVar(&o.notifyURL, "notify-url", "", "URL that receives the events of Releases as CloudEvents, such as https://hooks.example.com/countersign; empty disables notifications")
+	flags.StringVar(&o.notifyKeyFile, "notify-key-file", "", "file with the key that signs notifications: whsec_ followed by at least 24 random bytes in base64. To rotate the key, add the new one on a line of its own; no restart is needed")
+	flags.StringVar(&o.notifyCAFile, "notify-ca-file", "", "file with the CA certificates for the endpoint of notifications; empty means the system's CA certificates")
+	flags.StringVar(&o.notifyReasons, "notify-reasons", "", "comma-separated reasons of the events to send, such as RolledBack,ReleaseHalted; empty means all")
+	flags.Int64Var(&o.memoryLimit, "memory-limit", 0, "memory limit of the container in bytes; Go may use 90% of it, because it does not count all memory of the process; 0 means that GOMEMLIMIT applies")
+	flags.DurationVar(&o.notifyRetryFor, "notify-retry-for", 15*time.Minute, "how long to retry a notification before it is dropped")
+	return func(ctx context.Context) error { return run(ctx, o) }
 }
 
 func main() {
-	var o options
-	o.bind()
-	logging := zap.Options{}
-	logging.BindFlags(flag.CommandLine)
-	flag.Parse()
+	flags, args, start := flag.CommandLine, os.Args[1:], bindOperator
+	if len(args) > 0 && args[0] == "web" {
+		flags, args, start = flag.NewFlagSet("web", flag.ExitOnError), args[1:], bindWeb
+	}
+	serve, logging := start(flags), zap.Options{}
+	logging.BindFlags(flags)
+	_ = flags.Parse(args) // an error ends the process
 	ctrl.SetLogger(zap.New(zap.UseFlagOptions(&logging)))
-	if err := run(ctrl.SetupSignalHandler(), o); err != nil && !errors.Is(err, context.Canceled) {
+	if err := serve(ctrl.SetupSignalHandler()); err != nil && !errors.Is(err, context.Canceled) {
 		ctrl.Log.Error(err, "The process stopped")
 		os.Exit(1)
 	}
@@ -128,9 +140,7 @@ func run(ctx context.Context, o options) error {
 	if !o.controller && !o.webhook {
 		return errors.New("nothing to run; set --controller, --webhook or both")
 	}
-	if o.memoryLimit > 0 {
-		debug.SetMemoryLimit(o.memoryLimit / 10 * 9)
-	}
+	limitMemory(o.memoryLimit)
 	p := process{options: o, scheme: runtime.NewScheme(), ready: map[string]healthz.Checker{}}
 	utilruntime.Must(clientgoscheme.AddToScheme(p.scheme))
 	utilruntime.Must(v1alpha1.AddToScheme(p.scheme))
@@ -183,6 +193,13 @@ func run(ctx context.Context, o options) error {
 		}
 	}
 	return err
+}
+
+// limitMemory leaves a tenth of the container's limit for the memory that Go does not count.
+func limitMemory(bytes int64) {
+	if bytes > 0 {
+		debug.SetMemoryLimit(bytes / 10 * 9)
+	}
 }
 
 // clusterID returns the UID of namespace kube-system. It is part of each digest and receipt, so

@@ -123,7 +123,7 @@ func (p *process) setUpOperator(ctx context.Context) error {
 	err = controllers.Setup(ctx, p.mgr, controllers.Options{
 		Verifier: verifier, ConfigKey: configKey, Gate: tester, ReconcileAll: changed, ProbeNamespace: selftest.Namespace,
 		Cluster: p.cluster, Workers: p.options.workers,
-		Reporter: reporter,
+		Reporter: reporter, WebURL: p.options.webURL,
 	})
 	if err != nil {
 		return fmt.Errorf("set up the controllers: %w", err)

@@ -72,7 +72,7 @@ func (p *process) setUpWebhook(ctx context.Context, certificates *admission.Cert
 	signer, verifier := receipt.NewSigner(nil), receipt.NewVerifier()
 	holder := &keys.Holder{Reader: p.watched, Namespace: p.options.namespace, Signer: signer, Verifier: verifier, Now: time.Now}
 	err := admission.Register(p.mgr, admission.Webhook{
-		Reader: p.mgr.GetClient(), Live: p.direct, DryRun: p.direct,
+		Reader: p.mgr.GetClient(), Live: p.direct, DryRun: p.direct, WebURL: p.options.webURL,
 		Signer: signer, Verifier: verifier, Logins: p.logins, Cluster: p.cluster, Now: time.Now,
 		ConfigKey:    func(ctx context.Context) ([]byte, error) { return configkey.Get(ctx, p.direct, p.options.namespace) },
 		Lease:        client.ObjectKey{Namespace: p.options.namespace, Name: leaseName},

@@ -86,6 +86,8 @@ type Reconciler struct {
 	// Access asks RBAC who may approve. If it is nil, approvals that depend on RBAC do not
 	// count.
 	Access Permitter
+	// WebURL is the address of the web pages. Optional.
+	WebURL string
 	// Reporter is optional.
 	Reporter Reporter
 
@@ -121,7 +123,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if err != nil {
 		return reconcile.Result{}, err
 	}
-	world.Gate, world.Refused = gate, r.refusals.of(rel)
+	world.Gate, world.Refused, world.URL = gate, r.refusals.of(rel), rel.PageURL(r.WebURL)
 	decision, err := r.decide(ctx, rel.Status, &world)
 	if err != nil {
 		return reconcile.Result{}, err

@@ -62,6 +62,8 @@ type Options struct {
 	Cluster string
 	// Workers is the number of Releases to reconcile at the same time. Defaults to 1.
 	Workers int
+	// WebURL is the address of the web pages. Optional.
+	WebURL string
 	// Reporter reports events and metrics. Optional.
 	Reporter Reporter
 }
@@ -91,7 +93,7 @@ func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		Client: caches.Client{Client: mgr.GetClient(), Live: live}, Live: live, Slices: foreign, Checks: runner,
 		Verifier: o.Verifier, Hasher: configcopy.NewHasher(o.ConfigKey), Memory: &observe.Memory{}, Gate: o.Gate,
 		ProbeNamespace: o.ProbeNamespace, Cluster: o.Cluster, Now: time.Now, Reporter: o.Reporter,
-		Access: reviewer,
+		Access: reviewer, WebURL: o.WebURL,
 	}
 	if err := caches.Index(ctx, mgr.GetFieldIndexer()); err != nil {
 		return err

@@ -25,6 +25,7 @@ step "krew manifest" go -C hack/krew test -vet=off -count=1 ./...
 step "alerts and dashboard" go -C hack/observability test -vet=off -count=1 ./...
 step "simulation" go test -count=1 -timeout=30m ./hack/sim/
 step "engines of GitOps" go run ./hack/gitops
+step "web pages" hack/web/test.sh
 
 # These two mostly wait, each for its own cluster, so they run in parallel. The output of the first
 # one is printed after the second one has ended.

@@ -155,3 +155,15 @@ func (c Color) Other() Color {
 	}
 	return Blue
 }
+
+// PreviewURLAnnotation is the address at which people can try the candidate. The web page links to it. It belongs
+// in the Pod template, so that approvers see each change of it, and its author.
+const PreviewURLAnnotation = "preview.countersign.dev/url"
+
+// PageURL returns the address of the Release's page on a site. It is empty if site is.
+func (r *Release) PageURL(site string) string {
+	if site == "" {
+		return ""
+	}
+	return site + "/" + r.Namespace + "/" + r.Name
+}

@@ -39,6 +39,11 @@ type ReleaseStatus struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=256
 	WaitingFor string `json:"waitingFor,omitempty"`
+
+	// url is the web page of the Release. Unset if the installation has no web pages.
+	// +optional
+	// +kubebuilder:validation:MaxLength=512
+	URL string `json:"url,omitempty"`
 	// replicas is the number of Pods of the active color, for the scale subresource.
 	// +optional
 	Replicas int32 `json:"replicas,omitempty"`
@@ -577,6 +582,12 @@ type SwitchStatus struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=1024
 	Message string `json:"message,omitempty"`
+	// rules lists the rule under which each approval of a promotion counted, in the order of to.approvers.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=64
+	// +kubebuilder:validation:items:MaxLength=128
+	Rules []string `json:"rules,omitempty"`
 	// breakGlass records who promoted the candidate without all approvals. Set only if
 	// the reason is BreakGlass.
 	// +optional
@@ -726,6 +737,24 @@ type HistoryEntry struct {
 	// +kubebuilder:validation:MaxItems=64
 	// +kubebuilder:validation:items:MaxLength=253
 	Approvers []string `json:"approvers,omitempty"`
+	// rules lists the rule under which each approval counted, in the order of approvers.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=64
+	// +kubebuilder:validation:items:MaxLength=128
+	Rules []string `json:"rules,omitempty"`
+	// authors lists the users who changed the revision. Set only for a promotion.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=64
+	// +kubebuilder:validation:items:MaxLength=253
+	Authors []string `json:"authors,omitempty"`
+	// checks lists the names of the checks that passed before the switch. Set only for a promotion.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=64
+	// +kubebuilder:validation:items:MaxLength=63
+	Checks []string `json:"checks,omitempty"`
 	// breakGlass records who promoted the candidate without all approvals. Set only if
 	// the reason is BreakGlass.
 	// +optional

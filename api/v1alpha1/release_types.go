@@ -25,6 +25,9 @@ import (
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 // +kubebuilder:printcolumn:name="Digest",type=string,priority=1,JSONPath=`.status.candidate.digest`
 // +kubebuilder:printcolumn:name="Irreversible",type=boolean,priority=1,JSONPath=`.spec.irreversible`
+// +kubebuilder:printcolumn:name="URL",type=string,priority=1,JSONPath=`.status.url`
+// +kubebuilder:selectablefield:JSONPath=`.status.phase`
+// +kubebuilder:selectablefield:JSONPath=`.status.waitingFor`
 // +kubebuilder:validation:XValidation:rule="self.metadata.name.size() <= 40",message="the name of a Release can have at most 40 characters: choose a shorter name"
 type Release struct {
 	metav1.TypeMeta `json:",inline"`

@@ -880,6 +880,21 @@ func (in *HistoryEntry) DeepCopyInto(out *HistoryEntry) {
 		*out = make([]string, len(*in))
 		copy(*out, *in)
 	}
+	if in.Rules != nil {
+		in, out := &in.Rules, &out.Rules
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
+	if in.Authors != nil {
+		in, out := &in.Authors, &out.Authors
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
+	if in.Checks != nil {
+		in, out := &in.Checks, &out.Checks
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
 	if in.BreakGlass != nil {
 		in, out := &in.BreakGlass, &out.BreakGlass
 		*out = new(BreakGlassUse)
@@ -1410,6 +1425,11 @@ func (in *SwitchStatus) DeepCopyInto(out *SwitchStatus) {
 		**out = **in
 	}
 	in.To.DeepCopyInto(&out.To)
+	if in.Rules != nil {
+		in, out := &in.Rules, &out.Rules
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
 	if in.BreakGlass != nil {
 		in, out := &in.BreakGlass, &out.BreakGlass
 		*out = new(BreakGlassUse)

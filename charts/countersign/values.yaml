@@ -40,6 +40,11 @@ operator:
   tolerations: []
   # Affinity of the Pods. By default they are spread across nodes.
   affinity: {}
+  # Number of Releases to reconcile at the same time. 0 uses the default of 32
+  # (docs/performance.md).
+  workers: 0
+  # Maximum number of API requests per second. 0 uses the default of 200.
+  qps: 0
   # Age at which the operator replaces the signing key, for example 2160h. 0s means never.
   # Defaults to 90 days.
   keyAge: ""
@@ -147,6 +152,42 @@ notifications:
   reasons: []
   # How long to retry an event before it is dropped, for example 1h. Defaults to 15 minutes.
   retryFor: ""
+
+# Web pages for people without kubectl (docs/web.md).
+web:
+  # Create the Deployment and the Service countersign-web. It requires url, issuer, clientID and
+  # the Secret.
+  enabled: false
+  # Address at which people open the pages, for example https://countersign.example.com. Events
+  # and notifications link to it.
+  url: ""
+  # URL of the OpenID Connect issuer that the API server trusts.
+  issuer: ""
+  # ID of the client at the issuer. The API server has to accept it as an audience.
+  clientID: ""
+  # Scopes in addition to openid.
+  scopes: ["email", "profile"]
+  # Send the access token to the API server instead of the ID token.
+  accessToken: false
+  # Secret with the entry cookie-key, and optionally client-secret and the issuer's ca.crt.
+  secret: "countersign-web"
+  # Name of the cluster in the header of each page.
+  clusterName: ""
+  # Namespaces in the inbox of people who may not list the Releases of the whole cluster. Defaults
+  # to firstPolicy.namespaces.
+  namespaces: []
+  # Namespaces of your Ingress controller or Gateway. Only their Pods can then connect to the
+  # pages. Empty allows all Pods to connect.
+  ingressNamespaces: []
+  # Number of Pods. They share no state.
+  replicas: 2
+  # Requests and limits of the container.
+  resources: {"requests": {"cpu": "50m", "memory": "64Mi"}, "limits": {"memory": "512Mi"}}
+  # Node labels that the Pods require. Use nodes without tenant workloads, because the Pods see
+  # the tokens of approvers.
+  nodeSelector: {}
+  # Node taints that the Pods tolerate.
+  tolerations: []
 
 # Set by Helm if this is a subchart. The chart does not use it.
 global: {}

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"flag"
+	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
 	"io"
 	"os"
 	"path/filepath"
@@ -91,7 +92,7 @@ func gate(t *testing.T) (objects []client.Object) {
 
 func decode(t *testing.T, raw []byte) (objects []client.Object) {
 	t.Helper()
-	decoder := serializer.NewCodecFactory(command.Scheme()).UniversalDeserializer()
+	decoder := serializer.NewCodecFactory(session.Scheme()).UniversalDeserializer()
 	for _, document := range strings.Split(string(raw), "\n---\n") {
 		document = strings.TrimPrefix(document, "---\n")
 		o, _, err := decoder.Decode([]byte(document), nil, nil)
@@ -127,7 +128,7 @@ func sit(t *testing.T, objects []client.Object) *terminal {
 			out.now = rel.Status.Candidate.StartTime.Add(time.Minute)
 		}
 	}
-	out.client = fake.NewClientBuilder().WithScheme(command.Scheme()).WithRuntimeObjects(given...).WithInterceptorFuncs(interceptor.Funcs{Create: createAllowed}).Build()
+	out.client = fake.NewClientBuilder().WithScheme(session.Scheme()).WithRuntimeObjects(given...).WithInterceptorFuncs(interceptor.Funcs{Create: createAllowed}).Build()
 	return out
 }
 
@@ -149,8 +150,8 @@ func (s *terminal) run(input io.Reader, args ...string) (string, error) {
 
 func (s *terminal) runTo(ctx context.Context, out io.Writer, input io.Reader, args ...string) error {
 	streams := genericiooptions.IOStreams{In: input, Out: out, ErrOut: out}
-	root := command.New(streams, command.Terminal{Asks: s.asks}, func() (*command.Session, error) {
-		return &command.Session{
+	root := command.New(streams, command.Terminal{Asks: s.asks}, func() (*session.Session, error) {
+		return &session.Session{
 			Client: s.client, Namespace: "shop", Now: func() time.Time { return s.now },
 			WhoAmI: func(context.Context) (*show.Person, error) { return &s.person, nil },
 		}, nil

@@ -35,6 +35,13 @@ rules:
 - apiGroups: [countersign.dev]
   resources: [releases]
   verbs: [get, list, watch, patch]
+# Approvers compare the candidate with the active revision, and compute its digest. They read no Secrets.
+- apiGroups: [apps]
+  resources: [deployments, controllerrevisions]
+  verbs: [get]
+- apiGroups: [""]
+  resources: [services, configmaps]
+  verbs: [get]
 - apiGroups: [countersign.dev]
   resources: [approvalpolicies, checktemplates]
   verbs: [get, list, watch]

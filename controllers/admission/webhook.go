@@ -68,6 +68,8 @@ type Webhook struct {
 	// invalid requests as a dry run. The webhook allows them, so that only the admission policies
 	// can refuse them. The operator can change a spec in ProbeNamespace.
 	ProbeUser, ProbeNamespace string
+	// WebURL is the address of the web pages. Optional.
+	WebURL string
 	// ConfigKey returns the key for hashes of Secrets.
 	ConfigKey func(context.Context) ([]byte, error)
 	// Access asks what RBAC allows a user. If it is nil, RBAC allows nothing.
@@ -130,7 +132,7 @@ func (w *Webhook) handle(ctx context.Context, req admission.Request) (admission.
 	}
 	steps := []func(context.Context, *review) error{
 		w.checkSpec, w.checkRights, w.checkNumber, w.stampVote, w.stampEmergencies, w.keepComments, w.stampRequests, w.stampAuthors,
-		w.checkRequirements, w.checkTemplate,
+		w.checkRequirements, w.checkTemplate, w.stampLink,
 	}
 	for _, step := range steps {
 		if err := step(ctx, r); err != nil {
@@ -143,6 +145,17 @@ func (w *Webhook) handle(ctx context.Context, req admission.Request) (admission.
 	}
 	operations := append(r.patch(), w.keepFinalizer(r)...)
 	return admission.Patched("", operations...).WithWarnings(r.warnings...), ""
+}
+
+// argoLink is the annotation that Argo CD shows as a link beside an object.
+const argoLink = "link.argocd.argoproj.io/external-link"
+
+// stampLink links a new revision to its web page. It keeps a link from the manifest, because Argo CD would report a difference.
+func (w *Webhook) stampLink(_ context.Context, r *review) error {
+	if _, has := r.annotations[argoLink]; !has && r.contentChanged && w.WebURL != "" {
+		r.annotations[argoLink] = r.now.PageURL(w.WebURL)
+	}
+	return nil
 }
 
 // isProbe reports whether the request is part of the self-test.

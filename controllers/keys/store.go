@@ -14,6 +14,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
+// Published returns the keys that people can verify receipts with.
+func Published(ctx context.Context, c client.Reader, namespace string) (Set, error) {
+	set, _, err := read(ctx, c, namespace)
+	return set, err
+}
+
 // read returns the keys in the ConfigMap. If its data is invalid, it returns both the ConfigMap and
 // an error.
 func read(ctx context.Context, c client.Reader, namespace string) (Set, *corev1.ConfigMap, error) {

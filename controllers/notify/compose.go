@@ -26,6 +26,9 @@ type data struct {
 	Warning   bool   `json:"warning"`
 	Digest    string `json:"digest,omitempty"`
 	Phase     string `json:"phase,omitempty"`
+	// WaitingFor and URL come from the status.
+	WaitingFor string `json:"waitingFor,omitempty"`
+	URL        string `json:"url,omitempty"`
 	// Message comes from the event. Meaning and Next explain its reason, as in docs/events.md.
 	Message string `json:"message"`
 	Meaning string `json:"meaning,omitempty"`
@@ -49,6 +52,7 @@ func (s *Sender) compose(rel *v1alpha1.Release, n rollout.Notice) (message, erro
 	e.SetTime(m.since)
 	err := e.SetData("application/json", data{
 		Namespace: rel.Namespace, Release: rel.Name, Reason: n.Reason, Warning: n.Warning, Digest: digest, Phase: string(rel.Status.Phase),
+		WaitingFor: rel.Status.WaitingFor, URL: rel.Status.URL,
 		Message: n.Message, Meaning: explained.Means, Next: explained.NextFor(rel.Namespace, rel.Name),
 	})
 	if err != nil {

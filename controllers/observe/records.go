@@ -55,7 +55,7 @@ func (o *Observer) records(ctx context.Context, s *rollout.World) error {
 			}
 			r = live
 		}
-		if readable(r.Data.Raw) && json.Unmarshal(r.Data.Raw, &k.RevisionRecord) == nil {
+		if Readable(r.Data.Raw) && json.Unmarshal(r.Data.Raw, &k.RevisionRecord) == nil {
 			// Invalid data has no hash.
 			k.Hash, _ = o.Memory.hash("ControllerRevision", r, func() (string, error) { return digest.Kept(k.Content, k.Template) })
 		}
@@ -68,10 +68,10 @@ func (o *Observer) records(ctx context.Context, s *rollout.World) error {
 // maxRecordBytes and maxRecordObjects are more than the record of any Release can have.
 const maxRecordBytes, maxRecordObjects = 512 << 10, 1 << 14
 
-// readable reports whether a record is small enough to decode. People can write ControllerRevisions, and an empty
+// Readable reports whether a record is small enough to decode. People can write ControllerRevisions, and an empty
 // container of two bytes takes a kilobyte of memory.
 //
 //guard:i18
-func readable(raw []byte) bool {
+func Readable(raw []byte) bool {
 	return len(raw) <= maxRecordBytes && bytes.Count(raw, []byte("{")) <= maxRecordObjects
 }

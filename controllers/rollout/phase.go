@@ -17,7 +17,7 @@ import (
 // adds to the status.
 func (p *plan) report() Decision {
 	p.st = p.status()
-	p.st.Phase = p.phase()
+	p.st.Phase, p.st.URL = p.phase(), p.URL
 	p.st.WaitingFor = clip(p.waitingFor(), 256)
 	if a := p.st.Active; a != nil {
 		p.st.Replicas, p.st.Selector = p.Workload(a.Color).Total, p.selectorOf(a.Color)
@@ -161,6 +161,8 @@ func (p *plan) nextStep() string {
 			return fmt.Sprintf("more Pods of %s%s", a.Color, p.because(a.Color))
 		case len(p.st.Reviews) > 0:
 			return p.unapproved()
+		case len(p.faults()) > 0:
+			return firstSentence(p.faults()[0].message)
 		}
 	}
 	return ""

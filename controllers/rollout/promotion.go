@@ -5,9 +5,11 @@ package rollout
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/approval"
 	"github.com/countersign/countersign/controllers/digest"
 )
 
@@ -28,11 +30,7 @@ func (p *plan) promote() {
 	if p.holdback() != nothingLeft {
 		return
 	}
-	var approvers []string
-	for _, seat := range p.gate.verdict.Seats {
-		approvers = append(approvers, seat.User)
-	}
-	approvers = atMost(64, union(nil, approvers))
+	approvers, rules := approversOf(p.gate.verdict)
 	spec, reason := p.spec(), p.gate.method()
 	services := p.servicesWithActive(p.serving.active, spec.Services)
 	var removed []string
@@ -45,12 +43,26 @@ func (p *plan) promote() {
 		p.gate.note(false, NoticeReleaseApproved, fmt.Sprintf("%s approved %s", list(approvers), short(c.Digest)))
 	}
 	p.traffic.enters = c.Color
-	p.traffic.ask(move{reason: reason, breakGlass: p.gate.breakGlass, to: withSettings(spec, v1alpha1.Content{
+	p.traffic.ask(move{reason: reason, rules: rules, breakGlass: p.gate.breakGlass, to: withSettings(spec, v1alpha1.Content{
 		Color: c.Color, Digest: c.Digest, Revision: c.Revision, TemplateHash: c.TemplateHash, Sequence: c.Sequence,
 		SpecRevision: c.SpecRevision, Config: slices.Clone(c.Config), Images: slices.Clone(c.Images),
 		Authors: slices.Clone(c.Authors), Services: services, RemovedServices: removed, PortHashes: p.portHashes(services), AfterSwitch: afterSwitch(spec),
 		Irreversible: spec.Irreversible, DeletionPolicy: spec.DeletionPolicy, Approvers: approvers, CheckHashes: digest.Checks(beforeSwitch(spec)),
 	})})
+}
+
+// approversOf returns the sorted users whose approvals count, and the rule of each.
+func approversOf(verdict approval.Verdict) (users, rules []string) {
+	counted := map[string]string{}
+	for _, v := range verdict.Votes {
+		if v.Counted { // a promotion has no veto
+			counted[v.User] = v.Rule
+		}
+	}
+	for _, user := range slices.Sorted(maps.Keys(counted)) {
+		users, rules = append(users, user), append(rules, clip(counted[user], 128))
+	}
+	return users, rules
 }
 
 // withSettings adds the durations of a spec to the content that it describes.

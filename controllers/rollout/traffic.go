@@ -5,6 +5,7 @@ package rollout
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -46,6 +47,8 @@ type move struct {
 	reason  v1alpha1.SwitchReason
 	to      v1alpha1.Content
 	message string
+	// rules has the rule of each approver of a promotion.
+	rules []string
 	// askedBy is the user who requested a rollback, or empty.
 	askedBy string
 	// breakGlass is the break-glass request that allows a promotion, or nil.
@@ -152,7 +155,7 @@ func (t *traffic) begin(m move) {
 	t.epoch = t.nextEpoch()
 	sw := &v1alpha1.SwitchStatus{
 		Epoch: t.epoch, Reason: m.reason, To: *m.to.DeepCopy(), Message: clip(m.message, 1024), AskedBy: m.askedBy, StartTime: *t.microNow(),
-		OverlapSeconds: t.overlap(m),
+		OverlapSeconds: t.overlap(m), Rules: m.rules,
 	}
 	if t.active != nil {
 		from := t.active.Color
@@ -435,7 +438,8 @@ func (t *traffic) remember(sw *v1alpha1.SwitchStatus) {
 		entry.Image = clip(containers[0].Image, 512)
 	}
 	if sw.Reason.Promotes() {
-		entry.Approvers = sw.To.Approvers
+		entry.Approvers, entry.Authors, entry.Checks = sw.To.Approvers, sw.To.Authors, slices.Sorted(maps.Keys(sw.To.CheckHashes))
+		entry.Rules = sw.Rules
 	} else {
 		entry.Message = clip(sw.Message, 256)
 	}

@@ -23,6 +23,8 @@ type World struct {
 	Revision, SpecRevision string
 	// Cluster is the id of the cluster, part of every digest.
 	Cluster string
+	// URL is the web page of the Release, or empty.
+	URL string
 	// Problems of the spec. Each message names the field and the remedy.
 	Problems []string
 	// Policies that apply to the Release, the Release's additional rules included.

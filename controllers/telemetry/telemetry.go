@@ -57,10 +57,11 @@ func (r *Reporter) Report(rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, 
 		if n.Warning {
 			kind = corev1.EventTypeWarning
 		}
-		note := n.Message
-		if len(note) > noteLimit {
-			note = strings.ToValidUTF8(note[:noteLimit], "")
+		link := ""
+		if rel.Status.URL != "" {
+			link = "\n" + rel.Status.URL // on its own line, because many messages end with a command
 		}
+		note := strings.ToValidUTF8(n.Message[:min(len(n.Message), noteLimit-len(link))], "") + link
 		if !rollout.Routine(n.Reason) {
 			r.Recorder.Eventf(rel, nil, kind, n.Reason, action(n), "%s", note)
 		}

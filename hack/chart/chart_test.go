@@ -266,6 +266,8 @@ const (
 func TestValues(t *testing.T) {
 	digest := "sha256:" + strings.Repeat("a", 64)
 	both := []string{operatorDeployment, webhookDeployment}
+	web := []string{"Deployment " + namespace + "/countersign-web"}
+	const on = "web: {enabled: true, url: 'https://a.example.com', issuer: 'https://b.example.com', clientID: c, "
 	tried := map[string]bool{"global": true}
 	for _, row := range []struct {
 		value, yaml string
@@ -285,6 +287,24 @@ func TestValues(t *testing.T) {
 		{"operator.affinity", "operator: {affinity: {nodeAffinity: {a: [b]}}}", both[:1], pod + "affinity", `{"nodeAffinity":{"a":["b"]}}`},
 		{"operator.keyAge", "operator: {keyAge: 24h}", both[:1], container + "args.7", `"--key-age=24h"`},
 		{"operator.keyOverlap", "operator: {keyOverlap: 48h}", both[:1], container + "args.7", `"--key-overlap=48h"`},
+		{"operator.workers", "operator: {workers: 64}", both[:1], container + "args.7", `"--workers=64"`},
+		{"operator.qps", "operator: {qps: 400}", both[:1], container + "args.7", `"--kube-api-qps=400"`},
+		{"web.enabled", on + "}", web, pod + "automountServiceAccountToken", `false`},
+		{"web.url", on + "}", web, container + "args.1", `"--url=https://a.example.com"`},
+		{"web.issuer", on + "}", web, container + "args.2", `"--issuer=https://b.example.com"`},
+		{"web.clientID", on + "}", web, container + "args.3", `"--client-id=c"`},
+		{"web.scopes", on + "scopes: [a, b]}", web, container + "args.4", `"--scopes=a b"`},
+		{"web.accessToken", on + "accessToken: true}", web, container + "args.5", `"--access-token=true"`},
+		{"web.clusterName", on + "clusterName: 'eu: 1'}", web, container + "args.6", `"--cluster-name=eu: 1"`},
+		{"web.namespaces", on + "namespaces: [a, b]}", web, container + "args.7", `"--namespaces=a b"`},
+		{"web.secret", on + "secret: s}", web, pod + "volumes.0.secret.secretName", `"s"`},
+		{"web.replicas", on + "replicas: 3}", web, "spec.replicas", `3`},
+		{"web.resources", on + "resources: {limits: {memory: 1Gi}}}", web, container + "resources.limits", `{"memory":"1Gi"}`},
+		{"web.nodeSelector", on + "nodeSelector: {a: b}}", web, pod + "nodeSelector", `{"a":"b"}`},
+		{"web.tolerations", on + "tolerations: [{key: a}]}", web, pod + "tolerations", `[{"key":"a"}]`},
+		{"web.url", on + "}", both[:1], container + "args.7", `"--web-url=https://a.example.com"`},
+		{"web.url", on + "}", both[1:], container + "args.5", `"--web-url=https://a.example.com"`},
+		{"web.ingressNamespaces", on + "ingressNamespaces: [a]}", []string{"NetworkPolicy " + namespace + "/countersign-web"}, "spec.ingress.1.from.0.namespaceSelector.matchExpressions.0.values", `["a"]`},
 		{"webhook.replicas", "webhook: {replicas: 3}", both[1:], "spec.replicas", `3`},
 		{"webhook.resources", "webhook: {resources: {limits: {memory: 1Gi}}}", both[1:], container + "resources.limits", `{"memory":"1Gi"}`},
 		{"webhook.nodeSelector", "webhook: {nodeSelector: {a: b}}", both[1:], pod + "nodeSelector", `{"a":"b"}`},
@@ -391,6 +411,8 @@ func TestWrongValues(t *testing.T) {
 		"image: {tag: 'a b'}":                          "/image/tag",
 		"image: {pullPolicy: Sometimes}":               "/image/pullPolicy",
 		"imagePullSecrets: [pull]":                     "/imagePullSecrets/0",
+		"web: {enabled: true}":                         "requires web.url",
+		"web: {url: 'http://a.example.com'}":           "/web/url",
 		"logLevel: loud":                               "/logLevel",
 		"podDisruptionBudget: {create: 'yes'}":         "/podDisruptionBudget/create",
 		"networkPolicy: {apiServers: [kubernetes]}":    "/networkPolicy/apiServers/0",

@@ -34,7 +34,7 @@ var edits = map[string][]edit{
 	"crd/bases/countersign.dev_checktemplates.yaml":   {keep},
 	"crd/bases/countersign.dev_releaseindexes.yaml":   {keep},
 	"manager/operator.yaml":                           append(deployment("operator", "        - --metrics-bind-address=:8443\n", flags), notifications),
-	"manager/webhook.yaml": append(deployment("webhook", "        - --memory-limit=$(MEMORY_LIMIT)\n", logLevel+loginsFlag),
+	"manager/webhook.yaml": append(deployment("webhook", "        - --memory-limit=$(MEMORY_LIMIT)\n", logLevel+loginsFlag+webFlag),
 		edit{from: "--webhook-port=9443", to: "--webhook-port={{ .Values.webhook.port }}", times: 1},
 		edit{from: "containerPort: 9443", to: "containerPort: {{ .Values.webhook.port }}", times: 1},
 		edit{from: "      serviceAccountName: countersign-webhook\n", to: `      serviceAccountName: countersign-webhook
@@ -123,12 +123,17 @@ const loginsFlag = `        {{- if or .Values.platform .Values.logins }}
         {{- end }}
 `
 
+const webFlag = `        {{- if .Values.web.enabled }}
+        - --web-url={{ .Values.web.url }}
+        {{- end }}
+`
+
 const logLevel = `        {{- with .Values.logLevel }}
         - --zap-log-level={{ . }}
         {{- end }}
 `
 
-const flags = logLevel + loginsFlag + `        {{- with .Values.operator.keyAge }}
+const flags = logLevel + loginsFlag + webFlag + `        {{- with .Values.operator.keyAge }}
         - --key-age={{ . }}
         {{- end }}
         {{- with .Values.operator.workers }}

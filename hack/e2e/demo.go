@@ -29,7 +29,17 @@ func demoCommand(use, short string, run func(context.Context, *local.Cluster) er
 				fmt.Fprintln(os.Stderr, notReal)
 				return onFakeNodes(cmd.Context(), name, run)
 			}
-			return onCluster(cmd.Context(), name, keep, run)
+			return onCluster(cmd.Context(), name, keep, func(ctx context.Context, c *local.Cluster) error {
+				if err := run(ctx, c); err != nil {
+					return err
+				}
+				if !keep {
+					fmt.Printf("To keep the cluster and open this story in your browser: go run ./hack/e2e %s --keep\n", use)
+					return nil
+				}
+				fmt.Printf("To delete the cluster: COUNTERSIGN_NAME=%s make cluster-down\n", name)
+				return leavePages(c)
+			})
 		},
 	}
 	cmd.Flags().StringVar(&name, "name", demoCluster, "name of the cluster; an existing cluster of this name is deleted first")

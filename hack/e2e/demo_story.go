@@ -57,7 +57,7 @@ func runDemo(ctx context.Context, c *local.Cluster) error {
 	}
 	d.firstRelease()
 	sum, err := d.underLoad(ctx, func() {
-		d.secondRelease()
+		d.secondRelease(ctx)
 		d.thirdRelease(ctx)
 	})
 	if err := errors.Join(d.Err(), err); err != nil {
@@ -136,7 +136,7 @@ func (d *demo) firstRelease() {
 	d.show()
 }
 
-func (d *demo) secondRelease() {
+func (d *demo) secondRelease(ctx context.Context) {
 	d.Chapter("Version 2: its author, a vote in another person's name and kubectl --as are refused")
 	before := d.current().Status.Sequence
 	d.apply("dev", "v2", "")
@@ -147,7 +147,7 @@ func (d *demo) secondRelease() {
 	d.Refused("mallory", []string{`The vote "alice" belongs to alice@example.com`}, d.vote("alice", digest)...)
 	d.Refused("mallory", []string{"--as"}, append(d.vote("alice", digest), "--as", "alice@example.com", "--as-group", "qa")...)
 	d.approve("alice", rel)
-	d.approve("bob", rel)
+	d.approveOnPage(ctx, "bob")
 	d.awaitSwitch(rel)
 	d.AwaitPhase(v1alpha1.PhaseStable)
 	d.show()

@@ -34,7 +34,7 @@ Countersign runs in namespace countersign-system. Continue with the steps in REA
   kubectl get releases -A
   make cluster-down                                    deletes the cluster
 `)
-			return nil
+			return leavePages(c)
 		},
 	}
 }

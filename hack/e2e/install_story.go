@@ -206,8 +206,12 @@ func (i *installation) waitsForOneMore() *v1alpha1.Release {
 }
 
 func (i *installation) upgrade(ctx context.Context, rel *v1alpha1.Release) {
-	i.runHelm("upgrade", "countersign", i.to, "--reset-then-reuse-values", "--set", "image.tag="+currentTag)
+	i.Do(identity.Admin, "create", "secret", "generic", "countersign-web", "-n", operator.Namespace, "--from-literal=cookie-key="+strings.Repeat("demo", 8))
+	i.runHelm("upgrade", "countersign", i.to, "--reset-then-reuse-values", "--set", "image.tag="+currentTag,
+		"--set", "web.enabled=true,web.url=https://countersign.example.com,web.issuer=https://login.example.com,web.clientID=countersign")
 	i.rolledOut(ctx)
+	i.Do(identity.Admin, "rollout", "status", "deployment/countersign-web", "-n", operator.Namespace, "--timeout=2m")
+	i.Do(identity.Admin, "delete", "secret", "countersign-web", "-n", operator.Namespace) // Helm does not own it
 	i.Do(identity.Admin, "get", "pods", "-n", operator.Namespace, "-o", "custom-columns=POD:.metadata.name,IMAGE:.spec.containers[0].image,READY:.status.containerStatuses[0].ready")
 	// Nothing is promoted until the new leader has finished its self-test of the admission
 	// policies.

@@ -25,7 +25,7 @@ func main() {
 		SilenceUsage: true, SilenceErrors: true,
 	}
 	root.AddCommand(
-		installCommand(),
+		installCommand(), pagesCommand(),
 		demoCommand("demo", "Show three releases and a rollback on a separate cluster", runDemo),
 		demoCommand("demo-gate", "Show a veto, a change freeze, a stricter policy and break-glass on a separate cluster", runGateDemo),
 		demoCommand("demo-adopt", "Adopt a running Deployment, then delete the Release, on a separate cluster", runAdoptDemo),

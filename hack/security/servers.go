@@ -19,5 +19,14 @@ func serverRows() []row {
 			residual: "people who can change that Service control the result of the check: SECURITY.md, Checks"},
 		{number: 143, attacker: "author", attack: "adopts a Deployment with thousands of containers, so that the operators run out of memory",
 			refused: "a copy has to pass the same checks as the template of a Release, and the cache keeps no containers", defense: "controllers/rollout; controllers/caches"},
+		{number: 227, attacker: "author", attack: "makes the browser of an approver send a vote from another site, or shows the page in a frame",
+			refused: "only a POST from the site itself votes, and no site can frame it", defense: "cmd/kubectl-countersign/web"},
+		{number: 228, attacker: "author", attack: "replaces the candidate while an approver reads the page, or hides a change with invisible characters",
+			refused: "the form has the digest that the page showed, and the page reveals such characters", defense: "cmd/kubectl-countersign/web"},
+		{number: 229, attacker: "outsider", attack: "redirects or replays a login to the web pages, or forges their cookies",
+			refused: "state, nonce and PKCE tie a login to one browser, and cookies are encrypted for one site", defense: "cmd/kubectl-countersign/web",
+			residual: "a stolen cookie works until its token expires: docs/web.md"},
+		{number: 230, attacker: "outsider", attack: "connects to kubectl countersign web from another site or another account of the machine",
+			refused: "each request needs the host 127.0.0.1 and a secret path", defense: "cmd/kubectl-countersign/web"},
 	}
 }

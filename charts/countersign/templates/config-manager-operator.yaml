@@ -66,8 +66,17 @@ spec:
         {{- if or .Values.platform .Values.logins }}
         - '--logins={{ include "countersign.logins" . }}'
         {{- end }}
+        {{- if .Values.web.enabled }}
+        - --web-url={{ .Values.web.url }}
+        {{- end }}
         {{- with .Values.operator.keyAge }}
         - --key-age={{ . }}
+        {{- end }}
+        {{- with .Values.operator.workers }}
+        - --workers={{ . }}
+        {{- end }}
+        {{- with .Values.operator.qps }}
+        - --kube-api-qps={{ . }}
         {{- end }}
         {{- with .Values.operator.keyOverlap }}
         - --key-overlap={{ . }}

@@ -67,6 +67,9 @@ spec:
         {{- if or .Values.platform .Values.logins }}
         - '--logins={{ include "countersign.logins" . }}'
         {{- end }}
+        {{- if .Values.web.enabled }}
+        - --web-url={{ .Values.web.url }}
+        {{- end }}
         - --metrics-bind-address=:8443
         env:
         - name: NAMESPACE

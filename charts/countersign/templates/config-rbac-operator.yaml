@@ -107,7 +107,7 @@ rules:
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
   resourceNames: [countersign-operator]
-  verbs: [get, update, patch]
+  verbs: [get, list, watch, update]
 # Leader election writes events of the older API.
 - apiGroups: [""]
   resources: [events]

@@ -5,6 +5,7 @@ package command
 
 import (
 	"fmt"
+	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -16,7 +17,7 @@ var breakGlass, review = decision{verb: "break-glass"}, decision{verb: "review"}
 
 func (p *plugin) breakGlassCommand() *cobra.Command {
 	var digest, ticket, reason string
-	cmd := p.about("break-glass", "Promote the candidate in an emergency, without the missing approvals", func(cmd *cobra.Command, s *Session, name string) error {
+	cmd := p.about("break-glass", "Promote the candidate in an emergency, without the missing approvals", func(cmd *cobra.Command, s *session.Session, name string) error {
 		if ticket == "" || reason == "" {
 			return fmt.Errorf("a ticket and a reason are required\nUsage: kubectl countersign break-glass %s -n %s --ticket INC-1 --reason \"...\"", name, s.Namespace)
 		}
@@ -24,8 +25,8 @@ func (p *plugin) breakGlassCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		slot := slotOf(&w.Release, w.Person.User, v1alpha1.BreakGlassReceiptPrefix)
-		if err := s.annotate(cmd.Context(), &w.Release, map[string]any{v1alpha1.BreakGlassPrefix + slot: current + ";" + ticket + ";" + reason}); err != nil {
+		slot := session.SlotOf(&w.Release, w.Person.User, v1alpha1.BreakGlassReceiptPrefix)
+		if err := s.Annotate(cmd.Context(), &w.Release, map[string]any{v1alpha1.BreakGlassPrefix + slot: current + ";" + ticket + ";" + reason}); err != nil {
 			return err
 		}
 		p.say("%s uses break-glass for candidate %s of Release %s.", w.Person.User, p.style().Digest(current), name)
@@ -41,8 +42,8 @@ func (p *plugin) breakGlassCommand() *cobra.Command {
 
 func (p *plugin) reviewCommand() *cobra.Command {
 	var digest string
-	cmd := p.about("review", "Confirm that you have looked at a use of break-glass by another person", func(cmd *cobra.Command, s *Session, name string) error {
-		rel, err := s.release(cmd.Context(), name)
+	cmd := p.about("review", "Confirm that you have looked at a use of break-glass by another person", func(cmd *cobra.Command, s *session.Session, name string) error {
+		rel, err := s.Release(cmd.Context(), name)
 		if err != nil {
 			return err
 		}
@@ -63,8 +64,8 @@ func (p *plugin) reviewCommand() *cobra.Command {
 				return err
 			}
 		}
-		slot := slotOf(rel, person.User, v1alpha1.ReviewReceiptPrefix)
-		if err := s.annotate(cmd.Context(), rel, map[string]any{v1alpha1.ReviewPrefix + slot: r.Digest}); err != nil {
+		slot := session.SlotOf(rel, person.User, v1alpha1.ReviewReceiptPrefix)
+		if err := s.Annotate(cmd.Context(), rel, map[string]any{v1alpha1.ReviewPrefix + slot: r.Digest}); err != nil {
 			return err
 		}
 		p.say("%s reviewed the promotion of %s by %s (%s: %s).", person.User, p.style().Digest(r.Digest), r.By, r.Ticket, r.Reason)

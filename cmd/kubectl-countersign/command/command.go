@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
 	"slices"
 	"strings"
 
@@ -22,7 +23,7 @@ import (
 // plugin holds the streams and options that all commands share.
 type plugin struct {
 	genericiooptions.IOStreams
-	connect  Connect
+	connect  session.Connect
 	output   string
 	terminal Terminal
 }
@@ -39,7 +40,7 @@ type Terminal struct {
 type report interface{ Text(show.Style) string }
 
 // New returns the root command, kubectl countersign.
-func New(streams genericiooptions.IOStreams, terminal Terminal, connect Connect) *cobra.Command {
+func New(streams genericiooptions.IOStreams, terminal Terminal, connect session.Connect) *cobra.Command {
 	p := &plugin{IOStreams: streams, connect: connect, terminal: terminal}
 	root := &cobra.Command{
 		Use:   "kubectl-countersign",
@@ -63,7 +64,7 @@ func New(streams genericiooptions.IOStreams, terminal Terminal, connect Connect)
 	root.AddCommand(
 		p.statusCommand(), p.explainCommand(), p.diffCommand(), p.historyCommand(), p.policiesCommand(), p.doctorCommand(), p.planCommand(),
 		p.voteCommand(approve), p.voteCommand(reject), p.withdrawCommand(), p.commentCommand(),
-		p.breakGlassCommand(), p.reviewCommand(),
+		p.breakGlassCommand(), p.reviewCommand(), p.webCommand(),
 		p.rollbackCommand(), p.restartCommand(), p.abortCommand(), p.retryCommand(),
 		p.pauseCommand("pause", "Pause a Release (rollbacks still work)", true),
 		p.pauseCommand("resume", "Resume a paused Release", false),
@@ -101,7 +102,7 @@ func (p *plugin) print(r report) error {
 func (p *plugin) say(format string, args ...any) { _, _ = fmt.Fprintf(p.Out, format+"\n", args...) }
 
 // about returns a command whose only argument is the name of a Release.
-func (p *plugin) about(use, short string, run func(cmd *cobra.Command, s *Session, name string) error) *cobra.Command {
+func (p *plugin) about(use, short string, run func(cmd *cobra.Command, s *session.Session, name string) error) *cobra.Command {
 	return &cobra.Command{
 		Use: use + " RELEASE", Short: short, ValidArgsFunction: p.names,
 		Args: func(_ *cobra.Command, args []string) error {

@@ -6,6 +6,7 @@ package command
 import (
 	"context"
 	"fmt"
+	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
@@ -27,7 +28,7 @@ const systemNamespace = "countersign-system"
 
 // open connects to the cluster. It warns if the operator is not running, because then nothing follows
 // from a request, and the status is old. It does not warn if the user may not read its Deployment.
-func (p *plugin) open(ctx context.Context) (*Session, error) {
+func (p *plugin) open(ctx context.Context) (*session.Session, error) {
 	s, err := p.connect()
 	if err != nil {
 		return nil, err
@@ -48,7 +49,7 @@ func (p *plugin) doctorCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			gate, err := s.gate(cmd.Context(), system, args)
+			gate, err := readGate(cmd.Context(), s, system, args)
 			if err != nil {
 				return err
 			}
@@ -66,14 +67,14 @@ func (p *plugin) doctorCommand() *cobra.Command {
 	return cmd
 }
 
-// gate reads the parts of the approval gate that the user is allowed to read.
-func (s *Session) gate(ctx context.Context, system string, args []string) (*show.Gate, error) {
+// readGate reads the parts of the approval gate that the user is allowed to read.
+func readGate(ctx context.Context, s *session.Session, system string, args []string) (*show.Gate, error) {
 	g := &show.Gate{
 		Policies: map[string]*admissionregistrationv1.ValidatingAdmissionPolicy{},
 		Bindings: map[string]*admissionregistrationv1.ValidatingAdmissionPolicyBinding{}, Unread: map[string]string{},
 	}
 	var err error
-	if g.Releases, err = s.selected(ctx, args); err != nil {
+	if g.Releases, err = selected(ctx, s, args); err != nil {
 		return nil, err
 	}
 	// Only the operator compares the user names and logins in the policies, so they can be empty.
@@ -102,7 +103,7 @@ func (s *Session) gate(ctx context.Context, system string, args []string) (*show
 		case apierrors.IsForbidden(part.read):
 			g.Unread[part.guard] = "You are not allowed to read " + part.resource + ". Ask the platform team to run: kubectl countersign doctor"
 		default:
-			return nil, s.explain(part.read, "get", part.resource)
+			return nil, s.Explain(part.read, "get", part.resource)
 		}
 	}
 	g.SameBinding = selftest.SameBinding
@@ -126,9 +127,9 @@ func (s *Session) gate(ctx context.Context, system string, args []string) (*show
 }
 
 // selected returns the named Release or, without a name, all Releases of the namespace.
-func (s *Session) selected(ctx context.Context, args []string) ([]v1alpha1.Release, error) {
+func selected(ctx context.Context, s *session.Session, args []string) ([]v1alpha1.Release, error) {
 	if len(args) == 1 {
-		rel, err := s.release(ctx, args[0])
+		rel, err := s.Release(ctx, args[0])
 		if err != nil {
 			return nil, err
 		}
@@ -136,7 +137,7 @@ func (s *Session) selected(ctx context.Context, args []string) ([]v1alpha1.Relea
 	}
 	var list v1alpha1.ReleaseList
 	if err := s.Client.List(ctx, &list, client.InNamespace(s.Namespace)); err != nil {
-		return nil, s.explain(err, "list", "releases")
+		return nil, s.Explain(err, "list", "releases")
 	}
 	return list.Items, nil
 }

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -50,18 +51,18 @@ func (p *plugin) statusCommand() *cobra.Command {
 	return cmd
 }
 
-func (p *plugin) status(ctx context.Context, s *Session, name string) error {
-	w, err := s.world(ctx, name)
+func (p *plugin) status(ctx context.Context, s *session.Session, name string) error {
+	w, err := s.World(ctx, name)
 	if err != nil {
 		return err
 	}
 	return p.print(show.StatusOf(w))
 }
 
-func (p *plugin) all(ctx context.Context, s *Session) error {
+func (p *plugin) all(ctx context.Context, s *session.Session) error {
 	var list v1alpha1.ReleaseList
 	if err := s.Client.List(ctx, &list, client.InNamespace(s.Namespace)); err != nil {
-		return s.explain(err, "list", "releases")
+		return s.Explain(err, "list", "releases")
 	}
 	releases := slices.DeleteFunc(list.Items, func(r v1alpha1.Release) bool { return s.Namespace == "" && r.Namespace == selftest.Namespace })
 	return p.print(show.OverviewOf(s.Namespace, releases))
@@ -69,13 +70,13 @@ func (p *plugin) all(ctx context.Context, s *Session) error {
 
 // watch prints the status after each change until the context ends. The API server ends
 // each watch after some minutes, so watch starts a new one.
-func (p *plugin) watch(ctx context.Context, s *Session, name string) error {
+func (p *plugin) watch(ctx context.Context, s *session.Session, name string) error {
 	last := ""
 	for ctx.Err() == nil {
 		events, err := s.Client.Watch(ctx, &v1alpha1.ReleaseList{}, client.InNamespace(s.Namespace),
 			client.MatchingFieldsSelector{Selector: fields.OneTermEqualSelector("metadata.name", name)})
 		if err != nil {
-			return s.explain(err, "watch", "releases")
+			return s.Explain(err, "watch", "releases")
 		}
 		last, err = p.follow(ctx, s, name, last, events.ResultChan())
 		events.Stop()
@@ -87,7 +88,7 @@ func (p *plugin) watch(ctx context.Context, s *Session, name string) error {
 }
 
 // follow prints the status after each event until the API server ends the watch.
-func (p *plugin) follow(ctx context.Context, s *Session, name, last string, events <-chan watch.Event) (string, error) {
+func (p *plugin) follow(ctx context.Context, s *session.Session, name, last string, events <-chan watch.Event) (string, error) {
 	for {
 		var err error
 		if last, err = p.again(ctx, s, name, last); err != nil {
@@ -105,8 +106,8 @@ func (p *plugin) follow(ctx context.Context, s *Session, name, last string, even
 }
 
 // again prints the status unless it equals the last one, as after a change of labels.
-func (p *plugin) again(ctx context.Context, s *Session, name, last string) (string, error) {
-	w, err := s.world(ctx, name)
+func (p *plugin) again(ctx context.Context, s *session.Session, name, last string) (string, error) {
+	w, err := s.World(ctx, name)
 	if ctx.Err() != nil {
 		return last, nil // the user pressed Ctrl+C
 	}
@@ -128,12 +129,12 @@ func (p *plugin) again(ctx context.Context, s *Session, name, last string) (stri
 }
 
 func (p *plugin) explainCommand() *cobra.Command {
-	return p.about("explain", "Show why each vote counts or not, and who can still approve", func(cmd *cobra.Command, s *Session, name string) error {
-		w, err := s.world(cmd.Context(), name)
+	return p.about("explain", "Show why each vote counts or not, and who can still approve", func(cmd *cobra.Command, s *session.Session, name string) error {
+		w, err := s.World(cmd.Context(), name)
 		if err != nil {
 			return err
 		}
-		if err := s.people(cmd.Context(), w); err != nil {
+		if err := s.People(cmd.Context(), w); err != nil {
 			return err
 		}
 		return p.print(show.ExplanationOf(w))
@@ -141,12 +142,12 @@ func (p *plugin) explainCommand() *cobra.Command {
 }
 
 func (p *plugin) diffCommand() *cobra.Command {
-	return p.about("diff", "Compare the candidate with the active revision, and verify its digest", func(cmd *cobra.Command, s *Session, name string) error {
-		w, err := s.world(cmd.Context(), name)
+	return p.about("diff", "Compare the candidate with the active revision, and verify its digest", func(cmd *cobra.Command, s *session.Session, name string) error {
+		w, err := s.World(cmd.Context(), name)
 		if err != nil {
 			return err
 		}
-		if err := s.contents(cmd.Context(), w); err != nil {
+		if err := s.Contents(cmd.Context(), w); err != nil {
 			return err
 		}
 		return p.print(show.DiffOf(w))
@@ -154,8 +155,8 @@ func (p *plugin) diffCommand() *cobra.Command {
 }
 
 func (p *plugin) historyCommand() *cobra.Command {
-	return p.about("history", "Show past switches, and the revisions that you can roll back to", func(cmd *cobra.Command, s *Session, name string) error {
-		rel, err := s.release(cmd.Context(), name)
+	return p.about("history", "Show past switches, and the revisions that you can roll back to", func(cmd *cobra.Command, s *session.Session, name string) error {
+		rel, err := s.Release(cmd.Context(), name)
 		if err != nil {
 			return err
 		}
@@ -177,7 +178,7 @@ func (p *plugin) policiesCommand() *cobra.Command {
 				return fmt.Errorf("you are not allowed to list ApprovalPolicies\nAsk an administrator for a ClusterRoleBinding to ClusterRole release-viewer\nDetails: %w", err)
 			}
 			if err != nil {
-				return s.explain(err, "list", "approvalpolicies")
+				return s.Explain(err, "list", "approvalpolicies")
 			}
 			return p.print(show.PoliciesOf(policies.Items, s.Namespace, s.Now()))
 		},

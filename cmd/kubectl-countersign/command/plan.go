@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
 	"io"
 	"os"
 	"slices"
@@ -62,7 +63,7 @@ func (p *plugin) read(file string) (raw []byte, err error) {
 }
 
 // plan applies each Release of the file as a dry run, which changes nothing.
-func (p *plugin) plan(ctx context.Context, s *Session, raw []byte) error {
+func (p *plugin) plan(ctx context.Context, s *session.Session, raw []byte) error {
 	decoder := utilyaml.NewYAMLOrJSONDecoder(bytes.NewReader(raw), 4096)
 	var releases, config []*unstructured.Unstructured
 	for {
@@ -97,29 +98,29 @@ func (p *plugin) plan(ctx context.Context, s *Session, raw []byte) error {
 
 // tryOut does the same as kubectl apply --server-side --dry-run=server, so admission
 // policies and webhooks judge the Release.
-func (p *plugin) tryOut(ctx context.Context, s *Session, o *unstructured.Unstructured, config []*unstructured.Unstructured) error {
+func (p *plugin) tryOut(ctx context.Context, s *session.Session, o *unstructured.Unstructured, config []*unstructured.Unstructured) error {
 	there := *s
 	there.Namespace = o.GetNamespace()
 	was := &v1alpha1.Release{}
-	switch err := there.Client.Get(ctx, there.key(o.GetName()), was); {
-	case apierrors.IsNotFound(err) && !uninstalled(err):
+	switch err := there.Client.Get(ctx, there.Key(o.GetName()), was); {
+	case apierrors.IsNotFound(err) && !session.Uninstalled(err):
 		was = nil
 	case err != nil:
-		return there.explain(err, "get", "releases")
+		return there.Explain(err, "get", "releases")
 	}
 	err := there.Client.Apply(ctx, client.ApplyConfigurationFromUnstructured(o), client.DryRunAll, client.ForceOwnership, client.FieldOwner("kubectl"))
 	if err != nil {
-		return fmt.Errorf("Release %s would be refused: %w", o.GetName(), there.explain(err, "patch", "releases"))
+		return fmt.Errorf("Release %s would be refused: %w", o.GetName(), there.Explain(err, "patch", "releases"))
 	}
 	would := &v1alpha1.Release{}
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, would); err != nil {
 		return fmt.Errorf("read the result of the dry run of Release %s: %w", o.GetName(), err)
 	}
 	w := &show.World{Release: *would, Now: s.Now()}
-	if err := there.people(ctx, w); err != nil {
+	if err := there.People(ctx, w); err != nil {
 		return err
 	}
-	changed, err := there.changedConfig(ctx, would, config)
+	changed, err := changedConfig(ctx, &there, would, config)
 	if err != nil {
 		return err
 	}
@@ -128,7 +129,7 @@ func (p *plugin) tryOut(ctx context.Context, s *Session, o *unstructured.Unstruc
 
 // changedConfig returns the ConfigMaps and Secrets of the file that the revision includes, and that
 // would change.
-func (s *Session) changedConfig(ctx context.Context, rel *v1alpha1.Release, config []*unstructured.Unstructured) (changed []string, err error) {
+func changedConfig(ctx context.Context, s *session.Session, rel *v1alpha1.Release, config []*unstructured.Unstructured) (changed []string, err error) {
 	copied, _ := configcopy.Split(rel.Spec)
 	for _, o := range config {
 		used := slices.ContainsFunc(copied, func(c configcopy.Source) bool { return string(c.Kind) == o.GetKind() && c.Name == o.GetName() })
@@ -137,8 +138,8 @@ func (s *Session) changedConfig(ctx context.Context, rel *v1alpha1.Release, conf
 		}
 		was := &unstructured.Unstructured{}
 		was.SetGroupVersionKind(o.GroupVersionKind())
-		if err := s.Client.Get(ctx, s.key(o.GetName()), was); client.IgnoreNotFound(err) != nil {
-			return nil, s.explain(err, "get", strings.ToLower(o.GetKind())+"s")
+		if err := s.Client.Get(ctx, s.Key(o.GetName()), was); client.IgnoreNotFound(err) != nil {
+			return nil, s.Explain(err, "get", strings.ToLower(o.GetKind())+"s")
 		}
 		if err := s.Client.Apply(ctx, client.ApplyConfigurationFromUnstructured(o), client.DryRunAll, client.ForceOwnership, client.FieldOwner("kubectl")); err != nil {
 			return nil, fmt.Errorf("%s %s would be refused: %w", o.GetKind(), o.GetName(), err)

@@ -5,41 +5,19 @@ package command
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"strconv"
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
 	"github.com/spf13/cobra"
-	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// fieldManager owns the fields that the plugin writes. It begins with kubectl, so that
-// GitOps tools that revert manual changes treat them like those of kubectl.
-const fieldManager = "kubectl-countersign"
-
-// annotate sets annotations. A nil value removes one.
-func (s *Session) annotate(ctx context.Context, rel *v1alpha1.Release, annotations map[string]any) error {
-	return s.patch(ctx, rel, map[string]any{"metadata": map[string]any{"annotations": annotations}})
-}
-
-func (s *Session) patch(ctx context.Context, rel *v1alpha1.Release, patch map[string]any) error {
-	raw, err := json.Marshal(patch)
-	if err != nil {
-		return fmt.Errorf("write the patch: %w", err)
-	}
-	target := &v1alpha1.Release{}
-	target.Namespace, target.Name = rel.Namespace, rel.Name
-	err = s.Client.Patch(ctx, target, client.RawPatch(types.MergePatchType, raw), client.FieldOwner(fieldManager))
-	return s.explain(err, "patch", "releases")
-}
-
 // ask writes a request as an annotation.
-func (p *plugin) ask(ctx context.Context, s *Session, rel *v1alpha1.Release, key, value, says string) error {
-	if err := s.annotate(ctx, rel, map[string]any{key: value}); err != nil {
+func (p *plugin) ask(ctx context.Context, s *session.Session, rel *v1alpha1.Release, key, value, says string) error {
+	if err := s.Annotate(ctx, rel, map[string]any{key: value}); err != nil {
 		return err
 	}
 	p.say("%s", says)
@@ -50,8 +28,8 @@ func (p *plugin) ask(ctx context.Context, s *Session, rel *v1alpha1.Release, key
 func (p *plugin) rollbackCommand() *cobra.Command {
 	var to string
 	var irreversible bool
-	cmd := p.about("rollback", "Roll back to the previous revision (needs no approval)", func(cmd *cobra.Command, s *Session, name string) error {
-		rel, err := s.release(cmd.Context(), name)
+	cmd := p.about("rollback", "Roll back to the previous revision (needs no approval)", func(cmd *cobra.Command, s *session.Session, name string) error {
+		rel, err := s.Release(cmd.Context(), name)
 		if err != nil {
 			return err
 		}
@@ -123,8 +101,8 @@ func revisionBy(rel *v1alpha1.Release, to string) (request, target string, err e
 }
 
 func (p *plugin) restartCommand() *cobra.Command {
-	return p.about("restart", "Restart the Pods of the active revision", func(cmd *cobra.Command, s *Session, name string) error {
-		rel, err := s.release(cmd.Context(), name)
+	return p.about("restart", "Restart the Pods of the active revision", func(cmd *cobra.Command, s *session.Session, name string) error {
+		rel, err := s.Release(cmd.Context(), name)
 		if err != nil {
 			return err
 		}
@@ -147,8 +125,8 @@ func (p *plugin) retryCommand() *cobra.Command {
 // candidateCommand sends a request about the candidate. The webhook refuses requests that
 // are not possible in the current phase.
 func (p *plugin) candidateCommand(verb, short, key string) *cobra.Command {
-	return p.about(verb, short, func(cmd *cobra.Command, s *Session, name string) error {
-		rel, err := s.release(cmd.Context(), name)
+	return p.about(verb, short, func(cmd *cobra.Command, s *session.Session, name string) error {
+		rel, err := s.Release(cmd.Context(), name)
 		if err != nil {
 			return err
 		}
@@ -161,8 +139,8 @@ func (p *plugin) candidateCommand(verb, short, key string) *cobra.Command {
 }
 
 func (p *plugin) pauseCommand(verb, short string, paused bool) *cobra.Command {
-	return p.about(verb, short, func(cmd *cobra.Command, s *Session, name string) error {
-		rel, err := s.release(cmd.Context(), name)
+	return p.about(verb, short, func(cmd *cobra.Command, s *session.Session, name string) error {
+		rel, err := s.Release(cmd.Context(), name)
 		if err != nil {
 			return err
 		}
@@ -170,7 +148,7 @@ func (p *plugin) pauseCommand(verb, short string, paused bool) *cobra.Command {
 			p.say("spec.paused of Release %s is already %t.", name, paused)
 			return nil
 		}
-		if err := s.patch(cmd.Context(), rel, map[string]any{"spec": map[string]any{"paused": paused}}); err != nil {
+		if err := s.Patch(cmd.Context(), rel, map[string]any{"spec": map[string]any{"paused": paused}}); err != nil {
 			return err
 		}
 		p.say("spec.paused of Release %s is now %t.\nIf a GitOps tool manages the Release, make the same change in Git.", name, paused)

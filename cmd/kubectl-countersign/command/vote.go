@@ -8,17 +8,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
-	"github.com/countersign/countersign/controllers/approval"
-	"github.com/countersign/countersign/controllers/digest"
-	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/spf13/cobra"
-	"k8s.io/apimachinery/pkg/api/meta"
 )
 
 type decision struct {
@@ -32,7 +27,7 @@ var (
 
 func (p *plugin) voteCommand(d decision) *cobra.Command {
 	var digest, comment string
-	cmd := p.about(d.verb, d.short, func(cmd *cobra.Command, s *Session, name string) error {
+	cmd := p.about(d.verb, d.short, func(cmd *cobra.Command, s *session.Session, name string) error {
 		return p.vote(cmd.Context(), s, d, name, digest, comment)
 	})
 	cmd.Flags().StringVar(&digest, "digest", "", "Full digest of the candidate that you reviewed. Without it, the plugin shows the changes and asks you to confirm")
@@ -42,26 +37,26 @@ func (p *plugin) voteCommand(d decision) *cobra.Command {
 
 // examine returns the digest of the candidate that the user has seen. Without a digest from the
 // user, it shows the changes and asks.
-func (p *plugin) examine(ctx context.Context, s *Session, d decision, name, digest string) (*show.World, string, error) {
-	w, err := s.world(ctx, name)
+func (p *plugin) examine(ctx context.Context, s *session.Session, d decision, name, digest string) (*show.World, string, error) {
+	w, err := s.World(ctx, name)
 	if err != nil {
 		return nil, "", err
 	}
-	current, err := votable(&w.Release)
+	current, err := session.Votable(&w.Release)
 	if err != nil {
 		return nil, "", err
 	}
 	if digest != "" && digest != current {
 		return nil, "", fmt.Errorf("%s is not the full digest of the current candidate\nReview the candidate: %s", digest, show.Line(&w.Release, "diff"))
 	}
-	if err := s.contents(ctx, w); err != nil {
+	if err := s.Contents(ctx, w); err != nil {
 		return nil, "", err
 	}
 	diff := show.DiffOf(w)
 	if digest == "" {
 		_, _ = fmt.Fprintln(p.Out, diff.Text(p.style()))
 	}
-	if d != reject && diff.Digest.Computed != "" && !diff.Digest.Matches {
+	if d != reject && diff.Digest.Differs() {
 		return nil, "", fmt.Errorf("the digest does not match the candidate in the cluster, so the plugin did not vote\nSee the details: %s", show.Line(&w.Release, "diff"))
 	}
 	if digest == "" {
@@ -69,63 +64,26 @@ func (p *plugin) examine(ctx context.Context, s *Session, d decision, name, dige
 			return nil, "", err
 		}
 		// The candidate can change while the user reads.
-		if w.Release, err = s.unchanged(ctx, name, current); err != nil {
+		if w.Release, err = unchanged(ctx, s, name, current); err != nil {
 			return nil, "", err
 		}
 	}
 	return w, current, nil
 }
 
-func (p *plugin) vote(ctx context.Context, s *Session, d decision, name, digest, comment string) error {
+func (p *plugin) vote(ctx context.Context, s *session.Session, d decision, name, digest, comment string) error {
 	w, current, err := p.examine(ctx, s, d, name, digest)
 	if err != nil {
 		return err
 	}
-	slot := slotOf(&w.Release, w.Person.User, v1alpha1.ReceiptPrefix)
-	annotations := map[string]any{v1alpha1.VotePrefix + slot: d.prefix + current}
-	if _, old := w.Release.Annotations[v1alpha1.CommentPrefix+slot]; old {
-		annotations[v1alpha1.CommentPrefix+slot] = nil // it was about an earlier vote
-	}
-	if comment != "" {
-		annotations[v1alpha1.CommentPrefix+slot] = comment
-	}
-	if expired(&w.Release, slot, d.prefix+current) {
-		// The API server ignores a change to the same value, so nobody would sign the new vote.
-		if err := s.annotate(ctx, &w.Release, map[string]any{v1alpha1.VotePrefix + slot: nil}); err != nil {
-			return err
-		}
-	}
-	if err := s.annotate(ctx, &w.Release, annotations); err != nil {
+	slot, err := s.Vote(ctx, w, d.prefix+current, comment)
+	if err != nil {
 		return err
 	}
 	p.say("%s %s candidate %s of Release %s (slot %s).", w.Person.User, d.done, p.style().Digest(current), name, slot)
 	p.say("See the result: %s", show.Line(&w.Release, "explain"))
 	p.say("Withdraw the vote: %s", show.Line(&w.Release, "withdraw"))
 	return nil
-}
-
-// expired reports whether the slot has the same vote, and the operator does not count it.
-func expired(rel *v1alpha1.Release, slot, value string) bool {
-	return rel.Annotations[v1alpha1.VotePrefix+slot] == value &&
-		!slices.ContainsFunc(rel.Status.Votes, func(v v1alpha1.VoteStatus) bool { return v.Slot == slot && v.Counted })
-}
-
-// votable returns the digest of the candidate, or an error if nobody can vote on it now.
-func votable(rel *v1alpha1.Release) (string, error) {
-	c := rel.Status.Candidate
-	switch {
-	case c == nil && rel.Status.Previous != nil && rel.Status.ObservedGeneration == rel.Generation &&
-		meta.IsStatusConditionTrue(rel.Status.Conditions, v1alpha1.ConditionReleased):
-		return "", fmt.Errorf("Release %s has no candidate to vote on, because its newest revision is already promoted\nTo undo that: %s",
-			rel.Name, show.Line(rel, "rollback"))
-	case c == nil:
-		return "", fmt.Errorf("Release %s has no candidate to vote on\nSee its state: %s", rel.Name, show.Line(rel, "status"))
-	case c.Halted != nil:
-		return "", fmt.Errorf("the candidate of Release %s is halted (%s), so nobody can vote on it\nSee the next steps: %s", rel.Name, c.Halted.Reason, show.Line(rel, "status"))
-	case digest.OfCandidate(rel) == "":
-		return "", fmt.Errorf("the candidate of Release %s has no digest yet\nWait for the digest: %s", rel.Name, show.Line(rel, "status", "--watch"))
-	}
-	return c.Digest, nil
 }
 
 // confirm asks the user. A script has no terminal, so it must pass --digest.
@@ -150,12 +108,12 @@ func (p *plugin) confirm(d decision, rel *v1alpha1.Release, digest string) error
 }
 
 // unchanged returns the Release if its candidate is still the one that the user saw.
-func (s *Session) unchanged(ctx context.Context, name, digest string) (v1alpha1.Release, error) {
-	rel, err := s.release(ctx, name)
+func unchanged(ctx context.Context, s *session.Session, name, digest string) (v1alpha1.Release, error) {
+	rel, err := s.Release(ctx, name)
 	if err != nil {
 		return v1alpha1.Release{}, err
 	}
-	current, err := votable(rel)
+	current, err := session.Votable(rel)
 	if err != nil {
 		return *rel, fmt.Errorf("the candidate changed, so the plugin did not vote: %w", err)
 	}
@@ -165,54 +123,14 @@ func (s *Session) unchanged(ctx context.Context, name, digest string) (v1alpha1.
 	return *rel, nil
 }
 
-// slotOf returns the slot that the user had before, or a free one with the user's name. receipts is the
-// prefix of the receipts in these slots.
-func slotOf(rel *v1alpha1.Release, user, receipts string) string {
-	if slot, owns := owned(rel, user, receipts); owns {
-		return slot
-	}
-	return approval.Slot(user, func(slot string) bool {
-		_, taken := rel.Annotations[receipts+slot]
-		return taken
-	})
-}
-
-// owned finds the slot whose receipt contains the user.
-func owned(rel *v1alpha1.Release, user, receipts string) (slot string, owns bool) {
-	for _, key := range slices.Sorted(maps.Keys(rel.Annotations)) {
-		slot, is := strings.CutPrefix(key, receipts)
-		if owner, named := receipt.Owner(rel.Annotations[key]); is && named && owner == user {
-			return slot, true
-		}
-	}
-	return "", false
-}
-
-// ownVote returns the slot that contains the user's vote.
-func (s *Session) ownVote(ctx context.Context, name string) (*v1alpha1.Release, string, error) {
-	rel, err := s.release(ctx, name)
-	if err != nil {
-		return nil, "", err
-	}
-	person, err := s.WhoAmI(ctx)
-	if err != nil {
-		return nil, "", err
-	}
-	slot, owns := owned(rel, person.User, v1alpha1.ReceiptPrefix)
-	if _, votes := rel.Annotations[v1alpha1.VotePrefix+slot]; !owns || !votes {
-		return nil, "", fmt.Errorf("%s has no vote on Release %s\nSee all votes: %s", person.User, name, show.Line(rel, "explain"))
-	}
-	return rel, slot, nil
-}
-
 func (p *plugin) withdrawCommand() *cobra.Command {
-	return p.about("withdraw", "Withdraw your vote", func(cmd *cobra.Command, s *Session, name string) error {
-		rel, slot, err := s.ownVote(cmd.Context(), name)
+	return p.about("withdraw", "Withdraw your vote", func(cmd *cobra.Command, s *session.Session, name string) error {
+		rel, slot, err := s.OwnVote(cmd.Context(), name)
 		if err != nil {
 			return err
 		}
 		voted := rel.Annotations[v1alpha1.VotePrefix+slot]
-		if err := s.annotate(cmd.Context(), rel, map[string]any{v1alpha1.VotePrefix + slot: nil}); err != nil {
+		if err := s.Annotate(cmd.Context(), rel, map[string]any{v1alpha1.VotePrefix + slot: nil}); err != nil {
 			return err
 		}
 		p.say("Your vote on Release %s is withdrawn (slot %s).", name, slot)
@@ -227,15 +145,15 @@ func (p *plugin) withdrawCommand() *cobra.Command {
 
 func (p *plugin) commentCommand() *cobra.Command {
 	var message string
-	cmd := p.about("comment", "Add a comment to your vote", func(cmd *cobra.Command, s *Session, name string) error {
+	cmd := p.about("comment", "Add a comment to your vote", func(cmd *cobra.Command, s *session.Session, name string) error {
 		if message == "" {
 			return fmt.Errorf("a comment is required\nUsage: kubectl countersign comment %s -n %s -m \"...\"", name, s.Namespace)
 		}
-		rel, slot, err := s.ownVote(cmd.Context(), name)
+		rel, slot, err := s.OwnVote(cmd.Context(), name)
 		if err != nil {
 			return err
 		}
-		if err := s.annotate(cmd.Context(), rel, map[string]any{v1alpha1.CommentPrefix + slot: message}); err != nil {
+		if err := s.Annotate(cmd.Context(), rel, map[string]any{v1alpha1.CommentPrefix + slot: message}); err != nil {
 			return err
 		}
 		p.say("Added the comment to your vote on Release %s (slot %s).", name, slot)

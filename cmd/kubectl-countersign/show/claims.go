@@ -6,6 +6,9 @@ package show
 import (
 	"encoding/base64"
 	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/approval"
@@ -67,4 +70,15 @@ func claimed(envelope string, into any) error {
 		return err
 	}
 	return json.Unmarshal(payload, into)
+}
+
+// Owned finds the slot whose receipt contains the user.
+func Owned(rel *v1alpha1.Release, user, receipts string) (slot string, owns bool) {
+	for _, key := range slices.Sorted(maps.Keys(rel.Annotations)) {
+		slot, is := strings.CutPrefix(key, receipts)
+		if owner, named := receipt.Owner(rel.Annotations[key]); is && named && owner == user {
+			return slot, true
+		}
+	}
+	return "", false
 }

@@ -4,6 +4,7 @@
 package show
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"reflect"
@@ -77,7 +78,7 @@ func (w *World) templates() Part {
 				part.Says = append(part.Says, fmt.Sprintf("Deployment %s of the active revision was modified after its promotion", d.Name))
 			}
 		} else {
-			part.Says = append(part.Says, "The plugin cannot read the active revision, so it shows all fields of the candidate")
+			part.Says = append(part.Says, "You cannot read the active revision, so you see all fields of the candidate")
 		}
 	}
 	if st.AdoptedContent() != "" {
@@ -90,10 +91,10 @@ func (w *World) templates() Part {
 		after = original(unpinned(d.Spec.Template, c.Images, activeImages), c.Config)
 	} else {
 		after = digest.Content(w.Release.Spec.Template)
-		part.Says = append(part.Says, fmt.Sprintf("The %s Deployment does not run the candidate yet, or the plugin cannot read it. The template comes from the spec, without the defaults of the API server", c.Color))
+		part.Says = append(part.Says, fmt.Sprintf("The %s Deployment does not run the candidate yet, or you cannot read it. The template comes from the spec, without the defaults of the API server", c.Color))
 	}
 	if part.Changes = changes("", before, after); before != nil && len(part.Changes) == 0 && !reflect.DeepEqual(before, after) {
-		part.Says = append(part.Says, "The templates differ in a way that the plugin cannot show. Compare the Deployments: kubectl get deployments -o yaml")
+		part.Says = append(part.Says, "The templates differ in a way that this comparison cannot show. Compare the Deployments: kubectl get deployments -o yaml")
 	}
 	return part
 }
@@ -187,7 +188,7 @@ func (w *World) checks() Part {
 		if has[name] == "" {
 			part.Says = append(part.Says, "Check "+name+" no longer runs before the switch")
 		} else if has[name] != had[name] {
-			part.Says = append(part.Says, "Check "+name+" has changed. The plugin shows its new definition")
+			part.Says = append(part.Says, "Check "+name+" has changed. You see its new definition")
 		}
 	}
 	changed := slices.DeleteFunc(slices.Clone(now.BeforeSwitch), func(c v1alpha1.Check) bool { return has[c.Name] == had[c.Name] })
@@ -196,14 +197,24 @@ func (w *World) checks() Part {
 }
 
 func (w *World) config() Part {
-	part, st := Part{Name: "ConfigMaps and Secrets"}, w.status()
-	had := map[string]v1alpha1.ConfigCopy{}
-	if st.Active != nil {
-		for _, c := range st.Active.Config {
-			had[string(c.Kind)+" "+c.Name] = c
-		}
+	var before []v1alpha1.ConfigCopy
+	if a := w.status().Active; a != nil {
+		before = a.Config
 	}
-	for _, c := range st.Candidate.Config {
+	part := w.configChanges(before, w.status().Candidate.Config)
+	_, live := configcopy.Split(w.Release.Spec)
+	for _, ref := range live {
+		part.Says = append(part.Says, fmt.Sprintf("An approval does not cover the data of %s %s, which can change at any time", ref.Kind, ref.Name))
+	}
+	return part
+}
+
+func (w *World) configChanges(before, after []v1alpha1.ConfigCopy) Part {
+	part, had := Part{Name: "ConfigMaps and Secrets"}, map[string]v1alpha1.ConfigCopy{}
+	for _, c := range before {
+		had[string(c.Kind)+" "+c.Name] = c
+	}
+	for _, c := range after {
 		key := string(c.Kind) + " " + c.Name
 		was, is := had[key]
 		delete(had, key)
@@ -212,12 +223,8 @@ func (w *World) config() Part {
 		}
 		part.Changes = append(part.Changes, w.contents(key, c, was)...)
 	}
-	for key, c := range had {
-		part.Changes = append(part.Changes, Change{Path: key, Before: &c.Hash})
-	}
-	_, live := configcopy.Split(w.Release.Spec)
-	for _, ref := range live {
-		part.Says = append(part.Says, fmt.Sprintf("An approval does not cover the data of %s %s, which can change at any time", ref.Kind, ref.Name))
+	for _, key := range slices.Sorted(maps.Keys(had)) {
+		part.Changes = append(part.Changes, Change{Path: key, Before: new(had[key].Hash)})
 	}
 	return part
 }
@@ -252,19 +259,20 @@ type parameters struct {
 	ProgressDeadlineSeconds int32                   `json:"progressDeadlineSeconds"`
 }
 
+func parametersOf(c v1alpha1.Content) parameters {
+	return parameters{
+		c.Irreversible, cmp.Or(c.DeletionPolicy, v1alpha1.RetainOnDeletion), c.ObservationSeconds, c.OverlapSeconds,
+		&c.ScaleDownDelaySeconds, &c.ReadinessGraceSeconds, c.MinReadySeconds, c.ProgressDeadlineSeconds,
+	}
+}
+
 func (w *World) parameters() Part {
 	part, spec := Part{Name: "Parameters"}, &w.Release.Spec
-	deletion := func(p v1alpha1.DeletionPolicy) v1alpha1.DeletionPolicy {
-		if p == "" {
-			return v1alpha1.RetainOnDeletion
-		}
-		return p
-	}
 	var before any
 	if a := w.status().Active; a != nil {
-		before = parameters{a.Irreversible, deletion(a.DeletionPolicy), a.ObservationSeconds, a.OverlapSeconds, &a.ScaleDownDelaySeconds, &a.ReadinessGraceSeconds, a.MinReadySeconds, a.ProgressDeadlineSeconds}
+		before = parametersOf(a.Content)
 	}
-	part.Changes = changes("", before, parameters{spec.Irreversible, deletion(spec.DeletionPolicy), spec.ObservationSeconds, spec.OverlapSeconds, spec.ScaleDownDelaySeconds, spec.ReadinessGraceSeconds, spec.MinReadySeconds, spec.ProgressDeadlineSeconds})
+	part.Changes = changes("", before, parameters{spec.Irreversible, cmp.Or(spec.DeletionPolicy, v1alpha1.RetainOnDeletion), spec.ObservationSeconds, spec.OverlapSeconds, spec.ScaleDownDelaySeconds, spec.ReadinessGraceSeconds, spec.MinReadySeconds, spec.ProgressDeadlineSeconds})
 	return part
 }
 
@@ -276,7 +284,7 @@ func (w *World) policyChanges() Part {
 	case err != nil:
 		part.Says = []string{err.Error()}
 	case len(inForce) == 0 && len(w.Unread) > 0:
-		part.Says = []string{"The plugin cannot read the current policies"}
+		part.Says = []string{"You cannot read the current policies"}
 	default:
 		part.Changes = changes("", byName(covered), byName(inForce))
 		part.Says = []string{"The digest covers the current policies"}
@@ -325,21 +333,28 @@ func (d Diff) Text(style Style) string {
 	if d.Halted != "" {
 		p.line(cell{fmt.Sprintf("  The candidate is halted (%s), so nobody can approve it.", d.Halted), doubtful})
 	}
-	var same []string
 	for _, part := range d.Parts {
 		if len(part.Changes)+len(part.Says) > 0 {
 			p.part(part)
-		} else {
-			same = append(same, part.Name)
 		}
 	}
-	if len(same) > 0 && d.Active != "" {
+	if same := Unchanged(d.Parts); len(same) > 0 && d.Active != "" {
 		p.section("Unchanged")
 		p.line(text("  %s", strings.Join(same, ", ")))
 	}
 	p.recomputed(d.Digest)
 	p.notes(d.Notes)
 	return p.String()
+}
+
+// Unchanged returns the names of the parts without changes and notes.
+func Unchanged(parts []Part) (names []string) {
+	for _, part := range parts {
+		if len(part.Changes)+len(part.Says) == 0 {
+			names = append(names, part.Name)
+		}
+	}
+	return names
 }
 
 func orNone(digest string) string {

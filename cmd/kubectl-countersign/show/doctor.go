@@ -219,7 +219,7 @@ func (c *Checkup) processes(g *Gate) {
 	}
 	broken := 0
 	for i := range g.Processes {
-		if d := &g.Processes[i]; d.Status.AvailableReplicas == 0 {
+		if d := &g.Processes[i]; d.Status.AvailableReplicas == 0 && d.Name != "countersign-web" { // the gate works without the pages
 			broken++
 			c.stopped = c.stopped || d.Name == OperatorName
 			c.find(GuardProcesses, StateBroken, "Deployment %s has no available Pods. Find the cause: kubectl describe deployment %s -n %s", d.Name, d.Name, d.Namespace)
@@ -276,17 +276,12 @@ func (c *Checkup) podSecurity(g *Gate) {
 // login reports whether the user could vote, if a policy names them. The accepted logins are in the
 // policy, where only administrators and auditors can read them.
 func (c *Checkup) login(g *Gate) {
-	votes := g.Policies["release-votes.countersign.dev"]
+	votes := g.Policies[VotesPolicy]
 	if g.Person == nil || votes == nil {
 		return
 	}
-	i := slices.IndexFunc(votes.Spec.Variables, func(v admissionregistrationv1.Variable) bool { return v.Name == "logins" })
-	if i < 0 {
-		return
-	}
-	accepted, err := logins.Parse(votes.Spec.Variables[i].Expression)
-	switch {
-	case err != nil:
+	switch accepted := AcceptedLogins(votes); {
+	case accepted == nil:
 		c.find(GuardLogin, StateUnknown, "Policy %s has an unknown list of logins", votes.Name)
 	case accepted.Prove(g.Person.Extra):
 		c.find(GuardLogin, StateIntact, "%s signed in personally and can vote, if a policy allows it", g.Person.User)
@@ -316,4 +311,17 @@ func (c Checkup) Text(style Style) string {
 	}
 	p.table(rows)
 	return p.String()
+}
+
+// VotesPolicy is the admission policy for votes.
+const VotesPolicy = "release-votes.countersign.dev"
+
+// AcceptedLogins returns the logins in VotesPolicy, or nil if it has no valid list.
+func AcceptedLogins(votes *admissionregistrationv1.ValidatingAdmissionPolicy) (accepted logins.Proofs) {
+	for _, v := range votes.Spec.Variables {
+		if v.Name == "logins" {
+			accepted, _ = logins.Parse(v.Expression)
+		}
+	}
+	return accepted
 }

@@ -86,7 +86,7 @@ func ExplanationOf(w *World) Explanation {
 	if c.Halted != nil {
 		e.Halted = c.Halted.Reason
 	}
-	policies := approval.Applicable(w.Policies, w.Release.Namespace, w.Release.Spec.AdditionalApprovalRules)
+	policies := w.Applicable()
 	e.Policies = summaries(policies, w.Now)
 	if len(policies) == 0 && len(w.Unread) > 0 {
 		return e
@@ -164,7 +164,7 @@ func (e Explanation) Text(style Style) string {
 		p.section("Missing approvals")
 		var rows [][]cell
 		for _, l := range e.Lacking {
-			rows = append(rows, []cell{text("%s", l.Rule), {fmt.Sprintf("%d more", l.Count), doubtful}, text("%s", l.who())})
+			rows = append(rows, []cell{text("%s", l.Rule), {fmt.Sprintf("%d more", l.Count), doubtful}, text("%s", l.Who())})
 		}
 		p.table(rows)
 	}
@@ -202,7 +202,8 @@ func (p *page) explained(e Explanation) {
 	p.table(rows)
 }
 
-func (l Lacking) who() string {
+// Who lists the people who can approve.
+func (l Lacking) Who() string {
 	if l.Broken != "" {
 		return "nobody: " + l.Broken
 	}

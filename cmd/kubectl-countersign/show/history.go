@@ -5,9 +5,12 @@ package show
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/approval"
+	"github.com/countersign/countersign/controllers/receipt"
 )
 
 // History is the report of kubectl countersign history: past switches, and the revisions
@@ -54,7 +57,7 @@ func (h History) Text(style Style) string {
 	}
 	rows := [][]cell{{text("EPOCH"), text("TIME"), text("REASON"), text("COLOR"), text("IMAGE"), text("DIGEST"), text("DETAILS")}}
 	for _, e := range h.Switches {
-		rows = append(rows, []cell{text("%d", e.Epoch), text("%s", clock(e.Time.Time)), text("%s", e.Reason), text("%s", e.Color), text("%s", p.image(e.Image)), text("%s", p.Digest(e.Digest)), text("%s", details(e))})
+		rows = append(rows, []cell{text("%d", e.Epoch), text("%s", clock(e.Time.Time)), text("%s", e.Reason), text("%s", e.Color), text("%s", p.Image(e.Image)), text("%s", p.Digest(e.Digest)), text("%s", Details(e))})
 	}
 	if len(h.Switches) > 0 {
 		p.table(rows)
@@ -75,7 +78,8 @@ func (h History) Text(style Style) string {
 	return p.String()
 }
 
-func details(e v1alpha1.HistoryEntry) string {
+// Details says who caused a switch.
+func Details(e v1alpha1.HistoryEntry) string {
 	switch {
 	case e.BreakGlass != nil && e.BreakGlass.ReviewedBy != "":
 		return fmt.Sprintf("break-glass by %s (%q: %q), reviewed by %s", e.BreakGlass.By, e.BreakGlass.Ticket, e.BreakGlass.Reason, e.BreakGlass.ReviewedBy)
@@ -91,11 +95,54 @@ func details(e v1alpha1.HistoryEntry) string {
 	return "automatic"
 }
 
-// image returns the last part of an image's name, unless the style is wide.
-func (s Style) image(name string) string {
+// Image returns the last part of an image's name, unless the style is wide.
+func (s Style) Image(name string) string {
 	if s.Wide {
 		return name
 	}
 	name, _, _ = strings.Cut(name, "@")
 	return name[strings.LastIndex(name, "/")+1:]
+}
+
+// Between compares two revisions of World.Records. It returns nil if one is missing. An empty from means the first revision.
+func Between(w *World, from, to string) []Part {
+	a, hasFrom := w.Records[from]
+	b, hasTo := w.Records[to]
+	if !hasTo || !hasFrom && from != "" {
+		return nil
+	}
+	var template, settings any
+	if hasFrom {
+		template, settings = original(unpinned(a.Template, a.Content.Images, b.Content.Images), a.Content.Config), parametersOf(a.Content)
+	}
+	return []Part{
+		{Name: "Pod template", Changes: changes("", template, original(unpinned(b.Template, b.Content.Images, a.Content.Images), b.Content.Config))},
+		{Name: "Services", Changes: changes("services", a.Content.Services, b.Content.Services)},
+		{Name: "Checks", Changes: append(changes("beforeSwitch", a.Content.CheckHashes, b.Content.CheckHashes),
+			changes("afterSwitch", a.Content.AfterSwitch, b.Content.AfterSwitch)...)},
+		w.configChanges(a.Content.Config, b.Content.Config),
+		{Name: "Parameters", Changes: changes("", settings, parametersOf(b.Content))},
+	}
+}
+
+// Approver is a person whose approval counted for a switch.
+type Approver struct {
+	User, Rule string
+	// Verified is true if the Release still has the receipt, and its signature is valid.
+	Verified bool
+}
+
+// Approvers returns the approvers of a switch, and verifies their receipts again.
+func Approvers(rel *v1alpha1.Release, e v1alpha1.HistoryEntry, verifier *receipt.Verifier) (all []Approver) {
+	votes := receipt.Votes(rel, claimedCluster(rel), verifier)
+	for i, user := range e.Approvers {
+		a := Approver{User: user, Verified: slices.ContainsFunc(votes, func(v approval.Vote) bool {
+			return v.User == user && v.Digest == e.Digest && v.Decision == approval.Approve
+		})}
+		if i < len(e.Rules) {
+			a.Rule = e.Rules[i]
+		}
+		all = append(all, a)
+	}
+	return all
 }

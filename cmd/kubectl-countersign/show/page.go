@@ -142,22 +142,19 @@ var gap = regexp.MustCompile(`[^ ] {16,}`)
 // printable replaces control characters. Authors of a Release could otherwise hide a change
 // from its approvers with escape sequences of the terminal.
 func printable(s string) string {
-	hidden := func(r rune) bool {
-		return unicode.IsControl(r) || unicode.Is(unicode.Cf, r) || unicode.Is(unicode.Zl, r) || unicode.Is(unicode.Zp, r)
-	}
 	// A long run of spaces could wrap into a line that looks like one of the plugin.
 	s = gap.ReplaceAllStringFunc(s, func(run string) string { return fmt.Sprintf("%c(%d spaces)", run[0], len(run)-1) })
-	if utf8.ValidString(s) && strings.IndexFunc(s, hidden) < 0 {
-		return s
-	}
+	return strings.ReplaceAll(Reveal(s), "\n", `\n`)
+}
+
+// Reveal replaces characters that are invisible or change the direction of text by their codes. It keeps line breaks.
+func Reveal(s string) string {
 	var b strings.Builder
 	for _, r := range s {
-		switch {
-		case r == '\n':
-			b.WriteString(`\n`)
-		case hidden(r):
+		if r != '\n' && unicode.IsControl(r) || r > unicode.MaxASCII &&
+			unicode.In(r, unicode.Cf, unicode.Zl, unicode.Zp, unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector) {
 			fmt.Fprintf(&b, `\u%04x`, r)
-		default:
+		} else {
 			b.WriteRune(r)
 		}
 	}

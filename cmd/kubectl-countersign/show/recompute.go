@@ -23,6 +23,9 @@ type Recomputed struct {
 	Why []string `json:"why,omitempty"`
 }
 
+// Differs reports whether the objects in the cluster contradict the digest. Nobody should approve it then.
+func (r Recomputed) Differs() bool { return r.Computed != "" && !r.Matches }
+
 // recompute computes the digest from the objects in the API server, like the operator.
 func recompute(w *World) (r Recomputed) {
 	c := w.status().Candidate
@@ -36,20 +39,20 @@ func recompute(w *World) (r Recomputed) {
 	case c.Digest == "":
 		because("The candidate has no digest yet. Wait until its Deployment exists: " + Line(&w.Release, "status"))
 	case d == nil:
-		because(fmt.Sprintf("The plugin cannot read the %s Deployment. Ask an administrator for ClusterRole view in namespace %s", c.Color, w.Release.Namespace))
+		because(fmt.Sprintf("You cannot read the %s Deployment. Ask an administrator for ClusterRole view in namespace %s", c.Color, w.Release.Namespace))
 	}
 	services := make([]digest.Service, 0, len(w.Release.Spec.Services))
 	for _, ref := range w.Release.Spec.Services {
 		svc := w.Services[ref.Name]
 		if svc == nil {
-			because(fmt.Sprintf("The plugin cannot read Service %s. Ask an administrator for ClusterRole view in namespace %s", ref.Name, w.Release.Namespace))
+			because(fmt.Sprintf("You cannot read Service %s. Ask an administrator for ClusterRole view in namespace %s", ref.Name, w.Release.Namespace))
 			continue
 		}
 		services = append(services, digest.Service{Name: ref.Name, Preview: ref.PreviewServiceName(), Ports: svc.Spec.Ports})
 	}
 	spec := w.spec()
 	for _, name := range spec.Checks.Templates() {
-		because(fmt.Sprintf("The plugin cannot read CheckTemplate %s. Ask an administrator for a ClusterRoleBinding to ClusterRole release-viewer", name))
+		because(fmt.Sprintf("You cannot read CheckTemplate %s. Ask an administrator for a ClusterRoleBinding to ClusterRole release-viewer", name))
 	}
 	covered, _, err := w.covered()
 	if err != nil {
@@ -95,6 +98,6 @@ func (w *World) copies(c *v1alpha1.CandidateStatus, r *Recomputed) {
 		r.Why = append(r.Why, fmt.Sprintf("Only the operator can verify the data of %s, because it has the key", plural(secrets, "Secret")))
 	}
 	if unread > 0 {
-		r.Why = append(r.Why, fmt.Sprintf("The plugin cannot read %s, so it did not verify the data", plural(unread, "ConfigMap")))
+		r.Why = append(r.Why, fmt.Sprintf("You cannot read %s, so the data is not verified", plural(unread, "ConfigMap")))
 	}
 }

@@ -30,6 +30,8 @@ type Status struct {
 	Phase      v1alpha1.Phase `json:"phase,omitempty"`
 	WaitingFor string         `json:"waitingFor,omitempty"`
 	Approvals  string         `json:"approvals,omitempty"`
+	// URL is the web page of the Release, or empty.
+	URL string `json:"url,omitempty"`
 	// Colors begins with the active revision.
 	Colors []Color                `json:"colors"`
 	Checks []v1alpha1.CheckStatus `json:"checks,omitempty"`
@@ -70,7 +72,7 @@ type Command struct {
 func StatusOf(w *World) Status {
 	st := w.status()
 	s := Status{
-		Name: w.Release.Name, Namespace: w.Release.Namespace, Phase: st.Phase, WaitingFor: st.WaitingFor, Approvals: st.Approvals,
+		Name: w.Release.Name, Namespace: w.Release.Namespace, Phase: st.Phase, WaitingFor: st.WaitingFor, Approvals: st.Approvals, URL: st.URL,
 		Colors: w.colors(), Checks: st.Checks, Votes: st.Votes, Next: next(&w.Release, "status"), Notes: append(older(&w.Release), w.Unread...),
 	}
 	if a := st.Active; a != nil && a.CompletionTime != nil && len(a.AfterSwitch) > 0 {
@@ -288,6 +290,9 @@ func (s Status) Text(style Style) string {
 	p.line(cell{fmt.Sprintf("Release %s in namespace %s:", s.Name, s.Namespace), strong}, phase)
 	if s.WaitingFor != "" && !strings.HasPrefix(s.Because, s.WaitingFor) { // the reason below has the whole sentence
 		p.line(text("Waiting for %s.", s.WaitingFor))
+	}
+	if s.URL != "" {
+		p.line(text("In the browser: %s", s.URL))
 	}
 	p.text.WriteByte('\n')
 	p.colors(s.Colors)

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/approval"
+	"github.com/countersign/countersign/controllers/rollout"
 	appsv1 "k8s.io/api/apps/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -25,6 +27,10 @@ type World struct {
 	ConfigMaps map[string]*corev1.ConfigMap
 	// CheckTemplates that the Release uses, by name.
 	CheckTemplates map[string]*v1alpha1.CheckTemplate
+	// PoliciesHidden is true if the user may not list ApprovalPolicies.
+	PoliciesHidden bool
+	// Records are earlier revisions by digest.
+	Records map[string]rollout.RevisionRecord
 	// Cluster is the ID of the cluster, or empty if it is unknown.
 	Cluster string
 	// Person is the user, or nil if the command did not ask the API server.
@@ -63,4 +69,13 @@ func (w *World) NotRead(note string) {
 	if !slices.Contains(w.Unread, note) {
 		w.Unread = append(w.Unread, note)
 	}
+}
+
+// Applicable returns the policies of the Release. A user who may not list them gets those that the digest covers.
+func (w *World) Applicable() []approval.Policy {
+	if c := w.status().Candidate; w.PoliciesHidden && c != nil {
+		covered, _ := approval.DecodePolicies(c.Policies) // the diff reports an error
+		return covered
+	}
+	return approval.Applicable(w.Policies, w.Release.Namespace, w.Release.Spec.AdditionalApprovalRules)
 }

@@ -48,6 +48,10 @@ spec:
       name: Irreversible
       priority: 1
       type: boolean
+    - jsonPath: .status.url
+      name: URL
+      priority: 1
+      type: string
     name: v1alpha1
     schema:
       openAPIV3Schema:
@@ -11736,6 +11740,15 @@ spec:
                         was no such request.
                       maxLength: 253
                       type: string
+                    authors:
+                      description: authors lists the users who changed the revision.
+                        Set only for a promotion.
+                      items:
+                        maxLength: 253
+                        type: string
+                      maxItems: 64
+                      type: array
+                      x-kubernetes-list-type: atomic
                     breakGlass:
                       description: |-
                         breakGlass records who promoted the candidate without all approvals. Set only if
@@ -11770,6 +11783,15 @@ spec:
                       - reason
                       - ticket
                       type: object
+                    checks:
+                      description: checks lists the names of the checks that passed
+                        before the switch. Set only for a promotion.
+                      items:
+                        maxLength: 63
+                        type: string
+                      maxItems: 64
+                      type: array
+                      x-kubernetes-list-type: atomic
                     color:
                       description: color is the color that got the traffic.
                       enum:
@@ -11803,6 +11825,15 @@ spec:
                       - Repair
                       - EndOverlap
                       type: string
+                    rules:
+                      description: rules lists the rule under which each approval
+                        counted, in the order of approvers.
+                      items:
+                        maxLength: 128
+                        type: string
+                      maxItems: 64
+                      type: array
+                      x-kubernetes-list-type: atomic
                     time:
                       description: time is when all Services selected the color.
                       format: date-time
@@ -12889,6 +12920,15 @@ spec:
                     - Repair
                     - EndOverlap
                     type: string
+                  rules:
+                    description: rules lists the rule under which each approval of
+                      a promotion counted, in the order of to.approvers.
+                    items:
+                      maxLength: 128
+                      type: string
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-list-type: atomic
                   settleTime:
                     description: |-
                       settleTime is when all endpoints of the Services belonged to the target, or when
@@ -13737,6 +13777,11 @@ spec:
                 - startTime
                 - to
                 type: object
+              url:
+                description: url is the web page of the Release. Unset if the installation
+                  has no web pages.
+                maxLength: 512
+                type: string
               votes:
                 description: votes lists every vote on the Release, and why it counts
                   or not.
@@ -13804,6 +13849,9 @@ spec:
         - message: 'the name of a Release can have at most 40 characters: choose a
             shorter name'
           rule: self.metadata.name.size() <= 40
+    selectableFields:
+    - jsonPath: .status.phase
+    - jsonPath: .status.waitingFor
     served: true
     storage: true
     subresources:

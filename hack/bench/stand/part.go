@@ -101,6 +101,7 @@ func (s *Stand) start(ctx context.Context, name, account string, more ...string)
 	if account == operator.Account && s.options.Memory > 0 {
 		as.memory, more = s.options.Memory, append(more, fmt.Sprint("--memory-limit=", s.options.Memory))
 	}
+	more = append(more, s.options.Args...)
 	more = append(more, fmt.Sprint("--pprof-bind-address=127.0.0.1:", profiles))
 	s.say("profiles of the %s: http://127.0.0.1:%d/debug/pprof/", name, profiles)
 	health, err := process.FreePort()
@@ -223,8 +224,8 @@ func (p *Part) Pid() int {
 	return p.process.Pid()
 }
 
-// stop ends the process with a grace period, as the kubelet does.
-func (p *Part) stop() error {
+// Stop ends the process with a grace period, as the kubelet does.
+func (p *Part) Stop() error {
 	p.cancel()
 	<-p.ended
 	p.process.Stop(5 * time.Second)

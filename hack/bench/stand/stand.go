@@ -40,6 +40,8 @@ const patience = time.Minute
 type Options struct {
 	// Program is the path that Build returned. If it is empty, the stand has no Countersign.
 	Program string
+	// Args are more arguments of the operator and the webhook.
+	Args []string
 	// Memory replaces the memory limit of the operator, in bytes. Optional.
 	Memory int64
 	// Unlimited turns off the memory limits, which need root on Linux.
@@ -104,7 +106,7 @@ func (s *Stand) Stop() error {
 	var errs []error
 	for _, p := range []*Part{s.Operator, s.Webhook} {
 		if p != nil {
-			errs = append(errs, p.stop())
+			errs = append(errs, p.Stop())
 		}
 	}
 	return errors.Join(append(errs, s.Plane.Stop())...)

@@ -13,6 +13,7 @@ import (
 	"log"
 	"net"
 	"net/http"
+	"sync"
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
@@ -34,6 +35,8 @@ type Issuer struct {
 	URL    string
 	key    *ecdsa.PrivateKey
 	server *http.Server
+	// clients has a Client for each redirect address, and grants has a grant for each unused code.
+	clients, grants sync.Map
 }
 
 // Claims are the claims of a token. With claim jti, the API server adds a credential ID to each
@@ -43,6 +46,7 @@ type Claims struct {
 	Email         string   `json:"email"`
 	EmailVerified bool     `json:"email_verified"`
 	Groups        []string `json:"groups"`
+	Nonce         string   `json:"nonce,omitempty"`
 }
 
 // NewIssuer starts an issuer that serves HTTPS on a free loopback port.
@@ -87,6 +91,8 @@ func (i *Issuer) handler() http.Handler {
 	mux.HandleFunc("GET /.well-known/openid-configuration", func(w http.ResponseWriter, _ *http.Request) {
 		writeJSON(w, map[string]any{
 			"issuer":                                i.URL,
+			"authorization_endpoint":                i.URL + "/authorize",
+			"token_endpoint":                        i.URL + "/token",
 			"jwks_uri":                              i.URL + "/keys",
 			"response_types_supported":              []string{"id_token"},
 			"subject_types_supported":               []string{"public"},
@@ -98,6 +104,8 @@ func (i *Issuer) handler() http.Handler {
 			Key: i.key.Public(), KeyID: keyID, Algorithm: string(jose.ES256), Use: "sig",
 		}}})
 	})
+	mux.HandleFunc("GET /authorize", i.authorize)
+	mux.HandleFunc("POST /token", i.redeem)
 	return mux
 }
 
@@ -107,14 +115,16 @@ func writeJSON(w http.ResponseWriter, v any) {
 }
 
 // Token signs a new token for a person.
-func (i *Issuer) Token(p Person, now time.Time) (string, error) {
+func (i *Issuer) Token(p Person, now time.Time) (string, error) { return i.sign(i.claims(p, now)) }
+
+func (i *Issuer) sign(claims Claims) (string, error) {
 	signer, err := jose.NewSigner(
 		jose.SigningKey{Algorithm: jose.ES256, Key: jose.JSONWebKey{Key: i.key, KeyID: keyID}},
 		(&jose.SignerOptions{}).WithType("JWT"))
 	if err != nil {
 		return "", err
 	}
-	return jwt.Signed(signer).Claims(i.claims(p, now)).Serialize()
+	return jwt.Signed(signer).Claims(claims).Serialize()
 }
 
 func (i *Issuer) claims(p Person, now time.Time) Claims {

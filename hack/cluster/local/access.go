@@ -75,3 +75,6 @@ func (c *Cluster) ServiceAddress(ctx context.Context, host string) (netip.Addr, 
 	}
 	return address, nil
 }
+
+// Alive reports whether the cluster still runs.
+func (c *Cluster) Alive() bool { return c.state.alive() }

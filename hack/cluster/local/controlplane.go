@@ -250,3 +250,6 @@ func (c *ControlPlane) client() (*kubernetes.Clientset, error) {
 func (c *ControlPlane) say(format string, args ...any) {
 	fmt.Fprintf(c.opts.Progress, format+"\n", args...)
 }
+
+// Issuer returns the issuer whose tokens the API server accepts.
+func (c *ControlPlane) Issuer() *identity.Issuer { return c.issuer }

@@ -1,16 +1,24 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package command
+// Package session reads and writes Releases with the credentials of one person. The commands of the
+// plugin and the web pages both use it, so they read the same objects and write the same votes:
+//
+//	s, err := session.New(config, "shop")
+//	world, err := s.World(ctx, "shop")
+//	report := show.StatusOf(world)
+package session
 
 import (
 	"context"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
 	"github.com/countersign/countersign/controllers/access"
+	"github.com/countersign/countersign/controllers/approval"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
@@ -30,6 +38,8 @@ import (
 // Session is a connection to a cluster.
 type Session struct {
 	Client client.WithWatch
+	// Server is the URL of the API server.
+	Server string
 	// Namespace from the flags or the kubeconfig.
 	Namespace string
 	// WhoAmI returns the user that the API server authenticated.
@@ -42,12 +52,12 @@ type Session struct {
 type Connect func() (*Session, error)
 
 // Scheme has the types that the plugin reads and writes.
-func Scheme() *runtime.Scheme {
+var Scheme = sync.OnceValue(func() *runtime.Scheme {
 	scheme := runtime.NewScheme()
 	utilruntime.Must(clientgoscheme.AddToScheme(scheme))
 	utilruntime.Must(v1alpha1.AddToScheme(scheme))
 	return scheme
-}
+})
 
 // mapper lists the resources that the plugin uses. Discovery would need extra requests on
 // each run.
@@ -57,7 +67,7 @@ func mapper() meta.RESTMapper {
 		meta.RESTScopeNamespace: {
 			v1alpha1.GroupVersion.WithKind("Release"), appsv1.SchemeGroupVersion.WithKind("Deployment"),
 			corev1.SchemeGroupVersion.WithKind("Service"), corev1.SchemeGroupVersion.WithKind("ConfigMap"),
-			corev1.SchemeGroupVersion.WithKind("Secret"),
+			corev1.SchemeGroupVersion.WithKind("Secret"), appsv1.SchemeGroupVersion.WithKind("ControllerRevision"),
 		},
 		meta.RESTScopeRoot: {
 			v1alpha1.GroupVersion.WithKind("ApprovalPolicy"), v1alpha1.GroupVersion.WithKind("CheckTemplate"), corev1.SchemeGroupVersion.WithKind("Namespace"),
@@ -88,38 +98,52 @@ func FromFlags(flags *genericclioptions.ConfigFlags, streams genericiooptions.IO
 			return nil, fmt.Errorf("no usable namespace: %w\nSet the namespace with -n", err)
 		}
 		config.WarningHandler = rest.NewWarningWriter(streams.ErrOut, rest.WarningWriterOptions{Deduplicate: true})
-		c, err := client.NewWithWatch(config, client.Options{Scheme: Scheme(), Mapper: mapper()})
-		if err != nil {
-			return nil, fmt.Errorf("connect to %s: %w", config.Host, err)
-		}
-		s := &Session{Client: c, Namespace: namespace, Now: time.Now}
-		s.WhoAmI = s.review
-		return s, nil
+		return New(config, namespace)
 	}
+}
+
+// New opens a session without sending a request.
+func New(config *rest.Config, namespace string) (*Session, error) {
+	config = rest.CopyConfig(config)
+	config.QPS = -1 // a person waits for each request, and the API server has its own limits
+	c, err := client.NewWithWatch(config, client.Options{Scheme: Scheme(), Mapper: mapper()})
+	if err != nil {
+		return nil, fmt.Errorf("connect to %s: %w", config.Host, err)
+	}
+	s := &Session{Client: c, Server: config.Host, Namespace: namespace, Now: time.Now}
+	s.WhoAmI = s.review
+	return s, nil
+}
+
+// In returns the same session for another namespace.
+func (s Session) In(namespace string) *Session {
+	s.Namespace = namespace
+	return &s
 }
 
 // review returns the user that the API server authenticated.
 func (s *Session) review(ctx context.Context) (*show.Person, error) {
 	var self authenticationv1.SelfSubjectReview
 	err := s.Client.Create(ctx, &self)
-	if uninstalled(err) {
+	if Uninstalled(err) {
 		return nil, fmt.Errorf("the API server cannot identify you, because it is older than Kubernetes 1.28\nUse kubectl annotate to vote\nDetails: %w", err)
 	}
 	if err != nil {
-		return nil, s.explain(err, "create", "selfsubjectreviews")
+		return nil, s.Explain(err, "create", "selfsubjectreviews")
 	}
 	return &show.Person{User: self.Status.UserInfo.Username, Groups: self.Status.UserInfo.Groups, Extra: self.Status.UserInfo.Extra}, nil
 }
 
 func (s *Session) may(ctx context.Context, what authorizationv1.ResourceAttributes) (bool, error) {
 	review := &authorizationv1.SelfSubjectAccessReview{Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: &what}}
-	err := s.explain(s.Client.Create(ctx, review), "create", "selfsubjectaccessreviews")
+	err := s.Explain(s.Client.Create(ctx, review), "create", "selfsubjectaccessreviews")
 	return review.Status.Allowed, err
 }
 
-// rights adds the approval rules that RBAC allows the user. The webhook checks the same
+// Rights adds the approval rules that RBAC allows the user. The webhook checks the same
 // permissions when the user votes.
-func (s *Session) rights(ctx context.Context, who *show.Person, rules []string) error {
+func (s *Session) Rights(ctx context.Context, w *show.World) error {
+	who, rules := w.Person, approval.RulesByRBAC(w.Applicable())
 	ask := access.Question(s.may)
 	for _, id := range rules {
 		permits, err := ask.Permits(ctx, s.Namespace, id)

@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package command
+package session
 
 import (
 	"context"
@@ -20,6 +20,9 @@ import (
 // forbidden finds the user in a refusal by RBAC.
 var forbidden = regexp.MustCompile(`User "([^"]+)" cannot`)
 
+// ErrNotFound means that a Release does not exist.
+var ErrNotFound = errors.New("not found")
+
 // roleFor returns the ClusterRole that allows a verb on a resource.
 func roleFor(verb, resource string) string {
 	switch {
@@ -31,8 +34,8 @@ func roleFor(verb, resource string) string {
 	return "view"
 }
 
-// explain adds the next step to an error of the API server.
-func (s *Session) explain(err error, verb, resource string) error {
+// Explain adds the next step to an error of the API server.
+func (s *Session) Explain(err error, verb, resource string) error {
 	message := ""
 	if err != nil {
 		message = err.Error()
@@ -40,7 +43,7 @@ func (s *Session) explain(err error, verb, resource string) error {
 	switch {
 	case err == nil:
 		return nil
-	case uninstalled(err):
+	case Uninstalled(err):
 		return errors.New("Countersign is not installed on this cluster\nInstall it, or choose another cluster: kubectl config get-contexts")
 	case apierrors.IsUnauthorized(err) || strings.Contains(message, "getting credentials"):
 		return fmt.Errorf("the API server does not accept your login\nLog in again, then check your user: kubectl auth whoami\nDetails: %w", err)
@@ -72,8 +75,8 @@ func denied(message string) bool {
 	return strings.Contains(message, "denied the request") || strings.Contains(message, "denied request")
 }
 
-// uninstalled reports whether the API server does not have the resource type.
-func uninstalled(err error) bool {
+// Uninstalled reports whether the API server does not have the resource type.
+func Uninstalled(err error) bool {
 	return meta.IsNoMatchError(err) || apierrors.IsNotFound(err) && strings.Contains(err.Error(), "the server could not find the requested resource")
 }
 
@@ -82,13 +85,13 @@ func uninstalled(err error) bool {
 func (s *Session) missing(ctx context.Context, name string) error {
 	var list v1alpha1.ReleaseList
 	if err := s.Client.List(ctx, &list, client.InNamespace(s.Namespace)); err != nil || len(list.Items) == 0 {
-		return fmt.Errorf("Release %s not found in namespace %s\nSearch all namespaces: kubectl get releases -A", name, s.Namespace)
+		return fmt.Errorf("Release %s %w in namespace %s\nSearch all namespaces: kubectl get releases -A", name, ErrNotFound, s.Namespace)
 	}
 	names := make([]string, 0, len(list.Items))
 	for i := range list.Items {
 		names = append(names, list.Items[i].Name)
 	}
-	return fmt.Errorf("Release %s not found in namespace %s\nReleases in this namespace: %s", name, s.Namespace, few(names))
+	return fmt.Errorf("Release %s %w in namespace %s\nReleases in this namespace: %s", name, ErrNotFound, s.Namespace, few(names))
 }
 
 // few joins the first names, and counts the rest.

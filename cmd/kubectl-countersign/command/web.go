@@ -1,0 +1,70 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package command
+
+import (
+	"errors"
+	"fmt"
+	"html"
+	"os"
+	"strings"
+
+	"github.com/countersign/countersign/cmd/kubectl-countersign/web"
+	"github.com/pkg/browser"
+	"github.com/spf13/cobra"
+)
+
+func (p *plugin) webCommand() *cobra.Command {
+	var o web.Options
+	var port int
+	var open bool
+	cmd := &cobra.Command{
+		Use: "web [RELEASE]", Short: "Review and approve Releases in your browser", ValidArgsFunction: p.names, Args: cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			s, err := p.open(cmd.Context())
+			if err != nil {
+				return err
+			}
+			person, err := s.WhoAmI(cmd.Context())
+			if err != nil {
+				return err
+			}
+			o.Cluster, o.Namespaces, o.Logins = strings.TrimPrefix(s.Server, "https://"), []string{s.Namespace}, s.Logins(cmd.Context())
+			listener, pages, address, err := web.Local(s, o, port)
+			if err != nil {
+				return err
+			}
+			if len(args) == 1 {
+				address += s.Namespace + "/" + nameOf(args[0])
+			}
+			p.say("Open %s\nKeep this address private: it lets people on this machine vote as %s. Press Ctrl+C to stop.", address, person.User)
+			if open {
+				defer p.openBrowser(address)()
+			}
+			return web.Serve(cmd.Context(), listener, pages)
+		},
+	}
+	cmd.Flags().IntVar(&port, "port", 0, "Port on 127.0.0.1. Defaults to a free one")
+	cmd.Flags().BoolVar(&open, "open", true, "Open the browser")
+	cmd.Flags().StringVar(&o.SystemNamespace, "system-namespace", systemNamespace, "Namespace of the operator")
+	return cmd
+}
+
+// openBrowser passes the address in a private file, because all users of a machine can read the arguments of a process.
+func (p *plugin) openBrowser(address string) (remove func()) {
+	warn := func(err error) {
+		if err != nil {
+			_, _ = fmt.Fprintf(p.ErrOut, "Cannot start a browser, so open the address yourself: %v\n", err)
+		}
+	}
+	file, err := os.CreateTemp("", "countersign-*.html")
+	if err != nil {
+		warn(err)
+		return func() {}
+	}
+	_, err = fmt.Fprintf(file, `<!doctype html><meta http-equiv="refresh" content="0; url=%s">`, html.EscapeString(address))
+	warn(errors.Join(err, file.Close()))
+	go func() { warn(browser.OpenFile(file.Name())) }() // some browsers return only when they are closed
+	return func() { _ = os.Remove(file.Name()) }
+}

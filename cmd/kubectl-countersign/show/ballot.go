@@ -1,0 +1,123 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package show
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/approval"
+	"github.com/countersign/countersign/controllers/digest"
+	"github.com/countersign/countersign/controllers/logins"
+)
+
+// Ballot says what a vote of the user would do.
+type Ballot struct {
+	// Open is true if people can vote on a candidate.
+	Open bool
+	// Seat is the rule for which the approval of the user is needed. If it is empty, Why has the reason.
+	Seat, Why string
+	// ValidFor is how long the approval would count, for example 24h.
+	ValidFor string
+	// Veto is true if a rejection by the user would stop the candidate.
+	Veto bool
+	// Own is the vote of the user on this candidate, or nil.
+	Own *Vote
+}
+
+// BallotOf evaluates the votes again, with one of the user added. accepted are the logins that can vote, or nil if they are unknown.
+func BallotOf(w *World, accepted logins.Proofs) (b Ballot) {
+	c, who := w.status().Candidate, w.Person
+	if c == nil || c.Digest == "" {
+		return b
+	}
+	b.Own = w.ownVote()
+	if b.Open = c.Halted == nil && digest.OfCandidate(&w.Release) != ""; !b.Open {
+		return b
+	}
+	if b.Why = who.LoginProblem(accepted); b.Why != "" {
+		return b
+	}
+	policies := w.Applicable()
+	you, now := w.you(policies), approval.Evaluate(policies, w.subject(), provenVotes(&w.Release), w.Now)
+	approved, vote := w.supposing(policies, approval.Approve)
+	_, rejection := w.supposing(policies, approval.Reject)
+	rejected := b.Own != nil && b.Own.Decision == string(approval.Reject)
+	b.Veto = rejection.Counted && !who.ReadOnly && !rejected
+	switch {
+	case rejected:
+		b.Why = "You rejected this candidate. Withdraw your vote before you approve it"
+	case slices.Contains(c.Authors, who.User):
+		b.Why = "You changed this release, so you cannot approve it"
+	case !you.MayApprove:
+		b.Why = "You cannot approve it: " + you.Why
+	case len(now.Vetoes) > 0:
+		b.Why = strings.Join(now.Vetoes, ", ") + " rejected this candidate, so no approval can promote it"
+	case you.Approved:
+	case approved.Filled <= now.Filled:
+		b.Why = "Your approval is not needed, because others have filled the seats that you can fill"
+	default:
+		b.Seat, b.ValidFor = cmp.Or(vote.Rule, "an additional approver"), shortestValidity(policies)
+	}
+	return b
+}
+
+// OnCandidate reports whether the vote in a slot is for the current candidate.
+func OnCandidate(rel *v1alpha1.Release, slot string) bool {
+	_, voted, err := approval.ParseVote(rel.Annotations[v1alpha1.VotePrefix+slot])
+	return err == nil && rel.Status.Candidate != nil && voted == rel.Status.Candidate.Digest
+}
+
+// ownVote begins with the annotations, so that people can see and withdraw a vote while the operator is stopped.
+func (w *World) ownVote() *Vote {
+	slot, owns := Owned(&w.Release, w.Person.User, v1alpha1.ReceiptPrefix)
+	if !owns || !OnCandidate(&w.Release, slot) {
+		return nil
+	}
+	decision, _, _ := approval.ParseVote(w.Release.Annotations[v1alpha1.VotePrefix+slot])
+	own := v1alpha1.VoteStatus{Slot: slot, Decision: string(decision), Why: "the operator has not counted it yet"}
+	for _, v := range w.status().Votes {
+		if v.Slot == slot && v.Decision == own.Decision {
+			own = v
+		}
+	}
+	return &Vote{own, w.Release.Annotations[v1alpha1.CommentPrefix+slot]}
+}
+
+// supposing evaluates the votes as if the user voted now, and also returns that vote.
+func (w *World) supposing(policies []approval.Policy, decision approval.Decision) (approval.Verdict, approval.ExplainedVote) {
+	who := w.Person
+	votes := slices.DeleteFunc(provenVotes(&w.Release), func(v approval.Vote) bool { return v.User == who.User })
+	verdict := approval.Evaluate(policies, w.subject(), append(votes, approval.Vote{
+		Decision: decision, Digest: w.subject().Digest, User: who.User, Groups: who.Groups, Permitted: who.Permitted, At: w.Now,
+	}), w.Now)
+	return verdict, verdict.Votes[0] // votes are sorted by slot, and only this one has none
+}
+
+func shortestValidity(policies []approval.Policy) string {
+	var shortest time.Duration
+	for _, p := range policies {
+		if len(p.Rules) > 0 && (shortest == 0 || p.ValidFor < shortest) {
+			shortest = p.ValidFor
+		}
+	}
+	return hours(shortest)
+}
+
+// LoginProblem says why the login of the user cannot vote. It is empty if no problem is known.
+func (p *Person) LoginProblem(accepted logins.Proofs) string {
+	const unproven = "You cannot vote, because your login does not prove that you signed in personally. "
+	switch {
+	case strings.HasPrefix(p.User, "system:"):
+		return "Only people can vote, and " + p.User + " is not a person"
+	case accepted != nil && !accepted.Prove(p.Extra):
+		return unproven + "It lacks " + accepted.Wanted() + ". Ask the platform team (docs/identity.md)"
+	case len(p.Extra) == 0:
+		return unproven + "Do not use --as, or ask the platform team (docs/identity.md)"
+	}
+	return ""
+}

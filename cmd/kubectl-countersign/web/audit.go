@@ -1,0 +1,86 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package web
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
+	"github.com/countersign/countersign/controllers/keys"
+	"github.com/countersign/countersign/controllers/receipt"
+)
+
+// auditedSwitch is a switch with its approvers.
+type auditedSwitch struct {
+	v1alpha1.HistoryEntry
+	Link  string
+	Seats []show.Approver
+}
+
+type auditedRelease struct {
+	Row      row
+	Switches []auditedSwitch
+}
+
+func (v *visit) switches(rel *v1alpha1.Release, verifier *receipt.Verifier) (all []auditedSwitch) {
+	for _, e := range rel.Status.History {
+		all = append(all, auditedSwitch{e, fmt.Sprintf("%s/%d", v.link(rel), e.Epoch), show.Approvers(rel, e, verifier)})
+	}
+	return all
+}
+
+// verifier has the keys of the operator. If the person cannot read them, it verifies nothing.
+func (v *visit) verifier(ctx context.Context) (_ *receipt.Verifier, hasKeys bool) {
+	set, err := keys.Published(ctx, v.session.Client, v.SystemNamespace)
+	return receipt.NewVerifier(set.Receipts(v.session.Now()).Trusted...), err == nil
+}
+
+func (v *visit) audit(ctx context.Context) (err error) {
+	var page struct {
+		Scope    *scope
+		HasKeys  bool
+		Releases []auditedRelease
+	}
+	var verifier *receipt.Verifier
+	verifier, page.HasKeys = v.verifier(ctx)
+	page.Scope, err = v.paged(ctx, func(rel *v1alpha1.Release) {
+		page.Releases = append(page.Releases, auditedRelease{v.row(rel), v.switches(rel, verifier)})
+	})
+	if err != nil {
+		return err
+	}
+	return v.render(http.StatusOK, "audit", frame{Title: "Audit", Page: page})
+}
+
+// pastSwitch shows what one switch changed.
+func (v *visit) pastSwitch(ctx context.Context) error {
+	w, err := v.session.World(ctx, v.r.PathValue("name"))
+	if err != nil {
+		return err
+	}
+	verifier, _ := v.verifier(ctx)
+	all := v.switches(&w.Release, verifier)
+	i := slices.IndexFunc(all, func(s auditedSwitch) bool { return fmt.Sprint(s.Epoch) == v.r.PathValue("epoch") })
+	if i < 0 {
+		return errNoPage
+	}
+	page := struct {
+		Row             row
+		Switch          auditedSwitch
+		From, FromImage string
+		Parts           []show.Part
+	}{Row: v.row(&w.Release), Switch: all[i]}
+	if i+1 < len(all) {
+		page.From, page.FromImage = all[i+1].Digest, all[i+1].Image
+	}
+	if err := v.session.Records(ctx, w, page.From, page.Switch.Digest); err != nil {
+		return err
+	}
+	page.Parts = show.Between(w, page.From, page.Switch.Digest)
+	return v.render(http.StatusOK, "switch", frame{Title: fmt.Sprintf("Switch %d of %s", page.Switch.Epoch, w.Release.Name), Page: page})
+}

@@ -1,0 +1,164 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package web
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
+	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
+	"github.com/countersign/countersign/controllers/telemetry"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/util/wait"
+)
+
+// countWait is how long the answer to a vote waits until the operator has counted it.
+const countWait = 2 * time.Second
+
+type releasePage struct {
+	Row     row
+	Release *v1alpha1.Release
+	Status  show.Status
+	Votes   show.Explanation
+	Diff    show.Diff
+	Ballot  show.Ballot
+	// Digest is that of the candidate, or else of the active revision. So a promotion does not change it.
+	Digest string
+	// Checks are the results for Digest.
+	Checks []v1alpha1.CheckStatus
+	// Promoted is true if the newest revision was promoted with an approval of the person.
+	Promoted bool
+	// Preview is where people can try the candidate, or nil.
+	Preview *url.URL
+	// Refusal says why the vote was not recorded. Comment is the comment that the person typed.
+	Refusal, Comment string
+}
+
+// read reads everything that the page shows and that the digest covers.
+func (v *visit) read(ctx context.Context) (*show.World, error) {
+	w, err := v.session.World(ctx, v.r.PathValue("name"))
+	if err != nil {
+		return nil, err
+	}
+	w.Person = new(*v.person)
+	return w, v.session.Contents(ctx, w)
+}
+
+func (v *visit) release(ctx context.Context) error {
+	w, err := v.read(ctx)
+	if err != nil {
+		return err
+	}
+	comment := ""
+	if v.login != nil {
+		comment = v.login.takeDraft(v.w, v.r)
+	}
+	return v.showRelease(w, "", comment)
+}
+
+func (v *visit) showRelease(w *show.World, refusal, comment string) error {
+	rel := &w.Release
+	page := releasePage{
+		Row: v.row(rel), Release: rel, Status: show.StatusOf(w), Votes: show.ExplanationOf(w), Diff: show.DiffOf(w),
+		Ballot: show.BallotOf(w, v.Logins), Digest: telemetry.Digest(&rel.Status), Refusal: refusal, Comment: comment,
+	}
+	if page.Diff.Digest.Differs() && page.Ballot.Seat != "" {
+		page.Ballot.Seat, page.Ballot.Why = "", mismatch
+	}
+	page.Checks = slices.DeleteFunc(slices.Clone(rel.Status.Checks), func(c v1alpha1.CheckStatus) bool { return c.Digest != page.Digest })
+	// Votes on earlier revisions stay on the Release as a record.
+	page.Votes.Votes = slices.DeleteFunc(page.Votes.Votes, func(vote show.Vote) bool { return !show.OnCandidate(rel, vote.Slot) })
+	if a := rel.Status.Active; a != nil && rel.Status.Candidate == nil {
+		page.Promoted = slices.Contains(a.Approvers, v.person.User)
+	}
+	if u, err := url.Parse(rel.Spec.Template.Annotations[v1alpha1.PreviewURLAnnotation]); err == nil && u.Host != "" && (u.Scheme == "https" || u.Scheme == "http") {
+		page.Preview = u
+	}
+	if refusal != "" {
+		return v.render(http.StatusConflict, "release", frame{Title: rel.Name, Page: page})
+	}
+	return v.render(http.StatusOK, "release", frame{Title: rel.Name, Refresh: v.link(rel), Page: page})
+}
+
+const mismatch = "The objects in the cluster do not match the digest, so you cannot approve this candidate"
+
+// comment returns the comment of the form in one line.
+func (v *visit) comment() string {
+	return strings.Join(strings.Fields(v.r.PostFormValue("comment")), " ")
+}
+
+// vote handles the form. It reads everything again, and votes only if the person has seen exactly that.
+func (v *visit) vote(ctx context.Context) error {
+	w, err := v.read(ctx)
+	if err != nil {
+		return err
+	}
+	do := v.r.PostFormValue("do")
+	if do == "review" { // the button on the page of a problem
+		return v.showRelease(w, "", v.comment())
+	}
+	if why := v.outdated(w, do); why != "" {
+		return v.showRelease(w, why, v.comment())
+	}
+	switch current := w.Release.Status.Candidate.Digest; do {
+	case "approve":
+		_, err = v.session.Vote(ctx, w, current, v.comment())
+	case "reject":
+		_, err = v.session.Vote(ctx, w, v1alpha1.RejectPrefix+current, v.comment())
+	case "withdraw":
+		if own := show.BallotOf(w, v.Logins).Own; own != nil {
+			err = v.session.Annotate(ctx, &w.Release, map[string]any{v1alpha1.VotePrefix + own.Slot: nil})
+		}
+	default:
+		return errForm
+	}
+	if apierrors.IsForbidden(err) || apierrors.IsInvalid(err) {
+		return v.showRelease(w, admissionPrefix.ReplaceAllString(err.Error(), ""), v.comment())
+	}
+	if err != nil {
+		p := v.problemOf(err)
+		p.Unsure = p.status == http.StatusBadGateway
+		return p
+	}
+	v.awaitCount(ctx, &w.Release)
+	http.Redirect(v.w, v.r, v.link(&w.Release), http.StatusSeeOther)
+	return nil
+}
+
+// admissionPrefix is the text that the API server puts before a refusal.
+var admissionPrefix = regexp.MustCompile(`^.*? denied (the )?request: `)
+
+// outdated says how the Release differs from the page with the form. It is empty if both are the same.
+func (v *visit) outdated(w *show.World, do string) string {
+	diff, seen := show.DiffOf(w), v.r.PostFormValue("digest")
+	_, closed := session.Votable(&w.Release)
+	switch {
+	case seen != "" && seen == diff.Active:
+		return "This revision was promoted while you were reading. To undo that, ask the team for a rollback."
+	case seen == "" || seen != diff.Candidate || closed != nil && do != "withdraw":
+		return "The candidate changed while you were reading. Review it again."
+	case do != "approve":
+		return ""
+	case v.r.PostFormValue("active") != diff.Active:
+		return "The active revision changed while you were reading. Review the changes again."
+	case diff.Digest.Differs():
+		return mismatch + "."
+	}
+	return ""
+}
+
+// awaitCount waits briefly, so that the next page shows the result of the vote.
+func (v *visit) awaitCount(ctx context.Context, before *v1alpha1.Release) {
+	_ = wait.PollUntilContextTimeout(ctx, 50*time.Millisecond, countWait, false, func(ctx context.Context) (bool, error) {
+		now, err := v.session.Release(ctx, before.Name)
+		return err == nil && now.Status.Writes != before.Status.Writes && !now.Status.Switch.InFlight(), err
+	}) // without an operator, the page says that the vote is not counted yet
+}

@@ -1,0 +1,82 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package web
+
+import (
+	"cmp"
+	"fmt"
+	"html/template"
+	"io"
+	"regexp"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
+)
+
+// frame is the data of templates/frame.html, which surrounds each page.
+type frame struct {
+	Title, Base, Cluster, User string
+	// Refresh is the address from which live.js updates the page, or empty.
+	Refresh string
+	// Page is the data of the page's own template.
+	Page any
+}
+
+var functions = template.FuncMap{
+	"join":      func(all []string) string { return strings.Join(all, ", ") },
+	"digest":    show.Style{}.Digest,
+	"image":     show.Style{}.Image,
+	"details":   show.Details,
+	"unchanged": show.Unchanged,
+	"ago":       ago,
+	"clock":     func(t time.Time) string { return t.UTC().Format("2 Jan 2006, 15:04 UTC") },
+	"phase":     func(p v1alpha1.Phase) string { return cmp.Or(wordStart.ReplaceAllString(string(p), " $0"), "New") },
+}
+
+var wordStart = regexp.MustCompile(`\B[A-Z]`)
+
+// templates has each page together with the frame, by name.
+var templates = sync.OnceValue(func() map[string]*template.Template {
+	all := map[string]*template.Template{}
+	for _, name := range []string{"inbox", "releases", "release", "switch", "calendar", "audit", "me", "problem"} {
+		all[name] = template.Must(template.New("frame.html").Funcs(functions).ParseFS(files, "templates/frame.html", "templates/"+name+".html"))
+	}
+	return all
+})
+
+// render writes a page. It filters the finished HTML, so that no template can forget to reveal hidden characters.
+func (v *visit) render(status int, name string, f frame) error {
+	if f.Base, f.Cluster = v.base, v.Cluster; v.person != nil {
+		f.User = v.person.User
+	}
+	var html strings.Builder
+	if err := templates()[name].Execute(&html, f); err != nil {
+		return fmt.Errorf("write page %s: %w", name, err)
+	}
+	v.w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	v.w.WriteHeader(status)
+	_, _ = io.WriteString(v.w, show.Reveal(html.String())) // the browser may have left
+	return nil
+}
+
+// link returns the path of a Release's page.
+func (v *visit) link(rel *v1alpha1.Release) string {
+	return v.base + "/" + rel.Namespace + "/" + rel.Name
+}
+
+func ago(t time.Time) string {
+	switch d := time.Since(t); {
+	case d < 2*time.Minute:
+		return "just now"
+	case d < 2*time.Hour:
+		return fmt.Sprintf("%d minutes ago", d/time.Minute)
+	case d < 48*time.Hour:
+		return fmt.Sprintf("%d hours ago", d/time.Hour)
+	default:
+		return fmt.Sprintf("%d days ago", d/(24*time.Hour))
+	}
+}

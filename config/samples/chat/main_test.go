@@ -1,0 +1,63 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/notify"
+	"github.com/countersign/countersign/controllers/rollout"
+	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// TestRelay sends a notification with the operator's own sender. A local server stands in for both chats.
+func TestRelay(t *testing.T) {
+	posts := make(chan string, 8)
+	chat := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		posts <- r.URL.Path + " " + string(body)
+	}))
+	defer chat.Close()
+	key, file := "whsec_"+strings.Repeat("a", 44), filepath.Join(t.TempDir(), "key")
+	signatures, err := standardwebhooks.NewWebhook(key)
+	if err := errors.Join(err, os.WriteFile(file, []byte(key), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	handler := relay(signatures, chat.URL+"/slack", chat.URL+"/teams")
+	handler(httptest.NewRecorder(), httptest.NewRequest("POST", "/", strings.NewReader(`{"data":{"reason":"ChecksPassed","phase":"AwaitingApproval"}}`)))
+	if len(posts) > 0 {
+		t.Fatal("it posts without a signature")
+	}
+
+	receiver := httptest.NewServer(handler)
+	defer receiver.Close()
+	sender, err := notify.New(notify.Options{URL: receiver.URL, KeyFile: file, RetryFor: time.Minute, Cluster: "c", Now: time.Now})
+	if err != nil {
+		t.Fatal(err)
+	}
+	go func() { _ = sender.Start(t.Context()) }()
+	rel := &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop"}}
+	rel.Status.Phase, rel.Status.URL = v1alpha1.PhaseAwaitingApproval, rel.PageURL("https://countersign.example.com")
+	sender.Notify(rel, rollout.Notice{Reason: rollout.NoticeChecksPassed})
+	for _, begins := range []string{`/slack {"text":`, `/teams {"attachments":`} {
+		select {
+		case got := <-posts:
+			if !strings.HasPrefix(got, begins) || !strings.Contains(got, "shop in prod is tested and waits for you") || !strings.Contains(got, ".com/prod/shop") {
+				t.Errorf("got %s", got)
+			}
+		case <-time.After(time.Minute):
+			t.Fatalf("no post begins with %s", begins)
+		}
+	}
+}

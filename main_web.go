@@ -1,0 +1,120 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"flag"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/countersign/countersign/cmd/kubectl-countersign/web"
+	"github.com/countersign/countersign/controllers/logins"
+	"github.com/countersign/countersign/controllers/serve"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+	"golang.org/x/sync/errgroup"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/util/cert"
+)
+
+// webOptions are the flags of "countersign web".
+type webOptions struct {
+	site                            web.Options
+	oidc                            web.OIDC
+	cluster                         rest.Config
+	address, healthAddress, secrets string
+	namespaces, scopes, logins      string
+	memoryLimit                     int64
+}
+
+// bindWeb defines the flags of the web pages, and returns the function that serves them.
+func bindWeb(flags *flag.FlagSet) func(context.Context) error {
+	o := &webOptions{}
+	inCluster := "https://" + net.JoinHostPort(os.Getenv("KUBERNETES_SERVICE_HOST"), os.Getenv("KUBERNETES_SERVICE_PORT"))
+	flags.StringVar(&o.oidc.URL, "url", "", "address at which people open the pages, such as https://countersign.example.com")
+	flags.StringVar(&o.oidc.Issuer, "issuer", "", "URL of the OpenID Connect issuer")
+	flags.StringVar(&o.oidc.ClientID, "client-id", "", "ID of the client at the issuer")
+	flags.StringVar(&o.scopes, "scopes", "email profile", "scopes in addition to openid, separated by spaces")
+	flags.BoolVar(&o.oidc.AccessToken, "access-token", false, "send the access token to the API server instead of the ID token")
+	flags.StringVar(&o.secrets, "secrets", "/etc/countersign/web", "directory with the file cookie-key, and optionally client-secret and the issuer's ca.crt")
+	flags.StringVar(&o.cluster.Host, "api-server", inCluster, "URL of the API server")
+	flags.StringVar(&o.cluster.CAFile, "api-server-ca", "/etc/countersign/cluster/ca.crt", "file with the CA certificates of the API server")
+	flags.StringVar(&o.site.Cluster, "cluster-name", "", "name of the cluster in the header of each page")
+	flags.StringVar(&o.site.SystemNamespace, "namespace", "countersign-system", "namespace of the operator")
+	flags.StringVar(&o.namespaces, "namespaces", "", "namespaces for people who may not list all Releases, separated by spaces")
+	flags.StringVar(&o.logins, "logins", logins.Default, "the same value as for the operator")
+	flags.StringVar(&o.address, "bind-address", ":8080", "address for the pages, without TLS")
+	flags.StringVar(&o.healthAddress, "health-probe-bind-address", ":8081", "address for /healthz and /metrics")
+	flags.Int64Var(&o.memoryLimit, "memory-limit", 0, "memory limit of the container in bytes")
+	return o.run
+}
+
+func (o *webOptions) complete() (err error) {
+	if o.oidc.URL, err = web.ParseURL(o.oidc.URL); err != nil {
+		return fmt.Errorf("--url: %w", err)
+	}
+	if !strings.HasPrefix(o.oidc.Issuer, "https://") || o.oidc.ClientID == "" {
+		return errors.New("set --client-id, and --issuer to a URL with https")
+	}
+	if o.site.Logins, err = logins.Parse(o.logins); err != nil {
+		return err
+	}
+	o.site.Namespaces, o.oidc.Scopes, o.cluster.DisableCompression = strings.Fields(o.namespaces), strings.Fields(o.scopes), true
+	if o.oidc.CookieKey, err = os.ReadFile(filepath.Join(o.secrets, "cookie-key")); err != nil {
+		return fmt.Errorf("read the key for cookies: %w", err)
+	}
+	secret, err := os.ReadFile(filepath.Join(o.secrets, "client-secret"))
+	if err != nil && !os.IsNotExist(err) {
+		return fmt.Errorf("read the secret of the client: %w", err)
+	}
+	authorities, err := cert.NewPool(filepath.Join(o.secrets, "ca.crt"))
+	if err != nil && !os.IsNotExist(err) {
+		return fmt.Errorf("read the CA certificates of the issuer: %w", err)
+	}
+	o.oidc.ClientSecret = strings.TrimSpace(string(secret))
+	o.oidc.Client = &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{
+		Proxy: http.ProxyFromEnvironment, TLSClientConfig: &tls.Config{RootCAs: authorities},
+	}}
+	return nil
+}
+
+func (o *webOptions) run(ctx context.Context) error {
+	limitMemory(o.memoryLimit)
+	if err := o.complete(); err != nil {
+		return err
+	}
+	pages, err := web.Hosted(&o.cluster, o.site, o.oidc)
+	if err != nil {
+		return err
+	}
+	// The metrics need no login, because this process could not verify one. They name no people and no Releases.
+	times := prometheus.NewHistogramVec(prometheus.HistogramOpts{
+		Name: "countersign_web_request_duration_seconds", Help: "Time to answer a request for a web page.",
+	}, []string{"code", "method"})
+	prometheus.MustRegister(times)
+	health := http.NewServeMux()
+	health.Handle("GET /metrics", promhttp.Handler())
+	health.HandleFunc("GET /healthz", func(http.ResponseWriter, *http.Request) {})
+
+	listener, err := net.Listen("tcp", o.address)
+	if err != nil {
+		return fmt.Errorf("open the port of the pages: %w", err)
+	}
+	probes, err := serve.Listen("health probes", o.healthAddress, nil, health)
+	if err != nil {
+		return err
+	}
+	servers, ctx := errgroup.WithContext(ctx)
+	servers.Go(func() error { return probes.Start(ctx) })
+	servers.Go(func() error { return web.Serve(ctx, listener, promhttp.InstrumentHandlerDuration(times, pages)) })
+	return servers.Wait()
+}
