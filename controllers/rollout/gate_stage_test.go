@@ -60,8 +60,15 @@ func TestAskingForAPromotion(t *testing.T) {
 func TestPromotionRecordsApproversAndRemovedServices(t *testing.T) {
 	p := stable()
 	all(withCandidate, withAdminService, approved)(p)
-	p.gate.verdict.Seats = []approval.Seat{{User: "carol"}, {User: "bob"}, {User: "carol"}}
+	p.gate.verdict.Votes = []approval.ExplainedVote{
+		{Vote: approval.Vote{User: "carol"}, Counted: true, Rule: "prod/minDistinctApprovers"}, // fills no seat
+		{Vote: approval.Vote{User: "bob"}, Counted: true, Rule: "prod/qa"},
+		{Vote: approval.Vote{User: "dana"}},
+	}
 	p.promote()
+	if got := list(p.traffic.next.rules); got != "prod/qa, prod/minDistinctApprovers" {
+		t.Errorf("the rules are %s", got)
+	}
 	if to := p.traffic.next.to; list(to.Approvers) != "bob, carol" || list(to.RemovedServices) != "admin" {
 		t.Errorf("the approvers are %v and the removed Services are %v, want [bob carol] and [admin]", to.Approvers, to.RemovedServices)
 	}
