@@ -29,7 +29,7 @@ const (
 	Period = 2 * time.Second
 	// Deadline is how long the leader tries to renew its Lease before it stops.
 	Deadline = 10 * time.Second
-	// Duration is how long a standby waits after the last renewal. The leader has stopped by then.
+	// Duration is how long a standby waits after the last renewal. The leader stops before that.
 	Duration = 2*Period + Deadline + time.Second
 )
 
@@ -77,8 +77,13 @@ func (l *Lock) saw(lease *coordinationv1.Lease) {
 // broken watch cannot make a standby the leader.
 func (l *Lock) Get(ctx context.Context) (*resourcelock.LeaderElectionRecord, []byte, error) {
 	l.mu.Lock()
-	record, age := l.record, time.Since(l.seen)
+	record, age, written := l.record, time.Since(l.seen), l.written
 	l.mu.Unlock()
+	if !written.IsZero() { // client-go reads the Lease once more before a leader stops, and that must not delay it
+		var cancel func()
+		ctx, cancel = context.WithDeadline(ctx, written.Add(2*Period+Deadline))
+		defer cancel()
+	}
 	if record == nil || age > 3*Period {
 		return l.Interface.Get(ctx)
 	}

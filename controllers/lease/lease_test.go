@@ -6,7 +6,6 @@ package lease
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -33,20 +32,34 @@ type connection struct {
 	*server
 }
 
-func (c *connection) Get(context.Context) (*resourcelock.LeaderElectionRecord, []byte, error) {
+// reach counts a request. One of the process that is cut off gets no answer.
+func (c *connection) reach(ctx context.Context) error {
+	c.Lock()
+	c.requests++
+	cutOff := c.cutOff == c.Identity()
+	c.Unlock()
+	if cutOff {
+		<-ctx.Done()
+	}
+	return ctx.Err()
+}
+
+func (c *connection) Get(ctx context.Context) (*resourcelock.LeaderElectionRecord, []byte, error) {
+	if err := c.reach(ctx); err != nil {
+		return nil, nil, err
+	}
 	c.Lock()
 	defer c.Unlock()
-	c.requests++
 	raw, err := json.Marshal(c.record)
 	return new(c.record), raw, err
 }
 
-func (c *connection) Update(_ context.Context, record resourcelock.LeaderElectionRecord) error {
+func (c *connection) Update(ctx context.Context, record resourcelock.LeaderElectionRecord) error {
+	if err := c.reach(ctx); err != nil {
+		return err
+	}
 	c.Lock()
 	defer c.Unlock()
-	if c.requests++; c.cutOff == c.Identity() {
-		return errors.New("no answer")
-	}
 	if c.record = record; c.watcher != nil && c.watcher.Identity() != c.Identity() {
 		c.watcher.saw(&coordinationv1.Lease{Spec: resourcelock.LeaderElectionRecordToLeaseSpec(&record)})
 	}

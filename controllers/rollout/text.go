@@ -59,8 +59,6 @@ func allAuthors(a, b []string) []string {
 	return all
 }
 
-func atMost(n int, names []string) []string { return names[:min(n, len(names))] }
-
 // union returns the names of both, sorted and without duplicates.
 func union(a, b []string) []string {
 	out := slices.Concat(a, b)

@@ -30,7 +30,7 @@ func TestBobApproves(t *testing.T) {
 	b, s := newBrowser(t), newShop(t, "prod")
 	s.preview("https://preview.example.com/")
 	s.promote()
-	b.signIn("bob", "/").shows("No release waits for you", "1 other release")
+	b.signIn("bob", "/?namespace=prod").shows("No release waits for you", "1 other release")
 	s.update("v2")
 	s.approve("alice", "CHG-481, tested on the preview")
 	b.shows("1 release waits for you", "your vote: prod/security", "demoapp:v1 → demoapp:v2", "by dev@example.com", "1/2 approvals") // without a reload
@@ -193,7 +193,7 @@ func TestCalendar(t *testing.T) {
 	kubectl(t, "patch", "approvalpolicy", "payments", "--type=merge", "-p", `{"spec": {"changeFreeze": {"reason": "INC-4711: database restore"},
 		"windows": {"timeZone": "Europe/Berlin", "allow": [{"schedule": "0 9 * * 1-4", "duration": "8h"}]}}}`)
 	s.await(func(r *v1alpha1.Release) bool { return strings.Contains(r.Status.WaitingFor, "freeze") })
-	b.signIn("carol", "/calendar").shows("Closed now payments", "INC-4711", "Europe/Berlin", "09:00–17:00", "Waiting for a window")
+	b.signIn("carol", "/calendar").shows("Closed now payments", "INC-4711", "Europe/Berlin", "09:00–17:00", "Blocked by a closed")
 	b.inspect("calendar")
 }
 

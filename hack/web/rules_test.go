@@ -26,6 +26,7 @@ import (
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
 	pages "github.com/countersign/countersign/cmd/kubectl-countersign/web"
 	"github.com/countersign/countersign/hack/cluster/identity"
+	"github.com/countersign/countersign/hack/e2e/operator"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/rest"
@@ -159,6 +160,8 @@ func TestLogin(t *testing.T) {
 	t.Run("sec/229 only with a valid ID token", func(t *testing.T) {
 		site := host(t, config("admin"), pages.OIDC{ClientID: "pages", AccessToken: true})
 		newAgent(t, site).signIn("bob", "/me").has("bob@example.com")
+		cluster.Plane.Issuer().Register(identity.Client{Redirect: site + "/callback", Secret: secret, Forged: true})
+		newAgent(t, site).signIn("bob", "/me").has("The login failed", "signature")
 		for _, edit := range []func(*identity.Claims){
 			func(c *identity.Claims) { c.Nonce = "other" },
 			func(c *identity.Claims) { c.Audience = []string{"other"} },
@@ -204,7 +207,7 @@ func TestLogin(t *testing.T) {
 
 // serveLocally returns the address of the pages, without the final slash.
 func serveLocally(t *testing.T, s *session.Session) string {
-	listener, handler, address, err := pages.Local(s, pages.Options{}, 0)
+	listener, handler, address, err := pages.Local(s, pages.Options{SystemNamespace: operator.Namespace}, 0)
 	must(err)
 	go func() { _ = pages.Serve(t.Context(), listener, handler) }()
 	return strings.TrimSuffix(address, "/")
@@ -225,20 +228,30 @@ func TestLoopback(t *testing.T) {
 	})
 }
 
-// Admission prevents changes of the Deployment, so this test changes it on the way to the page.
-func TestDigestIsComputedAgain(t *testing.T) {
+// Admission prevents most of these changes, so this test makes them on the way to the page.
+func TestPagesVerifyWhatTheyRead(t *testing.T) {
 	s, bob := newShop(t, "tampered"), check(session.New(config("bob"), ""))
+	active := s.promote().Status.Active.Digest
 	bob.Client = interceptor.NewClient(bob.Client, interceptor.Funcs{
 		Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, _ ...client.GetOption) error {
 			err := c.Get(ctx, key, o)
-			if d, is := o.(*appsv1.Deployment); is {
-				d.Spec.Template.Spec.HostPID = true
+			switch o := o.(type) {
+			case *appsv1.Deployment:
+				o.Spec.Template.Spec.HostPID = true
+			case *appsv1.ControllerRevision:
+				o.Data.Raw = bytes.ReplaceAll(o.Data.Raw, []byte("demoapp"), []byte("harmless"))
+			case *v1alpha1.Release:
+				o.Annotations[v1alpha1.ReceiptPrefix+"alice"] = strings.Replace(o.Annotations[v1alpha1.ReceiptPrefix+"bob"], "bob@", "alice@", 1)
 			}
 			return err
 		},
 	})
-	newAgent(t, serveLocally(t, bob)).send("POST", s.path, "do=approve&digest="+s.candidate()).has("not recorded", "do not match the digest", `!id="approve"`)
-	s.wantVote("")
+	a := newAgent(t, serveLocally(t, bob))
+	a.send("POST", s.path, "do=approve&digest="+active).has("You approved revision 1", "!not recorded") // sent twice
+	a.get(s.path+"/1").has("!harmless", `tampered/qa <span class="tag bad">not verified`, `tampered/security <span class="tag good">`)
+	s.update("v2")
+	a.send("POST", s.path, "do=approve&active="+active+"&digest="+s.candidate()).has("not recorded", "do not match the digest", `!id="approve"`)
+	s.wantVote(active)
 }
 
 // The person has nothing but a RoleBinding to release-approver.

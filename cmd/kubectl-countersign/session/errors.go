@@ -20,8 +20,12 @@ import (
 // forbidden finds the user in a refusal by RBAC.
 var forbidden = regexp.MustCompile(`User "([^"]+)" cannot`)
 
-// ErrNotFound means that a Release does not exist.
-var ErrNotFound = errors.New("not found")
+// The web pages have their own advice for these errors.
+var (
+	ErrNotFound  = errors.New("not found")
+	ErrLogin     = errors.New("the API server does not accept your login")
+	ErrNoWebhook = errors.New("the webhook does not answer, so nobody can change Releases")
+)
 
 // roleFor returns the ClusterRole that allows a verb on a resource.
 func roleFor(verb, resource string) string {
@@ -46,7 +50,7 @@ func (s *Session) Explain(err error, verb, resource string) error {
 	case Uninstalled(err):
 		return errors.New("Countersign is not installed on this cluster\nInstall it, or choose another cluster: kubectl config get-contexts")
 	case apierrors.IsUnauthorized(err) || strings.Contains(message, "getting credentials"):
-		return fmt.Errorf("the API server does not accept your login\nLog in again, then check your user: kubectl auth whoami\nDetails: %w", err)
+		return fmt.Errorf("%w\nLog in again, then check your user: kubectl auth whoami\nDetails: %w", ErrLogin, err)
 	case apierrors.IsForbidden(err) && denied(message):
 		return err
 	case apierrors.IsForbidden(err):
@@ -57,9 +61,9 @@ func (s *Session) Explain(err error, verb, resource string) error {
 		return fmt.Errorf("you are not allowed to %s %s in namespace %s\nAsk an administrator to run: kubectl create rolebinding %s-%s -n %s --clusterrole=%s --user=%s\nDetails: %w",
 			verb, resource, s.Namespace, strings.ToLower(approval.Slot(user, func(string) bool { return false })), role, s.Namespace, role, user, err)
 	case strings.Contains(message, "failed calling webhook"):
-		return fmt.Errorf("the webhook does not answer, so nobody can change Releases\nIf the operator runs, automatic rollbacks still work. "+
+		return fmt.Errorf("%w\nIf the operator runs, automatic rollbacks still work. "+
 			"To request one now, remove the webhook: kubectl delete mutatingwebhookconfiguration countersign\n"+
-			"Afterwards, install Countersign again (docs/recovery.md, Restore the webhook)\nDetails: %w", err)
+			"Afterwards, install Countersign again (docs/recovery.md, Restore the webhook)\nDetails: %w", ErrNoWebhook, err)
 	case apierrors.IsConflict(err):
 		return fmt.Errorf("another user or program changed the object at the same time\nRun the command again\nDetails: %w", err)
 	}

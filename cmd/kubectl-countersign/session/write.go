@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
@@ -44,10 +45,13 @@ func (s *Session) Vote(ctx context.Context, w *show.World, value, comment string
 	return slot, nil
 }
 
-// expired reports whether the slot has the same vote, and the operator does not count it.
+// expired reports whether the slot has the same vote, and the operator does not count it. It is false for
+// a rejection that the operator has not seen yet, because removing a veto for a moment could allow a promotion.
 func expired(rel *v1alpha1.Release, slot, value string) bool {
-	return rel.Annotations[v1alpha1.VotePrefix+slot] == value &&
-		!slices.ContainsFunc(rel.Status.Votes, func(v v1alpha1.VoteStatus) bool { return v.Slot == slot && v.Counted })
+	rejects := strings.HasPrefix(value, v1alpha1.RejectPrefix)
+	return rel.Annotations[v1alpha1.VotePrefix+slot] == value && slices.ContainsFunc(rel.Status.Votes, func(v v1alpha1.VoteStatus) bool {
+		return v.Slot == slot && !v.Counted && (!rejects || v.Decision == string(approval.Reject))
+	})
 }
 
 // Votable returns the digest of the candidate, or an error if nobody can vote on it now.

@@ -32,11 +32,14 @@ type Ballot struct {
 // BallotOf evaluates the votes again, with one of the user added. accepted are the logins that can vote, or nil if they are unknown.
 func BallotOf(w *World, accepted logins.Proofs) (b Ballot) {
 	c, who := w.status().Candidate, w.Person
-	if c == nil || c.Digest == "" {
+	if c == nil {
 		return b
 	}
 	b.Own = w.ownVote()
 	if b.Open = c.Halted == nil && digest.OfCandidate(&w.Release) != ""; !b.Open {
+		if b.Why = "You can vote when the candidate has started"; c.Halted != nil {
+			b.Why = "The candidate is halted, so nobody can vote on it"
+		}
 		return b
 	}
 	if b.Why = who.LoginProblem(accepted); b.Why != "" {

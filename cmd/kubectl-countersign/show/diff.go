@@ -162,6 +162,11 @@ func (w *World) services() Part {
 	var before []approvedService
 	if a := w.status().Active; a != nil {
 		before = approved(a.Services)
+		for i, s := range before { // the active revision has only a hash of its ports
+			if hash, svc := a.PortHashes[s.Name], w.Services[s.Name]; hash != "" && svc != nil && hash != digest.Ports(svc.Spec.Ports) {
+				before[i].Ports = nil
+			}
+		}
 	}
 	part.Changes = changes("services", before, approved(w.Release.Spec.Services))
 	return part
@@ -283,7 +288,7 @@ func (w *World) policyChanges() Part {
 	switch {
 	case err != nil:
 		part.Says = []string{err.Error()}
-	case len(inForce) == 0 && len(w.Unread) > 0:
+	case w.PoliciesHidden:
 		part.Says = []string{"You cannot read the current policies"}
 	default:
 		part.Changes = changes("", byName(covered), byName(inForce))

@@ -164,7 +164,7 @@ func (e Explanation) Text(style Style) string {
 		p.section("Missing approvals")
 		var rows [][]cell
 		for _, l := range e.Lacking {
-			rows = append(rows, []cell{text("%s", l.Rule), {fmt.Sprintf("%d more", l.Count), doubtful}, text("%s", l.Who())})
+			rows = append(rows, []cell{text("%s", l.Rule), {fmt.Sprintf("%d more", l.Count), doubtful}, text("%s", l.People())})
 		}
 		p.table(rows)
 	}
@@ -202,8 +202,8 @@ func (p *page) explained(e Explanation) {
 	p.table(rows)
 }
 
-// Who lists the people who can approve.
-func (l Lacking) Who() string {
+// People lists the people who can approve.
+func (l Lacking) People() string {
 	if l.Broken != "" {
 		return "nobody: " + l.Broken
 	}

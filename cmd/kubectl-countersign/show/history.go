@@ -5,7 +5,6 @@ package show
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -117,7 +116,8 @@ func Between(w *World, from, to string) []Part {
 	}
 	return []Part{
 		{Name: "Pod template", Changes: changes("", template, original(unpinned(b.Template, b.Content.Images, a.Content.Images), b.Content.Config))},
-		{Name: "Services", Changes: changes("services", a.Content.Services, b.Content.Services)},
+		{Name: "Services", Changes: append(changes("services", a.Content.Services, b.Content.Services),
+			changes("ports", a.Content.PortHashes, b.Content.PortHashes)...)},
 		{Name: "Checks", Changes: append(changes("beforeSwitch", a.Content.CheckHashes, b.Content.CheckHashes),
 			changes("afterSwitch", a.Content.AfterSwitch, b.Content.AfterSwitch)...)},
 		w.configChanges(a.Content.Config, b.Content.Config),
@@ -128,19 +128,27 @@ func Between(w *World, from, to string) []Part {
 // Approver is a person whose approval counted for a switch.
 type Approver struct {
 	User, Rule string
-	// Verified is true if the Release still has the receipt, and its signature is valid.
+	// Verified is true if the receipt is valid, and Invalid says why it is not. Neither is set if the Release no longer has it.
 	Verified bool
+	Invalid  string
 }
 
-// Approvers returns the approvers of a switch, and verifies their receipts again.
+// Approvers returns the approvers of a switch. With a verifier, it verifies their receipts again.
 func Approvers(rel *v1alpha1.Release, e v1alpha1.HistoryEntry, verifier *receipt.Verifier) (all []Approver) {
-	votes := receipt.Votes(rel, claimedCluster(rel), verifier)
+	var votes []approval.Vote
+	if verifier != nil {
+		votes = receipt.Votes(rel, claimedCluster(rel), verifier)
+	}
 	for i, user := range e.Approvers {
-		a := Approver{User: user, Verified: slices.ContainsFunc(votes, func(v approval.Vote) bool {
-			return v.User == user && v.Digest == e.Digest && v.Decision == approval.Approve
-		})}
+		a := Approver{User: user}
 		if i < len(e.Rules) {
 			a.Rule = e.Rules[i]
+		}
+		slot, _ := Owned(rel, user, v1alpha1.ReceiptPrefix)
+		for _, v := range votes {
+			if v.Slot == slot && v.Digest == e.Digest && v.Decision == approval.Approve {
+				a.Verified, a.Invalid = v.User == user, split(v.Invalid)[0]
+			}
 		}
 		all = append(all, a)
 	}

@@ -147,12 +147,17 @@ func printable(s string) string {
 	return strings.ReplaceAll(Reveal(s), "\n", `\n`)
 }
 
-// Reveal replaces characters that are invisible or change the direction of text by their codes. It keeps line breaks.
+// Hidden reports whether a character is invisible, or changes the direction of text.
+func Hidden(r rune) bool {
+	return unicode.IsControl(r) || r > unicode.MaxASCII &&
+		unicode.In(r, unicode.Cf, unicode.Zl, unicode.Zp, unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector)
+}
+
+// Reveal replaces hidden characters by their codes. It keeps line breaks.
 func Reveal(s string) string {
 	var b strings.Builder
 	for _, r := range s {
-		if r != '\n' && unicode.IsControl(r) || r > unicode.MaxASCII &&
-			unicode.In(r, unicode.Cf, unicode.Zl, unicode.Zp, unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector) {
+		if r != '\n' && Hidden(r) {
 			fmt.Fprintf(&b, `\u%04x`, r)
 		} else {
 			b.WriteRune(r)

@@ -18,8 +18,8 @@ import (
 // auditedSwitch is a switch with its approvers.
 type auditedSwitch struct {
 	v1alpha1.HistoryEntry
-	Link  string
-	Seats []show.Approver
+	Link   string
+	People []show.Approver
 }
 
 type auditedRelease struct {
@@ -34,20 +34,25 @@ func (v *visit) switches(rel *v1alpha1.Release, verifier *receipt.Verifier) (all
 	return all
 }
 
-// verifier has the keys of the operator. If the person cannot read them, it verifies nothing.
-func (v *visit) verifier(ctx context.Context) (_ *receipt.Verifier, hasKeys bool) {
+// verifier has the keys of the operator. It is nil if the person cannot read them.
+func (v *visit) verifier(ctx context.Context) (*receipt.Verifier, error) {
 	set, err := keys.Published(ctx, v.session.Client, v.SystemNamespace)
-	return receipt.NewVerifier(set.Receipts(v.session.Now()).Trusted...), err == nil
+	if err != nil {
+		return nil, err
+	}
+	verifier := receipt.NewVerifier()
+	verifier.Use(set.Receipts(v.session.Now()))
+	return verifier, nil
 }
 
 func (v *visit) audit(ctx context.Context) (err error) {
 	var page struct {
 		Scope    *scope
-		HasKeys  bool
+		NoKeys   error
 		Releases []auditedRelease
 	}
 	var verifier *receipt.Verifier
-	verifier, page.HasKeys = v.verifier(ctx)
+	verifier, page.NoKeys = v.verifier(ctx)
 	page.Scope, err = v.paged(ctx, func(rel *v1alpha1.Release) {
 		page.Releases = append(page.Releases, auditedRelease{v.row(rel), v.switches(rel, verifier)})
 	})

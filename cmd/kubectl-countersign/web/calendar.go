@@ -25,7 +25,7 @@ func (v *visit) calendar(ctx context.Context) (err error) {
 		Scope     *scope
 		Hidden    bool
 		Calendars map[string]*sharedCalendar
-		Waiting   group
+		Waiting   []row
 	}
 	if page.Scope, err = v.scope(ctx); err != nil {
 		return err
@@ -42,7 +42,7 @@ func (v *visit) calendar(ctx context.Context) (err error) {
 		namespaces = append(namespaces, rel.Namespace)
 		c := meta.FindStatusCondition(rel.Status.Conditions, v1alpha1.ConditionApproved)
 		if c != nil && (c.Reason == v1alpha1.ReasonOutsideWindow || c.Reason == v1alpha1.ReasonChangeFreeze) {
-			page.Waiting.add(v.row(rel))
+			page.Waiting = append(page.Waiting, v.row(rel))
 		}
 	}
 	page.Hidden, page.Calendars = w.PoliciesHidden, calendars(w.Policies, namespaces, v.session.Now())

@@ -23,7 +23,7 @@ const (
 	keyBytes   = 32
 )
 
-// jar keeps values in encrypted cookies, so that the replicas share nothing but a key.
+// jar keeps values in encrypted cookies, so that the replicas share only a key.
 type jar struct{ cipher.AEAD }
 
 // sealed is the content of a cookie. It has its own expiration, because a thief would ignore that of the browser.

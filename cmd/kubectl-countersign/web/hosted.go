@@ -6,6 +6,7 @@ package web
 import (
 	"context"
 	"crypto/rand"
+	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -60,6 +61,11 @@ type login struct {
 
 // attempt ties the answer of the identity provider to the browser that began the login.
 type attempt struct{ State, Nonce, Verifier, Next string }
+
+// cookieOf returns one of eight names, so that several tabs can usually sign in at once. More could make the headers too large.
+func cookieOf(state string) string {
+	return fmt.Sprint(attemptCookie, sha256.Sum256([]byte(state))[0]%8)
+}
 
 // ParseURL validates the address of the pages, and removes a final slash.
 func ParseURL(text string) (string, error) {
@@ -117,7 +123,7 @@ func (v *visit) beginLogin(ctx context.Context) error {
 	}
 	_, config, err := v.login.discover(ctx)
 	if err == nil {
-		err = v.login.put(v.w, v.r, attemptCookie, a, time.Now().Add(attemptTime))
+		err = v.login.put(v.w, v.r, cookieOf(a.State), a, time.Now().Add(attemptTime))
 	}
 	if err != nil {
 		return a.failed(err)
@@ -128,10 +134,10 @@ func (v *visit) beginLogin(ctx context.Context) error {
 
 func (v *visit) finishLogin(ctx context.Context) error {
 	var a attempt
-	if !v.login.get(v.r, attemptCookie, &a) || v.r.FormValue("state") != a.State {
-		return a.failed(errors.New("This browser did not begin the login, or it took too long. The browser has to allow cookies"))
+	if state := v.r.FormValue("state"); !v.login.get(v.r, cookieOf(state), &a) || state != a.State {
+		return attempt{}.failed(errors.New("This browser did not begin the login, or it took too long. The browser has to allow cookies"))
 	}
-	v.login.drop(v.w, v.r, attemptCookie)
+	v.login.drop(v.w, v.r, cookieOf(a.State))
 	if code := v.r.FormValue("error"); code != "" {
 		return a.failed(fmt.Errorf("The identity provider answered %s: %s", code, v.r.FormValue("error_description")))
 	}

@@ -10,6 +10,7 @@ import (
 	"iter"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -24,7 +25,7 @@ import (
 	"k8s.io/apimachinery/pkg/fields"
 )
 
-// rowsInList is the number of Releases that one list shows.
+// rowsInList is the number of Releases on one page of a long list.
 const rowsInList = 25
 
 // waiting lets the API server leave out the Releases that wait for nothing.
@@ -126,23 +127,9 @@ func (v *visit) row(rel *v1alpha1.Release) row {
 	return r
 }
 
-// group is a list that keeps its first rows, and counts the others.
-type group struct {
-	Rows        []row
-	Total, More int
-}
-
-func (g *group) add(r row) {
-	if g.Total++; g.Total > rowsInList {
-		g.More++
-	} else {
-		g.Rows = append(g.Rows, r)
-	}
-}
-
 type inboxPage struct {
 	Scope                *scope
-	Yours, Stuck, Moving group
+	Yours, Stuck, Moving []row
 	Rest                 int
 }
 
@@ -165,7 +152,8 @@ func (v *visit) inbox(ctx context.Context) (err error) {
 	if err := requests.Wait(); err != nil {
 		return err
 	}
-	page.Rest = max(0, int(total.Load())-page.Yours.Total-page.Stuck.Total-page.Moving.Total)
+	slices.SortStableFunc(page.Yours, func(a, b row) int { return a.Since.Compare(b.Since) })
+	page.Rest = max(0, int(total.Load())-len(page.Yours)-len(page.Stuck)-len(page.Moving))
 	return v.render(http.StatusOK, "inbox", frame{Title: "Inbox", Refresh: v.base + v.r.URL.RequestURI(), Page: page})
 }
 
@@ -173,7 +161,7 @@ func (v *visit) inbox(ctx context.Context) (err error) {
 func (v *visit) sortWaiting(ctx context.Context, page *inboxPage) error {
 	w := &show.World{Now: v.session.Now()}
 	policies := sync.OnceValue(func() error { return v.session.Policies(ctx, w) })
-	go func() { _ = policies() }() // the loop gets the error
+	go func() { _ = policies() }() // the loop waits for it before it uses w
 	rights := map[string]*show.Person{}
 	for rel, err := range page.Scope.releases(ctx, waiting) {
 		if err := cmp.Or(err, policies()); err != nil {
@@ -193,11 +181,11 @@ func (v *visit) sortWaiting(ctx context.Context, page *inboxPage) error {
 		}
 		switch {
 		case r.Seat != "":
-			page.Yours.add(r)
+			page.Yours = append(page.Yours, r)
 		case r.Wrong || len(rel.Status.Reviews) > 0:
-			page.Stuck.add(r)
+			page.Stuck = append(page.Stuck, r)
 		default:
-			page.Moving.add(r)
+			page.Moving = append(page.Moving, r)
 		}
 	}
 	return nil
@@ -206,9 +194,9 @@ func (v *visit) sortWaiting(ctx context.Context, page *inboxPage) error {
 func (v *visit) all(ctx context.Context) (err error) {
 	var page struct {
 		Scope *scope
-		All   group
+		All   []row
 	}
-	if page.Scope, err = v.paged(ctx, func(rel *v1alpha1.Release) { page.All.add(v.row(rel)) }); err != nil {
+	if page.Scope, err = v.paged(ctx, func(rel *v1alpha1.Release) { page.All = append(page.All, v.row(rel)) }); err != nil {
 		return err
 	}
 	return v.render(http.StatusOK, "releases", frame{Title: "All releases", Page: page})

@@ -64,7 +64,9 @@ func (v *visit) problemOf(err error) problem {
 	}
 	p := problem{Details: err.Error()}
 	switch {
-	case apierrors.IsUnauthorized(err):
+	case errors.Is(err, session.ErrNoWebhook):
+		p = problem{status: http.StatusServiceUnavailable, Title: "Nobody can vote at the moment", Advice: "The webhook of Countersign does not answer. Ask the platform team, and try again later."}
+	case errors.Is(err, session.ErrLogin):
 		p.status, p.Title, p.Advice = http.StatusUnauthorized, "The cluster does not accept your login", "Log in to the cluster again, and restart kubectl countersign web."
 		if v.login != nil {
 			p.Advice, p.Details = v.login.advice(v.r), ""

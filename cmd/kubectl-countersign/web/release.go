@@ -90,9 +90,10 @@ func (v *visit) showRelease(w *show.World, refusal, comment string) error {
 
 const mismatch = "The objects in the cluster do not match the digest, so you cannot approve this candidate"
 
-// comment returns the comment of the form in one line.
+// comment returns the comment of the form in one line, and without invisible characters.
 func (v *visit) comment() string {
-	return strings.Join(strings.Fields(v.r.PostFormValue("comment")), " ")
+	line := strings.Join(strings.Fields(v.r.PostFormValue("comment")), " ")
+	return string(slices.DeleteFunc([]rune(line), show.Hidden))
 }
 
 // vote handles the form. It reads everything again, and votes only if the person has seen exactly that.
@@ -104,6 +105,9 @@ func (v *visit) vote(ctx context.Context) error {
 	do := v.r.PostFormValue("do")
 	if do == "review" { // the button on the page of a problem
 		return v.showRelease(w, "", v.comment())
+	}
+	if a := w.Release.Status.Active; do == "approve" && a != nil && a.Digest == v.r.PostFormValue("digest") && slices.Contains(a.Approvers, v.person.User) {
+		return v.showRelease(w, "", "") // the browser has sent the form twice
 	}
 	if why := v.outdated(w, do); why != "" {
 		return v.showRelease(w, why, v.comment())
@@ -143,6 +147,8 @@ func (v *visit) outdated(w *show.World, do string) string {
 	switch {
 	case seen != "" && seen == diff.Active:
 		return "This revision was promoted while you were reading. To undo that, ask the team for a rollback."
+	case diff.Halted != "" && do != "withdraw":
+		return "The candidate was halted while you were reading."
 	case seen == "" || seen != diff.Candidate || closed != nil && do != "withdraw":
 		return "The candidate changed while you were reading. Review it again."
 	case do != "approve":

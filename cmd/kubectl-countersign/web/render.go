@@ -42,8 +42,10 @@ var wordStart = regexp.MustCompile(`\B[A-Z]`)
 // templates has each page together with the frame, by name.
 var templates = sync.OnceValue(func() map[string]*template.Template {
 	all := map[string]*template.Template{}
-	for _, name := range []string{"inbox", "releases", "release", "switch", "calendar", "audit", "me", "problem"} {
-		all[name] = template.Must(template.New("frame.html").Funcs(functions).ParseFS(files, "templates/frame.html", "templates/"+name+".html"))
+	entries, _ := files.ReadDir("templates") // it is embedded
+	for _, file := range entries {
+		all[strings.TrimSuffix(file.Name(), ".html")] = template.Must(template.New("frame.html").Funcs(functions).
+			ParseFS(files, "templates/frame.html", "templates/shared.html", "templates/"+file.Name()))
 	}
 	return all
 })

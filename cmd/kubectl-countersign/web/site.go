@@ -67,6 +67,7 @@ type visit struct {
 //go:embed static templates
 var files embed.FS
 
+// routes lists the pages. Give a new one a path of one segment, because a longer one would hide a Release.
 func (s *site) routes() *http.ServeMux {
 	mux := http.NewServeMux()
 	for pattern, page := range map[string]func(*visit, context.Context) error{

@@ -11,7 +11,7 @@ import (
 // pagesAtOnce limits the memory of a process, because a page can read many large Releases.
 const pagesAtOnce = 6
 
-// turns lets each person use one place at a time. So a person who sends many requests delays only their own pages.
+// turns serves one request of each person at a time. So a person who sends many requests delays only their own pages.
 type turns struct {
 	mu sync.Mutex
 	// busy has the people whose pages are in progress. freed is closed when one of them is done.

@@ -10,6 +10,8 @@ import (
 	"html"
 	"net/http"
 	"net/url"
+	"path"
+	"strings"
 	"time"
 
 	"golang.org/x/oauth2"
@@ -19,6 +21,8 @@ import (
 // asks for no password, so only tests register clients.
 type Client struct {
 	Redirect, Secret string
+	// Forged gives the ID token the signature of another token.
+	Forged bool
 	// Edit changes the claims of the ID token. Optional.
 	Edit func(*Claims)
 }
@@ -68,6 +72,9 @@ func (i *Issuer) redeem(w http.ResponseWriter, r *http.Request) {
 	if err := errors.Join(err, accessErr); err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
+	}
+	if g.client.Forged {
+		id = strings.TrimSuffix(id, path.Ext(id)) + path.Ext(access)
 	}
 	writeJSON(w, map[string]string{"token_type": "Bearer", "id_token": id, "access_token": access})
 }
