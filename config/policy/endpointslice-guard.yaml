@@ -64,7 +64,7 @@ spec:
       'You cannot change the Service or the manager of EndpointSlice ' + request.name + ', because nodes would keep ' +
       'its old addresses: delete it, and create another one'
   # Kubernetes cannot update or label an object that has no space left.
-  - expression: variables.trusted || object == null || '%s'.format([dyn(object.metadata)]).size() <= 393216
+  - expression: variables.trusted || object == null || bytes('%s'.format([dyn(object.metadata)])).size() <= 393216
     messageExpression: >-
       'The metadata of ' + request.kind.kind + ' ' + object.metadata.name + ' is larger than 384 KiB: remove labels, ' +
       'annotations or owners'

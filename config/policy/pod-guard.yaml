@@ -68,7 +68,7 @@ spec:
     expression: variables.newL.size() <= 256 && variables.newA.size() <= 256
   # The approximate size of the Pod in etcd, in bytes.
   - name: size
-    expression: "'%s'.format([dyn(object)]).size()"
+    expression: "bytes('%s'.format([dyn(object)])).size()"
   validations:
   - expression: >-
       request.operation != 'CREATE' || (variables.makers.exists(m, m == request.userInfo.username) &&

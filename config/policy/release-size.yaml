@@ -24,11 +24,11 @@ spec:
   variables:
   # The length as text, including managedFields.
   - name: now
-    expression: "'%s'.format([dyn(object.metadata)]).size()"
+    expression: "bytes('%s'.format([dyn(object.metadata)])).size()"
   - name: before
-    expression: "oldObject == null ? 0 : '%s'.format([dyn(oldObject.metadata)]).size()"
+    expression: "oldObject == null ? 0 : bytes('%s'.format([dyn(oldObject.metadata)])).size()"
   - name: spec
-    expression: "request.resource.resource == 'releases' ? 0 : '%s'.format([dyn(object.spec)]).size()"
+    expression: "request.resource.resource == 'releases' ? 0 : bytes('%s'.format([dyn(object.spec)])).size()"
   - name: annotations
     expression: object.metadata.?annotations.orValue({})
   validations:
@@ -42,7 +42,7 @@ spec:
     messageExpression: >-
       'The metadata of ' + request.kind.kind + ' ' + object.metadata.?name.orValue('') + ' has ' +
       string(variables.now / 1024) + ' KiB, and the limit is 384 KiB: remove labels, annotations or field managers'
-  - expression: variables.spec <= 32768 || oldObject != null && variables.spec <= '%s'.format([dyn(oldObject.spec)]).size()
+  - expression: variables.spec <= 32768 || oldObject != null && variables.spec <= bytes('%s'.format([dyn(oldObject.spec)])).size()
     messageExpression: >-
       'The spec of ApprovalPolicy ' + object.metadata.?name.orValue('') + ' has ' + string(variables.spec / 1024) +
       ' KiB, and the limit is 32 KiB: name groups instead of users, or write several policies'

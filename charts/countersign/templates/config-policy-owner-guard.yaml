@@ -36,7 +36,7 @@ spec:
   variables:
   # The approximate size in etcd, in bytes.
   - name: size
-    expression: "'%s'.format([dyn(object)]).size()"
+    expression: "bytes('%s'.format([dyn(object)])).size()"
   validations:
   - expression: variables.size <= 262144
     messageExpression: >-

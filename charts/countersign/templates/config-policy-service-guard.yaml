@@ -87,7 +87,7 @@ spec:
       (f != 'publishNotReadyAddresses' || f in variables.newS))
   # The approximate size of the Service in etcd, in bytes.
   - name: size
-    expression: "object == null ? 0 : '%s'.format([dyn(object)]).size()"
+    expression: "object == null ? 0 : bytes('%s'.format([dyn(object)])).size()"
   validations:
   - expression: request.operation != 'CREATE' || variables.isOperator
     messageExpression: >-
@@ -161,7 +161,7 @@ spec:
       ': remove it from spec.services and get that approved first'
   - expression: >-
       request.operation != 'UPDATE' || variables.isOperator || variables.size <= 65536 ||
-      variables.size <= '%s'.format([dyn(oldObject)]).size()
+      variables.size <= bytes('%s'.format([dyn(oldObject)])).size()
     messageExpression: >-
       'Service ' + variables.name + ' has ' + string(variables.size / 1024) + ' KiB, and the limit is 64 KiB while ' +
       'Release ' + variables.release + ' uses it: remove labels, annotations or field managers'

@@ -129,6 +129,9 @@ func endpointsRules() []rule {
 		says: " is larger than 384 KiB",
 		refused: []attempt{
 			{what: "full Endpoints", who: "dev", on: "endpoints/foreign", change: ownerOf(400 << 10)},
+			{what: "Endpoints full of characters with four bytes", who: "dev", on: "endpoints/foreign", change: set("metadata.ownerReferences", []any{
+				map[string]any{"apiVersion": "v1", "kind": "ConfigMap", "uid": "1", "name": strings.Repeat("😀", 100<<10)},
+			})},
 			{what: "a full EndpointSlice", who: "dev", on: "endpointslices/own-1", change: ownerOf(400 << 10)},
 		},
 		admitted: []attempt{{what: "Endpoints with an owner", who: "dev", on: "endpoints/foreign", change: ownerOf(63)}},
