@@ -105,16 +105,17 @@ func (o *webOptions) run(ctx context.Context) error {
 	health.Handle("GET /metrics", promhttp.Handler())
 	health.HandleFunc("GET /healthz", func(http.ResponseWriter, *http.Request) {})
 
-	listener, err := net.Listen("tcp", o.address)
+	site, err := serve.Listen("the pages", o.address, nil, promhttp.InstrumentHandlerDuration(times, pages))
 	if err != nil {
-		return fmt.Errorf("open the port of the pages: %w", err)
+		return err
 	}
+	site.Server.MaxHeaderBytes = web.HeaderBytes
 	probes, err := serve.Listen("health probes", o.healthAddress, nil, health)
 	if err != nil {
 		return err
 	}
 	servers, ctx := errgroup.WithContext(ctx)
 	servers.Go(func() error { return probes.Start(ctx) })
-	servers.Go(func() error { return web.Serve(ctx, listener, promhttp.InstrumentHandlerDuration(times, pages)) })
+	servers.Go(func() error { return site.Start(ctx) })
 	return servers.Wait()
 }

@@ -45,14 +45,14 @@ func servePages(ctx context.Context, c *local.Cluster, user string) (address str
 
 func pagesCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "pages CLUSTER", Short: "Serve the web pages of alice, bob and dev until the cluster stops", Args: cobra.ExactArgs(1),
+		Use: "pages CLUSTER", Short: "Serve the web pages of four people until the cluster stops", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
 			c, err := local.Open(ctx, args[0])
 			if err != nil {
 				return err
 			}
-			for _, user := range []string{"alice", "bob", "dev"} {
+			for _, user := range []string{"alice", "bob", "dev", "erin"} {
 				address, err := servePages(ctx, c, user)
 				if err != nil {
 					return err

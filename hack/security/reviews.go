@@ -56,4 +56,5 @@ var attempts = []attempt{
 	{"author", "applies an unapproved spec and deletes Pods while a Service selects both colors", "only approved Pods answered"},
 	{"author", "names the Service of another Release in the spec", "the promotions of the other Release continue"},
 	{"developer", "creates a HorizontalPodAutoscaler with `maxReplicas: 1` for the Deployment of a color", "refused"},
+	{"author", "changes the ports of an active Service, so that the web page shows no change", "refused"},
 }

@@ -28,5 +28,9 @@ func serverRows() []row {
 			residual: "a stolen cookie works until its token expires: docs/web.md"},
 		{number: 230, attacker: "outsider", attack: "connects to kubectl countersign web from another site or another account of the machine",
 			refused: "each request needs the host 127.0.0.1 and a secret path", defense: "cmd/kubectl-countersign/web"},
+		{number: 231, attacker: "author", attack: "hides a new order of variables from the diff with a variable named 0, or a command with a no-break space",
+			refused: "only plain names identify the items of a list, and the diff reveals unusual spaces", defense: "cmd/kubectl-countersign/show"},
+		{number: 232, attacker: "author", attack: "proposes a change whose page takes more memory than the server has",
+			refused: "each page has limits for what it reads and writes. People can only reject a larger change there", defense: "cmd/kubectl-countersign/web"},
 	}
 }

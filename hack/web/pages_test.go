@@ -37,7 +37,8 @@ func TestBobApproves(t *testing.T) {
 	b.inspect("inbox")
 
 	b.click(".row a")
-	b.shows("It waits for you: prod/security", "Digest verified", "Try the candidate at preview.example.com", "CHG-481", "Services, Checks", "1/1 Pods ready", "bob@example.com approves revision 3")
+	b.shows("It waits for you: prod/security", "Digest verified", "Yours is the last approval",
+		"Try the candidate at preview.example.com", "CHG-481", "Services, Checks", "1/1 Pods ready", "bob@example.com approves revision 3")
 	b.inspect("release")
 	if n := b.weight(); n > 30_000 {
 		t.Errorf("the page has %d bytes", n)
@@ -195,6 +196,7 @@ func TestCalendar(t *testing.T) {
 	s.await(func(r *v1alpha1.Release) bool { return strings.Contains(r.Status.WaitingFor, "freeze") })
 	b.signIn("carol", "/calendar").shows("Closed now payments", "INC-4711", "Europe/Berlin", "09:00–17:00", "Blocked by a closed")
 	b.inspect("calendar")
+	newAgent(t, front.URL).signIn("bob", s.path).has("will not switch yet", "INC-4711")
 }
 
 // TestPlugin starts the plugin with a browser program that only reports its argument.
@@ -219,4 +221,35 @@ func TestPlugin(t *testing.T) {
 	b.click("#approve")
 	b.shows("You approved this candidate")
 	s.wantVote(s.candidate())
+}
+
+// A paused candidate has changes, but no digest and no form yet.
+func TestChangesAreNotReplaced(t *testing.T) {
+	b, s := newBrowser(t), newShop(t, "paused")
+	pause := func(paused bool) {
+		kubectl(t, "patch", "release", "shop", "-n", s.namespace, "--type=merge", "-p", fmt.Sprintf(`{"spec":{"paused":%t}}`, paused))
+	}
+	pause(true)
+	s.update("v2")
+	s.phase(v1alpha1.PhasePaused)
+	b.signIn("bob", s.path).shows("demoapp:v2", "!#approve")
+	s.update("v5")
+	pause(false)
+	s.candidate()
+	b.shows("The release changed while you were reading", "!#approve")
+}
+
+func TestReviewOfBreakGlass(t *testing.T) {
+	b, s := newBrowser(t), newShop(t, "emergency")
+	kubectl(t, "patch", "approvalpolicy", s.namespace, "--type=merge", "-p", `{"spec": {"breakGlass": {"groups": ["security"]}}}`)
+	bob := newAgent(t, front.URL)
+	bob.signIn("bob", s.path).has("kubectl countersign break-glass shop")
+	s.annotate("bob", v1alpha1.BreakGlassPrefix+"bob="+s.candidate()+";INC-1;checkout is down")
+	s.phase(v1alpha1.PhaseStable)
+	bob.get(s.path).has("!Confirm my review")
+	b.signIn("alice", "/?namespace=emergency").shows("1 release waits for you", "review of an emergency")
+	b.click(".row a")
+	b.inspect("emergency")
+	b.click("[value=confirm]")
+	b.shows("reviewed by alice@example.com", "!Confirm my review")
 }

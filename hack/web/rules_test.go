@@ -29,6 +29,7 @@ import (
 	"github.com/countersign/countersign/hack/e2e/operator"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
@@ -132,6 +133,28 @@ func TestVotes(t *testing.T) {
 		s.candidate()
 		bob.send("POST", s.path, form).has("The candidate changed", "CHG-9", `\u202e`, "!\u202e")
 		s.wantVote("")
+	})
+	t.Run("sec/232 changes that are too large can only be rejected", func(t *testing.T) {
+		bob.TB, s.TB = t, t
+		var env []corev1.EnvVar
+		for _, name := range []string{"a", "b", "c", "d", "e"} {
+			must(as("dev").Create(t.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace, Name: name}, Data: map[string]string{"a": strings.Repeat("'", 1e6)}}))
+			from := &corev1.ConfigMapKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: name}, Key: "a"}
+			env = append(env, corev1.EnvVar{Name: name, ValueFrom: &corev1.EnvVarSource{ConfigMapKeyRef: from}})
+		}
+		for _, n := range []int{1, 5} { // too large to show, and too large to read
+			s.update("v3", env[:n]...)
+			bob.send("POST", s.path, "do=approve&digest="+s.candidate()).has("not recorded", "too large for this page", `id="reject"`, `!id="approve"`)
+		}
+		s.wantVote("")
+	})
+	t.Run("an old tab does not replace a veto", func(t *testing.T) {
+		bob.TB, s.TB = t, t
+		s.update("v4", corev1.EnvVar{Name: "A"})
+		digest := s.candidate()
+		bob.send("POST", s.path, "do=reject&digest="+digest)
+		bob.send("POST", s.path, "do=approve&digest="+digest).has("You have rejected")
+		s.wantVote(v1alpha1.RejectPrefix + digest)
 	})
 	t.Run("the Release is gone", func(t *testing.T) {
 		bob.TB = t

@@ -27,10 +27,10 @@ func BenchmarkPages(b *testing.B) {
 	dev, writer := as("dev"), check(cluster.ClientFor(check(cluster.Plane.ServiceAccountConfig(b.Context(), operator.Namespace, operator.Account))))
 	workqueue.ParallelizeUntil(b.Context(), 4, 999, func(i int) {
 		rel := stand.Release(s.namespace, fmt.Sprint("app-", i), "v2")
+		rel.Spec = *waiting.Spec.DeepCopy()
 		must(dev.Create(b.Context(), rel))
 		if rel.Status = *stable.Status.DeepCopy(); i%20 == 19 {
 			rel.Status = *waiting.Status.DeepCopy()
-			rel.Status.Candidate.ObservedGeneration = rel.Generation
 		}
 		must(writer.Status().Update(b.Context(), rel))
 	})

@@ -64,8 +64,7 @@ func (p *plugin) reviewCommand() *cobra.Command {
 				return err
 			}
 		}
-		slot := session.SlotOf(rel, person.User, v1alpha1.ReviewReceiptPrefix)
-		if err := s.Annotate(cmd.Context(), rel, map[string]any{v1alpha1.ReviewPrefix + slot: r.Digest}); err != nil {
+		if err := s.Review(cmd.Context(), rel, person.User, r.Digest); err != nil {
 			return err
 		}
 		p.say("%s reviewed the promotion of %s by %s (%s: %s).", person.User, p.style().Digest(r.Digest), r.By, r.Ticket, r.Reason)

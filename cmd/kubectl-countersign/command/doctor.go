@@ -33,8 +33,7 @@ func (p *plugin) open(ctx context.Context) (*session.Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	operator := &appsv1.Deployment{}
-	if err := s.Client.Get(ctx, client.ObjectKey{Namespace: systemNamespace, Name: show.OperatorName}, operator); err == nil && operator.Status.AvailableReplicas == 0 {
+	if s.OperatorStopped(ctx, systemNamespace) {
 		_, _ = fmt.Fprintf(p.ErrOut, "Warning: %s\nDetails: kubectl countersign doctor\n", show.Stopped)
 	}
 	return s, nil

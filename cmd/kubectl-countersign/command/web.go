@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"html"
+	"io"
 	"os"
 	"strings"
 
@@ -65,6 +66,7 @@ func (p *plugin) openBrowser(address string) (remove func()) {
 	}
 	_, err = fmt.Fprintf(file, `<!doctype html><meta http-equiv="refresh" content="0; url=%s">`, html.EscapeString(address))
 	warn(errors.Join(err, file.Close()))
+	browser.Stdout, browser.Stderr = io.Discard, io.Discard
 	go func() { warn(browser.OpenFile(file.Name())) }() // some browsers return only when they are closed
 	return func() { _ = os.Remove(file.Name()) }
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
+	"github.com/countersign/countersign/controllers/caches"
 	"github.com/countersign/countersign/controllers/digest"
 	"github.com/countersign/countersign/controllers/logins"
 	"github.com/countersign/countersign/controllers/observe"
@@ -185,7 +186,7 @@ func (s *Session) Records(ctx context.Context, w *show.World, digests ...string)
 
 func (s *Session) configMaps(ctx context.Context, w *show.World, copies []v1alpha1.ConfigCopy) error {
 	for _, c := range copies {
-		if c.Kind != v1alpha1.ConfigMap || w.ConfigMaps[c.Copy] != nil {
+		if c.Kind != v1alpha1.ConfigMap || w.ConfigMaps[c.Copy] != nil || w.TooLarge {
 			continue
 		}
 		m := &corev1.ConfigMap{}
@@ -194,12 +195,15 @@ func (s *Session) configMaps(ctx context.Context, w *show.World, copies []v1alph
 		} else if ok {
 			w.ConfigMaps[c.Copy] = m
 		}
+		if w.TooLarge = s.ConfigBytes > 0 && caches.Footprint(w.ConfigMaps) > s.ConfigBytes; w.TooLarge {
+			clear(w.ConfigMaps)
+		}
 	}
 	return nil
 }
 
 // releasesAtOnce limits the memory for one request of Releases.
-const releasesAtOnce = 100
+const releasesAtOnce = 64
 
 // Releases yields the Releases that match a field selector, without the one of the self-test. An error ends the sequence.
 func (s *Session) Releases(ctx context.Context, selector fields.Selector) iter.Seq2[*v1alpha1.Release, error] {
@@ -246,4 +250,10 @@ func (s *Session) Logins(ctx context.Context) logins.Proofs {
 		return nil
 	}
 	return show.AcceptedLogins(votes)
+}
+
+// OperatorStopped reports whether the operator has no available Pod. It is false if the user cannot read its Deployment.
+func (s *Session) OperatorStopped(ctx context.Context, system string) bool {
+	d := &appsv1.Deployment{}
+	return s.Client.Get(ctx, client.ObjectKey{Namespace: system, Name: show.OperatorName}, d) == nil && d.Status.AvailableReplicas == 0
 }

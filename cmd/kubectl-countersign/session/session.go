@@ -42,6 +42,8 @@ type Session struct {
 	Server string
 	// Namespace from the flags or the kubeconfig.
 	Namespace string
+	// ConfigBytes limits the memory for the ConfigMaps of one Release. Zero means no limit.
+	ConfigBytes int
 	// WhoAmI returns the user that the API server authenticated.
 	WhoAmI func(context.Context) (*show.Person, error)
 	Now    func() time.Time

@@ -117,3 +117,8 @@ func (s *Session) Patch(ctx context.Context, rel *v1alpha1.Release, patch map[st
 	err = s.Client.Patch(ctx, target, client.RawPatch(types.MergePatchType, raw), client.FieldOwner(fieldManager))
 	return s.Explain(err, "patch", "releases")
 }
+
+// Review confirms that the user has reviewed a use of break-glass.
+func (s *Session) Review(ctx context.Context, rel *v1alpha1.Release, user, digest string) error {
+	return s.Annotate(ctx, rel, map[string]any{v1alpha1.ReviewPrefix + SlotOf(rel, user, v1alpha1.ReviewReceiptPrefix): digest})
+}

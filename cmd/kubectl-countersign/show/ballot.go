@@ -23,16 +23,23 @@ type Ballot struct {
 	Seat, Why string
 	// ValidFor is how long the approval would count, for example 24h.
 	ValidFor string
+	// Effect says what would happen after the approval.
+	Effect string
+	// Reviews are the uses of break-glass that the user can review.
+	Reviews []v1alpha1.PendingReview
 	// Veto is true if a rejection by the user would stop the candidate.
 	Veto bool
-	// Own is the vote of the user on this candidate, or nil.
+	// Own is the vote of the user on this candidate, or nil. It has no Why until the operator has seen it.
 	Own *Vote
 }
+
+// Rejected reports whether the user has rejected the candidate.
+func (b Ballot) Rejected() bool { return b.Own != nil && b.Own.Decision == string(approval.Reject) }
 
 // BallotOf evaluates the votes again, with one of the user added. accepted are the logins that can vote, or nil if they are unknown.
 func BallotOf(w *World, accepted logins.Proofs) (b Ballot) {
 	c, who := w.status().Candidate, w.Person
-	if c == nil {
+	if b.Reviews = w.reviewable(accepted); c == nil {
 		return b
 	}
 	b.Own = w.ownVote()
@@ -49,10 +56,9 @@ func BallotOf(w *World, accepted logins.Proofs) (b Ballot) {
 	you, now := w.you(policies), approval.Evaluate(policies, w.subject(), provenVotes(&w.Release), w.Now)
 	approved, vote := w.supposing(policies, approval.Approve)
 	_, rejection := w.supposing(policies, approval.Reject)
-	rejected := b.Own != nil && b.Own.Decision == string(approval.Reject)
-	b.Veto = rejection.Counted && !who.ReadOnly && !rejected
+	b.Veto = rejection.Counted && !who.ReadOnly && !b.Rejected()
 	switch {
-	case rejected:
+	case b.Rejected():
 		b.Why = "You rejected this candidate. Withdraw your vote before you approve it"
 	case slices.Contains(c.Authors, who.User):
 		b.Why = "You changed this release, so you cannot approve it"
@@ -60,13 +66,43 @@ func BallotOf(w *World, accepted logins.Proofs) (b Ballot) {
 		b.Why = "You cannot approve it: " + you.Why
 	case len(now.Vetoes) > 0:
 		b.Why = strings.Join(now.Vetoes, ", ") + " rejected this candidate, so no approval can promote it"
-	case you.Approved:
+	case you.Approved || b.Own != nil && b.Own.Why == "":
 	case approved.Filled <= now.Filled:
 		b.Why = "Your approval is not needed, because others have filled the seats that you can fill"
 	default:
-		b.Seat, b.ValidFor = cmp.Or(vote.Rule, "an additional approver"), shortestValidity(policies)
+		validFor := shortestValidity(policies)
+		b.Seat, b.ValidFor, b.Effect = cmp.Or(vote.Rule, "an additional approver"), hours(validFor), w.effect(approved, validFor)
 	}
 	return b
+}
+
+// effect describes the verdict that an approval would cause.
+func (w *World) effect(v approval.Verdict, validFor time.Duration) string {
+	policies := w.Applicable()
+	closed, opens := approval.Closed(policies, w.Now)
+	switch frozen := approval.ChangeFreeze(policies); {
+	case frozen != "":
+		return "The traffic will not switch yet, because " + split(frozen)[0]
+	case closed != "" && opens.After(w.Now.Add(validFor)):
+		return "Your approval would expire before the next change window. Approve after " + clock(opens.Add(-validFor))
+	case !v.QuorumMet:
+		return "After yours, the release needs " + plural(v.Total-v.Filled, "more approval")
+	case closed != "":
+		return "Yours is the last approval. The traffic switches in the next change window"
+	}
+	return "Yours is the last approval. The traffic can switch as soon as you approve"
+}
+
+// reviewable returns the pending reviews that the user can confirm. Without the policies, only admission knows the rules.
+func (w *World) reviewable(accepted logins.Proofs) []v1alpha1.PendingReview {
+	who, policies := w.Person, w.Applicable()
+	return slices.DeleteFunc(slices.Clone(w.status().Reviews), func(r v1alpha1.PendingReview) bool {
+		may, _ := approval.MayReview(policies, r.Authors, r.By, who.User, who.Groups, who.Permitted...)
+		if w.PoliciesHidden && len(policies) == 0 {
+			may = r.By != who.User && !slices.Contains(r.Authors, who.User)
+		}
+		return !may || who.ReadOnly || who.LoginProblem(accepted) != ""
+	})
 }
 
 // OnCandidate reports whether the vote in a slot is for the current candidate.
@@ -82,9 +118,9 @@ func (w *World) ownVote() *Vote {
 		return nil
 	}
 	decision, _, _ := approval.ParseVote(w.Release.Annotations[v1alpha1.VotePrefix+slot])
-	own := v1alpha1.VoteStatus{Slot: slot, Decision: string(decision), Why: "the operator has not counted it yet"}
+	own := v1alpha1.VoteStatus{Slot: slot, Decision: string(decision)}
 	for _, v := range w.status().Votes {
-		if v.Slot == slot && v.Decision == own.Decision {
+		if v.Slot == slot && v.Decision == own.Decision && (v.Counted || v.Time == nil || !v.Time.Before(&w.status().Candidate.StartTime)) {
 			own = v
 		}
 	}
@@ -101,14 +137,13 @@ func (w *World) supposing(policies []approval.Policy, decision approval.Decision
 	return verdict, verdict.Votes[0] // votes are sorted by slot, and only this one has none
 }
 
-func shortestValidity(policies []approval.Policy) string {
-	var shortest time.Duration
+func shortestValidity(policies []approval.Policy) (shortest time.Duration) {
 	for _, p := range policies {
 		if len(p.Rules) > 0 && (shortest == 0 || p.ValidFor < shortest) {
 			shortest = p.ValidFor
 		}
 	}
-	return hours(shortest)
+	return shortest
 }
 
 // LoginProblem says why the login of the user cannot vote. It is empty if no problem is known.

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -27,9 +28,8 @@ func changes(under string, before, after any) (all []Change) {
 	for _, path := range slices.Sorted(maps.Keys(paths)) {
 		b, had := was[path]
 		a, has := is[path]
-		if strings.HasSuffix(path, order) {
-			b, a = common(b, a), common(a, b)
-			had, has = b != "", a != ""
+		if strings.HasSuffix(path, order) && (!had || !has || keepsOrder(b, a)) {
+			continue
 		}
 		if had == has && a == b {
 			continue
@@ -50,10 +50,11 @@ func changes(under string, before, after any) (all []Change) {
 // before it, and init containers run one after the other.
 const order = " in this order"
 
-// common returns the names that another list has, too.
-func common(names, other string) string {
-	others := strings.Split(other, ", ")
-	return strings.Join(slices.DeleteFunc(strings.Split(names, ", "), func(n string) bool { return !slices.Contains(others, n) }), ", ")
+// keepsOrder reports whether the remaining names have their old order, and new ones come last.
+func keepsOrder(before, after string) bool {
+	now := strings.Split(after, ", ")
+	kept := slices.DeleteFunc(strings.Split(before, ", "), func(name string) bool { return !slices.Contains(now, name) })
+	return slices.Equal(kept, now[:len(kept)])
 }
 
 // fields maps the path of each JSON scalar to its text, for example
@@ -74,7 +75,14 @@ func fields(under string, v any) map[string]string {
 	return all
 }
 
+// longPath is the length at which a value is shown as a whole, because each of its fields would repeat the path.
+const longPath = 400
+
 func walk(path string, v any, into map[string]string) {
+	if len(path) > longPath {
+		raw, _ := json.Marshal(v) // it was decoded from JSON
+		v = string(raw)
+	}
 	switch v := v.(type) {
 	case nil:
 	case map[string]any:
@@ -89,8 +97,8 @@ func walk(path string, v any, into map[string]string) {
 			}
 		}
 	case []any:
-		names := namesOf(v)
-		if len(names) > 1 && names[0] != "0" {
+		names, named := namesOf(v)
+		if named && len(names) > 0 {
 			into[path+order] = strings.Join(names, ", ")
 		}
 		for i, value := range v {
@@ -103,20 +111,46 @@ func walk(path string, v any, into map[string]string) {
 	}
 }
 
+// plainName matches the names that cannot be mistaken for a position, or for another part of a path.
+var plainName = regexp.MustCompile(`^[A-Za-z_][\w.-]{0,252}$`)
+
 // namesOf identifies the items of a list by name, so that a new item does not change the
-// paths of the others. If the names are not unique, it uses the positions.
-func namesOf(list []any) []string {
+// paths of the others. If the names are not plain and unique, it uses the positions.
+func namesOf(list []any) (_ []string, named bool) {
 	names, seen := make([]string, len(list)), map[string]bool{}
 	for i, v := range list {
 		m, _ := v.(map[string]any)
 		name, _ := m["name"].(string)
-		if name == "" || seen[name] {
+		if !plainName.MatchString(name) || seen[name] {
 			for k := range list {
 				names[k] = fmt.Sprint(k)
 			}
-			return names
+			return names, false
 		}
 		names[i], seen[name] = name, true
 	}
-	return names
+	return names, true
+}
+
+// Excerpt leaves out the equal lines at the beginning and the end of a long text, except for three on each side.
+func (c Change) Excerpt() Change {
+	if c.Before == nil || c.After == nil {
+		return c
+	}
+	const context = 3
+	was, is := strings.Split(*c.Before, "\n"), strings.Split(*c.After, "\n")
+	head, tail, shorter := 0, 0, min(len(was), len(is))
+	for head < shorter && was[head] == is[head] {
+		head++
+	}
+	for head+tail < shorter && was[len(was)-1-tail] == is[len(is)-1-tail] {
+		tail++
+	}
+	if head, tail = max(0, head-context), max(0, tail-context); head+tail == 0 {
+		return c
+	}
+	return Change{
+		Path:   fmt.Sprintf("%s, from line %d (%s unchanged and not shown)", c.Path, head+1, plural(head+tail, "line")),
+		Before: new(strings.Join(was[head:len(was)-tail], "\n")), After: new(strings.Join(is[head:len(is)-tail], "\n")),
+	}
 }

@@ -147,10 +147,11 @@ func printable(s string) string {
 	return strings.ReplaceAll(Reveal(s), "\n", `\n`)
 }
 
-// Hidden reports whether a character is invisible, or changes the direction of text.
+// Hidden reports whether a character is invisible, only looks like a space, or changes the direction of text.
 func Hidden(r rune) bool {
-	return unicode.IsControl(r) || r > unicode.MaxASCII &&
-		unicode.In(r, unicode.Cf, unicode.Zl, unicode.Zp, unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector)
+	const blankBraille = '\u2800'
+	return unicode.IsControl(r) || r == blankBraille || r > unicode.MaxASCII &&
+		unicode.In(r, unicode.Cf, unicode.Z, unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector)
 }
 
 // Reveal replaces hidden characters by their codes. It keeps line breaks.

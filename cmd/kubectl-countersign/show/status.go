@@ -142,6 +142,9 @@ func (w *World) colors() (all []Color) {
 			about += ", starts when " + string(c.Color) + " is no longer needed for a rollback"
 		}
 		candidate := w.color(RoleCandidate, c.Color, c.Digest, c.Sequence, c.Authors, about)
+		if d := w.Deployments[c.Color]; d != nil { // the color can still have Pods of an earlier candidate
+			candidate.Ready = new(max(0, d.Status.ReadyReplicas-(d.Status.Replicas-d.Status.UpdatedReplicas)))
+		}
 		if queued { // the Pods of its color run the previous revision
 			candidate.Ready, candidate.Replicas, candidate.Services = nil, nil, nil
 		}

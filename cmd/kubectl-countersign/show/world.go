@@ -29,6 +29,8 @@ type World struct {
 	CheckTemplates map[string]*v1alpha1.CheckTemplate
 	// PoliciesHidden is true if the user may not list ApprovalPolicies.
 	PoliciesHidden bool
+	// TooLarge is true if the ConfigMaps are missing because of their size.
+	TooLarge bool
 	// Records are earlier revisions by digest.
 	Records map[string]rollout.RevisionRecord
 	// Cluster is the ID of the cluster, or empty if it is unknown.

@@ -79,6 +79,7 @@ func (v *visit) pastSwitch(ctx context.Context) error {
 		Switch          auditedSwitch
 		From, FromImage string
 		Parts           []show.Part
+		Notes           []string
 	}{Row: v.row(&w.Release), Switch: all[i]}
 	if i+1 < len(all) {
 		page.From, page.FromImage = all[i+1].Digest, all[i+1].Image
@@ -86,6 +87,9 @@ func (v *visit) pastSwitch(ctx context.Context) error {
 	if err := v.session.Records(ctx, w, page.From, page.Switch.Digest); err != nil {
 		return err
 	}
-	page.Parts = show.Between(w, page.From, page.Switch.Digest)
+	if page.Parts = show.Between(w, page.From, page.Switch.Digest); !fits(w, page.Parts) {
+		return errTooLarge
+	}
+	page.Notes = w.Unread
 	return v.render(http.StatusOK, "switch", frame{Title: fmt.Sprintf("Switch %d of %s", page.Switch.Epoch, w.Release.Name), Page: page})
 }

@@ -10,8 +10,10 @@ import (
 	"iter"
 	"net/http"
 	"net/url"
+	"path"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -119,12 +121,22 @@ func (v *visit) row(rel *v1alpha1.Release) row {
 		Wrong: show.StatusOf(&show.World{Release: *rel}).Wrong,
 	}
 	if c, containers := st.Candidate, rel.Spec.Template.Spec.Containers; c != nil && len(containers) > 0 {
-		r.To, r.Authors, r.Since, r.Tested = show.Style{}.Image(containers[0].Image), c.Authors, c.StartTime.Time, c.TestTime != nil
+		r.To, r.Authors, r.Since, r.Tested = containers[0].Image, c.Authors, c.StartTime.Time, c.TestTime != nil
 		if len(st.History) > 0 {
-			r.From = show.Style{}.Image(st.History[0].Image)
+			r.From = st.History[0].Image
 		}
+		r.From, r.To = shorten(r.From, r.To)
 	}
 	return r
+}
+
+// shorten removes the registry of two images if it is the same, and the digest if a tag shows the change.
+func shorten(from, to string) (string, string) {
+	short := show.Style{}.Image
+	if from == "" || path.Dir(from) == path.Dir(to) && (short(from) != short(to) || strings.HasPrefix(from, to)) {
+		from, to = short(from), short(to)
+	}
+	return fmt.Sprintf("%.160s", from), fmt.Sprintf("%.160s", to)
 }
 
 type inboxPage struct {
@@ -168,7 +180,7 @@ func (v *visit) sortWaiting(ctx context.Context, page *inboxPage) error {
 			return err
 		}
 		r := v.row(rel)
-		if w.Release = *rel; digest.OfCandidate(rel) != "" {
+		if w.Release = *rel; digest.OfCandidate(rel) != "" || len(rel.Status.Reviews) > 0 {
 			key := fmt.Sprint(rel.Namespace, approval.RulesByRBAC(w.Applicable()))
 			if w.Person = rights[key]; w.Person == nil {
 				w.Person = new(*v.person)
@@ -177,12 +189,16 @@ func (v *visit) sortWaiting(ctx context.Context, page *inboxPage) error {
 					return err
 				}
 			}
-			r.Seat = show.BallotOf(w, v.Logins).Seat
+			ballot := show.BallotOf(w, v.Logins)
+			if r.Seat = ballot.Seat; len(ballot.Reviews) > 0 {
+				r.Seat = "review of an emergency"
+			}
 		}
 		switch {
 		case r.Seat != "":
 			page.Yours = append(page.Yours, r)
-		case r.Wrong || len(rel.Status.Reviews) > 0:
+		case r.Wrong || len(rel.Status.Reviews) > 0,
+			r.Phase == v1alpha1.PhasePreparing && strings.Contains(r.WaitingFor, ": "): // a problem of the Pods follows the colon
 			page.Stuck = append(page.Stuck, r)
 		default:
 			page.Moving = append(page.Moving, r)

@@ -4,11 +4,13 @@
 package web
 
 import (
+	"context"
 	"crypto/rand"
 	"crypto/subtle"
 	"fmt"
 	"net"
 	"net/http"
+	"time"
 
 	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
 )
@@ -33,4 +35,14 @@ func Local(s *session.Session, o Options, port int) (_ net.Listener, _ http.Hand
 		}
 		routes.ServeHTTP(w, r)
 	})), "http://" + host + base + "/", nil
+}
+
+// Serve serves the result of Local until ctx ends.
+func Serve(ctx context.Context, listener net.Listener, handler http.Handler) error {
+	server := &http.Server{Handler: handler, MaxHeaderBytes: HeaderBytes, ReadTimeout: 10 * time.Second}
+	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
+	if err := server.Serve(listener); ctx.Err() == nil {
+		return err
+	}
+	return nil
 }

@@ -30,10 +30,11 @@ type problem struct {
 func (p problem) Error() string { return p.Title }
 
 var (
-	errNoPage  = problem{status: http.StatusNotFound, Title: "This page does not exist", Advice: "Check the address, or start from the inbox."}
-	errForm    = problem{status: http.StatusBadRequest, Title: "The request is not valid", Advice: "If you wrote a long comment, shorten it."}
-	errBusy    = problem{status: http.StatusServiceUnavailable, Title: "The server is busy", Advice: "Try again in a minute."}
-	errNoLogin = problem{status: http.StatusUnauthorized, Title: "Your login has expired", Advice: "Sign in again to continue."}
+	errNoPage   = problem{status: http.StatusNotFound, Title: "This page does not exist", Advice: "Check the address, or start from the inbox."}
+	errForm     = problem{status: http.StatusBadRequest, Title: "The request is not valid", Advice: "If you wrote a long comment, shorten it."}
+	errTooLarge = problem{status: http.StatusUnprocessableEntity, Title: "This page is too large", Advice: "For a list, add ?namespace=NAME to the address. Otherwise, use kubectl countersign."}
+	errBusy     = problem{status: http.StatusServiceUnavailable, Title: "The server is busy", Advice: "Try again in a minute."}
+	errNoLogin  = problem{status: http.StatusUnauthorized, Title: "Your login has expired", Advice: "Sign in again to continue."}
 )
 
 // fail shows the page for an error.

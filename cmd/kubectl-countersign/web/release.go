@@ -30,7 +30,7 @@ type releasePage struct {
 	Votes   show.Explanation
 	Diff    show.Diff
 	Ballot  show.Ballot
-	// Digest is that of the candidate, or else of the active revision. So a promotion does not change it.
+	// Digest is that of the candidate, or else of the active revision.
 	Digest string
 	// Checks are the results for Digest.
 	Checks []v1alpha1.CheckStatus
@@ -70,9 +70,10 @@ func (v *visit) showRelease(w *show.World, refusal, comment string) error {
 		Row: v.row(rel), Release: rel, Status: show.StatusOf(w), Votes: show.ExplanationOf(w), Diff: show.DiffOf(w),
 		Ballot: show.BallotOf(w, v.Logins), Digest: telemetry.Digest(&rel.Status), Refusal: refusal, Comment: comment,
 	}
-	if page.Diff.Digest.Differs() && page.Ballot.Seat != "" {
-		page.Ballot.Seat, page.Ballot.Why = "", mismatch
+	if why := unreviewable(w, &page.Diff); why != "" && page.Ballot.Seat != "" {
+		page.Ballot.Seat, page.Ballot.Why = "", why
 	}
+	page.Votes.Next = slices.DeleteFunc(page.Votes.Next, func(c show.Command) bool { return !onlyWithKubectl.MatchString(c.Line) })
 	page.Checks = slices.DeleteFunc(slices.Clone(rel.Status.Checks), func(c v1alpha1.CheckStatus) bool { return c.Digest != page.Digest })
 	// Votes on earlier revisions stay on the Release as a record.
 	page.Votes.Votes = slices.DeleteFunc(page.Votes.Votes, func(vote show.Vote) bool { return !show.OnCandidate(rel, vote.Slot) })
@@ -88,7 +89,21 @@ func (v *visit) showRelease(w *show.World, refusal, comment string) error {
 	return v.render(http.StatusOK, "release", frame{Title: rel.Name, Refresh: v.link(rel), Page: page})
 }
 
-const mismatch = "The objects in the cluster do not match the digest, so you cannot approve this candidate"
+// onlyWithKubectl matches the commands for which the page has no button.
+var onlyWithKubectl = regexp.MustCompile(`^kubectl countersign (rollback|history|retry|resume|break-glass|doctor) `)
+
+// unreviewable says why the page cannot show what an approval would cover, or is empty. It removes changes that do not fit.
+func unreviewable(w *show.World, diff *show.Diff) string {
+	switch {
+	case !fits(w, diff.Parts):
+		why := "The changes are too large for this page. Review and approve them with kubectl countersign"
+		diff.Parts = []show.Part{{Name: "Not shown", Says: []string{why}}}
+		return why
+	case diff.Digest.Differs():
+		return "The objects in the cluster do not match the digest, so you cannot approve this candidate"
+	}
+	return ""
+}
 
 // comment returns the comment of the form in one line, and without invisible characters.
 func (v *visit) comment() string {
@@ -112,11 +127,13 @@ func (v *visit) vote(ctx context.Context) error {
 	if why := v.outdated(w, do); why != "" {
 		return v.showRelease(w, why, v.comment())
 	}
-	switch current := w.Release.Status.Candidate.Digest; do {
+	switch seen := v.r.PostFormValue("digest"); do {
+	case "confirm":
+		err = v.session.Review(ctx, &w.Release, v.person.User, seen)
 	case "approve":
-		_, err = v.session.Vote(ctx, w, current, v.comment())
+		_, err = v.session.Vote(ctx, w, seen, v.comment())
 	case "reject":
-		_, err = v.session.Vote(ctx, w, v1alpha1.RejectPrefix+current, v.comment())
+		_, err = v.session.Vote(ctx, w, v1alpha1.RejectPrefix+seen, v.comment())
 	case "withdraw":
 		if own := show.BallotOf(w, v.Logins).Own; own != nil {
 			err = v.session.Annotate(ctx, &w.Release, map[string]any{v1alpha1.VotePrefix + own.Slot: nil})
@@ -145,6 +162,8 @@ func (v *visit) outdated(w *show.World, do string) string {
 	diff, seen := show.DiffOf(w), v.r.PostFormValue("digest")
 	_, closed := session.Votable(&w.Release)
 	switch {
+	case do == "confirm": // admission accepts only the digest of a pending review
+		return ""
 	case seen != "" && seen == diff.Active:
 		return "This revision was promoted while you were reading. To undo that, ask the team for a rollback."
 	case diff.Halted != "" && do != "withdraw":
@@ -155,10 +174,10 @@ func (v *visit) outdated(w *show.World, do string) string {
 		return ""
 	case v.r.PostFormValue("active") != diff.Active:
 		return "The active revision changed while you were reading. Review the changes again."
-	case diff.Digest.Differs():
-		return mismatch + "."
+	case show.BallotOf(w, v.Logins).Rejected():
+		return "You have rejected this candidate meanwhile."
 	}
-	return ""
+	return unreviewable(w, &diff)
 }
 
 // awaitCount waits briefly, so that the next page shows the result of the vote.

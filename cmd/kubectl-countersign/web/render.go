@@ -15,6 +15,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
+	"github.com/countersign/countersign/controllers/caches"
 )
 
 // frame is the data of templates/frame.html, which surrounds each page.
@@ -22,6 +23,8 @@ type frame struct {
 	Title, Base, Cluster, User string
 	// Refresh is the address from which live.js updates the page, or empty.
 	Refresh string
+	// Stopped is true if the operator does not run.
+	Stopped bool
 	// Page is the data of the page's own template.
 	Page any
 }
@@ -52,10 +55,10 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 
 // render writes a page. It filters the finished HTML, so that no template can forget to reveal hidden characters.
 func (v *visit) render(status int, name string, f frame) error {
-	if f.Base, f.Cluster = v.base, v.Cluster; v.person != nil {
+	if f.Base, f.Cluster, f.Stopped = v.base, v.Cluster, v.stopped; v.person != nil {
 		f.User = v.person.User
 	}
-	var html strings.Builder
+	var html limited
 	if err := templates()[name].Execute(&html, f); err != nil {
 		return fmt.Errorf("write page %s: %w", name, err)
 	}
@@ -63,6 +66,28 @@ func (v *visit) render(status int, name string, f frame) error {
 	v.w.WriteHeader(status)
 	_, _ = io.WriteString(v.w, show.Reveal(html.String())) // the browser may have left
 	return nil
+}
+
+// limited collects up to pageBytes.
+type limited struct{ strings.Builder }
+
+func (l *limited) Write(p []byte) (int, error) {
+	if l.Len()+len(p) > pageBytes {
+		return 0, errTooLarge
+	}
+	return l.Builder.Write(p)
+}
+
+// fits shortens long texts to their changed lines. It reports whether a page can show all changes.
+func fits(w *show.World, parts []show.Part) bool {
+	size := 0
+	for _, part := range parts {
+		for i, c := range part.Changes {
+			part.Changes[i] = c.Excerpt()
+		}
+		size += caches.Footprint(part)
+	}
+	return size <= changeBytes && !w.TooLarge
 }
 
 // link returns the path of a Release's page.

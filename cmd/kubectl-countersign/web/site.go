@@ -14,7 +14,6 @@ package web
 import (
 	"context"
 	"embed"
-	"net"
 	"net/http"
 	"time"
 
@@ -29,6 +28,10 @@ const (
 	pageTimeout = 20 * time.Second
 	// formBytes is the size limit of a form.
 	formBytes = 16 << 10
+	// HeaderBytes is the size limit of the headers of a request, which contain the cookies.
+	HeaderBytes = 32 << 10
+	// Authors decide how large a Release is. So these limit the ConfigMaps that a page reads, the changes that it shows, and its HTML.
+	configBytes, changeBytes, pageBytes = 4 << 20, 256 << 10, 4 << 20
 )
 
 // Options are the same for Local and Hosted.
@@ -62,6 +65,8 @@ type visit struct {
 	r       *http.Request
 	session *session.Session
 	person  *show.Person
+	// stopped is true if the operator does not run.
+	stopped bool
 }
 
 //go:embed static templates
@@ -116,15 +121,14 @@ func (v *visit) signedIn(ctx context.Context, page func(*visit, context.Context)
 		return err
 	}
 	v.session = s.In(v.r.PathValue("namespace"))
+	v.session.ConfigBytes = configBytes
 	if v.person, err = s.WhoAmI(ctx); err != nil {
 		return err
 	}
-	done, err := v.turns.take(ctx, v.person.User)
-	if err != nil {
-		return errBusy
-	}
-	defer done()
-	return page(v, ctx)
+	return v.turns.do(ctx, v.person.User, func() error {
+		v.stopped = s.OperatorStopped(ctx, v.SystemNamespace)
+		return page(v, ctx)
+	})
 }
 
 // protect refuses requests that another site has forged, and limits what a browser does with each answer.
@@ -144,22 +148,4 @@ func protect(next http.Handler) http.Handler {
 		}
 		next.ServeHTTP(w, r)
 	})
-}
-
-// Serve answers requests until ctx ends. Requests in progress can finish.
-func Serve(ctx context.Context, listener net.Listener, handler http.Handler) error {
-	server := &http.Server{
-		Handler: handler, MaxHeaderBytes: 32 << 10,
-		ReadTimeout: 10 * time.Second, WriteTimeout: 2 * pageTimeout, IdleTimeout: 2 * time.Minute,
-	}
-	failed := make(chan error, 1)
-	go func() { failed <- server.Serve(listener) }()
-	select {
-	case err := <-failed:
-		return err
-	case <-ctx.Done():
-	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), pageTimeout)
-	defer cancel()
-	return server.Shutdown(ctx)
 }

@@ -4,53 +4,59 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"sync"
 )
 
-// pagesAtOnce limits the memory of a process, because a page can read many large Releases.
-const pagesAtOnce = 6
+const (
+	// pagesAtOnce limits the memory of a process, because a page can read many large Releases.
+	pagesAtOnce = 6
+	// requestsOfPerson limits the connections that one person can keep busy.
+	requestsOfPerson = 8
+)
 
-// turns serves one request of each person at a time. So a person who sends many requests delays only their own pages.
+// turns serves one request of each person at a time. So a person who sends many delays only their own pages.
 type turns struct {
-	mu sync.Mutex
-	// busy has the people whose pages are in progress. freed is closed when one of them is done.
-	busy  map[string]bool
-	freed chan struct{}
+	mu     sync.Mutex
+	pages  chan struct{}
+	people map[string]*queue
 }
 
-// take waits for a place. done frees it.
-func (t *turns) take(ctx context.Context, user string) (done func(), err error) {
-	for {
-		freed, taken := t.try(user)
-		if taken {
-			return func() { t.free(user) }, nil
-		}
+// queue has the requests of one person.
+type queue struct {
+	length int
+	first  chan struct{}
+}
+
+// do calls page when it is the turn of the request.
+func (t *turns) do(ctx context.Context, user string, page func() error) error {
+	q, length := t.count(user, +1)
+	defer t.count(user, -1)
+	if length > requestsOfPerson {
+		return errBusy
+	}
+	for _, places := range []chan struct{}{q.first, t.pages} {
 		select {
-		case <-freed:
+		case places <- struct{}{}:
+			defer func() { <-places }()
 		case <-ctx.Done():
-			return nil, ctx.Err()
+			return errBusy
 		}
 	}
+	return page()
 }
 
-func (t *turns) try(user string) (freed <-chan struct{}, taken bool) {
+func (t *turns) count(user string, change int) (_ *queue, length int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.busy == nil {
-		t.busy, t.freed = map[string]bool{}, make(chan struct{})
+	if t.people == nil {
+		t.people, t.pages = map[string]*queue{}, make(chan struct{}, pagesAtOnce)
 	}
-	if t.busy[user] || len(t.busy) == pagesAtOnce {
-		return t.freed, false
+	q := cmp.Or(t.people[user], &queue{first: make(chan struct{}, 1)})
+	t.people[user] = q
+	if q.length += change; q.length == 0 {
+		delete(t.people, user)
 	}
-	t.busy[user] = true
-	return nil, true
-}
-
-func (t *turns) free(user string) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	delete(t.busy, user)
-	close(t.freed)
-	t.freed = make(chan struct{})
+	return q, q.length
 }

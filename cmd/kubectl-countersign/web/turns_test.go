@@ -4,30 +4,37 @@
 package web
 
 import (
-	"context"
 	"fmt"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 )
 
 func TestTurns(t *testing.T) {
-	var all turns
-	ended, cancel := context.WithCancel(t.Context())
-	cancel()
-	var last func()
-	for i := range pagesAtOnce {
-		var err error
-		if last, err = all.take(ended, fmt.Sprint(i)); err != nil {
-			t.Fatalf("person %d waits for others", i)
+	synctest.Test(t, func(t *testing.T) {
+		var all turns
+		var served, refused atomic.Int32
+		finish := make(chan error)
+		request := func(user string) {
+			if all.do(t.Context(), user, func() error { served.Add(1); return <-finish }) != nil {
+				refused.Add(1)
+			}
 		}
-		if _, err := all.take(ended, fmt.Sprint(i)); err == nil {
-			t.Fatal("one person has two places")
+		want := func(n int32) {
+			t.Helper()
+			if synctest.Wait(); served.Load() != n || refused.Load() != 20-requestsOfPerson {
+				t.Errorf("%d served and %d refused, want %d served", served.Load(), refused.Load(), n)
+			}
 		}
-	}
-	if _, err := all.take(ended, "late"); err == nil {
-		t.Fatal("there is no limit")
-	}
-	go last()
-	if _, err := all.take(t.Context(), "late"); err != nil {
-		t.Fatal(err)
-	}
+		for range 20 {
+			go request("mallory")
+		}
+		want(1)
+		for i := range 10 {
+			go request(fmt.Sprint(i))
+		}
+		want(pagesAtOnce)
+		close(finish)
+		want(requestsOfPerson + 10)
+	})
 }

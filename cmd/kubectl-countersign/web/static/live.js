@@ -4,20 +4,23 @@ const from = document.currentScript.dataset.from;
 const main = document.querySelector("main");
 const notice = document.getElementById("live");
 let shown = main.innerHTML;
-let offered; // what the page has offered for a vote
+const read = {}; // the first value of each subject
 
 const say = (text) => { if (notice.textContent !== text) notice.textContent = text; };
-const digest = (page) => page.querySelector("h1").dataset.digest;
-const active = (page) => page.querySelector("[name=active]")?.value;
+const subjects = (page) => Object.entries({
+  changes: page.querySelector("#changes")?.innerHTML,
+  digest: page.querySelector("#vote [name=digest]")?.value,
+  review: page.querySelector("[value=confirm]")?.form.digest.value,
+}).filter(([, value]) => value);
 
 async function refresh() {
   const response = await fetch(from, { redirect: "manual" }).catch(() => null);
   if (!response?.ok) return say("This page may be outdated. Reload it to see why.");
   const next = new DOMParser().parseFromString(await response.text(), "text/html").querySelector("main");
 
-  // Never put other changes behind a button that the person is about to press.
-  if (active(main) !== undefined) offered ??= { digest: digest(main), active: active(main) };
-  if (offered && (digest(next) !== offered.digest || (active(next) ?? offered.active) !== offered.active)) {
+  // Never replace changes that the person may have read, because they could approve the new ones unseen.
+  for (const [name, value] of subjects(main)) read[name] ??= value;
+  if (subjects(next).some(([name, value]) => value !== (read[name] ?? value))) {
     return say("The release changed while you were reading. Reload the page to review it again.");
   }
   if (next.innerHTML === shown) return say("");
