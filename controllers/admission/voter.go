@@ -109,6 +109,9 @@ func orPlaceholder(digest string) string {
 //guard:i6
 func (r *review) checkDigest(slot, value string) (approval.Decision, string, error) {
 	current := r.candidate()
+	if strings.HasPrefix(value, v1alpha1.RejectPrefix) {
+		current = digest.Rejectable(r.was)
+	}
 	if current == "" {
 		return "", "", refuse("NoCandidate", "You cannot vote on Release %s yet, because its current spec has no digest.\nWait until it has one: %s", r.now.Name, r.wide())
 	}

@@ -130,6 +130,15 @@ func OfCandidate(rel *v1alpha1.Release) string {
 	return c.Digest
 }
 
+// Rejectable returns the digest that people can reject, or an empty string. Unlike OfCandidate, it ignores the
+// spec. Otherwise an author could keep vetoes out with a faulty spec, and restore the candidate later.
+func Rejectable(rel *v1alpha1.Release) string {
+	if c := rel.Status.Candidate; c != nil {
+		return c.Digest
+	}
+	return ""
+}
+
 // ContentRevision returns a hash of a revision, which is a spec with the data of its ConfigMaps and
 // Secrets. It includes the UID of the Release. After a Release is deleted, its Pods may still run,
 // and anybody can change them. A new Release with the same name must not use them.

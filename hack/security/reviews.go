@@ -57,4 +57,6 @@ var attempts = []attempt{
 	{"author", "names the Service of another Release in the spec", "the promotions of the other Release continue"},
 	{"developer", "creates a HorizontalPodAutoscaler with `maxReplicas: 1` for the Deployment of a color", "refused"},
 	{"author", "changes the ports of an active Service, so that the web page shows no change", "refused"},
+	{"author", "replaces the copy of a ConfigMap of an earlier revision, so that the audit page shows other changes", "refused"},
+	{"approver", "withdraws a vote after the promotion", "the audit page still names the approver"},
 }

@@ -31,6 +31,9 @@ func serverRows() []row {
 		{number: 231, attacker: "author", attack: "hides a new order of variables from the diff with a variable named 0, or a command with a no-break space",
 			refused: "only plain names identify the items of a list, and the diff reveals unusual spaces", defense: "cmd/kubectl-countersign/show"},
 		{number: 232, attacker: "author", attack: "proposes a change whose page takes more memory than the server has",
-			refused: "each page has limits for what it reads and writes. People can only reject a larger change there", defense: "cmd/kubectl-countersign/web"},
+			refused: "each page has limits for what it reads and writes. People can only reject a larger change there", defense: "cmd/kubectl-countersign/web",
+			residual: "many large Releases slow down the lists of the whole cluster: docs/web.md"},
+		{number: 233, attacker: "author", attack: "applies a faulty spec so that nobody can veto the candidate, and restores the candidate with its approvals later",
+			refused: "people can reject a digest as long as the status has it", defense: "controllers/admission; controllers/digest"},
 	}
 }

@@ -154,7 +154,19 @@ func TestVotes(t *testing.T) {
 		digest := s.candidate()
 		bob.send("POST", s.path, "do=reject&digest="+digest)
 		bob.send("POST", s.path, "do=approve&digest="+digest).has("You have rejected")
+		bob.send("POST", s.path, "do=withdraw&own=approve&digest="+digest).has("You have rejected")
 		s.wantVote(v1alpha1.RejectPrefix + digest)
+	})
+	t.Run("sec/233 a faulty spec does not keep a veto out", func(t *testing.T) {
+		bob.TB, s.TB = t, t
+		s.update("v5", corev1.EnvVar{Name: "A"})
+		digest := s.candidate()
+		missing := &corev1.ConfigMapKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: "missing"}, Key: "a"}
+		s.update("v5", corev1.EnvVar{Name: "A", ValueFrom: &corev1.EnvVarSource{ConfigMapKeyRef: missing}})
+		bob.get(s.path).has(`id="reject"`, `!id="approve"`)
+		bob.send("POST", s.path, "do=reject&digest="+digest)
+		s.update("v5", corev1.EnvVar{Name: "A"})
+		s.phase(v1alpha1.PhaseHalted)
 	})
 	t.Run("the Release is gone", func(t *testing.T) {
 		bob.TB = t
@@ -292,6 +304,7 @@ func TestApproverOfOneNamespace(t *testing.T) {
 	a.signIn("carol", "/").has("1 release waits for you", "only these namespaces: narrow.")
 	a.get(s.path).has("narrow/qa</b> needs 1 more", "Digest verified", "<del>countersign.local/demoapp:v1</del>")
 	a.get(s.path + "/1").has("<ins>countersign.local/demoapp:v1</ins>")
+	a.get(s.path + "/9").has("This page does not exist")
 	a.get("/calendar").has("you cannot see their windows", "!Open now")
 	a.get("/audit").has("cannot verify them again", "!receipt verified")
 	a.get("/default/shop").has("You do not have access")

@@ -42,7 +42,7 @@ func (p *plugin) examine(ctx context.Context, s *session.Session, d decision, na
 	if err != nil {
 		return nil, "", err
 	}
-	current, err := session.Votable(&w.Release)
+	current, err := session.Votable(&w.Release, d == reject)
 	if err != nil {
 		return nil, "", err
 	}
@@ -64,7 +64,7 @@ func (p *plugin) examine(ctx context.Context, s *session.Session, d decision, na
 			return nil, "", err
 		}
 		// The candidate can change while the user reads.
-		if w.Release, err = unchanged(ctx, s, name, current); err != nil {
+		if w.Release, err = unchanged(ctx, s, d, name, current); err != nil {
 			return nil, "", err
 		}
 	}
@@ -108,12 +108,12 @@ func (p *plugin) confirm(d decision, rel *v1alpha1.Release, digest string) error
 }
 
 // unchanged returns the Release if its candidate is still the one that the user saw.
-func unchanged(ctx context.Context, s *session.Session, name, digest string) (v1alpha1.Release, error) {
+func unchanged(ctx context.Context, s *session.Session, d decision, name, digest string) (v1alpha1.Release, error) {
 	rel, err := s.Release(ctx, name)
 	if err != nil {
 		return v1alpha1.Release{}, err
 	}
-	current, err := session.Votable(rel)
+	current, err := session.Votable(rel, d == reject)
 	if err != nil {
 		return *rel, fmt.Errorf("the candidate changed, so the plugin did not vote: %w", err)
 	}

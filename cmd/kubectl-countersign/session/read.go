@@ -203,7 +203,7 @@ func (s *Session) configMaps(ctx context.Context, w *show.World, copies []v1alph
 }
 
 // releasesAtOnce limits the memory for one request of Releases.
-const releasesAtOnce = 64
+const releasesAtOnce = 32
 
 // Releases yields the Releases that match a field selector, without the one of the self-test. An error ends the sequence.
 func (s *Session) Releases(ctx context.Context, selector fields.Selector) iter.Seq2[*v1alpha1.Release, error] {

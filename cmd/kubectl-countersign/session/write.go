@@ -55,7 +55,7 @@ func expired(rel *v1alpha1.Release, slot, value string) bool {
 }
 
 // Votable returns the digest of the candidate, or an error if nobody can vote on it now.
-func Votable(rel *v1alpha1.Release) (string, error) {
+func Votable(rel *v1alpha1.Release, rejects bool) (string, error) {
 	c := rel.Status.Candidate
 	switch {
 	case c == nil && rel.Status.Previous != nil && rel.Status.ObservedGeneration == rel.Generation &&
@@ -66,7 +66,7 @@ func Votable(rel *v1alpha1.Release) (string, error) {
 		return "", fmt.Errorf("Release %s has no candidate to vote on\nSee its state: %s", rel.Name, show.Line(rel, "status"))
 	case c.Halted != nil:
 		return "", fmt.Errorf("the candidate of Release %s is halted (%s), so nobody can vote on it\nSee the next steps: %s", rel.Name, c.Halted.Reason, show.Line(rel, "status"))
-	case digest.OfCandidate(rel) == "":
+	case digest.Rejectable(rel) == "" || !rejects && digest.OfCandidate(rel) == "":
 		return "", fmt.Errorf("the candidate of Release %s has no digest yet\nWait for the digest: %s", rel.Name, show.Line(rel, "status", "--watch"))
 	}
 	return c.Digest, nil

@@ -5,6 +5,7 @@ package show
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/countersign/countersign/controllers/approval"
 	"github.com/countersign/countersign/controllers/digest"
 	"github.com/countersign/countersign/controllers/logins"
+	"github.com/countersign/countersign/controllers/receipt"
 )
 
 // Ballot says what a vote of the user would do.
@@ -27,9 +29,11 @@ type Ballot struct {
 	Effect string
 	// Reviews are the uses of break-glass that the user can review.
 	Reviews []v1alpha1.PendingReview
+	// Expires is when the approvals expire, if that is before the next change window.
+	Expires time.Time
 	// Veto is true if a rejection by the user would stop the candidate.
 	Veto bool
-	// Own is the vote of the user on this candidate, or nil. It has no Why until the operator has seen it.
+	// Own is the vote of the user on this candidate, or nil.
 	Own *Vote
 }
 
@@ -42,8 +46,12 @@ func BallotOf(w *World, accepted logins.Proofs) (b Ballot) {
 	if b.Reviews = w.reviewable(accepted); c == nil {
 		return b
 	}
-	b.Own = w.ownVote()
-	if b.Open = c.Halted == nil && digest.OfCandidate(&w.Release) != ""; !b.Open {
+	for _, v := range CandidateVotes(&w.Release) {
+		if v.User == who.User {
+			b.Own = &v
+		}
+	}
+	if b.Open = c.Halted == nil && digest.Rejectable(&w.Release) != ""; !b.Open {
 		if b.Why = "You can vote when the candidate has started"; c.Halted != nil {
 			b.Why = "The candidate is halted, so nobody can vote on it"
 		}
@@ -56,12 +64,17 @@ func BallotOf(w *World, accepted logins.Proofs) (b Ballot) {
 	you, now := w.you(policies), approval.Evaluate(policies, w.subject(), provenVotes(&w.Release), w.Now)
 	approved, vote := w.supposing(policies, approval.Approve)
 	_, rejection := w.supposing(policies, approval.Reject)
+	if now.ExpireEarly() {
+		b.Expires = now.ValidUntil
+	}
 	b.Veto = rejection.Counted && !who.ReadOnly && !b.Rejected()
 	switch {
 	case b.Rejected():
 		b.Why = "You rejected this candidate. Withdraw your vote before you approve it"
 	case slices.Contains(c.Authors, who.User):
 		b.Why = "You changed this release, so you cannot approve it"
+	case digest.OfCandidate(&w.Release) == "":
+		b.Why = "The author has changed the release again, so nobody can approve this candidate at the moment"
 	case !you.MayApprove:
 		b.Why = "You cannot approve it: " + you.Why
 	case len(now.Vetoes) > 0:
@@ -87,6 +100,8 @@ func (w *World) effect(v approval.Verdict, validFor time.Duration) string {
 		return "Your approval would expire before the next change window. Approve after " + clock(opens.Add(-validFor))
 	case !v.QuorumMet:
 		return "After yours, the release needs " + plural(v.Total-v.Filled, "more approval")
+	case len(w.status().Reviews) > 0:
+		return "Yours is the last approval. The traffic switches after the review of an earlier emergency"
 	case closed != "":
 		return "Yours is the last approval. The traffic switches in the next change window"
 	}
@@ -105,26 +120,26 @@ func (w *World) reviewable(accepted logins.Proofs) []v1alpha1.PendingReview {
 	})
 }
 
-// OnCandidate reports whether the vote in a slot is for the current candidate.
-func OnCandidate(rel *v1alpha1.Release, slot string) bool {
-	_, voted, err := approval.ParseVote(rel.Annotations[v1alpha1.VotePrefix+slot])
-	return err == nil && rel.Status.Candidate != nil && voted == rel.Status.Candidate.Digest
-}
-
-// ownVote begins with the annotations, so that people can see and withdraw a vote while the operator is stopped.
-func (w *World) ownVote() *Vote {
-	slot, owns := Owned(&w.Release, w.Person.User, v1alpha1.ReceiptPrefix)
-	if !owns || !OnCandidate(&w.Release, slot) {
-		return nil
-	}
-	decision, _, _ := approval.ParseVote(w.Release.Annotations[v1alpha1.VotePrefix+slot])
-	own := v1alpha1.VoteStatus{Slot: slot, Decision: string(decision)}
-	for _, v := range w.status().Votes {
-		if v.Slot == slot && v.Decision == own.Decision && (v.Counted || v.Time == nil || !v.Time.Before(&w.status().Candidate.StartTime)) {
-			own = v
+// CandidateVotes returns the votes on the current candidate. It begins with the annotations, so that people can
+// see and withdraw a vote while the operator is stopped. A vote has no Why until the operator has seen it.
+func CandidateVotes(rel *v1alpha1.Release) (all []Vote) {
+	c := rel.Status.Candidate
+	for _, key := range slices.Sorted(maps.Keys(rel.Annotations)) {
+		slot, isVote := strings.CutPrefix(key, v1alpha1.VotePrefix)
+		decision, voted, err := approval.ParseVote(rel.Annotations[key])
+		if !isVote || err != nil || c == nil || voted != c.Digest {
+			continue
 		}
+		vote := v1alpha1.VoteStatus{Slot: slot, Decision: string(decision)}
+		for _, v := range rel.Status.Votes {
+			if v.Slot == slot && v.Decision == vote.Decision && (v.Counted || !v.Time.Before(&c.StartTime)) {
+				vote = v
+			}
+		}
+		vote.User, _ = receipt.Owner(rel.Annotations[v1alpha1.ReceiptPrefix+slot])
+		all = append(all, Vote{vote, rel.Annotations[v1alpha1.CommentPrefix+slot]})
 	}
-	return &Vote{own, w.Release.Annotations[v1alpha1.CommentPrefix+slot]}
+	return all
 }
 
 // supposing evaluates the votes as if the user voted now, and also returns that vote.

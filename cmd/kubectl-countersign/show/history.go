@@ -117,8 +117,8 @@ func Between(w *World, from, to string) []Part {
 	return []Part{
 		{Name: "Pod template", Changes: changes("", template, original(unpinned(b.Template, b.Content.Images, a.Content.Images), b.Content.Config))},
 		{Name: "Services", Changes: append(changes("services", a.Content.Services, b.Content.Services),
-			changes("ports", a.Content.PortHashes, b.Content.PortHashes)...)},
-		{Name: "Checks", Changes: append(changes("beforeSwitch", a.Content.CheckHashes, b.Content.CheckHashes),
+			changes("hash of ports", a.Content.PortHashes, b.Content.PortHashes)...)},
+		{Name: "Checks", Changes: append(changes("hash of beforeSwitch", a.Content.CheckHashes, b.Content.CheckHashes),
 			changes("afterSwitch", a.Content.AfterSwitch, b.Content.AfterSwitch)...)},
 		w.configChanges(a.Content.Config, b.Content.Config),
 		{Name: "Parameters", Changes: changes("", settings, parametersOf(b.Content))},

@@ -75,11 +75,11 @@ func (v *visit) pastSwitch(ctx context.Context) error {
 		return errNoPage
 	}
 	page := struct {
-		Row             row
-		Switch          auditedSwitch
-		From, FromImage string
-		Parts           []show.Part
-		Notes           []string
+		Row                       row
+		Switch                    auditedSwitch
+		From, FromImage, Rollback string
+		Parts                     []show.Part
+		Notes                     []string
 	}{Row: v.row(&w.Release), Switch: all[i]}
 	if i+1 < len(all) {
 		page.From, page.FromImage = all[i+1].Digest, all[i+1].Image
@@ -91,5 +91,10 @@ func (v *visit) pastSwitch(ctx context.Context) error {
 		return errTooLarge
 	}
 	page.Notes = w.Unread
+	for _, kept := range show.HistoryOf(w).Revisions {
+		if kept.Digest == page.Switch.Digest {
+			page.Rollback = kept.Command
+		}
+	}
 	return v.render(http.StatusOK, "switch", frame{Title: fmt.Sprintf("Switch %d of %s", page.Switch.Epoch, w.Release.Name), Page: page})
 }

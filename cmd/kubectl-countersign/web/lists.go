@@ -194,11 +194,11 @@ func (v *visit) sortWaiting(ctx context.Context, page *inboxPage) error {
 				r.Seat = "review of an emergency"
 			}
 		}
+		failing := r.Phase == v1alpha1.PhasePreparing && strings.Contains(r.WaitingFor, ": ") // a problem of the Pods follows the colon
 		switch {
-		case r.Seat != "":
+		case r.Seat != "" && !failing:
 			page.Yours = append(page.Yours, r)
-		case r.Wrong || len(rel.Status.Reviews) > 0,
-			r.Phase == v1alpha1.PhasePreparing && strings.Contains(r.WaitingFor, ": "): // a problem of the Pods follows the colon
+		case r.Wrong || failing || len(rel.Status.Reviews) > 0:
 			page.Stuck = append(page.Stuck, r)
 		default:
 			page.Moving = append(page.Moving, r)

@@ -15,6 +15,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
+	"github.com/countersign/countersign/controllers/approval"
 	"github.com/countersign/countersign/controllers/telemetry"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -75,8 +76,7 @@ func (v *visit) showRelease(w *show.World, refusal, comment string) error {
 	}
 	page.Votes.Next = slices.DeleteFunc(page.Votes.Next, func(c show.Command) bool { return !onlyWithKubectl.MatchString(c.Line) })
 	page.Checks = slices.DeleteFunc(slices.Clone(rel.Status.Checks), func(c v1alpha1.CheckStatus) bool { return c.Digest != page.Digest })
-	// Votes on earlier revisions stay on the Release as a record.
-	page.Votes.Votes = slices.DeleteFunc(page.Votes.Votes, func(vote show.Vote) bool { return !show.OnCandidate(rel, vote.Slot) })
+	page.Votes.Votes = show.CandidateVotes(rel)
 	if a := rel.Status.Active; a != nil && rel.Status.Candidate == nil {
 		page.Promoted = slices.Contains(a.Approvers, v.person.User)
 	}
@@ -160,7 +160,7 @@ var admissionPrefix = regexp.MustCompile(`^.*? denied (the )?request: `)
 // outdated says how the Release differs from the page with the form. It is empty if both are the same.
 func (v *visit) outdated(w *show.World, do string) string {
 	diff, seen := show.DiffOf(w), v.r.PostFormValue("digest")
-	_, closed := session.Votable(&w.Release)
+	_, closed := session.Votable(&w.Release, do == "reject")
 	switch {
 	case do == "confirm": // admission accepts only the digest of a pending review
 		return ""
@@ -170,12 +170,12 @@ func (v *visit) outdated(w *show.World, do string) string {
 		return "The candidate was halted while you were reading."
 	case seen == "" || seen != diff.Candidate || closed != nil && do != "withdraw":
 		return "The candidate changed while you were reading. Review it again."
+	case do != "reject" && show.BallotOf(w, v.Logins).Rejected() && v.r.PostFormValue("own") != string(approval.Reject):
+		return "You have rejected this candidate meanwhile."
 	case do != "approve":
 		return ""
 	case v.r.PostFormValue("active") != diff.Active:
 		return "The active revision changed while you were reading. Review the changes again."
-	case show.BallotOf(w, v.Logins).Rejected():
-		return "You have rejected this candidate meanwhile."
 	}
 	return unreviewable(w, &diff)
 }

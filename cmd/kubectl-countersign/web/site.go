@@ -26,6 +26,8 @@ import (
 const (
 	// pageTimeout is the time limit for all requests of one page to the API server.
 	pageTimeout = 20 * time.Second
+	// formTimeout is short, because a slow form keeps one of few connections busy.
+	formTimeout = 2 * time.Second
 	// formBytes is the size limit of a form.
 	formBytes = 16 << 10
 	// HeaderBytes is the size limit of the headers of a request, which contain the cookies.
@@ -99,6 +101,9 @@ func (s *site) public(page func(*visit, context.Context) error) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithTimeout(r.Context(), pageTimeout)
 		defer cancel()
+		if r.ContentLength != 0 {
+			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(formTimeout)) // the server has a longer one, too
+		}
 		r.Body = http.MaxBytesReader(w, r.Body, formBytes)
 		v := &visit{site: s, w: w, r: r}
 		if r.ParseForm() != nil {
