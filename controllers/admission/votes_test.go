@@ -67,7 +67,7 @@ func TestCastVotes(t *testing.T) {
 		"Scaled": {reason: "sec/156: constant scaling does not keep people from voting", was: stored(t, func(rel *v1alpha1.Release) { rel.Generation++ }, scaled), change: set(vote+"bob", candidate),
 			check: counts("bob=" + qa + " approve")},
 		"RejectEarlierSpec": {reason: "sec/233: another spec does not keep people from rejecting", was: stored(t, image("shop:2")), change: set(vote+"bob", reject),
-			check: counts("bob=" + qa + " reject"), warns: "no veto"},
+			check: counts("bob=" + qa + " reject"), warns: "Your vote is recorded"},
 		"EarlierSpec": {reason: "sec/30: the candidate is from an earlier spec", was: stored(t, image("shop:2")), change: set(vote+"bob", candidate),
 			refused: "NoCandidate", says: []string{"its current spec has no digest", "kubectl get release shop -n shop -o wide"}},
 	})
