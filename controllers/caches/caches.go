@@ -36,10 +36,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// wholeBytes is the maximum size of a cached object in memory. That is enough for a Release with
-// 100 environment variables and some votes. Larger objects become outlines. Together with the
+// wholeBytes is the maximum size of a cached object in memory. Larger objects become outlines. Together with the
 // maximum number of Releases, this limits the memory that one namespace can use.
 const wholeBytes = 16 << 10
+
+// releaseBytes is the same for a Release, whose history and receipts grow with its age.
+const releaseBytes = 24 << 10
 
 // outlined marks an outline. It is not a valid annotation key, so no real object has it. For a
 // Release, the value lists its ConfigMaps and Secrets.
@@ -94,7 +96,7 @@ func lean[T client.Object](trim func(T)) toolscache.TransformFunc {
 }
 
 func leanRelease(r *v1alpha1.Release) {
-	if Footprint(*r) <= wholeBytes {
+	if Footprint(*r) <= releaseBytes {
 		return
 	}
 	outline := v1alpha1.Release{ObjectMeta: r.ObjectMeta}

@@ -12,6 +12,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/configcopy"
 	"github.com/countersign/countersign/controllers/rollout"
+	"k8s.io/utils/lru"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -32,8 +33,21 @@ type Contents struct {
 // Memory remembers the hashes of objects by resourceVersion, so that the operator does not read
 // unchanged objects again. The zero value is ready to use. A nil Memory remembers nothing.
 type Memory struct {
-	mu    sync.Mutex
-	known map[place]entry
+	mu      sync.Mutex
+	known   map[place]entry
+	records *lru.Cache
+}
+
+func (m *Memory) recentRecords() *lru.Cache {
+	if m == nil {
+		return lru.New(1)
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.records == nil {
+		m.records = lru.New(recentRecords)
+	}
+	return m.records
 }
 
 type place struct {

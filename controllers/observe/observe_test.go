@@ -622,3 +622,20 @@ func (i indexer) IndexField(_ context.Context, o client.Object, field string, ex
 	i.WithIndex(o, field, extract)
 	return nil
 }
+
+func TestLargeRecordIsReadOnce(t *testing.T) {
+	rel, memory := release(), &observe.Memory{}
+	rel.Status.Revisions = []v1alpha1.PastRevision{{Revision: "shop-1"}}
+	m := meta("shop-1", v1alpha1.ReleaseLabel, rel.Name)
+	m.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(rel, v1alpha1.GroupVersion.WithKind("Release"))}
+	seen := func(live ...client.Object) int {
+		return len(look(t, observer(newReader(t, &appsv1.ControllerRevision{ObjectMeta: m}), newReader(t, live...), memory, key), rel).Records)
+	}
+	m.ResourceVersion = "1"
+	if seen(&appsv1.ControllerRevision{ObjectMeta: m, Data: runtime.RawExtension{Raw: []byte("{}")}}) != 1 || seen() != 1 {
+		t.Error("the same version was read again")
+	}
+	if m.ResourceVersion = "2"; seen() != 0 {
+		t.Error("a new version was not read")
+	}
+}

@@ -21,6 +21,7 @@ const (
 	aboveFloor         = "the same, less that of the floor"
 	ownMemory          = "peak memory of the controller, MiB"
 	webhookMemory      = "peak memory of the webhook, MiB"
+	bothMemory         = "peak memory of both, MiB"
 	serverMemory       = "peak memory of the API server, MiB"
 	endpointsBeside    = "endpoint update beside them, ms"
 	endpointsElsewhere = "endpoint update elsewhere, ms"
@@ -105,7 +106,7 @@ func (r results) rows(phase string) []string {
 	}
 	slices.Sort(kinds)
 	return append([]string{
-		duration, p50, p99, ownCPU, serverCPU, aboveFloor, ownMemory, webhookMemory, serverMemory,
+		duration, p50, p99, ownCPU, serverCPU, aboveFloor, ownMemory, webhookMemory, bothMemory, serverMemory,
 		endpointsBeside, endpointsElsewhere, requests, idleRequests,
 	}, slices.Compact(kinds)...)
 }

@@ -52,6 +52,8 @@ type meter struct {
 	figures figures
 	// spans are the start and the end of each phase.
 	spans map[string][2]time.Time
+	// sizes are the numbers of applications in each phase.
+	sizes map[string]int
 }
 
 // measure starts a test stand, and creates, updates and promotes the applications.
@@ -72,7 +74,7 @@ func (t trial) measure(ctx context.Context) (_ figures, err error) {
 	if err != nil {
 		return nil, err
 	}
-	m := meter{trial: t, s: s, board: newBoard(), figures: figures{}, spans: map[string][2]time.Time{}}
+	m := meter{trial: t, s: s, board: newBoard(), figures: figures{}, spans: map[string][2]time.Time{}, sizes: map[string]int{}}
 	if m.controller, err = t.contender.start(ctx, s, objects, m.board.saw); err != nil {
 		return nil, err
 	}
@@ -142,6 +144,7 @@ func (m *meter) phases(ctx context.Context, apps []app) error {
 // phase runs a step. Its costs include the work that follows the last event.
 func (m *meter) phase(ctx context.Context, s step) error {
 	began := time.Now()
+	m.sizes[s.name] = len(s.apps)
 	before, err := m.usage()
 	if err != nil {
 		return err
@@ -167,10 +170,19 @@ func (m *meter) phase(ctx context.Context, s step) error {
 	m.spans[s.name] = [2]time.Time{began, time.Now()}
 	m.figures[row{s.name, p50}], m.figures[row{s.name, p99}] = ms(p.at(50)), ms(p.at(99))
 	for i, what := range []struct{ cpu, memory string }{{serverCPU, serverMemory}, {ownCPU, ownMemory}, {ownCPU, webhookMemory}}[:len(after)] {
-		m.figures.add(s.name, what.cpu, ms(after[i].CPU-before[i].CPU)/float64(m.n))
+		m.charge(s.name, what.cpu, ms(after[i].CPU-before[i].CPU))
 		m.figures[row{whole, what.memory}] = float64(after[i].Peak >> 20)
 	}
+	if len(m.pids) > 0 {
+		m.figures[row{whole, bothMemory}] = m.figures[row{whole, ownMemory}] + m.figures[row{whole, webhookMemory}]
+	}
 	return nil
+}
+
+// charge divides a cost among the applications of a phase and, for the sum, among all of them.
+func (m *meter) charge(phase, what string, cost float64) {
+	m.figures[row{phase, what}] += cost / float64(max(1, m.sizes[phase]))
+	m.figures[row{whole, what}] += cost / float64(m.n)
 }
 
 // usage returns the usage of the API server, and then that of each process of the contender.
@@ -218,8 +230,8 @@ func (m *meter) countRequests() error {
 					m.figures[row{idle, kind}] += 1 / m.idle.Minutes()
 					continue
 				}
-				m.figures.add(phase, requests, 1/float64(m.n))
-				m.figures.add(phase, kind, 1/float64(m.n))
+				m.charge(phase, requests, 1)
+				m.charge(phase, kind, 1)
 			}
 		}
 	}
