@@ -155,6 +155,10 @@ func (w *Webhook) cast(ctx context.Context, r *review, slot string) error {
 	if err != nil {
 		return err
 	}
+	if r.candidate() == "" { // a newer spec can lack the rule that gives the voter a veto
+		covered, _ := approval.DecodePolicies(r.was.Status.Candidate.Policies)
+		policies = append(policies, covered...)
+	}
 	vote := approval.Vote{
 		Slot: slot, Decision: decision, Digest: digest, User: r.user, At: w.Now(),
 		Groups: intersection(r.req.UserInfo.Groups, approval.GroupsNamed(policies)),

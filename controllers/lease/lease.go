@@ -79,11 +79,8 @@ func (l *Lock) Get(ctx context.Context) (*resourcelock.LeaderElectionRecord, []b
 	l.mu.Lock()
 	record, age, written := l.record, time.Since(l.seen), l.written
 	l.mu.Unlock()
-	if !written.IsZero() { // client-go reads the Lease once more before a leader stops, and that must not delay it
-		var cancel func()
-		ctx, cancel = context.WithDeadline(ctx, written.Add(2*Period+Deadline))
-		defer cancel()
-	}
+	ctx, cancel := inTerm(ctx, written)
+	defer cancel()
 	if record == nil || age > 3*Period {
 		return l.Interface.Get(ctx)
 	}
@@ -99,9 +96,23 @@ func (l *Lock) Update(ctx context.Context, record resourcelock.LeaderElectionRec
 	if renews && began.Sub(l.written) < Period+Period/4 {
 		return nil
 	}
+	if !renews {
+		var cancel func()
+		ctx, cancel = inTerm(ctx, l.written)
+		defer cancel()
+	}
 	err := l.Interface.Update(ctx, record)
 	if err == nil && renews {
 		l.written = began
 	}
 	return err
+}
+
+// inTerm ends the request of a leader before its Lease expires. client-go tries to release the Lease before
+// the leader stops, and that must not delay it.
+func inTerm(ctx context.Context, written time.Time) (context.Context, func()) {
+	if written.IsZero() {
+		return ctx, func() {}
+	}
+	return context.WithDeadline(ctx, written.Add(2*Period+Deadline))
 }

@@ -21,7 +21,7 @@ const needed = "TestEveryExpressionIsNeeded"
 
 // doubled is what it logs of an expression that others double: of these it wants
 // that nothing passes. They are no guards and are not counted.
-const doubled = "others refuse the same"
+const doubled = "other expressions refuse the same requests"
 
 // event is a line of go test -json.
 type event struct{ Action, Test, Output string }

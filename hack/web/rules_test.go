@@ -328,3 +328,22 @@ func TestLinks(t *testing.T) {
 		return contains(list.String(), want)
 	})
 }
+
+func TestVetoOfAnAdditionalRule(t *testing.T) {
+	t.Run("sec/233", func(t *testing.T) {
+		s, carol := newShop(t, "additional"), newAgent(t, front.URL)
+		kubectl(t, "create", "rolebinding", "product", "-n", s.namespace, "--clusterrole=release-approver", "--group=product")
+		patch := func(rules, volumes string) {
+			kubectl(t, "--context=dev", "patch", "release", "shop", "-n", s.namespace, "--type=merge", "-p",
+				`{"spec": {"additionalApprovalRules": `+rules+`, "template": {"spec": {"volumes": `+volumes+`}}}}`)
+		}
+		const rule = `[{"name": "product", "requiredApprovals": 1, "groups": ["product"], "canVeto": true}]`
+		patch(rule, "null")
+		digest := s.candidate()
+		patch("null", `[{"name": "a", "configMap": {"name": "missing"}}]`)
+		carol.signIn("carol", s.path).has(`id="reject"`, "keep any rejection")
+		carol.send("POST", s.path, "do=reject&digest="+digest).has("You rejected")
+		patch(rule, "null")
+		s.phase(v1alpha1.PhaseHalted)
+	})
+}

@@ -46,11 +46,11 @@ func (s *Session) Vote(ctx context.Context, w *show.World, value, comment string
 }
 
 // expired reports whether the slot has the same vote, and the operator does not count it. It is false for
-// a rejection that the operator has not seen yet, because removing a veto for a moment could allow a promotion.
+// a rejection with a valid receipt, because removing a veto for a moment could allow a promotion.
 func expired(rel *v1alpha1.Release, slot, value string) bool {
 	rejects := strings.HasPrefix(value, v1alpha1.RejectPrefix)
 	return rel.Annotations[v1alpha1.VotePrefix+slot] == value && slices.ContainsFunc(rel.Status.Votes, func(v v1alpha1.VoteStatus) bool {
-		return v.Slot == slot && !v.Counted && (!rejects || v.Decision == string(approval.Reject))
+		return v.Slot == slot && !v.Counted && (!rejects || v.User == "")
 	})
 }
 

@@ -31,8 +31,8 @@ type Ballot struct {
 	Reviews []v1alpha1.PendingReview
 	// Expires is when the approvals expire, if that is before the next change window.
 	Expires time.Time
-	// Veto is true if a rejection by the user would stop the candidate.
-	Veto bool
+	// MayReject is true if the user can reject the candidate. Veto is true if that would stop it now.
+	MayReject, Veto bool
 	// Own is the vote of the user on this candidate, or nil.
 	Own *Vote
 }
@@ -67,7 +67,7 @@ func BallotOf(w *World, accepted logins.Proofs) (b Ballot) {
 	if now.ExpireEarly() {
 		b.Expires = now.ValidUntil
 	}
-	b.Veto = rejection.Counted && !who.ReadOnly && !b.Rejected()
+	b.MayReject, b.Veto = you.MayReject && !who.ReadOnly && !b.Rejected(), rejection.Counted
 	switch {
 	case b.Rejected():
 		b.Why = "You rejected this candidate. Withdraw your vote before you approve it"
@@ -104,6 +104,8 @@ func (w *World) effect(v approval.Verdict, validFor time.Duration) string {
 		return "Yours is the last approval. The traffic switches after the review of an earlier emergency"
 	case closed != "":
 		return "Yours is the last approval. The traffic switches in the next change window"
+	case w.PoliciesHidden || w.Release.Spec.Paused:
+		return "Yours is the last approval. The traffic switches unless a pause, a change freeze or a closed window delays it"
 	}
 	return "Yours is the last approval. The traffic can switch as soon as you approve"
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/approval"
+	"github.com/countersign/countersign/controllers/digest"
 	"github.com/countersign/countersign/controllers/rollout"
 	appsv1 "k8s.io/api/apps/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
@@ -73,11 +74,17 @@ func (w *World) NotRead(note string) {
 	}
 }
 
-// Applicable returns the policies of the Release. A user who may not list them gets those that the digest covers.
+// Applicable returns the policies of the Release. A user who may not list them gets those that the digest covers. So does
+// everybody while a newer spec may have other rules.
 func (w *World) Applicable() []approval.Policy {
-	if c := w.status().Candidate; w.PoliciesHidden && c != nil {
+	if c := w.status().Candidate; c != nil && (w.PoliciesHidden || c.Policies != "" && w.SpecIsNewer()) {
 		covered, _ := approval.DecodePolicies(c.Policies) // the diff reports an error
 		return covered
 	}
 	return approval.Applicable(w.Policies, w.Release.Namespace, w.Release.Spec.AdditionalApprovalRules)
+}
+
+// SpecIsNewer reports whether the digest of the candidate belongs to an earlier spec.
+func (w *World) SpecIsNewer() bool {
+	return digest.Rejectable(&w.Release) != digest.OfCandidate(&w.Release)
 }

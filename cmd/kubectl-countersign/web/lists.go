@@ -196,7 +196,7 @@ func (v *visit) sortWaiting(ctx context.Context, page *inboxPage) error {
 		}
 		failing := r.Phase == v1alpha1.PhasePreparing && strings.Contains(r.WaitingFor, ": ") // a problem of the Pods follows the colon
 		switch {
-		case r.Seat != "" && !failing:
+		case r.Seat != "" && (!failing || len(rel.Status.Reviews) > 0):
 			page.Yours = append(page.Yours, r)
 		case r.Wrong || failing || len(rel.Status.Reviews) > 0:
 			page.Stuck = append(page.Stuck, r)

@@ -95,6 +95,10 @@ var onlyWithKubectl = regexp.MustCompile(`^kubectl countersign (rollback|history
 // unreviewable says why the page cannot show what an approval would cover, or is empty. It removes changes that do not fit.
 func unreviewable(w *show.World, diff *show.Diff) string {
 	switch {
+	case w.SpecIsNewer():
+		why := "The author has changed the spec again, and it has no digest yet. They can still restore this candidate, so keep any rejection"
+		diff.Parts = []show.Part{{Name: "Not shown", Says: []string{why}}}
+		return why
 	case !fits(w, diff.Parts):
 		why := "The changes are too large for this page. Review and approve them with kubectl countersign"
 		diff.Parts = []show.Part{{Name: "Not shown", Says: []string{why}}}
