@@ -10,11 +10,9 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/approval"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // forbidden finds the user in a refusal by RBAC.
@@ -87,13 +85,16 @@ func Uninstalled(err error) bool {
 // missing returns the error for a Release that does not exist. It lists the others,
 // because most wrong names are typing errors.
 func (s *Session) missing(ctx context.Context, name string) error {
-	var list v1alpha1.ReleaseList
-	if err := s.Client.List(ctx, &list, client.InNamespace(s.Namespace)); err != nil || len(list.Items) == 0 {
-		return fmt.Errorf("Release %s %w in namespace %s\nSearch all namespaces: kubectl get releases -A", name, ErrNotFound, s.Namespace)
+	var names []string
+	for rel, err := range s.Releases(ctx, nil) {
+		if err != nil {
+			names = nil // the count would be wrong
+			break
+		}
+		names = append(names, rel.Name)
 	}
-	names := make([]string, 0, len(list.Items))
-	for i := range list.Items {
-		names = append(names, list.Items[i].Name)
+	if len(names) == 0 {
+		return fmt.Errorf("Release %s %w in namespace %s\nSearch all namespaces: kubectl get releases -A", name, ErrNotFound, s.Namespace)
 	}
 	return fmt.Errorf("Release %s %w in namespace %s\nReleases in this namespace: %s", name, ErrNotFound, s.Namespace, few(names))
 }
