@@ -17,13 +17,13 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"github.com/countersign/countersign/cmd/kubectl-countersign/web"
 	"os"
 	"runtime/debug"
 	"time"
 	_ "time/tzdata" // change windows need time zones, and the image has no files for them
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/kubectl-countersign/web"
 	"github.com/countersign/countersign/controllers/caches"
 	"github.com/countersign/countersign/controllers/logins"
 	"github.com/countersign/countersign/controllers/metrics"

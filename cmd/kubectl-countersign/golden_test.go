@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"flag"
-	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
 	"io"
 	"os"
 	"path/filepath"
@@ -18,6 +17,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/command"
+	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
 	"github.com/countersign/countersign/config/policy"
 	"github.com/countersign/countersign/config/webhook"

@@ -11,7 +11,7 @@ import "slices"
 //guard:i6
 func (s Subject) unknown() string {
 	for _, author := range set(s.Authors) {
-		if isProgram(author) {
+		if IsProgram(author) {
 			return author + " changed this release for an unknown person"
 		}
 	}

@@ -18,7 +18,7 @@ func ChangeFreeze(policies []Policy) string {
 	for _, p := range byName(policies) {
 		switch {
 		case p.ChangeFreeze == "":
-		case p.seatless() && !p.WithoutApproval && !p.Windows.restrict():
+		case p.seatless() && !p.WithoutApproval && !p.Windows.Restrict():
 			return fmt.Sprintf("policy %s has a change freeze: %s; its owners end it with: kubectl delete approvalpolicy %s", p.Name, p.ChangeFreeze, p.Name)
 		default:
 			return fmt.Sprintf(`policy %s has a change freeze: %s; its owners end it with: kubectl patch approvalpolicy %s --type=merge -p '{"spec":{"changeFreeze":null}}'`, p.Name, p.ChangeFreeze, p.Name)
@@ -35,7 +35,7 @@ func Closed(policies []Policy, now time.Time) (why string, changes time.Time) {
 	by := ""
 	var all calendars
 	for _, p := range byName(policies) {
-		if !p.Windows.restrict() {
+		if !p.Windows.Restrict() {
 			continue
 		}
 		c, problem := p.Windows.calendar()

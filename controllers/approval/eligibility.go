@@ -76,7 +76,7 @@ func notAPerson(user string) string {
 	switch {
 	case user == "":
 		return "the user has no name; vote with your own credentials"
-	case isProgram(user):
+	case IsProgram(user):
 		return user + " is not a person; ask a person whom a policy names"
 	}
 	return ""

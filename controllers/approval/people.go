@@ -78,11 +78,11 @@ func (p persons) called(user string) string {
 	return user
 }
 
-// isProgram reports whether an account belongs to a program. The API server gives service accounts,
+// IsProgram reports whether an account belongs to a program. The API server gives service accounts,
 // nodes and its own components names that begin with system:.
 //
 //guard:i6
-func isProgram(user string) bool { return strings.HasPrefix(user, "system:") }
+func IsProgram(user string) bool { return strings.HasPrefix(user, "system:") }
 
 // place is a rule with its seats. A policy without rules also has one, which nobody can fill.
 type place struct {

@@ -88,7 +88,7 @@ type Policy struct {
 // seatless reports whether the policy has no rules on purpose: it requires no approval, or has only
 // windows or a change freeze.
 func (p Policy) seatless() bool {
-	return len(p.Rules) == 0 && (p.WithoutApproval || p.ChangeFreeze != "" || p.Windows.restrict())
+	return len(p.Rules) == 0 && (p.WithoutApproval || p.ChangeFreeze != "" || p.Windows.Restrict())
 }
 
 // enables reports whether the policy is enough for a promotion if it is the only one.

@@ -26,7 +26,7 @@ func Problems(p Policy, now time.Time) (problems []string) {
 			}
 		}
 	}
-	if !p.Windows.restrict() {
+	if !p.Windows.Restrict() {
 		return problems
 	}
 	c, problem := p.Windows.calendar()

@@ -28,8 +28,8 @@ type Window struct {
 	From, To time.Time
 }
 
-// restrict reports whether there are any windows.
-func (w Windows) restrict() bool { return len(w.Allow) > 0 || len(w.Exclude) > 0 }
+// Restrict reports whether there are any windows.
+func (w Windows) Restrict() bool { return len(w.Allow) > 0 || len(w.Exclude) > 0 }
 
 func windowsOf(spec *v1alpha1.Windows) (w Windows) {
 	if spec == nil {

@@ -5,10 +5,10 @@ package command
 
 import (
 	"fmt"
-	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
 	"github.com/spf13/cobra"
 )

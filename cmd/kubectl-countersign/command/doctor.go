@@ -6,9 +6,9 @@ package command
 import (
 	"context"
 	"fmt"
-	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
 	"github.com/countersign/countersign/config/policy"
 	"github.com/countersign/countersign/config/webhook"

@@ -8,13 +8,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
 	"io"
 	"os"
 	"slices"
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
 	"github.com/countersign/countersign/controllers/configcopy"
 	"github.com/spf13/cobra"
@@ -99,8 +99,7 @@ func (p *plugin) plan(ctx context.Context, s *session.Session, raw []byte) error
 // tryOut does the same as kubectl apply --server-side --dry-run=server, so admission
 // policies and webhooks judge the Release.
 func (p *plugin) tryOut(ctx context.Context, s *session.Session, o *unstructured.Unstructured, config []*unstructured.Unstructured) error {
-	there := *s
-	there.Namespace = o.GetNamespace()
+	there := s.In(o.GetNamespace())
 	was := &v1alpha1.Release{}
 	switch err := there.Client.Get(ctx, there.Key(o.GetName()), was); {
 	case apierrors.IsNotFound(err) && !session.Uninstalled(err):
@@ -120,7 +119,7 @@ func (p *plugin) tryOut(ctx context.Context, s *session.Session, o *unstructured
 	if err := there.People(ctx, w); err != nil {
 		return err
 	}
-	changed, err := changedConfig(ctx, &there, would, config)
+	changed, err := changedConfig(ctx, there, would, config)
 	if err != nil {
 		return err
 	}

@@ -130,7 +130,7 @@ func (p *plugin) withdrawCommand() *cobra.Command {
 			return err
 		}
 		voted := rel.Annotations[v1alpha1.VotePrefix+slot]
-		if err := s.Annotate(cmd.Context(), rel, map[string]any{v1alpha1.VotePrefix + slot: nil}); err != nil {
+		if err := s.Withdraw(cmd.Context(), rel, slot); err != nil {
 			return err
 		}
 		p.say("Your vote on Release %s is withdrawn (slot %s).", name, slot)

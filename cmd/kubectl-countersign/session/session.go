@@ -113,7 +113,7 @@ func New(config *rest.Config, namespace string) (*Session, error) {
 		return nil, fmt.Errorf("connect to %s: %w", config.Host, err)
 	}
 	s := &Session{Client: c, Server: config.Host, Namespace: namespace, Now: time.Now}
-	s.WhoAmI = s.review
+	s.WhoAmI = s.identify
 	return s, nil
 }
 
@@ -123,8 +123,8 @@ func (s Session) In(namespace string) *Session {
 	return &s
 }
 
-// review returns the user that the API server authenticated.
-func (s *Session) review(ctx context.Context) (*show.Person, error) {
+// identify returns the user that the API server authenticated.
+func (s *Session) identify(ctx context.Context) (*show.Person, error) {
 	var self authenticationv1.SelfSubjectReview
 	err := s.Client.Create(ctx, &self)
 	if Uninstalled(err) {

@@ -35,7 +35,7 @@ func (s *Session) Vote(ctx context.Context, w *show.World, value, comment string
 	}
 	if expired(&w.Release, slot, value) {
 		// The API server ignores a change to the same value, so nobody would sign the new vote.
-		if err := s.Annotate(ctx, &w.Release, map[string]any{v1alpha1.VotePrefix + slot: nil}); err != nil {
+		if err := s.Withdraw(ctx, &w.Release, slot); err != nil {
 			return "", err
 		}
 	}
@@ -43,6 +43,11 @@ func (s *Session) Vote(ctx context.Context, w *show.World, value, comment string
 		return "", err
 	}
 	return slot, nil
+}
+
+// Withdraw removes the vote in a slot.
+func (s *Session) Withdraw(ctx context.Context, rel *v1alpha1.Release, slot string) error {
+	return s.Annotate(ctx, rel, map[string]any{v1alpha1.VotePrefix + slot: nil})
 }
 
 // expired reports whether the slot has the same vote, and the operator does not count it. It is false for

@@ -42,8 +42,8 @@ func (b Ballot) Rejected() bool { return b.Own != nil && b.Own.Decision == strin
 
 // BallotOf evaluates the votes again, with one of the user added. accepted are the logins that can vote, or nil if they are unknown.
 func BallotOf(w *World, accepted logins.Proofs) (b Ballot) {
-	c, who := w.status().Candidate, w.Person
-	if b.Reviews = w.reviewable(accepted); c == nil {
+	c, who, policies := w.status().Candidate, w.Person, w.Applicable()
+	if b.Reviews = w.reviewable(policies, accepted); c == nil {
 		return b
 	}
 	for _, v := range CandidateVotes(&w.Release) {
@@ -60,7 +60,6 @@ func BallotOf(w *World, accepted logins.Proofs) (b Ballot) {
 	if b.Why = who.LoginProblem(accepted); b.Why != "" {
 		return b
 	}
-	policies := w.Applicable()
 	you, now := w.you(policies), approval.Evaluate(policies, w.subject(), provenVotes(&w.Release), w.Now)
 	approved, vote := w.supposing(policies, approval.Approve)
 	_, rejection := w.supposing(policies, approval.Reject)
@@ -84,14 +83,13 @@ func BallotOf(w *World, accepted logins.Proofs) (b Ballot) {
 		b.Why = "Your approval is not needed, because others have filled the seats that you can fill"
 	default:
 		validFor := shortestValidity(policies)
-		b.Seat, b.ValidFor, b.Effect = cmp.Or(vote.Rule, "an additional approver"), hours(validFor), w.effect(approved, validFor)
+		b.Seat, b.ValidFor, b.Effect = cmp.Or(vote.Rule, "an additional approver"), hours(validFor), w.effect(policies, approved, validFor)
 	}
 	return b
 }
 
 // effect describes the verdict that an approval would cause.
-func (w *World) effect(v approval.Verdict, validFor time.Duration) string {
-	policies := w.Applicable()
+func (w *World) effect(policies []approval.Policy, v approval.Verdict, validFor time.Duration) string {
 	closed, opens := approval.Closed(policies, w.Now)
 	switch frozen := approval.ChangeFreeze(policies); {
 	case frozen != "":
@@ -111,8 +109,8 @@ func (w *World) effect(v approval.Verdict, validFor time.Duration) string {
 }
 
 // reviewable returns the pending reviews that the user can confirm. Without the policies, only admission knows the rules.
-func (w *World) reviewable(accepted logins.Proofs) []v1alpha1.PendingReview {
-	who, policies := w.Person, w.Applicable()
+func (w *World) reviewable(policies []approval.Policy, accepted logins.Proofs) []v1alpha1.PendingReview {
+	who := w.Person
 	return slices.DeleteFunc(slices.Clone(w.status().Reviews), func(r v1alpha1.PendingReview) bool {
 		may, _ := approval.MayReview(policies, r.Authors, r.By, who.User, who.Groups, who.Permitted...)
 		if w.PoliciesHidden && len(policies) == 0 {
@@ -167,7 +165,7 @@ func shortestValidity(policies []approval.Policy) (shortest time.Duration) {
 func (p *Person) LoginProblem(accepted logins.Proofs) string {
 	const unproven = "You cannot vote, because your login does not prove that you signed in personally. "
 	switch {
-	case strings.HasPrefix(p.User, "system:"):
+	case approval.IsProgram(p.User):
 		return "Only people can vote, and " + p.User + " is not a person"
 	case accepted != nil && !accepted.Prove(p.Extra):
 		return unproven + "It lacks " + accepted.Wanted() + ". Ask the platform team (docs/identity.md)"

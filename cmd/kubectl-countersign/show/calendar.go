@@ -50,11 +50,9 @@ func (p Period) String() string {
 // Restricting returns the policies of a namespace that have windows or a change freeze.
 func Restricting(policies []v1alpha1.ApprovalPolicy, namespace string) []approval.Policy {
 	return slices.DeleteFunc(approval.Applicable(policies, namespace, nil), func(p approval.Policy) bool {
-		return p.ChangeFreeze == "" && !hasWindows(p)
+		return p.ChangeFreeze == "" && !p.Windows.Restrict()
 	})
 }
-
-func hasWindows(p approval.Policy) bool { return len(p.Windows.Allow)+len(p.Windows.Exclude) > 0 }
 
 // CalendarOf takes the result of Restricting.
 func CalendarOf(policies []approval.Policy, now time.Time) (c Calendar) {
@@ -63,7 +61,7 @@ func CalendarOf(policies []approval.Policy, now time.Time) (c Calendar) {
 			c.Freezes = append(c.Freezes, fmt.Sprintf("Policy %s has a change freeze: %s", p.Name, p.ChangeFreeze))
 		}
 	}
-	first := slices.IndexFunc(policies, hasWindows)
+	first := slices.IndexFunc(policies, func(p approval.Policy) bool { return p.Windows.Restrict() })
 	if first < 0 {
 		return c
 	}

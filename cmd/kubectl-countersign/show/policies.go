@@ -103,7 +103,7 @@ func summaries(policies []approval.Policy, now time.Time) (all []PolicySummary) 
 			{policy.PodSecurity != "", "Pods must meet Pod Security level " + policy.PodSecurity},
 			{len(policy.RequiredChecks) > 0, "checks are required: " + strings.Join(policy.RequiredChecks, ", ")},
 			{policy.MinObservationSeconds > 0, fmt.Sprintf("the observation takes at least %d seconds", policy.MinObservationSeconds)},
-			{hasWindows(policy), windows},
+			{policy.Windows.Restrict(), windows},
 			{policy.ChangeFreeze != "", "change freeze: " + policy.ChangeFreeze},
 		} {
 			if requirement.is {

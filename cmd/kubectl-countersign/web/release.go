@@ -31,9 +31,7 @@ type releasePage struct {
 	Votes   show.Explanation
 	Diff    show.Diff
 	Ballot  show.Ballot
-	// Digest is that of the candidate, or else of the active revision.
-	Digest string
-	// Checks are the results for Digest.
+	// Checks are the results for the candidate, or else for the active revision.
 	Checks []v1alpha1.CheckStatus
 	// Promoted is true if the newest revision was promoted with an approval of the person.
 	Promoted bool
@@ -69,13 +67,14 @@ func (v *visit) showRelease(w *show.World, refusal, comment string) error {
 	rel := &w.Release
 	page := releasePage{
 		Row: v.row(rel), Release: rel, Status: show.StatusOf(w), Votes: show.ExplanationOf(w), Diff: show.DiffOf(w),
-		Ballot: show.BallotOf(w, v.Logins), Digest: telemetry.Digest(&rel.Status), Refusal: refusal, Comment: comment,
+		Ballot: show.BallotOf(w, v.Logins), Refusal: refusal, Comment: comment,
 	}
 	if why := unreviewable(w, &page.Diff); why != "" && page.Ballot.Seat != "" {
 		page.Ballot.Seat, page.Ballot.Why = "", why
 	}
 	page.Votes.Next = slices.DeleteFunc(page.Votes.Next, func(c show.Command) bool { return !onlyWithKubectl.MatchString(c.Line) })
-	page.Checks = slices.DeleteFunc(slices.Clone(rel.Status.Checks), func(c v1alpha1.CheckStatus) bool { return c.Digest != page.Digest })
+	shown := telemetry.Digest(&rel.Status)
+	page.Checks = slices.DeleteFunc(slices.Clone(rel.Status.Checks), func(c v1alpha1.CheckStatus) bool { return c.Digest != shown })
 	page.Votes.Votes = show.CandidateVotes(rel)
 	if a := rel.Status.Active; a != nil && rel.Status.Candidate == nil {
 		page.Promoted = slices.Contains(a.Approvers, v.person.User)
@@ -140,7 +139,7 @@ func (v *visit) vote(ctx context.Context) error {
 		_, err = v.session.Vote(ctx, w, v1alpha1.RejectPrefix+seen, v.comment())
 	case "withdraw":
 		if own := show.BallotOf(w, v.Logins).Own; own != nil {
-			err = v.session.Annotate(ctx, &w.Release, map[string]any{v1alpha1.VotePrefix + own.Slot: nil})
+			err = v.session.Withdraw(ctx, &w.Release, own.Slot)
 		}
 	default:
 		return errForm
