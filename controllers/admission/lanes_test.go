@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/iotest"
@@ -120,4 +121,13 @@ func TestSmallRequestsKeepTheirLane(t *testing.T) {
 			}
 		})).ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), http.MethodPost, Path, http.NoBody))
 	})
+}
+
+func TestHandlerGetsTheWholeRequest(t *testing.T) {
+	sent, w := strings.Repeat("a", smallRequest)+"and the rest", httptest.NewRecorder()
+	echo := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = io.Copy(w, r.Body) })
+	newLanes(1, 1).bound(echo).ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodPost, Path, strings.NewReader(sent)))
+	if w.Body.String() != sent {
+		t.Errorf("the handler gets %d of %d bytes", w.Body.Len(), len(sent))
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/approval"
 )
 
 const (
@@ -167,5 +168,22 @@ func TestReceipts(t *testing.T) {
 		"ForgedToo": {reason: "a vote of their own does not allow users to write another receipt", change: both(set(vote+"bob", candidate), set(stamp+"carol", "v1 "+carol+" "+candidate+" x")), refused: "Receipt"},
 		"Changed":   {reason: "users cannot change the receipt of an existing vote", was: mine, change: set(stamp+"bob", "v1 "+carol+" "+candidate+" x"), refused: "Receipt"},
 		"Garbage":   {reason: "programs cannot write a receipt", by: person(bot), change: set(stamp+"x", ""), refused: "Receipt"},
+	})
+}
+
+// The rules that the digest covers apply only while the spec is newer than the candidate.
+func TestRulesOfTheCandidate(t *testing.T) {
+	rules, err := approval.EncodePolicies(approval.Applicable(
+		[]v1alpha1.ApprovalPolicy{{Spec: v1alpha1.ApprovalPolicySpec{Namespaces: []string{"shop"}, Rules: []v1alpha1.ApprovalRule{
+			{Name: "legal", RequiredApprovals: 1, Groups: []string{"legal"}, CanVeto: true},
+		}}}}, "shop", nil))
+	if err != nil {
+		t.Fatal(err)
+	}
+	covered, lea := func(rel *v1alpha1.Release) { rel.Status.Candidate.Policies = rules }, person("lea", "legal")
+	cases(t, map[string]write{
+		"NewerSpec": {reason: "sec/233: a newer spec does not remove a veto", by: lea, was: stored(t, covered, image("shop:2")),
+			change: set(vote+"lea", reject), check: counts("lea=lea reject"), warns: "Your vote is recorded"},
+		"SameSpec": {reason: "a policy no longer names the voter", by: lea, was: stored(t, covered), change: set(vote+"lea", candidate), refused: "Ineligible"},
 	})
 }
