@@ -10,24 +10,27 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
+type requestQueue = workqueue.TypedRateLimitingInterface[reconcile.Request]
+
 // turns is a queue of Releases in which namespaces take turns. So a tenant who changes hundreds
 // of Releases does not delay the rollback of another tenant.
 type turns struct {
 	namespaces []string // those with waiting Releases, in the order of their turns
 	waiting    map[string][]reconcile.Request
 	length     int
+	urgent     *urgent
 }
 
 var _ workqueue.Queue[reconcile.Request] = &turns{}
 
 // newQueue returns the standard queue of a controller, but namespaces take turns and share the
 // workers.
-func newQueue(workers int) func(string, workqueue.TypedRateLimiter[reconcile.Request]) workqueue.TypedRateLimitingInterface[reconcile.Request] {
-	return func(name string, limiter workqueue.TypedRateLimiter[reconcile.Request]) workqueue.TypedRateLimitingInterface[reconcile.Request] {
+func newQueue(workers int, first *urgent) func(string, workqueue.TypedRateLimiter[reconcile.Request]) requestQueue {
+	return func(name string, limiter workqueue.TypedRateLimiter[reconcile.Request]) requestQueue {
 		ordered := workqueue.NewTypedWithConfig(workqueue.TypedQueueConfig[reconcile.Request]{
-			Name: name, Queue: &turns{waiting: map[string][]reconcile.Request{}},
+			Name: name, Queue: &turns{urgent: first, waiting: map[string][]reconcile.Request{}},
 		})
-		shared := &shares{TypedInterface: ordered, free: workers, busy: map[string]int{}, parked: map[string][]reconcile.Request{}}
+		shared := &shares{TypedInterface: ordered, urgent: first, free: workers, busy: map[string]int{}, parked: map[string][]reconcile.Request{}}
 		delaying := workqueue.NewTypedDelayingQueueWithConfig(workqueue.TypedDelayingQueueConfig[reconcile.Request]{Name: name, Queue: shared})
 		return workqueue.NewTypedRateLimitingQueueWithConfig(limiter, workqueue.TypedRateLimitingQueueConfig[reconcile.Request]{Name: name, DelayingQueue: delaying})
 	}
@@ -38,11 +41,20 @@ func newQueue(workers int) func(string, workqueue.TypedRateLimiter[reconcile.Req
 // the Releases of one tenant never block all workers.
 type shares struct {
 	workqueue.TypedInterface[reconcile.Request]
+	urgent *urgent
 
 	mu     sync.Mutex
 	free   int
 	busy   map[string]int                 // running reconciles by namespace
 	parked map[string][]reconcile.Request // taken from the queue, but without a worker yet
+}
+
+// Add implements workqueue.TypedInterface.
+func (s *shares) Add(r reconcile.Request) {
+	s.TypedInterface.Add(r)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.urgent.advance(s.parked[r.Namespace], r)
 }
 
 // Get implements workqueue.TypedInterface.
@@ -60,8 +72,10 @@ func (s *shares) take(r reconcile.Request) bool {
 	defer s.mu.Unlock()
 	if s.busy[r.Namespace] >= s.free {
 		s.parked[r.Namespace] = append(s.parked[r.Namespace], r)
+		s.urgent.advance(s.parked[r.Namespace], r)
 		return false
 	}
+	s.urgent.remove(r)
 	s.busy[r.Namespace]++
 	s.free--
 	return true
@@ -96,7 +110,7 @@ func (s *shares) release(namespace string) (next []reconcile.Request) {
 }
 
 // Touch implements workqueue.Queue.
-func (*turns) Touch(reconcile.Request) {}
+func (t *turns) Touch(r reconcile.Request) { t.urgent.advance(t.waiting[r.Namespace], r) }
 
 // Len implements workqueue.Queue.
 func (t *turns) Len() int { return t.length }
@@ -107,6 +121,7 @@ func (t *turns) Push(r reconcile.Request) {
 		t.namespaces = append(t.namespaces, r.Namespace)
 	}
 	t.waiting[r.Namespace] = append(t.waiting[r.Namespace], r)
+	t.Touch(r)
 	t.length++
 }
 

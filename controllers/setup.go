@@ -110,26 +110,28 @@ func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	}
 	// The status of a PodDisruptionBudget changes with each Pod, so the operator ignores it.
 	specOrLabels := builder.WithPredicates(predicate.Or[client.Object](predicate.GenerationChangedPredicate{}, predicate.LabelChangedPredicate{}))
+	first := &urgent{}
+	signs := first.signs(runner)
 	b := ctrl.NewControllerManagedBy(mgr).
 		Named("release").
-		For(&v1alpha1.Release{}).
+		For(&v1alpha1.Release{}, builder.WithPredicates(signs)).
 		Watches(&appsv1.Deployment{}, handler.EnqueueRequestsFromMapFunc(byLabel)).
-		Watches(&corev1.Pod{}, handler.EnqueueRequestsFromMapFunc(byLabel)).
+		Watches(&corev1.Pod{}, handler.EnqueueRequestsFromMapFunc(byLabel), builder.WithPredicates(signs)).
 		Watches(&batchv1.Job{}, handler.EnqueueRequestsFromMapFunc(byLabel)).
 		Watches(&appsv1.ControllerRevision{}, handler.EnqueueRequestsFromMapFunc(byLabel)).
 		Watches(&discoveryv1.EndpointSlice{}, handler.EnqueueRequestsFromMapFunc(byLabel)).
 		Watches(&policyv1.PodDisruptionBudget{}, handler.EnqueueRequestsFromMapFunc(r.byBudget), specOrLabels).
 		Watches(&corev1.Service{}, handler.EnqueueRequestsFromMapFunc(r.byService)).
-		WatchesMetadata(&corev1.ConfigMap{}, handler.EnqueueRequestsFromMapFunc(r.byConfig(v1alpha1.ConfigMap))).
-		WatchesMetadata(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(r.byConfig(v1alpha1.Secret))).
+		WatchesMetadata(&corev1.ConfigMap{}, r.byConfig(v1alpha1.ConfigMap)).
+		WatchesMetadata(&corev1.Secret{}, r.byConfig(v1alpha1.Secret)).
 		Watches(&v1alpha1.ApprovalPolicy{}, handler.EnqueueRequestsFromMapFunc(r.byPolicy)).
 		Watches(&v1alpha1.CheckTemplate{}, handler.EnqueueRequestsFromMapFunc(r.all)).
 		Watches(&v1alpha1.ReleaseIndex{}, listed).
 		WatchesRawSource(source.Kind[client.Object](foreign, caches.Slice(), handler.EnqueueRequestsFromMapFunc(r.byEndpoints))).
-		WatchesRawSource(source.Channel(changed, &handler.EnqueueRequestForObject{})).
+		WatchesRawSource(source.Channel(changed, &handler.EnqueueRequestForObject{}, source.WithPredicates[client.Object, reconcile.Request](signs))).
 		WithOptions(controller.Options{
 			EnableWarmup:            new(true), // a new leader does not have to list all objects before a rollback
-			MaxConcurrentReconciles: o.Workers, NewQueue: newQueue(max(1, o.Workers)),
+			MaxConcurrentReconciles: o.Workers, NewQueue: newQueue(max(1, o.Workers), first),
 			RateLimiter: workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](5*time.Millisecond, maxBackoff),
 		}).
 		WithLogConstructor(releaseLogger(mgr.GetLogger()))
@@ -193,12 +195,31 @@ func (r *Reconciler) naming(ctx context.Context, service types.NamespacedName) [
 	return r.releases(ctx, client.InNamespace(service.Namespace), client.MatchingFields{serviceIndex: service.Name})
 }
 
-// byConfig finds the Releases whose template uses a ConfigMap or Secret. For a copy, it also
-// finds the Release that the copy belongs to.
-func (r *Reconciler) byConfig(kind v1alpha1.ConfigKind) handler.MapFunc {
-	return func(ctx context.Context, o client.Object) []reconcile.Request {
-		users := r.releases(ctx, client.InNamespace(o.GetNamespace()), client.MatchingFields{configIndex: caches.Key(kind, o.GetName())})
-		return append(byLabel(ctx, o), users...)
+// configDelay is how long the operator waits for more changes after that of a ConfigMap or Secret. One
+// kubectl apply changes several objects in a row, and together they should make one candidate. A
+// promotion does not depend on this delay, because it reads these objects from the API server.
+const configDelay = time.Second
+
+// byConfig adds the Releases whose template uses a ConfigMap or Secret, after configDelay. It adds the
+// Release that a copy belongs to at once.
+func (r *Reconciler) byConfig(kind v1alpha1.ConfigKind) handler.Funcs {
+	add := func(ctx context.Context, queue requestQueue, versions ...client.Object) {
+		for _, o := range versions {
+			for _, owner := range byLabel(ctx, o) {
+				queue.Add(owner)
+			}
+		}
+		o := versions[0]
+		for _, user := range r.releases(ctx, client.InNamespace(o.GetNamespace()), client.MatchingFields{configIndex: caches.Key(kind, o.GetName())}) {
+			queue.AddAfter(user, configDelay)
+		}
+	}
+	return handler.Funcs{
+		CreateFunc: func(ctx context.Context, e event.CreateEvent, queue requestQueue) { add(ctx, queue, e.Object) },
+		UpdateFunc: func(ctx context.Context, e event.UpdateEvent, queue requestQueue) {
+			add(ctx, queue, e.ObjectOld, e.ObjectNew)
+		},
+		DeleteFunc: func(ctx context.Context, e event.DeleteEvent, queue requestQueue) { add(ctx, queue, e.Object) },
 	}
 }
 
@@ -223,16 +244,16 @@ func (r *Reconciler) byPolicy(ctx context.Context, o client.Object) []reconcile.
 // listed finds Releases whose Services are new in the ReleaseIndex. These Releases wait for
 // that.
 var listed = handler.Funcs{
-	CreateFunc: func(_ context.Context, e event.CreateEvent, queue workqueue.TypedRateLimitingInterface[reconcile.Request]) {
+	CreateFunc: func(_ context.Context, e event.CreateEvent, queue requestQueue) {
 		addListed(queue, &v1alpha1.ReleaseIndex{}, e.Object)
 	},
-	UpdateFunc: func(_ context.Context, e event.UpdateEvent, queue workqueue.TypedRateLimitingInterface[reconcile.Request]) {
+	UpdateFunc: func(_ context.Context, e event.UpdateEvent, queue requestQueue) {
 		addListed(queue, e.ObjectOld, e.ObjectNew)
 	},
 }
 
 // addListed adds the Releases of Services that are in the newer index only.
-func addListed(queue workqueue.TypedRateLimitingInterface[reconcile.Request], before, after client.Object) {
+func addListed(queue requestQueue, before, after client.Object) {
 	known := before.(*v1alpha1.ReleaseIndex).Services
 	for service, release := range after.(*v1alpha1.ReleaseIndex).Services {
 		if known[service] != release {

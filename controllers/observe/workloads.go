@@ -166,7 +166,7 @@ func podsOf(pods []corev1.Pod, color v1alpha1.Color) []rollout.Pod {
 		}
 		pod := rollout.Pod{
 			Name: p.Name, UID: string(p.UID), IP: p.Status.PodIP, Revision: p.Labels[v1alpha1.RevisionLabel],
-			Ready: isReady(p), Terminating: p.DeletionTimestamp != nil, Images: caches.Images(p),
+			Ready: IsReady(p), Terminating: p.DeletionTimestamp != nil, Images: caches.Images(p),
 			Ended: p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed,
 		}
 		if pod.Terminating {
@@ -200,7 +200,8 @@ func readyPods(pods []rollout.Pod) (n int32) {
 	return n
 }
 
-func isReady(p *corev1.Pod) bool {
+// IsReady reports whether a Pod has the condition Ready.
+func IsReady(p *corev1.Pod) bool {
 	return slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool {
 		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
 	})

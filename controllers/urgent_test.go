@@ -1,0 +1,132 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package controllers
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/checks"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/workqueue"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+)
+
+// line is a queue of requests such as a1, which is Release 1 of namespace a.
+type line struct {
+	requestQueue
+	urgent
+}
+
+func newLine(workers int) *line {
+	l := &line{}
+	l.requestQueue = newQueue(workers, &l.urgent)("", workqueue.DefaultTypedControllerRateLimiter[reconcile.Request]())
+	return l
+}
+
+// join adds requests. Those with an exclamation mark are urgent.
+func (l *line) join(requests string) {
+	for name := range strings.FieldsSeq(requests) {
+		r := reconcile.Request{NamespacedName: types.NamespacedName{Namespace: name[:1], Name: name[1:2]}}
+		if strings.HasSuffix(name, "!") {
+			l.add(r)
+		}
+		l.Add(r)
+	}
+}
+
+func (l *line) expect(t *testing.T, want string) {
+	var handled []string
+	for range strings.FieldsSeq(want) {
+		r, _ := l.Get()
+		handled = append(handled, r.Namespace+r.Name)
+		l.Done(r)
+	}
+	if got := strings.Join(handled, " "); got != want {
+		t.Errorf("the order is %s, want %s", got, want)
+	}
+}
+
+func TestUrgentComesFirstInItsNamespace(t *testing.T) {
+	l := newLine(1)
+	defer l.ShutDown()
+	l.join("b1 b2 a1 a2 a3 a3! a4!")
+	l.expect(t, "b1 a3 b2 a4 a1 a2")
+	l.join("a1 a3")
+	l.expect(t, "a1 a3")
+}
+
+func TestUrgentComesFirstWhileItsNamespaceIsBusy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLine(2)
+		defer l.ShutDown()
+		l.join("a1 a2 a3 a4 a5 b1")
+		slow, _ := l.Get()
+		l.expect(t, "b1")
+		go l.expect(t, "b2") // it parks all others first
+		synctest.Wait()
+		l.join("b2 a5! a6! b3")
+		synctest.Wait()
+		l.expect(t, "b3")
+		l.Done(slow)
+		l.expect(t, "a5 a6 a2 a3 a4")
+	})
+}
+
+type oneResult struct {
+	checks.Runner
+	state v1alpha1.CheckState
+}
+
+func (o oneResult) Results(types.NamespacedName) []checks.Result {
+	return []checks.Result{{State: o.state}}
+}
+
+func TestSignsOfARollback(t *testing.T) {
+	pod := func(ready corev1.ConditionStatus, deleted *metav1.Time) *corev1.Pod {
+		return &corev1.Pod{
+			ObjectMeta: metav1.ObjectMeta{Name: "pod", Labels: map[string]string{v1alpha1.ReleaseLabel: "shop"}, DeletionTimestamp: deleted},
+			Status:     corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: ready}}},
+		}
+	}
+	release := func(annotation string) *v1alpha1.Release {
+		return &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Name: "shop", Annotations: map[string]string{annotation: "x"}}}
+	}
+	ready, unready := pod(corev1.ConditionTrue, nil), pod(corev1.ConditionFalse, nil)
+	for name, c := range map[string]struct {
+		before, after client.Object
+		check         v1alpha1.CheckState
+		want          bool
+	}{
+		"a Pod fails":            {before: ready, after: unready, want: true},
+		"a Pod terminates":       {before: ready, after: pod(corev1.ConditionTrue, &metav1.Time{}), want: true},
+		"a ready Pod is gone":    {before: ready, want: true},
+		"an unready Pod is gone": {before: unready},
+		"a Pod becomes ready":    {before: unready, after: ready},
+		"a request":              {before: release("note"), after: release(v1alpha1.RollbackAnnotation), want: true},
+		"a vote":                 {before: release("note"), after: release(v1alpha1.VotePrefix + "bob")},
+		"a check fails":          {check: v1alpha1.CheckFailed, want: true},
+		"a check passes":         {check: v1alpha1.CheckPassed},
+	} {
+		var first urgent
+		var accepted bool
+		switch signs := first.signs(oneResult{state: c.check}); {
+		case c.before == nil:
+			accepted = signs.Generic(event.GenericEvent{Object: release("note")})
+		case c.after == nil:
+			accepted = signs.Delete(event.DeleteEvent{Object: c.before})
+		default:
+			accepted = signs.Update(event.UpdateEvent{ObjectOld: c.before, ObjectNew: c.after})
+		}
+		if got := first.has(reconcile.Request{NamespacedName: types.NamespacedName{Name: "shop"}}); got != c.want || !accepted {
+			t.Errorf("%s: urgent is %t, and accepted is %t", name, got, accepted)
+		}
+	}
+}
