@@ -118,7 +118,7 @@ type ReleaseStatus struct {
 }
 
 // Phase is the progress of the newest revision.
-// +kubebuilder:validation:Enum=Preparing;Testing;AwaitingApproval;Switching;Observing;Stable;RollingBack;Halted;Paused;Deleting
+// +kubebuilder:validation:Enum=Preparing;Testing;AwaitingApproval;Switching;Observing;Stable;Unavailable;RollingBack;Halted;Paused;Deleting
 type Phase string
 
 // Values of Phase. ARCHITECTURE.md shows how they follow one another.
@@ -135,6 +135,8 @@ const (
 	PhaseObserving Phase = "Observing"
 	// PhaseStable: the newest revision is active, and its observation has ended.
 	PhaseStable Phase = "Stable"
+	// PhaseUnavailable: the Release would be Stable, but none of its active Pods is ready.
+	PhaseUnavailable Phase = "Unavailable"
 	// PhaseRollingBack: traffic moves back to the previous revision.
 	PhaseRollingBack Phase = "RollingBack"
 	// PhaseHalted: the candidate failed or was rejected. The active revision still

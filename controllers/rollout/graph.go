@@ -16,6 +16,7 @@ func PhaseGraph() map[v1alpha1.Phase][]v1alpha1.Phase {
 		switching = v1alpha1.PhaseSwitching
 		observing = v1alpha1.PhaseObserving
 		stable    = v1alpha1.PhaseStable
+		down      = v1alpha1.PhaseUnavailable
 		back      = v1alpha1.PhaseRollingBack
 		halted    = v1alpha1.PhaseHalted
 		paused    = v1alpha1.PhasePaused
@@ -23,15 +24,16 @@ func PhaseGraph() map[v1alpha1.Phase][]v1alpha1.Phase {
 	)
 	return map[v1alpha1.Phase][]v1alpha1.Phase{
 		"":        {preparing, paused, deleting},
-		preparing: {testing, awaiting, switching, observing, stable, back, halted, paused, deleting},
-		testing:   {preparing, awaiting, switching, observing, stable, back, halted, paused, deleting},
-		awaiting:  {preparing, testing, switching, observing, stable, back, halted, paused, deleting},
-		switching: {observing, preparing, testing, awaiting, stable, back, halted, paused, deleting},
-		observing: {stable, back, preparing, testing, awaiting, switching, halted, paused, deleting},
-		stable:    {preparing, switching, back, paused, deleting},
-		back:      {halted, preparing, testing, awaiting, switching, observing, stable, paused, deleting},
-		halted:    {preparing, testing, awaiting, switching, observing, stable, back, paused, deleting},
-		paused:    {preparing, testing, awaiting, switching, observing, stable, back, halted, deleting},
+		preparing: {testing, awaiting, switching, observing, stable, down, back, halted, paused, deleting},
+		testing:   {preparing, awaiting, switching, observing, stable, down, back, halted, paused, deleting},
+		awaiting:  {preparing, testing, switching, observing, stable, down, back, halted, paused, deleting},
+		switching: {observing, preparing, testing, awaiting, stable, down, back, halted, paused, deleting},
+		observing: {stable, down, back, preparing, testing, awaiting, switching, halted, paused, deleting},
+		stable:    {down, preparing, switching, back, paused, deleting},
+		down:      {stable, preparing, switching, back, paused, deleting},
+		back:      {halted, preparing, testing, awaiting, switching, observing, stable, down, paused, deleting},
+		halted:    {preparing, testing, awaiting, switching, observing, stable, down, back, paused, deleting},
+		paused:    {preparing, testing, awaiting, switching, observing, stable, down, back, halted, deleting},
 		deleting:  {},
 	}
 }

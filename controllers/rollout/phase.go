@@ -61,6 +61,8 @@ func (p *plan) phase() v1alpha1.Phase {
 		return v1alpha1.PhaseHalted
 	case c != nil && p.spec().Paused:
 		return v1alpha1.PhasePaused
+	case c == nil && p.st.Active != nil && p.Workload(p.st.Active.Color).Ready == 0:
+		return v1alpha1.PhaseUnavailable
 	case c == nil && p.st.Active != nil:
 		return v1alpha1.PhaseStable
 	case c == nil || c.Digest == "" || !w.Complete(p.candidate.size()) || p.leftover(c.Color) != "":
@@ -101,7 +103,11 @@ func (p *plan) nextStep() string {
 		if sw := p.st.Switch; sw != nil && p.traffic.overlapping() {
 			return fmt.Sprintf("%d seconds in which the Services select both colors", sw.OverlapSeconds)
 		}
-		return fmt.Sprintf("%d seconds of observation", p.st.Active.ObservationSeconds)
+		observation := fmt.Sprintf("%d seconds of observation", p.st.Active.ObservationSeconds)
+		if c != nil && p.serving.rollbackTarget() != nil && !p.st.Active.Irreversible {
+			return observation + " (to start the next revision now, roll back)"
+		}
+		return observation
 	case v1alpha1.PhaseHalted:
 		if c.Halted != nil && c.Halted.Retryable() && len(p.gate.verdict.Vetoes) == 0 {
 			why := haltedBy(c.Halted.Reason)
@@ -151,7 +157,7 @@ func (p *plan) nextStep() string {
 		return "the checks before the switch" + p.candidate.onAllPods()
 	case v1alpha1.PhaseAwaitingApproval:
 		return p.missing() + p.marked()
-	case v1alpha1.PhaseStable:
+	case v1alpha1.PhaseStable, v1alpha1.PhaseUnavailable:
 		switch a := p.st.Active; {
 		case a.Failed != "":
 			return "a fixed template, because the active revision failed"

@@ -106,6 +106,26 @@ func TestPromotion(t *testing.T) {
 			w.wantsActions("Shift green epoch 2")
 			w.wantsTraffic(green)
 		},
+		"a Release without a ready Pod is not stable": func(t *testing.T) {
+			w := serving(t)
+			w.colors[blue].missing = 3
+			w.run()
+			w.wantsPhase(v1alpha1.PhaseUnavailable)
+			w.colors[blue].missing = 2
+			w.run()
+			w.wantsPhase(v1alpha1.PhaseStable)
+		},
+		"a revision that waits for an observation says how to start it": func(t *testing.T) {
+			w := secondObserved(t)
+			w.edit("v3")
+			w.run()
+			if got := w.rel.Status.WaitingFor; got != "600 seconds of observation (to start the next revision now, roll back)" {
+				t.Errorf("it waits for %q", got)
+			}
+			w.rel.Annotations = map[string]string{v1alpha1.RollbackAnnotation: w.rel.Status.Active.RollbackRequest()}
+			w.run()
+			w.wantsPhase(v1alpha1.PhaseAwaitingApproval)
+		},
 		"the live color lost Pods": func(t *testing.T) {
 			w := serving(t)
 			w.edit("v2")

@@ -11868,6 +11868,7 @@ spec:
                 - Switching
                 - Observing
                 - Stable
+                - Unavailable
                 - RollingBack
                 - Halted
                 - Paused

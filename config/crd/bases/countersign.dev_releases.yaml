@@ -11866,6 +11866,7 @@ spec:
                 - Switching
                 - Observing
                 - Stable
+                - Unavailable
                 - RollingBack
                 - Halted
                 - Paused
