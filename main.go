@@ -8,8 +8,7 @@
 //   - The admission webhook records who changed a Release, and signs votes.
 //
 // A normal installation runs them as two Deployments with separate ServiceAccounts. The flags
-// --controller and --webhook select the parts of a process. "countersign web" runs neither of
-// them, and serves the optional web pages.
+// --controller and --webhook select the parts of a process.
 package main
 
 import (
@@ -17,17 +16,13 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"os"
-	"runtime/debug"
 	"time"
-	_ "time/tzdata" // change windows need time zones, and the image has no files for them
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/kubectl-countersign/web"
 	"github.com/countersign/countersign/controllers/caches"
 	"github.com/countersign/countersign/controllers/logins"
 	"github.com/countersign/countersign/controllers/metrics"
-	_ "golang.org/x/crypto/x509roots/fallback" // public CA certificates, which the image does not have either
+	"github.com/countersign/countersign/controllers/serve"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
@@ -36,7 +31,6 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/healthz"
-	"sigs.k8s.io/controller-runtime/pkg/log/zap"
 	ctrlmetrics "sigs.k8s.io/controller-runtime/pkg/metrics"
 )
 
@@ -60,12 +54,10 @@ type options struct {
 	tracesEndpoint                                                    string
 	notifyURL, notifyKeyFile, notifyCAFile, notifyReasons             string
 	notifyRetryFor                                                    time.Duration
-	memoryLimit                                                       int64
 }
 
-// bindOperator defines the flags of the operator and the webhook, and returns the function that runs them.
-func bindOperator(flags *flag.FlagSet) func(context.Context) error {
-	var o options
+func main() {
+	o, flags := options{}, flag.CommandLine
 	flags.BoolVar(&o.controller, "controller", true, "reconcile Releases, manage keys and certificates, and test the approval gate; requires the ServiceAccount countersign-operator")
 	flags.BoolVar(&o.webhook, "webhook", true, "serve the admission webhook; with --controller=false, the ServiceAccount countersign-webhook is sufficient")
 	flags.StringVar(&o.namespace, "namespace", "countersign-system", "namespace of the operator, where its keys and its lease are")
@@ -79,7 +71,7 @@ func bindOperator(flags *flag.FlagSet) func(context.Context) error {
 	flags.StringVar(&o.clientCA, "webhook-client-ca", "", "file with the CA of the client certificates that webhook callers must present. First configure the API server to present one (kubeConfigFile in its AdmissionConfiguration); empty allows all callers")
 	flags.StringVar(&o.logins, "logins", logins.Default, "entries in the extra information of a user that prove a personal login, with the beginning of their values; the admission policies must have the same list (docs/identity.md)")
 	flags.Func("web-url", "address of the web pages, such as https://countersign.example.com; statuses, events and notifications link to it", func(text string) (err error) {
-		o.webURL, err = web.ParseURL(text)
+		o.webURL, err = v1alpha1.ParseSite(text)
 		return err
 	})
 	flags.IntVar(&o.workers, "workers", 32, "number of Releases to reconcile at the same time; one namespace can use as many as it leaves free")
@@ -93,24 +85,8 @@ func bindOperator(flags *flag.FlagSet) func(context.Context) error {
 	flags.StringVar(&o.notifyKeyFile, "notify-key-file", "", "file with the key that signs notifications: whsec_ followed by at least 24 random bytes in base64. To rotate the key, add the new one on a line of its own; no restart is needed")
 	flags.StringVar(&o.notifyCAFile, "notify-ca-file", "", "file with the CA certificates for the endpoint of notifications; empty means the system's CA certificates")
 	flags.StringVar(&o.notifyReasons, "notify-reasons", "", "comma-separated reasons of the events to send, such as RolledBack,ReleaseHalted; empty means all")
-	flags.Int64Var(&o.memoryLimit, "memory-limit", 0, "memory limit of the container in bytes; Go may use 90% of it, because it does not count all memory of the process; 0 means that GOMEMLIMIT applies")
 	flags.DurationVar(&o.notifyRetryFor, "notify-retry-for", 15*time.Minute, "how long to retry a notification before it is dropped")
-	return func(ctx context.Context) error { return run(ctx, o) }
-}
-
-func main() {
-	flags, args, start := flag.CommandLine, os.Args[1:], bindOperator
-	if len(args) > 0 && args[0] == "web" {
-		flags, args, start = flag.NewFlagSet("web", flag.ExitOnError), args[1:], bindWeb
-	}
-	serve, logging := start(flags), zap.Options{}
-	logging.BindFlags(flags)
-	_ = flags.Parse(args) // an error ends the process
-	ctrl.SetLogger(zap.New(zap.UseFlagOptions(&logging)))
-	if err := serve(ctrl.SetupSignalHandler()); err != nil && !errors.Is(err, context.Canceled) {
-		ctrl.Log.Error(err, "The process stopped")
-		os.Exit(1)
-	}
+	serve.Main(flags, func(ctx context.Context) error { return run(ctx, o) })
 }
 
 // process is what the operator and the webhook have in common.
@@ -140,7 +116,6 @@ func run(ctx context.Context, o options) error {
 	if !o.controller && !o.webhook {
 		return errors.New("nothing to run; set --controller, --webhook or both")
 	}
-	limitMemory(o.memoryLimit)
 	p := process{options: o, scheme: runtime.NewScheme(), ready: map[string]healthz.Checker{}}
 	utilruntime.Must(clientgoscheme.AddToScheme(p.scheme))
 	utilruntime.Must(v1alpha1.AddToScheme(p.scheme))
@@ -193,13 +168,6 @@ func run(ctx context.Context, o options) error {
 		}
 	}
 	return err
-}
-
-// limitMemory leaves a tenth of the container's limit for the memory that Go does not count.
-func limitMemory(bytes int64) {
-	if bytes > 0 {
-		debug.SetMemoryLimit(bytes / 10 * 9)
-	}
 }
 
 // clusterID returns the UID of namespace kube-system. It is part of each digest and receipt, so

@@ -3,6 +3,12 @@
 
 package v1alpha1
 
+import (
+	"errors"
+	"net/url"
+	"strings"
+)
+
 // Labels and annotations of the operator. The admission policies in config/policy guard
 // each of them.
 const (
@@ -159,6 +165,15 @@ func (c Color) Other() Color {
 // PreviewURLAnnotation is the address at which people can try the candidate. The web page links to it. It belongs
 // in the Pod template, so that approvers see each change of it, and its author.
 const PreviewURLAnnotation = "preview.countersign.dev/url"
+
+// ParseSite validates the address of the web pages, and removes a final slash.
+func ParseSite(text string) (string, error) {
+	text = strings.TrimSuffix(text, "/")
+	if u, err := url.Parse(text); err != nil || u.Host == "" || text != "https://"+u.Host || len(text) > 300 {
+		return "", errors.New("write an address with https and without a path, such as https://countersign.example.com")
+	}
+	return text, nil
+}
 
 // PageURL returns the address of the Release's page on a site. It is empty if site is.
 func (r *Release) PageURL(site string) string {

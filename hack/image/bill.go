@@ -1,5 +1,5 @@
-// writeBill writes a list of the modules in the programs, as CycloneDX JSON. It reads the programs
-// and not go.mod, which also has the modules of tests. The same programs give the same bytes.
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
 
 package main
 
@@ -17,9 +17,8 @@ import (
 	"github.com/countersign/countersign/hack/cluster/image"
 )
 
-// writeBill writes which modules the linker put into the programs, as CycloneDX
-// JSON. It reads the programs, not go.mod: what only tests need is not in there.
-// It has neither a time nor a random number.
+// writeBill writes a list of the modules in the programs, as CycloneDX JSON. It reads the programs
+// and not go.mod, which also has the modules of tests. The same programs give the same bytes.
 func writeBill(w io.Writer, version string, programs ...image.Program) error {
 	modules := map[string]cdx.Component{}
 	var name string

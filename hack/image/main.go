@@ -23,6 +23,9 @@ import (
 // architectures are the common architectures of Linux nodes.
 var architectures = []string{"amd64", "arm64"}
 
+// sources are the programs of the image.
+var sources = []struct{ name, pkg string }{{"app", "."}, {"web", "./cmd/countersign-web"}}
+
 func main() {
 	var dir, ref string
 	cmd := &cobra.Command{
@@ -55,11 +58,13 @@ func write(ctx context.Context, root, dir, ref string, progress io.Writer) error
 	var programs []image.Program
 	for _, arch := range architectures {
 		fmt.Fprintln(progress, "building for linux/"+arch)
-		p := image.Program{Arch: arch, File: filepath.Join(aside, arch)}
-		if err := image.CompileFor(ctx, arch, root, ".", p.File); err != nil {
-			return err
+		for _, source := range sources {
+			p := image.Program{Arch: arch, Name: source.name, File: filepath.Join(aside, arch+"-"+source.name)}
+			if err := image.CompileFor(ctx, arch, root, source.pkg, p.File); err != nil {
+				return err
+			}
+			programs = append(programs, p)
 		}
-		programs = append(programs, p)
 	}
 	_, version, _ := strings.Cut(filepath.Base(ref), ":")
 	archive := filepath.Join(dir, "countersign-image.tar")

@@ -13,6 +13,7 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -67,10 +68,12 @@ func TestMain(m *testing.M) {
 	for name, content := range map[string]string{"cookie-key": strings.Repeat("k", 32), "client-secret": secret + "\n", "ca.crt": string(cluster.Plane.CA())} {
 		must(os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600))
 	}
+	pages := filepath.Join(dir, "web")
+	check(exec.Command("go", "build", "-o", pages, "../../cmd/countersign-web").Output())
 	for range 2 {
 		address, probes := freeAddress(), freeAddress()
-		replica := check(process.Start(process.Spec{Name: "web", Path: program, Log: filepath.Join(dir, address), Args: []string{
-			"web", "--url=" + front.URL, "--issuer=" + cluster.Plane.Issuer().URL, "--client-id=" + identity.Audience, "--secrets=" + dir,
+		replica := check(process.Start(process.Spec{Name: "web", Path: pages, Log: filepath.Join(dir, address), Args: []string{
+			"--url=" + front.URL, "--issuer=" + cluster.Plane.Issuer().URL, "--client-id=" + identity.Audience, "--secrets=" + dir,
 			"--api-server=" + config("admin").Host, "--api-server-ca=" + filepath.Join(dir, "ca.crt"), "--cluster-name=prod-eu",
 			"--namespaces=default narrow", "--bind-address=" + address, "--health-probe-bind-address=" + probes,
 		}}))

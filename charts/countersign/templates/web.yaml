@@ -44,8 +44,8 @@ spec:
         {{- with $.Values.image.pullPolicy }}
         imagePullPolicy: {{ . }}
         {{- end }}
+        command: [/web]
         args:
-        - web
         - --url={{ required "web.enabled requires web.url, for example https://countersign.example.com" .url }}
         - --issuer={{ required "web.enabled requires web.issuer (docs/web.md)" .issuer }}
         - {{ print "--client-id=" (required "web.enabled requires web.clientID (docs/web.md)" .clientID) | quote }}

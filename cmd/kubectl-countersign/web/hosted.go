@@ -39,7 +39,7 @@ const attemptTime = 30 * time.Minute
 
 // OIDC configures the login with OpenID Connect.
 type OIDC struct {
-	// URL is the address of the pages, from ParseURL.
+	// URL is the address of the pages, from v1alpha1.ParseSite.
 	URL                            string
 	Issuer, ClientID, ClientSecret string
 	// Scopes are requested in addition to openid.
@@ -65,15 +65,6 @@ type attempt struct{ State, Nonce, Verifier, Next string }
 // cookieOf returns one of eight names, so that several tabs can usually sign in at once. More could make the headers too large.
 func cookieOf(state string) string {
 	return fmt.Sprint(attemptCookie, sha256.Sum256([]byte(state))[0]%8)
-}
-
-// ParseURL validates the address of the pages, and removes a final slash.
-func ParseURL(text string) (string, error) {
-	text = strings.TrimSuffix(text, "/")
-	if u, err := url.Parse(text); err != nil || u.Host == "" || text != "https://"+u.Host || len(text) > 300 {
-		return "", errors.New("write an address with https and without a path, such as https://countersign.example.com")
-	}
-	return text, nil
 }
 
 // Hosted returns the pages for people who sign in with OpenID Connect. It ignores all credentials in cluster.

@@ -62,13 +62,13 @@ func Write(w io.Writer, program string, images ...Image) error {
 	if len(images) == 0 {
 		return errors.New("an archive needs at least one image")
 	}
-	layer, err := programLayer(program)
+	layer, err := programLayer(program, "app")
 	if err != nil {
 		return err
 	}
 	return writeLayout(w, func(path layout.Path) error {
 		for _, i := range images {
-			img, err := i.build(layer, runtime.GOARCH)
+			img, err := i.build(runtime.GOARCH, layer)
 			if err != nil {
 				return fmt.Errorf("image %s: %w", i.Ref, err)
 			}
@@ -103,9 +103,9 @@ func writeLayout(w io.Writer, fill func(layout.Path) error) error {
 	return writeTar(w, dir)
 }
 
-func (i Image) build(layer v1.Layer, arch string) (v1.Image, error) {
+func (i Image) build(arch string, layers ...v1.Layer) (v1.Image, error) {
 	img := mutate.ConfigMediaType(mutate.MediaType(empty.Image, types.OCIManifestSchema1), types.OCIConfigJSON)
-	img, err := mutate.AppendLayers(img, layer)
+	img, err := mutate.AppendLayers(img, layers...)
 	if err != nil {
 		return nil, err
 	}
@@ -136,15 +136,15 @@ func (i Image) names(img interface{ Digest() (v1.Hash, error) }) ([]string, erro
 	return []string{i.Ref, ref.Context().Digest(digest.String()).Name()}, nil
 }
 
-// programLayer returns a layer with the program as /app.
-func programLayer(program string) (v1.Layer, error) {
+// programLayer returns a layer with the program in its root directory.
+func programLayer(program, name string) (v1.Layer, error) {
 	data, err := os.ReadFile(program)
 	if err != nil {
 		return nil, err
 	}
 	var b bytes.Buffer
 	t := tar.NewWriter(&b)
-	if err := t.WriteHeader(&tar.Header{Name: "app", Mode: 0o755, Size: int64(len(data)), Typeflag: tar.TypeReg}); err != nil {
+	if err := t.WriteHeader(&tar.Header{Name: name, Mode: 0o755, Size: int64(len(data)), Typeflag: tar.TypeReg}); err != nil {
 		return nil, err
 	}
 	if _, err := t.Write(data); err != nil {

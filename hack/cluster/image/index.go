@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 
 	"github.com/google/go-containerregistry/pkg/name"
 	v1 "github.com/google/go-containerregistry/pkg/v1"
@@ -19,8 +21,8 @@ import (
 // refAnnotation has the tag for tools that copy an image out of an archive.
 const refAnnotation = "org.opencontainers.image.ref.name"
 
-// Program is a binary for Linux on an architecture.
-type Program struct{ Arch, File string }
+// Program is a binary for Linux on an architecture. Name is its file in the image. The image starts "app".
+type Program struct{ Arch, Name, File string }
 
 // WriteIndex writes an OCI archive with one image for several architectures, and returns its
 // digest. The same input gives the same bytes.
@@ -33,17 +35,21 @@ func WriteIndex(w io.Writer, i Image, programs ...Program) (v1.Hash, error) {
 	if err != nil {
 		return v1.Hash{}, err
 	}
+	layers := map[string][]v1.Layer{}
 	for _, p := range programs {
-		layer, err := programLayer(p.File)
+		layer, err := programLayer(p.File, p.Name)
 		if err != nil {
 			return v1.Hash{}, err
 		}
-		img, err := i.build(layer, p.Arch)
+		layers[p.Arch] = append(layers[p.Arch], layer)
+	}
+	for _, arch := range slices.Sorted(maps.Keys(layers)) {
+		img, err := i.build(arch, layers[arch]...)
 		if err != nil {
-			return v1.Hash{}, fmt.Errorf("image %s for %s: %w", i.Ref, p.Arch, err)
+			return v1.Hash{}, fmt.Errorf("image %s for %s: %w", i.Ref, arch, err)
 		}
 		index = mutate.AppendManifests(index, mutate.IndexAddendum{
-			Add: img, Descriptor: v1.Descriptor{Platform: &v1.Platform{OS: "linux", Architecture: p.Arch}},
+			Add: img, Descriptor: v1.Descriptor{Platform: &v1.Platform{OS: "linux", Architecture: arch}},
 		})
 	}
 	if len(i.Labels) > 0 {

@@ -18,7 +18,7 @@ func index(t *testing.T, i Image, contents map[string]string, architectures ...s
 	t.Helper()
 	var programs []Program
 	for _, arch := range architectures {
-		p := Program{Arch: arch, File: filepath.Join(t.TempDir(), "program")}
+		p := Program{Arch: arch, Name: "app", File: filepath.Join(t.TempDir(), "program")}
 		if err := os.WriteFile(p.File, []byte(contents[arch]), 0o755); err != nil {
 			t.Fatal(err)
 		}

@@ -1,6 +1,10 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
+// Command countersign-web serves the optional web pages (docs/web.md). The image has it as /web.
+//
+// It is not a part of the operator's program, because HTML templates keep the linker from removing
+// unused methods. The operator and the webhook would each need about 27 MiB more.
 package main
 
 import (
@@ -16,6 +20,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/web"
 	"github.com/countersign/countersign/controllers/logins"
 	"github.com/countersign/countersign/controllers/serve"
@@ -26,19 +31,16 @@ import (
 	"k8s.io/client-go/util/cert"
 )
 
-// webOptions are the flags of "countersign web".
-type webOptions struct {
+type options struct {
 	site                            web.Options
 	oidc                            web.OIDC
 	cluster                         rest.Config
 	address, healthAddress, secrets string
 	namespaces, scopes, logins      string
-	memoryLimit                     int64
 }
 
-// bindWeb defines the flags of the web pages, and returns the function that serves them.
-func bindWeb(flags *flag.FlagSet) func(context.Context) error {
-	o := &webOptions{}
+func main() {
+	o, flags := &options{}, flag.NewFlagSet("countersign-web", flag.ExitOnError)
 	inCluster := "https://" + net.JoinHostPort(os.Getenv("KUBERNETES_SERVICE_HOST"), os.Getenv("KUBERNETES_SERVICE_PORT"))
 	flags.StringVar(&o.oidc.URL, "url", "", "address at which people open the pages, such as https://countersign.example.com")
 	flags.StringVar(&o.oidc.Issuer, "issuer", "", "URL of the OpenID Connect issuer")
@@ -54,12 +56,11 @@ func bindWeb(flags *flag.FlagSet) func(context.Context) error {
 	flags.StringVar(&o.logins, "logins", logins.Default, "the same value as for the operator")
 	flags.StringVar(&o.address, "bind-address", ":8080", "address for the pages, without TLS")
 	flags.StringVar(&o.healthAddress, "health-probe-bind-address", ":8081", "address for /healthz and /metrics")
-	flags.Int64Var(&o.memoryLimit, "memory-limit", 0, "memory limit of the container in bytes")
-	return o.run
+	serve.Main(flags, o.run)
 }
 
-func (o *webOptions) complete() (err error) {
-	if o.oidc.URL, err = web.ParseURL(o.oidc.URL); err != nil {
+func (o *options) complete() (err error) {
+	if o.oidc.URL, err = v1alpha1.ParseSite(o.oidc.URL); err != nil {
 		return fmt.Errorf("--url: %w", err)
 	}
 	if !strings.HasPrefix(o.oidc.Issuer, "https://") || o.oidc.ClientID == "" {
@@ -87,8 +88,7 @@ func (o *webOptions) complete() (err error) {
 	return nil
 }
 
-func (o *webOptions) run(ctx context.Context) error {
-	limitMemory(o.memoryLimit)
+func (o *options) run(ctx context.Context) error {
 	if err := o.complete(); err != nil {
 		return err
 	}
