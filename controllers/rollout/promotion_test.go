@@ -110,21 +110,19 @@ func TestPromotion(t *testing.T) {
 			w := serving(t)
 			w.colors[blue].missing = 3
 			w.run()
-			w.wantsPhase(v1alpha1.PhaseUnavailable)
+			w.wants(v1alpha1.PhaseUnavailable)
 			w.colors[blue].missing = 2
 			w.run()
-			w.wantsPhase(v1alpha1.PhaseStable)
+			w.wants(v1alpha1.PhaseStable)
 		},
 		"a revision that waits for an observation says how to start it": func(t *testing.T) {
 			w := secondObserved(t)
 			w.edit("v3")
 			w.run()
-			if got := w.rel.Status.WaitingFor; got != "600 seconds of observation (to start the next revision now, roll back)" {
-				t.Errorf("it waits for %q", got)
-			}
+			w.wantsWaiting("600 seconds of observation (to start the next revision now, roll back)")
 			w.rel.Annotations = map[string]string{v1alpha1.RollbackAnnotation: w.rel.Status.Active.RollbackRequest()}
 			w.run()
-			w.wantsPhase(v1alpha1.PhaseAwaitingApproval)
+			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
 		"the live color lost Pods": func(t *testing.T) {
 			w := serving(t)
