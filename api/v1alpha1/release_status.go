@@ -221,6 +221,11 @@ type Content struct {
 	// +optional
 	// +kubebuilder:validation:MaxProperties=16
 	CheckHashes map[string]string `json:"checkHashes,omitempty"`
+	// ruleHashes has a hash of each additional approval rule. The plugin uses them to
+	// show approvers which rules the next candidate changes or removes.
+	// +optional
+	// +kubebuilder:validation:MaxProperties=16
+	RuleHashes map[string]string `json:"ruleHashes,omitempty"`
 	// afterSwitch lists the approved checks for the observation.
 	// +optional
 	// +listType=map

@@ -717,6 +717,13 @@ func (in *Content) DeepCopyInto(out *Content) {
 			(*out)[key] = val
 		}
 	}
+	if in.RuleHashes != nil {
+		in, out := &in.RuleHashes, &out.RuleHashes
+		*out = make(map[string]string, len(*in))
+		for key, val := range *in {
+			(*out)[key] = val
+		}
+	}
 	if in.AfterSwitch != nil {
 		in, out := &in.AfterSwitch, &out.AfterSwitch
 		*out = make([]Check, len(*in))

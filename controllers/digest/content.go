@@ -30,13 +30,22 @@ func Ports(ports []corev1.ServicePort) string {
 }
 
 // Checks returns a short hash of each check, by its name.
-func Checks(checks []v1alpha1.Check) (hashes map[string]string) {
-	for _, c := range checks {
+func Checks(checks []v1alpha1.Check) map[string]string {
+	return byName(checks, func(c v1alpha1.Check) string { return c.Name })
+}
+
+// Rules returns a short hash of each rule, by its name.
+func Rules(rules []v1alpha1.ApprovalRule) map[string]string {
+	return byName(rules, func(r v1alpha1.ApprovalRule) string { return r.Name })
+}
+
+func byName[T any](items []T, name func(T) string) (hashes map[string]string) {
+	for _, item := range items {
 		if hashes == nil {
 			hashes = map[string]string{}
 		}
-		if sum, err := hash(c); err == nil { // a check without a canonical form has no digest either
-			hashes[c.Name] = hex.EncodeToString(sum[:16])
+		if sum, err := hash(item); err == nil { // an item without a canonical form has no digest either
+			hashes[name(item)] = hex.EncodeToString(sum[:16])
 		}
 	}
 	return hashes

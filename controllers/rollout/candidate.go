@@ -109,14 +109,22 @@ func (c *candidate) pick() {
 // addConfigAuthors adds the people who changed the ConfigMaps and Secrets, and says if it is unknown who
 // changed them or the adopted Deployment. If the status cannot hold
 // all of them, the author counts as unknown, so that nobody can stop the candidate with many accounts.
+// earlier has the objects of a candidate that this decision replaces.
 //
 //guard:i6
-func (c *candidate) addConfigAuthors() {
+func (c *candidate) addConfigAuthors(earlier ...v1alpha1.ConfigCopy) {
 	authors, unknown := c.configAuthors(c.serving.active)
+	if a := c.serving.active; a != nil {
+		resetBy, reset := c.resetAuthors(a.Config, earlier)
+		authors, unknown = append(authors, resetBy...), cmp.Or(reset, unknown)
+	}
 	if all := union(c.status.Authors, authors); len(all) <= authorLimit {
 		c.status.Authors = all
 	} else {
 		unknown = "the ConfigMaps and Secrets"
+	}
+	if strings.HasSuffix(c.status.UnknownAuthorOf, changedBack) {
+		unknown = c.status.UnknownAuthorOf // only the status remembers this change
 	}
 	if c.serving.active == nil {
 		const adopted = "Deployment "
@@ -149,12 +157,13 @@ func (c *candidate) fresh(color v1alpha1.Color) *v1alpha1.CandidateStatus {
 // authors of the next candidate as well, because that contains their changes.
 func (c *candidate) supersede() {
 	next := c.fresh(c.idle())
+	var earlier []v1alpha1.ConfigCopy
 	if c.status != nil {
 		next.Authors = allAuthors(next.Authors, c.status.Authors)
-		next.UnknownAuthorOf = c.status.UnknownAuthorOf
+		next.UnknownAuthorOf, earlier = c.status.UnknownAuthorOf, c.status.Config
 	}
 	c.status = next
-	c.addConfigAuthors()
+	c.addConfigAuthors(earlier...)
 }
 
 // refreshDigest computes the digest once the Deployment of the candidate exists. The candidate

@@ -57,6 +57,30 @@ func TestUnknownAuthorOfTheCandidate(t *testing.T) {
 	})
 }
 
+func TestAuthorOfAReset(t *testing.T) {
+	var earlier v1alpha1.ConfigCopy
+	reset := all(withCandidate, settingsWanted, func(p *plan) {
+		p.serving.active.Config, earlier = settingsOnly, settings
+		earlier.Hash = "c2"
+	})
+	ask := func(p *plan) any {
+		p.candidate.addConfigAuthors(earlier)
+		p.candidate.addConfigAuthors() // the next decision
+		return fmt.Sprint(p.candidate.status.Authors, p.candidate.status.UnknownAuthorOf)
+	}
+	testAnswer(t, reset, ask, []row{
+		{"sec/235 by an unknown author", asIs, "[dev]ConfigMap settings back to the active data, candidate.unknownAuthorOf=..."},
+		{"sec/235 by an approver", func(p *plan) {
+			ref := v1alpha1.ConfigRef{Kind: settings.Kind, Name: settings.Name}
+			p.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{ref: {{Hash: "c2", Authors: []string{"dev"}}, {Hash: "c1", Authors: []string{"eve"}}}}
+		}, "[dev eve], candidate.authors=[dev eve]"},
+		{"the data never changed", func(*plan) { earlier = settings }, "[dev]"},
+		{"another name", func(*plan) { earlier.Name = "other" }, "[dev]"},
+		{"another kind", func(*plan) { earlier.Kind = v1alpha1.Secret }, "[dev]"},
+		{"other data than the active one", func(p *plan) { p.serving.active.Config = nil }, "[dev]ConfigMap settings, candidate.unknownAuthorOf=..."},
+	})
+}
+
 func manyAuthors(p *plan) {
 	for i := range authorLimit + 1 {
 		p.candidate.status.Authors = append(p.candidate.status.Authors, fmt.Sprint(i))

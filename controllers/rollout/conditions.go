@@ -6,6 +6,7 @@ package rollout
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/approval"
@@ -392,6 +393,9 @@ func (p *plan) breakGlassMessage() string {
 func (p *plan) configNote() string {
 	if live := p.Config.Live; len(live) > 0 {
 		return fmt.Sprintf("Approvals do not cover the data of %s %s, which is not copied", live[0].Kind, live[0].Name)
+	}
+	if c := p.st.Candidate; c != nil && strings.HasSuffix(c.UnknownAuthorOf, changedBack) {
+		return "Somebody changed " + c.UnknownAuthorOf
 	}
 	if changed := p.changedConfig(p.st.Active); len(changed) > 0 {
 		return fmt.Sprintf("%s %s is new or has changed since the last promotion", changed[0].Kind, changed[0].Name)

@@ -269,6 +269,13 @@ func TestNobodyKnowsWhoChangedConfig(t *testing.T) {
 			w.rel.Spec.Template = configured("v2")
 			w.rel.Spec.Template.Spec.Volumes = volumesOf("more", true)
 		}, true, "ConfigMap more is new"},
+		"sec/235 one that somebody changes and resets while a candidate waits": {func(w *world) {
+			w.rel.Spec.Template = configured("v2")
+			w.run()
+			w.config[settings] = "sha256:s2"
+			w.run()
+			w.config[settings] = "sha256:s1"
+		}, true, "ConfigMap settings back to the active data"},
 		"one that is not copied": {func(w *world) {
 			w.rel.Spec.Config = &v1alpha1.ConfigSpec{Live: []v1alpha1.ConfigRef{password}}
 		}, true, "Approvals do not cover the data of Secret password"},

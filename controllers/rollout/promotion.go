@@ -48,6 +48,7 @@ func (p *plan) promote() {
 		SpecRevision: c.SpecRevision, Config: slices.Clone(c.Config), Images: slices.Clone(c.Images),
 		Authors: slices.Clone(c.Authors), Services: services, RemovedServices: removed, PortHashes: p.portHashes(services), AfterSwitch: afterSwitch(spec),
 		Irreversible: spec.Irreversible, DeletionPolicy: spec.DeletionPolicy, Approvers: approvers, CheckHashes: digest.Checks(beforeSwitch(spec)),
+		RuleHashes: digest.Rules(spec.AdditionalApprovalRules),
 	})})
 }
 

@@ -120,8 +120,9 @@ func TestPromotion(t *testing.T) {
 			w.edit("v3")
 			w.run()
 			w.wantsWaiting("600 seconds of observation (to start the next revision now, roll back)")
-			w.rel.Annotations = map[string]string{v1alpha1.RollbackAnnotation: w.rel.Status.Active.RollbackRequest()}
+			w.askBack("erin")
 			w.run()
+			w.pass(30 * time.Second) // the nodes stop sending traffic to green
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
 		"the live color lost Pods": func(t *testing.T) {

@@ -59,4 +59,6 @@ var attempts = []attempt{
 	{"author", "changes the ports of an active Service, so that the web page shows no change", "refused"},
 	{"author", "replaces the copy of a ConfigMap of an earlier revision, so that the audit page shows other changes", "refused"},
 	{"approver", "withdraws a vote after the promotion", "the audit page still names the approver"},
+	{"developer", "asks Kubernetes to roll back the Deployment of a color, with the deprecated annotation", "refused"},
+	{"author", "adds the label `countersign.dev/routable` to the template of a Job check", "refused"},
 }

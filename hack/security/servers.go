@@ -35,5 +35,12 @@ func serverRows() []row {
 			residual: "many large Releases slow down the lists of the whole cluster: docs/web.md"},
 		{number: 233, attacker: "author", attack: "applies a faulty spec so that nobody can veto the candidate, and restores the candidate with its approvals later",
 			refused: "people can reject a digest as long as the status has it", defense: "controllers/admission; controllers/digest"},
+		{number: 234, attacker: "developer", attack: "orphans the ReplicaSets of a deleted Release, and adopts them with another Deployment that runs unapproved Pods for the next Release",
+			refused: "ReplicaSets with the labels of a Release end with their Deployment", defense: "policy workload-guard"},
+		{number: 235, attacker: "on call", attack: "changes a ConfigMap and resets it, so that a veto ends, and then promotes the candidate with break-glass",
+			refused: "a reset is a change, so its author cannot approve. If the author is unknown, break-glass is refused", defense: "controllers/rollout"},
+		{number: 236, attacker: "author", attack: "removes an additional approval rule, adds a public Service, or disguises a line break, and the diff does not show it",
+			refused: "the diff shows all three", defense: "cmd/kubectl-countersign/show",
+			residual: "the digest covers the ports of a Service, but not its type or its addresses"},
 	}
 }

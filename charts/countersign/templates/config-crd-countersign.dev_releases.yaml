@@ -11068,6 +11068,14 @@ spec:
                       from.
                     maxLength: 64
                     type: string
+                  ruleHashes:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      ruleHashes has a hash of each additional approval rule. The plugin uses them to
+                      show approvers which rules the next candidate changes or removes.
+                    maxProperties: 16
+                    type: object
                   scaleDownDelaySeconds:
                     description: scaleDownDelaySeconds is the approved value of spec.scaleDownDelaySeconds.
                     format: int32
@@ -12562,6 +12570,14 @@ spec:
                       from.
                     maxLength: 64
                     type: string
+                  ruleHashes:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      ruleHashes has a hash of each additional approval rule. The plugin uses them to
+                      show approvers which rules the next candidate changes or removes.
+                    maxProperties: 16
+                    type: object
                   scaleDownDelaySeconds:
                     description: scaleDownDelaySeconds is the approved value of spec.scaleDownDelaySeconds.
                     format: int32
@@ -13637,6 +13653,14 @@ spec:
                           from.
                         maxLength: 64
                         type: string
+                      ruleHashes:
+                        additionalProperties:
+                          type: string
+                        description: |-
+                          ruleHashes has a hash of each additional approval rule. The plugin uses them to
+                          show approvers which rules the next candidate changes or removes.
+                        maxProperties: 16
+                        type: object
                       scaleDownDelaySeconds:
                         description: scaleDownDelaySeconds is the approved value of
                           spec.scaleDownDelaySeconds.

@@ -72,6 +72,15 @@ spec:
     messageExpression: >-
       'You cannot give the Pods of ' + variables.what + ' the labels countersign.dev/*, because they select the Pods of ' +
       'a Release: remove them from spec.template.metadata.labels'
+  # Its ReplicaSets end with it. Any other Deployment could adopt them, and Kubernetes would then
+  # create Pods with these labels for that one.
+  - expression: >-
+      variables.trusted ||
+      !('orphan' in (object != null ? object : oldObject).metadata.?finalizers.orValue([])) &&
+      dyn(request).?options.?propagationPolicy.orValue('') != 'Orphan' && !dyn(request).?options.?orphanDependents.orValue(false)
+    messageExpression: >-
+      'You cannot orphan the ReplicaSets of ' + variables.what + ', because a Release can select their Pods: ' +
+      'delete it without --cascade=orphan, and without the finalizer orphan'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

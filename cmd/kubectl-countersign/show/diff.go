@@ -145,6 +145,9 @@ type approvedService struct {
 	Name    string               `json:"name"`
 	Preview string               `json:"preview"`
 	Ports   []corev1.ServicePort `json:"ports,omitempty"`
+	// Type and ExternalIPs show that a new Service is public. The digest does not cover them.
+	Type        corev1.ServiceType `json:"type,omitempty"`
+	ExternalIPs []string           `json:"externalIPs,omitempty"`
 }
 
 func (w *World) services() Part {
@@ -153,7 +156,10 @@ func (w *World) services() Part {
 		for _, ref := range refs {
 			s := approvedService{Name: ref.Name, Preview: ref.PreviewServiceName()}
 			if svc := w.Services[ref.Name]; svc != nil {
-				s.Ports = digest.Stable(svc.Spec.Ports)
+				s.Ports, s.ExternalIPs = digest.Stable(svc.Spec.Ports), svc.Spec.ExternalIPs
+				if svc.Spec.Type != corev1.ServiceTypeClusterIP {
+					s.Type = svc.Spec.Type
+				}
 			}
 			all = append(all, s)
 		}
@@ -189,16 +195,22 @@ func (w *World) checks() Part {
 	}
 	// The active revision has only hashes of these checks.
 	had, has := w.status().Active.CheckHashes, digest.Checks(now.BeforeSwitch)
-	for _, name := range slices.Sorted(maps.Keys(had)) {
-		if has[name] == "" {
-			part.Says = append(part.Says, "Check "+name+" no longer runs before the switch")
-		} else if has[name] != had[name] {
-			part.Says = append(part.Says, "Check "+name+" has changed. You see its new definition")
-		}
-	}
+	part.Says = hashChanges("Check", "runs before the switch", had, has)
 	changed := slices.DeleteFunc(slices.Clone(now.BeforeSwitch), func(c v1alpha1.Check) bool { return has[c.Name] == had[c.Name] })
 	part.Changes = append(part.Changes, changes("beforeSwitch", nil, changed)...)
 	return part
+}
+
+// hashChanges names the checks or rules of the active revision that the candidate removes or changes.
+func hashChanges(kind, does string, had, has map[string]string) (says []string) {
+	for _, name := range slices.Sorted(maps.Keys(had)) {
+		if has[name] == "" {
+			says = append(says, fmt.Sprintf("%s %s no longer %s", kind, name, does))
+		} else if has[name] != had[name] {
+			says = append(says, fmt.Sprintf("%s %s has changed. You see its new definition", kind, name))
+		}
+	}
+	return says
 }
 
 func (w *World) config() Part {
@@ -274,10 +286,15 @@ func parametersOf(c v1alpha1.Content) parameters {
 func (w *World) parameters() Part {
 	part, spec := Part{Name: "Parameters"}, &w.Release.Spec
 	var before any
+	var had map[string]string
 	if a := w.status().Active; a != nil {
-		before = parametersOf(a.Content)
+		before, had = parametersOf(a.Content), a.RuleHashes
 	}
 	part.Changes = changes("", before, parameters{spec.Irreversible, cmp.Or(spec.DeletionPolicy, v1alpha1.RetainOnDeletion), spec.ObservationSeconds, spec.OverlapSeconds, spec.ScaleDownDelaySeconds, spec.ReadinessGraceSeconds, spec.MinReadySeconds, spec.ProgressDeadlineSeconds})
+	has := digest.Rules(spec.AdditionalApprovalRules)
+	changed := slices.DeleteFunc(slices.Clone(spec.AdditionalApprovalRules), func(r v1alpha1.ApprovalRule) bool { return has[r.Name] == had[r.Name] })
+	part.Changes = append(part.Changes, changes("additionalApprovalRules", nil, changed)...)
+	part.Says = hashChanges("Approval rule", "applies", had, has)
 	return part
 }
 
@@ -371,14 +388,15 @@ func orNone(digest string) string {
 
 func (p *page) part(part Part) {
 	p.section(part.Name)
+	value := func(s *string) string { return strings.ReplaceAll(*s, `\`, `\\`) } // the page prints a line break as \n
 	for _, c := range part.Changes {
 		switch {
 		case c.Before == nil:
-			p.line(cell{fmt.Sprintf("  + %s: %s", c.Path, *c.After), good})
+			p.line(cell{fmt.Sprintf("  + %s: %s", c.Path, value(c.After)), good})
 		case c.After == nil:
-			p.line(cell{fmt.Sprintf("  - %s: %s", c.Path, *c.Before), bad})
+			p.line(cell{fmt.Sprintf("  - %s: %s", c.Path, value(c.Before)), bad})
 		default:
-			p.line(cell{fmt.Sprintf("  ~ %s: %s -> %s", c.Path, *c.Before, *c.After), doubtful})
+			p.line(cell{fmt.Sprintf("  ~ %s: %s -> %s", c.Path, value(c.Before), value(c.After)), doubtful})
 		}
 	}
 	for _, says := range part.Says {

@@ -357,3 +357,24 @@ func TestQueuedCandidate(t *testing.T) {
 		t.Errorf("it prints\n%s", text)
 	}
 }
+
+func TestDiffHidesNothing(t *testing.T) {
+	t.Run("sec/236", func(t *testing.T) {
+		w := &World{Services: map[string]*corev1.Service{"public": {Spec: corev1.ServiceSpec{Type: corev1.ServiceTypeNodePort, ExternalIPs: []string{"192.0.2.1"}}}}}
+		w.Release.Spec.Services = []v1alpha1.ServiceRef{{Name: "public"}}
+		w.Release.Spec.AdditionalApprovalRules = []v1alpha1.ApprovalRule{{Name: "legal", RequiredApprovals: 1}, {Name: "steady"}}
+		w.Release.Spec.Template.Annotations = map[string]string{"real": "a\nb", "false": `a\nb`}
+		w.Release.Status.Active = &v1alpha1.ActiveStatus{Content: v1alpha1.Content{
+			RuleHashes: digest.Rules([]v1alpha1.ApprovalRule{{Name: "product"}, {Name: "legal", RequiredApprovals: 2}, {Name: "steady"}}),
+		}}
+		w.Release.Status.Candidate = &v1alpha1.CandidateStatus{}
+		text := DiffOf(w).Text(Style{})
+		for _, want := range []string{
+			"rule product no longer applies", "rule legal has changed", "[legal].requiredApprovals: 1", "NodePort", "192.0.2.1", `real: a\nb`, `false: a\\nb`,
+		} {
+			if !strings.Contains(text, want) || strings.Contains(text, "steady") {
+				t.Errorf("it prints\n%s\nwant %q, and no unchanged rule", text, want)
+			}
+		}
+	})
+}

@@ -11066,6 +11066,14 @@ spec:
                       from.
                     maxLength: 64
                     type: string
+                  ruleHashes:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      ruleHashes has a hash of each additional approval rule. The plugin uses them to
+                      show approvers which rules the next candidate changes or removes.
+                    maxProperties: 16
+                    type: object
                   scaleDownDelaySeconds:
                     description: scaleDownDelaySeconds is the approved value of spec.scaleDownDelaySeconds.
                     format: int32
@@ -12560,6 +12568,14 @@ spec:
                       from.
                     maxLength: 64
                     type: string
+                  ruleHashes:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      ruleHashes has a hash of each additional approval rule. The plugin uses them to
+                      show approvers which rules the next candidate changes or removes.
+                    maxProperties: 16
+                    type: object
                   scaleDownDelaySeconds:
                     description: scaleDownDelaySeconds is the approved value of spec.scaleDownDelaySeconds.
                     format: int32
@@ -13635,6 +13651,14 @@ spec:
                           from.
                         maxLength: 64
                         type: string
+                      ruleHashes:
+                        additionalProperties:
+                          type: string
+                        description: |-
+                          ruleHashes has a hash of each additional approval rule. The plugin uses them to
+                          show approvers which rules the next candidate changes or removes.
+                        maxProperties: 16
+                        type: object
                       scaleDownDelaySeconds:
                         description: scaleDownDelaySeconds is the approved value of
                           spec.scaleDownDelaySeconds.

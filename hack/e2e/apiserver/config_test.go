@@ -213,7 +213,7 @@ func (s *shop) copiesStay(t *testing.T) {
 			}
 		}
 		for _, verb := range deleteVerbs {
-			refused(t, verb, deleteBy(within(t), s.people["bot"].of(o), verb, o.GetName()), "a copy that the Pods of Release shop use")
+			refused(t, verb, deleteBy(within(t), s.people["bot"].of(o), verb, o.GetName(), metav1.DeleteOptions{}), "a copy that the Pods of Release shop use")
 		}
 	}
 }

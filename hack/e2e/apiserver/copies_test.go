@@ -67,7 +67,7 @@ func TestPolicyIsNotChosen(t *testing.T) {
 	}
 	for _, verb := range deleteVerbs {
 		t.Run("sec/08 D20 an approver deletes a policy by "+verb, func(t *testing.T) {
-			refused(t, verb, deleteBy(within(t), dev, verb, s.namespace), forbidden, "forbidden")
+			refused(t, verb, deleteBy(within(t), dev, verb, s.namespace, metav1.DeleteOptions{}), forbidden, "forbidden")
 		})
 	}
 	t.Run("sec/08 a Release selects a policy", func(t *testing.T) {

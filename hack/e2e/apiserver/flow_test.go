@@ -81,7 +81,7 @@ func (s *shop) loseReadiness(t *testing.T, color string) {
 func (s *shop) deletedAndServing(t *testing.T) {
 	for _, verb := range deleteVerbs {
 		t.Run("sec/21 a developer cannot "+verb, func(t *testing.T) {
-			err := deleteBy(within(t), s.people["dev"].resource("releases", s.namespace), verb, shopName)
+			err := deleteBy(within(t), s.people["dev"].resource("releases", s.namespace), verb, shopName, metav1.DeleteOptions{})
 			refused(t, "dev deletes the Release", err, "is forbidden")
 		})
 	}

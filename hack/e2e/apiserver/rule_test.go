@@ -39,6 +39,8 @@ type attempt struct {
 	on string
 	// change changes the object. nil means that the attempt deletes it.
 	change func(*unstructured.Unstructured)
+	// deletion has the options of an attempt that deletes.
+	deletion metav1.DeleteOptions
 	// create is the manifest of a new object. The test sets its namespace, also in place of
 	// $NAMESPACE.
 	create string
@@ -152,7 +154,7 @@ func (s *stage) try(t *testing.T, who *actor, a attempt, verb string) (err error
 	name, sub, _ := strings.Cut(rest, "/")
 	client := who.resource(resource, s.namespace)
 	if a.change == nil {
-		return deleteBy(within(t), client, verb, name), true
+		return deleteBy(within(t), client, verb, name, a.deletion), true
 	}
 	have := s.get(t, a.on)
 	want := have.DeepCopy()

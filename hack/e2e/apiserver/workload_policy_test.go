@@ -4,10 +4,13 @@
 package apiserver
 
 import (
+	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/rest"
 )
@@ -102,7 +105,31 @@ func TestWorkloadPolicy(t *testing.T) {
 	}
 }
 
-func workloadRules() []rule { return append(deploymentRules(), podRules()...) }
+func workloadRules() []rule {
+	return slices.Concat(deploymentRules(), podRules(), []rule{orphanRule()})
+}
+
+func orphanRule() rule {
+	cascade := func(p metav1.DeletionPropagation) metav1.DeleteOptions {
+		return metav1.DeleteOptions{PropagationPolicy: &p}
+	}
+	var legacy metav1.DeleteOptions // the field is deprecated, but it still works
+	_ = json.Unmarshal([]byte(`{"orphanDependents": true}`), &legacy)
+	return rule{
+		policy: workloadPolicy, row: "sec/234",
+		says: " cannot orphan the ReplicaSets of ",
+		refused: []attempt{
+			{what: "after the Release was deleted", who: "dev", on: "deployments/orphan", deletion: cascade(metav1.DeletePropagationOrphan)},
+			{what: "after it was created again", who: "dev", on: "deployments/returned", deletion: cascade(metav1.DeletePropagationOrphan)},
+			{what: "with the deprecated option", who: "dev", on: "deployments/orphan", deletion: legacy},
+			{what: "with the finalizer", who: "dev", on: "deployments/orphan", change: set("metadata.finalizers", []any{"orphan"})},
+		},
+		admitted: []attempt{
+			{what: "deleted after its ReplicaSets", who: "dev", on: "deployments/orphan", deletion: cascade(metav1.DeletePropagationForeground)},
+			{what: "another Deployment", who: "dev", on: "deployments/foreign", deletion: cascade(metav1.DeletePropagationOrphan)},
+		},
+	}
+}
 
 // restarts sets an annotation of the template, which restarts all Pods.
 func restarts(key, value string) func(*unstructured.Unstructured) {

@@ -120,11 +120,12 @@ func createBy(ctx context.Context, r dynamic.ResourceInterface, verb string, o *
 // deleteVerbs are the ways to delete an object.
 var deleteVerbs = []string{"delete", "delete collection"}
 
-func deleteBy(ctx context.Context, r dynamic.ResourceInterface, verb, name string) error {
+func deleteBy(ctx context.Context, r dynamic.ResourceInterface, verb, name string, options metav1.DeleteOptions) error {
+	options.DryRun = dryRun
 	if verb == "delete" {
-		return r.Delete(ctx, name, metav1.DeleteOptions{DryRun: dryRun})
+		return r.Delete(ctx, name, options)
 	}
-	return r.DeleteCollection(ctx, metav1.DeleteOptions{DryRun: dryRun}, metav1.ListOptions{FieldSelector: "metadata.name=" + name})
+	return r.DeleteCollection(ctx, options, metav1.ListOptions{FieldSelector: "metadata.name=" + name})
 }
 
 // deleteForGood deletes an object without a dry run.
