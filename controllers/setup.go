@@ -122,8 +122,8 @@ func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		Watches(&discoveryv1.EndpointSlice{}, handler.EnqueueRequestsFromMapFunc(byLabel)).
 		Watches(&policyv1.PodDisruptionBudget{}, handler.EnqueueRequestsFromMapFunc(r.byBudget), specOrLabels).
 		Watches(&corev1.Service{}, handler.EnqueueRequestsFromMapFunc(r.byService)).
-		WatchesMetadata(&corev1.ConfigMap{}, r.byConfig(v1alpha1.ConfigMap)).
-		WatchesMetadata(&corev1.Secret{}, r.byConfig(v1alpha1.Secret)).
+		WatchesMetadata(&corev1.ConfigMap{}, handler.EnqueueRequestsFromMapFunc(r.byConfig(v1alpha1.ConfigMap))).
+		WatchesMetadata(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(r.byConfig(v1alpha1.Secret))).
 		Watches(&v1alpha1.ApprovalPolicy{}, handler.EnqueueRequestsFromMapFunc(r.byPolicy)).
 		Watches(&v1alpha1.CheckTemplate{}, handler.EnqueueRequestsFromMapFunc(r.all)).
 		Watches(&v1alpha1.ReleaseIndex{}, listed).
@@ -195,31 +195,12 @@ func (r *Reconciler) naming(ctx context.Context, service types.NamespacedName) [
 	return r.releases(ctx, client.InNamespace(service.Namespace), client.MatchingFields{serviceIndex: service.Name})
 }
 
-// configDelay is how long the operator waits for more changes after that of a ConfigMap or Secret. One
-// kubectl apply changes several objects in a row, and together they should make one candidate. A
-// promotion does not depend on this delay, because it reads these objects from the API server.
-const configDelay = time.Second
-
-// byConfig adds the Releases whose template uses a ConfigMap or Secret, after configDelay. It adds the
-// Release that a copy belongs to at once.
-func (r *Reconciler) byConfig(kind v1alpha1.ConfigKind) handler.Funcs {
-	add := func(ctx context.Context, queue requestQueue, versions ...client.Object) {
-		for _, o := range versions {
-			for _, owner := range byLabel(ctx, o) {
-				queue.Add(owner)
-			}
-		}
-		o := versions[0]
-		for _, user := range r.releases(ctx, client.InNamespace(o.GetNamespace()), client.MatchingFields{configIndex: caches.Key(kind, o.GetName())}) {
-			queue.AddAfter(user, configDelay)
-		}
-	}
-	return handler.Funcs{
-		CreateFunc: func(ctx context.Context, e event.CreateEvent, queue requestQueue) { add(ctx, queue, e.Object) },
-		UpdateFunc: func(ctx context.Context, e event.UpdateEvent, queue requestQueue) {
-			add(ctx, queue, e.ObjectOld, e.ObjectNew)
-		},
-		DeleteFunc: func(ctx context.Context, e event.DeleteEvent, queue requestQueue) { add(ctx, queue, e.Object) },
+// byConfig finds the Releases whose template uses a ConfigMap or Secret. For a copy, it also
+// finds the Release that the copy belongs to.
+func (r *Reconciler) byConfig(kind v1alpha1.ConfigKind) handler.MapFunc {
+	return func(ctx context.Context, o client.Object) []reconcile.Request {
+		users := r.releases(ctx, client.InNamespace(o.GetNamespace()), client.MatchingFields{configIndex: caches.Key(kind, o.GetName())})
+		return append(byLabel(ctx, o), users...)
 	}
 }
 

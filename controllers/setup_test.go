@@ -6,8 +6,6 @@ package controllers
 import (
 	"slices"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/caches"
@@ -117,30 +115,4 @@ func TestBudgetsWakeTheRelease(t *testing.T) {
 			t.Errorf("a budget %s wakes %v, want %v", name, got, test.want)
 		}
 	}
-}
-
-// Changes of one kubectl apply make one candidate. A Release that waits for its copy is not delayed.
-func TestConfigChangesWakeTheReleaseOnce(t *testing.T) {
-	scheme := runtime.NewScheme()
-	if err := v1alpha1.AddToScheme(scheme); err != nil {
-		t.Fatal(err)
-	}
-	rel := &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "1"}}
-	rel.Spec.Template.Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "password"}}}}
-	r := &Reconciler{Client: fake.NewClientBuilder().WithScheme(scheme).WithObjects(rel).WithIndex(rel, configIndex, configNames).Build()}
-	original := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "password"}}
-	copied := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "copy", Labels: map[string]string{v1alpha1.ReleaseLabel: "2"}}}
-	synctest.Test(t, func(t *testing.T) {
-		l, events, began := newLine(1), r.byConfig(v1alpha1.Secret), time.Now()
-		defer l.ShutDown()
-		events.Update(t.Context(), event.UpdateEvent{ObjectOld: original, ObjectNew: original}, l)
-		events.Delete(t.Context(), event.DeleteEvent{Object: original}, l)
-		events.Create(t.Context(), event.CreateEvent{Object: copied}, l)
-		if l.expect(t, "a2"); time.Since(began) != 0 {
-			t.Errorf("the copy takes %s", time.Since(began))
-		}
-		if l.expect(t, "a1"); time.Since(began) != configDelay || l.Len() != 0 {
-			t.Errorf("the original takes %s, and %d requests are left", time.Since(began), l.Len())
-		}
-	})
 }

@@ -250,7 +250,7 @@ const (
 	//
 	// On: Approved=False.
 	// Next: nothing for this Release. Promotions resume automatically after an answer. The message
-	//   says which component does not answer. Rollbacks still work.
+	//   says which component does not answer. Automatic rollbacks still work.
 	// Run: kubectl get events -n countersign-probe
 	ReasonGateNotVerified = "GateNotVerified"
 	// ReasonAuthorsUnknown: the author of the revision is unknown, so self-approval cannot be ruled

@@ -54,7 +54,8 @@ operator:
 
 # The Deployment that records authors and signs votes. All of its replicas serve requests.
 webhook:
-  # Number of Pods. If none answers, nobody can change a Release, but rollbacks still work.
+  # Number of Pods. If none answers, nobody can change a Release, but automatic rollbacks still
+  # work.
   replicas: 2
   # Requests and limits of the container.
   resources: {"requests": {"cpu": "100m", "memory": "64Mi"}, "limits": {"memory": "192Mi"}}

@@ -462,7 +462,7 @@ func TestDoctorWithoutOperator(t *testing.T) {
 		t.Fatal(err)
 	}
 	out, err := s.run(nil, "doctor")
-	if err == nil || !strings.Contains(out, "no promotions, rollbacks or repairs") || strings.Contains(out, "Rollbacks still work") {
+	if err == nil || !strings.Contains(out, "no promotions, rollbacks or repairs") || strings.Contains(out, "rollbacks still work") {
 		t.Errorf("%v\n%s", err, out)
 	}
 }

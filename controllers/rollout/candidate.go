@@ -96,6 +96,11 @@ func (c *candidate) pick() {
 		c.status = nil
 		return
 	}
+	if c.collecting() && c.status.Revision != c.Revision {
+		c.sequence-- // no digest has this number yet
+		c.supersede()
+		return
+	}
 	if c.status == nil || c.status.Revision != c.Revision {
 		c.supersede()
 		c.note(false, NoticeCandidateDetected, sentences(fmt.Sprintf("The operator prepares revision %d in %s", c.status.Sequence, c.status.Color), c.irreversibleWarning()))
@@ -104,6 +109,19 @@ func (c *candidate) pick() {
 	c.status.Color = c.idle()
 	c.addConfigAuthors()
 	c.refreshDigest()
+}
+
+// collectFor is how long a candidate waits for more changes. Its start is recorded in whole seconds, so
+// it waits at least one second.
+const collectFor = 2 * time.Second
+
+// collecting reports whether the candidate still waits for more changes, because so far only ConfigMaps or Secrets
+// have changed. One kubectl apply writes them and then the Release, and that should make one revision.
+//
+//guard:i1
+func (c *candidate) collecting() bool {
+	st, a := c.status, c.serving.active
+	return st != nil && st.Digest == "" && st.Halted == nil && a != nil && st.SpecRevision == a.SpecRevision && !c.due(st.StartTime.Add(collectFor))
 }
 
 // addConfigAuthors adds the people who changed the ConfigMaps and Secrets, and says if it is unknown who
@@ -270,7 +288,7 @@ func (c *candidate) retry() {
 //guard:i1
 func (c *candidate) prepare() {
 	st := c.status
-	if !c.workable() || c.serving.undetermined() {
+	if !c.workable() || c.serving.undetermined() || c.collecting() {
 		if st != nil {
 			st.ProgressTime = nil
 		}

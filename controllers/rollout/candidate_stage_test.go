@@ -81,6 +81,26 @@ func TestAuthorOfAReset(t *testing.T) {
 	})
 }
 
+// A number that people may have used is never used again.
+func TestNumberOfAChangedCandidate(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*plan)
+		want   int64
+	}{
+		"it waits for more changes": {noDigest, 2},
+		"it has a digest":           {asIs, 3},
+		"it was aborted":            {all(noDigest, aborted), 3},
+	} {
+		base := all(withCandidate, func(p *plan) { p.Revision, p.candidate.status.StartTime = "r3", *ago(0) })
+		ask := func(p *plan) any {
+			next := *p.candidate
+			next.pick()
+			return next.status.Sequence
+		}
+		testAnswer(t, base, ask, []row{{name, c.change, fmt.Sprint(c.want)}})
+	}
+}
+
 func manyAuthors(p *plan) {
 	for i := range authorLimit + 1 {
 		p.candidate.status.Authors = append(p.candidate.status.Authors, fmt.Sprint(i))

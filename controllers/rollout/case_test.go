@@ -284,7 +284,9 @@ func (w *world) pass(d time.Duration) {
 		w.now = at
 		w.run()
 	}
-	w.now = end
+	if end.After(w.now) {
+		w.now = end
+	}
 	w.run()
 }
 

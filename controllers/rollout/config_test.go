@@ -493,3 +493,25 @@ func TestCopiesOnRecordAreKept(t *testing.T) {
 		})
 	}
 }
+
+func TestOneApplyMakesOneRevision(t *testing.T) {
+	w := serving(t, withConfig)
+	w.did, w.told = nil, nil
+	for _, ref := range []v1alpha1.ConfigRef{settings, password} {
+		w.config[ref] += "2"
+		w.step()
+		w.step()
+		if w.condition(v1alpha1.ConditionReleased).Status == "True" {
+			t.Errorf("a pipeline would take the change of %s for released", ref.Name)
+		}
+	}
+	w.wantsActions()
+	w.rel.Spec.Template = configured("v2")
+	w.step()
+	w.wantsWaiting("the Pods of green")
+	w.run()
+	w.wants(v1alpha1.PhaseAwaitingApproval)
+	if n := w.rel.Status.Candidate.Sequence; n != 2 || strings.Count(strings.Join(w.told, " "), "CandidateDetected") != 1 {
+		t.Errorf("it is revision %d, after the events %v", n, w.told)
+	}
+}

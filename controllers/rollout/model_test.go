@@ -22,10 +22,13 @@ import (
 func (w *world) run() {
 	w.t.Helper()
 	for range 25 {
-		if !w.step() {
-			w.quiet()
+		if w.step() {
+			continue
+		}
+		if w.quiet(); !strings.Contains(w.rel.Status.WaitingFor, "more changes") {
 			return
 		}
+		w.now = w.last.WakeAt
 	}
 	w.t.Fatalf("it does not come to rest; the last actions: %v", w.did[max(0, len(w.did)-6):])
 }

@@ -144,6 +144,9 @@ func (p *plan) nextStep() string {
 		if c != nil && c.Attempt > 0 && c.ReadyTime == nil {
 			return p.growth()
 		}
+		if p.candidate.collecting() {
+			return "more changes, for up to 2 seconds"
+		}
 		if p.serving.undetermined() {
 			return "the first Pod of the copy of Deployment " + p.st.Adopted.Name
 		}

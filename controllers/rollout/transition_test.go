@@ -72,7 +72,7 @@ func transitions() map[string]transition {
 // wouldPreview tells whether other content would be prepared with one Pod.
 func (w *world) wouldPreview() bool {
 	s := w.snapshot()
-	s.Revision = "other"
+	s.Revision, s.SpecRevision = "other", "other"
 	return slices.ContainsFunc(rollout.Decide(s).Actions, func(a rollout.Action) bool {
 		m, is := a.(rollout.ApplyDeployment)
 		return is && m.Replicas == 1

@@ -297,7 +297,7 @@ func (c Checkup) Text(style Style) string {
 	case c.stopped:
 		p.line(cell{Stopped, bad})
 	case !c.Intact():
-		p.line(cell{"The approval gate is not intact. Promotions are blocked until you fix it. Rollbacks still work.", bad})
+		p.line(cell{"The approval gate is not intact. Promotions are blocked until you fix it. Automatic rollbacks still work.", bad})
 	case slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.State == StateUnknown }):
 		p.line(cell{"The plugin found no problems, but could not check every part of the approval gate.", doubtful})
 	default:

@@ -99,7 +99,8 @@ func ExplanationOf(w *World) Explanation {
 		e.Next = slices.DeleteFunc(e.Next, func(c Command) bool {
 			return c.Line == Line(&w.Release, "approve") && (you.Approved || !you.MayApprove) || c.Line == Line(&w.Release, "reject") && !you.MayReject
 		})
-		if you.MayBreakGlass && (len(e.Lacking) > 0 || condition(&w.Release, v1alpha1.ConditionApproved, v1alpha1.ReasonOutsideWindow)) {
+		vetoed := condition(&w.Release, v1alpha1.ConditionApproved, v1alpha1.ReasonRejected)
+		if you.MayBreakGlass && !vetoed && (len(e.Lacking) > 0 || condition(&w.Release, v1alpha1.ConditionApproved, v1alpha1.ReasonOutsideWindow)) {
 			e.Next = append(e.Next, Command{Line(&w.Release, "break-glass", "--ticket", "TICKET", "--reason", "REASON"), "promote in an emergency, without the missing approvals"})
 		}
 	}
