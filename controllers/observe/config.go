@@ -53,8 +53,8 @@ func (o *Observer) resolve(ctx context.Context, rel *v1alpha1.Release, spec v1al
 	return revision, wanted, missing, nil
 }
 
-// withHashes replaces what receipts contain by the hashes in the status, for the data of the active and of the
-// previous revision.
+// withHashes replaces what receipts contain by the hashes in the status, for the data of the active revision,
+// the previous one and the candidate.
 func (o *Observer) withHashes(changes []configcopy.Change, rel *v1alpha1.Release, ref v1alpha1.ConfigRef) []configcopy.Change {
 	var copies []v1alpha1.ConfigCopy
 	if a := rel.Status.Active; a != nil {
@@ -62,6 +62,9 @@ func (o *Observer) withHashes(changes []configcopy.Change, rel *v1alpha1.Release
 	}
 	if p := rel.Status.Previous; p != nil {
 		copies = append(copies, p.Config...)
+	}
+	if c := rel.Status.Candidate; c != nil {
+		copies = append(copies, c.Config...)
 	}
 	changes = slices.Clone(changes)
 	for _, c := range copies {

@@ -272,7 +272,9 @@ func TestChangesSinceActive(t *testing.T) {
 	r := newReader(t, settings)
 	o := observer(r, r, &observe.Memory{}, key)
 	o.Verifier = receipt.NewVerifier(signer.Public())
-	for range 2 { // the second time from memory
+	waiting := configured()
+	waiting.Status.Candidate = &v1alpha1.CandidateStatus{Config: rel.Status.Active.Config}
+	for _, rel := range []*v1alpha1.Release{rel, rel, waiting} { // the second time from memory
 		changes := look(t, o, rel).Config.Changes[v1alpha1.ConfigRef{Kind: v1alpha1.ConfigMap, Name: "settings"}]
 		if authors, known := contents.AuthorsSince(changes, approved); !known || !slices.Equal(authors, []string{"bob"}) {
 			t.Errorf("since %s, %v changed it (%v): %v", approved, authors, known, changes)

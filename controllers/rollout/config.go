@@ -92,8 +92,8 @@ func (s *World) changedConfig(active *v1alpha1.ActiveStatus) (changed []changedC
 	}
 	for _, c := range slices.Concat(s.Config.Wanted, s.AdoptedDeployment.Config) {
 		ref := v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Name}
-		before, used := had[ref]
-		if used && before.Hash == c.Hash {
+		before := had[ref]
+		if before == c { // the revision covers all fields, so each difference has an author
 			continue
 		}
 		if before.Absent {

@@ -152,6 +152,10 @@ func TestUnknownAuthorOfConfig(t *testing.T) {
 		{"no change is recorded", asIs, "ConfigMap settings"},
 		{"before the first promotion", noActive, "ConfigMap settings"},
 		{"the active revision has the same data", func(p *plan) { p.serving.active.Config = settingsOnly }, noEffect},
+		{"sec/235 an empty object replaces a missing one", func(p *plan) {
+			p.serving.active.Config = []v1alpha1.ConfigCopy{settings}
+			p.serving.active.Config[0].Absent = true
+		}, "ConfigMap settings"},
 		{"the first unknown object is named", func(p *plan) { p.Config.Live = []v1alpha1.ConfigRef{{Kind: v1alpha1.Secret, Name: "tls"}} },
 			"Secret tls, which is not copied"},
 		{"a new object without data", func(p *plan) {

@@ -61,4 +61,6 @@ var attempts = []attempt{
 	{"approver", "withdraws a vote after the promotion", "the audit page still names the approver"},
 	{"developer", "asks Kubernetes to roll back the Deployment of a color, with the deprecated annotation", "refused"},
 	{"author", "adds the label `countersign.dev/routable` to the template of a Job check", "refused"},
+	{"developer", "leaves an unapproved Pod of a deleted Release terminating, for the next Release", "the promotion waits for it"},
+	{"author", "changes a new Service to type NodePort after approvers have read the diff", "refused"},
 }

@@ -249,9 +249,15 @@ func (w *World) configChanges(before, after []v1alpha1.ConfigCopy) Part {
 // contents compares the data of two ConfigMaps. For Secrets it compares only the hashes, so
 // the output never contains their data.
 func (w *World) contents(key string, c, was v1alpha1.ConfigCopy) []Change {
-	all := []Change{{Path: key, After: &c.Hash}}
+	state := func(c v1alpha1.ConfigCopy) *string {
+		if c.Absent {
+			return new("does not exist")
+		}
+		return &c.Hash
+	}
+	all := []Change{{Path: key, After: state(c)}}
 	if was.Hash != "" {
-		all[0].Before = &was.Hash
+		all[0].Before = state(was)
 	}
 	if now := w.ConfigMaps[c.Copy]; c.Kind == v1alpha1.ConfigMap && now != nil {
 		then := w.ConfigMaps[was.Copy]
