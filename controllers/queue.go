@@ -30,7 +30,7 @@ func newQueue(workers int, first *urgent) func(string, workqueue.TypedRateLimite
 		ordered := workqueue.NewTypedWithConfig(workqueue.TypedQueueConfig[reconcile.Request]{
 			Name: name, Queue: &turns{urgent: first, waiting: map[string][]reconcile.Request{}},
 		})
-		shared := &shares{TypedInterface: ordered, urgent: first, free: workers, busy: map[string]int{}, parked: map[string][]reconcile.Request{}}
+		shared := &shares{TypedInterface: ordered, urgent: first, free: workers, busy: map[string]int{}, deferred: map[string][]reconcile.Request{}}
 		delaying := workqueue.NewTypedDelayingQueueWithConfig(workqueue.TypedDelayingQueueConfig[reconcile.Request]{Name: name, Queue: shared})
 		return workqueue.NewTypedRateLimitingQueueWithConfig(limiter, workqueue.TypedRateLimitingQueueConfig[reconcile.Request]{Name: name, DelayingQueue: delaying})
 	}
@@ -43,10 +43,10 @@ type shares struct {
 	workqueue.TypedInterface[reconcile.Request]
 	urgent *urgent
 
-	mu     sync.Mutex
-	free   int
-	busy   map[string]int                 // running reconciles by namespace
-	parked map[string][]reconcile.Request // taken from the queue, but without a worker yet
+	mu       sync.Mutex
+	free     int
+	busy     map[string]int                 // running reconciles by namespace
+	deferred map[string][]reconcile.Request // taken from the queue, but without a worker yet
 }
 
 // Add implements workqueue.TypedInterface.
@@ -54,7 +54,7 @@ func (s *shares) Add(r reconcile.Request) {
 	s.TypedInterface.Add(r)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.urgent.advance(s.parked[r.Namespace], r)
+	s.urgent.advance(s.deferred[r.Namespace], r)
 }
 
 // Get implements workqueue.TypedInterface.
@@ -71,8 +71,8 @@ func (s *shares) take(r reconcile.Request) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.busy[r.Namespace] >= s.free {
-		s.parked[r.Namespace] = append(s.parked[r.Namespace], r)
-		s.urgent.advance(s.parked[r.Namespace], r)
+		s.deferred[r.Namespace] = append(s.deferred[r.Namespace], r)
+		s.urgent.advance(s.deferred[r.Namespace], r)
 		return false
 	}
 	s.urgent.remove(r)
@@ -81,7 +81,7 @@ func (s *shares) take(r reconcile.Request) bool {
 	return true
 }
 
-// Done implements workqueue.TypedInterface. It also puts parked Releases back into the queue
+// Done implements workqueue.TypedInterface. It also puts deferred Releases back into the queue
 // when there are workers for them.
 func (s *shares) Done(r reconcile.Request) {
 	next := s.release(r.Namespace)
@@ -99,11 +99,11 @@ func (s *shares) release(namespace string) (next []reconcile.Request) {
 	if s.busy[namespace]--; s.busy[namespace] == 0 {
 		delete(s.busy, namespace)
 	}
-	for namespace, parked := range s.parked {
-		n := min(len(parked), max(0, s.free-s.busy[namespace]))
-		next = append(next, parked[:n]...)
-		if s.parked[namespace] = parked[n:]; n == len(parked) {
-			delete(s.parked, namespace)
+	for namespace, deferred := range s.deferred {
+		n := min(len(deferred), max(0, s.free-s.busy[namespace]))
+		next = append(next, deferred[:n]...)
+		if s.deferred[namespace] = deferred[n:]; n == len(deferred) {
+			delete(s.deferred, namespace)
 		}
 	}
 	return next

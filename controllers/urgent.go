@@ -62,6 +62,7 @@ func (u *urgent) signs(runner checks.Runner) predicate.Predicate {
 	request := func(o client.Object) string { return o.GetAnnotations()[v1alpha1.RollbackAnnotation] }
 	failed := func(r checks.Result) bool { return r.State == v1alpha1.CheckFailed }
 	return predicate.Funcs{
+		CreateFunc: func(e event.CreateEvent) bool { return mark(e.Object, request(e.Object) != "") },
 		UpdateFunc: func(e event.UpdateEvent) bool {
 			return mark(e.ObjectNew, ready(e.ObjectOld) && !ready(e.ObjectNew) || request(e.ObjectOld) != request(e.ObjectNew))
 		},

@@ -70,7 +70,7 @@ func TestUrgentComesFirstWhileItsNamespaceIsBusy(t *testing.T) {
 		l.join("a1 a2 a3 a4 a5 b1")
 		slow, _ := l.Get()
 		l.expect(t, "b1")
-		go l.expect(t, "b2") // it parks all others first
+		go l.expect(t, "b2") // it defers all others first
 		synctest.Wait()
 		l.join("b2 a5! a6! b3")
 		synctest.Wait()
@@ -111,6 +111,7 @@ func TestSignsOfARollback(t *testing.T) {
 		"an unready Pod is gone": {before: unready},
 		"a Pod becomes ready":    {before: unready, after: ready},
 		"a request":              {before: release("note"), after: release(v1alpha1.RollbackAnnotation), want: true},
+		"a request at the start": {after: release(v1alpha1.RollbackAnnotation), want: true},
 		"a vote":                 {before: release("note"), after: release(v1alpha1.VotePrefix + "bob")},
 		"a check fails":          {check: v1alpha1.CheckFailed, want: true},
 		"a check passes":         {check: v1alpha1.CheckPassed},
@@ -118,6 +119,8 @@ func TestSignsOfARollback(t *testing.T) {
 		var first urgent
 		var accepted bool
 		switch signs := first.signs(oneResult{state: c.check}); {
+		case c.before == nil && c.after != nil:
+			accepted = signs.Create(event.CreateEvent{Object: c.after})
 		case c.before == nil:
 			accepted = signs.Generic(event.GenericEvent{Object: release("note")})
 		case c.after == nil:

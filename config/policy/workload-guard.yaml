@@ -70,8 +70,8 @@ spec:
     messageExpression: >-
       'You cannot give the Pods of ' + variables.what + ' the labels countersign.dev/*, because they select the Pods of ' +
       'a Release: remove them from spec.template.metadata.labels'
-  # Its ReplicaSets end with it. Any other Deployment could adopt them, and Kubernetes would then
-  # create Pods with these labels for that one.
+  # People cannot orphan the ReplicaSets of such a Deployment. Another Deployment could adopt them,
+  # and run unapproved Pods with the labels of a Release.
   - expression: >-
       variables.trusted ||
       !('orphan' in (object != null ? object : oldObject).metadata.?finalizers.orValue([])) &&

@@ -138,8 +138,8 @@ func (b *ballot) explainSeats(f *filling) {
 func (b *ballot) explainVoices(f *filling) {
 	sits, marked := f.seated(), make([]bool, len(f.voters))
 	for p := range b.policies {
-		demanded := b.policies[p].MinDistinctApprovers
-		need := demanded
+		required := b.policies[p].MinDistinctApprovers
+		need := required
 		for _, who := range f.voices[p] {
 			if sits[who] {
 				need--
@@ -153,7 +153,7 @@ func (b *ballot) explainVoices(f *filling) {
 			if v := &b.votes[f.voice(who, p)]; !marked[who] {
 				marked[who] = true
 				v.Counted, v.Rule = true, b.policies[p].Name+"/"+RuleDistinctPersons
-				v.Why = fmt.Sprintf("it is one of the %d people that policy %s requires", demanded, b.policies[p].Name)
+				v.Why = fmt.Sprintf("it is one of the %d people that policy %s requires", required, b.policies[p].Name)
 			}
 		}
 	}

@@ -92,16 +92,16 @@ func (p place) byRBAC() (ids []string) {
 // count returns how many approvers there are, and how many the policies require.
 func (f *filling) count() (filled, total int) {
 	for p := range f.ballot.policies {
-		demanded := 0
+		required := 0
 		for _, where := range f.ballot.places {
 			if where.policy == p {
-				demanded += where.seats
+				required += where.seats
 			}
 		}
-		demanded = max(demanded, f.ballot.policies[p].MinDistinctApprovers)
+		required = max(required, f.ballot.policies[p].MinDistinctApprovers)
 		seats, more := f.lacking(p)
-		total += demanded
-		filled += demanded - seats - more
+		total += required
+		filled += required - seats - more
 	}
 	return filled, total
 }

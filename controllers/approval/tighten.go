@@ -13,22 +13,22 @@ import (
 // Requirements returns the requirements that approvals cover, sorted by policy. Windows, change freezes
 // and break-glass are not among them, because they are checked when traffic moves. A policy without
 // rules is among them if it says who counts.
-func Requirements(policies []Policy) (demands []Policy) {
+func Requirements(policies []Policy) (requirements []Policy) {
 	for _, p := range policies {
 		if p.WithoutApproval = p.seatless(); p.WithoutApproval && len(p.Persons) == 0 && !p.RefuseUnknownAuthor {
 			continue
 		}
 		p = normal(p)
 		p.Windows, p.ChangeFreeze, p.BreakGlass = Windows{}, "", nil
-		demands = append(demands, p)
+		requirements = append(requirements, p)
 	}
-	slices.SortStableFunc(demands, func(a, b Policy) int { return cmp.Compare(a.Name, b.Name) })
-	return demands
+	slices.SortStableFunc(requirements, func(a, b Policy) int { return cmp.Compare(a.Name, b.Name) })
+	return requirements
 }
 
 // EncodePolicies encodes requirements as JSON. DecodePolicies decodes them.
-func EncodePolicies(demands []Policy) (string, error) {
-	text, err := json.Marshal(demands)
+func EncodePolicies(requirements []Policy) (string, error) {
+	text, err := json.Marshal(requirements)
 	if err != nil {
 		return "", fmt.Errorf("encode the policies: %w", err)
 	}
@@ -36,11 +36,11 @@ func EncodePolicies(demands []Policy) (string, error) {
 }
 
 // DecodePolicies decodes the output of EncodePolicies.
-func DecodePolicies(text string) (demands []Policy, err error) {
-	if err := json.Unmarshal([]byte(text), &demands); err != nil {
+func DecodePolicies(text string) (requirements []Policy, err error) {
+	if err := json.Unmarshal([]byte(text), &requirements); err != nil {
 		return nil, fmt.Errorf("decode the recorded policies: %w", err)
 	}
-	return demands, nil
+	return requirements, nil
 }
 
 // Tightens reports whether the policies in now are at least as strict as those in was. Every

@@ -29,7 +29,7 @@ func (r *Ring) tend(ctx context.Context) error {
 	configMap, err := r.compare(ctx, r.Client, set)
 	switch {
 	case apierrors.IsNotFound(err):
-		r.tell(nil, eventRestored, "Somebody deleted ConfigMap %s. The operator restored it", ConfigMapName)
+		r.report(nil, eventRestored, "Somebody deleted ConfigMap %s. The operator restored it", ConfigMapName)
 		return r.create(ctx, set)
 	case err != nil && !errors.Is(err, ErrForeign):
 		return err
@@ -118,12 +118,12 @@ func (r *Ring) rotate(ctx context.Context, set Set, configMap *corev1.ConfigMap,
 		return fmt.Errorf("write ConfigMap %s/%s: %w", r.Namespace, ConfigMapName, err)
 	}
 	r.use(next)
-	r.tell(configMap, eventRotated, "The webhook signs receipts with key %s from now on: %s", next.Current().ID, why)
+	r.report(configMap, eventRotated, "The webhook signs receipts with key %s from now on: %s", next.Current().ID, why)
 	log.FromContext(ctx).Info("The webhook signs receipts with a new key", "key", next.Current().ID, "why", why)
 	return nil
 }
 
-func (r *Ring) tell(about *corev1.ConfigMap, reason, format string, args ...any) {
+func (r *Ring) report(about *corev1.ConfigMap, reason, format string, args ...any) {
 	if r.Recorder == nil {
 		return
 	}

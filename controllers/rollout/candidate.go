@@ -99,6 +99,9 @@ func (c *candidate) pick() {
 	if c.collecting() && c.status.Revision != c.Revision {
 		c.sequence-- // no digest has this number yet
 		c.supersede()
+		if warning := c.irreversibleWarning(); warning != "" {
+			c.note(false, NoticeCandidateDetected, warning)
+		}
 		return
 	}
 	if c.status == nil || c.status.Revision != c.Revision {
@@ -132,14 +135,11 @@ func (c *candidate) collecting() bool {
 //guard:i6
 func (c *candidate) addConfigAuthors(earlier ...v1alpha1.ConfigCopy) {
 	authors, unknown := c.configAuthors(c.serving.active)
-	if a := c.serving.active; a != nil {
-		resetBy, reset := c.resetAuthors(a.Config, earlier)
-		authors, unknown = append(authors, resetBy...), cmp.Or(reset, unknown)
-	}
-	if all := union(c.status.Authors, authors); len(all) <= authorLimit {
-		c.status.Authors = all
-	} else {
+	if !c.addAuthors(authors) {
 		unknown = "the ConfigMaps and Secrets"
+	}
+	if a := c.serving.active; a != nil {
+		unknown = cmp.Or(c.addResetAuthors(a.Config, earlier), unknown)
 	}
 	if strings.HasSuffix(c.status.UnknownAuthorOf, changedBack) {
 		unknown = c.status.UnknownAuthorOf // only the status remembers this change
@@ -153,6 +153,18 @@ func (c *candidate) addConfigAuthors(earlier ...v1alpha1.ConfigCopy) {
 		}
 	}
 	c.status.UnknownAuthorOf = unknown
+}
+
+// addAuthors adds authors to the candidate if the status can hold all of them.
+//
+//guard:i6
+func (c *candidate) addAuthors(names []string) (fits bool) {
+	all := union(c.status.Authors, names)
+	if len(all) > authorLimit {
+		return false
+	}
+	c.status.Authors = all
+	return true
 }
 
 // idle is the color for the next candidate.
@@ -171,8 +183,8 @@ func (c *candidate) fresh(color v1alpha1.Color) *v1alpha1.CandidateStatus {
 	return next
 }
 
-// supersede replaces a candidate that was not promoted, if there is one. Its authors, known or not, are
-// authors of the next candidate as well, because that contains their changes.
+// supersede replaces a candidate that was not promoted, if there is one. Its authors are authors of the next
+// candidate as well, because that contains their changes. addConfigAuthors decides whether an unknown author stays.
 func (c *candidate) supersede() {
 	next := c.fresh(c.idle())
 	var earlier []v1alpha1.ConfigCopy
@@ -241,8 +253,15 @@ func deployed(c *v1alpha1.CandidateStatus, w Workload) bool {
 //
 //guard:i2
 func (c *candidate) workable() bool {
-	return c.status != nil && c.status.Halted == nil && !c.traffic.busy() && c.traffic.fenced() && !c.serving.keepsPrevious() &&
-		!c.traffic.lateSwitch() && c.serving.restoring == nil && !c.spec().Paused && !c.blocked() && !c.traffic.reachable(c.status.Color)
+	return c.mayContinue() && !c.traffic.busy() && c.traffic.fenced() && !c.serving.keepsPrevious() &&
+		!c.traffic.lateSwitch() && c.serving.restoring == nil && !c.traffic.reachable(c.status.Color)
+}
+
+// mayContinue reports whether there is a candidate that is not halted, paused or blocked.
+//
+//guard:i2
+func (c *candidate) mayContinue() bool {
+	return c.status != nil && c.status.Halted == nil && !c.spec().Paused && !c.blocked()
 }
 
 // blocked reports whether people have to fix something before the candidate can continue.
@@ -343,7 +362,7 @@ func (c *candidate) deploy(w Workload) {
 	if len(st.Images) == 0 {
 		images, known := c.imagesOf(c.spec().Template.Spec, w, m)
 		if len(images) > 0 {
-			st.Images, st.ProgressTime = images, c.nowPtr() // all Pods start anew
+			st.Images, st.ProgressTime = images, c.nowPtr() // all Pods restart
 		}
 		if !known {
 			return

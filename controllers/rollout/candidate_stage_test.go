@@ -68,12 +68,20 @@ func TestAuthorOfAReset(t *testing.T) {
 		p.candidate.addConfigAuthors() // the next decision
 		return fmt.Sprint(p.candidate.status.Authors, p.candidate.status.UnknownAuthorOf)
 	}
+	resetBy := func(names ...string) func(*plan) {
+		return func(p *plan) {
+			ref := v1alpha1.ConfigRef{Kind: settings.Kind, Name: settings.Name}
+			p.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{ref: {{Hash: "c2", Authors: []string{"dev"}}, {Hash: "c1", Authors: names}}}
+		}
+	}
+	var crowd []string
+	for i := range authorLimit {
+		crowd = append(crowd, fmt.Sprint(i))
+	}
 	testAnswer(t, reset, ask, []row{
 		{"sec/235 by an unknown author", asIs, "[dev]ConfigMap settings back to the active data, candidate.unknownAuthorOf=..."},
-		{"sec/235 by an approver", func(p *plan) {
-			ref := v1alpha1.ConfigRef{Kind: settings.Kind, Name: settings.Name}
-			p.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{ref: {{Hash: "c2", Authors: []string{"dev"}}, {Hash: "c1", Authors: []string{"eve"}}}}
-		}, "[dev eve], candidate.authors=[dev eve]"},
+		{"sec/235 by more people than the status holds", resetBy(crowd...), "[dev]ConfigMap settings back to the active data, candidate.unknownAuthorOf=..."},
+		{"sec/235 by an approver", resetBy("eve"), "[dev eve], candidate.authors=[dev eve]"},
 		{"the data never changed", func(*plan) { earlier = settings }, "[dev]"},
 		{"another name", func(*plan) { earlier.Name = "other" }, "[dev]"},
 		{"another kind", func(*plan) { earlier.Kind = v1alpha1.Secret }, "[dev]"},

@@ -70,13 +70,12 @@ func (p *plan) setIfTrue(kind string, c finding) {
 }
 
 func (p *plan) ready() finding {
-	serving := p.st.Active != nil && p.Workload(p.st.Active.Color).Ready > 0
 	switch {
 	case p.st.Phase == v1alpha1.PhaseRollingBack:
 		return no(v1alpha1.ReasonRollingBack, p.st.Switch.Message)
 	case len(p.faults()) > 0:
 		return no(p.faults()[0].reason, p.faults()[0].message)
-	case p.st.Active != nil && !serving:
+	case p.unavailable():
 		return no(v1alpha1.ReasonUnavailable, fmt.Sprintf("No Pod of the active revision in %s is ready. Check its Pods: %s",
 			p.st.Active.Color, p.lookAt(p.st.Active.Content)))
 	case p.st.Active != nil && p.st.Active.Failed != "":
@@ -336,7 +335,7 @@ func (p *plan) foreignTraffic() string {
 		}
 	}
 	if a := p.st.Active; a != nil && p.traffic.inFlight() == nil {
-		if pod := p.Workload(a.Color).stranger(Pod.Serves); pod != nil {
+		if pod := p.Workload(a.Color).otherPod(Pod.Serves); pod != nil {
 			return fmt.Sprintf("Pod %s gets traffic, but it does not run the active revision. The operator deletes it", pod.Name)
 		}
 	}

@@ -48,26 +48,28 @@ func (s *World) configAuthors(active *v1alpha1.ActiveStatus) (authors []string, 
 	return authors, unknown
 }
 
-// changedBack ends the name of an object that an unknown author has reset to the active data.
+// changedBack ends the name of an object that an unknown author has reset to the active data. Later
+// decisions read it from the status, so keep the wording.
 const changedBack = " back to the active data"
 
-// resetAuthors returns who has reset ConfigMaps and Secrets of an earlier candidate to the data of the active
+// addResetAuthors adds the people who reset ConfigMaps and Secrets of an earlier candidate to the data of the active
 // revision. That changes the candidate and ends its vetoes, although configAuthors sees no difference.
+// It names an object whose author is unknown, or does not fit into the status.
 //
 //guard:i6
-func (s *World) resetAuthors(active, earlier []v1alpha1.ConfigCopy) (authors []string, unknown string) {
+func (c *candidate) addResetAuthors(active, earlier []v1alpha1.ConfigCopy) (unknown string) {
 	for _, was := range earlier {
-		reset := func(c v1alpha1.ConfigCopy) bool {
-			return c.Kind == was.Kind && c.Name == was.Name && c != was && slices.Contains(active, c)
+		reset := func(now v1alpha1.ConfigCopy) bool {
+			return now.Kind == was.Kind && now.Name == was.Name && now != was && slices.Contains(active, now)
 		}
-		if slices.ContainsFunc(s.Config.Wanted, reset) {
-			names, known := configcopy.AuthorsSince(s.Config.Changes[v1alpha1.ConfigRef{Kind: was.Kind, Name: was.Name}], was.Hash)
-			if authors = append(authors, names...); !known {
+		if slices.ContainsFunc(c.Config.Wanted, reset) {
+			names, known := configcopy.AuthorsSince(c.Config.Changes[v1alpha1.ConfigRef{Kind: was.Kind, Name: was.Name}], was.Hash)
+			if fits := c.addAuthors(names); !fits || !known {
 				unknown = fmt.Sprintf("%s %s%s", was.Kind, was.Name, changedBack)
 			}
 		}
 	}
-	return authors, unknown
+	return unknown
 }
 
 // changedConfig is a ConfigMap or Secret, with the hash of its data in the active revision. The hash

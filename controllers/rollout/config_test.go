@@ -515,3 +515,13 @@ func TestOneApplyMakesOneRevision(t *testing.T) {
 		t.Errorf("it is revision %d, after the events %v", n, w.told)
 	}
 }
+
+func TestOneApplyWarnsOfAnIrreversibleRevision(t *testing.T) {
+	w := serving(t, withConfig)
+	w.config[settings] += "2"
+	w.step()
+	w.rel.Spec.Irreversible = true
+	if w.step(); len(w.last.Notices) != 1 || !strings.Contains(w.last.Notices[0].Message, "marked irreversible") {
+		t.Errorf("the events are %v", w.last.Notices)
+	}
+}

@@ -61,7 +61,7 @@ func (p *plan) phase() v1alpha1.Phase {
 		return v1alpha1.PhaseHalted
 	case c != nil && p.spec().Paused:
 		return v1alpha1.PhasePaused
-	case c == nil && p.st.Active != nil && p.Workload(p.st.Active.Color).Ready == 0:
+	case c == nil && p.unavailable():
 		return v1alpha1.PhaseUnavailable
 	case c == nil && p.st.Active != nil:
 		return v1alpha1.PhaseStable
@@ -71,6 +71,11 @@ func (p *plan) phase() v1alpha1.Phase {
 		return v1alpha1.PhaseTesting
 	}
 	return v1alpha1.PhaseAwaitingApproval
+}
+
+// unavailable reports whether the active revision has no ready Pod.
+func (p *plan) unavailable() bool {
+	return p.st.Active != nil && p.Workload(p.st.Active.Color).Ready == 0
 }
 
 // stuck reports whether a switch cannot settle, because its target has no ready Pod and so no
@@ -88,7 +93,7 @@ func (p *plan) waitingFor() string {
 	case v1alpha1.PhaseRollingBack, v1alpha1.PhaseSwitching:
 		return "the Services to select " + string(p.st.Switch.To.Color)
 	}
-	if a := p.st.Active; a != nil && p.Workload(a.Color).Ready == 0 { // an outage comes first
+	if a := p.st.Active; p.unavailable() { // an outage comes first
 		outage := fmt.Sprintf("a ready Pod of %s%s", a.Color, p.because(a.Color))
 		return strings.TrimSuffix(outage+"; "+p.nextStep(), "; ")
 	}
@@ -104,7 +109,7 @@ func (p *plan) nextStep() string {
 			return fmt.Sprintf("%d seconds in which the Services select both colors", sw.OverlapSeconds)
 		}
 		observation := fmt.Sprintf("%d seconds of observation", p.st.Active.ObservationSeconds)
-		if c != nil && p.serving.rollbackTarget() != nil && !p.st.Active.Irreversible {
+		if p.candidate.mayContinue() && p.serving.rollbackTarget() != nil && !p.st.Active.Irreversible {
 			return observation + " (to start the next revision now, roll back)"
 		}
 		return observation
@@ -145,7 +150,7 @@ func (p *plan) nextStep() string {
 			return p.growth()
 		}
 		if p.candidate.collecting() {
-			return "more changes, for up to 2 seconds"
+			return "more changes of the same apply"
 		}
 		if p.serving.undetermined() {
 			return "the first Pod of the copy of Deployment " + p.st.Adopted.Name

@@ -139,14 +139,14 @@ func (p *plan) holdback() obstacle {
 //
 //guard:i1
 func (s *World) leftover(c v1alpha1.Color) string {
-	if pod := s.Workload(c).stranger(func(pod Pod) bool { return !pod.Ended }); pod != nil {
+	if pod := s.Workload(c).otherPod(func(pod Pod) bool { return !pod.Ended }); pod != nil {
 		return fmt.Sprintf("Pod %s to end", pod.Name)
 	}
 	return ""
 }
 
-// stranger is the first of some Pods that strangers returns, or nil.
-func (w Workload) stranger(some func(Pod) bool) *Pod {
+// otherPod is the first of some Pods that strangers returns, or nil.
+func (w Workload) otherPod(some func(Pod) bool) *Pod {
 	strangers := w.strangers()
 	if i := slices.IndexFunc(strangers, some); i >= 0 {
 		return &strangers[i]

@@ -263,7 +263,7 @@ func (s *World) unchanged(r v1alpha1.Content) bool {
 //
 //guard:i1
 func (a *serving) rollbackTarget() *v1alpha1.Content {
-	if to := a.previous; to != nil && a.unchanged(to.Content) && a.Workload(to.Color).Ready > 0 && a.Workload(to.Color).stranger(Pod.Serves) == nil {
+	if to := a.previous; to != nil && a.unchanged(to.Content) && a.Workload(to.Color).Ready > 0 && a.Workload(to.Color).otherPod(Pod.Serves) == nil {
 		return &to.Content
 	}
 	return nil
@@ -271,7 +271,7 @@ func (a *serving) rollbackTarget() *v1alpha1.Content {
 
 // unfit says why the Pods of a color cannot take a rollback.
 func (s *World) unfit(c v1alpha1.Color) string {
-	if pod := s.Workload(c).stranger(Pod.Serves); pod != nil {
+	if pod := s.Workload(c).otherPod(Pod.Serves); pod != nil {
 		return "shares its color with Pod " + pod.Name + " of another revision"
 	}
 	return "has no ready Pod"

@@ -29,7 +29,7 @@ func (u *upkeep) maintain(st v1alpha1.ReleaseStatus) {
 		u.alarm(v1alpha1.ReasonWriteRefused, "The API server refuses a write of the operator. "+u.Refused)
 	}
 	u.keepConfig()
-	u.deleteStrangers()
+	u.deleteOtherPods()
 	u.collect()
 	u.deleteJobs()
 	u.deleteRecords()
@@ -37,27 +37,27 @@ func (u *upkeep) maintain(st v1alpha1.ReleaseStatus) {
 	u.keepBudgets()
 }
 
-// deleteStrangers deletes Pods of the active and the previous revision that run something else. The
+// deleteOtherPods deletes Pods of the active and the previous revision that run something else. The
 // admission policies prevent such Pods, so somebody changed or created them while a policy was missing.
-func (u *upkeep) deleteStrangers() {
+func (u *upkeep) deleteOtherPods() {
 	if a := u.serving.active; a != nil {
-		u.deleteStranger(a.Content)
+		u.deleteOtherPod(a.Content)
 	}
 	if f := u.serving.previous; f != nil {
-		u.deleteStranger(f.Content)
+		u.deleteOtherPod(f.Content)
 	}
 }
 
-// deleteStranger deletes one Pod. If that is ready, it may be all that serves, so the others have to be
+// deleteOtherPod deletes one Pod. If that is ready, it may be all that serves, so the others have to be
 // ready as well.
 //
 //guard:i1
-func (u *upkeep) deleteStranger(content v1alpha1.Content) {
+func (u *upkeep) deleteOtherPod(content v1alpha1.Content) {
 	w := u.Workload(content.Color)
 	if !u.unchanged(content) || w.Paused || !w.Settled || w.Total != w.Updated {
 		return // the Deployment itself is about to replace Pods
 	}
-	pod := w.stranger(func(pod Pod) bool { return !pod.Terminating && !pod.Ended && (!pod.Ready || w.Ready >= w.Replicas) })
+	pod := w.otherPod(func(pod Pod) bool { return !pod.Terminating && !pod.Ended && (!pod.Ready || w.Ready >= w.Replicas) })
 	if pod == nil {
 		return
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 func TestDeletingAPodThatRunsSomethingElse(t *testing.T) {
-	step := func(p *plan) { p.upkeep.deleteStranger(p.serving.previous.Content) }
+	step := func(p *plan) { p.upkeep.deleteOtherPod(p.serving.previous.Content) }
 	testStep(t, all(withPrevious, otherPodInGreen), step, []row{
 		{"all Pods are ready", asIs, "DeletePod, event PodDeleted"},
 		{"another Pod is not ready", func(p *plan) { p.Green.Ready = 2 }, noEffect},

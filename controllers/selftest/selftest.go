@@ -13,7 +13,7 @@
 //   - No answer: the promotion that needed the test waits. If a guard has not answered for 5 minutes,
 //     the operator stops all promotions until it does.
 //
-// Active revisions keep serving in all three cases, and rollbacks still work.
+// Active revisions keep serving in all three cases, and automatic rollbacks still work.
 //
 // The probe has its own ServiceAccount and namespace, because the policies allow the operator to do
 // what they refuse to others.
@@ -304,7 +304,7 @@ func (t *Tester) record(ctx context.Context, findings []finding, number uint64, 
 	t.mu.Unlock()
 	stopped.Set(oneIf(!now.Intact))
 	if now != before {
-		t.tell(ctx, now)
+		t.report(ctx, now)
 		if t.Changed != nil {
 			t.Changed()
 		}
@@ -325,7 +325,7 @@ func (t *Tester) finish(number uint64, whole bool, result error) {
 	}
 }
 
-func (t *Tester) tell(ctx context.Context, gate rollout.Gate) {
+func (t *Tester) report(ctx context.Context, gate rollout.Gate) {
 	logger := log.FromContext(ctx).WithName("gate")
 	kind, reason, note := corev1.EventTypeNormal, eventIntact, "all parts of the approval gate passed the self-test"
 	switch {

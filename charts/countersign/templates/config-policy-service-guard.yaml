@@ -65,7 +65,7 @@ spec:
   - name: selectorChanged
     expression: >-
       request.operation == 'UPDATE' && object.spec.?selector.orValue({}) != oldObject.spec.?selector.orValue({})
-  - name: parked
+  - name: unrouted
     expression: >-
       request.operation == 'UPDATE' && object.spec.?selector.orValue({}) ==
       {'countersign.dev/release': variables.release, 'countersign.dev/color': 'none'}
@@ -126,7 +126,7 @@ spec:
   - expression: >-
       !variables.ours || !variables.selectorChanged || variables.isPreview ||
       variables.newer ||
-      (variables.parked && variables.oldE == '0' && variables.newE == '0')
+      (variables.unrouted && variables.oldE == '0' && variables.newE == '0')
     messageExpression: >-
       'The selector of Service ' + variables.name + ' cannot change unless its epoch ' + variables.oldE +
       ' increases, because another replica of the operator may have switched it: read Release ' + variables.release +
@@ -137,7 +137,7 @@ spec:
       'The operator cannot take ownership of Service ' + variables.name + ' for Release ' + variables.release +
       ' without the annotation countersign.dev/epoch: write it together with the label'
   - expression: >-
-      !variables.claimed || !variables.selectorChanged || variables.parked || int(variables.newE) > 0
+      !variables.claimed || !variables.selectorChanged || variables.unrouted || int(variables.newE) > 0
     messageExpression: >-
       'The operator cannot take ownership of Service ' + variables.name + ' for Release ' + variables.release + ' and ' +
       'route it to a color before the first switch: leave it unrouted'

@@ -15,7 +15,7 @@ import (
 // PolicySummary lists the requirements of a policy in words.
 type PolicySummary struct {
 	Name         string   `json:"name"`
-	Requirements []string `json:"demands"`
+	Requirements []string `json:"requirements"`
 }
 
 func PoliciesOf(policies []v1alpha1.ApprovalPolicy, namespace string, now time.Time) Policies {
