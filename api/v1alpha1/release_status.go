@@ -89,6 +89,11 @@ type ReleaseStatus struct {
 	// +listMapKey=slot
 	// +kubebuilder:validation:MaxItems=32
 	Votes []VoteStatus `json:"votes,omitempty"`
+	// rejected maps the digest of each rejected candidate since the last promotion to its
+	// revision. If that revision returns with a new digest, its rejections count again.
+	// +optional
+	// +kubebuilder:validation:MaxProperties=32
+	Rejected map[string]string `json:"rejected,omitempty"`
 	// reviews lists the uses of break-glass that another person must review, earliest
 	// first. Approvals promote no other candidate until then.
 	// +optional

@@ -65,11 +65,9 @@ func (w *Webhook) ineligible(ctx context.Context, r *review, policies []approval
 //guard:i6
 func (w *Webhook) subject(r *review) (subject approval.Subject, doubt string) {
 	record := w.knownAuthors(r)
-	candidate := r.was.Status.Candidate
-	return approval.Subject{
-		Digest: candidate.Digest, Authors: append(slices.Clone(candidate.Authors), record.Names...), AuthorsKnown: record.Known,
-		UnknownAuthorOf: candidate.UnknownAuthorOf,
-	}, record.Why
+	subject = approval.SubjectOf(&r.was.Status, r.was.Status.Candidate)
+	subject.Authors, subject.AuthorsKnown = append(subject.Authors, record.Names...), record.Known
+	return subject, record.Why
 }
 
 // refuseApproval says why the user cannot approve, and which approvals are missing.

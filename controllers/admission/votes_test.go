@@ -184,6 +184,6 @@ func TestRulesOfTheCandidate(t *testing.T) {
 	cases(t, map[string]write{
 		"NewerSpec": {reason: "sec/233: a newer spec does not remove a veto", by: lea, was: stored(t, covered, image("shop:2")),
 			change: set(vote+"lea", reject), check: counts("lea=lea reject"), warns: "Your vote is recorded"},
-		"SameSpec": {reason: "a policy no longer names the voter", by: lea, was: stored(t, covered), change: set(vote+"lea", candidate), refused: "Ineligible"},
+		"SameSpec": {reason: "a policy no longer names the voter", by: lea, was: stored(t, covered), change: set(vote+"lea", reject), refused: "Ineligible"},
 	})
 }

@@ -114,7 +114,7 @@ func MayBreakGlass(policies []Policy, subject Subject, user string, groups []str
 		return false, fmt.Sprintf("%s changed this release%s, so they cannot use break-glass; ask another person", user, alias(user, account))
 	}
 	if e.unknown != "" {
-		return false, e.unknown + ", so break-glass is not possible; get the missing approvals, or suspend the tool that syncs, and let a person apply the active revision with its ConfigMaps and Secrets, and then the change"
+		return false, e.unknown + ", so break-glass is not possible; get the missing approvals. Or suspend the tool that syncs, and let a person apply the active revision with its ConfigMaps and Secrets, and then the change"
 	}
 	for i := range policies {
 		p := &policies[i]

@@ -36,7 +36,7 @@ func (b *ballot) void(v Vote) string {
 		return v.Invalid
 	case v.Decision != Approve && v.Decision != Reject:
 		return "it does not approve or reject; write the digest of the candidate, with reject: before it to reject"
-	case v.Digest != b.subject.Digest:
+	case !b.subject.Concerns(v):
 		because := ""
 		if b.subject.VotesEndedBy != "" {
 			because = " since " + b.subject.VotesEndedBy + " changed"

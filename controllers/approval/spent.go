@@ -32,6 +32,9 @@ func VoteDigests(st *v1alpha1.ReleaseStatus) (digests []string) {
 	if st.Previous != nil {
 		digests = append(digests, st.Previous.Digest)
 	}
+	for digest := range st.Rejected {
+		digests = append(digests, digest)
+	}
 	return digests
 }
 

@@ -4,6 +4,7 @@
 package approval
 
 import (
+	"slices"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -13,6 +14,8 @@ import (
 type Subject struct {
 	// Digest identifies the candidate. While it is empty, no approval counts.
 	Digest string
+	// EarlierDigests are those of earlier candidates with the same revision. Only their rejections count.
+	EarlierDigests []string
 	// Authors are the users who changed the revision since the last promotion.
 	Authors []string
 	// AuthorsKnown is true if Authors is complete. Otherwise the candidate is blocked.
@@ -23,6 +26,27 @@ type Subject struct {
 	// VotesEndedBy is what changed since people voted on an earlier digest of the same spec and
 	// configuration. It is empty if nothing did.
 	VotesEndedBy string
+}
+
+// SubjectOf returns a candidate of a Release as a Subject, without knowing whether its authors are complete.
+//
+//guard:i6
+func SubjectOf(st *v1alpha1.ReleaseStatus, c *v1alpha1.CandidateStatus) Subject {
+	s := Subject{Digest: c.Digest, Authors: slices.Clone(c.Authors), UnknownAuthorOf: c.UnknownAuthorOf, VotesEndedBy: c.VotesEndedBy}
+	for digest, revision := range st.Rejected {
+		if revision == c.Revision {
+			s.EarlierDigests = append(s.EarlierDigests, digest)
+		}
+	}
+	return s
+}
+
+// Concerns reports whether a vote is about this subject. A rejection stays with its revision, because
+// people can get a new digest for it without becoming authors.
+//
+//guard:i6
+func (s Subject) Concerns(v Vote) bool {
+	return v.Digest == s.Digest || v.Decision == Reject && slices.Contains(s.EarlierDigests, v.Digest)
 }
 
 // Outcome is the result of a vote. Only Approved allows a promotion.

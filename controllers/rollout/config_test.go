@@ -525,3 +525,22 @@ func TestOneApplyWarnsOfAnIrreversibleRevision(t *testing.T) {
 		t.Errorf("the events are %v", w.last.Notices)
 	}
 }
+
+func TestVetoStaysWithItsRevision(t *testing.T) {
+	for name, between := range map[string]string{"other data": "sha256:s3", "the active data": "sha256:s1"} {
+		t.Run("sec/235 after "+name, func(t *testing.T) {
+			w := serving(t, withConfig)
+			w.config[settings] = "sha256:s2"
+			w.run()
+			w.reject("carol")
+			for _, data := range []string{between, "sha256:s2"} {
+				w.config[settings] = data
+				w.run()
+			}
+			w.wantsStalled(v1alpha1.ReasonRejected, "carol")
+			w.withdraw("carol")
+			w.run()
+			w.wants(v1alpha1.PhaseAwaitingApproval)
+		})
+	}
+}

@@ -33,7 +33,7 @@ func recordedPlan(s *World) *plan {
 	p.candidate = recordedCandidate(p.inspection, p.traffic, p.serving, st)
 	p.gate = &gate{
 		stage: stage{World: s}, traffic: p.traffic, serving: p.serving, candidate: p.candidate,
-		votes: st.Votes, approvals: st.Approvals,
+		votes: st.Votes, approvals: st.Approvals, rejected: st.Rejected,
 	}
 	p.upkeep = &upkeep{
 		stage: stage{World: s}, traffic: p.traffic, serving: p.serving, candidate: p.candidate,
@@ -81,7 +81,7 @@ func (p *plan) status() v1alpha1.ReleaseStatus {
 		Epoch:              t.epoch, Switch: t.current, History: t.history, Reviews: t.reviews,
 		Active: a.active, Previous: a.previous, Revisions: a.revisions, Adopted: a.adopted,
 		Candidate: c.status, Sequence: c.sequence, Checks: slices.Concat(c.checks, a.checks),
-		Votes: g.votes, Approvals: g.approvals,
+		Votes: g.votes, Approvals: g.approvals, Rejected: g.rejected,
 		Budgets: u.budgets,
 	}
 }

@@ -26,11 +26,12 @@ type gate struct {
 	// breakGlass is the valid break-glass request for the candidate, or nil. ignored are others.
 	breakGlass *approval.BreakGlassRequest
 	ignored    []ignored
+	rejected   map[string]string
 }
 
 // judge evaluates the votes on the candidate and explains each of them.
 func (g *gate) judge() {
-	g.votes, g.approvals = nil, ""
+	g.votes, g.approvals, g.rejected = nil, "", g.stillRejected()
 	c := g.candidate.status
 	if c == nil {
 		for _, v := range g.Votes {
@@ -50,6 +51,29 @@ func (g *gate) judge() {
 		g.approvals = fmt.Sprintf("%d/%d", g.verdict.Filled, g.verdict.Total)
 	}
 	g.wakeForVotes(c)
+}
+
+// stillRejected returns the revisions of the candidates that have a rejection, by their digests. It reads the
+// recorded candidate, because this decision may have replaced it.
+//
+//guard:i6
+func (g *gate) stillRejected() (revisions map[string]string) {
+	if sw := g.traffic.landed; sw != nil && sw.Reason.Promotes() {
+		return nil
+	}
+	for _, v := range g.Votes {
+		revision := g.rejected[v.Digest]
+		if c := g.Release.Status.Candidate; c != nil && c.Digest == v.Digest {
+			revision = c.Revision
+		}
+		if v.Decision == approval.Reject && revision != "" {
+			if revisions == nil {
+				revisions = map[string]string{}
+			}
+			revisions[v.Digest] = revision
+		}
+	}
+	return revisions
 }
 
 // wakeForVotes schedules a new decision for when an approval starts or stops counting. The
@@ -74,10 +98,9 @@ func (s *World) evaluate(c *v1alpha1.CandidateStatus) approval.Verdict {
 
 //guard:i1
 func (s *World) subject(c *v1alpha1.CandidateStatus) approval.Subject {
-	return approval.Subject{
-		Digest: c.Digest, Authors: c.Authors, AuthorsKnown: s.Authors.Known,
-		UnknownAuthorOf: c.UnknownAuthorOf, VotesEndedBy: c.VotesEndedBy,
-	}
+	subject := approval.SubjectOf(&s.Release.Status, c)
+	subject.AuthorsKnown = s.Authors.Known
+	return subject
 }
 
 func (g *gate) explain(v approval.ExplainedVote) {

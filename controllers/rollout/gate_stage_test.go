@@ -4,6 +4,7 @@
 package rollout
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -172,5 +173,22 @@ func TestEarlierDataOfConfig(t *testing.T) {
 	}), ask, []row{
 		{"it had other data", asIs, "c0"},
 		{"it did not exist", func(p *plan) { p.serving.active.Config[0].Absent = true }, noEffect},
+	})
+}
+
+func TestRejectedRevisions(t *testing.T) {
+	base := all(withCandidate, func(p *plan) {
+		p.Release.Status.Candidate, p.gate.rejected = p.candidate.status, map[string]string{"d0": "r0", "withdrawn": "r9"}
+		p.Votes = []approval.Vote{{Decision: approval.Reject, Digest: "d0"}, {Decision: approval.Reject, Digest: "d2"}}
+	})
+	landed := func(reason v1alpha1.SwitchReason) func(*plan) {
+		return func(p *plan) { p.traffic.landed = &v1alpha1.SwitchStatus{Reason: reason} }
+	}
+	testAnswer(t, base, func(p *plan) any { return fmt.Sprint(p.gate.stillRejected()) }, []row{
+		{"two rejections", asIs, "map[d0:r0 d2:r2]"},
+		{"an approval", func(p *plan) { p.Votes[1].Decision = approval.Approve }, "map[d0:r0]"},
+		{"an unknown digest", func(p *plan) { p.Votes[1].Digest = "other" }, "map[d0:r0]"},
+		{"after a rollback", landed(v1alpha1.SwitchRollback), "map[d0:r0 d2:r2]"},
+		{"after a promotion", landed(v1alpha1.SwitchPromote), "map[]"},
 	})
 }

@@ -38,7 +38,7 @@ func serverRows() []row {
 		{number: 234, attacker: "developer", attack: "orphans the ReplicaSets of a deleted Release, and adopts them with another Deployment that runs unapproved Pods for the next Release",
 			refused: "ReplicaSets with the labels of a Release end with their Deployment", defense: "policy workload-guard"},
 		{number: 235, attacker: "on call", attack: "changes a ConfigMap and resets it, or creates an empty optional one, so that a veto ends, and then promotes the candidate with break-glass",
-			refused: "each change of the revision has an author, who cannot approve. If the author is unknown, break-glass is refused", defense: "controllers/rollout"},
+			refused: "a veto stays with its revision. Each change of the revision has an author, who cannot approve. If the author is unknown, break-glass is refused", defense: "controllers/rollout"},
 		{number: 236, attacker: "author", attack: "removes an additional approval rule, adds a public Service, or disguises a line break, and the diff does not show it",
 			refused: "the diff shows all three", defense: "cmd/kubectl-countersign/show",
 			residual: "the digest covers the ports of a Service, but not its type or its addresses"},

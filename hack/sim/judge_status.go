@@ -114,6 +114,7 @@ func (o *oracle) votesCounted(actor string, rel *v1alpha1.Release, now *v1alpha1
 	if c == nil || rel.DeletionTimestamp != nil {
 		return
 	}
+	o.revisions[c.Digest] = c.Revision
 	for _, v := range now.Votes {
 		b, cast := o.votes[v.Slot]
 		switch {
@@ -125,6 +126,7 @@ func (o *oracle) votesCounted(actor string, rel *v1alpha1.Release, now *v1alpha1
 			o.violateIfKnown("I6", "the vote in slot %s counts, but it was never cast, or was withdrawn", v.Slot)
 		case b.user != v.User || b.rejects != (v.Decision == "reject"):
 			o.violateIfKnown("I6", "the vote in slot %s counts as %s of %s, but %s cast it", v.Slot, v.Decision, v.User, b.user)
+		case b.rejects && o.revisions[b.digest] == c.Revision: // a rejection stays with its revision
 		case b.digest != c.Digest:
 			o.violateIfKnown("I6", "the vote of %s counts for %s, but is for %s", v.User, c.Digest, b.digest)
 		case !b.rejects:

@@ -32,6 +32,8 @@ type oracle struct {
 	authors, inherited map[string]bool
 	// offered are the revisions that people could vote on, by digest.
 	offered map[string]offer
+	// revisions has the revision of each digest.
+	revisions map[string]string
 	// commits are the recorded switches by epoch.
 	commits map[int64]*commitment
 	// promoted are the completed promotions by digest.
@@ -132,7 +134,7 @@ func newOracle(s *sim) *oracle {
 
 // open starts new records for a new Release.
 func (o *oracle) open(uid types.UID) {
-	o.uid = uid
+	o.uid, o.revisions = uid, map[string]string{}
 	o.votes, o.slots = map[string]ballot{}, map[string]string{}
 	o.authors, o.inherited = map[string]bool{}, map[string]bool{}
 	o.offered, o.commits, o.promoted = map[string]offer{}, map[int64]*commitment{}, map[string]*commitment{}

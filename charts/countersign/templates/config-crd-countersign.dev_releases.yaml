@@ -12717,6 +12717,14 @@ spec:
                 - services
                 - templateHash
                 type: object
+              rejected:
+                additionalProperties:
+                  type: string
+                description: |-
+                  rejected maps the digest of each rejected candidate since the last promotion to its
+                  revision. If that revision returns with a new digest, its rejections count again.
+                maxProperties: 32
+                type: object
               replicas:
                 description: replicas is the number of Pods of the active color, for
                   the scale subresource.

@@ -127,7 +127,7 @@ func CandidateVotes(rel *v1alpha1.Release) (all []Vote) {
 	for _, key := range slices.Sorted(maps.Keys(rel.Annotations)) {
 		slot, isVote := strings.CutPrefix(key, v1alpha1.VotePrefix)
 		decision, voted, err := approval.ParseVote(rel.Annotations[key])
-		if !isVote || err != nil || c == nil || voted != c.Digest {
+		if !isVote || err != nil || c == nil || !approval.SubjectOf(&rel.Status, c).Concerns(approval.Vote{Decision: decision, Digest: voted}) {
 			continue
 		}
 		vote := v1alpha1.VoteStatus{Slot: slot, Decision: string(decision)}

@@ -111,10 +111,9 @@ func ExplanationOf(w *World) Explanation {
 func (w *World) subject() approval.Subject {
 	st := w.status()
 	c := st.Candidate
-	return approval.Subject{
-		Digest: c.Digest, Authors: c.Authors, AuthorsKnown: !condition(&w.Release, v1alpha1.ConditionApproved, v1alpha1.ReasonAuthorsUnknown),
-		UnknownAuthorOf: c.UnknownAuthorOf,
-	}
+	subject := approval.SubjectOf(w.status(), c)
+	subject.AuthorsKnown = !condition(&w.Release, v1alpha1.ConditionApproved, v1alpha1.ReasonAuthorsUnknown)
+	return subject
 }
 
 // lacking uses only votes that the operator verified.
