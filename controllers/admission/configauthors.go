@@ -6,6 +6,7 @@ package admission
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/countersign/countersign/controllers/logins"
 	"github.com/countersign/countersign/controllers/receipt"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/validation"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
@@ -33,43 +35,34 @@ type ConfigWebhook struct {
 	Key func(context.Context) ([]byte, error)
 }
 
-// maxAnnotations is how many bytes the annotations of an object can have.
-const maxAnnotations = 256 << 10
-
-// Handle reviews one request.
+// Handle reviews one request. If it cannot record a change, it removes the earlier record. That record
+// would name its author again as soon as somebody restores the data.
 func (w *ConfigWebhook) Handle(ctx context.Context, req admission.Request) admission.Response {
 	now, was, err := decodeConfig(req)
 	if err != nil {
-		return w.skip(ctx, req, err)
+		return allowConfig(ctx, req, admission.Allowed(""), err)
 	}
-	text, err := w.receipt(ctx, req, now, was)
-	if err != nil {
-		return w.skip(ctx, req, err)
-	}
-	r := review{annotations: maps.Clone(now.GetAnnotations()), now: &v1alpha1.Release{}}
+	r := review{annotations: map[string]string{}, now: &v1alpha1.Release{}}
 	r.now.Annotations = now.GetAnnotations()
-	if r.annotations == nil {
-		r.annotations = map[string]string{}
-	}
-	if r.annotations[v1alpha1.ConfigAuthorsAnnotation] = text; text == "" {
+	maps.Copy(r.annotations, r.now.Annotations)
+	text, err := w.receipt(ctx, req, now, was)
+	r.annotations[v1alpha1.ConfigAuthorsAnnotation] = text
+	err = errors.Join(err, validation.ValidateAnnotationsSize(r.annotations))
+	//guard:i6
+	if err != nil || text == "" {
 		delete(r.annotations, v1alpha1.ConfigAuthorsAnnotation)
 	}
-	size := 0
-	for key, value := range r.annotations {
-		size += len(key) + len(value)
-	}
-	if size > maxAnnotations {
-		return w.skip(ctx, req, fmt.Errorf("its annotations would have %d bytes", size))
-	}
-	count(ofConfig, req, admission.Allowed(""), "")
-	return admission.Patched("", r.patch()...)
+	return allowConfig(ctx, req, admission.Patched("", r.patch()...), err)
 }
 
-// skip allows a request without a record.
-func (w *ConfigWebhook) skip(ctx context.Context, req admission.Request, err error) admission.Response {
-	log.FromContext(ctx).Info("Did not record who changed an object", "namespace", req.Namespace, "name", req.Name, "user", req.UserInfo.Username, "error", err.Error())
-	response := admission.Allowed("")
-	count(ofConfig, req, response, "Error")
+// allowConfig counts a response. err says why the change has no record.
+func allowConfig(ctx context.Context, req admission.Request, response admission.Response, err error) admission.Response {
+	reason := ""
+	if err != nil {
+		reason = "Error"
+		log.FromContext(ctx).Info("Did not record who changed an object", "namespace", req.Namespace, "name", req.Name, "user", req.UserInfo.Username, "error", err.Error())
+	}
+	count(ofConfig, req, response, reason)
 	return response
 }
 

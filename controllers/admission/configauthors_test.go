@@ -172,6 +172,20 @@ func TestConfigAuthors(t *testing.T) {
 		data("1")(w.secret)
 		w.wants(between, false)
 	})
+	t.Run("sec/184 a change that does not fit removes the record", func(t *testing.T) {
+		w := newConfigWrites(t)
+		w.write(alice, false, data("1"))
+		w.write(bob, false, func(s *corev1.Secret) {
+			s.Annotations["pad"] = strings.Repeat("x", 256<<10-100-len(s.Annotations[v1alpha1.ConfigAuthorsAnnotation]))
+		})
+		w.wants("", true, "alice")
+		w.write(bob, false, data("2"))
+		if got := w.write(bob, false, func(*corev1.Secret) {}); len(got.Annotations) != 1 {
+			t.Errorf("it has %d annotations, want only the padding", len(got.Annotations))
+		}
+		data("1")(w.secret)
+		w.wants("", false)
+	})
 	t.Run("a request without proof has an unknown author", func(t *testing.T) {
 		w := newConfigWrites(t)
 		w.write(authenticationv1.UserInfo{Username: "alice"}, false, data("1"))
@@ -204,7 +218,7 @@ func TestConfigAuthors(t *testing.T) {
 		w.webhook.Key = func(context.Context) ([]byte, error) { return nil, errors.New("no key") }
 		w.write(alice, false, data("1"))
 		w = newConfigWrites(t)
-		w.write(alice, false, func(s *corev1.Secret) { s.Annotations = map[string]string{"a": strings.Repeat("x", maxAnnotations-10)} })
+		w.write(alice, false, func(s *corev1.Secret) { s.Annotations = map[string]string{"a": strings.Repeat("x", 256<<10-10)} })
 		if len(w.secret.Annotations) != 1 {
 			t.Error("the API server would refuse the annotations")
 		}

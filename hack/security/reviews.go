@@ -63,4 +63,6 @@ var attempts = []attempt{
 	{"author", "adds the label `countersign.dev/routable` to the template of a Job check", "refused"},
 	{"developer", "leaves an unapproved Pod of a deleted Release terminating, for the next Release", "the promotion waits for it"},
 	{"author", "changes a new Service to type NodePort after approvers have read the diff", "refused"},
+	{"on call", "copies the record of a ConfigMap's authors from another namespace", "recorded as an author"},
+	{"developer", "makes the original of a ConfigMap immutable and terminating before a rollback", "rolled back"},
 }
