@@ -42,6 +42,9 @@ func Command() *cobra.Command {
 			if o.n < 1 || o.n > 10000 || o.namespaces < 0 || o.namespaces > o.n || o.runs < 1 {
 				return errors.New("use 1 to 10000 applications, no more namespaces than applications, and at least one run")
 			}
+			if o.state != "" && (!o.alone || o.runs > 1 || o.namespaces == 0) {
+				return errors.New("--state holds one run; add --alone and --namespaces, and remove --runs")
+			}
 			o.stand.Progress, o.stand.Memory = os.Stderr, memory<<20
 			return o.run(cmd.Context(), os.Stdout)
 		},
@@ -53,6 +56,7 @@ func Command() *cobra.Command {
 	flags.BoolVar(&o.alone, "alone", false, "measure only Countersign")
 	flags.BoolVar(&o.tags, "tags", false, "name images by tags instead of digests; Countersign then starts a first Pod to resolve them")
 	flags.DurationVar(&o.idle, "idle", 0, "how long to count the requests of Countersign after all work is done, such as 2m")
+	flags.StringVar(&o.state, "state", "", "directory that gets the cluster after each phase; the same command then resumes with the next phase")
 	flags.Int64Var(&memory, "memory", 0, "memory limit of the operator in MiB; 0 uses that of config/manager")
 	flags.StringVar(&o.stand.Program, "program", "", "path of another build of the operator; empty builds this checkout")
 	flags.BoolVar(&o.stand.Unlimited, "unlimited", os.Getuid() != 0, "run without memory limits, which need root on Linux")

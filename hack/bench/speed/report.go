@@ -31,7 +31,7 @@ const (
 	ofKind = "  "
 )
 
-type row struct{ phase, what string }
+type row struct{ Phase, What string }
 
 // figures are the results of one run.
 type figures map[row]float64
@@ -99,8 +99,8 @@ func (r results) rows(phase string) []string {
 	var kinds []string
 	for _, runs := range r {
 		for at, value := range runs[0] {
-			if at.phase == phase && strings.HasPrefix(at.what, ofKind) && value >= 0.25 {
-				kinds = append(kinds, at.what)
+			if at.Phase == phase && strings.HasPrefix(at.What, ofKind) && value >= 0.25 {
+				kinds = append(kinds, at.What)
 			}
 		}
 	}

@@ -41,6 +41,8 @@ type trial struct {
 	n, namespaces int
 	// idle is how long to count the requests after all work is done.
 	idle time.Duration
+	// state is a directory that gets the cluster and the figures after each phase. Optional.
+	state string
 }
 
 // meter measures one run.
@@ -50,15 +52,15 @@ type meter struct {
 	s       *stand.Stand
 	board   *board
 	figures figures
-	// spans are the start and the end of each phase.
-	spans map[string][2]time.Time
-	// sizes are the numbers of applications in each phase.
-	sizes map[string]int
 }
 
 // measure starts a test stand, and creates, updates and promotes the applications.
 func (t trial) measure(ctx context.Context) (_ figures, err error) {
 	fmt.Fprintf(t.stand.Progress, "%s: %d applications in %d namespaces\n", t.name, t.n, t.namespaces)
+	earlier, err := t.resume()
+	if err != nil {
+		return nil, err
+	}
 	s, err := stand.Start(ctx, t.stand)
 	if err != nil {
 		return nil, err
@@ -74,7 +76,7 @@ func (t trial) measure(ctx context.Context) (_ figures, err error) {
 	if err != nil {
 		return nil, err
 	}
-	m := meter{trial: t, s: s, board: newBoard(), figures: figures{}, spans: map[string][2]time.Time{}, sizes: map[string]int{}}
+	m := meter{trial: t, s: s, board: newBoard(), figures: earlier}
 	if m.controller, err = t.contender.start(ctx, s, objects, m.board.saw); err != nil {
 		return nil, err
 	}
@@ -86,7 +88,7 @@ func (t trial) measure(ctx context.Context) (_ figures, err error) {
 	}
 	beside, elsewhere, err := endpointUpdates(ctx, s, apps[0])
 	m.figures[row{whole, endpointsBeside}], m.figures[row{whole, endpointsElsewhere}] = ms(beside.at(50)), ms(elsewhere.at(50))
-	return m.figures, errors.Join(err, m.countRequests())
+	return m.figures, err
 }
 
 // spread creates the namespaces and distributes the applications among them.
@@ -127,24 +129,33 @@ func (m *meter) phases(ctx context.Context, apps []app) error {
 		{name: promotedSingly, apps: apps[:some], ask: c.promote, event: switched, singly: true},
 		{name: promotedAtOnce, apps: apps[some:], ask: c.promote, event: switched},
 	} {
-		if s.name == firstPromoted && !m.gatesFirst {
+		if _, done := m.figures[row{s.name, p50}]; done || s.name == firstPromoted && !m.gatesFirst {
 			continue
 		}
 		if err := m.phase(ctx, s); err != nil {
 			return err
 		}
+		if err := m.save(); err != nil {
+			return err
+		}
 	}
-	if m.idle > 0 {
-		fmt.Fprintf(m.stand.Progress, "  idle for %s\n", m.idle)
-		m.spans[idle] = [2]time.Time{time.Now(), time.Now().Add(m.idle)}
+	if m.idle == 0 {
+		return nil
 	}
-	return pause(ctx, m.idle)
+	fmt.Fprintf(m.stand.Progress, "  idle for %s\n", m.idle)
+	began := time.Now()
+	if err := pause(ctx, m.idle); err != nil {
+		return err
+	}
+	return m.eachRequest(began, func(kind string) {
+		m.figures[row{idle, idleRequests}] += 1 / m.idle.Minutes()
+		m.figures[row{idle, kind}] += 1 / m.idle.Minutes()
+	})
 }
 
 // phase runs a step. Its costs include the work that follows the last event.
 func (m *meter) phase(ctx context.Context, s step) error {
 	began := time.Now()
-	m.sizes[s.name] = len(s.apps)
 	before, err := m.usage()
 	if err != nil {
 		return err
@@ -167,21 +178,23 @@ func (m *meter) phase(ctx context.Context, s step) error {
 	if err != nil {
 		return err
 	}
-	m.spans[s.name] = [2]time.Time{began, time.Now()}
 	m.figures[row{s.name, p50}], m.figures[row{s.name, p99}] = ms(p.at(50)), ms(p.at(99))
 	for i, what := range []struct{ cpu, memory string }{{serverCPU, serverMemory}, {ownCPU, ownMemory}, {ownCPU, webhookMemory}}[:len(after)] {
-		m.charge(s.name, what.cpu, ms(after[i].CPU-before[i].CPU))
-		m.figures[row{whole, what.memory}] = float64(after[i].Peak >> 20)
+		m.charge(s, what.cpu, ms(after[i].CPU-before[i].CPU))
+		m.figures[row{whole, what.memory}] = max(m.figures[row{whole, what.memory}], float64(after[i].Peak>>20))
 	}
 	if len(m.pids) > 0 {
 		m.figures[row{whole, bothMemory}] = m.figures[row{whole, ownMemory}] + m.figures[row{whole, webhookMemory}]
 	}
-	return nil
+	return m.eachRequest(began, func(kind string) {
+		m.charge(s, requests, 1)
+		m.charge(s, kind, 1)
+	})
 }
 
 // charge divides a cost among the applications of a phase and, for the sum, among all of them.
-func (m *meter) charge(phase, what string, cost float64) {
-	m.figures[row{phase, what}] += cost / float64(max(1, m.sizes[phase]))
+func (m *meter) charge(s step, what string, cost float64) {
+	m.figures[row{s.name, what}] += cost / float64(max(1, len(s.apps)))
 	m.figures[row{whole, what}] += cost / float64(m.n)
 }
 
@@ -218,21 +231,13 @@ func (m *meter) calm(ctx context.Context, period time.Duration) error {
 	return errors.New("the processes stay busy although all work is done")
 }
 
-// countRequests counts the requests of the contender in the audit log.
-func (m *meter) countRequests() error {
+// eachRequest calls count for each request that the contender has sent since a time, according to the audit log.
+func (m *meter) eachRequest(since time.Time, count func(kind string)) error {
+	until := time.Now()
 	all, err := story.Requests(m.s.Plane.AuditLog())
-	for phase, span := range m.spans {
-		for _, account := range m.accounts {
-			for _, r := range story.Between(all, account, span[0], span[1]) {
-				kind := ofKind + r.Verb + " " + path.Join(r.Resource, r.Subresource)
-				if phase == idle {
-					m.figures[row{idle, idleRequests}] += 1 / m.idle.Minutes()
-					m.figures[row{idle, kind}] += 1 / m.idle.Minutes()
-					continue
-				}
-				m.charge(phase, requests, 1)
-				m.charge(phase, kind, 1)
-			}
+	for _, account := range m.accounts {
+		for _, r := range story.Between(all, account, since, until) {
+			count(ofKind + r.Verb + " " + path.Join(r.Resource, r.Subresource))
 		}
 	}
 	return err

@@ -4,13 +4,26 @@
 package speed
 
 import (
+	"context"
+	"errors"
 	"strings"
 	"testing"
 
 	"github.com/countersign/countersign/hack/bench/stand"
 )
 
-// TestMeasure runs a whole measurement with three applications.
+// interrupted ends a run when it begins with the second version.
+type interrupted struct {
+	contender
+	interrupt func()
+}
+
+func (i interrupted) update(context.Context, app) error {
+	i.interrupt()
+	return context.Canceled
+}
+
+// TestMeasure runs a whole measurement with three applications. It interrupts and resumes it.
 func TestMeasure(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a real API server")
@@ -19,12 +32,23 @@ func TestMeasure(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	run, err := trial{
-		name: ours, contender: &countersign{versions: newVersions(true)}, n: 3, namespaces: 1,
-		stand: stand.Options{Program: program, Unlimited: true, Progress: t.Output()},
-	}.measure(t.Context()) // it fails if a process restarts
+	ctx, interrupt := context.WithCancel(t.Context())
+	first := trial{
+		name: ours, contender: interrupted{&countersign{versions: newVersions(true)}, interrupt}, n: 3, namespaces: 1,
+		stand: stand.Options{Program: program, Unlimited: true, Progress: t.Output()}, state: t.TempDir(),
+	}
+	if _, err := first.measure(ctx); !errors.Is(err, context.Canceled) {
+		t.Fatalf("the first run ended with %v", err)
+	}
+	second := first
+	second.contender = &countersign{versions: newVersions(true)}
+	run, err := second.measure(t.Context()) // it fails if a process restarts, or if it creates the applications again
 	if err != nil {
 		t.Fatal(err)
+	}
+	second.n = 4
+	if _, err := second.resume(); err == nil {
+		t.Error("a run of another size resumes")
 	}
 	results{ours: {run}}.print(t.Output())
 	if run[row{whole, ownCPU}] == 0 || run[row{whole, serverMemory}] == 0 || run[row{whole, ofKind + "patch services"}] < 2 {

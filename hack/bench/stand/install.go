@@ -79,7 +79,7 @@ func (s *Stand) Namespace(ctx context.Context, name string) (string, error) {
 		return "", err
 	}
 	name = Namespaces + name
-	return name, admin.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}})
+	return name, client.IgnoreAlreadyExists(admin.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}))
 }
 
 // awaitWebhook waits until the API server calls the webhook. It then adds a signed author to each

@@ -81,6 +81,11 @@ func (s *Stand) configureWebhook(ctx context.Context, url string) error {
 	if err != nil {
 		return err
 	}
+	if s.options.Data != "" { // it has the address of the earlier stand
+		if err := admin.Delete(ctx, configuration.DeepCopy()); err != nil {
+			return err
+		}
+	}
 	return admin.Create(ctx, &configuration)
 }
 

@@ -40,6 +40,8 @@ const patience = time.Minute
 type Options struct {
 	// Program is the path that Build returned. If it is empty, the stand has no Countersign.
 	Program string
+	// Data are the objects of an earlier stand, as in local.Options. Optional.
+	Data string
 	// Args are more arguments of the operator and the webhook.
 	Args []string
 	// Memory replaces the memory limit of the operator, in bytes. Optional.
@@ -85,7 +87,7 @@ func Start(ctx context.Context, o Options) (_ *Stand, err error) {
 		return nil, err
 	}
 	s.Plane, err = local.StartControlPlane(ctx, local.Options{
-		APIServerArgs: []string{"--profiling"}, ControllerManager: true, FakeNodes: 2, Progress: o.Progress,
+		APIServerArgs: []string{"--profiling"}, ControllerManager: true, FakeNodes: 2, Data: o.Data, Progress: o.Progress,
 	})
 	if err != nil {
 		return nil, err
