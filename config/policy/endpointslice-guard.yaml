@@ -27,6 +27,12 @@ spec:
       operations: [CREATE, UPDATE, DELETE]
       resources: [endpoints]
       scope: Namespaced
+  matchConditions:
+  # Most requests are from these two controllers, which every rule allows.
+  - name: not-written-by-kubernetes
+    expression: >-
+      !(request.userInfo.username in ['system:serviceaccount:kube-system:endpointslice-controller',
+      'system:serviceaccount:kube-system:endpoint-controller'])
   variables:
   # The last name is for a controller manager without separate ServiceAccounts.
   - name: controllers

@@ -66,9 +66,10 @@ spec:
       ? '' : '%s'.format([dyn(oldObject.spec)])
   - name: few
     expression: variables.newL.size() <= 256 && variables.newA.size() <= 256
-  # The approximate size of the Pod in etcd, in bytes.
+  # The approximate size of a new Pod in etcd, in bytes. The API server computes all messages for each
+  # request, so this is 0 when no rule needs it.
   - name: size
-    expression: "bytes('%s'.format([dyn(object)])).size()"
+    expression: "request.operation != 'CREATE' ? 0 : bytes('%s'.format([dyn(object)])).size()"
   validations:
   - expression: >-
       request.operation != 'CREATE' || (variables.makers.exists(m, m == request.userInfo.username) &&
@@ -149,7 +150,7 @@ spec:
       'them: change the Release instead, with kubectl edit release ' + variables.release
   # The kubelet must always have space to report that a Pod is not ready. Kubernetes copies imagePullSecrets
   # from the ServiceAccount into new Pods. Policy owner-guard limits what people add later.
-  - expression: request.operation != 'CREATE' || variables.size <= 262144
+  - expression: variables.size <= 262144
     messageExpression: >-
       'Pods of Release ' + variables.release + ' cannot start, because each has ' + string(variables.size / 1024) +
       ' KiB of at most 256: shorten the template of the Release, or imagePullSecrets of the ServiceAccount'

@@ -78,16 +78,18 @@ spec:
     expression: "request.operation == 'UPDATE' ? dyn(object.spec) : {}"
   - name: oldS
     expression: "request.operation == 'UPDATE' ? dyn(oldObject.spec) : {}"
-  # Other changed fields. selector and ports have their own messages. Removing
+  # Other fields that people change. selector and ports have their own messages. Removing
   # publishNotReadyAddresses is always allowed.
   - name: changed
     expression: >-
+      variables.isOperator ? [] :
       (variables.newS.map(f, f) + variables.oldS.filter(f, !(f in variables.newS))).filter(f,
       !(f in variables.free + ['selector', 'ports']) && variables.newS[?f] != variables.oldS[?f] &&
       (f != 'publishNotReadyAddresses' || f in variables.newS))
-  # The approximate size of the Service in etcd, in bytes.
+  # The approximate size of the Service in etcd, in bytes, when people change it. The API server computes all
+  # messages for each request, so this is 0 for a switch.
   - name: size
-    expression: "object == null ? 0 : bytes('%s'.format([dyn(object)])).size()"
+    expression: "request.operation != 'UPDATE' || variables.isOperator ? 0 : bytes('%s'.format([dyn(object)])).size()"
   validations:
   - expression: request.operation != 'CREATE' || variables.isOperator
     messageExpression: >-
@@ -103,7 +105,7 @@ spec:
     messageExpression: >-
       'You cannot change the ports of Service ' + variables.name + ', because people approved them for Release ' +
       variables.release + ': create a Service with the new ports, and add it to spec.services of the Release'
-  - expression: variables.isOperator || variables.changed.size() == 0
+  - expression: variables.changed.size() == 0
     messageExpression: >-
       'You cannot change ' + variables.changed.map(f, 'spec.' + f).join(' and ') + ' of Service ' + variables.name +
       ', because Release ' + variables.release + ' switches it: create another Service, and add it to spec.services of ' +
@@ -160,8 +162,7 @@ spec:
       'You cannot delete Service ' + variables.name + ', because it receives the traffic of Release ' + variables.release +
       ': remove it from spec.services and get that approved first'
   - expression: >-
-      request.operation != 'UPDATE' || variables.isOperator || variables.size <= 65536 ||
-      variables.size <= bytes('%s'.format([dyn(oldObject)])).size()
+      variables.size <= 65536 || variables.size <= bytes('%s'.format([dyn(oldObject)])).size()
     messageExpression: >-
       'Service ' + variables.name + ' has ' + string(variables.size / 1024) + ' KiB, and the limit is 64 KiB while ' +
       'Release ' + variables.release + ' uses it: remove labels, annotations or field managers'

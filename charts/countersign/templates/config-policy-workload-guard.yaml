@@ -21,8 +21,11 @@ spec:
       resources: [deployments, deployments/status, replicasets, replicasets/status]
       scope: Namespaced
   matchConditions:
+  # Most requests are from these two controllers, which every rule allows.
   - name: belongs-to-a-release
     expression: >-
+      !(request.userInfo.username in ['system:serviceaccount:kube-system:deployment-controller',
+      'system:serviceaccount:kube-system:replicaset-controller']) &&
       [object, oldObject].exists(o, o != null && (
       (has(o.metadata.labels) && 'countersign.dev/release' in o.metadata.labels) ||
       (has(o.spec.template) && has(o.spec.template.metadata) && has(o.spec.template.metadata.labels) &&
