@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"reflect"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -80,15 +79,9 @@ func TestCommitAsksAgain(t *testing.T) {
 	for name, tc := range map[string]struct {
 		user     string
 		access   Permitter
-		live     []client.Object
 		promotes bool
 		unasked  bool
 	}{
-		"sec/67 a Pod of an earlier revision that the cache missed": {
-			user: "bob", access: rbac{"bob prod p.owner": true}, live: []client.Object{&corev1.Pod{ObjectMeta: metav1.ObjectMeta{
-				Namespace: "prod", Name: "slow", Labels: map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: "blue", v1alpha1.RevisionLabel: "r0"},
-			}}},
-		},
 		"sec/33 who is still let":          {user: "bob", access: rbac{"bob prod p.owner": true}, promotes: true},
 		"sec/33 who lost the right":        {user: "bob", access: rbac{}},
 		"sec/33 who has it elsewhere":      {user: "bob", access: rbac{"bob test p.owner": true}},
@@ -101,15 +94,14 @@ func TestCommitAsksAgain(t *testing.T) {
 			if !rollout.Decide(*s).Promotes() {
 				t.Fatal("it lacks something else than an answer")
 			}
-			live := fake.NewClientBuilder().WithObjects(tc.live...).Build()
-			decision, err := (&Reconciler{Access: tc.access, Live: live, Gate: intactGate{}}).decide(t.Context(), before, s)
+			decision, err := (&Reconciler{Access: tc.access}).decide(t.Context(), before, s)
 			if (err != nil) != tc.unasked {
 				t.Fatalf("got %v", err)
 			}
 			if decision.Promotes() != tc.promotes || (decision.Status.Switch != nil) != tc.promotes {
 				t.Errorf("it promotes: %v, and records that: %+v", decision.Promotes(), decision.Status.Switch)
 			}
-			if c := decision.Status.Candidate; !tc.promotes && !tc.unasked && tc.live == nil && (c == nil || decision.Status.Votes[0].Counted) {
+			if c := decision.Status.Candidate; !tc.promotes && !tc.unasked && (c == nil || decision.Status.Votes[0].Counted) {
 				t.Errorf("the vote is %+v, on %+v", decision.Status.Votes, c)
 			}
 		})
@@ -119,12 +111,13 @@ func TestCommitAsksAgain(t *testing.T) {
 // Without the approval, no color gets traffic, so the operator does not read Pods.
 func TestNoPodsAreReadWithoutPermission(t *testing.T) {
 	s := approvedByRBAC(t, "bob")
+	before := v1alpha1.ReleaseStatus{Switch: &v1alpha1.SwitchStatus{CancelTime: &metav1.MicroTime{}}} // decide then reads them itself
 	live := interceptor.NewClient(nil, interceptor.Funcs{
 		List: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) error {
 			return errors.New("the operator reads Pods")
 		},
 	})
-	if d, err := (&Reconciler{Access: rbac{}, Live: live, Gate: intactGate{}}).decide(t.Context(), s.Release.Status, s); err != nil || d.Promotes() {
+	if d, err := (&Reconciler{Access: rbac{}, Live: live, Gate: intactGate{}}).decide(t.Context(), before, s); err != nil || d.Promotes() {
 		t.Errorf("it promotes: %t, %v", d.Promotes(), err)
 	}
 }
@@ -141,32 +134,6 @@ func TestBreakGlassDoesNotWaitForRBAC(t *testing.T) {
 	if d, err := r.decide(t.Context(), s.Release.Status, s); err != nil || !d.Promotes() {
 		t.Errorf("it promotes: %t, %v", d.Promotes(), err)
 	}
-}
-
-// signalingGate is closed when its self-test begins.
-type signalingGate chan struct{}
-
-func (signalingGate) State() rollout.Gate { return rollout.Gate{Intact: true} }
-func (g signalingGate) Try(context.Context, time.Time) error {
-	close(g)
-	return nil
-}
-
-// The self-test runs in parallel to the other requests. If it passes, the decision stays the same.
-func TestSelfTestRunsInParallel(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s, gate := approvedByRBAC(t, "bob"), make(signalingGate)
-		live := interceptor.NewClient(nil, interceptor.Funcs{
-			List: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) error {
-				<-gate // synctest fails if this blocks forever
-				return nil
-			},
-		})
-		got, err := (&Reconciler{Access: rbac{"bob prod p.owner": true}, Live: live, Gate: gate}).decide(t.Context(), s.Release.Status, s)
-		if want := rollout.Decide(*s); err != nil || !got.Promotes() || !reflect.DeepEqual(got, want) {
-			t.Errorf("got %+v, %v, want %+v", got, err, want)
-		}
-	})
 }
 
 // Constant changes of the metadata delay promotions, because votes are metadata, but nothing

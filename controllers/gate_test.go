@@ -10,7 +10,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -25,6 +29,9 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
 // gate worked in the last test. err is the result of the next test.
@@ -86,8 +93,7 @@ func newApprovedRig(t *testing.T, g *gate) *rig {
 // annotate changes annotations of the Release.
 func (r *rig) annotate(annotations func(*v1alpha1.Release) map[string]string) {
 	r.Helper()
-	rel := &v1alpha1.Release{}
-	r.must(r.Client.Get(r.Context(), shop, rel))
+	rel := r.release()
 	if rel.Annotations == nil {
 		rel.Annotations = map[string]string{}
 	}
@@ -146,17 +152,29 @@ func (r *rig) start() {
 	}))
 }
 
-// I14: The gate is tested again before a promotion is recorded. If it does not work, the status says so, and
-// nothing is promoted.
-func TestGateIsTriedBeforeASwitch(t *testing.T) {
+// release returns the Release as it is stored.
+func (r *rig) release() *v1alpha1.Release {
+	r.Helper()
+	rel := &v1alpha1.Release{}
+	r.must(r.Client.Get(r.Context(), shop, rel))
+	return rel
+}
+
+// I1, I14: The operator tests the gate and reads the Pods for each promotion. If they do not allow it, no traffic
+// moves. The operator cancels the switch, starts no other one, and the status says why.
+func TestPromotionsAreConfirmed(t *testing.T) {
+	earlier := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
+		Namespace: "prod", Name: "slow", Labels: map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: "blue", v1alpha1.RevisionLabel: "r0"},
+	}}
 	for name, tc := range map[string]struct {
-		finds error
-		want  []string
-		says  string
+		finds      error
+		missed     *corev1.Pod
+		says       string
+		waitingFor string
 	}{
-		"whole":            {nil, []string{"status shop", "sync 0", "patch Service shop", "tell 2"}, ""},
-		"broken":           {errors.New("a vote of a program was let through"), []string{"status shop", "sync 0", "tell 2"}, v1alpha1.ReasonGateBroken},
-		"sec/80 no answer": {fmt.Errorf("%w: too many requests", selftest.ErrNoAnswer), []string{"status shop", "sync 0", "tell 1"}, v1alpha1.ReasonGateNotVerified},
+		"broken":           {finds: errors.New("a vote of a program was accepted"), says: v1alpha1.ReasonGateBroken},
+		"sec/80 no answer": {finds: fmt.Errorf("%w: too many requests", selftest.ErrNoAnswer), says: v1alpha1.ReasonGateNotVerified},
+		"sec/67 a Pod of an earlier revision that the cache missed": {missed: earlier, says: v1alpha1.ReasonQuorumMet, waitingFor: "Pod slow to end"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := &gate{err: tc.finds}
@@ -164,27 +182,86 @@ func TestGateIsTriedBeforeASwitch(t *testing.T) {
 			if g.tried != 0 {
 				t.Errorf("it was tried %d times for nothing", g.tried)
 			}
-			result, err := r.reconcile()
-			r.must(err)
-			r.wants(tc.want...)
-			if g.tried != 1 {
-				t.Errorf("it was tried %d times, want once", g.tried)
+			r.Live = interceptor.NewClient(r.Client.(client.WithWatch), interceptor.Funcs{
+				List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, options ...client.ListOption) error {
+					err := c.List(ctx, list, options...)
+					if pods, is := list.(*corev1.PodList); is && tc.missed != nil {
+						pods.Items = append(pods.Items, *tc.missed)
+					}
+					return err
+				},
+			})
+			var result reconcile.Result
+			for range 5 {
+				var err error
+				result, err = r.reconcile()
+				r.must(err)
+				svc := &corev1.Service{}
+				if r.must(r.Client.Get(t.Context(), shop, svc)); svc.Spec.Selector[v1alpha1.ColorLabel] != v1alpha1.ColorNone {
+					t.Fatalf("the Service selects %v", svc.Spec.Selector)
+				}
 			}
-			if tc.finds == nil {
-				return
+			st := r.release().Status
+			c := meta.FindStatusCondition(st.Conditions, v1alpha1.ConditionApproved)
+			if st.Switch.CancelTime == nil || st.Epoch != 1 || c.Reason != tc.says || !strings.Contains(st.WaitingFor, tc.waitingFor) {
+				t.Errorf("the switch is %+v, the condition %+v, and it waits for %s", st.Switch, c, st.WaitingFor)
 			}
-			rel := &v1alpha1.Release{}
-			r.must(r.Client.Get(t.Context(), shop, rel))
-			if c := meta.FindStatusCondition(rel.Status.Conditions, v1alpha1.ConditionApproved); rel.Status.Switch != nil || c.Reason != tc.says {
-				t.Errorf("the switch is %+v, and the condition %+v", rel.Status.Switch, c)
-			}
-			if result.RequeueAfter != 2*time.Second {
+			if tc.finds != nil && result.RequeueAfter != 2*time.Second {
 				t.Errorf("it asks again in %s", result.RequeueAfter)
 			}
-			g.err = nil
-			_, err = r.reconcile()
+			g.err, tc.missed = nil, nil
+			_, err := r.reconcile()
 			r.must(err)
 			r.wants("status shop", "sync 0", "patch Service shop", "tell 1")
+		})
+	}
+}
+
+// meeting is a gate, and a place where requests wait until all of them have begun.
+type meeting struct{ all sync.WaitGroup }
+
+func (m *meeting) arrive()             { m.all.Done(); m.all.Wait() }
+func (m *meeting) State() rollout.Gate { return rollout.Gate{Intact: true} }
+func (m *meeting) Try(context.Context, time.Time) error {
+	m.arrive()
+	return nil
+}
+
+// After the deciding vote, the operator sends four requests at once, and then patches the Service. It reads the
+// policies again only after a slow commit.
+func TestSwitchTakesTwoRoundTrips(t *testing.T) {
+	for commit, wantLists := range map[time.Duration]int{49 * time.Millisecond: 2, 50 * time.Millisecond: 3} {
+		synctest.Test(t, func(t *testing.T) { // it fails if a request waits for another one
+			r, m := newApprovedRig(t, &gate{}), &meeting{}
+			m.all.Add(4)
+			r.must(r.Client.Create(t.Context(), &discoveryv1.EndpointSlice{ObjectMeta: metav1.ObjectMeta{ // Kubernetes creates an empty one
+				Namespace: "prod", Name: "empty",
+				Labels: map[string]string{discoveryv1.LabelServiceName: "shop", discoveryv1.LabelManagedBy: caches.SliceManager, v1alpha1.ReleaseLabel: "shop"},
+			}}))
+			var lists atomic.Int32
+			began, start := time.Now(), r.now
+			r.Gate, r.Now = m, func() time.Time { return start.Add(time.Since(began)) }
+			r.Live = interceptor.NewClient(r.Client.(client.WithWatch), interceptor.Funcs{
+				List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, options ...client.ListOption) error {
+					if lists.Add(1) <= 2 {
+						m.arrive()
+					}
+					return c.List(ctx, list, options...)
+				},
+			})
+			r.Client = interceptor.NewClient(r.Client.(client.WithWatch), interceptor.Funcs{
+				SubResourcePatch: func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, _ ...client.SubResourcePatchOption) error {
+					m.arrive()
+					time.Sleep(commit)
+					return c.SubResource(sub).Patch(ctx, o, p)
+				},
+			})
+			_, err := r.reconcile()
+			r.must(err)
+			r.wants("status shop", "sync 0", "patch Service shop", "tell 2")
+			if int(lists.Load()) != wantLists {
+				t.Errorf("a commit of %s: it sends %d lists, want %d", commit, lists.Load(), wantLists)
+			}
 		})
 	}
 }

@@ -90,6 +90,11 @@ type Reconciler struct {
 	WebURL string
 	// Reporter is optional.
 	Reporter Reporter
+	// Busy reports whether many other Releases are being reconciled. Optional.
+	Busy func() bool
+	// Order makes the operator send concurrent requests one after another, in the order that it returns. The
+	// simulation uses it to try each order. Optional.
+	Order func(n int) []int
 
 	refusals refusals
 }
@@ -128,13 +133,19 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if err != nil {
 		return reconcile.Result{}, err
 	}
+	if r.skips(&decision) {
+		return r.wake(decision), nil
+	}
 	before := rel.Status
-	if err := r.commit(ctx, rel, decision); err != nil {
+	actor := &act.Actor{Client: r.Client, Live: r.Live, Hasher: r.Hasher, Now: r.Now}
+	stop, err := r.record(ctx, rel, &world, decision, actor)
+	if err != nil {
 		return r.retryAfter(err)
 	}
 	r.Checks.Sync(req.NamespacedName, decision.Checks)
-	actor := act.Actor{Client: r.Client, Live: r.Live, Hasher: r.Hasher, Now: r.Now}
-	err = actor.Do(ctx, rel, decision.Actions)
+	if err = stop; err == nil {
+		err = actor.Do(ctx, rel, decision.Actions)
+	}
 	over := r.refusals.record(rel, err)
 	if r.Reporter != nil {
 		notices := decision.Notices
@@ -158,6 +169,23 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		return reconcile.Result{RequeueAfter: time.Millisecond}, nil // the status still has the refusal
 	}
 	return r.wake(decision), nil
+}
+
+// skips reports whether the operator skips an interim decision. It then decides again after a delay that
+// doubles each time.
+//
+//guard:i12
+func (r *Reconciler) skips(d *rollout.Decision) bool {
+	now, limit := r.Now(), d.Interim.Calm
+	if r.Busy != nil && r.Busy() {
+		limit = d.Interim.Busy
+	}
+	waited := now.Sub(d.Interim.Since)
+	if waited < 0 || waited >= limit {
+		return false
+	}
+	d.WakeBy(now.Add(min(max(waited, time.Second), limit-waited)))
+	return true
 }
 
 // commit writes the status before the operator changes anything else. The patch fails if the

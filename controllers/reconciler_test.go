@@ -20,6 +20,7 @@ import (
 	"github.com/countersign/countersign/controllers/rollout"
 	"github.com/go-logr/logr/funcr"
 	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -74,7 +75,7 @@ func (r *rig) funcs() interceptor.Funcs {
 			return w.Get(ctx, key, o, opts...)
 		},
 		Create: func(ctx context.Context, w client.WithWatch, o client.Object, opts ...client.CreateOption) error {
-			if err := r.done("create " + o.GetName()); err != nil {
+			if err := r.done("create " + nameOf(o)); err != nil {
 				return err
 			}
 			return w.Create(ctx, o, opts...)
@@ -92,6 +93,14 @@ func (r *rig) funcs() interceptor.Funcs {
 			return c.SubResource(sub).Patch(ctx, o, p, opts...)
 		},
 	}
+}
+
+// nameOf tells the budget of a color from its Deployment.
+func nameOf(o client.Object) string {
+	if _, is := o.(*policyv1.PodDisruptionBudget); is {
+		return "budget " + o.GetName()
+	}
+	return o.GetName()
 }
 
 func (r *rig) done(what string) error {
@@ -149,7 +158,7 @@ func TestOrder(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.wants("status shop", "sync 0", "patch Release shop", "patch Service shop", "create shop-blue", "tell 1")
+	r.wants("status shop", "sync 0", "patch Release shop", "create budget shop-blue", "patch Service shop", "create shop-blue", "tell 1")
 	if result.RequeueAfter != 600*time.Second {
 		t.Errorf("it looks again in %s, want when the deadline is over", result.RequeueAfter)
 	}
@@ -174,9 +183,9 @@ func TestRefused(t *testing.T) {
 		want []string
 	}{
 		"D10 D11 the commit, so that nothing is done or told": {"status shop", conflict, []string{"status shop", "conflict"}},
-		"D10 D11 a write, after the commit":                   {"patch Service shop", conflict, []string{"status shop", "sync 0", "patch Release shop", "patch Service shop", "tell 1", "conflict"}},
+		"D10 D11 a write, after the commit":                   {"patch Service shop", conflict, []string{"status shop", "sync 0", "patch Release shop", "create budget shop-blue", "patch Service shop", "tell 1", "conflict"}},
 		"D10 something that is there already": {"create shop-blue", apierrors.NewAlreadyExists(schema.GroupResource{}, "x"),
-			[]string{"status shop", "sync 0", "patch Release shop", "patch Service shop", "create shop-blue", "tell 1", "conflict"}},
+			[]string{"status shop", "sync 0", "patch Release shop", "create budget shop-blue", "patch Service shop", "create shop-blue", "tell 1", "conflict"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t, objects()...)

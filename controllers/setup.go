@@ -111,17 +111,18 @@ func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	// The status of a PodDisruptionBudget changes with each Pod, so the operator ignores it.
 	specOrLabels := builder.WithPredicates(predicate.Or[client.Object](predicate.GenerationChangedPredicate{}, predicate.LabelChangedPredicate{}))
 	first := &urgent{}
-	signs := first.signs(runner)
+	signs, paced := first.signs(runner), &pace{urgent: first}
+	r.Busy = paced.busy
 	b := ctrl.NewControllerManagedBy(mgr).
 		Named("release").
-		For(&v1alpha1.Release{}, builder.WithPredicates(signs)).
-		Watches(&appsv1.Deployment{}, handler.EnqueueRequestsFromMapFunc(byLabel)).
-		Watches(&corev1.Pod{}, handler.EnqueueRequestsFromMapFunc(byLabel), builder.WithPredicates(signs)).
+		Watches(&v1alpha1.Release{}, paced.releases(), builder.WithPredicates(signs)).
+		Watches(&appsv1.Deployment{}, paced.progress(byLabel)).
+		Watches(&corev1.Pod{}, paced.progress(byLabel), builder.WithPredicates(signs)).
 		Watches(&batchv1.Job{}, handler.EnqueueRequestsFromMapFunc(byLabel)).
-		Watches(&appsv1.ControllerRevision{}, handler.EnqueueRequestsFromMapFunc(byLabel)).
-		Watches(&discoveryv1.EndpointSlice{}, handler.EnqueueRequestsFromMapFunc(byLabel)).
-		Watches(&policyv1.PodDisruptionBudget{}, handler.EnqueueRequestsFromMapFunc(r.byBudget), specOrLabels).
-		Watches(&corev1.Service{}, handler.EnqueueRequestsFromMapFunc(r.byService)).
+		Watches(&appsv1.ControllerRevision{}, paced.progress(byLabel)).
+		Watches(&discoveryv1.EndpointSlice{}, paced.progress(byLabel)).
+		Watches(&policyv1.PodDisruptionBudget{}, paced.progress(r.byBudget), specOrLabels).
+		Watches(&corev1.Service{}, paced.progress(r.byService)).
 		WatchesMetadata(&corev1.ConfigMap{}, handler.EnqueueRequestsFromMapFunc(r.byConfig(v1alpha1.ConfigMap))).
 		WatchesMetadata(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(r.byConfig(v1alpha1.Secret))).
 		Watches(&v1alpha1.ApprovalPolicy{}, handler.EnqueueRequestsFromMapFunc(r.byPolicy)).
@@ -138,7 +139,7 @@ func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	if o.ReconcileAll != nil {
 		b.WatchesRawSource(source.Channel(o.ReconcileAll, handler.EnqueueRequestsFromMapFunc(r.all)))
 	}
-	return b.Complete(r)
+	return b.Complete(paced.count(r))
 }
 
 // releaseLogger returns the logger of a reconcile. It uses the same keys as telemetry.LogValues.

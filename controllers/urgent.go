@@ -18,34 +18,74 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// urgent is the set of waiting Releases that may need a rollback. They come first within their
-// namespace. They gain nothing against other namespaces, because tenants can cause these events at will.
-type urgent struct{ set sync.Map }
-
-func (u *urgent) add(r reconcile.Request)    { u.set.Store(r, nil) }
-func (u *urgent) remove(r reconcile.Request) { u.set.Delete(r) }
-
-func (u *urgent) has(r reconcile.Request) bool {
-	_, found := u.set.Load(r)
-	return found
+// urgent orders the waiting Releases of a namespace. Those that may need a rollback come first, and then those
+// with a new vote. They gain nothing against other namespaces, because tenants can cause these events at will.
+type urgent struct {
+	mu    sync.Mutex
+	marks map[reconcile.Request]mark
 }
 
-// advance moves an urgent request ahead of all requests in a line that are not urgent.
+type mark struct {
+	rollback, voted bool
+	// passed is how often others have passed this Release.
+	passed int
+}
+
+// maxPassed is how often votes can pass a waiting Release, so that a flood of votes cannot stop it.
+const maxPassed = 256
+
+func (u *urgent) add(r reconcile.Request)     { u.change(r, func(m *mark) { m.rollback = true }) }
+func (u *urgent) addVote(r reconcile.Request) { u.change(r, func(m *mark) { m.voted = true }) }
+
+func (u *urgent) change(r reconcile.Request, change func(*mark)) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.marks == nil {
+		u.marks = map[reconcile.Request]mark{}
+	}
+	m := u.marks[r]
+	change(&m)
+	u.marks[r] = m
+}
+
+func (u *urgent) remove(r reconcile.Request) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	delete(u.marks, r)
+}
+
+// has reports whether a Release may need a rollback.
+func (u *urgent) has(r reconcile.Request) bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.marks[r].rollback
+}
+
+// advance moves a request ahead of the less urgent ones in a line.
 //
 //guard:i14
 func (u *urgent) advance(line []reconcile.Request, r reconcile.Request) {
-	if !u.has(r) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	m := u.marks[r]
+	if !m.rollback && !m.voted {
 		return
 	}
-	for i := slices.Index(line, r); i > 0 && !u.has(line[i-1]); i-- {
+	for i := slices.Index(line, r); i > 0; i-- {
+		other := u.marks[line[i-1]]
+		if other.rollback || !m.rollback && (other.voted || other.passed >= maxPassed) {
+			return
+		}
+		other.passed++
+		u.marks[line[i-1]] = other
 		line[i-1], line[i] = r, line[i-1]
 	}
 }
 
 // signs returns a predicate that accepts all events. It adds a Release if somebody requests a rollback,
-// one of its Pods is no longer ready, or one of its checks has failed.
+// one of its Pods is no longer ready, one of its checks has failed, or a switch waits for its checks to start.
 func (u *urgent) signs(runner checks.Runner) predicate.Predicate {
-	mark := func(o client.Object, sign bool) bool {
+	note := func(o client.Object, sign bool) bool {
 		if _, isRelease := o.(*v1alpha1.Release); sign && isRelease {
 			u.add(reconcile.Request{NamespacedName: client.ObjectKeyFromObject(o)})
 		} else if sign {
@@ -60,15 +100,20 @@ func (u *urgent) signs(runner checks.Runner) predicate.Predicate {
 		return isPod && pod.DeletionTimestamp == nil && observe.IsReady(pod)
 	}
 	request := func(o client.Object) string { return o.GetAnnotations()[v1alpha1.RollbackAnnotation] }
+	unchecked := func(o client.Object) bool {
+		rel, isRelease := o.(*v1alpha1.Release)
+		return isRelease && rel.Status.Switch.InFlight() && rel.Status.Switch.PatchTime == nil && len(rel.Status.Switch.To.AfterSwitch) > 0
+	}
 	failed := func(r checks.Result) bool { return r.State == v1alpha1.CheckFailed }
 	return predicate.Funcs{
-		CreateFunc: func(e event.CreateEvent) bool { return mark(e.Object, request(e.Object) != "") },
+		CreateFunc: func(e event.CreateEvent) bool { return note(e.Object, request(e.Object) != "") },
 		UpdateFunc: func(e event.UpdateEvent) bool {
-			return mark(e.ObjectNew, ready(e.ObjectOld) && !ready(e.ObjectNew) || request(e.ObjectOld) != request(e.ObjectNew))
+			was, now := e.ObjectOld, e.ObjectNew
+			return note(now, ready(was) && !ready(now) || request(was) != request(now) || unchecked(now))
 		},
-		DeleteFunc: func(e event.DeleteEvent) bool { return mark(e.Object, ready(e.Object)) },
+		DeleteFunc: func(e event.DeleteEvent) bool { return note(e.Object, ready(e.Object)) },
 		GenericFunc: func(e event.GenericEvent) bool {
-			return mark(e.Object, slices.ContainsFunc(runner.Results(client.ObjectKeyFromObject(e.Object)), failed))
+			return note(e.Object, slices.ContainsFunc(runner.Results(client.ObjectKeyFromObject(e.Object)), failed))
 		},
 	}
 }

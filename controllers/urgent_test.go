@@ -31,12 +31,15 @@ func newLine(workers int) *line {
 	return l
 }
 
-// join adds requests. Those with an exclamation mark are urgent.
+// join adds requests. Those with an exclamation mark may need a rollback, and those with a plus sign have a new vote.
 func (l *line) join(requests string) {
 	for name := range strings.FieldsSeq(requests) {
 		r := reconcile.Request{NamespacedName: types.NamespacedName{Namespace: name[:1], Name: name[1:2]}}
 		if strings.HasSuffix(name, "!") {
 			l.add(r)
+		}
+		if strings.HasSuffix(name, "+") {
+			l.addVote(r)
 		}
 		l.Add(r)
 	}
@@ -61,6 +64,26 @@ func TestUrgentComesFirstInItsNamespace(t *testing.T) {
 	l.expect(t, "b1 a3 b2 a4 a1 a2")
 	l.join("a1 a3")
 	l.expect(t, "a1 a3")
+}
+
+func TestVotesComeAfterRollbacks(t *testing.T) {
+	l := newLine(1)
+	defer l.ShutDown()
+	l.join("a1 a2! a3+ a4+ a5!")
+	l.expect(t, "a2 a5 a3 a4 a1")
+}
+
+// Votes cannot keep a Release waiting forever. It may have a rollback that only the clock causes.
+func TestVotesStopNobody(t *testing.T) {
+	l := newLine(1)
+	defer l.ShutDown()
+	l.join("a1")
+	for range maxPassed {
+		l.join("a2+")
+		l.expect(t, "a2")
+	}
+	l.join("a2+ a3!")
+	l.expect(t, "a3 a1 a2")
 }
 
 func TestUrgentComesFirstWhileItsNamespaceIsBusy(t *testing.T) {
@@ -99,22 +122,30 @@ func TestSignsOfARollback(t *testing.T) {
 	release := func(annotation string) *v1alpha1.Release {
 		return &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Name: "shop", Annotations: map[string]string{annotation: "x"}}}
 	}
+	switching := func(patched *metav1.MicroTime, checks ...v1alpha1.Check) *v1alpha1.Release {
+		rel := release("note")
+		rel.Status.Switch = &v1alpha1.SwitchStatus{PatchTime: patched, To: v1alpha1.Content{AfterSwitch: checks}}
+		return rel
+	}
 	ready, unready := pod(corev1.ConditionTrue, nil), pod(corev1.ConditionFalse, nil)
 	for name, c := range map[string]struct {
 		before, after client.Object
 		check         v1alpha1.CheckState
 		want          bool
 	}{
-		"a Pod fails":            {before: ready, after: unready, want: true},
-		"a Pod terminates":       {before: ready, after: pod(corev1.ConditionTrue, &metav1.Time{}), want: true},
-		"a ready Pod is gone":    {before: ready, want: true},
-		"an unready Pod is gone": {before: unready},
-		"a Pod becomes ready":    {before: unready, after: ready},
-		"a request":              {before: release("note"), after: release(v1alpha1.RollbackAnnotation), want: true},
-		"a request at the start": {after: release(v1alpha1.RollbackAnnotation), want: true},
-		"a vote":                 {before: release("note"), after: release(v1alpha1.VotePrefix + "bob")},
-		"a check fails":          {check: v1alpha1.CheckFailed, want: true},
-		"a check passes":         {check: v1alpha1.CheckPassed},
+		"a Pod fails":             {before: ready, after: unready, want: true},
+		"a Pod terminates":        {before: ready, after: pod(corev1.ConditionTrue, &metav1.Time{}), want: true},
+		"a ready Pod is gone":     {before: ready, want: true},
+		"an unready Pod is gone":  {before: unready},
+		"a Pod becomes ready":     {before: unready, after: ready},
+		"a request":               {before: release("note"), after: release(v1alpha1.RollbackAnnotation), want: true},
+		"a request at the start":  {after: release(v1alpha1.RollbackAnnotation), want: true},
+		"a vote":                  {before: release("note"), after: release(v1alpha1.VotePrefix + "bob")},
+		"checks have to start":    {before: release("note"), after: switching(nil, v1alpha1.Check{}), want: true},
+		"checks have started":     {before: release("note"), after: switching(&metav1.MicroTime{}, v1alpha1.Check{})},
+		"a switch without checks": {before: release("note"), after: switching(nil)},
+		"a check fails":           {check: v1alpha1.CheckFailed, want: true},
+		"a check passes":          {check: v1alpha1.CheckPassed},
 	} {
 		var first urgent
 		var accepted bool

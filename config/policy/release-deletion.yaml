@@ -61,7 +61,9 @@ spec:
     messageExpression: >-
       'You cannot change the owners of ' + request.kind.kind + ' ' + variables.name + ', because you may not delete it, ' +
       'and Kubernetes deletes an object together with its owner: keep metadata.ownerReferences'
+  # The webhook adds the operator's finalizer to a new Release.
   - expression: >-
+      request.operation == 'CREATE' && request.kind.kind == 'Release' && variables.newFinalizers == ['countersign.dev/release'] ||
       variables.newFinalizers.all(f, f in variables.oldFinalizers) || request.userInfo.username == variables.operator ||
       authorizer.group('countersign.dev').resource(request.resource.resource)
       .namespace(request.?namespace.orValue('')).name(variables.name).check('delete').allowed()

@@ -51,6 +51,8 @@ type Actor struct {
 	// Hasher hashes the data of ConfigMaps and Secrets.
 	Hasher configcopy.Hasher
 	Now    func() time.Time
+
+	verified time.Time // when Verify last succeeded
 }
 
 // Do carries out the actions in order, and stops at the first error. rel must have the
@@ -128,6 +130,27 @@ func (a *Actor) do(ctx context.Context, rel *v1alpha1.Release, action rollout.Ac
 		return a.deleteDeployment(ctx, rel, action)
 	}
 	return fmt.Errorf("unknown action %T", action)
+}
+
+// stillVerified is how long the result of Verify is valid. A slow commit must not hide a change freeze.
+const stillVerified = 50 * time.Millisecond
+
+// Verify compares the policies, ConfigMaps and Secrets of a promotion with those in the API server. Call it
+// while the decision is being committed. Do calls it as well, unless it has just succeeded.
+//
+//guard:i14
+func (a *Actor) Verify(ctx context.Context, namespace string, s rollout.ShiftTraffic) error {
+	if a.Now().Sub(a.verified).Abs() < stillVerified {
+		return nil
+	}
+	if err := a.verifyConfig(ctx, namespace, s.Config); err != nil {
+		return err
+	}
+	if err := a.verifyPolicies(ctx, namespace, s.Policies, s.Added); err != nil {
+		return err
+	}
+	a.verified = a.Now()
+	return nil
 }
 
 // verifyPolicies returns ErrPoliciesChanged if the policies in the API server differ from those

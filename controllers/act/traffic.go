@@ -164,10 +164,7 @@ func (a *Actor) forgetSelector(ctx context.Context, namespace string, seen rollo
 //guard:i14
 func (a *Actor) shiftTraffic(ctx context.Context, rel *v1alpha1.Release, s rollout.ShiftTraffic) error {
 	if s.Policies != nil {
-		if err := a.verifyPolicies(ctx, rel.Namespace, s.Policies, s.Added); err != nil {
-			return err
-		}
-		if err := a.verifyConfig(ctx, rel.Namespace, s.Config); err != nil {
+		if err := a.Verify(ctx, rel.Namespace, s); err != nil {
 			return err
 		}
 		if !s.ValidUntil.IsZero() && !a.Now().Before(s.ValidUntil) {

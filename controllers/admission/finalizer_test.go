@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"gomodules.xyz/jsonpatch/v2"
 )
 
 // Only the operator can remove its finalizer.
@@ -32,4 +33,17 @@ func TestFinalizer(t *testing.T) {
 		"Other":    {reason: "other finalizers can be removed", was: stored(t, finalizers(other)), change: finalizers(), check: want()},
 		"Operator": {reason: "the operator can remove its finalizer", by: person(operator), was: held, change: finalizers(), check: want()},
 	})
+}
+
+// A new Release gets the finalizer. In the namespace of the self-test, nothing would remove it.
+func TestFinalizerOfNewReleases(t *testing.T) {
+	for probeNamespace, want := range map[string]bool{"countersign-probe": true, manifest().Namespace: false} {
+		w := webhook(t, prod())
+		w.ProbeNamespace = probeNamespace
+		response := w.Handle(t.Context(), creating(t, person(bot), manifest()))
+		adds := slices.ContainsFunc(response.Patches, func(p jsonpatch.Operation) bool { return p.Path == "/metadata/finalizers" })
+		if !response.Allowed || adds != want || len(response.Warnings) > 0 {
+			t.Errorf("with the self-test in %s: got %+v", probeNamespace, response)
+		}
+	}
 }

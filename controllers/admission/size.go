@@ -104,7 +104,7 @@ func checkSize(req admission.Request, was, now outline) error {
 //
 //guard:i18
 func (w *Webhook) checkNumber(ctx context.Context, r *review) error {
-	if r.was != nil {
+	if r.was != nil || r.user == w.OperatorUser { // it only creates those of the self-test, which promotions wait for
 		return nil
 	}
 	var first metav1.PartialObjectMetadataList

@@ -8,9 +8,12 @@ import (
 	"fmt"
 	"strconv"
 	"testing"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/caches"
 	"github.com/countersign/countersign/controllers/observe"
+	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/countersign/countersign/controllers/rollout"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
@@ -33,23 +36,55 @@ func TestUnclaimedServicesAreReadLive(t *testing.T) {
 	}
 }
 
+// A Service without a selector gets no new endpoints, but it keeps those that it had.
+func TestServicesThatSelectNothing(t *testing.T) {
+	unrouted := map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: v1alpha1.ColorNone}
+	for name, tc := range map[string]struct {
+		selector map[string]string
+		manager  string // of a slice that only the cache of metadata has
+		color    string // of a Pod
+		want     int
+	}{
+		"Pods in blue":      {color: "blue", want: 1},
+		"Pods in green":     {color: "green", want: 1},
+		"no selector":       {},
+		"unrouted":          {selector: unrouted},
+		"an earlier slice":  {manager: caches.SliceManager, want: 1},
+		"a slice of others": {selector: unrouted, manager: "mesh", want: 1},
+	} {
+		svc, slice := service("shop", func(s *corev1.Service) { s.Spec.Selector = tc.selector }), endpoints("shop", "e", "stranger")
+		delete(slice.Labels, v1alpha1.ReleaseLabel)
+		slice.Labels[discoveryv1.LabelManagedBy] = tc.manager
+		live, metadata := newReader(t, slice), newReader(t)
+		if tc.manager != "" {
+			metadata = newReader(t, slice)
+		}
+		o := observe.Observer{Client: newReader(t, svc, pod("a", tc.color, true)), Live: live, Slices: metadata, Verifier: receipt.NewVerifier(), Cluster: "c1"}
+		if s, err := o.Read(t.Context(), release(), nil, time.Time{}); err != nil || s.Services[0].Endpoints.Other != tc.want {
+			t.Errorf("%s: it sees %+v after it read %v, %v", name, s.Services[0].Endpoints, live.read, err)
+		}
+	}
+}
+
 // While a promotion moves the Services, the operator reads them from the API server. The cache can be late.
 func TestServicesOfAPromotionAreReadLive(t *testing.T) {
 	for name, tc := range map[string]struct {
 		sw   *v1alpha1.SwitchStatus
 		live bool
 	}{
-		"sec/216 a promotion":   {&v1alpha1.SwitchStatus{Reason: v1alpha1.SwitchPromote}, true},
-		"sec/216 a break-glass": {&v1alpha1.SwitchStatus{Reason: v1alpha1.SwitchBreakGlass}, true},
-		"a rollback":            {&v1alpha1.SwitchStatus{Reason: v1alpha1.SwitchRollback}, false},
-		"a finished promotion":  {&v1alpha1.SwitchStatus{Reason: v1alpha1.SwitchPromote, PatchTime: &metav1.MicroTime{}}, false},
-		"a canceled promotion":  {&v1alpha1.SwitchStatus{Reason: v1alpha1.SwitchPromote, CancelTime: &metav1.MicroTime{}}, false},
-		"none":                  {nil, false},
+		"sec/216 a promotion":     {&v1alpha1.SwitchStatus{Epoch: 2, Reason: v1alpha1.SwitchPromote}, true},
+		"the cache has its write": {&v1alpha1.SwitchStatus{Epoch: 1, Reason: v1alpha1.SwitchPromote}, false},
+		"sec/216 a break-glass":   {&v1alpha1.SwitchStatus{Epoch: 2, Reason: v1alpha1.SwitchBreakGlass}, true},
+		"a rollback":              {&v1alpha1.SwitchStatus{Epoch: 2, Reason: v1alpha1.SwitchRollback}, false},
+		"a finished promotion":    {&v1alpha1.SwitchStatus{Epoch: 2, Reason: v1alpha1.SwitchPromote, PatchTime: &metav1.MicroTime{}}, false},
+		"a canceled promotion":    {&v1alpha1.SwitchStatus{Epoch: 2, Reason: v1alpha1.SwitchPromote, CancelTime: &metav1.MicroTime{}}, false},
+		"none":                    {nil, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			rel, live := release(), newReader(t, service("shop", nil), endpoints("shop", "e"))
 			rel.Status.Switch = tc.sw
-			if _, err := snapshot(t, rel, newReader(t, service("shop", nil), endpoints("shop", "e")), live); err != nil || (live.read["Service"] > 0) != tc.live {
+			cached := service("shop", func(s *corev1.Service) { s.Annotations = map[string]string{v1alpha1.EpochAnnotation: "1"} })
+			if _, err := snapshot(t, rel, newReader(t, cached, endpoints("shop", "e")), live); err != nil || (live.read["Service"] > 0) != tc.live {
 				t.Errorf("it reads %v live, %v", live.read, err)
 			}
 		})

@@ -87,7 +87,7 @@ func (o *Observer) service(ctx context.Context, s *rollout.World, ref v1alpha1.S
 	rel := &s.Release
 	out := rollout.Service{Name: ref.Name}
 	out.Preview.Name = ref.PreviewServiceName()
-	active, err := get(ctx, o.readerOfServices(rel.Status.Switch), rel.Namespace, ref.Name)
+	active, err := o.activeService(ctx, rel, ref.Name)
 	if err != nil {
 		return out, err
 	}
@@ -112,7 +112,7 @@ func (o *Observer) service(ctx context.Context, s *rollout.World, ref v1alpha1.S
 		out.Epoch = epochOf(active, rel.Status.Epoch)
 		out.Marked = out.Owner != "" && active.Annotations[v1alpha1.EpochAnnotation] == strconv.FormatInt(out.Epoch, 10)
 		out.Ports = active.Spec.Ports
-		if out.Endpoints, err = o.endpoints(ctx, s, ref.Name); err != nil {
+		if out.Endpoints, err = o.endpoints(ctx, s, &out); err != nil {
 			return out, err
 		}
 	}
@@ -135,15 +135,17 @@ func (o *Observer) preview(ctx context.Context, s *rollout.World, pv *rollout.Pr
 	return err
 }
 
-// readerOfServices returns where to read the active Services. While a promotion moves them, that is the API server,
-// because a promotion that seems to have moved nothing is canceled.
+// activeService reads an active Service. A promotion that seems to have moved nothing is canceled. So during a
+// promotion, the operator asks the API server about a Service that has not moved in the cache.
 //
 //guard:i12
-func (o *Observer) readerOfServices(sw *v1alpha1.SwitchStatus) client.Reader {
-	if sw.InFlight() && sw.PatchTime == nil && sw.Reason.Promotes() {
-		return o.Live
+func (o *Observer) activeService(ctx context.Context, rel *v1alpha1.Release, name string) (*corev1.Service, error) {
+	svc, err := get(ctx, o.Client, rel.Namespace, name)
+	sw := rel.Status.Switch
+	if sw.InFlight() && sw.PatchTime == nil && sw.Reason.Promotes() && (svc == nil || epochOf(svc, sw.Epoch) != sw.Epoch) {
+		return get(ctx, o.Live, rel.Namespace, name)
 	}
-	return o.Client
+	return svc, err
 }
 
 func get(ctx context.Context, reader client.Reader, namespace, name string) (*corev1.Service, error) {
@@ -256,15 +258,16 @@ const maxSlices = 4
 
 // endpoints counts the endpoints of an active Service. The cache can miss the EndpointSlices of
 // a new Service. So if it has none, the operator asks the API server. Endpoints that it does not read count
-// as those of others.
+// as those of others. It does not ask about a new Service without a selector while the Release has no Pods.
 //
 //guard:i18
-func (o *Observer) endpoints(ctx context.Context, s *rollout.World, service string) (rollout.Endpoints, error) {
-	found, err := slicesOf(ctx, o.Client, s, service)
-	if err != nil || len(found.Items) > 0 {
+func (o *Observer) endpoints(ctx context.Context, s *rollout.World, svc *rollout.Service) (rollout.Endpoints, error) {
+	found, err := slicesOf(ctx, o.Client, s, svc.Name)
+	unused := (len(svc.Selector) == 0 || svc.Unrouted) && !svc.Unguarded && svc.ForeignEndpoints == ""
+	if err != nil || len(found.Items) > 0 || unused && len(s.Blue.Pods)+len(s.Green.Pods) == 0 {
 		return count(s, found.Items, getsTraffic), err
 	}
-	found, err = slicesOf(ctx, o.Live, s, service, client.Limit(maxSlices))
+	found, err = slicesOf(ctx, o.Live, s, svc.Name, client.Limit(maxSlices))
 	endpoints := count(s, found.Items, getsTraffic)
 	if found.Continue != "" {
 		endpoints.Other++

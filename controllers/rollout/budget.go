@@ -68,12 +68,13 @@ func (u *upkeep) putBudget(c v1alpha1.Color, want intstr.IntOrString, known *v1a
 	u.do(ApplyBudget{Color: c, ResourceVersion: w.Budget.ResourceVersion, MaxUnavailable: want})
 }
 
-// hasPods reports whether a color has Pods, or will have some soon.
+// hasPods reports whether a color has Pods, or will have some soon. The budget of a candidate is created with its
+// Deployment, so that one write of the status records both.
 //
 //guard:i12
 func (u *upkeep) hasPods(c v1alpha1.Color) bool {
 	w := u.Workload(c)
-	return w.Exists && !w.Foreign && (w.Replicas > 0 || w.Total > 0)
+	return w.Exists && !w.Foreign && (w.Replicas > 0 || w.Total > 0) || u.candidate.deploys == c
 }
 
 func (u *upkeep) maxUnavailable() intstr.IntOrString {

@@ -26,6 +26,8 @@ type candidate struct {
 	checks checkList
 	// replaces is true when this decision replaces the Deployment of the previous revision.
 	replaces bool
+	// deploys is the color to which this decision writes the candidate, or empty.
+	deploys v1alpha1.Color
 }
 
 func recordedCandidate(i *inspection, t *traffic, a *serving, st *v1alpha1.ReleaseStatus) *candidate {
@@ -369,6 +371,7 @@ func (c *candidate) deploy(w Workload) {
 		}
 	}
 	m.Generation, m.Replicas, m.Images = w.Generation, c.size(), st.Images
+	c.deploys = st.Color
 	c.do(m)
 }
 

@@ -21,21 +21,26 @@ type Decision struct {
 	// Checks that should run from now on. All others stop.
 	Checks []CheckRun
 	// Enters is the color that gets traffic next, if its Pods are new. Read these Pods from the
-	// API server and decide again before you commit, because a cache can miss a Pod of an
+	// API server and decide again before you act, because a cache can miss a Pod of an
 	// earlier revision. Empty when there is none.
 	Enters v1alpha1.Color
+	// Interim says for how long the operator may skip this decision.
+	Interim Interim
 	// WakeAt is when the decision changes even if nothing else does. Zero means never.
 	WakeAt time.Time
 }
 
 // Promotes reports whether the Decision starts to move traffic for a promotion.
-func (d Decision) Promotes() bool {
+func (d Decision) Promotes() bool { return d.Promotion() != nil }
+
+// Promotion is the action that starts to move traffic for a promotion, or nil.
+func (d Decision) Promotion() *ShiftTraffic {
 	for _, a := range d.Actions {
 		if shift, is := a.(ShiftTraffic); is && shift.Policies != nil && !shift.Begun {
-			return true
+			return &shift
 		}
 	}
-	return false
+	return nil
 }
 
 // WakeBy makes WakeAt no later than a time.

@@ -36,7 +36,8 @@ var values = []string{
 	"github.com/gowebpki/jcs",
 	"github.com/robfig/cron/v3",
 	"k8s.io/api/core/v1", "k8s.io/apimachinery/pkg/api/meta", "k8s.io/apimachinery/pkg/apis/meta/v1", "k8s.io/apimachinery/pkg/util/intstr",
-	"k8s.io/apimachinery/pkg/util/validation", "k8s.io/pod-security-admission/api", "k8s.io/pod-security-admission/policy",
+	"k8s.io/apimachinery/pkg/api/equality", "k8s.io/apimachinery/pkg/util/validation",
+	"k8s.io/pod-security-admission/api", "k8s.io/pod-security-admission/policy",
 	"sigs.k8s.io/json",
 }
 

@@ -137,7 +137,9 @@ func (t *Tester) Try(ctx context.Context, signed time.Time) error {
 	defer cancel()
 	t.mu.Lock()
 	wanted := t.began + 1
-	t.voted = signed
+	if signed.After(t.voted) {
+		t.voted = signed
+	}
 	t.mu.Unlock()
 	select {
 	case <-ctx.Done():

@@ -88,7 +88,7 @@ func trafficRows() []row {
 		{number: 211, attacker: "developer", attack: "does the same without a rollback, by an unapproved change between the removal and the deletion of the Service",
 			refused: "a deleted Service leaves the active revision, whatever the spec says", defense: "controllers/rollout"},
 		{number: 216, attacker: "approver", attack: "loses the permission to approve, or the candidate fails its checks, after a promotion was recorded and while the webhook does not answer",
-			refused: "the operator records a promotion only after the self-test, and checks an interrupted one again", defense: "controllers; controllers/rollout"},
+			refused: "traffic moves only after the self-test, and the operator cancels an interrupted promotion and checks everything again", defense: "controllers; controllers/rollout"},
 		{number: 213, attacker: "developer", attack: "deletes a Service and creates it again, after a rollback to a revision that did not name it",
 			refused: "after a rollback, people can delete no other Services than before", defense: "controllers/rollout"},
 		{number: 214, attacker: "developer", attack: "deletes a Service during a rollback, and creates it again with the port of a debugger",

@@ -25,6 +25,7 @@ var reached = []string{
 	"scaled while RollingBack", "scaled while Halted", "scaled while Paused", "scaled while Deleting",
 	"inconclusive BeforeSwitch", "inconclusive AfterSwitch", "candidates halted while checks were inconclusive",
 	"superseded when halted", "superseded while tested", "superseded while waiting", "superseded with votes",
+	"interim decisions skipped", "self-tests without an answer", "policies read before the commit",
 }
 
 // rare are events that only a few of a thousand seeds reach. `make sim` runs 2,000 seeds.

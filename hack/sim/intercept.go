@@ -62,7 +62,7 @@ func (o *operator) read(what string) error {
 	}
 	o.looks(what)
 	if strings.HasPrefix(what, "list "+kindPolicy.String()) {
-		o.readPolicies, o.readAt = true, o.sim.clock
+		o.readPolicies, o.readAt, o.readVersion = true, o.sim.clock, o.sim.server.version
 		o.policies = live[*v1alpha1.ApprovalPolicy](o.sim, kindPolicy, nil)
 	}
 	return nil

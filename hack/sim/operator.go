@@ -18,6 +18,7 @@ import (
 	"github.com/countersign/countersign/controllers/observe"
 	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/countersign/countersign/controllers/rollout"
+	"github.com/countersign/countersign/controllers/selftest"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -51,8 +52,9 @@ type operator struct {
 	// is true.
 	policies     []*v1alpha1.ApprovalPolicy
 	readPolicies bool
-	// readAt is the time of that read.
-	readAt time.Time
+	// readAt and readVersion are the time and the version of that read.
+	readAt      time.Time
+	readVersion int64
 	// looked is the version at which the current reconciliation last read a ConfigMap or Secret
 	// from the API server.
 	looked map[key]int64
@@ -68,7 +70,10 @@ type run struct {
 	// read is the Release in the cache when the run began.
 	read *v1alpha1.Release
 	// votes are the valid votes when the run began.
-	votes    map[string]ballot
+	votes map[string]ballot
+	// tested is true if the gate passed a self-test. reported is true after a report or a conflict.
+	tested, reported bool
+
 	finished bool
 	result   reconcile.Result
 	err      error
@@ -114,7 +119,11 @@ func (s *sim) startOperator() *operator {
 		Client: &modelClient{actor: o.name, server: s.server, cache: o.cache, faults: o},
 		Live:   &modelClient{actor: o.name, server: s.server, faults: o},
 		Slices: foreignSlices{&modelClient{cache: o.cache}},
-		Checks: o.runner, Gate: s.gate, Verifier: verifier, Hasher: hasher, Memory: &observe.Memory{}, Cluster: clusterID, Now: s.now, Reporter: o,
+		Checks: o.runner, Verifier: verifier, Hasher: hasher, Memory: &observe.Memory{}, Cluster: clusterID, Now: s.now, Reporter: o,
+		Order: s.rng.Perm, Busy: func() bool { return !s.calm && s.chance(300) },
+	}
+	if s.gate != nil {
+		o.reconciler.Gate = operatorGate{s.gate, o}
 	}
 	s.operators = append(s.operators, o)
 	s.logf("%s starts%s", o.name, map[bool]string{true: " without a key"}[o.keyless])
@@ -220,6 +229,9 @@ func (o *operator) resume() {
 		return
 	}
 	o.queue.failures = 0
+	if !r.reported && r.result.RequeueAfter > 0 {
+		o.sim.seen.add("interim decisions skipped")
+	}
 	if r.result.RequeueAfter > 0 {
 		o.queue.wakeAt(o.sim.clock.Add(r.result.RequeueAfter))
 	}
@@ -237,6 +249,7 @@ func (o *operator) crashed(where string) {
 
 // Report implements controllers.Reporter.
 func (o *operator) Report(_ *v1alpha1.Release, _ v1alpha1.ReleaseStatus, notices []rollout.Notice) {
+	o.run.reported = true
 	for _, n := range notices {
 		o.sim.seen.notice(n.Reason)
 		if n.Message == "" {
@@ -246,7 +259,10 @@ func (o *operator) Report(_ *v1alpha1.Release, _ v1alpha1.ReleaseStatus, notices
 }
 
 // Conflict implements controllers.Reporter.
-func (o *operator) Conflict() { o.sim.seen.add("conflicts") }
+func (o *operator) Conflict() {
+	o.run.reported = true
+	o.sim.seen.add("conflicts")
+}
 
 // Gone implements controllers.Reporter.
 func (o *operator) Gone(types.NamespacedName) {}
@@ -260,3 +276,20 @@ type intactGate struct{}
 
 func (intactGate) State() rollout.Gate                  { return rollout.Gate{Intact: true} }
 func (intactGate) Try(context.Context, time.Time) error { return nil }
+
+// operatorGate is the self-test of one operator. Sometimes it gets no answer.
+type operatorGate struct {
+	controllers.Gate
+	operator *operator
+}
+
+func (g operatorGate) Try(ctx context.Context, signed time.Time) error {
+	s := g.operator.sim
+	if !s.calm && s.chance(2*s.weather.serverError) {
+		s.seen.add("self-tests without an answer")
+		return selftest.ErrNoAnswer
+	}
+	err := g.Gate.Try(ctx, signed)
+	g.operator.run.tested = err == nil
+	return err
+}
