@@ -68,11 +68,6 @@ func approvedByRBAC(t *testing.T, user string, changes ...func(*rollout.World)) 
 	return s
 }
 
-type intactGate struct{}
-
-func (intactGate) State() rollout.Gate                  { return rollout.Gate{Intact: true} }
-func (intactGate) Try(context.Context, time.Time) error { return nil }
-
 // Before the operator records a promotion, it asks RBAC again. The approval of a person without
 // permission does not count. If RBAC does not answer, the operator decides nothing.
 func TestCommitAsksAgain(t *testing.T) {
@@ -111,14 +106,8 @@ func TestCommitAsksAgain(t *testing.T) {
 // Without the approval, no color gets traffic, so the operator does not read Pods.
 func TestNoPodsAreReadWithoutPermission(t *testing.T) {
 	s := approvedByRBAC(t, "bob")
-	before := v1alpha1.ReleaseStatus{Switch: &v1alpha1.SwitchStatus{CancelTime: &metav1.MicroTime{}}} // decide then reads them itself
-	live := interceptor.NewClient(nil, interceptor.Funcs{
-		List: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) error {
-			return errors.New("the operator reads Pods")
-		},
-	})
-	if d, err := (&Reconciler{Access: rbac{}, Live: live, Gate: intactGate{}}).decide(t.Context(), before, s); err != nil || d.Promotes() {
-		t.Errorf("it promotes: %t, %v", d.Promotes(), err)
+	if d, err := (&Reconciler{Access: rbac{}}).decide(t.Context(), s.Release.Status, s); err != nil || d.Promotes() || d.Enters != "" {
+		t.Errorf("it promotes: %t, and reads the Pods of %q, %v", d.Promotes(), d.Enters, err)
 	}
 }
 
@@ -130,9 +119,12 @@ func TestBreakGlassDoesNotWaitForRBAC(t *testing.T) {
 	s.BreakGlassRequests = []approval.BreakGlassRequest{{
 		Slot: "erin", User: "erin", Groups: []string{"oncall"}, Digest: s.Votes[0].Digest, Ticket: "INC-1", Reason: "the shop is down", At: s.Now,
 	}}
-	r := &Reconciler{Access: rbac{}, Live: fake.NewClientBuilder().Build(), Gate: intactGate{}}
-	if d, err := r.decide(t.Context(), s.Release.Status, s); err != nil || !d.Promotes() {
+	d, err := (&Reconciler{Access: rbac{}}).decide(t.Context(), s.Release.Status, s)
+	if err != nil || !d.Promotes() {
 		t.Errorf("it promotes: %t, %v", d.Promotes(), err)
+	}
+	if confirmsBesideCommit(s.Release.Status, d) {
+		t.Error("it would record the break-glass before the self-test has passed")
 	}
 }
 

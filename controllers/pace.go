@@ -6,7 +6,7 @@ package controllers
 import (
 	"context"
 	"maps"
-	"sync/atomic"
+	"sync"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -24,32 +24,62 @@ const calmWorkers = 2
 const collectEvents = 500 * time.Millisecond
 
 // pace saves work while the operator is busy. One revision causes about 30 events, and most of them
-// only report progress. Votes, changes of the spec and the signs of a rollback never wait.
+// only report progress. Votes, changes of the spec and all steps of a rollback never wait.
 type pace struct {
-	urgent  *urgent
-	running atomic.Int32
+	urgent *urgent
+	// cache reads Releases, and never waits.
+	cache client.Reader
+
+	mu      sync.Mutex
+	running map[string]int // reconciles by namespace
 }
 
-func (p *pace) busy() bool { return p.running.Load() > calmWorkers }
+// busy reports whether many reconciles run in a namespace, or in many namespaces. So one busy namespace does not slow
+// down the others.
+//
+//guard:i18
+func (p *pace) busy(namespace string) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.running[namespace] > calmWorkers || len(p.running) > calmWorkers
+}
 
 // count returns a reconciler that counts its running calls.
 func (p *pace) count(r reconcile.Reconciler) reconcile.Reconciler {
+	p.running = map[string]int{}
+	add := func(namespace string, n int) {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		if p.running[namespace] += n; p.running[namespace] == 0 {
+			delete(p.running, namespace)
+		}
+	}
 	return reconcile.Func(func(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
-		p.running.Add(1)
-		defer p.running.Add(-1)
+		add(req.Namespace, 1)
+		defer add(req.Namespace, -1)
 		return r.Reconcile(ctx, req)
 	})
 }
 
-// add adds a Release to the queue because of its progress.
+// add adds a Release to the queue because of its progress. The predicate urgent.signs has seen the event before.
 //
 //guard:i14
-func (p *pace) add(queue requestQueue, r reconcile.Request) {
-	if p.busy() && !p.urgent.has(r) {
+func (p *pace) add(ctx context.Context, queue requestQueue, r reconcile.Request) {
+	var rel v1alpha1.Release
+	if p.busy(r.Namespace) && !p.urgent.isFirst(r) && p.cache.Get(ctx, r.NamespacedName, &rel, client.UnsafeDisableDeepCopy) == nil && canWait(&rel) {
 		queue.AddAfter(r, collectEvents)
 		return
 	}
 	queue.Add(r)
+}
+
+// canWait reports whether a Release is known to be outside a rollback and a repair. The cache has no status of a large
+// Release.
+//
+//guard:i14
+func canWait(rel *v1alpha1.Release) bool {
+	sw := rel.Status.Switch
+	return rel.Status.Writes > 0 && rel.Annotations[v1alpha1.RollbackAnnotation] == "" && (!sw.InFlight() || sw.Reason.Promotes())
 }
 
 // progress returns the handler for objects that Kubernetes or the operator change.
@@ -57,7 +87,7 @@ func (p *pace) progress(find handler.MapFunc) handler.EventHandler {
 	add := func(ctx context.Context, queue requestQueue, objects ...client.Object) {
 		for _, o := range objects {
 			for _, r := range find(ctx, o) {
-				p.add(queue, r)
+				p.add(ctx, queue, r)
 			}
 		}
 	}
@@ -74,7 +104,7 @@ func (p *pace) progress(find handler.MapFunc) handler.EventHandler {
 //guard:i14
 func (p *pace) releases() handler.EventHandler {
 	self := &handler.EnqueueRequestForObject{}
-	return handler.Funcs{CreateFunc: self.Create, DeleteFunc: self.Delete, UpdateFunc: func(_ context.Context, e event.UpdateEvent, q requestQueue) {
+	return handler.Funcs{CreateFunc: self.Create, DeleteFunc: self.Delete, UpdateFunc: func(ctx context.Context, e event.UpdateEvent, q requestQueue) {
 		was, now := e.ObjectOld.(*v1alpha1.Release), e.ObjectNew.(*v1alpha1.Release)
 		r := reconcile.Request{NamespacedName: client.ObjectKeyFromObject(now)}
 		switch {
@@ -82,7 +112,7 @@ func (p *pace) releases() handler.EventHandler {
 		case !maps.Equal(was.Annotations, now.Annotations):
 			p.urgent.addVote(r)
 		case was.Status.Writes != now.Status.Writes:
-			p.add(q, r)
+			p.add(ctx, q, r)
 			return
 		}
 		q.Add(r)

@@ -5,6 +5,7 @@ package controllers
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,51 +15,78 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
 // Only progress waits, and only while the operator is busy.
 func TestPace(t *testing.T) {
-	shop := reconcile.Request{NamespacedName: types.NamespacedName{Name: "shop"}}
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{v1alpha1.ReleaseLabel: "shop"}}}
+	shop := reconcile.Request{NamespacedName: types.NamespacedName{Namespace: "a", Name: "shop"}}
+	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Labels: map[string]string{v1alpha1.ReleaseLabel: "shop"}}}
 	written := func(rel *v1alpha1.Release) { rel.Status.Writes++ }
+	switching := func(reason v1alpha1.SwitchReason) func(*v1alpha1.Release) {
+		return func(rel *v1alpha1.Release) { rel.Status.Switch = &v1alpha1.SwitchStatus{Reason: reason} }
+	}
+	annotated := func(key string) func(*v1alpha1.Release) {
+		return func(rel *v1alpha1.Release) { rel.Annotations = map[string]string{key: "x"} }
+	}
 	for name, tc := range map[string]struct {
-		running      int
+		running      string // the namespace of each reconcile. The Release is in a
 		urgent       bool
+		state        func(*v1alpha1.Release)
 		change       func(*v1alpha1.Release) // nil changes the Pod
 		waits, voted bool
 	}{
-		"a Pod, calm":              {running: calmWorkers},
-		"a Pod, busy":              {running: calmWorkers + 1, waits: true},
-		"a Pod that fails":         {running: calmWorkers + 1, urgent: true},
-		"a write of the status":    {running: calmWorkers + 1, change: written, waits: true},
-		"the outline of a Release": {running: calmWorkers + 1, change: func(*v1alpha1.Release) {}},
-		"a new spec":               {running: calmWorkers + 1, change: func(rel *v1alpha1.Release) { written(rel); rel.Generation++ }},
-		"a vote": {running: calmWorkers + 1, voted: true, change: func(rel *v1alpha1.Release) {
-			written(rel)
-			rel.Annotations = map[string]string{v1alpha1.VotePrefix + "bob": "x"}
-		}},
+		"calm":                      {running: "a a b b"},
+		"its namespace is busy":     {running: "a a a", waits: true},
+		"another namespace is busy": {running: "b b b b"},
+		"many namespaces are busy":  {running: "b c d", waits: true},
+		"a Pod that fails":          {running: "a a a", urgent: true},
+		"during a promotion":        {running: "a a a", state: switching(v1alpha1.SwitchPromote), waits: true},
+		"during a rollback":         {running: "a a a", state: switching(v1alpha1.SwitchRollback)},
+		"a rollback is requested":   {running: "a a a", state: annotated(v1alpha1.RollbackAnnotation)},
+		"a large Release":           {running: "a a a", state: func(rel *v1alpha1.Release) { rel.Status.Writes = 0 }},
+		"a write of the status":     {running: "a a a", change: written, waits: true},
+		"another change":            {running: "a a a", change: func(*v1alpha1.Release) {}},
+		"a new spec":                {running: "a a a", change: func(rel *v1alpha1.Release) { written(rel); rel.Generation++ }},
+		"a vote":                    {running: "a a a", voted: true, change: func(rel *v1alpha1.Release) { written(rel); annotated(v1alpha1.VotePrefix + "bob")(rel) }},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			l := newLine(1)
 			defer l.ShutDown()
-			p := &pace{urgent: &l.urgent}
+			was := &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "shop"}, Status: v1alpha1.ReleaseStatus{Writes: 1}}
+			if tc.state != nil {
+				tc.state(was)
+			}
+			p := &pace{urgent: &l.urgent, cache: interceptor.NewClient(nil, interceptor.Funcs{
+				Get: func(_ context.Context, _ client.WithWatch, _ client.ObjectKey, o client.Object, _ ...client.GetOption) error {
+					was.DeepCopyInto(o.(*v1alpha1.Release))
+					return nil
+				},
+			})}
 			slow := p.count(reconcile.Func(func(ctx context.Context, _ reconcile.Request) (reconcile.Result, error) {
 				<-ctx.Done()
 				return reconcile.Result{}, nil
 			}))
-			for range tc.running {
-				go func() { _, _ = slow.Reconcile(t.Context(), shop) }()
+			over, end := context.WithCancel(t.Context())
+			end()
+			for namespace := range strings.FieldsSeq("a a a x y z") { // those that have ended do not count
+				_, _ = slow.Reconcile(over, reconcile.Request{NamespacedName: types.NamespacedName{Namespace: namespace}})
+			}
+			for namespace := range strings.FieldsSeq(tc.running) {
+				go func() {
+					_, _ = slow.Reconcile(t.Context(), reconcile.Request{NamespacedName: types.NamespacedName{Namespace: namespace}})
+				}()
 			}
 			synctest.Wait()
 			if tc.urgent {
-				l.add(shop)
+				l.addFirst(shop)
 			}
 			if tc.change == nil {
 				p.progress(byLabel).Update(t.Context(), event.UpdateEvent{ObjectOld: pod, ObjectNew: &corev1.Pod{}}, l)
 			} else {
-				was := &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Name: "shop"}}
 				now := was.DeepCopy()
 				tc.change(now)
 				p.releases().Update(t.Context(), event.UpdateEvent{ObjectOld: was, ObjectNew: now}, l)
@@ -86,12 +114,12 @@ func TestSkips(t *testing.T) {
 		"busy, too long":      {busy: true, waited: 30 * time.Second},
 		"the clock went back": {busy: true, waited: -time.Second},
 	} {
-		r := &Reconciler{Now: func() time.Time { return now }, Busy: func() bool { return tc.busy }}
+		r := &Reconciler{Now: func() time.Time { return now }, Busy: func(string) bool { return tc.busy }}
 		d := rollout.Decision{Interim: rollout.Interim{Since: now.Add(-tc.waited), Calm: 100 * time.Millisecond, Busy: 30 * time.Second}}
-		if skips := r.skips(&d); skips != (tc.again > 0) || r.wake(d).RequeueAfter != tc.again {
+		if skips := r.skips("a", &d); skips != (tc.again > 0) || r.wake(d).RequeueAfter != tc.again {
 			t.Errorf("%s: it skips: %t, and decides again in %s", name, skips, r.wake(d).RequeueAfter)
 		}
-		if r.skips(&rollout.Decision{}) {
+		if r.skips("a", &rollout.Decision{}) {
 			t.Errorf("%s: it skips a decision that is not interim", name)
 		}
 	}

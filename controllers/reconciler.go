@@ -5,6 +5,7 @@ package controllers
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -90,8 +91,8 @@ type Reconciler struct {
 	WebURL string
 	// Reporter is optional.
 	Reporter Reporter
-	// Busy reports whether many other Releases are being reconciled. Optional.
-	Busy func() bool
+	// Busy reports whether the Releases of a namespace should save writes. Optional.
+	Busy func(namespace string) bool
 	// Order makes the operator send concurrent requests one after another, in the order that it returns. The
 	// simulation uses it to try each order. Optional.
 	Order func(n int) []int
@@ -133,12 +134,23 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if err != nil {
 		return reconcile.Result{}, err
 	}
-	if r.skips(&decision) {
-		return r.wake(decision), nil
-	}
 	before := rel.Status
+	beside := confirmsBesideCommit(before, decision)
+	if decision.Enters != "" && !beside {
+		if decision, err = r.confirm(ctx, world, decision); err != nil {
+			return reconcile.Result{}, err
+		}
+	}
 	actor := &act.Actor{Client: r.Client, Live: r.Live, Hasher: r.Hasher, Now: r.Now}
-	stop, err := r.record(ctx, rel, &world, decision, actor)
+	var stop error
+	switch {
+	case decision.Promotes():
+		stop, err = r.commitPromotion(ctx, rel, world, decision, actor, beside)
+	case r.skips(req.Namespace, &decision):
+		return r.wake(decision), nil
+	default:
+		err = r.commit(ctx, rel, decision)
+	}
 	if err != nil {
 		return r.retryAfter(err)
 	}
@@ -146,6 +158,15 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if err = stop; err == nil {
 		err = actor.Do(ctx, rel, decision.Actions)
 	}
+	return r.finish(ctx, rel, before, decision, err)
+}
+
+// finish reports a committed decision, and schedules the next one. err is the error of its actions.
+//
+//guard:i12
+func (r *Reconciler) finish(
+	ctx context.Context, rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, decision rollout.Decision, err error,
+) (reconcile.Result, error) {
 	over := r.refusals.record(rel, err)
 	if r.Reporter != nil {
 		notices := decision.Notices
@@ -172,12 +193,12 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 }
 
 // skips reports whether the operator skips an interim decision. It then decides again after a delay that
-// doubles each time.
+// doubles each time, because it may be calm by then.
 //
 //guard:i12
-func (r *Reconciler) skips(d *rollout.Decision) bool {
+func (r *Reconciler) skips(namespace string, d *rollout.Decision) bool {
 	now, limit := r.Now(), d.Interim.Calm
-	if r.Busy != nil && r.Busy() {
+	if r.Busy != nil && r.Busy(namespace) {
 		limit = d.Interim.Busy
 	}
 	waited := now.Sub(d.Interim.Since)
@@ -231,6 +252,9 @@ func isPermanent(err error) bool {
 func (r *Reconciler) retryAfter(err error) (reconcile.Result, error) {
 	if apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) {
 		return reconcile.Result{RequeueAfter: terminatingDelay}, nil
+	}
+	if errors.Is(err, errUnconfirmed) {
+		return reconcile.Result{RequeueAfter: conflictDelay}, nil
 	}
 	if apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) || apierrors.IsNotFound(err) || act.IsOutdated(err) {
 		if r.Reporter != nil {

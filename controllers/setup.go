@@ -111,7 +111,7 @@ func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	// The status of a PodDisruptionBudget changes with each Pod, so the operator ignores it.
 	specOrLabels := builder.WithPredicates(predicate.Or[client.Object](predicate.GenerationChangedPredicate{}, predicate.LabelChangedPredicate{}))
 	first := &urgent{}
-	signs, paced := first.signs(runner), &pace{urgent: first}
+	signs, paced := first.signs(runner), &pace{urgent: first, cache: mgr.GetCache()}
 	r.Busy = paced.busy
 	b := ctrl.NewControllerManagedBy(mgr).
 		Named("release").

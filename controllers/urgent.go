@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// urgent orders the waiting Releases of a namespace. Those that may need a rollback come first, and then those
+// urgent orders the waiting Releases of a namespace. Those with one of the signs come first, and then those
 // with a new vote. They gain nothing against other namespaces, because tenants can cause these events at will.
 type urgent struct {
 	mu    sync.Mutex
@@ -26,16 +26,16 @@ type urgent struct {
 }
 
 type mark struct {
-	rollback, voted bool
+	first, voted bool
 	// passed is how often others have passed this Release.
 	passed int
 }
 
-// maxPassed is how often votes can pass a waiting Release, so that a flood of votes cannot stop it.
+// maxPassed is how often a waiting Release can be passed before votes stay behind it. So a flood of votes cannot stop it.
 const maxPassed = 256
 
-func (u *urgent) add(r reconcile.Request)     { u.change(r, func(m *mark) { m.rollback = true }) }
-func (u *urgent) addVote(r reconcile.Request) { u.change(r, func(m *mark) { m.voted = true }) }
+func (u *urgent) addFirst(r reconcile.Request) { u.change(r, func(m *mark) { m.first = true }) }
+func (u *urgent) addVote(r reconcile.Request)  { u.change(r, func(m *mark) { m.voted = true }) }
 
 func (u *urgent) change(r reconcile.Request, change func(*mark)) {
 	u.mu.Lock()
@@ -54,11 +54,10 @@ func (u *urgent) remove(r reconcile.Request) {
 	delete(u.marks, r)
 }
 
-// has reports whether a Release may need a rollback.
-func (u *urgent) has(r reconcile.Request) bool {
+func (u *urgent) isFirst(r reconcile.Request) bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	return u.marks[r].rollback
+	return u.marks[r].first
 }
 
 // advance moves a request ahead of the less urgent ones in a line.
@@ -68,12 +67,12 @@ func (u *urgent) advance(line []reconcile.Request, r reconcile.Request) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	m := u.marks[r]
-	if !m.rollback && !m.voted {
+	if !m.first && !m.voted {
 		return
 	}
 	for i := slices.Index(line, r); i > 0; i-- {
 		other := u.marks[line[i-1]]
-		if other.rollback || !m.rollback && (other.voted || other.passed >= maxPassed) {
+		if other.first || !m.first && (other.voted || other.passed >= maxPassed) {
 			return
 		}
 		other.passed++
@@ -87,10 +86,10 @@ func (u *urgent) advance(line []reconcile.Request, r reconcile.Request) {
 func (u *urgent) signs(runner checks.Runner) predicate.Predicate {
 	note := func(o client.Object, sign bool) bool {
 		if _, isRelease := o.(*v1alpha1.Release); sign && isRelease {
-			u.add(reconcile.Request{NamespacedName: client.ObjectKeyFromObject(o)})
+			u.addFirst(reconcile.Request{NamespacedName: client.ObjectKeyFromObject(o)})
 		} else if sign {
 			for _, r := range byLabel(context.Background(), o) {
-				u.add(r)
+				u.addFirst(r)
 			}
 		}
 		return true

@@ -36,7 +36,7 @@ func (l *line) join(requests string) {
 	for name := range strings.FieldsSeq(requests) {
 		r := reconcile.Request{NamespacedName: types.NamespacedName{Namespace: name[:1], Name: name[1:2]}}
 		if strings.HasSuffix(name, "!") {
-			l.add(r)
+			l.addFirst(r)
 		}
 		if strings.HasSuffix(name, "+") {
 			l.addVote(r)
@@ -159,7 +159,7 @@ func TestSignsOfARollback(t *testing.T) {
 		default:
 			accepted = signs.Update(event.UpdateEvent{ObjectOld: c.before, ObjectNew: c.after})
 		}
-		if got := first.has(reconcile.Request{NamespacedName: types.NamespacedName{Name: "shop"}}); got != c.want || !accepted {
+		if got := first.isFirst(reconcile.Request{NamespacedName: types.NamespacedName{Name: "shop"}}); got != c.want || !accepted {
 			t.Errorf("%s: urgent is %t, and accepted is %t", name, got, accepted)
 		}
 	}

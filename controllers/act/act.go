@@ -42,7 +42,7 @@ func IsOutdated(err error) bool {
 	return errors.Is(err, ErrPoliciesChanged) || errors.Is(err, ErrConfigChanged) || errors.Is(err, ErrTooLate)
 }
 
-// Actor carries out actions.
+// Actor carries out the actions of one decision.
 type Actor struct {
 	// Client writes, and reads from the cache.
 	Client client.Client

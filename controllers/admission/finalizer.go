@@ -10,12 +10,12 @@ import (
 	"gomodules.xyz/jsonpatch/v2"
 )
 
-// keepFinalizer gives a new Release the operator's finalizer, which saves the operator a write. It restores the
+// ensureFinalizer gives a new Release the operator's finalizer, which saves the operator a write. It restores the
 // finalizer if another user removes it. A kubectl replace with a manifest that does not have the finalizer must
 // neither fail nor remove it. The operator removes it after the cleanup.
 //
 //guard:i17
-func (w *Webhook) keepFinalizer(r *review) []jsonpatch.Operation {
+func (w *Webhook) ensureFinalizer(r *review) []jsonpatch.Operation {
 	if r.user == w.OperatorUser || r.now.Namespace == w.ProbeNamespace || slices.Contains(r.now.Finalizers, v1alpha1.Finalizer) {
 		return nil
 	}

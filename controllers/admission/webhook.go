@@ -143,7 +143,7 @@ func (w *Webhook) handle(ctx context.Context, req admission.Request) (admission.
 			return admission.Errored(http.StatusInternalServerError, err), "Error"
 		}
 	}
-	operations := append(r.patch(), w.keepFinalizer(r)...)
+	operations := append(r.patch(), w.ensureFinalizer(r)...)
 	return admission.Patched("", operations...).WithWarnings(r.warnings...), ""
 }
 

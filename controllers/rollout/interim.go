@@ -30,7 +30,7 @@ const (
 //
 //   - The Services of a promotion have moved, and their endpoints follow next.
 //   - A new Release waits for the ReleaseIndex.
-//   - A candidate has its digest, and its Pods are starting.
+//   - A candidate gets its digest, but has no readyTime yet.
 //
 //guard:i12
 func (p *plan) interim(d Decision) Interim {
@@ -47,8 +47,8 @@ func (p *plan) interim(d Decision) Interim {
 	return Interim{}
 }
 
-// addsOnlyDigest reports whether a status differs from the previous one only by the digest of the candidate,
-// the budgets, and the fields that describe them.
+// addsOnlyDigest reports whether a status differs from the previous one only by the digest of the candidate and
+// by the budgets. It ignores the votes and the fields of stage report, because each decision computes them again.
 //
 //guard:i12
 func addsOnlyDigest(was, now v1alpha1.ReleaseStatus) bool {

@@ -120,7 +120,7 @@ func (s *sim) startOperator() *operator {
 		Live:   &modelClient{actor: o.name, server: s.server, faults: o},
 		Slices: foreignSlices{&modelClient{cache: o.cache}},
 		Checks: o.runner, Verifier: verifier, Hasher: hasher, Memory: &observe.Memory{}, Cluster: clusterID, Now: s.now, Reporter: o,
-		Order: s.rng.Perm, Busy: func() bool { return !s.calm && s.chance(300) },
+		Order: s.rng.Perm, Busy: func(string) bool { return !s.calm && s.chance(300) },
 	}
 	if s.gate != nil {
 		o.reconciler.Gate = operatorGate{s.gate, o}
