@@ -4,6 +4,7 @@
 package controllers
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,7 +17,6 @@ import (
 	"github.com/countersign/countersign/controllers/observe"
 	"github.com/countersign/countersign/controllers/rollout"
 	"github.com/countersign/countersign/controllers/selftest"
-	"sigs.k8s.io/controller-runtime/pkg/log"
 )
 
 // confirm reads the Pods from the API server before traffic enters a color. For a promotion, it tests the gate
@@ -72,19 +72,15 @@ func (r *Reconciler) commitPromotion(
 			}
 		},
 	)
-	why := ""
 	switch gate := r.Gate.State(); {
 	case unverified != nil || unread != nil:
-		return errors.Join(unverified, unread), err
+		stop = cmp.Or(unverified, unread)
 	case !again.Promotes():
-		why = "it waits for " + again.Status.WaitingFor
+		stop = fmt.Errorf("%w, and waits for %s", errUnconfirmed, again.Status.WaitingFor)
 	case !gate.Intact: // another test has failed since
-		why = gate.Why
-	default:
-		return nil, err
+		stop = fmt.Errorf("%w, because %s", errUnconfirmed, gate.Why)
 	}
-	log.FromContext(ctx).Info("The operator does not carry out a promotion", "why", why)
-	return fmt.Errorf("%w: %s", errUnconfirmed, why), err
+	return stop, err
 }
 
 // together runs tasks at the same time, and waits for all of them.

@@ -217,6 +217,30 @@ func TestPromotionsAreConfirmed(t *testing.T) {
 	}
 }
 
+// While the policy service-guard is missing, people can give a Service the selector and the epoch of a recorded
+// promotion. If the operator has stopped that promotion, it must not look finished.
+func TestStoppedPromotionStaysStopped(t *testing.T) {
+	t.Run("sec/237", func(t *testing.T) {
+		r := newApprovedRig(t, &gate{err: errors.New("a policy is missing")})
+		_, err := r.reconcile()
+		r.must(err)
+		svc := &corev1.Service{}
+		r.must(r.Client.Get(t.Context(), shop, svc))
+		svc.Spec.Selector[v1alpha1.ColorLabel], svc.Annotations[v1alpha1.EpochAnnotation] = "blue", "1"
+		r.must(r.Client.Update(t.Context(), svc))
+		for range 4 {
+			r.now = r.now.Add(time.Second)
+			_, err = r.reconcile()
+			r.must(err)
+		}
+		r.must(r.Client.Get(t.Context(), shop, svc))
+		st := r.release().Status
+		if svc.Spec.Selector[v1alpha1.ColorLabel] != v1alpha1.ColorNone || st.Active != nil || !strings.Contains(st.Switch.Message, "GateBroken") {
+			t.Errorf("the Service selects %v, %+v is active, and the switch is %+v", svc.Spec.Selector, st.Active, st.Switch)
+		}
+	})
+}
+
 // meeting is a gate, and a place where requests wait until all of them have begun.
 type meeting struct{ all sync.WaitGroup }
 
@@ -245,6 +269,7 @@ func TestSwitchTakesTwoRoundTrips(t *testing.T) {
 				List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, options ...client.ListOption) error {
 					if lists.Add(1) <= 2 {
 						m.arrive()
+						time.Sleep(commit) // the age of an answer counts from its request
 					}
 					return c.List(ctx, list, options...)
 				},

@@ -6,6 +6,7 @@ package controllers
 import (
 	"context"
 	"maps"
+	"strings"
 	"sync"
 	"time"
 
@@ -78,8 +79,9 @@ func (p *pace) add(ctx context.Context, queue requestQueue, r reconcile.Request)
 //
 //guard:i14
 func canWait(rel *v1alpha1.Release) bool {
-	sw := rel.Status.Switch
-	return rel.Status.Writes > 0 && rel.Annotations[v1alpha1.RollbackAnnotation] == "" && (!sw.InFlight() || sw.Reason.Promotes())
+	sw, active := rel.Status.Switch, rel.Status.Active
+	return rel.Status.Writes > 0 && rel.Annotations[v1alpha1.RollbackAnnotation] == "" &&
+		(!sw.InFlight() || sw.Reason.Promotes()) && (active == nil || active.FailureTime == nil)
 }
 
 // progress returns the handler for objects that Kubernetes or the operator change.
@@ -98,8 +100,7 @@ func (p *pace) progress(find handler.MapFunc) handler.EventHandler {
 	}
 }
 
-// releases returns the handler for Releases. Only the operator's own writes of the status are progress. Any
-// change of the annotations can be a vote.
+// releases returns the handler for Releases. Only the operator's own writes of the status are progress.
 //
 //guard:i14
 func (p *pace) releases() handler.EventHandler {
@@ -109,12 +110,24 @@ func (p *pace) releases() handler.EventHandler {
 		r := reconcile.Request{NamespacedName: client.ObjectKeyFromObject(now)}
 		switch {
 		case was.Generation != now.Generation:
-		case !maps.Equal(was.Annotations, now.Annotations):
+		case hasNewVote(was, now):
 			p.urgent.addVote(r)
-		case was.Status.Writes != now.Status.Writes:
+		case was.Status.Writes != now.Status.Writes && maps.Equal(was.Annotations, now.Annotations):
 			p.add(ctx, q, r)
 			return
 		}
 		q.Add(r)
 	}}
+}
+
+// hasNewVote reports whether the webhook has signed another vote.
+//
+//guard:i18
+func hasNewVote(was, now *v1alpha1.Release) bool {
+	for key, receipt := range now.Annotations {
+		if strings.HasPrefix(key, v1alpha1.ReceiptPrefix) && was.Annotations[key] != receipt {
+			return true
+		}
+	}
+	return false
 }

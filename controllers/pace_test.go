@@ -50,8 +50,13 @@ func TestPace(t *testing.T) {
 		"a large Release":           {running: "a a a", state: func(rel *v1alpha1.Release) { rel.Status.Writes = 0 }},
 		"a write of the status":     {running: "a a a", change: written, waits: true},
 		"another change":            {running: "a a a", change: func(*v1alpha1.Release) {}},
-		"a new spec":                {running: "a a a", change: func(rel *v1alpha1.Release) { written(rel); rel.Generation++ }},
-		"a vote":                    {running: "a a a", voted: true, change: func(rel *v1alpha1.Release) { written(rel); annotated(v1alpha1.VotePrefix + "bob")(rel) }},
+		"an earlier vote":           {running: "a a a", state: annotated(v1alpha1.ReceiptPrefix + "bob"), change: written, waits: true},
+		"another annotation":        {running: "a a a", change: func(rel *v1alpha1.Release) { written(rel); annotated("note")(rel) }},
+		"a rollback waits for its target": {running: "a a a", state: func(rel *v1alpha1.Release) {
+			rel.Status.Active = &v1alpha1.ActiveStatus{FailureTime: &metav1.Time{}}
+		}},
+		"a new spec": {running: "a a a", change: func(rel *v1alpha1.Release) { written(rel); rel.Generation++ }},
+		"a vote":     {running: "a a a", voted: true, change: func(rel *v1alpha1.Release) { written(rel); annotated(v1alpha1.ReceiptPrefix + "bob")(rel) }},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			l := newLine(1)

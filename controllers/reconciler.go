@@ -129,7 +129,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if err != nil {
 		return reconcile.Result{}, err
 	}
-	world.Gate, world.Refused, world.URL = gate, r.refusals.of(rel), rel.PageURL(r.WebURL)
+	world.Gate, world.URL = gate, rel.PageURL(r.WebURL)
+	world.Refused, world.Stopped = r.refusals.of(rel), r.refusals.stopped(rel)
 	decision, err := r.decide(ctx, rel.Status, &world)
 	if err != nil {
 		return reconcile.Result{}, err
@@ -155,10 +156,11 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		return r.retryAfter(err)
 	}
 	r.Checks.Sync(req.NamespacedName, decision.Checks)
-	if err = stop; err == nil {
-		err = actor.Do(ctx, rel, decision.Actions)
+	if stop != nil {
+		r.refusals.stop(rel, stop)
+		return r.finish(ctx, rel, before, decision, stop)
 	}
-	return r.finish(ctx, rel, before, decision, err)
+	return r.finish(ctx, rel, before, decision, actor.Do(ctx, rel, decision.Actions))
 }
 
 // finish reports a committed decision, and schedules the next one. err is the error of its actions.

@@ -7,15 +7,36 @@ import (
 	"sync"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rollout"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // refusals remembers which write the API server refused for each Release, so that the status can
-// say so. A new spec begins without one.
+// say so. A new spec begins without one. It also remembers the promotions that the operator itself stopped.
 type refusals struct {
 	mu    sync.Mutex
 	known map[types.NamespacedName]refusal
+
+	stops sync.Map // a stop for each name
+}
+
+type stop struct {
+	release types.UID
+	rollout.Stopped
+}
+
+// stop remembers that the operator changed no Service for the promotion that it has just recorded.
+func (r *refusals) stop(rel *v1alpha1.Release, why error) {
+	r.stops.Store(client.ObjectKeyFromObject(rel), stop{rel.UID, rollout.Stopped{Epoch: rel.Status.Epoch, Why: why.Error()}})
+}
+
+//guard:i1
+func (r *refusals) stopped(rel *v1alpha1.Release) rollout.Stopped {
+	if last, has := r.stops.Load(client.ObjectKeyFromObject(rel)); has && last.(stop).release == rel.UID {
+		return last.(stop).Stopped
+	}
+	return rollout.Stopped{}
 }
 
 type refusal struct {
@@ -57,4 +78,5 @@ func (r *refusals) forget(release types.NamespacedName) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.known, release)
+	r.stops.Delete(release)
 }

@@ -52,7 +52,7 @@ type Actor struct {
 	Hasher configcopy.Hasher
 	Now    func() time.Time
 
-	verified time.Time // when Verify last succeeded
+	verified time.Time // when the last successful Verify began
 }
 
 // Do carries out the actions in order, and stops at the first error. rel must have the
@@ -132,7 +132,7 @@ func (a *Actor) do(ctx context.Context, rel *v1alpha1.Release, action rollout.Ac
 	return fmt.Errorf("unknown action %T", action)
 }
 
-// stillVerified is how long the result of Verify is valid. A slow commit must not hide a change freeze.
+// stillVerified is how long the result of Verify is valid, from its first request. A slow commit must not hide a change freeze.
 const stillVerified = 50 * time.Millisecond
 
 // Verify compares the policies, ConfigMaps and Secrets of a promotion with those in the API server. Call it
@@ -140,7 +140,8 @@ const stillVerified = 50 * time.Millisecond
 //
 //guard:i14
 func (a *Actor) Verify(ctx context.Context, namespace string, s rollout.ShiftTraffic) error {
-	if a.Now().Sub(a.verified).Abs() < stillVerified {
+	began := a.Now()
+	if began.Sub(a.verified).Abs() < stillVerified {
 		return nil
 	}
 	if err := a.verifyConfig(ctx, namespace, s.Config); err != nil {
@@ -149,7 +150,7 @@ func (a *Actor) Verify(ctx context.Context, namespace string, s rollout.ShiftTra
 	if err := a.verifyPolicies(ctx, namespace, s.Policies, s.Added); err != nil {
 		return err
 	}
-	a.verified = a.Now()
+	a.verified = began
 	return nil
 }
 

@@ -121,6 +121,8 @@ func (t *traffic) journal() {
 			return
 		}
 		t.settle(sw)
+	case sw.Epoch == t.Stopped.Epoch: // if a Service has moved, somebody else moved it
+		t.cancel(sw)
 	case sw.Reason == v1alpha1.SwitchRepair && t.missesService():
 		t.endRepair(sw, all)
 	case all && some:
@@ -270,7 +272,9 @@ func (t *traffic) progress(sw *v1alpha1.SwitchStatus) (all, some bool) {
 func (t *traffic) cancel(sw *v1alpha1.SwitchStatus) {
 	sw.CancelTime = t.microNow()
 	sw.Message = "The switch was interrupted before any traffic moved. The operator checks everything again"
-	if t.Refused != "" {
+	if sw.Epoch == t.Stopped.Epoch {
+		sw.Message = clip("The operator moved no traffic: "+t.Stopped.Why, 1024)
+	} else if t.Refused != "" {
 		sw.Message = clip("No traffic moved. The API server last refused this write: "+t.Refused, 1024)
 	}
 	t.note(true, NoticeSwitchCanceled, sw.Message)

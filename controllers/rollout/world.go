@@ -60,8 +60,16 @@ type World struct {
 	// Refused is the last write for this spec that the API server refused, and why. Empty after it
 	// accepted one.
 	Refused string
+	// Stopped is the last promotion that this process recorded, but did not carry out.
+	Stopped Stopped
 	// Gate is the result of the self-test. With the zero value, nothing is promoted.
 	Gate Gate
+}
+
+// Stopped is a promotion for which the operator changed no Service. The zero value means none.
+type Stopped struct {
+	Epoch int64
+	Why   string
 }
 
 // Gate is the result of the self-test of the approval gate.

@@ -43,5 +43,8 @@ func serverRows() []row {
 		{number: 236, attacker: "author", attack: "removes an additional approval rule, adds a public Service, or disguises a line break, and the diff does not show it",
 			refused: "the diff shows all three", defense: "cmd/kubectl-countersign/show",
 			residual: "the digest covers the ports of a Service, but not its type or its addresses"},
+		{number: 237, attacker: "cluster-admin", attack: "removes service-guard, and moves a Service for a promotion that the self-test has just stopped, so that the operator finishes it",
+			refused: "the operator remembers that it stopped the promotion, cancels it, and restores the Service", defense: "controllers; controllers/rollout",
+			residual: "a new leader does not know this, so the attack works if the leader also changes before the next decision"},
 	}
 }
