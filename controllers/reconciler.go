@@ -195,7 +195,7 @@ func (r *Reconciler) finish(
 }
 
 // skips reports whether the operator skips an interim decision. It then decides again after a delay that
-// doubles each time, because it may be calm by then.
+// doubles each time, because the load may end earlier.
 //
 //guard:i12
 func (r *Reconciler) skips(namespace string, d *rollout.Decision) bool {

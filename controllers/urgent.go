@@ -82,7 +82,8 @@ func (u *urgent) advance(line []reconcile.Request, r reconcile.Request) {
 }
 
 // signs returns a predicate that accepts all events. It adds a Release if somebody requests a rollback,
-// one of its Pods is no longer ready, one of its checks has failed, or a switch waits for its checks to start.
+// one of its Pods is no longer ready, or one of its checks has failed. It also does so while the checks after
+// a switch have not started.
 func (u *urgent) signs(runner checks.Runner) predicate.Predicate {
 	note := func(o client.Object, sign bool) bool {
 		if _, isRelease := o.(*v1alpha1.Release); sign && isRelease {

@@ -121,7 +121,7 @@ func (t *traffic) journal() {
 			return
 		}
 		t.settle(sw)
-	case sw.Epoch == t.Stopped.Epoch: // if a Service has moved, somebody else moved it
+	case sw.Epoch == t.Stopped.Epoch: // if a Service has moved, another user moved it
 		t.cancel(sw)
 	case sw.Reason == v1alpha1.SwitchRepair && t.missesService():
 		t.endRepair(sw, all)
