@@ -402,6 +402,8 @@ func (c *candidate) narrow(color v1alpha1.Color) {
 	revision, w := "none", c.Workload(color)
 	if i := slices.IndexFunc(w.Pods, Pod.Serves); i >= 0 {
 		revision = w.Pods[i].Revision
+	} else if i := slices.IndexFunc(w.Pods, func(pod Pod) bool { return pod.Ready }); i >= 0 {
+		revision = w.Pods[i].Revision // nodes use a terminating Pod if there is no other one
 	}
 	for i := range c.Orphaned {
 		svc := &c.Orphaned[i]
