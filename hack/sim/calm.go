@@ -67,15 +67,15 @@ func (s *sim) rest(when string) {
 func (s *sim) await(done func() bool) bool {
 	began := s.steps
 	for quiet := 0; quiet < 1000; quiet++ { // an observation with a check each second needs 600
-		if s.steps-began > 5000 {
-			return false
-		}
 		before := s.server.version
 		s.calmStep()
 		if done() {
 			return true
 		}
 		if s.server.version != before {
+			if s.steps-began > 5000 {
+				return false
+			}
 			quiet = 0
 			continue
 		}
