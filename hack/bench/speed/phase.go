@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"sync"
 	"time"
 
 	"k8s.io/client-go/util/workqueue"
@@ -53,14 +54,22 @@ func (s step) run(ctx context.Context, b *board, progress io.Writer) (phase, err
 	began := time.Now()
 	asked := make([]time.Time, len(s.apps))
 	errs := make([]error, len(s.apps))
-	workqueue.ParallelizeUntil(ctx, writers, len(s.apps), func(i int) {
-		asked[i] = time.Now()
-		errs[i] = s.ask(ctx, s.apps[i])
+	waiting, stopWaiting := context.WithCancel(ctx)
+	defer stopWaiting()
+	var asking sync.WaitGroup
+	asking.Go(func() { // the requests can take minutes, and await shows the progress meanwhile
+		workqueue.ParallelizeUntil(ctx, writers, len(s.apps), func(i int) {
+			asked[i] = time.Now()
+			if errs[i] = s.ask(ctx, s.apps[i]); errs[i] != nil {
+				stopWaiting()
+			}
+		})
 	})
+	seen, err := s.await(waiting, b, progress)
+	asking.Wait()
 	if err := errors.Join(errs...); err != nil {
 		return phase{}, fmt.Errorf("%s: %w", s.name, err)
 	}
-	seen, err := s.await(ctx, b, progress)
 	if err != nil {
 		return phase{}, err
 	}
