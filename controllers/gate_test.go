@@ -9,6 +9,7 @@ import (
 	"crypto/ed25519"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"sync"
@@ -18,6 +19,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers"
 	"github.com/countersign/countersign/controllers/caches"
 	"github.com/countersign/countersign/controllers/digest"
 	"github.com/countersign/countersign/controllers/receipt"
@@ -220,25 +222,103 @@ func TestPromotionsAreConfirmed(t *testing.T) {
 // While the policy service-guard is missing, people can give a Service the selector and the epoch of a recorded
 // promotion. If the operator has stopped that promotion, it must not look finished.
 func TestStoppedPromotionStaysStopped(t *testing.T) {
-	t.Run("sec/237", func(t *testing.T) {
-		r := newApprovedRig(t, &gate{err: errors.New("a policy is missing")})
-		_, err := r.reconcile()
+	broken := errors.New("a policy is missing")
+	for name, tc := range map[string]struct {
+		finds error
+		// commit runs after the API server has applied the commit, and returns its answer.
+		commit func(*rig) error
+		says   string
+	}{
+		"sec/237":                          {broken, func(*rig) error { return nil }, "GateBroken"},
+		"the answer to the commit is lost": {broken, func(*rig) error { return io.EOF }, "GateBroken"},
+		"the approval expires meanwhile":   {nil, func(r *rig) error { r.now = r.now.Add(time.Hour); return nil }, "an approval expired"},
+		"a change freeze begins meanwhile": {nil, func(r *rig) error {
+			policy := &v1alpha1.ApprovalPolicy{}
+			r.must(r.Client.Get(r.Context(), client.ObjectKey{Name: "prod"}, policy))
+			policy.Spec.ChangeFreeze, r.now = &v1alpha1.ChangeFreeze{Reason: "INC-1"}, r.now.Add(time.Second)
+			return r.Client.Update(r.Context(), policy)
+		}, "a policy changed"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newApprovedRig(t, &gate{err: tc.finds})
+			plain := r.Client
+			r.Order = func(n int) []int { return []int{2, 1, 0}[3-n:] } // the commit comes last
+			r.Client = interceptor.NewClient(plain.(client.WithWatch), interceptor.Funcs{
+				SubResourcePatch: func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, _ ...client.SubResourcePatchOption) error {
+					r.must(c.SubResource(sub).Patch(ctx, o, p))
+					return tc.commit(r)
+				},
+			})
+			_, _ = r.reconcile()
+			r.Client, r.Order = plain, nil
+			r.moveService()
+			for range 4 {
+				r.now = r.now.Add(time.Second)
+				_, err := r.reconcile()
+				r.must(err)
+			}
+			st := r.release().Status
+			if r.color() != v1alpha1.ColorNone || st.Active != nil || !strings.Contains(st.Switch.Message, tc.says) {
+				t.Errorf("the Service selects %s, %+v is active, and the switch is %+v", r.color(), st.Active, st.Switch)
+			}
+		})
+	}
+}
+
+// moveService gives the Service the selector and the epoch of the first promotion.
+func (r *rig) moveService() {
+	r.Helper()
+	svc := &corev1.Service{}
+	r.must(r.Client.Get(r.Context(), shop, svc))
+	svc.Spec.Selector[v1alpha1.ColorLabel], svc.Annotations[v1alpha1.EpochAnnotation] = "blue", "1"
+	r.must(r.Client.Update(r.Context(), svc))
+}
+
+// color returns the color that the Service selects.
+func (r *rig) color() string {
+	r.Helper()
+	svc := &corev1.Service{}
+	r.must(r.Client.Get(r.Context(), shop, svc))
+	return svc.Spec.Selector[v1alpha1.ColorLabel]
+}
+
+// A promotion that may have moved traffic is finished, whatever the operator has stopped before.
+func TestOnlyStoppedPromotionsAreCanceled(t *testing.T) {
+	fails := func(r *rig, g *gate, at string, with error) {
+		r.refuse[at] = with
+		_, _ = r.reconcile()
+		delete(r.refuse, at)
+		g.err = nil
+	}
+	other := func(r *rig) { // another leader promotes, and this process leads again
+		leader := &controllers.Reconciler{
+			Client: r.Client, Live: r.Live, Slices: r.Slices, Checks: r, Verifier: r.Verifier, Gate: r.Gate, Cluster: r.Cluster, Now: r.Now,
+		}
+		_, err := leader.Reconcile(r.Context(), reconcile.Request{NamespacedName: shop})
 		r.must(err)
-		svc := &corev1.Service{}
-		r.must(r.Client.Get(t.Context(), shop, svc))
-		svc.Spec.Selector[v1alpha1.ColorLabel], svc.Annotations[v1alpha1.EpochAnnotation] = "blue", "1"
-		r.must(r.Client.Update(t.Context(), svc))
-		for range 4 {
-			r.now = r.now.Add(time.Second)
-			_, err = r.reconcile()
+	}
+	for name, play := range map[string]func(*rig, *gate){
+		"the answer of the Service is lost": func(r *rig, g *gate) { g.err = nil; fails(r, g, "patch Service shop", io.EOF); r.moveService() },
+		"the commit is lost, and repeated":  func(r *rig, g *gate) { fails(r, g, "status shop", io.EOF) },
+		"the commit has a conflict":         func(r *rig, g *gate) { fails(r, g, "status shop", conflict); other(r) },
+		"the commit is lost, and another leader repeats it": func(r *rig, g *gate) {
+			fails(r, g, "status shop", io.EOF)
+			r.now = r.now.Add(time.Microsecond)
+			other(r)
+		},
+	} {
+		g := &gate{err: errors.New("a policy is missing")}
+		r := newApprovedRig(t, g)
+		play(r, g)
+		for range 3 {
+			_, err := r.reconcile()
 			r.must(err)
+			r.now = r.now.Add(time.Second)
 		}
-		r.must(r.Client.Get(t.Context(), shop, svc))
-		st := r.release().Status
-		if svc.Spec.Selector[v1alpha1.ColorLabel] != v1alpha1.ColorNone || st.Active != nil || !strings.Contains(st.Switch.Message, "GateBroken") {
-			t.Errorf("the Service selects %v, %+v is active, and the switch is %+v", svc.Spec.Selector, st.Active, st.Switch)
+		if st := r.release().Status; r.color() != "blue" || st.Active == nil || st.Epoch != 1 {
+			t.Errorf("%s: the Service selects %s, %+v is active, and the switch is %+v", name, r.color(), st.Active, st.Switch)
 		}
-	})
+	}
 }
 
 // meeting is a gate, and a place where requests wait until all of them have begun.

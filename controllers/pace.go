@@ -7,7 +7,6 @@ import (
 	"context"
 	"maps"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -17,49 +16,15 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// calmWorkers is how many reconciles can run at once before the operator counts as busy. Most of them take a
-// millisecond, so more only overlap while they wait for the API server.
-const calmWorkers = 2
-
 // collectEvents is how long a busy operator collects the events of one Release.
 const collectEvents = 500 * time.Millisecond
 
 // pace saves work while the operator is busy. One revision causes about 30 events, and most of them
 // only report progress. Votes, changes of the spec and all steps of a rollback never wait.
 type pace struct {
-	urgent *urgent
+	workers *shares
 	// cache reads Releases, and never waits.
 	cache client.Reader
-
-	mu      sync.Mutex
-	running map[string]int // reconciles by namespace
-}
-
-// busy reports whether many reconciles run in a namespace, or in many namespaces. So one busy namespace does not slow
-// down the others.
-//
-//guard:i18
-func (p *pace) busy(namespace string) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.running[namespace] > calmWorkers || len(p.running) > calmWorkers
-}
-
-// count returns a reconciler that counts its running calls.
-func (p *pace) count(r reconcile.Reconciler) reconcile.Reconciler {
-	p.running = map[string]int{}
-	add := func(namespace string, n int) {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		if p.running[namespace] += n; p.running[namespace] == 0 {
-			delete(p.running, namespace)
-		}
-	}
-	return reconcile.Func(func(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
-		add(req.Namespace, 1)
-		defer add(req.Namespace, -1)
-		return r.Reconcile(ctx, req)
-	})
 }
 
 // add adds a Release to the queue because of its progress. The predicate urgent.signs has seen the event before.
@@ -67,7 +32,7 @@ func (p *pace) count(r reconcile.Reconciler) reconcile.Reconciler {
 //guard:i14
 func (p *pace) add(ctx context.Context, queue requestQueue, r reconcile.Request) {
 	var rel v1alpha1.Release
-	if p.busy(r.Namespace) && !p.urgent.isFirst(r) && p.cache.Get(ctx, r.NamespacedName, &rel, client.UnsafeDisableDeepCopy) == nil && canWait(&rel) {
+	if p.workers.isBusy(r.Namespace) && !p.workers.urgent.isFirst(r) && p.cache.Get(ctx, r.NamespacedName, &rel, client.UnsafeDisableDeepCopy) == nil && canWait(&rel) {
 		queue.AddAfter(r, collectEvents)
 		return
 	}
@@ -111,7 +76,7 @@ func (p *pace) releases() handler.EventHandler {
 		switch {
 		case was.Generation != now.Generation:
 		case hasNewVote(was, now):
-			p.urgent.addVote(r)
+			p.workers.urgent.addVote(r)
 		case was.Status.Writes != now.Status.Writes && maps.Equal(was.Annotations, now.Annotations):
 			p.add(ctx, q, r)
 			return

@@ -5,6 +5,7 @@ package controllers
 
 import (
 	"context"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -20,6 +21,16 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
+
+// start takes one worker for each namespace in a list.
+func (l *line) start(namespaces string) (running []reconcile.Request) {
+	for i, namespace := range strings.Fields(namespaces) {
+		l.join(namespace + strconv.Itoa(i))
+		r, _ := l.Get()
+		running = append(running, r)
+	}
+	return running
+}
 
 // Only progress waits, and only while the operator is busy.
 func TestPace(t *testing.T) {
@@ -59,33 +70,22 @@ func TestPace(t *testing.T) {
 		"a vote":     {running: "a a a", voted: true, change: func(rel *v1alpha1.Release) { written(rel); annotated(v1alpha1.ReceiptPrefix + "bob")(rel) }},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			l := newLine(1)
+			l := newLine(16)
 			defer l.ShutDown()
 			was := &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "shop"}, Status: v1alpha1.ReleaseStatus{Writes: 1}}
 			if tc.state != nil {
 				tc.state(was)
 			}
-			p := &pace{urgent: &l.urgent, cache: interceptor.NewClient(nil, interceptor.Funcs{
+			p := &pace{workers: l.workers, cache: interceptor.NewClient(nil, interceptor.Funcs{
 				Get: func(_ context.Context, _ client.WithWatch, _ client.ObjectKey, o client.Object, _ ...client.GetOption) error {
 					was.DeepCopyInto(o.(*v1alpha1.Release))
 					return nil
 				},
 			})}
-			slow := p.count(reconcile.Func(func(ctx context.Context, _ reconcile.Request) (reconcile.Result, error) {
-				<-ctx.Done()
-				return reconcile.Result{}, nil
-			}))
-			over, end := context.WithCancel(t.Context())
-			end()
-			for namespace := range strings.FieldsSeq("a a a x y z") { // those that have ended do not count
-				_, _ = slow.Reconcile(over, reconcile.Request{NamespacedName: types.NamespacedName{Namespace: namespace}})
+			for _, r := range l.start("a a a x y z") { // those that have ended do not count
+				l.Done(r)
 			}
-			for namespace := range strings.FieldsSeq(tc.running) {
-				go func() {
-					_, _ = slow.Reconcile(t.Context(), reconcile.Request{NamespacedName: types.NamespacedName{Namespace: namespace}})
-				}()
-			}
-			synctest.Wait()
+			l.start(tc.running)
 			if tc.urgent {
 				l.addFirst(shop)
 			}

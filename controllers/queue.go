@@ -23,19 +23,6 @@ type turns struct {
 
 var _ workqueue.Queue[reconcile.Request] = &turns{}
 
-// newQueue returns the standard queue of a controller, but namespaces take turns and share the
-// workers.
-func newQueue(workers int, first *urgent) func(string, workqueue.TypedRateLimiter[reconcile.Request]) requestQueue {
-	return func(name string, limiter workqueue.TypedRateLimiter[reconcile.Request]) requestQueue {
-		ordered := workqueue.NewTypedWithConfig(workqueue.TypedQueueConfig[reconcile.Request]{
-			Name: name, Queue: &turns{urgent: first, waiting: map[string][]reconcile.Request{}},
-		})
-		shared := &shares{TypedInterface: ordered, urgent: first, free: workers, busy: map[string]int{}, deferred: map[string][]reconcile.Request{}}
-		delaying := workqueue.NewTypedDelayingQueueWithConfig(workqueue.TypedDelayingQueueConfig[reconcile.Request]{Name: name, Queue: shared})
-		return workqueue.NewTypedRateLimitingQueueWithConfig(limiter, workqueue.TypedRateLimitingQueueConfig[reconcile.Request]{Name: name, DelayingQueue: delaying})
-	}
-}
-
 // shares limits the workers of each namespace: it can use as many workers as it leaves free. The
 // first busy namespace gets half of them, the next one a quarter, and so on. So slow writes to
 // the Releases of one tenant never block all workers.
@@ -47,6 +34,34 @@ type shares struct {
 	free     int
 	busy     map[string]int                 // running reconciles by namespace
 	deferred map[string][]reconcile.Request // taken from the queue, but without a worker yet
+}
+
+func newShares(workers int, first *urgent) *shares {
+	return &shares{urgent: first, free: workers, busy: map[string]int{}, deferred: map[string][]reconcile.Request{}}
+}
+
+// newQueue returns the standard queue of a controller, but namespaces take turns and share the
+// workers. The controller calls it once.
+func (s *shares) newQueue(name string, limiter workqueue.TypedRateLimiter[reconcile.Request]) requestQueue {
+	s.TypedInterface = workqueue.NewTypedWithConfig(workqueue.TypedQueueConfig[reconcile.Request]{
+		Name: name, Queue: &turns{urgent: s.urgent, waiting: map[string][]reconcile.Request{}},
+	})
+	delaying := workqueue.NewTypedDelayingQueueWithConfig(workqueue.TypedDelayingQueueConfig[reconcile.Request]{Name: name, Queue: s})
+	return workqueue.NewTypedRateLimitingQueueWithConfig(limiter, workqueue.TypedRateLimitingQueueConfig[reconcile.Request]{Name: name, DelayingQueue: delaying})
+}
+
+// calmWorkers is how many reconciles can run at once before the operator counts as busy. Most of them take a
+// millisecond, so more only overlap while they wait for the API server.
+const calmWorkers = 2
+
+// isBusy reports whether many reconciles run in a namespace, or in many namespaces. So one busy namespace does not slow
+// down the others.
+//
+//guard:i18
+func (s *shares) isBusy(namespace string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.busy[namespace] > calmWorkers || len(s.busy) > calmWorkers
 }
 
 // Add implements workqueue.TypedInterface.

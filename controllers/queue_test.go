@@ -16,7 +16,7 @@ import (
 
 // Namespaces take turns. Within a namespace, the oldest request comes first.
 func TestQueue(t *testing.T) {
-	q := newQueue(1, &urgent{})("", workqueue.DefaultTypedControllerRateLimiter[reconcile.Request]())
+	q := newShares(1, &urgent{}).newQueue("", workqueue.DefaultTypedControllerRateLimiter[reconcile.Request]())
 	defer q.ShutDown()
 	add := func(namespace string, n int) {
 		for i := range n {
@@ -53,7 +53,7 @@ func TestQueue(t *testing.T) {
 // Releases of one namespace leave workers for other namespaces, and all of them get their turn.
 func TestShares(t *testing.T) {
 	t.Run("sec/120", func(t *testing.T) {
-		q := newQueue(4, &urgent{})("", workqueue.DefaultTypedControllerRateLimiter[reconcile.Request]())
+		q := newShares(4, &urgent{}).newQueue("", workqueue.DefaultTypedControllerRateLimiter[reconcile.Request]())
 		defer q.ShutDown()
 		request := func(namespace, name string) reconcile.Request {
 			return reconcile.Request{NamespacedName: types.NamespacedName{Namespace: namespace, Name: name}}

@@ -143,7 +143,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		}
 	}
 	actor := &act.Actor{Client: r.Client, Live: r.Live, Hasher: r.Hasher, Now: r.Now}
-	var stop error
+	var stop error // why the actions did not start, or did not finish
 	switch {
 	case decision.Promotes():
 		stop, err = r.commitPromotion(ctx, rel, world, decision, actor, beside)
@@ -152,15 +152,18 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	default:
 		err = r.commit(ctx, rel, decision)
 	}
+	if err == nil {
+		if r.Checks.Sync(req.NamespacedName, decision.Checks); stop == nil {
+			stop = actor.Do(ctx, rel, decision.Actions)
+		}
+	}
+	if decision.Promotes() && !apierrors.IsConflict(err) { // after another error, the commit may have been applied
+		r.refusals.promoted(rel, decision.Status.Switch, actor.Shifted(), stop)
+	}
 	if err != nil {
 		return r.retryAfter(err)
 	}
-	r.Checks.Sync(req.NamespacedName, decision.Checks)
-	if stop != nil {
-		r.refusals.stop(rel, stop)
-		return r.finish(ctx, rel, before, decision, stop)
-	}
-	return r.finish(ctx, rel, before, decision, actor.Do(ctx, rel, decision.Actions))
+	return r.finish(ctx, rel, before, decision, stop)
 }
 
 // finish reports a committed decision, and schedules the next one. err is the error of its actions.

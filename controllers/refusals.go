@@ -26,9 +26,15 @@ type stop struct {
 	rollout.Stopped
 }
 
-// stop remembers that the operator changed no Service for the promotion that it has just recorded.
-func (r *refusals) stop(rel *v1alpha1.Release, why error) {
-	r.stops.Store(client.ObjectKeyFromObject(rel), stop{rel.UID, rollout.Stopped{Epoch: rel.Status.Epoch, Why: why.Error()}})
+// promoted remembers a promotion if an error stopped it before the operator tried to move traffic.
+//
+//guard:i1
+func (r *refusals) promoted(rel *v1alpha1.Release, sw *v1alpha1.SwitchStatus, shifted bool, err error) {
+	if shifted || err == nil {
+		r.stops.Delete(client.ObjectKeyFromObject(rel))
+		return
+	}
+	r.stops.Store(client.ObjectKeyFromObject(rel), stop{rel.UID, rollout.Stopped{Epoch: sw.Epoch, Start: sw.StartTime.Time, Why: err.Error()}})
 }
 
 //guard:i1

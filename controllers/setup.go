@@ -111,8 +111,9 @@ func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	// The status of a PodDisruptionBudget changes with each Pod, so the operator ignores it.
 	specOrLabels := builder.WithPredicates(predicate.Or[client.Object](predicate.GenerationChangedPredicate{}, predicate.LabelChangedPredicate{}))
 	first := &urgent{}
-	signs, paced := first.signs(runner), &pace{urgent: first, cache: mgr.GetCache()}
-	r.Busy = paced.busy
+	workers := newShares(max(1, o.Workers), first)
+	signs, paced := first.signs(runner), &pace{workers: workers, cache: mgr.GetCache()}
+	r.Busy = workers.isBusy
 	b := ctrl.NewControllerManagedBy(mgr).
 		Named("release").
 		Watches(&v1alpha1.Release{}, paced.releases(), builder.WithPredicates(signs)).
@@ -132,14 +133,14 @@ func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		WatchesRawSource(source.Channel(changed, &handler.EnqueueRequestForObject{}, source.WithPredicates[client.Object, reconcile.Request](signs))).
 		WithOptions(controller.Options{
 			EnableWarmup:            new(true), // a new leader does not have to list all objects before a rollback
-			MaxConcurrentReconciles: o.Workers, NewQueue: newQueue(max(1, o.Workers), first),
+			MaxConcurrentReconciles: o.Workers, NewQueue: workers.newQueue,
 			RateLimiter: workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](5*time.Millisecond, maxBackoff),
 		}).
 		WithLogConstructor(releaseLogger(mgr.GetLogger()))
 	if o.ReconcileAll != nil {
 		b.WatchesRawSource(source.Channel(o.ReconcileAll, handler.EnqueueRequestsFromMapFunc(r.all)))
 	}
-	return b.Complete(paced.count(r))
+	return b.Complete(r)
 }
 
 // releaseLogger returns the logger of a reconcile. It uses the same keys as telemetry.LogValues.

@@ -102,7 +102,7 @@ func (u *urgent) signs(runner checks.Runner) predicate.Predicate {
 	request := func(o client.Object) string { return o.GetAnnotations()[v1alpha1.RollbackAnnotation] }
 	unchecked := func(o client.Object) bool {
 		rel, isRelease := o.(*v1alpha1.Release)
-		return isRelease && rel.Status.Switch.InFlight() && rel.Status.Switch.PatchTime == nil && len(rel.Status.Switch.To.AfterSwitch) > 0
+		return isRelease && rel.Status.Switch.Moving() && len(rel.Status.Switch.To.AfterSwitch) > 0
 	}
 	failed := func(r checks.Result) bool { return r.State == v1alpha1.CheckFailed }
 	return predicate.Funcs{

@@ -23,11 +23,13 @@ import (
 type line struct {
 	requestQueue
 	urgent
+	workers *shares
 }
 
 func newLine(workers int) *line {
 	l := &line{}
-	l.requestQueue = newQueue(workers, &l.urgent)("", workqueue.DefaultTypedControllerRateLimiter[reconcile.Request]())
+	l.workers = newShares(workers, &l.urgent)
+	l.requestQueue = l.workers.newQueue("", workqueue.DefaultTypedControllerRateLimiter[reconcile.Request]())
 	return l
 }
 

@@ -53,7 +53,11 @@ type Actor struct {
 	Now    func() time.Time
 
 	verified time.Time // when the last successful Verify began
+	shifted  bool
 }
+
+// Shifted reports whether Do has sent a request that moves traffic. The request may have failed.
+func (a *Actor) Shifted() bool { return a.shifted }
 
 // Do carries out the actions in order, and stops at the first error. rel must have the
 // committed status.

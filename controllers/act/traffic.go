@@ -171,6 +171,7 @@ func (a *Actor) shiftTraffic(ctx context.Context, rel *v1alpha1.Release, s rollo
 			return ErrTooLate
 		}
 	}
+	a.shifted = true
 	var failed []error
 	for _, svc := range s.Services {
 		to := marks(rel.Name, s.Epoch)

@@ -142,7 +142,7 @@ func (o *Observer) preview(ctx context.Context, s *rollout.World, pv *rollout.Pr
 func (o *Observer) activeService(ctx context.Context, rel *v1alpha1.Release, name string) (*corev1.Service, error) {
 	svc, err := get(ctx, o.Client, rel.Namespace, name)
 	sw := rel.Status.Switch
-	if sw.InFlight() && sw.PatchTime == nil && sw.Reason.Promotes() && (svc == nil || epochOf(svc, sw.Epoch) != sw.Epoch) {
+	if sw.Moving() && sw.Reason.Promotes() && (svc == nil || epochOf(svc, sw.Epoch) != sw.Epoch) {
 		return get(ctx, o.Live, rel.Namespace, name)
 	}
 	return svc, err

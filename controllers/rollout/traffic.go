@@ -82,8 +82,8 @@ func (t *traffic) inFlight() *v1alpha1.SwitchStatus {
 // moving is a switch that has not changed all Services yet, or nil. Candidates do not wait for
 // the endpoints afterwards: without a ready Pod there are none, and the wait would never end.
 func (t *traffic) moving() *v1alpha1.SwitchStatus {
-	if sw := t.inFlight(); sw != nil && sw.PatchTime == nil {
-		return sw
+	if t.current.Moving() {
+		return t.current
 	}
 	return nil
 }
@@ -121,7 +121,7 @@ func (t *traffic) journal() {
 			return
 		}
 		t.settle(sw)
-	case sw.Epoch == t.Stopped.Epoch: // if a Service has moved, another user moved it
+	case t.Stopped.is(sw): // if a Service has moved, another user moved it
 		t.cancel(sw)
 	case sw.Reason == v1alpha1.SwitchRepair && t.missesService():
 		t.endRepair(sw, all)
@@ -272,7 +272,7 @@ func (t *traffic) progress(sw *v1alpha1.SwitchStatus) (all, some bool) {
 func (t *traffic) cancel(sw *v1alpha1.SwitchStatus) {
 	sw.CancelTime = t.microNow()
 	sw.Message = "The switch was interrupted before any traffic moved. The operator checks everything again"
-	if sw.Epoch == t.Stopped.Epoch {
+	if t.Stopped.is(sw) {
 		sw.Message = clip("The operator moved no traffic: "+t.Stopped.Why, 1024)
 	} else if t.Refused != "" {
 		sw.Message = clip("No traffic moved. The API server last refused this write: "+t.Refused, 1024)

@@ -68,8 +68,15 @@ type World struct {
 
 // Stopped is a promotion for which the operator changed no Service. The zero value means none.
 type Stopped struct {
+	// Epoch and Start identify the switch. If its commit failed, another switch gets the same epoch.
 	Epoch int64
+	Start time.Time
 	Why   string
+}
+
+//guard:i1
+func (s Stopped) is(sw *v1alpha1.SwitchStatus) bool {
+	return sw.Reason.Promotes() && sw.Epoch == s.Epoch && sw.StartTime.Time.Equal(s.Start)
 }
 
 // Gate is the result of the self-test of the approval gate.
