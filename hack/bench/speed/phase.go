@@ -48,7 +48,7 @@ func (s step) limit() time.Duration {
 }
 
 func (s step) run(ctx context.Context, b *board, progress io.Writer) (phase, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.limit())
+	ctx, cancel := context.WithTimeoutCause(ctx, s.limit(), fmt.Errorf("not finished within %s", s.limit()))
 	defer cancel()
 	b.expect(s.event, s.apps)
 	began := time.Now()
@@ -67,7 +67,7 @@ func (s step) run(ctx context.Context, b *board, progress io.Writer) (phase, err
 	})
 	seen, err := s.await(waiting, b, progress)
 	asking.Wait()
-	if err := errors.Join(errs...); err != nil {
+	if err := errors.Join(errs...); err != nil && ctx.Err() == nil {
 		return phase{}, fmt.Errorf("%s: %w", s.name, err)
 	}
 	if err != nil {
@@ -96,7 +96,7 @@ func (s step) await(ctx context.Context, b *board, progress io.Writer) (map[app]
 		case <-tick.C:
 			fmt.Fprintf(progress, "  %s: %d of %d\n", s.name, len(s.apps)-left, len(s.apps))
 		case <-ctx.Done():
-			return nil, fmt.Errorf("%s: %d of %d after %s", s.name, len(s.apps)-left, len(s.apps), s.limit())
+			return nil, fmt.Errorf("%s: %d of %d: %w", s.name, len(s.apps)-left, len(s.apps), context.Cause(ctx))
 		}
 	}
 }
