@@ -231,6 +231,7 @@ func TestStoppedPromotionStaysStopped(t *testing.T) {
 	}{
 		"sec/237":                          {broken, func(*rig) error { return nil }, "GateBroken"},
 		"the answer to the commit is lost": {broken, func(*rig) error { return io.EOF }, "GateBroken"},
+		"only that answer is lost":         {nil, func(*rig) error { return io.EOF }, "EOF"},
 		"the approval expires meanwhile":   {nil, func(r *rig) error { r.now = r.now.Add(time.Hour); return nil }, "an approval expired"},
 		"a change freeze begins meanwhile": {nil, func(r *rig) error {
 			policy := &v1alpha1.ApprovalPolicy{}

@@ -4,6 +4,7 @@
 package controllers
 
 import (
+	"slices"
 	"sync"
 
 	"k8s.io/client-go/util/workqueue"
@@ -30,14 +31,18 @@ type shares struct {
 	workqueue.TypedInterface[reconcile.Request]
 	urgent *urgent
 
-	mu       sync.Mutex
-	free     int
-	busy     map[string]int                 // running reconciles by namespace
-	deferred map[string][]reconcile.Request // taken from the queue, but without a worker yet
+	mu   sync.Mutex
+	free int
+	busy map[string]int // running reconciles by namespace
+	// lines has the requests that had no room when their turn came. Those that are not asleep are in the queue again.
+	lines  map[string][]reconcile.Request
+	asleep map[reconcile.Request]bool
 }
 
 func newShares(workers int, first *urgent) *shares {
-	return &shares{urgent: first, free: workers, busy: map[string]int{}, deferred: map[string][]reconcile.Request{}}
+	return &shares{
+		urgent: first, free: workers, busy: map[string]int{}, lines: map[string][]reconcile.Request{}, asleep: map[reconcile.Request]bool{},
+	}
 }
 
 // newQueue returns the standard queue of a controller, but namespaces take turns and share the
@@ -69,26 +74,44 @@ func (s *shares) Add(r reconcile.Request) {
 	s.TypedInterface.Add(r)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.urgent.advance(s.deferred[r.Namespace], r)
+	s.urgent.advance(s.lines[r.Namespace], r)
 }
 
 // Get implements workqueue.TypedInterface.
 func (s *shares) Get() (r reconcile.Request, shutdown bool) {
 	for {
-		if r, shutdown = s.TypedInterface.Get(); shutdown || s.take(r) {
-			return r, shutdown
+		if r, shutdown = s.TypedInterface.Get(); shutdown {
+			return r, true
+		}
+		taken := s.take(r)
+		if s.wake(); taken {
+			return r, false
 		}
 	}
 }
 
+// room is how many more reconciles can start in a namespace. Each one is a busy worker more, and a free worker less.
+func (s *shares) room(namespace string) int { return max(0, s.free-s.busy[namespace]+1) / 2 }
+
+// take starts a request if there is room for it and for all that are ahead of it. Otherwise it keeps its place in
+// the line. So a Release that changes all the time cannot keep its worker.
+//
 //guard:i18
 func (s *shares) take(r reconcile.Request) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.busy[r.Namespace] >= s.free {
-		s.deferred[r.Namespace] = append(s.deferred[r.Namespace], r)
-		s.urgent.advance(s.deferred[r.Namespace], r)
+	line := s.lines[r.Namespace]
+	if !slices.Contains(line, r) {
+		line = append(line, r)
+		s.urgent.advance(line, r)
+	}
+	place := slices.Index(line, r)
+	if place >= s.room(r.Namespace) {
+		s.lines[r.Namespace], s.asleep[r] = line, true
 		return false
+	}
+	if s.lines[r.Namespace] = slices.Delete(line, place, place+1); len(line) == 1 {
+		delete(s.lines, r.Namespace)
 	}
 	s.urgent.remove(r)
 	s.busy[r.Namespace]++
@@ -96,32 +119,31 @@ func (s *shares) take(r reconcile.Request) bool {
 	return true
 }
 
-// Done implements workqueue.TypedInterface. It also puts deferred Releases back into the queue
-// when there are workers for them.
+// Done implements workqueue.TypedInterface.
 func (s *shares) Done(r reconcile.Request) {
-	next := s.release(r.Namespace)
-	s.TypedInterface.Done(r)
-	for _, r := range next {
-		s.Add(r) // marks it as changed while a worker has it, so Done queues it again
-		s.TypedInterface.Done(r)
+	s.mu.Lock()
+	s.free++
+	if s.busy[r.Namespace]--; s.busy[r.Namespace] == 0 {
+		delete(s.busy, r.Namespace)
 	}
+	s.mu.Unlock()
+	s.TypedInterface.Done(r)
+	s.wake()
 }
 
-func (s *shares) release(namespace string) (next []reconcile.Request) {
+// wake puts the requests that have room now back into the queue.
+func (s *shares) wake() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.free++
-	if s.busy[namespace]--; s.busy[namespace] == 0 {
-		delete(s.busy, namespace)
-	}
-	for namespace, deferred := range s.deferred {
-		n := min(len(deferred), max(0, s.free-s.busy[namespace]))
-		next = append(next, deferred[:n]...)
-		if s.deferred[namespace] = deferred[n:]; n == len(deferred) {
-			delete(s.deferred, namespace)
+	for namespace, line := range s.lines {
+		for _, r := range line[:min(len(line), s.room(namespace))] {
+			if s.asleep[r] {
+				delete(s.asleep, r)
+				s.TypedInterface.Add(r) // marks it as changed while a worker has it, so Done queues it again
+				s.TypedInterface.Done(r)
+			}
 		}
 	}
-	return next
 }
 
 // Touch implements workqueue.Queue.

@@ -4,6 +4,7 @@
 package controllers
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -158,7 +159,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		}
 	}
 	if decision.Promotes() && !apierrors.IsConflict(err) { // after another error, the commit may have been applied
-		r.refusals.promoted(rel, decision.Status.Switch, actor.Shifted(), stop)
+		r.refusals.promoted(rel, decision.Status.Switch, actor.Shifted(), cmp.Or(stop, err))
 	}
 	if err != nil {
 		return r.retryAfter(err)

@@ -27,11 +27,12 @@ type urgent struct {
 
 type mark struct {
 	first, voted bool
-	// passed is how often others have passed this Release.
-	passed int
+	// bySigns and byVotes count the Releases that have passed this one.
+	bySigns, byVotes int
 }
 
-// maxPassed is how often a waiting Release can be passed before votes stay behind it. So a flood of votes cannot stop it.
+// maxPassed is how often signs can pass a waiting Release, and how often votes can. So no flood can stop it, and
+// a flood of votes leaves the way open for a rollback.
 const maxPassed = 256
 
 func (u *urgent) addFirst(r reconcile.Request) { u.change(r, func(m *mark) { m.first = true }) }
@@ -72,10 +73,14 @@ func (u *urgent) advance(line []reconcile.Request, r reconcile.Request) {
 	}
 	for i := slices.Index(line, r); i > 0; i-- {
 		other := u.marks[line[i-1]]
-		if other.first || !m.first && (other.voted || other.passed >= maxPassed) {
+		passed := &other.byVotes
+		if m.first {
+			passed = &other.bySigns
+		}
+		if other.first || !m.first && other.voted || *passed >= maxPassed {
 			return
 		}
-		other.passed++
+		*passed++
 		u.marks[line[i-1]] = other
 		line[i-1], line[i] = r, line[i-1]
 	}

@@ -88,6 +88,55 @@ func TestVotesStopNobody(t *testing.T) {
 	l.expect(t, "a3 a1 a2")
 }
 
+// The same holds for signs, which an author can cause with Pods that fail again and again.
+func TestSignsStopNobody(t *testing.T) {
+	t.Run("sec/238", func(t *testing.T) {
+		l := newLine(1)
+		defer l.ShutDown()
+		l.join("a1")
+		for range maxPassed {
+			l.join("a2!")
+			l.expect(t, "a2")
+		}
+		l.join("a2!")
+		l.expect(t, "a1 a2")
+	})
+}
+
+// Releases that change during each reconcile take turns with the others of their namespace.
+func TestChangingReleasesKeepNoWorker(t *testing.T) {
+	t.Run("sec/238", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			l := newLine(4)
+			defer l.ShutDown()
+			started := make(chan reconcile.Request, 4)
+			for range 4 {
+				go func() {
+					for r, shutdown := l.Get(); !shutdown; r, shutdown = l.Get() {
+						started <- r
+					}
+				}()
+			}
+			for name := range strings.FieldsSeq("a1 a2 a3 a4 a5") {
+				l.join(name)
+				synctest.Wait()
+			}
+			running := []reconcile.Request{<-started, <-started}
+			var order []string
+			for range 9 {
+				l.Add(running[0])
+				l.Done(running[0])
+				synctest.Wait()
+				running = append(running[1:], <-started)
+				order = append(order, running[1].Name)
+			}
+			if got := strings.Join(order, " "); got != "3 4 5 1 2 3 4 5 1" || len(started) > 0 {
+				t.Errorf("the order is %s, and %d more have started", got, len(started))
+			}
+		})
+	})
+}
+
 func TestUrgentComesFirstWhileItsNamespaceIsBusy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLine(2)
