@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -320,6 +321,68 @@ func TestOnlyStoppedPromotionsAreCanceled(t *testing.T) {
 			t.Errorf("%s: the Service selects %s, %+v is active, and the switch is %+v", name, r.color(), st.Active, st.Switch)
 		}
 	}
+}
+
+// A promotion that the operator stopped says nothing about a later Release of the same name.
+func TestStopBelongsToOneRelease(t *testing.T) {
+	g := &gate{err: errors.New("a policy is missing")}
+	r := newApprovedRig(t, g)
+	_, err := r.reconcile()
+	r.must(err)
+	r.moveService()
+	restored := r.release()
+	r.annotate(func(rel *v1alpha1.Release) map[string]string { rel.Finalizers = nil; return nil })
+	r.must(r.Client.Delete(t.Context(), restored))
+	restored.UID, restored.ResourceVersion = "u2", ""
+	status := restored.Status
+	r.must(r.Client.Create(t.Context(), restored))
+	restored.Status = status
+	r.must(r.Client.Status().Update(t.Context(), restored))
+	r.now = r.now.Add(time.Second)
+	_, err = r.reconcile()
+	r.must(err)
+	if sw := r.release().Status.Switch; sw.CancelTime != nil {
+		t.Errorf("the switch is %+v", sw)
+	}
+}
+
+// If a read beside the commit fails, the operator does not repeat it, and moves no traffic.
+func TestFailedReadsStopAPromotion(t *testing.T) {
+	for _, list := range []client.ObjectList{&corev1.PodList{}, &v1alpha1.ApprovalPolicyList{}} {
+		r := newApprovedRig(t, &gate{})
+		var failed atomic.Bool
+		r.Live = interceptor.NewClient(r.Client.(client.WithWatch), interceptor.Funcs{
+			List: func(ctx context.Context, c client.WithWatch, l client.ObjectList, options ...client.ListOption) error {
+				if reflect.TypeOf(l) == reflect.TypeOf(list) && !failed.Swap(true) {
+					return io.EOF
+				}
+				return c.List(ctx, l, options...)
+			},
+		})
+		if _, err := r.reconcile(); !errors.Is(err, io.EOF) || r.color() != v1alpha1.ColorNone {
+			t.Errorf("%T: got %v, and the Service selects %s", list, err, r.color())
+		}
+	}
+}
+
+// The operator tests the gate once for each try of a promotion, and then waits for nothing but the endpoints.
+func TestRetryIsConfirmedOnce(t *testing.T) {
+	g := &gate{err: errors.New("a policy is missing")}
+	r := newApprovedRig(t, g)
+	for range 2 { // it records the promotion, and cancels it
+		_, err := r.reconcile()
+		r.must(err)
+	}
+	g.err, g.tried = nil, 0
+	result, err := r.reconcile()
+	if r.must(err); g.tried != 1 || r.color() != "blue" || result.RequeueAfter == 2*time.Second {
+		t.Errorf("it tests the gate %d times, the Service selects %s, and the result is %+v", g.tried, r.color(), result)
+	}
+	result, err = r.reconcile()
+	if r.must(err); result.RequeueAfter != 100*time.Millisecond {
+		t.Errorf("it waits for the endpoints for %s", result.RequeueAfter)
+	}
+	r.wants()
 }
 
 // meeting is a gate, and a place where requests wait until all of them have begun.

@@ -58,6 +58,7 @@ func TestPace(t *testing.T) {
 		"during a promotion":        {running: "a a a", state: switching(v1alpha1.SwitchPromote), waits: true},
 		"during a rollback":         {running: "a a a", state: switching(v1alpha1.SwitchRollback)},
 		"a rollback is requested":   {running: "a a a", state: annotated(v1alpha1.RollbackAnnotation)},
+		"a healthy active revision": {running: "a a a", state: func(rel *v1alpha1.Release) { rel.Status.Active = &v1alpha1.ActiveStatus{} }, waits: true},
 		"a large Release":           {running: "a a a", state: func(rel *v1alpha1.Release) { rel.Status.Writes = 0 }},
 		"a write of the status":     {running: "a a a", change: written, waits: true},
 		"another change":            {running: "a a a", change: func(*v1alpha1.Release) {}},

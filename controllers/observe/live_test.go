@@ -89,6 +89,11 @@ func TestServicesOfAPromotionAreReadLive(t *testing.T) {
 			}
 		})
 	}
+	rel := release()
+	rel.Status.Switch = &v1alpha1.SwitchStatus{Epoch: 2, Reason: v1alpha1.SwitchPromote}
+	if s, err := snapshot(t, rel, newReader(t), newReader(t, service("shop", nil))); err != nil || !s.Services[0].Exists {
+		t.Errorf("the cache has no Service: it sees %+v, %v", s.Services, err)
+	}
 }
 
 // paged is an API server that has more Pods than one answer can have.

@@ -52,7 +52,7 @@ func (p *plan) interim(d Decision) Interim {
 //
 //guard:i12
 func addsOnlyDigest(was, now v1alpha1.ReleaseStatus) bool {
-	if was.Candidate == nil || was.Candidate.Digest != "" || now.Candidate == nil || now.Candidate.Digest == "" {
+	if was.Candidate == nil || now.Candidate == nil || now.Candidate.Digest == "" {
 		return false
 	}
 	c := *now.Candidate

@@ -66,16 +66,17 @@ func TestInterimDigest(t *testing.T) {
 		given, change func(*plan)
 		want          string
 	}{
-		"only the digest": {noDigest, digest, "since 30s, 0s or 30s"},
-		"with a budget":   {noDigest, all(digest, func(p *plan) { p.upkeep.budgets = []v1alpha1.BudgetStatus{{Color: green}} }), "since 30s, 0s or 30s"},
-		"with an author":  {noDigest, all(digest, func(p *plan) { p.candidate.status.Authors = []string{"eve"} }), noEffect},
-		"with an action":  {noDigest, all(digest, func(p *plan) { p.candidate.do(AddFinalizer{}) }), noEffect},
-		"with an event":   {noDigest, all(digest, func(p *plan) { p.candidate.note(false, "Reason", "") }), noEffect},
-		"with a check":    {noDigest, all(digest, func(p *plan) { p.candidate.runs = []CheckRun{{}} }), noEffect},
-		"no digest yet":   {noDigest, asIs, noEffect},
-		"another digest":  {func(p *plan) { p.candidate.status.Digest = "d1" }, digest, noEffect},
-		"a new candidate": {noCandidate, func(p *plan) { p.candidate.status = &v1alpha1.CandidateStatus{Digest: "d2"} }, noEffect},
-		"no candidate":    {noDigest, noCandidate, noEffect},
+		"only the digest":  {noDigest, digest, "since 30s, 0s or 30s"},
+		"with a budget":    {noDigest, all(digest, func(p *plan) { p.upkeep.budgets = []v1alpha1.BudgetStatus{{Color: green}} }), "since 30s, 0s or 30s"},
+		"with an author":   {noDigest, all(digest, func(p *plan) { p.candidate.status.Authors = []string{"eve"} }), noEffect},
+		"with an action":   {noDigest, all(digest, func(p *plan) { p.candidate.do(AddFinalizer{}) }), noEffect},
+		"with an event":    {noDigest, all(digest, func(p *plan) { p.candidate.note(false, "Reason", "") }), noEffect},
+		"with a check":     {noDigest, all(digest, func(p *plan) { p.candidate.runs = []CheckRun{{}} }), noEffect},
+		"with a condition": {noDigest, all(digest, func(p *plan) { p.Release.Status.WaitingFor = "the digest" }), "since 30s, 0s or 30s, -waitingFor"},
+		"no digest yet":    {noDigest, asIs, noEffect},
+		"another digest":   {func(p *plan) { p.candidate.status.Digest = "d1" }, digest, noEffect},
+		"a new candidate":  {noCandidate, func(p *plan) { p.candidate.status = &v1alpha1.CandidateStatus{Digest: "d2"} }, noEffect},
+		"no candidate":     {noDigest, noCandidate, noEffect},
 	} {
 		testAnswer(t, withCandidate, interimAfter(tc.change), []row{{name, tc.given, tc.want}})
 	}

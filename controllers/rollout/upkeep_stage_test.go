@@ -59,6 +59,13 @@ func otherBudgetRecorded(p *plan) {
 
 func budgetChanged(p *plan) { p.Blue.Budget.Intact = false }
 
+func TestColorWithPods(t *testing.T) {
+	testAnswer(t, asIs, func(p *plan) any { return p.upkeep.hasPods(green) }, []row{
+		{"it has no Deployment", asIs, "false"},
+		{"this decision creates its Deployment", func(p *plan) { p.candidate.deploys = green }, "true"},
+	})
+}
+
 func TestKeepingABudget(t *testing.T) {
 	step := func(p *plan) { p.upkeep.applyBudget(blue) }
 	testStep(t, withBudget, step, []row{

@@ -208,6 +208,10 @@ func (s *sim) approveAll() {
 	if rel == nil || onOffer(rel) == "" || rel.Status.Candidate.Halted != nil || rel.Status.Candidate.ObservedGeneration != rel.Generation {
 		return
 	}
+	if forged := v1alpha1.ReviewPrefix + "forged"; len(rel.Status.Reviews) > 0 && rel.Annotations[forged] != "" {
+		// It has the name of alice, so the webhook refuses another review by her and names this one.
+		_ = s.edit(alice, func(r *v1alpha1.Release) { delete(r.Annotations, forged) })
+	}
 	s.review(alice)
 	for _, u := range []user{alice, bob, carol, erin} {
 		slot, _ := s.slotOf(rel, u)

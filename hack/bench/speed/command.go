@@ -12,6 +12,7 @@ import (
 	"os"
 	"runtime"
 
+	"github.com/countersign/countersign/controllers/admission"
 	"github.com/countersign/countersign/hack/bench/stand"
 	"github.com/countersign/countersign/hack/cluster/build"
 	"github.com/spf13/cobra"
@@ -42,9 +43,13 @@ func Command() *cobra.Command {
 			if o.n < 1 || o.n > 10000 || o.namespaces < 0 || o.namespaces > o.n || o.runs < 1 {
 				return errors.New("use 1 to 10000 applications, no more namespaces than applications, and at least one run")
 			}
-			if o.state != "" && (!o.alone || o.runs > 1 || o.namespaces == 0) {
-				return errors.New("--state holds one run; add --alone and --namespaces, and remove --runs")
+			if o.n > max(1, o.namespaces)*admission.MaxReleases {
+				return fmt.Errorf("a namespace can have %d Releases; use more --namespaces", admission.MaxReleases)
 			}
+			if o.state != "" && (!o.alone || o.runs > 1 || o.namespaces == 0) {
+				return errors.New("--state holds one run, so it needs --alone, --namespaces and --runs=1")
+			}
+			o.settings = fmt.Sprintf("--n=%d --namespaces=%d --tags=%t --memory=%d --program=%s", o.n, o.namespaces, o.tags, memory, o.stand.Program)
 			o.stand.Progress, o.stand.Memory = os.Stderr, memory<<20
 			return o.run(cmd.Context(), os.Stdout)
 		},

@@ -43,6 +43,8 @@ type trial struct {
 	idle time.Duration
 	// state is a directory that gets the cluster and the figures after each phase. Optional.
 	state string
+	// settings are the options that must stay the same when a run resumes.
+	settings string
 }
 
 // meter measures one run.

@@ -46,9 +46,9 @@ func TestMeasure(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	second.n = 4
+	second.settings = "--n=4"
 	if _, err := second.resume(); err == nil {
-		t.Error("a run of another size resumes")
+		t.Error("a run with other options resumes")
 	}
 	results{ours: {run}}.print(t.Output())
 	if run[row{whole, ownCPU}] == 0 || run[row{whole, serverMemory}] == 0 || run[row{whole, ofKind + "patch services"}] < 2 {

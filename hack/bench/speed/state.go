@@ -15,8 +15,8 @@ import (
 
 // checkpoint is the state of a run after a phase.
 type checkpoint struct {
-	N, Namespaces int
-	Figures       figures
+	Settings string
+	Figures  figures
 	// Data is the name of the directory with the objects of the cluster.
 	Data string
 }
@@ -25,18 +25,21 @@ func (t *trial) checkpointFile() string { return filepath.Join(t.state, "checkpo
 
 // resume returns the figures of the phases that an earlier run has finished, and makes the stand start with its objects.
 func (t *trial) resume() (figures, error) {
-	raw, err := os.ReadFile(t.checkpointFile())
-	if t.state == "" || errors.Is(err, fs.ErrNotExist) {
+	if t.state == "" {
 		return figures{}, nil
+	}
+	raw, err := os.ReadFile(t.checkpointFile())
+	if errors.Is(err, fs.ErrNotExist) {
+		return figures{}, os.MkdirAll(t.state, 0o700)
 	}
 	var saved checkpoint
 	if err := errors.Join(err, gob.NewDecoder(bytes.NewReader(raw)).Decode(&saved)); err != nil {
 		return nil, fmt.Errorf("read %s: %w", t.checkpointFile(), err)
 	}
-	if saved.N != t.n || saved.Namespaces != t.namespaces {
-		return nil, fmt.Errorf("%s has a run of %d applications in %d namespaces; use another directory", t.state, saved.N, saved.Namespaces)
+	if saved.Settings != t.settings {
+		return nil, fmt.Errorf("%s has a run with %s; use these options or another directory", t.state, saved.Settings)
 	}
-	fmt.Fprintf(t.stand.Progress, "resuming from %s\n", t.state)
+	fmt.Fprintf(t.stand.Progress, "resuming from %s, which has the figures of all finished phases\n", t.state)
 	t.stand.Data = filepath.Join(t.state, saved.Data)
 	return saved.Figures, nil
 }
@@ -46,9 +49,6 @@ func (m *meter) save() error {
 	if m.state == "" {
 		return nil
 	}
-	if err := os.MkdirAll(m.state, 0o700); err != nil {
-		return err
-	}
 	data, err := os.MkdirTemp(m.state, "etcd-")
 	if err != nil {
 		return err
@@ -57,7 +57,7 @@ func (m *meter) save() error {
 	next := m.checkpointFile() + ".next"
 	err = errors.Join(
 		m.s.Plane.SaveData(data),
-		gob.NewEncoder(&raw).Encode(checkpoint{N: m.n, Namespaces: m.namespaces, Figures: m.figures, Data: filepath.Base(data)}),
+		gob.NewEncoder(&raw).Encode(checkpoint{Settings: m.settings, Figures: m.figures, Data: filepath.Base(data)}),
 		os.WriteFile(next, raw.Bytes(), 0o600),
 	)
 	if err != nil {

@@ -64,7 +64,7 @@ func (s *Stand) startParts(ctx context.Context) error {
 	for _, p := range []*Part{s.Operator, s.Webhook} {
 		err := Until(ctx, patience, func(ctx context.Context) error { return p.ask(ctx, "/readyz") })
 		if err != nil {
-			return fmt.Errorf("wait for the %s: %w\n%s", p.spec.Name, err, p.tail())
+			return fmt.Errorf("wait for the %s (restarts, for example for lack of memory: %d): %w\n%s", p.spec.Name, p.Restarts(), err, p.tail())
 		}
 	}
 	return nil

@@ -144,7 +144,7 @@ func (s *Stand) Kubectl(ctx context.Context, args ...string) error {
 
 // Until repeats what until it succeeds. After the time limit, it returns the last error.
 func Until(ctx context.Context, limit time.Duration, what func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("timed out after %s", limit))
 	defer cancel()
 	for {
 		last := what(ctx)
@@ -153,7 +153,7 @@ func Until(ctx context.Context, limit time.Duration, what func(context.Context) 
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("timed out after %s: %w", limit, last)
+			return fmt.Errorf("%w: %w", context.Cause(ctx), last)
 		case <-time.After(50 * time.Millisecond):
 		}
 	}
