@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/approval"
 	"github.com/countersign/countersign/controllers/rollout"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 )
 
@@ -31,5 +33,24 @@ func TestRollbackDoesNotTestTheGate(t *testing.T) {
 	rollback := rollout.Decision{Enters: v1alpha1.Blue, Actions: []rollout.Action{rollout.ShiftTraffic{To: v1alpha1.Blue}}}
 	if _, err := r.confirm(t.Context(), rollout.World{}, rollback); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestWhatIsConfirmedBesideTheCommit(t *testing.T) {
+	for name, tc := range map[string]struct {
+		before *v1alpha1.SwitchStatus
+		reason v1alpha1.SwitchReason
+		beside bool
+	}{
+		"the first promotion": {nil, v1alpha1.SwitchPromote, true},
+		"a later promotion":   {&v1alpha1.SwitchStatus{SettleTime: &metav1.MicroTime{}}, v1alpha1.SwitchPromote, true},
+		"a second try":        {&v1alpha1.SwitchStatus{CancelTime: &metav1.MicroTime{}}, v1alpha1.SwitchPromote, false},
+		"a break-glass":       {nil, v1alpha1.SwitchBreakGlass, false},
+	} {
+		d := rollout.Decision{Actions: []rollout.Action{rollout.ShiftTraffic{Policies: []approval.Policy{}}}}
+		d.Status.Switch = &v1alpha1.SwitchStatus{Reason: tc.reason}
+		if got := confirmsBesideCommit(v1alpha1.ReleaseStatus{Switch: tc.before}, d); got != tc.beside {
+			t.Errorf("%s: got %t", name, got)
+		}
 	}
 }

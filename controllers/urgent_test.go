@@ -151,6 +151,9 @@ func TestUrgentComesFirstWhileItsNamespaceIsBusy(t *testing.T) {
 		l.expect(t, "b3")
 		l.Done(slow)
 		l.expect(t, "a5 a6 a2 a3 a4")
+		if len(l.workers.lines)+len(l.workers.asleep) > 0 {
+			t.Errorf("it still remembers %v and %v", l.workers.lines, l.workers.asleep)
+		}
 	})
 }
 
