@@ -199,9 +199,8 @@ func TestPromotionsAreConfirmed(t *testing.T) {
 				var err error
 				result, err = r.reconcile()
 				r.must(err)
-				svc := &corev1.Service{}
-				if r.must(r.Client.Get(t.Context(), shop, svc)); svc.Spec.Selector[v1alpha1.ColorLabel] != v1alpha1.ColorNone {
-					t.Fatalf("the Service selects %v", svc.Spec.Selector)
+				if color := r.color(); color != v1alpha1.ColorNone {
+					t.Fatalf("the Service selects %s", color)
 				}
 			}
 			st := r.release().Status

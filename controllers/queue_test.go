@@ -10,13 +10,12 @@ import (
 	"testing"
 
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
 // Namespaces take turns. Within a namespace, the oldest request comes first.
 func TestQueue(t *testing.T) {
-	q := newShares(1, &urgent{}).newQueue("", workqueue.DefaultTypedControllerRateLimiter[reconcile.Request]())
+	q := newLine(1)
 	defer q.ShutDown()
 	add := func(namespace string, n int) {
 		for i := range n {
@@ -53,7 +52,7 @@ func TestQueue(t *testing.T) {
 // Releases of one namespace leave workers for other namespaces, and all of them get their turn.
 func TestShares(t *testing.T) {
 	t.Run("sec/120", func(t *testing.T) {
-		q := newShares(4, &urgent{}).newQueue("", workqueue.DefaultTypedControllerRateLimiter[reconcile.Request]())
+		q := newLine(4)
 		defer q.ShutDown()
 		request := func(namespace, name string) reconcile.Request {
 			return reconcile.Request{NamespacedName: types.NamespacedName{Namespace: namespace, Name: name}}
