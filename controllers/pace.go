@@ -32,10 +32,8 @@ type pace struct {
 //guard:i14
 func (p *pace) add(ctx context.Context, queue requestQueue, r reconcile.Request) {
 	var rel v1alpha1.Release
-	if p.workers.isBusy(r.Namespace) && !p.workers.urgent.isFirst(r) {
-		_ = p.cache.Get(ctx, r.NamespacedName, &rel, client.UnsafeDisableDeepCopy) // an empty Release does not wait
-	}
-	if canWait(&rel) {
+	if p.workers.isBusy(r.Namespace) && !p.workers.urgent.isFirst(r) &&
+		p.cache.Get(ctx, r.NamespacedName, &rel, client.UnsafeDisableDeepCopy) == nil && canWait(&rel) {
 		queue.AddAfter(r, collectEvents)
 		return
 	}

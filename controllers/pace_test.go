@@ -46,6 +46,7 @@ func TestPace(t *testing.T) {
 	for name, tc := range map[string]struct {
 		running      string // the namespace of each reconcile. The Release is in a
 		urgent       bool
+		unreadable   error
 		state        func(*v1alpha1.Release)
 		change       func(*v1alpha1.Release) // nil changes the Pod
 		waits, voted bool
@@ -59,6 +60,7 @@ func TestPace(t *testing.T) {
 		"during a rollback":         {running: "a a a", state: switching(v1alpha1.SwitchRollback)},
 		"a rollback is requested":   {running: "a a a", state: annotated(v1alpha1.RollbackAnnotation)},
 		"a healthy active revision": {running: "a a a", state: func(rel *v1alpha1.Release) { rel.Status.Active = &v1alpha1.ActiveStatus{} }, waits: true},
+		"the cache fails":           {running: "a a a", unreadable: context.Canceled},
 		"a large Release":           {running: "a a a", state: func(rel *v1alpha1.Release) { rel.Status.Writes = 0 }},
 		"a write of the status":     {running: "a a a", change: written, waits: true},
 		"another change":            {running: "a a a", change: func(*v1alpha1.Release) {}},
@@ -80,7 +82,7 @@ func TestPace(t *testing.T) {
 			p := &pace{workers: l.workers, cache: interceptor.NewClient(nil, interceptor.Funcs{
 				Get: func(_ context.Context, _ client.WithWatch, _ client.ObjectKey, o client.Object, _ ...client.GetOption) error {
 					was.DeepCopyInto(o.(*v1alpha1.Release))
-					return nil
+					return tc.unreadable
 				},
 			})}
 			for _, r := range l.start("a a a x y z") { // those that have ended do not count
@@ -97,7 +99,7 @@ func TestPace(t *testing.T) {
 				tc.change(now)
 				p.releases().Update(t.Context(), event.UpdateEvent{ObjectOld: was, ObjectNew: now}, l)
 			}
-			began, voted := time.Now(), l.marks[shop].voted
+			began, voted := time.Now(), l.marks[shop].rank == withVote
 			if r, _ := l.Get(); r != shop || (time.Since(began) == collectEvents) != tc.waits || voted != tc.voted {
 				t.Errorf("%s: it gets %s after %s, voted=%t", name, r, time.Since(began), voted)
 			}

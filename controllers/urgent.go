@@ -25,27 +25,35 @@ type urgent struct {
 	marks map[reconcile.Request]mark
 }
 
+type rank int
+
+const (
+	ordinary rank = iota
+	withVote
+	withSign
+)
+
 type mark struct {
-	first, voted bool
-	// bySigns and byVotes count the Releases that have passed this one.
-	bySigns, byVotes int
+	rank rank
+	// passedBy counts the Releases of each rank that have passed this one.
+	passedBy [withSign + 1]int
 }
 
-// maxPassed is how often signs can pass a waiting Release, and how often votes can. So no flood can stop it, and
-// a flood of votes leaves the way open for a rollback.
+// maxPassed is how often one rank can pass a waiting Release. After that, the Release is overdue, and takes turns with
+// that rank. So no flood can stop it, and a rollback never waits for all overdue Releases.
 const maxPassed = 256
 
-func (u *urgent) addFirst(r reconcile.Request) { u.change(r, func(m *mark) { m.first = true }) }
-func (u *urgent) addVote(r reconcile.Request)  { u.change(r, func(m *mark) { m.voted = true }) }
+func (u *urgent) addFirst(r reconcile.Request) { u.raise(r, withSign) }
+func (u *urgent) addVote(r reconcile.Request)  { u.raise(r, withVote) }
 
-func (u *urgent) change(r reconcile.Request, change func(*mark)) {
+func (u *urgent) raise(r reconcile.Request, to rank) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.marks == nil {
 		u.marks = map[reconcile.Request]mark{}
 	}
 	m := u.marks[r]
-	change(&m)
+	m.rank = max(m.rank, to)
 	u.marks[r] = m
 }
 
@@ -58,29 +66,29 @@ func (u *urgent) remove(r reconcile.Request) {
 func (u *urgent) isFirst(r reconcile.Request) bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	return u.marks[r].first
+	return u.marks[r].rank == withSign
 }
 
-// advance moves a request ahead of the less urgent ones in a line.
+// advance moves a request ahead of the less urgent ones in a line. It stays behind the first of them that is overdue.
 //
 //guard:i14
 func (u *urgent) advance(line []reconcile.Request, r reconcile.Request) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	m := u.marks[r]
-	if !m.first && !m.voted {
+	own := u.marks[r].rank
+	if own == ordinary {
 		return
 	}
-	for i := slices.Index(line, r); i > 0; i-- {
+	from := slices.Index(line, r)
+	to, overdue := from, 0
+	for ; to > 0 && u.marks[line[to-1]].rank < own; to-- {
+		if u.marks[line[to-1]].passedBy[own] >= maxPassed {
+			overdue = to
+		}
+	}
+	for i := from; i > max(to, overdue); i-- {
 		other := u.marks[line[i-1]]
-		passed := &other.byVotes
-		if m.first {
-			passed = &other.bySigns
-		}
-		if other.first || !m.first && other.voted || *passed >= maxPassed {
-			return
-		}
-		*passed++
+		other.passedBy[own]++
 		u.marks[line[i-1]] = other
 		line[i-1], line[i] = r, line[i-1]
 	}

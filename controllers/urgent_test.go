@@ -103,6 +103,21 @@ func TestSignsStopNobody(t *testing.T) {
 	})
 }
 
+// In a mass approval, each switch with later checks is a sign. A rollback must not wait for all Releases that they have passed.
+func TestOverdueReleasesTakeTurnsWithSigns(t *testing.T) {
+	t.Run("sec/238", func(t *testing.T) {
+		l := newLine(1)
+		defer l.ShutDown()
+		l.join("a1+ a2+ a3+ a4")
+		for range maxPassed {
+			l.join("a5!")
+			l.expect(t, "a5")
+		}
+		l.join("a5! a6! a5! a6!")
+		l.expect(t, "a1 a5 a2 a6 a3 a4")
+	})
+}
+
 // Releases that change during each reconcile take turns with the others of their namespace.
 func TestChangingReleasesKeepNoWorker(t *testing.T) {
 	t.Run("sec/238", func(t *testing.T) {

@@ -47,7 +47,7 @@ func serverRows() []row {
 			refused: "the operator remembers that it stopped the promotion, cancels it, and restores the Service", defense: "controllers; controllers/rollout",
 			residual: "a new leader does not know this, so the attack works if the leader also changes before the next decision"},
 		{number: 238, attacker: "developer", attack: "changes many Releases of a namespace all the time, so that the rollback of another one gets no worker",
-			refused: "a waiting Release keeps its place, and urgent Releases can pass it only 256 times", defense: "controllers",
-			residual: "a rollback that only the clock causes can wait for these reconciles, and for one of each Release of its namespace"},
+			refused: "a waiting Release keeps its place, and takes turns with urgent Releases after 256 have passed it", defense: "controllers",
+			residual: "a rollback waits for the urgent Releases before it, and for those that take turns with them. If only the clock causes it, it waits like any Release"},
 	}
 }

@@ -49,7 +49,6 @@ func Command() *cobra.Command {
 			if o.state != "" && (!o.alone || o.runs > 1 || o.namespaces == 0) {
 				return errors.New("--state holds one run, so it needs --alone, --namespaces and --runs=1")
 			}
-			o.settings = fmt.Sprintf("--n=%d --namespaces=%d --tags=%t --memory=%d --program=%s", o.n, o.namespaces, o.tags, memory, o.stand.Program)
 			o.stand.Progress, o.stand.Memory = os.Stderr, memory<<20
 			return o.run(cmd.Context(), os.Stdout)
 		},
@@ -97,6 +96,7 @@ func (o options) run(ctx context.Context, out io.Writer) error {
 // trials builds the programs, and returns a trial for each column.
 func (o options) trials(ctx context.Context, dir string) (all []trial, err error) {
 	t, v := o.trial, newVersions(o.tags)
+	t.settings = fmt.Sprintf("--n=%d --namespaces=%d --tags=%t --memory=%d --program=%s", o.n, o.namespaces, o.tags, o.stand.Memory>>20, o.stand.Program)
 	if t.stand.Program == "" {
 		if t.stand.Program, err = stand.Build(ctx, dir); err != nil {
 			return nil, err

@@ -56,6 +56,17 @@ func TestMeasure(t *testing.T) {
 	}
 }
 
+func TestSettingsNameTheOptions(t *testing.T) {
+	o := options{trial: trial{n: 4, namespaces: 2, stand: stand.Options{Program: "old", Memory: 512 << 20}}, alone: true, tags: true}
+	all, err := o.trials(t.Context(), "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := all[0].settings; got != "--n=4 --namespaces=2 --tags=true --memory=512 --program=old" {
+		t.Errorf("the settings are %s", got)
+	}
+}
+
 func TestTable(t *testing.T) {
 	runs := func(values ...float64) (all []figures) {
 		for _, v := range values {
