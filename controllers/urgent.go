@@ -28,8 +28,7 @@ type urgent struct {
 type rank int
 
 const (
-	ordinary rank = iota
-	withVote
+	withVote rank = iota + 1 // other Releases have rank 0
 	withSign
 )
 
@@ -75,11 +74,7 @@ func (u *urgent) isFirst(r reconcile.Request) bool {
 func (u *urgent) advance(line []reconcile.Request, r reconcile.Request) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	own := u.marks[r].rank
-	if own == ordinary {
-		return
-	}
-	from := slices.Index(line, r)
+	own, from := u.marks[r].rank, slices.Index(line, r)
 	to, overdue := from, 0
 	for ; to > 0 && u.marks[line[to-1]].rank < own; to-- {
 		if u.marks[line[to-1]].passedBy[own] >= maxPassed {
