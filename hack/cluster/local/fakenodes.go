@@ -28,6 +28,15 @@ func (c *ControlPlane) startFakeNodes(ctx context.Context) error {
 	if err := os.WriteFile(c.file("stages.yaml"), stages, 0o644); err != nil {
 		return err
 	}
+	client, err := c.client()
+	if err != nil {
+		return err
+	}
+	// Saved data has the leases of an earlier kwok. The new one would start no Pod until they expire.
+	err = client.CoordinationV1().Leases(corev1.NamespaceNodeLease).DeleteCollection(ctx, metav1.DeleteOptions{}, metav1.ListOptions{})
+	if err != nil {
+		return err
+	}
 	err = c.run("kwok",
 		"--kubeconfig="+config,
 		"--config="+c.file("stages.yaml"),
@@ -35,10 +44,6 @@ func (c *ControlPlane) startFakeNodes(ctx context.Context) error {
 		"--node-lease-duration-seconds=40",
 		"--cidr=10.244.0.1/16",
 	)
-	if err != nil {
-		return err
-	}
-	client, err := c.client()
 	if err != nil {
 		return err
 	}
