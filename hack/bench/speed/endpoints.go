@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/countersign/countersign/hack/bench/stand"
@@ -19,25 +20,59 @@ import (
 // updates is the number of measured updates in each namespace.
 const updates = 100
 
-// endpointUpdates measures updates of EndpointSlices, as Kubernetes does them when a Pod becomes
-// ready. It alternates between the namespace of the applications and an empty one, so that both
-// have the same conditions.
-func endpointUpdates(ctx context.Context, s *stand.Stand, a app) (beside, elsewhere phase, err error) {
-	quiet, err := quietNamespace(ctx, s)
+// bystander updates EndpointSlices, as Kubernetes does when a Pod becomes ready. Its times show how much
+// a contender slows down requests that have nothing to do with it.
+type bystander struct {
+	controller client.Client
+	// quiet is a Service in an otherwise empty namespace.
+	quiet app
+}
+
+func newBystander(ctx context.Context, s *stand.Stand) (b bystander, err error) {
+	admin, err := s.Client(identity.Admin)
 	if err != nil {
-		return beside, elsewhere, err
+		return b, err
 	}
 	config, err := s.Plane.ServiceAccountConfig(ctx, "kube-system", "endpointslice-controller")
 	if err != nil {
-		return beside, elsewhere, err
+		return b, err
 	}
-	controller, err := s.ClientFor(config)
-	if err != nil {
-		return beside, elsewhere, err
+	if b.controller, err = s.ClientFor(config); err != nil {
+		return b, err
 	}
+	b.quiet.name = "quiet"
+	if b.quiet.namespace, err = s.Namespace(ctx, b.quiet.name); err != nil {
+		return b, err
+	}
+	service := stand.Service(b.quiet.namespace, b.quiet.name)
+	service.Spec.Selector = map[string]string{"app": b.quiet.name}
+	// A resumed run has the Service. Its API server can refuse Services at first, until it knows the parameters of the policies.
+	return b, stand.Until(ctx, 2*time.Minute, func(ctx context.Context) error { return client.IgnoreAlreadyExists(admin.Create(ctx, service)) })
+}
+
+// during updates the quiet Service a few times a second, until work returns.
+func (b bystander) during(ctx context.Context, work func()) (p phase, err error) {
+	working, done := context.WithCancel(ctx)
+	var updating sync.WaitGroup
+	updating.Go(func() {
+		for again := true; again; again = err == nil && pause(working, 250*time.Millisecond) == nil {
+			var took time.Duration
+			took, err = updateEndpoint(ctx, b.controller, b.quiet)
+			p.each = append(p.each, took)
+		}
+	})
+	work()
+	done()
+	updating.Wait()
+	slices.Sort(p.each)
+	return p, err
+}
+
+// compare alternates between the Service of an application and the quiet one, so that both have the same conditions.
+func (b bystander) compare(ctx context.Context, a app) (beside, elsewhere phase, err error) {
 	for range updates {
-		for target, p := range map[app]*phase{a: &beside, quiet: &elsewhere} {
-			took, err := updateEndpoint(ctx, controller, target)
+		for target, p := range map[app]*phase{a: &beside, b.quiet: &elsewhere} {
+			took, err := updateEndpoint(ctx, b.controller, target)
 			if err != nil {
 				return beside, elsewhere, err
 			}
@@ -47,21 +82,6 @@ func endpointUpdates(ctx context.Context, s *stand.Stand, a app) (beside, elsewh
 	slices.Sort(beside.each)
 	slices.Sort(elsewhere.each)
 	return beside, elsewhere, nil
-}
-
-// quietNamespace creates a namespace with only a Service.
-func quietNamespace(ctx context.Context, s *stand.Stand) (a app, err error) {
-	admin, err := s.Client(identity.Admin)
-	if err != nil {
-		return a, err
-	}
-	if a.namespace, err = s.Namespace(ctx, "quiet"); err != nil {
-		return a, err
-	}
-	a.name = "quiet"
-	service := stand.Service(a.namespace, a.name)
-	service.Spec.Selector = map[string]string{"app": a.name}
-	return a, admin.Create(ctx, service)
 }
 
 // updateEndpoint updates the EndpointSlice of a Service and returns the duration.

@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// floor is blue/green by hand: two Deployments, and a patch of the Service. It shows how much of
+// floor is blue/green by hand: two Deployments, two Services, and a patch. It shows how much of
 // the time and the CPU belongs to Kubernetes itself.
 type floor struct {
 	versions
@@ -33,9 +33,10 @@ func (f *floor) start(ctx context.Context, s *stand.Stand, objects cache.Cache, 
 }
 
 func (f *floor) create(ctx context.Context, a app) error {
-	service := stand.Service(a.namespace, a.name)
+	service, preview := stand.Service(a.namespace, a.name), stand.Service(a.namespace, a.name+"-preview")
 	service.Spec.Selector = map[string]string{"app": a.name, "color": "blue"}
-	return errors.Join(f.dev.Create(ctx, service), f.deploy(ctx, a, "blue", f.first))
+	preview.Spec.Selector = map[string]string{"app": a.name, "color": "green"}
+	return errors.Join(f.dev.Create(ctx, service), f.dev.Create(ctx, preview), f.deploy(ctx, a, "blue", f.first))
 }
 
 func (f *floor) update(ctx context.Context, a app) error { return f.deploy(ctx, a, "green", f.second) }

@@ -21,7 +21,7 @@ const writers = 8
 // phase has the times of one step of all applications.
 type phase struct {
 	total time.Duration
-	each  []time.Duration // time of each application from its request, sorted
+	each  []time.Duration // time of each application from the start of the step, sorted
 }
 
 // at returns a percentile of the times.
@@ -52,14 +52,12 @@ func (s step) run(ctx context.Context, b *board, progress io.Writer) (phase, err
 	defer cancel()
 	b.expect(s.event, s.apps)
 	began := time.Now()
-	asked := make([]time.Time, len(s.apps))
 	errs := make([]error, len(s.apps))
 	waiting, stopWaiting := context.WithCancel(ctx)
 	defer stopWaiting()
 	var asking sync.WaitGroup
 	asking.Go(func() { // the requests can take minutes, and await shows the progress meanwhile
 		workqueue.ParallelizeUntil(ctx, writers, len(s.apps), func(i int) {
-			asked[i] = time.Now()
 			if errs[i] = s.ask(ctx, s.apps[i]); errs[i] != nil {
 				stopWaiting()
 			}
@@ -74,8 +72,8 @@ func (s step) run(ctx context.Context, b *board, progress io.Writer) (phase, err
 		return phase{}, err
 	}
 	var p phase
-	for i, a := range s.apps {
-		p.each = append(p.each, seen[a].Sub(asked[i]))
+	for _, a := range s.apps {
+		p.each = append(p.each, seen[a].Sub(began))
 		p.total = max(p.total, seen[a].Sub(began))
 	}
 	slices.Sort(p.each)

@@ -16,6 +16,8 @@ const (
 	duration           = "time, s"
 	p50                = "p50, ms"
 	p99                = "p99, ms"
+	othersP50          = "unrelated request, p50, ms"
+	othersP90          = "unrelated request, p90, ms"
 	ownCPU             = "CPU of controller and webhook, ms each"
 	serverCPU          = "CPU of the API server, ms each"
 	aboveFloor         = "the same, less that of the floor"
@@ -106,7 +108,7 @@ func (r results) rows(phase string) []string {
 	}
 	slices.Sort(kinds)
 	return append([]string{
-		duration, p50, p99, ownCPU, serverCPU, aboveFloor, ownMemory, webhookMemory, bothMemory, serverMemory,
+		duration, p50, p99, othersP50, othersP90, ownCPU, serverCPU, aboveFloor, ownMemory, webhookMemory, bothMemory, serverMemory,
 		endpointsBeside, endpointsElsewhere, requests, idleRequests,
 	}, slices.Compact(kinds)...)
 }

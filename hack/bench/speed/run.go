@@ -7,6 +7,7 @@
 package speed
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,6 +22,9 @@ import (
 
 // oneByOne is the highest number of applications that are promoted one after another.
 const oneByOne = 30
+
+// aftermath is how long the work for an application can pause. A Release writes its status again after a second of observation.
+const aftermath = 1500 * time.Millisecond
 
 // The phases of a run.
 const (
@@ -53,6 +57,7 @@ type meter struct {
 	controller
 	s       *stand.Stand
 	board   *board
+	others  bystander
 	figures figures
 }
 
@@ -79,6 +84,9 @@ func (t trial) measure(ctx context.Context) (_ figures, err error) {
 		return nil, err
 	}
 	m := meter{trial: t, s: s, board: newBoard(), figures: earlier}
+	if m.others, err = newBystander(ctx, s); err != nil {
+		return nil, err
+	}
 	if m.controller, err = t.contender.start(ctx, s, objects, m.board.saw); err != nil {
 		return nil, err
 	}
@@ -88,7 +96,7 @@ func (t trial) measure(ctx context.Context) (_ figures, err error) {
 	if err := m.phases(ctx, apps); err != nil {
 		return nil, err
 	}
-	beside, elsewhere, err := endpointUpdates(ctx, s, apps[0])
+	beside, elsewhere, err := m.others.compare(ctx, apps[0])
 	m.figures[row{whole, endpointsBeside}], m.figures[row{whole, endpointsElsewhere}] = ms(beside.at(50)), ms(elsewhere.at(50))
 	return m.figures, err
 }
@@ -162,18 +170,12 @@ func (m *meter) phase(ctx context.Context, s step) error {
 	if err != nil {
 		return err
 	}
-	var p phase
-	if s.singly {
-		p, err = s.runEach(ctx, m.board, func() error { return m.calm(ctx, 200*time.Millisecond) })
-	} else {
-		p, err = s.run(ctx, m.board, m.stand.Progress)
-		m.figures.add(s.name, duration, p.total.Seconds())
-	}
+	p, err := m.time(ctx, s)
 	if err != nil {
 		return err
 	}
 	fmt.Fprintf(m.stand.Progress, "  %s: %s\n", s.name, p.total.Round(10*time.Millisecond))
-	if err := m.calm(ctx, 1500*time.Millisecond); err != nil {
+	if err := m.calm(ctx, aftermath); err != nil {
 		return err
 	}
 	after, err := m.usage()
@@ -192,6 +194,17 @@ func (m *meter) phase(ctx context.Context, s step) error {
 		m.charge(s, requests, 1)
 		m.charge(s, kind, 1)
 	})
+}
+
+// time runs a step, and measures the bystander while all applications work at once.
+func (m *meter) time(ctx context.Context, s step) (p phase, err error) {
+	if s.singly {
+		return s.runEach(ctx, m.board, func() error { return m.calm(ctx, aftermath) })
+	}
+	others, failed := m.others.during(ctx, func() { p, err = s.run(ctx, m.board, m.stand.Progress) })
+	m.figures.add(s.name, duration, p.total.Seconds())
+	m.figures[row{s.name, othersP50}], m.figures[row{s.name, othersP90}] = ms(others.at(50)), ms(others.at(90))
+	return p, cmp.Or(err, failed)
 }
 
 // charge divides a cost among the applications of a phase and, for the sum, among all of them.

@@ -51,7 +51,7 @@ func TestMeasure(t *testing.T) {
 		t.Error("a run with other options resumes")
 	}
 	results{ours: {run}}.print(t.Output())
-	if run[row{whole, ownCPU}] == 0 || run[row{whole, serverMemory}] == 0 || run[row{whole, ofKind + "patch services"}] < 2 {
+	if run[row{whole, ownCPU}] == 0 || run[row{updated, othersP50}] == 0 || run[row{whole, serverMemory}] == 0 || run[row{whole, ofKind + "patch services"}] < 2 {
 		t.Error("a figure is missing")
 	}
 }
