@@ -59,6 +59,14 @@ func (l *line) expect(t *testing.T, want string) {
 	}
 }
 
+// makeOverdue adds an urgent request maxPassed times, and expects that it passes all others each time.
+func (l *line) makeOverdue(t *testing.T, request string) {
+	for range maxPassed {
+		l.join(request)
+		l.expect(t, request[:2])
+	}
+}
+
 func TestUrgentComesFirstInItsNamespace(t *testing.T) {
 	l := newLine(1)
 	defer l.ShutDown()
@@ -80,10 +88,7 @@ func TestVotesStopNobody(t *testing.T) {
 	l := newLine(1)
 	defer l.ShutDown()
 	l.join("a1")
-	for range maxPassed {
-		l.join("a2+")
-		l.expect(t, "a2")
-	}
+	l.makeOverdue(t, "a2+")
 	l.join("a2+ a3!")
 	l.expect(t, "a3 a1 a2")
 }
@@ -94,10 +99,7 @@ func TestSignsStopNobody(t *testing.T) {
 		l := newLine(1)
 		defer l.ShutDown()
 		l.join("a1")
-		for range maxPassed {
-			l.join("a2!")
-			l.expect(t, "a2")
-		}
+		l.makeOverdue(t, "a2!")
 		l.join("a2!")
 		l.expect(t, "a1 a2")
 	})
@@ -109,10 +111,7 @@ func TestOverdueReleasesTakeTurnsWithSigns(t *testing.T) {
 		l := newLine(1)
 		defer l.ShutDown()
 		l.join("a1+ a2+ a3+ a4")
-		for range maxPassed {
-			l.join("a5!")
-			l.expect(t, "a5")
-		}
+		l.makeOverdue(t, "a5!")
 		l.join("a5! a6! a5! a6!")
 		l.expect(t, "a1 a5 a2 a6 a3 a4")
 	})
