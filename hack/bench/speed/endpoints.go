@@ -50,7 +50,7 @@ func newBystander(ctx context.Context, s *stand.Stand) (b bystander, err error) 
 	return b, stand.Until(ctx, 2*time.Minute, func(ctx context.Context) error { return client.IgnoreAlreadyExists(admin.Create(ctx, service)) })
 }
 
-// during updates the quiet Service a few times a second, until work returns.
+// during updates the endpoints of the quiet Service a few times a second, until work returns.
 func (b bystander) during(ctx context.Context, work func()) (p phase, err error) {
 	working, done := context.WithCancel(ctx)
 	var updating sync.WaitGroup
