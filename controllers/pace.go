@@ -20,7 +20,7 @@ import (
 const collectEvents = 500 * time.Millisecond
 
 // pace saves work while the operator is busy. One revision causes about 30 events, and most of them
-// only report progress. Votes, changes of the spec and all steps of a rollback never wait.
+// only report progress. Votes, changes of the spec and all steps of a rollback enter the queue at once.
 type pace struct {
 	workers *shares
 	// cache reads Releases, and never waits.

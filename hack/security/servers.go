@@ -48,6 +48,7 @@ func serverRows() []row {
 			residual: "a new leader does not know this, so the attack works if the leader also changes before the next decision"},
 		{number: 238, attacker: "developer", attack: "changes many Releases of a namespace all the time, so that the rollback of another one gets no worker",
 			refused: "a waiting Release keeps its place, and takes turns with urgent Releases after 256 have passed it", defense: "controllers",
-			residual: "a rollback waits for the urgent Releases before it, and for those that take turns with them. If only the clock causes it, it waits like any Release"},
+			residual: "a rollback waits for the urgent Releases before it, and for those that take turns with them. " +
+				"Votes can pass the latter, and other namespaces take their turns in between. If only the clock causes it, or if it needs another reconcile, it waits like any Release"},
 	}
 }
