@@ -80,7 +80,9 @@ type PendingReview struct {
 
 // Promotes reports whether the switch promotes a candidate. Rollbacks and repairs do
 // not.
-func (r SwitchReason) Promotes() bool { return r == SwitchPromote || r == SwitchBreakGlass }
+func (r SwitchReason) Promotes() bool {
+	return r == SwitchPromote || r == SwitchBreakGlass || r == SwitchUndo
+}
 
 // InFlight reports whether a switch has neither settled nor been canceled.
 func (s *SwitchStatus) InFlight() bool { return s != nil && s.SettleTime == nil && s.CancelTime == nil }

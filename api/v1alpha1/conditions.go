@@ -127,14 +127,44 @@ const (
 	//   operator creates it.
 	// Run: kubectl create service clusterip SERVICE -n NAMESPACE --tcp=80:8080 --dry-run=client -o yaml
 	ReasonServiceMissing = "ServiceMissing"
-	// ReasonServicePortsDiffer: the ports of an existing Service differ from its ports in
-	// spec.services.
+	// ReasonServicePortsDiffer: a Service has other ports than spec.services, and too many to
+	// restore them at a rollback.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
 	// Next: remove the ports from spec.services to keep those of the Service. Or name a Service
 	//   that does not exist yet.
 	// Run: kubectl get service SERVICE -n NAMESPACE -o jsonpath='{.spec.ports}'
 	ReasonServicePortsDiffer = "ServicePortsDiffer"
+	// ReasonPortNotServed: a Service would send traffic to a port that the candidate does not serve.
+	//
+	// On: Ready=False, Released=False, Stalled=True.
+	// Next: make the application listen on that port, or set the right ports in spec.services. They
+	//   switch together with the traffic.
+	// Run: kubectl edit release RELEASE -n NAMESPACE
+	ReasonPortNotServed = "PortNotServed"
+	// ReasonChecksUnreachable: the checks get no answer from the Pods, so the operator does not know
+	// whether they are healthy. It halts nothing, promotes nothing and does not roll back.
+	//
+	// On: Ready=False, Released=False, Stalled=True.
+	// Next: allow connections from the operator in the NetworkPolicies and in the service mesh. Under
+	//   strict mTLS, exclude the port of the check, or use a job or prometheus check.
+	// Run: kubectl get networkpolicies -n NAMESPACE
+	ReasonChecksUnreachable = "ChecksUnreachable"
+	// ReasonImageDigestLost: another admission controller removed or changed the digest of an image, so
+	// the Pods could run an image that nobody approved.
+	//
+	// On: Ready=False, Released=False, Stalled=True.
+	// Next: ask the platform team to make the rule that rewrites images keep their digests. Then retry,
+	//   or apply a new revision.
+	// Run: kubectl get deployment RELEASE-COLOR -n NAMESPACE -o jsonpath='{..image}'
+	ReasonImageDigestLost = "ImageDigestLost"
+	// ReasonReadFailed: the operator cannot read the objects of the Release, so the rest of the status
+	// can be outdated.
+	//
+	// On: Available=Unknown, Ready=Unknown, Stalled=True.
+	// Next: ask the platform team to fix the cause in the message. The operator retries automatically.
+	// Run: kubectl logs -n countersign-system deployment/countersign-operator --all-pods --since=15m
+	ReasonReadFailed = "ReadFailed"
 	// ReasonServiceForeign: a Service belongs to another Release, or the name for a preview Service
 	// is taken.
 	//

@@ -100,10 +100,13 @@ const (
 
 	// RollbackAnnotation requests an immediate rollback to the previous revision,
 	// without any approval. The value is the digest of the active revision, so that a
-	// late request cannot affect another one. To roll back further, add a slash and the
-	// digest of another revision in status.revisions. The operator then prepares that
-	// revision in the idle color first.
+	// late request cannot affect another one. If the previous revision no longer runs, add
+	// a slash and status.active.replaced. The operator then prepares that revision in the
+	// idle color first.
 	RollbackAnnotation = "countersign.dev/rollback"
+	// UndoAnnotation requests to undo the last rollback without new votes. The value is
+	// status.rolledBack.digest. Only people can set it, once for each promotion.
+	UndoAnnotation = "countersign.dev/undo"
 	// AbortAnnotation requests to abort the candidate, and RetryAnnotation to retry one
 	// that was halted. The value is the digest of the candidate or, before it has one,
 	// its revision number.

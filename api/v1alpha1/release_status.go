@@ -65,12 +65,16 @@ type ReleaseStatus struct {
 	// previous is the previous revision, while its Pods are kept for a rollback.
 	// +optional
 	Previous *PreviousStatus `json:"previous,omitempty"`
+	// rolledBack is the revision that the last rollback replaced. Unset after the next
+	// promotion.
+	// +optional
+	RolledBack *RolledBackStatus `json:"rolledBack,omitempty"`
 	// adopted is the adopted Deployment, which served before the first promotion
 	// (spec.adoptedDeploymentRef).
 	// +optional
 	Adopted *AdoptedStatus `json:"adopted,omitempty"`
-	// revisions is the revision history, latest first. A rollback can restore each of these
-	// revisions. It holds the active revision and as many earlier ones as
+	// revisions is the revision history, latest first. A rollback can restore only
+	// active.replaced. It holds the active revision and as many earlier ones as
 	// spec.revisionHistoryLimit allows. Revisions that were rolled back are not in it.
 	// +optional
 	// +listType=map
@@ -221,6 +225,13 @@ type Content struct {
 	// +optional
 	// +kubebuilder:validation:MaxProperties=16
 	PortHashes map[string]string `json:"portHashes,omitempty"`
+	// replacedPorts lists the ports that Services had before the switch to the revision
+	// changed them. A rollback restores them.
+	// +optional
+	// +listType=map
+	// +listMapKey=name
+	// +kubebuilder:validation:MaxItems=8
+	ReplacedPorts []ServiceRef `json:"replacedPorts,omitempty"`
 	// checkHashes has a hash of each check that ran before the switch. The plugin uses
 	// them to show approvers which checks the next candidate changes.
 	// +optional
@@ -289,12 +300,28 @@ type ActiveStatus struct {
 	// observation.
 	// +optional
 	CompletionTime *metav1.Time `json:"completionTime,omitempty"`
-	// readyPeak is the highest number of ready Pods during the observation, capped at
-	// the desired number. Fewer ready Pods than this count as an outage.
+	// replaced is the digest of the revision that the promotion of this one replaced. Only
+	// a rollback to it needs no approval. Unset after a rollback.
+	// +optional
+	// +kubebuilder:validation:MaxLength=71
+	Replaced string `json:"replaced,omitempty"`
+	// restored is true if a person made the revision active again by undoing its rollback.
+	// Nobody can undo another rollback of it.
+	// +optional
+	Restored bool `json:"restored,omitempty"`
+	// observedSeconds is the number of seconds for which the operator saw the revision healthy.
+	// The operator updates it a few times during the observation. A failure resets it to 0.
+	// +optional
+	ObservedSeconds int32 `json:"observedSeconds,omitempty"`
+	// observedTime is when the operator last updated observedSeconds. Unset while time does not
+	// count, for example because a check has no result.
+	// +optional
+	ObservedTime *metav1.MicroTime `json:"observedTime,omitempty"`
+	// readyPeak is the highest number of ready Pods during the observation.
 	// +optional
 	ReadyPeak int32 `json:"readyPeak,omitempty"`
-	// unreadyTime is when the number of ready Pods fell below readyPeak. Unset while
-	// enough Pods are ready.
+	// unreadyTime is when a Pod of the revision failed during the observation. Unset while
+	// no Pod fails. Evicted Pods do not count, and new ones have progressDeadlineSeconds to start.
 	// +optional
 	UnreadyTime *metav1.Time `json:"unreadyTime,omitempty"`
 	// failureTime is when the revision began to fail, if automatic rollback is not
@@ -316,6 +343,27 @@ type PreviousStatus struct {
 	// it observes the active revision.
 	// +optional
 	ScaleDownTime *metav1.Time `json:"scaleDownTime,omitempty"`
+	// unhealthy says why the operator would not roll back to the revision automatically. Unset
+	// if it would, and after the observation.
+	// +optional
+	// +kubebuilder:validation:MaxLength=640
+	Unhealthy string `json:"unhealthy,omitempty"`
+}
+
+// RolledBackStatus is the revision that the last rollback replaced.
+type RolledBackStatus struct {
+	Content `json:",inline"`
+	// time is when all Services selected the restored revision.
+	Time metav1.Time `json:"time"`
+	// undoDeadline is until when a person can undo the rollback with the annotation
+	// countersign.dev/undo. Unset if nobody can.
+	// +optional
+	UndoDeadline *metav1.Time `json:"undoDeadline,omitempty"`
+	// askedBy is the person whose request to undo the rollback is in progress. Unset if
+	// there is none.
+	// +optional
+	// +kubebuilder:validation:MaxLength=253
+	AskedBy string `json:"askedBy,omitempty"`
 }
 
 // AdoptedStatus is the adopted Deployment, which served before the first promotion.
@@ -510,6 +558,9 @@ type CandidateStatus struct {
 	// +kubebuilder:validation:MaxItems=8
 	// +kubebuilder:validation:items:MaxLength=1024
 	Ignored []string `json:"ignored,omitempty"`
+	// vetoTime is when the operator saw a veto of the candidate. Unset without one.
+	// +optional
+	VetoTime *metav1.Time `json:"vetoTime,omitempty"`
 	// halted says why the candidate was halted. Unset otherwise.
 	// +optional
 	Halted *HaltedStatus `json:"halted,omitempty"`
@@ -555,7 +606,7 @@ func (h *HaltedStatus) Retryable() bool {
 }
 
 // SwitchReason is the reason for a switch of traffic.
-// +kubebuilder:validation:Enum=Promote;BreakGlass;Rollback;Repair;EndOverlap
+// +kubebuilder:validation:Enum=Promote;BreakGlass;Undo;Rollback;Repair;EndOverlap
 type SwitchReason string
 
 // Values of SwitchReason.
@@ -564,6 +615,8 @@ const (
 	SwitchPromote SwitchReason = "Promote"
 	// SwitchBreakGlass: someone on call promoted the candidate with break-glass.
 	SwitchBreakGlass SwitchReason = "BreakGlass"
+	// SwitchUndo: a person undid the rollback of an approved revision.
+	SwitchUndo SwitchReason = "Undo"
 	// SwitchRollback: the active revision failed, or someone requested a rollback.
 	SwitchRollback SwitchReason = "Rollback"
 	// SwitchRepair: someone else changed a selector, and the operator restores it.
@@ -578,7 +631,7 @@ const (
 type SwitchStatus struct {
 	// epoch is the number of the switch.
 	Epoch int64 `json:"epoch"`
-	// reason is why traffic moves: Promote, BreakGlass, Rollback, Repair or EndOverlap.
+	// reason is why traffic moves: Promote, BreakGlass, Undo, Rollback, Repair or EndOverlap.
 	Reason SwitchReason `json:"reason"`
 	// from is the color that had the traffic. Unset for the first switch.
 	// +optional
@@ -604,7 +657,7 @@ type SwitchStatus struct {
 	// the reason is BreakGlass.
 	// +optional
 	BreakGlass *BreakGlassUse `json:"breakGlass,omitempty"`
-	// askedBy is the user who requested a rollback with an annotation. Unset if there
+	// askedBy is the user who requested a rollback or its undoing. Unset if there
 	// was no such request.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
@@ -672,8 +725,8 @@ const (
 	CheckRunning CheckState = "Running"
 	// CheckPassed: the check succeeded as often as required.
 	CheckPassed CheckState = "Passed"
-	// CheckFailed: the check failed as often as its failureThreshold allows. This is
-	// final.
+	// CheckFailed: the check failed as often as its failureThreshold allows. Before the
+	// switch, this is final.
 	CheckFailed CheckState = "Failed"
 	// CheckInconclusive: the check could not get a result. It has not passed, and the
 	// revision has not failed either.
@@ -697,6 +750,10 @@ type CheckStatus struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	Message string `json:"message,omitempty"`
+	// failures is the number of failed runs since the last successful one, at most
+	// failureThreshold. The count continues after a restart of the operator.
+	// +optional
+	Failures int32 `json:"failures,omitempty"`
 	// time is when the state or the message last changed.
 	Time metav1.Time `json:"time"`
 	// job is the Job that runs the check. Unset for other kinds of checks, and before
@@ -728,7 +785,7 @@ type CheckJob struct {
 type HistoryEntry struct {
 	// epoch is the number of the switch.
 	Epoch int64 `json:"epoch"`
-	// reason is why traffic moved: Promote, BreakGlass, Rollback or Repair.
+	// reason is why traffic moved: Promote, BreakGlass, Undo, Rollback or Repair.
 	Reason SwitchReason `json:"reason"`
 	// color is the color that got the traffic.
 	Color Color `json:"color"`
@@ -771,7 +828,7 @@ type HistoryEntry struct {
 	// the reason is BreakGlass.
 	// +optional
 	BreakGlass *BreakGlassUse `json:"breakGlass,omitempty"`
-	// askedBy is the user who requested a rollback with an annotation. Unset if there
+	// askedBy is the user who requested a rollback or its undoing. Unset if there
 	// was no such request.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253

@@ -54,7 +54,7 @@ type ReleaseList struct {
 
 // ReleaseSpec defines an application and how it is released. Most changes create a
 // candidate that people must approve. Changes to replicas, previewReplicas,
-// revisionHistoryLimit, disruptionBudget and paused need no approval.
+// revisionHistoryLimit, abortScaleDownDelaySeconds, disruptionBudget and paused need no approval.
 // +kubebuilder:validation:XValidation:rule="self.services.all(s, !has(s.previewName) || !self.services.exists(t, t.name == s.previewName))",message="services[].previewName is the name of an active Service: choose another name, or remove it to get <name>-preview"
 // +kubebuilder:validation:XValidation:rule="self.services.all(s, has(s.previewName) || !self.services.exists(t, t.name == s.name + '-preview'))",message="the default preview name <name>-preview is the name of an active Service: set services[].previewName to another name"
 // +kubebuilder:validation:XValidation:rule="self.services.all(s, self.services.exists_one(t, (has(t.previewName) ? t.previewName : t.name + '-preview') == (has(s.previewName) ? s.previewName : s.name + '-preview')))",message="two Services have the same preview Service: give each its own services[].previewName"
@@ -114,7 +114,8 @@ type ReleaseSpec struct {
 
 	// observationSeconds is the number of seconds for which the operator observes a
 	// revision after the switch. It watches the afterSwitch checks and the readiness of
-	// the Pods, and rolls back on a failure. Defaults to 600.
+	// the Pods, and rolls back on a failure if the previous revision is healthy. Only time in which
+	// it sees a healthy revision counts. Defaults to 600.
 	// +optional
 	// +kubebuilder:default=600
 	// +kubebuilder:validation:Minimum=1
@@ -139,9 +140,18 @@ type ReleaseSpec struct {
 	// +kubebuilder:validation:Maximum=604800
 	ScaleDownDelaySeconds *int32 `json:"scaleDownDelaySeconds,omitempty"`
 
-	// revisionHistoryLimit is the number of earlier promoted revisions to retain for
-	// rollback, besides the active one. Each is stored as a ControllerRevision with its
-	// copies of ConfigMaps and Secrets. Changes need no approval. Defaults to 5.
+	// abortScaleDownDelaySeconds is the number of seconds for which the Pods of a revision keep
+	// running after it failed, or was rolled back, aborted or vetoed. Open connections reach them
+	// until then, also after a rollback. Changes need no approval. Defaults to 10.
+	// +optional
+	// +kubebuilder:validation:Minimum=0
+	// +kubebuilder:validation:Maximum=604800
+	AbortScaleDownDelaySeconds *int32 `json:"abortScaleDownDelaySeconds,omitempty"`
+
+	// revisionHistoryLimit is the number of earlier promoted revisions to retain,
+	// besides the active one. Each is stored as a ControllerRevision with its copies of
+	// ConfigMaps and Secrets. Only a rollback to the latest of them needs no approval.
+	// Changes need no approval. Defaults to 5.
 	// +optional
 	// +kubebuilder:default=5
 	// +kubebuilder:validation:Minimum=0
@@ -159,7 +169,8 @@ type ReleaseSpec struct {
 
 	// readinessGraceSeconds is the number of seconds for which some Pods of the active
 	// color may be unready during the observation. After that, the operator rolls back.
-	// It rolls back immediately if no Pod is ready. Defaults to 15.
+	// It rolls back immediately if no other Pod is ready. Evicted and starting Pods do not
+	// count. Defaults to 15.
 	// +optional
 	// +kubebuilder:default=15
 	// +kubebuilder:validation:Minimum=0

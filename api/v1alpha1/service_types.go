@@ -30,7 +30,8 @@ type ServiceRef struct {
 	PreviewName string `json:"previewName,omitempty"`
 	// ports lists the ports of the Service. If the Service does not exist, the operator
 	// creates it with these ports and type ClusterIP. It has no endpoints until the
-	// first promotion. If the Service exists, it must have these ports. If unset,
+	// first promotion. If the Service has other ports, they change together with its
+	// selector, at the promotion and at a rollback. If unset,
 	// create the Service yourself, with any ports.
 	// +optional
 	// +listType=map
@@ -139,4 +140,13 @@ func (s ServiceRef) ServedPorts() (ports []corev1.ServicePort) {
 		ports = append(ports, p.asServed())
 	}
 	return ports
+}
+
+// ApprovedPorts returns the ports that an approval covers: those of the spec or, if it lists
+// none, the given ones of the Service.
+func (s ServiceRef) ApprovedPorts(ofService []corev1.ServicePort) []corev1.ServicePort {
+	if len(s.Ports) > 0 {
+		return s.ServedPorts()
+	}
+	return ofService
 }

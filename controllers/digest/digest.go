@@ -187,7 +187,7 @@ func Kept(content v1alpha1.Content, template corev1.PodTemplateSpec) (string, er
 // asWritten removes the fields of a spec that approvals do not cover.
 func asWritten(spec v1alpha1.ReleaseSpec) v1alpha1.ReleaseSpec {
 	spec.Replicas, spec.PreviewReplicas, spec.DisruptionBudget, spec.RevisionHistoryLimit = nil, nil, nil, nil
-	spec.Paused = false
+	spec.AbortScaleDownDelaySeconds, spec.Paused = nil, false
 	return spec
 }
 

@@ -6,7 +6,6 @@ package rollout
 import (
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"time"
 
@@ -95,16 +94,12 @@ func (a *serving) rollbackServices(target []v1alpha1.ServiceRef) []v1alpha1.Serv
 
 //guard:i2
 func (a *serving) promoted(sw *v1alpha1.SwitchStatus) {
+	replaced := ""
 	if a.active != nil {
 		a.cancelRestart(&a.active.Content)
-		a.previous = &v1alpha1.PreviousStatus{Content: a.active.Content}
+		a.previous, replaced = &v1alpha1.PreviousStatus{Content: a.active.Content}, a.active.Digest
 	}
-	a.active = &v1alpha1.ActiveStatus{Content: sw.To, Epoch: sw.Epoch, StartTime: a.now(), ReadyPeak: a.wanted(sw.To.Color)}
-	for i := range a.revisions {
-		r := &a.revisions[i]
-		r.BeforeIrreversible = r.BeforeIrreversible || sw.To.Irreversible
-		r.LaterAuthors = allAuthors(r.LaterAuthors, sw.To.Authors)
-	}
+	a.active = &v1alpha1.ActiveStatus{Content: sw.To, Epoch: sw.Epoch, StartTime: a.now(), Replaced: replaced, ReadyPeak: a.wanted(sw.To.Color)}
 }
 
 // rolledBack records that the earlier revision has the traffic again, and which one failed.
@@ -116,31 +111,13 @@ func (a *serving) rolledBack(sw *v1alpha1.SwitchStatus) {
 	if a.active != nil {
 		if a.active.Color != sw.To.Color {
 			a.failed = a.active
-			a.forgetLater(to.Digest)
+			a.revisions = slices.DeleteFunc(a.revisions, func(r v1alpha1.PastRevision) bool { return r.Digest == a.failed.Digest })
 		}
 		to.Services = a.rollbackServices(to.Services)
 	}
 	a.previous = nil
 	a.active = &v1alpha1.ActiveStatus{Content: to, Epoch: sw.Epoch, StartTime: a.now(), CompletionTime: a.nowPtr()}
 	a.note(true, NoticeRolledBack, fmt.Sprintf("%s serves traffic again. Reason for the rollback: %s", full(sw.To), sw.Message))
-}
-
-// forgetLater removes the failed revision from the history, and all others that were promoted after the
-// target of a rollback. Otherwise a later rollback could restore them without approval. The spec can
-// still contain their changes, so their authors become authors of the next candidate.
-//
-//guard:i1
-func (a *serving) forgetLater(target string) {
-	var since int64 = math.MaxInt64
-	for i := range a.revisions {
-		if r := &a.revisions[i]; r.Digest == target {
-			since = r.Epoch
-			a.failed.Authors, r.LaterAuthors = allAuthors(a.failed.Authors, r.LaterAuthors), nil
-		}
-	}
-	a.revisions = slices.DeleteFunc(a.revisions, func(r v1alpha1.PastRevision) bool {
-		return r.Digest == a.failed.Digest || r.Epoch > since
-	})
 }
 
 // observing reports whether the active revision is under observation.
