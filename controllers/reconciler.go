@@ -98,7 +98,7 @@ type Reconciler struct {
 	// simulation uses it to try each order. Optional.
 	Order func(n int) []int
 
-	refusals refusals
+	memory memory
 }
 
 // Reconcile handles one Release.
@@ -112,7 +112,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if err := r.Client.Get(ctx, req.NamespacedName, rel); err != nil {
 		if apierrors.IsNotFound(err) {
 			r.Checks.Forget(req.NamespacedName)
-			r.refusals.forget(req.NamespacedName)
+			r.memory.forget(req.NamespacedName)
 			if r.Reporter != nil {
 				r.Reporter.Gone(req.NamespacedName)
 			}
@@ -126,23 +126,28 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		gate = r.Gate.State()
 	}
 	observer := observe.Observer{Client: r.Client, Live: r.Live, Slices: r.Slices, Verifier: r.Verifier, Hasher: r.Hasher, Memory: r.Memory, Cluster: r.Cluster}
+	watched := r.Checks.Since()
 	world, err := observer.Read(ctx, rel, r.Checks.Results(req.NamespacedName), r.Now())
 	if err != nil {
-		return reconcile.Result{}, err
+		return r.unread(ctx, rel, err)
+	}
+	if r.memory.outdated(&world) {
+		return reconcile.Result{RequeueAfter: conflictDelay}, nil
 	}
 	world.Gate, world.URL = gate, rel.PageURL(r.WebURL)
-	world.Refused, world.Stopped = r.refusals.of(rel), r.refusals.stopped(rel)
+	r.memory.recall(&world, watched)
 	decision, err := r.decide(ctx, rel.Status, &world)
 	if err != nil {
-		return reconcile.Result{}, err
+		return r.unread(ctx, rel, err)
 	}
 	before := rel.Status
 	beside := confirmsBesideCommit(before, decision)
 	if decision.Enters != "" && !beside {
 		if decision, err = r.confirm(ctx, world, decision); err != nil {
-			return reconcile.Result{}, err
+			return r.unread(ctx, rel, err)
 		}
 	}
+	r.memory.read(rel)
 	actor := &act.Actor{Client: r.Client, Live: r.Live, Hasher: r.Hasher, Now: r.Now}
 	var stop error // why the actions did not start, or did not finish
 	switch {
@@ -156,10 +161,11 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if err == nil {
 		if r.Checks.Sync(req.NamespacedName, decision.Checks); stop == nil {
 			stop = actor.Do(ctx, rel, decision.Actions)
+			r.memory.wrote(rel, actor)
 		}
 	}
 	if decision.Promotes() && !apierrors.IsConflict(err) { // after another error, the commit may have been applied
-		r.refusals.promoted(rel, decision.Status.Switch, actor.Shifted(), cmp.Or(stop, err))
+		r.memory.promoted(rel, decision.Status.Switch, actor.Shifted(), cmp.Or(stop, err))
 	}
 	if err != nil {
 		return r.retryAfter(err)
@@ -173,15 +179,15 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 func (r *Reconciler) finish(
 	ctx context.Context, rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, decision rollout.Decision, err error,
 ) (reconcile.Result, error) {
-	over := r.refusals.record(rel, err)
+	over := r.memory.record(rel, err)
 	if r.Reporter != nil {
 		notices := decision.Notices
-		if isPermanent(err) {
+		if act.IsRefused(err) {
 			notices = append(slices.Clone(notices), rollout.WriteRefused(err.Error()))
 		}
 		r.Reporter.Report(rel, before, notices)
 	}
-	if isPermanent(err) {
+	if act.IsRefused(err) {
 		log.FromContext(ctx).Error(err, "The API server refused a write")
 		next := r.wake(decision)
 		if next.RequeueAfter == 0 || next.RequeueAfter > maxBackoff {
@@ -248,10 +254,20 @@ func (r *Reconciler) commit(ctx context.Context, rel *v1alpha1.Release, d rollou
 	return nil
 }
 
-// isPermanent reports whether the API server will refuse a write until somebody fixes the cause.
-func isPermanent(err error) bool {
-	return (apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) || apierrors.IsRequestEntityTooLargeError(err)) &&
-		!apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause)
+// unreadFor is how long reads may fail before the status says so.
+const unreadFor = 5 * time.Second
+
+// unread handles a failed read. If that lasts, it reports in the status that the rest of it can be outdated.
+//
+//guard:i12
+func (r *Reconciler) unread(ctx context.Context, rel *v1alpha1.Release, err error) (reconcile.Result, error) {
+	if now := r.Now(); now.Sub(r.memory.unreadSince(rel, now)) >= unreadFor {
+		before, d := rel.Status, rollout.Unread(rel, err.Error(), now)
+		if r.commit(ctx, rel, d) == nil && r.Reporter != nil {
+			r.Reporter.Report(rel, before, d.Notices)
+		}
+	}
+	return reconcile.Result{}, err
 }
 
 // retryAfter handles errors. After a conflict, the operator decides again soon, and logs nothing.

@@ -114,6 +114,7 @@ func (r *rig) Sync(_ types.NamespacedName, runs []rollout.CheckRun) {
 	r.log = append(r.log, fmt.Sprintf("sync %d", len(runs)))
 }
 func (r *rig) Results(types.NamespacedName) []rollout.CheckResult { return nil }
+func (r *rig) Since() time.Time                                   { return time.Time{} }
 func (r *rig) Forget(types.NamespacedName)                        { r.log = append(r.log, "forget") }
 func (r *rig) Conflict()                                          { r.log = append(r.log, "conflict") }
 func (r *rig) Gone(types.NamespacedName)                          { r.log = append(r.log, "gone") }

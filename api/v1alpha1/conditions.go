@@ -137,7 +137,7 @@ const (
 	ReasonServicePortsDiffer = "ServicePortsDiffer"
 	// ReasonPortNotServed: a Service would send traffic to a port that the candidate does not serve.
 	//
-	// On: Ready=False, Released=False, Stalled=True.
+	// On: Ready=False, Released=False, Stalled=True, Tested=False.
 	// Next: make the application listen on that port, or set the right ports in spec.services. They
 	//   switch together with the traffic.
 	// Run: kubectl edit release RELEASE -n NAMESPACE
@@ -145,7 +145,7 @@ const (
 	// ReasonChecksUnreachable: the checks get no answer from the Pods, so the operator does not know
 	// whether they are healthy. It halts nothing, promotes nothing and does not roll back.
 	//
-	// On: Ready=False, Released=False, Stalled=True.
+	// On: Available=Unknown, Ready=False, Released=False, Stalled=True, Tested=False.
 	// Next: allow connections from the operator in the NetworkPolicies and in the service mesh. Under
 	//   strict mTLS, exclude the port of the check, or use a job or prometheus check.
 	// Run: kubectl get networkpolicies -n NAMESPACE
@@ -153,7 +153,7 @@ const (
 	// ReasonImageDigestLost: another admission controller removed or changed the digest of an image, so
 	// the Pods could run an image that nobody approved.
 	//
-	// On: Ready=False, Released=False, Stalled=True.
+	// On: CandidateReady=False, Ready=False, Released=False, Stalled=True, Tested=False.
 	// Next: ask the platform team to make the rule that rewrites images keep their digests. Then retry,
 	//   or apply a new revision.
 	// Run: kubectl get deployment RELEASE-COLOR -n NAMESPACE -o jsonpath='{..image}'
@@ -161,7 +161,7 @@ const (
 	// ReasonReadFailed: the operator cannot read the objects of the Release, so the rest of the status
 	// can be outdated.
 	//
-	// On: Available=Unknown, Ready=Unknown, Stalled=True.
+	// On: Available=Unknown, Ready=False, Stalled=True.
 	// Next: ask the platform team to fix the cause in the message. The operator retries automatically.
 	// Run: kubectl logs -n countersign-system deployment/countersign-operator --all-pods --since=15m
 	ReasonReadFailed = "ReadFailed"
@@ -321,8 +321,8 @@ const (
 	ReasonProgressDeadlineExceeded = "ProgressDeadlineExceeded"
 	// ReasonCheckFailed: a check failed.
 	//
-	// On: CandidateReady=False, Ready=False, Released=False, Stalled=True, Tested=False,
-	//   Verified=False.
+	// On: Available=False, CandidateReady=False, Ready=False, Released=False, Stalled=True,
+	//   Tested=False, Verified=False.
 	// Next: read the result of the check. Apply a fixed template, or retry the candidate if the
 	//   cause was elsewhere.
 	// Run: kubectl get release RELEASE -n NAMESPACE -o jsonpath='{range .status.checks[*]}{.stage} {.name}: {.state}: {.message}{"\n"}{end}'
@@ -344,7 +344,7 @@ const (
 	//
 	// On: CandidateReady=False, Ready=False, Released=False, Stalled=True, Tested=False.
 	// Next: find the cause in the message, then apply a fixed template. To try the same template
-	//   again, add an annotation to it.
+	//   again, add an annotation to it. If the rollback was a mistake, a person can undo it.
 	// Run: kubectl get release RELEASE -n NAMESPACE -o jsonpath='{.status.candidate.halted.message}'
 	ReasonRolledBack = "RolledBack"
 	// ReasonIrreversible: the active revision failed. It is marked irreversible, so the operator
@@ -354,12 +354,12 @@ const (
 	// Next: decide: apply a fixed template, or roll back anyway.
 	// Run: kubectl annotate release RELEASE -n NAMESPACE --overwrite countersign.dev/rollback=irreversible:"$(kubectl get release RELEASE -n NAMESPACE -o jsonpath='{.status.active.digest}')"
 	ReasonIrreversible = "Irreversible"
-	// ReasonRollbackImpossible: the active revision failed or somebody requested a rollback, but
-	// the operator cannot roll back.
+	// ReasonRollbackImpossible: the active revision fails, and no previous revision is better. Or the
+	// operator cannot carry out a rollback, or its undoing, that somebody requested.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
-	// Next: apply a fixed template and get it approved. In an emergency, use break-glass. Withdraw
-	//   a rollback request that cannot be carried out.
+	// Next: if both revisions fail, fix what they depend on. Otherwise, apply a fixed template and
+	//   get it approved. In an emergency, use break-glass. Withdraw a request that cannot be carried out.
 	// Run: kubectl annotate release RELEASE -n NAMESPACE countersign.dev/rollback-
 	ReasonRollbackImpossible = "RollbackImpossible"
 )
@@ -464,7 +464,20 @@ const (
 	// Next: nothing. After overlapSeconds, the Services select only the active color.
 	// Run: kubectl countersign status RELEASE -n NAMESPACE
 	ReasonOverlap = "Overlap"
-	// ReasonObserving: the operator observes the active revision after its promotion.
+	// ReasonDraining: the Pods of a revision that was rolled back still run, and open connections
+	// still reach them.
+	//
+	// On: TrafficSettled=False.
+	// Next: nothing. The Pods end after spec.abortScaleDownDelaySeconds. To end them now, set it to 0.
+	// Run: kubectl patch release RELEASE -n NAMESPACE --type=merge -p '{"spec":{"abortScaleDownDelaySeconds":0}}'
+	ReasonDraining = "Draining"
+	// ReasonRollbackUndone: a person undoes a rollback, so the candidate needs no new votes.
+	//
+	// On: Approved=True.
+	// Next: nothing. The operator switches to the candidate when its checks have passed.
+	// Run: kubectl get release RELEASE -n NAMESPACE --watch
+	ReasonRollbackUndone = "RollbackUndone"
+	// ReasonObserving: the operator observes the active revision after its promotion or a rollback.
 	//
 	// On: CandidateReady=False, Ready=True, Verified=False.
 	// Next: nothing. If a check fails, the operator rolls back automatically, unless the revision

@@ -317,11 +317,8 @@ type ActiveStatus struct {
 	// count, for example because a check has no result.
 	// +optional
 	ObservedTime *metav1.MicroTime `json:"observedTime,omitempty"`
-	// readyPeak is the highest number of ready Pods during the observation.
-	// +optional
-	ReadyPeak int32 `json:"readyPeak,omitempty"`
-	// unreadyTime is when a Pod of the revision failed during the observation. Unset while
-	// no Pod fails. Evicted Pods do not count, and new ones have progressDeadlineSeconds to start.
+	// unreadyTime is since when a Pod of the revision fails during the observation, or none is
+	// ready. Evicted Pods do not fail, and new ones have progressDeadlineSeconds to start.
 	// +optional
 	UnreadyTime *metav1.Time `json:"unreadyTime,omitempty"`
 	// failureTime is when the revision began to fail, if automatic rollback is not
@@ -602,7 +599,8 @@ type HaltedStatus struct {
 // Retryable reports whether the same revision may be tried again. It may not after a
 // rollback or a rejection.
 func (h *HaltedStatus) Retryable() bool {
-	return h.Reason == ReasonCheckFailed || h.Reason == ReasonProgressDeadlineExceeded || h.Reason == ReasonAborted
+	return h.Reason == ReasonCheckFailed || h.Reason == ReasonProgressDeadlineExceeded || h.Reason == ReasonAborted ||
+		h.Reason == ReasonImageDigestLost
 }
 
 // SwitchReason is the reason for a switch of traffic.

@@ -150,3 +150,21 @@ func (s ServiceRef) ApprovedPorts(ofService []corev1.ServicePort) []corev1.Servi
 	}
 	return ofService
 }
+
+// MaxServicePorts is the largest number of ports in a ServiceRef.
+const MaxServicePorts = 16
+
+// PortsOf converts the ports of a Service to those of a ServiceRef. It omits their node ports.
+func PortsOf(served []corev1.ServicePort) (ports []ServicePort) {
+	for _, p := range served {
+		port := ServicePort{Name: p.Name, Port: p.Port, Protocol: p.Protocol}
+		if p.TargetPort != (intstr.IntOrString{}) {
+			port.TargetPort = &p.TargetPort
+		}
+		if p.AppProtocol != nil {
+			port.AppProtocol = *p.AppProtocol
+		}
+		ports = append(ports, port)
+	}
+	return ports
+}

@@ -14,6 +14,7 @@
 package act
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,6 +25,8 @@ import (
 	"github.com/countersign/countersign/controllers/approval"
 	"github.com/countersign/countersign/controllers/configcopy"
 	"github.com/countersign/countersign/controllers/rollout"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -51,6 +54,11 @@ type Actor struct {
 	// Hasher hashes the data of ConfigMaps and Secrets.
 	Hasher configcopy.Hasher
 	Now    func() time.Time
+	// Written gets the Pod templates that Do writes.
+	Written map[v1alpha1.Color]rollout.Written
+	// Outdated gets the resourceVersions that Deployments had before Do scaled them. The cache waits for all other
+	// writes of the operator, but not for these.
+	Outdated []string
 
 	verified time.Time // when the last successful Verify began
 	shifted  bool
@@ -59,15 +67,35 @@ type Actor struct {
 // Shifted reports whether Do has sent a request that moves traffic. The request may have failed.
 func (a *Actor) Shifted() bool { return a.shifted }
 
-// Do carries out the actions in order, and stops at the first error. rel must have the
-// committed status.
-func (a *Actor) Do(ctx context.Context, rel *v1alpha1.Release, actions []rollout.Action) error {
+// Do carries out the actions in order, and stops at the first error. If the API server refuses a write that no other
+// one depends on, Do returns that error at the end. rel must have the committed status.
+//
+//guard:i14
+func (a *Actor) Do(ctx context.Context, rel *v1alpha1.Release, actions []rollout.Action) (refused error) {
 	for _, action := range actions {
-		if err := a.do(ctx, rel, action); err != nil {
+		switch err := a.do(ctx, rel, action); {
+		case IsRefused(err) && independent(action):
+			refused = cmp.Or(refused, err)
+		case err != nil:
 			return err
 		}
 	}
-	return nil
+	return refused
+}
+
+// independent reports whether no later action of a decision relies on this one.
+func independent(action rollout.Action) bool {
+	switch action.(type) {
+	case rollout.ApplyBudget, rollout.CreateRecord, rollout.Scale, rollout.Restart, rollout.DeletePod:
+		return true
+	}
+	return false
+}
+
+// IsRefused reports whether the API server will refuse a write until somebody fixes the cause.
+func IsRefused(err error) bool {
+	return (apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) || apierrors.IsRequestEntityTooLargeError(err)) &&
+		!apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause)
 }
 
 func (a *Actor) do(ctx context.Context, rel *v1alpha1.Release, action rollout.Action) error {

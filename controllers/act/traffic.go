@@ -19,9 +19,10 @@ import (
 )
 
 // change describes an update of a Service. An empty value removes a label or annotation. A nil
-// selector stays the same.
+// selector stays the same, and so do nil ports.
 type change struct {
 	labels, annotations, selector map[string]string
+	ports                         []corev1.ServicePort
 }
 
 func selectorOf(release, color string) map[string]string {
@@ -70,6 +71,9 @@ func (c change) tested(seen rollout.Seen) Patch {
 	if c.selector != nil {
 		p = p.Set(c.selector, "spec", "selector")
 	}
+	if c.ports != nil {
+		p = p.Set(c.ports, "spec", "ports")
+	}
 	return p
 }
 
@@ -88,7 +92,11 @@ func (c change) merged(seen rollout.Seen) client.Patch {
 			selector[key] = nil
 		}
 	}
-	return merge{"metadata": metadata, "spec": map[string]any{"selector": selector}}
+	spec := map[string]any{"selector": selector}
+	if c.ports != nil {
+		spec["ports"] = c.ports
+	}
+	return merge{"metadata": metadata, "spec": spec}
 }
 
 // orNull replaces empty values by null, because null removes a key in a merge patch.
@@ -175,7 +183,7 @@ func (a *Actor) shiftTraffic(ctx context.Context, rel *v1alpha1.Release, s rollo
 	var failed []error
 	for _, svc := range s.Services {
 		to := marks(rel.Name, s.Epoch)
-		to.selector = selectorOf(rel.Name, string(s.To))
+		to.selector, to.ports = selectorOf(rel.Name, string(s.To)), s.Ports[svc.Service]
 		if s.Overlap && svc.Selector[v1alpha1.ColorLabel] == string(s.To.Other()) {
 			to.selector = rollout.SelectorOfBoth(rel.Name)
 		}

@@ -11,9 +11,11 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/configcopy"
+	"github.com/countersign/countersign/controllers/digest"
 	"github.com/countersign/countersign/controllers/rollout"
 	"github.com/countersign/countersign/controllers/speccheck"
 	appsv1 "k8s.io/api/apps/v1"
+	autoscalingv1 "k8s.io/api/autoscaling/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -50,8 +52,8 @@ func deployment(rel *v1alpha1.Release, m rollout.ApplyDeployment) *appsv1.Deploy
 	}
 	kept, deadline := int32(keptReplicaSets), m.ProgressDeadlineSeconds
 	strategy := replacing("0%")
-	if m.Template != nil {
-		strategy = replacing("100%") // the Pods of a candidate must not use up the quota that a rollback needs
+	if m.EndOld {
+		strategy = replacing("100%")
 	}
 	d := &appsv1.Deployment{
 		ObjectMeta: metav1.ObjectMeta{
@@ -91,10 +93,11 @@ func (a *Actor) applyDeployment(ctx context.Context, rel *v1alpha1.Release, m ro
 	want := deployment(rel, m)
 	annotate(&want.Spec.Template, v1alpha1.WrittenAnnotation, a.Now().UnixMicro())
 	if m.Generation == 0 {
+		sent := want.Spec.Template.DeepCopy()
 		if err := a.Client.Create(ctx, want); err != nil {
 			return fmt.Errorf("create Deployment %s/%s: %w", want.Namespace, want.Name, err)
 		}
-		return nil
+		return a.wrote(rel, m.Color, sent, &want.Spec.Template)
 	}
 	return a.respec(ctx, rel, m.Color, m.Generation, func(spec *appsv1.DeploymentSpec) {
 		want.Spec.Selector = spec.Selector
@@ -102,8 +105,44 @@ func (a *Actor) applyDeployment(ctx context.Context, rel *v1alpha1.Release, m ro
 	})
 }
 
+// wrote records what admission made of a template.
+func (a *Actor) wrote(rel *v1alpha1.Release, c v1alpha1.Color, sent, stored *corev1.PodTemplateSpec) error {
+	before, err := digest.TemplateHash(*sent)
+	if err != nil {
+		return err
+	}
+	after, err := digest.TemplateHash(*stored)
+	if err != nil {
+		return err
+	}
+	if a.Written == nil {
+		a.Written = map[v1alpha1.Color]rollout.Written{}
+	}
+	a.Written[c] = rollout.Written{
+		Sent: before, Stored: after, LostDigest: speccheck.LostDigest(sent.Spec, stored.Spec), Sequence: rel.Status.Sequence, Time: a.Now(),
+	}
+	return nil
+}
+
+// scale uses the scale subresource, because other admission controllers can change the template with each write of
+// the Deployment itself. The subresource has no generation, so the patch tests the resourceVersion.
+//
+//guard:i9
 func (a *Actor) scale(ctx context.Context, rel *v1alpha1.Release, s rollout.Scale) error {
-	return a.patch(ctx, workload(rel, s.Color), unchangedSpec(rel, s.Generation).Set(s.Replicas, "spec", "replicas").Set(false, "spec", "paused"))
+	d := workload(rel, s.Color)
+	if s.Resume {
+		return a.patch(ctx, d, unchangedSpec(rel, s.Generation).Set(s.Replicas, "spec", "replicas").Set(false, "spec", "paused"))
+	}
+	patch := merge{"metadata": map[string]any{"resourceVersion": s.ResourceVersion}, "spec": map[string]any{"replicas": s.Replicas}}
+	scale := &autoscalingv1.Scale{}
+	d.ResourceVersion = s.ResourceVersion // the client reads it after the write, but the answer goes to scale
+	if err := a.Client.SubResource("scale").Patch(ctx, d, patch, client.WithSubResourceBody(scale)); err != nil {
+		return fmt.Errorf("scale Deployment %s/%s: %w", d.Namespace, d.Name, err)
+	}
+	if scale.ResourceVersion != s.ResourceVersion {
+		a.Outdated = append(a.Outdated, s.ResourceVersion)
+	}
+	return nil
 }
 
 // restart changes an annotation of the template. The Deployment then replaces its Pods.
@@ -127,7 +166,11 @@ func (a *Actor) respec(ctx context.Context, rel *v1alpha1.Release, c v1alpha1.Co
 		return changed("Deployment " + d.Name)
 	}
 	change(&d.Spec)
-	return a.patch(ctx, d, unchangedSpec(rel, generation).Set(d.Spec, "spec"))
+	sent := d.Spec.DeepCopy()
+	if err := a.patch(ctx, d, unchangedSpec(rel, generation).Set(sent, "spec")); err != nil {
+		return err
+	}
+	return a.wrote(rel, c, &sent.Template, &d.Spec.Template)
 }
 
 // unchangedSpec returns a patch that fails if the Deployment no longer belongs to the Release, or if

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -29,6 +30,9 @@ type Lists struct {
 	EmptyNamespace string
 
 	kinds sync.Map // a *shared for each type of list
+	// lagging is true once the cache of the API server did not reach a current version. That happens with an etcd that
+	// sends no progress notifications. Then each caller sends a consistent list of its own.
+	lagging atomic.Bool
 }
 
 // List implements client.Reader. Callers share the items of a list without options, and must not change them.
@@ -43,14 +47,20 @@ func (l *Lists) List(ctx context.Context, list client.ObjectList, options ...cli
 		return err
 	}
 	asked := (&client.ListOptions{}).ApplyOptions(options)
-	if asked.Continue == "" { // later pages have the version of the first one
-		now, err := l.together(ctx, list, client.InNamespace(l.EmptyNamespace), client.Limit(1))
-		if err != nil {
-			return err
-		}
-		asked.Raw = &metav1.ListOptions{ResourceVersion: now.GetResourceVersion(), ResourceVersionMatch: metav1.ResourceVersionMatchNotOlderThan}
+	if asked.Continue != "" || l.lagging.Load() { // later pages have the version of the first one
+		return l.Reader.List(ctx, list, asked)
 	}
-	return l.Reader.List(ctx, list, asked)
+	now, err := l.together(ctx, list, client.InNamespace(l.EmptyNamespace), client.Limit(1))
+	if err != nil {
+		return err
+	}
+	asked.Raw = &metav1.ListOptions{ResourceVersion: now.GetResourceVersion(), ResourceVersionMatch: metav1.ResourceVersionMatchNotOlderThan}
+	err = l.Reader.List(ctx, list, asked)
+	if apierrors.HasStatusCause(err, metav1.CauseTypeResourceVersionTooLarge) {
+		l.lagging.Store(true)
+		return l.Reader.List(ctx, list, options...)
+	}
+	return err
 }
 
 // sharedLimit is the time limit of a shared request, because one without an answer delays all callers.

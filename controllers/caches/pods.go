@@ -4,12 +4,14 @@
 package caches
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/countersign/countersign/controllers/speccheck"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // A cached Pod has these annotations instead of its containers. Thousands of Pods with many
@@ -17,6 +19,7 @@ import (
 const (
 	imagesKey  = "images"
 	troubleKey = "trouble"
+	failedKey  = "failed"
 )
 
 // imageBytes limits cached image names. No node can run an image with a longer name.
@@ -24,6 +27,7 @@ const imageBytes = 512
 
 func leanPod(p *corev1.Pod) {
 	owners, images, trouble := controller(p), Images(p), Trouble(p)
+	failed, started := Unready(p)
 	identity(p)
 	lines := make([]string, 0, len(images))
 	for container, image := range images {
@@ -33,7 +37,10 @@ func leanPod(p *corev1.Pod) {
 	p.OwnerReferences, p.Spec = owners, corev1.PodSpec{}
 	p.Annotations = map[string]string{imagesKey: strings.Join(lines, "\n"), troubleKey: trouble}
 	conditions := p.Status.Conditions
-	p.Status = corev1.PodStatus{Phase: p.Status.Phase, PodIP: p.Status.PodIP}
+	p.Status = corev1.PodStatus{Phase: p.Status.Phase, PodIP: p.Status.PodIP, StartTime: started}
+	if failed {
+		p.Annotations[failedKey] = "true"
+	}
 	for _, c := range conditions {
 		if c.Type == corev1.PodReady {
 			p.Status.Conditions = append(p.Status.Conditions, corev1.PodCondition{Type: c.Type, Status: c.Status})
@@ -64,6 +71,47 @@ func Images(p *corev1.Pod) map[string]string {
 		}
 	}
 	return images
+}
+
+// Unready says why a Pod is not ready. failed is true if that is its own fault: a container crashed, or was ready
+// before. started is since when its containers run, if it has yet to become ready. A Pod has neither while it waits
+// for a node or an image, or if Kubernetes disrupts it.
+//
+//guard:i11
+func Unready(p *corev1.Pod) (failed bool, started *metav1.Time) {
+	if cached(p) {
+		return p.Annotations[failedKey] != "", p.Status.StartTime
+	}
+	var changed metav1.Time
+	for _, c := range p.Status.Conditions {
+		// If a node is lost, Kubernetes changes only the condition Ready, and not ContainersReady.
+		if c.Status == corev1.ConditionTrue && (c.Type == corev1.PodReady || c.Type == corev1.ContainersReady || c.Type == corev1.DisruptionTarget) {
+			return false, nil
+		}
+		if c.Type == corev1.PodReady {
+			changed = c.LastTransitionTime
+		}
+	}
+	if p.DeletionTimestamp != nil || p.Status.Phase == corev1.PodFailed || p.Status.Phase == corev1.PodSucceeded {
+		return false, nil
+	}
+	for i, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
+		if s.Ready {
+			continue
+		}
+		ended := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated)
+		finished := i < len(p.Status.InitContainerStatuses) && ended != nil && ended.ExitCode == 0
+		if ended != nil && !finished && !strings.HasSuffix(ended.Reason, "Unknown") { // after a reboot, the reason is unknown
+			return true, nil
+		}
+		if running := s.State.Running; running != nil && (started == nil || started.Before(&running.StartedAt)) {
+			started = &running.StartedAt
+		}
+	}
+	if started != nil && started.Before(&changed) {
+		return true, nil
+	}
+	return false, started.DeepCopy()
 }
 
 // Trouble says what keeps a Pod from doing its work, or what ended it. It is empty if nothing

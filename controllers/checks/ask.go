@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/countersign/countersign/controllers/rollout"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -60,7 +61,7 @@ func asked(run Run) []Target {
 	return run.Targets
 }
 
-// limited adds the time limit of the check to a question.
+// limited adds the time limit of the check to a question, and drops the faults that the run ignores.
 func limited(ask question, run Run) question {
 	timeout := time.Duration(max(run.Check.TimeoutSeconds, 1)) * time.Second
 	return func(ctx context.Context, t Target) error {
@@ -71,7 +72,10 @@ func limited(ask question, run Run) question {
 		defer cancel()
 		err := ask(ctx, t)
 		if err != nil && !isUnclear(err) && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			return fmt.Errorf("Pod %s did not answer within %d s", t.Pod, int(timeout/time.Second))
+			err = noAnswer{fmt.Sprintf("Pod %s did not answer within %d s", t.Pod, int(timeout/time.Second)), rollout.NoAnswer}
+		}
+		if err != nil && !isUnclear(err) && faultOf(err)&run.Ignores != 0 {
+			return nil
 		}
 		return err
 	}

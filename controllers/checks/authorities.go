@@ -60,7 +60,7 @@ func (a *authorities) roots(ctx context.Context, of authority) (*x509.CertPool, 
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(pem) {
-		return nil, missingf("key %s of %s %s contains no PEM certificates, but tls.ca uses it", of.ca.KeyName(), of.ca.Kind, of.ca.Name)
+		return nil, unclearf("key %s of %s %s contains no PEM certificates, but tls.ca uses it", of.ca.KeyName(), of.ca.Kind, of.ca.Name)
 	}
 	return pool, nil
 }
@@ -88,11 +88,11 @@ func (a *authorities) read(ctx context.Context, of authority) ([]byte, error) {
 	}
 	switch value, is := data[of.ca.KeyName()]; {
 	case apierrors.IsNotFound(err):
-		return nil, missingf("%s %s does not exist, but tls.ca uses it; create it", of.ca.Kind, of.ca.Name)
+		return nil, unclearf("%s %s does not exist, but tls.ca uses it; create it", of.ca.Kind, of.ca.Name)
 	case err != nil:
 		return nil, unclearf("the operator cannot read %s %s, which tls.ca uses", of.ca.Kind, of.ca.Name)
 	case !is:
-		return nil, missingf("%s %s has no key %s, but tls.ca uses it", of.ca.Kind, of.ca.Name, of.ca.KeyName())
+		return nil, unclearf("%s %s has no key %s, but tls.ca uses it", of.ca.Kind, of.ca.Name, of.ca.KeyName())
 	default:
 		return value, nil
 	}

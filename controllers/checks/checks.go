@@ -12,6 +12,8 @@
 package checks
 
 import (
+	"time"
+
 	"github.com/countersign/countersign/controllers/rollout"
 	"k8s.io/apimachinery/pkg/types"
 )
@@ -31,4 +33,6 @@ type Runner interface {
 	Results(release types.NamespacedName) []Result
 	// Forget stops all checks of a Release.
 	Forget(release types.NamespacedName)
+	// Since returns since when the Runner works without a break.
+	Since() time.Time
 }

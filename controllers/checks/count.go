@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rollout"
 )
 
 // errNotReady is neither a success nor a failure. The operator watches the readiness of Pods
@@ -20,119 +21,165 @@ var errNotReady = errors.New("some Pods to check are not ready")
 // of an old one, so the answer proves nothing.
 var errPodsChanged = errors.New("the Pods changed during the check")
 
-// errNoneLeft means that all Pods were replaced during a round, so there is no answer at all.
-var errNoneLeft = fmt.Errorf("%w: none is left that could answer", errPodsChanged)
-
 // unclear is a result that says nothing about the revision under test.
-type unclear struct {
-	why string
-	// missing is true if people have to create a missing object.
-	missing bool
-}
+type unclear string
 
-func (u unclear) Error() string { return u.why }
+func (u unclear) Error() string { return string(u) }
 
-func unclearf(format string, args ...any) error { return unclear{why: fmt.Sprintf(format, args...)} }
-
-func missingf(format string, args ...any) error {
-	return unclear{why: fmt.Sprintf(format, args...), missing: true}
-}
+func unclearf(format string, args ...any) error { return unclear(fmt.Sprintf(format, args...)) }
 
 func isUnclear(err error) bool {
-	var u unclear
-	return errors.As(err, &u)
+	_, is := errors.AsType[unclear](err)
+	return is
+}
+
+// isFailure reports whether a round failed.
+func isFailure(err error) bool {
+	return err != nil && !isUnclear(err) && !errors.Is(err, errNotReady) && !errors.Is(err, errPodsChanged)
+}
+
+// afterSwitch reports whether a run decides about a rollback.
+func afterSwitch(run Run) bool {
+	return run.Stage == v1alpha1.StageAfterSwitch || run.Stage == rollout.StagePrevious
 }
 
 // outcome combines the results of all Pods in a round. A failure counts only if the Pod is still
-// a target. One failure is enough.
+// a target. One failure is enough, but the previous revision may lack a quarter of its Pods.
 //
 //guard:i8
-func outcome(asked []Target, errs []error, now []Target) error {
+func outcome(run Run, errs []error, now []Target) error {
+	var failed []error
 	var other error
 	still := make(map[Target]bool, len(now))
 	for _, target := range now {
 		still[target] = true
 	}
-	if !slices.ContainsFunc(asked, func(t Target) bool { return still[t] }) {
-		return errNoneLeft
-	}
-	for i, target := range asked {
+	for i, target := range asked(run) {
 		switch {
 		case !still[target]:
 			other = errPodsChanged
-		case errs[i] != nil && !isUnclear(errs[i]):
-			return errs[i]
+		case isFailure(errs[i]):
+			failed = append(failed, errs[i])
 		case other == nil:
 			other = errs[i]
 		}
 	}
-	return other
+	if len(failed) == 0 || run.Stage == rollout.StagePrevious && len(failed) <= len(errs)/4 {
+		return other
+	}
+	if i := slices.IndexFunc(failed, func(err error) bool { return faultOf(err) == rollout.WrongAnswer }); i >= 0 {
+		return failed[i]
+	}
+	if afterSwitch(run) && slices.Contains(errs, nil) {
+		return errors.New(failed[0].Error()) // other Pods answer, so the operator's network works
+	}
+	return failed[0]
 }
 
-// count adds the result of a round, and reports whether the state or message changed.
-//
-//   - A failed check stays failed.
-//   - A check that passed before the switch stays passed until it fails.
-//   - A check after the switch must pass each time.
-//   - An unclear result resets the successes in a row, but not the failures.
-//   - If all Pods are replaced during a round, it does not count. After the switch, the next such round in
-//     a row is a failure.
+// count adds the result of a round, and reports whether the result changed. An unclear round resets the successes
+// in a row, but not the failures. A round in which Pods were replaced does not count.
 //
 //guard:i8
 func (st *runState) count(err error, now time.Time) bool {
-	if u, _ := errors.AsType[unclear](err); u.missing && st.run.Stage == v1alpha1.StageAfterSwitch {
-		err = errors.New(u.why) // otherwise, people could keep a failing revision active by deleting the object
-	}
-	noneLeft := errors.Is(err, errNoneLeft)
-	if noneLeft && st.unanswered && st.run.Stage == v1alpha1.StageAfterSwitch {
-		err = errors.New("no Pod existed long enough to answer") // otherwise, people could keep a failing revision active by deleting its Pods
-	}
-	st.unanswered = noneLeft
+	next := st.result
 	switch {
 	case errors.Is(err, errPodsChanged):
 		return false
 	case err == nil:
-		st.passes, st.failures = st.passes+1, 0
-	case errors.Is(err, errNotReady), isUnclear(err):
+		st.passes, st.silences, next.Failures = st.passes+1, 0, 0
+	case !isFailure(err):
 		st.passes = 0
+	case st.unreachable(err):
+		st.passes, st.silences = 0, st.silences+1
 	default:
-		st.passes, st.failures = 0, st.failures+1
+		st.passes, st.silences, next.Failures = 0, 0, min(next.Failures+1, st.threshold())
 	}
-	state, message := st.verdict(err)
-	if state == st.result.State && message == st.result.Message {
+	if state, message, changes := st.verdict(err, next.Failures); changes {
+		next.State, next.Message, next.Unreachable = state, message, 0
+		if isFailure(err) && faultOf(err) != rollout.WrongAnswer && (state == v1alpha1.CheckInconclusive || afterSwitch(st.run) && state == v1alpha1.CheckFailed) {
+			next.Unreachable = faultOf(err)
+		}
+	}
+	if next == st.result {
 		return false
 	}
-	st.result.State, st.result.Message, st.result.At = state, message, now
+	next.At = now
+	st.result = next
 	return true
 }
 
-// verdict returns the state and message after a round. Messages contain no running counters, so
-// a state that lasts is reported once.
+func (st *runState) threshold() int32 { return max(st.run.Check.FailureThreshold, 1) }
+
+// unreachable reports whether a failed round says nothing about a candidate. After the switch, package rollout
+// decides that, because it compares both colors.
 //
 //guard:i8
-func (st *runState) verdict(err error) (v1alpha1.CheckState, string) {
-	c, before := st.run.Check, st.run.Stage == v1alpha1.StageBeforeSwitch
-	needed := int32(1)
-	if before {
-		needed = max(c.SuccessThreshold, 1)
-	}
+func (st *runState) unreachable(err error) bool {
+	return st.run.Stage == rollout.StageConnect || st.run.Stage == v1alpha1.StageBeforeSwitch && faultOf(err) == rollout.NoAnswer
+}
+
+// verdict returns the state and message after a round, unless they stay the same. Messages contain no running
+// counters, so a state that lasts is reported once.
+//
+//   - Before the switch, a failure is final. A check that passed stays passed until it fails or gets no answer.
+//   - After the switch, a check must pass each time. A failed check recovers when it passes.
+//   - The previous revision fails with one round. It recovers after as many rounds as the active one needs to fail.
+//
+//guard:i8
+func (st *runState) verdict(err error, failures int32) (state v1alpha1.CheckState, message string, changes bool) {
+	was, before, needed := st.result.State, !afterSwitch(st.run), st.neededPasses()
 	switch {
-	case st.result.State == v1alpha1.CheckFailed:
-	case st.failures >= max(c.FailureThreshold, 1):
-		return v1alpha1.CheckFailed, fmt.Sprintf("%d times in a row: %v", st.failures, err)
-	case st.result.State == v1alpha1.CheckPassed && before:
+	case was == v1alpha1.CheckFailed && before:
 	case st.passes >= needed:
-		return v1alpha1.CheckPassed, passedText(c)
+		return v1alpha1.CheckPassed, passedText(st.run.Check), true
+	case isFailure(err) && st.run.Stage == rollout.StagePrevious:
+		return v1alpha1.CheckFailed, err.Error(), true
+	case isFailure(err) && st.silences >= st.threshold():
+		return v1alpha1.CheckInconclusive, err.Error(), true
+	case isFailure(err) && failures >= st.threshold():
+		return v1alpha1.CheckFailed, fmt.Sprintf("%d times in a row: %v", failures, err), true
+	case was == v1alpha1.CheckFailed, was == v1alpha1.CheckPassed && before:
 	case err == nil:
-		return v1alpha1.CheckRunning, fmt.Sprintf("passed, but has to pass %d times in a row", needed)
+		return v1alpha1.CheckRunning, fmt.Sprintf("passed, but has to pass %d times in a row", needed), true
 	case isUnclear(err):
-		return v1alpha1.CheckInconclusive, err.Error()
+		return v1alpha1.CheckInconclusive, err.Error(), true
 	case errors.Is(err, errNotReady):
-		return v1alpha1.CheckRunning, err.Error()
+		return v1alpha1.CheckRunning, err.Error(), true
 	default:
-		return v1alpha1.CheckRunning, "last attempt failed: " + err.Error()
+		return v1alpha1.CheckRunning, "last attempt failed: " + err.Error(), true
 	}
-	return st.result.State, st.result.Message
+	return "", "", false
+}
+
+// neededPasses is the number of successful rounds in a row after which the check passes.
+//
+//guard:i8
+func (st *runState) neededPasses() int32 {
+	switch {
+	case st.run.Stage == v1alpha1.StageBeforeSwitch:
+		return max(st.run.Check.SuccessThreshold, 1)
+	case st.run.Stage == rollout.StagePrevious && st.result.State == v1alpha1.CheckFailed:
+		return st.threshold()
+	}
+	return 1
+}
+
+// allowsRollback reports whether a round makes the active revision fail, or the previous one pass.
+//
+//guard:i11
+func (st *runState) allowsRollback(err error) bool {
+	if st.run.Stage == rollout.StagePrevious {
+		return err == nil && st.result.State == v1alpha1.CheckFailed && st.passes+1 >= st.neededPasses()
+	}
+	return st.run.Stage == v1alpha1.StageAfterSwitch && isFailure(err) && st.result.State != v1alpha1.CheckFailed && st.result.Failures+1 >= st.threshold()
+}
+
+// speaksForRollback reports whether the result says that the active revision fails, or that the previous one does not.
+//
+//guard:i11
+func (st *runState) speaksForRollback() bool {
+	failed := st.result.State == v1alpha1.CheckFailed
+	return st.run.Stage == v1alpha1.StageAfterSwitch && failed || st.run.Stage == rollout.StagePrevious && !failed
 }
 
 func passedText(c v1alpha1.Check) string {

@@ -12,6 +12,8 @@ import (
 	"net/http"
 	"strconv"
 	"syscall"
+
+	"github.com/countersign/countersign/controllers/rollout"
 )
 
 func address(t Target) string { return net.JoinHostPort(t.IP, strconv.Itoa(int(t.Port))) }
@@ -63,13 +65,33 @@ func dial(ctx context.Context, t Target, config *tls.Config) (net.Conn, error) {
 	return secure, nil
 }
 
+// noAnswer is the error of a request that the Pod did not answer. The network can be its cause.
+type noAnswer struct {
+	text  string
+	fault rollout.CheckFault
+}
+
+func (n noAnswer) Error() string { return n.text }
+
+// faultOf classifies the error of a failed request.
+func faultOf(err error) rollout.CheckFault {
+	if n, is := errors.AsType[noAnswer](err); is {
+		return n.fault
+	}
+	return rollout.WrongAnswer
+}
+
 func podError(t Target, err error) error {
-	return errors.New("Pod " + t.Pod + " " + complaint(err))
+	what, fault := complaint(err)
+	if fault == rollout.WrongAnswer {
+		return errors.New("Pod " + t.Pod + " " + what)
+	}
+	return noAnswer{"Pod " + t.Pod + " " + what, fault}
 }
 
 // complaint describes a connection error. It does not use the error texts of Go, because they
 // can repeat data from the Pod, and contain random ports.
-func complaint(err error) string {
+func complaint(err error) (string, rollout.CheckFault) {
 	var (
 		certificate *tls.CertificateVerificationError
 		operation   *net.OpError
@@ -78,19 +100,21 @@ func complaint(err error) string {
 	)
 	switch {
 	case errors.As(err, &certificate):
-		return "has an invalid certificate: it is expired, not signed by ca, or not for serverName"
+		return "has an invalid certificate: it is expired, not signed by ca, or not for serverName", rollout.WrongAnswer
 	case errors.As(err, &record), errors.Is(err, http.ErrSchemeMismatch):
-		return "does not speak TLS"
+		return "does not speak TLS", rollout.WrongAnswer
 	case errors.As(err, &operation) && operation.Op == "remote error":
-		return "rejected the TLS handshake"
+		return "rejected the TLS handshake", rollout.NoAnswer
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return "refused the connection"
+		return "refused the connection", rollout.Refused
 	case errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return "closed the connection"
+		return "closed the connection", rollout.NoAnswer
 	case errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
-		return "cannot be reached"
+		return "cannot be reached", rollout.NoAnswer
 	case errors.As(err, &timeout) && timeout.Timeout():
-		return "did not answer in time"
+		return "did not answer in time", rollout.NoAnswer
+	case operation != nil && operation.Op == "dial": // for example, the operator has no free port
+		return "cannot be reached", rollout.NoAnswer
 	}
-	return "sent an invalid answer"
+	return "sent an invalid answer", rollout.WrongAnswer
 }

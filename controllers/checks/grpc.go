@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rollout"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
@@ -94,9 +95,9 @@ func (h health) refusal(t Target, code codes.Code) error {
 	case codes.NotFound:
 		return fmt.Errorf("Pod %s has no health status%s", t.Pod, h.of())
 	case codes.DeadlineExceeded: // the server knows the deadline, and can report it first
-		return fmt.Errorf("Pod %s did not answer in time", t.Pod)
+		return noAnswer{"Pod " + t.Pod + " did not answer in time", rollout.NoAnswer}
 	case codes.Unavailable, codes.Internal:
-		return fmt.Errorf("Pod %s closed the connection, or does not speak gRPC", t.Pod)
+		return noAnswer{"Pod " + t.Pod + " closed the connection, or does not speak gRPC", rollout.NoAnswer}
 	}
 	return fmt.Errorf("Pod %s answered gRPC code %s%s", t.Pod, code, h.of())
 }

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	"k8s.io/apimachinery/pkg/types"
 )
 
@@ -19,7 +18,7 @@ const maxRequests = 64
 // inFlight shares the requests fairly among namespaces. A Pod that does not answer keeps its
 // request until the timeout. So if a namespace has fewer requests than another, it does not
 // wait. Instead, inFlight interrupts the latest request of the namespace with the most requests, and
-// repeats it later. Checks of active revisions come first, because they cause rollbacks.
+// repeats it later. Checks of active and previous revisions come first, because they cause rollbacks.
 type inFlight struct {
 	mu       sync.Mutex
 	requests []*request // in order of arrival
@@ -39,7 +38,7 @@ func (f *inFlight) limited(ask question, release types.NamespacedName, run Run) 
 	return func(ctx context.Context, t Target) error {
 		for {
 			own, interrupt := context.WithCancel(ctx)
-			r := &request{namespace: release.Namespace, candidate: run.Stage != v1alpha1.StageAfterSwitch, begun: make(chan struct{}), interrupt: interrupt}
+			r := &request{namespace: release.Namespace, candidate: !afterSwitch(run), begun: make(chan struct{}), interrupt: interrupt}
 			f.enter(r)
 			select {
 			case <-r.begun:

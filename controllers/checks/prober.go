@@ -27,6 +27,8 @@ type Prober struct {
 	mu       sync.Mutex
 	ctx      context.Context
 	releases map[types.NamespacedName]map[runKey]*runState
+	// since is the end of the last break of this process, and beat the last time at which it was running.
+	since, beat time.Time
 }
 
 type runKey struct {
@@ -36,14 +38,12 @@ type runKey struct {
 }
 
 type runState struct {
-	run      Run
-	result   Result
-	passes   int32
-	failures int32
-	// unanswered is true if all Pods were replaced during the last round.
-	unanswered bool
-	stop       context.CancelFunc
-	targetsCh  chan struct{}
+	run    Run
+	result Result
+	// passes and silences count the rounds in a row that succeeded, and that got no answer from a candidate.
+	passes, silences int32
+	stop             context.CancelFunc
+	targetsCh        chan struct{}
 }
 
 // NewProber returns a Prober that calls changed when a result of a Release changes. It reads CA
@@ -65,12 +65,31 @@ func (p *Prober) Start(ctx context.Context) error {
 		}
 	}
 	p.mu.Unlock()
-	<-ctx.Done()
+	for p.Since(); pause(ctx, time.Second); {
+		p.Since()
+	}
 	p.mu.Lock()
 	p.ctx = nil // no new loop can start
 	p.mu.Unlock()
 	p.loops.Wait()
 	return nil
+}
+
+// longestGap is how long the process may stand still before that counts as a break, for example on a frozen node.
+const longestGap = 5 * time.Second
+
+// Since implements Runner. Start calls it every second.
+//
+//guard:i3
+func (p *Prober) Since() time.Time {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	now := time.Now().Round(0) // the monotonic clock stops while the machine is suspended
+	if now.Sub(p.beat) > longestGap {
+		p.since = now
+	}
+	p.beat = now
+	return p.since
 }
 
 // Sync implements Runner.
@@ -121,7 +140,7 @@ func (p *Prober) retarget(st *runState, run Run) {
 func (p *Prober) declare(release types.NamespacedName, run Run) *runState {
 	st := &runState{
 		run: run, targetsCh: make(chan struct{}, 1),
-		result: Result{Stage: run.Stage, Name: run.Check.Name, Digest: run.Digest, Attempt: run.Attempt, State: v1alpha1.CheckRunning, Message: "not run yet", At: time.Now()},
+		result: Result{Stage: run.Stage, Name: run.Check.Name, Digest: run.Digest, Attempt: run.Attempt, State: v1alpha1.CheckRunning, Message: "not run yet", At: time.Now(), Failures: run.Failures},
 	}
 	if p.ctx != nil {
 		p.launch(release, st)
@@ -164,7 +183,7 @@ func (p *Prober) loop(ctx context.Context, release types.NamespacedName, st *run
 	ticker := time.NewTicker(seconds(max(c.PeriodSeconds, 1)))
 	defer ticker.Stop()
 	for {
-		p.round(ctx, release, st)
+		p.round(ctx, release, st, true)
 		select {
 		case <-ctx.Done():
 			return
@@ -191,24 +210,38 @@ func pause(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// round sends a request to each target, and counts the result.
-func (p *Prober) round(ctx context.Context, release types.NamespacedName, st *runState) {
+// round sends a request to each target, and counts the result. If compare is true and the result allows a rollback,
+// it first repeats the checks of the other color. A fault that hits both colors then never looks like a fault of one.
+//
+//guard:i11
+func (p *Prober) round(ctx context.Context, release types.NamespacedName, st *runState, compare bool) {
 	p.mu.Lock()
 	run := st.run
 	p.mu.Unlock()
 	began := time.Now()
 	errs := p.askAll(ctx, release, run)
-	if ctx.Err() != nil {
-		return
-	}
+	took := time.Since(began)
 	p.mu.Lock()
 	err := errNotReady
 	if len(run.Targets) > 0 {
-		err = outcome(asked(run), errs, st.run.Targets)
+		err = outcome(run, errs, st.run.Targets)
 	}
+	var others sync.WaitGroup
+	if compare && st.allowsRollback(err) {
+		for _, other := range p.releases[release] {
+			if other.run.Stage != run.Stage && other.speaksForRollback() {
+				others.Go(func() { p.round(ctx, release, other, false) })
+			}
+		}
+	}
+	p.mu.Unlock()
+	if others.Wait(); ctx.Err() != nil {
+		return
+	}
+	p.mu.Lock()
 	changed := st.count(err, time.Now())
 	p.mu.Unlock()
-	countRound(run, err, time.Since(began).Seconds())
+	countRound(run, err, took.Seconds())
 	if changed {
 		p.changed(release)
 	}

@@ -91,7 +91,8 @@ func (m measure) ask(ctx context.Context, _ Target) error {
 	req.Header.Set("User-Agent", userAgent)
 	resp, err := send(m.client, req)
 	if err != nil {
-		return unclearf("Prometheus %s", complaint(err))
+		what, _ := complaint(err)
+		return unclearf("Prometheus %s", what)
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, bodyLimit+1))

@@ -53,11 +53,11 @@ func (s *services) find(ctx context.Context, key types.NamespacedName) (netip.Ad
 	ip, _ := netip.ParseAddr(svc.Spec.ClusterIP)
 	switch {
 	case apierrors.IsNotFound(err):
-		return ip, missingf("Service %s does not exist, but address uses it", key)
+		return ip, unclearf("Service %s does not exist, but address uses it", key)
 	case err != nil:
 		return ip, unclearf("the operator cannot read Service %s, which address uses", key)
 	case svc.Spec.Type == corev1.ServiceTypeExternalName || !ip.IsValid():
-		return ip, missingf("Service %s has no cluster IP; use a Service with one in address", key)
+		return ip, unclearf("Service %s has no cluster IP; use a Service with one in address", key)
 	}
 	return ip, nil
 }

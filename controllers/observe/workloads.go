@@ -179,7 +179,10 @@ func podsOf(pods []corev1.Pod, color v1alpha1.Color) []rollout.Pod {
 			pod.Revision = "" // somebody created it with the labels of a revision
 		}
 		if !pod.Ready && !pod.Terminating {
-			pod.Trouble = caches.Trouble(p)
+			failed, started := caches.Unready(p)
+			if pod.Trouble, pod.Failed = caches.Trouble(p), failed; started != nil {
+				pod.StartTime = started.Time
+			}
 		}
 		out = append(out, pod)
 	}

@@ -138,7 +138,7 @@ func (a *serving) copyAdopted(c *candidate) {
 	case w.leaving() || !a.copyConfig(o.Config):
 	case !w.Exists || w.Revision != o.Revision || a.adopted.CopyTemplateHash != "" && a.adopted.CopyTemplateHash != w.TemplateHash || a.undetermined():
 		m := ApplyDeployment{
-			Color: color, Revision: o.Revision, Config: o.Config, Template: template,
+			Color: color, Revision: o.Revision, Config: o.Config, Template: template, EndOld: true,
 			MinReadySeconds: a.spec().MinReadySeconds, ProgressDeadlineSeconds: a.spec().ProgressDeadlineSeconds,
 		}
 		if len(a.adopted.Images) == 0 {
@@ -154,7 +154,7 @@ func (a *serving) copyAdopted(c *candidate) {
 	default:
 		a.adopted.CopyTemplateHash = w.TemplateHash
 		if w.Replicas != a.replicas() {
-			a.do(Scale{Color: color, Generation: w.Generation, Replicas: a.replicas()})
+			a.scale(color, a.replicas())
 		}
 	}
 }

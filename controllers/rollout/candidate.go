@@ -22,8 +22,11 @@ type candidate struct {
 	serving    *serving
 	status     *v1alpha1.CandidateStatus
 	sequence   int64
+	rolledBack *v1alpha1.RolledBackStatus
 	// checks are the results before the switch.
 	checks checkList
+	// requests are the requests of people that the operator cannot carry out. Unlike alarms, they do not stop the candidate.
+	requests []fault
 	// replaces is true when this decision replaces the Deployment of the previous revision.
 	replaces bool
 	// deploys is the color to which this decision writes the candidate, or empty.
@@ -33,7 +36,7 @@ type candidate struct {
 func recordedCandidate(i *inspection, t *traffic, a *serving, st *v1alpha1.ReleaseStatus) *candidate {
 	return &candidate{
 		stage: stage{World: t.World}, inspection: i, traffic: t, serving: a,
-		status: st.Candidate, sequence: st.Sequence, checks: checksOf(st, v1alpha1.StageBeforeSwitch),
+		status: st.Candidate, sequence: st.Sequence, rolledBack: st.RolledBack, checks: checksOf(st, v1alpha1.StageBeforeSwitch),
 	}
 }
 
@@ -43,6 +46,8 @@ func (c *candidate) advance() {
 	c.pick()
 	c.abort()
 	c.retry()
+	c.undo()
+	c.followVeto()
 	c.prepare()
 }
 
@@ -54,10 +59,12 @@ func (c *candidate) afterSwitch() {
 	}
 	switch failed := c.serving.failed; {
 	case sw.Reason.Promotes():
+		c.rolledBack = nil
 		if c.status != nil && c.status.Digest == sw.To.Digest {
 			c.status = nil
 		}
 	case failed != nil:
+		c.recordRollback(failed)
 		c.haltFailed(failed, sw.Message)
 	case sw.Reason == v1alpha1.SwitchRollback && c.status != nil:
 		c.halt(v1alpha1.ReasonRolledBack, sentences(sw.Message, tryAgain)) // the promotion did not finish
@@ -73,7 +80,11 @@ func (c *candidate) haltFailed(failed *v1alpha1.ActiveStatus, why string) {
 			SpecRevision: failed.SpecRevision, Config: failed.Config, Images: failed.Images,
 			Sequence: failed.Sequence, ObservedGeneration: c.Release.Generation, Authors: failed.Authors, StartTime: failed.StartTime,
 		}
-		c.halt(v1alpha1.ReasonRolledBack, sentences(why, tryAgain))
+		next := tryAgain
+		if c.undoable(c.rolledBack) {
+			next += ". If the rollback was a mistake, a person can undo it within 24 hours: " + c.undoCommand(c.rolledBack)
+		}
+		c.halt(v1alpha1.ReasonRolledBack, sentences(clip(why, 600), next))
 		return
 	}
 	if c.status == nil {
@@ -206,7 +217,7 @@ func (c *candidate) supersede() {
 //guard:i1
 func (c *candidate) refreshDigest() {
 	st, w := c.status, c.Workload(c.status.Color)
-	if !deployed(st, w) || len(c.inspection.blockers)+len(c.serving.blockers) > 0 || !c.servicesThere() {
+	if !deployed(st, w) || c.undoing() || c.lostDigest(w) != "" || len(c.inspection.blockers)+len(c.serving.blockers) > 0 || !c.servicesThere() {
 		return
 	}
 	adopted := (&v1alpha1.ReleaseStatus{Active: c.serving.active, Adopted: c.serving.adopted}).AdoptedContent()
@@ -259,11 +270,11 @@ func (c *candidate) workable() bool {
 		!c.traffic.lateSwitch() && c.serving.restoring == nil && !c.traffic.reachable(c.status.Color)
 }
 
-// mayContinue reports whether there is a candidate that is not halted, paused or blocked.
+// mayContinue reports whether there is a candidate that is not halted, vetoed, paused or blocked.
 //
 //guard:i2
 func (c *candidate) mayContinue() bool {
-	return c.status != nil && c.status.Halted == nil && !c.spec().Paused && !c.blocked()
+	return c.status != nil && c.status.Halted == nil && c.status.VetoTime == nil && !c.spec().Paused && !c.blocked()
 }
 
 // blocked reports whether people have to fix something before the candidate can continue.
@@ -303,6 +314,51 @@ func (c *candidate) retry() {
 	c.note(false, NoticeCandidateRetried, fmt.Sprintf("%s requested a retry of revision %d. It is now revision %d and needs new approvals", by, was.Sequence, c.status.Sequence))
 }
 
+// followVeto stops a vetoed candidate. If its Pods have ended when the veto is withdrawn, the new ones are tested again.
+//
+//guard:i2
+func (c *candidate) followVeto() {
+	st := c.status
+	if st == nil || c.traffic.busy() {
+		return
+	}
+	rejects := slices.ContainsFunc(c.Votes, func(v approval.Vote) bool { return v.Decision == approval.Reject })
+	switch vetoed := rejects && c.evaluate(st).Outcome == approval.Rejected; {
+	case vetoed && st.VetoTime == nil:
+		st.VetoTime = c.nowPtr()
+	case !vetoed && st.VetoTime != nil:
+		st.VetoTime = nil
+		if c.Workload(st.Color).Replicas == 0 && st.Halted == nil {
+			c.retest()
+		}
+	}
+}
+
+// retest forgets the results of the checks, because they are about other Pods.
+//
+//guard:i1
+func (c *candidate) retest() {
+	st := c.status
+	st.Attempt++
+	st.ReadyTime, st.TestTime, st.ProgressTime, st.TestedReplicas = nil, nil, c.nowPtr(), 0
+	c.checks = nil
+}
+
+// stoppedSince reports whether the idle color runs a revision that failed, or that people stopped, and since when.
+//
+//guard:i2
+func (c *candidate) stoppedSince(idle Workload) (since time.Time, stopped bool) {
+	switch st, back := c.status, c.rolledBack; {
+	case st != nil && st.Halted != nil:
+		return st.Halted.Time.Time, true
+	case st != nil && st.VetoTime != nil:
+		return st.VetoTime.Time, true
+	case back != nil && idle.Revision == back.Revision && (st == nil || st.Revision != back.Revision):
+		return back.Time.Time, true
+	}
+	return since, false
+}
+
 // prepare deploys the candidate to the idle color. When all its Pods are available, the
 // preview Services select it.
 //
@@ -323,17 +379,17 @@ func (c *candidate) prepare() {
 	if w.leaving() || !c.copyConfig(st.Config) {
 		return
 	}
-	if !deployed(st, w) {
+	if !deployed(st, w) || c.lostDigest(w) != "" {
 		c.deploy(w)
 		return
 	}
 	st.PutBackFrom = ""
 	if w.firstPodBlocks() {
-		c.do(Scale{Color: st.Color, Generation: w.Generation})
+		c.scale(st.Color, 0)
 		return
 	}
 	if w.Replicas != c.size() {
-		c.do(Scale{Color: st.Color, Generation: w.Generation, Replicas: c.size()})
+		c.scale(st.Color, c.size())
 	}
 	if !w.Complete(c.size()) {
 		return
@@ -351,14 +407,21 @@ func (c *candidate) prepare() {
 // deploy writes the template of the spec to the idle color.
 func (c *candidate) deploy(w Workload) {
 	st := c.status
-	if c.changedBeforeDigest(w) {
+	own := c.ownWrite(st.Color)
+	fresh := own != nil && own.Sequence == c.sequence
+	if lost := c.lostDigest(w); lost != "" && fresh {
+		c.halt(v1alpha1.ReasonImageDigestLost, sentences(fmt.Sprintf(
+			"Another admission controller removed the digest from the image of container %s, so the Pods could run an image that nobody approved", lost),
+			"Ask the platform team to keep digests in the rule that rewrites images", "Then retry: "+c.annotate(v1alpha1.RetryAnnotation+"="+st.Name())))
+		return
+	} else if lost == "" && c.changedBeforeDigest(w, fresh && st.PutBackFrom != "") {
 		return
 	}
 	previous := c.serving.previous
 	c.replaces = previous != nil && previous.Color == st.Color
 	c.narrow(st.Color)
 	m := ApplyDeployment{
-		Color: st.Color, Revision: st.Revision, Config: st.Config,
+		Color: st.Color, Revision: st.Revision, Config: st.Config, EndOld: c.rolledBack != nil,
 		MinReadySeconds: c.spec().MinReadySeconds, ProgressDeadlineSeconds: c.spec().ProgressDeadlineSeconds,
 	}
 	if len(st.Images) == 0 {
@@ -377,22 +440,23 @@ func (c *candidate) deploy(w Workload) {
 
 // changedBeforeDigest detects that somebody changed the Deployment before its digest was computed. Then
 // the recorded template does not follow from the spec, and restoring the Deployment does not
-// produce it. The restored Deployment becomes a new candidate, which needs new votes.
+// produce it. The same happens if other admission controllers change the template differently now. The
+// restored Deployment becomes a new candidate, which needs new votes.
 //
 //guard:i1
-func (c *candidate) changedBeforeDigest(w Workload) bool {
+func (c *candidate) changedBeforeDigest(w Workload, restored bool) bool {
 	st := c.status
 	switch {
 	case !w.Exists || w.Foreign || w.Revision != st.Revision || w.Restarts != 0:
 		return false
-	case st.PutBackFrom != w.TemplateHash:
+	case st.PutBackFrom != w.TemplateHash && !restored:
 		st.PutBackFrom = w.TemplateHash
 		return false
 	}
 	c.sequence++
 	st.Sequence, st.Digest, st.TemplateHash, st.PutBackFrom = c.sequence, "", "", ""
 	st.ReadyTime, st.TestTime = nil, nil
-	c.note(true, NoticeCandidateDetected, fmt.Sprintf("The candidate needs new approvals, because somebody changed its Deployment in %s before the digest was computed. It is now revision %d", st.Color, st.Sequence))
+	c.note(true, NoticeCandidateDetected, fmt.Sprintf("The candidate needs new approvals, because its Deployment in %s no longer gets the template that its digest covers. It is now revision %d", st.Color, st.Sequence))
 	return true
 }
 
@@ -423,13 +487,13 @@ func (c *candidate) narrow(color v1alpha1.Color) {
 func (s *stage) pointPreviews(active *v1alpha1.ActiveStatus, color v1alpha1.Color) {
 	for i := range s.Services {
 		svc := &s.Services[i]
-		pv := svc.Preview
-		if !s.usable(svc) || !s.named(active, svc.Name) || pv.Foreign || pv.Exists && pv.Color == color && samePorts(pv.Ports, svc.Ports) {
+		pv, ports := svc.Preview, portsWith(s.spec().Services, svc)
+		if !s.usable(svc) || !s.named(active, svc.Name) || pv.Foreign || pv.Exists && pv.Color == color && samePorts(pv.Ports, ports) {
 			continue
 		}
 		s.do(RoutePreview{
 			Service: svc.Name, Preview: pv.Name, Exists: pv.Exists,
-			Selector: pv.Selector, Color: color, Ports: svc.Ports,
+			Selector: pv.Selector, Color: color, Ports: ports,
 		})
 	}
 }
@@ -447,7 +511,8 @@ func (c *candidate) test() {
 		return
 	}
 	declared := beforeSwitch(c.spec())
-	c.declare(v1alpha1.StageBeforeSwitch, st.Digest, st.Attempt, declared, w, c.size())
+	c.declare(v1alpha1.StageBeforeSwitch, st.Digest, st.Attempt, declared, w, c.size(), c.checks)
+	c.testConnections(w)
 	c.checks.record(c.World, v1alpha1.StageBeforeSwitch, st.Digest, st.Attempt, declared)
 	if st.TestTime == nil {
 		c.runJobs(declared, w)
@@ -456,10 +521,20 @@ func (c *candidate) test() {
 		c.halt(v1alpha1.ReasonCheckFailed, sentences(f, c.howToRetry()))
 		return
 	}
-	if st.TestTime == nil && c.checks.passed(st.Digest, declared) {
+	if len(c.alarms) > 0 {
+		st.ProgressTime = nil // people have to fix the ports or the network
+	}
+	if st.TestTime == nil && c.passes() {
 		st.TestTime, st.ProgressTime = c.nowPtr(), nil
 		c.note(false, NoticeChecksPassed, c.checksPassed()+c.onAllPods())
 	}
+}
+
+// passes reports whether the candidate has passed its checks, and the operator can still connect to it.
+//
+//guard:i8
+func (c *candidate) passes() bool {
+	return len(c.alarms) == 0 && c.passNow(StageConnect) && c.checks.passed(c.status.Digest, beforeSwitch(c.spec()))
 }
 
 func (c *candidate) deadline() {
@@ -467,8 +542,7 @@ func (c *candidate) deadline() {
 	if st == nil || st.Halted != nil || st.TestTime != nil || st.ProgressTime == nil {
 		return
 	}
-	limit := time.Duration(c.spec().ProgressDeadlineSeconds) * time.Second
-	if limit > 0 && c.due(st.ProgressTime.Add(limit)) {
+	if limit := c.spec().ProgressDeadlineSeconds; limit > 0 && c.expired(st.ProgressTime.Time, limit) {
 		why := cmp.Or(c.checks.inconclusive(st.Digest), c.unfinishedJob())
 		next := c.howToRetry()
 		if why == "" && c.because(st.Color) == "" {

@@ -266,7 +266,7 @@ func TestPreparingTheCandidate(t *testing.T) {
 }
 
 func TestDeploymentChangedBeforeTheDigest(t *testing.T) {
-	ask := func(p *plan) any { return p.candidate.changedBeforeDigest(p.Green) }
+	ask := func(p *plan) any { return p.candidate.changedBeforeDigest(p.Green, false) }
 	testAnswer(t, all(withCandidate, greenChanged, func(p *plan) { p.candidate.status.PutBackFrom = "changed" }), ask, []row{
 		{"restoring it changed nothing", asIs,
 			"true, event CandidateDetected, -candidate.digest, -candidate.putBackFrom, -candidate.readyTime, candidate.sequence=3, " +

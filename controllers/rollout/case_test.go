@@ -76,6 +76,12 @@ type world struct {
 	// outcomes are what checks find, by name; Passed unless told.
 	outcomes map[string]v1alpha1.CheckState
 	results  []rollout.CheckResult
+	// sick are the colors whose Pods fail each request, and how.
+	sick map[v1alpha1.Color]rollout.CheckFault
+	// since is when the operator started. written is what it remembers, and admit changes its writes.
+	since   time.Time
+	written map[v1alpha1.Color]rollout.Written
+	admit   func(*corev1.PodTemplateSpec)
 	// records of contents that were let through, by name, and what was done to them.
 	records  map[string]*rollout.StoredRecord
 	recorded []string
@@ -101,6 +107,8 @@ type color struct {
 	replicas                 int32
 	// missing Pods are there and not ready.
 	missing int32
+	// starting is since when they start. If it is zero, they have failed.
+	starting time.Time
 	// slow Deployments bring up no Pod; trouble is why.
 	slow bool
 	// waiting Pods have started no container yet.
@@ -142,6 +150,7 @@ func newWorld(t tester, changes ...func(*world)) *world {
 		colors:   map[v1alpha1.Color]*color{blue: {}, green: {}},
 		services: map[string]*service{}, foreign: map[string]string{}, budgets: map[v1alpha1.Color]*budget{blue: {}, green: {}}, votes: map[string]approval.Vote{},
 		outcomes: map[string]v1alpha1.CheckState{}, promoted: map[string]bool{},
+		sick: map[v1alpha1.Color]rollout.CheckFault{}, written: map[v1alpha1.Color]rollout.Written{},
 		records: map[string]*rollout.StoredRecord{}, jobs: map[string]*rollout.Job{}, config: map[v1alpha1.ConfigRef]string{}, copies: map[v1alpha1.ConfigRef]*rollout.Copy{},
 	}
 	w.rel = v1alpha1.Release{
@@ -298,7 +307,7 @@ func (w *world) snapshot() rollout.World {
 		w.t.Fatalf("revision: %v", err)
 	}
 	s := rollout.World{
-		IndexFull: w.full, Orphaned: w.returned, Refused: w.refused,
+		IndexFull: w.full, Orphaned: w.returned, Refused: w.refused, WatchedSince: w.since, Written: maps.Clone(w.written),
 		Now: w.now, Release: *w.rel.DeepCopy(), SpecRevision: revision, Cluster: "c1", Problems: slices.Clone(w.problems),
 		Policies: slices.Clone(w.policies), Authors: w.authors, Results: slices.Clone(w.results),
 		Blue: w.workload(blue), Green: w.workload(green), Gate: rollout.Gate{Intact: w.frozen == "" && !w.untested, Untested: w.untested, Why: w.frozen},
@@ -369,7 +378,8 @@ func (w *world) asRead(m *color, name string) rollout.Workload {
 			Name: fmt.Sprintf("%s-%d", out.Name, i), IP: fmt.Sprintf("10.0.0.%d", i), Revision: m.revision, Ready: i < m.ready(), Images: m.images(),
 		})
 		if pod := &out.Pods[i]; !pod.Ready {
-			pod.Trouble = m.trouble
+			pod.Trouble, pod.Failed = m.trouble, m.starting.IsZero() && !m.waiting
+			pod.StartTime = m.starting
 		}
 	}
 	out.Pods = append(out.Pods, m.leftovers...)

@@ -15,13 +15,37 @@ import (
 
 // declare adds checks against the ready Pods of a workload. With fewer than atLeast ready Pods,
 // the checks have no targets and so no result.
-func (s *stage) declare(stage v1alpha1.CheckStage, digest string, attempt int32, declared []v1alpha1.Check, w Workload, atLeast int32) {
+func (s *stage) declare(stage v1alpha1.CheckStage, digest string, attempt int32, declared []v1alpha1.Check, w Workload, atLeast int32, recorded checkList) {
 	for _, c := range declared {
-		if c.Job == nil {
-			s.runs = append(s.runs, CheckRun{Stage: stage, Digest: digest, Attempt: attempt, Check: c, Targets: targets(c, w, atLeast)})
+		if c.Job != nil {
+			continue
 		}
+		run := CheckRun{Stage: stage, Digest: digest, Attempt: attempt, Check: c, Targets: targets(c, w, atLeast)}
+		if i := slices.IndexFunc(recorded, func(k v1alpha1.CheckStatus) bool { return k.Name == c.Name && k.Digest == digest }); i >= 0 {
+			run.Failures = recorded[i].Failures
+		}
+		s.runs = append(s.runs, run)
 	}
 }
+
+// result is the current result of a run. It is Running if there is none yet.
+func (s *World) result(run CheckRun) CheckResult {
+	for _, r := range s.Results {
+		if r.Stage == run.Stage && r.Name == run.Check.Name && r.Digest == run.Digest && r.Attempt == run.Attempt {
+			return r
+		}
+	}
+	return CheckResult{Name: run.Check.Name, State: v1alpha1.CheckRunning}
+}
+
+// podChecks are those checks that connect to Pods.
+func podChecks(checks []v1alpha1.Check) []v1alpha1.Check {
+	return slices.DeleteFunc(slices.Clone(checks), func(c v1alpha1.Check) bool { port, _ := c.Port(); return port == nil })
+}
+
+// unreachableAdvice names the usual reasons why checks get no answer.
+const unreachableAdvice = "A NetworkPolicy or the strict mTLS of a service mesh may block the operator. " +
+	"Allow it to connect to this port, or use a job or prometheus check"
 
 // targets are the ready Pods of a workload, or none if there are fewer than atLeast.
 //
@@ -59,7 +83,7 @@ func checksOf(st *v1alpha1.ReleaseStatus, stage v1alpha1.CheckStage) checkList {
 	return slices.DeleteFunc(slices.Clone(st.Checks), func(c v1alpha1.CheckStatus) bool { return c.Stage != stage })
 }
 
-// record copies the results of a revision to the list. Passed and failed results stay there when
+// record copies the results of a revision to the list. Results stay there when
 // the operator restarts and has not repeated the check yet.
 //
 //guard:i8
@@ -69,9 +93,24 @@ func (l *checkList) record(s *World, stage v1alpha1.CheckStage, digest string, a
 	})
 	for _, r := range s.Results {
 		if r.Stage == stage && r.Digest == digest && r.Attempt == attempt {
-			l.set(v1alpha1.CheckStatus{Stage: stage, Name: r.Name, Digest: digest, State: r.State, Message: clip(r.Message, 512), Time: *wholeSeconds(r.At)})
+			l.setResult(r)
 		}
 	}
+}
+
+// setResult records a result. Before the switch, a failure is final, and a success counts until the check fails or
+// gets no answer.
+//
+//guard:i8
+func (l *checkList) setResult(r CheckResult) {
+	if i := slices.IndexFunc(*l, func(c v1alpha1.CheckStatus) bool { return c.Name == r.Name }); i >= 0 && r.Stage == v1alpha1.StageBeforeSwitch {
+		if was := (*l)[i].State; was == v1alpha1.CheckFailed || was == v1alpha1.CheckPassed && r.State != v1alpha1.CheckFailed && r.Unreachable == 0 {
+			return
+		}
+	}
+	l.set(v1alpha1.CheckStatus{
+		Stage: r.Stage, Name: r.Name, Digest: r.Digest, State: r.State, Message: clip(r.Message, 512), Failures: r.Failures, Time: *wholeSeconds(r.At),
+	})
 }
 
 func (l *checkList) set(c v1alpha1.CheckStatus) {
@@ -80,27 +119,17 @@ func (l *checkList) set(c v1alpha1.CheckStatus) {
 		*l = slices.Insert(*l, i, c)
 		return
 	}
-	have := (*l)[i]
-	if have.State == v1alpha1.CheckFailed || have.State == v1alpha1.CheckPassed && c.State != v1alpha1.CheckFailed && c.Stage == v1alpha1.StageBeforeSwitch {
-		return
-	}
-	if have.State == c.State && have.Message == c.Message {
+	if have := (*l)[i]; have.State == c.State && have.Message == c.Message {
 		c.Time = have.Time
 	}
 	(*l)[i] = c
 }
 
-// passNow reports whether the checks pass now. The status can be older than the operator process.
-func (s *World) passNow(stage v1alpha1.CheckStage, digest string, declared []v1alpha1.Check) bool {
-	for _, d := range declared {
-		passes := slices.ContainsFunc(s.Results, func(r CheckResult) bool {
-			return r.Stage == stage && r.Name == d.Name && r.Digest == digest && r.State == v1alpha1.CheckPassed
-		})
-		if !passes {
-			return false
-		}
-	}
-	return true
+// passNow reports whether all runs of a stage pass now. The status can be older than the operator process.
+//
+//guard:i8
+func (s *stage) passNow(of v1alpha1.CheckStage) bool {
+	return !slices.ContainsFunc(s.runs, func(run CheckRun) bool { return run.Stage == of && s.result(run).State != v1alpha1.CheckPassed })
 }
 
 // failed says which check of a revision failed. It is empty if none did.

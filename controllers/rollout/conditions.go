@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/approval"
@@ -52,6 +53,21 @@ func (p *plan) conditions() {
 	p.set(v1alpha1.ConditionApproved, p.approved())
 	p.set(v1alpha1.ConditionTrafficSettled, p.trafficSettled())
 	p.set(v1alpha1.ConditionVerified, p.verified())
+}
+
+// Unread returns the decision for a Release whose objects the operator cannot read. It only says so in the status.
+func Unread(rel *v1alpha1.Release, why string, now time.Time) Decision {
+	p := &plan{World: &World{Now: now, Release: *rel}, st: *rel.Status.DeepCopy()}
+	if was := meta.FindStatusCondition(p.st.Conditions, v1alpha1.ConditionStalled); was != nil && was.Reason == v1alpha1.ReasonReadFailed {
+		return Decision{Status: p.st} // the error can differ each time
+	}
+	message := "The operator cannot read the objects of the Release, so it neither promotes nor rolls back: " + why
+	p.st.WaitingFor = clip("the API server to answer a read: "+why, 256)
+	p.set(v1alpha1.ConditionReady, no(v1alpha1.ReasonReadFailed, message))
+	p.set(v1alpha1.ConditionAvailable, open(v1alpha1.ReasonReadFailed, message))
+	p.set(v1alpha1.ConditionStalled, yes(v1alpha1.ReasonReadFailed, message))
+	meta.RemoveStatusCondition(&p.st.Conditions, v1alpha1.ConditionReconciling)
+	return Decision{Status: p.st, Notices: []Notice{{Warning: true, Reason: NoticeStalled, Message: clip(message, 1024)}}}
 }
 
 func (p *plan) set(kind string, c finding) {
@@ -144,7 +160,7 @@ func (p *plan) stalled() finding {
 		return yes(c.Halted.Reason, c.Halted.Message)
 	case p.gate.verdict.Outcome == approval.Rejected:
 		return yes(v1alpha1.ReasonRejected, p.gate.verdict.Message)
-	case p.gate.verdict.Outcome == approval.Blocked && c != nil && c.Digest != "":
+	case p.gate.verdict.Outcome == approval.Blocked && c != nil && c.Digest != "" && p.gate.method() == "":
 		return yes(p.gate.verdict.Reason, p.blockedMessage())
 	case p.gateUnverified() && !p.Gate.Untested:
 		return yes(v1alpha1.ReasonGateBroken, p.gateMessage())
@@ -222,6 +238,12 @@ func (p *plan) available() finding {
 				"ports that are not approved. Change the template of the Release, and get that approved", ref.Name))
 		}
 	}
+	if why := p.serving.checks.failed(a.Digest); why != "" {
+		return no(v1alpha1.ReasonCheckFailed, why)
+	}
+	if p.serving.blind != "" {
+		return open(v1alpha1.ReasonChecksUnreachable, p.serving.blind)
+	}
 	return yes(v1alpha1.ReasonActiveServing, fmt.Sprintf("Revision %s in %s serves traffic", short(a.Digest), a.Color))
 }
 
@@ -266,6 +288,8 @@ func (p *plan) tested() finding {
 	switch {
 	case c == nil:
 		return open(v1alpha1.ReasonNoCandidate, "There is no candidate")
+	case len(p.candidate.alarms) > 0:
+		return no(p.candidate.alarms[0].reason, p.candidate.alarms[0].message)
 	case c.TestTime != nil:
 		return yes(v1alpha1.ReasonChecksPassed, p.candidate.checksPassed())
 	case c.Halted != nil:
@@ -288,6 +312,8 @@ func (p *plan) approved() finding {
 		return no(v1alpha1.ReasonProgressing, "Nobody can vote, because the candidate is from an earlier spec. The operator has not prepared the current one yet")
 	case p.gateUnverified():
 		return no(p.gateReason(), p.gateMessage())
+	case p.gate.method() == v1alpha1.SwitchUndo:
+		return yes(v1alpha1.ReasonRollbackUndone, p.st.RolledBack.AskedBy+" undoes the rollback of this revision, which people have approved before")
 	case p.gate.method() == v1alpha1.SwitchBreakGlass:
 		return yes(v1alpha1.ReasonBreakGlass, fmt.Sprintf("%s promotes the candidate with break-glass (%q: %q)", p.gate.breakGlass.User, p.gate.breakGlass.Ticket, p.gate.breakGlass.Reason))
 	case p.gate.verdict.Outcome == approval.Approved && len(p.st.Reviews) > 0:
@@ -318,6 +344,8 @@ func (p *plan) trafficSettled() finding {
 		return no(v1alpha1.ReasonForeignEndpoints, p.foreignTraffic())
 	case p.traffic.inFlight() == nil && p.traffic.overlapping():
 		return no(v1alpha1.ReasonOverlap, fmt.Sprintf("The Services select both colors for %d seconds (spec.overlapSeconds)", sw.OverlapSeconds))
+	case p.traffic.inFlight() == nil && p.draining() != "":
+		return no(v1alpha1.ReasonDraining, "New connections reach the active revision. The rollback waits for "+p.draining())
 	case p.traffic.inFlight() == nil:
 		return yes(v1alpha1.ReasonEndpointsMatch, "All endpoints belong to the active revision")
 	case sw.PatchTime == nil:
@@ -362,6 +390,8 @@ func (p *plan) verified() finding {
 		return no(v1alpha1.ReasonChecksInconclusive, p.serving.checks.inconclusive(a.Digest)+". The observation continues until every check passes")
 	case a.CompletionTime == nil:
 		return no(v1alpha1.ReasonObserving, fmt.Sprintf("The operator observes the active revision for %d seconds", a.ObservationSeconds))
+	case p.serving.checks.inconclusive(a.Digest) != "":
+		return no(v1alpha1.ReasonChecksInconclusive, p.serving.checks.inconclusive(a.Digest)+". The observation ended without a result, because a newer revision waited")
 	}
 	return yes(v1alpha1.ReasonChecksPassed, "The active revision passed its observation")
 }

@@ -80,7 +80,7 @@ func (p *plan) status() v1alpha1.ReleaseStatus {
 		ObservedGeneration: p.Release.Generation,
 		Epoch:              t.epoch, Switch: t.current, History: t.history, Reviews: t.reviews,
 		Active: a.active, Previous: a.previous, Revisions: a.revisions, Adopted: a.adopted,
-		Candidate: c.status, Sequence: c.sequence, Checks: slices.Concat(c.checks, a.checks),
+		Candidate: c.status, RolledBack: c.rolledBack, Sequence: c.sequence, Checks: slices.Concat(c.checks, a.checks),
 		Votes: g.votes, Approvals: g.approvals, Rejected: g.rejected,
 		Budgets: u.budgets,
 	}

@@ -77,6 +77,8 @@ const (
 	NoticeReleaseFinished    = "ReleaseFinished"
 	NoticeRollbackStarted    = "RollbackStarted"
 	NoticeRolledBack         = "RolledBack"
+	NoticePreviousUnhealthy  = "PreviousUnhealthy"
+	NoticeUndoStarted        = "UndoStarted"
 	NoticeSelectorRepaired   = "SelectorRepaired"
 	NoticeAdoptedScaledDown  = "AdoptedScaledDown"
 	NoticeAdoptedInUse       = "AdoptedInUse"
@@ -159,6 +161,8 @@ type ApplyDeployment struct {
 	Images []string
 	// Template of an earlier revision. It already uses the copies.
 	Template *corev1.PodTemplateSpec
+	// EndOld ends the old Pods of the color at once, and not when the new ones are ready.
+	EndOld bool
 }
 
 // CreateRecord records a promoted revision for later rollbacks.
@@ -216,11 +220,14 @@ type DeletePod struct {
 	Now bool
 }
 
-// Scale sets the replicas of a color's Deployment. A paused Deployment continues.
+// Scale sets the replicas of a color's Deployment, unless that has changed since it was read.
 type Scale struct {
-	Color      v1alpha1.Color
-	Generation int64
-	Replicas   int32
+	Color           v1alpha1.Color
+	Generation      int64
+	ResourceVersion string
+	Replicas        int32
+	// Resume also makes a paused Deployment continue.
+	Resume bool
 }
 
 // Restart replaces the Pods of a color by writing the number of the restart to the template of its
@@ -284,6 +291,8 @@ type ShiftTraffic struct {
 	// reads them and their copies again as well.
 	Config   []v1alpha1.ConfigCopy
 	Services []Seen
+	// Ports are the new ports of those Services whose ports change, by their names.
+	Ports map[string][]corev1.ServicePort
 }
 
 // Fence raises the epoch of Services but keeps their selectors. So a slow process cannot carry out a

@@ -186,6 +186,12 @@ func (w *world) mayPromote(s rollout.World, d rollout.Decision, a rollout.ShiftT
 		w.t.Errorf("I1: %s does not say by which policies", spell(a))
 	}
 	until := verdict.ValidUntil
+	if back := d.Status.RolledBack; sw.Reason == v1alpha1.SwitchUndo {
+		if !w.promoted[sw.To.Digest] || sw.To.TemplateHash != back.TemplateHash || len(verdict.Vetoes) > 0 || !s.Gate.Intact || !a.ValidUntil.Equal(back.Time.Add(24*time.Hour)) {
+			w.t.Errorf("I1: %s undoes the rollback of %+v, and the votes come to %+v", spell(a), back, verdict)
+		}
+		return
+	}
 	if sw.Reason == v1alpha1.SwitchBreakGlass {
 		i := slices.IndexFunc(s.BreakGlassRequests, func(g approval.BreakGlassRequest) bool {
 			return g.Digest == c.Digest && g.User == sw.BreakGlass.By && approval.BreakGlassExpiry(s.Policies, g).After(s.Now)

@@ -198,11 +198,15 @@ func (c *candidate) reportIgnored(requests []ignored) {
 }
 
 // method is how people promote the candidate, or empty. Approvals wait for the review of a
-// break-glass. Another break-glass does not.
+// break-glass. Another break-glass does not. The undoing of a rollback waits only for a veto.
 //
 //guard:i1
 func (g *gate) method() v1alpha1.SwitchReason {
 	switch {
+	case g.candidate.undoing():
+		if !g.candidate.mayBeVetoed() {
+			return v1alpha1.SwitchUndo
+		}
 	case g.verdict.Outcome == approval.Approved && len(g.traffic.reviews) == 0:
 		return v1alpha1.SwitchPromote
 	case g.breakGlass != nil && g.verdict.BreakGlassHelps() && len(g.traffic.reviews) < approval.ReviewLimit:
@@ -218,6 +222,9 @@ func (g *gate) validUntil(reason v1alpha1.SwitchReason) time.Time {
 	if reason == v1alpha1.SwitchPromote {
 		return g.verdict.ValidUntil
 	}
+	if back := g.candidate.rolledBack; reason == v1alpha1.SwitchUndo && back != nil && back.UndoDeadline != nil {
+		return back.UndoDeadline.Time
+	}
 	if g.breakGlass != nil {
 		return approval.BreakGlassExpiry(g.Policies, *g.breakGlass)
 	}
@@ -231,7 +238,7 @@ func (s *World) contentDigest(sequence int64, w Workload, policies []approval.Po
 	services := make([]digest.Service, 0, len(s.Services))
 	for _, ref := range s.Release.Spec.Services {
 		if svc := s.service(ref.Name); svc != nil {
-			services = append(services, digest.Service{Name: ref.Name, Preview: ref.PreviewServiceName(), Ports: svc.Ports})
+			services = append(services, digest.Service{Name: ref.Name, Preview: ref.PreviewServiceName(), Ports: ref.ApprovedPorts(svc.Ports)})
 		}
 	}
 	return digest.Of(digest.Input{

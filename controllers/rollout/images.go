@@ -40,6 +40,19 @@ func (c *candidate) wrongImage() string {
 	return ""
 }
 
+// lostDigest names a container whose image has lost its digest in the Deployment of the candidate. It is empty if
+// there is none, or if the Deployment runs another revision.
+//
+//guard:i1
+func (c *candidate) lostDigest(w Workload) string {
+	if !w.Exists || w.Revision != c.status.Revision || c.status.Revision != c.Revision {
+		return ""
+	}
+	want := c.spec().Template.DeepCopy()
+	speccheck.UsePinned(want, c.status.Images)
+	return speccheck.LostDigest(want.Spec, w.Template.Spec)
+}
+
 // firstPod marks the revision of the Pod that shows which images the tags of a spec
 // stand for. Anybody who can push to a registry can move a tag, and Pods that start later would
 // run an image that nobody approved. No candidate has this revision, so the Pod never gets traffic.

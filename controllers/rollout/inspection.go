@@ -125,7 +125,7 @@ func (i *inspection) findServiceFaults(svc *Service) {
 			i.Release.Namespace, name))
 	case svc.Unsupported != "":
 		i.block(v1alpha1.ReasonServiceUnsupported, fmt.Sprintf("Service %s in spec.services %s", name, svc.Unsupported))
-	case i.portsDiffer(svc):
+	case portsDiffer(i.spec().Services, svc) && len(svc.Ports) > v1alpha1.MaxServicePorts:
 		i.block(v1alpha1.ReasonServicePortsDiffer, i.howToAgree(svc))
 	case svc.Preview.Foreign:
 		i.block(v1alpha1.ReasonServiceForeign, fmt.Sprintf(
@@ -158,11 +158,10 @@ func (i *inspection) findMissing(svc *Service) {
 	}
 }
 
-// howToAgree says what to do about a Service with other ports. The operator does not change
-// them, because clients may use them.
+// howToAgree says what to do about a Service with more ports than the status can record for a rollback.
 func (i *inspection) howToAgree(svc *Service) string {
 	at := slices.IndexFunc(i.spec().Services, func(r v1alpha1.ServiceRef) bool { return r.Name == svc.Name })
-	return fmt.Sprintf("Service %s has other ports than services[].ports, and the operator does not change them. Use a new Service, or accept these ports: "+
+	return fmt.Sprintf("Service %s has other ports than services[].ports, and too many to restore them at a rollback. Use a new Service, or accept these ports: "+
 		`kubectl patch release %s -n %s --type=json -p '[{"op":"remove","path":"/spec/services/%d/ports"}]'`,
 		svc.Name, i.Release.Name, i.Release.Namespace, at)
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/configcopy"
+	"github.com/countersign/countersign/controllers/digest"
 	"github.com/countersign/countersign/controllers/rollout"
 	"github.com/countersign/countersign/controllers/speccheck"
 	corev1 "k8s.io/api/core/v1"
@@ -64,11 +65,7 @@ func (w *world) step() bool {
 func (w *world) probe(runs []rollout.CheckRun) bool {
 	var results []rollout.CheckResult
 	for _, r := range runs {
-		state := w.outcomes[r.Check.Name]
-		if state == "" {
-			state = v1alpha1.CheckPassed
-		}
-		found := rollout.CheckResult{Stage: r.Stage, Name: r.Check.Name, Digest: r.Digest, Attempt: r.Attempt, State: state, Message: "as told", At: w.now}
+		found := w.find(r)
 		for _, had := range w.results {
 			if had.Stage == found.Stage && had.Name == found.Name && had.Digest == found.Digest && had.State == found.State {
 				found.At = had.At
@@ -79,6 +76,38 @@ func (w *world) probe(runs []rollout.CheckRun) bool {
 	news := !reflect.DeepEqual(results, w.results)
 	w.results = results
 	return news
+}
+
+// find returns the result of a run once its threshold is reached.
+func (w *world) find(r rollout.CheckRun) rollout.CheckResult {
+	found := rollout.CheckResult{Stage: r.Stage, Name: r.Check.Name, Digest: r.Digest, Attempt: r.Attempt, State: v1alpha1.CheckPassed, Message: "as told", At: w.now}
+	if state := w.outcomes[r.Check.Name]; state != "" && (r.Stage == v1alpha1.StageBeforeSwitch || r.Stage == v1alpha1.StageAfterSwitch) {
+		found.State = state
+	}
+	for c, fault := range w.sick {
+		if fault&^r.Ignores == 0 || len(r.Targets) == 0 || !strings.Contains(r.Targets[0].Pod, string(c)) {
+			continue
+		}
+		found.State, found.Unreachable = v1alpha1.CheckFailed, fault&^rollout.WrongAnswer
+		if r.Stage == rollout.StageConnect || r.Stage == v1alpha1.StageBeforeSwitch && fault == rollout.NoAnswer {
+			found.State = v1alpha1.CheckInconclusive
+		}
+	}
+	return found
+}
+
+// admitted passes a write of the operator through the other admission controllers.
+func (w *world) admitted(c v1alpha1.Color) {
+	m := w.colors[c]
+	sent := m.template.DeepCopy()
+	if w.admit != nil {
+		w.admit(&m.template)
+	}
+	before, _ := digest.TemplateHash(*sent)
+	after, _ := digest.TemplateHash(m.template)
+	w.written[c] = rollout.Written{
+		Sent: before, Stored: after, LostDigest: speccheck.LostDigest(sent.Spec, m.template.Spec), Sequence: w.rel.Status.Sequence, Time: w.now,
+	}
 }
 
 // carry does what package act does, and tells whether to go on.
@@ -115,7 +144,7 @@ func (w *world) carry(a rollout.Action) bool {
 		return m.generation() == a.Generation && w.touch(&m.version, func() { m.replicas, m.paused = a.Replicas, false; m.missing = min(m.missing, a.Replicas) })
 	case rollout.Restart:
 		m := w.colors[a.Color]
-		return m.generation() == a.Generation && w.touch(&m.version, func() { m.numbered(a.Number) })
+		return m.generation() == a.Generation && w.touch(&m.version, func() { m.numbered(a.Number); w.admitted(a.Color) })
 	case rollout.TakeOwnership:
 		svc := w.services[a.Service]
 		return w.fresh(svc.version, a.ResourceVersion) && w.touch(&svc.version, func() {
@@ -135,6 +164,13 @@ func (w *world) carry(a rollout.Action) bool {
 	case rollout.RoutePreview:
 		return w.pointPreview(a)
 	case rollout.ShiftTraffic:
+		defer func() {
+			for name, ports := range a.Ports {
+				if svc := w.services[name]; svc != nil && svc.epoch == a.Epoch {
+					svc.ports = ports
+				}
+			}
+		}()
 		return w.write(a.Services, a.Epoch, func(had map[string]string) map[string]string {
 			if a.Overlap && had[v1alpha1.ColorLabel] == string(a.To.Other()) {
 				return bothColors
@@ -201,6 +237,7 @@ func (w *world) applyDeployment(a rollout.ApplyDeployment) bool {
 		if m.older = 0; a.Restarts > 0 {
 			m.template.Annotations = map[string]string{v1alpha1.RestartsAnnotation: fmt.Sprint(a.Restarts)}
 		}
+		w.admitted(a.Color)
 	})
 }
 

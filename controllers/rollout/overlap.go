@@ -16,14 +16,14 @@ import (
 // overlapSeconds only the target. Both colors run promoted revisions.
 
 // overlap is how many seconds a switch takes between these steps. It is 0 if the colors do not
-// change, or if the Services already select both. It is also 0 if the previous color has no ready Pod or somebody
+// change, if ports change, or if the Services already select both. It is also 0 if the previous color has no ready Pod or somebody
 // changed its Deployment.
 //
 //guard:i4
 func (t *traffic) overlap(m move) int32 {
 	from := t.active
 	if from == nil || from.Color == m.to.Color || !t.unchanged(from.Content) || t.Workload(from.Color).Ready == 0 ||
-		slices.ContainsFunc(t.Services, func(svc Service) bool { return svc.Both }) {
+		slices.ContainsFunc(t.Services, func(svc Service) bool { return svc.Both || portsDiffer(m.to.Services, &svc) }) {
 		return 0
 	}
 	for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {

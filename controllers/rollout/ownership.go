@@ -4,7 +4,6 @@
 package rollout
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -42,16 +41,6 @@ func (s *World) usable(svc *Service) bool {
 func (s *World) mayRoute(active *v1alpha1.ActiveStatus, svc *Service) bool {
 	return svc.Owner == s.Release.Name ||
 		active != nil && !slices.Contains(active.RemovedServices, svc.Name) && active.PortHashes[svc.Name] == digest.Ports(svc.Ports)
-}
-
-func (s *World) portHashes(services []v1alpha1.ServiceRef) map[string]string {
-	hashes := map[string]string{}
-	for _, ref := range services {
-		if svc := s.service(ref.Name); svc != nil {
-			hashes[ref.Name] = digest.Ports(svc.Ports)
-		}
-	}
-	return hashes
 }
 
 // takeOwnership takes ownership of the Services before they select any revision. If a selector would
@@ -263,15 +252,6 @@ func (s *World) portsToMake(active *v1alpha1.ActiveStatus, name string) []corev1
 	return portsIn(refs, name)
 }
 
-func portsIn(refs []v1alpha1.ServiceRef, name string) []corev1.ServicePort {
-	for _, r := range refs {
-		if r.Name == name {
-			return r.ServedPorts()
-		}
-	}
-	return nil
-}
-
 // toMake reports whether the operator has to create a missing Service.
 func (s *World) toMake(active *v1alpha1.ActiveStatus, svc *Service) bool {
 	return !svc.Exists && len(s.portsToMake(active, svc.Name)) > 0
@@ -310,24 +290,6 @@ func (s *World) servicesThere() bool {
 	return !slices.ContainsFunc(s.spec().Services, func(r v1alpha1.ServiceRef) bool {
 		svc := s.service(r.Name)
 		return svc == nil || !svc.Exists
-	})
-}
-
-// portsDiffer reports whether a Service has other ports than the spec. It ignores what the API
-// server chooses.
-//
-//guard:i1
-func (s *World) portsDiffer(svc *Service) bool {
-	want := portsIn(s.spec().Services, svc.Name)
-	return len(want) > 0 && !samePorts(byPort(want), byPort(svc.Ports))
-}
-
-// byPort sorts ports, because their order in a Service has no meaning.
-//
-//guard:i1
-func byPort(ports []corev1.ServicePort) []corev1.ServicePort {
-	return slices.SortedFunc(slices.Values(ports), func(a, b corev1.ServicePort) int {
-		return cmp.Or(cmp.Compare(a.Port, b.Port), cmp.Compare(a.Protocol, b.Protocol))
 	})
 }
 

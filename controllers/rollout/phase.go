@@ -37,9 +37,9 @@ func (p *plan) blockers() []fault {
 	return slices.Concat(p.inspection.blockers, p.serving.blockers, p.traffic.blockers, p.candidate.blockers)
 }
 
-// faults are the blockers, and the alarms, which prevent no promotion.
+// faults are the blockers and the alarms. Those about the active revision come first, because users notice them.
 func (p *plan) faults() []fault {
-	return slices.Concat(p.blockers(), p.serving.alarms, p.upkeep.alarms)
+	return slices.Concat(p.serving.alarms, p.blockers(), p.upkeep.alarms, p.candidate.requests, p.candidate.alarms)
 }
 
 func (p *plan) phase() v1alpha1.Phase {
@@ -54,10 +54,10 @@ func (p *plan) phase() v1alpha1.Phase {
 		return v1alpha1.PhaseRollingBack
 	case p.traffic.inFlight() != nil && !p.stuck():
 		return v1alpha1.PhaseSwitching
-	case p.serving.observing() && (c == nil || p.serving.keepsPrevious()):
-		return v1alpha1.PhaseObserving
 	case p.serving.restoring != nil:
 		return v1alpha1.PhasePreparing
+	case p.serving.observing() && (c == nil || p.serving.keepsPrevious()):
+		return v1alpha1.PhaseObserving
 	case c != nil && (c.Halted != nil || p.gate.verdict.Outcome == approval.Rejected):
 		return v1alpha1.PhaseHalted
 	case c != nil && p.spec().Paused:
@@ -68,7 +68,7 @@ func (p *plan) phase() v1alpha1.Phase {
 		return v1alpha1.PhaseStable
 	case c == nil || c.Digest == "" || !w.Complete(p.candidate.size()) || p.leftover(c.Color) != "":
 		return v1alpha1.PhasePreparing // AwaitingApproval means that only approvals are missing
-	case c.TestTime == nil:
+	case c.TestTime == nil || len(p.candidate.alarms) > 0 || p.candidate.undoing():
 		return v1alpha1.PhaseTesting
 	}
 	return v1alpha1.PhaseAwaitingApproval
@@ -98,7 +98,36 @@ func (p *plan) waitingFor() string {
 		outage := fmt.Sprintf("a ready Pod of %s%s", a.Color, p.because(a.Color))
 		return strings.TrimSuffix(outage+"; "+p.nextStep(), "; ")
 	}
+	if p.draining() != "" {
+		return strings.TrimSuffix(p.nextStep()+"; "+p.draining(), "; ")
+	}
 	return p.nextStep()
+}
+
+// draining says which Pods of a revision that was rolled back still run. A rollback ends only when they have ended,
+// because their clients can keep connections open.
+func (p *plan) draining() string {
+	back := p.st.RolledBack
+	if back == nil || p.st.Candidate != nil && p.st.Candidate.Revision == back.Revision && p.st.Candidate.Halted == nil ||
+		!slices.ContainsFunc(p.Workload(back.Color).Pods, func(pod Pod) bool { return pod.Revision == back.Revision && !pod.Ended }) {
+		return ""
+	}
+	return fmt.Sprintf("the failed Pods of %s to end, which open connections still reach (abortScaleDownDelaySeconds: %d)", back.Color, p.abortDelay())
+}
+
+// observation says what the observation waits for.
+func (p *plan) observation() string {
+	a := p.st.Active
+	unclear := p.serving.checks.first(a.Digest, v1alpha1.CheckInconclusive)
+	switch {
+	case a.FailureTime != nil:
+		return fmt.Sprintf("the failing revision in %s to recover, or a rollback", a.Color)
+	case unclear != nil:
+		return fmt.Sprintf("a result of check %s, without which no time counts as observation", unclear.Name)
+	case a.ObservedSeconds == a.ObservationSeconds && p.serving.starting() != "":
+		return fmt.Sprintf("Pod %s to become ready", p.serving.starting())
+	}
+	return fmt.Sprintf("%d seconds of observation", a.ObservationSeconds)
 }
 
 // nextStep says what the Release waits for while no traffic moves.
@@ -109,7 +138,7 @@ func (p *plan) nextStep() string {
 		if sw := p.st.Switch; sw != nil && p.traffic.overlapping() {
 			return fmt.Sprintf("%d seconds in which the Services select both colors", sw.OverlapSeconds)
 		}
-		observation := fmt.Sprintf("%d seconds of observation", p.st.Active.ObservationSeconds)
+		observation := p.observation()
 		if p.candidate.mayContinue() && p.serving.rollbackTarget() != nil && !p.st.Active.Irreversible {
 			return observation + " (to start the next revision now, roll back)"
 		}
@@ -147,7 +176,7 @@ func (p *plan) nextStep() string {
 	case v1alpha1.PhasePaused:
 		return "spec.paused to be set to false"
 	case v1alpha1.PhasePreparing:
-		if c != nil && c.Attempt > 0 && c.ReadyTime == nil {
+		if c != nil && p.candidate.grown() && c.ReadyTime == nil {
 			return p.growth()
 		}
 		if p.candidate.collecting() {
@@ -163,6 +192,12 @@ func (p *plan) nextStep() string {
 			return "the Pods of " + string(c.Color) + p.because(c.Color)
 		}
 	case v1alpha1.PhaseTesting:
+		if alarms := p.candidate.alarms; len(alarms) > 0 {
+			return firstSentence(alarms[0].message)
+		}
+		if c.TestTime != nil {
+			return p.missing() // a rollback is being undone
+		}
 		return "the checks before the switch" + p.candidate.onAllPods()
 	case v1alpha1.PhaseAwaitingApproval:
 		return p.missing() + p.marked()
@@ -259,6 +294,8 @@ func haltedBy(reason string) string {
 		return "check failed"
 	case v1alpha1.ReasonProgressDeadlineExceeded:
 		return "not ready in time"
+	case v1alpha1.ReasonImageDigestLost:
+		return "admission removed an image digest"
 	}
 	return reason
 }

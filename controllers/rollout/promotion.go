@@ -43,13 +43,18 @@ func (p *plan) promote() {
 		p.gate.note(false, NoticeReleaseApproved, fmt.Sprintf("%s approved %s", list(approvers), short(c.Digest)))
 	}
 	p.traffic.enters = c.Color
-	p.traffic.ask(move{reason: reason, rules: rules, breakGlass: p.gate.breakGlass, to: withSettings(spec, v1alpha1.Content{
+	m := move{reason: reason, rules: rules, breakGlass: p.gate.breakGlass, to: withSettings(spec, v1alpha1.Content{
 		Color: c.Color, Digest: c.Digest, Revision: c.Revision, TemplateHash: c.TemplateHash, Sequence: c.Sequence,
 		SpecRevision: c.SpecRevision, Config: slices.Clone(c.Config), Images: slices.Clone(c.Images),
 		Authors: slices.Clone(c.Authors), Services: services, RemovedServices: removed, PortHashes: p.portHashes(services), AfterSwitch: afterSwitch(spec),
 		Irreversible: spec.Irreversible, DeletionPolicy: spec.DeletionPolicy, Approvers: approvers, CheckHashes: digest.Checks(beforeSwitch(spec)),
-		RuleHashes: digest.Rules(spec.AdditionalApprovalRules),
-	})})
+		RuleHashes: digest.Rules(spec.AdditionalApprovalRules), ReplacedPorts: p.portsReplacedBy(spec.Services),
+	})}
+	if back := p.candidate.rolledBack; reason == v1alpha1.SwitchUndo {
+		m.rules, m.askedBy, m.message = nil, back.AskedBy, back.AskedBy+" undid the rollback"
+		m.to.Approvers, m.to.AfterSwitch = back.Approvers, back.AfterSwitch // a CheckTemplate may have changed since
+	}
+	p.traffic.ask(m)
 }
 
 // approversOf returns the sorted users whose approvals count, and the rule of each.
@@ -109,7 +114,7 @@ func (p *plan) holdback() obstacle {
 		return copiesMissing
 	case !w.Complete(p.candidate.enough()):
 		return podsMissing
-	case c.TestTime == nil:
+	case c.TestTime == nil || !p.candidate.passes():
 		return notTested
 	case p.gate.method() == "":
 		return notApproved

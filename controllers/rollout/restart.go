@@ -24,6 +24,9 @@ func (a *serving) restart() {
 	// continues: if no Pod becomes ready, the endpoints never follow, and people must know.
 	if r := a.requestedRestart(&now.Content); r != nil && a.traffic.settled() && (!w.Exists || a.unchanged(now.Content)) {
 		now.Restart = r
+		if a.observing() { // new Pods are observed as long as the first ones
+			now.ObservedSeconds, now.ObservedTime = 0, nil
+		}
 		a.note(false, NoticeRestartStarted, fmt.Sprintf("%s requested restart %d of the Pods in %s. The current Pods serve until the new ones are ready", r.AskedBy, r.Number, full(now.Content)))
 	}
 	if !now.Restart.Open() {

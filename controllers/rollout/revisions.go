@@ -105,16 +105,36 @@ func (a *serving) keepRevision(now *v1alpha1.ActiveStatus) {
 	a.traffic.later.do(CreateRecord{Name: k.Revision, RevisionRecord: record})
 }
 
-// requestedRevision is the earlier revision to which somebody requests a rollback, and who
-// requests it. rollbackRequested handles the previous revision while its Pods still run.
-func (a *serving) requestedRevision() (k *v1alpha1.PastRevision, by string) {
-	st := v1alpha1.ReleaseStatus{Active: a.active}
+// freeTarget is the only revision of the history that a rollback can restore: the one that the last promotion
+// replaced. It is nil if there is none.
+//
+//guard:i1
+func (a *serving) freeTarget() *v1alpha1.PastRevision {
 	for i := range a.revisions {
-		if by := a.requester(v1alpha1.RollbackAnnotation, st.RollbackRequestTo(a.revisions[i])); by != "" {
-			return &a.revisions[i], by
+		if a.active != nil && a.revisions[i].Digest == a.active.Replaced {
+			return &a.revisions[i]
 		}
 	}
-	return nil, ""
+	return nil
+}
+
+// requestedRevision is the free target if somebody requests a rollback to it, and who requests it.
+// rollbackRequested handles a request without a target while the Deployment of the previous revision is unchanged.
+//
+//guard:i1
+func (a *serving) requestedRevision() (k *v1alpha1.PastRevision, by string) {
+	if k = a.freeTarget(); k == nil {
+		return nil, ""
+	}
+	st := v1alpha1.ReleaseStatus{Active: a.active}
+	by = a.requester(v1alpha1.RollbackAnnotation, st.RollbackRequestTo(*k))
+	if by == "" && (a.previous == nil || !a.unchanged(a.previous.Content)) {
+		by = a.requester(v1alpha1.RollbackAnnotation, a.active.RollbackRequest())
+	}
+	if by == "" {
+		return nil, ""
+	}
+	return k, by
 }
 
 // restoreOnRequest deploys an earlier revision to the idle color on request, and moves traffic
@@ -135,11 +155,6 @@ func (a *serving) restoreOnRequest() {
 	switch {
 	case a.previous != nil && a.previous.Digest == k.Digest && a.rollbackTarget() != nil:
 		a.startRollback(a.previous.Content, by+" requested a rollback", by)
-	case a.observing() && a.previous == nil:
-		hindrance("the active revision is still under observation. " + a.withdrawRollback())
-	case a.observing():
-		hindrance("that would replace the previous revision during the observation. Roll back to the previous revision first: " +
-			a.annotate(v1alpha1.RollbackAnnotation+"="+a.active.RollbackRequest()))
 	case record == nil:
 		hindrance(fmt.Sprintf("somebody deleted or changed ControllerRevision %s. %s", k.Revision, a.withdrawRollback()))
 	case w.Foreign:
@@ -156,7 +171,11 @@ func (a *serving) restoreOnRequest() {
 func (a *serving) restore(record RevisionRecord, by string, hindrance func(string)) {
 	to := record.Content
 	to.Color = a.active.Color.Other()
-	w := a.Workload(to.Color)
+	w, own := a.Workload(to.Color), a.ownWrite(to.Color)
+	written := own != nil && own.Sent == to.TemplateHash && w.Revision == to.Revision
+	if written && own.LostDigest == "" {
+		to.TemplateHash = own.Stored // other admission controllers may have changed it
+	}
 	switch {
 	case !a.traffic.fenced() || a.traffic.lateSwitch() || a.traffic.justLeft(to.Color) || a.serves(to.Color) || w.leaving():
 		return
@@ -165,18 +184,21 @@ func (a *serving) restore(record RevisionRecord, by string, hindrance func(strin
 		return
 	case !a.copied(to.Config):
 		return
+	case written && own.LostDigest != "" && !a.due(own.Time.Add(rewriteDelay)):
+		hindrance(fmt.Sprintf("another admission controller removes the digest from the image of container %s. Ask the platform team to fix that rule", own.LostDigest))
+		return
 	case !w.Exists || w.Revision != to.Revision || w.TemplateHash != to.TemplateHash || w.Restarts != 0:
 		if f := a.previous; f != nil && f.Color == to.Color {
 			a.previous = nil
 		}
 		a.do(ApplyDeployment{
-			Color: to.Color, Generation: w.Generation, Revision: to.Revision, Replicas: a.replicas(), Template: &record.Template,
+			Color: to.Color, Generation: w.Generation, Revision: to.Revision, Replicas: a.replicas(), Template: &record.Template, EndOld: true,
 			MinReadySeconds: to.MinReadySeconds, ProgressDeadlineSeconds: to.ProgressDeadlineSeconds,
 		})
 		return
 	}
 	if w.Replicas != a.replicas() {
-		a.do(Scale{Color: to.Color, Generation: w.Generation, Replicas: a.replicas()})
+		a.scale(to.Color, a.replicas())
 	}
 	enough := max(1, a.liveReady()) // and not spec.replicas, which anybody can increase
 	if a.endOthers(w, enough) || !w.Complete(enough) {
@@ -185,6 +207,9 @@ func (a *serving) restore(record RevisionRecord, by string, hindrance func(strin
 	a.traffic.enters = to.Color
 	a.startRollback(to, by+" requested a rollback", by)
 }
+
+// rewriteDelay is the time before the operator writes a template again that admission made unusable.
+const rewriteDelay = time.Minute
 
 // lastTime is how long a rollback waits for a Pod to end that runs something else.
 const lastTime = 30 * time.Second

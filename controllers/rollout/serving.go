@@ -28,6 +28,8 @@ type serving struct {
 	// restoring is the earlier revision that the operator deploys to the idle color for a
 	// requested rollback, or nil.
 	restoring *v1alpha1.PastRevision
+	// blind says which check gets no answer from either color. It is empty if the operator can see.
+	blind string
 }
 
 func recordedServing(t *traffic, st *v1alpha1.ReleaseStatus) *serving {
@@ -45,6 +47,7 @@ func (a *serving) watch() {
 	if sw := a.traffic.landed; sw != nil {
 		a.landed(sw)
 	}
+	a.acceptAdmission()
 	a.adopt()
 	a.observe()
 	a.repair()
@@ -62,6 +65,18 @@ func (a *serving) landed(sw *v1alpha1.SwitchStatus) {
 		a.rolledBack(sw)
 	case a.active != nil:
 		a.active.Epoch = sw.Epoch
+	}
+}
+
+// acceptAdmission accepts what other admission controllers changed when the operator wrote the approved template
+// of the active revision, for example at a restart. They are trusted, but the images have to stay the same.
+//
+//guard:i1
+func (a *serving) acceptAdmission() {
+	if now := a.active; now != nil {
+		if own := a.ownWrite(now.Color); own != nil && own.Sent == now.TemplateHash && own.LostDigest == "" {
+			now.TemplateHash = own.Stored
+		}
 	}
 }
 
@@ -99,24 +114,27 @@ func (a *serving) promoted(sw *v1alpha1.SwitchStatus) {
 		a.cancelRestart(&a.active.Content)
 		a.previous, replaced = &v1alpha1.PreviousStatus{Content: a.active.Content}, a.active.Digest
 	}
-	a.active = &v1alpha1.ActiveStatus{Content: sw.To, Epoch: sw.Epoch, StartTime: a.now(), Replaced: replaced, ReadyPeak: a.wanted(sw.To.Color)}
+	a.active = &v1alpha1.ActiveStatus{Content: sw.To, Epoch: sw.Epoch, StartTime: a.now(), Replaced: replaced, Restored: sw.Reason == v1alpha1.SwitchUndo}
+	a.checks = nil
 }
 
-// rolledBack records that the earlier revision has the traffic again, and which one failed.
+// rolledBack records that the earlier revision has the traffic again, and which one failed. The operator
+// observes the earlier revision, but it has no rollback target: a rollback frees no older revision.
 //
 //guard:i2
 func (a *serving) rolledBack(sw *v1alpha1.SwitchStatus) {
-	to := *sw.To.DeepCopy()
-	a.cancelRestart(&to)
-	if a.active != nil {
-		if a.active.Color != sw.To.Color {
-			a.failed = a.active
-			a.revisions = slices.DeleteFunc(a.revisions, func(r v1alpha1.PastRevision) bool { return r.Digest == a.failed.Digest })
+	next := &v1alpha1.ActiveStatus{Content: *sw.To.DeepCopy(), Epoch: sw.Epoch, StartTime: a.now()}
+	a.cancelRestart(&next.Content)
+	if was := a.active; was != nil {
+		next.Services = a.rollbackServices(next.Services)
+		if was.Color == next.Color { // the promotion did not finish
+			next.Replaced, next.Restored = was.Replaced, was.Restored
+		} else {
+			a.failed = was
+			a.revisions = slices.DeleteFunc(a.revisions, func(r v1alpha1.PastRevision) bool { return r.Digest == was.Digest })
 		}
-		to.Services = a.rollbackServices(to.Services)
 	}
-	a.previous = nil
-	a.active = &v1alpha1.ActiveStatus{Content: to, Epoch: sw.Epoch, StartTime: a.now(), CompletionTime: a.nowPtr()}
+	a.previous, a.active = nil, next
 	a.note(true, NoticeRolledBack, fmt.Sprintf("%s serves traffic again. Reason for the rollback: %s", full(sw.To), sw.Message))
 }
 
@@ -128,39 +146,6 @@ func (a *serving) observing() bool { return a.active != nil && a.active.Completi
 //
 //guard:i3
 func (a *serving) keepsPrevious() bool { return a.observing() && a.previous != nil }
-
-// leastRecovery is how many seconds the previous revision has at least to get a ready Pod
-// again before another revision may take its place.
-const leastRecovery = 600
-
-// observe rolls back if the active revision fails, or if somebody requests it.
-//
-//guard:i11
-func (a *serving) observe() {
-	if sw := a.traffic.moving(); sw != nil && sw.Reason.Promotes() {
-		a.watchHalfSwitched(sw)
-		return
-	}
-	if a.traffic.rollingBack() || a.rollbackRequested() || !a.observing() {
-		return
-	}
-	now := a.active
-	a.declare(v1alpha1.StageAfterSwitch, now.Digest, 0, now.AfterSwitch, a.Workload(now.Color), 1)
-	a.checks.record(a.World, v1alpha1.StageAfterSwitch, now.Digest, 0, now.AfterSwitch)
-	a.measure()
-	failure, final := a.failure()
-	if failure == "" {
-		now.FailureTime = nil
-	}
-	switch {
-	case failure != "" && now.Irreversible:
-		a.reportIrreversible(failure)
-	case failure != "":
-		a.rollBack(failure, final)
-	case a.traffic.settled() && !a.traffic.overlapping() && len(a.misrouted()) == 0:
-		a.finish()
-	}
-}
 
 // watchHalfSwitched rolls back a promotion that cannot finish while some Services already
 // select the candidate.
@@ -195,38 +180,6 @@ func (a *serving) halfSwitchTarget() *v1alpha1.Content {
 	return a.rollbackTarget()
 }
 
-// measure records how many Pods of the active revision were ready at most, and since when some of
-// them are not. New Pods after scaling up are not missing, because they were never ready.
-func (a *serving) measure() {
-	now, ready := a.active, a.Workload(a.active.Color).Ready
-	now.ReadyPeak = min(a.wanted(now.Color), max(now.ReadyPeak, ready))
-	if ready > 0 && ready >= now.ReadyPeak {
-		now.UnreadyTime = nil
-	} else if now.UnreadyTime == nil {
-		now.UnreadyTime = a.nowPtr()
-	}
-}
-
-// failure says why the active revision fails, and whether that is final. It is empty if the
-// revision does not fail.
-func (a *serving) failure() (why string, final bool) {
-	now := a.active
-	if f := a.checks.failed(now.Digest); f != "" {
-		return f, true
-	}
-	if a.Workload(now.Color).Ready == 0 {
-		return fmt.Sprintf("No Pod of %s is ready", now.Color), false
-	}
-	grace := time.Duration(now.ReadinessGraceSeconds) * time.Second
-	if now.UnreadyTime != nil && a.due(now.UnreadyTime.Add(grace)) {
-		return fmt.Sprintf("Some Pods of %s were not ready for %d seconds", now.Color, now.ReadinessGraceSeconds), false
-	}
-	return "", false
-}
-
-// wanted is the number of Pods that a color should have now.
-func (s *World) wanted(c v1alpha1.Color) int32 { return min(s.replicas(), s.Workload(c).Replicas) }
-
 // unchanged reports whether the Deployment of a revision is as it was approved.
 //
 //guard:i1
@@ -254,37 +207,6 @@ func (s *World) unfit(c v1alpha1.Color) string {
 	return "has no ready Pod"
 }
 
-// rollBack starts a rollback if there is a target. Otherwise the active revision stays under
-// observation, because it may recover, and so may the target. The observation ends without a
-// rollback when neither can recover, or when a newer revision waits and the target did not
-// recover within the progress deadline.
-//
-//guard:i3
-func (a *serving) rollBack(why string, final bool) {
-	if to := a.rollbackTarget(); to != nil {
-		a.startRollback(*to, why, "")
-		return
-	}
-	now, to := a.active, a.previous
-	unchanged := to != nil && a.unchanged(to.Content)
-	if now.FailureTime == nil {
-		now.FailureTime = a.nowPtr()
-	}
-	recovers := unchanged && !a.due(now.FailureTime.Add(time.Duration(max(now.ProgressDeadlineSeconds, leastRecovery))*time.Second))
-	if now.Revision != a.Revision && !recovers || final && !unchanged {
-		now.Failed, now.CompletionTime = clip(why, 1024), a.nowPtr()
-		return
-	}
-	if unchanged {
-		a.alarm(v1alpha1.ReasonRollbackImpossible, fmt.Sprintf(
-			"%s. The operator cannot roll back, because the previous revision in %s %s. Check its Pods: %s",
-			why, to.Color, a.unfit(to.Color), a.lookAt(to.Content)))
-		return
-	}
-	a.alarm(v1alpha1.ReasonRollbackImpossible, fmt.Sprintf(
-		"%s. The operator cannot roll back, because there is no previous revision. Check the active Pods: %s", why, a.lookAt(now.Content)))
-}
-
 // startRollback asks for a rollback. It replaces a switch that is still in progress. People may delete no other
 // Services afterwards than before.
 //
@@ -294,55 +216,13 @@ func (a *serving) startRollback(to v1alpha1.Content, why, askedBy string) {
 		to.Services, to.PortHashes = a.rollbackServices(to.Services), maps.Clone(now.PortHashes)
 		to.RemovedServices = slices.DeleteFunc(slices.Clone(to.RemovedServices), func(name string) bool { return !slices.Contains(now.RemovedServices, name) })
 	}
-	a.note(true, NoticeRollbackStarted, fmt.Sprintf("%s. The operator rolls back to %s", why, full(to)))
+	a.restorePorts(&to)
+	warning := ""
+	if f := a.previous; askedBy != "" && f != nil && f.Digest == to.Digest && f.Unhealthy != "" {
+		warning = ", although it " + f.Unhealthy
+	}
+	a.note(true, NoticeRollbackStarted, fmt.Sprintf("%s. The operator rolls back to %s%s", why, full(to), warning))
 	a.traffic.ask(move{reason: v1alpha1.SwitchRollback, to: to, message: why, askedBy: askedBy})
-}
-
-// finish ends the observation when its time is over and the revision is healthy.
-//
-//guard:i3
-func (a *serving) finish() {
-	now, sw := a.active, a.traffic.current
-	start := now.StartTime.Time
-	if sw != nil && sw.SettleTime != nil && sw.To.Digest == now.Digest {
-		start = sw.SettleTime.Time
-	}
-	if r := now.Restart; r != nil && r.RequestTime.After(start) {
-		start = r.RequestTime.Time // new Pods are observed as long as the first ones
-	}
-	seconds := now.ObservationSeconds
-	if a.Workload(now.Color).Ready < a.wanted(now.Color) {
-		seconds += now.ProgressDeadlineSeconds // new Pods have as much time as those of a candidate
-	}
-	if !a.due(start.Add(time.Duration(seconds)*time.Second)) || now.UnreadyTime != nil {
-		return
-	}
-	if !a.passNow(v1alpha1.StageAfterSwitch, now.Digest, now.AfterSwitch) {
-		// A newer revision does not wait for a check that cannot find out.
-		if why := a.checks.inconclusive(now.Digest); why != "" && now.Revision != a.Revision {
-			now.Failed, now.CompletionTime = clip(why, 1024), a.nowPtr()
-		}
-		return
-	}
-	now.CompletionTime = a.nowPtr()
-	a.note(false, NoticeReleaseFinished, fmt.Sprintf("%s passed %d seconds of observation", short(now.Digest), now.ObservationSeconds))
-}
-
-// reportIrreversible reports the failure of an irreversible revision, and leaves the decision to
-// people. A revision applied after the failure is their decision to roll forward. One applied
-// before it waits, because preparing it would replace the rollback target.
-//
-//guard:i11
-func (a *serving) reportIrreversible(why string) {
-	now, c := a.active, a.Release.Status.Candidate
-	if now.FailureTime == nil {
-		now.FailureTime = a.nowPtr()
-	}
-	if c != nil && c.StartTime.After(now.FailureTime.Time) {
-		now.Failed, now.CompletionTime, now.FailureTime = clip(why, 1024), a.nowPtr(), nil
-		return
-	}
-	a.askPeople(why)
 }
 
 // askPeople reports that a revision marked irreversible needs a decision.
@@ -377,7 +257,7 @@ func (a *serving) rollbackRequested() bool {
 		a.alarm(v1alpha1.ReasonRollbackImpossible, fmt.Sprintf(
 			"The operator cannot roll back, as %s requested, because the previous revision in %s %s. Check its Pods: %s",
 			by, to.Color, a.unfit(to.Color), a.lookAt(to)))
-	default:
+	case a.freeTarget() == nil: // otherwise restoreOnRequest deploys it again
 		a.alarm(v1alpha1.ReasonRollbackImpossible, fmt.Sprintf(
 			"The operator cannot roll back, as %s requested, because Deployment %s no longer has the previous revision. Apply the template that you need. %s",
 			by, WorkloadName(a.Release.Name, to.Color), a.withdrawRollback()))
@@ -394,38 +274,52 @@ func (a *serving) keep(c *candidate) {
 	if next := a.traffic.next; a.active == nil && next != nil && next.reason.Promotes() {
 		a.previous = a.copyOfAdopted(c) // now: somebody may change the Deployment while traffic moves
 	}
-	a.retire(c)
+	a.retire()
+	a.scaleDownIdle(c)
 	a.scaleDownAdopted()
 	a.restart()
 	a.keepActive()
 }
 
-// retire forgets the previous revision after scaleDownDelaySeconds, and scales an unused color
-// to zero.
+// retire forgets the previous revision after scaleDownDelaySeconds.
 //
 //guard:i2
-func (a *serving) retire(c *candidate) {
-	if a.active == nil || !a.traffic.settled() || a.observing() || a.restoring != nil {
+func (a *serving) retire() {
+	f := a.previous
+	if a.active == nil || f == nil || !a.traffic.settled() || a.observing() || a.restoring != nil {
 		return
 	}
-	if f := a.previous; f != nil {
-		if f.ScaleDownTime == nil {
-			f.ScaleDownTime = a.scaleDownTime()
-		}
-		if !a.due(f.ScaleDownTime.Time) {
-			return
-		}
+	if f.ScaleDownTime == nil {
+		f.ScaleDownTime = a.scaleDownTime()
+	}
+	if a.due(f.ScaleDownTime.Time) {
 		a.previous = nil
 		a.note(false, NoticeColorRetired, fmt.Sprintf("The operator scales %s to zero, because its %d seconds as a rollback target are over", f.Color, a.active.ScaleDownDelaySeconds))
 	}
-	if st := c.status; st != nil && (st.Halted == nil || !a.due(st.Halted.Time.Add(a.scaleDownDelay()))) {
+}
+
+// scaleDownIdle scales the idle color to zero when nothing needs its Pods. The Pods of a revision that failed, or
+// that people stopped, get abortScaleDownDelaySeconds. Their clients connect again only when they end.
+//
+//guard:i2
+func (a *serving) scaleDownIdle(c *candidate) {
+	if a.active == nil && c.status == nil || a.previous != nil || a.restoring != nil || !a.traffic.settled() {
 		return
 	}
-	idle := a.active.Color.Other()
-	if w := a.Workload(idle); w.Exists && !w.Foreign && w.Replicas > 0 && !a.traffic.reachable(idle) {
-		a.do(Scale{Color: idle, Generation: w.Generation, Replicas: 0})
+	idle := c.idle()
+	w := a.Workload(idle)
+	if !w.Exists || w.Foreign || w.Replicas == 0 {
+		return
+	}
+	since, stopped := c.stoppedSince(w)
+	if (stopped && a.due(since.Add(time.Duration(a.abortDelay())*time.Second)) || !stopped && c.status == nil) && !a.traffic.reachable(idle) {
+		a.scale(idle, 0)
 	}
 }
+
+// abortDelay is spec.abortScaleDownDelaySeconds. With its default and that of terminationGracePeriodSeconds, even
+// a Pod that ignores SIGTERM has ended after 40 seconds.
+func (s *World) abortDelay() int32 { return orDefault(s.spec().AbortScaleDownDelaySeconds, 10) }
 
 func (a *serving) scaleDownDelay() time.Duration {
 	return time.Duration(a.active.ScaleDownDelaySeconds) * time.Second
@@ -447,7 +341,7 @@ func (a *serving) keepActive() {
 	}
 	if f := a.previous; f != nil && !a.traffic.busy() {
 		if w := a.Workload(f.Color); w.Exists && w.TemplateHash == f.TemplateHash && (w.Paused || w.Replicas != a.replicas()) {
-			a.do(Scale{Color: f.Color, Generation: w.Generation, Replicas: a.replicas()})
+			a.scale(f.Color, a.replicas())
 		}
 	}
 	w := a.Workload(now.Color)
@@ -458,7 +352,7 @@ func (a *serving) keepActive() {
 	}
 	switch {
 	case w.Exists && (w.Paused || w.Replicas != a.replicas()):
-		a.do(Scale{Color: now.Color, Generation: w.Generation, Replicas: a.replicas()})
+		a.scale(now.Color, a.replicas())
 	case w.leaving() || a.traffic.busy():
 	case w.Exists:
 		a.replacePods(w)
@@ -534,7 +428,7 @@ func (a *serving) conflictMessage(svc *Service) string {
 		return fmt.Sprintf("Something keeps deleting the active Service %s, or the API server refuses to create it. Exclude the Service from pruning, and check the quota: kubectl get resourcequota -n %s",
 			svc.Name, a.Release.Namespace)
 	}
-	return fmt.Sprintf("Something keeps changing the selector of Service %s. Remove the selector from the manifests of the Service", svc.Name)
+	return fmt.Sprintf("Something keeps changing the selector or the ports of Service %s. Remove the selector from the manifests of the Service", svc.Name)
 }
 
 // whyRepair says what a repair restores. Either somebody changed the selector, or a slow process
@@ -542,6 +436,9 @@ func (a *serving) conflictMessage(svc *Service) string {
 func (a *serving) whyRepair(svc *Service) string {
 	if a.toMake(a.active, svc) {
 		return fmt.Sprintf("Somebody deleted Service %s. The operator creates it again for %s", svc.Name, a.active.Color)
+	}
+	if svc.Color == a.active.Color && portsDiffer(a.active.Services, svc) {
+		return fmt.Sprintf("Somebody changed the ports of Service %s. The operator restores the approved ports", svc.Name)
 	}
 	who := "Somebody"
 	if sw := a.traffic.current; sw != nil && sw.CancelTime != nil && svc.Epoch == sw.Epoch && svc.Color == sw.To.Color {
@@ -563,7 +460,8 @@ func (a *serving) misrouted() (services []*Service) {
 
 // changed reports whether somebody changed what the last switch wrote to a Service.
 func (a *serving) changed(svc *Service) bool {
-	return a.usable(svc) && (svc.Color != a.active.Color && !a.traffic.overlaps(svc) || svc.Owner == "" || svc.Epoch < a.active.Epoch)
+	return a.usable(svc) && (svc.Color != a.active.Color && !a.traffic.overlaps(svc) || svc.Owner == "" || svc.Epoch < a.active.Epoch ||
+		portsDiffer(a.active.Services, svc))
 }
 
 // recentRepairs counts the repairs in the window, and says when the oldest leaves it.

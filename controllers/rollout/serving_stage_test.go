@@ -6,6 +6,7 @@ package rollout
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 )
@@ -18,12 +19,7 @@ func TestRecordingAPromotion(t *testing.T) {
 	}), step, []row{
 		{"the first one", noActive, "+active"},
 		{"it cancels a restart", restartOpen,
-			"event RestartCanceled, active.color=green, -active.completionTime, active.epoch=2, -active.restart, +previous"},
-		{"the history learns the authors", all(noActive, func(p *plan) { p.traffic.current.To.Authors = []string{"dev"} }),
-			"+active, revisions.d1.laterAuthors=[dev]"},
-		{"an irreversible revision", all(noActive, func(p *plan) { p.traffic.current.To.Irreversible = true }),
-			"+active, revisions.d1.beforeIrreversible=true"},
-		{"an earlier irreversible revision stays recorded", all(noActive, func(p *plan) { p.serving.revisions[0].BeforeIrreversible = true }), "+active"},
+			"event RestartCanceled, active.color=green, -active.completionTime, active.epoch=2, -active.observedSeconds, active.replaced=d1, -active.restart, +previous"},
 	})
 }
 
@@ -31,21 +27,13 @@ func TestRecordingARollback(t *testing.T) {
 	step := func(p *plan) { p.serving.rolledBack(p.traffic.current) }
 	testStep(t, all(withPrevious, inHistory(1), promoting, asRollback, func(p *plan) { p.traffic.current.To = p.serving.previous.Content }), step, []row{
 		{"the Services of the failed revision stay", withAdminService,
-			"event RolledBack, active.color=green, active.completionTime=now, active.digest=d0, active.epoch=2, -active.readyPeak, " +
+			"event RolledBack, active.color=green, -active.completionTime, active.digest=d0, active.epoch=2, -active.observedSeconds, " +
 				"active.revision=r0, active.startTime=now, active.templateHash=h0, -previous, -revisions"},
-		{"a half-finished promotion", func(p *plan) { p.traffic.current.To = p.serving.active.Content },
-			"event RolledBack, active.completionTime=now, active.epoch=2, -active.readyPeak, active.startTime=now, -previous"},
+		{"a half-finished promotion changes no rights", func(p *plan) {
+			p.traffic.current.To, p.serving.active.Replaced, p.serving.active.Restored = p.serving.active.Content, "d0", true
+		}, "event RolledBack, -active.completionTime, active.epoch=2, -active.observedSeconds, active.startTime=now, -previous"},
 		{"it cancels a restart", all(noActive, func(p *plan) { p.traffic.current.To.Restart = &v1alpha1.RestartStatus{Number: 1} }),
 			"event RestartCanceled, event RolledBack, +active, -previous"},
-	})
-}
-
-func TestForgettingLaterRevisions(t *testing.T) {
-	step := func(p *plan) { p.serving.forgetLater("d2") }
-	testStep(t, all(inHistory(4), inHistory(3), inHistory(2), inHistory(1), func(p *plan) { p.serving.failed, p.serving.active.Digest = p.serving.active, "d4" }), step, []row{
-		{"their authors are kept", func(p *plan) { p.serving.revisions[2].LaterAuthors = []string{"dev"} },
-			"active.authors=[dev], -revisions.d2.laterAuthors, -revisions.d3, -revisions.d4"},
-		{"the target is not in the history", func(p *plan) { p.serving.revisions = p.serving.revisions[:2] }, "-revisions.d4"},
 	})
 }
 
@@ -108,7 +96,9 @@ func TestRequestingARollback(t *testing.T) {
 
 func TestFailureWithoutARollbackTarget(t *testing.T) {
 	ask := func(p *plan) any {
-		p.serving.rollBack(p.serving.failure())
+		h := p.serving.watchPrevious()
+		p.serving.notices, p.serving.previous = nil, p.Release.Status.Previous.DeepCopy()
+		p.serving.rollBack(failure{why: "failed"}, h)
 		return faultSays(&p.serving.stage, "has no ready Pod", "no previous revision")
 	}
 	testAnswer(t, all(withPrevious, observed, greenDown, blueDown, func(p *plan) { p.serving.active.FailureTime = ago(60) }), ask, []row{
@@ -119,9 +109,6 @@ func TestFailureWithoutARollbackTarget(t *testing.T) {
 		{"it waits for a limited time", all(newSpec, func(p *plan) { p.serving.active.FailureTime = ago(600) }),
 			"active.completionTime=now, active.failed=..."},
 		{"it does not wait for a changed target", all(newSpec, greenChanged), "active.completionTime=now, active.failed=..."},
-		{"a failed check waits for the target", recordedCheck(v1alpha1.CheckFailed), "has no ready Pod, alarm RollbackImpossible, wake 9m0s"},
-		{"a failed check without a previous revision", all(recordedCheck(v1alpha1.CheckFailed), noPrevious),
-			"active.completionTime=now, active.failed=..."},
 	})
 }
 
@@ -142,22 +129,30 @@ func TestServicesOfARollback(t *testing.T) {
 	})
 }
 
-func TestFinishingTheObservation(t *testing.T) {
-	step := func(p *plan) { p.serving.finish() }
-	testStep(t, observed, step, []row{
-		{"its time is over", asIs, "event ReleaseFinished, active.completionTime=now"},
-		{"it starts when the endpoints follow", justLeftGreen, "wake 59s"},
-		{"a switch to another revision does not count", all(justLeftGreen, func(p *plan) { p.traffic.current.To.Digest = "d0" }),
-			"event ReleaseFinished, active.completionTime=now"},
-		{"a switch that has not settled does not count", endpointsLag, "event ReleaseFinished, active.completionTime=now"},
-		{"a restart extends it", restartOpen, "wake 50s"},
-		{"an earlier restart does not shorten it", all(restartOpen, justLeftGreen), "wake 59s"},
-		{"new Pods get more time", func(p *plan) { p.Blue.Ready = 2 }, "wake 4m0s"},
-		{"a Pod is no longer ready", func(p *plan) { p.serving.active.UnreadyTime = ago(1) }, noEffect},
-		{"an inconclusive check", recordedCheck(v1alpha1.CheckInconclusive), noEffect},
-		{"an inconclusive check and a new spec", all(recordedCheck(v1alpha1.CheckInconclusive), newSpec),
-			"active.completionTime=now, active.failed=..."},
-		{"a running check and a new spec", all(recordedCheck(v1alpha1.CheckRunning), newSpec), noEffect},
+// counted makes the last checkpoint some seconds old, with 20 seconds before it.
+func counted(seconds time.Duration) func(*plan) {
+	return func(p *plan) { p.serving.active.ObservedSeconds, p.serving.active.ObservedTime = 20, microAgo(seconds) }
+}
+
+func TestCountingObservedTime(t *testing.T) {
+	step := func(p *plan) { p.serving.count() }
+	const paused = "active.observedSeconds=30, -active.observedTime"
+	unclear := all(withPrevious, recordedCheck(v1alpha1.CheckInconclusive), func(p *plan) { p.serving.active.UnreadyTime = ago(1) })
+	testStep(t, all(observed, counted(10)), step, []row{
+		{"it has time left", asIs, "wake 30s"},
+		{"its time is over", counted(45), "event ReleaseFinished, active.completionTime=now, active.observedSeconds=60, active.observedTime=now"},
+		{"it begins", func(p *plan) { p.serving.active.ObservedTime = nil }, "wake 40s, active.observedTime=now"},
+		{"a checkpoint", all(counted(60), func(p *plan) { p.serving.active.ObservationSeconds = 600 }), "wake 1m0s, active.observedSeconds=80, active.observedTime=now"},
+		{"a long observation has ten", func(p *plan) { p.serving.active.ObservationSeconds = 6000 }, "wake 9m50s"},
+		{"the operator had a break", all(counted(45), func(p *plan) { p.WatchedSince = ago(1).Time }), "wake 40s, active.observedTime=now"},
+		{"the endpoints lag", endpointsLag, paused},
+		{"a Pod is no longer ready", func(p *plan) { p.serving.active.UnreadyTime = ago(1) }, paused},
+		{"a new Pod has yet to start", all(counted(45), func(p *plan) { p.Blue.Pods[0].StartTime = ago(1).Time }), "active.observedSeconds=60, active.observedTime=now"},
+		{"an inconclusive check", unclear, paused},
+		{"an inconclusive check and a new spec", all(unclear, newSpec), "active.completionTime=now, " + paused},
+		{"the new spec has not waited long enough", all(unclear, newSpec, func(p *plan) { p.serving.active.StartTime = *ago(50) }), "wake 10s, " + paused},
+		{"the new spec needs no color", all(unclear, newSpec, noPrevious), paused},
+		{"a running check and a new spec", all(unclear, recordedCheck(v1alpha1.CheckRunning), newSpec), paused},
 	})
 }
 
@@ -171,7 +166,7 @@ func TestFailureOfAnIrreversibleRevision(t *testing.T) {
 }
 
 func TestRetiringTheIdleColor(t *testing.T) {
-	step := func(p *plan) { p.serving.retire(p.candidate) }
+	step := func(p *plan) { p.serving.retire(); p.serving.scaleDownIdle(p.candidate) }
 	testStep(t, func(p *plan) { p.Green = running("0") }, step, []row{
 		{"it is unused", asIs, "Scale(green 0)"},
 		{"the delay starts", all(withPrevious, func(p *plan) { p.serving.active.ScaleDownDelaySeconds = 90 }),
@@ -180,11 +175,11 @@ func TestRetiringTheIdleColor(t *testing.T) {
 			"Scale(green 0), event ColorRetired, -previous"},
 		{"no active revision", noActive, noEffect},
 		{"during a switch", endpointsLag, noEffect},
-		{"during the observation", observed, noEffect},
+		{"during the observation", all(observed, withPrevious), noEffect},
 		{"a rollback needs it", restoring, noEffect},
 		{"a candidate needs it", withCandidate, noEffect},
-		{"a halted candidate within the delay", all(withCandidate, aborted, func(p *plan) { p.serving.active.ScaleDownDelaySeconds = 90 }), "wake 1m25s"},
-		{"a halted candidate after the delay", all(withCandidate, aborted), "Scale(green 0)"},
+		{"a halted candidate within the delay", all(withCandidate, aborted), "wake 5s"},
+		{"a halted candidate after the delay", all(withCandidate, aborted, func(p *plan) { p.Release.Spec.AbortScaleDownDelaySeconds = new(int32(5)) }), "Scale(green 0)"},
 		{"terminating", greenTerminating, noEffect},
 		{"foreign", greenForeign, noEffect},
 		{"already scaled down", func(p *plan) { p.Green.Replicas = 0 }, noEffect},

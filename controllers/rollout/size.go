@@ -61,15 +61,18 @@ func (c *candidate) grow() {
 	if st.ReadyTime == nil {
 		return // nothing was tested yet
 	}
-	st.Attempt++
-	st.ReadyTime, st.ProgressTime, st.TestedReplicas = nil, c.nowPtr(), 0
-	c.checks = nil
+	c.retest()
 	c.note(false, NoticeCandidateScaledUp, fmt.Sprintf("The operator scales %s to %d Pods and repeats the checks%s", st.Color, c.replicas(), c.onAllPods()))
+}
+
+// grown reports whether the candidate was tested with previewReplicas, and has its full size now.
+func (c *candidate) grown() bool {
+	return c.status.Attempt > 0 && c.status.Size == v1alpha1.FullSize && c.spec().PreviewReplicas != nil
 }
 
 // onAllPods marks messages about the repeated checks on all Pods.
 func (c *candidate) onAllPods() string {
-	if c.status.Attempt == 0 {
+	if !c.grown() {
 		return ""
 	}
 	return fmt.Sprintf(" on all %d Pods", c.replicas())

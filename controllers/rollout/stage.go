@@ -29,6 +29,12 @@ type fault struct{ reason, message string }
 
 func (s *stage) do(a Action) { s.actions = append(s.actions, a) }
 
+// scale sets the replicas of a color.
+func (s *stage) scale(c v1alpha1.Color, replicas int32) {
+	w := s.Workload(c)
+	s.do(Scale{Color: c, Generation: w.Generation, ResourceVersion: w.ResourceVersion, Replicas: replicas, Resume: w.Paused})
+}
+
 func (s *stage) note(warning bool, reason, message string) {
 	s.notices = append(s.notices, Notice{Warning: warning, Reason: reason, Message: approval.OneLine(message)})
 }
@@ -50,6 +56,14 @@ func (s *stage) wake(t time.Time) {
 func (s *stage) due(t time.Time) bool {
 	s.wake(t)
 	return !t.After(s.Now)
+}
+
+// expired reports whether some seconds have passed since a time. After a break of the operator, they begin again.
+func (s *stage) expired(since time.Time, seconds int32) bool {
+	if s.WatchedSince.After(since) {
+		since = s.WatchedSince
+	}
+	return s.due(since.Add(time.Duration(seconds) * time.Second))
 }
 
 // add appends the effects of a stage to a decision. Revisions share copies of ConfigMaps and

@@ -81,7 +81,7 @@ func stable() *plan {
 	s.Release.Spec = v1alpha1.ReleaseSpec{Replicas: new(int32(3)), Services: serviceRefs("shop"), Template: running("1").Template}
 	s.Release.Spec.Template.Labels = map[string]string{"app": "shop"}
 	s.Release.Status = v1alpha1.ReleaseStatus{Epoch: 1, Sequence: 1, Active: &v1alpha1.ActiveStatus{
-		Content: revisionIn(blue, "1"), Epoch: 1, StartTime: *ago(120), CompletionTime: ago(60), ReadyPeak: 3,
+		Content: revisionIn(blue, "1"), Epoch: 1, StartTime: *ago(120), CompletionTime: ago(60), ObservedSeconds: 60,
 	}}
 	return recordedPlan(s)
 }
@@ -153,7 +153,9 @@ func blueForeign(p *plan) { p.Blue.Foreign = true }
 
 func blueChanged(p *plan) { p.Blue.TemplateHash = "changed" }
 
-func blueDown(p *plan) { p.Blue.Ready, p.Blue.Available = 0, 0 }
+func blueDown(p *plan) { blueEvicted(p); p.Blue.Pods[0].Failed = true }
+
+func blueEvicted(p *plan) { p.Blue.Ready, p.Blue.Available = 0, 0 }
 
 func greenGone(p *plan) { p.Green = Workload{} }
 

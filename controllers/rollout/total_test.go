@@ -114,7 +114,7 @@ func anyStatus(t *rapid.T) v1alpha1.ReleaseStatus {
 		Active: maybe(t, "active", func(t *rapid.T) v1alpha1.ActiveStatus {
 			return v1alpha1.ActiveStatus{
 				Content: anyContent(t), Epoch: anyInt(t), StartTime: anyTime(t), CompletionTime: maybe(t, "finished", anyTime),
-				UnreadyTime: maybe(t, "unready", anyTime), Failed: anyText(t), ReadyPeak: int32(anyInt(t)),
+				UnreadyTime: maybe(t, "unready", anyTime), Failed: anyText(t), ObservedSeconds: int32(anyInt(t)),
 			}
 		}),
 		Previous: maybe(t, "former", func(t *rapid.T) v1alpha1.PreviousStatus {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/approval"
+	corev1 "k8s.io/api/core/v1"
 )
 
 // traffic is the stage that switches the Services. The other stages ask it for a switch. It
@@ -209,6 +210,12 @@ func (t *traffic) shift(sw *v1alpha1.SwitchStatus, g *gate) {
 		svc := &t.Services[i]
 		if t.moves(sw, svc) && !arrived(svc, sw) {
 			a.Services = append(a.Services, svc.seen())
+			if portsDiffer(sw.To.Services, svc) {
+				if a.Ports == nil {
+					a.Ports = map[string][]corev1.ServicePort{}
+				}
+				a.Ports[svc.Name] = portsWith(sw.To.Services, svc)
+			}
 		}
 	}
 	if len(a.Services) > 0 {

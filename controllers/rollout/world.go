@@ -16,6 +16,9 @@ import (
 type World struct {
 	// Now is the time of the reading.
 	Now time.Time
+	// WatchedSince is since when this process of the operator runs checks without a break. Earlier time
+	// counts neither as observation nor against a deadline.
+	WatchedSince time.Time
 	// Release as read. Decide ignores its phase and conditions.
 	Release v1alpha1.Release
 	// Revision identifies the spec of this Release with the data of its ConfigMaps and Secrets.
@@ -62,8 +65,32 @@ type World struct {
 	Refused string
 	// Stopped is the last promotion that this process recorded, but did not carry out.
 	Stopped Stopped
+	// Written is the last template that this process wrote to each color.
+	Written map[v1alpha1.Color]Written
 	// Gate is the result of the self-test. With the zero value, nothing is promoted.
 	Gate Gate
+}
+
+// Written is a write of a Pod template. Other admission controllers can change it.
+type Written struct {
+	// Sent and Stored are the hashes of the template before and after admission.
+	Sent, Stored string
+	// LostDigest is the container whose image lost its digest in admission, or empty.
+	LostDigest string
+	// Sequence is status.sequence at the Time of the write.
+	Sequence int64
+	Time     time.Time
+}
+
+// ownWrite returns the write that the template of a color comes from. It returns nil if somebody may have changed the
+// template since.
+//
+//guard:i1
+func (s *World) ownWrite(c v1alpha1.Color) *Written {
+	if written, has := s.Written[c]; has && written.Stored == s.Workload(c).TemplateHash {
+		return &written
+	}
+	return nil
 }
 
 // Stopped is a promotion for which the operator changed no Service. The zero value means none.
@@ -152,6 +179,10 @@ type Pod struct {
 	DeletionTime time.Time
 	// Ended is true when it has succeeded or failed. Then it gets no more traffic.
 	Ended bool
+	// Failed is true when it is not ready by its own fault: a container crashed, or its readiness probe no longer succeeds.
+	Failed bool
+	// StartTime is since when its containers run, if it has not become ready yet. Zero otherwise.
+	StartTime time.Time
 	// Trouble is why it is not ready, or empty if unknown.
 	Trouble string
 	// Images that its containers run, by container: as the Pod names them if that has a

@@ -93,6 +93,21 @@ func UsePinned(template *corev1.PodTemplateSpec, pinned []string) {
 	}
 }
 
+// LostDigest names the first container whose image has a digest in one Pod, but not the same digest in the other. It
+// is empty if there is none. The registry and the tag may differ, for example because of a mirror.
+//
+//guard:i1
+func LostDigest(sent, stored corev1.PodSpec) string {
+	kept := slices.Concat(stored.InitContainers, stored.Containers)
+	for _, c := range slices.Concat(sent.InitContainers, sent.Containers) {
+		digest := ImageDigest(c.Image)
+		if digest != "" && !slices.ContainsFunc(kept, func(k corev1.Container) bool { return k.Name == c.Name && ImageDigest(k.Image) == digest }) {
+			return c.Name
+		}
+	}
+	return ""
+}
+
 // ImageDigest returns the digest in an image's name, as sha256:<64 hex digits>, or an empty
 // string.
 //

@@ -63,6 +63,8 @@ func (r *runner) Results(types.NamespacedName) []checks.Result {
 }
 
 // Forget implements checks.Runner.
+func (r *runner) Since() time.Time { return time.Time{} }
+
 func (r *runner) Forget(types.NamespacedName) { r.probes = nil }
 
 // tick runs the checks that are due.

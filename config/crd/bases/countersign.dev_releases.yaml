@@ -11035,11 +11035,6 @@ spec:
                     description: readinessGraceSeconds is the approved value of spec.readinessGraceSeconds.
                     format: int32
                     type: integer
-                  readyPeak:
-                    description: readyPeak is the highest number of ready Pods during
-                      the observation.
-                    format: int32
-                    type: integer
                   removedServices:
                     description: |-
                       removedServices lists those of these Services that the approved spec no longer
@@ -11346,8 +11341,8 @@ spec:
                     type: string
                   unreadyTime:
                     description: |-
-                      unreadyTime is when a Pod of the revision failed during the observation. Unset while
-                      no Pod fails. Evicted Pods do not count, and new ones have progressDeadlineSeconds to start.
+                      unreadyTime is since when a Pod of the revision fails during the observation, or none is
+                      ready. Evicted Pods do not fail, and new ones have progressDeadlineSeconds to start.
                     format: date-time
                     type: string
                 required:

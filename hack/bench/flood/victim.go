@@ -88,7 +88,7 @@ func (v *victim) await(ctx context.Context, phase v1alpha1.Phase) error {
 			return err
 		}
 		if rel.Status.Phase != phase || rel.Status.ObservedGeneration != rel.Generation ||
-			phase == v1alpha1.PhaseObserving && rel.Status.Active.ReadyPeak == 0 {
+			phase == v1alpha1.PhaseObserving && rel.Status.Active.ObservedTime == nil {
 			return fmt.Errorf("the Release is %s and waits for %s, want %s", rel.Status.Phase, rel.Status.WaitingFor, phase)
 		}
 		return nil
@@ -133,7 +133,7 @@ func (v *victim) rollBack(ctx context.Context, limit time.Duration) (time.Durati
 	}
 }
 
-// sicken acts as the kubelet and marks every Pod of a color as not ready.
+// sicken acts as the kubelet and reports that every Pod of a color has crashed.
 func (v *victim) sicken(ctx context.Context, color string) error {
 	pods, err := v.nodes.Watch(ctx, &corev1.PodList{}, client.InNamespace(v.namespace),
 		client.MatchingLabels{v1alpha1.ReleaseLabel: v.name, v1alpha1.ColorLabel: color})
@@ -151,7 +151,8 @@ func (v *victim) sicken(ctx context.Context, color string) error {
 			if c.Type != corev1.PodReady || c.Status != corev1.ConditionTrue {
 				continue
 			}
-			patch := `{"status":{"conditions":[{"type":"Ready","status":"False"}]}}`
+			patch := `{"status":{"conditions":[{"type":"Ready","status":"False"},{"type":"ContainersReady","status":"False"}],` +
+				`"containerStatuses":[{"name":"` + pod.Spec.Containers[0].Name + `","ready":false,"state":{"terminated":{"exitCode":1}}}]}}`
 			err := v.nodes.Status().Patch(ctx, pod, client.RawPatch(types.StrategicMergePatchType, []byte(patch)))
 			if client.IgnoreNotFound(err) != nil {
 				return err

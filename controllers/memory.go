@@ -1,0 +1,118 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package controllers
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/act"
+	"github.com/countersign/countersign/controllers/rollout"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// memory has what this process learned about each Release from the answers of the API server. A new process
+// learns it again, at the cost of a retry.
+type memory struct {
+	releases sync.Map // a *learned for each name
+}
+
+// learned needs no lock, because the operator never reconciles one Release twice at the same time.
+type learned struct {
+	uid types.UID
+	// refused is the last write that the API server refused, for the spec of this generation.
+	refused    string
+	generation int64
+	stopped    rollout.Stopped
+	written    map[v1alpha1.Color]rollout.Written
+	outdated   []string
+	// unread is since when reads fail, and readAgain when they last began to succeed again.
+	unread, readAgain time.Time
+}
+
+//guard:i1
+func (m *memory) of(rel *v1alpha1.Release) *learned {
+	key := client.ObjectKeyFromObject(rel)
+	if l, has := m.releases.Load(key); has && l.(*learned).uid == rel.UID {
+		return l.(*learned)
+	}
+	l := &learned{uid: rel.UID}
+	m.releases.Store(key, l)
+	return l
+}
+
+func (m *memory) forget(release types.NamespacedName) { m.releases.Delete(release) }
+
+// recall adds the memory to a World. watched is since when the checks run without a break. Time in which the
+// operator could not read the Pods is a break, too.
+//
+//guard:i3
+func (m *memory) recall(s *rollout.World, watched time.Time) {
+	l := m.of(&s.Release)
+	if l.generation == s.Release.Generation {
+		s.Refused = l.refused
+	}
+	if !l.unread.IsZero() && s.Now.Sub(l.unread) >= unreadFor {
+		l.readAgain = s.Now.Truncate(time.Microsecond)
+	}
+	if l.readAgain.After(watched) {
+		watched = l.readAgain
+	}
+	s.Stopped, s.Written, s.WatchedSince = l.stopped, l.written, watched.Truncate(time.Microsecond)
+}
+
+// unreadSince records a failed read, and returns since when reads fail.
+func (m *memory) unreadSince(rel *v1alpha1.Release, now time.Time) time.Time {
+	l := m.of(rel)
+	if l.unread.IsZero() {
+		l.unread = now
+	}
+	return l.unread
+}
+
+func (m *memory) read(rel *v1alpha1.Release) { m.of(rel).unread = time.Time{} }
+
+// wrote remembers the writes of Deployments.
+func (m *memory) wrote(rel *v1alpha1.Release, actor *act.Actor) {
+	l := m.of(rel)
+	if l.outdated = actor.Outdated; l.written == nil {
+		l.written = actor.Written
+	} else {
+		maps.Copy(l.written, actor.Written)
+	}
+}
+
+// outdated reports whether a World has a Deployment from before the operator scaled it.
+//
+//guard:i2
+func (m *memory) outdated(s *rollout.World) bool {
+	versions := m.of(&s.Release).outdated
+	return slices.Contains(versions, s.Blue.ResourceVersion) || slices.Contains(versions, s.Green.ResourceVersion)
+}
+
+// promoted remembers a promotion if an error stopped it before the operator tried to move traffic.
+//
+//guard:i1
+func (m *memory) promoted(rel *v1alpha1.Release, sw *v1alpha1.SwitchStatus, shifted bool, err error) {
+	l := m.of(rel)
+	if l.stopped = (rollout.Stopped{}); !shifted && err != nil {
+		l.stopped = rollout.Stopped{Epoch: sw.Epoch, Start: sw.StartTime.Time, Why: err.Error()}
+	}
+}
+
+// record remembers the result of all writes of a decision, and reports whether an earlier refusal is
+// over. Any other error says nothing about that.
+func (m *memory) record(rel *v1alpha1.Release, err error) (over bool) {
+	switch l := m.of(rel); {
+	case err == nil:
+		over, l.refused = l.refused != "", ""
+	case act.IsRefused(err):
+		l.refused, l.generation = err.Error(), rel.Generation
+	}
+	return over
+}
