@@ -82,6 +82,15 @@ spec:
           spec:
             description: spec defines the application and how it is released.
             properties:
+              abortScaleDownDelaySeconds:
+                description: |-
+                  abortScaleDownDelaySeconds is the number of seconds for which the Pods of a revision keep
+                  running after it failed, or was rolled back, aborted or vetoed. Open connections reach them
+                  until then, also after a rollback. Changes need no approval. Defaults to 10.
+                format: int32
+                maximum: 604800
+                minimum: 0
+                type: integer
               additionalApprovalRules:
                 description: |-
                   additionalApprovalRules adds required approvals to those of the ApprovalPolicies. It cannot
@@ -1292,7 +1301,8 @@ spec:
                 description: |-
                   observationSeconds is the number of seconds for which the operator observes a
                   revision after the switch. It watches the afterSwitch checks and the readiness of
-                  the Pods, and rolls back on a failure. Defaults to 600.
+                  the Pods, and rolls back on a failure if the previous revision is healthy. Only time in which
+                  it sees a healthy revision counts. Defaults to 600.
                 format: int32
                 maximum: 604800
                 minimum: 1
@@ -1338,7 +1348,8 @@ spec:
                 description: |-
                   readinessGraceSeconds is the number of seconds for which some Pods of the active
                   color may be unready during the observation. After that, the operator rolls back.
-                  It rolls back immediately if no Pod is ready. Defaults to 15.
+                  It rolls back immediately if no other Pod is ready. Evicted and starting Pods do not
+                  count. Defaults to 15.
                 format: int32
                 maximum: 3600
                 minimum: 0
@@ -1356,9 +1367,10 @@ spec:
               revisionHistoryLimit:
                 default: 5
                 description: |-
-                  revisionHistoryLimit is the number of earlier promoted revisions to retain for
-                  rollback, besides the active one. Each is stored as a ControllerRevision with its
-                  copies of ConfigMaps and Secrets. Changes need no approval. Defaults to 5.
+                  revisionHistoryLimit is the number of earlier promoted revisions to retain,
+                  besides the active one. Each is stored as a ControllerRevision with its copies of
+                  ConfigMaps and Secrets. Only a rollback to the latest of them needs no approval.
+                  Changes need no approval. Defaults to 5.
                 format: int32
                 maximum: 10
                 minimum: 0
@@ -1394,7 +1406,8 @@ spec:
                       description: |-
                         ports lists the ports of the Service. If the Service does not exist, the operator
                         creates it with these ports and type ClusterIP. It has no endpoints until the
-                        first promotion. If the Service exists, it must have these ports. If unset,
+                        first promotion. If the Service has other ports, they change together with its
+                        selector, at the promotion and at a rollback. If unset,
                         create the Service yourself, with any ports.
                       items:
                         description: ServicePort is a port of a Service that the operator
@@ -10990,6 +11003,18 @@ spec:
                     description: observationSeconds is the approved value of spec.observationSeconds.
                     format: int32
                     type: integer
+                  observedSeconds:
+                    description: |-
+                      observedSeconds is the number of seconds for which the operator saw the revision healthy.
+                      The operator updates it a few times during the observation. A failure resets it to 0.
+                    format: int32
+                    type: integer
+                  observedTime:
+                    description: |-
+                      observedTime is when the operator last updated observedSeconds. Unset while time does not
+                      count, for example because a check has no result.
+                    format: date-time
+                    type: string
                   overlapSeconds:
                     description: overlapSeconds is the approved value of spec.overlapSeconds.
                     format: int32
@@ -11012,12 +11037,6 @@ spec:
                     description: readinessGraceSeconds is the approved value of spec.readinessGraceSeconds.
                     format: int32
                     type: integer
-                  readyPeak:
-                    description: |-
-                      readyPeak is the highest number of ready Pods during the observation, capped at
-                      the desired number. Fewer ready Pods than this count as an outage.
-                    format: int32
-                    type: integer
                   removedServices:
                     description: |-
                       removedServices lists those of these Services that the approved spec no longer
@@ -11028,6 +11047,120 @@ spec:
                     maxItems: 16
                     type: array
                     x-kubernetes-list-type: set
+                  replaced:
+                    description: |-
+                      replaced is the digest of the revision that the promotion of this one replaced. Only
+                      a rollback to it needs no approval. Unset after a rollback.
+                    maxLength: 71
+                    type: string
+                  replacedPorts:
+                    description: |-
+                      replacedPorts lists the ports that Services had before the switch to the revision
+                      changed them. A rollback restores them.
+                    items:
+                      description: ServiceRef names a Service that routes traffic
+                        to the active color.
+                      properties:
+                        name:
+                          description: name is the name of the Service in the Release's
+                            namespace.
+                          maxLength: 55
+                          minLength: 1
+                          pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                        ports:
+                          description: |-
+                            ports lists the ports of the Service. If the Service does not exist, the operator
+                            creates it with these ports and type ClusterIP. It has no endpoints until the
+                            first promotion. If the Service has other ports, they change together with its
+                            selector, at the promotion and at a rollback. If unset,
+                            create the Service yourself, with any ports.
+                          items:
+                            description: ServicePort is a port of a Service that the
+                              operator creates.
+                            properties:
+                              appProtocol:
+                                description: |-
+                                  appProtocol is the application protocol, as in a Service. It is a name that IANA
+                                  lists, such as https, or a name with a prefix, such as kubernetes.io/h2c.
+                                  Defaults to none.
+                                maxLength: 128
+                                minLength: 1
+                                pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-_.A-Za-z0-9]{0,61}[A-Za-z0-9])?$
+                                type: string
+                              name:
+                                description: name is the name of the port. Required
+                                  if the Service has several ports.
+                                maxLength: 63
+                                minLength: 1
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                type: string
+                              port:
+                                description: port is the port that clients connect
+                                  to.
+                                format: int32
+                                maximum: 65535
+                                minimum: 1
+                                type: integer
+                              protocol:
+                                default: TCP
+                                description: 'protocol is the transport protocol:
+                                  TCP, UDP or SCTP. Defaults to TCP.'
+                                enum:
+                                - TCP
+                                - UDP
+                                - SCTP
+                                type: string
+                              targetPort:
+                                anyOf:
+                                - type: integer
+                                - type: string
+                                description: |-
+                                  targetPort is the port of the Pods: a number, or the name of a container port in
+                                  the template. Defaults to the number in port.
+                                maxLength: 15
+                                pattern: ^([a-z0-9]+-)*[a-z0-9]*[a-z][a-z0-9]*(-[a-z0-9]+)*$
+                                x-kubernetes-int-or-string: true
+                            required:
+                            - port
+                            type: object
+                            x-kubernetes-validations:
+                            - message: services[].ports[].targetPort must be a number
+                                from 1 to 65535, or the name of a container port
+                              rule: '!has(self.targetPort) || type(self.targetPort)
+                                == string || (self.targetPort >= 1 && self.targetPort
+                                <= 65535)'
+                          maxItems: 16
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-map-keys:
+                          - port
+                          - protocol
+                          x-kubernetes-list-type: map
+                        previewName:
+                          description: |-
+                            previewName is the name of the Service that routes to the candidate. The operator
+                            creates it with the ports of the active Service. Defaults to the name of the
+                            active Service with the suffix -preview, for example shop-preview.
+                          maxLength: 63
+                          minLength: 1
+                          pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                      required:
+                      - name
+                      type: object
+                      x-kubernetes-validations:
+                      - message: services[].previewName must differ from services[].name
+                        rule: '!has(self.previewName) || self.previewName != self.name'
+                      - message: 'several ports need unique names: set services[].ports[].name'
+                        rule: '!has(self.ports) || self.ports.size() < 2 || self.ports.all(p,
+                          has(p.name) && self.ports.exists_one(q, has(q.name) && q.name
+                          == p.name))'
+                    maxItems: 8
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
                   restart:
                     description: restart is the last request to restart the Pods.
                       Unset if there was none.
@@ -11062,6 +11195,11 @@ spec:
                     - number
                     - requestTime
                     type: object
+                  restored:
+                    description: |-
+                      restored is true if a person made the revision active again by undoing its rollback.
+                      Nobody can undo another rollback of it.
+                    type: boolean
                   revision:
                     description: |-
                       revision identifies the spec and the configuration that the revision was created
@@ -11101,7 +11239,8 @@ spec:
                           description: |-
                             ports lists the ports of the Service. If the Service does not exist, the operator
                             creates it with these ports and type ClusterIP. It has no endpoints until the
-                            first promotion. If the Service exists, it must have these ports. If unset,
+                            first promotion. If the Service has other ports, they change together with its
+                            selector, at the promotion and at a rollback. If unset,
                             create the Service yourself, with any ports.
                           items:
                             description: ServicePort is a port of a Service that the
@@ -11204,8 +11343,8 @@ spec:
                     type: string
                   unreadyTime:
                     description: |-
-                      unreadyTime is when the number of ready Pods fell below readyPeak. Unset while
-                      enough Pods are ready.
+                      unreadyTime is since when a Pod of the revision fails during the observation, or none is
+                      ready. Evicted Pods do not fail, and new ones have progressDeadlineSeconds to start.
                     format: date-time
                     type: string
                 required:
@@ -11570,6 +11709,11 @@ spec:
                       author changed it since the last promotion. Empty if all authors are known.
                     maxLength: 320
                     type: string
+                  vetoTime:
+                    description: vetoTime is when the operator saw a veto of the candidate.
+                      Unset without one.
+                    format: date-time
+                    type: string
                   votesEndedBy:
                     description: |-
                       votesEndedBy is what changed when the candidate last got a new digest without a new
@@ -11592,6 +11736,12 @@ spec:
                       description: digest identifies the revision that the check tests.
                       maxLength: 71
                       type: string
+                    failures:
+                      description: |-
+                        failures is the number of failed runs since the last successful one, at most
+                        failureThreshold. The count continues after a restart of the operator.
+                      format: int32
+                      type: integer
                     job:
                       description: |-
                         job is the Job that runs the check. Unset for other kinds of checks, and before
@@ -11746,7 +11896,7 @@ spec:
                       x-kubernetes-list-type: set
                     askedBy:
                       description: |-
-                        askedBy is the user who requested a rollback with an annotation. Unset if there
+                        askedBy is the user who requested a rollback or its undoing. Unset if there
                         was no such request.
                       maxLength: 253
                       type: string
@@ -11827,10 +11977,11 @@ spec:
                       type: string
                     reason:
                       description: 'reason is why traffic moved: Promote, BreakGlass,
-                        Rollback or Repair.'
+                        Undo, Rollback or Repair.'
                       enum:
                       - Promote
                       - BreakGlass
+                      - Undo
                       - Rollback
                       - Repair
                       - EndOverlap
@@ -12530,6 +12681,114 @@ spec:
                     maxItems: 16
                     type: array
                     x-kubernetes-list-type: set
+                  replacedPorts:
+                    description: |-
+                      replacedPorts lists the ports that Services had before the switch to the revision
+                      changed them. A rollback restores them.
+                    items:
+                      description: ServiceRef names a Service that routes traffic
+                        to the active color.
+                      properties:
+                        name:
+                          description: name is the name of the Service in the Release's
+                            namespace.
+                          maxLength: 55
+                          minLength: 1
+                          pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                        ports:
+                          description: |-
+                            ports lists the ports of the Service. If the Service does not exist, the operator
+                            creates it with these ports and type ClusterIP. It has no endpoints until the
+                            first promotion. If the Service has other ports, they change together with its
+                            selector, at the promotion and at a rollback. If unset,
+                            create the Service yourself, with any ports.
+                          items:
+                            description: ServicePort is a port of a Service that the
+                              operator creates.
+                            properties:
+                              appProtocol:
+                                description: |-
+                                  appProtocol is the application protocol, as in a Service. It is a name that IANA
+                                  lists, such as https, or a name with a prefix, such as kubernetes.io/h2c.
+                                  Defaults to none.
+                                maxLength: 128
+                                minLength: 1
+                                pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-_.A-Za-z0-9]{0,61}[A-Za-z0-9])?$
+                                type: string
+                              name:
+                                description: name is the name of the port. Required
+                                  if the Service has several ports.
+                                maxLength: 63
+                                minLength: 1
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                type: string
+                              port:
+                                description: port is the port that clients connect
+                                  to.
+                                format: int32
+                                maximum: 65535
+                                minimum: 1
+                                type: integer
+                              protocol:
+                                default: TCP
+                                description: 'protocol is the transport protocol:
+                                  TCP, UDP or SCTP. Defaults to TCP.'
+                                enum:
+                                - TCP
+                                - UDP
+                                - SCTP
+                                type: string
+                              targetPort:
+                                anyOf:
+                                - type: integer
+                                - type: string
+                                description: |-
+                                  targetPort is the port of the Pods: a number, or the name of a container port in
+                                  the template. Defaults to the number in port.
+                                maxLength: 15
+                                pattern: ^([a-z0-9]+-)*[a-z0-9]*[a-z][a-z0-9]*(-[a-z0-9]+)*$
+                                x-kubernetes-int-or-string: true
+                            required:
+                            - port
+                            type: object
+                            x-kubernetes-validations:
+                            - message: services[].ports[].targetPort must be a number
+                                from 1 to 65535, or the name of a container port
+                              rule: '!has(self.targetPort) || type(self.targetPort)
+                                == string || (self.targetPort >= 1 && self.targetPort
+                                <= 65535)'
+                          maxItems: 16
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-map-keys:
+                          - port
+                          - protocol
+                          x-kubernetes-list-type: map
+                        previewName:
+                          description: |-
+                            previewName is the name of the Service that routes to the candidate. The operator
+                            creates it with the ports of the active Service. Defaults to the name of the
+                            active Service with the suffix -preview, for example shop-preview.
+                          maxLength: 63
+                          minLength: 1
+                          pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                      required:
+                      - name
+                      type: object
+                      x-kubernetes-validations:
+                      - message: services[].previewName must differ from services[].name
+                        rule: '!has(self.previewName) || self.previewName != self.name'
+                      - message: 'several ports need unique names: set services[].ports[].name'
+                        rule: '!has(self.ports) || self.ports.size() < 2 || self.ports.all(p,
+                          has(p.name) && self.ports.exists_one(q, has(q.name) && q.name
+                          == p.name))'
+                    maxItems: 8
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
                   restart:
                     description: restart is the last request to restart the Pods.
                       Unset if there was none.
@@ -12609,7 +12868,8 @@ spec:
                           description: |-
                             ports lists the ports of the Service. If the Service does not exist, the operator
                             creates it with these ports and type ClusterIP. It has no endpoints until the
-                            first promotion. If the Service exists, it must have these ports. If unset,
+                            first promotion. If the Service has other ports, they change together with its
+                            selector, at the promotion and at a rollback. If unset,
                             create the Service yourself, with any ports.
                           items:
                             description: ServicePort is a port of a Service that the
@@ -12706,6 +12966,12 @@ spec:
                       template.
                     maxLength: 71
                     type: string
+                  unhealthy:
+                    description: |-
+                      unhealthy says why the operator would not roll back to the revision automatically. Unset
+                      if it would, and after the observation.
+                    maxLength: 640
+                    type: string
                 required:
                 - color
                 - digest
@@ -12791,19 +13057,14 @@ spec:
                 x-kubernetes-list-type: map
               revisions:
                 description: |-
-                  revisions is the revision history, latest first. A rollback can restore each of these
-                  revisions. It holds the active revision and as many earlier ones as
+                  revisions is the revision history, latest first. A rollback can restore only
+                  active.replaced. It holds the active revision and as many earlier ones as
                   spec.revisionHistoryLimit allows. Revisions that were rolled back are not in it.
                 items:
                   description: |-
-                    PastRevision is a promoted revision in the revision history. A rollback can restore
-                    it, even if no color runs it any more.
+                    PastRevision is a promoted revision in the revision history. If the last promotion replaced it,
+                    a rollback can restore it, even if no color runs it any more.
                   properties:
-                    beforeIrreversible:
-                      description: |-
-                        beforeIrreversible is true if an irreversible revision was promoted after this
-                        one. A request to roll back to this one must then begin with "irreversible:".
-                      type: boolean
                     digest:
                       description: digest identifies the revision.
                       maxLength: 71
@@ -12819,16 +13080,6 @@ spec:
                         data no longer matches.
                       maxLength: 71
                       type: string
-                    laterAuthors:
-                      description: |-
-                        laterAuthors lists the users whose changes were promoted after the revision. They
-                        become authors of the next candidate if a rollback restores the revision.
-                      items:
-                        maxLength: 253
-                        type: string
-                      maxItems: 64
-                      type: array
-                      x-kubernetes-list-type: set
                     revision:
                       description: |-
                         revision is the name of the ControllerRevision that stores the revision, in the
@@ -12851,6 +13102,962 @@ spec:
                 x-kubernetes-list-map-keys:
                 - digest
                 x-kubernetes-list-type: map
+              rolledBack:
+                description: |-
+                  rolledBack is the revision that the last rollback replaced. Unset after the next
+                  promotion.
+                properties:
+                  afterSwitch:
+                    description: afterSwitch lists the approved checks for the observation.
+                    items:
+                      description: |-
+                        Check is one test. It runs every periodSeconds against every Pod of the color. A run
+                        succeeds if every Pod answers as expected. A job runs only once.
+                      properties:
+                        failureThreshold:
+                          default: 3
+                          description: |-
+                            failureThreshold is the number of runs that must fail, without a successful run
+                            between them, before the check fails. Defaults to 3.
+                          format: int32
+                          maximum: 100
+                          minimum: 1
+                          type: integer
+                        grpc:
+                          description: grpc queries each Pod with the gRPC health
+                            protocol (grpc.health.v1).
+                          properties:
+                            port:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              description: |-
+                                port is the port of the Pod: a number, or the name of a container port in the
+                                template.
+                              x-kubernetes-int-or-string: true
+                            service:
+                              description: |-
+                                service is the name of the gRPC service to query. Defaults to the server as a
+                                whole.
+                              maxLength: 253
+                              minLength: 1
+                              pattern: ^[-._/A-Za-z0-9]+$
+                              type: string
+                            tls:
+                              description: tls makes the check use TLS. Defaults to
+                                a connection without TLS.
+                              properties:
+                                ca:
+                                  description: |-
+                                    ca refers to the CA certificates that verify the certificate of the server.
+                                    Required unless insecureSkipVerify is true.
+                                  properties:
+                                    key:
+                                      description: key is the key of the object that
+                                        holds the certificates. Defaults to ca.crt.
+                                      maxLength: 253
+                                      minLength: 1
+                                      pattern: ^[-._a-zA-Z0-9]+$
+                                      type: string
+                                    kind:
+                                      description: 'kind is the kind of the object:
+                                        ConfigMap or Secret.'
+                                      enum:
+                                      - ConfigMap
+                                      - Secret
+                                      type: string
+                                    name:
+                                      description: name is the name of the object.
+                                      maxLength: 253
+                                      minLength: 1
+                                      type: string
+                                  required:
+                                  - kind
+                                  - name
+                                  type: object
+                                insecureSkipVerify:
+                                  description: |-
+                                    insecureSkipVerify accepts any certificate. The connection is encrypted, but the
+                                    identity of the server is not verified. Defaults to false.
+                                  type: boolean
+                                serverName:
+                                  description: |-
+                                    serverName is the name that the certificate must be valid for. The check also
+                                    sends it to the server. Required with ca.
+                                  maxLength: 253
+                                  minLength: 1
+                                  pattern: ^[A-Za-z0-9]([-.A-Za-z0-9]*[A-Za-z0-9])?$
+                                  type: string
+                              type: object
+                              x-kubernetes-validations:
+                              - message: 'tls needs either ca, or insecureSkipVerify:
+                                  true to accept any certificate'
+                                rule: has(self.ca) != (has(self.insecureSkipVerify)
+                                  && self.insecureSkipVerify)
+                              - message: 'ca needs serverName: add the name that the
+                                  certificate is valid for'
+                                rule: '!has(self.ca) || has(self.serverName)'
+                          required:
+                          - port
+                          type: object
+                        http:
+                          description: http sends an HTTP request to each Pod and
+                            checks the response.
+                          properties:
+                            body:
+                              description: |-
+                                body is the body of the request. It needs the method POST, PUT or PATCH. Defaults
+                                to none.
+                              maxLength: 8192
+                              minLength: 1
+                              type: string
+                            bodyContains:
+                              description: |-
+                                bodyContains is text that the first 64 KiB of the response must contain. If
+                                unset, any text is accepted.
+                              maxLength: 1024
+                              minLength: 1
+                              type: string
+                            bodyMatches:
+                              description: |-
+                                bodyMatches is a regular expression (RE2) that must match somewhere in the first
+                                64 KiB of the response. If unset, any text is accepted.
+                              maxLength: 1024
+                              minLength: 1
+                              type: string
+                            httpHeaders:
+                              description: |-
+                                httpHeaders lists the headers of the request. The header Host sets the requested
+                                host. Do not write secrets here, because everyone who can read the Release can
+                                read them. Defaults to none.
+                              items:
+                                description: HTTPHeader is one header of a request.
+                                properties:
+                                  name:
+                                    description: name is the name of the header.
+                                    maxLength: 128
+                                    minLength: 1
+                                    pattern: ^[-A-Za-z0-9_]+$
+                                    type: string
+                                  value:
+                                    description: value is the value of the header,
+                                      in printable ASCII.
+                                    maxLength: 1024
+                                    pattern: ^[ -~]*$
+                                    type: string
+                                required:
+                                - name
+                                - value
+                                type: object
+                                x-kubernetes-validations:
+                                - message: 'the check sets this header itself: remove
+                                    it'
+                                  rule: '!(self.name.lowerAscii() in [''connection'',
+                                    ''content-length'', ''transfer-encoding'', ''upgrade'',
+                                    ''te'', ''trailer''])'
+                              maxItems: 16
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            method:
+                              description: method is the HTTP method of the request.
+                                Defaults to GET.
+                              enum:
+                              - GET
+                              - HEAD
+                              - POST
+                              - PUT
+                              - PATCH
+                              - DELETE
+                              - OPTIONS
+                              type: string
+                            path:
+                              default: /
+                              description: |-
+                                path is the path of the request and begins with a slash, for example /healthz.
+                                Defaults to /.
+                              maxLength: 1024
+                              minLength: 1
+                              pattern: ^/[!-~]*$
+                              type: string
+                            port:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              description: |-
+                                port is the port of the Pod: a number, or the name of a container port in the
+                                template.
+                              x-kubernetes-int-or-string: true
+                            statuses:
+                              description: |-
+                                statuses lists the status codes that count as success: numbers and ranges, such
+                                as "200" or "200-299". Defaults to 200-399.
+                              items:
+                                description: |-
+                                  StatusRange is an HTTP status code, such as 200, or an inclusive range of them, such
+                                  as 200-299.
+                                maxLength: 7
+                                pattern: ^[1-5][0-9][0-9](-[1-5][0-9][0-9])?$
+                                type: string
+                                x-kubernetes-validations:
+                                - message: a range must begin with the smaller status,
+                                    for example 200-299
+                                  rule: self.size() < 7 || self.substring(0, 3) <=
+                                    self.substring(4)
+                              maxItems: 16
+                              type: array
+                              x-kubernetes-list-type: set
+                            tls:
+                              description: tls makes the check use HTTPS. Defaults
+                                to plain HTTP.
+                              properties:
+                                ca:
+                                  description: |-
+                                    ca refers to the CA certificates that verify the certificate of the server.
+                                    Required unless insecureSkipVerify is true.
+                                  properties:
+                                    key:
+                                      description: key is the key of the object that
+                                        holds the certificates. Defaults to ca.crt.
+                                      maxLength: 253
+                                      minLength: 1
+                                      pattern: ^[-._a-zA-Z0-9]+$
+                                      type: string
+                                    kind:
+                                      description: 'kind is the kind of the object:
+                                        ConfigMap or Secret.'
+                                      enum:
+                                      - ConfigMap
+                                      - Secret
+                                      type: string
+                                    name:
+                                      description: name is the name of the object.
+                                      maxLength: 253
+                                      minLength: 1
+                                      type: string
+                                  required:
+                                  - kind
+                                  - name
+                                  type: object
+                                insecureSkipVerify:
+                                  description: |-
+                                    insecureSkipVerify accepts any certificate. The connection is encrypted, but the
+                                    identity of the server is not verified. Defaults to false.
+                                  type: boolean
+                                serverName:
+                                  description: |-
+                                    serverName is the name that the certificate must be valid for. The check also
+                                    sends it to the server. Required with ca.
+                                  maxLength: 253
+                                  minLength: 1
+                                  pattern: ^[A-Za-z0-9]([-.A-Za-z0-9]*[A-Za-z0-9])?$
+                                  type: string
+                              type: object
+                              x-kubernetes-validations:
+                              - message: 'tls needs either ca, or insecureSkipVerify:
+                                  true to accept any certificate'
+                                rule: has(self.ca) != (has(self.insecureSkipVerify)
+                                  && self.insecureSkipVerify)
+                              - message: 'ca needs serverName: add the name that the
+                                  certificate is valid for'
+                                rule: '!has(self.ca) || has(self.serverName)'
+                          required:
+                          - port
+                          type: object
+                          x-kubernetes-validations:
+                          - message: 'this method cannot have a body: set method to
+                              POST, PUT or PATCH, or remove body'
+                            rule: '!has(self.body) || has(self.method) && self.method
+                              in [''POST'', ''PUT'', ''PATCH'']'
+                          - message: 'the response to HEAD has no body: set method
+                              to GET, or remove bodyContains and bodyMatches'
+                            rule: '!has(self.method) || self.method != ''HEAD'' ||
+                              !has(self.bodyContains) && !has(self.bodyMatches)'
+                        initialDelaySeconds:
+                          description: |-
+                            initialDelaySeconds is the number of seconds to wait before the first run,
+                            counted from when the check could run. Defaults to 0.
+                          format: int32
+                          maximum: 3600
+                          minimum: 0
+                          type: integer
+                        job:
+                          description: |-
+                            job runs a Job of your own once to test the candidate. It is allowed only in
+                            beforeSwitch. periodSeconds, timeoutSeconds, successThreshold and
+                            failureThreshold do not apply to it.
+                          properties:
+                            backoffLimit:
+                              description: |-
+                                backoffLimit is the number of retries after a Pod of the Job failed. Defaults to
+                                0.
+                              format: int32
+                              maximum: 10
+                              minimum: 0
+                              type: integer
+                            template:
+                              description: |-
+                                template is the PodTemplateSpec of the Job, with at most 32 KiB. restartPolicy
+                                can be Never (the default) or OnFailure. The operator describes the candidate in
+                                the environment variables COUNTERSIGN_RELEASE, COUNTERSIGN_NAMESPACE,
+                                COUNTERSIGN_COLOR, COUNTERSIGN_DIGEST, COUNTERSIGN_ADDRESSES and
+                                COUNTERSIGN_PREVIEWS. Approvals also cover the ConfigMaps and Secrets that the
+                                template refers to. Unknown fields are rejected.
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                            timeoutSeconds:
+                              default: 300
+                              description: |-
+                                timeoutSeconds is the number of seconds in which the Job must complete, including
+                                all retries. After that, the Job is stopped and the check fails. Defaults to 300.
+                              format: int32
+                              maximum: 86400
+                              minimum: 5
+                              type: integer
+                            ttlSecondsAfterFinished:
+                              default: 3600
+                              description: |-
+                                ttlSecondsAfterFinished is the number of seconds to keep the finished Job and the
+                                logs of its Pods. Defaults to 3600.
+                              format: int32
+                              maximum: 604800
+                              minimum: 60
+                              type: integer
+                          required:
+                          - template
+                          type: object
+                        name:
+                          description: name identifies the check among the others.
+                          maxLength: 40
+                          minLength: 1
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                        periodSeconds:
+                          default: 5
+                          description: periodSeconds is the number of seconds from
+                            one run to the next. Defaults to 5.
+                          format: int32
+                          maximum: 3600
+                          minimum: 1
+                          type: integer
+                        prometheus:
+                          description: |-
+                            prometheus queries a Prometheus in the cluster about the color, once per run. If
+                            the result is not exactly one number, the run is inconclusive.
+                          properties:
+                            address:
+                              description: |-
+                                address is the URL of a Service in the cluster that has the API of Prometheus,
+                                for example http://prometheus.monitoring.svc:9090. If the API has a path before
+                                /api/v1/query, add it. The Service needs a cluster IP, and the operator connects
+                                to that.
+                              maxLength: 512
+                              minLength: 1
+                              type: string
+                            max:
+                              description: |-
+                                max is the highest result that passes: a decimal number, for example "0.01". Unset
+                                means no upper limit.
+                              maxLength: 32
+                              minLength: 1
+                              pattern: ^-?[0-9]{1,15}([.][0-9]{1,9})?$
+                              type: string
+                            min:
+                              description: |-
+                                min is the lowest result that passes: a decimal number, for example "0.99". Unset
+                                means no lower limit.
+                              maxLength: 32
+                              minLength: 1
+                              pattern: ^-?[0-9]{1,15}([.][0-9]{1,9})?$
+                              type: string
+                            query:
+                              description: |-
+                                query is a PromQL query with one number as its result. ${namespace} stands for
+                                the namespace of the Release. ${pods} stands for a regular expression that
+                                matches the names of the tested Pods.
+                              maxLength: 2048
+                              minLength: 1
+                              type: string
+                            tls:
+                              description: tls makes the check use HTTPS. Required
+                                if address begins with https.
+                              properties:
+                                ca:
+                                  description: |-
+                                    ca refers to the CA certificates that verify the certificate of the server.
+                                    Required unless insecureSkipVerify is true.
+                                  properties:
+                                    key:
+                                      description: key is the key of the object that
+                                        holds the certificates. Defaults to ca.crt.
+                                      maxLength: 253
+                                      minLength: 1
+                                      pattern: ^[-._a-zA-Z0-9]+$
+                                      type: string
+                                    kind:
+                                      description: 'kind is the kind of the object:
+                                        ConfigMap or Secret.'
+                                      enum:
+                                      - ConfigMap
+                                      - Secret
+                                      type: string
+                                    name:
+                                      description: name is the name of the object.
+                                      maxLength: 253
+                                      minLength: 1
+                                      type: string
+                                  required:
+                                  - kind
+                                  - name
+                                  type: object
+                                insecureSkipVerify:
+                                  description: |-
+                                    insecureSkipVerify accepts any certificate. The connection is encrypted, but the
+                                    identity of the server is not verified. Defaults to false.
+                                  type: boolean
+                                serverName:
+                                  description: |-
+                                    serverName is the name that the certificate must be valid for. The check also
+                                    sends it to the server. Required with ca.
+                                  maxLength: 253
+                                  minLength: 1
+                                  pattern: ^[A-Za-z0-9]([-.A-Za-z0-9]*[A-Za-z0-9])?$
+                                  type: string
+                              type: object
+                              x-kubernetes-validations:
+                              - message: 'tls needs either ca, or insecureSkipVerify:
+                                  true to accept any certificate'
+                                rule: has(self.ca) != (has(self.insecureSkipVerify)
+                                  && self.insecureSkipVerify)
+                              - message: 'ca needs serverName: add the name that the
+                                  certificate is valid for'
+                                rule: '!has(self.ca) || has(self.serverName)'
+                          required:
+                          - address
+                          - query
+                          type: object
+                          x-kubernetes-validations:
+                          - message: 'address must be a Service in the cluster: write
+                              http://<service>.<namespace>.svc:<port>'
+                            rule: self.address.matches('^https?://[a-z0-9]([-a-z0-9]*[a-z0-9])?[.][a-z0-9]([-a-z0-9]*[a-z0-9])?[.]svc([.][-.a-z0-9]*[a-z0-9])?(:[1-9][0-9]{0,4})?(/[-._~a-zA-Z0-9/]*)?$')
+                          - message: 'address and tls do not match: use https with
+                              tls, or http without tls'
+                            rule: self.address.startsWith('https:') == has(self.tls)
+                          - message: 'the check accepts any result: write min, max
+                              or both'
+                            rule: has(self.min) || has(self.max)
+                        successThreshold:
+                          default: 1
+                          description: |-
+                            successThreshold is the number of consecutive runs that must succeed. Only
+                            beforeSwitch checks use it. Defaults to 1.
+                          format: int32
+                          maximum: 100
+                          minimum: 1
+                          type: integer
+                        tcp:
+                          description: tcp opens a connection to each Pod and closes
+                            it.
+                          properties:
+                            port:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              description: |-
+                                port is the port of the Pod: a number, or the name of a container port in the
+                                template.
+                              x-kubernetes-int-or-string: true
+                          required:
+                          - port
+                          type: object
+                        templateRef:
+                          description: |-
+                            templateRef refers to a CheckTemplate, whose query the check uses like a prometheus
+                            of its own. Approvals cover the query.
+                          properties:
+                            name:
+                              description: name is the name of the CheckTemplate.
+                              maxLength: 253
+                              minLength: 1
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        timeoutSeconds:
+                          default: 1
+                          description: |-
+                            timeoutSeconds is the number of seconds in which a Pod must answer. It cannot be
+                            longer than periodSeconds. Defaults to 1.
+                          format: int32
+                          maximum: 300
+                          minimum: 1
+                          type: integer
+                      required:
+                      - name
+                      type: object
+                      x-kubernetes-validations:
+                      - message: timeoutSeconds must not be longer than periodSeconds
+                        rule: '!has(self.timeoutSeconds) || !has(self.periodSeconds)
+                          || self.timeoutSeconds <= self.periodSeconds'
+                      - message: a check needs exactly one of http, tcp, grpc, prometheus,
+                          templateRef and job
+                        rule: '[has(self.http), has(self.tcp), has(self.grpc), has(self.prometheus),
+                          has(self.templateRef), has(self.job)].exists_one(x, x)'
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  approvers:
+                    description: |-
+                      approvers lists the people whose approvals counted when the revision was
+                      promoted. The list stays the same while the revision is active, and after a
+                      rollback to it.
+                    items:
+                      maxLength: 253
+                      type: string
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-list-type: set
+                  askedBy:
+                    description: |-
+                      askedBy is the person whose request to undo the rollback is in progress. Unset if
+                      there is none.
+                    maxLength: 253
+                    type: string
+                  authors:
+                    description: authors lists the users whose changes were promoted
+                      with the revision.
+                    items:
+                      maxLength: 253
+                      type: string
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-list-type: set
+                  checkHashes:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      checkHashes has a hash of each check that ran before the switch. The plugin uses
+                      them to show approvers which checks the next candidate changes.
+                    maxProperties: 16
+                    type: object
+                  color:
+                    description: color is the color that runs the revision.
+                    enum:
+                    - blue
+                    - green
+                    type: string
+                  config:
+                    description: config lists the ConfigMaps and Secrets of the revision.
+                    items:
+                      description: ConfigCopy is a ConfigMap or Secret of a revision,
+                        with the copy that its Pods use.
+                      properties:
+                        absent:
+                          description: |-
+                            absent is true if the original does not exist and the template marks it as
+                            optional. The copy is then empty, so that an object that is created later does
+                            not become part of the revision.
+                          type: boolean
+                        copy:
+                          description: copy is the name of the copy.
+                          maxLength: 253
+                          type: string
+                        hash:
+                          description: |-
+                            hash is the hash of the data. For a ConfigMap, it is a SHA-256 hash. For a
+                            Secret, it is an HMAC with a key of the operator, so that it reveals nothing
+                            about the data.
+                          maxLength: 80
+                          type: string
+                        kind:
+                          description: kind is the kind of both objects.
+                          enum:
+                          - ConfigMap
+                          - Secret
+                          type: string
+                        name:
+                          description: name is the name of the original, as in the
+                            template.
+                          maxLength: 253
+                          type: string
+                      required:
+                      - copy
+                      - hash
+                      - kind
+                      - name
+                      type: object
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - kind
+                    - name
+                    x-kubernetes-list-type: map
+                  deletionPolicy:
+                    description: deletionPolicy is the approved value of spec.deletionPolicy.
+                    enum:
+                    - Retain
+                    - Delete
+                    type: string
+                  digest:
+                    description: digest identifies everything that the approvals covered.
+                    maxLength: 71
+                    type: string
+                  images:
+                    description: |-
+                      images lists the images that the spec names by tag, each with the digest that the
+                      first Pod ran (example.com/app:v2@sha256:...). All Pods run these digests, even
+                      if someone moves the tag. An image that was imported into the node has no digest.
+                    items:
+                      maxLength: 512
+                      type: string
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-list-type: set
+                  irreversible:
+                    description: irreversible is the approved value of spec.irreversible.
+                    type: boolean
+                  minReadySeconds:
+                    description: minReadySeconds is the approved value of spec.minReadySeconds.
+                    format: int32
+                    type: integer
+                  observationSeconds:
+                    description: observationSeconds is the approved value of spec.observationSeconds.
+                    format: int32
+                    type: integer
+                  overlapSeconds:
+                    description: overlapSeconds is the approved value of spec.overlapSeconds.
+                    format: int32
+                    type: integer
+                  portHashes:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      portHashes has a hash of the approved ports of each of these Services. If somebody
+                      deletes a Service and creates it again, the operator routes it only with the same
+                      ports.
+                    maxProperties: 16
+                    type: object
+                  progressDeadlineSeconds:
+                    description: progressDeadlineSeconds is the approved value of
+                      spec.progressDeadlineSeconds.
+                    format: int32
+                    type: integer
+                  readinessGraceSeconds:
+                    description: readinessGraceSeconds is the approved value of spec.readinessGraceSeconds.
+                    format: int32
+                    type: integer
+                  removedServices:
+                    description: |-
+                      removedServices lists those of these Services that the approved spec no longer
+                      names. They route to the active revision until somebody deletes them.
+                    items:
+                      maxLength: 55
+                      type: string
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-type: set
+                  replacedPorts:
+                    description: |-
+                      replacedPorts lists the ports that Services had before the switch to the revision
+                      changed them. A rollback restores them.
+                    items:
+                      description: ServiceRef names a Service that routes traffic
+                        to the active color.
+                      properties:
+                        name:
+                          description: name is the name of the Service in the Release's
+                            namespace.
+                          maxLength: 55
+                          minLength: 1
+                          pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                        ports:
+                          description: |-
+                            ports lists the ports of the Service. If the Service does not exist, the operator
+                            creates it with these ports and type ClusterIP. It has no endpoints until the
+                            first promotion. If the Service has other ports, they change together with its
+                            selector, at the promotion and at a rollback. If unset,
+                            create the Service yourself, with any ports.
+                          items:
+                            description: ServicePort is a port of a Service that the
+                              operator creates.
+                            properties:
+                              appProtocol:
+                                description: |-
+                                  appProtocol is the application protocol, as in a Service. It is a name that IANA
+                                  lists, such as https, or a name with a prefix, such as kubernetes.io/h2c.
+                                  Defaults to none.
+                                maxLength: 128
+                                minLength: 1
+                                pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-_.A-Za-z0-9]{0,61}[A-Za-z0-9])?$
+                                type: string
+                              name:
+                                description: name is the name of the port. Required
+                                  if the Service has several ports.
+                                maxLength: 63
+                                minLength: 1
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                type: string
+                              port:
+                                description: port is the port that clients connect
+                                  to.
+                                format: int32
+                                maximum: 65535
+                                minimum: 1
+                                type: integer
+                              protocol:
+                                default: TCP
+                                description: 'protocol is the transport protocol:
+                                  TCP, UDP or SCTP. Defaults to TCP.'
+                                enum:
+                                - TCP
+                                - UDP
+                                - SCTP
+                                type: string
+                              targetPort:
+                                anyOf:
+                                - type: integer
+                                - type: string
+                                description: |-
+                                  targetPort is the port of the Pods: a number, or the name of a container port in
+                                  the template. Defaults to the number in port.
+                                maxLength: 15
+                                pattern: ^([a-z0-9]+-)*[a-z0-9]*[a-z][a-z0-9]*(-[a-z0-9]+)*$
+                                x-kubernetes-int-or-string: true
+                            required:
+                            - port
+                            type: object
+                            x-kubernetes-validations:
+                            - message: services[].ports[].targetPort must be a number
+                                from 1 to 65535, or the name of a container port
+                              rule: '!has(self.targetPort) || type(self.targetPort)
+                                == string || (self.targetPort >= 1 && self.targetPort
+                                <= 65535)'
+                          maxItems: 16
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-map-keys:
+                          - port
+                          - protocol
+                          x-kubernetes-list-type: map
+                        previewName:
+                          description: |-
+                            previewName is the name of the Service that routes to the candidate. The operator
+                            creates it with the ports of the active Service. Defaults to the name of the
+                            active Service with the suffix -preview, for example shop-preview.
+                          maxLength: 63
+                          minLength: 1
+                          pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                      required:
+                      - name
+                      type: object
+                      x-kubernetes-validations:
+                      - message: services[].previewName must differ from services[].name
+                        rule: '!has(self.previewName) || self.previewName != self.name'
+                      - message: 'several ports need unique names: set services[].ports[].name'
+                        rule: '!has(self.ports) || self.ports.size() < 2 || self.ports.all(p,
+                          has(p.name) && self.ports.exists_one(q, has(q.name) && q.name
+                          == p.name))'
+                    maxItems: 8
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  restart:
+                    description: restart is the last request to restart the Pods.
+                      Unset if there was none.
+                    properties:
+                      askedBy:
+                        description: askedBy is the user who requested the restart.
+                        maxLength: 253
+                        type: string
+                      cancelTime:
+                        description: |-
+                          cancelTime is when the restart was canceled, because traffic was switched
+                          before all Pods had been replaced. Unset otherwise.
+                        format: date-time
+                        type: string
+                      completionTime:
+                        description: completionTime is when all Pods had been replaced.
+                          Unset until then.
+                        format: date-time
+                        type: string
+                      number:
+                        description: |-
+                          number is the number in the request. The next request needs a larger one, by at
+                          most 9999999999.
+                        format: int64
+                        type: integer
+                      requestTime:
+                        description: requestTime is when the operator recorded the
+                          request, before it replaced any Pod.
+                        format: date-time
+                        type: string
+                    required:
+                    - number
+                    - requestTime
+                    type: object
+                  revision:
+                    description: |-
+                      revision identifies the spec and the configuration that the revision was created
+                      from.
+                    maxLength: 64
+                    type: string
+                  ruleHashes:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      ruleHashes has a hash of each additional approval rule. The plugin uses them to
+                      show approvers which rules the next candidate changes or removes.
+                    maxProperties: 16
+                    type: object
+                  scaleDownDelaySeconds:
+                    description: scaleDownDelaySeconds is the approved value of spec.scaleDownDelaySeconds.
+                    format: int32
+                    type: integer
+                  sequence:
+                    description: sequence is the revision number.
+                    format: int64
+                    type: integer
+                  services:
+                    description: services lists the Services that route to the revision.
+                    items:
+                      description: ServiceRef names a Service that routes traffic
+                        to the active color.
+                      properties:
+                        name:
+                          description: name is the name of the Service in the Release's
+                            namespace.
+                          maxLength: 55
+                          minLength: 1
+                          pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                        ports:
+                          description: |-
+                            ports lists the ports of the Service. If the Service does not exist, the operator
+                            creates it with these ports and type ClusterIP. It has no endpoints until the
+                            first promotion. If the Service has other ports, they change together with its
+                            selector, at the promotion and at a rollback. If unset,
+                            create the Service yourself, with any ports.
+                          items:
+                            description: ServicePort is a port of a Service that the
+                              operator creates.
+                            properties:
+                              appProtocol:
+                                description: |-
+                                  appProtocol is the application protocol, as in a Service. It is a name that IANA
+                                  lists, such as https, or a name with a prefix, such as kubernetes.io/h2c.
+                                  Defaults to none.
+                                maxLength: 128
+                                minLength: 1
+                                pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-_.A-Za-z0-9]{0,61}[A-Za-z0-9])?$
+                                type: string
+                              name:
+                                description: name is the name of the port. Required
+                                  if the Service has several ports.
+                                maxLength: 63
+                                minLength: 1
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                type: string
+                              port:
+                                description: port is the port that clients connect
+                                  to.
+                                format: int32
+                                maximum: 65535
+                                minimum: 1
+                                type: integer
+                              protocol:
+                                default: TCP
+                                description: 'protocol is the transport protocol:
+                                  TCP, UDP or SCTP. Defaults to TCP.'
+                                enum:
+                                - TCP
+                                - UDP
+                                - SCTP
+                                type: string
+                              targetPort:
+                                anyOf:
+                                - type: integer
+                                - type: string
+                                description: |-
+                                  targetPort is the port of the Pods: a number, or the name of a container port in
+                                  the template. Defaults to the number in port.
+                                maxLength: 15
+                                pattern: ^([a-z0-9]+-)*[a-z0-9]*[a-z][a-z0-9]*(-[a-z0-9]+)*$
+                                x-kubernetes-int-or-string: true
+                            required:
+                            - port
+                            type: object
+                            x-kubernetes-validations:
+                            - message: services[].ports[].targetPort must be a number
+                                from 1 to 65535, or the name of a container port
+                              rule: '!has(self.targetPort) || type(self.targetPort)
+                                == string || (self.targetPort >= 1 && self.targetPort
+                                <= 65535)'
+                          maxItems: 16
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-map-keys:
+                          - port
+                          - protocol
+                          x-kubernetes-list-type: map
+                        previewName:
+                          description: |-
+                            previewName is the name of the Service that routes to the candidate. The operator
+                            creates it with the ports of the active Service. Defaults to the name of the
+                            active Service with the suffix -preview, for example shop-preview.
+                          maxLength: 63
+                          minLength: 1
+                          pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                      required:
+                      - name
+                      type: object
+                      x-kubernetes-validations:
+                      - message: services[].previewName must differ from services[].name
+                        rule: '!has(self.previewName) || self.previewName != self.name'
+                      - message: 'several ports need unique names: set services[].ports[].name'
+                        rule: '!has(self.ports) || self.ports.size() < 2 || self.ports.all(p,
+                          has(p.name) && self.ports.exists_one(q, has(q.name) && q.name
+                          == p.name))'
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  specRevision:
+                    description: specRevision identifies the spec without the configuration.
+                    maxLength: 64
+                    type: string
+                  templateHash:
+                    description: templateHash is the hash of the Deployment's Pod
+                      template.
+                    maxLength: 71
+                    type: string
+                  time:
+                    description: time is when all Services selected the restored revision.
+                    format: date-time
+                    type: string
+                  undoDeadline:
+                    description: |-
+                      undoDeadline is until when a person can undo the rollback with the annotation
+                      countersign.dev/undo. Unset if nobody can.
+                    format: date-time
+                    type: string
+                required:
+                - color
+                - digest
+                - observationSeconds
+                - readinessGraceSeconds
+                - revision
+                - scaleDownDelaySeconds
+                - sequence
+                - services
+                - templateHash
+                - time
+                type: object
               selector:
                 description: selector selects the Pods of the active color, for the
                   scale subresource.
@@ -12866,7 +14073,7 @@ spec:
                 properties:
                   askedBy:
                     description: |-
-                      askedBy is the user who requested a rollback with an annotation. Unset if there
+                      askedBy is the user who requested a rollback or its undoing. Unset if there
                       was no such request.
                     maxLength: 253
                     type: string
@@ -12939,10 +14146,11 @@ spec:
                     type: string
                   reason:
                     description: 'reason is why traffic moves: Promote, BreakGlass,
-                      Rollback, Repair or EndOverlap.'
+                      Undo, Rollback, Repair or EndOverlap.'
                     enum:
                     - Promote
                     - BreakGlass
+                    - Undo
                     - Rollback
                     - Repair
                     - EndOverlap
@@ -13621,6 +14829,115 @@ spec:
                         maxItems: 16
                         type: array
                         x-kubernetes-list-type: set
+                      replacedPorts:
+                        description: |-
+                          replacedPorts lists the ports that Services had before the switch to the revision
+                          changed them. A rollback restores them.
+                        items:
+                          description: ServiceRef names a Service that routes traffic
+                            to the active color.
+                          properties:
+                            name:
+                              description: name is the name of the Service in the
+                                Release's namespace.
+                              maxLength: 55
+                              minLength: 1
+                              pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                              type: string
+                            ports:
+                              description: |-
+                                ports lists the ports of the Service. If the Service does not exist, the operator
+                                creates it with these ports and type ClusterIP. It has no endpoints until the
+                                first promotion. If the Service has other ports, they change together with its
+                                selector, at the promotion and at a rollback. If unset,
+                                create the Service yourself, with any ports.
+                              items:
+                                description: ServicePort is a port of a Service that
+                                  the operator creates.
+                                properties:
+                                  appProtocol:
+                                    description: |-
+                                      appProtocol is the application protocol, as in a Service. It is a name that IANA
+                                      lists, such as https, or a name with a prefix, such as kubernetes.io/h2c.
+                                      Defaults to none.
+                                    maxLength: 128
+                                    minLength: 1
+                                    pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-_.A-Za-z0-9]{0,61}[A-Za-z0-9])?$
+                                    type: string
+                                  name:
+                                    description: name is the name of the port. Required
+                                      if the Service has several ports.
+                                    maxLength: 63
+                                    minLength: 1
+                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                    type: string
+                                  port:
+                                    description: port is the port that clients connect
+                                      to.
+                                    format: int32
+                                    maximum: 65535
+                                    minimum: 1
+                                    type: integer
+                                  protocol:
+                                    default: TCP
+                                    description: 'protocol is the transport protocol:
+                                      TCP, UDP or SCTP. Defaults to TCP.'
+                                    enum:
+                                    - TCP
+                                    - UDP
+                                    - SCTP
+                                    type: string
+                                  targetPort:
+                                    anyOf:
+                                    - type: integer
+                                    - type: string
+                                    description: |-
+                                      targetPort is the port of the Pods: a number, or the name of a container port in
+                                      the template. Defaults to the number in port.
+                                    maxLength: 15
+                                    pattern: ^([a-z0-9]+-)*[a-z0-9]*[a-z][a-z0-9]*(-[a-z0-9]+)*$
+                                    x-kubernetes-int-or-string: true
+                                required:
+                                - port
+                                type: object
+                                x-kubernetes-validations:
+                                - message: services[].ports[].targetPort must be a
+                                    number from 1 to 65535, or the name of a container
+                                    port
+                                  rule: '!has(self.targetPort) || type(self.targetPort)
+                                    == string || (self.targetPort >= 1 && self.targetPort
+                                    <= 65535)'
+                              maxItems: 16
+                              minItems: 1
+                              type: array
+                              x-kubernetes-list-map-keys:
+                              - port
+                              - protocol
+                              x-kubernetes-list-type: map
+                            previewName:
+                              description: |-
+                                previewName is the name of the Service that routes to the candidate. The operator
+                                creates it with the ports of the active Service. Defaults to the name of the
+                                active Service with the suffix -preview, for example shop-preview.
+                              maxLength: 63
+                              minLength: 1
+                              pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                              type: string
+                          required:
+                          - name
+                          type: object
+                          x-kubernetes-validations:
+                          - message: services[].previewName must differ from services[].name
+                            rule: '!has(self.previewName) || self.previewName != self.name'
+                          - message: 'several ports need unique names: set services[].ports[].name'
+                            rule: '!has(self.ports) || self.ports.size() < 2 || self.ports.all(p,
+                              has(p.name) && self.ports.exists_one(q, has(q.name)
+                              && q.name == p.name))'
+                        maxItems: 8
+                        type: array
+                        x-kubernetes-list-map-keys:
+                        - name
+                        x-kubernetes-list-type: map
                       restart:
                         description: restart is the last request to restart the Pods.
                           Unset if there was none.
@@ -13696,7 +15013,8 @@ spec:
                               description: |-
                                 ports lists the ports of the Service. If the Service does not exist, the operator
                                 creates it with these ports and type ClusterIP. It has no endpoints until the
-                                first promotion. If the Service exists, it must have these ports. If unset,
+                                first promotion. If the Service has other ports, they change together with its
+                                selector, at the promotion and at a rollback. If unset,
                                 create the Service yourself, with any ports.
                               items:
                                 description: ServicePort is a port of a Service that

@@ -78,7 +78,7 @@ spec:
     expression: >-
       {'countersign.dev/rollback': variables.back + variables.revisions,
       'countersign.dev/abort': variables.halted == '' && string(variables.candidate) != '' ? [string(variables.candidate)] : [],
-      'countersign.dev/retry': variables.halted in ['CheckFailed', 'ProgressDeadlineExceeded', 'Aborted'] ? [string(variables.candidate)] : [],
+      'countersign.dev/retry': variables.halted in ['CheckFailed', 'ProgressDeadlineExceeded', 'Aborted', 'ImageDigestLost'] ? [string(variables.candidate)] : [],
       'countersign.dev/restart': variables.active != '' ? [string(variables.active) + '/' + string(int(variables.restarts) + 1)] : []}
   - name: asked
     expression: >-

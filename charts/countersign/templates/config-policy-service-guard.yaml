@@ -104,7 +104,7 @@ spec:
       object.spec.?ports.orValue([]) == oldObject.spec.?ports.orValue([])
     messageExpression: >-
       'You cannot change the ports of Service ' + variables.name + ', because people approved them for Release ' +
-      variables.release + ': create a Service with the new ports, and add it to spec.services of the Release'
+      variables.release + ': write the new ports to spec.services[].ports of the Release, and they switch with the next promotion'
   - expression: variables.changed.size() == 0
     messageExpression: >-
       'You cannot change ' + variables.changed.map(f, 'spec.' + f).join(' and ') + ' of Service ' + variables.name +

@@ -27,6 +27,9 @@ rules:
 - apiGroups: [apps]
   resources: [deployments]
   verbs: [get, list, watch, create, patch, delete]
+- apiGroups: [apps]
+  resources: [deployments/scale]
+  verbs: [patch]
 # The revision history.
 - apiGroups: [apps]
   resources: [controllerrevisions]
