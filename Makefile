@@ -10,6 +10,15 @@ N          ?= 300
 NAMESPACES ?= 0
 GO         ?= go
 
+# All builds and tests use the flags of the image, so Go compiles each package once, also for a
+# checkout in another folder.
+export CGO_ENABLED := 0
+export GOFLAGS     := $(filter-out -trimpath -buildvcs=false,$(shell $(GO) env GOFLAGS)) -trimpath -buildvcs=false
+
+# These take Kubernetes from conda-forge if micromamba or conda is on the PATH. All others compile
+# the newest release, and COUNTERSIGN_KUBERNETES=newest makes these do the same.
+demo demo-gate demo-adopt demo-loadbalancer demo-install cluster: export COUNTERSIGN_KUBERNETES ?= packaged
+
 .DEFAULT_GOAL := help
 
 ##@ First
@@ -20,15 +29,15 @@ demo: ## Start a real cluster and play three releases on it (root on Linux). FLA
 
 .PHONY: demo-gate
 demo-gate: ## Play a veto, a change freeze, a stricter policy, and break-glass with its review.
-	$(GO) run ./hack/e2e demo-gate
+	$(GO) run ./hack/e2e demo-gate $(FLAGS)
 
 .PHONY: demo-adopt
 demo-adopt: ## Adopt a Deployment under load, promote a revision, and delete the Release again.
-	$(GO) run ./hack/e2e demo-adopt
+	$(GO) run ./hack/e2e demo-adopt $(FLAGS)
 
 .PHONY: demo-loadbalancer
 demo-loadbalancer: ## Promote and roll back behind a load balancer that uses new Pods after 20 seconds (root on Linux).
-	$(GO) run ./hack/e2e demo-loadbalancer
+	$(GO) run ./hack/e2e demo-loadbalancer $(FLAGS)
 
 .PHONY: demo-install
 demo-install: ## Install with Helm, upgrade under load, kill the leader during a switch, and uninstall (root on Linux).
@@ -123,7 +132,7 @@ bench-go: ## Benchmarks of the pure core, and of a switch on a real API server.
 
 .PHONY: build
 build: ## Build the operator into bin/.
-	CGO_ENABLED=0 $(GO) build -trimpath -o bin/countersign .
+	$(GO) build -o bin/countersign .
 
 .PHONY: image
 image: ## Write the operator's image (OCI archive, amd64 and arm64) and its bill of materials into dist/.
@@ -135,7 +144,7 @@ chart: ## Package the Helm chart into dist/.
 
 .PHONY: plugin
 plugin: ## Build the plugin kubectl countersign into bin/.
-	CGO_ENABLED=0 $(GO) build -trimpath -o bin/kubectl-countersign ./cmd/kubectl-countersign
+	$(GO) build -o bin/kubectl-countersign ./cmd/kubectl-countersign
 
 .PHONY: plugin-archives
 plugin-archives: ## Write the plugin for each platform and its krew manifest into dist/krew/: VERSION=v0.1.0 ADDRESS=https://HOST/PATH.

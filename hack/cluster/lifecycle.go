@@ -64,11 +64,11 @@ func buildCommand(s *settings) *cobra.Command {
 				return err
 			}
 			for _, f := range []local.Form{local.Fake, form} {
-				if err := local.Build(cmd.Context(), f, os.Stderr); err != nil {
+				if _, err := local.Build(cmd.Context(), f, build.Newest, os.Stderr); err != nil {
 					return err
 				}
 			}
-			if _, err := build.EnsureOldest(cmd.Context(), os.Stderr); err != nil {
+			if _, err := local.Build(cmd.Context(), local.Fake, build.Oldest, os.Stderr); err != nil {
 				return err
 			}
 			fmt.Println("All programs are built.")

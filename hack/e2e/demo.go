@@ -34,7 +34,7 @@ func demoCommand(use, short string, run func(context.Context, *local.Cluster) er
 					return err
 				}
 				if !keep {
-					fmt.Printf("To keep the cluster and open this story in your browser: go run ./hack/e2e %s --keep\n", use)
+					fmt.Printf("To keep the cluster and open this story in your browser: make %s FLAGS=--keep\n", use)
 					return nil
 				}
 				fmt.Printf("To delete the cluster: COUNTERSIGN_NAME=%s make cluster-down\n", name)

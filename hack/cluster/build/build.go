@@ -1,12 +1,13 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package build builds the programs of a local cluster from pinned Go modules. It caches them by
-// version, so that only the first start takes long.
+// Package build builds the programs of a local cluster from pinned Go modules, or installs
+// Kubernetes from conda-forge. It caches them by version, so that only the first start takes long.
 package build
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -32,11 +33,23 @@ const (
 	Real                    // also containerd, runc and the CNI plugins
 )
 
-// Binaries is a directory with the programs.
-type Binaries struct{ Dir string }
+// Binaries are the programs of a cluster.
+type Binaries struct {
+	Dir string
+	// Kubernetes is the release of the programs.
+	Kubernetes Kubernetes
+	// otherDir has the programs of a release other than Newest, and otherNames lists them.
+	otherDir   string
+	otherNames []string
+}
 
 // Path returns the path of a program.
-func (b Binaries) Path(name string) string { return filepath.Join(b.Dir, name) }
+func (b Binaries) Path(name string) string {
+	if slices.Contains(b.otherNames, name) {
+		return filepath.Join(b.otherDir, name)
+	}
+	return filepath.Join(b.Dir, name)
+}
 
 // target is one call of go install.
 type target struct {
@@ -91,9 +104,9 @@ func targets() []target {
 	}
 }
 
-// Ensure builds the missing programs of a set and returns their directory. Progress goes to out. If
-// several processes call it at once, one of them builds and the others wait.
-func Ensure(ctx context.Context, set Set, out io.Writer) (Binaries, error) {
+// Ensure builds or installs the missing programs of a set. Progress goes to out. If several
+// processes call it at once, one of them builds and the others wait.
+func Ensure(ctx context.Context, set Set, release Kubernetes, out io.Writer) (Binaries, error) {
 	sources, err := Sources()
 	if err != nil {
 		return Binaries{}, err
@@ -102,7 +115,27 @@ func Ensure(ctx context.Context, set Set, out io.Writer) (Binaries, error) {
 	if err != nil {
 		return Binaries{}, err
 	}
-	return ensure(ctx, sources, dir, set.targets(), out)
+	b, wanted := Binaries{Dir: filepath.Join(dir, "bin"), Kubernetes: Newest}, set.targets()
+	switch release {
+	case "", Newest:
+	case Packaged:
+		packaged := condaPackaged()
+		if b.otherDir = packaged.ensure(ctx, out); b.otherDir != "" {
+			b.Kubernetes, b.otherNames = Packaged, packaged.programs
+			wanted = slices.DeleteFunc(wanted, func(t target) bool { return t.module == "kube" })
+		}
+	case Oldest:
+		if set == Real {
+			return b, errors.New("the oldest Kubernetes has no kubelet here; use --form fake")
+		}
+		if b.otherDir, err = ensureOldest(ctx, sources, out); err != nil {
+			return b, err
+		}
+		b.Kubernetes, b.otherNames = Oldest, controlPlaneNames
+	default:
+		return b, fmt.Errorf("%s is %q, want %s, %s or %s", KubernetesVariable, release, Newest, Packaged, Oldest)
+	}
+	return b, ensure(ctx, sources, dir, wanted, out)
 }
 
 func (s Set) targets() (wanted []target) {
@@ -114,38 +147,36 @@ func (s Set) targets() (wanted []target) {
 	return wanted
 }
 
-// EnsureOldest builds the API server of the oldest supported release, and returns its path. It has
-// a cache of its own.
-func EnsureOldest(ctx context.Context, out io.Writer) (string, error) {
-	sources, err := Sources()
-	if err != nil {
-		return "", err
+// ensureOldest returns the directory with the control plane of the oldest supported release.
+func ensureOldest(ctx context.Context, sources string, out io.Writer) (string, error) {
+	if dir := condaOldest.ensure(ctx, out); dir != "" {
+		return dir, nil
 	}
 	const version = "k8s.io/component-base/version."
 	wanted := []target{{
-		name: "Kubernetes " + OldestVersion + " (about 4 minutes on two cores, only the first time)", module: "oldest", env: []string{"CGO_ENABLED=0"},
-		pkgs: []string{"."}, makes: []string{"oldest"},
+		name: "Kubernetes " + OldestVersion + " (some minutes, only the first time)", module: "oldest", env: []string{"CGO_ENABLED=0"},
+		pkgs:  []string{"k8s.io/kubernetes/cmd/kube-apiserver", "k8s.io/kubernetes/cmd/kube-controller-manager", "k8s.io/kubernetes/cmd/kube-scheduler"},
+		makes: controlPlaneNames,
 		flags: []string{"-ldflags", fmt.Sprintf("-s -w -X %[1]sgitVersion=%[2]s -X %[1]sgitMajor=1 -X %[1]sgitMinor=%[3]s", version, OldestVersion, strings.Split(OldestVersion, ".")[1])},
 	}}
 	dir, err := versionDir(sources, OldestVersion, wanted, "oldest/*")
 	if err != nil {
 		return "", err
 	}
-	b, err := ensure(ctx, sources, dir, wanted, out)
-	return b.Path("oldest"), err
+	return filepath.Join(dir, "bin"), ensure(ctx, sources, dir, wanted, out)
 }
 
-func ensure(ctx context.Context, sources, dir string, wanted []target, out io.Writer) (Binaries, error) {
+func ensure(ctx context.Context, sources, dir string, wanted []target, out io.Writer) error {
 	b := Binaries{Dir: filepath.Join(dir, "bin")}
 	if !slices.ContainsFunc(wanted, b.lacks) {
-		return b, nil
+		return nil
 	}
 	if err := os.MkdirAll(b.Dir, 0o755); err != nil {
-		return b, err
+		return err
 	}
 	unlock, err := Lock(ctx, filepath.Join(dir, "lock"), out)
 	if err != nil {
-		return b, err
+		return err
 	}
 	defer unlock()
 	for _, t := range wanted {
@@ -153,10 +184,10 @@ func ensure(ctx context.Context, sources, dir string, wanted []target, out io.Wr
 			continue // another process may have built it meanwhile
 		}
 		if err := b.build(ctx, sources, t, out); err != nil {
-			return b, fmt.Errorf("build %s: %w", t.name, err)
+			return fmt.Errorf("build %s: %w", t.name, err)
 		}
 	}
-	return b, nil
+	return nil
 }
 
 func (b Binaries) lacks(t target) bool {

@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -24,7 +25,7 @@ func TestPinnedVersion(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !strings.Contains(string(module), "k8s.io/kubernetes "+version+"\n") {
+		if !regexp.MustCompile(`k8s.io/kubernetes ` + regexp.QuoteMeta(version) + `\s`).Match(module) {
 			t.Errorf("%s/go.mod does not require %s", directory, version)
 		}
 	}
@@ -75,6 +76,38 @@ func TestEveryProgramIsMade(t *testing.T) {
 		if len(made) != len(names) {
 			t.Errorf("set %d makes %v, want %v", set, made, names)
 		}
+	}
+}
+
+// TestInstallFromConda uses a script in place of the installer, because the real one is optional and
+// cannot be made to fail.
+func TestInstallFromConda(t *testing.T) {
+	const installs = `while [ "$1" != --prefix ]; do shift; done; /bin/mkdir -p "$2/bin"; : >"$2/bin/kubectl"`
+	release := condaRelease{"1.0.0", []string{"kubernetes-client"}, []string{"kubectl"}}
+	for name, c := range map[string]struct{ installer, script, says string }{
+		"micromamba installs it":   {"micromamba", installs, ""},
+		"conda installs it":        {"conda", installs, ""},
+		"there is no installer":    {"other", installs, "neither micromamba nor conda"},
+		"the installation fails":   {"conda", installs + "; echo no network; exit 1", "no network"},
+		"the package is different": {"conda", "true", "kubectl"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			path := t.TempDir()
+			t.Setenv("PATH", path)
+			t.Setenv("COUNTERSIGN_CACHE", t.TempDir())
+			if err := os.WriteFile(filepath.Join(path, c.installer), []byte("#!/bin/sh\n"+c.script), 0o700); err != nil {
+				t.Fatal(err)
+			}
+			var out strings.Builder
+			dir := release.ensure(t.Context(), &out)
+			if (dir == "") != (c.says != "") || !strings.Contains(out.String(), c.says) {
+				t.Errorf("the directory is %q and the output is %q, want the reason %q", dir, out.String(), c.says)
+			}
+			t.Setenv("PATH", "")
+			if again := release.ensure(t.Context(), io.Discard); again != dir {
+				t.Errorf("the cache has %q, want %q", again, dir)
+			}
+		})
 	}
 }
 

@@ -38,7 +38,7 @@ func Open(ctx context.Context, name string) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	bin, err := build.Ensure(ctx, set(s.Form), io.Discard)
+	bin, err := build.Ensure(ctx, set(s.Form), s.Kubernetes, io.Discard)
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +51,7 @@ func OpenExisting(ctx context.Context, progress io.Writer) (*Cluster, error) {
 	if kubeconfig == "" {
 		return nil, errors.New("--form existing needs the path of a kubeconfig in $KUBECONFIG")
 	}
-	bin, err := build.Ensure(ctx, build.ControlPlane, progress) // for kubectl
+	bin, err := build.Ensure(ctx, build.ControlPlane, build.Packaged, progress) // for kubectl
 	if err != nil {
 		return nil, err
 	}
@@ -105,9 +105,9 @@ func (c *Cluster) environment() []string {
 	if c.state.Form == Real {
 		env = append(env, inside+"="+c.state.Name)
 	}
-	// The directory is last in PATH, because one of its programs has the same name as a tool of
+	// The directories are last in PATH, because one of their programs has the same name as a tool of
 	// this machine.
-	return append(env, "PATH="+os.Getenv("PATH")+string(filepath.ListSeparator)+c.bin.Dir)
+	return append(env, "PATH="+os.Getenv("PATH")+string(filepath.ListSeparator)+filepath.Dir(c.Kubectl())+string(filepath.ListSeparator)+c.bin.Dir)
 }
 
 // Status describes a cluster.

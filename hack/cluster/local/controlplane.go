@@ -38,7 +38,7 @@ type Options struct {
 	// controllers. Pods on these nodes become Ready without containers, except those with
 	// annotation local.countersign.dev/unready.
 	FakeNodes int
-	// Oldest starts the API server of the oldest supported release instead of the newest one.
+	// Oldest starts the control plane of the oldest supported release instead of the newest one.
 	Oldest bool
 	// APIServerArgs are additional arguments of the API server. They override the default ones.
 	APIServerArgs []string
@@ -49,7 +49,7 @@ type Options struct {
 	endpoint  endpoint
 	scheduler bool
 	binaries  build.Set
-	apiServer string // path of the program, if it is not one of binaries
+	release   build.Kubernetes
 }
 
 // ControlPlane is a running API server with its etcd, and optional controllers.
@@ -78,14 +78,12 @@ func StartControlPlane(ctx context.Context, opts Options) (*ControlPlane, error)
 	if opts.FakeNodes > 0 {
 		opts.ControllerManager, opts.scheduler, opts.binaries = true, true, build.Fake
 	}
-	bin, err := build.Ensure(ctx, opts.binaries, opts.Progress)
+	if opts.Oldest {
+		opts.release = build.Oldest
+	}
+	bin, err := build.Ensure(ctx, opts.binaries, opts.release, opts.Progress)
 	if err != nil {
 		return nil, err
-	}
-	if opts.Oldest {
-		if opts.apiServer, err = build.EnsureOldest(ctx, opts.Progress); err != nil {
-			return nil, err
-		}
 	}
 	for attempt := 1; ; attempt++ {
 		c, err := startOnce(ctx, opts, bin)
@@ -204,7 +202,7 @@ func (c *ControlPlane) AuditLog() string { return filepath.Join(c.dir, "audit.lo
 // Dir returns the directory of certificates, data and logs.
 func (c *ControlPlane) Dir() string { return c.dir }
 
-// Kubectl returns the path of kubectl, in the API server's version.
+// Kubectl returns the path of kubectl.
 func (c *ControlPlane) Kubectl() string { return c.bin.Path("kubectl") }
 
 // CA returns the certificate of the cluster's certificate authority in PEM.

@@ -12,20 +12,17 @@ import (
 	"os/exec"
 	"path/filepath"
 
+	"github.com/countersign/countersign/hack/cluster/build"
 	"github.com/countersign/countersign/hack/cluster/identity"
 	"github.com/countersign/countersign/hack/cluster/process"
 )
 
 // run starts a program of the control plane.
 func (c *ControlPlane) run(name string, args ...string) error {
-	path := c.bin.Path(name)
-	if name == "kube-apiserver" && c.opts.apiServer != "" {
-		path = c.opts.apiServer
-	}
 	c.say("starting %s", name)
 	_, err := c.group.Start(process.Spec{
 		Name: name,
-		Path: path,
+		Path: c.bin.Path(name),
 		Args: args,
 		Log:  filepath.Join(c.dir, "logs", name+".log"),
 	})
@@ -100,7 +97,7 @@ func (c *ControlPlane) startAPIServer(context.Context) error {
 // authenticationVersion returns the newest version of AuthenticationConfiguration that the API server
 // reads.
 func (c *ControlPlane) authenticationVersion() string {
-	if c.opts.Oldest {
+	if c.bin.Kubernetes == build.Oldest {
 		return "apiserver.config.k8s.io/v1beta1"
 	}
 	return "apiserver.config.k8s.io/v1"

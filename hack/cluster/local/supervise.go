@@ -51,7 +51,7 @@ func Supervise(name string) error {
 }
 
 func (s *state) bringUp(ctx context.Context, report *os.File) (*ControlPlane, error) {
-	opts := Options{Dir: s.dir(), ControllerManager: true, scheduler: true, Progress: report}
+	opts := Options{Dir: s.dir(), ControllerManager: true, scheduler: true, release: s.Kubernetes, Progress: report}
 	if s.Form == Fake {
 		opts.FakeNodes = 1
 		return StartControlPlane(ctx, opts)

@@ -22,9 +22,10 @@ import (
 
 // UpOptions describe the cluster to start.
 type UpOptions struct {
-	Name     string    // defaults to DefaultName
-	Form     Form      // defaults to the result of BestForm
-	Progress io.Writer // may be nil
+	Name       string           // defaults to DefaultName
+	Form       Form             // defaults to the result of BestForm
+	Kubernetes build.Kubernetes // defaults to $COUNTERSIGN_KUBERNETES, and then to the newest
+	Progress   io.Writer        // may be nil
 }
 
 // The last line of the first process's report begins with one of these words.
@@ -41,6 +42,9 @@ func Up(ctx context.Context, opts UpOptions) (c *Cluster, running bool, err erro
 	}
 	if opts.Form == "" {
 		opts.Form = BestForm()
+	}
+	if opts.Kubernetes == "" {
+		opts.Kubernetes = build.Kubernetes(os.Getenv(build.KubernetesVariable))
 	}
 	if opts.Progress == nil {
 		opts.Progress = io.Discard
@@ -116,11 +120,12 @@ func lockCluster(ctx context.Context, name string, progress io.Writer) (func(), 
 }
 
 func create(ctx context.Context, opts UpOptions) error {
-	if err := Build(ctx, opts.Form, opts.Progress); err != nil {
+	bin, err := Build(ctx, opts.Form, opts.Kubernetes, opts.Progress)
+	if err != nil {
 		return err
 	}
-	s := &state{Name: opts.Name, Form: opts.Form}
-	err := s.prepare()
+	s := &state{Name: opts.Name, Form: opts.Form, Kubernetes: bin.Kubernetes}
+	err = s.prepare()
 	if err == nil {
 		err = s.start(ctx, opts.Progress)
 	}
@@ -132,17 +137,16 @@ func create(ctx context.Context, opts UpOptions) error {
 
 // Build installs the packages and builds the programs that a form needs. Only the first call takes
 // long.
-func Build(ctx context.Context, form Form, progress io.Writer) error {
+func Build(ctx context.Context, form Form, release build.Kubernetes, progress io.Writer) (build.Binaries, error) {
 	if form == Real {
 		if BestForm() != Real {
-			return errors.New("a real cluster needs root on Linux; use --form fake for a simulated node, or set KUBECONFIG and use --form existing")
+			return build.Binaries{}, errors.New("a real cluster needs root on Linux; use --form fake for a simulated node, or set KUBECONFIG and use --form existing")
 		}
 		if err := ensurePackages(ctx, progress); err != nil {
-			return err
+			return build.Binaries{}, err
 		}
 	}
-	_, err := build.Ensure(ctx, set(form), progress)
-	return err
+	return build.Ensure(ctx, set(form), release, progress)
 }
 
 // start builds this program, runs it as the cluster's first process, and waits until its report

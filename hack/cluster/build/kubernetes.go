@@ -1,0 +1,110 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package build
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Kubernetes selects a release of Kubernetes.
+type Kubernetes string
+
+const (
+	// Newest is KubernetesVersion. It is always compiled.
+	Newest Kubernetes = "newest"
+	// Packaged is a supported release from conda-forge, which installs in seconds. Ensure uses Newest
+	// if it cannot install it.
+	Packaged Kubernetes = "packaged"
+	// Oldest is the control plane of the oldest supported minor release. It comes from conda-forge
+	// if possible, and is compiled otherwise. kubectl is the newest one.
+	Oldest Kubernetes = "oldest"
+)
+
+// KubernetesVariable is the environment variable that selects the release. Its default is Newest.
+const KubernetesVariable = "COUNTERSIGN_KUBERNETES"
+
+var controlPlaneNames = []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler"}
+
+// condaRelease is a release of Kubernetes in conda-forge.
+type condaRelease struct {
+	version  string
+	packages []string
+	programs []string
+}
+
+var condaOldest = condaRelease{"1.32.3", []string{"kubernetes-server"}, controlPlaneNames}
+
+func condaPackaged() condaRelease {
+	r := condaRelease{"1.34.3", []string{"kubernetes-server", "kubernetes-client"}, append([]string{"kubectl"}, controlPlaneNames...)}
+	if runtime.GOOS == "linux" {
+		r.packages, r.programs = append(r.packages, "kubernetes-node"), kubernetesNames
+	}
+	return r
+}
+
+// ensure returns the directory with the programs of the release, and installs them if they are not
+// cached. If that is impossible, it says why and returns an empty string.
+func (r condaRelease) ensure(ctx context.Context, out io.Writer) string {
+	dir, err := r.install(ctx, out)
+	if err != nil {
+		fmt.Fprintf(out, "using Kubernetes from its sources instead of conda-forge: %v\n", err)
+		return ""
+	}
+	return dir
+}
+
+func (r condaRelease) install(ctx context.Context, out io.Writer) (string, error) {
+	cache, err := CacheDir()
+	if err != nil {
+		return "", err
+	}
+	dir := filepath.Join(cache, fmt.Sprintf("conda-forge-v%s-%s-%s", r.version, runtime.GOOS, runtime.GOARCH))
+	b, wanted := Binaries{Dir: filepath.Join(dir, "bin")}, target{makes: r.programs}
+	if !b.lacks(wanted) {
+		return b.Dir, nil
+	}
+	installers := []string{"micromamba", "conda"}
+	found := slices.IndexFunc(installers, func(name string) bool { _, err := exec.LookPath(name); return err == nil })
+	if found < 0 {
+		return "", errors.New("neither micromamba nor conda is on the PATH")
+	}
+	if err := os.MkdirAll(b.Dir, 0o755); err != nil {
+		return "", err
+	}
+	unlock, err := Lock(ctx, filepath.Join(dir, "lock"), out)
+	if err != nil {
+		return "", err
+	}
+	defer unlock()
+	if !b.lacks(wanted) {
+		return b.Dir, nil // another process has installed it meanwhile
+	}
+	aside, err := os.MkdirTemp(dir, "installing-")
+	if err != nil {
+		return "", err
+	}
+	defer os.RemoveAll(aside)
+	fmt.Fprintf(out, "installing Kubernetes v%s from conda-forge\n", r.version)
+	prefix := filepath.Join(aside, "env")
+	args := []string{"create", "--yes", "--quiet", "--prefix", prefix, "--override-channels", "--channel", "conda-forge"}
+	for _, name := range r.packages {
+		args = append(args, name+"="+r.version)
+	}
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute) // compiling is faster than waiting longer
+	defer cancel()
+	if output, err := exec.CommandContext(ctx, installers[found], args...).CombinedOutput(); err != nil {
+		return "", fmt.Errorf("%s %s: %w\n%s", installers[found], strings.Join(args, " "), err, output)
+	}
+	return b.Dir, b.publish(filepath.Join(prefix, "bin"), wanted)
+}
