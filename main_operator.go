@@ -122,7 +122,7 @@ func (p *process) setUpOperator(ctx context.Context) error {
 	}
 	err = controllers.Setup(ctx, p.mgr, controllers.Options{
 		Verifier: verifier, ConfigKey: configKey, Gate: tester, ReconcileAll: changed, ProbeNamespace: selftest.Namespace,
-		Cluster: p.cluster, Workers: p.options.workers,
+		Cluster: p.cluster, People: p.people, Workers: p.options.workers,
 		Reporter: reporter, WebURL: p.options.webURL,
 	})
 	if err != nil {
@@ -180,7 +180,7 @@ func (p *process) synced(ctx context.Context) (func(*http.Request) error, error)
 // tester returns the self-test of the gate. It sends its requests as the user selftest.User, which
 // the operator can impersonate.
 func (p *process) tester(ctx context.Context, ring *keys.Ring) (*selftest.Tester, error) {
-	manifests, err := selftest.ReadManifests(policy.Files, webhookmanifest.Configuration, p.options.operatorUser(), p.logins)
+	manifests, err := selftest.ReadManifests(policy.Files, webhookmanifest.Configuration, p.options.operatorUser(), p.logins, p.people)
 	if err != nil {
 		return nil, err
 	}

@@ -73,7 +73,7 @@ func (p *process) setUpWebhook(ctx context.Context, certificates *admission.Cert
 	holder := &keys.Holder{Reader: p.watched, Namespace: p.options.namespace, Signer: signer, Verifier: verifier, Now: time.Now}
 	err := admission.Register(p.mgr, admission.Webhook{
 		Reader: p.mgr.GetClient(), Live: p.direct, DryRun: p.direct, WebURL: p.options.webURL,
-		Signer: signer, Verifier: verifier, Logins: p.logins, Cluster: p.cluster, Now: time.Now,
+		Signer: signer, Verifier: verifier, Logins: p.logins, People: p.people, Cluster: p.cluster, Now: time.Now,
 		ConfigKey:    func(ctx context.Context) ([]byte, error) { return configkey.Get(ctx, p.direct, p.options.namespace) },
 		Lease:        client.ObjectKey{Namespace: p.options.namespace, Name: leaseName},
 		OperatorUser: p.options.operatorUser(), ProbeUser: selftest.User, ProbeNamespace: selftest.Namespace,

@@ -16,6 +16,7 @@ import (
 	"github.com/countersign/countersign/controllers/checks"
 	"github.com/countersign/countersign/controllers/configcopy"
 	"github.com/countersign/countersign/controllers/observe"
+	"github.com/countersign/countersign/controllers/people"
 	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/countersign/countersign/controllers/rollout"
 	corev1 "k8s.io/api/core/v1"
@@ -82,6 +83,8 @@ type Reconciler struct {
 	// Hasher hashes the data of ConfigMaps and Secrets. Memory caches these hashes.
 	Hasher configcopy.Hasher
 	Memory *observe.Memory
+	// People says which users are people.
+	People people.Rule
 	// Cluster is the ID of the cluster.
 	Cluster string
 	Now     func() time.Time
@@ -125,7 +128,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if r.Gate != nil {
 		gate = r.Gate.State()
 	}
-	observer := observe.Observer{Client: r.Client, Live: r.Live, Slices: r.Slices, Verifier: r.Verifier, Hasher: r.Hasher, Memory: r.Memory, Cluster: r.Cluster}
+	observer := observe.Observer{Client: r.Client, Live: r.Live, Slices: r.Slices, Verifier: r.Verifier, Hasher: r.Hasher, Memory: r.Memory, Cluster: r.Cluster, People: r.People}
 	watched := r.Checks.Since()
 	world, err := observer.Read(ctx, rel, r.Checks.Results(req.NamespacedName), r.Now())
 	if err != nil {

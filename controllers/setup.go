@@ -17,6 +17,7 @@ import (
 	"github.com/countersign/countersign/controllers/configcopy"
 	"github.com/countersign/countersign/controllers/index"
 	"github.com/countersign/countersign/controllers/observe"
+	"github.com/countersign/countersign/controllers/people"
 	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/go-logr/logr"
 	appsv1 "k8s.io/api/apps/v1"
@@ -60,6 +61,8 @@ type Options struct {
 	ConfigKey []byte
 	// Cluster is the ID of the cluster.
 	Cluster string
+	// People says which users are people.
+	People people.Rule
 	// Workers is the number of Releases to reconcile at the same time. Defaults to 1.
 	Workers int
 	// WebURL is the address of the web pages. Optional.
@@ -93,7 +96,7 @@ func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		Client: caches.Client{Client: mgr.GetClient(), Live: live}, Live: live, Slices: foreign, Checks: runner,
 		Verifier: o.Verifier, Hasher: configcopy.NewHasher(o.ConfigKey), Memory: &observe.Memory{}, Gate: o.Gate,
 		ProbeNamespace: o.ProbeNamespace, Cluster: o.Cluster, Now: time.Now, Reporter: o.Reporter,
-		Access: reviewer, WebURL: o.WebURL,
+		Access: reviewer, WebURL: o.WebURL, People: o.People,
 	}
 	if err := caches.Index(ctx, mgr.GetFieldIndexer()); err != nil {
 		return err

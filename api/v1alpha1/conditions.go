@@ -51,8 +51,9 @@ const (
 	// ReasonAwaitingApproval: the candidate needs approvals.
 	//
 	// On: Approved=False, Ready=True, Released=False.
-	// Next: if the message names you or your group, review the candidate and vote.
-	// Run: kubectl annotate release RELEASE -n NAMESPACE --overwrite approvals.countersign.dev/YOU="$(kubectl get release RELEASE -n NAMESPACE -o jsonpath='{.status.candidate.digest}')"
+	// Next: if the message names you or your group, review the candidate, and vote on the digest that
+	//   you see there.
+	// Run: kubectl countersign diff RELEASE -n NAMESPACE
 	ReasonAwaitingApproval = "AwaitingApproval"
 	// ReasonOutsideWindow: the candidate has its approvals, but the change window is closed.
 	//

@@ -23,6 +23,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/web"
 	"github.com/countersign/countersign/controllers/logins"
+	"github.com/countersign/countersign/controllers/people"
 	"github.com/countersign/countersign/controllers/serve"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
@@ -37,6 +38,7 @@ type options struct {
 	cluster                         rest.Config
 	address, healthAddress, secrets string
 	namespaces, scopes, logins      string
+	people, programs                string
 }
 
 func main() {
@@ -54,6 +56,8 @@ func main() {
 	flags.StringVar(&o.site.SystemNamespace, "namespace", "countersign-system", "namespace of the operator")
 	flags.StringVar(&o.namespaces, "namespaces", "", "namespaces for people who may not list all Releases, separated by spaces")
 	flags.StringVar(&o.logins, "logins", logins.Default, "the same value as for the operator")
+	flags.StringVar(&o.people, "people", people.Default, "the same value as for the operator")
+	flags.StringVar(&o.programs, "programs", "", "the same value as for the operator")
 	flags.StringVar(&o.address, "bind-address", ":8080", "address for the pages, without TLS")
 	flags.StringVar(&o.healthAddress, "health-probe-bind-address", ":8081", "address for /healthz and /metrics")
 	serve.Main(flags, o.run)
@@ -67,6 +71,9 @@ func (o *options) complete() (err error) {
 		return errors.New("set --client-id, and --issuer to a URL with https")
 	}
 	if o.site.Logins, err = logins.Parse(o.logins); err != nil {
+		return err
+	}
+	if o.site.People, err = people.Parse(o.people, o.programs); err != nil {
 		return err
 	}
 	o.site.Namespaces, o.oidc.Scopes, o.cluster.DisableCompression = strings.Fields(o.namespaces), strings.Fields(o.scopes), true

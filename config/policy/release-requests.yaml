@@ -34,6 +34,14 @@ spec:
   - name: personal
     expression: >-
       variables.logins.filter(k, request.userInfo.?extra[?k].orValue([]).exists(v, v.startsWith(variables.logins[k]))).size() > 0
+  - name: people
+    expression: r'([^:/@]+:)?[^:/@]+@[^:/@]+'
+  - name: programs
+    expression: r''
+  - name: person
+    expression: >-
+      !variables.user.startsWith('system:') && !variables.user.endsWith('.gserviceaccount.com') &&
+      variables.user.matches('^(' + variables.people + ')$') && !variables.user.matches('^(' + variables.programs + ')$')
   # Also true for client certificates. Impersonated requests have no credential ID.
   - name: identified
     expression: >-

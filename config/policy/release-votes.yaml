@@ -32,6 +32,16 @@ spec:
   - name: personal
     expression: >-
       variables.logins.filter(k, request.userInfo.?extra[?k].orValue([]).exists(v, v.startsWith(variables.logins[k]))).size() > 0
+  # The usernames of people, and the exceptions. The flags --people and --programs set the same
+  # patterns for the operator and the webhook (docs/identity.md).
+  - name: people
+    expression: r'([^:/@]+:)?[^:/@]+@[^:/@]+'
+  - name: programs
+    expression: r''
+  - name: person
+    expression: >-
+      !variables.user.startsWith('system:') && !variables.user.endsWith('.gserviceaccount.com') &&
+      variables.user.matches('^(' + variables.people + ')$') && !variables.user.matches('^(' + variables.programs + ')$')
   # Also true for client certificates. Impersonated requests have no credential ID.
   - name: identified
     expression: >-
@@ -153,7 +163,7 @@ spec:
     message: >-
       You cannot vote and change the spec in one request: apply the change first, then vote on the new candidate
   - expression: >-
-      variables.votes.size() == 0 || !variables.user.startsWith('system:')
+      variables.votes.size() == 0 || variables.person
     messageExpression: >-
       'Only people can vote on Release ' + variables.name + ', and ' + variables.user + ' is not a person: ask a person ' +
       'whom the policy names'
@@ -173,8 +183,8 @@ spec:
       variables.digest == ''
       ? 'You cannot vote on Release ' + variables.name + ' yet, because its candidate has no digest: wait until kubectl get release ' +
       variables.name + ' -o wide shows one'
-      : 'Your vote is not for the current candidate of Release ' + variables.name + ': review the candidate, then vote on the digest ' +
-      'that kubectl get release ' + variables.name + ' -o wide shows'
+      : 'Your vote is not for the current candidate of Release ' + variables.name + ': review the current candidate first, with ' +
+      'kubectl countersign diff ' + variables.name + ' -n ' + request.namespace
   - expression: >-
       !variables.votes.exists(v, v in variables.newA) || oldObject.?status.?conditions.orValue([]).exists(c,
       c.type == 'Approved' && c.reason != 'NoPolicy')

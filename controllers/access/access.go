@@ -17,9 +17,9 @@ package access
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/people"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
@@ -54,11 +54,11 @@ func NewReviewer(mgr manager.Manager) (Reviewer, error) {
 }
 
 // Permits reports whether RBAC allows a person to approve under a rule in a namespace. rule is the
-// ID of the rule. Programs never get this permission.
+// ID of the rule. ServiceAccounts never get this permission.
 //
 //guard:i6
 func (r Reviewer) Permits(ctx context.Context, who Person, namespace, rule string) (bool, error) {
-	if who.User == "" || strings.HasPrefix(who.User, "system:") {
+	if who.User == "" || people.OfKubernetes(who.User) {
 		return false, nil
 	}
 	return r.about(who).Permits(ctx, namespace, rule)

@@ -18,19 +18,18 @@ import (
 //
 //guard:i6
 func (w *Webhook) signBreakGlass(ctx context.Context, r *review, slot, value string) (digest, envelope string, err error) {
-	command := r.assign(v1alpha1.BreakGlassPrefix+slot, r.breakGlassUsage())
 	current := r.candidate()
 	said, err := approval.ParseBreakGlass(value)
 	switch {
 	case current == "":
 		return "", "", refuse("NoCandidate", "You cannot use break-glass for Release %s yet, because it has no candidate.\nWait until it has a digest: %s", r.now.Name, r.wide())
 	case err != nil:
-		return "", "", refuse("Malformed", "%s\nRun: %s", because("You cannot use break-glass with this annotation", err.Error()), command)
+		return "", "", refuse("Malformed", "%s\nRun: %s", because("You cannot use break-glass with this annotation", err.Error()), r.assign(v1alpha1.BreakGlassPrefix+slot, breakGlassUsage))
 	case said.Digest != current:
-		return "", "", refuse("Digest", "You named %s, but the current candidate is %s.\nReview the current candidate, then run: %s", short(said.Digest), short(current), command)
+		return "", "", r.refuseStale(said.Digest)
 	case len(r.was.Status.Reviews) >= approval.ReviewLimit:
-		return "", "", refuse("ReviewPending", "You cannot use break-glass for Release %s, because %d earlier uses wait for a review.\nAsk an approver to review the first: %s",
-			r.now.Name, approval.ReviewLimit, r.assign(v1alpha1.ReviewPrefix+"my-name", r.reviewUsage()))
+		return "", "", refuse("ReviewPending", "You cannot use break-glass for Release %s, because %d earlier uses wait for a review.\nAsk an approver to review them. Details: %s",
+			r.now.Name, approval.ReviewLimit, r.describe())
 	}
 	policies, err := w.policies(ctx, r)
 	if err != nil {
@@ -70,7 +69,7 @@ func (w *Webhook) signReview(ctx context.Context, r *review, slot, value string)
 	case len(r.was.Status.Reviews) == 0:
 		return "", "", refuse("NoReview", "You cannot review a break-glass of Release %s, because none waits for a review.", r.now.Name)
 	case pending == nil:
-		return "", "", refuse("Digest", "You cannot review this digest, because no break-glass for this digest waits for a review.\nReview the first that waits: %s", r.assign(v1alpha1.ReviewPrefix+slot, r.reviewUsage()))
+		return "", "", refuse("Digest", "You cannot review this digest, because no break-glass for this digest waits for a review.\nSee the uses that wait: %s", r.describe())
 	}
 	policies, err := w.policies(ctx, r)
 	if err != nil {
@@ -84,7 +83,7 @@ func (w *Webhook) signReview(ctx context.Context, r *review, slot, value string)
 	if len(permitted) > 0 {
 		groups = all
 	}
-	if ok, why := approval.MayReview(policies, pending.Authors, pending.By, r.user, groups, permitted...); !ok {
+	if ok, why := approval.MayReview(policies, approval.Subject{Authors: pending.Authors, People: w.People}, pending.By, r.user, groups, permitted...); !ok {
 		return "", "", refuse("Ineligible", "%s\nDetails: %s", because(fmt.Sprintf("You cannot review break-glass %q", pending.Ticket), why), r.describe())
 	}
 	envelope, err = w.Signer.SignReview(ctx, receipt.Review{Claim: w.claim(r, slot, value, groups), Permitted: permitted})

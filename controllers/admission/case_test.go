@@ -72,8 +72,10 @@ func (tc write) judge(t *testing.T, w *Webhook, req admission.Request) {
 	if !strings.Contains(warnings, tc.warns) || (tc.warns == "") != (len(response.Warnings) == 0) {
 		t.Errorf("%s: got warnings %q, want %q", tc.reason, warnings, tc.warns)
 	}
+	approvesNothing(t, warnings)
 	if !response.Allowed {
 		message := expanded(t, response.Result.Message, tc.was)
+		approvesNothing(t, message)
 		for _, part := range tc.says {
 			if !strings.Contains(message, part) {
 				t.Errorf("%s: the message is %q, want %q in it", tc.reason, message, part)
@@ -112,6 +114,14 @@ func expanded(t *testing.T, message string, was *v1alpha1.Release) string {
 		return value.String()
 	})
 	return quoted.ReplaceAllString(message, "=$1")
+}
+
+// approvesNothing checks that no command in a message votes on a revision, uses break-glass for it or reviews it.
+func approvesNothing(t *testing.T, message string) {
+	t.Helper()
+	if regexp.MustCompile(`(approvals|break-glass|reviews)\.countersign\.dev/\S+="?(reject:)?(sha256:|\$\()`).MatchString(message) {
+		t.Errorf("a command approves a revision that the user has not named: %q", message)
+	}
 }
 
 // readable checks that a refusal fits a terminal, and that its only command is on the last line.

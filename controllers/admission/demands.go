@@ -60,7 +60,7 @@ func (w *Webhook) checkRequirements(ctx context.Context, r *review) error {
 	if err != nil {
 		return err
 	}
-	for _, sentence := range approval.Unsatisfiable(policies, approval.Subject{Authors: authors}) {
+	for _, sentence := range approval.Unsatisfiable(policies, approval.Subject{Authors: authors, People: w.People}) {
 		r.warn("Nobody can approve Release %s as it is: %s", r.now.Name, sentence)
 	}
 	if held := approval.ChangeFreeze(policies); held != "" {

@@ -67,6 +67,7 @@ func (w *Webhook) subject(r *review) (subject approval.Subject, doubt string) {
 	record := w.knownAuthors(r)
 	subject = approval.SubjectOf(&r.was.Status, r.was.Status.Candidate)
 	subject.Authors, subject.AuthorsKnown = append(subject.Authors, record.Names...), record.Known
+	subject.People = w.People
 	return subject, record.Why
 }
 

@@ -20,16 +20,18 @@ type emergency struct {
 	prefix, receipts string
 	// does completes the sentence "You cannot ..."
 	does string
-	// usage returns an example of the annotation's value
-	usage func(*review) string
+	// usage is the form of the annotation's value
+	usage string
 	// sign checks and signs a value. digest is the candidate that it is about.
 	sign func(ctx context.Context, r *review, slot, value string) (digest, envelope string, err error)
 }
 
+const breakGlassUsage = placeholder + ";TICKET;REASON"
+
 func (w *Webhook) emergencies() []emergency {
 	return []emergency{
-		{v1alpha1.BreakGlassPrefix, v1alpha1.BreakGlassReceiptPrefix, "use break-glass", (*review).breakGlassUsage, w.signBreakGlass},
-		{v1alpha1.ReviewPrefix, v1alpha1.ReviewReceiptPrefix, "review a break-glass", (*review).reviewUsage, w.signReview},
+		{v1alpha1.BreakGlassPrefix, v1alpha1.BreakGlassReceiptPrefix, "use break-glass", breakGlassUsage, w.signBreakGlass},
+		{v1alpha1.ReviewPrefix, v1alpha1.ReviewReceiptPrefix, "review a break-glass", placeholder, w.signReview},
 	}
 }
 
@@ -103,7 +105,7 @@ func (r *review) keepEmergencyReceipts(e emergency, mayChange func(slot string) 
 			r.warn("Receipt %s was kept, because only Countersign may change it", key)
 		default:
 			return refuse("Receipt", "You cannot write %s: only Countersign may.\nTo %s, run: %s",
-				key, e.does, r.assign(e.prefix+r.slotForIn(e.receipts), e.usage(r)))
+				key, e.does, r.assign(e.prefix+r.slotForIn(e.receipts), e.usage))
 		}
 	}
 	return nil
@@ -113,7 +115,7 @@ func (r *review) keepEmergencyReceipts(e emergency, mayChange func(slot string) 
 //
 //guard:i6
 func (w *Webhook) state(ctx context.Context, r *review, e emergency, slot string) error {
-	command := r.assign(e.prefix+r.slotForIn(e.receipts), e.usage(r))
+	command := r.assign(e.prefix+r.slotForIn(e.receipts), e.usage)
 	if r.specChanged {
 		return refuse("WithChange", "You cannot %s and change the spec in one request.\nApply the change first, then run: %s", e.does, command)
 	}
@@ -149,15 +151,4 @@ func (w *Webhook) claim(r *review, slot, digest string, groups []string) receipt
 		Cluster: w.Cluster, Namespace: r.was.Namespace, Name: r.was.Name, UID: string(r.was.UID), Slot: slot, Digest: digest,
 		User: r.user, Groups: groups, At: w.Now(), Nonce: string(r.req.UID), DryRun: r.dryRun(),
 	}
-}
-
-func (r *review) breakGlassUsage() string {
-	return orPlaceholder(r.candidate()) + ";TICKET;REASON"
-}
-
-func (r *review) reviewUsage() string {
-	if r.was == nil || len(r.was.Status.Reviews) == 0 {
-		return "DIGEST"
-	}
-	return r.was.Status.Reviews[0].Digest
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/countersign/countersign/controllers/approval"
 	"github.com/countersign/countersign/controllers/digest"
 	"github.com/countersign/countersign/controllers/logins"
+	"github.com/countersign/countersign/controllers/people"
 	"github.com/countersign/countersign/controllers/receipt"
 	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -30,6 +31,7 @@ const (
 
 	dev, qa, carol = "dev@corp", "bob@corp", "carol@corp"
 	bot            = "system:serviceaccount:argocd:argocd-application-controller"
+	pipeline       = "github:repo:acme/shop:ref:refs/heads/main"
 	operator       = "system:serviceaccount:countersign-system:countersign-operator"
 )
 
@@ -69,8 +71,12 @@ func scheme(t testing.TB) *runtime.Scheme {
 func webhook(t testing.TB, policies ...client.Object) *Webhook {
 	t.Helper()
 	server := fake.NewClientBuilder().WithScheme(scheme(t)).WithObjects(policies...).Build()
+	rule, err := people.Parse(people.Default, "")
+	if err != nil {
+		t.Fatal(err)
+	}
 	return &Webhook{
-		Reader: server, Live: server,
+		Reader: server, Live: server, People: rule,
 		Signer: signer("k"), Verifier: verifier(), Logins: logins.Proofs{logins.CredentialID: "JTI="}, Cluster: "c1", Now: noon, OperatorUser: operator, Access: allowed{},
 	}
 }

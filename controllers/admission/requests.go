@@ -51,7 +51,7 @@ func (w *Webhook) stampRequests(ctx context.Context, r *review) error {
 		switch {
 		case had && has && was == now:
 			r.restoreRequester(by)
-		case !has && had && isBot(r.user) && r.was.Annotations[by] != r.user:
+		case !has && had && !r.people.IsPerson(r.user) && r.was.Annotations[by] != r.user:
 			r.restore(q.key)
 			r.restore(by)
 			r.warn("Annotation %s was kept, because %s did not set it: to remove it, run %s", q.key, r.user, r.annotate(q.key+"-"))
@@ -97,7 +97,7 @@ func (r *review) checkRequest(q request, value string) error {
 		return refuse("Request", "%s\nDetails: %s", whyNot, r.describe())
 	case !slices.Contains(subjects, value) && (q.also == nil || !q.also(r.was, value)):
 		return refuse("Request", "Your request does not match the current state of Release %s (%s).%s\nCheck the Release. If you still want this, run: %s",
-			r.now.Name, q.key, q.form, r.assign(q.key, subjects[0]))
+			r.now.Name, q.key, q.form, r.assign(q.key, r.lookUp(subjects[0])))
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/approval"
 	"github.com/countersign/countersign/controllers/logins"
+	"github.com/countersign/countersign/controllers/people"
 	"github.com/countersign/countersign/controllers/receipt"
 	"gomodules.xyz/jsonpatch/v2"
 	authorizationv1 "k8s.io/api/authorization/v1"
@@ -27,6 +28,7 @@ type review struct {
 	user string
 	// logins are the proofs of a personal login.
 	logins logins.Proofs
+	people people.Rule
 	// was is the Release before the request, or nil if the request creates it.
 	was *v1alpha1.Release
 	// now is the Release in the request.
@@ -220,53 +222,42 @@ func (r *review) wide() string {
 	return fmt.Sprintf("kubectl get release %s -n %s -o wide", r.now.Name, r.now.Namespace)
 }
 
-// assign returns the command that sets an annotation to a value. The shell looks up the digests in
-// the value, so that the command is short enough to read.
-func (r *review) assign(key, value string) string {
-	if r.was != nil {
-		for _, known := range digestsOf(&r.was.Status) {
-			value = strings.ReplaceAll(value, known.digest, r.lookup(known.path))
-		}
-	}
-	return r.annotate(key + `="` + value + `"`)
+// diff returns the command that shows the changes of the candidate, with its digest.
+func (r *review) diff() string {
+	return fmt.Sprintf("kubectl countersign diff %s -n %s", r.now.Name, r.now.Namespace)
 }
 
-// vote returns the command that votes on the candidate.
+// placeholder stands for the digest in a command that votes, uses break-glass or reviews. People paste
+// such commands, so a real digest or a lookup would approve a revision that they have never seen.
+const placeholder = "DIGEST"
+
+// assign returns the command that sets an annotation to a value.
+func (r *review) assign(key, value string) string { return r.annotate(key + `="` + value + `"`) }
+
+// vote returns the command that votes, without the digest.
 func (r *review) vote(slot string, decision approval.Decision) string {
-	value := r.lookup(".status.candidate.digest")
 	if decision == approval.Reject {
-		value = v1alpha1.RejectPrefix + value
+		return r.annotate(v1alpha1.VotePrefix + slot + "=" + v1alpha1.RejectPrefix + placeholder)
 	}
-	return r.annotate(v1alpha1.VotePrefix + slot + `="` + value + `"`)
+	return r.annotate(v1alpha1.VotePrefix + slot + "=" + placeholder)
 }
 
-// lookup returns the shell command substitution that reads a field of the Release.
-func (r *review) lookup(path string) string {
-	return fmt.Sprintf("$(kubectl get release %s -n %s -o jsonpath='{%s}')", r.now.Name, r.now.Namespace, path)
-}
-
-type knownDigest struct{ digest, path string }
-
-// digestsOf returns the digests that people can use in annotations, with the path of each field.
-func digestsOf(status *v1alpha1.ReleaseStatus) (known []knownDigest) {
-	add := func(digest, path string) {
+// lookUp makes the shell look up the digests in the value of a request, so that the command is short
+// enough to read. Use it only for requests that approve nothing.
+func (r *review) lookUp(value string) string {
+	replace := func(digest, path string) {
 		if digest != "" {
-			known = append(known, knownDigest{digest, path})
+			value = strings.ReplaceAll(value, digest, fmt.Sprintf("$(kubectl get release %s -n %s -o jsonpath='{%s}')", r.now.Name, r.now.Namespace, path))
 		}
 	}
-	if status.Candidate != nil {
-		add(status.Candidate.Digest, ".status.candidate.digest")
+	if a := r.was.Status.Active; a != nil {
+		replace(a.Digest, ".status.active.digest")
+		replace(a.Replaced, ".status.active.replaced")
 	}
-	if status.Active != nil {
-		add(status.Active.Digest, ".status.active.digest")
+	if c := r.was.Status.Candidate; c != nil {
+		replace(c.Digest, ".status.candidate.digest")
 	}
-	for i := range status.Revisions {
-		add(status.Revisions[i].Digest, fmt.Sprintf(".status.revisions[%d].digest", i))
-	}
-	for i := range status.Reviews {
-		add(status.Reviews[i].Digest, fmt.Sprintf(".status.reviews[%d].digest", i))
-	}
-	return known
+	return value
 }
 
 // short shortens a digest for messages.

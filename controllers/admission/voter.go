@@ -10,13 +10,12 @@ import (
 	"github.com/countersign/countersign/controllers/approval"
 	"github.com/countersign/countersign/controllers/digest"
 	"github.com/countersign/countersign/controllers/logins"
+	"github.com/countersign/countersign/controllers/people"
 	"github.com/countersign/countersign/controllers/receipt"
 )
 
 // usernames explains which usernames a receipt can record.
 const usernames = "You are signed in as %.64q. Ask for an account whose name has only letters, digits and @._:/#+=-"
-
-func isBot(user string) bool { return strings.HasPrefix(user, "system:") }
 
 // checkPerson refuses users who are not people with their own credentials.
 func (r *review) checkPerson() error {
@@ -28,8 +27,10 @@ func (r *review) isPerson() bool { return r.checkPerson() == nil }
 //guard:i6
 func (r *review) checkPersonTo(do string) error {
 	switch {
-	case isBot(r.user):
+	case people.OfKubernetes(r.user):
 		return refuse("Bot", "Only people can %s.\n%s is not a person. Ask a person whom the policy names. Details: %s", do, r.user, r.describe())
+	case !r.people.IsPerson(r.user):
+		return refuse("Bot", "Only people can %s.\n%s is not a person in this cluster. If you are one, ask the platform team to set the chart value people (docs/identity.md).", do, r.user)
 	case !r.logins.Prove(r.req.UserInfo.Extra):
 		return refuse("Credential", "You cannot %s: the request does not prove that %s signed in personally.\n"+
 			"Do not use --as. If you do not use it, your login lacks %s. Ask the platform team for a login that can vote (docs/identity.md).", do, r.user, r.logins.Wanted())
@@ -45,7 +46,7 @@ func (r *review) checkPersonTo(do string) error {
 //guard:i6
 func (r *review) identified() bool {
 	extra := r.req.UserInfo.Extra
-	return isBot(r.user) || len(extra[logins.CredentialID]) > 0 || r.logins.Prove(extra)
+	return people.OfKubernetes(r.user) || len(extra[logins.CredentialID]) > 0 || r.logins.Prove(extra)
 }
 
 // checkSlot refuses a vote in another user's slot, a second vote by the same user, and more votes
@@ -97,17 +98,10 @@ func (r *review) candidate() string {
 	return digest.OfCandidate(r.was)
 }
 
-func orPlaceholder(digest string) string {
-	if digest == "" {
-		return "DIGEST"
-	}
-	return digest
-}
-
 // checkDigest refuses a vote on another digest than the candidate's.
 //
 //guard:i6
-func (r *review) checkDigest(slot, value string) (approval.Decision, string, error) {
+func (r *review) checkDigest(value string) (approval.Decision, string, error) {
 	current := r.candidate()
 	if strings.HasPrefix(value, v1alpha1.RejectPrefix) {
 		current = digest.Rejectable(r.was)
@@ -117,11 +111,16 @@ func (r *review) checkDigest(slot, value string) (approval.Decision, string, err
 	}
 	decision, digest, err := approval.ParseVote(value)
 	if err != nil {
-		return "", "", refuse("Malformed", "%s\nTo approve the current candidate, run: %s", because("Your vote is not valid", err.Error()), r.vote(slot, approval.Approve))
+		return "", "", refuse("Malformed", "%s\nReview the candidate, and use the digest that you see there: %s", because("Your vote is not valid", err.Error()), r.diff())
 	}
 	if digest != current {
-		return "", "", refuse("Digest", "You voted on %s, but the current candidate is %s.\nReview the current candidate, then run: %s",
-			short(digest), short(current), r.vote(slot, decision))
+		return "", "", r.refuseStale(digest)
 	}
 	return decision, digest, nil
+}
+
+// refuseStale refuses a digest that is not the candidate's. It does not name the right one, because the user
+// has not seen that revision.
+func (r *review) refuseStale(named string) error {
+	return refuse("Digest", "You named %s, which is not the current candidate.\nReview the current candidate first: %s", short(named), r.diff())
 }

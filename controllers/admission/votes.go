@@ -54,7 +54,7 @@ func (r *review) warnUncounted() {
 	}
 	again := "first withdraw the vote: " + r.annotate(v1alpha1.VotePrefix+slot+"-")
 	if c := r.was.Status.Candidate; c != nil && c.Digest != "" && !strings.HasSuffix(r.was.Annotations[v1alpha1.VotePrefix+slot], c.Digest) {
-		again = "run " + r.annotate(v1alpha1.VotePrefix+slot+"="+c.Digest)
+		again = "first review the current candidate: " + r.diff()
 	}
 	for _, v := range r.was.Status.Votes {
 		if v.Slot == slot && !v.Counted {
@@ -147,7 +147,7 @@ func (w *Webhook) cast(ctx context.Context, r *review, slot string) error {
 	if err := r.checkSlot(slot, value); err != nil {
 		return err
 	}
-	decision, digest, err := r.checkDigest(slot, value)
+	decision, digest, err := r.checkDigest(value)
 	if err != nil {
 		return err
 	}

@@ -10,12 +10,14 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/approval"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 const (
 	vote    = v1alpha1.VotePrefix
 	stamp   = v1alpha1.ReceiptPrefix
 	comment = v1alpha1.CommentPrefix
+	diff = "kubectl countersign diff shop -n shop"
 )
 
 // The voter is the user whom the API server authenticated. They can vote only on the current
@@ -33,11 +35,11 @@ func TestCastVotes(t *testing.T) {
 				rel.Status.Votes = []v1alpha1.VoteStatus{{Slot: "bob", Why: "it has expired"}}
 			}),
 			warns: "your vote does not count: it has expired. To vote again, first withdraw the vote: " + command + "bob-"},
-		"Outdated": {reason: "somebody who repeats a vote on an earlier revision learns how to vote on the current one", change: func(*v1alpha1.Release) {},
+		"Outdated": {reason: "sec/240: somebody who repeats a vote on an earlier revision learns how to vote on the current one", change: func(*v1alpha1.Release) {},
 			was: stored(t, voted(t, "bob", qa, another), func(rel *v1alpha1.Release) {
 				rel.Status.Votes = []v1alpha1.VoteStatus{{Slot: "bob", Why: "it is for another revision"}}
 			}),
-			warns: "To vote again, run " + command + "bob=" + candidate},
+			warns: "To vote again, first review the current candidate: " + diff},
 		"AfterWithdrawal": {reason: "voters can vote again after a withdrawal", was: stored(t, voted(t, "bob", qa, "withdrawn")), change: set(vote+"bob", candidate),
 			check: counts("bob=" + qa + " approve")},
 		"WithComment": {reason: "a vote and its comment come in one request", change: both(set(vote+"bob", candidate), set(comment+"bob", "CHG-481")),
@@ -55,12 +57,12 @@ func TestCastVotes(t *testing.T) {
 			refused: "WithChange", says: []string{"kubectl get release shop -n shop -o wide"}},
 		"WithReplicas": {reason: "a vote and any other change of the spec in one request are refused", change: both(set(vote+"bob", candidate), scaled), refused: "WithChange"},
 		"Malformed": {reason: "the message has the right command", change: set(vote+"bob", "yes"),
-			refused: "Malformed", says: []string{"whole digest", command + "bob=" + candidate}},
+			refused: "Malformed", says: []string{"whole digest", diff}},
 		"Empty": {reason: "an empty vote is invalid", change: set(vote+"bob", ""), refused: "Malformed"},
 		"OtherDigest": {reason: "sec/04: the digest is not the candidate's", change: set(vote+"bob", another),
-			refused: "Digest", says: []string{"You voted on sha256:aaaaaaaaaaaa, but the current candidate is sha256:cccccccccccc", command + "bob=" + candidate}},
-		"RejectOtherDigest": {reason: "after a rejection, the suggested command rejects, too", change: set(vote+"bob", "reject:"+another),
-			refused: "Digest", says: []string{command + "bob=" + reject}},
+			refused: "Digest", says: []string{"You named sha256:aaaaaaaaaaaa, which is not the current candidate.\nReview the current candidate first: " + diff}},
+		"RejectOtherDigest": {reason: "sec/240: the refusal points to the changes", change: set(vote+"bob", "reject:"+another),
+			refused: "Digest", says: []string{diff}},
 		"NoCandidate": {reason: "there is no candidate with a digest", was: stored(t, func(rel *v1alpha1.Release) { rel.Status.Candidate = nil }), change: set(vote+"bob", candidate),
 			refused: "NoCandidate", says: []string{"kubectl get release shop -n shop -o wide"}},
 		"NoDigest": {reason: "there is no candidate with a digest", was: stored(t, func(rel *v1alpha1.Release) { rel.Status.Candidate.Digest = "" }), change: set(vote+"bob", candidate),
@@ -185,5 +187,21 @@ func TestRulesOfTheCandidate(t *testing.T) {
 		"NewerSpec": {reason: "sec/233: a newer spec does not remove a veto", by: lea, was: stored(t, covered, image("shop:2")),
 			change: set(vote+"lea", reject), check: counts("lea=lea reject"), warns: "Your vote is recorded"},
 		"SameSpec": {reason: "a policy no longer names the voter", by: lea, was: stored(t, covered), change: set(vote+"lea", reject), refused: "Ineligible"},
+	})
+}
+
+// A pipeline has a token like a person. Only its name shows what it is.
+func TestPipelineIsNoPerson(t *testing.T) {
+	const says = pipeline + " is not a person in this cluster"
+	refusing := prod()
+	refusing.Spec.UnknownAuthorPolicy = v1alpha1.RefuseUnknownAuthor
+	cases(t, map[string]write{
+		"Vote": {reason: "sec/239: a pipeline cannot vote", by: person(pipeline, "oidc:qa"), change: set(vote+"ci", candidate), refused: "Bot", says: []string{says}},
+		"BreakGlass": {reason: "sec/239: a pipeline cannot use break-glass", by: person(pipeline), change: set(v1alpha1.BreakGlassPrefix+"ci", candidate+";INC-1;down"),
+			refused: "Bot", says: []string{says}},
+		"Author": {reason: "sec/239: the change of a pipeline has an unknown author", was: stored(t, wroteBy(t, pipeline)), policies: []client.Object{refusing},
+			change: set(vote+"bob", candidate), refused: "Ineligible", says: []string{pipeline + " changed this release for an unknown person"}},
+		"Sync": {reason: "a pipeline cannot cancel a person's command", by: person(pipeline), was: canRollBack(t, notes(v1alpha1.RollbackAnnotation, served, rollbackBy, qa)),
+			change: drop(v1alpha1.RollbackAnnotation), want: map[string]string{v1alpha1.RollbackAnnotation: "="}, warns: "was kept"},
 	})
 }

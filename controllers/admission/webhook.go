@@ -29,6 +29,7 @@ import (
 	"github.com/countersign/countersign/controllers/access"
 	"github.com/countersign/countersign/controllers/approval"
 	"github.com/countersign/countersign/controllers/logins"
+	"github.com/countersign/countersign/controllers/people"
 	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/countersign/countersign/controllers/telemetry"
 	admissionv1 "k8s.io/api/admission/v1"
@@ -56,6 +57,8 @@ type Webhook struct {
 	Verifier *receipt.Verifier
 	// Logins are the proofs that a person signed in. Without any, nobody can vote.
 	Logins logins.Proofs
+	// People says which users are people.
+	People people.Rule
 	// Cluster is the ID of the cluster. Each receipt has it.
 	Cluster string
 	// Now returns the time.
@@ -126,7 +129,7 @@ func (w *Webhook) handle(ctx context.Context, req admission.Request) (admission.
 	if err != nil {
 		return admission.Errored(http.StatusBadRequest, err), "Malformed"
 	}
-	r.logins = w.Logins
+	r.logins, r.people = w.Logins, w.People
 	if w.isProbe(r) {
 		return admission.Allowed(""), "Probe"
 	}

@@ -3,7 +3,11 @@
 
 package approval
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/countersign/countersign/controllers/people"
+)
 
 // unknown describes the first change without a known human author, for example one that a program
 // made. It is empty if every author is known.
@@ -11,7 +15,7 @@ import "slices"
 //guard:i6
 func (s Subject) unknown() string {
 	for _, author := range set(s.Authors) {
-		if IsProgram(author) {
+		if !s.People.IsPerson(author) {
 			return author + " changed this release for an unknown person"
 		}
 	}
@@ -56,4 +60,18 @@ func (e *electorate) requireExtraApproval() {
 		p.MinDistinctApprovers = max(p.MinDistinctApprovers, seats) + 1
 	}
 	e.places = append(e.places, extra)
+}
+
+// ThroughProgram begins the result of ChangedByProgram.
+const ThroughProgram = "this release through "
+
+// ChangedByProgram returns a value for UnknownAuthorOf if only the cluster's rule shows that an author is
+// a program. Approvers cannot read that rule, so the status has to say it.
+func ChangedByProgram(rule people.Rule, authors []string) string {
+	for _, author := range authors {
+		if !rule.IsPerson(author) && (people.Rule{}).IsPerson(author) {
+			return ThroughProgram + author
+		}
+	}
+	return ""
 }

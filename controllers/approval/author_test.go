@@ -11,6 +11,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/approval"
+	"github.com/countersign/countersign/controllers/people"
 )
 
 const bot = "system:serviceaccount:argocd:app"
@@ -119,4 +120,40 @@ func TestUnknownAuthorWithOnlyAddedRules(t *testing.T) {
 		votes:    []approval.Vote{yes("bob")},
 		outcome:  approval.Approved, because: v1alpha1.ReasonQuorumMet, filled: "1/1", seats: []string{approval.AddedName + "/qa=bob"},
 	}.run(t)
+}
+
+// The operator judges by the names of people itself, so a changed rule also applies to earlier votes and changes.
+func TestOnlyNamedUsersArePeople(t *testing.T) {
+	rule, err := people.Parse("dev|alice|bob", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := policy("qa", group("qa", 1, "qa"))
+	p.BreakGlass = &approval.BreakGlass{Groups: []string{"qa"}}
+	policies := []approval.Policy{p}
+	by := func(author string) approval.Subject {
+		return approval.Subject{Digest: candidate, Authors: []string{author}, AuthorsKnown: true, People: rule}
+	}
+	for name, tc := range map[string]struct {
+		author, voter string
+		want          bool
+	}{
+		"two people": {"dev", "alice", true}, "sec/239 a pipeline votes": {"dev", "ci", false}, "sec/239 a pipeline is the author": {"ci", "alice", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			votes := []approval.Vote{{Slot: "a", Decision: approval.Approve, Digest: candidate, User: tc.voter, Groups: []string{"qa"}, At: noon()}}
+			if got := approval.Evaluate(policies, by(tc.author), votes, noon()); got.QuorumMet != tc.want {
+				t.Errorf("the verdict is %q", got.Message)
+			}
+			if got, why := approval.MayBreakGlass(policies, by(tc.author), tc.voter, []string{"qa"}); got != tc.want {
+				t.Errorf("break-glass is allowed: %t (%s)", got, why)
+			}
+		})
+	}
+	if ok, _ := approval.MayReview(policies, by("dev"), "bob", "ci", []string{"qa"}); ok {
+		t.Error("a pipeline may review a break-glass")
+	}
+	if got := approval.ChangedByProgram(rule, []string{"dev", "system:certificate", "ci"}); got != "this release through ci" {
+		t.Errorf("the status says %q", got)
+	}
 }

@@ -106,7 +106,7 @@ func MayBreakGlass(policies []Policy, subject Subject, user string, groups []str
 	case !subject.authorsKnown():
 		return false, noAuthors
 	}
-	if why := notAPerson(user); why != "" {
+	if why := notAPerson(subject.People, user); why != "" {
 		return false, why
 	}
 	e := newElectorate(policies, subject)
@@ -221,15 +221,15 @@ type Review struct {
 // rules, any other person can review. If not, why is one sentence without a full stop.
 //
 //guard:i6
-func MayReview(policies []Policy, authors []string, by, user string, groups []string, permitted ...string) (ok bool, why string) {
+func MayReview(policies []Policy, subject Subject, by, user string, groups []string, permitted ...string) (ok bool, why string) {
 	policies = slices.DeleteFunc(slices.Clone(policies), Policy.added)
 	if len(policies) == 0 {
 		return false, noPolicy
 	}
-	if why := notAPerson(user); why != "" {
+	if why := notAPerson(subject.People, user); why != "" {
 		return false, why
 	}
-	e := newElectorate(policies, Subject{Authors: authors})
+	e := newElectorate(policies, subject)
 	if e.persons.of(user) == e.persons.of(by) {
 		return false, fmt.Sprintf("%s used break-glass%s; ask another person to review it", user, alias(user, by))
 	}

@@ -159,7 +159,7 @@ func TestMayReview(t *testing.T) {
 			if policies == nil {
 				policies = []approval.Policy{emergency("a")}
 			}
-			ok, why := approval.MayReview(policies, []string{"dev"}, "erin", tc.user, tc.groups, tc.permitted...)
+			ok, why := approval.MayReview(policies, approval.Subject{Authors: []string{"dev"}}, "erin", tc.user, tc.groups, tc.permitted...)
 			if ok != (tc.says == "") || ok != (why == "") || !strings.Contains(why, tc.says) {
 				t.Errorf("got %v, %q, want %q", ok, why, tc.says)
 			}

@@ -3,6 +3,8 @@
 
 package approval
 
+import "github.com/countersign/countersign/controllers/people"
+
 // Eligibility reports whether a user could fill a seat for the subject, regardless of other votes.
 // permitted are the IDs of the rules that RBAC allows the user to approve under. If not, why says
 // what prevents it, in one sentence without a full stop. Evaluate applies the same conditions.
@@ -21,7 +23,7 @@ func Eligibility(policies []Policy, subject Subject, user string, groups []strin
 	case e.refuses != "":
 		return false, e.refuses
 	}
-	if why := notAPerson(user); why != "" {
+	if why := notAPerson(subject.People, user); why != "" {
 		return false, why
 	}
 	if why := e.excluded(user); why != "" {
@@ -53,7 +55,7 @@ func MayReject(policies []Policy, subject Subject, user string, groups []string,
 	if len(e.policies) == 0 {
 		return false, noPolicy
 	}
-	if why := notAPerson(user); why != "" {
+	if why := notAPerson(subject.People, user); why != "" {
 		return false, why
 	}
 	// The person's other accounts could be in a group that a rule names. Only the groups of this
@@ -72,11 +74,11 @@ func MayReject(policies []Policy, subject Subject, user string, groups []string,
 // notAPerson says why the user cannot vote at all, or returns an empty string.
 //
 //guard:i6
-func notAPerson(user string) string {
+func notAPerson(rule people.Rule, user string) string {
 	switch {
 	case user == "":
 		return "the user has no name; vote with your own credentials"
-	case IsProgram(user):
+	case !rule.IsPerson(user):
 		return user + " is not a person; ask a person whom a policy names"
 	}
 	return ""

@@ -43,7 +43,7 @@ func (b *ballot) void(v Vote) string {
 		}
 		return fmt.Sprintf("it is for %s, and the candidate is %s%s; review the candidate and vote on it", short(v.Digest), short(b.subject.Digest), because)
 	}
-	return notAPerson(v.User)
+	return notAPerson(b.people, v.User)
 }
 
 // barred says why an approval can never count, or returns an empty string.

@@ -6,7 +6,8 @@ package approval
 import (
 	"fmt"
 	"slices"
-	"strings"
+
+	"github.com/countersign/countersign/controllers/people"
 )
 
 // persons maps accounts to people. Each account that no policy lists is a separate person.
@@ -78,12 +79,6 @@ func (p persons) called(user string) string {
 	return user
 }
 
-// IsProgram reports whether an account belongs to a program. The API server gives service accounts,
-// nodes and its own components names that begin with system:.
-//
-//guard:i6
-func IsProgram(user string) bool { return strings.HasPrefix(user, "system:") }
-
 // place is a rule with its seats. A policy without rules also has one, which nobody can fill.
 type place struct {
 	policy int
@@ -107,6 +102,7 @@ type electorate struct {
 	policies []Policy
 	places   []place
 	persons  persons
+	people   people.Rule
 	authors  map[string]string // the author's account, by person
 	unknown  string            // describes a change by an unknown author, or is empty
 	refuses  string            // why a policy refuses the unknown author, or empty
@@ -117,7 +113,7 @@ type electorate struct {
 //
 //guard:i6
 func newElectorate(policies []Policy, subject Subject) electorate {
-	e := electorate{authors: map[string]string{}, unknown: subject.unknown()}
+	e := electorate{authors: map[string]string{}, people: subject.People, unknown: subject.unknown()}
 	all := byName(policies)
 	for i := range all {
 		all[i] = normal(all[i])

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/people"
 )
 
 // Subject is the candidate that people vote on.
@@ -26,6 +27,8 @@ type Subject struct {
 	// VotesEndedBy is what changed since people voted on an earlier digest of the same spec and
 	// configuration. It is empty if nothing did.
 	VotesEndedBy string
+	// People says which authors and voters are people.
+	People people.Rule
 }
 
 // SubjectOf returns a candidate of a Release as a Subject, without knowing whether its authors are complete.

@@ -21,6 +21,7 @@ import (
 	"github.com/countersign/countersign/controllers/checks"
 	"github.com/countersign/countersign/controllers/configcopy"
 	"github.com/countersign/countersign/controllers/digest"
+	"github.com/countersign/countersign/controllers/people"
 	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/countersign/countersign/controllers/rollout"
 	"github.com/countersign/countersign/controllers/speccheck"
@@ -44,12 +45,14 @@ type Observer struct {
 	Memory *Memory
 	// Cluster is the ID of the cluster.
 	Cluster string
+	// People says which users are people.
+	People people.Rule
 }
 
 // Read reads the state of a Release. Missing objects are part of the result. An error
 // means that a read failed and is worth a retry.
 func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []checks.Result, now time.Time) (rollout.World, error) {
-	s := rollout.World{Now: now.UTC(), Release: *rel, Cluster: o.Cluster, Results: results}
+	s := rollout.World{Now: now.UTC(), Release: *rel, Cluster: o.Cluster, People: o.People, Results: results}
 	missing, err := o.checkTemplates(ctx, &s.Release.Spec)
 	if err != nil {
 		return s, err

@@ -165,7 +165,7 @@ func (c *candidate) addConfigAuthors(earlier ...v1alpha1.ConfigCopy) {
 			unknown = c.status.UnknownAuthorOf // somebody may remove the reference and add it again
 		}
 	}
-	c.status.UnknownAuthorOf = unknown
+	c.status.UnknownAuthorOf = cmp.Or(unknown, approval.ChangedByProgram(c.People, c.status.Authors))
 }
 
 // addAuthors adds authors to the candidate if the status can hold all of them.

@@ -99,7 +99,7 @@ func (s *World) evaluate(c *v1alpha1.CandidateStatus) approval.Verdict {
 //guard:i1
 func (s *World) subject(c *v1alpha1.CandidateStatus) approval.Subject {
 	subject := approval.SubjectOf(&s.Release.Status, c)
-	subject.AuthorsKnown = s.Authors.Known
+	subject.AuthorsKnown, subject.People = s.Authors.Known, s.People
 	return subject
 }
 

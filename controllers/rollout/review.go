@@ -72,7 +72,7 @@ func (s *World) reviewer(pending v1alpha1.PendingReview) string {
 		if r.Invalid != "" || r.Digest == "" || r.Digest != pending.Digest {
 			continue
 		}
-		if ok, _ := approval.MayReview(s.Policies, pending.Authors, pending.By, r.User, r.Groups, r.Permitted...); ok {
+		if ok, _ := approval.MayReview(s.Policies, approval.Subject{Authors: pending.Authors, People: s.People}, pending.By, r.User, r.Groups, r.Permitted...); ok {
 			return r.User
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/approval"
+	"github.com/countersign/countersign/controllers/people"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -26,6 +27,8 @@ type World struct {
 	Revision, SpecRevision string
 	// Cluster is the id of the cluster, part of every digest.
 	Cluster string
+	// People says which users are people.
+	People people.Rule
 	// URL is the web page of the Release, or empty.
 	URL string
 	// Problems of the spec. Each message names the field and the remedy.

@@ -10,6 +10,7 @@ import (
 	"github.com/countersign/countersign/config/policy"
 	"github.com/countersign/countersign/config/webhook"
 	"github.com/countersign/countersign/controllers/logins"
+	"github.com/countersign/countersign/controllers/people"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes/scheme"
@@ -19,7 +20,7 @@ import (
 
 func shipped(t *testing.T, operator string) *Manifests {
 	t.Helper()
-	m, err := ReadManifests(policy.Files, webhook.Configuration, operator, logins.Proofs{logins.CredentialID: "JTI="})
+	m, err := ReadManifests(policy.Files, webhook.Configuration, operator, logins.Proofs{logins.CredentialID: "JTI="}, people.Rule{People: "sso:.+"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -125,11 +126,13 @@ func TestConfiguration(t *testing.T) {
 		"everybody as one": {func(s stored) {
 			s.set("workload-guard.countersign.dev", "controllers", "['system:kube-controller-manager'] + [request.userInfo.username]")
 		}, "spec.variables"},
-		"sec/42 other logins":   {func(s stored) { s.set(votes, "logins", `{"authentication.kubernetes.io/credential-id":""}`) }, "spec.variables"},
-		"webhook deleted":       {func(s stored) { s.webhook.Name = "other" }, "MutatingWebhookConfiguration countersign is missing"},
-		"webhook may fail":      {func(s stored) { s.webhook.Webhooks[0].FailurePolicy = new(admissionregistrationv1.Ignore) }, "webhooks differs from this version"},
-		"webhook never matches": {func(s stored) { s.webhook.Webhooks[0].MatchConditions = never }, "webhooks differs from this version"},
-		"webhook narrowed":      {func(s stored) { s.webhook.Webhooks[0].NamespaceSelector = nothing.NamespaceSelector }, "webhooks differs from this version"},
+		"sec/239 other people":   {func(s stored) { s.set(votes, "people", "r'.*'") }, "spec.variables"},
+		"the people of the flag": {func(s stored) { s.set(votes, "people", "r'sso:.+'") }, ""},
+		"sec/42 other logins":    {func(s stored) { s.set(votes, "logins", `{"authentication.kubernetes.io/credential-id":""}`) }, "spec.variables"},
+		"webhook deleted":        {func(s stored) { s.webhook.Name = "other" }, "MutatingWebhookConfiguration countersign is missing"},
+		"webhook may fail":       {func(s stored) { s.webhook.Webhooks[0].FailurePolicy = new(admissionregistrationv1.Ignore) }, "webhooks differs from this version"},
+		"webhook never matches":  {func(s stored) { s.webhook.Webhooks[0].MatchConditions = never }, "webhooks differs from this version"},
+		"webhook narrowed":       {func(s stored) { s.webhook.Webhooks[0].NamespaceSelector = nothing.NamespaceSelector }, "webhooks differs from this version"},
 		"AKS excludes its namespaces": {func(s stored) {
 			s.webhook.Webhooks[0].NamespaceSelector = &metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{
 				{Key: "control-plane", Operator: metav1.LabelSelectorOpNotIn, Values: []string{"true"}},

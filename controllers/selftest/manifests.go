@@ -5,6 +5,7 @@ package selftest
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/controllers/logins"
+	"github.com/countersign/countersign/controllers/people"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
@@ -29,8 +31,8 @@ type Manifests struct {
 }
 
 // ReadManifests parses the manifests of the policies and the webhook. It replaces what depends on
-// the installation: the user name of the operator and the accepted logins.
-func ReadManifests(policies fs.FS, configuration []byte, operatorUser string, accepted logins.Proofs) (*Manifests, error) {
+// the installation: the user name of the operator, the accepted logins and the names of people.
+func ReadManifests(policies fs.FS, configuration []byte, operatorUser string, accepted logins.Proofs, rule people.Rule) (*Manifests, error) {
 	m := &Manifests{}
 	names, err := fs.Glob(policies, "*.yaml")
 	if err != nil {
@@ -44,6 +46,12 @@ func ReadManifests(policies fs.FS, configuration []byte, operatorUser string, ac
 		text := strings.NewReplacer(shippedUser, operatorUser, logins.Default, accepted.String()).Replace(string(raw))
 		if err := m.add([]byte(text)); err != nil {
 			return nil, fmt.Errorf("read policy %s: %w", name, err)
+		}
+	}
+	installed := rule.Variables()
+	for i := range m.Policies {
+		for j, v := range m.Policies[i].Spec.Variables {
+			m.Policies[i].Spec.Variables[j].Expression = cmp.Or(installed[v.Name], v.Expression)
 		}
 	}
 	if err := m.add(configuration); err != nil {

@@ -43,9 +43,9 @@ var edits = map[string][]edit{
       dnsPolicy: ClusterFirstWithHostNet
       {{- end }}
 `, times: 1}),
-	"policy/release-votes.yaml":      {acceptedLogins},
-	"policy/release-breakglass.yaml": {acceptedLogins},
-	"policy/release-requests.yaml":   {acceptedLogins},
+	"policy/release-votes.yaml":      {acceptedLogins, namesOfPeople},
+	"policy/release-breakglass.yaml": {acceptedLogins, namesOfPeople},
+	"policy/release-requests.yaml":   {acceptedLogins, namesOfPeople},
 	"manager/network.yaml": {{
 		from: "    - port: webhook\n      protocol: TCP\n",
 		to: `    - port: webhook
@@ -118,8 +118,21 @@ var acceptedLogins = edit{
 	from: `{"authentication.kubernetes.io/credential-id":"JTI=","countersign.dev/login":""}`, to: `{{ include "countersign.logins" . }}`, times: 1,
 }
 
+// namesOfPeople replaces the defaults of controllers/people.
+var namesOfPeople = edit{
+	from:  "r'([^:/@]+:)?[^:/@]+@[^:/@]+'\n  - name: programs\n    expression: r''",
+	to:    "r'{{ include \"countersign.people\" . }}'\n  - name: programs\n    expression: r'{{ .Values.programs }}'",
+	times: 1,
+}
+
 const loginsFlag = `        {{- if or .Values.platform .Values.logins }}
         - '--logins={{ include "countersign.logins" . }}'
+        {{- end }}
+        {{- if or .Values.platform .Values.people }}
+        - '--people={{ include "countersign.people" . }}'
+        {{- end }}
+        {{- with .Values.programs }}
+        - '--programs={{ . }}'
         {{- end }}
 `
 

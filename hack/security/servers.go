@@ -50,5 +50,10 @@ func serverRows() []row {
 			refused: "a waiting Release keeps its place, and takes turns with urgent Releases after 256 have passed it", defense: "controllers",
 			residual: "a rollback waits for the urgent Releases before it, and for those that take turns with them. " +
 				"Votes can pass the latter, and other namespaces take their turns in between. If only the clock causes it, or if it needs another reconcile, it waits like any Release"},
+		{number: 239, attacker: "developer", attack: "lets a pipeline with an ordinary login apply a change, then approves it alone or lets the pipeline vote",
+			refused: "only usernames that the platform team names are people, by default email addresses. Other users cannot vote, and their changes have an unknown author", defense: "controllers/people; policies release-votes and release-breakglass; webhook; controllers/approval",
+			residual: "a program whose name looks like that of a person counts as one, until the platform team adds it to the value programs"},
+		{number: 240, attacker: "author", attack: "replaces the candidate during a review, so that the approver pastes a command from the refusal and approves the new one",
+			refused: "no refusal or warning has a command that approves a revision, or the digest of the new candidate", defense: "webhook; policy release-votes; plugin"},
 	}
 }

@@ -12,3 +12,12 @@
 {{- end -}}
 {{- toJson $proofs -}}
 {{- end }}
+
+{{- /* The usernames of people, as a regular expression (controllers/people). */}}
+{{- define "countersign.people" -}}
+{{- $platforms := dict
+  "eks" `|arn:[a-z-]+:sts::[0-9]+:assumed-role/AWSReservedSSO_[^/]+/[^/]+`
+  "certificates" `|[^:/]+`
+-}}
+{{- .Values.people | default (print `([^:/@]+:)?[^:/@]+@[^:/@]+` (get $platforms .Values.platform)) -}}
+{{- end }}

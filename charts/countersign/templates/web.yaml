@@ -55,6 +55,8 @@ spec:
         - --namespaces={{ join " " (.namespaces | default $.Values.firstPolicy.namespaces) }}
         - --namespace={{ $.Release.Namespace }}
         - '--logins={{ include "countersign.logins" $ }}'
+        - '--people={{ include "countersign.people" $ }}'
+        - '--programs={{ $.Values.programs }}'
         - --memory-limit=$(MEMORY_LIMIT)
         env:
         - name: MEMORY_LIMIT

@@ -13,6 +13,7 @@ import (
 	"github.com/countersign/countersign/config/policy"
 	"github.com/countersign/countersign/config/webhook"
 	"github.com/countersign/countersign/controllers/keys"
+	"github.com/countersign/countersign/controllers/people"
 	"github.com/countersign/countersign/controllers/selftest"
 	"github.com/spf13/cobra"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
@@ -77,7 +78,7 @@ func readGate(ctx context.Context, s *session.Session, system string, args []str
 		return nil, err
 	}
 	// Only the operator compares the user names and logins in the policies, so they can be empty.
-	shipped, err := selftest.ReadManifests(policy.Files, webhook.Configuration, "", nil)
+	shipped, err := selftest.ReadManifests(policy.Files, webhook.Configuration, "", nil, people.Rule{})
 	if err != nil {
 		return nil, fmt.Errorf("read the manifests of this version: %w", err)
 	}

@@ -88,12 +88,12 @@ func (p *plugin) vote(ctx context.Context, s *session.Session, d decision, name,
 
 // confirm asks the user. A script has no terminal, so it must pass --digest.
 func (p *plugin) confirm(d decision, rel *v1alpha1.Release, digest string) error {
-	what, next := "candidate", "Vote on the current candidate"
+	what, next := "candidate", "Review the changes, then name their digest"
 	if d == review {
-		what, next = "the promotion", "Confirm your review"
+		what, next = "the promotion", "Review the promotion, then name its digest"
 	}
 	if !p.terminal.Asks {
-		flags := []string{"--digest", digest}
+		flags := []string{"--digest", "DIGEST"}
 		if d.verb == breakGlass.verb {
 			flags = append(flags, "--ticket", "TICKET", "--reason", "REASON")
 		}
@@ -118,7 +118,7 @@ func unchanged(ctx context.Context, s *session.Session, d decision, name, digest
 		return *rel, fmt.Errorf("the candidate changed, so the plugin did not vote: %w", err)
 	}
 	if current != digest {
-		return *rel, fmt.Errorf("the candidate changed to %s, so the plugin did not vote\nReview the new candidate: %s", show.Style{}.Digest(current), show.Line(rel, "diff"))
+		return *rel, fmt.Errorf("the candidate changed, so the plugin did not vote\nReview the new candidate: %s", show.Line(rel, "diff"))
 	}
 	return *rel, nil
 }

@@ -31,7 +31,8 @@ func (p *plugin) webCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			o.Cluster, o.Namespaces, o.Logins = strings.TrimPrefix(s.Server, "https://"), []string{s.Namespace}, s.Logins(cmd.Context())
+			o.Cluster, o.Namespaces = strings.TrimPrefix(s.Server, "https://"), []string{s.Namespace}
+			o.Logins, o.People = s.Voters(cmd.Context())
 			listener, pages, address, err := web.Local(s, o, port)
 			if err != nil {
 				return err

@@ -16,6 +16,7 @@ import (
 	"github.com/countersign/countersign/controllers/digest"
 	"github.com/countersign/countersign/controllers/logins"
 	"github.com/countersign/countersign/controllers/observe"
+	"github.com/countersign/countersign/controllers/people"
 	"github.com/countersign/countersign/controllers/rollout"
 	"github.com/countersign/countersign/controllers/selftest"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
@@ -122,6 +123,7 @@ func (s *Session) People(ctx context.Context, w *show.World) (err error) {
 		if w.Person, err = s.WhoAmI(ctx); err != nil {
 			return err
 		}
+		_, w.People = s.Voters(ctx)
 	}
 	return s.Rights(ctx, w)
 }
@@ -243,13 +245,13 @@ func (s *Session) MayList(ctx context.Context) (bool, error) {
 	return s.may(ctx, authorizationv1.ResourceAttributes{Namespace: s.Namespace, Verb: "list", Group: v1alpha1.GroupVersion.Group, Resource: "releases"})
 }
 
-// Logins returns the logins that can vote. It returns nil if the user cannot read the admission policy.
-func (s *Session) Logins(ctx context.Context) logins.Proofs {
+// Voters returns the logins and the names that can vote. Both are empty if the user cannot read the admission policy.
+func (s *Session) Voters(ctx context.Context) (logins.Proofs, people.Rule) {
 	votes := &admissionregistrationv1.ValidatingAdmissionPolicy{}
 	if s.Client.Get(ctx, client.ObjectKey{Name: show.VotesPolicy}, votes) != nil {
-		return nil
+		return nil, people.Rule{}
 	}
-	return show.AcceptedLogins(votes)
+	return show.AcceptedLogins(votes), show.PeopleOf(votes)
 }
 
 // OperatorStopped reports whether the operator has no available Pod. It is false if the user cannot read its Deployment.

@@ -14,6 +14,7 @@ import (
 	"github.com/countersign/countersign/controllers/approval"
 	"github.com/countersign/countersign/controllers/digest"
 	"github.com/countersign/countersign/controllers/logins"
+	"github.com/countersign/countersign/controllers/people"
 	"github.com/countersign/countersign/controllers/receipt"
 )
 
@@ -57,7 +58,7 @@ func BallotOf(w *World, accepted logins.Proofs) (b Ballot) {
 		}
 		return b
 	}
-	if b.Why = who.LoginProblem(accepted); b.Why != "" {
+	if b.Why = who.LoginProblem(accepted, w.People); b.Why != "" {
 		return b
 	}
 	you, now := w.you(policies), approval.Evaluate(policies, w.subject(), provenVotes(&w.Release), w.Now)
@@ -112,11 +113,11 @@ func (w *World) effect(policies []approval.Policy, v approval.Verdict, validFor 
 func (w *World) reviewable(policies []approval.Policy, accepted logins.Proofs) []v1alpha1.PendingReview {
 	who := w.Person
 	return slices.DeleteFunc(slices.Clone(w.status().Reviews), func(r v1alpha1.PendingReview) bool {
-		may, _ := approval.MayReview(policies, r.Authors, r.By, who.User, who.Groups, who.Permitted...)
+		may, _ := approval.MayReview(policies, approval.Subject{Authors: r.Authors, People: w.People}, r.By, who.User, who.Groups, who.Permitted...)
 		if w.PoliciesHidden && len(policies) == 0 {
 			may = r.By != who.User && !slices.Contains(r.Authors, who.User)
 		}
-		return !may || who.ReadOnly || who.LoginProblem(accepted) != ""
+		return !may || who.ReadOnly || who.LoginProblem(accepted, w.People) != ""
 	})
 }
 
@@ -162,10 +163,10 @@ func shortestValidity(policies []approval.Policy) (shortest time.Duration) {
 }
 
 // LoginProblem says why the login of the user cannot vote. It is empty if no problem is known.
-func (p *Person) LoginProblem(accepted logins.Proofs) string {
+func (p *Person) LoginProblem(accepted logins.Proofs, rule people.Rule) string {
 	const unproven = "You cannot vote, because your login does not prove that you signed in personally. "
 	switch {
-	case approval.IsProgram(p.User):
+	case !rule.IsPerson(p.User):
 		return "Only people can vote, and " + p.User + " is not a person"
 	case accepted != nil && !accepted.Prove(p.Extra):
 		return unproven + "It lacks " + accepted.Wanted() + ". Ask the platform team (docs/identity.md)"

@@ -10,6 +10,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/config/policy"
 	"github.com/countersign/countersign/controllers/logins"
+	"github.com/countersign/countersign/controllers/people"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -283,6 +284,8 @@ func (c *Checkup) login(g *Gate) {
 	switch accepted := AcceptedLogins(votes); {
 	case accepted == nil:
 		c.find(GuardLogin, StateUnknown, "Policy %s has an unknown list of logins", votes.Name)
+	case !PeopleOf(votes).IsPerson(g.Person.User):
+		c.find(GuardLogin, StateOpen, "%s cannot vote, because this cluster counts the name as a program. See docs/identity.md", g.Person.User)
 	case accepted.Prove(g.Person.Extra):
 		c.find(GuardLogin, StateIntact, "%s signed in personally and can vote, if a policy allows it", g.Person.User)
 	default:
@@ -324,4 +327,14 @@ func AcceptedLogins(votes *admissionregistrationv1.ValidatingAdmissionPolicy) (a
 		}
 	}
 	return accepted
+}
+
+// PeopleOf returns the rule for people in VotesPolicy, or the zero value if it has no valid one.
+func PeopleOf(votes *admissionregistrationv1.ValidatingAdmissionPolicy) people.Rule {
+	expressions := map[string]string{}
+	for _, v := range votes.Spec.Variables {
+		expressions[v.Name] = v.Expression
+	}
+	rule, _ := people.FromVariables(expressions)
+	return rule
 }

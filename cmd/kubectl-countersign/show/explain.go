@@ -79,7 +79,7 @@ func ExplanationOf(w *World) Explanation {
 	}
 	e.Digest, e.Authors = c.Digest, c.Authors
 	_, live := configcopy.Split(w.Release.Spec)
-	if what := c.UnknownAuthorOf; what != "" && len(live) == 0 {
+	if what := c.UnknownAuthorOf; what != "" && len(live) == 0 && !strings.HasPrefix(what, approval.ThroughProgram) {
 		e.Notes = append(e.Notes, fmt.Sprintf("It is unknown who changed %s, so it needs one more approver. To record the authors of objects that people create from now on: kubectl label namespace %s %s=true",
 			what, w.Release.Namespace, v1alpha1.RecordConfigAuthorsLabel))
 	}
@@ -112,6 +112,7 @@ func (w *World) subject() approval.Subject {
 	st := w.status()
 	c := st.Candidate
 	subject := approval.SubjectOf(w.status(), c)
+	subject.People = w.People
 	subject.AuthorsKnown = !condition(&w.Release, v1alpha1.ConditionApproved, v1alpha1.ReasonAuthorsUnknown)
 	return subject
 }

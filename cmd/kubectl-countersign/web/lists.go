@@ -171,7 +171,7 @@ func (v *visit) inbox(ctx context.Context) (err error) {
 
 // sortWaiting adds each Release that waits for something to its group.
 func (v *visit) sortWaiting(ctx context.Context, page *inboxPage) error {
-	w := &show.World{Now: v.session.Now()}
+	w := &show.World{Now: v.session.Now(), People: v.People}
 	policies := sync.OnceValue(func() error { return v.session.Policies(ctx, w) })
 	go func() { _ = policies() }() // the loop waits for it before it uses w
 	rights := map[string]*show.Person{}

@@ -24,7 +24,7 @@ func (v *visit) me(ctx context.Context) error {
 		Problem               string
 		Known, Hidden, Hosted bool
 		Rules                 []string
-	}{Person: v.person, Problem: v.person.LoginProblem(v.Logins), Known: v.Logins != nil, Hidden: w.PoliciesHidden, Hosted: v.login != nil}
+	}{Person: v.person, Problem: v.person.LoginProblem(v.Logins, v.People), Known: v.Logins != nil, Hidden: w.PoliciesHidden, Hosted: v.login != nil}
 	for _, p := range w.Policies {
 		for _, r := range p.Spec.Rules {
 			rule := fmt.Sprintf("%s/%s, in %s", p.Name, r.Name, strings.Join(p.Spec.Namespaces, ", "))

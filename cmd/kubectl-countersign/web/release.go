@@ -47,7 +47,7 @@ func (v *visit) read(ctx context.Context) (*show.World, error) {
 	if err != nil {
 		return nil, err
 	}
-	w.Person = new(*v.person)
+	w.Person, w.People = new(*v.person), v.People
 	return w, v.session.Contents(ctx, w)
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
 	"github.com/countersign/countersign/controllers/logins"
+	"github.com/countersign/countersign/controllers/people"
 	"k8s.io/apimachinery/pkg/util/validation"
 )
 
@@ -46,6 +47,8 @@ type Options struct {
 	SystemNamespace string
 	// Logins are the logins that can vote, or nil if they are unknown.
 	Logins logins.Proofs
+	// People says which users are people. It is the zero value if that is unknown.
+	People people.Rule
 }
 
 // site serves the pages.

@@ -41,7 +41,7 @@ const cause = ";INC-1;checkout is down"
 func breakGlassStage(t *testing.T) *stage {
 	s := newStage(t)
 	s.actors["dana on call"], s.actors["sam"] = s.onCall(t, email("dana")), s.onCall(t, email("sam"))
-	s.actors["odd on call"], s.actors["mallory as erin"] = s.onCall(t, "odd one"), s.actingAs(t, email("erin"))
+	s.actors["odd on call"], s.actors["mallory as erin"] = s.onCall(t, "odd one@example.com"), s.actingAs(t, email("erin"))
 	for name, status := range map[string]func(*unstructured.Unstructured){"shop": candidate(digestOne), "fresh": nil, "crowded": candidate(digestOne), "later": candidate(digestOne),
 		"open": all(candidate(digestOne), set("status.conditions", []any{approvedIs("NoPolicy")}))} {
 		o := object(t, releaseText(name))
@@ -121,6 +121,7 @@ func breakGlassSpeakers() []rule {
 	}, {
 		says: "Only people can use or review a break-glass of Release ",
 		refused: []attempt{
+			{what: "break-glass by a pipeline", row: "sec/239", who: "pipeline", on: "releases/shop", change: breakGlassOf("ci", pipelineName, digestOne, cause)},
 			{what: "a review by a ServiceAccount", who: "robot", on: "releases/shop", change: func(o *unstructured.Unstructured) {
 				reviewOf("robot", "system:serviceaccount:"+o.GetNamespace()+":robot", digestTwo)(o)
 			}},
@@ -129,7 +130,7 @@ func breakGlassSpeakers() []rule {
 		admitted: []attempt{sees},
 	}, {
 		says:     "because your username has unsupported characters",
-		refused:  []attempt{{what: "a username with a space", who: "odd on call", on: "releases/shop", change: breakGlassOf("odd", "odd one", digestOne, cause)}},
+		refused:  []attempt{{what: "a username with a space", who: "odd on call", on: "releases/shop", change: breakGlassOf("odd", "odd one@example.com", digestOne, cause)}},
 		admitted: []attempt{ok},
 	}, {
 		says: ", because the request does not prove ",

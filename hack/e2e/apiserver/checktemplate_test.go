@@ -53,7 +53,7 @@ func TestCheckTemplate(t *testing.T) {
 		t.Fatal(err)
 	}
 	second := s.awaitOther(t, first)
-	refused(t, "a vote for the earlier query", s.vote(t, "bob", "bob", first), "the current candidate is")
+	refused(t, "a vote for the earlier query", s.vote(t, "bob", "bob", first), "which is not the current candidate")
 	s.mustVote(t, "alice", second)
 	s.mustVote(t, "bob", second)
 	active := s.awaitActive(t, second).Status.Active

@@ -11,8 +11,11 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// evenName is a username with all allowed kinds of characters.
-const evenName = "Even.1_2@corp:x/y#z+a=b-c"
+// evenName is the username of a person, with unusual characters.
+const evenName = "sso:Even.1_2#z+a=b-c@corp"
+
+// pipelineName is the username of a pipeline of GitHub.
+const pipelineName = "github:repo:acme/shop:ref:refs/heads/main"
 
 // everyRight is the group of users without another group. It has all RBAC rights.
 const everyRight = "every-right"
@@ -39,7 +42,8 @@ func newStage(t *testing.T) *stage {
 	s.actors["robot"] = w.asAccount(t, s.namespace, "robot")
 	s.actors["mallory as alice"] = w.impersonating(t, "mallory", rest.ImpersonationConfig{UserName: email("alice")})
 	s.actors["mallory as robot"] = w.impersonating(t, "mallory", rest.ImpersonationConfig{UserName: "system:serviceaccount:" + s.namespace + ":robot"})
-	s.actors["odd"] = s.person(t, "odd one")
+	s.actors["odd"] = s.person(t, "odd one@example.com")
+	s.actors["pipeline"] = s.person(t, pipelineName)
 	s.actors["even"] = s.person(t, evenName)
 	s.actors["approver"] = s.impersonating(t, "admin", rest.ImpersonationConfig{
 		UserName: email("approver"), Extra: map[string][]string{"authentication.kubernetes.io/credential-id": {"JTI=approver"}},

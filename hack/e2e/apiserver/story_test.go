@@ -43,7 +43,14 @@ func (s *shop) forbiddenVotes(t *testing.T, digest string) {
 		refused(t, "a ServiceAccount", s.vote(t, "bot", "bot", digest), "not a person")
 	})
 	t.Run("sec/65 a vote for another Release", func(t *testing.T) {
-		refused(t, "another digest", s.vote(t, "alice", "alice", digestTwo), "the current candidate is "+digest[:19], "--overwrite approvals.countersign.dev/alice=\"$(kubectl get release shop")
+		refused(t, "another digest", s.vote(t, "alice", "alice", digestTwo), "which is not the current candidate")
+	})
+	t.Run("sec/240 the refusal of a stale vote approves nothing", func(t *testing.T) {
+		err := s.vote(t, "alice", "alice", digestTwo)
+		refused(t, "another digest", err, "kubectl countersign diff shop -n "+s.namespace)
+		if got := text(err); strings.Contains(got, digest[:19]) || strings.Contains(got, "kubectl annotate") {
+			t.Errorf("the refusal helps to approve without a review: %s", got)
+		}
 	})
 	refused(t, "a forged receipt", s.annotate(t, "alice", v1alpha1.ReceiptPrefix+"alice", "v1 "+email("alice")+" "+digest+" x"), "only Countersign may")
 	if err := s.annotate(t, "dev", v1alpha1.AuthorsAnnotation, `["alice@example.com"]`); err != nil {
@@ -89,7 +96,7 @@ func (s *shop) votesOnChange(t *testing.T, before string) (after string) {
 		t.Errorf("the authors are %s, want dana and dev", got)
 	}
 	t.Run("sec/30 a change during a vote", func(t *testing.T) {
-		refused(t, "a vote for the previous candidate", s.vote(t, "bob", "bob", before), "the current candidate is "+after[:19])
+		refused(t, "a vote for the previous candidate", s.vote(t, "bob", "bob", before), "which is not the current candidate")
 	})
 	refused(t, "the second author approves", s.vote(t, "dana", "dana", after), "You changed this release, so you cannot approve it")
 	return after

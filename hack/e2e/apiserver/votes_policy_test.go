@@ -219,6 +219,7 @@ func castingRules() []rule {
 			{what: "a ServiceAccount votes for the person who uses its tool", row: "sec/50 D21", who: "robot", on: "releases/shop", change: func(o *unstructured.Unstructured) {
 				cast("alice2", "system:serviceaccount:"+o.GetNamespace()+":robot", digestOne)(o)
 			}},
+			{what: "a pipeline votes", row: "sec/239", who: "pipeline", on: "releases/shop", change: cast("ci", pipelineName, digestOne)},
 			{what: "a sync with a vote from Git", row: "sec/48", who: "robot", on: "releases/shop", change: vote("git", digestOne)},
 			{what: "a ServiceAccount votes", who: "robot", on: "releases/shop", change: func(o *unstructured.Unstructured) {
 				user := "system:serviceaccount:" + o.GetNamespace() + ":robot"
@@ -237,8 +238,8 @@ func castingRules() []rule {
 		},
 	}, {
 		says: "because your username has unsupported characters", row: "sec/47",
-		refused:  []attempt{{what: "a username with a space", who: "odd", on: "releases/shop", change: cast("odd", "odd one", digestOne)}},
-		admitted: []attempt{{what: "a username with all supported characters", who: "even", on: "releases/shop", change: cast("even", evenName, digestOne)}},
+		refused:  []attempt{{what: "a username with a space", who: "odd", on: "releases/shop", change: cast("odd", "odd one@example.com", digestOne)}},
+		admitted: []attempt{{what: "a username with unusual characters", who: "even", on: "releases/shop", change: cast("even", evenName, digestOne)}},
 	}, {
 		says: ", because the request does not prove that ",
 		refused: []attempt{
