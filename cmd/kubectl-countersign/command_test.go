@@ -87,7 +87,7 @@ func TestVote(t *testing.T) {
 	}{
 		{name: "named", args: "approve shop --digest " + digest, vote: digest, says: []string{"bob@example.com approved candidate " + digest[:19], "kubectl countersign withdraw shop -n shop"}},
 		{name: "rejected", args: "reject shop --digest " + digest, vote: "reject:" + digest},
-		{name: "no terminal", args: "approve shop", says: []string{"--digest is required without a terminal", "kubectl countersign approve shop -n shop --digest " + digest},
+		{name: "sec/240 no terminal", args: "approve shop", says: []string{"--digest is required without a terminal", "kubectl countersign approve shop -n shop --digest DIGEST"},
 			prepare: func(*terminal) io.Reader { return answer("y\n") }},
 		{name: "asked", asks: true, args: "approve shop", vote: digest, says: []string{"demoapp:v2", "Approve candidate " + digest},
 			prepare: func(*terminal) io.Reader { return answer("y\n") }},
@@ -95,7 +95,7 @@ func TestVote(t *testing.T) {
 		{name: "no answer", asks: true, args: "approve shop", says: []string{"the plugin did not vote"}, prepare: func(*terminal) io.Reader { return answer("") }},
 		{name: "another digest", args: "approve shop --digest " + other, says: []string{"is not the full digest of the current candidate", "kubectl countersign diff shop -n shop"}},
 		{name: "the beginning of a digest", args: "approve shop --digest " + digest[:20], says: []string{"is not the full digest of the current candidate"}},
-		{name: "changed meanwhile", asks: true, args: "approve shop", says: []string{"the candidate changed to " + other[:19]},
+		{name: "changed meanwhile", asks: true, args: "approve shop", says: []string{"the candidate changed, so the plugin did not vote", "kubectl countersign diff shop"},
 			prepare: func(s *terminal) io.Reader {
 				return while{answer("y\n"), func() { change(s, func(rel *v1alpha1.Release) { rel.Status.Candidate.Digest = other }) }}
 			}},
@@ -181,7 +181,7 @@ func TestBreakGlass(t *testing.T) {
 	}
 	s.wants(t, nil, "status release/shop", true, "erin@example.com promoted", "The next release waits for that review")
 	s.wants(t, nil, "status -A", true, "shop/shop")
-	s.wants(t, nil, "review shop", false, `("INC-1": "down")`, "review shop -n shop --digest "+digest)
+	s.wants(t, nil, "review shop", false, `("INC-1": "down")`, "review shop -n shop --digest DIGEST")
 	s.wants(t, nil, "review shop --digest "+other, false, "has no use of break-glass")
 	s.wants(t, nil, "review shop --digest "+digest, true, "by erin@example.com (INC-1: down)")
 	if got := s.release(t).Annotations[v1alpha1.ReviewPrefix+"bob"]; got != digest {
@@ -201,11 +201,12 @@ func TestRequests(t *testing.T) {
 		{"irreversible", "waiting", func(rel *v1alpha1.Release) { previous(rel); rel.Status.Active.Irreversible = true }, "rollback shop", "", "", "kubectl countersign rollback shop -n shop --irreversible"},
 		{"irreversible, and known", "waiting", func(rel *v1alpha1.Release) { previous(rel); rel.Status.Active.Irreversible = true }, "rollback shop --irreversible", v1alpha1.RollbackAnnotation, "irreversible:" + active, "to " + other[:19] + "."},
 		{"no history", "waiting", nil, "rollback shop", "", "", "has no earlier revision to roll back to"},
-		{"by epoch", "waiting", history, "rollback shop --to 7", v1alpha1.RollbackAnnotation, active + "/" + other, "to " + other[:19] + "."},
-		{"by digest", "waiting", history, "rollback shop --to sha256:222222", v1alpha1.RollbackAnnotation, active + "/" + other, "to " + other[:19] + "."},
-		{"by a digest that is too short", "waiting", history, "rollback shop --to 22222", "", "", "matches 0 revisions in the history"},
-		{"without --to", "waiting", history, "rollback shop", "", "", "kubectl countersign rollback shop -n shop --to 7"},
-		{"the active revision", "waiting", history, "rollback shop --to 1", "", "", "is already the active revision"},
+		{"from the history", "waiting", history, "rollback shop", v1alpha1.RollbackAnnotation, active + "/" + other, "to " + other[:19] + "."},
+		{"by two steps", "waiting", func(rel *v1alpha1.Release) { history(rel); rel.Status.Active.Replaced = "" }, "rollback shop", "", "", "Older revisions must pass the gate again"},
+		{"after a rollback", "waiting", undoable, "rollback shop", "", "", "undo it: kubectl countersign undo shop -n shop"},
+		{"undo", "waiting", undoable, "undo shop", v1alpha1.UndoAnnotation, other, "Requested to undo the rollback"},
+		{"undo without a rollback", "waiting", nil, "undo shop", "", "", "There was no rollback"},
+		{"undo after a change", "waiting", func(rel *v1alpha1.Release) { undoable(rel); rel.Status.RolledBack.Revision = "x" }, "undo shop", "", "", "First apply the revision"},
 		{"no active revision", "waiting", func(rel *v1alpha1.Release) { rel.Status.Active = nil }, "rollback shop", "", "", "has no active revision"},
 		{"abort", "waiting", nil, "abort shop", v1alpha1.AbortAnnotation, candidate, "Requested to abort candidate"},
 		{"retry", "waiting", nil, "retry shop", v1alpha1.RetryAnnotation, candidate, "Requested to retry candidate"},
@@ -227,13 +228,13 @@ func TestRequests(t *testing.T) {
 			}
 			s.wants(t, nil, row.args, row.key != "", row.says)
 			got := map[string]string{"paused": map[bool]string{true: "true", false: "false"}[s.release(t).Spec.Paused]}
-			for _, key := range []string{v1alpha1.RollbackAnnotation, v1alpha1.AbortAnnotation, v1alpha1.RetryAnnotation, v1alpha1.RestartAnnotation} {
+			for _, key := range []string{v1alpha1.RollbackAnnotation, v1alpha1.UndoAnnotation, v1alpha1.AbortAnnotation, v1alpha1.RetryAnnotation, v1alpha1.RestartAnnotation} {
 				got[key] = s.release(t).Annotations[key]
 			}
 			if want := fill.Replace(row.value); row.key != "" && got[row.key] != want {
 				t.Errorf("%s is %q, want %q", row.key, got[row.key], want)
 			}
-			if row.key == "" && got[v1alpha1.RollbackAnnotation]+got[v1alpha1.AbortAnnotation] != "" {
+			if row.key == "" && got[v1alpha1.RollbackAnnotation]+got[v1alpha1.UndoAnnotation]+got[v1alpha1.AbortAnnotation] != "" {
 				t.Errorf("it sent a request: %v", got)
 			}
 		})
@@ -249,6 +250,14 @@ func previous(rel *v1alpha1.Release) {
 
 func history(rel *v1alpha1.Release) {
 	rel.Status.Revisions = append(rel.Status.Revisions, v1alpha1.PastRevision{Digest: other, Revision: "shop-2", Epoch: 7})
+	rel.Status.Active.Replaced = other
+}
+
+func undoable(rel *v1alpha1.Release) {
+	rel.Status.RolledBack = &v1alpha1.RolledBackStatus{
+		Content:      v1alpha1.Content{Digest: other, Revision: rel.Status.Candidate.Revision},
+		UndoDeadline: &metav1.Time{Time: rel.Status.Candidate.StartTime.AddDate(1, 0, 0)},
+	}
 }
 
 // TestTrouble checks that errors contain the next step.
@@ -289,7 +298,7 @@ func TestTrouble(t *testing.T) {
 			[]string{"you are not allowed to get releases in namespace shop", "kubectl create rolebinding bob-release-viewer -n shop --clusterrole=release-viewer --user=bob@example.com"}},
 		{"no right to look further", failing(&appsv1.Deployment{}, forbidden("deployments")), "status shop", true, []string{"AwaitingApproval", "Ask an administrator for ClusterRole view"}},
 		{"no right to write", denied, "abort shop", false, []string{"you are not allowed to patch releases", "--clusterrole=release-approver --user=bob@example.com"}},
-		{"a webhook that is silent", silent, "rollback shop --to 7", false, []string{"the webhook does not answer", "kubectl delete mutatingwebhookconfiguration countersign"}},
+		{"a webhook that is silent", silent, "abort shop", false, []string{"the webhook does not answer", "Rollbacks still work"}},
 		{"no such cluster", failing(&v1alpha1.Release{}, errors.New("dial tcp: connection refused")), "status shop", false, []string{"kubectl cluster-info"}},
 		{"no such Release", interceptor.Funcs{}, "status shap", false, []string{"Release shap not found in namespace shop", "Releases in this namespace: shop"}},
 		{"no name", interceptor.Funcs{}, "diff", false, []string{"kubectl countersign diff RELEASE"}},

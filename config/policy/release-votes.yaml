@@ -85,8 +85,8 @@ spec:
   # The digest that people can vote on.
   - name: digest
     expression: "oldObject != null ? oldObject.?status.?candidate.?digest.orValue('') : ''"
-  # Every field of the spec except replicas, previewReplicas, disruptionBudget, revisionHistoryLimit
-  # and paused.
+  # Every field of the spec except replicas, previewReplicas, disruptionBudget, revisionHistoryLimit,
+  # abortScaleDownDelaySeconds and paused.
   - name: contentChanged
     expression: >-
       oldObject == null
@@ -112,7 +112,8 @@ spec:
       || object.spec.?replicas != oldObject.spec.?replicas
       || object.spec.?previewReplicas != oldObject.spec.?previewReplicas
       || object.spec.?disruptionBudget != oldObject.spec.?disruptionBudget
-      || object.spec.?revisionHistoryLimit != oldObject.spec.?revisionHistoryLimit)
+      || object.spec.?revisionHistoryLimit != oldObject.spec.?revisionHistoryLimit
+      || object.spec.?abortScaleDownDelaySeconds != oldObject.spec.?abortScaleDownDelaySeconds)
   # Other tools act on labels, finalizers and the annotations of others. For example, kubectl apply
   # deletes the fields that only last-applied-configuration has.
   - name: metadataChanged
@@ -146,10 +147,10 @@ spec:
   - expression: >-
       variables.changed.all(k, !(k in variables.newA) || k.matches(
       r'^((receipts\.|comments\.)?approvals|(receipts\.)?(break-glass|reviews))\.countersign\.dev/|^(receipts\.)?countersign\.dev/authors$|' +
-      r'^countersign\.dev/(rollback|abort|retry|restart)(-by)?$'))
+      r'^countersign\.dev/(rollback|undo|abort|retry|restart)(-by)?$'))
     messageExpression: >-
       'Countersign does not know the annotation ' + variables.changed.filter(k, k in variables.newA)[0] + ' of a ' +
-      'Release: use approvals.countersign.dev/<name> to vote, or countersign.dev/rollback, abort, retry or restart'
+      'Release: use approvals.countersign.dev/<name> to vote, or countersign.dev/rollback, undo, abort, retry or restart'
   - expression: >-
       oldObject != null ||
       (variables.votes.size() == 0 && variables.receipts.size() == 0 && variables.comments.size() == 0)

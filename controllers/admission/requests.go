@@ -5,10 +5,12 @@ package admission
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/approval"
 	coordinationv1 "k8s.io/api/coordination/v1"
 )
 
@@ -25,18 +27,22 @@ type request struct {
 	form string
 }
 
-func requests() []request {
+const oneStep = "Only a rollback by one step needs no approval. Older revisions must pass the gate again, or need break-glass."
+
+func (w *Webhook) requests() []request {
 	return []request{
-		{key: v1alpha1.RollbackAnnotation, subjects: rollbackFrom}, {key: v1alpha1.AbortAnnotation, subjects: abortable},
+		{key: v1alpha1.RollbackAnnotation, subjects: rollbackFrom, form: "\n" + oneStep},
+		{key: v1alpha1.AbortAnnotation, subjects: abortable},
 		{key: v1alpha1.RetryAnnotation, subjects: retryable},
 		{key: v1alpha1.RestartAnnotation, subjects: restartable, also: numbersRestart,
 			form: "\nThe value is the active digest, a slash, and a number that is larger than the last one, by at most 9999999999."},
+		{key: v1alpha1.UndoAnnotation, subjects: w.undoable}, // the last, because it removes the request for a rollback
 	}
 }
 
 // stampRequests records who gives a command. It refuses a command for another revision than the
 // current one, because a late command must not affect a newer revision. Everybody who can write the
-// Release can give commands.
+// Release can give commands, but only people can undo a rollback.
 //
 // Removing the annotation cancels the command, but does not undo its effects. If a program removes
 // the annotation of another user, stampRequests restores it. A GitOps sync removes everything that
@@ -44,7 +50,7 @@ func requests() []request {
 //
 //guard:i6
 func (w *Webhook) stampRequests(ctx context.Context, r *review) error {
-	for _, q := range requests() {
+	for _, q := range w.requests() {
 		by := q.key + v1alpha1.RequesterSuffix
 		was, had := r.before(q.key)
 		now, has := r.now.Annotations[q.key]
@@ -58,7 +64,7 @@ func (w *Webhook) stampRequests(ctx context.Context, r *review) error {
 		case !has:
 			delete(r.annotations, by)
 		default:
-			if err := r.checkRequest(q, now); err != nil {
+			if err := w.checkRequest(r, q, now); err != nil {
 				return err
 			}
 			if r.identified() {
@@ -66,10 +72,22 @@ func (w *Webhook) stampRequests(ctx context.Context, r *review) error {
 			} else {
 				delete(r.annotations, by) // it could be another person's name
 			}
+			r.accept(q.key)
 			w.warnIdle(ctx, r)
 		}
 	}
 	return nil
+}
+
+// accept adds the side effects of a valid command.
+func (r *review) accept(key string) {
+	switch previous := r.was.Status.Previous; {
+	case key == v1alpha1.UndoAnnotation: // the old request would roll the revision back again
+		delete(r.annotations, v1alpha1.RollbackAnnotation)
+		delete(r.annotations, v1alpha1.RollbackAnnotation+v1alpha1.RequesterSuffix)
+	case key == v1alpha1.RollbackAnnotation && previous != nil && previous.Unhealthy != "":
+		r.warn("The operator rolls back as you request, but the previous revision is not healthy: %s", approval.OneLine(previous.Unhealthy))
+	}
 }
 
 // idle is how old the last sign of life of a running operator can be.
@@ -87,14 +105,24 @@ func (w *Webhook) warnIdle(ctx context.Context, r *review) {
 }
 
 //guard:i6
-func (r *review) checkRequest(q request, value string) error {
+func (w *Webhook) checkRequest(r *review, q request, value string) error {
 	if r.creating() {
 		return refuse("AtCreation", "You cannot create a Release with the annotation %s.\nRemove it from the manifest.", q.key)
 	}
+	if q.key == v1alpha1.UndoAnnotation {
+		if err := r.checkPersonTo("undo a rollback"); err != nil {
+			return err
+		}
+	}
 	subjects, whyNot := q.subjects(r.was)
+	undo := fmt.Sprintf("kubectl countersign undo %s -n %s", r.now.Name, r.now.Namespace)
 	switch {
+	case len(subjects) == 0 && (q.key == v1alpha1.RollbackAnnotation || q.key == v1alpha1.RetryAnnotation) && r.was.Status.RolledBack.Undoable(w.Now()):
+		return refuse("Request", "%s\nIf the last rollback was a mistake, undo it: %s", whyNot, undo)
 	case len(subjects) == 0:
 		return refuse("Request", "%s\nDetails: %s", whyNot, r.describe())
+	case q.key == v1alpha1.UndoAnnotation && value != subjects[0]: // a lookup would restore a revision that the user has not named
+		return refuse("Request", "You named %s, which the last rollback did not replace.\nSee its digest in status.rolledBack: %s", short(value), r.describe())
 	case !slices.Contains(subjects, value) && (q.also == nil || !q.also(r.was, value)):
 		return refuse("Request", "Your request does not match the current state of Release %s (%s).%s\nCheck the Release. If you still want this, run: %s",
 			r.now.Name, q.key, q.form, r.assign(q.key, r.lookUp(subjects[0])))
@@ -114,7 +142,7 @@ func (r *review) restoreRequester(key string) {
 }
 
 // rollbackFrom returns the possible rollbacks: to the previous revision if it is still running, and
-// to each revision in the history.
+// to the same revision from the history.
 func rollbackFrom(rel *v1alpha1.Release) (requests []string, whyNot string) {
 	st := &rel.Status
 	if st.Active == nil {
@@ -128,10 +156,23 @@ func rollbackFrom(rel *v1alpha1.Release) (requests []string, whyNot string) {
 			requests = append(requests, request)
 		}
 	}
-	if len(requests) == 0 {
-		return nil, "You cannot roll back Release " + rel.Name + ", because it has no earlier revision to restore.\nApply the spec that you want, and get it approved."
+	switch {
+	case len(requests) > 0:
+		return requests, ""
+	case st.RolledBack != nil:
+		return nil, "You cannot roll back Release " + rel.Name + ", because it was already rolled back.\n" + oneStep
 	}
-	return requests, ""
+	return nil, "You cannot roll back Release " + rel.Name + ", because it has no earlier revision to restore.\n" + oneStep
+}
+
+// undoable returns the revision that the last rollback replaced, if people can undo that rollback now.
+//
+//guard:i6
+func (w *Webhook) undoable(rel *v1alpha1.Release) (digests []string, whyNot string) {
+	if why := rel.Status.WhyNoUndo(w.Now()); why != "" {
+		return nil, "You cannot undo a rollback of Release " + rel.Name + ".\n" + why
+	}
+	return []string{rel.Status.RolledBack.Digest}, ""
 }
 
 // abortable returns the candidate, unless it has already stopped.

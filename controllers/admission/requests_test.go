@@ -31,11 +31,12 @@ func canRollBack(t *testing.T, changes ...func(*v1alpha1.Release)) *v1alpha1.Rel
 
 var earlier = "sha256:" + strings.Repeat("3", 64)
 
-// withHistory returns a Release with an earlier revision in its history only.
-func withHistory(t *testing.T, beforeIrreversible bool) *v1alpha1.Release {
+// withHistory returns a Release whose earlier revisions are in its history only.
+func withHistory(t *testing.T, irreversible bool) *v1alpha1.Release {
 	return canRollBack(t, func(rel *v1alpha1.Release) {
 		rel.Status.Previous = nil
-		rel.Status.Revisions = []v1alpha1.PastRevision{{Digest: served}, {Digest: earlier, BeforeIrreversible: beforeIrreversible}}
+		rel.Status.Revisions = []v1alpha1.PastRevision{{Digest: served}, {Digest: earlier}, {Digest: another}}
+		rel.Status.Active.Replaced, rel.Status.Active.Irreversible = earlier, irreversible
 	})
 }
 
@@ -103,6 +104,10 @@ func TestRollbackRequest(t *testing.T) {
 		"to what is kept": {reason: "a revision in the history can be restored without a running Deployment", was: withHistory(t, false), change: notes(v1alpha1.RollbackAnnotation, served+"/"+earlier), want: map[string]string{rollbackBy: qa}},
 		"to what serves": {reason: "the active revision is not a target for a rollback", was: withHistory(t, false), change: notes(v1alpha1.RollbackAnnotation, served+"/"+served),
 			refused: "Request", says: []string{v1alpha1.RollbackAnnotation + "=" + served + "/" + earlier}},
+		"two steps": {reason: "only the revision that the last promotion replaced is free", was: withHistory(t, false), change: notes(v1alpha1.RollbackAnnotation, served+"/"+another),
+			refused: "Request", says: []string{"Older revisions must pass the gate again, or need break-glass"}},
+		"to an unhealthy revision": {reason: "a person's request is carried out, with a warning", was: canRollBack(t, func(rel *v1alpha1.Release) { rel.Status.Previous.Unhealthy = "check smoke fails" }),
+			change: notes(v1alpha1.RollbackAnnotation, served), want: map[string]string{rollbackBy: qa}, warns: "the previous revision is not healthy: check smoke fails"},
 		"to what is not kept":                 {reason: "only revisions in the history can be restored", was: withHistory(t, false), change: notes(v1alpha1.RollbackAnnotation, served+"/sha256:x"), refused: "Request"},
 		"to what is kept, from other content": {reason: "a late command must not affect a newer revision", was: withHistory(t, false), change: notes(v1alpha1.RollbackAnnotation, earlier+"/"+earlier), refused: "Request"},
 		"past what is irreversible": {reason: "the value has to say irreversible", was: withHistory(t, true), change: notes(v1alpha1.RollbackAnnotation, served+"/"+earlier),
@@ -147,6 +152,40 @@ func TestAbortAndRetryRequests(t *testing.T) {
 		"retry nothing":        {reason: "the message says what to do instead", was: none(t), change: retry, refused: "Request", says: []string{"You cannot retry Release shop, because it has no candidate"}},
 		"retry of other content": {reason: "a late command must not affect a newer revision", was: halted(t, v1alpha1.ReasonAborted), change: notes(v1alpha1.RetryAnnotation, served),
 			refused: "Request", says: []string{v1alpha1.RetryAnnotation + "=" + candidate}},
+	})
+}
+
+func TestUndoRequest(t *testing.T) {
+	const undoBy, command = v1alpha1.UndoAnnotation + v1alpha1.RequesterSuffix, "undo it: kubectl countersign undo shop -n shop"
+	rolledBack := func(change func(*v1alpha1.ReleaseStatus)) *v1alpha1.Release {
+		rel := withHistory(t, false)
+		notes(v1alpha1.RollbackAnnotation, candidate, rollbackBy, "erin@corp")(rel)
+		st := &rel.Status
+		st.Active.Replaced, st.Candidate.Revision, st.Candidate.Halted = "", "r2", &v1alpha1.HaltedStatus{Reason: v1alpha1.ReasonRolledBack}
+		st.RolledBack = &v1alpha1.RolledBackStatus{Content: v1alpha1.Content{Digest: candidate, Revision: "r2"}, UndoDeadline: &metav1.Time{Time: noon().Add(time.Second)}}
+		change(st)
+		return rel
+	}
+	open, undo := rolledBack(func(*v1alpha1.ReleaseStatus) {}), notes(v1alpha1.UndoAnnotation, candidate)
+	refused := func(says string, change func(*v1alpha1.ReleaseStatus)) write {
+		return write{reason: "the message says why", was: rolledBack(change), change: undo, refused: "Request", says: []string{says}}
+	}
+	cases(t, map[string]write{
+		"by a person": {reason: "the request for the rollback goes, and the person is recorded", was: open, change: both(undo, set(undoBy, carol)),
+			want: map[string]string{undoBy: qa, v1alpha1.RollbackAnnotation: "-", rollbackBy: "-"}},
+		"by a pipeline":      {reason: "programs cannot undo", by: person(pipeline), was: open, change: undo, refused: "Bot", says: []string{"Only people can undo a rollback"}},
+		"impersonated":       {reason: "an undo is always recorded", by: with("", qa), was: open, change: undo, refused: "Credential"},
+		"with a certificate": {reason: "a certificate is no personal login", by: with("X509SHA256=ab", qa), was: open, change: undo, refused: "Credential"},
+		"of another digest": {reason: "a late command must not affect a newer revision", was: open, change: notes(v1alpha1.UndoAnnotation, another),
+			refused: "Request", says: []string{"which the last rollback did not replace"}},
+		"without a rollback":  refused("no rollback since the last promotion", func(st *v1alpha1.ReleaseStatus) { st.RolledBack = nil }),
+		"a second time":       refused("Only the first rollback", func(st *v1alpha1.ReleaseStatus) { st.RolledBack.UndoDeadline = nil }),
+		"too late":            refused("ended at 2026-11-24T12:00:00Z", func(st *v1alpha1.ReleaseStatus) { st.RolledBack.UndoDeadline.Time = noon() }),
+		"after a change":      refused("First apply the revision", func(st *v1alpha1.ReleaseStatus) { st.Candidate.Revision = "r3" }),
+		"without a candidate": refused("First apply the revision", func(st *v1alpha1.ReleaseStatus) { st.Candidate = nil }),
+		"a retry instead":     {reason: "the refusal names the undo", was: open, change: notes(v1alpha1.RetryAnnotation, candidate), refused: "Request", says: []string{command}},
+		"a rollback instead": {reason: "a rollback frees no older revision", was: open, change: notes(v1alpha1.RollbackAnnotation, served+"/"+earlier),
+			refused: "Request", says: []string{"already rolled back", "need break-glass", command}},
 	})
 }
 

@@ -79,7 +79,7 @@ func newReview(req admission.Request) (*review, error) {
 }
 
 // notCovered are the fields of the spec that approvals do not cover.
-var notCovered = [...]string{"replicas", "previewReplicas", "disruptionBudget", "revisionHistoryLimit", "paused"}
+var notCovered = [...]string{"replicas", "previewReplicas", "disruptionBudget", "revisionHistoryLimit", "abortScaleDownDelaySeconds", "paused"}
 
 // compare compares the specs as JSON. The admission policies do the same, so both agree on whether
 // a spec has changed.

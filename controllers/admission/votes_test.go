@@ -17,7 +17,7 @@ const (
 	vote    = v1alpha1.VotePrefix
 	stamp   = v1alpha1.ReceiptPrefix
 	comment = v1alpha1.CommentPrefix
-	diff = "kubectl countersign diff shop -n shop"
+	diff    = "kubectl countersign diff shop -n shop"
 )
 
 // The voter is the user whom the API server authenticated. They can vote only on the current
@@ -194,7 +194,7 @@ func TestRulesOfTheCandidate(t *testing.T) {
 func TestPipelineIsNoPerson(t *testing.T) {
 	const says = pipeline + " is not a person in this cluster"
 	refusing := prod()
-	refusing.Spec.UnknownAuthorPolicy = v1alpha1.RefuseUnknownAuthor
+	refusing.Spec.UnknownAuthorPolicy = v1alpha1.RefuseUnknown
 	cases(t, map[string]write{
 		"Vote": {reason: "sec/239: a pipeline cannot vote", by: person(pipeline, "oidc:qa"), change: set(vote+"ci", candidate), refused: "Bot", says: []string{says}},
 		"BreakGlass": {reason: "sec/239: a pipeline cannot use break-glass", by: person(pipeline), change: set(v1alpha1.BreakGlassPrefix+"ci", candidate+";INC-1;down"),

@@ -6,7 +6,6 @@ package command
 import (
 	"context"
 	"fmt"
-	"strconv"
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -26,78 +25,49 @@ func (p *plugin) ask(ctx context.Context, s *session.Session, rel *v1alpha1.Rele
 }
 
 func (p *plugin) rollbackCommand() *cobra.Command {
-	var to string
 	var irreversible bool
 	cmd := p.about("rollback", "Roll back to the previous revision (needs no approval)", func(cmd *cobra.Command, s *session.Session, name string) error {
 		rel, err := s.Release(cmd.Context(), name)
 		if err != nil {
 			return err
 		}
-		request, target, err := rollbackTo(rel, to)
-		if err != nil {
-			return err
-		}
-		if strings.HasPrefix(request, v1alpha1.IrreversiblePrefix) && !irreversible {
-			return fmt.Errorf("the rollback would undo a revision that is marked irreversible, which can cause damage\nRoll back anyway: %s", show.Line(rel, "rollback", strings.Fields("--irreversible "+toFlag(to))...))
+		request, target := show.RollbackOf(&rel.Status)
+		switch {
+		case rel.Status.Active == nil:
+			return fmt.Errorf("Release %s has no active revision, so there is nothing to roll back\nSee its state: %s", name, show.Line(rel, "status"))
+		case request == "" && rel.Status.RolledBack.Undoable(s.Now()):
+			return fmt.Errorf("Release %s was already rolled back\n%s\nIf that rollback was a mistake, undo it: %s", name, show.OlderRevisions, show.Line(rel, "undo"))
+		case request == "":
+			return fmt.Errorf("Release %s has no earlier revision to roll back to\n%s", name, show.OlderRevisions)
+		case strings.HasPrefix(request, v1alpha1.IrreversiblePrefix) && !irreversible:
+			return fmt.Errorf("the active revision is marked irreversible, so a rollback can cause damage\nRoll back anyway: %s", show.Line(rel, "rollback", "--irreversible"))
 		}
 		return p.ask(cmd.Context(), s, rel, v1alpha1.RollbackAnnotation, request,
 			fmt.Sprintf("Requested a rollback from %s to %s.", p.style().Digest(rel.Status.Active.Digest), p.style().Digest(target)))
 	})
-	cmd.Flags().StringVar(&to, "to", "", "Revision to roll back to: its epoch, or the first characters of its digest. Defaults to the previous revision")
-	cmd.Flags().BoolVar(&irreversible, "irreversible", false, "Roll back even if this undoes a revision that is marked irreversible")
+	cmd.Flags().BoolVar(&irreversible, "irreversible", false, "Roll back even if the active revision is marked irreversible")
 	return cmd
 }
 
-func toFlag(to string) string {
-	if to == "" {
-		return ""
-	}
-	return "--to " + to
-}
-
-// rollbackTo returns the value of the annotation, and the digest of the target.
-func rollbackTo(rel *v1alpha1.Release, to string) (request, target string, err error) {
-	st := &rel.Status
-	switch {
-	case st.Active == nil:
-		return "", "", fmt.Errorf("Release %s has no active revision, so there is nothing to roll back\nSee its state: %s", rel.Name, show.Line(rel, "status"))
-	case to != "":
-		return revisionBy(rel, to)
-	case st.Previous != nil:
-		return st.Active.RollbackRequest(), st.Previous.Digest, nil
-	}
-	last := int64(-1)
-	for _, k := range st.Revisions {
-		if st.RollbackRequestTo(k) != "" {
-			last = max(last, k.Epoch)
+func (p *plugin) undoCommand() *cobra.Command {
+	return p.about("undo", "Undo the last rollback (needs no new approvals)", func(cmd *cobra.Command, s *session.Session, name string) error {
+		rel, err := s.Release(cmd.Context(), name)
+		if err != nil {
+			return err
 		}
-	}
-	if last < 0 {
-		return "", "", fmt.Errorf("Release %s has no earlier revision to roll back to\nTo change the version, apply it and ask for approvals", rel.Name)
-	}
-	return "", "", fmt.Errorf("the Pods of the previous revision no longer exist, so --to is required\nRoll back to the newest revision in the history: %s", show.Line(rel, "rollback", "--to", strconv.FormatInt(last, 10)))
-}
-
-// shortest is the minimum number of hex digits that --to accepts.
-const shortest = 6
-
-// revisionBy finds the only revision in the history that matches --to.
-func revisionBy(rel *v1alpha1.Release, to string) (request, target string, err error) {
-	var found []v1alpha1.PastRevision
-	hex := strings.TrimPrefix(to, "sha256:")
-	for _, k := range rel.Status.Revisions {
-		byDigest := len(hex) >= shortest && strings.HasPrefix(k.Digest, "sha256:"+hex)
-		if strconv.FormatInt(k.Epoch, 10) == to || byDigest {
-			found = append(found, k)
+		if why := rel.Status.WhyNoUndo(s.Now()); why != "" {
+			return fmt.Errorf("you cannot undo a rollback of Release %s\n%s\nSee its state: %s", name, why, show.Line(rel, "status"))
 		}
-	}
-	if len(found) != 1 {
-		return "", "", fmt.Errorf("%s matches %d revisions in the history\nUse an epoch, or at least %d hex digits of a digest: %s", to, len(found), shortest, show.Line(rel, "history"))
-	}
-	if request = rel.Status.RollbackRequestTo(found[0]); request == "" {
-		return "", "", fmt.Errorf("%s is already the active revision\nChoose another revision: %s", show.Style{}.Digest(found[0].Digest), show.Line(rel, "history"))
-	}
-	return request, found[0].Digest, nil
+		r := rel.Status.RolledBack
+		if rel.Annotations[v1alpha1.UndoAnnotation] == r.Digest && r.AskedBy == "" {
+			// An earlier try has failed, and the API server ignores a change to the same value.
+			if err := s.Annotate(cmd.Context(), rel, map[string]any{v1alpha1.UndoAnnotation: nil}); err != nil {
+				return err
+			}
+		}
+		return p.ask(cmd.Context(), s, rel, v1alpha1.UndoAnnotation, r.Digest,
+			fmt.Sprintf("Requested to undo the rollback. Revision %s gets the traffic again when its checks have passed.", p.style().Digest(r.Digest)))
+	})
 }
 
 func (p *plugin) restartCommand() *cobra.Command {

@@ -65,7 +65,7 @@ func Votable(rel *v1alpha1.Release, rejects bool) (string, error) {
 	switch {
 	case c == nil && rel.Status.Previous != nil && rel.Status.ObservedGeneration == rel.Generation &&
 		meta.IsStatusConditionTrue(rel.Status.Conditions, v1alpha1.ConditionReleased):
-		return "", fmt.Errorf("Release %s has no candidate to vote on, because its newest revision is already promoted\nTo undo that: %s",
+		return "", fmt.Errorf("Release %s has no candidate to vote on, because its newest revision is already promoted\nTo roll it back: %s",
 			rel.Name, show.Line(rel, "rollback"))
 	case c == nil:
 		return "", fmt.Errorf("Release %s has no candidate to vote on\nSee its state: %s", rel.Name, show.Line(rel, "status"))

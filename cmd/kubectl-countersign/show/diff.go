@@ -154,9 +154,9 @@ func (w *World) services() Part {
 	part := Part{Name: "Services"}
 	approved := func(refs []v1alpha1.ServiceRef) (all []approvedService) {
 		for _, ref := range refs {
-			s := approvedService{Name: ref.Name, Preview: ref.PreviewServiceName()}
+			s := approvedService{Name: ref.Name, Preview: ref.PreviewServiceName(), Ports: digest.Stable(ref.ServedPorts())}
 			if svc := w.Services[ref.Name]; svc != nil {
-				s.Ports, s.ExternalIPs = digest.Stable(svc.Spec.Ports), svc.Spec.ExternalIPs
+				s.Ports, s.ExternalIPs = digest.Stable(ref.ApprovedPorts(svc.Spec.Ports)), svc.Spec.ExternalIPs
 				if svc.Spec.Type != corev1.ServiceTypeClusterIP {
 					s.Type = svc.Spec.Type
 				}
@@ -168,8 +168,8 @@ func (w *World) services() Part {
 	var before []approvedService
 	if a := w.status().Active; a != nil {
 		before = approved(a.Services)
-		for i, s := range before { // the active revision has only a hash of its ports
-			if hash, svc := a.PortHashes[s.Name], w.Services[s.Name]; hash != "" && svc != nil && hash != digest.Ports(svc.Spec.Ports) {
+		for i, s := range before { // of ports that its spec did not list, the active revision has only a hash
+			if hash := a.PortHashes[s.Name]; hash != "" && hash != digest.Ports(s.Ports) {
 				before[i].Ports = nil
 			}
 		}

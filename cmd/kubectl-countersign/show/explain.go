@@ -68,7 +68,7 @@ type You struct {
 
 func ExplanationOf(w *World) Explanation {
 	st := w.status()
-	e := Explanation{Name: w.Release.Name, Namespace: w.Release.Namespace, Seats: st.Approvals, Next: next(&w.Release, "explain"), Notes: append(older(&w.Release), w.Unread...)}
+	e := Explanation{Name: w.Release.Name, Namespace: w.Release.Namespace, Seats: st.Approvals, Next: w.next("explain"), Notes: append(older(&w.Release), w.Unread...)}
 	e.Outcome, _ = because(&w.Release)
 	for _, v := range st.Votes {
 		e.Votes = append(e.Votes, Vote{v, w.Release.Annotations[v1alpha1.CommentPrefix+v.Slot]})

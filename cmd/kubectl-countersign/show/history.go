@@ -4,7 +4,9 @@
 package show
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -12,8 +14,8 @@ import (
 	"github.com/countersign/countersign/controllers/receipt"
 )
 
-// History is the report of kubectl countersign history: past switches, and the revisions
-// that are available for a rollback.
+// History is the report of kubectl countersign history: past switches, and the revision
+// history.
 type History struct {
 	Name      string                  `json:"name"`
 	Namespace string                  `json:"namespace"`
@@ -25,17 +27,18 @@ type History struct {
 // Revision is an entry of the revision history.
 type Revision struct {
 	v1alpha1.PastRevision
-	// Command rolls back to the revision. It is empty for the active revision.
+	// Command rolls back to the revision. It is empty unless the last promotion replaced it.
 	Command string `json:"command,omitempty"`
+	Active  bool   `json:"active,omitempty"`
 }
 
 func HistoryOf(w *World) History {
 	st := w.status()
-	h := History{Name: w.Release.Name, Namespace: w.Release.Namespace, Switches: st.History, Notes: append(older(&w.Release), w.Unread...)}
+	h := History{Name: w.Release.Name, Namespace: w.Release.Namespace, Switches: st.History, Notes: slices.Concat(older(&w.Release), w.Unread, w.undo())}
 	for _, k := range st.Revisions {
-		revision := Revision{PastRevision: k}
+		revision := Revision{PastRevision: k, Active: st.Active != nil && st.Active.Digest == k.Digest}
 		if request := st.RollbackRequestTo(k); request != "" {
-			more := []string{"--to", fmt.Sprint(k.Epoch)}
+			var more []string
 			if strings.HasPrefix(request, v1alpha1.IrreversiblePrefix) {
 				more = append(more, "--irreversible")
 			}
@@ -65,8 +68,8 @@ func (h History) Text(style Style) string {
 		p.section("Revision history")
 		rows = nil
 		for _, k := range h.Revisions {
-			command := k.Command
-			if command == "" {
+			command := cmp.Or(k.Command, "needs approvals again")
+			if k.Active {
 				command = "active"
 			}
 			rows = append(rows, []cell{text("epoch %d", k.Epoch), text("%s", p.Digest(k.Digest)), text("%s", command)})
@@ -77,6 +80,23 @@ func (h History) Text(style Style) string {
 	return p.String()
 }
 
+// OlderRevisions says what to do if a rollback cannot restore a revision.
+const OlderRevisions = "Older revisions must pass the gate again: apply one, and get it approved or use break-glass"
+
+// RollbackOf returns the request for the only rollback that needs no approval, and the digest of its target. Both
+// are empty if there is none.
+func RollbackOf(st *v1alpha1.ReleaseStatus) (request, target string) {
+	if st.Active != nil && st.Previous != nil {
+		return st.Active.RollbackRequest(), st.Previous.Digest
+	}
+	for _, k := range st.Revisions {
+		if request := st.RollbackRequestTo(k); request != "" {
+			return request, k.Digest
+		}
+	}
+	return "", ""
+}
+
 // Details says who caused a switch.
 func Details(e v1alpha1.HistoryEntry) string {
 	switch {
@@ -84,6 +104,8 @@ func Details(e v1alpha1.HistoryEntry) string {
 		return fmt.Sprintf("break-glass by %s (%q: %q), reviewed by %s", e.BreakGlass.By, e.BreakGlass.Ticket, e.BreakGlass.Reason, e.BreakGlass.ReviewedBy)
 	case e.BreakGlass != nil:
 		return fmt.Sprintf("break-glass by %s (%q: %q), not reviewed yet", e.BreakGlass.By, e.BreakGlass.Ticket, e.BreakGlass.Reason)
+	case e.Reason == v1alpha1.SwitchUndo:
+		return "rollback undone by " + e.AskedBy
 	case e.AskedBy != "":
 		return "requested by " + e.AskedBy
 	case len(e.Approvers) > 0:

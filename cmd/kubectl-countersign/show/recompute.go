@@ -48,7 +48,7 @@ func recompute(w *World) (r Recomputed) {
 			because(fmt.Sprintf("You cannot read Service %s. Ask an administrator for ClusterRole view in namespace %s", ref.Name, w.Release.Namespace))
 			continue
 		}
-		services = append(services, digest.Service{Name: ref.Name, Preview: ref.PreviewServiceName(), Ports: svc.Spec.Ports})
+		services = append(services, digest.Service{Name: ref.Name, Preview: ref.PreviewServiceName(), Ports: ref.ApprovedPorts(svc.Spec.Ports)})
 	}
 	spec := w.spec()
 	for _, name := range spec.Checks.Templates() {

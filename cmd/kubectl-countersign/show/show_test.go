@@ -23,6 +23,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
 // TestPrintable checks that authors cannot hide a change with control characters.
@@ -348,7 +349,7 @@ func TestQueuedCandidate(t *testing.T) {
 	w := &World{Deployments: map[v1alpha1.Color]*appsv1.Deployment{v1alpha1.Green: {}}}
 	st := &w.Release.Status
 	st.Active = &v1alpha1.ActiveStatus{Content: v1alpha1.Content{Color: v1alpha1.Blue, Digest: "sha256:2", ObservationSeconds: 600}}
-	st.Active.StartTime.Time = time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)
+	w.Now, st.Active.ObservedSeconds = time.Date(2026, 1, 2, 12, 2, 0, 0, time.UTC), 120
 	st.Previous = &v1alpha1.PreviousStatus{Content: v1alpha1.Content{Color: v1alpha1.Green}}
 	st.Candidate = &v1alpha1.CandidateStatus{Color: v1alpha1.Green}
 	w.Release.Annotations = map[string]string{v1alpha1.RollbackAnnotation: st.Active.RollbackRequest()}
@@ -377,4 +378,57 @@ func TestDiffHidesNothing(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestHealthHasAnAge(t *testing.T) {
+	w := &World{Now: time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)}
+	st := &w.Release.Status
+	st.Active = &v1alpha1.ActiveStatus{Content: v1alpha1.Content{ObservationSeconds: 600}, ObservedSeconds: 150, ObservedTime: &metav1.MicroTime{Time: w.Now.Add(-40 * time.Second)}}
+	st.Previous = &v1alpha1.PreviousStatus{Unhealthy: "check smoke fails"}
+	st.Checks = []v1alpha1.CheckStatus{{Name: "errors", State: v1alpha1.CheckPassed, Time: metav1.NewTime(w.Now.Add(-3 * time.Minute))}}
+	contains(t, StatusOf(w).Text(Style{}), "observed 150 of 600 seconds, as of 40s ago", "3m ago", "is not healthy: check smoke fails")
+	st.Active.ObservedTime = nil
+	contains(t, StatusOf(w).Text(Style{}), "The time does not count at the moment")
+}
+
+func TestUndoIsShown(t *testing.T) {
+	w := &World{Now: time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)}
+	st := &w.Release.Status
+	st.Active, st.Candidate = &v1alpha1.ActiveStatus{Content: v1alpha1.Content{Digest: "sha256:2"}}, &v1alpha1.CandidateStatus{}
+	st.RolledBack = &v1alpha1.RolledBackStatus{UndoDeadline: &metav1.Time{Time: w.Now.Add(time.Hour)}}
+	contains(t, StatusOf(w).Text(Style{}), "Until 2026-01-02 13:00:00 UTC, a person can undo", "kubectl countersign undo")
+	if w.Now = w.Now.Add(time.Hour); strings.Contains(StatusOf(w).Text(Style{}), "undo") {
+		t.Error("the status offers an undo after its deadline")
+	}
+	st.RolledBack.AskedBy = "erin"
+	contains(t, StatusOf(w).Text(Style{}), "erin requested to undo")
+	st.History = []v1alpha1.HistoryEntry{{Reason: v1alpha1.SwitchUndo, AskedBy: "erin"}}
+	st.Revisions = []v1alpha1.PastRevision{{Digest: "sha256:2"}, {Digest: "sha256:1"}}
+	contains(t, HistoryOf(w).Text(Style{}), "rollback undone by erin", "sha256:2  active", "sha256:1  needs approvals again")
+}
+
+// The Service gets the ports of the spec only at the switch, and approvers must see them before.
+func TestDiffShowsPortsOfTheSpec(t *testing.T) {
+	live := []corev1.ServicePort{{Port: 80, Protocol: corev1.ProtocolTCP, TargetPort: intstr.FromInt32(8080)}}
+	w := &World{Services: map[string]*corev1.Service{"shop": {Spec: corev1.ServiceSpec{Ports: live}}}}
+	w.Release.Status.Candidate = &v1alpha1.CandidateStatus{}
+	w.Release.Status.Active = &v1alpha1.ActiveStatus{Content: v1alpha1.Content{
+		Services: []v1alpha1.ServiceRef{{Name: "shop"}}, PortHashes: map[string]string{"shop": digest.Ports(live)},
+	}}
+	was := w.Release.DeepCopy()
+	was.Spec.Services = w.Release.Status.Active.Services
+	if err := json.Unmarshal([]byte(`[{"name":"shop","ports":[{"port":80,"targetPort":9090}]}]`), &w.Release.Spec.Services); err != nil {
+		t.Fatal(err)
+	}
+	contains(t, DiffOf(w).Text(Style{}), "targetPort: 8080 -> 9090")
+	contains(t, PlanOf(was, w, nil).Text(Style{}), "targetPort: 9090")
+}
+
+func contains(t *testing.T, text string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			t.Errorf("it prints\n%s\nwant %q", text, part)
+		}
+	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/duration"
 )
 
 // Roles of a color.
@@ -35,6 +36,8 @@ type Status struct {
 	// Colors begins with the active revision.
 	Colors []Color                `json:"colors"`
 	Checks []v1alpha1.CheckStatus `json:"checks,omitempty"`
+	// Observation says how much of the observation is done, or is empty if none runs.
+	Observation string `json:"observation,omitempty"`
 	// Observed is when the checks after the switch ended, or empty if they still run.
 	Observed string                `json:"observed,omitempty"`
 	Votes    []v1alpha1.VoteStatus `json:"votes,omitempty"`
@@ -44,6 +47,7 @@ type Status struct {
 	Wrong bool      `json:"wrong,omitempty"`
 	Next  []Command `json:"next,omitempty"`
 	Notes []string  `json:"notes,omitempty"`
+	now   time.Time
 }
 
 // Color is a color and its revision.
@@ -73,13 +77,14 @@ func StatusOf(w *World) Status {
 	st := w.status()
 	s := Status{
 		Name: w.Release.Name, Namespace: w.Release.Namespace, Phase: st.Phase, WaitingFor: st.WaitingFor, Approvals: st.Approvals, URL: st.URL,
-		Colors: w.colors(), Checks: st.Checks, Votes: st.Votes, Next: next(&w.Release, "status"), Notes: append(older(&w.Release), w.Unread...),
+		Colors: w.colors(), Checks: st.Checks, Votes: st.Votes, Next: w.next("status"), Notes: append(older(&w.Release), w.Unread...),
+		Observation: w.observation(), now: w.Now,
 	}
 	if a := st.Active; a != nil && a.CompletionTime != nil && len(a.AfterSwitch) > 0 {
 		s.Observed = clock(a.CompletionTime.Time)
 	}
 	s.Because, s.Wrong = because(&w.Release)
-	s.Notes = append(s.Notes, pending(&w.Release)...)
+	s.Notes = slices.Concat(s.Notes, w.pending(), w.undo())
 	for _, r := range st.Reviews {
 		s.Notes = append(s.Notes, Review(r))
 	}
@@ -91,18 +96,55 @@ func StatusOf(w *World) Status {
 	return s
 }
 
-// pending describes a rollback that has not happened yet, and a candidate that waits for an observation.
-func pending(rel *v1alpha1.Release) (notes []string) {
+// age says how old a statement is, as kubectl does.
+func age(at, now time.Time) string { return duration.HumanDuration(max(0, now.Sub(at))) }
+
+func (w *World) observation() string {
+	a := w.status().Active
+	if a == nil || a.CompletionTime != nil {
+		return ""
+	}
+	observed := fmt.Sprintf("The operator has observed %d of %d seconds", a.ObservedSeconds, a.ObservationSeconds)
+	if a.ObservedTime == nil {
+		return observed + ". The time does not count at the moment"
+	}
+	return observed + ", as of " + age(a.ObservedTime.Time, w.Now) + " ago"
+}
+
+// undo says whether people can undo the last rollback.
+func (w *World) undo() []string {
+	st := w.status()
+	switch r := st.RolledBack; {
+	case r != nil && r.AskedBy != "":
+		return []string{r.AskedBy + " requested to undo the rollback. The operator has not finished that yet"}
+	case !r.Undoable(w.Now):
+		return nil
+	}
+	return []string{strings.TrimSpace(fmt.Sprintf("Until %s, a person can undo the rollback of %s without new votes. %s",
+		clock(st.RolledBack.UndoDeadline.Time), Style{}.Digest(st.RolledBack.Digest), st.WhyNoUndo(w.Now)))}
+}
+
+// pending describes an unhealthy previous revision, a rollback that has not happened yet, and a candidate that waits
+// for an observation.
+func (w *World) pending() (notes []string) {
+	rel := &w.Release
 	st, a := &rel.Status, rel.Status.Active
 	if a == nil || st.Previous == nil {
 		return nil
+	}
+	if why := st.Previous.Unhealthy; why != "" {
+		notes = append(notes, "The operator would not roll back automatically, because the previous revision is not healthy: "+why)
 	}
 	if rel.Annotations[v1alpha1.RollbackAnnotation] == a.RollbackRequest() {
 		by := cmp.Or(rel.Annotations[v1alpha1.RollbackAnnotation+v1alpha1.RequesterSuffix], "Somebody")
 		notes = append(notes, by+" requested a rollback. The operator has not finished it yet")
 	}
 	if a.CompletionTime == nil && st.Candidate != nil {
-		end := a.StartTime.Add(time.Duration(a.ObservationSeconds) * time.Second)
+		counted := w.Now
+		if a.ObservedTime != nil {
+			counted = a.ObservedTime.Time
+		}
+		end := counted.Add(time.Duration(a.ObservationSeconds-a.ObservedSeconds) * time.Second)
 		notes = append(notes, "The candidate starts after the observation, at "+clock(end)+" at the earliest. After a rollback, it starts at once")
 	}
 	return notes
@@ -130,6 +172,9 @@ func (w *World) colors() (all []Color) {
 		about := "available for a rollback during the observation"
 		if f.ScaleDownTime != nil {
 			about = "available for a rollback until " + clock(f.ScaleDownTime.Time)
+		}
+		if f.Unhealthy != "" {
+			about += ", but not healthy"
 		}
 		all = append(all, w.color(RolePrevious, f.Color, f.Digest, f.Sequence, f.Authors, about))
 	}
@@ -216,7 +261,8 @@ func Line(rel *v1alpha1.Release, verb string, more ...string) string {
 }
 
 // next suggests commands for the current state, without the one that the user just ran.
-func next(rel *v1alpha1.Release, just string) (commands []Command) {
+func (w *World) next(just string) (commands []Command) {
+	rel := &w.Release
 	add := func(verb, why string) {
 		if verb != just {
 			commands = append(commands, Command{Line(rel, verb), why})
@@ -252,10 +298,11 @@ func next(rel *v1alpha1.Release, just string) (commands []Command) {
 	if rel.Spec.Paused {
 		add("resume", "resume the Release")
 	}
-	if st.Previous != nil && st.Active != nil {
+	if request, _ := RollbackOf(st); request != "" {
 		add("rollback", "roll back to the previous revision")
-	} else if slices.ContainsFunc(st.Revisions, func(k v1alpha1.PastRevision) bool { return st.RollbackRequestTo(k) != "" }) {
-		add("history", "list the revisions that you can roll back to")
+	}
+	if st.WhyNoUndo(w.Now) == "" && st.RolledBack.AskedBy == "" {
+		add("undo", "undo the rollback, if it was a mistake")
 	}
 	return commands
 }
@@ -299,7 +346,10 @@ func (s Status) Text(style Style) string {
 	}
 	p.text.WriteByte('\n')
 	p.colors(s.Colors)
-	p.checks(s.Checks)
+	if s.Observation != "" {
+		p.line(text("  %s.", s.Observation))
+	}
+	p.checks(s.Checks, s.now)
 	if s.Observed != "" {
 		p.line(text("  The checks after the switch ended at %s, with the observation. They do not run any more.", s.Observed))
 	}
@@ -370,7 +420,7 @@ func routed(c Color) string {
 	return "<-- Service " + strings.Join(c.Services, ", ")
 }
 
-func (p *page) checks(checks []v1alpha1.CheckStatus) {
+func (p *page) checks(checks []v1alpha1.CheckStatus, now time.Time) {
 	if len(checks) == 0 {
 		return
 	}
@@ -379,7 +429,7 @@ func (p *page) checks(checks []v1alpha1.CheckStatus) {
 	stages := map[v1alpha1.CheckStage]string{v1alpha1.StageBeforeSwitch: "before the switch", v1alpha1.StageAfterSwitch: "after the switch"}
 	var rows [][]cell
 	for _, c := range checks {
-		rows = append(rows, []cell{{string(c.State), tones[c.State]}, text("%s", c.Name), text("%s", stages[c.Stage]), text("%s", p.Digest(c.Digest)), text("%s", c.Message)})
+		rows = append(rows, []cell{{string(c.State), tones[c.State]}, text("%s ago", age(c.Time.Time, now)), text("%s", c.Name), text("%s", stages[c.Stage]), text("%s", p.Digest(c.Digest)), text("%s", c.Message)})
 	}
 	p.table(rows)
 }

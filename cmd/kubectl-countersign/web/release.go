@@ -89,7 +89,7 @@ func (v *visit) showRelease(w *show.World, refusal, comment string) error {
 }
 
 // onlyWithKubectl matches the commands for which the page has no button.
-var onlyWithKubectl = regexp.MustCompile(`^kubectl countersign (rollback|history|retry|resume|break-glass|doctor) `)
+var onlyWithKubectl = regexp.MustCompile(`^kubectl countersign (rollback|undo|history|retry|resume|break-glass|doctor) `)
 
 // unreviewable says why the page cannot show what an approval would cover, or is empty. It removes changes that do not fit.
 func unreviewable(w *show.World, diff *show.Diff) string {
@@ -168,7 +168,7 @@ func (v *visit) outdated(w *show.World, do string) string {
 	case do == "confirm": // admission accepts only the digest of a pending review
 		return ""
 	case seen != "" && seen == diff.Active:
-		return "This revision was promoted while you were reading. To undo that, ask the team for a rollback."
+		return "This revision was promoted while you were reading. To revert that, ask the team for a rollback."
 	case diff.Halted != "" && do != "withdraw":
 		return "The candidate was halted while you were reading."
 	case seen == "" || seen != diff.Candidate || closed != nil && do != "withdraw":

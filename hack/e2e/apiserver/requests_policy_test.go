@@ -4,6 +4,7 @@
 package apiserver
 
 import (
+	"strings"
 	"testing"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -28,11 +29,27 @@ func kept(o *unstructured.Unstructured) {
 
 // shelved sets the status of a Release with active revision digestOne, and with digestTwo only in
 // the revision history.
-func shelved(beforeIrreversible bool) func(*unstructured.Unstructured) {
+func shelved(irreversible bool) func(*unstructured.Unstructured) {
 	record := func(digest string) map[string]any {
-		return map[string]any{"digest": digest, "revision": "shop-1", "hash": digest, "epoch": int64(1), "startTime": "2026-01-01T00:00:00Z", "beforeIrreversible": beforeIrreversible}
+		return map[string]any{"digest": digest, "revision": "shop-1", "hash": digest, "epoch": int64(1), "startTime": "2026-01-01T00:00:00Z"}
 	}
-	return all(promoted(digestOne), set("status.revisions", []any{record(digestOne), record(digestTwo)}))
+	return all(promoted(digestOne), set("status.revisions", []any{record(digestOne), record(digestTwo), record(digestOld)}),
+		set("status.active.replaced", digestTwo), set("status.active.irreversible", irreversible))
+}
+
+// digestOld is two steps before the active revision.
+var digestOld = "sha256:" + strings.Repeat("0", 64)
+
+// rolledBack sets the status of a Release after a rollback from digestTwo, which people can undo.
+func rolledBack(o *unstructured.Unstructured) {
+	candidate(digestTwo)(o)
+	halted, _, _ := unstructured.NestedMap(o.Object, "status", "candidate")
+	kept(o)
+	replaced, _, _ := unstructured.NestedMap(o.Object, "status", "previous")
+	replaced["time"], replaced["undoDeadline"] = "2026-01-01T00:00:00Z", "2026-01-02T00:00:00Z"
+	halted["revision"], halted["halted"] = replaced["revision"], map[string]any{"reason": "RolledBack", "message": "x", "time": "2026-01-01T00:00:00Z"}
+	unstructured.RemoveNestedField(o.Object, "status", "previous")
+	all(set("status.candidate", halted), set("status.rolledBack", replaced))(o)
 }
 
 // asks adds a request with the name of the requester, as the webhook does.
@@ -54,6 +71,10 @@ func requestsStage(t *testing.T) *stage {
 	for name, status := range map[string]func(*unstructured.Unstructured){"shop": kept, "asked": kept, "alone": promoted(digestOne), "fresh": nil,
 		"forward": all(kept, set("status.active.irreversible", true)), "waits": candidate(digestOne), "early": candidate(""), "failed": halted("CheckFailed"), "late": halted("ProgressDeadlineExceeded"), "aborted": halted("Aborted"),
 		"returned": halted("RolledBack"), "anew": all(kept, set("status.active.restart", map[string]any{"number": int64(41), "requestTime": "2026-01-01T00:00:00Z"})), "shelved": shelved(false), "past": shelved(true),
+		"undoable": rolledBack, "changed": all(rolledBack, set("status.candidate.revision", digestOld)),
+		"final": all(rolledBack, func(o *unstructured.Unstructured) {
+			unstructured.RemoveNestedField(o.Object, "status", "rolledBack", "undoDeadline")
+		}),
 		"adopted": all(promoted(digestOne), set("status.adopted", map[string]any{"name": "legacy", "revision": "1", "services": []any{}}))} {
 		s.put(t, "dev", withStamp(object(t, releaseText(name)), email("dev")))
 		if status != nil {
@@ -81,6 +102,10 @@ func requestsRules() []rule {
 			{what: "a rollback to an adopted Deployment without a copy", who: "dana", on: "releases/adopted",
 				change: asks("rollback", digestOne, dana)},
 			{what: "a rollback in a new Release", who: "dev", create: withAnnotations(releaseText("brought"), all(stamp(email("dev")), asks("rollback", digestOne, email("dev"))))},
+			{what: "an undo without a rollback", who: "dana", on: "releases/shop", change: asks("undo", digestTwo, dana)},
+			{what: "an undo of a final rollback", who: "dana", on: "releases/final", change: asks("undo", digestTwo, dana)},
+			{what: "an undo after a change of the spec", who: "dana", on: "releases/changed", change: asks("undo", digestTwo, dana)},
+			{what: "a rollback after a rollback", who: "dana", on: "releases/undoable", change: asks("rollback", digestOne, dana)},
 			{what: "an abort of an aborted candidate", who: "dana", on: "releases/failed", change: asks("abort", digestOne, dana)},
 			{what: "an abort of the active revision", who: "dana", on: "releases/shop", change: asks("abort", digestOne, dana)},
 			{what: "a retry of a candidate that has not failed", who: "dana", on: "releases/waits", change: asks("retry", digestOne, dana)},
@@ -109,6 +134,8 @@ func requestsRules() []rule {
 				change: asks("rollback", digestOne+"/"+digestOne, dana)},
 			{what: "a rollback to the history from another revision", who: "dana", on: "releases/shelved",
 				change: asks("rollback", digestTwo+"/"+digestTwo, dana)},
+			{what: "a rollback by two steps", who: "dana", on: "releases/shelved", change: asks("rollback", digestOne+"/"+digestOld, dana)},
+			{what: "an undo for another digest", who: "dana", on: "releases/undoable", change: asks("undo", digestOne, dana)},
 			{what: "a rollback past an irreversible revision without the prefix", who: "dana", on: "releases/past", change: asks("rollback", digestOne+"/"+digestTwo, dana)},
 			{what: "an abort of another revision", who: "dana", on: "releases/waits", change: asks("abort", digestTwo, dana)},
 			{what: "an abort by number of a candidate with a digest", who: "dana", on: "releases/waits", change: asks("abort", "1", dana)},
@@ -146,6 +173,14 @@ func requestsRules() []rule {
 			{what: "a withdrawn request", who: "mallory", on: "releases/asked", change: asks("rollback", "", "")},
 		},
 	}, {
+		says: "Only people can undo a rollback of Release ",
+		refused: []attempt{
+			{what: "an undo by a pipeline", who: "pipeline", on: "releases/undoable", change: asks("undo", digestTwo, pipelineName)},
+			{what: "an undo with a client certificate", who: "admin", on: "releases/undoable", change: asks("undo", digestTwo, email("admin"))},
+			{what: "an undo without a name", who: "dana", on: "releases/undoable", change: annotate("countersign.dev/undo", digestTwo)},
+		},
+		admitted: []attempt{{what: "an undo by a person", who: "dana", on: "releases/undoable", change: asks("undo", digestTwo, dana)}},
+	}, {
 		says: "You cannot write the annotations countersign.dev/*-by of Release ",
 		refused: []attempt{
 			{what: "a rollback in another user's name", who: "mallory", on: "releases/shop", change: asks("rollback", digestOne, dana)},
@@ -154,6 +189,7 @@ func requestsRules() []rule {
 			{what: "the user removed from a request", who: "mallory", on: "releases/asked", change: annotate("countersign.dev/rollback-by", "")},
 			{what: "the request removed, but not its user", who: "mallory", on: "releases/asked", change: annotate("countersign.dev/rollback", "")},
 			{what: "a user without a request", who: "mallory", on: "releases/shop", change: annotate("countersign.dev/rollback-by", dana)},
+			{what: "an undo in another user's name", who: "mallory", on: "releases/undoable", change: asks("undo", digestTwo, dana)},
 			{what: "an abort in another user's name", who: "mallory", on: "releases/waits", change: asks("abort", digestOne, dana)},
 			{what: "a retry in another user's name", who: "mallory", on: "releases/failed", change: asks("retry", digestOne, dana)},
 			{what: "a restart in another user's name", who: "mallory", on: "releases/shop", change: asks("restart", digestOne+"/1", dana)},

@@ -1,0 +1,30 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package v1alpha1
+
+import "time"
+
+// Undoable reports whether the time to undo the rollback is still running. It is false for nil.
+func (r *RolledBackStatus) Undoable(now time.Time) bool {
+	return r != nil && r.UndoDeadline != nil && now.Before(r.UndoDeadline.Time)
+}
+
+// WhyNoUndo says why people cannot request to undo the last rollback now, and what to do instead. It
+// is empty if they can.
+//
+//guard:i6
+func (s *ReleaseStatus) WhyNoUndo(now time.Time) string {
+	const again = " Apply the version with a changed annotation in its template, and get it approved."
+	switch r := s.RolledBack; {
+	case r == nil:
+		return "There was no rollback since the last promotion."
+	case r.UndoDeadline == nil:
+		return "Only the first rollback of a completed promotion can be undone." + again
+	case !r.Undoable(now):
+		return "The time for it ended at " + r.UndoDeadline.UTC().Format(time.RFC3339) + "." + again
+	case s.Candidate == nil || s.Candidate.Revision != r.Revision:
+		return "The spec or its configuration has changed since then. First apply the revision that was rolled back."
+	}
+	return ""
+}
