@@ -133,7 +133,14 @@ spec:
       variables.newA[?k] == variables.oldA[?k] && variables.newA[?(k + '-by')] == variables.oldA[?(k + '-by')])
     messageExpression: >-
       'You cannot write the annotations countersign.dev/*-by of Release ' + variables.name + ', because only Countersign ' +
-      'may (signed in as ' + variables.user + ')'
+      'may (signed in as ' + variables.user + '): if the webhook is down, add countersign.dev/rollback-by- to your command'
+  # The webhook restores the annotation if a GitOps sync removes it. A rollback does not wait for the webhook.
+  - expression: >-
+      !('countersign.dev/rollback' in variables.oldA) || 'countersign.dev/rollback' in variables.newA ||
+      variables.oldA[?'countersign.dev/rollback-by'].orValue('') == variables.user || variables.person
+    messageExpression: >-
+      'Only people and the requester can withdraw the rollback of Release ' + variables.name + ' (signed in as ' +
+      variables.user + '): keep the annotation countersign.dev/rollback'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -16,7 +16,11 @@ import (
 
 // ask writes a request as an annotation.
 func (p *plugin) ask(ctx context.Context, s *session.Session, rel *v1alpha1.Release, key, value, says string) error {
-	if err := s.Annotate(ctx, rel, map[string]any{key: value}); err != nil {
+	annotations := map[string]any{key: value}
+	if rel.Annotations[key] != value {
+		annotations[key+v1alpha1.RequesterSuffix] = nil // without the webhook, nothing else removes the name of an earlier requester
+	}
+	if err := s.Annotate(ctx, rel, annotations); err != nil {
 		return err
 	}
 	p.say("%s", says)

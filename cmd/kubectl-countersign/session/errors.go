@@ -59,9 +59,8 @@ func (s *Session) Explain(err error, verb, resource string) error {
 		return fmt.Errorf("you are not allowed to %s %s in namespace %s\nAsk an administrator to run: kubectl create rolebinding %s-%s -n %s --clusterrole=%s --user=%s\nDetails: %w",
 			verb, resource, s.Namespace, strings.ToLower(approval.Slot(user, func(string) bool { return false })), role, s.Namespace, role, user, err)
 	case strings.Contains(message, "failed calling webhook"):
-		return fmt.Errorf("%w\nIf the operator runs, automatic rollbacks still work. "+
-			"To request one now, remove the webhook: kubectl delete mutatingwebhookconfiguration countersign\n"+
-			"Afterwards, install Countersign again (docs/recovery.md, Restore the webhook)\nDetails: %w", ErrNoWebhook, err)
+		return fmt.Errorf("%w\nRollbacks still work, also with kubectl countersign rollback\n"+
+			"Ask the platform team to restore the webhook (docs/recovery.md)\nDetails: %w", ErrNoWebhook, err)
 	case apierrors.IsConflict(err):
 		return fmt.Errorf("another user or program changed the object at the same time\nRun the command again\nDetails: %w", err)
 	}

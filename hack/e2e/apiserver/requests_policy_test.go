@@ -68,7 +68,7 @@ func halted(reason string) func(*unstructured.Unstructured) {
 // yet; and others with halted candidates.
 func requestsStage(t *testing.T) *stage {
 	s := newStage(t)
-	for name, status := range map[string]func(*unstructured.Unstructured){"shop": kept, "asked": kept, "alone": promoted(digestOne), "fresh": nil,
+	for name, status := range map[string]func(*unstructured.Unstructured){"shop": kept, "asked": kept, "watched": kept, "alone": promoted(digestOne), "fresh": nil,
 		"forward": all(kept, set("status.active.irreversible", true)), "waits": candidate(digestOne), "early": candidate(""), "failed": halted("CheckFailed"), "late": halted("ProgressDeadlineExceeded"), "aborted": halted("Aborted"),
 		"returned": halted("RolledBack"), "anew": all(kept, set("status.active.restart", map[string]any{"number": int64(41), "requestTime": "2026-01-01T00:00:00Z"})), "shelved": shelved(false), "past": shelved(true),
 		"undoable": rolledBack, "changed": all(rolledBack, set("status.candidate.revision", digestOld)),
@@ -82,6 +82,7 @@ func requestsStage(t *testing.T) *stage {
 		}
 	}
 	s.alter(t, "dana", "releases/asked", asks("rollback", digestOne, email("dana")))
+	s.alter(t, "pipeline", "releases/watched", asks("rollback", digestOne, pipelineName))
 	return s
 }
 
@@ -180,6 +181,13 @@ func requestsRules() []rule {
 			{what: "an undo without a name", who: "dana", on: "releases/undoable", change: annotate("countersign.dev/undo", digestTwo)},
 		},
 		admitted: []attempt{{what: "an undo by a person", who: "dana", on: "releases/undoable", change: asks("undo", digestTwo, dana)}},
+	}, {
+		says:    "Only people and the requester can withdraw the rollback of Release ",
+		refused: []attempt{{what: "a sync removes a person's request", who: "pipeline", on: "releases/asked", change: asks("rollback", "", "")}},
+		admitted: []attempt{
+			{what: "a program withdraws its own request", who: "pipeline", on: "releases/watched", change: asks("rollback", "", "")},
+			{what: "a person withdraws a program's request", who: "dana", on: "releases/watched", change: asks("rollback", "", "")},
+		},
 	}, {
 		says: "You cannot write the annotations countersign.dev/*-by of Release ",
 		refused: []attempt{
