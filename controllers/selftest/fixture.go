@@ -35,24 +35,37 @@ const (
 // Fixture returns the Release that shows the events about the gate.
 func Fixture() *v1alpha1.Release { return named(&v1alpha1.Release{}, fixtureName) }
 
-// prepare creates the objects that the probe tries to change. They have no finalizer: otherwise,
-// nobody could delete the namespace after an uninstallation.
-func (t *Tester) prepare(ctx context.Context) {
+// fixtures is a set of the objects that the probe tries to change.
+type fixtures uint8
+
+const (
+	theRelease fixtures = 1 << iota
+	theDeployment
+	theIndex
+)
+
+// prepare creates the objects that the probe tries to change, and returns those that another rule of the
+// cluster refuses. They have no finalizer: otherwise, nobody could delete the namespace after an
+// uninstallation.
+func (t *Tester) prepare(ctx context.Context) (lacking fixtures) {
 	release := Fixture()
-	err := t.ensure(ctx, exampleRelease(fixtureName), release)
-	if err == nil && release.Status.WaitingFor != purpose {
-		err = t.Operator.Status().Patch(ctx, release, merge(`{"status":{"waitingFor":"`+purpose+`"}}`))
+	errs := map[fixtures]error{
+		theRelease:    t.ensure(ctx, exampleRelease(fixtureName), release),
+		theDeployment: t.ensure(ctx, exampleDeployment(fixtureName), named(&appsv1.Deployment{}, fixtureName)),
+		theIndex:      t.ensure(ctx, exampleIndex(), named(&v1alpha1.ReleaseIndex{}, v1alpha1.IndexName)),
 	}
-	if err == nil {
-		err = t.ensure(ctx, exampleDeployment(fixtureName), named(&appsv1.Deployment{}, fixtureName))
+	if errs[theRelease] == nil && release.Status.WaitingFor != purpose {
+		errs[theRelease] = t.Operator.Status().Patch(ctx, release, merge(`{"status":{"waitingFor":"`+purpose+`"}}`))
 	}
-	if err == nil {
-		err = t.ensure(ctx, exampleIndex(), named(&v1alpha1.ReleaseIndex{}, v1alpha1.IndexName))
+	for fixture, err := range errs {
+		if byOtherRule(err) {
+			lacking |= fixture
+		} else if err != nil {
+			log.FromContext(ctx).Error(err, "Cannot prepare the namespace of the self-test. If it is missing, apply config/rbac",
+				"namespace", Namespace)
+		}
 	}
-	if err != nil {
-		log.FromContext(ctx).Error(err, "Cannot prepare the namespace of the self-test. If it is missing, apply config/rbac",
-			"namespace", Namespace)
-	}
+	return lacking
 }
 
 func (t *Tester) ensure(ctx context.Context, want, have client.Object) error {

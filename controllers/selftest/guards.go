@@ -46,6 +46,8 @@ type guard struct {
 	// missed counts the tests without an answer since then. silence is the last error of these.
 	missed  int
 	silence error
+	// preempted is true if another rule of the cluster refused the last test.
+	preempted bool
 }
 
 // learn adds the result of a test. A success clears a fault only if it comes from a complete

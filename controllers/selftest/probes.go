@@ -5,6 +5,9 @@ package selftest
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -25,18 +28,20 @@ import (
 // it.
 type probe struct {
 	policy string
-	try    func(ctx context.Context, c client.Client) error
+	// needs are the fixtures without which the request proves nothing.
+	needs fixtures
+	try   func(ctx context.Context, c client.Client) error
 }
 
 // probes returns the probes. TestEveryPolicyIsTried lists the policies without one, and says why.
 func probes() []probe {
 	return []probe{
-		{votesPolicy, func(ctx context.Context, c client.Client) error {
+		{votesPolicy, 0, func(ctx context.Context, c client.Client) error {
 			rel := exampleRelease(attemptName)
 			rel.Annotations = map[string]string{v1alpha1.VotePrefix + "probe": "sha256:" + strings.Repeat("0", 64)}
 			return c.Create(ctx, rel)
 		}},
-		{"release-size.countersign.dev", func(ctx context.Context, c client.Client) error {
+		{"release-size.countersign.dev", 0, func(ctx context.Context, c client.Client) error {
 			rel := exampleRelease(attemptName)
 			rel.Annotations = map[string]string{}
 			for i := range 513 {
@@ -44,60 +49,60 @@ func probes() []probe {
 			}
 			return c.Create(ctx, rel)
 		}},
-		{"release-breakglass.countersign.dev", func(ctx context.Context, c client.Client) error {
+		{"release-breakglass.countersign.dev", theRelease, func(ctx context.Context, c client.Client) error {
 			return c.Patch(ctx, named(&v1alpha1.Release{}, fixtureName), merge(`{"metadata":{"annotations":{"`+v1alpha1.BreakGlassPrefix+`probe":"x"}}}`))
 		}},
-		{"release-requests.countersign.dev", func(ctx context.Context, c client.Client) error {
+		{"release-requests.countersign.dev", theRelease, func(ctx context.Context, c client.Client) error {
 			return c.Patch(ctx, named(&v1alpha1.Release{}, fixtureName), merge(`{"metadata":{"annotations":{"`+v1alpha1.RollbackAnnotation+`":"x"}}}`))
 		}},
-		{"release-status.countersign.dev", func(ctx context.Context, c client.Client) error {
+		{"release-status.countersign.dev", theRelease, func(ctx context.Context, c client.Client) error {
 			return c.Status().Patch(ctx, named(&v1alpha1.Release{}, fixtureName), merge(`{"status":{"phase":"Stable"}}`))
 		}},
-		{"release-deletion.countersign.dev", func(ctx context.Context, c client.Client) error {
+		{"release-deletion.countersign.dev", theRelease, func(ctx context.Context, c client.Client) error {
 			return c.Patch(ctx, named(&v1alpha1.Release{}, fixtureName),
 				merge(`{"metadata":{"ownerReferences":[{"apiVersion":"v1","kind":"ConfigMap","name":"none","uid":"none"}]}}`))
 		}},
-		{"service-guard.countersign.dev", func(ctx context.Context, c client.Client) error {
+		{"service-guard.countersign.dev", 0, func(ctx context.Context, c client.Client) error {
 			svc := exampleService()
 			svc.Labels = marks()
 			return c.Create(ctx, svc)
 		}},
-		{"selector-guard.countersign.dev", func(ctx context.Context, c client.Client) error {
+		{"selector-guard.countersign.dev", 0, func(ctx context.Context, c client.Client) error {
 			svc := exampleService()
 			svc.Spec.Selector = marks()
 			return c.Create(ctx, svc)
 		}},
-		{"endpointslice-guard.countersign.dev", func(ctx context.Context, c client.Client) error {
+		{"endpointslice-guard.countersign.dev", 0, func(ctx context.Context, c client.Client) error {
 			slice := exampleSlice()
 			slice.Labels[v1alpha1.ReleaseLabel] = fixtureName
 			return c.Create(ctx, slice)
 		}},
-		{"foreign-endpoints.countersign.dev", func(ctx context.Context, c client.Client) error {
+		{"foreign-endpoints.countersign.dev", theIndex, func(ctx context.Context, c client.Client) error {
 			return c.Create(ctx, exampleSlice())
 		}},
-		{"workload-guard.countersign.dev", func(ctx context.Context, c client.Client) error {
+		{"workload-guard.countersign.dev", 0, func(ctx context.Context, c client.Client) error {
 			return c.Create(ctx, exampleDeployment(attemptName))
 		}},
-		{"scale-guard.countersign.dev", func(ctx context.Context, c client.Client) error {
+		{"scale-guard.countersign.dev", theDeployment | theIndex, func(ctx context.Context, c client.Client) error {
 			return c.SubResource("scale").Patch(ctx, named(&appsv1.Deployment{}, fixtureName), merge(`{"spec":{"replicas":1}}`))
 		}},
-		{"pod-guard.countersign.dev", func(ctx context.Context, c client.Client) error {
+		{"pod-guard.countersign.dev", 0, func(ctx context.Context, c client.Client) error {
 			return c.Create(ctx, examplePod())
 		}},
-		{"binding-guard.countersign.dev", func(ctx context.Context, c client.Client) error {
+		{"binding-guard.countersign.dev", 0, func(ctx context.Context, c client.Client) error {
 			binding := named(&corev1.Binding{}, attemptName)
 			binding.Labels, binding.Target = marks(), corev1.ObjectReference{Kind: "Node", Name: "none"}
 			return c.Create(ctx, binding)
 		}},
-		{"job-guard.countersign.dev", func(ctx context.Context, c client.Client) error {
+		{"job-guard.countersign.dev", 0, func(ctx context.Context, c client.Client) error {
 			return c.Create(ctx, exampleJob())
 		}},
-		{"config-guard.countersign.dev", func(ctx context.Context, c client.Client) error {
+		{"config-guard.countersign.dev", 0, func(ctx context.Context, c client.Client) error {
 			copied := named(&corev1.ConfigMap{}, attemptName)
 			copied.Labels = marks()
 			return c.Create(ctx, copied)
 		}},
-		{"keys-guard.countersign.dev", func(ctx context.Context, c client.Client) error {
+		{"keys-guard.countersign.dev", 0, func(ctx context.Context, c client.Client) error {
 			return c.Create(ctx, named(&corev1.ConfigMap{}, keys.ConfigMapName))
 		}},
 	}
@@ -112,8 +117,28 @@ func refused(err error) bool {
 	return (apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsNotFound(err)) && !strings.Contains(err.Error(), notReady)
 }
 
-// run returns nil if the policy refused the request. If something else refuses it, that is a
-// fault, because the policy could be missing.
+var (
+	// ours matches the refusals that the installation of Countersign causes: by its policies, by its
+	// webhook, or for lack of its roles or its namespace.
+	ours = regexp.MustCompile(`(ValidatingAdmissionPolicy '|webhook ")[a-z-]+\.countersign\.dev['"]|User "[^"]+" cannot |because it is being terminated`)
+	// admission matches refusals by policies and webhooks, which can have any status code.
+	admission = regexp.MustCompile(`denied (the )?request|failed calling webhook`)
+)
+
+// errOtherRule means that another rule of the cluster refused a test, such as a list of allowed registries.
+// That says nothing against the guard. The comparison of the configuration still finds a missing or
+// weakened policy.
+var errOtherRule = errors.New("another rule of the cluster refuses the test")
+
+// byOtherRule reports whether a rule that is not Countersign's refused the request.
+//
+//guard:i1
+func byOtherRule(err error) bool {
+	return err != nil && !ours.MatchString(err.Error()) && (refused(err) && !apierrors.IsNotFound(err) || admission.MatchString(err.Error()))
+}
+
+// run returns nil if the policy refused the request. It is a fault if another part of Countersign
+// refuses it first.
 func (p probe) run(ctx context.Context, c client.Client) error {
 	err := p.try(ctx, c)
 	switch {
@@ -121,6 +146,8 @@ func (p probe) run(ctx context.Context, c client.Client) error {
 		return faultf("ValidatingAdmissionPolicy %s allowed a forbidden request. %s", p.policy, policy.Replace("ValidatingAdmissionPolicy", p.policy))
 	case refused(err) && strings.Contains(err.Error(), "ValidatingAdmissionPolicy '"+p.policy+"' with binding"):
 		return nil
+	case byOtherRule(err):
+		return fmt.Errorf("%w: %w", errOtherRule, err)
 	case refused(err):
 		return faultf("ValidatingAdmissionPolicy %s cannot be tested: %w", p.policy, err)
 	}

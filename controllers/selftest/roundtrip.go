@@ -24,6 +24,8 @@ func (t *Tester) roundTrip(ctx context.Context) error {
 	rel.Spec.Template.Annotations = map[string]string{"try": rand.Text()}
 	err := client.NewDryRunClient(t.Operator).Create(ctx, rel)
 	switch {
+	case byOtherRule(err):
+		return fmt.Errorf("%w: %w", errOtherRule, err)
 	case refused(err):
 		return faultf("the API server refused the test Release for the webhook: %w", err)
 	case err != nil && strings.Contains(err.Error(), fmt.Sprintf("webhook %q", t.Manifests.Webhook.Webhooks[0].Name)):

@@ -13,7 +13,8 @@
 //   - No answer: the promotion that needed the test waits. If a guard has not answered for 5 minutes,
 //     the operator stops all promotions until it does.
 //
-// Active revisions keep serving in all three cases, and automatic rollbacks still work.
+// Active revisions keep serving in all three cases, and automatic rollbacks still work. If another rule
+// of the cluster refuses a request first, only the comparison with the manifests tests that guard.
 //
 // The probe has its own ServiceAccount and namespace, because the policies allow the operator to do
 // what they refuse to others.
@@ -219,7 +220,7 @@ type attempt struct {
 }
 
 // attempts returns the tests of all guards, or only of those that protect votes.
-func (t *Tester) attempts(whole bool) []attempt {
+func (t *Tester) attempts(whole bool, lacking fixtures) []attempt {
 	list := []attempt{
 		{guardConfiguration, func(ctx context.Context) error { return t.Manifests.compare(ctx, t.Configuration) }},
 		{guardKeys, t.tryKeys},
@@ -232,7 +233,9 @@ func (t *Tester) attempts(whole bool) []attempt {
 		list = append(list, attempt{guardWebhook, t.roundTrip})
 	}
 	for _, p := range probes() {
-		if whole || p.policy == votesPolicy {
+		if p.needs&lacking != 0 {
+			list = append(list, attempt{p.policy, func(context.Context) error { return fmt.Errorf("%w, because it refuses its objects", errOtherRule) }})
+		} else if whole || p.policy == votesPolicy {
 			list = append(list, attempt{p.policy, func(ctx context.Context) error { return p.run(ctx, t.Probe) }})
 		}
 	}
@@ -256,7 +259,11 @@ func (t *Tester) test(ctx context.Context, whole bool) bool {
 	t.began++
 	number := t.began
 	t.mu.Unlock()
-	list := t.attempts(whole)
+	var lacking fixtures
+	if whole {
+		lacking = t.prepare(ctx)
+	}
+	list := t.attempts(whole, lacking)
 	findings := make([]finding, len(list))
 	find := func(i int) {
 		bounded, cancel := context.WithTimeout(ctx, limit)
@@ -264,7 +271,6 @@ func (t *Tester) test(ctx context.Context, whole bool) bool {
 		findings[i] = finding{list[i].guard, list[i].try(bounded)}
 	}
 	if whole {
-		t.prepare(ctx)
 		for i := range list {
 			find(i)
 		}
@@ -291,6 +297,13 @@ func (t *Tester) record(ctx context.Context, findings []finding, number uint64, 
 	t.mu.Lock()
 	for _, f := range findings {
 		g := t.guard(f.guard)
+		preempted := errors.Is(f.err, errOtherRule)
+		if preempted && !g.preempted {
+			log.FromContext(ctx).WithName("gate").Info("Only the comparison with the manifests tests this guard", "guard", f.guard, "cause", f.err.Error())
+		}
+		if g.preempted = preempted; preempted {
+			f.err = nil
+		}
 		g.learn(f.err, number, whole)
 		g.measure()
 		if f.err != nil && first == nil {

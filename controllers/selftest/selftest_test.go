@@ -41,7 +41,7 @@ import (
 type world struct {
 	*Tester
 	// gone are policies that do not refuse anything. replaced are policies whose requests
-	// something else refuses.
+	// another policy of Countersign refuses.
 	gone, replaced map[string]bool
 	// stamp changes the receipts of the webhook.
 	stamp   func(*receipt.Authors)
@@ -51,6 +51,8 @@ type world struct {
 	changes int
 	// sign is the API server's error when the webhook should sign.
 	sign error
+	// unwanted is the API server's error when the operator creates an object.
+	unwanted error
 	// answer is the API server's error for every request. If slow is true, it does not answer in
 	// time.
 	answer error
@@ -106,6 +108,9 @@ func newWorld(t *testing.T) *world {
 
 // webhook records and signs the author of a Release.
 func (w *world) webhook(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption) error {
+	if w.unwanted != nil {
+		return w.unwanted
+	}
 	if rel, is := o.(*v1alpha1.Release); is {
 		w.asked.Add(1)
 		if err := cmp.Or(w.answers(ctx), w.sign); err != nil {
@@ -136,7 +141,7 @@ func (w *world) guard(ctx context.Context, o client.Object, how string) error {
 	case w.gone[policy]:
 		return nil
 	case w.replaced[policy]:
-		policy = "something.example.com"
+		policy = "probe-guard.countersign.dev"
 	}
 	return apierrors.NewForbidden(schema.GroupResource{}, o.GetName(),
 		fmt.Errorf("ValidatingAdmissionPolicy '%s' with binding '%s' denied request: no", policy, policy))
@@ -237,6 +242,47 @@ func TestGuards(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestOtherRulesDoNotBreakTheGate(t *testing.T) {
+	forbidden := func(why string) error { return apierrors.NewForbidden(schema.GroupResource{}, "x", errors.New(why)) }
+	for name, refusal := range map[string]error{
+		"a policy":               forbidden("ValidatingAdmissionPolicy 'allowed-registries' with binding 'allowed-registries' denied request: no"),
+		"a webhook":              apierrors.NewBadRequest(`admission webhook "validate.kyverno.svc-fail" denied the request: no`),
+		"a webhook that is down": apierrors.NewInternalError(errors.New(`failed calling webhook "validation.gatekeeper.sh": connection refused`)),
+		"a built-in plugin":      forbidden("unable to validate against any security context constraint"),
+	} {
+		t.Run(name+" refuses all requests", func(t *testing.T) {
+			w := newWorld(t)
+			w.init()
+			w.answer = refusal
+			w.test(t.Context(), true)
+			if err := w.Try(t.Context(), time.Time{}); err != nil {
+				t.Errorf("a promotion waits: %v", err)
+			}
+			w.Manifests.Policies[0].Name = "other"
+			w.test(t.Context(), true)
+			w.wants(t, false, "other is missing")
+		})
+		t.Run(name+" refuses the fixtures", func(t *testing.T) {
+			w := newWorld(t)
+			w.init()
+			w.unwanted = refusal
+			w.gone["foreign-endpoints.countersign.dev"], w.gone["scale-guard.countersign.dev"] = true, true // they find no index
+			w.test(t.Context(), true)
+			w.wants(t, true, "")
+			w.gone[votesPolicy] = true
+			w.test(t.Context(), true)
+			w.wants(t, false, votesPolicy+" allowed a forbidden request")
+		})
+	}
+	t.Run("missing roles are a fault", func(t *testing.T) {
+		w := newWorld(t)
+		w.init()
+		w.answer = forbidden(`User "probe" cannot create resource "pods"`)
+		w.test(t.Context(), true)
+		w.wants(t, false, "cannot create resource")
+	})
 }
 
 // webhookDown is the API server's error if it cannot reach the webhook.

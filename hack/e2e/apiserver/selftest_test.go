@@ -67,6 +67,42 @@ func TestGateFreezes(t *testing.T) {
 	s.awaitActive(t, digest)
 }
 
+// TestOtherRulesKeepTheGateOpen adds rules of the cluster that refuse everything in the namespace of the self-test.
+func TestOtherRulesKeepTheGateOpen(t *testing.T) {
+	const everything = `
+    namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: ` + selftest.Namespace + `}}
+    %s: [{apiGroups: ["", apps, batch, discovery.k8s.io, countersign.dev], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: ["*/*"]}]`
+	const head = "apiVersion: admissionregistration.k8s.io/v1\nmetadata: {name: allowed-registries}\nkind: "
+	for name, manifests := range map[string][]string{
+		"a validating policy": {
+			head + "ValidatingAdmissionPolicy\nspec:\n  validations: [{expression: 'false'}]\n  matchConstraints:" + fmt.Sprintf(everything, "resourceRules"),
+			head + "ValidatingAdmissionPolicyBinding\nspec: {policyName: allowed-registries, validationActions: [Deny]}",
+		},
+		"a mutating webhook": {
+			head + "MutatingWebhookConfiguration\nwebhooks:\n  - name: images.example.com\n    admissionReviewVersions: [v1]\n    sideEffects: None\n" +
+				"    clientConfig: {url: 'https://127.0.0.1:1'}" + fmt.Sprintf(everything, "rules"),
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := openShop(t)
+			digest := s.approveWhilePaused(t)
+			for _, manifest := range manifests {
+				rule := object(t, manifest)
+				s.install(t, []*unstructured.Unstructured{rule})
+				t.Cleanup(func() { s.delete(t, rule) })
+			}
+			s.awaitPolicies(t)
+			s.delete(t, object(t, "apiVersion: countersign.dev/v1alpha1\nkind: Release\nmetadata: {name: gate, namespace: "+selftest.Namespace+"}"))
+			// Only a complete test clears this fault, so one has passed under the rule before the promotion.
+			t.Run("sec/53 a missing policy is still found", func(t *testing.T) {
+				s.freezes(t, "pod-guard", func(t *testing.T) { s.withoutObject(t, "validatingadmissionpolicies", "pod-guard.countersign.dev") })
+			})
+			s.pause(t, false)
+			s.awaitActive(t, digest)
+		})
+	}
+}
+
 // freezes changes a part of the gate and resumes the approved candidate at the same time. The
 // candidate must not be promoted.
 func (s *shop) freezes(t *testing.T, says string, tamper func(*testing.T)) {
