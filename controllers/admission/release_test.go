@@ -71,7 +71,7 @@ func scheme(t testing.TB) *runtime.Scheme {
 func webhook(t testing.TB, policies ...client.Object) *Webhook {
 	t.Helper()
 	server := fake.NewClientBuilder().WithScheme(scheme(t)).WithObjects(policies...).Build()
-	rule, err := people.Parse(people.Default, "")
+	rule, err := people.Parse(people.Default+`|https://idp/.+|[a-z0-9]+`, "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -29,13 +29,13 @@ func (r *review) checkPersonTo(do string) error {
 	switch {
 	case people.OfKubernetes(r.user):
 		return refuse("Bot", "Only people can %s.\n%s is not a person. Ask a person whom the policy names. Details: %s", do, r.user, r.describe())
+	case !receipt.SafeUser(r.user):
+		return refuse("Username", "You cannot %s, because your username has unsupported characters.\n"+usernames, do, r.user)
 	case !r.people.IsPerson(r.user):
 		return refuse("Bot", "Only people can %s.\n%s is not a person in this cluster. If you are one, ask the platform team to set the chart value people (docs/identity.md).", do, r.user)
 	case !r.logins.Prove(r.req.UserInfo.Extra):
 		return refuse("Credential", "You cannot %s: the request does not prove that %s signed in personally.\n"+
 			"Do not use --as. If you do not use it, your login lacks %s. Ask the platform team for a login that can vote (docs/identity.md).", do, r.user, r.logins.Wanted())
-	case !receipt.SafeUser(r.user):
-		return refuse("Username", "You cannot %s, because your username has unsupported characters.\n"+usernames, do, r.user)
 	}
 	return nil
 }

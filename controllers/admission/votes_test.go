@@ -113,9 +113,9 @@ func TestSlots(t *testing.T) {
 	cast := set(vote+"bob", candidate)
 	cases(t, map[string]write{
 		"Foreign": {reason: "sec/02: the slot belongs to another user", was: foreign, change: set(vote+"bob", reject), refused: "Slot",
-			says: []string{`The vote "bob" belongs to ` + carol, "approvals.countersign.dev/bob-corp=" + reject}},
+			says: []string{`The vote "bob" belongs to ` + carol, "approvals.countersign.dev/bob-corp=reject:DIGEST"}},
 		"ForeignMalformed": {reason: "the suggested command is valid even if the vote is not", was: foreign, change: set(vote+"bob", "yes"), refused: "Slot",
-			says: []string{"approvals.countersign.dev/bob-corp=" + candidate}},
+			says: []string{"approvals.countersign.dev/bob-corp=DIGEST"}},
 		"ForeignWithdrawn": {reason: "the slot still belongs to another user after a withdrawal", was: stored(t, voted(t, "bob", carol, "withdrawn")), change: cast, refused: "Slot"},
 		"Unreadable": {reason: "nobody can take a slot with an unreadable receipt", was: stored(t, set(stamp+"bob", "v1 ?")), change: cast, refused: "Slot",
 			says: []string{"belongs to an unknown user"}},
@@ -124,7 +124,7 @@ func TestSlots(t *testing.T) {
 		"DamagedSecond": {reason: "a slot with a damaged receipt counts as the user's slot", was: stored(t, set(stamp+"bobby", "v1 "+qa+" x")), change: cast, refused: "SecondSlot"},
 		"EmptyReceipt":  {reason: "an empty receipt is unreadable", was: stored(t, set(stamp+"bob", "")), change: cast, refused: "Slot"},
 		"Second": {reason: "each user has only one slot", was: stored(t, voted(t, "bobby", qa, "withdrawn")), change: cast, refused: "SecondSlot",
-			says: []string{`You already voted on Release shop as "bobby"`, "approvals.countersign.dev/bobby=" + candidate}},
+			says: []string{`You already voted on Release shop as "bobby"`, "approvals.countersign.dev/bobby=DIGEST"}},
 		"Unowned": {reason: "a vote without a receipt does not reserve the slot", was: stored(t, set(vote+"bob", another)), change: cast, check: counts("bob=" + qa + " approve")},
 		"Last":    {reason: "the last free slot can be used", was: crowd(31), change: cast, warns: "it is in reserve", want: map[string]string{stamp + "bob": "v1 " + qa}},
 		"TooMany": {reason: "sec/29: all 32 slots are taken", was: crowd(32), change: cast, refused: "TooManySlots", says: []string{"it has 32 votes, which is the limit"}},

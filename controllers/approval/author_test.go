@@ -153,6 +153,9 @@ func TestOnlyNamedUsersArePeople(t *testing.T) {
 	if ok, _ := approval.MayReview(policies, by("dev"), "bob", "ci", []string{"qa"}); ok {
 		t.Error("a pipeline may review a break-glass")
 	}
+	if got := approval.Unsatisfiable([]approval.Policy{p, policy("leads", users("leads", 1, "ci"))}, by("dev")); len(got) != 1 || !strings.Contains(got[0], "leads") {
+		t.Errorf("nobody can satisfy %q, want only the rule that names the pipeline", got)
+	}
 	if got := approval.ChangedByProgram(rule, []string{"dev", "system:certificate", "ci"}); got != "this release through ci" {
 		t.Errorf("the status says %q", got)
 	}

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/countersign/countersign/controllers/people"
 )
 
 // Unsatisfiable lists the requirements that nobody can ever satisfy. Each is a sentence without a
@@ -40,14 +42,14 @@ func (b *ballot) unsatisfiable() []string {
 
 // needed returns how many people have to approve at least.
 func (e *electorate) needed() int {
-	seats, people := 0, 0
+	seats, distinct := 0, 0
 	for _, where := range e.places {
 		seats += where.seats
 	}
 	for i := range e.policies {
-		people = max(people, e.policies[i].MinDistinctApprovers)
+		distinct = max(distinct, e.policies[i].MinDistinctApprovers)
 	}
-	return max(seats, people)
+	return max(seats, distinct)
 }
 
 // everybody returns a ballot in which everybody approves. Rules with groups, RBAC or many users are
@@ -57,7 +59,7 @@ func (e *electorate) needed() int {
 func (e *electorate) everybody() *ballot {
 	const digest, member = "any", "member of any group"
 	all := &ballot{electorate: *e, subject: Subject{Digest: digest}, rejects: map[string]string{}}
-	all.places = slices.Clone(e.places)
+	all.places, all.people = slices.Clone(e.places), people.Rule{} // the invented voters have no real names
 	approve := func(user string, groups ...string) {
 		all.votes = append(all.votes, ExplainedVote{Vote: Vote{Decision: Approve, Digest: digest, User: user, Groups: groups}})
 	}
@@ -74,7 +76,9 @@ func (e *electorate) everybody() *ballot {
 		all.places[i].among = among
 	}
 	for _, user := range set(named) {
-		approve(user)
+		if e.people.IsPerson(user) {
+			approve(user)
+		}
 	}
 	for i := range 2 * MaxVotes {
 		approve(fmt.Sprintf("member %d", i), member)

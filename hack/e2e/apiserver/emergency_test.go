@@ -78,7 +78,7 @@ func TestEmergencyWithoutWebhook(t *testing.T) {
 		}
 	})
 	t.Run("sec/62 on-call rolls back with the plugin", func(t *testing.T) {
-		s.plugin(t).says(t, "alice", true, words("rollback shop"), "Requested a rollback")
+		buildPlugin(t, s).says(t, "alice", true, words("rollback shop"), "Requested a rollback")
 		s.awaitActive(t, first)
 	})
 	t.Run("the namespace can be deleted", func(t *testing.T) {

@@ -244,7 +244,7 @@ func (p *pluginCommand) rolledBack(t *testing.T, first, second string) {
 	})
 	p.says(t, "dev", true, words("status shop"), "Halted", "RolledBack")
 	p.says(t, "dev", true, words("history shop"), "Rollback", "requested by "+email("dev"))
-	p.says(t, "dev", false, words("rollback shop"), "has no earlier revision to roll back to")
+	p.says(t, "dev", false, words("rollback shop"), "Older revisions must pass the gate again", "kubectl countersign undo shop")
 	p.scene(t, "rolled-back")
 }
 

@@ -13,11 +13,11 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// TestRevisionHistory checks rollbacks to revisions that neither color runs any more. A revision
-// whose ControllerRevision was changed must be refused.
+// TestRevisionHistory checks the rollback to a revision that neither color runs any more. Only one step
+// is free, and a revision whose ControllerRevision was changed must be refused.
 func TestRevisionHistory(t *testing.T) {
 	s := openShop(t)
-	limit := set("spec.revisionHistoryLimit", int64(3))
+	limit := all(set("spec.revisionHistoryLimit", int64(3)), set("spec.scaleDownDelaySeconds", int64(0)))
 	var digests []string
 	for _, version := range []string{"v1", "v2", "v3", "v4", "v5"} {
 		digests = append(digests, s.promote(t, version, limit).Status.Active.Digest)
@@ -39,10 +39,12 @@ func TestRevisionHistory(t *testing.T) {
 	})
 	active := digests[4]
 	refused(t, "dev requests a rollback to a deleted revision", s.annotate(t, "dev", v1alpha1.RollbackAnnotation, active+"/"+digests[0]), "does not match the current state of Release shop")
-	if err := s.annotate(t, "dev", v1alpha1.RollbackAnnotation, active+"/"+digests[2]); err != nil {
+	refused(t, "dev requests a rollback by two steps", s.annotate(t, "dev", v1alpha1.RollbackAnnotation, active+"/"+digests[2]), "Older revisions must pass the gate again")
+	s.awaitNoPrevious(t)
+	if err := s.annotate(t, "dev", v1alpha1.RollbackAnnotation, active+"/"+digests[3]); err != nil {
 		t.Fatal(err)
 	}
-	back := s.awaitActive(t, digests[2])
+	back := s.awaitActive(t, digests[3])
 	if h := back.Status.History[0]; h.Reason != v1alpha1.SwitchRollback || h.AskedBy != email("dev") {
 		t.Errorf("the rollback is %+v", h)
 	}
@@ -51,13 +53,48 @@ func TestRevisionHistory(t *testing.T) {
 		t.Fatal(err)
 	}
 	containers, _, _ := unstructured.NestedSlice(d.Object, "spec", "template", "spec", "containers")
-	if got := containers[0].(map[string]any)["image"].(string); !strings.HasPrefix(got, "countersign.local/demoapp:v3@sha256:") {
-		t.Errorf("the Service selects %v, want v3", got)
+	if got := containers[0].(map[string]any)["image"].(string); !strings.HasPrefix(got, "countersign.local/demoapp:v4@sha256:") {
+		t.Errorf("the Service selects %v, want v4", got)
 	}
 	s.await(t, "the revision is not retried after the rollback", func(r *v1alpha1.Release) bool {
 		return r.Status.Phase == v1alpha1.PhaseHalted
 	})
+	refused(t, "dev requests the next step", s.annotate(t, "dev", v1alpha1.RollbackAnnotation, digests[3]+"/"+digests[2]), "already rolled back")
+	s.promote(t, "v6", limit)
+	s.awaitNoPrevious(t)
 	t.Run("no rollback to a forged ControllerRevision", s.forgedRecord)
+}
+
+func (s *shop) awaitNoPrevious(t *testing.T) {
+	t.Helper()
+	s.await(t, "only the history has the previous revision", func(r *v1alpha1.Release) bool {
+		return r.Status.Phase == v1alpha1.PhaseStable && r.Status.Previous == nil
+	})
+}
+
+// TestUndo undoes a rollback without new votes, which is possible once.
+func TestUndo(t *testing.T) {
+	s := openShop(t)
+	p := buildPlugin(t, s)
+	first := s.promote(t, "v1").Status.Active.Digest
+	s.awaitStable(t)
+	second := s.promote(t, "v2").Status.Active.Digest
+	rollBack := func() {
+		p.says(t, "dev", true, words("rollback shop"))
+		s.awaitActive(t, first)
+		s.await(t, "the candidate is halted", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseHalted })
+	}
+	rollBack()
+	refused(t, "a retry", s.annotate(t, "dev", v1alpha1.RetryAnnotation, second), "kubectl countersign undo shop")
+	refused(t, "an undo by a program", s.annotate(t, "bot", v1alpha1.UndoAnnotation, second), "Only people can undo")
+	p.says(t, "alice", true, words("status shop"), "a person can undo the rollback", "kubectl countersign undo shop")
+	p.says(t, "alice", true, words("undo shop"), "Requested to undo")
+	if rel := s.awaitActive(t, second); rel.Annotations[v1alpha1.RollbackAnnotation] != "" {
+		t.Errorf("the request for the rollback stays: %v", rel.Annotations)
+	}
+	p.says(t, "alice", true, words("history shop"), "Undo", "rollback undone by "+email("alice"))
+	rollBack()
+	p.says(t, "alice", false, words("undo shop"), "Only the first rollback")
 }
 
 func (s *shop) records(t *testing.T) []unstructured.Unstructured {
@@ -71,9 +108,9 @@ func (s *shop) records(t *testing.T) []unstructured.Unstructured {
 
 func (s *shop) forgedRecord(t *testing.T) {
 	rel := s.release(t)
-	k := rel.Status.Revisions[len(rel.Status.Revisions)-1]
-	if k.Digest == rel.Status.Active.Digest {
-		t.Fatal("the history has no earlier revision")
+	k := rel.Status.Revisions[1]
+	if k.Digest != rel.Status.Active.Replaced {
+		t.Fatal("the history lacks the revision that the last promotion replaced")
 	}
 	revisions := s.admin.resource("controllerrevisions", s.namespace)
 	record, err := revisions.Get(within(t), k.Revision, metav1.GetOptions{})
