@@ -20,7 +20,7 @@ func (s *ReleaseStatus) WhyNoUndo(now time.Time) string {
 	case r == nil:
 		return "There was no rollback since the last promotion."
 	case r.UndoDeadline == nil:
-		return "Only the first rollback of a completed promotion can be undone." + again
+		return "Only the first rollback of a promotion can be undone." + again
 	case !r.Undoable(now):
 		return "The time for it ended at " + r.UndoDeadline.UTC().Format(time.RFC3339) + "." + again
 	case s.Candidate == nil || s.Candidate.Revision != r.Revision:

@@ -4,6 +4,7 @@
 package command
 
 import (
+	"time"
 	"context"
 	"fmt"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
 	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/util/wait"
 )
 
 // ask writes a request as an annotation.
@@ -63,15 +65,29 @@ func (p *plugin) undoCommand() *cobra.Command {
 			return fmt.Errorf("you cannot undo a rollback of Release %s\n%s\nSee its state: %s", name, why, show.Line(rel, "status"))
 		}
 		r := rel.Status.RolledBack
-		if rel.Annotations[v1alpha1.UndoAnnotation] == r.Digest && r.AskedBy == "" {
-			// An earlier try has failed, and the API server ignores a change to the same value.
-			if err := s.Annotate(cmd.Context(), rel, map[string]any{v1alpha1.UndoAnnotation: nil}); err != nil {
+		if r.AskedBy != "" && rel.Status.Candidate.Halted != nil {
+			if err := withdrawUndo(cmd.Context(), s, rel); err != nil {
 				return err
 			}
 		}
 		return p.ask(cmd.Context(), s, rel, v1alpha1.UndoAnnotation, r.Digest,
 			fmt.Sprintf("Requested to undo the rollback. Revision %s gets the traffic again when its checks have passed.", p.style().Digest(r.Digest)))
 	})
+}
+
+// withdrawUndo removes a request whose try has failed. The operator must see that before a new one counts.
+func withdrawUndo(ctx context.Context, s *session.Session, rel *v1alpha1.Release) error {
+	if err := s.Annotate(ctx, rel, map[string]any{v1alpha1.UndoAnnotation: nil, v1alpha1.UndoAnnotation + v1alpha1.RequesterSuffix: nil}); err != nil {
+		return err
+	}
+	err := wait.PollUntilContextTimeout(ctx, 100*time.Millisecond, 10*time.Second, true, func(ctx context.Context) (bool, error) {
+		now, err := s.Release(ctx, rel.Name)
+		return err == nil && (now.Status.RolledBack == nil || now.Status.RolledBack.AskedBy == ""), err
+	})
+	if wait.Interrupted(err) {
+		return fmt.Errorf("the operator has not ended the earlier try to undo the rollback\nCheck that it runs: %s", show.Line(rel, "doctor"))
+	}
+	return err
 }
 
 func (p *plugin) restartCommand() *cobra.Command {

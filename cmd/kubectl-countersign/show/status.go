@@ -111,11 +111,16 @@ func (w *World) observation() string {
 	return observed + ", as of " + age(a.ObservedTime.Time, w.Now) + " ago"
 }
 
+// undoing reports whether the operator works on a request to undo the last rollback.
+func undoing(st *v1alpha1.ReleaseStatus) bool {
+	return st.RolledBack != nil && st.RolledBack.AskedBy != "" && st.Candidate != nil && st.Candidate.Halted == nil
+}
+
 // undo says whether people can undo the last rollback.
 func (w *World) undo() []string {
 	st := w.status()
 	switch r := st.RolledBack; {
-	case r != nil && r.AskedBy != "":
+	case undoing(st):
 		return []string{r.AskedBy + " requested to undo the rollback. The operator has not finished that yet"}
 	case !r.Undoable(w.Now):
 		return nil
@@ -301,7 +306,7 @@ func (w *World) next(just string) (commands []Command) {
 	if request, _ := RollbackOf(st); request != "" {
 		add("rollback", "roll back to the previous revision")
 	}
-	if st.WhyNoUndo(w.Now) == "" && st.RolledBack.AskedBy == "" {
+	if st.WhyNoUndo(w.Now) == "" && !undoing(st) {
 		add("undo", "undo the rollback, if it was a mistake")
 	}
 	return commands

@@ -42,6 +42,7 @@ func TestPipelineIsAProgram(t *testing.T) {
 // TestPolicyAndGoAgreeOnPeople installs the names of people as the chart does, and votes under many names.
 func TestPolicyAndGoAgreeOnPeople(t *testing.T) {
 	s := authorsStage(t)
+	defer s.awaitPolicies(t) // until the default applies again
 	for _, flags := range [][2]string{{people.Default, ""}, {people.Platform("eks"), ""}, {`.+@acme\.com|system:.+|.+\.gserviceaccount\.com`, `ci-.*|robot`}} {
 		rule, err := people.Parse(flags[0], flags[1])
 		if err != nil {

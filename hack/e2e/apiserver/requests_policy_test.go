@@ -71,7 +71,7 @@ func requestsStage(t *testing.T) *stage {
 	for name, status := range map[string]func(*unstructured.Unstructured){"shop": kept, "asked": kept, "watched": kept, "alone": promoted(digestOne), "fresh": nil,
 		"forward": all(kept, set("status.active.irreversible", true)), "waits": candidate(digestOne), "early": candidate(""), "failed": halted("CheckFailed"), "late": halted("ProgressDeadlineExceeded"), "aborted": halted("Aborted"),
 		"returned": halted("RolledBack"), "anew": all(kept, set("status.active.restart", map[string]any{"number": int64(41), "requestTime": "2026-01-01T00:00:00Z"})), "shelved": shelved(false), "past": shelved(true),
-		"undoable": rolledBack, "changed": all(rolledBack, set("status.candidate.revision", digestOld)),
+		"undoable": rolledBack, "changed": all(rolledBack, set("status.candidate.revision", "another")),
 		"final": all(rolledBack, func(o *unstructured.Unstructured) {
 			unstructured.RemoveNestedField(o.Object, "status", "rolledBack", "undoDeadline")
 		}),

@@ -88,6 +88,15 @@ func TestUndo(t *testing.T) {
 	refused(t, "a retry", s.annotate(t, "dev", v1alpha1.RetryAnnotation, second), "kubectl countersign undo shop")
 	refused(t, "an undo by a program", s.annotate(t, "bot", v1alpha1.UndoAnnotation, second), "Only people can undo")
 	p.says(t, "alice", true, words("status shop"), "a person can undo the rollback", "kubectl countersign undo shop")
+	s.pause(t, true) // so that the first try can fail
+	p.says(t, "bob", true, words("undo shop"), "Requested to undo")
+	s.await(t, "the undo runs", func(r *v1alpha1.Release) bool { return r.Status.Candidate.Halted == nil })
+	p.says(t, "bob", true, words("abort shop"))
+	s.await(t, "the try has failed", func(r *v1alpha1.Release) bool { return r.Status.Candidate.Halted != nil })
+	if err := s.annotate(t, "bob", v1alpha1.AbortAnnotation, ""); err != nil {
+		t.Fatal(err)
+	}
+	s.pause(t, false)
 	p.says(t, "alice", true, words("undo shop"), "Requested to undo")
 	if rel := s.awaitActive(t, second); rel.Annotations[v1alpha1.RollbackAnnotation] != "" {
 		t.Errorf("the request for the rollback stays: %v", rel.Annotations)
