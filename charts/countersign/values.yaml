@@ -26,6 +26,15 @@ platform: ""
 # of its value (docs/identity.md).
 logins: {}
 
+# Regular expression for the whole usernames of people. All other users are programs: they cannot
+# vote, and their changes have an unknown author. Empty means email addresses and the default of
+# the platform (docs/identity.md).
+people: ""
+
+# Regular expression for the whole usernames of programs that the value people also matches, such
+# as a pipeline with an email address.
+programs: ""
+
 # The Deployment that reconciles Releases. One of its replicas is the leader.
 operator:
   # Number of Pods. With a single Pod, promotions and rollbacks stop while it restarts.

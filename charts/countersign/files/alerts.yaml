@@ -83,7 +83,7 @@
         severity: critical
       annotations:
         summary: "The webhook does not sign"
-        description: "While it is down, people cannot write Releases or vote. Automatic rollbacks still work."
+        description: "While it is down, people cannot change Releases or vote. Rollbacks still work, also by hand."
         runbook: "kubectl get pods -n countersign-system -l app.kubernetes.io/component=webhook"
     - alert: CountersignWebhookErrors
       expr: sum(rate(countersign_admission_decisions_total{reason="Error"}[5m])) > 0

@@ -66,6 +66,12 @@ spec:
         {{- if or .Values.platform .Values.logins }}
         - '--logins={{ include "countersign.logins" . }}'
         {{- end }}
+        {{- if or .Values.platform .Values.people }}
+        - '--people={{ include "countersign.people" . }}'
+        {{- end }}
+        {{- with .Values.programs }}
+        - '--programs={{ . }}'
+        {{- end }}
         {{- if .Values.web.enabled }}
         - --web-url={{ .Values.web.url }}
         {{- end }}

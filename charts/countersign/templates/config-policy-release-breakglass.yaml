@@ -41,6 +41,14 @@ spec:
   - name: personal
     expression: >-
       variables.logins.filter(k, request.userInfo.?extra[?k].orValue([]).exists(v, v.startsWith(variables.logins[k]))).size() > 0
+  - name: people
+    expression: r'{{ include "countersign.people" . }}'
+  - name: programs
+    expression: r'{{ .Values.programs }}'
+  - name: person
+    expression: >-
+      !variables.user.startsWith('system:') && !variables.user.endsWith('.gserviceaccount.com') &&
+      variables.user.matches('^(' + variables.people + ')$') && !variables.user.matches('^(' + variables.programs + ')$')
   - name: name
     expression: "has(object.metadata.name) ? object.metadata.name : ''"
   - name: newA
@@ -98,7 +106,7 @@ spec:
   - expression: variables.said.size() == 0 || object.spec == oldObject.spec
     message: >-
       You cannot use or review a break-glass and change the spec in one request: apply the change first
-  - expression: variables.said.size() == 0 || !variables.user.startsWith('system:')
+  - expression: variables.said.size() == 0 || variables.person
     messageExpression: >-
       'Only people can use or review a break-glass of Release ' + variables.name + ', and ' + variables.user + ' is not ' +
       'a person: ask a person whom the policy names'

@@ -7,6 +7,9 @@
 # request must match the current state of the Release and name the user who sent it. The webhook
 # writes that name. It may be missing, so that a rollback also works without the webhook. It is
 # always missing if the user is impersonated.
+#
+# Only a person can undo a rollback, and always under their name. A policy has no clock, so the
+# webhook and the operator check the deadline.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -25,7 +28,8 @@ spec:
   - name: something-is-asked-for
     expression: >-
       ['countersign.dev/rollback', 'countersign.dev/rollback-by', 'countersign.dev/abort', 'countersign.dev/abort-by',
-      'countersign.dev/retry', 'countersign.dev/retry-by', 'countersign.dev/restart', 'countersign.dev/restart-by'].exists(k,
+      'countersign.dev/retry', 'countersign.dev/retry-by', 'countersign.dev/restart', 'countersign.dev/restart-by',
+      'countersign.dev/undo', 'countersign.dev/undo-by'].exists(k,
       object.metadata.?annotations[?k] != (oldObject == null ? optional.none() : oldObject.metadata.?annotations[?k]))
   variables:
   - name: user
@@ -36,6 +40,14 @@ spec:
   - name: personal
     expression: >-
       variables.logins.filter(k, request.userInfo.?extra[?k].orValue([]).exists(v, v.startsWith(variables.logins[k]))).size() > 0
+  - name: people
+    expression: r'{{ include "countersign.people" . }}'
+  - name: programs
+    expression: r'{{ .Values.programs }}'
+  - name: person
+    expression: >-
+      !variables.user.startsWith('system:') && !variables.user.endsWith('.gserviceaccount.com') &&
+      variables.user.matches('^(' + variables.people + ')$') && !variables.user.matches('^(' + variables.programs + ')$')
   # Also true for client certificates. Impersonated requests have no credential ID.
   - name: identified
     expression: >-
@@ -61,22 +73,25 @@ spec:
     expression: "oldObject != null ? oldObject.?status.?active.?restart.?number.orValue(0) : 0"
   - name: irreversible
     expression: "oldObject != null && oldObject.?status.?active.?irreversible.orValue(false)"
-  # The possible rollbacks: to the previous revision, if its color still runs it, and to those in
-  # the revision history.
+  # The possible rollbacks: to the previous revision, if its color still runs it, and to the same
+  # revision from the history. Older revisions must pass the gate again.
   - name: back
     expression: >-
       variables.active != '' && oldObject.status.?previous.hasValue() ? [(variables.irreversible ? 'irreversible:' : '') + variables.active] : []
   - name: revisions
     expression: >-
-      variables.active != '' ? oldObject.status.?revisions.orValue([]).filter(c, c.digest != variables.active).map(c,
-      (variables.irreversible || c.?beforeIrreversible.orValue(false) ? 'irreversible:' : '') +
-      variables.active + '/' + c.digest) : []
+      variables.active != '' ? oldObject.status.?revisions.orValue([]).filter(c, c.digest == oldObject.status.active.?replaced.orValue('')).map(c,
+      (variables.irreversible ? 'irreversible:' : '') + variables.active + '/' + c.digest) : []
+  - name: undoable
+    expression: oldObject != null && oldObject.?status.?rolledBack.?undoDeadline.hasValue()
   # The possible values of each request, the usual one first. The list is empty if the request is
   # not possible. A restart can also have a higher number, up to a limit that leaves numbers for
   # later restarts.
   - name: subjects
     expression: >-
       {'countersign.dev/rollback': variables.back + variables.revisions,
+      'countersign.dev/undo': variables.undoable && oldObject.status.?candidate.?revision.orValue('') == oldObject.status.rolledBack.revision
+      ? [string(oldObject.status.rolledBack.digest)] : [],
       'countersign.dev/abort': variables.halted == '' && string(variables.candidate) != '' ? [string(variables.candidate)] : [],
       'countersign.dev/retry': variables.halted in ['CheckFailed', 'ProgressDeadlineExceeded', 'Aborted', 'ImageDigestLost'] ? [string(variables.candidate)] : [],
       'countersign.dev/restart': variables.active != '' ? [string(variables.active) + '/' + string(int(variables.restarts) + 1)] : []}
@@ -93,15 +108,26 @@ spec:
     expression: >-
       variables.asked.filter(k, k == 'countersign.dev/restart' ? !variables.restartStands :
       !(variables.newA[k] in variables.subjects[k]))
+  - name: hint
+    expression: >-
+      (variables.asked.exists(k, k == 'countersign.dev/rollback') ? 'older revisions must pass the gate again or need break-glass, so ' : '') +
+      (variables.undoable && variables.asked.exists(k, k in ['countersign.dev/rollback', 'countersign.dev/retry'])
+      ? 'undo the last rollback with countersign.dev/undo if it was a mistake, or ' : '')
   validations:
   - expression: variables.asked.all(k, variables.subjects[k].size() > 0)
     messageExpression: >-
       'You cannot set ' + variables.asked.filter(k, variables.subjects[k].size() == 0)[0] + ', because it does not apply ' +
-      'to the current state of Release ' + variables.name + ': check it with kubectl describe release ' + variables.name
+      'to the current state of Release ' + variables.name + ': ' + variables.hint + 'check it with kubectl describe release ' + variables.name
   - expression: variables.misled.all(k, variables.subjects[k].size() == 0)
     messageExpression: >-
       'Your request does not match the current state of Release ' + variables.name + ' (' + variables.misled[0] + '): ' +
-      'check it with kubectl describe release ' + variables.name
+      variables.hint + 'check it with kubectl describe release ' + variables.name
+  - expression: >-
+      !variables.asked.exists(k, k == 'countersign.dev/undo') ||
+      variables.person && variables.personal && 'countersign.dev/undo-by' in variables.newA
+    messageExpression: >-
+      'Only people can undo a rollback of Release ' + variables.name + ', with a personal login that the webhook records ' +
+      '(signed in as ' + variables.user + ')'
   - expression: >-
       variables.subjects.all(k, variables.asked.exists(a, a == k)
       ? !((k + '-by') in variables.newA) || variables.identified && variables.newA[k + '-by'] == variables.user
@@ -109,7 +135,14 @@ spec:
       variables.newA[?k] == variables.oldA[?k] && variables.newA[?(k + '-by')] == variables.oldA[?(k + '-by')])
     messageExpression: >-
       'You cannot write the annotations countersign.dev/*-by of Release ' + variables.name + ', because only Countersign ' +
-      'may (signed in as ' + variables.user + ')'
+      'may (signed in as ' + variables.user + '): if the webhook is down, add countersign.dev/rollback-by- to your command'
+  # The webhook restores the annotation if a GitOps sync removes it. A rollback does not wait for the webhook.
+  - expression: >-
+      !('countersign.dev/rollback' in variables.oldA) || 'countersign.dev/rollback' in variables.newA ||
+      variables.oldA[?'countersign.dev/rollback-by'].orValue('') == variables.user || variables.person
+    messageExpression: >-
+      'Only people and the requester can withdraw the rollback of Release ' + variables.name + ' (signed in as ' +
+      variables.user + '): keep the annotation countersign.dev/rollback'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

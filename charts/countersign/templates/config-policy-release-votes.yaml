@@ -34,6 +34,16 @@ spec:
   - name: personal
     expression: >-
       variables.logins.filter(k, request.userInfo.?extra[?k].orValue([]).exists(v, v.startsWith(variables.logins[k]))).size() > 0
+  # The usernames of people, and the exceptions. The flags --people and --programs set the same
+  # patterns for the operator and the webhook (docs/identity.md).
+  - name: people
+    expression: r'{{ include "countersign.people" . }}'
+  - name: programs
+    expression: r'{{ .Values.programs }}'
+  - name: person
+    expression: >-
+      !variables.user.startsWith('system:') && !variables.user.endsWith('.gserviceaccount.com') &&
+      variables.user.matches('^(' + variables.people + ')$') && !variables.user.matches('^(' + variables.programs + ')$')
   # Also true for client certificates. Impersonated requests have no credential ID.
   - name: identified
     expression: >-
@@ -77,8 +87,8 @@ spec:
   # The digest that people can vote on.
   - name: digest
     expression: "oldObject != null ? oldObject.?status.?candidate.?digest.orValue('') : ''"
-  # Every field of the spec except replicas, previewReplicas, disruptionBudget, revisionHistoryLimit
-  # and paused.
+  # Every field of the spec except replicas, previewReplicas, disruptionBudget, revisionHistoryLimit,
+  # abortScaleDownDelaySeconds and paused.
   - name: contentChanged
     expression: >-
       oldObject == null
@@ -104,7 +114,8 @@ spec:
       || object.spec.?replicas != oldObject.spec.?replicas
       || object.spec.?previewReplicas != oldObject.spec.?previewReplicas
       || object.spec.?disruptionBudget != oldObject.spec.?disruptionBudget
-      || object.spec.?revisionHistoryLimit != oldObject.spec.?revisionHistoryLimit)
+      || object.spec.?revisionHistoryLimit != oldObject.spec.?revisionHistoryLimit
+      || object.spec.?abortScaleDownDelaySeconds != oldObject.spec.?abortScaleDownDelaySeconds)
   # Other tools act on labels, finalizers and the annotations of others. For example, kubectl apply
   # deletes the fields that only last-applied-configuration has.
   - name: metadataChanged
@@ -138,10 +149,10 @@ spec:
   - expression: >-
       variables.changed.all(k, !(k in variables.newA) || k.matches(
       r'^((receipts\.|comments\.)?approvals|(receipts\.)?(break-glass|reviews))\.countersign\.dev/|^(receipts\.)?countersign\.dev/authors$|' +
-      r'^countersign\.dev/(rollback|abort|retry|restart)(-by)?$'))
+      r'^countersign\.dev/(rollback|undo|abort|retry|restart)(-by)?$'))
     messageExpression: >-
       'Countersign does not know the annotation ' + variables.changed.filter(k, k in variables.newA)[0] + ' of a ' +
-      'Release: use approvals.countersign.dev/<name> to vote, or countersign.dev/rollback, abort, retry or restart'
+      'Release: use approvals.countersign.dev/<name> to vote, or countersign.dev/rollback, undo, abort, retry or restart'
   - expression: >-
       oldObject != null ||
       (variables.votes.size() == 0 && variables.receipts.size() == 0 && variables.comments.size() == 0)
@@ -155,7 +166,7 @@ spec:
     message: >-
       You cannot vote and change the spec in one request: apply the change first, then vote on the new candidate
   - expression: >-
-      variables.votes.size() == 0 || !variables.user.startsWith('system:')
+      variables.votes.size() == 0 || variables.person
     messageExpression: >-
       'Only people can vote on Release ' + variables.name + ', and ' + variables.user + ' is not a person: ask a person ' +
       'whom the policy names'
@@ -175,8 +186,8 @@ spec:
       variables.digest == ''
       ? 'You cannot vote on Release ' + variables.name + ' yet, because its candidate has no digest: wait until kubectl get release ' +
       variables.name + ' -o wide shows one'
-      : 'Your vote is not for the current candidate of Release ' + variables.name + ': review the candidate, then vote on the digest ' +
-      'that kubectl get release ' + variables.name + ' -o wide shows'
+      : 'Your vote is not for the current candidate of Release ' + variables.name + ': review the current candidate first, with ' +
+      'kubectl countersign diff ' + variables.name + ' -n ' + request.namespace
   - expression: >-
       !variables.votes.exists(v, v in variables.newA) || oldObject.?status.?conditions.orValue([]).exists(c,
       c.type == 'Approved' && c.reason != 'NoPolicy')

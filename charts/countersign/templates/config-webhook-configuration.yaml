@@ -4,8 +4,8 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # The API server calls the webhook for every change of a Release. The webhook records authors and
-# signs votes. The status and scale subresources do not use it, so a rollback works without the
-# webhook. The operator sets caBundle.
+# signs votes. The status and scale subresources do not use it, so an automatic rollback works
+# without the webhook. The operator sets caBundle.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
 metadata:
@@ -26,10 +26,58 @@ webhooks:
   reinvocationPolicy: IfNeeded
   sideEffects: None
   timeoutSeconds: 5
+  matchConditions:
+  # Two requests must work while the webhook is down: one that only changes the annotations of a
+  # rollback, and one that only removes finalizers from a deleted Release. The next entry takes them.
+  # No manager may gain fields of the spec on the way, because its next sync would delete them.
+  - name: no-emergency
+    expression: >-
+      oldObject == null || !(
+      (has(oldObject.metadata.deletionTimestamp) && object.metadata.?finalizers != oldObject.metadata.?finalizers
+      ? object.metadata.?finalizers.orValue([]).all(f, f in oldObject.metadata.?finalizers.orValue([]))
+      : object.metadata.?annotations[?'countersign.dev/rollback'] != oldObject.metadata.?annotations[?'countersign.dev/rollback'] &&
+      object.metadata.?finalizers == oldObject.metadata.?finalizers &&
+      object.metadata.?managedFields.orValue([]).filter(m, m.operation == 'Apply') ==
+      oldObject.metadata.?managedFields.orValue([]).filter(m, m.operation == 'Apply') &&
+      object.metadata.?managedFields.orValue([]).all(m, m.operation == 'Apply' || m.?manager.orValue('') == 'ancient-changes' ||
+      !m.?fieldsV1[?'f:spec'].hasValue() || oldObject.metadata.?managedFields.orValue([]).exists(o,
+      o.?manager == m.?manager && o.?fieldsV1[?'f:spec'] == m.?fieldsV1[?'f:spec']))) &&
+      object.?spec == oldObject.?spec &&
+      ['labels', 'ownerReferences', 'generateName'].all(k, object.metadata[?k] == oldObject.metadata[?k]) &&
+      [object, oldObject].all(o, o.metadata.?annotations.orValue({}).all(k,
+      k in ['countersign.dev/rollback', 'countersign.dev/rollback-by'] ||
+      object.metadata.?annotations[?k] == oldObject.metadata.?annotations[?k])))
   rules:
   - apiGroups: [countersign.dev]
     apiVersions: ["*"]
     operations: [CREATE, UPDATE]
+    resources: [releases]
+    scope: Namespaced
+# The same webhook, for rollbacks and deleted Releases. It records who requests a rollback. If it does
+# not answer, the admission policies alone decide. A request that changes more also matches the entry
+# above, which then refuses it.
+- name: emergencies.countersign.dev
+  admissionReviewVersions: [v1]
+  clientConfig:
+    service:
+      namespace: {{ .Release.Namespace }}
+      name: countersign-webhook
+      path: /mutate-countersign-dev-v1alpha1-release
+      port: 443
+  failurePolicy: Ignore
+  matchPolicy: Equivalent
+  reinvocationPolicy: IfNeeded
+  sideEffects: None
+  timeoutSeconds: 2
+  matchConditions:
+  - name: emergency
+    expression: >-
+      has(oldObject.metadata.deletionTimestamp) && object.metadata.?finalizers != oldObject.metadata.?finalizers ||
+      object.metadata.?annotations[?'countersign.dev/rollback'] != oldObject.metadata.?annotations[?'countersign.dev/rollback']
+  rules:
+  - apiGroups: [countersign.dev]
+    apiVersions: ["*"]
+    operations: [UPDATE]
     resources: [releases]
     scope: Namespaced
 # This webhook checks ApprovalPolicies and changes nothing. If it does not answer, the API server
