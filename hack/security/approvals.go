@@ -95,7 +95,7 @@ func approvalRows() []row {
 		{number: 33, attacker: "former member", attack: "votes, and then loses the group or role",
 			refused: "votes expire, and the operator checks RBAC rights again before the promotion", defense: "controllers/approval, validFor; controllers",
 			residual: "a change of groups has no effect until the vote expires"},
-		{number: 34, attacker: "bot", attack: "votes with a ServiceAccount or from a pipeline", refused: "users whose name begins with system: cannot vote",
+		{number: 34, attacker: "bot", attack: "votes with a ServiceAccount or from a pipeline", refused: "only people can vote, and a name that begins with system: is never that of a person",
 			defense: "policy release-votes; webhook; controllers/approval", residual: "a person's token in a pipeline"},
 		{number: 35, attacker: "approver", attack: "changes the spec after others have approved, to use their votes",
 			refused: "the change invalidates all votes and makes the approver an author", defense: "controllers/digest; webhook; controllers/approval"},

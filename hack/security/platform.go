@@ -38,7 +38,7 @@ func platformRows() []row {
 			refused: "config/static refuses it", defense: "config/static",
 			residual: "without config/static, the applications keep running, but changes need no approval"},
 		{number: 62, attacker: "outage", attack: "the webhook, a key, a policy or its parameter is missing",
-			refused: "promotions stop, and automatic rollbacks still work", defense: "failurePolicy Fail; policies release-votes, release-breakglass; controllers/rollout",
-			residual: "Releases wait, and people cannot request a rollback while the webhook does not answer"},
+			refused: "promotions stop, and rollbacks still work", defense: "failurePolicy Fail; policies release-votes, release-breakglass; controllers/rollout",
+			residual: "Releases wait, and only the audit log records who requests a rollback while the webhook does not answer"},
 	}
 }
