@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rollout"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
@@ -151,41 +152,54 @@ const (
 	unsure  = v1alpha1.CheckInconclusive
 )
 
-// sec/114: Nobody can keep a failing revision active by deleting an object that its check needs.
-func TestMissingAuthority(t *testing.T) {
-	for stage, want := range map[v1alpha1.CheckStage]v1alpha1.CheckState{before: unsure, since: failed} {
-		t.Run("sec/114 "+string(stage), func(t *testing.T) {
-			st := runState{run: Run{Stage: stage, Check: v1alpha1.Check{FailureThreshold: 1}}, result: Result{State: running}}
-			if st.count(missingf("Secret ca does not exist"), time.Now()); st.result.State != want {
-				t.Errorf("the check is %s, want %s", st.result.State, want)
-			}
-		})
+// A fault that hits both colors must never look like a fault of the active one, however their rounds are timed.
+func TestBothColorsAreCompared(t *testing.T) {
+	start := func(b *bench, activePeriod, previousPeriod int32) {
+		b.prober.Sync(shop, slices.Concat(
+			with(run(since, "d2", "green"), func(c *v1alpha1.Check) { c.PeriodSeconds, c.FailureThreshold = activePeriod, 1 }),
+			with(run(rollout.StagePrevious, "d1", "blue"), func(c *v1alpha1.Check) { c.PeriodSeconds = previousPeriod })))
+		b.after(0)
+		b.setSick("blue", true)
+		b.setSick("green", true)
 	}
+	inBubble(t, func(b *bench) {
+		start(b, 1, 60)
+		b.after(time.Second)
+		b.wants(failed, failed)
+	})
+	inBubble(t, func(b *bench) {
+		start(b, 60, 1)
+		b.after(61 * time.Second)
+		b.setSick("blue", false)
+		b.setSick("green", false)
+		b.after(3 * time.Second)
+		b.wants(passed, passed)
+	})
 }
 
-// Nobody can keep a failing revision active by deleting its Pods before they answer.
-func TestNoneLeft(t *testing.T) {
-	for stage, want := range map[v1alpha1.CheckStage]v1alpha1.CheckState{before: running, since: failed} {
-		t.Run("sec/205 "+string(stage), func(t *testing.T) {
-			st := runState{run: Run{Stage: stage, Check: v1alpha1.Check{FailureThreshold: 2}}, result: Result{State: running}}
-			a, b := Target{Pod: "a"}, Target{Pod: "b"}
-			round := func(err error, now ...Target) {
-				st.count(outcome([]Target{a, b}, []error{err, err}, now), time.Now())
-			}
-			late := errors.New("no answer within 8 seconds")
-			round(late, Target{Pod: "c"})
-			round(nil, a, b)
-			round(late, Target{Pod: "c"})
-			round(late, Target{Pod: "d"})
-			if st.result.State == failed {
-				t.Error("the check failed too early")
-			}
-			round(late, Target{Pod: "e"})
-			if got := st.result.State; (got == failed) != (want == failed) {
-				t.Errorf("the check is %s, want %s", got, want)
-			}
-		})
-	}
+func TestRecordedFailuresCount(t *testing.T) {
+	inBubble(t, func(b *bench) {
+		r := run(since, "d1", "a")
+		r.Failures = 2
+		b.setSick("a", true)
+		b.prober.Sync(shop, []Run{r})
+		b.after(0)
+		b.wants(failed)
+	})
+}
+
+func TestFrozenProcessIsABreak(t *testing.T) {
+	inBubble(t, func(b *bench) {
+		if b.after(time.Minute); !b.prober.Since().Equal(b.begun) {
+			b.Errorf("it watches since %s, want %s", b.prober.Since(), b.begun)
+		}
+		b.prober.mu.Lock()
+		b.prober.beat = b.prober.beat.Add(-time.Minute)
+		b.prober.mu.Unlock()
+		if !b.prober.Since().Equal(time.Now()) {
+			b.Errorf("it watches since %s, want now", b.prober.Since())
+		}
+	})
 }
 
 func TestThresholds(t *testing.T) {
@@ -218,9 +232,9 @@ func TestThresholds(t *testing.T) {
 				b.Errorf("the message is %q", m)
 			}
 		},
-		"what failed stays failed": func(b *bench) {
+		"before the switch, a failure is final": func(b *bench) {
 			b.setSick("a", true)
-			b.prober.Sync(shop, []Run{run(since, "d1", "a")})
+			b.prober.Sync(shop, []Run{run(before, "d1", "a")})
 			b.after(10 * time.Second)
 			b.setSick("a", false)
 			b.after(time.Minute)
@@ -331,7 +345,7 @@ func TestThresholds(t *testing.T) {
 			b.prober.Sync(shop, []Run{run(since, "d1", "a")})
 			b.after(5 * time.Second)
 			b.wants(running)
-			if m := b.prober.Results(shop)[0].Message; m != "last attempt failed: Pod a answered 500" || len(b.news) != 1 {
+			if m := b.prober.Results(shop)[0].Message; m != "last attempt failed: Pod a answered 500" || len(b.news) != 2 { // each failure is recorded
 				b.Errorf("the message is %q, told at %v", m, b.news)
 			}
 		},

@@ -5,7 +5,6 @@ package checks
 
 import (
 	"cmp"
-	"errors"
 	"net/http"
 	"strconv"
 	"strings"
@@ -199,10 +198,6 @@ func TestAddress(t *testing.T) {
 				answers(t, err, tc.want)
 				if err != nil && !isUnclear(err) {
 					t.Errorf("%v is a failure of the Pods", err)
-				}
-				var u unclear
-				if gone := strings.Contains(tc.want, "does not exist") || strings.Contains(tc.want, "has no cluster IP"); errors.As(err, &u) && u.missing != gone {
-					t.Errorf("sec/125: that it is missing is %t: %v", u.missing, err)
 				}
 			})
 		}

@@ -22,7 +22,7 @@ func TestChecks(t *testing.T) {
 			w.run()
 			w.wants(v1alpha1.PhaseTesting)
 			w.wantsCondition(v1alpha1.ConditionTested, metav1.ConditionFalse, v1alpha1.ReasonChecksRunning)
-			if len(w.last.Checks) != 1 {
+			if len(ofSpec(w.last.Checks)) != 1 {
 				t.Fatalf("these run: %+v", w.last.Checks)
 			}
 			r := w.last.Checks[0]
@@ -37,7 +37,7 @@ func TestChecks(t *testing.T) {
 			s.Green.Pods[0].Terminating, s.Green.Pods[1].IP = true, ""
 			s.Green.Pods = append(s.Green.Pods, s.Green.Pods[2], s.Green.Pods[2])
 			s.Green.Pods[3].Ready, s.Green.Pods[4].Revision = false, "older"
-			if c := rollout.Decide(s).Checks; len(c) != 1 || len(c[0].Targets) != 1 || c[0].Targets[0].Pod != "shop-green-2" {
+			if c := ofSpec(rollout.Decide(s).Checks); len(c) != 1 || len(c[0].Targets) != 1 || c[0].Targets[0].Pod != "shop-green-2" {
 				t.Errorf("these run: %+v", c)
 			}
 		},
@@ -126,7 +126,7 @@ func TestChecks(t *testing.T) {
 			w := secondObserved(t, withChecks)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Checks = nil })
 			w.run()
-			if len(w.last.Checks) != 1 || w.last.Checks[0].Check.Name != "live" {
+			if len(ofSpec(w.last.Checks)) != 1 || w.last.Checks[0].Check.Name != "live" {
 				t.Errorf("these run: %+v", w.last.Checks)
 			}
 			w.outcomes["live"] = v1alpha1.CheckFailed
@@ -194,12 +194,12 @@ func TestSize(t *testing.T) {
 			w := secondObserved(t)
 			w.scale(10)
 			w.step()
-			w.colors[green].missing = 7
+			w.colors[green].missing, w.colors[green].starting = 7, w.now
 			w.run()
 			w.pass(60 * time.Second)
 			w.wants(v1alpha1.PhaseObserving)
 			w.wantsTraffic(green)
-			w.colors[green].missing = 0
+			w.colors[green].missing, w.colors[green].starting = 0, time.Time{}
 			w.run()
 			w.colors[green].missing = 1
 			w.run()

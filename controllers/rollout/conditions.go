@@ -386,6 +386,8 @@ func (p *plan) verified() finding {
 		return open(v1alpha1.ReasonNothingPromoted, "No revision has been promoted yet")
 	case a.Failed != "":
 		return no(v1alpha1.ReasonCheckFailed, p.failedMessage())
+	case a.CompletionTime == nil && a.FailureTime != nil:
+		return no(v1alpha1.ReasonCheckFailed, "The active revision fails. If it recovers, its observation begins again")
 	case a.CompletionTime == nil && p.serving.checks.inconclusive(a.Digest) != "":
 		return no(v1alpha1.ReasonChecksInconclusive, p.serving.checks.inconclusive(a.Digest)+". The observation continues until every check passes")
 	case a.CompletionTime == nil:

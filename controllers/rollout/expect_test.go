@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rollout"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
@@ -103,4 +104,11 @@ func scenarios(t *testing.T, table map[string]func(*testing.T)) {
 	for name, scenario := range table {
 		t.Run(name, scenario)
 	}
+}
+
+// ofSpec are the runs of a decision without the operator's own.
+func ofSpec(runs []rollout.CheckRun) []rollout.CheckRun {
+	return slices.DeleteFunc(slices.Clone(runs), func(r rollout.CheckRun) bool {
+		return r.Stage == rollout.StageConnect || r.Stage == rollout.StagePrevious
+	})
 }

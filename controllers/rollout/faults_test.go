@@ -4,6 +4,7 @@
 package rollout_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -23,8 +24,11 @@ func TestFaults(t *testing.T) {
 			func(w *world) { delete(w.services, "admin") }, func(w *world) { w.addService("admin") }},
 		"a Service is not there, and can be made": {v1alpha1.ReasonServiceMissing, "or set services[].ports and the operator creates it: kubectl edit release shop -n prod",
 			func(w *world) { delete(w.services, "admin") }, func(w *world) { w.setPorts("admin", 80) }},
-		"a Service has other ports": {v1alpha1.ReasonServicePortsDiffer, `kubectl patch release shop -n prod --type=json -p '[{"op":"remove","path":"/spec/services/1/ports"}]'`,
-			func(w *world) { w.setPorts("admin", 81) }, func(w *world) { w.setPorts("admin") }},
+		"a Service has too many other ports": {v1alpha1.ReasonServicePortsDiffer, `kubectl patch release shop -n prod --type=json -p '[{"op":"remove","path":"/spec/services/1/ports"}]'`,
+			func(w *world) {
+				w.setPorts("admin", 81)
+				w.services["admin"].ports = slices.Repeat(w.services["admin"].ports, 17)
+			}, func(w *world) { w.setPorts("admin") }},
 		"sec/86 a Service is another Release's": {v1alpha1.ReasonServiceForeign, "belongs to Release other. Use another Service",
 			func(w *world) { w.services["admin"].owner = "other" }, func(w *world) { w.services["admin"].owner = "" }},
 		"a Service has no selector to switch": {v1alpha1.ReasonServiceUnsupported, "is headless",
@@ -170,7 +174,7 @@ func TestDrift(t *testing.T) {
 			for !w.colors[green].exists {
 				w.step()
 			}
-			w.touch(&w.colors[green].version, func() { w.colors[green].template.Spec.Containers[0].Image = "evil" })
+			w.touch(&w.colors[green].version, func() { w.colors[green].template.Spec.Containers[0].Command = []string{"evil"} })
 			w.run()
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true })
 			w.run()
@@ -181,7 +185,7 @@ func TestDrift(t *testing.T) {
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 			w.wantsTraffic(blue)
-			if c := w.rel.Status.Candidate; first == "" || c.Digest == first || w.image(green) != "v2" {
+			if c := w.rel.Status.Candidate; first == "" || c.Digest == first || w.colors[green].template.Spec.Containers[0].Command != nil {
 				t.Errorf("the candidate was %q and is %q, of %s", first, c.Digest, w.image(green))
 			}
 			w.approve("bob")

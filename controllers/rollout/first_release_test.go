@@ -206,7 +206,7 @@ func TestFirstRelease(t *testing.T) {
 			w := observing(t, withChecks)
 			w.outcomes["live"] = v1alpha1.CheckFailed
 			w.run()
-			w.wants(v1alpha1.PhaseStable)
+			w.wants(v1alpha1.PhaseObserving)
 			w.wantsReady(metav1.ConditionFalse, v1alpha1.ReasonRollbackImpossible)
 			w.wantsCondition(v1alpha1.ConditionVerified, metav1.ConditionFalse, v1alpha1.ReasonCheckFailed)
 			w.wantsNotice("Stalled")

@@ -118,7 +118,7 @@ func TestPreviewReplicas(t *testing.T) {
 		},
 		"the checks ask all Pods": func(t *testing.T) {
 			w := growing(t)
-			r := w.last.Checks
+			r := ofSpec(w.last.Checks)
 			if len(r) != 1 || r[0].Attempt != 1 || len(r[0].Targets) != 3 {
 				t.Errorf("these run: %+v", r)
 			}
@@ -334,11 +334,11 @@ func TestGrowingIsInterrupted(t *testing.T) {
 			w.wantsReplicas(blue, 3)
 		},
 		"kept content is gone back to with all of its Pods, in the place of a small candidate": func(t *testing.T) {
-			w, first, _ := third(t, withPreview)
+			w, target := replaced(t, withPreview)
 			w.edit("v4")
 			w.run()
 			w.wantsReplicas(green, 1)
-			w.askFar(first, "olga")
+			w.askFar(target, "olga")
 			w.run()
 			w.wantsReplicas(green, 3)
 			w.wantsTraffic(green)

@@ -53,6 +53,9 @@ func TestInconclusive(t *testing.T) {
 			w.wantsCondition(v1alpha1.ConditionVerified, metav1.ConditionFalse, v1alpha1.ReasonChecksInconclusive)
 			w.outcomes["live"] = v1alpha1.CheckPassed
 			w.run()
+			w.pass(599 * time.Second)
+			w.wants(v1alpha1.PhaseObserving)
+			w.pass(time.Second)
 			w.wants(v1alpha1.PhaseStable)
 		},
 		"other content does not wait for it longer than the observation": func(t *testing.T) {
@@ -64,7 +67,7 @@ func TestInconclusive(t *testing.T) {
 			w.wants(v1alpha1.PhaseObserving)
 			w.pass(time.Second)
 			w.wantsTraffic(green)
-			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "Check live is inconclusive: as told")
+			w.wantsCondition(v1alpha1.ConditionVerified, metav1.ConditionFalse, v1alpha1.ReasonChecksInconclusive)
 			w.outcomes["live"] = v1alpha1.CheckPassed
 			w.approve("bob")
 			w.run()
@@ -92,7 +95,7 @@ func TestInconclusive(t *testing.T) {
 			w.run()
 			s := w.snapshot()
 			s.Green.Pods = s.Green.Pods[:2]
-			if c := rollout.Decide(s).Checks; len(c) != 1 || len(c[0].Targets) != 0 {
+			if c := ofSpec(rollout.Decide(s).Checks); len(c) != 1 || len(c[0].Targets) != 0 {
 				t.Errorf("with two of three Pods these run: %+v", c)
 			}
 		},
@@ -103,7 +106,7 @@ func TestInconclusive(t *testing.T) {
 			pod := &s.Green.Template.Spec
 			pod.InitContainers = []corev1.Container{{RestartPolicy: &always, Ports: []corev1.ContainerPort{{Name: "http", ContainerPort: 9090}}}}
 			pod.Containers = []corev1.Container{{Ports: []corev1.ContainerPort{{Name: "http", ContainerPort: 53, Protocol: corev1.ProtocolUDP}}}}
-			if c := rollout.Decide(s).Checks; len(c) != 1 || c[0].Targets[0].Port != 9090 {
+			if c := ofSpec(rollout.Decide(s).Checks); len(c) != 1 || c[0].Targets[0].Port != 9090 {
 				t.Errorf("these run: %+v", c)
 			}
 		},

@@ -4,6 +4,7 @@
 package rollout
 
 import (
+	corev1 "k8s.io/api/core/v1"
 	"testing"
 )
 
@@ -23,7 +24,8 @@ func TestFaultsOfAService(t *testing.T) {
 		{"listed in a full index", func(p *plan) { p.IndexFull = true }, noEffect},
 		{"no room in the index", func(p *plan) { p.Services[0].Listed, p.IndexFull = false, true }, "block NamespaceFull"},
 		{"unsupported", func(p *plan) { p.Services[0].Unsupported = "is headless" }, "block ServiceUnsupported"},
-		{"other ports than the spec", portsInSpec, "block ServicePortsDiffer"},
+		{"other ports than the spec", portsInSpec, noEffect},
+		{"too many other ports", all(portsInSpec, func(p *plan) { p.Services[0].Ports = make([]corev1.ServicePort, 17) }), "block ServicePortsDiffer"},
 		{"the same ports as the spec", all(portsInSpec, func(p *plan) { p.Services[0].Ports = p.Release.Spec.Services[0].ServedPorts() }), noEffect},
 		{"the spec has no ports", portChanged, noEffect},
 	})

@@ -49,6 +49,7 @@ func TestIrreversible(t *testing.T) {
 			w.wants(v1alpha1.PhaseObserving)
 			w.colors[green].missing = 0
 			w.run()
+			w.pass(600 * time.Second)
 			w.wants(v1alpha1.PhaseStable)
 		},
 		"a check that fails": func(t *testing.T) {

@@ -83,20 +83,20 @@ func TestLeftoverPods(t *testing.T) {
 			w.wantsActions("NarrowSelector api", "ApplyDeployment green 3", "RoutePreview shop-preview green")
 		},
 		"sec/116 an older revision is restored whoever has the preview's name": func(t *testing.T) {
-			w, first, _ := third(t)
+			w, target := replaced(t)
 			w.services["shop-preview"] = &service{selector: map[string]string{"app": "other"}}
-			w.askFar(first, "olga")
+			w.askFar(target, "olga")
 			w.run()
 			if c, _ := leadsTo(w.services["shop"].selector); c != green {
 				t.Errorf("the traffic goes to %s, want green", c)
 			}
 		},
 		"sec/67 an older revision is not restored beside them": func(t *testing.T) {
-			w, first, _ := third(t)
+			w, target := replaced(t)
 			w.edit("evil")
 			w.run()
 			left := slow(w, green)
-			w.askFar(first, "olga")
+			w.askFar(target, "olga")
 			w.colors[green].leftovers = []rollout.Pod{left}
 			w.run()
 			w.pass(10 * time.Second)

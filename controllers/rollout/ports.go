@@ -64,7 +64,8 @@ func portsWith(refs []v1alpha1.ServiceRef, svc *Service) []corev1.ServicePort {
 	} {
 		for i := range ports {
 			if k := slices.IndexFunc(old, func(p corev1.ServicePort) bool { return same(p, ports[i]) }); k >= 0 && ports[i].NodePort == 0 {
-				ports[i].NodePort, old = old[k].NodePort, slices.Delete(old, k, k+1)
+				ports[i].NodePort = old[k].NodePort
+				old = slices.Delete(old, k, k+1)
 			}
 		}
 	}

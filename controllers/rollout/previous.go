@@ -79,7 +79,7 @@ const watchPeriod = 5
 func (a *serving) lacksPods(w Workload) string {
 	switch serving := a.liveReady(); {
 	case !a.unchanged(a.previous.Content):
-		return "lost its Deployment"
+		return "has a changed or deleted Deployment"
 	case a.rollbackTarget() == nil:
 		return a.unfit(a.previous.Color)
 	case w.Ready < serving-(serving+3)/4:

@@ -115,7 +115,7 @@ func TestRollbackByHand(t *testing.T) {
 			}
 		},
 		"of content that keeps nothing": func(t *testing.T) {
-			w := finished(t)
+			w := finished(t, unrecorded)
 			w.pass(3601 * time.Second)
 			w.askBack("olga")
 			w.run()
@@ -134,7 +134,7 @@ func TestRollbackByHand(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"the content before was changed": func(t *testing.T) {
-			w := finished(t)
+			w := finished(t, unrecorded)
 			w.colors[blue].template = template("evil")
 			w.askBack("olga")
 			w.run()

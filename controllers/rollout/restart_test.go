@@ -461,18 +461,17 @@ func TestRestartAndSwitches(t *testing.T) {
 					t.Errorf("the record has %+v and %v, which are no content", r.Content.Restart, r.Template.Annotations)
 				}
 			}
-			for _, image := range []string{"v2", "v3"} {
-				w.release(image)
-				w.pass(600 * time.Second)
-			}
+			w.release("v2")
+			w.pass(600 * time.Second)
+			w.colors[blue] = &color{}
 			w.did = nil
 			w.askFar(first, "olga")
 			w.rel.Annotations[v1alpha1.RestartAnnotation] = first + "/5"
 			w.run()
 			w.pass(time.Hour)
-			w.wantsTraffic(green)
-			w.wantsActions("ApplyDeployment green 3", "Shift green epoch 4", "Scale blue 0")
-			if n := w.restarts(green); n != "" {
+			w.wantsTraffic(blue)
+			w.wantsActions("ApplyDeployment blue 3", "Shift blue epoch 3", "Scale green 0")
+			if n := w.restarts(blue); n != "" {
 				t.Errorf("it has number %s, want none", n)
 			}
 		},

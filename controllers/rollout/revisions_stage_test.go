@@ -5,6 +5,7 @@ package rollout
 
 import (
 	"testing"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 )
@@ -52,15 +53,24 @@ func TestRecordHasNoRestart(t *testing.T) {
 
 func recordHasSettings(p *plan) { p.Records[0].Content.Config = settingsOnly }
 
+// wroteGreen remembers a write of revision 0 that admission turned into the current template.
+func wroteGreen(lostDigest string, age time.Duration) func(*plan) {
+	return func(p *plan) {
+		p.Written = map[v1alpha1.Color]Written{green: {Sent: "h0", Stored: p.Green.TemplateHash, LostDigest: lostDigest, Time: ago(age).Time}}
+	}
+}
+
 func TestRestoringARevision(t *testing.T) {
 	ask := func(p *plan) any {
 		p.serving.restoreOnRequest()
 		if p.serving.restoring != nil {
 			return "restoring"
 		}
-		return faultSays(&p.serving.stage, "still under observation", "would replace", "ControllerRevision", "does not belong")
+		return faultSays(&p.serving.stage, "ControllerRevision", "does not belong")
 	}
-	testAnswer(t, all(inHistory(0), requested(v1alpha1.RollbackAnnotation, "d1/d0"), func(p *plan) { p.Green, p.Records[0].Content.Color = running("0"), blue }), ask, []row{
+	testAnswer(t, all(inHistory(0), requested(v1alpha1.RollbackAnnotation, "d1/d0"), func(p *plan) {
+		p.Green, p.Records[0].Content.Color, p.serving.active.Replaced = running("0"), blue, "d0"
+	}), ask, []row{
 		{"its Pods are available", asIs, "restoring, switch Rollback green, reread green, event RollbackStarted"},
 		{"no request", func(p *plan) { p.Release.Annotations = nil }, noEffect},
 		{"during a switch", promoting, noEffect},
@@ -68,9 +78,12 @@ func TestRestoringARevision(t *testing.T) {
 		{"it is the previous revision and is changed", all(withPrevious, greenChanged), "restoring, ApplyDeployment(green r0 3 Template), -previous"},
 		{"a previous revision in another color stays", all(withPrevious, greenChanged, func(p *plan) { p.serving.previous.Color = blue }),
 			"restoring, ApplyDeployment(green r0 3 Template)"},
-		{"during the first observation", observed, "still under observation, alarm RollbackImpossible"},
-		{"the observation needs the color", all(observed, withPrevious, func(p *plan) { p.serving.previous.Digest = "d5" }),
-			"would replace, alarm RollbackImpossible"},
+		{"the last promotion replaced another revision", func(p *plan) { p.serving.active.Replaced = "d5" }, noEffect},
+		{"the request names no target", requested(v1alpha1.RollbackAnnotation, "d1"), "restoring, switch Rollback green, reread green, event RollbackStarted"},
+		{"admission changed the template", all(greenChanged, wroteGreen("", 0)), "restoring, switch Rollback green, reread green, event RollbackStarted"},
+		{"somebody changed it afterwards", all(wroteGreen("", 0), greenChanged), "restoring, ApplyDeployment(green r0 3 Template)"},
+		{"admission removed a digest", all(greenChanged, wroteGreen("app", 20)), "restoring, alarm RollbackImpossible, wake 40s"},
+		{"the rule may be fixed by now", all(greenChanged, wroteGreen("app", 60)), "restoring, ApplyDeployment(green r0 3 Template)"},
 		{"its record is gone", func(p *plan) { p.Records = nil }, "ControllerRevision, alarm RollbackImpossible"},
 		{"a foreign Deployment", greenForeign, "does not belong, alarm RollbackImpossible"},
 		{"a canceled switch can still happen", canceled, "restoring"},

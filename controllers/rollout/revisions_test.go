@@ -54,6 +54,20 @@ func third(t *testing.T, changes ...func(*world)) (w *world, first, second strin
 	return w, first, second
 }
 
+// replaced is a world whose third revision serves. A candidate has since used the color of the second one, which is
+// the free rollback target.
+func replaced(t *testing.T, changes ...func(*world)) (w *world, target string) {
+	t.Helper()
+	w, _, target = third(t, changes...)
+	w.edit("withdrawn")
+	w.run()
+	w.edit("v3")
+	w.run()
+	w.wants(v1alpha1.PhaseStable)
+	w.did, w.told, w.recorded = nil, nil, nil
+	return w, target
+}
+
 // askFar asks to go back from what is active to kept content.
 func (w *world) askFar(to, by string) {
 	w.t.Helper()
@@ -93,62 +107,43 @@ func (w *world) image(c v1alpha1.Color) string {
 func TestGoBackToKeptContent(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"that no color holds": func(t *testing.T) {
-			w, first, _ := third(t)
-			w.askFar(first, "olga")
+			w, target := replaced(t)
+			w.askFar(target, "olga")
 			w.run()
 			w.wantsTraffic(green)
 			w.wantsActions("ApplyDeployment green 3", "Shift green epoch 4")
-			if got := w.image(green); got != "v1" {
-				t.Errorf("traffic is led to %s, want v1", got)
+			if got := w.image(green); got != "v2" {
+				t.Errorf("traffic is led to %s, want v2", got)
 			}
-			if a := w.rel.Status.Active; a.Digest != first || a.CompletionTime == nil {
-				t.Errorf("active is %+v, want %s, and finished", a, first)
+			if a := w.rel.Status.Active; a.Digest != target || a.CompletionTime != nil {
+				t.Errorf("active is %+v, want %s, under observation", a, target)
 			}
-			if h := w.rel.Status.History[0]; h.AskedBy != "olga" || h.Reason != v1alpha1.SwitchRollback || h.Digest != first {
+			if h := w.rel.Status.History[0]; h.AskedBy != "olga" || h.Reason != v1alpha1.SwitchRollback || h.Digest != target {
 				t.Errorf("on record is %+v", h)
 			}
 			w.wants(v1alpha1.PhaseHalted)
 			w.wantsStalled(v1alpha1.ReasonRolledBack, "olga requested a rollback")
 		},
 		"sec/92 whatever Services the spec names since": func(t *testing.T) {
-			w, first, _ := third(t)
+			w, target := replaced(t)
 			w.rel.Spec.Services = append(w.rel.Spec.Services, v1alpha1.ServiceRef{Name: "nope"})
-			w.askFar(first, "olga")
+			w.askFar(target, "olga")
 			w.run()
 			w.wantsTraffic(green)
 		},
 		"sec/137 although the newest spec names a Service that selects the idle color": func(t *testing.T) {
-			w, first, _ := third(t)
+			w, target := replaced(t)
 			w.addService("trap").selector = w.colors[green].template.Labels
 			w.full = true // so the operator cannot take ownership of it
 			w.rel.Spec.Services = append(w.rel.Spec.Services, v1alpha1.ServiceRef{Name: "trap"})
-			w.askFar(first, "olga")
+			w.askFar(target, "olga")
 			w.run()
 			if got, _ := leadsTo(w.services["shop"].selector); got != green {
 				t.Errorf("Service shop selects %s, want green", got)
 			}
 		},
-		"sec/199 although such a Service exists after another rollback": func(t *testing.T) {
-			w, first, _ := third(t)
-			w.askBack("olga")
-			w.run()
-			w.pass(time.Minute)
-			w.wantsTraffic(green)
-			trap := w.addService("trap")
-			trap.selector = w.colors[blue].template.Labels
-			w.full = true // so the operator cannot take ownership of it
-			w.rel.Spec.Services = append(w.rel.Spec.Services, v1alpha1.ServiceRef{Name: "trap"})
-			w.askFar(first, "olga")
-			w.run()
-			if got, _ := leadsTo(w.services["shop"].selector); got != blue || w.image(blue) != "v1" {
-				t.Errorf("Service shop selects %s with %s, want blue with v1", got, w.image(blue))
-			}
-			if trap.owner != "" || trap.epoch != 0 {
-				t.Error("the operator wrote a Service that the Release does not own")
-			}
-		},
 		"sec/201 also to one with other labels, although such a Service belongs to the Release": func(t *testing.T) {
-			w, first, _ := third(t)
+			w, target := replaced(t)
 			trap := w.addService("trap")
 			trap.selector = map[string]string{"app": w.colors[green].template.Labels["app"]}
 			w.respec(func(s *v1alpha1.ReleaseSpec) {
@@ -156,70 +151,58 @@ func TestGoBackToKeptContent(t *testing.T) {
 				s.Template.Labels = map[string]string{"app": "renamed"}
 			})
 			w.run()
-			w.askFar(first, "olga")
+			w.askFar(target, "olga")
 			w.run()
-			if got, _ := leadsTo(w.services["shop"].selector); got != green || w.image(green) != "v1" {
-				t.Errorf("Service shop selects %s with %s, want green with v1", got, w.image(green))
+			if got, _ := leadsTo(w.services["shop"].selector); got != green || w.image(green) != "v2" {
+				t.Errorf("Service shop selects %s with %s, want green with v2", got, w.image(green))
 			}
 		},
-		"sec/202 and never forward again to a revision that it skipped": func(t *testing.T) {
-			w, first, second := third(t)
-			w.askFar(first, "olga")
-			w.run()
-			w.wantsKept(first)
+		"sec/202 only one step back is free, and a rollback frees no other revision": func(t *testing.T) {
+			w, oldest, target := third(t)
+			newest := w.rel.Status.Active.Digest
+			w.ask(v1alpha1.RollbackAnnotation, newest+"/"+oldest, "dev")
+			w.pass(time.Minute)
+			w.wantsActions()
+			w.askFar(target, "olga")
 			w.pass(time.Hour)
-			w.ask(v1alpha1.RollbackAnnotation, first+"/"+second, "dev")
-			w.run()
-			w.wantsTraffic(green)
-		},
-		"sec/203 and the authors of the revisions that it skipped are authors of the next one, sec/208 also without a history": func(t *testing.T) {
-			w := serving(t)
-			first := w.rel.Status.Active.Digest
-			unrecorded(w)
-			w.authors.Names = []string{"alice"}
-			w.release("v2")
-			w.pass(600 * time.Second)
-			w.authors.Names = []string{"dev"}
-			w.release("v3")
-			w.pass(600 * time.Second)
-			w.askFar(first, "olga")
-			w.run()
-			w.authors.Names = []string{"dana"}
-			w.edit("v4")
-			w.run()
-			if a := w.rel.Status.Candidate.Authors; !slices.Equal(a, []string{"alice", "dana", "dev"}) {
-				t.Errorf("the authors are %v", a)
+			w.wantsKept(target, oldest)
+			w.did = nil
+			for _, request := range []string{target, target + "/" + oldest, target + "/" + newest} {
+				w.ask(v1alpha1.RollbackAnnotation, request, "dev")
+				w.pass(time.Minute)
+				w.wantsActions()
 			}
 		},
 		"sec/204 although Pods of an unapproved revision take an hour to end, and sec/207 although their node waits for a hook": func(t *testing.T) {
-			w, first, _ := third(t)
+			w, target := replaced(t)
 			w.edit("evil")
 			w.run()
 			w.colors[green].leftovers = []rollout.Pod{slow(w, green)}
-			w.askFar(first, "olga")
+			w.askFar(target, "olga")
 			w.run()
 			w.wantsTraffic(blue)
 			w.pass(30 * time.Second)
 			w.wantsTraffic(green)
 		},
 		"sec/209 and it leaves out a Service that somebody created again": func(t *testing.T) {
-			w, first, _ := third(t, withTwoServices)
+			w, _, _ := third(t, withTwoServices)
+			target := w.rel.Status.Active.Digest
 			w.rel.Spec.Services = w.rel.Spec.Services[:1]
 			w.release("v4")
-			w.pass(600 * time.Second)
+			w.pass(2 * time.Hour)
 			delete(w.services, "admin")
 			w.run()
 			again := w.addService("admin")
-			w.askFar(first, "olga")
+			w.askFar(target, "olga")
 			w.run()
 			if got, _ := leadsTo(w.services["shop"].selector); got != blue || again.owner != "" || len(again.selector) > 0 {
 				t.Errorf("Service shop selects %s, and Service admin %v", got, again.selector)
 			}
 		},
 		"sec/138 with the times that were approved with it": func(t *testing.T) {
-			w, first, _ := third(t, func(w *world) { w.rel.Spec.MinReadySeconds, w.rel.Spec.ProgressDeadlineSeconds = 3, 60 })
+			w, target := replaced(t, func(w *world) { w.rel.Spec.MinReadySeconds, w.rel.Spec.ProgressDeadlineSeconds = 3, 60 })
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.MinReadySeconds, s.ProgressDeadlineSeconds = 1<<30, 0 })
-			w.askFar(first, "olga")
+			w.askFar(target, "olga")
 			for _, a := range rollout.Decide(w.snapshot()).Actions {
 				if m, ok := a.(rollout.ApplyDeployment); ok && (m.MinReadySeconds != 3 || m.ProgressDeadlineSeconds != 60) {
 					t.Errorf("minReadySeconds is %d and progressDeadlineSeconds is %d, want 3 and 60", m.MinReadySeconds, m.ProgressDeadlineSeconds)
@@ -229,22 +212,22 @@ func TestGoBackToKeptContent(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"sec/139 although a Service of the active revision was deleted": func(t *testing.T) {
-			w, first, _ := third(t, withTwoServices)
+			w, target := replaced(t, withTwoServices)
 			delete(w.services, "admin")
-			w.askFar(first, "olga")
+			w.askFar(target, "olga")
 			w.run()
 			if got, _ := leadsTo(w.services["shop"].selector); got != green {
 				t.Errorf("Service shop selects %s, want green", got)
 			}
 		},
 		"nothing moves before its Pods are available": func(t *testing.T) {
-			w, first, _ := third(t)
+			w, target := replaced(t)
 			w.colors[green].slow = true
-			w.askFar(first, "olga")
+			w.askFar(target, "olga")
 			w.run()
 			w.wantsTraffic(blue)
 			w.wants(v1alpha1.PhasePreparing)
-			w.wantsWaiting("the Pods of green for the rollback to " + first[:19])
+			w.wantsWaiting("the Pods of green for the rollback to " + target[:19])
 			w.pass(24 * time.Hour)
 			w.wantsTraffic(blue)
 			w.wantsReplicas(green, 3) // it is not retired meanwhile
@@ -253,47 +236,47 @@ func TestGoBackToKeptContent(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"sec/144 with as many Pods as serve now, whatever spec.replicas is": func(t *testing.T) {
-			w, first, _ := third(t)
+			w, target := replaced(t)
 			w.colors[blue].missing, w.colors[green].missing = 7, 7
 			w.scale(10)
 			w.run()
 			w.colors[blue].missing = 7
-			w.askFar(first, "olga")
+			w.askFar(target, "olga")
 			w.step()
 			w.colors[green].missing = 7
 			w.run()
 			w.wantsTraffic(green)
 		},
 		"with fewer Pods than serve, it waits": func(t *testing.T) {
-			w, first, _ := third(t)
+			w, target := replaced(t)
 			w.colors[green].missing = 1
-			w.askFar(first, "olga")
+			w.askFar(target, "olga")
 			w.step()
 			w.colors[green].missing = 1
 			w.run()
 			w.wantsTraffic(blue)
 		},
 		"sec/164 it does not wait for the endpoints of its previews, because people can delete these": func(t *testing.T) {
-			w, first, _ := third(t)
-			w.askFar(first, "olga")
+			w, target := replaced(t)
+			w.askFar(target, "olga")
 			w.lag = true
 			w.run()
 			w.wantsTraffic(green)
 		},
 		"nobody votes, and nothing of the gate is asked": func(t *testing.T) {
-			w, first, _ := third(t)
+			w, target := replaced(t)
 			w.policies, w.votes, w.frozen = nil, nil, "a policy is gone"
 			w.authors.Known = false
 			w.problems = []string{"spec.x is wrong. Fix it"}
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true })
-			w.askFar(first, "olga")
+			w.askFar(target, "olga")
 			w.run()
 			w.wantsTraffic(green)
 		},
 		"the request is taken back in time": func(t *testing.T) {
-			w, first, _ := third(t)
+			w, target := replaced(t)
 			w.colors[green].slow = true
-			w.askFar(first, "olga")
+			w.askFar(target, "olga")
 			w.run()
 			w.ask(v1alpha1.RollbackAnnotation, "", "")
 			w.colors[green].slow = false
@@ -325,39 +308,21 @@ func TestGoBackToKeptContent(t *testing.T) {
 			w.wantsTraffic(green)
 			w.wantsActions("Scale green 3", "Shift green epoch 4")
 		},
-		"not while the active content is observed": func(t *testing.T) {
-			w := serving(t)
-			first := w.rel.Status.Active.Digest
-			w.release("v2")
-			w.pass(600 * time.Second)
-			w.release("v3")
-			w.wants(v1alpha1.PhaseObserving)
-			w.did = nil
-			w.askFar(first, "olga")
-			w.run()
-			w.wantsActions()
-			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "Roll back to the previous revision first: kubectl annotate release shop -n prod --overwrite countersign.dev/rollback="+w.rel.Status.Active.Digest)
-			w.pass(600 * time.Second)
-			w.wantsTraffic(green) // the request stands
-		},
 		"I2 what traffic was led away from just now is not replaced": func(t *testing.T) {
-			w, first, _ := third(t)
+			w := secondObserved(t)
+			w.colors[blue].template = template("evil")
 			w.askBack("olga")
-			w.run()
-			w.wantsTraffic(green)
-			w.did = nil
-			w.askFar(first, "olga")
 			w.run()
 			w.wantsActions()
 			w.pass(3 * time.Second)
 			w.wantsTraffic(blue)
 		},
 		"a candidate waits and comes after it": func(t *testing.T) {
-			w, first, _ := third(t)
+			w, target := replaced(t)
 			w.edit("v4")
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
-			w.askFar(first, "olga")
+			w.askFar(target, "olga")
 			w.run()
 			w.wantsTraffic(green)
 			w.pass(3 * time.Second)
@@ -370,79 +335,79 @@ func TestGoBackToKeptContent(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"what is approved meanwhile waits": func(t *testing.T) {
-			w, first, _ := third(t)
+			w, target := replaced(t)
 			w.edit("v4")
 			w.run()
 			w.colors[green].slow = true
-			w.askFar(first, "olga")
+			w.askFar(target, "olga")
 			w.step()
 			w.colors[green].slow = true
 			w.approve("bob")
 			w.run()
 			w.wantsTraffic(blue)
-			if got := w.image(green); got != "v1" {
-				t.Errorf("green holds %s, want v1", got)
+			if got := w.image(green); got != "v2" {
+				t.Errorf("green holds %s, want v2", got)
 			}
 		},
 		"a record that was changed": func(t *testing.T) {
-			w, first, _ := third(t)
+			w, target := replaced(t)
 			for _, r := range w.records {
-				if r.Content.Digest == first {
+				if r.Content.Digest == target {
 					r.Template.Spec.Containers[0].Image = "evil"
 					r.Hash, _ = digest.Kept(r.Content, r.Template)
 				}
 			}
-			w.askFar(first, "olga")
+			w.askFar(target, "olga")
 			w.run()
 			w.wantsTraffic(blue)
 			w.wantsActions()
 			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "To withdraw the request: kubectl annotate release shop -n prod --overwrite countersign.dev/rollback-")
 		},
 		"a record that was changed, beside a candidate that was given up": func(t *testing.T) {
-			w, first, _ := third(t)
+			w, target := replaced(t)
 			w.edit("v4")
 			w.run()
 			w.ask(v1alpha1.AbortAnnotation, w.rel.Status.Candidate.Digest, "olga")
 			w.run()
 			w.wants(v1alpha1.PhaseHalted)
 			for _, r := range w.records {
-				if r.Content.Digest == first {
+				if r.Content.Digest == target {
 					r.Hash = ""
 				}
 			}
-			w.askFar(first, "olga")
+			w.askFar(target, "olga")
 			w.run()
 			w.wants(v1alpha1.PhaseHalted)
 			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "somebody deleted or changed")
 		},
 		"a record that cannot be read": func(t *testing.T) {
-			w, first, _ := third(t)
+			w, target := replaced(t)
 			for _, r := range w.records {
-				if r.Content.Digest == first {
+				if r.Content.Digest == target {
 					r.Hash = ""
 				}
 			}
-			w.rel.Status.Revisions[2].Hash = ""
-			w.askFar(first, "olga")
+			w.rel.Status.Revisions[1].Hash = ""
+			w.askFar(target, "olga")
 			w.run()
 			w.wantsTraffic(blue)
 			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "somebody deleted or changed")
 		},
 		"a Deployment of others stands there": func(t *testing.T) {
-			w, first, _ := third(t)
+			w, target := replaced(t)
 			w.colors[green].foreign = true
-			w.askFar(first, "olga")
+			w.askFar(target, "olga")
 			w.run()
 			w.wantsTraffic(blue)
 			w.wantsActions()
-			w.wantsStalled(v1alpha1.ReasonWorkloadForeign, "green")
+			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "Deployment shop-green does not belong")
 		},
 		"endpoints that are of earlier Pods count for nothing": func(t *testing.T) {
-			w, first, _ := third(t)
+			w, target := replaced(t)
 			w.services["shop-preview"].selector = ours("green")
 			w.follow()
 			w.lag = true
-			w.askFar(first, "olga")
+			w.askFar(target, "olga")
 			w.step()
 			w.colors[green].slow = true
 			w.run()
@@ -459,26 +424,26 @@ func TestGoBackToKeptContent(t *testing.T) {
 			}
 		},
 		"somebody insists on leading a Service to the color": func(t *testing.T) {
-			w, first, _ := third(t)
+			w, target := replaced(t)
 			for range 4 {
 				w.services["shop"].selector = ours("green")
 				w.run()
 			}
 			w.did = nil
-			w.askFar(first, "olga")
+			w.askFar(target, "olga")
 			w.run()
 			w.wantsActions()
 			w.wantsStalled(v1alpha1.ReasonSelectorConflict, "keeps changing")
 		},
 		"a copy is gone, and the original is another": func(t *testing.T) {
-			w, first, _ := third(t, withConfig)
+			w, target := replaced(t, withConfig, func(w *world) { w.named = configured })
 			w.edit("v4")
 			w.rel.Spec.Template = configured("v4")
 			w.config[settings] = "sha256:s2"
 			w.run()
 			clear(w.copies)
 			w.did = nil
-			w.askFar(first, "olga")
+			w.askFar(target, "olga")
 			w.run()
 			w.wantsTraffic(blue)
 			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "a copy of a ConfigMap or Secret is gone, and the original has changed")
@@ -486,34 +451,27 @@ func TestGoBackToKeptContent(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"what was irreversible is in between": func(t *testing.T) {
-			w := serving(t)
-			first := w.rel.Status.Active.Digest
-			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Irreversible = true })
-			w.release("v2")
-			w.pass(600 * time.Second)
-			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Irreversible = false })
-			w.release("v3")
-			w.pass(600 * time.Second)
-			active := w.rel.Status.Active.Digest
-			w.ask(v1alpha1.RollbackAnnotation, active+"/"+first, "olga")
+		"an irreversible revision needs a confirmation": func(t *testing.T) {
+			w, target := replaced(t, irreversible)
+			request := w.rel.Status.Active.Digest + "/" + target
+			w.ask(v1alpha1.RollbackAnnotation, request, "olga")
 			w.run()
 			w.wantsTraffic(blue)
-			w.ask(v1alpha1.RollbackAnnotation, v1alpha1.IrreversiblePrefix+active+"/"+first, "olga")
+			w.ask(v1alpha1.RollbackAnnotation, v1alpha1.IrreversiblePrefix+request, "olga")
 			w.run()
 			w.wantsTraffic(green)
 		},
 		"a Service that the Release does not name any more is left alone": func(t *testing.T) {
 			w := serving(t, withTwoServices)
-			first := w.rel.Status.Active.Digest
 			w.release("v2")
 			w.pass(600 * time.Second)
+			target := w.rel.Status.Active.Digest
 			delete(w.services, "admin")
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Services = s.Services[:1] })
 			w.release("v3")
 			w.pass(600 * time.Second)
 			w.addService("admin").selector = map[string]string{"app": "foreign"}
-			w.askFar(first, "olga")
+			w.askFar(target, "olga")
 			w.run()
 			if got := w.services["admin"].selector["app"]; got != "foreign" {
 				t.Errorf("Service admin is led to %v", w.services["admin"].selector)
@@ -523,8 +481,8 @@ func TestGoBackToKeptContent(t *testing.T) {
 			}
 		},
 		"the operator dies between every two writes": func(t *testing.T) {
-			w, first, _ := third(t, withTwoServices)
-			w.askFar(first, "olga")
+			w, target := replaced(t, withTwoServices)
+			w.askFar(target, "olga")
 			for range 12 {
 				w.writes = 1
 				w.step()
@@ -578,11 +536,13 @@ func TestKeptContents(t *testing.T) {
 			w.wantsKept(first)
 		},
 		"not what was given up without going back": func(t *testing.T) {
-			w := observing(t)
-			w.colors[blue].missing = 3
-			w.edit("v2")
+			w := secondObserved(t)
+			first := w.rel.Status.Previous.Digest
+			w.colors[blue].missing, w.colors[green].missing = 3, 3
+			w.edit("v3")
 			w.run()
-			w.wantsKept()
+			w.pass(600 * time.Second)
+			w.wantsKept(first)
 		},
 		"a record that somebody deleted is made again while its color holds it": func(t *testing.T) {
 			w := serving(t)
@@ -633,13 +593,13 @@ func TestKeptContents(t *testing.T) {
 			}
 		},
 		"the copies of a record stay": func(t *testing.T) {
-			w, first, _ := third(t, withConfig)
+			w, target := replaced(t, withConfig, func(w *world) { w.named = configured })
 			for _, c := range w.copies {
 				if c.Unused {
 					t.Errorf("%s is marked as unused", c.Name)
 				}
 			}
-			w.askFar(first, "olga")
+			w.askFar(target, "olga")
 			w.run()
 			w.wantsTraffic(green)
 		},

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rollout"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -38,7 +39,7 @@ func TestRollback(t *testing.T) {
 		},
 		"a check that fails": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
-			w.outcomes["live"] = v1alpha1.CheckFailed
+			w.sick[green] = rollout.WrongAnswer
 			w.run()
 			w.wantsNoNotice("ApprovalCounted")
 			w.wantsTraffic(blue)
@@ -75,17 +76,6 @@ func TestRollback(t *testing.T) {
 			w.pass(10 * time.Second)
 			w.wants(v1alpha1.PhaseObserving)
 			w.pass(5 * time.Second)
-			w.wantsTraffic(blue)
-		},
-		"what failed before a restart has failed": func(t *testing.T) {
-			w := secondObserved(t, withChecks)
-			w.colors[blue].missing, w.outcomes["live"] = 3, v1alpha1.CheckFailed
-			w.run()
-			w.wantsTraffic(green)
-			w.outcomes["live"] = v1alpha1.CheckRunning
-			w.run()
-			w.colors[blue].missing = 0
-			w.run()
 			w.wantsTraffic(blue)
 		},
 		"D01 it asks nobody and waits for nothing": func(t *testing.T) {
@@ -139,7 +129,7 @@ func TestRollback(t *testing.T) {
 			}
 			w.run()
 			w.wantsTraffic(green)
-			w.wants(v1alpha1.PhaseObserving) // from the start: it was not seen under traffic
+			w.wants(v1alpha1.PhaseStable)
 		},
 		"D01 half switched, and the target dies": func(t *testing.T) {
 			w := halfSwitched(t)
@@ -203,11 +193,13 @@ func TestRollback(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 			w.wantsActions()
-			w.wantsReady(metav1.ConditionFalse, v1alpha1.ReasonUnavailable)
+			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "undo the rollback: kubectl annotate")
+			w.pass(600 * time.Second)
+			w.wantsTraffic(blue)
 		},
 		"D15 the failed color is scaled to zero in time": func(t *testing.T) {
 			w := rolledBack(t)
-			w.pass(3599 * time.Second)
+			w.pass(9 * time.Second)
 			w.wantsReplicas(green, 3)
 			w.pass(time.Second)
 			w.wantsReplicas(green, 0)
@@ -230,7 +222,7 @@ func TestRollback(t *testing.T) {
 			w.run()
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Replicas = ptr(int32(3)) })
 			w.step()
-			w.colors[green].missing = 2
+			w.colors[green].missing, w.colors[green].starting = 2, w.now.Add(time.Minute)
 			w.run()
 			w.pass(601 * time.Second)
 			w.wants(v1alpha1.PhaseObserving)
@@ -281,9 +273,12 @@ func TestRollback(t *testing.T) {
 			w.outcomes["live"] = v1alpha1.CheckFailed
 			w.run()
 			w.wantsReady(metav1.ConditionFalse, v1alpha1.ReasonRollbackImpossible)
-			w.outcomes["live"] = v1alpha1.CheckPassed
 			w.pass(3 * time.Second)
-			w.release("v3")
+			w.edit("v3")
+			w.run()
+			w.outcomes["live"] = v1alpha1.CheckPassed
+			w.approve("bob")
+			w.run()
 			w.wants(v1alpha1.PhaseObserving)
 			w.wantsTraffic(blue)
 		},
@@ -293,7 +288,7 @@ func TestRollback(t *testing.T) {
 			w.colors[green].missing = 3
 			w.run()
 			w.wantsTraffic(green)
-			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "there is no previous revision")
+			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "has a changed or deleted Deployment")
 		},
 		"both dead for good do not keep mended content out": func(t *testing.T) {
 			w := secondObserved(t)

@@ -75,12 +75,12 @@ func TestServiceIsMade(t *testing.T) {
 		},
 		"its ports are those of the spec, with what the API server fills in": func(t *testing.T) {
 			w := newWorld(t, withPorts, func(w *world) {
-				w.rel.Spec.Services[0].Ports = []v1alpha1.ServicePort{{Port: 81}, {Name: "https", Port: 443, TargetPort: ptr(intstr.FromString("tls")), Protocol: "UDP", AppProtocol: "https"}}
+				w.rel.Spec.Services[0].Ports = []v1alpha1.ServicePort{{Port: 81}, {Name: "https", Port: 443, TargetPort: ptr(intstr.FromString("http")), Protocol: "UDP", AppProtocol: "https"}}
 			})
 			w.run()
 			want := []corev1.ServicePort{
 				{Port: 81, TargetPort: intstr.FromInt32(81), Protocol: "TCP"},
-				{Name: "https", Port: 443, TargetPort: intstr.FromString("tls"), Protocol: "UDP", AppProtocol: ptr("https")},
+				{Name: "https", Port: 443, TargetPort: intstr.FromString("http"), Protocol: "UDP", AppProtocol: ptr("https")},
 			}
 			if got := w.services["shop"].ports; !reflect.DeepEqual(got, want) {
 				t.Errorf("they are %+v, want %+v", got, want)
@@ -99,7 +99,7 @@ func TestServiceIsMade(t *testing.T) {
 			w.wantsActions("AddFinalizer", "Unroute shop", "ApplyDeployment blue 3", "RoutePreview shop-preview blue")
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
-		"one with anything else than these ports is not": func(t *testing.T) {
+		"one with anything else than these ports gets them with the promotion": func(t *testing.T) {
 			for what, change := range map[string]func(*corev1.ServicePort){
 				"name": func(p *corev1.ServicePort) { p.Name = "x" }, "port": func(p *corev1.ServicePort) { p.Port = 81 },
 				"target": func(p *corev1.ServicePort) { p.TargetPort.IntVal = 81 }, "protocol": func(p *corev1.ServicePort) { p.Protocol = "UDP" },
@@ -109,8 +109,14 @@ func TestServiceIsMade(t *testing.T) {
 				w.setPorts("shop", 80)
 				change(&w.services["shop"].ports[0])
 				w.run()
-				if c := w.condition(v1alpha1.ConditionStalled); c.Reason != v1alpha1.ReasonServicePortsDiffer {
-					t.Errorf("%s: %+v", what, c)
+				want := w.rel.Spec.Services[0].ServedPorts()
+				if reflect.DeepEqual(w.services["shop"].ports, want) {
+					t.Errorf("%s: the ports changed before the approval", what)
+				}
+				w.approve("bob")
+				w.run()
+				if got := w.services["shop"].ports; !reflect.DeepEqual(got, want) {
+					t.Errorf("%s: the ports are %+v, want %+v", what, got, want)
 				}
 			}
 		},
@@ -206,7 +212,7 @@ func TestServiceIsMadeAgain(t *testing.T) {
 			if p := w.services["shop"].ports[0].Port; p != 80 {
 				t.Errorf("its port is %d", p)
 			}
-			w.wantsStalled(v1alpha1.ReasonServicePortsDiffer, "accept these ports")
+			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
 		"not with ports that were not let through": func(t *testing.T) {
 			w := serving(t)

@@ -40,16 +40,16 @@ func TestRecordingARollback(t *testing.T) {
 func TestObservingTheActiveRevision(t *testing.T) {
 	step := func(p *plan) { p.serving.observe() }
 	testStep(t, all(withPrevious, observed), step, []row{
-		{"it passes", liveCheck(v1alpha1.CheckPassed), "check live, event ReleaseFinished, active.completionTime=now, +checks"},
-		{"an irreversible revision passes", irreversible, "event ReleaseFinished, active.completionTime=now"},
+		{"it passes", liveCheck(v1alpha1.CheckPassed), "check live, event ReleaseFinished, active.completionTime=now, active.observedTime=now, +checks"},
+		{"an irreversible revision passes", irreversible, "event ReleaseFinished, active.completionTime=now, active.observedTime=now"},
 		{"it has recovered", func(p *plan) { p.serving.active.FailureTime = ago(5) },
-			"event ReleaseFinished, active.completionTime=now, -active.failureTime"},
-		{"a check fails", liveCheck(v1alpha1.CheckFailed), "switch Rollback green, check live, event RollbackStarted, +checks"},
-		{"no ready Pod", blueDown, "switch Rollback green, event RollbackStarted, active.unreadyTime=now"},
-		{"an irreversible revision fails", all(blueDown, irreversible), "alarm Irreversible, active.failureTime=now, active.unreadyTime=now"},
+			"event ReleaseFinished, active.completionTime=now, -active.failureTime, active.observedTime=now"},
+		{"a check fails", liveCheck(v1alpha1.CheckFailed), "switch Rollback green, check live, event RollbackStarted, -active.observedSeconds, +checks"},
+		{"no ready Pod", blueDown, "switch Rollback green, event RollbackStarted, -active.observedSeconds, active.unreadyTime=now"},
+		{"an irreversible revision fails", all(blueDown, irreversible), "alarm Irreversible, active.failureTime=now, -active.observedSeconds, active.unreadyTime=now"},
 		{"a failure keeps its time", all(blueDown, irreversible, func(p *plan) { p.serving.active.FailureTime = ago(5) }),
-			"alarm Irreversible, active.unreadyTime=now"},
-		{"it fails during a repair", all(blueDown, promoting, asRepair), "switch Rollback green, event RollbackStarted, active.unreadyTime=now"},
+			"alarm Irreversible, -active.observedSeconds, active.unreadyTime=now"},
+		{"it fails during a repair", all(blueDown, promoting, asRepair), "switch Rollback green, event RollbackStarted, -active.observedSeconds, active.unreadyTime=now"},
 		{"it fails during a rollback", all(blueDown, promoting, asRollback), noEffect},
 		{"it fails during a promotion", all(blueDown, promoting), noEffect},
 		{"it fails after the observation", all(blueDown, func(p *plan) { p.serving.active.CompletionTime = ago(1) }), noEffect},
@@ -107,8 +107,8 @@ func TestFailureWithoutARollbackTarget(t *testing.T) {
 		{"no previous revision", noPrevious, "no previous revision, alarm RollbackImpossible"},
 		{"a new spec waits for the target", newSpec, "has no ready Pod, alarm RollbackImpossible, wake 9m0s"},
 		{"it waits for a limited time", all(newSpec, func(p *plan) { p.serving.active.FailureTime = ago(600) }),
-			"active.completionTime=now, active.failed=..."},
-		{"it does not wait for a changed target", all(newSpec, greenChanged), "active.completionTime=now, active.failed=..."},
+			"active.completionTime=now, active.failed=failed"},
+		{"it does not wait for a changed target", all(newSpec, greenChanged), "active.completionTime=now, active.failed=failed"},
 	})
 }
 
