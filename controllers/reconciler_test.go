@@ -22,6 +22,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -379,4 +380,28 @@ func TestPoliciesChanged(t *testing.T) {
 		t.Errorf("got %v and %v", result, err)
 	}
 	r.wants("status shop", "sync 0", "tell 0", "conflict")
+}
+
+func TestReadThatKeepsFailingShowsInTheStatus(t *testing.T) {
+	r := newRig(t, objects()...)
+	r.refuse["get Service"] = errors.New("Too large resource version")
+	stalled := func() string {
+		rel := &v1alpha1.Release{}
+		_, _ = r.reconcile()
+		if err := r.Client.Get(t.Context(), shop, rel); err != nil {
+			t.Fatal(err)
+		}
+		return fmt.Sprint(meta.FindStatusCondition(rel.Status.Conditions, v1alpha1.ConditionStalled))
+	}
+	if got := stalled(); strings.Contains(got, v1alpha1.ReasonReadFailed) {
+		t.Errorf("one failed read stalls the Release: %s", got)
+	}
+	r.now = r.now.Add(5 * time.Second)
+	if got := stalled(); !strings.Contains(got, "Too large resource version") {
+		t.Errorf("the condition is %s", got)
+	}
+	clear(r.refuse)
+	if got := stalled(); strings.Contains(got, v1alpha1.ReasonReadFailed) {
+		t.Errorf("the condition stays: %s", got)
+	}
 }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"net/http"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -63,6 +64,15 @@ func newCluster(t *testing.T, objects ...client.Object) *cluster {
 					return err
 				}
 				return asServer(w.Patch(ctx, o, p, opts...))
+			},
+			SubResourcePatch: func(ctx context.Context, w client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
+				if err := write(sub, o); err != nil {
+					return err
+				}
+				patched := o.DeepCopyObject().(client.Object) // the fake has no scale subresource, but the field has the same path
+				err := w.Patch(ctx, patched, p)
+				(&client.SubResourcePatchOptions{}).ApplyOptions(opts).SubResourceBody.SetResourceVersion(patched.GetResourceVersion())
+				return err
 			},
 			Delete: func(ctx context.Context, w client.WithWatch, o client.Object, opts ...client.DeleteOption) error {
 				if err := write("delete", o); err != nil {
@@ -469,13 +479,31 @@ func TestScale(t *testing.T) {
 	if err := c.Update(c.Context(), d); err != nil {
 		t.Fatal(err)
 	}
-	c.must(release(), rollout.Scale{Color: v1alpha1.Blue, Generation: 4, Replicas: 0})
+	c.must(release(), rollout.Scale{Color: v1alpha1.Blue, Generation: 4, Replicas: 0, Resume: true})
 	next := get[appsv1.Deployment](c, "shop-blue")
 	if *next.Spec.Replicas != 0 || next.Spec.Paused || !reflect.DeepEqual(next.Spec.Template, d.Spec.Template) {
 		t.Errorf("it is now %+v", next.Spec)
 	}
-	if err := c.carry(release(), rollout.Scale{Color: v1alpha1.Blue, Generation: 3, Replicas: 3}); !apierrors.IsConflict(err) {
+	if err := c.carry(release(), rollout.Scale{Color: v1alpha1.Blue, Generation: 3, Replicas: 3, Resume: true}); !apierrors.IsConflict(err) {
 		t.Errorf("of another generation: %v", err)
+	}
+	c.writes = nil
+	c.must(release(), rollout.Scale{Color: v1alpha1.Blue, ResourceVersion: next.ResourceVersion, Replicas: 5})
+	if n := *get[appsv1.Deployment](c, "shop-blue").Spec.Replicas; n != 5 || !slices.Equal(c.writes, []string{"scale shop-blue"}) ||
+		!slices.Equal(c.actor.Outdated, []string{next.ResourceVersion}) {
+		t.Errorf("it has %d replicas after the writes %v, and outdated are %v", n, c.writes, c.actor.Outdated)
+	}
+	if err := c.carry(release(), rollout.Scale{Color: v1alpha1.Blue, ResourceVersion: next.ResourceVersion}); !apierrors.IsConflict(err) {
+		t.Errorf("of another resourceVersion: %v", err)
+	}
+}
+
+func TestRefusedBudgetDoesNotStopTheDeployment(t *testing.T) {
+	c := newCluster(t)
+	c.refuse = apierrors.NewForbidden(schema.GroupResource{}, "", errors.New("another policy"))
+	err := c.carry(release(), rollout.ApplyBudget{Color: v1alpha1.Blue}, rollout.ApplyDeployment{Color: v1alpha1.Green}, rollout.CreateService{Service: "late"})
+	if !act.IsRefused(err) || !slices.Equal(c.writes, []string{"create shop-blue", "create shop-green"}) {
+		t.Errorf("it wrote %v, and returned %v", c.writes, err)
 	}
 }
 

@@ -188,7 +188,7 @@ func TestErrors(t *testing.T) {
 	for want, action := range map[string]rollout.Action{
 		"patch Service prod/shop":               rollout.TakeOwnership{Seen: seen("shop")},
 		"create Deployment prod/shop-green":     rollout.ApplyDeployment{Color: v1alpha1.Green},
-		"patch Deployment prod/shop-blue":       rollout.Scale{Color: v1alpha1.Blue, Replicas: 9},
+		"scale Deployment prod/shop-blue":       rollout.Scale{Color: v1alpha1.Blue, Replicas: 9},
 		"create Service prod/made":              rollout.CreateService{Service: "made"},
 		"create preview Service prod/p":         rollout.RoutePreview{Preview: "p"},
 		"patch Service prod/shop: ":             rollout.ShiftTraffic{Epoch: 1, To: v1alpha1.Blue, Services: writes("shop")},
@@ -227,7 +227,7 @@ func TestDeploymentOfEarlierRevision(t *testing.T) {
 	template := &corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "shop:v1"}}}}
 	m := rollout.ApplyDeployment{
 		Color: v1alpha1.Green, Revision: "r0", Replicas: 1, Template: template, Images: []string{"shop:v1@sha256:1"},
-		MinReadySeconds: 30, ProgressDeadlineSeconds: 30,
+		MinReadySeconds: 30, ProgressDeadlineSeconds: 30, EndOld: true,
 	}
 	c.must(release(), m)
 	d := get[appsv1.Deployment](c, "shop-green")

@@ -15,6 +15,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -67,6 +68,28 @@ func TestListsOfTenantsAreCurrent(t *testing.T) {
 		err := lists.List(t.Context(), &corev1.PodList{}, client.Limit(50), client.MatchingLabels{"a": "b"}, client.Continue(want.Continue))
 		if err != nil || *live.last != want {
 			t.Errorf("it asks for %+v, %v, want %+v", live.last, err, want)
+		}
+	}
+}
+
+// lagging is an API server whose cache never reaches a requested version.
+type lagging struct{ numbered }
+
+func (l *lagging) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
+	if err := l.numbered.List(ctx, list, options...); err != nil || l.last.ResourceVersion == "" {
+		return err
+	}
+	tooLarge := apierrors.NewTimeoutError("Too large resource version", 1)
+	tooLarge.ErrStatus.Details.Causes = []metav1.StatusCause{{Type: metav1.CauseTypeResourceVersionTooLarge}}
+	return tooLarge
+}
+
+func TestListsWorkWithoutProgressNotifications(t *testing.T) {
+	live := &lagging{numbered{during: func() {}}}
+	lists := &Lists{Reader: live, API: &numbered{during: func() {}}}
+	for _, requests := range []int64{2, 3} {
+		if err := lists.List(t.Context(), &corev1.PodList{}, client.Limit(50)); err != nil || live.count.Load() != requests || live.last.Limit != 50 {
+			t.Errorf("request %d is %+v, and returns %v", live.count.Load(), live.last, err)
 		}
 	}
 }
