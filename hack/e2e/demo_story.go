@@ -117,6 +117,7 @@ func (d *demo) sample(version, fields string) string {
 	).Replace(string(raw))
 	if !d.real { // no container runs that could answer the checks
 		manifest, _, _ = strings.Cut(manifest, "  checks:\n")
+		manifest = strings.Replace(manifest, "httpGet:\n            path: /readyz\n", "tcpSocket:\n", 1)
 	}
 	return manifest
 }

@@ -129,6 +129,10 @@ countersign_release_phase{` + release + `,phase="Preparing",pod="a"} 1x60`, 9, 1
 	{"StalledByTheGate", "CountersignStalled", `countersign_release_stalled{` + release + `,reason="GateBroken",pod="a"} 1x60`, 50, -1, "", ""},
 	{"NothingToGoBackTo", "CountersignServingFails", `countersign_release_stalled{` + release + `,reason="RollbackImpossible",pod="a"} 1x60`, 0, 2, "kubectl describe release shop -n prod", ""},
 	{"Irreversible", "CountersignServingFails", `countersign_release_stalled{` + release + `,reason="Irreversible",pod="a"} 1x60`, 0, 2, "kubectl describe release shop -n prod", ""},
+	{"Blind", "CountersignCannotObserve", `countersign_release_stalled{` + release + `,reason="ChecksUnreachable",pod="a"} 1x60
+countersign_release_phase{` + release + `,phase="Observing",pod="a"} 1x60`, 0, 2, "kubectl describe release shop -n prod", ""},
+	{"UnreachableCandidate", "CountersignCannotObserve", `countersign_release_stalled{` + release + `,reason="ChecksUnreachable",pod="a"} 1x60
+countersign_release_phase{` + release + `,phase="Testing",pod="a"} 1x60`, 50, -1, "", ""},
 	// The candidate has been waiting since 24 hours minus 30 minutes before the start.
 	{"Waiting", "CountersignApprovalWaiting", `countersign_approval_waiting_since_timestamp_seconds{` + release + `,pod="a"} -84600x60`, 25, 35, "kubectl get release shop -n prod", ""},
 	{"ReviewOverdue", "CountersignReviewOverdue", `countersign_review_overdue{` + release + `,pod="a"} _x4 2x60`, 3, 6, "", ""},

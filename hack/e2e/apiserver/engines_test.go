@@ -243,7 +243,7 @@ func (e *tool) asPeopleWrite(o *unstructured.Unstructured) {
 		"ports":          []any{port(fieldsOf{"name": "http", "containerPort": int64(8080)})},
 		"env":            []any{fieldsOf{"name": "EMPTY", "value": ""}, fieldsOf{"name": "MODE", "value": "shop"}},
 		"resources":      fieldsOf{"requests": fieldsOf{"cpu": "0.1", "memory": "0.0625Gi"}, "limits": fieldsOf{"cpu": "1000m"}},
-		"readinessProbe": fieldsOf{"httpGet": fieldsOf{"path": "/readyz", "port": "http"}},
+		"readinessProbe": fieldsOf{"tcpSocket": fieldsOf{"port": "http"}},
 		"volumeMounts":   []any{fieldsOf{"name": "scratch", "mountPath": "/scratch"}},
 	})
 	set("spec.template.spec.containers", containers)(o)

@@ -20,7 +20,7 @@ import (
 func TestServiceIsMade(t *testing.T) {
 	s := openShop(t)
 	s.deleteService(t)
-	ports := portsAre(port(80, fieldsOf{"name": "http", "targetPort": "http", "appProtocol": "http"}), port(8443, fieldsOf{"name": "tls", "targetPort": int64(8443)}))
+	ports := portsAre(port(80, fieldsOf{"name": "http", "targetPort": "http", "appProtocol": "http"}), port(8443, fieldsOf{"name": "tls", "targetPort": int64(8080)}))
 	s.mustApply(t, "dev", s.manifest(t, "v1", ports))
 	digest := s.awaitTested(t)
 	made := s.readService(t)
@@ -45,19 +45,28 @@ func TestServiceIsMade(t *testing.T) {
 	t.Run("it stays", s.serviceStays)
 }
 
-// otherPorts checks that the operator does not change the ports of an active Service, and that both
-// solutions in its message work.
+// otherPorts checks that the ports of a Service change with the promotion, and with its rollback.
 func (s *shop) otherPorts(t *testing.T) {
-	s.mustApply(t, "dev", s.manifest(t, "v2", portsAre(port(81, nil))))
-	rel := s.awaitStalled(t, v1alpha1.ReasonServicePortsDiffer)
-	says := standing(rel)
-	if want := "kubectl patch release shop -n " + s.namespace + ` --type=json -p '[{"op":"remove","path":"/spec/services/0/ports"}]'`; !strings.Contains(says, want) {
-		t.Errorf("%s; want %q in it", says, want)
+	wants := func(color string, port int32) {
+		t.Helper()
+		if ports := s.readService(t).Spec.Ports; s.selector(t) != color || ports[0].Port != port {
+			t.Errorf("Service shop selects %q with the ports %+v, want %s with port %d", s.selector(t), ports, color, port)
+		}
 	}
-	if got := s.selector(t); got != "blue" || s.readService(t).Spec.Ports[0].Port != 80 {
-		t.Errorf("Service shop selects %q", got)
+	first := s.release(t).Status.Active.Digest
+	s.mustApply(t, "dev", s.manifest(t, "v2", portsAre(port(81, fieldsOf{"targetPort": "http"}))))
+	second := s.awaitTested(t)
+	wants("blue", 80)
+	s.mustVote(t, "alice", second)
+	s.mustVote(t, "bob", second)
+	s.awaitActive(t, second)
+	wants("green", 81)
+	if err := s.patch(t, "dev", fieldsOf{"metadata": fieldsOf{"annotations": fieldsOf{v1alpha1.RollbackAnnotation: second}}}); err != nil {
+		t.Fatal(err)
 	}
-	s.mustApply(t, "dev", s.manifest(t, "v1", portsAre(port(80, fieldsOf{"name": "http", "targetPort": "http", "appProtocol": "http"}), port(8443, fieldsOf{"name": "tls", "targetPort": int64(8443)}))))
+	s.awaitActive(t, first)
+	wants("blue", 80)
+	s.mustApply(t, "dev", s.manifest(t, "v1", portsAre(port(80, fieldsOf{"name": "http", "targetPort": "http", "appProtocol": "http"}), port(8443, fieldsOf{"name": "tls", "targetPort": int64(8080)}))))
 	s.awaitStable(t)
 }
 

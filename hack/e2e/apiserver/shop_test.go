@@ -70,6 +70,8 @@ func (s *shop) manifest(t testing.TB, version string, changes ...func(*unstructu
 	o.SetNamespace(s.namespace)
 	all(append(changes, set("spec.template.spec.containers", []any{map[string]any{
 		"name": "app", "image": "countersign.local/demoapp:" + version,
+		// No container runs on a simulated node. The probe keeps the operator from connecting to the port.
+		"ports": []any{fieldsOf{"name": "http", "containerPort": int64(8080)}}, "readinessProbe": fieldsOf{"tcpSocket": fieldsOf{"port": "http"}},
 	}}))...)(o)
 	return o
 }
