@@ -62,9 +62,22 @@ func jobOf(rel *v1alpha1.Release, s rollout.StartJob) (*batchv1.Job, error) {
 		},
 		Spec: batchv1.JobSpec{
 			ManualSelector: new(true), Selector: &metav1.LabelSelector{MatchLabels: own},
-			Template: template, BackoffLimit: &s.Check.Job.BackoffLimit, ActiveDeadlineSeconds: &timeout, TTLSecondsAfterFinished: &ttl,
+			PodFailurePolicy: ignoreDisruptions(template.Spec),
+			Template:         template, BackoffLimit: &s.Check.Job.BackoffLimit, ActiveDeadlineSeconds: &timeout, TTLSecondsAfterFinished: &ttl,
 		},
 	}, nil
+}
+
+// ignoreDisruptions makes a Job replace a Pod that Kubernetes evicts or preempts, instead of failing. Kubernetes
+// allows that only with restartPolicy Never.
+func ignoreDisruptions(pod corev1.PodSpec) *batchv1.PodFailurePolicy {
+	if pod.RestartPolicy != corev1.RestartPolicyNever {
+		return nil
+	}
+	return &batchv1.PodFailurePolicy{Rules: []batchv1.PodFailurePolicyRule{{
+		Action:          batchv1.PodFailurePolicyActionIgnore,
+		OnPodConditions: []batchv1.PodFailurePolicyOnPodConditionsPattern{{Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue}},
+	}}}
 }
 
 func (a *Actor) startJob(ctx context.Context, rel *v1alpha1.Release, s rollout.StartJob) error {

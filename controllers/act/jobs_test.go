@@ -36,6 +36,9 @@ func TestStartJob(t *testing.T) {
 		j.Annotations[v1alpha1.TargetsAnnotation] != "shop-green-1=10.0.0.1" || !metav1.IsControlledBy(j, rel) {
 		t.Errorf("it is %+v", j.ObjectMeta)
 	}
+	if p := j.Spec.PodFailurePolicy; p == nil || p.Rules[0].Action != batchv1.PodFailurePolicyActionIgnore {
+		t.Errorf("an eviction fails the check: the policy is %+v", p)
+	}
 	if *j.Spec.BackoffLimit != 2 || *j.Spec.ActiveDeadlineSeconds != 300 || *j.Spec.TTLSecondsAfterFinished != 3600 {
 		t.Errorf("it is %+v", j.Spec)
 	}

@@ -117,7 +117,7 @@ func Release(namespace, name, version string) *v1alpha1.Release {
 				ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"app": name}},
 				Spec: corev1.PodSpec{Containers: []corev1.Container{{
 					Name: "app", Image: "countersign.local/demoapp:" + version,
-					Ports: []corev1.ContainerPort{{Name: "http", ContainerPort: 8080}},
+					Ports:          []corev1.ContainerPort{{Name: "http", ContainerPort: 8080}},
 					ReadinessProbe: &corev1.Probe{ProbeHandler: corev1.ProbeHandler{TCPSocket: &corev1.TCPSocketAction{Port: intstr.FromString("http")}}},
 				}}},
 			},
