@@ -154,7 +154,7 @@ func (p *pluginCommand) firstContent(t *testing.T) string {
 	digest := p.awaitTested(t)
 	p.says(t, "alice", true, words("status shop"), "AwaitingApproval", "kubectl countersign approve shop")
 	p.says(t, "dev", false, words("approve shop --digest "+digest), "You changed this release, so you cannot approve it")
-	p.says(t, "alice", false, words("approve shop"), "kubectl countersign approve shop -n "+p.namespace+" --digest "+digest)
+	p.says(t, "alice", false, words("approve shop"), "kubectl countersign approve shop -n "+p.namespace+" --digest DIGEST")
 	p.says(t, "alice", true, words("approve shop --digest "+digest+" -m tested"), email("alice")+" approved candidate "+digest[:19])
 	p.says(t, "bob", true, words("approve shop --digest "+digest), email("bob")+" approved candidate "+digest[:19])
 	p.awaitActive(t, digest)
