@@ -164,6 +164,13 @@ func (st *runState) neededPasses() int32 {
 	return 1
 }
 
+// dependsOn reports whether a round and the result of the other color together cause a rollback.
+//
+//guard:i11
+func (st *runState) dependsOn(other *runState, err error) bool {
+	return st.allowsRollback(err) && other.run.Stage != st.run.Stage && other.speaksForRollback()
+}
+
 // allowsRollback reports whether a round makes the active revision fail, or the previous one pass.
 //
 //guard:i11

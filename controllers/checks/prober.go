@@ -105,7 +105,7 @@ func (p *Prober) Sync(release types.NamespacedName, runs []Run) {
 		st := have[key]
 		if st != nil && reflect.DeepEqual(st.run.Check, run.Check) {
 			delete(have, key)
-			p.retarget(st, run)
+			st.retarget(run)
 		} else {
 			st = p.declare(release, run)
 		}
@@ -125,7 +125,7 @@ func (p *Prober) Sync(release types.NamespacedName, runs []Run) {
 
 // retarget updates the Pods of a running check. If the check had none before, it runs
 // immediately.
-func (p *Prober) retarget(st *runState, run Run) {
+func (st *runState) retarget(run Run) {
 	had := len(st.run.Targets)
 	st.run.Targets = run.Targets
 	if had == 0 && len(run.Targets) > 0 {
@@ -137,11 +137,15 @@ func (p *Prober) retarget(st *runState, run Run) {
 }
 
 //guard:i8
-func (p *Prober) declare(release types.NamespacedName, run Run) *runState {
-	st := &runState{
+func newRunState(run Run, now time.Time) *runState {
+	return &runState{
 		run: run, targetsCh: make(chan struct{}, 1),
-		result: Result{Stage: run.Stage, Name: run.Check.Name, Digest: run.Digest, Attempt: run.Attempt, State: v1alpha1.CheckRunning, Message: "not run yet", At: time.Now(), Failures: run.Failures},
+		result: Result{Stage: run.Stage, Name: run.Check.Name, Digest: run.Digest, Attempt: run.Attempt, State: v1alpha1.CheckRunning, Message: "not run yet", At: now, Failures: run.Failures},
 	}
+}
+
+func (p *Prober) declare(release types.NamespacedName, run Run) *runState {
+	st := newRunState(run, time.Now())
 	if p.ctx != nil {
 		p.launch(release, st)
 	}
@@ -227,11 +231,9 @@ func (p *Prober) round(ctx context.Context, release types.NamespacedName, st *ru
 		err = outcome(run, errs, st.run.Targets)
 	}
 	var others sync.WaitGroup
-	if compare && st.allowsRollback(err) {
-		for _, other := range p.releases[release] {
-			if other.run.Stage != run.Stage && other.speaksForRollback() {
-				others.Go(func() { p.round(ctx, release, other, false) })
-			}
+	for _, other := range p.releases[release] {
+		if compare && st.dependsOn(other, err) {
+			others.Go(func() { p.round(ctx, release, other, false) })
 		}
 	}
 	p.mu.Unlock()

@@ -5,11 +5,12 @@ package sim
 
 import (
 	"fmt"
-	"hash/fnv"
+	"hash/crc32"
 	"strings"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rollout"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -20,6 +21,7 @@ const (
 	failsTest    = "failstest"    // ready, but its checks fail
 	sickLater    = "sicklater"    // its checks fail some time after it first gets traffic
 	unreadyLater = "unreadylater" // becomes unready some time after it first gets traffic
+	hangsLater   = "hangslater"   // stays ready, but stops answering some time after it first gets traffic
 	flaky        = "flaky"        // a check fails sometimes
 )
 
@@ -58,41 +60,41 @@ func (s *sim) gotTraffic(p *corev1.Pod) {
 	s.sickAt[image] = s.clock.Add(time.Duration(5+s.rng.IntN(60)) * time.Second)
 }
 
-func (s *sim) sick(image string) bool {
-	at, known := s.sickAt[image]
-	return known && !s.clock.Before(at)
+// symptom returns what all Pods of an image do wrong now, or 0.
+func (s *sim) symptom(image string) rollout.CheckFault {
+	if a := s.ailments[image]; s.clock.Before(a.until) {
+		return a.fault
+	}
+	at := s.sickAt[image]
+	switch behaviour, sick := behaviorOf(image), !at.IsZero() && !s.clock.Before(at); {
+	case behaviour == failsTest, behaviour == sickLater && sick:
+		return rollout.WrongAnswer
+	case behaviour == badStart, behaviour == unreadyLater && sick:
+		return rollout.Refused
+	case behaviour == hangsLater && sick:
+		return rollout.NoAnswer
+	}
+	return 0
 }
 
-func (s *sim) becomesReady(p *corev1.Pod) bool {
-	switch image := imageOf(p); behaviorOf(image) {
-	case badStart:
-		return false
-	case unreadyLater:
-		return !s.sick(image)
-	}
-	return true
-}
-
-// answers reports whether the Pod at an address passes its check now.
-func (s *sim) answers(namespace, ip string) bool {
-	for _, p := range live[*corev1.Pod](s, kindPod, nil) {
-		if p.Status.PodIP != ip || p.Namespace != namespace {
-			continue
+// answer returns how the Pod at an address fails a request now, or 0.
+func (s *sim) answer(ip string) rollout.CheckFault {
+	facts := s.podAt[ip]
+	switch {
+	case facts.silent:
+		s.oracle.askedInVain, s.oracle.unwellAt = max(s.oracle.askedInVain, facts.leftAt), s.oracle.elapsed
+		if s.pods[facts.name] == nil || !facts.lostAt.IsZero() {
+			return rollout.NoAnswer
 		}
-		image := imageOf(p)
-		switch behaviorOf(image) {
-		case failsTest:
-			return false
-		case sickLater, unreadyLater:
-			return !s.sick(image)
-		case flaky:
-			h := fnv.New32a()
-			_, _ = fmt.Fprint(h, p.Name, s.clock.Unix()/5)
-			return h.Sum32()%8 != 0
-		}
-		return ready(p)
+		return rollout.Refused
+	case s.clock.Before(facts.crashedUntil):
+		s.oracle.unwellAt = s.oracle.elapsed
+		return rollout.Refused
+	case behaviorOf(facts.image) == flaky && crc32.ChecksumIEEE(fmt.Append(nil, facts.name, s.clock.Unix()/5))%8 == 0:
+		s.oracle.healthOf(facts.image).failed, s.oracle.unwellAt = true, s.oracle.elapsed
+		return rollout.WrongAnswer
 	}
-	return false
+	return s.oracle.examine(facts.image).fault
 }
 
 // release returns the Release, or nil.

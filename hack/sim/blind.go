@@ -10,9 +10,19 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 )
 
-// blind is a time in which checks get no result.
+// blindness is a reason why the operator cannot see the health of Pods.
+type blindness string
+
+const (
+	noData     blindness = "checks without data"
+	networkCut blindness = "operators cut off from the Pods"
+	frozen     blindness = "frozen operators"
+)
+
+// blind is a time in which the operator cannot see.
 type blind struct {
 	part
+	by    blindness
 	until time.Time
 }
 
@@ -20,41 +30,47 @@ type blind struct {
 // deadline.
 func (s *sim) blindfold() {
 	b := &s.parts.blind
-	if b.chance(20) && s.clock.After(b.until) {
-		b.until = s.clock.Add(time.Duration(5+b.rng.IntN(50)) * time.Second)
-		if b.rng.IntN(3) == 0 {
-			b.until = s.clock.Add(5 * time.Minute)
+	if b.chance(s.whileObserved(10, 40)) && s.clock.After(b.until) {
+		by, lasts := []blindness{noData, networkCut, networkCut, frozen}[b.rng.IntN(4)], seconds(6+b.rng.IntN(50))
+		if by != frozen && b.rng.IntN(4) == 0 {
+			lasts = 5 * time.Minute
 		}
+		s.goBlind(by, lasts)
 	}
 }
 
-// unclear reports whether checks get no result now.
-func (s *sim) unclear() bool { return !s.calm && s.clock.Before(s.parts.blind.until) }
+func (s *sim) goBlind(by blindness, lasts time.Duration) {
+	s.logf("%s for %s", by, lasts)
+	s.seen.add(string(by))
+	if by != frozen {
+		s.parts.blind.by, s.parts.blind.until = by, s.clock.Add(lasts)
+		return
+	}
+	for _, o := range s.operators {
+		o.thawsAt = s.clock.Add(lasts)
+	}
+}
 
-// checkFailed records that a check really failed.
-func (o *oracle) checkFailed(digest string) { o.failed[digest] = true }
+func (s *sim) blindBy(by blindness) bool {
+	return s.parts.blind.by == by && s.clock.Before(s.parts.blind.until)
+}
 
-// inconclusiveIsNoFailure checks I8: a check without a result is not a failure. It must not halt a candidate or
-// start a rollback.
-func (o *oracle) inconclusiveIsNoFailure(was, now *v1alpha1.ReleaseStatus) {
-	for _, c := range now.Checks {
-		if c.State == v1alpha1.CheckInconclusive {
-			o.sim.seen.add("inconclusive " + string(c.Stage))
-		}
+// whileObserved returns the higher rate during an observation, which is only a small part of a simulation.
+func (s *sim) whileObserved(usual, higher int) int {
+	if rel := s.release(); rel != nil && rel.Status.Active != nil && rel.Status.Active.CompletionTime == nil {
+		return higher
 	}
-	c, had := now.Candidate, was.Candidate
-	if c != nil && c.Halted != nil && had != nil && had.Halted == nil && had.Digest == c.Digest {
-		if c.Halted.Reason == v1alpha1.ReasonCheckFailed && !o.failed[c.Digest] {
-			o.sim.violate("I8", "candidate %s is halted because of a check, but no check failed: %s", c.Digest, c.Halted.Message)
+	return usual
+}
+
+// running returns the operators that are not frozen. A process that continues notices its break.
+func (s *sim) running() []*operator {
+	return slices.DeleteFunc(slices.Clone(s.operators), func(o *operator) bool {
+		if !o.thawsAt.IsZero() && !s.clock.Before(o.thawsAt) {
+			o.thawsAt, o.runner.since = time.Time{}, s.clock
 		}
-		if c.Halted.Reason == v1alpha1.ReasonProgressDeadlineExceeded && checkIs(now, c.Digest, v1alpha1.CheckInconclusive) {
-			o.sim.seen.add("candidates halted while checks were inconclusive")
-		}
-	}
-	if sw := now.Switch; sw != nil && sw.Reason == v1alpha1.SwitchRollback && (was.Switch == nil || was.Switch.Epoch != sw.Epoch) &&
-		was.Active != nil && checkIs(now, was.Active.Digest, v1alpha1.CheckFailed) && !o.failed[was.Active.Digest] {
-		o.sim.violate("I8", "epoch %d rolls back %s because of a check, but no check failed: %s", sw.Epoch, was.Active.Digest, sw.Message)
-	}
+		return !o.thawsAt.IsZero()
+	})
 }
 
 // checkIs reports whether a revision has a check in this state.

@@ -6,14 +6,14 @@ package sim
 import (
 	"slices"
 	"time"
-
-	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // settleDown ends the simulation of a seed. All faults stop, and no write may follow once
 // everything has settled. Then people make requests, and each of them must succeed.
 func (s *sim) settleDown() {
 	s.calm, s.outage, s.down = true, false, false
+	s.parts.blind.until, s.slowUntil, s.oracle.calmAt = time.Time{}, time.Time{}, s.clock
+	clear(s.ailments)
 	s.logf("the final phase begins: no more faults")
 	s.oneOperator()
 	s.rest("after all faults stopped")
@@ -23,11 +23,14 @@ func (s *sim) settleDown() {
 	s.insistOnSelector()
 	s.insistOnDeleting()
 	s.spoilAtEnd()
-	if s.rng.IntN(3) == 0 {
+	switch s.rng.IntN(5) {
+	case 0, 1:
 		s.rollBackUnhealthy()
+	case 2:
+		s.troubleHealthy()
 	}
 	if s.recorded() && s.records.rng.IntN(2) == 0 {
-		s.rollBackFurther()
+		s.rollBackFromRecord()
 	}
 	if s.rng.IntN(4) == 0 {
 		s.deleteAtEnd()
@@ -45,7 +48,7 @@ func (s *sim) oneOperator() {
 	}
 	replace := s.rng.IntN(3) == 0
 	for _, o := range slices.Clone(s.operators) {
-		if o.deposed || o.keyless || replace {
+		if o.deposed || o.keyless || !o.thawsAt.IsZero() || replace {
 			o.kill("the faults are over")
 		}
 	}
@@ -62,29 +65,38 @@ func (s *sim) rest(when string) {
 	s.atRest()
 }
 
+// checksSettle is how long checks need at most to reach their result after a change.
+const checksSettle = 25 * time.Second
+
 // await lets time pass until done returns true, or until nothing can change any more. It returns
 // false if writes never stop.
 func (s *sim) await(done func() bool) bool {
-	began := s.steps
-	for quiet := 0; quiet < 1000; quiet++ { // an observation with a check each second needs 600
+	began, changed := s.steps, s.clock
+	for quiet := 0; quiet < 200; quiet++ { // the operator polls some objects forever
 		before := s.server.version
 		s.calmStep()
 		if done() {
 			return true
 		}
 		if s.server.version != before {
-			if s.steps-began > 5000 {
+			if s.steps-began > 8000 {
 				return false
 			}
-			quiet = 0
+			quiet, changed = 0, s.clock
 			continue
 		}
 		if s.busy() {
 			continue
 		}
-		next := s.nextEvent()
-		if next.IsZero() {
+		next, round := s.nextEvent(), s.nextRound()
+		switch {
+		case !round.IsZero() && round.Sub(changed) < checksSettle && (next.IsZero() || round.Before(next)):
+			next = round
+			quiet--
+		case next.IsZero():
 			return true
+		default:
+			changed = next
 		}
 		if next.After(s.clock) {
 			s.clock = next
@@ -93,11 +105,24 @@ func (s *sim) await(done func() bool) bool {
 	return true
 }
 
+// nextRound returns the time of the next round of a check, or zero.
+func (s *sim) nextRound() (next time.Time) {
+	for _, o := range s.running() {
+		for _, p := range o.runner.probes {
+			if next.IsZero() || p.next.Before(next) {
+				next = p.next
+			}
+		}
+	}
+	return next
+}
+
 func (s *sim) calmStep() {
 	s.steps++
 	s.clock = s.clock.Add(100 * time.Millisecond)
+	s.oracle.elapse()
 	s.controllers()
-	for _, o := range slices.Clone(s.operators) {
+	for _, o := range s.running() {
 		o.catchUp()
 		o.runner.tick()
 		o.step()
@@ -106,10 +131,10 @@ func (s *sim) calmStep() {
 }
 
 func (s *sim) busy() bool {
-	return slices.ContainsFunc(s.operators, func(o *operator) bool { return o.queue.pending || o.run != nil })
+	return slices.ContainsFunc(s.running(), func(o *operator) bool { return o.queue.pending || o.run != nil })
 }
 
-// nextEvent returns the next time at which something happens without a write, or zero.
+// nextEvent returns the next time at which something other than a check happens without a write, or zero.
 func (s *sim) nextEvent() (next time.Time) {
 	earliest := func(t time.Time) {
 		if !t.IsZero() && (next.IsZero() || t.Before(next)) {
@@ -117,15 +142,17 @@ func (s *sim) nextEvent() (next time.Time) {
 		}
 	}
 	for _, o := range s.operators {
-		earliest(o.queue.due)
-		for _, p := range o.runner.probes {
-			if p.result.State != v1alpha1.CheckFailed && p.run.Targets != nil {
-				earliest(p.next)
-			}
+		if !o.thawsAt.IsZero() {
+			earliest(o.thawsAt)
+			continue
 		}
+		earliest(o.queue.due)
+	}
+	if until := s.parts.blind.until; until.After(s.clock) {
+		earliest(until)
 	}
 	for _, facts := range s.pods {
-		for _, at := range []time.Time{facts.readyAt, facts.endsAt} {
+		for _, at := range []time.Time{facts.startAt, facts.readyAt, facts.endsAt, facts.crashedUntil, facts.lostAt.Add(lostFor)} {
 			if at.After(s.clock) {
 				earliest(at)
 			}

@@ -8,6 +8,8 @@ import (
 	"errors"
 	"fmt"
 
+	appsv1 "k8s.io/api/apps/v1"
+	autoscalingv1 "k8s.io/api/autoscaling/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/labels"
@@ -180,7 +182,25 @@ func (c *modelClient) DeleteAllOf(context.Context, client.Object, ...client.Dele
 }
 
 // SubResource implements client.Client.
-func (c *modelClient) SubResource(string) client.SubResourceClient { return nil }
+func (c *modelClient) SubResource(string) client.SubResourceClient { return scaleClient{c: c} }
+
+// scaleClient patches the scale subresource of Deployments. The model has no other request for a subresource.
+type scaleClient struct {
+	client.SubResourceClient
+	c *modelClient
+}
+
+// Patch implements client.SubResourceWriter. A Scale has the resourceVersion and the replicas in the same fields as
+// its Deployment.
+func (w scaleClient) Patch(_ context.Context, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
+	d := o.DeepCopyObject().(*appsv1.Deployment)
+	if err := w.c.patch(d, p, false); err != nil {
+		return err
+	}
+	scale := (&client.SubResourcePatchOptions{}).ApplyOptions(opts).SubResourceBody.(*autoscalingv1.Scale)
+	scale.ResourceVersion, scale.Spec.Replicas = d.ResourceVersion, *d.Spec.Replicas
+	return nil
+}
 
 // Scheme implements client.Client.
 func (c *modelClient) Scheme() *runtime.Scheme { return nil }

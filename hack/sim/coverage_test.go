@@ -16,16 +16,21 @@ var reached = []string{
 	"takeovers", "writes of deposed leaders", "votes", "withdrawals", "rejections", "vetoes", "expiries", "deletions",
 	"intrusions", "promotions by break-glass", "reviews", "selectors changed by others", "candidates halted", "releases created again", "refused by admission policies", "change freezes", "windows", "votes kept under stricter policies",
 	"configurations changed", "copies changed by others", "requested rollbacks", "releases deleted with their workloads", "candidates aborted", "candidates retried", "requests refused", "budgets changed by others",
-	"services made deletable", "rollbacks to older revisions", "rollbacks to older revisions at the end", "revision records changed by others", "restarts",
+	"services made deletable", "rollbacks from the revision history at the end", "revision records changed by others", "restarts",
 	"candidates scaled to full size", "promotions with a checked number of Pods",
 	"Pods that terminate slowly", "foreign endpoints",
 	"tags moved", "tags of active images moved", "images that no registry has",
-	"services created", "services created again", "repeated deletions of a service", "ports that differ", "selectors from Git", "repeated changes of a selector", "syncs", "syncs that revert edits",
+	"services created", "services created again", "repeated deletions of a service", "ports switched by Promote", "ports switched by Rollback", "stalled by PortNotServed", "selectors from Git", "repeated changes of a selector", "syncs", "syncs that revert edits",
 	"scaled while Preparing", "scaled while Testing", "scaled while AwaitingApproval", "scaled while Switching", "scaled while Observing", "scaled while Stable",
 	"scaled while RollingBack", "scaled while Halted", "scaled while Paused", "scaled while Deleting",
 	"inconclusive BeforeSwitch", "inconclusive AfterSwitch", "candidates halted while checks were inconclusive",
 	"superseded when halted", "superseded while tested", "superseded while waiting", "superseded with votes",
 	"interim decisions skipped", "self-tests without an answer", "policies read before the commit",
+	"evictions", "lost nodes", "slow replacement Pods", "sick previous revisions", string(noData), string(networkCut), string(frozen),
+	"automatic rollbacks", "observations passed", "disturbed observations at the end", "rollbacks after the previous revision recovered",
+	"stalled by ChecksUnreachable", "stalled by RollbackImpossible",
+	"rollbacks undone", "undos refused too late", "undos refused against a veto", "undos refused for the second time",
+	"Pods ended when RolledBack", "Pods ended when Aborted", "Pods ended when CheckFailed", "Pods ended when vetoed",
 }
 
 // rare are events that only a few of a thousand seeds reach. `make sim` runs 2,000 seeds.
@@ -42,8 +47,11 @@ func (c *coverage) check(t *testing.T, played uint64) {
 			t.Errorf("no seed reached event %q", event)
 		}
 	}
+}
+
+func (c *coverage) log(t *testing.T) {
+	t.Helper()
 	for _, event := range slices.Sorted(maps.Keys(c.events)) {
 		t.Logf("%5d seeds reached %s", c.events[event], event)
 	}
-	c.checkGraph(t)
 }

@@ -54,7 +54,7 @@ func plainService(name string) *corev1.Service {
 }
 
 func (s *sim) behaviour() string {
-	return pick(s, []string{good, good, good, good, good, good, flaky, badStart, failsTest, sickLater, unreadyLater, sickLater})
+	return pick(s, []string{good, good, good, good, good, good, flaky, badStart, failsTest, sickLater, unreadyLater, hangsLater})
 }
 
 // image returns a new image, or sometimes an earlier one.

@@ -10,9 +10,14 @@
 // reconciliation between any two API requests. Meanwhile, users vote, edit or delete, or another
 // process becomes the leader.
 //
+// Kubernetes evicts Pods and replaces them slowly, the active or the previous revision gets sick, and the operator
+// freezes or cannot reach the Pods. The real code counts the results of checks. The oracle knows the true health of
+// each image, and compares each rollback and each observation with it.
+//
 // The oracle records what users did and which writes are therefore allowed. It shares no code with
 // the operator. In the final phase of each simulation, all faults stop. Then writes must stop too, a
-// healthy revision with all approvals must be promoted, and an unhealthy one must be rolled back.
+// healthy revision with all approvals must be promoted, and an unhealthy one must be rolled back. A person must be
+// able to undo that.
 //
 //	go test ./hack/sim -run TestSeeds -count=1 -v -args -seeds=2000
 //	go test ./hack/sim -run TestReplay -count=1 -v -args -seed=17

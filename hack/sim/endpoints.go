@@ -5,11 +5,11 @@ package sim
 
 import (
 	"maps"
+	"reflect"
 
 	"github.com/countersign/countersign/controllers/caches"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 )
@@ -51,7 +51,7 @@ func (s *sim) syncSlice(svc *corev1.Service) {
 		s.must(err)
 		return
 	}
-	if maps.Equal(have.Labels, labels) && equality.Semantic.DeepEqual(have.Endpoints, want.Endpoints) {
+	if maps.Equal(have.Labels, labels) && reflect.DeepEqual(have.Endpoints, want.Endpoints) {
 		return
 	}
 	next := have.DeepCopy()

@@ -172,10 +172,6 @@ func (s *sim) followAdvice() {
 		s.mustEdit(func(rel *v1alpha1.Release) { rel.Spec.AdoptedDeploymentRef = nil })
 		return
 	}
-	if stalled != nil && stalled.Reason == v1alpha1.ReasonServicePortsDiffer {
-		s.portsAgreed()
-		return
-	}
 	if stalled == nil || stalled.Reason != v1alpha1.ReasonWorkloadForeign && stalled.Reason != v1alpha1.ReasonSelectorConflict {
 		return
 	}
@@ -208,6 +204,10 @@ func (s *sim) approveAll() {
 	if rel == nil || onOffer(rel) == "" || rel.Status.Candidate.Halted != nil || rel.Status.Candidate.ObservedGeneration != rel.Generation {
 		return
 	}
+	if rel.ResourceVersion == s.votedAt {
+		return // the webhook would refuse the same votes again
+	}
+	defer func() { s.votedAt = s.release().ResourceVersion }()
 	if forged := v1alpha1.ReviewPrefix + "forged"; len(rel.Status.Reviews) > 0 && rel.Annotations[forged] != "" {
 		// It has the name of alice, so the webhook refuses another review by her and names this one.
 		_ = s.edit(alice, func(r *v1alpha1.Release) { delete(r.Annotations, forged) })
@@ -232,36 +232,6 @@ func (s *sim) serves(image string) bool {
 	svc, _ := s.server.get(serviceKey("shop")).(*corev1.Service)
 	return d != nil && held(d) == named(image) && svc != nil &&
 		svc.Spec.Selector[v1alpha1.ColorLabel] == string(rel.Status.Active.Color) && s.oracle.served("shop") > 0
-}
-
-// rollBackUnhealthy promotes a revision that becomes unhealthy during its observation. The operator must
-// roll it back without a request.
-func (s *sim) rollBackUnhealthy() {
-	before := s.release().Status.Active.Digest
-	s.apply(s.newImage(pick(s, []string{sickLater, unreadyLater})), 200)
-	s.mustEdit(func(rel *v1alpha1.Release) {
-		checks := s.checks()
-		for checks == nil || len(checks.AfterSwitch) == 0 {
-			checks = s.checks()
-		}
-		rel.Spec.Checks = checks
-	})
-	halted := func() bool {
-		s.chatWhileObserved(before)
-		s.followAdvice()
-		s.approveAll()
-		c := s.release().Status.Candidate
-		return c != nil && c.Halted != nil && c.Halted.Reason == v1alpha1.ReasonRolledBack
-	}
-	if !s.await(halted) || !halted() {
-		s.violate("liveness", "an unhealthy revision is not rolled back: %s", s.whyNot())
-	}
-	s.chatting = false
-	s.rest("after a rollback")
-	if got := s.release().Status.Active.Digest; got != before {
-		s.violate("liveness", "the rollback activated %s, want %s", got, before)
-	}
-	s.seen.add("rollbacks at the end")
 }
 
 func (s *sim) mustEdit(change func(*v1alpha1.Release)) { s.must(s.edit(dave, change)) }

@@ -20,6 +20,10 @@ func (s *sim) keepIndex() {
 		s.seen.add("steps without a new index")
 		return
 	}
+	if s.indexedAt == s.oracle.editedAt {
+		return
+	}
+	s.indexedAt = s.oracle.editedAt
 	r := index.Reconciler{Client: &modelClient{actor: "index", server: s.server, faults: faultless{}}}
 	_, err := r.Reconcile(context.Background(), reconcile.Request{NamespacedName: indexKey.NamespacedName})
 	s.must(err)

@@ -113,13 +113,13 @@ func (s *sim) endJob(j *batchv1.Job, facts *jobFacts) {
 	switch {
 	case facts.hangs:
 		end.Type, end.Reason = batchv1.JobFailed, "DeadlineExceeded"
-	case facts.fails || slices.ContainsFunc(addresses, func(ip string) bool { return !s.answers(namespace, ip) }):
+	case facts.fails || slices.ContainsFunc(addresses, func(ip string) bool { return s.answer(ip) != 0 }):
 		end.Type, end.Reason = batchv1.JobFailed, "BackoffLimitExceeded"
 	default:
 		s.oracle.jobPassed(j, addresses)
 	}
-	if end.Type == batchv1.JobFailed {
-		s.oracle.checkFailed(environment(j, v1alpha1.EnvDigest))
+	if facts.hangs || facts.fails { // the test is a part of the revision
+		s.oracle.healthOf(s.oracle.offered[environment(j, v1alpha1.EnvDigest)].image).failed = true
 	}
 	s.seen.add(fmt.Sprintf("jobs that ended as %s", end.Type))
 	next := j.DeepCopy()

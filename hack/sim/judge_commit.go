@@ -45,7 +45,14 @@ func (o *oracle) committed(actor string, rel *v1alpha1.Release, now *v1alpha1.Re
 		o.adopted(actor, c, now)
 		o.byBreakGlass(actor, sw, now, c)
 		o.sim.plot(actor)
+	case v1alpha1.SwitchUndo:
+		o.promotion(actor, rel, c)
+		o.undo(actor, sw, c)
+		o.sim.plot(actor)
 	case v1alpha1.SwitchRollback:
+		if a := rel.Status.Active; sw.AskedBy == "" && a != nil && a.Digest != sw.To.Digest && !o.halfway(&rel.Status) {
+			o.automatic(actor, a, sw)
+		}
 		o.rollback(rel, c)
 		o.requestedBy(rel, sw)
 	case v1alpha1.SwitchRepair, v1alpha1.SwitchEndOverlap:
@@ -98,10 +105,10 @@ func (o *oracle) continuedRollback(was, now *v1alpha1.SwitchStatus) *commitment 
 func (o *oracle) promotion(actor string, rel *v1alpha1.Release, c *commitment) {
 	policies := o.policiesSeen(actor)
 	by := o.sim.operatorNamed(actor)
-	switch {
-	case by != nil && by.keyless:
+	switch byVotes := c.reason != v1alpha1.SwitchUndo; {
+	case byVotes && by != nil && by.keyless:
 		o.sim.violate("I14", "an operator without a key for receipts promotes")
-	case len(policies) == 0:
+	case byVotes && len(policies) == 0:
 		o.sim.violate("I14", "a promotion without a policy")
 	case rel.Spec.Paused:
 		o.sim.violate("I1", "a promotion while the Release is paused")
@@ -111,7 +118,6 @@ func (o *oracle) promotion(actor string, rel *v1alpha1.Release, c *commitment) {
 		o.sim.violate("I1", "the promoted revision %s differs from the spec", c.to.Digest)
 	}
 	o.complete(actor, rel, c)
-	o.portsAsWritten(actor, rel, c)
 	if rel.Spec.Checks == nil {
 		return
 	}
@@ -168,7 +174,7 @@ func (o *oracle) rollback(rel *v1alpha1.Release, c *commitment) {
 	if o.promoted[c.to.Digest] == nil {
 		o.sim.violate("I1", "a rollback selects %s, which was never promoted", c.to.Digest)
 	}
-	o.rollbackFurther(rel, c)
+	o.oneStep(rel, c)
 	var from int64
 	if rel.Status.Active != nil {
 		from = rel.Status.Active.Epoch

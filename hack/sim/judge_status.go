@@ -5,6 +5,7 @@ package sim
 
 import (
 	"maps"
+	"strings"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -34,7 +35,7 @@ func (o *oracle) status(actor string, before, after *v1alpha1.Release) {
 	o.heeded(was, now)
 	o.restartRequested(was, now)
 	o.superseded(was, now)
-	o.inconclusiveIsNoFailure(was, now)
+	o.verdicts(actor, was, now)
 	o.settledBeside(actor, now)
 	o.reviewed(actor, was, now)
 	o.landed(was, now)
@@ -85,7 +86,7 @@ func (o *oracle) notesOffer(actor string, rel *v1alpha1.Release, now *v1alpha1.R
 	if c == nil || c.Digest == "" || c.ObservedGeneration != rel.Generation {
 		return
 	}
-	shown := offer{content: contentOf(rel.Spec), image: named(rel.Spec.Template.Spec.Containers[0].Image)}
+	shown := offer{content: contentOf(rel.Spec), services: rel.Spec.Services, image: named(rel.Spec.Template.Spec.Containers[0].Image)}
 	had, known := o.offered[c.Digest]
 	if known && (had.content != shown.content || had.image != shown.image) {
 		o.sim.violate("I1", "digest %s stands for both %s and %s", c.Digest, had.image, shown.image)
@@ -204,8 +205,9 @@ func (o *oracle) landed(was, now *v1alpha1.ReleaseStatus) {
 func (o *oracle) happened(c *commitment, was *v1alpha1.ReleaseStatus, at time.Time) {
 	c.landed = true
 	switch c.reason {
-	case v1alpha1.SwitchPromote, v1alpha1.SwitchBreakGlass:
-		o.promoted[c.to.Digest] = c
+	case v1alpha1.SwitchPromote, v1alpha1.SwitchBreakGlass, v1alpha1.SwitchUndo:
+		o.promoted[c.to.Digest], o.free, o.undone = c, c.active, undone{}
+		delete(o.returned, c.to.Digest)
 		for name := range c.authors {
 			delete(o.inherited, name)
 		}
@@ -214,6 +216,10 @@ func (o *oracle) happened(c *commitment, was *v1alpha1.ReleaseStatus, at time.Ti
 		o.sim.seen.add("rollbacks")
 		delete(o.asked, v1alpha1.RestartAnnotation) // a rollback restarts no Pods
 		o.inherit(c, was)
+		if c.active != c.to.Digest {
+			o.free, o.undone = "", undone{o.promoted[c.active], at}
+			maps.DeleteFunc(o.passed, func(check string, _ int32) bool { return strings.HasPrefix(check, c.active+"/") })
+		}
 	case v1alpha1.SwitchEndOverlap:
 		o.sim.seen.add("overlaps")
 	case v1alpha1.SwitchRepair:

@@ -124,6 +124,7 @@ func (o *oracle) moved(r record) {
 		o.leftBehind(c)
 	}
 	o.listed(c, after.Name)
+	o.portsSwitched(after, c)
 	if c.reason.Promotes() && !c.moved {
 		o.gate(r.actor, c)
 		if name := o.foreignKnown(r.actor, after.Name); name != "" {
@@ -180,6 +181,9 @@ func (o *oracle) gate(actor string, c *commitment) {
 	unmet := func() string { return q.unmet() }
 	if c.by != "" {
 		unmet = func() string { return q.breakGlassRefused(c.by, c.breakGlassRequests) }
+	}
+	if c.reason == v1alpha1.SwitchUndo {
+		unmet = func() string { return q.veto() }
 	}
 	why := unmet()
 	for _, votes := range []map[string]ballot{by.run.votes, o.votes} {

@@ -129,7 +129,7 @@ func (o *oracle) rollbackTargetKept(d *appsv1.Deployment, harm string) {
 	if st.Active == nil || st.Active.CompletionTime != nil {
 		return
 	}
-	former := o.before(st.Active)
+	former := o.promoted[o.free]
 	if former == nil || d.Name != releaseName+"-"+string(former.to.Color) {
 		return
 	}
@@ -142,25 +142,14 @@ func (o *oracle) rollbackTargetKept(d *appsv1.Deployment, harm string) {
 // afterStep checks the state of the cluster after each step.
 func (o *oracle) afterStep() {
 	rel := o.sim.release()
-	if rel == nil || rel.Status.Active == nil {
+	if rel == nil {
+		return
+	}
+	if o.stoppedPodsEnd(rel); rel.Status.Active == nil {
 		return
 	}
 	if o.promoted[rel.Status.Active.Digest] == nil {
 		o.sim.violate("I1", "%s is active, but was never promoted", rel.Status.Active.Digest)
 	}
 	o.runsAsApproved(rel.Status.Active)
-}
-
-// before returns the promotion of the revision that was active before the current one, or nil.
-func (o *oracle) before(active *v1alpha1.ActiveStatus) *commitment {
-	var last *commitment
-	for _, c := range o.commits {
-		if c.reason.Promotes() && c.landed && c.to.Digest == active.Digest && (last == nil || c.epoch > last.epoch) {
-			last = c
-		}
-	}
-	if last == nil {
-		return nil
-	}
-	return o.promoted[last.active]
 }

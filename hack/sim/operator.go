@@ -44,6 +44,8 @@ type operator struct {
 	reconciler *controllers.Reconciler
 	queue      queue
 	run        *run
+	// thawsAt is when a frozen process continues, or zero.
+	thawsAt time.Time
 	// sleeps is the number of steps for which the reconciliation is still paused.
 	sleeps int
 	// decidedBy are the policies that the current reconciliation read from the cache.
@@ -67,6 +69,8 @@ type run struct {
 	yield func(struct{}) bool
 	// knew is the newest version that the cache had of each kind when the run began.
 	knew [kindCount]int64
+	// began is the time of the oracle when the run began.
+	began time.Duration
 	// read is the Release in the cache when the run began.
 	read *v1alpha1.Release
 	// votes are the valid votes when the run began.
@@ -109,7 +113,7 @@ func (s *sim) startOperator() *operator {
 	o := &operator{sim: s, name: fmt.Sprintf("%s%d", operatorPrefix, s.started), cache: newLagging(s.server)}
 	o.keyless = !s.calm && s.weather.policy > 0 && s.chance(40)
 	o.cache.changed = o.notified
-	o.runner = &runner{operator: o}
+	o.runner = &runner{operator: o, since: s.clock}
 	o.queue.pending = true
 	verifier, hasher := receipt.NewVerifier(s.signer.Public()), configcopy.NewHasher([]byte(clusterID+strings.Repeat("k", configcopy.KeySize)))
 	if o.keyless {
@@ -188,7 +192,7 @@ func (o *operator) begin() bool {
 		return false
 	}
 	o.policies, o.readPolicies, o.looked = nil, false, map[key]int64{}
-	r := &run{knew: o.cache.versions(), votes: maps.Clone(o.sim.oracle.votes)}
+	r := &run{began: o.sim.oracle.elapsed, knew: o.cache.versions(), votes: maps.Clone(o.sim.oracle.votes)}
 	r.read, _ = o.cache.get(o.sim.releaseKey()).(*v1alpha1.Release)
 	r.next, r.stop = iter.Pull(func(yield func(struct{}) bool) {
 		defer func() {

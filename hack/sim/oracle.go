@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/checks"
 	"k8s.io/apimachinery/pkg/types"
 )
 
@@ -41,8 +40,11 @@ type oracle struct {
 	// passed is the number of Pods on which each check of a revision passed. fewest is the lowest
 	// spec.replicas since people can vote on the revision.
 	passed, fewest map[string]int32
-	// failed are the digests of revisions with a failed check.
-	failed map[string]bool
+	truth
+	// free is the digest of the revision that the last promotion replaced. It is empty after a rollback.
+	free string
+	// undone is the last rollback, until the next promotion.
+	undone undone
 	// moves is the version at which a Service was switched in an epoch.
 	moves map[move]int64
 	// foreign is the version at which another writer last changed a Service's selector.
@@ -87,6 +89,7 @@ type ballot struct {
 // offer is what people could see when they voted on a digest.
 type offer struct {
 	content, image string
+	services       []v1alpha1.ServiceRef
 	// runs is the image with its digest.
 	runs string
 	// policies are the policies that the operator knew.
@@ -131,6 +134,7 @@ type move struct {
 func newOracle(s *sim) *oracle {
 	o := &oracle{sim: s, foreign: map[string]int64{}, tampered: map[string]int64{}}
 	o.configAt, o.held, o.copies = map[v1alpha1.ConfigRef]int64{}, map[v1alpha1.ConfigRef]map[string]bool{}, map[v1alpha1.ConfigRef]copied{}
+	o.truth = truth{clock: s.clock, health: map[string]*health{}}
 	o.open("")
 	return o
 }
@@ -145,7 +149,7 @@ func (o *oracle) open(uid types.UID) {
 	o.known, o.returned = map[string]bool{}, map[string]bool{}
 	o.recordedRestarts = map[string]bool{}
 	o.passed, o.fewest, o.moves, o.rollbacks = map[string]int32{}, map[string]int32{}, map[move]int64{}, map[int64]int64{}
-	o.failed, o.repairedAt = map[string]bool{}, nil
+	o.free, o.undone, o.repairedAt = "", undone{}, nil
 }
 
 // contentOf returns the part of a spec that people approve.
@@ -167,6 +171,8 @@ func (o *oracle) observe(r record) {
 		o.observeService(r)
 	case kindDeployment:
 		o.observeDeployment(r)
+	case kindPod:
+		o.observePod(r)
 	case kindJob:
 		o.observeJob(r)
 	case kindConfigMap, kindSecret:
@@ -266,11 +272,6 @@ func votesIn(rel *v1alpha1.Release) map[string]string {
 		}
 	}
 	return out
-}
-
-// checkPassed records that a check really passed.
-func (o *oracle) checkPassed(run checks.Run) {
-	o.passedOn(run.Digest, run.Check.Name, len(run.Targets))
 }
 
 // operatorNamed returns a running operator process, or nil.

@@ -32,8 +32,14 @@ type parts struct {
 	// autoscaler scales the Release.
 	autoscaler part
 	gitops     gitops
-	// blind leaves checks without results for a time.
+	// blind keeps the operator from seeing the health of Pods for a time.
 	blind blind
+	// disruptions evicts Pods, and delays their replacements.
+	disruptions part
+	// ailments makes the active or the previous revision fail for a time.
+	ailments part
+	// undo lets people undo rollbacks.
+	undo part
 	// impatient is a developer who does not wait for the previous change.
 	impatient part
 	// chatter writes just before each write of the operator.
@@ -50,16 +56,19 @@ type parts struct {
 
 func newParts(seed uint64) parts {
 	return parts{
-		ports:      newPart(seed, 0x706f727473, 4),
-		autoscaler: newPart(seed, 0x7363616c65, 2),
-		gitops:     gitops{part: newPart(seed, 0x676974, 3)},
-		blind:      blind{part: newPart(seed, 0x626c696e64, 3)},
-		impatient:  newPart(seed, 0x68617374, 4),
-		chatter:    newPart(seed, 0x63686174, 3),
-		endpoints:  newPart(seed, 0x736c696365, 3),
-		slow:       newPart(seed, 0x736c6f77, 3),
-		late:       newPart(seed, 0x6c617465, 3),
-		tags:       tags{part: newPart(seed, 0x74616773, 3), moved: map[string]int{}},
+		ports:       newPart(seed, 0x706f727473, 4),
+		autoscaler:  newPart(seed, 0x7363616c65, 2),
+		gitops:      gitops{part: newPart(seed, 0x676974, 3)},
+		blind:       blind{part: newPart(seed, 0x626c696e64, 3)},
+		disruptions: newPart(seed, 0x6576696374, 2),
+		ailments:    newPart(seed, 0x61696c, 2),
+		undo:        newPart(seed, 0x756e646f, 2),
+		impatient:   newPart(seed, 0x68617374, 4),
+		chatter:     newPart(seed, 0x63686174, 3),
+		endpoints:   newPart(seed, 0x736c696365, 3),
+		slow:        newPart(seed, 0x736c6f77, 3),
+		late:        newPart(seed, 0x6c617465, 3),
+		tags:        tags{part: newPart(seed, 0x74616773, 3), moved: map[string]int{}},
 	}
 }
 
@@ -71,6 +80,9 @@ func (s *sim) runParts() {
 	s.autoscale()
 	s.syncFromGit()
 	s.blindfold()
+	s.disrupt()
+	s.infect()
+	s.requestUndo()
 	s.supersede()
 	s.addEndpoints()
 	s.moveTag()

@@ -55,64 +55,55 @@ func (s *sim) spoilRecord(r *appsv1.ControllerRevision) {
 	s.must(err)
 }
 
-// requestOlderRevision requests a rollback to a revision that neither color may run any more.
+// requestOlderRevision requests a rollback to any revision of the history. If the webhook refuses that, somebody
+// may store the request without it.
 func (s *sim) requestOlderRevision(rel *v1alpha1.Release, u user) {
 	st := &rel.Status
-	if len(st.Revisions) == 0 {
+	if len(st.Revisions) == 0 || st.Active == nil {
 		return
 	}
-	value := st.RollbackRequestTo(st.Revisions[s.records.rng.IntN(len(st.Revisions))])
-	if value == "" {
-		return
-	}
-	if s.edit(u, func(r *v1alpha1.Release) { annotate(r, v1alpha1.RollbackAnnotation, value) }) != nil {
+	value := s.oracle.rollbackRequest(st.Active.Digest, st.Revisions[s.records.rng.IntN(len(st.Revisions))].Digest)
+	request := func(r *v1alpha1.Release) { annotate(r, v1alpha1.RollbackAnnotation, value) }
+	if s.edit(u, request) != nil {
 		s.seen.add("requests refused")
-	}
-}
-
-// rollBackFurther promotes two more revisions and then rolls back to the one before them. The rollback must
-// succeed although neither color runs that revision.
-func (s *sim) rollBackFurther() {
-	s.mustEdit(func(rel *v1alpha1.Release) { rel.Spec.RevisionHistoryLimit = ptr(int32(3)) })
-	s.rest("with a longer revision history")
-	target := s.release().Status.Active.Digest
-	s.promoteHealthy()
-	s.promoteHealthy()
-	rel := s.release()
-	for _, k := range rel.Status.Revisions {
-		if k.Digest == target {
-			s.must(s.edit(olga, func(r *v1alpha1.Release) { annotate(r, v1alpha1.RollbackAnnotation, rel.Status.RollbackRequestTo(k)) }))
+		if s.weather.intrusion > 0 {
+			inStorage(s, s.releaseKey(), request)
 		}
 	}
-	there := func() bool { s.followAdvice(); a := s.release().Status.Active; return a != nil && a.Digest == target }
-	if !s.await(there) || !there() {
-		s.violate("liveness", "%s requested a rollback to %s, which does not become active: %s", olga.name, target, s.whyNot())
-	}
-	s.rest("after a rollback to an older revision")
-	s.seen.add("rollbacks to older revisions at the end")
 }
 
-// rollbackFurther checks a rollback to another revision than the previous one. Somebody must have requested
-// exactly this rollback, and the target must have been promoted and never rolled back.
-func (o *oracle) rollbackFurther(rel *v1alpha1.Release, c *commitment) {
-	st := &rel.Status
-	if st.Active == nil || c.to.Digest == c.active {
+// rollBackFromRecord promotes two more revisions. A rollback by one step must succeed although neither color runs
+// its target. Neither before nor after it does the operator carry out a request for the revision before that.
+func (s *sim) rollBackFromRecord() {
+	s.mustEdit(func(rel *v1alpha1.Release) { rel.Spec.RevisionHistoryLimit = ptr(int32(3)) })
+	s.rest("with a longer revision history")
+	older := s.release().Status.Active.Digest
+	s.promoteHealthy()
+	target := s.release().Status.Active.Digest
+	s.promoteHealthy()
+	request := func(to string) func(*v1alpha1.Release) {
+		return func(r *v1alpha1.Release) { annotate(r, v1alpha1.RollbackAnnotation, r.Status.Active.Digest+"/"+to) }
+	}
+	tryOlder := func() {
+		inStorage(s, s.releaseKey(), request(older))
+		s.rest("after a request for an older revision")
+	}
+	tryOlder()
+	s.must(s.edit(olga, request(target)))
+	s.expect("a rollback from the revision history", func(st *v1alpha1.ReleaseStatus) bool { return st.Active.Digest == target })
+	tryOlder()
+	s.seen.add("rollbacks from the revision history at the end")
+}
+
+// oneStep checks I1: a rollback goes to the revision that the last promotion replaced, and frees no older one.
+func (o *oracle) oneStep(rel *v1alpha1.Release, c *commitment) {
+	if rel.Status.Active == nil || c.to.Digest == c.active {
 		return
 	}
-	if o.returned[c.to.Digest] {
-		o.sim.violate("I11", "epoch %d rolls back to %s, which was itself rolled back", c.epoch, c.to.Digest)
+	if c.to.Digest != o.free {
+		o.sim.violate("I1", "epoch %d rolls back to %s, but only %q needs no approval", c.epoch, c.to.Digest, o.free)
 	}
-	if o.promoted[st.Active.Digest] == nil || o.halfway(st) {
-		return
-	}
-	o.returned[st.Active.Digest] = true
-	if former := o.before(st.Active); former != nil && former.to.Digest == c.to.Digest {
-		return
-	}
-	o.sim.seen.add("rollbacks to older revisions")
-	if want, got := o.rollbackRequest(st.Active.Digest, c.to.Digest), o.asked[v1alpha1.RollbackAnnotation]; got.value != want {
-		o.violateIfKnown("I1", "epoch %d rolls back from %s to %s, but the request is %+v", c.epoch, st.Active.Digest, c.to.Digest, got)
-	}
+	o.returned[c.active] = true
 }
 
 // halfway reports whether a promotion is in progress. A rollback then restores the active revision.
@@ -123,14 +114,10 @@ func (o *oracle) halfway(st *v1alpha1.ReleaseStatus) bool {
 // rollbackRequest returns the value of the annotation that requests a rollback from one revision to
 // another.
 func (o *oracle) rollbackRequest(from, to string) string {
-	request := from + "/" + to
-	target := o.promoted[to]
-	for _, c := range o.commits {
-		if c.landed && c.reason.Promotes() && o.irreversible(c.to.Digest) && (target == nil || c.epoch > target.epoch) {
-			return v1alpha1.IrreversiblePrefix + request
-		}
+	if o.irreversible(from) {
+		return v1alpha1.IrreversiblePrefix + from + "/" + to
 	}
-	return request
+	return from + "/" + to
 }
 
 // recordsAtRest checks that the revision history has only promoted revisions, and that no other

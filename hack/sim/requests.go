@@ -58,7 +58,7 @@ func (s *sim) request() {
 
 // requested records requests.
 func (o *oracle) requested(actor string, before, after *v1alpha1.Release) {
-	for _, key := range append([]string{v1alpha1.RestartAnnotation}, requestKeys...) {
+	for _, key := range append([]string{v1alpha1.RestartAnnotation, v1alpha1.UndoAnnotation}, requestKeys...) {
 		switch now, has := after.Annotations[key]; {
 		case !has:
 			delete(o.asked, key)
@@ -91,6 +91,9 @@ func (o *oracle) requestedBy(rel *v1alpha1.Release, sw *v1alpha1.SwitchStatus) {
 	if rel.Status.Active != nil {
 		far.value = o.rollbackRequest(rel.Status.Active.Digest, sw.To.Digest)
 	}
+	if back.user == intruder {
+		back.user = sw.AskedBy
+	}
 	if back != (ask{sw.AskedBy, from}) && back != far && !(abort.user == sw.AskedBy && o.names(abort, rel.Status.Candidate)) {
 		o.violateIfKnown("I1", "epoch %d rolls back %s as requested by %s, but the requests are %+v and %+v", sw.Epoch, from, sw.AskedBy, back, abort)
 	}
@@ -107,7 +110,7 @@ func (o *oracle) names(a ask, c *v1alpha1.CandidateStatus) bool {
 }
 
 // heeded checks I11 and I15: a candidate is only aborted or retried if somebody requested it, and a
-// rolled-back revision is never retried.
+// rolled-back revision starts again only by an undo.
 func (o *oracle) heeded(was, now *v1alpha1.ReleaseStatus) {
 	had, c := was.Candidate, now.Candidate
 	if c == nil || had == nil || had.Revision != c.Revision {
@@ -118,6 +121,10 @@ func (o *oracle) heeded(was, now *v1alpha1.ReleaseStatus) {
 		o.sim.seen.add("candidates aborted")
 		if !o.names(o.asked[v1alpha1.AbortAnnotation], had) && !o.names(o.asked[v1alpha1.AbortAnnotation], c) {
 			o.violateIfKnown("I15", "candidate %s is aborted on request, but the request is %+v", had.Digest, o.asked[v1alpha1.AbortAnnotation])
+		}
+	case had.Halted != nil && c.Halted == nil && o.undone.of != nil && c.Digest == o.undone.of.to.Digest:
+		if o.asked[v1alpha1.UndoAnnotation].value != c.Digest {
+			o.violateIfKnown("I11", "the operator undoes the rollback of %s by itself", c.Digest)
 		}
 	case had.Halted != nil && c.Halted == nil:
 		o.sim.seen.add("candidates retried")

@@ -4,6 +4,7 @@
 package sim
 
 import (
+	"reflect"
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -54,27 +55,48 @@ func (s *sim) tidyUp() {
 	}
 }
 
-// changePorts changes the port of a Service in the spec, or changes it back.
+// changePorts changes the port of a Service in the spec, or moves the application to another port. Sometimes the
+// developer forgets to move the target ports, too.
 func (s *sim) changePorts() {
-	if !s.parts.ports.chance(5) {
+	p := s.parts.ports
+	if !p.chance(10) {
 		return
 	}
+	n := p.rng.IntN(4)
 	_ = s.edit(dave, func(rel *v1alpha1.Release) {
-		if ports := rel.Spec.Services[0].Ports; len(ports) > 0 {
-			ports[0].Port = 161 - ports[0].Port
+		if n == 0 {
+			rel.Spec.Services[0].Ports[0].Port = 161 - rel.Spec.Services[0].Ports[0].Port
+			return
+		}
+		listens := &rel.Spec.Template.Spec.Containers[0].Ports[0].ContainerPort
+		*listens = 8080 + 9090 - *listens
+		for _, ref := range rel.Spec.Services {
+			if n > 1 {
+				ref.Ports[0].TargetPort = ptr(intstr.FromInt32(*listens))
+			}
 		}
 	})
 }
 
-// portsAsWritten checks I1: a revision is not promoted while a Service has other ports than its
-// spec.
-func (o *oracle) portsAsWritten(actor string, rel *v1alpha1.Release, c *commitment) {
-	for _, ref := range rel.Spec.Services {
-		svc, _ := o.sim.server.get(serviceKey(ref.Name)).(*corev1.Service)
-		if svc == nil || len(ref.Ports) == 0 || svc.Spec.Ports[0].Port == ref.Ports[0].Port || o.excused(actor, o.foreign[ref.Name], kindService) {
+// portsSwitched checks I1: the write of a selector also gives a Service the approved ports of its revision, and the
+// selected Pods listen on them.
+func (o *oracle) portsSwitched(svc *corev1.Service, c *commitment) {
+	for _, ref := range o.offered[c.to.Digest].services {
+		if ref.Name != svc.Name || len(ref.Ports) == 0 {
 			continue
 		}
-		o.sim.violate("I1", "epoch %d is committed, but Service %s has port %d, want %d", c.epoch, ref.Name, svc.Spec.Ports[0].Port, ref.Ports[0].Port)
+		has, want := svc.Spec.Ports[0], ref.Ports[0]
+		if has.Port != want.Port || has.TargetPort != *want.TargetPort {
+			o.sim.violate("I1", "epoch %d switches Service %s with port %d to %s, want %d to %s", c.epoch, svc.Name, has.Port, &has.TargetPort, want.Port, want.TargetPort)
+		}
+		for _, p := range live(o.sim, kindPod, func(p *corev1.Pod) bool { return matches(svc.Spec.Selector, p.Labels) && imageOf(p) == c.image }) {
+			if listens := o.sim.pods[p.Name].port; p.DeletionTimestamp == nil && listens != has.TargetPort.IntVal {
+				o.sim.violate("I1", "epoch %d switches Service %s to port %s, but Pod %s listens on %d", c.epoch, svc.Name, &has.TargetPort, p.Name, listens)
+			}
+		}
+		if from := o.offered[c.active].services; len(from) > 0 && !reflect.DeepEqual(from[0].Ports, o.offered[c.to.Digest].services[0].Ports) {
+			o.sim.seen.add("ports switched by " + string(c.reason))
+		}
 	}
 }
 
@@ -105,16 +127,6 @@ func (s *sim) servicesAtRest(rel *v1alpha1.Release) {
 			s.violate("I12", "the operator has not created Service %s: %s", ref.Name, s.whyNot())
 		}
 	}
-}
-
-// portsAgreed removes the ports from the spec, as the operator's message suggests.
-func (s *sim) portsAgreed() {
-	s.seen.add("ports that differ")
-	s.mustEdit(func(rel *v1alpha1.Release) {
-		for i := range rel.Spec.Services {
-			rel.Spec.Services[i].Ports = nil
-		}
-	})
 }
 
 // insistOnDeleting deletes an active Service repeatedly, in the final phase. The operator must

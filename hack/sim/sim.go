@@ -6,10 +6,10 @@ package sim
 import (
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	"github.com/countersign/countersign/controllers"
+	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/types"
 )
 
@@ -54,7 +54,19 @@ type sim struct {
 	parts                  parts
 	pods                   map[string]*podFacts
 	podNumber, imageNumber int
-	sickAt                 map[string]time.Time
+	// podAt has all Pods that ever existed, by address.
+	podAt map[string]*podFacts
+	// sickAt is when an image becomes unhealthy. It is zero after the cause was fixed.
+	sickAt   map[string]time.Time
+	ailments map[string]ailment
+	// slowUntil is until when new Pods are slow.
+	slowUntil time.Time
+	// votedAt is the resourceVersion of the Release after everybody last voted in the final phase.
+	votedAt string
+	// indexedAt is the version of the last change of the Release that the ReleaseIndex has seen.
+	indexedAt int64
+	// hashes has the hash of the template of each version of a Deployment.
+	hashes map[*appsv1.Deployment]string
 	// templates are the images of earlier specs.
 	templates []string
 
@@ -87,6 +99,7 @@ func newSim(seed uint64) *sim {
 		seed: seed, rng: rand.New(rand.NewPCG(seed, 0x636f756e746572)),
 		clock: time.Date(2026, 3, 2, 9, 0, 0, 0, time.UTC),
 		pods:  map[string]*podFacts{}, sickAt: map[string]time.Time{}, seen: newCoverage(), gate: intactGate{},
+		podAt: map[string]*podFacts{}, ailments: map[string]ailment{}, hashes: map[*appsv1.Deployment]string{},
 	}
 	s.jobs, s.restarts, s.previews = newJobs(seed), newRestarts(seed), newPreviews(seed)
 	s.records, s.parts = newRecords(seed), newParts(seed)
@@ -159,15 +172,16 @@ func play(seed uint64) (r result) {
 func (s *sim) step() {
 	s.steps++
 	s.clock = s.clock.Add(time.Duration(s.rng.IntN(1800)) * time.Millisecond)
+	s.oracle.elapse()
 	s.faults()
 	if !s.outage {
 		s.controllers()
 		s.people()
-		for _, o := range s.operators {
+		for _, o := range s.running() {
 			o.catchUp()
 		}
 	}
-	for _, o := range slices.Clone(s.operators) {
+	for _, o := range s.running() {
 		o.runner.tick()
 		o.step()
 	}

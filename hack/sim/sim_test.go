@@ -92,6 +92,8 @@ func TestSeeds(t *testing.T) {
 		}
 		return !*stop || violations == 0
 	})
+	seen.log(t)
+	seen.checkGraph(t)
 	fmt.Printf("seeds=%d steps=%d violations=%d\n", played, steps, violations)
 	if violations == 0 && played >= 200 {
 		seen.check(t, played)

@@ -58,21 +58,17 @@ func (s *sim) moveTag() {
 	s.logf("the tag of %s is moved", image)
 }
 
-// containers returns the container statuses of the kubelet. A container that was started from a tag
+// imageID returns the image that the kubelet reports. A container that was started from a tag
 // sometimes restarts with the tag's current image.
-func (s *sim) containers(p *corev1.Pod) []corev1.ContainerStatus {
+func (s *sim) imageID(p *corev1.Pod) string {
 	facts, image := s.pods[p.Name], p.Spec.Containers[0].Image
-	if facts.runs == "" && !s.canStart(p) {
-		return nil
-	}
 	if again := !strings.Contains(image, "@") && s.parts.tags.chance(30); facts.runs == "" || again {
 		facts.runs = s.stored(image)
 	}
-	id := "docker.io/library/app@" + facts.runs
 	if imported(image) {
-		id = facts.runs
+		return facts.runs
 	}
-	return []corev1.ContainerStatus{{Name: "app", ImageID: id}}
+	return "docker.io/library/app@" + facts.runs
 }
 
 // runs returns the digest of the candidate's image. It checks I1: people never vote on a tag that

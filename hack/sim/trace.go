@@ -35,7 +35,7 @@ func (s *sim) trace(lines int) string {
 	}
 	var all []line
 	for _, n := range s.notes {
-		all = append(all, line{n.version, fmt.Sprintf("%4d        -- %s", n.step, n.text)})
+		all = append(all, line{n.version, fmt.Sprintf("%4d        -- %s", n.step, strings.ReplaceAll(n.text, "\n", " "))})
 	}
 	for _, r := range s.server.history {
 		if text := describe(r); text != "" {
@@ -126,10 +126,13 @@ func releaseLine(o *v1alpha1.Release) string {
 	}
 	out += fmt.Sprintf(" | %s epoch %d", st.Phase, st.Epoch)
 	if a := st.Active; a != nil {
-		out += fmt.Sprintf(" active %s %.12s finished %t", a.Color, a.Digest, a.CompletionTime != nil)
+		out += fmt.Sprintf(" active %s %.12s observed %d counting %t finished %t", a.Color, a.Digest, a.ObservedSeconds, a.ObservedTime != nil, a.CompletionTime != nil)
 	}
 	if f := st.Previous; f != nil {
-		out += fmt.Sprintf(" previous %s", f.Color)
+		out += fmt.Sprintf(" previous %s unhealthy %t", f.Color, f.Unhealthy != "")
+	}
+	for _, c := range st.Checks {
+		out += fmt.Sprintf(" %s:%s/%d", c.Name, c.State, c.Failures)
 	}
 	if c := st.Candidate; c != nil {
 		out += fmt.Sprintf(" candidate %d %s %.12s %s ready %t tested %t on %d approvals %s", c.Sequence, c.Color, c.Digest, c.Size, c.ReadyTime != nil, c.TestTime != nil, c.TestedReplicas, st.Approvals)

@@ -80,5 +80,15 @@ func (s *sim) faults() {
 func (s *sim) jump() {
 	by := []time.Duration{-20 * time.Second, time.Minute, 5 * time.Minute, 20 * time.Minute, 2 * time.Hour}[s.rng.IntN(5)]
 	s.clock = s.clock.Add(by)
+	s.oracle.clock = s.clock
+	for _, o := range s.operators {
+		if by > 0 {
+			o.runner.since = s.clock // a process cannot tell this from a break
+		}
+		for _, p := range o.runner.probes {
+			p.next = p.next.Add(by) // timers are monotonic
+		}
+	}
+	s.oracle.elapse()
 	s.logf("the clock jumps by %s", by)
 }

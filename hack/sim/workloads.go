@@ -4,16 +4,18 @@
 package sim
 
 import (
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
-	"hash/fnv"
 	"maps"
+	"reflect"
+	"slices"
 	"time"
 
+	"github.com/countersign/countersign/controllers/rollout"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/intstr"
@@ -25,12 +27,26 @@ const templateHashLabel = "pod-template-hash"
 
 // podFacts is the kubelet's state of a Pod.
 type podFacts struct {
-	readyAt time.Time
+	name, image string
+	// port is the port on which its container listens.
+	port int32
+	// startAt is when its container starts, and readyAt when a healthy one is ready.
+	startAt, readyAt time.Time
+	// crashedUntil is when its container runs again after a crash. wasUnready is true after any failure of it.
+	crashedUntil time.Time
+	wasUnready   bool
+	// lostAt is when its node was lost. silent is true once Kubernetes has stopped it, and leftAt is the version
+	// that shows this.
+	lostAt time.Time
+	silent bool
+	leftAt int64
 	// endsAt is when a deleted Pod has terminated.
 	endsAt time.Time
 	ip     string
 	// started is true once the Pod's container has started with its environment.
 	started bool
+	// reported are the last container statuses.
+	reported []corev1.ContainerStatus
 	// runs is the digest of the running image.
 	runs string
 	// owner is the UID of the Pod's Deployment.
@@ -63,14 +79,13 @@ func (s *sim) podsOf(d *appsv1.Deployment) []*corev1.Pod {
 	})
 }
 
-func hashOf(v any) string {
-	raw, err := json.Marshal(v)
-	if err != nil {
-		panic(err)
+func (s *sim) hashOf(d *appsv1.Deployment) string {
+	if s.hashes[d] == "" {
+		raw, err := json.Marshal(d.Spec.Template)
+		s.must(err)
+		s.hashes[d] = fmt.Sprintf("%x", sha256.Sum256(raw))[:16]
 	}
-	h := fnv.New64a()
-	_, _ = h.Write(raw)
-	return fmt.Sprintf("%x", h.Sum64())
+	return s.hashes[d]
 }
 
 func ready(p *corev1.Pod) bool {
@@ -103,7 +118,7 @@ func (s *sim) deploymentController(d *appsv1.Deployment) {
 }
 
 func (s *sim) rollPods(d *appsv1.Deployment) {
-	hash, desired := hashOf(d.Spec.Template), int(*d.Spec.Replicas)
+	hash, desired := s.hashOf(d), int(*d.Spec.Replicas)
 	surge, unavailable := 0, 0
 	if ru := d.Spec.Strategy.RollingUpdate; ru != nil {
 		surge, _ = intstr.GetScaledValueFromIntOrPercent(ru.MaxSurge, desired, true)
@@ -160,13 +175,16 @@ func (s *sim) startPod(d *appsv1.Deployment, hash string) {
 	created, err := s.server.create("deployment-controller", p)
 	s.must(err)
 	delay := time.Duration(2+s.rng.IntN(15)) * time.Second
-	s.pods[created.GetName()] = &podFacts{
-		readyAt: s.clock.Add(delay), ip: fmt.Sprintf("10.0.%d.%d", s.podNumber/250, s.podNumber%250+1), owner: d.UID,
+	facts := &podFacts{
+		name: created.GetName(), image: imageOf(p), port: p.Spec.Containers[0].Ports[0].ContainerPort,
+		startAt: s.clock.Add(time.Second), readyAt: s.clock.Add(delay), ip: fmt.Sprintf("10.0.%d.%d", s.podNumber/250, s.podNumber%250+1), owner: d.UID,
 	}
+	s.delay(facts)
+	s.pods[facts.name], s.podAt[facts.ip] = facts, facts
 }
 
 func (s *sim) deploymentStatus(d *appsv1.Deployment) {
-	hash := hashOf(d.Spec.Template)
+	hash := s.hashOf(d)
 	st := appsv1.DeploymentStatus{ObservedGeneration: d.Generation}
 	for _, p := range s.podsOf(d) {
 		st.Replicas++
@@ -182,7 +200,7 @@ func (s *sim) deploymentStatus(d *appsv1.Deployment) {
 		}
 	}
 	have := s.server.get(keyOf(d)).(*appsv1.Deployment)
-	if equality.Semantic.DeepEqual(have.Status, st) {
+	if reflect.DeepEqual(have.Status, st) {
 		return
 	}
 	next := have.DeepCopy()
@@ -223,42 +241,83 @@ func (s *sim) kubelet() {
 			continue
 		}
 		if p.DeletionTimestamp != nil {
+			s.pods[p.Name].silent = true
 			delete(s.pods, p.Name)
 			s.must(s.server.drop("kubelet", keyOf(p)))
 			continue
 		}
-		s.podStatus(p)
+		if lost := s.pods[p.Name].lostAt; lost.IsZero() {
+			s.podStatus(p)
+		} else if !s.clock.Before(lost.Add(lostFor)) {
+			s.must(s.server.remove("node", keyOf(p), nil))
+		}
 	}
 }
 
+// podStatus writes the conditions and the container status of a Pod, as the scheduler and the kubelet do.
 func (s *sim) podStatus(p *corev1.Pod) {
 	facts := s.pods[p.Name]
-	want := corev1.ConditionFalse
-	if !s.clock.Before(facts.readyAt) && s.becomesReady(p) && (facts.started || s.canStart(p)) {
-		facts.started = true
-		want = corev1.ConditionTrue
+	scheduled := facts.started || facts.startAt.Sub(s.clock) <= time.Second
+	var containers []corev1.ContainerStatus
+	if scheduled {
+		containers = append(containers, s.container(p))
 	}
-	containers := s.containers(p)
-	if p.Status.PodIP != "" && len(p.Status.Conditions) > 0 && p.Status.Conditions[0].Status == want && equality.Semantic.DeepEqual(p.Status.ContainerStatuses, containers) {
+	if p.Status.Phase != "" && reflect.DeepEqual(containers, facts.reported) {
 		return
 	}
 	next := p.DeepCopy()
-	next.Status.ContainerStatuses = containers
-	next.Status.PodIP = facts.ip
-	next.Status.Conditions = []corev1.PodCondition{{
-		Type: corev1.PodReady, Status: want, LastTransitionTime: metav1.NewTime(s.clock.Truncate(time.Second)),
-	}}
+	next.Status.Phase, next.Status.ContainerStatuses, facts.reported = corev1.PodPending, containers, containers
+	if facts.started {
+		next.Status.Phase = corev1.PodRunning
+	}
+	s.setCondition(next, corev1.PodScheduled, scheduled)
+	if scheduled {
+		next.Status.PodIP, facts.wasUnready = facts.ip, facts.wasUnready || ready(p) && !containers[0].Ready
+		s.setCondition(next, corev1.ContainersReady, containers[0].Ready)
+		s.setCondition(next, corev1.PodReady, containers[0].Ready)
+	}
 	_, err := s.server.updateStatus("kubelet", next)
 	s.must(err)
 }
 
-// churn deletes a Pod, as the loss of a node does.
-func (s *sim) churn() {
-	pods := live(s, kindPod, func(p *corev1.Pod) bool { return p.DeletionTimestamp == nil })
-	if len(pods) == 0 {
-		return
+// container starts the container of a Pod when that is possible, and returns its status.
+func (s *sim) container(p *corev1.Pod) corev1.ContainerStatus {
+	facts, st := s.pods[p.Name], corev1.ContainerStatus{Name: "app"}
+	if !facts.started && (s.clock.Before(facts.startAt) || !s.canStart(p)) {
+		st.State.Waiting = &corev1.ContainerStateWaiting{Reason: "ContainerCreating"}
+		return st
 	}
-	p := pods[s.rng.IntN(len(pods))]
-	s.logf("a node failure deletes Pod %s", p.Name)
-	s.must(s.server.remove("node", keyOf(p), nil))
+	if !facts.started {
+		facts.started, facts.startAt = true, s.clock
+	}
+	st.ImageID = s.imageID(p)
+	// The Pods of badStart and unreadyLater keep running, and only their readiness probe fails.
+	fails := s.oracle.examine(facts.image).fault == rollout.Refused
+	if s.clock.Before(facts.crashedUntil) || fails && s.clock.Before(s.ailments[facts.image].until) {
+		st.State.Terminated = &corev1.ContainerStateTerminated{ExitCode: 1, Reason: "Error"}
+		return st
+	}
+	st.State.Running = &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(facts.startAt.Truncate(time.Second))}
+	st.Ready = !fails && (ready(p) || !s.clock.Before(facts.readyAt))
+	return st
+}
+
+func (s *sim) setCondition(p *corev1.Pod, kind corev1.PodConditionType, is bool) {
+	c := corev1.PodCondition{Type: kind, Status: corev1.ConditionFalse, LastTransitionTime: metav1.NewTime(s.clock.Truncate(time.Second))}
+	if is {
+		c.Status = corev1.ConditionTrue
+	}
+	switch i := slices.IndexFunc(p.Status.Conditions, func(had corev1.PodCondition) bool { return had.Type == kind }); {
+	case i < 0:
+		p.Status.Conditions = append(p.Status.Conditions, c)
+	case p.Status.Conditions[i].Status != c.Status:
+		p.Status.Conditions[i] = c
+	}
+}
+
+// churn evicts a Pod.
+func (s *sim) churn() {
+	if pods := live(s, kindPod, s.undisturbed); len(pods) > 0 {
+		s.evict(pick(s, pods))
+	}
 }
