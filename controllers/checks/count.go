@@ -38,6 +38,14 @@ func isFailure(err error) bool {
 	return err != nil && !isUnclear(err) && !errors.Is(err, errNotReady) && !errors.Is(err, errPodsChanged)
 }
 
+// ofPod is the failure of one Pod.
+type ofPod struct {
+	error
+	pod string
+}
+
+func (e ofPod) Unwrap() error { return e.error }
+
 // afterSwitch reports whether a run decides about a rollback.
 func afterSwitch(run Run) bool {
 	return run.Stage == v1alpha1.StageAfterSwitch || run.Stage == rollout.StagePrevious
@@ -48,7 +56,7 @@ func afterSwitch(run Run) bool {
 //
 //guard:i8
 func outcome(run Run, errs []error, now []Target) error {
-	var failed []error
+	var failed []ofPod
 	var other error
 	still := make(map[Target]bool, len(now))
 	for _, target := range now {
@@ -58,8 +66,10 @@ func outcome(run Run, errs []error, now []Target) error {
 		switch {
 		case !still[target]:
 			other = errPodsChanged
+		case isFailure(errs[i]) && run.Check.Prometheus != nil:
+			return errs[i] // it is about all Pods
 		case isFailure(errs[i]):
-			failed = append(failed, errs[i])
+			failed = append(failed, ofPod{errs[i], target.Pod})
 		case other == nil:
 			other = errs[i]
 		}
@@ -67,11 +77,11 @@ func outcome(run Run, errs []error, now []Target) error {
 	if len(failed) == 0 || run.Stage == rollout.StagePrevious && len(failed) <= len(errs)/4 {
 		return other
 	}
-	if i := slices.IndexFunc(failed, func(err error) bool { return faultOf(err) == rollout.WrongAnswer }); i >= 0 {
+	if i := slices.IndexFunc(failed, func(err ofPod) bool { return faultOf(err) == rollout.WrongAnswer }); i >= 0 {
 		return failed[i]
 	}
 	if afterSwitch(run) && slices.Contains(errs, nil) {
-		return errors.New(failed[0].Error()) // other Pods answer, so the operator's network works
+		return ofPod{errors.New(failed[0].Error()), failed[0].pod} // other Pods answer, so the operator's network works
 	}
 	return failed[0]
 }
@@ -100,12 +110,20 @@ func (st *runState) count(err error, now time.Time) bool {
 			next.Unreachable = faultOf(err)
 		}
 	}
+	if of, _ := errors.AsType[ofPod](err); (err == nil && next.State != v1alpha1.CheckFailed || isFailure(err)) && !st.final() {
+		next.Pod = of.pod
+	}
 	if next == st.result {
 		return false
 	}
 	next.At = now
 	st.result = next
 	return true
+}
+
+// final reports whether a check has failed before the switch.
+func (st *runState) final() bool {
+	return st.result.State == v1alpha1.CheckFailed && !afterSwitch(st.run)
 }
 
 func (st *runState) threshold() int32 { return max(st.run.Check.FailureThreshold, 1) }
@@ -129,7 +147,7 @@ func (st *runState) unreachable(err error) bool {
 func (st *runState) verdict(err error, failures int32) (state v1alpha1.CheckState, message string, changes bool) {
 	was, before, needed := st.result.State, !afterSwitch(st.run), st.neededPasses()
 	switch {
-	case was == v1alpha1.CheckFailed && before:
+	case st.final():
 	case st.passes >= needed:
 		return v1alpha1.CheckPassed, passedText(st.run.Check), true
 	case isFailure(err) && st.run.Stage == rollout.StagePrevious:

@@ -123,12 +123,16 @@ func (p *Prober) Sync(release types.NamespacedName, runs []Run) {
 	p.releases[release] = want
 }
 
-// retarget updates the Pods of a running check. If the check had none before, it runs
-// immediately.
+// retarget updates the Pods of a running check. If the check had none before, or failed for a Pod
+// that Kubernetes stopped, it runs immediately.
 func (st *runState) retarget(run Run) {
-	had := len(st.run.Targets)
+	again := len(st.run.Targets) == 0
 	st.run.Targets = run.Targets
-	if had == 0 && len(run.Targets) > 0 {
+	if run.Stopped != "" && run.Stopped == st.result.Pod {
+		st.result, st.silences, again = st.result.Forgiven(), 0, true
+		st.result.Pod = ""
+	}
+	if again && len(run.Targets) > 0 {
 		select {
 		case st.targetsCh <- struct{}{}:
 		default:

@@ -38,6 +38,26 @@ func (s *World) result(run CheckRun) CheckResult {
 	return CheckResult{Name: run.Check.Name, State: v1alpha1.CheckRunning}
 }
 
+// stopped reports whether Kubernetes has evicted, deleted or lost the Pod that failed a check.
+//
+//guard:i11
+func (s *World) stopped(r CheckResult) bool {
+	runs := func(pod Pod) bool { return pod.Name == r.Pod && !pod.Terminating && (pod.Ready || pod.Failed) }
+	return r.Pod != "" && !slices.ContainsFunc(s.Blue.Pods, runs) && !slices.ContainsFunc(s.Green.Pods, runs)
+}
+
+// withoutStopped returns the results without the failures of stopped Pods. A check keeps asking such a Pod until the
+// next decision, which can be late.
+func (s *World) withoutStopped() []CheckResult {
+	results := slices.Clone(s.Results)
+	for i, r := range results {
+		if s.stopped(r) {
+			results[i] = r.Forgiven()
+		}
+	}
+	return results
+}
+
 // podChecks are those checks that connect to Pods.
 func podChecks(checks []v1alpha1.Check) []v1alpha1.Check {
 	return slices.DeleteFunc(slices.Clone(checks), func(c v1alpha1.Check) bool { port, _ := c.Port(); return port == nil })

@@ -45,6 +45,7 @@ func recordedPlan(s *World) *plan {
 // Decide computes the next writes from a World. It handles every input and is deterministic.
 // After all its actions are done, another call returns no actions.
 func Decide(s World) Decision {
+	s.Results = s.withoutStopped()
 	p := recordedPlan(&s)
 	if s.Release.DeletionTimestamp != nil {
 		p.upkeep.remove()

@@ -54,6 +54,8 @@ type CheckRun struct {
 	Ignores CheckFault
 	// Failures is the recorded number of failed rounds in a row, with which a new run begins.
 	Failures int32
+	// Stopped is the Pod of the last result, if Kubernetes has stopped it. The runner then forgets its failures.
+	Stopped string
 }
 
 // CheckResult is the current result of a run.
@@ -72,4 +74,14 @@ type CheckResult struct {
 	Failures int32
 	// Unreachable is Refused or NoAnswer if that is the reason of the state, and 0 otherwise.
 	Unreachable CheckFault
+	// Pod is the Pod that caused the last failure, or empty.
+	Pod string
+}
+
+// Forgiven returns the result without its failures.
+func (r CheckResult) Forgiven() CheckResult {
+	if r.Failures, r.Unreachable = 0, 0; r.State != v1alpha1.CheckPassed {
+		r.State, r.Message = v1alpha1.CheckRunning, "Kubernetes stopped Pod "+r.Pod+" during the check"
+	}
+	return r
 }

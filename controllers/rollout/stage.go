@@ -79,7 +79,12 @@ func (d *Decision) add(s *stage) {
 		d.Actions = append(d.Actions, a)
 	}
 	d.Notices = append(d.Notices, s.notices...)
-	d.Checks = append(d.Checks, s.runs...)
+	for _, run := range s.runs {
+		if r := s.result(run); s.stopped(r) {
+			run.Stopped = r.Pod
+		}
+		d.Checks = append(d.Checks, run)
+	}
 	d.WakeBy(s.wakeAt)
 }
 
