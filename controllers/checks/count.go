@@ -194,7 +194,7 @@ func (st *runState) dependsOn(other *runState, err error) bool {
 //guard:i11
 func (st *runState) allowsRollback(err error) bool {
 	if st.run.Stage == rollout.StagePrevious {
-		return err == nil && st.result.State == v1alpha1.CheckFailed && st.passes+1 >= st.neededPasses()
+		return err == nil && st.result.State != v1alpha1.CheckPassed && st.passes+1 >= st.neededPasses()
 	}
 	return st.run.Stage == v1alpha1.StageAfterSwitch && isFailure(err) && st.result.State != v1alpha1.CheckFailed && st.result.Failures+1 >= st.threshold()
 }
