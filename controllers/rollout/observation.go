@@ -39,6 +39,9 @@ func (a *serving) observe() {
 	if why := a.checkFailure(previous); why != "" && f.why == "" {
 		f = failure{why: why}
 	}
+	if len(podChecks(now.AfterSwitch)) > 0 && a.Workload(now.Color).Ready > 0 && a.passNow(v1alpha1.StageAfterSwitch) {
+		previous.unreachable = false // the other active Pods answer, so the operator's network works
+	}
 	if f.why == "" {
 		now.FailureTime = nil
 		a.count()
