@@ -116,6 +116,12 @@ func (st *runState) count(err error, now time.Time) bool {
 	if next == st.result {
 		return false
 	}
+	switch was, is := st.result.State == v1alpha1.CheckPassed, next.State == v1alpha1.CheckPassed; {
+	case is && !was:
+		next.PassedFrom, next.PassedUntil = now.Truncate(time.Microsecond), time.Time{}
+	case was && !is:
+		next.PassedUntil = now
+	}
 	next.At = now
 	st.result = next
 	return true

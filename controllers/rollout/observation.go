@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/approval"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -173,11 +174,12 @@ const checkpoints = 10
 //guard:i3
 func (a *serving) count() {
 	now := a.active
-	if now.ObservedTime != nil && now.ObservedTime.Time.Before(a.WatchedSince) {
-		now.ObservedTime = nil // nobody watched since the last checkpoint
+	from, until := a.passing()
+	if now.ObservedTime != nil && now.ObservedTime.Time.Before(from) {
+		now.ObservedTime = nil // there was a gap since the last checkpoint
 	}
 	if !a.healthy() {
-		a.checkpoint()
+		a.checkpoint(until)
 		now.ObservedTime = nil
 		a.giveWay()
 		return
@@ -188,7 +190,7 @@ func (a *serving) count() {
 	if left := now.ObservationSeconds - now.ObservedSeconds; left > 0 {
 		next := min(left, max(60, now.ObservationSeconds/checkpoints))
 		if a.due(now.ObservedTime.Add(time.Duration(next) * time.Second)) {
-			a.checkpoint()
+			a.checkpoint(a.Now)
 			a.count()
 		}
 		return
@@ -199,10 +201,27 @@ func (a *serving) count() {
 	}
 }
 
-// checkpoint records the whole seconds since the last checkpoint.
-func (a *serving) checkpoint() {
+// passing returns the last time span in which the operator ran, and all checks passed. A decision can be late, for
+// example while the API server does not answer, so a check may have failed and recovered since the last one.
+//
+//guard:i3
+func (a *serving) passing() (from, until time.Time) {
+	from, until = a.WatchedSince, a.Now
+	for _, run := range a.runs {
+		if r := a.result(run); run.Stage == v1alpha1.StageAfterSwitch {
+			if r.PassedFrom.After(from) {
+				from = r.PassedFrom
+			}
+			until = approval.Earliest(until, r.PassedUntil)
+		}
+	}
+	return from, until
+}
+
+// checkpoint records the whole seconds from the last checkpoint until a time.
+func (a *serving) checkpoint(until time.Time) {
 	if now := a.active; now.ObservedTime != nil {
-		seconds := max(0, int64(a.Now.Sub(now.ObservedTime.Time)/time.Second))
+		seconds := max(0, int64(until.Sub(now.ObservedTime.Time)/time.Second))
 		now.ObservedSeconds = int32(min(int64(now.ObservedSeconds)+seconds, int64(now.ObservationSeconds)))
 		now.ObservedTime = &metav1.MicroTime{Time: now.ObservedTime.Add(time.Duration(seconds) * time.Second)}
 	}

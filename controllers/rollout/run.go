@@ -74,6 +74,8 @@ type CheckResult struct {
 	Failures int32
 	// Unreachable is Refused or NoAnswer if that is the reason of the state, and 0 otherwise.
 	Unreachable CheckFault
+	// PassedFrom and PassedUntil are the last time span in which the state was Passed. PassedUntil is zero while it lasts.
+	PassedFrom, PassedUntil time.Time
 	// Pod is the Pod that caused the last failure, or empty.
 	Pod string
 }
