@@ -78,6 +78,10 @@ test-web: ## Test and measure the web pages in Chromium, and write their screens
 soak: ## PROMOTIONS (default 100) and ROLLBACKS (20) on a real cluster, under traffic that may lose no request.
 	$(GO) run ./hack/e2e soak --promotions $(PROMOTIONS) --rollbacks $(ROLLBACKS)
 
+.PHONY: outage
+outage: ## Cause outages under traffic: a line for each says how long users saw errors (root on Linux). ONLY=NAME,NAME plays some.
+	COUNTERSIGN_KUBERNETES=newest $(GO) run ./hack/e2e outage --only "$(ONLY)" $(FLAGS)
+
 .PHONY: docs-test
 docs-test: ## Run the commands of README.md and docs/ on a real cluster, as a reader does (root on Linux).
 	$(GO) run ./hack/docs

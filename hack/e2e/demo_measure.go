@@ -38,7 +38,7 @@ func (d *demo) fallSick(ctx context.Context) {
 			continue
 		}
 		if d.real {
-			d.Say("POST %s", sickURL(pod))
+			d.Say("POST %s/sick", podURL(pod))
 			err = postSick(ctx, d.cluster, pod)
 		} else {
 			err = d.becomeUnready(ctx, pod)
@@ -55,12 +55,17 @@ func ofActive(rel *v1alpha1.Release) client.MatchingLabels {
 	return client.MatchingLabels{v1alpha1.ReleaseLabel: rel.Name, v1alpha1.RevisionLabel: rel.Status.Active.Revision}
 }
 
-func sickURL(pod *corev1.Pod) string { return fmt.Sprintf("http://%s:8080/sick", pod.Status.PodIP) }
+func podURL(pod *corev1.Pod) string { return fmt.Sprintf("http://%s:8080", pod.Status.PodIP) }
 
 // postSick makes the application in a Pod answer with errors.
 func postSick(ctx context.Context, c *local.Cluster, pod *corev1.Pod) error {
+	return postTo(ctx, c, pod, "/sick")
+}
+
+// postTo sends a POST request to the application in a Pod.
+func postTo(ctx context.Context, c *local.Cluster, pod *corev1.Pod, path string) error {
 	inside := &http.Client{Transport: &http.Transport{DialContext: c.DialContext, DisableKeepAlives: true}, Timeout: 5 * time.Second}
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, sickURL(pod), http.NoBody)
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, podURL(pod)+path, http.NoBody)
 	if err != nil {
 		return err
 	}

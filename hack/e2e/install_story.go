@@ -12,12 +12,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/keys"
 	"github.com/countersign/countersign/hack/cluster/identity"
-	"github.com/countersign/countersign/hack/cluster/image"
 	"github.com/countersign/countersign/hack/cluster/load"
 	"github.com/countersign/countersign/hack/cluster/local"
 	"github.com/countersign/countersign/hack/e2e/operator"
@@ -128,13 +128,9 @@ func (i *installation) prepare(ctx context.Context, c *local.Cluster, dir, from 
 	if err := operator.Export(ctx, root, from, tree); err != nil {
 		return fmt.Errorf("%w; fetch the full git history, or choose another revision with --from", err)
 	}
-	i.from = filepath.Join(tree, "charts", "countersign")
+	i.from = chartOf(tree)
 	fmt.Fprintln(os.Stderr, "building the image of", from)
-	archive := filepath.Join(dir, "previous.tar")
-	if err := local.BuildImage(ctx, tree, ".", archive, image.Image{Ref: tagged(previousTag)}); err != nil {
-		return err
-	}
-	if err := c.Import(ctx, archive); err != nil {
+	if err := importOperator(ctx, c, tree, dir, previousTag); err != nil {
 		return err
 	}
 	fmt.Fprintln(os.Stderr, "building the image and the chart of this checkout")
@@ -281,7 +277,7 @@ func (i *installation) killed(ctx context.Context, name string) {
 		return
 	}
 	i.Say("SIGKILL to Pod %s, the leader", name)
-	if err := i.cluster.KillContainer(ctx, pod.Status.ContainerStatuses[0].ContainerID); err != nil {
+	if err := i.cluster.SignalContainer(ctx, pod.Status.ContainerStatuses[0].ContainerID, syscall.SIGKILL); err != nil {
 		i.Fail("kill the leader: %w", err)
 	}
 }

@@ -31,7 +31,7 @@ func main() {
 		demoCommand("demo-adopt", "Adopt a running Deployment, then delete the Release, on a separate cluster", runAdoptDemo),
 		demoCommand("demo-loadbalancer", "Switch traffic behind a load balancer that uses new Pods late, on a separate cluster", runBalancerDemo),
 		demoInstallCommand(),
-		soakCommand(),
+		soakCommand(), outageCommand(),
 	)
 	if err := root.ExecuteContext(ctx); err != nil {
 		fmt.Fprintln(os.Stderr, "e2e:", err)

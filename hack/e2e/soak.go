@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/hack/cluster/local"
+	"github.com/countersign/countersign/hack/e2e/soak"
 	"github.com/spf13/cobra"
 )
 
@@ -40,7 +41,7 @@ func (o soakOptions) fallsSick(promotion int) bool {
 
 // limit is the longest time that a run may take.
 func (o soakOptions) limit() time.Duration {
-	return 2*time.Minute + time.Duration(o.promotions)*20*time.Second
+	return 2*time.Minute + time.Duration(o.promotions)*20*time.Second + time.Duration(o.rollbacks)*soak.ReconnectWithin
 }
 
 func soakCommand() *cobra.Command {
@@ -98,7 +99,7 @@ func runSoak(ctx context.Context, c *local.Cluster, o soakOptions, out io.Writer
 		return err
 	}
 	traffic.report(s.progress)
-	s.switchAll(ctx)
+	s.switchAll(ctx, traffic)
 	stopErr := traffic.stop(context.WithoutCancel(ctx))
 	return errors.Join(s.Err(), stopErr, s.conclude(ctx, traffic.records))
 }

@@ -15,8 +15,8 @@ import (
 )
 
 // edit changes the version as user dev. It returns the number of the newest revision before the
-// change.
-func (s *soaker) edit(version string) int64 {
+// change. A version that is going to fail is observed for the default time.
+func (s *soaker) edit(version string, fails bool) int64 {
 	rel := &v1alpha1.Release{}
 	if s.Err() != nil {
 		return 0
@@ -27,6 +27,9 @@ func (s *soaker) edit(version string) int64 {
 	}
 	base := client.MergeFrom(rel.DeepCopy())
 	rel.Spec.Template.Spec.Containers[0].Env[0].Value = version
+	if rel.Spec.ObservationSeconds = 3; fails {
+		rel.Spec.ObservationSeconds = 0
+	}
 	if err := s.people["dev"].Patch(s.ctx, rel, base); err != nil {
 		s.Fail("release version %s: %w", version, err)
 	}
@@ -46,8 +49,9 @@ func (s *soaker) vote(rel *v1alpha1.Release) {
 	}
 }
 
-// fallSick makes the active revision unhealthy and waits until the operator has rolled back.
-func (s *soaker) fallSick(ctx context.Context) {
+// fallSick makes the active revision unhealthy and waits until the operator has rolled back and
+// ended its Pods.
+func (s *soaker) fallSick(ctx context.Context, t *traffic) {
 	if s.Err() != nil {
 		return
 	}
@@ -56,6 +60,12 @@ func (s *soaker) fallSick(ctx context.Context) {
 	var pods corev1.PodList
 	if err := s.Client.List(ctx, &pods, client.InNamespace(s.Release.Namespace), ofActive(rel)); err != nil {
 		s.Fail("list the Pods: %w", err)
+		return
+	}
+	// The other open connections are still on the previous revision.
+	disconnect, err := t.connect(ctx, failing)
+	if err != nil {
+		s.Fail("open connections to version %s: %w", failing, err)
 		return
 	}
 	s.sick[failing] = time.Now()
@@ -69,6 +79,10 @@ func (s *soaker) fallSick(ctx context.Context) {
 	s.moves = append(s.moves, move{rollback: true, to: before})
 	s.awaitMove()
 	s.AwaitPhase(v1alpha1.PhaseHalted)
+	s.awaitEnded(ofActive(rel))
+	if err := disconnect(); err != nil {
+		s.Fail("%w", err)
+	}
 	if s.Err() == nil {
 		s.rollbacks.Add(1)
 	}

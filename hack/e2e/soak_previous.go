@@ -8,8 +8,11 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/hack/e2e/soak"
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // wantsWarm checks that the previous revision keeps all its Pods during the observation, so that a
@@ -28,32 +31,19 @@ func (s *soaker) wantsWarm(rel *v1alpha1.Release) {
 	}
 }
 
-// awaitDrained waits until the previous color is scaled to zero. That must not happen before
-// scaleDownDelaySeconds have passed.
-func (s *soaker) awaitDrained(rel *v1alpha1.Release) {
-	if s.Err() != nil {
-		return
-	}
-	keep := time.Duration(rel.Status.Active.ScaleDownDelaySeconds) * time.Second
-	idle := rel.Status.Active.Color.Other()
-	rel = s.Await("the previous revision is released for scale-down", func(r *v1alpha1.Release) bool { return r.Status.Previous == nil })
-	if kept := time.Since(rel.Status.Active.CompletionTime.Time); s.Err() == nil && kept < keep {
-		s.Fail("the previous color was scaled down %s after the observation, want at least %s", kept, keep)
-	}
-	s.awaitScaledDown(idle)
-}
-
-func (s *soaker) awaitScaledDown(color v1alpha1.Color) {
-	ctx, cancel := context.WithTimeout(s.ctx, 30*time.Second)
+// awaitEnded waits until the Pods of the failed revision have ended. The next candidate would end
+// them too, and hide that the operator keeps them.
+func (s *soaker) awaitEnded(failed client.MatchingLabels) {
+	ctx, cancel := context.WithTimeout(s.ctx, soak.ReconnectWithin+afterLast)
 	defer cancel()
 	for s.Err() == nil {
-		d := s.deployment(color)
-		if s.Err() == nil && *d.Spec.Replicas == 0 {
+		var pods corev1.PodList
+		if err := s.Client.List(ctx, &pods, client.InNamespace(s.Release.Namespace), failed); err == nil && len(pods.Items) == 0 {
 			return
 		}
 		select {
 		case <-ctx.Done():
-			s.Fail("Deployment %s has not been scaled to zero", d.Name)
+			s.Fail("the Pods of the failed revision still run")
 		case <-time.After(100 * time.Millisecond):
 		}
 	}

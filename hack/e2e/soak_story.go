@@ -23,10 +23,6 @@ import (
 
 const (
 	soakReplicas = 2
-	// In each group of drainEach promotions, the run waits after number drainAt until the previous
-	// color is scaled to zero. After the others, the next revision replaces the previous one
-	// earlier.
-	drainEach, drainAt = 5, 3
 	// afterLast is how long the traffic continues after the last switch.
 	afterLast = 5 * time.Second
 )
@@ -41,7 +37,6 @@ spec:
   replicas: 2
   services: [{name: shop}]
   observationSeconds: 3
-  scaleDownDelaySeconds: 3
   template:
     metadata: {labels: {app: shop}}
     spec:
@@ -141,13 +136,13 @@ func (s *soaker) progress() string {
 		s.promotions.Load(), s.options.promotions, s.rollbacks.Load(), s.options.rollbacks)
 }
 
-func (s *soaker) switchAll(ctx context.Context) {
+func (s *soaker) switchAll(ctx context.Context, t *traffic) {
 	for i := 1; i <= s.options.promotions && s.Err() == nil; i++ {
 		s.promote(i)
 		if s.options.fallsSick(i) {
-			s.fallSick(ctx)
-		} else if rel := s.AwaitPhase(v1alpha1.PhaseStable); i%drainEach == drainAt {
-			s.awaitDrained(rel)
+			s.fallSick(ctx, t)
+		} else {
+			s.AwaitPhase(v1alpha1.PhaseStable)
 		}
 	}
 	select { // requests after the last switch count as well
@@ -159,7 +154,7 @@ func (s *soaker) switchAll(ctx context.Context) {
 // promote changes the version, approves it as two people, and waits for the switch.
 func (s *soaker) promote(i int) {
 	version := fmt.Sprintf("p%d", i)
-	s.vote(s.AwaitCandidate(s.edit(version)))
+	s.vote(s.AwaitCandidate(s.edit(version, s.options.fallsSick(i))))
 	s.moves = append(s.moves, move{to: version})
 	rel := s.awaitMove()
 	s.wantsWarm(rel)

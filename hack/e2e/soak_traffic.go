@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -29,7 +30,12 @@ const (
 
 // traffic has the clients of a Service and their results so far.
 type traffic struct {
-	out      io.Writer
+	cluster *local.Cluster
+	service types.NamespacedName
+	options soakOptions
+	out     io.Writer
+	// mu guards the clients and their results.
+	mu       sync.Mutex
 	clients  []*trafficClient
 	records  map[soak.Kind][]load.Record
 	done     chan struct{}
@@ -56,21 +62,66 @@ func patterns(service types.NamespacedName) map[soak.Kind]story.Traffic {
 }
 
 func startTraffic(c *local.Cluster, service types.NamespacedName, o soakOptions, out io.Writer) (*traffic, error) {
-	t := &traffic{out: out, records: map[soak.Kind][]load.Record{}, done: make(chan struct{})}
+	t := &traffic{cluster: c, service: service, options: o, out: out, records: map[soak.Kind][]load.Record{}, done: make(chan struct{})}
 	for kind, pattern := range patterns(service) {
-		pattern.Name, pattern.Limit = string(kind), o.limit()+time.Minute
-		pattern.Trace = filepath.Join(o.dir, pattern.Name+".jsonl")
-		file, err := os.Create(pattern.Trace) // must exist before the client starts, which appends to it
-		if err != nil {
-			return nil, errors.Join(err, t.stop(context.Background()))
-		}
-		client := &trafficClient{kind: kind, file: file, trace: load.NewTraceReader(file)}
-		t.clients = append(t.clients, client)
-		if client.load, err = story.Send(c, o.dir, pattern); err != nil {
+		if _, err := t.start(kind, string(kind), pattern); err != nil {
 			return nil, errors.Join(err, t.stop(context.Background()))
 		}
 	}
 	return t, nil
+}
+
+func (t *traffic) start(kind soak.Kind, name string, pattern story.Traffic) (*trafficClient, error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	pattern.Name, pattern.Limit = name, min(t.options.limit()+time.Minute, load.MaxDuration)
+	pattern.Trace = filepath.Join(t.options.dir, name+".jsonl")
+	file, err := os.Create(pattern.Trace) // must exist before the client starts, which appends to it
+	if err != nil {
+		return nil, err
+	}
+	client := &trafficClient{kind: kind, file: file, trace: load.NewTraceReader(file)}
+	t.clients = append(t.clients, client)
+	client.load, err = story.Send(t.cluster, t.options.dir, pattern)
+	return client, err
+}
+
+// connect starts one more client with open connections, and waits until a version answers on them.
+func (t *traffic) connect(ctx context.Context, version string) (disconnect func() error, err error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	if err := t.awaitAnswer(ctx, soak.New, version); err != nil {
+		return nil, err
+	}
+	pattern := patterns(t.service)[soak.Kept]
+	pattern.Rate, pattern.Connections = 20, 4
+	client, err := t.start(soak.Kept, string(soak.Kept)+"-"+version, pattern)
+	if err != nil {
+		return nil, err
+	}
+	return func() error {
+		_, err := client.load.Stop(context.WithoutCancel(ctx))
+		client.load = nil
+		return err
+	}, t.awaitAnswer(ctx, soak.Kept, version)
+}
+
+// awaitAnswer waits until a version has answered a request of one kind.
+func (t *traffic) awaitAnswer(ctx context.Context, kind soak.Kind, version string) error {
+	for {
+		err := t.poll()
+		t.mu.Lock()
+		found := slices.ContainsFunc(t.records[kind], func(r load.Record) bool { return r.Version == version })
+		t.mu.Unlock()
+		if found || err != nil {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(100 * time.Millisecond):
+		}
+	}
 }
 
 // report prints the progress every few seconds until the traffic stops.
@@ -86,7 +137,9 @@ func (t *traffic) report(progress func() string) {
 				if err := t.poll(); err != nil {
 					fmt.Fprintln(t.out, "soak:", err)
 				}
+				t.mu.Lock()
 				fmt.Fprintf(t.out, "%s; sent=%d failed=%d sick=%d\n", progress(), t.sent, t.failed, t.sick)
+				t.mu.Unlock()
 			}
 		}
 	})
@@ -94,6 +147,8 @@ func (t *traffic) report(progress func() string) {
 
 // poll reads the new lines of the clients' traces.
 func (t *traffic) poll() error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	for _, c := range t.clients {
 		records, err := c.trace.Next()
 		if err != nil {

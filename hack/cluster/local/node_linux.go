@@ -28,7 +28,7 @@ func (s *state) bringUpNode(ctx context.Context, opts Options) (_ *ControlPlane,
 		}
 	}()
 	n := &node{ControlPlane: c, state: s}
-	for _, step := range []func(context.Context) error{n.startContainerd, n.importImages, n.startKubelet, n.startProxy} {
+	for _, step := range []func(context.Context) error{n.startContainerd, n.importImages, n.startKubelet, n.startProxy, n.serveFaults} {
 		if err := step(ctx); err != nil {
 			return nil, err
 		}

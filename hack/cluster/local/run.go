@@ -54,16 +54,6 @@ func (c *Cluster) Import(ctx context.Context, archive string) error {
 	return runQuietly(cmd, c.Run)
 }
 
-// KillContainer kills the process of a container, as a crash would. id is the container ID in the
-// Pod's status, such as containerd://0a1b….
-func (c *Cluster) KillContainer(ctx context.Context, id string) error {
-	if c.state.Form != Real {
-		return fmt.Errorf("a cluster of form %s has no containers", c.state.Form)
-	}
-	_, id, _ = strings.Cut(id, "://")
-	return runQuietly(ctr(ctx, c.bin, "tasks", "kill", "--signal", "SIGKILL", id), c.Run)
-}
-
 // BuildImage writes an archive with images of a Go package. sources is the directory that pkg is
 // relative to.
 func BuildImage(ctx context.Context, sources, pkg, archive string, images ...image.Image) error {

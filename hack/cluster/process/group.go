@@ -4,6 +4,8 @@
 package process
 
 import (
+	"fmt"
+	"os"
 	"slices"
 	"sync"
 	"time"
@@ -37,7 +39,7 @@ func (g *Group) watch(p *Process) {
 	<-p.Done()
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.closed {
+	if g.closed || p.killed {
 		return
 	}
 	select {
@@ -46,16 +48,59 @@ func (g *Group) watch(p *Process) {
 	}
 }
 
-// Pid returns the process ID of the newest child with this name, or 0.
-func (g *Group) Pid(name string) int {
+// newest returns the newest child with this name.
+func (g *Group) newest(name string) (*Process, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, p := range slices.Backward(g.all) {
 		if p.spec.Name == name {
-			return p.Pid()
+			return p, nil
 		}
 	}
-	return 0
+	return nil, fmt.Errorf("no program has the name %q", name)
+}
+
+// Pid returns the process ID of the newest child with this name, or 0.
+func (g *Group) Pid(name string) int {
+	p, err := g.newest(name)
+	if err != nil {
+		return 0
+	}
+	return p.Pid()
+}
+
+// Signal sends a signal to a child.
+func (g *Group) Signal(name string, signal os.Signal) error {
+	p, err := g.newest(name)
+	if err != nil {
+		return err
+	}
+	return p.cmd.Process.Signal(signal)
+}
+
+// Kill ends a child at once. Failed does not report it.
+func (g *Group) Kill(name string) error {
+	p, err := g.newest(name)
+	if err != nil {
+		return err
+	}
+	g.mu.Lock()
+	p.killed = true
+	g.mu.Unlock()
+	p.Stop(0)
+	return nil
+}
+
+// Restart kills a child if it still runs, and starts it again with the same arguments.
+func (g *Group) Restart(name string) error {
+	p, err := g.newest(name)
+	if err == nil {
+		err = g.Kill(name)
+	}
+	if err == nil {
+		_, err = g.Start(p.spec)
+	}
+	return err
 }
 
 // Failed returns a channel that receives the error of the first child that ended before Stop.

@@ -31,6 +31,8 @@ type Process struct {
 	cmd  *exec.Cmd
 	done chan struct{}
 	err  error
+	// killed is true if its Group killed it on purpose. The lock of the Group guards it.
+	killed bool
 }
 
 // Start starts a child. On Linux, the kernel kills it when this process dies for any reason.

@@ -133,3 +133,23 @@ func waitFor(t *testing.T, done func() bool) {
 		}
 	}
 }
+
+func TestRestartIsNoFailure(t *testing.T) {
+	g := NewGroup()
+	defer g.Stop(0)
+	spec := shell(t, "exec sleep 600")
+	first, err := g.Start(spec)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := g.Restart(spec.Name); err != nil {
+		t.Fatal(err)
+	}
+	<-first.Done()
+	if err := g.Signal(spec.Name, os.Interrupt); err != nil {
+		t.Fatal(err)
+	}
+	if err := <-g.Failed(); !strings.Contains(err.Error(), "interrupt") {
+		t.Errorf("the first failure is %v, want the interrupt of the second child", err)
+	}
+}

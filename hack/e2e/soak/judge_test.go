@@ -157,7 +157,7 @@ func TestTimes(t *testing.T) {
 
 func TestProblems(t *testing.T) {
 	fine := switched(New, answer(1, "p0"))
-	fine.Records[Kept] = []load.Record{answer(1, "p0")}
+	fine.Records[Kept] = []load.Record{answer(1, "p0"), sick(kept(answer(66, "p1")))}
 	fine.Records[Long] = []load.Record{answer(1, "p0")}
 	if err := Judge(fine).Problems(time.Second); err != nil {
 		t.Errorf("a good run has problems: %v", err)
@@ -166,9 +166,11 @@ func TestProblems(t *testing.T) {
 		change func(*Run)
 		want   string
 	}{
-		"a failure":       {func(r *Run) { r.Records[Long] = append(r.Records[Long], sick(answer(2, "p0"))) }, "1 requests failed"},
-		"no such traffic": {func(r *Run) { delete(r.Records, Kept) }, "no kept request was answered"},
-		"a slow rollback": {func(r *Run) { r.Switches[2].Written = at(22.1) }, "a rollback took up to 2100.0 ms, want at most 2000.0 ms"},
+		"a failure":               {func(r *Run) { r.Records[Long] = append(r.Records[Long], sick(answer(2, "p0"))) }, "1 requests failed"},
+		"no such traffic":         {func(r *Run) { delete(r.Records, Kept) }, "no kept request was answered"},
+		"a connection that stays": {func(r *Run) { r.Records[Kept] = append(r.Records[Kept], sick(kept(answer(67.5, "p1")))) }, "for 46s after its rollback"},
+		"no connection to leave":  {func(r *Run) { r.Records[Kept] = r.Records[Kept][:1] }, "no connection to the failed revision"},
+		"a slow rollback":         {func(r *Run) { r.Switches[2].Written = at(22.1) }, "a rollback took up to 2100.0 ms, want at most 2000.0 ms"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			run := switched(New, fine.Records[New]...)

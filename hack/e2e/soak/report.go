@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 )
 
@@ -17,8 +18,13 @@ const printedFailures = 50
 // failure.
 const returnWithin = time.Second
 
+// ReconnectWithin is the time after a rollback in which open connections have to leave the failed
+// revision.
+const ReconnectWithin = 45 * time.Second
+
 // Problems returns why a run fails: failed requests, a kind of traffic without successful requests,
-// or a slow rollback. period is the period of the health check, which fails at its first error.
+// a slow rollback, or open connections that stay on a failed revision.
+// period is the period of the health check, which fails at its first error.
 func (v Verdict) Problems(period time.Duration) error {
 	var all []error
 	if v.Failed > 0 {
@@ -31,6 +37,12 @@ func (v Verdict) Problems(period time.Duration) error {
 	}
 	if limit := period + returnWithin; v.SickToReturned.Max() > limit {
 		all = append(all, fmt.Errorf("a rollback took up to %s, want at most %s", Millis(v.SickToReturned.Max()), Millis(limit)))
+	}
+	if v.SickKept.Max() > ReconnectWithin {
+		all = append(all, fmt.Errorf("open connections reached a failed revision for %s after its rollback, want at most %s", v.SickKept.Max().Round(time.Second), ReconnectWithin))
+	}
+	if slices.Contains(v.SickKept, 0) {
+		all = append(all, errors.New("no connection to the failed revision was open at a rollback, so the run proves nothing"))
 	}
 	return errors.Join(all...)
 }
@@ -53,7 +65,7 @@ func (v Verdict) Print(w io.Writer, period time.Duration) {
 	fmt.Fprintf(w, "last required vote to switched Service: %s\n", v.VoteToSwitch)
 	fmt.Fprintf(w, "unhealthy to rolled-back Service: %s; limit %s: one period of the check and 1 s\n", v.SickToReturned, Millis(period+returnWithin))
 	fmt.Fprintf(w, "switched Service to last new connection to the previous revision: %s\n", v.Followed)
-	fmt.Fprintf(w, "rolled-back Service to last request on an open connection to the failed revision: %s\n", v.SickKept)
+	fmt.Fprintf(w, "rolled-back Service to last request on an open connection to the failed revision: %s; limit %s\n", v.SickKept, ReconnectWithin)
 }
 
 // Line returns the result line, which tools read.

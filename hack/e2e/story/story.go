@@ -34,8 +34,8 @@ import (
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 )
 
-// patience is how long a step waits for its condition.
-const patience = 2 * time.Minute
+// Patience is how long a step waits for its condition.
+const Patience = 2 * time.Minute
 
 // Story runs commands for one Release on one cluster.
 type Story struct {
@@ -190,7 +190,7 @@ func (s *Story) Await(what string, is func(*v1alpha1.Release) bool) *v1alpha1.Re
 	if s.err != nil {
 		return &v1alpha1.Release{}
 	}
-	ctx, cancel := context.WithTimeout(s.ctx, patience)
+	ctx, cancel := context.WithTimeout(s.ctx, Patience)
 	defer cancel()
 	last := &v1alpha1.Release{}
 	for ctx.Err() == nil {

@@ -1,0 +1,181 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package local
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+)
+
+// Action is what Control does to a program of a real cluster.
+type Action string
+
+const (
+	// Freeze suspends a program. Its connections stay open, and get no answer.
+	Freeze Action = "freeze"
+	// Thaw lets a frozen program continue.
+	Thaw Action = "thaw"
+	// Kill ends a program as a crash would. The rest of the cluster continues.
+	Kill Action = "kill"
+	// Restart starts a killed program again. It waits until an API server is ready.
+	Restart Action = "restart"
+)
+
+// Programs returns the programs of a real cluster, in the order of their start.
+func Programs() []string {
+	return []string{"etcd", "kube-apiserver", "kube-scheduler", "kube-controller-manager", "containerd", "kubelet", "kube-proxy"}
+}
+
+// controlSocket is where the process that started the programs accepts an Action. Only root can
+// open it.
+var controlSocket = filepath.Join(runDir, "control.sock")
+
+// serveFaults accepts the requests of Control until the process ends.
+func (c *ControlPlane) serveFaults(context.Context) error {
+	listener, err := net.Listen("unix", controlSocket)
+	if err != nil {
+		return err
+	}
+	mux := http.NewServeMux()
+	mux.HandleFunc("POST /{action}/{program}", func(w http.ResponseWriter, r *http.Request) {
+		if err := c.control(r.Context(), Action(r.PathValue("action")), r.PathValue("program")); err != nil {
+			http.Error(w, err.Error(), http.StatusInternalServerError)
+		}
+	})
+	go func() { _ = http.Serve(listener, mux) }()
+	return nil
+}
+
+func (c *ControlPlane) control(ctx context.Context, action Action, program string) error {
+	switch action {
+	case Freeze:
+		return c.group.Signal(program, syscall.SIGSTOP)
+	case Thaw:
+		return c.group.Signal(program, syscall.SIGCONT)
+	case Kill:
+		return c.group.Kill(program)
+	case Restart:
+		if err := c.group.Restart(program); err != nil {
+			return err
+		}
+		switch program { // the programs after these two end if they get no answer
+		case "kube-apiserver":
+			return c.waitServing(ctx)
+		case "containerd":
+			return c.await(ctx, "containerd serves", func(ctx context.Context) error { return ctr(ctx, c.bin, "version").Run() })
+		}
+		return nil
+	}
+	return fmt.Errorf("unknown action %q", action)
+}
+
+// Control applies an action to some of Programs, one after the other.
+func (c *Cluster) Control(ctx context.Context, action Action, programs ...string) error {
+	if c.state.Form != Real {
+		return fmt.Errorf("cannot %s programs of a cluster of form %s", action, c.state.Form)
+	}
+	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true, DialContext: func(context.Context, string, string) (net.Conn, error) {
+		return net.Dial("unix", fmt.Sprintf("/proc/%d/root%s", c.state.Pid, controlSocket))
+	}}}
+	for _, program := range programs {
+		request, err := http.NewRequestWithContext(ctx, http.MethodPost, fmt.Sprintf("http://cluster/%s/%s", action, program), http.NoBody)
+		if err != nil {
+			return err
+		}
+		response, err := client.Do(request)
+		if err != nil {
+			return err
+		}
+		text, _ := io.ReadAll(response.Body) // only an error has a body
+		response.Body.Close()
+		if response.StatusCode != http.StatusOK {
+			return fmt.Errorf("%s %s: %s", action, program, text)
+		}
+	}
+	return nil
+}
+
+// BackUp copies the data of etcd into a new directory.
+func (c *Cluster) BackUp(ctx context.Context, dir string) error {
+	if err := c.Control(ctx, Freeze, "etcd"); err != nil {
+		return err
+	}
+	return errors.Join(os.CopyFS(dir, os.DirFS(c.state.file("etcd"))), c.Control(ctx, Thaw, "etcd"))
+}
+
+// Restore replaces the data of a killed etcd with a backup. Resource versions then begin again at
+// those of the backup, as after `etcdutl snapshot restore` without --bump-revision.
+func (c *Cluster) Restore(dir string) error {
+	if err := os.RemoveAll(c.state.file("etcd")); err != nil {
+		return err
+	}
+	return os.CopyFS(c.state.file("etcd"), os.DirFS(dir))
+}
+
+// PowerOff kills all programs and all containers, and deletes the rules of kube-proxy. Restart all
+// Programs afterwards.
+func (c *Cluster) PowerOff(ctx context.Context) error {
+	err := c.Control(ctx, Kill, "kubelet", "kube-proxy", "kube-controller-manager", "kube-scheduler", "kube-apiserver", "etcd")
+	if err != nil {
+		return err
+	}
+	containers, err := c.containers(ctx)
+	if err != nil {
+		return err
+	}
+	for id := range containers {
+		_ = c.SignalContainer(ctx, id, syscall.SIGKILL) // it may have ended by itself
+	}
+	return errors.Join(c.Control(ctx, Kill, "containerd"), runQuietly(exec.CommandContext(ctx, "nft", "flush", "ruleset"), c.Run))
+}
+
+// SignalContainer sends a signal to the process of a container. id is the container ID in the Pod's
+// status, such as containerd://0a1b….
+func (c *Cluster) SignalContainer(ctx context.Context, id string, signal syscall.Signal) error {
+	if c.state.Form != Real {
+		return fmt.Errorf("a cluster of form %s has no containers", c.state.Form)
+	}
+	return runQuietly(ctr(ctx, c.bin, "tasks", "kill", "--signal", strconv.Itoa(int(signal)), strings.TrimPrefix(id, "containerd://")), c.Run)
+}
+
+// Firewall runs an nft command in the network of a container's Pod.
+func (c *Cluster) Firewall(ctx context.Context, id, command string) error {
+	containers, err := c.containers(ctx)
+	if err != nil {
+		return err
+	}
+	pid, found := containers[strings.TrimPrefix(id, "containerd://")]
+	if !found {
+		return fmt.Errorf("container %s does not run", id)
+	}
+	return runQuietly(exec.CommandContext(ctx, "nsenter", "--net", "--target", pid, "nft", command), c.Run)
+}
+
+// containers returns the process ID of each container, by its ID.
+func (c *Cluster) containers(ctx context.Context) (map[string]string, error) {
+	var table bytes.Buffer
+	cmd := ctr(ctx, c.bin, "tasks", "list")
+	cmd.Stdout = &table
+	if err := c.Run(cmd); err != nil {
+		return nil, fmt.Errorf("list the containers: %w", err)
+	}
+	pids := map[string]string{}
+	for line := range strings.Lines(table.String()) {
+		if f := strings.Fields(line); len(f) == 3 && f[2] == "RUNNING" {
+			pids[f[0]] = f[1]
+		}
+	}
+	return pids, nil
+}
