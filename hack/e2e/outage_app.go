@@ -36,6 +36,7 @@ template:
     containers:
     - name: app
       imagePullPolicy: Never
+      resources: {requests: {cpu: 10m}}
       ports: [{name: http, containerPort: 8080}]
       readinessProbe: {httpGet: {path: /readyz, port: http}, periodSeconds: 3}
 `

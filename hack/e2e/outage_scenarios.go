@@ -201,11 +201,14 @@ func (a *app) newMutation() {
 
 func (a *app) digestDropped() {
 	remove := a.mutateDeployments(`[JSONPatch{op: "replace", path: "/spec/template/spec/containers/0/image", value: object.spec.template.spec.containers[0].image.split("@")[0]}]`, `"image":"probe"`)
+	a.blame("v2") // its Pods could run any image
 	a.submit("v2")
 	a.says(v1alpha1.ConditionStalled, v1alpha1.ReasonImageDigestLost)
 	a.serves("v1")
 	remove()
-	a.release("v3")
+	if rel := a.current(); a.Err() == nil {
+		a.annotate("erin", v1alpha1.RetryAnnotation, rel.Status.Candidate.Name())
+	}
 	a.promote()
 }
 
@@ -263,19 +266,22 @@ func mutation(patch string) string {
 	return fmt.Sprintf("reinvocationPolicy: Never\n  mutations: [{patchType: JSONPatch, jsonPatch: {expression: '%s'}}]", patch)
 }
 
-// mutateDeployments adds a policy that patches the Deployments of the namespace. It waits until a
-// new Deployment contains a text.
+// mutateDeployments adds a policy that patches the Deployments of the namespace. A new Deployment
+// contains text while the API server applies the policy.
 func (a *app) mutateDeployments(patch, text string) (remove func()) {
 	namespace := a.Release.Namespace
-	remove = a.admission("Mutating", namespace, only(namespace), "[apps], resources: [deployments]", mutation(patch))
-	a.try("the policy should apply", func() error {
-		output := operator.Output(a.ctx, a.cluster, ".", "create", "deployment", "probe", "-n", namespace, "--image=probe@sha256:0", "--dry-run=server", "-o", "jsonpath={.spec}")
-		if !strings.Contains(output, text) {
-			return errors.New(output)
-		}
-		return nil
-	})
-	return remove
+	await := func(applied bool) {
+		a.try("the API server should notice the policy", func() error {
+			output := operator.Output(a.ctx, a.cluster, ".", "create", "deployment", "probe", "-n", namespace, "--image=probe@sha256:0", "--dry-run=server", "-o", "jsonpath={.spec}")
+			if strings.Contains(output, text) != applied {
+				return errors.New(output)
+			}
+			return nil
+		})
+	}
+	end := a.admission("Mutating", namespace, only(namespace), "[apps], resources: [deployments]", mutation(patch))
+	await(true)
+	return func() { end(); await(false) }
 }
 
 func (a *app) undoInFreeze() {

@@ -54,7 +54,7 @@ func (a *app) witness() {
 	ctx, a.stopReading = context.WithCancel(a.ctx)
 	go func() {
 		for tick := time.Tick(time.Second); ctx.Err() == nil; <-tick {
-			status := a.readStatus(ctx)
+			status := a.readStatus()
 			a.mu.Lock()
 			a.seen.Statuses = append(a.seen.Statuses, status)
 			a.mu.Unlock()
@@ -164,15 +164,14 @@ func (w *watcher) testimony() witness.Testimony {
 }
 
 // readStatus returns what the Release says now.
-func (a *app) readStatus(ctx context.Context) witness.Status {
-	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
-	defer cancel()
+func (a *app) readStatus() witness.Status {
+	ctx, asked := a.ctx, time.Now()
 	rel, held := &v1alpha1.Release{}, &coordinationv1.Lease{}
 	err := errors.Join(a.Client.Get(ctx, a.Release, rel), a.Client.Get(ctx, client.ObjectKey{Namespace: operator.Namespace, Name: operator.Lease}, held))
 	conditions := rel.Status.Conditions
 	s := witness.Status{
 		At:        time.Now(),
-		Stale:     err != nil || held.Spec.RenewTime == nil || time.Since(held.Spec.RenewTime.Time) > 2*lease.Period,
+		Stale:     err != nil || time.Since(asked) > 2*lease.Period || held.Spec.RenewTime == nil || time.Since(held.Spec.RenewTime.Time) > 2*lease.Period,
 		Healthy:   meta.IsStatusConditionTrue(conditions, v1alpha1.ConditionAvailable) || meta.IsStatusConditionTrue(conditions, v1alpha1.ConditionReady),
 		Unhealthy: meta.IsStatusConditionFalse(conditions, v1alpha1.ConditionAvailable),
 		Active:    activeVersion(rel),
