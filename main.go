@@ -16,6 +16,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"net/http"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -138,6 +139,9 @@ func run(ctx context.Context, o options) error {
 	p.config.UserAgent = "countersign" // the name in metadata.managedFields
 	p.config.DisableCompression = true // in a cluster, CPU costs more than bandwidth
 	p.config.QPS, p.config.Burst = float32(o.qps), int(2*o.qps)
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	p.config.Wrap(func(next http.RoundTripper) http.RoundTripper { return caches.RestoreDetector{Next: next, Stop: stop} })
 	if p.direct, err = client.NewWithWatch(p.config, client.Options{Scheme: p.scheme}); err != nil {
 		return fmt.Errorf("connect to the cluster: %w", err)
 	}
@@ -169,6 +173,9 @@ func run(ctx context.Context, o options) error {
 		return fmt.Errorf("set up the process: %w", err)
 	}
 	err = p.mgr.Start(ctx)
+	if cause := context.Cause(ctx); errors.Is(cause, caches.ErrRestored) {
+		err = cause
+	}
 	bounded, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastLimit)
 	defer cancel()
 	for _, last := range p.last {
