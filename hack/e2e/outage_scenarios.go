@@ -383,7 +383,7 @@ func (a *app) leaderFrozen() {
 }
 
 func (a *app) control(action local.Action, programs ...string) {
-	a.step(fmt.Sprint(action, programs))
+	a.step(fmt.Sprint(action, " ", programs))
 	if err := a.cluster.Control(a.ctx, action, programs...); err != nil { // also after a failed step, for the sake of other scenarios
 		a.Fail("%w", err)
 	}
@@ -415,7 +415,7 @@ func (a *app) etcdRestored() {
 	a.must("let the cluster age", func() error { // so that resource versions do not catch up by themselves
 		busy := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: a.Release.Namespace, Name: "busy"}}
 		err := a.Client.Create(a.ctx, busy)
-		for i := 0; i < 1500 && err == nil; i++ {
+		for i := 0; i < 1000 && err == nil; i++ {
 			err = a.Client.Patch(a.ctx, busy, client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec":{"leaseTransitions":%d}}`, i)))
 		}
 		return err

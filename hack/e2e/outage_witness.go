@@ -163,7 +163,8 @@ func (w *watcher) testimony() witness.Testimony {
 	return seen
 }
 
-// readStatus returns what the Release says now.
+// readStatus returns what the Release says now. The status is stale if the leader has missed two
+// renewals of its lease, which it writes in every second period.
 func (a *app) readStatus() witness.Status {
 	ctx, asked := a.ctx, time.Now()
 	rel, held := &v1alpha1.Release{}, &coordinationv1.Lease{}
@@ -171,7 +172,7 @@ func (a *app) readStatus() witness.Status {
 	conditions := rel.Status.Conditions
 	s := witness.Status{
 		At:        time.Now(),
-		Stale:     err != nil || time.Since(asked) > 2*lease.Period || held.Spec.RenewTime == nil || time.Since(held.Spec.RenewTime.Time) > 2*lease.Period,
+		Stale:     err != nil || time.Since(asked) > 2*lease.Period || held.Spec.RenewTime == nil || time.Since(held.Spec.RenewTime.Time) > 4*lease.Period,
 		Healthy:   meta.IsStatusConditionTrue(conditions, v1alpha1.ConditionAvailable) || meta.IsStatusConditionTrue(conditions, v1alpha1.ConditionReady),
 		Unhealthy: meta.IsStatusConditionFalse(conditions, v1alpha1.ConditionAvailable),
 		Active:    activeVersion(rel),
