@@ -33,7 +33,7 @@ spec:
 // TestAutoscaler checks that a HorizontalPodAutoscaler scales both colors in every phase. After a
 // rollback, the previous revision has as many Pods as the failed one had.
 func TestAutoscaler(t *testing.T) {
-	g := newStage(t, "e2e-scale")
+	g := sharedStage(t, "e2e-scale")
 	g.applyUnsized("v1")
 	first := g.AwaitCandidate(0)
 	g.autoscale(2)

@@ -68,7 +68,7 @@ spec:
 // TestConfigFollowsItsColor checks that each color keeps the ConfigMap data that people approved,
 // also for Pods that start later. A rollback restores the previous data.
 func TestConfigFollowsItsColor(t *testing.T) {
-	g := newStage(t, "e2e-config")
+	g := sharedStage(t, "e2e-config")
 	g.Apply(identity.Admin, "a third person", strings.ReplaceAll(configStage, "NAMESPACE", g.Release.Namespace))
 	g.configure("one")
 	g.Apply("dev", "the Release", strings.ReplaceAll(strings.Replace(configuredRelease, "observationSeconds: 300", "observationSeconds: 1", 1), "NAMESPACE", g.Release.Namespace))

@@ -17,7 +17,7 @@ import (
 // TestControl checks the requests that people can make for a Release: abort, retry, pause and roll
 // back. A rollback also works while the Release is paused.
 func TestControl(t *testing.T) {
-	g := newStage(t, "e2e-control")
+	g := sharedStage(t, "e2e-control")
 	g.promote("v1", 1)
 
 	given := g.candidate("v2", 2)
@@ -82,7 +82,7 @@ func (g *stage) awaitHalted(reason string) {
 
 // TestRestart restarts the Pods of the active revision while a client counts failed requests.
 func TestRestart(t *testing.T) {
-	g := newStage(t, "e2e-restart")
+	g := sharedStage(t, "e2e-restart")
 	g.promote("v1", 1)
 	before := g.podsOf("blue")
 	load, err := story.StartLoad(cluster, t.TempDir(), "http://shop.e2e-restart/", 100)

@@ -17,8 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// stage is a namespace with a Release. The operator runs as a process of this machine, so that a
-// test can kill it at any moment.
+// stage is a namespace with a Release. program and running are nil on a shared stage.
 type stage struct {
 	*story.Story
 	t        *testing.T
@@ -27,13 +26,38 @@ type stage struct {
 	switches *story.Switchboard
 }
 
+// newStage runs the operator as a process of this machine, so that the test can kill it at any moment.
 func newStage(t *testing.T, namespace string) *stage {
 	t.Helper()
 	real(t)
-	program, err := operator.Prepare(t.Context(), cluster, t.TempDir())
+	program, err := prepared()
 	if err != nil {
 		t.Fatal(err)
 	}
+	if err := program.TakeOver(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	g := &stage{t: t, program: program}
+	g.start()
+	t.Cleanup(func() {
+		if err := g.running.Kill(); err != nil {
+			t.Error(err)
+		}
+	})
+	return g.open(namespace)
+}
+
+// sharedStage is for a test that kills nothing and stays in its namespace. It runs in parallel with
+// others.
+func sharedStage(t *testing.T, namespace string) *stage {
+	t.Helper()
+	together(t)
+	return (&stage{t: t}).open(namespace)
+}
+
+func (g *stage) open(namespace string) *stage {
+	t := g.t
+	t.Helper()
 	root, err := operator.Root()
 	if err != nil {
 		t.Fatal(err)
@@ -42,21 +66,13 @@ func newStage(t *testing.T, namespace string) *stage {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g := &stage{Story: s, t: t, program: program}
-	// An operator that another test installed in Pods would act on the same Releases.
-	s.Do(identity.Admin, "delete", "deployment", operator.Account, operator.Webhook, "-n", operator.Namespace, "--ignore-not-found", "--wait", "--cascade=foreground")
-	g.start()
+	g.Story = s
 	// Deleting a Release of an earlier run needs a running operator, which removes the finalizer.
 	s.Do(identity.Admin, "delete", "namespace", namespace, "--ignore-not-found", "--wait", "--timeout=120s")
 	s.Apply(identity.Admin, "the namespace, its policy and its Service", strings.ReplaceAll(stageManifest, "NAMESPACE", namespace))
 	if g.switches, err = s.WatchSwitches("shop"); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
-		if err := g.running.Kill(); err != nil {
-			t.Error(err)
-		}
-	})
 	g.check()
 	return g
 }
@@ -79,8 +95,15 @@ func (g *stage) kill() {
 func (g *stage) check() {
 	g.t.Helper()
 	if err := g.Err(); err != nil {
-		g.t.Fatalf("%v\nthe operator's log ends with:\n%s", err, g.program.LogTail())
+		g.t.Fatalf("%v\nthe operator's log ends with:\n%s", err, g.logTail())
 	}
+}
+
+func (g *stage) logTail() string {
+	if g.program != nil {
+		return g.program.LogTail()
+	}
+	return operator.Output(g.t.Context(), cluster, ".", "logs", "deployment/"+operator.Account, "-n", operator.Namespace, "--all-pods", "--tail=40")
 }
 
 // candidate applies a version of the application and waits until people can vote on it.

@@ -4,18 +4,37 @@
 package main
 
 import (
+	"context"
+	"sync"
 	"testing"
 
-	"github.com/countersign/countersign/hack/e2e/operator"
+	"github.com/countersign/countersign/hack/cluster/identity"
 )
 
 // TestDemo runs `make demo`, with the operator in Pods and a client that counts failed requests.
 func TestDemo(t *testing.T) {
-	real(t)
-	if err := operator.Deploy(t.Context(), cluster, t.Output()); err != nil {
-		t.Fatal(err)
-	}
+	inShop(t)
 	if err := runDemo(t.Context(), cluster); err != nil {
 		t.Fatal(err)
 	}
+}
+
+var shop sync.Mutex
+
+// inShop is like together, for the demos. They all use namespace shop, so they take turns.
+func inShop(t *testing.T) {
+	t.Helper()
+	together(t)
+	shop.Lock()
+	t.Cleanup(func() {
+		defer shop.Unlock()
+		d, err := newDemo(context.WithoutCancel(t.Context()), cluster)
+		if err != nil {
+			t.Fatal(err)
+		}
+		d.Do(identity.Admin, "delete", "namespace", "shop", "--wait", "--timeout=120s")
+		if err := d.Err(); err != nil {
+			t.Error(err)
+		}
+	})
 }

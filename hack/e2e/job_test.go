@@ -25,7 +25,7 @@ var testedByJob = strings.NewReplacer(
 // TestJobsOfChecks checks a candidate with a Job that sends requests to its Pods. A failed Job
 // halts the candidate, and its output is in the message. The active revision keeps running.
 func TestJobsOfChecks(t *testing.T) {
-	g := newStage(t, "e2e-jobs")
+	g := sharedStage(t, "e2e-jobs")
 	apply := func(image, path string) {
 		g.Apply("dev", "the Release, tested by "+image+" with "+path,
 			strings.NewReplacer("NAMESPACE", g.Release.Namespace, "IMAGE", image, "PATH", path).Replace(testedByJob))

@@ -4,20 +4,27 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/signal"
+	"sync"
 	"syscall"
 	"testing"
 
 	"github.com/countersign/countersign/hack/cluster/local"
+	"github.com/countersign/countersign/hack/e2e/operator"
 )
 
-// testCluster is the name of the cluster that all tests of this package share.
-const testCluster = "e2e"
-
-var cluster *local.Cluster
+var (
+	// testCluster is the name of the cluster that all tests of this package share.
+	testCluster = cmp.Or(os.Getenv(local.NameVariable), "test") + "-e2e"
+	cluster     *local.Cluster
+	// scratch is a directory that lives as long as the cluster.
+	scratch string
+)
 
 // TestMain starts a real cluster if COUNTERSIGN_REAL is set, as `make test-e2e` does.
 func TestMain(m *testing.M) {
@@ -45,6 +52,10 @@ func withCluster(m *testing.M) (code int, err error) {
 	if cluster, _, err = local.Up(ctx, local.UpOptions{Name: testCluster, Form: local.Real, Progress: os.Stderr}); err != nil {
 		return 1, err
 	}
+	if scratch, err = os.MkdirTemp("", "countersign-e2e-"); err != nil {
+		return 1, errors.Join(err, down())
+	}
+	defer os.RemoveAll(scratch)
 	code = m.Run()
 	return code, down()
 }
@@ -54,5 +65,23 @@ func real(t *testing.T) {
 	t.Helper()
 	if cluster == nil {
 		t.Skip("starts a real cluster: make test-e2e")
+	}
+}
+
+// prepared installs what the operator needs as a process, once for all tests.
+var prepared = sync.OnceValues(func() (*operator.Program, error) {
+	return operator.Prepare(context.Background(), cluster, scratch)
+})
+
+var deployed = sync.OnceValue(func() error { return operator.Deploy(context.Background(), cluster, os.Stderr) })
+
+// together runs a test in parallel with others, which share one operator in Pods. Go starts them
+// after all other tests have ended. Such a test may only change its own namespace.
+func together(t *testing.T) {
+	t.Helper()
+	real(t)
+	t.Parallel()
+	if err := deployed(); err != nil {
+		t.Fatal(err)
 	}
 }

@@ -13,7 +13,7 @@ import (
 // TestCandidatesThatCannotStart checks that a candidate that cannot start is halted with the
 // kubelet's or the scheduler's message. The active revision keeps running.
 func TestCandidatesThatCannotStart(t *testing.T) {
-	g := newStage(t, "e2e-trouble")
+	g := sharedStage(t, "e2e-trouble")
 	g.promote("v1", 1)
 	for name, tc := range map[string]struct{ instead, by, says string }{
 		"an image that does not exist": {"demoapp:v1", "nothing:v1", "its container app cannot start with image countersign.local/nothing:v1 (ErrImageNeverPull). Apply a fixed template"},

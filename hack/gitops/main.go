@@ -13,6 +13,7 @@ package main
 
 import (
 	"bufio"
+	"context"
 	"flag"
 	"fmt"
 	"io"
@@ -20,6 +21,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+
+	"github.com/countersign/countersign/hack/cluster/build"
 )
 
 // reportMark is the prefix of the lines that TestEngines reports.
@@ -45,12 +48,12 @@ func run() error {
 	}
 	defer os.RemoveAll(programs)
 	// Build both before the tests, which have a time limit. The first build takes long.
-	if err := command("go", "run", "./hack/cluster", "build").Run(); err != nil {
+	if _, err := build.Ensure(context.Background(), build.Fake, build.Newest, os.Stderr); err != nil {
 		return fmt.Errorf("build the cluster's programs: %w", err)
 	}
 	for _, engine := range []string{"argocd", "flux"} {
 		fmt.Fprintf(os.Stderr, "building %s, which takes some minutes the first time\n", engine)
-		if err := command("go", "-C", "hack/gitops/"+engine, "build", "-o", filepath.Join(programs, engine), ".").Run(); err != nil {
+		if err := build.Program(context.Background(), "hack/gitops/"+engine, ".", filepath.Join(programs, engine)); err != nil {
 			return fmt.Errorf("build engine %s: %w", engine, err)
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -22,6 +21,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/hack/bench/stand"
+	"github.com/countersign/countersign/hack/cluster/build"
 	"github.com/countersign/countersign/hack/cluster/identity"
 	"github.com/countersign/countersign/hack/cluster/process"
 	corev1 "k8s.io/api/core/v1"
@@ -69,7 +69,7 @@ func TestMain(m *testing.M) {
 		must(os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600))
 	}
 	pages := filepath.Join(dir, "web")
-	check(exec.Command("go", "build", "-o", pages, "../../cmd/countersign-web").Output())
+	must(build.Program(context.Background(), "../..", "./cmd/countersign-web", pages))
 	for range 2 {
 		address, probes := freeAddress(), freeAddress()
 		replica := check(process.Start(process.Spec{Name: "web", Path: pages, Log: filepath.Join(dir, address), Args: []string{

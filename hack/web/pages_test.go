@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -19,6 +18,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/hack/cluster/build"
 	"github.com/countersign/countersign/hack/cluster/identity"
 	"github.com/countersign/countersign/hack/cluster/process"
 	"github.com/countersign/countersign/hack/e2e/story"
@@ -204,7 +204,7 @@ func TestCalendar(t *testing.T) {
 func TestPlugin(t *testing.T) {
 	b, s, dir := newBrowser(t), newShop(t, "plugin"), t.TempDir()
 	plugin, opened := filepath.Join(dir, "plugin"), filepath.Join(dir, "opened")
-	check(exec.Command("go", "build", "-o", plugin, "../../cmd/kubectl-countersign").Output())
+	must(build.Program(t.Context(), "../..", "./cmd/kubectl-countersign", plugin))
 	for _, name := range []string{"xdg-open", "open"} {
 		must(os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\nln -s \"${1#file://}\" "+opened), 0o700))
 	}

@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/hack/cluster/build"
 	"github.com/countersign/countersign/hack/cluster/local"
 	"github.com/countersign/countersign/hack/e2e/operator"
 	"github.com/go-logr/logr"
@@ -69,12 +70,7 @@ func Build(ctx context.Context, dir string) (string, error) {
 		return "", err
 	}
 	program := filepath.Join(dir, "countersign")
-	cmd := exec.CommandContext(ctx, "go", "build", "-o", program, ".")
-	cmd.Dir = root
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build the operator: %w\n%s", err, out)
-	}
-	return program, nil
+	return program, build.Program(ctx, root, ".", program)
 }
 
 // Start starts a test stand. It returns when Releases can be created.

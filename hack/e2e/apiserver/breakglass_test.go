@@ -31,6 +31,7 @@ func (s *shop) breakGlass(t testing.TB, who, value string) error {
 
 // TestBreakGlass promotes a candidate with break-glass, from the first refusal to the review.
 func TestBreakGlass(t *testing.T) {
+	together(t)
 	s := onCallShop(t)
 	s.promote(t, "v1")
 	s.awaitStable(t)
@@ -116,6 +117,7 @@ func (s *shop) neverMoves(t *testing.T, color string) {
 // TestRecreated checks that a Release that was deleted and created again does not get its old
 // votes.
 func TestRecreated(t *testing.T) {
+	together(t)
 	s := openShop(t)
 	s.mustApply(t, "dev", s.manifest(t, "v1"))
 	digest := s.awaitCandidate(t)
@@ -146,6 +148,7 @@ func TestRecreated(t *testing.T) {
 
 // TestReviewByRBAC checks that only people with the RBAC right to approve can review.
 func TestReviewByRBAC(t *testing.T) {
+	together(t)
 	s := onCallShop(t)
 	s.repolicy(t, `[{"op":"replace","path":"/spec/rules","value":[{"name":"owner","requiredApprovals":1,"rbac":true}]}]`)
 	s.mustApply(t, "dev", s.manifest(t, "v1"))

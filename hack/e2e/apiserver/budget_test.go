@@ -16,6 +16,7 @@ import (
 // TestBudgets evicts Pods as the drain of a node does. Kubernetes' own controller calculates how
 // many evictions a PodDisruptionBudget allows.
 func TestBudgets(t *testing.T) {
+	together(t)
 	s := openShop(t)
 	three := set("spec.replicas", int64(3))
 	s.promote(t, "v1", three)

@@ -37,6 +37,7 @@ func TestCheckTemplateSchema(t *testing.T) {
 // TestCheckTemplate checks that people approve the query of a CheckTemplate, and that the active
 // revision keeps it.
 func TestCheckTemplate(t *testing.T) {
+	together(t)
 	s := openShop(t)
 	template := object(t, templateText)
 	template.SetName(s.namespace)

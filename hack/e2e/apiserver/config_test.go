@@ -119,6 +119,7 @@ func (s *shop) awaitOther(t testing.TB, digest string) string {
 
 // TestConfig follows the configuration of an application through several releases.
 func TestConfig(t *testing.T) {
+	together(t)
 	s := openShop(t)
 	s.oneMore(t)
 	s.mustApply(t, "dev", s.configuredManifest(t, "v1"))
@@ -145,6 +146,7 @@ func TestConfig(t *testing.T) {
 // TestConfigAuthors checks that the author of a ConfigMap or Secret is known in a namespace with the label for
 // that, so two approvals are enough. The author cannot approve.
 func TestConfigAuthors(t *testing.T) {
+	together(t)
 	s := openShop(t)
 	s.allow(t, s.namespace, "edit", "group:developers", "group:qa")
 	label := fmt.Sprintf(`{"metadata":{"labels":{%q:"true"}}}`, v1alpha1.RecordConfigAuthorsLabel)

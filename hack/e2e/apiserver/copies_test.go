@@ -25,6 +25,7 @@ func wantsRefusal(what string) func(*testing.T, error) {
 
 // TestSavedVotes checks that a new Release cannot contain the votes of a deleted one.
 func TestSavedVotes(t *testing.T) {
+	together(t)
 	s := openShop(t)
 	s.mustApply(t, "dev", s.manifest(t, "v1"))
 	s.mustVote(t, "alice", s.awaitCandidate(t))
@@ -45,6 +46,7 @@ func TestSavedVotes(t *testing.T) {
 // TestPolicyIsNotChosen checks that authors of Releases cannot write policies, and that neither the
 // Release nor its namespace can select a weaker one.
 func TestPolicyIsNotChosen(t *testing.T) {
+	together(t)
 	s := openShop(t)
 	dev := s.people["dev"].resource("approvalpolicies", "")
 	have, err := s.admin.resource("approvalpolicies", "").Get(within(t), s.namespace, metav1.GetOptions{})
@@ -85,6 +87,7 @@ func TestPolicyIsNotChosen(t *testing.T) {
 
 // TestHarvest checks that receipts of dry runs are marked as such, with each verb.
 func TestHarvest(t *testing.T) {
+	together(t)
 	s := openShop(t)
 	s.mustApply(t, "dev", s.manifest(t, "v1"))
 	digest := s.awaitTested(t)

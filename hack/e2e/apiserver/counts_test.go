@@ -12,6 +12,7 @@ import (
 // TestReleasesAreCounted checks that a list with limit 1 returns the number of the remaining
 // Releases. The webhook uses this to count them.
 func TestReleasesAreCounted(t *testing.T) {
+	together(t)
 	s := openShop(t)
 	for _, name := range []string{"one", "two", "three"} {
 		o := object(t, releaseText(name))

@@ -12,4 +12,7 @@
 // schemas, roles and policies. It has no webhook, so every refusal comes from the API server
 // itself. Control plane whole also has the operator and the webhook as processes, the controllers
 // of Kubernetes and simulated nodes.
+//
+// make test runs two processes, with -args -operator=yes and -operator=no. A test of control plane
+// whole that stays in its namespace begins with together(t), and runs in parallel with others.
 package apiserver

@@ -23,6 +23,7 @@ import (
 
 // TestLife follows a Release from its creation to its deletion, with two promotions and a rollback.
 func TestLife(t *testing.T) {
+	together(t)
 	s := openShop(t)
 	first := s.promote(t, "v1")
 	if got := s.selector(t); got != "blue" {
@@ -200,6 +201,7 @@ func count(requests []story.Request) string {
 
 // TestNamespaceDeletion checks that no policy prevents the deletion of a namespace.
 func TestNamespaceDeletion(t *testing.T) {
+	together(t)
 	s := openShop(t)
 	s.promote(t, "v1")
 	if err := deleteForGood(t, s.admin.resource("namespaces", ""), s.namespace); err != nil {
@@ -219,25 +221,47 @@ func TestNamespaceDeletion(t *testing.T) {
 }
 
 // TestOperatorHasItsRights checks that the operator was never refused for a missing RBAC right in
-// all other tests.
+// the tests before it. Parallel tests check the same when they end.
 func TestOperatorHasItsRights(t *testing.T) {
 	s := openShop(t)
 	s.promote(t, "v1")
-	everything, err := story.Requests(s.plane.AuditLog())
+	s.wantsNoMissingRight(t, moment{})
+}
+
+// moment is a time, with the sizes that the logs of the operator had then.
+type moment struct {
+	time time.Time
+	logs map[*part]int64
+}
+
+func (w *world) now(t *testing.T) moment {
+	m := moment{time.Now(), map[*part]int64{}}
+	for _, p := range []*part{w.operator.controller, w.operator.webhook} {
+		info, err := os.Stat(p.log)
+		if err != nil {
+			t.Fatal(err)
+		}
+		m.logs[p] = info.Size()
+	}
+	return m
+}
+
+func (w *world) wantsNoMissingRight(t *testing.T, since moment) {
+	everything, err := story.Requests(w.plane.AuditLog())
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, r := range everything {
-		if (r.User == operatorUser || r.User == webhookUser) && r.Code == 403 && s.exists(t, r.Namespace) {
+		if (r.User == operatorUser || r.User == webhookUser) && r.Code == 403 && r.Received.After(since.time) && w.exists(t, r.Namespace) {
 			t.Errorf("RBAC did not allow %s to %s %s/%s %s/%s", r.User, r.Verb, r.Resource, r.Subresource, r.Namespace, r.Name)
 		}
 	}
-	for _, p := range []*part{s.operator.controller, s.operator.webhook} {
+	for _, p := range []*part{w.operator.controller, w.operator.webhook} {
 		raw, err := os.ReadFile(p.log)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for line := range strings.Lines(string(raw)) {
+		for line := range strings.Lines(string(raw[since.logs[p]:])) {
 			if strings.Contains(line, "is forbidden") && !strings.Contains(line, "because it is being terminated") {
 				t.Errorf("the %s's log has %s", p.name, line)
 			}
@@ -246,10 +270,10 @@ func TestOperatorHasItsRights(t *testing.T) {
 }
 
 // exists reports whether a namespace exists and is not terminating.
-func (s *shop) exists(t *testing.T, namespace string) bool {
+func (w *world) exists(t *testing.T, namespace string) bool {
 	t.Helper()
-	_, err := s.admin.resource("namespaces", "").Get(within(t), namespace, metav1.GetOptions{})
-	return !apierrors.IsNotFound(err)
+	o, err := w.admin.resource("namespaces", "").Get(within(t), namespace, metav1.GetOptions{})
+	return !apierrors.IsNotFound(err) && (err != nil || o.GetDeletionTimestamp() == nil)
 }
 
 // The webhook refuses a template that no Deployment can have, and cannot create a Deployment itself.

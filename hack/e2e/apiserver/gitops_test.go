@@ -20,6 +20,7 @@ import (
 // TestGitOps checks that a sync succeeds and keeps all votes, with each way in which a tool can
 // write.
 func TestGitOps(t *testing.T) {
+	together(t)
 	for _, manager := range []string{"argocd-controller", "kustomize-controller"} {
 		t.Run("sec/24 D22 a sync by "+manager, func(t *testing.T) {
 			s := openShop(t)
@@ -185,6 +186,7 @@ func TestSelectorInGit(t *testing.T) {
 // changes to server-side apply, as kubectl does. The manifest no longer has the selector, and must not
 // remove that of the operator.
 func TestServiceThatHadSelector(t *testing.T) {
+	together(t)
 	s := openShop(t)
 	services := s.people["bot"].resource("services", s.namespace)
 	applied := `{"metadata":{"annotations":{"kubectl.kubernetes.io/last-applied-configuration":"{\"spec\":{\"selector\":{\"app\":\"old\"}}}"}},"spec":{"selector":{"app":"old"}}}`

@@ -28,6 +28,7 @@ type helm struct {
 
 func startHelm(t *testing.T) *helm {
 	t.Helper()
+	needsPlane(t, false)
 	h := &helm{world: &world{}, home: t.TempDir()}
 	root, err := deploy.Root()
 	if err != nil {
@@ -36,7 +37,7 @@ func startHelm(t *testing.T) *helm {
 	if h.program, err = deploy.BuildHelm(t.Context(), root, h.home); err != nil {
 		t.Fatal(err)
 	}
-	plane, err := local.StartControlPlane(t.Context(), local.Options{Progress: t.Output()})
+	plane, err := local.StartControlPlane(t.Context(), local.Options{Oldest: oldest, Progress: t.Output()})
 	if err != nil {
 		t.Fatal(err)
 	}

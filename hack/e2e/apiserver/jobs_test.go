@@ -28,6 +28,7 @@ var nowhere = fieldsOf{"spec": fieldsOf{
 // TestJobChecks tests checks with Jobs. Kubernetes' own controller runs them, and the simulated
 // kubelet lets all Pods of Jobs succeed.
 func TestJobChecks(t *testing.T) {
+	together(t)
 	s := openShop(t)
 	t.Run("it runs once and passes", s.passesOnce)
 	t.Run("it hangs", s.hangs)

@@ -4,11 +4,14 @@
 package apiserver
 
 import (
+	"flag"
 	"fmt"
 	"os"
+	"strings"
 	"sync"
 	"testing"
 
+	"github.com/countersign/countersign/hack/cluster/build"
 	"github.com/countersign/countersign/hack/cluster/local"
 	"k8s.io/client-go/rest"
 )
@@ -24,13 +27,18 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// policies is a control plane with only the schemas, roles and policies. make test-platforms runs its
-// tests on the oldest supported Kubernetes.
-var policies = world{options: local.Options{Oldest: os.Getenv("COUNTERSIGN_KUBERNETES") == "oldest"}}
+// oldest is true if all control planes run the oldest supported Kubernetes.
+var oldest = build.Kubernetes(os.Getenv(build.KubernetesVariable)) == build.Oldest
+
+// withOperator divides the tests, so that two processes can run them at once.
+var withOperator = flag.String("operator", "", "run only the tests with the operator (yes), or only those without it (no)")
+
+// policies is a control plane with only the schemas, roles and policies.
+var policies = world{options: local.Options{Oldest: oldest}}
 
 // whole is a control plane with everything that an installation has.
 var whole = world{
-	options: local.Options{ControllerManager: true, FakeNodes: 2},
+	options: local.Options{ControllerManager: true, FakeNodes: 2, Oldest: oldest},
 	extra:   startOperator,
 }
 
@@ -64,12 +72,41 @@ func (w *world) stop() error {
 // start starts the control plane when the first test needs it.
 func (w *world) start(t testing.TB) *world {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts a real API server")
-	}
+	needsPlane(t, w.options.ControllerManager)
 	w.once.Do(func() { w.bringUp(t) })
 	if !w.ok {
 		t.Fatal("the control plane did not start for an earlier test")
 	}
 	return w
+}
+
+// planeUsers has the names of the tests that were not skipped by needsPlane.
+var planeUsers sync.Map
+
+// needsPlane skips a test if this process does not start its kind of control plane.
+func needsPlane(t testing.TB, operator bool) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("starts a real API server")
+	}
+	if other := map[bool]string{true: "no", false: "yes"}[operator]; *withOperator != other {
+		planeUsers.Store(t.Name(), true)
+		return
+	}
+	for name := range planeUsers.Range {
+		if strings.HasPrefix(t.Name()+"/", name.(string)+"/") {
+			t.Fatal("this test uses both kinds of control planes, so both halves would skip it; split it")
+		}
+	}
+	t.Skip("belongs to the other half of -operator")
+}
+
+// together runs a test of control plane whole in parallel with others. Go starts them after all other
+// tests have ended. Such a test may only change its own namespace.
+func together(t *testing.T) {
+	t.Helper()
+	t.Parallel()
+	w := whole.start(t)
+	since := w.now(t)
+	t.Cleanup(func() { w.wantsNoMissingRight(t, since) })
 }

@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/admission"
+	"github.com/countersign/countersign/hack/cluster/build"
 	"github.com/countersign/countersign/hack/cluster/identity"
 	"github.com/countersign/countersign/hack/cluster/local"
 	"github.com/countersign/countersign/hack/cluster/process"
@@ -46,10 +46,8 @@ const webhookName = "countersign"
 func startOperator(t testing.TB, w *world) {
 	o := &operator{directory: w.plane.Dir(), webhookPort: freePort(t)}
 	o.binary = filepath.Join(o.directory, "operator")
-	build := exec.CommandContext(within(t), "go", "build", "-o", o.binary, ".")
-	build.Dir = filepath.Dir(configDirectory)
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build the operator: %v\n%s", err, out)
+	if err := build.Program(within(t), filepath.Dir(configDirectory), ".", o.binary); err != nil {
+		t.Fatal(err)
 	}
 	o.controller = o.part(t, w, "operator", operatorAccount)
 	o.webhook = o.part(t, w, "webhook", webhookAccount)

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/hack/cluster/build"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/rest"
@@ -35,10 +36,8 @@ func buildPlugin(t *testing.T, s *shop) *pluginCommand {
 	t.Helper()
 	p := &pluginCommand{shop: s, directory: t.TempDir()}
 	p.binary = filepath.Join(p.directory, "kubectl-countersign")
-	build := exec.CommandContext(within(t), "go", "build", "-o", p.binary, "./cmd/kubectl-countersign")
-	build.Dir = filepath.Dir(configDirectory)
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build the plugin: %v\n%s", err, out)
+	if err := build.Program(within(t), filepath.Dir(configDirectory), "./cmd/kubectl-countersign", p.binary); err != nil {
+		t.Fatal(err)
 	}
 	return p
 }

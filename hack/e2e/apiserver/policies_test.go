@@ -44,6 +44,7 @@ func TestPolicyReview(t *testing.T) {
 // TestPolicyAtTheGate tests rules with RBAC, a change freeze, and an approver who loses the right
 // to approve.
 func TestPolicyAtTheGate(t *testing.T) {
+	together(t)
 	s := openShop(t)
 	s.operator.tellLog(t)
 	s.repolicy(t, `[{"op":"replace","path":"/spec/rules","value":[{"name":"owner","requiredApprovals":1,"rbac":true}]},{"op":"add","path":"/spec/changeFreeze","value":{"reason":"INC-1"}}]`)

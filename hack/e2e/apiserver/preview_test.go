@@ -13,6 +13,7 @@ import (
 // TestPreviewReplicas checks a candidate that has one of three Pods before its approval. It is
 // checked with one Pod, scaled up, and checked again before the switch.
 func TestPreviewReplicas(t *testing.T) {
+	together(t)
 	s := openShop(t)
 	s.mustApply(t, "dev", s.manifest(t, "v1", set("spec.replicas", int64(3)), set("spec.previewReplicas", int64(1)), tested(nil)))
 	digest := s.awaitTested(t)

@@ -16,6 +16,7 @@ import (
 
 // TestRestart checks that the active Pods restart on request, and for no other reason.
 func TestRestart(t *testing.T) {
+	together(t)
 	s := openShop(t)
 	digest := s.promote(t, "v1").Status.Active.Digest
 	s.awaitStable(t)

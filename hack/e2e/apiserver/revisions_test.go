@@ -16,6 +16,7 @@ import (
 // TestRevisionHistory checks the rollback to a revision that neither color runs any more. Only one step
 // is free, and a revision whose ControllerRevision was changed must be refused.
 func TestRevisionHistory(t *testing.T) {
+	together(t)
 	s := openShop(t)
 	limit := all(set("spec.revisionHistoryLimit", int64(3)), set("spec.scaleDownDelaySeconds", int64(0)))
 	var digests []string

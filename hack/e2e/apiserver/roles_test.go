@@ -15,6 +15,7 @@ import (
 // TestApproversChangeNothing checks that users with only role release-approver can annotate and
 // pause a Release, but not change its spec.
 func TestApproversChangeNothing(t *testing.T) {
+	together(t)
 	s := openShop(t)
 	s.mustApply(t, "dev", s.manifest(t, "v1"))
 	s.awaitTested(t)

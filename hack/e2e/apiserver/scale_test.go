@@ -19,6 +19,7 @@ import (
 // TestAutoscaler changes the scale subresource of a Release, as a HorizontalPodAutoscaler does,
 // from its creation to its deletion.
 func TestAutoscaler(t *testing.T) {
+	together(t)
 	s := openShop(t)
 	s.promote(t, "v1")
 	s.awaitStable(t)

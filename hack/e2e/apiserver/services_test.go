@@ -103,6 +103,7 @@ func (s *shop) serviceStays(t *testing.T) {
 
 // TestServiceIsMissing checks that the message names both solutions.
 func TestServiceIsMissing(t *testing.T) {
+	together(t)
 	s := openShop(t)
 	s.deleteService(t)
 	s.mustApply(t, "dev", s.manifest(t, "v1"))
@@ -149,6 +150,7 @@ func (s *shop) readService(t *testing.T) *corev1.Service {
 
 // TestEarlierEndpoints uses the real caches of the operator, which keep only a part of each object.
 func TestEarlierEndpoints(t *testing.T) {
+	together(t)
 	for name, metadata := range map[string]string{
 		"sec/69": "labels: {kubernetes.io/service-name: shop}",
 		"sec/221": "labels: {kubernetes.io/service-name: shop, endpointslice.kubernetes.io/managed-by: endpointslice-controller.k8s.io}, " +

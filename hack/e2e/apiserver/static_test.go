@@ -46,8 +46,8 @@ func TestStaticPolicies(t *testing.T) {
 // tests.
 func staticWorld(t *testing.T) *world {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts a real API server")
+	if oldest {
+		t.Skip("the oldest Kubernetes has no static policies")
 	}
 	raw, err := os.ReadFile(filepath.Join(configDirectory, "static", "admission.yaml"))
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 
 // TestApproval follows a Release through its approval, with attacks by people who want to avoid it.
 func TestApproval(t *testing.T) {
+	together(t)
 	s := openShop(t)
 	s.mustApply(t, "dev", s.manifest(t, "v1"))
 	if got := s.release(t).Annotations[v1alpha1.AuthorsAnnotation]; got != `["dev@example.com"]` {

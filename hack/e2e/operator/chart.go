@@ -10,12 +10,14 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+
+	"github.com/countersign/countersign/hack/cluster/build"
 )
 
 // BuildHelm builds Helm into dir, in the version that hack/chart pins.
 func BuildHelm(ctx context.Context, root, dir string) (string, error) {
 	program := filepath.Join(dir, "helm")
-	return program, in(ctx, filepath.Join(root, "hack", "chart"), "go", "build", "-o", program, "helm.sh/helm/v4/cmd/helm")
+	return program, build.Program(ctx, filepath.Join(root, "hack", "chart"), "helm.sh/helm/v4/cmd/helm", program)
 }
 
 // Export writes the files of a revision of this repository into dir.

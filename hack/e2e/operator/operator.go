@@ -14,6 +14,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -66,6 +67,10 @@ func Deploy(ctx context.Context, c *local.Cluster, progress io.Writer) error {
 	if err := c.Import(ctx, archive); err != nil {
 		return err
 	}
+	// The image keeps its name, so the Pods of an earlier installation have to be restarted.
+	earlier := slices.DeleteFunc([]string{Account, Webhook}, func(name string) bool {
+		return strings.Contains(Output(ctx, c, root, "get", "deployment", name, "-n", Namespace), "(NotFound)")
+	})
 	fmt.Fprintln(progress, "installing config/default")
 	if err := apply(ctx, c, root, "config/crd"); err != nil {
 		return err
@@ -74,8 +79,7 @@ func Deploy(ctx context.Context, c *local.Cluster, progress io.Writer) error {
 		return err
 	}
 	fmt.Fprintln(progress, "waiting for the operator")
-	// The image keeps its name, so the Pods of an earlier installation have to be restarted.
-	for _, name := range []string{Account, Webhook} {
+	for _, name := range earlier {
 		if err := kubectl(ctx, c, root, "rollout", "restart", "deployment/"+name, "-n", Namespace); err != nil {
 			return err
 		}

@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/controllers/admission"
+	"github.com/countersign/countersign/hack/cluster/build"
 	"github.com/countersign/countersign/hack/cluster/identity"
-	"github.com/countersign/countersign/hack/cluster/image"
 	"github.com/countersign/countersign/hack/cluster/local"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	"sigs.k8s.io/yaml"
@@ -54,7 +54,7 @@ func Prepare(ctx context.Context, c *local.Cluster, dir string) (*Program, error
 		cluster: c, dir: dir, binary: filepath.Join(dir, "operator"),
 		kubeconfig: filepath.Join(dir, "kubeconfig"), webhookPort: 19443, healthPort: 18081,
 	}
-	if err := image.Compile(ctx, root, ".", p.binary); err != nil {
+	if err := build.Program(ctx, root, ".", p.binary); err != nil {
 		return nil, err
 	}
 	for _, part := range []string{"config/crd", "config/rbac", "config/policy"} {
@@ -62,14 +62,27 @@ func Prepare(ctx context.Context, c *local.Cluster, dir string) (*Program, error
 			return nil, err
 		}
 	}
+	if p.logs, err = os.Create(p.Log()); err != nil {
+		return nil, err
+	}
+	return p, p.TakeOver(ctx)
+}
+
+// TakeOver deletes an operator that Deploy installed, because it would act on the same Releases. The
+// API server then calls the webhook of this Program.
+func (p *Program) TakeOver(ctx context.Context) error {
+	root, err := Root()
+	if err != nil {
+		return err
+	}
+	err = kubectl(ctx, p.cluster, root, "delete", "deployment", Account, Webhook, "-n", Namespace, "--ignore-not-found", "--wait", "--cascade=foreground")
+	if err != nil {
+		return err
+	}
 	if err := p.applyWebhook(ctx, root); err != nil {
-		return nil, err
+		return err
 	}
-	if err := p.writeKubeconfig(ctx); err != nil {
-		return nil, err
-	}
-	p.logs, err = os.Create(p.Log())
-	return p, err
+	return p.writeKubeconfig(ctx)
 }
 
 // Log returns the path of the log file. All processes of this Program append to it.
