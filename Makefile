@@ -43,8 +43,14 @@ demo-loadbalancer: ## Promote and roll back behind a load balancer that uses new
 demo-install: ## Install with Helm, upgrade under load, kill the leader during a switch, and uninstall (root on Linux).
 	$(GO) run ./hack/e2e demo-install
 
+.PHONY: check
+check: ## Before each commit: lint what changed, check generated files, and run the product's unit tests and 20 simulations.
+	@hack/verify.sh --changed
+	$(GO) test -short -vet=off . ./api/... ./cmd/... ./config/... ./controllers/...
+	$(GO) test -short -vet=off -run '^TestSeeds$$' ./hack/sim
+
 .PHONY: test
-test: ## Run all tests: unit, simulation, real API server and real cluster.
+test: ## Run all tests: unit, simulation, real API server and real cluster. FORCE=1 skips no step.
 	@hack/test.sh
 
 .PHONY: cluster
@@ -64,11 +70,11 @@ test-unit: ## Run the unit tests. They need no cluster.
 
 .PHONY: test-apiserver
 test-apiserver: ## Test schema, policies, webhook and attacks on a real API server.
-	$(GO) test -count=1 -timeout=20m ./hack/e2e/apiserver/ ./hack/cluster/local/
+	$(GO) test -count=1 -timeout=20m -parallel=4 ./hack/e2e/apiserver/ ./hack/cluster/local/
 
 .PHONY: test-e2e
 test-e2e: ## Test the operator on a real cluster (root on Linux).
-	COUNTERSIGN_REAL=1 $(GO) test -count=1 -timeout=20m -v ./hack/e2e/
+	COUNTERSIGN_REAL=1 $(GO) test -count=1 -timeout=20m -parallel=4 -v ./hack/e2e/
 
 .PHONY: test-web
 test-web: ## Test and measure the web pages in Chromium, and write their screenshots into dist/screenshots/.

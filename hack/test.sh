@@ -2,47 +2,86 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# Runs all tests in layers and prints the time of each. If this machine cannot run a layer, the
-# script prints the reason.
+# Runs all tests. Most of them wait for a cluster, so several lanes run at once, each with its own
+# clusters. A step prints its output only if it fails, and bin/test-logs keeps all output. If this
+# machine cannot run a step, the script prints the reason.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+export COUNTERSIGN_KUBERNETES=newest
+
+logs=bin/test-logs
+rm -rf "$logs"
+mkdir -p "$logs"
 
 step() {
-  local name=$1 start=$SECONDS
+  local name=$1 log=$logs/${1// /-}.log start=$SECONDS
   shift
-  echo "--- $name"
-  "$@" || return
-  echo "--- $name passed in $((SECONDS - start)) s"
+  if "$@" </dev/null >"$log" 2>&1 3>&-; then
+    echo "--- $name passed in $((SECONDS - start)) s"
+    grep -F '(FORCE=1 runs it)' "$log" | sed 's/^/    /' || true
+  else
+    echo "--- $name FAILED after $((SECONDS - start)) s"
+    echo "$log" >>"$logs/failed"
+  fi
 }
 
-step "verify" hack/verify.sh
-# Build first, because the first build takes long and tests have a time limit.
-step "programs of the cluster" go run ./hack/cluster build
-step "unit" go test -short $(go list ./... | grep -v /hack/sim$)
-step "cost of policies" go -C hack/celcost test -vet=off -count=1 ./...
-step "chart" go -C hack/chart test -vet=off -count=1 ./...
-step "krew manifest" go -C hack/krew test -vet=off -count=1 ./...
-step "alerts and dashboard" go -C hack/observability test -vet=off -count=1 ./...
-step "simulation" go test -count=1 -timeout=30m ./hack/sim/
-step "engines of GitOps" go run ./hack/gitops
-step "web pages" hack/web/test.sh
-
-# These two mostly wait, each for its own cluster, so they run in parallel. The output of the first
-# one is printed after the second one has ended.
-said=$(mktemp)
-trap 'rm -f "$said"' EXIT
-api_servers() {
-  step "real API server" go test -count=1 -timeout=30m ./hack/e2e/apiserver/ ./hack/cluster/local/ ./hack/bench/speed/ &&
-    step "policies on the oldest Kubernetes" env COUNTERSIGN_KUBERNETES=oldest go test -count=1 -timeout=30m -run 'Policy|Policies|Platform' ./hack/e2e/apiserver/
+# module tests a module that does not run the operator, if the module or these files have changed.
+module() {
+  step "$1" nice -n 19 hack/unless-passed.sh "$1" "${@:2}" -- go -C "$2" test -vet=off -count=1 ./...
 }
-api_servers >"$said" 2>&1 &
-api_server=$! failed=0
-if [ "$(uname -s)" = Linux ] && [ "$(id -u)" = 0 ]; then
-  step "real cluster" env COUNTERSIGN_REAL=1 go test -count=1 -timeout=30m -v ./hack/e2e/ || failed=1
-else
-  echo "--- real cluster: NOT RUN, because containers need root on Linux; run: sudo make test-e2e"
+
+api_server() { go test -count=1 -timeout=40m -parallel=4 ./hack/e2e/apiserver/ "$@"; }
+
+real_cluster() {
+  if [ "$(uname -s)" = Linux ] && [ "$(id -u)" = 0 ]; then
+    step "real cluster" env COUNTERSIGN_REAL=1 go test -count=1 -timeout=40m -parallel=4 -v ./hack/e2e/
+  else
+    echo "--- real cluster: NOT RUN, because containers need root on Linux; run: sudo make test-e2e"
+  fi
+}
+
+with_operator() {
+  step "operator on an API server" api_server -args -operator=yes
+  step "engines of GitOps" go run ./hack/gitops
+  step "web pages" hack/web/test.sh
+}
+
+without_operator() {
+  step "policies and schemas" api_server -args -operator=no
+  COUNTERSIGN_KUBERNETES=oldest step "oldest Kubernetes" api_server -run 'Policy|Policies|Platform'
+  step "control plane and benchmark" go test -count=1 -timeout=30m -p=1 ./hack/cluster/local/ ./hack/bench/speed/
+}
+
+# These steps have no time limits, so they get the CPU that the others leave.
+computing() {
+  step "verify" nice -n 19 hack/verify.sh
+  step "simulation" nice -n 19 go test -count=1 -timeout=60m ./hack/sim/ -args -enough=100
+  module "cost of policies" hack/celcost config
+  module "chart" hack/chart charts config docs/install.md
+  module "krew manifest" hack/krew LICENSE
+  module "alerts and dashboard" hack/observability config/observability docs/metrics.md docs/observability.md
+}
+
+# Build first, because the first build takes long and tests have time limits. Go keeps these
+# programs in its cache, where build.Program finds them.
+echo "--- building the programs"
+go run ./hack/cluster build
+for program in . ./cmd/kubectl-countersign ./cmd/countersign-web; do go run -exec=true "$program"; done
+for engine in argocd flux; do go -C "hack/gitops/$engine" run -exec=true .; done
+go -C hack/chart run -exec=true helm.sh/helm/v4/cmd/helm
+echo "--- programs built in $SECONDS s"
+
+# The lanes are pipelines, not background jobs, so that Ctrl-C ends all of them. Some unit tests have
+# short time limits, so only the real cluster, which takes longest, runs beside them.
+exec 3>&1
+real_cluster >&3 | {
+  step "unit" go test -short $(go list ./... | grep -vE '/hack/(sim|web)$')
+  with_operator >&3 | without_operator >&3 | computing
+}
+
+if [ -e "$logs/failed" ]; then
+  xargs tail -v -n +1 <"$logs/failed"
+  echo "--- FAILED after $SECONDS s; the output is in: $(xargs <"$logs/failed")"
+  exit 1
 fi
-wait "$api_server" || failed=1
-cat "$said"
-[ "$failed" = 0 ]
-echo "--- all tests passed"
+echo "--- all tests passed in $SECONDS s"

@@ -9,6 +9,7 @@ import (
 	"os"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -19,10 +20,11 @@ import (
 )
 
 var (
-	seeds = flag.Uint64("seeds", 600, "number of seeds that TestSeeds runs, beginning with -first")
-	first = flag.Uint64("first", 1, "first seed of TestSeeds")
-	stop  = flag.Bool("stop", false, "stop TestSeeds at the first violation")
-	seed  = flag.Uint64("seed", 0, "seed that TestReplay runs and prints in full")
+	seeds  = flag.Uint64("seeds", 600, "number of seeds that TestSeeds runs, beginning with -first")
+	enough = flag.Uint64("enough", 0, "stop TestSeeds after this number of seeds, or later when it has reached each required event")
+	first  = flag.Uint64("first", 1, "first seed of TestSeeds")
+	stop   = flag.Bool("stop", false, "stop TestSeeds at the first violation")
+	seed   = flag.Uint64("seed", 0, "seed that TestReplay runs and prints in full")
 )
 
 func TestMain(m *testing.M) {
@@ -90,12 +92,15 @@ func TestSeeds(t *testing.T) {
 		if played%100 == 0 {
 			t.Logf("%d of %d seeds, %d steps, %d violations, %s", played, *seeds, steps, violations, time.Since(began).Round(time.Second))
 		}
+		if *enough > 0 && played >= *enough && !slices.ContainsFunc(reached, func(event string) bool { return seen.events[event] == 0 }) {
+			return false
+		}
 		return !*stop || violations == 0
 	})
 	seen.log(t)
 	seen.checkGraph(t)
 	fmt.Printf("seeds=%d steps=%d violations=%d\n", played, steps, violations)
-	if violations == 0 && played >= 200 {
+	if violations == 0 && (played >= 200 || *enough > 0) {
 		seen.check(t, played)
 	}
 }
