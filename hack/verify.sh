@@ -13,7 +13,7 @@ trap 'rm -rf "$aside"' EXIT
 # same compares a generated file or directory with a new one.
 same() { diff -ru "$1" "$2" || { echo "$1 is outdated; run: make generate"; exit 1; }; }
 
-vale() { go -C hack/prose tool vale --config=.vale.ini --output=line "$@"; }
+vale() { CGO_ENABLED=1 go -C hack/prose tool vale --config=.vale.ini --output=line "$@"; } # its parsers are written in C
 
 prose_of_docs() {
   vale ../../{README,SECURITY,ARCHITECTURE,CONTRIBUTING}.md ../../docs ||
