@@ -70,7 +70,7 @@ test-unit: ## Run the unit tests. They need no cluster.
 
 .PHONY: test-apiserver
 test-apiserver: ## Test schema, policies, webhook and attacks on a real API server.
-	$(GO) test -count=1 -timeout=20m -parallel=4 ./hack/e2e/apiserver/ ./hack/cluster/local/
+	$(GO) test -count=1 -timeout=20m -parallel=3 ./hack/e2e/apiserver/ ./hack/cluster/local/
 
 .PHONY: test-e2e
 test-e2e: ## Test the operator on a real cluster (root on Linux).

@@ -30,7 +30,7 @@ module() {
   step "$1" nice -n 19 hack/unless-passed.sh "$1" "${@:2}" -- go -C "$2" test -vet=off -count=1 ./...
 }
 
-api_server() { go test -count=1 -timeout=40m -parallel=4 ./hack/e2e/apiserver/ "$@"; }
+api_server() { go test -count=1 -timeout=40m -parallel=3 ./hack/e2e/apiserver/ "$@"; }
 
 real_cluster() {
   if [ "$(uname -s)" = Linux ] && [ "$(id -u)" = 0 ]; then

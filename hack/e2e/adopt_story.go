@@ -51,7 +51,7 @@ func runAdoptDemo(ctx context.Context, c *local.Cluster) error {
 	if err != nil {
 		return err
 	}
-	d.observe = 5
+	d.observe = 120 // version 2 fails during its observation, so nobody waits this long
 	d.Chapter("An ordinary Deployment and Service receive traffic")
 	for _, file := range []string{"namespace", "people", "policy"} {
 		d.Do(identity.Admin, "apply", "-f", filepath.Join(samples, file+".yaml"))
@@ -109,6 +109,7 @@ func (d *demo) rollBack(ctx context.Context) {
 
 func (d *demo) promoteAgain() []v1alpha1.HistoryEntry {
 	d.Chapter("Version 3 is promoted: the adopted Deployment is scaled to zero")
+	d.observe = 5
 	before := d.current().Status.Sequence
 	d.applyAdopting("v3")
 	rel := d.AwaitCandidate(before)

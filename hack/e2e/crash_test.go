@@ -51,7 +51,7 @@ func newStage(t *testing.T, namespace string) *stage {
 // others.
 func sharedStage(t *testing.T, namespace string) *stage {
 	t.Helper()
-	together(t)
+	inParallel(t)
 	return (&stage{t: t}).open(namespace)
 }
 

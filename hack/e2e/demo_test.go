@@ -21,10 +21,10 @@ func TestDemo(t *testing.T) {
 
 var shop sync.Mutex
 
-// inShop is like together, for the demos. They all use namespace shop, so they take turns.
+// inShop is like inParallel, for the demos. They all use namespace shop, so they take turns.
 func inShop(t *testing.T) {
 	t.Helper()
-	together(t)
+	inParallel(t)
 	shop.Lock()
 	t.Cleanup(func() {
 		defer shop.Unlock()

@@ -75,9 +75,9 @@ var prepared = sync.OnceValues(func() (*operator.Program, error) {
 
 var deployed = sync.OnceValue(func() error { return operator.Deploy(context.Background(), cluster, os.Stderr) })
 
-// together runs a test in parallel with others, which share one operator in Pods. Go starts them
+// inParallel runs a test in parallel with others, which share one operator in Pods. Go starts them
 // after all other tests have ended. Such a test may only change its own namespace.
-func together(t *testing.T) {
+func inParallel(t *testing.T) {
 	t.Helper()
 	real(t)
 	t.Parallel()

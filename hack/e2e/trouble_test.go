@@ -21,7 +21,7 @@ func TestCandidatesThatCannotStart(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			manifest := strings.NewReplacer("NAMESPACE", g.Release.Namespace, "VERSION", "v1", "REPLICAS", "2",
-				"  observationSeconds: 1\n", "  observationSeconds: 1\n  progressDeadlineSeconds: 10\n").Replace(releaseManifest)
+				"  observationSeconds: 1\n", "  observationSeconds: 1\n  progressDeadlineSeconds: 30\n").Replace(releaseManifest)
 			g.Apply("dev", name, strings.Replace(manifest, tc.instead, tc.by, 1))
 			rel := g.Await("the candidate is halted", func(r *v1alpha1.Release) bool {
 				return r.Status.Phase == v1alpha1.PhaseHalted && r.Status.Candidate.ObservedGeneration == r.Generation
