@@ -11,12 +11,7 @@ import (
 // settleDown ends the simulation of a seed. All faults stop, and no write may follow once
 // everything has settled. Then people make requests, and each of them must succeed.
 func (s *sim) settleDown() {
-	s.calm, s.outage, s.down = true, false, false
-	s.parts.blind.until, s.slowUntil, s.oracle.calmAt = time.Time{}, time.Time{}, s.clock
-	clear(s.ailments)
-	s.logf("the final phase begins: no more faults")
-	s.oneOperator()
-	s.rest("after all faults stopped")
+	s.stopFaults()
 	s.fixEverything()
 	s.rest("after people fixed everything")
 	s.promoteHealthy()
@@ -28,6 +23,8 @@ func (s *sim) settleDown() {
 		s.rollBackUnhealthy()
 	case 2:
 		s.troubleHealthy()
+	default:
+		s.storm()
 	}
 	if s.recorded() && s.records.rng.IntN(2) == 0 {
 		s.rollBackFromRecord()
@@ -36,6 +33,15 @@ func (s *sim) settleDown() {
 		s.deleteAtEnd()
 	}
 	s.stillQuiet()
+}
+
+func (s *sim) stopFaults() {
+	s.calm, s.outage, s.down = true, false, false
+	s.parts.blind.until, s.slowUntil, s.oracle.calmAt = time.Time{}, time.Time{}, s.clock
+	clear(s.ailments)
+	s.logf("all faults stop")
+	s.oneOperator()
+	s.rest("after all faults stopped")
 }
 
 // oneOperator stops all operators except the leader, and sometimes replaces it too.

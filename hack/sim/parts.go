@@ -72,16 +72,20 @@ func newParts(seed uint64) parts {
 	}
 }
 
-// runParts runs all parts.
+// harm runs the parts that affect Pods, or what the operator sees of them.
+func (s *sim) harm() {
+	s.autoscale()
+	s.blindfold()
+	s.disrupt()
+	s.infect()
+}
+
+// runParts runs the other parts.
 func (s *sim) runParts() {
 	s.deleteActiveService()
 	s.tidyUp()
 	s.changePorts()
-	s.autoscale()
 	s.syncFromGit()
-	s.blindfold()
-	s.disrupt()
-	s.infect()
 	s.requestUndo()
 	s.supersede()
 	s.addEndpoints()

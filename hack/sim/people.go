@@ -38,7 +38,7 @@ func userNamed(name string) user {
 // people lets each user act at random.
 func (s *sim) people() {
 	w := &s.weather
-	if s.calm {
+	if s.calm || s.storming {
 		return
 	}
 	for _, act := range []struct {

@@ -30,6 +30,8 @@ type sim struct {
 	weather weather
 	// calm is true in the final phase, without faults and attacks.
 	calm bool
+	// storming is true while the faults are back in the final phase.
+	storming bool
 	// chatting is true while somebody writes before each write of the operator.
 	chatting bool
 	// outage is true while the API server does not answer.
@@ -177,6 +179,7 @@ func (s *sim) step() {
 	if !s.outage {
 		s.controllers()
 		s.people()
+		s.harm()
 		for _, o := range s.running() {
 			o.catchUp()
 		}

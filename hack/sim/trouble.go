@@ -44,6 +44,20 @@ func (s *sim) promoteChecked(image string, observe int32) {
 	})
 }
 
+// storm brings the faults back for one observation, without people. By chance alone, few simulations have an
+// observation with a previous revision while Pods are evicted, revisions get sick, or the operator cannot see.
+func (s *sim) storm() {
+	s.promoteChecked(s.newImage(good), 60)
+	p := &s.parts
+	p.blind.on, p.disruptions.on, p.ailments.on = s.chance(700), s.chance(700), s.chance(700)
+	s.calm, s.storming = false, true
+	for i := 0; i < 150 && s.release().Status.Active.CompletionTime == nil; i++ {
+		s.step()
+	}
+	s.storming = false
+	s.stopFaults()
+}
+
 // troubleHealthy disturbs the observation of a healthy revision. The revision must pass it, and the status must say
 // meanwhile what the operator cannot see.
 func (s *sim) troubleHealthy() {
