@@ -195,22 +195,25 @@ func (st *runState) dependsOn(other *runState, err error) bool {
 	return st.allowsRollback(err) && other.run.Stage != st.run.Stage && other.speaksForRollback()
 }
 
-// allowsRollback reports whether a round makes the active revision fail, or the previous one pass.
+// allowsRollback reports whether a round makes the active revision fail, or the previous one pass or answer again.
 //
 //guard:i11
 func (st *runState) allowsRollback(err error) bool {
 	if st.run.Stage == rollout.StagePrevious {
+		if isFailure(err) { // also a wrong answer shows that the operator's network works
+			return faultOf(err) == rollout.WrongAnswer && (st.result.Unreachable != 0 || st.result.State == v1alpha1.CheckRunning)
+		}
 		return err == nil && st.result.State != v1alpha1.CheckPassed && st.passes+1 >= st.neededPasses()
 	}
 	return st.run.Stage == v1alpha1.StageAfterSwitch && isFailure(err) && st.result.State != v1alpha1.CheckFailed && st.result.Failures+1 >= st.threshold()
 }
 
-// speaksForRollback reports whether the result says that the active revision fails, or that the previous one does not.
+// speaksForRollback reports whether the result says that the active revision fails, or that the previous one answers.
 //
 //guard:i11
 func (st *runState) speaksForRollback() bool {
-	failed := st.result.State == v1alpha1.CheckFailed
-	return st.run.Stage == v1alpha1.StageAfterSwitch && failed || st.run.Stage == rollout.StagePrevious && !failed
+	return st.run.Stage == v1alpha1.StageAfterSwitch && st.result.State == v1alpha1.CheckFailed ||
+		st.run.Stage == rollout.StagePrevious && st.result.Unreachable == 0
 }
 
 func passedText(c v1alpha1.Check) string {

@@ -51,3 +51,16 @@ func TestResultSaysWhenTheCheckPassed(t *testing.T) {
 		t.Errorf("got %+v, want the seconds 2 to 4", r)
 	}
 }
+
+func TestSickPreviousRevisionDoesNotHideAFaultOfTheNetwork(t *testing.T) {
+	active, previous := counterOf(v1alpha1.StageAfterSwitch, "a"), counterOf(rollout.StagePrevious, "b")
+	previous.Round(always(rollout.WrongAnswer), nil, time.Time{})
+	active.Round(always(rollout.NoAnswer), []Counter{previous}, time.Time{})
+	if r := previous.Result(); r.Unreachable != rollout.NoAnswer {
+		t.Errorf("the network is down, but the previous revision has %+v", r)
+	}
+	previous.Round(always(rollout.WrongAnswer), []Counter{active}, time.Time{})
+	if r := active.Result(); r.Unreachable != 0 {
+		t.Errorf("the network works again, but the active revision has %+v", r)
+	}
+}

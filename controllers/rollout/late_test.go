@@ -68,3 +68,10 @@ func TestSilentRevisionIsNoBetterThanOneThatLostAPod(t *testing.T) {
 	w.wantsTraffic(green)
 	w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "does not answer check live")
 }
+
+func TestBlindOperatorBlamesNobodyWhileThePreviousRevisionLacksPods(t *testing.T) {
+	w := secondObserved(t, withChecks)
+	w.colors[blue].missing, w.sick[blue], w.sick[green] = 2, rollout.NoAnswer, rollout.NoAnswer
+	w.run()
+	w.wantsStalled(v1alpha1.ReasonChecksUnreachable, "The previous revision does not answer either")
+}

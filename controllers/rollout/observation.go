@@ -88,7 +88,7 @@ func (a *serving) podFailure() failure {
 func (a *serving) checkFailure(previous health) string {
 	for _, run := range a.runs {
 		r := a.result(run)
-		blind := r.Unreachable != 0 && previous.unreachable || r.Unreachable == NoAnswer && !previous.watched
+		blind := r.Unreachable != 0 && previous.silent || r.Unreachable == NoAnswer && (!previous.watched || previous.pending)
 		if run.Stage == v1alpha1.StageAfterSwitch && r.State == v1alpha1.CheckFailed && blind {
 			r.State = v1alpha1.CheckInconclusive
 			a.checks.setResult(r)

@@ -19,8 +19,8 @@ type health struct {
 	why string
 	// watched is true if checks run against it. pending is true until each of them has a result.
 	watched, pending bool
-	// unreachable is true if the only reason is that its checks get no answer.
-	unreachable bool
+	// silent is true if its checks get no answer. unreachable is true if that is the only reason.
+	silent, unreachable bool
 }
 
 // better reports whether a rollback helps against a failure. If Kubernetes reports the failure, it does not matter
@@ -57,8 +57,9 @@ func (a *serving) watchPrevious() (h health) {
 			h.why = fmt.Sprintf("fails check %s: %s", r.Name, r.Message)
 		}
 	}
+	h.silent = h.why == "" && silent != ""
 	h.why = cmp.Or(a.lacksPods(w), h.why)
-	h.unreachable = h.why == "" && silent != ""
+	h.unreachable = h.why == "" && h.silent
 	h.why = clip(cmp.Or(h.why, silent), 640)
 	if h.why != "" && to.Unhealthy == "" {
 		a.note(true, NoticePreviousUnhealthy, fmt.Sprintf("The previous revision in %s %s", to.Color, h.why))
