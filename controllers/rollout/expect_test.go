@@ -102,7 +102,7 @@ func (w *world) wantsWaiting(part string) {
 func scenarios(t *testing.T, table map[string]func(*testing.T)) {
 	t.Helper()
 	for name, scenario := range table {
-		t.Run(name, scenario)
+		t.Run(name, func(t *testing.T) { t.Parallel(); scenario(t) })
 	}
 }
 

@@ -24,11 +24,15 @@ func (c *candidate) recordRollback(failed *v1alpha1.ActiveStatus) {
 	}
 }
 
-// undoable reports whether a person can still undo a rollback.
+// undoable reports whether a person can still undo a rollback, and decides again when that ends.
 //
 //guard:i1
 func (s *stage) undoable(back *v1alpha1.RolledBackStatus) bool {
-	return back != nil && back.UndoDeadline != nil && !s.due(back.UndoDeadline.Time)
+	if !back.Undoable(s.Now) {
+		return false
+	}
+	s.wake(back.UndoDeadline.Time)
+	return true
 }
 
 func (s *World) undoCommand(back *v1alpha1.RolledBackStatus) string {

@@ -17,7 +17,18 @@
         severity: critical
       annotations:
         summary: "Release {{ $labels.namespace }}/{{ $labels.name }} fails, and the operator does not roll back ({{ $labels.reason }})"
-        description: "There is no previous revision, or the active revision is marked irreversible. Somebody has to decide. The message of condition Stalled says what to do."
+        description: "The previous revision is missing or no better, or the active revision is marked irreversible. Somebody has to decide. The message of condition Stalled says what to do."
+        runbook: "kubectl describe release {{ $labels.name }} -n {{ $labels.namespace }}"
+    - alert: CountersignCannotObserve
+      expr: |
+        max by (namespace, name, reason) (countersign_release_stalled{reason=~"ChecksUnreachable|ReadFailed"}) == 1
+          unless on (namespace, name) countersign_release_phase{phase="Testing"}
+      for: 1m
+      labels:
+        severity: critical
+      annotations:
+        summary: "The operator cannot see whether Release {{ $labels.namespace }}/{{ $labels.name }} is healthy ({{ $labels.reason }})"
+        description: "Its checks get no answer from either color, or it cannot read the objects of the Release. Traffic stays where it is. Find out whether users get answers."
         runbook: "kubectl describe release {{ $labels.name }} -n {{ $labels.namespace }}"
     - alert: CountersignHalted
       expr: |
