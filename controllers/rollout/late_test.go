@@ -10,6 +10,8 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rollout"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
 // activeResult is the result of the active revision's check, as the next decision gets it.
@@ -74,4 +76,14 @@ func TestBlindOperatorBlamesNobodyWhileThePreviousRevisionLacksPods(t *testing.T
 	w.colors[blue].missing, w.sick[blue], w.sick[green] = 2, rollout.NoAnswer, rollout.NoAnswer
 	w.run()
 	w.wantsStalled(v1alpha1.ReasonChecksUnreachable, "The previous revision does not answer either")
+}
+
+func TestBlindOperatorDoesNotSwitchToAnUndeclaredPort(t *testing.T) {
+	w := serving(t)
+	w.sick[green] = rollout.NoAnswer
+	w.edit("v2")
+	w.rel.Spec.Template.Spec.Containers[0].Ports = []corev1.ContainerPort{{Name: "other", ContainerPort: 7}}
+	w.rel.Spec.Services[0].Ports = []v1alpha1.ServicePort{{Port: 80, TargetPort: new(intstr.FromInt32(9090))}}
+	w.run()
+	w.wantsStalled(v1alpha1.ReasonPortNotServed, "no container declares this port")
 }

@@ -147,6 +147,10 @@ func (c *candidate) testConnections(w Workload) {
 			case p.TargetPort.Type == intstr.String && !hasPort(pod, func(k corev1.ContainerPort) bool { return k.Name == p.TargetPort.StrVal }):
 				why = "no container has a port with this name"
 			case p.Protocol != corev1.ProtocolTCP || portOf(check, pod) == 0 || probes(pod, portOf(check, pod)):
+			case !declares(pod, portOf(check, pod)) && hasPort(pod, func(corev1.ContainerPort) bool { return true }):
+				if r := connect(check, WrongAnswer); r.Unreachable != 0 { // the template names other ports, so the Pods have to answer
+					why = r.Message + ", and no container declares this port"
+				}
 			default: // a NetworkPolicy may keep the operator away from the port, so only a refusal counts
 				if r := connect(check, WrongAnswer|NoAnswer); r.Unreachable != 0 {
 					why = r.Message
