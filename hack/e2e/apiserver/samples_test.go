@@ -4,7 +4,9 @@
 package apiserver
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 
@@ -94,6 +96,9 @@ func TestPoliciesTypeCheck(t *testing.T) {
 			continue
 		}
 		for _, warning := range found {
+			if oldest && o.GetName() == addressPolicy && strings.Contains(fmt.Sprint(warning), "undeclared reference to 'params'") {
+				continue // its parameter is a ServiceCIDR, which the oldest Kubernetes lacks: see docs/install.md
+			}
 			t.Errorf("%s: %v", o.GetName(), warning)
 		}
 	}
