@@ -130,7 +130,11 @@ func (d *demo) promoteAgain() []v1alpha1.HistoryEntry {
 
 func (d *demo) deleteRelease(ctx context.Context) bool {
 	d.Chapter("The Release is deleted: the application keeps running")
-	color := string(d.current().Status.Active.Color)
+	active := d.current().Status.Active
+	if d.Err() != nil {
+		return false
+	}
+	color := string(active.Color)
 	before := d.pods(ctx, "shop-release")
 	d.Do(identity.Admin, "delete", "release", "shop", "-n", "shop", "--timeout=60s")
 	after := d.pods(ctx, "shop-release")
