@@ -74,7 +74,7 @@ test-apiserver: ## Test schema, policies, webhook and attacks on a real API serv
 
 .PHONY: test-e2e
 test-e2e: ## Test the operator on a real cluster (root on Linux).
-	COUNTERSIGN_REAL=1 $(GO) test -count=1 -timeout=20m -parallel=4 -v ./hack/e2e/
+	COUNTERSIGN_REAL=1 $(GO) test -count=1 -timeout=20m -parallel=3 -v ./hack/e2e/
 
 .PHONY: test-web
 test-web: ## Test and measure the web pages in Chromium, and write their screenshots into dist/screenshots/.

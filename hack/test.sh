@@ -34,7 +34,7 @@ api_server() { go test -count=1 -timeout=40m -parallel=3 ./hack/e2e/apiserver/ "
 
 real_cluster() {
   if [ "$(uname -s)" = Linux ] && [ "$(id -u)" = 0 ]; then
-    step "real cluster" env COUNTERSIGN_REAL=1 go test -count=1 -timeout=40m -parallel=4 -v ./hack/e2e/
+    step "real cluster" env COUNTERSIGN_REAL=1 go test -count=1 -timeout=40m -parallel=3 -v ./hack/e2e/
   else
     echo "--- real cluster: NOT RUN, because containers need root on Linux; run: sudo make test-e2e"
   fi
