@@ -4,20 +4,15 @@
 package main
 
 import (
-	"bytes"
 	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
-	"slices"
-	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/hack/cluster/identity"
+	"github.com/countersign/countersign/hack/cluster/local"
 	"github.com/countersign/countersign/hack/e2e/story"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -168,11 +163,10 @@ func TestAPIServerAway(t *testing.T) {
 	if len(pods) != 2 {
 		t.Fatalf("there are %d Pods of green, want 2", len(pods))
 	}
-	server := apiServer(t)
-	if err := server.Signal(syscall.SIGSTOP); err != nil {
+	if err := cluster.Control(t.Context(), local.Freeze, "kube-apiserver"); err != nil {
 		t.Fatal(err)
 	}
-	resume := func() error { return server.Signal(syscall.SIGCONT) }
+	resume := func() error { return cluster.Control(t.Context(), local.Thaw, "kube-apiserver") }
 	defer func() { _ = resume() }() // harmless if it already runs
 	time.Sleep(outage / 2)
 	for i := range pods {
@@ -199,35 +193,4 @@ func TestAPIServerAway(t *testing.T) {
 	if sum.Failed+sum.Unexpected > 0 || sum.Sent == 0 || sum.Sick == 0 {
 		t.Errorf("requests failed: %s", sum)
 	}
-}
-
-// apiServer finds the API server's process by its audit log file, because other clusters may run on
-// this machine.
-func apiServer(t *testing.T) *os.Process {
-	t.Helper()
-	files, err := filepath.Glob("/proc/[0-9]*/cmdline")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, file := range files {
-		raw, err := os.ReadFile(file)
-		if err != nil {
-			continue // the process has ended
-		}
-		args := strings.Split(string(bytes.TrimRight(raw, "\x00")), "\x00")
-		if filepath.Base(args[0]) != "kube-apiserver" || !slices.ContainsFunc(args, func(a string) bool { return strings.HasSuffix(a, "="+cluster.AuditLog()) }) {
-			continue
-		}
-		pid, err := strconv.Atoi(filepath.Base(filepath.Dir(file)))
-		if err != nil {
-			t.Fatal(err)
-		}
-		process, err := os.FindProcess(pid)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return process
-	}
-	t.Fatal("cannot find the process of the cluster's API server")
-	return nil
 }

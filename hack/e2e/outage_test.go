@@ -3,19 +3,11 @@
 
 package main
 
-import (
-	"testing"
+import "testing"
 
-	"github.com/countersign/countersign/hack/e2e/operator"
-)
-
-// TestOutage plays a few scenarios that need no special version of Kubernetes. `make outage` plays
-// all of them.
+// TestOutage plays a few scenarios that stay in their namespaces. `make outage` plays all of them.
 func TestOutage(t *testing.T) {
-	real(t)
-	if err := operator.Deploy(t.Context(), cluster, t.Output()); err != nil {
-		t.Fatal(err)
-	}
+	inParallel(t)
 	chosen, err := choose([]string{"both-colors-fail", "port-moves", "open-connections", "undo-in-freeze"})
 	if err != nil {
 		t.Fatal(err)

@@ -9,11 +9,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -124,7 +126,8 @@ func (c *Cluster) Restore(dir string) error {
 	return os.CopyFS(c.state.file("etcd"), os.DirFS(dir))
 }
 
-// PowerOff kills all programs and all containers, and deletes the rules of kube-proxy. Restart all
+// PowerOff kills all programs and all containers, and deletes what a machine keeps only in memory.
+// As after a real loss of power, containerd does not learn how the containers ended. Restart all
 // Programs afterwards.
 func (c *Cluster) PowerOff(ctx context.Context) error {
 	err := c.Control(ctx, Kill, "kubelet", "kube-proxy", "kube-controller-manager", "kube-scheduler", "kube-apiserver", "etcd")
@@ -135,10 +138,13 @@ func (c *Cluster) PowerOff(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for id := range containers {
-		_ = c.SignalContainer(ctx, id, syscall.SIGKILL) // it may have ended by itself
+	if err := c.Control(ctx, Kill, "containerd"); err != nil {
+		return err
 	}
-	return errors.Join(c.Control(ctx, Kill, "containerd"), runQuietly(exec.CommandContext(ctx, "nft", "flush", "ruleset"), c.Run))
+	// The parent of a container is its shim. The script runs in the cluster's PID namespace.
+	const script = `for pid; do shims="$shims $(cut -d' ' -f4 /proc/$pid/stat)"; done; kill -KILL $shims "$@"
+		set -e; for dir in /run/containerd ` + runDir + `/containerd; do mount -t tmpfs tmpfs $dir; done; nft flush ruleset`
+	return runQuietly(exec.CommandContext(ctx, "sh", slices.AppendSeq([]string{"-c", script, "sh"}, maps.Values(containers))...), c.Run)
 }
 
 // SignalContainer sends a signal to the process of a container. id is the container ID in the Pod's
