@@ -131,7 +131,7 @@ func (a *app) strictMTLS() {
 	a.blinded(strict, func() {
 		a.submit("v2", meshed)
 		a.says(v1alpha1.ConditionStalled, v1alpha1.ReasonChecksUnreachable)
-		a.submit("v2", meshed, func(spec *v1alpha1.ReleaseSpec) { spec.Checks.BeforeSwitch = nil })
+		a.submit("v2", meshed, observeFor(1), func(spec *v1alpha1.ReleaseSpec) { spec.Checks.BeforeSwitch = nil })
 		a.says(v1alpha1.ConditionStalled, v1alpha1.ReasonChecksUnreachable)
 	})
 	a.promote()
