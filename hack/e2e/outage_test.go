@@ -8,7 +8,7 @@ import "testing"
 // TestOutage plays a few scenarios that stay in their namespaces. `make outage` plays all of them.
 func TestOutage(t *testing.T) {
 	inParallel(t)
-	chosen, err := choose([]string{"both-colors-fail", "port-moves", "open-connections", "undo-in-freeze"})
+	chosen, err := choose([]string{"both-colors-fail", "port-moves", "open-connections"})
 	if err != nil {
 		t.Fatal(err)
 	}
