@@ -124,8 +124,8 @@ func (a *serving) restorePorts(to *v1alpha1.Content) {
 	to.PortHashes = hashes
 }
 
-// testConnections tests what would otherwise fail only after the switch: that the candidate serves the target ports
-// of its Services, and that the afterSwitch checks can connect to it. A problem halts nothing, because the
+// testConnections finds faults that would otherwise show only after the switch. The candidate has to serve the target
+// ports of its Services, and the afterSwitch checks have to connect to it. A problem halts nothing, because the
 // application may still start, and because the network can be the cause.
 //
 //guard:i8

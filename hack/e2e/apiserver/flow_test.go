@@ -69,7 +69,8 @@ func (s *shop) loseReadiness(t *testing.T, color string) {
 		t.Fatalf("%d Pods of %s: %v", len(list.Items), color, err)
 	}
 	for i := range list.Items {
-		patch := `{"status":{"conditions":[{"type":"Ready","status":"False"}]}}`
+		patch := `{"status":{"conditions":[{"type":"Ready","status":"False"},{"type":"ContainersReady","status":"False"}],` +
+			`"containerStatuses":[{"name":"app","ready":false,"state":{"terminated":{"exitCode":1}}}]}}`
 		_, err := pods.Patch(within(t), list.Items[i].GetName(), types.StrategicMergePatchType, []byte(patch), metav1.PatchOptions{}, "status")
 		if err != nil {
 			t.Fatal(err)
