@@ -345,6 +345,10 @@ type PreviousStatus struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=640
 	Unhealthy string `json:"unhealthy,omitempty"`
+	// restartTime is when the operator restarted the Pods, because they have failed a check since the
+	// switch. Unset if it did not.
+	// +optional
+	RestartTime *metav1.Time `json:"restartTime,omitempty"`
 }
 
 // RolledBackStatus is the revision that the last rollback replaced.

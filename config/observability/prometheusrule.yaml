@@ -23,13 +23,16 @@ spec:
         description: "The newest revision failed with traffic, so the operator rolled back to the previous one. Find the cause, and apply a fixed template."
         runbook: "kubectl describe release {{ $labels.name }} -n {{ $labels.namespace }}"
     - alert: CountersignServingFails
-      expr: max by (namespace, name, reason) (countersign_release_stalled{reason=~"RollbackImpossible|Irreversible"}) == 1
+      expr: |
+        max by (namespace, name, reason) (countersign_release_stalled{reason=~"RollbackImpossible|Irreversible|Unavailable"}) == 1
+          or max by (namespace, name, reason) (countersign_release_stalled{reason="WriteRefused"}) == 1
+            and on (namespace, name) countersign_release_phase{phase="RollingBack"}
       for: 1m
       labels:
         severity: critical
       annotations:
         summary: "Release {{ $labels.namespace }}/{{ $labels.name }} fails, and the operator does not roll back ({{ $labels.reason }})"
-        description: "The previous revision is missing or no better, or the active revision is marked irreversible. Somebody has to decide. The message of condition Stalled says what to do."
+        description: "The previous revision is missing or no better, the API server refuses the rollback, no Pod can start, or the active revision is marked irreversible. Somebody has to decide. The message of condition Stalled says what to do."
         runbook: "kubectl describe release {{ $labels.name }} -n {{ $labels.namespace }}"
     - alert: CountersignCannotObserve
       expr: |
@@ -55,7 +58,7 @@ spec:
         runbook: "kubectl describe release {{ $labels.name }} -n {{ $labels.namespace }}"
     - alert: CountersignStalled
       expr: |
-        max by (namespace, name, reason) (countersign_release_stalled{reason!~"RolledBack|RollbackImpossible|Irreversible|GateBroken"}) == 1
+        max by (namespace, name, reason) (countersign_release_stalled{reason!~"RolledBack|RollbackImpossible|Irreversible|Unavailable|GateBroken"}) == 1
           unless on (namespace, name) countersign_release_phase{phase="Halted"}
       for: 10m
       labels:

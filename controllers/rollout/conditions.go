@@ -87,6 +87,8 @@ func (p *plan) setIfTrue(kind string, c finding) {
 
 func (p *plan) ready() finding {
 	switch {
+	case p.rollbackRefused() != "":
+		return no(v1alpha1.ReasonWriteRefused, p.stalled().message)
 	case p.st.Phase == v1alpha1.PhaseRollingBack:
 		return no(v1alpha1.ReasonRollingBack, p.st.Switch.Message)
 	case len(p.faults()) > 0:
@@ -139,7 +141,9 @@ func (p *plan) failedMessage() string {
 func (p *plan) reconciling() finding {
 	switch p.st.Phase {
 	case v1alpha1.PhaseRollingBack:
-		return yes(v1alpha1.ReasonRollingBack, "The operator is moving traffic back to the previous revision")
+		if p.rollbackRefused() == "" {
+			return yes(v1alpha1.ReasonRollingBack, "The operator is moving traffic back to the previous revision")
+		}
 	case v1alpha1.PhaseSwitching, v1alpha1.PhasePreparing, v1alpha1.PhaseTesting:
 		if p.stalled().status != metav1.ConditionTrue {
 			return yes(v1alpha1.ReasonProgressing, p.inProgress())
@@ -151,7 +155,9 @@ func (p *plan) reconciling() finding {
 func (p *plan) stalled() finding {
 	c := p.st.Candidate
 	switch {
-	case p.st.Phase == v1alpha1.PhaseRollingBack: // it continues whatever is wrong
+	case p.rollbackRefused() != "":
+		return yes(v1alpha1.ReasonWriteRefused, "The API server refuses a write of the rollback. Fix the cause, and the rollback continues: "+p.rollbackRefused())
+	case p.st.Phase == v1alpha1.PhaseRollingBack: // it continues whatever else is wrong
 	case len(p.faults()) > 0:
 		return yes(p.faults()[0].reason, p.faults()[0].message)
 	case p.st.Active != nil && p.st.Active.Failed != "":
@@ -166,6 +172,15 @@ func (p *plan) stalled() finding {
 		return yes(v1alpha1.ReasonGateBroken, p.gateMessage())
 	}
 	return finding{}
+}
+
+// rollbackRefused is the refusal that keeps a rollback from changing its Services, or empty. A refusal from before the
+// rollback can be about any write.
+func (p *plan) rollbackRefused() string {
+	if was, sw := p.Release.Status.Switch, p.traffic.moving(); p.st.Phase == v1alpha1.PhaseRollingBack && sw != nil && was != nil && was.Epoch == sw.Epoch {
+		return p.Refused
+	}
+	return ""
 }
 
 // gateUnverified reports whether people agreed to the promotion, but the gate is not verified.
@@ -321,7 +336,7 @@ func (p *plan) approved() finding {
 	case p.gate.verdict.Outcome == approval.Approved:
 		return yes(v1alpha1.ReasonQuorumMet, "All required approvals are there")
 	case p.votesHelp():
-		return no(p.gate.verdict.Reason, sentences(p.gate.verdict.Message, p.configNote(), p.irreversibleWarning(), p.breakGlassMessage(),
+		return no(p.gate.verdict.Reason, sentences(p.gate.verdict.Message, p.rolledBackNote(), p.configNote(), p.irreversibleWarning(), p.breakGlassMessage(),
 			"To approve: "+p.annotate(v1alpha1.VotePrefix+"YOUR-NAME="+c.Digest)))
 	}
 	return no(p.gate.verdict.Reason, p.blockedMessage())
@@ -418,6 +433,15 @@ func (p *plan) breakGlassMessage() string {
 		return ""
 	}
 	return p.gate.ignored[0].String()
+}
+
+// rolledBackNote warns approvers if the candidate has the spec of the revision that was rolled back. A changed Secret is
+// enough to make such a candidate.
+func (p *plan) rolledBackNote() string {
+	if back, c := p.st.RolledBack, p.st.Candidate; back != nil && c != nil && back.OfSpec(c.SpecRevision) {
+		return "A revision with the same spec was rolled back"
+	}
+	return ""
 }
 
 // configNote tells approvers about changes that the Release does not show.

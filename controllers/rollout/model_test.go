@@ -84,6 +84,11 @@ func (w *world) find(r rollout.CheckRun) rollout.CheckResult {
 	if state := w.outcomes[r.Check.Name]; state != "" && (r.Stage == v1alpha1.StageBeforeSwitch || r.Stage == v1alpha1.StageAfterSwitch) {
 		found.State = state
 	}
+	if i := slices.IndexFunc(w.results, func(had rollout.CheckResult) bool { return had.Stage == r.Stage && had.Name == found.Name }); i >= 0 && r.Stage == rollout.StagePrevious {
+		if found.PassedFrom = w.results[i].PassedFrom; found.PassedFrom.IsZero() && w.results[i].State == v1alpha1.CheckPassed {
+			found.PassedFrom = w.results[i].At
+		}
+	}
 	for c, fault := range w.sick {
 		if fault&^r.Ignores == 0 || len(r.Targets) == 0 || !strings.Contains(r.Targets[0].Pod, string(c)) {
 			continue

@@ -45,6 +45,8 @@ func (a *serving) observe() {
 	}
 	if f.why == "" {
 		now.FailureTime = nil
+		a.reportOutage()
+		a.restartBroken(previous)
 		a.count()
 		return
 	}
@@ -79,6 +81,17 @@ func (a *serving) podFailure() failure {
 		return failure{fmt.Sprintf("Some Pods of %s were not ready for %d seconds", now.Color, now.ReadinessGraceSeconds), true}
 	}
 	return failure{}
+}
+
+// reportOutage asks people to decide if Kubernetes cannot start any Pod of the active revision, and the previous one
+// could serve. That is no failure of the revision, so the operator itself waits.
+func (a *serving) reportOutage() {
+	now := a.active
+	if cause := a.because(now.Color); a.Workload(now.Color).Ready == 0 && cause != "" && a.rollbackTarget() != nil {
+		a.alarm(v1alpha1.ReasonUnavailable, fmt.Sprintf(
+			"No Pod of %s is ready%s. The revision has not failed, so the operator waits for up to %d seconds. To roll back now: %s",
+			now.Color, cause, now.ProgressDeadlineSeconds, a.annotate(v1alpha1.RollbackAnnotation+"="+now.RollbackRequest())))
+	}
 }
 
 // checkFailure says which check of the active revision fails. A check without an answer fails only if the previous

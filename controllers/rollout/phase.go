@@ -92,6 +92,9 @@ func (p *plan) waitingFor() string {
 	case v1alpha1.PhaseDeleting:
 		return "cleanup (" + p.traffic.deletionEffectShort() + ")"
 	case v1alpha1.PhaseRollingBack, v1alpha1.PhaseSwitching:
+		if why := p.rollbackRefused(); why != "" {
+			return "the API server to accept the rollback: " + why
+		}
 		return "the Services to select " + string(p.st.Switch.To.Color)
 	}
 	if a := p.st.Active; p.unavailable() { // an outage comes first
@@ -124,6 +127,8 @@ func (p *plan) observation() string {
 		return fmt.Sprintf("the failing revision in %s to recover, or a rollback", a.Color)
 	case unclear != nil:
 		return fmt.Sprintf("a result of check %s, without which no time counts as observation", unclear.Name)
+	case p.Workload(a.Color).Ready > 0 && p.because(a.Color) != "":
+		return fmt.Sprintf("%d seconds of observation, and more Pods of %s%s", a.ObservationSeconds, a.Color, p.because(a.Color))
 	case a.ObservedSeconds == a.ObservationSeconds && p.serving.starting() != "":
 		return fmt.Sprintf("Pod %s to become ready", p.serving.starting())
 	}
@@ -347,9 +352,11 @@ func (p *plan) unapproved() string {
 	return "approval"
 }
 
-// marked warns about a candidate that cannot be rolled back.
+// marked warns about a candidate that was rolled back, or cannot be.
 func (p *plan) marked() string {
 	switch {
+	case p.rolledBackNote() != "":
+		return " (the same spec was rolled back)"
 	case p.spec().Irreversible:
 		return " (irreversible)"
 	case p.st.Active == nil && p.st.Adopted == nil && slices.ContainsFunc(p.Services, func(svc Service) bool { return svc.Endpoints.Other > 0 }):

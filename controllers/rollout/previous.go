@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
@@ -21,6 +22,8 @@ type health struct {
 	watched, pending bool
 	// silent is true if its checks get no answer. unreachable is true if that is the only reason.
 	silent, unreachable bool
+	// broken is true if it answers a check wrongly, and has not passed it since the switch.
+	broken bool
 }
 
 // better reports whether a rollback helps against a failure. If Kubernetes reports the failure, it does not matter
@@ -55,6 +58,7 @@ func (a *serving) watchPrevious() (h health) {
 			silent = fmt.Sprintf("does not answer check %s: %s", r.Name, r.Message)
 		default:
 			h.why = fmt.Sprintf("fails check %s: %s", r.Name, r.Message)
+			h.broken = h.broken || r.PassedFrom.IsZero()
 		}
 	}
 	h.silent = h.why == "" && silent != ""
@@ -68,6 +72,25 @@ func (a *serving) watchPrevious() (h health) {
 		to.Unhealthy = h.why
 	}
 	return h
+}
+
+// restartBroken restarts the Pods of a broken revision once, after a healthy one has replaced it. Otherwise, clients
+// with open connections would not reach the fix for as long as the operator keeps the previous revision.
+//
+//guard:i2
+func (a *serving) restartBroken(h health) {
+	to := a.previous
+	if !h.broken || to.RestartTime != nil || !a.healthy() || a.traffic.reachable(to.Color) ||
+		!a.due(a.active.StartTime.Add(time.Duration(a.abortDelay())*time.Second)) {
+		return
+	}
+	to.RestartTime = a.nowPtr()
+	for _, pod := range a.Workload(to.Color).Pods {
+		if !pod.Terminating && !pod.Ended {
+			a.do(DeletePod{Name: pod.Name, UID: pod.UID})
+		}
+	}
+	a.note(true, NoticePreviousUnhealthy, fmt.Sprintf("The operator restarts the failing Pods in %s, so that their clients connect to the active revision", to.Color))
 }
 
 // watchPeriod is the longest time in seconds between two checks of the previous revision.

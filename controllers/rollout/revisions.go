@@ -202,6 +202,9 @@ func (a *serving) restore(record RevisionRecord, by string, hindrance func(strin
 	}
 	enough := max(1, a.liveReady()) // and not spec.replicas, which anybody can increase
 	if a.endOthers(w, enough) || !w.Complete(enough) {
+		if cause := a.because(to.Color); cause != "" {
+			hindrance("its Pods do not start" + cause)
+		}
 		return
 	}
 	a.traffic.enters = to.Color

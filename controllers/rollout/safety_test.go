@@ -552,3 +552,64 @@ func TestFailedReadShowsInTheStatus(t *testing.T) {
 	w.run()
 	w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
 }
+
+func TestOnCallSeesWhatToDo(t *testing.T) {
+	scenarios(t, map[string]func(*testing.T){
+		"a fix reaches the open connections of a broken revision": func(t *testing.T) {
+			w := serving(t, withChecks)
+			w.sick[blue] = rollout.WrongAnswer
+			w.release("v2")
+			w.did = nil
+			w.pass(9 * time.Second)
+			w.wantsActions()
+			w.pass(5 * time.Minute)
+			w.wantsActions("DeletePod shop-blue-0", "DeletePod shop-blue-1", "DeletePod shop-blue-2")
+		},
+		"a previous revision that fails later keeps its Pods": func(t *testing.T) {
+			w := secondObserved(t, withChecks)
+			w.sick[blue] = rollout.WrongAnswer
+			w.run()
+			w.pass(5 * time.Minute)
+			w.wantsActions()
+		},
+		"no active Pod can start": func(t *testing.T) {
+			w := secondObserved(t)
+			w.colors[green].waiting, w.colors[green].trouble = true, "its Pod cannot be scheduled"
+			w.run()
+			w.wantsTraffic(green)
+			w.wantsStalled(v1alpha1.ReasonUnavailable, "To roll back now: kubectl annotate")
+		},
+		"a quota limits the active revision": func(t *testing.T) {
+			w := secondObserved(t)
+			w.colors[green].quota = "exceeded quota"
+			w.run()
+			w.wantsWaiting("exceeded quota")
+		},
+		"a quota stops a rollback": func(t *testing.T) {
+			w, target := replaced(t)
+			w.colors[green].waiting, w.colors[green].quota = true, "exceeded quota"
+			w.askFar(target, "olga")
+			w.run()
+			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "exceeded quota")
+		},
+		"another policy refuses the rollback": func(t *testing.T) {
+			w := secondObserved(t)
+			w.askBack("olga")
+			w.writes = 0
+			w.step()
+			w.refused = "Services need a label"
+			w.step()
+			w.wants(v1alpha1.PhaseRollingBack)
+			w.wantsStalled(v1alpha1.ReasonWriteRefused, "Services need a label")
+			w.wantsWaiting("Services need a label")
+		},
+		"a changed ConfigMap offers the failed spec again": func(t *testing.T) {
+			w := secondObserved(t, withConfig, func(w *world) { w.named = configured })
+			w.askBack("olga")
+			w.run()
+			w.config[settings] = "sha256:s2"
+			w.pass(time.Minute)
+			w.wantsWaiting("the same spec was rolled back")
+		},
+	})
+}

@@ -29,18 +29,19 @@ func TestRollbackToHistory(t *testing.T) {
 		g.promote(version, int64(i+1))
 		digests = append(digests, g.now().Status.Active.Digest)
 	}
-	g.ask(v1alpha1.RollbackAnnotation, digests[2]+"/"+digests[0])
+	g.candidate("v4", 2) // it replaces the Pods of v2
+	g.ask(v1alpha1.RollbackAnnotation, digests[2]+"/"+digests[1])
 	g.kill()
 	g.start()
 	rel := g.awaitEpoch(4)
-	if h := rel.Status.History[0]; h.Reason != v1alpha1.SwitchRollback || h.Digest != digests[0] || h.AskedBy != "dev@example.com" {
+	if h := rel.Status.History[0]; h.Reason != v1alpha1.SwitchRollback || h.Digest != digests[1] || h.AskedBy != "dev@example.com" {
 		t.Errorf("the last recorded switch is %+v", h)
 	}
-	g.wantsAnswer("the Service", "services/shop:80", "v1")
+	g.wantsAnswer("the Service", "services/shop:80", "v2")
 	if seen := fmt.Sprint(g.switches.Seen()); seen != "[epoch 1 blue epoch 2 green epoch 3 blue epoch 4 green]" {
 		t.Errorf("the Service was switched as %s", seen)
 	}
-	g.awaitHalted(v1alpha1.ReasonRolledBack)
+	g.AwaitPhase(v1alpha1.PhaseAwaitingApproval)
 }
 
 // TestKilledWhileAJobRuns checks that a new operator process continues with a running Job of a

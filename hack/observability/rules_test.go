@@ -129,6 +129,10 @@ countersign_release_phase{` + release + `,phase="Preparing",pod="a"} 1x60`, 9, 1
 	{"StalledByTheGate", "CountersignStalled", `countersign_release_stalled{` + release + `,reason="GateBroken",pod="a"} 1x60`, 50, -1, "", ""},
 	{"NothingToGoBackTo", "CountersignServingFails", `countersign_release_stalled{` + release + `,reason="RollbackImpossible",pod="a"} 1x60`, 0, 2, "kubectl describe release shop -n prod", ""},
 	{"Irreversible", "CountersignServingFails", `countersign_release_stalled{` + release + `,reason="Irreversible",pod="a"} 1x60`, 0, 2, "kubectl describe release shop -n prod", ""},
+	{"RefusedRollback", "CountersignServingFails", `countersign_release_stalled{` + release + `,reason="WriteRefused",pod="a"} 1x60
+countersign_release_phase{` + release + `,phase="RollingBack",pod="a"} 1x60`, 0, 2, "kubectl describe release shop -n prod", ""},
+	{"RefusedCandidate", "CountersignServingFails", `countersign_release_stalled{` + release + `,reason="WriteRefused",pod="a"} 1x60
+countersign_release_phase{` + release + `,phase="Preparing",pod="a"} 1x60`, 50, -1, "", ""},
 	{"Blind", "CountersignCannotObserve", `countersign_release_stalled{` + release + `,reason="ChecksUnreachable",pod="a"} 1x60
 countersign_release_phase{` + release + `,phase="Observing",pod="a"} 1x60`, 0, 2, "kubectl describe release shop -n prod", ""},
 	{"UnreachableCandidate", "CountersignCannotObserve", `countersign_release_stalled{` + release + `,reason="ChecksUnreachable",pod="a"} 1x60

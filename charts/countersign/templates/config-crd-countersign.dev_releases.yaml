@@ -12823,6 +12823,12 @@ spec:
                     - number
                     - requestTime
                     type: object
+                  restartTime:
+                    description: |-
+                      restartTime is when the operator restarted the Pods, because they have failed a check since the
+                      switch. Unset if it did not.
+                    format: date-time
+                    type: string
                   revision:
                     description: |-
                       revision identifies the spec and the configuration that the revision was created

@@ -66,6 +66,7 @@ var rights = map[string][]string{
 		"cluster: get,list,watch discovery.k8s.io/endpointslices",
 		"cluster: get,patch admissionregistration.k8s.io/mutatingwebhookconfigurations [countersign]",
 		"cluster: list,watch /nodes",
+		"cluster: patch apps/deployments/scale",
 		"cluster: patch,update countersign.dev/releases/status",
 		"cluster: update countersign.dev/releases/finalizers",
 		"countersign-probe: create countersign.dev/releases",
