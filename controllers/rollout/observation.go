@@ -67,7 +67,8 @@ func (a *serving) podFailure() failure {
 	failed := slices.ContainsFunc(w.Pods, func(pod Pod) bool {
 		return pod.Failed || !pod.StartTime.IsZero() && a.expired(pod.StartTime, now.ProgressDeadlineSeconds)
 	})
-	if !failed && w.Ready > 0 {
+	down := !w.Exists || !slices.ContainsFunc(w.Pods, Pod.Serves) // the status of the Deployment can be late
+	if !failed && !down {
 		now.UnreadyTime = nil
 		return failure{}
 	}
@@ -75,7 +76,7 @@ func (a *serving) podFailure() failure {
 		now.UnreadyTime = a.nowPtr()
 	}
 	switch {
-	case w.Ready == 0 && (failed || !w.Exists || a.expired(now.UnreadyTime.Time, now.ProgressDeadlineSeconds)):
+	case down && (failed || !w.Exists || a.expired(now.UnreadyTime.Time, now.ProgressDeadlineSeconds)):
 		return failure{fmt.Sprintf("No Pod of %s is ready", now.Color), true}
 	case failed && a.due(now.UnreadyTime.Add(time.Duration(now.ReadinessGraceSeconds)*time.Second)):
 		return failure{fmt.Sprintf("Some Pods of %s were not ready for %d seconds", now.Color, now.ReadinessGraceSeconds), true}

@@ -155,7 +155,12 @@ func blueChanged(p *plan) { p.Blue.TemplateHash = "changed" }
 
 func blueDown(p *plan) { blueEvicted(p); p.Blue.Pods[0].Failed = true }
 
-func blueEvicted(p *plan) { p.Blue.Ready, p.Blue.Available = 0, 0 }
+func blueEvicted(p *plan) {
+	p.Blue.Ready, p.Blue.Available = 0, 0
+	for i := range p.Blue.Pods {
+		p.Blue.Pods[i].Ready = false
+	}
+}
 
 func greenGone(p *plan) { p.Green = Workload{} }
 

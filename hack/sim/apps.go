@@ -22,7 +22,7 @@ const (
 	sickLater    = "sicklater"    // its checks fail some time after it first gets traffic
 	unreadyLater = "unreadylater" // becomes unready some time after it first gets traffic
 	hangsLater   = "hangslater"   // stays ready, but stops answering some time after it first gets traffic
-	flaky        = "flaky"        // a check fails sometimes
+	flaky        = "flaky"        // a check fails sometimes, until the faults stop
 )
 
 func (s *sim) newImage(behaviour string) string {
@@ -90,7 +90,7 @@ func (s *sim) answer(ip string) rollout.CheckFault {
 	case s.clock.Before(facts.crashedUntil):
 		s.oracle.unwellAt = s.oracle.elapsed
 		return rollout.Refused
-	case behaviorOf(facts.image) == flaky && crc32.ChecksumIEEE(fmt.Append(nil, facts.name, s.clock.Unix()/5))%8 == 0:
+	case behaviorOf(facts.image) == flaky && !s.calm && crc32.ChecksumIEEE(fmt.Append(nil, facts.name, s.clock.Unix()/5))%8 == 0:
 		s.oracle.healthOf(facts.image).failed, s.oracle.unwellAt = true, s.oracle.elapsed
 		return rollout.WrongAnswer
 	}

@@ -172,7 +172,7 @@ func (s *sim) followAdvice() {
 		s.mustEdit(func(rel *v1alpha1.Release) { rel.Spec.AdoptedDeploymentRef = nil })
 		return
 	}
-	if stalled == nil || stalled.Reason != v1alpha1.ReasonWorkloadForeign && stalled.Reason != v1alpha1.ReasonSelectorConflict {
+	if stalled == nil {
 		return
 	}
 	for _, d := range s.deployments() {
@@ -180,7 +180,8 @@ func (s *sim) followAdvice() {
 		case labelled(d):
 		case stalled.Reason == v1alpha1.ReasonSelectorConflict && rel.Status.Active == nil:
 			inStorage(s, serviceKey("shop"), func(svc *corev1.Service) { svc.Spec.Selector = maps.Clone(d.Spec.Selector.MatchLabels) })
-		case strings.Contains(stalled.Message, "Deployment "+d.Name+" "):
+		case stalled.Reason == v1alpha1.ReasonSelectorConflict && strings.Contains(stalled.Message, "Deployment "+d.Name+" "),
+			strings.Contains(stalled.Message+rel.Status.WaitingFor, "Deployment "+d.Name+" exists and does not belong"): // a failing revision comes first in Stalled
 			s.must(s.server.remove(intruder, keyOf(d), nil))
 		}
 	}
