@@ -173,8 +173,9 @@ func (a *app) cannotSee() {
 }
 
 // observes waits until the operator observes a version again, and users get it.
-func (a *app) observes(version string) {
-	since := time.Now()
+func (a *app) observes(version string) { a.observesSince(version, time.Now()) }
+
+func (a *app) observesSince(version string, since time.Time) {
 	a.Await("the observation of "+version+" continues", func(r *v1alpha1.Release) bool {
 		active := r.Status.Active
 		return activeVersion(r) == version && active.ObservedTime != nil && active.ObservedTime.After(since) &&
@@ -437,10 +438,11 @@ func (a *app) coldStart() {
 	a.seen.Dark = true
 	a.mu.Unlock()
 	a.must("power off", func() error { return a.cluster.PowerOff(a.ctx) })
+	dark := time.Now() // the bystander can continue first, and its next checkpoint is minutes away
 	a.control(local.Restart, local.Programs()...)
-	a.observes("v2")
+	a.observesSince("v2", dark)
 	if a.Err() == nil {
-		if a.drill.bystander.observes("v2"); a.drill.bystander.Err() != nil {
+		if a.drill.bystander.observesSince("v2", dark); a.drill.bystander.Err() != nil {
 			a.Fail("%w", ofBystander(a.drill.bystander.Err()))
 		}
 	}

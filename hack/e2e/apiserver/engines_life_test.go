@@ -232,12 +232,12 @@ func stations(t *testing.T) []station {
 			e.await(t, "its observation has started", in(v1alpha1.PhaseObserving))
 		},
 	}, {
-		name: "RollingBack", argocd: "health Degraded",
-		flux:    "kstatus InProgress, ready-when-released Failed, ready-while-people-decide Failed",
+		name: "RollbackRefused", argocd: "health Degraded", flux: failed,
 		between: func(t *testing.T) { services = held(t, whole.withoutServices) },
 		enter: func(t *testing.T, e *tool) {
 			e.asked(t, "rollback", v1alpha1.RollbackAnnotation, e.release(t).Status.Active.Digest)
 			e.await(t, "the rollback is decided", in(v1alpha1.PhaseRollingBack))
+			e.await(t, "the rollback is refused", stalled(v1alpha1.ReasonWriteRefused))
 		},
 	}, {
 		name: "RolledBack", argocd: "health Degraded", flux: failed, actions: []string{"pause", "restart"},
