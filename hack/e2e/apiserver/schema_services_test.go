@@ -74,11 +74,12 @@ func portCases() []schemaCase {
 	}
 }
 
-// keptPortCases returns cases with invalid ports in the status.
-func keptPortCases(path string) []schemaCase {
-	kept := func(list ...any) func(*unstructured.Unstructured) { return first(path+".services", "ports", list) }
+// keptServiceCases returns cases with an invalid Service in a list of the status.
+func keptServiceCases(path string) []schemaCase {
+	kept := func(list ...any) func(*unstructured.Unstructured) { return first(path, "ports", list) }
 	return []schemaCase{
-		{path + " with ports without names", kept(port(80, nil), port(81, nil)), path + ".services[0]: Invalid value"},
-		{path + " with a target that is none", kept(port(80, fieldsOf{"targetPort": int64(0)})), path + ".services[0].ports[0]: Invalid value"},
+		{path + " with a preview that is the Service", first(path, "previewName", "shop"), path + "[0]: Invalid value"},
+		{path + " with ports without names", kept(port(80, nil), port(81, nil)), path + "[0]: Invalid value"},
+		{path + " with a target that is none", kept(port(80, fieldsOf{"targetPort": int64(0)})), path + "[0].ports[0]: Invalid value"},
 	}
 }

@@ -16,6 +16,7 @@ func content(more map[string]any) map[string]any {
 	c := map[string]any{
 		"color": "blue", "digest": digestOne, "revision": "0123456789abcdef", "templateHash": digestOne, "sequence": int64(1),
 		"services":           []any{service("shop", "shop-next")},
+		"replacedPorts":      []any{service("shop", "shop-next")},
 		"afterSwitch":        []any{check(map[string]any{"periodSeconds": int64(2), "timeoutSeconds": int64(2)})},
 		"observationSeconds": int64(1), "scaleDownDelaySeconds": int64(1), "readinessGraceSeconds": int64(1),
 	}
@@ -30,8 +31,9 @@ func fullStatus(o *unstructured.Unstructured) {
 	active := content(map[string]any{"epoch": int64(1), "startTime": "2026-01-01T00:00:00Z"})
 	set("status", map[string]any{
 		"phase": "Observing", "active": active, "previous": content(map[string]any{"color": "green"}),
-		"switch": map[string]any{"epoch": int64(1), "reason": "Promote", "to": content(nil), "startTime": "2026-01-01T00:00:00.000000Z"},
-		"votes":  []any{map[string]any{"slot": "alice", "counted": true, "why": "it fills shop/qa"}},
+		"rolledBack": content(map[string]any{"time": "2026-01-01T00:00:00Z"}),
+		"switch":     map[string]any{"epoch": int64(1), "reason": "Promote", "to": content(nil), "startTime": "2026-01-01T00:00:00.000000Z"},
+		"votes":      []any{map[string]any{"slot": "alice", "counted": true, "why": "it fills shop/qa"}},
 	})(o)
 }
 
@@ -45,10 +47,10 @@ func statusCases() []schemaCase {
 		{"too long an explanation", first("status.votes", "why", strings.Repeat("x", 513)), "status.votes[0].why"},
 		{"an unknown field", set("status.approved", true), `unknown field "status.approved"`},
 	}
-	for _, path := range []string{"status.active", "status.previous", "status.switch.to"} {
-		cases = append(cases, schemaCase{path + " with a preview that is the Service", first(path+".services", "previewName", "shop"), path + ".services[0]: Invalid value"})
+	for _, path := range []string{"status.active", "status.previous", "status.rolledBack", "status.switch.to"} {
 		cases = append(cases, keptCheckCases(path)...)
-		cases = append(cases, keptPortCases(path)...)
+		cases = append(cases, keptServiceCases(path+".services")...)
+		cases = append(cases, keptServiceCases(path+".replacedPorts")...)
 	}
 	return cases
 }
