@@ -202,9 +202,9 @@ func count(requests []story.Request) string {
 
 // TestNamespaceDeletion checks that no policy prevents the deletion of a namespace.
 func TestNamespaceDeletion(t *testing.T) {
-	together(t)
 	s := openShop(t)
-	s.promote(t, "v1")
+	// Kubernetes looks at the namespace again after half the grace period of its Pods.
+	s.promote(t, "v1", set("spec.template.spec.terminationGracePeriodSeconds", int64(2)))
 	if err := deleteForGood(t, s.admin.resource("namespaces", ""), s.namespace); err != nil {
 		t.Fatal(err)
 	}
