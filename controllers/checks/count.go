@@ -146,7 +146,8 @@ func (st *runState) unreachable(err error) bool {
 // counters, so a state that lasts is reported once.
 //
 //   - Before the switch, a failure is final. A check that passed stays passed until it fails or gets no answer.
-//   - After the switch, a check must pass each time. A failed check recovers when it passes.
+//   - After the switch, a check must pass each time. A failed check recovers when it passes. If it failed only
+//     for lack of an answer, an unclear answer makes it inconclusive.
 //   - The previous revision fails with one round. It recovers after as many rounds as the active one needs to fail.
 //
 //guard:i8
@@ -162,6 +163,8 @@ func (st *runState) verdict(err error, failures int32) (state v1alpha1.CheckStat
 		return v1alpha1.CheckInconclusive, err.Error(), true
 	case isFailure(err) && failures >= st.threshold():
 		return v1alpha1.CheckFailed, fmt.Sprintf("%d times in a row: %v", failures, err), true
+	case isUnclear(err) && st.run.Stage == v1alpha1.StageAfterSwitch && st.result.Unreachable == rollout.NoAnswer:
+		return v1alpha1.CheckInconclusive, err.Error(), true
 	case was == v1alpha1.CheckFailed, was == v1alpha1.CheckPassed && before:
 	case err == nil:
 		return v1alpha1.CheckRunning, fmt.Sprintf("passed, but has to pass %d times in a row", needed), true

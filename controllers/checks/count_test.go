@@ -112,3 +112,14 @@ func TestCount(t *testing.T) {
 		}
 	}
 }
+
+func TestUnclearAnswerEndsOnlyAFailureWithoutAnswer(t *testing.T) {
+	for failure, want := range map[error]v1alpha1.CheckState{late: unsure, errors.New("500"): failed} {
+		st := newRunState(Run{Stage: since}, time.Time{})
+		st.count(failure, time.Time{})
+		st.count(unclearf("no data"), time.Time{})
+		if st.result.State != want || st.result.Unreachable != 0 {
+			t.Errorf("after %v: got %+v, want %s", failure, st.result, want)
+		}
+	}
+}
