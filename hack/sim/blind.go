@@ -30,6 +30,9 @@ type blind struct {
 // deadline.
 func (s *sim) blindfold() {
 	b := &s.parts.blind
+	if rel := s.release(); s.starvesChecks() && rel != nil && rel.Status.Phase == v1alpha1.PhasePreparing && s.clock.After(b.until) {
+		s.goBlind(noData, 5*time.Minute)
+	}
 	if b.chance(s.whileObserved(10, 40)) && s.clock.After(b.until) {
 		by, lasts := []blindness{noData, networkCut, networkCut, frozen}[b.rng.IntN(4)], seconds(6+b.rng.IntN(50))
 		if by != frozen && b.rng.IntN(4) == 0 {
@@ -37,6 +40,18 @@ func (s *sim) blindfold() {
 		}
 		s.goBlind(by, lasts)
 	}
+}
+
+// starvesChecks reports whether this seed has a short progress deadline, and leaves the checks of candidates without
+// data. By chance alone, a candidate is nearly always replaced before that halts it.
+func (s *sim) starvesChecks() bool { return s.seed%50 == 49 }
+
+// progressDeadline returns a random spec.progressDeadlineSeconds.
+func (s *sim) progressDeadline() int32 {
+	if s.starvesChecks() {
+		return 30
+	}
+	return int32(60 + s.rng.IntN(200))
 }
 
 func (s *sim) goBlind(by blindness, lasts time.Duration) {

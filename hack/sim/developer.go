@@ -75,7 +75,7 @@ func (s *sim) createRelease(u user) {
 			Services:           []v1alpha1.ServiceRef{s.ref("shop")},
 			Checks:             s.checks(),
 			ObservationSeconds: int32(20 + s.rng.IntN(60)), ScaleDownDelaySeconds: ptr(int32(s.rng.IntN(90))),
-			ProgressDeadlineSeconds: int32(60 + s.rng.IntN(200)), ReadinessGraceSeconds: ptr(int32(s.rng.IntN(15))),
+			ProgressDeadlineSeconds: s.progressDeadline(), ReadinessGraceSeconds: ptr(int32(s.rng.IntN(15))),
 			MinReadySeconds: int32(s.rng.IntN(3)), RevisionHistoryLimit: s.keep(), OverlapSeconds: max(0, int32(s.rng.IntN(60))-30),
 		},
 	}
