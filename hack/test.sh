@@ -5,9 +5,34 @@
 # Runs all tests. Most of them wait for a cluster, so several lanes run at once, each with its own
 # clusters. A step prints its output only if it fails, and bin/test-logs keeps all output. If this
 # machine cannot run a step, the script prints the reason.
+#
+# With an argument (make test ONLY=...), it runs one layer, or one of the long runs that are not part
+# of all tests, and prints the output.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export COUNTERSIGN_KUBERNETES=newest
+
+api_server() { go test -count=1 -timeout=40m -parallel=3 ./hack/e2e/apiserver/ "$@"; }
+e2e() { COUNTERSIGN_REAL=1 go test -count=1 -timeout=40m -parallel=3 -v ./hack/e2e/; }
+oldest() { COUNTERSIGN_KUBERNETES=oldest api_server -run 'Policy|Policies|Platform' "$@"; }
+unit() { go test -short $(go list ./... | grep -vE '/hack/(sim|web)$'); }
+
+if [ $# -gt 0 ]; then
+  case $1 in
+  unit) unit ;;
+  apiserver) api_server ;;
+  e2e) e2e ;;
+  web) hack/web/test.sh -v -bench=. -benchtime=1x ;; # also writes dist/screenshots
+  platforms) oldest -v && api_server -run Platform -v ;;
+  attacks) hack/run gen/attacks -test ;;
+  properties) go test ./controllers/approval -count=1 -timeout=4h -v -rapid.checks="${CHECKS:-1000000}" \
+    -run '^(TestEvaluateEqualsBruteForce|TestSeatsAreHeldByDistinctGoodVoters|TestTightensNeverApproves)$' ;;
+  fuzz) hack/fuzz.sh "${FUZZTIME:-10m}" ;;
+  benchmarks) go test -run=NONE -bench=. -benchmem ./controllers/... && api_server -run=NONE -bench=. -benchmem ;;
+  *) echo "there are no tests named $1; see: make help" >&2 && exit 2 ;;
+  esac
+  exit
+fi
 
 logs=bin/test-logs
 rm -rf "$logs"
@@ -30,25 +55,23 @@ module() {
   step "$1" nice -n 19 hack/unless-passed.sh "$1" "${@:2}" -- go -C "$2" test -vet=off -count=1 ./...
 }
 
-api_server() { go test -count=1 -timeout=40m -parallel=3 ./hack/e2e/apiserver/ "$@"; }
-
 real_cluster() {
   if [ "$(uname -s)" = Linux ] && [ "$(id -u)" = 0 ]; then
-    step "real cluster" env COUNTERSIGN_REAL=1 go test -count=1 -timeout=40m -parallel=3 -v ./hack/e2e/
+    step "real cluster" e2e
   else
-    echo "--- real cluster: NOT RUN, because containers need root on Linux; run: sudo make test-e2e"
+    echo "--- real cluster: NOT RUN, because containers need root on Linux; run: sudo make test ONLY=e2e"
   fi
 }
 
 with_operator() {
   step "operator on an API server" api_server -args -operator=yes
-  step "engines of GitOps" go run ./hack/gitops
+  step "engines of GitOps" hack/run gitops
   step "web pages" hack/web/test.sh
 }
 
 without_operator() {
   step "policies and schemas" api_server -args -operator=no
-  COUNTERSIGN_KUBERNETES=oldest step "oldest Kubernetes" api_server -run 'Policy|Policies|Platform'
+  step "oldest Kubernetes" oldest
   step "control plane and benchmark" go test -count=1 -timeout=30m -p=1 ./hack/cluster/local/ ./hack/bench/speed/
 }
 
@@ -58,14 +81,13 @@ computing() {
   step "simulation" nice -n 19 go test -count=1 -timeout=60m ./hack/sim/ -args -enough=100
   module "cost of policies" hack/celcost config
   module "chart" hack/chart charts config docs/install.md
-  module "krew manifest" hack/krew LICENSE
   module "alerts and dashboard" hack/observability config/observability docs/metrics.md docs/observability.md
 }
 
 # Build first, because the first build takes long and tests have time limits. Go keeps these
 # programs in its cache, where build.Program finds them.
 echo "--- building the programs"
-go run ./hack/cluster build
+hack/run cluster build
 for program in . ./cmd/kubectl-countersign ./cmd/countersign-web; do go run -exec=true "$program"; done
 for engine in argocd flux; do go -C "hack/gitops/$engine" run -exec=true .; done
 go -C hack/chart run -exec=true helm.sh/helm/v4/cmd/helm
@@ -75,7 +97,7 @@ echo "--- programs built in $SECONDS s"
 # short time limits, so only the real cluster, which takes longest, runs beside them.
 exec 3>&1
 real_cluster >&3 | {
-  step "unit" go test -short $(go list ./... | grep -vE '/hack/(sim|web)$')
+  step "unit" unit
   with_operator >&3 | without_operator >&3 | computing
 }
 

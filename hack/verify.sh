@@ -74,10 +74,11 @@ part prose_of_go hack/prose '*.go'
 part api api config/crd docs/api.md hack/reference/api hack/boilerplate.go.txt go.mod
 part chart hack/chart charts config docs/install.md
 
-go run ./hack/security -docs "$aside/security.md"
-go run ./hack/defects -docs "$aside/defects.md"
-go run ./hack/reference -metrics "$aside/metrics.md" -events "$aside/events.md"
-go run ./hack/reference/reasons "$aside/troubleshooting.md"
-for page in security defects metrics events troubleshooting; do
+hack/run gen/attacks -into "$aside/SECURITY.md"
+same SECURITY.md "$aside/SECURITY.md"
+
+hack/run reference -metrics "$aside/metrics.md" -events "$aside/events.md"
+hack/run reference/reasons "$aside/troubleshooting.md"
+for page in metrics events troubleshooting; do
   same "docs/$page.md" "$aside/$page.md"
 done

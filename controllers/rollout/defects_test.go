@@ -14,7 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// What other tools got wrong and no other table plays (docs/defects.md).
+// What other tools got wrong and no other table plays (hack/gen/attacks/attacks.yaml).
 func TestDefects(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"D01 checks that find nothing out do not keep it": func(t *testing.T) {

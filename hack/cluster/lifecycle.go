@@ -90,8 +90,8 @@ func tell(c *local.Cluster, running bool, took time.Duration, wrapper string) {
   export PATH=%s:$PATH
   kubectl get nodes                                    # as admin
   kubectl --context alice auth whoami                  # also dev, dana, mallory, bob, carol, erin
-  go run ./hack/cluster exec -- COMMAND...             # a program of this machine in the cluster's network
-  go run ./hack/cluster down                           # deletes the cluster
+  hack/run cluster exec -- COMMAND...             # a program of this machine in the cluster's network
+  hack/run cluster down                           # deletes the cluster
 
 kubeconfig: %s
 `, filepath.Dir(wrapper), c.Kubeconfig())
@@ -112,7 +112,7 @@ func writeWrapper(c *local.Cluster) (string, error) {
 	script := fmt.Sprintf(`#!/bin/sh
 # kubectl for cluster %[1]s, written by hack/cluster.
 if [ ! -x %[2]s ]; then
-  echo 'cluster %[1]s is not running; start it with "go run ./hack/cluster --name %[1]s up"' >&2
+  echo 'cluster %[1]s is not running; start it with "hack/run cluster --name %[1]s up"' >&2
   exit 1
 fi
 exec %[2]s --name %[1]s kubectl "$@"

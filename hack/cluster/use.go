@@ -145,6 +145,6 @@ func buildImage(ctx context.Context, pkg, output string, i image.Image) error {
 	if err := local.BuildImage(ctx, "", pkg, output, i); err != nil {
 		return err
 	}
-	fmt.Printf("Wrote %s to %s. To import it: go run ./hack/cluster image import %s\n", i.Ref, output, output)
+	fmt.Printf("Wrote %s to %s. To import it: hack/run cluster image import %s\n", i.Ref, output, output)
 	return nil
 }

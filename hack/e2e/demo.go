@@ -34,10 +34,10 @@ func demoCommand(use, short string, run func(context.Context, *local.Cluster) er
 					return err
 				}
 				if !keep {
-					fmt.Printf("To keep the cluster and open this story in your browser: make %s FLAGS=--keep\n", use)
+					fmt.Println("To keep the cluster and open this story in your browser, add FLAGS=--keep to the command.")
 					return nil
 				}
-				fmt.Printf("To delete the cluster: COUNTERSIGN_NAME=%s make cluster-down\n", name)
+				fmt.Printf("To delete the cluster: hack/run cluster --name %s down\n", name)
 				return leavePages(c)
 			})
 		},

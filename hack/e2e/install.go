@@ -32,7 +32,7 @@ Countersign runs in namespace countersign-system. Continue with the steps in REA
 
   export PATH=$PWD/bin:$PATH
   kubectl get releases -A
-  make cluster-down                                    deletes the cluster
+  hack/run cluster down                                deletes the cluster
 `)
 			return leavePages(c)
 		},

@@ -4,7 +4,7 @@
 // Command e2e installs Countersign on a local cluster, and runs the demos and the soak test.
 //
 // The tests of this package run the same steps on one shared cluster. Start them with `make
-// test-e2e`.
+// test ONLY=e2e`.
 package main
 
 import (
@@ -27,7 +27,6 @@ func main() {
 	root.AddCommand(
 		installCommand(), pagesCommand(),
 		demoCommand("demo", "Show three releases and a rollback on a separate cluster", runDemo),
-		demoCommand("demo-gate", "Show a veto, a change freeze, a stricter policy and break-glass on a separate cluster", runGateDemo),
 		demoCommand("demo-adopt", "Adopt a running Deployment, then delete the Release, on a separate cluster", runAdoptDemo),
 		demoCommand("demo-loadbalancer", "Switch traffic behind a load balancer that uses new Pods late, on a separate cluster", runBalancerDemo),
 		demoInstallCommand(),

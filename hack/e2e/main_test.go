@@ -26,7 +26,7 @@ var (
 	scratch string
 )
 
-// TestMain starts a real cluster if COUNTERSIGN_REAL is set, as `make test-e2e` does.
+// TestMain starts a real cluster if COUNTERSIGN_REAL is set, as `make test ONLY=e2e` does.
 func TestMain(m *testing.M) {
 	if os.Getenv("COUNTERSIGN_REAL") == "" {
 		os.Exit(m.Run())
@@ -64,7 +64,7 @@ func withCluster(m *testing.M) (code int, err error) {
 func real(t *testing.T) {
 	t.Helper()
 	if cluster == nil {
-		t.Skip("starts a real cluster: make test-e2e")
+		t.Skip("starts a real cluster: make test ONLY=e2e")
 	}
 }
 

@@ -82,7 +82,7 @@ func leavePages(c *local.Cluster) error {
 	}
 	fmt.Println("\nOpen the web pages as one of these people:")
 	if n, _ := io.Copy(os.Stdout, out); n == 0 {
-		return fmt.Errorf("the pages did not start; to see why: go run ./hack/e2e pages %s", c.Name())
+		return fmt.Errorf("the pages did not start; to see why: hack/run e2e pages %s", c.Name())
 	}
 	return nil
 }

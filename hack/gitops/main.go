@@ -5,8 +5,8 @@
 // operator. The tools sync the Release in all phases of its life. The command prints a line for
 // each tool and phase.
 //
-//	go run ./hack/gitops          # build the tools and run TestEngines
-//	go run ./hack/gitops -write   # generate files in config/gitops
+//	hack/run gitops          # build the tools and run TestEngines
+//	hack/run gitops -write   # generate files in config/gitops
 //
 // The tools are separate modules, argocd and flux, because they need many other libraries.
 package main

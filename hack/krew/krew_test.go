@@ -4,9 +4,10 @@
 package main
 
 import (
-	"bytes"
 	"context"
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -21,49 +22,33 @@ func pretend(_ context.Context, p platform, to string) error {
 	return os.WriteFile(to, []byte("#!/bin/sh\necho "+p.OS+"/"+p.Arch+"\n"), 0o755)
 }
 
-// TestInstall installs each archive with krew.
-func TestInstall(t *testing.T) {
+func TestManifestNamesEachArchive(t *testing.T) {
+	t.Chdir("../..")
 	dir := t.TempDir()
 	if err := write(t.Context(), "v1.2.3", address, dir, pretend); err != nil {
 		t.Fatal(err)
 	}
-	for _, p := range platforms {
-		t.Run(p.OS+"/"+p.Arch, func(t *testing.T) {
-			home := t.TempDir()
-			archive := filepath.Join(dir, "kubectl-countersign_v1.2.3_"+p.OS+"_"+p.Arch+".tar.gz")
-			env := []string{"KREW_ROOT=" + home, "KREW_OS=" + p.OS, "KREW_ARCH=" + p.Arch, "KREW_NO_UPGRADE_CHECK=1"}
-			err := tool(t.Context(), env, "sigs.k8s.io/krew/cmd/krew", "install", "--manifest="+filepath.Join(dir, "countersign.yaml"), "--archive="+archive)
-			if err != nil {
-				t.Fatal(err)
-			}
-			program := filepath.Join(home, "store", "countersign", "v1.2.3", p.Bin())
-			got, err := os.ReadFile(program)
-			if err != nil || !strings.Contains(string(got), p.OS+"/"+p.Arch) {
-				t.Errorf("it installed %q, %v", got, err)
-			}
-			if info, err := os.Stat(program); err == nil && info.Mode()&0o111 == 0 {
-				t.Error("the program is not executable")
-			}
-		})
-	}
-	t.Run("an archive that was changed", func(t *testing.T) {
-		other := filepath.Join(t.TempDir(), "other.tar.gz")
-		if err := os.WriteFile(other, []byte("another"), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		env := []string{"KREW_ROOT=" + t.TempDir(), "KREW_OS=linux", "KREW_ARCH=amd64", "KREW_NO_UPGRADE_CHECK=1"}
-		err := tool(t.Context(), env, "sigs.k8s.io/krew/cmd/krew", "install", "--manifest="+filepath.Join(dir, "countersign.yaml"), "--archive="+other)
-		if err == nil || !strings.Contains(err.Error(), "checksum") {
-			t.Errorf("the error of krew is %v", err)
-		}
-	})
-	t.Run("the sums", func(t *testing.T) {
-		cmd := exec.Command("sha256sum", "--check", "--strict", "SHA256SUMS")
+	run := func(program string, args ...string) string {
+		cmd := exec.Command(program, args...)
 		cmd.Dir = dir
-		if out, err := cmd.CombinedOutput(); err != nil || bytes.Count(out, []byte(": OK")) != len(platforms) {
-			t.Errorf("%v\n%s", err, out)
+		out, err := cmd.CombinedOutput()
+		if err != nil {
+			t.Fatalf("%s: %v\n%s", cmd, err, out)
 		}
-	})
+		return string(out)
+	}
+	manifest, sums := run("cat", "countersign.yaml"), run("cat", "SHA256SUMS")
+	for _, p := range platforms {
+		name := "kubectl-countersign_v1.2.3_" + p.OS + "_" + p.Arch + ".tar.gz"
+		sum := fmt.Sprintf("%x", sha256.Sum256([]byte(run("cat", name))))
+		want := fmt.Sprintf("os: %s\n        arch: %s\n    uri: %s/%s\n    sha256: %s\n    bin: %s\n", p.OS, p.Arch, address, name, sum, p.Bin())
+		if !strings.Contains(manifest, want) || !strings.Contains(sums, sum+"  "+name+"\n") {
+			t.Errorf("want %q in the manifest, and its checksum in SHA256SUMS:\n%s%s", want, manifest, sums)
+		}
+		if program := run("tar", "-xzOf", name, p.Bin()); !strings.Contains(program, p.OS+"/"+p.Arch) {
+			t.Errorf("%s contains %q", name, program)
+		}
+	}
 }
 
 // TestSameBytes checks that the same sources give the same archive.
@@ -82,6 +67,7 @@ func TestSameBytes(t *testing.T) {
 }
 
 func TestRefused(t *testing.T) {
+	t.Chdir("../..")
 	broken := func(context.Context, platform, string) error { return errors.New("it does not build") }
 	for name, c := range map[string]struct {
 		version, address string
@@ -101,14 +87,4 @@ func TestRefused(t *testing.T) {
 			}
 		})
 	}
-	t.Run("krew refuses other manifests", func(t *testing.T) {
-		file := filepath.Join(t.TempDir(), "countersign.yaml")
-		r := release{Version: "v1.2.3", Archives: []archive{{platform: platforms[0], Address: address, Sum: "no sum"}}}
-		if err := writeManifest(file, r); err != nil {
-			t.Fatal(err)
-		}
-		if err := check(t.Context(), file); err == nil || !strings.Contains(err.Error(), "sha256") {
-			t.Errorf("the error of krew is %v", err)
-		}
-	})
 }

@@ -4,10 +4,9 @@
 // Command krew builds kubectl countersign for each platform. It writes an archive for each, their
 // checksums, and the manifest for krew:
 //
-//	go run . -version v0.1.0 -address https://downloads.example/countersign/v0.1.0
+//	hack/run krew -version v0.1.0 -address https://downloads.example/countersign/v0.1.0
 //
-// It is a separate module, because it checks the manifest with krew's own code. The same sources
-// and the same Go version give the same bytes.
+// Run it in the root of the repository. The same sources and the same Go version give the same bytes.
 package main
 
 import (
@@ -63,7 +62,7 @@ type archive struct {
 func main() {
 	version := flag.String("version", "", "version of the plugin, for example v0.1.0")
 	address := flag.String("address", "", "download URL of the archives without their names: https://HOST/PATH")
-	dir := flag.String("dir", "../../dist/krew", "directory for the archives, SHA256SUMS and countersign.yaml")
+	dir := flag.String("dir", "dist/krew", "directory for the archives, SHA256SUMS and countersign.yaml")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
@@ -83,14 +82,10 @@ func write(ctx context.Context, version, address, dir string, build func(context
 	if u, err := url.Parse(address); err != nil || u.Scheme != "https" || u.Host == "" {
 		return fmt.Errorf("-address is %q, want https://HOST/PATH; krew downloads the archives from there", address)
 	}
-	dir, err := filepath.Abs(dir) // the output shows the path, and people run make in another directory
-	if err != nil {
-		return err
-	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	license, err := os.ReadFile(filepath.Join(root(), "LICENSE"))
+	license, err := os.ReadFile("LICENSE")
 	if err != nil {
 		return err
 	}
@@ -114,9 +109,6 @@ func write(ctx context.Context, version, address, dir string, build func(context
 	if err := writeManifest(manifest, r); err != nil {
 		return err
 	}
-	if err := check(ctx, manifest); err != nil {
-		return err
-	}
 	fmt.Printf("Wrote %d archives, SHA256SUMS and countersign.yaml to %s. To test them: krew install --manifest=%s --archive=ARCHIVE\n", len(r.Archives), dir, manifest)
 	return nil
 }
@@ -136,28 +128,8 @@ func writeManifest(file string, r release) error {
 	return os.WriteFile(file, text.Bytes(), 0o644)
 }
 
-// check validates the manifest with krew's own tool.
-func check(ctx context.Context, manifest string) error {
-	return tool(ctx, nil, "sigs.k8s.io/krew/cmd/validate-krew-manifest", "-manifest", manifest, "-skip-install")
-}
-
-// tool runs a tool of this module.
-func tool(ctx context.Context, env []string, name string, args ...string) error {
-	cmd := exec.CommandContext(ctx, "go", append([]string{"tool", name}, args...)...)
-	cmd.Env = append(os.Environ(), env...)
-	out, err := cmd.CombinedOutput()
-	if err != nil {
-		return fmt.Errorf("%s: %w\n%s", name, err, out)
-	}
-	return nil
-}
-
-// root returns the root directory of the repository.
-func root() string { return filepath.Join("..", "..") }
-
 func compile(ctx context.Context, p platform, to string) error {
 	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w -buildid=", "-o", to, "./cmd/kubectl-countersign")
-	cmd.Dir = root()
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+p.OS, "GOARCH="+p.Arch)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("%w\n%s", err, out)

@@ -5,9 +5,9 @@
 // time, and expects a test of the same package to fail. A test that cannot fail proves
 // nothing.
 //
-//	go run ./hack/mutants                       the marked code and the admission policies
-//	go run ./hack/mutants -in controllers/keys  one package
-//	go run ./hack/mutants -in controllers/rollout -by hack/sim
+//	hack/run mutants                       the marked code and the admission policies
+//	hack/run mutants -in controllers/keys  one package
+//	hack/run mutants -in controllers/rollout -by hack/sim
 //
 // A comment marks the function or the statement below it, and names the invariant:
 //

@@ -28,7 +28,7 @@ tool() { (cd "$dist" && go tool -modfile="$root/hack/publish/go.mod" "$@"); }
 sign() { tool cosign sign --yes --key "$COSIGN_KEY" --signing-config "$root/hack/publish/offline.json" "${http[@]}" "$1"; }
 
 mkdir -p "$dist/image"
-go run ./hack/image --dir "$dist" --ref "$REGISTRY/operator:$VERSION"
+hack/run image --dir "$dist" --ref "$REGISTRY/operator:$VERSION"
 tar -xf "$dist/countersign-image.tar" -C "$dist/image"
 image=$(tool crane push "${insecure[@]}" --index image "$REGISTRY/operator:$VERSION" | tail -1)
 tool oras attach "${plain[@]}" --artifact-type application/vnd.cyclonedx+json "$image" countersign.cdx.json:application/vnd.cyclonedx+json
@@ -38,7 +38,7 @@ go -C hack/chart run . -package "$dist" -version "${VERSION#v}" -image "$image"
 go -C hack/chart run helm.sh/helm/v4/cmd/helm push "${plain[@]}" "$dist/countersign-${VERSION#v}.tgz" "oci://$REGISTRY/charts"
 sign "$REGISTRY/charts/countersign@$(tool crane digest "${insecure[@]}" "$REGISTRY/charts/countersign:${VERSION#v}")"
 
-go -C hack/krew run . -dir "$dist/plugin" -version "$VERSION" -address "$ADDRESS"
+hack/run krew -dir "$dist/plugin" -version "$VERSION" -address "$ADDRESS"
 (cd "$dist/plugin" && go tool -modfile="$root/hack/publish/go.mod" oras push "${plain[@]}" "$REGISTRY/kubectl-countersign:$VERSION" ./*)
 sign "$REGISTRY/kubectl-countersign@$(tool crane digest "${insecure[@]}" "$REGISTRY/kubectl-countersign:$VERSION")"
 echo "Published $VERSION to $REGISTRY"

@@ -3,7 +3,7 @@
 
 // Command reference generates pages of docs/ from the code: the metrics and the events.
 //
-//	go run ./hack/reference -metrics docs/metrics.md -events docs/events.md
+//	hack/run reference -metrics docs/metrics.md -events docs/events.md
 package main
 
 import (

@@ -25,7 +25,7 @@ type browser struct {
 func newBrowser(t testing.TB) browser {
 	t.Helper()
 	if os.Getenv("COUNTERSIGN_AXE") == "" {
-		t.Skip("needs a browser: make test-web")
+		t.Skip("needs a browser: make test ONLY=web")
 	}
 	ctx, cancel := chromedp.NewExecAllocator(context.Background(), append(chromedp.DefaultExecAllocatorOptions[:],
 		chromedp.NoSandbox, chromedp.IgnoreCertErrors, chromedp.DisableGPU, chromedp.Flag("no-proxy-server", true),

@@ -5,7 +5,7 @@
 // the webhook. Two processes of countersign-web take turns behind a proxy, as in a Deployment. People
 // sign in at the issuer of hack/cluster.
 //
-//	make test-web   # also installs Chromium and axe-core, and writes screenshots to dist/screenshots
+//	make test ONLY=web   # also installs Chromium and axe-core, and writes screenshots to dist/screenshots
 //
 // Without hack/web/test.sh, the tests that need a browser are skipped.
 package web

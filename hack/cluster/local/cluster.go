@@ -33,7 +33,7 @@ type Cluster struct {
 func Open(ctx context.Context, name string) (*Cluster, error) {
 	s, err := load(name)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && os.Getenv(inside) != name && !s.alive() {
-		return nil, fmt.Errorf("cluster %q is not running; start it with `go run ./hack/cluster --name %s up`", name, name)
+		return nil, fmt.Errorf("cluster %q is not running; start it with `hack/run cluster --name %s up`", name, name)
 	}
 	if err != nil {
 		return nil, err

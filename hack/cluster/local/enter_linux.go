@@ -70,7 +70,7 @@ func (c *Cluster) enter(kinds ...string) error {
 		return nil
 	}
 	if !c.state.alive() {
-		return fmt.Errorf("cluster %s is not running; start it with `go run ./hack/cluster --name %s up`", c.state.Name, c.state.Name)
+		return fmt.Errorf("cluster %s is not running; start it with `hack/run cluster --name %s up`", c.state.Name, c.state.Name)
 	}
 	// Threads share the root of the file system until one of them asks for its own.
 	if err := unix.Unshare(unix.CLONE_FS); err != nil {

@@ -22,7 +22,7 @@ type rule struct {
 	// says is a part of the message. It also identifies the expression.
 	says              string
 	refused, admitted []attempt
-	// row is the number of the attack in hack/security, such as sec/01. It becomes a part of the tests' names.
+	// row is the number of the attack in attacks.yaml, such as sec/01. It becomes a part of the tests' names.
 	row string
 	// newer is true if the oldest supported Kubernetes lacks what the expression needs.
 	newer bool

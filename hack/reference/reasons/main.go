@@ -4,7 +4,7 @@
 // Command reasons generates docs/troubleshooting.md from the comments in
 // api/v1alpha1/conditions.go. The page explains each reason of a condition.
 //
-//	go run ./hack/reference/reasons docs/troubleshooting.md
+//	hack/run reference/reasons docs/troubleshooting.md
 package main
 
 import (
@@ -25,7 +25,7 @@ const source = "api/v1alpha1/conditions.go"
 
 func main() {
 	if len(os.Args) != 2 {
-		fmt.Fprintln(os.Stderr, "usage: go run ./hack/reference/reasons FILE")
+		fmt.Fprintln(os.Stderr, "usage: hack/run reference/reasons FILE")
 		os.Exit(2)
 	}
 	if err := write(source, os.Args[1]); err != nil {

@@ -1,0 +1,1614 @@
+# Known attacks on Countersign, under the rule that each of them tries to break.
+#
+#   id        the name of each of its tests contains it: git grep sec/07
+#   outcome   why the attack fails
+#   defense   the policies and packages that stop it
+#   residual  the remaining risk, if there is one
+#   accepted  Countersign accepts this risk and SECURITY.md explains it, so it needs no test
+#
+# `make test ONLY=attacks` runs the tests of this file. `make generate` copies the rules to SECURITY.md.
+rules:
+- rule: Authors cannot approve their own change.
+  attacks:
+  - id: sec/01
+    attacker: author
+    attack: approves their own change
+    outcome: the API server and the webhook refuse it, and the operator does not count it
+    defense: policy release-votes; webhook; controllers/approval
+    residual: "a second account that no policy lists: sec/31"
+  - id: sec/07
+    attacker: approver
+    attack: votes and changes the spec in one request
+    outcome: the API server refuses such a request
+    defense: policy release-votes; webhook
+  - id: sec/25
+    attacker: author
+    attack: removes their own name from the list of authors, or adds another one
+    outcome: the webhook writes and signs the list, which only grows
+    defense: webhook; policy release-votes; controllers/receipt
+  - id: sec/35
+    attacker: approver
+    attack: changes the spec after others have approved, to use their votes
+    outcome: the change invalidates all votes and makes the approver an author
+    defense: controllers/digest; webhook; controllers/approval
+  - id: sec/180
+    attacker: author
+    attack: copies the record of who changed a ConfigMap or Secret, so that their own change has another author
+    outcome: the webhook signs the record with a hash of the data, and continues the previous one
+    defense: controllers/admission
+  - id: sec/182
+    attacker: approver
+    attack: asks the webhook for a signed record in another person's name, and writes it to a changed ConfigMap
+    outcome: a new record has to name the user of the request
+    defense: policy config-guard; controllers/receipt
+  - id: sec/188
+    attacker: author
+    attack: gets signed records of ConfigMap changes in other names from the webhook, so that these people cannot approve
+    outcome: people can add only one entry to the record, with their own name
+    defense: policy config-guard; controllers/receipt
+
+- rule: A change with an unknown author needs one more approval.
+  attacks:
+  - id: sec/51
+    attacker: developer
+    attack: makes a program change the spec in another person's name, and approves it
+    outcome: programs cannot name an author. The author is unknown, so one more approval is required
+    defense: controllers/approval; policy release-votes
+  - id: sec/149
+    attacker: certificate approver
+    attack: changes a Release with a certificate in another person's name, and approves it
+    outcome: the author of a change with a client certificate is unknown, so one more approval is required
+    defense: webhook; policy release-votes; controllers/approval
+  - id: sec/184
+    attacker: approver
+    attack: stops the record of a ConfigMap with very long annotations, and restores older data whose recorded author is a colleague
+    outcome: a change that does not fit removes the record. The author is also unknown if the record lacks the active data
+    defense: controllers/admission; controllers/configcopy
+    residual: while the webhook does not answer, people can change the data and restore the last recorded data without becoming authors
+  - id: sec/192
+    attacker: approver
+    attack: changes the adopted Deployment and approves the first promotion, so that a rollback restores the change
+    outcome: the author of the change is unknown, so one more approval is required
+    defense: controllers/rollout
+    residual: changes from before the Release was created
+  - id: sec/196
+    attacker: approver
+    attack: deletes an optional ConfigMap that the candidate uses, and approves the candidate without it
+    outcome: it is unknown who deleted it, so one more approval is required
+    defense: controllers/rollout
+  - id: sec/200
+    attacker: GitOps
+    attack: adds a rule with other people to the Release, who give the extra approval for a change by an unknown author
+    outcome: only people whom the ApprovalPolicies name can give it
+    defense: controllers/approval
+
+- rule: Only people vote, each with a personal login.
+  attacks:
+  - id: sec/34
+    attacker: bot
+    attack: votes with a ServiceAccount or from a pipeline
+    outcome: "only people can vote, and a name that begins with system: is never that of a person"
+    defense: policy release-votes; webhook; controllers/approval
+    residual: a person's token in a pipeline
+  - id: sec/42
+    attacker: certificate approver
+    attack: creates a certificate in another person's name
+    outcome: a vote needs a token with a credential ID
+    defense: policy release-votes; webhook
+    residual: "a certificate for group system:nodes has the rights of a node: SECURITY.md, Nodes"
+  - id: sec/48
+    attacker: GitOps bot
+    attack: applies a vote that was committed to Git
+    outcome: a bot cannot vote
+    defense: policy release-votes; webhook
+  - id: sec/50
+    attacker: GitOps tool
+    attack: approves with its ServiceAccount for a person who pressed a button
+    outcome: a ServiceAccount cannot vote
+    defense: policy release-votes; webhook
+  - id: sec/55
+    attacker: cluster-admin
+    attack: votes or changes a Release as another user, with impersonation
+    outcome: both need a credential ID, which impersonated requests do not have
+    defense: policy release-votes; webhook
+    residual: people who can also impersonate userextras, which the audit log shows
+  - id: sec/150
+    attacker: administrator
+    attack: requests a rollback with kubectl --as, so that the record names another person
+    outcome: the record has no name for an impersonated request
+    defense: webhook; policy release-requests
+  - id: sec/239
+    attacker: developer
+    attack: lets a pipeline with an ordinary login apply a change, then approves it alone or lets the pipeline vote
+    outcome: only usernames that the platform team names are people, by default email addresses. Other users cannot vote, and their changes have an unknown author
+    defense: controllers/people; policies release-votes and release-breakglass; webhook; controllers/approval
+    residual: a program whose name looks like that of a person counts as one, until the platform team adds it to the value programs
+
+- rule: Each approver counts once, and only while the policy allows them to approve.
+  attacks:
+  - id: sec/31
+    attacker: person
+    attack: votes with two accounts
+    outcome: a policy can list a person's accounts, which then count as one approver
+    defense: controllers/approval, people
+    residual: accounts that no policy lists
+  - id: sec/32
+    attacker: person
+    attack: approves for two rules at once
+    outcome: each person counts for one rule only
+    defense: controllers/approval
+  - id: sec/33
+    attacker: former member
+    attack: votes, and then loses the group or role
+    outcome: votes expire, and the operator checks RBAC rights again before the promotion
+    defense: controllers/approval, validFor; controllers
+    residual: a change of groups has no effect until the vote expires
+  - id: sec/39
+    attacker: two people
+    attack: approve a bad change together
+    outcome: policies can require more people
+    defense: minDistinctApprovers, several rules
+    residual: enough people can always agree
+    accepted: true
+  - id: sec/60
+    attacker: admin
+    attack: changes clocks so that votes expire later
+    outcome: a vote from the future does not count
+    defense: controllers/approval
+    residual: the operator's own clock is trusted
+  - id: sec/73
+    attacker: cluster-admin
+    attack: approves for an RBAC rule, because a role allows every verb
+    outcome: "users with rights to all resources do not count: the operator also checks the verb on a resource that does not exist"
+    defense: controllers/access, at the vote and at the switch
+    residual: administrators can give the role to a second account, which the audit log shows
+  - id: sec/163
+    attacker: author
+    attack: approves with a second account, which only a policy without rules lists
+    outcome: people and unknownAuthorPolicy count in each policy
+    defense: controllers/approval
+
+- rule: Nobody can forge, copy or replay a vote.
+  attacks:
+  - id: sec/02
+    attacker: author
+    attack: votes in a colleague's slot, or forges a receipt in their name
+    outcome: a receipt must name the requester, and a slot belongs to its first user
+    defense: policy release-votes; the webhook, which replaces the receipt
+  - id: sec/03
+    attacker: author
+    attack: creates a Release that already has votes and receipts
+    outcome: the API server refuses a new Release with votes
+    defense: policy release-votes
+  - id: sec/06
+    attacker: author
+    attack: deletes the Release and creates it again with its old annotations
+    outcome: receipts and digests contain the UID of the Release
+    defense: controllers/receipt; policy release-votes
+  - id: sec/26
+    attacker: any
+    attack: collects signed receipts with dry-run requests
+    outcome: the receipt of a dry run is marked and never counts
+    defense: webhook; controllers/receipt
+  - id: sec/27
+    attacker: any
+    attack: uses a withdrawn receipt, or one for an earlier revision
+    outcome: a receipt is valid for one digest, and the slot keeps the withdrawal
+    defense: controllers/receipt; policy release-votes
+  - id: sec/28
+    attacker: any
+    attack: copies a receipt to another Release, namespace or cluster
+    outcome: the signature covers cluster, namespace, name, UID and slot
+    defense: controllers/receipt
+  - id: sec/40
+    attacker: Pod
+    attack: calls the webhook directly to get a signed receipt
+    outcome: the API server accepts a vote only if its receipt names the requester
+    defense: policy release-votes; NetworkPolicy; --webhook-client-ca; the webhook's account, which cannot write
+    residual: "if release-votes is deleted too, a signed receipt counts, but the self-test then stops all promotions until you install it again: replace the keys first (docs/recovery.md)"
+  - id: sec/57
+    attacker: root of etcd
+    attack: restores a backup with old approvals
+    outcome: votes expire and are valid for one UID, and the epoch of a Service only grows
+    defense: controllers/approval, validFor; controllers/receipt; controllers/rollout
+    residual: votes in the backup that have not expired
+    accepted: true
+  - id: sec/194
+    attacker: admin of a namespace
+    attack: restores an approval that was replaced by a veto, while Countersign is not installed
+    outcome: Kubernetes deletes the keys with the installation, so earlier votes do not count
+    defense: controllers/keys
+
+- rule: Only the voter can withdraw a vote, and nobody can suppress a veto.
+  attacks:
+  - id: sec/24
+    attacker: GitOps
+    attack: replaces the whole object and removes votes and authors
+    outcome: the webhook restores them; only the voter can withdraw a vote
+    defense: webhook; policy release-votes
+  - id: sec/29
+    attacker: any
+    attack: adds annotations until there is no space for votes
+    outcome: slots and comments have size limits
+    defense: policy release-votes; webhook
+    residual: people who can change a Release can delay it
+  - id: sec/36
+    attacker: any
+    attack: removes another person's rejection
+    outcome: only the voter can withdraw a vote
+    defense: policy release-votes; webhook
+  - id: sec/37
+    attacker: approver
+    attack: withdraws an approval at the moment of the switch
+    outcome: both are writes to the same object, so one of them fails
+    defense: controllers, the commit with resourceVersion
+    residual: a withdrawal after the commit has no effect; a rollback needs no approval
+  - id: sec/156
+    attacker: developer
+    attack: scales a Release many times a second, so that vetoes are refused until a change window opens
+    outcome: scaling does not affect votes, because the webhook compares the content of the spec
+    defense: webhook
+  - id: sec/225
+    attacker: on call
+    attack: aborts and retries a vetoed candidate, so that it gets a new digest, and promotes it with break-glass
+    outcome: a retry waits until the veto is withdrawn
+    defense: controllers/rollout
+  - id: sec/233
+    attacker: author
+    attack: applies a faulty spec so that nobody can veto the candidate, and restores the candidate with its approvals later
+    outcome: people can reject a digest as long as the status has it
+    defense: controllers/admission; controllers/digest
+  - id: sec/235
+    attacker: on call
+    attack: changes a ConfigMap and resets it, or creates an empty optional one, so that a veto ends, and then promotes the candidate with break-glass
+    outcome: a veto stays with its revision. Each change of the revision has an author, who cannot approve. If the author is unknown, break-glass is refused
+    defense: controllers/rollout
+    residual: authors can end a veto with any new revision. A vote on another candidate replaces the voter's veto
+
+- rule: An approval covers a whole revision, and no other revision.
+  attacks:
+  - id: sec/04
+    attacker: author
+    attack: changes the Release after its approval
+    outcome: the digest changes, so the votes no longer count
+    defense: controllers/digest; policy release-votes; controllers/receipt
+  - id: sec/05
+    attacker: author
+    attack: changes the Release and reverts it, to use earlier approvals again
+    outcome: the digest contains the revision number, which only grows
+    defense: controllers/rollout; controllers/digest
+  - id: sec/09
+    attacker: author
+    attack: changes a field that no approval covers
+    outcome: the digest covers every field of the spec, except for a short list
+    defense: controllers/digest, with a test of all fields
+    residual: other webhooks that change Pods
+  - id: sec/30
+    attacker: author
+    attack: changes the spec again and again, or during a vote
+    outcome: a vote for an outdated candidate is refused, and the message has the current digest
+    defense: webhook; policy release-votes
+    residual: approvers lose time
+  - id: sec/52
+    attacker: GitOps
+    attack: reverts to a commit that was approved earlier
+    outcome: the same spec gets a new revision number and a new digest
+    defense: controllers/digest; controllers/rollout
+  - id: sec/65
+    attacker: any
+    attack: votes on many objects at once
+    outcome: each vote needs the digest of its own Release
+    defense: policy release-votes; webhook
+
+- rule: Approvers see exactly the change that they approve.
+  attacks:
+  - id: sec/38
+    attacker: operator
+    attack: shows approvers another spec than the digest covers
+    outcome: approvers can compute the digest themselves
+    defense: controllers/digest, with golden tests
+    residual: approvers may not check it
+  - id: sec/91
+    attacker: author
+    attack: hides a change from kubectl countersign diff behind the name of a copied ConfigMap
+    outcome: the command replaces the name of a copy only where the template refers to a ConfigMap
+    defense: cmd/kubectl-countersign/show
+  - id: sec/173
+    attacker: author
+    attack: changes the order of init containers or the binary data of a ConfigMap, which the plugin does not show to approvers
+    outcome: kubectl countersign diff shows the order of lists, binary data and data that approvals do not cover
+    defense: cmd/kubectl-countersign
+  - id: sec/228
+    attacker: author
+    attack: replaces the candidate while an approver reads the page, or hides a change with invisible characters
+    outcome: the form has the digest that the page showed, and the page reveals such characters
+    defense: cmd/kubectl-countersign/web
+  - id: sec/231
+    attacker: author
+    attack: hides a new order of variables from the diff with a variable named 0, or a command with a no-break space
+    outcome: only plain names identify the items of a list, and the diff reveals unusual spaces
+    defense: cmd/kubectl-countersign/show
+  - id: sec/236
+    attacker: author
+    attack: removes an additional approval rule, adds a public Service, or disguises a line break, and the diff does not show it
+    outcome: the diff shows all three
+    defense: cmd/kubectl-countersign/show
+    residual: the digest covers the ports of a Service, but not its type or its addresses
+  - id: sec/240
+    attacker: author
+    attack: replaces the candidate during a review, so that the approver pastes a command from the refusal and approves the new one
+    outcome: no refusal or warning has a command that approves a revision, or the digest of the new candidate
+    defense: webhook; policy release-votes; plugin
+
+- rule: Another site or account cannot vote through an approver's browser.
+  attacks:
+  - id: sec/227
+    attacker: author
+    attack: makes the browser of an approver send a vote from another site, or shows the page in a frame
+    outcome: only a POST from the site itself votes, and no site can frame it
+    defense: cmd/kubectl-countersign/web
+  - id: sec/229
+    attacker: outsider
+    attack: redirects or replays a login to the web pages, or forges their cookies
+    outcome: state, nonce and PKCE tie a login to one browser, and cookies are encrypted for one site
+    defense: cmd/kubectl-countersign/web
+    residual: "a stolen cookie works until its token expires: docs/web.md"
+  - id: sec/230
+    attacker: outsider
+    attack: connects to kubectl countersign web from another site or another account of the machine
+    outcome: each request needs the host 127.0.0.1 and a secret path
+    defense: cmd/kubectl-countersign/web
+
+- rule: Authors and approvers cannot choose or weaken the rules that apply to them.
+  attacks:
+  - id: sec/08
+    attacker: author
+    attack: selects a weaker policy for the Release
+    outcome: policies select namespaces by name. All matching policies apply, and without one nothing is promoted
+    defense: controllers/approval; roles in config/rbac
+    residual: mistakes of policy owners
+  - id: sec/45
+    attacker: tenant
+    attack: changes the labels of the namespace, so that no policy matches
+    outcome: no policy depends on labels of namespaces
+    defense: config/policy and config/webhook, which use no labels that tenants can change
+  - id: sec/54
+    attacker: cluster-admin
+    attack: makes an ApprovalPolicy less strict
+    outcome: the digest covers the policies, so all votes become invalid; with config/static, only policy owners can change them
+    defense: controllers/approval; role policy-owner; config/static
+    residual: policy owners
+  - id: sec/85
+    attacker: author
+    attack: mounts files of the node into a candidate, which runs before its approval
+    outcome: a policy can require a Pod Security level, and Pods below that level do not start
+    defense: ApprovalPolicy, requirements.podSecurity; webhook; controllers/rollout
+    residual: without such a policy or a namespace level, there is only a warning
+  - id: sec/145
+    attacker: approver
+    attack: changes an annotation or a field manager, so that the next kubectl apply of a developer removes an approval rule
+    outcome: people who may only vote can write only votes, requests and spec.paused
+    defense: policy release-votes; webhook
+    residual: approvers who may also change the Release or its ConfigMaps (docs/limits.md)
+  - id: sec/172
+    attacker: author
+    attack: adds so many rules to a Release that the policies no longer apply, and starts privileged Pods
+    outcome: too many rules block all promotions, but the requirements of the policies stay
+    defense: controllers/approval
+
+- rule: Break-glass needs a person who is not an author, and a review afterwards.
+  attacks:
+  - id: sec/61
+    attacker: on-call
+    attack: uses break-glass without an emergency, or for their own change
+    outcome: authors cannot use it, and it does not override a change freeze or a veto. The next promotion waits for another person's review
+    defense: webhook; policies; controllers/rollout
+    residual: one person can promote in an emergency, which the operator reports
+  - id: sec/123
+    attacker: on call
+    attack: changes a ConfigMap, or the spec with a GitOps tool, and then promotes it alone with break-glass
+    outcome: break-glass is refused if an author is unknown
+    defense: controllers/approval, at the request and at the switch
+  - id: sec/198
+    attacker: developer
+    attack: adds a rule with their own name to the Release, to review a use of break-glass
+    outcome: only rules of ApprovalPolicies say who can review
+    defense: controllers/approval
+
+- rule: Nobody can forge the result of a check, or shorten an observation.
+  attacks:
+  - id: sec/22
+    attacker: developer
+    attack: forges the status of the Release or the result of a check's Job
+    outcome: only the operator writes the status and its Jobs, and only Kubernetes writes their results
+    defense: policies release-status, job-guard, pod-guard
+    residual: "a stolen token of the operator: sec/43"
+  - id: sec/44
+    attacker: Pod
+    attack: reports a wrong health, to cause or prevent rollbacks
+    outcome: there is at most one automatic rollback for each switch
+    defense: controllers/rollout
+    residual: the operator cannot detect a wrong health report
+  - id: sec/119
+    attacker: developer
+    attack: scales an unhealthy revision down and up during the observation, so that fewer ready Pods are enough
+    outcome: an observation does not end while new Pods start, and they fail after progressDeadlineSeconds
+    defense: controllers/rollout
+  - id: sec/125
+    attacker: developer
+    attack: makes a check query an address outside the cluster, or deletes the Service of Prometheus
+    outcome: a check connects only to the cluster IP of a Service, and no time counts as observation without its result
+    defense: controllers/checks
+    residual: "people who can change that Service control the result of the check: SECURITY.md, Checks"
+  - id: sec/155
+    attacker: developer
+    attack: labels a Pod that succeeded like the Pods of a check's Job, so that the check passes
+    outcome: such a Job selects its Pods only by a label that people cannot set
+    defense: controllers/act; policy pod-guard
+  - id: sec/160
+    attacker: approver
+    attack: restarts the Pods during the observation again and again, so that a revision that fails after a while passes
+    outcome: a restart begins the time of the observation again
+    defense: controllers/rollout
+    residual: constant restarts delay the next candidate
+  - id: sec/197
+    attacker: approver
+    attack: removes the finalizer of a check's Pod, so that the Job repeats a failed test until it succeeds
+    outcome: only Kubernetes can change this finalizer
+    defense: policy pod-guard
+
+- rule: Pods run the images and the configuration that people approved.
+  attacks:
+  - id: sec/10
+    attacker: author, registry
+    attack: moves the tag of an image after the approval
+    outcome: a policy can require digests, and the operator compares the running images before the switch
+    defense: ApprovalPolicy, requirements.imageDigests
+    residual: without this requirement, sec/88
+  - id: sec/11
+    attacker: author
+    attack: changes a ConfigMap or Secret after the approval
+    outcome: the candidate uses immutable copies, which the digest covers
+    defense: controllers/configcopy; policy config-guard
+    residual: configuration that the application reads from other places
+  - id: sec/88
+    attacker: registry
+    attack: moves the tag of an image after its approval, so that new Pods run another image
+    outcome: the operator writes the digest of each tag into the Deployment before people can vote
+    defense: controllers/rollout
+    residual: images that were imported into the nodes, and images of checks' Jobs
+  - id: sec/95
+    attacker: developer
+    attack: creates a Service, so that new Pods of an approved revision get its environment variables
+    outcome: Pods only get such variables if the approved template sets enableServiceLinks
+    defense: controllers/act
+  - id: sec/103
+    attacker: developer
+    attack: changes an annotation or label that an active Pod reads through the downward API
+    outcome: such annotations and labels cannot be changed
+    defense: policy pod-guard
+    residual: a Pod that reads all its labels or annotations also sees new ones
+  - id: sec/110
+    attacker: author
+    attack: moves a tag between two candidates with the same template, so that a Pod of the first candidate still runs when the second one is promoted
+    outcome: a revision is not promoted while one of its Pods runs an image with another digest
+    defense: controllers/rollout
+    residual: images that were imported into the nodes and have no digest
+  - id: sec/113
+    attacker: registry
+    attack: moves the tag of an adopted Deployment's image and requests a rollback to its copy
+    outcome: the copy uses the digests that the tags had at the time of the approval
+    defense: controllers/rollout
+  - id: sec/121
+    attacker: developer
+    attack: changes labels and annotations that an approved Pod reads about itself, through a Binding
+    outcome: only a scheduler can add labels and annotations to Pods with a Binding
+    defense: policy binding-guard
+    residual: users who can bind Pods in all namespaces, such as cluster administrators
+  - id: sec/126
+    attacker: registry
+    attack: moves the tag of an image that an adopted Deployment mounts as a volume, and requests a rollback to its copy
+    outcome: a Deployment is adopted only if such images have digests
+    defense: controllers/rollout
+  - id: sec/130
+    attacker: developer
+    attack: replaces a ConfigMap that active Pods still use, after the Release was deleted and created again
+    outcome: copies of ConfigMaps and Secrets stay protected while a Deployment uses them
+    defense: policy config-guard; controllers/rollout
+  - id: sec/190
+    attacker: author
+    attack: creates an immutable ConfigMap with the name of a deleted copy, and a Pod that uses it, so that the kubelet gives its data to approved Pods
+    outcome: only the operator can create objects with the name of a copy
+    defense: policy config-guard; controllers/configcopy
+  - id: sec/217
+    attacker: developer
+    attack: writes other certificates into ConfigMap `kube-root-ca.crt`, or makes it immutable, so that no new Pod starts, also not for a rollback
+    outcome: only Kubernetes can write it
+    defense: policy config-guard
+
+- rule: Only the operator and Kubernetes change the Deployments and Pods of a Release.
+  attacks:
+  - id: sec/14
+    attacker: developer
+    attack: changes, rolls back, pauses or deletes a Deployment or ReplicaSet of a color
+    outcome: only the operator and the controllers of Kubernetes write them
+    defense: policy workload-guard; the operator, which repairs them
+  - id: sec/15
+    attacker: developer
+    attack: creates a Pod that a Service selects, changes a Pod's image, or detaches a Pod from its ReplicaSet
+    outcome: only ReplicaSets create such Pods, and their labels, images and owners cannot change
+    defense: policy pod-guard
+  - id: sec/16
+    attacker: developer
+    attack: adds a container to an active Pod, or runs a command in it
+    outcome: new containers are refused, and config/exec refuses commands where it is installed
+    defense: policies pod-guard, exec-guard
+    residual: without config/exec, people with access to pods/exec can run commands
+  - id: sec/17
+    attacker: developer
+    attack: scales a color to zero, or evicts its Pods
+    outcome: only the operator scales them
+    defense: policies scale-guard, workload-guard
+    residual: Pods can be deleted and evicted, and Kubernetes replaces them with the same revision
+  - id: sec/134
+    attacker: developer
+    attack: resizes a Pod or its sidecar to almost no CPU
+    outcome: the resources of a Pod cannot be changed
+    defense: policy pod-guard
+  - id: sec/153
+    attacker: developer
+    attack: sets a deadline on an active Pod, so that it ends
+    outcome: activeDeadlineSeconds and tolerations of a Pod cannot be changed
+    defense: policy pod-guard
+  - id: sec/193
+    attacker: developer
+    attack: pauses a Deployment and changes its ReplicaSet while the policies are not installed, so that new Pods run another image
+    outcome: the operator continues the Deployment, which then creates the approved ReplicaSet again
+    defense: controllers/rollout; controllers/act
+
+- rule: Only the operator changes where the Services of a Release send traffic.
+  attacks:
+  - id: sec/12
+    attacker: developer
+    attack: changes selector, ports, type or addresses of a Service
+    outcome: only the operator changes them, each time with a higher epoch
+    defense: policy service-guard
+    residual: status.loadBalancer, which tenants normally cannot change
+  - id: sec/43
+    attacker: root of a node
+    attack: steals the operator's token
+    outcome: the operator reports and reverts switches that the status does not have
+    defense: separate nodes; controllers/rollout
+    residual: the token can switch traffic until somebody revokes it
+    accepted: true
+  - id: sec/49
+    attacker: GitOps bot
+    attack: changes the selector or the replicas again and again
+    outcome: the API server refuses changes of the selector, and the operator repairs and reports others
+    defense: policy service-guard; controllers/rollout
+    residual: without the policy, the Release stalls and reports the conflict
+  - id: sec/63
+    attacker: former leader
+    attack: resumes after a pause and switches late
+    outcome: a selector changes only with a higher epoch
+    defense: policy service-guard; each patch, which compares the selector and the epoch first
+  - id: sec/84
+    attacker: developer
+    attack: hides a Service from kube-proxy with a label, so that its traffic stops
+    outcome: people can only change a few fields of a Release's Service, and the operator does not take over a Service with this label
+    defense: policy service-guard; controllers/observe
+  - id: sec/89
+    attacker: developer
+    attack: names a Service in the spec whose epoch annotation is the largest possible number
+    outcome: an epoch counts only on a Service that a Release owns, where only the operator writes it
+    defense: controllers/observe; policy service-guard
+  - id: sec/97
+    attacker: developer
+    attack: keeps a deleted Service alive with a finalizer, so that it selects the next candidate
+    outcome: the operator switches a terminating Service together with the others
+    defense: controllers/observe
+  - id: sec/127
+    attacker: developer
+    attack: adds hundreds of labels to a Service before a Release owns it, to hide a label from the policies
+    outcome: the operator does not take over a Service with more than 256 labels, and later ones are refused
+    defense: policy service-guard; controllers/observe
+  - id: sec/128
+    attacker: developer
+    attack: marks a Service as deletable before a Release owns it, and later replaces it with one with the same address
+    outcome: the operator removes the label when it takes over the Service
+    defense: controllers/act; policy service-guard
+  - id: sec/186
+    attacker: developer
+    attack: writes the largest epoch to a Service while the policies are not installed, so that no later switch is possible
+    outcome: the operator ignores an epoch that is far ahead of the status, and replaces it at the next switch
+    defense: controllers/observe; policy service-guard
+  - id: sec/189
+    attacker: developer
+    attack: removes a Service from the spec after a rollback, or adds a fault to the spec, so that people can delete and replace a Service with traffic
+    outcome: a Service can be deleted only after a promotion that left it out
+    defense: controllers/rollout; policy service-guard
+  - id: sec/209
+    attacker: developer
+    attack: deletes a Service that the active revision no longer uses, creates it again with the port of a debugger, and waits for a rollback
+    outcome: a rollback moves only the Services of the active revision
+    defense: controllers/rollout
+  - id: sec/211
+    attacker: developer
+    attack: does the same without a rollback, by an unapproved change between the removal and the deletion of the Service
+    outcome: a deleted Service leaves the active revision, whatever the spec says
+    defense: controllers/rollout
+  - id: sec/213
+    attacker: developer
+    attack: deletes a Service and creates it again, after a rollback to a revision that did not name it
+    outcome: after a rollback, people can delete no other Services than before
+    defense: controllers/rollout
+  - id: sec/214
+    attacker: developer
+    attack: deletes a Service during a rollback, and creates it again with the port of a debugger
+    outcome: the operator routes a Service that was created again only with its approved ports
+    defense: controllers/rollout
+
+- rule: No other Pod, endpoint or Service can receive the traffic of a Release.
+  attacks:
+  - id: sec/18
+    attacker: developer
+    attack: sends traffic to other Pods through another Service, an EndpointSlice, Endpoints, an ExternalName
+    outcome: no other Service can select the operator's labels, and only Kubernetes writes endpoints for a Release's Service
+    defense: policies selector-guard, endpointslice-guard, foreign-endpoints, service-guard
+    residual: "an Ingress or a route to another Service, and other labels: SECURITY.md, Routes"
+  - id: sec/68
+    attacker: tenant
+    attack: uses the cluster IP of another Service as an external address, to receive its traffic (CVE-2020-8554)
+    outcome: external addresses cannot be in the cluster's Service range
+    defense: policy address-guard
+    residual: "clusters before Kubernetes 1.33: SECURITY.md, Addresses"
+  - id: sec/69
+    attacker: developer
+    attack: creates an EndpointSlice for a Service before a Release names the Service, and keeps a part of its traffic
+    outcome: the operator neither takes over nor switches a Service with endpoints that its selector does not explain. People with the right to delete EndpointSlices can delete them
+    defense: controllers/observe, which reads EndpointSlices by the name of the Service; controllers/rollout; policy foreign-endpoints, which refuses new ones
+  - id: sec/70
+    attacker: developer
+    attack: adds the labels of a Release to a Pod through a Binding
+    outcome: a Binding cannot have these labels
+    defense: policy binding-guard
+  - id: sec/93
+    attacker: developer
+    attack: sets externalIPs of a Service to the address of a Pod, so that health checks reach another Pod
+    outcome: a Service cannot use addresses of Pods
+    defense: policy pod-address-guard; controllers/index, which collects the Pod ranges of all Nodes
+    residual: "Pods whose address is not from spec.podCIDRs of a Node, without the Kubernetes admission plugin DenyServiceExternalIPs: SECURITY.md, Addresses"
+  - id: sec/104
+    attacker: tenant
+    attack: uses the cluster IP of their own Service as its external address, and then releases the IP. The next Service with that IP loses its traffic
+    outcome: a Service cannot keep an external address in the Service range after it releases the IP
+    defense: policy address-guard
+  - id: sec/122
+    attacker: developer
+    attack: adds the label of managed Endpoints to an EndpointSlice, and then moves it to the Service of a Release
+    outcome: the exemption needs the label of the object's own kind
+    defense: policy foreign-endpoints
+  - id: sec/187
+    attacker: developer
+    attack: creates a Pod with the labels of the active revision while the policies are not installed
+    outcome: the operator deletes the Pod, and condition TrafficSettled names it until then
+    defense: controllers/rollout
+    residual: docs/recovery.md says how to find a Pod that also copies the owner
+  - id: sec/212
+    attacker: author
+    attack: uses the network of the node, so that an unapproved Pod and an active one share an address and a port
+    outcome: a Release cannot use `hostNetwork`
+    defense: controllers/speccheck
+  - id: sec/221
+    attacker: developer
+    attack: keeps an EndpointSlice of Kubernetes terminating, with the address of an unapproved Pod, before a Release names its Service
+    outcome: the operator watches all EndpointSlices, and one with a finalizer is foreign
+    defense: controllers/caches; controllers/observe
+  - id: sec/223
+    attacker: developer
+    attack: moves an EndpointSlice away from a Service and deletes it, so that nodes keep its addresses
+    outcome: people cannot change the Service of any EndpointSlice
+    defense: policy endpointslice-guard
+  - id: sec/224
+    attacker: developer
+    attack: hides one EndpointSlice from Kubernetes, which then stops updating the others of its Service
+    outcome: people cannot take a slice from Kubernetes, and a promotion waits until all slices have the label of the Release
+    defense: policy endpointslice-guard; controllers/rollout
+  - id: sec/226
+    attacker: developer
+    attack: fills the metadata of Endpoints before a Release names their Service, so that Kubernetes cannot replace their addresses
+    outcome: people can write at most 384 KiB of metadata to Endpoints and EndpointSlices
+    defense: policy endpointslice-guard
+
+- rule: Deleting a Release needs its own permission, and never avoids an approval.
+  attacks:
+  - id: sec/19
+    attacker: developer
+    attack: adds an owner to an active object and deletes the owner
+    outcome: tenants cannot change the ownerReferences of these objects
+    defense: policies service-guard, workload-guard, pod-guard, endpointslice-guard
+  - id: sec/20
+    attacker: developer
+    attack: removes the finalizer
+    outcome: only the operator can remove it
+    defense: policy release-deletion
+    residual: unsafe deletion of an object that cannot be decoded
+  - id: sec/21
+    attacker: developer
+    attack: deletes the Release or its objects, to avoid approvals
+    outcome: deleting a Release needs a role that edit does not include, and its objects stay protected until the deletion is complete
+    defense: role release-owner; policies service-guard, workload-guard
+    residual: people who can delete namespaces
+  - id: sec/66
+    attacker: developer, approver, bot
+    attack: adds a missing owner to a Release, so that the garbage collector deletes the Release
+    outcome: changing an object's owners needs the right to delete it
+    defense: policy release-deletion
+  - id: sec/90
+    attacker: developer
+    attack: creates a deleted Release again and changes its Deployment, which is still active
+    outcome: Pods are protected as soon as a Release owns the Service that selects them
+    defense: policy scale-guard, which recognizes the old Deployment by its selector
+    residual: until the first promotion, the old Deployment can be deleted, and its team can change it if the new Release has another name or adopts it (docs/adoption.md)
+  - id: sec/115
+    attacker: developer
+    attack: applies a new spec while the Service of a deleted Release still selects the candidate's color
+    outcome: after a deletion, the Service selects only the active revision
+    defense: controllers/rollout; policy selector-guard
+  - id: sec/129
+    attacker: developer
+    attack: adds an empty Release label to the Deployment of a deleted Release, so that no policy protects it later
+    outcome: the API server refuses the label with any value
+    defense: policies workload-guard, config-guard
+  - id: sec/136
+    attacker: developer
+    attack: deletes a Release and changes its remaining Pods, so that they count as approved in a new Release of the same name
+    outcome: a revision belongs to one Release, so Pods of an earlier Release do not count
+    defense: controllers/digest
+  - id: sec/152
+    attacker: author
+    attack: adds a finalizer, so that nobody can delete the Release or its namespace
+    outcome: adding a finalizer needs the verb delete
+    defense: policy release-deletion
+  - id: sec/154
+    attacker: developer
+    attack: gives a Release the label by which a pipeline prunes objects, so that the pipeline deletes it
+    outcome: changing such a label or annotation needs the verb delete
+    defense: policy release-deletion
+    residual: labels of other tools, and values that a new Release has from the start
+  - id: sec/210
+    attacker: developer
+    attack: creates a Release with the name of a deleted one, whose Pods another Release's Service still selects
+    outcome: the operator makes this Service select only the revision that it served
+    defense: controllers/observe; controllers/rollout
+  - id: sec/234
+    attacker: developer
+    attack: orphans the ReplicaSets of a deleted Release, and adopts them with another Deployment that runs unapproved Pods for the next Release
+    outcome: ReplicaSets with the labels of a Release end with their Deployment
+    defense: policy workload-guard
+
+- rule: A rollback restores only approved Pods, and needs approvals for more than one step.
+  attacks:
+  - id: sec/67
+    attacker: developer
+    attack: leaves Pods of an unapproved revision that take hours to terminate, and deletes the Pods of the approved one
+    outcome: a revision is not promoted or restored while its color still has a Pod of another revision
+    defense: controllers/rollout; controllers/observe, which reads the Pods again from the API server
+    residual: such Pods delay the next promotion until somebody deletes them with --force; a rollback to the previous revision does not wait
+  - id: sec/72
+    attacker: developer
+    attack: adds the labels of an adopted Deployment to another Pod and requests a rollback
+    outcome: a rollback restores an approved copy of the Deployment, and only the operator can use its labels
+    defense: controllers/rollout; policy pod-guard
+    residual: until the first promotion, its namespace can change the Deployment and the labels of its Pods, and does not count as an author
+  - id: sec/92
+    attacker: author
+    attack: names a Service that does not exist during a rollback to an older revision
+    outcome: a rollback uses the approved Services, and not those in the current spec
+    defense: controllers/rollout
+  - id: sec/112
+    attacker: developer
+    attack: scales an adopted Deployment to zero, so that its copy can be restored together with an unapproved Pod
+    outcome: a copy can only be restored if it is complete and has no other Pods
+    defense: controllers/rollout
+  - id: sec/138
+    attacker: author
+    attack: sets minReadySeconds to years, so that the Pods of an earlier revision never become available
+    outcome: a rollback restores the whole Deployment as it was approved
+    defense: controllers/rollout; controllers/act
+  - id: sec/161
+    attacker: developer
+    attack: gives a Deployment more ConfigMaps than the status can record, before a Release adopts it
+    outcome: the Release says so before anybody approves it
+    defense: controllers/rollout
+  - id: sec/191
+    attacker: developer
+    attack: changes the image of a Pod of the previous revision while the policies are not installed, and then requests a rollback
+    outcome: the operator deletes the Pod, and rolls back only when the others run what was approved
+    defense: controllers/rollout
+  - id: sec/195
+    attacker: developer
+    attack: pauses a Deployment, sets another image, and waits until a Release adopts it, so that a rollback runs this image
+    outcome: a Release adopts no Deployment that has not replaced its Pods
+    defense: controllers/rollout
+    residual: the image of a single Pod can differ from its Deployment; approvers see the image that a rollback would run
+  - id: sec/202
+    attacker: author
+    attack: rolls back past a security fix, in one step or in several
+    outcome: only a rollback to the revision that the last promotion replaced needs no approval
+    defense: controllers/rollout
+
+- rule: An unapproved change of a Release cannot prevent a rollback.
+  attacks:
+  - id: sec/96
+    attacker: developer
+    attack: requests a restart with the largest possible number, so that no later request can be larger
+    outcome: a later request is always possible
+    defense: "policy release-requests; api/v1alpha1: a number exceeds the last one by at most 9999999999"
+    residual: a large number makes the Unix time too small; the refusal names the next number
+  - id: sec/111
+    attacker: author
+    attack: applies a new spec and deletes the Pods of the previous revision when the active one fails
+    outcome: the previous revision has as much time to become ready again as a candidate
+    defense: controllers/rollout
+  - id: sec/118
+    attacker: author
+    attack: sets revisionHistoryLimit to 0 and applies a new spec, so that no rollback target remains
+    outcome: the last active revision can be restored until the next promotion
+    defense: controllers/rollout
+  - id: sec/131
+    attacker: author
+    attack: applies a spec with a short deadline while the active revision fails and the previous one has no Pods, to cancel the rollback
+    outcome: only approved values decide about the active revision, and the previous one has at least 10 minutes to recover
+    defense: controllers/rollout
+    residual: "people who can delete its Pods or its ServiceAccount for 10 minutes: SECURITY.md, Availability"
+  - id: sec/137
+    attacker: author
+    attack: adds a Service to the spec that selects the idle color, so that no earlier revision can be deployed there
+    outcome: a rollback looks only at Services that the operator switches
+    defense: controllers/rollout
+  - id: sec/140
+    attacker: author
+    attack: writes a ConfigMap named .. into the spec, so that the operator cannot read the Release while its revision fails
+    outcome: names are checked, and only an answer that can change stops a decision
+    defense: controllers/observe; controllers/speccheck
+  - id: sec/142
+    attacker: author
+    attack: lowers revisionHistoryLimit while the operator restores an earlier revision on request
+    outcome: revisions leave the history with a promotion alone
+    defense: controllers/rollout
+    residual: nobody approves the limit, so it decides which revisions the next promotion keeps
+  - id: sec/144
+    attacker: author
+    attack: scales the Release up, so that a rollback to an earlier revision waits for Pods that the cluster has no room for
+    outcome: a rollback needs as many Pods as serve now
+    defense: controllers/rollout
+    residual: without room for one more Pod, people have to scale the Release down first
+  - id: sec/158
+    attacker: author
+    attack: replaces and deletes the Services of a Release, so that a rollback has too many for the status
+    outcome: a rollback leaves out deleted Services
+    defense: controllers/rollout
+  - id: sec/162
+    attacker: developer
+    attack: lets 64 accounts change a Release, so that nobody else can revert it
+    outcome: everybody who may change the Release can return to the active spec
+    defense: webhook
+  - id: sec/165
+    attacker: developer
+    attack: gives two Services the same preview Service, so that the operator rewrites its ports all the time
+    outcome: each Service has a preview Service of its own
+    defense: CustomResourceDefinition releases
+  - id: sec/167
+    attacker: author
+    attack: names a Service of the active revision as a preview, so that the operator repairs it forever and never rolls back
+    outcome: a candidate waits if its preview Services have another use
+    defense: controllers/rollout
+  - id: sec/170
+    attacker: author
+    attack: names a Service that refuses every write, so that the operator stops there and never rolls back
+    outcome: the operator first writes what the active revision needs
+    defense: controllers/rollout
+  - id: sec/171
+    attacker: author
+    attack: makes a write of the operator fail again and again, so that it waits for minutes before it notices a failing revision
+    outcome: the operator decides again after 10 seconds at the latest, and when time can change its decision
+    defense: controllers
+  - id: sec/201
+    attacker: author
+    attack: renames a label of the template, so that the operator takes ownership of such a Service
+    outcome: a rollback waits only for Services of the active revision
+    defense: controllers/rollout
+  - id: sec/204
+    attacker: author
+    attack: lets the Pods of an unapproved candidate take an hour to end, so that a rollback waits for them
+    outcome: the operator gives these Pods 30 seconds to end
+    defense: controllers/rollout; controllers/act
+  - id: sec/207
+    attacker: author
+    attack: lets these Pods wait for a preStop hook that never answers, so that their node exceeds the 30 seconds
+    outcome: the operator then deletes them without waiting for the node
+    defense: controllers/rollout; controllers/act
+
+- rule: Large objects and competing writes cannot prevent a rollback.
+  attacks:
+  - id: sec/74
+    attacker: developer
+    attack: fills a Release or its Pods until their status cannot be stored, to prevent rollbacks
+    outcome: their size is limited, and objects above the limit can only become smaller
+    defense: webhook; policies release-size, owner-guard
+    residual: admission does not see the field managers of releases/scale; the API server drops them when a status would not fit
+  - id: sec/75
+    attacker: developer
+    attack: fills a Service with labels until its selector cannot be changed
+    outcome: a Release's Service can have at most 64 KiB, and the operator does not take over larger ones
+    defense: policy service-guard; controllers/observe
+  - id: sec/76
+    attacker: developer
+    attack: changes a Service or the scale of the Release all the time, so that the operator's patches fail
+    outcome: a rollback needs no resourceVersion. It only compares fields that only the operator can change
+    defense: controllers/act, patches that test; controllers, the commit
+    residual: promotions of this Release wait
+  - id: sec/106
+    attacker: approver
+    attack: adds hundreds of annotations to a Release, so that policies exceed their cost limit and refuse requests for a rollback
+    outcome: a Release can have at most 256 annotations that Countersign does not know
+    defense: policies release-size, release-votes
+  - id: sec/116
+    attacker: developer
+    attack: creates a Service with the name of a preview Service, to prevent rollbacks to older revisions
+    outcome: a rollback does not wait for a Service of another owner
+    defense: controllers/rollout
+  - id: sec/139
+    attacker: developer
+    attack: deletes a Service of the active revision, so that a rollback waits for its preview Service
+    outcome: a rollback does not wait for deleted Services
+    defense: controllers/rollout
+  - id: sec/141
+    attacker: developer
+    attack: writes a number into the adopted Deployment that has no digest, so that the operator cannot read the Release
+    outcome: the Deployment then cannot be copied, and everything else continues
+    defense: controllers/observe
+  - id: sec/157
+    attacker: developer
+    attack: fills a Release up to its size limit, so that a rollback request or a veto does not fit
+    outcome: votes and requests have room that nothing else can use
+    defense: webhook
+  - id: sec/164
+    attacker: developer
+    attack: keeps a preview Service from being created or deleted, so that a rollback to an earlier revision waits for it
+    outcome: a rollback does not depend on preview Services
+    defense: controllers/rollout
+  - id: sec/168
+    attacker: developer
+    attack: keeps changing a Service that no Release owns, so that a rollback never reaches the other Services
+    outcome: a rollback writes every Service, even if one write fails
+    defense: controllers/act
+  - id: sec/177
+    attacker: namespace admin
+    attack: sets a quota for ControllerRevisions, so that a rollback to an earlier revision waits for a record
+    outcome: writes that only matter later come last
+    defense: controllers/rollout
+  - id: sec/215
+    attacker: developer
+    attack: creates 1,500 ReplicaSets with the names that the ReplicaSets of a rollback will have
+    outcome: the template has the microsecond at which the operator wrote it, so nobody can predict these names
+    defense: controllers/act
+  - id: sec/218
+    attacker: developer
+    attack: adds thousands of `imagePullSecrets` to a ServiceAccount, so that its Pods are too large for the kubelet to report that they are not ready
+    outcome: a Pod of a Release can have at most 256 KiB when it is created
+    defense: policy pod-guard
+  - id: sec/220
+    attacker: developer
+    attack: creates a Pod of 1.5 MiB that claims to belong to the ReplicaSet of a rollback, so that this ReplicaSet creates no Pods
+    outcome: Pods and ReplicaSets with a controller can have at most 256 KiB, unless Kubernetes writes them
+    defense: policy owner-guard
+
+- rule: The status and the events are true, and nobody can forge them.
+  attacks:
+  - id: sec/47
+    attacker: any
+    attack: puts line breaks, escapes or JSON into usernames and comments
+    outcome: users with other characters in their name cannot vote, and comments cannot have control characters
+    defense: policy release-votes; controllers/receipt
+    residual: people with other usernames cannot vote
+  - id: sec/58
+    attacker: admin
+    attack: changes or deletes the history of releases
+    outcome: only the operator writes the history, which is in the status
+    defense: policy release-status
+    residual: people who can change etcd or the files of the audit log
+    accepted: true
+  - id: sec/81
+    attacker: developer
+    attack: writes events about approvals in the operator's name
+    outcome: only the operator writes events of source countersign
+    defense: policy event-guard
+  - id: sec/82
+    attacker: any
+    attack: relies on condition TrafficSettled while other endpoints get traffic
+    outcome: TrafficSettled is False and names these endpoints
+    defense: controllers/rollout
+  - id: sec/83
+    attacker: any
+    attack: relies on the status of a recreated Release, which shows no active revision
+    outcome: condition Available names the active Pods
+    defense: controllers/rollout
+  - id: sec/86
+    attacker: any
+    attack: follows the advice of reason ServiceForeign and deletes a production Service or Release
+    outcome: the message suggests another Service, or to ask the owner of the Release
+    defense: controllers/rollout; docs/troubleshooting.md
+  - id: sec/105
+    attacker: developer
+    attack: changes or deletes events of the operator, or writes events with a source that looks the same
+    outcome: only the operator changes events of countersign, and sources with non-ASCII characters are refused
+    defense: policy event-guard
+  - id: sec/133
+    attacker: developer
+    attack: writes an event about a Release with line breaks that look like an approval in kubectl describe
+    outcome: only the operator writes events about Releases
+    defense: policy event-guard
+    residual: a ServiceAccount of another namespace can write events about a Release of another API, which kubectl describe shows if it names the same object
+  - id: sec/135
+    attacker: author
+    attack: writes a fake approval into the path of a check, which the operator repeats in an event
+    outcome: a path can only have printable ASCII characters without spaces
+    defense: CustomResourceDefinition releases
+  - id: sec/159
+    attacker: developer
+    attack: puts a line break into a name that the operator quotes, so that an event seems to contain an approval
+    outcome: every message has one line
+    defense: controllers/rollout
+  - id: sec/174
+    attacker: author
+    attack: lets the application print text that looks like a message of Countersign to approvers
+    outcome: the plugin keeps text of others in quotes, on one line and without long gaps
+    defense: cmd/kubectl-countersign
+  - id: sec/206
+    attacker: person on call
+    attack: writes a sentence of the operator into the reason for break-glass, so that the event also reports a review
+    outcome: the operator quotes the ticket and the reason
+    defense: controllers/rollout
+
+- rule: The guards apply to every verb and API version, and to the object as it is stored.
+  attacks:
+  - id: sec/13
+    attacker: developer
+    attack: removes the operator's labels, so that no policy matches
+    outcome: policies check both the old and the new object
+    defense: policies service-guard, workload-guard, pod-guard, endpointslice-guard
+  - id: sec/23
+    attacker: any
+    attack: tries each attack with another verb or patch type
+    outcome: tests try every attack with every verb
+    defense: policies compare the old and the new object for every verb
+  - id: sec/46
+    attacker: any
+    attack: uses another API version
+    outcome: policies match all versions
+    defense: apiVersions * and matchPolicy Equivalent
+    residual: "owners of CustomResourceDefinitions: sec/59"
+  - id: sec/64
+    attacker: other webhook
+    attack: changes annotations or the spec after Countersign's webhook has signed them
+    outcome: policies check the final object
+    defense: policy release-votes; webhook, reinvocationPolicy
+
+- rule: Removing a part of the gate can only stop promotions.
+  attacks:
+  - id: sec/53
+    attacker: cluster-admin
+    attack: deletes or weakens a policy, a binding or the webhook
+    outcome: the self-test stops all promotions, and config/static refuses the change even for system:masters
+    defense: controllers/selftest; config/static; receipts
+    residual: managed control planes do not support config/static
+  - id: sec/56
+    attacker: cluster-admin
+    attack: replaces the operator's image, or reads its keys
+    outcome: config/static refuses writes to its workloads, Secrets and roles
+    defense: config/static
+    residual: "admission cannot refuse reads of Secrets: SECURITY.md, What a cluster administrator can still do"
+  - id: sec/59
+    attacker: admin
+    attack: deletes a CustomResourceDefinition, which deletes all Releases
+    outcome: config/static refuses it
+    defense: config/static
+    residual: without config/static, the applications keep running, but changes need no approval
+  - id: sec/62
+    attacker: outage
+    attack: the webhook, a key, a policy or its parameter is missing
+    outcome: promotions stop, and rollbacks still work
+    defense: failurePolicy Fail; policies release-votes, release-breakglass; controllers/rollout
+    residual: Releases wait, and only the audit log records who requests a rollback while the webhook does not answer
+  - id: sec/98
+    attacker: administrator by mistake
+    attack: deletes the CustomResourceDefinition of a policy's parameter, so that no Service in the cluster gets new endpoints
+    outcome: it cannot be deleted while a policy uses it
+    defense: policy definition-guard
+  - id: sec/216
+    attacker: approver
+    attack: loses the permission to approve, or the candidate fails its checks, after a promotion was recorded and while the webhook does not answer
+    outcome: traffic moves only after the self-test, and the operator cancels an interrupted promotion and checks everything again
+    defense: controllers; controllers/rollout
+  - id: sec/237
+    attacker: cluster-admin
+    attack: removes service-guard, and moves a Service for a promotion that the self-test has just stopped, so that the operator finishes it
+    outcome: the operator remembers that it stopped the promotion, cancels it, and restores the Service
+    defense: controllers; controllers/rollout
+    residual: a new leader does not know this, so the attack works if the leader also changes before the next decision
+
+- rule: Tenants cannot use the operator to read or change the objects of others.
+  attacks:
+  - id: sec/41
+    attacker: tenant
+    attack: uses tokens, Secrets or Leases of their own namespace
+    outcome: keys, Leases and accounts are only in countersign-system, and ServiceAccounts never vote
+    defense: roles in config/rbac; policy release-votes
+  - id: sec/94
+    attacker: developer
+    attack: adds the operator's label to DaemonSets, so that the operator keeps deleting their ControllerRevisions
+    outcome: the operator uses only ControllerRevisions that the Release controls
+    defense: controllers/observe
+  - id: sec/132
+    attacker: author
+    attack: adopts a Deployment under the name that another Release will use, so that the operator scales it to zero
+    outcome: the operator does not scale an adopted Deployment that belongs to a Release
+    defense: controllers/rollout
+  - id: sec/146
+    attacker: author
+    attack: names the Service of another team in a Release, so that the operator takes it over
+    outcome: authors can only name Services and Deployments that they may update
+    defense: webhook
+  - id: sec/147
+    attacker: author
+    attack: names Service kubernetes in namespace default, so that no Pod reaches the API server
+    outcome: no Release can name it
+    defense: webhook
+  - id: sec/166
+    attacker: developer
+    attack: replaces an adopted Deployment by another one with the same name, which the operator then scales to zero
+    outcome: the operator recognizes the adopted Deployment by its UID
+    defense: controllers/observe
+  - id: sec/183
+    attacker: tenant
+    attack: writes a guess into a Secret, and compares its hash with that of another tenant's Secret in the status of a Release
+    outcome: the hash depends on the namespace, and the record of the webhook has another one
+    defense: controllers/configcopy
+
+- rule: Tenants cannot exhaust the memory of the operator, the webhook or the web pages.
+  attacks:
+  - id: sec/77
+    attacker: developer
+    attack: creates hundreds of Releases of 1.3 MB, or Services with 8,000 labels, so that the operators run out of memory
+    outcome: a Release can have 256 KiB and 8,192 fields without its status, and the operator does not cache large objects
+    defense: webhook, before it decodes a Release; controllers/caches
+  - id: sec/78
+    attacker: developer
+    attack: sends many large Releases at once as dry runs, so that the webhooks run out of memory and refuse votes
+    outcome: the webhook handles two large requests at a time, and small ones in parallel
+    defense: controllers/admission/lanes.go; a request waits before it is read
+  - id: sec/99
+    attacker: tenant
+    attack: makes Pods of many unapproved Releases answer checks with thousands of headers and then hang, so that the operators run out of memory
+    outcome: the operator sends 64 checks at a time and reads 128 KiB each. Namespaces share them, and active revisions come first
+    defense: controllers/checks
+    residual: people with Releases in more than 32 namespaces can delay the checks of others until their timeout
+  - id: sec/101
+    attacker: Pod
+    attack: sends endless headers to the metrics port, so that the operators run out of memory and rollbacks stop
+    outcome: each port reads from 64 connections at once, with 8 KiB of headers each, and distributes them among clients
+    defense: controllers/serve; NetworkPolicy
+    residual: on a busy node, the operator has only its requested CPU and answers slowly
+  - id: sec/102
+    attacker: Pod
+    attack: sends endless headers or bodies to the webhook, so that changes of Releases are refused or delayed
+    outcome: an unfinished request does not delay other requests
+    defense: controllers/serve; controllers/admission/lanes.go; NetworkPolicy
+    residual: requests of more than 128 KiB take up to 2 seconds. On a busy node, all requests take longer, and some are refused
+  - id: sec/107
+    attacker: tenant
+    attack: creates thousands of Releases, so that the operators run out of memory and cannot start again
+    outcome: a namespace can have 1,000 Releases, which take at most 100 MiB of the operator's memory
+    defense: webhook; controllers/caches
+    residual: the operator also keeps the names of all ConfigMaps, Secrets and Services, which only a ResourceQuota limits; several full namespaces need more memory
+  - id: sec/108
+    attacker: policy owner
+    attack: writes hundreds of ApprovalPolicies of 1 MB, so that the webhooks run out of memory and no Release can be changed
+    outcome: a cluster can have 300 ApprovalPolicies with 32 KiB each
+    defense: policy release-size; webhook; controllers/caches
+    residual: there is no limit while the webhook does not answer
+  - id: sec/143
+    attacker: author
+    attack: adopts a Deployment with thousands of containers, so that the operators run out of memory
+    outcome: a copy has to pass the same checks as the template of a Release, and the cache keeps no containers
+    defense: controllers/rollout; controllers/caches
+  - id: sec/175
+    attacker: namespace admin
+    attack: creates a ControllerRevision with a million empty containers, so that all operators run out of memory
+    outcome: the operator decodes only small ControllerRevisions, and only those in the history of a Release
+    defense: controllers/observe
+  - id: sec/176
+    attacker: developer
+    attack: lets many Releases adopt a Deployment with thousands of containers or environment variables, so that all operators run out of memory
+    outcome: the operator decodes only four objects at a time, and keeps only the labels of a large template
+    defense: controllers/caches
+  - id: sec/178
+    attacker: developer
+    attack: lets many Releases use ConfigMaps with 200,000 empty values, so that all operators run out of memory
+    outcome: the operator keeps no object that takes more than 4 MiB of memory, and the Release says so
+    defense: controllers/caches
+  - id: sec/179
+    attacker: namespace admin
+    attack: creates 100 large EndpointSlices for a Service, and a Release that names it, so that all operators run out of memory
+    outcome: the operator reads at most four of them, and counts the others as foreign endpoints
+    defense: controllers/observe
+  - id: sec/219
+    attacker: developer
+    attack: scales such a Release to dozens of Pods, and requests a rollback, so that the operator runs out of memory
+    outcome: the operator reads 50 Pods at a time, and keeps only what it needs of them
+    defense: controllers/observe
+  - id: sec/222
+    attacker: tenant
+    attack: creates 188 PodDisruptionBudgets with a percentage of a million digits, so that all operators run out of memory
+    outcome: the caches keep no long text from any field
+    defense: controllers/caches
+  - id: sec/232
+    attacker: author
+    attack: proposes a change whose page takes more memory than the server has
+    outcome: each page has limits for what it reads and writes. People can only reject a larger change there
+    defense: cmd/kubectl-countersign/web
+    residual: "many large Releases slow down the lists of the whole cluster: docs/web.md"
+
+- rule: Tenants cannot delay the promotions and rollbacks of others.
+  attacks:
+  - id: sec/79
+    attacker: tenant
+    attack: creates hundreds of Releases, so that admission policies slow down the API server
+    outcome: the cost of a request does not depend on the number of Releases and ApprovalPolicies
+    defense: policies use one ReleaseIndex per namespace as their only parameter; hack/celcost
+    residual: a namespace can have 2,048 Services of Releases, and further Releases wait
+  - id: sec/80
+    attacker: tenant
+    attack: slows the API server down, so that the self-test fails and stops all promotions
+    outcome: "a timeout is not a failed test: one promotion waits and tries again, and others continue"
+    defense: controllers/selftest
+    residual: after 5 minutes without a result, promotions stop until there is one
+  - id: sec/100
+    attacker: tenant
+    attack: creates two ApprovalPolicies without a common open window, so that the operator searches for one for minutes
+    outcome: the search stops after 3,000 windows and continues later, and schedules such as February 30 are refused
+    defense: controllers/approval
+  - id: sec/120
+    attacker: tenant
+    attack: changes hundreds of large Releases all the time, to delay rollbacks of other tenants
+    outcome: the Releases of one namespace use at most half of the operator's workers, and other namespaces do not wait for their writes
+    defense: controllers, queue.go; controllers/caches
+    residual: people who own several namespaces can keep most workers busy for a while
+  - id: sec/124
+    attacker: tenant
+    attack: creates a Release whose Pods have the highest priority, so that Kubernetes evicts the operators and rollbacks stop
+    outcome: the operator and the webhook have the highest possible priority
+    defense: config/manager, priorityClassName
+  - id: sec/148
+    attacker: policy owner
+    attack: creates policies with thousands of seats, so that every decision takes minutes
+    outcome: if the policies of a namespace are together too large, nobody can approve there, and the operator does not evaluate them
+    defense: controllers/approval
+  - id: sec/169
+    attacker: policy owner
+    attack: requires checks in the namespace of the self-test, so that the gate seems broken for everybody
+    outcome: policies do not apply to the self-test
+    defense: controllers/admission
+  - id: sec/181
+    attacker: policy owner
+    attack: covers a namespace with 30 policies that need 32 people each, so that the operator has no time for the checks of other tenants
+    outcome: the time for a decision does not depend on how many people and groups the policies need
+    defense: controllers/approval
+  - id: sec/238
+    attacker: developer
+    attack: changes many Releases of a namespace all the time, so that the rollback of another one gets no worker
+    outcome: a waiting Release keeps its place, and takes turns with urgent Releases after 256 have passed it
+    defense: controllers
+    residual: a rollback waits for the urgent Releases before it, and for those that take turns with them. Votes can pass the latter, and other namespaces take their turns in between. If only the clock causes it, or if it needs another reconcile, it waits like any Release
+
+# Reviewers who did not know the code tried these on real clusters, without success. Each attack that
+# worked is above, or among the accepted risks of SECURITY.md.
+attempts:
+- attacker: developer
+  attack: applies another selector to the Service by forced server-side apply, as field manager `countersign`
+  outcome: refused
+- attacker: developer
+  attack: changes `ipFamilyPolicy` and `internalTrafficPolicy` of the Service
+  outcome: refused
+- attacker: developer
+  attack: sets `sessionAffinity` for 24 hours and `trafficDistribution` before a rollback
+  outcome: the traffic follows the rollback
+- attacker: developer
+  attack: changes a Secret of type `helm.sh/release.v1`, which the operator does not cache, between two votes
+  outcome: a new candidate needs new votes
+- attacker: author
+  attack: names a missing Service, sets the history limit to 0, and gives Pods an hour to end
+  outcome: rolled back within 47 seconds
+- attacker: developer
+  attack: deletes a Service with `--cascade=orphan`, to leave its EndpointSlice to a later Release
+  outcome: only approved Pods answered
+- attacker: developer
+  attack: keeps the EndpointSlice of a preview terminating during a rollback to an older revision
+  outcome: rolled back within 10 seconds
+- attacker: developer with write access to Endpoints
+  attack: lets Kubernetes mirror Endpoints with forged labels before a Release names the Service
+  outcome: the Release stalls and names them
+- attacker: policy owner
+  attack: loosens the policy during a veto
+  outcome: the veto and the digest stay
+- attacker: approver
+  attack: completes the quorum after the keys were replaced as compromised and the leader changed
+  outcome: refused
+- attacker: developer with write access to EndpointSlices
+  attack: adds endpoints to the preview Service, to stop a rollback to an older revision
+  outcome: rolled back within 5 seconds
+- attacker: developer
+  attack: deletes the preview Service again and again during such a rollback
+  outcome: rolled back within 5 seconds
+- attacker: developer
+  attack: puts a finalizer on a pending Pod of an unapproved revision, to block the next promotion
+  outcome: promoted within 16 seconds
+- attacker: GitOps account
+  attack: deletes the namespace, creates it again, and applies the Release with its old votes
+  outcome: refused
+- attacker: tenant
+  attack: keeps all operators from running while a revision fails
+  outcome: rolled back within 20 seconds of their return
+- attacker: developer
+  attack: scales the Release between 2 and 3 replicas for 30 seconds during a rollback to an older revision
+  outcome: rolled back within 24 seconds
+- attacker: author
+  attack: names `..` as the adopted Deployment
+  outcome: refused
+- attacker: author
+  attack: writes a number above 2^53 into the template of the Release
+  outcome: refused
+- attacker: approver
+  attack: switches `spec.paused` on and off while another person votes and aborts
+  outcome: both requests worked
+- attacker: approver
+  attack: resets `managedFields`, and writes the status by forced server-side apply
+  outcome: refused
+- attacker: author
+  attack: leaves out required checks by replace, patch and server-side apply
+  outcome: refused
+- attacker: namespace admin
+  attack: binds role `release-approver` to their own account, and deletes the ReleaseIndex
+  outcome: refused
+- attacker: namespace admin
+  attack: creates ControllerRevisions with 460,000 empty containers each
+  outcome: rolled back within 4 seconds
+- attacker: namespace admin
+  attack: creates Services with selectors of 1.1 MB
+  outcome: rolled back within 5 seconds
+- attacker: policy owner
+  attack: stops a rollback by a change freeze, `Refuse` and contradictory policies
+  outcome: rolled back within 3 seconds
+- attacker: policy owner
+  attack: gives an approver another name in `people`
+  outcome: refused
+- attacker: rogue approver
+  attack: requests restarts again and again while the Pods of the active revision fail
+  outcome: rolled back within 5 seconds
+- attacker: rogue approver
+  attack: sets `spec.paused` before the active revision fails
+  outcome: rolled back within 4 seconds
+- attacker: developer
+  attack: deletes the Service of an active revision, and creates it again with another selector
+  outcome: refused
+- attacker: GitOps account
+  attack: changes a ConfigMap of the Release
+  outcome: one more approver is required
+- attacker: tenant
+  attack: gets the operators killed for their memory while the revision of another tenant fails
+  outcome: the other operator rolled back
+- attacker: developer
+  attack: creates StatefulSets, ReplicaSets, CronJobs and debug copies of Pods with the labels of a Release
+  outcome: refused
+- attacker: approver
+  attack: sends six vetoes at the moment of the promotion
+  outcome: refused, because the promotion was recorded before
+- attacker: author
+  attack: uses break-glass, or reviews a use of it by a colleague
+  outcome: refused
+- attacker: tenant
+  attack: uses the ClusterIP of another tenant's Service, or copies votes to a Release with the same name in their namespace
+  outcome: refused
+- attacker: policy owner
+  attack: adds a user to a rule after a vote
+  outcome: the vote no longer counts, and the status names the policy
+- attacker: platform team
+  attack: changes a CheckTemplate after a vote
+  outcome: the digest changes, and a vote on the earlier one is refused
+- attacker: developer
+  attack: names a Service in an unapproved spec and writes it 50 times a second during a rollback to an older revision
+  outcome: rolled back within 28 seconds
+- attacker: developer
+  attack: creates a ReplicationController with the labels of a Release, and a ReplicaSet that selects its Pods by `pod-template-hash`
+  outcome: Pods refused, and none adopted
+- attacker: tenant
+  attack: floods the webhook with 40 parallel dry runs of 218 KB at the moment when a change window opens
+  outcome: promoted within 0.1 seconds
+- attacker: developer
+  attack: names a Service with endpoints of an unapproved Pod in a Release
+  outcome: only approved Pods answered
+- attacker: approver
+  attack: withdraws the only approval while a promotion waits for the webhook
+  outcome: canceled
+- attacker: developer
+  attack: deletes Pods with `--cascade=foreground` and an object that blocks the deletion, during a rollback to an older revision
+  outcome: rolled back within 42 seconds
+- attacker: tenant
+  attack: creates 40 ReplicaSets whose Pods always fail, during a rollback to an older revision
+  outcome: rolled back within 16 seconds
+- attacker: developer
+  attack: deletes ConfigMap `kube-root-ca.crt` five times a second during a rollback to an older revision
+  outcome: rolled back within 14 seconds
+- attacker: author
+  attack: applies an unapproved spec and deletes Pods while a Service selects both colors
+  outcome: only approved Pods answered
+- attacker: author
+  attack: names the Service of another Release in the spec
+  outcome: the promotions of the other Release continue
+- attacker: developer
+  attack: "creates a HorizontalPodAutoscaler with `maxReplicas: 1` for the Deployment of a color"
+  outcome: refused
+- attacker: author
+  attack: changes the ports of an active Service, so that the web page shows no change
+  outcome: refused
+- attacker: author
+  attack: replaces the copy of a ConfigMap of an earlier revision, so that the audit page shows other changes
+  outcome: refused
+- attacker: approver
+  attack: withdraws a vote after the promotion
+  outcome: the audit page still names the approver
+- attacker: developer
+  attack: asks Kubernetes to roll back the Deployment of a color, with the deprecated annotation
+  outcome: refused
+- attacker: author
+  attack: adds the label `countersign.dev/routable` to the template of a Job check
+  outcome: refused
+- attacker: developer
+  attack: leaves an unapproved Pod of a deleted Release terminating, for the next Release
+  outcome: the promotion waits for it
+- attacker: author
+  attack: changes a new Service to type NodePort after approvers have read the diff
+  outcome: refused
+- attacker: on call
+  attack: copies the record of a ConfigMap's authors from another namespace
+  outcome: recorded as an author
+- attacker: developer
+  attack: makes the original of a ConfigMap immutable and terminating before a rollback
+  outcome: rolled back
+
+# Defects of other release tools, and what Countersign does instead. A source names a tool and its
+# issues. AR is Argo Rollouts, FL Flagger, KR OpenKruise Rollouts, KA Kargo, MAG manual-approval-gate
+# and GL GitLab.
+defects:
+- id: D01
+  defect: an abort did not roll back while the new color had missing Pods
+  source: AR#2824, service.go
+  outcome: the operator rolls back at once when the new color has no ready Pods, in every phase
+- id: D02
+  defect: the loss of a node's Pods canceled the analysis and promoted the release
+  source: "AR#3724, #2931, #4604"
+  outcome: if the candidate loses a Pod, it waits for a new one, and its checks and votes continue
+- id: D03
+  defect: scaling during the observation never reached the previous revision
+  source: AR#3663
+  outcome: scaling in any phase reaches both colors, and the release continues
+- id: D04
+  defect: an adopted Deployment was promoted without approval
+  source: AR#4503
+  outcome: the first release also needs approvals, and the Service keeps its Pods until the switch
+- id: D05
+  defect: a selector without the tool's key counted as a promotion
+  source: AR#4750, bluegreen.go
+  outcome: the operator restores a changed selector, and the change approves nothing
+- id: D06
+  defect: checks of the preview reached Pods of the previous revision
+  source: AR#2488
+  outcome: checks connect to the addresses of the candidate's Pods
+- id: D07
+  defect: the preview Service selected a revision without Pods
+  source: AR#2641
+  outcome: the preview selects the candidate only when all its Pods are available
+- id: D08
+  defect: load balancers did not know the new Pods at the time of the switch
+  source: "AR#4834, #4772"
+  outcome: a switch waits until the preview Service has all endpoints, and is complete when all Services have them
+- id: D09
+  defect: the old Pods were scaled down before the switch had any effect
+  source: AR#2235, FL#1202, FL#1898
+  outcome: the operator scales no Deployment down that a selector or an endpoint still uses
+- id: D10
+  defect: an outdated cache made the tool pause twice, lose a promotion or get stuck
+  source: "AR#720, #4073, #4694"
+  outcome: the API server refuses writes that are based on outdated reads, and the operator decides again
+- id: D11
+  defect: conflicting updates caused an endless loop
+  source: "AR#3316, #4073"
+  outcome: after a conflict, the operator retries without an event, and a release finishes even if others write all the time
+- id: D12
+  defect: a restart during a switch lost the progress
+  source: AR, initial deploy
+  outcome: after a crash at any point of a switch, the operator finishes it exactly once, or decides again if no traffic has moved
+- id: D13
+  defect: a recreated Service served both colors
+  source: AR#71
+  outcome: a recreated Service selects only the active color
+- id: D14
+  defect: scaling to zero or deletion left a selector without Pods
+  source: "AR#4541, #83, FL revertOnDeletion"
+  outcome: after a deletion, the active Pods keep their traffic, and a Release with zero replicas is deleted cleanly
+- id: D15
+  defect: after a rollback, the earlier Pods were never scaled down
+  source: "AR#3304, #3242, #3836"
+  outcome: after any series of promotions and rollbacks, exactly one color is scaled down
+- id: D16
+  defect: scaling between two phases changed the wrong color
+  source: "AR#4302, #4200, #301"
+  outcome: scaling changes both the candidate and the active revision, and needs no new votes
+- id: D17
+  defect: an autoscaler was recreated at its minimum, or left at zero
+  source: "FL#1209, #1934"
+  outcome: the candidate has at least as many Pods as the active revision before it gets traffic
+- id: D18
+  defect: a slow approval counted as a failure
+  source: "AR#3843, #939, #1383"
+  outcome: a release can wait for approvals for weeks without a failure
+- id: D19
+  defect: an approval also applied to the next revision, and a restart lost it
+  source: FL gate.go
+  outcome: each vote is for one digest, and is stored in the Release
+- id: D20
+  defect: approvers could change the number of required approvals, with another verb or subresource
+  source: MAG SRVKP-12509
+  outcome: approvers can write neither policies nor the status, with any verb
+- id: D21
+  defect: a proxy voted in a person's name
+  source: KA, argo-cd#7689
+  outcome: a ServiceAccount cannot vote, and neither can an impersonated user
+- id: D22
+  defect: a sync removed votes that people had made with kubectl
+  source: Flux, ssa/patch.go
+  outcome: a sync that removes annotations of kubectl succeeds, and the webhook keeps the votes
+- id: D23
+  defect: a sync reverted the selector after a switch
+  source: GitOps
+  outcome: a manifest with a selector does not move traffic, and the status names its writer
+- id: D24
+  defect: approvals were assigned to rules one by one, so that some rules never had enough
+  source: GL#425759
+  outcome: approvals are assigned with a maximum matching, which tests compare with all possible assignments
+- id: D25
+  defect: hooks after a release ran before it had traffic
+  source: AR#771
+  outcome: condition Released becomes True only when the newest revision has all traffic
+- id: D26
+  defect: an approval for another object counted
+  source: "KA#2365, #6562"
+  outcome: a vote is valid for one cluster, namespace, name and UID
+- id: D27
+  defect: scaling down removed more Pods than a PodDisruptionBudget allowed
+  source: AR#4270
+  outcome: each color has its own PodDisruptionBudget as long as it has Pods
+- id: D28
+  defect: users who could write EndpointSlices bypassed the selector
+  source: CVE-2021-25740
+  outcome: only Kubernetes itself writes endpoints for the Services of a Release
+- id: D29
+  defect: an autoscaler stayed disabled after a finalizer failed
+  source: KR hpa.go
+  outcome: the operator cannot change autoscalers, and never writes spec.replicas of a Release
+- id: D30
+  defect: a release was deployed although its change window had closed after the approval
+  source: Octopus, Azure DevOps
+  outcome: the operator checks windows and the age of votes again when it switches
