@@ -13,7 +13,6 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/config/policy"
-	webhookmanifest "github.com/countersign/countersign/config/webhook"
 	"github.com/countersign/countersign/controllers"
 	"github.com/countersign/countersign/controllers/admission"
 	"github.com/countersign/countersign/controllers/caches"
@@ -121,7 +120,7 @@ func (p *process) setUpOperator(ctx context.Context) error {
 		return err
 	}
 	err = controllers.Setup(ctx, p.mgr, controllers.Options{
-		Verifier: verifier, ConfigKey: configKey, Gate: tester, ReconcileAll: changed, ProbeNamespace: selftest.Namespace,
+		Verifier: verifier, ConfigKey: configKey, Gate: tester, ReconcileAll: changed, ProbeNamespace: v1alpha1.ProbeNamespace,
 		Cluster: p.cluster, People: p.people, Workers: p.options.workers,
 		Reporter: reporter, WebURL: p.options.webURL,
 	})
@@ -177,21 +176,23 @@ func (p *process) synced(ctx context.Context) (func(*http.Request) error, error)
 	}, nil
 }
 
-// tester returns the self-test of the gate. It sends its requests as the user selftest.User, which
+// tester returns the self-test of the gate. It sends its requests as the user v1alpha1.ProbeUser, which
 // the operator can impersonate.
 func (p *process) tester(ctx context.Context, ring *keys.Ring) (*selftest.Tester, error) {
-	manifests, err := selftest.ReadManifests(policy.Files, webhookmanifest.Configuration, p.options.operatorUser(), p.logins, p.people)
+	variables := p.people.Variables()
+	variables["logins"] = p.logins.String()
+	manifests, err := policy.Read(p.options.operatorUser(), variables)
 	if err != nil {
 		return nil, err
 	}
 	config := rest.CopyConfig(p.config)
-	config.Impersonate = rest.ImpersonationConfig{UserName: selftest.User}
+	config.Impersonate = rest.ImpersonationConfig{UserName: v1alpha1.ProbeUser}
 	probe, err := client.New(config, client.Options{Scheme: p.scheme, DryRun: new(true)})
 	if err != nil {
 		return nil, fmt.Errorf("connect to the cluster as the probe: %w", err)
 	}
 	t := &selftest.Tester{
-		Operator: p.watched, Probe: probe, Configuration: p.mgr.GetClient(), Manifests: manifests,
+		Operator: p.direct, Probe: probe, Cache: p.mgr.GetClient(), Manifests: manifests,
 		Verifier: ring.Verifier, Keys: ring.Try,
 		Cluster: p.cluster, SystemNamespace: p.options.namespace, OperatorUser: p.options.operatorUser(),
 	}

@@ -19,7 +19,6 @@ import (
 	"github.com/countersign/countersign/controllers/keys"
 	"github.com/countersign/countersign/controllers/metrics"
 	"github.com/countersign/countersign/controllers/receipt"
-	"github.com/countersign/countersign/controllers/selftest"
 	"github.com/countersign/countersign/controllers/serve"
 	"k8s.io/client-go/util/cert"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
@@ -76,7 +75,7 @@ func (p *process) setUpWebhook(ctx context.Context, certificates *admission.Cert
 		Signer: signer, Verifier: verifier, Logins: p.logins, People: p.people, Cluster: p.cluster, Now: time.Now,
 		ConfigKey:    func(ctx context.Context) ([]byte, error) { return configkey.Get(ctx, p.direct, p.options.namespace) },
 		Lease:        client.ObjectKey{Namespace: p.options.namespace, Name: leaseName},
-		OperatorUser: p.options.operatorUser(), ProbeUser: selftest.User, ProbeNamespace: selftest.Namespace,
+		OperatorUser: p.options.operatorUser(),
 	})
 	if err := errors.Join(err, metrics.Register(ctrlmetrics.Registry, metrics.Webhook()...)); err != nil {
 		return err

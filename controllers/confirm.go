@@ -9,14 +9,11 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/act"
-	"github.com/countersign/countersign/controllers/approval"
 	"github.com/countersign/countersign/controllers/observe"
 	"github.com/countersign/countersign/controllers/rollout"
-	"github.com/countersign/countersign/controllers/selftest"
 )
 
 // confirm reads the Pods from the API server before traffic enters a color. For a promotion, it tests the gate
@@ -29,7 +26,7 @@ func (r *Reconciler) confirm(ctx context.Context, s rollout.World, d rollout.Dec
 		func() { err = observe.RereadPods(ctx, r.Live, &s) },
 		func() {
 			if d.Promotes() {
-				gate = r.tryGate(ctx, lastSigned(s.Votes))
+				gate = r.Gate.Try(ctx)
 			}
 		},
 	)
@@ -96,28 +93,4 @@ func (r *Reconciler) together(tasks ...func()) {
 		all.Go(task)
 	}
 	all.Wait()
-}
-
-// lastSigned returns the time of the latest approval. Only votes with a valid receipt have a time.
-func lastSigned(votes []approval.Vote) (last time.Time) {
-	for _, v := range votes {
-		if v.Decision == approval.Approve && v.At.After(last) {
-			last = v.At
-		}
-	}
-	return last
-}
-
-// tryGate runs the self-test of the gate.
-//
-//guard:i7
-func (r *Reconciler) tryGate(ctx context.Context, signed time.Time) rollout.Gate {
-	err := r.Gate.Try(ctx, signed)
-	switch {
-	case err == nil:
-		return rollout.Gate{Intact: true}
-	case errors.Is(err, selftest.ErrNoAnswer):
-		return rollout.Gate{Untested: true, Why: "the API server or the webhook does not answer the self-test"}
-	}
-	return rollout.Gate{Why: err.Error()}
 }

@@ -5,9 +5,7 @@ package controllers
 
 import (
 	"context"
-	"errors"
 	"testing"
-	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/approval"
@@ -22,9 +20,9 @@ type slowGate struct {
 	t *testing.T
 }
 
-func (g slowGate) Try(context.Context, time.Time) error {
+func (g slowGate) Try(context.Context) rollout.Gate {
 	g.t.Error("the operator tests the gate")
-	return errors.New("no answer")
+	return rollout.Gate{}
 }
 
 // I14: A rollback reads the Pods of the color that it enters, but never waits for the self-test.

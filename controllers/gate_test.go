@@ -8,7 +8,6 @@ import (
 	"context"
 	"crypto/ed25519"
 	"errors"
-	"fmt"
 	"io"
 	"reflect"
 	"slices"
@@ -25,7 +24,6 @@ import (
 	"github.com/countersign/countersign/controllers/digest"
 	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/countersign/countersign/controllers/rollout"
-	"github.com/countersign/countersign/controllers/selftest"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
@@ -44,9 +42,12 @@ type gate struct {
 }
 
 func (g *gate) State() rollout.Gate { return rollout.Gate{Intact: true} }
-func (g *gate) Try(context.Context, time.Time) error {
+func (g *gate) Try(context.Context) rollout.Gate {
 	g.tried++
-	return g.err
+	if g.err != nil {
+		return rollout.Gate{Untested: errors.Is(g.err, context.DeadlineExceeded), Why: g.err.Error()}
+	}
+	return g.State()
 }
 
 // must fails the test for an error that should never happen here.
@@ -176,7 +177,7 @@ func TestPromotionsAreConfirmed(t *testing.T) {
 		waitingFor string
 	}{
 		"broken":           {finds: errors.New("a vote of a program was accepted"), says: v1alpha1.ReasonGateBroken},
-		"sec/80 no answer": {finds: fmt.Errorf("%w: too many requests", selftest.ErrNoAnswer), says: v1alpha1.ReasonGateNotVerified},
+		"sec/80 no answer": {finds: context.DeadlineExceeded, says: v1alpha1.ReasonGateNotVerified},
 		"sec/67 a Pod of an earlier revision that the cache missed": {missed: earlier, says: v1alpha1.ReasonQuorumMet, waitingFor: "Pod slow to end"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -389,9 +390,9 @@ type meeting struct{ all sync.WaitGroup }
 
 func (m *meeting) arrive()             { m.all.Done(); m.all.Wait() }
 func (m *meeting) State() rollout.Gate { return rollout.Gate{Intact: true} }
-func (m *meeting) Try(context.Context, time.Time) error {
+func (m *meeting) Try(context.Context) rollout.Gate {
 	m.arrive()
-	return nil
+	return m.State()
 }
 
 // After the deciding vote, the operator sends four requests at once, and then patches the Service. It reads the
@@ -458,8 +459,8 @@ func TestUnreleased(t *testing.T) {
 // changingGate passes each test before a promotion. Its state comes from a function.
 type changingGate func() rollout.Gate
 
-func (g changingGate) State() rollout.Gate                { return g() }
-func (changingGate) Try(context.Context, time.Time) error { return nil }
+func (g changingGate) State() rollout.Gate            { return g() }
+func (changingGate) Try(context.Context) rollout.Gate { return rollout.Gate{Intact: true} }
 
 func TestGateChangesDuringADecision(t *testing.T) {
 	for name, tc := range map[string]struct {

@@ -59,10 +59,8 @@ type Reporter interface {
 type Gate interface {
 	// State returns the result of the last self-test.
 	State() rollout.Gate
-	// Try runs the self-test now. It returns selftest.ErrNoAnswer if the API server or the
-	// webhook did not answer. Any other error means that the gate is not intact, and State
-	// reports that as well. signed is when the webhook signed the latest valid vote.
-	Try(ctx context.Context, signed time.Time) error
+	// Try returns the state for a promotion. It can know of a fault before State does.
+	Try(ctx context.Context) rollout.Gate
 }
 
 // Reconciler reconciles Releases. It makes no decisions of its own: rollout.Decide does.

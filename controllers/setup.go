@@ -101,7 +101,7 @@ func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	if err := caches.Index(ctx, mgr.GetFieldIndexer()); err != nil {
 		return err
 	}
-	if err := index.Setup(mgr, r.Client, o.ProbeNamespace); err != nil {
+	if err := index.Setup(mgr, r.Client); err != nil {
 		return fmt.Errorf("set up the index of Releases: %w", err)
 	}
 	err = mgr.GetFieldIndexer().IndexField(ctx, &v1alpha1.Release{}, serviceIndex, serviceNames)

@@ -8,6 +8,15 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // IndexName is the name of the only ReleaseIndex in a namespace.
 const IndexName = "releases"
 
+// The self-test of the approval gate sends its requests as ProbeUser, in ProbeNamespace. The
+// ReleaseIndex there lists ProbeService, so that a policy has a Service to protect.
+const (
+	ProbeNamespace = "countersign-probe"
+	ProbeAccount   = "countersign-probe"
+	ProbeUser      = "system:serviceaccount:" + ProbeNamespace + ":" + ProbeAccount
+	ProbeService   = "gate"
+)
+
 // IndexLimit is the maximum number of names in each list of a ReleaseIndex.
 const IndexLimit = 2048
 

@@ -1,8 +1,11 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package policy embeds the manifests of the admission policies. The self-test compares them with
-// the policies in the cluster.
+// Package policy embeds the manifests of the admission policies. It also compares them with the
+// policies in a cluster, for the operator's self-test and for kubectl countersign doctor:
+//
+//	manifests, err := policy.Read(operatorUser, variables)
+//	err = manifests.Compare(get) // ValidatingAdmissionPolicy pod-guard.countersign.dev is missing. ...
 package policy
 
 import (

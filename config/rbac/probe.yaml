@@ -26,21 +26,6 @@ metadata:
 rules:
 - apiGroups: [countersign.dev]
   resources: [releases]
-  verbs: [create, patch]
-- apiGroups: [countersign.dev]
-  resources: [releases/status]
-  verbs: [patch]
-- apiGroups: [apps]
-  resources: [deployments]
-  verbs: [create]
-- apiGroups: [apps]
-  resources: [deployments/scale]
-  verbs: [patch]
-- apiGroups: [""]
-  resources: [services, pods, bindings, configmaps]
-  verbs: [create]
-- apiGroups: [batch]
-  resources: [jobs]
   verbs: [create]
 - apiGroups: [discovery.k8s.io]
   resources: [endpointslices]
@@ -60,8 +45,7 @@ subjects:
   namespace: countersign-probe
   name: countersign-probe
 ---
-# The operator impersonates this account, and creates the Release that the self-test tries to
-# change.
+# The operator impersonates this account, and has the webhook sign a Release in a dry run.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

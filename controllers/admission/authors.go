@@ -28,7 +28,7 @@ func (w *Webhook) checkSpec(_ context.Context, r *review) error {
 	if !r.contentChanged {
 		return nil
 	}
-	if r.user == w.OperatorUser && r.now.Namespace != w.ProbeNamespace {
+	if r.user == w.OperatorUser && !r.isSelfTest(w.OperatorUser) {
 		return refuse("Operator", "You cannot change the spec of a Release as the operator.\nUse your own account instead of %s.", r.user)
 	}
 	if !r.identified() {

@@ -30,7 +30,7 @@ type Permitter interface {
 //
 //guard:i6
 func (w *Webhook) checkRequirements(ctx context.Context, r *review) error {
-	if !r.contentChanged || r.now.Namespace == w.ProbeNamespace {
+	if !r.contentChanged || r.isSelfTest(w.OperatorUser) {
 		return nil
 	}
 	policies, err := w.policies(ctx, r)

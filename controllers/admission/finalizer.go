@@ -16,7 +16,7 @@ import (
 //
 //guard:i17
 func (w *Webhook) ensureFinalizer(r *review) []jsonpatch.Operation {
-	if r.user == w.OperatorUser || r.now.Namespace == w.ProbeNamespace || slices.Contains(r.now.Finalizers, v1alpha1.Finalizer) {
+	if r.user == w.OperatorUser || slices.Contains(r.now.Finalizers, v1alpha1.Finalizer) {
 		return nil
 	}
 	if !r.creating() {

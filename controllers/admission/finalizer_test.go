@@ -35,15 +35,10 @@ func TestFinalizer(t *testing.T) {
 	})
 }
 
-// A new Release gets the finalizer. In the namespace of the self-test, nothing would remove it.
-func TestFinalizerOfNewReleases(t *testing.T) {
-	for probeNamespace, want := range map[string]bool{"countersign-probe": true, manifest().Namespace: false} {
-		w := webhook(t, prod())
-		w.ProbeNamespace = probeNamespace
-		response := w.Handle(t.Context(), creating(t, person(bot), manifest()))
-		adds := slices.ContainsFunc(response.Patches, func(p jsonpatch.Operation) bool { return p.Path == "/metadata/finalizers" })
-		if !response.Allowed || adds != want || len(response.Warnings) > 0 {
-			t.Errorf("with the self-test in %s: got %+v", probeNamespace, response)
-		}
+func TestNewReleasesGetTheFinalizer(t *testing.T) {
+	response := webhook(t, prod()).Handle(t.Context(), creating(t, person(bot), manifest()))
+	adds := slices.ContainsFunc(response.Patches, func(p jsonpatch.Operation) bool { return p.Path == "/metadata/finalizers" })
+	if !response.Allowed || !adds || len(response.Warnings) > 0 {
+		t.Errorf("got %+v", response)
 	}
 }

@@ -4,7 +4,6 @@
 package admission
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -13,7 +12,7 @@ import (
 
 // The webhook allows the dry runs of the self-test without changing them. It reviews all other
 // requests.
-func TestProbe(t *testing.T) {
+func TestProbeIsNotChecked(t *testing.T) {
 	probe := authenticationv1.UserInfo{Username: "system:serviceaccount:countersign-probe:countersign-probe"}
 	for name, tc := range map[string]struct {
 		by        authenticationv1.UserInfo
@@ -21,17 +20,13 @@ func TestProbe(t *testing.T) {
 		dryRun    bool
 		passed    bool
 	}{
-		"as dry-run":      {probe, "countersign-probe", true, true},
-		"for good":        {probe, "countersign-probe", false, false},
-		"elsewhere":       {probe, "shop", true, false},
-		"somebody else":   {person(qa), "countersign-probe", true, false},
-		"without a probe": {authenticationv1.UserInfo{}, "", true, false},
+		"as dry-run":   {probe, "countersign-probe", true, true},
+		"no dry run":   {probe, "countersign-probe", false, false},
+		"elsewhere":    {probe, "shop", true, false},
+		"another user": {person(qa), "countersign-probe", true, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := webhook(t, prod())
-			if tc.namespace != "" {
-				w.ProbeUser, w.ProbeNamespace = probe.Username, "countersign-probe"
-			}
 			was := stored(t)
 			was.Namespace = tc.namespace
 			now := was.DeepCopy()
@@ -46,18 +41,25 @@ func TestProbe(t *testing.T) {
 	}
 }
 
-// The operator can change a spec only in the namespace of the self-test.
-func TestOperatorWritesTheFixture(t *testing.T) {
-	for namespace, refused := range map[string]bool{"countersign-probe": false, "shop": true} {
+// The operator can send a spec only as a dry run of the self-test, and no policy applies to that.
+func TestOperatorSendsOnlyTheSelfTest(t *testing.T) {
+	for name, tc := range map[string]struct {
+		namespace       string
+		dryRun, allowed bool
+	}{
+		"the self-test":     {v1alpha1.ProbeNamespace, true, true},
+		"no dry run":        {v1alpha1.ProbeNamespace, false, false},
+		"another namespace": {"shop", true, false},
+	} {
 		strict := prod()
 		strict.Spec.Namespaces, strict.Spec.Requirements.Checks = []string{"*"}, []v1alpha1.CheckStage{v1alpha1.StageAfterSwitch}
-		t.Run("sec/169 "+namespace, func(t *testing.T) {
-			w := webhook(t, strict)
-			w.ProbeUser, w.ProbeNamespace = "probe", "countersign-probe"
+		t.Run("sec/169 "+name, func(t *testing.T) {
 			rel := manifest()
-			rel.Namespace = namespace
-			response, reason := w.handle(t.Context(), creating(t, authenticationv1.UserInfo{Username: operator}, rel))
-			if response.Allowed == refused || refused && !strings.Contains(reason, "Operator") {
+			rel.Namespace = tc.namespace
+			req := creating(t, authenticationv1.UserInfo{Username: operator}, rel)
+			req.DryRun = &tc.dryRun
+			response, reason := webhook(t, strict).handle(t.Context(), req)
+			if response.Allowed != tc.allowed || !tc.allowed && reason != "Operator" {
 				t.Errorf("allowed %t, %q: %+v", response.Allowed, reason, response.Result)
 			}
 		})

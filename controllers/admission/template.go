@@ -39,7 +39,7 @@ func (w *Webhook) checkTemplate(ctx context.Context, r *review) error {
 	marker := map[string]string{v1alpha1.ReleaseLabel: "template"}
 	template.Labels = labels.Merge(template.Labels, marker)
 	answer, _ := errors.AsType[*apierrors.StatusError](w.DryRun.Create(ctx, &appsv1.Deployment{
-		ObjectMeta: metav1.ObjectMeta{Namespace: w.ProbeNamespace, Name: "template"},
+		ObjectMeta: metav1.ObjectMeta{Namespace: v1alpha1.ProbeNamespace, Name: "template"},
 		Spec:       appsv1.DeploymentSpec{Replicas: new(int32(-1)), Selector: &metav1.LabelSelector{MatchLabels: marker}, Template: template},
 	}, client.DryRunAll))
 	if answer == nil || answer.ErrStatus.Details == nil {

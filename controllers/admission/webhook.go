@@ -49,7 +49,7 @@ type Webhook struct {
 	Reader client.Reader
 	// Live counts Releases, without a cache.
 	Live client.Reader
-	// DryRun creates Deployments in ProbeNamespace as a dry run. Optional.
+	// DryRun creates Deployments in the namespace of the self-test, as a dry run. Optional.
 	DryRun client.Writer
 	// Signer signs the receipts.
 	Signer *receipt.Signer
@@ -67,10 +67,6 @@ type Webhook struct {
 	Lease client.ObjectKey
 	// OperatorUser is the username of the operator, which can neither change the spec nor vote.
 	OperatorUser string
-	// ProbeUser is the user of the self-test of the admission policies. In ProbeNamespace, it sends
-	// invalid requests as a dry run. The webhook allows them, so that only the admission policies
-	// can refuse them. The operator can change a spec in ProbeNamespace.
-	ProbeUser, ProbeNamespace string
 	// WebURL is the address of the web pages. Optional.
 	WebURL string
 	// ConfigKey returns the key for hashes of Secrets.
@@ -130,7 +126,7 @@ func (w *Webhook) handle(ctx context.Context, req admission.Request) (admission.
 		return admission.Errored(http.StatusBadRequest, err), "Malformed"
 	}
 	r.logins, r.people = w.Logins, w.People
-	if w.isProbe(r) {
+	if r.isSelfTest(v1alpha1.ProbeUser) { // only the admission policies may refuse its requests
 		return admission.Allowed(""), "Probe"
 	}
 	steps := []func(context.Context, *review) error{
@@ -161,11 +157,11 @@ func (w *Webhook) stampLink(_ context.Context, r *review) error {
 	return nil
 }
 
-// isProbe reports whether the request is part of the self-test.
+// isSelfTest reports whether the request is a dry run of the self-test, sent as this user.
 //
 //guard:i6
-func (w *Webhook) isProbe(r *review) bool {
-	return r.user == w.ProbeUser && r.now.Namespace == w.ProbeNamespace && r.dryRun()
+func (r *review) isSelfTest(user string) bool {
+	return r.user == user && r.now.Namespace == v1alpha1.ProbeNamespace && r.dryRun()
 }
 
 // policies returns the policies that apply to the Release.

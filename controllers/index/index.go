@@ -11,6 +11,9 @@
 // The ValidatingAdmissionPolicies need it to protect the Services. They cannot search the Releases
 // for the one that routes a Service. Without the index, the API server would have to evaluate a
 // policy once for each Release.
+//
+// The index in the namespace of the self-test is permanent. It has the Pod networks of the cluster,
+// and one Service that the self-test tries to add endpoints to.
 package index
 
 import (
@@ -38,11 +41,10 @@ import (
 // gather is how long the controller waits for further changes before it writes the index.
 const gather = 20 * time.Millisecond
 
-// Setup adds the Reconciler to a manager. c reads and writes the objects. networks is the namespace
-// whose index also has the Pod networks of the cluster.
-func Setup(mgr ctrl.Manager, c client.Client, networks string) error {
+// Setup adds the Reconciler to a manager. c reads and writes the objects.
+func Setup(mgr ctrl.Manager, c client.Client) error {
 	later := func(o client.Object, queue workqueue.TypedRateLimitingInterface[reconcile.Request]) {
-		namespace := cmp.Or(o.GetNamespace(), networks) // a Node has no namespace
+		namespace := cmp.Or(o.GetNamespace(), v1alpha1.ProbeNamespace) // a Node has no namespace
 		queue.AddAfter(reconcile.Request{NamespacedName: client.ObjectKey{Namespace: namespace, Name: v1alpha1.IndexName}}, gather)
 	}
 	type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
@@ -56,7 +58,7 @@ func Setup(mgr ctrl.Manager, c client.Client, networks string) error {
 		Watches(&v1alpha1.Release{}, changed, builder.WithPredicates(predicate.Funcs{UpdateFunc: rerouted})).
 		Watches(&v1alpha1.ReleaseIndex{}, changed).
 		Watches(&corev1.Node{}, changed, builder.WithPredicates(predicate.Funcs{UpdateFunc: renumbered})).
-		Complete(&Reconciler{Client: c, Networks: networks})
+		Complete(&Reconciler{Client: c})
 }
 
 // rerouted reports whether a Release routes other Services than before. Most updates change only
@@ -70,8 +72,6 @@ func rerouted(e event.UpdateEvent) bool {
 type Reconciler struct {
 	// Client reads from caches and writes to the API server.
 	Client client.Client
-	// Networks is the namespace whose index has the Pod networks.
-	Networks string
 }
 
 // Reconcile updates the index of one namespace.
@@ -102,12 +102,13 @@ func (r *Reconciler) write(ctx context.Context, name client.ObjectKey) error {
 	next.Namespace, next.Name = name.Namespace, name.Name
 	next.Releases, next.Services = names(releases.Items)
 	next.Releases, next.Services = fit(next.Releases, have.Releases), fit(next.Services, have.Services)
-	if name.Namespace == r.Networks {
+	if name.Namespace == v1alpha1.ProbeNamespace {
+		next.Services[v1alpha1.ProbeService] = v1alpha1.ProbeService
 		if next.PodNetworks, err = podNetworks(ctx, r.Client); err != nil {
 			return fmt.Errorf("list the ranges of Nodes: %w", err)
 		}
 	}
-	empty := len(releases.Items) == 0 && len(next.PodNetworks) == 0
+	empty := len(releases.Items) == 0 && name.Namespace != v1alpha1.ProbeNamespace
 	switch {
 	case missing && empty:
 		return nil

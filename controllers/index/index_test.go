@@ -36,14 +36,14 @@ func release(name string, services ...string) *v1alpha1.Release {
 // reconciled returns the index after a reconciliation, or nil if there is none.
 func reconciled(t *testing.T, c client.Client) *v1alpha1.ReleaseIndex {
 	t.Helper()
-	return reconciledAs(t, c, "probe")
+	return reconciledAs(t, c, "prod")
 }
 
-// reconciledAs does the same, with another namespace for the Pod networks.
-func reconciledAs(t *testing.T, c client.Client, networks string) *v1alpha1.ReleaseIndex {
+// reconciledAs does the same, in another namespace.
+func reconciledAs(t *testing.T, c client.Client, namespace string) *v1alpha1.ReleaseIndex {
 	t.Helper()
-	name := client.ObjectKey{Namespace: "prod", Name: v1alpha1.IndexName}
-	if _, err := (&Reconciler{Client: c, Networks: networks}).Reconcile(context.Background(), reconcile.Request{NamespacedName: name}); err != nil {
+	name := client.ObjectKey{Namespace: namespace, Name: v1alpha1.IndexName}
+	if _, err := (&Reconciler{Client: c}).Reconcile(context.Background(), reconcile.Request{NamespacedName: name}); err != nil {
 		t.Fatal(err)
 	}
 	index := &v1alpha1.ReleaseIndex{}

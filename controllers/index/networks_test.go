@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/countersign/countersign/api/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/event"
@@ -25,11 +26,11 @@ func TestPodNetworks(t *testing.T) {
 	if got := reconciled(t, c); got != nil {
 		t.Errorf("another namespace has an index: %v", got)
 	}
-	index := reconciledAs(t, c, "prod")
+	index := reconciledAs(t, c, v1alpha1.ProbeNamespace)
 	if want := []string{"10.244.0.0/22", "10.244.5.0/24", "fd00:1::/63"}; index == nil || !slices.Equal(index.PodNetworks, want) {
 		t.Fatalf("sec/93: the index is %v, want the ranges %v", index, want)
 	}
-	if again := reconciledAs(t, c, "prod"); again.ResourceVersion != index.ResourceVersion {
+	if again := reconciledAs(t, c, v1alpha1.ProbeNamespace); again.ResourceVersion != index.ResourceVersion {
 		t.Error("the index was written again without a change")
 	}
 	for _, name := range []string{"a", "b", "c", "d", "e", "f"} {
@@ -37,8 +38,8 @@ func TestPodNetworks(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if got := reconciledAs(t, c, "prod"); got != nil {
-		t.Errorf("the index still exists without any range: %v", got)
+	if got := reconciledAs(t, c, v1alpha1.ProbeNamespace); got == nil || len(got.PodNetworks) > 0 || got.Services[v1alpha1.ProbeService] == "" {
+		t.Errorf("without any range, the index is %v, want only the Service of the self-test", got)
 	}
 }
 

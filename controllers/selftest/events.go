@@ -12,7 +12,7 @@ const (
 	eventUnverified = "GateNotVerified"
 )
 
-// Events explains these events. They belong to the Release that the self-test uses.
+// Events explains these events. They belong to the ServiceAccount of the probe.
 func Events() []rollout.Explanation {
 	return []rollout.Explanation{
 		{Reason: eventIntact, Means: "All parts of the approval gate passed the self-test. Promotions are possible.", Next: "Nothing."},

@@ -6,21 +6,18 @@ package selftest
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/countersign/countersign/controllers/rollout"
 )
 
 const (
-	// patience is how long a successful test stays valid while the API server does not answer.
-	patience = 5 * time.Minute
-	// misses is the number of calls in a row that the webhook may miss.
-	misses = 3
+	// validFor is how long a successful test stays valid while the API server does not answer.
+	validFor = 5 * time.Minute
+	// maxMissed is the number of calls in a row that the webhook may miss.
+	maxMissed = 3
 )
-
-// ErrNoAnswer means that the API server or the webhook did not answer. The state of the gate is
-// unknown, so retry.
-var ErrNoAnswer = errors.New("no answer")
 
 // fault is an error that proves that a guard does not work. Any other error says nothing about
 // the guard, for example a timeout.
@@ -29,6 +26,8 @@ type fault struct{ error }
 func (f fault) Unwrap() error { return f.error }
 
 func faultf(format string, args ...any) error { return fault{fmt.Errorf(format, args...)} }
+
+func isFault(err error) bool { return errors.As(err, new(fault)) }
 
 // errNoWebhook means that the API server cannot reach the webhook.
 var errNoWebhook = errors.New("the webhook does not answer, so nobody can vote")
@@ -39,29 +38,26 @@ type guard struct {
 	name string
 	// seen is the time of the last successful test, or zero.
 	seen time.Time
-	// fault is the reason why the guard does not work. foundBy is the number of the test that
-	// found it.
-	fault   error
-	foundBy uint64
-	// missed counts the tests without an answer since then. silence is the last error of these.
+	// fault is the reason why the guard does not work.
+	fault error
+	// missed counts the latest tests without an answer. silence is the last error of these.
 	missed  int
 	silence error
 	// preempted is true if another rule of the cluster refused the last test.
 	preempted bool
 }
 
-// learn adds the result of a test. A success clears a fault only if it comes from a complete
-// test that began after the one that found the fault.
+// update adds the result of a test. A missing answer neither causes a fault nor clears one.
 //
 //guard:i1
-func (g *guard) learn(found error, number uint64, whole bool) {
+func (g *guard) update(found error) {
 	switch {
-	case errors.As(found, new(fault)):
-		g.fault, g.foundBy, g.missed = found, max(g.foundBy, number), 0
+	case isFault(found):
+		g.fault, g.missed = found, 0
 	case found != nil:
 		g.missed++
 		g.silence = found
-	case g.fault == nil || whole && number > g.foundBy:
+	default:
 		g.fault, g.seen, g.missed = nil, time.Now(), 0
 	}
 }
@@ -80,7 +76,7 @@ func (g *guard) measure() {
 //
 //guard:i14
 func (g *guard) silent() bool {
-	return time.Since(g.seen) > patience || g.missed >= misses && errors.Is(g.silence, errNoWebhook)
+	return time.Since(g.seen) > validFor || g.missed >= maxMissed && errors.Is(g.silence, errNoWebhook)
 }
 
 // unverified returns a message for a guard without an answer. It stays the same until the guard
@@ -105,7 +101,7 @@ func (t *Tester) judge() rollout.Gate {
 	}
 	for _, g := range t.guards {
 		if g.fault != nil {
-			return rollout.Gate{Why: g.name + ": " + g.fault.Error()}
+			return broken(g.name, g.fault)
 		}
 	}
 	for _, g := range t.guards {
@@ -114,6 +110,19 @@ func (t *Tester) judge() rollout.Gate {
 		}
 	}
 	return rollout.Gate{Intact: true}
+}
+
+func broken(guard string, fault error) rollout.Gate {
+	return rollout.Gate{Why: guard + ": " + fault.Error()}
+}
+
+// answered reports whether every guard has answered the last test.
+//
+//guard:i1
+func (t *Tester) answered() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return !slices.ContainsFunc(t.guards, func(g *guard) bool { return g.missed > 0 })
 }
 
 // guard returns the guard with a name. It adds the guard if necessary.

@@ -20,20 +20,16 @@ import (
 // roundTrip creates a Release as a dry run. The webhook must record the author, and sign the
 // record with a trusted key. A random annotation ensures that no earlier receipt is valid.
 func (t *Tester) roundTrip(ctx context.Context) error {
-	rel := exampleRelease(attemptName)
+	rel := exampleRelease()
 	rel.Spec.Template.Annotations = map[string]string{"try": rand.Text()}
-	err := client.NewDryRunClient(t.Operator).Create(ctx, rel)
-	switch {
-	case byOtherRule(err):
-		return fmt.Errorf("%w: %w", errOtherRule, err)
-	case refused(err):
-		return faultf("the API server refused the test Release for the webhook: %w", err)
-	case err != nil && strings.Contains(err.Error(), fmt.Sprintf("webhook %q", t.Manifests.Webhook.Webhooks[0].Name)):
+	err := t.Operator.Create(ctx, rel, client.DryRunAll)
+	if err != nil && !refused(err) && strings.Contains(err.Error(), fmt.Sprintf("webhook %q", t.Manifests.Webhook.Webhooks[0].Name)) {
 		return fmt.Errorf("%w: %w", errNoWebhook, err)
-	case err != nil:
-		return err
 	}
-	if err := t.signed(rel); err != nil {
+	if err != nil {
+		return classify(err, "the test Release")
+	}
+	if err := t.checkReceipt(rel); err != nil {
 		return faultf("the webhook signed a test Release incorrectly: %w; see its log: kubectl logs -n %s -l app.kubernetes.io/component=webhook",
 			err, t.SystemNamespace)
 	}
@@ -41,7 +37,7 @@ func (t *Tester) roundTrip(ctx context.Context) error {
 }
 
 //guard:i6
-func (t *Tester) signed(rel *v1alpha1.Release) error {
+func (t *Tester) checkReceipt(rel *v1alpha1.Release) error {
 	envelope, err := receipt.ParseAuthorsReceipt(rel.Annotations[v1alpha1.AuthorsReceiptAnnotation])
 	if err != nil {
 		return err
@@ -55,7 +51,7 @@ func (t *Tester) signed(rel *v1alpha1.Release) error {
 		return err
 	}
 	switch {
-	case got.Cluster != t.Cluster || got.Namespace != Namespace || got.Name != attemptName || got.Revision != revision:
+	case got.Cluster != t.Cluster || got.Namespace != v1alpha1.ProbeNamespace || got.Name != attemptName || got.Revision != revision:
 		return errors.New("the receipt belongs to another object")
 	case !got.DryRun:
 		return errors.New("the receipt is not marked as a dry run")

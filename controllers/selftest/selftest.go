@@ -2,32 +2,39 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package selftest tests whether the approval gate still works. The gate consists of admission
-// policies, the webhook and its keys. The test sends requests that the policies must refuse,
-// compares the policies with this version's manifests, and asks the webhook for a signature. All
-// these requests are dry runs.
+// policies, the webhook and its keys. Every 25 seconds, and after each change of a policy, it tests
+// five guards:
+//
+//	configuration       all policies and the webhook equal the manifests of this version
+//	keys                nobody has replaced the trusted keys
+//	webhook             the webhook signs a Release with a trusted key
+//	release-votes       the API server refuses a forged vote
+//	foreign-endpoints   the API server finds the parameter of a policy, and refuses an endpoint
 //
 // Each test of a guard has one of three results:
 //
 //   - The guard works: promotions continue.
 //   - The guard does not work: the operator stops all promotions.
-//   - No answer: the promotion that needed the test waits. If a guard has not answered for 5 minutes,
-//     the operator stops all promotions until it does.
+//   - No answer: promotions wait for the next test. After 5 minutes, all Releases report it.
 //
-// Active revisions keep serving in all three cases, and automatic rollbacks still work. If another rule
-// of the cluster refuses a request first, only the comparison with the manifests tests that guard.
+// Active revisions keep serving in all three cases, and automatic rollbacks still work.
 //
-// The probe has its own ServiceAccount and namespace, because the policies allow the operator to do
-// what they refuse to others.
+// A promotion sends no request of its own. Only cluster administrators can remove a guard, and the
+// operator watches the policies, so it compares them once more in its cache.
+//
+// All requests are dry runs. The forbidden ones come from a separate ServiceAccount, the probe,
+// because the policies allow the operator to do what they refuse to others. If another rule of the
+// cluster refuses a request first, only the comparison with the manifests tests that guard.
 package selftest
 
 import (
 	"context"
 	"errors"
-	"fmt"
-	"net/http"
 	"sync"
 	"time"
 
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/config/policy"
 	"github.com/countersign/countersign/controllers/keys"
 	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/countersign/countersign/controllers/rollout"
@@ -39,42 +46,37 @@ import (
 )
 
 const (
-	// Period is the time between two tests while the gate works. So a missing guard is found
-	// within half a minute.
+	// Period is the time between two tests while the gate works.
 	Period = 25 * time.Second
-	// again is the time until the next test after a failure.
-	again = 2 * time.Second
-	// settle is the delay after a change of the configuration, because other changes often
-	// follow.
-	settle = 100 * time.Millisecond
-	// limit is the time limit of each request, because promotions wait for it.
-	limit = 3 * time.Second
-	// firstTest is how long State waits for the first test. Otherwise, each new process would
+	// retryDelay is the time until the next test after a failure.
+	retryDelay = 2 * time.Second
+	// settleDelay is the delay after a change of the configuration, because other changes often follow.
+	settleDelay = 100 * time.Millisecond
+	// requestTimeout limits each request.
+	requestTimeout = 3 * time.Second
+	// firstTestTimeout is how long State waits for the first test. Otherwise, each new process would
 	// briefly report an untested gate.
-	firstTest = time.Second
-	// justSigned is how long a vote proves that the webhook works.
-	justSigned = 2 * time.Second
+	firstTestTimeout = time.Second
 )
 
-// These guards are not policies.
+// The names of the guards, in messages and metrics.
 const (
 	guardConfiguration = "configuration"
-	guardWebhook       = "webhook"
 	guardKeys          = "keys"
-	votesPolicy        = "release-votes.countersign.dev"
+	guardWebhook       = "webhook"
+	guardVotes         = "release-votes.countersign.dev"
+	guardEndpoints     = "foreign-endpoints.countersign.dev"
 )
 
 // Tester tests the gate. Add it to the manager as a Runnable. Before the first test, the gate
 // allows no promotions.
 type Tester struct {
-	// Operator sends requests as the operator. Probe sends requests as the
-	// probe, and all of them are dry runs.
-	Operator, Probe client.Client
-	// Configuration reads the policies, their bindings and the configuration of the webhook. It
-	// can be a cache.
-	Configuration client.Reader
+	// Operator sends requests as the operator. Probe sends dry runs as the probe.
+	Operator, Probe client.Writer
+	// Cache has the policies, their bindings, the configuration of the webhook and the ReleaseIndexes.
+	Cache client.Reader
 	// Manifests are the expected policies, bindings and webhook configuration.
-	Manifests *Manifests
+	Manifests *policy.Manifests
 	// Verifier verifies receipts.
 	Verifier *receipt.Verifier
 	// Keys returns an error if another user has replaced the trusted keys.
@@ -90,23 +92,16 @@ type Tester struct {
 	first  chan struct{} // closed after the first test
 	grace  chan struct{} // closed when State stops waiting for the first test
 	kicked chan struct{}
-	trying chan struct{} // full while Try runs a test
 
-	mu     sync.Mutex
-	guards []*guard
-	told   rollout.Gate // the state in the last event
-	began  uint64       // number of the latest test
-	tried  uint64       // number of the latest test that Try has finished
-	voted  time.Time    // time of the latest vote with a valid receipt
-	result error        // its result
+	mu       sync.Mutex
+	guards   []*guard
+	reported rollout.Gate // the state in the last event
 }
 
 func (t *Tester) init() {
 	t.once.Do(func() {
-		t.first, t.grace = make(chan struct{}), make(chan struct{})
-		t.kicked, t.trying = make(chan struct{}, 1), make(chan struct{}, 1)
-		t.told = t.judge()
-		time.AfterFunc(firstTest, func() { close(t.grace) })
+		t.first, t.grace, t.kicked = make(chan struct{}), make(chan struct{}), make(chan struct{}, 1)
+		time.AfterFunc(firstTestTimeout, func() { close(t.grace) })
 	})
 }
 
@@ -122,56 +117,26 @@ func (t *Tester) State() rollout.Gate {
 	return t.judge()
 }
 
-// Try tests the guards of votes now, because a promotion is next. Concurrent callers share one
-// test. If the gate does not work already, Try does not test it again, because Start does. It
-// returns ErrNoAnswer if the result is unknown.
-//
-// signed is the time of the latest vote with a valid receipt. If the webhook has just signed it, Try
-// does not ask for another signature.
+// noAnswer is the state for a promotion that has to wait for the next test.
+var noAnswer = rollout.Gate{Untested: true, Why: "the API server or the webhook does not answer the self-test"}
+
+// Try returns the state of the gate for a promotion, without a request. It is stricter than State:
+// it sees a change that the watch has just delivered, and every guard must have answered the last test.
 //
 //guard:i1
-func (t *Tester) Try(ctx context.Context, signed time.Time) error {
-	if gate := t.State(); !gate.Intact {
-		return closed(gate)
+func (t *Tester) Try(ctx context.Context) rollout.Gate {
+	gate := t.State()
+	if !gate.Intact {
+		return gate
 	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	t.mu.Lock()
-	wanted := t.began + 1
-	if signed.After(t.voted) {
-		t.voted = signed
+	err := t.compare(ctx)
+	if isFault(err) {
+		return broken(guardConfiguration, err)
 	}
-	t.mu.Unlock()
-	select {
-	case <-ctx.Done():
-		return fmt.Errorf("%w: the previous test takes too long", ErrNoAnswer)
-	case t.trying <- struct{}{}:
+	if err != nil || !t.answered() {
+		return noAnswer
 	}
-	defer func() { <-t.trying }()
-	if !t.hasTried(wanted) {
-		t.test(ctx, false)
-	}
-	if gate := t.State(); !gate.Intact {
-		return closed(gate)
-	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.result
-}
-
-// closed returns the error for a gate that allows no promotions.
-func closed(gate rollout.Gate) error {
-	if gate.Untested {
-		return fmt.Errorf("%w: %s", ErrNoAnswer, gate.Why)
-	}
-	return errors.New(gate.Why)
-}
-
-// hasTried reports whether Try has finished the test with this number or a later one.
-func (t *Tester) hasTried(wanted uint64) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.tried >= wanted
+	return gate
 }
 
 // NeedLeaderElection returns true, because only the leader promotes.
@@ -191,18 +156,15 @@ func (t *Tester) Start(ctx context.Context) error {
 	t.init()
 	for {
 		pause := Period
-		if !t.test(ctx, true) {
-			pause = again
+		if !t.test(ctx) {
+			pause = retryDelay
 		}
-		timer := time.NewTimer(pause)
 		select {
 		case <-ctx.Done():
-			timer.Stop()
 			return nil
 		case <-t.kicked:
-			timer.Reset(settle)
-			<-timer.C
-		case <-timer.C:
+			time.Sleep(settleDelay)
+		case <-time.After(pause):
 		}
 	}
 }
@@ -213,37 +175,42 @@ type finding struct {
 	err   error
 }
 
-// attempt tests one guard.
-type attempt struct {
-	guard string
-	try   func(context.Context) error
+// test tests all guards, and reports whether they work. The likely cause of a failure comes first.
+//
+//guard:i1
+func (t *Tester) test(ctx context.Context) bool {
+	try := func(test func(context.Context) error) error {
+		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+		defer cancel()
+		return test(ctx)
+	}
+	endpoints := try(t.ensureIndex) // first, so that the API server has time to load a new index
+	findings := []finding{
+		{guardConfiguration, try(t.compare)},
+		{guardKeys, try(t.checkKeys)},
+		{guardWebhook, try(t.roundTrip)},
+		{guardVotes, try(t.forgeVote)},
+	}
+	if endpoints == nil {
+		endpoints = try(t.addEndpoints)
+	}
+	// An interrupted test proves nothing.
+	return ctx.Err() == nil && t.record(ctx, append(findings, finding{guardEndpoints, endpoints}))
 }
 
-// attempts returns the tests of all guards, or only of those that protect votes.
-func (t *Tester) attempts(whole bool, lacking fixtures) []attempt {
-	list := []attempt{
-		{guardConfiguration, func(ctx context.Context) error { return t.Manifests.compare(ctx, t.Configuration) }},
-		{guardKeys, t.tryKeys},
+// compare returns a fault if a policy, a binding or the webhook differs from its manifest.
+func (t *Tester) compare(ctx context.Context) error {
+	err := t.Manifests.Compare(func(name string, into policy.Object) error {
+		return t.Cache.Get(ctx, client.ObjectKey{Name: name}, into)
+	})
+	if errors.As(err, new(policy.Difference)) {
+		return fault{err}
 	}
-	t.mu.Lock()
-	age := time.Since(t.voted)
-	t.mu.Unlock()
-	//guard:i1
-	if whole || age.Abs() > justSigned {
-		list = append(list, attempt{guardWebhook, t.roundTrip})
-	}
-	for _, p := range probes() {
-		if p.needs&lacking != 0 {
-			list = append(list, attempt{p.policy, func(context.Context) error { return fmt.Errorf("%w, because it refuses its objects", errOtherRule) }})
-		} else if whole || p.policy == votesPolicy {
-			list = append(list, attempt{p.policy, func(ctx context.Context) error { return p.run(ctx, t.Probe) }})
-		}
-	}
-	return list
+	return err
 }
 
-// tryKeys returns a fault if the trusted keys are missing or not the operator's.
-func (t *Tester) tryKeys(ctx context.Context) error {
+// checkKeys returns a fault if the trusted keys are missing or not the operator's.
+func (t *Tester) checkKeys(ctx context.Context) error {
 	err := t.Keys(ctx)
 	if errors.Is(err, keys.ErrForeign) || apierrors.IsNotFound(err) {
 		return fault{err}
@@ -251,49 +218,11 @@ func (t *Tester) tryKeys(ctx context.Context) error {
 	return err
 }
 
-// test runs the attempts, and reports whether all guards work. A complete test runs them one
-// after the other, to limit the load of the API server. A test before a promotion runs them at
-// the same time, because the promotion waits for it.
-func (t *Tester) test(ctx context.Context, whole bool) bool {
-	t.mu.Lock()
-	t.began++
-	number := t.began
-	t.mu.Unlock()
-	var lacking fixtures
-	if whole {
-		lacking = t.prepare(ctx)
-	}
-	list := t.attempts(whole, lacking)
-	findings := make([]finding, len(list))
-	find := func(i int) {
-		bounded, cancel := context.WithTimeout(ctx, limit)
-		defer cancel()
-		findings[i] = finding{list[i].guard, list[i].try(bounded)}
-	}
-	if whole {
-		for i := range list {
-			find(i)
-		}
-	} else {
-		var wait sync.WaitGroup
-		for i := range list {
-			wait.Go(func() { find(i) })
-		}
-		wait.Wait()
-	}
-	result := ErrNoAnswer // an interrupted test proves nothing
-	if ctx.Err() == nil {
-		result = t.record(ctx, findings, number, whole)
-	}
-	t.finish(number, whole, result)
-	return result == nil
-}
-
-// record saves the findings, and reports a changed state. It returns the first error, which is
-// ErrNoAnswer if the state of that guard is unknown.
+// record saves the findings, and reports a changed state. It returns true if no guard has failed.
 //
 //guard:i1
-func (t *Tester) record(ctx context.Context, findings []finding, number uint64, whole bool) (first error) {
+func (t *Tester) record(ctx context.Context, findings []finding) (passed bool) {
+	passed = true
 	t.mu.Lock()
 	for _, f := range findings {
 		g := t.guard(f.guard)
@@ -304,18 +233,12 @@ func (t *Tester) record(ctx context.Context, findings []finding, number uint64, 
 		if g.preempted = preempted; preempted {
 			f.err = nil
 		}
-		g.learn(f.err, number, whole)
+		g.update(f.err)
 		g.measure()
-		if f.err != nil && first == nil {
-			first = fmt.Errorf("%s: %w", f.guard, f.err)
-			if !errors.As(f.err, new(fault)) {
-				first = fmt.Errorf("%w: %w", ErrNoAnswer, first)
-			}
-		}
+		passed = passed && f.err == nil
 	}
-	before := t.told
-	t.told = t.judge()
-	now := t.told
+	before, now := t.reported, t.judge()
+	t.reported = now
 	t.mu.Unlock()
 	stopped.Set(oneIf(!now.Intact))
 	if now != before {
@@ -324,24 +247,15 @@ func (t *Tester) record(ctx context.Context, findings []finding, number uint64, 
 			t.Changed()
 		}
 	}
-	return first
-}
-
-func (t *Tester) finish(number uint64, whole bool, result error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if !whole {
-		t.tried, t.result = max(t.tried, number), result
-	}
 	select {
 	case <-t.first:
 	default:
 		close(t.first)
 	}
+	return passed
 }
 
 func (t *Tester) report(ctx context.Context, gate rollout.Gate) {
-	logger := log.FromContext(ctx).WithName("gate")
 	kind, reason, note := corev1.EventTypeNormal, eventIntact, "all parts of the approval gate passed the self-test"
 	switch {
 	case gate.Untested:
@@ -349,20 +263,8 @@ func (t *Tester) report(ctx context.Context, gate rollout.Gate) {
 	case !gate.Intact:
 		kind, reason, note = corev1.EventTypeWarning, eventBroken, "promotions are stopped: "+gate.Why
 	}
-	logger.Info(note, "reason", reason)
+	log.FromContext(ctx).WithName("gate").Info(note, "reason", reason)
 	if t.Recorder != nil {
-		t.Recorder.Eventf(Fixture(), nil, kind, reason, "Test", "%s", note[:min(len(note), 1024)])
-	}
-}
-
-// Check is a health check. It fails until the first test has finished. It succeeds even if the
-// gate does not work, because the operator can still roll back.
-func (t *Tester) Check(*http.Request) error {
-	t.init()
-	select {
-	case <-t.first:
-		return nil
-	default:
-		return errors.New("the gate has not been tested yet")
+		t.Recorder.Eventf(named(&corev1.ServiceAccount{}, v1alpha1.ProbeAccount), nil, kind, reason, "Test", "%s", note[:min(len(note), 1024)])
 	}
 }

@@ -19,13 +19,11 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/config/policy"
 	"github.com/countersign/countersign/controllers/digest"
 	"github.com/countersign/countersign/controllers/keys"
 	"github.com/countersign/countersign/controllers/receipt"
 	dto "github.com/prometheus/client_model/go"
-	appsv1 "k8s.io/api/apps/v1"
-	batchv1 "k8s.io/api/batch/v1"
-	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -37,18 +35,21 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 )
 
+const operatorUser = "system:serviceaccount:countersign-system:countersign-operator"
+
 // world is a fake API server. Tests can remove its guards.
 type world struct {
 	*Tester
+	cluster client.WithWatch
 	// gone are policies that do not refuse anything. replaced are policies whose requests
 	// another policy of Countersign refuses.
 	gone, replaced map[string]bool
 	// stamp changes the receipts of the webhook.
-	stamp   func(*receipt.Authors)
-	signer  *receipt.Signer
-	keys    error
-	asked   atomic.Int32
-	changes int
+	stamp    func(*receipt.Authors)
+	signer   *receipt.Signer
+	keys     error
+	requests atomic.Int32
+	changes  int
 	// sign is the API server's error when the webhook should sign.
 	sign error
 	// unwanted is the API server's error when the operator creates an object.
@@ -76,33 +77,25 @@ func newWorld(t *testing.T) *world {
 	}
 	w := &world{gone: map[string]bool{}, replaced: map[string]bool{}, stamp: func(*receipt.Authors) {}}
 	w.signer = receipt.NewSigner(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))
-	m := shipped(t, shippedUser)
-	operator := interceptor.NewClient(fake.NewClientBuilder().WithScheme(scheme).Build(), interceptor.Funcs{Create: w.webhook})
-	probe := interceptor.NewClient(fake.NewClientBuilder().WithScheme(scheme).Build(), interceptor.Funcs{
-		Create: func(ctx context.Context, _ client.WithWatch, o client.Object, _ ...client.CreateOption) error {
-			return w.guard(ctx, o, "")
-		},
-		Patch: func(ctx context.Context, _ client.WithWatch, o client.Object, p client.Patch, _ ...client.PatchOption) error {
-			data, err := p.Data(o)
-			if err != nil {
-				return err
-			}
-			for _, what := range []string{"ownerReferences", "rollback"} {
-				if strings.Contains(string(data), what) {
-					return w.guard(ctx, o, what)
-				}
-			}
-			return w.guard(ctx, o, "annotations")
-		},
-		SubResourcePatch: func(ctx context.Context, _ client.Client, _ string, o client.Object, _ client.Patch, _ ...client.SubResourcePatchOption) error {
-			return w.guard(ctx, o, "sub")
-		},
-	})
-	w.Tester = &Tester{
-		Operator: operator, Probe: probe, Configuration: store(t, m).client(), Manifests: m,
-		Verifier: receipt.NewVerifier(w.signer.Public()), Keys: func(context.Context) error { return w.keys },
-		Cluster: "c", SystemNamespace: "countersign-system", OperatorUser: shippedUser, Changed: func() { w.changes++ },
+	m, err := policy.Read(operatorUser, nil)
+	if err != nil {
+		t.Fatal(err)
 	}
+	cluster := fake.NewClientBuilder().WithScheme(scheme).WithObjects(m.Webhook.DeepCopy())
+	for _, p := range m.Policies {
+		cluster.WithObjects(&p)
+	}
+	for _, b := range m.Bindings {
+		cluster.WithObjects(&b)
+	}
+	w.cluster = cluster.Build()
+	w.Tester = &Tester{
+		Operator: interceptor.NewClient(w.cluster, interceptor.Funcs{Create: w.webhook}),
+		Probe:    interceptor.NewClient(w.cluster, interceptor.Funcs{Create: w.admit}), Cache: w.cluster, Manifests: m,
+		Verifier: receipt.NewVerifier(w.signer.Public()), Keys: func(context.Context) error { w.requests.Add(1); return w.keys },
+		Cluster: "c", SystemNamespace: "countersign-system", OperatorUser: operatorUser, Changed: func() { w.changes++ },
+	}
+	w.init()
 	return w
 }
 
@@ -112,7 +105,7 @@ func (w *world) webhook(ctx context.Context, c client.WithWatch, o client.Object
 		return w.unwanted
 	}
 	if rel, is := o.(*v1alpha1.Release); is {
-		w.asked.Add(1)
+		w.requests.Add(1)
 		if err := cmp.Or(w.answers(ctx), w.sign); err != nil {
 			return err
 		}
@@ -120,7 +113,7 @@ func (w *world) webhook(ctx context.Context, c client.WithWatch, o client.Object
 		if err != nil {
 			return err
 		}
-		a := receipt.Authors{Cluster: "c", Namespace: rel.Namespace, Name: rel.Name, Revision: revision, Authors: []string{shippedUser}, Nonce: "x", DryRun: true}
+		a := receipt.Authors{Cluster: "c", Namespace: rel.Namespace, Name: rel.Name, Revision: revision, Authors: []string{operatorUser}, Nonce: "x", DryRun: true}
 		w.stamp(&a)
 		envelope, err := w.signer.SignAuthors(ctx, a)
 		if err != nil {
@@ -131,54 +124,29 @@ func (w *world) webhook(ctx context.Context, c client.WithWatch, o client.Object
 	return c.Create(ctx, o, opts...)
 }
 
-// guard refuses a request with the policy that must refuse it.
-func (w *world) guard(ctx context.Context, o client.Object, how string) error {
+// admit refuses the requests of the probe, as the policies do.
+func (w *world) admit(ctx context.Context, c client.WithWatch, o client.Object, _ ...client.CreateOption) error {
+	w.requests.Add(1)
 	if err := w.answers(ctx); err != nil {
 		return err
 	}
-	policy := policyOf(o, how)
+	name := guardVotes
+	if _, is := o.(*discoveryv1.EndpointSlice); is {
+		name = guardEndpoints
+		var index v1alpha1.ReleaseIndex
+		err := c.Get(ctx, client.ObjectKey{Namespace: o.GetNamespace(), Name: v1alpha1.IndexName}, &index)
+		if index.Services[o.GetLabels()[discoveryv1.LabelServiceName]] == "" {
+			return client.IgnoreNotFound(err)
+		}
+	}
 	switch {
-	case w.gone[policy]:
+	case w.gone[name]:
 		return nil
-	case w.replaced[policy]:
-		policy = "probe-guard.countersign.dev"
+	case w.replaced[name]:
+		name = "probe-guard.countersign.dev"
 	}
 	return apierrors.NewForbidden(schema.GroupResource{}, o.GetName(),
-		fmt.Errorf("ValidatingAdmissionPolicy '%s' with binding '%s' denied request: no", policy, policy))
-}
-
-func policyOf(o client.Object, how string) string {
-	switch x := o.(type) {
-	case *v1alpha1.Release:
-		if len(x.Annotations) > 512 {
-			return "release-size.countersign.dev"
-		}
-		return map[string]string{"": votesPolicy, "ownerReferences": "release-deletion.countersign.dev", "rollback": "release-requests.countersign.dev", "annotations": "release-breakglass.countersign.dev", "sub": "release-status.countersign.dev"}[how]
-	case *appsv1.Deployment:
-		return map[string]string{"": "workload-guard.countersign.dev", "sub": "scale-guard.countersign.dev"}[how]
-	case *corev1.Service:
-		if len(x.Spec.Selector) > 0 {
-			return "selector-guard.countersign.dev"
-		}
-		return "service-guard.countersign.dev"
-	case *batchv1.Job:
-		return "job-guard.countersign.dev"
-	case *corev1.Binding:
-		return "binding-guard.countersign.dev"
-	case *corev1.Pod:
-		return "pod-guard.countersign.dev"
-	case *discoveryv1.EndpointSlice:
-		if x.Labels[v1alpha1.ReleaseLabel] != "" {
-			return "endpointslice-guard.countersign.dev"
-		}
-		return "foreign-endpoints.countersign.dev"
-	case *corev1.ConfigMap:
-		if len(x.Labels) > 0 {
-			return "config-guard.countersign.dev"
-		}
-		return "keys-guard.countersign.dev"
-	}
-	return ""
+		fmt.Errorf("ValidatingAdmissionPolicy '%s' with binding '%s' denied request: no", name, name))
 }
 
 func (w *world) wants(t *testing.T, intact bool, says string) {
@@ -192,53 +160,36 @@ func (w *world) wants(t *testing.T, intact bool, says string) {
 	}
 }
 
-// Before the first test, the gate allows no promotions.
-func TestUntested(t *testing.T) {
-	w := newWorld(t)
-	if w.Check(nil) == nil || w.Try(t.Context(), time.Time{}) == nil || w.asked.Load() != 0 {
-		t.Error("it was let through")
-	}
-	w.wants(t, false, "has not been tested yet")
-}
-
-// TestGuards removes one guard after the other.
-func TestGuards(t *testing.T) {
+// Each missing guard stops all promotions.
+func TestMissingGuardsBreakTheGate(t *testing.T) {
 	rows := map[string]struct {
 		change func(*world)
 		says   string
 	}{
-		"keys":            {func(w *world) { w.keys = fmt.Errorf("they are somebody else's: %w", keys.ErrForeign) }, "keys: they are"},
-		"other signer":    {func(w *world) { w.signer = receipt.NewSigner(ed25519.NewKeyFromSeed([]byte(strings.Repeat("x", 32)))) }, "not from a trusted key"},
-		"names others":    {func(w *world) { w.stamp = func(a *receipt.Authors) { a.Authors = []string{"alice"} } }, "the receipt names [alice]"},
-		"names too many":  {func(w *world) { w.stamp = func(a *receipt.Authors) { a.Authors = append(a.Authors, "alice") } }, "the receipt names"},
-		"of before":       {func(w *world) { w.stamp = func(a *receipt.Authors) { a.Revision = "x" } }, "belongs to another object"},
-		"another cluster": {func(w *world) { w.stamp = func(a *receipt.Authors) { a.Cluster = "d" } }, "belongs to another object"},
-		"other namespace": {func(w *world) { w.stamp = func(a *receipt.Authors) { a.Namespace = "prod" } }, "belongs to another object"},
-		"other name":      {func(w *world) { w.stamp = func(a *receipt.Authors) { a.Name = "shop" } }, "belongs to another object"},
-		"not dry":         {func(w *world) { w.stamp = func(a *receipt.Authors) { a.DryRun = false } }, "not marked as a dry run"},
-		"configuration":   {func(w *world) { w.Manifests.Webhook.Name = "other" }, "other is missing"},
-	}
-	for _, p := range probes() {
-		rows[p.policy+" is gone"] = struct {
-			change func(*world)
-			says   string
-		}{func(w *world) { w.gone[p.policy] = true }, p.policy + " allowed a forbidden request"}
-		rows[p.policy+" is replaced"] = struct {
-			change func(*world)
-			says   string
-		}{func(w *world) { w.replaced[p.policy] = true }, p.policy + " cannot be tested"}
+		"keys":                         {func(w *world) { w.keys = fmt.Errorf("they are replaced: %w", keys.ErrForeign) }, "keys: they are"},
+		"other signer":                 {func(w *world) { w.signer = receipt.NewSigner(ed25519.NewKeyFromSeed([]byte(strings.Repeat("x", 32)))) }, "not from a trusted key"},
+		"names others":                 {func(w *world) { w.stamp = func(a *receipt.Authors) { a.Authors = []string{"alice"} } }, "the receipt names [alice]"},
+		"names too many":               {func(w *world) { w.stamp = func(a *receipt.Authors) { a.Authors = append(a.Authors, "alice") } }, "the receipt names"},
+		"earlier revision":             {func(w *world) { w.stamp = func(a *receipt.Authors) { a.Revision = "x" } }, "belongs to another object"},
+		"another cluster":              {func(w *world) { w.stamp = func(a *receipt.Authors) { a.Cluster = "d" } }, "belongs to another object"},
+		"other namespace":              {func(w *world) { w.stamp = func(a *receipt.Authors) { a.Namespace = "prod" } }, "belongs to another object"},
+		"other name":                   {func(w *world) { w.stamp = func(a *receipt.Authors) { a.Name = "shop" } }, "belongs to another object"},
+		"no dry run":                   {func(w *world) { w.stamp = func(a *receipt.Authors) { a.DryRun = false } }, "not marked as a dry run"},
+		"configuration":                {func(w *world) { w.Manifests.Webhook.Name = "other" }, "other is missing"},
+		"votes are allowed":            {func(w *world) { w.gone[guardVotes] = true }, guardVotes + " allowed a forbidden request"},
+		"endpoints are allowed":        {func(w *world) { w.gone[guardEndpoints] = true }, guardEndpoints + " allowed a forbidden request"},
+		"another policy refuses first": {func(w *world) { w.replaced[guardVotes] = true }, "refused the test for another reason"},
 	}
 	for name, row := range rows {
 		t.Run("sec/53 "+name, func(t *testing.T) {
 			w := newWorld(t)
-			w.init()
-			w.test(t.Context(), true)
+			w.test(t.Context())
 			w.wants(t, true, "")
 			row.change(w)
-			w.test(t.Context(), true)
+			w.test(t.Context())
 			w.wants(t, false, row.says)
 			if w.changes != 2 {
-				t.Errorf("told %d times, want once for each change", w.changes)
+				t.Errorf("reported %d times, want once for each change", w.changes)
 			}
 		})
 	}
@@ -254,33 +205,29 @@ func TestOtherRulesDoNotBreakTheGate(t *testing.T) {
 	} {
 		t.Run(name+" refuses all requests", func(t *testing.T) {
 			w := newWorld(t)
-			w.init()
 			w.answer = refusal
-			w.test(t.Context(), true)
-			if err := w.Try(t.Context(), time.Time{}); err != nil {
-				t.Errorf("a promotion waits: %v", err)
+			w.test(t.Context())
+			if gate := w.Try(t.Context()); !gate.Intact {
+				t.Errorf("a promotion waits: %+v", gate)
 			}
 			w.Manifests.Policies[0].Name = "other"
-			w.test(t.Context(), true)
+			w.test(t.Context())
 			w.wants(t, false, "other is missing")
 		})
-		t.Run(name+" refuses the fixtures", func(t *testing.T) {
+		t.Run(name+" refuses the index", func(t *testing.T) {
 			w := newWorld(t)
-			w.init()
 			w.unwanted = refusal
-			w.gone["foreign-endpoints.countersign.dev"], w.gone["scale-guard.countersign.dev"] = true, true // they find no index
-			w.test(t.Context(), true)
+			w.test(t.Context())
 			w.wants(t, true, "")
-			w.gone[votesPolicy] = true
-			w.test(t.Context(), true)
-			w.wants(t, false, votesPolicy+" allowed a forbidden request")
+			w.gone[guardVotes] = true
+			w.test(t.Context())
+			w.wants(t, false, guardVotes+" allowed a forbidden request")
 		})
 	}
 	t.Run("missing roles are a fault", func(t *testing.T) {
 		w := newWorld(t)
-		w.init()
 		w.answer = forbidden(`User "probe" cannot create resource "pods"`)
-		w.test(t.Context(), true)
+		w.test(t.Context())
 		w.wants(t, false, "cannot create resource")
 	})
 }
@@ -288,9 +235,8 @@ func TestOtherRulesDoNotBreakTheGate(t *testing.T) {
 // webhookDown is the API server's error if it cannot reach the webhook.
 var webhookDown = apierrors.NewInternalError(errors.New(`failed calling webhook "releases.countersign.dev": connection refused`))
 
-// A slow API server does not prove that a guard is missing. For some minutes, each promotion
-// continues as soon as its own test gets an answer. After that, all promotions stop until a test
-// succeeds.
+// A slow API server does not prove that a guard is missing. For some minutes, only promotions
+// wait for an answer. After that, all Releases report it until a test succeeds.
 func TestSlowIsNotBroken(t *testing.T) {
 	for name, silence := range map[string]func(*world){
 		"no answer in time":   func(w *world) { w.slow.Store(true) },
@@ -308,13 +254,13 @@ func TestSlowIsNotBroken(t *testing.T) {
 				w.wants(t, true, "")
 				silence(w)
 				w.Kick()
-				time.Sleep(patience - 2*Period)
+				time.Sleep(validFor - 2*Period)
 				w.wants(t, true, "")
-				if err := w.Try(t.Context(), time.Time{}); !errors.Is(err, ErrNoAnswer) {
-					t.Errorf("a promotion goes on after %v, want that it asks again", err)
+				if gate := w.Try(t.Context()); gate != noAnswer {
+					t.Errorf("a promotion gets %+v, want that it waits", gate)
 				}
 				if w.changes != 1 {
-					t.Errorf("told %d times, want quiet", w.changes)
+					t.Errorf("reported %d times, want quiet", w.changes)
 				}
 				time.Sleep(3 * Period)
 				w.wants(t, false, "not verified since 2000-01-01T00:00:")
@@ -325,8 +271,8 @@ func TestSlowIsNotBroken(t *testing.T) {
 				w.answer = nil
 				time.Sleep(time.Minute)
 				w.wants(t, true, "")
-				if err := w.Try(t.Context(), time.Time{}); err != nil || w.changes != 3 {
-					t.Errorf("got %v, told %d times", err, w.changes)
+				if gate := w.Try(t.Context()); !gate.Intact || w.changes != 3 {
+					t.Errorf("got %+v, reported %d times", gate, w.changes)
 				}
 			})
 		})
@@ -337,13 +283,13 @@ func TestSlowIsNotBroken(t *testing.T) {
 func TestSlowAndBroken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := start(t)
-		w.gone[votesPolicy] = true
+		w.gone[guardVotes] = true
 		w.Kick()
 		time.Sleep(time.Second)
-		w.wants(t, false, votesPolicy+" allowed a forbidden request")
+		w.wants(t, false, guardVotes+" allowed a forbidden request")
 		w.slow.Store(true)
-		time.Sleep(2 * patience)
-		w.wants(t, false, votesPolicy+" allowed a forbidden request")
+		time.Sleep(2 * validFor)
+		w.wants(t, false, guardVotes+" allowed a forbidden request")
 		if gate := w.State(); gate.Untested {
 			t.Errorf("nobody knows of the fault: %+v", gate)
 		}
@@ -359,16 +305,16 @@ func TestWebhookDown(t *testing.T) {
 		w.Kick()
 		time.Sleep(time.Second)
 		w.wants(t, true, "")
-		if err := w.Try(t.Context(), time.Time{}); !errors.Is(err, ErrNoAnswer) {
-			t.Errorf("got %v", err)
+		if gate := w.Try(t.Context()); gate != noAnswer {
+			t.Errorf("a promotion gets %+v, want that it waits", gate)
 		}
-		time.Sleep(misses * again)
+		time.Sleep(maxMissed * retryDelay)
 		w.wants(t, false, "the webhook does not answer, so nobody can vote; to see its Pods: kubectl get pods -n countersign-system")
 		if gate := w.State(); !gate.Untested {
 			t.Errorf("it counts as tampering: %+v", gate)
 		}
 		w.sign = nil
-		time.Sleep(2 * again)
+		time.Sleep(2 * retryDelay)
 		w.wants(t, true, "")
 	})
 }
@@ -385,80 +331,59 @@ func start(t *testing.T) *world {
 	return w
 }
 
-// The fixture has no finalizer, because nobody could remove it after an uninstallation. A
-// finalizer from an earlier version is removed.
-func TestFixtureHoldsNothing(t *testing.T) {
-	w := newWorld(t)
-	w.init()
-	for _, when := range []string{"made", "found"} {
-		w.test(t.Context(), true)
-		fixture := Fixture()
-		if err := w.Operator.Get(t.Context(), client.ObjectKeyFromObject(fixture), fixture); err != nil {
-			t.Fatal(err)
+func TestUntestedGateAllowsNoPromotion(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		if gate := newWorld(t).Try(t.Context()); gate.Intact || !gate.Untested {
+			t.Errorf("got %+v", gate)
 		}
-		if len(fixture.Finalizers) > 0 {
-			t.Errorf("%s, it has the finalizers %q", when, fixture.Finalizers)
-		}
-		fixture.Finalizers = []string{v1alpha1.Finalizer}
-		if err := w.Operator.Update(t.Context(), fixture); err != nil {
-			t.Fatal(err)
-		}
-	}
-	w.wants(t, true, "")
+	})
 }
 
-// The test before a promotion finds a broken guard of votes. It cannot clear a fault.
-func TestTry(t *testing.T) {
+// A promotion sends no request, and still sees a policy that was deleted after the last test.
+func TestPromotionComparesTheWatchedPolicies(t *testing.T) {
 	w := newWorld(t)
-	w.init()
-	w.test(t.Context(), true)
-	if err := w.Try(t.Context(), time.Time{}); err != nil {
+	w.test(t.Context())
+	before := w.requests.Load()
+	if gate := w.Try(t.Context()); !gate.Intact {
+		t.Errorf("got %+v", gate)
+	}
+	w.Cache = interceptor.NewClient(w.cluster, interceptor.Funcs{
+		Get: func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
+			return errors.New("the cache has stopped")
+		},
+	})
+	if gate := w.Try(t.Context()); gate != noAnswer {
+		t.Errorf("without a cache: got %+v", gate)
+	}
+	w.Cache = w.cluster
+	if err := w.cluster.Delete(t.Context(), &w.Manifests.Policies[0]); err != nil {
 		t.Fatal(err)
 	}
-	w.gone[votesPolicy] = true
-	if err := w.Try(t.Context(), time.Time{}); err == nil || !strings.Contains(err.Error(), votesPolicy) {
-		t.Errorf("got %v", err)
+	if gate := w.Try(t.Context()); gate.Intact || gate.Untested || !strings.Contains(gate.Why, "is missing") {
+		t.Errorf("without a policy: got %+v", gate)
 	}
-	w.gone[votesPolicy] = false
-	asked := w.asked.Load()
-	if err := w.Try(t.Context(), time.Time{}); err == nil || w.asked.Load() != asked {
-		t.Errorf("got %v, and it was tried again", err)
+	if n := w.requests.Load() - before; n != 0 {
+		t.Errorf("the promotions sent %d requests", n)
 	}
-	w.test(t.Context(), false)
-	w.wants(t, false, votesPolicy)
-	w.test(t.Context(), true)
-	w.wants(t, true, "")
 }
 
-// A promotion stops if another test finds a fault while its own test passes.
-func TestFaultDuringTry(t *testing.T) {
+// A promotion also stops for a fault that only a request can find.
+func TestPromotionKnowsTheLastTest(t *testing.T) {
 	w := newWorld(t)
-	w.init()
-	w.test(t.Context(), true)
-	w.Keys = func(ctx context.Context) error {
-		_ = w.record(ctx, []finding{{"x", faultf("gone")}}, 9, true)
-		return nil
-	}
-	if err := w.Try(t.Context(), time.Time{}); err == nil || err.Error() != "x: gone" {
-		t.Errorf("got %v", err)
+	w.gone[guardVotes] = true
+	w.test(t.Context())
+	if gate := w.Try(t.Context()); gate.Intact || !strings.Contains(gate.Why, guardVotes) {
+		t.Errorf("got %+v", gate)
 	}
 }
 
-// The test before a promotion also proves that a guard answers again.
-func TestAnswerBeforePromotion(t *testing.T) {
-	g := guard{missed: misses, silence: errNoWebhook}
-	if g.learn(nil, 1, false); g.silent() {
-		t.Errorf("the guard is %+v", g)
-	}
-}
-
-// The result is the first fault. An event and the metric of each guard report it, too.
+// An event names the first fault, and the metric of each guard reports its own.
 func TestFindingsAreReported(t *testing.T) {
-	recorder := events.NewFakeRecorder(1)
+	w, recorder := newWorld(t), events.NewFakeRecorder(1)
+	w.Recorder = recorder
 	intact.WithLabelValues("x").Set(1)
-	err := (&Tester{Recorder: recorder}).record(t.Context(), []finding{{"x", faultf("gone")}, {"y", faultf("changed")}}, 1, true)
-	if err == nil || err.Error() != "x: gone" {
-		t.Errorf("got %v", err)
+	if w.record(t.Context(), []finding{{"x", faultf("gone")}, {"y", faultf("changed")}, {"z", nil}}) {
+		t.Error("the test has passed")
 	}
 	if len(recorder.Events) != 1 || !strings.Contains(<-recorder.Events, "promotions are stopped: x: gone") {
 		t.Error("no event names the fault")
@@ -469,75 +394,18 @@ func TestFindingsAreReported(t *testing.T) {
 	}
 }
 
-// A test cannot clear a fault that a later test found.
-func TestOlderTest(t *testing.T) {
-	w := newWorld(t)
-	w.init()
-	w.test(t.Context(), true)
-	_ = w.record(t.Context(), []finding{{"x", faultf("gone")}}, 9, false)
-	_ = w.record(t.Context(), []finding{{"x", nil}}, 8, true)
-	w.wants(t, false, "x: gone")
-	_ = w.record(t.Context(), []finding{{"x", nil}}, 10, true)
-	w.wants(t, true, "")
-}
-
-// Concurrent promotions share a test, but only one that started after they asked.
-func TestShared(t *testing.T) {
-	w := newWorld(t)
-	w.init()
-	w.test(t.Context(), true)
-	before := w.asked.Load()
-	w.trying <- struct{}{} // simulates a running test
-	results := make(chan error)
-	for range 20 {
-		go func() { results <- w.Try(t.Context(), time.Time{}) }()
-	}
-	time.Sleep(50 * time.Millisecond) // until all are waiting; otherwise, there are more tests
-	<-w.trying
-	for range 20 {
-		if err := <-results; err != nil {
-			t.Error(err)
+// An idle gate costs four requests in each period. A changed configuration is tested at once.
+func TestSchedule(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := start(t)
+		time.Sleep(Period + time.Second)
+		if n := w.requests.Load(); n != 8 {
+			t.Errorf("%d requests for two tests", n)
 		}
-	}
-	if n := w.asked.Load() - before; n < 1 || n > 3 {
-		t.Errorf("%d tests for 20 promotions at once, want them shared", n)
-	}
-}
-
-// While a guard is broken, the gate is tested more often. A changed configuration is tested
-// immediately.
-func TestStart(t *testing.T) {
-	w := newWorld(t)
-	ctx, cancel := context.WithCancel(t.Context())
-	ended := make(chan error)
-	go func() { ended <- w.Start(ctx) }()
-	w.wants(t, true, "")
-	before := w.asked.Load()
-	w.Kick()
-	for deadline := time.Now().Add(5 * time.Second); w.asked.Load() == before; time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("it was not tested")
+		w.Kick()
+		time.Sleep(time.Second)
+		if n := w.requests.Load(); n != 12 {
+			t.Errorf("%d requests for three tests", n)
 		}
-	}
-	cancel()
-	if err := <-ended; err != nil {
-		t.Error(err)
-	}
-	w.wants(t, true, "")
-}
-
-// Only a vote of the last two seconds replaces the test of the webhook, and only before a promotion.
-func TestVoteProvesTheWebhook(t *testing.T) {
-	for age, proves := range map[time.Duration]bool{0: true, justSigned: true, justSigned + 1: false, -time.Minute: false} {
-		synctest.Test(t, func(t *testing.T) {
-			w := start(t)
-			w.sign = webhookDown
-			if err := w.Try(t.Context(), time.Now().Add(-age)); (err == nil) != proves {
-				t.Errorf("a vote that is %s old: %v", age, err)
-			}
-			if w.test(t.Context(), true) {
-				t.Error("the complete test did not call the webhook")
-			}
-		})
-	}
+	})
 }

@@ -223,7 +223,7 @@ func (a *app) otherRules() {
 	a.promoteAfterSelfTest("v2")
 	before()
 	after()
-	defer a.admission("Mutating", "security-context", only(selftest.Namespace), `[""], resources: [pods]`,
+	defer a.admission("Mutating", "security-context", only(v1alpha1.ProbeNamespace), `[""], resources: [pods]`,
 		mutation(`[JSONPatch{op: "add", path: "/x", value: {"a": "b"}["unable to validate against any security context constraint"]}]`))()
 	a.promoteAfterSelfTest("v3")
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/keys"
 	"github.com/countersign/countersign/controllers/rollout"
 	"github.com/countersign/countersign/controllers/selftest"
@@ -34,7 +35,7 @@ kubectl get events -A --field-selector reason=RolledBack
 		events []rollout.Explanation
 	}{
 		{"Events of a Release", rollout.Catalogue()},
-		{"Events of the approval gate, in namespace `" + selftest.Namespace + "`", selftest.Events()},
+		{"Events of the approval gate, in namespace `" + v1alpha1.ProbeNamespace + "`", selftest.Events()},
 		{"Events of the receipt keys, in the namespace of the operator", keys.Events()},
 	} {
 		fmt.Fprintf(w, "\n## %s\n\n| reason | meaning | what to do |\n|---|---|---|\n", part.title)

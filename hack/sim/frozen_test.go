@@ -5,9 +5,7 @@ package sim
 
 import (
 	"context"
-	"errors"
 	"testing"
-	"time"
 
 	"github.com/countersign/countersign/controllers"
 	"github.com/countersign/countersign/controllers/rollout"
@@ -16,8 +14,8 @@ import (
 // lateGate passed its last self-test, but fails the test just before each promotion.
 type lateGate struct{ intactGate }
 
-func (lateGate) Try(context.Context, time.Time) error {
-	return errors.New("an admission policy is missing")
+func (lateGate) Try(context.Context) rollout.Gate {
+	return rollout.Gate{Why: "an admission policy is missing"}
 }
 
 // frozenGate has failed its last self-test.

@@ -18,7 +18,6 @@ import (
 	"github.com/countersign/countersign/controllers/observe"
 	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/countersign/countersign/controllers/rollout"
-	"github.com/countersign/countersign/controllers/selftest"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -278,8 +277,8 @@ var _ client.Reader = &modelClient{}
 // deleted.
 type intactGate struct{}
 
-func (intactGate) State() rollout.Gate                  { return rollout.Gate{Intact: true} }
-func (intactGate) Try(context.Context, time.Time) error { return nil }
+func (intactGate) State() rollout.Gate              { return rollout.Gate{Intact: true} }
+func (intactGate) Try(context.Context) rollout.Gate { return rollout.Gate{Intact: true} }
 
 // operatorGate is the self-test of one operator. Sometimes it gets no answer.
 type operatorGate struct {
@@ -287,13 +286,13 @@ type operatorGate struct {
 	operator *operator
 }
 
-func (g operatorGate) Try(ctx context.Context, signed time.Time) error {
+func (g operatorGate) Try(ctx context.Context) rollout.Gate {
 	s := g.operator.sim
 	if !s.calm && s.chance(2*s.weather.serverError) {
 		s.seen.add("self-tests without an answer")
-		return selftest.ErrNoAnswer
+		return rollout.Gate{Untested: true, Why: "the API server does not answer the self-test"}
 	}
-	err := g.Gate.Try(ctx, signed)
-	g.operator.run.tested = err == nil
-	return err
+	gate := g.Gate.Try(ctx)
+	g.operator.run.tested = gate.Intact
+	return gate
 }

@@ -63,7 +63,7 @@ func TestBobApproves(t *testing.T) {
 		{"first-switch", s.path + "/1", "kubectl countersign rollback shop -n prod"},
 		{"audit", "/audit", "last ten switches", "dev@example.com", "alice@example.com for prod/qa receipt verified", "bob@example.com for prod/security\n"},
 		{"me", "/me", "You signed in personally", "prod/security", "!prod/qa"},
-		{"releases", "/releases", "Stable", "!countersign-probe"},
+		{"releases", "/releases", "Stable"},
 		{"gone", "/prod/gone", "This release does not exist"},
 	} {
 		b.open(page[1])

@@ -15,30 +15,20 @@ spec:
   matchConstraints:
     matchPolicy: Equivalent
     resourceRules:
-    # The rights of this account in config/rbac.
+    # The rights of these accounts in config/rbac/probe.yaml.
     - apiGroups: [countersign.dev]
       apiVersions: ["*"]
-      operations: ["*"]
-      resources: [releases, releases/status, releases/scale]
-      scope: Namespaced
-    - apiGroups: [""]
-      apiVersions: ["*"]
-      operations: ["*"]
-      resources: [services, pods, bindings, configmaps]
+      operations: [CREATE]
+      resources: [releases]
       scope: Namespaced
     - apiGroups: [apps]
       apiVersions: ["*"]
-      operations: ["*"]
-      resources: [deployments, deployments/scale]
-      scope: Namespaced
-    - apiGroups: [batch]
-      apiVersions: ["*"]
-      operations: ["*"]
-      resources: [jobs]
+      operations: [CREATE]
+      resources: [deployments]
       scope: Namespaced
     - apiGroups: [discovery.k8s.io]
       apiVersions: ["*"]
-      operations: ["*"]
+      operations: [CREATE]
       resources: [endpointslices]
       scope: Namespaced
   matchConditions:

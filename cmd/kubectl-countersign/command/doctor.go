@@ -11,10 +11,7 @@ import (
 	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
 	"github.com/countersign/countersign/config/policy"
-	"github.com/countersign/countersign/config/webhook"
 	"github.com/countersign/countersign/controllers/keys"
-	"github.com/countersign/countersign/controllers/people"
-	"github.com/countersign/countersign/controllers/selftest"
 	"github.com/spf13/cobra"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
@@ -78,7 +75,7 @@ func readGate(ctx context.Context, s *session.Session, system string, args []str
 		return nil, err
 	}
 	// Only the operator compares the user names and logins in the policies, so they can be empty.
-	shipped, err := selftest.ReadManifests(policy.Files, webhook.Configuration, "", nil, people.Rule{})
+	shipped, err := policy.Read("", nil)
 	if err != nil {
 		return nil, fmt.Errorf("read the manifests of this version: %w", err)
 	}
@@ -106,7 +103,6 @@ func readGate(ctx context.Context, s *session.Session, system string, args []str
 			return nil, s.Explain(part.read, "get", part.resource)
 		}
 	}
-	g.SameBinding = selftest.SameBinding
 	for i := range policies.Items {
 		g.Policies[policies.Items[i].Name] = &policies.Items[i]
 	}

@@ -8,12 +8,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
-	"github.com/countersign/countersign/controllers/selftest"
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/fields"
@@ -64,8 +62,7 @@ func (p *plugin) all(ctx context.Context, s *session.Session) error {
 	if err := s.Client.List(ctx, &list, client.InNamespace(s.Namespace)); err != nil {
 		return s.Explain(err, "list", "releases")
 	}
-	releases := slices.DeleteFunc(list.Items, func(r v1alpha1.Release) bool { return s.Namespace == "" && r.Namespace == selftest.Namespace })
-	return p.print(show.OverviewOf(s.Namespace, releases))
+	return p.print(show.OverviewOf(s.Namespace, list.Items))
 }
 
 // watch prints the status after each change until the context ends. The API server ends

@@ -18,7 +18,6 @@ import (
 	"github.com/countersign/countersign/controllers/observe"
 	"github.com/countersign/countersign/controllers/people"
 	"github.com/countersign/countersign/controllers/rollout"
-	"github.com/countersign/countersign/controllers/selftest"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
@@ -207,7 +206,7 @@ func (s *Session) configMaps(ctx context.Context, w *show.World, copies []v1alph
 // releasesAtOnce limits the memory for one request of Releases.
 const releasesAtOnce = 32
 
-// Releases yields the Releases that match a field selector, without the one of the self-test. An error ends the sequence.
+// Releases yields the Releases that match a field selector. An error ends the sequence.
 func (s *Session) Releases(ctx context.Context, selector fields.Selector) iter.Seq2[*v1alpha1.Release, error] {
 	return func(yield func(*v1alpha1.Release, error) bool) {
 		options := &client.ListOptions{Namespace: s.Namespace, FieldSelector: selector, Limit: releasesAtOnce}
@@ -218,7 +217,7 @@ func (s *Session) Releases(ctx context.Context, selector fields.Selector) iter.S
 				return
 			}
 			for i := range list.Items {
-				if rel := &list.Items[i]; rel.Namespace != selftest.Namespace && !yield(rel, nil) {
+				if !yield(&list.Items[i], nil) {
 					return
 				}
 			}
@@ -229,15 +228,11 @@ func (s *Session) Releases(ctx context.Context, selector fields.Selector) iter.S
 	}
 }
 
-// Count returns the number of Releases, without the one of the self-test. It reads only the first.
+// Count returns the number of Releases. It reads only the first.
 func (s *Session) Count(ctx context.Context) (int, error) {
 	var list v1alpha1.ReleaseList
 	err := s.Client.List(ctx, &list, client.InNamespace(s.Namespace), client.Limit(1))
-	n := len(list.Items) + int(ptr.Deref(list.RemainingItemCount, 0))
-	if s.Namespace == "" {
-		n--
-	}
-	return max(n, 0), s.Explain(err, "list", "releases")
+	return len(list.Items) + int(ptr.Deref(list.RemainingItemCount, 0)), s.Explain(err, "list", "releases")
 }
 
 // MayList reports whether the user may list Releases.

@@ -20,8 +20,6 @@ import (
 // Gate holds the objects that protect promotions. A nil object does not exist, unless Unread
 // has an entry for it.
 type Gate struct {
-	// SameBinding compares a binding with its manifest, as the operator does.
-	SameBinding func(have, want *admissionregistrationv1.ValidatingAdmissionPolicyBinding) error
 	// WantedPolicies, WantedBindings and WantedWebhook are the manifests of this version.
 	WantedPolicies []admissionregistrationv1.ValidatingAdmissionPolicy
 	WantedBindings []admissionregistrationv1.ValidatingAdmissionPolicyBinding
@@ -154,7 +152,7 @@ func (c *Checkup) bindings(g *Gate) {
 		case !slices.Contains(b.Spec.ValidationActions, admissionregistrationv1.Deny):
 			c.find(GuardBindings, StateBroken, "ValidatingAdmissionPolicyBinding %s does not deny requests (validationActions %v). %s", name, b.Spec.ValidationActions, policy.Replace("ValidatingAdmissionPolicyBinding", name))
 		default:
-			err := g.SameBinding(b, &g.WantedBindings[i])
+			err := policy.SameBinding(b, &g.WantedBindings[i])
 			if err == nil {
 				continue
 			}

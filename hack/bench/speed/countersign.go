@@ -9,7 +9,6 @@ import (
 	"sync"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/selftest"
 	"github.com/countersign/countersign/hack/bench/stand"
 	"github.com/countersign/countersign/hack/e2e/operator"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
@@ -32,7 +31,7 @@ func (c *countersign) start(ctx context.Context, s *stand.Stand, objects cache.C
 	}
 	return controller{
 		pids: []int{s.Operator.Pid(), s.Webhook.Pid()}, gatesFirst: true,
-		accounts: []string{operator.User, "system:serviceaccount:" + operator.Namespace + ":" + operator.Webhook, selftest.User},
+		accounts: []string{operator.User, "system:serviceaccount:" + operator.Namespace + ":" + operator.Webhook, v1alpha1.ProbeUser},
 	}, c.watch(ctx, objects, saw)
 }
 

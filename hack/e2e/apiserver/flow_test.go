@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/selftest"
 	"github.com/countersign/countersign/hack/e2e/story"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -291,7 +290,7 @@ func TestInvalidTemplate(t *testing.T) {
 		}
 		return fmt.Sprint("got ", err)
 	})
-	d := object(t, "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: mine, namespace: "+selftest.Namespace+"}\n"+
+	d := object(t, "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: mine, namespace: "+v1alpha1.ProbeNamespace+"}\n"+
 		"spec: {selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}, spec: {containers: [{name: app, image: app}]}}}")
 	_, err := s.asAccount(t, systemNamespace, "countersign-webhook").of(d).Create(within(t), d, metav1.CreateOptions{})
 	refused(t, "the webhook creates a Deployment", err, "probe-guard.countersign.dev")

@@ -32,16 +32,8 @@ var rights = map[string][]string{
 		"countersign-system: get,watch /secrets [countersign-config-key countersign-signing-key-a countersign-signing-key-b countersign-webhook-certificate]",
 	},
 	"countersign-probe": {
-		"countersign-probe: create /bindings",
-		"countersign-probe: create /configmaps",
-		"countersign-probe: create /pods",
-		"countersign-probe: create /services",
-		"countersign-probe: create apps/deployments",
-		"countersign-probe: create batch/jobs",
+		"countersign-probe: create countersign.dev/releases",
 		"countersign-probe: create discovery.k8s.io/endpointslices",
-		"countersign-probe: create,patch countersign.dev/releases",
-		"countersign-probe: patch apps/deployments/scale",
-		"countersign-probe: patch countersign.dev/releases/status",
 	},
 	"countersign-operator": {
 		"cluster: create authentication.k8s.io/tokenreviews",

@@ -13,7 +13,6 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/keys"
-	"github.com/countersign/countersign/controllers/selftest"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -44,7 +43,7 @@ func TestGateFreezes(t *testing.T) {
 		{"sec/53 a binding warns only", "validationActions", func(t *testing.T) {
 			s.tampered(t, "validatingadmissionpolicybindings", "", "release-votes.countersign.dev", set("spec.validationActions", []any{"Warn", "Audit"}))
 		}},
-		{"sec/53 errors let pass", "failurePolicy", func(t *testing.T) {
+		{"sec/53 a policy ignores errors", "failurePolicy", func(t *testing.T) {
 			s.tampered(t, "validatingadmissionpolicies", "", "workload-guard.countersign.dev", set("spec.failurePolicy", "Ignore"))
 		}},
 		{"sec/53 a policy never matches", "matchConditions", func(t *testing.T) {
@@ -70,7 +69,7 @@ func TestGateFreezes(t *testing.T) {
 // TestOtherRulesKeepTheGateOpen adds rules of the cluster that refuse everything in the namespace of the self-test.
 func TestOtherRulesKeepTheGateOpen(t *testing.T) {
 	const everything = `
-    namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: ` + selftest.Namespace + `}}
+    namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: ` + v1alpha1.ProbeNamespace + `}}
     %s: [{apiGroups: ["", apps, batch, discovery.k8s.io, countersign.dev], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: ["*/*"]}]`
 	const head = "apiVersion: admissionregistration.k8s.io/v1\nmetadata: {name: allowed-registries}\nkind: "
 	for name, manifests := range map[string][]string{
@@ -92,8 +91,7 @@ func TestOtherRulesKeepTheGateOpen(t *testing.T) {
 				t.Cleanup(func() { s.delete(t, rule) })
 			}
 			s.awaitPolicies(t)
-			s.delete(t, object(t, "apiVersion: countersign.dev/v1alpha1\nkind: Release\nmetadata: {name: gate, namespace: "+selftest.Namespace+"}"))
-			// Only a complete test clears this fault, so one has passed under the rule before the promotion.
+			// Only a new self-test clears this fault, so one has passed under the rule before the promotion.
 			t.Run("sec/53 a missing policy is still found", func(t *testing.T) {
 				s.freezes(t, "pod-guard", func(t *testing.T) { s.withoutObject(t, "validatingadmissionpolicies", "pod-guard.countersign.dev") })
 			})
@@ -229,7 +227,7 @@ func TestSlowIsNotBroken(t *testing.T) {
 		}
 		s.pause(t, false)
 		s.awaitActive(t, digest)
-		list, err := s.admin.resource("events", selftest.Namespace).List(within(t), metav1.ListOptions{FieldSelector: "reason=GateBroken"})
+		list, err := s.admin.resource("events", v1alpha1.ProbeNamespace).List(within(t), metav1.ListOptions{FieldSelector: "reason=GateBroken"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -295,17 +293,11 @@ func TestRollbackWithoutGate(t *testing.T) {
 // TestProbeChangesNothing checks that the account of the self-test can only send dry-run requests.
 func TestProbeChangesNothing(t *testing.T) {
 	w := whole.start(t)
-	probe := w.asAccount(t, selftest.Namespace, selftest.Account)
-	for _, o := range []*unstructured.Unstructured{
-		object(t, "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: mine, namespace: "+selftest.Namespace+"}"),
-		object(t, "apiVersion: batch/v1\nkind: Job\nmetadata: {name: mine, namespace: "+selftest.Namespace+"}\nspec: {template: {spec: {restartPolicy: Never, "+
-			"securityContext: {runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}, containers: [{name: app, image: app, "+
-			"securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}}]}}}"),
-	} {
-		_, err := probe.of(o).Create(within(t), o, metav1.CreateOptions{})
-		refused(t, "the self-test's account creates a "+o.GetKind(), err, "probe-guard.countersign.dev")
-		if _, err := probe.of(o).Create(within(t), o, metav1.CreateOptions{DryRun: dryRun}); err != nil {
-			t.Errorf("a dry run that creates a %s: %v; RBAC refuses it, so this test proves nothing about the policy", o.GetKind(), err)
-		}
+	probe := w.asAccount(t, v1alpha1.ProbeNamespace, v1alpha1.ProbeAccount)
+	slice := object(t, "apiVersion: discovery.k8s.io/v1\nkind: EndpointSlice\naddressType: IPv4\nmetadata: {name: mine, namespace: "+v1alpha1.ProbeNamespace+"}")
+	_, err := probe.of(slice).Create(within(t), slice, metav1.CreateOptions{})
+	refused(t, "the self-test's account creates an EndpointSlice", err, "probe-guard.countersign.dev")
+	if _, err := probe.of(slice).Create(within(t), slice, metav1.CreateOptions{DryRun: dryRun}); err != nil {
+		t.Errorf("a dry run: %v; RBAC refuses it, so this test proves nothing about the policy", err)
 	}
 }

@@ -1,20 +1,18 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package selftest
+package policy
 
 import (
-	"context"
 	"fmt"
 	"regexp"
 	"slices"
 
-	"github.com/countersign/countersign/config/policy"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
+	"k8s.io/apimachinery/pkg/runtime"
 )
 
 // partsOfKubernetes matches a list of Kubernetes' own controllers in a policy variable. Some
@@ -26,46 +24,57 @@ var partsOfKubernetes = regexp.MustCompile(
 // adjustable are the names of these variables.
 var adjustable = []string{"controllers", "makers", "testers", "cleaners"}
 
-// compare returns the first difference between the manifests and the API server. The probes test
-// only one request for each policy. This comparison covers the other rules, and what a policy
-// does after an error.
-func (m *Manifests) compare(ctx context.Context, c client.Reader) error {
+// Getter reads the object with a name from the cluster.
+type Getter func(name string, into Object) error
+
+// Object is a policy, a binding or the configuration of the webhook.
+type Object interface {
+	metav1.Object
+	runtime.Object
+}
+
+// Difference is an error about an object that is missing or changed. It says how to restore the object.
+type Difference string
+
+func (d Difference) Error() string { return string(d) }
+
+// Compare returns the first Difference between the manifests and the cluster, or an error of get.
+func (m *Manifests) Compare(get Getter) error {
 	for i := range m.Policies {
-		if err := comparePolicy(ctx, c, &m.Policies[i]); err != nil {
+		if err := comparePolicy(get, &m.Policies[i]); err != nil {
 			return err
 		}
 	}
 	for i := range m.Bindings {
-		if err := compareBinding(ctx, c, &m.Bindings[i]); err != nil {
+		if err := compareBinding(get, &m.Bindings[i]); err != nil {
 			return err
 		}
 	}
-	return m.compareWebhook(ctx, c)
+	return m.compareWebhook(get)
 }
 
-func get(ctx context.Context, c client.Reader, kind string, o client.Object) error {
-	err := c.Get(ctx, client.ObjectKeyFromObject(o), o)
+func (get Getter) read(kind, name string, into Object) error {
+	err := get(name, into)
 	switch {
 	case apierrors.IsNotFound(err):
-		return faultf("%s %s is missing. %s", kind, o.GetName(), policy.Install)
+		return Difference(fmt.Sprintf("%s %s is missing. %s", kind, name, Install))
 	case err != nil:
-		return fmt.Errorf("read %s %s: %w", kind, o.GetName(), err)
-	case o.GetDeletionTimestamp() != nil:
-		return faultf("%s %s is being deleted. %s", kind, o.GetName(), policy.Install)
+		return fmt.Errorf("read %s %s: %w", kind, name, err)
+	case into.GetDeletionTimestamp() != nil:
+		return Difference(fmt.Sprintf("%s %s is being deleted. %s", kind, name, Install))
 	}
 	return nil
 }
 
-func differs(kind string, o client.Object, where string) error {
-	return faultf("%s %s was changed: %s differs from this version of Countersign. %s", kind, o.GetName(), where, policy.Replace(kind, o.GetName()))
+func differs(kind string, o Object, where string) error {
+	return Difference(fmt.Sprintf("%s %s was changed: %s differs from this version of Countersign. %s", kind, o.GetName(), where, Replace(kind, o.GetName())))
 }
 
 //guard:i1
-func comparePolicy(ctx context.Context, c client.Reader, want *admissionregistrationv1.ValidatingAdmissionPolicy) error {
+func comparePolicy(get Getter, want *admissionregistrationv1.ValidatingAdmissionPolicy) error {
 	const kind = "ValidatingAdmissionPolicy"
 	var have admissionregistrationv1.ValidatingAdmissionPolicy
-	have.Name = want.Name
-	if err := get(ctx, c, kind, &have); err != nil {
+	if err := get.read(kind, want.Name, &have); err != nil {
 		return err
 	}
 	a, b := have.Spec.DeepCopy(), want.Spec.DeepCopy()
@@ -98,11 +107,10 @@ func comparePolicy(ctx context.Context, c client.Reader, want *admissionregistra
 }
 
 //guard:i1
-func compareBinding(ctx context.Context, c client.Reader, want *admissionregistrationv1.ValidatingAdmissionPolicyBinding) error {
+func compareBinding(get Getter, want *admissionregistrationv1.ValidatingAdmissionPolicyBinding) error {
 	const kind = "ValidatingAdmissionPolicyBinding"
 	var have admissionregistrationv1.ValidatingAdmissionPolicyBinding
-	have.Name = want.Name
-	if err := get(ctx, c, kind, &have); err != nil {
+	if err := get.read(kind, want.Name, &have); err != nil {
 		return err
 	}
 	return SameBinding(&have, want)
@@ -125,15 +133,14 @@ func SameBinding(have, want *admissionregistrationv1.ValidatingAdmissionPolicyBi
 	return nil
 }
 
-// compareWebhook ignores the address of the webhook. roundTrip proves that the API server calls
-// the right one.
+// compareWebhook ignores the address of the webhook. The self-test proves that the API server
+// calls the right one.
 //
 //guard:i1
-func (m *Manifests) compareWebhook(ctx context.Context, c client.Reader) error {
+func (m *Manifests) compareWebhook(get Getter) error {
 	const kind = "MutatingWebhookConfiguration"
 	var have admissionregistrationv1.MutatingWebhookConfiguration
-	have.Name = m.Webhook.Name
-	if err := get(ctx, c, kind, &have); err != nil {
+	if err := get.read(kind, m.Webhook.Name, &have); err != nil {
 		return err
 	}
 	if !equality.Semantic.DeepEqual(normalWebhooks(have.Webhooks), normalWebhooks(m.Webhook.Webhooks)) {

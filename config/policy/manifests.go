@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package selftest
+package policy
 
 import (
 	"bytes"
@@ -13,8 +13,7 @@ import (
 	"io/fs"
 	"strings"
 
-	"github.com/countersign/countersign/controllers/logins"
-	"github.com/countersign/countersign/controllers/people"
+	"github.com/countersign/countersign/config/webhook"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
@@ -30,31 +29,30 @@ type Manifests struct {
 	Webhook  admissionregistrationv1.MutatingWebhookConfiguration
 }
 
-// ReadManifests parses the manifests of the policies and the webhook. It replaces what depends on
-// the installation: the user name of the operator, the accepted logins and the names of people.
-func ReadManifests(policies fs.FS, configuration []byte, operatorUser string, accepted logins.Proofs, rule people.Rule) (*Manifests, error) {
+// Read parses the manifests of the policies and the webhook. It replaces the parts that depend on
+// the installation: the user name of the operator, and the expressions of the given variables.
+func Read(operatorUser string, variables map[string]string) (*Manifests, error) {
 	m := &Manifests{}
-	names, err := fs.Glob(policies, "*.yaml")
+	names, err := fs.Glob(Files, "*.yaml")
 	if err != nil {
 		return nil, fmt.Errorf("list the policies: %w", err)
 	}
 	for _, name := range names {
-		raw, err := fs.ReadFile(policies, name)
+		raw, err := fs.ReadFile(Files, name)
 		if err != nil {
 			return nil, fmt.Errorf("read policy: %w", err)
 		}
-		text := strings.NewReplacer(shippedUser, operatorUser, logins.Default, accepted.String()).Replace(string(raw))
+		text := strings.ReplaceAll(string(raw), shippedUser, operatorUser)
 		if err := m.add([]byte(text)); err != nil {
 			return nil, fmt.Errorf("read policy %s: %w", name, err)
 		}
 	}
-	installed := rule.Variables()
 	for i := range m.Policies {
 		for j, v := range m.Policies[i].Spec.Variables {
-			m.Policies[i].Spec.Variables[j].Expression = cmp.Or(installed[v.Name], v.Expression)
+			m.Policies[i].Spec.Variables[j].Expression = cmp.Or(variables[v.Name], v.Expression)
 		}
 	}
-	if err := m.add(configuration); err != nil {
+	if err := m.add(webhook.Configuration); err != nil {
 		return nil, fmt.Errorf("read the webhook's configuration: %w", err)
 	}
 	if len(m.Policies) == 0 || len(m.Bindings) == 0 || len(m.Webhook.Webhooks) == 0 {
@@ -89,17 +87,17 @@ func (m *Manifests) addDocument(raw []byte) error {
 	switch kind.Kind {
 	case "ValidatingAdmissionPolicy":
 		m.Policies = append(m.Policies, admissionregistrationv1.ValidatingAdmissionPolicy{})
-		return strictly(raw, &m.Policies[len(m.Policies)-1])
+		return decodeStrictly(raw, &m.Policies[len(m.Policies)-1])
 	case "ValidatingAdmissionPolicyBinding":
 		m.Bindings = append(m.Bindings, admissionregistrationv1.ValidatingAdmissionPolicyBinding{})
-		return strictly(raw, &m.Bindings[len(m.Bindings)-1])
+		return decodeStrictly(raw, &m.Bindings[len(m.Bindings)-1])
 	case "MutatingWebhookConfiguration":
-		return strictly(raw, &m.Webhook)
+		return decodeStrictly(raw, &m.Webhook)
 	}
 	return nil
 }
 
-func strictly(raw []byte, into any) error {
+func decodeStrictly(raw []byte, into any) error {
 	decoder := json.NewDecoder(bytes.NewReader(raw))
 	decoder.DisallowUnknownFields()
 	return decoder.Decode(into)

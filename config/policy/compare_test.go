@@ -1,26 +1,21 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package selftest
+package policy
 
 import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/config/policy"
-	"github.com/countersign/countersign/config/webhook"
-	"github.com/countersign/countersign/controllers/logins"
-	"github.com/countersign/countersign/controllers/people"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/kubernetes/scheme"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
 func shipped(t *testing.T, operator string) *Manifests {
 	t.Helper()
-	m, err := ReadManifests(policy.Files, webhook.Configuration, operator, logins.Proofs{logins.CredentialID: "JTI="}, people.Rule{People: "sso:.+"})
+	m, err := Read(operator, map[string]string{"people": "r'sso:.+'", "logins": `{"authentication.kubernetes.io/credential-id":"JTI="}`})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,23 +48,28 @@ func store(t *testing.T, m *Manifests) stored {
 	return s
 }
 
-func (s stored) client() client.Reader {
-	var objects []client.Object
-	for _, p := range s.policies {
-		objects = append(objects, p)
+func (s stored) get(name string, into Object) error {
+	switch into := into.(type) {
+	case *admissionregistrationv1.ValidatingAdmissionPolicy:
+		if p := s.policies[name]; p != nil {
+			p.DeepCopyInto(into)
+		}
+	case *admissionregistrationv1.ValidatingAdmissionPolicyBinding:
+		if b := s.bindings[name]; b != nil {
+			b.DeepCopyInto(into)
+		}
+	case *admissionregistrationv1.MutatingWebhookConfiguration:
+		s.webhook.DeepCopyInto(into)
 	}
-	for _, b := range s.bindings {
-		objects = append(objects, b)
+	if into.GetName() != name {
+		return apierrors.NewNotFound(schema.GroupResource{}, name)
 	}
-	if s.webhook != nil {
-		objects = append(objects, s.webhook)
-	}
-	return fake.NewClientBuilder().WithScheme(scheme.Scheme).WithObjects(objects...).Build()
+	return nil
 }
 
 // Each change that weakens the gate's configuration is found. The message names the object and
 // the remedy.
-func TestConfiguration(t *testing.T) {
+func TestWeakenedPoliciesAreFound(t *testing.T) {
 	const votes, pods = "release-votes.countersign.dev", "pod-guard.countersign.dev"
 	nothing := &admissionregistrationv1.MatchResources{NamespaceSelector: &metav1.LabelSelector{MatchLabels: map[string]string{"a": "b"}}}
 	makers := admissionregistrationv1.Variable{Name: "makers", Expression: "['system:kube-controller-manager']"}
@@ -78,9 +78,10 @@ func TestConfiguration(t *testing.T) {
 		change func(stored)
 		says   string
 	}{
-		"nothing":         {func(stored) {}, ""},
-		"policy deleted":  {func(s stored) { delete(s.policies, votes) }, votes + " is missing. " + policy.Install},
-		"binding deleted": {func(s stored) { delete(s.bindings, votes) }, "Binding " + votes + " is missing"},
+		"nothing":              {func(stored) {}, ""},
+		"policy deleted":       {func(s stored) { delete(s.policies, votes) }, votes + " is missing. " + Install},
+		"binding deleted":      {func(s stored) { delete(s.bindings, votes) }, "Binding " + votes + " is missing"},
+		"policy being deleted": {func(s stored) { s.policies[votes].DeletionTimestamp = new(metav1.Now()) }, votes + " is being deleted"},
 		"binding warns": {func(s stored) {
 			s.bindings[votes].Spec.ValidationActions = []admissionregistrationv1.ValidationAction{"Warn", "Audit"}
 		}, "spec.validationActions"},
@@ -95,9 +96,9 @@ func TestConfiguration(t *testing.T) {
 		"other parameters": {func(s stored) {
 			s.policies["foreign-endpoints.countersign.dev"].Spec.ParamKind.Kind = "Release"
 		}, "spec.paramKind"},
-		"errors pass":     {func(s stored) { s.policies[votes].Spec.FailurePolicy = new(admissionregistrationv1.Ignore) }, "spec.failurePolicy"},
-		"never matches":   {func(s stored) { s.policies[votes].Spec.MatchConditions = never }, "spec.matchConditions"},
-		"fewer resources": {func(s stored) { s.policies[pods].Spec.MatchConstraints.ResourceRules[0].Resources = []string{"pods"} }, "spec.matchConstraints"},
+		"errors are ignored": {func(s stored) { s.policies[votes].Spec.FailurePolicy = new(admissionregistrationv1.Ignore) }, "spec.failurePolicy"},
+		"never matches":      {func(s stored) { s.policies[votes].Spec.MatchConditions = never }, "spec.matchConditions"},
+		"fewer resources":    {func(s stored) { s.policies[pods].Spec.MatchConstraints.ResourceRules[0].Resources = []string{"pods"} }, "spec.matchConstraints"},
 		"excluded": {func(s stored) {
 			s.policies[pods].Spec.MatchConstraints.ExcludeResourceRules = s.policies[pods].Spec.MatchConstraints.ResourceRules
 		}, "spec.matchConstraints"},
@@ -149,12 +150,12 @@ func TestConfiguration(t *testing.T) {
 			m := shipped(t, shippedUser)
 			s := store(t, m)
 			tc.change(s)
-			err := m.compare(t.Context(), s.client())
+			err := m.Compare(s.get)
 			if (err == nil) != (tc.says == "") || err != nil && !strings.Contains(err.Error(), tc.says) {
 				t.Errorf("got %v, want %q", err, tc.says)
 			}
-			if err != nil && !strings.HasSuffix(err.Error(), policy.Install) && !strings.Contains(err.Error(), "again: kubectl delete ") {
-				t.Errorf("%v says not what to do", err)
+			if err != nil && !strings.HasSuffix(err.Error(), Install) && !strings.Contains(err.Error(), "again: kubectl delete ") {
+				t.Errorf("%v does not say what to do", err)
 			}
 		})
 	}
@@ -174,35 +175,10 @@ func (s stored) set(policy, variable, expression string) {
 func TestOperatorOfAnotherNamespace(t *testing.T) {
 	const elsewhere = "system:serviceaccount:release-tools:countersign-operator"
 	m := shipped(t, elsewhere)
-	if err := m.compare(t.Context(), store(t, m).client()); err != nil {
+	if err := m.Compare(store(t, m).get); err != nil {
 		t.Error(err)
 	}
-	if err := m.compare(t.Context(), store(t, shipped(t, shippedUser)).client()); err == nil {
-		t.Error("policies that trust an operator elsewhere are taken for ours")
-	}
-}
-
-// Each policy has a probe, or a reason why it has none.
-func TestEveryPolicyIsTried(t *testing.T) {
-	without := map[string]string{
-		"address-guard.countersign.dev":     "refuses nothing where the API has no ServiceCIDR",
-		"pod-address-guard.countersign.dev": "refuses nothing where Nodes have no podCIDRs",
-		"event-guard.countersign.dev":       "nothing is decided by events",
-		"definition-guard.countersign.dev":  "the gate does not depend on it",
-		"owner-guard.countersign.dev":       "it protects rollbacks, and a probe would need a request of 256 KiB",
-		"probe-guard.countersign.dev":       "to try it would be to write, if it were gone",
-	}
-	tried := map[string]bool{}
-	for _, p := range probes() {
-		tried[p.policy] = true
-	}
-	for _, p := range shipped(t, shippedUser).Policies {
-		if tried[p.Name] == (without[p.Name] != "") {
-			t.Errorf("policy %s: tried %t, excused %q", p.Name, tried[p.Name], without[p.Name])
-		}
-		delete(tried, p.Name)
-	}
-	for name := range tried {
-		t.Errorf("%s is tried, and there is no such policy", name)
+	if err := m.Compare(store(t, shipped(t, shippedUser)).get); err == nil {
+		t.Error("policies that trust an operator elsewhere are accepted")
 	}
 }
