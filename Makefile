@@ -62,7 +62,7 @@ generate: ## Write deep copies, CustomResourceDefinitions, the chart, the script
 	hack/run gen/attacks
 	hack/run reference/reasons docs/troubleshooting.md
 	hack/reference/api/generate.sh docs/api.md
-	hack/run reference -metrics docs/metrics.md -events docs/events.md
+	hack/run reference docs/observability.md
 	go -C hack/chart run .
 	hack/run gitops -write
 

@@ -81,7 +81,7 @@ computing() {
   step "simulation" nice -n 19 go test -count=1 -timeout=60m ./hack/sim/ -args -enough=100
   module "cost of policies" hack/celcost config
   module "chart" hack/chart charts config docs/install.md
-  module "alerts and dashboard" hack/observability config/observability docs/metrics.md docs/observability.md
+  module "alerts and dashboard" hack/observability config/observability docs/observability.md
 }
 
 # Build first, because the first build takes long and tests have time limits. Go keeps these

@@ -77,8 +77,9 @@ part chart hack/chart charts config docs/install.md
 hack/run gen/attacks -into "$aside/SECURITY.md"
 same SECURITY.md "$aside/SECURITY.md"
 
-hack/run reference -metrics "$aside/metrics.md" -events "$aside/events.md"
+cp docs/observability.md "$aside"
+hack/run reference "$aside/observability.md"
 hack/run reference/reasons "$aside/troubleshooting.md"
-for page in metrics events troubleshooting; do
+for page in observability troubleshooting; do
   same "docs/$page.md" "$aside/$page.md"
 done

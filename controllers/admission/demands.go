@@ -95,7 +95,7 @@ func warnOfClaims(r *review) {
 		return
 	}
 	if i := slices.IndexFunc(r.now.Spec.Template.Spec.Volumes, claim); i >= 0 {
-		r.warn("Both colors use PersistentVolumeClaim %s at the same time. With access mode ReadWriteOncePod, the next revision could not start (docs/limits.md)",
+		r.warn("Both colors use PersistentVolumeClaim %s at the same time. With access mode ReadWriteOncePod, the next revision could not start (docs/comparison.md)",
 			r.now.Spec.Template.Spec.Volumes[i].PersistentVolumeClaim.ClaimName)
 	}
 }

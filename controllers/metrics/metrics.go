@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package metrics lists the Prometheus metrics of the operator and of the webhook. Each metric
-// is defined in the package that measures it. docs/metrics.md is generated from this list.
+// is defined in the package that measures it. docs/observability.md is generated from this list.
 package metrics
 
 import (

@@ -29,7 +29,7 @@ type data struct {
 	// WaitingFor and URL come from the status.
 	WaitingFor string `json:"waitingFor,omitempty"`
 	URL        string `json:"url,omitempty"`
-	// Message comes from the event. Meaning and Next explain its reason, as in docs/events.md.
+	// Message comes from the event. Meaning and Next explain its reason, as in docs/observability.md.
 	Message string `json:"message"`
 	Meaning string `json:"meaning,omitempty"`
 	Next    string `json:"next,omitempty"`

@@ -96,7 +96,7 @@ func New(o Options) (*Sender, error) {
 	}
 	for _, reason := range o.Reasons {
 		if _, known := rollout.Explain(reason); !known {
-			return nil, fmt.Errorf("--notify-reasons: unknown event %q; docs/events.md lists all events", reason)
+			return nil, fmt.Errorf("--notify-reasons: unknown event %q; docs/observability.md lists all events", reason)
 		}
 	}
 	transport := &http.Transport{

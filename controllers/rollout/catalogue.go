@@ -32,7 +32,7 @@ const (
 	look    = "For details: kubectl describe release NAME -n NAMESPACE"
 )
 
-// Catalogue explains every Notice, in the order of a release. docs/events.md prints it.
+// Catalogue explains every Notice, in the order of a release. docs/observability.md prints it.
 func Catalogue() []Explanation {
 	return []Explanation{
 		{NoticeCandidateDetected, "The operator prepares a new candidate in the idle color. The cause is a new revision, or a change to something else that approvals cover. Earlier votes do not count for it.", nothing},

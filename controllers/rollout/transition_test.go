@@ -187,19 +187,15 @@ func (w *world) picture() string {
 	return out.String()
 }
 
-// TestTransitionsAreDocumented: people find what a change of each field does.
+// TestTransitionsAreDocumented: the page lists exactly the fields that need no approval.
 func TestTransitionsAreDocumented(t *testing.T) {
-	raw, err := os.ReadFile("../../docs/operations.md")
+	raw, err := os.ReadFile("../../docs/releases.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, tr := range transitions() {
-		effect := "at once"
-		if tr.content {
-			effect = "content"
-		}
-		if row := fmt.Sprintf("| `%s` | %s |", name, effect); !strings.Contains(string(raw), row) {
-			t.Errorf("docs/operations.md has no row that begins with %q", row)
+		if listed := strings.Contains(string(raw), "\n| `"+name+"` | "); listed == tr.content {
+			t.Errorf("field %s: needs approval: %t, but docs/releases.md lists it as needing none: %t", name, tr.content, listed)
 		}
 	}
 }

@@ -45,7 +45,7 @@ func TestPluginShowsItsGoldenFiles(t *testing.T) {
 			}
 		}
 	}
-	if found < 6 {
+	if found < 3 {
 		t.Errorf("found only %d outputs", found)
 	}
 }

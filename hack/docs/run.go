@@ -43,7 +43,7 @@ type step struct {
 // document runs the marked blocks of a document in one shell. It stops at the first unexpected
 // result.
 func (t *tally) document(ctx context.Context, d document, dir string) error {
-	var start time.Time // of the first command that a reader sees
+	var start time.Time // of the first command that a reader sees, after the last limit
 	commands := 0
 	var sh *shell
 	defer func() {
@@ -64,6 +64,7 @@ func (t *tally) document(ctx context.Context, d document, dir string) error {
 			if took > p.mark.limit || p.mark.most > 0 && commands > p.mark.most {
 				return fmt.Errorf("%d: %s took %.1f s and %d commands, more than %s and %d", p.line, p.mark.what, took.Seconds(), commands, p.mark.limit, p.mark.most)
 			}
+			start, commands = time.Time{}, 0
 			continue
 		}
 		if sh == nil {

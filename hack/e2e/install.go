@@ -28,7 +28,7 @@ func installCommand() *cobra.Command {
 				return err
 			}
 			fmt.Print(`
-Countersign runs in namespace countersign-system. Continue with the steps in README.md, or run:
+Countersign runs in namespace countersign-system. Continue with the steps in docs/quickstart.md, or run:
 
   export PATH=$PWD/bin:$PATH
   kubectl get releases -A

@@ -5,7 +5,6 @@ package main
 
 import (
 	"fmt"
-	"io"
 	"strings"
 
 	"github.com/countersign/countersign/controllers/metrics"
@@ -16,39 +15,30 @@ import (
 // labelLimit is higher than the number of labels of any metric.
 const labelLimit = 6
 
-func metricsPage(w io.Writer) error {
+func metricTables() (string, error) {
 	operator, err := families(metrics.Operator())
 	if err != nil {
-		return err
+		return "", err
 	}
 	webhook, err := families(metrics.Webhook())
 	if err != nil {
-		return err
+		return "", err
 	}
 	both, err := families([]prometheus.Collector{metrics.Build()})
 	if err != nil {
-		return err
+		return "", err
 	}
-	fmt.Fprint(w, `# Metrics
-
-<!-- Generated from the registered metrics by make generate. -->
-
-This page is for people who build dashboards and alerts. It explains each metric of Countersign and what to do about its values. To collect the metrics and to install the alerts, see [observability.md](observability.md).
-
-- Only the leading replica of the operator has series of Releases. They disappear when the Release is deleted.
-- Metrics without the labels `+"`name` and `namespace`"+` have a fixed number of series.
-- The operator and the webhook also serve the metrics of Go, of the Kubernetes client and of [controller-runtime](https://book.kubebuilder.io/reference/metrics-reference).
-`)
+	var w strings.Builder
 	for _, part := range []struct {
 		title    string
 		families []*dto.MetricFamily
 	}{{"Metrics of the operator", operator}, {"Metrics of the webhook", webhook}, {"Metrics of both", both}} {
-		fmt.Fprintf(w, "\n## %s\n\n| metric | type | labels | meaning, and what to do |\n|---|---|---|---|\n", part.title)
+		fmt.Fprintf(&w, "\n### %s\n\n| metric | type | labels | meaning, and what to do |\n|---|---|---|---|\n", part.title)
 		for _, f := range part.families {
-			fmt.Fprintf(w, "| `%s` | %s | %s | %s |\n", f.GetName(), strings.ToLower(f.GetType().String()), labels(f), f.GetHelp())
+			fmt.Fprintf(&w, "| `%s` | %s | %s | %s |\n", f.GetName(), strings.ToLower(f.GetType().String()), labels(f), f.GetHelp())
 		}
 	}
-	return nil
+	return w.String(), nil
 }
 
 // families returns the metrics in the order of their names, each with one series.

@@ -14,7 +14,6 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"maps"
 	"os"
 	"slices"
 	"strconv"
@@ -117,11 +116,8 @@ const introduction = `# Troubleshooting
 
 <!-- Generated from api/v1alpha1/conditions.go by make generate. -->
 
-This page is for everybody whose Release does not continue as expected. It explains each
-reason that a Release can show, with the next step and a command.
-
 Start with the conditions and events of the Release. Their messages say what the Release
-waits for, and contain the command to run with the names filled in:
+waits for, and contain the command to run:
 
 <!-- prepare
 . hack/docs/stage.sh
@@ -144,7 +140,7 @@ unset -f kubectl
 
 The [kubectl plugin](plugin.md) has two commands for this. ` + "`kubectl countersign status`" + ` explains the
 state of a Release, and ` + "`kubectl countersign doctor`" + ` tests the approval gate. For failed checks,
-see [checks.md](checks.md).
+see [checks.md](checks.md#fix-a-check-that-does-not-pass).
 
 If nothing changes, the operator may be down: check ` + "`kubectl get deployment countersign-operator -n countersign-system`" + `,
 and see [recovery.md](recovery.md).
@@ -156,21 +152,9 @@ In the commands below, replace the words in capital letters with your own values
 func page(conditions, reasons []entry) []byte {
 	var b bytes.Buffer
 	b.WriteString(introduction)
-	b.WriteString("## Conditions\n\n| condition | meaning | reasons |\n|---|---|---|\n")
+	b.WriteString("## Conditions\n\n| condition | meaning |\n|---|---|\n")
 	for _, c := range conditions {
-		byStatus := map[string][]string{}
-		for _, r := range reasons {
-			for _, on := range r.on {
-				if kind, status, _ := strings.Cut(on, "="); kind == c.value {
-					byStatus[status] = append(byStatus[status], fmt.Sprintf("[%s](#%s)", r.value, strings.ToLower(r.value)))
-				}
-			}
-		}
-		var cells []string
-		for _, status := range slices.Sorted(maps.Keys(byStatus)) {
-			cells = append(cells, status+": "+strings.Join(byStatus[status], ", "))
-		}
-		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", c.value, upper(c.means), strings.Join(cells, "<br>"))
+		fmt.Fprintf(&b, "| `%s` | %s |\n", c.value, upper(c.means))
 	}
 	b.WriteString("\n## Reasons\n")
 	for _, r := range reasons {

@@ -5,43 +5,51 @@
 {{- define "gvDetails" -}}
 # API reference
 
-This page is made from [api/v1alpha1](../api/v1alpha1) by crd-ref-docs: `make generate`.
+<!-- Generated from api/v1alpha1 by make generate. -->
+
 Group and version are `{{ .GroupVersionString }}`. Start with [Release](#release) and
-[ApprovalPolicy](#approvalpolicy). You can omit optional fields and fields with a default.
-Only the operator writes the status. `kubectl apply` refuses contradictory fields, and the
-message names the field and a valid value.
-{{ range .SortedTypes }}{{ template "type" . }}{{ end -}}
-{{- end -}}
+[ApprovalPolicy](#approvalpolicy). Only the operator writes the status.
+{{- /* The tool copies the fields of an inlined type. seen has the first type that showed each field. */ -}}
+{{- $seen := dict -}}
+{{- range .SortedTypes }}{{ template "type" (dict "type" . "seen" $seen) }}{{ end }}
+{{ end -}}
 
 {{- define "type" -}}
-{{- $type := . -}}
+{{- $type := .type -}}
+{{- $seen := .seen -}}
 {{- if markdownShouldRenderType $type }}
 
 ## {{ $type.Name }}
 
-{{ $type.Doc }}
-{{ if $type.IsAlias }}
-It is a {{ markdownRenderTypeLink $type.UnderlyingType }}.
-{{ end -}}
-{{ if $type.Validation }}
-Bounds: {{ range $i, $v := $type.Validation }}{{ if $i }}; {{ end }}{{ $v }}{{ end }}.
-{{ end -}}
-{{ if $type.References }}
-Used in {{ range $i, $r := $type.SortedReferences }}{{ if $i }}, {{ end }}{{ markdownRenderTypeLink $r }}{{ end }}.
-{{ end -}}
-{{ if $type.Members }}
-| field | type | | default | bounds |
-|---|---|---|---|---|
-{{ range $type.Members -}}
-| `{{ .Name }}` | {{ markdownRenderType .Type }} | {{ if eq .Name "metadata" }}as of every object{{ else }}{{ markdownRenderFieldDoc .Doc }}{{ end }} | {{ markdownRenderDefault .Default }} | {{ range $i, $v := .Validation }}{{ if $i }}<br>{{ end }}{{ if eq $v "Optional: {}" }}optional{{ else if eq $v "Required: {}" }}required{{ else }}{{ markdownRenderFieldDoc $v }}{{ end }}{{ end }} |
-{{ end -}}
-{{ end -}}
-{{ if $type.EnumValues }}
-| value | |
-|---|---|
-{{ range $type.EnumValues -}}
-| `{{ .Name }}` | {{ markdownRenderFieldDoc .Doc }} |
-{{ end -}}
-{{ end -}}
+{{ $type.Doc | trim }}
+{{- if $type.Validation }} Bounds: {{ join "; " $type.Validation }}.{{ end -}}
+{{- $own := list -}}
+{{- $shared := list -}}
+{{- range $type.Members -}}
+  {{- $key := printf "%p" . -}}
+  {{- if hasKey $seen $key -}}
+    {{- $shared = append $shared (dict "name" .Name "in" (get $seen $key)) -}}
+  {{- else if ne .Name "metadata" -}}
+    {{- $own = append $own . -}}
+    {{- $_ := set $seen $key $type.Name -}}
+  {{- end -}}
+{{- end -}}
+{{- if $shared }}{{ $in := (first $shared).in }}
+
+It shares {{ len $shared }} fields with [{{ $in }}](#{{ lower $in }}), from `{{ (first $shared).name }}` to `{{ (last $shared).name }}`.
+{{- end -}}
+{{- if $own }}
+{{ range $own }}
+- `{{ .Name }}` ({{ markdownRenderType .Type }}
+  {{- range .Validation }}{{ if eq . "Required: {}" }}, required{{ else if ne . "Optional: {}" }}, {{ . | replace ": " "=" }}{{ end }}{{ end -}}
+  {{- with .Default }}, default={{ . }}{{ end -}}
+  ): {{ .Doc | trim | replace "\n" " " }}
+{{- end -}}
+{{- end -}}
+{{- if $type.EnumValues }}
+{{ range $type.EnumValues }}
+- `{{ .Name }}`{{ with .Doc }}: {{ . | trim | replace "\n" " " }}{{ end }}
+{{- end -}}
+{{- end -}}
 {{- end -}}
 {{- end -}}
