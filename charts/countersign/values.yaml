@@ -158,7 +158,7 @@ notifications:
   secret: "countersign-notifications"
   # Trust only the certificate authorities in entry ca.crt of that Secret.
   ca: false
-  # Event reasons to send, for example RolledBack. docs/observability.md lists them. Defaults to all.
+  # Event reasons to send, for example RolledBack (docs/observability.md). Defaults to all.
   reasons: []
   # How long to retry an event before it is dropped, for example 1h. Defaults to 15 minutes.
   retryFor: ""

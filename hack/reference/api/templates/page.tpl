@@ -39,11 +39,13 @@ Group and version are `{{ .GroupVersionString }}`. Start with [Release](#release
 It shares {{ len $shared }} fields with [{{ $in }}](#{{ lower $in }}), from `{{ (first $shared).name }}` to `{{ (last $shared).name }}`.
 {{- end -}}
 {{- if $own }}
-{{ range $own }}
-- `{{ .Name }}` ({{ markdownRenderType .Type }}
-  {{- range .Validation }}{{ if eq . "Required: {}" }}, required{{ else if ne . "Optional: {}" }}, {{ . | replace ": " "=" }}{{ end }}{{ end -}}
-  {{- with .Default }}, default={{ . }}{{ end -}}
-  ): {{ .Doc | trim | replace "\n" " " }}
+
+| field | type | meaning |
+|---|---|---|
+{{- range $own }}
+| `{{ .Name }}` | {{ markdownRenderType .Type }}
+  {{- range .Validation }}{{ if eq . "Required: {}" }}, required{{ else if ne . "Optional: {}" }}, {{ . | replace ": " "=" | replace "|" "\\|" }}{{ end }}{{ end -}}
+  {{- with .Default }}, default={{ . }}{{ end }} | {{ .Doc | trim | replace "\n" " " | replace "|" "\\|" }} |
 {{- end -}}
 {{- end -}}
 {{- if $type.EnumValues }}
