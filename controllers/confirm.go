@@ -6,91 +6,121 @@ package controllers
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
+	"slices"
 	"sync"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/act"
+	"github.com/countersign/countersign/controllers/access"
 	"github.com/countersign/countersign/controllers/observe"
 	"github.com/countersign/countersign/controllers/rollout"
+	"sigs.k8s.io/controller-runtime/pkg/log"
 )
 
-// confirm reads the Pods from the API server before traffic enters a color. For a promotion, it tests the gate
-// at the same time. It decides again with the results.
+// gateRetryDelay is the delay of a promotion that the self-test did not allow.
+const gateRetryDelay = 2 * time.Second
+
+// rbacRetryDelay is the delay before the operator asks RBAC about a reviewer again.
+const rbacRetryDelay = 5 * time.Second
+
+// Authorizer reports whether RBAC allows a person to approve under a rule.
+type Authorizer interface {
+	Permits(ctx context.Context, who access.Person, namespace, rule string) (bool, error)
+}
+
+// confirm replaces the facts of a decision that may be outdated, and decides again. Most decisions need none of this:
+//
+//	traffic enters a color     read its Pods, because the cache can miss one of an earlier revision
+//	a promotion                also test the gate, and ask RBAC about the voters
+//	a break-glass is reviewed  ask RBAC about the reviewers
+//
+// If RBAC does not answer about a reviewer, only the review waits.
 //
 //guard:i1
-func (r *Reconciler) confirm(ctx context.Context, s rollout.World, d rollout.Decision) (again rollout.Decision, err error) {
-	gate := s.Gate
-	r.together(
-		func() { err = observe.RereadPods(ctx, r.Live, &s) },
-		func() {
-			if d.Promotes() {
-				gate = r.Gate.Try(ctx)
-			}
-		},
-	)
-	s.Gate = gate
-	again = rollout.Decide(s)
-	if again.WakeBy(d.WakeAt); !gate.Intact {
-		again.WakeBy(s.Now.Add(noAnswerDelay))
+func (r *Reconciler) confirm(ctx context.Context, w rollout.World, d rollout.Decision) (rollout.Decision, error) {
+	reviews := reviewed(w.Release.Status, d.Status)
+	if d.Enters == "" && !reviews {
+		return d, nil
 	}
-	return again, err
-}
-
-// confirmsBesideCommit reports whether the operator confirms a decision while it commits it, and not before. That
-// saves a round trip, but a failure cancels the switch. So the next try is confirmed first, and the status
-// then names the obstacle. A break-glass is always confirmed first, because its record alerts people.
-//
-//guard:i1
-func confirmsBesideCommit(before v1alpha1.ReleaseStatus, d rollout.Decision) bool {
-	return d.Promotes() && d.Status.Switch.Reason == v1alpha1.SwitchPromote && (before.Switch == nil || before.Switch.CancelTime == nil)
-}
-
-// errUnconfirmed means that a promotion is recorded, but must not move traffic. The next decision cancels it.
-var errUnconfirmed = errors.New("the promotion is not confirmed")
-
-// commitPromotion commits a promotion, and at the same time sends the other requests that its Services wait for. s
-// has its own copy of the Release, with the status from before the commit. err is the error of the commit. If stop
-// is not nil, no traffic may move.
-//
-//guard:i1
-func (r *Reconciler) commitPromotion(
-	ctx context.Context, rel *v1alpha1.Release, s rollout.World, d rollout.Decision, actor *act.Actor, confirm bool,
-) (stop, err error) {
-	var unverified, unread error
-	again := d
-	r.together(
-		func() { err = r.commit(ctx, rel, d) },
-		func() { unverified = actor.Verify(ctx, s.Release.Namespace, *d.Promotion()) },
-		func() {
-			if confirm {
-				again, unread = r.confirm(ctx, s, d)
-			}
-		},
-	)
-	switch gate := r.Gate.State(); {
-	case unverified != nil || unread != nil:
-		stop = cmp.Or(unverified, unread)
-	case !again.Promotes():
-		stop = fmt.Errorf("%w, and waits for %s", errUnconfirmed, again.Status.WaitingFor)
-	case !gate.Intact: // another test has failed since
-		stop = fmt.Errorf("%w, because %s", errUnconfirmed, gate.Why)
+	var rbac sync.WaitGroup
+	var reviewsErr, votesErr, podsErr error
+	if reviews {
+		rbac.Go(func() { reviewsErr = r.authorizeReviews(ctx, &w) })
 	}
-	return stop, err
+	if d.Promotes() && d.Status.Switch.Reason == v1alpha1.SwitchPromote {
+		rbac.Go(func() { votesErr = r.authorizeVotes(ctx, &w) })
+	}
+	if d.Enters != "" {
+		podsErr = observe.RereadPods(ctx, r.Live, &w)
+	}
+	if d.Promotes() {
+		w.Gate = r.Gate.Try(ctx)
+	}
+	rbac.Wait()
+	if err := cmp.Or(votesErr, podsErr); err != nil {
+		return rollout.Decision{}, err
+	}
+	confirmed := rollout.Decide(w)
+	confirmed.WakeBy(d.WakeAt)
+	if d.Promotes() && !w.Gate.Intact {
+		confirmed.WakeBy(w.Now.Add(gateRetryDelay))
+	}
+	if reviewsErr != nil {
+		log.FromContext(ctx).Error(reviewsErr, "Cannot ask RBAC about the reviewer of a break-glass", "retryAfter", rbacRetryDelay.String())
+		confirmed.WakeBy(w.Now.Add(rbacRetryDelay))
+	}
+	return confirmed, nil
 }
 
-// together runs tasks at the same time, and waits for all of them.
-func (r *Reconciler) together(tasks ...func()) {
-	if r.Order != nil {
-		for _, i := range r.Order(len(tasks)) {
-			tasks[i]()
+// reviewed reports whether a pending review of a break-glass is missing from the new status.
+func reviewed(before, after v1alpha1.ReleaseStatus) bool {
+	return slices.ContainsFunc(before.Reviews, func(had v1alpha1.PendingReview) bool {
+		return !slices.ContainsFunc(after.Reviews, func(has v1alpha1.PendingReview) bool {
+			return has.Digest == had.Digest && has.By == had.By && has.DueTime.Equal(&had.DueTime)
+		})
+	})
+}
+
+// authorizeVotes removes the permissions that voters have lost since they voted.
+//
+//guard:i6
+func (r *Reconciler) authorizeVotes(ctx context.Context, w *rollout.World) (err error) {
+	for i := range w.Votes {
+		v := &w.Votes[i]
+		if v.Permitted, err = r.stillPermitted(ctx, access.Person{User: v.User, Groups: v.Groups}, w.Release.Namespace, v.Permitted); err != nil {
+			return err
 		}
-		return
 	}
-	var all sync.WaitGroup
-	for _, task := range tasks {
-		all.Go(task)
+	return nil
+}
+
+// authorizeReviews does the same for the reviewers of a break-glass. Without an answer, a reviewer has no permission.
+//
+//guard:i6
+func (r *Reconciler) authorizeReviews(ctx context.Context, w *rollout.World) (first error) {
+	for i := range w.Reviews {
+		v := &w.Reviews[i]
+		still, err := r.stillPermitted(ctx, access.Person{User: v.User, Groups: v.Groups}, w.Release.Namespace, v.Permitted)
+		v.Permitted, first = still, cmp.Or(first, err)
 	}
-	all.Wait()
+	return first
+}
+
+// stillPermitted returns the rules under which RBAC still allows a person to approve.
+//
+//guard:i6
+func (r *Reconciler) stillPermitted(ctx context.Context, who access.Person, namespace string, rules []string) (still []string, err error) {
+	if r.Authorizer == nil {
+		return nil, nil
+	}
+	for _, rule := range rules {
+		permits, err := r.Authorizer.Permits(ctx, who, namespace, rule)
+		if err != nil {
+			return nil, err
+		}
+		if permits {
+			still = append(still, rule)
+		}
+	}
+	return still, nil
 }

@@ -12,14 +12,11 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers"
 	"github.com/countersign/countersign/controllers/caches"
 	"github.com/countersign/countersign/controllers/digest"
 	"github.com/countersign/countersign/controllers/receipt"
@@ -35,17 +32,16 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// gate worked in the last test. err is the result of the next test.
+// gate was intact in the last periodic test. fault is the result of the test before a promotion, if that fails.
 type gate struct {
-	err   error
+	fault *rollout.Gate
 	tried int
 }
 
 func (g *gate) State() rollout.Gate { return rollout.Gate{Intact: true} }
 func (g *gate) Try(context.Context) rollout.Gate {
-	g.tried++
-	if g.err != nil {
-		return rollout.Gate{Untested: errors.Is(g.err, context.DeadlineExceeded), Why: g.err.Error()}
+	if g.tried++; g.fault != nil {
+		return *g.fault
 	}
 	return g.State()
 }
@@ -164,24 +160,24 @@ func (r *rig) release() *v1alpha1.Release {
 	return rel
 }
 
-// I1, I14: The operator tests the gate and reads the Pods for each promotion. If they do not allow it, no traffic
-// moves. The operator cancels the switch, starts no other one, and the status says why.
+// I1, I14: The operator tests the gate and reads the Pods for each promotion. If they do not allow it, the operator
+// records no switch, and the status says why.
 func TestPromotionsAreConfirmed(t *testing.T) {
 	earlier := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
 		Namespace: "prod", Name: "slow", Labels: map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: "blue", v1alpha1.RevisionLabel: "r0"},
 	}}
 	for name, tc := range map[string]struct {
-		finds      error
+		finds      *rollout.Gate
 		missed     *corev1.Pod
 		says       string
 		waitingFor string
 	}{
-		"broken":           {finds: errors.New("a vote of a program was accepted"), says: v1alpha1.ReasonGateBroken},
-		"sec/80 no answer": {finds: context.DeadlineExceeded, says: v1alpha1.ReasonGateNotVerified},
+		"broken":           {finds: &rollout.Gate{Why: "a policy is missing"}, says: v1alpha1.ReasonGateBroken},
+		"sec/80 no answer": {finds: &rollout.Gate{Untested: true, Why: "no answer"}, says: v1alpha1.ReasonGateNotVerified},
 		"sec/67 a Pod of an earlier revision that the cache missed": {missed: earlier, says: v1alpha1.ReasonQuorumMet, waitingFor: "Pod slow to end"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			g := &gate{err: tc.finds}
+			g := &gate{fault: tc.finds}
 			r := newApprovedRig(t, g)
 			if g.tried != 0 {
 				t.Errorf("it was tried %d times for nothing", g.tried)
@@ -206,62 +202,67 @@ func TestPromotionsAreConfirmed(t *testing.T) {
 			}
 			st := r.release().Status
 			c := meta.FindStatusCondition(st.Conditions, v1alpha1.ConditionApproved)
-			if st.Switch.CancelTime == nil || st.Epoch != 1 || c.Reason != tc.says || !strings.Contains(st.WaitingFor, tc.waitingFor) {
+			if st.Switch != nil || st.Epoch != 0 || c.Reason != tc.says || !strings.Contains(st.WaitingFor, tc.waitingFor) {
 				t.Errorf("the switch is %+v, the condition %+v, and it waits for %s", st.Switch, c, st.WaitingFor)
 			}
 			if tc.finds != nil && result.RequeueAfter != 2*time.Second {
 				t.Errorf("it asks again in %s", result.RequeueAfter)
 			}
-			g.err, tc.missed = nil, nil
-			_, err := r.reconcile()
-			r.must(err)
-			r.wants("status shop", "sync 0", "patch Service shop", "tell 1")
+			g.fault, g.tried, tc.missed = nil, 0, nil
+			result, err := r.reconcile()
+			if r.must(err); r.color() != "blue" || g.tried != 1 || result.RequeueAfter == 2*time.Second {
+				t.Errorf("then the Service selects %s after %d tests of the gate, and the result is %+v", r.color(), g.tried, result)
+			}
 		})
 	}
 }
 
-// While the policy service-guard is missing, people can give a Service the selector and the epoch of a recorded
-// promotion. If the operator has stopped that promotion, it must not look finished.
-func TestStoppedPromotionStaysStopped(t *testing.T) {
-	broken := errors.New("a policy is missing")
-	for name, tc := range map[string]struct {
-		finds error
-		// commit runs after the API server has applied the commit, and returns its answer.
-		commit func(*rig) error
-		says   string
-	}{
-		"sec/237":                          {broken, func(*rig) error { return nil }, "GateBroken"},
-		"the answer to the commit is lost": {broken, func(*rig) error { return io.EOF }, "GateBroken"},
-		"only that answer is lost":         {nil, func(*rig) error { return io.EOF }, "EOF"},
-		"the approval expires meanwhile":   {nil, func(r *rig) error { r.now = r.now.Add(time.Hour); return nil }, "an approval expired"},
-		"a change freeze begins meanwhile": {nil, func(r *rig) error {
+// While the policy service-guard is missing, people can give a Service the selector and the epoch of a promotion.
+// The operator has recorded none, so it unroutes the Service.
+func TestMovedServiceDoesNotFinishABlockedPromotion(t *testing.T) {
+	t.Run("sec/237", func(t *testing.T) {
+		r := newApprovedRig(t, &gate{fault: &rollout.Gate{Why: "a policy is missing"}})
+		_, err := r.reconcile()
+		r.must(err)
+		r.moveService()
+		for range 4 {
+			r.now = r.now.Add(time.Second)
+			_, err := r.reconcile()
+			r.must(err)
+		}
+		if st := r.release().Status; r.color() != v1alpha1.ColorNone || st.Active != nil {
+			t.Errorf("the Service selects %s, %+v is active, and the switch is %+v", r.color(), st.Active, st.Switch)
+		}
+	})
+}
+
+// I1, I14: A slow commit hides no change freeze and no expiry. The next decision cancels the promotion.
+func TestChangeDuringTheCommitStopsAPromotion(t *testing.T) {
+	for name, change := range map[string]func(*rig){
+		"the approval expires": func(r *rig) { r.now = r.now.Add(time.Hour) },
+		"a change freeze begins": func(r *rig) {
 			policy := &v1alpha1.ApprovalPolicy{}
 			r.must(r.Client.Get(r.Context(), client.ObjectKey{Name: "prod"}, policy))
-			policy.Spec.ChangeFreeze, r.now = &v1alpha1.ChangeFreeze{Reason: "INC-1"}, r.now.Add(time.Second)
-			return r.Client.Update(r.Context(), policy)
-		}, "a policy changed"},
+			policy.Spec.ChangeFreeze = &v1alpha1.ChangeFreeze{Reason: "INC-1"}
+			r.must(r.Client.Update(r.Context(), policy))
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := newApprovedRig(t, &gate{err: tc.finds})
+			r := newApprovedRig(t, &gate{})
 			plain := r.Client
-			r.Order = func(n int) []int { return []int{2, 1, 0}[3-n:] } // the commit comes last
 			r.Client = interceptor.NewClient(plain.(client.WithWatch), interceptor.Funcs{
 				SubResourcePatch: func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, _ ...client.SubResourcePatchOption) error {
-					r.must(c.SubResource(sub).Patch(ctx, o, p))
-					return tc.commit(r)
+					defer change(r)
+					return c.SubResource(sub).Patch(ctx, o, p)
 				},
 			})
-			_, _ = r.reconcile()
-			r.Client, r.Order = plain, nil
-			r.moveService()
-			for range 4 {
-				r.now = r.now.Add(time.Second)
+			for range 3 {
 				_, err := r.reconcile()
 				r.must(err)
+				r.Client = plain
 			}
-			st := r.release().Status
-			if r.color() != v1alpha1.ColorNone || st.Active != nil || !strings.Contains(st.Switch.Message, tc.says) {
-				t.Errorf("the Service selects %s, %+v is active, and the switch is %+v", r.color(), st.Active, st.Switch)
+			if sw := r.release().Status.Switch; r.color() != v1alpha1.ColorNone || sw.CancelTime == nil {
+				t.Errorf("the Service selects %s, and the switch is %+v", r.color(), sw)
 			}
 		})
 	}
@@ -284,69 +285,35 @@ func (r *rig) color() string {
 	return svc.Spec.Selector[v1alpha1.ColorLabel]
 }
 
-// A promotion that may have moved traffic is finished, whatever the operator has stopped before.
-func TestOnlyStoppedPromotionsAreCanceled(t *testing.T) {
-	fails := func(r *rig, g *gate, at string, with error) {
-		r.refuse[at] = with
-		_, _ = r.reconcile()
-		delete(r.refuse, at)
-		g.err = nil
-	}
-	other := func(r *rig) { // another leader promotes, and this process leads again
-		leader := &controllers.Reconciler{
-			Client: r.Client, Live: r.Live, Slices: r.Slices, Checks: r, Verifier: r.Verifier, Gate: r.Gate, Cluster: r.Cluster, Now: r.Now,
-		}
-		_, err := leader.Reconcile(r.Context(), reconcile.Request{NamespacedName: shop})
-		r.must(err)
-	}
-	for name, play := range map[string]func(*rig, *gate){
-		"the answer of the Service is lost": func(r *rig, g *gate) { g.err = nil; fails(r, g, "patch Service shop", io.EOF); r.moveService() },
-		"the commit is lost, and repeated":  func(r *rig, g *gate) { fails(r, g, "status shop", io.EOF) },
-		"the commit has a conflict":         func(r *rig, g *gate) { fails(r, g, "status shop", conflict); other(r) },
-		"the commit is lost, and another leader repeats it": func(r *rig, g *gate) {
-			fails(r, g, "status shop", io.EOF)
-			r.now = r.now.Add(time.Microsecond)
-			other(r)
-		},
-	} {
-		g := &gate{err: errors.New("a policy is missing")}
-		r := newApprovedRig(t, g)
-		play(r, g)
-		for range 3 {
-			_, err := r.reconcile()
-			r.must(err)
-			r.now = r.now.Add(time.Second)
-		}
-		if st := r.release().Status; r.color() != "blue" || st.Active == nil || st.Epoch != 1 {
-			t.Errorf("%s: the Service selects %s, %+v is active, and the switch is %+v", name, r.color(), st.Active, st.Switch)
-		}
-	}
-}
-
-// A promotion that the operator stopped says nothing about a later Release of the same name.
-func TestStopBelongsToOneRelease(t *testing.T) {
-	g := &gate{err: errors.New("a policy is missing")}
-	r := newApprovedRig(t, g)
+// I10: A promotion that may have moved traffic is finished.
+func TestPromotionSurvivesALostAnswer(t *testing.T) {
+	r := newApprovedRig(t, &gate{})
+	r.refuse["patch Service shop"] = io.EOF
+	_, _ = r.reconcile()
+	clear(r.refuse)
+	r.moveService()
+	r.now = r.now.Add(time.Second)
 	_, err := r.reconcile()
 	r.must(err)
-	r.moveService()
-	restored := r.release()
-	r.annotate(func(rel *v1alpha1.Release) map[string]string { rel.Finalizers = nil; return nil })
-	r.must(r.Client.Delete(t.Context(), restored))
-	restored.UID, restored.ResourceVersion = "u2", ""
-	status := restored.Status
-	r.must(r.Client.Create(t.Context(), restored))
-	restored.Status = status
-	r.must(r.Client.Status().Update(t.Context(), restored))
-	r.now = r.now.Add(time.Second)
-	_, err = r.reconcile()
-	r.must(err)
-	if sw := r.release().Status.Switch; sw.CancelTime != nil {
-		t.Errorf("the switch is %+v", sw)
+	if st := r.release().Status; r.color() != "blue" || st.Active == nil || st.Epoch != 1 {
+		t.Errorf("the Service selects %s, %+v is active, and the switch is %+v", r.color(), st.Active, st.Switch)
 	}
 }
 
-// If a read beside the commit fails, the operator does not repeat it, and moves no traffic.
+// A vote keeps its priority until its promotion is committed.
+func TestPriorityOfAPromotion(t *testing.T) {
+	r := newApprovedRig(t, &gate{})
+	r.refuse["status shop"] = conflict
+	retry, err := r.reconcile()
+	r.must(err)
+	clear(r.refuse)
+	next, err := r.reconcile()
+	if r.must(err); *retry.Priority <= 0 || *next.Priority != 0 {
+		t.Errorf("the retry has priority %d, and the next step %d", *retry.Priority, *next.Priority)
+	}
+}
+
+// If a read before or after the commit fails, the operator moves no traffic.
 func TestFailedReadsStopAPromotion(t *testing.T) {
 	for _, list := range []client.ObjectList{&corev1.PodList{}, &v1alpha1.ApprovalPolicyList{}} {
 		r := newApprovedRig(t, &gate{})
@@ -365,76 +332,6 @@ func TestFailedReadsStopAPromotion(t *testing.T) {
 	}
 }
 
-// The operator tests the gate once for each try of a promotion, and then waits for nothing but the endpoints.
-func TestRetryIsConfirmedOnce(t *testing.T) {
-	g := &gate{err: errors.New("a policy is missing")}
-	r := newApprovedRig(t, g)
-	for range 2 { // it records the promotion, and cancels it
-		_, err := r.reconcile()
-		r.must(err)
-	}
-	g.err, g.tried = nil, 0
-	result, err := r.reconcile()
-	if r.must(err); g.tried != 1 || r.color() != "blue" || result.RequeueAfter == 2*time.Second {
-		t.Errorf("it tests the gate %d times, the Service selects %s, and the result is %+v", g.tried, r.color(), result)
-	}
-	result, err = r.reconcile()
-	if r.must(err); result.RequeueAfter != 100*time.Millisecond {
-		t.Errorf("it waits for the endpoints for %s", result.RequeueAfter)
-	}
-	r.wants()
-}
-
-// meeting is a gate, and a place where requests wait until all of them have begun.
-type meeting struct{ all sync.WaitGroup }
-
-func (m *meeting) arrive()             { m.all.Done(); m.all.Wait() }
-func (m *meeting) State() rollout.Gate { return rollout.Gate{Intact: true} }
-func (m *meeting) Try(context.Context) rollout.Gate {
-	m.arrive()
-	return m.State()
-}
-
-// After the deciding vote, the operator sends four requests at once, and then patches the Service. It reads the
-// policies again only after a slow commit.
-func TestSwitchTakesTwoRoundTrips(t *testing.T) {
-	for commit, wantLists := range map[time.Duration]int{49 * time.Millisecond: 2, 50 * time.Millisecond: 3} {
-		synctest.Test(t, func(t *testing.T) { // it fails if a request waits for another one
-			r, m := newApprovedRig(t, &gate{}), &meeting{}
-			m.all.Add(4)
-			r.must(r.Client.Create(t.Context(), &discoveryv1.EndpointSlice{ObjectMeta: metav1.ObjectMeta{ // Kubernetes creates an empty one
-				Namespace: "prod", Name: "empty",
-				Labels: map[string]string{discoveryv1.LabelServiceName: "shop", discoveryv1.LabelManagedBy: caches.SliceManager, v1alpha1.ReleaseLabel: "shop"},
-			}}))
-			var lists atomic.Int32
-			began, start := time.Now(), r.now
-			r.Gate, r.Now = m, func() time.Time { return start.Add(time.Since(began)) }
-			r.Live = interceptor.NewClient(r.Client.(client.WithWatch), interceptor.Funcs{
-				List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, options ...client.ListOption) error {
-					if lists.Add(1) <= 2 {
-						m.arrive()
-						time.Sleep(commit) // the age of an answer counts from its request
-					}
-					return c.List(ctx, list, options...)
-				},
-			})
-			r.Client = interceptor.NewClient(r.Client.(client.WithWatch), interceptor.Funcs{
-				SubResourcePatch: func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, _ ...client.SubResourcePatchOption) error {
-					m.arrive()
-					time.Sleep(commit)
-					return c.SubResource(sub).Patch(ctx, o, p)
-				},
-			})
-			_, err := r.reconcile()
-			r.must(err)
-			r.wants("status shop", "sync 0", "patch Service shop", "tell 2")
-			if int(lists.Load()) != wantLists {
-				t.Errorf("a commit of %s: it sends %d lists, want %d", commit, lists.Load(), wantLists)
-			}
-		})
-	}
-}
-
 // Without a gate, the operator carries out no promotion.
 func TestNoGate(t *testing.T) {
 	r := newApprovedRig(t, &gate{})
@@ -446,36 +343,22 @@ func TestNoGate(t *testing.T) {
 	}
 }
 
-// The operator ignores the Release of the self-test.
-func TestUnreleased(t *testing.T) {
-	r := newRig(t, objects()...)
-	r.ProbeNamespace = "prod"
-	if result, err := r.reconcile(); err != nil || result.RequeueAfter != 0 {
-		t.Errorf("got %v and %v", result, err)
-	}
-	r.wants()
+// revokingGate changes the trusted keys while the operator waits for its state, like the gate of a new leader.
+type revokingGate struct {
+	gate
+	verifier *receipt.Verifier
 }
 
-// changingGate passes each test before a promotion. Its state comes from a function.
-type changingGate func() rollout.Gate
+func (g *revokingGate) State() rollout.Gate {
+	g.verifier.Use(receipt.Keys{})
+	return g.gate.State()
+}
 
-func (g changingGate) State() rollout.Gate            { return g() }
-func (changingGate) Try(context.Context) rollout.Gate { return rollout.Gate{Intact: true} }
-
-func TestGateChangesDuringADecision(t *testing.T) {
-	for name, tc := range map[string]struct {
-		intact   func(r *rig, call int) bool
-		promotes bool
-	}{
-		"nothing changes":                                {func(*rig, int) bool { return true }, true},
-		"the periodic test fails late":                   {func(_ *rig, call int) bool { return call == 1 }, false},
-		"a new leader learns that its keys were revoked": {func(r *rig, _ int) bool { r.Verifier.Use(receipt.Keys{}); return true }, false},
-	} {
-		r, calls := newApprovedRig(t, &gate{}), 0
-		r.Gate = changingGate(func() rollout.Gate { calls++; return rollout.Gate{Intact: tc.intact(r, calls)} })
-		if _, err := r.reconcile(); err != nil || slices.Contains(r.log, "patch Service shop") != tc.promotes {
-			t.Errorf("%s: it did %q, %v", name, r.log, err)
-		}
+func TestVotesAreVerifiedAfterTheGateIsRead(t *testing.T) {
+	r := newApprovedRig(t, &gate{})
+	r.Gate = &revokingGate{verifier: r.Verifier}
+	if _, err := r.reconcile(); err != nil || r.color() != v1alpha1.ColorNone {
+		t.Errorf("it did %q, %v", r.log, err)
 	}
 }
 

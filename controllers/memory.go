@@ -28,7 +28,6 @@ type learned struct {
 	// refused is the last write that the API server refused, for the spec of this generation.
 	refused    string
 	generation int64
-	stopped    rollout.Stopped
 	written    map[v1alpha1.Color]rollout.Written
 	outdated   []string
 	// unread is since when reads fail, and readAgain when they last began to succeed again.
@@ -63,7 +62,7 @@ func (m *memory) recall(s *rollout.World, watched time.Time) {
 	if l.readAgain.After(watched) {
 		watched = l.readAgain
 	}
-	s.Stopped, s.Written, s.WatchedSince = l.stopped, l.written, watched.Truncate(time.Microsecond)
+	s.Written, s.WatchedSince = l.written, watched.Truncate(time.Microsecond)
 }
 
 // unreadSince records a failed read, and returns since when reads fail.
@@ -93,16 +92,6 @@ func (m *memory) wrote(rel *v1alpha1.Release, actor *act.Actor) {
 func (m *memory) outdated(s *rollout.World) bool {
 	versions := m.of(&s.Release).outdated
 	return slices.Contains(versions, s.Blue.ResourceVersion) || slices.Contains(versions, s.Green.ResourceVersion)
-}
-
-// promoted remembers a promotion if an error stopped it before the operator tried to move traffic.
-//
-//guard:i1
-func (m *memory) promoted(rel *v1alpha1.Release, sw *v1alpha1.SwitchStatus, shifted bool, err error) {
-	l := m.of(rel)
-	if l.stopped = (rollout.Stopped{}); !shifted && err != nil {
-		l.stopped = rollout.Stopped{Epoch: sw.Epoch, Start: sw.StartTime.Time, Why: err.Error()}
-	}
 }
 
 // record remembers the result of all writes of a decision, and reports whether an earlier refusal is

@@ -26,13 +26,6 @@ func (r rbac) Permits(_ context.Context, who access.Person, namespace, rule stri
 	return r[who.User+" "+namespace+" "+rule] && slices.Contains(who.Groups, "team"), nil
 }
 
-func (r rbac) ActsAs(_ context.Context, who access.Person, program string) (bool, error) {
-	if who.User == "nobody knows" {
-		return false, errors.New("no answer")
-	}
-	return r[who.User+" "+program] && slices.Contains(who.Groups, "team"), nil
-}
-
 func TestAskAgain(t *testing.T) {
 	snapshot := func() *rollout.World {
 		return &rollout.World{
@@ -44,7 +37,7 @@ func TestAskAgain(t *testing.T) {
 		}
 	}
 	for name, tc := range map[string]struct {
-		access Permitter
+		access Authorizer
 		left   []string
 	}{
 		"sec/33 who is still let":          {rbac{"bob prod p.a": true, "bob prod p.b": true}, []string{"p.a", "p.b"}},
@@ -55,8 +48,8 @@ func TestAskAgain(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := snapshot()
-			r := &Reconciler{Access: tc.access}
-			err := r.recheckVotes(t.Context(), s)
+			r := &Reconciler{Authorizer: tc.access}
+			err := r.authorizeVotes(t.Context(), s)
 			if err != nil || !slices.Equal(s.Votes[0].Permitted, tc.left) {
 				t.Errorf("got %v, %v", s.Votes[0].Permitted, err)
 			}
@@ -64,7 +57,7 @@ func TestAskAgain(t *testing.T) {
 	}
 	s := snapshot()
 	s.Votes[0].User = "nobody knows"
-	if err := (&Reconciler{Access: rbac{}}).recheckVotes(t.Context(), s); err == nil {
+	if err := (&Reconciler{Authorizer: rbac{}}).authorizeVotes(t.Context(), s); err == nil {
 		t.Error("no answer is taken for one")
 	}
 }

@@ -4,9 +4,7 @@
 package controllers
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -33,10 +31,6 @@ import (
 // writer earlier.
 const conflictDelay = 20 * time.Millisecond
 
-// noAnswerDelay is the delay of a promotion after the self-test of the gate got no answer. It is
-// longer, because the API server may be overloaded.
-const noAnswerDelay = 2 * time.Second
-
 // terminatingDelay is the delay while the namespace is being deleted. Nothing can be created
 // there, and usually the Release is deleted next.
 const terminatingDelay = time.Second
@@ -59,7 +53,7 @@ type Reporter interface {
 type Gate interface {
 	// State returns the result of the last self-test.
 	State() rollout.Gate
-	// Try returns the state for a promotion. It can know of a fault before State does.
+	// Try tests the gate for a promotion, and returns its state.
 	Try(ctx context.Context) rollout.Gate
 }
 
@@ -76,8 +70,6 @@ type Reconciler struct {
 	Verifier *receipt.Verifier
 	// Gate is tested before each promotion. If it is nil, the operator promotes nothing.
 	Gate Gate
-	// ProbeNamespace is the namespace of the self-test. The operator ignores its Releases.
-	ProbeNamespace string
 	// Hasher hashes the data of ConfigMaps and Secrets. Memory caches these hashes.
 	Hasher configcopy.Hasher
 	Memory *observe.Memory
@@ -86,29 +78,22 @@ type Reconciler struct {
 	// Cluster is the ID of the cluster.
 	Cluster string
 	Now     func() time.Time
-	// Access asks RBAC who may approve. If it is nil, approvals that depend on RBAC do not
-	// count.
-	Access Permitter
+	// Authorizer asks RBAC who may approve. If it is nil, approvals that depend on RBAC do not count.
+	Authorizer Authorizer
 	// WebURL is the address of the web pages. Optional.
 	WebURL string
 	// Reporter is optional.
 	Reporter Reporter
 	// Busy reports whether the Releases of a namespace should save writes. Optional.
 	Busy func(namespace string) bool
-	// Order makes the operator send concurrent requests one after another, in the order that it returns. The
-	// simulation uses it to try each order. Optional.
-	Order func(n int) []int
 
 	memory memory
 }
 
-// Reconcile handles one Release.
+// Reconcile handles one Release: read, decide, confirm, commit, act, report.
 //
 //guard:i1
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
-	if req.Namespace == r.ProbeNamespace {
-		return reconcile.Result{}, nil
-	}
 	rel := &v1alpha1.Release{}
 	if err := r.Client.Get(ctx, req.NamespacedName, rel); err != nil {
 		if apierrors.IsNotFound(err) {
@@ -121,6 +106,27 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		}
 		return reconcile.Result{}, fmt.Errorf("get Release %s: %w", req, err)
 	}
+	world, err := r.read(ctx, rel)
+	if err != nil {
+		return r.unread(ctx, rel, err)
+	}
+	if r.memory.outdated(&world) {
+		return reconcile.Result{RequeueAfter: conflictDelay}, nil
+	}
+	decision, err := r.confirm(ctx, world, rollout.Decide(world))
+	if err != nil {
+		return r.unread(ctx, rel, err)
+	}
+	r.memory.read(rel)
+	result, err := r.apply(ctx, rel, decision)
+	result.Priority = new(priorityOf(rel, &decision.Status))
+	return result, err
+}
+
+// read returns everything that a decision depends on.
+//
+//guard:i1
+func (r *Reconciler) read(ctx context.Context, rel *v1alpha1.Release) (rollout.World, error) {
 	// The gate comes first. A new leader may still have old keys, and its gate is not intact until it has the current ones.
 	var gate rollout.Gate
 	if r.Gate != nil {
@@ -128,56 +134,37 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	}
 	observer := observe.Observer{Client: r.Client, Live: r.Live, Slices: r.Slices, Verifier: r.Verifier, Hasher: r.Hasher, Memory: r.Memory, Cluster: r.Cluster, People: r.People}
 	watched := r.Checks.Since()
-	world, err := observer.Read(ctx, rel, r.Checks.Results(req.NamespacedName), r.Now())
+	world, err := observer.Read(ctx, rel, r.Checks.Results(client.ObjectKeyFromObject(rel)), r.Now())
 	if err != nil {
-		return r.unread(ctx, rel, err)
-	}
-	if r.memory.outdated(&world) {
-		return reconcile.Result{RequeueAfter: conflictDelay}, nil
+		return world, err
 	}
 	world.Gate, world.URL = gate, rel.PageURL(r.WebURL)
 	r.memory.recall(&world, watched)
-	decision, err := r.decide(ctx, rel.Status, &world)
-	if err != nil {
-		return r.unread(ctx, rel, err)
-	}
-	before := rel.Status
-	beside := confirmsBesideCommit(before, decision)
-	if decision.Enters != "" && !beside {
-		if decision, err = r.confirm(ctx, world, decision); err != nil {
-			return r.unread(ctx, rel, err)
-		}
-	}
-	r.memory.read(rel)
-	actor := &act.Actor{Client: r.Client, Live: r.Live, Hasher: r.Hasher, Now: r.Now}
-	var stop error // why the actions did not start, or did not finish
-	switch {
-	case decision.Promotes():
-		stop, err = r.commitPromotion(ctx, rel, world, decision, actor, beside)
-	case r.skips(req.Namespace, &decision):
-		return r.wake(decision), nil
-	default:
-		err = r.commit(ctx, rel, decision)
-	}
-	if err == nil {
-		if r.Checks.Sync(req.NamespacedName, decision.Checks); stop == nil {
-			stop = actor.Do(ctx, rel, decision.Actions)
-			r.memory.wrote(rel, actor)
-		}
-	}
-	if decision.Promotes() && !apierrors.IsConflict(err) { // after another error, the commit may have been applied
-		r.memory.promoted(rel, decision.Status.Switch, actor.Shifted(), cmp.Or(stop, err))
-	}
-	if err != nil {
-		return r.retryAfter(err)
-	}
-	return r.finish(ctx, rel, before, decision, stop)
+	return world, nil
 }
 
-// finish reports a committed decision, and schedules the next one. err is the error of its actions.
+// apply commits a decision, acts on it, and reports it.
+//
+//guard:i9
+func (r *Reconciler) apply(ctx context.Context, rel *v1alpha1.Release, decision rollout.Decision) (reconcile.Result, error) {
+	if r.skips(rel.Namespace, &decision) {
+		return r.wake(decision), nil
+	}
+	before := rel.Status
+	if err := r.commit(ctx, rel, decision); err != nil {
+		return r.retryAfter(err)
+	}
+	r.Checks.Sync(client.ObjectKeyFromObject(rel), decision.Checks)
+	actor := &act.Actor{Client: r.Client, Live: r.Live, Hasher: r.Hasher, Now: r.Now}
+	err := actor.Do(ctx, rel, decision.Actions)
+	r.memory.wrote(rel, actor)
+	return r.report(ctx, rel, before, decision, err)
+}
+
+// report reports a committed decision, and schedules the next one. err is the error of its actions.
 //
 //guard:i12
-func (r *Reconciler) finish(
+func (r *Reconciler) report(
 	ctx context.Context, rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, decision rollout.Decision, err error,
 ) (reconcile.Result, error) {
 	over := r.memory.record(rel, err)
@@ -275,9 +262,6 @@ func (r *Reconciler) unread(ctx context.Context, rel *v1alpha1.Release, err erro
 func (r *Reconciler) retryAfter(err error) (reconcile.Result, error) {
 	if apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) {
 		return reconcile.Result{RequeueAfter: terminatingDelay}, nil
-	}
-	if errors.Is(err, errUnconfirmed) {
-		return reconcile.Result{RequeueAfter: conflictDelay}, nil
 	}
 	if apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) || apierrors.IsNotFound(err) || act.IsOutdated(err) {
 		if r.Reporter != nil {

@@ -37,7 +37,7 @@ func reviewedByRBAC(user string) *rollout.World {
 func TestReviewIsAskedAgain(t *testing.T) {
 	for name, tc := range map[string]struct {
 		user   string
-		access Permitter
+		access Authorizer
 		left   int
 		again  bool
 	}{
@@ -50,7 +50,7 @@ func TestReviewIsAskedAgain(t *testing.T) {
 			s := reviewedByRBAC(tc.user)
 			logged := false
 			ctx := log.IntoContext(t.Context(), funcr.New(func(_, _ string) { logged = true }, funcr.Options{}))
-			decision, err := (&Reconciler{Access: tc.access}).decide(ctx, s.Release.Status, s)
+			decision, err := decide(ctx, tc.access, s)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -100,7 +100,7 @@ func TestReviewed(t *testing.T) {
 func TestOldReviewIsNotAskedAgain(t *testing.T) {
 	s := reviewedByRBAC("bob")
 	s.Release.Status.Reviews = nil
-	if _, err := (&Reconciler{Access: rbac{}}).decide(t.Context(), s.Release.Status, s); err != nil || len(s.Reviews[0].Permitted) == 0 {
+	if _, err := decide(t.Context(), rbac{}, s); err != nil || len(s.Reviews[0].Permitted) == 0 {
 		t.Errorf("it asks RBAC although no break-glass waits for a review: %+v, %v", s.Reviews, err)
 	}
 }

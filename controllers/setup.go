@@ -15,7 +15,6 @@ import (
 	"github.com/countersign/countersign/controllers/caches"
 	"github.com/countersign/countersign/controllers/checks"
 	"github.com/countersign/countersign/controllers/configcopy"
-	"github.com/countersign/countersign/controllers/index"
 	"github.com/countersign/countersign/controllers/observe"
 	"github.com/countersign/countersign/controllers/people"
 	"github.com/countersign/countersign/controllers/receipt"
@@ -55,8 +54,6 @@ type Options struct {
 	// ReconcileAll triggers a reconcile of all Releases. It receives an event when the state of
 	// the gate or the trusted keys change. Optional.
 	ReconcileAll <-chan event.GenericEvent
-	// ProbeNamespace is the namespace of the self-test. The operator ignores its Releases.
-	ProbeNamespace string
 	// ConfigKey is the key for hashes of Secrets.
 	ConfigKey []byte
 	// Cluster is the ID of the cluster.
@@ -74,7 +71,7 @@ type Options struct {
 // Setup adds the reconciler to a manager.
 func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	changed := make(chan event.GenericEvent, 256)
-	live := &caches.Lists{Reader: caches.Live{Reader: mgr.GetAPIReader()}, API: mgr.GetAPIReader(), EmptyNamespace: o.ProbeNamespace}
+	live := &caches.Lists{Reader: caches.Live{Reader: mgr.GetAPIReader()}, API: mgr.GetAPIReader(), EmptyNamespace: v1alpha1.ProbeNamespace}
 	runner := checks.NewProber(live, func(release types.NamespacedName) {
 		select {
 		case changed <- event.GenericEvent{Object: &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: release.Namespace, Name: release.Name}}}:
@@ -95,14 +92,11 @@ func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	r := &Reconciler{
 		Client: caches.Client{Client: mgr.GetClient(), Live: live}, Live: live, Slices: foreign, Checks: runner,
 		Verifier: o.Verifier, Hasher: configcopy.NewHasher(o.ConfigKey), Memory: &observe.Memory{}, Gate: o.Gate,
-		ProbeNamespace: o.ProbeNamespace, Cluster: o.Cluster, Now: time.Now, Reporter: o.Reporter,
-		Access: reviewer, WebURL: o.WebURL, People: o.People,
+		Cluster: o.Cluster, Now: time.Now, Reporter: o.Reporter,
+		Authorizer: reviewer, WebURL: o.WebURL, People: o.People,
 	}
 	if err := caches.Index(ctx, mgr.GetFieldIndexer()); err != nil {
 		return err
-	}
-	if err := index.Setup(mgr, r.Client); err != nil {
-		return fmt.Errorf("set up the index of Releases: %w", err)
 	}
 	err = mgr.GetFieldIndexer().IndexField(ctx, &v1alpha1.Release{}, serviceIndex, serviceNames)
 	if err != nil {
@@ -113,37 +107,38 @@ func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	}
 	// The status of a PodDisruptionBudget changes with each Pod, so the operator ignores it.
 	specOrLabels := builder.WithPredicates(predicate.Or[client.Object](predicate.GenerationChangedPredicate{}, predicate.LabelChangedPredicate{}))
-	first := &urgent{}
-	workers := newShares(max(1, o.Workers), first)
-	signs, paced := first.signs(runner), &pace{workers: workers, cache: mgr.GetCache()}
-	r.Busy = workers.isBusy
+	workers := max(1, o.Workers)
+	labeled := handler.EnqueueRequestsFromMapFunc(byLabel)
 	b := ctrl.NewControllerManagedBy(mgr).
 		Named("release").
-		Watches(&v1alpha1.Release{}, paced.releases(), builder.WithPredicates(signs)).
-		Watches(&appsv1.Deployment{}, paced.progress(byLabel)).
-		Watches(&corev1.Pod{}, paced.progress(byLabel), builder.WithPredicates(signs)).
-		Watches(&batchv1.Job{}, handler.EnqueueRequestsFromMapFunc(byLabel)).
-		Watches(&appsv1.ControllerRevision{}, paced.progress(byLabel)).
-		Watches(&discoveryv1.EndpointSlice{}, paced.progress(byLabel)).
-		Watches(&policyv1.PodDisruptionBudget{}, paced.progress(r.byBudget), specOrLabels).
-		Watches(&corev1.Service{}, paced.progress(r.byService)).
+		Watches(&v1alpha1.Release{}, prioritized(itself, releasePriority)).
+		Watches(&appsv1.Deployment{}, labeled).
+		Watches(&corev1.Pod{}, prioritized(byLabel, podPriority)).
+		Watches(&batchv1.Job{}, labeled).
+		Watches(&appsv1.ControllerRevision{}, labeled).
+		Watches(&discoveryv1.EndpointSlice{}, labeled).
+		Watches(&policyv1.PodDisruptionBudget{}, handler.EnqueueRequestsFromMapFunc(r.byBudget), specOrLabels).
+		Watches(&corev1.Service{}, handler.EnqueueRequestsFromMapFunc(r.byService)).
 		WatchesMetadata(&corev1.ConfigMap{}, handler.EnqueueRequestsFromMapFunc(r.byConfig(v1alpha1.ConfigMap))).
 		WatchesMetadata(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(r.byConfig(v1alpha1.Secret))).
 		Watches(&v1alpha1.ApprovalPolicy{}, handler.EnqueueRequestsFromMapFunc(r.byPolicy)).
 		Watches(&v1alpha1.CheckTemplate{}, handler.EnqueueRequestsFromMapFunc(r.all)).
 		Watches(&v1alpha1.ReleaseIndex{}, listed).
 		WatchesRawSource(source.Kind[client.Object](foreign, caches.Slice(), handler.EnqueueRequestsFromMapFunc(r.byEndpoints))).
-		WatchesRawSource(source.Channel(changed, &handler.EnqueueRequestForObject{}, source.WithPredicates[client.Object, reconcile.Request](signs))).
+		WatchesRawSource(source.Channel(changed, prioritized(itself, checkPriority(runner)))).
 		WithOptions(controller.Options{
 			EnableWarmup:            new(true), // a new leader does not have to list all objects before a rollback
-			MaxConcurrentReconciles: o.Workers, NewQueue: workers.newQueue,
+			MaxConcurrentReconciles: workers,
+			NewQueue: func(name string, retries workqueue.TypedRateLimiter[reconcile.Request]) requestQueue {
+				return newFairQueue(name, retries, workers)
+			},
 			RateLimiter: workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](5*time.Millisecond, maxBackoff),
 		}).
 		WithLogConstructor(releaseLogger(mgr.GetLogger()))
 	if o.ReconcileAll != nil {
 		b.WatchesRawSource(source.Channel(o.ReconcileAll, handler.EnqueueRequestsFromMapFunc(r.all)))
 	}
-	return b.Complete(r)
+	return b.Complete(keepPriority(r))
 }
 
 // releaseLogger returns the logger of a reconcile. It uses the same keys as telemetry.LogValues.
@@ -174,6 +169,10 @@ func configNames(o client.Object) []string {
 		return nil
 	}
 	return caches.Config(rel)
+}
+
+func itself(_ context.Context, release client.Object) []reconcile.Request {
+	return []reconcile.Request{{NamespacedName: client.ObjectKeyFromObject(release)}}
 }
 
 func byLabel(_ context.Context, o client.Object) []reconcile.Request {

@@ -59,13 +59,7 @@ type Actor struct {
 	// Outdated gets the resourceVersions that Deployments had before Do scaled them. The cache waits for all other
 	// writes of the operator, but not for these.
 	Outdated []string
-
-	verified time.Time // when the last successful Verify began
-	shifted  bool
 }
-
-// Shifted reports whether Do has sent a request that moves traffic. The request may have failed.
-func (a *Actor) Shifted() bool { return a.shifted }
 
 // Do carries out the actions in order, and stops at the first error. If the API server refuses a write that no other
 // one depends on, Do returns that error at the end. rel must have the committed status.
@@ -162,28 +156,6 @@ func (a *Actor) do(ctx context.Context, rel *v1alpha1.Release, action rollout.Ac
 		return a.deleteDeployment(ctx, rel, action)
 	}
 	return fmt.Errorf("unknown action %T", action)
-}
-
-// stillVerified is how long the result of Verify is valid, from its first request. A slow commit must not hide a change freeze.
-const stillVerified = 50 * time.Millisecond
-
-// Verify compares the policies, ConfigMaps and Secrets of a promotion with those in the API server. Call it
-// while the decision is being committed. Do calls it as well, unless it has just succeeded.
-//
-//guard:i14
-func (a *Actor) Verify(ctx context.Context, namespace string, s rollout.ShiftTraffic) error {
-	began := a.Now()
-	if began.Sub(a.verified).Abs() < stillVerified {
-		return nil
-	}
-	if err := a.verifyConfig(ctx, namespace, s.Config); err != nil {
-		return err
-	}
-	if err := a.verifyPolicies(ctx, namespace, s.Policies, s.Added); err != nil {
-		return err
-	}
-	a.verified = began
-	return nil
 }
 
 // verifyPolicies returns ErrPoliciesChanged if the policies in the API server differ from those

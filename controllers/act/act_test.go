@@ -356,30 +356,13 @@ func TestPoliciesAreReadAgain(t *testing.T) {
 			c := newCluster(t, append(tc.live, service("shop"))...)
 			c.read = tc.read
 			err := c.carry(release(), rollout.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Policies: tc.judged, Added: tc.added, Services: writes("shop")})
-			if (err != nil) != tc.holds || len(c.writes) > 0 == tc.holds || c.actor.Shifted() == tc.holds {
+			if (err != nil) != tc.holds || len(c.writes) > 0 == tc.holds {
 				t.Errorf("got %v and writes %v, want held %v", err, c.writes, tc.holds)
 			}
 			if err != nil && tc.read == nil != errors.Is(err, act.ErrPoliciesChanged) {
 				t.Errorf("got %v", err)
 			}
 		})
-	}
-}
-
-// Do uses the result of an earlier Verify for 50 ms.
-func TestVerifyExpires(t *testing.T) {
-	judged := approval.Applicable([]v1alpha1.ApprovalPolicy{*policy()}, "prod", nil)
-	shift := rollout.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Policies: judged, Services: writes("shop")}
-	for age, reads := range map[time.Duration]bool{49 * time.Millisecond: false, 50 * time.Millisecond: true, -time.Second: true} {
-		c, now := newCluster(t, policy(), service("shop")), time.Now()
-		c.actor.Now = func() time.Time { return now }
-		if err := c.actor.Verify(t.Context(), "prod", shift); err != nil {
-			t.Fatal(err)
-		}
-		c.read, now = errors.New("no answer"), now.Add(age)
-		if err := c.carry(release(), shift); errors.Is(err, c.read) != reads || c.actor.Shifted() == reads {
-			t.Errorf("after %s: got %v", age, err)
-		}
 	}
 }
 

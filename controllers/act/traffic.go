@@ -172,14 +172,16 @@ func (a *Actor) forgetSelector(ctx context.Context, namespace string, seen rollo
 //guard:i14
 func (a *Actor) shiftTraffic(ctx context.Context, rel *v1alpha1.Release, s rollout.ShiftTraffic) error {
 	if s.Policies != nil {
-		if err := a.Verify(ctx, rel.Namespace, s); err != nil {
+		if err := a.verifyConfig(ctx, rel.Namespace, s.Config); err != nil {
+			return err
+		}
+		if err := a.verifyPolicies(ctx, rel.Namespace, s.Policies, s.Added); err != nil {
 			return err
 		}
 		if !s.ValidUntil.IsZero() && !a.Now().Before(s.ValidUntil) {
 			return ErrTooLate
 		}
 	}
-	a.shifted = true
 	var failed []error
 	for _, svc := range s.Services {
 		to := marks(rel.Name, s.Epoch)

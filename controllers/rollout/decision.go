@@ -4,6 +4,7 @@
 package rollout
 
 import (
+	"slices"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -31,16 +32,11 @@ type Decision struct {
 }
 
 // Promotes reports whether the Decision starts to move traffic for a promotion.
-func (d Decision) Promotes() bool { return d.Promotion() != nil }
-
-// Promotion is the action that starts to move traffic for a promotion, or nil.
-func (d Decision) Promotion() *ShiftTraffic {
-	for _, a := range d.Actions {
-		if shift, is := a.(ShiftTraffic); is && shift.Policies != nil && !shift.Begun {
-			return &shift
-		}
-	}
-	return nil
+func (d Decision) Promotes() bool {
+	return slices.ContainsFunc(d.Actions, func(a Action) bool {
+		shift, is := a.(ShiftTraffic)
+		return is && shift.Policies != nil && !shift.Begun
+	})
 }
 
 // WakeBy makes WakeAt no later than a time.

@@ -122,8 +122,6 @@ func (t *traffic) journal() {
 			return
 		}
 		t.settle(sw)
-	case t.Stopped.is(sw): // if a Service has moved, another user moved it
-		t.cancel(sw)
 	case sw.Reason == v1alpha1.SwitchRepair && t.missesService():
 		t.endRepair(sw, all)
 	case all && some:
@@ -279,9 +277,7 @@ func (t *traffic) progress(sw *v1alpha1.SwitchStatus) (all, some bool) {
 func (t *traffic) cancel(sw *v1alpha1.SwitchStatus) {
 	sw.CancelTime = t.microNow()
 	sw.Message = "The switch was interrupted before any traffic moved. The operator checks everything again"
-	if t.Stopped.is(sw) {
-		sw.Message = clip("The operator moved no traffic: "+t.Stopped.Why, 1024)
-	} else if t.Refused != "" {
+	if t.Refused != "" {
 		sw.Message = clip("No traffic moved. The API server last refused this write: "+t.Refused, 1024)
 	}
 	t.note(true, NoticeSwitchCanceled, sw.Message)

@@ -26,12 +26,6 @@ func TestResumingASwitch(t *testing.T) {
 		{"a canceled switch", canceled, "Fence"},
 		{"one of two Services has switched", all(withAdminService, shopSwitched), noEffect},
 		{"all Services have switched", shopSwitched, "landed, event TrafficSwitched, +history, switch.patchTime=now"},
-		{"another user switched them for a stopped promotion", all(shopSwitched, stopped), "event SwitchCanceled, switch.cancelTime=now, switch.message=..."},
-		{"the stopped promotion had another epoch", all(shopSwitched, stopped, func(p *plan) { p.Stopped.Epoch-- }),
-			"landed, event TrafficSwitched, +history, switch.patchTime=now"},
-		{"it began at another time", all(shopSwitched, stopped, func(p *plan) { p.Stopped.Start = microAgo(60).Time }),
-			"landed, event TrafficSwitched, +history, switch.patchTime=now"},
-		{"a rollback has its epoch", all(stopped, asRollback), noEffect},
 		{"a repair has switched all Services", all(shopSwitched, asRepair),
 			"landed, event TrafficSwitched, event SelectorRepaired, +history, switch.patchTime=now"},
 		{"no Service is left", all(asRollback, approvedPorts, serviceGone), noEffect},
@@ -45,10 +39,6 @@ func TestResumingASwitch(t *testing.T) {
 			"landed, +history, switch.patchTime=now, switch.settleTime=now"},
 		{"it switches the other Services first", all(asRepair, withAdminService, approvedPorts, serviceGone, func(p *plan) { p.traffic.current.StartTime = *microAgo(5) }), noEffect},
 	})
-}
-
-func stopped(p *plan) {
-	p.Stopped = Stopped{Epoch: p.traffic.current.Epoch, Start: p.traffic.current.StartTime.Time, Why: "the gate is broken"}
 }
 
 func TestShiftingTraffic(t *testing.T) {

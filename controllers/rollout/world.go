@@ -66,8 +66,6 @@ type World struct {
 	// Refused is the last write for this spec that the API server refused, and why. Empty after it
 	// accepted one.
 	Refused string
-	// Stopped is the last promotion that this process recorded, but did not carry out.
-	Stopped Stopped
 	// Written is the last template that this process wrote to each color.
 	Written map[v1alpha1.Color]Written
 	// Gate is the result of the self-test. With the zero value, nothing is promoted.
@@ -94,19 +92,6 @@ func (s *World) ownWrite(c v1alpha1.Color) *Written {
 		return &written
 	}
 	return nil
-}
-
-// Stopped is a promotion for which the operator changed no Service. The zero value means none.
-type Stopped struct {
-	// Epoch and Start identify the switch. If its commit failed, another switch gets the same epoch.
-	Epoch int64
-	Start time.Time
-	Why   string
-}
-
-//guard:i1
-func (s Stopped) is(sw *v1alpha1.SwitchStatus) bool {
-	return sw.Reason.Promotes() && sw.Epoch == s.Epoch && sw.StartTime.Time.Equal(s.Start)
 }
 
 // Gate is the result of the self-test of the approval gate.

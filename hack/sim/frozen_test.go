@@ -14,9 +14,7 @@ import (
 // lateGate passed its last self-test, but fails the test just before each promotion.
 type lateGate struct{ intactGate }
 
-func (lateGate) Try(context.Context) rollout.Gate {
-	return rollout.Gate{Why: "an admission policy is missing"}
-}
+func (lateGate) Try(context.Context) rollout.Gate { return frozenGate{}.State() }
 
 // frozenGate has failed its last self-test.
 type frozenGate struct{ lateGate }

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	appsv1 "k8s.io/api/apps/v1"
@@ -156,9 +155,6 @@ func (o *oracle) goesOn() {
 	}
 }
 
-// policiesAge is how long before its commit a promotion may read the policies.
-const policiesAge = 50 * time.Millisecond
-
 // gate checks I1 and I14: the operator reads the policies again just before it switches traffic,
 // and the votes satisfy them. The votes are those at the commit, or newer ones if a policy became
 // stricter.
@@ -171,10 +167,7 @@ func (o *oracle) gate(actor string, c *commitment) {
 		o.sim.violate("I14", "epoch %d switches traffic, but the operator did not test the gate", c.epoch)
 	}
 	if by.readVersion < c.version {
-		o.sim.seen.add("policies read before the commit")
-		if age := c.committedAt.Sub(by.readAt); age > policiesAge {
-			o.sim.violate("I14", "epoch %d switches traffic, but the operator read the policies %s before the commit", c.epoch, age)
-		}
+		o.sim.violate("I14", "epoch %d switches traffic, but the operator read the policies before the commit", c.epoch)
 	}
 	q := o.ask(c, by.policies)
 	q.at = by.readAt

@@ -123,7 +123,7 @@ func (s *sim) startOperator() *operator {
 		Live:   &modelClient{actor: o.name, server: s.server, faults: o},
 		Slices: foreignSlices{&modelClient{cache: o.cache}},
 		Checks: o.runner, Verifier: verifier, Hasher: hasher, Memory: &observe.Memory{}, Cluster: clusterID, Now: s.now, Reporter: o,
-		Order: s.rng.Perm, Busy: func(string) bool { return !s.calm && s.chance(300) },
+		Busy: func(string) bool { return !s.calm && s.chance(300) },
 	}
 	if s.gate != nil {
 		o.reconciler.Gate = operatorGate{s.gate, o}
@@ -290,7 +290,7 @@ func (g operatorGate) Try(ctx context.Context) rollout.Gate {
 	s := g.operator.sim
 	if !s.calm && s.chance(2*s.weather.serverError) {
 		s.seen.add("self-tests without an answer")
-		return rollout.Gate{Untested: true, Why: "the API server does not answer the self-test"}
+		return rollout.Gate{Untested: true, Why: "the API server does not answer"}
 	}
 	gate := g.Gate.Try(ctx)
 	g.operator.run.tested = gate.Intact

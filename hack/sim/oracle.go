@@ -119,9 +119,8 @@ type commitment struct {
 	moved    bool
 	landed   bool
 	canceled bool
-	// committedAt and version are those of the write. at is the time of the decision.
-	committedAt time.Time
-	version     int64
+	// version is that of the write. at is the time of the decision.
+	version int64
 	// goneOn is the version of the operator's first step after it canceled the switch.
 	goneOn int64
 }
@@ -287,7 +286,7 @@ func (o *oracle) commitment(before *v1alpha1.Release, sw *v1alpha1.SwitchStatus)
 	c := &commitment{
 		epoch: sw.Epoch, reason: sw.Reason, to: sw.To, image: o.offered[sw.To.Digest].image,
 		votes: maps.Clone(o.votes), breakGlassRequests: maps.Clone(o.breakGlassRequests), authors: o.writers(), added: before.Spec.AdditionalApprovalRules, at: sw.StartTime.Time,
-		overlap: sw.OverlapSeconds, committedAt: o.sim.clock, version: o.sim.server.version,
+		overlap: sw.OverlapSeconds, version: o.sim.server.version,
 	}
 	c.config = o.configOf(sw.To.Color)
 	if before.Status.Active != nil {

@@ -1135,9 +1135,9 @@ rules:
   - id: sec/237
     attacker: cluster-admin
     attack: removes service-guard, and moves a Service for a promotion that the self-test has just stopped, so that the operator finishes it
-    outcome: the operator remembers that it stopped the promotion, cancels it, and restores the Service
+    outcome: the operator tests the gate before it records a promotion, so there is none to finish. It restores the Service
     defense: controllers; controllers/rollout
-    residual: a new leader does not know this, so the attack works if the leader also changes before the next decision
+    residual: if a crash, a changed policy or an expired approval interrupts a recorded promotion, an administrator can finish it this way
 
 - rule: Tenants cannot use the operator to read or change the objects of others.
   attacks:
@@ -1282,8 +1282,8 @@ rules:
     defense: controllers/approval
   - id: sec/120
     attacker: tenant
-    attack: changes hundreds of large Releases all the time, to delay rollbacks of other tenants
-    outcome: the Releases of one namespace use at most half of the operator's workers, and other namespaces do not wait for their writes
+    attack: changes hundreds of large Releases all the time, or makes their Pods fail, to delay the Releases of other tenants
+    outcome: the Releases of one namespace use at most half of the operator's workers, whatever their priority, and other namespaces do not wait for their writes
     defense: controllers, queue.go; controllers/caches
     residual: people who own several namespaces can keep most workers busy for a while
   - id: sec/124
@@ -1308,10 +1308,10 @@ rules:
     defense: controllers/approval
   - id: sec/238
     attacker: developer
-    attack: changes many Releases of a namespace all the time, so that the rollback of another one gets no worker
-    outcome: a waiting Release keeps its place, and takes turns with urgent Releases after 256 have passed it
+    attack: approves or changes many Releases at once, so that the rollback of another one gets no worker
+    outcome: each step and each retry of a rollback comes before all votes and changes. Releases of one priority take turns
     defense: controllers
-    residual: a rollback waits for the urgent Releases before it, and for those that take turns with them. Votes can pass the latter, and other namespaces take their turns in between. If only the clock causes it, or if it needs another reconcile, it waits like any Release
+    residual: a rollback waits for a free worker, and for other Releases that fail. Releases that keep failing can delay the promotions of their own namespace
 
 # Reviewers who did not know the code tried these on real clusters, without success. Each attack that
 # worked is above, or among the accepted risks of SECURITY.md.
