@@ -22,9 +22,9 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/caches"
 	"github.com/countersign/countersign/controllers/logins"
-	"github.com/countersign/countersign/controllers/metrics"
 	"github.com/countersign/countersign/controllers/people"
 	"github.com/countersign/countersign/controllers/serve"
+	"github.com/countersign/countersign/controllers/telemetry"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
@@ -100,10 +100,8 @@ type process struct {
 	config  *rest.Config
 	scheme  *runtime.Scheme
 	// direct reads from and writes to the API server without a cache.
-	direct client.WithWatch
-	// watched reads certificates and the keys of the webhook again only when they change.
-	watched client.Client
-	mgr     ctrl.Manager
+	direct client.Client
+	mgr    ctrl.Manager
 	// ready contains the checks of /readyz.
 	ready map[string]healthz.Checker
 	// cluster identifies the cluster: it is the UID of namespace kube-system.
@@ -142,10 +140,9 @@ func run(ctx context.Context, o options) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	p.config.Wrap(func(next http.RoundTripper) http.RoundTripper { return caches.RestoreDetector{Next: next, Stop: stop} })
-	if p.direct, err = client.NewWithWatch(p.config, client.Options{Scheme: p.scheme}); err != nil {
+	if p.direct, err = client.New(p.config, client.Options{Scheme: p.scheme}); err != nil {
 		return fmt.Errorf("connect to the cluster: %w", err)
 	}
-	p.watched = &caches.Watched{WithWatch: p.direct}
 	if p.cluster, err = clusterID(ctx, p.direct); err != nil {
 		return err
 	}
@@ -153,12 +150,10 @@ func run(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	if p.mgr, err = p.manager(ctx, certificates); err != nil {
+	if p.mgr, err = p.manager(certificates); err != nil {
 		return err
 	}
-	if err := metrics.Register(ctrlmetrics.Registry, metrics.Build()); err != nil {
-		return err
-	}
+	ctrlmetrics.Registry.MustRegister(telemetry.BuildInfo())
 	if o.controller {
 		if err := p.setUpOperator(ctx); err != nil {
 			return err

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,10 +17,10 @@ import (
 	"github.com/countersign/countersign/controllers"
 	"github.com/countersign/countersign/controllers/admission"
 	"github.com/countersign/countersign/controllers/caches"
+	"github.com/countersign/countersign/controllers/checks"
 	"github.com/countersign/countersign/controllers/configkey"
+	"github.com/countersign/countersign/controllers/index"
 	"github.com/countersign/countersign/controllers/keys"
-	"github.com/countersign/countersign/controllers/lease"
-	"github.com/countersign/countersign/controllers/metrics"
 	"github.com/countersign/countersign/controllers/notify"
 	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/countersign/countersign/controllers/selftest"
@@ -37,12 +38,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook"
 )
 
-func (p *process) manager(ctx context.Context, certificates *admission.Certificates) (ctrl.Manager, error) {
+func (p *process) manager(certificates *admission.Certificates) (ctrl.Manager, error) {
 	cached, err := caches.Options()
 	if err != nil {
 		return nil, err
 	}
-	lock, err := p.lock(ctx)
+	lock, err := p.lock()
 	if err != nil {
 		return nil, err
 	}
@@ -59,9 +60,9 @@ func (p *process) manager(ctx context.Context, certificates *admission.Certifica
 		LeaderElection:   p.options.leaderElect && p.options.controller,
 		LeaderElectionID: leaseName, LeaderElectionNamespace: p.options.namespace,
 		LeaderElectionResourceLockInterface: lock,
-		RetryPeriod:                         new(lease.Period), RenewDeadline: new(lease.Deadline), LeaseDuration: new(lease.Duration),
-		LeaderElectionReleaseOnCancel: true,
-		WebhookServer:                 hooks,
+		RenewDeadline:                       new(renewDeadline),
+		LeaderElectionReleaseOnCancel:       true,
+		WebhookServer:                       hooks,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("set up the manager: %w", err)
@@ -69,13 +70,17 @@ func (p *process) manager(ctx context.Context, certificates *admission.Certifica
 	return mgr, nil
 }
 
+// renewDeadline is how long the leader tries to renew its Lease before it stops.
+const renewDeadline = 10 * time.Second
+
 // lock returns the lease for the leader election, if this process has a stable name. Otherwise it
 // returns nil, and the manager creates a lease with a random name for the process.
-func (p *process) lock(ctx context.Context) (resourcelock.Interface, error) {
+func (p *process) lock() (resourcelock.Interface, error) {
 	if p.options.leaderIdentity == "" || !p.options.leaderElect || !p.options.controller {
 		return nil, nil
 	}
-	return lease.New(ctx, p.config, p.options.namespace, leaseName, p.options.leaderIdentity)
+	return resourcelock.NewFromKubeconfig(resourcelock.LeasesResourceLock, p.options.namespace, leaseName,
+		resourcelock.ResourceLockConfig{Identity: p.options.leaderIdentity}, p.config, renewDeadline)
 }
 
 func (p *process) setUpOperator(ctx context.Context) error {
@@ -89,7 +94,7 @@ func (p *process) setUpOperator(ctx context.Context) error {
 		}
 	}
 	ring := &keys.Ring{
-		Client: p.watched, Live: p.direct, Namespace: p.options.namespace, Verifier: verifier, Now: time.Now,
+		Client: p.direct, Live: p.direct, Namespace: p.options.namespace, Verifier: verifier, Now: time.Now,
 		Overlap: p.options.keyOverlap, Age: p.options.keyAge, Changed: judgeAgain, Recorder: recorder,
 	}
 	if err := ring.Load(ctx); err != nil {
@@ -106,12 +111,10 @@ func (p *process) setUpOperator(ctx context.Context) error {
 		return err
 	}
 	tester.Recorder, tester.Changed = recorder, judgeAgain
-	if err := metrics.Register(ctrlmetrics.Registry, metrics.Operator()...); err != nil {
-		return err
-	}
+	ctrlmetrics.Registry.MustRegister(slices.Concat(telemetry.Collectors(), selftest.Collectors(), checks.Collectors(), notify.Collectors())...)
 	reporter := &telemetry.Reporter{Recorder: recorder, Log: p.mgr.GetLogger().WithName("release"), Now: time.Now}
 	if p.options.tracesEndpoint != "" {
-		if reporter.Traces, err = telemetry.NewTraces(ctx, p.options.tracesEndpoint, p.cluster, metrics.Version()); err != nil {
+		if reporter.Traces, err = telemetry.NewTraces(ctx, p.options.tracesEndpoint, p.cluster, telemetry.Version()); err != nil {
 			return err
 		}
 		p.last = append(p.last, reporter.Traces.Close)
@@ -120,7 +123,7 @@ func (p *process) setUpOperator(ctx context.Context) error {
 		return err
 	}
 	err = controllers.Setup(ctx, p.mgr, controllers.Options{
-		Verifier: verifier, ConfigKey: configKey, Gate: tester, ReconcileAll: changed, ProbeNamespace: v1alpha1.ProbeNamespace,
+		Verifier: verifier, ConfigKey: configKey, Gate: tester, ReconcileAll: changed,
 		Cluster: p.cluster, People: p.people, Workers: p.options.workers,
 		Reporter: reporter, WebURL: p.options.webURL,
 	})
@@ -131,7 +134,7 @@ func (p *process) setUpOperator(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(p.mgr.Add(ring), p.mgr.Add(tester)); err != nil {
+	if err := errors.Join(p.mgr.Add(ring), p.mgr.Add(tester), index.Setup(p.mgr, caches.Client{Client: p.mgr.GetClient(), Live: p.direct})); err != nil {
 		return fmt.Errorf("set up the operator: %w", err)
 	}
 	p.ready["trusted-keys"], p.ready["caches"] = ring.Check, synced

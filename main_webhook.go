@@ -17,7 +17,6 @@ import (
 	"github.com/countersign/countersign/controllers/admission"
 	"github.com/countersign/countersign/controllers/configkey"
 	"github.com/countersign/countersign/controllers/keys"
-	"github.com/countersign/countersign/controllers/metrics"
 	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/countersign/countersign/controllers/serve"
 	"k8s.io/client-go/util/cert"
@@ -41,7 +40,7 @@ func (p *process) certificates(ctx context.Context) (*admission.Certificates, er
 		o.DNSNames = append(o.DNSNames, "localhost")
 		o.IPs = []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback}
 	}
-	return admission.EnsureCertificates(ctx, p.watched, o)
+	return admission.EnsureCertificates(ctx, p.direct, o)
 }
 
 // webhookServer serves the webhooks of controller-runtime with the limits of controllers/serve.
@@ -69,7 +68,7 @@ func (p *process) webhookServer(certificates *admission.Certificates) (webhook.S
 
 func (p *process) setUpWebhook(ctx context.Context, certificates *admission.Certificates) error {
 	signer, verifier := receipt.NewSigner(nil), receipt.NewVerifier()
-	holder := &keys.Holder{Reader: p.watched, Namespace: p.options.namespace, Signer: signer, Verifier: verifier, Now: time.Now}
+	holder := &keys.Holder{Reader: p.direct, Namespace: p.options.namespace, Signer: signer, Verifier: verifier, Now: time.Now}
 	err := admission.Register(p.mgr, admission.Webhook{
 		Reader: p.mgr.GetClient(), Live: p.direct, DryRun: p.direct, WebURL: p.options.webURL,
 		Signer: signer, Verifier: verifier, Logins: p.logins, People: p.people, Cluster: p.cluster, Now: time.Now,
@@ -77,9 +76,10 @@ func (p *process) setUpWebhook(ctx context.Context, certificates *admission.Cert
 		Lease:        client.ObjectKey{Namespace: p.options.namespace, Name: leaseName},
 		OperatorUser: p.options.operatorUser(),
 	})
-	if err := errors.Join(err, metrics.Register(ctrlmetrics.Registry, metrics.Webhook()...)); err != nil {
+	if err != nil {
 		return err
 	}
+	ctrlmetrics.Registry.MustRegister(admission.Collectors()...)
 	policies, err := p.mgr.GetCache().GetInformer(ctx, &v1alpha1.ApprovalPolicy{}, cache.BlockUntilSynced(false))
 	if err != nil {
 		return fmt.Errorf("watch the ApprovalPolicies: %w", err)

@@ -83,7 +83,7 @@ func newCertificates(t *testing.T) (*admission.Certificates, *process) {
 		Webhooks: []admissionregistrationv1.MutatingWebhook{{Name: "releases.countersign.dev"}}}
 	p := &process{
 		options: options{controller: true, namespace: "countersign-system", webhookURL: "https://127.0.0.1", webhookHost: "127.0.0.1"},
-		watched: fake.NewClientBuilder().WithScheme(clientgoscheme.Scheme).WithObjects(configuration, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "countersign-system"}}).Build(),
+		direct:  fake.NewClientBuilder().WithScheme(clientgoscheme.Scheme).WithObjects(configuration, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "countersign-system"}}).Build(),
 	}
 	certificates, err := p.certificates(t.Context())
 	if err != nil {

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/lease"
 	"github.com/countersign/countersign/controllers/selftest"
 	"github.com/countersign/countersign/hack/cluster/identity"
 	"github.com/countersign/countersign/hack/cluster/local"
@@ -379,7 +378,7 @@ func (a *app) leaderFrozen() {
 	}
 	since := time.Now()
 	a.rolledBack()
-	a.pause(lease.Duration - time.Since(since))
+	a.pause(leaseDuration - time.Since(since))
 	a.serves("v1")
 }
 
@@ -402,7 +401,7 @@ func (a *app) apiFrozen() {
 	v2 := a.running("v2")
 	a.control(local.Freeze, "kube-apiserver")
 	a.post(v2, "/sick")
-	a.pause(lease.Duration + 5*time.Second)
+	a.pause(leaseDuration + 5*time.Second)
 	a.control(local.Thaw, "kube-apiserver")
 	a.rolledBack()
 }

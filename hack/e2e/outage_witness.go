@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/lease"
 	"github.com/countersign/countersign/hack/cluster/load"
 	"github.com/countersign/countersign/hack/e2e/operator"
 	"github.com/countersign/countersign/hack/e2e/story"
@@ -23,6 +22,9 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
+
+// The leader renews its Lease once in each leasePeriod. A standby waits for leaseDuration after the last renewal.
+const leasePeriod, leaseDuration = 2 * time.Second, 15 * time.Second
 
 // watcher is the witness of an app: a client with new connections, one with open connections, and a
 // reader of the status.
@@ -172,7 +174,7 @@ func (a *app) readStatus() witness.Status {
 	conditions := rel.Status.Conditions
 	s := witness.Status{
 		At:        time.Now(),
-		Stale:     err != nil || time.Since(asked) > 2*lease.Period || held.Spec.RenewTime == nil || time.Since(held.Spec.RenewTime.Time) > 4*lease.Period,
+		Stale:     err != nil || time.Since(asked) > 2*leasePeriod || held.Spec.RenewTime == nil || time.Since(held.Spec.RenewTime.Time) > 4*leasePeriod,
 		Healthy:   meta.IsStatusConditionTrue(conditions, v1alpha1.ConditionAvailable) || meta.IsStatusConditionTrue(conditions, v1alpha1.ConditionReady),
 		Unhealthy: meta.IsStatusConditionFalse(conditions, v1alpha1.ConditionAvailable),
 		Active:    activeVersion(rel),

@@ -5,9 +5,14 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
-	"github.com/countersign/countersign/controllers/metrics"
+	"github.com/countersign/countersign/controllers/admission"
+	"github.com/countersign/countersign/controllers/checks"
+	"github.com/countersign/countersign/controllers/notify"
+	"github.com/countersign/countersign/controllers/selftest"
+	"github.com/countersign/countersign/controllers/telemetry"
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 )
@@ -16,15 +21,15 @@ import (
 const labelLimit = 6
 
 func metricTables() (string, error) {
-	operator, err := families(metrics.Operator())
+	operator, err := families(operatorMetrics())
 	if err != nil {
 		return "", err
 	}
-	webhook, err := families(metrics.Webhook())
+	webhook, err := families(admission.Collectors())
 	if err != nil {
 		return "", err
 	}
-	both, err := families([]prometheus.Collector{metrics.Build()})
+	both, err := families([]prometheus.Collector{telemetry.BuildInfo()})
 	if err != nil {
 		return "", err
 	}
@@ -39,6 +44,10 @@ func metricTables() (string, error) {
 		}
 	}
 	return w.String(), nil
+}
+
+func operatorMetrics() []prometheus.Collector {
+	return slices.Concat(telemetry.Collectors(), selftest.Collectors(), checks.Collectors(), notify.Collectors())
 }
 
 // families returns the metrics in the order of their names, each with one series.

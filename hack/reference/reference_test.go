@@ -10,10 +10,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/countersign/countersign/controllers/admission"
 	"github.com/countersign/countersign/controllers/keys"
-	"github.com/countersign/countersign/controllers/metrics"
 	"github.com/countersign/countersign/controllers/rollout"
 	"github.com/countersign/countersign/controllers/selftest"
+	"github.com/countersign/countersign/controllers/telemetry"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 )
@@ -28,7 +29,7 @@ var labelsThereAre = []string{
 // TestMetricsAreInOrder checks that metrics follow Prometheus' rules for names, have only allowed
 // labels, and explain what to do.
 func TestMetricsAreInOrder(t *testing.T) {
-	all, err := families(slices.Concat(metrics.Operator(), metrics.Webhook(), []prometheus.Collector{metrics.Build()}))
+	all, err := families(slices.Concat(operatorMetrics(), admission.Collectors(), []prometheus.Collector{telemetry.BuildInfo()}))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -110,7 +110,7 @@ rules:
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
   resourceNames: [countersign-operator]
-  verbs: [get, list, watch, update]
+  verbs: [get, update]
 # Leader election writes events of the older API.
 - apiGroups: [""]
   resources: [events]

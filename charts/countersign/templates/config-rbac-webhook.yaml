@@ -34,7 +34,7 @@ rules:
 - apiGroups: [admissionregistration.k8s.io]
   resources: [mutatingwebhookconfigurations]
   resourceNames: [countersign]
-  verbs: [get, watch]
+  verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -58,11 +58,11 @@ rules:
 - apiGroups: [""]
   resources: [secrets]
   resourceNames: [countersign-webhook-certificate, countersign-signing-key-a, countersign-signing-key-b, countersign-config-key]
-  verbs: [get, watch]
+  verbs: [get]
 - apiGroups: [""]
   resources: [configmaps]
   resourceNames: [countersign-trusted-keys]
-  verbs: [get, watch]
+  verbs: [get]
 # People who give a command learn whether an operator runs.
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
