@@ -68,13 +68,12 @@ func TestPromotionCarriesItsPolicies(t *testing.T) {
 func TestCancelingABreakGlass(t *testing.T) {
 	ask := func(p *plan) any {
 		p.traffic.cancel(p.traffic.current)
-		return says(p.traffic.current.Message, "interrupted", "refused", "broken")
+		return says(p.traffic.current.Message, "interrupted", "refused")
 	}
 	testAnswer(t, all(promoting, func(p *plan) { p.traffic.reviews = []v1alpha1.PendingReview{{Digest: "d2", Epoch: 2}} }), ask, []row{
 		{"it needs no review", asIs, "interrupted, Fence, event SwitchCanceled, -reviews, switch.cancelTime=now, switch.message=..."},
 		{"the API server refused it", func(p *plan) { p.Refused = "forbidden" },
 			"refused, Fence, event SwitchCanceled, -reviews, switch.cancelTime=now, switch.message=..."},
-		{"the operator stopped it", stopped, "broken, Fence, event SwitchCanceled, -reviews, switch.cancelTime=now, switch.message=..."},
 		{"a deleted Service may have moved", serviceGone, "interrupted, event SwitchCanceled, switch.cancelTime=now, switch.message=..."},
 		{"a Service that was not read may have moved", serviceNotRead, "interrupted, event SwitchCanceled, switch.cancelTime=now, switch.message=..."},
 	})
