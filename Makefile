@@ -58,7 +58,7 @@ verify: ## Lint code and prose, and fail if generated files or go.mod are outdat
 
 generate: ## Write deep copies, CustomResourceDefinitions, the chart, the scripts of Argo CD, and the generated pages.
 	go tool controller-gen object:headerFile=hack/boilerplate.go.txt paths=./api/...
-	go tool controller-gen crd:generateEmbeddedObjectMeta=true paths=./api/... output:crd:dir=config/crd/bases
+	go tool controller-gen crd paths=./api/... output:crd:dir=config/crd/bases
 	hack/run gen/attacks
 	hack/run reference/reasons docs/troubleshooting.md
 	hack/reference/api/generate.sh docs/api.md

@@ -28,7 +28,7 @@ prose_of_go() {
 }
 
 api() {
-  go tool controller-gen crd:generateEmbeddedObjectMeta=true object:headerFile=hack/boilerplate.go.txt paths=./api/... \
+  go tool controller-gen crd object:headerFile=hack/boilerplate.go.txt paths=./api/... \
     output:crd:dir="$aside/crd" output:object:dir="$aside/api"
   same config/crd/bases "$aside/crd"
   same api/v1alpha1/zz_generated.deepcopy.go "$aside/api/zz_generated.deepcopy.go"

@@ -31,17 +31,13 @@ type BreakGlass struct {
 // and why.
 type BreakGlassUse struct {
 	// by is the user who used break-glass, as authenticated by the API server.
-	// +kubebuilder:validation:MaxLength=253
 	By string `json:"by"`
 	// ticket is the ticket of the emergency, for example INC-123.
-	// +kubebuilder:validation:MaxLength=64
 	Ticket string `json:"ticket"`
 	// reason is the reason that the user gave.
-	// +kubebuilder:validation:MaxLength=512
 	Reason string `json:"reason"`
 	// reviewedBy is the user who reviewed the use afterwards. Unset until the review.
 	// +optional
-	// +kubebuilder:validation:MaxLength=253
 	ReviewedBy string `json:"reviewedBy,omitempty"`
 	// reviewTime is when the review happened. Unset until the review.
 	// +optional
@@ -54,22 +50,15 @@ type PendingReview struct {
 	// epoch is the number of the switch.
 	Epoch int64 `json:"epoch"`
 	// digest identifies the revision that was promoted.
-	// +kubebuilder:validation:MaxLength=71
 	Digest string `json:"digest"`
 	// by is the user who used break-glass.
-	// +kubebuilder:validation:MaxLength=253
 	By string `json:"by"`
 	// ticket is the ticket of the emergency.
-	// +kubebuilder:validation:MaxLength=64
 	Ticket string `json:"ticket"`
 	// reason is the reason that the user gave.
-	// +kubebuilder:validation:MaxLength=512
 	Reason string `json:"reason"`
 	// authors lists the authors of the revision. They cannot review it.
 	// +optional
-	// +listType=set
-	// +kubebuilder:validation:MaxItems=64
-	// +kubebuilder:validation:items:MaxLength=253
 	Authors []string `json:"authors,omitempty"`
 	// dueTime is the review deadline.
 	DueTime metav1.Time `json:"dueTime"`

@@ -27,18 +27,14 @@ type BudgetStatus struct {
 	// maxUnavailable is the value that the operator last saw in its
 	// PodDisruptionBudget. Unset if the operator has none.
 	// +optional
-	// +kubebuilder:validation:MaxLength=16
 	MaxUnavailable string `json:"maxUnavailable,omitempty"`
 	// other is the name of a PodDisruptionBudget of another owner that covers the Pods.
 	// The operator then creates none, because Kubernetes cannot evict a Pod that two
 	// budgets cover.
 	// +optional
-	// +kubebuilder:validation:MaxLength=253
 	Other string `json:"other,omitempty"`
 	// repairTimes lists the last times at which the operator restored the
 	// PodDisruptionBudget after someone else had changed or deleted it, latest first.
 	// +optional
-	// +listType=atomic
-	// +kubebuilder:validation:MaxItems=3
 	RepairTimes []metav1.Time `json:"repairTimes,omitempty"`
 }

@@ -51,15 +51,12 @@ type ConfigCopy struct {
 	// kind is the kind of both objects.
 	Kind ConfigKind `json:"kind"`
 	// name is the name of the original, as in the template.
-	// +kubebuilder:validation:MaxLength=253
 	Name string `json:"name"`
 	// copy is the name of the copy.
-	// +kubebuilder:validation:MaxLength=253
 	Copy string `json:"copy"`
 	// hash is the hash of the data. For a ConfigMap, it is a SHA-256 hash. For a
 	// Secret, it is an HMAC with a key of the operator, so that it reveals nothing
 	// about the data.
-	// +kubebuilder:validation:MaxLength=80
 	Hash string `json:"hash"`
 	// absent is true if the original does not exist and the template marks it as
 	// optional. The copy is then empty, so that an object that is created later does

@@ -9,15 +9,12 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // a rollback can restore it, even if no color runs it any more.
 type PastRevision struct {
 	// digest identifies the revision.
-	// +kubebuilder:validation:MaxLength=71
 	Digest string `json:"digest"`
 	// revision is the name of the ControllerRevision that stores the revision, in the
 	// Release's namespace.
-	// +kubebuilder:validation:MaxLength=63
 	Revision string `json:"revision"`
 	// hash is the hash of the ControllerRevision's data. A rollback is refused if the
 	// data no longer matches.
-	// +kubebuilder:validation:MaxLength=71
 	Hash string `json:"hash"`
 	// epoch is the number of the switch that promoted the revision.
 	Epoch int64 `json:"epoch"`

@@ -143,8 +143,7 @@ const (
 // ColorNone is the color that an unrouted Service selects. No Pod has it.
 const ColorNone = "none"
 
-// Color identifies one of the two Deployments of a Release.
-// +kubebuilder:validation:Enum=blue;green
+// Color identifies one of the two Deployments of a Release: blue or green.
 type Color string
 
 // Values of Color.

@@ -11,6 +11,8 @@ import (
 )
 
 // ReleaseStatus is the state of a Release that the operator observed and recorded.
+// Only its top level has a schema, because the API server would check each field at each write.
+// The API reference (docs/api.md) describes the inner fields.
 // +structType=atomic
 type ReleaseStatus struct {
 	// observedGeneration is the generation of the spec that this status describes.
@@ -61,37 +63,53 @@ type ReleaseStatus struct {
 	// active is the revision to which traffic was last switched. Unset until the first
 	// switch.
 	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	// +kubebuilder:validation:Type=object
 	Active *ActiveStatus `json:"active,omitempty"`
 	// previous is the previous revision, while its Pods are kept for a rollback.
 	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	// +kubebuilder:validation:Type=object
 	Previous *PreviousStatus `json:"previous,omitempty"`
 	// rolledBack is the revision that the last rollback replaced. Unset after the next
 	// promotion.
 	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	// +kubebuilder:validation:Type=object
 	RolledBack *RolledBackStatus `json:"rolledBack,omitempty"`
 	// adopted is the adopted Deployment, which served before the first promotion
 	// (spec.adoptedDeploymentRef).
 	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	// +kubebuilder:validation:Type=object
 	Adopted *AdoptedStatus `json:"adopted,omitempty"`
 	// revisions is the revision history, latest first. A rollback can restore only
 	// active.replaced. It holds the active revision and as many earlier ones as
 	// spec.revisionHistoryLimit allows. Revisions that were rolled back are not in it.
 	// +optional
-	// +listType=map
-	// +listMapKey=digest
-	// +kubebuilder:validation:MaxItems=11
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
 	Revisions []PastRevision `json:"revisions,omitempty"`
 	// candidate is the newest revision, if it differs from the active one.
 	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	// +kubebuilder:validation:Type=object
 	Candidate *CandidateStatus `json:"candidate,omitempty"`
 	// switch is the switch in progress or the last one.
 	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	// +kubebuilder:validation:Type=object
 	Switch *SwitchStatus `json:"switch,omitempty"`
 	// votes lists every vote on the Release, and why it counts or not.
 	// +optional
-	// +listType=map
-	// +listMapKey=slot
-	// +kubebuilder:validation:MaxItems=32
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
 	Votes []VoteStatus `json:"votes,omitempty"`
 	// rejected maps the digest of each rejected candidate since the last promotion to its
 	// revision. If that revision returns with a new digest, its rejections count again.
@@ -101,28 +119,23 @@ type ReleaseStatus struct {
 	// reviews lists the uses of break-glass that another person must review, earliest
 	// first. Approvals promote no other candidate until then.
 	// +optional
-	// +listType=map
-	// +listMapKey=epoch
-	// +kubebuilder:validation:MaxItems=4
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
 	Reviews []PendingReview `json:"reviews,omitempty"`
 	// checks lists the latest results of the checks.
 	// +optional
-	// +listType=map
-	// +listMapKey=stage
-	// +listMapKey=name
-	// +kubebuilder:validation:MaxItems=32
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
 	Checks []CheckStatus `json:"checks,omitempty"`
 	// budgets describes the PodDisruptionBudget of each color.
 	// +optional
-	// +listType=map
-	// +listMapKey=color
-	// +kubebuilder:validation:MaxItems=2
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
 	Budgets []BudgetStatus `json:"budgets,omitempty"`
 	// history lists the last switches, latest first.
 	// +optional
-	// +listType=map
-	// +listMapKey=epoch
-	// +kubebuilder:validation:MaxItems=10
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
 	History []HistoryEntry `json:"history,omitempty"`
 }
 
@@ -163,90 +176,58 @@ type Content struct {
 	// color is the color that runs the revision.
 	Color Color `json:"color"`
 	// digest identifies everything that the approvals covered.
-	// +kubebuilder:validation:MaxLength=71
 	Digest string `json:"digest"`
 	// revision identifies the spec and the configuration that the revision was created
 	// from.
-	// +kubebuilder:validation:MaxLength=64
 	Revision string `json:"revision"`
 	// specRevision identifies the spec without the configuration.
 	// +optional
-	// +kubebuilder:validation:MaxLength=64
 	SpecRevision string `json:"specRevision,omitempty"`
 	// config lists the ConfigMaps and Secrets of the revision.
 	// +optional
-	// +listType=map
-	// +listMapKey=kind
-	// +listMapKey=name
-	// +kubebuilder:validation:MaxItems=64
 	Config []ConfigCopy `json:"config,omitempty"`
 	// templateHash is the hash of the Deployment's Pod template.
-	// +kubebuilder:validation:MaxLength=71
 	TemplateHash string `json:"templateHash"`
 	// images lists the images that the spec names by tag, each with the digest that the
 	// first Pod ran (example.com/app:v2@sha256:...). All Pods run these digests, even
 	// if someone moves the tag. An image that was imported into the node has no digest.
 	// +optional
-	// +listType=set
-	// +kubebuilder:validation:MaxItems=64
-	// +kubebuilder:validation:items:MaxLength=512
 	Images []string `json:"images,omitempty"`
 	// sequence is the revision number.
 	Sequence int64 `json:"sequence"`
 	// authors lists the users whose changes were promoted with the revision.
 	// +optional
-	// +listType=set
-	// +kubebuilder:validation:MaxItems=64
-	// +kubebuilder:validation:items:MaxLength=253
 	Authors []string `json:"authors,omitempty"`
 	// approvers lists the people whose approvals counted when the revision was
 	// promoted. The list stays the same while the revision is active, and after a
 	// rollback to it.
 	// +optional
-	// +listType=set
-	// +kubebuilder:validation:MaxItems=64
-	// +kubebuilder:validation:items:MaxLength=253
 	Approvers []string `json:"approvers,omitempty"`
 	// services lists the Services that route to the revision.
-	// +listType=map
-	// +listMapKey=name
-	// +kubebuilder:validation:MaxItems=16
 	Services []ServiceRef `json:"services"`
 	// removedServices lists those of these Services that the approved spec no longer
 	// names. They route to the active revision until somebody deletes them.
 	// +optional
-	// +listType=set
-	// +kubebuilder:validation:MaxItems=16
-	// +kubebuilder:validation:items:MaxLength=55
 	RemovedServices []string `json:"removedServices,omitempty"`
 	// portHashes has a hash of the approved ports of each of these Services. If somebody
 	// deletes a Service and creates it again, the operator routes it only with the same
 	// ports.
 	// +optional
-	// +kubebuilder:validation:MaxProperties=16
 	PortHashes map[string]string `json:"portHashes,omitempty"`
 	// replacedPorts lists the ports that Services had before the switch to the revision
 	// changed them. A rollback restores them.
 	// +optional
-	// +listType=map
-	// +listMapKey=name
-	// +kubebuilder:validation:MaxItems=8
 	ReplacedPorts []ServiceRef `json:"replacedPorts,omitempty"`
 	// checkHashes has a hash of each check that ran before the switch. The plugin uses
 	// them to show approvers which checks the next candidate changes.
 	// +optional
-	// +kubebuilder:validation:MaxProperties=16
 	CheckHashes map[string]string `json:"checkHashes,omitempty"`
 	// ruleHashes has a hash of each additional approval rule. The plugin uses them to
 	// show approvers which rules the next candidate changes or removes.
 	// +optional
-	// +kubebuilder:validation:MaxProperties=16
 	RuleHashes map[string]string `json:"ruleHashes,omitempty"`
 	// afterSwitch lists the approved checks for the observation.
 	// +optional
-	// +listType=map
-	// +listMapKey=name
-	// +kubebuilder:validation:MaxItems=16
 	AfterSwitch []Check `json:"afterSwitch,omitempty"`
 	// irreversible is the approved value of spec.irreversible.
 	// +optional
@@ -303,7 +284,6 @@ type ActiveStatus struct {
 	// replaced is the digest of the revision that the promotion of this one replaced. Only
 	// a rollback to it needs no approval. Unset after a rollback.
 	// +optional
-	// +kubebuilder:validation:MaxLength=71
 	Replaced string `json:"replaced,omitempty"`
 	// restored is true if a person made the revision active again by undoing its rollback.
 	// Nobody can undo another rollback of it.
@@ -328,7 +308,6 @@ type ActiveStatus struct {
 	// failed says why the observation failed, if the revision stayed active
 	// nevertheless.
 	// +optional
-	// +kubebuilder:validation:MaxLength=1024
 	Failed string `json:"failed,omitempty"`
 }
 
@@ -343,7 +322,6 @@ type PreviousStatus struct {
 	// unhealthy says why the operator would not roll back to the revision automatically. Unset
 	// if it would, and after the observation.
 	// +optional
-	// +kubebuilder:validation:MaxLength=640
 	Unhealthy string `json:"unhealthy,omitempty"`
 	// restartTime is when the operator restarted the Pods, because they have failed a check since the
 	// switch. Unset if it did not.
@@ -363,24 +341,20 @@ type RolledBackStatus struct {
 	// askedBy is the person whose request to undo the rollback is in progress. Unset if
 	// there is none.
 	// +optional
-	// +kubebuilder:validation:MaxLength=253
 	AskedBy string `json:"askedBy,omitempty"`
 }
 
 // AdoptedStatus is the adopted Deployment, which served before the first promotion.
 type AdoptedStatus struct {
 	// name is the name of the Deployment.
-	// +kubebuilder:validation:MaxLength=253
 	Name string `json:"name"`
 	// uid is the UID of the Deployment. After the first promotion, the operator never
 	// changes another Deployment with the same name.
 	// +optional
-	// +kubebuilder:validation:MaxLength=64
 	UID string `json:"uid,omitempty"`
 	// revision identifies the Pod template of the Deployment, and the ConfigMaps and
 	// Secrets that it uses. Approvals of the first promotion cover it, because a
 	// rollback restores it.
-	// +kubebuilder:validation:MaxLength=64
 	Revision string `json:"revision"`
 	// changed is true if the Deployment, or a ConfigMap or Secret that it uses, changed
 	// after the Release adopted it. It is unknown who changed it, so the first promotion
@@ -390,19 +364,12 @@ type AdoptedStatus struct {
 	// images lists the images of the copy that a rollback restores, as in
 	// status.candidate.
 	// +optional
-	// +listType=set
-	// +kubebuilder:validation:MaxItems=64
-	// +kubebuilder:validation:items:MaxLength=512
 	Images []string `json:"images,omitempty"`
 	// copyTemplateHash identifies the Pod template of that copy. If it changes, the
 	// operator writes the copy again.
 	// +optional
-	// +kubebuilder:validation:MaxLength=71
 	CopyTemplateHash string `json:"copyTemplateHash,omitempty"`
 	// services lists the Services that selected the Pods of the Deployment.
-	// +listType=map
-	// +listMapKey=name
-	// +kubebuilder:validation:MaxItems=16
 	Services []AdoptedService `json:"services"`
 	// scaleDownTime is when the operator scales the Deployment to zero. Unset while it
 	// observes the first revision.
@@ -411,7 +378,6 @@ type AdoptedStatus struct {
 	// usedBy is another Service that still selects the Pods of the Deployment. The
 	// operator does not scale the Deployment to zero while there is one.
 	// +optional
-	// +kubebuilder:validation:MaxLength=63
 	UsedBy string `json:"usedBy,omitempty"`
 	// drainTime is when the operator saw that the Deployment was scaled to zero or
 	// deleted. From then on, the operator never changes it, even if someone scales it
@@ -423,10 +389,8 @@ type AdoptedStatus struct {
 // AdoptedService is a Service that selected the Pods of the adopted Deployment.
 type AdoptedService struct {
 	// name is the name of the Service.
-	// +kubebuilder:validation:MaxLength=63
 	Name string `json:"name"`
 	// selector is the selector that the Service had.
-	// +kubebuilder:validation:MaxProperties=64
 	Selector map[string]string `json:"selector"`
 }
 
@@ -460,40 +424,28 @@ type CandidateStatus struct {
 	// digest identifies everything that an approval covers. People vote on it. Unset
 	// until the operator has applied the candidate to the idle color.
 	// +optional
-	// +kubebuilder:validation:MaxLength=71
 	Digest string `json:"digest,omitempty"`
 	// revision identifies the spec and the configuration that the candidate is created
 	// from.
-	// +kubebuilder:validation:MaxLength=64
 	Revision string `json:"revision"`
 	// specRevision identifies the spec without the configuration.
 	// +optional
-	// +kubebuilder:validation:MaxLength=64
 	SpecRevision string `json:"specRevision,omitempty"`
 	// config lists the ConfigMaps and Secrets of the candidate.
 	// +optional
-	// +listType=map
-	// +listMapKey=kind
-	// +listMapKey=name
-	// +kubebuilder:validation:MaxItems=64
 	Config []ConfigCopy `json:"config,omitempty"`
 	// templateHash is the hash of the Deployment's Pod template.
 	// +optional
-	// +kubebuilder:validation:MaxLength=71
 	TemplateHash string `json:"templateHash,omitempty"`
 	// images lists the images that the spec names by tag, each with the digest that the
 	// first Pod ran (example.com/app:v2@sha256:...). All Pods run these digests, even
 	// if someone moves the tag. An image that was imported into the node has no digest.
 	// +optional
-	// +listType=set
-	// +kubebuilder:validation:MaxItems=64
-	// +kubebuilder:validation:items:MaxLength=512
 	Images []string `json:"images,omitempty"`
 	// putBackFrom is the hash of the foreign template that the operator last overwrote
 	// in the candidate's Deployment. Unset while the Deployment has the template of the
 	// candidate.
 	// +optional
-	// +kubebuilder:validation:MaxLength=71
 	PutBackFrom string `json:"putBackFrom,omitempty"`
 	// sequence is the revision number. It grows with each change that needs approval.
 	Sequence int64 `json:"sequence"`
@@ -502,14 +454,10 @@ type CandidateStatus struct {
 	// authors lists the users whose changes since the last promotion need approval. The
 	// operator does not know who wrote the code in the images.
 	// +optional
-	// +listType=set
-	// +kubebuilder:validation:MaxItems=64
-	// +kubebuilder:validation:items:MaxLength=253
 	Authors []string `json:"authors,omitempty"`
 	// unknownAuthorOf is a ConfigMap, a Secret or the adopted Deployment, if an unknown
 	// author changed it since the last promotion. Empty if all authors are known.
 	// +optional
-	// +kubebuilder:validation:MaxLength=320
 	UnknownAuthorOf string `json:"unknownAuthorOf,omitempty"`
 	// policies is the part of the ApprovalPolicies that the digest covers, as JSON. A
 	// change that only adds requirements keeps the digest and its votes. Any other
@@ -517,12 +465,10 @@ type CandidateStatus struct {
 	// if the JSON is too long to store. In that case, every change makes the votes
 	// invalid.
 	// +optional
-	// +kubebuilder:validation:MaxLength=32768
 	Policies string `json:"policies,omitempty"`
 	// votesEndedBy is what changed when the candidate last got a new digest without a new
 	// spec or configuration, for example "policy store". Unset if this never happened.
 	// +optional
-	// +kubebuilder:validation:MaxLength=320
 	VotesEndedBy string `json:"votesEndedBy,omitempty"`
 	// startTime is when the operator first saw this revision.
 	StartTime metav1.Time `json:"startTime"`
@@ -555,9 +501,6 @@ type CandidateStatus struct {
 	// with its slot and the reason. The operator reports each of them once, as event
 	// BreakGlassIgnored.
 	// +optional
-	// +listType=set
-	// +kubebuilder:validation:MaxItems=8
-	// +kubebuilder:validation:items:MaxLength=1024
 	Ignored []string `json:"ignored,omitempty"`
 	// vetoTime is when the operator saw a veto of the candidate. Unset without one.
 	// +optional
@@ -568,7 +511,6 @@ type CandidateStatus struct {
 }
 
 // CandidateSize defines how many Pods a candidate should have.
-// +kubebuilder:validation:Enum=Preview;Full
 type CandidateSize string
 
 // Values of CandidateSize.
@@ -591,10 +533,8 @@ func (c *CandidateStatus) Name() string {
 // HaltedStatus says why a candidate was halted.
 type HaltedStatus struct {
 	// reason is the cause in one word, for example CheckFailed.
-	// +kubebuilder:validation:MaxLength=64
 	Reason string `json:"reason"`
 	// message explains the cause and says what to do next.
-	// +kubebuilder:validation:MaxLength=1024
 	Message string `json:"message"`
 	// time is when the candidate was halted.
 	Time metav1.Time `json:"time"`
@@ -608,7 +548,6 @@ func (h *HaltedStatus) Retryable() bool {
 }
 
 // SwitchReason is the reason for a switch of traffic.
-// +kubebuilder:validation:Enum=Promote;BreakGlass;Undo;Rollback;Repair;EndOverlap
 type SwitchReason string
 
 // Values of SwitchReason.
@@ -647,13 +586,9 @@ type SwitchStatus struct {
 	OverlapSeconds int32 `json:"overlapSeconds,omitempty"`
 	// message explains the cause of the switch.
 	// +optional
-	// +kubebuilder:validation:MaxLength=1024
 	Message string `json:"message,omitempty"`
 	// rules lists the rule under which each approval of a promotion counted, in the order of to.approvers.
 	// +optional
-	// +listType=atomic
-	// +kubebuilder:validation:MaxItems=64
-	// +kubebuilder:validation:items:MaxLength=128
 	Rules []string `json:"rules,omitempty"`
 	// breakGlass records who promoted the candidate without all approvals. Set only if
 	// the reason is BreakGlass.
@@ -662,7 +597,6 @@ type SwitchStatus struct {
 	// askedBy is the user who requested a rollback or its undoing. Unset if there
 	// was no such request.
 	// +optional
-	// +kubebuilder:validation:MaxLength=253
 	AskedBy string `json:"askedBy,omitempty"`
 	// startTime is when the operator recorded the decision.
 	StartTime metav1.MicroTime `json:"startTime"`
@@ -682,25 +616,20 @@ type SwitchStatus struct {
 // VoteStatus explains one vote.
 type VoteStatus struct {
 	// slot is the part of the annotation's key after the slash.
-	// +kubebuilder:validation:MaxLength=63
 	Slot string `json:"slot"`
 	// user is the voter, as authenticated by the API server. Empty if the vote has no
 	// valid receipt.
 	// +optional
-	// +kubebuilder:validation:MaxLength=253
 	User string `json:"user,omitempty"`
 	// decision is approve or reject.
 	// +optional
-	// +kubebuilder:validation:MaxLength=16
 	Decision string `json:"decision,omitempty"`
 	// counted is true if the vote affects the current candidate.
 	Counted bool `json:"counted"`
 	// rule is the rule under which the approval counts, as POLICY/RULE.
 	// +optional
-	// +kubebuilder:validation:MaxLength=320
 	Rule string `json:"rule,omitempty"`
 	// why explains why the vote counts or not.
-	// +kubebuilder:validation:MaxLength=512
 	Why string `json:"why"`
 	// time is when the user voted.
 	// +optional
@@ -718,7 +647,6 @@ const (
 )
 
 // CheckState is the result of a check.
-// +kubebuilder:validation:Enum=Running;Passed;Failed;Inconclusive
 type CheckState string
 
 // Values of CheckState.
@@ -740,17 +668,14 @@ type CheckStatus struct {
 	// stage is when the check runs: BeforeSwitch or AfterSwitch.
 	Stage CheckStage `json:"stage"`
 	// name is the name of the check.
-	// +kubebuilder:validation:MaxLength=40
 	Name string `json:"name"`
 	// digest identifies the revision that the check tests.
-	// +kubebuilder:validation:MaxLength=71
 	Digest string `json:"digest"`
-	// state is the result of the check.
+	// state is the result of the check: Running, Passed, Failed or Inconclusive.
 	State CheckState `json:"state"`
 	// message describes the latest failure, or what passed. Of a response, it contains
 	// only status codes and numbers. Of a job, it can contain the termination message.
 	// +optional
-	// +kubebuilder:validation:MaxLength=512
 	Message string `json:"message,omitempty"`
 	// failures is the number of failed runs since the last successful one, at most
 	// failureThreshold. The count continues after a restart of the operator.
@@ -767,11 +692,9 @@ type CheckStatus struct {
 // CheckJob is the Job that runs a check.
 type CheckJob struct {
 	// name is the name of the Job in the Release's namespace.
-	// +kubebuilder:validation:MaxLength=63
 	Name string `json:"name"`
 	// uid is the UID of the Job. Unset until the operator has seen the Job.
 	// +optional
-	// +kubebuilder:validation:MaxLength=64
 	UID string `json:"uid,omitempty"`
 	// run is the number of this run, from 1. The operator starts another run if the
 	// last one proved nothing.
@@ -779,7 +702,6 @@ type CheckJob struct {
 	// trouble is the last problem that kept the Pods of the Job from working. Unset if
 	// there was none.
 	// +optional
-	// +kubebuilder:validation:MaxLength=384
 	Trouble string `json:"trouble,omitempty"`
 }
 
@@ -792,39 +714,24 @@ type HistoryEntry struct {
 	// color is the color that got the traffic.
 	Color Color `json:"color"`
 	// digest identifies the revision that got the traffic.
-	// +kubebuilder:validation:MaxLength=71
 	Digest string `json:"digest"`
 	// image is the image of the revision's first container.
 	// +optional
-	// +kubebuilder:validation:MaxLength=512
 	Image string `json:"image,omitempty"`
 	// message explains the cause of a switch without approvals.
 	// +optional
-	// +kubebuilder:validation:MaxLength=256
 	Message string `json:"message,omitempty"`
 	// approvers lists the people whose approvals counted.
 	// +optional
-	// +listType=set
-	// +kubebuilder:validation:MaxItems=64
-	// +kubebuilder:validation:items:MaxLength=253
 	Approvers []string `json:"approvers,omitempty"`
 	// rules lists the rule under which each approval counted, in the order of approvers.
 	// +optional
-	// +listType=atomic
-	// +kubebuilder:validation:MaxItems=64
-	// +kubebuilder:validation:items:MaxLength=128
 	Rules []string `json:"rules,omitempty"`
 	// authors lists the users who changed the revision. Set only for a promotion.
 	// +optional
-	// +listType=atomic
-	// +kubebuilder:validation:MaxItems=64
-	// +kubebuilder:validation:items:MaxLength=253
 	Authors []string `json:"authors,omitempty"`
 	// checks lists the names of the checks that passed before the switch. Set only for a promotion.
 	// +optional
-	// +listType=atomic
-	// +kubebuilder:validation:MaxItems=64
-	// +kubebuilder:validation:items:MaxLength=63
 	Checks []string `json:"checks,omitempty"`
 	// breakGlass records who promoted the candidate without all approvals. Set only if
 	// the reason is BreakGlass.
@@ -833,7 +740,6 @@ type HistoryEntry struct {
 	// askedBy is the user who requested a rollback or its undoing. Unset if there
 	// was no such request.
 	// +optional
-	// +kubebuilder:validation:MaxLength=253
 	AskedBy string `json:"askedBy,omitempty"`
 	// time is when all Services selected the color.
 	Time metav1.Time `json:"time"`

@@ -78,10 +78,16 @@ type ReleaseSpec struct {
 	// +kubebuilder:validation:Maximum=10000
 	PreviewReplicas *int32 `json:"previewReplicas,omitempty"`
 
-	// template is the Pod template of the application. The labels and annotations
-	// countersign.dev/* are reserved for the operator.
+	// template is the Pod template of the application, with the same fields as in a Deployment.
+	// To list them, run kubectl explain deployment.spec.template. The webhook refuses unknown fields.
+	// The labels and annotations countersign.dev/* are reserved for the operator.
 	// +required
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	// +kubebuilder:validation:Type=object
 	Template corev1.PodTemplateSpec `json:"template"`
+	// TemplateError says why the stored template is not a Pod template. Template is then empty.
+	TemplateError string `json:"-"`
 
 	// services lists the Services that route traffic to the active color. They must be
 	// in the Release's namespace and cannot belong to another Release. The operator

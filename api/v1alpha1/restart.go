@@ -25,7 +25,6 @@ type RestartStatus struct {
 	Number int64 `json:"number"`
 	// askedBy is the user who requested the restart.
 	// +optional
-	// +kubebuilder:validation:MaxLength=253
 	AskedBy string `json:"askedBy,omitempty"`
 	// requestTime is when the operator recorded the request, before it replaced any Pod.
 	RequestTime metav1.Time `json:"requestTime"`

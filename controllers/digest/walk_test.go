@@ -84,7 +84,9 @@ func (w *walker) walk(v reflect.Value, path string) {
 		}
 	case v.Kind() == reflect.Struct:
 		for i := range v.NumField() {
-			w.walk(v.Field(i), path+"."+v.Type().Field(i).Name)
+			if field := v.Type().Field(i); field.Name != "TemplateError" { // not a field of the API
+				w.walk(v.Field(i), path+"."+field.Name)
+			}
 		}
 	case v.Kind() == reflect.Pointer:
 		zero := reflect.New(v.Type().Elem())

@@ -25,6 +25,9 @@ type AdoptedDeployment struct {
 	UsedBy []string
 }
 
+// selectorLimit is how many labels of a selector the status can hold.
+const selectorLimit = 64
+
 // adopt records the adopted Deployment in the status until the first promotion.
 //
 //guard:i1
@@ -66,6 +69,11 @@ func (a *serving) adopt() {
 		a.block(v1alpha1.ReasonAdoptedUnusable, fmt.Sprintf(
 			"Some Pods of Deployment %s in spec.adoptedDeploymentRef do not run its template, so a copy for a rollback would run something else. Wait until it has replaced them: kubectl rollout resume deployment/%s -n %s; kubectl rollout status deployment/%s -n %s",
 			ref.Name, ref.Name, a.Release.Namespace, ref.Name, a.Release.Namespace))
+		return
+	}
+	if i := slices.IndexFunc(a.Services, func(svc Service) bool { return len(svc.Selector) > selectorLimit }); i >= 0 {
+		a.block(v1alpha1.ReasonAdoptedUnusable, fmt.Sprintf(
+			"The selector of Service %s has more than %d labels, which the status cannot record. Remove some", a.Services[i].Name, selectorLimit))
 		return
 	}
 	o.Services = []v1alpha1.AdoptedService{}

@@ -44,6 +44,12 @@ func TestRecordingTheAdoptedDeployment(t *testing.T) {
 		{"its status is stale", func(p *plan) { p.AdoptedDeployment.Settled = false }, "block AdoptedUnusable, wake 30s"},
 		{"it has old Pods", func(p *plan) { p.AdoptedDeployment.Total = 4 }, "block AdoptedUnusable, wake 30s"},
 		{"more Pods than the spec", func(p *plan) { p.AdoptedDeployment.Ready = 4 }, "block AdoptedUnusable, wake 30s"},
+		{"a selector is too large for the status", func(p *plan) {
+			p.Services[0].Selector = map[string]string{}
+			for i := range selectorLimit + 1 {
+				p.Services[0].Selector[string(rune('A'+i))] = ""
+			}
+		}, "block AdoptedUnusable, wake 30s"},
 		{"the Service was not read", serviceNotRead, "block AdoptedUnusable, wake 30s, adopted.services=[]"},
 		{"the Service belongs to another Release", otherOwner, "block AdoptedUnusable, wake 30s, adopted.services=[]"},
 		{"the Service selects other Pods", func(p *plan) { p.Services[0].Selector = nil }, "block AdoptedUnusable, wake 30s, adopted.services=[]"},

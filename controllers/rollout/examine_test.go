@@ -28,7 +28,7 @@ func (w *world) examine(s rollout.World, d rollout.Decision) {
 	}
 	w.ignoresDerived(s, d)
 	if problem := schema().problem(d.Status); problem != "" {
-		w.t.Errorf("the API server would refuse the status: %s", problem)
+		w.t.Errorf("the status is not valid: %s", problem)
 	}
 	lint(w.t, d)
 }

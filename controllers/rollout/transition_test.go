@@ -108,8 +108,9 @@ func (w *world) budgetOfActive() string {
 func fields() (names []string) {
 	spec := reflect.TypeFor[v1alpha1.ReleaseSpec]()
 	for i := range spec.NumField() {
-		name, _, _ := strings.Cut(spec.Field(i).Tag.Get("json"), ",")
-		names = append(names, name)
+		if name, _, _ := strings.Cut(spec.Field(i).Tag.Get("json"), ","); name != "-" {
+			names = append(names, name)
+		}
 	}
 	slices.Sort(names)
 	return names

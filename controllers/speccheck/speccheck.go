@@ -24,6 +24,9 @@ const reserved = "countersign.dev/"
 
 // Problems returns the mistakes in a spec. Each message names the field, and says how to fix it.
 func Problems(spec v1alpha1.ReleaseSpec) []string {
+	if spec.TemplateError != "" { // the other rules would only find an empty template
+		return []string{fmt.Sprintf("spec.template is not a valid Pod template (%s); fix it", spec.TemplateError)}
+	}
 	problems := templateProblems(spec.Template)
 	if spec.ProgressDeadlineSeconds > 0 && spec.MinReadySeconds >= spec.ProgressDeadlineSeconds {
 		problems = append(problems, fmt.Sprintf(
@@ -64,9 +67,6 @@ func templateProblems(t corev1.PodTemplateSpec) []string {
 	}
 	if pod.HostNetwork {
 		problems = append(problems, "spec.template.spec.hostNetwork would give the Pods of both colors on a node the same address; remove it")
-	}
-	if len(t.Finalizers) > 0 {
-		problems = append(problems, "spec.template.metadata.finalizers would keep deleted Pods in the endpoints; remove it")
 	}
 	if len(pod.Containers) == 0 {
 		problems = append(problems, "spec.template.spec.containers is empty; add a container")

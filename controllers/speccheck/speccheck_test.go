@@ -47,6 +47,9 @@ func TestProblems(t *testing.T) {
 		"NoContainers": {func(s *v1alpha1.ReleaseSpec) { s.Template.Spec.Containers, s.Checks = nil, nil }, []string{"spec.template.spec.containers is empty"}},
 		"sec/77 ManyContainers": {func(s *v1alpha1.ReleaseSpec) { s.Template.Spec.InitContainers = make([]corev1.Container, 64) },
 			[]string{"spec.template.spec has 65 containers", "64 are allowed"}},
+		"UndecodedTemplate": {func(s *v1alpha1.ReleaseSpec) {
+			s.Template, s.TemplateError = corev1.PodTemplateSpec{}, `unknown field "spec.container"`
+		}, []string{"spec.template is not a valid Pod template", `"spec.container"`}},
 		"OwnLabel": {func(s *v1alpha1.ReleaseSpec) {
 			s.Template.Labels = map[string]string{"app": "shop", v1alpha1.ColorLabel: "blue"}
 		}, []string{"countersign.dev/color", "remove it"}},
@@ -56,7 +59,7 @@ func TestProblems(t *testing.T) {
 		"RestartNever":        {func(s *v1alpha1.ReleaseSpec) { s.Template.Spec.RestartPolicy = "Never" }, []string{"restartPolicy is Never", "write Always"}},
 		"RestartAlways":       {change: func(s *v1alpha1.ReleaseSpec) { s.Template.Spec.RestartPolicy = "Always" }},
 		"sec/212 HostNetwork": {func(s *v1alpha1.ReleaseSpec) { s.Template.Spec.HostNetwork = true }, []string{"hostNetwork"}},
-		"Finalizers":          {func(s *v1alpha1.ReleaseSpec) { s.Template.Finalizers = []string{"a/b"} }, []string{"finalizers"}},
+		"Finalizers":          {change: func(s *v1alpha1.ReleaseSpec) { s.Template.Finalizers = []string{"a/b"} }},
 		"ActiveDeadline":      {func(s *v1alpha1.ReleaseSpec) { s.Template.Spec.ActiveDeadlineSeconds = &deadline }, []string{"activeDeadlineSeconds"}},
 		"VolumesWithoutTags": {change: func(s *v1alpha1.ReleaseSpec) {
 			pinned := &corev1.ImageVolumeSource{Reference: "model@sha256:" + strings.Repeat("0a", 32)}

@@ -151,14 +151,6 @@ func checkCases() (cases []schemaCase) {
 	return cases
 }
 
-// keptCheckCases returns cases with invalid checks in the status.
-func keptCheckCases(path string) (cases []schemaCase) {
-	for _, b := range ruledOut() {
-		cases = append(cases, schemaCase{path + " with " + b.what, set(path+".afterSwitch", []any{b.check}), path + ".afterSwitch[0]"})
-	}
-	return cases
-}
-
 // goodChecks returns valid checks.
 func goodChecks() map[string]func(*unstructured.Unstructured) {
 	good := map[string]func(*unstructured.Unstructured){}

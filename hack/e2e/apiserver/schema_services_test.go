@@ -73,13 +73,3 @@ func portCases() []schemaCase {
 		{"a node port", one("nodePort", int64(30080)), `unknown field "spec.services[0].ports[0].nodePort"`},
 	}
 }
-
-// keptServiceCases returns cases with an invalid Service in a list of the status.
-func keptServiceCases(path string) []schemaCase {
-	kept := func(list ...any) func(*unstructured.Unstructured) { return first(path, "ports", list) }
-	return []schemaCase{
-		{path + " with a preview that is the Service", first(path, "previewName", "shop"), path + "[0]: Invalid value"},
-		{path + " with ports without names", kept(port(80, nil), port(81, nil)), path + "[0]: Invalid value"},
-		{path + " with a target that is none", kept(port(80, fieldsOf{"targetPort": int64(0)})), path + "[0].ports[0]: Invalid value"},
-	}
-}

@@ -11,48 +11,17 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// content returns the fields that the status has of each revision.
-func content(more map[string]any) map[string]any {
-	c := map[string]any{
-		"color": "blue", "digest": digestOne, "revision": "0123456789abcdef", "templateHash": digestOne, "sequence": int64(1),
-		"services":           []any{service("shop", "shop-next")},
-		"replacedPorts":      []any{service("shop", "shop-next")},
-		"afterSwitch":        []any{check(map[string]any{"periodSeconds": int64(2), "timeoutSeconds": int64(2)})},
-		"observationSeconds": int64(1), "scaleDownDelaySeconds": int64(1), "readinessGraceSeconds": int64(1),
-	}
-	for k, v := range more {
-		c[k] = v
-	}
-	return c
-}
-
-// fullStatus sets all fields of the status that have rules.
-func fullStatus(o *unstructured.Unstructured) {
-	active := content(map[string]any{"epoch": int64(1), "startTime": "2026-01-01T00:00:00Z"})
-	set("status", map[string]any{
-		"phase": "Observing", "active": active, "previous": content(map[string]any{"color": "green"}),
-		"rolledBack": content(map[string]any{"time": "2026-01-01T00:00:00Z"}),
-		"switch":     map[string]any{"epoch": int64(1), "reason": "Promote", "to": content(nil), "startTime": "2026-01-01T00:00:00.000000Z"},
-		"votes":      []any{map[string]any{"slot": "alice", "counted": true, "why": "it fills shop/qa"}},
-	})(o)
-}
+// fullStatus sets a field of the status that has a schema, and two whose inner fields have none.
+var fullStatus = set("status", map[string]any{
+	"phase": "Observing", "active": map[string]any{"color": "blue"}, "votes": []any{map[string]any{"slot": "alice"}},
+})
 
 func statusCases() []schemaCase {
-	cases := []schemaCase{
+	return []schemaCase{
 		{"an unknown phase", set("status.phase", "Promoted"), "status.phase: Unsupported value"},
-		{"an unknown color", set("status.active.color", "red"), "status.active.color: Unsupported value"},
-		{"an unknown reason", set("status.switch.reason", "Because"), "status.switch.reason: Unsupported value"},
-		{"a slot twice", set("status.votes", []any{
-			map[string]any{"slot": "alice", "counted": true, "why": "x"}, map[string]any{"slot": "alice", "counted": true, "why": "y"}}), "Duplicate value"},
-		{"too long an explanation", first("status.votes", "why", strings.Repeat("x", 513)), "status.votes[0].why"},
 		{"an unknown field", set("status.approved", true), `unknown field "status.approved"`},
+		{"an incomplete condition", set("status.conditions", []any{map[string]any{"type": "Ready"}}), "status.conditions[0].status: Required value"},
 	}
-	for _, path := range []string{"status.active", "status.previous", "status.rolledBack", "status.switch.to"} {
-		cases = append(cases, keptCheckCases(path)...)
-		cases = append(cases, keptServiceCases(path+".services")...)
-		cases = append(cases, keptServiceCases(path+".replacedPorts")...)
-	}
-	return cases
 }
 
 // tryStatus writes invalid statuses as the operator and returns the errors.

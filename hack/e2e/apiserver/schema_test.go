@@ -268,7 +268,6 @@ func releaseCases() []schemaCase {
 	return append(checkCases(), []schemaCase{
 		{"too long a name", set("metadata.name", strings.Repeat("n", 41)), "the name of a Release can have at most 40 characters: choose a shorter name"},
 		{"no template", drop("spec.template"), "spec.template: Required value"},
-		{"a container without a name", set("spec.template.spec.containers", []any{map[string]any{"image": "x"}}), "name: Required value"},
 		{"no Services", set("spec.services", []any{}), "spec.services: Invalid value"},
 		{"Services left out", drop("spec.services"), "spec.services: Required value"},
 		{"too many Services", servicesAre(objects(9, nil)...), "must have at most 8 items"},
@@ -308,7 +307,7 @@ func releaseCases() []schemaCase {
 		{"a check twice", checks("afterSwitch", check(nil), check(nil)), "Duplicate value"},
 		{"added approval that admits nobody", added(map[string]any{"name": "x", "requiredApprovals": int64(1)}), admits},
 		{"an unknown field", set("spec.observeSecond", int64(5)), `unknown field "spec.observeSecond"`},
-		{"an unknown field of the template", set("spec.template.spec.container", "x"), `unknown field "spec.template.spec.container"`},
+		{"a template that is no object", set("spec.template", "x"), "spec.template in body must be of type object"},
 		{"approval that would weaken", added(map[string]any{"name": "x", "requiredApprovals": int64(1), "groups": []any{"x"}, "validFor": "720h"}), `unknown field "spec.additionalApprovalRules[0].validFor"`},
 	}...)
 }
