@@ -9,9 +9,6 @@
 # A kubelet reads an immutable object only once, and finds it by its name. So only the operator can
 # create objects with .countersign-copy in their name, as the names of copies have.
 #
-# Kubernetes writes ConfigMap kube-root-ca.crt, and mounts it in all Pods. It cannot repair every change. If
-# the ConfigMap is immutable, for example, no new Pod starts, also not for a rollback.
-#
 # The webhook records who changes other ConfigMaps and Secrets, with one signed entry for each change.
 # Everybody who can connect to it can get such entries. So people can add only one entry, which has to
 # have their own name.
@@ -34,19 +31,17 @@ spec:
     expression: >-
       request.userInfo.username.endsWith(':countersign-operator') ||
       request.operation == 'CREATE' && (object.metadata.?name.orValue('') + object.metadata.?generateName.orValue('')).contains('.countersign-copy') ||
-      object != null && (object.metadata.?name.orValue('') + object.metadata.?generateName.orValue('')).startsWith('kube-root-ca.crt') ||
       [object, oldObject].exists(o, o != null && has(o.metadata.labels) && 'countersign.dev/release' in o.metadata.labels) ||
       object != null && has(object.metadata.annotations) && 'receipts.countersign.dev/config-authors' in object.metadata.annotations
   variables:
   - name: operator
     expression: "'system:serviceaccount:countersign-system:countersign-operator'"
-  # Controllers of Kubernetes that delete objects or write kube-root-ca.crt. They use the last name if
-  # the controller manager runs without separate ServiceAccounts.
+  # Controllers of Kubernetes that delete objects. They use the last name if the controller manager
+  # runs without separate ServiceAccounts.
   - name: controllers
     expression: >-
       ['system:serviceaccount:kube-system:generic-garbage-collector',
       'system:serviceaccount:kube-system:namespace-controller',
-      'system:serviceaccount:kube-system:root-ca-cert-publisher',
       'system:kube-controller-manager']
   - name: newL
     expression: "object != null && has(object.metadata.labels) ? object.metadata.labels : {}"
@@ -91,14 +86,6 @@ spec:
       'You cannot ' + request.operation.lowerAscii() + ' ' + request.kind.kind + ' ' + variables.name + ', a copy that ' +
       'the Pods of Release ' + variables.release + ' use: change the original instead, with kubectl edit ' +
       request.kind.kind.lowerAscii() + ' ' + variables.source + ' -n ' + request.namespace
-  - expression: >-
-      !variables.newName.startsWith('kube-root-ca.crt') ||
-      variables.controllers.exists(c, c == request.userInfo.username) ||
-      request.operation == 'UPDATE' &&
-      ['data', 'binaryData', 'immutable'].all(f, dyn(object)[?f] == dyn(oldObject)[?f])
-    messageExpression: >-
-      'You cannot write ConfigMap kube-root-ca.crt, because all Pods use its certificates: mount certificates of your ' +
-      'own from another ConfigMap'
   # keys-guard protects the operator's keys.
   - expression: >-
       request.userInfo.username != variables.operator || request.namespace == variables.operator.split(':')[2] ||

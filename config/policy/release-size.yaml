@@ -1,12 +1,10 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# etcd stores objects of at most 1.5 MiB. A Release that people have filled has no space for its
-# status, so a rollback would be impossible. The webhook limits the whole Release, and this policy
-# limits its metadata in case the webhook does not run. Without the webhook, nobody can change the
-# spec.
+# Other policies check each annotation of a Release, so this policy limits their number. The webhook
+# limits the size of a Release.
 #
-# The webhook keeps the specs of all ApprovalPolicies in memory. This policy limits their size too.
+# The webhook keeps the specs of all ApprovalPolicies in memory. This policy limits their size.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -22,11 +20,6 @@ spec:
       resources: [releases, approvalpolicies]
       scope: "*"
   variables:
-  # The length as text, including managedFields.
-  - name: now
-    expression: "bytes('%s'.format([dyn(object.metadata)])).size()"
-  - name: before
-    expression: "oldObject == null ? 0 : bytes('%s'.format([dyn(oldObject.metadata)])).size()"
   - name: spec
     expression: "request.resource.resource == 'releases' ? 0 : bytes('%s'.format([dyn(object.spec)])).size()"
   - name: annotations
@@ -38,10 +31,6 @@ spec:
     messageExpression: >-
       request.kind.kind + ' ' + object.metadata.?name.orValue('') + ' has ' + string(variables.annotations.size()) +
       ' annotations, and the limit is 256 beside those of countersign.dev: remove some'
-  - expression: variables.now <= 393216 || variables.now <= variables.before
-    messageExpression: >-
-      'The metadata of ' + request.kind.kind + ' ' + object.metadata.?name.orValue('') + ' has ' +
-      string(variables.now / 1024) + ' KiB, and the limit is 384 KiB: remove labels, annotations or field managers'
   - expression: variables.spec <= 32768 || oldObject != null && variables.spec <= bytes('%s'.format([dyn(oldObject.spec)])).size()
     messageExpression: >-
       'The spec of ApprovalPolicy ' + object.metadata.?name.orValue('') + ' has ' + string(variables.spec / 1024) +

@@ -40,7 +40,7 @@ func TestSize(t *testing.T) {
 		return stored(t, append(changes, note(maxBytes-len(encoded(t, rel))+100))...)
 	}
 	cases(t, map[string]write{
-		"Large":        {reason: "sec/77: a large annotation", by: person(dev), change: note(maxBytes), refused: "TooLarge", says: []string{"Release shop is too large: it has 25", "the limit is 256 KiB"}},
+		"Large":        {reason: "sec/74 sec/77: a large annotation", by: person(dev), change: note(maxBytes), refused: "TooLarge", says: []string{"Release shop is too large: it has 25", "the limit is 256 KiB"}},
 		"Fields":       {reason: "sec/77: many small fields", by: person(dev), change: containers(maxFields), refused: "TooLarge", says: []string{"fields", "the limit is 8192"}},
 		"OfStatus":     {reason: "sec/77: a status that is not the stored one", by: person(dev), change: history(maxFields), refused: "TooLarge"},
 		"Stored":       {reason: "the stored status does not count", by: person(dev), was: stored(t, history(maxFields)), change: note(10)},

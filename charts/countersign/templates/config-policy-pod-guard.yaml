@@ -68,10 +68,10 @@ spec:
       ? '' : '%s'.format([dyn(oldObject.spec)])
   - name: few
     expression: variables.newL.size() <= 256 && variables.newA.size() <= 256
-  # The approximate size of a new Pod in etcd, in bytes. The API server computes all messages for each
-  # request, so this is 0 when no rule needs it.
+  # The approximate size of the Pod in etcd, in bytes. The API server computes all messages for each
+  # request, so this is 0 for the frequent updates by Kubernetes.
   - name: size
-    expression: "request.operation != 'CREATE' ? 0 : bytes('%s'.format([dyn(object)])).size()"
+    expression: "request.operation == 'UPDATE' && variables.observes ? 0 : bytes('%s'.format([dyn(object)])).size()"
   validations:
   - expression: >-
       request.operation != 'CREATE' || (variables.makers.exists(m, m == request.userInfo.username) &&
@@ -119,10 +119,9 @@ spec:
       'run kubectl delete pod ' + variables.name
   # The address of a Pod decides where its traffic goes, and the operator compares image IDs with
   # the approved ones. The phase of a Job's Pods decides whether a check passes, and Kubernetes does not
-  # count failed Pods without their finalizer. Another finalizer could keep a deleted Pod in the endpoints.
+  # count failed Pods without their finalizer.
   - expression: >-
       request.operation != 'UPDATE' || variables.observes || (
-      object.metadata.?finalizers.orValue([]).all(f, f in oldObject.metadata.?finalizers.orValue([])) &&
       ('batch.kubernetes.io/job-tracking' in object.metadata.?finalizers.orValue([])) ==
       ('batch.kubernetes.io/job-tracking' in oldObject.metadata.?finalizers.orValue([])) &&
       object.?status.?phase == oldObject.?status.?phase &&
@@ -133,7 +132,7 @@ spec:
       oldObject.?status.?conditions.orValue([]).filter(c, c.type in ['Ready', 'ContainersReady']))
     messageExpression: >-
       'You cannot change the status of Pod ' + variables.name + ', because only Kubernetes may: keep status.phase, ' +
-      'podIP, podIPs, containerStatuses, the conditions Ready and ContainersReady, and the finalizers'
+      'podIP, podIPs, containerStatuses, the conditions Ready and ContainersReady, and the finalizer of its Job'
   - expression: >-
       request.operation != 'UPDATE' ||
       (object.spec.containers.map(c, c.?resources) == oldObject.spec.containers.map(c, c.?resources) &&
@@ -142,20 +141,12 @@ spec:
     messageExpression: >-
       'You cannot resize Pod ' + variables.name + ', because people approved its resources: change the Release instead, ' +
       'with kubectl edit release ' + variables.release
-  # activeDeadlineSeconds ends a running Pod. The API server allows both changes.
-  - expression: >-
-      request.operation != 'UPDATE' || variables.observes ||
-      object.spec.?activeDeadlineSeconds == oldObject.spec.?activeDeadlineSeconds &&
-      object.spec.?tolerations == oldObject.spec.?tolerations
-    messageExpression: >-
-      'You cannot change activeDeadlineSeconds or tolerations of Pod ' + variables.name + ', because people approved ' +
-      'them: change the Release instead, with kubectl edit release ' + variables.release
-  # The kubelet must always have space to report that a Pod is not ready. Kubernetes copies imagePullSecrets
-  # from the ServiceAccount into new Pods. Policy owner-guard limits what people add later.
+  # The operator reads these Pods into the memory that all tenants share. Kubernetes copies imagePullSecrets
+  # from the ServiceAccount into new Pods.
   - expression: variables.size <= 262144
     messageExpression: >-
-      'Pods of Release ' + variables.release + ' cannot start, because each has ' + string(variables.size / 1024) +
-      ' KiB of at most 256: shorten the template of the Release, or imagePullSecrets of the ServiceAccount'
+      'A Pod of Release ' + variables.release + ' would have ' + string(variables.size / 1024) +
+      ' KiB of at most 256: shorten its metadata, the template of the Release, or imagePullSecrets of the ServiceAccount'
   - expression: >-
       request.operation != 'UPDATE' || variables.few || variables.newL == variables.oldL && variables.newA == variables.oldA
     messageExpression: >-

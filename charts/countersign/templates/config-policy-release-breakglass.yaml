@@ -55,23 +55,26 @@ spec:
     expression: "has(object.metadata.annotations) ? object.metadata.annotations : {}"
   - name: oldA
     expression: "oldObject != null && has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {}"
+  # The inner fields of the status have no schema, so the type checker must not see them.
+  - name: status
+    expression: "oldObject == null ? dyn({}) : dyn(oldObject).?status.orValue({})"
   - name: changed
     expression: >-
       variables.newA.filter(k, k.contains('countersign.dev/') && variables.newA[?k] != variables.oldA[?k]) +
       variables.oldA.filter(k, k.contains('countersign.dev/') && !(k in variables.newA))
   # The digest for which break-glass is possible.
   - name: digest
-    expression: "oldObject != null ? oldObject.?status.?candidate.?digest.orValue('') : ''"
+    expression: variables.status.?candidate.?digest.orValue('')
   # Promotions by break-glass that wait for a review.
   - name: pending
-    expression: "oldObject != null ? oldObject.?status.?reviews.orValue([]) : []"
+    expression: variables.status.?reviews.orValue([])
   # Receipts for other digests, which the operator deletes.
   - name: swept
     expression: >-
       variables.user != variables.operator ? [] : variables.changed.filter(k,
       (k.startsWith('receipts.break-glass.countersign.dev/') || k.startsWith('receipts.reviews.countersign.dev/')) &&
       !(k in variables.newA) && !(k.substring(9) in variables.newA) &&
-      !variables.oldA[k].contains(' ' + oldObject.?status.?candidate.?digest.orValue('none') + ' ') &&
+      !variables.oldA[k].contains(' ' + variables.status.?candidate.?digest.orValue('none') + ' ') &&
       variables.pending.all(r, !variables.oldA[k].contains(' ' + r.digest + ' ')))
   # Changed break-glass requests and reviews. Without a receipt they have no effect, so everybody
   # can remove them.
@@ -133,7 +136,7 @@ spec:
       'No break-glass of Release ' + variables.name + ' with this digest waits for a review' +
       (variables.pending.size() > 0 ? ': check it with kubectl describe release ' + variables.name : '')
   - expression: >-
-      variables.breakGlass.size() + variables.reviews.size() == 0 || oldObject.?status.?conditions.orValue([]).exists(c,
+      variables.breakGlass.size() + variables.reviews.size() == 0 || variables.status.?conditions.orValue([]).exists(c,
       c.type == 'Approved' && c.reason != 'NoPolicy')
     messageExpression: >-
       'You cannot use or review a break-glass of Release ' + variables.name + ', because no ApprovalPolicy covers ' +
@@ -163,7 +166,7 @@ spec:
       Countersign may: annotate break-glass.countersign.dev/<name> or reviews.countersign.dev/<name> instead
   - expression: >-
       variables.breakGlass.size() == 0 || !(variables.authorsText.contains('"' + variables.user + '"') ||
-      oldObject.?status.?candidate.?authors.orValue([]).exists(a, a == variables.user))
+      variables.status.?candidate.?authors.orValue([]).exists(a, a == variables.user))
     messageExpression: >-
       'You changed Release ' + variables.name + ', so you cannot use break-glass for it (signed in as ' + variables.user +
       ')'

@@ -58,40 +58,43 @@ spec:
     expression: "has(object.metadata.annotations) ? object.metadata.annotations : {}"
   - name: oldA
     expression: "oldObject != null && has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {}"
+  # The inner fields of the status have no schema, so the type checker must not see them.
+  - name: status
+    expression: "oldObject == null ? dyn({}) : dyn(oldObject).?status.orValue({})"
   # The candidate's digest or, before it has one, its revision number.
   - name: candidate
     expression: >-
-      oldObject == null || !has(oldObject.status) || !has(oldObject.status.candidate) ? '' :
-      oldObject.status.candidate.?digest.orValue('') != '' ? oldObject.status.candidate.digest :
-      string(oldObject.status.candidate.sequence)
+      !has(variables.status.candidate) ? '' :
+      variables.status.candidate.?digest.orValue('') != '' ? variables.status.candidate.digest :
+      string(variables.status.candidate.sequence)
   - name: halted
-    expression: "oldObject != null ? oldObject.?status.?candidate.?halted.?reason.orValue('') : ''"
+    expression: variables.status.?candidate.?halted.?reason.orValue('')
   - name: active
-    expression: "oldObject != null ? oldObject.?status.?active.?digest.orValue('') : ''"
+    expression: variables.status.?active.?digest.orValue('')
   # The number of the last restart of the active revision.
   - name: restarts
-    expression: "oldObject != null ? oldObject.?status.?active.?restart.?number.orValue(0) : 0"
+    expression: variables.status.?active.?restart.?number.orValue(0)
   - name: irreversible
-    expression: "oldObject != null && oldObject.?status.?active.?irreversible.orValue(false)"
+    expression: variables.status.?active.?irreversible.orValue(false)
   # The possible rollbacks: to the previous revision, if its color still runs it, and to the same
   # revision from the history. Older revisions must pass the gate again.
   - name: back
     expression: >-
-      variables.active != '' && oldObject.status.?previous.hasValue() ? [(variables.irreversible ? 'irreversible:' : '') + variables.active] : []
+      variables.active != '' && variables.status.?previous.hasValue() ? [(variables.irreversible ? 'irreversible:' : '') + variables.active] : []
   - name: revisions
     expression: >-
-      variables.active != '' ? oldObject.status.?revisions.orValue([]).filter(c, c.digest == oldObject.status.active.?replaced.orValue('')).map(c,
+      variables.active != '' ? variables.status.?revisions.orValue([]).filter(c, c.digest == variables.status.active.?replaced.orValue('')).map(c,
       (variables.irreversible ? 'irreversible:' : '') + variables.active + '/' + c.digest) : []
   - name: undoable
-    expression: oldObject != null && oldObject.?status.?rolledBack.?undoDeadline.hasValue()
+    expression: variables.status.?rolledBack.?undoDeadline.hasValue()
   # The possible values of each request, the usual one first. The list is empty if the request is
   # not possible. A restart can also have a higher number, up to a limit that leaves numbers for
   # later restarts.
   - name: subjects
     expression: >-
       {'countersign.dev/rollback': variables.back + variables.revisions,
-      'countersign.dev/undo': variables.undoable && oldObject.status.?candidate.?revision.orValue('') == oldObject.status.rolledBack.revision
-      ? [string(oldObject.status.rolledBack.digest)] : [],
+      'countersign.dev/undo': variables.undoable && variables.status.?candidate.?revision.orValue('') == variables.status.rolledBack.revision
+      ? [string(variables.status.rolledBack.digest)] : [],
       'countersign.dev/abort': variables.halted == '' && string(variables.candidate) != '' ? [string(variables.candidate)] : [],
       'countersign.dev/retry': variables.halted in ['CheckFailed', 'ProgressDeadlineExceeded', 'Aborted', 'ImageDigestLost'] ? [string(variables.candidate)] : [],
       'countersign.dev/restart': variables.active != '' ? [string(variables.active) + '/' + string(int(variables.restarts) + 1)] : []}

@@ -54,6 +54,9 @@ spec:
     expression: "has(object.metadata.annotations) ? object.metadata.annotations : {}"
   - name: oldA
     expression: "oldObject != null && has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {}"
+  # The inner fields of the status have no schema, so the type checker must not see them.
+  - name: status
+    expression: "oldObject == null ? dyn({}) : dyn(oldObject).?status.orValue({})"
   - name: changed
     expression: >-
       variables.newA.filter(k, k.contains('countersign.dev/') && variables.newA[?k] != variables.oldA[?k]) +
@@ -61,8 +64,8 @@ spec:
   # The digests for which votes matter or mattered.
   - name: contents
     expression: >-
-      oldObject == null ? [] : [oldObject.?status.?candidate.?digest.orValue(''),
-      oldObject.?status.?active.?digest.orValue(''), oldObject.?status.?previous.?digest.orValue('')].filter(d, d != '')
+      [variables.status.?candidate.?digest.orValue(''),
+      variables.status.?active.?digest.orValue(''), variables.status.?previous.?digest.orValue('')].filter(d, d != '')
   # Receipts of withdrawn votes, or for other digests. The operator deletes them to free their
   # slots.
   - name: swept
@@ -86,7 +89,7 @@ spec:
       (k in variables.newA || !variables.swept.exists(r, r == 'receipts.' + k.substring(9))))
   # The digest that people can vote on.
   - name: digest
-    expression: "oldObject != null ? oldObject.?status.?candidate.?digest.orValue('') : ''"
+    expression: variables.status.?candidate.?digest.orValue('')
   # Every field of the spec except replicas, previewReplicas, disruptionBudget, revisionHistoryLimit,
   # abortScaleDownDelaySeconds and paused.
   - name: contentChanged
@@ -142,9 +145,9 @@ spec:
   # True if the operator has seen the old spec and has promoted all of it.
   - name: nothingPending
     expression: >-
-      oldObject != null && has(oldObject.status) && has(oldObject.status.active) &&
-      !has(oldObject.status.candidate) && has(oldObject.status.observedGeneration) &&
-      oldObject.status.observedGeneration == oldObject.metadata.generation
+      has(variables.status.active) &&
+      !has(variables.status.candidate) && has(variables.status.observedGeneration) &&
+      variables.status.observedGeneration == oldObject.metadata.generation
   validations:
   - expression: >-
       variables.changed.all(k, !(k in variables.newA) || k.matches(
@@ -189,7 +192,7 @@ spec:
       : 'Your vote is not for the current candidate of Release ' + variables.name + ': review the current candidate first, with ' +
       'kubectl countersign diff ' + variables.name + ' -n ' + request.namespace
   - expression: >-
-      !variables.votes.exists(v, v in variables.newA) || oldObject.?status.?conditions.orValue([]).exists(c,
+      !variables.votes.exists(v, v in variables.newA) || variables.status.?conditions.orValue([]).exists(c,
       c.type == 'Approved' && c.reason != 'NoPolicy')
     messageExpression: >-
       'You cannot vote on Release ' + variables.name + ', because no ApprovalPolicy covers namespace ' + request.namespace +
@@ -198,7 +201,7 @@ spec:
   - expression: >-
       !variables.votes.exists(v, v in variables.newA && !variables.newA[v].startsWith('reject:')) ||
       !(variables.oldText.contains('"' + variables.user + '"') ||
-      oldObject.?status.?candidate.?authors.orValue([]).exists(a, a == variables.user))
+      variables.status.?candidate.?authors.orValue([]).exists(a, a == variables.user))
     messageExpression: >-
       'You changed Release ' + variables.name + ', so you cannot approve it (signed in as ' + variables.user + ')'
   - expression: >-

@@ -30,7 +30,7 @@ immutable: true
 // configStage has copies for Release shop, a copy of a deleted Release, and other objects.
 func configStage(t *testing.T) *stage {
 	s := newStage(t)
-	for _, name := range []string{"generic-garbage-collector", "namespace-controller", "root-ca-cert-publisher"} {
+	for _, name := range []string{"generic-garbage-collector", "namespace-controller"} {
 		s.actors[name] = s.account(t, "system:serviceaccount:kube-system:"+name)
 	}
 	s.put(t, "operator", object(t, configText("ConfigMap", copyName, "data: {a: b}")))
@@ -41,7 +41,6 @@ func configStage(t *testing.T) *stage {
 	for _, kind := range []string{"ConfigMap", "Secret"} {
 		s.put(t, "dev", object(t, transform(configText(kind, "own", ""), unguarded)))
 	}
-	s.put(t, "root-ca-cert-publisher", object(t, transform(configText("ConfigMap", "kube-root-ca.crt", "data: {ca.crt: a}"), unguarded)))
 	return s
 }
 
@@ -94,20 +93,6 @@ func configRules() []rule {
 		},
 		admitted: []attempt{
 			{what: "a similar name", who: "dev", create: strings.ReplaceAll(own("ConfigMap"), "made", "shop-countersign")},
-		},
-	}, {
-		policy: configPolicy, row: "sec/217",
-		says: "because all Pods use its certificates",
-		refused: []attempt{
-			{what: "the root certificates made immutable", who: "dev", on: "configmaps/kube-root-ca.crt", change: set("immutable", true)},
-			{what: "other certificates", who: "dev", on: "configmaps/kube-root-ca.crt", change: set("data", map[string]any{"ca.crt": "x"})},
-			{what: "binary ones, which Kubernetes does not remove", who: "dev", on: "configmaps/kube-root-ca.crt", change: set("binaryData", map[string]any{"b": "eA=="})},
-			{what: "new ones created", who: "admin", create: strings.ReplaceAll(own("ConfigMap"), "made", "kube-root-ca.crt")},
-		},
-		admitted: []attempt{
-			{what: "certificates written by Kubernetes", who: "root-ca-cert-publisher", on: "configmaps/kube-root-ca.crt", change: set("data", map[string]any{"ca.crt": "x"})},
-			{what: "an annotation", who: "dev", on: "configmaps/kube-root-ca.crt", change: annotate("a", "b")},
-			{what: "another ConfigMap made immutable", who: "dev", on: "configmaps/own", change: set("immutable", true)},
 		},
 	}, {
 		policy: configPolicy, row: "sec/182",

@@ -27,7 +27,7 @@ const configDirectory = "../../../config"
 
 // resources are the resources that the tests use, by name.
 var resources = versioned(map[string][]string{
-	"/v1":                             {"namespaces", "nodes", "configmaps", "services", "serviceaccounts", "pods", "endpoints", "secrets", "bindings", "old events"},
+	"/v1":                             {"namespaces", "nodes", "configmaps", "services", "serviceaccounts", "pods", "endpoints", "secrets", "bindings"},
 	"apps/v1":                         {"deployments", "replicasets", "statefulsets", "controllerrevisions"},
 	"batch/v1":                        {"jobs"},
 	"events.k8s.io/v1":                {"events"},
@@ -46,7 +46,7 @@ func versioned(names map[string][]string) map[string]schema.GroupVersionResource
 	for group, list := range names {
 		group, version, _ := strings.Cut(group, "/")
 		for _, name := range list {
-			all[name] = schema.GroupVersionResource{Group: group, Version: version, Resource: strings.TrimPrefix(name, "old ")}
+			all[name] = schema.GroupVersionResource{Group: group, Version: version, Resource: name}
 		}
 	}
 	return all
@@ -74,11 +74,8 @@ func resourceOf(o *unstructured.Unstructured) string {
 	if name, ends := strings.CutSuffix(kind, "policy"); ends {
 		return name + "policies"
 	}
-	switch {
-	case kind == "endpoints":
+	if kind == "endpoints" {
 		return kind
-	case kind == "event" && o.GetAPIVersion() == "v1":
-		return "old events"
 	}
 	if kind == "releaseindex" {
 		return "releaseindexes"

@@ -205,7 +205,7 @@ func requesterRules() []rule {
 		refused: []attempt{
 			{what: "thousands of labels", who: "dev", on: "services/shop", change: filled(1000)},
 			{what: "a large annotation", who: "dev", on: "services/shop", change: annotate("example.com/notes", strings.Repeat("x", 70000))},
-			{what: "large managedFields", who: "dev", on: "services/shop", change: managed("v1", 1000), not: []string{"server-side apply"}},
+			{what: "large managedFields", who: "dev", on: "services/shop", change: managed(1000), not: []string{"server-side apply"}},
 			{what: "another label for a Service that is too large", who: "dev", on: "services/large", change: filled(1001)},
 			{what: "many source ranges", who: "dev", on: "services/large", change: set("spec.loadBalancerSourceRanges", sources(5000))},
 		},

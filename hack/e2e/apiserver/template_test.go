@@ -26,7 +26,6 @@ template:
     creationTimestamp: null
     annotations:
     labels: {app: shop}
-    finalizers: [example.com/flush]
   spec:
     containers:
     - name: app
@@ -67,7 +66,7 @@ func TestReleaseAcceptsTheTemplateOfADeployment(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, path := range []string{"metadata.annotations.a", "metadata.finalizers", "spec.volumes", "spec.containers"} {
+	for _, path := range []string{"metadata.annotations.a", "spec.volumes", "spec.containers"} {
 		a, _, _ := unstructured.NestedFieldNoCopy(want.Object, fields("spec.template."+path)...)
 		b, _, _ := unstructured.NestedFieldNoCopy(got.Object, fields("spec.template."+path)...)
 		if list, is := b.([]any); is && path == "spec.containers" {

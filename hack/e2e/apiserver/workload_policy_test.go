@@ -235,7 +235,6 @@ func deploymentRules() []rule {
 }
 
 func podRules() []rule {
-	large := all(controlledBy("ReplicaSet"), annotate("example.com/notes", strings.Repeat("x", 262000)))
 	return []rule{{
 		policy: podPolicy, row: "sec/15",
 		says: "You cannot create a Pod with the labels countersign.dev/*",
@@ -324,7 +323,6 @@ func podRules() []rule {
 			{what: "the status Succeeded for a failed check", who: "dev", on: "pods/shop-e2e-x/status", change: set("status.phase", "Succeeded"), not: []string{"server-side apply"}},
 			{row: "sec/197", what: "the finalizer of the Job controller", who: "dev", on: "pods/shop-e2e-x",
 				change: set("metadata.finalizers", []any{"batch.kubernetes.io/job-tracking"})},
-			{row: "sec/204", what: "a finalizer that keeps a deleted Pod", who: "dev", on: "pods/shop-blue-1-x", change: set("metadata.finalizers", []any{"example.com/stay"})},
 			{what: "ready, although the Pod is not", who: "dev", on: "pods/shop-blue-1-x/status",
 				change: podReady, not: []string{"server-side apply"}},
 			{row: "sec/10", what: "other images in containerStatuses", who: "dev", on: "pods/shop-blue-1-x/status", change: podRuns("containerStatuses"), not: []string{"server-side apply"}},
@@ -335,6 +333,7 @@ func podRules() []rule {
 			{what: "the finalizer changed by the Job controller", who: "job-controller", on: "pods/shop-e2e-x",
 				change: set("metadata.finalizers", []any{"batch.kubernetes.io/job-tracking"})},
 			{what: "changed by the node controller", who: "node-controller", on: "pods/shop-blue-1-x/status", change: podReady, not: []string{"server-side apply"}},
+			{what: "a finalizer of another controller", who: "dev", on: "pods/shop-blue-1-x", change: set("metadata.finalizers", []any{"example.com/stay"})},
 			{what: "a readiness gate", who: "dev", on: "pods/shop-blue-1-x/status", change: podCondition("example.com/registered"), not: []string{"server-side apply"}},
 			{what: "the status of another Pod", who: "dev", on: "pods/foreign/status", change: podReady, not: []string{"server-side apply"}},
 		},
@@ -361,37 +360,15 @@ func podRules() []rule {
 	}, {
 		policy: podPolicy, row: "sec/218",
 		says: " KiB of at most 256: ",
-		refused: []attempt{{what: "thousands of imagePullSecrets", who: "replicaset-controller",
-			create: transform(podText("shop-blue-1-y", ourLabels, "ReplicaSet"), pullSecrets(6000))}},
-		admitted: []attempt{{what: "some imagePullSecrets", who: "replicaset-controller",
-			create: transform(podText("shop-blue-1-y", ourLabels, "ReplicaSet"), pullSecrets(100))}},
-	}, {
-		policy: "owner-guard.countersign.dev", row: "sec/220",
-		says: " KiB, and the limit is 256 KiB for an object with a controller: ",
 		refused: []attempt{
+			{what: "thousands of imagePullSecrets", who: "replicaset-controller", create: transform(podText("shop-blue-1-y", ourLabels, "ReplicaSet"), pullSecrets(6000))},
 			{row: "sec/74", what: "large annotations", who: "dev", on: "pods/shop-blue-1-x", change: all(filled(50), annotate("example.com/notes", strings.Repeat("x", 262000)))},
-			{what: "a large Pod", who: "dev", create: transform(podText("large", "{}", "ReplicaSet"), pullSecrets(6000))},
-			{what: "a large ReplicaSet", who: "dev", create: transform(workloadText("ReplicaSet", "large", "{app: large}", "{app: large}"), large)},
-			{what: "a controller for a large Pod", who: "dev", on: "pods/foreign", change: large},
 		},
 		admitted: []attempt{
+			{what: "some imagePullSecrets", who: "replicaset-controller", create: transform(podText("shop-blue-1-y", ourLabels, "ReplicaSet"), pullSecrets(100))},
 			{what: "some labels", who: "dev", on: "pods/shop-blue-1-x", change: filled(50)},
-			{what: "many labels of another Pod", who: "dev", on: "pods/foreign", change: filled(4000)},
-			{what: "a small Pod", who: "dev", create: podText("small", "{}", "ReplicaSet")},
-			{what: "a large Pod without a controller", who: "dev", create: transform(podText("large", "{}", ""), pullSecrets(6000))},
-			{what: "a large Pod of a ReplicaSet", who: "replicaset-controller", create: transform(podText("large", "{}", "ReplicaSet"), pullSecrets(6000))},
+			{what: "a large Pod of another controller", who: "dev", create: transform(podText("large", "{}", "ReplicaSet"), pullSecrets(6000))},
 		},
-	}, {
-		policy: podPolicy, row: "sec/153",
-		says: "You cannot change activeDeadlineSeconds or tolerations of Pod ",
-		refused: []attempt{
-			{what: "a deadline", who: "dev", on: "pods/shop-blue-1-x", change: set("spec.activeDeadlineSeconds", int64(1))},
-			{what: "another toleration", who: "dev", on: "pods/shop-blue-1-x", change: func(o *unstructured.Unstructured) {
-				have, _, _ := unstructured.NestedSlice(o.Object, "spec", "tolerations")
-				set("spec.tolerations", append(have, map[string]any{"key": "example.com/x", "operator": "Exists"}))(o)
-			}},
-		},
-		admitted: []attempt{{what: "a deadline of another Pod", who: "dev", on: "pods/foreign", change: set("spec.activeDeadlineSeconds", int64(9999))}},
 	}, {
 		policy: podPolicy, row: "sec/14",
 		says: " cannot resize Pod ", newer: true,

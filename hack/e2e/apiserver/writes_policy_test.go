@@ -17,7 +17,6 @@ const (
 	sizePolicy       = "release-size.countersign.dev"
 	addressPolicy    = "address-guard.countersign.dev"
 	podAddressPolicy = "pod-address-guard.countersign.dev"
-	eventPolicy      = "event-guard.countersign.dev"
 	definitionPolicy = "definition-guard.countersign.dev"
 )
 
@@ -60,13 +59,13 @@ func keepsClusterIP(o *unstructured.Unstructured) {
 }
 
 // managed adds n fields to the record of a field manager, which any client can write.
-func managed(apiVersion string, n int) func(*unstructured.Unstructured) {
+func managed(n int) func(*unstructured.Unstructured) {
 	fields := map[string]any{}
 	for i := range n {
 		fields["f:"+filler(i)] = map[string]any{}
 	}
 	return set("metadata.managedFields", []any{map[string]any{
-		"manager": "x", "operation": "Apply", "apiVersion": apiVersion, "time": "2026-01-01T00:00:00Z", "fieldsType": "FieldsV1",
+		"manager": "x", "operation": "Apply", "apiVersion": "v1", "time": "2026-01-01T00:00:00Z", "fieldsType": "FieldsV1",
 		"fieldsV1": map[string]any{"f:metadata": map[string]any{"f:annotations": fields}},
 	}})
 }
@@ -104,9 +103,7 @@ func writesStage(t *testing.T) *stage {
 		ip, _, _ := unstructured.NestedString(o.Object, "spec", "clusterIP")
 		addresses(ip)(o)
 	})
-	s.actors["namespace-controller"] = s.account(t, "system:serviceaccount:kube-system:namespace-controller")
 	s.install(t, []*unstructured.Unstructured{object(t, lasting("staffed"))})
-	s.put(t, "operator", object(t, strings.Replace(eventText("events.k8s.io/v1", "countersign", ""), "name: made", "name: \"true\"", 1)))
 	networks := object(t, "apiVersion: countersign.dev/v1alpha1\nkind: ReleaseIndex\nmetadata: {name: releases, namespace: countersign-probe}\npodNetworks: [203.0.113.0/25, 'fd00:1::/48']")
 	s.allow(t, networks.GetNamespace(), "cluster-admin", "system:serviceaccount:"+systemNamespace+":"+operatorAccount)
 	eventually(t, "the webhook knows the address ranges of Nodes", func() string {
@@ -117,45 +114,9 @@ func writesStage(t *testing.T) *stage {
 	return s
 }
 
-func eventText(apiVersion, controller, component string) string {
-	if apiVersion == "v1" {
-		return fmt.Sprintf(`
-apiVersion: v1
-kind: Event
-metadata: {name: made}
-involvedObject: {apiVersion: countersign.dev/v1alpha1, kind: Release, name: shop, namespace: $NAMESPACE}
-reason: Approved
-message: approved by alice, bob
-type: Normal
-reportingComponent: "%s"
-source: {component: "%s"}
-`, controller, component)
-	}
-	return fmt.Sprintf(`
-apiVersion: events.k8s.io/v1
-kind: Event
-metadata: {name: made}
-regarding: {apiVersion: countersign.dev/v1alpha1, kind: Release, name: shop, namespace: $NAMESPACE}
-eventTime: "2026-01-01T00:00:00.000000Z"
-action: Approve
-reason: Approved
-note: approved by alice, bob
-type: Normal
-reportingController: "%s"
-reportingInstance: x
-`, controller)
-}
-
 func writesRules() []rule {
 	service := "apiVersion: v1\nkind: Service\nmetadata: {name: made}\nspec: {ports: [{port: 80}]}"
 	return []rule{{
-		policy: sizePolicy, says: " KiB, and the limit is 384 KiB", row: "sec/74",
-		refused: []attempt{
-			{what: "thousands of labels", who: "dev", on: "releases/shop", change: filled(5000)},
-			{what: "large managedFields", who: "dev", on: "releases/shop", change: managed("countersign.dev/v1alpha1", 5000), not: []string{"server-side apply"}},
-		},
-		admitted: []attempt{{what: "some labels", who: "dev", on: "releases/shop", change: filled(50)}},
-	}, {
 		policy: sizePolicy, says: " annotations, and the limit is 256 beside those of countersign.dev", row: "sec/106",
 		refused:  []attempt{{what: "too many annotations", who: "dev", on: "releases/shop", change: annotated(257)}},
 		admitted: []attempt{{what: "some annotations", who: "dev", on: "releases/shop", change: annotated(250)}},
@@ -203,31 +164,6 @@ func writesRules() []rule {
 		admitted: []attempt{
 			{what: "the address of a Node", who: "dev", on: "services/web", change: addresses("192.0.2.1", "203.0.113.200", "2001:db8::1")},
 			{what: "another field", who: "dev", on: "services/web", change: label("team", "shop")},
-		},
-	}, {
-		policy: eventPolicy, says: "You cannot write, change or delete events of countersign or about a Release", row: "sec/81",
-		refused: []attempt{
-			{what: "a forged approval", who: "dev", create: eventText("events.k8s.io/v1", "countersign", "")},
-			{what: "a forged approval through the older API", who: "dev", create: eventText("v1", "countersign", "")},
-			{what: "a forged approval with countersign as its reporting component", who: "dev", create: eventText("v1", "", "countersign")},
-			{row: "sec/105", what: "a source with an invisible character", who: "dev", create: eventText("v1", "", "counter\u200bsign")},
-			{row: "sec/105", what: "a source in other letter case", who: "dev", create: eventText("v1", "", "Countersign")},
-			{row: "sec/105", what: "another message in an event of the operator", who: "dev", on: "old events/true",
-				change: set("message", "approved by carol")},
-			{row: "sec/105", what: "another source in an event of the operator", who: "dev", on: "old events/true", change: set("reportingComponent", "kubelet")},
-			{row: "sec/105", what: "an event of the operator deleted", who: "dev", on: "events/true"},
-			{row: "sec/133", what: "an event about a Release with another source", who: "dev", create: eventText("events.k8s.io/v1", "example.com/deployer", "")},
-			{row: "sec/133", what: "an event about a Release through the older API", who: "dev", create: eventText("v1", "", "deployer")},
-			{row: "sec/133", what: "an event about a Release without its apiVersion", who: "dev", create: transform(eventText("v1", "", "deployer"), drop("involvedObject.apiVersion"))},
-			{row: "sec/133", what: "an event about a Release of another API", who: "dev", create: transform(eventText("v1", "", "deployer"), set("involvedObject.apiVersion", "example.com/v1"))},
-			{row: "sec/133", what: "an event about a Release by a program of the tenant", who: "robot", create: transform(eventText("v1", "", "deployer"), set("involvedObject.apiVersion", "example.com/v1"))},
-		},
-		admitted: []attempt{
-			{what: "an event by the operator", who: "operator", create: eventText("events.k8s.io/v1", "countersign", "")},
-			{what: "an event about a Pod", who: "dev", create: transform(eventText("events.k8s.io/v1", "example.com/deployer", ""), all(set("regarding.apiVersion", "v1"), set("regarding.kind", "Pod")))},
-			{what: "an event about a Pod through the older API", who: "dev", create: transform(eventText("v1", "", "deployer"), all(set("involvedObject.apiVersion", "v1"), set("involvedObject.kind", "Pod")))},
-			{what: "an event about a Release of another API by its controller", who: "namespace-controller", create: transform(eventText("v1", "", "deployer"), set("involvedObject.apiVersion", "example.com/v1"))},
-			{what: "deleted with its namespace", who: "namespace-controller", on: "events/true"},
 		},
 	}, {
 		policy: definitionPolicy, says: "You cannot delete CustomResourceDefinition ", row: "sec/98",

@@ -520,11 +520,6 @@ rules:
     attack: creates an immutable ConfigMap with the name of a deleted copy, and a Pod that uses it, so that the kubelet gives its data to approved Pods
     outcome: only the operator can create objects with the name of a copy
     defense: policy config-guard; controllers/configcopy
-  - id: sec/217
-    attacker: developer
-    attack: writes other certificates into ConfigMap `kube-root-ca.crt`, or makes it immutable, so that no new Pod starts, also not for a rollback
-    outcome: only Kubernetes can write it
-    defense: policy config-guard
 
 - rule: Only the operator and Kubernetes change the Deployments and Pods of a Release.
   attacks:
@@ -554,11 +549,6 @@ rules:
     attacker: developer
     attack: resizes a Pod or its sidecar to almost no CPU
     outcome: the resources of a Pod cannot be changed
-    defense: policy pod-guard
-  - id: sec/153
-    attacker: developer
-    attack: sets a deadline on an active Pod, so that it ends
-    outcome: activeDeadlineSeconds and tolerations of a Pod cannot be changed
     defense: policy pod-guard
   - id: sec/193
     attacker: developer
@@ -936,7 +926,7 @@ rules:
     attacker: developer
     attack: fills a Release or its Pods until their status cannot be stored, to prevent rollbacks
     outcome: their size is limited, and objects above the limit can only become smaller
-    defense: webhook; policies release-size, owner-guard
+    defense: webhook; policy pod-guard
     residual: admission does not see the field managers of releases/scale; the API server drops them when a status would not fit
   - id: sec/75
     attacker: developer
@@ -997,15 +987,10 @@ rules:
   - id: sec/218
     attacker: developer
     attack: adds thousands of `imagePullSecrets` to a ServiceAccount, so that its Pods are too large for the kubelet to report that they are not ready
-    outcome: a Pod of a Release can have at most 256 KiB when it is created
+    outcome: a Pod of a Release can have at most 256 KiB
     defense: policy pod-guard
-  - id: sec/220
-    attacker: developer
-    attack: creates a Pod of 1.5 MiB that claims to belong to the ReplicaSet of a rollback, so that this ReplicaSet creates no Pods
-    outcome: Pods and ReplicaSets with a controller can have at most 256 KiB, unless Kubernetes writes them
-    defense: policy owner-guard
 
-- rule: The status and the events are true, and nobody can forge them.
+- rule: The status and the events of the operator are true.
   attacks:
   - id: sec/47
     attacker: any
@@ -1020,11 +1005,6 @@ rules:
     defense: policy release-status
     residual: people who can change etcd or the files of the audit log
     accepted: true
-  - id: sec/81
-    attacker: developer
-    attack: writes events about approvals in the operator's name
-    outcome: only the operator writes events of source countersign
-    defense: policy event-guard
   - id: sec/82
     attacker: any
     attack: relies on condition TrafficSettled while other endpoints get traffic
@@ -1040,17 +1020,6 @@ rules:
     attack: follows the advice of reason ServiceForeign and deletes a production Service or Release
     outcome: the message suggests another Service, or to ask the owner of the Release
     defense: controllers/rollout; docs/troubleshooting.md
-  - id: sec/105
-    attacker: developer
-    attack: changes or deletes events of the operator, or writes events with a source that looks the same
-    outcome: only the operator changes events of countersign, and sources with non-ASCII characters are refused
-    defense: policy event-guard
-  - id: sec/133
-    attacker: developer
-    attack: writes an event about a Release with line breaks that look like an approval in kubectl describe
-    outcome: only the operator writes events about Releases
-    defense: policy event-guard
-    residual: a ServiceAccount of another namespace can write events about a Release of another API, which kubectl describe shows if it names the same object
   - id: sec/135
     attacker: author
     attack: writes a fake approval into the path of a check, which the operator repeats in an event
