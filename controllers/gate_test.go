@@ -106,7 +106,7 @@ func (r *rig) annotate(annotations func(*v1alpha1.Release) map[string]string) {
 func (r *rig) author(signer *receipt.Signer, name string) {
 	r.Helper()
 	r.annotate(func(rel *v1alpha1.Release) map[string]string {
-		revision, err := digest.Revision(rel.Spec)
+		revision, err := digest.SpecHash(rel.Spec)
 		r.must(err)
 		list, err := receipt.FormatAuthors([]string{name})
 		r.must(err)

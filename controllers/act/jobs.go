@@ -12,8 +12,8 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/configcopy"
-	"github.com/countersign/countersign/controllers/jobcheck"
 	"github.com/countersign/countersign/controllers/rollout"
+	"github.com/countersign/countersign/controllers/speccheck"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -31,7 +31,7 @@ const (
 //
 //guard:i8
 func jobOf(rel *v1alpha1.Release, s rollout.StartJob) (*batchv1.Job, error) {
-	template, err := jobcheck.Template(s.Check.Job)
+	template, err := s.Check.Job.PodTemplate()
 	if err != nil {
 		return nil, fmt.Errorf("template of check %s: %w", s.Check.Name, err)
 	}
@@ -47,7 +47,7 @@ func jobOf(rel *v1alpha1.Release, s rollout.StartJob) (*batchv1.Job, error) {
 		template.Spec.RestartPolicy = corev1.RestartPolicyNever
 	}
 	omitServiceLinks(&template.Spec)
-	environment := jobcheck.Environment(rel, s.Color, s.Digest, s.Targets)
+	environment := speccheck.JobEnvironment(rel, s.Color, s.Digest, s.Targets)
 	for _, containers := range [][]corev1.Container{template.Spec.InitContainers, template.Spec.Containers} {
 		for i := range containers {
 			containers[i].Env = slices.Concat(environment, containers[i].Env)

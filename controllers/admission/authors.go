@@ -55,7 +55,7 @@ func (w *Webhook) stampAuthors(ctx context.Context, r *review) error {
 	if !receipt.SafeUser(r.user) {
 		return refuse("Username", "You cannot change Release %s, because your username has unsupported characters.\n"+usernames, r.now.Name, r.user)
 	}
-	revision, err := digest.Revision(r.now.Spec)
+	revision, err := digest.SpecHash(r.now.Spec)
 	if err != nil {
 		return refuse("Spec", "The spec of Release %s is not valid:%s", r.now.Name, items([]string{err.Error()}))
 	}
@@ -145,7 +145,7 @@ func (w *Webhook) previousAuthors(r *review, revision string) (receipt.Record, e
 
 // knownAuthors returns the authors that the receipt proves for the previous spec.
 func (w *Webhook) knownAuthors(r *review) receipt.Record {
-	revision, err := digest.Revision(r.was.Spec)
+	revision, err := digest.SpecHash(r.was.Spec)
 	if err != nil {
 		return receipt.Record{Why: err.Error()}
 	}
@@ -174,7 +174,7 @@ func (r *review) namedAuthors() []string {
 //guard:i6
 func nothingPending(was *v1alpha1.Release) bool {
 	s := was.Status
-	revision, err := digest.Revision(was.Spec)
+	revision, err := digest.SpecHash(was.Spec)
 	return err == nil && s.Candidate == nil && s.Active != nil && s.Active.OfSpec(revision) && s.ObservedGeneration == was.Generation
 }
 

@@ -153,7 +153,7 @@ func voted(t testing.TB, slot, user, value string) func(*v1alpha1.Release) {
 
 func revision(t testing.TB, spec v1alpha1.ReleaseSpec) string {
 	t.Helper()
-	r, err := digest.Revision(spec)
+	r, err := digest.SpecHash(spec)
 	if err != nil {
 		t.Fatal(err)
 	}

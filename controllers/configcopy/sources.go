@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/jobcheck"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -29,7 +28,7 @@ type Key struct{ Name, Field string }
 
 // Sources returns the objects that a template uses, sorted by kind and name.
 func Sources(template corev1.PodTemplateSpec) []Source {
-	all := gathered{}
+	all := sourceSet{}
 	all.add("spec.template", template)
 	return all.sorted()
 }
@@ -39,7 +38,7 @@ func Sources(template corev1.PodTemplateSpec) []Source {
 //
 //guard:i1
 func sources(spec v1alpha1.ReleaseSpec) []Source {
-	all := gathered{}
+	all := sourceSet{}
 	all.add("spec.template", spec.Template)
 	if spec.Checks == nil {
 		return all.sorted()
@@ -48,17 +47,17 @@ func sources(spec v1alpha1.ReleaseSpec) []Source {
 		if c.Job == nil {
 			continue
 		}
-		if template, err := jobcheck.Template(c.Job); err == nil {
+		if template, err := c.Job.PodTemplate(); err == nil {
 			all.add(fmt.Sprintf("spec.checks.beforeSwitch[name=%s].job.template", c.Name), template)
 		}
 	}
 	return all.sorted()
 }
 
-// gathered collects sources. It is a map, because a template can have thousands of references.
-type gathered map[v1alpha1.ConfigRef]*Source
+// sourceSet collects sources. It is a map, because a template can have thousands of references.
+type sourceSet map[v1alpha1.ConfigRef]*Source
 
-func (g gathered) sorted() []Source {
+func (g sourceSet) sorted() []Source {
 	sources := make([]Source, 0, len(g))
 	for _, s := range g {
 		sources = append(sources, *s)
@@ -68,8 +67,8 @@ func (g gathered) sorted() []Source {
 }
 
 // add adds the references of a template. at is the path of the template in the spec.
-func (g gathered) add(at string, template corev1.PodTemplateSpec) {
-	visit(&template.Spec, at+".spec", func(p place) {
+func (g sourceSet) add(at string, template corev1.PodTemplateSpec) {
+	visit(&template.Spec, at+".spec", func(p reference) {
 		if *p.name == "" {
 			return
 		}
@@ -99,7 +98,7 @@ func compare(a, b v1alpha1.ConfigRef) int {
 // use the others directly.
 func Split(spec v1alpha1.ReleaseSpec) (copied []Source, live []v1alpha1.ConfigRef) {
 	for _, s := range sources(spec) {
-		if spec.SnapshotsConfig() && !slices.Contains(exceptions(spec), s.ConfigRef) {
+		if spec.SnapshotsConfig() && !slices.Contains(liveRefs(spec), s.ConfigRef) {
 			copied = append(copied, s)
 		} else {
 			live = append(live, s.ConfigRef)
@@ -113,7 +112,7 @@ func Split(spec v1alpha1.ReleaseSpec) (copied []Source, live []v1alpha1.ConfigRe
 	return copied, live
 }
 
-func exceptions(spec v1alpha1.ReleaseSpec) []v1alpha1.ConfigRef {
+func liveRefs(spec v1alpha1.ReleaseSpec) []v1alpha1.ConfigRef {
 	if spec.Config == nil {
 		return nil
 	}
@@ -182,7 +181,7 @@ func createWord(kind string) string {
 
 // Rewrite makes a template use the copies. It does not change references without a copy.
 func Rewrite(template *corev1.PodTemplateSpec, copies []v1alpha1.ConfigCopy) {
-	visit(&template.Spec, "", func(p place) {
+	visit(&template.Spec, "", func(p reference) {
 		for _, c := range copies {
 			if c.Kind == p.kind && c.Name == *p.name {
 				*p.name = c.Copy

@@ -21,15 +21,15 @@ import (
 // optional and has no default.
 const (
 	kindDigest   = "countersign.dev/digest/v1"
-	kindRevision = "countersign.dev/revision/v1"
-	kindContent  = "countersign.dev/content/v1"
+	kindSpec     = "countersign.dev/revision/v1"
+	kindRevision = "countersign.dev/content/v1"
 	kindTemplate = "countersign.dev/template/v1"
-	kindKept     = "countersign.dev/kept/v1"
+	kindRecord   = "countersign.dev/kept/v1"
 )
 
-// revisionDigits is the length of a revision. It is short enough for a label, and long enough that
-// nobody can find two specs with the same revision.
-const revisionDigits = 32
+// shortDigits is the length of the hash of a spec or revision. It is short enough for a label, and long enough that
+// nobody can find two specs with the same hash.
+const shortDigits = 32
 
 // Service is a Service with its preview Service.
 type Service struct {
@@ -44,9 +44,9 @@ type Input struct {
 	// Cluster is the ID of the cluster. Namespace, Name and UID identify the Release. All four are
 	// required, because an approval is valid for one object only.
 	Cluster, Namespace, Name, UID string
-	// Sequence is the revision number of the candidate, at least 1. It increases with each change.
+	// RevisionNumber is that of the candidate, at least 1. It increases with each change.
 	// So people have to vote again if somebody restores an earlier spec.
-	Sequence int64
+	RevisionNumber int64
 	// Template is the Pod template of the Deployment, with the defaults of the API server.
 	Template corev1.PodTemplateSpec
 	// Services are in the same order as in the spec.
@@ -73,10 +73,10 @@ func Of(in Input) (string, error) {
 			return "", fmt.Errorf("digest: the %s is not known", id.what)
 		}
 	}
-	if in.Sequence < 1 {
-		return "", fmt.Errorf("digest: the revision number is %d, but has to be at least 1", in.Sequence)
+	if in.RevisionNumber < 1 {
+		return "", fmt.Errorf("digest: the revision number is %d, but has to be at least 1", in.RevisionNumber)
 	}
-	spec := asWritten(in.Spec)
+	spec := approvedSpec(in.Spec)
 	spec.Template = corev1.PodTemplateSpec{}
 	sum, err := hash(struct {
 		Kind      string                 `json:"kind"`
@@ -92,8 +92,8 @@ func Of(in Input) (string, error) {
 		Policies  []approval.Policy      `json:"policies"`
 		Adopted   string                 `json:"adopted,omitempty"`
 	}{
-		kindDigest, in.Cluster, in.Namespace, in.Name, in.UID, in.Sequence,
-		colorless(in.Template), stable(in.Services), in.Config, spec, in.Policies, in.Adopted,
+		kindDigest, in.Cluster, in.Namespace, in.Name, in.UID, in.RevisionNumber,
+		ApprovedTemplate(in.Template), withoutNodePorts(in.Services), in.Config, spec, in.Policies, in.Adopted,
 	})
 	if err != nil {
 		return "", fmt.Errorf("digest: %w", err)
@@ -101,18 +101,18 @@ func Of(in Input) (string, error) {
 	return "sha256:" + hex.EncodeToString(sum), nil
 }
 
-// Revision returns a hash of a spec, with 32 lower-case hex digits. It ignores the same fields as
+// SpecHash returns a hash of a spec, with 32 lower-case hex digits. It ignores the same fields as
 // the digest. It is for names of objects and for detecting changes. Approvals use the digest from
 // Of.
-func Revision(spec v1alpha1.ReleaseSpec) (string, error) {
+func SpecHash(spec v1alpha1.ReleaseSpec) (string, error) {
 	sum, err := hash(struct {
 		Kind string               `json:"kind"`
 		Spec v1alpha1.ReleaseSpec `json:"spec"`
-	}{kindRevision, asWritten(spec)})
+	}{kindSpec, approvedSpec(spec)})
 	if err != nil {
-		return "", fmt.Errorf("revision: %w", err)
+		return "", fmt.Errorf("hash of the spec: %w", err)
 	}
-	return hex.EncodeToString(sum)[:revisionDigits], nil
+	return hex.EncodeToString(sum)[:shortDigits], nil
 }
 
 // OfCandidate returns the digest that people can vote on, or an empty string. It compares the content
@@ -124,7 +124,7 @@ func OfCandidate(rel *v1alpha1.Release) string {
 	if c == nil {
 		return ""
 	}
-	if revision, err := Revision(rel.Spec); err != nil || revision != c.SpecRevision {
+	if specHash, err := SpecHash(rel.Spec); err != nil || specHash != c.SpecRevision {
 		return ""
 	}
 	return c.Digest
@@ -139,22 +139,22 @@ func Rejectable(rel *v1alpha1.Release) string {
 	return ""
 }
 
-// ContentRevision returns a hash of a revision, which is a spec with the data of its ConfigMaps and
+// RevisionHash returns a hash of a revision, which is a spec with the data of its ConfigMaps and
 // Secrets. It includes the UID of the Release. After a Release is deleted, its Pods may still run,
 // and anybody can change them. A new Release with the same name must not use them.
 //
 //guard:i1
-func ContentRevision(uid, specRevision string, config []v1alpha1.ConfigCopy) (string, error) {
+func RevisionHash(uid, specHash string, config []v1alpha1.ConfigCopy) (string, error) {
 	sum, err := hash(struct {
 		Kind   string                `json:"kind"`
 		UID    string                `json:"uid"`
 		Spec   string                `json:"spec"`
 		Config []v1alpha1.ConfigCopy `json:"config"`
-	}{kindContent, uid, specRevision, config})
+	}{kindRevision, uid, specHash, config})
 	if err != nil {
-		return "", fmt.Errorf("revision: %w", err)
+		return "", fmt.Errorf("hash of the revision: %w", err)
 	}
-	return hex.EncodeToString(sum)[:revisionDigits], nil
+	return hex.EncodeToString(sum)[:shortDigits], nil
 }
 
 // TemplateHash returns a hash of a Pod template without the operator's own labels. It is "sha256:"
@@ -163,39 +163,40 @@ func TemplateHash(template corev1.PodTemplateSpec) (string, error) {
 	sum, err := hash(struct {
 		Kind     string                 `json:"kind"`
 		Template corev1.PodTemplateSpec `json:"template"`
-	}{kindTemplate, colorless(template)})
+	}{kindTemplate, ApprovedTemplate(template)})
 	if err != nil {
 		return "", fmt.Errorf("template hash: %w", err)
 	}
 	return "sha256:" + hex.EncodeToString(sum), nil
 }
 
-// Kept returns a hash of a revision in the revision history, with its Pod template. It is "sha256:"
+// RecordHash returns a hash of a revision in the revision history, with its Pod template. It is "sha256:"
 // and 64 lower-case hex digits.
-func Kept(content v1alpha1.Content, template corev1.PodTemplateSpec) (string, error) {
+func RecordHash(content v1alpha1.Content, template corev1.PodTemplateSpec) (string, error) {
 	sum, err := hash(struct {
 		Kind     string                 `json:"kind"`
 		Content  v1alpha1.Content       `json:"content"`
 		Template corev1.PodTemplateSpec `json:"template"`
-	}{kindKept, content, template})
+	}{kindRecord, content, template})
 	if err != nil {
 		return "", fmt.Errorf("hash of the revision history: %w", err)
 	}
 	return "sha256:" + hex.EncodeToString(sum), nil
 }
 
-// asWritten removes the fields of a spec that approvals do not cover.
-func asWritten(spec v1alpha1.ReleaseSpec) v1alpha1.ReleaseSpec {
+// approvedSpec removes the fields of a spec that approvals do not cover.
+func approvedSpec(spec v1alpha1.ReleaseSpec) v1alpha1.ReleaseSpec {
 	spec.Replicas, spec.PreviewReplicas, spec.DisruptionBudget, spec.RevisionHistoryLimit = nil, nil, nil, nil
 	spec.AbortScaleDownDelaySeconds, spec.Paused = nil, false
 	return spec
 }
 
-// colorless removes the operator's own labels and annotations from a template. It removes the annotations
-// only if they are numbers. Otherwise somebody could use them to pass unapproved data to a Pod.
+// ApprovedTemplate returns the part of a template that approvals cover, which is the same for both colors. It
+// removes the operator's labels, and its annotations only if they are numbers.
+// Otherwise somebody could use them to pass unapproved data to a Pod.
 //
 //guard:i1
-func colorless(template corev1.PodTemplateSpec) corev1.PodTemplateSpec {
+func ApprovedTemplate(template corev1.PodTemplateSpec) corev1.PodTemplateSpec {
 	template.Labels = maps.Clone(template.Labels)
 	for _, label := range []string{v1alpha1.ReleaseLabel, v1alpha1.ColorLabel, v1alpha1.RevisionLabel, v1alpha1.RoutableLabel} {
 		delete(template.Labels, label)
@@ -209,8 +210,8 @@ func colorless(template corev1.PodTemplateSpec) corev1.PodTemplateSpec {
 	return template
 }
 
-// stable removes the values that the API server assigns to Services.
-func stable(services []Service) []Service {
+// withoutNodePorts removes the values that the API server assigns to Services.
+func withoutNodePorts(services []Service) []Service {
 	services = slices.Clone(services)
 	for i := range services {
 		services[i].Ports = slices.Clone(services[i].Ports)

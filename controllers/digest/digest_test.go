@@ -23,19 +23,19 @@ import (
 // The digest covers every field, except for the list here. The package comment has the same list.
 func TestEverythingIsCovered(t *testing.T) {
 	t.Run("sec/09 Of", func(t *testing.T) {
-		in := digest.Input{Cluster: "c", Namespace: "n", Name: "r", UID: "u", Sequence: 1}
+		in := digest.Input{Cluster: "c", Namespace: "n", Name: "r", UID: "u", RevisionNumber: 1}
 		covers(t, in, digest.Of, ".Spec.Template", ".Spec.Replicas", ".Spec.PreviewReplicas", ".Spec.AbortScaleDownDelaySeconds", ".Spec.DisruptionBudget", ".Spec.RevisionHistoryLimit", ".Spec.Paused", ".Services.Ports.NodePort",
 			".Policies.Windows", ".Policies.ChangeFreeze", ".Policies.BreakGlass")
 	})
 	t.Run("sec/09 Revision", func(t *testing.T) {
-		covers(t, v1alpha1.ReleaseSpec{}, digest.Revision, ".Replicas", ".PreviewReplicas", ".AbortScaleDownDelaySeconds", ".DisruptionBudget", ".RevisionHistoryLimit", ".Paused")
+		covers(t, v1alpha1.ReleaseSpec{}, digest.SpecHash, ".Replicas", ".PreviewReplicas", ".AbortScaleDownDelaySeconds", ".DisruptionBudget", ".RevisionHistoryLimit", ".Paused")
 	})
 	t.Run("sec/11 ContentRevision", func(t *testing.T) {
 		type content struct{ Config []v1alpha1.ConfigCopy }
-		covers(t, content{}, func(c content) (string, error) { return digest.ContentRevision("uid", "0123456789abcdef", c.Config) })
+		covers(t, content{}, func(c content) (string, error) { return digest.RevisionHash("uid", "0123456789abcdef", c.Config) })
 	})
 	t.Run("sec/136 ContentRevision", func(t *testing.T) {
-		one, other := must(t)(digest.ContentRevision("uid-1", "0123456789abcdef", nil)), must(t)(digest.ContentRevision("uid-2", "0123456789abcdef", nil))
+		one, other := must(t)(digest.RevisionHash("uid-1", "0123456789abcdef", nil)), must(t)(digest.RevisionHash("uid-2", "0123456789abcdef", nil))
 		if one == other {
 			t.Errorf("two Releases with the same spec share revision %s", one)
 		}
@@ -75,7 +75,7 @@ func TestGolden(t *testing.T) {
 	})
 	for what, tc := range map[string]struct{ got, want string }{
 		"digest":        {of(t, shop()), "sha256:6f5413760a05caa6616dd3c9303ef31106909b3beb43686266202febc3242043"},
-		"revision":      {must(t)(digest.Revision(shop().Spec)), "cf0a41ab4bf43f1aabb36a1d0d1f2cd9"},
+		"revision":      {must(t)(digest.SpecHash(shop().Spec)), "cf0a41ab4bf43f1aabb36a1d0d1f2cd9"},
 		"template hash": {must(t)(digest.TemplateHash(shop().Template)), "sha256:3ed527da9ffdbaff0cabd6435cb70372384031e467b807af2635c509cc15db89"},
 	} {
 		t.Run("sec/38 "+what, func(t *testing.T) {
@@ -92,7 +92,7 @@ func TestOfCandidate(t *testing.T) {
 	if got := digest.OfCandidate(rel); got != "" {
 		t.Errorf("without a candidate: %s", got)
 	}
-	rel.Status.Candidate = &v1alpha1.CandidateStatus{Digest: "sha256:1", SpecRevision: must(t)(digest.Revision(rel.Spec))}
+	rel.Status.Candidate = &v1alpha1.CandidateStatus{Digest: "sha256:1", SpecRevision: must(t)(digest.SpecHash(rel.Spec))}
 	if got := digest.OfCandidate(rel); got != "sha256:1" {
 		t.Errorf("got %q", got)
 	}
@@ -105,7 +105,7 @@ func TestOfCandidate(t *testing.T) {
 func TestForms(t *testing.T) {
 	for what, tc := range map[string]struct{ got, form string }{
 		"digest":        {of(t, shop()), "^sha256:[0-9a-f]{64}$"},
-		"revision":      {must(t)(digest.Revision(shop().Spec)), "^[0-9a-f]{32}$"},
+		"revision":      {must(t)(digest.SpecHash(shop().Spec)), "^[0-9a-f]{32}$"},
 		"template hash": {must(t)(digest.TemplateHash(shop().Template)), "^sha256:[0-9a-f]{64}$"},
 	} {
 		if !regexp.MustCompile(tc.form).MatchString(tc.got) {
@@ -205,7 +205,7 @@ func TestOfRefuses(t *testing.T) {
 		"NoNamespace":     {func(in *digest.Input) { in.Namespace = "" }, "the namespace is not known"},
 		"NoName":          {func(in *digest.Input) { in.Name = "" }, "the name is not known"},
 		"NoUID":           {func(in *digest.Input) { in.UID = "" }, "the uid is not known"},
-		"NoSequence":      {func(in *digest.Input) { in.Sequence = 0 }, "the revision number is 0"},
+		"NoSequence":      {func(in *digest.Input) { in.RevisionNumber = 0 }, "the revision number is 0"},
 		"IntegerTooLarge": {func(in *digest.Input) { in.Template.Spec.TerminationGracePeriodSeconds = new(int64(1<<53 + 1)) }, "too large"},
 		"NotUTF8":         {func(in *digest.Input) { in.Template.Spec.Hostname = "\xff" }, "not UTF-8"},
 	} {
@@ -218,8 +218,8 @@ func TestOfRefuses(t *testing.T) {
 		})
 	}
 	in := shop()
-	in.Sequence = 1<<62 + 1
-	if of(t, in) == of(t, func() digest.Input { in.Sequence++; return in }()) {
+	in.RevisionNumber = 1<<62 + 1
+	if of(t, in) == of(t, func() digest.Input { in.RevisionNumber++; return in }()) {
 		t.Error("large sequence numbers share a digest")
 	}
 }
@@ -239,7 +239,7 @@ func shop() digest.Input {
 		RestartPolicy: corev1.RestartPolicyAlways, TerminationGracePeriodSeconds: new(int64(30)),
 	}
 	return digest.Input{
-		Cluster: "cluster-1", Namespace: "prod", Name: "shop", UID: "7c1f", Sequence: 3, Template: template,
+		Cluster: "cluster-1", Namespace: "prod", Name: "shop", UID: "7c1f", RevisionNumber: 3, Template: template,
 		Services: []digest.Service{{Name: "shop", Preview: "shop-preview", Ports: []corev1.ServicePort{{Name: "http", Port: 80, TargetPort: intstr.FromString("http"), Protocol: corev1.ProtocolTCP}}}},
 		Spec: v1alpha1.ReleaseSpec{
 			Replicas: new(int32(3)), Template: template, Services: []v1alpha1.ServiceRef{{Name: "shop"}}, ObservationSeconds: 600, ScaleDownDelaySeconds: new(int32(0)),

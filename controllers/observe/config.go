@@ -47,7 +47,7 @@ func (o *Observer) resolve(ctx context.Context, rel *v1alpha1.Release, spec v1al
 		changes[source.ConfigRef] = o.withHashes(changes[source.ConfigRef], rel, source.ConfigRef)
 	}
 	wanted, missing = configcopy.Resolve(configcopy.Owner{Namespace: rel.Namespace, Name: rel.Name, UID: string(rel.UID)}, sources, found)
-	if revision, err = digest.ContentRevision(string(rel.UID), of, wanted); err != nil {
+	if revision, err = digest.RevisionHash(string(rel.UID), of, wanted); err != nil {
 		return "", nil, nil, fmt.Errorf("revision of Release %s/%s: %w", rel.Namespace, rel.Name, err)
 	}
 	return revision, wanted, missing, nil

@@ -64,7 +64,7 @@ func TestConfigIsContent(t *testing.T) {
 	r := newReader(t, configMap("settings", "one"), secret("password", "p"))
 	o := observer(r, r, &observe.Memory{}, key)
 	one := look(t, o, configured())
-	spec, err := digest.Revision(configured().Spec)
+	spec, err := digest.SpecHash(configured().Spec)
 	if err != nil || one.SpecRevision != spec || one.Revision == spec || len(one.Config.Missing) > 0 {
 		t.Fatalf("the revision is %s of the spec %s, %v; missing: %v", one.Revision, one.SpecRevision, err, one.Config.Missing)
 	}

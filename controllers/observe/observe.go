@@ -58,7 +58,7 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 		return s, err
 	}
 	s.Problems = append(speccheck.Problems(s.Release.Spec), missing...)
-	if s.SpecRevision, err = o.Memory.hash("Release", rel, func() (string, error) { return digest.Revision(rel.Spec) }); err != nil {
+	if s.SpecRevision, err = o.Memory.hash("Release", rel, func() (string, error) { return digest.SpecHash(rel.Spec) }); err != nil {
 		s.Problems = append(s.Problems, err.Error())
 	}
 	var policies v1alpha1.ApprovalPolicyList

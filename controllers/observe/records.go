@@ -57,7 +57,7 @@ func (o *Observer) records(ctx context.Context, s *rollout.World) error {
 		}
 		if Readable(r.Data.Raw) && json.Unmarshal(r.Data.Raw, &k.RevisionRecord) == nil {
 			// Invalid data has no hash.
-			k.Hash, _ = o.Memory.hash("ControllerRevision", r, func() (string, error) { return digest.Kept(k.Content, k.Template) })
+			k.Hash, _ = o.Memory.hash("ControllerRevision", r, func() (string, error) { return digest.RecordHash(k.Content, k.Template) })
 		}
 		s.Records = append(s.Records, k)
 	}

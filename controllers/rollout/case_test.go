@@ -302,7 +302,7 @@ func (w *world) pass(d time.Duration) {
 // snapshot reads the world as package observe does.
 func (w *world) snapshot() rollout.World {
 	w.follow()
-	revision, err := digest.Revision(w.rel.Spec)
+	revision, err := digest.SpecHash(w.rel.Spec)
 	if err != nil {
 		w.t.Fatalf("revision: %v", err)
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/jobcheck"
+	"github.com/countersign/countersign/controllers/speccheck"
 )
 
 func TestTargetsOfACheck(t *testing.T) {
@@ -48,7 +48,7 @@ func withJob(p *plan) {
 	check := v1alpha1.Check{Name: "e2e", Job: &v1alpha1.JobCheck{}}
 	check.Job.Template.Raw = []byte(`{"spec":{"containers":[{"name":"test","image":"test"}]}}`)
 	p.Release.Spec.Checks = &v1alpha1.Checks{BeforeSwitch: []v1alpha1.Check{check}}
-	p.Jobs = []Job{{Name: "job", UID: "u1", Check: "e2e", Digest: "d2", Targets: jobcheck.Targets(aims(targets(check, p.Green, 3)))}}
+	p.Jobs = []Job{{Name: "job", UID: "u1", Check: "e2e", Digest: "d2", Targets: speccheck.FormatTargets(aims(targets(check, p.Green, 3)))}}
 	p.candidate.checks = checkList{{Name: "e2e", Digest: "d2", State: v1alpha1.CheckRunning, Job: &v1alpha1.CheckJob{Name: "job", UID: "u1", Run: 1}}}
 }
 

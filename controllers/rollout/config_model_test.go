@@ -63,7 +63,7 @@ func (w *world) resolve(spec v1alpha1.ReleaseSpec, of string) (revision string, 
 		found[source.ConfigRef] = configcopy.Found{Exists: exists, Hash: cmp.Or(hash, "sha256:nothing")}
 	}
 	wanted, missing = configcopy.Resolve(configcopy.Owner{Namespace: "prod", Name: "shop", UID: "uid-1"}, sources, found)
-	revision, err := digest.ContentRevision("uid-1", of, wanted)
+	revision, err := digest.RevisionHash("uid-1", of, wanted)
 	if err != nil {
 		w.t.Fatalf("revision: %v", err)
 	}

@@ -171,7 +171,7 @@ func TestConfig(t *testing.T) {
 		},
 		"what is on record says what it was made of": func(t *testing.T) {
 			w := serving(t, withConfig, withChecks)
-			revision, err := digest.Revision(w.rel.Spec)
+			revision, err := digest.SpecHash(w.rel.Spec)
 			if a := w.rel.Status.Active; err != nil || len(a.Config) != 2 || a.Revision == revision || !a.OfSpec(revision) {
 				t.Errorf("active is %+v, and the revision of the spec is %s", a, revision)
 			}

@@ -243,7 +243,7 @@ func (s *World) contentDigest(sequence int64, w Workload, policies []approval.Po
 	}
 	return digest.Of(digest.Input{
 		Cluster: s.Cluster, Namespace: s.Release.Namespace, Name: s.Release.Name, UID: string(s.Release.UID),
-		Sequence: sequence, Template: w.Template, Services: services, Config: s.Config.Wanted, Spec: s.Release.Spec, Policies: policies,
+		RevisionNumber: sequence, Template: w.Template, Services: services, Config: s.Config.Wanted, Spec: s.Release.Spec, Policies: policies,
 		Adopted: adopted,
 	})
 }

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/jobcheck"
+	"github.com/countersign/countersign/controllers/speccheck"
 )
 
 // maxJobRuns is how often the operator repeats a Job that gave no valid result.
@@ -45,9 +45,9 @@ func (c *candidate) runJobs(declared []v1alpha1.Check, w Workload) {
 	}
 }
 
-func aims(known []CheckTarget) (pods []jobcheck.Target) {
+func aims(known []CheckTarget) (pods []speccheck.JobTarget) {
 	for _, t := range known {
-		pods = append(pods, jobcheck.Target{Pod: t.Pod, IP: t.IP})
+		pods = append(pods, speccheck.JobTarget{Pod: t.Pod, IP: t.IP})
 	}
 	return pods
 }
@@ -55,7 +55,7 @@ func aims(known []CheckTarget) (pods []jobcheck.Target) {
 // runJob writes the current result of a check to now, and starts its Job if there is none.
 //
 //guard:i8
-func (c *candidate) runJob(d v1alpha1.Check, pods []jobcheck.Target, now *v1alpha1.CheckStatus) {
+func (c *candidate) runJob(d v1alpha1.Check, pods []speccheck.JobTarget, now *v1alpha1.CheckStatus) {
 	if now.Job == nil {
 		c.startJob(d, pods, now, "")
 		return
@@ -72,7 +72,7 @@ func (c *candidate) runJob(d v1alpha1.Check, pods []jobcheck.Target, now *v1alph
 		now.Message = fmt.Sprintf("Job %s has the name that the check needs, but does not belong to it. Delete the Job: kubectl delete job %s -n %s", job.Name, job.Name, c.Release.Namespace)
 	case job.Leaving:
 		now.Message = fmt.Sprintf("Kubernetes is deleting Job %s", job.Name)
-	case len(pods) > 0 && !jobcheck.Still(job.Targets, pods):
+	case len(pods) > 0 && !speccheck.TargetsExist(job.Targets, pods):
 		c.startJob(d, pods, now, "tested Pods that have changed")
 	default:
 		c.readJob(d, pods, job, now)
@@ -82,7 +82,7 @@ func (c *candidate) runJob(d v1alpha1.Check, pods []jobcheck.Target, now *v1alph
 // readJob writes the result of a valid Job to now.
 //
 //guard:i8
-func (c *candidate) readJob(d v1alpha1.Check, pods []jobcheck.Target, job *Job, now *v1alpha1.CheckStatus) {
+func (c *candidate) readJob(d v1alpha1.Check, pods []speccheck.JobTarget, job *Job, now *v1alpha1.CheckStatus) {
 	now.Job.UID = job.UID
 	if job.Trouble != "" {
 		now.Job.Trouble = clip(job.Trouble, 384)
@@ -113,8 +113,8 @@ func (c *candidate) readJob(d v1alpha1.Check, pods []jobcheck.Target, job *Job, 
 // and is empty for the first.
 //
 //guard:i8
-func (c *candidate) startJob(d v1alpha1.Check, pods []jobcheck.Target, now *v1alpha1.CheckStatus, why string) {
-	run := jobcheck.Run{Release: c.Release.Name, UID: string(c.Release.UID), Check: d.Name, Digest: c.status.Digest, Attempt: c.status.Attempt, Number: 1}
+func (c *candidate) startJob(d v1alpha1.Check, pods []speccheck.JobTarget, now *v1alpha1.CheckStatus, why string) {
+	run := speccheck.JobRun{Release: c.Release.Name, UID: string(c.Release.UID), Check: d.Name, Digest: c.status.Digest, Attempt: c.status.Attempt, Number: 1}
 	if now.Job != nil {
 		run.Number = now.Job.Run + 1
 	}
@@ -139,18 +139,18 @@ func (c *candidate) startJob(d v1alpha1.Check, pods []jobcheck.Target, now *v1al
 }
 
 // makeJob creates the recorded Job.
-func (c *candidate) makeJob(d v1alpha1.Check, pods []jobcheck.Target, now *v1alpha1.CheckStatus) {
+func (c *candidate) makeJob(d v1alpha1.Check, pods []speccheck.JobTarget, now *v1alpha1.CheckStatus) {
 	if now.Message = cmp.Or(c.serviceForJobPods(d), c.jobWaits(d, pods)); now.Message != "" {
 		return
 	}
 	now.Message = fmt.Sprintf("The operator starts Job %s", now.Job.Name)
-	c.do(StartJob{Name: now.Job.Name, Check: d, Color: c.status.Color, Digest: c.status.Digest, Targets: jobcheck.Targets(pods), Config: c.status.Config})
+	c.do(StartJob{Name: now.Job.Name, Check: d, Color: c.status.Color, Digest: c.status.Digest, Targets: speccheck.FormatTargets(pods), Config: c.status.Config})
 }
 
 // jobWaits says what the operator waits for before it starts a Job, or is empty.
 //
 //guard:i8
-func (c *candidate) jobWaits(d v1alpha1.Check, pods []jobcheck.Target) string {
+func (c *candidate) jobWaits(d v1alpha1.Check, pods []speccheck.JobTarget) string {
 	switch {
 	case c.status.ReadyTime != nil && !c.due(c.status.ReadyTime.Add(time.Duration(d.InitialDelaySeconds)*time.Second)):
 		return fmt.Sprintf("The Job starts %d seconds after the Pods are ready", d.InitialDelaySeconds)
@@ -165,7 +165,7 @@ func (c *candidate) jobWaits(d v1alpha1.Check, pods []jobcheck.Target) string {
 // serviceForJobPods says which Service would send traffic to the Pods of a Job, or is empty. A Service that
 // the operator does not own yet can have any selector.
 func (s *World) serviceForJobPods(d v1alpha1.Check) string {
-	template, err := jobcheck.Template(d.Job)
+	template, err := d.Job.PodTemplate()
 	if err != nil {
 		return "job.template is not a valid Pod template"
 	}

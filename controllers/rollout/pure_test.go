@@ -21,8 +21,7 @@ var pure = map[string][]string{
 	"approval":   {"cmp", "encoding/json", "errors", "fmt", "math", "slices", "strings", "time"},
 	"digest":     {"bytes", "crypto/sha256", "encoding/hex", "encoding/json", "errors", "fmt", "maps", "slices", "strconv", "strings", "unicode/utf8"},
 	"configcopy": {"cmp", "crypto/hmac", "crypto/sha256", "encoding/binary", "encoding/hex", "fmt", "hash", "maps", "slices", "strings"},
-	"speccheck":  {"fmt", "maps", "regexp", "regexp/syntax", "slices", "strings"},
-	"jobcheck":   {"crypto/sha256", "encoding/hex", "fmt", "strings"},
+	"speccheck":  {"crypto/sha256", "encoding/hex", "fmt", "maps", "regexp", "regexp/syntax", "slices", "strings"},
 	"rollout":    {"cmp", "fmt", "maps", "math", "slices", "strings", "time"},
 }
 
@@ -30,7 +29,6 @@ var values = []string{
 	"github.com/countersign/countersign/api/v1alpha1",
 	"github.com/countersign/countersign/controllers/approval",
 	"github.com/countersign/countersign/controllers/digest",
-	"github.com/countersign/countersign/controllers/jobcheck",
 	"github.com/countersign/countersign/controllers/configcopy",
 	"github.com/countersign/countersign/controllers/people",
 	"github.com/countersign/countersign/controllers/speccheck",

@@ -92,7 +92,7 @@ func (a *serving) keepRevision(now *v1alpha1.ActiveStatus) {
 	record := RevisionRecord{Content: *now.Content.DeepCopy(), Template: *w.Template.DeepCopy()}
 	record.Content.Restart = nil // a restart belongs to the current Pods, not to the revision
 	withoutMarks(&record.Template)
-	hash, err := digest.Kept(record.Content, record.Template)
+	hash, err := digest.RecordHash(record.Content, record.Template)
 	if err != nil {
 		return // it has no canonical form, so it had no digest either
 	}

@@ -22,7 +22,7 @@ func (w *world) writeKept(a rollout.Action) bool {
 	switch a := a.(type) {
 	case rollout.CreateRecord:
 		w.recorded = append(w.recorded, "Keep "+a.Content.Digest)
-		hash, err := digest.Kept(a.Content, a.Template)
+		hash, err := digest.RecordHash(a.Content, a.Template)
 		if err != nil {
 			w.t.Fatalf("hash of kept content: %v", err)
 		}
@@ -354,7 +354,7 @@ func TestGoBackToKeptContent(t *testing.T) {
 			for _, r := range w.records {
 				if r.Content.Digest == target {
 					r.Template.Spec.Containers[0].Image = "evil"
-					r.Hash, _ = digest.Kept(r.Content, r.Template)
+					r.Hash, _ = digest.RecordHash(r.Content, r.Template)
 				}
 			}
 			w.askFar(target, "olga")

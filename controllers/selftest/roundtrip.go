@@ -46,7 +46,7 @@ func (t *Tester) checkReceipt(rel *v1alpha1.Release) error {
 	if err != nil {
 		return err
 	}
-	revision, err := digest.Revision(rel.Spec)
+	revision, err := digest.SpecHash(rel.Spec)
 	if err != nil {
 		return err
 	}

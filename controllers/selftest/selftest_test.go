@@ -109,7 +109,7 @@ func (w *world) webhook(ctx context.Context, c client.WithWatch, o client.Object
 		if err := cmp.Or(w.answers(ctx), w.sign); err != nil {
 			return err
 		}
-		revision, err := digest.Revision(rel.Spec)
+		revision, err := digest.SpecHash(rel.Spec)
 		if err != nil {
 			return err
 		}

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/jobcheck"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -20,7 +19,7 @@ import (
 func UnpinnedImages(spec v1alpha1.ReleaseSpec) []string {
 	problems := unpinnedImages("spec.template", spec.Template.Spec)
 	for _, j := range jobs(spec) {
-		if template, err := jobcheck.Template(j.Job); err == nil {
+		if template, err := j.Job.PodTemplate(); err == nil {
 			problems = append(problems, unpinnedImages(jobField(j)+".template", template.Spec)...)
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/jobcheck"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -40,7 +39,7 @@ func jobProblems(c v1alpha1.Check, spec v1alpha1.ReleaseSpec) (problems []string
 			problems = append(problems, fmt.Sprintf("%s.%s has no effect on a job, which runs once; remove it, or use job.timeoutSeconds or job.backoffLimit", field, f.name))
 		}
 	}
-	template, err := jobcheck.Template(c.Job)
+	template, err := c.Job.PodTemplate()
 	if err != nil {
 		return append(problems, fmt.Sprintf("%s.job.template is not a valid Pod template (%v); fix it", field, err))
 	}

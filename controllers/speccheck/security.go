@@ -7,7 +7,6 @@ import (
 	"fmt"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/jobcheck"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/pod-security-admission/api"
 	"k8s.io/pod-security-admission/policy"
@@ -31,7 +30,7 @@ func InsecurePods(spec v1alpha1.ReleaseSpec, level string) (problems []string) {
 	}
 	judge("spec.template", spec.Template)
 	for _, j := range jobs(spec) {
-		if template, err := jobcheck.Template(j.Job); err == nil {
+		if template, err := j.Job.PodTemplate(); err == nil {
 			judge(jobField(j)+".template", template)
 		}
 	}

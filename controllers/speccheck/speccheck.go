@@ -7,6 +7,8 @@
 //
 // The webhook refuses such a spec. If a spec gets past the webhook, the Release stalls with the same
 // message.
+//
+// The package also names the images of a template by digest, and defines the Job of a check.
 package speccheck
 
 import (

@@ -174,7 +174,7 @@ func (s *Session) Records(ctx context.Context, w *show.World, digests ...string)
 		if !observe.Readable(stored.Data.Raw) || json.Unmarshal(stored.Data.Raw, &record) != nil {
 			continue
 		}
-		if hash, err := digest.Kept(record.Content, record.Template); err != nil || hash != past.Hash {
+		if hash, err := digest.RecordHash(record.Content, record.Template); err != nil || hash != past.Hash {
 			continue
 		}
 		w.Records[past.Digest] = record

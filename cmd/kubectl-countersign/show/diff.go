@@ -90,7 +90,7 @@ func (w *World) templates() Part {
 	if d := w.Deployments[c.Color]; d != nil && w.holds(c) {
 		after = original(unpinned(d.Spec.Template, c.Images, activeImages), c.Config)
 	} else {
-		after = digest.Content(w.Release.Spec.Template)
+		after = digest.ApprovedTemplate(w.Release.Spec.Template)
 		part.Says = append(part.Says, fmt.Sprintf("The %s Deployment does not run the candidate yet, or you cannot read it. The template comes from the spec, without the defaults of the API server", c.Color))
 	}
 	if part.Changes = changes("", before, after); before != nil && len(part.Changes) == 0 && !reflect.DeepEqual(before, after) {
@@ -137,7 +137,7 @@ func original(template corev1.PodTemplateSpec, config []v1alpha1.ConfigCopy) any
 		back[i].Name, back[i].Copy = c.Copy, c.Name
 	}
 	configcopy.Rewrite(&template, back) // only references, because another field can contain the same text
-	return digest.Content(template)
+	return digest.ApprovedTemplate(template)
 }
 
 // approvedService has the fields of a Service that people approve.
@@ -154,9 +154,9 @@ func (w *World) services() Part {
 	part := Part{Name: "Services"}
 	approved := func(refs []v1alpha1.ServiceRef) (all []approvedService) {
 		for _, ref := range refs {
-			s := approvedService{Name: ref.Name, Preview: ref.PreviewServiceName(), Ports: digest.Stable(ref.ServedPorts())}
+			s := approvedService{Name: ref.Name, Preview: ref.PreviewServiceName(), Ports: digest.ApprovedPorts(ref.ServedPorts())}
 			if svc := w.Services[ref.Name]; svc != nil {
-				s.Ports, s.ExternalIPs = digest.Stable(ref.ApprovedPorts(svc.Spec.Ports)), svc.Spec.ExternalIPs
+				s.Ports, s.ExternalIPs = digest.ApprovedPorts(ref.ApprovedPorts(svc.Spec.Ports)), svc.Spec.ExternalIPs
 				if svc.Spec.Type != corev1.ServiceTypeClusterIP {
 					s.Type = svc.Spec.Type
 				}

@@ -48,8 +48,8 @@ func PlanOf(was *v1alpha1.Release, would *World, config []string) Plan {
 		return p
 	}
 	p.Changes = changes("spec", was.Spec, rel.Spec)
-	before, err := digest.Revision(was.Spec)
-	after, also := digest.Revision(rel.Spec)
+	before, err := digest.SpecHash(was.Spec)
+	after, also := digest.SpecHash(rel.Spec)
 	p.Content = err != nil || also != nil || before != after || len(config) > 0
 	if c := was.Status.Candidate; c != nil && p.Content {
 		p.Discards = c.Digest

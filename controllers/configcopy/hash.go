@@ -39,15 +39,15 @@ func NewHasher(key []byte) Hasher { return Hasher{key} }
 // matter.
 func (h Hasher) ConfigMap(c *corev1.ConfigMap) string {
 	sum := sha256.New()
-	text(sum, kindConfigMap)
-	number(sum, len(c.Data))
+	writeText(sum, kindConfigMap)
+	writeNumber(sum, len(c.Data))
 	for _, key := range slices.Sorted(maps.Keys(c.Data)) {
-		text(sum, key)
-		text(sum, c.Data[key])
+		writeText(sum, key)
+		writeText(sum, c.Data[key])
 	}
 	for _, key := range slices.Sorted(maps.Keys(c.BinaryData)) {
-		text(sum, key)
-		text(sum, string(c.BinaryData[key]))
+		writeText(sum, key)
+		writeText(sum, string(c.BinaryData[key]))
 	}
 	return "sha256:" + hex.EncodeToString(sum.Sum(nil))
 }
@@ -69,12 +69,12 @@ func (h Hasher) Secret(s *corev1.Secret) (string, error) {
 		return "", ErrNoKey{}
 	}
 	sum := hmac.New(sha256.New, h.key)
-	text(sum, kindSecret)
-	text(sum, s.Namespace)
-	number(sum, len(s.Data))
+	writeText(sum, kindSecret)
+	writeText(sum, s.Namespace)
+	writeNumber(sum, len(s.Data))
 	for _, key := range slices.Sorted(maps.Keys(s.Data)) {
-		text(sum, key)
-		text(sum, string(s.Data[key]))
+		writeText(sum, key)
+		writeText(sum, string(s.Data[key]))
 	}
 	return "hmac-sha256:" + hex.EncodeToString(sum.Sum(nil)), nil
 }
@@ -96,21 +96,21 @@ func (h Hasher) Of(object any) (string, error) {
 //guard:i8
 func (h Hasher) ForReceipt(dataHash string) string {
 	sum := hmac.New(sha256.New, h.key)
-	text(sum, kindReceipt)
-	text(sum, dataHash)
+	writeText(sum, kindReceipt)
+	writeText(sum, dataHash)
 	return hex.EncodeToString(sum.Sum(nil))
 }
 
-// text writes the length before the text, so that two different sequences never give the same
+// writeText writes the length before the text, so that two different sequences never give the same
 // bytes.
 //
 //guard:i8
-func text(sum hash.Hash, s string) {
-	number(sum, len(s))
+func writeText(sum hash.Hash, s string) {
+	writeNumber(sum, len(s))
 	_, _ = sum.Write([]byte(s)) // a hash never returns an error
 }
 
-func number(sum hash.Hash, n int) {
+func writeNumber(sum hash.Hash, n int) {
 	_, _ = sum.Write(binary.BigEndian.AppendUint64(nil, uint64(n)))
 }
 
@@ -138,10 +138,10 @@ const copySuffix = ".countersign-copy"
 // CopyName returns the name of a copy. It depends on the data, so changed data gets a new copy.
 // It also depends on the UID of the Release, so a new Release never collides with copies of a
 // deleted one.
-func CopyName(owner Owner, source v1alpha1.ConfigRef, contents string) string {
+func CopyName(owner Owner, source v1alpha1.ConfigRef, dataHash string) string {
 	sum := sha256.New()
-	for _, part := range []string{kindCopy, owner.Namespace, owner.Name, owner.UID, string(source.Kind), source.Name, contents} {
-		text(sum, part)
+	for _, part := range []string{kindCopy, owner.Namespace, owner.Name, owner.UID, string(source.Kind), source.Name, dataHash} {
+		writeText(sum, part)
 	}
 	name := owner.Name + "-" + source.Name
 	name = strings.TrimRight(name[:min(len(name), maxName-copyDigits-1-len(copySuffix))], "-.")

@@ -10,8 +10,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// place is a reference to an object in a template.
-type place struct {
+// reference is a field of a template that names an object.
+type reference struct {
 	kind v1alpha1.ConfigKind
 	// name points into the template, so that Rewrite can change it.
 	name *string
@@ -25,7 +25,7 @@ type place struct {
 
 // visit calls f for each reference in the spec of a Pod. Both Split and Rewrite use it, so they
 // always find the same references. at is the path of the spec, for messages.
-func visit(pod *corev1.PodSpec, at string, f func(place)) {
+func visit(pod *corev1.PodSpec, at string, f func(reference)) {
 	for _, list := range []struct {
 		name       string
 		containers []corev1.Container
@@ -41,14 +41,14 @@ func visit(pod *corev1.PodSpec, at string, f func(place)) {
 	}
 }
 
-func visitContainer(c *corev1.Container, at string, f func(place)) {
+func visitContainer(c *corev1.Container, at string, f func(reference)) {
 	for i := range c.EnvFrom {
 		e := &c.EnvFrom[i]
 		if r := e.ConfigMapRef; r != nil {
-			f(place{v1alpha1.ConfigMap, &r.Name, nil, isTrue(r.Optional), at + ".envFrom"})
+			f(reference{v1alpha1.ConfigMap, &r.Name, nil, isTrue(r.Optional), at + ".envFrom"})
 		}
 		if r := e.SecretRef; r != nil {
-			f(place{v1alpha1.Secret, &r.Name, nil, isTrue(r.Optional), at + ".envFrom"})
+			f(reference{v1alpha1.Secret, &r.Name, nil, isTrue(r.Optional), at + ".envFrom"})
 		}
 	}
 	for i := range c.Env {
@@ -58,20 +58,20 @@ func visitContainer(c *corev1.Container, at string, f func(place)) {
 		}
 		field := fmt.Sprintf("%s.env[name=%s]", at, e.Name)
 		if r := e.ValueFrom.ConfigMapKeyRef; r != nil {
-			f(place{v1alpha1.ConfigMap, &r.Name, []string{r.Key}, isTrue(r.Optional), field})
+			f(reference{v1alpha1.ConfigMap, &r.Name, []string{r.Key}, isTrue(r.Optional), field})
 		}
 		if r := e.ValueFrom.SecretKeyRef; r != nil {
-			f(place{v1alpha1.Secret, &r.Name, []string{r.Key}, isTrue(r.Optional), field})
+			f(reference{v1alpha1.Secret, &r.Name, []string{r.Key}, isTrue(r.Optional), field})
 		}
 	}
 }
 
-func visitVolume(v *corev1.Volume, at string, f func(place)) {
+func visitVolume(v *corev1.Volume, at string, f func(reference)) {
 	if r := v.ConfigMap; r != nil {
-		f(place{v1alpha1.ConfigMap, &r.Name, keysOf(r.Items), isTrue(r.Optional), at})
+		f(reference{v1alpha1.ConfigMap, &r.Name, keysOf(r.Items), isTrue(r.Optional), at})
 	}
 	if r := v.Secret; r != nil {
-		f(place{v1alpha1.Secret, &r.SecretName, keysOf(r.Items), isTrue(r.Optional), at})
+		f(reference{v1alpha1.Secret, &r.SecretName, keysOf(r.Items), isTrue(r.Optional), at})
 	}
 	if v.Projected == nil {
 		return
@@ -79,10 +79,10 @@ func visitVolume(v *corev1.Volume, at string, f func(place)) {
 	for i := range v.Projected.Sources {
 		s := &v.Projected.Sources[i]
 		if r := s.ConfigMap; r != nil {
-			f(place{v1alpha1.ConfigMap, &r.Name, keysOf(r.Items), isTrue(r.Optional), at})
+			f(reference{v1alpha1.ConfigMap, &r.Name, keysOf(r.Items), isTrue(r.Optional), at})
 		}
 		if r := s.Secret; r != nil {
-			f(place{v1alpha1.Secret, &r.Name, keysOf(r.Items), isTrue(r.Optional), at})
+			f(reference{v1alpha1.Secret, &r.Name, keysOf(r.Items), isTrue(r.Optional), at})
 		}
 	}
 }

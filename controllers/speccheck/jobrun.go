@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package jobcheck
+package speccheck
 
 import (
 	"crypto/sha256"
@@ -14,18 +14,18 @@ import (
 )
 
 const (
-	// kindName separates these hashes from others.
-	kindName = "countersign.dev/job/v1"
+	// kindJobName separates these hashes from others.
+	kindJobName = "countersign.dev/job/v1"
 	// The name of a Pod has at most 63 characters, and Kubernetes adds 6 to the name of the Job.
-	maxName    = 57
+	maxJobName = 57
 	nameDigits = 20
 	// maxTargets is the maximum number of Pods that one Job tests. A longer list would not fit
 	// into its environment and annotations.
 	maxTargets = 500
 )
 
-// Run is one run of a check for one candidate.
-type Run struct {
+// JobRun is one run of a check for one candidate.
+type JobRun struct {
 	Release, UID, Check, Digest string
 	// Attempt is that of the candidate. Number counts the runs in it.
 	Attempt, Number int32
@@ -35,21 +35,21 @@ type Run struct {
 // twice.
 //
 //guard:i8
-func (r Run) Name() string {
+func (r JobRun) Name() string {
 	sum := sha256.New()
-	for _, part := range []string{kindName, r.Release, r.UID, r.Check, r.Digest, fmt.Sprint(r.Attempt), fmt.Sprint(r.Number)} {
+	for _, part := range []string{kindJobName, r.Release, r.UID, r.Check, r.Digest, fmt.Sprint(r.Attempt), fmt.Sprint(r.Number)} {
 		_, _ = fmt.Fprintf(sum, "%d:%s,", len(part), part) // a hash never returns an error
 	}
 	name := r.Release + "-" + r.Check
-	name = strings.TrimRight(name[:min(len(name), maxName-nameDigits-1)], "-.")
+	name = strings.TrimRight(name[:min(len(name), maxJobName-nameDigits-1)], "-.")
 	return name + "-" + hex.EncodeToString(sum.Sum(nil))[:nameDigits]
 }
 
-// Target is a Pod that a Job tests.
-type Target struct{ Pod, IP string }
+// JobTarget is a Pod that a Job tests.
+type JobTarget struct{ Pod, IP string }
 
-// Targets formats a list of Pods for the annotation of a Job.
-func Targets(pods []Target) string {
+// FormatTargets formats a list of Pods for the annotation of a Job.
+func FormatTargets(pods []JobTarget) string {
 	pods = pods[:min(len(pods), maxTargets)]
 	texts := make([]string, len(pods))
 	for i, t := range pods {
@@ -58,8 +58,8 @@ func Targets(pods []Target) string {
 	return strings.Join(texts, ",")
 }
 
-// Addresses returns the IP addresses from this annotation.
-func Addresses(targets string) string {
+// addresses returns the IP addresses from this annotation.
+func addresses(targets string) string {
 	var ips []string
 	for text := range strings.SplitSeq(targets, ",") {
 		if _, ip, is := strings.Cut(text, "="); is {
@@ -69,11 +69,11 @@ func Addresses(targets string) string {
 	return strings.Join(ips, ",")
 }
 
-// Still reports whether all Pods in this annotation still exist. It returns false for an empty
+// TargetsExist reports whether all Pods in this annotation still exist. It returns false for an empty
 // list, because such a Job tested nothing.
 //
 //guard:i8
-func Still(targets string, pods []Target) bool {
+func TargetsExist(targets string, pods []JobTarget) bool {
 	now := make(map[string]bool, len(pods))
 	for _, t := range pods {
 		now[t.Pod+"="+t.IP] = true
@@ -86,8 +86,8 @@ func Still(targets string, pods []Target) bool {
 	return true
 }
 
-// Environment returns the variables that every container of a Job gets.
-func Environment(rel *v1alpha1.Release, color v1alpha1.Color, digest, targets string) []corev1.EnvVar {
+// JobEnvironment returns the variables that every container of a Job gets.
+func JobEnvironment(rel *v1alpha1.Release, color v1alpha1.Color, digest, targets string) []corev1.EnvVar {
 	previews := make([]string, len(rel.Spec.Services))
 	for i, s := range rel.Spec.Services {
 		previews[i] = s.PreviewServiceName() + "." + rel.Namespace + ".svc"
@@ -97,7 +97,7 @@ func Environment(rel *v1alpha1.Release, color v1alpha1.Color, digest, targets st
 		{Name: v1alpha1.EnvNamespace, Value: rel.Namespace},
 		{Name: v1alpha1.EnvColor, Value: string(color)},
 		{Name: v1alpha1.EnvDigest, Value: digest},
-		{Name: v1alpha1.EnvAddresses, Value: Addresses(targets)},
+		{Name: v1alpha1.EnvAddresses, Value: addresses(targets)},
 		{Name: v1alpha1.EnvPreviews, Value: strings.Join(previews, ",")},
 	}
 }

@@ -1,0 +1,84 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package speccheck
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
+)
+
+// Each run of a check has its own name, which is valid for Jobs and Pods, and never changes.
+func TestJobName(t *testing.T) {
+	base := JobRun{Release: "shop", UID: "u", Check: "e2e", Digest: "sha256:0", Number: 1}
+	seen := map[string]string{}
+	for what, change := range map[string]func(*JobRun){
+		"nothing": func(*JobRun) {}, "UID": func(r *JobRun) { r.UID = "v" }, "digest": func(r *JobRun) { r.Digest = "sha256:1" },
+		"number": func(r *JobRun) { r.Number = 2 }, "attempt": func(r *JobRun) { r.Attempt = 1 }, "check": func(r *JobRun) { r.Check = "e3e" },
+		"shifted": func(r *JobRun) { r.Release, r.Check = "shop-e2e", "e" },
+		"long":    func(r *JobRun) { r.Release, r.Check = strings.Repeat("r", 40), strings.Repeat("c", 40) },
+		"longer":  func(r *JobRun) { r.Release, r.Check = strings.Repeat("r", 40), strings.Repeat("c", 39)+"d" },
+		"dashes":  func(r *JobRun) { r.Release = strings.Repeat("r", 33) + "--" },
+	} {
+		r := base
+		change(&r)
+		name := r.Name()
+		if other, taken := seen[name]; taken {
+			t.Errorf("%s and %s have the same name", what, other)
+		}
+		seen[name] = what
+		if problems := validation.IsDNS1123Label(name); len(problems) > 0 || len(name) > 57 || name != r.Name() {
+			t.Errorf("%s: %s, %v", what, name, problems)
+		}
+	}
+	long := JobRun{Release: strings.Repeat("r", 40), Check: strings.Repeat("c", 40), Digest: "a"}
+	other := long
+	if other.Check = strings.Repeat("c", 39) + "d"; long.Name()[len(long.Name())-20:] == other.Name()[len(other.Name())-20:] {
+		t.Errorf("checks whose names begin alike have one hash")
+	}
+}
+
+func TestJobTargets(t *testing.T) {
+	pods := []JobTarget{{Pod: "a", IP: "10.0.0.1"}, {Pod: "b", IP: "fd00::2"}}
+	text := FormatTargets(pods)
+	if got := addresses(text); got != "10.0.0.1,fd00::2" {
+		t.Errorf("the addresses are %s", got)
+	}
+	for what, tc := range map[string]struct {
+		now   []JobTarget
+		still bool
+	}{
+		"the same": {pods, true}, "one more": {append([]JobTarget{{Pod: "c", IP: "10.0.0.3"}}, pods...), true},
+		"one less": {pods[:1], false}, "none": {nil, false},
+		"another address": {[]JobTarget{pods[0], {Pod: "b", IP: "10.0.0.9"}}, false},
+		"another Pod":     {[]JobTarget{pods[0], {Pod: "x", IP: "fd00::2"}}, false},
+	} {
+		if got := TargetsExist(text, tc.now); got != tc.still {
+			t.Errorf("%s: %t", what, got)
+		}
+	}
+	if TargetsExist("", pods) || TargetsExist("a=", pods) {
+		t.Error("a Job without targets counts as a test")
+	}
+	if many := FormatTargets(make([]JobTarget, 1000)); strings.Count(many, "=") != 500 {
+		t.Errorf("the Job has %d targets", strings.Count(many, "="))
+	}
+}
+
+func TestJobEnvironment(t *testing.T) {
+	rel := &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop"}}
+	rel.Spec.Services = []v1alpha1.ServiceRef{{Name: "shop"}, {Name: "api", PreviewName: "next"}}
+	var got []string
+	for _, e := range JobEnvironment(rel, v1alpha1.Green, "sha256:0", "a=10.0.0.1,b=10.0.0.2") {
+		got = append(got, e.Name+"="+e.Value)
+	}
+	const want = "COUNTERSIGN_RELEASE=shop COUNTERSIGN_NAMESPACE=prod COUNTERSIGN_COLOR=green COUNTERSIGN_DIGEST=sha256:0 " +
+		"COUNTERSIGN_ADDRESSES=10.0.0.1,10.0.0.2 COUNTERSIGN_PREVIEWS=shop-preview.prod.svc,next.prod.svc"
+	if text := strings.Join(got, " "); text != want {
+		t.Errorf("it is %s, want %s", text, want)
+	}
+}
