@@ -189,7 +189,7 @@ func TestCommitAsRead(t *testing.T) {
 				decision.Status.Approvals = "1/1"
 			}
 			rel := read.DeepCopy()
-			err := (&Reconciler{Client: c}).commit(t.Context(), rel, decision)
+			err := (&Reconciler{Client: c, Live: c}).commit(t.Context(), rel, decision)
 			if apierrors.IsConflict(err) != tc.conflict || (err != nil) != tc.conflict {
 				t.Fatalf("got %v, want a conflict: %t", err, tc.conflict)
 			}

@@ -63,8 +63,21 @@ func (r *rig) settle() {
 		if slices.Equal(r.log, []string{"sync 0", "tell 0"}) {
 			return
 		}
+		if slices.Equal(r.log, []string{"sync 0"}) { // a write is postponed
+			r.now = r.now.Add(5 * time.Second)
+		}
 	}
 	r.Fatalf("it does not come to rest: %v", r.log)
+}
+
+func prodPolicy() *v1alpha1.ApprovalPolicy {
+	return &v1alpha1.ApprovalPolicy{
+		ObjectMeta: metav1.ObjectMeta{Name: "prod"},
+		Spec: v1alpha1.ApprovalPolicySpec{
+			Namespaces: []string{"prod"}, ValidFor: metav1.Duration{Duration: time.Hour}, MinDistinctApprovers: 1,
+			Rules: []v1alpha1.ApprovalRule{{Name: "qa", RequiredApprovals: 1, Users: []string{"bob"}}},
+		},
+	}
 }
 
 // newApprovedRig returns a rig whose next decision promotes the first candidate.
@@ -73,13 +86,7 @@ func newApprovedRig(t *testing.T, g *gate) *rig {
 	all := objects()
 	rel := all[0].(*v1alpha1.Release)
 	rel.Spec.Template.Labels = map[string]string{"app": "shop"}
-	r := newRig(t, append(all, &v1alpha1.ApprovalPolicy{
-		ObjectMeta: metav1.ObjectMeta{Name: "prod"},
-		Spec: v1alpha1.ApprovalPolicySpec{
-			Namespaces: []string{"prod"}, ValidFor: metav1.Duration{Duration: time.Hour}, MinDistinctApprovers: 1,
-			Rules: []v1alpha1.ApprovalRule{{Name: "qa", RequiredApprovals: 1, Users: []string{"bob"}}},
-		},
-	})...)
+	r := newRig(t, append(all, prodPolicy())...)
 	signer := receipt.NewSigner(ed25519.NewKeyFromSeed(bytes.Repeat([]byte{7}, ed25519.SeedSize)))
 	r.Verifier, r.Gate = receipt.NewVerifier(signer.Public()), g
 	r.author(signer, "dev")
@@ -292,7 +299,7 @@ func TestPromotionSurvivesALostAnswer(t *testing.T) {
 	_, _ = r.reconcile()
 	clear(r.refuse)
 	r.moveService()
-	r.now = r.now.Add(time.Second)
+	r.now = r.now.Add(2 * time.Second)
 	_, err := r.reconcile()
 	r.must(err)
 	if st := r.release().Status; r.color() != "blue" || st.Active == nil || st.Epoch != 1 {

@@ -30,6 +30,7 @@ type learned struct {
 	generation int64
 	written    map[v1alpha1.Color]rollout.Written
 	outdated   []string
+	postponed  time.Time // since when the operator postpones a write of the status
 	// unread is since when reads fail, and readAgain when they last began to succeed again.
 	unread, readAgain time.Time
 }
@@ -53,7 +54,7 @@ func (m *memory) forget(release types.NamespacedName) { m.releases.Delete(releas
 //guard:i3
 func (m *memory) recall(s *rollout.World, watched time.Time) {
 	l := m.of(&s.Release)
-	if l.generation == s.Release.Generation {
+	if s.PostponedSince = l.postponed; l.generation == s.Release.Generation {
 		s.Refused = l.refused
 	}
 	if !l.unread.IsZero() && s.Now.Sub(l.unread) >= unreadFor {
@@ -75,6 +76,15 @@ func (m *memory) unreadSince(rel *v1alpha1.Release, now time.Time) time.Time {
 }
 
 func (m *memory) read(rel *v1alpha1.Release) { m.of(rel).unread = time.Time{} }
+
+// committed remembers whether the write of the status is done or postponed.
+func (m *memory) committed(w *rollout.World, postponed bool) {
+	if l := m.of(&w.Release); !postponed {
+		l.postponed = time.Time{}
+	} else if l.postponed.IsZero() {
+		l.postponed = w.Now
+	}
+}
 
 // wrote remembers the writes of Deployments.
 func (m *memory) wrote(rel *v1alpha1.Release, actor *act.Actor) {

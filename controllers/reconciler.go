@@ -84,8 +84,6 @@ type Reconciler struct {
 	WebURL string
 	// Reporter is optional.
 	Reporter Reporter
-	// Busy reports whether the Releases of a namespace should save writes. Optional.
-	Busy func(namespace string) bool
 
 	memory memory
 }
@@ -118,7 +116,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		return r.unread(ctx, rel, err)
 	}
 	r.memory.read(rel)
-	result, err := r.apply(ctx, rel, decision)
+	result, err := r.apply(ctx, rel, &world, decision)
 	result.Priority = new(priorityOf(rel, &decision.Status))
 	return result, err
 }
@@ -146,14 +144,13 @@ func (r *Reconciler) read(ctx context.Context, rel *v1alpha1.Release) (rollout.W
 // apply commits a decision, acts on it, and reports it.
 //
 //guard:i9
-func (r *Reconciler) apply(ctx context.Context, rel *v1alpha1.Release, decision rollout.Decision) (reconcile.Result, error) {
-	if r.skips(rel.Namespace, &decision) {
-		return r.wake(decision), nil
-	}
+func (r *Reconciler) apply(ctx context.Context, rel *v1alpha1.Release, w *rollout.World, decision rollout.Decision) (reconcile.Result, error) {
 	before := rel.Status
+	decision, postponed := rollout.Postpone(w, decision)
 	if err := r.commit(ctx, rel, decision); err != nil {
 		return r.retryAfter(err)
 	}
+	r.memory.committed(w, postponed)
 	r.Checks.Sync(client.ObjectKeyFromObject(rel), decision.Checks)
 	actor := &act.Actor{Client: r.Client, Live: r.Live, Hasher: r.Hasher, Now: r.Now}
 	err := actor.Do(ctx, rel, decision.Actions)
@@ -168,11 +165,11 @@ func (r *Reconciler) report(
 	ctx context.Context, rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, decision rollout.Decision, err error,
 ) (reconcile.Result, error) {
 	over := r.memory.record(rel, err)
-	if r.Reporter != nil {
-		notices := decision.Notices
-		if act.IsRefused(err) {
-			notices = append(slices.Clone(notices), rollout.WriteRefused(err.Error()))
-		}
+	notices := decision.Notices
+	if act.IsRefused(err) {
+		notices = append(slices.Clone(notices), rollout.WriteRefused(err.Error()))
+	}
+	if r.Reporter != nil && (len(notices) > 0 || r.memory.of(rel).postponed.IsZero()) {
 		r.Reporter.Report(rel, before, notices)
 	}
 	if act.IsRefused(err) {
@@ -192,35 +189,19 @@ func (r *Reconciler) report(
 	return r.wake(decision), nil
 }
 
-// skips reports whether the operator skips an interim decision. It then decides again after a delay that
-// doubles each time, because the load may end earlier.
-//
-//guard:i12
-func (r *Reconciler) skips(namespace string, d *rollout.Decision) bool {
-	now, limit := r.Now(), d.Interim.Calm
-	if r.Busy != nil && r.Busy(namespace) {
-		limit = d.Interim.Busy
-	}
-	waited := now.Sub(d.Interim.Since)
-	if waited < 0 || waited >= limit {
-		return false
-	}
-	d.WakeBy(now.Add(min(max(waited, time.Second), limit-waited)))
-	return true
-}
-
 // commit writes the status before the operator changes anything else. The patch fails if the
-// status has changed since the decision. Even if the status stays the same, commit sends the
-// patch before actions, so that a decision from outdated data fails.
+// status has changed since the decision.
 //
 // Votes are annotations, so a promotion also tests the resourceVersion. Other decisions do not,
 // because people and programs can change labels, annotations or the scale at any time.
 //
 //guard:i7
 func (r *Reconciler) commit(ctx context.Context, rel *v1alpha1.Release, d rollout.Decision) error {
-	same := equality.Semantic.DeepEqual(rel.Status, d.Status)
-	if len(d.Actions) == 0 && same {
-		return nil
+	if equality.Semantic.DeepEqual(rel.Status, d.Status) {
+		if len(d.Actions) == 0 {
+			return nil
+		}
+		return r.verifyStatus(ctx, rel)
 	}
 	patch := act.Patch{}.Test(rel.UID, "metadata", "uid")
 	// The first write creates the status, so there is no field to test.
@@ -229,16 +210,29 @@ func (r *Reconciler) commit(ctx context.Context, rel *v1alpha1.Release, d rollou
 	} else {
 		patch = patch.Test(rel.Status.Writes, "status", "writes")
 	}
-	if !same {
-		d.Status.Writes++
-		patch = patch.Set(d.Status, "status")
-	}
+	d.Status.Writes++
+	patch = patch.Set(d.Status, "status")
 	written := &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: rel.Name}}
 	if err := act.Moved(r.Client.Status().Patch(ctx, written, patch)); err != nil {
 		return fmt.Errorf("write the status of Release %s/%s: %w", rel.Namespace, rel.Name, err)
 	}
 	// The spec and metadata stay as they were when the operator decided on the actions.
 	rel.Status, rel.ResourceVersion = written.Status, written.ResourceVersion
+	return nil
+}
+
+// verifyStatus returns a conflict if the API server has a newer status than rel. Actions that need no new status still
+// must not follow from an outdated one.
+//
+//guard:i7
+func (r *Reconciler) verifyStatus(ctx context.Context, rel *v1alpha1.Release) error {
+	live := &v1alpha1.Release{}
+	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(rel), live); err != nil {
+		return fmt.Errorf("get Release %s/%s: %w", rel.Namespace, rel.Name, err)
+	}
+	if live.UID != rel.UID || live.Status.Writes != rel.Status.Writes {
+		return act.Changed("the status")
+	}
 	return nil
 }
 

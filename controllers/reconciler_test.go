@@ -20,7 +20,6 @@ import (
 	"github.com/countersign/countersign/controllers/rollout"
 	"github.com/go-logr/logr/funcr"
 	corev1 "k8s.io/api/core/v1"
-	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -76,7 +75,7 @@ func (r *rig) funcs() interceptor.Funcs {
 			return w.Get(ctx, key, o, opts...)
 		},
 		Create: func(ctx context.Context, w client.WithWatch, o client.Object, opts ...client.CreateOption) error {
-			if err := r.done("create " + nameOf(o)); err != nil {
+			if err := r.done("create " + o.GetName()); err != nil {
 				return err
 			}
 			return w.Create(ctx, o, opts...)
@@ -94,14 +93,6 @@ func (r *rig) funcs() interceptor.Funcs {
 			return c.SubResource(sub).Patch(ctx, o, p, opts...)
 		},
 	}
-}
-
-// nameOf tells the budget of a color from its Deployment.
-func nameOf(o client.Object) string {
-	if _, is := o.(*policyv1.PodDisruptionBudget); is {
-		return "budget " + o.GetName()
-	}
-	return o.GetName()
 }
 
 func (r *rig) done(what string) error {
@@ -144,6 +135,8 @@ func objects() []client.Object {
 				Services: []v1alpha1.ServiceRef{{Name: "shop"}}, ProgressDeadlineSeconds: 600,
 				Template: corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "v1@sha256:" + strings.Repeat("1", 64)}}}},
 			},
+			// People could vote on this candidate, so the operator does not postpone the write that replaces it.
+			Status: v1alpha1.ReleaseStatus{Candidate: &v1alpha1.CandidateStatus{Color: v1alpha1.Blue, Digest: "earlier"}},
 		},
 		&corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop", UID: "s"}, Spec: corev1.ServiceSpec{Ports: []corev1.ServicePort{{Port: 80}}}},
 		&v1alpha1.ReleaseIndex{
@@ -160,20 +153,35 @@ func TestOrder(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.wants("status shop", "sync 0", "patch Release shop", "create budget shop-blue", "patch Service shop", "create shop-blue", "tell 1")
+	r.wants("status shop", "sync 0", "patch Release shop", "patch Service shop", "create shop-blue", "tell 1")
 	if result.RequeueAfter != 600*time.Second {
 		t.Errorf("it looks again in %s, want when the deadline is over", result.RequeueAfter)
+	}
+}
+
+// The operator starts a new candidate at once, and records it five seconds later.
+func TestPostponedStatus(t *testing.T) {
+	all := objects()
+	rel := all[0].(*v1alpha1.Release)
+	rel.Status, rel.Spec.Template.Spec.Containers[0].Image = v1alpha1.ReleaseStatus{}, "v1"
+	r := newRig(t, all...)
+	for _, want := range [][]string{
+		{"sync 0", "patch Release shop", "patch Service shop", "create shop-blue"},
+		{"sync 0"},
+		{"status shop", "sync 0", "tell 1"},
+	} {
+		if _, err := r.reconcile(); err != nil {
+			t.Fatal(err)
+		}
+		r.wants(want...)
+		r.now = r.now.Add(3 * time.Second)
 	}
 }
 
 // I13: If nothing has changed, the operator writes nothing.
 func TestQuiet(t *testing.T) {
 	r := newRig(t, objects()...)
-	for range 5 {
-		if _, err := r.reconcile(); err != nil {
-			t.Fatal(err)
-		}
-	}
+	r.settle()
 	r.wants("sync 0", "tell 0")
 }
 
@@ -185,9 +193,9 @@ func TestRefused(t *testing.T) {
 		want []string
 	}{
 		"D10 D11 the commit, so that nothing is done or told": {"status shop", conflict, []string{"status shop", "conflict"}},
-		"D10 D11 a write, after the commit":                   {"patch Service shop", conflict, []string{"status shop", "sync 0", "patch Release shop", "create budget shop-blue", "patch Service shop", "tell 1", "conflict"}},
+		"D10 D11 a write, after the commit":                   {"patch Service shop", conflict, []string{"status shop", "sync 0", "patch Release shop", "patch Service shop", "tell 1", "conflict"}},
 		"D10 something that is there already": {"create shop-blue", apierrors.NewAlreadyExists(schema.GroupResource{}, "x"),
-			[]string{"status shop", "sync 0", "patch Release shop", "create budget shop-blue", "patch Service shop", "create shop-blue", "tell 1", "conflict"}},
+			[]string{"status shop", "sync 0", "patch Release shop", "patch Service shop", "create shop-blue", "tell 1", "conflict"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t, objects()...)
@@ -198,11 +206,7 @@ func TestRefused(t *testing.T) {
 			}
 			r.wants(tc.want...)
 			delete(r.refuse, tc.at)
-			for range 5 {
-				if _, err := r.reconcile(); err != nil {
-					t.Fatal(err)
-				}
-			}
+			r.settle()
 			r.wants("sync 0", "tell 0")
 		})
 	}

@@ -18,16 +18,8 @@ const (
 	// ConditionAvailable: True when the active revision has ready endpoints. Before the first
 	// promotion, it is True while the earlier Pods serve.
 	ConditionAvailable = "Available"
-	// ConditionCandidateReady: True when all Pods of the candidate are available.
-	ConditionCandidateReady = "CandidateReady"
-	// ConditionTested: True when the candidate passed its beforeSwitch checks.
-	ConditionTested = "Tested"
 	// ConditionApproved: True when approvals or break-glass allow the promotion of the candidate.
 	ConditionApproved = "Approved"
-	// ConditionTrafficSettled: True when all endpoints of the Services belong to the active color.
-	ConditionTrafficSettled = "TrafficSettled"
-	// ConditionVerified: True when the active revision passed its observation.
-	ConditionVerified = "Verified"
 	// ConditionReviewPending: True while a use of break-glass waits for its review.
 	ConditionReviewPending = "ReviewPending"
 	// ConditionPaused: True while spec.paused is true.
@@ -38,7 +30,7 @@ const (
 const (
 	// ReasonNoCandidate: there is no candidate.
 	//
-	// On: Approved=Unknown, CandidateReady=Unknown, Tested=Unknown.
+	// On: Approved=Unknown.
 	// Next: nothing. When you apply a new revision, the operator creates a candidate.
 	// Run: kubectl apply -f RELEASE.yaml
 	ReasonNoCandidate = "NoCandidate"
@@ -100,7 +92,7 @@ const (
 	ReasonServing = "Serving"
 	// ReasonNothingPromoted: no revision has been promoted yet.
 	//
-	// On: Available=False, Ready=False, TrafficSettled=Unknown, Verified=Unknown.
+	// On: Available=False, Ready=False.
 	// Next: do what the message says. The first revision needs the same checks and approvals as any
 	//   other.
 	// Run: kubectl describe release RELEASE -n NAMESPACE
@@ -138,7 +130,7 @@ const (
 	ReasonServicePortsDiffer = "ServicePortsDiffer"
 	// ReasonPortNotServed: a Service would send traffic to a port that the candidate does not serve.
 	//
-	// On: Ready=False, Released=False, Stalled=True, Tested=False.
+	// On: Ready=False, Released=False, Stalled=True.
 	// Next: make the application listen on that port, or set the right ports in spec.services. They
 	//   switch together with the traffic.
 	// Run: kubectl edit release RELEASE -n NAMESPACE
@@ -146,7 +138,7 @@ const (
 	// ReasonChecksUnreachable: the checks get no answer from the Pods, so the operator does not know
 	// whether they are healthy. It halts nothing, promotes nothing and does not roll back.
 	//
-	// On: Available=Unknown, Ready=False, Released=False, Stalled=True, Tested=False.
+	// On: Available=Unknown, Ready=False, Released=False, Stalled=True.
 	// Next: allow connections from the operator in the NetworkPolicies and in the service mesh. Under
 	//   strict mTLS, exclude the port of the check, or use a job or prometheus check.
 	// Run: kubectl get networkpolicies -n NAMESPACE
@@ -154,7 +146,7 @@ const (
 	// ReasonImageDigestLost: another admission controller removed or changed the digest of an image, so
 	// the Pods could run an image that nobody approved.
 	//
-	// On: CandidateReady=False, Ready=False, Released=False, Stalled=True, Tested=False.
+	// On: Ready=False, Released=False, Stalled=True.
 	// Next: ask the platform team to make the rule that rewrites images keep their digests. Then retry,
 	//   or apply a new revision.
 	// Run: kubectl get deployment RELEASE-COLOR -n NAMESPACE -o jsonpath='{..image}'
@@ -190,7 +182,7 @@ const (
 	// ReasonForeignEndpoints: somebody added endpoints to a Service by hand. Part of its traffic
 	// goes to unapproved addresses.
 	//
-	// On: Ready=False, Released=False, Stalled=True, TrafficSettled=False.
+	// On: Available=Unknown, Ready=False, Released=False, Stalled=True.
 	// Next: ask who created the EndpointSlice or Endpoints that the message names, then delete it.
 	//   Rollbacks still work.
 	// Run: kubectl get endpointslices -n NAMESPACE -l kubernetes.io/service-name=SERVICE --show-labels
@@ -198,7 +190,7 @@ const (
 	// ReasonSelectorConflict: the selector of a Service matches unapproved Pods, or something keeps
 	// changing or deleting the Service.
 	//
-	// On: Ready=False, Released=False, Stalled=True, TrafficSettled=False.
+	// On: Ready=False, Released=False, Stalled=True.
 	// Next: follow the message. Either change the labels that match, or stop the tool that keeps
 	//   changing the Service.
 	// Run: kubectl get service SERVICE -n NAMESPACE -o yaml --show-managed-fields
@@ -315,15 +307,14 @@ const (
 	// ReasonProgressDeadlineExceeded: the candidate did not become ready and pass its checks in
 	// time.
 	//
-	// On: CandidateReady=False, Ready=False, Released=False, Stalled=True, Tested=False.
+	// On: Ready=False, Released=False, Stalled=True.
 	// Next: look at the Pods of the candidate. Apply a fixed template, or retry the candidate if
 	//   the cause was elsewhere.
 	// Run: kubectl annotate release RELEASE -n NAMESPACE --overwrite countersign.dev/retry="$(kubectl get release RELEASE -n NAMESPACE -o jsonpath='{.status.candidate.digest}')"
 	ReasonProgressDeadlineExceeded = "ProgressDeadlineExceeded"
 	// ReasonCheckFailed: a check failed.
 	//
-	// On: Available=False, CandidateReady=False, Ready=False, Released=False, Stalled=True,
-	//   Tested=False, Verified=False.
+	// On: Available=False, Ready=False, Released=False, Stalled=True.
 	// Next: read the result of the check. Apply a fixed template, or retry the candidate if the
 	//   cause was elsewhere.
 	// Run: kubectl get release RELEASE -n NAMESPACE -o jsonpath='{range .status.checks[*]}{.stage} {.name}: {.state}: {.message}{"\n"}{end}'
@@ -337,13 +328,13 @@ const (
 	ReasonRejected = "Rejected"
 	// ReasonAborted: somebody aborted the candidate.
 	//
-	// On: CandidateReady=False, Ready=False, Released=False, Stalled=True, Tested=False.
+	// On: Ready=False, Released=False, Stalled=True.
 	// Next: apply a new revision, or retry this one. A retry needs new approvals.
 	// Run: kubectl annotate release RELEASE -n NAMESPACE --overwrite countersign.dev/retry="$(kubectl get release RELEASE -n NAMESPACE -o jsonpath='{.status.candidate.digest}')"
 	ReasonAborted = "Aborted"
 	// ReasonRolledBack: the revision was rolled back, because it failed or somebody requested it.
 	//
-	// On: CandidateReady=False, Ready=False, Released=False, Stalled=True, Tested=False.
+	// On: Ready=False, Released=False, Stalled=True.
 	// Next: find the cause in the message, then apply a fixed template. To try the same template
 	//   again, add an annotation to it. If the rollback was a mistake, a person can undo it.
 	// Run: kubectl get release RELEASE -n NAMESPACE -o jsonpath='{.status.candidate.halted.message}'
@@ -392,34 +383,9 @@ const (
 	// Next: look at the active Pods and at the Service.
 	// Run: kubectl get endpointslices -n NAMESPACE -l kubernetes.io/service-name=SERVICE
 	ReasonNoReadyEndpoints = "NoReadyEndpoints"
-	// ReasonPodsAvailable: all Pods of the candidate are available.
-	//
-	// On: CandidateReady=True.
-	// Next: nothing.
-	// Run: kubectl describe release RELEASE -n NAMESPACE
-	ReasonPodsAvailable = "PodsAvailable"
-	// ReasonScalingUp: some Pods of the candidate are not available yet.
-	//
-	// On: CandidateReady=False.
-	// Next: nothing. If it takes long, look at the Pods of the candidate. If an old Pod does not
-	//   end, delete it with --force.
-	// Run: kubectl get pods -n NAMESPACE -l countersign.dev/release=RELEASE
-	ReasonScalingUp = "ScalingUp"
-	// ReasonChecksPassed: all checks passed.
-	//
-	// On: Tested=True, Verified=True.
-	// Next: nothing.
-	// Run: kubectl describe release RELEASE -n NAMESPACE
-	ReasonChecksPassed = "ChecksPassed"
-	// ReasonChecksRunning: some checks have not passed yet.
-	//
-	// On: Tested=False.
-	// Next: nothing. The field status.checks has the results.
-	// Run: kubectl get release RELEASE -n NAMESPACE -o jsonpath='{.status.checks}'
-	ReasonChecksRunning = "ChecksRunning"
 	// ReasonChecksInconclusive: a check could not reach a result.
 	//
-	// On: Tested=False, Verified=False.
+	// On: Available=True, Ready=False, Ready=True.
 	// Next: fix the source that the check reads. The message of the check says what is missing,
 	//   such as data in Prometheus.
 	// Run: kubectl get release RELEASE -n NAMESPACE -o jsonpath='{.status.checks}'
@@ -430,27 +396,6 @@ const (
 	// Next: nothing.
 	// Run: kubectl describe release RELEASE -n NAMESPACE
 	ReasonQuorumMet = "QuorumMet"
-	// ReasonEndpointsMatch: all endpoints of the Services belong to the active color.
-	//
-	// On: TrafficSettled=True.
-	// Next: nothing.
-	// Run: kubectl describe release RELEASE -n NAMESPACE
-	ReasonEndpointsMatch = "EndpointsMatch"
-	// ReasonSwitchIntended: the operator has recorded its decision to switch, and moves traffic
-	// next.
-	//
-	// On: TrafficSettled=False.
-	// Next: nothing. It takes less than a second. If it takes longer, check that the operator runs.
-	// Run: kubectl get deployments -n countersign-system
-	ReasonSwitchIntended = "SwitchIntended"
-	// ReasonWaitingForEndpoints: the Services select the new color, but their endpoints are not up
-	// to date yet.
-	//
-	// On: TrafficSettled=False.
-	// Next: nothing. If it takes long, check that the Pods are ready and that the cluster's
-	//   controllers run.
-	// Run: kubectl get endpointslices -n NAMESPACE -l kubernetes.io/service-name=SERVICE
-	ReasonWaitingForEndpoints = "WaitingForEndpoints"
 	// ReasonWriteRefused: the API server refuses something that the operator has to write, for
 	// example a Deployment with an invalid template.
 	//
@@ -458,20 +403,6 @@ const (
 	// Next: fix the cause in the message. The operator tries again automatically.
 	// Run: kubectl describe release RELEASE -n NAMESPACE
 	ReasonWriteRefused = "WriteRefused"
-	// ReasonOverlap: the Services select both colors, so that load balancers learn the new Pods
-	// before the old ones leave (spec.overlapSeconds).
-	//
-	// On: TrafficSettled=False.
-	// Next: nothing. After overlapSeconds, the Services select only the active color.
-	// Run: kubectl countersign status RELEASE -n NAMESPACE
-	ReasonOverlap = "Overlap"
-	// ReasonDraining: the Pods of a revision that was rolled back still run, and open connections
-	// still reach them.
-	//
-	// On: TrafficSettled=False.
-	// Next: nothing. The Pods end after spec.abortScaleDownDelaySeconds. To end them now, set it to 0.
-	// Run: kubectl patch release RELEASE -n NAMESPACE --type=merge -p '{"spec":{"abortScaleDownDelaySeconds":0}}'
-	ReasonDraining = "Draining"
 	// ReasonRollbackUndone: a person undoes a rollback, so the candidate needs no new votes.
 	//
 	// On: Approved=True.
@@ -480,7 +411,7 @@ const (
 	ReasonRollbackUndone = "RollbackUndone"
 	// ReasonObserving: the operator observes the active revision after its promotion or a rollback.
 	//
-	// On: CandidateReady=False, Ready=True, Verified=False.
+	// On: Ready=True.
 	// Next: nothing. If a check fails, the operator rolls back automatically, unless the revision
 	//   is marked irreversible.
 	// Run: kubectl get release RELEASE -n NAMESPACE --watch

@@ -83,7 +83,7 @@ func (a *Actor) budget(ctx context.Context, of *policyv1.PodDisruptionBudget, ve
 		return nil, fmt.Errorf("get PodDisruptionBudget %s: %w", key, err)
 	}
 	if b.ResourceVersion != version {
-		return nil, changed("PodDisruptionBudget " + b.Name)
+		return nil, Changed("PodDisruptionBudget " + b.Name)
 	}
 	return &b, nil
 }

@@ -98,10 +98,10 @@ func Moved(err error) error {
 	if !errors.As(err, &status) || status.Status().Reason != failedTest.Reason || status.Status().Message != failedTest.Message {
 		return err
 	}
-	return changed("what was read")
+	return Changed("what was read")
 }
 
-// changed returns a conflict for an object that has changed since the decision.
-func changed(what string) error {
+// Changed returns a conflict for an object that has changed since the decision.
+func Changed(what string) error {
 	return apierrors.NewConflict(schema.GroupResource{}, what, errors.New("it changed since the decision"))
 }

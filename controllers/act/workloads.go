@@ -97,16 +97,16 @@ func (a *Actor) applyDeployment(ctx context.Context, rel *v1alpha1.Release, m ro
 		if err := a.Client.Create(ctx, want); err != nil {
 			return fmt.Errorf("create Deployment %s/%s: %w", want.Namespace, want.Name, err)
 		}
-		return a.wrote(rel, m.Color, sent, &want.Spec.Template)
+		return a.wrote(m.Color, m.Sequence, sent, &want.Spec.Template)
 	}
-	return a.respec(ctx, rel, m.Color, m.Generation, func(spec *appsv1.DeploymentSpec) {
+	return a.respec(ctx, rel, m.Color, m.Generation, m.Sequence, func(spec *appsv1.DeploymentSpec) {
 		want.Spec.Selector = spec.Selector
 		*spec = want.Spec
 	})
 }
 
 // wrote records what admission made of a template.
-func (a *Actor) wrote(rel *v1alpha1.Release, c v1alpha1.Color, sent, stored *corev1.PodTemplateSpec) error {
+func (a *Actor) wrote(c v1alpha1.Color, sequence int64, sent, stored *corev1.PodTemplateSpec) error {
 	before, err := digest.TemplateHash(*sent)
 	if err != nil {
 		return err
@@ -119,7 +119,7 @@ func (a *Actor) wrote(rel *v1alpha1.Release, c v1alpha1.Color, sent, stored *cor
 		a.Written = map[v1alpha1.Color]rollout.Written{}
 	}
 	a.Written[c] = rollout.Written{
-		Sent: before, Stored: after, LostDigest: speccheck.LostDigest(sent.Spec, stored.Spec), Sequence: rel.Status.Sequence, Time: a.Now(),
+		Sent: before, Stored: after, LostDigest: speccheck.LostDigest(sent.Spec, stored.Spec), Sequence: sequence, Time: a.Now(),
 	}
 	return nil
 }
@@ -147,7 +147,7 @@ func (a *Actor) scale(ctx context.Context, rel *v1alpha1.Release, s rollout.Scal
 
 // restart changes an annotation of the template. The Deployment then replaces its Pods.
 func (a *Actor) restart(ctx context.Context, rel *v1alpha1.Release, r rollout.Restart) error {
-	return a.respec(ctx, rel, r.Color, r.Generation, func(spec *appsv1.DeploymentSpec) {
+	return a.respec(ctx, rel, r.Color, r.Generation, 0, func(spec *appsv1.DeploymentSpec) {
 		spec.Strategy = replacing("0%")
 		annotate(&spec.Template, v1alpha1.RestartsAnnotation, r.Number)
 	})
@@ -157,20 +157,20 @@ func (a *Actor) restart(ctx context.Context, rel *v1alpha1.Release, r rollout.Re
 // changed since the decision.
 //
 //guard:i9
-func (a *Actor) respec(ctx context.Context, rel *v1alpha1.Release, c v1alpha1.Color, generation int64, change func(*appsv1.DeploymentSpec)) error {
+func (a *Actor) respec(ctx context.Context, rel *v1alpha1.Release, c v1alpha1.Color, generation, sequence int64, change func(*appsv1.DeploymentSpec)) error {
 	d := workload(rel, c)
 	if err := a.Client.Get(ctx, client.ObjectKeyFromObject(d), d); err != nil {
 		return fmt.Errorf("get Deployment %s/%s: %w", d.Namespace, d.Name, err)
 	}
 	if d.Generation != generation {
-		return changed("Deployment " + d.Name)
+		return Changed("Deployment " + d.Name)
 	}
 	change(&d.Spec)
 	sent := d.Spec.DeepCopy()
 	if err := a.patch(ctx, d, unchangedSpec(rel, generation).Set(sent, "spec")); err != nil {
 		return err
 	}
-	return a.wrote(rel, c, &sent.Template, &d.Spec.Template)
+	return a.wrote(c, sequence, &sent.Template, &d.Spec.Template)
 }
 
 // unchangedSpec returns a patch that fails if the Deployment no longer belongs to the Release, or if

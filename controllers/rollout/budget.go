@@ -4,6 +4,7 @@
 package rollout
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -29,7 +30,7 @@ func (u *upkeep) applyBudget(c v1alpha1.Color) {
 	b, known := u.Workload(c).Budget, u.budget(c)
 	want := u.maxUnavailable()
 	switch {
-	case !u.hasPods(c):
+	case !protects(want, u.Workload(c)):
 		u.deleteBudget(c)
 		known.MaxUnavailable, known.Other = "", ""
 	case b.Other != "":
@@ -68,13 +69,14 @@ func (u *upkeep) putBudget(c v1alpha1.Color, want intstr.IntOrString, known *v1a
 	u.do(ApplyBudget{Color: c, ResourceVersion: w.Budget.ResourceVersion, MaxUnavailable: want})
 }
 
-// hasPods reports whether a color has Pods, or will have some soon. The budget of a candidate is created with its
-// Deployment, so that one write of the status records both.
+// protects reports whether a budget would keep any Pod of a Deployment from being evicted. With the default, it does
+// not for a single Pod.
 //
 //guard:i12
-func (u *upkeep) hasPods(c v1alpha1.Color) bool {
-	w := u.Workload(c)
-	return w.Exists && !w.Foreign && (w.Replicas > 0 || w.Total > 0) || u.candidate.deploys == c
+func protects(maxUnavailable intstr.IntOrString, w Workload) bool {
+	pods := int(cmp.Or(w.Replicas, w.Total))
+	evictable, _ := intstr.GetScaledValueFromIntOrPercent(&maxUnavailable, pods, true) // like Kubernetes
+	return w.Exists && !w.Foreign && evictable < pods
 }
 
 func (u *upkeep) maxUnavailable() intstr.IntOrString {

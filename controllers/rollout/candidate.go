@@ -29,8 +29,6 @@ type candidate struct {
 	requests []fault
 	// replaces is true when this decision replaces the Deployment of the previous revision.
 	replaces bool
-	// deploys is the color to which this decision writes the candidate, or empty.
-	deploys v1alpha1.Color
 }
 
 func recordedCandidate(i *inspection, t *traffic, a *serving, st *v1alpha1.ReleaseStatus) *candidate {
@@ -117,9 +115,13 @@ func (c *candidate) pick() {
 		}
 		return
 	}
-	if c.status == nil || c.status.Revision != c.Revision {
+	if first := c.status == nil; first || c.status.Revision != c.Revision {
 		c.supersede()
 		c.note(false, NoticeCandidateDetected, sentences(fmt.Sprintf("The operator prepares revision %d in %s", c.status.Sequence, c.status.Color), c.irreversibleWarning()))
+		if first && !c.PostponedSince.IsZero() { // a postponed decision has found it before
+			c.status.StartTime = *wholeSeconds(c.PostponedSince)
+			c.refreshDigest()
+		}
 		return
 	}
 	c.status.Color = c.idle()
@@ -421,7 +423,7 @@ func (c *candidate) deploy(w Workload) {
 	c.replaces = previous != nil && previous.Color == st.Color
 	c.narrow(st.Color)
 	m := ApplyDeployment{
-		Color: st.Color, Revision: st.Revision, Config: st.Config, EndOld: c.rolledBack != nil,
+		Color: st.Color, Revision: st.Revision, Sequence: c.sequence, Config: st.Config, EndOld: c.rolledBack != nil,
 		MinReadySeconds: c.spec().MinReadySeconds, ProgressDeadlineSeconds: c.spec().ProgressDeadlineSeconds,
 	}
 	if len(st.Images) == 0 {
@@ -434,7 +436,6 @@ func (c *candidate) deploy(w Workload) {
 		}
 	}
 	m.Generation, m.Replicas, m.Images = w.Generation, c.size(), st.Images
-	c.deploys = st.Color
 	c.do(m)
 }
 
@@ -526,7 +527,8 @@ func (c *candidate) test() {
 	}
 	if st.TestTime == nil && c.passes() {
 		st.TestTime, st.ProgressTime = c.nowPtr(), nil
-		c.note(false, NoticeChecksPassed, c.checksPassed()+c.onAllPods())
+		c.note(false, NoticeChecksPassed, sentences(fmt.Sprintf("Revision %d (%s) is ready in %s", st.Sequence, short(st.Digest), st.Color),
+			c.checksPassed()+c.onAllPods(), c.irreversibleWarning()))
 	}
 }
 

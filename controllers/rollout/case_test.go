@@ -87,6 +87,11 @@ type world struct {
 	recorded []string
 	// jobs are those of checks. They run until a test ends them.
 	jobs map[string]*rollout.Job
+	// postpones makes the operator use Postpone, as the reconciler does. postponed is since when it does.
+	postpones bool
+	postponed time.Time
+	// statuses has the phase of each write of the status.
+	statuses []v1alpha1.Phase
 	// lag keeps the endpoints as they are.
 	lag bool
 	// writes is how many Services can still be written before the operator dies.
@@ -307,7 +312,7 @@ func (w *world) snapshot() rollout.World {
 		w.t.Fatalf("revision: %v", err)
 	}
 	s := rollout.World{
-		IndexFull: w.full, Orphaned: w.returned, Refused: w.refused, WatchedSince: w.since, Written: maps.Clone(w.written),
+		IndexFull: w.full, Orphaned: w.returned, Refused: w.refused, WatchedSince: w.since, PostponedSince: w.postponed, Written: maps.Clone(w.written),
 		Now: w.now, Release: *w.rel.DeepCopy(), SpecRevision: revision, Cluster: "c1", Problems: slices.Clone(w.problems),
 		Policies: slices.Clone(w.policies), Authors: w.authors, Results: slices.Clone(w.results),
 		Blue: w.workload(blue), Green: w.workload(green), Gate: rollout.Gate{Intact: w.frozen == "" && !w.untested, Untested: w.untested, Why: w.frozen},

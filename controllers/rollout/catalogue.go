@@ -49,7 +49,7 @@ func Catalogue() []Explanation {
 		{NoticeReviewOverdue, "The review of a use of break-glass is past the deadline of the policy.", "Review it with the command in the message. Until then, approvals cannot promote another candidate."},
 		{NoticeReleaseRejected, "A person with veto rights rejected the candidate. The active revision keeps serving.", "Apply a fixed template, or ask the person named in the message to withdraw the rejection."},
 		{NoticeReleaseHalted, "The operator stopped work on the candidate. A check failed, it was not ready in time, or somebody aborted it or rolled it back. The active revision keeps serving.", "Apply a fixed template, as the message says. " + look},
-		{NoticeSwitchCanceled, "A promotion was interrupted before any traffic moved, for example by a restart of the operator or by its self-test. The operator canceled it.", "Nothing. The operator checks the candidate again, and promotes it if everything is still in order."},
+		{NoticeSwitchCanceled, "A promotion was interrupted before any traffic moved, for example by a restart of the operator or by a change of a policy. The operator canceled it.", "Nothing. The operator checks the candidate again, and promotes it if everything is still in order."},
 		{NoticeTrafficSwitched, "All Services now select the color named in the message. The event is a Warning unless approvals promoted the revision.", nothing},
 		{NoticeTrafficSettled, "All endpoints of the Services belong to the color that the Services select.", nothing},
 		{NoticeReleaseFinished, "The active revision passed its observation.", nothing},
@@ -73,8 +73,10 @@ func Catalogue() []Explanation {
 	}
 }
 
-// Routine reports whether a Notice only confirms a step that a condition shows too. The operator logs
-// it and sends it as a notification, but saves the write of a Kubernetes event.
+// Routine reports whether a Notice only confirms a step that the status shows too. Unless it is a warning, the operator
+// only logs it and sends it as a notification. So a release has two Kubernetes events: at the gate, and at the switch.
 func Routine(reason string) bool {
-	return slices.Contains([]string{NoticeCandidateReady, NoticeReleaseApproved, NoticeTrafficSettled, NoticeReleaseFinished}, reason)
+	return slices.Contains([]string{
+		NoticeCandidateDetected, NoticeCandidateReady, NoticeApprovalCounted, NoticeReleaseApproved, NoticeTrafficSettled, NoticeReleaseFinished,
+	}, reason)
 }

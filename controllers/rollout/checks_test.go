@@ -10,7 +10,6 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rollout"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 func TestChecks(t *testing.T) {
@@ -21,7 +20,7 @@ func TestChecks(t *testing.T) {
 			w.edit("v2")
 			w.run()
 			w.wants(v1alpha1.PhaseTesting)
-			w.wantsCondition(v1alpha1.ConditionTested, metav1.ConditionFalse, v1alpha1.ReasonChecksRunning)
+			w.wantsWaiting("the checks before the switch")
 			if len(ofSpec(w.last.Checks)) != 1 {
 				t.Fatalf("these run: %+v", w.last.Checks)
 			}

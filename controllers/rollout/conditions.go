@@ -48,11 +48,7 @@ func (p *plan) conditions() {
 	p.setIfTrue(v1alpha1.ConditionReviewPending, p.reviewPending())
 	p.set(v1alpha1.ConditionReleased, p.released())
 	p.set(v1alpha1.ConditionAvailable, p.available())
-	p.set(v1alpha1.ConditionCandidateReady, p.candidateReady())
-	p.set(v1alpha1.ConditionTested, p.tested())
 	p.set(v1alpha1.ConditionApproved, p.approved())
-	p.set(v1alpha1.ConditionTrafficSettled, p.trafficSettled())
-	p.set(v1alpha1.ConditionVerified, p.verified())
 }
 
 // Unread returns the decision for a Release whose objects the operator cannot read. It only says so in the status.
@@ -113,7 +109,14 @@ func (p *plan) ready() finding {
 	case v1alpha1.PhaseStable:
 		return yes(v1alpha1.ReasonServing, "The newest revision serves traffic")
 	case v1alpha1.PhaseObserving:
+		if why := p.serving.checks.inconclusive(p.st.Active.Digest); why != "" {
+			return yes(v1alpha1.ReasonChecksInconclusive, why+". The observation continues until every check passes")
+		}
 		return yes(v1alpha1.ReasonObserving, "The newest revision serves traffic and is under observation")
+	case v1alpha1.PhaseTesting:
+		if why := p.candidate.checks.inconclusive(p.st.Candidate.Digest); why != "" {
+			return no(v1alpha1.ReasonChecksInconclusive, why)
+		}
 	}
 	return no(v1alpha1.ReasonProgressing, p.inProgress())
 }
@@ -256,8 +259,14 @@ func (p *plan) available() finding {
 	if why := p.serving.checks.failed(a.Digest); why != "" {
 		return no(v1alpha1.ReasonCheckFailed, why)
 	}
+	if foreign := p.foreignTraffic(); len(foreign) > 0 {
+		return open(foreign[0].reason, foreign[0].message)
+	}
 	if p.serving.blind != "" {
 		return open(v1alpha1.ReasonChecksUnreachable, p.serving.blind)
+	}
+	if why := p.serving.checks.inconclusive(a.Digest); why != "" && a.CompletionTime != nil {
+		return yes(v1alpha1.ReasonChecksInconclusive, why+". The observation ended without a result, because a newer revision waited")
 	}
 	return yes(v1alpha1.ReasonActiveServing, fmt.Sprintf("Revision %s in %s serves traffic", short(a.Digest), a.Color))
 }
@@ -281,39 +290,6 @@ func (p *plan) earlierPods() string {
 		}
 	}
 	return ""
-}
-
-func (p *plan) candidateReady() finding {
-	c := p.st.Candidate
-	switch {
-	case c == nil:
-		return open(v1alpha1.ReasonNoCandidate, "There is no candidate")
-	case c.Halted != nil:
-		return no(c.Halted.Reason, c.Halted.Message)
-	case c.Digest != "" && p.Workload(c.Color).Complete(p.candidate.size()):
-		return yes(v1alpha1.ReasonPodsAvailable, p.candidate.podsAvailable())
-	case p.serving.keepsPrevious():
-		return no(v1alpha1.ReasonObserving, "The idle color keeps the previous revision for a rollback until the observation ends")
-	}
-	return no(v1alpha1.ReasonScalingUp, fmt.Sprintf("Some Pods of %s are not available%s", c.Color, p.because(c.Color)))
-}
-
-func (p *plan) tested() finding {
-	c := p.st.Candidate
-	switch {
-	case c == nil:
-		return open(v1alpha1.ReasonNoCandidate, "There is no candidate")
-	case len(p.candidate.alarms) > 0:
-		return no(p.candidate.alarms[0].reason, p.candidate.alarms[0].message)
-	case c.TestTime != nil:
-		return yes(v1alpha1.ReasonChecksPassed, p.candidate.checksPassed())
-	case c.Halted != nil:
-		return no(c.Halted.Reason, c.Halted.Message)
-	}
-	if why := p.candidate.checks.inconclusive(c.Digest); why != "" {
-		return no(v1alpha1.ReasonChecksInconclusive, why)
-	}
-	return no(v1alpha1.ReasonChecksRunning, "Some checks before the switch have not passed yet")
 }
 
 func (p *plan) approved() finding {
@@ -348,69 +324,19 @@ func (p *plan) votesHelp() bool {
 	return v.Outcome == approval.Pending && !v.QuorumMet && v.Reason != v1alpha1.ReasonUnsatisfiable
 }
 
-func (p *plan) trafficSettled() finding {
-	sw := p.st.Switch
-	switch {
-	case sw == nil:
-		return open(v1alpha1.ReasonNothingPromoted, "No traffic has been switched yet")
-	case p.traffic.inFlight() == nil && p.anyMisrouted():
-		return no(v1alpha1.ReasonSelectorConflict, "Somebody changed the selector of a Service, so it does not select the active revision")
-	case p.foreignTraffic() != "":
-		return no(v1alpha1.ReasonForeignEndpoints, p.foreignTraffic())
-	case p.traffic.inFlight() == nil && p.traffic.overlapping():
-		return no(v1alpha1.ReasonOverlap, fmt.Sprintf("The Services select both colors for %d seconds (spec.overlapSeconds)", sw.OverlapSeconds))
-	case p.traffic.inFlight() == nil && p.draining() != "":
-		return no(v1alpha1.ReasonDraining, "New connections reach the active revision. The rollback waits for "+p.draining())
-	case p.traffic.inFlight() == nil:
-		return yes(v1alpha1.ReasonEndpointsMatch, "All endpoints belong to the active revision")
-	case sw.PatchTime == nil:
-		return no(v1alpha1.ReasonSwitchIntended, fmt.Sprintf("The operator is about to switch traffic to %s", sw.To.Color))
-	}
-	return no(v1alpha1.ReasonWaitingForEndpoints, fmt.Sprintf("The Services select %s. Their endpoints are not updated yet", sw.To.Color))
-}
-
-// foreignTraffic says what takes traffic from a Service of the active revision; empty when
-// nothing does.
-func (p *plan) foreignTraffic() string {
+// foreignTraffic reports what takes traffic from a Service of the active revision.
+func (p *plan) foreignTraffic() []fault {
 	for i := range p.Services {
 		if svc := &p.Services[i]; p.st.Active.Routes(svc.Name) && svc.ForeignEndpoints != "" {
-			return p.foreign(svc.Name, svc.ForeignEndpoints)
+			return []fault{{v1alpha1.ReasonForeignEndpoints, p.foreign(svc.Name, svc.ForeignEndpoints)}}
 		}
 	}
 	if a := p.st.Active; a != nil && p.traffic.inFlight() == nil {
 		if pod := p.Workload(a.Color).otherPod(Pod.Serves); pod != nil {
-			return fmt.Sprintf("Pod %s gets traffic, but it does not run the active revision. The operator deletes it", pod.Name)
+			return []fault{{v1alpha1.ReasonForeignEndpoints, fmt.Sprintf("Pod %s gets traffic, but it does not run the active revision. The operator deletes it", pod.Name)}}
 		}
 	}
-	return ""
-}
-
-func (p *plan) anyMisrouted() bool {
-	for i := range p.Services {
-		if svc := &p.Services[i]; p.st.Active.Routes(svc.Name) && p.serving.changed(svc) {
-			return true
-		}
-	}
-	return false
-}
-
-func (p *plan) verified() finding {
-	a := p.st.Active
-	switch {
-	case a == nil:
-		return open(v1alpha1.ReasonNothingPromoted, "No revision has been promoted yet")
-	case a.Failed != "":
-		return no(v1alpha1.ReasonCheckFailed, p.failedMessage())
-	case a.CompletionTime == nil && a.FailureTime != nil:
-		return no(v1alpha1.ReasonCheckFailed, "The active revision fails. If it recovers, its observation begins again")
-	case a.CompletionTime == nil && p.serving.checks.inconclusive(a.Digest) != "":
-		return no(v1alpha1.ReasonChecksInconclusive, p.serving.checks.inconclusive(a.Digest)+". The observation continues until every check passes")
-	case a.CompletionTime == nil:
-		return no(v1alpha1.ReasonObserving, fmt.Sprintf("The operator observes the active revision for %d seconds", a.ObservationSeconds))
-	case p.serving.checks.inconclusive(a.Digest) != "":
-		return no(v1alpha1.ReasonChecksInconclusive, p.serving.checks.inconclusive(a.Digest)+". The observation ended without a result, because a newer revision waited")
-	}
-	return yes(v1alpha1.ReasonChecksPassed, "The active revision passed its observation")
+	return nil
 }
 
 // reviewPending says which use of break-glass needs a review, by whom and how.

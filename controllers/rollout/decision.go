@@ -25,8 +25,6 @@ type Decision struct {
 	// API server and decide again before you act, because a cache can miss a Pod of an
 	// earlier revision. Empty when there is none.
 	Enters v1alpha1.Color
-	// Interim says for how long the operator may skip this decision.
-	Interim Interim
 	// WakeAt is when the decision changes even if nothing else does. Zero means never.
 	WakeAt time.Time
 }
@@ -149,6 +147,8 @@ type ApplyDeployment struct {
 	Replicas int32
 	// MinReadySeconds and ProgressDeadlineSeconds of the Deployment, as approved with the revision.
 	MinReadySeconds, ProgressDeadlineSeconds int32
+	// Sequence is the revision number of the candidate, or 0 for another revision.
+	Sequence int64
 	// Restarts is the number of the last restart of the revision, or 0.
 	Restarts int64
 	// Config are the copies that its Pods use.

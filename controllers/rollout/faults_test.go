@@ -102,10 +102,7 @@ func TestTroubledCandidate(t *testing.T) {
 	w.edit("v2")
 	w.colors[green] = &color{slow: true, trouble: "its container app cannot start with image v2 (ImagePullBackOff)"}
 	w.run()
-	w.wantsCondition(v1alpha1.ConditionCandidateReady, metav1.ConditionFalse, v1alpha1.ReasonScalingUp)
-	if m, want := w.condition(v1alpha1.ConditionCandidateReady).Message, "Some Pods of green are not available: its container app cannot start with image v2 (ImagePullBackOff)"; m != want {
-		t.Errorf("it says %q, want %q", m, want)
-	}
+	w.wantsWaiting("the Pods of green: its container app cannot start with image v2 (ImagePullBackOff)")
 	w.pass(600 * time.Second)
 	w.wantsStalled(v1alpha1.ReasonProgressDeadlineExceeded,
 		"The candidate in green was not ready and tested within 600 seconds: its container app cannot start with image v2 (ImagePullBackOff). Apply a fixed template, or retry: ")

@@ -22,7 +22,6 @@ func TestFirstRelease(t *testing.T) {
 			w.wantsTraffic("")
 			w.wantsReady(metav1.ConditionFalse, v1alpha1.ReasonNothingPromoted)
 			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionFalse, v1alpha1.ReasonNothingPromoted)
-			w.wantsCondition(v1alpha1.ConditionTrafficSettled, metav1.ConditionUnknown, v1alpha1.ReasonNothingPromoted)
 			w.wantsWaiting("1 of qa (bob, carol)")
 			w.pass(1000 * time.Hour) // I15: people take their time
 			w.wants(v1alpha1.PhaseAwaitingApproval)
@@ -184,7 +183,7 @@ func TestFirstRelease(t *testing.T) {
 			w.colors[blue].slow = true
 			w.run()
 			w.wants(v1alpha1.PhasePreparing)
-			w.wantsCondition(v1alpha1.ConditionCandidateReady, metav1.ConditionFalse, v1alpha1.ReasonScalingUp)
+			w.wantsWaiting("the Pods of blue")
 			w.pass(600 * time.Second)
 			w.wants(v1alpha1.PhaseHalted)
 			w.wantsStalled(v1alpha1.ReasonProgressDeadlineExceeded, "kubectl describe pods")
@@ -208,7 +207,7 @@ func TestFirstRelease(t *testing.T) {
 			w.run()
 			w.wants(v1alpha1.PhaseObserving)
 			w.wantsReady(metav1.ConditionFalse, v1alpha1.ReasonRollbackImpossible)
-			w.wantsCondition(v1alpha1.ConditionVerified, metav1.ConditionFalse, v1alpha1.ReasonCheckFailed)
+			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionFalse, v1alpha1.ReasonCheckFailed)
 			w.wantsNotice("Stalled")
 			w.outcomes["live"] = v1alpha1.CheckPassed
 			w.release("v2")
@@ -222,7 +221,7 @@ func TestFirstRelease(t *testing.T) {
 			w.lag = true
 			w.run()
 			w.wants(v1alpha1.PhaseSwitching)
-			w.wantsCondition(v1alpha1.ConditionTrafficSettled, metav1.ConditionFalse, v1alpha1.ReasonWaitingForEndpoints)
+			w.wantsWaiting("the Services to select blue")
 			w.lag, w.colors[blue].missing = false, 3
 			w.run()
 			w.wants(v1alpha1.PhaseObserving)

@@ -49,21 +49,21 @@ func TestForeignEndpoints(t *testing.T) {
 			w.run()
 			w.pass(time.Hour)
 			w.wantsTraffic(blue)
-			w.wantsCondition(v1alpha1.ConditionTrafficSettled, metav1.ConditionFalse, v1alpha1.ReasonForeignEndpoints)
+			w.wantsReady(metav1.ConditionFalse, v1alpha1.ReasonForeignEndpoints)
 			w.foreign["shop"] = ""
 			w.run()
 			w.wantsTraffic(green)
-			w.wantsCondition(v1alpha1.ConditionTrafficSettled, metav1.ConditionTrue, v1alpha1.ReasonEndpointsMatch)
+			w.wantsCondition(v1alpha1.ConditionStalled, "", "")
 		},
 		"sec/187 a Pod that nobody approved gets traffic": func(t *testing.T) {
 			w := serving(t)
 			w.colors[blue].leftovers = []rollout.Pod{{Name: "rogue", Revision: "x", Ready: true}}
 			w.step()
-			w.wantsCondition(v1alpha1.ConditionTrafficSettled, metav1.ConditionFalse, v1alpha1.ReasonForeignEndpoints)
+			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionUnknown, v1alpha1.ReasonForeignEndpoints)
 			w.wantsActions("DeletePod rogue")
 			w.wantsNotice(rollout.NoticePodDeleted)
 			w.run()
-			w.wantsCondition(v1alpha1.ConditionTrafficSettled, metav1.ConditionTrue, v1alpha1.ReasonEndpointsMatch)
+			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionTrue, v1alpha1.ReasonActiveServing)
 		},
 		"sec/187 the last ready Pod is not deleted": func(t *testing.T) {
 			w := serving(t)
@@ -103,7 +103,7 @@ func TestForeignEndpoints(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 			w.wantsNoNotice("TrafficSettled")
-			w.wantsCondition(v1alpha1.ConditionTrafficSettled, metav1.ConditionFalse, v1alpha1.ReasonForeignEndpoints)
+			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionUnknown, v1alpha1.ReasonForeignEndpoints)
 		},
 	})
 }

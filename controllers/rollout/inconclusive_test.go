@@ -24,7 +24,7 @@ func TestInconclusive(t *testing.T) {
 			w.approve("bob")
 			w.run()
 			w.wants(v1alpha1.PhaseTesting)
-			w.wantsCondition(v1alpha1.ConditionTested, metav1.ConditionFalse, v1alpha1.ReasonChecksInconclusive)
+			w.wantsReady(metav1.ConditionFalse, v1alpha1.ReasonChecksInconclusive)
 			w.wantsTraffic(blue)
 			w.pass(600 * time.Second)
 			w.wants(v1alpha1.PhaseHalted)
@@ -50,7 +50,7 @@ func TestInconclusive(t *testing.T) {
 			w.pass(3600 * time.Second)
 			w.wants(v1alpha1.PhaseObserving)
 			w.wantsTraffic(green)
-			w.wantsCondition(v1alpha1.ConditionVerified, metav1.ConditionFalse, v1alpha1.ReasonChecksInconclusive)
+			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonChecksInconclusive)
 			w.outcomes["live"] = v1alpha1.CheckPassed
 			w.run()
 			w.pass(599 * time.Second)
@@ -67,7 +67,7 @@ func TestInconclusive(t *testing.T) {
 			w.wants(v1alpha1.PhaseObserving)
 			w.pass(time.Second)
 			w.wantsTraffic(green)
-			w.wantsCondition(v1alpha1.ConditionVerified, metav1.ConditionFalse, v1alpha1.ReasonChecksInconclusive)
+			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionTrue, v1alpha1.ReasonChecksInconclusive)
 			w.outcomes["live"] = v1alpha1.CheckPassed
 			w.approve("bob")
 			w.run()

@@ -239,7 +239,7 @@ func TestJobs(t *testing.T) {
 			w.succeed()
 			w.run()
 			w.wantsCheck(v1alpha1.CheckInconclusive, "does not belong to it. Delete the Job: kubectl delete job "+w.theJob().Name+" -n prod")
-			w.wantsCondition(v1alpha1.ConditionTested, metav1.ConditionFalse, v1alpha1.ReasonChecksInconclusive)
+			w.wantsReady(metav1.ConditionFalse, v1alpha1.ReasonChecksInconclusive)
 		},
 		"somebody else's is left alone": func(t *testing.T) {
 			w := serving(t)

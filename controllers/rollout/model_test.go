@@ -4,11 +4,13 @@
 package rollout_test
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/configcopy"
@@ -26,6 +28,9 @@ func (w *world) run() {
 		if w.step() {
 			continue
 		}
+		if !w.postponed.IsZero() {
+			return
+		}
 		if w.quiet(); !strings.Contains(w.rel.Status.WaitingFor, "more changes") {
 			return
 		}
@@ -39,8 +44,15 @@ func (w *world) step() bool {
 	w.t.Helper()
 	s := w.snapshot()
 	d := rollout.Decide(s)
-	w.last = d
 	w.examine(s, d)
+	if later, postponed := rollout.Postpone(&s, d); postponed && w.postpones {
+		d, w.postponed = later, cmp.Or(w.postponed, w.now)
+	} else {
+		w.postponed = time.Time{}
+	}
+	if w.last = d; !reflect.DeepEqual(s.Release.Status, d.Status) {
+		w.statuses = append(w.statuses, d.Status.Phase)
+	}
 	idle := len(d.Actions) == 0 && reflect.DeepEqual(s.Release.Status, d.Status)
 	w.rel.Status = *d.Status.DeepCopy()
 	for _, n := range d.Notices {
@@ -102,7 +114,7 @@ func (w *world) find(r rollout.CheckRun) rollout.CheckResult {
 }
 
 // admitted passes a write of the operator through the other admission controllers.
-func (w *world) admitted(c v1alpha1.Color) {
+func (w *world) admitted(c v1alpha1.Color, sequence int64) {
 	m := w.colors[c]
 	sent := m.template.DeepCopy()
 	if w.admit != nil {
@@ -111,7 +123,7 @@ func (w *world) admitted(c v1alpha1.Color) {
 	before, _ := digest.TemplateHash(*sent)
 	after, _ := digest.TemplateHash(m.template)
 	w.written[c] = rollout.Written{
-		Sent: before, Stored: after, LostDigest: speccheck.LostDigest(sent.Spec, m.template.Spec), Sequence: w.rel.Status.Sequence, Time: w.now,
+		Sent: before, Stored: after, LostDigest: speccheck.LostDigest(sent.Spec, m.template.Spec), Sequence: sequence, Time: w.now,
 	}
 }
 
@@ -149,7 +161,7 @@ func (w *world) carry(a rollout.Action) bool {
 		return m.generation() == a.Generation && w.touch(&m.version, func() { m.replicas, m.paused = a.Replicas, false; m.missing = min(m.missing, a.Replicas) })
 	case rollout.Restart:
 		m := w.colors[a.Color]
-		return m.generation() == a.Generation && w.touch(&m.version, func() { m.numbered(a.Number); w.admitted(a.Color) })
+		return m.generation() == a.Generation && w.touch(&m.version, func() { m.numbered(a.Number); w.admitted(a.Color, 0) })
 	case rollout.TakeOwnership:
 		svc := w.services[a.Service]
 		return w.fresh(svc.version, a.ResourceVersion) && w.touch(&svc.version, func() {
@@ -242,7 +254,7 @@ func (w *world) applyDeployment(a rollout.ApplyDeployment) bool {
 		if m.older = 0; a.Restarts > 0 {
 			m.template.Annotations = map[string]string{v1alpha1.RestartsAnnotation: fmt.Sprint(a.Restarts)}
 		}
-		w.admitted(a.Color)
+		w.admitted(a.Color, a.Sequence)
 	})
 }
 

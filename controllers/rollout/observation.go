@@ -181,7 +181,7 @@ func (a *serving) reportIrreversible(why string) {
 
 // An observation has about this many checkpoints, with at least a minute between them. A restart of the
 // operator loses the time since the last one.
-const checkpoints = 10
+const checkpoints = 4
 
 // count adds up the time in which the operator sees a healthy revision, and ends the observation when that is enough.
 //

@@ -37,14 +37,14 @@ func TestOverlap(t *testing.T) {
 			w := serving(t, withOverlap)
 			w.release("v2")
 			w.wantsBoth()
-			w.wantsCondition(v1alpha1.ConditionTrafficSettled, metav1.ConditionFalse, v1alpha1.ReasonOverlap)
+			w.wantsWaiting("the Services select both colors")
 			w.did = nil
 			w.pass(29 * time.Second)
 			w.wantsBoth()
 			w.pass(time.Second)
 			w.wantsTraffic(green)
 			w.wantsActions("Shift green epoch 3")
-			w.wantsCondition(v1alpha1.ConditionTrafficSettled, metav1.ConditionTrue, v1alpha1.ReasonEndpointsMatch)
+			w.wantsWaiting("600 seconds of observation")
 			w.pass(600 * time.Second)
 			w.wants(v1alpha1.PhaseStable)
 			if h := w.rel.Status.History; len(h) != 2 || h[0].Reason != v1alpha1.SwitchPromote {

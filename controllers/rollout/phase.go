@@ -28,7 +28,6 @@ func (p *plan) report() Decision {
 	for _, s := range p.stages() {
 		d.add(s)
 	}
-	d.Interim = p.interim(d)
 	return d
 }
 

@@ -22,7 +22,7 @@ func TestPromotion(t *testing.T) {
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonAwaitingApproval)
 			w.wantsCondition(v1alpha1.ConditionReleased, metav1.ConditionFalse, v1alpha1.ReasonAwaitingApproval)
-			w.wantsCondition(v1alpha1.ConditionTested, metav1.ConditionTrue, v1alpha1.ReasonChecksPassed)
+			w.wantsNotice("ChecksPassed")
 			w.wantsTraffic(blue)
 			w.approve("carol")
 			w.run()
@@ -60,7 +60,7 @@ func TestPromotion(t *testing.T) {
 			w.writes = 0 // the operator dies after the commit
 			w.step()
 			w.wants(v1alpha1.PhaseSwitching)
-			w.wantsCondition(v1alpha1.ConditionTrafficSettled, metav1.ConditionFalse, v1alpha1.ReasonSwitchIntended)
+			w.wantsWaiting("the Services to select green")
 			w.wantsTraffic(blue)
 			if sw := w.rel.Status.Switch; sw.Epoch != 2 || len(sw.To.Approvers) != 1 || sw.To.Approvers[0] != "bob" || *sw.From != blue {
 				t.Errorf("the record is %+v", sw)
@@ -163,7 +163,7 @@ func TestPromotion(t *testing.T) {
 			w.edit("v1")
 			w.run()
 			w.wants(v1alpha1.PhaseObserving)
-			w.wantsCondition(v1alpha1.ConditionCandidateReady, metav1.ConditionTrue, v1alpha1.ReasonPodsAvailable)
+			w.wantsCondition(v1alpha1.ConditionApproved, metav1.ConditionFalse, v1alpha1.ReasonAwaitingApproval)
 			w.approve("bob")
 			w.run()
 			w.wantsTraffic(green)
@@ -178,7 +178,7 @@ func TestPromotion(t *testing.T) {
 			w.run()
 			w.wants(v1alpha1.PhaseObserving)
 			w.wantsActions() // I3
-			w.wantsCondition(v1alpha1.ConditionCandidateReady, metav1.ConditionFalse, v1alpha1.ReasonObserving)
+			w.wantsWaiting("to start the next revision now, roll back")
 			w.pass(600 * time.Second)
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 			w.wantsActions("ApplyDeployment blue 3", "RoutePreview shop-preview blue")

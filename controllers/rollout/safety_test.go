@@ -220,10 +220,10 @@ func TestUnwatchedTimeDoesNotCount(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"as observation": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
-			w.pass(150 * time.Second)
+			w.pass(180 * time.Second)
 			w.restartOperator(time.Hour)
 			w.run()
-			w.pass(479 * time.Second) // the last checkpoint was at 120 seconds
+			w.pass(449 * time.Second) // the last checkpoint was at 150 seconds
 			w.wants(v1alpha1.PhaseObserving)
 			w.pass(time.Second)
 			w.wants(v1alpha1.PhaseStable)
@@ -395,9 +395,10 @@ func TestStoppedPodsEnd(t *testing.T) {
 			w.askBack("olga")
 			w.pass(time.Minute)
 			w.wantsWaiting("open connections still reach")
-			w.wantsCondition(v1alpha1.ConditionTrafficSettled, metav1.ConditionFalse, v1alpha1.ReasonDraining)
 			w.pass(time.Hour)
-			w.wantsCondition(v1alpha1.ConditionTrafficSettled, metav1.ConditionTrue, v1alpha1.ReasonEndpointsMatch)
+			if waits := w.rel.Status.WaitingFor; strings.Contains(waits, "open connections") {
+				t.Errorf("it still waits for %s", waits)
+			}
 		},
 	})
 }

@@ -303,12 +303,12 @@ func (a *serving) retire() {
 //
 //guard:i2
 func (a *serving) scaleDownIdle(c *candidate) {
-	if a.active == nil && c.status == nil || a.previous != nil || a.restoring != nil || !a.traffic.settled() {
+	if a.active == nil && c.status == nil || a.restoring != nil || !a.traffic.settled() {
 		return
 	}
 	idle := c.idle()
 	w := a.Workload(idle)
-	if !w.Exists || w.Foreign || w.Replicas == 0 {
+	if !w.Exists || w.Foreign || w.Replicas == 0 || a.previous != nil && a.previous.Color == idle {
 		return
 	}
 	since, stopped := c.stoppedSince(w)

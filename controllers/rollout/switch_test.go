@@ -270,7 +270,6 @@ func TestRepair(t *testing.T) {
 			revert()
 			w.wantsActions()
 			w.wantsStalled(v1alpha1.ReasonSelectorConflict, "Remove the selector from the manifests")
-			w.wantsCondition(v1alpha1.ConditionTrafficSettled, metav1.ConditionFalse, v1alpha1.ReasonSelectorConflict)
 			w.edit("v2")
 			w.run()
 			w.wantsActions()

@@ -415,12 +415,18 @@ func (t *traffic) endpointsFollow(sw *v1alpha1.SwitchStatus) bool {
 // land records that all Services select the target.
 func (t *traffic) land(sw *v1alpha1.SwitchStatus) {
 	sw.PatchTime = t.microNow()
+	if since := t.PostponedSince; since.After(sw.StartTime.Time) { // a postponed decision has seen it before
+		sw.PatchTime.Time = since.Truncate(time.Microsecond)
+	}
 	selected := string(sw.To.Color)
 	if sw.OverlapSeconds > 0 {
 		selected = fmt.Sprintf("both colors for %d seconds, and then %s", sw.OverlapSeconds, selected)
 	}
-	t.note(sw.Reason != v1alpha1.SwitchPromote && sw.Reason != v1alpha1.SwitchEndOverlap, NoticeTrafficSwitched, fmt.Sprintf(
-		"The Services select %s (%s, epoch %d, %s)", selected, short(sw.To.Digest), sw.Epoch, sw.Reason))
+	message := fmt.Sprintf("The Services select %s (%s, epoch %d, %s)", selected, short(sw.To.Digest), sw.Epoch, sw.Reason)
+	if sw.Reason == v1alpha1.SwitchPromote {
+		message += fmt.Sprintf(". %s approved revision %d", list(sw.To.Approvers), sw.To.Sequence)
+	}
+	t.note(sw.Reason != v1alpha1.SwitchPromote && sw.Reason != v1alpha1.SwitchEndOverlap, NoticeTrafficSwitched, clip(message, 1024))
 	if sw.Reason == v1alpha1.SwitchRepair {
 		t.note(true, NoticeSelectorRepaired, sw.Message)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
 func TestDeletingAPodThatRunsSomethingElse(t *testing.T) {
@@ -59,13 +60,6 @@ func otherBudgetRecorded(p *plan) {
 
 func budgetChanged(p *plan) { p.Blue.Budget.Intact = false }
 
-func TestColorWithPods(t *testing.T) {
-	testAnswer(t, asIs, func(p *plan) any { return p.upkeep.hasPods(green) }, []row{
-		{"it has no Deployment", asIs, "false"},
-		{"this decision creates its Deployment", func(p *plan) { p.candidate.deploys = green }, "true"},
-	})
-}
-
 func TestKeepingABudget(t *testing.T) {
 	step := func(p *plan) { p.upkeep.applyBudget(blue) }
 	testStep(t, withBudget, step, []row{
@@ -88,6 +82,11 @@ func TestKeepingABudget(t *testing.T) {
 		{"a foreign Deployment", blueForeign, "DeleteBudget(blue), -budgets"},
 		{"Pods are about to start", func(p *plan) { p.Blue.Total = 0 }, noEffect},
 		{"Pods are about to end", func(p *plan) { p.Blue.Replicas = 0 }, noEffect},
+		{"one Pod may be evicted anyway", func(p *plan) { p.Blue.Replicas = 1 }, "DeleteBudget(blue), -budgets"},
+		{"two Pods", func(p *plan) { p.Blue.Replicas = 2 }, noEffect},
+		{"one Pod that may not be evicted", func(p *plan) {
+			p.Blue.Replicas, p.Release.Spec.DisruptionBudget = 1, &v1alpha1.DisruptionBudget{MaxUnavailable: new(intstr.FromInt32(0))}
+		}, "ApplyBudget(blue), -budgets"},
 		{"no Pods", func(p *plan) { p.Blue.Replicas, p.Blue.Total = 0, 0 }, "DeleteBudget(blue), -budgets"},
 	})
 }

@@ -20,6 +20,8 @@ type World struct {
 	// WatchedSince is since when this process of the operator runs checks without a break. Earlier time
 	// counts neither as observation nor against a deadline.
 	WatchedSince time.Time
+	// PostponedSince is since when this process postpones a write of the status (see Postpone), or zero.
+	PostponedSince time.Time
 	// Release as read. Decide ignores its phase and conditions.
 	Release v1alpha1.Release
 	// Revision identifies the spec of this Release with the data of its ConfigMaps and Secrets.
@@ -78,7 +80,7 @@ type Written struct {
 	Sent, Stored string
 	// LostDigest is the container whose image lost its digest in admission, or empty.
 	LostDigest string
-	// Sequence is status.sequence at the Time of the write.
+	// Sequence is the revision number of the candidate that the write was for, or 0.
 	Sequence int64
 	Time     time.Time
 }

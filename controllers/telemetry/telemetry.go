@@ -62,7 +62,7 @@ func (r *Reporter) Report(rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, 
 			link = "\n" + rel.Status.URL // on its own line, because many messages end with a command
 		}
 		note := strings.ToValidUTF8(n.Message[:min(len(n.Message), noteLimit-len(link))], "") + link
-		if !rollout.Routine(n.Reason) {
+		if n.Warning || !rollout.Routine(n.Reason) {
 			r.Recorder.Eventf(rel, nil, kind, n.Reason, action(n), "%s", note)
 		}
 		r.Log.WithValues(LogValues(rel)...).Info(n.Message, "reason", n.Reason)

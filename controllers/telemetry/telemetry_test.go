@@ -93,7 +93,7 @@ func TestEveryNoteIsAnEvent(t *testing.T) {
 	tell := func(messages ...string) (said []string) {
 		var notices []rollout.Notice
 		for _, m := range messages {
-			notices = append(notices, rollout.Notice{Reason: rollout.NoticeApprovalCounted, Message: m})
+			notices = append(notices, rollout.Notice{Warning: true, Reason: rollout.NoticeApprovalCounted, Message: m})
 		}
 		reporter.Report(&v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop"}}, v1alpha1.ReleaseStatus{}, notices)
 		for range messages {

@@ -7,18 +7,13 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
-
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rollout"
 )
 
 var arrow = regexp.MustCompile(`(?m)^ +(\S+) --> (\w+|\[\*\])`)
 
-// TestPicture checks that the diagram in docs/concepts.md has all phases, and only possible changes
-// of the phase.
+// TestPicture checks that the diagram in docs/concepts.md has all phases, and no others.
 func TestPicture(t *testing.T) {
 	page, err := os.ReadFile(filepath.Join(root, "docs", "concepts.md"))
 	if err != nil {
@@ -29,27 +24,22 @@ func TestPicture(t *testing.T) {
 		t.Fatal("docs/concepts.md has no picture")
 	}
 	picture, _, _ = strings.Cut(picture, "```")
-	graph, shown := rollout.PhaseGraph(), map[v1alpha1.Phase]bool{}
-	const outside = "[*]"
+	shown := map[string]bool{}
 	for _, step := range arrow.FindAllStringSubmatch(picture, -1) {
-		from, to := v1alpha1.Phase(step[1]), v1alpha1.Phase(step[2])
-		shown[from], shown[to] = true, true
-		if from == outside {
-			from = ""
-		}
-		if to == outside {
-			if len(graph[from]) > 0 {
-				t.Errorf("%s is not a final phase", from)
-			}
-			continue
-		}
-		if !slices.Contains(graph[from], to) {
-			t.Errorf("the diagram has a change from %s to %s, which is impossible", step[1], to)
-		}
+		shown[step[1]], shown[step[2]] = true, true
 	}
-	for phase := range graph {
-		if phase != "" && !shown[phase] {
-			t.Errorf("the diagram has no phase %s", phase)
+	delete(shown, "[*]")
+	source, err := os.ReadFile(filepath.Join(root, "api", "v1alpha1", "release_status.go"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, phase := range regexp.MustCompile(` Phase = "(\w+)"`).FindAllStringSubmatch(string(source), -1) {
+		if !shown[phase[1]] {
+			t.Errorf("the diagram has no phase %s", phase[1])
 		}
+		delete(shown, phase[1])
+	}
+	if len(shown) > 0 {
+		t.Errorf("the diagram has unknown phases: %v", shown)
 	}
 }

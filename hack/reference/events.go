@@ -26,7 +26,7 @@ func eventTables() string {
 		fmt.Fprintf(&w, "\n### %s\n\n| reason | meaning | what to do |\n|---|---|---|\n", part.title)
 		for _, e := range part.events {
 			if rollout.Routine(e.Reason) {
-				e.Means += " Only the log and the notifications have this event."
+				e.Means += " Unless it is a Warning, only the log and the notifications have this event."
 			}
 			fmt.Fprintf(&w, "| `%s` | %s | %s |\n", e.Reason, e.Means, e.Next)
 		}

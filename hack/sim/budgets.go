@@ -46,7 +46,7 @@ func (s *sim) spoilBudgets() {
 	}
 }
 
-// budgetsAtRest checks that each color with Pods has exactly one PodDisruptionBudget, of the
+// budgetsAtRest checks that each color with several Pods has exactly one PodDisruptionBudget, of the
 // operator or of the team. An exception is a budget that somebody keeps changing, if the status
 // reports it.
 func (s *sim) budgetsAtRest(rel *v1alpha1.Release) {
@@ -66,7 +66,7 @@ func (s *sim) budgetsAtRest(rel *v1alpha1.Release) {
 				others++
 			}
 		}
-		if want := *d.Spec.Replicas > 0 && others == 0; ours != want && !s.insists(rel) {
+		if want := *d.Spec.Replicas > 1 && others == 0; ours != want && !s.insists(rel) {
 			s.violate("D27", "Deployment %s has %d Pods, its own PodDisruptionBudget: %t, and %d others", d.Name, *d.Spec.Replicas, ours, others)
 		}
 	}

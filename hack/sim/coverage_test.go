@@ -25,7 +25,7 @@ var reached = []string{
 	"scaled while RollingBack", "scaled while Halted", "scaled while Paused", "scaled while Deleting",
 	"inconclusive BeforeSwitch", "inconclusive AfterSwitch", "candidates halted while checks were inconclusive",
 	"superseded when halted", "superseded while tested", "superseded while waiting", "superseded with votes",
-	"interim decisions skipped", "self-tests without an answer",
+	"candidates deployed before their record", "self-tests without an answer",
 	"evictions", "lost nodes", "slow replacement Pods", "sick previous revisions", string(noData), string(networkCut), string(frozen),
 	"automatic rollbacks", "observations passed", "disturbed observations at the end", "rollbacks after the previous revision recovered",
 	"stalled by ChecksUnreachable", "stalled by RollbackImpossible",

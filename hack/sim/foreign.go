@@ -78,16 +78,16 @@ func (o *oracle) foreignKnown(actor, service string) string {
 	return ""
 }
 
-// settledBeside checks that condition TrafficSettled is not True while a Service has endpoints of
+// settledBeside checks that condition Available is not True while a Service has endpoints of
 // another writer.
 func (o *oracle) settledBeside(actor string, now *v1alpha1.ReleaseStatus) {
-	c := conditionOf(now, v1alpha1.ConditionTrafficSettled)
+	c := conditionOf(now, v1alpha1.ConditionAvailable)
 	if c == nil || c.Status != metav1.ConditionTrue || now.Active == nil {
 		return
 	}
 	for _, ref := range now.Active.Services {
 		if name := o.foreignKnown(actor, ref.Name); name != "" {
-			o.sim.violate("I16", "TrafficSettled is True, but Service %s has endpoints of EndpointSlice %s", ref.Name, name)
+			o.sim.violate("I16", "Available is True, but Service %s has endpoints of EndpointSlice %s", ref.Name, name)
 		}
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rollout"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // notice is how long the operator may need to notice a change: the longest period of a check, and two steps.
@@ -159,7 +158,7 @@ func (o *oracle) verdicts(actor string, was, now *v1alpha1.ReleaseStatus) {
 	if a.FailureTime != nil && had.FailureTime == nil || a.ObservedSeconds < had.ObservedSeconds && a.Restart.Last() == had.Restart.Last() {
 		o.blamed(actor, a.Color, a.Digest, "its observation starts again: "+now.WaitingFor)
 	}
-	if c := conditionOf(now, v1alpha1.ConditionVerified); had.CompletionTime == nil && c != nil && c.Status == metav1.ConditionTrue {
+	if had.CompletionTime == nil && a.CompletionTime != nil && a.Failed == "" && !checkIs(now, a.Digest, v1alpha1.CheckInconclusive) {
 		o.verified(actor, a)
 	}
 }

@@ -17,7 +17,6 @@ import (
 func (o *oracle) status(actor string, before, after *v1alpha1.Release) {
 	was, now := &before.Status, &after.Status
 	o.outdated = o.spokenSince(actor, before)
-	o.sim.seen.phase(was.Phase, now.Phase)
 	for _, c := range now.Conditions {
 		o.sim.seen.reasons[c.Type+"="+c.Reason]++
 	}

@@ -26,6 +26,9 @@ func (o *oracle) observeDeployment(r record) {
 		return
 	}
 	if r.before == nil {
+		if rel := o.sim.release(); rel != nil && rel.Status.Candidate == nil {
+			o.sim.seen.add("candidates deployed before their record")
+		}
 		return
 	}
 	was := r.before.(*appsv1.Deployment)

@@ -74,8 +74,8 @@ type run struct {
 	read *v1alpha1.Release
 	// votes are the valid votes when the run began.
 	votes map[string]ballot
-	// tested is true if the gate passed a self-test. reported is true after a report or a conflict.
-	tested, reported bool
+	// tested is true if the gate passed a self-test.
+	tested bool
 
 	finished bool
 	result   reconcile.Result
@@ -123,7 +123,6 @@ func (s *sim) startOperator() *operator {
 		Live:   &modelClient{actor: o.name, server: s.server, faults: o},
 		Slices: foreignSlices{&modelClient{cache: o.cache}},
 		Checks: o.runner, Verifier: verifier, Hasher: hasher, Memory: &observe.Memory{}, Cluster: clusterID, Now: s.now, Reporter: o,
-		Busy: func(string) bool { return !s.calm && s.chance(300) },
 	}
 	if s.gate != nil {
 		o.reconciler.Gate = operatorGate{s.gate, o}
@@ -232,9 +231,6 @@ func (o *operator) resume() {
 		return
 	}
 	o.queue.failures = 0
-	if !r.reported && r.result.RequeueAfter > 0 {
-		o.sim.seen.add("interim decisions skipped")
-	}
 	if r.result.RequeueAfter > 0 {
 		o.queue.wakeAt(o.sim.clock.Add(r.result.RequeueAfter))
 	}
@@ -252,7 +248,6 @@ func (o *operator) crashed(where string) {
 
 // Report implements controllers.Reporter.
 func (o *operator) Report(_ *v1alpha1.Release, _ v1alpha1.ReleaseStatus, notices []rollout.Notice) {
-	o.run.reported = true
 	for _, n := range notices {
 		o.sim.seen.notice(n.Reason)
 		if n.Message == "" {
@@ -263,7 +258,6 @@ func (o *operator) Report(_ *v1alpha1.Release, _ v1alpha1.ReleaseStatus, notices
 
 // Conflict implements controllers.Reporter.
 func (o *operator) Conflict() {
-	o.run.reported = true
 	o.sim.seen.add("conflicts")
 }
 

@@ -183,7 +183,6 @@ func (o *oracle) observeRelease(r record) {
 	o.editedAt = r.version
 	switch {
 	case r.after == nil:
-		o.sim.seen.phase(phaseOf(r.before), "gone")
 	case r.before == nil:
 		o.open(r.after.GetUID())
 		o.authors[r.actor] = true

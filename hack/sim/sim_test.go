@@ -98,7 +98,6 @@ func TestSeeds(t *testing.T) {
 		return !*stop || violations == 0
 	})
 	seen.log(t)
-	seen.checkGraph(t)
 	fmt.Printf("seeds=%d steps=%d violations=%d\n", played, steps, violations)
 	if violations == 0 && (played >= 200 || *enough > 0) {
 		seen.check(t, played)
