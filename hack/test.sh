@@ -72,7 +72,7 @@ with_operator() {
 without_operator() {
   step "policies and schemas" api_server -args -operator=no
   step "oldest Kubernetes" oldest
-  step "control plane and benchmark" go test -count=1 -timeout=30m -p=1 ./hack/cluster/local/ ./hack/bench/speed/
+  step "control plane" go test -count=1 -timeout=30m ./hack/cluster/local/
 }
 
 # These steps have no time limits, so they get the CPU that the others leave.

@@ -17,12 +17,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// stage is a namespace with a Release. program and running are nil on a shared stage.
+// stage is a namespace with a Release. process is nil on a shared stage.
 type stage struct {
 	*story.Story
 	t        *testing.T
-	program  *operator.Program
-	running  *operator.Process
+	process  *operator.Process
 	switches *story.Switchboard
 }
 
@@ -30,20 +29,16 @@ type stage struct {
 func newStage(t *testing.T, namespace string) *stage {
 	t.Helper()
 	real(t)
-	program, err := prepared()
+	binary, err := prepared()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := program.TakeOver(t.Context()); err != nil {
+	g := &stage{t: t}
+	if g.process, err = operator.TakeOver(t.Context(), cluster, binary); err != nil {
 		t.Fatal(err)
 	}
-	g := &stage{t: t, program: program}
+	t.Cleanup(g.kill)
 	g.start()
-	t.Cleanup(func() {
-		if err := g.running.Kill(); err != nil {
-			t.Error(err)
-		}
-	})
 	return g.open(namespace)
 }
 
@@ -79,29 +74,26 @@ func (g *stage) open(namespace string) *stage {
 
 func (g *stage) start() {
 	g.t.Helper()
-	var err error
-	if g.running, err = g.program.Start(g.t.Context()); err != nil {
+	if err := g.process.Start(); err != nil {
+		g.t.Fatal(err)
+	}
+	if err := g.process.AwaitReady(g.t.Context()); err != nil {
 		g.t.Fatal(err)
 	}
 }
 
-func (g *stage) kill() {
-	g.t.Helper()
-	if err := g.running.Kill(); err != nil {
-		g.t.Fatal(err)
-	}
-}
+func (g *stage) kill() { g.process.Stop(0) }
 
 func (g *stage) check() {
 	g.t.Helper()
 	if err := g.Err(); err != nil {
-		g.t.Fatalf("%v\nthe operator's log ends with:\n%s", err, g.logTail())
+		g.t.Fatalf("%v\n%s", err, g.logTail())
 	}
 }
 
 func (g *stage) logTail() string {
-	if g.program != nil {
-		return g.program.LogTail()
+	if g.process != nil {
+		return g.process.LogTail()
 	}
 	return operator.Output(g.t.Context(), cluster, ".", "logs", "deployment/"+operator.Account, "-n", operator.Namespace, "--all-pods", "--tail=40")
 }

@@ -69,15 +69,21 @@ func onFakeNodes(ctx context.Context, name string, do func(context.Context, *loc
 		return err
 	}
 	defer os.RemoveAll(dir)
-	program, err := operator.Prepare(ctx, c, dir)
+	binary, err := operator.Build(ctx, dir)
+	if err := errors.Join(err, operator.Install(ctx, c, "config/rbac", "config/policy")); err != nil {
+		return err
+	}
+	process, err := operator.TakeOver(ctx, c, binary)
 	if err != nil {
 		return err
 	}
-	process, err := program.Start(ctx)
-	if err != nil {
+	if err := process.Start(); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, process.Kill()) }()
+	defer process.Stop(0)
+	if err := process.AwaitReady(ctx); err != nil {
+		return err
+	}
 	return do(ctx, c)
 }
 

@@ -68,9 +68,10 @@ func real(t *testing.T) {
 	}
 }
 
-// prepared installs what the operator needs as a process, once for all tests.
-var prepared = sync.OnceValues(func() (*operator.Program, error) {
-	return operator.Prepare(context.Background(), cluster, scratch)
+// prepared installs what the operator needs as a process, once for all tests. It returns the binary.
+var prepared = sync.OnceValues(func() (string, error) {
+	binary, err := operator.Build(context.Background(), scratch)
+	return binary, errors.Join(err, operator.Install(context.Background(), cluster, "config/rbac", "config/policy"))
 })
 
 var deployed = sync.OnceValue(func() error { return operator.Deploy(context.Background(), cluster, os.Stderr) })

@@ -2,12 +2,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Command mutants changes the code that keeps the invariants, one small change at a
-// time, and expects a test of the same package to fail. A test that cannot fail proves
-// nothing.
+// time, and expects a test of the same package, or of one above it, to fail. A test that
+// cannot fail proves nothing.
 //
 //	hack/run mutants                       the marked code and the admission policies
 //	hack/run mutants -in controllers/keys  one package
 //	hack/run mutants -in controllers/rollout -by hack/sim
+//	hack/run mutants -set code -for 10m    a random sample
 //
 // A comment marks the function or the statement below it, and names the invariant:
 //
@@ -15,7 +16,7 @@
 //	func (b *ballot) judge(v Vote) string {
 //
 // The command makes each condition there true and false, takes out each operand of && and
-// ||, and each statement that has an effect. All mutants of a package are compiled at
+// ||, and each statement that has an effect. All mutants are compiled at
 // once, each behind a switch, and a mutant is tried on the tests that reach it. The work
 // tree is not changed.
 package main
@@ -37,6 +38,8 @@ type options struct {
 	in, only           regexp.Regexp
 	by                 string
 	verbose, survivors bool
+	limit              time.Duration
+	seed               uint64
 	began              time.Time
 }
 
@@ -50,6 +53,8 @@ func main() {
 	flag.StringVar(&o.by, "by", "", "directory of the tests that have to notice, if not those of the package")
 	flag.TextVar(&o.only, "only", regexp.MustCompile(""), "only mutants whose line of output matches this regular expression")
 	flag.BoolVar(&o.survivors, "survivors", false, "only mutants that no earlier run has killed")
+	flag.DurationVar(&o.limit, "for", 0, "try the mutants of the code in random order, and stop after this time")
+	flag.Uint64Var(&o.seed, "seed", 1, "seed of that order")
 	flag.BoolVar(&o.verbose, "v", false, "print the mutants that are killed, too")
 	flag.Parse()
 	o.began = time.Now()

@@ -5,20 +5,24 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 )
 
 // support is what the switches in a package call. It reads which mutant is on, and writes
@@ -55,14 +59,11 @@ var packageName = regexp.MustCompile(`(?m)^package (\w+)$`)
 // patience is added to ten times the usual time of a test. A mutant that takes longer has made it endless.
 const patience = 15 * time.Second
 
-// trial is the test program of one package, with all mutants of the package in it.
-type trial struct {
-	dir     string
-	testDir string // where its tests are: there, or in the next directory above with any
-	program string
-	args    []string
-	mutants []mutant
-	tests   []test // the quickest first
+// suite is the test program of one folder, with all mutants in it.
+type suite struct {
+	dir, program string
+	args         []string
+	tests        []test // the quickest first
 }
 
 // test is a top-level test, and what it reaches.
@@ -72,60 +73,76 @@ type test struct {
 	reaches map[int]bool
 }
 
-// packages are the directories with marked code.
-func packages() (found []string, err error) {
-	err = filepath.WalkDir(".", func(path string, d fs.DirEntry, err error) error {
+// overlay writes the marked files of the chosen packages with their mutants into work. It returns the
+// list that tells the compiler of them.
+func overlay(in *regexp.Regexp, work string) (mutants []mutant, list string, err error) {
+	replace := map[string]string{}
+	write := func(path, text string) error {
+		absolute, err := filepath.Abs(path)
+		replace[absolute] = filepath.Join(work, flat(path))
+		return errors.Join(err, os.WriteFile(replace[absolute], []byte(text), 0o600))
+	}
+	err = filepath.WalkDir(".", func(path string, _ fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
 		case path == "hack" || path == ".git":
 			return filepath.SkipDir
-		case d.IsDir() || !strings.HasSuffix(path, ".go"):
+		case !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || !in.MatchString(filepath.Dir(path)):
 			return nil
 		}
 		raw, err := os.ReadFile(path)
-		if dir := filepath.Dir(path); strings.Contains(string(raw), "\n//guard:") && !slices.Contains(found, dir) {
-			found = append(found, dir)
+		if err != nil {
+			return err
 		}
-		return err
+		found, text, err := instrument(path, string(raw), len(mutants)+1)
+		if len(found) == 0 {
+			return err
+		}
+		mutants = append(mutants, found...)
+		switches := fmt.Sprintf(support, packageName.FindSubmatch(raw)[1])
+		return errors.Join(write(path, text), write(filepath.Join(filepath.Dir(path), "mutant_.go"), switches))
 	})
-	return found, err
+	raw, marshalErr := json.Marshal(map[string]any{"Replace": replace})
+	list = filepath.Join(work, "overlay.json")
+	return mutants, list, errors.Join(err, marshalErr, os.WriteFile(list, raw, 0o600))
 }
 
-// prepare builds the test program of a package, and runs each test once without a mutant.
-func prepare(dir, by, work string) (*trial, error) {
-	t := &trial{dir: dir, testDir: cmp.Or(by, dir), program: filepath.Join(work, "test_"+strings.ReplaceAll(dir, "/", "_"))}
-	for {
-		tests, err := filepath.Glob(filepath.Join(t.testDir, "*_test.go"))
-		if err != nil || t.testDir == "." && len(tests) == 0 {
-			return nil, fmt.Errorf("%s has marked code and no tests", dir)
+func flat(path string) string { return strings.ReplaceAll(path, "/", "_") }
+
+// testDirs returns the folders whose tests have to notice a mutant: that of its file, and then those
+// above it. So the scenarios of a package also test its subpackages.
+func testDirs(repository fs.FS, file string) (dirs []string) {
+	for dir := filepath.Dir(file); ; dir = filepath.Dir(dir) {
+		if tests, _ := fs.Glob(repository, filepath.Join(dir, "*_test.go")); len(tests) > 0 {
+			dirs = append(dirs, dir)
 		}
-		if len(tests) > 0 {
-			break
+		if filepath.Dir(dir) == "." { // the tests of the root are only for its own files
+			return dirs
 		}
-		t.testDir = filepath.Dir(t.testDir)
 	}
-	overlay, err := t.overlay()
-	if err != nil {
-		return nil, err
+}
+
+// prepare builds the test program of a folder, and runs each test once without a mutant.
+func prepare(dir, overlay string) (*suite, error) {
+	s := &suite{dir: dir, program: filepath.Join(filepath.Dir(overlay), flat(dir)+".test")}
+	if out, err := exec.Command("go", "-C", dir, "test", "-c", "-vet=off", "-overlay="+overlay, "-o", s.program).CombinedOutput(); err != nil {
+		return nil, fmt.Errorf("build the tests of %s with the mutants: %w\n%s", dir, err, out)
 	}
-	if out, err := exec.Command("go", "test", "-c", "-vet=off", "-overlay="+overlay, "-o", t.program, "./"+t.testDir).CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("build the tests of %s with its mutants: %w\n%s", dir, err, out)
+	if help, _ := s.run(nil, "-help"); strings.Contains(help, "-rapid.seed") {
+		s.args = []string{"-rapid.seed=1", "-rapid.nofailfile", "-rapid.shrinktime=1ms"}
 	}
-	if help, _ := t.run(nil, "-help"); strings.Contains(help, "-rapid.seed") {
-		t.args = []string{"-rapid.seed=1", "-rapid.nofailfile", "-rapid.shrinktime=1ms"}
-	}
-	list, err := t.run(nil, "-test.list=^Test")
+	list, err := s.run(nil, "-test.list=^Test")
 	if err != nil {
 		return nil, fmt.Errorf("list the tests of %s: %w", dir, err)
 	}
-	reached := t.program + ".reached"
+	reached := s.program + ".reached"
 	for _, name := range strings.Fields(list) {
 		if err := os.WriteFile(reached, nil, 0o600); err != nil {
 			return nil, err
 		}
 		began := time.Now()
-		if out, err := t.run([]string{"MUTANTS_REACHED=" + reached}, "-test.run=^"+name+"$"); err != nil {
+		if out, err := s.run([]string{"MUTANTS_REACHED=" + reached}, "-test.run=^"+name+"$"); err != nil {
 			return nil, fmt.Errorf("%s of %s fails without a mutant: %w\n%s", name, dir, err, out)
 		}
 		one := test{name: name, took: time.Since(began), reaches: map[int]bool{}}
@@ -137,63 +154,16 @@ func prepare(dir, by, work string) (*trial, error) {
 			n, _ := strconv.Atoi(id)
 			one.reaches[n] = true
 		}
-		t.tests = append(t.tests, one)
+		s.tests = append(s.tests, one)
 	}
-	slices.SortFunc(t.tests, func(a, b test) int { return int(a.took - b.took) })
-	return t, nil
+	slices.SortFunc(s.tests, func(a, b test) int { return cmp.Compare(a.took, b.took) })
+	return s, nil
 }
 
-// overlay writes the files with the mutants, and the list that tells the compiler of them.
-func (t *trial) overlay() (string, error) {
-	files, err := filepath.Glob(filepath.Join(t.dir, "*.go"))
-	if err != nil {
-		return "", err
-	}
-	name, replace := "", map[string]string{}
-	write := func(path, text string) error {
-		absolute, err := filepath.Abs(path)
-		if err != nil {
-			return err
-		}
-		replace[absolute] = t.program + "_" + filepath.Base(path)
-		return os.WriteFile(replace[absolute], []byte(text), 0o600)
-	}
-	for _, path := range files {
-		if strings.HasSuffix(path, "_test.go") {
-			continue
-		}
-		raw, err := os.ReadFile(path)
-		if err != nil {
-			return "", err
-		}
-		name = packageName.FindStringSubmatch(string(raw))[1]
-		mutants, text, err := instrument(filepath.ToSlash(path), string(raw), len(t.mutants)+1)
-		if err != nil {
-			return "", err
-		}
-		if len(mutants) == 0 {
-			continue
-		}
-		t.mutants = append(t.mutants, mutants...)
-		if err := write(path, text); err != nil {
-			return "", err
-		}
-	}
-	if err := write(filepath.Join(t.dir, "mutant_.go"), fmt.Sprintf(support, name)); err != nil {
-		return "", err
-	}
-	raw, err := json.Marshal(map[string]any{"Replace": replace})
-	if err != nil {
-		return "", err
-	}
-	list := t.program + ".json"
-	return list, os.WriteFile(list, raw, 0o600)
-}
-
-// run runs the test program in the directory of its package.
-func (t *trial) run(env []string, args ...string) (string, error) {
-	command := exec.Command(t.program, slices.Concat([]string{"-test.timeout=10m"}, args, t.args)...)
-	command.Dir = t.testDir
+// run runs the test program in its folder.
+func (s *suite) run(env []string, args ...string) (string, error) {
+	command := exec.Command(s.program, slices.Concat([]string{"-test.timeout=10m"}, args, s.args)...)
+	command.Dir = s.dir
 	command.Env = slices.Concat(os.Environ(), env, []string{"GOGC=400"})
 	out, err := command.CombinedOutput()
 	return string(out), err
@@ -201,12 +171,12 @@ func (t *trial) run(env []string, args ...string) (string, error) {
 
 // try runs the tests that reach a mutant until one fails, and returns its name. It begins with the
 // likely ones.
-func (t *trial) try(m mutant, likely []string) (by string, err error) {
-	tests := slices.DeleteFunc(slices.Clone(t.tests), func(one test) bool { return !one.reaches[m.id] })
+func (s *suite) try(m mutant, likely []string) (by string, err error) {
+	tests := slices.DeleteFunc(slices.Clone(s.tests), func(one test) bool { return !one.reaches[m.id] })
 	slices.SortStableFunc(tests, func(a, b test) int { return slices.Index(likely, b.name) - slices.Index(likely, a.name) })
 	for _, one := range tests {
 		timeout := fmt.Sprint("-test.timeout=", patience+10*one.took)
-		_, err := t.run([]string{"MUTANT=" + strconv.Itoa(m.id)}, "-test.failfast", timeout, "-test.run=^"+one.name+"$")
+		_, err := s.run([]string{"MUTANT=" + strconv.Itoa(m.id)}, "-test.failfast", timeout, "-test.run=^"+one.name+"$")
 		if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
 			return one.name, nil
 		} else if err != nil {
@@ -216,98 +186,86 @@ func (t *trial) try(m mutant, likely []string) (by string, err error) {
 	return "", nil
 }
 
-// killers has the test that killed each mutant in the last run, or an empty name for a survivor. It only
-// saves time: each run tries the test again.
-type killers map[string]string
+// trial tries mutants, several at once.
+type trial struct {
+	options
+	overlay string
+	suites  sync.Map // a function for each folder that prepares its suite once
 
-func killersFile(dir string) string {
-	cache, _ := os.UserCacheDir()
-	return filepath.Join(cmp.Or(cache, os.TempDir()), "countersign-mutants", strings.ReplaceAll(dir, "/", "_")+".json")
+	mu sync.Mutex
+	tally
+	// killers has the test that last killed a mutant, by its key and by its file. A survivor has an empty
+	// name. The next run reads it, but only to save time: it tries the test again.
+	killers map[string]string
 }
 
-func loadKillers(dir string) killers {
-	known := killers{}
-	if raw, err := os.ReadFile(killersFile(dir)); err == nil {
-		_ = json.Unmarshal(raw, &known)
+// try tries the suites of a mutant in turn. It builds a suite only if those before it notice nothing.
+func (t *trial) try(m mutant) error {
+	t.mu.Lock()
+	likely := []string{t.killers[m.file], t.killers[m.key]}
+	t.mu.Unlock()
+	dirs, by := testDirs(os.DirFS("."), m.file), ""
+	if t.by != "" {
+		dirs = []string{t.by}
 	}
-	return known
-}
-
-func (k killers) save(dir string) error {
-	all := loadKillers(dir)
-	maps.Copy(all, k)
-	raw, err := json.Marshal(all)
-	return errors.Join(err, os.MkdirAll(filepath.Dir(killersFile(dir)), 0o755), os.WriteFile(killersFile(dir), raw, 0o600))
-}
-
-// marked tries all mutants of the marked code.
-func marked(o options) (sum tally, err error) {
-	dirs, err := packages()
-	if err != nil {
-		return sum, err
+	for _, dir := range dirs {
+		prepared, _ := t.suites.LoadOrStore(dir, sync.OnceValues(func() (*suite, error) { return prepare(dir, t.overlay) }))
+		s, err := prepared.(func() (*suite, error))()
+		if err != nil {
+			return err
+		}
+		if by, err = s.try(m, likely); err != nil {
+			return err
+		}
+		if by != "" {
+			break
+		}
 	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.killers[m.key], t.killers[m.file] = by, cmp.Or(by, t.killers[m.file])
+	t.tried++
+	if by == "" {
+		t.report(m.String(), m.invariant, "SURVIVED")
+		return nil
+	}
+	t.killed++
+	if t.verbose {
+		t.report(m.String()+", by "+by, m.invariant, "killed")
+	}
+	return nil
+}
+
+// marked tries the mutants of the marked code.
+func marked(o options) (_ tally, err error) {
 	work, err := os.MkdirTemp("", "mutants-")
 	if err != nil {
-		return sum, err
+		return tally{}, err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(work)) }()
-	for _, dir := range dirs {
-		if !o.in.MatchString(dir) {
-			continue
-		}
-		t, err := prepare(dir, o.by, work)
-		if err != nil {
-			return sum, err
-		}
-		one, err := t.all(o)
-		if err != nil {
-			return sum, err
-		}
-		sum.tried += one.tried
-		sum.killed += one.killed
+	defer os.RemoveAll(work)
+	mutants, list, err := overlay(&o.in, work)
+	if err != nil {
+		return tally{}, err
 	}
-	return sum, nil
-}
-
-// atOnce is how many mutants are tried at once.
-const atOnce = 2
-
-// all tries all mutants of a package.
-func (t *trial) all(o options) (sum tally, err error) {
-	before, now := loadKillers(t.dir), killers{}
-	queue := make(chan mutant)
-	var wait sync.WaitGroup
-	var mu sync.Mutex
-	for range atOnce {
-		wait.Go(func() {
-			neighbor := "" // the test that killed the last mutant
-			for m := range queue {
-				by, failed := t.try(m, []string{neighbor, before[m.key]})
-				neighbor = cmp.Or(by, neighbor)
-				mu.Lock()
-				now[m.key] = by
-				err = errors.Join(err, failed)
-				sum.tried++
-				switch {
-				case by == "":
-					o.report(m.String(), m.invariant, "SURVIVED")
-				case o.verbose:
-					o.report(m.String()+", by "+by, m.invariant, "killed")
-					fallthrough
-				default:
-					sum.killed++
-				}
-				mu.Unlock()
-			}
-		})
+	t := &trial{options: o, overlay: list, killers: map[string]string{}}
+	cache, _ := os.UserCacheDir()
+	killers := filepath.Join(cmp.Or(cache, os.TempDir()), "countersign", "killers.json")
+	if raw, err := os.ReadFile(killers); err == nil {
+		_ = json.Unmarshal(raw, &t.killers)
 	}
-	for _, m := range t.mutants {
-		if o.only.MatchString(m.String()) && (!o.survivors || before[m.key] == "") {
-			queue <- m
+	mutants = slices.DeleteFunc(mutants, func(m mutant) bool { return !o.only.MatchString(m.String()) || o.survivors && t.killers[m.key] != "" })
+	if o.limit > 0 {
+		rand.New(rand.NewPCG(o.seed, 0)).Shuffle(len(mutants), func(i, j int) { mutants[i], mutants[j] = mutants[j], mutants[i] })
+	}
+	workers, failed := errgroup.WithContext(context.Background())
+	workers.SetLimit(runtime.NumCPU())
+	for _, m := range mutants {
+		if failed.Err() == nil && (o.limit == 0 || time.Since(o.began) < o.limit) {
+			workers.Go(func() error { return t.try(m) })
 		}
 	}
-	close(queue)
-	wait.Wait()
-	fmt.Printf("%4ds %s: %d mutants, %d killed\n", int(time.Since(o.began).Seconds()), t.dir, sum.tried, sum.killed)
-	return sum, errors.Join(err, now.save(t.dir))
+	err = workers.Wait()
+	fmt.Printf("tried %d of %d mutants of the code\n", t.tried, len(mutants))
+	raw, marshalErr := json.Marshal(t.killers)
+	return t.tally, errors.Join(err, marshalErr, os.MkdirAll(filepath.Dir(killers), 0o755), os.WriteFile(killers, raw, 0o600))
 }

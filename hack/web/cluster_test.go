@@ -24,6 +24,7 @@ import (
 	"github.com/countersign/countersign/hack/cluster/build"
 	"github.com/countersign/countersign/hack/cluster/identity"
 	"github.com/countersign/countersign/hack/cluster/process"
+	"github.com/countersign/countersign/hack/e2e/operator"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
@@ -62,7 +63,7 @@ func TestMain(m *testing.M) {
 	front.StartTLS()
 	defer front.Close()
 
-	program := check(stand.Build(context.Background(), dir))
+	program := check(operator.Build(context.Background(), dir))
 	cluster = check(stand.Start(context.Background(), stand.Options{Program: program, Args: []string{"--web-url=" + front.URL}, Unlimited: true, Progress: io.Discard}))
 	defer func() { must(cluster.Stop()) }()
 	for name, content := range map[string]string{"cookie-key": strings.Repeat("k", 32), "client-secret": secret + "\n", "ca.crt": string(cluster.Plane.CA())} {
@@ -79,7 +80,7 @@ func TestMain(m *testing.M) {
 		}}))
 		defer replica.Stop(time.Second)
 		replicas, health = append(replicas, address), "http://"+probes
-		must(stand.Until(context.Background(), patience, func(context.Context) error {
+		must(operator.Until(context.Background(), patience, func(context.Context) error {
 			response, err := http.Get(health + "/healthz")
 			if err != nil {
 				return err
@@ -119,14 +120,14 @@ func issue(site string, edit func(*identity.Claims)) {
 
 func kubectl(t testing.TB, args ...string) {
 	t.Helper()
-	if err := cluster.Kubectl(t.Context(), args...); err != nil {
+	if err := operator.Kubectl(t.Context(), cluster.Plane, args...); err != nil {
 		t.Fatal(err)
 	}
 }
 
 func eventually(t testing.TB, what func() error) {
 	t.Helper()
-	if err := stand.Until(t.Context(), patience, func(context.Context) error { return what() }); err != nil {
+	if err := operator.Until(t.Context(), patience, func(context.Context) error { return what() }); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/hack/bench/stand"
+	"github.com/countersign/countersign/hack/cluster/identity"
 	"github.com/countersign/countersign/hack/cluster/process"
 	"github.com/countersign/countersign/hack/e2e/operator"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -25,7 +26,7 @@ import (
 // argo is Argo Rollouts with the strategy blueGreen, a preview Service and a manual promotion. It
 // gets the same client limits and as many workers as the operator.
 type argo struct {
-	versions
+	workload
 	program, source string
 	dev             client.Client
 }
@@ -33,12 +34,12 @@ type argo struct {
 const argoModule, argoAccount = "github.com/argoproj/argo-rollouts", "argo-rollouts"
 
 // buildArgo builds the version that hack/bench/argo pins.
-func buildArgo(ctx context.Context, v versions) (*argo, error) {
+func buildArgo(ctx context.Context, w workload) (*argo, error) {
 	root, err := operator.Root()
 	if err != nil {
 		return nil, err
 	}
-	r := &argo{versions: v}
+	r := &argo{workload: w}
 	for _, step := range []struct {
 		into *string
 		args []string
@@ -65,6 +66,15 @@ func (r *argo) start(ctx context.Context, s *stand.Stand, objects cache.Cache, s
 	if r.dev, err = s.Client("dev"); err != nil {
 		return c, err
 	}
+	if r.realistic {
+		admin, err := s.Client(identity.Admin)
+		if err != nil {
+			return c, err
+		}
+		if err := admin.Create(ctx, analysisTemplate()); err != nil {
+			return c, err
+		}
+	}
 	c = controller{pids: []int{pid}, accounts: []string{"system:serviceaccount:" + argoAccount + ":" + argoAccount}}
 	return c, follow(ctx, objects, rollout(app{}), func(_, o *unstructured.Unstructured) {
 		phase, _, _ := unstructured.NestedString(o.Object, "status", "phase")
@@ -77,7 +87,7 @@ func (r *argo) start(ctx context.Context, s *stand.Stand, objects cache.Cache, s
 // install applies the manifests of Argo Rollouts, and runs its controller until ctx ends.
 func (r *argo) install(ctx context.Context, s *stand.Stand) (pid int, err error) {
 	kubectl := func(args ...string) error {
-		return stand.Until(ctx, time.Minute, func(ctx context.Context) error { return s.Kubectl(ctx, args...) })
+		return operator.Until(ctx, time.Minute, func(ctx context.Context) error { return operator.Kubectl(ctx, s.Plane, args...) })
 	}
 	for _, args := range [][]string{
 		{"create", "namespace", argoAccount},
@@ -88,8 +98,8 @@ func (r *argo) install(ctx context.Context, s *stand.Stand) (pid int, err error)
 			return 0, err
 		}
 	}
-	kubeconfig, err := s.Kubeconfig(ctx, argoAccount, argoAccount)
-	if err != nil {
+	kubeconfig := filepath.Join(s.Plane.Dir(), "argo.kubeconfig")
+	if err := operator.WriteKubeconfig(ctx, s.Plane, argoAccount, argoAccount, kubeconfig); err != nil {
 		return 0, err
 	}
 	p, err := process.Start(process.Spec{
@@ -110,8 +120,21 @@ func rollout(a app) *unstructured.Unstructured {
 	}}
 }
 
+// analysisTemplate sends one request. Countersign sends one to each Pod, which Argo Rollouts cannot do.
+func analysisTemplate() *unstructured.Unstructured {
+	return &unstructured.Unstructured{Object: map[string]any{
+		"apiVersion": "argoproj.io/v1alpha1", "kind": "ClusterAnalysisTemplate", "metadata": map[string]any{"name": "healthz"},
+		"spec": map[string]any{"metrics": []any{map[string]any{
+			"name": "healthz", "provider": map[string]any{"web": map[string]any{"url": "http://127.0.0.1" + checkPort + "/healthz"}},
+		}}},
+	}}
+}
+
 func (r *argo) create(ctx context.Context, a app) error {
-	template, preview := a.template(r.first), a.name+"-preview"
+	if err := r.configure(ctx, r.dev, a); err != nil {
+		return err
+	}
+	template, preview := r.template(a, r.first), a.name+"-preview"
 	for _, name := range []string{a.name, preview} {
 		service := stand.Service(a.namespace, name)
 		service.Spec.Selector = template.Labels
@@ -119,18 +142,21 @@ func (r *argo) create(ctx context.Context, a app) error {
 			return err
 		}
 	}
+	blueGreen := map[string]any{"activeService": a.name, "previewService": preview, "autoPromotionEnabled": false, "scaleDownDelaySeconds": 3600}
+	if r.realistic {
+		analysis := map[string]any{"templates": []any{map[string]any{"templateName": "healthz", "clusterScope": true}}}
+		blueGreen["prePromotionAnalysis"], blueGreen["postPromotionAnalysis"] = analysis, analysis
+	}
 	o := rollout(a)
 	o.Object["spec"] = map[string]any{
-		"replicas": 1, "selector": metav1.LabelSelector{MatchLabels: template.Labels}, "template": template,
-		"strategy": map[string]any{"blueGreen": map[string]any{
-			"activeService": a.name, "previewService": preview, "autoPromotionEnabled": false, "scaleDownDelaySeconds": 3600,
-		}},
+		"replicas": r.replicas, "selector": metav1.LabelSelector{MatchLabels: template.Labels}, "template": template,
+		"strategy": map[string]any{"blueGreen": blueGreen},
 	}
 	return r.dev.Create(ctx, o)
 }
 
 func (r *argo) update(ctx context.Context, a app) error {
-	template, err := json.Marshal(a.template(r.second))
+	template, err := json.Marshal(r.template(a, r.second))
 	if err != nil {
 		return err
 	}

@@ -13,12 +13,12 @@ import (
 	"runtime"
 
 	"github.com/countersign/countersign/controllers/admission"
-	"github.com/countersign/countersign/hack/bench/stand"
 	"github.com/countersign/countersign/hack/cluster/build"
+	"github.com/countersign/countersign/hack/e2e/operator"
 	"github.com/spf13/cobra"
 )
 
-// Goals: other applications in the same namespace must not slow an application down.
+// Limits: other applications in the same namespace must not slow an application down.
 const (
 	timeGoal     = 1.3 // largest ratio of the times with one and with many namespaces
 	endpointGoal = 2.0 // largest ratio of the times of an endpoint update, with and without other applications in the namespace
@@ -29,8 +29,8 @@ const many = 30
 
 type options struct {
 	trial
-	runs        int
-	alone, tags bool
+	runs                   int
+	alone, tags, realistic bool
 }
 
 // Command returns the subcommand.
@@ -46,10 +46,7 @@ func Command() *cobra.Command {
 			if o.n > max(1, o.namespaces)*admission.MaxReleases {
 				return fmt.Errorf("a namespace can have %d Releases; use more --namespaces", admission.MaxReleases)
 			}
-			if o.state != "" && (!o.alone || o.runs > 1 || o.namespaces == 0) {
-				return errors.New("--state holds one run, so it needs --alone, --namespaces and --runs=1")
-			}
-			o.stand.Progress, o.stand.Memory = os.Stderr, memory<<20
+			o.stand.Progress, o.stand.Memory, o.stand.RecordAuthors = os.Stderr, memory<<20, o.realistic
 			return o.run(cmd.Context(), os.Stdout)
 		},
 	}
@@ -60,7 +57,7 @@ func Command() *cobra.Command {
 	flags.BoolVar(&o.alone, "alone", false, "measure only Countersign")
 	flags.BoolVar(&o.tags, "tags", false, "name images by tags instead of digests; Countersign then starts a first Pod to resolve them")
 	flags.DurationVar(&o.idle, "idle", 0, "how long to count the requests of Countersign after all work is done, such as 2m")
-	flags.StringVar(&o.state, "state", "", "directory that gets the cluster after each phase; the same command then resumes with the next phase")
+	flags.BoolVar(&o.realistic, "realistic", false, "give each application three Pods, the template of a real chart, a ConfigMap and two checks; needs root on Linux")
 	flags.Int64Var(&memory, "memory", 0, "memory limit of the operator in MiB; 0 uses that of config/manager")
 	flags.StringVar(&o.stand.Program, "program", "", "path of another build of the operator; empty builds this checkout")
 	flags.BoolVar(&o.stand.Unlimited, "unlimited", os.Getuid() != 0, "run without memory limits, which need root on Linux")
@@ -77,6 +74,16 @@ func (o options) run(ctx context.Context, out io.Writer) error {
 	if err != nil {
 		return err
 	}
+	if o.realistic {
+		if os.Getenv(isolated) == "" {
+			return runIsolated(ctx, out)
+		}
+		pods, err := servePods()
+		if err != nil {
+			return err
+		}
+		defer pods.Close()
+	}
 	all := results{}
 	for range o.runs { // the contenders alternate, because the speed of a machine changes
 		for _, t := range trials {
@@ -87,18 +94,18 @@ func (o options) run(ctx context.Context, out io.Writer) error {
 			all[t.name] = append(all[t.name], run)
 		}
 	}
-	fmt.Fprintf(out, "\n%d applications of one Pod in %d namespaces, Kubernetes %s, %d CPUs\n\n",
-		o.n, trials[0].namespaces, build.KubernetesVersion, runtime.NumCPU())
+	fmt.Fprintf(out, "\n%d applications in %d namespaces, realistic=%t, Kubernetes %s, %d CPUs\n\n",
+		o.n, trials[0].namespaces, o.realistic, build.KubernetesVersion, runtime.NumCPU())
 	all.print(out)
+	all.printGoals(out)
 	return all.judge(out)
 }
 
 // trials builds the programs, and returns a trial for each column.
 func (o options) trials(ctx context.Context, dir string) (all []trial, err error) {
-	t, v := o.trial, newVersions(o.tags)
-	t.settings = fmt.Sprintf("--n=%d --namespaces=%d --tags=%t --memory=%d --program=%s", o.n, o.namespaces, o.tags, o.stand.Memory>>20, o.stand.Program)
+	t, v := o.trial, newWorkload(o.tags, o.realistic)
 	if t.stand.Program == "" {
-		if t.stand.Program, err = stand.Build(ctx, dir); err != nil {
+		if t.stand.Program, err = operator.Build(ctx, dir); err != nil {
 			return nil, err
 		}
 	}
@@ -107,10 +114,10 @@ func (o options) trials(ctx context.Context, dir string) (all []trial, err error
 		all = append(all, t)
 	}
 	namespaces := cmp.Or(o.namespaces, min(many, o.n))
-	add(ours, &countersign{versions: v}, namespaces)
+	add(ours, &countersign{workload: v}, namespaces)
 	t.idle = 0
 	if o.namespaces == 0 {
-		add(oneNamespace, &countersign{versions: v}, 1)
+		add(oneNamespace, &countersign{workload: v}, 1)
 	}
 	if o.alone {
 		return all, nil
@@ -119,7 +126,7 @@ func (o options) trials(ctx context.Context, dir string) (all []trial, err error
 	other, err := buildArgo(ctx, v)
 	t.stand.Program = ""
 	add(neighbor, other, namespaces)
-	add(byHand, &floor{versions: v}, namespaces)
+	add(byHand, &floor{workload: v}, namespaces)
 	return all, err
 }
 

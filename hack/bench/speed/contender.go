@@ -6,10 +6,8 @@ package speed
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	"github.com/countersign/countersign/hack/bench/stand"
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -46,21 +44,6 @@ const (
 	switched event = "switched" // the Service has a new selector
 	finished event = "finished"
 )
-
-// versions are the two versions of the image.
-type versions struct{ first, second string }
-
-func newVersions(tags bool) versions {
-	if tags {
-		return versions{"v1", "v2"}
-	}
-	return versions{"v1@sha256:" + strings.Repeat("1", 64), "v2@sha256:" + strings.Repeat("2", 64)}
-}
-
-// template returns the Pod template that all contenders run.
-func (a app) template(version string) corev1.PodTemplateSpec {
-	return stand.Release(a.namespace, a.name, version).Spec.Template
-}
 
 func merge(format string, args ...any) client.Patch {
 	return client.RawPatch(types.MergePatchType, fmt.Appendf(nil, format, args...))

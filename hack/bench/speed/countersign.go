@@ -5,19 +5,21 @@ package speed
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/hack/bench/stand"
 	"github.com/countersign/countersign/hack/e2e/operator"
+	"k8s.io/apimachinery/pkg/util/intstr"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // countersign is the contender for this project. dev writes Releases, and alice approves them.
 type countersign struct {
-	versions
+	workload
 	dev, alice client.Client
 	digests    sync.Map // of the candidates, by application
 }
@@ -36,15 +38,26 @@ func (c *countersign) start(ctx context.Context, s *stand.Stand, objects cache.C
 }
 
 func (c *countersign) create(ctx context.Context, a app) error {
-	if err := c.dev.Create(ctx, stand.Service(a.namespace, a.name)); err != nil {
+	if err := errors.Join(c.configure(ctx, c.dev, a), c.dev.Create(ctx, stand.Service(a.namespace, a.name))); err != nil {
 		return err
 	}
-	return c.dev.Create(ctx, stand.Release(a.namespace, a.name, c.first))
+	return c.dev.Create(ctx, c.release(a, c.first))
+}
+
+func (c *countersign) release(a app, version string) *v1alpha1.Release {
+	rel := stand.Release(a.namespace, a.name, version)
+	if c.realistic {
+		healthz := &v1alpha1.HTTPCheck{Port: intstr.FromString("http"), Path: "/healthz"}
+		rel.Spec.Replicas, rel.Spec.Template = &c.replicas, c.template(a, version)
+		rel.Spec.Checks = &v1alpha1.Checks{
+			BeforeSwitch: []v1alpha1.Check{{Name: "smoke", HTTP: healthz}}, AfterSwitch: []v1alpha1.Check{{Name: "live", HTTP: healthz}},
+		}
+	}
+	return rel
 }
 
 func (c *countersign) update(ctx context.Context, a app) error {
-	first, second := stand.Release(a.namespace, a.name, c.first), stand.Release(a.namespace, a.name, c.second)
-	return c.dev.Patch(ctx, second, client.MergeFrom(first))
+	return c.dev.Patch(ctx, c.release(a, c.second), client.MergeFrom(c.release(a, c.first)))
 }
 
 func (c *countersign) promote(ctx context.Context, a app) error {

@@ -24,6 +24,7 @@ const (
 	ownMemory          = "peak memory of the controller, MiB"
 	webhookMemory      = "peak memory of the webhook, MiB"
 	bothMemory         = "peak memory of both, MiB"
+	sharedOnce         = "memory of both, shared pages once (Pss), MiB"
 	serverMemory       = "peak memory of the API server, MiB"
 	endpointsBeside    = "endpoint update beside them, ms"
 	endpointsElsewhere = "endpoint update elsewhere, ms"
@@ -101,16 +102,45 @@ func (r results) rows(phase string) []string {
 	var kinds []string
 	for _, runs := range r {
 		for at, value := range runs[0] {
-			if at.Phase == phase && strings.HasPrefix(at.What, ofKind) && value >= 0.25 {
+			if at.Phase == phase && strings.HasPrefix(at.What, ofKind) && value >= 0.1 {
 				kinds = append(kinds, at.What)
 			}
 		}
 	}
 	slices.Sort(kinds)
 	return append([]string{
-		duration, p50, p99, othersP50, othersP90, ownCPU, serverCPU, aboveFloor, ownMemory, webhookMemory, bothMemory, serverMemory,
+		duration, p50, p99, othersP50, othersP90, ownCPU, serverCPU, aboveFloor, ownMemory, webhookMemory, bothMemory, sharedOnce, serverMemory,
 		endpointsBeside, endpointsElsewhere, requests, idleRequests,
 	}, slices.Compact(kinds)...)
+}
+
+// goals are the highest ratios to Argo Rollouts that the project aims for.
+var goals = []struct {
+	row
+	ratio float64
+}{
+	{row{created, duration}, 0.95}, {row{updated, duration}, 0.95}, {row{whole, requests}, 0.75}, {row{whole, aboveFloor}, 1.25},
+	{row{promotedAtOnce, duration}, 1.2}, {row{whole, ownCPU}, 1.2}, {row{whole, bothMemory}, 1.2}, {row{whole, sharedOnce}, 1.2},
+	{row{promotedSingly, p50}, 1.5},
+}
+
+// printGoals prints each ratio beside its goal. A missed goal is no error, because the ratios depend on the machine.
+func (r results) printGoals(out io.Writer) {
+	table := tabwriter.NewWriter(out, 0, 0, 3, ' ', 0)
+	defer table.Flush()
+	heading := "\ngoals\t\tratio\tgoal\t\n"
+	for _, goal := range goals {
+		we, they := r.median(ours, goal.row), r.median(neighbor, goal.row)
+		if they <= 0 {
+			continue
+		}
+		verdict := "met"
+		if we/they > goal.ratio {
+			verdict = "MISSED"
+		}
+		fmt.Fprintf(table, "%s  %s\t%s\t%.2f\t%.2f\t%s\n", heading, goal.Phase, goal.What, we/they, goal.ratio, verdict)
+		heading = ""
+	}
 }
 
 // print prints the table. Its last column divides the figures of Countersign by those of Argo Rollouts.

@@ -45,10 +45,6 @@ type trial struct {
 	n, namespaces int
 	// idle is how long to count the requests after all work is done.
 	idle time.Duration
-	// state is a directory that gets the cluster and the figures after each phase. Optional.
-	state string
-	// settings are the options that must stay the same when a run resumes.
-	settings string
 }
 
 // meter measures one run.
@@ -64,10 +60,6 @@ type meter struct {
 // measure starts a test stand, and creates, updates and promotes the applications.
 func (t trial) measure(ctx context.Context) (_ figures, err error) {
 	fmt.Fprintf(t.stand.Progress, "%s: %d applications in %d namespaces\n", t.name, t.n, t.namespaces)
-	earlier, err := t.resume()
-	if err != nil {
-		return nil, err
-	}
 	s, err := stand.Start(ctx, t.stand)
 	if err != nil {
 		return nil, err
@@ -83,7 +75,7 @@ func (t trial) measure(ctx context.Context) (_ figures, err error) {
 	if err != nil {
 		return nil, err
 	}
-	m := meter{trial: t, s: s, board: newBoard(), figures: earlier}
+	m := meter{trial: t, s: s, board: newBoard(), figures: figures{}}
 	if m.others, err = newBystander(ctx, s); err != nil {
 		return nil, err
 	}
@@ -139,13 +131,10 @@ func (m *meter) phases(ctx context.Context, apps []app) error {
 		{name: promotedSingly, apps: apps[:some], ask: c.promote, event: switched, singly: true},
 		{name: promotedAtOnce, apps: apps[some:], ask: c.promote, event: switched},
 	} {
-		if _, done := m.figures[row{s.name, p50}]; done || s.name == firstPromoted && !m.gatesFirst {
+		if s.name == firstPromoted && !m.gatesFirst {
 			continue
 		}
 		if err := m.phase(ctx, s); err != nil {
-			return err
-		}
-		if err := m.save(); err != nil {
 			return err
 		}
 	}
@@ -175,7 +164,7 @@ func (m *meter) phase(ctx context.Context, s step) error {
 		return err
 	}
 	fmt.Fprintf(m.stand.Progress, "  %s: %s\n", s.name, p.total.Round(10*time.Millisecond))
-	if err := m.calm(ctx, aftermath); err != nil {
+	if err := errors.Join(m.samplePss(), m.calm(ctx, aftermath), m.samplePss()); err != nil {
 		return err
 	}
 	after, err := m.usage()
@@ -194,6 +183,20 @@ func (m *meter) phase(ctx context.Context, s step) error {
 		m.charge(s, requests, 1)
 		m.charge(s, kind, 1)
 	})
+}
+
+// samplePss keeps the highest memory of the contender. Linux has no peak of this figure.
+func (m *meter) samplePss() error {
+	var sum int64
+	for _, pid := range m.pids {
+		pss, err := stand.Pss(pid)
+		if err != nil {
+			return err
+		}
+		sum += pss
+		m.figures[row{whole, sharedOnce}] = max(m.figures[row{whole, sharedOnce}], float64(sum>>20))
+	}
+	return nil
 }
 
 // time runs a step, and measures the bystander while all applications work at once.

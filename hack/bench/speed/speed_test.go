@@ -4,66 +4,26 @@
 package speed
 
 import (
-	"context"
-	"errors"
 	"strings"
 	"testing"
-
-	"github.com/countersign/countersign/hack/bench/stand"
 )
 
-// interrupted ends a run when it begins with the second version.
-type interrupted struct {
-	contender
-	interrupt func()
-}
-
-func (i interrupted) update(context.Context, app) error {
-	i.interrupt()
-	return context.Canceled
-}
-
-// TestMeasure runs a whole measurement with three applications. It interrupts and resumes it.
-func TestMeasure(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a real API server")
-	}
-	program, err := stand.Build(t.Context(), t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, interrupt := context.WithCancel(t.Context())
-	first := trial{
-		name: ours, contender: interrupted{&countersign{versions: newVersions(true)}, interrupt}, n: 3, namespaces: 1,
-		stand: stand.Options{Program: program, Unlimited: true, Progress: t.Output()}, state: t.TempDir(),
-	}
-	if _, err := first.measure(ctx); !errors.Is(err, context.Canceled) {
-		t.Fatalf("the first run ended with %v", err)
-	}
-	second := first
-	second.contender = &countersign{versions: newVersions(true)}
-	run, err := second.measure(t.Context()) // it fails if a process restarts, or if it creates the applications again
-	if err != nil {
-		t.Fatal(err)
-	}
-	second.settings = "--n=4"
-	if _, err := second.resume(); err == nil {
-		t.Error("a run with other options resumes")
-	}
-	results{ours: {run}}.print(t.Output())
-	if run[row{whole, ownCPU}] == 0 || run[row{updated, othersP50}] == 0 || run[row{whole, serverMemory}] == 0 || run[row{whole, ofKind + "patch services"}] < 2 {
-		t.Error("a figure is missing")
+func TestRealisticTemplate(t *testing.T) {
+	got := newWorkload(true, true).template(app{"tenant-0", "app-7"}, "v2")
+	if got.Labels["app"] != "app-7" || got.Spec.Containers[0].Image != "countersign.local/demoapp:v2" || got.Spec.Volumes[0].ConfigMap.Name != "app-7" {
+		t.Errorf("the template is %+v", got)
 	}
 }
 
-func TestSettingsNameTheOptions(t *testing.T) {
-	o := options{trial: trial{n: 4, namespaces: 2, stand: stand.Options{Program: "old", Memory: 512 << 20}}, alone: true, tags: true}
-	all, err := o.trials(t.Context(), "")
-	if err != nil {
-		t.Fatal(err)
+func TestGoals(t *testing.T) {
+	run := func(seconds, sent float64) []figures {
+		return []figures{{{created, duration}: seconds, {whole, requests}: sent}}
 	}
-	if got := all[0].settings; got != "--n=4 --namespaces=2 --tags=true --memory=512 --program=old" {
-		t.Errorf("the settings are %s", got)
+	var out strings.Builder
+	results{neighbor: run(10, 10), ours: run(9, 8)}.printGoals(&out)
+	want := "goals ratio goal " + created + " " + duration + " 0.90 0.95 met " + whole + " " + requests + " 0.80 0.75 MISSED"
+	if got := strings.Join(strings.Fields(out.String()), " "); got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/hack/cluster/identity"
+	"github.com/countersign/countersign/hack/e2e/operator"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -24,25 +25,17 @@ const Namespaces = "tenant-"
 // install applies the manifests of config/ and the roles of people.
 func (s *Stand) install(ctx context.Context) error {
 	s.say("installing config/")
-	if err := s.Kubectl(ctx, "apply", "--server-side", "-k", "config/crd"); err != nil {
+	if err := operator.Install(ctx, s.Plane, "config/rbac", "config/policy", "config/exec"); err != nil {
 		return err
 	}
-	err := Until(ctx, patience, func(ctx context.Context) error {
-		return s.Kubectl(ctx, "wait", "--for=condition=Established", "--timeout=30s", "-f", "config/crd/bases")
-	})
-	if err != nil {
+	if err := operator.Kubectl(ctx, s.Plane, "apply", "--server-side", "-f=config/manager/flowcontrol.yaml"); err != nil {
 		return err
-	}
-	for _, part := range []string{"-k=config/rbac", "-k=config/policy", "-k=config/exec", "-f=config/manager/flowcontrol.yaml"} {
-		if err := s.Kubectl(ctx, "apply", "--server-side", part); err != nil {
-			return err
-		}
 	}
 	admin, err := s.Client(identity.Admin)
 	if err != nil {
 		return err
 	}
-	return Until(ctx, patience, func(ctx context.Context) error { // the API server may not serve the new kinds yet
+	return operator.Until(ctx, patience, func(ctx context.Context) error { // the API server may not serve the new kinds yet
 		for _, o := range []client.Object{approvers(), policy()} {
 			if err := client.IgnoreAlreadyExists(admin.Create(ctx, o)); err != nil {
 				return err
@@ -80,7 +73,11 @@ func (s *Stand) Namespace(ctx context.Context, name string) (string, error) {
 		return "", err
 	}
 	name = Namespaces + name
-	return name, client.IgnoreAlreadyExists(admin.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}))
+	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}
+	if s.options.RecordAuthors {
+		namespace.Labels = map[string]string{v1alpha1.RecordConfigAuthorsLabel: "true"}
+	}
+	return name, client.IgnoreAlreadyExists(admin.Create(ctx, namespace))
 }
 
 // awaitWebhook waits until the API server calls the webhook. It then adds a signed author to each
@@ -90,7 +87,7 @@ func (s *Stand) awaitWebhook(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = Until(ctx, patience, func(ctx context.Context) error {
+	err = operator.Until(ctx, patience, func(ctx context.Context) error {
 		rel := Release(metav1.NamespaceDefault, "canary", "v1")
 		if err := dev.Create(ctx, rel, client.DryRunAll); err != nil {
 			return err
@@ -101,7 +98,7 @@ func (s *Stand) awaitWebhook(ctx context.Context) error {
 		return nil
 	})
 	if err != nil {
-		return fmt.Errorf("wait for the webhook: %w\n%s\n%s", err, s.Operator.tail(), s.Webhook.tail())
+		return fmt.Errorf("wait for the webhook: %w\n%s\n%s", err, s.Operator.process.LogTail(), s.Webhook.process.LogTail())
 	}
 	return nil
 }
@@ -129,6 +126,6 @@ func Release(namespace, name, version string) *v1alpha1.Release {
 func Service(namespace, name string) *corev1.Service {
 	return &corev1.Service{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name},
-		Spec:       corev1.ServiceSpec{Ports: []corev1.ServicePort{{Name: "http", Port: 80}}},
+		Spec:       corev1.ServiceSpec{Ports: []corev1.ServicePort{{Name: "http", Port: 80, TargetPort: intstr.FromString("http")}}},
 	}
 }

@@ -16,15 +16,11 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/hack/cluster/build"
 	"github.com/countersign/countersign/hack/cluster/local"
-	"github.com/countersign/countersign/hack/e2e/operator"
 	"github.com/go-logr/logr"
 	"k8s.io/apimachinery/pkg/runtime"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
@@ -39,16 +35,16 @@ const patience = time.Minute
 
 // Options are the options of Start.
 type Options struct {
-	// Program is the path that Build returned. If it is empty, the stand has no Countersign.
+	// Program is the path that operator.Build returned. If it is empty, the stand has no Countersign.
 	Program string
-	// Data are the objects of an earlier stand, as in local.Options. Optional.
-	Data string
 	// Args are more arguments of the operator and the webhook.
 	Args []string
 	// Memory replaces the memory limit of the operator, in bytes. Optional.
 	Memory int64
 	// Unlimited turns off the memory limits, which need root on Linux.
 	Unlimited bool
+	// RecordAuthors makes the webhook record who writes ConfigMaps, so that these need no extra approval.
+	RecordAuthors bool
 	// Progress gets a line for each step.
 	Progress io.Writer
 }
@@ -59,18 +55,7 @@ type Stand struct {
 	Operator, Webhook *Part
 
 	options Options
-	root    string // of this repository
 	scheme  *runtime.Scheme
-}
-
-// Build builds the operator of this checkout into dir.
-func Build(ctx context.Context, dir string) (string, error) {
-	root, err := operator.Root()
-	if err != nil {
-		return "", err
-	}
-	program := filepath.Join(dir, "countersign")
-	return program, build.Program(ctx, root, ".", program)
 }
 
 // Start starts a test stand. It returns when Releases can be created.
@@ -79,11 +64,8 @@ func Start(ctx context.Context, o Options) (_ *Stand, err error) {
 	s := &Stand{options: o, scheme: runtime.NewScheme()}
 	utilruntime.Must(clientgoscheme.AddToScheme(s.scheme))
 	utilruntime.Must(v1alpha1.AddToScheme(s.scheme))
-	if s.root, err = operator.Root(); err != nil {
-		return nil, err
-	}
 	s.Plane, err = local.StartControlPlane(ctx, local.Options{
-		APIServerArgs: []string{"--profiling"}, ControllerManager: true, FakeNodes: 2, Data: o.Data, Progress: o.Progress,
+		APIServerArgs: []string{"--profiling"}, ControllerManager: true, FakeNodes: 2, Progress: o.Progress,
 	})
 	if err != nil {
 		return nil, err
@@ -127,33 +109,6 @@ func (s *Stand) ClientFor(config *rest.Config) (client.WithWatch, error) {
 
 // Scheme returns a scheme with the kinds of Kubernetes and Countersign.
 func (s *Stand) Scheme() *runtime.Scheme { return s.scheme }
-
-// Kubectl runs kubectl as admin in the root directory of this repository.
-func (s *Stand) Kubectl(ctx context.Context, args ...string) error {
-	cmd := exec.CommandContext(ctx, s.Plane.Kubectl(), append([]string{"--kubeconfig=" + s.Plane.Kubeconfig()}, args...)...)
-	cmd.Dir = s.root
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("kubectl %s: %w\n%s", strings.Join(args, " "), err, out)
-	}
-	return nil
-}
-
-// Until repeats what until it succeeds. After the time limit, it returns the last error.
-func Until(ctx context.Context, limit time.Duration, what func(context.Context) error) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("timed out after %s", limit))
-	defer cancel()
-	for {
-		last := what(ctx)
-		if last == nil {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("%w: %w", context.Cause(ctx), last)
-		case <-time.After(50 * time.Millisecond):
-		}
-	}
-}
 
 func (s *Stand) say(format string, args ...any) {
 	fmt.Fprintf(s.options.Progress, format+"\n", args...)

@@ -41,16 +41,24 @@ func UsageOf(pid int) (u Usage, err error) {
 		}
 		u.CPU += time.Duration(ticks) * tick
 	}
-	status, err := os.ReadFile(dir + "/status")
+	u.Peak, err = memory(dir+"/status", "VmHWM:")
+	return u, err
+}
+
+// Pss returns the current memory of a process in bytes. Processes divide the pages that they share,
+// so the sum for several processes counts each page once.
+func Pss(pid int) (int64, error) { return memory(fmt.Sprintf("/proc/%d/smaps_rollup", pid), "Pss:") }
+
+func memory(file, field string) (bytes int64, err error) {
+	text, err := os.ReadFile(file)
 	if err != nil {
-		return u, err
+		return 0, err
 	}
-	for line := range strings.Lines(string(status)) {
-		if peak, is := strings.CutPrefix(line, "VmHWM:"); is {
-			kilobytes, err := strconv.ParseInt(strings.Fields(peak)[0], 10, 64)
-			u.Peak = kilobytes << 10
-			return u, err
+	for line := range strings.Lines(string(text)) {
+		if value, is := strings.CutPrefix(line, field); is {
+			kilobytes, err := strconv.ParseInt(strings.Fields(value)[0], 10, 64)
+			return kilobytes << 10, err
 		}
 	}
-	return u, fmt.Errorf("%s/status has no VmHWM", dir)
+	return 0, fmt.Errorf("%s has no %s", file, field)
 }

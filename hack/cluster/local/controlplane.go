@@ -29,8 +29,6 @@ type Options struct {
 	// Dir gets certificates, data and logs. By default, a temporary directory is used, which Stop
 	// deletes.
 	Dir string
-	// Data is a directory that SaveData wrote. The cluster starts with these objects. Optional.
-	Data string
 	// ControllerManager also starts the controllers of Kubernetes, which create Pods,
 	// EndpointSlices and default ServiceAccounts.
 	ControllerManager bool

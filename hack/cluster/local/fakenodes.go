@@ -13,6 +13,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
+// FakePods is the range of the addresses of simulated Pods.
+const FakePods = "10.244.0.1/16"
+
 //go:embed fakenodes.yaml
 var stages []byte
 
@@ -32,17 +35,12 @@ func (c *ControlPlane) startFakeNodes(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// Saved data has the leases of an earlier kwok. The new one would start no Pod until they expire.
-	err = client.CoordinationV1().Leases(corev1.NamespaceNodeLease).DeleteCollection(ctx, metav1.DeleteOptions{}, metav1.ListOptions{})
-	if err != nil {
-		return err
-	}
 	err = c.run("kwok",
 		"--kubeconfig="+config,
 		"--config="+c.file("stages.yaml"),
 		"--manage-all-nodes",
 		"--node-lease-duration-seconds=40",
-		"--cidr=10.244.0.1/16",
+		"--cidr="+FakePods,
 	)
 	if err != nil {
 		return err

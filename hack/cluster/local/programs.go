@@ -6,10 +6,8 @@ package local
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 
 	"github.com/countersign/countersign/hack/cluster/build"
@@ -30,11 +28,6 @@ func (c *ControlPlane) run(name string, args ...string) error {
 }
 
 func (c *ControlPlane) startEtcd(context.Context) error {
-	if c.opts.Data != "" {
-		if err := os.CopyFS(c.file("etcd"), os.DirFS(c.opts.Data)); err != nil {
-			return fmt.Errorf("restore the data of etcd: %w", err)
-		}
-	}
 	e := c.opts.endpoint
 	return c.run("etcd",
 		"--name=local",
@@ -47,17 +40,6 @@ func (c *ControlPlane) startEtcd(context.Context) error {
 		"--unsafe-no-fsync", // the data is deleted with the cluster
 		"--log-level=warn",
 	)
-}
-
-// SaveData copies all objects of the cluster into a new directory. It suspends etcd meanwhile.
-func (c *ControlPlane) SaveData(dir string) error {
-	signal := func(name string) error {
-		return exec.Command("sh", "-c", fmt.Sprintf("kill -%s %d", name, c.Pid("etcd"))).Run()
-	}
-	if err := signal("STOP"); err != nil {
-		return fmt.Errorf("suspend etcd: %w", err)
-	}
-	return errors.Join(os.CopyFS(dir, os.DirFS(c.file("etcd"))), signal("CONT"))
 }
 
 func (c *ControlPlane) startAPIServer(context.Context) error {

@@ -23,6 +23,8 @@ type Spec struct {
 	Args  []string // without the program's name
 	Env   []string // additions to the environment of this process
 	Log   string   // file for standard output and standard error
+	// Start starts the command elsewhere, such as in the network of a cluster. Optional.
+	Start func(*exec.Cmd) (done <-chan error, err error)
 }
 
 // Process is a running child.
@@ -48,9 +50,7 @@ func Start(spec Spec) (*Process, error) {
 	if spec.Argv0 != "" {
 		cmd.Args[0] = spec.Argv0
 	}
-	cmd.Env = append(os.Environ(), spec.Env...)
 	cmd.Stdout, cmd.Stderr = log, log
-	cmd.SysProcAttr = dieWithParent()
 	p := &Process{spec: spec, cmd: cmd, done: make(chan struct{})}
 	started := make(chan error)
 	go p.run(log, started)
@@ -66,13 +66,23 @@ func (p *Process) run(log *os.File, started chan<- error) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	defer log.Close()
-	err := p.cmd.Start()
+	wait, err := p.start()
 	started <- err
 	if err != nil {
 		return
 	}
-	p.err = p.cmd.Wait()
+	p.err = wait()
 	close(p.done)
+}
+
+func (p *Process) start() (wait func() error, err error) {
+	if p.spec.Start != nil {
+		p.cmd.Env = p.spec.Env
+		done, err := p.spec.Start(p.cmd)
+		return func() error { return <-done }, err
+	}
+	p.cmd.Env, p.cmd.SysProcAttr = append(os.Environ(), p.spec.Env...), dieWithParent()
+	return p.cmd.Wait, p.cmd.Start()
 }
 
 // Done returns a channel that is closed when the child has ended.

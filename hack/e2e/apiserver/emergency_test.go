@@ -29,7 +29,7 @@ func TestEmergencyWithoutWebhook(t *testing.T) {
 	third := s.promote(t, "v3").Status.Active.Digest
 	s.operator.webhook.stop()
 	t.Cleanup(func() {
-		s.operator.startWebhook(t)
+		s.operator.webhook.start(t)
 		s.operator.webhook.awaitReady(t)
 	})
 	request := func(o *unstructured.Unstructured) { all(annotate(rollback, third), annotate(by, ""))(o) }

@@ -61,7 +61,7 @@ func TestEngines(t *testing.T) {
 		}
 	}
 	if !t.Failed() {
-		whole.operator.startController(t)
+		whole.operator.controller.start(t)
 		for _, e := range tools {
 			e.gone(t)
 		}

@@ -237,7 +237,7 @@ type moment struct {
 func (w *world) now(t *testing.T) moment {
 	m := moment{time.Now(), map[*part]int64{}}
 	for _, p := range []*part{w.operator.controller, w.operator.webhook} {
-		info, err := os.Stat(p.log)
+		info, err := os.Stat(p.Log)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -257,13 +257,13 @@ func (w *world) wantsNoMissingRight(t *testing.T, since moment) {
 		}
 	}
 	for _, p := range []*part{w.operator.controller, w.operator.webhook} {
-		raw, err := os.ReadFile(p.log)
+		raw, err := os.ReadFile(p.Log)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for line := range strings.Lines(string(raw[since.logs[p]:])) {
 			if strings.Contains(line, "is forbidden") && !strings.Contains(line, "because it is being terminated") {
-				t.Errorf("the %s's log has %s", p.name, line)
+				t.Errorf("the %s's log has %s", p.Name, line)
 			}
 		}
 	}

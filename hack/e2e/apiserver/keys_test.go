@@ -195,7 +195,7 @@ func (s *shop) askDirectly(t *testing.T, as, digest string) string {
 	}
 	review.Request.Object.Raw, review.Request.OldObject.Raw = raw(t, now), raw(t, was)
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}} // as an attacker would
-	response, err := client.Post(s.operator.url()+admission.Path, "application/json", bytes.NewReader(raw(t, review)))
+	response, err := client.Post(s.operator.webhook.WebhookURL+admission.Path, "application/json", bytes.NewReader(raw(t, review)))
 	if err != nil {
 		t.Fatal(err)
 	}

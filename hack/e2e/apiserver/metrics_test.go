@@ -51,7 +51,7 @@ func TestMetrics(t *testing.T) {
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, ServerName: "countersign-webhook." + systemNamespace + ".svc"}}
 	defer transport.CloseIdleConnections()
 	get := func(of *part, token string) (int, string, error) {
-		request, err := http.NewRequestWithContext(within(t), http.MethodGet, fmt.Sprintf("https://127.0.0.1:%d/metrics", of.metricsPort), nil)
+		request, err := http.NewRequestWithContext(within(t), http.MethodGet, "https://"+of.Metrics+"/metrics", nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -79,7 +79,7 @@ func TestMetrics(t *testing.T) {
 			{"a made-up token", "made-up", http.StatusInternalServerError}, // controller-runtime returns 500 in this case
 			{"an account without the role", s.people["bot"].config.BearerToken, http.StatusForbidden},
 		} {
-			t.Run(of.name+" asked by "+row.who, func(t *testing.T) {
+			t.Run(of.Name+" asked by "+row.who, func(t *testing.T) {
 				status, body, err := get(of.part, row.token)
 				if err != nil || status != row.want {
 					t.Errorf("status %d %v, want %d", status, err, row.want)
@@ -89,7 +89,7 @@ func TestMetrics(t *testing.T) {
 				}
 			})
 		}
-		t.Run(of.name+" asked by an account with the role", func(t *testing.T) {
+		t.Run(of.Name+" asked by an account with the role", func(t *testing.T) {
 			eventually(t, "it can read the metrics", func() string {
 				status, body, err := get(of.part, token)
 				if err != nil || status != http.StatusOK || !strings.Contains(body, of.metric) {

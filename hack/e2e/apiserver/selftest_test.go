@@ -195,7 +195,7 @@ func TestOutages(t *testing.T) {
 	t.Run("sec/62 the webhook is down", func(t *testing.T) {
 		s.operator.webhook.stop()
 		s.awaitApproved(t, v1alpha1.ReasonGateNotVerified, "the webhook does not answer")
-		s.operator.startWebhook(t)
+		s.operator.webhook.start(t)
 		s.operator.webhook.awaitReady(t)
 		s.awaitApproved(t, v1alpha1.ReasonQuorumMet)
 	})
@@ -276,7 +276,7 @@ func TestRollbackWithoutGate(t *testing.T) {
 		s.withoutPolicies(t)
 		s.withoutWebhook(t)
 		s.operator.webhook.stop()
-		t.Cleanup(func() { s.operator.startWebhook(t) })
+		t.Cleanup(func() { s.operator.webhook.start(t) })
 		if err := deleteForGood(t, s.admin.resource("configmaps", systemNamespace), keys.ConfigMapName); err != nil {
 			t.Fatal(err)
 		}

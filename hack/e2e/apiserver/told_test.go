@@ -90,7 +90,7 @@ func TestToldOutside(t *testing.T) {
 	l := listen(t, key)
 	again := func(more ...string) {
 		s.operator.controller.stop()
-		s.operator.startController(t, more...)
+		s.operator.controller.start(t, more...)
 		s.operator.controller.awaitReady(t)
 	}
 	again("--notify-url="+l.URL+"/events", "--notify-key-file="+file, "--notify-reasons=TrafficSwitched", "--traces-endpoint="+l.URL+"/v1/traces")

@@ -1,9 +1,13 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package operator installs this checkout of Countersign on a cluster of hack/cluster. Deploy runs
-// the operator in Pods, as an installation does. Prepare and Program.Start run it as a process of
-// this machine, which tests can kill at a chosen moment.
+// Package operator installs this checkout of Countersign on a cluster of hack/cluster, for all tests
+// and benchmarks. Deploy runs it in Pods, as an installation does. Prepare runs it as processes of
+// this machine, which tests can measure, and kill at a chosen moment:
+//
+//	operator, webhook, err := Prepare(ctx, plane, binary)
+//	err = operator.Start()
+//	err = operator.AwaitReady(ctx)
 package operator
 
 import (
@@ -21,6 +25,7 @@ import (
 	"github.com/countersign/countersign/hack/cluster/build"
 	"github.com/countersign/countersign/hack/cluster/image"
 	"github.com/countersign/countersign/hack/cluster/local"
+	"k8s.io/client-go/rest"
 )
 
 const (
@@ -72,67 +77,100 @@ func Deploy(ctx context.Context, c *local.Cluster, progress io.Writer) error {
 		return strings.Contains(Output(ctx, c, root, "get", "deployment", name, "-n", Namespace), "(NotFound)")
 	})
 	fmt.Fprintln(progress, "installing config/default")
-	if err := apply(ctx, c, root, "config/crd"); err != nil {
-		return err
-	}
-	if err := apply(ctx, c, root, "config/default"); err != nil {
+	if err := Install(ctx, c, "config/default"); err != nil {
 		return err
 	}
 	fmt.Fprintln(progress, "waiting for the operator")
 	for _, name := range earlier {
-		if err := kubectl(ctx, c, root, "rollout", "restart", "deployment/"+name, "-n", Namespace); err != nil {
+		if err := Kubectl(ctx, c, "rollout", "restart", "deployment/"+name, "-n", Namespace); err != nil {
 			return err
 		}
 	}
 	for _, name := range []string{Account, Webhook} {
-		if err := kubectl(ctx, c, root, "rollout", "status", "deployment/"+name, "-n", Namespace, "--timeout=120s"); err != nil {
+		if err := Kubectl(ctx, c, "rollout", "status", "deployment/"+name, "-n", Namespace, "--timeout=120s"); err != nil {
 			return fmt.Errorf("%w\n%s", err, Output(ctx, c, root, "logs", "deployment/"+name, "-n", Namespace, "--tail=20"))
 		}
 	}
 	return nil
 }
 
-// apply applies a kustomization and waits until the API server serves Countersign's kinds, because
-// the next manifests may use them.
-func apply(ctx context.Context, c *local.Cluster, root, dir string) error {
-	if err := kubectl(ctx, c, root, "apply", "--server-side", "--force-conflicts", "-k", dir); err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
-	for {
-		// kubectl wait fails at once for a CustomResourceDefinition without conditions.
-		err := kubectl(ctx, c, root, "wait", "--for=condition=Established", "crd/releases.countersign.dev", "crd/approvalpolicies.countersign.dev", "crd/checktemplates.countersign.dev", "crd/releaseindexes.countersign.dev", "--timeout=60s")
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return err
-		case <-time.After(100 * time.Millisecond):
-		}
-	}
+// Cluster is a local.Cluster or a local.ControlPlane.
+type Cluster interface {
+	Config(user string) (*rest.Config, error)
+	Kubeconfig() string
+	Kubectl() string
 }
 
-func kubectl(ctx context.Context, c *local.Cluster, dir string, args ...string) error {
-	cmd := exec.CommandContext(ctx, c.Kubectl(), args...)
-	cmd.Dir = dir
-	var out bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &out
-	if err := c.Run(cmd); err != nil {
-		return fmt.Errorf("kubectl %s: %w\n%s", strings.Join(args, " "), err, out.Bytes())
+// Install applies the CustomResourceDefinitions, waits until the API server serves them, and then
+// applies these kustomizations.
+func Install(ctx context.Context, c Cluster, dirs ...string) error {
+	apply := func(dir string) error {
+		return Kubectl(ctx, c, "apply", "--server-side", "--force-conflicts", "-k", dir)
+	}
+	if err := apply("config/crd"); err != nil {
+		return err
+	}
+	// kubectl wait fails at once for a CustomResourceDefinition without conditions.
+	err := Until(ctx, patience, func(ctx context.Context) error {
+		return Kubectl(ctx, c, "wait", "--for=condition=Established", "--timeout=60s", "-f", "config/crd/bases")
+	})
+	for _, dir := range dirs {
+		if err == nil {
+			err = apply(dir)
+		}
+	}
+	return err
+}
+
+// Kubectl runs kubectl as admin in the root directory of this checkout.
+func Kubectl(ctx context.Context, c Cluster, args ...string) error {
+	root, err := Root()
+	if err != nil {
+		return err
+	}
+	if out, err := kubectl(ctx, c, root, args); err != nil {
+		return fmt.Errorf("kubectl %s: %w\n%s", strings.Join(args, " "), err, out)
 	}
 	return nil
 }
 
 // Output returns the output of kubectl, including errors, for logs.
-func Output(ctx context.Context, c *local.Cluster, dir string, args ...string) string {
-	cmd := exec.CommandContext(ctx, c.Kubectl(), args...)
-	cmd.Dir = dir
-	var out bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &out
-	if err := c.Run(cmd); err != nil {
-		fmt.Fprintf(&out, "(%v)", err)
+func Output(ctx context.Context, c Cluster, dir string, args ...string) string {
+	out, err := kubectl(ctx, c, dir, args)
+	if err != nil {
+		return fmt.Sprintf("%s(%v)", out, err)
 	}
-	return out.String()
+	return out
+}
+
+func kubectl(ctx context.Context, c Cluster, dir string, args []string) (string, error) {
+	cmd := exec.CommandContext(ctx, c.Kubectl(), append([]string{"--kubeconfig=" + c.Kubeconfig()}, args...)...)
+	var out bytes.Buffer
+	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, &out, &out
+	run := (*exec.Cmd).Run
+	if whole, is := c.(*local.Cluster); is {
+		run = whole.Run
+	}
+	err := run(cmd)
+	return out.String(), err
+}
+
+// patience is the time limit for each step of a start.
+const patience = time.Minute
+
+// Until repeats what until it succeeds. After the time limit, it returns the last error.
+func Until(ctx context.Context, limit time.Duration, what func(context.Context) error) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("timed out after %s", limit))
+	defer cancel()
+	for {
+		last := what(ctx)
+		if last == nil {
+			return nil
+		}
+		select {
+		case <-ctx.Done():
+			return fmt.Errorf("%w: %w", context.Cause(ctx), last)
+		case <-time.After(50 * time.Millisecond):
+		}
+	}
 }

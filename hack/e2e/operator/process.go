@@ -4,201 +4,213 @@
 package operator
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strconv"
-	"syscall"
+	"slices"
 	"time"
 
+	webhookmanifest "github.com/countersign/countersign/config/webhook"
 	"github.com/countersign/countersign/controllers/admission"
 	"github.com/countersign/countersign/hack/cluster/build"
 	"github.com/countersign/countersign/hack/cluster/identity"
 	"github.com/countersign/countersign/hack/cluster/local"
+	"github.com/countersign/countersign/hack/cluster/process"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes"
 	"sigs.k8s.io/yaml"
 )
 
-// Program is the operator's binary with its configuration. It runs as a process of this machine in
-// the network of a cluster.
-type Program struct {
-	cluster     *local.Cluster
-	dir         string
-	binary      string
-	kubeconfig  string
-	webhookPort int
-	healthPort  int
-	logs        *os.File
-}
-
-// Process is a running operator.
+// Process is the operator or the webhook as a process of this machine. It has the account and the
+// arguments of its Deployment in config/manager, except for the addresses.
 type Process struct {
-	cmd  *exec.Cmd
-	done <-chan error
+	process.Spec
+	// Memory is the limit of its container, in bytes.
+	Memory int64
+	// WebhookURL is where the API server calls the webhook, and Metrics is this process's address for metrics.
+	WebhookURL, Metrics string
+
+	health  string
+	client  *http.Client
+	running *process.Process
 }
 
-// Prepare builds the operator and installs everything else that it needs. dir gets the binary, its
-// kubeconfig and its log.
-func Prepare(ctx context.Context, c *local.Cluster, dir string) (*Program, error) {
+// Build builds the operator of this checkout into dir, and returns its path.
+func Build(ctx context.Context, dir string) (string, error) {
 	root, err := Root()
 	if err != nil {
-		return nil, err
+		return "", err
 	}
-	p := &Program{
-		cluster: c, dir: dir, binary: filepath.Join(dir, "operator"),
-		kubeconfig: filepath.Join(dir, "kubeconfig"), webhookPort: 19443, healthPort: 18081,
-	}
-	if err := build.Program(ctx, root, ".", p.binary); err != nil {
-		return nil, err
-	}
-	for _, part := range []string{"config/crd", "config/rbac", "config/policy"} {
-		if err := apply(ctx, c, root, part); err != nil {
-			return nil, err
-		}
-	}
-	if p.logs, err = os.Create(p.Log()); err != nil {
-		return nil, err
-	}
-	return p, p.TakeOver(ctx)
+	binary := filepath.Join(dir, "countersign")
+	return binary, build.Program(ctx, root, ".", binary)
 }
 
-// TakeOver deletes an operator that Deploy installed, because it would act on the same Releases. The
-// API server then calls the webhook of this Program.
-func (p *Program) TakeOver(ctx context.Context) error {
-	root, err := Root()
-	if err != nil {
-		return err
-	}
-	err = kubectl(ctx, p.cluster, root, "delete", "deployment", Account, Webhook, "-n", Namespace, "--ignore-not-found", "--wait", "--cascade=foreground")
-	if err != nil {
-		return err
-	}
-	if err := p.applyWebhook(ctx, root); err != nil {
-		return err
-	}
-	return p.writeKubeconfig(ctx)
+// Prepare returns the two processes, before their start, and makes the API server call the webhook.
+// The roles of config/rbac have to exist.
+func Prepare(ctx context.Context, plane *local.ControlPlane, binary string) (operator, webhook *Process, err error) {
+	return prepare(ctx, plane, plane.Dir(), binary, "install")
 }
 
-// Log returns the path of the log file. All processes of this Program append to it.
-func (p *Program) Log() string { return filepath.Join(p.dir, "operator.log") }
+// TakeOver deletes an operator that Deploy installed, because it would act on the same Releases. It
+// returns one process in the cluster's network that is operator and webhook, so that a test can kill both.
+func TakeOver(ctx context.Context, c *local.Cluster, binary string) (*Process, error) {
+	err := Kubectl(ctx, c, "delete", "deployment", Account, Webhook, "-n", Namespace, "--ignore-not-found", "--wait", "--cascade=foreground")
+	if err != nil {
+		return nil, err
+	}
+	// With the field manager of Deploy, the next Deploy removes the URL of this process again.
+	p, _, err := prepare(ctx, c, filepath.Dir(binary), binary, "kubectl")
+	if err != nil {
+		return nil, err
+	}
+	p.Spec.Start, p.Args = c.Start, append(p.Args, "--webhook=true", "--leader-elect=false")
+	return p, nil
+}
 
-// applyWebhook points the webhook configuration at a process of this machine instead of a Service.
-func (p *Program) applyWebhook(ctx context.Context, root string) error {
-	raw, err := os.ReadFile(filepath.Join(root, "config", "webhook", "configuration.yaml"))
+func prepare(ctx context.Context, c Cluster, dir, binary, fieldManager string) (operator, webhook *Process, err error) {
+	port, err := process.FreePort()
+	if err != nil {
+		return nil, nil, err
+	}
+	if operator, err = newProcess(ctx, c, dir, binary, "operator", port); err != nil {
+		return nil, nil, err
+	}
+	if webhook, err = newProcess(ctx, c, dir, binary, "webhook", port); err != nil {
+		return nil, nil, err
+	}
+	return operator, webhook, applyWebhook(ctx, c, webhook.WebhookURL, fieldManager)
+}
+
+func newProcess(ctx context.Context, c Cluster, dir, binary, name string, webhookPort int) (*Process, error) {
+	as, err := readShipped(name + ".yaml")
+	if err != nil {
+		return nil, err
+	}
+	kubeconfig := filepath.Join(dir, name+".kubeconfig")
+	admin, configErr := c.Config(identity.Admin)
+	health, healthErr := process.FreePort()
+	metrics, metricsErr := process.FreePort()
+	if err := errors.Join(configErr, healthErr, metricsErr, WriteKubeconfig(ctx, c, Namespace, as.account, kubeconfig)); err != nil {
+		return nil, err
+	}
+	p := &Process{
+		Spec:   process.Spec{Name: name, Path: binary, Env: as.env, Log: filepath.Join(dir, "logs", name+".log")},
+		Memory: as.memory, WebhookURL: fmt.Sprint("https://127.0.0.1:", webhookPort),
+		Metrics: fmt.Sprint("127.0.0.1:", metrics), health: fmt.Sprint("127.0.0.1:", health),
+		client: &http.Client{Transport: &http.Transport{DisableKeepAlives: true, DialContext: admin.Dial}},
+	}
+	p.Args = append(as.args, "--kubeconfig="+kubeconfig, "--health-probe-bind-address="+p.health, "--metrics-bind-address="+p.Metrics,
+		"--webhook-url="+p.WebhookURL, "--webhook-bind-host=127.0.0.1", fmt.Sprint("--webhook-port=", webhookPort))
+	return p, nil
+}
+
+// WriteKubeconfig writes a kubeconfig with a new token of a ServiceAccount.
+func WriteKubeconfig(ctx context.Context, c Cluster, namespace, account, file string) error {
+	admin, err := c.Config(identity.Admin)
 	if err != nil {
 		return err
 	}
+	token, err := local.ServiceAccountToken(ctx, admin, namespace, account)
+	if err != nil {
+		return err
+	}
+	kubeconfig := identity.NewKubeconfig(admin.Host, admin.CAData)
+	identity.AddToken(kubeconfig, account, token)
+	return identity.WriteKubeconfig(kubeconfig, file)
+}
+
+// applyWebhook applies config/webhook with a URL instead of its Service.
+func applyWebhook(ctx context.Context, c Cluster, url, fieldManager string) error {
 	var configuration admissionregistrationv1.MutatingWebhookConfiguration
-	if err := yaml.UnmarshalStrict(raw, &configuration); err != nil {
-		return fmt.Errorf("read config/webhook/configuration.yaml: %w", err)
+	if err := yaml.UnmarshalStrict(webhookmanifest.Configuration, &configuration); err != nil {
+		return fmt.Errorf("read config/webhook: %w", err)
 	}
-	admission.UseURL(&configuration, p.webhookURL())
-	raw, err = yaml.Marshal(&configuration)
+	admission.UseURL(&configuration, url)
+	manifest, err := yaml.Marshal(&configuration)
 	if err != nil {
 		return err
 	}
-	cmd := exec.CommandContext(ctx, p.cluster.Kubectl(), "apply", "--server-side", "--force-conflicts", "-f", "-")
-	cmd.Stdin = bytes.NewReader(raw)
-	var out bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &out
-	if err := p.cluster.Run(cmd); err != nil {
-		return fmt.Errorf("apply the webhook configuration: %w\n%s", err, out.Bytes())
+	admin, err := c.Config(identity.Admin)
+	if err != nil {
+		return err
+	}
+	client, err := kubernetes.NewForConfig(admin)
+	if err != nil {
+		return err
+	}
+	_, err = client.AdmissionregistrationV1().MutatingWebhookConfigurations().Patch(ctx, configuration.Name, types.ApplyPatchType, manifest,
+		metav1.PatchOptions{FieldManager: fieldManager, Force: new(true)})
+	return err
+}
+
+// Start starts the process, also after it has ended. The additional arguments are only for this start.
+func (p *Process) Start(more ...string) error {
+	spec := p.Spec
+	spec.Args = slices.Concat(spec.Args, more)
+	started, err := process.Start(spec)
+	p.running = cmp.Or(started, p.running)
+	return err
+}
+
+// AwaitReady waits until the readiness probe succeeds.
+func (p *Process) AwaitReady(ctx context.Context) error {
+	var ended error
+	err := Until(ctx, patience, func(ctx context.Context) error {
+		select {
+		case <-p.Done():
+			ended = p.running.Err()
+			return nil
+		default:
+			return p.Probe(ctx, "/readyz")
+		}
+	})
+	if err != nil {
+		return fmt.Errorf("%w\n%s", err, p.LogTail())
+	}
+	return ended
+}
+
+// Probe sends the request of a probe, such as /healthz.
+func (p *Process) Probe(ctx context.Context, path string) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+p.health+path, http.NoBody)
+	if err != nil {
+		return err
+	}
+	response, err := p.client.Do(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return fmt.Errorf("%s of the %s says %s", path, p.Name, response.Status)
 	}
 	return nil
 }
 
-func (p *Program) webhookURL() string { return "https://127.0.0.1:" + strconv.Itoa(p.webhookPort) }
-
-// writeKubeconfig writes a kubeconfig with a token of the operator's ServiceAccount.
-func (p *Program) writeKubeconfig(ctx context.Context) error {
-	config, err := p.cluster.Config(identity.Admin)
-	if err != nil {
-		return err
-	}
-	token, err := p.cluster.ServiceAccountToken(ctx, Namespace, Account)
-	if err != nil {
-		return err
-	}
-	k := identity.NewKubeconfig(config.Host, config.CAData)
-	identity.AddToken(k, "operator", token)
-	return identity.WriteKubeconfig(k, p.kubeconfig)
-}
-
-// Start starts the operator and returns when it is ready.
-func (p *Program) Start(ctx context.Context) (*Process, error) {
-	cmd := exec.Command(p.binary,
-		"--kubeconfig="+p.kubeconfig, "--namespace="+Namespace, "--leader-elect=false",
-		"--health-probe-bind-address=127.0.0.1:"+strconv.Itoa(p.healthPort),
-		"--webhook-bind-host=127.0.0.1", "--webhook-port="+strconv.Itoa(p.webhookPort), "--webhook-url="+p.webhookURL(),
-	)
-	cmd.Stdout, cmd.Stderr = p.logs, p.logs
-	done, err := p.cluster.Start(cmd)
-	if err != nil {
-		return nil, fmt.Errorf("start the operator: %w", err)
-	}
-	process := &Process{cmd: cmd, done: done}
-	return process, p.awaitReady(ctx, process)
-}
-
-func (p *Program) awaitReady(ctx context.Context, process *Process) error {
-	client := &http.Client{Transport: &http.Transport{
-		DisableKeepAlives: true,
-		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
-			return p.cluster.DialContext(ctx, network, address)
-		},
-	}}
-	url := "http://127.0.0.1:" + strconv.Itoa(p.healthPort) + "/readyz"
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
-	for {
-		if request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody); err == nil {
-			if response, err := client.Do(request); err == nil {
-				response.Body.Close()
-				if response.StatusCode == http.StatusOK {
-					return nil
-				}
-			}
-		}
-		select {
-		case err := <-process.done:
-			return fmt.Errorf("the operator ended: %w; its log is %s", err, p.Log())
-		case <-ctx.Done():
-			return fmt.Errorf("the operator is not ready: %w; its log is %s", ctx.Err(), p.Log())
-		case <-time.After(20 * time.Millisecond):
-		}
+// Stop ends the process, if it runs. Without a grace period, it kills the process as a crash would.
+func (p *Process) Stop(grace time.Duration) {
+	if p.running != nil {
+		p.running.Stop(grace)
 	}
 }
 
-// Kill kills the process, as a crash would, and waits until it has ended.
-func (p *Process) Kill() error {
-	if err := p.cmd.Process.Kill(); err != nil && !errors.Is(err, os.ErrProcessDone) {
-		return err
-	}
-	err := <-p.done
-	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
-		return nil // it was killed
-	}
-	return err
-}
+// Done returns a channel that is closed when the process has ended.
+func (p *Process) Done() <-chan struct{} { return p.running.Done() }
 
-// Pause suspends the process. After Resume, the operator does not know that time has passed.
-func (p *Process) Pause() error { return p.cmd.Process.Signal(syscall.SIGSTOP) }
+// Pid returns the process ID of the last start.
+func (p *Process) Pid() int { return p.running.Pid() }
 
-// Resume continues a suspended process.
-func (p *Process) Resume() error { return p.cmd.Process.Signal(syscall.SIGCONT) }
-
-// LogTail returns the end of the log, for failure reports.
-func (p *Program) LogTail() string {
-	const limit = 4000
-	raw, err := os.ReadFile(p.Log())
+// LogTail returns the end of the log, to which each start appends.
+func (p *Process) LogTail() string {
+	raw, err := os.ReadFile(p.Log)
 	if err != nil {
 		return err.Error()
 	}
-	return string(raw[max(0, len(raw)-limit):])
+	return fmt.Sprintf("the end of the %s's log:\n%s", p.Name, raw[max(0, len(raw)-6000):])
 }

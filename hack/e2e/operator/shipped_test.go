@@ -1,28 +1,22 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package stand
+package operator
 
 import (
 	"os"
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/countersign/countersign/hack/e2e/operator"
 )
 
 func TestPartsRunAsShipped(t *testing.T) {
-	root, err := operator.Root()
-	if err != nil {
-		t.Fatal(err)
-	}
 	for _, part := range []struct{ file, flag string }{{"operator.yaml", "--webhook=false"}, {"webhook.yaml", "--controller=false"}} {
-		as, err := readShipped(root, part.file)
+		as, err := readShipped(part.file)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !slices.Contains(as.args, part.flag) || !slices.Contains(as.args, "--namespace="+operator.Namespace) {
+		if !slices.Contains(as.args, part.flag) || !slices.Contains(as.args, "--namespace="+Namespace) {
 			t.Errorf("%s: the arguments are %q", part.file, as.args)
 		}
 		if strings.Contains(strings.Join(as.args, " "), "$(") {
@@ -31,19 +25,6 @@ func TestPartsRunAsShipped(t *testing.T) {
 		if as.memory < 64<<20 {
 			t.Errorf("%s: the memory limit is %d bytes", part.file, as.memory)
 		}
-	}
-}
-
-func TestUsageOfThisProcess(t *testing.T) {
-	if _, err := os.Stat("/proc/self/stat"); err != nil {
-		t.Skip("only Linux has /proc")
-	}
-	u, err := UsageOf(os.Getpid())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if u.Peak < 1<<20 || u.Peak > 1<<40 || u.CPU < 0 {
-		t.Errorf("the usage is %+v", u)
 	}
 }
 

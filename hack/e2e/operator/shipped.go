@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package stand
+package operator
 
 import (
 	"bytes"
@@ -11,7 +11,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/countersign/countersign/hack/e2e/operator"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/yaml"
@@ -19,12 +18,17 @@ import (
 
 // shipped is the configuration of a container in config/manager.
 type shipped struct {
+	account   string
 	args, env []string
 	memory    int64 // limit in bytes
 }
 
 // readShipped reads the first Deployment in a file of config/manager.
-func readShipped(root, file string) (shipped, error) {
+func readShipped(file string) (shipped, error) {
+	root, err := Root()
+	if err != nil {
+		return shipped{}, err
+	}
 	raw, err := os.ReadFile(filepath.Join(root, "config", "manager", file))
 	if err != nil {
 		return shipped{}, err
@@ -36,13 +40,14 @@ func readShipped(root, file string) (shipped, error) {
 	if len(deployment.Spec.Template.Spec.Containers) != 1 {
 		return shipped{}, fmt.Errorf("config/manager/%s does not begin with a Deployment of one container", file)
 	}
-	return asKubelet(&deployment.Spec.Template.Spec.Containers[0], deployment.Name)
+	return asKubelet(&deployment.Spec.Template.Spec, deployment.Name)
 }
 
 // asKubelet replaces variables as the kubelet does.
-func asKubelet(c *corev1.Container, pod string) (shipped, error) {
-	out := shipped{memory: c.Resources.Limits.Memory().Value()}
-	fields := map[string]string{"metadata.namespace": operator.Namespace, "metadata.name": pod, "metadata.uid": pod}
+func asKubelet(spec *corev1.PodSpec, pod string) (shipped, error) {
+	c := &spec.Containers[0]
+	out := shipped{account: spec.ServiceAccountName, memory: c.Resources.Limits.Memory().Value()}
+	fields := map[string]string{"metadata.namespace": Namespace, "metadata.name": pod, "metadata.uid": pod}
 	var words []string
 	for _, e := range c.Env {
 		value, known := e.Value, e.ValueFrom == nil
