@@ -5,23 +5,19 @@ package main
 
 import (
 	"crypto/tls"
-	"fmt"
 	"net/http"
 
+	"github.com/countersign/countersign/controllers/access"
 	"github.com/countersign/countersign/controllers/admission"
 	"github.com/countersign/countersign/controllers/serve"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"sigs.k8s.io/controller-runtime/pkg/healthz"
 	ctrlmetrics "sigs.k8s.io/controller-runtime/pkg/metrics"
-	"sigs.k8s.io/controller-runtime/pkg/metrics/filters"
 )
 
 // setUpServers adds the servers for metrics and health probes.
 func (p *process) setUpServers(certificates *admission.Certificates) error {
-	metrics, config, err := p.metrics(certificates)
-	if err != nil {
-		return fmt.Errorf("set up the metrics: %w", err)
-	}
+	metrics, config := p.metrics(certificates)
 	for _, s := range []struct {
 		name, address string
 		config        *tls.Config
@@ -45,20 +41,15 @@ func (p *process) setUpServers(certificates *admission.Certificates) error {
 // restart. Clients need a token of the cluster, and RBAC must allow them to get /metrics.
 //
 //guard:metrics
-func (p *process) metrics(certificates *admission.Certificates) (http.Handler, *tls.Config, error) {
+func (p *process) metrics(certificates *admission.Certificates) (http.Handler, *tls.Config) {
 	mux := http.NewServeMux()
 	handler := promhttp.HandlerFor(ctrlmetrics.Registry, promhttp.HandlerOpts{})
 	if !p.options.metricsSecure {
 		mux.Handle("/metrics", handler)
-		return mux, nil, nil
+		return mux, nil
 	}
-	filter, err := filters.WithAuthenticationAndAuthorization(p.config, p.mgr.GetHTTPClient())
-	if err != nil {
-		return nil, nil, err
-	}
-	guarded, err := filter(p.mgr.GetLogger().WithName("metrics"), handler)
-	mux.Handle("/metrics", guarded)
-	return mux, &tls.Config{GetCertificate: certificates.GetCertificate}, err
+	mux.Handle("/metrics", access.New(p.direct).Protect(handler))
+	return mux, &tls.Config{GetCertificate: certificates.GetCertificate}
 }
 
 // health serves /healthz and /readyz.

@@ -15,8 +15,6 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/controllers/admission"
-	"github.com/go-logr/logr"
-	"k8s.io/client-go/rest"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/healthz"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
@@ -28,9 +26,6 @@ type started struct {
 	t         *testing.T
 	addresses map[string]string
 }
-
-func (s started) GetHTTPClient() *http.Client { return http.DefaultClient }
-func (s started) GetLogger() logr.Logger      { return logr.Discard() }
 
 func (s started) Add(r manager.Runnable) error {
 	server := r.(*manager.Server)
@@ -54,7 +49,7 @@ func startServers(t *testing.T, secure bool) (metrics, health string) {
 	s := started{t: t, addresses: map[string]string{}}
 	p := process{
 		options: options{metricsAddress: "127.0.0.1:0", metricsSecure: secure, healthAddress: "127.0.0.1:0"},
-		config:  &rest.Config{Host: "https://127.0.0.1:1"}, mgr: s, ready: map[string]healthz.Checker{"caches": healthz.Ping},
+		mgr:     s, ready: map[string]healthz.Checker{"caches": healthz.Ping},
 	}
 	if err := p.setUpServers(certificates); err != nil {
 		t.Fatal(err)

@@ -76,7 +76,7 @@ func TestMetrics(t *testing.T) {
 			want       int
 		}{
 			{"nobody", "", http.StatusUnauthorized},
-			{"a made-up token", "made-up", http.StatusInternalServerError}, // controller-runtime returns 500 in this case
+			{"a made-up token", "made-up", http.StatusUnauthorized},
 			{"an account without the role", s.people["bot"].config.BearerToken, http.StatusForbidden},
 		} {
 			t.Run(of.Name+" asked by "+row.who, func(t *testing.T) {
