@@ -134,7 +134,7 @@ func (p *process) setUpOperator(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(p.mgr.Add(ring), p.mgr.Add(tester), index.Setup(p.mgr, caches.Client{Client: p.mgr.GetClient(), Live: p.direct})); err != nil {
+	if err := errors.Join(p.mgr.Add(ring), p.mgr.Add(tester), index.Setup(p.mgr, caches.NewClient(p.mgr.GetClient(), p.direct))); err != nil {
 		return fmt.Errorf("set up the operator: %w", err)
 	}
 	p.ready["trusted-keys"], p.ready["caches"] = ring.Check, synced

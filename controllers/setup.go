@@ -90,7 +90,7 @@ func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		return err
 	}
 	r := &Reconciler{
-		Client: caches.Client{Client: mgr.GetClient(), Live: live}, Live: live, Slices: foreign, Checks: runner,
+		Client: caches.NewClient(mgr.GetClient(), live), Live: live, Slices: foreign, Checks: runner,
 		Verifier: o.Verifier, Hasher: configcopy.NewHasher(o.ConfigKey), Memory: &observe.Memory{}, Gate: o.Gate,
 		Cluster: o.Cluster, Now: time.Now, Reporter: o.Reporter,
 		Authorizer: reviewer, WebURL: o.WebURL, People: o.People,
@@ -112,8 +112,8 @@ func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	b := ctrl.NewControllerManagedBy(mgr).
 		Named("release").
 		Watches(&v1alpha1.Release{}, prioritized(itself, releasePriority)).
-		Watches(&appsv1.Deployment{}, labeled).
-		Watches(&corev1.Pod{}, prioritized(byLabel, podPriority)).
+		Watches(&appsv1.Deployment{}, labeled, builder.WithPredicates(caches.Changed)).
+		Watches(&corev1.Pod{}, prioritized(byLabel, podPriority), builder.WithPredicates(caches.Changed)).
 		Watches(&batchv1.Job{}, labeled).
 		Watches(&appsv1.ControllerRevision{}, labeled).
 		Watches(&discoveryv1.EndpointSlice{}, labeled).

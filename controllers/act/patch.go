@@ -54,11 +54,13 @@ func (p Patch) Drop(path ...string) Patch {
 	return append(p.Set("", path...), operation{"remove", pointer(path), nil})
 }
 
+var pointerEscapes = strings.NewReplacer("~", "~0", "/", "~1")
+
 // pointer returns a path in the syntax of RFC 6901.
 func pointer(path []string) string {
 	var b strings.Builder
 	for _, field := range path {
-		b.WriteString("/" + strings.NewReplacer("~", "~0", "/", "~1").Replace(field))
+		b.WriteString("/" + pointerEscapes.Replace(field))
 	}
 	return b.String()
 }

@@ -143,7 +143,7 @@ func (a *Actor) takeOwnership(ctx context.Context, rel *v1alpha1.Release, c roll
 func (a *Actor) forgetSelector(ctx context.Context, namespace string, seen rollout.Seen) (string, error) {
 	svc := &corev1.Service{}
 	key := client.ObjectKey{Namespace: namespace, Name: seen.Service}
-	if err := a.Live.Get(ctx, key, svc); err != nil {
+	if err := a.Client.Get(ctx, key, svc); err != nil {
 		return "", fmt.Errorf("get Service %s: %w", key, err)
 	}
 	before := svc.Annotations[corev1.LastAppliedConfigAnnotation]

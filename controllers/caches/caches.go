@@ -6,18 +6,16 @@
 // reads the whole object from the API server.
 //
 //	options, err := caches.Options()                           // for the manager
-//	c := caches.Client{Client: mgr.GetClient(), Live: caches.Live{mgr.GetAPIReader()}}
+//	c := caches.NewClient(mgr.GetClient(), caches.Live{mgr.GetAPIReader()})
 //
 // The limits matter because any tenant can create many large objects, and all tenants share the operator.
 package caches
 
 import (
-	"context"
 	"fmt"
 	"reflect"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/configcopy"
@@ -34,6 +32,8 @@ import (
 	toolscache "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
 )
 
 // wholeBytes is the maximum size of a cached object in memory. Larger objects become outlines. Together with the
@@ -123,7 +123,7 @@ func leanDeployment(d *appsv1.Deployment) {
 const selectorBytes = 1 << 10
 
 // leanService keeps only the selector of a Service that no Release owns. The operator reads such a
-// Service once, before it takes ownership.
+// Service from the API server before it takes ownership.
 func leanService(s *corev1.Service) {
 	owners, annotations := s.OwnerReferences, pick(s.Annotations, v1alpha1.EpochAnnotation)
 	identity(s)
@@ -154,11 +154,11 @@ func leanJob(j *batchv1.Job) {
 }
 
 func leanRevision(r *appsv1.ControllerRevision) {
-	owners := controller(r)
+	owners, annotations := controller(r), pick(r.Annotations, outlined)
 	identity(r)
-	r.OwnerReferences = owners
+	r.OwnerReferences, r.Annotations = owners, annotations
 	if len(r.Data.Raw) > wholeBytes/4 {
-		r.Data.Raw = nil
+		r.Data.Raw, r.Annotations = nil, map[string]string{outlined: ""}
 	}
 }
 
@@ -278,50 +278,14 @@ func Config(rel *v1alpha1.Release) []string {
 // Key identifies a ConfigMap or Secret in its namespace.
 func Key(kind v1alpha1.ConfigKind, name string) string { return string(kind) + "/" + name }
 
-// Client reads from the cache. If the cache has only an outline, it reads the object from the
-// API server.
-type Client struct {
-	client.Client
-	Live client.Reader
-}
+// Changed ignores updates of fields that the cache does not keep, such as the node of a Pod.
+var Changed = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
+	before := e.ObjectOld.DeepCopyObject().(client.Object)
+	before.SetResourceVersion(e.ObjectNew.GetResourceVersion())
+	return isOutline(e.ObjectNew) || !reflect.DeepEqual(before, e.ObjectNew)
+}}
 
-// List implements client.Reader. Unlike Get, it does not wait until the cache contains the
-// operator's own writes. Otherwise, slow writes for one tenant would delay the rollbacks of the
-// others.
-//
-//guard:i18
-func (c Client) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
-	return c.Client.List(ctx, list, append(indexed(options), client.DisableReadYourWritesConsistency)...)
-}
-
-// Get implements client.Reader.
-//
-//guard:i2
-func (c Client) Get(ctx context.Context, key client.ObjectKey, o client.Object, options ...client.GetOption) error {
-	if err := c.Client.Get(ctx, key, o, options...); err != nil {
-		return err
-	}
-	if _, is := o.GetAnnotations()[outlined]; !is {
-		return nil
-	}
-	reflect.ValueOf(o).Elem().SetZero() // the decoder would merge the object into the outline
-	return c.Live.Get(ctx, key, o, options...)
-}
-
-// createWait is how long Create waits for the cache.
-const createWait = 500 * time.Millisecond
-
-// Create implements client.Writer. The operator finds its budgets and records with List, so Create waits
-// briefly until the cache has them. Otherwise, the next decision would often try to create them again.
-func (c Client) Create(ctx context.Context, o client.Object, options ...client.CreateOption) error {
-	if err := c.Client.Create(ctx, o, options...); err != nil {
-		return err
-	}
-	switch o.(type) {
-	case *policyv1.PodDisruptionBudget, *appsv1.ControllerRevision:
-		ctx, cancel := context.WithTimeout(ctx, createWait)
-		defer cancel()
-		_ = c.Client.Get(ctx, client.ObjectKeyFromObject(o), o.DeepCopyObject().(client.Object)) // only the wait matters
-	}
-	return nil
+func isOutline(o client.Object) bool {
+	_, is := o.GetAnnotations()[outlined]
+	return is
 }

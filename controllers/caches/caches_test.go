@@ -26,6 +26,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+	"sigs.k8s.io/controller-runtime/pkg/event"
 )
 
 // The cache contains no secret data. kubectl apply copies all data of a Secret to an annotation.
@@ -236,13 +237,62 @@ func TestClient(t *testing.T) {
 	}).Build()
 	cached := large.DeepCopy()
 	leanService(cached)
-	c := Client{Client: fake.NewClientBuilder().WithObjects(small, cached).Build(), Live: live}
+	c := NewClient(fake.NewClientBuilder().WithObjects(small, cached).Build(), live)
 	var got corev1.Service
 	if err := c.Get(t.Context(), client.ObjectKeyFromObject(large), &got); err != nil || got.Spec.Selector["app"] != "shop" || got.Labels["team"] != "shop" || len(got.Annotations) > 0 {
 		t.Errorf("sec/77: a large one is %+v, %v", got, err)
 	}
 	if err := c.Get(t.Context(), client.ObjectKeyFromObject(small), &got); err != nil || got.Name != "small" {
 		t.Errorf("one that the cache has is read elsewhere: %+v, %v", got, err)
+	}
+}
+
+func TestClientReadsEachVersionOnce(t *testing.T) {
+	whole := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: "shop", UID: "u"}}
+	reads := 0
+	source := func(read func(*corev1.Service)) client.Client {
+		return interceptor.NewClient(nil, interceptor.Funcs{
+			Get: func(_ context.Context, _ client.WithWatch, _ client.ObjectKey, o client.Object, _ ...client.GetOption) error {
+				whole.DeepCopyInto(o.(*corev1.Service))
+				read(o.(*corev1.Service))
+				return nil
+			},
+		})
+	}
+	c := NewClient(source(leanService), source(func(*corev1.Service) { reads++ }))
+	for _, step := range []struct {
+		version     string
+		size, reads int
+	}{{"1", 1, 1}, {"1", 1, 1}, {"1", 1, 1}, {"2", 2, 2}, {"3", recentBytes, 3}, {"3", recentBytes, 4}} {
+		whole.ResourceVersion, whole.Labels = step.version, map[string]string{"note": strings.Repeat("x", step.size)}
+		var got corev1.Service
+		if err := c.Get(t.Context(), client.ObjectKeyFromObject(whole), &got); err != nil || !reflect.DeepEqual(&got, whole) || reads != step.reads {
+			t.Fatalf("version %s: %d reads, want %d; the Service is the same: %t, %v", step.version, reads, step.reads, reflect.DeepEqual(&got, whole), err)
+		}
+		clear(got.Labels) // callers may change their copy
+	}
+}
+
+func TestOnlyCachedFieldsCauseAReconcile(t *testing.T) {
+	for name, tc := range map[string]struct {
+		size   int
+		change func(*appsv1.Deployment)
+		want   bool
+	}{
+		"an annotation":            {change: func(d *appsv1.Deployment) { d.Annotations = map[string]string{"note": "x"} }},
+		"the status":               {change: func(d *appsv1.Deployment) { d.Status.ReadyReplicas++ }, want: true},
+		"the status of an outline": {size: wholeBytes, change: func(d *appsv1.Deployment) { d.Status.ReadyReplicas++ }, want: true},
+	} {
+		before := &appsv1.Deployment{}
+		before.Spec.Template.Name = strings.Repeat("x", tc.size)
+		after := before.DeepCopy()
+		after.ResourceVersion = "2"
+		tc.change(after)
+		leanDeployment(before)
+		leanDeployment(after)
+		if got := Changed.Update(event.UpdateEvent{ObjectOld: before, ObjectNew: after}); got != tc.want {
+			t.Errorf("%s: got %t", name, got)
+		}
 	}
 }
 

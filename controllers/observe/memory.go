@@ -7,12 +7,13 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strconv"
 	"sync"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/configcopy"
 	"github.com/countersign/countersign/controllers/rollout"
-	"k8s.io/utils/lru"
+	appsv1 "k8s.io/api/apps/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -30,24 +31,11 @@ type Contents struct {
 	changes []configcopy.Change
 }
 
-// Memory remembers the hashes of objects by resourceVersion, so that the operator does not read
+// Memory remembers the hashes of objects by version, so that the operator does not read
 // unchanged objects again. The zero value is ready to use. A nil Memory remembers nothing.
 type Memory struct {
-	mu      sync.Mutex
-	known   map[place]entry
-	records *lru.Cache
-}
-
-func (m *Memory) recentRecords() *lru.Cache {
-	if m == nil {
-		return lru.New(1)
-	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.records == nil {
-		m.records = lru.New(recentRecords)
-	}
-	return m.records
+	mu    sync.Mutex
+	known map[place]entry
 }
 
 type place struct {
@@ -60,6 +48,17 @@ type entry struct {
 	contents Contents
 }
 
+// versionOf changes whenever the hashed part of an object does. Writes of a status leave the generation as it is.
+//
+//guard:i1
+func versionOf(o client.Object) string {
+	switch o.(type) {
+	case *v1alpha1.Release, *appsv1.Deployment:
+		return string(o.GetUID()) + "/" + strconv.FormatInt(o.GetGeneration(), 10)
+	}
+	return o.GetResourceVersion()
+}
+
 //guard:i1
 func (m *Memory) get(o client.Object, ref v1alpha1.ConfigRef, keys []configcopy.Key) (Contents, bool) {
 	if m == nil {
@@ -68,7 +67,7 @@ func (m *Memory) get(o client.Object, ref v1alpha1.ConfigRef, keys []configcopy.
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	e, has := m.known[place{o.GetNamespace(), ref}]
-	if !has || e.version != o.GetResourceVersion() {
+	if !has || e.version != versionOf(o) {
 		return Contents{}, false
 	}
 	for _, key := range keys {
@@ -95,10 +94,10 @@ func (m *Memory) put(o client.Object, ref v1alpha1.ConfigRef, contents Contents)
 		delete(m.known, other)
 	}
 	at := place{o.GetNamespace(), ref}
-	if e := m.known[at]; e.version == o.GetResourceVersion() {
+	if e := m.known[at]; e.version == versionOf(o) {
 		maps.Copy(contents.keys, e.contents.keys)
 	}
-	m.known[at] = entry{o.GetResourceVersion(), contents}
+	m.known[at] = entry{versionOf(o), contents}
 }
 
 // neededCopies returns the copies that the spec and all revisions in the status use.

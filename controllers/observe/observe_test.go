@@ -29,6 +29,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
@@ -106,7 +107,7 @@ func see(t *testing.T, objects ...client.Object) rollout.World {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cached, err := snapshot(t, release(), caches.Client{Client: newReader(t, inCache(t, objects)...), Live: r}, r)
+	cached, err := snapshot(t, release(), caches.NewClient(newReader(t, inCache(t, objects)...), r), r)
 	if err != nil || !reflect.DeepEqual(cached, s) {
 		t.Errorf("sec/77: it sees something else through the cache of the operator: %v\n%+v\n%+v", err, cached, s)
 	}
@@ -433,28 +434,28 @@ func TestLargeRecords(t *testing.T) {
 func TestRecordsWithoutData(t *testing.T) {
 	tooLarge := apierrors.NewRequestEntityTooLargeError("record")
 	for name, tc := range map[string]struct {
-		cached, live bool // whether they have the data
-		err          error
-		want         []string // the records that have a hash, or not
-		fails        bool
+		small bool
+		err   error
+		want  []string // the records that have a hash, or not
+		fails bool
 	}{
-		"in the cache": {cached: true, want: []string{"shop-1 hashed", "shop-2 hashed"}},
-		"live":         {live: true, want: []string{"shop-1 hashed", "shop-2 hashed"}},
+		"in the cache": {small: true, want: []string{"shop-1 hashed", "shop-2 hashed"}},
+		"live":         {want: []string{"shop-1 hashed", "shop-2 hashed"}},
 		"deleted":      {err: apierrors.NewNotFound(schema.GroupResource{}, "shop-1")},
 		"too large":    {err: tooLarge, want: []string{"shop-1", "shop-2"}},
 		"no answer":    {err: errBroken, fails: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			rel := release()
-			records := func(has bool) (all []client.Object) {
+			records := func() (all []client.Object) {
 				for _, name := range []string{"shop-0", "shop-1", "shop-2"} {
 					m := meta(name, v1alpha1.ReleaseLabel, rel.Name)
 					m.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(rel, v1alpha1.GroupVersion.WithKind("Release"))}
-					if name == "shop-0" {
+					if m.UID = types.UID(name); name == "shop-0" {
 						m.DeletionTimestamp, m.Finalizers = new(metav1.Now()), []string{"a/b"}
 					}
 					r := &appsv1.ControllerRevision{ObjectMeta: m}
-					if has {
+					if r.Data.Raw = []byte(`{"padding":"` + strings.Repeat("x", 8<<10) + `"}`); tc.small {
 						r.Data.Raw = []byte("{}")
 					}
 					all = append(all, r)
@@ -462,11 +463,11 @@ func TestRecordsWithoutData(t *testing.T) {
 				return all
 			}
 			rel.Status.Revisions = []v1alpha1.PastRevision{{Revision: "shop-0"}, {Revision: "shop-1"}, {Revision: "shop-2"}}
-			live := newReader(t, records(tc.live)...)
+			live := newReader(t, records()...)
 			if tc.err != nil {
 				live.broken, live.err = "ControllerRevision", tc.err
 			}
-			s, err := snapshot(t, rel, newReader(t, records(tc.cached)...), live)
+			s, err := snapshot(t, rel, caches.NewClient(newReader(t, inCache(t, records())...), live), live)
 			var got []string
 			for _, r := range s.Records {
 				if r.Hash != "" {
@@ -624,18 +625,29 @@ func (i indexer) IndexField(_ context.Context, o client.Object, field string, ex
 }
 
 func TestLargeRecordIsReadOnce(t *testing.T) {
-	rel, memory := release(), &observe.Memory{}
+	rel := release()
 	rel.Status.Revisions = []v1alpha1.PastRevision{{Revision: "shop-1"}}
-	m := meta("shop-1", v1alpha1.ReleaseLabel, rel.Name)
-	m.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(rel, v1alpha1.GroupVersion.WithKind("Release"))}
-	seen := func(live ...client.Object) int {
-		return len(look(t, observer(newReader(t, &appsv1.ControllerRevision{ObjectMeta: m}), newReader(t, live...), memory, key), rel).Records)
+	record := &appsv1.ControllerRevision{ObjectMeta: meta("shop-1", v1alpha1.ReleaseLabel, rel.Name)}
+	record.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(rel, v1alpha1.GroupVersion.WithKind("Release"))}
+	record.Data.Raw = []byte(`{"padding":"` + strings.Repeat("x", 8<<10) + `"}`)
+	live := newReader(t, record)
+	o := observer(caches.NewClient(newReader(t, inCache(t, []client.Object{record})...), live), live, nil, key)
+	for range 2 {
+		if records := look(t, o, rel).Records; len(records) != 1 || records[0].Hash == "" || live.read["ControllerRevision"] != 1 {
+			t.Errorf("it sees %+v after it read %v", records, live.read)
+		}
 	}
-	m.ResourceVersion = "1"
-	if seen(&appsv1.ControllerRevision{ObjectMeta: m, Data: runtime.RawExtension{Raw: []byte("{}")}}) != 1 || seen() != 1 {
-		t.Error("the same version was read again")
-	}
-	if m.ResourceVersion = "2"; seen() != 0 {
-		t.Error("a new version was not read")
+}
+
+// I1: A hash is remembered only until the spec changes, or another object has the name.
+func TestHashFollowsTheSpec(t *testing.T) {
+	r, rel := newReader(t), release()
+	o := observer(r, r, &observe.Memory{}, key)
+	for name, change := range map[string]func(){"a new generation": func() { rel.Generation++ }, "another Release": func() { rel.UID += "2" }} {
+		before := look(t, o, rel).SpecRevision
+		rel.Spec.ObservationSeconds++
+		if change(); look(t, o, rel).SpecRevision == before {
+			t.Errorf("%s has the same hash", name)
+		}
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/caches"
 	"github.com/countersign/countersign/controllers/digest"
 	"github.com/countersign/countersign/controllers/rollout"
 	appsv1 "k8s.io/api/apps/v1"
@@ -45,15 +44,14 @@ func (o *Observer) records(ctx context.Context, s *rollout.World) error {
 			s.Records = append(s.Records, k) // to be deleted
 			continue
 		}
-		if len(r.Data.Raw) == 0 { // the cache does not have large data
-			live, err := o.largeRecord(ctx, r)
+		if len(r.Data.Raw) == 0 { // a list has only the outline of a large record
+			err := o.Client.Get(ctx, client.ObjectKeyFromObject(r), r)
 			if apierrors.IsNotFound(err) {
 				continue
 			}
 			if err != nil && !apierrors.IsRequestEntityTooLargeError(err) {
-				return fmt.Errorf("get ControllerRevision %s/%s: %w", r.Namespace, r.Name, err)
+				return fmt.Errorf("get ControllerRevision %s/%s: %w", rel.Namespace, k.Name, err)
 			}
-			r = live
 		}
 		if Readable(r.Data.Raw) && json.Unmarshal(r.Data.Raw, &k.RevisionRecord) == nil {
 			// Invalid data has no hash.
@@ -63,24 +61,6 @@ func (o *Observer) records(ctx context.Context, s *rollout.World) error {
 	}
 	slices.SortFunc(s.Records, func(a, b rollout.StoredRecord) int { return cmp.Compare(a.Name, b.Name) })
 	return nil
-}
-
-// The operator remembers the latest large records, because it needs all of them in each reconcile. They take at most 8 MiB.
-const recentRecords, recentRecordBytes = 256, 32 << 10
-
-// largeRecord reads a record from the API server, unless it has recently read the version that the cache has.
-func (o *Observer) largeRecord(ctx context.Context, cached *appsv1.ControllerRevision) (*appsv1.ControllerRevision, error) {
-	recent := o.Memory.recentRecords()
-	version := func(r *appsv1.ControllerRevision) string { return string(r.UID) + " " + r.ResourceVersion }
-	if known, has := recent.Get(version(cached)); has {
-		return known.(*appsv1.ControllerRevision), nil
-	}
-	live := &appsv1.ControllerRevision{}
-	err := o.Live.Get(ctx, client.ObjectKeyFromObject(cached), live)
-	if err == nil && caches.Footprint(live) <= recentRecordBytes {
-		recent.Add(version(live), live)
-	}
-	return live, err
 }
 
 // maxRecordBytes and maxRecordObjects are more than the record of any Release can have.

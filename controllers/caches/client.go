@@ -1,0 +1,76 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package caches
+
+import (
+	"context"
+	"reflect"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	"k8s.io/utils/lru"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// A Client remembers the latest objects that it has read from the API server. They take at most 12 MiB.
+const recentObjects, recentBytes = 192, 64 << 10
+
+// Client reads from the cache. If the cache has only an outline, it reads the object from the API server.
+type Client struct {
+	client.Client
+	live   client.Reader
+	recent *lru.Cache // by UID
+}
+
+// NewClient returns a Client for a cache with the Options.
+func NewClient(cached client.Client, live client.Reader) Client {
+	return Client{Client: cached, live: live, recent: lru.New(recentObjects)}
+}
+
+// List implements client.Reader. Unlike Get, it does not wait until the cache contains the
+// operator's own writes. Otherwise, slow writes for one tenant would delay the rollbacks of the
+// others.
+//
+//guard:i18
+func (c Client) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
+	return c.Client.List(ctx, list, append(indexed(options), client.DisableReadYourWritesConsistency)...)
+}
+
+// Get implements client.Reader. Many reconciles in a row need the same object, so it reads each version only once.
+//
+//guard:i2
+func (c Client) Get(ctx context.Context, key client.ObjectKey, o client.Object, options ...client.GetOption) error {
+	if err := c.Client.Get(ctx, key, o, options...); err != nil || !isOutline(o) {
+		return err
+	}
+	if known, has := c.recent.Get(o.GetUID()); has && known.(client.Object).GetResourceVersion() == o.GetResourceVersion() {
+		reflect.ValueOf(o).Elem().Set(reflect.ValueOf(known.(client.Object).DeepCopyObject()).Elem())
+		return nil
+	}
+	reflect.ValueOf(o).Elem().SetZero() // the decoder would merge the object into the outline
+	err := c.live.Get(ctx, key, o, options...)
+	if err == nil && Footprint(o) <= recentBytes {
+		c.recent.Add(o.GetUID(), o.DeepCopyObject())
+	}
+	return err
+}
+
+// createWait is how long Create waits for the cache.
+const createWait = 500 * time.Millisecond
+
+// Create implements client.Writer. The operator finds its budgets and records with List, so Create waits
+// briefly until the cache has them. Otherwise, the next decision would often try to create them again.
+func (c Client) Create(ctx context.Context, o client.Object, options ...client.CreateOption) error {
+	if err := c.Client.Create(ctx, o, options...); err != nil {
+		return err
+	}
+	switch o.(type) {
+	case *policyv1.PodDisruptionBudget, *appsv1.ControllerRevision:
+		ctx, cancel := context.WithTimeout(ctx, createWait)
+		defer cancel()
+		_ = c.Client.Get(ctx, client.ObjectKeyFromObject(o), o.DeepCopyObject().(client.Object)) // only the wait matters
+	}
+	return nil
+}
