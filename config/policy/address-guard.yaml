@@ -29,23 +29,23 @@ spec:
     expression: has(object.spec.externalIPs) || object.?status.?loadBalancer.?ingress.hasValue()
   variables:
   # The addresses and the Service's own cluster IPs, each of the new and the old object.
-  - name: named
+  - name: addresses
     expression: >-
       [object, oldObject].map(o, o == null ? [] : o.spec.?externalIPs.orValue([]) +
       o.?status.?loadBalancer.?ingress.orValue([]).map(i, i.?ip.orValue('')))
-  - name: own
+  - name: clusterIPs
     expression: "[object, oldObject].map(o, o == null ? [] : o.spec.?clusterIPs.orValue([]))"
   # A Service can use its own cluster IP until it releases it. The API server accepts some addresses
   # in other notations, which this policy cannot compare. pod-address-guard refuses them.
-  - name: taken
+  - name: forbidden
     expression: >-
-      variables.named[0].size() > 64 ? [] : variables.named[0].filter(a, a != '' && !(a in variables.own[0]) &&
-      (!(a in variables.named[1]) || a in variables.own[1]) &&
+      variables.addresses[0].size() > 64 ? [] : variables.addresses[0].filter(a, a != '' && !(a in variables.clusterIPs[0]) &&
+      (!(a in variables.addresses[1]) || a in variables.clusterIPs[1]) &&
       (!isIP(a) || params.spec.cidrs.exists(c, cidr(c).containsIP(a))))
   validations:
-  - expression: variables.taken.size() == 0
+  - expression: variables.forbidden.size() == 0
     messageExpression: >-
-      'Service ' + object.metadata.name + ' cannot receive the traffic of ' + variables.taken[0] + ', because ' +
+      'Service ' + object.metadata.name + ' cannot receive the traffic of ' + variables.forbidden[0] + ', because ' +
       params.spec.cidrs.join(' and ') + ' belongs to the cluster IPs of Services: use an address outside of it'
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -72,7 +72,7 @@ func (s stored) get(name string, into Object) error {
 func TestWeakenedPoliciesAreFound(t *testing.T) {
 	const votes, pods = "release-votes.countersign.dev", "pod-guard.countersign.dev"
 	nothing := &admissionregistrationv1.MatchResources{NamespaceSelector: &metav1.LabelSelector{MatchLabels: map[string]string{"a": "b"}}}
-	makers := admissionregistrationv1.Variable{Name: "makers", Expression: "['system:kube-controller-manager']"}
+	controllers := admissionregistrationv1.Variable{Name: "replicaSetControllers", Expression: "['system:kube-controller-manager']"}
 	never := []admissionregistrationv1.MatchCondition{{Name: "never", Expression: "false"}}
 	for name, tc := range map[string]struct {
 		change func(stored)
@@ -114,8 +114,10 @@ func TestWeakenedPoliciesAreFound(t *testing.T) {
 		"a controller as the operator": {func(s stored) {
 			s.set("workload-guard.countersign.dev", "operator", "['system:kube-controller-manager']")
 		}, "spec.variables"},
-		"an added variable":     {func(s stored) { s.policies[votes].Spec.Variables = append(s.policies[votes].Spec.Variables, makers) }, "spec.variables"},
-		"a replaced variable":   {func(s stored) { s.policies[votes].Spec.Variables[0] = makers }, "spec.variables"},
+		"an added variable": {func(s stored) {
+			s.policies[votes].Spec.Variables = append(s.policies[votes].Spec.Variables, controllers)
+		}, "spec.variables"},
+		"a replaced variable":   {func(s stored) { s.policies[votes].Spec.Variables[0] = controllers }, "spec.variables"},
 		"default failurePolicy": {func(s stored) { s.policies[votes].Spec.FailurePolicy = nil }, ""},
 		"binding with defaults": {func(s stored) {
 			s.bindings[votes].Spec.MatchResources = normalMatch(s.bindings[votes].Spec.MatchResources)

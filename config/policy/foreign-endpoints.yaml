@@ -44,12 +44,12 @@ spec:
   - name: release
     expression: params.?services[?variables.service].orValue('')
   # The API server deletes the object instead of storing it.
-  - name: ends
+  - name: isDeleted
     expression: >-
       request.operation == 'UPDATE' && has(oldObject.metadata.deletionTimestamp) &&
       object.metadata.?finalizers.orValue([]).size() == 0
   validations:
-  - expression: variables.release == '' || variables.ends || variables.controllers.exists(c, c == request.userInfo.username)
+  - expression: variables.release == '' || variables.isDeleted || variables.controllers.exists(c, c == request.userInfo.username)
     messageExpression: >-
       'You cannot add endpoints to Service ' + variables.service + ', because it belongs to Release ' + variables.release +
       ': create your own Service for them'

@@ -38,12 +38,13 @@ spec:
       'system:serviceaccount:kube-system:generic-garbage-collector',
       'system:serviceaccount:kube-system:namespace-controller',
       'system:kube-controller-manager']
-  - name: newL
+  - name: newLabels
     expression: "object != null && has(object.metadata.labels) ? object.metadata.labels : {}"
-  - name: oldL
+  - name: oldLabels
     expression: "oldObject != null && has(oldObject.metadata.labels) ? oldObject.metadata.labels : {}"
   - name: release
-    expression: "variables.oldL[?'countersign.dev/release'].orValue(variables.newL[?'countersign.dev/release'].orValue('RELEASE'))"
+    expression: >-
+      variables.oldLabels[?'countersign.dev/release'].orValue(variables.newLabels[?'countersign.dev/release'].orValue('RELEASE'))
   - name: name
     expression: "oldObject != null ? oldObject.metadata.name : object.metadata.?name.orValue('')"
   validations:
@@ -56,14 +57,15 @@ spec:
       'release ' + variables.release + ' countersign.dev/retry=DIGEST'
   - expression: >-
       request.userInfo.username != variables.operator || request.operation != 'CREATE' ||
-      ('countersign.dev/release' in variables.newL && 'countersign.dev/check' in variables.newL &&
+      ('countersign.dev/release' in variables.newLabels && 'countersign.dev/check' in variables.newLabels &&
       object.metadata.?ownerReferences.orValue([]).exists(r, r.kind == 'Release' && r.?controller.orValue(false) &&
-      r.name == variables.newL['countersign.dev/release']))
+      r.name == variables.newLabels['countersign.dev/release']))
     messageExpression: >-
       'The operator may create only Jobs that check a Release, and ' + variables.name + ' is not one: use your own ' +
       'account'
   - expression: >-
-      request.userInfo.username != variables.operator || request.operation != 'DELETE' || 'countersign.dev/check' in variables.oldL
+      request.userInfo.username != variables.operator || request.operation != 'DELETE' ||
+      'countersign.dev/check' in variables.oldLabels
     messageExpression: >-
       'The operator may delete only Jobs that check a Release, and ' + variables.name + ' is not one: use your own ' +
       'account'

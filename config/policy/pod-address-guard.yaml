@@ -28,23 +28,23 @@ spec:
     expression: has(object.spec.externalIPs) || object.?status.?loadBalancer.?ingress.hasValue()
   variables:
   # The addresses of the new and the old object.
-  - name: named
+  - name: addresses
     expression: >-
       [object, oldObject].map(o, o == null ? [] : o.spec.?externalIPs.orValue([]) +
       o.?status.?loadBalancer.?ingress.orValue([]).map(i, i.?ip.orValue('')))
   # The API server accepts some addresses in other notations, which this policy cannot compare.
-  - name: taken
+  - name: forbidden
     expression: >-
-      variables.named[0].size() > 64 ? [] : variables.named[0].filter(a, a != '' && !(a in variables.named[1]) &&
+      variables.addresses[0].size() > 64 ? [] : variables.addresses[0].filter(a, a != '' && !(a in variables.addresses[1]) &&
       params.?podNetworks.orValue([]).exists(n, !isIP(a) || cidr(n).containsIP(a)))
   validations:
-  - expression: variables.named[0].size() <= 64
+  - expression: variables.addresses[0].size() <= 64
     messageExpression: >-
-      'Service ' + object.metadata.name + ' has ' + string(variables.named[0].size()) + ' addresses, and the limit ' +
+      'Service ' + object.metadata.name + ' has ' + string(variables.addresses[0].size()) + ' addresses, and the limit ' +
       'is 64: move the others to another Service'
-  - expression: variables.taken.size() == 0
+  - expression: variables.forbidden.size() == 0
     messageExpression: >-
-      'Service ' + object.metadata.name + ' cannot receive the traffic of ' + variables.taken[0] + ', because Nodes ' +
+      'Service ' + object.metadata.name + ' cannot receive the traffic of ' + variables.forbidden[0] + ', because Nodes ' +
       'give this address to Pods: select the Pods with spec.selector'
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -49,17 +49,18 @@ spec:
       variables.user.matches('^(' + variables.people + ')$') && !variables.user.matches('^(' + variables.programs + ')$')
   - name: name
     expression: "has(object.metadata.name) ? object.metadata.name : ''"
-  - name: newA
+  - name: newAnnotations
     expression: "has(object.metadata.annotations) ? object.metadata.annotations : {}"
-  - name: oldA
+  - name: oldAnnotations
     expression: "oldObject != null && has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {}"
   # The inner fields of the status have no schema, so the type checker must not see them.
   - name: status
     expression: "oldObject == null ? dyn({}) : dyn(oldObject).?status.orValue({})"
   - name: changed
     expression: >-
-      variables.newA.filter(k, k.contains('countersign.dev/') && variables.newA[?k] != variables.oldA[?k]) +
-      variables.oldA.filter(k, k.contains('countersign.dev/') && !(k in variables.newA))
+      variables.newAnnotations.filter(k, k.contains('countersign.dev/') &&
+      variables.newAnnotations[?k] != variables.oldAnnotations[?k]) +
+      variables.oldAnnotations.filter(k, k.contains('countersign.dev/') && !(k in variables.newAnnotations))
   # The digest for which break-glass is possible.
   - name: digest
     expression: variables.status.?candidate.?digest.orValue('')
@@ -71,65 +72,66 @@ spec:
     expression: >-
       variables.user != variables.operator ? [] : variables.changed.filter(k,
       (k.startsWith('receipts.break-glass.countersign.dev/') || k.startsWith('receipts.reviews.countersign.dev/')) &&
-      !(k in variables.newA) && !(k.substring(9) in variables.newA) &&
-      !variables.oldA[k].contains(' ' + variables.status.?candidate.?digest.orValue('none') + ' ') &&
-      variables.pending.all(r, !variables.oldA[k].contains(' ' + r.digest + ' ')))
+      !(k in variables.newAnnotations) && !(k.substring(9) in variables.newAnnotations) &&
+      !variables.oldAnnotations[k].contains(' ' + variables.status.?candidate.?digest.orValue('none') + ' ') &&
+      variables.pending.all(r, !variables.oldAnnotations[k].contains(' ' + r.digest + ' ')))
   # Changed break-glass requests and reviews. Without a receipt they have no effect, so everybody
   # can remove them.
-  - name: said
+  - name: statements
     expression: >-
       variables.changed.filter(k, (k.startsWith('break-glass.countersign.dev/') || k.startsWith('reviews.countersign.dev/')) &&
-      (k in variables.newA || ('receipts.' + k) in variables.oldA && !variables.swept.exists(r, r == 'receipts.' + k)))
+      (k in variables.newAnnotations || ('receipts.' + k) in variables.oldAnnotations &&
+      !variables.swept.exists(r, r == 'receipts.' + k)))
   - name: breakGlass
-    expression: variables.said.filter(k, k.startsWith('break-glass.') && k in variables.newA)
+    expression: variables.statements.filter(k, k.startsWith('break-glass.') && k in variables.newAnnotations)
   - name: reviews
-    expression: variables.said.filter(k, k.startsWith('reviews.') && k in variables.newA)
+    expression: variables.statements.filter(k, k.startsWith('reviews.') && k in variables.newAnnotations)
   - name: receipts
     expression: >-
       variables.changed.filter(k, (k.startsWith('receipts.break-glass.countersign.dev/') ||
       k.startsWith('receipts.reviews.countersign.dev/')) && !variables.swept.exists(r, r == k))
   - name: authorsText
-    expression: variables.oldA[?'countersign.dev/authors'].orValue('')
+    expression: variables.oldAnnotations[?'countersign.dev/authors'].orValue('')
   - name: usage
     expression: >-
       'kubectl annotate release ' + variables.name + ' --overwrite break-glass.countersign.dev/my-name="DIGEST;TICKET;REASON"'
   validations:
-  - expression: oldObject != null || (variables.said.size() == 0 && variables.receipts.size() == 0)
+  - expression: oldObject != null || (variables.statements.size() == 0 && variables.receipts.size() == 0)
     message: >-
       You cannot create a Release with a break-glass or a review: remove the annotations
       break-glass.countersign.dev/*, reviews.countersign.dev/* and their receipts from the manifest
   - expression: >-
-      variables.said.size() == 0 || (variables.said.size() == 1 &&
-      !variables.changed.exists(k, k.startsWith('approvals.countersign.dev/') && k in variables.newA))
+      variables.statements.size() == 0 || (variables.statements.size() == 1 &&
+      !variables.changed.exists(k, k.startsWith('approvals.countersign.dev/') && k in variables.newAnnotations))
     message: >-
       You can vote, use break-glass or review a break-glass only once in a request: run a separate kubectl annotate
       for each
-  - expression: variables.said.size() == 0 || object.spec == oldObject.spec
+  - expression: variables.statements.size() == 0 || object.spec == oldObject.spec
     message: >-
       You cannot use or review a break-glass and change the spec in one request: apply the change first
-  - expression: variables.said.size() == 0 || variables.person
+  - expression: variables.statements.size() == 0 || variables.person
     messageExpression: >-
       'Only people can use or review a break-glass of Release ' + variables.name + ', and ' + variables.user + ' is not ' +
       'a person: ask a person whom the policy names'
   - expression: >-
-      variables.said.size() == 0 || variables.user.matches(r'^[A-Za-z0-9][A-Za-z0-9@._:/#+=-]{0,252}$')
+      variables.statements.size() == 0 || variables.user.matches(r'^[A-Za-z0-9][A-Za-z0-9@._:/#+=-]{0,252}$')
     message: >-
       You cannot use or review a break-glass, because your username has unsupported characters: ask for an account
       whose name has only letters, digits and @._:/#+=-
   - expression: >-
-      variables.said.size() == 0 || variables.personal
+      variables.statements.size() == 0 || variables.personal
     messageExpression: >-
       'You cannot use or review a break-glass of Release ' + variables.name + ', because the request does not prove ' +
       'that ' + variables.user + ' signed in personally: do not use --as. If you do not use it, ask the platform team for a ' +
       'login that can vote'
   - expression: >-
-      variables.breakGlass.all(k, variables.digest != '' && variables.newA[k].startsWith(variables.digest + ';') &&
-      bytes(variables.newA[k]).size() <= 649 &&
-      variables.newA[k].matches(r'^sha256:[0-9a-f]{64};[^;\p{Cc}\p{Zl}\p{Zp}\x{202A}-\x{202E}\x{2066}-\x{2069}]{1,64};[^\p{Cc}\p{Zl}\p{Zp}\x{202A}-\x{202E}\x{2066}-\x{2069}]+$'))
+      variables.breakGlass.all(k, variables.digest != '' && variables.newAnnotations[k].startsWith(variables.digest + ';') &&
+      bytes(variables.newAnnotations[k]).size() <= 649 &&
+      variables.newAnnotations[k].matches(r'^sha256:[0-9a-f]{64};[^;\p{Cc}\p{Zl}\p{Zp}\x{202A}-\x{202E}\x{2066}-\x{2069}]{1,64};[^\p{Cc}\p{Zl}\p{Zp}\x{202A}-\x{202E}\x{2066}-\x{2069}]+$'))
     messageExpression: >-
       'Your break-glass for Release ' + variables.name + ' needs the digest of the current candidate, a ticket of at ' +
       'most 64 bytes and a reason of at most 512 bytes, all in one line: run ' + variables.usage
-  - expression: variables.reviews.all(k, variables.pending.exists(r, r.digest == variables.newA[k]))
+  - expression: variables.reviews.all(k, variables.pending.exists(r, r.digest == variables.newAnnotations[k]))
     messageExpression: >-
       'No break-glass of Release ' + variables.name + ' with this digest waits for a review' +
       (variables.pending.size() > 0 ? ': check it with kubectl describe release ' + variables.name : '')
@@ -140,25 +142,25 @@ spec:
       'You cannot use or review a break-glass of Release ' + variables.name + ', because no ApprovalPolicy covers ' +
       'namespace ' + request.namespace + ': ask the platform team for one'
   - expression: >-
-      variables.said.all(k, k in variables.newA ? variables.newA[?('receipts.' + k)].orValue('')
-      .startsWith('v1 ' + variables.user + ' ' + variables.newA[k].split(';')[0] + ' ') : !(('receipts.' + k) in variables.newA))
+      variables.statements.all(k, k in variables.newAnnotations ? variables.newAnnotations[?('receipts.' + k)].orValue('')
+      .startsWith('v1 ' + variables.user + ' ' + variables.newAnnotations[k].split(';')[0] + ' ') : !(('receipts.' + k) in variables.newAnnotations))
     messageExpression: >-
       'The webhook countersign did not sign the request of ' + variables.user + ': ask the platform team to run kubectl ' +
       'get mutatingwebhookconfiguration countersign'
   - expression: >-
-      variables.said.all(k, !(('receipts.' + k) in variables.oldA) ||
-      variables.oldA['receipts.' + k].startsWith('v1 ' + variables.user + ' '))
+      variables.statements.all(k, !(('receipts.' + k) in variables.oldAnnotations) ||
+      variables.oldAnnotations['receipts.' + k].startsWith('v1 ' + variables.user + ' '))
     messageExpression: >-
-      variables.said[0] + ' of Release ' + variables.name + ' belongs to another user: use your own name, with kubectl ' +
-      'annotate release ' + variables.name + ' ' + variables.said[0].split('/')[0] + '/my-name=VALUE'
+      variables.statements[0] + ' of Release ' + variables.name + ' belongs to another user: use your own name, with kubectl ' +
+      'annotate release ' + variables.name + ' ' + variables.statements[0].split('/')[0] + '/my-name=VALUE'
   - expression: >-
       ['receipts.break-glass.countersign.dev/', 'receipts.reviews.countersign.dev/'].all(p,
-      !variables.receipts.exists(k, k.startsWith(p) && !(k in variables.oldA)) ||
-      variables.newA.filter(k, k.startsWith(p)).size() <= 8)
+      !variables.receipts.exists(k, k.startsWith(p) && !(k in variables.oldAnnotations)) ||
+      variables.newAnnotations.filter(k, k.startsWith(p)).size() <= 8)
     message: >-
       The Release has 8 annotations for break-glass or 8 for reviews, which is the limit: ask one of their owners to
       remove theirs
-  - expression: variables.receipts.all(r, variables.said.exists(k, 'receipts.' + k == r))
+  - expression: variables.receipts.all(r, variables.statements.exists(k, 'receipts.' + k == r))
     message: >-
       You cannot write receipts.break-glass.countersign.dev/* or receipts.reviews.countersign.dev/*, because only
       Countersign may: annotate break-glass.countersign.dev/<name> or reviews.countersign.dev/<name> instead
@@ -169,7 +171,7 @@ spec:
       'You changed Release ' + variables.name + ', so you cannot use break-glass for it (signed in as ' + variables.user +
       ')'
   - expression: >-
-      variables.reviews.all(k, !variables.pending.exists(r, r.digest == variables.newA[k] &&
+      variables.reviews.all(k, !variables.pending.exists(r, r.digest == variables.newAnnotations[k] &&
       (variables.user == r.by || r.?authors.orValue([]).exists(a, a == variables.user))))
     messageExpression: >-
       'You used break-glass for Release ' + variables.name + ' or changed it, so you cannot review this break-glass ' +

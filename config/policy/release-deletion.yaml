@@ -36,23 +36,24 @@ spec:
     expression: object.metadata.?ownerReferences.orValue([])
   - name: oldOwners
     expression: "oldObject == null ? [] : oldObject.metadata.?ownerReferences.orValue([])"
-  - name: newMarks
+  - name: newMetadata
     expression: "[object.metadata.?labels.orValue({}), object.metadata.?annotations.orValue({})]"
-  - name: oldMarks
-    expression: "oldObject == null ? variables.newMarks : [oldObject.metadata.?labels.orValue({}), oldObject.metadata.?annotations.orValue({})]"
+  - name: oldMetadata
+    expression: >-
+      oldObject == null ? variables.newMetadata : [oldObject.metadata.?labels.orValue({}), oldObject.metadata.?annotations.orValue({})]
   # kubectl, Argo CD, Flux and Helm prune the objects with these labels or annotations.
-  - name: pruned
+  - name: changedPruneKeys
     expression: >-
       ['applyset.kubernetes.io/part-of', 'app.kubernetes.io/instance', 'argocd.argoproj.io/instance',
       'argocd.argoproj.io/tracking-id', 'kustomize.toolkit.fluxcd.io/name', 'kustomize.toolkit.fluxcd.io/namespace',
       'helm.toolkit.fluxcd.io/name', 'helm.toolkit.fluxcd.io/namespace', 'meta.helm.sh/release-name',
-      'meta.helm.sh/release-namespace'].filter(k, [0, 1].exists(i, variables.newMarks[i][?k] != variables.oldMarks[i][?k]))
+      'meta.helm.sh/release-namespace'].filter(k, [0, 1].exists(i, variables.newMetadata[i][?k] != variables.oldMetadata[i][?k]))
   validations:
   - expression: >-
-      variables.pruned.size() == 0 || authorizer.group('countersign.dev').resource(request.resource.resource)
+      variables.changedPruneKeys.size() == 0 || authorizer.group('countersign.dev').resource(request.resource.resource)
       .namespace(request.?namespace.orValue('')).name(variables.name).check('delete').allowed()
     messageExpression: >-
-      'You cannot change ' + variables.pruned[0] + ' of ' + request.kind.kind + ' ' + variables.name + ', because you may ' +
+      'You cannot change ' + variables.changedPruneKeys[0] + ' of ' + request.kind.kind + ' ' + variables.name + ', because you may ' +
       'not delete it, and a tool deletes the objects that have the wrong value: ask for ClusterRole release-owner'
   - expression: >-
       variables.newOwners == variables.oldOwners ||

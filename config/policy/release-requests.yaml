@@ -23,7 +23,7 @@ spec:
       resources: [releases]
       scope: Namespaced
   matchConditions:
-  - name: something-is-asked-for
+  - name: changes-a-request
     expression: >-
       ['countersign.dev/rollback', 'countersign.dev/rollback-by', 'countersign.dev/abort', 'countersign.dev/abort-by',
       'countersign.dev/retry', 'countersign.dev/retry-by', 'countersign.dev/restart', 'countersign.dev/restart-by',
@@ -52,9 +52,9 @@ spec:
       variables.personal || request.userInfo.?extra[?'authentication.kubernetes.io/credential-id'].orValue([]).size() > 0
   - name: name
     expression: "has(object.metadata.name) ? object.metadata.name : ''"
-  - name: newA
+  - name: newAnnotations
     expression: "has(object.metadata.annotations) ? object.metadata.annotations : {}"
-  - name: oldA
+  - name: oldAnnotations
     expression: "oldObject != null && has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {}"
   # The inner fields of the status have no schema, so the type checker must not see them.
   - name: status
@@ -76,7 +76,7 @@ spec:
     expression: variables.status.?active.?irreversible.orValue(false)
   # The possible rollbacks: to the previous revision, if its color still runs it, and to the same
   # revision from the history. Older revisions must pass the gate again.
-  - name: back
+  - name: rollbackToPrevious
     expression: >-
       variables.active != '' && variables.status.?previous.hasValue() ? [(variables.irreversible ? 'irreversible:' : '') + variables.active] : []
   - name: revisions
@@ -88,59 +88,63 @@ spec:
   # The possible values of each request, the usual one first. The list is empty if the request is
   # not possible. A restart can also have a higher number, up to a limit that leaves numbers for
   # later restarts.
-  - name: subjects
+  - name: validValues
     expression: >-
-      {'countersign.dev/rollback': variables.back + variables.revisions,
-      'countersign.dev/undo': variables.undoable && variables.status.?candidate.?revision.orValue('') == variables.status.rolledBack.revision
+      {'countersign.dev/rollback': variables.rollbackToPrevious + variables.revisions,
+      'countersign.dev/undo': variables.undoable &&
+      variables.status.?candidate.?revision.orValue('') == variables.status.rolledBack.revision
       ? [string(variables.status.rolledBack.digest)] : [],
       'countersign.dev/abort': variables.halted == '' && string(variables.candidate) != '' ? [string(variables.candidate)] : [],
       'countersign.dev/retry': variables.halted in ['CheckFailed', 'ProgressDeadlineExceeded', 'Aborted', 'ImageDigestLost'] ? [string(variables.candidate)] : [],
       'countersign.dev/restart': variables.active != '' ? [string(variables.active) + '/' + string(int(variables.restarts) + 1)] : []}
-  - name: asked
+  - name: requested
     expression: >-
-      variables.subjects.map(k, k).filter(k, k in variables.newA && variables.newA[?k] != variables.oldA[?k])
-  - name: restartStands
+      variables.validValues.map(k, k).filter(k, k in variables.newAnnotations &&
+      variables.newAnnotations[?k] != variables.oldAnnotations[?k])
+  - name: restartIsValid
     expression: >-
-      string(variables.newA[?'countersign.dev/restart'].orValue('')).matches('^[^/]+/[1-9][0-9]{0,17}$') &&
-      variables.newA['countersign.dev/restart'].split('/')[0] == variables.active &&
-      int(variables.newA['countersign.dev/restart'].split('/')[1]) > int(variables.restarts) &&
-      int(variables.newA['countersign.dev/restart'].split('/')[1]) - int(variables.restarts) <= 9999999999
-  - name: misled
+      string(variables.newAnnotations[?'countersign.dev/restart'].orValue('')).matches('^[^/]+/[1-9][0-9]{0,17}$') &&
+      variables.newAnnotations['countersign.dev/restart'].split('/')[0] == variables.active &&
+      int(variables.newAnnotations['countersign.dev/restart'].split('/')[1]) > int(variables.restarts) &&
+      int(variables.newAnnotations['countersign.dev/restart'].split('/')[1]) - int(variables.restarts) <= 9999999999
+  - name: mismatched
     expression: >-
-      variables.asked.filter(k, k == 'countersign.dev/restart' ? !variables.restartStands :
-      !(variables.newA[k] in variables.subjects[k]))
+      variables.requested.filter(k, k == 'countersign.dev/restart' ? !variables.restartIsValid :
+      !(variables.newAnnotations[k] in variables.validValues[k]))
   - name: hint
     expression: >-
-      (variables.asked.exists(k, k == 'countersign.dev/rollback') ? 'older revisions must pass the gate again or need break-glass, so ' : '') +
-      (variables.undoable && variables.asked.exists(k, k in ['countersign.dev/rollback', 'countersign.dev/retry'])
+      (variables.requested.exists(k, k == 'countersign.dev/rollback') ? 'older revisions must pass the gate again or need break-glass, so ' : '') +
+      (variables.undoable && variables.requested.exists(k, k in ['countersign.dev/rollback', 'countersign.dev/retry'])
       ? 'undo the last rollback with countersign.dev/undo if it was a mistake, or ' : '')
   validations:
-  - expression: variables.asked.all(k, variables.subjects[k].size() > 0)
+  - expression: variables.requested.all(k, variables.validValues[k].size() > 0)
     messageExpression: >-
-      'You cannot set ' + variables.asked.filter(k, variables.subjects[k].size() == 0)[0] + ', because it does not apply ' +
+      'You cannot set ' + variables.requested.filter(k, variables.validValues[k].size() == 0)[0] + ', because it does not apply ' +
       'to the current state of Release ' + variables.name + ': ' + variables.hint + 'check it with kubectl describe release ' + variables.name
-  - expression: variables.misled.all(k, variables.subjects[k].size() == 0)
+  - expression: variables.mismatched.all(k, variables.validValues[k].size() == 0)
     messageExpression: >-
-      'Your request does not match the current state of Release ' + variables.name + ' (' + variables.misled[0] + '): ' +
+      'Your request does not match the current state of Release ' + variables.name + ' (' + variables.mismatched[0] + '): ' +
       variables.hint + 'check it with kubectl describe release ' + variables.name
   - expression: >-
-      !variables.asked.exists(k, k == 'countersign.dev/undo') ||
-      variables.person && variables.personal && 'countersign.dev/undo-by' in variables.newA
+      !variables.requested.exists(k, k == 'countersign.dev/undo') ||
+      variables.person && variables.personal && 'countersign.dev/undo-by' in variables.newAnnotations
     messageExpression: >-
       'Only people can undo a rollback of Release ' + variables.name + ', with a personal login that the webhook records ' +
       '(signed in as ' + variables.user + ')'
   - expression: >-
-      variables.subjects.all(k, variables.asked.exists(a, a == k)
-      ? !((k + '-by') in variables.newA) || variables.identified && variables.newA[k + '-by'] == variables.user
-      : !(k in variables.newA) && !((k + '-by') in variables.newA) ||
-      variables.newA[?k] == variables.oldA[?k] && variables.newA[?(k + '-by')] == variables.oldA[?(k + '-by')])
+      variables.validValues.all(k, variables.requested.exists(a, a == k)
+      ? !((k + '-by') in variables.newAnnotations) || variables.identified &&
+      variables.newAnnotations[k + '-by'] == variables.user
+      : !(k in variables.newAnnotations) && !((k + '-by') in variables.newAnnotations) ||
+      variables.newAnnotations[?k] == variables.oldAnnotations[?k] &&
+      variables.newAnnotations[?(k + '-by')] == variables.oldAnnotations[?(k + '-by')])
     messageExpression: >-
       'You cannot write the annotations countersign.dev/*-by of Release ' + variables.name + ', because only Countersign ' +
       'may (signed in as ' + variables.user + '): if the webhook is down, add countersign.dev/rollback-by- to your command'
   # The webhook restores the annotation if a GitOps sync removes it. A rollback does not wait for the webhook.
   - expression: >-
-      !('countersign.dev/rollback' in variables.oldA) || 'countersign.dev/rollback' in variables.newA ||
-      variables.oldA[?'countersign.dev/rollback-by'].orValue('') == variables.user || variables.person
+      !('countersign.dev/rollback' in variables.oldAnnotations) || 'countersign.dev/rollback' in variables.newAnnotations ||
+      variables.oldAnnotations[?'countersign.dev/rollback-by'].orValue('') == variables.user || variables.person
     messageExpression: >-
       'Only people and the requester can withdraw the rollback of Release ' + variables.name + ' (signed in as ' +
       variables.user + '): keep the annotation countersign.dev/rollback'

@@ -26,7 +26,7 @@ spec:
   - name: operator
     expression: "'system:serviceaccount:countersign-system:countersign-operator'"
   # Controllers of Kubernetes that delete the objects of a namespace.
-  - name: cleaners
+  - name: namespaceControllers
     expression: >-
       ['system:serviceaccount:kube-system:namespace-controller', 'system:kube-controller-manager']
   validations:
@@ -36,7 +36,7 @@ spec:
       'Release with approvals.countersign.dev/my-name=DIGEST'
   - expression: >-
       request.resource.resource != 'releaseindexes' || request.userInfo.username == variables.operator ||
-      request.operation == 'DELETE' && variables.cleaners.exists(c, c == request.userInfo.username)
+      request.operation == 'DELETE' && variables.namespaceControllers.exists(c, c == request.userInfo.username)
     messageExpression: >-
       'You cannot ' + request.operation.lowerAscii() + ' a ReleaseIndex, because only the operator may'
 ---

@@ -48,19 +48,20 @@ spec:
       variables.personal || request.userInfo.?extra[?'authentication.kubernetes.io/credential-id'].orValue([]).size() > 0
   - name: name
     expression: "has(object.metadata.name) ? object.metadata.name : ''"
-  - name: newA
+  - name: newAnnotations
     expression: "has(object.metadata.annotations) ? object.metadata.annotations : {}"
-  - name: oldA
+  - name: oldAnnotations
     expression: "oldObject != null && has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {}"
   # The inner fields of the status have no schema, so the type checker must not see them.
   - name: status
     expression: "oldObject == null ? dyn({}) : dyn(oldObject).?status.orValue({})"
   - name: changed
     expression: >-
-      variables.newA.filter(k, k.contains('countersign.dev/') && variables.newA[?k] != variables.oldA[?k]) +
-      variables.oldA.filter(k, k.contains('countersign.dev/') && !(k in variables.newA))
+      variables.newAnnotations.filter(k, k.contains('countersign.dev/') &&
+      variables.newAnnotations[?k] != variables.oldAnnotations[?k]) +
+      variables.oldAnnotations.filter(k, k.contains('countersign.dev/') && !(k in variables.newAnnotations))
   # The digests for which votes matter or mattered.
-  - name: contents
+  - name: digests
     expression: >-
       [variables.status.?candidate.?digest.orValue(''),
       variables.status.?active.?digest.orValue(''), variables.status.?previous.?digest.orValue('')].filter(d, d != '')
@@ -69,14 +70,14 @@ spec:
   - name: swept
     expression: >-
       variables.user != variables.operator ? [] : variables.changed.filter(k,
-      k.startsWith('receipts.approvals.countersign.dev/') && !(k in variables.newA) &&
-      !(k.substring(9) in variables.newA) && variables.contents.all(d,
-      !variables.oldA[k].contains(' ' + d + ' ') && !variables.oldA[k].contains(' reject:' + d + ' ')))
+      k.startsWith('receipts.approvals.countersign.dev/') && !(k in variables.newAnnotations) &&
+      !(k.substring(9) in variables.newAnnotations) && variables.digests.all(d,
+      !variables.oldAnnotations[k].contains(' ' + d + ' ') && !variables.oldAnnotations[k].contains(' reject:' + d + ' ')))
   # Changed votes. A vote without a receipt has no effect, so everybody can remove it.
   - name: votes
     expression: >-
-      variables.changed.filter(k, k.startsWith('approvals.countersign.dev/') && (k in variables.newA ||
-      ('receipts.' + k) in variables.oldA && !variables.swept.exists(r, r == 'receipts.' + k)))
+      variables.changed.filter(k, k.startsWith('approvals.countersign.dev/') && (k in variables.newAnnotations ||
+      ('receipts.' + k) in variables.oldAnnotations && !variables.swept.exists(r, r == 'receipts.' + k)))
   - name: receipts
     expression: >-
       variables.changed.filter(k, k.startsWith('receipts.approvals.countersign.dev/') &&
@@ -84,13 +85,13 @@ spec:
   - name: comments
     expression: >-
       variables.changed.filter(k, k.startsWith('comments.approvals.countersign.dev/') &&
-      (k in variables.newA || !variables.swept.exists(r, r == 'receipts.' + k.substring(9))))
+      (k in variables.newAnnotations || !variables.swept.exists(r, r == 'receipts.' + k.substring(9))))
   # The digest that people can vote on.
   - name: digest
     expression: variables.status.?candidate.?digest.orValue('')
   # Every field of the spec except replicas, previewReplicas, disruptionBudget, revisionHistoryLimit,
   # abortScaleDownDelaySeconds and paused.
-  - name: contentChanged
+  - name: revisionChanged
     expression: >-
       oldObject == null
       || object.spec.?template != oldObject.spec.?template
@@ -111,7 +112,7 @@ spec:
   # not change other fields.
   - name: specChanged
     expression: >-
-      oldObject != null && (variables.contentChanged
+      oldObject != null && (variables.revisionChanged
       || object.spec.?replicas != oldObject.spec.?replicas
       || object.spec.?previewReplicas != oldObject.spec.?previewReplicas
       || object.spec.?disruptionBudget != oldObject.spec.?disruptionBudget
@@ -123,23 +124,23 @@ spec:
     expression: >-
       oldObject != null && (object.metadata.?labels.orValue({}) != oldObject.metadata.?labels.orValue({}) ||
       object.metadata.?finalizers.orValue([]) != oldObject.metadata.?finalizers.orValue([]) ||
-      variables.newA != variables.oldA && [variables.newA, variables.oldA].exists(m,
-      m.exists(k, !k.contains('countersign.dev/') && variables.newA[?k] != variables.oldA[?k])))
+      variables.newAnnotations != variables.oldAnnotations && [variables.newAnnotations, variables.oldAnnotations].exists(m,
+      m.exists(k, !k.contains('countersign.dev/') && variables.newAnnotations[?k] != variables.oldAnnotations[?k])))
   - name: authorsPattern
     expression: >-
       r'^\["[A-Za-z0-9][A-Za-z0-9@._:/#+=-]{0,252}"(,"[A-Za-z0-9][A-Za-z0-9@._:/#+=-]{0,252}")*\]$'
-  - name: newText
-    expression: variables.newA[?'countersign.dev/authors'].orValue('')
-  - name: oldText
-    expression: variables.oldA[?'countersign.dev/authors'].orValue('')
+  - name: newAuthorsText
+    expression: variables.newAnnotations[?'countersign.dev/authors'].orValue('')
+  - name: oldAuthorsText
+    expression: variables.oldAnnotations[?'countersign.dev/authors'].orValue('')
   - name: newAuthors
     expression: >-
-      variables.newText.matches(variables.authorsPattern)
-      ? variables.newText.substring(2, variables.newText.size() - 2).split('","') : []
+      variables.newAuthorsText.matches(variables.authorsPattern)
+      ? variables.newAuthorsText.substring(2, variables.newAuthorsText.size() - 2).split('","') : []
   - name: oldAuthors
     expression: >-
-      variables.oldText.matches(variables.authorsPattern)
-      ? variables.oldText.substring(2, variables.oldText.size() - 2).split('","') : []
+      variables.oldAuthorsText.matches(variables.authorsPattern)
+      ? variables.oldAuthorsText.substring(2, variables.oldAuthorsText.size() - 2).split('","') : []
   # True if the operator has seen the old spec and has promoted all of it.
   - name: nothingPending
     expression: >-
@@ -148,11 +149,11 @@ spec:
       variables.status.observedGeneration == oldObject.metadata.generation
   validations:
   - expression: >-
-      variables.changed.all(k, !(k in variables.newA) || k.matches(
+      variables.changed.all(k, !(k in variables.newAnnotations) || k.matches(
       r'^((receipts\.|comments\.)?approvals|(receipts\.)?(break-glass|reviews))\.countersign\.dev/|^(receipts\.)?countersign\.dev/authors$|' +
       r'^countersign\.dev/(rollback|undo|abort|retry|restart)(-by)?$'))
     messageExpression: >-
-      'Countersign does not know the annotation ' + variables.changed.filter(k, k in variables.newA)[0] + ' of a ' +
+      'Countersign does not know the annotation ' + variables.changed.filter(k, k in variables.newAnnotations)[0] + ' of a ' +
       'Release: use approvals.countersign.dev/<name> to vote, or countersign.dev/rollback, undo, abort, retry or restart'
   - expression: >-
       oldObject != null ||
@@ -181,8 +182,8 @@ spec:
       'You cannot vote or comment on Release ' + variables.name + ', because the request does not prove that ' +
       variables.user + ' signed in personally: do not use --as. If you do not use it, ask the platform team for a login that can vote'
   - expression: >-
-      variables.votes.all(v, !(v in variables.newA) || (variables.digest != '' &&
-      (variables.newA[v] == variables.digest || variables.newA[v] == 'reject:' + variables.digest)))
+      variables.votes.all(v, !(v in variables.newAnnotations) || (variables.digest != '' &&
+      (variables.newAnnotations[v] == variables.digest || variables.newAnnotations[v] == 'reject:' + variables.digest)))
     messageExpression: >-
       variables.digest == ''
       ? 'You cannot vote on Release ' + variables.name + ' yet, because its candidate has no digest: wait until kubectl get release ' +
@@ -190,41 +191,42 @@ spec:
       : 'Your vote is not for the current candidate of Release ' + variables.name + ': review the current candidate first, with ' +
       'kubectl countersign diff ' + variables.name + ' -n ' + request.namespace
   - expression: >-
-      !variables.votes.exists(v, v in variables.newA) || variables.status.?conditions.orValue([]).exists(c,
+      !variables.votes.exists(v, v in variables.newAnnotations) || variables.status.?conditions.orValue([]).exists(c,
       c.type == 'Approved' && c.reason != 'NoPolicy')
     messageExpression: >-
       'You cannot vote on Release ' + variables.name + ', because no ApprovalPolicy covers namespace ' + request.namespace +
       ': ask the platform team for one'
   # Authors in the annotation, and authors of rolled-back revisions, whom only the status lists.
   - expression: >-
-      !variables.votes.exists(v, v in variables.newA && !variables.newA[v].startsWith('reject:')) ||
-      !(variables.oldText.contains('"' + variables.user + '"') ||
+      !variables.votes.exists(v, v in variables.newAnnotations && !variables.newAnnotations[v].startsWith('reject:')) ||
+      !(variables.oldAuthorsText.contains('"' + variables.user + '"') ||
       variables.status.?candidate.?authors.orValue([]).exists(a, a == variables.user))
     messageExpression: >-
       'You changed Release ' + variables.name + ', so you cannot approve it (signed in as ' + variables.user + ')'
   - expression: >-
-      variables.votes.all(v, variables.newA[?('receipts.' + v)].orValue('')
-      .startsWith('v1 ' + variables.user + ' ' + variables.newA[?v].orValue('withdrawn') + ' '))
+      variables.votes.all(v, variables.newAnnotations[?('receipts.' + v)].orValue('')
+      .startsWith('v1 ' + variables.user + ' ' + variables.newAnnotations[?v].orValue('withdrawn') + ' '))
     messageExpression: >-
       'The webhook countersign did not sign the vote of ' + variables.user + ': ask the platform team to run kubectl get ' +
       'mutatingwebhookconfiguration countersign'
   - expression: >-
-      variables.votes.all(v, !(('receipts.' + v) in variables.oldA) ||
-      variables.oldA['receipts.' + v].startsWith('v1 ' + variables.user + ' '))
+      variables.votes.all(v, !(('receipts.' + v) in variables.oldAnnotations) ||
+      variables.oldAnnotations['receipts.' + v].startsWith('v1 ' + variables.user + ' '))
     messageExpression: >-
       'The vote ' + variables.votes[0].substring(26) + ' of Release ' + variables.name + ' belongs to ' +
-      variables.oldA['receipts.' + variables.votes[0]].split(' ')[1] + ': vote under your own name, with the annotation ' +
+      variables.oldAnnotations['receipts.' + variables.votes[0]].split(' ')[1] + ': vote under your own name, with the annotation ' +
       'approvals.countersign.dev/my-name'
   - expression: >-
-      variables.votes.all(v, !(v in variables.newA) || !variables.newA.exists(k,
+      variables.votes.all(v, !(v in variables.newAnnotations) || !variables.newAnnotations.exists(k,
       k.startsWith('receipts.approvals.countersign.dev/') && k != 'receipts.' + v &&
-      variables.newA[k].startsWith('v1 ' + variables.user + ' ')))
+      variables.newAnnotations[k].startsWith('v1 ' + variables.user + ' ')))
     messageExpression: >-
       'You already voted on Release ' + variables.name + ', and each person has one vote: change your vote in the annotation ' +
-      variables.newA.filter(k, k.startsWith('receipts.approvals.countersign.dev/') && k != 'receipts.' + variables.votes[0] &&
-      variables.newA[k].startsWith('v1 ' + variables.user + ' '))[0].substring(9)
+      variables.newAnnotations.filter(k, k.startsWith('receipts.approvals.countersign.dev/') &&
+      k != 'receipts.' + variables.votes[0] &&
+      variables.newAnnotations[k].startsWith('v1 ' + variables.user + ' '))[0].substring(9)
   - expression: >-
-      variables.votes.all(v, !(v in variables.newA) || variables.newA.filter(k,
+      variables.votes.all(v, !(v in variables.newAnnotations) || variables.newAnnotations.filter(k,
       k.startsWith('receipts.approvals.countersign.dev/')).size() <= 32)
     message: >-
       The Release has 32 votes, which is the limit: ask a person who voted to withdraw
@@ -233,29 +235,30 @@ spec:
       You cannot write receipts.approvals.countersign.dev/*, because only Countersign may: to vote, annotate
       approvals.countersign.dev/<name>
   - expression: >-
-      variables.comments.all(c, variables.newA[?('receipts.' + c.substring(9))].orValue('')
+      variables.comments.all(c, variables.newAnnotations[?('receipts.' + c.substring(9))].orValue('')
       .startsWith('v1 ' + variables.user + ' '))
     messageExpression: >-
       'You can comment only on your own vote, and ' + variables.comments[0] + ' is not on a vote of ' + variables.user
   - expression: >-
-      variables.comments.all(c, !(c in variables.newA) || (bytes(variables.newA[c]).size() <= 512 &&
-      !variables.newA[c].matches(r'[\p{Cc}\p{Zl}\p{Zp}\x{202A}-\x{202E}\x{2066}-\x{2069}]')))
+      variables.comments.all(c, !(c in variables.newAnnotations) || (bytes(variables.newAnnotations[c]).size() <= 512 &&
+      !variables.newAnnotations[c].matches(r'[\p{Cc}\p{Zl}\p{Zp}\x{202A}-\x{202E}\x{2066}-\x{2069}]')))
     message: >-
       Your comment is longer than 512 bytes, or has control characters or line breaks: write a shorter one in one line
   - expression: >-
-      !variables.specChanged && !variables.metadataChanged || variables.user == variables.operator || authorizer.group('countersign.dev').resource('releases')
+      !variables.specChanged && !variables.metadataChanged || variables.user == variables.operator ||
+      authorizer.group('countersign.dev').resource('releases')
       .namespace(request.namespace).name(variables.name).check('update').allowed()
     messageExpression: >-
       'You may only vote on Release ' + variables.name + ' and pause it, not change it: to change it, ask for kubectl ' +
       'create rolebinding release-authors -n ' + request.namespace + ' --clusterrole=release-author --user=' +
       variables.user
   - expression: >-
-      !variables.contentChanged || variables.user.startsWith('system:') || variables.identified
+      !variables.revisionChanged || variables.user.startsWith('system:') || variables.identified
     messageExpression: >-
       'Cannot record who is changing Release ' + variables.name + ', because the request of ' + variables.user +
       ' has no credential ID: do not use --as'
   - expression: >-
-      !variables.contentChanged || (variables.newAuthors.exists(a, a == variables.user) &&
+      !variables.revisionChanged || (variables.newAuthors.exists(a, a == variables.user) &&
       variables.newAuthors.all(a, a == variables.user || a == 'system:certificate' || variables.oldAuthors.exists(b, b == a)) &&
       (variables.personal || variables.user.startsWith('system:') || variables.newAuthors.exists(a, a == 'system:certificate')) &&
       (variables.nothingPending || variables.oldAuthors.all(a, variables.newAuthors.exists(b, b == a))))
@@ -263,14 +266,14 @@ spec:
       'The webhook countersign did not record ' + variables.user + ' as an author of Release ' + variables.name + ': ask ' +
       'the platform team to run kubectl get mutatingwebhookconfiguration countersign'
   - expression: >-
-      !variables.contentChanged ||
-      variables.newA[?'receipts.countersign.dev/authors'].orValue('').startsWith('v1 ')
+      !variables.revisionChanged ||
+      variables.newAnnotations[?'receipts.countersign.dev/authors'].orValue('').startsWith('v1 ')
     messageExpression: >-
       'The webhook countersign did not sign the authors of Release ' + variables.name + ': ask the platform team to run ' +
       'kubectl get mutatingwebhookconfiguration countersign'
   - expression: >-
-      variables.contentChanged || (variables.newA[?'countersign.dev/authors'] == variables.oldA[?'countersign.dev/authors'] &&
-      variables.newA[?'receipts.countersign.dev/authors'] == variables.oldA[?'receipts.countersign.dev/authors'])
+      variables.revisionChanged || (variables.newAnnotations[?'countersign.dev/authors'] == variables.oldAnnotations[?'countersign.dev/authors'] &&
+      variables.newAnnotations[?'receipts.countersign.dev/authors'] == variables.oldAnnotations[?'receipts.countersign.dev/authors'])
     message: >-
       You cannot write countersign.dev/authors or receipts.countersign.dev/authors, because only Countersign may
 ---

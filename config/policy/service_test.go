@@ -27,7 +27,7 @@ func TestEveryServiceField(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	list := regexp.MustCompile(`(?s)- name: free\n.*?\[(.*?)\]`).FindSubmatch(manifest)
+	list := regexp.MustCompile(`(?s)- name: changeable\n.*?\[(.*?)\]`).FindSubmatch(manifest)
 	if list == nil {
 		t.Fatal("service-guard.yaml has no variable free")
 	}

@@ -48,7 +48,7 @@ func TestPoliciesKnowAllContent(t *testing.T) {
 		slices.Sort(got)
 		return got
 	}
-	if got := compared("contentChanged"); len(want) < 9 || !slices.Equal(got, want) {
+	if got := compared("revisionChanged"); len(want) < 9 || !slices.Equal(got, want) {
 		t.Errorf("config/policy/release-votes.yaml has the approved fields %v, the spec has %v", got, want)
 	}
 	// Users who can only annotate may also pause a Release.

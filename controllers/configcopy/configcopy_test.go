@@ -116,7 +116,7 @@ func setOptional(v reflect.Value) {
 // The test finds all fields of a Pod that name a Secret or ConfigMap. Each must be a reference
 // or on this list, whose reasons are in doc.go. So the test fails if a later version of
 // Kubernetes adds a field.
-func TestEveryPlaceIsDecidedAbout(t *testing.T) {
+func TestEveryKindOfReferenceIsKnown(t *testing.T) {
 	const volume = "PodSpec.Volumes.VolumeSource."
 	not := map[string]bool{"PodSpec.ImagePullSecrets.Name": false, "PodSpec.EphemeralContainers": false}
 	for _, path := range []string{
@@ -305,10 +305,10 @@ func TestCopyName(t *testing.T) {
 		"as it is":          CopyName(owner, ref, "h"),
 		"another namespace": CopyName(Owner{"test", "shop", "u"}, ref, "h"),
 		"another Release":   CopyName(Owner{"prod", "shop-settings", "u"}, v1alpha1.ConfigRef{Kind: v1alpha1.ConfigMap, Name: "x"}, "h"),
-		"made anew":         CopyName(Owner{"prod", "shop", "v"}, ref, "h"),
+		"created again":     CopyName(Owner{"prod", "shop", "v"}, ref, "h"),
 		"a Secret":          CopyName(owner, v1alpha1.ConfigRef{Kind: v1alpha1.Secret, Name: "settings"}, "h"),
 		"another name":      CopyName(owner, v1alpha1.ConfigRef{Kind: v1alpha1.ConfigMap, Name: "settings2"}, "h"),
-		"other contents":    CopyName(owner, ref, "i"),
+		"other data":        CopyName(owner, ref, "i"),
 		"a long name":       CopyName(owner, v1alpha1.ConfigRef{Kind: v1alpha1.ConfigMap, Name: strings.Repeat("a", 253)}, "h"),
 		"dots at the cut":   CopyName(owner, v1alpha1.ConfigRef{Kind: v1alpha1.ConfigMap, Name: strings.Repeat("a.", 126) + "a"}, "h"),
 	} {

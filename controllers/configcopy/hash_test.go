@@ -30,17 +30,17 @@ func TestHash(t *testing.T) {
 	}
 	seen := map[string]string{}
 	for name, sum := range map[string]string{
-		"nothing":            h.ConfigMap(&corev1.ConfigMap{}),
-		"an entry":           h.ConfigMap(&corev1.ConfigMap{Data: map[string]string{"a": "b"}}),
-		"an empty entry":     h.ConfigMap(&corev1.ConfigMap{Data: map[string]string{"ab": ""}}),
-		"split otherwise":    h.ConfigMap(&corev1.ConfigMap{Data: map[string]string{"": "ab"}}),
-		"binary":             h.ConfigMap(&corev1.ConfigMap{BinaryData: map[string][]byte{"a": []byte("b")}}),
-		"two entries":        h.ConfigMap(&corev1.ConfigMap{Data: map[string]string{"a": "b", "c": "d"}}),
-		"entries exchanged":  h.ConfigMap(&corev1.ConfigMap{Data: map[string]string{"a": "d", "c": "b"}}),
-		"half of it binary":  h.ConfigMap(&corev1.ConfigMap{Data: map[string]string{"a": "b"}, BinaryData: map[string][]byte{"c": []byte("d")}}),
-		"a Secret":           secret(map[string][]byte{"a": []byte("b")}),
-		"an empty Secret":    secret(nil),
-		"a Secret otherwise": secret(map[string][]byte{"a": []byte("c")}),
+		"nothing":           h.ConfigMap(&corev1.ConfigMap{}),
+		"an entry":          h.ConfigMap(&corev1.ConfigMap{Data: map[string]string{"a": "b"}}),
+		"an empty entry":    h.ConfigMap(&corev1.ConfigMap{Data: map[string]string{"ab": ""}}),
+		"split otherwise":   h.ConfigMap(&corev1.ConfigMap{Data: map[string]string{"": "ab"}}),
+		"binary":            h.ConfigMap(&corev1.ConfigMap{BinaryData: map[string][]byte{"a": []byte("b")}}),
+		"two entries":       h.ConfigMap(&corev1.ConfigMap{Data: map[string]string{"a": "b", "c": "d"}}),
+		"entries exchanged": h.ConfigMap(&corev1.ConfigMap{Data: map[string]string{"a": "d", "c": "b"}}),
+		"half of it binary": h.ConfigMap(&corev1.ConfigMap{Data: map[string]string{"a": "b"}, BinaryData: map[string][]byte{"c": []byte("d")}}),
+		"a Secret":          secret(map[string][]byte{"a": []byte("b")}),
+		"an empty Secret":   secret(nil),
+		"another Secret":    secret(map[string][]byte{"a": []byte("c")}),
 	} {
 		if other, taken := seen[sum]; taken {
 			t.Errorf("%s and %s have the same hash", name, other)
@@ -95,7 +95,7 @@ func TestSecretsNeedAKey(t *testing.T) {
 }
 
 // Different data has different hashes.
-func TestHashTellsContentsApart(t *testing.T) {
+func TestDifferentDataHasDifferentHashes(t *testing.T) {
 	text := rapid.StringMatching(`[ab]{0,2}`)
 	anyMap := func(t *rapid.T) *corev1.ConfigMap {
 		c := &corev1.ConfigMap{Data: rapid.MapOfN(text, text, 0, 2).Draw(t, "data"), BinaryData: map[string][]byte{}}
@@ -139,7 +139,7 @@ func TestRewritingKeepsReferences(t *testing.T) {
 		}
 		Rewrite(&template, back)
 		if !reflect.DeepEqual(&template, original) {
-			t.Fatalf("there and back, it is %v, and was %v", template, original)
+			t.Fatalf("after both rewrites, it is %v, and was %v", template, original)
 		}
 	})
 }

@@ -26,7 +26,7 @@ func TestCanonical(t *testing.T) {
 		"SortedByUTF16": {"RFC 8785 section 3.2.3: members are sorted by UTF-16 units", map[string]string{"\u20ac": "Euro Sign", "\r": "Carriage Return", "\ufb33": "Hebrew Letter Dalet With Dagesh", "1": "One", "\U0001f600": "Emoji: Grinning Face", "\u0080": "Control", "\u00f6": "Latin Small Letter O With Diaeresis"},
 			"{\"\\r\":\"Carriage Return\",\"1\":\"One\",\"\u0080\":\"Control\",\"ö\":\"Latin Small Letter O With Diaeresis\",\"€\":\"Euro Sign\",\"😀\":\"Emoji: Grinning Face\",\"\ufb33\":\"Hebrew Letter Dalet With Dagesh\"}", ""},
 		"NotEscaped":        {"characters that encoding/json escapes for browsers are not escaped", "<&>\u2028\u2029\u007f", "\"<&>\u2028\u2029\u007f\"", ""},
-		"Composition":       {"RFC 8785 section 3.1: text is not normalised", []string{"A\u030a", "\u00c5"}, "[\"A\u030a\",\"\u00c5\"]", ""},
+		"Composition":       {"RFC 8785 section 3.1: text is not normalized", []string{"A\u030a", "\u00c5"}, "[\"A\u030a\",\"\u00c5\"]", ""},
 		"Null":              {"null is valid", nil, "null", ""},
 		"EmptyList":         {"an empty list stays", []int{}, "[]", ""},
 		"LargestInteger":    {"RFC 7493: integers up to 2^53-1 are exact", []int64{math.MaxInt32, 1<<53 - 1, -(1<<53 - 1)}, "[2147483647,9007199254740991,-9007199254740991]", ""},

@@ -115,7 +115,7 @@ func SpecHash(spec v1alpha1.ReleaseSpec) (string, error) {
 	return hex.EncodeToString(sum)[:shortDigits], nil
 }
 
-// OfCandidate returns the digest that people can vote on, or an empty string. It compares the content
+// OfCandidate returns the digest that people can vote on, or an empty string. It compares the hash
 // of the spec and not its generation, because autoscalers increase that, too.
 //
 //guard:i6

@@ -31,8 +31,8 @@ func TestEverythingIsCovered(t *testing.T) {
 		covers(t, v1alpha1.ReleaseSpec{}, digest.SpecHash, ".Replicas", ".PreviewReplicas", ".AbortScaleDownDelaySeconds", ".DisruptionBudget", ".RevisionHistoryLimit", ".Paused")
 	})
 	t.Run("sec/11 ContentRevision", func(t *testing.T) {
-		type content struct{ Config []v1alpha1.ConfigCopy }
-		covers(t, content{}, func(c content) (string, error) { return digest.RevisionHash("uid", "0123456789abcdef", c.Config) })
+		type revision struct{ Config []v1alpha1.ConfigCopy }
+		covers(t, revision{}, func(c revision) (string, error) { return digest.RevisionHash("uid", "0123456789abcdef", c.Config) })
 	})
 	t.Run("sec/136 ContentRevision", func(t *testing.T) {
 		one, other := must(t)(digest.RevisionHash("uid-1", "0123456789abcdef", nil)), must(t)(digest.RevisionHash("uid-2", "0123456789abcdef", nil))
@@ -44,7 +44,7 @@ func TestEverythingIsCovered(t *testing.T) {
 }
 
 // An empty object is different from an omitted one.
-func TestEmptyObjectsAreContent(t *testing.T) {
+func TestEmptyObjectsChangeTheDigest(t *testing.T) {
 	for name, set := range map[string]func(*corev1.PodSpec){
 		"EmptyDir":          func(s *corev1.PodSpec) { s.Volumes[0].EmptyDir = &corev1.EmptyDirVolumeSource{} },
 		"SecurityContext":   func(s *corev1.PodSpec) { s.SecurityContext = &corev1.PodSecurityContext{} },
@@ -67,7 +67,7 @@ func TestGolden(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Run("sec/38 the digest is the sum of what anybody can write down", func(t *testing.T) {
+	t.Run("sec/38 anybody can compute the digest", func(t *testing.T) {
 		sum := sha256.Sum256([]byte(strings.TrimSuffix(string(text), "\n")))
 		if got, want := of(t, shop()), "sha256:"+hex.EncodeToString(sum[:]); got != want {
 			t.Errorf("the digest is %s, the text has %s", got, want)
@@ -220,7 +220,7 @@ func TestOfRefuses(t *testing.T) {
 	in := shop()
 	in.RevisionNumber = 1<<62 + 1
 	if of(t, in) == of(t, func() digest.Input { in.RevisionNumber++; return in }()) {
-		t.Error("large sequence numbers share a digest")
+		t.Error("large revision numbers share a digest")
 	}
 }
 

@@ -38,14 +38,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// gather is how long the controller waits for further changes before it writes the index.
-const gather = 20 * time.Millisecond
+// batchDelay is how long the controller waits for further changes before it writes the index.
+const batchDelay = 20 * time.Millisecond
 
 // Setup adds the Reconciler to a manager. c reads and writes the objects.
 func Setup(mgr ctrl.Manager, c client.Client) error {
 	later := func(o client.Object, queue workqueue.TypedRateLimitingInterface[reconcile.Request]) {
 		namespace := cmp.Or(o.GetNamespace(), v1alpha1.ProbeNamespace) // a Node has no namespace
-		queue.AddAfter(reconcile.Request{NamespacedName: client.ObjectKey{Namespace: namespace, Name: v1alpha1.IndexName}}, gather)
+		queue.AddAfter(reconcile.Request{NamespacedName: client.ObjectKey{Namespace: namespace, Name: v1alpha1.IndexName}}, batchDelay)
 	}
 	type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 	changed := handler.Funcs{
@@ -55,15 +55,15 @@ func Setup(mgr ctrl.Manager, c client.Client) error {
 	}
 	return ctrl.NewControllerManagedBy(mgr).
 		Named("releaseindex").
-		Watches(&v1alpha1.Release{}, changed, builder.WithPredicates(predicate.Funcs{UpdateFunc: rerouted})).
+		Watches(&v1alpha1.Release{}, changed, builder.WithPredicates(predicate.Funcs{UpdateFunc: servicesChanged})).
 		Watches(&v1alpha1.ReleaseIndex{}, changed).
-		Watches(&corev1.Node{}, changed, builder.WithPredicates(predicate.Funcs{UpdateFunc: renumbered})).
+		Watches(&corev1.Node{}, changed, builder.WithPredicates(predicate.Funcs{UpdateFunc: podRangesChanged})).
 		Complete(&Reconciler{Client: c})
 }
 
-// rerouted reports whether a Release routes other Services than before. Most updates change only
+// servicesChanged reports whether a Release routes other Services than before. Most updates change only
 // the status.
-func rerouted(e event.UpdateEvent) bool {
+func servicesChanged(e event.UpdateEvent) bool {
 	before, after := e.ObjectOld.(*v1alpha1.Release), e.ObjectNew.(*v1alpha1.Release)
 	return !equality.Semantic.DeepEqual(before.RoutedServices(), after.RoutedServices())
 }

@@ -104,8 +104,8 @@ func TestIndexFollowsReleases(t *testing.T) {
 	}
 }
 
-// TestFullIndexKeepsWhatItHas checks that new entries do not displace old ones.
-func TestFullIndexKeepsWhatItHas(t *testing.T) {
+// TestFullIndexKeepsItsEntries checks that new entries do not displace old ones.
+func TestFullIndexKeepsItsEntries(t *testing.T) {
 	have, want := map[string]string{"zoo": "zoo", "gone": "gone"}, map[string]string{"zoo": "zoo"}
 	for i := range v1alpha1.IndexLimit {
 		want[fmt.Sprintf("flood-%04d", i)] = "flood"
@@ -139,15 +139,15 @@ func TestUnreadableIndex(t *testing.T) {
 	}
 }
 
-// TestRerouted checks that only a change of the Services updates the index.
-func TestRerouted(t *testing.T) {
+// TestNewServicesUpdateTheIndex checks that only a change of the Services updates the index.
+func TestNewServicesUpdateTheIndex(t *testing.T) {
 	before, after := release("shop", "shop"), release("shop", "shop")
 	after.Status.Phase = v1alpha1.PhaseStable
-	if rerouted(event.UpdateEvent{ObjectOld: before, ObjectNew: after}) {
+	if servicesChanged(event.UpdateEvent{ObjectOld: before, ObjectNew: after}) {
 		t.Error("another phase updates the index")
 	}
 	after.Status.Active = &v1alpha1.ActiveStatus{Content: v1alpha1.Content{Services: []v1alpha1.ServiceRef{{Name: "dropped"}}}}
-	if !rerouted(event.UpdateEvent{ObjectOld: before, ObjectNew: after}) {
+	if !servicesChanged(event.UpdateEvent{ObjectOld: before, ObjectNew: after}) {
 		t.Error("another Service does not update the index")
 	}
 }

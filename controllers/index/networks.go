@@ -29,15 +29,15 @@ func podNetworks(ctx context.Context, c client.Reader) ([]string, error) {
 		}
 	}
 	var networks []string
-	for _, p := range joined(ranges) {
+	for _, p := range mergeRanges(ranges) {
 		networks = append(networks, p.String())
 	}
 	return networks, nil
 }
 
-// joined merges adjacent ranges. Most clusters assign ranges without gaps, so few remain. This
+// mergeRanges merges adjacent ranges. Most clusters assign ranges without gaps, so few remain. This
 // keeps the admission policies fast.
-func joined(ranges []netip.Prefix) (out []netip.Prefix) {
+func mergeRanges(ranges []netip.Prefix) (out []netip.Prefix) {
 	slices.SortFunc(ranges, func(a, b netip.Prefix) int {
 		return cmp.Or(a.Addr().Compare(b.Addr()), cmp.Compare(a.Bits(), b.Bits()))
 	})
@@ -57,8 +57,8 @@ func joined(ranges []netip.Prefix) (out []netip.Prefix) {
 	return out
 }
 
-// renumbered reports whether a Node has other Pod ranges than before. Most updates change only the
+// podRangesChanged reports whether a Node has other Pod ranges than before. Most updates change only the
 // status.
-func renumbered(e event.UpdateEvent) bool {
+func podRangesChanged(e event.UpdateEvent) bool {
 	return !slices.Equal(e.ObjectOld.(*corev1.Node).Spec.PodCIDRs, e.ObjectNew.(*corev1.Node).Spec.PodCIDRs)
 }

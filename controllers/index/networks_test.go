@@ -43,13 +43,13 @@ func TestPodNetworks(t *testing.T) {
 	}
 }
 
-func TestRenumbered(t *testing.T) {
+func TestNewPodRangesUpdateTheIndex(t *testing.T) {
 	before, after := node("a"), node("a")
 	after.Status.Phase = corev1.NodeRunning
-	if renumbered(event.UpdateEvent{ObjectOld: before, ObjectNew: after}) {
+	if podRangesChanged(event.UpdateEvent{ObjectOld: before, ObjectNew: after}) {
 		t.Error("another status updates the index")
 	}
-	if !renumbered(event.UpdateEvent{ObjectOld: before, ObjectNew: node("a", "10.244.0.0/24")}) {
+	if !podRangesChanged(event.UpdateEvent{ObjectOld: before, ObjectNew: node("a", "10.244.0.0/24")}) {
 		t.Error("the first range does not update the index")
 	}
 }

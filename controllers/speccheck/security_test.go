@@ -27,11 +27,11 @@ func TestInsecurePods(t *testing.T) {
 		level string
 		says  string
 	}{
-		"nothing much":                     {v1alpha1.ReleaseSpec{Template: corev1.PodTemplateSpec{Spec: plain}}, "baseline", ""},
-		"nothing much, and more is wanted": {v1alpha1.ReleaseSpec{Template: corev1.PodTemplateSpec{Spec: plain}}, "restricted", "runAsNonRoot"},
-		"the files of the node":            {v1alpha1.ReleaseSpec{Template: corev1.PodTemplateSpec{Spec: root}}, "baseline", `spec.template does not meet the Pod Security level baseline: hostPath volumes (volume "root")`},
-		"all rights on the node":           {v1alpha1.ReleaseSpec{Template: corev1.PodTemplateSpec{Spec: privileged}}, "baseline", "privileged"},
-		"of a Job that tests":              {withJob, "baseline", "spec.checks.beforeSwitch[name=e2e].job.template does not meet"},
+		"an ordinary Pod":                     {v1alpha1.ReleaseSpec{Template: corev1.PodTemplateSpec{Spec: plain}}, "baseline", ""},
+		"an ordinary Pod at level restricted": {v1alpha1.ReleaseSpec{Template: corev1.PodTemplateSpec{Spec: plain}}, "restricted", "runAsNonRoot"},
+		"the files of the node":               {v1alpha1.ReleaseSpec{Template: corev1.PodTemplateSpec{Spec: root}}, "baseline", `spec.template does not meet the Pod Security level baseline: hostPath volumes (volume "root")`},
+		"all rights on the node":              {v1alpha1.ReleaseSpec{Template: corev1.PodTemplateSpec{Spec: privileged}}, "baseline", "privileged"},
+		"of a Job that tests":                 {withJob, "baseline", "spec.checks.beforeSwitch[name=e2e].job.template does not meet"},
 	} {
 		t.Run("sec/85 "+name, func(t *testing.T) {
 			got := strings.Join(speccheck.InsecurePods(tc.spec, tc.level), "; ")

@@ -84,7 +84,7 @@ func TestProblems(t *testing.T) {
 		}, []string{"http.port"}},
 		"ManyConfigs": {func(s *v1alpha1.ReleaseSpec) { s.Template.Spec.Containers[0].EnvFrom = configMaps(65) },
 			[]string{"use 65 ConfigMaps and Secrets", "can copy only 64", "spec.config.live"}},
-		"AsManyConfigsAsCanBe": {change: func(s *v1alpha1.ReleaseSpec) { s.Template.Spec.Containers[0].EnvFrom = configMaps(64) }},
+		"MaximumOfCopies": {change: func(s *v1alpha1.ReleaseSpec) { s.Template.Spec.Containers[0].EnvFrom = configMaps(64) }},
 		"ManyConfigsNotCopied": {change: func(s *v1alpha1.ReleaseSpec) {
 			s.Template.Spec.Containers[0].EnvFrom, s.Config = configMaps(65), &v1alpha1.ConfigSpec{Snapshot: new(false)}
 		}},
@@ -104,7 +104,7 @@ func TestProblems(t *testing.T) {
 		"Query": {change: func(s *v1alpha1.ReleaseSpec) {
 			s.Checks.AfterSwitch[0] = v1alpha1.Check{Name: "errors", Prometheus: &v1alpha1.PrometheusCheck{Query: `up{namespace="${namespace}",pod=~"${pods}$"}`}}
 		}},
-		"QueryOfNothing": {func(s *v1alpha1.ReleaseSpec) {
+		"UnknownPlaceholder": {func(s *v1alpha1.ReleaseSpec) {
 			s.Checks.AfterSwitch[0] = v1alpha1.Check{Name: "errors", Prometheus: &v1alpha1.PrometheusCheck{Query: `up{namespace="${namespace}",pod=~"${pod}"}`}}
 		}, []string{"spec.checks.afterSwitch[name=errors].prometheus.query has the unknown placeholder \"${pod}\"", "${namespace} or ${pods}"}},
 		"QueryWithoutAnEnd": {func(s *v1alpha1.ReleaseSpec) {

@@ -45,12 +45,12 @@ spec:
       ['system:serviceaccount:kube-system:generic-garbage-collector',
       'system:serviceaccount:kube-system:namespace-controller',
       'system:kube-controller-manager']
-  - name: newL
+  - name: newLabels
     expression: "object != null && has(object.metadata.labels) ? object.metadata.labels : {}"
-  - name: oldL
+  - name: oldLabels
     expression: "oldObject != null && has(oldObject.metadata.labels) ? oldObject.metadata.labels : {}"
   - name: release
-    expression: "variables.oldL[?'countersign.dev/release'].orValue(variables.newL[?'countersign.dev/release'].orValue(''))"
+    expression: "variables.oldLabels[?'countersign.dev/release'].orValue(variables.newLabels[?'countersign.dev/release'].orValue(''))"
   - name: name
     expression: "oldObject != null ? oldObject.metadata.name : object.metadata.?name.orValue('')"
   - name: newName
@@ -59,11 +59,11 @@ spec:
     expression: >-
       oldObject != null && has(oldObject.metadata.annotations)
       ? oldObject.metadata.annotations[?'countersign.dev/copy-of'].orValue('NAME') : 'NAME'
-  - name: newR
+  - name: newReceipts
     expression: >-
       object != null && has(object.metadata.annotations)
       ? object.metadata.annotations[?'receipts.countersign.dev/config-authors'].orValue('') : ''
-  - name: oldR
+  - name: oldReceipts
     expression: >-
       oldObject != null && has(oldObject.metadata.annotations)
       ? oldObject.metadata.annotations[?'receipts.countersign.dev/config-authors'].orValue('') : ''
@@ -75,13 +75,14 @@ spec:
       'You cannot create ' + request.kind.kind + ' ' + variables.name + ', because names with .countersign-copy ' +
       'belong to the copies of Countersign: use another name'
   - expression: >-
-      variables.newR in ['', variables.oldR] || variables.newR.startsWith('v1 ' + request.userInfo.username + ' ') &&
-      variables.oldR.startsWith(variables.newR.contains(',') ? variables.newR.substring(variables.newR.indexOf(',') + 1) : '')
+      variables.newReceipts in ['', variables.oldReceipts] ||
+      variables.newReceipts.startsWith('v1 ' + request.userInfo.username + ' ') &&
+      variables.oldReceipts.startsWith(variables.newReceipts.contains(',') ? variables.newReceipts.substring(variables.newReceipts.indexOf(',') + 1) : '')
     messageExpression: >-
       'You cannot write who changed ' + request.kind.kind + ' ' + variables.name + ': remove the annotation ' +
       'receipts.countersign.dev/config-authors from your manifest'
   - expression: >-
-      !('countersign.dev/release' in variables.oldL || 'countersign.dev/release' in variables.newL) ||
+      !('countersign.dev/release' in variables.oldLabels || 'countersign.dev/release' in variables.newLabels) ||
       request.userInfo.username == variables.operator ||
       variables.controllers.exists(c, c == request.userInfo.username)
     messageExpression: >-
@@ -93,8 +94,8 @@ spec:
       request.userInfo.username != variables.operator || request.namespace == variables.operator.split(':')[2] ||
       variables.name == 'countersign-trusted-keys' || variables.name.startsWith('countersign-signing-key-') ||
       (request.operation == 'CREATE'
-      ? 'countersign.dev/release' in variables.newL && object.?immutable.orValue(false)
-      : 'countersign.dev/release' in variables.oldL)
+      ? 'countersign.dev/release' in variables.newLabels && object.?immutable.orValue(false)
+      : 'countersign.dev/release' in variables.oldLabels)
     messageExpression: >-
       'The operator may write only copies for a Release, and ' + request.kind.kind + ' ' + variables.name + ' is not ' +
       'one: use your own account'

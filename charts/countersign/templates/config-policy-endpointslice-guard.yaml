@@ -46,27 +46,27 @@ spec:
       'system:kube-controller-manager']
   - name: trusted
     expression: variables.controllers.exists(c, c == request.userInfo.username)
-  - name: newL
+  - name: newLabels
     expression: "object != null && has(object.metadata.labels) ? object.metadata.labels : {}"
-  - name: oldL
+  - name: oldLabels
     expression: "oldObject != null && has(oldObject.metadata.labels) ? oldObject.metadata.labels : {}"
   # The API server deletes the object instead of storing it.
-  - name: ends
+  - name: isDeleted
     expression: >-
       request.operation == 'UPDATE' && has(oldObject.metadata.deletionTimestamp) &&
       object.metadata.?finalizers.orValue([]).size() == 0
   validations:
   - expression: >-
-      variables.trusted || variables.ends ||
-      !('countersign.dev/release' in variables.newL || 'countersign.dev/release' in variables.oldL)
+      variables.trusted || variables.isDeleted ||
+      !('countersign.dev/release' in variables.newLabels || 'countersign.dev/release' in variables.oldLabels)
     messageExpression: >-
       'You cannot ' + request.operation.lowerAscii() + ' ' + request.kind.kind + ' ' +
       (oldObject == null ? object : oldObject).metadata.name + ', because it has the label countersign.dev/release: only ' +
       'Kubernetes writes the endpoints of a Service that belongs to a Release'
   - expression: >-
       variables.trusted || request.operation != 'UPDATE' || request.resource.resource != 'endpointslices' ||
-      variables.newL[?'kubernetes.io/service-name'] == variables.oldL[?'kubernetes.io/service-name'] &&
-      ![variables.newL, variables.oldL].exists_one(l,
+      variables.newLabels[?'kubernetes.io/service-name'] == variables.oldLabels[?'kubernetes.io/service-name'] &&
+      ![variables.newLabels, variables.oldLabels].exists_one(l,
       l[?'endpointslice.kubernetes.io/managed-by'].orValue('') == 'endpointslice-controller.k8s.io')
     messageExpression: >-
       'You cannot change the Service or the manager of EndpointSlice ' + request.name + ', because nodes would keep ' +

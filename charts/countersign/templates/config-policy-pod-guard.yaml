@@ -25,76 +25,81 @@ spec:
       resources: [pods, pods/status, pods/ephemeralcontainers, pods/resize]
       scope: Namespaced
   matchConditions:
-  - name: carries-our-labels
+  - name: has-our-labels
     expression: >-
       [object, oldObject].exists(o, o != null && has(o.metadata.labels) &&
       o.metadata.labels.exists(k, k.startsWith('countersign.dev/')))
   variables:
   # The controllers that create the Pods of ReplicaSets. The second name is for a controller manager
   # without separate ServiceAccounts.
-  - name: makers
+  - name: replicaSetControllers
     expression: "['system:serviceaccount:kube-system:replicaset-controller', 'system:kube-controller-manager']"
   # The controllers that remove owners. They also delete the Pod.
-  - name: keepers
-    expression: "variables.makers + ['system:serviceaccount:kube-system:generic-garbage-collector']"
+  - name: ownerControllers
+    expression: "variables.replicaSetControllers + ['system:serviceaccount:kube-system:generic-garbage-collector']"
   # Accounts that write the status of Pods, besides kubelets and Kubernetes' controllers. Add other
   # programs that act as a kubelet.
-  - name: observers
+  - name: statusWriters
     expression: "['system:kube-controller-manager', 'system:kube-scheduler']"
-  - name: observes
+  - name: writesStatus
     expression: >-
-      variables.observers.exists(o, o == request.userInfo.username) ||
+      variables.statusWriters.exists(o, o == request.userInfo.username) ||
       request.userInfo.username.startsWith('system:serviceaccount:kube-system:') ||
       (has(request.userInfo.groups) && request.userInfo.groups.exists(g, g == 'system:nodes'))
   # The controllers that create the Pods of Jobs.
-  - name: testers
+  - name: jobControllers
     expression: "['system:serviceaccount:kube-system:job-controller', 'system:kube-controller-manager']"
-  - name: newL
+  - name: newLabels
     expression: "has(object.metadata.labels) ? object.metadata.labels : {}"
-  - name: oldL
+  - name: oldLabels
     expression: "oldObject != null && has(oldObject.metadata.labels) ? oldObject.metadata.labels : {}"
   - name: name
     expression: "oldObject != null ? oldObject.metadata.name : request.name"
   - name: release
-    expression: "variables.oldL[?'countersign.dev/release'].orValue(variables.newL[?'countersign.dev/release'].orValue('shop'))"
-  - name: newA
+    expression: "variables.oldLabels[?'countersign.dev/release'].orValue(variables.newLabels[?'countersign.dev/release'].orValue('shop'))"
+  - name: newAnnotations
     expression: "has(object.metadata.annotations) ? object.metadata.annotations : {}"
-  - name: oldA
+  - name: oldAnnotations
     expression: "oldObject != null && has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {}"
   # The Pod's spec as text, if somebody changes labels or annotations. The Pod may read them.
-  - name: reader
+  - name: specText
     expression: >-
-      request.operation != 'UPDATE' || variables.observes || variables.newA == variables.oldA && variables.newL == variables.oldL
+      request.operation != 'UPDATE' || variables.writesStatus || variables.newAnnotations == variables.oldAnnotations &&
+      variables.newLabels == variables.oldLabels
       ? '' : '%s'.format([dyn(oldObject.spec)])
-  - name: few
-    expression: variables.newL.size() <= 256 && variables.newA.size() <= 256
+  - name: withinLimits
+    expression: variables.newLabels.size() <= 256 && variables.newAnnotations.size() <= 256
   # The approximate size of the Pod in etcd, in bytes. The API server computes all messages for each
   # request, so this is 0 for the frequent updates by Kubernetes.
   - name: size
-    expression: "request.operation == 'UPDATE' && variables.observes ? 0 : bytes('%s'.format([dyn(object)])).size()"
+    expression: "request.operation == 'UPDATE' && variables.writesStatus ? 0 : bytes('%s'.format([dyn(object)])).size()"
   validations:
   - expression: >-
-      request.operation != 'CREATE' || (variables.makers.exists(m, m == request.userInfo.username) &&
+      request.operation != 'CREATE' || (variables.replicaSetControllers.exists(m, m == request.userInfo.username) &&
       object.metadata.?ownerReferences.orValue([]).exists(r, r.kind == 'ReplicaSet' && r.?controller.orValue(false))) ||
-      (variables.testers.exists(m, m == request.userInfo.username) && !('countersign.dev/color' in variables.newL) &&
+      (variables.jobControllers.exists(m, m == request.userInfo.username) && !('countersign.dev/color' in variables.newLabels) &&
       object.metadata.?ownerReferences.orValue([]).exists(r, r.kind == 'Job' && r.?controller.orValue(false)))
     messageExpression: >-
       'You cannot create a Pod with the labels countersign.dev/*, because they select the Pods of a Release: remove ' +
       'them, or change the Release with kubectl edit release ' + variables.release
   - expression: >-
-      request.operation != 'UPDATE' || variables.newL == variables.oldL || !variables.few ||
-      [variables.newL, variables.oldL].all(l, l.filter(k, k.startsWith('countersign.dev/') || k == 'pod-template-hash').all(k,
-      variables.newL[?k] == variables.oldL[?k]))
+      request.operation != 'UPDATE' || variables.newLabels == variables.oldLabels || !variables.withinLimits ||
+      [variables.newLabels, variables.oldLabels].all(l, l.filter(k, k.startsWith('countersign.dev/') ||
+      k == 'pod-template-hash').all(k,
+      variables.newLabels[?k] == variables.oldLabels[?k]))
     messageExpression: >-
       'You cannot change the labels countersign.dev/* and pod-template-hash of Pod ' + variables.name + ', because they ' +
       'select the Pods of a Release: to remove the Pod, run kubectl delete pod ' + variables.name
   # People approved the labels and annotations that a Pod reads through the downward API.
   - expression: >-
-      !variables.few || variables.reader == '' ||
-      (!variables.reader.contains('metadata.annotations') || variables.oldA.all(k, variables.newA[?k] == variables.oldA[?k]) &&
-      variables.newA.all(k, k in variables.oldA || !variables.reader.contains("metadata.annotations['" + k + "']"))) &&
-      (!variables.reader.contains('metadata.labels') || variables.oldL.all(k, variables.newL[?k] == variables.oldL[?k]) &&
-      variables.newL.all(k, k in variables.oldL || !variables.reader.contains("metadata.labels['" + k + "']")))
+      !variables.withinLimits || variables.specText == '' ||
+      (!variables.specText.contains('metadata.annotations') ||
+      variables.oldAnnotations.all(k, variables.newAnnotations[?k] == variables.oldAnnotations[?k]) &&
+      variables.newAnnotations.all(k, k in variables.oldAnnotations ||
+      !variables.specText.contains("metadata.annotations['" + k + "']"))) &&
+      (!variables.specText.contains('metadata.labels') ||
+      variables.oldLabels.all(k, variables.newLabels[?k] == variables.oldLabels[?k]) &&
+      variables.newLabels.all(k, k in variables.oldLabels || !variables.specText.contains("metadata.labels['" + k + "']")))
     messageExpression: >-
       'You cannot change the labels and annotations that Pod ' + variables.name + ' reads through the downward API, ' +
       'because people approved them: change the Release instead, with kubectl edit release ' + variables.release
@@ -112,7 +117,7 @@ spec:
       'You cannot add containers to Pod ' + variables.name + ', because it runs an approved revision: debug a copy ' +
       'instead, with kubectl debug ' + variables.name + ' --copy-to=' + variables.name + '-copy --container=app'
   - expression: >-
-      request.operation != 'UPDATE' || variables.keepers.exists(k, k == request.userInfo.username) ||
+      request.operation != 'UPDATE' || variables.ownerControllers.exists(k, k == request.userInfo.username) ||
       object.metadata.?ownerReferences.orValue([]) == oldObject.metadata.?ownerReferences.orValue([])
     messageExpression: >-
       'You cannot change the owners of Pod ' + variables.name + ', because its ReplicaSet owns it: to remove the Pod, ' +
@@ -121,7 +126,7 @@ spec:
   # the approved ones. The phase of a Job's Pods decides whether a check passes, and Kubernetes does not
   # count failed Pods without their finalizer.
   - expression: >-
-      request.operation != 'UPDATE' || variables.observes || (
+      request.operation != 'UPDATE' || variables.writesStatus || (
       ('batch.kubernetes.io/job-tracking' in object.metadata.?finalizers.orValue([])) ==
       ('batch.kubernetes.io/job-tracking' in oldObject.metadata.?finalizers.orValue([])) &&
       object.?status.?phase == oldObject.?status.?phase &&
@@ -148,9 +153,10 @@ spec:
       'A Pod of Release ' + variables.release + ' would have ' + string(variables.size / 1024) +
       ' KiB of at most 256: shorten its metadata, the template of the Release, or imagePullSecrets of the ServiceAccount'
   - expression: >-
-      request.operation != 'UPDATE' || variables.few || variables.newL == variables.oldL && variables.newA == variables.oldA
+      request.operation != 'UPDATE' || variables.withinLimits || variables.newLabels == variables.oldLabels &&
+      variables.newAnnotations == variables.oldAnnotations
     messageExpression: >-
-      'Pod ' + variables.name + ' has ' + string(variables.newL.size()) + ' labels and ' + string(variables.newA.size()) +
+      'Pod ' + variables.name + ' has ' + string(variables.newLabels.size()) + ' labels and ' + string(variables.newAnnotations.size()) +
       ' annotations, and the limit is 256 of each: remove some'
 ---
 apiVersion: admissionregistration.k8s.io/v1

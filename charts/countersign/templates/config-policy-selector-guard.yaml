@@ -20,7 +20,7 @@ spec:
       resources: [services]
       scope: Namespaced
   matchConditions:
-  - name: comes-to-select-our-labels
+  - name: newly-selects-our-labels
     expression: >-
       object.spec.?selector.orValue({}).exists(k, k.startsWith('countersign.dev/')) &&
       (oldObject == null || object.spec.?selector.orValue({}) != oldObject.spec.?selector.orValue({}))

@@ -4,8 +4,8 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # Only the operator changes the selector of a Release's Service, each time with a higher epoch. A
-# former leader can then not switch a Service late. People can change only the fields in variable
-# free. New fields of future Kubernetes versions are therefore protected too.
+# previous leader can then not switch a Service late. People can change only the fields in variable
+# changeable. New fields of future Kubernetes versions are therefore protected too.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -29,39 +29,39 @@ spec:
   - name: operator
     expression: "'system:serviceaccount:{{ .Release.Namespace }}:countersign-operator'"
   # Controllers of Kubernetes that delete the objects of a namespace.
-  - name: cleaners
+  - name: namespaceControllers
     expression: "['system:serviceaccount:kube-system:namespace-controller', 'system:kube-controller-manager']"
   - name: isOperator
     expression: request.userInfo.username == variables.operator
   - name: name
     expression: "oldObject != null ? oldObject.metadata.name : request.name"
-  - name: newL
+  - name: newLabels
     expression: "object != null && has(object.metadata.labels) ? object.metadata.labels : {}"
-  - name: oldL
+  - name: oldLabels
     expression: "oldObject != null && has(oldObject.metadata.labels) ? oldObject.metadata.labels : {}"
   - name: release
-    expression: "variables.oldL[?'countersign.dev/release'].orValue(variables.newL[?'countersign.dev/release'].orValue(''))"
-  - name: newE
+    expression: "variables.oldLabels[?'countersign.dev/release'].orValue(variables.newLabels[?'countersign.dev/release'].orValue(''))"
+  - name: newEpoch
     expression: "object != null && has(object.metadata.annotations) ? object.metadata.annotations[?'countersign.dev/epoch'].orValue('') : ''"
-  - name: oldE
+  - name: oldEpoch
     expression: "oldObject != null && has(oldObject.metadata.annotations) ? oldObject.metadata.annotations[?'countersign.dev/epoch'].orValue('') : ''"
   # The old epoch is not one of the operator if it is missing, or larger by more than a billion. Somebody
   # can write such a number only while this policy is missing.
-  - name: newer
+  - name: epochGrows
     expression: >-
-      variables.newE.matches('^[0-9]{1,18}$') && (!variables.oldE.matches('^[0-9]{1,18}$') ||
-      int(variables.newE) > int(variables.oldE) || int(variables.oldE) - int(variables.newE) > 1000000000)
-  # ours: the old Service belongs to a Release. kept: the new one does too.
-  - name: ours
-    expression: request.operation == 'UPDATE' && 'countersign.dev/release' in variables.oldL
-  - name: kept
+      variables.newEpoch.matches('^[0-9]{1,18}$') && (!variables.oldEpoch.matches('^[0-9]{1,18}$') ||
+      int(variables.newEpoch) > int(variables.oldEpoch) || int(variables.oldEpoch) - int(variables.newEpoch) > 1000000000)
+  # Whether the old and the new Service belong to a Release.
+  - name: wasOwned
+    expression: request.operation == 'UPDATE' && 'countersign.dev/release' in variables.oldLabels
+  - name: staysOwned
     expression: >-
-      variables.ours && 'countersign.dev/release' in variables.newL
-  - name: claimed
+      variables.wasOwned && 'countersign.dev/release' in variables.newLabels
+  - name: becomesOwned
     expression: >-
-      request.operation == 'UPDATE' && !('countersign.dev/release' in variables.oldL)
+      request.operation == 'UPDATE' && !('countersign.dev/release' in variables.oldLabels)
   - name: isPreview
-    expression: "variables.oldL[?'countersign.dev/role'].orValue('') == 'preview'"
+    expression: "variables.oldLabels[?'countersign.dev/role'].orValue('') == 'preview'"
   - name: selectorChanged
     expression: >-
       request.operation == 'UPDATE' && object.spec.?selector.orValue({}) != oldObject.spec.?selector.orValue({})
@@ -70,22 +70,22 @@ spec:
       request.operation == 'UPDATE' && object.spec.?selector.orValue({}) ==
       {'countersign.dev/release': variables.release, 'countersign.dev/color': 'none'}
   # Fields that decide how clients are distributed, and which clients may connect.
-  - name: free
+  - name: changeable
     expression: >-
       ['sessionAffinity', 'sessionAffinityConfig', 'trafficDistribution', 'externalTrafficPolicy', 'healthCheckNodePort',
       'allocateLoadBalancerNodePorts', 'loadBalancerSourceRanges']
-  - name: newS
+  - name: newSpec
     expression: "request.operation == 'UPDATE' ? dyn(object.spec) : {}"
-  - name: oldS
+  - name: oldSpec
     expression: "request.operation == 'UPDATE' ? dyn(oldObject.spec) : {}"
   # Other fields that people change. selector and ports have their own messages. Removing
   # publishNotReadyAddresses is always allowed.
   - name: changed
     expression: >-
       variables.isOperator ? [] :
-      (variables.newS.map(f, f) + variables.oldS.filter(f, !(f in variables.newS))).filter(f,
-      !(f in variables.free + ['selector', 'ports']) && variables.newS[?f] != variables.oldS[?f] &&
-      (f != 'publishNotReadyAddresses' || f in variables.newS))
+      (variables.newSpec.map(f, f) + variables.oldSpec.filter(f, !(f in variables.newSpec))).filter(f,
+      !(f in variables.changeable + ['selector', 'ports']) && variables.newSpec[?f] != variables.oldSpec[?f] &&
+      (f != 'publishNotReadyAddresses' || f in variables.newSpec))
   # The approximate size of the Service in etcd, in bytes, when people change it. The API server computes all
   # messages for each request, so this is 0 for a switch.
   - name: size
@@ -111,10 +111,11 @@ spec:
       ', because Release ' + variables.release + ' switches it: create another Service, and add it to spec.services of ' +
       'the Release'
   - expression: >-
-      request.operation != 'UPDATE' || variables.isOperator || (variables.newE == variables.oldE &&
-      (variables.newL == variables.oldL || variables.newL.size() > 256 || variables.newL.filter(k, k.startsWith('countersign.dev/') || k.startsWith('service.kubernetes.io/')).all(k,
-      variables.oldL[?k] == variables.newL[?k]) &&
-      variables.oldL.filter(k, k.startsWith('countersign.dev/')).all(k, variables.oldL[?k] == variables.newL[?k])))
+      request.operation != 'UPDATE' || variables.isOperator || (variables.newEpoch == variables.oldEpoch &&
+      (variables.newLabels == variables.oldLabels || variables.newLabels.size() > 256 ||
+      variables.newLabels.filter(k, k.startsWith('countersign.dev/') || k.startsWith('service.kubernetes.io/')).all(k,
+      variables.oldLabels[?k] == variables.newLabels[?k]) &&
+      variables.oldLabels.filter(k, k.startsWith('countersign.dev/')).all(k, variables.oldLabels[?k] == variables.newLabels[?k])))
     messageExpression: >-
       'You cannot change the labels countersign.dev/* and service.kubernetes.io/* or the annotation ' +
       'countersign.dev/epoch of Service ' + variables.name + ', because they route its traffic: remove the Service from ' +
@@ -126,38 +127,38 @@ spec:
       'You cannot change the owners of Service ' + variables.name + ', because Release ' + variables.release + ' uses ' +
       'it: keep metadata.ownerReferences'
   - expression: >-
-      !variables.ours || !variables.selectorChanged || variables.isPreview ||
-      variables.newer ||
-      (variables.unrouted && variables.oldE == '0' && variables.newE == '0')
+      !variables.wasOwned || !variables.selectorChanged || variables.isPreview ||
+      variables.epochGrows ||
+      (variables.unrouted && variables.oldEpoch == '0' && variables.newEpoch == '0')
     messageExpression: >-
-      'The selector of Service ' + variables.name + ' cannot change unless its epoch ' + variables.oldE +
+      'The selector of Service ' + variables.name + ' cannot change unless its epoch ' + variables.oldEpoch +
       ' increases, because another replica of the operator may have switched it: read Release ' + variables.release +
       ' again'
   - expression: >-
-      !variables.claimed || variables.newE.matches('^[0-9]{1,18}$')
+      !variables.becomesOwned || variables.newEpoch.matches('^[0-9]{1,18}$')
     messageExpression: >-
       'The operator cannot take ownership of Service ' + variables.name + ' for Release ' + variables.release +
       ' without the annotation countersign.dev/epoch: write it together with the label'
   - expression: >-
-      !variables.claimed || !variables.selectorChanged || variables.unrouted || int(variables.newE) > 0
+      !variables.becomesOwned || !variables.selectorChanged || variables.unrouted || int(variables.newEpoch) > 0
     messageExpression: >-
       'The operator cannot take ownership of Service ' + variables.name + ' for Release ' + variables.release + ' and ' +
       'route it to a color before the first switch: leave it unrouted'
   - expression: >-
-      !variables.kept || variables.oldE == variables.newE || variables.newer
+      !variables.staysOwned || variables.oldEpoch == variables.newEpoch || variables.epochGrows
     messageExpression: >-
-      'The epoch of Service ' + variables.name + ' cannot change from ' + variables.oldE + ' to ' + variables.newE +
+      'The epoch of Service ' + variables.name + ' cannot change from ' + variables.oldEpoch + ' to ' + variables.newEpoch +
       ', because it can only increase: read Release ' + variables.release + ' again'
   - expression: >-
-      !variables.kept || (variables.newL['countersign.dev/release'] == variables.oldL['countersign.dev/release'] &&
-      variables.newL[?'countersign.dev/role'] == variables.oldL[?'countersign.dev/role'])
+      !variables.staysOwned || (variables.newLabels['countersign.dev/release'] == variables.oldLabels['countersign.dev/release'] &&
+      variables.newLabels[?'countersign.dev/role'] == variables.oldLabels[?'countersign.dev/role'])
     messageExpression: >-
       'Service ' + variables.name + ' cannot move to another Release or role while Release ' + variables.release +
       ' owns it: remove it from spec.services of the Release first'
   - expression: >-
       request.operation != 'DELETE' || variables.isOperator || variables.isPreview ||
-      variables.oldL[?'countersign.dev/deletable'].orValue('') == 'true' ||
-      variables.cleaners.exists(c, c == request.userInfo.username)
+      variables.oldLabels[?'countersign.dev/deletable'].orValue('') == 'true' ||
+      variables.namespaceControllers.exists(c, c == request.userInfo.username)
     messageExpression: >-
       'You cannot delete Service ' + variables.name + ', because it receives the traffic of Release ' + variables.release +
       ': remove it from spec.services and get that approved first'
@@ -167,9 +168,10 @@ spec:
       'Service ' + variables.name + ' has ' + string(variables.size / 1024) + ' KiB, and the limit is 64 KiB while ' +
       'Release ' + variables.release + ' uses it: remove labels, annotations or field managers'
   - expression: >-
-      request.operation != 'UPDATE' || variables.isOperator || variables.newL.size() <= 256 || variables.newL == variables.oldL
+      request.operation != 'UPDATE' || variables.isOperator || variables.newLabels.size() <= 256 ||
+      variables.newLabels == variables.oldLabels
     messageExpression: >-
-      'Service ' + variables.name + ' has ' + string(variables.newL.size()) + ' labels, and the limit is 256: remove ' +
+      'Service ' + variables.name + ' has ' + string(variables.newLabels.size()) + ' labels, and the limit is 256: remove ' +
       'some'
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -46,24 +46,24 @@ spec:
     expression: >-
       request.userInfo.username == variables.operator ||
       variables.controllers.exists(c, c == request.userInfo.username)
-  - name: newL
+  - name: newLabels
     expression: "object != null && has(object.metadata.labels) ? object.metadata.labels : {}"
-  - name: oldL
+  - name: oldLabels
     expression: "oldObject != null && has(oldObject.metadata.labels) ? oldObject.metadata.labels : {}"
   - name: release
-    expression: "variables.oldL[?'countersign.dev/release'].orValue(variables.newL[?'countersign.dev/release'].orValue(''))"
-  - name: newT
+    expression: "variables.oldLabels[?'countersign.dev/release'].orValue(variables.newLabels[?'countersign.dev/release'].orValue(''))"
+  - name: newPodLabels
     expression: >-
       object != null && has(object.spec.template) && has(object.spec.template.metadata) &&
       has(object.spec.template.metadata.labels) ? object.spec.template.metadata.labels : {}
-  - name: oldT
+  - name: oldPodLabels
     expression: >-
       oldObject != null && has(oldObject.spec.template) && has(oldObject.spec.template.metadata) &&
       has(oldObject.spec.template.metadata.labels) ? oldObject.spec.template.metadata.labels : {}
   - name: what
     expression: "request.kind.kind + ' ' + (oldObject != null ? oldObject.metadata.name : request.name)"
   validations:
-  - expression: "variables.trusted || !('countersign.dev/release' in variables.oldL || 'countersign.dev/release' in variables.newL)"
+  - expression: "variables.trusted || !('countersign.dev/release' in variables.oldLabels || 'countersign.dev/release' in variables.newLabels)"
     messageExpression: >-
       'You cannot ' + request.operation.lowerAscii() + ' ' + variables.what + ', because it belongs to Release ' +
       variables.release + ': change the Release instead, or roll back or restart it with kubectl countersign'
@@ -71,7 +71,7 @@ spec:
   # They cannot create another one with these labels.
   - expression: >-
       variables.trusted || request.operation == 'DELETE' ||
-      variables.newT.filter(k, k.startsWith('countersign.dev/')).all(k, variables.newT[?k] == variables.oldT[?k])
+      variables.newPodLabels.filter(k, k.startsWith('countersign.dev/')).all(k, variables.newPodLabels[?k] == variables.oldPodLabels[?k])
     messageExpression: >-
       'You cannot give the Pods of ' + variables.what + ' the labels countersign.dev/*, because they select the Pods of ' +
       'a Release: remove them from spec.template.metadata.labels'

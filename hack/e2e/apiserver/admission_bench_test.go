@@ -29,7 +29,7 @@ func BenchmarkAdmission(b *testing.B) {
 	s.mustApply(b, "dev", s.manifest(b, "v1"))
 	digest := s.awaitCandidate(b)
 	s.copyUnguarded(b)
-	b.Run("content", func(b *testing.B) {
+	b.Run("template", func(b *testing.B) {
 		s.compare(b, "dev", func(i int) map[string]any {
 			version := "countersign.local/demoapp:w" + string(rune('a'+i%26))
 			return map[string]any{"spec": map[string]any{"template": map[string]any{"spec": map[string]any{

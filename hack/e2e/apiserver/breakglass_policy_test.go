@@ -82,14 +82,14 @@ func TestBreakGlassPolicy(t *testing.T) {
 }
 
 func breakGlassRules() []rule {
-	rules := append(breakGlassSpeakers(), breakGlassSlots()...)
+	rules := append(breakGlassUserRules(), breakGlassSlots()...)
 	for i := range rules {
 		rules[i].policy, rules[i].row = breakGlassPolicy, "sec/61"
 	}
 	return rules
 }
 
-func breakGlassSpeakers() []rule {
+func breakGlassUserRules() []rule {
 	erin, alice, dev := email("erin"), email("alice"), email("dev")
 	again := breakGlassOf("erin", erin, digestOne, ";INC-2;down still")
 	ok := attempt{what: "a request with another ticket", who: "erin", on: "releases/shop", change: again}

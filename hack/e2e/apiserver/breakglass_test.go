@@ -82,9 +82,9 @@ func (s *shop) review(t *testing.T, digest string) {
 	}
 }
 
-// TestBreakGlassWithoutLocks checks that a forged break-glass request has no effect, even without
+// TestForgedBreakGlassDoesNotCountWithoutAdmission checks that a forged break-glass request has no effect, even without
 // policies and webhook.
-func TestBreakGlassWithoutLocks(t *testing.T) {
+func TestForgedBreakGlassDoesNotCountWithoutAdmission(t *testing.T) {
 	s := onCallShop(t)
 	s.promote(t, "v1")
 	s.awaitStable(t)
@@ -114,9 +114,9 @@ func (s *shop) neverMoves(t *testing.T, color string) {
 	}
 }
 
-// TestRecreated checks that a Release that was deleted and created again does not get its old
+// TestRecreatedReleaseNeedsNewVotes checks that a Release that was deleted and created again does not get its old
 // votes.
-func TestRecreated(t *testing.T) {
+func TestRecreatedReleaseNeedsNewVotes(t *testing.T) {
 	together(t)
 	s := openShop(t)
 	s.mustApply(t, "dev", s.manifest(t, "v1"))

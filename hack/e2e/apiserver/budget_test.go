@@ -49,7 +49,7 @@ func TestBudgets(t *testing.T) {
 			return len(r.Status.Budgets) == 1 && len(r.Status.Budgets[0].RepairTimes) == 1 && r.Status.Budgets[0].MaxUnavailable == "25%"
 		})
 	})
-	t.Run("a deleted Release leaves its budget", s.budgetGivenBack)
+	t.Run("a deleted Release leaves its budget", s.budgetIsOrphaned)
 }
 
 // mustVoteAll approves the newest candidate and waits for its promotion.
@@ -161,7 +161,7 @@ func (s *shop) othersBudget(t *testing.T) {
 	s.awaitAllowed(t, "blue")
 }
 
-func (s *shop) budgetGivenBack(t *testing.T) {
+func (s *shop) budgetIsOrphaned(t *testing.T) {
 	s.allow(t, s.namespace, "release-owner", email("carol"))
 	carol := s.as(t, "carol")
 	eventually(t, "carol deletes the Release, after the API server has seen her new role", func() string {

@@ -31,7 +31,7 @@ func TestCheckTemplateSchema(t *testing.T) {
 		{"TLS without a way to verify", query(fieldsOf{"address": "https://prometheus.monitoring.svc", "tls": fieldsOf{}}), verified},
 		{"a CA without a name", query(fieldsOf{"address": "https://prometheus.monitoring.svc", "tls": fieldsOf{"ca": authority(nil)}}), named},
 	}, map[string]func(*unstructured.Unstructured){"as it is": func(*unstructured.Unstructured) {}})
-	everyRuleSpoke(t, "checktemplates", refusals)
+	wantsEveryRuleTested(t, "checktemplates", refusals)
 }
 
 // TestCheckTemplate checks that people approve the query of a CheckTemplate, and that the active
@@ -53,7 +53,7 @@ func TestCheckTemplate(t *testing.T) {
 	if _, err := s.admin.of(template).Patch(within(t), s.namespace, types.MergePatchType, []byte(`{"spec":{"prometheus":{"query":"vector(1)"}}}`), metav1.PatchOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	second := s.awaitOther(t, first)
+	second := s.awaitNewDigest(t, first)
 	refused(t, "a vote for the earlier query", s.vote(t, "bob", "bob", first), "which is not the current candidate")
 	s.mustVote(t, "alice", second)
 	s.mustVote(t, "bob", second)

@@ -76,13 +76,13 @@ func configRules() []rule {
 		admitted: []attempt{
 			{what: "created by the operator", who: "operator", create: configText("ConfigMap", "made", "data: {a: b}")},
 			{what: "deleted by the operator", who: "operator", on: "secrets/" + copyName},
-			{what: "released by the operator", who: "operator", on: "configmaps/" + copyName, change: label(release, "")},
+			{what: "orphaned by the operator", who: "operator", on: "configmaps/" + copyName, change: label(release, "")},
 			{what: "deleted with its owner", who: "generic-garbage-collector", on: "configmaps/" + copyName},
 			{what: "deleted with its namespace", who: "namespace-controller", on: "secrets/" + copyName},
 			{what: "a ConfigMap that is no copy", who: "dev", on: "configmaps/own", change: set("data", map[string]any{"a": "c"})},
 			{what: "a Secret that is no copy deleted", who: "dev", on: "secrets/own"},
 			{what: "a new Secret that is no copy", who: "dev", create: own("Secret")},
-			{what: "a released copy deleted", who: "dev", on: "configmaps/returned"},
+			{what: "an orphaned copy deleted", who: "dev", on: "configmaps/returned"},
 		},
 	}, {
 		policy: configPolicy, row: "sec/190",

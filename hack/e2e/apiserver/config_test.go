@@ -107,8 +107,8 @@ func (s *shop) voteConfigured(t testing.TB, digest string) {
 	}
 }
 
-// awaitOther waits until people can vote on a candidate with another digest.
-func (s *shop) awaitOther(t testing.TB, digest string) string {
+// awaitNewDigest waits until people can vote on a candidate with another digest.
+func (s *shop) awaitNewDigest(t testing.TB, digest string) string {
 	t.Helper()
 	rel := s.await(t, "there is a new candidate", func(r *v1alpha1.Release) bool {
 		c := r.Status.Candidate
@@ -121,7 +121,7 @@ func (s *shop) awaitOther(t testing.TB, digest string) string {
 func TestConfig(t *testing.T) {
 	together(t)
 	s := openShop(t)
-	s.oneMore(t)
+	s.addThirdApprover(t)
 	s.mustApply(t, "dev", s.configuredManifest(t, "v1"))
 	rel := s.await(t, "the status says what is missing", func(r *v1alpha1.Release) bool {
 		return strings.Contains(r.Status.WaitingFor, "ConfigMap settings does not exist")
@@ -139,7 +139,7 @@ func TestConfig(t *testing.T) {
 	s.mustApply(t, "dev", s.configuredManifest(t, "v2"))
 	second := s.awaitTested(t)
 	t.Run("sec/11 changed between the votes and the switch", func(t *testing.T) { s.editedAfterVotes(t, second) })
-	t.Run("old copies are deleted", s.noneLeft)
+	t.Run("old copies are deleted", s.unusedCopiesAreDeleted)
 	t.Run("neither logs nor status contain Secrets", s.nothingLeaks)
 }
 
@@ -175,7 +175,7 @@ func TestConfigAuthors(t *testing.T) {
 	s.awaitActive(t, digest)
 	s.awaitStable(t)
 	s.configureAs(t, "alice", "two")
-	other := s.awaitOther(t, digest)
+	other := s.awaitNewDigest(t, digest)
 	if err := s.vote(t, "alice", "alice", other); err == nil || !strings.Contains(err.Error(), "You changed this release") {
 		t.Errorf("alice approves her own change of a ConfigMap: %v", err)
 	}
@@ -229,7 +229,7 @@ func (s *shop) editedAfterVotes(t *testing.T, digest string) {
 	if err := s.vote(t, "bob", "bob", digest); err != nil && !apierrors.IsForbidden(err) {
 		t.Fatal(err)
 	}
-	other := s.awaitOther(t, digest)
+	other := s.awaitNewDigest(t, digest)
 	s.wantsEnvironment(t, "blue", "one")
 	s.wantsEnvironment(t, "green", "two")
 	if rel := s.release(t); s.selector(t) != "blue" || rel.Status.Epoch != 1 {
@@ -242,9 +242,9 @@ func (s *shop) editedAfterVotes(t *testing.T, digest string) {
 	s.awaitStable(t)
 }
 
-// noneLeft checks that the operator deletes unused copies. The copies of the previous revision must
+// unusedCopiesAreDeleted checks that the operator deletes unused copies. The copies of the previous revision must
 // stay until the next promotion, whatever the limit is.
-func (s *shop) noneLeft(t *testing.T) {
+func (s *shop) unusedCopiesAreDeleted(t *testing.T) {
 	for _, value := range []string{"three", "four"} {
 		s.configure(t, value)
 	}

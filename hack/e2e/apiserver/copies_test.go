@@ -85,8 +85,8 @@ func TestPolicyIsNotChosen(t *testing.T) {
 	})
 }
 
-// TestHarvest checks that receipts of dry runs are marked as such, with each verb.
-func TestHarvest(t *testing.T) {
+// TestDryRunReceiptsAreMarked checks that receipts of dry runs are marked as such, with each verb.
+func TestDryRunReceiptsAreMarked(t *testing.T) {
 	together(t)
 	s := openShop(t)
 	s.mustApply(t, "dev", s.manifest(t, "v1"))
@@ -120,8 +120,8 @@ func ofDryRun(t *testing.T, got *unstructured.Unstructured) {
 	if len(parts) != 4 {
 		t.Fatalf("the receipt is %q", parts)
 	}
-	if claim := opened(t, parts[3]); !strings.Contains(claim, `"dryRun":true`) || !strings.Contains(claim, email("alice")) {
-		t.Errorf("the receipt says %s", claim)
+	if statement := opened(t, parts[3]); !strings.Contains(statement, `"dryRun":true`) || !strings.Contains(statement, email("alice")) {
+		t.Errorf("the receipt says %s", statement)
 	}
 }
 
@@ -134,11 +134,11 @@ func opened(t *testing.T, envelope string) string {
 	}
 	_, after, ok := strings.Cut(string(text), `"payload":"`)
 	payload, _, _ := strings.Cut(after, `"`)
-	claim, err := base64.StdEncoding.DecodeString(payload)
+	statement, err := base64.StdEncoding.DecodeString(payload)
 	if !ok || err != nil {
 		t.Fatalf("no payload in %s: %v", text, err)
 	}
-	return string(claim)
+	return string(statement)
 }
 
 // TestCopiedReceipts checks that a receipt does not count on another Release.

@@ -169,14 +169,14 @@ func endpointsRules() []rule {
 		refused: []attempt{
 			{what: "a Service that selects a candidate", who: "dev", create: made},
 			{what: "a Service that selects a candidate, by an admin", who: "admin", create: made},
-			{what: "another color in the selector of a released Service", who: "dev", on: "services/returned", change: leadTo("green")},
+			{what: "another color in the selector of an orphaned Service", who: "dev", on: "services/returned", change: routeTo("green")},
 		},
 		admitted: []attempt{
 			{what: "a Service with other labels in its selector", who: "dev",
 				create: transform(made, set("spec.selector", map[string]any{"app": "own"}))},
-			{what: "a released Service changed by the operator", who: "operator", on: "services/returned", change: set("spec.selector.countersign~dev/revision", "1")},
-			{what: "a released Service with another label", who: "dev", on: "services/returned", change: label("team", "shop")},
-			{what: "a released Service that selects other Pods", who: "dev", on: "services/returned", change: set("spec.selector", map[string]any{"app": "own"})},
+			{what: "an orphaned Service changed by the operator", who: "operator", on: "services/returned", change: set("spec.selector.countersign~dev/revision", "1")},
+			{what: "an orphaned Service with another label", who: "dev", on: "services/returned", change: label("team", "shop")},
+			{what: "an orphaned Service that selects other Pods", who: "dev", on: "services/returned", change: set("spec.selector", map[string]any{"app": "own"})},
 		},
 	}}
 }

@@ -242,7 +242,7 @@ func stations(t *testing.T) []station {
 	}, {
 		name: "RolledBack", argocd: "health Degraded", flux: failed, actions: []string{"pause", "restart"},
 		between: func(*testing.T) { services() },
-		enter:   func(t *testing.T, e *tool) { e.await(t, "it has rolled back", givenUp(v1alpha1.ReasonRolledBack)) },
+		enter:   func(t *testing.T, e *tool) { e.await(t, "it has rolled back", haltedFor(v1alpha1.ReasonRolledBack)) },
 	}, {
 		name: "Paused", argocd: "health Suspended", flux: waits, actions: []string{"abort", "restart", "resume"},
 		enter: func(t *testing.T, e *tool) {
@@ -257,7 +257,7 @@ func stations(t *testing.T) []station {
 			e.resumeIt(t)
 			e.awaitTested(t)
 			e.asked(t, "abort", v1alpha1.AbortAnnotation, e.release(t).Status.Candidate.Digest)
-			e.await(t, "it is aborted", givenUp(v1alpha1.ReasonAborted))
+			e.await(t, "it is aborted", haltedFor(v1alpha1.ReasonAborted))
 		},
 	}, {
 		name: "Retried", argocd: "health Suspended", flux: waits,
@@ -340,7 +340,7 @@ func approvals(text string) func(*v1alpha1.Release) bool {
 	return func(r *v1alpha1.Release) bool { return r.Status.Approvals == text }
 }
 
-func givenUp(reason string) func(*v1alpha1.Release) bool {
+func haltedFor(reason string) func(*v1alpha1.Release) bool {
 	return func(r *v1alpha1.Release) bool {
 		c := r.Status.Candidate
 		return in(v1alpha1.PhaseHalted)(r) && c != nil && c.Halted != nil && c.Halted.Reason == reason && stalled(reason)(r)

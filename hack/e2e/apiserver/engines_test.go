@@ -120,7 +120,7 @@ func kubeconfigOf(directory, account string) string {
 func openTool(t *testing.T, name, mode string, command ...string) *tool {
 	t.Helper()
 	e := &tool{shop: openShop(t), name: name, mode: mode}
-	e.oneMore(t) // changes by a program need one more approval
+	e.addThirdApprover(t) // changes by a program need one more approval
 	program := exec.CommandContext(within(t), command[0], command[1:]...)
 	program.Stderr = t.Output()
 	in, err := program.StdinPipe()
@@ -199,7 +199,7 @@ func asJSON(t *testing.T, o *unstructured.Unstructured) json.RawMessage {
 func (e *tool) push(t *testing.T, version string, changes ...func(*unstructured.Unstructured)) {
 	t.Helper()
 	o := e.manifest(t, version)
-	all(append([]func(*unstructured.Unstructured){unsized, e.asPeopleWrite}, changes...)...)(o)
+	all(append([]func(*unstructured.Unstructured){withoutReplicas, e.asHandwritten}, changes...)...)(o)
 	e.git = []*unstructured.Unstructured{o}
 	if e.mode != "replace" { // a replacement would remove the selector
 		e.git = append(e.git, e.serviceInGit(t))
@@ -222,16 +222,16 @@ func (e *tool) sync(t *testing.T) (a answer) {
 	return a
 }
 
-// unsized removes spec.replicas, which an autoscaler owns.
-func unsized(o *unstructured.Unstructured) {
+// withoutReplicas removes spec.replicas, which an autoscaler owns.
+func withoutReplicas(o *unstructured.Unstructured) {
 	unstructured.RemoveNestedField(o.Object, "spec", "replicas")
 }
 
-// asPeopleWrite changes a manifest so that it differs from the stored object without a change in
+// asHandwritten changes a manifest so that it differs from the stored object without a change in
 // meaning: it omits defaults inside lists, and has unusual quantities and empty maps. In mode
 // server-side, Argo CD reports every omitted default inside a list as a difference, for all custom
 // resources.
-func (e *tool) asPeopleWrite(o *unstructured.Unstructured) {
+func (e *tool) asHandwritten(o *unstructured.Unstructured) {
 	port := func(more fieldsOf) fieldsOf {
 		if e.name == "argocd" && e.mode == "server-side" {
 			more["protocol"] = "TCP"

@@ -13,9 +13,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// TestNoGuardLooksAway checks that no user can avoid a policy or webhook with a label, another API
+// TestNoRequestAvoidsAGuard checks that no user can avoid a policy or webhook with a label, another API
 // version or another resource.
-func TestNoGuardLooksAway(t *testing.T) {
+func TestNoRequestAvoidsAGuard(t *testing.T) {
 	for _, part := range []string{"policy", "webhook", "exec"} {
 		for _, o := range manifests(t, part) {
 			if strings.HasPrefix(o.GetName(), "foreign-endpoints") {
@@ -98,8 +98,8 @@ func TestOneVersionIsServed(t *testing.T) {
 	}
 }
 
-// TestRelabelledNamespace checks that no label of a namespace turns off a policy.
-func TestRelabelledNamespace(t *testing.T) {
+// TestRelabeledNamespace checks that no label of a namespace turns off a policy.
+func TestRelabeledNamespace(t *testing.T) {
 	s := statusStage(t)
 	for _, labels := range []string{"{}", "{control-plane: 'true', countersign.dev/ignore: 'true', admission: disabled, gated: 'false'}"} {
 		s.install(t, []*unstructured.Unstructured{object(t, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+s.namespace+", labels: "+labels+"}")})
@@ -141,7 +141,7 @@ func TestAnotherVersion(t *testing.T) {
 		change          func(*unstructured.Unstructured)
 	}{
 		{"its status", "status", "cannot write the status of Release", set("status.sequence", int64(7))},
-		{"its content", "", "The webhook countersign did not record ", image("v2")},
+		{"its template", "", "The webhook countersign did not record ", image("v2")},
 		{"a vote", "", "The webhook countersign did not sign the vote of ", vote("dana", digestOne)},
 	} {
 		for _, verb := range changeVerbs {
@@ -172,13 +172,13 @@ func (s *stage) oneVersion(t *testing.T, versions []any) {
 	s.awaitServed(t)
 }
 
-// TestChangedOnTheWay checks that the policies see the object after all mutating webhooks.
-func TestChangedOnTheWay(t *testing.T) {
+// TestPoliciesSeeMutations checks that the policies see the object after all mutating webhooks.
+func TestPoliciesSeeMutations(t *testing.T) {
 	s := votesStage(t)
 	if s.options.Oldest {
 		t.Skip("the oldest Kubernetes has no MutatingAdmissionPolicies")
 	}
-	for _, o := range meddler(s.namespace) {
+	for _, o := range mutatingPolicy(s.namespace) {
 		s.install(t, []*unstructured.Unstructured{o})
 		t.Cleanup(func() { s.delete(t, o) })
 	}
@@ -196,9 +196,9 @@ func TestChangedOnTheWay(t *testing.T) {
 	})
 }
 
-// meddler returns a mutating policy that changes the spec of every Release in a namespace.
-func meddler(namespace string) []*unstructured.Unstructured {
-	name := "meddler-" + namespace
+// mutatingPolicy returns a mutating policy that changes the spec of every Release in a namespace.
+func mutatingPolicy(namespace string) []*unstructured.Unstructured {
+	name := "mutating-" + namespace
 	patch := `[JSONPatch{op: "replace", path: "/spec/template/spec/containers/0/image", value: "registry/app:evil"}]`
 	return []*unstructured.Unstructured{{Object: map[string]any{
 		"apiVersion": "admissionregistration.k8s.io/v1", "kind": "MutatingAdmissionPolicy", "metadata": map[string]any{"name": name},

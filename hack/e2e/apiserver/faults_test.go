@@ -80,9 +80,9 @@ func TestWithoutWebhook(t *testing.T) {
 	})
 }
 
-// TestAuthorsMadeUp checks that a revision with a forged list of authors is not promoted.
+// TestForgedAuthorsBlockPromotion checks that a revision with a forged list of authors is not promoted.
 // Otherwise, its real author could approve it.
-func TestAuthorsMadeUp(t *testing.T) {
+func TestForgedAuthorsBlockPromotion(t *testing.T) {
 	s := openShop(t)
 	s.mustApply(t, "dev", s.manifest(t, "v1"))
 	before := s.awaitTested(t)
@@ -140,9 +140,9 @@ func (s *shop) neverSwitches(t *testing.T) {
 	}
 }
 
-// TestWithoutAnyLockInTheAPIServer checks that forged votes do not count, even without policies and
+// TestForgedVotesDoNotCountWithoutAdmission checks that forged votes do not count, even without policies and
 // webhook.
-func TestWithoutAnyLockInTheAPIServer(t *testing.T) {
+func TestForgedVotesDoNotCountWithoutAdmission(t *testing.T) {
 	s := openShop(t)
 	s.mustApply(t, "dev", s.manifest(t, "v1"))
 	digest := s.awaitTested(t)
@@ -156,7 +156,7 @@ func TestWithoutAnyLockInTheAPIServer(t *testing.T) {
 	s.withoutWebhook(t)
 	receiptOfAlice := s.release(t).Annotations[v1alpha1.ReceiptPrefix+"alice"]
 	for what, change := range map[string]func(*unstructured.Unstructured){
-		"a receipt made up":             cast("bob", email("bob"), digest),
+		"a forged receipt":              cast("bob", email("bob"), digest),
 		"no receipt":                    vote("bare", digest),
 		"alice's receipt in a new slot": all(vote("copy", digest), annotate(v1alpha1.ReceiptPrefix+"copy", receiptOfAlice)),
 		"alice's receipt for bob": all(vote("forged", digest), annotate(v1alpha1.ReceiptPrefix+"forged",

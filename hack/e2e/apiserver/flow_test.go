@@ -20,8 +20,8 @@ import (
 	"k8s.io/client-go/rest"
 )
 
-// TestLife follows a Release from its creation to its deletion, with two promotions and a rollback.
-func TestLife(t *testing.T) {
+// TestReleaseFromCreationToDeletion follows a Release from its creation to its deletion, with two promotions and a rollback.
+func TestReleaseFromCreationToDeletion(t *testing.T) {
 	together(t)
 	s := openShop(t)
 	first := s.promote(t, "v1")
@@ -36,12 +36,12 @@ func TestLife(t *testing.T) {
 	}
 	s.awaitStable(t)
 	t.Logf("a release took %d API requests of the operator: %s", len(s.requests(t, start)), count(s.requests(t, start)))
-	t.Run("D01 rolled back", s.sickAndBack)
+	t.Run("D01 rolled back", s.rollsBackUnreadyRevision)
 	t.Run("D14 deleted", s.deletedAndServing)
 }
 
-// sickAndBack checks that a revision without ready Pods is rolled back during its observation.
-func (s *shop) sickAndBack(t *testing.T) {
+// rollsBackUnreadyRevision checks that a revision without ready Pods is rolled back during its observation.
+func (s *shop) rollsBackUnreadyRevision(t *testing.T) {
 	third := s.promote(t, "v3", set("spec.observationSeconds", int64(60)))
 	if got := s.selector(t); got != "blue" {
 		t.Fatalf("after the third release, Service shop selects %q", got)
@@ -122,8 +122,8 @@ func (s *shop) deletedAndServing(t *testing.T) {
 	}
 }
 
-// TestQuiet checks I13: the operator writes nothing while nothing changes.
-func TestQuiet(t *testing.T) {
+// TestIdleOperatorWritesNothing checks I13: the operator writes nothing while nothing changes.
+func TestIdleOperatorWritesNothing(t *testing.T) {
 	s := openShop(t)
 	s.promote(t, "v1", set("spec.scaleDownDelaySeconds", int64(1)))
 	s.promoteAgain(t)

@@ -25,7 +25,7 @@ func TestGitOps(t *testing.T) {
 		t.Run("sec/24 D22 a sync by "+manager, func(t *testing.T) {
 			s := openShop(t)
 			s.people["dev"] = s.people["bot"] // the bot makes all changes
-			s.oneMore(t)
+			s.addThirdApprover(t)
 			git := []*unstructured.Unstructured{s.manifest(t, "v1"), s.serviceInGit(t)}
 			s.sync(t, manager, git)
 			digest := s.awaitCandidate(t)
@@ -35,9 +35,9 @@ func TestGitOps(t *testing.T) {
 			s.sync(t, manager, git)
 			s.stripKubectl(t, manager)
 			s.sync(t, manager, git)
-			s.keptVote(t, "a sync", digest)
+			s.wantsVoteKept(t, "a sync", digest)
 			s.replace(t, git[0])
-			s.keptVote(t, "a replace", digest)
+			s.wantsVoteKept(t, "a replace", digest)
 			s.sync(t, manager, git)
 			s.mustVote(t, "bob", digest)
 			// The author behind the bot is unknown, so a third person must approve.
@@ -60,8 +60,8 @@ func TestGitOps(t *testing.T) {
 	}
 }
 
-// oneMore allows carol to approve too, so that there are three approvers.
-func (s *shop) oneMore(t *testing.T) {
+// addThirdApprover allows carol to approve too, so that there are three approvers.
+func (s *shop) addThirdApprover(t *testing.T) {
 	t.Helper()
 	s.people["carol"] = s.as(t, "carol")
 	s.allow(t, s.namespace, "release-approver", "group:product")
@@ -137,7 +137,7 @@ func withVersion(o *unstructured.Unstructured, version string) *unstructured.Uns
 	return o
 }
 
-func (s *shop) keptVote(t *testing.T, what, digest string) {
+func (s *shop) wantsVoteKept(t *testing.T, what, digest string) {
 	t.Helper()
 	rel := s.release(t)
 	if rel.Annotations[v1alpha1.VotePrefix+"alice"] != digest || rel.Annotations[v1alpha1.ReceiptPrefix+"alice"] == "" {

@@ -32,9 +32,9 @@ func TestJobChecks(t *testing.T) {
 	s := openShop(t)
 	t.Run("it runs once and passes", s.passesOnce)
 	t.Run("it hangs", s.hangs)
-	t.Run("deleted, aborted and retried", s.triedAgain)
+	t.Run("deleted, aborted and retried", s.jobIsRetried)
 	t.Run("an invalid template is refused", s.badTemplates)
-	t.Run("deleted with its Release", s.jobsGo)
+	t.Run("deleted with its Release", s.jobsAreDeleted)
 }
 
 func (s *shop) passesOnce(t *testing.T) {
@@ -71,7 +71,7 @@ func (s *shop) hangs(t *testing.T) {
 	}
 }
 
-func (s *shop) triedAgain(t *testing.T) {
+func (s *shop) jobIsRetried(t *testing.T) {
 	s.mustApply(t, "dev", s.manifest(t, "v3", tested(fieldsOf{"template": nowhere})))
 	digest := s.awaitCandidate(t)
 	s.await(t, "the Job runs", func(r *v1alpha1.Release) bool {
@@ -113,7 +113,7 @@ func (s *shop) badTemplates(t *testing.T) {
 	}
 }
 
-func (s *shop) jobsGo(t *testing.T) {
+func (s *shop) jobsAreDeleted(t *testing.T) {
 	if err := s.admin.resource("releases", s.namespace).Delete(within(t), shopName, metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}

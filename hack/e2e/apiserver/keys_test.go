@@ -122,10 +122,10 @@ func (w *world) currentKey(t *testing.T) string {
 	return set.Current().ID
 }
 
-// harvested is a receipt in the format of its annotation.
-type harvested string
+// savedReceipt is a receipt in the format of its annotation.
+type savedReceipt string
 
-func (h harvested) keyID(t *testing.T) string {
+func (h savedReceipt) keyID(t *testing.T) string {
 	t.Helper()
 	annotation, err := receipts.ParseVoteAnnotation(string(h))
 	if err != nil {
@@ -143,14 +143,14 @@ func (h harvested) keyID(t *testing.T) string {
 }
 
 // dryRunReceipt returns the webhook's receipt for a vote that is only a dry run.
-func (s *shop) dryRunReceipt(t *testing.T, who, value string) harvested {
+func (s *shop) dryRunReceipt(t *testing.T, who, value string) savedReceipt {
 	t.Helper()
 	o, err := s.people[who].resource("releases", s.namespace).Patch(within(t), shopName, types.MergePatchType,
 		raw(t, annotations(vote(who, value))), metav1.PatchOptions{DryRun: dryRun})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return harvested(o.GetAnnotations()[v1alpha1.ReceiptPrefix+who])
+	return savedReceipt(o.GetAnnotations()[v1alpha1.ReceiptPrefix+who])
 }
 
 // TestSigningOracle checks that a receipt alone is useless. The webhook signs the requests of all

@@ -50,8 +50,8 @@ func (o *operator) stop() {
 	o.webhook.stop()
 }
 
-// tellLog prints the logs if the test has failed.
-func (o *operator) tellLog(t testing.TB) {
+// logOnFailure prints the logs if the test has failed.
+func (o *operator) logOnFailure(t testing.TB) {
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Log(o.controller.LogTail())

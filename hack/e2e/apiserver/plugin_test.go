@@ -112,11 +112,11 @@ func TestPlugin(t *testing.T) {
 	}
 	w.install(t, []*unstructured.Unstructured{policyReaders(t)})
 	p := buildPlugin(t, s)
-	t.Run("without rights", p.strangers)
-	first := p.firstContent(t)
+	t.Run("without rights", p.withoutRights)
+	first := p.firstRevision(t)
 	second := p.waiting(t)
 	p.vetoed(t, second)
-	p.frozen(t, second)
+	p.gateNotVerified(t, second)
 	p.rolledBack(t, first, second)
 }
 
@@ -134,8 +134,8 @@ subjects:
 `)
 }
 
-// strangers checks the errors for users without rights and with an expired login.
-func (p *pluginCommand) strangers(t *testing.T) {
+// withoutRights checks the errors for users without rights and with an expired login.
+func (p *pluginCommand) withoutRights(t *testing.T) {
 	stranger := p.kubeconfig(t, "admin", func(c *rest.Config) {
 		c.CertData, c.KeyData, c.CertFile, c.KeyFile, c.BearerToken = nil, nil, "", "", "expired"
 	})
@@ -148,7 +148,7 @@ func (p *pluginCommand) strangers(t *testing.T) {
 	p.says(t, "alice", false, words("status shop"), "Release shop not found")
 }
 
-func (p *pluginCommand) firstContent(t *testing.T) string {
+func (p *pluginCommand) firstRevision(t *testing.T) string {
 	p.mustApply(t, "dev", p.manifest(t, "v1", set("spec.observationSeconds", int64(1))))
 	digest := p.awaitTested(t)
 	p.says(t, "alice", true, words("status shop"), "AwaitingApproval", "kubectl countersign approve shop")
@@ -217,8 +217,8 @@ func (p *pluginCommand) vetoed(t *testing.T, digest string) {
 	p.await(t, "the rejection is removed", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseAwaitingApproval })
 }
 
-// frozen checks the output while a policy is missing and everybody has approved.
-func (p *pluginCommand) frozen(t *testing.T, digest string) {
+// gateNotVerified checks the output while a policy is missing and everybody has approved.
+func (p *pluginCommand) gateNotVerified(t *testing.T, digest string) {
 	p.says(t, "dev", true, words("pause shop"), "spec.paused of Release "+shopName+" is now true")
 	p.awaitCandidate(t)
 	p.says(t, "bob", true, append(words("approve shop --digest "+digest), "-m", "the base image is fixed, ours is not affected"), "approved")
@@ -238,7 +238,7 @@ func (p *pluginCommand) frozen(t *testing.T, digest string) {
 func (p *pluginCommand) rolledBack(t *testing.T, first, second string) {
 	p.says(t, "dev", true, words("status shop"), "Observing", "kubectl countersign rollback shop")
 	p.says(t, "dev", true, words("rollback shop"), "from "+second[:19]+" to "+first[:19])
-	p.await(t, "it is gone back from", func(r *v1alpha1.Release) bool {
+	p.await(t, "it is rolled back", func(r *v1alpha1.Release) bool {
 		return r.Status.Active.Digest == first && r.Status.Switch.SettleTime != nil && r.Status.Phase == v1alpha1.PhaseHalted
 	})
 	p.says(t, "dev", true, words("status shop"), "Halted", "RolledBack")

@@ -46,7 +46,7 @@ func TestPolicyReview(t *testing.T) {
 func TestPolicyAtTheGate(t *testing.T) {
 	together(t)
 	s := openShop(t)
-	s.operator.tellLog(t)
+	s.operator.logOnFailure(t)
 	s.repolicy(t, `[{"op":"replace","path":"/spec/rules","value":[{"name":"owner","requiredApprovals":1,"rbac":true}]},{"op":"add","path":"/spec/changeFreeze","value":{"reason":"INC-1"}}]`)
 	s.grant(t, "dana")
 	s.mustApply(t, "dev", s.manifest(t, "v1"))

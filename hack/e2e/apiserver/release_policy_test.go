@@ -139,7 +139,7 @@ metadata: {name: policy-editor}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: policy-editor}
 subjects: [{apiGroup: rbac.authorization.k8s.io, kind: User, name: `+email("author")+`}]
 ---
-`+lasting("lasting"))))
+`+policyNamed("lasting"))))
 	for _, name := range []string{"shop", "leaving"} {
 		o := object(t, releaseText(name))
 		stamp(email("dev"))(o)
@@ -157,7 +157,7 @@ func withToken(user string) rest.ImpersonationConfig {
 		Extra: map[string][]string{"authentication.kubernetes.io/credential-id": {"JTI=" + user}}}
 }
 
-func lasting(name string) string {
+func policyNamed(name string) string {
 	return "apiVersion: countersign.dev/v1alpha1\nkind: ApprovalPolicy\nmetadata: {name: " + name + "}\n" +
 		"spec: {namespaces: [nowhere], rules: [{name: any, requiredApprovals: 1, groups: [qa]}]}"
 }
@@ -221,7 +221,7 @@ func deletionRules() []rule {
 			{what: "an approver adds an owner that does not exist", who: "approver", on: "releases/shop", change: owned, not: []string{"update"}},
 			{what: "a developer creates a Release with such an owner", who: "author", create: fresh(email("author"))},
 			{what: "an ApprovalPolicy with such an owner", who: "author", on: "approvalpolicies/lasting", change: owned},
-			{what: "a new ApprovalPolicy with such an owner", who: "author", create: transform(lasting("fresh"), owned)},
+			{what: "a new ApprovalPolicy with such an owner", who: "author", create: transform(policyNamed("fresh"), owned)},
 		},
 		admitted: []attempt{
 			{what: "changed by a user who can delete the Release", who: "dev", on: "releases/shop", change: owned},

@@ -12,24 +12,24 @@ import (
 
 const requestsPolicy = "release-requests.countersign.dev"
 
-// kept sets the status of a Release with active revision digestOne and a rollback target.
-func kept(o *unstructured.Unstructured) {
+// withPrevious sets the status of a Release with active revision digestOne and a rollback target.
+func withPrevious(o *unstructured.Unstructured) {
 	promoted(digestOne)(o)
 	active, _, err := unstructured.NestedMap(o.Object, "status", "active")
 	if err != nil {
 		panic(err)
 	}
-	former := map[string]any{}
+	previous := map[string]any{}
 	for _, field := range []string{"revision", "templateHash", "sequence", "services", "observationSeconds", "scaleDownDelaySeconds", "readinessGraceSeconds"} {
-		former[field] = active[field]
+		previous[field] = active[field]
 	}
-	former["color"], former["digest"] = "green", digestTwo
-	set("status.previous", former)(o)
+	previous["color"], previous["digest"] = "green", digestTwo
+	set("status.previous", previous)(o)
 }
 
-// shelved sets the status of a Release with active revision digestOne, and with digestTwo only in
+// onlyInHistory sets the status of a Release with active revision digestOne, and with digestTwo only in
 // the revision history.
-func shelved(irreversible bool) func(*unstructured.Unstructured) {
+func onlyInHistory(irreversible bool) func(*unstructured.Unstructured) {
 	record := func(digest string) map[string]any {
 		return map[string]any{"digest": digest, "revision": "shop-1", "hash": digest, "epoch": int64(1), "startTime": "2026-01-01T00:00:00Z"}
 	}
@@ -44,7 +44,7 @@ var digestOld = "sha256:" + strings.Repeat("0", 64)
 func rolledBack(o *unstructured.Unstructured) {
 	candidate(digestTwo)(o)
 	halted, _, _ := unstructured.NestedMap(o.Object, "status", "candidate")
-	kept(o)
+	withPrevious(o)
 	replaced, _, _ := unstructured.NestedMap(o.Object, "status", "previous")
 	replaced["time"], replaced["undoDeadline"] = "2026-01-01T00:00:00Z", "2026-01-02T00:00:00Z"
 	halted["revision"], halted["halted"] = replaced["revision"], map[string]any{"reason": "RolledBack", "message": "x", "time": "2026-01-01T00:00:00Z"}
@@ -63,14 +63,14 @@ func halted(reason string) func(*unstructured.Unstructured) {
 }
 
 // requestsStage has these Releases: shop, which can be rolled back from digestOne; asked, for which
-// dana has requested that; alone without a rollback target; anew, whose last restart had number 41;
+// dana has requested that; alone without a rollback target; restarted, whose last restart had number 41;
 // fresh without an active revision; waits with a candidate; early, whose candidate has no digest
 // yet; and others with halted candidates.
 func requestsStage(t *testing.T) *stage {
 	s := newStage(t)
-	for name, status := range map[string]func(*unstructured.Unstructured){"shop": kept, "asked": kept, "watched": kept, "alone": promoted(digestOne), "fresh": nil,
-		"forward": all(kept, set("status.active.irreversible", true)), "waits": candidate(digestOne), "early": candidate(""), "failed": halted("CheckFailed"), "late": halted("ProgressDeadlineExceeded"), "aborted": halted("Aborted"),
-		"returned": halted("RolledBack"), "anew": all(kept, set("status.active.restart", map[string]any{"number": int64(41), "requestTime": "2026-01-01T00:00:00Z"})), "shelved": shelved(false), "past": shelved(true),
+	for name, status := range map[string]func(*unstructured.Unstructured){"shop": withPrevious, "asked": withPrevious, "watched": withPrevious, "alone": promoted(digestOne), "fresh": nil,
+		"forward": all(withPrevious, set("status.active.irreversible", true)), "waits": candidate(digestOne), "early": candidate(""), "failed": halted("CheckFailed"), "late": halted("ProgressDeadlineExceeded"), "aborted": halted("Aborted"),
+		"returned": halted("RolledBack"), "restarted": all(withPrevious, set("status.active.restart", map[string]any{"number": int64(41), "requestTime": "2026-01-01T00:00:00Z"})), "history": onlyInHistory(false), "past": onlyInHistory(true),
 		"undoable": rolledBack, "changed": all(rolledBack, set("status.candidate.revision", "another")),
 		"final": all(rolledBack, func(o *unstructured.Unstructured) {
 			unstructured.RemoveNestedField(o.Object, "status", "rolledBack", "undoDeadline")
@@ -117,7 +117,7 @@ func requestsRules() []rule {
 		},
 		admitted: []attempt{
 			{what: "a rollback to the previous revision", who: "dana", on: "releases/shop", change: asks("rollback", digestOne, dana)},
-			{what: "a rollback to a revision in the history", who: "dana", on: "releases/shelved",
+			{what: "a rollback to a revision in the history", who: "dana", on: "releases/history",
 				change: asks("rollback", digestOne+"/"+digestTwo, dana)},
 		},
 	}, {
@@ -129,13 +129,13 @@ func requestsRules() []rule {
 			{what: "a rollback from an irreversible revision without the prefix", who: "dana", on: "releases/forward",
 				change: asks("rollback", digestOne, dana)},
 			{what: "a rollback from a reversible revision with the prefix irreversible", who: "dana", on: "releases/shop", change: asks("rollback", "irreversible:"+digestOne, dana)},
-			{what: "a rollback to the previous revision, which only the history has", who: "dana", on: "releases/shelved",
+			{what: "a rollback to the previous revision, which only the history has", who: "dana", on: "releases/history",
 				change: asks("rollback", digestOne, dana)},
-			{what: "a rollback to the active revision", who: "dana", on: "releases/shelved",
+			{what: "a rollback to the active revision", who: "dana", on: "releases/history",
 				change: asks("rollback", digestOne+"/"+digestOne, dana)},
-			{what: "a rollback to the history from another revision", who: "dana", on: "releases/shelved",
+			{what: "a rollback to the history from another revision", who: "dana", on: "releases/history",
 				change: asks("rollback", digestTwo+"/"+digestTwo, dana)},
-			{what: "a rollback by two steps", who: "dana", on: "releases/shelved", change: asks("rollback", digestOne+"/"+digestOld, dana)},
+			{what: "a rollback by two steps", who: "dana", on: "releases/history", change: asks("rollback", digestOne+"/"+digestOld, dana)},
 			{what: "an undo for another digest", who: "dana", on: "releases/undoable", change: asks("undo", digestOne, dana)},
 			{what: "a rollback past an irreversible revision without the prefix", who: "dana", on: "releases/past", change: asks("rollback", digestOne+"/"+digestTwo, dana)},
 			{what: "an abort of another revision", who: "dana", on: "releases/waits", change: asks("abort", digestTwo, dana)},
@@ -151,10 +151,10 @@ func requestsRules() []rule {
 			{what: "a restart with a leading zero", who: "dana", on: "releases/shop", change: asks("restart", digestOne+"/01", dana)},
 			{what: "a restart with two numbers", who: "dana", on: "releases/shop", change: asks("restart", digestOne+"/1/2", dana)},
 			{what: "a restart with too many digits", who: "dana", on: "releases/shop", change: asks("restart", digestOne+"/1000000000000000000", dana)},
-			{what: "a restart with the largest number of 18 digits", row: "sec/96", who: "dana", on: "releases/anew", change: asks("restart", digestOne+"/999999999999999999", dana)},
-			{what: "a restart with a number that is too large", row: "sec/96", who: "dana", on: "releases/anew", change: asks("restart", digestOne+"/10000000041", dana)},
-			{what: "a restart with the same number", who: "dana", on: "releases/anew", change: asks("restart", digestOne+"/41", dana)},
-			{what: "a restart with a smaller number", who: "dana", on: "releases/anew", change: asks("restart", digestOne+"/5", dana)},
+			{what: "a restart with the largest number of 18 digits", row: "sec/96", who: "dana", on: "releases/restarted", change: asks("restart", digestOne+"/999999999999999999", dana)},
+			{what: "a restart with a number that is too large", row: "sec/96", who: "dana", on: "releases/restarted", change: asks("restart", digestOne+"/10000000041", dana)},
+			{what: "a restart with the same number", who: "dana", on: "releases/restarted", change: asks("restart", digestOne+"/41", dana)},
+			{what: "a restart with a smaller number", who: "dana", on: "releases/restarted", change: asks("restart", digestOne+"/5", dana)},
 		},
 		admitted: []attempt{
 			{what: "a rollback", who: "dana", on: "releases/shop", change: asks("rollback", digestOne, dana)},
@@ -169,8 +169,8 @@ func requestsRules() []rule {
 			{what: "a retry after an abort", who: "dana", on: "releases/aborted", change: asks("retry", digestOne, dana)},
 			{what: "a restart", who: "dana", on: "releases/shop", change: asks("restart", digestOne+"/1", dana)},
 			{what: "a restart with the Unix time, without the webhook", who: "admin", on: "releases/shop", change: annotate("countersign.dev/restart", digestOne+"/1796000000")},
-			{what: "a restart with the largest possible number", who: "dana", on: "releases/anew", change: asks("restart", digestOne+"/10000000040", dana)},
-			{what: "a second restart", who: "dana", on: "releases/anew", change: asks("restart", digestOne+"/42", dana)},
+			{what: "a restart with the largest possible number", who: "dana", on: "releases/restarted", change: asks("restart", digestOne+"/10000000040", dana)},
+			{what: "a second restart", who: "dana", on: "releases/restarted", change: asks("restart", digestOne+"/42", dana)},
 			{what: "a withdrawn request", who: "mallory", on: "releases/asked", change: asks("rollback", "", "")},
 		},
 	}, {

@@ -20,7 +20,7 @@ func TestRestart(t *testing.T) {
 	s := openShop(t)
 	digest := s.promote(t, "v1").Status.Active.Digest
 	s.awaitStable(t)
-	before, content := s.pods(t, "blue"), s.templateOf(t, "blue")
+	before, template := s.pods(t, "blue"), s.templateOf(t, "blue")
 	refused(t, "a restart with a word as its number", s.annotate(t, "dev", v1alpha1.RestartAnnotation, digest+"/now"), "countersign.dev/restart=\"$(kubectl get release shop -n "+s.namespace+" -o jsonpath='{.status.active.digest}')/1\"")
 	refused(t, "an annotation in spec.template",
 		s.apply(t, "dev", s.manifest(t, "v1", restarts(v1alpha1.RestartsAnnotation, "1"))), "remove it")
@@ -45,8 +45,8 @@ func TestRestart(t *testing.T) {
 	})
 	after := s.templateOf(t, "blue")
 	unstructured.RemoveNestedField(after, "metadata", "annotations", v1alpha1.RestartsAnnotation)
-	if !reflect.DeepEqual(content, after) {
-		t.Errorf("the template was %v and is %v", content, after)
+	if !reflect.DeepEqual(template, after) {
+		t.Errorf("the template was %v and is %v", template, after)
 	}
 	refused(t, "a smaller number", s.annotate(t, "dev", v1alpha1.RestartAnnotation, digest+"/5"), "larger than the last one")
 }

@@ -29,7 +29,7 @@ func TestRollbackWhileOthersWrite(t *testing.T) {
 			s.promote(t, "v1")
 			s.awaitStable(t)
 			second := s.promote(t, "v2", set("spec.observationSeconds", int64(300)))
-			writes := s.writeOnAndOn(t, on.resource, on.subresource, on.patch)
+			writes := s.writeContinuously(t, on.resource, on.subresource, on.patch)
 			start := time.Now()
 			s.loseReadiness(t, "green")
 			s.await(t, "it has rolled back", func(r *v1alpha1.Release) bool {
@@ -44,9 +44,9 @@ func TestRollbackWhileOthersWrite(t *testing.T) {
 	}
 }
 
-// writeOnAndOn sends changes as a developer until the test ends. writes returns the number of
+// writeContinuously sends changes as a developer until the test ends. writes returns the number of
 // successful ones.
-func (s *shop) writeOnAndOn(t *testing.T, resource, subresource, patch string) (writes func() int64) {
+func (s *shop) writeContinuously(t *testing.T, resource, subresource, patch string) (writes func() int64) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	var wait sync.WaitGroup

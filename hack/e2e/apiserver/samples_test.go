@@ -19,7 +19,7 @@ import (
 // Release.
 func TestSamples(t *testing.T) {
 	w := whole.start(t)
-	w.operator.tellLog(t)
+	w.operator.logOnFailure(t)
 	w.install(t, manifests(t, "samples"))
 	s := &shop{world: w, namespace: "shop", people: map[string]*actor{"alice": w.as(t, "alice"), "bob": w.as(t, "bob")}}
 	// Simulated Pods do not answer checks, so the test ends before the switch.

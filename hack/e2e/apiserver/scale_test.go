@@ -26,7 +26,7 @@ func TestAutoscaler(t *testing.T) {
 	t.Run("D14 D29 a scale of zero is refused", func(t *testing.T) {
 		refused(t, "an autoscaler with minReplicas 0", s.scale(within(t), 0), "spec.replicas", "greater than or equal to 1")
 	})
-	t.Run("D11 D16 D17 scale and annotations change all the time", s.restless)
+	t.Run("D11 D16 D17 scale and annotations change all the time", s.promotesWhileScaled)
 	t.Run("D29 the scale keeps the autoscaler's value", func(t *testing.T) {
 		if err := s.scale(within(t), 4); err != nil {
 			t.Fatal(err)
@@ -47,8 +47,8 @@ func TestAutoscaler(t *testing.T) {
 	})
 }
 
-// restless promotes a revision while the scale and an annotation change all the time.
-func (s *shop) restless(t *testing.T) {
+// promotesWhileScaled promotes a revision while the scale and an annotation change all the time.
+func (s *shop) promotesWhileScaled(t *testing.T) {
 	ctx, cancel := context.WithCancel(within(t))
 	ended := make(chan error, 1)
 	go func() { ended <- s.disturb(ctx) }()

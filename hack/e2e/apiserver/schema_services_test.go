@@ -34,12 +34,12 @@ func goodPorts() map[string]func(*unstructured.Unstructured) {
 		numbered[i] = port(i+1, fieldsOf{"name": strings.Repeat("n", i+1)})
 	}
 	return map[string]func(*unstructured.Unstructured){
-		"one port":              portsAre(port(80, nil)),
-		"all of a port":         portsAre(port(65535, fieldsOf{"name": "https", "targetPort": "tls", "protocol": "TCP", "appProtocol": "kubernetes.io/h2c"})),
-		"a target by number":    portsAre(port(80, fieldsOf{"targetPort": int64(65535)})),
-		"a number twice":        portsAre(port(53, fieldsOf{"name": "dns"}), port(53, fieldsOf{"name": "dns-udp", "protocol": "UDP"})),
-		"as many ports as fit":  portsAre(numbered...),
-		"a protocol of its own": portsAre(port(80, fieldsOf{"appProtocol": "https"})),
+		"one port":             portsAre(port(80, nil)),
+		"all of a port":        portsAre(port(65535, fieldsOf{"name": "https", "targetPort": "tls", "protocol": "TCP", "appProtocol": "kubernetes.io/h2c"})),
+		"a target by number":   portsAre(port(80, fieldsOf{"targetPort": int64(65535)})),
+		"a number twice":       portsAre(port(53, fieldsOf{"name": "dns"}), port(53, fieldsOf{"name": "dns-udp", "protocol": "UDP"})),
+		"as many ports as fit": portsAre(numbered...),
+		"a custom protocol":    portsAre(port(80, fieldsOf{"appProtocol": "https"})),
 	}
 }
 
@@ -58,7 +58,7 @@ func portCases() []schemaCase {
 		{"port 0", portsAre(port(0, nil)), "spec.services[0].ports[0].port"},
 		{"port 65536", portsAre(port(65536, nil)), "spec.services[0].ports[0].port"},
 		{"a port twice", portsAre(port(80, fieldsOf{"name": "a"}), port(80, fieldsOf{"name": "b"})), "Duplicate value"},
-		{"a port's name that is none", one("name", "A_b"), "spec.services[0].ports[0].name"},
+		{"an invalid port name", one("name", "A_b"), "spec.services[0].ports[0].name"},
 		{"a port's name twice", portsAre(port(80, fieldsOf{"name": "a"}), port(81, fieldsOf{"name": "a"})), portNames},
 		{"ports without names", portsAre(port(80, nil), port(81, nil)), portNames},
 		{"one port without a name", portsAre(port(80, fieldsOf{"name": "a"}), port(81, nil)), portNames},
@@ -68,8 +68,8 @@ func portCases() []schemaCase {
 		{"a target with two hyphens", one("targetPort", "a--b"), "spec.services[0].ports[0].targetPort"},
 		{"too long a target", one("targetPort", strings.Repeat("x", 16)), "spec.services[0].ports[0].targetPort"},
 		{"an unknown protocol", one("protocol", "ICMP"), "spec.services[0].ports[0].protocol"},
-		{"an application protocol that is none", one("appProtocol", "a b"), "spec.services[0].ports[0].appProtocol"},
-		{"an application protocol with a prefix that is none", one("appProtocol", "a..b/c"), "spec.services[0].ports[0].appProtocol"},
+		{"an invalid application protocol", one("appProtocol", "a b"), "spec.services[0].ports[0].appProtocol"},
+		{"an application protocol with an invalid prefix", one("appProtocol", "a..b/c"), "spec.services[0].ports[0].appProtocol"},
 		{"a node port", one("nodePort", int64(30080)), `unknown field "spec.services[0].ports[0].nodePort"`},
 	}
 }

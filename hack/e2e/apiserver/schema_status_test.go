@@ -83,20 +83,20 @@ func tryCases(t *testing.T, w *world, o *unstructured.Unstructured, refused []sc
 // celRule is an entry of x-kubernetes-validations in a schema.
 type celRule struct{ path, message string }
 
-// everyRuleSpoke reports rules of a schema that refused nothing. The same rule in another part of
+// wantsEveryRuleTested reports rules of a schema that refused nothing. The same rule in another part of
 // the schema needs its own case.
-func everyRuleSpoke(t *testing.T, plural string, refusals []string) {
+func wantsEveryRuleTested(t *testing.T, plural string, refusals []string) {
 	t.Helper()
 	rules := celRules(t, plural)
 	if len(rules) == 0 {
 		t.Fatalf("no rules found in the schema of %s", plural)
 	}
 	for _, r := range rules {
-		spoke := false
+		tested := false
 		for _, refusal := range refusals {
-			spoke = spoke || strings.Contains(refusal, r.message) && strings.Contains(refusal, r.path)
+			tested = tested || strings.Contains(refusal, r.message) && strings.Contains(refusal, r.path)
 		}
-		if !spoke {
+		if !tested {
 			t.Errorf("no test for the rule at %s: %s", r.path, r.message)
 		}
 	}

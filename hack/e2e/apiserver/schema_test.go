@@ -71,35 +71,35 @@ func first(path, field string, value any) func(*unstructured.Unstructured) {
 func TestApprovalPolicySchema(t *testing.T) {
 	w := policies.start(t)
 	refusals := tryCases(t, w, object(t, policyText), policyCases(), map[string]func(*unstructured.Unstructured){
-		"as it is":                     func(*unstructured.Unstructured) {},
-		"validFor as short as can be":  set("spec.validFor", "1m"),
-		"validFor as long as can be":   set("spec.validFor", "720h"),
-		"users instead of groups":      all(first("spec.rules", "groups", nil), first("spec.rules", "users", []any{"carol@corp"})),
-		"a star in the middle":         set("spec.namespaces", []any{"a*z", "*"}),
-		"as many rules as can be":      set("spec.rules", objects(16, map[string]any{"requiredApprovals": int64(1), "groups": []any{"qa"}})),
-		"as many namespaces as can be": set("spec.namespaces", names(64)),
-		"break-glass":                  set("spec.breakGlass", map[string]any{"groups": []any{"sre"}}),
-		"reviewWithin at its bounds":   set("spec.breakGlass", map[string]any{"groups": []any{"sre"}, "reviewWithin": "720h"}),
-		"a rule by RBAC":               all(first("spec.rules", "groups", nil), first("spec.rules", "rbac", true)),
-		"a hold alone":                 all(drop("spec.rules"), set("spec.changeFreeze.reason", "INC-1: the database is being moved")),
-		"windows alone":                all(drop("spec.rules"), windows("allow", window("0 9 * * 1-5", "8h"))),
-		"windows at their bounds":      all(windows("allow", window("0 9 * * *", "1m"), window("0 9 * * *", "744h")), set("spec.windows.timeZone", "America/Argentina/Buenos_Aires")),
-		"exclusions of both kinds":     windows("exclude", window("0 9 * * *", "1m"), window("0 9 * * *", "744h"), map[string]any{"from": "2026-12-21T00:00:00+01:00", "to": "2027-01-04T00:00:00Z"}),
-		"as many windows as can be":    all(windows("allow", many(16, window("0 9 * * *", "8h"))...), set("spec.windows.exclude", many(32, window("0 9 * * *", "8h")))),
-		"no approval":                  all(drop("spec.rules"), set("spec.withoutApproval", true)),
-		"an unknown author refused":    set("spec.unknownAuthorPolicy", "Refuse"),
-		"images by digest":             set("spec.requirements.imageDigests", true),
-		"checks and an observation":    all(set("spec.requirements.checks", []any{"BeforeSwitch", "AfterSwitch"}), set("spec.requirements.minObservationSeconds", int64(300))),
-		"a level for Pods":             set("spec.requirements.podSecurity", "restricted"),
-		"a person with two accounts":   set("spec.people", []any{map[string]any{"name": "alice", "users": []any{"a", "b"}}}),
+		"as it is":                         func(*unstructured.Unstructured) {},
+		"validFor at its minimum":          set("spec.validFor", "1m"),
+		"validFor at its maximum":          set("spec.validFor", "720h"),
+		"users instead of groups":          all(first("spec.rules", "groups", nil), first("spec.rules", "users", []any{"carol@corp"})),
+		"a star in the middle":             set("spec.namespaces", []any{"a*z", "*"}),
+		"the maximum number of rules":      set("spec.rules", objects(16, map[string]any{"requiredApprovals": int64(1), "groups": []any{"qa"}})),
+		"the maximum number of namespaces": set("spec.namespaces", names(64)),
+		"break-glass":                      set("spec.breakGlass", map[string]any{"groups": []any{"sre"}}),
+		"reviewWithin at its bounds":       set("spec.breakGlass", map[string]any{"groups": []any{"sre"}, "reviewWithin": "720h"}),
+		"a rule by RBAC":                   all(first("spec.rules", "groups", nil), first("spec.rules", "rbac", true)),
+		"only a change freeze":             all(drop("spec.rules"), set("spec.changeFreeze.reason", "INC-1: the database is being moved")),
+		"windows alone":                    all(drop("spec.rules"), windows("allow", window("0 9 * * 1-5", "8h"))),
+		"windows at their bounds":          all(windows("allow", window("0 9 * * *", "1m"), window("0 9 * * *", "744h")), set("spec.windows.timeZone", "America/Argentina/Buenos_Aires")),
+		"exclusions of both kinds":         windows("exclude", window("0 9 * * *", "1m"), window("0 9 * * *", "744h"), map[string]any{"from": "2026-12-21T00:00:00+01:00", "to": "2027-01-04T00:00:00Z"}),
+		"the maximum number of windows":    all(windows("allow", many(16, window("0 9 * * *", "8h"))...), set("spec.windows.exclude", many(32, window("0 9 * * *", "8h")))),
+		"no approval":                      all(drop("spec.rules"), set("spec.withoutApproval", true)),
+		"an unknown author refused":        set("spec.unknownAuthorPolicy", "Refuse"),
+		"images by digest":                 set("spec.requirements.imageDigests", true),
+		"checks and an observation":        all(set("spec.requirements.checks", []any{"BeforeSwitch", "AfterSwitch"}), set("spec.requirements.minObservationSeconds", int64(300))),
+		"a level for Pods":                 set("spec.requirements.podSecurity", "restricted"),
+		"a person with two accounts":       set("spec.people", []any{map[string]any{"name": "alice", "users": []any{"a", "b"}}}),
 	})
-	everyRuleSpoke(t, "approvalpolicies", refusals)
+	wantsEveryRuleTested(t, "approvalpolicies", refusals)
 }
 
 const (
-	admits  = "the rule names no approvers: add users or groups, or set rbac to true"
-	demands = "the policy requires nothing: add rules, windows or changeFreeze, or set withoutApproval"
-	either  = "an exclusion needs either schedule and duration, or from and to"
+	namesNobody     = "the rule names no approvers: add users or groups, or set rbac to true"
+	requiresNothing = "the policy requires nothing: add rules, windows or changeFreeze, or set withoutApproval"
+	either          = "an exclusion needs either schedule and duration, or from and to"
 )
 
 func window(schedule, duration string) map[string]any {
@@ -125,16 +125,16 @@ func policyCases() []schemaCase {
 	}
 	return []schemaCase{
 		{"no spec", drop("spec"), "spec: Required value"},
-		{"no rules", set("spec.rules", []any{}), demands},
-		{"rules left out", drop("spec.rules"), demands},
-		{"no rules and an empty hold", all(drop("spec.rules"), set("spec.changeFreeze.reason", "")), "spec.changeFreeze.reason"},
+		{"no rules", set("spec.rules", []any{}), requiresNothing},
+		{"rules left out", drop("spec.rules"), requiresNothing},
+		{"no rules and an empty change freeze", all(drop("spec.rules"), set("spec.changeFreeze.reason", "")), "spec.changeFreeze.reason"},
 		{"rules without an effect", set("spec.withoutApproval", true), "withoutApproval is true, so rules has no effect: remove one of them"},
-		{"a hold with a line break", set("spec.changeFreeze.reason", "a\nb"), "spec.changeFreeze.reason"},
-		{"a hold with a control character", set("spec.changeFreeze.reason", "a\x1b[2J"), "spec.changeFreeze.reason"},
+		{"a change freeze with a line break", set("spec.changeFreeze.reason", "a\nb"), "spec.changeFreeze.reason"},
+		{"a change freeze with a control character", set("spec.changeFreeze.reason", "a\x1b[2J"), "spec.changeFreeze.reason"},
 		{"an unknown stage", set("spec.requirements.checks", []any{"Sometimes"}), "spec.requirements.checks[0]: Unsupported value"},
 		{"an unknown level for Pods", set("spec.requirements.podSecurity", "privileged"), "spec.requirements.podSecurity: Unsupported value"},
-		{"too long a hold", set("spec.changeFreeze.reason", strings.Repeat("x", 257)), "spec.changeFreeze.reason"},
-		{"windows that say nothing", set("spec.windows", map[string]any{"timeZone": "UTC"}), "windows is empty: add allow or exclude"},
+		{"a change freeze that is too long", set("spec.changeFreeze.reason", strings.Repeat("x", 257)), "spec.changeFreeze.reason"},
+		{"windows that are empty", set("spec.windows", map[string]any{"timeZone": "UTC"}), "windows is empty: add allow or exclude"},
 		{"windows with empty lists", set("spec.windows", map[string]any{"allow": []any{}, "exclude": []any{}}), "windows is empty: add allow or exclude"},
 		{"too many windows", windows("allow", many(17, window("0 9 * * *", "8h"))...), "must have at most 16 items"},
 		{"too many exclusions", windows("exclude", many(33, window("0 9 * * *", "8h"))...), "must have at most 32 items"},
@@ -143,7 +143,7 @@ func policyCases() []schemaCase {
 		{"a window without a schedule", windows("allow", map[string]any{"duration": "8h"}), "schedule: Required value"},
 		{"a window without a duration", windows("allow", map[string]any{"schedule": "0 9 * * *"}), "duration: Required value"},
 		{"a schedule that is too short", windows("allow", window("* * * *", "8h")), "spec.windows.allow[0].schedule"},
-		{"an exclusion that says nothing", windows("exclude", map[string]any{}), either},
+		{"an exclusion that is empty", windows("exclude", map[string]any{}), either},
 		{"an exclusion without a duration", windows("exclude", map[string]any{"schedule": "0 9 * * *"}), either},
 		{"an exclusion without an end", windows("exclude", map[string]any{"from": "2026-12-21T00:00:00Z"}), either},
 		{"an exclusion of both kinds", windows("exclude", map[string]any{"schedule": "0 9 * * *", "duration": "1h", "from": "2026-12-21T00:00:00Z", "to": "2026-12-22T00:00:00Z"}), either},
@@ -151,7 +151,7 @@ func policyCases() []schemaCase {
 		{"an exclusion that is too long", windows("exclude", window("0 9 * * *", "745h")), "the duration of an exclusion must be from 1m to 744h, for example 48h"},
 		{"an exclusion that ends before it begins", windows("exclude", map[string]any{"from": "2026-12-21T00:00:00Z", "to": "2026-12-21T00:00:00Z"}), "to must be later than from"},
 		{"a time zone that is a path", all(windows("allow", window("0 9 * * *", "8h")), set("spec.windows.timeZone", "../UTC")), "spec.windows.timeZone"},
-		{"an unknown author otherwise", set("spec.unknownAuthorPolicy", "Ignore"), "spec.unknownAuthorPolicy"},
+		{"an invalid unknownAuthorPolicy", set("spec.unknownAuthorPolicy", "Ignore"), "spec.unknownAuthorPolicy"},
 		{"no namespaces", set("spec.namespaces", []any{}), "spec.namespaces: Invalid value"},
 		{"namespaces left out", drop("spec.namespaces"), "spec.namespaces: Required value"},
 		{"a namespace that is an expression", set("spec.namespaces", []any{"prod.*"}), "should match '^[a-z0-9*]"},
@@ -162,10 +162,10 @@ func policyCases() []schemaCase {
 		{"a rule twice", set("spec.rules", []any{
 			map[string]any{"name": "qa", "requiredApprovals": int64(1), "groups": []any{"qa"}},
 			map[string]any{"name": "qa", "requiredApprovals": int64(1), "groups": []any{"qa"}}}), "Duplicate value"},
-		{"a rule that admits nobody", rule("groups", nil), admits},
-		{"a rule with empty groups", rule("groups", []any{}), admits},
-		{"a rule with empty users", all(rule("groups", nil), rule("users", []any{})), admits},
-		{"a rule not by RBAC", all(rule("groups", nil), rule("rbac", false)), admits},
+		{"a rule without approvers", rule("groups", nil), namesNobody},
+		{"a rule with empty groups", rule("groups", []any{}), namesNobody},
+		{"a rule with empty users", all(rule("groups", nil), rule("users", []any{})), namesNobody},
+		{"a rule not by RBAC", all(rule("groups", nil), rule("rbac", false)), namesNobody},
 		{"a rule without a name", rule("name", nil), "name: Required value"},
 		{"a rule's name with a space", rule("name", "the qa"), "spec.rules[0].name"},
 		{"a rule of zero seats", rule("requiredApprovals", int64(0)), "spec.rules[0].requiredApprovals"},
@@ -175,8 +175,8 @@ func policyCases() []schemaCase {
 		{"too long a group", rule("groups", []any{long}), "spec.rules[0].groups[0]"},
 		{"too many groups", rule("groups", names(65)), "must have at most 64 items"},
 		{"too many users", rule("users", names(65)), "must have at most 64 items"},
-		{"no distinct person", set("spec.minDistinctApprovers", int64(-1)), "spec.minDistinctApprovers"},
-		{"too many distinct persons", set("spec.minDistinctApprovers", int64(65)), "spec.minDistinctApprovers"},
+		{"negative minDistinctApprovers", set("spec.minDistinctApprovers", int64(-1)), "spec.minDistinctApprovers"},
+		{"too many distinct approvers", set("spec.minDistinctApprovers", int64(65)), "spec.minDistinctApprovers"},
 		{"validFor too short", set("spec.validFor", "59s"), "validFor must be from 1m to 720h, for example 24h"},
 		{"validFor too long", set("spec.validFor", "721h"), "validFor must be from 1m to 720h, for example 24h"},
 		{"validFor negative", set("spec.validFor", "-24h"), "validFor must be from 1m to 720h, for example 24h"},
@@ -230,26 +230,26 @@ func TestReleaseSchema(t *testing.T) {
 	}
 	maps.Copy(admitted, goodPorts())
 	maps.Copy(admitted, map[string]func(*unstructured.Unstructured){
-		"as it is":                    func(*unstructured.Unstructured) {},
-		"the longest name":            set("metadata.name", strings.Repeat("n", 40)),
-		"a preview with another name": servicesAre(service("a", "a-next"), service("a-preview", "b-next")),
-		"timeout as long as period":   checks("beforeSwitch", check(map[string]any{"periodSeconds": int64(3), "timeoutSeconds": int64(3)})),
-		"afterSwitch likewise":        checks("afterSwitch", check(map[string]any{"periodSeconds": int64(3), "timeoutSeconds": int64(3)})),
-		"a named port":                checks("beforeSwitch", check(map[string]any{"http": map[string]any{"port": "http", "path": "/a?b=c"}})),
-		"added approval":              added(map[string]any{"name": "boss", "requiredApprovals": int64(1), "users": []any{"boss@corp"}}),
-		"replicas at their bounds":    set("spec.replicas", int64(10000)),
-		"one Pod to decide about":     set("spec.previewReplicas", int64(1)),
-		"more previews than replicas": set("spec.previewReplicas", int64(10000)),
-		"nothing kept":                set("spec.scaleDownDelaySeconds", int64(0)),
-		"as many Services as can be":  servicesAre(objects(8, nil)...),
-		"a Deployment to take over":   set("spec.adoptedDeploymentRef", map[string]any{"name": "legacy.shop"}),
-		"no grace at all":             set("spec.readinessGraceSeconds", int64(0)),
-		"one Pod evicted at once":     set("spec.disruptionBudget", map[string]any{"maxUnavailable": int64(1)}),
-		"all evicted at once":         set("spec.disruptionBudget", map[string]any{"maxUnavailable": "100%"}),
-		"the budget that is usual":    set("spec.disruptionBudget", map[string]any{}),
+		"as it is":                                   func(*unstructured.Unstructured) {},
+		"the longest name":                           set("metadata.name", strings.Repeat("n", 40)),
+		"a preview with another name":                servicesAre(service("a", "a-next"), service("a-preview", "b-next")),
+		"timeout as long as period":                  checks("beforeSwitch", check(map[string]any{"periodSeconds": int64(3), "timeoutSeconds": int64(3)})),
+		"timeout as long as period after the switch": checks("afterSwitch", check(map[string]any{"periodSeconds": int64(3), "timeoutSeconds": int64(3)})),
+		"a named port":                               checks("beforeSwitch", check(map[string]any{"http": map[string]any{"port": "http", "path": "/a?b=c"}})),
+		"an additional rule":                         added(map[string]any{"name": "boss", "requiredApprovals": int64(1), "users": []any{"boss@corp"}}),
+		"replicas at their bounds":                   set("spec.replicas", int64(10000)),
+		"one preview Pod":                            set("spec.previewReplicas", int64(1)),
+		"more previews than replicas":                set("spec.previewReplicas", int64(10000)),
+		"no scale-down delay":                        set("spec.scaleDownDelaySeconds", int64(0)),
+		"the maximum number of Services":             servicesAre(objects(8, nil)...),
+		"an adopted Deployment":                      set("spec.adoptedDeploymentRef", map[string]any{"name": "legacy.shop"}),
+		"no grace at all":                            set("spec.readinessGraceSeconds", int64(0)),
+		"one Pod evicted at once":                    set("spec.disruptionBudget", map[string]any{"maxUnavailable": int64(1)}),
+		"all evicted at once":                        set("spec.disruptionBudget", map[string]any{"maxUnavailable": "100%"}),
+		"the default budget":                         set("spec.disruptionBudget", map[string]any{}),
 	})
 	refusals := tryCases(t, w, o, append(releaseCases(), portCases()...), admitted)
-	everyRuleSpoke(t, "releases", append(refusals, tryStatus(t, w, o)...))
+	wantsEveryRuleTested(t, "releases", append(refusals, tryStatus(t, w, o)...))
 }
 
 const drainable = "disruptionBudget.maxUnavailable must be at least 1, or from 1% to 100%, so that nodes can be drained"
@@ -272,7 +272,7 @@ func releaseCases() []schemaCase {
 		{"Services left out", drop("spec.services"), "spec.services: Required value"},
 		{"too many Services", servicesAre(objects(9, nil)...), "must have at most 8 items"},
 		{"a Service twice", servicesAre(service("a", ""), service("a", "")), "Duplicate value"},
-		{"a Service's name that is none", servicesAre(service("A_b", "")), "spec.services[0].name"},
+		{"an invalid Service name", servicesAre(service("A_b", "")), "spec.services[0].name"},
 		{"too long a name of a Service", servicesAre(service(strings.Repeat("s", 56), "")), "spec.services[0].name"},
 		{"a preview that is the Service", servicesAre(service("a", "a")), "services[].previewName must differ from services[].name"},
 		{"a preview that is another Service", servicesAre(service("a", "b"), service("b", "")), "services[].previewName is the name of an active Service: choose another name, or remove it to get <name>-preview"},
@@ -282,19 +282,19 @@ func releaseCases() []schemaCase {
 		{"negative replicas", set("spec.replicas", int64(-1)), "spec.replicas"},
 		{"no replicas", set("spec.replicas", int64(0)), "spec.replicas"},
 		{"too many replicas", set("spec.replicas", int64(10001)), "spec.replicas"},
-		{"no Pods to decide about", set("spec.previewReplicas", int64(0)), "spec.previewReplicas in body should be greater than or equal to 1"},
-		{"too many Pods to decide about", set("spec.previewReplicas", int64(10001)), "spec.previewReplicas in body should be less than or equal to 10000"},
+		{"no preview Pods", set("spec.previewReplicas", int64(0)), "spec.previewReplicas in body should be greater than or equal to 1"},
+		{"too many preview Pods", set("spec.previewReplicas", int64(10001)), "spec.previewReplicas in body should be less than or equal to 10000"},
 		{"no observation", set("spec.observationSeconds", int64(0)), "spec.observationSeconds"},
 		{"negative scaleDownDelaySeconds", set("spec.scaleDownDelaySeconds", int64(-1)), "spec.scaleDownDelaySeconds"},
 		{"too short a deadline", set("spec.progressDeadlineSeconds", int64(9)), "spec.progressDeadlineSeconds"},
 		{"negative minReadySeconds", set("spec.minReadySeconds", int64(-1)), "spec.minReadySeconds"},
-		{"nothing to take over", set("spec.adoptedDeploymentRef", map[string]any{}), "spec.adoptedDeploymentRef.name"},
-		{"a StatefulSet to take over", set("spec.adoptedDeploymentRef", map[string]any{"kind": "StatefulSet", "name": "shop"}), "spec.adoptedDeploymentRef.kind"},
-		{"a name that is none to take over", set("spec.adoptedDeploymentRef", map[string]any{"name": "A_b"}), "spec.adoptedDeploymentRef.name"},
+		{"an adopted Deployment without a name", set("spec.adoptedDeploymentRef", map[string]any{}), "spec.adoptedDeploymentRef.name"},
+		{"an adopted StatefulSet", set("spec.adoptedDeploymentRef", map[string]any{"kind": "StatefulSet", "name": "shop"}), "spec.adoptedDeploymentRef.kind"},
+		{"an invalid name of an adopted Deployment", set("spec.adoptedDeploymentRef", map[string]any{"name": "A_b"}), "spec.adoptedDeploymentRef.name"},
 		{"negative grace", set("spec.readinessGraceSeconds", int64(-1)), "spec.readinessGraceSeconds"},
-		{"no eviction ever", budget(int64(0)), drainable},
-		{"no eviction ever, in per cent", budget("0%"), drainable},
-		{"more than all", budget("101%"), drainable},
+		{"a budget of 0", budget(int64(0)), drainable},
+		{"a budget of 0%", budget("0%"), drainable},
+		{"a budget above 100%", budget("101%"), drainable},
 		{"a budget in words", budget("some"), drainable},
 		{"a check without a port", oneCheck("http", map[string]any{"path": "/"}), "port: Required value"},
 		{"a check's name with a space", oneCheck("name", "a b"), "spec.checks.beforeSwitch[0].name"},
@@ -305,10 +305,10 @@ func releaseCases() []schemaCase {
 		{"too many successes", oneCheck("successThreshold", int64(101)), "successThreshold"},
 		{"too many checks", checks("beforeSwitch", objects(17, map[string]any{"http": map[string]any{"port": int64(80)}})...), "must have at most 16 items"},
 		{"a check twice", checks("afterSwitch", check(nil), check(nil)), "Duplicate value"},
-		{"added approval that admits nobody", added(map[string]any{"name": "x", "requiredApprovals": int64(1)}), admits},
+		{"an additional rule without approvers", added(map[string]any{"name": "x", "requiredApprovals": int64(1)}), namesNobody},
 		{"an unknown field", set("spec.observeSecond", int64(5)), `unknown field "spec.observeSecond"`},
 		{"a template that is no object", set("spec.template", "x"), "spec.template in body must be of type object"},
-		{"approval that would weaken", added(map[string]any{"name": "x", "requiredApprovals": int64(1), "groups": []any{"x"}, "validFor": "720h"}), `unknown field "spec.additionalApprovalRules[0].validFor"`},
+		{"an additional rule with validFor", added(map[string]any{"name": "x", "requiredApprovals": int64(1), "groups": []any{"x"}, "validFor": "720h"}), `unknown field "spec.additionalApprovalRules[0].validFor"`},
 	}...)
 }
 

@@ -20,9 +20,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// TestGateFreezes checks that promotions stop when a part of the approval gate is missing, even at
+// TestIncompleteGateStopsPromotions checks that promotions stop when a part of the approval gate is missing, even at
 // the moment of a promotion. They continue when it is restored.
-func TestGateFreezes(t *testing.T) {
+func TestIncompleteGateStopsPromotions(t *testing.T) {
 	s := openShop(t)
 	s.mustApply(t, "dev", s.manifest(t, "v1"))
 	digest := s.awaitTested(t)
@@ -59,7 +59,7 @@ func TestGateFreezes(t *testing.T) {
 		}},
 		{"sec/53 the webhook is not called", "MutatingWebhookConfiguration", func(t *testing.T) { s.withoutWebhook(t) }},
 	} {
-		t.Run(row.name, func(t *testing.T) { s.freezes(t, row.says, row.tamper) })
+		t.Run(row.name, func(t *testing.T) { s.stopsPromotion(t, row.says, row.tamper) })
 		s.awaitApproved(t, v1alpha1.ReasonQuorumMet)
 	}
 	s.pause(t, false)
@@ -93,7 +93,7 @@ func TestOtherRulesKeepTheGateOpen(t *testing.T) {
 			s.awaitPolicies(t)
 			// Only a new self-test clears this fault, so one has passed under the rule before the promotion.
 			t.Run("sec/53 a missing policy is still found", func(t *testing.T) {
-				s.freezes(t, "pod-guard", func(t *testing.T) { s.withoutObject(t, "validatingadmissionpolicies", "pod-guard.countersign.dev") })
+				s.stopsPromotion(t, "pod-guard", func(t *testing.T) { s.withoutObject(t, "validatingadmissionpolicies", "pod-guard.countersign.dev") })
 			})
 			s.pause(t, false)
 			s.awaitActive(t, digest)
@@ -101,9 +101,9 @@ func TestOtherRulesKeepTheGateOpen(t *testing.T) {
 	}
 }
 
-// freezes changes a part of the gate and resumes the approved candidate at the same time. The
+// stopsPromotion changes a part of the gate and resumes the approved candidate at the same time. The
 // candidate must not be promoted.
-func (s *shop) freezes(t *testing.T, says string, tamper func(*testing.T)) {
+func (s *shop) stopsPromotion(t *testing.T, says string, tamper func(*testing.T)) {
 	s.awaitApproved(t, v1alpha1.ReasonQuorumMet)
 	tamper(t)
 	start := time.Now()
@@ -222,8 +222,8 @@ func TestSlowIsNotBroken(t *testing.T) {
 	t.Run("sec/80 the API server does not respond for some seconds", func(t *testing.T) {
 		began := time.Now()
 		for range 2 {
-			s.testedSoon(t)
-			s.standStill(t, 5*time.Second)
+			s.triggerSelfTest(t)
+			s.suspendAPIServer(t, 5*time.Second)
 		}
 		s.pause(t, false)
 		s.awaitActive(t, digest)
@@ -240,8 +240,8 @@ func TestSlowIsNotBroken(t *testing.T) {
 	})
 }
 
-// testedSoon changes a policy, so that the operator starts a new self-test.
-func (s *shop) testedSoon(t *testing.T) {
+// triggerSelfTest changes a policy, so that the operator starts a new self-test.
+func (s *shop) triggerSelfTest(t *testing.T) {
 	t.Helper()
 	patch := fmt.Sprintf(`{"metadata":{"annotations":{"touched":"%d"}}}`, time.Now().UnixNano())
 	_, err := s.admin.resource("validatingadmissionpolicybindings", "").
@@ -252,8 +252,8 @@ func (s *shop) testedSoon(t *testing.T) {
 	time.Sleep(150 * time.Millisecond) // until it has started
 }
 
-// standStill suspends the API server for some time.
-func (w *world) standStill(t *testing.T, d time.Duration) {
+// suspendAPIServer suspends the API server for some time.
+func (w *world) suspendAPIServer(t *testing.T, d time.Duration) {
 	t.Helper()
 	pid := w.plane.Pid("kube-apiserver")
 	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {

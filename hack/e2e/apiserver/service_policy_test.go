@@ -32,7 +32,7 @@ spec:
 `, name, role, epoch, selector)
 }
 
-func leadTo(color string) func(*unstructured.Unstructured) {
+func routeTo(color string) func(*unstructured.Unstructured) {
 	return set("spec.selector", selector("shop", color))
 }
 
@@ -45,8 +45,8 @@ func epoch(n string) func(*unstructured.Unstructured) { return annotate("counter
 var owners = []any{map[string]any{"apiVersion": "v1", "kind": "ConfigMap", "name": "x", "uid": "x"}}
 
 // serviceStage has these Services of Release shop: shop selects blue since epoch 3, and has a
-// preview Service; parked selects no Pods yet; leftover is no longer in the spec; hasty and large
-// cannot be taken over. Somebody wrote a very large epoch into largest. Service foreign belongs to
+// preview Service; unrouted selects no Pods yet; leftover is no longer in the spec; hasty and large
+// cannot be owned. Somebody wrote a very large epoch into largest. Service foreign belongs to
 // nobody.
 func serviceStage(t *testing.T) *stage {
 	s := newStage(t)
@@ -55,7 +55,7 @@ func serviceStage(t *testing.T) *stage {
 		"foreign":  serviceText("foreign", "", "", ""),
 		"shop":     serviceText("shop", "active", "3", "blue"),
 		"preview":  serviceText("preview", "preview", "", "green"),
-		"parked":   serviceText("parked", "active", "0", "none"),
+		"unrouted": serviceText("unrouted", "active", "0", "none"),
 		"hasty":    serviceText("hasty", "active", "3", "blue"),
 		"large":    serviceText("large", "active", "3", "blue"),
 		"largest":  serviceText("largest", "active", "999999999999999999", "blue"),
@@ -105,14 +105,14 @@ func requesterRules() []rule {
 		row:  "sec/12",
 		says: " cannot change the selector of Service ",
 		refused: []attempt{
-			{what: "the other color", who: "dev", on: "services/shop", change: leadTo("green")},
-			{what: "the other color with a higher epoch", who: "dev", on: "services/shop", change: all(leadTo("green"), epoch("4"))},
+			{what: "the other color", who: "dev", on: "services/shop", change: routeTo("green")},
+			{what: "the other color with a higher epoch", who: "dev", on: "services/shop", change: all(routeTo("green"), epoch("4"))},
 			{what: "both colors", who: "dev", on: "services/shop", change: drop("spec.selector.countersign~dev/color")},
 			{what: "an additional key", who: "dev", on: "services/shop", change: set("spec.selector.app", "shop")},
 			{what: "no selector", who: "admin", on: "services/shop", change: drop("spec.selector")},
-			{what: "the selector of a preview Service", who: "dev", on: "services/preview", change: leadTo("blue")},
+			{what: "the selector of a preview Service", who: "dev", on: "services/preview", change: routeTo("blue")},
 			{what: "a new selector while the Release label is removed", who: "dev", on: "services/shop",
-				change: all(leadTo("green"), label("countersign.dev/release", ""))},
+				change: all(routeTo("green"), label("countersign.dev/release", ""))},
 		},
 		admitted: []attempt{
 			{what: "another label", who: "dev", on: "services/shop", change: label("team", "till")},
@@ -164,7 +164,7 @@ func requesterRules() []rule {
 			{what: "other labels", who: "dev", on: "services/shop", change: label("team", "")},
 			{what: "the label that makes kube-proxy ignore the Service removed", who: "dev", on: "services/hasty", change: label("service.kubernetes.io/service-proxy-name", "")},
 			{what: "other annotations", who: "dev", on: "services/shop", change: annotate("example.com/team", "shop")},
-			{what: "the Service released by the operator", who: "operator", on: "services/shop",
+			{what: "the Service orphaned by the operator", who: "operator", on: "services/shop",
 				change: all(label("countersign.dev/release", ""), label("countersign.dev/role", ""), epoch(""))},
 		},
 	}, {
@@ -228,38 +228,38 @@ func ports(port, target int64) []any {
 
 // epochRules are rules for the operator itself, in case a replica has lost its lease.
 func epochRules() []rule {
-	claim := all(label("countersign.dev/release", "shop"), label("countersign.dev/role", "active"))
+	own := all(label("countersign.dev/release", "shop"), label("countersign.dev/role", "active"))
 	return []rule{{
 		row:  "sec/63",
 		says: "The selector of Service ",
 		refused: []attempt{
-			{what: "the same epoch", who: "operator", on: "services/shop", change: leadTo("green")},
-			{what: "a smaller epoch", who: "operator", on: "services/shop", change: all(leadTo("green"), epoch("2"))},
-			{what: "no epoch", who: "operator", on: "services/shop", change: all(leadTo("green"), epoch(""))},
-			{what: "an epoch that is not a number", who: "operator", on: "services/shop", change: all(leadTo("green"), epoch("4x"))},
-			{what: "a negative epoch", who: "operator", on: "services/shop", change: all(leadTo("green"), epoch("-4"))},
+			{what: "the same epoch", who: "operator", on: "services/shop", change: routeTo("green")},
+			{what: "a smaller epoch", who: "operator", on: "services/shop", change: all(routeTo("green"), epoch("2"))},
+			{what: "no epoch", who: "operator", on: "services/shop", change: all(routeTo("green"), epoch(""))},
+			{what: "an epoch that is not a number", who: "operator", on: "services/shop", change: all(routeTo("green"), epoch("4x"))},
+			{what: "a negative epoch", who: "operator", on: "services/shop", change: all(routeTo("green"), epoch("-4"))},
 			{what: "the same epoch while the Release label is removed", who: "operator", on: "services/shop",
-				change: all(leadTo("green"), label("countersign.dev/release", ""), label("countersign.dev/role", ""), epoch(""))},
-			{what: "the first switch without a new epoch", who: "operator", on: "services/parked", change: leadTo("blue")},
-			{what: "no color without a new epoch", who: "operator", on: "services/shop", change: leadTo("none")},
+				change: all(routeTo("green"), label("countersign.dev/release", ""), label("countersign.dev/role", ""), epoch(""))},
+			{what: "the first switch without a new epoch", who: "operator", on: "services/unrouted", change: routeTo("blue")},
+			{what: "no color without a new epoch", who: "operator", on: "services/shop", change: routeTo("none")},
 		},
 		admitted: []attempt{
-			{what: "a larger epoch", who: "operator", on: "services/shop", change: all(leadTo("green"), epoch("4"))},
-			{what: "an epoch after one that is not of the operator", row: "sec/186", who: "operator", on: "services/largest", change: all(leadTo("green"), epoch("4"))},
-			{what: "a preview Service", who: "operator", on: "services/preview", change: leadTo("blue")},
-			{what: "the first switch", who: "operator", on: "services/parked", change: all(leadTo("blue"), epoch("1"))},
+			{what: "a larger epoch", who: "operator", on: "services/shop", change: all(routeTo("green"), epoch("4"))},
+			{what: "an epoch after one that is not of the operator", row: "sec/186", who: "operator", on: "services/largest", change: all(routeTo("green"), epoch("4"))},
+			{what: "a preview Service", who: "operator", on: "services/preview", change: routeTo("blue")},
+			{what: "the first switch", who: "operator", on: "services/unrouted", change: all(routeTo("blue"), epoch("1"))},
 		},
 	}, {
 		says:     " without the annotation countersign.dev/epoch",
-		refused:  []attempt{{what: "added to a Release without an epoch", who: "operator", on: "services/foreign", change: claim}},
-		admitted: []attempt{{what: "added to a Release with an epoch", who: "operator", on: "services/foreign", change: all(claim, epoch("0"))}},
+		refused:  []attempt{{what: "added to a Release without an epoch", who: "operator", on: "services/foreign", change: own}},
+		admitted: []attempt{{what: "added to a Release with an epoch", who: "operator", on: "services/foreign", change: all(own, epoch("0"))}},
 	}, {
 		says: "route it to a color before the first switch",
 		refused: []attempt{{what: "added to a Release and routed to a color", who: "operator", on: "services/foreign",
-			change: all(claim, epoch("0"), leadTo("blue"))}},
+			change: all(own, epoch("0"), routeTo("blue"))}},
 		admitted: []attempt{
-			{what: "added to a Release without a color", who: "operator", on: "services/foreign", change: all(claim, epoch("0"), leadTo("none"))},
-			{what: "added to a Release and switched", who: "operator", on: "services/foreign", change: all(claim, epoch("1"), leadTo("blue"))},
+			{what: "added to a Release without a color", who: "operator", on: "services/foreign", change: all(own, epoch("0"), routeTo("none"))},
+			{what: "added to a Release and switched", who: "operator", on: "services/foreign", change: all(own, epoch("1"), routeTo("blue"))},
 		},
 	}, {
 		row:  "sec/63",

@@ -16,8 +16,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// TestServiceIsMade tests a Release whose Service the operator creates, until its deletion.
-func TestServiceIsMade(t *testing.T) {
+// TestOperatorCreatesTheService tests a Release whose Service the operator creates, until its deletion.
+func TestOperatorCreatesTheService(t *testing.T) {
 	s := openShop(t)
 	s.deleteService(t)
 	ports := portsAre(port(80, fieldsOf{"name": "http", "targetPort": "http", "appProtocol": "http"}), port(8443, fieldsOf{"name": "tls", "targetPort": int64(8080)}))
@@ -41,7 +41,7 @@ func TestServiceIsMade(t *testing.T) {
 		refused(t, "a deletion", s.people["dev"].resource("services", s.namespace).Delete(within(t), shopName, metav1.DeleteOptions{}), "You cannot delete Service shop")
 	})
 	t.Run("other ports", s.otherPorts)
-	t.Run("made again", s.madeAgain)
+	t.Run("it is created again", s.serviceIsCreatedAgain)
 	t.Run("it stays", s.serviceStays)
 }
 
@@ -70,8 +70,8 @@ func (s *shop) otherPorts(t *testing.T) {
 	s.awaitStable(t)
 }
 
-// madeAgain deletes the active Service without the policies, so that the operator creates it again.
-func (s *shop) madeAgain(t *testing.T) {
+// serviceIsCreatedAgain deletes the active Service without the policies, so that the operator creates it again.
+func (s *shop) serviceIsCreatedAgain(t *testing.T) {
 	before := s.release(t)
 	s.withoutPolicies(t)
 	s.deleteService(t)

@@ -35,7 +35,7 @@ func openShop(t testing.TB) *shop {
 
 func openShopIn(t testing.TB, w *world, namespace string) *shop {
 	t.Helper()
-	w.operator.tellLog(t)
+	w.operator.logOnFailure(t)
 	w.operator.webhook.awaitReady(t) // an earlier test may have removed its keys
 	s := &shop{world: w, namespace: namespace, people: map[string]*actor{}}
 	w.install(t, []*unstructured.Unstructured{

@@ -18,7 +18,7 @@ func TestEveryVerb(t *testing.T) {
 		a    attempt
 		want string
 	}{
-		{attempt{what: "changed", who: "dev", on: "services/shop", change: leadTo("green")},
+		{attempt{what: "changed", who: "dev", on: "services/shop", change: routeTo("green")},
 			"update, json patch, merge patch, strategic merge patch, server-side apply"},
 		{attempt{what: "deleted", who: "dev", on: "services/shop"}, "delete, delete collection"},
 		{attempt{what: "made", who: "dev", create: serviceText("made", "active", "0", "none")},

@@ -37,8 +37,8 @@ func comment(slot, value string) func(*unstructured.Unstructured) {
 	return annotate("comments.approvals.countersign.dev/"+slot, value)
 }
 
-// slotGone removes a vote that no longer has an effect, as the operator does.
-func slotGone(slot string) func(*unstructured.Unstructured) {
+// removeSpentVote removes a vote that no longer has an effect, as the operator does.
+func removeSpentVote(slot string) func(*unstructured.Unstructured) {
 	return all(vote(slot, ""), annotate("receipts.approvals.countersign.dev/"+slot, ""), comment(slot, ""))
 }
 
@@ -146,7 +146,7 @@ func TestVotesPolicy(t *testing.T) {
 func (s *stage) bareVote(t *testing.T) {
 	s.withoutPolicy(t, votesPolicy, func() { s.alter(t, "mallory", "releases/shop", vote("bare", digestOne)) })
 	for _, who := range []string{"robot", "dana"} {
-		s.run(t, rule{policy: votesPolicy, admitted: []attempt{{what: "a vote without a receipt is taken away by " + who, who: who, on: "releases/shop", change: vote("bare", "")}}})
+		s.run(t, rule{policy: votesPolicy, admitted: []attempt{{what: "a vote without a receipt is removed by " + who, who: who, on: "releases/shop", change: vote("bare", "")}}})
 	}
 }
 
@@ -226,14 +226,14 @@ func castingRules() []rule {
 				cast("robot", user, digestOne)(o)
 			}},
 			{what: "the operator votes", who: "operator", on: "releases/shop", change: cast("operator", operatorUser, digestOne)},
-			{what: "the operator removes a vote for the candidate", who: "operator", on: "releases/shop", change: slotGone("alice")},
-			{what: "the operator removes a rejection of the candidate", who: "operator", on: "releases/later", change: slotGone("dana")},
+			{what: "the operator removes a vote for the candidate", who: "operator", on: "releases/shop", change: removeSpentVote("alice")},
+			{what: "the operator removes a rejection of the candidate", who: "operator", on: "releases/later", change: removeSpentVote("dana")},
 			{what: "the operator removes an earlier vote without its receipt", who: "operator", on: "releases/later", change: vote("alice", "")},
 		},
 		admitted: []attempt{
 			{what: "a person votes", who: "bob", on: "releases/shop", change: cast("bob", bob, digestOne)},
-			{what: "the operator removes a vote for an earlier revision", who: "operator", on: "releases/later", change: slotGone("alice")},
-			{what: "the operator removes a rejection of an earlier revision", who: "operator", on: "releases/later", change: slotGone("bob")},
+			{what: "the operator removes a vote for an earlier revision", who: "operator", on: "releases/later", change: removeSpentVote("alice")},
+			{what: "the operator removes a rejection of an earlier revision", who: "operator", on: "releases/later", change: removeSpentVote("bob")},
 			{what: "a ServiceAccount changes a label", who: "robot", on: "releases/shop", change: label("tier", "front")},
 		},
 	}, {

@@ -103,7 +103,7 @@ func writesStage(t *testing.T) *stage {
 		ip, _, _ := unstructured.NestedString(o.Object, "spec", "clusterIP")
 		addresses(ip)(o)
 	})
-	s.install(t, []*unstructured.Unstructured{object(t, lasting("staffed"))})
+	s.install(t, []*unstructured.Unstructured{object(t, policyNamed("staffed"))})
 	networks := object(t, "apiVersion: countersign.dev/v1alpha1\nkind: ReleaseIndex\nmetadata: {name: releases, namespace: countersign-probe}\npodNetworks: [203.0.113.0/25, 'fd00:1::/48']")
 	s.allow(t, networks.GetNamespace(), "cluster-admin", "system:serviceaccount:"+systemNamespace+":"+operatorAccount)
 	eventually(t, "the webhook knows the address ranges of Nodes", func() string {
@@ -124,7 +124,7 @@ func writesRules() []rule {
 		policy: sizePolicy, says: " KiB, and the limit is 32 KiB", row: "sec/108",
 		refused: []attempt{
 			{what: "256 people with 16 accounts each", who: "admin", on: "approvalpolicies/staffed", change: staffed(256, 16)},
-			{what: "256 people with 16 accounts each in a new policy", who: "admin", create: transform(lasting("made"), staffed(256, 16))},
+			{what: "256 people with 16 accounts each in a new policy", who: "admin", create: transform(policyNamed("made"), staffed(256, 16))},
 		},
 		admitted: []attempt{{what: "256 people with 2 accounts each", who: "admin", on: "approvalpolicies/staffed", change: staffed(256, 2)}},
 	}, {

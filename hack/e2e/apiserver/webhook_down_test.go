@@ -13,8 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// TestEmergencyWithoutWebhook stops the webhook and leaves its configuration. Alice has only the role release-approver.
-func TestEmergencyWithoutWebhook(t *testing.T) {
+// TestRollbackAndDeletionWithoutWebhook stops the webhook and leaves its configuration. Alice has only the role release-approver.
+func TestRollbackAndDeletionWithoutWebhook(t *testing.T) {
 	const rollback, by = v1alpha1.RollbackAnnotation, v1alpha1.RollbackAnnotation + v1alpha1.RequesterSuffix
 	s := openShop(t)
 	first := s.promote(t, "v1").Status.Active.Digest

@@ -24,8 +24,8 @@ type listener struct {
 	reasons, spans chan string
 }
 
-// told is a notification with the fields that the test checks.
-type told struct {
+// notification is a notification with the fields that the test checks.
+type notification struct {
 	Type, Subject string
 	Data          struct{ Namespace, Release, Reason, Digest string }
 }
@@ -43,7 +43,7 @@ func listen(t *testing.T, key string) *listener {
 		if err == nil {
 			err = webhook.Verify(body, r.Header)
 		}
-		var e told
+		var e notification
 		if err == nil {
 			err = json.Unmarshal(body, &e)
 		}
@@ -78,9 +78,9 @@ func listen(t *testing.T, key string) *listener {
 	return l
 }
 
-// TestToldOutside checks that the operator sends notifications and traces to the endpoints in its
+// TestNotificationsAndTracesAreSent checks that the operator sends notifications and traces to the endpoints in its
 // flags.
-func TestToldOutside(t *testing.T) {
+func TestNotificationsAndTracesAreSent(t *testing.T) {
 	s := openShop(t)
 	const key = "whsec_MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIz"
 	file := filepath.Join(t.TempDir(), "key")
@@ -98,21 +98,21 @@ func TestToldOutside(t *testing.T) {
 	rel := s.promote(t, "v1")
 	s.awaitStable(t)
 	want := s.namespace + "/" + shopName + " TrafficSwitched " + rel.Status.Active.Digest
-	awaitHeard(t, "the notification "+want, l.reasons, want)
+	awaitReceived(t, "the notification "+want, l.reasons, want)
 	s.operator.controller.stop() // sends everything that waits
-	awaitHeard(t, "the trace of a switch", l.spans, "Switching")
+	awaitReceived(t, "the trace of a switch", l.spans, "Switching")
 	if n := len(l.reasons); n > 0 {
 		t.Errorf("%d more were sent, such as %q", n, <-l.reasons)
 	}
 }
 
-func awaitHeard(t *testing.T, what string, heard <-chan string, want string) {
+func awaitReceived(t *testing.T, what string, received <-chan string, want string) {
 	t.Helper()
 	var others []string
 	eventually(t, what, func() string {
 		for {
 			select {
-			case h := <-heard:
+			case h := <-received:
 				if h == want {
 					return ""
 				}
