@@ -90,18 +90,18 @@ func TestRollbackDoesNotTestTheGate(t *testing.T) {
 
 // Before the operator records a promotion, it asks RBAC again. The approval of a person without
 // permission does not count. If RBAC does not answer, the operator decides nothing.
-func TestCommitAsksAgain(t *testing.T) {
+func TestRBACIsAskedBeforeAPromotion(t *testing.T) {
 	for name, tc := range map[string]struct {
 		user     string
 		access   Authorizer
 		promotes bool
 		unasked  bool
 	}{
-		"sec/33 who is still let":          {user: "bob", access: rbac{"bob prod p.owner": true}, promotes: true},
-		"sec/33 who lost the right":        {user: "bob", access: rbac{}},
-		"sec/33 who has it elsewhere":      {user: "bob", access: rbac{"bob test p.owner": true}},
-		"sec/33 nobody who could be asked": {user: "bob"},
-		"sec/33 no answer":                 {user: "nobody knows", access: rbac{}, unasked: true},
+		"sec/33 the person still has the permission":     {user: "bob", access: rbac{"bob prod p.owner": true}, promotes: true},
+		"sec/33 the person lost the permission":          {user: "bob", access: rbac{}},
+		"sec/33 the permission is for another namespace": {user: "bob", access: rbac{"bob test p.owner": true}},
+		"sec/33 there is no authorizer":                  {user: "bob"},
+		"sec/33 no answer":                               {user: "unanswered", access: rbac{}, unasked: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := approvedByRBAC(t, tc.user)
@@ -123,7 +123,7 @@ func TestCommitAsksAgain(t *testing.T) {
 }
 
 func TestBreakGlassDoesNotWaitForRBAC(t *testing.T) {
-	s := approvedByRBAC(t, "nobody knows", func(s *rollout.World) {
+	s := approvedByRBAC(t, "unanswered", func(s *rollout.World) {
 		s.Policies[0].Rules[0].RequiredApprovals = 2
 		s.Policies[0].BreakGlass = &approval.BreakGlass{Groups: []string{"oncall"}, ReviewWithin: time.Hour}
 	})
@@ -138,7 +138,7 @@ func TestBreakGlassDoesNotWaitForRBAC(t *testing.T) {
 
 // Constant changes of the metadata delay promotions, because votes are metadata, but nothing
 // else. If two operators decide from the same status, only one of them can commit.
-func TestCommitAsRead(t *testing.T) {
+func TestCommitFailsForAnOutdatedDecision(t *testing.T) {
 	promotion := []rollout.Action{rollout.ShiftTraffic{Epoch: 1, To: v1alpha1.Blue, Policies: []approval.Policy{}}}
 	label := func(rel *v1alpha1.Release) { rel.Labels = map[string]string{"note": "x"} }
 	scale := func(rel *v1alpha1.Release) { rel.Spec.Replicas = new(int32(7)) }
@@ -150,16 +150,16 @@ func TestCommitAsRead(t *testing.T) {
 		same      bool
 		conflict  bool
 	}{
-		"nothing happens":                       {writes: 3},
-		"sec/76 a label":                        {writes: 3, meanwhile: label},
-		"sec/76 the scale":                      {writes: 3, meanwhile: scale},
-		"the status":                            {writes: 3, meanwhile: status, conflict: true},
-		"the status, and only acts are decided": {writes: 3, meanwhile: status, actions: []rollout.Action{rollout.AddFinalizer{}}, same: true, conflict: true},
-		"a promotion, and nothing happens":      {writes: 3, actions: promotion},
-		"a promotion, and metadata change":      {writes: 3, meanwhile: label, actions: promotion, conflict: true},
-		"only actions are decided":              {writes: 3, actions: []rollout.Action{rollout.AddFinalizer{}}, same: true},
-		"the first write":                       {},
-		"the first write, and metadata change":  {meanwhile: label, conflict: true},
+		"nothing happens":  {writes: 3},
+		"sec/76 a label":   {writes: 3, meanwhile: label},
+		"sec/76 the scale": {writes: 3, meanwhile: scale},
+		"the status":       {writes: 3, meanwhile: status, conflict: true},
+		"the status, and only actions are decided": {writes: 3, meanwhile: status, actions: []rollout.Action{rollout.AddFinalizer{}}, same: true, conflict: true},
+		"a promotion, and nothing happens":         {writes: 3, actions: promotion},
+		"a promotion, and metadata change":         {writes: 3, meanwhile: label, actions: promotion, conflict: true},
+		"only actions are decided":                 {writes: 3, actions: []rollout.Action{rollout.AddFinalizer{}}, same: true},
+		"the first write":                          {},
+		"the first write, and metadata change":     {meanwhile: label, conflict: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			stored := &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop", UID: "u1"}}

@@ -60,14 +60,14 @@ func (r *rig) settle() {
 	for range 10 {
 		_, err := r.reconcile()
 		r.must(err)
-		if slices.Equal(r.log, []string{"sync 0", "tell 0"}) {
+		if slices.Equal(r.log, []string{"sync 0", "report 0"}) {
 			return
 		}
 		if slices.Equal(r.log, []string{"sync 0"}) { // a write is postponed
 			r.now = r.now.Add(5 * time.Second)
 		}
 	}
-	r.Fatalf("it does not come to rest: %v", r.log)
+	r.Fatalf("it keeps writing: %v", r.log)
 }
 
 func prodPolicy() *v1alpha1.ApprovalPolicy {

@@ -52,18 +52,18 @@ func (m *memory) forget(release types.NamespacedName) { m.releases.Delete(releas
 // operator could not read the Pods is a break, too.
 //
 //guard:i3
-func (m *memory) recall(s *rollout.World, watched time.Time) {
-	l := m.of(&s.Release)
-	if s.PostponedSince = l.postponed; l.generation == s.Release.Generation {
-		s.Refused = l.refused
+func (m *memory) recall(w *rollout.World, watched time.Time) {
+	l := m.of(&w.Release)
+	if w.PostponedSince = l.postponed; l.generation == w.Release.Generation {
+		w.Refused = l.refused
 	}
-	if !l.unread.IsZero() && s.Now.Sub(l.unread) >= unreadFor {
-		l.readAgain = s.Now.Truncate(time.Microsecond)
+	if !l.unread.IsZero() && w.Now.Sub(l.unread) >= unreadFor {
+		l.readAgain = w.Now.Truncate(time.Microsecond)
 	}
 	if l.readAgain.After(watched) {
 		watched = l.readAgain
 	}
-	s.Written, s.WatchedSince = l.written, watched.Truncate(time.Microsecond)
+	w.Written, w.WatchedSince = l.written, watched.Truncate(time.Microsecond)
 }
 
 // unreadSince records a failed read, and returns since when reads fail.
@@ -99,9 +99,9 @@ func (m *memory) wrote(rel *v1alpha1.Release, actor *act.Actor) {
 // outdated reports whether a World has a Deployment from before the operator scaled it.
 //
 //guard:i2
-func (m *memory) outdated(s *rollout.World) bool {
-	versions := m.of(&s.Release).outdated
-	return slices.Contains(versions, s.Blue.ResourceVersion) || slices.Contains(versions, s.Green.ResourceVersion)
+func (m *memory) outdated(w *rollout.World) bool {
+	versions := m.of(&w.Release).outdated
+	return slices.Contains(versions, w.Blue.ResourceVersion) || slices.Contains(versions, w.Green.ResourceVersion)
 }
 
 // record remembers the result of all writes of a decision, and reports whether an earlier refusal is

@@ -20,14 +20,14 @@ import (
 type rbac map[string]bool
 
 func (r rbac) Permits(_ context.Context, who access.Person, namespace, rule string) (bool, error) {
-	if who.User == "nobody knows" {
+	if who.User == "unanswered" {
 		return false, errors.New("no answer")
 	}
 	return r[who.User+" "+namespace+" "+rule] && slices.Contains(who.Groups, "team"), nil
 }
 
-func TestAskAgain(t *testing.T) {
-	snapshot := func() *rollout.World {
+func TestLostPermissionsAreRemovedFromVotes(t *testing.T) {
+	newWorld := func() *rollout.World {
 		return &rollout.World{
 			Release: v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop"}},
 			Votes: []approval.Vote{
@@ -40,14 +40,14 @@ func TestAskAgain(t *testing.T) {
 		access Authorizer
 		left   []string
 	}{
-		"sec/33 who is still let":          {rbac{"bob prod p.a": true, "bob prod p.b": true}, []string{"p.a", "p.b"}},
-		"sec/33 who lost one rule":         {rbac{"bob prod p.b": true}, []string{"p.b"}},
-		"sec/33 who lost all":              {rbac{}, nil},
-		"sec/33 another namespace":         {rbac{"bob test p.a": true}, nil},
-		"sec/33 nobody who could be asked": {nil, nil},
+		"sec/33 the person still has the permission": {rbac{"bob prod p.a": true, "bob prod p.b": true}, []string{"p.a", "p.b"}},
+		"sec/33 the person lost one rule":            {rbac{"bob prod p.b": true}, []string{"p.b"}},
+		"sec/33 the person lost all rules":           {rbac{}, nil},
+		"sec/33 another namespace":                   {rbac{"bob test p.a": true}, nil},
+		"sec/33 there is no authorizer":              {nil, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := snapshot()
+			s := newWorld()
 			r := &Reconciler{Authorizer: tc.access}
 			err := r.authorizeVotes(t.Context(), s)
 			if err != nil || !slices.Equal(s.Votes[0].Permitted, tc.left) {
@@ -55,9 +55,9 @@ func TestAskAgain(t *testing.T) {
 			}
 		})
 	}
-	s := snapshot()
-	s.Votes[0].User = "nobody knows"
+	s := newWorld()
+	s.Votes[0].User = "unanswered"
 	if err := (&Reconciler{Authorizer: rbac{}}).authorizeVotes(t.Context(), s); err == nil {
-		t.Error("no answer is taken for one")
+		t.Error("a missing answer is no error")
 	}
 }

@@ -104,19 +104,19 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		}
 		return reconcile.Result{}, fmt.Errorf("get Release %s: %w", req, err)
 	}
-	world, err := r.read(ctx, rel)
+	w, err := r.read(ctx, rel)
 	if err != nil {
 		return r.unread(ctx, rel, err)
 	}
-	if r.memory.outdated(&world) {
+	if r.memory.outdated(&w) {
 		return reconcile.Result{RequeueAfter: conflictDelay}, nil
 	}
-	decision, err := r.confirm(ctx, world, rollout.Decide(world))
+	decision, err := r.confirm(ctx, w, rollout.Decide(w))
 	if err != nil {
 		return r.unread(ctx, rel, err)
 	}
 	r.memory.read(rel)
-	result, err := r.apply(ctx, rel, &world, decision)
+	result, err := r.apply(ctx, rel, &w, decision)
 	result.Priority = new(priorityOf(rel, &decision.Status))
 	return result, err
 }
@@ -132,13 +132,13 @@ func (r *Reconciler) read(ctx context.Context, rel *v1alpha1.Release) (rollout.W
 	}
 	observer := observe.Observer{Client: r.Client, Live: r.Live, Slices: r.Slices, Verifier: r.Verifier, Hasher: r.Hasher, Memory: r.Memory, Cluster: r.Cluster, People: r.People}
 	watched := r.Checks.Since()
-	world, err := observer.Read(ctx, rel, r.Checks.Results(client.ObjectKeyFromObject(rel)), r.Now())
+	w, err := observer.Read(ctx, rel, r.Checks.Results(client.ObjectKeyFromObject(rel)), r.Now())
 	if err != nil {
-		return world, err
+		return w, err
 	}
-	world.Gate, world.URL = gate, rel.PageURL(r.WebURL)
-	r.memory.recall(&world, watched)
-	return world, nil
+	w.Gate, w.URL = gate, rel.PageURL(r.WebURL)
+	r.memory.recall(&w, watched)
+	return w, nil
 }
 
 // apply commits a decision, acts on it, and reports it.

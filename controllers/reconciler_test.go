@@ -40,10 +40,10 @@ type rig struct {
 	*testing.T
 	controllers.Reconciler
 	// log contains all steps in order.
-	log    []string
-	told   []rollout.Notice
-	refuse map[string]error
-	now    time.Time
+	log      []string
+	reported []rollout.Notice
+	refuse   map[string]error
+	now      time.Time
 }
 
 var (
@@ -111,8 +111,8 @@ func (r *rig) Forget(types.NamespacedName)                        { r.log = appe
 func (r *rig) Conflict()                                          { r.log = append(r.log, "conflict") }
 func (r *rig) Gone(types.NamespacedName)                          { r.log = append(r.log, "gone") }
 func (r *rig) Report(_ *v1alpha1.Release, _ v1alpha1.ReleaseStatus, notices []rollout.Notice) {
-	r.log = append(r.log, fmt.Sprintf("tell %d", len(notices)))
-	r.told = notices
+	r.log = append(r.log, fmt.Sprintf("report %d", len(notices)))
+	r.reported = notices
 }
 
 func (r *rig) reconcile() (reconcile.Result, error) {
@@ -147,13 +147,13 @@ func objects() []client.Object {
 }
 
 // I9: The decision is in the status before the operator acts on it. The report comes last.
-func TestOrder(t *testing.T) {
+func TestCommitComesBeforeActions(t *testing.T) {
 	r := newRig(t, objects()...)
 	result, err := r.reconcile()
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.wants("status shop", "sync 0", "patch Release shop", "patch Service shop", "create shop-blue", "tell 1")
+	r.wants("status shop", "sync 0", "patch Release shop", "patch Service shop", "create shop-blue", "report 1")
 	if result.RequeueAfter != 600*time.Second {
 		t.Errorf("it looks again in %s, want when the deadline is over", result.RequeueAfter)
 	}
@@ -168,7 +168,7 @@ func TestPostponedStatus(t *testing.T) {
 	for _, want := range [][]string{
 		{"sync 0", "patch Release shop", "patch Service shop", "create shop-blue"},
 		{"sync 0"},
-		{"status shop", "sync 0", "tell 1"},
+		{"status shop", "sync 0", "report 1"},
 	} {
 		if _, err := r.reconcile(); err != nil {
 			t.Fatal(err)
@@ -179,23 +179,23 @@ func TestPostponedStatus(t *testing.T) {
 }
 
 // I13: If nothing has changed, the operator writes nothing.
-func TestQuiet(t *testing.T) {
+func TestNoWritesWithoutChanges(t *testing.T) {
 	r := newRig(t, objects()...)
 	r.settle()
-	r.wants("sync 0", "tell 0")
+	r.wants("sync 0", "report 0")
 }
 
 // After a conflict, the operator soon decides again, and reports nothing.
-func TestRefused(t *testing.T) {
+func TestConflictsAreRetried(t *testing.T) {
 	for name, tc := range map[string]struct {
 		at   string
 		with error
 		want []string
 	}{
-		"D10 D11 the commit, so that nothing is done or told": {"status shop", conflict, []string{"status shop", "conflict"}},
-		"D10 D11 a write, after the commit":                   {"patch Service shop", conflict, []string{"status shop", "sync 0", "patch Release shop", "patch Service shop", "tell 1", "conflict"}},
-		"D10 something that is there already": {"create shop-blue", apierrors.NewAlreadyExists(schema.GroupResource{}, "x"),
-			[]string{"status shop", "sync 0", "patch Release shop", "patch Service shop", "create shop-blue", "tell 1", "conflict"}},
+		"D10 D11 the commit, so that nothing is changed or reported": {"status shop", conflict, []string{"status shop", "conflict"}},
+		"D10 D11 a write, after the commit":                          {"patch Service shop", conflict, []string{"status shop", "sync 0", "patch Release shop", "patch Service shop", "report 1", "conflict"}},
+		"D10 an object that already exists": {"create shop-blue", apierrors.NewAlreadyExists(schema.GroupResource{}, "x"),
+			[]string{"status shop", "sync 0", "patch Release shop", "patch Service shop", "create shop-blue", "report 1", "conflict"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t, objects()...)
@@ -207,7 +207,7 @@ func TestRefused(t *testing.T) {
 			r.wants(tc.want...)
 			delete(r.refuse, tc.at)
 			r.settle()
-			r.wants("sync 0", "tell 0")
+			r.wants("sync 0", "report 0")
 		})
 	}
 }
@@ -225,14 +225,14 @@ func TestTerminatingNamespace(t *testing.T) {
 }
 
 // The operator reports a refused write only if a retry cannot help.
-func TestRefusedForGood(t *testing.T) {
+func TestRefusedWriteIsReported(t *testing.T) {
 	quota := apierrors.NewForbidden(schema.GroupResource{Group: "apps", Resource: "deployments"}, "shop-blue", errors.New("exceeded quota: pods"))
 	for name, tc := range map[string]struct {
-		with error
-		told bool
+		with     error
+		reported bool
 	}{
 		"sec/171 a quota":                {quota, true},
-		"sec/171 what is not valid":      {apierrors.NewInvalid(schema.GroupKind{Kind: "Deployment"}, "shop-blue", nil), true},
+		"sec/171 an invalid object":      {apierrors.NewInvalid(schema.GroupKind{Kind: "Deployment"}, "shop-blue", nil), true},
 		"no answer":                      {errors.New("no answer"), false},
 		"an API server that is too busy": {apierrors.NewTooManyRequests("later", 1), false},
 	} {
@@ -240,17 +240,17 @@ func TestRefusedForGood(t *testing.T) {
 			r := newRig(t, objects()...)
 			r.refuse["create shop-blue"] = tc.with
 			result, err := r.reconcile()
-			if tc.told && (err != nil || result.RequeueAfter <= 0 || result.RequeueAfter > 10*time.Second) {
+			if tc.reported && (err != nil || result.RequeueAfter <= 0 || result.RequeueAfter > 10*time.Second) {
 				t.Errorf("sec/171: got %v and %v, want another try soon: a rollback can become necessary", result, err)
 			}
-			if !tc.told && !errors.Is(err, tc.with) {
+			if !tc.reported && !errors.Is(err, tc.with) {
 				t.Errorf("got %v", err)
 			}
-			last := r.told[len(r.told)-1]
-			if told := last.Reason == rollout.NoticeWriteRefused && last.Warning; told != tc.told {
-				t.Errorf("told is %+v", r.told)
+			last := r.reported[len(r.reported)-1]
+			if reported := last.Reason == rollout.NoticeWriteRefused && last.Warning; reported != tc.reported {
+				t.Errorf("it reports %+v", r.reported)
 			}
-			if tc.told && !strings.Contains(last.Message, tc.with.Error()+". The operator keeps retrying") {
+			if tc.reported && !strings.Contains(last.Message, tc.with.Error()+". The operator keeps retrying") {
 				t.Errorf("it says %q", last.Message)
 			}
 		})
@@ -326,7 +326,7 @@ func TestErrorsAreReturned(t *testing.T) {
 	}
 }
 
-func TestAReleaseThatIsGone(t *testing.T) {
+func TestDeletedReleaseIsForgotten(t *testing.T) {
 	r := newRig(t)
 	if result, err := r.reconcile(); err != nil || result.RequeueAfter != 0 {
 		t.Errorf("got %v and %v", result, err)
@@ -338,7 +338,7 @@ func TestAReleaseThatIsGone(t *testing.T) {
 	r.wants("forget")
 }
 
-func TestWithoutATeller(t *testing.T) {
+func TestWithoutAReporter(t *testing.T) {
 	r := newRig(t, objects()...)
 	r.Reporter = nil
 	r.refuse["patch Service shop"] = conflict
@@ -383,7 +383,7 @@ func TestPoliciesChanged(t *testing.T) {
 	if err != nil || result.RequeueAfter != 20*time.Millisecond {
 		t.Errorf("got %v and %v", result, err)
 	}
-	r.wants("status shop", "sync 0", "tell 0", "conflict")
+	r.wants("status shop", "sync 0", "report 0", "conflict")
 }
 
 func TestReadThatKeepsFailingShowsInTheStatus(t *testing.T) {

@@ -34,17 +34,17 @@ func reviewedByRBAC(user string) *rollout.World {
 
 // A review does not count if the reviewer has lost the permission, or while RBAC does not
 // answer. In the second case, the operator asks again.
-func TestReviewIsAskedAgain(t *testing.T) {
+func TestRBACIsAskedBeforeAReviewCounts(t *testing.T) {
 	for name, tc := range map[string]struct {
 		user   string
 		access Authorizer
 		left   int
 		again  bool
 	}{
-		"sec/33 who is still let":          {"bob", rbac{"bob prod p.owner": true}, 0, false},
-		"sec/33 who lost the right":        {"bob", rbac{}, 1, false},
-		"sec/33 nobody who could be asked": {"bob", nil, 1, false},
-		"sec/33 no answer":                 {"nobody knows", rbac{}, 1, true},
+		"sec/33 the person still has the permission": {"bob", rbac{"bob prod p.owner": true}, 0, false},
+		"sec/33 the person lost the permission":      {"bob", rbac{}, 1, false},
+		"sec/33 there is no authorizer":              {"bob", nil, 1, false},
+		"sec/33 no answer":                           {"unanswered", rbac{}, 1, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := reviewedByRBAC(tc.user)
@@ -97,7 +97,7 @@ func TestReviewed(t *testing.T) {
 	}
 }
 
-func TestOldReviewIsNotAskedAgain(t *testing.T) {
+func TestRBACIsNotAskedAboutAnOldReview(t *testing.T) {
 	s := reviewedByRBAC("bob")
 	s.Release.Status.Reviews = nil
 	if _, err := decide(t.Context(), rbac{}, s); err != nil || len(s.Reviews[0].Permitted) == 0 {

@@ -33,7 +33,7 @@ func TestConfigIndex(t *testing.T) {
 	}
 	rel.Spec.Config = &v1alpha1.ConfigSpec{Snapshot: new(false)}
 	if got := configNames(rel); len(got) > 0 {
-		t.Errorf("what is not copied makes no difference, and it waits for %v", got)
+		t.Errorf("it waits for objects that it does not copy: %v", got)
 	}
 }
 

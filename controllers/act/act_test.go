@@ -175,8 +175,8 @@ func writes(names ...string) (out []rollout.Seen) {
 	return out
 }
 
-// led returns a Service that selects blue since epoch 3, and how the operator read it.
-func led(name string) (*corev1.Service, rollout.Seen) {
+// routed returns a Service that selects blue since epoch 3, and how the operator read it.
+func routed(name string) (*corev1.Service, rollout.Seen) {
 	svc := service(name)
 	svc.Labels = map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.RoleLabel: v1alpha1.RoleActive}
 	svc.Annotations = map[string]string{v1alpha1.EpochAnnotation: "3"}
@@ -184,7 +184,7 @@ func led(name string) (*corev1.Service, rollout.Seen) {
 	return svc, rollout.Seen{Service: name, UID: "u", Selector: ours("blue"), At: 3}
 }
 
-func TestClaim(t *testing.T) {
+func TestTakeOwnership(t *testing.T) {
 	planted := service("shop")
 	planted.Labels = map[string]string{v1alpha1.DeletableLabel: "true"}
 	planted.Annotations = map[string]string{corev1.LastAppliedConfigAnnotation: `{"kind":"Service","spec":{"ports":[{"port":80}],"selector":{"app":"shop"}}}`}
@@ -213,13 +213,13 @@ func TestClaim(t *testing.T) {
 		t.Errorf("sec/170: the annotation grew to %d bytes, which the API server can refuse", len(got))
 	}
 	if !reflect.DeepEqual(admin.Spec.Selector, ours("none")) || admin.Annotations[v1alpha1.EpochAnnotation] != "0" {
-		t.Errorf("parked it is %v %v", admin.Spec.Selector, admin.Annotations)
+		t.Errorf("the unrouted Service has %v %v", admin.Spec.Selector, admin.Annotations)
 	}
 }
 
 // TestOverlap checks that only a Service that selects the other color selects both.
 func TestOverlap(t *testing.T) {
-	from, read := led("shop")
+	from, read := routed("shop")
 	c := newCluster(t, from, service("admin"))
 	c.must(release(), rollout.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Overlap: true, Services: append(writes("admin"), read)})
 	both := map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.RoutableLabel: "true"}
@@ -258,7 +258,7 @@ func TestServicesThatOthersWrite(t *testing.T) {
 		"our marks":     {change: func(svc *corev1.Service) { svc.Labels, svc.Annotations = nil, nil }, conflict: true},
 	} {
 		t.Run("sec/76 "+name, func(t *testing.T) {
-			svc, read := led("shop")
+			svc, read := routed("shop")
 			c := newCluster(t, svc)
 			changed := get[corev1.Service](c, "shop")
 			tc.change(changed)
@@ -281,7 +281,7 @@ func TestServicesThatOthersWrite(t *testing.T) {
 }
 
 // sec/115: An orphaned Service keeps selecting the revision that it served.
-func TestNarrow(t *testing.T) {
+func TestNarrowSelector(t *testing.T) {
 	svc := service("api")
 	svc.Spec.Selector = ours("blue")
 	c := newCluster(t, svc)
@@ -314,7 +314,7 @@ func TestShiftTrafficOfAnotherVersion(t *testing.T) {
 			}
 			for name, moves := range map[string]bool{"shop": false, "admin": policies == nil} {
 				if svc := get[corev1.Service](c, name); reflect.DeepEqual(svc.Spec.Selector, ours("green")) != moves {
-					t.Errorf("%s leads to %v", name, svc.Spec.Selector)
+					t.Errorf("%s selects %v", name, svc.Spec.Selector)
 				}
 			}
 		})
@@ -342,15 +342,15 @@ func TestPoliciesAreReadAgain(t *testing.T) {
 		read   error
 		holds  bool
 	}{
-		"the same":                {live: []client.Object{policy()}, judged: judged},
-		"one is stricter":         {live: []client.Object{stricter}, judged: judged, holds: true},
-		"one more":                {live: []client.Object{policy(), second}, judged: judged, holds: true},
-		"none any more":           {judged: judged, holds: true},
-		"the Release adds":        {live: []client.Object{policy()}, judged: judged, added: added, holds: true},
-		"judged by none":          {live: []client.Object{policy()}, judged: []approval.Policy{}, holds: true},
-		"they cannot be read":     {live: []client.Object{policy()}, judged: judged, read: errors.New("no answer"), holds: true},
-		"going back asks nobody":  {live: []client.Object{stricter}},
-		"going back reads nobody": {read: errors.New("no answer")},
+		"the same":                              {live: []client.Object{policy()}, judged: judged},
+		"a policy is stricter":                  {live: []client.Object{stricter}, judged: judged, holds: true},
+		"a policy is added":                     {live: []client.Object{policy(), second}, judged: judged, holds: true},
+		"the policy is deleted":                 {judged: judged, holds: true},
+		"the Release adds a rule":               {live: []client.Object{policy()}, judged: judged, added: added, holds: true},
+		"the decision had no policy":            {live: []client.Object{policy()}, judged: []approval.Policy{}, holds: true},
+		"they cannot be read":                   {live: []client.Object{policy()}, judged: judged, read: errors.New("no answer"), holds: true},
+		"a rollback ignores changed policies":   {live: []client.Object{stricter}},
+		"a rollback does not read the policies": {read: errors.New("no answer")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, append(tc.live, service("shop"))...)
@@ -492,7 +492,7 @@ func TestRefusedBudgetDoesNotStopTheDeployment(t *testing.T) {
 
 // The operator removes an annotation only if its value has not changed. Other changes do not
 // matter.
-func TestSweep(t *testing.T) {
+func TestRemoveAnnotations(t *testing.T) {
 	stored := release()
 	stored.Annotations = map[string]string{"approvals.countersign.dev/a": "x", "receipts.approvals.countersign.dev/a": "y", "approvals.countersign.dev/b": "z", "team": "shop"}
 	c := newCluster(t, stored)

@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-func TestKeepBudget(t *testing.T) {
+func TestApplyBudget(t *testing.T) {
 	c := newCluster(t)
 	keep := rollout.ApplyBudget{Color: v1alpha1.Blue, MaxUnavailable: intstr.FromString("25%")}
 	c.must(release(), keep)
@@ -47,7 +47,7 @@ func TestKeepBudget(t *testing.T) {
 	}
 }
 
-func TestDropBudget(t *testing.T) {
+func TestDeleteBudget(t *testing.T) {
 	c := newCluster(t)
 	c.must(release(), rollout.ApplyBudget{Color: v1alpha1.Blue, MaxUnavailable: intstr.FromInt32(1)})
 	b := get[policyv1.PodDisruptionBudget](c, "shop-blue")
@@ -62,7 +62,7 @@ func TestDropBudget(t *testing.T) {
 }
 
 // I17: An orphaned Deployment keeps its PodDisruptionBudget, and owns it.
-func TestSurrenderBudget(t *testing.T) {
+func TestOrphanBudget(t *testing.T) {
 	c := newCluster(t)
 	c.must(release(), rollout.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3},
 		rollout.ApplyBudget{Color: v1alpha1.Blue, MaxUnavailable: intstr.FromInt32(1)})

@@ -99,7 +99,7 @@ func TestCopyConfigThatChanged(t *testing.T) {
 
 // A missing optional object gets an empty copy, so that an object created later does not change
 // approved Pods.
-func TestCopyOfNothing(t *testing.T) {
+func TestCopyOfAMissingObject(t *testing.T) {
 	c := configCluster(t)
 	nothing := wanted(t, &corev1.Secret{ObjectMeta: inProd("password")})
 	c.must(release(), rollout.CopyConfig{ConfigCopy: nothing})
@@ -136,7 +136,7 @@ func TestConfigIsReadBeforeTheSwitch(t *testing.T) {
 		change func(map[string]client.Object)
 		stands bool
 	}{
-		"sec/11 all stands":            {func(map[string]client.Object) {}, true},
+		"sec/11 nothing has changed":   {func(map[string]client.Object) {}, true},
 		"sec/11 a ConfigMap is edited": {func(o map[string]client.Object) { o["settings"] = settings("evil") }, false},
 		"sec/11 a Secret is edited":    {func(o map[string]client.Object) { o["password"] = password("evil") }, false},
 		"sec/11 a ConfigMap is gone":   {func(o map[string]client.Object) { delete(o, "settings") }, false},
@@ -168,7 +168,7 @@ func TestConfigIsReadBeforeTheSwitch(t *testing.T) {
 	}
 }
 
-func TestMarkAndDropConfig(t *testing.T) {
+func TestMarkAndDeleteConfig(t *testing.T) {
 	c := configCluster(t, settings("x"))
 	ref := v1alpha1.ConfigRef{Kind: v1alpha1.ConfigMap, Name: "settings"}
 	c.must(release(), rollout.MarkConfig{ConfigRef: ref, ResourceVersion: "7", Unused: true})
@@ -196,7 +196,7 @@ func TestMarkAndDropConfig(t *testing.T) {
 }
 
 // I17: The Deployments that use a copy own it. The policies protect the copy until then.
-func TestLeaveConfig(t *testing.T) {
+func TestOrphanConfig(t *testing.T) {
 	copied := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "copy", Labels: map[string]string{v1alpha1.ReleaseLabel: "shop"}}}
 	c := newCluster(t, copied)
 	c.must(release(), rollout.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3})

@@ -89,7 +89,7 @@ func TestStartJobSaysMore(t *testing.T) {
 }
 
 // The operator does not delete a newer Job with the same name.
-func TestDropJob(t *testing.T) {
+func TestDeleteJob(t *testing.T) {
 	c := newCluster(t, &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "j", UID: "new"}})
 	if err := c.actor.Do(t.Context(), release(), []rollout.Action{rollout.DeleteJob{Name: "j", UID: "other"}}); !apierrors.IsConflict(err) {
 		t.Errorf("another is dropped: %v", err)

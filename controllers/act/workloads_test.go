@@ -19,7 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-func TestPointPreview(t *testing.T) {
+func TestRoutePreview(t *testing.T) {
 	c := newCluster(t)
 	pv := rollout.RoutePreview{Service: "shop", Preview: "shop-preview", Color: v1alpha1.Blue, Ports: service("shop").Spec.Ports}
 	c.must(release(), pv)
@@ -30,7 +30,7 @@ func TestPointPreview(t *testing.T) {
 	pv.Exists, pv.Selector, pv.Color = true, made.Spec.Selector, v1alpha1.Green
 	c.must(release(), pv)
 	if s := get[corev1.Service](c, "shop-preview").Spec.Selector; !reflect.DeepEqual(s, ours("green")) {
-		t.Errorf("it leads to %v", s)
+		t.Errorf("it selects %v", s)
 	}
 	if err := c.carry(release(), pv); !apierrors.IsConflict(err) {
 		t.Errorf("with another selector: %v", err)
@@ -38,7 +38,7 @@ func TestPointPreview(t *testing.T) {
 }
 
 // A new Service selects no Pods.
-func TestMakeService(t *testing.T) {
+func TestCreateService(t *testing.T) {
 	c := newCluster(t)
 	m := rollout.CreateService{Service: "shop", Ports: service("shop").Spec.Ports}
 	c.must(release(), m)
@@ -55,7 +55,7 @@ func TestMakeService(t *testing.T) {
 }
 
 // I17: Orphaned objects keep working, but without the operator's labels and annotations.
-func TestSurrender(t *testing.T) {
+func TestOrphan(t *testing.T) {
 	c := newCluster(t, service("shop"))
 	c.must(release(),
 		rollout.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3},
@@ -119,7 +119,7 @@ func (b behind) Get(_ context.Context, _ client.ObjectKey, into client.Object, _
 }
 
 // A restart does not write an outdated template back.
-func TestRestartOfWhatTheCacheHasNot(t *testing.T) {
+func TestRestartWithAnOutdatedCache(t *testing.T) {
 	c := newCluster(t)
 	old := standing(c, 4).DeepCopy()
 	old.Generation, old.Spec.Template.Spec.Containers[0].Image = 3, "v0"
@@ -150,11 +150,11 @@ func TestRemove(t *testing.T) {
 }
 
 // The operator does not delete an object that has changed since the decision.
-func TestRemoveOnlyWhatWasRead(t *testing.T) {
+func TestDeleteTestsThePreconditions(t *testing.T) {
 	c := newCluster(t, service("shop-preview"))
 	err := c.carry(release(), rollout.DeletePreview{Name: "shop-preview", ResourceVersion: "1"})
 	if !apierrors.IsConflict(err) {
-		t.Errorf("it goes, with error %v; want a conflict", err)
+		t.Errorf("got %v, want a conflict", err)
 	}
 	get[corev1.Service](c, "shop-preview")
 }

@@ -57,19 +57,19 @@ func Options() (cache.Options, error) {
 	}
 	selector := labels.NewSelector().Add(*ours)
 	return cache.Options{
-		DefaultTransform: lean(func(client.Object) {}),
+		DefaultTransform: transform(func(client.Object) {}),
 		ByObject: map[client.Object]cache.ByObject{
-			&v1alpha1.Release{}:             {Transform: lean(leanRelease)},
-			&v1alpha1.ApprovalPolicy{}:      {Transform: lean(func(p *v1alpha1.ApprovalPolicy) { identity(p) })},
-			&v1alpha1.CheckTemplate{}:       {Transform: lean(func(t *v1alpha1.CheckTemplate) { identity(t) })},
-			&appsv1.Deployment{}:            {Label: selector, Transform: lean(leanDeployment)},
-			&corev1.Pod{}:                   {Label: selector, Transform: lean(leanPod)},
-			&batchv1.Job{}:                  {Label: selector, Transform: lean(leanJob)},
-			&appsv1.ControllerRevision{}:    {Label: selector, Transform: lean(leanRevision)},
-			&discoveryv1.EndpointSlice{}:    {Label: selector, Transform: lean(leanSlice)},
-			&corev1.Service{}:               {Transform: lean(leanService)},
-			&corev1.Node{}:                  {Transform: lean(leanNode)},
-			&policyv1.PodDisruptionBudget{}: {Transform: lean(leanBudget)},
+			&v1alpha1.Release{}:             {Transform: transform(trimRelease)},
+			&v1alpha1.ApprovalPolicy{}:      {Transform: transform(func(p *v1alpha1.ApprovalPolicy) { identity(p) })},
+			&v1alpha1.CheckTemplate{}:       {Transform: transform(func(t *v1alpha1.CheckTemplate) { identity(t) })},
+			&appsv1.Deployment{}:            {Label: selector, Transform: transform(trimDeployment)},
+			&corev1.Pod{}:                   {Label: selector, Transform: transform(trimPod)},
+			&batchv1.Job{}:                  {Label: selector, Transform: transform(trimJob)},
+			&appsv1.ControllerRevision{}:    {Label: selector, Transform: transform(trimRevision)},
+			&discoveryv1.EndpointSlice{}:    {Label: selector, Transform: transform(trimSlice)},
+			&corev1.Service{}:               {Transform: transform(trimService)},
+			&corev1.Node{}:                  {Transform: transform(trimNode)},
+			&policyv1.PodDisruptionBudget{}: {Transform: transform(trimBudget)},
 			&corev1.ConfigMap{}: {
 				Field: fields.OneTermNotEqualSelector("metadata.name", "kube-root-ca.crt"), Transform: identityOnly,
 			},
@@ -80,9 +80,9 @@ func Options() (cache.Options, error) {
 	}, nil
 }
 
-// lean returns the transform for one kind. Objects from the cache lack the removed fields, so
+// transform returns the transform for one kind. Objects from the cache lack the removed fields, so
 // never write a whole cached object back to the API server.
-func lean[T client.Object](trim func(T)) toolscache.TransformFunc {
+func transform[T client.Object](trim func(T)) toolscache.TransformFunc {
 	return func(o any) (any, error) {
 		object, is := o.(T)
 		if !is {
@@ -95,7 +95,7 @@ func lean[T client.Object](trim func(T)) toolscache.TransformFunc {
 	}
 }
 
-func leanRelease(r *v1alpha1.Release) {
+func trimRelease(r *v1alpha1.Release) {
 	if Footprint(*r) <= releaseBytes {
 		return
 	}
@@ -108,7 +108,7 @@ func leanRelease(r *v1alpha1.Release) {
 	*r = outline
 }
 
-func leanDeployment(d *appsv1.Deployment) {
+func trimDeployment(d *appsv1.Deployment) {
 	identity(d)
 	d.Status.Conditions = slices.DeleteFunc(d.Status.Conditions, func(c appsv1.DeploymentCondition) bool { return c.Type != appsv1.DeploymentReplicaFailure })
 	if Footprint(*d) > wholeBytes {
@@ -122,9 +122,9 @@ func leanDeployment(d *appsv1.Deployment) {
 // objects: one tenant can create 100 in a second.
 const selectorBytes = 1 << 10
 
-// leanService keeps only the selector of a Service that no Release owns. The operator reads such a
+// trimService keeps only the selector of a Service that no Release owns. The operator reads such a
 // Service from the API server before it takes ownership.
-func leanService(s *corev1.Service) {
+func trimService(s *corev1.Service) {
 	owners, annotations := s.OwnerReferences, pick(s.Annotations, v1alpha1.EpochAnnotation)
 	identity(s)
 	outline := corev1.Service{ObjectMeta: s.ObjectMeta}
@@ -138,12 +138,12 @@ func leanService(s *corev1.Service) {
 	}
 }
 
-func leanNode(n *corev1.Node) {
+func trimNode(n *corev1.Node) {
 	identity(n)
 	n.Spec, n.Status = corev1.NodeSpec{PodCIDRs: n.Spec.PodCIDRs}, corev1.NodeStatus{}
 }
 
-func leanJob(j *batchv1.Job) {
+func trimJob(j *batchv1.Job) {
 	owners, annotations := controller(j), pick(j.Annotations, v1alpha1.DigestAnnotation, v1alpha1.TargetsAnnotation)
 	identity(j)
 	j.OwnerReferences, j.Annotations = owners, annotations
@@ -153,7 +153,7 @@ func leanJob(j *batchv1.Job) {
 	}
 }
 
-func leanRevision(r *appsv1.ControllerRevision) {
+func trimRevision(r *appsv1.ControllerRevision) {
 	owners, annotations := controller(r), pick(r.Annotations, outlined)
 	identity(r)
 	r.OwnerReferences, r.Annotations = owners, annotations
@@ -162,14 +162,14 @@ func leanRevision(r *appsv1.ControllerRevision) {
 	}
 }
 
-func leanSlice(s *discoveryv1.EndpointSlice) {
+func trimSlice(s *discoveryv1.EndpointSlice) {
 	identity(s)
 	for i, e := range s.Endpoints {
 		s.Endpoints[i] = discoveryv1.Endpoint{Addresses: e.Addresses, Conditions: e.Conditions, TargetRef: e.TargetRef}
 	}
 }
 
-func leanBudget(b *policyv1.PodDisruptionBudget) {
+func trimBudget(b *policyv1.PodDisruptionBudget) {
 	identity(b)
 	b.Status = policyv1.PodDisruptionBudgetStatus{}
 	if Footprint(b.Spec) > selectorBytes {

@@ -48,7 +48,7 @@ func TestIdentityOnly(t *testing.T) {
 		t.Errorf("it keeps %s", raw)
 	}
 	if _, err := identityOnly("text"); err == nil {
-		t.Error("what has no metadata passes")
+		t.Error("it accepts an object without metadata")
 	}
 	o, err := Options()
 	if err != nil {
@@ -60,12 +60,12 @@ func TestIdentityOnly(t *testing.T) {
 		case *corev1.ConfigMap, *corev1.Secret:
 			kept++
 			if by.Transform == nil || by.Field == nil {
-				t.Errorf("%T is kept as it is", kind)
+				t.Errorf("%T is cached unchanged", kind)
 			}
 		}
 	}
 	if kept != 2 {
-		t.Errorf("%d of ConfigMaps and Secrets are thought of", kept)
+		t.Errorf("%d kinds of ConfigMaps and Secrets have options, want 2", kept)
 	}
 }
 
@@ -83,8 +83,8 @@ func TestLargeObjects(t *testing.T) {
 	template := corev1.PodTemplateSpec{ObjectMeta: meta(), Spec: corev1.PodSpec{Containers: []corev1.Container{{EnvFrom: []corev1.EnvFromSource{
 		{ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "settings"}}},
 	}}}}}
-	unclaimed := &corev1.Service{ObjectMeta: meta(), Spec: corev1.ServiceSpec{Selector: many}}
-	delete(unclaimed.Labels, v1alpha1.ReleaseLabel)
+	unowned := &corev1.Service{ObjectMeta: meta(), Spec: corev1.ServiceSpec{Selector: many}}
+	delete(unowned.Labels, v1alpha1.ReleaseLabel)
 	rel := &v1alpha1.Release{ObjectMeta: meta(), Spec: v1alpha1.ReleaseSpec{Template: template, Services: []v1alpha1.ServiceRef{{Name: "web"}}}}
 	rel.Status.Active = &v1alpha1.ActiveStatus{Content: v1alpha1.Content{Services: []v1alpha1.ServiceRef{{Name: "dropped"}}}}
 	options, err := Options()
@@ -92,7 +92,7 @@ func TestLargeObjects(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, o := range []client.Object{
-		rel, unclaimed,
+		rel, unowned,
 		&appsv1.Deployment{ObjectMeta: meta(), Spec: appsv1.DeploymentSpec{Template: template}},
 		&corev1.Service{ObjectMeta: meta(), Spec: corev1.ServiceSpec{Selector: many}},
 		&corev1.Pod{ObjectMeta: meta(), Spec: template.Spec},
@@ -116,7 +116,7 @@ func TestLargeObjects(t *testing.T) {
 		}
 	}
 	small := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: "web"}, Spec: corev1.ServiceSpec{Selector: map[string]string{"app": "web"}}}
-	if leanService(small); small.Spec.Selector["app"] != "web" {
+	if trimService(small); small.Spec.Selector["app"] != "web" {
 		t.Error("the selector of a Service without a Release is missing: the operator would scale down an adopted Deployment that it uses")
 	}
 	if config := Config(rel); !slices.Equal(config, []string{"ConfigMap/settings"}) || rel.Spec.Services[0].Name != "web" {
@@ -236,7 +236,7 @@ func TestClient(t *testing.T) {
 		},
 	}).Build()
 	cached := large.DeepCopy()
-	leanService(cached)
+	trimService(cached)
 	c := NewClient(fake.NewClientBuilder().WithObjects(small, cached).Build(), live)
 	var got corev1.Service
 	if err := c.Get(t.Context(), client.ObjectKeyFromObject(large), &got); err != nil || got.Spec.Selector["app"] != "shop" || got.Labels["team"] != "shop" || len(got.Annotations) > 0 {
@@ -259,7 +259,7 @@ func TestClientReadsEachVersionOnce(t *testing.T) {
 			},
 		})
 	}
-	c := NewClient(source(leanService), source(func(*corev1.Service) { reads++ }))
+	c := NewClient(source(trimService), source(func(*corev1.Service) { reads++ }))
 	for _, step := range []struct {
 		version     string
 		size, reads int
@@ -288,8 +288,8 @@ func TestOnlyCachedFieldsCauseAReconcile(t *testing.T) {
 		after := before.DeepCopy()
 		after.ResourceVersion = "2"
 		tc.change(after)
-		leanDeployment(before)
-		leanDeployment(after)
+		trimDeployment(before)
+		trimDeployment(after)
 		if got := Changed.Update(event.UpdateEvent{ObjectOld: before, ObjectNew: after}); got != tc.want {
 			t.Errorf("%s: got %t", name, got)
 		}
@@ -297,7 +297,7 @@ func TestOnlyCachedFieldsCauseAReconcile(t *testing.T) {
 }
 
 // Slow writes of one tenant do not delay the reads of others.
-func TestClientWaitsForNobody(t *testing.T) {
+func TestListDoesNotWaitForWrites(t *testing.T) {
 	var got client.ListOptions
 	c := Client{Client: fake.NewClientBuilder().WithInterceptorFuncs(interceptor.Funcs{
 		List: func(_ context.Context, _ client.WithWatch, _ client.ObjectList, options ...client.ListOption) error {
@@ -322,7 +322,7 @@ func TestPods(t *testing.T) {
 	}
 	images, trouble := Images(p), Trouble(p)
 	for range 2 { // a transform may see what it returned
-		leanPod(p)
+		trimPod(p)
 	}
 	t.Run("sec/143", func(t *testing.T) {
 		if bytes := footprint(reflect.ValueOf(*p)); len(p.Spec.Containers) > 0 || len(p.Status.ContainerStatuses) > 0 || bytes > 8<<10 {
@@ -354,7 +354,7 @@ func TestForeignSlice(t *testing.T) {
 		if m.Labels[v1alpha1.ReleaseLabel] = tc.release; !tc.foreign && tc.release != "" {
 			want = nil
 		}
-		if leanForeignSlice(m); !maps.Equal(m.Labels, want) || m.Annotations != nil || tc.foreign && !IsForeign(m) {
+		if trimForeignSlice(m); !maps.Equal(m.Labels, want) || m.Annotations != nil || tc.foreign && !IsForeign(m) {
 			t.Errorf("the cache keeps %+v of %+v", m.ObjectMeta, tc)
 		}
 	}

@@ -33,7 +33,7 @@ func IsForeign(slice metav1.Object) bool {
 // them, so it watches the metadata of all slices.
 func ForeignSlices(ctx context.Context, mgr ctrl.Manager) (cache.Cache, error) {
 	c, err := cache.New(mgr.GetConfig(), cache.Options{
-		HTTPClient: mgr.GetHTTPClient(), Scheme: mgr.GetScheme(), Mapper: mgr.GetRESTMapper(), DefaultTransform: lean(leanForeignSlice),
+		HTTPClient: mgr.GetHTTPClient(), Scheme: mgr.GetScheme(), Mapper: mgr.GetRESTMapper(), DefaultTransform: transform(trimForeignSlice),
 	})
 	if err == nil {
 		err = errors.Join(indexLabel(ctx, c, Slice(), discoveryv1.LabelServiceName), mgr.Add(c))
@@ -51,10 +51,10 @@ func (c indexedCache) List(ctx context.Context, list client.ObjectList, options 
 	return c.Cache.List(ctx, list, indexed(options)...)
 }
 
-// leanForeignSlice keeps the Service of a slice, unless only Kubernetes can write the slice.
+// trimForeignSlice keeps the Service of a slice, unless only Kubernetes can write the slice.
 //
 //guard:i1
-func leanForeignSlice(m *metav1.PartialObjectMetadata) {
+func trimForeignSlice(m *metav1.PartialObjectMetadata) {
 	var labels map[string]string
 	if IsForeign(m) || m.Labels[v1alpha1.ReleaseLabel] == "" {
 		labels = pick(m.Labels, discoveryv1.LabelServiceName, discoveryv1.LabelManagedBy)

@@ -19,8 +19,8 @@ import (
 // Lists reads current lists for many Releases at once.
 //
 // The API server delays a list for up to 100 ms, until it knows that its own cache is current. With
-// the four turns of Live, that would allow only 40 lists a second. So callers share one request,
-// which needs no turn. Each of them still sees all writes that ended before its call.
+// the limit of Live, that would allow only 40 lists a second. So callers share one request,
+// which does not count for that limit. Each of them still sees all writes that ended before its call.
 type Lists struct {
 	// Reader reads the objects of a tenant.
 	client.Reader

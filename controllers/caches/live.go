@@ -19,8 +19,11 @@ import (
 // more than that. But with 200,000 empty values, it would take 10 times as much.
 const maxObject = 4 << 20
 
-// turns limits the number of concurrent reads.
-var turns = make(chan struct{}, 4)
+// maxReads is the maximum number of reads at the same time.
+const maxReads = 4
+
+// limiter has an entry for each running read.
+var limiter = make(chan struct{}, maxReads)
 
 // Live reads objects from the API server that people can write. It limits the memory that they take:
 // only a few are decoded at the same time, and very large ones are not kept.
@@ -31,10 +34,10 @@ type Live struct{ client.Reader }
 //
 //guard:i18
 func (l Live) Get(ctx context.Context, key client.ObjectKey, o client.Object, options ...client.GetOption) error {
-	if err := turn(ctx); err != nil {
+	if err := admit(ctx); err != nil {
 		return err
 	}
-	defer func() { <-turns }()
+	defer func() { <-limiter }()
 	if err := l.Reader.Get(ctx, key, o, options...); err != nil {
 		return err
 	}
@@ -57,16 +60,16 @@ func (l Live) Get(ctx context.Context, key client.ObjectKey, o client.Object, op
 //
 //guard:i18
 func (l Live) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
-	if err := turn(ctx); err != nil {
+	if err := admit(ctx); err != nil {
 		return err
 	}
-	defer func() { <-turns }()
+	defer func() { <-limiter }()
 	return l.Reader.List(ctx, list, options...)
 }
 
-func turn(ctx context.Context) error {
+func admit(ctx context.Context) error {
 	select {
-	case turns <- struct{}{}:
+	case limiter <- struct{}{}:
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()

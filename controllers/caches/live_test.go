@@ -43,32 +43,32 @@ func notKept(t *testing.T) {
 }
 
 // The operator decodes only a few objects at the same time. Others wait until their context ends.
-func TestLiveTakesTurns(t *testing.T) {
-	for range cap(turns) {
-		turns <- struct{}{}
+func TestLiveLimitsConcurrentReads(t *testing.T) {
+	for range cap(limiter) {
+		limiter <- struct{}{}
 	}
 	defer func() {
-		for range cap(turns) {
-			<-turns
+		for range cap(limiter) {
+			<-limiter
 		}
 	}()
 	live := Live{fake.NewClientBuilder().Build()}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 	defer cancel()
 	if err := live.List(ctx, &corev1.PodList{}); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("it lists Pods while others have all places: %v", err)
+		t.Errorf("it lists Pods beyond the limit: %v", err)
 	}
 	if err := live.Get(ctx, client.ObjectKey{Name: "a"}, &corev1.Pod{}); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("it reads a Pod while others have all places: %v", err)
+		t.Errorf("it reads a Pod beyond the limit: %v", err)
 	}
 }
 
-func TestLiveEndsItsTurns(t *testing.T) {
+func TestFinishedReadsDoNotCount(t *testing.T) {
 	live := Live{fake.NewClientBuilder().Build()}
-	if err := live.List(t.Context(), &corev1.PodList{}); err != nil || len(turns) > 0 {
-		t.Errorf("after a list, %d turns are in use (%v)", len(turns), err)
+	if err := live.List(t.Context(), &corev1.PodList{}); err != nil || len(limiter) > 0 {
+		t.Errorf("after a list, %d reads still count (%v)", len(limiter), err)
 	}
-	if err := live.Get(t.Context(), client.ObjectKey{Name: "a"}, &corev1.Pod{}); !apierrors.IsNotFound(err) || len(turns) > 0 {
-		t.Errorf("after a failed read, %d turns are in use (%v)", len(turns), err)
+	if err := live.Get(t.Context(), client.ObjectKey{Name: "a"}, &corev1.Pod{}); !apierrors.IsNotFound(err) || len(limiter) > 0 {
+		t.Errorf("after a failed read, %d reads still count (%v)", len(limiter), err)
 	}
 }

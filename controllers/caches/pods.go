@@ -25,7 +25,7 @@ const (
 // imageBytes limits cached image names. No node can run an image with a longer name.
 const imageBytes = 512
 
-func leanPod(p *corev1.Pod) {
+func trimPod(p *corev1.Pod) {
 	owners, images, trouble := controller(p), Images(p), Trouble(p)
 	failed, started := Unready(p)
 	identity(p)

@@ -49,7 +49,7 @@ func TestOnlyItsOwnFaultFailsAPod(t *testing.T) {
 			if failed, started := Unready(p); failed != tc.failed || (started != nil) != tc.starting {
 				t.Errorf("%s, %s: failed is %t, and it started at %v", name, form, failed, started)
 			}
-			leanPod(p)
+			trimPod(p)
 		}
 	}
 }

@@ -61,8 +61,8 @@ func asked(run Run) []Target {
 	return run.Targets
 }
 
-// limited adds the time limit of the check to a question, and drops the faults that the run ignores.
-func limited(ask question, run Run) question {
+// withTimeout adds the time limit of the check to a question, and drops the faults that the run ignores.
+func withTimeout(ask question, run Run) question {
 	timeout := time.Duration(max(run.Check.TimeoutSeconds, 1)) * time.Second
 	return func(ctx context.Context, t Target) error {
 		if port, field := run.Check.Port(); port != nil && t.Port == 0 {
@@ -74,9 +74,14 @@ func limited(ask question, run Run) question {
 		if err != nil && !isUnclear(err) && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 			err = noAnswer{fmt.Sprintf("Pod %s did not answer within %d s", t.Pod, int(timeout/time.Second)), rollout.NoAnswer}
 		}
-		if err != nil && !isUnclear(err) && faultOf(err)&run.Ignores != 0 {
-			return nil
-		}
-		return err
+		return unlessIgnored(run, err)
 	}
+}
+
+// unlessIgnored returns nil for a fault that the run counts as a success.
+func unlessIgnored(run Run, err error) error {
+	if isFailure(err) && faultOf(err)&run.Ignores != 0 {
+		return nil
+	}
+	return err
 }

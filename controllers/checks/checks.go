@@ -9,6 +9,9 @@
 //
 // When a result changes, the runner triggers a reconcile. Each result belongs to one digest and one
 // round, so a result of an earlier revision never counts for a new one.
+//
+// The rounds of the two colors are not in step. So before a result allows a rollback, the Prober repeats the checks of
+// the other color. Otherwise a fault of both would look like a fault of one.
 package checks
 
 import (

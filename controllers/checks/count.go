@@ -56,6 +56,9 @@ func afterSwitch(run Run) bool {
 //
 //guard:i8
 func outcome(run Run, errs []error, now []Target) error {
+	if len(run.Targets) == 0 {
+		return errNotReady
+	}
 	var failed []ofPod
 	var other error
 	still := make(map[Target]bool, len(now))

@@ -20,6 +20,18 @@ type Answer struct {
 	Unclear bool
 }
 
+func (a Answer) err(t Target) error {
+	switch {
+	case a.Unclear:
+		return unclear("there is no data about Pod " + t.Pod)
+	case a.Fault == rollout.WrongAnswer:
+		return errors.New("Pod " + t.Pod + " did not answer as expected")
+	case a.Fault != 0:
+		return noAnswer{"Pod " + t.Pod + " did not answer", a.Fault}
+	}
+	return nil
+}
+
 // NewCounter returns a Counter without a result.
 func NewCounter(run Run, now time.Time) Counter { return Counter{newRunState(run, now)} }
 
@@ -35,21 +47,12 @@ func (c Counter) Retarget(run Run) { c.st.retarget(run) }
 // Round asks each target, and reports whether a result changed. Like a Prober, it first repeats those of the other
 // runs that the result depends on.
 func (c Counter) Round(ask func(Run, Target) Answer, others []Counter, now time.Time) (changed bool) {
-	run, err := c.st.run, errNotReady
-	errs := make([]error, len(run.Targets))
-	for i, t := range run.Targets {
-		switch a := ask(run, t); {
-		case a.Unclear:
-			errs[i] = unclear("there is no data about Pod " + t.Pod)
-		case a.Fault&^run.Ignores == rollout.WrongAnswer:
-			errs[i] = errors.New("Pod " + t.Pod + " did not answer as expected")
-		case a.Fault&^run.Ignores != 0:
-			errs[i] = noAnswer{"Pod " + t.Pod + " did not answer", a.Fault}
-		}
+	run := c.st.run
+	var errs []error
+	for _, t := range run.Targets {
+		errs = append(errs, unlessIgnored(run, ask(run, t).err(t)))
 	}
-	if len(errs) > 0 {
-		err = outcome(run, errs, run.Targets)
-	}
+	err := outcome(run, errs, run.Targets)
 	for _, other := range others {
 		if c.st.dependsOn(other.st, err) {
 			changed = other.Round(ask, nil, now) || changed

@@ -85,7 +85,7 @@ func TestGRPC(t *testing.T) {
 		"a refusal":                 {answer: fails(codes.PermissionDenied), want: "answered gRPC code PermissionDenied"},
 		"unavailable":               {answer: fails(codes.Unavailable), want: "closed the connection, or does not speak gRPC"},
 		"one that hangs":            {answer: func(ctx context.Context, _ string) (int32, error) { <-ctx.Done(); return 1, nil }, timeout: 1, want: "Pod shop-0 did not answer"},
-		"one that says more than an answer holds": {answer: func(ctx context.Context, _ string) (int32, error) {
+		"an answer that is too long": {answer: func(ctx context.Context, _ string) (int32, error) {
 			return 1, grpc.SetHeader(ctx, metadata.Pairs("x", strings.Repeat("x", 2*headLimit)))
 		}, want: "Pod shop-0"},
 		"one that does not speak TLS": {check: v1alpha1.GRPCCheck{TLS: &v1alpha1.CheckTLS{InsecureSkipVerify: true}}, answer: is(1), want: "Pod shop-0"},

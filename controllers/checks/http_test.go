@@ -36,15 +36,15 @@ func replies(code int) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(code) }
 }
 
-// patience is the timeout of a test that expects an answer, in seconds. It is long enough for a
+// longTimeout is the timeout of a test that expects an answer, in seconds. It is long enough for a
 // slow machine.
-const patience = 30
+const longTimeout = 30
 
 // put sends the request of a check to one Pod, as the Prober does.
 func put(t *testing.T, c v1alpha1.Check, to Target, objects ...client.Object) error {
 	t.Helper()
 	if c.TimeoutSeconds == 0 {
-		c.TimeoutSeconds = patience
+		c.TimeoutSeconds = longTimeout
 	}
 	return putRun(t, Run{Check: c, Targets: []Target{to}}, to, objects...)
 }
@@ -55,7 +55,7 @@ func putRun(t *testing.T, run Run, to Target, objects ...client.Object) error {
 	if err != nil {
 		return err
 	}
-	return limited(ask, run)(t.Context(), to)
+	return withTimeout(ask, run)(t.Context(), to)
 }
 
 // answers fails the test unless the error contains a text. An empty text means no error.
@@ -65,7 +65,7 @@ func answers(t *testing.T, err error, want string) {
 		t.Errorf("got %v, want %q", err, want)
 	}
 	if err != nil && strings.Contains(err.Error(), "hidden") {
-		t.Errorf("it tells what the other end sent: %v", err)
+		t.Errorf("the error repeats the answer: %v", err)
 	}
 }
 
@@ -114,7 +114,7 @@ func TestHTTP(t *testing.T) {
 		"400":                 {check: path, handler: replies(400), want: "Pod shop-0 answered 400 Bad Request to /healthz?deep=1"},
 		"500":                 {handler: replies(500), want: "500"},
 		"a status of its own": {handler: replies(599), want: "Pod shop-0 answered 599 to /"},
-		"what it asks": {check: path, handler: requires(func(r *http.Request) bool {
+		"it requests the path": {check: path, handler: requires(func(r *http.Request) bool {
 			return r.Method == http.MethodGet && r.URL.String() == "/healthz?deep=1" && r.Header.Get("User-Agent") == "countersign-check"
 		})},
 		"method and body": {check: v1alpha1.HTTPCheck{Method: "POST", Body: "ping"}, handler: requires(func(r *http.Request) bool {
@@ -126,20 +126,20 @@ func TestHTTP(t *testing.T) {
 		}}, handler: requires(func(r *http.Request) bool {
 			return r.Host == "shop.example" && slices.Equal(r.Header["X-A"], []string{"1", "2"}) && slices.Equal(r.Header["User-Agent"], []string{"me"})
 		})},
-		"a status that is listed":           {check: v1alpha1.HTTPCheck{Statuses: []v1alpha1.StatusRange{"200", "404"}}, handler: replies(404)},
-		"in a range, first":                 {check: v1alpha1.HTTPCheck{Statuses: []v1alpha1.StatusRange{"418-420"}}, handler: replies(418)},
-		"in a range, last":                  {check: v1alpha1.HTTPCheck{Statuses: []v1alpha1.StatusRange{"418-420"}}, handler: replies(420)},
-		"below a range":                     {check: v1alpha1.HTTPCheck{Statuses: []v1alpha1.StatusRange{"418-420"}}, handler: replies(417), want: "417"},
-		"above a range":                     {check: v1alpha1.HTTPCheck{Statuses: []v1alpha1.StatusRange{"418-420"}}, handler: replies(421), want: "421"},
-		"one that is not listed":            {check: v1alpha1.HTTPCheck{Statuses: []v1alpha1.StatusRange{"204"}}, handler: replies(200), want: "answered 200 OK"},
-		"the text":                          {check: v1alpha1.HTTPCheck{BodyContains: "UP"}, handler: says(`{"status":"UP"}`)},
-		"another text":                      {check: v1alpha1.HTTPCheck{BodyContains: "UP"}, handler: says("hidden"), want: "answered 200 OK to /, but its first 64 KiB do not contain the text of bodyContains"},
-		"a match":                           {check: v1alpha1.HTTPCheck{BodyMatches: `^version: \d+$`}, handler: says("version: 12")},
-		"no match":                          {check: v1alpha1.HTTPCheck{BodyMatches: `^version: \d+$`}, handler: says("hidden: 12"), want: "do not match bodyMatches"},
-		"no expression":                     {check: v1alpha1.HTTPCheck{BodyMatches: `(`}, handler: says("("), want: "bodyMatches is not a valid regular expression"},
-		"a text beyond what is read":        {check: v1alpha1.HTTPCheck{BodyContains: "UP"}, handler: says(strings.Repeat(" ", bodyLimit) + "UP"), want: "but its first 64 KiB do not contain"},
-		"a text at the end of it":           {check: v1alpha1.HTTPCheck{BodyContains: "UP"}, handler: says(strings.Repeat(" ", bodyLimit-2) + "UP and more")},
-		"the body of a failure is not told": {handler: func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "hidden", http.StatusServiceUnavailable) }, want: "503 Service Unavailable"},
+		"a status that is listed":               {check: v1alpha1.HTTPCheck{Statuses: []v1alpha1.StatusRange{"200", "404"}}, handler: replies(404)},
+		"in a range, first":                     {check: v1alpha1.HTTPCheck{Statuses: []v1alpha1.StatusRange{"418-420"}}, handler: replies(418)},
+		"in a range, last":                      {check: v1alpha1.HTTPCheck{Statuses: []v1alpha1.StatusRange{"418-420"}}, handler: replies(420)},
+		"below a range":                         {check: v1alpha1.HTTPCheck{Statuses: []v1alpha1.StatusRange{"418-420"}}, handler: replies(417), want: "417"},
+		"above a range":                         {check: v1alpha1.HTTPCheck{Statuses: []v1alpha1.StatusRange{"418-420"}}, handler: replies(421), want: "421"},
+		"one that is not listed":                {check: v1alpha1.HTTPCheck{Statuses: []v1alpha1.StatusRange{"204"}}, handler: replies(200), want: "answered 200 OK"},
+		"the text":                              {check: v1alpha1.HTTPCheck{BodyContains: "UP"}, handler: says(`{"status":"UP"}`)},
+		"another text":                          {check: v1alpha1.HTTPCheck{BodyContains: "UP"}, handler: says("hidden"), want: "answered 200 OK to /, but its first 64 KiB do not contain the text of bodyContains"},
+		"a match":                               {check: v1alpha1.HTTPCheck{BodyMatches: `^version: \d+$`}, handler: says("version: 12")},
+		"no match":                              {check: v1alpha1.HTTPCheck{BodyMatches: `^version: \d+$`}, handler: says("hidden: 12"), want: "do not match bodyMatches"},
+		"no expression":                         {check: v1alpha1.HTTPCheck{BodyMatches: `(`}, handler: says("("), want: "bodyMatches is not a valid regular expression"},
+		"a text beyond the size limit":          {check: v1alpha1.HTTPCheck{BodyContains: "UP"}, handler: says(strings.Repeat(" ", bodyLimit) + "UP"), want: "but its first 64 KiB do not contain"},
+		"a text at the end of it":               {check: v1alpha1.HTTPCheck{BodyContains: "UP"}, handler: says(strings.Repeat(" ", bodyLimit-2) + "UP and more")},
+		"the body of a failure is not reported": {handler: func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "hidden", http.StatusServiceUnavailable) }, want: "503 Service Unavailable"},
 		"a redirect is an answer and is not followed": {handler: func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path != "/" {
 				t.Errorf("it asked for %s", r.URL)
@@ -156,10 +156,10 @@ func TestHTTP(t *testing.T) {
 		"a long head": {handler: func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("X-A", strings.Repeat("x", headLimit*3/4))
 		}},
-		"what is not HTTP":            {handler: raw("SSH-2.0-hidden\r\n"), want: "sent an invalid answer"},
+		"an answer that is not HTTP":  {handler: raw("SSH-2.0-hidden\r\n"), want: "sent an invalid answer"},
 		"a reason of its own":         {handler: raw("HTTP/1.1 503 hidden\r\n\r\n"), want: "503 Service Unavailable"},
 		"nothing at all":              {handler: raw(""), want: "closed the connection"},
-		"a path that is no path":      {check: v1alpha1.HTTPCheck{Path: "/%zz"}, handler: replies(200), want: "the HTTP request is invalid"},
+		"an invalid path":             {check: v1alpha1.HTTPCheck{Path: "/%zz"}, handler: replies(200), want: "the HTTP request is invalid"},
 		"one that does not speak TLS": {check: v1alpha1.HTTPCheck{TLS: &v1alpha1.CheckTLS{InsecureSkipVerify: true}}, handler: replies(200), want: "does not speak TLS"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -172,7 +172,7 @@ func TestHTTP(t *testing.T) {
 	}
 }
 
-func TestWithoutAnyone(t *testing.T) {
+func TestPortWithoutAServer(t *testing.T) {
 	to := target(t, replies(200))
 	to.Port = 0
 	http, tcp := v1alpha1.HTTPCheck{Path: "/", Port: intstr.FromString("web")}, v1alpha1.TCPCheck{Port: intstr.FromString("web")}
@@ -225,7 +225,7 @@ func TestHandshakeEndsWithTheRequest(t *testing.T) {
 		answers(t, put(t, v1alpha1.Check{HTTP: &check, TimeoutSeconds: 1}, Target{Pod: "shop-0", IP: at.IP.String(), Port: int32(at.Port)}), "did not answer within 1 s")
 		select {
 		case <-ended:
-		case <-time.After(patience * time.Second):
+		case <-time.After(longTimeout * time.Second):
 			t.Error("the connection is still open")
 		}
 	})

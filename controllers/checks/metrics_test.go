@@ -30,7 +30,7 @@ func TestRoundsAreCounted(t *testing.T) {
 		for _, row := range []struct {
 			err  error
 			want string
-		}{{nil, "passed"}, {errors.New("500"), "failed"}, {unclearf("who knows"), "inconclusive"}, {errPodsChanged, "inconclusive"}, {errNotReady, ""}} {
+		}{{nil, "passed"}, {errors.New("500"), "failed"}, {unclearf("no data"), "inconclusive"}, {errPodsChanged, "inconclusive"}, {errNotReady, ""}} {
 			before := map[string]float64{}
 			for _, result := range []string{"passed", "failed", "inconclusive"} {
 				before[result] = counted(t, kind, result)

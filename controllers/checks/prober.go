@@ -21,7 +21,7 @@ type Prober struct {
 	changed func(types.NamespacedName)
 	// question returns the function that sends a request to one Pod.
 	question func(context.Context, types.NamespacedName, Run) (question, error)
-	requests inFlight
+	limiter  limiter
 
 	loops    sync.WaitGroup
 	mu       sync.Mutex
@@ -230,10 +230,7 @@ func (p *Prober) round(ctx context.Context, release types.NamespacedName, st *ru
 	errs := p.askAll(ctx, release, run)
 	took := time.Since(began)
 	p.mu.Lock()
-	err := errNotReady
-	if len(run.Targets) > 0 {
-		err = outcome(run, errs, st.run.Targets)
-	}
+	err := outcome(run, errs, st.run.Targets)
 	var others sync.WaitGroup
 	for _, other := range p.releases[release] {
 		if compare && st.dependsOn(other, err) {
@@ -267,7 +264,7 @@ func (p *Prober) askAll(ctx context.Context, release types.NamespacedName, run R
 		}
 		return errs
 	}
-	ask = p.requests.limited(limited(ask, run), release, run)
+	ask = p.limiter.limit(withTimeout(ask, run), release, run)
 	next := make(chan int)
 	var wg sync.WaitGroup
 	for range min(maxRequests, len(errs)) {

@@ -240,7 +240,7 @@ func TestThresholds(t *testing.T) {
 			b.after(time.Minute)
 			b.wants(failed)
 		},
-		"before the switch, what passed stays passed": func(b *bench) {
+		"before the switch, a passed check stays passed": func(b *bench) {
 			b.prober.Sync(shop, []Run{run(before, "d1", "a")})
 			b.after(0)
 			b.setSick("a", true)
@@ -257,14 +257,14 @@ func TestThresholds(t *testing.T) {
 			b.after(5 * time.Second)
 			b.wants(passed)
 		},
-		"with a threshold of one, failure is told within one period": func(b *bench) {
+		"with a threshold of one, a failure is reported within one period": func(b *bench) {
 			b.prober.Sync(shop, with(run(since, "d1", "a"), func(c *v1alpha1.Check) { c.FailureThreshold = 1 }))
 			b.after(7 * time.Second)
 			b.setSick("a", true)
 			b.after(3 * time.Second)
 			b.wants(failed)
 			if last := b.news[len(b.news)-1]; last != 10*time.Second {
-				b.Errorf("it is told at %v, want at 10s", b.news)
+				b.Errorf("it is reported at %v, want at 10s", b.news)
 			}
 		},
 		"every Pod has to answer": func(b *bench) {
@@ -273,7 +273,7 @@ func TestThresholds(t *testing.T) {
 			b.after(0)
 			b.wants(failed)
 		},
-		"nobody to ask is neither": func(b *bench) {
+		"a check without Pods neither passes nor fails": func(b *bench) {
 			b.prober.Sync(shop, []Run{run(since, "d1")})
 			b.after(time.Minute)
 			b.wants(running)
@@ -284,13 +284,13 @@ func TestThresholds(t *testing.T) {
 			b.after(5 * time.Second)
 			b.wants(running)
 		},
-		"what could not be found out is not passed": func(b *bench) {
+		"an inconclusive check does not pass": func(b *bench) {
 			b.setUnclear("a", true)
 			b.prober.Sync(shop, with(run(before, "d1", "a"), func(c *v1alpha1.Check) { c.FailureThreshold = 1 }))
 			b.after(time.Hour)
 			b.wants(unsure)
 			if len(b.news) != 1 {
-				b.Errorf("told at %v", b.news)
+				b.Errorf("reported at %v", b.news)
 			}
 			b.setUnclear("a", false)
 			b.after(5 * time.Second)
@@ -340,20 +340,20 @@ func TestThresholds(t *testing.T) {
 			b.after(time.Second)
 			b.wants(passed)
 		},
-		"a latest failure is told before it is one too many": func(b *bench) {
+		"a failure below the threshold shows in the message": func(b *bench) {
 			b.setSick("a", true)
 			b.prober.Sync(shop, []Run{run(since, "d1", "a")})
 			b.after(5 * time.Second)
 			b.wants(running)
 			if m := b.prober.Results(shop)[0].Message; m != "last attempt failed: Pod a answered 500" || len(b.news) != 2 { // each failure is recorded
-				b.Errorf("the message is %q, told at %v", m, b.news)
+				b.Errorf("the message is %q, reported at %v", m, b.news)
 			}
 		},
-		"a change is told once": func(b *bench) {
+		"a change is reported once": func(b *bench) {
 			b.prober.Sync(shop, []Run{run(since, "d1", "a")})
 			b.after(time.Minute)
 			if len(b.news) != 1 {
-				b.Errorf("told at %v", b.news)
+				b.Errorf("reported at %v", b.news)
 			}
 		},
 	} {

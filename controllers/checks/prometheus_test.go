@@ -74,7 +74,7 @@ func TestPrometheus(t *testing.T) {
 		// failed is true if the result counts as a failure of the Pods.
 		failed bool
 	}{
-		"as it should be":     {handler: says(vector("0.5"))},
+		"a valid answer":      {handler: says(vector("0.5"))},
 		"a scalar":            {handler: says(`{"status":"success","data":{"resultType":"scalar","result":[1700000000,"0"]}}`)},
 		"infos":               {handler: says(strings.Replace(vector("0"), `"data"`, `"infos":["x"],"data"`, 1))},
 		"too much":            {handler: says(vector("1.25")), want: "the result is 1.25, but max is 1", failed: true},
@@ -90,7 +90,7 @@ func TestPrometheus(t *testing.T) {
 		"no series at all":    {handler: says(`{"status":"success","data":{"resultType":"vector","result":{}}}`), want: "not in the format of Prometheus"},
 		"no status":           {handler: says(`{"data":{"resultType":"scalar","result":[1,"0"]}}`), want: "the server answered 200 OK"},
 		"warnings":            {handler: says(strings.Replace(vector("0"), `"data"`, `"warnings":["hidden"],"data"`, 1)), want: "returned warnings"},
-		"a query of nothing":  {handler: errs(400, "bad_data"), want: "cannot parse the query (bad_data)"},
+		"an invalid query":    {handler: errs(400, "bad_data"), want: "cannot parse the query (bad_data)"},
 		"a query too far":     {handler: errs(503, "timeout"), want: "cannot answer the query (timeout)"},
 		"an unknown error":    {handler: errs(422, "hidden"), want: "the server answered 422 Unprocessable Entity"},
 		"an error as success": {handler: errs(200, "execution"), want: "cannot answer the query (execution)"},
@@ -98,10 +98,10 @@ func TestPrometheus(t *testing.T) {
 			w.WriteHeader(500)
 			_, _ = w.Write([]byte(vector("0")))
 		}, want: "the server answered 500 Internal Server Error"},
-		"a redirect":      {handler: func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, "/elsewhere", http.StatusFound) }, want: "answered 302 Found"},
-		"another server":  {handler: says("<html>hidden</html>"), want: "not in the format of Prometheus; check address"},
-		"what is no HTTP": {handler: raw("hidden\r\n\r\n"), want: "Prometheus sent an invalid answer"},
-		"too long":        {handler: says(strings.Replace(vector("0"), "{", "{"+strings.Repeat(" ", bodyLimit), 1)), want: "larger than 64 KiB"},
+		"a redirect":                 {handler: func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, "/elsewhere", http.StatusFound) }, want: "answered 302 Found"},
+		"another server":             {handler: says("<html>hidden</html>"), want: "not in the format of Prometheus; check address"},
+		"an answer that is not HTTP": {handler: raw("hidden\r\n\r\n"), want: "Prometheus sent an invalid answer"},
+		"too long":                   {handler: says(strings.Replace(vector("0"), "{", "{"+strings.Repeat(" ", bodyLimit), 1)), want: "larger than 64 KiB"},
 		"one that breaks off": {handler: func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Length", "1000")
 			_, _ = w.Write([]byte(vector("0")))
@@ -110,7 +110,7 @@ func TestPrometheus(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			err := measured(t, cmp.Or(tc.timeout, patience), tc.handler, nil)
+			err := measured(t, cmp.Or(tc.timeout, longTimeout), tc.handler, nil)
 			answers(t, err, tc.want)
 			if err != nil && isUnclear(err) == tc.failed {
 				t.Errorf("%v: unclear is %t", err, isUnclear(err))
@@ -123,17 +123,17 @@ func TestLimits(t *testing.T) {
 	for name, tc := range map[string]struct {
 		min, max, result, want string
 	}{
-		"below max":     {max: "1", result: "0.9"},
-		"at max":        {max: "1", result: "1"},
-		"above max":     {max: "1", result: "1.1", want: "the result is 1.1, but max is 1"},
-		"at min":        {min: "-1", result: "-1"},
-		"below min":     {min: "-1", result: "-2", want: "the result is -2, but min is -1"},
-		"between both":  {min: "1", max: "2", result: "1.5"},
-		"no number":     {max: "x", result: "1", want: "max is not a decimal number"},
-		"min no number": {min: "x", result: "1", want: "min is not a decimal number"},
+		"below max":           {max: "1", result: "0.9"},
+		"at max":              {max: "1", result: "1"},
+		"above max":           {max: "1", result: "1.1", want: "the result is 1.1, but max is 1"},
+		"at min":              {min: "-1", result: "-1"},
+		"below min":           {min: "-1", result: "-2", want: "the result is -2, but min is -1"},
+		"between both":        {min: "1", max: "2", result: "1.5"},
+		"no number":           {max: "x", result: "1", want: "max is not a decimal number"},
+		"min is not a number": {min: "x", result: "1", want: "min is not a decimal number"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			answers(t, measured(t, patience, says(vector(tc.result)), func(c *v1alpha1.PrometheusCheck) { c.Min, c.Max = tc.min, tc.max }), tc.want)
+			answers(t, measured(t, longTimeout, says(vector(tc.result)), func(c *v1alpha1.PrometheusCheck) { c.Min, c.Max = tc.min, tc.max }), tc.want)
 		})
 	}
 }
@@ -179,21 +179,21 @@ func TestAddress(t *testing.T) {
 			service client.Object
 			want    string
 		}{
-			"a Service":                   {address: "http://prometheus.monitoring.svc:", service: there},
-			"with a domain":               {address: "http://prometheus.monitoring.svc.cluster.local:", service: there},
-			"of another namespace":        {address: "http://prometheus.prod.svc:", service: there, want: "Service prod/prometheus does not exist, but address uses it"},
-			"an external name":            {address: "http://prometheus.monitoring.svc:", service: monitoring(to.IP, func(s *corev1.ServiceSpec) { s.Type = corev1.ServiceTypeExternalName }), want: "has no cluster IP"},
-			"a headless one":              {address: "http://prometheus.monitoring.svc:", service: monitoring("None", nil), want: "has no cluster IP"},
-			"an address":                  {address: "http://127.0.0.1:", service: there, want: "address does not name a Service"},
-			"a host":                      {address: "http://localhost:", service: there, want: "address does not name a Service"},
-			"a name that is no Service's": {address: "http://prometheus.monitoring.example:", service: there, want: "address does not name a Service"},
-			"another scheme":              {address: "ftp://prometheus.monitoring.svc:", service: there, want: "address is not a URL"},
-			"no URL":                      {address: "http://%zz:", service: there, want: "address is not a URL"},
+			"a Service":                    {address: "http://prometheus.monitoring.svc:", service: there},
+			"with a domain":                {address: "http://prometheus.monitoring.svc.cluster.local:", service: there},
+			"of another namespace":         {address: "http://prometheus.prod.svc:", service: there, want: "Service prod/prometheus does not exist, but address uses it"},
+			"an external name":             {address: "http://prometheus.monitoring.svc:", service: monitoring(to.IP, func(s *corev1.ServiceSpec) { s.Type = corev1.ServiceTypeExternalName }), want: "has no cluster IP"},
+			"a headless one":               {address: "http://prometheus.monitoring.svc:", service: monitoring("None", nil), want: "has no cluster IP"},
+			"an address":                   {address: "http://127.0.0.1:", service: there, want: "address does not name a Service"},
+			"a host":                       {address: "http://localhost:", service: there, want: "address does not name a Service"},
+			"a name that is not a Service": {address: "http://prometheus.monitoring.example:", service: there, want: "address does not name a Service"},
+			"another scheme":               {address: "ftp://prometheus.monitoring.svc:", service: there, want: "address is not a URL"},
+			"no URL":                       {address: "http://%zz:", service: there, want: "address is not a URL"},
 		} {
 			t.Run(name, func(t *testing.T) {
 				c := atMostOne(0)
 				c.Address = tc.address + strconv.Itoa(int(to.Port))
-				run := Run{Check: v1alpha1.Check{Prometheus: &c, TimeoutSeconds: patience}, Targets: []Target{{Pod: "shop-0"}}}
+				run := Run{Check: v1alpha1.Check{Prometheus: &c, TimeoutSeconds: longTimeout}, Targets: []Target{{Pod: "shop-0"}}}
 				err := putRun(t, run, run.Targets[0], tc.service)
 				answers(t, err, tc.want)
 				if err != nil && !isUnclear(err) {
@@ -211,7 +211,7 @@ func TestPrometheusWithTLS(t *testing.T) {
 	c.Address = "https://prometheus.monitoring.svc:" + strconv.Itoa(int(to.Port))
 	for _, name := range []string{"example.com", "prometheus.internal"} {
 		c.TLS = &v1alpha1.CheckTLS{CA: ca(v1alpha1.Secret, ""), ServerName: name}
-		run := Run{Check: v1alpha1.Check{Prometheus: &c, TimeoutSeconds: patience}, Targets: []Target{{Pod: "shop-0"}}}
+		run := Run{Check: v1alpha1.Check{Prometheus: &c, TimeoutSeconds: longTimeout}, Targets: []Target{{Pod: "shop-0"}}}
 		err := putRun(t, run, run.Targets[0], monitoring(to.IP, nil), secret)
 		answers(t, err, map[string]string{"prometheus.internal": "Prometheus has an invalid certificate"}[name])
 	}

@@ -26,7 +26,7 @@ func TestSync(t *testing.T) {
 				b.Errorf("asked %v", b.asked)
 			}
 		},
-		"D06 what answered and is no target any more proves nothing": func(b *bench) {
+		"D06 the answer of a replaced Pod proves nothing": func(b *bench) {
 			b.prober.Sync(shop, []Run{run(before, "d1", "a")})
 			b.during = func() { b.prober.Sync(shop, []Run{run(before, "d1", "b")}) }
 			b.after(0)
@@ -105,7 +105,7 @@ func TestSync(t *testing.T) {
 				b.Errorf("it was asked %d times", b.rounds())
 			}
 		},
-		"declared again it goes on": func(b *bench) {
+		"a check that is declared again continues": func(b *bench) {
 			b.prober.Sync(shop, []Run{run(since, "d1", "a")})
 			b.after(0)
 			for range 10 {
@@ -116,7 +116,7 @@ func TestSync(t *testing.T) {
 				b.Errorf("it ran %d times", b.rounds())
 			}
 		},
-		"another digest starts from nothing": func(b *bench) {
+		"another digest starts without results": func(b *bench) {
 			b.setSick("a", true)
 			b.prober.Sync(shop, []Run{run(since, "d1", "a")})
 			b.after(10 * time.Second)
@@ -149,7 +149,7 @@ func TestSync(t *testing.T) {
 			b.prober.Sync(shop, with(run(before, "d1", "a"), func(c *v1alpha1.Check) { c.HTTP.Path = "/other" }))
 			b.wants(running)
 		},
-		"what is not declared stops": func(b *bench) {
+		"a check that is no longer declared stops": func(b *bench) {
 			b.prober.Sync(shop, []Run{run(before, "d1", "a"), run(since, "d1", "b")})
 			b.after(0)
 			b.wants(passed, passed)
@@ -161,7 +161,7 @@ func TestSync(t *testing.T) {
 				b.Errorf("it goes on")
 			}
 		},
-		"what is forgotten stops": func(b *bench) {
+		"the checks of a forgotten Release stop": func(b *bench) {
 			b.prober.Sync(shop, []Run{run(since, "d1", "a")})
 			b.after(0)
 			b.prober.Forget(shop)
@@ -202,7 +202,7 @@ func TestDeclaredBeforeStart(t *testing.T) {
 }
 
 // Start returns only after all goroutines of the checks have ended.
-func TestItEndsWithItsLoops(t *testing.T) {
+func TestStartWaitsForItsLoops(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := NewProber(nil, func(types.NamespacedName) {})
 		p.question = func(context.Context, types.NamespacedName, Run) (question, error) {
@@ -218,7 +218,7 @@ func TestItEndsWithItsLoops(t *testing.T) {
 	})
 }
 
-func TestMessagesDoNotCountOn(t *testing.T) {
+func TestMessagesHaveNoRunningCounter(t *testing.T) {
 	inBubble(t, func(b *bench) {
 		b.setSick("a", true)
 		b.prober.Sync(shop, []Run{run(since, "d1", "a")})

@@ -87,7 +87,7 @@ func TestTLS(t *testing.T) {
 
 // Messages do not repeat the API server's errors about Secrets. Certificates are not read again
 // for each round.
-func TestCertificatesAreKeptForAMinute(t *testing.T) {
+func TestCertificatesAreCachedForAMinute(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reads := 0
 		var fault error

@@ -22,14 +22,14 @@ import (
 // adopted reads the adopted Deployment, as long as the operator may still copy it, roll back to
 // it or scale it down. It has no label of the Release, so it is not in the cache, and each
 // reconcile reads it from the API server.
-func (o *Observer) adopted(ctx context.Context, s *rollout.World) error {
-	rel := &s.Release
+func (o *Observer) adopted(ctx context.Context, w *rollout.World) error {
+	rel := &w.Release
 	name := originName(rel)
 	if name == "" {
 		return nil
 	}
-	w := &s.AdoptedDeployment
-	d, problem, err := o.deployment(ctx, types.NamespacedName{Namespace: rel.Namespace, Name: name}, &w.Workload)
+	workload := &w.AdoptedDeployment
+	d, problem, err := o.deployment(ctx, types.NamespacedName{Namespace: rel.Namespace, Name: name}, &workload.Workload)
 	if apierrors.IsNotFound(err) {
 		return nil
 	}
@@ -37,23 +37,23 @@ func (o *Observer) adopted(ctx context.Context, s *rollout.World) error {
 		return fmt.Errorf("get Deployment %s/%s: %w", rel.Namespace, name, err)
 	}
 	if rel.Status.Active != nil && string(d.UID) != rel.Status.Adopted.UID {
-		*w = rollout.AdoptedDeployment{} // somebody deleted the adopted one
+		*workload = rollout.AdoptedDeployment{} // somebody deleted the adopted one
 		return nil
 	}
-	w.UID = string(d.UID)
-	w.Foreign = d.Labels[v1alpha1.ReleaseLabel] != ""
+	workload.UID = string(d.UID)
+	workload.Foreign = d.Labels[v1alpha1.ReleaseLabel] != ""
 	switch {
 	case rel.Status.Active != nil:
 	case problem != "":
-		w.Missing = []string{problem}
+		workload.Missing = []string{problem}
 	default:
 		// The first release copies the Deployment to a color, with the ConfigMaps and Secrets
 		// that it uses.
-		spec, hash := v1alpha1.ReleaseSpec{Template: d.Spec.Template}, strings.TrimPrefix(w.TemplateHash, "sha256:")
-		w.Revision, w.Config, w.Missing, err = o.resolve(ctx, rel, spec, hash[:len(s.SpecRevision)], s.Config.Changes)
+		spec, hash := v1alpha1.ReleaseSpec{Template: d.Spec.Template}, strings.TrimPrefix(workload.TemplateHash, "sha256:")
+		workload.Revision, workload.Config, workload.Missing, err = o.resolve(ctx, rel, spec, hash[:len(w.SpecRevision)], w.Config.Changes)
 	}
 	if a := rel.Status.Active; a != nil && a.CompletionTime != nil {
-		w.UsedBy, err = o.usersOf(ctx, rel, d)
+		workload.UsedBy, err = o.usersOf(ctx, rel, d)
 	}
 	return err
 }
@@ -61,16 +61,16 @@ func (o *Observer) adopted(ctx context.Context, s *rollout.World) error {
 // originName returns the name of the adopted Deployment. It is empty if the operator no longer
 // needs it.
 func originName(rel *v1alpha1.Release) string {
-	origin := rel.Status.Adopted
+	adopted := rel.Status.Adopted
 	switch {
 	case rel.Status.Active == nil && rel.Status.Switch == nil && rel.Spec.AdoptedDeploymentRef == nil:
 		return ""
 	case rel.Status.Active == nil && rel.Spec.AdoptedDeploymentRef != nil:
 		return rel.Spec.AdoptedDeploymentRef.Name
-	case origin == nil || origin.DrainTime != nil:
+	case adopted == nil || adopted.DrainTime != nil:
 		return ""
 	}
-	return origin.Name
+	return adopted.Name
 }
 
 // usersOf returns the Services that select the Pods of the adopted Deployment.

@@ -17,16 +17,16 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-func (o *Observer) budgets(ctx context.Context, s *rollout.World) error {
-	rel := &s.Release
+func (o *Observer) budgets(ctx context.Context, w *rollout.World) error {
+	rel := &w.Release
 	for _, concerning := range []caches.Concerning{caches.Concerning(rel.Name), caches.AnyRelease} {
 		var list policyv1.PodDisruptionBudgetList
 		if err := o.Client.List(ctx, &list, client.InNamespace(rel.Namespace), concerning, client.UnsafeDisableDeepCopy); err != nil {
 			return fmt.Errorf("list PodDisruptionBudgets in namespace %s: %w", rel.Namespace, err)
 		}
 		for i := range list.Items {
-			readBudget(rel.Name, v1alpha1.Blue, &list.Items[i], &s.Blue)
-			readBudget(rel.Name, v1alpha1.Green, &list.Items[i], &s.Green)
+			readBudget(rel.Name, v1alpha1.Blue, &list.Items[i], &w.Blue)
+			readBudget(rel.Name, v1alpha1.Green, &list.Items[i], &w.Green)
 		}
 	}
 	return nil

@@ -70,12 +70,12 @@ func TestBudgets(t *testing.T) {
 		"unready Pods stay": {[]client.Object{budget("shop-blue", func(b *policyv1.PodDisruptionBudget) {
 			b.Spec.UnhealthyPodEvictionPolicy = new(policyv1.IfHealthyBudget)
 		})}, spoilt},
-		"somebody else's":  {[]client.Object{covering("a", app("shop")), covering("b", app("shop")), covering("c", app("shop"))}, rollout.Budget{Other: "a"}},
-		"of all Pods":      {[]client.Object{covering("a", &metav1.LabelSelector{})}, rollout.Budget{Other: "a"}},
-		"of others":        {[]client.Object{covering("a", app("x")), covering("b", nil)}, rollout.Budget{}},
-		"not to be read":   {[]client.Object{covering("a", &metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "app", Operator: "?"}}})}, rollout.Budget{}},
-		"of another place": {[]client.Object{elsewhere(covering("a", app("shop")))}, rollout.Budget{}},
-		"beside ours":      {[]client.Object{budget("shop-blue", nil), covering("z", app("shop"))}, rollout.Budget{Exists: true, ResourceVersion: "999", MaxUnavailable: "25%", Intact: true, Other: "z"}},
+		"a foreign budget":     {[]client.Object{covering("a", app("shop")), covering("b", app("shop")), covering("c", app("shop"))}, rollout.Budget{Other: "a"}},
+		"of all Pods":          {[]client.Object{covering("a", &metav1.LabelSelector{})}, rollout.Budget{Other: "a"}},
+		"of others":            {[]client.Object{covering("a", app("x")), covering("b", nil)}, rollout.Budget{}},
+		"an invalid selector":  {[]client.Object{covering("a", &metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "app", Operator: "?"}}})}, rollout.Budget{}},
+		"in another namespace": {[]client.Object{elsewhere(covering("a", app("shop")))}, rollout.Budget{}},
+		"beside ours":          {[]client.Object{budget("shop-blue", nil), covering("z", app("shop"))}, rollout.Budget{Exists: true, ResourceVersion: "999", MaxUnavailable: "25%", Intact: true, Other: "z"}},
 		"the other color's": {[]client.Object{budget("shop-green", func(b *policyv1.PodDisruptionBudget) {
 			b.Labels[v1alpha1.ColorLabel], b.Spec.Selector = "green", app("x")
 		})}, rollout.Budget{}},

@@ -25,13 +25,13 @@ import (
 // config reads the ConfigMaps and Secrets of the template, and their copies. The cache has only
 // their metadata. So the operator reads the data of each version once from the API server, and
 // remembers only its hash.
-func (o *Observer) config(ctx context.Context, s *rollout.World) error {
+func (o *Observer) config(ctx context.Context, w *rollout.World) error {
 	var err error
-	if s.Revision, s.Config.Wanted, s.Config.Missing, err = o.resolve(ctx, &s.Release, s.Release.Spec, s.SpecRevision, s.Config.Changes); err != nil {
+	if w.Revision, w.Config.Wanted, w.Config.Missing, err = o.resolve(ctx, &w.Release, w.Release.Spec, w.SpecRevision, w.Config.Changes); err != nil {
 		return err
 	}
-	_, s.Config.Live = configcopy.Split(s.Release.Spec)
-	return o.copies(ctx, s)
+	_, w.Config.Live = configcopy.Split(w.Release.Spec)
+	return o.copies(ctx, w)
 }
 
 // resolve finds the ConfigMaps and Secrets that a spec uses. It returns their copies, the
@@ -106,7 +106,7 @@ func (o *Observer) found(ctx context.Context, namespace string, source configcop
 }
 
 // unreadable reports whether a retry cannot fix an error. Such an error becomes part of the
-// snapshot, because it must prevent promotions, but not rollbacks.
+// World, because it must prevent promotions, but not rollbacks.
 //
 //guard:i14
 func unreadable(err error) bool {
@@ -123,8 +123,8 @@ func unreadable(err error) bool {
 // that it needs.
 //
 //guard:i14
-func (o *Observer) copies(ctx context.Context, s *rollout.World) error {
-	rel, needed := &s.Release, neededCopies(s)
+func (o *Observer) copies(ctx context.Context, w *rollout.World) error {
+	rel, needed := &w.Release, neededCopies(w)
 	for _, kind := range []v1alpha1.ConfigKind{v1alpha1.ConfigMap, v1alpha1.Secret} {
 		list := &metav1.PartialObjectMetadataList{}
 		list.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind(string(kind) + "List"))
@@ -137,7 +137,7 @@ func (o *Observer) copies(ctx context.Context, s *rollout.World) error {
 			if !configcopy.IsCopyName(rel.Name, ref.Name) {
 				continue // another object with the Release's label
 			}
-			if err := o.addCopy(ctx, s, &list.Items[i], ref, needed[ref]); err != nil {
+			if err := o.addCopy(ctx, w, &list.Items[i], ref, needed[ref]); err != nil {
 				return err
 			}
 			delete(needed, ref)
@@ -151,17 +151,17 @@ func (o *Observer) copies(ctx context.Context, s *rollout.World) error {
 		if m == nil {
 			continue
 		}
-		if err := o.addCopy(ctx, s, m, ref, true); err != nil {
+		if err := o.addCopy(ctx, w, m, ref, true); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (o *Observer) addCopy(ctx context.Context, s *rollout.World, m *metav1.PartialObjectMetadata, ref v1alpha1.ConfigRef, needed bool) error {
+func (o *Observer) addCopy(ctx context.Context, w *rollout.World, m *metav1.PartialObjectMetadata, ref v1alpha1.ConfigRef, needed bool) error {
 	c := rollout.Copy{
 		ConfigRef: ref, UID: string(m.UID), ResourceVersion: m.ResourceVersion,
-		Foreign: m.Labels[v1alpha1.ReleaseLabel] != s.Release.Name, Unused: m.Labels[v1alpha1.UnusedLabel] != "",
+		Foreign: m.Labels[v1alpha1.ReleaseLabel] != w.Release.Name, Unused: m.Labels[v1alpha1.UnusedLabel] != "",
 	}
 	if needed && !c.Foreign {
 		contents, err := o.contents(ctx, m, ref, nil)
@@ -175,7 +175,7 @@ func (o *Observer) addCopy(ctx context.Context, s *rollout.World, m *metav1.Part
 		}
 		c.Hash = contents.hash
 	}
-	s.Config.Copies = append(s.Config.Copies, c)
+	w.Config.Copies = append(w.Config.Copies, c)
 	return nil
 }
 

@@ -60,7 +60,7 @@ func look(t *testing.T, o observe.Observer, rel *v1alpha1.Release) rollout.World
 	return s
 }
 
-func TestConfigIsContent(t *testing.T) {
+func TestConfigIsPartOfTheRevision(t *testing.T) {
 	r := newReader(t, configMap("settings", "one"), secret("password", "p"))
 	o := observer(r, r, &observe.Memory{}, key)
 	one := look(t, o, configured())
@@ -108,7 +108,7 @@ func TestConfigIsReadOnce(t *testing.T) {
 	}
 	look(t, o, configured())
 	if r.read["ConfigMap"] != 3 {
-		t.Errorf("the ConfigMap was made anew, and it reads %v", r.read)
+		t.Errorf("the ConfigMap was created again, and it reads %v", r.read)
 	}
 }
 
@@ -136,16 +136,16 @@ func TestCopies(t *testing.T) {
 	wanted := look(t, observer(r, r, nil, key), configured()).Config.Wanted[0].Copy
 	unused := "shop-settings-" + strings.Repeat("0", 32) + ".countersign-copy"
 	rel := configured()
-	rel.Status.Previous = &v1alpha1.PreviousStatus{Content: v1alpha1.Content{Config: []v1alpha1.ConfigCopy{{Kind: v1alpha1.ConfigMap, Name: "settings", Copy: "former", Hash: "h"}}}}
+	rel.Status.Previous = &v1alpha1.PreviousStatus{Content: v1alpha1.Content{Config: []v1alpha1.ConfigCopy{{Kind: v1alpha1.ConfigMap, Name: "settings", Copy: "previous", Hash: "h"}}}}
 	r = newReader(t, settings, configMap(wanted, "one", v1alpha1.ReleaseLabel, "shop"), configMap(unused, "", v1alpha1.ReleaseLabel, "shop", v1alpha1.UnusedLabel, "true"),
-		configMap("former", "zero"), configMap("own", "", v1alpha1.ReleaseLabel, "shop"), configMap("shop-x-"+strings.Repeat("1", 32)+".countersign-copy", "", v1alpha1.ReleaseLabel, "other"))
+		configMap("previous", "zero"), configMap("own", "", v1alpha1.ReleaseLabel, "shop"), configMap("shop-x-"+strings.Repeat("1", 32)+".countersign-copy", "", v1alpha1.ReleaseLabel, "other"))
 	s := look(t, observer(r, r, nil, key), rel)
 	got := map[string]rollout.Copy{}
 	for _, c := range s.Config.Copies {
 		got[c.Name] = c
 	}
 	if len(got) != 3 || len(s.Config.Copies) != 3 {
-		t.Errorf("the copies are %+v, want those of the spec, of the former, and the unused one", got)
+		t.Errorf("the copies are %+v, want those of the spec, of the previous revision, and the unused one", got)
 	}
 	if c := got[wanted]; c.Foreign || c.Unused || c.Hash != s.Config.Wanted[0].Hash || c.ResourceVersion == "" {
 		t.Errorf("the one that is wanted is %+v", c)
@@ -153,8 +153,8 @@ func TestCopies(t *testing.T) {
 	if c := got[unused]; c.Foreign || !c.Unused || c.Hash != "" {
 		t.Errorf("the unused one is %+v", c)
 	}
-	if c := got["former"]; !c.Foreign || c.Hash != "" {
-		t.Errorf("somebody else's in the place of one is %+v", c)
+	if c := got["previous"]; !c.Foreign || c.Hash != "" {
+		t.Errorf("a foreign object with the name of a copy is %+v", c)
 	}
 }
 
@@ -191,7 +191,7 @@ func TestSecretsThatCannotBeRead(t *testing.T) {
 	}
 }
 
-// An error that a retry cannot fix is part of the snapshot. After any other error, the operator reads again.
+// An error that a retry cannot fix is part of the World. After any other error, the operator reads again.
 func TestUnreadable(t *testing.T) {
 	secrets := schema.GroupResource{Resource: "secrets"}
 	for name, tc := range map[string]struct {

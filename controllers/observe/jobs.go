@@ -23,8 +23,8 @@ import (
 // API server. The cache can be late, and has only Jobs with the Release's label.
 //
 //guard:i8
-func (o *Observer) jobs(ctx context.Context, s *rollout.World, pods []corev1.Pod) error {
-	rel := &s.Release
+func (o *Observer) jobs(ctx context.Context, w *rollout.World, pods []corev1.Pod) error {
+	rel := &w.Release
 	var jobs batchv1.JobList
 	if err := o.Client.List(ctx, &jobs, client.InNamespace(rel.Namespace), client.MatchingLabels{v1alpha1.ReleaseLabel: rel.Name}); err != nil {
 		return fmt.Errorf("list Jobs of Release %s/%s: %w", rel.Namespace, rel.Name, err)
@@ -41,9 +41,9 @@ func (o *Observer) jobs(ctx context.Context, s *rollout.World, pods []corev1.Pod
 		jobs.Items = append(jobs.Items, job)
 	}
 	for i := range jobs.Items {
-		s.Jobs = append(s.Jobs, jobOf(rel, &jobs.Items[i], pods))
+		w.Jobs = append(w.Jobs, jobOf(rel, &jobs.Items[i], pods))
 	}
-	slices.SortFunc(s.Jobs, func(a, b rollout.Job) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(w.Jobs, func(a, b rollout.Job) int { return cmp.Compare(a.Name, b.Name) })
 	return nil
 }
 

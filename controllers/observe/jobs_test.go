@@ -60,7 +60,7 @@ func TestJobs(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			rel, r := release(), newReader(t, tc.job)
 			rel.UID = "u"
-			s, err := snapshot(t, rel, r, r)
+			s, err := readWorld(t, rel, r, r)
 			if err != nil || len(s.Jobs) != 1 || s.Jobs[0] != tc.want {
 				t.Errorf("it sees %+v, %v; want %+v", s.Jobs, err, tc.want)
 			}
@@ -78,28 +78,28 @@ func TestJobsOnRecordAreReadLive(t *testing.T) {
 	for what, tc := range map[string]struct {
 		live    *batchv1.Job
 		foreign bool
-	}{"the cache lags": {job(nil), false}, "somebody else's": {foreign, true}} {
-		s, err := snapshot(t, rel, newReader(t), newReader(t, tc.live))
+	}{"the cache lags": {job(nil), false}, "a foreign Job": {foreign, true}} {
+		s, err := readWorld(t, rel, newReader(t), newReader(t, tc.live))
 		if err != nil || len(s.Jobs) != 1 || s.Jobs[0].Foreign != tc.foreign {
 			t.Errorf("%s: it sees %+v, %v", what, s.Jobs, err)
 		}
 	}
 	live := newReader(t)
-	if s, err := snapshot(t, rel, newReader(t), live); err != nil || len(s.Jobs) > 0 {
+	if s, err := readWorld(t, rel, newReader(t), live); err != nil || len(s.Jobs) > 0 {
 		t.Errorf("it sees %+v, %v", s.Jobs, err)
 	}
 	live.broken = "Job"
-	if _, err := snapshot(t, rel, newReader(t), live); err == nil {
+	if _, err := readWorld(t, rel, newReader(t), live); err == nil {
 		t.Error("no answer is taken for none")
 	}
 	live.err = apierrors.NewRequestEntityTooLargeError("job")
-	if s, err := snapshot(t, rel, newReader(t), live); err != nil || len(s.Jobs) > 0 {
+	if s, err := readWorld(t, rel, newReader(t), live); err != nil || len(s.Jobs) > 0 {
 		t.Errorf("of one that is too large it sees %+v, %v", s.Jobs, err)
 	}
 	live.err = nil
 	for _, state := range []v1alpha1.CheckState{v1alpha1.CheckPassed, v1alpha1.CheckFailed} {
 		rel.Status.Checks[0].State = state
-		if _, err := snapshot(t, rel, newReader(t), live); err != nil {
+		if _, err := readWorld(t, rel, newReader(t), live); err != nil {
 			t.Errorf("one that has %s is looked for: %v", state, err)
 		}
 	}

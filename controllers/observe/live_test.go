@@ -23,15 +23,15 @@ import (
 
 // The cache has EndpointSlices only for Services that a Release owns, and gets them with a
 // delay.
-func TestUnclaimedServicesAreReadLive(t *testing.T) {
-	unclaimed := service("shop", func(s *corev1.Service) { delete(s.Labels, v1alpha1.ReleaseLabel) })
-	cache, live := newReader(t, unclaimed), newReader(t, unclaimed, endpoints("shop", "e", "stranger"))
-	s, err := snapshot(t, release(), cache, live)
+func TestUnownedServicesAreReadLive(t *testing.T) {
+	unowned := service("shop", func(s *corev1.Service) { delete(s.Labels, v1alpha1.ReleaseLabel) })
+	cache, live := newReader(t, unowned), newReader(t, unowned, endpoints("shop", "e", "foreign-pod"))
+	s, err := readWorld(t, release(), cache, live)
 	if err != nil || s.Services[0].Endpoints.Other != 1 {
 		t.Errorf("it sees %+v, %v", s.Services[0], err)
 	}
-	cache, live = newReader(t, service("shop", nil), endpoints("shop", "e", "stranger")), newReader(t)
-	if _, err := snapshot(t, release(), cache, live); err != nil || len(live.read) > 0 {
+	cache, live = newReader(t, service("shop", nil), endpoints("shop", "e", "foreign-pod")), newReader(t)
+	if _, err := readWorld(t, release(), cache, live); err != nil || len(live.read) > 0 {
 		t.Errorf("what the cache has is read live: %v, %v", live.read, err)
 	}
 }
@@ -52,7 +52,7 @@ func TestServicesThatSelectNothing(t *testing.T) {
 		"an earlier slice":  {manager: caches.SliceManager, want: 1},
 		"a slice of others": {selector: unrouted, manager: "mesh", want: 1},
 	} {
-		svc, slice := service("shop", func(s *corev1.Service) { s.Spec.Selector = tc.selector }), endpoints("shop", "e", "stranger")
+		svc, slice := service("shop", func(s *corev1.Service) { s.Spec.Selector = tc.selector }), endpoints("shop", "e", "foreign-pod")
 		delete(slice.Labels, v1alpha1.ReleaseLabel)
 		slice.Labels[discoveryv1.LabelManagedBy] = tc.manager
 		live, metadata := newReader(t, slice), newReader(t)
@@ -84,14 +84,14 @@ func TestServicesOfAPromotionAreReadLive(t *testing.T) {
 			rel, live := release(), newReader(t, service("shop", nil), endpoints("shop", "e"))
 			rel.Status.Switch = tc.sw
 			cached := service("shop", func(s *corev1.Service) { s.Annotations = map[string]string{v1alpha1.EpochAnnotation: "1"} })
-			if _, err := snapshot(t, rel, newReader(t, cached, endpoints("shop", "e")), live); err != nil || (live.read["Service"] > 0) != tc.live {
+			if _, err := readWorld(t, rel, newReader(t, cached, endpoints("shop", "e")), live); err != nil || (live.read["Service"] > 0) != tc.live {
 				t.Errorf("it reads %v live, %v", live.read, err)
 			}
 		})
 	}
 	rel := release()
 	rel.Status.Switch = &v1alpha1.SwitchStatus{Epoch: 2, Reason: v1alpha1.SwitchPromote}
-	if s, err := snapshot(t, rel, newReader(t), newReader(t, service("shop", nil))); err != nil || !s.Services[0].Exists {
+	if s, err := readWorld(t, rel, newReader(t), newReader(t, service("shop", nil))); err != nil || !s.Services[0].Exists {
 		t.Errorf("the cache has no Service: it sees %+v, %v", s.Services, err)
 	}
 }
@@ -162,7 +162,7 @@ func TestForeignEndpoints(t *testing.T) {
 func TestOrphanedDeploymentsAreReadLive(t *testing.T) {
 	orphan := deployment("blue")
 	orphan.Labels = nil
-	s, err := snapshot(t, release(), newReader(t, pod("a", "blue", true)), newReader(t, orphan))
+	s, err := readWorld(t, release(), newReader(t, pod("a", "blue", true)), newReader(t, orphan))
 	if err != nil || !s.Blue.Exists || !s.Blue.Foreign || s.Green.Exists {
 		t.Errorf("it sees %+v, %v", s.Blue, err)
 	}
@@ -174,12 +174,12 @@ func TestDeploymentsThatAreNeededAreReadLive(t *testing.T) {
 	foreign := deployment("blue")
 	foreign.Labels = nil
 	cache, live := newReader(t), newReader(t, foreign)
-	if s, err := snapshot(t, release(), cache, live); err != nil || s.Blue.ResourceVersion != "" || live.read["Deployment"] > 0 {
+	if s, err := readWorld(t, release(), cache, live); err != nil || s.Blue.ResourceVersion != "" || live.read["Deployment"] > 0 {
 		t.Errorf("it sees %+v, %v, %v", s.Blue, live.read, err)
 	}
 	rel := release()
 	rel.Status.Candidate = &v1alpha1.CandidateStatus{Color: v1alpha1.Blue}
-	if s, err := snapshot(t, rel, cache, live); err != nil || !s.Blue.Exists || !s.Blue.Foreign || live.read["Deployment"] != 1 {
+	if s, err := readWorld(t, rel, cache, live); err != nil || !s.Blue.Exists || !s.Blue.Foreign || live.read["Deployment"] != 1 {
 		t.Errorf("it sees %+v, %v, %v", s.Blue, live.read, err)
 	}
 }
@@ -192,7 +192,7 @@ func fewAreRead(t *testing.T) {
 	for i := range 9 {
 		slices = append(slices, endpoints("shop", fmt.Sprint("s", i), fmt.Sprint("pod", i)))
 	}
-	s, err := snapshot(t, release(), newReader(t, slices[0]), newReader(t, slices...))
+	s, err := readWorld(t, release(), newReader(t, slices[0]), newReader(t, slices...))
 	if err != nil || s.Services[0].Endpoints.Other != 5 {
 		t.Errorf("of 9 EndpointSlices it counts %+v (%v), want 4 and one for the others", s.Services[0].Endpoints, err)
 	}

@@ -35,10 +35,10 @@ type Contents struct {
 // unchanged objects again. The zero value is ready to use. A nil Memory remembers nothing.
 type Memory struct {
 	mu    sync.Mutex
-	known map[place]entry
+	known map[objectKey]entry
 }
 
-type place struct {
+type objectKey struct {
 	namespace string
 	ref       v1alpha1.ConfigRef
 }
@@ -66,7 +66,7 @@ func (m *Memory) get(o client.Object, ref v1alpha1.ConfigRef, keys []configcopy.
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	e, has := m.known[place{o.GetNamespace(), ref}]
+	e, has := m.known[objectKey{o.GetNamespace(), ref}]
 	if !has || e.version != versionOf(o) {
 		return Contents{}, false
 	}
@@ -85,7 +85,7 @@ func (m *Memory) put(o client.Object, ref v1alpha1.ConfigRef, contents Contents)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.known == nil {
-		m.known = map[place]entry{}
+		m.known = map[objectKey]entry{}
 	}
 	for other := range m.known {
 		if len(m.known) < memoryLimit {
@@ -93,7 +93,7 @@ func (m *Memory) put(o client.Object, ref v1alpha1.ConfigRef, contents Contents)
 		}
 		delete(m.known, other)
 	}
-	at := place{o.GetNamespace(), ref}
+	at := objectKey{o.GetNamespace(), ref}
 	if e := m.known[at]; e.version == versionOf(o) {
 		maps.Copy(contents.keys, e.contents.keys)
 	}
@@ -101,9 +101,9 @@ func (m *Memory) put(o client.Object, ref v1alpha1.ConfigRef, contents Contents)
 }
 
 // neededCopies returns the copies that the spec and all revisions in the status use.
-func neededCopies(s *rollout.World) map[v1alpha1.ConfigRef]bool {
-	st, needed := &s.Release.Status, map[v1alpha1.ConfigRef]bool{}
-	contents := [][]v1alpha1.ConfigCopy{s.Config.Wanted, s.AdoptedDeployment.Config}
+func neededCopies(w *rollout.World) map[v1alpha1.ConfigRef]bool {
+	st, needed := &w.Release.Status, map[v1alpha1.ConfigRef]bool{}
+	contents := [][]v1alpha1.ConfigCopy{w.Config.Wanted, w.AdoptedDeployment.Config}
 	if st.Active != nil {
 		contents = append(contents, st.Active.Config)
 	}
@@ -117,7 +117,7 @@ func neededCopies(s *rollout.World) map[v1alpha1.ConfigRef]bool {
 		contents = append(contents, st.Switch.To.Config)
 	}
 	for _, k := range st.Revisions {
-		if record := s.Record(k); record != nil {
+		if record := w.Record(k); record != nil {
 			contents = append(contents, record.Content.Config)
 		}
 	}

@@ -8,7 +8,15 @@
 //	decision := rollout.Decide(world)
 //
 // It reads mostly from the cache. A cache can be late, so it asks the API server where an outdated
-// answer would be dangerous.
+// answer would be dangerous:
+//
+//   - a Service that a recorded promotion has not moved in the cache
+//   - the EndpointSlices of a Service if the cache has none, unless the Release is new
+//   - a Deployment, Job, ConfigMap or Secret that should exist, but is not in the cache
+//   - the Pods of a color that traffic enters (RereadPods)
+//
+// The cache has only the metadata of ConfigMaps and Secrets, because their data would include all secrets of all
+// tenants. The Observer reads each version once, and its Memory keeps only the hash.
 package observe
 
 import (
@@ -28,7 +36,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// Observer creates snapshots.
+// Observer reads a World.
 type Observer struct {
 	// Client reads from the cache.
 	Client client.Reader
@@ -52,39 +60,39 @@ type Observer struct {
 // Read reads the state of a Release. Missing objects are part of the result. An error
 // means that a read failed and is worth a retry.
 func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []checks.Result, now time.Time) (rollout.World, error) {
-	s := rollout.World{Now: now.UTC(), Release: *rel, Cluster: o.Cluster, People: o.People, Results: results}
-	missing, err := o.checkTemplates(ctx, &s.Release.Spec)
+	w := rollout.World{Now: now.UTC(), Release: *rel, Cluster: o.Cluster, People: o.People, Results: results}
+	missing, err := o.checkTemplates(ctx, &w.Release.Spec)
 	if err != nil {
-		return s, err
+		return w, err
 	}
-	s.Problems = append(speccheck.Problems(s.Release.Spec), missing...)
-	if s.SpecRevision, err = o.Memory.hash("Release", rel, func() (string, error) { return digest.SpecHash(rel.Spec) }); err != nil {
-		s.Problems = append(s.Problems, err.Error())
+	w.Problems = append(speccheck.Problems(w.Release.Spec), missing...)
+	if w.SpecRevision, err = o.Memory.hash("Release", rel, func() (string, error) { return digest.SpecHash(rel.Spec) }); err != nil {
+		w.Problems = append(w.Problems, err.Error())
 	}
 	var policies v1alpha1.ApprovalPolicyList
 	if err := o.Client.List(ctx, &policies, client.UnsafeDisableDeepCopy); err != nil {
-		return s, fmt.Errorf("list ApprovalPolicies: %w", err)
+		return w, fmt.Errorf("list ApprovalPolicies: %w", err)
 	}
-	s.Policies = approval.Applicable(policies.Items, rel.Namespace, rel.Spec.AdditionalApprovalRules)
-	s.Votes = receipt.Votes(rel, o.Cluster, o.Verifier)
-	s.BreakGlassRequests = receipt.BreakGlassRequests(rel, o.Cluster, o.Verifier)
-	s.Reviews = receipt.Reviews(rel, o.Cluster, o.Verifier)
-	s.Authors = rollout.Authors(receipt.KnownAuthors(rel, s.SpecRevision, o.Cluster, o.Verifier))
-	if err := o.records(ctx, &s); err != nil {
-		return s, err
+	w.Policies = approval.Applicable(policies.Items, rel.Namespace, rel.Spec.AdditionalApprovalRules)
+	w.Votes = receipt.Votes(rel, o.Cluster, o.Verifier)
+	w.BreakGlassRequests = receipt.BreakGlassRequests(rel, o.Cluster, o.Verifier)
+	w.Reviews = receipt.Reviews(rel, o.Cluster, o.Verifier)
+	w.Authors = rollout.Authors(receipt.KnownAuthors(rel, w.SpecRevision, o.Cluster, o.Verifier))
+	if err := o.records(ctx, &w); err != nil {
+		return w, err
 	}
-	s.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{}
-	if err := o.adopted(ctx, &s); err != nil {
-		return s, err
+	w.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{}
+	if err := o.adopted(ctx, &w); err != nil {
+		return w, err
 	}
-	if err := o.config(ctx, &s); err != nil {
-		return s, err
+	if err := o.config(ctx, &w); err != nil {
+		return w, err
 	}
-	if err := o.workloads(ctx, &s); err != nil {
-		return s, err
+	if err := o.workloads(ctx, &w); err != nil {
+		return w, err
 	}
-	if err := o.budgets(ctx, &s); err != nil {
-		return s, err
+	if err := o.budgets(ctx, &w); err != nil {
+		return w, err
 	}
-	return s, o.services(ctx, &s)
+	return w, o.services(ctx, &w)
 }

@@ -94,7 +94,7 @@ func newReader(t *testing.T, objects ...client.Object) *reader {
 
 var noon = time.Date(2026, 11, 24, 12, 0, 0, 0, time.UTC)
 
-func snapshot(t *testing.T, rel *v1alpha1.Release, cache client.Reader, live *reader) (rollout.World, error) {
+func readWorld(t *testing.T, rel *v1alpha1.Release, cache client.Reader, live *reader) (rollout.World, error) {
 	t.Helper()
 	o := observe.Observer{Client: cache, Live: live, Slices: cache, Verifier: receipt.NewVerifier(ed25519.PublicKey(make([]byte, 32))), Cluster: "c1"}
 	return o.Read(t.Context(), rel, []rollout.CheckResult{{Name: "smoke"}}, noon)
@@ -103,11 +103,11 @@ func snapshot(t *testing.T, rel *v1alpha1.Release, cache client.Reader, live *re
 func see(t *testing.T, objects ...client.Object) rollout.World {
 	t.Helper()
 	r := newReader(t, objects...)
-	s, err := snapshot(t, release(), r, r)
+	s, err := readWorld(t, release(), r, r)
 	if err != nil {
 		t.Fatal(err)
 	}
-	cached, err := snapshot(t, release(), caches.NewClient(newReader(t, inCache(t, objects)...), r), r)
+	cached, err := readWorld(t, release(), caches.NewClient(newReader(t, inCache(t, objects)...), r), r)
 	if err != nil || !reflect.DeepEqual(cached, s) {
 		t.Errorf("sec/77: it sees something else through the cache of the operator: %v\n%+v\n%+v", err, cached, s)
 	}
@@ -209,7 +209,7 @@ func endpoints(service, name string, pods ...string) *discoveryv1.EndpointSlice 
 	return s
 }
 
-func TestNothingIsThere(t *testing.T) {
+func TestReleaseWithoutObjects(t *testing.T) {
 	s := see(t)
 	if s.Blue.Exists || s.Green.Exists || s.Blue.Name != "shop-blue" || len(s.Services) != 1 || s.Services[0].Exists || s.Services[0].Preview.Name != "shop-preview" {
 		t.Errorf("it sees %+v", s)
@@ -220,7 +220,7 @@ func TestNothingIsThere(t *testing.T) {
 }
 
 // A finalizer can delay the deletion of a Service. The Service still routes traffic until then.
-func TestServiceIsLeaving(t *testing.T) {
+func TestServiceThatIsBeingDeleted(t *testing.T) {
 	t.Run("sec/97", func(t *testing.T) {
 		leaving := func(s *corev1.Service) {
 			now := metav1.NewTime(noon)
@@ -271,12 +271,12 @@ func TestWorkloads(t *testing.T) {
 // I17: A Deployment that was orphaned by a deleted Release with the same name still serves
 // traffic. The operator must not replace it as if nobody had approved it, even if the cache is
 // outdated.
-func TestWorkloadGivenBack(t *testing.T) {
+func TestOrphanedDeployment(t *testing.T) {
 	given := deployment("blue")
 	given.Labels = nil
 	for name, there := range map[string][]client.Object{"given back": {given}, "gone since": nil} {
 		t.Run(name, func(t *testing.T) {
-			s, err := snapshot(t, release(), newReader(t, deployment("blue")), newReader(t, there...))
+			s, err := readWorld(t, release(), newReader(t, deployment("blue")), newReader(t, there...))
 			if err != nil || s.Blue.Exists != (there != nil) || s.Blue.Foreign != (there != nil) {
 				t.Errorf("blue is %+v, %v", s.Blue, err)
 			}
@@ -284,8 +284,8 @@ func TestWorkloadGivenBack(t *testing.T) {
 	}
 	rel, live := release(), newReader(t, given)
 	rel.Status.Active = &v1alpha1.ActiveStatus{Content: v1alpha1.Content{Color: "green"}}
-	if _, err := snapshot(t, rel, newReader(t, deployment("blue")), live); err != nil || live.read["Deployment"] != 1 {
-		t.Errorf("once something was let through, the cache is asked: %v, %v", live.read, err)
+	if _, err := readWorld(t, rel, newReader(t, deployment("blue")), live); err != nil || live.read["Deployment"] != 1 {
+		t.Errorf("after a promotion, it should read the cache: %v, %v", live.read, err)
 	}
 }
 
@@ -297,7 +297,7 @@ func TestServices(t *testing.T) {
 		"ours": {nil, func(s rollout.Service) bool {
 			return s.Owner == "shop" && s.Color == "blue" && !s.Unrouted && s.Unsupported == ""
 		}},
-		"parked": {func(s *corev1.Service) { s.Spec.Selector[v1alpha1.ColorLabel] = v1alpha1.ColorNone },
+		"unrouted": {func(s *corev1.Service) { s.Spec.Selector[v1alpha1.ColorLabel] = v1alpha1.ColorNone },
 			func(s rollout.Service) bool { return s.Unrouted && s.Color == "" }},
 		"a key more": {func(s *corev1.Service) { s.Spec.Selector["app"] = "x" }, func(s rollout.Service) bool { return s.Color == "" && !s.Unrouted }},
 		"a key less": {func(s *corev1.Service) { delete(s.Spec.Selector, v1alpha1.ReleaseLabel) }, func(s rollout.Service) bool { return s.Color == "" }},
@@ -315,7 +315,7 @@ func TestServices(t *testing.T) {
 		"sec/89 a small one": {func(s *corev1.Service) {
 			s.Labels, s.Annotations = nil, map[string]string{v1alpha1.EpochAnnotation: "7"}
 		}, func(s rollout.Service) bool { return s.Epoch == 0 }},
-		"an epoch that is none": {func(s *corev1.Service) { s.Annotations = map[string]string{v1alpha1.EpochAnnotation: "x7"} },
+		"an epoch that is not a number": {func(s *corev1.Service) { s.Annotations = map[string]string{v1alpha1.EpochAnnotation: "x7"} },
 			func(s rollout.Service) bool { return s.Epoch == 0 }},
 		"an epoch below zero": {func(s *corev1.Service) { s.Annotations = map[string]string{v1alpha1.EpochAnnotation: "-7"} },
 			func(s rollout.Service) bool { return s.Epoch == 0 }},
@@ -378,7 +378,7 @@ func (l largeServices) Get(ctx context.Context, name client.ObjectKey, o client.
 
 func TestServiceThatIsTooLarge(t *testing.T) {
 	r := newReader(t, service("shop", nil))
-	if s, err := snapshot(t, release(), largeServices{r}, r); err != nil || !strings.HasPrefix(s.Services[0].Unsupported, "is too large") {
+	if s, err := readWorld(t, release(), largeServices{r}, r); err != nil || !strings.HasPrefix(s.Services[0].Unsupported, "is too large") {
 		t.Errorf("it sees %+v, %v", s.Services, err)
 	}
 }
@@ -467,7 +467,7 @@ func TestRecordsWithoutData(t *testing.T) {
 			if tc.err != nil {
 				live.broken, live.err = "ControllerRevision", tc.err
 			}
-			s, err := snapshot(t, rel, caches.NewClient(newReader(t, inCache(t, records())...), live), live)
+			s, err := readWorld(t, rel, caches.NewClient(newReader(t, inCache(t, records())...), live), live)
 			var got []string
 			for _, r := range s.Records {
 				if r.Hash != "" {
@@ -486,7 +486,7 @@ func TestEndpoints(t *testing.T) {
 	was := pod("was", "blue", true)
 	was.Labels[v1alpha1.RevisionLabel] = "r0"
 	s := see(t, service("shop", nil), deployment("blue"), deployment("green"), pod("b", "blue", true), pod("g", "green", true), was,
-		endpoints("shop", "v4", "b", "!g", "stranger", ""), endpoints("shop", "v6", "b"), endpoints("shop", "lag", "was"), endpoints("other", "o", "g"))
+		endpoints("shop", "v4", "b", "!g", "foreign-pod", ""), endpoints("shop", "v6", "b"), endpoints("shop", "lag", "was"), endpoints("other", "o", "g"))
 	if got, want := s.Services[0].Endpoints, (rollout.Endpoints{Blue: 2, Other: 2, Outdated: 1}); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
@@ -525,8 +525,8 @@ func TestPreview(t *testing.T) {
 	}
 }
 
-// The snapshot contains preview Services without an active Service, but no foreign Services.
-func TestStrays(t *testing.T) {
+// The World contains preview Services without an active Service, but no foreign Services.
+func TestUnusedPreviews(t *testing.T) {
 	role := func(name, role string) *corev1.Service {
 		return service(name, func(s *corev1.Service) { s.Labels[v1alpha1.RoleLabel] = role })
 	}
@@ -536,7 +536,7 @@ func TestStrays(t *testing.T) {
 	}
 }
 
-// The snapshot contains Services that select the active revision, even if the spec no longer
+// The World contains Services that select the active revision, even if the spec no longer
 // lists them.
 func TestServicesBesidesTheSpec(t *testing.T) {
 	r := newReader(t)
@@ -546,18 +546,18 @@ func TestServicesBesidesTheSpec(t *testing.T) {
 	}
 	rel.Status.Active = &v1alpha1.ActiveStatus{Content: content("admin")}
 	rel.Status.Switch = &v1alpha1.SwitchStatus{To: content("api")}
-	s, err := snapshot(t, rel, r, r)
+	s, err := readWorld(t, rel, r, r)
 	if err != nil || len(s.Services) != 3 || s.Services[1].Name != "admin" || s.Services[2].Name != "api" {
 		t.Errorf("it sees %+v, %v", s.Services, err)
 	}
 	settled := metav1.NewMicroTime(noon)
 	rel.Status.Switch.SettleTime = &settled
-	if s, err = snapshot(t, rel, r, r); err != nil || len(s.Services) != 2 {
+	if s, err = readWorld(t, rel, r, r); err != nil || len(s.Services) != 2 {
 		t.Errorf("it sees %+v, %v", s.Services, err)
 	}
 }
 
-func TestReturned(t *testing.T) {
+func TestOrphanedServices(t *testing.T) {
 	api, narrowed := &corev1.Service{}, &corev1.Service{}
 	api.Name, api.Spec.Selector = "api", map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: "blue"}
 	narrowed.Name, narrowed.Spec.Selector = "narrowed", map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: "blue", v1alpha1.RevisionLabel: "1"}
@@ -566,7 +566,7 @@ func TestReturned(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			api.Labels = map[string]string{v1alpha1.ReleaseLabel: owner, v1alpha1.RoleLabel: v1alpha1.RoleActive}
 			r := newReader(t, api.DeepCopy(), narrowed.DeepCopy())
-			s, err := snapshot(t, release(), r, r)
+			s, err := readWorld(t, release(), r, r)
 			if err != nil || len(s.Orphaned) != 1 || s.Orphaned[0].Name != "api" || s.Orphaned[0].Color != v1alpha1.Blue {
 				t.Errorf("it sees %+v, %v", s.Orphaned, err)
 			}
@@ -582,7 +582,7 @@ func TestErrors(t *testing.T) {
 		t.Run(kind, func(t *testing.T) {
 			r := newReader(t, service("shop", nil))
 			r.broken = kind
-			if _, err := snapshot(t, release(), r, r); !errors.Is(err, errBroken) || !strings.Contains(err.Error(), want) {
+			if _, err := readWorld(t, release(), r, r); !errors.Is(err, errBroken) || !strings.Contains(err.Error(), want) {
 				t.Errorf("got %v, want %q around it", err, want)
 			}
 		})

@@ -24,8 +24,8 @@ import (
 // rollback uses only data with the hash in the status, so changed data has no effect.
 //
 //guard:i13
-func (o *Observer) records(ctx context.Context, s *rollout.World) error {
-	rel := &s.Release
+func (o *Observer) records(ctx context.Context, w *rollout.World) error {
+	rel := &w.Release
 	var records appsv1.ControllerRevisionList
 	if err := o.Client.List(ctx, &records, client.InNamespace(rel.Namespace), client.MatchingLabels{v1alpha1.ReleaseLabel: rel.Name}); err != nil {
 		return fmt.Errorf("list ControllerRevisions of Release %s/%s: %w", rel.Namespace, rel.Name, err)
@@ -41,7 +41,7 @@ func (o *Observer) records(ctx context.Context, s *rollout.World) error {
 		}
 		k := rollout.StoredRecord{Name: r.Name, UID: string(r.UID)}
 		if !slices.ContainsFunc(rel.Status.Revisions, func(known v1alpha1.PastRevision) bool { return known.Revision == r.Name }) {
-			s.Records = append(s.Records, k) // to be deleted
+			w.Records = append(w.Records, k) // to be deleted
 			continue
 		}
 		if len(r.Data.Raw) == 0 { // a list has only the outline of a large record
@@ -57,9 +57,9 @@ func (o *Observer) records(ctx context.Context, s *rollout.World) error {
 			// Invalid data has no hash.
 			k.Hash, _ = o.Memory.hash("ControllerRevision", r, func() (string, error) { return digest.RecordHash(k.Content, k.Template) })
 		}
-		s.Records = append(s.Records, k)
+		w.Records = append(w.Records, k)
 	}
-	slices.SortFunc(s.Records, func(a, b rollout.StoredRecord) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(w.Records, func(a, b rollout.StoredRecord) int { return cmp.Compare(a.Name, b.Name) })
 	return nil
 }
 

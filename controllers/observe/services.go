@@ -22,28 +22,28 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-func (o *Observer) services(ctx context.Context, s *rollout.World) error {
+func (o *Observer) services(ctx context.Context, w *rollout.World) error {
 	index := &v1alpha1.ReleaseIndex{}
-	key := client.ObjectKey{Namespace: s.Release.Namespace, Name: v1alpha1.IndexName}
+	key := client.ObjectKey{Namespace: w.Release.Namespace, Name: v1alpha1.IndexName}
 	if err := o.Client.Get(ctx, key, index, client.UnsafeDisableDeepCopy); client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("get ReleaseIndex %s: %w", key, err)
 	}
-	s.IndexFull = index.Full()
-	for _, ref := range s.Release.RoutedServices() {
-		svc, err := o.service(ctx, s, ref)
+	w.IndexFull = index.Full()
+	for _, ref := range w.Release.RoutedServices() {
+		svc, err := o.service(ctx, w, ref)
 		if err != nil {
 			return err
 		}
-		svc.Listed = index.Lists(s.Release.Name, ref)
-		s.Services = append(s.Services, svc)
+		svc.Listed = index.Lists(w.Release.Name, ref)
+		w.Services = append(w.Services, svc)
 	}
-	return o.unlistedServices(ctx, s)
+	return o.unlistedServices(ctx, w)
 }
 
 // unlistedServices reads Services that the spec does not list, but that have the labels of the
 // Release or select its colors.
-func (o *Observer) unlistedServices(ctx context.Context, s *rollout.World) error {
-	rel := &s.Release
+func (o *Observer) unlistedServices(ctx context.Context, w *rollout.World) error {
+	rel := &w.Release
 	var all corev1.ServiceList
 	if err := o.Client.List(ctx, &all, client.InNamespace(rel.Namespace), caches.Concerning(rel.Name), client.UnsafeDisableDeepCopy); err != nil {
 		return fmt.Errorf("list the Services of namespace %s: %w", rel.Namespace, err)
@@ -56,35 +56,35 @@ func (o *Observer) unlistedServices(ctx context.Context, s *rollout.World) error
 		switch {
 		case owner == rel.Name && role == v1alpha1.RolePreview:
 			previews = append(previews, svc.Name)
-		case slices.ContainsFunc(s.Services, func(known rollout.Service) bool { return known.Name == svc.Name }):
+		case slices.ContainsFunc(w.Services, func(known rollout.Service) bool { return known.Name == svc.Name }):
 		case owner == rel.Name && role == v1alpha1.RoleActive: // removed from the spec, so the operator orphans it
-			forgotten, err := o.service(ctx, s, v1alpha1.ServiceRef{Name: svc.Name})
+			forgotten, err := o.service(ctx, w, v1alpha1.ServiceRef{Name: svc.Name})
 			if err != nil {
 				return err
 			}
-			s.Services = append(s.Services, forgotten)
+			w.Services = append(w.Services, forgotten)
 		case color != "": // orphaned, and maybe taken over by another Release, but it still selects a color
-			s.Orphaned = append(s.Orphaned, rollout.Service{
+			w.Orphaned = append(w.Orphaned, rollout.Service{
 				Name: svc.Name, UID: string(svc.UID), Exists: true, Color: color, Selector: svc.Spec.Selector, ResourceVersion: svc.ResourceVersion,
 				Owner: owner, Epoch: epochOf(svc, rel.Status.Epoch),
 			})
 		}
 	}
 	for _, name := range previews {
-		if slices.ContainsFunc(s.Services, func(known rollout.Service) bool { return known.Preview.Name == name }) {
+		if slices.ContainsFunc(w.Services, func(known rollout.Service) bool { return known.Preview.Name == name }) {
 			continue
 		}
 		stray := rollout.Preview{Name: name} // a preview without an active Service
-		if err := o.preview(ctx, s, &stray); err != nil {
+		if err := o.preview(ctx, w, &stray); err != nil {
 			return err
 		}
-		s.UnusedPreviews = append(s.UnusedPreviews, stray)
+		w.UnusedPreviews = append(w.UnusedPreviews, stray)
 	}
 	return nil
 }
 
-func (o *Observer) service(ctx context.Context, s *rollout.World, ref v1alpha1.ServiceRef) (rollout.Service, error) {
-	rel := &s.Release
+func (o *Observer) service(ctx context.Context, w *rollout.World, ref v1alpha1.ServiceRef) (rollout.Service, error) {
+	rel := &w.Release
 	out := rollout.Service{Name: ref.Name}
 	out.Preview.Name = ref.PreviewServiceName()
 	active, err := o.activeService(ctx, rel, ref.Name)
@@ -106,32 +106,32 @@ func (o *Observer) service(ctx context.Context, s *rollout.World, ref v1alpha1.S
 		out.Selector = active.Spec.Selector
 		out.Color, out.Unrouted = selectedColor(rel.Name, active.Spec.Selector)
 		out.Both = maps.Equal(active.Spec.Selector, rollout.SelectorOfBoth(rel.Name))
-		if led := rel.Status.Adopted.Selector(ref.Name); len(led) > 0 && maps.Equal(led, active.Spec.Selector) {
+		if original := rel.Status.Adopted.Selector(ref.Name); len(original) > 0 && maps.Equal(original, active.Spec.Selector) {
 			out.Color = v1alpha1.Adopted
 		}
 		out.Epoch = epochOf(active, rel.Status.Epoch)
 		out.Marked = out.Owner != "" && active.Annotations[v1alpha1.EpochAnnotation] == strconv.FormatInt(out.Epoch, 10)
 		out.Ports = active.Spec.Ports
-		if out.Endpoints, err = o.endpoints(ctx, s, &out); err != nil {
+		if out.Endpoints, err = o.endpoints(ctx, w, &out); err != nil {
 			return out, err
 		}
 	}
-	return out, o.preview(ctx, s, &out.Preview)
+	return out, o.preview(ctx, w, &out.Preview)
 }
 
-func (o *Observer) preview(ctx context.Context, s *rollout.World, pv *rollout.Preview) error {
-	svc, err := get(ctx, o.Client, s.Release.Namespace, pv.Name)
+func (o *Observer) preview(ctx context.Context, w *rollout.World, pv *rollout.Preview) error {
+	svc, err := get(ctx, o.Client, w.Release.Namespace, pv.Name)
 	if err != nil || svc == nil {
 		return err
 	}
 	pv.Exists = true
-	pv.Foreign = svc.Labels[v1alpha1.ReleaseLabel] != s.Release.Name || svc.Labels[v1alpha1.RoleLabel] != v1alpha1.RolePreview
+	pv.Foreign = svc.Labels[v1alpha1.ReleaseLabel] != w.Release.Name || svc.Labels[v1alpha1.RoleLabel] != v1alpha1.RolePreview
 	pv.ResourceVersion = svc.ResourceVersion
 	pv.Selector = svc.Spec.Selector
-	pv.Color, _ = selectedColor(s.Release.Name, svc.Spec.Selector)
+	pv.Color, _ = selectedColor(w.Release.Name, svc.Spec.Selector)
 	pv.Ports = svc.Spec.Ports
-	found, err := slicesOf(ctx, o.Client, s, pv.Name)
-	pv.Endpoints = count(s, found.Items, ready)
+	found, err := slicesOf(ctx, o.Client, w, pv.Name)
+	pv.Endpoints = count(w, found.Items, ready)
 	return err
 }
 
@@ -261,14 +261,14 @@ const maxSlices = 4
 // as those of others. It does not ask about a new Service without a selector while the Release has no Pods.
 //
 //guard:i18
-func (o *Observer) endpoints(ctx context.Context, s *rollout.World, svc *rollout.Service) (rollout.Endpoints, error) {
-	found, err := slicesOf(ctx, o.Client, s, svc.Name)
+func (o *Observer) endpoints(ctx context.Context, w *rollout.World, svc *rollout.Service) (rollout.Endpoints, error) {
+	found, err := slicesOf(ctx, o.Client, w, svc.Name)
 	unused := (len(svc.Selector) == 0 || svc.Unrouted) && !svc.Unguarded && svc.ForeignEndpoints == ""
-	if err != nil || len(found.Items) > 0 || unused && len(s.Blue.Pods)+len(s.Green.Pods) == 0 {
-		return count(s, found.Items, getsTraffic), err
+	if err != nil || len(found.Items) > 0 || unused && len(w.Blue.Pods)+len(w.Green.Pods) == 0 {
+		return count(w, found.Items, getsTraffic), err
 	}
-	found, err = slicesOf(ctx, o.Live, s, svc.Name, client.Limit(maxSlices))
-	endpoints := count(s, found.Items, getsTraffic)
+	found, err = slicesOf(ctx, o.Live, w, svc.Name, client.Limit(maxSlices))
+	endpoints := count(w, found.Items, getsTraffic)
 	if found.Continue != "" {
 		endpoints.Other++
 	}
@@ -300,10 +300,10 @@ func (o *Observer) foreignEndpoints(ctx context.Context, namespace, service stri
 	return first, unguarded, nil
 }
 
-func slicesOf(ctx context.Context, reader client.Reader, s *rollout.World, service string, options ...client.ListOption) (list discoveryv1.EndpointSliceList, err error) {
-	options = append(options, client.InNamespace(s.Release.Namespace), client.MatchingLabels{discoveryv1.LabelServiceName: service})
+func slicesOf(ctx context.Context, reader client.Reader, w *rollout.World, service string, options ...client.ListOption) (list discoveryv1.EndpointSliceList, err error) {
+	options = append(options, client.InNamespace(w.Release.Namespace), client.MatchingLabels{discoveryv1.LabelServiceName: service})
 	if err := reader.List(ctx, &list, options...); err != nil {
-		return list, fmt.Errorf("list EndpointSlices of Service %s/%s: %w", s.Release.Namespace, service, err)
+		return list, fmt.Errorf("list EndpointSlices of Service %s/%s: %w", w.Release.Namespace, service, err)
 	}
 	return list, nil
 }
@@ -322,12 +322,12 @@ func getsTraffic(c discoveryv1.EndpointConditions) bool {
 func leaves(c discoveryv1.EndpointConditions) bool { return c.Terminating != nil && *c.Terminating }
 
 // count returns the number of endpoints of each color.
-func count(s *rollout.World, found []discoveryv1.EndpointSlice, counts func(discoveryv1.EndpointConditions) bool) rollout.Endpoints {
+func count(w *rollout.World, found []discoveryv1.EndpointSlice, counts func(discoveryv1.EndpointConditions) bool) rollout.Endpoints {
 	colors, outdated := map[string]v1alpha1.Color{}, map[string]bool{}
 	for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
-		w := s.Workload(c)
-		for _, pod := range w.Pods {
-			colors[pod.Name], outdated[pod.Name] = c, pod.Revision != w.Revision
+		workload := w.Workload(c)
+		for _, pod := range workload.Pods {
+			colors[pod.Name], outdated[pod.Name] = c, pod.Revision != workload.Revision
 		}
 	}
 	seen := map[string]bool{}

@@ -23,20 +23,20 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-func (o *Observer) workloads(ctx context.Context, s *rollout.World) error {
-	rel := &s.Release
+func (o *Observer) workloads(ctx context.Context, w *rollout.World) error {
+	rel := &w.Release
 	pods, err := listPods(ctx, o.Client, rel)
 	if err != nil {
 		return err
 	}
-	for color, w := range map[v1alpha1.Color]*rollout.Workload{v1alpha1.Blue: &s.Blue, v1alpha1.Green: &s.Green} {
-		w.Pods = podsOf(pods.Items, color)
-		if err := o.workload(ctx, rel, color, w); err != nil {
+	for color, workload := range map[v1alpha1.Color]*rollout.Workload{v1alpha1.Blue: &w.Blue, v1alpha1.Green: &w.Green} {
+		workload.Pods = podsOf(pods.Items, color)
+		if err := o.workload(ctx, rel, color, workload); err != nil {
 			return err
 		}
-		w.Ready = min(w.Ready, readyPods(w.Pods))
+		workload.Ready = min(workload.Ready, readyPods(workload.Pods))
 	}
-	return o.jobs(ctx, s, pods.Items)
+	return o.jobs(ctx, w, pods.Items)
 }
 
 func listPods(ctx context.Context, reader client.Reader, rel *v1alpha1.Release, options ...client.ListOption) (pods corev1.PodList, err error) {
@@ -54,17 +54,17 @@ const podsAtOnce = 50
 // RereadPods reads the Pods of both colors from the API server, because the cache can be late.
 //
 //guard:i18
-func RereadPods(ctx context.Context, live client.Reader, s *rollout.World) error {
+func RereadPods(ctx context.Context, live client.Reader, w *rollout.World) error {
 	var blue, green []rollout.Pod
 	next := ""
 	for {
-		pods, err := listPods(ctx, live, &s.Release, client.Limit(podsAtOnce), client.Continue(next))
+		pods, err := listPods(ctx, live, &w.Release, client.Limit(podsAtOnce), client.Continue(next))
 		if err != nil {
 			return err
 		}
 		blue, green = append(blue, podsOf(pods.Items, v1alpha1.Blue)...), append(green, podsOf(pods.Items, v1alpha1.Green)...)
 		if next = pods.Continue; next == "" {
-			s.Blue.Pods, s.Green.Pods = blue, green
+			w.Blue.Pods, w.Green.Pods = blue, green
 			return nil
 		}
 	}

@@ -8,9 +8,9 @@
 //	server, err := serve.Listen("metrics", ":8443", config, handler)
 //	mgr.Add(server)
 //
-// A server has a fixed number of places for connections. If all are in use, a new client replaces
-// one that is slow or idle, at the address with the most places. A complete request always keeps
-// its place until the server has answered it.
+// A limiter admits a fixed number of connections. At that limit, a new client replaces a slow or idle one, at the
+// address with the most connections. With a plain limit, one Pod could take all of them. The limiter never closes the
+// connection of a complete request.
 package serve
 
 import (
@@ -46,7 +46,7 @@ func Listen(name, address string, config *tls.Config, handler http.Handler) (*ma
 	if err != nil {
 		return nil, fmt.Errorf("open the port of %s: %w", name, err)
 	}
-	var listener net.Listener = newListener(opened)
+	var listener net.Listener = newLimiter(opened)
 	if config != nil {
 		// HTTP/2 allows many unfinished requests on one connection. The API server calls
 		// webhooks with HTTP/1.1 anyway.

@@ -14,7 +14,7 @@ import (
 )
 
 // start starts a server on a loopback address.
-func start(t *testing.T, handler http.HandlerFunc) (l *listener, address string) {
+func start(t *testing.T, handler http.HandlerFunc) (l *limiter, address string) {
 	t.Helper()
 	server, err := Listen("test", "127.0.0.1:0", nil, handler)
 	if err != nil {
@@ -29,7 +29,7 @@ func start(t *testing.T, handler http.HandlerFunc) (l *listener, address string)
 			t.Error(err)
 		}
 	})
-	return server.Listener.(*listener), server.Listener.Addr().String()
+	return server.Listener.(*limiter), server.Listener.Addr().String()
 }
 
 // connect opens a connection from a loopback address, and sends the first part of a request.
@@ -66,7 +66,7 @@ func TestSlowClients(t *testing.T) {
 		"sec/102 the body does not end":  "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\n{",
 		"sec/101 the next request":       "GET / HTTP/1.1\r\nHost: x\r\n\r\n",
 	} {
-		for attackers, addresses := range map[string]int{"one address": 1, "more addresses than places": places + 10} {
+		for attackers, addresses := range map[string]int{"one address": 1, "more addresses than connections": maxConnections + 10} {
 			t.Run(name+", "+attackers, func(t *testing.T) {
 				working, finish := make(chan struct{}), make(chan struct{})
 				l, address := start(t, func(_ http.ResponseWriter, r *http.Request) {
@@ -79,7 +79,7 @@ func TestSlowClients(t *testing.T) {
 				long := make(chan error, 1)
 				go func() { long <- get(1, address+"/long") }()
 				<-working
-				for i := range places + 2*queueLimit {
+				for i := range maxConnections + 2*maxWaiting {
 					connect(t, byte(3+i%addresses), address, sent)
 				}
 				for range 3 {
@@ -88,8 +88,8 @@ func TestSlowClients(t *testing.T) {
 					}
 				}
 				l.mu.Lock()
-				if l.open > places || l.queue > queueLimit {
-					t.Errorf("the server reads from %d connections, and %d wait", l.open, l.queue)
+				if l.open > maxConnections || l.waiting > maxWaiting {
+					t.Errorf("the server reads from %d connections, and %d wait", l.open, l.waiting)
 				}
 				l.mu.Unlock()
 				close(finish)
@@ -104,25 +104,25 @@ func TestSlowClients(t *testing.T) {
 // While the server works on the maximum number of requests, a new client waits. No request is
 // lost.
 func TestBusy(t *testing.T) {
-	working, finish := make(chan struct{}, 3*places), make(chan struct{})
+	working, finish := make(chan struct{}, 3*maxConnections), make(chan struct{})
 	_, address := start(t, func(http.ResponseWriter, *http.Request) {
 		working <- struct{}{}
 		<-finish
 	})
 	var clients sync.WaitGroup
-	for range places + 50 {
+	for range maxConnections + 50 {
 		clients.Go(func() {
 			if err := get(2, address); err != nil {
 				t.Error(err)
 			}
 		})
 	}
-	for range places {
+	for range maxConnections {
 		<-working
 	}
-	time.Sleep(2 * tenure)
+	time.Sleep(2 * minHoldTime)
 	if more := len(working); more > 0 {
-		t.Errorf("the server works on %d requests more than it has places", more)
+		t.Errorf("the server works on %d requests beyond its limit", more)
 	}
 	close(finish)
 	clients.Wait()

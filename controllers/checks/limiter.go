@@ -15,11 +15,11 @@ import (
 // malicious Pod can make each of them use 1 MiB of memory.
 const maxRequests = 64
 
-// inFlight shares the requests fairly among namespaces. A Pod that does not answer keeps its
+// limiter shares the requests fairly among namespaces. A Pod that does not answer keeps its
 // request until the timeout. So if a namespace has fewer requests than another, it does not
-// wait. Instead, inFlight interrupts the latest request of the namespace with the most requests, and
+// wait. Instead, limiter interrupts the latest request of the namespace with the most requests, and
 // repeats it later. Checks of active and previous revisions come first, because they cause rollbacks.
-type inFlight struct {
+type limiter struct {
 	mu       sync.Mutex
 	requests []*request // in order of arrival
 }
@@ -27,26 +27,26 @@ type inFlight struct {
 type request struct {
 	namespace string
 	candidate bool
-	// begun is closed when the request may be sent. interrupt stops it again.
-	begun     chan struct{}
+	// admitted is closed when the request may be sent. interrupt stops it again.
+	admitted  chan struct{}
 	interrupt context.CancelFunc
 	sent      bool
 }
 
-// limited delays a question until the namespace may send a request.
-func (f *inFlight) limited(ask question, release types.NamespacedName, run Run) question {
+// limit delays a question until its request is admitted.
+func (l *limiter) limit(ask question, release types.NamespacedName, run Run) question {
 	return func(ctx context.Context, t Target) error {
 		for {
 			own, interrupt := context.WithCancel(ctx)
-			r := &request{namespace: release.Namespace, candidate: !afterSwitch(run), begun: make(chan struct{}), interrupt: interrupt}
-			f.enter(r)
+			r := &request{namespace: release.Namespace, candidate: !afterSwitch(run), admitted: make(chan struct{}), interrupt: interrupt}
+			l.enter(r)
 			select {
-			case <-r.begun:
+			case <-r.admitted:
 			case <-ctx.Done():
 			}
 			err := ask(own, t)
 			interrupted := own.Err() != nil && ctx.Err() == nil
-			f.leave(r)
+			l.leave(r)
 			if err == nil || !interrupted {
 				return err
 			}
@@ -54,28 +54,28 @@ func (f *inFlight) limited(ask question, release types.NamespacedName, run Run) 
 	}
 }
 
-func (f *inFlight) enter(r *request) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.requests = append(f.requests, r)
-	f.share()
+func (l *limiter) enter(r *request) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.requests = append(l.requests, r)
+	l.admit()
 }
 
-func (f *inFlight) leave(r *request) {
+func (l *limiter) leave(r *request) {
 	r.interrupt()
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.requests = slices.DeleteFunc(f.requests, func(other *request) bool { return other == r })
-	f.share()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.requests = slices.DeleteFunc(l.requests, func(other *request) bool { return other == r })
+	l.admit()
 }
 
-// share starts the requests whose turn it is.
+// admit starts waiting requests, first those of the namespace with the fewest.
 //
 //guard:i18
-func (f *inFlight) share() {
+func (l *limiter) admit() {
 	for {
 		sent, has := 0, map[string]int{}
-		for _, r := range f.requests {
+		for _, r := range l.requests {
 			if r.sent {
 				sent++
 				has[r.namespace]++
@@ -89,7 +89,7 @@ func (f *inFlight) share() {
 			return has[r.namespace]
 		}
 		var next, last *request
-		for _, r := range f.requests {
+		for _, r := range l.requests {
 			switch {
 			case !r.sent && (next == nil || rank(r) < rank(next)):
 				next = r
@@ -105,9 +105,9 @@ func (f *inFlight) share() {
 				return
 			}
 			last.interrupt()
-			f.requests = slices.DeleteFunc(f.requests, func(r *request) bool { return r == last })
+			l.requests = slices.DeleteFunc(l.requests, func(r *request) bool { return r == last })
 		}
 		next.sent = true
-		close(next.begun)
+		close(next.admitted)
 	}
 }

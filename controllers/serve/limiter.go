@@ -17,59 +17,58 @@ import (
 )
 
 const (
-	// places is the maximum number of connections that a server reads from. Each can use up to
+	// maxConnections is the maximum number of connections that a server reads from. Each can use up to
 	// 240 KiB of memory before its request is complete, mostly for short headers.
-	places = 64
-	// queueLimit is the maximum number of connections that wait for a place. They use little
+	maxConnections = 64
+	// maxWaiting is the maximum number of connections that are not admitted yet. They use little
 	// memory, because the server does not read from them.
-	queueLimit = 256
-	// tenure is the minimum time that a connection keeps its place.
-	tenure = 100 * time.Millisecond
+	maxWaiting = 256
+	// minHoldTime is how long an admitted connection may be slow before it is closed for a waiting one.
+	minHoldTime = 100 * time.Millisecond
 )
 
 // state is what a connection waits for.
 type state int
 
 const (
-	queued  state = iota // for a place
-	reading              // for the rest of a request
-	handled              // for the server
-	idle                 // for the next request
-	closing              // for the server to notice the end of the connection
+	notAdmitted state = iota // for the limiter
+	reading                  // for the rest of a request
+	handled                  // for the server
+	idle                     // for the next request
+	closing                  // for the server to notice the end of the connection
 )
 
-// listener distributes the places of a server fairly among the addresses of its clients.
-type listener struct {
+// limiter is a listener that shares maxConnections fairly among the addresses of its clients.
+type limiter struct {
 	net.Listener
 	mu      sync.Mutex
 	clients map[netip.Addr]*client
-	// open is the number of connections with a place, and queue the number of those that wait
-	// for one.
-	open, queue int
-	later       *time.Timer
+	// open is the number of admitted connections, and waiting the number of the others.
+	open, waiting int
+	later         *time.Timer
 }
 
 // client contains the connections of one address, in order of arrival.
-type client struct{ open, queue []*connection }
+type client struct{ open, waiting []*connection }
 
-func newListener(opened net.Listener) *listener {
-	l := &listener{Listener: opened, clients: map[netip.Addr]*client{}}
-	l.later = time.AfterFunc(tenure, func() {
+func newLimiter(opened net.Listener) *limiter {
+	l := &limiter{Listener: opened, clients: map[netip.Addr]*client{}}
+	l.later = time.AfterFunc(minHoldTime, func() {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		l.share()
+		l.admit()
 	})
 	return l
 }
 
-// Accept returns the next connection. The server reads from it only after it gets a place.
-func (l *listener) Accept() (net.Conn, error) {
+// Accept returns the next connection. The server reads from it only after it is admitted.
+func (l *limiter) Accept() (net.Conn, error) {
 	for {
 		accepted, err := l.Listener.Accept()
 		if err != nil {
 			return nil, err
 		}
-		c := &connection{Conn: accepted, listener: l, admitted: make(chan struct{}), since: time.Now()}
+		c := &connection{Conn: accepted, limiter: l, admitted: make(chan struct{}), since: time.Now()}
 		if address, ok := accepted.RemoteAddr().(*net.TCPAddr); ok {
 			c.address = address.AddrPort().Addr()
 		}
@@ -80,73 +79,73 @@ func (l *listener) Accept() (net.Conn, error) {
 	}
 }
 
-// enqueue adds a connection to the queue. If the queue is full, the address with the most
+// enqueue makes a connection wait. If too many wait, the address with the most
 // waiting connections loses its last one.
-func (l *listener) enqueue(c *connection) bool {
+func (l *limiter) enqueue(c *connection) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	own := l.clients[c.address]
 	if own == nil {
 		own = &client{}
 	}
-	if l.queue >= queueLimit {
+	if l.waiting >= maxWaiting {
 		most := own
 		for _, other := range l.clients {
-			if len(other.queue) > len(most.queue) {
+			if len(other.waiting) > len(most.waiting) {
 				most = other
 			}
 		}
 		if most == own {
 			return false
 		}
-		last := most.queue[len(most.queue)-1]
+		last := most.waiting[len(most.waiting)-1]
 		l.remove(last)
 		last.end()
 	}
 	l.clients[c.address] = own
-	own.queue = append(own.queue, c)
-	l.queue++
-	l.share()
+	own.waiting = append(own.waiting, c)
+	l.waiting++
+	l.admit()
 	return true
 }
 
-// share gives free places to the addresses with the fewest connections. If no place is free, it
+// admit admits waiting connections, first those of the address with the fewest. At the limit, it
 // closes a connection of the address with the most.
 //
 //guard:i18
-func (l *listener) share() {
-	for l.queue > 0 {
+func (l *limiter) admit() {
+	for l.waiting > 0 {
 		var next *client
 		for _, c := range l.clients {
-			if len(c.queue) > 0 && (next == nil || cmp.Or(len(c.open)-len(next.open), c.queue[0].since.Compare(next.queue[0].since)) < 0) {
+			if len(c.waiting) > 0 && (next == nil || cmp.Or(len(c.open)-len(next.open), c.waiting[0].since.Compare(next.waiting[0].since)) < 0) {
 				next = c
 			}
 		}
-		if l.open >= places {
+		if l.open >= maxConnections {
 			if slow := l.slowest(next); slow != nil {
 				slow.end()
 			}
-			l.later.Reset(tenure)
+			l.later.Reset(minHoldTime)
 			return
 		}
-		c := next.queue[0]
-		next.queue, next.open = next.queue[1:], append(next.open, c)
-		l.queue, l.open = l.queue-1, l.open+1
+		c := next.waiting[0]
+		next.waiting, next.open = next.waiting[1:], append(next.open, c)
+		l.waiting, l.open = l.waiting-1, l.open+1
 		c.enter(reading)
 	}
 }
 
-// slowest returns the connection that loses its place to the next client, or nil. It belongs to
-// the address with the most places, and has waited longest for its client. While another
+// slowest returns the connection that is closed for the next client, or nil. It belongs to
+// the address with the most connections, and has waited longest for its client. While another
 // connection is closing, it returns nil.
-func (l *listener) slowest(next *client) (slowest *connection) {
+func (l *limiter) slowest(next *client) (slowest *connection) {
 	most := 0
 	for _, other := range l.clients {
 		for _, c := range other.open {
 			switch {
 			case c.state == closing:
 				return nil
-			case c.state == handled || time.Since(c.since) < tenure:
+			case c.state == handled || time.Since(c.since) < minHoldTime:
 			case len(other.open) <= len(next.open) && (other != next || c.state != idle):
 			case len(other.open) > most || len(other.open) == most && c.since.Before(slowest.since):
 				slowest, most = c, len(other.open)
@@ -156,8 +155,8 @@ func (l *listener) slowest(next *client) (slowest *connection) {
 	return slowest
 }
 
-// remove removes a connection from the listener.
-func (l *listener) remove(c *connection) {
+// remove removes a connection from the limiter.
+func (l *limiter) remove(c *connection) {
 	own := l.clients[c.address]
 	if own == nil {
 		return
@@ -166,21 +165,21 @@ func (l *listener) remove(c *connection) {
 		own.open = slices.Delete(own.open, i, i+1)
 		l.open--
 	}
-	if i := slices.Index(own.queue, c); i >= 0 {
-		own.queue = slices.Delete(own.queue, i, i+1)
-		l.queue--
+	if i := slices.Index(own.waiting, c); i >= 0 {
+		own.waiting = slices.Delete(own.waiting, i, i+1)
+		l.waiting--
 	}
-	if len(own.open)+len(own.queue) == 0 {
+	if len(own.open)+len(own.waiting) == 0 {
 		delete(l.clients, c.address)
 	}
 }
 
-// connection is a connection that uses a place until the server closes it.
+// connection counts for the limit until the server closes it.
 type connection struct {
 	net.Conn
-	listener *listener
-	address  netip.Addr
-	// admitted is closed when the connection gets a place, or ends without one.
+	limiter *limiter
+	address netip.Addr
+	// admitted is closed when the connection is admitted, or ends before that.
 	admitted chan struct{}
 	state    state
 	since    time.Time // start of this state
@@ -189,7 +188,7 @@ type connection struct {
 
 // enter changes the state. The caller must hold l.mu.
 func (c *connection) enter(s state) {
-	if c.state == queued {
+	if c.state == notAdmitted {
 		close(c.admitted)
 	}
 	if c.state != closing {
@@ -206,7 +205,7 @@ func (c *connection) end() {
 	go c.Conn.Close() // it waits until nobody reads, and l.mu must not
 }
 
-// Read waits until the connection has a place.
+// Read waits until the connection is admitted.
 func (c *connection) Read(p []byte) (int, error) {
 	<-c.admitted
 	return c.Conn.Read(p)
@@ -215,19 +214,19 @@ func (c *connection) Read(p []byte) (int, error) {
 // Close is called by the server.
 func (c *connection) Close() error {
 	err := c.Conn.Close()
-	c.listener.mu.Lock()
-	defer c.listener.mu.Unlock()
+	c.limiter.mu.Lock()
+	defer c.limiter.mu.Unlock()
 	c.enter(closing)
-	c.listener.remove(c)
-	c.listener.share()
+	c.limiter.remove(c)
+	c.limiter.admit()
 	return err
 }
 
 // context returns the context for all requests of a connection.
 func (c *connection) context(ctx context.Context) context.Context {
 	ctx, cancel := context.WithCancel(context.WithValue(ctx, connectionKey{}, c))
-	c.listener.mu.Lock()
-	defer c.listener.mu.Unlock()
+	c.limiter.mu.Lock()
+	defer c.limiter.mu.Unlock()
 	c.cancel = cancel
 	return ctx
 }
@@ -239,8 +238,8 @@ func track(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c := r.Context().Value(connectionKey{}).(*connection)
 		enter := func(s state) {
-			c.listener.mu.Lock()
-			defer c.listener.mu.Unlock()
+			c.limiter.mu.Lock()
+			defer c.limiter.mu.Unlock()
 			c.enter(s)
 		}
 		if r.ContentLength == 0 {

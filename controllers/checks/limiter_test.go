@@ -76,13 +76,13 @@ func TestOrderOfRequests(t *testing.T) {
 		"a difference of one interrupts nothing":        {a + b + "Cb", a + b + "Cb", ""},
 		"the namespace with most requests loses one":    {"C" + a + b + "da", "C" + a[1:] + b + "Da", "A"},
 	} {
-		var f inFlight
+		var f limiter
 		var got, interrupted string
 		for letter := range strings.SplitSeq(tc.was, "") {
 			namespace := strings.ToLower(letter)
-			f.requests = append(f.requests, &request{namespace: namespace, sent: letter != namespace, begun: make(chan struct{}), interrupt: func() { interrupted += letter }})
+			f.requests = append(f.requests, &request{namespace: namespace, sent: letter != namespace, admitted: make(chan struct{}), interrupt: func() { interrupted += letter }})
 		}
-		f.share()
+		f.admit()
 		for _, r := range f.requests {
 			if r.sent {
 				got += strings.ToUpper(r.namespace)
