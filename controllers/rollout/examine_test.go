@@ -13,10 +13,10 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/countersign/countersign/api/kstatus"
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/approval"
 	"github.com/countersign/countersign/controllers/rollout"
-	"github.com/countersign/countersign/hack/sim/kstatus"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 

@@ -22,6 +22,8 @@ const soakCluster = "soak"
 // soakOptions are the options of command soak.
 type soakOptions struct {
 	promotions, rollbacks int
+	// timed fails a run with a slow rollback. Tests leave it off, because they share their machine.
+	timed bool
 	// dir gets a trace file with one line for each request.
 	dir string
 }
@@ -45,7 +47,7 @@ func (o soakOptions) limit() time.Duration {
 }
 
 func soakCommand() *cobra.Command {
-	var o soakOptions
+	o := soakOptions{timed: true}
 	var keep bool
 	var name string
 	cmd := &cobra.Command{

@@ -28,7 +28,10 @@ func (s *soaker) conclude(ctx context.Context, records map[soak.Kind][]load.Reco
 	ctx = context.WithoutCancel(ctx)
 	switches, err := s.switches()
 	verdict := soak.Judge(soak.Run{Records: records, Switches: switches, Sick: s.sick})
-	err = errors.Join(err, s.wantsSamePods(), verdict.Problems(soakPeriod))
+	err = errors.Join(err, s.wantsSamePods(), verdict.Problems())
+	if s.options.timed {
+		err = errors.Join(err, verdict.Slow(soakPeriod))
+	}
 	if s.Err() != nil {
 		fmt.Fprintf(s.out, "\n# End of the operator's log:\n%s\n",
 			operator.Output(ctx, s.cluster, ".", "logs", "deployment/"+operator.Account, "-n", operator.Namespace, "--tail=40", "--all-pods"))

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/countersign/countersign/api/kstatus"
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/hack/sim/kstatus"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 

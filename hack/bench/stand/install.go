@@ -5,7 +5,6 @@ package stand
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -80,25 +79,9 @@ func (s *Stand) Namespace(ctx context.Context, name string) (string, error) {
 	return name, client.IgnoreAlreadyExists(admin.Create(ctx, namespace))
 }
 
-// awaitWebhook waits until the API server calls the webhook. It then adds a signed author to each
-// Release.
 func (s *Stand) awaitWebhook(ctx context.Context) error {
-	dev, err := s.Client("dev")
-	if err != nil {
-		return err
-	}
-	err = operator.Until(ctx, patience, func(ctx context.Context) error {
-		rel := Release(metav1.NamespaceDefault, "canary", "v1")
-		if err := dev.Create(ctx, rel, client.DryRunAll); err != nil {
-			return err
-		}
-		if rel.Annotations[v1alpha1.AuthorsReceiptAnnotation] == "" {
-			return errors.New("the API server does not call the webhook yet")
-		}
-		return nil
-	})
-	if err != nil {
-		return fmt.Errorf("wait for the webhook: %w\n%s\n%s", err, s.Operator.process.LogTail(), s.Webhook.process.LogTail())
+	if err := operator.AwaitWebhook(ctx, s.Plane); err != nil {
+		return fmt.Errorf("%w\n%s\n%s", err, s.Operator.process.LogTail(), s.Webhook.process.LogTail())
 	}
 	return nil
 }

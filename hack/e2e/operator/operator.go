@@ -13,6 +13,7 @@ package operator
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -22,10 +23,16 @@ import (
 	"strings"
 	"time"
 
+	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/hack/cluster/build"
+	"github.com/countersign/countersign/hack/cluster/identity"
 	"github.com/countersign/countersign/hack/cluster/image"
 	"github.com/countersign/countersign/hack/cluster/local"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
+	"k8s.io/utils/ptr"
 )
 
 const (
@@ -53,7 +60,7 @@ func Root() (string, error) {
 }
 
 // Deploy builds the operator's image, imports it into the node and installs config/default. It
-// returns when the operator is ready.
+// returns when a new Pod leads and the webhook answers.
 func Deploy(ctx context.Context, c *local.Cluster, progress io.Writer) error {
 	root, err := Root()
 	if err != nil {
@@ -91,7 +98,60 @@ func Deploy(ctx context.Context, c *local.Cluster, progress io.Writer) error {
 			return fmt.Errorf("%w\n%s", err, Output(ctx, c, root, "logs", "deployment/"+name, "-n", Namespace, "--tail=20"))
 		}
 	}
+	if err := Until(ctx, 2*patience, func(ctx context.Context) error { return newPodLeads(ctx, c) }); err != nil {
+		return err
+	}
+	return AwaitWebhook(ctx, c)
+}
+
+// newPodLeads returns an error until the Pods of an earlier installation are gone, and a new one holds the Lease.
+func newPodLeads(ctx context.Context, c Cluster) error {
+	admin, err := clientset(c)
+	if err != nil {
+		return err
+	}
+	pods, err := admin.CoreV1().Pods(Namespace).List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return err
+	}
+	if i := slices.IndexFunc(pods.Items, func(p corev1.Pod) bool { return p.DeletionTimestamp != nil }); i >= 0 {
+		return fmt.Errorf("the earlier Pod %s still exists", pods.Items[i].Name)
+	}
+	lease, err := admin.CoordinationV1().Leases(Namespace).Get(ctx, Lease, metav1.GetOptions{})
+	if err != nil {
+		return err
+	}
+	holder := ptr.Deref(lease.Spec.HolderIdentity, "")
+	if !slices.ContainsFunc(pods.Items, func(p corev1.Pod) bool { return strings.HasPrefix(holder, p.Name+"_") }) {
+		return fmt.Errorf("the holder of the Lease is %q, which is no current Pod", holder)
+	}
 	return nil
+}
+
+// AwaitWebhook waits until the API server calls the webhook, which then signs the authors of a new Release.
+func AwaitWebhook(ctx context.Context, c Cluster) error {
+	const canary = `{"apiVersion": "countersign.dev/v1alpha1", "kind": "Release", "metadata": {"name": "canary"}, "spec": {"services": [{"name": "canary"}],
+		"template": {"metadata": {"labels": {"app": "canary"}}, "spec": {"containers": [{"name": "app", "image": "canary"}]}}}}`
+	admin, err := clientset(c)
+	if err != nil {
+		return err
+	}
+	return Until(ctx, patience, func(ctx context.Context) error {
+		created, err := admin.Discovery().RESTClient().Post().AbsPath("/apis/countersign.dev/v1alpha1/namespaces/default/releases").
+			Param("dryRun", metav1.DryRunAll).SetHeader("Content-Type", "application/json").Body([]byte(canary)).DoRaw(ctx)
+		if err != nil || !bytes.Contains(created, []byte(v1alpha1.AuthorsReceiptAnnotation)) {
+			return errors.Join(fmt.Errorf("the webhook does not sign a new Release: %s", created), err)
+		}
+		return nil
+	})
+}
+
+func clientset(c Cluster) (*kubernetes.Clientset, error) {
+	admin, err := c.Config(identity.Admin)
+	if err != nil {
+		return nil, err
+	}
+	return kubernetes.NewForConfig(admin)
 }
 
 // Cluster is a local.Cluster or a local.ControlPlane.

@@ -23,7 +23,6 @@ import (
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/kubernetes"
 	"sigs.k8s.io/yaml"
 )
 
@@ -136,11 +135,7 @@ func applyWebhook(ctx context.Context, c Cluster, url, fieldManager string) erro
 	if err != nil {
 		return err
 	}
-	admin, err := c.Config(identity.Admin)
-	if err != nil {
-		return err
-	}
-	client, err := kubernetes.NewForConfig(admin)
+	client, err := clientset(c)
 	if err != nil {
 		return err
 	}

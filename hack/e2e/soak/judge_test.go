@@ -5,6 +5,7 @@ package soak
 
 import (
 	"bytes"
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -159,7 +160,7 @@ func TestProblems(t *testing.T) {
 	fine := switched(New, answer(1, "p0"))
 	fine.Records[Kept] = []load.Record{answer(1, "p0"), sick(kept(answer(66, "p1")))}
 	fine.Records[Long] = []load.Record{answer(1, "p0")}
-	if err := Judge(fine).Problems(time.Second); err != nil {
+	if err := errors.Join(Judge(fine).Problems(), Judge(fine).Slow(time.Second)); err != nil {
 		t.Errorf("a good run has problems: %v", err)
 	}
 	for name, c := range map[string]struct {
@@ -177,7 +178,7 @@ func TestProblems(t *testing.T) {
 			run.Records[Kept], run.Records[Long] = fine.Records[Kept], fine.Records[Long]
 			c.change(&run)
 			v := Judge(run)
-			err := v.Problems(time.Second)
+			err := errors.Join(v.Problems(), v.Slow(time.Second))
 			if err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("the problems are %v, want %q", err, c.want)
 			}

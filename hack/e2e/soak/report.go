@@ -23,9 +23,8 @@ const returnWithin = time.Second
 const ReconnectWithin = 45 * time.Second
 
 // Problems returns why a run fails: failed requests, a kind of traffic without successful requests,
-// a slow rollback, or open connections that stay on a failed revision.
-// period is the period of the health check, which fails at its first error.
-func (v Verdict) Problems(period time.Duration) error {
+// or open connections that stay on a failed revision.
+func (v Verdict) Problems() error {
 	var all []error
 	if v.Failed > 0 {
 		all = append(all, fmt.Errorf("%d requests failed", v.Failed))
@@ -35,9 +34,6 @@ func (v Verdict) Problems(period time.Duration) error {
 			all = append(all, fmt.Errorf("no %s request was answered, so the run proves nothing", kind))
 		}
 	}
-	if limit := period + returnWithin; v.SickToReturned.Max() > limit {
-		all = append(all, fmt.Errorf("a rollback took up to %s, want at most %s", Millis(v.SickToReturned.Max()), Millis(limit)))
-	}
 	if v.SickKept.Max() > ReconnectWithin {
 		all = append(all, fmt.Errorf("open connections reached a failed revision for %s after its rollback, want at most %s", v.SickKept.Max().Round(time.Second), ReconnectWithin))
 	}
@@ -45,6 +41,15 @@ func (v Verdict) Problems(period time.Duration) error {
 		all = append(all, errors.New("no connection to the failed revision was open at a rollback, so the run proves nothing"))
 	}
 	return errors.Join(all...)
+}
+
+// Slow returns an error if a rollback took too long. period is the period of the health check, which
+// fails at its first error.
+func (v Verdict) Slow(period time.Duration) error {
+	if limit := period + returnWithin; v.SickToReturned.Max() > limit {
+		return fmt.Errorf("a rollback took up to %s, want at most %s", Millis(v.SickToReturned.Max()), Millis(limit))
+	}
+	return nil
 }
 
 // Print writes all results, and each failure with the closest switch.

@@ -681,7 +681,7 @@ rules:
   - id: sec/187
     attacker: developer
     attack: creates a Pod with the labels of the active revision while the policies are not installed
-    outcome: the operator deletes the Pod, and condition TrafficSettled names it until then
+    outcome: the operator deletes the Pod, and the status names it until then
     defense: controllers/rollout
     residual: docs/recovery.md says how to find a Pod that also copies the owner
   - id: sec/212
@@ -1007,8 +1007,8 @@ rules:
     accepted: true
   - id: sec/82
     attacker: any
-    attack: relies on condition TrafficSettled while other endpoints get traffic
-    outcome: TrafficSettled is False and names these endpoints
+    attack: relies on the status while other endpoints get traffic
+    outcome: condition Available is Unknown and names these endpoints
     defense: controllers/rollout
   - id: sec/83
     attacker: any
