@@ -21,8 +21,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/caches"
-	"github.com/countersign/countersign/controllers/logins"
-	"github.com/countersign/countersign/controllers/people"
+	"github.com/countersign/countersign/controllers/identity"
 	"github.com/countersign/countersign/controllers/serve"
 	"github.com/countersign/countersign/controllers/telemetry"
 	corev1 "k8s.io/api/core/v1"
@@ -72,8 +71,8 @@ func main() {
 	flags.IntVar(&o.webhookPort, "webhook-port", 9443, "port on which the webhook listens")
 	flags.StringVar(&o.webhookURL, "webhook-url", "", "base URL of the webhook for the API server when the operator runs outside the cluster, such as https://127.0.0.1:9443; empty means the Service of the webhook")
 	flags.StringVar(&o.clientCA, "webhook-client-ca", "", "file with the CA of the client certificates that webhook callers must present. First configure the API server to present one (kubeConfigFile in its AdmissionConfiguration); empty allows all callers")
-	flags.StringVar(&o.logins, "logins", logins.Default, "entries in the extra information of a user that prove a personal login, with the beginning of their values; the admission policies must have the same list (docs/identity.md)")
-	flags.StringVar(&o.people, "people", people.Default, "regular expression for the whole usernames of people; all other users are programs; the admission policies must have the same (docs/identity.md)")
+	flags.StringVar(&o.logins, "logins", identity.DefaultLogins, "entries in the extra information of a user that prove a personal login, with the beginning of their values; the admission policies must have the same list (docs/identity.md)")
+	flags.StringVar(&o.people, "people", identity.DefaultPeople, "regular expression for the whole usernames of people; all other users are programs; the admission policies must have the same (docs/identity.md)")
 	flags.StringVar(&o.programs, "programs", "", "regular expression for the whole usernames of programs that --people also matches; the admission policies must have the same")
 	flags.Func("web-url", "address of the web pages, such as https://countersign.example.com; statuses, events and notifications link to it", func(text string) (err error) {
 		o.webURL, err = v1alpha1.ParseSite(text)
@@ -107,9 +106,9 @@ type process struct {
 	// cluster identifies the cluster: it is the UID of namespace kube-system.
 	cluster string
 	// logins are the proofs of a personal login.
-	logins logins.Proofs
+	logins identity.Logins
 	// people says which users are people.
-	people people.Rule
+	people identity.Rule
 	// last contains functions that run after the manager has stopped and released its lease.
 	last []func(context.Context) error
 }
@@ -125,10 +124,10 @@ func run(ctx context.Context, o options) error {
 	utilruntime.Must(clientgoscheme.AddToScheme(p.scheme))
 	utilruntime.Must(v1alpha1.AddToScheme(p.scheme))
 	var err error
-	if p.logins, err = logins.Parse(o.logins); err != nil {
+	if p.logins, err = identity.ParseLogins(o.logins); err != nil {
 		return err
 	}
-	if p.people, err = people.Parse(o.people, o.programs); err != nil {
+	if p.people, err = identity.ParseRule(o.people, o.programs); err != nil {
 		return err
 	}
 	if p.config, err = ctrl.GetConfig(); err != nil {

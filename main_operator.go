@@ -15,13 +15,12 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/config/policy"
 	"github.com/countersign/countersign/controllers"
-	"github.com/countersign/countersign/controllers/admission"
 	"github.com/countersign/countersign/controllers/caches"
 	"github.com/countersign/countersign/controllers/checks"
-	"github.com/countersign/countersign/controllers/configkey"
 	"github.com/countersign/countersign/controllers/index"
 	"github.com/countersign/countersign/controllers/keys"
 	"github.com/countersign/countersign/controllers/notify"
+	"github.com/countersign/countersign/controllers/process/certs"
 	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/countersign/countersign/controllers/selftest"
 	"github.com/countersign/countersign/controllers/telemetry"
@@ -38,7 +37,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook"
 )
 
-func (p *process) manager(certificates *admission.Certificates) (ctrl.Manager, error) {
+func (p *process) manager(certificates *certs.Certificates) (ctrl.Manager, error) {
 	cached, err := caches.Options()
 	if err != nil {
 		return nil, err
@@ -101,7 +100,7 @@ func (p *process) setUpOperator(ctx context.Context) error {
 		// Continue: rollbacks need no keys, and promotions wait for them.
 		p.mgr.GetLogger().Error(err, "Could not load the keys for receipts")
 	}
-	configKey, err := configkey.Ensure(ctx, p.direct, p.options.namespace)
+	configKey, err := keys.EnsureConfigKey(ctx, p.direct, p.options.namespace)
 	if err != nil {
 		// Continue: only candidates that use Secrets need it, and they wait for it.
 		p.mgr.GetLogger().Error(err, "Could not load the key for the hashes of Secrets")
@@ -196,7 +195,7 @@ func (p *process) tester(ctx context.Context, ring *keys.Ring) (*selftest.Tester
 	}
 	t := &selftest.Tester{
 		Operator: p.direct, Probe: probe, Cache: p.mgr.GetClient(), Manifests: manifests,
-		Verifier: ring.Verifier, Keys: ring.Try,
+		Verifier: ring.Verifier, Keys: ring.Verify,
 		Cluster: p.cluster, SystemNamespace: p.options.namespace, OperatorUser: p.options.operatorUser(),
 	}
 	return t, p.watchConfiguration(ctx, t)

@@ -8,7 +8,7 @@ import (
 	"net/http"
 
 	"github.com/countersign/countersign/controllers/access"
-	"github.com/countersign/countersign/controllers/admission"
+	"github.com/countersign/countersign/controllers/process/certs"
 	"github.com/countersign/countersign/controllers/serve"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"sigs.k8s.io/controller-runtime/pkg/healthz"
@@ -16,7 +16,7 @@ import (
 )
 
 // setUpServers adds the servers for metrics and health probes.
-func (p *process) setUpServers(certificates *admission.Certificates) error {
+func (p *process) setUpServers(certificates *certs.Certificates) error {
 	metrics, config := p.metrics(certificates)
 	for _, s := range []struct {
 		name, address string
@@ -41,7 +41,7 @@ func (p *process) setUpServers(certificates *admission.Certificates) error {
 // restart. Clients need a token of the cluster, and RBAC must allow them to get /metrics.
 //
 //guard:metrics
-func (p *process) metrics(certificates *admission.Certificates) (http.Handler, *tls.Config) {
+func (p *process) metrics(certificates *certs.Certificates) (http.Handler, *tls.Config) {
 	mux := http.NewServeMux()
 	handler := promhttp.HandlerFor(ctrlmetrics.Registry, promhttp.HandlerOpts{})
 	if !p.options.metricsSecure {

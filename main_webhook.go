@@ -15,8 +15,8 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/admission"
-	"github.com/countersign/countersign/controllers/configkey"
 	"github.com/countersign/countersign/controllers/keys"
+	"github.com/countersign/countersign/controllers/process/certs"
 	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/countersign/countersign/controllers/serve"
 	"k8s.io/client-go/util/cert"
@@ -29,8 +29,8 @@ import (
 
 // certificates returns the certificate of the webhook. The operator creates and renews it. The
 // webhook can only read it.
-func (p *process) certificates(ctx context.Context) (*admission.Certificates, error) {
-	o := admission.CertificateOptions{
+func (p *process) certificates(ctx context.Context) (*certs.Certificates, error) {
+	o := certs.Options{
 		Namespace: p.options.namespace, SecretName: certificateSecret,
 		DNSNames:              []string{webhookService + "." + p.options.namespace + ".svc"},
 		WebhookConfigurations: []string{webhookConfiguration},
@@ -40,7 +40,7 @@ func (p *process) certificates(ctx context.Context) (*admission.Certificates, er
 		o.DNSNames = append(o.DNSNames, "localhost")
 		o.IPs = []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback}
 	}
-	return admission.EnsureCertificates(ctx, p.direct, o)
+	return certs.Ensure(ctx, p.direct, o)
 }
 
 // webhookServer serves the webhooks of controller-runtime with the limits of controllers/serve.
@@ -52,7 +52,7 @@ type webhookServer struct {
 // Start implements webhook.Server.
 func (s webhookServer) Start(ctx context.Context) error { return s.open.Start(ctx) }
 
-func (p *process) webhookServer(certificates *admission.Certificates) (webhook.Server, error) {
+func (p *process) webhookServer(certificates *certs.Certificates) (webhook.Server, error) {
 	config := &tls.Config{GetCertificate: certificates.GetCertificate}
 	if p.options.clientCA != "" {
 		pool, err := cert.NewPool(p.options.clientCA)
@@ -66,13 +66,13 @@ func (p *process) webhookServer(certificates *admission.Certificates) (webhook.S
 	return webhookServer{webhook.NewServer(webhook.Options{WebhookMux: mux}), open}, err
 }
 
-func (p *process) setUpWebhook(ctx context.Context, certificates *admission.Certificates) error {
+func (p *process) setUpWebhook(ctx context.Context, certificates *certs.Certificates) error {
 	signer, verifier := receipt.NewSigner(nil), receipt.NewVerifier()
 	holder := &keys.Holder{Reader: p.direct, Namespace: p.options.namespace, Signer: signer, Verifier: verifier, Now: time.Now}
 	err := admission.Register(p.mgr, admission.Webhook{
 		Reader: p.mgr.GetClient(), Live: p.direct, DryRun: p.direct, WebURL: p.options.webURL,
 		Signer: signer, Verifier: verifier, Logins: p.logins, People: p.people, Cluster: p.cluster, Now: time.Now,
-		ConfigKey:    func(ctx context.Context) ([]byte, error) { return configkey.Get(ctx, p.direct, p.options.namespace) },
+		ConfigKey:    func(ctx context.Context) ([]byte, error) { return keys.ConfigKey(ctx, p.direct, p.options.namespace) },
 		Lease:        client.ObjectKey{Namespace: p.options.namespace, Name: leaseName},
 		OperatorUser: p.options.operatorUser(),
 	})

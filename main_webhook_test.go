@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/controllers/admission"
+	"github.com/countersign/countersign/controllers/process/certs"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -77,7 +78,7 @@ func (a *authority) client(t *testing.T) []tls.Certificate {
 }
 
 // newCertificates returns those of a webhook, and a process that has made them.
-func newCertificates(t *testing.T) (*admission.Certificates, *process) {
+func newCertificates(t *testing.T) (*certs.Certificates, *process) {
 	t.Helper()
 	configuration := &admissionregistrationv1.MutatingWebhookConfiguration{ObjectMeta: metav1.ObjectMeta{Name: webhookConfiguration},
 		Webhooks: []admissionregistrationv1.MutatingWebhook{{Name: "releases.countersign.dev"}}}

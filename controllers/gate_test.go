@@ -129,11 +129,11 @@ func (r *rig) approve(signer *receipt.Signer, user string) {
 	r.Helper()
 	r.annotate(func(rel *v1alpha1.Release) map[string]string {
 		d := rel.Status.Candidate.Digest
-		envelope, err := signer.SignVote(r.Context(), receipt.Vote{
+		envelope, err := signer.Sign(r.Context(), receipt.Vote, receipt.Statement{
 			Cluster: "c1", Namespace: "prod", Name: "shop", UID: "u1", Slot: user, Digest: d, Decision: receipt.Approve, User: user, At: r.now, Nonce: "n2",
 		})
 		r.must(err)
-		return map[string]string{v1alpha1.VotePrefix + user: d, v1alpha1.ReceiptPrefix + user: receipt.FormatVote(user, d, envelope)}
+		return map[string]string{v1alpha1.VotePrefix + user: d, v1alpha1.ReceiptPrefix + user: receipt.Format(user, d, envelope)}
 	})
 }
 

@@ -13,8 +13,8 @@ import (
 	"github.com/countersign/countersign/controllers/act"
 	"github.com/countersign/countersign/controllers/checks"
 	"github.com/countersign/countersign/controllers/configcopy"
+	"github.com/countersign/countersign/controllers/identity"
 	"github.com/countersign/countersign/controllers/observe"
-	"github.com/countersign/countersign/controllers/people"
 	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/countersign/countersign/controllers/rollout"
 	corev1 "k8s.io/api/core/v1"
@@ -74,7 +74,7 @@ type Reconciler struct {
 	Hasher configcopy.Hasher
 	Memory *observe.Memory
 	// People says which users are people.
-	People people.Rule
+	People identity.Rule
 	// Cluster is the ID of the cluster.
 	Cluster string
 	Now     func() time.Time

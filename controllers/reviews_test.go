@@ -28,7 +28,7 @@ func reviewedByRBAC(user string) *rollout.World {
 			}},
 		},
 		Policies: []approval.Policy{{Name: "p", ValidFor: time.Hour, MinDistinctApprovers: 1, Rules: []approval.Rule{{Name: "owner", RequiredApprovals: 1, RBAC: true}}}},
-		Reviews:  []approval.Review{{Slot: "bob", Digest: "d", User: user, Groups: []string{"team"}, At: now, Permitted: []string{"p.owner"}}},
+		Reviews:  []approval.BreakGlassReview{{Slot: "bob", Digest: "d", User: user, Groups: []string{"team"}, At: now, Permitted: []string{"p.owner"}}},
 	}
 }
 

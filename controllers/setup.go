@@ -15,8 +15,8 @@ import (
 	"github.com/countersign/countersign/controllers/caches"
 	"github.com/countersign/countersign/controllers/checks"
 	"github.com/countersign/countersign/controllers/configcopy"
+	"github.com/countersign/countersign/controllers/identity"
 	"github.com/countersign/countersign/controllers/observe"
-	"github.com/countersign/countersign/controllers/people"
 	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/go-logr/logr"
 	appsv1 "k8s.io/api/apps/v1"
@@ -59,7 +59,7 @@ type Options struct {
 	// Cluster is the ID of the cluster.
 	Cluster string
 	// People says which users are people.
-	People people.Rule
+	People identity.Rule
 	// Workers is the number of Releases to reconcile at the same time. Defaults to 1.
 	Workers int
 	// WebURL is the address of the web pages. Optional.

@@ -22,8 +22,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/web"
-	"github.com/countersign/countersign/controllers/logins"
-	"github.com/countersign/countersign/controllers/people"
+	"github.com/countersign/countersign/controllers/identity"
 	"github.com/countersign/countersign/controllers/serve"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
@@ -55,8 +54,8 @@ func main() {
 	flags.StringVar(&o.site.Cluster, "cluster-name", "", "name of the cluster in the header of each page")
 	flags.StringVar(&o.site.SystemNamespace, "namespace", "countersign-system", "namespace of the operator")
 	flags.StringVar(&o.namespaces, "namespaces", "", "namespaces for people who may not list all Releases, separated by spaces")
-	flags.StringVar(&o.logins, "logins", logins.Default, "the same value as for the operator")
-	flags.StringVar(&o.people, "people", people.Default, "the same value as for the operator")
+	flags.StringVar(&o.logins, "logins", identity.DefaultLogins, "the same value as for the operator")
+	flags.StringVar(&o.people, "people", identity.DefaultPeople, "the same value as for the operator")
 	flags.StringVar(&o.programs, "programs", "", "the same value as for the operator")
 	flags.StringVar(&o.address, "bind-address", ":8080", "address for the pages, without TLS")
 	flags.StringVar(&o.healthAddress, "health-probe-bind-address", ":8081", "address for /healthz and /metrics")
@@ -70,10 +69,10 @@ func (o *options) complete() (err error) {
 	if !strings.HasPrefix(o.oidc.Issuer, "https://") || o.oidc.ClientID == "" {
 		return errors.New("set --client-id, and --issuer to a URL with https")
 	}
-	if o.site.Logins, err = logins.Parse(o.logins); err != nil {
+	if o.site.Logins, err = identity.ParseLogins(o.logins); err != nil {
 		return err
 	}
-	if o.site.People, err = people.Parse(o.people, o.programs); err != nil {
+	if o.site.People, err = identity.ParseRule(o.people, o.programs); err != nil {
 		return err
 	}
 	o.site.Namespaces, o.oidc.Scopes, o.cluster.DisableCompression = strings.Fields(o.namespaces), strings.Fields(o.scopes), true

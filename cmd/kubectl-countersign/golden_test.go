@@ -21,7 +21,7 @@ import (
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
 	"github.com/countersign/countersign/config/policy"
 	"github.com/countersign/countersign/config/webhook"
-	"github.com/countersign/countersign/controllers/logins"
+	"github.com/countersign/countersign/controllers/identity"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
@@ -115,7 +115,7 @@ type terminal struct {
 
 var bob = show.Person{
 	User: "bob@example.com", Groups: []string{"security", "system:authenticated"},
-	Extra: map[string]authenticationv1.ExtraValue{logins.CredentialID: {"JTI=1"}},
+	Extra: map[string]authenticationv1.ExtraValue{identity.CredentialID: {"JTI=1"}},
 }
 
 func sit(t *testing.T, objects []client.Object) *terminal {

@@ -19,7 +19,7 @@ import (
 	"fmt"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/people"
+	"github.com/countersign/countersign/controllers/identity"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
@@ -58,7 +58,7 @@ func NewReviewer(mgr manager.Manager) (Reviewer, error) {
 //
 //guard:i6
 func (r Reviewer) Permits(ctx context.Context, who Person, namespace, rule string) (bool, error) {
-	if who.User == "" || people.OfKubernetes(who.User) {
+	if who.User == "" || identity.OfKubernetes(who.User) {
 		return false, nil
 	}
 	return r.about(who).Permits(ctx, namespace, rule)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/digest"
-	"github.com/countersign/countersign/controllers/people"
+	"github.com/countersign/countersign/controllers/identity"
 	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/countersign/countersign/controllers/speccheck"
 )
@@ -94,7 +94,7 @@ func (r *review) author() []string {
 	switch {
 	case !r.identified():
 		return nil
-	case !people.OfKubernetes(r.user) && !r.logins.Prove(r.req.UserInfo.Extra):
+	case !identity.OfKubernetes(r.user) && !r.logins.Prove(r.req.UserInfo.Extra):
 		return []string{r.user, receipt.CertificateAuthor}
 	}
 	return []string{r.user}

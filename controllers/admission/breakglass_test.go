@@ -28,8 +28,8 @@ const (
 	onCallGroup     = "oidc:sre-oncall"
 )
 
-// emergencyPolicy allows the people on call to use break-glass.
-func emergencyPolicy() *v1alpha1.ApprovalPolicy {
+// breakGlassPolicy allows the people on call to use break-glass.
+func breakGlassPolicy() *v1alpha1.ApprovalPolicy {
 	p := prod()
 	p.Spec.BreakGlass = &v1alpha1.BreakGlass{Groups: []string{onCallGroup}, ReviewWithin: metav1.Duration{Duration: 48 * time.Hour}}
 	return p
@@ -70,13 +70,14 @@ func reviewedBy(want ...string) func(*testing.T, *v1alpha1.Release) {
 // withBreakGlass adds a break-glass request with its receipt.
 func withBreakGlass(t testing.TB, slot, user string) func(*v1alpha1.Release) {
 	return func(rel *v1alpha1.Release) {
-		envelope, err := signer("k").SignBreakGlass(t.Context(), receipt.BreakGlass{Ticket: "INC-1", Reason: "checkout is down", Claim: receipt.Claim{
+		envelope, err := signer("k").Sign(t.Context(), receipt.BreakGlass, receipt.Statement{
+			Ticket: "INC-1", Reason: "checkout is down",
 			Cluster: "c1", Namespace: "shop", Name: "shop", UID: "u1", Slot: slot, Digest: candidate, User: user, At: noon(), Nonce: "n0",
-		}})
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
-		rel.Annotations[breakGlass+slot], rel.Annotations[breakGlassStamp+slot] = inc, receipt.FormatVote(user, candidate, envelope)
+		rel.Annotations[breakGlass+slot], rel.Annotations[breakGlassStamp+slot] = inc, receipt.Format(user, candidate, envelope)
 	}
 }
 
@@ -93,14 +94,14 @@ func pending(n int) func(*v1alpha1.Release) {
 	}
 }
 
-func emergencyCases(t *testing.T, table map[string]write) {
+func breakGlassCases(t *testing.T, table map[string]write) {
 	t.Helper()
 	for name, tc := range table {
 		if tc.by.Username == "" {
 			tc.by = person(erin, onCallGroup, "oidc:hr")
 		}
 		if tc.policies == nil {
-			tc.policies = []client.Object{emergencyPolicy()}
+			tc.policies = []client.Object{breakGlassPolicy()}
 		}
 		table[name] = tc
 	}
@@ -113,12 +114,12 @@ func TestBreakGlass(t *testing.T) {
 		return stored(t, append([]func(*v1alpha1.Release){withBreakGlass(t, "erin", erin)}, changes...)...)
 	}
 	author := stored(t, wroteBy(t, dev, erin))
-	emergencyCases(t, map[string]write{
+	breakGlassCases(t, map[string]write{
 		"OnCall": {reason: "a person on call can use break-glass", change: cast, want: map[string]string{breakGlass + "erin": inc, breakGlassStamp + "erin": "v1 " + erin + " " + candidate + " "},
 			check: validBreakGlassRequests("erin=" + erin + " INC-1")},
 		"Again":     {reason: "the owner of a request can change it", was: mine(), change: set(breakGlass+"erin", candidate+";INC-2;it is down still"), check: validBreakGlassRequests("erin=" + erin + " INC-2")},
 		"DryRun":    {reason: "sec/26: a dry run makes no valid request", change: cast, dryRun: true, check: validBreakGlassRequests()},
-		"TakenBack": {reason: "the owner can remove the request, and the slot is free", was: mine(), change: drop(breakGlass + "erin"), want: map[string]string{breakGlass + "erin": "-", breakGlassStamp + "erin": "-"}},
+		"Withdrawn": {reason: "the owner can remove the request, and the slot is free", was: mine(), change: drop(breakGlass + "erin"), want: map[string]string{breakGlass + "erin": "-", breakGlassStamp + "erin": "-"}},
 		"Veto":      {reason: "sec/61: break-glass does not override a veto", was: stored(t, voted(t, "carol", carol, reject)), change: cast, warns: "does not promote the candidate now: rejected by " + carol, check: validBreakGlassRequests("erin=" + erin + " INC-1")},
 		"Forged":    {reason: "the webhook overwrites the client's receipt", change: both(cast, set(breakGlassStamp+"erin", "v1 "+carol+" "+candidate+" x")), check: validBreakGlassRequests("erin=" + erin + " INC-1")},
 
@@ -128,7 +129,7 @@ func TestBreakGlass(t *testing.T) {
 		"AuthorsUnknown": {reason: "sec/61: while the authors are unknown, nobody can use break-glass", was: stored(t, drop(v1alpha1.AuthorsReceiptAnnotation)), change: cast, refused: "Ineligible", says: []string{"has no receipt"}},
 		"NotOnCall":      {reason: "sec/61: only people on call can use break-glass", by: person(qa, "oidc:qa"), change: cast, refused: "Ineligible", says: []string{"only members of " + onCallGroup}},
 		"NotAllowed":     {reason: "sec/61: a policy without breakGlass does not allow it", policies: []client.Object{prod()}, change: cast, refused: "Ineligible", says: []string{"policy prod has no breakGlass"}},
-		"OneOfTwo":       {reason: "sec/61: every policy has to allow it", policies: []client.Object{emergencyPolicy(), second()}, change: cast, refused: "Ineligible", says: []string{"policy second has no breakGlass"}},
+		"OneOfTwo":       {reason: "sec/61: every policy has to allow it", policies: []client.Object{breakGlassPolicy(), second()}, change: cast, refused: "Ineligible", says: []string{"policy second has no breakGlass"}},
 		"NoPolicy":       {reason: "sec/62: without a policy, nobody can use break-glass", policies: []client.Object{}, change: cast, refused: "Ineligible", says: []string{"no ApprovalPolicy with rules covers"}},
 		"Impersonated":   {reason: "sec/61: impersonated users are refused", by: with("", erin, onCallGroup), change: cast, refused: "Credential", says: []string{"You cannot use break-glass", erin, "--as"}},
 		"Certificate":    {reason: "sec/61: client certificates are refused", by: with("X509SHA256=ab", erin, onCallGroup), change: cast, refused: "Credential"},
@@ -136,17 +137,17 @@ func TestBreakGlass(t *testing.T) {
 		"OddName":        {reason: "sec/47: the name could forge a receipt", by: person("erin "+candidate, onCallGroup), change: cast, refused: "Username"},
 		"OtherDigest":    {reason: "sec/61: the digest has to be the candidate's", change: set(breakGlass+"erin", another+";INC-1;x"), refused: "Digest", says: []string{"You named sha256:aaaaaaaaaaaa, which is not the current candidate", diff}},
 		"NoCandidate":    {reason: "sec/61: there is no candidate", was: stored(t, func(rel *v1alpha1.Release) { rel.Status.Candidate = nil }), change: cast, refused: "NoCandidate"},
-		"NoTicket":       {reason: "sec/61: a ticket is required", change: set(breakGlass+"erin", candidate+";;x"), refused: "Malformed", says: []string{"no ticket", breakGlassRun}},
+		"NoTicket":       {reason: "sec/61: a ticket is required", change: set(breakGlass+"erin", candidate+";;x"), refused: "Malformed", says: []string{"no ticket", "<digest>;<ticket>;<reason>"}},
 		"NoReason":       {reason: "sec/61: a reason is required", change: set(breakGlass+"erin", candidate+";INC-1; "), refused: "Malformed", says: []string{"no reason"}},
 		"Escape":         {reason: "sec/47: the reason could forge a log message", change: set(breakGlass+"erin", inc+"\x1b[2J"), refused: "Malformed"},
-		"WithContent":    {reason: "sec/61: a change of the image in the same request is refused", change: both(cast, image("shop:2")), refused: "WithChange", says: []string{breakGlassRun}},
+		"WithContent":    {reason: "sec/61: a change of the image in the same request is refused", change: both(cast, image("shop:2")), refused: "WithChange", says: []string{"You cannot use break-glass and change the spec"}},
 		"WithReplicas":   {reason: "sec/61: any change of the spec in the same request is refused", change: both(cast, scaled), refused: "WithChange"},
 		"WithVote":       {reason: "a request can have only one vote or break-glass request", by: person(erin, onCallGroup, "oidc:qa"), change: both(cast, set(vote+"erin", candidate)), refused: "OneVote"},
 		"Two":            {reason: "a request can have only one vote or break-glass request", change: both(cast, set(breakGlass+"x", inc)), refused: "OneVote"},
 		"Foreign":        {reason: "sec/61: the slot belongs to another user", was: stored(t, withBreakGlass(t, "erin", "sam@corp")), change: set(breakGlass+"erin", candidate+";INC-9;x"), refused: "Slot", says: []string{"belongs to sam@corp", breakGlassRun + "erin-corp="}},
-		"ForeignDrop":    {reason: "other users cannot remove the request", by: person("sam@corp", onCallGroup), was: mine(), change: drop(breakGlass + "erin"), warns: "only " + erin + " can remove it", want: map[string]string{breakGlass + "erin": "=", breakGlassStamp + "erin": "="}},
+		"ForeignDrop":    {reason: "other users cannot remove the request", by: person("sam@corp", onCallGroup), was: mine(), change: drop(breakGlass + "erin"), warns: "only " + erin + " can withdraw it", want: map[string]string{breakGlass + "erin": "=", breakGlassStamp + "erin": "="}},
 		"Sync":           {reason: "a GitOps sync does not remove the request", by: person(bot), was: mine(), change: replaced, warns: "was kept", check: validBreakGlassRequests("erin=" + erin + " INC-1")},
-		"DropAs":         {reason: "an impersonated owner cannot remove the request", by: with("", erin), was: mine(), change: drop(breakGlass + "erin"), warns: "was kept", want: map[string]string{breakGlass + "erin": "="}},
+		"DropAs":         {reason: "an impersonated owner cannot remove the request", by: with("", erin), was: mine(), change: drop(breakGlass + "erin"), refused: "Credential"},
 		"DropWithChange": {reason: "a change of the spec does not remove the request", was: mine(), change: both(drop(breakGlass+"erin"), scaled), warns: "was kept", want: map[string]string{breakGlass + "erin": "="}},
 		"Unowned":        {reason: "anybody can remove a request without a receipt", by: person(bot), was: stored(t, cast), change: drop(breakGlass + "erin"), want: map[string]string{breakGlass + "erin": "-"}},
 		"ReceiptAlone":   {reason: "sec/61: a forged receipt is refused", change: set(breakGlassStamp+"erin", "v1 "+erin+" "+candidate+" x"), refused: "Receipt", says: []string{"To use break-glass, run: " + breakGlassRun}},
@@ -154,21 +155,21 @@ func TestBreakGlass(t *testing.T) {
 		"Limit":          {reason: "after four promotions without a review, break-glass is refused", was: stored(t, pending(4)), change: cast, refused: "ReviewPending", says: []string{"Ask an approver to review them"}},
 		"BelowLimit":     {reason: "three promotions without a review do not prevent another", was: stored(t, pending(3)), change: cast, check: validBreakGlassRequests("erin=" + erin + " INC-1")},
 		"SecondSlot": {reason: "one person could take all slots", was: stored(t, withBreakGlass(t, "first", erin)), change: cast,
-			refused: "SecondSlot", says: []string{"twice for one revision"}},
+			refused: "SecondSlot", says: []string{"You already have the break-glass request \"first\""}},
 		"EarlierSlot": {reason: "a slot for an earlier revision does not count", was: stored(t, func(rel *v1alpha1.Release) {
-			rel.Annotations[breakGlassStamp+"first"] = receipt.FormatVote(erin, "sha256:"+strings.Repeat("9", 64), "x")
+			rel.Annotations[breakGlassStamp+"first"] = receipt.Format(erin, "sha256:"+strings.Repeat("9", 64), "x")
 		}), change: cast, check: validBreakGlassRequests("erin=" + erin + " INC-1")},
 		"TooMany": {reason: "sec/29: all eight slots are taken", was: stored(t, func(rel *v1alpha1.Release) {
-			for i := range receipt.MaxEmergencySlots {
+			for i := range receipt.BreakGlass.MaxSlots {
 				withBreakGlass(t, fmt.Sprintf("s%d", i), fmt.Sprintf("u%d", i))(rel)
 			}
-		}), change: cast, refused: "TooManySlots", says: []string{"has 8 of these annotations, which is the limit"}},
+		}), change: cast, refused: "TooManySlots", says: []string{"has 8 break-glass requests, which is the limit"}},
 	})
 	t.Run("sec/61 at creation", func(t *testing.T) {
 		for _, key := range []string{breakGlass, breakGlassStamp, seen, seenStamp} {
 			rel := manifest()
 			set(key+"erin", inc)(rel)
-			write{reason: key, refused: "AtCreation", says: []string{"from the manifest"}}.judge(t, webhook(t, emergencyPolicy()), creating(t, person(erin, onCallGroup), rel))
+			write{reason: key, refused: "AtCreation", says: []string{"from the manifest"}}.judge(t, webhook(t, breakGlassPolicy()), creating(t, person(erin, onCallGroup), rel))
 		}
 	})
 }
@@ -184,7 +185,7 @@ func TestReviews(t *testing.T) {
 	table := map[string]write{
 		"Eligible":     by(qaToo(qa), "another person whom a rule names can review", cast, ""),
 		"Second":       by(qaToo(qa), "any promotion that waits can be reviewed", set(seen+"bob", was.Status.Reviews[1].Digest), ""),
-		"Breaker":      by(qaToo(erin), "sec/61: the person who used break-glass cannot review it", cast, "Ineligible", erin+" used break-glass", "Details: kubectl describe release"),
+		"Requester":    by(qaToo(erin), "sec/61: the person who used break-glass cannot review it", cast, "Ineligible", erin+" used break-glass", "Details: kubectl describe release"),
 		"Author":       by(qaToo(dev), "sec/61: authors cannot review it", cast, "Ineligible", dev+" changed this release"),
 		"OtherAccount": by(qaToo("dev-admin@corp"), "sec/61: another account of the same person is refused, too", cast, "Ineligible"),
 		"OnCall":       by(write{by: person("sam@corp", onCallGroup)}, "sec/61: people on call need a rule to review it", cast, "Ineligible", "no rule names sam@corp"),
@@ -194,11 +195,11 @@ func TestReviews(t *testing.T) {
 		"WithContent":  by(qaToo(qa), "a change of the spec in the same request is refused", both(cast, image("shop:2")), "WithChange"),
 		"ReceiptAlone": by(qaToo(qa), "sec/61: a forged receipt is refused", set(seenStamp+"bob", "v1 "+qa+" "+another+" x"), "Receipt", "To review a break-glass, run: "+reviewRun),
 	}
-	accounts := emergencyPolicy()
+	accounts := breakGlassPolicy()
 	accounts.Spec.People = append(accounts.Spec.People, v1alpha1.Person{Name: "erin", Users: []string{erin, "erin-admin@corp"}})
-	breaker := qaToo("erin-admin@corp")
-	breaker.policies = []client.Object{accounts}
-	table["BreakerToo"] = by(breaker, "sec/61: another account of the same person is refused, too", cast, "Ineligible", "erin-admin@corp used break-glass as "+erin)
+	requester := qaToo("erin-admin@corp")
+	requester.policies = []client.Object{accounts}
+	table["RequestersOtherAccount"] = by(requester, "sec/61: another account of the same person is refused, too", cast, "Ineligible", "erin-admin@corp used break-glass as "+erin)
 	ok := table["Eligible"]
 	ok.check = reviewedBy("bob=" + qa + " " + another)
 	table["Eligible"] = ok
@@ -206,13 +207,13 @@ func TestReviews(t *testing.T) {
 	dry.dryRun, dry.check, dry.reason = true, reviewedBy(), "sec/26: a dry run makes no valid review"
 	table["DryRun"] = dry
 	table["NothingWaits"] = write{reason: "no promotion waits for a review", by: person(qa, "oidc:qa"), change: cast, refused: "NoReview"}
-	emergencyCases(t, table)
+	breakGlassCases(t, table)
 }
 
 // TestReviewByRBAC checks that users who may approve by RBAC can also review a break-glass
 // promotion.
 func TestReviewByRBAC(t *testing.T) {
-	p := emergencyPolicy()
+	p := breakGlassPolicy()
 	p.Spec.Rules = []v1alpha1.ApprovalRule{{Name: "owner", RequiredApprovals: 1, RBAC: true}}
 	for name, tc := range map[string]struct {
 		reason, user, refused string
@@ -222,7 +223,7 @@ func TestReviewByRBAC(t *testing.T) {
 		"OtherRule": {"RBAC allows only another rule", qa, "Ineligible", allowed{qa: {"prod.other"}}},
 		"NoAccess":  {"the webhook has no access to RBAC", qa, "Ineligible", nil},
 		"NoAnswer":  {"RBAC cannot be asked", qa, "Error", allowed(nil)},
-		"Breaker":   {"the person who used break-glass cannot review it", erin, "Ineligible", allowed{erin: {"prod.owner"}}},
+		"Requester": {"the person who used break-glass cannot review it", erin, "Ineligible", allowed{erin: {"prod.owner"}}},
 		"Author":    {"authors cannot review it", dev, "Ineligible", allowed{dev: {"prod.owner"}}},
 	} {
 		t.Run("sec/61 "+name, func(t *testing.T) {

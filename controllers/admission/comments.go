@@ -6,14 +6,13 @@ package admission
 import (
 	"cmp"
 	"context"
-	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/approval"
 	"github.com/countersign/countersign/controllers/receipt"
 )
 
-// keepComments allows only the voter to write the comment on a vote. It runs after stampVote, so
+// keepComments allows only the voter to write the comment on a vote. It runs after stampStatement, so
 // that one request can have both. Like the vote, a comment needs the person's own credentials.
 //
 //guard:i6
@@ -24,9 +23,9 @@ func (w *Webhook) keepComments(_ context.Context, r *review) error {
 		owner := ownerOf(text, has)
 		comment := r.now.Annotations[key]
 		if r.dropped(key) {
-			if !slices.Contains(r.swept, slot) && (owner != r.user || r.checkPerson() != nil) {
+			if !w.swept(r, receipt.Vote, slot) && (owner != r.user || r.checkPerson("vote") != nil) {
 				r.restore(key)
-				r.warn("The comment on vote %q was kept, because only %s can remove it, with their own credentials", slot, cmp.Or(owner, nobody))
+				r.warn("The comment on vote %q was kept, because only %s can remove it, with their own credentials", slot, cmp.Or(owner, unknownOwner))
 			}
 			continue
 		}
@@ -34,12 +33,12 @@ func (w *Webhook) keepComments(_ context.Context, r *review) error {
 		case r.creating():
 			return refuse("AtCreation", "You cannot create a Release with comments.\nRemove the annotations %s* from the manifest.", v1alpha1.CommentPrefix)
 		case owner == "":
-			return refuse("Comment", "You can comment only on your own vote, and there is no vote %q.\nVote first: %s", slot, r.vote(r.slotFor(), approval.Approve))
+			return refuse("Comment", "You can comment only on your own vote, and there is no vote %q.\nVote first: %s", slot, r.suggest(w.votes(), r.slotFor(receipt.Vote)))
 		case owner != r.user:
 			return refuse("Comment", "You can comment only on your own vote, and the vote %q belongs to %s.\nComment on your own vote: %s",
-				slot, owner, r.assign(v1alpha1.CommentPrefix+r.slotFor(), "TEXT"))
-		case r.checkPerson() != nil:
-			return r.checkPerson()
+				slot, owner, r.assign(v1alpha1.CommentPrefix+r.slotFor(receipt.Vote), "TEXT"))
+		case r.checkPerson("vote") != nil:
+			return r.checkPerson("vote")
 		case len(comment) > receipt.MaxComment:
 			return refuse("Comment", "Your comment is too long: it has %d bytes, and the limit is %d.", len(comment), receipt.MaxComment)
 		case approval.OneLine(comment) != comment:

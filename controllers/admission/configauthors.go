@@ -12,7 +12,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/configcopy"
-	"github.com/countersign/countersign/controllers/logins"
+	"github.com/countersign/countersign/controllers/identity"
 	"github.com/countersign/countersign/controllers/receipt"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/validation"
@@ -29,7 +29,7 @@ const ConfigPath = "/mutate-v1-config"
 // webhook never refuses a request, and the API server does not wait for it if it does not answer.
 type ConfigWebhook struct {
 	Signer  *receipt.Signer
-	Logins  logins.Proofs
+	Logins  identity.Logins
 	Cluster string
 	// Key returns the key for hashes of Secrets.
 	Key func(context.Context) ([]byte, error)

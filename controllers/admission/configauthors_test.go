@@ -13,7 +13,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/configcopy"
-	"github.com/countersign/countersign/controllers/logins"
+	"github.com/countersign/countersign/controllers/identity"
 	"github.com/countersign/countersign/controllers/receipt"
 	jsonpatch "github.com/evanphx/json-patch/v5"
 	admissionv1 "k8s.io/api/admission/v1"
@@ -35,7 +35,7 @@ type configWrites struct {
 func newConfigWrites(t *testing.T) *configWrites {
 	key := func(context.Context) ([]byte, error) { return []byte(strings.Repeat("k", configcopy.KeySize)), nil }
 	return &configWrites{t: t, webhook: ConfigWebhook{
-		Signer: signer("k"), Logins: logins.Proofs{logins.CredentialID: "JTI="}, Cluster: "c1", Key: key,
+		Signer: signer("k"), Logins: identity.Logins{identity.CredentialID: "JTI="}, Cluster: "c1", Key: key,
 	}}
 }
 

@@ -63,8 +63,8 @@ func (w *Webhook) checkRequirements(ctx context.Context, r *review) error {
 	for _, sentence := range approval.Unsatisfiable(policies, approval.Subject{Authors: authors, People: w.People}) {
 		r.warn("Nobody can approve Release %s as it is: %s", r.now.Name, sentence)
 	}
-	if held := approval.ChangeFreeze(policies); held != "" {
-		r.warn("%s", held)
+	if freeze := approval.ChangeFreeze(policies); freeze.Reason != "" {
+		r.warn("%s", freeze)
 	}
 	return nil
 }
@@ -124,19 +124,19 @@ func (r *review) person() access.Person {
 	return who
 }
 
-// permitted returns the rules that RBAC allows the user to approve under. It also returns all their
-// groups. The receipt has to record them, so that the operator can check the permission again.
+// permitted returns the rules that RBAC allows the user to approve under. It also returns the groups
+// for the receipt. With such a rule, these are all groups, so that the operator can ask RBAC again.
 //
 //guard:i6
 func (w *Webhook) permitted(ctx context.Context, r *review, policies []approval.Policy) (rules, groups []string, err error) {
 	asked := approval.RulesByRBAC(policies)
 	user := r.req.UserInfo
 	if len(asked) == 0 || w.Access == nil {
-		return nil, nil, nil
+		return nil, r.namedGroups(policies), nil
 	}
 	if !recordable(user.Groups) {
 		r.warn("You are in too many groups to record, so you cannot approve under these RBAC rules: %s", strings.Join(asked, ", "))
-		return nil, nil, nil
+		return nil, r.namedGroups(policies), nil
 	}
 	for _, rule := range asked {
 		permits, err := w.Access.Permits(ctx, r.person(), r.now.Namespace, rule)
@@ -146,6 +146,9 @@ func (w *Webhook) permitted(ctx context.Context, r *review, policies []approval.
 		if permits {
 			rules = append(rules, rule)
 		}
+	}
+	if len(rules) == 0 {
+		return nil, r.namedGroups(policies), nil
 	}
 	return rules, slices.Clone(user.Groups), nil
 }

@@ -79,8 +79,8 @@ func (w *PolicyWebhook) handle(ctx context.Context, req admission.Request) (admi
 		return admission.Denied(fmt.Sprintf("ApprovalPolicy %s would block all promotions:%s", now.Name, items(invalid))), "Unsatisfiable"
 	}
 	warnings = append(warnings, approval.Unsatisfiable([]approval.Policy{policy}, approval.Subject{})...)
-	if held := approval.ChangeFreeze([]approval.Policy{policy}); held != "" {
-		warnings = append(warnings, held)
+	if freeze := approval.ChangeFreeze([]approval.Policy{policy}); freeze.Reason != "" {
+		warnings = append(warnings, freeze.String())
 	}
 	return admission.Allowed("").WithWarnings(warnings...), ""
 }

@@ -12,8 +12,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/approval"
 	"github.com/countersign/countersign/controllers/digest"
-	"github.com/countersign/countersign/controllers/logins"
-	"github.com/countersign/countersign/controllers/people"
+	"github.com/countersign/countersign/controllers/identity"
 	"github.com/countersign/countersign/controllers/receipt"
 	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -71,13 +70,13 @@ func scheme(t testing.TB) *runtime.Scheme {
 func webhook(t testing.TB, policies ...client.Object) *Webhook {
 	t.Helper()
 	server := fake.NewClientBuilder().WithScheme(scheme(t)).WithObjects(policies...).Build()
-	rule, err := people.Parse(people.Default+`|https://idp/.+|[a-z0-9]+`, "")
+	rule, err := identity.ParseRule(identity.DefaultPeople+`|https://idp/.+|[a-z0-9]+`, "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	return &Webhook{
 		Reader: server, Live: server, People: rule,
-		Signer: signer("k"), Verifier: verifier(), Logins: logins.Proofs{logins.CredentialID: "JTI="}, Cluster: "c1", Now: noon, OperatorUser: operator, Access: allowed{},
+		Signer: signer("k"), Verifier: verifier(), Logins: identity.Logins{identity.CredentialID: "JTI="}, Cluster: "c1", Now: noon, OperatorUser: operator, Access: allowed{},
 	}
 }
 
@@ -135,7 +134,7 @@ func recorded(t testing.TB, who receipt.Record) func(*v1alpha1.Release) {
 // voted adds a vote with its receipt, one hour old.
 func voted(t testing.TB, slot, user, value string) func(*v1alpha1.Release) {
 	return func(rel *v1alpha1.Release) {
-		v := receipt.Vote{
+		v := receipt.Statement{
 			Cluster: "c1", Namespace: rel.Namespace, Name: rel.Name, UID: string(rel.UID), Slot: slot, User: user,
 			Decision: receipt.Withdrawn, Groups: []string{"oidc:qa"}, At: noon().Add(-time.Hour), Nonce: "n0",
 		}
@@ -143,11 +142,11 @@ func voted(t testing.TB, slot, user, value string) func(*v1alpha1.Release) {
 			v.Decision, v.Digest = string(decision), of
 			rel.Annotations[v1alpha1.VotePrefix+slot] = value
 		}
-		envelope, err := signer("k").SignVote(t.Context(), v)
+		envelope, err := signer("k").Sign(t.Context(), receipt.Vote, v)
 		if err != nil {
 			t.Fatal(err)
 		}
-		rel.Annotations[v1alpha1.ReceiptPrefix+slot] = receipt.FormatVote(user, value, envelope)
+		rel.Annotations[v1alpha1.ReceiptPrefix+slot] = receipt.Format(user, value, envelope)
 	}
 }
 
@@ -197,14 +196,14 @@ func replaced(rel *v1alpha1.Release) {
 func with(credential, user string, groups ...string) authenticationv1.UserInfo {
 	info := authenticationv1.UserInfo{Username: user, Groups: groups}
 	if credential != "" {
-		info.Extra = map[string]authenticationv1.ExtraValue{logins.CredentialID: {credential}}
+		info.Extra = map[string]authenticationv1.ExtraValue{identity.CredentialID: {credential}}
 	}
 	return info
 }
 
 func emptyCredential(user string) authenticationv1.UserInfo {
 	info := with("", user)
-	info.Extra = map[string]authenticationv1.ExtraValue{logins.CredentialID: {}}
+	info.Extra = map[string]authenticationv1.ExtraValue{identity.CredentialID: {}}
 	return info
 }
 
@@ -213,13 +212,13 @@ func person(user string, groups ...string) authenticationv1.UserInfo {
 }
 
 // receiptOf returns the content of the receipt in a slot.
-func receiptOf(t testing.TB, rel *v1alpha1.Release, slot string) receipt.Vote {
+func receiptOf(t testing.TB, rel *v1alpha1.Release, slot string) receipt.Statement {
 	t.Helper()
-	text, err := receipt.ParseVoteAnnotation(rel.Annotations[v1alpha1.ReceiptPrefix+slot])
+	text, err := receipt.Parse(rel.Annotations[v1alpha1.ReceiptPrefix+slot])
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := verifier().Vote(text.Envelope)
+	v, err := verifier().Verify(receipt.Vote, text.Envelope)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -110,7 +110,7 @@ func (w *Webhook) checkRequest(r *review, q request, value string) error {
 		return refuse("AtCreation", "You cannot create a Release with the annotation %s.\nRemove it from the manifest.", q.key)
 	}
 	if q.key == v1alpha1.UndoAnnotation {
-		if err := r.checkPersonTo("undo a rollback"); err != nil {
+		if err := r.checkPerson("undo a rollback"); err != nil {
 			return err
 		}
 	}

@@ -13,9 +13,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/approval"
-	"github.com/countersign/countersign/controllers/logins"
-	"github.com/countersign/countersign/controllers/people"
-	"github.com/countersign/countersign/controllers/receipt"
+	"github.com/countersign/countersign/controllers/identity"
 	"gomodules.xyz/jsonpatch/v2"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	"k8s.io/apimachinery/pkg/util/json"
@@ -27,8 +25,8 @@ type review struct {
 	req  admission.Request
 	user string
 	// logins are the proofs of a personal login.
-	logins logins.Proofs
-	people people.Rule
+	logins identity.Logins
+	people identity.Rule
 	// was is the Release before the request, or nil if the request creates it.
 	was *v1alpha1.Release
 	// now is the Release in the request.
@@ -39,10 +37,6 @@ type review struct {
 	// annotations are the annotations that the Release gets in the end.
 	annotations map[string]string
 	warnings    []string
-	// swept are the slots of old votes that the operator removes.
-	swept []string
-	// stated is how many votes, break-glass requests and reviews the request adds or withdraws.
-	stated int
 	// updates caches what the user may update.
 	updates map[authorizationv1.ResourceAttributes]bool
 }
@@ -146,15 +140,6 @@ func (r *review) dropped(key string) bool {
 	return had && !has
 }
 
-// swept reports whether the operator removes a vote that no longer has an effect, with its receipt.
-//
-//guard:i6
-func (w *Webhook) swept(r *review, prefix, receipts, slot string, contents func(*v1alpha1.ReleaseStatus) []string) bool {
-	text, _ := r.before(receipts + slot)
-	_, stays := r.now.Annotations[prefix+slot]
-	return r.user == w.OperatorUser && r.dropped(receipts+slot) && !stays && approval.Spent(text, contents(&r.was.Status)...)
-}
-
 // restore gives an annotation its previous value.
 func (r *review) restore(key string) {
 	if value, had := r.before(key); had {
@@ -166,45 +151,6 @@ func (r *review) restore(key string) {
 
 func (r *review) warn(format string, args ...any) {
 	r.warnings = append(r.warnings, fmt.Sprintf(format, args...))
-}
-
-// owner returns the user whose vote is in a slot, according to its receipt. A slot without a
-// receipt has no owner. If the receipt is unreadable, the owner is nobody and no user can take the
-// slot. The admission policies apply the same rule.
-func (r *review) owner(slot string) string { return r.ownerIn(v1alpha1.ReceiptPrefix, slot) }
-
-// ownerIn does the same as owner for receipts with another prefix.
-func (r *review) ownerIn(receipts, slot string) string { return ownerOf(r.before(receipts + slot)) }
-
-// nobody stands for the owner of a slot with an unreadable receipt. It is not a valid username.
-const nobody = "an unknown user"
-
-func ownerOf(receiptText string, has bool) string {
-	if !has {
-		return ""
-	}
-	if user, named := receipt.Owner(receiptText); named {
-		return user
-	}
-	return nobody
-}
-
-// slotOf returns another slot that the user owns.
-func (r *review) slotOf(user, except string) (slot string, owns bool) {
-	return r.slotOfIn(v1alpha1.ReceiptPrefix, user, except)
-}
-
-func (r *review) slotOfIn(receipts, user, except string) (slot string, owns bool) {
-	if r.was == nil {
-		return "", false
-	}
-	for _, key := range slices.Sorted(maps.Keys(r.was.Annotations)) {
-		other, ok := strings.CutPrefix(key, receipts)
-		if ok && other != except && r.ownerIn(receipts, other) == user {
-			return other, true
-		}
-	}
-	return "", false
 }
 
 // annotate returns the command that sets an annotation of the Release.
@@ -227,20 +173,8 @@ func (r *review) diff() string {
 	return fmt.Sprintf("kubectl countersign diff %s -n %s", r.now.Name, r.now.Namespace)
 }
 
-// placeholder stands for the digest in a command that votes, uses break-glass or reviews. People paste
-// such commands, so a real digest or a lookup would approve a revision that they have never seen.
-const placeholder = "DIGEST"
-
 // assign returns the command that sets an annotation to a value.
 func (r *review) assign(key, value string) string { return r.annotate(key + `="` + value + `"`) }
-
-// vote returns the command that votes, without the digest.
-func (r *review) vote(slot string, decision approval.Decision) string {
-	if decision == approval.Reject {
-		return r.annotate(v1alpha1.VotePrefix + slot + "=" + v1alpha1.RejectPrefix + placeholder)
-	}
-	return r.annotate(v1alpha1.VotePrefix + slot + "=" + placeholder)
-}
 
 // lookUp makes the shell look up the digests in the value of a request, so that the command is short
 // enough to read. Use it only for requests that approve nothing.
@@ -266,32 +200,21 @@ func short(digest string) string { return digest[:min(len(digest), len("sha256:"
 // firstLine is the longest first line of a refusal.
 const firstLine = 100
 
-// because appends an explanation from package approval to a refusal. The explanation has a reason,
-// a semicolon and advice. The advice goes to its own line, and so does a long reason.
-func because(refused, why string) string {
-	reason, advice, _ := strings.Cut(why, "; ")
-	if text := refused + ": " + reason + "."; len(text) <= firstLine {
+// explained appends an explanation to a refusal. The advice goes to its own line, and so does a long reason.
+func explained(refused string, why approval.Explanation) string {
+	if text := refused + ": " + why.Reason + "."; len(text) <= firstLine {
 		refused = text
 	} else {
-		refused += ":" + items([]string{reason})
+		refused += ":" + items([]string{why.Reason})
 	}
-	if advice == "" {
+	if why.Advice == "" {
 		return refused
 	}
-	refused += "\n" + strings.ToUpper(advice[:1]) + advice[1:]
-	if strings.Contains(advice, "kubectl ") {
-		return refused // a full stop would become part of the command
+	refused += "\n" + strings.ToUpper(why.Advice[:1]) + why.Advice[1:]
+	if why.Command != "" {
+		return refused + ": " + why.Command
 	}
 	return refused + "."
-}
-
-// doubted adds to an explanation why the list of authors may be incomplete.
-func doubted(why, doubt string) string {
-	if doubt == "" {
-		return why
-	}
-	reason, advice, _ := strings.Cut(why, "; ")
-	return reason + " (" + doubt + "); " + advice
 }
 
 // items formats a list with one item per line.

@@ -30,7 +30,7 @@ func TestSweep(t *testing.T) {
 		"Adds":        {reason: "the operator cannot vote", by: by, was: stored(t, earlier), change: both(slot, set(vote+"x", candidate)), refused: "Bot"},
 
 		"BreakGlass":       {reason: "sec/29: a break-glass request for an earlier revision can be removed", by: by, was: stored(t, withBreakGlass(t, "erin", erin), func(rel *v1alpha1.Release) { rel.Status.Candidate.Digest = another }), change: drop(breakGlass+"erin", breakGlassStamp+"erin"), want: map[string]string{breakGlass + "erin": "-", breakGlassStamp + "erin": "-"}},
-		"BreakGlassCounts": {reason: "valid requests stay", by: by, policies: []client.Object{emergencyPolicy()}, was: stored(t, withBreakGlass(t, "erin", erin)), change: drop(breakGlass+"erin", breakGlassStamp+"erin"), warns: "was kept", check: validBreakGlassRequests("erin=" + erin + " INC-1")},
+		"BreakGlassCounts": {reason: "valid requests stay", by: by, policies: []client.Object{breakGlassPolicy()}, was: stored(t, withBreakGlass(t, "erin", erin)), change: drop(breakGlass+"erin", breakGlassStamp+"erin"), warns: "was kept", check: validBreakGlassRequests("erin=" + erin + " INC-1")},
 	})
 }
 

@@ -9,193 +9,149 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/approval"
+	"github.com/countersign/countersign/controllers/digest"
 	"github.com/countersign/countersign/controllers/receipt"
 )
 
-// stampVote signs the vote in the request. A request can cast or withdraw only one. It restores
-// votes that this user cannot remove.
+// admitVote refuses a vote on another candidate, or by a user who cannot vote on it.
 //
 //guard:i6
-func (w *Webhook) stampVote(ctx context.Context, r *review) error {
-	if r.creating() {
-		return r.refuseVotesAtCreation()
+func (w *Webhook) admitVote(ctx context.Context, r *review, s *receipt.Statement) error {
+	current := digest.OfCandidate(r.was)
+	specIsNewer := current == ""
+	if s.Decision == receipt.Reject {
+		current = digest.Rejectable(r.was)
 	}
-	r.swept = slices.DeleteFunc(r.changed(v1alpha1.ReceiptPrefix), func(slot string) bool {
-		return !w.swept(r, v1alpha1.VotePrefix, v1alpha1.ReceiptPrefix, slot, approval.VoteDigests)
-	})
-	cast, withdrawn := r.votes()
-	r.stated = len(cast) + len(withdrawn)
-	if r.stated > 1 {
-		return refuse("OneVote", "You can send only one vote in a request, not %d (%s).\nRun a separate kubectl annotate for each.",
-			r.stated, strings.Join(append(cast, withdrawn...), ", "))
-	}
-	if err := r.keepReceipts(append(slices.Clone(cast), withdrawn...)); err != nil {
-		return err
-	}
-	switch {
-	case r.stated == 0:
-		r.warnUncounted()
-		return nil
-	case len(withdrawn) == 1:
-		return w.withdraw(ctx, r, withdrawn[0])
-	}
-	return w.cast(ctx, r, cast[0])
-}
-
-// warnUncounted answers a voter who repeats a vote that no longer counts. The request changes nothing
-// then, so kubectl reports success.
-func (r *review) warnUncounted() {
-	slot, voted := r.slotOf(r.user, "")
-	if !voted || r.specChanged || !maps.Equal(r.was.Annotations, r.now.Annotations) || !maps.Equal(r.was.Labels, r.now.Labels) {
-		return
-	}
-	again := "first withdraw the vote: " + r.annotate(v1alpha1.VotePrefix+slot+"-")
-	if c := r.was.Status.Candidate; c != nil && c.Digest != "" && !strings.HasSuffix(r.was.Annotations[v1alpha1.VotePrefix+slot], c.Digest) {
-		again = "first review the current candidate: " + r.diff()
-	}
-	for _, v := range r.was.Status.Votes {
-		if v.Slot == slot && !v.Counted {
-			r.warn("This request changes nothing, and your vote does not count: %s. To vote again, %s", v.Why, again)
-		}
-	}
-}
-
-//guard:i6
-func (r *review) refuseVotesAtCreation() error {
-	for _, prefix := range []string{v1alpha1.VotePrefix, v1alpha1.ReceiptPrefix} {
-		if len(r.changed(prefix)) > 0 {
-			return refuse("AtCreation", "You cannot create a Release with votes.\nRemove the annotations %s* from the manifest, and vote after you have applied it.", prefix)
-		}
-	}
-	return nil
-}
-
-// votes returns the slots with a new or changed vote, and those with a withdrawn vote. Only the
-// voter can withdraw a vote, and not together with a change of the spec. Otherwise a GitOps sync
-// would withdraw votes, because they are not in Git. Anybody can remove a vote without a receipt,
-// because it never counts.
-//
-//guard:i6
-func (r *review) votes() (cast, withdrawn []string) {
-	for _, slot := range r.changed(v1alpha1.VotePrefix) {
-		key := v1alpha1.VotePrefix + slot
-		owner := r.owner(slot)
-		switch {
-		case !r.dropped(key):
-			cast = append(cast, slot)
-		case owner == "" || slices.Contains(r.swept, slot):
-		case !r.specChanged && owner == r.user:
-			withdrawn = append(withdrawn, slot)
-		default:
-			r.restore(key)
-			r.warn("The vote %q was kept, because %s", slot, r.whoWithdraws(slot, owner))
-		}
-	}
-	return cast, withdrawn
-}
-
-func (r *review) whoWithdraws(slot, owner string) string {
-	command := r.annotate(v1alpha1.VotePrefix + slot + "-")
-	switch owner {
-	case nobody:
-		return "its receipt names no user, so nobody can withdraw it, and it does not count"
-	case r.user:
-		return "you cannot withdraw it and change the spec in one request: " + command
-	}
-	return fmt.Sprintf("only %s can withdraw it: %s", owner, command)
-}
-
-// keepReceipts restores receipts that the request removes, and refuses those that it adds or
-// changes. The webhook itself writes the receipts of the slots in voted.
-//
-//guard:i6
-func (r *review) keepReceipts(voted []string) error {
-	for _, slot := range r.changed(v1alpha1.ReceiptPrefix) {
-		key := v1alpha1.ReceiptPrefix + slot
-		switch {
-		case slices.Contains(voted, slot) || slices.Contains(r.swept, slot):
-		case r.dropped(key):
-			r.restore(key)
-			r.warn("Receipt %s was kept, because only Countersign may change it", key)
-		default:
-			return refuse("Receipt", "You cannot write %s: only Countersign may.\nTo vote, run: %s", key, r.vote(r.slotFor(), approval.Approve))
-		}
-	}
-	return nil
-}
-
-//guard:i6
-func (w *Webhook) withdraw(ctx context.Context, r *review, slot string) error {
-	if err := r.checkPerson(); err != nil {
-		return err
-	}
-	return w.sign(ctx, r, slot, receipt.Withdrawn, receipt.Vote{Decision: receipt.Withdrawn})
-}
-
-//guard:i6
-func (w *Webhook) cast(ctx context.Context, r *review, slot string) error {
-	if r.specChanged {
-		return refuse("WithChange", "You cannot vote and change the spec in one request.\nApply the change first, then vote on the new candidate: %s", r.wide())
-	}
-	value := r.now.Annotations[v1alpha1.VotePrefix+slot]
-	if err := r.checkPerson(); err != nil {
-		return err
-	}
-	if err := r.checkSlot(slot, value); err != nil {
-		return err
-	}
-	decision, digest, err := r.checkDigest(value)
-	if err != nil {
+	if err := r.checkDigest("vote on", s.Digest, current); err != nil {
 		return err
 	}
 	policies, err := w.policies(ctx, r)
 	if err != nil {
 		return err
 	}
-	if r.candidate() == "" { // a newer spec can lack the rule that gives the voter a veto
+	if specIsNewer { // it can lack the rule that gives the voter a veto
 		covered, _ := approval.DecodePolicies(r.was.Status.Candidate.Policies)
 		policies = append(policies, covered...)
 	}
-	vote := approval.Vote{
-		Slot: slot, Decision: decision, Digest: digest, User: r.user, At: w.Now(),
-		Groups: intersection(r.req.UserInfo.Groups, approval.GroupsNamed(policies)),
-	}
-	permitted, groups, err := w.permitted(ctx, r, policies)
-	if err != nil {
+	if s.Permitted, s.Groups, err = w.permitted(ctx, r, policies); err != nil {
 		return err
 	}
-	if vote.Permitted = permitted; len(permitted) > 0 {
-		vote.Groups = groups
-	}
-	if err := w.checkEligible(ctx, r, policies, vote); err != nil {
-		return err
-	}
-	return w.sign(ctx, r, slot, value, receipt.Vote{Digest: digest, Decision: string(decision), Groups: vote.Groups, Permitted: vote.Permitted})
+	return w.checkEligible(ctx, r, policies, approval.Vote{
+		Slot: s.Slot, Decision: approval.Decision(s.Decision), Digest: s.Digest, User: r.user, At: w.Now(), Groups: s.Groups, Permitted: s.Permitted,
+	})
 }
 
-// sign signs a vote and adds the receipt to the annotations.
+// warnUncounted answers a voter who repeats a vote that no longer counts. The request changes nothing
+// then, so kubectl reports success.
+func (r *review) warnUncounted() {
+	if r.specChanged || !maps.Equal(r.was.Annotations, r.now.Annotations) || !maps.Equal(r.was.Labels, r.now.Labels) {
+		return
+	}
+	slot, voted := receipt.Vote.SlotOf(r.was, r.user)
+	again := "first withdraw the vote: " + r.annotate(v1alpha1.VotePrefix+slot+"-")
+	if c := r.was.Status.Candidate; c != nil && c.Digest != "" && !strings.HasSuffix(r.was.Annotations[v1alpha1.VotePrefix+slot], c.Digest) {
+		again = "first review the current candidate: " + r.diff()
+	}
+	for _, v := range r.was.Status.Votes {
+		if voted && v.Slot == slot && !v.Counted {
+			r.warn("This request changes nothing, and your vote does not count: %s. To vote again, %s", v.Why, again)
+		}
+	}
+}
+
+// checkEligible refuses a vote that can never count. Examples are an approval by an author, and a
+// rejection without a veto by somebody who has not approved. If the vote could count but does not
+// count now, it only warns. Package approval makes these decisions, and the operator asks it again
+// before the promotion.
 //
 //guard:i6
-func (w *Webhook) sign(ctx context.Context, r *review, slot, value string, v receipt.Vote) error {
-	v.Cluster, v.Namespace, v.Name, v.UID = w.Cluster, r.was.Namespace, r.was.Name, string(r.was.UID)
-	v.Slot, v.User, v.At = slot, r.user, w.Now()
-	v.Nonce, v.DryRun = string(r.req.UID), r.dryRun()
-	envelope, err := w.Signer.SignVote(ctx, v)
-	if err != nil {
-		return fmt.Errorf("slot %s: %w", slot, err)
+func (w *Webhook) checkEligible(ctx context.Context, r *review, policies []approval.Policy, vote approval.Vote) error {
+	if !approval.AcceptsVotes(policies) {
+		return refuse("NoPolicy", "You cannot vote, because no ApprovalPolicy with rules covers namespace %s.\nAsk the platform team for one. Existing policies: kubectl get approvalpolicies", r.now.Namespace)
 	}
-	r.annotations[v1alpha1.ReceiptPrefix+slot] = receipt.FormatVote(r.user, value, envelope)
+	subject, doubt := w.subject(r)
+	others := slices.DeleteFunc(receipt.Votes(r.was, w.Cluster, w.Verifier),
+		func(v approval.Vote) bool { return v.Slot == vote.Slot })
+	mayReject, noRejection := approval.MayReject(policies, subject, vote.User, vote.Groups, vote.Permitted...)
+	if vote.Decision == approval.Reject {
+		if _, voted := r.before(v1alpha1.VotePrefix + vote.Slot); !mayReject && !voted {
+			return refuse("Ineligible", "%s\nDetails: %s", explained("You cannot reject Release "+r.now.Name, noRejection), r.describe())
+		}
+	} else if ok, why := approval.Eligibility(policies, subject, vote.User, vote.Groups, vote.Permitted...); !ok {
+		if err := w.checkUnrestricted(ctx, r, policies, subject, vote); err != nil {
+			return err
+		}
+		return r.refuseApproval(why, doubt, approval.Evaluate(policies, subject, others, w.Now()), subject)
+	}
+	r.warnOf(vote, approval.Evaluate(policies, subject, append(others, vote), w.Now()))
 	return nil
 }
 
-func intersection(a, b []string) (both []string) {
-	for _, s := range a {
-		if slices.Contains(b, s) {
-			both = append(both, s)
+// checkUnrestricted explains to an administrator that a role for everything is no approval role. It does
+// so only if that role is all that they lack.
+func (w *Webhook) checkUnrestricted(ctx context.Context, r *review, policies []approval.Policy, subject approval.Subject, vote approval.Vote) error {
+	if w.Access == nil || !approval.LacksRole(policies, subject, vote.User, vote.Groups) {
+		return nil
+	}
+	unrestricted, err := w.Access.Unrestricted(ctx, r.person(), r.now.Namespace)
+	if unrestricted {
+		return refuse("Ineligible", "%s", explained("You cannot approve Release "+r.now.Name, approval.Unrestricted(r.user, r.now.Namespace)))
+	}
+	return err
+}
+
+// subject returns the candidate with all of its recorded authors. If their list may be incomplete,
+// doubt says why.
+//
+//guard:i6
+func (w *Webhook) subject(r *review) (subject approval.Subject, doubt string) {
+	record := w.knownAuthors(r)
+	subject = approval.SubjectOf(&r.was.Status, r.was.Status.Candidate)
+	subject.Authors, subject.AuthorsKnown = append(subject.Authors, record.Names...), record.Known
+	subject.People = w.People
+	return subject, record.Why
+}
+
+// withDoubt adds to an explanation why the list of authors may be incomplete.
+func withDoubt(why approval.Explanation, doubt string) approval.Explanation {
+	if doubt != "" {
+		why.Reason += " (" + doubt + ")"
+	}
+	return why
+}
+
+// refuseApproval says why the user cannot approve, and which approvals are missing.
+func (r *review) refuseApproval(why approval.Explanation, doubt string, verdict approval.Verdict, subject approval.Subject) error {
+	refused := explained("You cannot approve Release "+r.now.Name, withDoubt(why, doubt))
+	if doubt != "" {
+		return refuse("AuthorsUnknown", "%s", refused)
+	}
+	if slices.Contains(subject.Authors, r.user) && verdict.Outcome != approval.Blocked {
+		refused = r.authored("approve it")
+	}
+	if needs := verdict.Needs(); len(needs) > 0 {
+		refused += "\nStill needed:" + items(needs)
+	}
+	return refuse("Ineligible", "%s\nDetails: %s", refused, r.describe())
+}
+
+// authored says what an author cannot do.
+func (r *review) authored(do string) string {
+	return fmt.Sprintf("You changed this release, so you cannot %s (signed in as %s).", do, r.user)
+}
+
+func (r *review) warnOf(vote approval.Vote, verdict approval.Verdict) {
+	if verdict.ExpireEarly() {
+		r.warn("Your vote is recorded, but the approvals expire at %s, before the next change window can open at %s. Approve again before it opens",
+			verdict.ValidUntil.UTC().Format(time.RFC3339), verdict.OpensAt.UTC().Format(time.RFC3339))
+	}
+	for _, v := range verdict.Votes {
+		if v.Slot == vote.Slot && !v.Counted {
+			r.warn("Your vote is recorded, but it does not count now: %s", v.Why)
 		}
 	}
-	return both
 }

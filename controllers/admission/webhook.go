@@ -28,8 +28,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/access"
 	"github.com/countersign/countersign/controllers/approval"
-	"github.com/countersign/countersign/controllers/logins"
-	"github.com/countersign/countersign/controllers/people"
+	"github.com/countersign/countersign/controllers/identity"
 	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/countersign/countersign/controllers/telemetry"
 	admissionv1 "k8s.io/api/admission/v1"
@@ -56,9 +55,9 @@ type Webhook struct {
 	// Verifier verifies receipts, including those that older keys signed.
 	Verifier *receipt.Verifier
 	// Logins are the proofs that a person signed in. Without any, nobody can vote.
-	Logins logins.Proofs
+	Logins identity.Logins
 	// People says which users are people.
-	People people.Rule
+	People identity.Rule
 	// Cluster is the ID of the cluster. Each receipt has it.
 	Cluster string
 	// Now returns the time.
@@ -130,7 +129,7 @@ func (w *Webhook) handle(ctx context.Context, req admission.Request) (admission.
 		return admission.Allowed(""), "Probe"
 	}
 	steps := []func(context.Context, *review) error{
-		w.checkSpec, w.checkRights, w.checkNumber, w.stampVote, w.stampEmergencies, w.keepComments, w.stampRequests, w.stampAuthors,
+		w.checkSpec, w.checkRights, w.checkNumber, w.stampStatement, w.keepComments, w.stampRequests, w.stampAuthors,
 		w.checkRequirements, w.checkTemplate, w.stampLink,
 	}
 	for _, step := range steps {

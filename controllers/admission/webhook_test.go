@@ -163,7 +163,7 @@ func FuzzHandle(f *testing.F) {
 	f.Add(list, `["a"]`, listStamp, "v1 ", "a\nb", "JTI=", false)
 	f.Add(breakGlass+"bob", inc, breakGlassStamp+"bob", "v1 bob x y", erin, "JTI=1", true)
 	f.Add(comment+"bob", "\x1b", vote+"bob~1/", "\xff", "", "X509", true)
-	w := webhook(f, emergencyPolicy())
+	w := webhook(f, breakGlassPolicy())
 	f.Fuzz(func(t *testing.T, k1, v1, k2, v2, user, credential string, old bool) {
 		// The API server sends only valid UTF-8.
 		for _, text := range []*string{&k1, &v1, &k2, &v2, &user, &credential} {

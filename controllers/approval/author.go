@@ -6,7 +6,7 @@ package approval
 import (
 	"slices"
 
-	"github.com/countersign/countersign/controllers/people"
+	"github.com/countersign/countersign/controllers/identity"
 )
 
 // unknown describes the first change without a known human author, for example one that a program
@@ -67,9 +67,9 @@ const ThroughProgram = "this release through "
 
 // ChangedByProgram returns a value for UnknownAuthorOf if only the cluster's rule shows that an author is
 // a program. Approvers cannot read that rule, so the status has to say it.
-func ChangedByProgram(rule people.Rule, authors []string) string {
+func ChangedByProgram(rule identity.Rule, authors []string) string {
 	for _, author := range authors {
-		if !rule.IsPerson(author) && (people.Rule{}).IsPerson(author) {
+		if !rule.IsPerson(author) && (identity.Rule{}).IsPerson(author) {
 			return ThroughProgram + author
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/approval"
-	"github.com/countersign/countersign/controllers/people"
+	"github.com/countersign/countersign/controllers/identity"
 )
 
 const bot = "system:serviceaccount:argocd:app"
@@ -56,7 +56,7 @@ func TestUnknownAuthors(t *testing.T) {
 		"sec/163 refused by a policy without rules": {reason: "each policy can refuse unknown authors", policies: []approval.Policy{qa, silent}, subject: of(), votes: people,
 			outcome: approval.Blocked, because: v1alpha1.ReasonAuthorsUnknown, message: "policy company refuses unknown authors"},
 	})
-	if ok, why := approval.Eligibility([]approval.Policy{refusing}, of(), "alice", []string{"qa"}); ok || !strings.Contains(why, "a person has to apply the change") {
+	if ok, why := approval.Eligibility([]approval.Policy{refusing}, of(), "alice", []string{"qa"}); ok || !strings.Contains(why.String(), "a person has to apply the change") {
 		t.Errorf("alice is eligible: %v (%s)", ok, why)
 	}
 }
@@ -81,7 +81,7 @@ func TestExtraApprovers(t *testing.T) {
 // A Release cannot bring its own policy, so its rules alone have no extra seat.
 func TestNoExtraSeatWithoutPolicies(t *testing.T) {
 	subject := approval.Subject{Digest: candidate, Authors: []string{bot}, AuthorsKnown: true}
-	if ok, why := approval.Eligibility([]approval.Policy{policy(approval.AddedName, users("x", 1, "dana"))}, subject, "carol", nil); ok || strings.Contains(why, approval.RuleUnknownAuthor) {
+	if ok, why := approval.Eligibility([]approval.Policy{policy(approval.AddedName, users("x", 1, "dana"))}, subject, "carol", nil); ok || strings.Contains(why.String(), approval.RuleUnknownAuthor) {
 		t.Errorf("carol is eligible: %v (%s)", ok, why)
 	}
 }
@@ -124,7 +124,7 @@ func TestUnknownAuthorWithOnlyAddedRules(t *testing.T) {
 
 // The operator judges by the names of people itself, so a changed rule also applies to earlier votes and changes.
 func TestOnlyNamedUsersArePeople(t *testing.T) {
-	rule, err := people.Parse("dev|alice|bob", "")
+	rule, err := identity.ParseRule("dev|alice|bob", "")
 	if err != nil {
 		t.Fatal(err)
 	}

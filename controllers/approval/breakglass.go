@@ -4,7 +4,6 @@
 package approval
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -51,20 +50,20 @@ type BreakGlassRequest struct {
 type BreakGlassValue struct{ Digest, Ticket, Reason string }
 
 // ParseBreakGlass parses "<digest>;<ticket>;<reason>". It accepts no extra spaces and no upper-case
-// digits. The error says what to write instead.
+// digits. The error is an Explanation.
 //
 //guard:i6
 func ParseBreakGlass(value string) (BreakGlassValue, error) {
 	parts := strings.SplitN(value, ";", 3)
 	if len(parts) != 3 {
-		return BreakGlassValue{}, errors.New("it does not have the form <digest>;<ticket>;<reason>; write all three")
+		return BreakGlassValue{}, Explanation{Reason: "it does not have the form <digest>;<ticket>;<reason>", Advice: "write all three"}
 	}
 	decision, digest, err := ParseVote(parts[0])
 	switch {
 	case err != nil:
 		return BreakGlassValue{}, err
 	case decision != Approve:
-		return BreakGlassValue{}, errors.New("it begins with reject:, which only a vote can; write <digest>;<ticket>;<reason>")
+		return BreakGlassValue{}, Explanation{Reason: "it begins with reject:, which only a vote can", Advice: "write <digest>;<ticket>;<reason>"}
 	}
 	for _, field := range []struct {
 		name, value string
@@ -72,11 +71,11 @@ func ParseBreakGlass(value string) (BreakGlassValue, error) {
 	}{{"ticket", parts[1], maxTicket}, {"reason", parts[2], maxReason}} {
 		switch {
 		case strings.TrimSpace(field.value) == "":
-			return BreakGlassValue{}, fmt.Errorf("it has no %s; write <digest>;<ticket>;<reason>", field.name)
+			return BreakGlassValue{}, Explanation{Reason: fmt.Sprintf("it has no %s", field.name), Advice: "write <digest>;<ticket>;<reason>"}
 		case len(field.value) > field.limit:
-			return BreakGlassValue{}, fmt.Errorf("its %s has %d bytes, and the limit is %d; write it shorter", field.name, len(field.value), field.limit)
+			return BreakGlassValue{}, Explanation{Reason: fmt.Sprintf("its %s has %d bytes, and the limit is %d", field.name, len(field.value), field.limit), Advice: "write it shorter"}
 		case OneLine(field.value) != field.value:
-			return BreakGlassValue{}, fmt.Errorf("its %s has control characters or line breaks; write it in one line", field.name)
+			return BreakGlassValue{}, Explanation{Reason: fmt.Sprintf("its %s has control characters or line breaks", field.name), Advice: "write it in one line"}
 		}
 	}
 	return BreakGlassValue{Digest: digest, Ticket: parts[1], Reason: parts[2]}, nil
@@ -96,38 +95,40 @@ func OneLine(s string) string {
 }
 
 // MayBreakGlass reports whether a user with these groups may promote the subject with break-glass.
-// Every policy has to allow it. If not, why is one sentence without a full stop.
+// Every policy has to allow it.
 //
 //guard:i6
-func MayBreakGlass(policies []Policy, subject Subject, user string, groups []string) (ok bool, why string) {
+func MayBreakGlass(policies []Policy, subject Subject, user string, groups []string) (ok bool, why Explanation) {
 	switch {
 	case !slices.ContainsFunc(policies, func(p Policy) bool { return !p.added() }):
 		return false, noPolicy
 	case !subject.authorsKnown():
 		return false, noAuthors
 	}
-	if why := notAPerson(subject.People, user); why != "" {
+	if why := notAPerson(subject.People, user); why.Reason != "" {
 		return false, why
 	}
 	e := newElectorate(policies, subject)
 	if account, is := e.author(user); is {
-		return false, fmt.Sprintf("%s changed this release%s, so they cannot use break-glass; ask another person", user, alias(user, account))
+		return false, Explanation{Reason: fmt.Sprintf("%s changed this release%s, so they cannot use break-glass", user, alias(user, account)), Advice: "ask another person"}
 	}
 	if e.unknown != "" {
-		return false, e.unknown + ", so break-glass is not possible; get the missing approvals. Or suspend the tool that syncs, and let a person apply the active revision with its ConfigMaps and Secrets, and then the change"
+		return false, Explanation{
+			Reason: e.unknown + ", so break-glass is not possible",
+			Advice: "get the missing approvals. Or suspend the tool that syncs, and let a person apply the active revision with its ConfigMaps and Secrets, and then the change",
+		}
 	}
 	for i := range policies {
 		p := &policies[i]
 		switch {
 		case p.added(): // rules that a Release adds are about votes only
 		case p.BreakGlass == nil || len(set(p.BreakGlass.Groups)) == 0:
-			return false, fmt.Sprintf("policy %s has no breakGlass, so the release needs all approvals and an open change window", p.Name)
+			return false, Explanation{Reason: "policy " + p.Name + " has no breakGlass, so the release needs all approvals and an open change window"}
 		case !slices.ContainsFunc(set(p.BreakGlass.Groups), func(g string) bool { return slices.Contains(groups, g) }):
-			return false, fmt.Sprintf("only members of %s can use break-glass under policy %s; ask one of them",
-				list(set(p.BreakGlass.Groups)), p.Name)
+			return false, Explanation{Reason: fmt.Sprintf("only members of %s can use break-glass under policy %s", list(set(p.BreakGlass.Groups)), p.Name), Advice: "ask one of them"}
 		}
 	}
-	return true, ""
+	return true, Explanation{}
 }
 
 // alias names the author's account if the user voted with another account of the same person.
@@ -152,7 +153,7 @@ func BreakGlassInvalid(policies []Policy, subject Subject, g BreakGlassRequest, 
 		return "its receipt names no user, ticket or reason; write it again"
 	}
 	if ok, why := MayBreakGlass(policies, subject, g.User, g.Groups); !ok {
-		return why
+		return why.String()
 	}
 	switch end := BreakGlassExpiry(policies, g); {
 	case g.At.After(now.Add(ClockSkew)):
@@ -199,9 +200,9 @@ func ReviewWithin(policies []Policy) time.Duration {
 	return max(within, 0)
 }
 
-// Review is the review of a break-glass promotion, read from its annotation and from its verified
-// receipt.
-type Review struct {
+// BreakGlassReview is the review of a break-glass promotion, read from its annotation and from its
+// verified receipt.
+type BreakGlassReview struct {
 	// Slot and Digest come from the annotation.
 	Slot, Digest string
 	// User, Groups and At come from the verified receipt.
@@ -218,31 +219,31 @@ type Review struct {
 // MayReview reports whether a user may review a break-glass promotion by another user. The reviewer
 // has to match a rule of the ApprovalPolicies, because an author chooses the additional rules of a
 // Release. They can be neither the person who used break-glass nor an author. If the policies have no
-// rules, any other person can review. If not, why is one sentence without a full stop.
+// rules, any other person can review.
 //
 //guard:i6
-func MayReview(policies []Policy, subject Subject, by, user string, groups []string, permitted ...string) (ok bool, why string) {
+func MayReview(policies []Policy, subject Subject, by, user string, groups []string, permitted ...string) (ok bool, why Explanation) {
 	policies = slices.DeleteFunc(slices.Clone(policies), Policy.added)
 	if len(policies) == 0 {
 		return false, noPolicy
 	}
-	if why := notAPerson(subject.People, user); why != "" {
+	if why := notAPerson(subject.People, user); why.Reason != "" {
 		return false, why
 	}
 	e := newElectorate(policies, subject)
 	if e.persons.of(user) == e.persons.of(by) {
-		return false, fmt.Sprintf("%s used break-glass%s; ask another person to review it", user, alias(user, by))
+		return false, Explanation{Reason: fmt.Sprintf("%s used break-glass%s", user, alias(user, by)), Advice: "ask another person to review it"}
 	}
 	if account, is := e.author(user); is {
-		return false, fmt.Sprintf("%s changed this release%s; ask another person to review it", user, alias(user, account))
+		return false, Explanation{Reason: fmt.Sprintf("%s changed this release%s", user, alias(user, account)), Advice: "ask another person to review it"}
 	}
 	for _, where := range e.places {
 		if where.broken == "" && where.admits(user, groups, permitted) {
-			return true, ""
+			return true, Explanation{}
 		}
 	}
 	if len(e.places) == 0 {
-		return true, ""
+		return true, Explanation{}
 	}
 	return false, e.unnamed(user)
 }

@@ -159,7 +159,8 @@ func TestMayReview(t *testing.T) {
 			if policies == nil {
 				policies = []approval.Policy{emergency("a")}
 			}
-			ok, why := approval.MayReview(policies, approval.Subject{Authors: []string{"dev"}}, "erin", tc.user, tc.groups, tc.permitted...)
+			ok, explanation := approval.MayReview(policies, approval.Subject{Authors: []string{"dev"}}, "erin", tc.user, tc.groups, tc.permitted...)
+			why := explanation.String()
 			if ok != (tc.says == "") || ok != (why == "") || !strings.Contains(why, tc.says) {
 				t.Errorf("got %v, %q, want %q", ok, why, tc.says)
 			}

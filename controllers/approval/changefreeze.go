@@ -14,24 +14,25 @@ import (
 // Neither approvals nor break-glass override a change freeze.
 //
 //guard:i1
-func ChangeFreeze(policies []Policy) string {
+func ChangeFreeze(policies []Policy) Explanation {
 	for _, p := range byName(policies) {
-		switch {
-		case p.ChangeFreeze == "":
-		case p.seatless() && !p.WithoutApproval && !p.Windows.Restrict():
-			return fmt.Sprintf("policy %s has a change freeze: %s; its owners end it with: kubectl delete approvalpolicy %s", p.Name, p.ChangeFreeze, p.Name)
-		default:
-			return fmt.Sprintf(`policy %s has a change freeze: %s; its owners end it with: kubectl patch approvalpolicy %s --type=merge -p '{"spec":{"changeFreeze":null}}'`, p.Name, p.ChangeFreeze, p.Name)
+		if p.ChangeFreeze == "" {
+			continue
 		}
+		end := "kubectl patch approvalpolicy " + p.Name + ` --type=merge -p '{"spec":{"changeFreeze":null}}'`
+		if p.seatless() && !p.WithoutApproval && !p.Windows.Restrict() {
+			end = "kubectl delete approvalpolicy " + p.Name
+		}
+		return Explanation{Reason: "policy " + p.Name + " has a change freeze: " + p.ChangeFreeze, Advice: "its owners end it with", Command: end}
 	}
-	return ""
+	return Explanation{}
 }
 
 // Closed says which policy's windows are closed now. It is empty if all are open. changes is when
 // to ask again, or zero if the answer never changes.
 //
 //guard:i1
-func Closed(policies []Policy, now time.Time) (why string, changes time.Time) {
+func Closed(policies []Policy, now time.Time) (why Explanation, changes time.Time) {
 	by := ""
 	var all calendars
 	for _, p := range byName(policies) {
@@ -40,7 +41,7 @@ func Closed(policies []Policy, now time.Time) (why string, changes time.Time) {
 		}
 		c, problem := p.Windows.calendar()
 		if problem != "" {
-			return fmt.Sprintf("policy %s blocks all promotions, because its %s: ask its owners to fix it", p.Name, problem), time.Time{}
+			return Explanation{Reason: fmt.Sprintf("policy %s blocks all promotions, because its %s: ask its owners to fix it", p.Name, problem)}, time.Time{}
 		}
 		if by == "" && !c.at(now).open {
 			by = p.Name
@@ -49,19 +50,21 @@ func Closed(policies []Policy, now time.Time) (why string, changes time.Time) {
 	}
 	switch changes = all.changes(now); {
 	case by == "":
-		return "", changes
+		return Explanation{}, changes
 	case changes.IsZero():
-		return fmt.Sprintf("the windows of policy %s are closed, and none opens later: ask its owners to fix them", by), changes
+		return Explanation{Reason: fmt.Sprintf("the windows of policy %s are closed, and none opens later: ask its owners to fix them", by)}, changes
 	}
-	return fmt.Sprintf("the windows of policy %s are closed now; "+
-		"the release continues automatically when the next window opens: kubectl get approvalpolicy %s -o yaml", by, by), changes
+	return Explanation{
+		Reason: "the windows of policy " + by + " are closed now", Advice: "the release continues automatically when the next window opens",
+		Command: "kubectl get approvalpolicy " + by + " -o yaml",
+	}, changes
 }
 
 // NextWindow says when the next window opens. It is empty if all are open, or if the search for the
 // next one found none.
 func NextWindow(policies []Policy, now time.Time) string {
 	closed, at := Closed(policies, now)
-	if closed == "" {
+	if closed.Reason == "" {
 		return ""
 	}
 	return Opening(policies, at)
@@ -73,7 +76,7 @@ func Opening(policies []Policy, at time.Time) string {
 	if at.IsZero() {
 		return ""
 	}
-	if closed, _ := Closed(policies, at); closed != "" {
+	if closed, _ := Closed(policies, at); closed.Reason != "" {
 		return ""
 	}
 	return at.UTC().Format("2006-01-02 15:04 UTC")

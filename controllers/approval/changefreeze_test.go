@@ -47,7 +47,7 @@ func TestEndOfChangeFreeze(t *testing.T) {
 		{"windows", "kubectl patch approvalpolicy a ", approval.Policy{Name: "a", Windows: nightly()}},
 	} {
 		tc.policy.ChangeFreeze = "INC-1"
-		if got := approval.ChangeFreeze([]approval.Policy{tc.policy}); !strings.Contains(got, tc.command) {
+		if got := approval.ChangeFreeze([]approval.Policy{tc.policy}); !strings.Contains(got.Command, tc.command) {
 			t.Errorf("%s: %s", tc.name, got)
 		}
 	}

@@ -3,35 +3,35 @@
 
 package approval
 
-import "github.com/countersign/countersign/controllers/people"
+import "github.com/countersign/countersign/controllers/identity"
 
 // Eligibility reports whether a user could fill a seat for the subject, regardless of other votes.
-// permitted are the IDs of the rules that RBAC allows the user to approve under. If not, why says
-// what prevents it, in one sentence without a full stop. Evaluate applies the same conditions.
+// permitted are the IDs of the rules that RBAC allows the user to approve under.
+// Evaluate applies the same conditions.
 //
 // The subject needs no digest yet. The answer is about approvals only, because users who cannot
 // approve may still reject. MayReject is about rejections.
 //
 //guard:i6
-func Eligibility(policies []Policy, subject Subject, user string, groups []string, permitted ...string) (ok bool, why string) {
+func Eligibility(policies []Policy, subject Subject, user string, groups []string, permitted ...string) (ok bool, why Explanation) {
 	e := newElectorate(policies, subject)
 	switch {
 	case len(e.policies) == 0:
 		return false, noPolicy
 	case !subject.authorsKnown():
 		return false, noAuthors
-	case e.refuses != "":
+	case e.refuses.Reason != "":
 		return false, e.refuses
 	}
-	if why := notAPerson(subject.People, user); why != "" {
+	if why := notAPerson(subject.People, user); why.Reason != "" {
 		return false, why
 	}
-	if why := e.excluded(user); why != "" {
+	if why := e.excluded(user); why.Reason != "" {
 		return false, why
 	}
 	for _, where := range e.places {
 		if where.broken == "" && where.admits(user, groups, permitted) {
-			return true, ""
+			return true, Explanation{}
 		}
 	}
 	return false, e.unnamed(user)
@@ -50,38 +50,38 @@ func LacksRole(policies []Policy, subject Subject, user string, groups []string)
 // the list is complete.
 //
 //guard:i6
-func MayReject(policies []Policy, subject Subject, user string, groups []string, permitted ...string) (ok bool, why string) {
+func MayReject(policies []Policy, subject Subject, user string, groups []string, permitted ...string) (ok bool, why Explanation) {
 	e := newElectorate(policies, subject)
 	if len(e.policies) == 0 {
 		return false, noPolicy
 	}
-	if why := notAPerson(subject.People, user); why != "" {
+	if why := notAPerson(subject.People, user); why.Reason != "" {
 		return false, why
 	}
 	// The person's other accounts could be in a group that a rule names. Only the groups of this
 	// account are known here.
 	if _, is := e.author(user); is || e.persons.several(user) {
-		return true, ""
+		return true, Explanation{}
 	}
 	for _, where := range e.places {
 		if where.admits(user, groups, permitted) {
-			return true, ""
+			return true, Explanation{}
 		}
 	}
 	return false, e.unnamed(user)
 }
 
-// notAPerson says why the user cannot vote at all, or returns an empty string.
+// notAPerson says why the user cannot vote at all.
 //
 //guard:i6
-func notAPerson(rule people.Rule, user string) string {
+func notAPerson(rule identity.Rule, user string) Explanation {
 	switch {
 	case user == "":
-		return "the user has no name; vote with your own credentials"
+		return Explanation{Reason: "the user has no name", Advice: "vote with your own credentials"}
 	case !rule.IsPerson(user):
-		return user + " is not a person; ask a person whom a policy names"
+		return Explanation{Reason: user + " is not a person", Advice: "ask a person whom a policy names"}
 	}
-	return ""
+	return Explanation{}
 }
 
 // several reports whether a policy lists other accounts of the same person.

@@ -33,7 +33,8 @@ func TestEligibility(t *testing.T) {
 		"Broken":         {"nobody can satisfy a broken rule", []approval.Policy{policy("prod", users("qa", 0, "bob"))}, known, "bob", nil, "nobody can satisfy any rule"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			ok, why := approval.Eligibility(tc.policies, tc.subject, tc.user, tc.groups)
+			ok, explanation := approval.Eligibility(tc.policies, tc.subject, tc.user, tc.groups)
+			why := explanation.String()
 			if ok != (tc.why == "") || !strings.Contains(why, tc.why) || ok && why != "" {
 				t.Errorf("%s: got %v, %q, want %q", tc.reason, ok, why, tc.why)
 			}
@@ -68,7 +69,8 @@ func TestMayReject(t *testing.T) {
 		"Program":        {"programs cannot vote", []approval.Policy{prod}, approval.Subject{Authors: []string{"system:a"}, AuthorsKnown: true}, "system:a", nil, "is not a person"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			ok, why := approval.MayReject(tc.policies, tc.subject, tc.user, tc.groups)
+			ok, explanation := approval.MayReject(tc.policies, tc.subject, tc.user, tc.groups)
+			why := explanation.String()
 			if ok != (tc.why == "") || !strings.Contains(why, tc.why) || ok && why != "" {
 				t.Errorf("%s: got %v, %q, want %q", tc.reason, ok, why, tc.why)
 			}

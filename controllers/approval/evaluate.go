@@ -68,13 +68,13 @@ func Evaluate(policies []Policy, subject Subject, votes []Vote, now time.Time) V
 //
 //guard:i6
 func (b *ballot) conclude(v *Verdict, policies []Policy, now time.Time) {
-	held := ChangeFreeze(policies)
+	freeze := ChangeFreeze(policies)
 	closed, changes := Closed(policies, now)
 	switch {
 	case len(v.Vetoes) > 0:
 		v.Outcome, v.Reason, v.Message = Rejected, v1alpha1.ReasonRejected, b.rejectedMessage()
-	case held != "":
-		v.Reason, v.Message = v1alpha1.ReasonChangeFreeze, held
+	case freeze.Reason != "":
+		v.Reason, v.Message = v1alpha1.ReasonChangeFreeze, freeze.String()
 		if !v.QuorumMet {
 			v.Message += "; people can vote meanwhile: " + missingMessage(v.Missing)
 		}
@@ -83,8 +83,8 @@ func (b *ballot) conclude(v *Verdict, policies []Policy, now time.Time) {
 		if never := b.unsatisfiable(); len(never) > 0 {
 			v.Reason, v.Message = v1alpha1.ReasonUnsatisfiable, atMost(maxSentences, never)
 		}
-	case closed != "":
-		v.Reason, v.Message, v.OpensAt, v.ValidUntil = v1alpha1.ReasonOutsideWindow, closed, changes, b.until(now)
+	case closed.Reason != "":
+		v.Reason, v.Message, v.OpensAt, v.ValidUntil = v1alpha1.ReasonOutsideWindow, closed.String(), changes, b.until(now)
 	default:
 		v.Outcome, v.Reason, v.Message = Approved, v1alpha1.ReasonQuorumMet, approvedMessage(v.Seats)
 		v.ValidUntil = Earliest(b.until(now), changes)
@@ -117,13 +117,13 @@ func compareVotes(a, b Vote) int {
 func (b *ballot) unready() (Outcome, string, string) {
 	switch {
 	case !b.enabled:
-		return Blocked, v1alpha1.ReasonNoPolicy, noPolicy
+		return Blocked, v1alpha1.ReasonNoPolicy, noPolicy.String()
 	case b.subject.Digest == "":
 		return Pending, v1alpha1.ReasonAwaitingApproval, noDigest
 	case !b.subject.authorsKnown():
-		return Blocked, v1alpha1.ReasonAuthorsUnknown, noAuthors
-	case b.refuses != "":
-		return Blocked, v1alpha1.ReasonAuthorsUnknown, b.refuses
+		return Blocked, v1alpha1.ReasonAuthorsUnknown, noAuthors.String()
+	case b.refuses.Reason != "":
+		return Blocked, v1alpha1.ReasonAuthorsUnknown, b.refuses.String()
 	}
 	return Pending, "", ""
 }

@@ -8,10 +8,36 @@ import (
 	"strings"
 )
 
+// Explanation says why something is not possible, and what to do about it. Each reader formats the
+// parts in its own way. The zero value means that nothing is wrong.
+type Explanation struct {
+	// Reason and Advice begin in lower case, and have no full stop. Advice is optional.
+	Reason, Advice string
+	// Command carries out the advice. Optional.
+	Command string
+}
+
+// String joins the parts to one sentence without a full stop.
+func (e Explanation) String() string {
+	text := e.Reason
+	if e.Advice != "" {
+		text += "; " + e.Advice
+	}
+	if e.Command != "" {
+		text += ": " + e.Command
+	}
+	return text
+}
+
+func (e Explanation) Error() string { return e.String() }
+
+var (
+	noPolicy  = Explanation{Reason: "no ApprovalPolicy with rules covers the namespace", Advice: "ask the platform team to add the namespace to one"}
+	noAuthors = Explanation{Reason: "it is unknown who changed this release, so no approval can count", Advice: "apply the active revision, then apply the change again"}
+)
+
 const (
-	noPolicy     = "no ApprovalPolicy with rules covers the namespace; ask the platform team to add the namespace to one"
 	noDigest     = "the candidate has no digest yet; people can vote as soon as it has one"
-	noAuthors    = "it is unknown who changed this release, so no approval can count; apply the active revision, then apply the change again"
 	vetoOfAuthor = "it blocks the candidate, because its voter changed this release; it counts until the voter withdraws it or the release changes"
 	vetoOfRule   = "it blocks the candidate; it counts until the voter withdraws it or the release changes"
 	noVeto       = "it does not block the candidate, because its voter has no veto; ask a person who has one"
@@ -21,9 +47,12 @@ const (
 
 // Unrestricted says why administrators are not approvers. A role that allows everything does not
 // count as a permission to approve.
-func Unrestricted(user, namespace string) string {
-	return fmt.Sprintf("%s may do everything in namespace %s, which does not count as an approval role; use an account that has only this role: "+
-		"kubectl create rolebinding approvers -n %s --clusterrole=release-approver --user=ACCOUNT", user, namespace, namespace)
+func Unrestricted(user, namespace string) Explanation {
+	return Explanation{
+		Reason:  fmt.Sprintf("%s may do everything in namespace %s, which does not count as an approval role", user, namespace),
+		Advice:  "use an account that has only this role",
+		Command: fmt.Sprintf("kubectl create rolebinding approvers -n %s --clusterrole=release-approver --user=ACCOUNT", namespace),
+	}
 }
 
 // void says why a vote proves nothing about the subject, or returns an empty string. It ignores who
@@ -43,7 +72,7 @@ func (b *ballot) void(v Vote) string {
 		}
 		return fmt.Sprintf("it is for %s, and the candidate is %s%s; review the candidate and vote on it", short(v.Digest), short(b.subject.Digest), because)
 	}
-	return notAPerson(b.people, v.User)
+	return notAPerson(b.people, v.User).String()
 }
 
 // barred says why an approval can never count, or returns an empty string.
@@ -54,33 +83,32 @@ func (b *ballot) barred(i int) string {
 	if slot, ok := b.rejects[b.persons.of(v.User)]; ok {
 		return fmt.Sprintf("the same person rejects as %s; withdraw the rejection so that this vote counts", slot)
 	}
-	if why := b.excluded(v.User); why != "" {
-		return why
+	if why := b.excluded(v.User); why.Reason != "" {
+		return why.String()
 	}
 	for at := range b.places {
 		if b.admitted[i][at] {
 			return ""
 		}
 	}
-	return b.unnamed(v.User)
+	return b.unnamed(v.User).String()
 }
 
-// excluded says why the user cannot approve this revision, or returns an empty string. Authors
-// cannot.
+// excluded says why the user cannot approve this revision. Authors cannot.
 //
 //guard:i6
-func (e *electorate) excluded(user string) string {
+func (e *electorate) excluded(user string) Explanation {
 	account, is := e.author(user)
 	switch {
 	case !is:
-		return ""
+		return Explanation{}
 	case account == user:
-		return fmt.Sprintf("%s changed this release, so they cannot approve it; ask another person", user)
+		return Explanation{Reason: fmt.Sprintf("%s changed this release, so they cannot approve it", user), Advice: "ask another person"}
 	}
-	return fmt.Sprintf("%s is the same person as %s, who changed this release; ask another person to approve it", user, account)
+	return Explanation{Reason: fmt.Sprintf("%s is the same person as %s, who changed this release", user, account), Advice: "ask another person to approve it"}
 }
 
-func (e *electorate) unnamed(user string) string {
+func (e *electorate) unnamed(user string) Explanation {
 	var names []string
 	for _, where := range e.places {
 		if where.broken == "" {
@@ -88,12 +116,15 @@ func (e *electorate) unnamed(user string) string {
 		}
 	}
 	if len(names) == 0 {
-		return "nobody can satisfy any rule; ask the owners of the policies to fix them"
+		return Explanation{Reason: "nobody can satisfy any rule", Advice: "ask the owners of the policies to fix them"}
 	}
 	if len(RulesByRBAC(e.policies)) > 0 {
-		return fmt.Sprintf("no rule names %s or one of their groups, and RBAC does not let them approve under any; ask a person whom these rules accept: %s", user, list(names))
+		return Explanation{
+			Reason: "no rule names " + user + " or one of their groups, and RBAC does not let them approve under any",
+			Advice: "ask a person whom these rules accept: " + list(names),
+		}
 	}
-	return fmt.Sprintf("no rule names %s or one of their groups; ask a person whom these rules name: %s", user, list(names))
+	return Explanation{Reason: "no rule names " + user + " or one of their groups", Advice: "ask a person whom these rules name: " + list(names)}
 }
 
 // explainApprovals says why each other approval counts, has expired, or is not needed.

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/countersign/countersign/controllers/people"
+	"github.com/countersign/countersign/controllers/identity"
 )
 
 // persons maps accounts to people. Each account that no policy lists is a separate person.
@@ -102,10 +102,10 @@ type electorate struct {
 	policies []Policy
 	places   []place
 	persons  persons
-	people   people.Rule
+	people   identity.Rule
 	authors  map[string]string // the author's account, by person
 	unknown  string            // describes a change by an unknown author, or is empty
-	refuses  string            // why a policy refuses the unknown author, or empty
+	refuses  Explanation       // why a policy refuses the unknown author, or empty
 	enabled  bool              // whether any policy allows promotions
 }
 
@@ -122,7 +122,7 @@ func newElectorate(policies []Policy, subject Subject) electorate {
 	for _, p := range all {
 		e.enabled = e.enabled || p.enables()
 		if p.RefuseUnknownAuthor && e.unknown != "" {
-			e.refuses = fmt.Sprintf("%s, and policy %s refuses unknown authors; a person has to apply the change to the Release", e.unknown, p.Name)
+			e.refuses = Explanation{Reason: fmt.Sprintf("%s, and policy %s refuses unknown authors", e.unknown, p.Name), Advice: "a person has to apply the change to the Release"}
 		}
 		if !p.seatless() {
 			e.policies = append(e.policies, p)

@@ -185,7 +185,8 @@ func TestEligibilityAgreesWithEvaluate(t *testing.T) {
 		o := someCase(t)
 		vote := approval.Vote{Slot: "s", Decision: approval.Approve, Digest: candidate, User: rapid.SampledFrom([]string{"u1", "u2", "dev", "", "system:bot"}).Draw(t, "voter"), Groups: someGroups(t), Permitted: []string{"p0.r0"}, At: o.now}
 		o.subject.Digest, o.votes = candidate, []approval.Vote{vote}
-		ok, why := approval.Eligibility(o.policies, o.subject, vote.User, vote.Groups, vote.Permitted...)
+		ok, explanation := approval.Eligibility(o.policies, o.subject, vote.User, vote.Groups, vote.Permitted...)
+		why := explanation.String()
 		if v := o.evaluate(); v.Votes[0].Counted != ok || (why == "") != ok {
 			t.Fatalf("eligible %v (%s), but %+v", ok, why, v.Votes[0])
 		}

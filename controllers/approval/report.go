@@ -72,7 +72,7 @@ func (f *filling) lack(m Missing, rule Rule, used []bool) Missing {
 	}
 	m.Groups = set(rule.Groups)
 	for _, user := range set(rule.Users) {
-		if b.people.IsPerson(user) && b.excluded(user) == "" && !taken[b.persons.of(user)] {
+		if b.people.IsPerson(user) && b.excluded(user).Reason == "" && !taken[b.persons.of(user)] {
 			m.Users = append(m.Users, user)
 		}
 	}

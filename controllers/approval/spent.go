@@ -12,8 +12,8 @@ import (
 // Spent reports whether the vote beside this receipt no longer has an effect. It was withdrawn, is
 // unreadable, or is about none of the given digests. Then it is only a record, and another person
 // may use its slot. The admission policies compare the same parts of the receipt.
-func Spent(receipt string, contents ...string) bool {
-	for _, digest := range contents {
+func Spent(receipt string, digests ...string) bool {
+	for _, digest := range digests {
 		if digest != "" && (strings.Contains(receipt, " "+digest+" ") || strings.Contains(receipt, " "+v1alpha1.RejectPrefix+digest+" ")) {
 			return false
 		}
@@ -38,8 +38,8 @@ func VoteDigests(st *v1alpha1.ReleaseStatus) (digests []string) {
 	return digests
 }
 
-// EmergencyDigests returns the digests that a break-glass request or a review can be about.
-func EmergencyDigests(st *v1alpha1.ReleaseStatus) (digests []string) {
+// BreakGlassDigests returns the digests that a break-glass request or a review can be about.
+func BreakGlassDigests(st *v1alpha1.ReleaseStatus) (digests []string) {
 	if st.Candidate != nil {
 		digests = append(digests, st.Candidate.Digest)
 	}

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/countersign/countersign/controllers/people"
+	"github.com/countersign/countersign/controllers/identity"
 )
 
 // Unsatisfiable lists the requirements that nobody can ever satisfy. Each is a sentence without a
@@ -59,7 +59,7 @@ func (e *electorate) needed() int {
 func (e *electorate) everybody() *ballot {
 	const digest, member = "any", "member of any group"
 	all := &ballot{electorate: *e, subject: Subject{Digest: digest}, rejects: map[string]string{}}
-	all.places, all.people = slices.Clone(e.places), people.Rule{} // the invented voters have no real names
+	all.places, all.people = slices.Clone(e.places), identity.Rule{} // the invented voters have no real names
 	approve := func(user string, groups ...string) {
 		all.votes = append(all.votes, ExplainedVote{Vote: Vote{Decision: Approve, Digest: digest, User: user, Groups: groups}})
 	}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/people"
+	"github.com/countersign/countersign/controllers/identity"
 )
 
 // Subject is the candidate that people vote on.
@@ -28,7 +28,7 @@ type Subject struct {
 	// configuration. It is empty if nothing did.
 	VotesEndedBy string
 	// People says which authors and voters are people.
-	People people.Rule
+	People identity.Rule
 }
 
 // SubjectOf returns a candidate of a Release as a Subject, without knowing whether its authors are complete.

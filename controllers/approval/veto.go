@@ -14,7 +14,7 @@ func GainsVeto(was, now []Policy, subject Subject, votes []Vote) bool {
 	}
 	e := newElectorate(now, subject)
 	return slices.ContainsFunc(votes, func(v Vote) bool {
-		if v.Invalid != "" || v.Decision != Reject || !subject.Concerns(v) || notAPerson(subject.People, v.User) != "" {
+		if v.Invalid != "" || v.Decision != Reject || !subject.Concerns(v) || notAPerson(subject.People, v.User).Reason != "" {
 			return false
 		}
 		_, author := e.author(v.User)

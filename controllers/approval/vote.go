@@ -4,7 +4,6 @@
 package approval
 
 import (
-	"errors"
 	"strings"
 	"time"
 
@@ -50,13 +49,13 @@ type Vote struct {
 }
 
 // ParseVote parses the value of a vote annotation. An approval is "sha256:" and 64 lower-case hex
-// digits. A rejection has "reject:" before that. No other form is accepted. The error says what to
-// write instead.
+// digits. A rejection has "reject:" before that. No other form is accepted. The error is an
+// Explanation.
 //
 //guard:i6
 func ParseVote(value string) (Decision, string, error) {
 	if value == "" {
-		return "", "", errors.New("the vote is empty; write the digest of the candidate, or end the key with a minus sign to withdraw the vote")
+		return "", "", Explanation{Reason: "the vote is empty", Advice: "write the digest of the candidate, or end the key with a minus sign to withdraw the vote"}
 	}
 	decision := Approve
 	digest, rejects := strings.CutPrefix(value, v1alpha1.RejectPrefix)
@@ -66,11 +65,11 @@ func ParseVote(value string) (Decision, string, error) {
 	hex, ok := strings.CutPrefix(digest, digestPrefix)
 	switch {
 	case !ok:
-		return "", "", errors.New("the vote does not begin with sha256: or reject:sha256:; write the whole digest of the candidate, with reject: before it to reject")
+		return "", "", Explanation{Reason: "the vote does not begin with sha256: or reject:sha256:", Advice: "write the whole digest of the candidate, with reject: before it to reject"}
 	case len(hex) != digestHex:
-		return "", "", errors.New("the digest in the vote does not have 64 hex digits after sha256:; write the whole digest of the candidate and nothing after it")
+		return "", "", Explanation{Reason: "the digest in the vote does not have 64 hex digits after sha256:", Advice: "write the whole digest of the candidate and nothing after it"}
 	case strings.Trim(hex, "0123456789abcdef") != "":
-		return "", "", errors.New("the digest in the vote has characters other than 0-9 and a-f; write the digest of the candidate just as it is shown, in lower case")
+		return "", "", Explanation{Reason: "the digest in the vote has characters other than 0-9 and a-f", Advice: "write the digest of the candidate just as it is shown, in lower case"}
 	}
 	return decision, digest, nil
 }

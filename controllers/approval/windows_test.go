@@ -123,7 +123,8 @@ func TestClosed(t *testing.T) {
 		"closed in the past":        {exclude(noon().Add(-time.Hour), noon()), "", time.Time{}},
 		"an unused time zone":       {approval.Windows{TimeZone: "Local"}, "", time.Time{}},
 	} {
-		why, changes := approval.Closed([]approval.Policy{{Name: "b", Windows: tc.windows}, {Name: "a", Windows: tc.windows}}, noon())
+		closed, changes := approval.Closed([]approval.Policy{{Name: "b", Windows: tc.windows}, {Name: "a", Windows: tc.windows}}, noon())
+		why := closed.String()
 		if !strings.Contains(why, tc.says) || (why == "") != (tc.says == "") || !changes.Equal(tc.changes) {
 			t.Errorf("%s: got %q until %s, want %q until %s", name, why, changes, tc.says, tc.changes)
 		}
@@ -148,16 +149,16 @@ func TestWindowsAreAsPromised(t *testing.T) {
 		day := rapid.SampledFrom([]string{"2026-03-28T12:00:00Z", "2026-10-24T12:00:00Z", "2026-06-06T12:00:00Z"}).Draw(t, "day")
 		now := at(day).Add(time.Duration(rapid.IntRange(0, 48*60).Draw(t, "minute")) * time.Minute)
 		closed, next := approval.Closed(policies, now)
-		if closed == "" || next.After(now.Add(20*24*time.Hour)) {
+		if closed.Reason == "" || next.After(now.Add(20*24*time.Hour)) {
 			return // if the change is far ahead, this is only when to search again
 		}
 		if next.IsZero() {
 			next = now.Add(72 * time.Hour) // it never opens
-		} else if why, _ := approval.Closed(policies, next); why != "" {
+		} else if why, _ := approval.Closed(policies, next); why.Reason != "" {
 			t.Fatalf("at %s it is to open at %s, and does not", now.In(zone), next.In(zone))
 		}
 		for then := now; then.Before(next) && then.Before(now.Add(72*time.Hour)); then = then.Add(time.Minute) {
-			if why, _ := approval.Closed(policies, then); why == "" {
+			if why, _ := approval.Closed(policies, then); why.Reason == "" {
 				t.Fatalf("at %s it is to open at %s, and is open at %s", now.In(zone), next.In(zone), then.In(zone))
 			}
 		}
@@ -259,8 +260,8 @@ func TestLongFreezeIsNotForEver(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 	looks := 0
-	for closed, next := approval.Closed([]approval.Policy{p}, now); closed != ""; closed, next = approval.Closed([]approval.Policy{p}, now) {
-		if looks++; !next.After(now) || looks > 100 || strings.Contains(closed, "foreseen") {
+	for closed, next := approval.Closed([]approval.Policy{p}, now); closed.Reason != ""; closed, next = approval.Closed([]approval.Policy{p}, now) {
+		if looks++; !next.After(now) || looks > 100 || strings.Contains(closed.String(), "foreseen") {
 			t.Fatalf("at %s it looks again at %s: %s", now, next, closed)
 		}
 		now = next
@@ -290,7 +291,7 @@ func leapfrog() (policies []approval.Policy) {
 func TestSearchIsBounded(t *testing.T) {
 	t.Run("sec/100", func(t *testing.T) {
 		closed, next := approval.Closed(leapfrog(), noon())
-		if closed == "" || !next.After(noon()) || next.After(noon().Add(time.Hour)) {
+		if closed.Reason == "" || !next.After(noon()) || next.After(noon().Add(time.Hour)) {
 			t.Errorf("it searches until %s: %s", next, closed)
 		}
 	})

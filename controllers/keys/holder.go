@@ -17,11 +17,11 @@ import (
 )
 
 const (
-	// look is how often the webhook reads the keys. So it uses a new key after this time at the
+	// reloadPeriod is how often the webhook reads the keys. So it uses a new key after this time at the
 	// latest.
-	look = 5 * time.Second
-	// retry is how soon it retries after a failure.
-	retry = time.Second
+	reloadPeriod = 5 * time.Second
+	// retryDelay is how soon it retries after a failure.
+	retryDelay = time.Second
 )
 
 // Holder loads the keys into the signer and the verifier of a webhook. The manager runs it.
@@ -52,7 +52,7 @@ func (h *Holder) Start(ctx context.Context) error {
 		if err != nil && ctx.Err() == nil {
 			log.FromContext(ctx).Error(err, "Could not load the keys for receipts")
 		}
-		return pause(err, look)
+		return pause(err, reloadPeriod)
 	})
 	return nil
 }
@@ -72,7 +72,7 @@ func (h *Holder) refresh(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	keys := set.Receipts(h.Now())
+	keys := set.At(h.Now())
 	h.Verifier.Use(keys)
 	current := set.Current()
 	if public := h.Signer.Public(); public != nil && receipt.KeyID(public) == current.ID {
@@ -82,7 +82,7 @@ func (h *Holder) refresh(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := proves(ctx, private, keys.Trusted[:1]...); err != nil {
+	if err := checkPair(ctx, private, keys.Trusted[:1]...); err != nil {
 		return fmt.Errorf("Secret %s does not have the current key %s: %w", secretKey(h.Namespace, current.Slot), current.ID, err)
 	}
 	h.Signer.Use(private)

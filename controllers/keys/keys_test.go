@@ -66,7 +66,7 @@ func TestKeysEndWithInstallation(t *testing.T) {
 	t.Run("sec/194", func(t *testing.T) {
 		i := newInstall(t)
 		secret := &corev1.Secret{}
-		i.must(t, i.Get(t.Context(), secretKey(system, slots[0]), secret))
+		i.must(t, i.Get(t.Context(), secretKey(system, receipt.KeySlots[0]), secret))
 		for _, o := range []client.Object{i.configMap(t), secret} {
 			owner := metav1.OwnerReference{APIVersion: "v1", Kind: "ServiceAccount", Name: "countersign-operator", UID: "installation-1"}
 			if got := o.GetOwnerReferences(); len(got) != 1 || got[0] != owner {
@@ -102,16 +102,16 @@ func (i *install) must(t *testing.T, err error) {
 func (i *install) pass(t *testing.T, d time.Duration) {
 	t.Helper()
 	i.now = i.now.Add(d)
-	i.must(t, i.ring.tend(t.Context()))
+	i.must(t, i.ring.maintain(t.Context()))
 	i.must(t, i.holder.Refresh(t.Context()))
 }
 
 func (i *install) vote(t *testing.T, decision string) string {
 	t.Helper()
-	v := receipt.Vote{
+	v := receipt.Statement{
 		Cluster: "c", Namespace: "n", Name: "shop", UID: "u", Slot: "bob", Digest: "d", Decision: decision, User: "bob", At: i.now, Nonce: "x",
 	}
-	envelope, err := i.holder.Signer.SignVote(t.Context(), v)
+	envelope, err := i.holder.Signer.Sign(t.Context(), receipt.Vote, v)
 	i.must(t, err)
 	return envelope
 }
@@ -120,7 +120,7 @@ func (i *install) vote(t *testing.T, decision string) string {
 func (i *install) counts(t *testing.T, envelope string, want bool) {
 	t.Helper()
 	for who, v := range map[string]*receipt.Verifier{"operator": i.verifier, "webhook": i.holder.Verifier} {
-		if _, err := v.Vote(envelope); (err == nil) != want {
+		if _, err := v.Verify(receipt.Vote, envelope); (err == nil) != want {
 			t.Errorf("the %s: %v, want a valid vote: %t", who, err, want)
 		}
 	}
@@ -129,7 +129,7 @@ func (i *install) counts(t *testing.T, envelope string, want bool) {
 func (i *install) configMap(t *testing.T) *corev1.ConfigMap {
 	t.Helper()
 	c := &corev1.ConfigMap{}
-	i.must(t, i.Get(t.Context(), client.ObjectKey{Namespace: system, Name: ConfigMapName}, c))
+	i.must(t, i.Get(t.Context(), client.ObjectKey{Namespace: system, Name: receipt.KeysConfigMap}, c))
 	return c
 }
 
@@ -201,31 +201,7 @@ func TestKeyGrowsOld(t *testing.T) {
 	}
 	first, i.ring.Age = i.current(), 0
 	if i.pass(t, 1000*overlap); i.current() != first {
-		t.Error("the key was replaced without a limit")
-	}
-}
-
-// Each rotation keeps the earlier keys, up to a limit, and never trusts them for longer than before.
-func TestManyRotations(t *testing.T) {
-	i := newInstall(t)
-	set := i.ring.set
-	for n := range 2 * limit {
-		seed := make([]byte, ed25519.SeedSize)
-		seed[0] = byte(n)
-		until := i.now.Add(time.Duration(n) * time.Hour)
-		set = set.followed(keyOf(publicOf(ed25519.NewKeyFromSeed(seed)), slots[0], i.now), until)
-		if previous := set.Keys[1].TrustedUntil; !previous.Equal(until) {
-			t.Errorf("the previous key is trusted until %s, want %s", previous, until)
-		}
-	}
-	if len(set.Keys) != limit || set.check() != nil {
-		t.Errorf("there are %d keys, want %d; %v", len(set.Keys), limit, set.check())
-	}
-	if (Set{Keys: append(set.Keys, set.Keys[1])}).check() == nil {
-		t.Error("a set with more keys is valid")
-	}
-	if got, want := *set.Keys[2].TrustedUntil, i.now.Add((2*limit-2)*time.Hour); !got.Equal(want) {
-		t.Errorf("the key before the previous one is trusted until %s, want %s", got, want)
+		t.Error("the key was replaced without a receipt.MaxKeys")
 	}
 }
 
@@ -271,7 +247,7 @@ func TestLostKey(t *testing.T) {
 		i.must(t, deletePrivate(t.Context(), i, system, "a"))
 		again := &Ring{Client: i, Live: i, Namespace: system, Verifier: receipt.NewVerifier(), Now: i.ring.Now}
 		i.must(t, again.Load(t.Context()))
-		if _, err := again.Verifier.Vote(approval); err == nil {
+		if _, err := again.Verifier.Verify(receipt.Vote, approval); err == nil {
 			t.Error("a vote is valid although its key is lost")
 		}
 	})
@@ -283,29 +259,29 @@ func TestForeignKeys(t *testing.T) {
 	i := newInstall(t)
 	approval, first := i.vote(t, receipt.Approve), i.current()
 	more := i.configMap(t)
-	more.Data["more.json"] = more.Data[entry]
+	more.Data["more.json"] = more.Data[receipt.KeysEntry]
 	i.must(t, i.Update(t.Context(), more))
-	if err := i.ring.tend(t.Context()); !errors.Is(err, ErrForeign) {
-		t.Errorf("with another entry: %v", err)
+	if err := i.ring.maintain(t.Context()); !errors.Is(err, ErrForeign) {
+		t.Errorf("with another receipt.KeysEntry: %v", err)
 	}
 	attacker := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
-	text, err := Set{Keys: []Key{keyOf(publicOf(attacker), "a", i.now)}}.format()
+	text, err := receipt.KeySet{Keys: []receipt.Key{receipt.NewKey(publicOf(attacker), "a", i.now)}}.Format()
 	i.must(t, err)
 	c := i.configMap(t)
-	c.Data = map[string]string{entry: text}
+	c.Data = map[string]string{receipt.KeysEntry: text}
 	i.must(t, i.Update(t.Context(), c))
-	for what, err := range map[string]error{"tend": i.ring.tend(t.Context()), "try": i.ring.Try(t.Context())} {
+	for what, err := range map[string]error{"maintain": i.ring.maintain(t.Context()), "try": i.ring.Verify(t.Context())} {
 		if !errors.Is(err, ErrForeign) || !strings.Contains(err.Error(), "countersign.dev/rotate=compromised") {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
-	if _, err := i.verifier.Vote(approval); err != nil || i.current() != first {
+	if _, err := i.verifier.Verify(receipt.Vote, approval); err != nil || i.current() != first {
 		t.Errorf("the operator trusts other keys now: %v", err)
 	}
 	c.Data["more.json"] = more.Data["more.json"] // the recovery below has to remove this entry, too
 	i.must(t, i.Update(t.Context(), c))
 	i.ask(t, "now")
-	if err := i.ring.tend(t.Context()); !errors.Is(err, ErrForeign) {
+	if err := i.ring.maintain(t.Context()); !errors.Is(err, ErrForeign) {
 		t.Errorf("an ordinary rotation replaced the changed ConfigMap: %v", err)
 	}
 	if err := i.holder.Refresh(t.Context()); err == nil || i.holder.Check(nil) == nil {
@@ -313,7 +289,7 @@ func TestForeignKeys(t *testing.T) {
 	}
 	i.ask(t, Compromised)
 	i.pass(t, 0)
-	i.must(t, i.ring.Try(t.Context()))
+	i.must(t, i.ring.Verify(t.Context()))
 	for _, k := range i.ring.set.Keys {
 		if k.ID == receipt.KeyID(publicOf(attacker)) {
 			t.Error("the attacker's key is in the set")
@@ -358,32 +334,12 @@ func TestNothingIsReadIntoAnError(t *testing.T) {
 	if err := r.Load(t.Context()); err == nil || created {
 		t.Errorf("got %v, created %t", err, created)
 	}
-	if r.Check(nil) == nil || r.Try(t.Context()) == nil {
+	if r.Check(nil) == nil || r.Verify(t.Context()) == nil {
 		t.Error("the operator is ready without keys")
 	}
 	i := newInstall(t)
 	i.ring.Client = c
-	if i.ring.tend(t.Context()) == nil || created {
+	if i.ring.maintain(t.Context()) == nil || created {
 		t.Error("the operator maintains keys that it cannot read")
-	}
-}
-
-// TestParse checks that only the operator's own format is valid.
-func TestParse(t *testing.T) {
-	i := newInstall(t)
-	good := i.configMap(t).Data[entry]
-	if _, err := parse(good); err != nil {
-		t.Fatal(err)
-	}
-	for name, text := range map[string]string{
-		"empty": "", "no keys": `{"keys":[]}`, "unknown field": strings.Replace(good, "{", `{"x":1,`, 1), "more": good + "{}",
-		"other name":      strings.Replace(good, i.current(), "0123456789abcdef", 1),
-		"no slot":         strings.Replace(good, `"slot": "a"`, `"slot": "c"`, 1),
-		"current expires": strings.Replace(good, `"slot"`, `"trustedUntil": "2026-03-02T12:00:00Z", "slot"`, 1),
-		"short key":       strings.Replace(good, i.ring.set.Current().Public, "AAAA", 1),
-	} {
-		if set, err := parse(text); err == nil {
-			t.Errorf("%s: parsed as %v", name, set)
-		}
 	}
 }

@@ -89,10 +89,10 @@ func deletePrivate(ctx context.Context, c client.Client, namespace, slot string)
 
 // other returns the other slot.
 func other(slot string) string {
-	if slot == slots[0] {
-		return slots[1]
+	if slot == receipt.KeySlots[0] {
+		return receipt.KeySlots[1]
 	}
-	return slots[0]
+	return receipt.KeySlots[0]
 }
 
 func publicOf(private ed25519.PrivateKey) ed25519.PublicKey {

@@ -25,9 +25,9 @@ import (
 // previous private key. Receipts from the previous key stay valid for longer.
 const loadTime = time.Minute
 
-// tendEvery is how often the operator checks the keys. So it starts a requested rotation after this
+// maintainPeriod is how often the operator checks the keys. So it starts a requested rotation after this
 // time at the latest.
-const tendEvery = 15 * time.Second
+const maintainPeriod = 15 * time.Second
 
 // attempts limits how often a conflicting write is retried.
 const attempts = 10
@@ -57,7 +57,7 @@ type Ring struct {
 	Recorder events.EventRecorder
 
 	mu       sync.Mutex
-	set      Set
+	set      receipt.KeySet
 	receipts receipt.Keys
 	fault    error
 	// cleared is the ID of the current key if the operator has deleted the previous private key.
@@ -75,7 +75,7 @@ func (r *Ring) Load(ctx context.Context) error {
 			return nil
 		case configMap != nil:
 			return fmt.Errorf("%w; create a new key, after which everybody has to vote again: kubectl delete configmap %s -n %s",
-				err, ConfigMapName, r.Namespace)
+				err, receipt.KeysConfigMap, r.Namespace)
 		case !apierrors.IsNotFound(err):
 			return err
 		}
@@ -83,24 +83,24 @@ func (r *Ring) Load(ctx context.Context) error {
 			return err
 		}
 	}
-	return fmt.Errorf("ConfigMap %s/%s keeps disappearing", r.Namespace, ConfigMapName)
+	return fmt.Errorf("ConfigMap %s/%s keeps disappearing", r.Namespace, receipt.KeysConfigMap)
 }
 
 // createFirst creates the list of trusted keys with the first key. If the Secret already has a key, it
 // uses that one, because only the operator can write the Secret.
 func (r *Ring) createFirst(ctx context.Context) error {
-	private, err := readPrivate(ctx, r.Live, r.Namespace, slots[0])
+	private, err := readPrivate(ctx, r.Live, r.Namespace, receipt.KeySlots[0])
 	if errors.Is(err, errNoKey) {
-		private, err = createPrivate(ctx, r.Client, r.Namespace, slots[0])
+		private, err = createPrivate(ctx, r.Client, r.Namespace, receipt.KeySlots[0])
 	}
 	if err != nil {
 		return err
 	}
-	return r.create(ctx, Set{Keys: []Key{keyOf(publicOf(private), slots[0], r.Now())}})
+	return r.create(ctx, receipt.KeySet{Keys: []receipt.Key{receipt.NewKey(publicOf(private), receipt.KeySlots[0], r.Now())}})
 }
 
-func (r *Ring) create(ctx context.Context, set Set) error {
-	text, err := set.format()
+func (r *Ring) create(ctx context.Context, set receipt.KeySet) error {
+	text, err := set.Format()
 	if err != nil {
 		return err
 	}
@@ -109,19 +109,19 @@ func (r *Ring) create(ctx context.Context, set Set) error {
 		return err
 	}
 	err = r.Client.Create(ctx, &corev1.ConfigMap{
-		ObjectMeta: metav1.ObjectMeta{Namespace: r.Namespace, Name: ConfigMapName, OwnerReferences: owners},
-		Data:       map[string]string{entry: text},
+		ObjectMeta: metav1.ObjectMeta{Namespace: r.Namespace, Name: receipt.KeysConfigMap, OwnerReferences: owners},
+		Data:       map[string]string{receipt.KeysEntry: text},
 	})
 	if err != nil {
-		return fmt.Errorf("create ConfigMap %s/%s: %w", r.Namespace, ConfigMapName, err)
+		return fmt.Errorf("create ConfigMap %s/%s: %w", r.Namespace, receipt.KeysConfigMap, err)
 	}
 	return nil
 }
 
 // use loads the keys that are trusted at this time.
-func (r *Ring) use(set Set) {
+func (r *Ring) use(set receipt.KeySet) {
 	r.mu.Lock()
-	receipts := set.Receipts(r.Now())
+	receipts := set.At(r.Now())
 	changed := !reflect.DeepEqual(receipts, r.receipts)
 	r.set, r.receipts = set, receipts
 	r.Verifier.Use(receipts)
@@ -134,16 +134,16 @@ func (r *Ring) use(set Set) {
 // Start loads the keys and maintains them until ctx ends. The operator keeps running without keys.
 // Receipts are invalid then, but rollbacks do not need them.
 func (r *Ring) Start(ctx context.Context) error {
-	led := false
+	loaded := false
 	every(ctx, func() time.Duration {
 		var err error
-		if led {
-			err = r.tend(ctx)
+		if loaded {
+			err = r.maintain(ctx)
 		} else if err = r.Load(ctx); err == nil {
-			led = true
+			loaded = true
 		}
 		if ctx.Err() != nil {
-			return tendEvery
+			return maintainPeriod
 		}
 		if err != nil {
 			log.FromContext(ctx).Error(err, "Could not update the keys for receipts")
@@ -151,7 +151,7 @@ func (r *Ring) Start(ctx context.Context) error {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.fault = err
-		return pause(err, tendEvery)
+		return pause(err, maintainPeriod)
 	})
 	return nil
 }
@@ -166,8 +166,8 @@ func (r *Ring) Check(*http.Request) error {
 	return r.fault
 }
 
-// Try checks whether another user changed the ConfigMap.
-func (r *Ring) Try(ctx context.Context) error {
+// Verify checks whether another user changed the ConfigMap.
+func (r *Ring) Verify(ctx context.Context) error {
 	r.mu.Lock()
 	set := r.set
 	r.mu.Unlock()

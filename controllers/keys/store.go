@@ -14,29 +14,23 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// Published returns the keys that people can verify receipts with.
-func Published(ctx context.Context, c client.Reader, namespace string) (Set, error) {
-	set, _, err := read(ctx, c, namespace)
-	return set, err
-}
-
 // read returns the keys in the ConfigMap. If its data is invalid, it returns both the ConfigMap and
 // an error.
-func read(ctx context.Context, c client.Reader, namespace string) (Set, *corev1.ConfigMap, error) {
-	key := client.ObjectKey{Namespace: namespace, Name: ConfigMapName}
+func read(ctx context.Context, c client.Reader, namespace string) (receipt.KeySet, *corev1.ConfigMap, error) {
+	key := client.ObjectKey{Namespace: namespace, Name: receipt.KeysConfigMap}
 	var configMap corev1.ConfigMap
 	if err := c.Get(ctx, key, &configMap); err != nil {
-		return Set{}, nil, fmt.Errorf("get ConfigMap %s: %w", key, err)
+		return receipt.KeySet{}, nil, fmt.Errorf("get ConfigMap %s: %w", key, err)
 	}
-	set, err := parse(configMap.Data[entry])
+	set, err := receipt.ParseKeySet(configMap.Data[receipt.KeysEntry])
 	if err != nil {
-		return Set{}, &configMap, fmt.Errorf("ConfigMap %s has no valid keys: %w", key, err)
+		return receipt.KeySet{}, &configMap, fmt.Errorf("ConfigMap %s has no valid keys: %w", key, err)
 	}
 	return set, &configMap, nil
 }
 
-// proves checks that the private key matches one of the public keys.
-func proves(ctx context.Context, private ed25519.PrivateKey, public ...ed25519.PublicKey) error {
+// checkPair checks that the private key matches one of the public keys.
+func checkPair(ctx context.Context, private ed25519.PrivateKey, public ...ed25519.PublicKey) error {
 	envelope, err := receipt.NewSigner(private).SignAuthors(ctx, receipt.Authors{
 		Cluster: "-", Namespace: "-", Name: "-", Revision: "-", Authors: []string{"nobody"}, Nonce: "-", DryRun: true,
 	})
@@ -63,7 +57,7 @@ func every(ctx context.Context, f func() (pause time.Duration)) {
 // pause returns the time until the next call, which is shorter after an error.
 func pause(err error, otherwise time.Duration) time.Duration {
 	if err != nil {
-		return retry
+		return retryDelay
 	}
 	return otherwise
 }

@@ -29,7 +29,7 @@ import (
 	"github.com/countersign/countersign/controllers/checks"
 	"github.com/countersign/countersign/controllers/configcopy"
 	"github.com/countersign/countersign/controllers/digest"
-	"github.com/countersign/countersign/controllers/people"
+	"github.com/countersign/countersign/controllers/identity"
 	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/countersign/countersign/controllers/rollout"
 	"github.com/countersign/countersign/controllers/speccheck"
@@ -54,7 +54,7 @@ type Observer struct {
 	// Cluster is the ID of the cluster.
 	Cluster string
 	// People says which users are people.
-	People people.Rule
+	People identity.Rule
 }
 
 // Read reads the state of a Release. Missing objects are part of the result. An error

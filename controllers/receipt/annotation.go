@@ -14,34 +14,33 @@ import (
 // version is the first word of each annotation with a receipt.
 const version = "v1"
 
-// VoteAnnotation is the parsed annotation with the receipt of a vote. User and Value repeat a part
+// Annotation is the parsed annotation with the receipt of a statement. User and Summary repeat a part
 // of the signed envelope, because the admission policies cannot decode it.
-type VoteAnnotation struct {
-	User string
-	// Value is the vote, or Withdrawn.
-	Value    string
+type Annotation struct {
+	User     string
+	Summary  string
 	Envelope string
 }
 
-// FormatVote returns the value of the annotation with the receipt of a vote.
-func FormatVote(user, value, envelope string) string {
-	return strings.Join([]string{version, user, value, envelope}, " ")
+// Format returns the value of the annotation with the receipt of a statement.
+func Format(user, summary, envelope string) string {
+	return strings.Join([]string{version, user, summary, envelope}, " ")
 }
 
-// ParseVoteAnnotation parses the output of FormatVote.
+// Parse parses the output of Format.
 //
 //guard:i6
-func ParseVoteAnnotation(s string) (VoteAnnotation, error) {
+func Parse(s string) (Annotation, error) {
 	fields := strings.Split(s, " ")
 	if len(fields) != 4 || fields[0] != version {
-		return VoteAnnotation{}, fmt.Errorf("the receipt does not have the form %q", version+" <user> <vote> <envelope>")
+		return Annotation{}, fmt.Errorf("the receipt does not have the form %q", version+" <user> <vote> <envelope>")
 	}
-	a := VoteAnnotation{User: fields[1], Value: fields[2], Envelope: fields[3]}
+	a := Annotation{User: fields[1], Summary: fields[2], Envelope: fields[3]}
 	if !SafeUser(a.User) {
-		return VoteAnnotation{}, errors.New("the receipt has no valid user")
+		return Annotation{}, errors.New("the receipt has no valid user")
 	}
-	if a.Value == "" || a.Envelope == "" {
-		return VoteAnnotation{}, errors.New("the receipt is incomplete")
+	if a.Summary == "" || a.Envelope == "" {
+		return Annotation{}, errors.New("the receipt is incomplete")
 	}
 	return a, nil
 }

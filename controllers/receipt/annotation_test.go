@@ -9,16 +9,16 @@ import (
 )
 
 func TestVoteAnnotation(t *testing.T) {
-	text := FormatVote("alice@example.com", "reject:"+digestA, "abc")
-	got, err := ParseVoteAnnotation(text)
-	if want := (VoteAnnotation{"alice@example.com", "reject:" + digestA, "abc"}); err != nil || got != want {
+	text := Format("alice@example.com", "reject:"+digestA, "abc")
+	got, err := Parse(text)
+	if want := (Annotation{"alice@example.com", "reject:" + digestA, "abc"}); err != nil || got != want {
 		t.Errorf("got %+v, %v", got, err)
 	}
 	for _, bad := range []string{
 		"", "v1", "v1 alice " + digestA, "v2 alice " + digestA + " abc", "v1 alice " + digestA + " abc d",
 		"v1  " + digestA + " abc", "v1 ali\nce " + digestA + " abc", "v1 alice  abc", "v1 alice x ", " v1 alice x y",
 	} {
-		if a, err := ParseVoteAnnotation(bad); err == nil {
+		if a, err := Parse(bad); err == nil {
 			t.Errorf("%q was read as %+v", bad, a)
 		}
 	}
@@ -26,7 +26,7 @@ func TestVoteAnnotation(t *testing.T) {
 
 func TestOwner(t *testing.T) {
 	for text, want := range map[string]string{
-		FormatVote("alice@example.com", digestA, "abc"): "alice@example.com", "v1 alice x": "alice", "v1 alice ": "alice", "v1 alice  x y": "alice",
+		Format("alice@example.com", digestA, "abc"): "alice@example.com", "v1 alice x": "alice", "v1 alice ": "alice", "v1 alice  x y": "alice",
 		"": "", "v1": "", "v1 alice": "", "v2 alice x": "", "v1  alice x": "", "v1 al\nice x": "", " v1 alice x": "",
 	} {
 		if user, named := Owner(text); user != want || named != (want != "") {
@@ -71,11 +71,11 @@ func TestSafeUser(t *testing.T) {
 	}
 }
 
-func FuzzParseVoteAnnotation(f *testing.F) {
+func FuzzParse(f *testing.F) {
 	f.Add("v1 alice " + digestA + " abc")
 	f.Add("v1 alice withdrawn abc")
 	f.Fuzz(func(t *testing.T, s string) {
-		if a, err := ParseVoteAnnotation(s); err == nil && FormatVote(a.User, a.Value, a.Envelope) != s {
+		if a, err := Parse(s); err == nil && Format(a.User, a.Summary, a.Envelope) != s {
 			t.Errorf("%q was read as %+v, which is another annotation", s, a)
 		}
 	})
@@ -97,7 +97,7 @@ func FuzzParseAuthors(f *testing.F) {
 // Verify accepts only what the signer would write.
 func FuzzVerify(f *testing.F) {
 	signer := NewSigner(key(0))
-	good, err := signer.SignVote(f.Context(), aVote())
+	good, err := signer.Sign(f.Context(), Vote, aVote())
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -106,11 +106,11 @@ func FuzzVerify(f *testing.F) {
 	verifier := NewVerifier(signer.Public())
 	f.Fuzz(func(t *testing.T, envelope string) {
 		_, _ = verifier.Authors(envelope)
-		v, err := verifier.Vote(envelope)
+		v, err := verifier.Verify(Vote, envelope)
 		if err != nil {
 			return
 		}
-		if _, err := signer.SignVote(t.Context(), v); err != nil {
+		if _, err := signer.Sign(t.Context(), Vote, v); err != nil {
 			t.Errorf("the verifier accepts a vote that the signer refuses: %v", err)
 		}
 	})

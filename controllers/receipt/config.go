@@ -79,7 +79,7 @@ func (v *Verifier) configChange(entry string) (c ConfigAuthors, err error) {
 	if len(words) != 3 || words[0] != version {
 		return c, errors.New("the entry has another format")
 	}
-	payload, err := v.open(ConfigPayloadType, words[2])
+	payload, err := open(v.known().Trusted, ConfigPayloadType, words[2])
 	if err != nil {
 		return c, err
 	}

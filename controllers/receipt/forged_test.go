@@ -16,7 +16,7 @@ func TestForgedReceipts(t *testing.T) {
 	good := signVote(t, aVote())
 	bob := aVote()
 	bob.User = "bob@example.com"
-	other, err := NewSigner(key(1)).SignVote(t.Context(), aVote())
+	other, err := NewSigner(key(1)).Sign(t.Context(), Vote, aVote())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -26,7 +26,7 @@ func TestForgedReceipts(t *testing.T) {
 		"spelled otherwise":        loose(t),
 	} {
 		t.Run(name, func(t *testing.T) {
-			if v, err := trusting().Vote(envelope); err == nil {
+			if v, err := trusting().Verify(Vote, envelope); err == nil {
 				t.Errorf("accepted as %+v", v)
 			}
 		})
@@ -66,11 +66,11 @@ func TestRetiredKeys(t *testing.T) {
 	v.Use(Keys{Trusted: NewVerifier(NewSigner(key(1)).Public()).known().Trusted, Retired: trusting().known().Trusted})
 	rejects, withdrawn := aVote(), aVote()
 	rejects.Decision, withdrawn.Decision, withdrawn.Digest = Reject, Withdrawn, ""
-	if _, err := v.Vote(signVote(t, rejects)); err != nil {
+	if _, err := v.Verify(Vote, signVote(t, rejects)); err != nil {
 		t.Errorf("a rejection: %v", err)
 	}
-	for name, vote := range map[string]Vote{"an approval": aVote(), "a withdrawal": withdrawn} {
-		if _, err := v.Vote(signVote(t, vote)); err == nil || !strings.Contains(err.Error(), "no longer trusted") {
+	for name, vote := range map[string]Statement{"an approval": aVote(), "a withdrawal": withdrawn} {
+		if _, err := v.Verify(Vote, signVote(t, vote)); err == nil || !strings.Contains(err.Error(), "no longer trusted") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -83,7 +83,7 @@ func TestRetiredKeys(t *testing.T) {
 func TestSignedReceiptsFit(t *testing.T) {
 	v := aVote()
 	v.Groups = []string{strings.Repeat("g", maxEnvelope)}
-	if _, err := NewSigner(key(0)).SignVote(t.Context(), v); err == nil {
+	if _, err := NewSigner(key(0)).Sign(t.Context(), Vote, v); err == nil {
 		t.Error("signed a receipt that is too long")
 	}
 }

@@ -23,8 +23,8 @@ func key(seed byte) ed25519.PrivateKey {
 	return ed25519.NewKeyFromSeed([]byte(strings.Repeat(string(rune('a'+seed)), ed25519.SeedSize)))
 }
 
-func aVote() Vote {
-	return Vote{
+func aVote() Statement {
+	return Statement{
 		Cluster: "c1", Namespace: "shop", Name: "shop", UID: "u1", Slot: "alice", Digest: digestA, Decision: Approve,
 		User: "alice@example.com", Groups: []string{"qa"}, At: time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC), Nonce: "n1",
 	}
@@ -37,9 +37,14 @@ func someAuthors() Authors {
 	}
 }
 
-func signVote(t *testing.T, v Vote) string {
+func signVote(t *testing.T, v Statement) string {
 	t.Helper()
-	envelope, err := NewSigner(key(0)).SignVote(t.Context(), v)
+	return sign(t, Vote, v)
+}
+
+func sign(t *testing.T, kind Kind, s Statement) string {
+	t.Helper()
+	envelope, err := NewSigner(key(0)).Sign(t.Context(), kind, s)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +66,7 @@ func TestVoteRoundTrip(t *testing.T) {
 	v := aVote()
 	v.At = time.Date(2026, 3, 4, 6, 6, 7, 999, time.FixedZone("CET", 3600))
 	v.Groups = []string{"security", "qa", "qa"}
-	got, err := trusting().Vote(signVote(t, v))
+	got, err := trusting().Verify(Vote, signVote(t, v))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,25 +94,25 @@ func TestSigningIsDeterministic(t *testing.T) {
 }
 
 func TestSignRefusesIncomplete(t *testing.T) {
-	cases := map[string]func(*Vote){
-		"NoCluster":       func(v *Vote) { v.Cluster = "" },
-		"NoNamespace":     func(v *Vote) { v.Namespace = "" },
-		"NoName":          func(v *Vote) { v.Name = "" },
-		"NoUID":           func(v *Vote) { v.UID = "" },
-		"NoSlot":          func(v *Vote) { v.Slot = "" },
-		"NoNonce":         func(v *Vote) { v.Nonce = "" },
-		"NoUser":          func(v *Vote) { v.User = "" },
-		"UserWithSpace":   func(v *Vote) { v.User = "alice v1" },
-		"UserWithNewline": func(v *Vote) { v.User = "alice\n" },
-		"NoDigest":        func(v *Vote) { v.Digest = "" },
-		"UnknownDecision": func(v *Vote) { v.Decision = "maybe" },
-		"DigestWithdrawn": func(v *Vote) { v.Decision = Withdrawn },
+	cases := map[string]func(*Statement){
+		"NoCluster":       func(v *Statement) { v.Cluster = "" },
+		"NoNamespace":     func(v *Statement) { v.Namespace = "" },
+		"NoName":          func(v *Statement) { v.Name = "" },
+		"NoUID":           func(v *Statement) { v.UID = "" },
+		"NoSlot":          func(v *Statement) { v.Slot = "" },
+		"NoNonce":         func(v *Statement) { v.Nonce = "" },
+		"NoUser":          func(v *Statement) { v.User = "" },
+		"UserWithSpace":   func(v *Statement) { v.User = "alice v1" },
+		"UserWithNewline": func(v *Statement) { v.User = "alice\n" },
+		"NoDigest":        func(v *Statement) { v.Digest = "" },
+		"UnknownDecision": func(v *Statement) { v.Decision = "maybe" },
+		"DigestWithdrawn": func(v *Statement) { v.Decision = Withdrawn },
 	}
 	for name, change := range cases {
 		t.Run(name, func(t *testing.T) {
 			v := aVote()
 			change(&v)
-			if _, err := NewSigner(key(0)).SignVote(t.Context(), v); err == nil {
+			if _, err := NewSigner(key(0)).Sign(t.Context(), Vote, v); err == nil {
 				t.Error("signed")
 			}
 		})
@@ -129,10 +134,10 @@ func TestSignRefusesIncomplete(t *testing.T) {
 }
 
 func TestSignWithoutKey(t *testing.T) {
-	if _, err := (*Signer)(nil).SignVote(t.Context(), aVote()); err == nil {
+	if _, err := (*Signer)(nil).Sign(t.Context(), Vote, aVote()); err == nil {
 		t.Error("signed without a key")
 	}
-	if _, err := NewSigner(nil).SignVote(t.Context(), aVote()); err == nil {
+	if _, err := NewSigner(nil).Sign(t.Context(), Vote, aVote()); err == nil {
 		t.Error("signed with an empty key")
 	}
 }
@@ -179,7 +184,7 @@ func TestVerifyRefuses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	other, err := NewSigner(key(1)).SignVote(t.Context(), aVote())
+	other, err := NewSigner(key(1)).Sign(t.Context(), Vote, aVote())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -199,24 +204,24 @@ func TestVerifyRefuses(t *testing.T) {
 		"ClosedTwice":  base64.RawURLEncoding.EncodeToString(append(opened(t, good), '}')),
 		"Padded":       base64.RawURLEncoding.EncodeToString(append(opened(t, good), bytes.Repeat([]byte(" "), maxEnvelope)...)),
 		"OtherMember":  base64.RawURLEncoding.EncodeToString(bytes.Replace(opened(t, good), []byte("{"), []byte(`{"weight":9,`), 1)),
-		"UnknownField": seal(t, VotePayloadType, strings.Replace(text, `{`, `{"weight":9,`, 1)),
-		"FieldTwice":   seal(t, VotePayloadType, strings.Replace(text, `{`, `{"user":"bob",`, 1)),
-		"OtherCase":    seal(t, VotePayloadType, strings.Replace(text, `"user"`, `"User"`, 1)),
-		"OtherZone":    seal(t, VotePayloadType, strings.Replace(text, `05:06:07Z`, `06:06:07+01:00`, 1)),
-		"Incomplete":   seal(t, VotePayloadType, `{}`),
-		"NoUser":       seal(t, VotePayloadType, strings.Replace(text, `alice@example.com`, ``, 1)),
-		"AfterTheEnd":  seal(t, VotePayloadType, text+" {}"),
+		"UnknownField": seal(t, Vote.PayloadType, strings.Replace(text, `{`, `{"weight":9,`, 1)),
+		"FieldTwice":   seal(t, Vote.PayloadType, strings.Replace(text, `{`, `{"user":"bob",`, 1)),
+		"OtherCase":    seal(t, Vote.PayloadType, strings.Replace(text, `"user"`, `"User"`, 1)),
+		"OtherZone":    seal(t, Vote.PayloadType, strings.Replace(text, `05:06:07Z`, `06:06:07+01:00`, 1)),
+		"Incomplete":   seal(t, Vote.PayloadType, `{}`),
+		"NoUser":       seal(t, Vote.PayloadType, strings.Replace(text, `alice@example.com`, ``, 1)),
+		"AfterTheEnd":  seal(t, Vote.PayloadType, text+" {}"),
 	}
 	for name, envelope := range cases {
 		t.Run(name, func(t *testing.T) {
-			if v, err := trusting().Vote(envelope); err == nil {
+			if v, err := trusting().Verify(Vote, envelope); err == nil {
 				t.Errorf("accepted as %+v", v)
 			}
 		})
 	}
 	for name, v := range map[string]*Verifier{"NoKeys": NewVerifier(), "Nil": nil, "ShortKey": NewVerifier(ed25519.PublicKey("x"))} {
 		t.Run(name, func(t *testing.T) {
-			if _, err := v.Vote(good); err == nil {
+			if _, err := v.Verify(Vote, good); err == nil {
 				t.Error("accepted")
 			}
 		})
@@ -235,7 +240,7 @@ func opened(t *testing.T, envelope string) []byte {
 
 func TestVerifyWithSeveralKeys(t *testing.T) {
 	v := NewVerifier(NewSigner(key(1)).Public(), NewSigner(key(0)).Public())
-	if _, err := v.Vote(signVote(t, aVote())); err != nil {
+	if _, err := v.Verify(Vote, signVote(t, aVote())); err != nil {
 		t.Errorf("the second trusted key was refused: %v", err)
 	}
 }
@@ -243,7 +248,7 @@ func TestVerifyWithSeveralKeys(t *testing.T) {
 // A wrong key is an error, and not a panic.
 func TestVerifyWithWrongKeys(t *testing.T) {
 	for says, v := range map[string]*Verifier{"no verification key": NewVerifier(), "not from a trusted key": NewVerifier(ed25519.PublicKey("short"))} {
-		if _, err := v.Vote(signVote(t, aVote())); err == nil || !strings.Contains(err.Error(), says) {
+		if _, err := v.Verify(Vote, signVote(t, aVote())); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("got %v, want %q", err, says)
 		}
 	}

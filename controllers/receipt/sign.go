@@ -65,13 +65,12 @@ func publicOf(key ed25519.PrivateKey) ed25519.PublicKey {
 	return ed25519.PublicKey(key[ed25519.PrivateKeySize-ed25519.PublicKeySize:])
 }
 
-// SignVote returns a signed envelope with v.
-func (s *Signer) SignVote(ctx context.Context, v Vote) (string, error) {
-	v = v.canonical()
-	if err := v.check(); err != nil {
-		return "", fmt.Errorf("sign vote: %w", err)
+// Sign returns a signed envelope with a statement.
+func (s *Signer) Sign(ctx context.Context, kind Kind, statement Statement) (string, error) {
+	if err := kind.check(statement); err != nil {
+		return "", fmt.Errorf("sign %s: %w", kind.Noun, err)
 	}
-	return s.sign(ctx, VotePayloadType, v)
+	return s.sign(ctx, kind.PayloadType, statement.canonical())
 }
 
 // SignAuthors returns a signed envelope with a.

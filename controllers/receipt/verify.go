@@ -42,38 +42,22 @@ func NewVerifier(keys ...ed25519.PublicKey) *Verifier {
 // Use replaces the keys.
 func (v *Verifier) Use(keys Keys) { v.keys.Store(&keys) }
 
-// Vote verifies the envelope of a vote and returns its content.
+// Verify verifies the envelope of a statement and returns its content.
 //
 //guard:i6
-func (v *Verifier) Vote(envelope string) (Vote, error) {
+func (v *Verifier) Verify(kind Kind, envelope string) (Statement, error) {
 	keys := v.known()
-	vote, err := openVote(keys.Trusted, envelope)
-	if err == nil {
-		return vote, nil
-	}
-	old, oldErr := openVote(keys.Retired, envelope)
-	switch {
-	case oldErr != nil:
-		return Vote{}, err
-	case old.Decision != Reject:
-		return Vote{}, errors.New("its key is no longer trusted")
-	}
-	return old, nil
-}
-
-func openVote(keys []ed25519.PublicKey, envelope string) (Vote, error) {
-	payload, err := openBy(keys, VotePayloadType, envelope)
+	s, err := openCanonical[Statement](keys.Trusted, kind.PayloadType, envelope)
 	if err != nil {
-		return Vote{}, err
+		var retired error
+		if s, retired = openCanonical[Statement](keys.Retired, kind.PayloadType, envelope); retired != nil {
+			return Statement{}, err
+		}
+		if s.Decision != Reject {
+			return Statement{}, errors.New("its key is no longer trusted")
+		}
 	}
-	var vote Vote
-	if err := decode(payload, &vote); err != nil {
-		return Vote{}, err
-	}
-	if err := same(payload, vote.canonical()); err != nil {
-		return Vote{}, err
-	}
-	return vote, vote.check()
+	return s, kind.check(s)
 }
 
 func (v *Verifier) known() Keys {
@@ -88,31 +72,36 @@ func (v *Verifier) known() Keys {
 
 // Authors verifies the envelope of a list of authors and returns its content.
 func (v *Verifier) Authors(envelope string) (Authors, error) {
-	payload, err := v.open(AuthorsPayloadType, envelope)
+	authors, err := openCanonical[Authors](v.known().Trusted, AuthorsPayloadType, envelope)
 	if err != nil {
-		return Authors{}, err
-	}
-	var authors Authors
-	if err := decode(payload, &authors); err != nil {
-		return Authors{}, err
-	}
-	if err := same(payload, authors.canonical()); err != nil {
 		return Authors{}, err
 	}
 	return authors, authors.check()
 }
 
-// open verifies an envelope with the trusted keys and returns its payload.
+// openCanonical verifies and decodes an envelope. It refuses a payload that the signer would encode
+// in another way, for example because of duplicate fields or another time zone.
 //
 //guard:i6
-func (v *Verifier) open(payloadType, envelope string) ([]byte, error) {
-	return openBy(v.known().Trusted, payloadType, envelope)
+func openCanonical[T interface{ canonical() T }](keys []ed25519.PublicKey, payloadType, envelope string) (content T, err error) {
+	payload, err := open(keys, payloadType, envelope)
+	if err != nil {
+		return content, err
+	}
+	if err := decode(payload, &content); err != nil {
+		return content, err
+	}
+	again, _ := json.Marshal(content.canonical()) // after an error, it differs
+	if !bytes.Equal(again, payload) {
+		return content, errors.New("the receipt is not encoded like those of the webhook")
+	}
+	return content, nil
 }
 
-// openBy verifies the type and the signature of an envelope and returns its payload.
+// open verifies the type and the signature of an envelope and returns its payload.
 //
 //guard:i6
-func openBy(keys []ed25519.PublicKey, payloadType, envelope string) ([]byte, error) {
+func open(keys []ed25519.PublicKey, payloadType, envelope string) ([]byte, error) {
 	if len(envelope) > maxEnvelope {
 		return nil, fmt.Errorf("the envelope is longer than %d bytes", maxEnvelope)
 	}
@@ -159,21 +148,6 @@ func decode(raw []byte, into any) error {
 	}
 	if _, err := decoder.Token(); err != io.EOF {
 		return errors.New("the receipt has extra data at its end")
-	}
-	return nil
-}
-
-// same refuses a payload that the signer would encode in another way, for example because of
-// duplicate fields or another time zone.
-//
-//guard:i6
-func same(payload []byte, statement any) error {
-	again, err := json.Marshal(statement)
-	if err != nil {
-		return fmt.Errorf("encode payload: %w", err)
-	}
-	if !bytes.Equal(again, payload) {
-		return errors.New("the receipt is not encoded like those of the webhook")
 	}
 	return nil
 }

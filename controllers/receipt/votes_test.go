@@ -26,7 +26,7 @@ func shop(t *testing.T) *v1alpha1.Release {
 	}
 	return &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "shop", UID: "u1", Annotations: map[string]string{
 		v1alpha1.VotePrefix + "alice":     digestA,
-		v1alpha1.ReceiptPrefix + "alice":  FormatVote("alice@example.com", digestA, signVote(t, aVote())),
+		v1alpha1.ReceiptPrefix + "alice":  Format("alice@example.com", digestA, signVote(t, aVote())),
 		v1alpha1.CommentPrefix + "alice":  "CHG-481",
 		v1alpha1.AuthorsAnnotation:        list,
 		v1alpha1.AuthorsReceiptAnnotation: FormatAuthorsReceipt(signAuthors(t, someAuthors())),
@@ -46,17 +46,17 @@ func TestVotesProven(t *testing.T) {
 // Without a valid receipt, there is no user, and Invalid says why.
 func TestVotesUnproven(t *testing.T) {
 	// stamped replaces the receipt with one for a different vote.
-	stamped := func(change func(*Vote)) func(*v1alpha1.Release) {
+	stamped := func(change func(*Statement)) func(*v1alpha1.Release) {
 		return func(rel *v1alpha1.Release) {
 			v := aVote()
 			change(&v)
-			rel.Annotations[v1alpha1.ReceiptPrefix+"alice"] = FormatVote("alice@example.com", digestA, signVote(t, v))
+			rel.Annotations[v1alpha1.ReceiptPrefix+"alice"] = Format("alice@example.com", digestA, signVote(t, v))
 		}
 	}
 	set := func(key, value string) func(*v1alpha1.Release) {
 		return func(rel *v1alpha1.Release) { rel.Annotations[key+"alice"] = value }
 	}
-	withdrawn := func(v *Vote) { v.Decision, v.Digest = Withdrawn, "" }
+	withdrawn := func(v *Statement) { v.Decision, v.Digest = Withdrawn, "" }
 	good := shop(t).Annotations[v1alpha1.ReceiptPrefix+"alice"]
 	for name, tc := range map[string]struct {
 		reason string
@@ -66,15 +66,15 @@ func TestVotesUnproven(t *testing.T) {
 		"NoReceipt":           {"the webhook did not see the vote", func(rel *v1alpha1.Release) { delete(rel.Annotations, v1alpha1.ReceiptPrefix+"alice") }, "the vote has no receipt"},
 		"Garbage":             {"the annotation is not valid", set(v1alpha1.ReceiptPrefix, "x"), "does not have the form"},
 		"NotSigned":           {"the receipt has no signature", set(v1alpha1.ReceiptPrefix, "v1 alice@example.com "+digestA+" x"), "the receipt is not valid"},
-		"D26 other cluster":   {"sec/28: the receipt is from another cluster", stamped(func(v *Vote) { v.Cluster = "c2" }), "it was written in another cluster"},
-		"D26 other namespace": {"sec/28: the receipt is from another namespace", stamped(func(v *Vote) { v.Namespace = "bank" }), "it was written in namespace bank"},
-		"D26 other name":      {"sec/28: the receipt is for another Release", stamped(func(v *Vote) { v.Name = "bank" }), "it was written for bank"},
-		"D26 other uid":       {"sec/06: the receipt is for a deleted Release", stamped(func(v *Vote) { v.UID = "u0" }), "an earlier Release of the same name"},
-		"OtherSlot":           {"a copy of a receipt in another slot would count twice", stamped(func(v *Vote) { v.Slot = "bob" }), "the receipt is for slot bob"},
-		"OtherDigest":         {"sec/04: the receipt is for another digest", stamped(func(v *Vote) { v.Digest = digestB }), "the receipt is for another digest"},
-		"Rejection":           {"a rejection cannot become an approval", stamped(func(v *Vote) { v.Decision = Reject }), "the receipt says reject"},
+		"D26 other cluster":   {"sec/28: the receipt is from another cluster", stamped(func(v *Statement) { v.Cluster = "c2" }), "it was written in another cluster"},
+		"D26 other namespace": {"sec/28: the receipt is from another namespace", stamped(func(v *Statement) { v.Namespace = "bank" }), "it was written in namespace bank"},
+		"D26 other name":      {"sec/28: the receipt is for another Release", stamped(func(v *Statement) { v.Name = "bank" }), "it was written for bank"},
+		"D26 other uid":       {"sec/06: the receipt is for a deleted Release", stamped(func(v *Statement) { v.UID = "u0" }), "an earlier Release of the same name"},
+		"OtherSlot":           {"a copy of a receipt in another slot would count twice", stamped(func(v *Statement) { v.Slot = "bob" }), "the receipt is for slot bob"},
+		"OtherDigest":         {"sec/04: the receipt is for another digest", stamped(func(v *Statement) { v.Digest = digestB }), "the receipt is for another digest"},
+		"Rejection":           {"a rejection cannot become an approval", stamped(func(v *Statement) { v.Decision = Reject }), "the receipt says reject"},
 		"Withdrawn":           {"sec/27: a withdrawn vote cannot be restored", stamped(withdrawn), "the receipt says withdrawn"},
-		"DryRun":              {"sec/26: a dry run does not count", stamped(func(v *Vote) { v.DryRun = true }), "the receipt is from a dry run"},
+		"DryRun":              {"sec/26: a dry run does not count", stamped(func(v *Statement) { v.DryRun = true }), "the receipt is from a dry run"},
 		"OtherUser":           {"the user before the envelope has to match it", set(v1alpha1.ReceiptPrefix, strings.Replace(good, "alice@example.com", "bob@example.com", 1)), "the receipt and its envelope name different users"},
 		"OtherValue":          {"the digest before the envelope has to match the vote", set(v1alpha1.ReceiptPrefix, strings.Replace(good, digestA, digestB, 1)), "the receipt is for another digest"},
 		"ChangedVote":         {"the vote was changed without the webhook", set(v1alpha1.VotePrefix, digestB), "the receipt is for another digest"},
@@ -97,7 +97,7 @@ func TestVotesUnproven(t *testing.T) {
 func TestAdviceOnUnprovenVotes(t *testing.T) {
 	rel := shop(t)
 	delete(rel.Annotations, v1alpha1.ReceiptPrefix+"alice")
-	const want = "To vote again: kubectl annotate release shop -n shop approvals.countersign.dev/alice- && " +
+	const want = "to vote again: kubectl annotate release shop -n shop approvals.countersign.dev/alice- && " +
 		"kubectl annotate release shop -n shop approvals.countersign.dev/alice=" + digestA
 	if got := Votes(rel, "c1", trusting())[0].Invalid; !strings.HasSuffix(got, want) {
 		t.Errorf("got %q", got)
@@ -107,15 +107,15 @@ func TestAdviceOnUnprovenVotes(t *testing.T) {
 // With too many votes, none counts, so that nobody can hide a rejection.
 func TestTooManyVotes(t *testing.T) {
 	rel := shop(t)
-	for i := range MaxSlots {
+	for i := range Vote.MaxSlots {
 		rel.Annotations[fmt.Sprintf("%sx%02d", v1alpha1.VotePrefix, i)] = digestA
 	}
 	votes := Votes(rel, "c1", trusting())
-	if len(votes) != MaxSlots || votes[0].User != "" || !strings.Contains(votes[0].Invalid, "33 votes, but only 32 are allowed") {
+	if len(votes) != Vote.MaxSlots || votes[0].User != "" || !strings.Contains(votes[0].Invalid, "33 votes, but only 32 are allowed") {
 		t.Errorf("got %d votes, the first %+v", len(votes), votes[0])
 	}
 	delete(rel.Annotations, v1alpha1.VotePrefix+"x00")
-	if votes = Votes(rel, "c1", trusting()); len(votes) != MaxSlots || votes[0].User != "alice@example.com" {
+	if votes = Votes(rel, "c1", trusting()); len(votes) != Vote.MaxSlots || votes[0].User != "alice@example.com" {
 		t.Errorf("got %d votes, the first %+v", len(votes), votes[0])
 	}
 	if !slices.IsSortedFunc(votes, func(a, b approval.Vote) int { return strings.Compare(a.Slot, b.Slot) }) {

@@ -37,7 +37,7 @@ func (w *world) lookAt(user string) {
 	if len(w.rel.Status.Reviews) == 0 {
 		w.t.Fatalf("nothing has to be reviewed")
 	}
-	w.reviews = append(w.reviews, approval.Review{Slot: user, Digest: w.rel.Status.Reviews[0].Digest, User: user, At: w.now})
+	w.reviews = append(w.reviews, approval.BreakGlassReview{Slot: user, Digest: w.rel.Status.Reviews[0].Digest, User: user, At: w.now})
 }
 
 // broken is a world where blue is kept and green was let through by break-glass.

@@ -51,7 +51,7 @@ type world struct {
 	policies           []approval.Policy
 	votes              map[string]approval.Vote
 	breakGlassRequests []approval.BreakGlassRequest
-	reviews            []approval.Review
+	reviews            []approval.BreakGlassReview
 	authors            rollout.Authors
 	colors             map[v1alpha1.Color]*color
 	// origin is what served before; usedBy are other Services that lead to it.

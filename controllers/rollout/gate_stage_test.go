@@ -130,7 +130,7 @@ func TestReviewerOfABreakGlass(t *testing.T) {
 	ask := func(p *plan) any { return p.reviewer(p.traffic.reviews[0]) }
 	testAnswer(t, func(p *plan) {
 		p.traffic.reviews = []v1alpha1.PendingReview{{Digest: "d1", By: "eve"}}
-		p.Reviews = []approval.Review{{Digest: "d1", User: "bob"}}
+		p.Reviews = []approval.BreakGlassReview{{Digest: "d1", User: "bob"}}
 	}, ask, []row{
 		{"an approver", asIs, "bob"},
 		{"not an approver", func(p *plan) { p.Reviews[0].User = "dev" }, noEffect},

@@ -30,7 +30,7 @@ var values = []string{
 	"github.com/countersign/countersign/controllers/approval",
 	"github.com/countersign/countersign/controllers/digest",
 	"github.com/countersign/countersign/controllers/configcopy",
-	"github.com/countersign/countersign/controllers/people",
+	"github.com/countersign/countersign/controllers/identity",
 	"github.com/countersign/countersign/controllers/speccheck",
 	"github.com/gowebpki/jcs",
 	"github.com/robfig/cron/v3",

@@ -197,7 +197,7 @@ func anySnapshot(t *rapid.T) rollout.World {
 		Now: start, Release: rel, Revision: anyText(t), Cluster: anyOf(t, "cluster", "", "c1"),
 		Problems: anyOf(t, "problems", nil, nil, []string{"x"}), Policies: anyOf(t, "policies", nil, []approval.Policy{{}}, w.policies),
 		BreakGlassRequests: anyOf(t, "breakGlassRequests", nil, []approval.BreakGlassRequest{{Slot: "s", Digest: anyText(t), Ticket: "t", Reason: "r", User: "erin", Groups: []string{"sre"}, At: start}}),
-		Reviews:            anyOf(t, "reviews", nil, []approval.Review{{Slot: "s", Digest: anyText(t), User: "bob"}}),
+		Reviews:            anyOf(t, "reviews", nil, []approval.BreakGlassReview{{Slot: "s", Digest: anyText(t), User: "bob"}}),
 		Votes:              anyOf(t, "votes", nil, []approval.Vote{{Slot: "s"}}),
 		Authors:            rollout.Authors{Names: anyOf(t, "authors", nil, []string{"dev"}), Known: rapid.Bool().Draw(t, "known")},
 		Blue:               anyWorkload(t), Green: anyWorkload(t), Gate: rollout.Gate{Intact: rapid.Bool().Draw(t, "intact"), Why: anyText(t)},

@@ -188,7 +188,7 @@ func (u *upkeep) sweep(st *v1alpha1.ReleaseStatus) {
 		return
 	}
 	keys := u.spentSlots(v1alpha1.ReceiptPrefix, voteSlots, approval.VoteDigests(st), v1alpha1.VotePrefix, v1alpha1.CommentPrefix)
-	emergencies := approval.EmergencyDigests(st)
+	emergencies := approval.BreakGlassDigests(st)
 	keys = append(keys, u.spentSlots(v1alpha1.BreakGlassReceiptPrefix, emergencySlots, emergencies, v1alpha1.BreakGlassPrefix)...)
 	keys = append(keys, u.spentSlots(v1alpha1.ReviewReceiptPrefix, emergencySlots, emergencies, v1alpha1.ReviewPrefix)...)
 	if len(keys) > 0 {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/approval"
-	"github.com/countersign/countersign/controllers/people"
+	"github.com/countersign/countersign/controllers/identity"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -30,7 +30,7 @@ type World struct {
 	// Cluster is the id of the cluster, part of every digest.
 	Cluster string
 	// People says which users are people.
-	People people.Rule
+	People identity.Rule
 	// URL is the web page of the Release, or empty.
 	URL string
 	// Problems of the spec. Each message names the field and the remedy.
@@ -41,7 +41,7 @@ type World struct {
 	Votes []approval.Vote
 	// BreakGlassRequests are the break-glass requests. They and the Reviews are verified by their receipts.
 	BreakGlassRequests []approval.BreakGlassRequest
-	Reviews            []approval.Review
+	Reviews            []approval.BreakGlassReview
 	// Config describes the ConfigMaps and Secrets.
 	Config Config
 	// Authors of the revision as the webhook recorded them.

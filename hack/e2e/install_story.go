@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/keys"
+	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/countersign/countersign/hack/cluster/identity"
 	"github.com/countersign/countersign/hack/cluster/load"
 	"github.com/countersign/countersign/hack/cluster/local"
@@ -307,7 +307,7 @@ func (i *installation) uninstall() {
 	i.runHelm("uninstall", "countersign")
 	i.Do(identity.Admin, "wait", "--for=delete", "pods", "--all", "-n", operator.Namespace, "--timeout=90s")
 	// Otherwise, anybody could restore withdrawn votes until the next installation.
-	i.Do(identity.Admin, "wait", "--for=delete", "configmap/"+keys.ConfigMapName, "-n", operator.Namespace, "--timeout=90s")
+	i.Do(identity.Admin, "wait", "--for=delete", "configmap/"+receipt.KeysConfigMap, "-n", operator.Namespace, "--timeout=90s")
 }
 
 func (i *installation) leave(ctx context.Context) {

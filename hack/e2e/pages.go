@@ -19,7 +19,7 @@ import (
 
 	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/web"
-	"github.com/countersign/countersign/controllers/logins"
+	"github.com/countersign/countersign/controllers/identity"
 	"github.com/countersign/countersign/hack/cluster/local"
 	"github.com/countersign/countersign/hack/e2e/operator"
 	"github.com/spf13/cobra"
@@ -36,7 +36,7 @@ func servePages(ctx context.Context, c *local.Cluster, user string) (address str
 	if err != nil {
 		return "", err
 	}
-	listener, pages, address, err := web.Local(s, web.Options{Cluster: c.Name(), SystemNamespace: operator.Namespace, Logins: logins.Platform("")}, 0)
+	listener, pages, address, err := web.Local(s, web.Options{Cluster: c.Name(), SystemNamespace: operator.Namespace, Logins: identity.PlatformLogins("")}, 0)
 	if err == nil {
 		go func() { _ = web.Serve(ctx, listener, pages) }()
 	}

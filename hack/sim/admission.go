@@ -13,7 +13,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/access"
 	"github.com/countersign/countersign/controllers/admission"
-	"github.com/countersign/countersign/controllers/logins"
+	"github.com/countersign/countersign/controllers/identity"
 	"github.com/countersign/countersign/controllers/receipt"
 	jsonpatch "github.com/evanphx/json-patch/v5"
 	admissionv1 "k8s.io/api/admission/v1"
@@ -64,7 +64,7 @@ func newWebhook(s *sim) webhook {
 	reader := &modelClient{actor: "webhook", server: s.server, faults: never{}}
 	return webhook{signer: signer, handler: &admission.Webhook{
 		Reader: reader, Live: reader,
-		Signer: signer, Verifier: receipt.NewVerifier(signer.Public()), Logins: logins.Proofs{logins.CredentialID: "JTI="}, Cluster: clusterID, Now: s.now, OperatorUser: operatorPrefix + "1", Access: rights{},
+		Signer: signer, Verifier: receipt.NewVerifier(signer.Public()), Logins: identity.Logins{identity.CredentialID: "JTI="}, Cluster: clusterID, Now: s.now, OperatorUser: operatorPrefix + "1", Access: rights{},
 	}}
 }
 
@@ -80,7 +80,7 @@ func (u user) info() authenticationv1.UserInfo {
 	info := authenticationv1.UserInfo{Username: u.name, Groups: u.groups}
 	if !u.impersonated {
 		info.Extra = map[string]authenticationv1.ExtraValue{
-			logins.CredentialID: {"JTI=" + u.name},
+			identity.CredentialID: {"JTI=" + u.name},
 		}
 	}
 	return info

@@ -59,7 +59,7 @@ func (s *sim) forged(rel *v1alpha1.Release, as user, slot, value string) string 
 	if value == "" {
 		value = "sha256:0000000000000000000000000000000000000000000000000000000000000000"
 	}
-	envelope, err := receipt.NewSigner(keyFrom("m")).SignVote(context.Background(), receipt.Vote{
+	envelope, err := receipt.NewSigner(keyFrom("m")).Sign(context.Background(), receipt.Vote, receipt.Statement{
 		Cluster: clusterID, Namespace: namespace, Name: releaseName, UID: string(rel.UID), Slot: slot,
 		Digest: value, Decision: receipt.Approve, User: as.name, Groups: as.groups, At: s.clock, Nonce: "n",
 	})
@@ -68,7 +68,7 @@ func (s *sim) forged(rel *v1alpha1.Release, as user, slot, value string) string 
 	s.must(err)
 	mine, theirs := receipt.KeyID(receipt.NewSigner(keyFrom("m")).Public()), receipt.KeyID(s.signer.Public())
 	raw = bytes.ReplaceAll(raw, []byte(mine), []byte(theirs))
-	return receipt.FormatVote(as.name, value, base64.RawURLEncoding.EncodeToString(raw))
+	return receipt.Format(as.name, value, base64.RawURLEncoding.EncodeToString(raw))
 }
 
 // intrude changes something without admission.

@@ -10,6 +10,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
+	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/spf13/cobra"
 )
 
@@ -25,7 +26,7 @@ func (p *plugin) breakGlassCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		slot := session.SlotOf(&w.Release, w.Person.User, v1alpha1.BreakGlassReceiptPrefix)
+		slot := session.SlotOf(&w.Release, w.Person.User, receipt.BreakGlass)
 		if err := s.Annotate(cmd.Context(), &w.Release, map[string]any{v1alpha1.BreakGlassPrefix + slot: current + ";" + ticket + ";" + reason}); err != nil {
 			return err
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
 	"github.com/countersign/countersign/config/policy"
-	"github.com/countersign/countersign/controllers/keys"
+	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/spf13/cobra"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
@@ -91,7 +91,7 @@ func readGate(ctx context.Context, s *session.Session, system string, args []str
 		{show.GuardPolicies, "validatingadmissionpolicies", s.Client.List(ctx, &policies)},
 		{show.GuardBindings, "validatingadmissionpolicybindings", s.Client.List(ctx, &bindings)},
 		{show.GuardWebhook, "mutatingwebhookconfigurations", s.Client.Get(ctx, client.ObjectKey{Name: "countersign"}, called)},
-		{show.GuardKeys, "configmaps of namespace " + system, s.Client.Get(ctx, client.ObjectKey{Namespace: system, Name: keys.ConfigMapName}, trusted)},
+		{show.GuardKeys, "configmaps of namespace " + system, s.Client.Get(ctx, client.ObjectKey{Namespace: system, Name: receipt.KeysConfigMap}, trusted)},
 		{show.GuardProcesses, "deployments of namespace " + system, s.Client.List(ctx, processes, client.InNamespace(system))},
 		{show.GuardPodSecurity, "namespace " + s.Namespace, s.Client.Get(ctx, client.ObjectKey{Name: s.Namespace}, namespace)},
 	} {

@@ -14,9 +14,8 @@ import (
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
 	"github.com/countersign/countersign/controllers/caches"
 	"github.com/countersign/countersign/controllers/digest"
-	"github.com/countersign/countersign/controllers/logins"
+	"github.com/countersign/countersign/controllers/identity"
 	"github.com/countersign/countersign/controllers/observe"
-	"github.com/countersign/countersign/controllers/people"
 	"github.com/countersign/countersign/controllers/rollout"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
@@ -241,10 +240,10 @@ func (s *Session) MayList(ctx context.Context) (bool, error) {
 }
 
 // Voters returns the logins and the names that can vote. Both are empty if the user cannot read the admission policy.
-func (s *Session) Voters(ctx context.Context) (logins.Proofs, people.Rule) {
+func (s *Session) Voters(ctx context.Context) (identity.Logins, identity.Rule) {
 	votes := &admissionregistrationv1.ValidatingAdmissionPolicy{}
 	if s.Client.Get(ctx, client.ObjectKey{Name: show.VotesPolicy}, votes) != nil {
-		return nil, people.Rule{}
+		return nil, identity.Rule{}
 	}
 	return show.AcceptedLogins(votes), show.PeopleOf(votes)
 }

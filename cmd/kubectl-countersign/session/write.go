@@ -14,6 +14,7 @@ import (
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
 	"github.com/countersign/countersign/controllers/approval"
 	"github.com/countersign/countersign/controllers/digest"
+	"github.com/countersign/countersign/controllers/receipt"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -25,7 +26,7 @@ const fieldManager = "kubectl-countersign"
 
 // Vote writes a vote and its comment, and returns the slot. value is a digest, with RejectPrefix for a rejection.
 func (s *Session) Vote(ctx context.Context, w *show.World, value, comment string) (string, error) {
-	slot := SlotOf(&w.Release, w.Person.User, v1alpha1.ReceiptPrefix)
+	slot := SlotOf(&w.Release, w.Person.User, receipt.Vote)
 	annotations := map[string]any{v1alpha1.VotePrefix + slot: value}
 	if _, old := w.Release.Annotations[v1alpha1.CommentPrefix+slot]; old {
 		annotations[v1alpha1.CommentPrefix+slot] = nil // it was about an earlier vote
@@ -77,14 +78,13 @@ func Votable(rel *v1alpha1.Release, rejects bool) (string, error) {
 	return c.Digest, nil
 }
 
-// SlotOf returns the slot that the user had before, or a free one with the user's name. receipts is the
-// prefix of the receipts in these slots.
-func SlotOf(rel *v1alpha1.Release, user, receipts string) string {
-	if slot, owns := show.Owned(rel, user, receipts); owns {
+// SlotOf returns the slot that the user had before, or a free one with the user's name.
+func SlotOf(rel *v1alpha1.Release, user string, kind receipt.Kind) string {
+	if slot, owns := kind.SlotOf(rel, user); owns {
 		return slot
 	}
 	return approval.Slot(user, func(slot string) bool {
-		_, taken := rel.Annotations[receipts+slot]
+		_, taken := rel.Annotations[kind.ReceiptPrefix+slot]
 		return taken
 	})
 }
@@ -99,7 +99,7 @@ func (s *Session) OwnVote(ctx context.Context, name string) (*v1alpha1.Release, 
 	if err != nil {
 		return nil, "", err
 	}
-	slot, owns := show.Owned(rel, person.User, v1alpha1.ReceiptPrefix)
+	slot, owns := receipt.Vote.SlotOf(rel, person.User)
 	if _, votes := rel.Annotations[v1alpha1.VotePrefix+slot]; !owns || !votes {
 		return nil, "", fmt.Errorf("%s has no vote on Release %s\nSee all votes: %s", person.User, name, show.Line(rel, "explain"))
 	}
@@ -125,5 +125,5 @@ func (s *Session) Patch(ctx context.Context, rel *v1alpha1.Release, patch map[st
 
 // Review confirms that the user has reviewed a use of break-glass.
 func (s *Session) Review(ctx context.Context, rel *v1alpha1.Release, user, digest string) error {
-	return s.Annotate(ctx, rel, map[string]any{v1alpha1.ReviewPrefix + SlotOf(rel, user, v1alpha1.ReviewReceiptPrefix): digest})
+	return s.Annotate(ctx, rel, map[string]any{v1alpha1.ReviewPrefix + SlotOf(rel, user, receipt.BreakGlassReview): digest})
 }

@@ -13,8 +13,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/approval"
 	"github.com/countersign/countersign/controllers/digest"
-	"github.com/countersign/countersign/controllers/logins"
-	"github.com/countersign/countersign/controllers/people"
+	"github.com/countersign/countersign/controllers/identity"
 	"github.com/countersign/countersign/controllers/receipt"
 )
 
@@ -42,7 +41,7 @@ type Ballot struct {
 func (b Ballot) Rejected() bool { return b.Own != nil && b.Own.Decision == string(approval.Reject) }
 
 // BallotOf evaluates the votes again, with one of the user added. accepted are the logins that can vote, or nil if they are unknown.
-func BallotOf(w *World, accepted logins.Proofs) (b Ballot) {
+func BallotOf(w *World, accepted identity.Logins) (b Ballot) {
 	c, who, policies := w.status().Candidate, w.Person, w.Applicable()
 	if b.Reviews = w.reviewable(policies, accepted); c == nil {
 		return b
@@ -92,16 +91,16 @@ func BallotOf(w *World, accepted logins.Proofs) (b Ballot) {
 // effect describes the verdict that an approval would cause.
 func (w *World) effect(policies []approval.Policy, v approval.Verdict, validFor time.Duration) string {
 	closed, opens := approval.Closed(policies, w.Now)
-	switch frozen := approval.ChangeFreeze(policies); {
-	case frozen != "":
-		return "The traffic will not switch yet, because " + split(frozen)[0]
-	case closed != "" && opens.After(w.Now.Add(validFor)):
+	switch freeze := approval.ChangeFreeze(policies); {
+	case freeze.Reason != "":
+		return "The traffic will not switch yet, because " + freeze.Reason
+	case closed.Reason != "" && opens.After(w.Now.Add(validFor)):
 		return "Your approval would expire before the next change window. Approve after " + clock(opens.Add(-validFor))
 	case !v.QuorumMet:
 		return "After yours, the release needs " + plural(v.Total-v.Filled, "more approval")
 	case len(w.status().Reviews) > 0:
 		return "Yours is the last approval. The traffic switches after the review of an earlier emergency"
-	case closed != "":
+	case closed.Reason != "":
 		return "Yours is the last approval. The traffic switches in the next change window"
 	case w.PoliciesHidden || w.Release.Spec.Paused:
 		return "Yours is the last approval. The traffic switches unless a pause, a change freeze or a closed window delays it"
@@ -110,7 +109,7 @@ func (w *World) effect(policies []approval.Policy, v approval.Verdict, validFor 
 }
 
 // reviewable returns the pending reviews that the user can confirm. Without the policies, only admission knows the rules.
-func (w *World) reviewable(policies []approval.Policy, accepted logins.Proofs) []v1alpha1.PendingReview {
+func (w *World) reviewable(policies []approval.Policy, accepted identity.Logins) []v1alpha1.PendingReview {
 	who := w.Person
 	return slices.DeleteFunc(slices.Clone(w.status().Reviews), func(r v1alpha1.PendingReview) bool {
 		may, _ := approval.MayReview(policies, approval.Subject{Authors: r.Authors, People: w.People}, r.By, who.User, who.Groups, who.Permitted...)
@@ -163,7 +162,7 @@ func shortestValidity(policies []approval.Policy) (shortest time.Duration) {
 }
 
 // LoginProblem says why the login of the user cannot vote. It is empty if no problem is known.
-func (p *Person) LoginProblem(accepted logins.Proofs, rule people.Rule) string {
+func (p *Person) LoginProblem(accepted identity.Logins, rule identity.Rule) string {
 	const unproven = "You cannot vote, because your login does not prove that you signed in personally. "
 	switch {
 	case !rule.IsPerson(p.User):

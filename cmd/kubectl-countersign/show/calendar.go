@@ -69,8 +69,8 @@ func CalendarOf(policies []approval.Policy, now time.Time) (c Calendar) {
 	if err != nil {
 		zone = time.UTC // Closed reports the problem
 	}
-	if closed, at := approval.Closed(policies, now); closed != "" {
-		if c.Closed = split(closed)[0]; approval.Opening(policies, at) != "" {
+	if closed, at := approval.Closed(policies, now); closed.Reason != "" {
+		if c.Closed = closed.Reason; approval.Opening(policies, at) != "" {
 			c.Opens = at.In(zone)
 		}
 	}
@@ -91,7 +91,7 @@ func dayOf(policies []approval.Policy, start time.Time) Day {
 	}
 	for i := 0; i < 2*periodsInDay && at.Before(end); i++ {
 		closed, until := approval.Closed(policies, at)
-		if until = approval.Earliest(until, end); closed == "" {
+		if until = approval.Earliest(until, end); closed.Reason == "" {
 			day.Open = append(day.Open, Period{minute(at), max(0, minute(until)-minute(at))})
 		}
 		at = until

@@ -6,9 +6,6 @@ package show
 import (
 	"encoding/base64"
 	"encoding/json"
-	"maps"
-	"slices"
-	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/approval"
@@ -30,8 +27,8 @@ func provenVotes(rel *v1alpha1.Release) (votes []approval.Vote) {
 		if err != nil || !v.Counted {
 			vote.Invalid = v.Why
 		}
-		if annotation, err := receipt.ParseVoteAnnotation(rel.Annotations[v1alpha1.ReceiptPrefix+v.Slot]); err == nil {
-			var claims receipt.Vote
+		if annotation, err := receipt.Parse(rel.Annotations[v1alpha1.ReceiptPrefix+v.Slot]); err == nil {
+			var claims receipt.Statement
 			if claimed(annotation.Envelope, &claims) == nil && claims.User == v.User {
 				vote.Groups, vote.Permitted = claims.Groups, claims.Permitted
 			}
@@ -70,15 +67,4 @@ func claimed(envelope string, into any) error {
 		return err
 	}
 	return json.Unmarshal(payload, into)
-}
-
-// Owned finds the slot whose receipt contains the user.
-func Owned(rel *v1alpha1.Release, user, receipts string) (slot string, owns bool) {
-	for _, key := range slices.Sorted(maps.Keys(rel.Annotations)) {
-		slot, is := strings.CutPrefix(key, receipts)
-		if owner, named := receipt.Owner(rel.Annotations[key]); is && named && owner == user {
-			return slot, true
-		}
-	}
-	return "", false
 }

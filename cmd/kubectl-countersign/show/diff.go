@@ -406,7 +406,7 @@ func (p *page) part(part Part) {
 		}
 	}
 	for _, says := range part.Says {
-		p.sentences(says, plain)
+		p.message(says, plain)
 	}
 }
 
@@ -421,6 +421,6 @@ func (p *page) recomputed(r Recomputed) {
 		p.line(cell{"  not verified", doubtful})
 	}
 	for _, why := range r.Why {
-		p.sentences(why, plain)
+		p.message(why, plain)
 	}
 }

@@ -9,8 +9,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/config/policy"
-	"github.com/countersign/countersign/controllers/logins"
-	"github.com/countersign/countersign/controllers/people"
+	"github.com/countersign/countersign/controllers/identity"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -308,7 +307,7 @@ func (c Checkup) Text(style Style) string {
 	tones := map[string]tone{StateIntact: good, StateBroken: bad, StateUnknown: doubtful, StateOpen: doubtful}
 	var rows [][]cell
 	for _, f := range c.Findings {
-		rows = append(rows, spread([]cell{{f.State, tones[f.State]}, text("%s", f.Guard), {}}, split(f.Says))...)
+		rows = append(rows, []cell{{f.State, tones[f.State]}, text("%s", f.Guard), text("%s", f.Says)})
 	}
 	p.table(rows)
 	return p.String()
@@ -318,21 +317,21 @@ func (c Checkup) Text(style Style) string {
 const VotesPolicy = "release-votes.countersign.dev"
 
 // AcceptedLogins returns the logins in VotesPolicy, or nil if it has no valid list.
-func AcceptedLogins(votes *admissionregistrationv1.ValidatingAdmissionPolicy) (accepted logins.Proofs) {
+func AcceptedLogins(votes *admissionregistrationv1.ValidatingAdmissionPolicy) (accepted identity.Logins) {
 	for _, v := range votes.Spec.Variables {
 		if v.Name == "logins" {
-			accepted, _ = logins.Parse(v.Expression)
+			accepted, _ = identity.ParseLogins(v.Expression)
 		}
 	}
 	return accepted
 }
 
 // PeopleOf returns the rule for people in VotesPolicy, or the zero value if it has no valid one.
-func PeopleOf(votes *admissionregistrationv1.ValidatingAdmissionPolicy) people.Rule {
+func PeopleOf(votes *admissionregistrationv1.ValidatingAdmissionPolicy) identity.Rule {
 	expressions := map[string]string{}
 	for _, v := range votes.Spec.Variables {
 		expressions[v.Name] = v.Expression
 	}
-	rule, _ := people.FromVariables(expressions)
+	rule, _ := identity.FromVariables(expressions)
 	return rule
 }

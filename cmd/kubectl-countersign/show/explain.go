@@ -69,7 +69,7 @@ type You struct {
 func ExplanationOf(w *World) Explanation {
 	st := w.status()
 	e := Explanation{Name: w.Release.Name, Namespace: w.Release.Namespace, Seats: st.Approvals, Next: w.next("explain"), Notes: append(older(&w.Release), w.Unread...)}
-	e.Outcome, _ = because(&w.Release)
+	e.Outcome, _ = mainReason(&w.Release)
 	for _, v := range st.Votes {
 		e.Votes = append(e.Votes, Vote{v, w.Release.Annotations[v1alpha1.CommentPrefix+v.Slot]})
 	}
@@ -97,11 +97,11 @@ func ExplanationOf(w *World) Explanation {
 	}
 	if you := e.You; you != nil {
 		e.Next = slices.DeleteFunc(e.Next, func(c Command) bool {
-			return c.Line == Line(&w.Release, "approve") && (you.Approved || !you.MayApprove) || c.Line == Line(&w.Release, "reject") && !you.MayReject
+			return c.Verb == "approve" && (you.Approved || !you.MayApprove) || c.Verb == "reject" && !you.MayReject
 		})
 		vetoed := condition(&w.Release, v1alpha1.ConditionApproved, v1alpha1.ReasonRejected)
 		if you.MayBreakGlass && !vetoed && (len(e.Lacking) > 0 || condition(&w.Release, v1alpha1.ConditionApproved, v1alpha1.ReasonOutsideWindow)) {
-			e.Next = append(e.Next, Command{Line(&w.Release, "break-glass", "--ticket", "TICKET", "--reason", "REASON"), "promote in an emergency, without the missing approvals"})
+			e.Next = append(e.Next, Command{"break-glass", Line(&w.Release, "break-glass", "--ticket", "TICKET", "--reason", "REASON"), "promote in an emergency, without the missing approvals"})
 		}
 	}
 	return e
@@ -135,10 +135,12 @@ func (w *World) you(policies []approval.Policy) *You {
 	}
 	who, subject := w.Person, w.subject()
 	you := &You{User: who.User}
-	you.MayApprove, you.Why = approval.Eligibility(policies, subject, who.User, who.Groups, who.Permitted...)
+	var why approval.Explanation
+	you.MayApprove, why = approval.Eligibility(policies, subject, who.User, who.Groups, who.Permitted...)
 	if !you.MayApprove && who.Unrestricted && approval.LacksRole(policies, subject, who.User, who.Groups) {
-		you.Why = approval.Unrestricted(who.User, w.Release.Namespace)
+		why = approval.Unrestricted(who.User, w.Release.Namespace)
 	}
+	you.Why = why.String()
 	you.Approved = slices.ContainsFunc(w.status().Votes, func(v v1alpha1.VoteStatus) bool {
 		return v.User == who.User && v.Counted && v.Decision == string(approval.Approve)
 	})
@@ -159,7 +161,7 @@ func (e Explanation) Text(style Style) string {
 	} else {
 		p.line(cell{fmt.Sprintf("Release %s in namespace %s, candidate %s", e.Name, e.Namespace, cmp.Or(e.Digest, "without a digest")), strong})
 	}
-	p.sentences(e.Outcome, plain)
+	p.message(e.Outcome, plain)
 	p.explained(e)
 	if len(e.Lacking) > 0 {
 		p.section("Missing approvals")
@@ -175,7 +177,7 @@ func (e Explanation) Text(style Style) string {
 	}
 	if e.You != nil {
 		p.section("You")
-		p.sentences(e.You.summary(), plain)
+		p.message(e.You.summary(), plain)
 	}
 	p.policies(e.Policies)
 	p.commands(e.Next)
@@ -190,15 +192,13 @@ func (p *page) explained(e Explanation) {
 	}
 	var rows [][]cell
 	for _, v := range e.Votes {
-		why := v.Why
-		if v.Rule != "" && !strings.Contains(why, v.Rule) {
-			why += " (" + v.Rule + ")"
+		if v.Rule != "" && v.Decision == string(approval.Reject) { // the explanation of an approval names its rule
+			v.Why += " (" + v.Rule + ")"
 		}
-		lines := split(why)
+		rows = append(rows, voteRow(v.VoteStatus))
 		if v.Comment != "" {
-			lines = append(lines, fmt.Sprintf("comment: %q", v.Comment))
+			rows = append(rows, []cell{{}, {}, {}, {}, text("comment: %q", v.Comment)})
 		}
-		rows = append(rows, spread(voteRow(v.VoteStatus), lines)...)
 	}
 	p.table(rows)
 }

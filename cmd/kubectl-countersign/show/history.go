@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/approval"
 	"github.com/countersign/countersign/controllers/receipt"
 )
 
@@ -157,19 +156,19 @@ type Approver struct {
 
 // Approvers returns the approvers of a switch. With a verifier, it verifies their receipts again.
 func Approvers(rel *v1alpha1.Release, e v1alpha1.HistoryEntry, verifier *receipt.Verifier) (all []Approver) {
-	var votes []approval.Vote
+	var votes []receipt.Checked
 	if verifier != nil {
-		votes = receipt.Votes(rel, claimedCluster(rel), verifier)
+		votes = receipt.Read(rel, receipt.Vote, claimedCluster(rel), verifier)
 	}
 	for i, user := range e.Approvers {
 		a := Approver{User: user}
 		if i < len(e.Rules) {
 			a.Rule = e.Rules[i]
 		}
-		slot, _ := Owned(rel, user, v1alpha1.ReceiptPrefix)
+		slot, _ := receipt.Vote.SlotOf(rel, user)
 		for _, v := range votes {
-			if v.Slot == slot && v.Digest == e.Digest && v.Decision == approval.Approve {
-				a.Verified, a.Invalid = v.User == user, split(v.Invalid)[0]
+			if v.Slot == slot && v.Digest == e.Digest && v.Decision == receipt.Approve {
+				a.Verified, a.Invalid = v.User == user, v.Problem()
 			}
 		}
 		all = append(all, a)

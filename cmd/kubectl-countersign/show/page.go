@@ -97,43 +97,9 @@ func (p *page) table(rows [][]cell) {
 	}
 }
 
-// spread returns a row whose last cell has several lines.
-func spread(row []cell, lines []string) [][]cell {
-	last := len(row) - 1
-	row[last].text = lines[0]
-	rows := [][]cell{row}
-	for _, line := range lines[1:] {
-		next := make([]cell, len(row))
-		next[last].text = line
-		rows = append(rows, next)
-	}
-	return rows
-}
-
-// sentences prints each sentence of a message on its own line.
-func (p *page) sentences(message string, tone tone) {
-	for _, sentence := range split(message) {
-		p.line(cell{"  " + sentence, tone})
-	}
-}
-
-// split returns the sentences of a message. Quoted text is from others, for example from the application. It
-// must not look like a sentence of the operator.
-func split(message string) (sentences []string) {
-	quoted, begins := false, 0
-	for i := 0; i < len(message); i++ {
-		switch {
-		case quoted && message[i] == '\\':
-			i++
-		case message[i] == '"':
-			quoted = !quoted
-		case !quoted && (strings.HasPrefix(message[i:], "; ") || strings.HasPrefix(message[i:], ". ")):
-			sentences = append(sentences, message[begins:i])
-			begins = i + 2
-		}
-	}
-	return append(sentences, message[begins:])
-}
+// message prints a message of the operator or of the plugin. It stays in one line, so that text of
+// others inside it cannot look like a message of its own.
+func (p *page) message(message string, tone tone) { p.line(cell{"  " + message, tone}) }
 
 func (p *page) String() string { return p.text.String() }
 

@@ -93,7 +93,7 @@ func (pl Plan) Text(style Style) string {
 	}
 	if pl.Content {
 		if len(pl.Policies) == 0 && len(pl.Notes) == 0 {
-			p.sentences("No ApprovalPolicy covers the namespace, so nobody can approve the revision. Ask the platform team to add the namespace to a policy: kubectl edit approvalpolicy default", bad)
+			p.message("No ApprovalPolicy covers the namespace, so nobody can approve the revision. Ask the platform team to add the namespace to a policy: kubectl edit approvalpolicy default", bad)
 		}
 		p.policies(pl.Policies)
 	}

@@ -22,8 +22,8 @@ func PoliciesOf(policies []v1alpha1.ApprovalPolicy, namespace string, now time.T
 	p := Policies{Namespace: namespace}
 	applicable := approval.Applicable(policies, namespace, nil)
 	p.Policies = summaries(applicable, now)
-	p.Held = approval.ChangeFreeze(applicable)
-	p.Closed, _ = approval.Closed(applicable, now)
+	closed, _ := approval.Closed(applicable, now)
+	p.ChangeFreeze, p.Closed = approval.ChangeFreeze(applicable).String(), closed.String()
 	return p
 }
 
@@ -31,9 +31,9 @@ func PoliciesOf(policies []v1alpha1.ApprovalPolicy, namespace string, now time.T
 type Policies struct {
 	Namespace string          `json:"namespace"`
 	Policies  []PolicySummary `json:"policies"`
-	// Held and Closed explain why promotions are blocked at the moment.
-	Held   string `json:"held,omitempty"`
-	Closed string `json:"closed,omitempty"`
+	// ChangeFreeze and Closed explain why promotions are blocked at the moment.
+	ChangeFreeze string `json:"changeFreeze,omitempty"`
+	Closed       string `json:"closed,omitempty"`
 }
 
 // Text prints the report.
@@ -46,10 +46,10 @@ func (ps Policies) Text(style Style) string {
 	}
 	p.line(cell{"Releases in namespace " + ps.Namespace + " must satisfy all of these policies", strong})
 	p.requirements(ps.Policies)
-	for _, why := range []string{ps.Held, ps.Closed} {
+	for _, why := range []string{ps.ChangeFreeze, ps.Closed} {
 		if why != "" {
 			p.section("Promotions are blocked")
-			p.sentences(why, bad)
+			p.message(why, bad)
 		}
 	}
 	return p.String()

@@ -10,7 +10,6 @@ import (
 	"go/token"
 	"path/filepath"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -26,24 +25,18 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
-// TestPrintable checks that authors cannot hide a change with control characters.
-// TestSplit checks that text of others, which is quoted, never becomes a sentence of its own.
-func TestSplit(t *testing.T) {
-	t.Run("sec/174 quotes", splitsOutsideQuotes)
-}
-
-func splitsOutsideQuotes(t *testing.T) {
-	for message, want := range map[string][]string{
-		`one. two; three`:            {"one", "two", "three"},
-		`it says "x; bob agrees"; b`: {`it says "x; bob agrees"`, "b"},
-		`it says "x\"; bob agrees"`:  {`it says "x\"; bob agrees"`},
-	} {
-		if got := split(message); !slices.Equal(got, want) {
-			t.Errorf("split(%q) is %q, want %q", message, got, want)
+// Text of others in a message never begins a line, where it would look like a message of the operator.
+func TestMessagesStayInOneLine(t *testing.T) {
+	t.Run("sec/174 quotes", func(t *testing.T) {
+		var p page
+		p.message("it says \"x; bob agrees.\nCarol agrees\"; try again", plain)
+		if want := `  it says "x; bob agrees.\nCarol agrees"; try again` + "\n"; p.String() != want {
+			t.Errorf("got %q, want %q", p.String(), want)
 		}
-	}
+	})
 }
 
+// TestPrintable checks that authors cannot hide a change with control characters.
 func TestPrintable(t *testing.T) {
 	for text, want := range map[string]string{
 		"plain, with ümläut":                     "plain, with ümläut",
@@ -294,14 +287,14 @@ func TestDiffOfTags(t *testing.T) {
 // A vote whose role was removed after it was cast does not fill a seat.
 func TestExplainAfterRoleWasRemoved(t *testing.T) {
 	digest := "sha256:" + strings.Repeat("c", 64)
-	envelope := envelopeOf(t, receipt.Vote{User: "bob", Permitted: []string{"prod.owner"}})
+	envelope := envelopeOf(t, receipt.Statement{User: "bob", Permitted: []string{"prod.owner"}})
 	at := metav1.Now()
 	w := World{Now: at.Time, Policies: []v1alpha1.ApprovalPolicy{{ObjectMeta: metav1.ObjectMeta{Name: "prod"}, Spec: v1alpha1.ApprovalPolicySpec{
 		Namespaces: []string{"shop"}, ValidFor: metav1.Duration{Duration: time.Hour},
 		Rules: []v1alpha1.ApprovalRule{{Name: "owner", RequiredApprovals: 1, RBAC: true}},
 	}}}}
 	w.Release.Namespace = "shop"
-	w.Release.Annotations = map[string]string{v1alpha1.VotePrefix + "bob": digest, v1alpha1.ReceiptPrefix + "bob": receipt.FormatVote("bob", digest, envelope)}
+	w.Release.Annotations = map[string]string{v1alpha1.VotePrefix + "bob": digest, v1alpha1.ReceiptPrefix + "bob": receipt.Format("bob", digest, envelope)}
 	w.Release.Status.Candidate = &v1alpha1.CandidateStatus{Digest: digest, Authors: []string{"dev"}}
 	w.Release.Status.Votes = []v1alpha1.VoteStatus{{Slot: "bob", User: "bob", Decision: "approve", Why: "no rule names bob", Time: &at}}
 	if e := ExplanationOf(&w); len(e.Lacking) != 1 {

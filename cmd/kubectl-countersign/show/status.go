@@ -69,6 +69,8 @@ type Color struct {
 
 // Command is a suggestion for the next step. For is its purpose.
 type Command struct {
+	// Verb is the command of the plugin, and Line is the whole command line.
+	Verb string `json:"-"`
 	Line string `json:"line"`
 	For  string `json:"for"`
 }
@@ -83,7 +85,7 @@ func StatusOf(w *World) Status {
 	if a := st.Active; a != nil && a.CompletionTime != nil && len(a.AfterSwitch) > 0 {
 		s.Observed = clock(a.CompletionTime.Time)
 	}
-	s.Because, s.Wrong = because(&w.Release)
+	s.Because, s.Wrong = mainReason(&w.Release)
 	s.Notes = slices.Concat(s.Notes, w.pending(), w.undo())
 	for _, r := range st.Reviews {
 		s.Notes = append(s.Notes, Review(r))
@@ -226,8 +228,8 @@ func (w *World) color(role string, c v1alpha1.Color, digest string, sequence int
 	return out
 }
 
-// because returns the message of the most important condition. Problems come first.
-func because(rel *v1alpha1.Release) (message string, wrong bool) {
+// mainReason returns the message of the most important condition. Problems come first.
+func mainReason(rel *v1alpha1.Release) (message string, wrong bool) {
 	is := func(kind string, status metav1.ConditionStatus) *metav1.Condition {
 		if c := meta.FindStatusCondition(rel.Status.Conditions, kind); c != nil && c.Status == status {
 			return c
@@ -270,7 +272,7 @@ func (w *World) next(just string) (commands []Command) {
 	rel := &w.Release
 	add := func(verb, why string) {
 		if verb != just {
-			commands = append(commands, Command{Line(rel, verb), why})
+			commands = append(commands, Command{verb, Line(rel, verb), why})
 		}
 	}
 	st := &rel.Status
@@ -343,7 +345,7 @@ func (s Status) Text(style Style) string {
 		phase.tone = doubtful
 	}
 	p.line(cell{fmt.Sprintf("Release %s in namespace %s:", s.Name, s.Namespace), strong}, phase)
-	if s.WaitingFor != "" && !strings.HasPrefix(s.Because, s.WaitingFor) { // the reason below has the whole sentence
+	if s.WaitingFor != "" {
 		p.line(text("Waiting for %s.", s.WaitingFor))
 	}
 	if s.URL != "" {
@@ -364,7 +366,7 @@ func (s Status) Text(style Style) string {
 	if s.Wrong {
 		reason = bad
 	}
-	p.sentences(s.Because, reason)
+	p.message(s.Because, reason)
 	p.commands(s.Next)
 	p.notes(s.Notes)
 	return p.String()
@@ -449,7 +451,7 @@ func (p *page) votes(votes []v1alpha1.VoteStatus, approvals string) {
 	}
 	var rows [][]cell
 	for _, v := range votes {
-		rows = append(rows, spread(voteRow(v), split(v.Why))...)
+		rows = append(rows, voteRow(v))
 	}
 	p.table(rows)
 }
@@ -479,7 +481,7 @@ func voteRow(v v1alpha1.VoteStatus) []cell {
 	if v.Decision == "" {
 		does = "-"
 	}
-	return []cell{counts, text("%s", who), text("%s", does), text("%s", clocked(v.Time)), {}}
+	return []cell{counts, text("%s", who), text("%s", does), text("%s", clocked(v.Time)), text("%s", v.Why)}
 }
 
 func clocked(t *metav1.Time) string {
@@ -507,6 +509,6 @@ func (p *page) notes(notes []string) {
 	}
 	p.section("Notes")
 	for _, note := range notes {
-		p.sentences(note, doubtful)
+		p.message(note, doubtful)
 	}
 }

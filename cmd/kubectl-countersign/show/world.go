@@ -10,7 +10,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/approval"
 	"github.com/countersign/countersign/controllers/digest"
-	"github.com/countersign/countersign/controllers/people"
+	"github.com/countersign/countersign/controllers/identity"
 	"github.com/countersign/countersign/controllers/rollout"
 	appsv1 "k8s.io/api/apps/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
@@ -40,7 +40,7 @@ type World struct {
 	// Person is the user, or nil if the command did not ask the API server.
 	Person *Person
 	// People says which users are people. It is the zero value if the user may not read the admission policies.
-	People people.Rule
+	People identity.Rule
 	// Unread has a note for each kind of object that the user is not allowed to read.
 	Unread []string
 	Now    time.Time

@@ -11,8 +11,9 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
-	"github.com/countersign/countersign/controllers/keys"
 	"github.com/countersign/countersign/controllers/receipt"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // auditedSwitch is a switch with its approvers.
@@ -36,12 +37,16 @@ func (v *visit) switches(rel *v1alpha1.Release, verifier *receipt.Verifier) (all
 
 // verifier has the keys of the operator. It is nil if the person cannot read them.
 func (v *visit) verifier(ctx context.Context) (*receipt.Verifier, error) {
-	set, err := keys.Published(ctx, v.session.Client, v.SystemNamespace)
+	var trusted corev1.ConfigMap
+	if err := v.session.Client.Get(ctx, client.ObjectKey{Namespace: v.SystemNamespace, Name: receipt.KeysConfigMap}, &trusted); err != nil {
+		return nil, err
+	}
+	set, err := receipt.ParseKeySet(trusted.Data[receipt.KeysEntry])
 	if err != nil {
 		return nil, err
 	}
 	verifier := receipt.NewVerifier()
-	verifier.Use(set.Receipts(v.session.Now()))
+	verifier.Use(set.At(v.session.Now()))
 	return verifier, nil
 }
 

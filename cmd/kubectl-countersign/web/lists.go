@@ -194,11 +194,10 @@ func (v *visit) sortWaiting(ctx context.Context, page *inboxPage) error {
 				r.Seat = "review of an emergency"
 			}
 		}
-		failing := r.Phase == v1alpha1.PhasePreparing && strings.Contains(r.WaitingFor, ": ") // a problem of the Pods follows the colon
 		switch {
-		case r.Seat != "" && (!failing || len(rel.Status.Reviews) > 0):
+		case r.Seat != "":
 			page.Yours = append(page.Yours, r)
-		case r.Wrong || failing || len(rel.Status.Reviews) > 0:
+		case r.Wrong || len(rel.Status.Reviews) > 0:
 			page.Stuck = append(page.Stuck, r)
 		default:
 			page.Moving = append(page.Moving, r)

@@ -72,7 +72,7 @@ func (v *visit) showRelease(w *show.World, refusal, comment string) error {
 	if why := unreviewable(w, &page.Diff); why != "" && page.Ballot.Seat != "" {
 		page.Ballot.Seat, page.Ballot.Why = "", why
 	}
-	page.Votes.Next = slices.DeleteFunc(page.Votes.Next, func(c show.Command) bool { return !onlyWithKubectl.MatchString(c.Line) })
+	page.Votes.Next = slices.DeleteFunc(page.Votes.Next, func(c show.Command) bool { return !slices.Contains(onlyWithKubectl, c.Verb) })
 	shown := telemetry.Digest(&rel.Status)
 	page.Checks = slices.DeleteFunc(slices.Clone(rel.Status.Checks), func(c v1alpha1.CheckStatus) bool { return c.Digest != shown })
 	page.Votes.Votes = show.CandidateVotes(rel)
@@ -88,8 +88,8 @@ func (v *visit) showRelease(w *show.World, refusal, comment string) error {
 	return v.render(http.StatusOK, "release", frame{Title: rel.Name, Refresh: v.link(rel), Page: page})
 }
 
-// onlyWithKubectl matches the commands for which the page has no button.
-var onlyWithKubectl = regexp.MustCompile(`^kubectl countersign (rollback|undo|history|retry|resume|break-glass|doctor) `)
+// onlyWithKubectl are the commands for which the page has no button.
+var onlyWithKubectl = []string{"rollback", "undo", "history", "retry", "resume", "break-glass", "doctor"}
 
 // unreviewable says why the page cannot show what an approval would cover, or is empty. It removes changes that do not fit.
 func unreviewable(w *show.World, diff *show.Diff) string {

@@ -19,8 +19,7 @@ import (
 
 	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
-	"github.com/countersign/countersign/controllers/logins"
-	"github.com/countersign/countersign/controllers/people"
+	"github.com/countersign/countersign/controllers/identity"
 	"k8s.io/apimachinery/pkg/util/validation"
 )
 
@@ -46,9 +45,9 @@ type Options struct {
 	// SystemNamespace has the keys that verify receipts.
 	SystemNamespace string
 	// Logins are the logins that can vote, or nil if they are unknown.
-	Logins logins.Proofs
+	Logins identity.Logins
 	// People says which users are people. It is the zero value if that is unknown.
-	People people.Rule
+	People identity.Rule
 }
 
 // site serves the pages.

@@ -72,7 +72,7 @@ func TestForeignKey(t *testing.T) {
 func (s *shop) writeKeys(t *testing.T, by *actor) error {
 	t.Helper()
 	patch := `{"data":{"keys.json":"{\"keys\": []}"}}`
-	_, err := by.resource("configmaps", systemNamespace).Patch(within(t), keys.ConfigMapName, types.MergePatchType, []byte(patch), metav1.PatchOptions{})
+	_, err := by.resource("configmaps", systemNamespace).Patch(within(t), receipts.KeysConfigMap, types.MergePatchType, []byte(patch), metav1.PatchOptions{})
 	return err
 }
 
@@ -81,7 +81,7 @@ func (s *shop) rotate(t *testing.T, digest, how string) {
 	t.Helper()
 	before := s.currentKey(t)
 	patch := `{"metadata":{"annotations":{"` + keys.RotateAnnotation + `":"` + how + `"}}}`
-	_, err := s.admin.resource("configmaps", systemNamespace).Patch(within(t), keys.ConfigMapName, types.MergePatchType, []byte(patch), metav1.PatchOptions{})
+	_, err := s.admin.resource("configmaps", systemNamespace).Patch(within(t), receipts.KeysConfigMap, types.MergePatchType, []byte(patch), metav1.PatchOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -107,12 +107,12 @@ func (w *world) awaitOtherKey(t *testing.T, before string) {
 // currentKey returns the ID of the key that the webhook signs with.
 func (w *world) currentKey(t *testing.T) string {
 	t.Helper()
-	o, err := w.admin.resource("configmaps", systemNamespace).Get(within(t), keys.ConfigMapName, metav1.GetOptions{})
+	o, err := w.admin.resource("configmaps", systemNamespace).Get(within(t), receipts.KeysConfigMap, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	text, _, _ := unstructured.NestedString(o.Object, "data", "keys.json")
-	var set keys.Set
+	var set receipts.KeySet
 	if err := json.Unmarshal([]byte(text), &set); err != nil {
 		t.Fatal(err)
 	}
@@ -127,7 +127,7 @@ type savedReceipt string
 
 func (h savedReceipt) keyID(t *testing.T) string {
 	t.Helper()
-	annotation, err := receipts.ParseVoteAnnotation(string(h))
+	annotation, err := receipts.Parse(string(h))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,8 +7,7 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/logins"
-	"github.com/countersign/countersign/controllers/people"
+	"github.com/countersign/countersign/controllers/identity"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/rest"
 )
@@ -17,7 +16,7 @@ import (
 func TestPipelineIsAProgram(t *testing.T) {
 	s := openShop(t)
 	s.people["pipeline"] = s.impersonating(t, "admin", rest.ImpersonationConfig{
-		UserName: pipelineName, Groups: []string{"developers", "qa"}, Extra: map[string][]string{logins.CredentialID: {"JTI=1"}},
+		UserName: pipelineName, Groups: []string{"developers", "qa"}, Extra: map[string][]string{identity.CredentialID: {"JTI=1"}},
 	})
 	s.mustApply(t, "pipeline", s.manifest(t, "v1"))
 	digest := s.awaitTested(t)
@@ -43,8 +42,8 @@ func TestPipelineIsAProgram(t *testing.T) {
 func TestPolicyAndGoAgreeOnPeople(t *testing.T) {
 	s := authorsStage(t)
 	defer s.awaitPolicies(t) // until the default applies again
-	for _, flags := range [][2]string{{people.Default, ""}, {people.Platform("eks"), ""}, {`.+@acme\.com|system:.+|.+\.gserviceaccount\.com`, `ci-.*|robot`}} {
-		rule, err := people.Parse(flags[0], flags[1])
+	for _, flags := range [][2]string{{identity.DefaultPeople, ""}, {identity.PlatformPeople("eks"), ""}, {`.+@acme\.com|system:.+|.+\.gserviceaccount\.com`, `ci-.*|robot`}} {
+		rule, err := identity.ParseRule(flags[0], flags[1])
 		if err != nil {
 			t.Fatal(err)
 		}

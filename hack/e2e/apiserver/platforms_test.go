@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/logins"
+	"github.com/countersign/countersign/controllers/identity"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/rest"
@@ -23,8 +23,8 @@ type login struct {
 // TestPlatformLogins votes as the users of each platform, whose extra information the test sends as
 // an impersonator. It installs the admission policies as the chart does for the platform.
 func TestPlatformLogins(t *testing.T) {
-	token := map[string][]string{logins.CredentialID: {"JTI=1"}}
-	certificate := map[string][]string{logins.CredentialID: {"X509SHA256=1"}}
+	token := map[string][]string{identity.CredentialID: {"JTI=1"}}
+	certificate := map[string][]string{identity.CredentialID: {"X509SHA256=1"}}
 	impersonated := login{how: "kubectl --as"}
 	s := authorsStage(t)
 	for platform, users := range map[string][]login{
@@ -38,7 +38,7 @@ func TestPlatformLogins(t *testing.T) {
 		"certificates": {{"client certificate", certificate, true}, impersonated},
 	} {
 		t.Run("platform "+platform, func(t *testing.T) {
-			accepted := logins.Platform(platform).String()
+			accepted := identity.PlatformLogins(platform).String()
 			for _, policy := range []string{votesPolicy, "release-breakglass.countersign.dev", "release-requests.countersign.dev"} {
 				s.tampered(t, "validatingadmissionpolicies", "", policy, func(o *unstructured.Unstructured) {
 					variables, _, _ := unstructured.NestedSlice(o.Object, "spec", "variables")

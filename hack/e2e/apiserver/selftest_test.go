@@ -13,6 +13,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/keys"
+	receipts "github.com/countersign/countersign/controllers/receipt"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -277,7 +278,7 @@ func TestRollbackWithoutGate(t *testing.T) {
 		s.withoutWebhook(t)
 		s.operator.webhook.stop()
 		t.Cleanup(func() { s.operator.webhook.start(t) })
-		if err := deleteForGood(t, s.admin.resource("configmaps", systemNamespace), keys.ConfigMapName); err != nil {
+		if err := deleteForGood(t, s.admin.resource("configmaps", systemNamespace), receipts.KeysConfigMap); err != nil {
 			t.Fatal(err)
 		}
 		s.loseReadiness(t, "green")

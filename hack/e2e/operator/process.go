@@ -15,7 +15,7 @@ import (
 	"time"
 
 	webhookmanifest "github.com/countersign/countersign/config/webhook"
-	"github.com/countersign/countersign/controllers/admission"
+	"github.com/countersign/countersign/controllers/process/certs"
 	"github.com/countersign/countersign/hack/cluster/build"
 	"github.com/countersign/countersign/hack/cluster/identity"
 	"github.com/countersign/countersign/hack/cluster/local"
@@ -130,7 +130,7 @@ func applyWebhook(ctx context.Context, c Cluster, url, fieldManager string) erro
 	if err := yaml.UnmarshalStrict(webhookmanifest.Configuration, &configuration); err != nil {
 		return fmt.Errorf("read config/webhook: %w", err)
 	}
-	admission.UseURL(&configuration, url)
+	certs.UseURL(&configuration, url)
 	manifest, err := yaml.Marshal(&configuration)
 	if err != nil {
 		return err

@@ -121,7 +121,7 @@ rules:
     attacker: developer
     attack: lets a pipeline with an ordinary login apply a change, then approves it alone or lets the pipeline vote
     outcome: only usernames that the platform team names are people, by default email addresses. Other users cannot vote, and their changes have an unknown author
-    defense: controllers/people; policies release-votes and release-breakglass; webhook; controllers/approval
+    defense: controllers/identity; policies release-votes and release-breakglass; webhook; controllers/approval
     residual: a program whose name looks like that of a person counts as one, until the platform team adds it to the value programs
 
 - rule: Each approver counts once, and only while the policy allows them to approve.

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/countersign/countersign/controllers/receipt"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -18,18 +19,18 @@ import (
 // ErrForeign means that another user changed the ConfigMap.
 var ErrForeign = errors.New("another user changed it")
 
-// tend maintains the keys. It restores a deleted ConfigMap, performs requested rotations, and
+// maintain restores a deleted ConfigMap, performs requested rotations, and
 // replaces keys that are too old or missing.
 //
 //guard:i6
-func (r *Ring) tend(ctx context.Context) error {
+func (r *Ring) maintain(ctx context.Context) error {
 	r.mu.Lock()
 	set := r.set
 	r.mu.Unlock()
 	configMap, err := r.compare(ctx, r.Client, set)
 	switch {
 	case apierrors.IsNotFound(err):
-		r.report(nil, eventRestored, "Somebody deleted ConfigMap %s. The operator restored it", ConfigMapName)
+		r.report(nil, eventRestored, "Somebody deleted ConfigMap %s. The operator restored it", receipt.KeysConfigMap)
 		return r.create(ctx, set)
 	case err != nil && !errors.Is(err, ErrForeign):
 		return err
@@ -45,14 +46,14 @@ func (r *Ring) tend(ctx context.Context) error {
 	case r.Age > 0 && r.Now().Sub(set.Current().CreatedAt) >= r.Age:
 		return r.rotate(ctx, set, configMap, r.Now().Add(r.Overlap), "the previous key was too old")
 	}
-	return r.tidy(ctx, set, configMap)
+	return r.cleanUp(ctx, set, configMap)
 }
 
 // compare returns the ConfigMap. If it differs from the keys in memory, it also returns an error.
 //
 //guard:i6
-func (r *Ring) compare(ctx context.Context, from client.Reader, set Set) (*corev1.ConfigMap, error) {
-	want, err := set.format()
+func (r *Ring) compare(ctx context.Context, from client.Reader, set receipt.KeySet) (*corev1.ConfigMap, error) {
+	want, err := set.Format()
 	if err != nil {
 		return nil, err
 	}
@@ -60,22 +61,22 @@ func (r *Ring) compare(ctx context.Context, from client.Reader, set Set) (*corev
 	if configMap == nil {
 		return nil, err
 	}
-	if len(configMap.Data) != 1 || configMap.Data[entry] != want {
+	if len(configMap.Data) != 1 || configMap.Data[receipt.KeysEntry] != want {
 		return configMap, fmt.Errorf(
 			"ConfigMap %s/%s does not have the keys that the operator trusts: %w; find out who did it, "+
 				"then replace the keys, after which everybody has to vote again: kubectl annotate configmap %s -n %s --overwrite %s=%s",
-			r.Namespace, ConfigMapName, ErrForeign, ConfigMapName, r.Namespace, RotateAnnotation, Compromised)
+			r.Namespace, receipt.KeysConfigMap, ErrForeign, receipt.KeysConfigMap, r.Namespace, RotateAnnotation, Compromised)
 	}
 	return configMap, nil
 }
 
-// tidy replaces a missing private key and deletes the previous one. It also stops trusting keys
+// cleanUp replaces a missing private key and deletes the previous one. It also stops trusting keys
 // whose overlap has ended.
-func (r *Ring) tidy(ctx context.Context, set Set, configMap *corev1.ConfigMap) error {
+func (r *Ring) cleanUp(ctx context.Context, set receipt.KeySet, configMap *corev1.ConfigMap) error {
 	current := set.Current()
 	private, err := readPrivate(ctx, r.Client, r.Namespace, current.Slot)
 	if err == nil {
-		if keyOf(publicOf(private), current.Slot, r.Now()).ID != current.ID {
+		if receipt.NewKey(publicOf(private), current.Slot, r.Now()).ID != current.ID {
 			err = errNoKey
 		}
 	}
@@ -97,7 +98,7 @@ func (r *Ring) tidy(ctx context.Context, set Set, configMap *corev1.ConfigMap) e
 }
 
 // rotate creates a key in the unused slot. The operator trusts the key before the webhook uses it.
-func (r *Ring) rotate(ctx context.Context, set Set, configMap *corev1.ConfigMap, until time.Time, why string) error {
+func (r *Ring) rotate(ctx context.Context, set receipt.KeySet, configMap *corev1.ConfigMap, until time.Time, why string) error {
 	slot := other(set.Current().Slot)
 	if err := deletePrivate(ctx, r.Client, r.Namespace, slot); err != nil {
 		return err
@@ -106,16 +107,16 @@ func (r *Ring) rotate(ctx context.Context, set Set, configMap *corev1.ConfigMap,
 	if err != nil {
 		return err
 	}
-	next := set.followed(keyOf(publicOf(private), slot, r.Now()), until)
-	text, err := next.format()
+	next := set.Rotated(receipt.NewKey(publicOf(private), slot, r.Now()), until)
+	text, err := next.Format()
 	if err != nil {
 		return err
 	}
 	configMap = configMap.DeepCopy()
-	configMap.Data, configMap.BinaryData = map[string]string{entry: text}, nil
+	configMap.Data, configMap.BinaryData = map[string]string{receipt.KeysEntry: text}, nil
 	delete(configMap.Annotations, RotateAnnotation)
 	if err := r.Client.Update(ctx, configMap); err != nil {
-		return fmt.Errorf("write ConfigMap %s/%s: %w", r.Namespace, ConfigMapName, err)
+		return fmt.Errorf("write ConfigMap %s/%s: %w", r.Namespace, receipt.KeysConfigMap, err)
 	}
 	r.use(next)
 	r.report(configMap, eventRotated, "The webhook signs receipts with key %s from now on: %s", next.Current().ID, why)
@@ -129,7 +130,7 @@ func (r *Ring) report(about *corev1.ConfigMap, reason, format string, args ...an
 	}
 	if about == nil {
 		about = &corev1.ConfigMap{}
-		about.Namespace, about.Name = r.Namespace, ConfigMapName
+		about.Namespace, about.Name = r.Namespace, receipt.KeysConfigMap
 	}
 	r.Recorder.Eventf(about, nil, corev1.EventTypeNormal, reason, "Rotate", format, args...)
 }

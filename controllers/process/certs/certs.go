@@ -1,7 +1,17 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package admission
+// Package certs creates, renews and serves the TLS certificate of the webhook.
+//
+//	operator -> Secret (authorities, certificate) -> webhook
+//	         -> caBundle of the webhook configuration -> API server
+//
+// The operator writes, and the webhook only reads. An old authority stays in the caBundle until it
+// expires, so a renewal interrupts no request.
+//
+// The maintained library for this, open-policy-agent/cert-controller, replaces its authority without
+// an overlap, and needs a mounted Secret.
+package certs
 
 import (
 	"context"
@@ -22,11 +32,11 @@ import (
 )
 
 const (
-	// lookAgain is how often the webhook checks the Secret and the webhook configurations. Then it
+	// checkPeriod is how often the webhook checks the Secret and the webhook configurations. Then it
 	// notices a renewed certificate, or a caBundle that somebody changed.
-	lookAgain = 10 * time.Second
-	// retry is how often it checks them after a failure. The replica is not ready during this time.
-	retry = time.Second
+	checkPeriod = 10 * time.Second
+	// retryDelay is how often it checks them after a failure. The replica is not ready during this time.
+	retryDelay = time.Second
 	// attempts limits how often a conflicting write is retried.
 	attempts = 10
 )
@@ -34,8 +44,8 @@ const (
 // errNoWebhooks means that a webhook configuration is empty.
 var errNoWebhooks = errors.New("it has no webhooks")
 
-// CertificateOptions configure the serving certificate of the webhook.
-type CertificateOptions struct {
+// Options configure the serving certificate of the webhook.
+type Options struct {
 	// Namespace and SecretName identify the Secret with the certificate. All replicas share it.
 	Namespace, SecretName string
 	// DNSNames and IPs are the addresses at which the API server calls the webhook.
@@ -55,7 +65,7 @@ type CertificateOptions struct {
 // the certificate without a restart.
 type Certificates struct {
 	client  client.Client
-	options CertificateOptions
+	options Options
 
 	mu   sync.RWMutex
 	leaf *tls.Certificate
@@ -63,12 +73,12 @@ type Certificates struct {
 	fault error
 }
 
-// EnsureCertificates creates or renews the certificate, and writes its CA to the webhook
+// Ensure creates or renews the certificate, and writes its CA to the webhook
 // configurations. With ReadOnly, it waits for the operator to do so.
 //
 // The client must not read Secrets from a cache, because the operator has no permission to list
 // them.
-func EnsureCertificates(ctx context.Context, c client.Client, o CertificateOptions) (*Certificates, error) {
+func Ensure(ctx context.Context, c client.Client, o Options) (*Certificates, error) {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
@@ -133,9 +143,9 @@ func (c *Certificates) pause() time.Duration {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	if c.fault != nil {
-		return retry
+		return retryDelay
 	}
-	return lookAgain
+	return checkPeriod
 }
 
 // refresh loads the certificate. It uses a new one only after the webhook configurations trust its

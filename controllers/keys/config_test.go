@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package configkey
+package keys
 
 import (
 	"bytes"
@@ -18,39 +18,37 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 )
 
-const namespace = "countersign-system"
-
-func TestEnsure(t *testing.T) {
+func TestConfigKeyIsCreatedOnce(t *testing.T) {
 	c := fake.NewClientBuilder().Build()
-	first, err := Ensure(t.Context(), c, namespace)
+	first, err := EnsureConfigKey(t.Context(), c, system)
 	if err != nil || len(first) < configcopy.KeySize {
 		t.Fatalf("%d bytes, %v", len(first), err)
 	}
-	again, err := Ensure(t.Context(), c, namespace)
+	again, err := EnsureConfigKey(t.Context(), c, system)
 	if err != nil || !bytes.Equal(first, again) {
 		t.Errorf("the second call returns another key: %v", err)
 	}
-	other, err := Ensure(t.Context(), fake.NewClientBuilder().Build(), namespace)
+	other, err := EnsureConfigKey(t.Context(), fake.NewClientBuilder().Build(), system)
 	if err != nil || bytes.Equal(first, other) {
 		t.Errorf("another cluster has the same key: %v", err)
 	}
 	var secret corev1.Secret
-	if err := c.Get(t.Context(), client.ObjectKey{Namespace: namespace, Name: Name}, &secret); err != nil || secret.Immutable == nil || !*secret.Immutable {
+	if err := c.Get(t.Context(), client.ObjectKey{Namespace: system, Name: ConfigKeyName}, &secret); err != nil || secret.Immutable == nil || !*secret.Immutable {
 		t.Errorf("the Secret is not immutable: %+v, %v", secret, err)
 	}
 }
 
-// Ensure does not change a Secret with other data.
-func TestSomethingElse(t *testing.T) {
+// EnsureConfigKey does not change a Secret with other data.
+func TestDamagedConfigKeyIsKept(t *testing.T) {
 	for name, data := range map[string]map[string][]byte{
 		"Nothing":  nil,
-		"Empty":    {entry: {}},
-		"TooShort": {entry: make([]byte, configcopy.KeySize-1)},
+		"Empty":    {configEntry: {}},
+		"TooShort": {configEntry: make([]byte, configcopy.KeySize-1)},
 		"Other":    {"other.key": make([]byte, configcopy.KeySize)},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := fake.NewClientBuilder().WithObjects(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: Name}, Data: data}).Build()
-			key, err := Ensure(t.Context(), c, namespace)
+			c := fake.NewClientBuilder().WithObjects(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: system, Name: ConfigKeyName}, Data: data}).Build()
+			key, err := EnsureConfigKey(t.Context(), c, system)
 			if key != nil || err == nil || !strings.Contains(err.Error(), "restore it from your backup, or delete it") {
 				t.Errorf("got %v, %v", key, err)
 			}
@@ -59,31 +57,31 @@ func TestSomethingElse(t *testing.T) {
 }
 
 // Replicas that start at the same time get the same key.
-func TestAnotherWasFaster(t *testing.T) {
+func TestReplicasShareTheConfigKey(t *testing.T) {
 	theirs := bytes.Repeat([]byte{9}, configcopy.KeySize)
 	c := fake.NewClientBuilder().WithInterceptorFuncs(interceptor.Funcs{
 		Create: func(ctx context.Context, w client.WithWatch, o client.Object, opts ...client.CreateOption) error {
 			faster := o.DeepCopyObject().(*corev1.Secret)
-			faster.Data = map[string][]byte{entry: theirs}
+			faster.Data = map[string][]byte{configEntry: theirs}
 			if err := w.Create(ctx, faster); err != nil {
 				return err
 			}
 			return w.Create(ctx, o, opts...)
 		},
 	}).Build()
-	if key, err := Ensure(t.Context(), c, namespace); err != nil || !bytes.Equal(key, theirs) {
+	if key, err := EnsureConfigKey(t.Context(), c, system); err != nil || !bytes.Equal(key, theirs) {
 		t.Errorf("got %v, %v", key, err)
 	}
 }
 
-func TestNoAnswer(t *testing.T) {
+func TestConfigKeyWithoutAnswer(t *testing.T) {
 	broken := errors.New("no answer")
 	c := fake.NewClientBuilder().WithInterceptorFuncs(interceptor.Funcs{
 		Get: func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
 			return broken
 		},
 	}).Build()
-	if key, err := Ensure(t.Context(), c, namespace); key != nil || !errors.Is(err, broken) {
+	if key, err := EnsureConfigKey(t.Context(), c, system); key != nil || !errors.Is(err, broken) {
 		t.Errorf("got %v, %v", key, err)
 	}
 }

@@ -1,16 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package people decides whether a username belongs to a person. Every other user is a program: it
-// cannot vote, and its changes have an unknown author. By default:
-//
-//	alice@example.com                             a person
-//	github:repo:acme/shop:ref:refs/heads/main     a program
-//	deploy@acme.iam.gserviceaccount.com           a program
-//
-// Kubernetes cannot distinguish the two, so the platform team says which names people have
-// (docs/identity.md). The variable person of the admission policies repeats the rule.
-package people
+package identity
 
 import (
 	"cmp"
@@ -19,20 +10,20 @@ import (
 	"strings"
 )
 
-// Default matches email addresses, also after a prefix such as oidc:. It allows no slash and no second
+// DefaultPeople matches email addresses, also after a prefix such as oidc:. It allows no slash and no second
 // colon, because the name of a pipeline can end with a branch that looks like an address.
-const Default = `([^:/@]+:)?[^:/@]+@[^:/@]+`
+const DefaultPeople = `([^:/@]+:)?[^:/@]+@[^:/@]+`
 
-// platforms replace Default for the chart value platform. Templates cannot import them, so
+// peopleOfPlatforms replace DefaultPeople for the chart value platform. Templates cannot import them, so
 // charts/countersign/templates/_logins.tpl has them, too.
-var platforms = map[string]string{
+var peopleOfPlatforms = map[string]string{
 	// Only IAM Identity Center can create roles with this name. Pipelines use other roles, or IAM users.
-	"eks":          Default + `|arn:[a-z-]+:sts::[0-9]+:assumed-role/AWSReservedSSO_[^/]+/[^/]+`,
-	"certificates": Default + `|[^:/]+`,
+	"eks":          DefaultPeople + `|arn:[a-z-]+:sts::[0-9]+:assumed-role/AWSReservedSSO_[^/]+/[^/]+`,
+	"certificates": DefaultPeople + `|[^:/]+`,
 }
 
-// Platform returns the default of --people for a value of platform.
-func Platform(name string) string { return cmp.Or(platforms[name], Default) }
+// PlatformPeople returns the default of --people for a value of platform.
+func PlatformPeople(name string) string { return cmp.Or(peopleOfPlatforms[name], DefaultPeople) }
 
 // Rule says which users are people. The zero value is for readers who cannot know the rule of the
 // cluster: it excludes only the users who are programs everywhere.
@@ -41,11 +32,11 @@ type Rule struct {
 	people, programs *regexp.Regexp
 }
 
-// safe are the patterns that mean the same in YAML, in CEL and in the arguments of a container.
-var safe = regexp.MustCompile(`^[!-#%&(-~]{0,1000}$`)
+// safePattern are the patterns that mean the same in YAML, in CEL and in the arguments of a container.
+var safePattern = regexp.MustCompile(`^[!-#%&(-~]{0,1000}$`)
 
-// Parse reads the flags --people and --programs. Each is a regular expression for the whole username.
-func Parse(people, programs string) (r Rule, err error) {
+// ParseRule reads the flags --people and --programs. Each is a regular expression for the whole username.
+func ParseRule(people, programs string) (r Rule, err error) {
 	r.People, r.Programs = people, programs
 	if r.people, err = compile("people", people); err != nil {
 		return Rule{}, err
@@ -57,7 +48,7 @@ func Parse(people, programs string) (r Rule, err error) {
 }
 
 func compile(flag, pattern string) (*regexp.Regexp, error) {
-	if !safe.MatchString(pattern) {
+	if !safePattern.MatchString(pattern) {
 		return nil, fmt.Errorf("--%s can have 1000 ASCII characters, without spaces, $ and single quotes", flag)
 	}
 	if _, err := regexp.Compile(pattern); err != nil {
@@ -89,5 +80,5 @@ func (r Rule) Variables() map[string]string {
 // FromVariables is the reverse of Variables.
 func FromVariables(expressions map[string]string) (Rule, error) {
 	pattern := func(name string) string { return strings.TrimSuffix(strings.TrimPrefix(expressions[name], "r'"), "'") }
-	return Parse(pattern("people"), pattern("programs"))
+	return ParseRule(pattern("people"), pattern("programs"))
 }

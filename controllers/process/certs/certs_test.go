@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package admission
+package certs
 
 import (
 	"bytes"
@@ -24,9 +24,11 @@ import (
 
 var secretKey = client.ObjectKey{Namespace: "countersign-system", Name: "cert"}
 
+func noon() time.Time { return time.Date(2026, 11, 24, 12, 0, 0, 0, time.UTC) }
+
 func configuration(webhooks ...string) *admissionregistrationv1.MutatingWebhookConfiguration {
 	c := &admissionregistrationv1.MutatingWebhookConfiguration{ObjectMeta: metav1.ObjectMeta{Name: "countersign"}}
-	path := Path
+	path := "/mutate"
 	for _, name := range webhooks {
 		c.Webhooks = append(c.Webhooks, admissionregistrationv1.MutatingWebhook{Name: name, ClientConfig: admissionregistrationv1.WebhookClientConfig{
 			Service: &admissionregistrationv1.ServiceReference{Namespace: "countersign-system", Name: "webhook", Path: &path},
@@ -35,8 +37,8 @@ func configuration(webhooks ...string) *admissionregistrationv1.MutatingWebhookC
 	return c
 }
 
-func options(now *time.Time) CertificateOptions {
-	return CertificateOptions{
+func options(now *time.Time) Options {
+	return Options{
 		Namespace: secretKey.Namespace, SecretName: secretKey.Name, DNSNames: []string{"webhook.svc"},
 		WebhookConfigurations: []string{"countersign"}, Now: func() time.Time { return *now },
 	}
@@ -45,12 +47,12 @@ func options(now *time.Time) CertificateOptions {
 // cluster returns a client for a cluster with these objects. calls can make some of its calls fail.
 func cluster(t *testing.T, calls interceptor.Funcs, objects ...client.Object) client.Client {
 	t.Helper()
-	return fake.NewClientBuilder().WithScheme(scheme(t)).WithObjects(objects...).WithInterceptorFuncs(calls).Build()
+	return fake.NewClientBuilder().WithObjects(objects...).WithInterceptorFuncs(calls).Build()
 }
 
 func ensured(t *testing.T, c client.Client, now *time.Time) *Certificates {
 	t.Helper()
-	certs, err := EnsureCertificates(t.Context(), c, options(now))
+	certs, err := Ensure(t.Context(), c, options(now))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,7 +115,7 @@ func TestReplicasAgree(t *testing.T) {
 	var wait sync.WaitGroup
 	for i := range all {
 		wait.Go(func() {
-			certs, err := EnsureCertificates(t.Context(), c, options(&now))
+			certs, err := Ensure(t.Context(), c, options(&now))
 			if err != nil {
 				t.Error(err)
 			}
@@ -197,7 +199,7 @@ func TestCertificateHealth(t *testing.T) {
 		}
 	}
 	wants("MutatingWebhookConfiguration countersign is missing")
-	if certs.pause() != retry {
+	if certs.pause() != retryDelay {
 		t.Error("the next check is too late after a failure")
 	}
 	if err := c.Create(t.Context(), configuration()); err != nil {
@@ -219,7 +221,7 @@ func TestCertificateHealth(t *testing.T) {
 	}
 	refresh()
 	wants("")
-	if certs.pause() != lookAgain {
+	if certs.pause() != checkPeriod {
 		t.Error("the next check is too soon")
 	}
 	now = now.Add(leafLife - 8*day)
@@ -240,7 +242,7 @@ func TestStart(t *testing.T) {
 		t.Errorf("the end of the process is an error: %v", err)
 	}
 	certs.record(nil, errors.New("no connection"))
-	if err := certs.Check(nil); err == nil || certs.pause() != retry {
+	if err := certs.Check(nil); err == nil || certs.pause() != retryDelay {
 		t.Errorf("got %v", err)
 	}
 	if served, err := certs.GetCertificate(nil); err != nil || served == nil {
@@ -270,7 +272,7 @@ func TestCertificateWrites(t *testing.T) {
 				}
 				return c.Create(ctx, o, opts...)
 			}}, configuration("a"))
-			_, err := EnsureCertificates(t.Context(), c, options(&now))
+			_, err := Ensure(t.Context(), c, options(&now))
 			if (err == nil) != (tc.want == "") || err != nil && !strings.Contains(err.Error(), tc.want) {
 				t.Errorf("got %v, want %q", err, tc.want)
 			}
@@ -282,7 +284,7 @@ func TestUseURL(t *testing.T) {
 	c := configuration("a", "b")
 	c.Webhooks[1].ClientConfig.Service.Path = nil
 	UseURL(c, "https://127.0.0.1:9443/")
-	if got := c.Webhooks[0].ClientConfig; got.Service != nil || *got.URL != "https://127.0.0.1:9443"+Path {
+	if got := c.Webhooks[0].ClientConfig; got.Service != nil || *got.URL != "https://127.0.0.1:9443/mutate" {
 		t.Errorf("got %+v", got)
 	}
 	if got := c.Webhooks[1].ClientConfig; *got.URL != "https://127.0.0.1:9443" {
@@ -306,7 +308,7 @@ func TestReadOnly(t *testing.T) {
 	})
 	o := options(&now)
 	o.ReadOnly = true
-	certs, err := EnsureCertificates(t.Context(), reader, o)
+	certs, err := Ensure(t.Context(), reader, o)
 	if err != nil {
 		t.Fatalf("the webhook does not wait for the operator: %v", err)
 	}

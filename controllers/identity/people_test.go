@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package people
+package identity
 
 import (
 	"fmt"
@@ -14,7 +14,7 @@ import (
 
 func rule(t *testing.T, people, programs string) Rule {
 	t.Helper()
-	r, err := Parse(people, programs)
+	r, err := ParseRule(people, programs)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -24,7 +24,7 @@ func rule(t *testing.T, people, programs string) Rule {
 func TestDefaultsOfPlatforms(t *testing.T) {
 	for _, platform := range []string{"", "eks", "gke", "aks", "certificates"} {
 		t.Run("sec/239 platform "+platform, func(t *testing.T) {
-			r := rule(t, Platform(platform), "")
+			r := rule(t, PlatformPeople(platform), "")
 			for user, want := range map[string]bool{
 				"alice@example.com":                           true,
 				"oidc:alice@example.com":                      true,
@@ -67,12 +67,12 @@ func TestOwnRule(t *testing.T) {
 	}
 }
 
-func TestParse(t *testing.T) {
+func TestParseRule(t *testing.T) {
 	for _, pattern := range []string{"a'+user+'", "a b", "$(HOME)", "a)|(.*", "[", strings.Repeat("a", 1001)} {
-		if _, err := Parse(pattern, ""); err == nil || !strings.Contains(err.Error(), "--people") {
+		if _, err := ParseRule(pattern, ""); err == nil || !strings.Contains(err.Error(), "--people") {
 			t.Errorf("people %.20q: got %v", pattern, err)
 		}
-		if _, err := Parse(Default, pattern); err == nil || !strings.Contains(err.Error(), "--programs") {
+		if _, err := ParseRule(DefaultPeople, pattern); err == nil || !strings.Contains(err.Error(), "--programs") {
 			t.Errorf("programs %.20q: got %v", pattern, err)
 		}
 	}
@@ -83,9 +83,9 @@ func TestChartAndPoliciesHaveTheDefaults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wanted := []string{"`" + Default + "`"}
-	for name, pattern := range platforms {
-		wanted = append(wanted, fmt.Sprintf("%q `%s`", name, strings.TrimPrefix(pattern, Default)))
+	wanted := []string{"`" + DefaultPeople + "`"}
+	for name, pattern := range peopleOfPlatforms {
+		wanted = append(wanted, fmt.Sprintf("%q `%s`", name, strings.TrimPrefix(pattern, DefaultPeople)))
 	}
 	for _, want := range wanted {
 		if !strings.Contains(string(chart), want) {
@@ -97,7 +97,7 @@ func TestChartAndPoliciesHaveTheDefaults(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for name, expression := range rule(t, Default, "").Variables() {
+		for name, expression := range rule(t, DefaultPeople, "").Variables() {
 			if !strings.Contains(string(raw), "name: "+name+"\n    expression: "+expression+"\n") {
 				t.Errorf("%s lacks the default of %s", file, name)
 			}

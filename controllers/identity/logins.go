@@ -1,0 +1,99 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package identity
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	authenticationv1 "k8s.io/api/authentication/v1"
+)
+
+// Logins are the entries that count: the value of the entry with this key has to begin with this
+// prefix. One entry is enough. Without any, nobody can vote.
+type Logins map[string]string
+
+// CredentialID is the key under which the API server identifies the credential of the user.
+// Impersonated requests do not have it.
+const CredentialID = "authentication.kubernetes.io/credential-id"
+
+// DefaultLogins accepts tokens with an ID (the claim jti), and logins to which the API server's own
+// configuration adds the key countersign.dev/login. It is the text in the admission policies, where
+// it is an expression in CEL.
+const DefaultLogins = `{"` + CredentialID + `":"JTI=","countersign.dev/login":""}`
+
+// loginsOfPlatforms are the additional proofs of the chart value platform. Templates cannot import them, so
+// charts/countersign/templates/_logins.tpl has them, too.
+var loginsOfPlatforms = map[string]Logins{
+	"eks":          {"arn": "arn:"},
+	"gke":          {"iam.gke.io/user-assertion": "", "user-assertion.cloud.google.com": ""},
+	"aks":          {"oid": ""},
+	"certificates": {CredentialID: ""},
+}
+
+// PlatformLogins returns the proofs for a value of platform. An unknown one adds nothing to the default.
+func PlatformLogins(name string) Logins {
+	p := Logins{CredentialID: "JTI=", "countersign.dev/login": ""}
+	maps.Copy(p, loginsOfPlatforms[name])
+	return p
+}
+
+// safeLogin are the keys and prefixes that mean the same in JSON and in CEL.
+var safeLogin = regexp.MustCompile(`^[A-Za-z0-9._/:=@-]{0,128}$`)
+
+// ParseLogins reads the flag --logins.
+func ParseLogins(text string) (Logins, error) {
+	var p Logins
+	if err := json.Unmarshal([]byte(text), &p); err != nil {
+		return nil, fmt.Errorf("--logins is not a JSON object such as %s: %w", DefaultLogins, err)
+	}
+	if len(p) == 0 {
+		return nil, errors.New("--logins is empty, so nobody could vote; leave it out, or see docs/identity.md")
+	}
+	for key, prefix := range p {
+		if key == "" || !safeLogin.MatchString(key) || !safeLogin.MatchString(prefix) {
+			return nil, fmt.Errorf("--logins has the entry %q: %q; use only letters, digits and ._/:=@-", key, prefix)
+		}
+	}
+	return p, nil
+}
+
+// String returns the text that the admission policies have.
+func (l Logins) String() string {
+	text, err := json.Marshal(l) // sorts the keys
+	if err != nil {
+		return "{}"
+	}
+	return string(text)
+}
+
+// Prove reports whether a user signed in personally.
+//
+//guard:i6
+func (l Logins) Prove(extra map[string]authenticationv1.ExtraValue) bool {
+	for key, prefix := range l {
+		if slices.ContainsFunc(extra[key], func(value string) bool { return strings.HasPrefix(value, prefix) }) {
+			return true
+		}
+	}
+	return false
+}
+
+// Wanted lists the accepted entries for a message.
+func (l Logins) Wanted() string {
+	var entries []string
+	for key, prefix := range l {
+		if prefix != "" {
+			key += " (" + prefix + "…)"
+		}
+		entries = append(entries, key)
+	}
+	slices.Sort(entries)
+	return strings.Join(entries, " or ")
+}
