@@ -13,26 +13,52 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"flag"
 	"fmt"
+	"net"
 	"net/http"
+	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/config/policy"
+	"github.com/countersign/countersign/controllers"
+	"github.com/countersign/countersign/controllers/access"
+	"github.com/countersign/countersign/controllers/admission"
 	"github.com/countersign/countersign/controllers/caches"
+	"github.com/countersign/countersign/controllers/checks"
 	"github.com/countersign/countersign/controllers/identity"
+	"github.com/countersign/countersign/controllers/index"
+	"github.com/countersign/countersign/controllers/keys"
+	"github.com/countersign/countersign/controllers/notify"
+	"github.com/countersign/countersign/controllers/process/certs"
+	"github.com/countersign/countersign/controllers/receipt"
+	"github.com/countersign/countersign/controllers/selftest"
 	"github.com/countersign/countersign/controllers/serve"
 	"github.com/countersign/countersign/controllers/telemetry"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
+	toolscache "k8s.io/client-go/tools/cache"
+	"k8s.io/client-go/tools/leaderelection/resourcelock"
+	"k8s.io/client-go/util/cert"
 	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/healthz"
+	"sigs.k8s.io/controller-runtime/pkg/manager"
 	ctrlmetrics "sigs.k8s.io/controller-runtime/pkg/metrics"
+	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
+	"sigs.k8s.io/controller-runtime/pkg/webhook"
 )
 
 // These objects are shared by all replicas of the operator and the webhook.
@@ -109,12 +135,12 @@ type process struct {
 	logins identity.Logins
 	// people says which users are people.
 	people identity.Rule
-	// last contains functions that run after the manager has stopped and released its lease.
-	last []func(context.Context) error
+	// closers run after the manager has stopped and released its lease.
+	closers []func(context.Context) error
 }
 
-// lastLimit is the time limit for process.last.
-const lastLimit = 3 * time.Second
+// closeTimeout is the time limit for process.closers.
+const closeTimeout = 3 * time.Second
 
 func run(ctx context.Context, o options) error {
 	if !o.controller && !o.webhook {
@@ -170,10 +196,10 @@ func run(ctx context.Context, o options) error {
 	if cause := context.Cause(ctx); errors.Is(cause, caches.ErrRestored) {
 		err = cause
 	}
-	bounded, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastLimit)
+	bounded, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
 	defer cancel()
-	for _, last := range p.last {
-		if err := last(bounded); err != nil {
+	for _, closer := range p.closers {
+		if err := closer(bounded); err != nil {
 			p.mgr.GetLogger().Info("Some notifications or traces were not sent before the process stopped", "error", err.Error())
 		}
 	}
@@ -193,4 +219,300 @@ func clusterID(ctx context.Context, c client.Client) (string, error) {
 // operatorUser is the name of the operator's ServiceAccount as a user.
 func (o options) operatorUser() string {
 	return "system:serviceaccount:" + o.namespace + ":" + operatorAccount
+}
+
+func (p *process) manager(certificates *certs.Certificates) (ctrl.Manager, error) {
+	cached, err := caches.Options()
+	if err != nil {
+		return nil, err
+	}
+	lock, err := p.lock()
+	if err != nil {
+		return nil, err
+	}
+	var hooks webhook.Server
+	if p.options.webhook {
+		if hooks, err = p.webhookServer(certificates); err != nil {
+			return nil, err
+		}
+	}
+	mgr, err := ctrl.NewManager(p.config, ctrl.Options{
+		Scheme: p.scheme, Cache: cached, PprofBindAddress: p.options.pprofAddress,
+		Client:           client.Options{Cache: &client.CacheOptions{EnableReadYourWritesConsistency: new(true)}},
+		Metrics:          metricsserver.Options{BindAddress: "0"}, // setUpServers has it
+		LeaderElection:   p.options.leaderElect && p.options.controller,
+		LeaderElectionID: leaseName, LeaderElectionNamespace: p.options.namespace,
+		LeaderElectionResourceLockInterface: lock,
+		RenewDeadline:                       new(renewDeadline),
+		LeaderElectionReleaseOnCancel:       true,
+		WebhookServer:                       hooks,
+	})
+	if err != nil {
+		return nil, fmt.Errorf("set up the manager: %w", err)
+	}
+	return mgr, nil
+}
+
+// renewDeadline is how long the leader tries to renew its Lease before it stops.
+const renewDeadline = 10 * time.Second
+
+// lock returns the lease for the leader election, if this process has a stable name. Otherwise it
+// returns nil, and the manager creates a lease with a random name for the process.
+func (p *process) lock() (resourcelock.Interface, error) {
+	if p.options.leaderIdentity == "" || !p.options.leaderElect || !p.options.controller {
+		return nil, nil
+	}
+	return resourcelock.NewFromKubeconfig(resourcelock.LeasesResourceLock, p.options.namespace, leaseName,
+		resourcelock.ResourceLockConfig{Identity: p.options.leaderIdentity}, p.config, renewDeadline)
+}
+
+func (p *process) setUpOperator(ctx context.Context) error {
+	recorder := p.mgr.GetEventRecorder("countersign")
+	verifier := receipt.NewVerifier()
+	changed := make(chan event.GenericEvent, 1)
+	reconcileAll := func() {
+		select {
+		case changed <- event.GenericEvent{Object: &v1alpha1.ApprovalPolicy{}}:
+		default: // an event is already waiting
+		}
+	}
+	ring := &keys.Ring{
+		Client: p.direct, Live: p.direct, Namespace: p.options.namespace, Verifier: verifier, Now: time.Now,
+		Overlap: p.options.keyOverlap, Age: p.options.keyAge, Changed: reconcileAll, Recorder: recorder,
+	}
+	if err := ring.Load(ctx); err != nil {
+		// Continue: rollbacks need no keys, and promotions wait for them.
+		p.mgr.GetLogger().Error(err, "Could not load the keys for receipts")
+	}
+	configKey, err := keys.EnsureConfigKey(ctx, p.direct, p.options.namespace)
+	if err != nil {
+		// Continue: only candidates that use Secrets need it, and they wait for it.
+		p.mgr.GetLogger().Error(err, "Could not load the key for the hashes of Secrets")
+	}
+	tester, err := p.tester(ctx, ring)
+	if err != nil {
+		return err
+	}
+	tester.Recorder, tester.Changed = recorder, reconcileAll
+	ctrlmetrics.Registry.MustRegister(slices.Concat(telemetry.Collectors(), selftest.Collectors(), checks.Collectors(), notify.Collectors())...)
+	reporter := &telemetry.Reporter{Recorder: recorder, Log: p.mgr.GetLogger().WithName("release"), Now: time.Now}
+	if p.options.tracesEndpoint != "" {
+		if reporter.Traces, err = telemetry.NewTraces(ctx, p.options.tracesEndpoint, p.cluster, telemetry.Version()); err != nil {
+			return err
+		}
+		p.closers = append(p.closers, reporter.Traces.Close)
+	}
+	if reporter.Notifier, err = p.notifier(); err != nil {
+		return err
+	}
+	err = controllers.Setup(ctx, p.mgr, controllers.Options{
+		Verifier: verifier, ConfigKey: configKey, Gate: tester, ReconcileAll: changed,
+		Cluster: p.cluster, People: p.people, Workers: p.options.workers,
+		Reporter: reporter, WebURL: p.options.webURL,
+	})
+	if err != nil {
+		return fmt.Errorf("set up the controllers: %w", err)
+	}
+	synced, err := p.synced(ctx, &v1alpha1.Release{}, &v1alpha1.ApprovalPolicy{})
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(p.mgr.Add(ring), p.mgr.Add(tester), index.Setup(p.mgr, caches.NewClient(p.mgr.GetClient(), p.direct))); err != nil {
+		return fmt.Errorf("set up the operator: %w", err)
+	}
+	p.ready["trusted-keys"], p.ready["caches"] = ring.Check, synced
+	return nil
+}
+
+// notifier sends events to --notify-url. It is nil if that is empty.
+func (p *process) notifier() (telemetry.Notifier, error) {
+	o := p.options
+	if o.notifyURL == "" {
+		return nil, nil
+	}
+	sender, err := notify.New(notify.Options{
+		URL: o.notifyURL, KeyFile: o.notifyKeyFile, CAFile: o.notifyCAFile, RetryFor: o.notifyRetryFor,
+		Reasons: strings.FieldsFunc(o.notifyReasons, func(r rune) bool { return r == ',' }),
+		Cluster: p.cluster, Log: p.mgr.GetLogger().WithName("notify"), Now: time.Now,
+	})
+	if err != nil {
+		return nil, fmt.Errorf("set up the notifications: %w", err)
+	}
+	p.closers = append(p.closers, sender.Close)
+	return sender, p.mgr.Add(sender)
+}
+
+// synced returns a health check that fails until the cache has all objects of these kinds.
+func (p *process) synced(ctx context.Context, kinds ...client.Object) (healthz.Checker, error) {
+	var informers []cache.Informer
+	for _, kind := range kinds {
+		informer, err := p.mgr.GetCache().GetInformer(ctx, kind, cache.BlockUntilSynced(false))
+		if err != nil {
+			return nil, fmt.Errorf("watch %T: %w", kind, err)
+		}
+		informers = append(informers, informer)
+	}
+	return func(*http.Request) error {
+		for _, informer := range informers {
+			if !informer.HasSynced() {
+				return errors.New("the cache is not filled yet")
+			}
+		}
+		return nil
+	}, nil
+}
+
+// tester returns the self-test of the gate. It sends its requests as the user v1alpha1.ProbeUser, which
+// the operator can impersonate.
+func (p *process) tester(ctx context.Context, ring *keys.Ring) (*selftest.Tester, error) {
+	variables := p.people.Variables()
+	variables["logins"] = p.logins.String()
+	manifests, err := policy.Read(p.options.operatorUser(), variables)
+	if err != nil {
+		return nil, err
+	}
+	config := rest.CopyConfig(p.config)
+	config.Impersonate = rest.ImpersonationConfig{UserName: v1alpha1.ProbeUser}
+	probe, err := client.New(config, client.Options{Scheme: p.scheme, DryRun: new(true)})
+	if err != nil {
+		return nil, fmt.Errorf("connect to the cluster as the probe: %w", err)
+	}
+	t := &selftest.Tester{
+		Operator: p.direct, Probe: probe, Cache: p.mgr.GetClient(), Manifests: manifests,
+		Verifier: ring.Verifier, Keys: ring.Verify,
+		Cluster: p.cluster, SystemNamespace: p.options.namespace, OperatorUser: p.options.operatorUser(),
+	}
+	return t, p.watchConfiguration(ctx, t)
+}
+
+// watchConfiguration starts a self-test when somebody changes a policy or webhook.
+func (p *process) watchConfiguration(ctx context.Context, t *selftest.Tester) error {
+	for _, kind := range []client.Object{
+		&admissionregistrationv1.ValidatingAdmissionPolicy{}, &admissionregistrationv1.ValidatingAdmissionPolicyBinding{},
+		&admissionregistrationv1.MutatingWebhookConfiguration{},
+	} {
+		informer, err := p.mgr.GetCache().GetInformer(ctx, kind, cache.BlockUntilSynced(false))
+		if err != nil {
+			return fmt.Errorf("watch %T: %w", kind, err)
+		}
+		_, err = informer.AddEventHandler(toolscache.ResourceEventHandlerFuncs{
+			AddFunc: func(any) { t.Kick() }, UpdateFunc: func(any, any) { t.Kick() }, DeleteFunc: func(any) { t.Kick() },
+		})
+		if err != nil {
+			return fmt.Errorf("watch %T: %w", kind, err)
+		}
+	}
+	return nil
+}
+
+// certificates returns the certificate of the webhook. The operator creates and renews it. The
+// webhook can only read it.
+func (p *process) certificates(ctx context.Context) (*certs.Certificates, error) {
+	o := certs.Options{
+		Namespace: p.options.namespace, SecretName: certificateSecret,
+		DNSNames:              []string{webhookService + "." + p.options.namespace + ".svc"},
+		WebhookConfigurations: []string{webhookConfiguration},
+		ReadOnly:              !p.options.controller,
+	}
+	if p.options.webhookURL != "" {
+		o.DNSNames = append(o.DNSNames, "localhost")
+		o.IPs = []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback}
+	}
+	return certs.Ensure(ctx, p.direct, o)
+}
+
+// webhookServer serves the webhooks of controller-runtime with the limits of package serve.
+type webhookServer struct {
+	webhook.Server
+	open *manager.Server
+}
+
+// Start implements webhook.Server.
+func (s webhookServer) Start(ctx context.Context) error { return s.open.Start(ctx) }
+
+func (p *process) webhookServer(certificates *certs.Certificates) (webhook.Server, error) {
+	config := &tls.Config{GetCertificate: certificates.GetCertificate}
+	if p.options.clientCA != "" {
+		pool, err := cert.NewPool(p.options.clientCA)
+		if err != nil {
+			return nil, fmt.Errorf("read the CA of the clients: %w", err)
+		}
+		config.ClientCAs, config.ClientAuth = pool, tls.RequireAndVerifyClientCert
+	}
+	mux := http.NewServeMux()
+	open, err := serve.Listen("the webhook", net.JoinHostPort(p.options.webhookHost, strconv.Itoa(p.options.webhookPort)), config, mux)
+	return webhookServer{webhook.NewServer(webhook.Options{WebhookMux: mux}), open}, err
+}
+
+func (p *process) setUpWebhook(ctx context.Context, certificates *certs.Certificates) error {
+	signer, verifier := receipt.NewSigner(nil), receipt.NewVerifier()
+	holder := &keys.Holder{Reader: p.direct, Namespace: p.options.namespace, Signer: signer, Verifier: verifier, Now: time.Now}
+	err := admission.Register(p.mgr, admission.Webhook{
+		Reader: p.mgr.GetClient(), Live: p.direct, DryRun: p.direct, WebURL: p.options.webURL,
+		Signer: signer, Verifier: verifier, Logins: p.logins, People: p.people, Cluster: p.cluster, Now: time.Now,
+		ConfigKey:    func(ctx context.Context) ([]byte, error) { return keys.ConfigKey(ctx, p.direct, p.options.namespace) },
+		Lease:        client.ObjectKey{Namespace: p.options.namespace, Name: leaseName},
+		OperatorUser: p.options.operatorUser(),
+	})
+	if err != nil {
+		return err
+	}
+	ctrlmetrics.Registry.MustRegister(admission.Collectors()...)
+	synced, err := p.synced(ctx, &v1alpha1.ApprovalPolicy{})
+	if err != nil {
+		return err
+	}
+	if err := p.mgr.Add(holder); err != nil {
+		return fmt.Errorf("set up the webhook: %w", err)
+	}
+	p.ready["certificate"], p.ready["signing-key"], p.ready["policies"] = certificates.Check, holder.Check, synced
+	return nil
+}
+
+// setUpServers adds the servers for metrics and health probes.
+func (p *process) setUpServers(certificates *certs.Certificates) error {
+	metrics, config := p.metrics(certificates)
+	for _, s := range []struct {
+		name, address string
+		config        *tls.Config
+		handler       http.Handler
+	}{{"metrics", p.options.metricsAddress, config, metrics}, {"health probes", p.options.healthAddress, nil, p.health()}} {
+		if s.address == "0" {
+			continue
+		}
+		server, err := serve.Listen(s.name, s.address, s.config, s.handler)
+		if err != nil {
+			return err
+		}
+		if err := p.mgr.Add(server); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// metrics serves the metrics with the certificate of the webhook, which is renewed without a
+// restart. Clients need a token of the cluster, and RBAC must allow them to get /metrics.
+//
+//guard:metrics
+func (p *process) metrics(certificates *certs.Certificates) (http.Handler, *tls.Config) {
+	mux := http.NewServeMux()
+	handler := promhttp.HandlerFor(ctrlmetrics.Registry, promhttp.HandlerOpts{})
+	if !p.options.metricsSecure {
+		mux.Handle("/metrics", handler)
+		return mux, nil
+	}
+	mux.Handle("/metrics", access.New(p.direct).Protect(handler))
+	return mux, &tls.Config{GetCertificate: certificates.GetCertificate}
+}
+
+// health serves /healthz and /readyz.
+func (p *process) health() http.Handler {
+	mux := http.NewServeMux()
+	for path, checks := range map[string]map[string]healthz.Checker{"/readyz": p.ready, "/healthz": {"ping": healthz.Ping}} {
+		handler := http.StripPrefix(path, &healthz.Handler{Checks: checks})
+		mux.Handle(path, handler)
+		mux.Handle(path+"/", handler)
+	}
+	return mux
 }

@@ -81,7 +81,7 @@ func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	if err := mgr.Add(runner); err != nil {
 		return fmt.Errorf("add the checks: %w", err)
 	}
-	reviewer, err := access.NewReviewer(mgr)
+	authorizer, err := access.ForManager(mgr)
 	if err != nil {
 		return err
 	}
@@ -93,7 +93,7 @@ func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		Client: caches.NewClient(mgr.GetClient(), live), Live: live, Slices: foreign, Checks: runner,
 		Verifier: o.Verifier, Hasher: configcopy.NewHasher(o.ConfigKey), Memory: &observe.Memory{}, Gate: o.Gate,
 		Cluster: o.Cluster, Now: time.Now, Reporter: o.Reporter,
-		Authorizer: reviewer, WebURL: o.WebURL, People: o.People,
+		Authorizer: authorizer, WebURL: o.WebURL, People: o.People,
 	}
 	if err := caches.Index(ctx, mgr.GetFieldIndexer()); err != nil {
 		return err

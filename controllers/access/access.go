@@ -12,14 +12,15 @@
 //	  verbs: [approve]
 //
 // A role that allows everything does not count. Otherwise each administrator would be an approver.
+//
+// Protect asks the API server about the clients of an HTTP handler.
 package access
 
 import (
 	"context"
 	"fmt"
+	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/identity"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
@@ -32,57 +33,57 @@ type Person struct {
 	Extra  map[string]authorizationv1.ExtraValue
 }
 
-// Reviewer creates SubjectAccessReviews, which are the API for questions about the permissions of
+// Authorizer creates SubjectAccessReviews, which are the API for questions about the permissions of
 // any user.
-type Reviewer struct {
+type Authorizer struct {
 	client client.Client
 }
 
-// New returns a Reviewer. The client must not have a cache, because nobody can list
+// New returns an Authorizer. The client must not have a cache, because nobody can list
 // SubjectAccessReviews.
-func New(c client.Client) Reviewer {
-	return Reviewer{client: c}
+func New(c client.Client) Authorizer {
+	return Authorizer{client: c}
 }
 
-// NewReviewer returns a Reviewer for the API server of a manager.
-func NewReviewer(mgr manager.Manager) (Reviewer, error) {
+// ForManager returns an Authorizer for the API server of a manager.
+func ForManager(mgr manager.Manager) (Authorizer, error) {
 	c, err := client.New(mgr.GetConfig(), client.Options{HTTPClient: mgr.GetHTTPClient(), Scheme: mgr.GetScheme(), Mapper: mgr.GetRESTMapper()})
 	if err != nil {
-		return Reviewer{}, fmt.Errorf("create a client for RBAC reviews: %w", err)
+		return Authorizer{}, fmt.Errorf("create a client for RBAC reviews: %w", err)
 	}
 	return New(c), nil
 }
 
 // Permits reports whether RBAC allows a person to approve under a rule in a namespace. rule is the
-// ID of the rule. ServiceAccounts never get this permission.
+// ID of the rule. ServiceAccounts and nodes never get this permission.
 //
 //guard:i6
-func (r Reviewer) Permits(ctx context.Context, who Person, namespace, rule string) (bool, error) {
-	if who.User == "" || identity.OfKubernetes(who.User) {
+func (a Authorizer) Permits(ctx context.Context, who Person, namespace, rule string) (bool, error) {
+	if who.User == "" || strings.HasPrefix(who.User, "system:") {
 		return false, nil
 	}
-	return r.about(who).Permits(ctx, namespace, rule)
+	return a.about(who).Permits(ctx, namespace, rule)
 }
 
 // Unrestricted reports whether a person may do everything in a namespace.
-func (r Reviewer) Unrestricted(ctx context.Context, who Person, namespace string) (bool, error) {
-	return r.about(who).Unrestricted(ctx, namespace)
+func (a Authorizer) Unrestricted(ctx context.Context, who Person, namespace string) (bool, error) {
+	return a.about(who).Unrestricted(ctx, namespace)
 }
 
 // May reports whether RBAC allows a person or program something.
-func (r Reviewer) May(ctx context.Context, who Person, what authorizationv1.ResourceAttributes) (bool, error) {
-	return r.about(who)(ctx, what)
+func (a Authorizer) May(ctx context.Context, who Person, what authorizationv1.ResourceAttributes) (bool, error) {
+	return a.about(who)(ctx, what)
 }
 
 // about returns the question for one person.
 //
 //guard:i6
-func (r Reviewer) about(who Person) Question {
+func (a Authorizer) about(who Person) Question {
 	return func(ctx context.Context, what authorizationv1.ResourceAttributes) (bool, error) {
 		review := &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
 			User: who.User, Groups: who.Groups, Extra: who.Extra, ResourceAttributes: &what,
 		}}
-		if err := r.client.Create(ctx, review); err != nil {
+		if err := a.client.Create(ctx, review); err != nil {
 			return false, fmt.Errorf("check whether %s may %s %s/%s in namespace %s: %w",
 				who.User, what.Verb, what.Resource, what.Name, what.Namespace, err)
 		}
@@ -93,5 +94,5 @@ func (r Reviewer) about(who Person) Question {
 // approving returns the permission to approve under a rule. The resource does not exist in the API.
 // RBAC accepts any name.
 func approving(namespace, resource, rule string) authorizationv1.ResourceAttributes {
-	return authorizationv1.ResourceAttributes{Namespace: namespace, Verb: "approve", Group: v1alpha1.GroupVersion.Group, Resource: resource, Name: rule}
+	return authorizationv1.ResourceAttributes{Namespace: namespace, Verb: "approve", Group: "countersign.dev", Resource: resource, Name: rule}
 }

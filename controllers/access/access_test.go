@@ -18,15 +18,15 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 )
 
-// authorizer answers like the API server and records the questions.
-type authorizer struct {
+// apiServer answers like the API server and records the questions.
+type apiServer struct {
 	sync.Mutex
 	allows func(authorizationv1.SubjectAccessReviewSpec) authorizationv1.SubjectAccessReviewStatus
 	err    error
 	asked  []string
 }
 
-func (a *authorizer) reviewer() access.Reviewer {
+func (a *apiServer) authorizer() access.Authorizer {
 	return access.New(fake.NewClientBuilder().WithScheme(scheme.Scheme).WithInterceptorFuncs(interceptor.Funcs{
 		Create: func(_ context.Context, _ client.WithWatch, o client.Object, _ ...client.CreateOption) error {
 			a.Lock()
@@ -68,23 +68,23 @@ func TestPermits(t *testing.T) {
 	for name, tc := range map[string]struct {
 		reason string
 		who    access.Person
-		api    *authorizer
+		api    *apiServer
 		want   bool
 		asked  int
 	}{
-		"Allowed":      {"a role allows it", bob, &authorizer{allows: allowed(approve)}, true, 2},
-		"NotAllowed":   {"without a role, there is no permission", bob, &authorizer{allows: allowed()}, false, 1},
-		"OtherRule":    {"each rule needs its own permission", bob, &authorizer{allows: allowed("prod approve countersign.dev approvalrules p.qa")}, false, 1},
-		"Denied":       {"a denial overrides a permission", bob, &authorizer{allows: denied}, false, 1},
-		"NoAnswer":     {"without an answer, there is no permission", bob, &authorizer{allows: allowed(approve), err: errors.New("timeout")}, false, 1},
-		"sec/73 Admin": {"a role that allows everything does not count", bob, &authorizer{allows: allowed("*")}, false, 2},
+		"Allowed":      {"a role allows it", bob, &apiServer{allows: allowed(approve)}, true, 2},
+		"NotAllowed":   {"without a role, there is no permission", bob, &apiServer{allows: allowed()}, false, 1},
+		"OtherRule":    {"each rule needs its own permission", bob, &apiServer{allows: allowed("prod approve countersign.dev approvalrules p.qa")}, false, 1},
+		"Denied":       {"a denial overrides a permission", bob, &apiServer{allows: denied}, false, 1},
+		"NoAnswer":     {"without an answer, there is no permission", bob, &apiServer{allows: allowed(approve), err: errors.New("timeout")}, false, 1},
+		"sec/73 Admin": {"a role that allows everything does not count", bob, &apiServer{allows: allowed("*")}, false, 2},
 		"sec/54 sec/73 Masters": {"the group system:masters does not count", access.Person{User: "root", Groups: []string{"system:masters"}},
-			&authorizer{allows: allowed("*")}, false, 2},
-		"sec/34 Program": {"programs cannot approve, regardless of their permissions", access.Person{User: "system:serviceaccount:ci:bot"}, &authorizer{allows: allowed(approve)}, false, 0},
-		"Nobody":         {"a user without a name has no permission", access.Person{}, &authorizer{allows: allowed(approve)}, false, 0},
+			&apiServer{allows: allowed("*")}, false, 2},
+		"sec/34 Program": {"programs cannot approve, regardless of their permissions", access.Person{User: "system:serviceaccount:ci:bot"}, &apiServer{allows: allowed(approve)}, false, 0},
+		"Nobody":         {"a user without a name has no permission", access.Person{}, &apiServer{allows: allowed(approve)}, false, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got, err := tc.api.reviewer().Permits(t.Context(), tc.who, "prod", "p.owner")
+			got, err := tc.api.authorizer().Permits(t.Context(), tc.who, "prod", "p.owner")
 			if got != tc.want || (err != nil) != (tc.api.err != nil) || len(tc.api.asked) != tc.asked {
 				t.Errorf("%s: got %v, %v, asked %q", tc.reason, got, err, tc.api.asked)
 			}

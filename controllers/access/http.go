@@ -18,9 +18,9 @@ import (
 // controller-runtime does the same, but it links much of the API server into each process.
 //
 //guard:metrics
-func (r Reviewer) Protect(next http.Handler) http.Handler {
+func (a Authorizer) Protect(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
-		status, err := r.authorize(request.Context(), request.Header.Get("Authorization"), request.URL.Path)
+		status, err := a.authorize(request.Context(), request.Header.Get("Authorization"), request.URL.Path)
 		if err != nil {
 			log.FromContext(request.Context()).Error(err, "Cannot check the permission of a client", "path", request.URL.Path)
 		}
@@ -35,13 +35,13 @@ func (r Reviewer) Protect(next http.Handler) http.Handler {
 // authorize returns the HTTP status for a request.
 //
 //guard:metrics
-func (r Reviewer) authorize(ctx context.Context, header, path string) (int, error) {
+func (a Authorizer) authorize(ctx context.Context, header, path string) (int, error) {
 	scheme, token, _ := strings.Cut(header, " ")
 	if !strings.EqualFold(scheme, "Bearer") || token == "" {
 		return http.StatusUnauthorized, nil
 	}
 	login := &authenticationv1.TokenReview{Spec: authenticationv1.TokenReviewSpec{Token: token}}
-	if err := r.client.Create(ctx, login); err != nil {
+	if err := a.client.Create(ctx, login); err != nil {
 		return http.StatusInternalServerError, fmt.Errorf("review the token: %w", err)
 	}
 	if !login.Status.Authenticated {
@@ -55,7 +55,7 @@ func (r Reviewer) authorize(ctx context.Context, header, path string) (int, erro
 	for key, values := range user.Extra {
 		review.Spec.Extra[key] = authorizationv1.ExtraValue(values)
 	}
-	if err := r.client.Create(ctx, review); err != nil {
+	if err := a.client.Create(ctx, review); err != nil {
 		return http.StatusInternalServerError, fmt.Errorf("check whether %s may get %s: %w", user.Username, path, err)
 	}
 	if !review.Status.Allowed {

@@ -77,17 +77,17 @@ type Webhook struct {
 // Register adds all webhooks to the manager's webhook server.
 func Register(mgr manager.Manager, w Webhook) error {
 	if w.Access == nil {
-		reviewer, err := access.NewReviewer(mgr)
+		authorizer, err := access.ForManager(mgr)
 		if err != nil {
 			return err
 		}
-		w.Access = reviewer
+		w.Access = authorizer
 	}
 	config := &ConfigWebhook{Signer: w.Signer, Logins: w.Logins, Cluster: w.Cluster, Key: w.ConfigKey}
-	mgr.GetWebhookServer().Register(ConfigPath, newLanes(2, 1).bound(&admission.Webhook{Handler: config}))
-	lanes := newLanes(smallLane, largeLane)
-	mgr.GetWebhookServer().Register(Path, lanes.bound(&admission.Webhook{Handler: &w}))
-	mgr.GetWebhookServer().Register(PolicyPath, lanes.bound(&admission.Webhook{Handler: &PolicyWebhook{Reader: w.Reader, Now: w.Now}}))
+	mgr.GetWebhookServer().Register(ConfigPath, newLimiter(2, 1).limit(&admission.Webhook{Handler: config}))
+	releases := newLimiter(maxSmallRequests, maxLargeRequests)
+	mgr.GetWebhookServer().Register(Path, releases.limit(&admission.Webhook{Handler: &w}))
+	mgr.GetWebhookServer().Register(PolicyPath, releases.limit(&admission.Webhook{Handler: &PolicyWebhook{Reader: w.Reader, Now: w.Now}}))
 	return nil
 }
 

@@ -19,6 +19,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/configcopy"
+	"github.com/countersign/countersign/controllers/process/footprint"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -96,7 +97,7 @@ func transform[T client.Object](trim func(T)) toolscache.TransformFunc {
 }
 
 func trimRelease(r *v1alpha1.Release) {
-	if Footprint(*r) <= releaseBytes {
+	if footprint.Of(*r) <= releaseBytes {
 		return
 	}
 	outline := v1alpha1.Release{ObjectMeta: r.ObjectMeta}
@@ -111,7 +112,7 @@ func trimRelease(r *v1alpha1.Release) {
 func trimDeployment(d *appsv1.Deployment) {
 	identity(d)
 	d.Status.Conditions = slices.DeleteFunc(d.Status.Conditions, func(c appsv1.DeploymentCondition) bool { return c.Type != appsv1.DeploymentReplicaFailure })
-	if Footprint(*d) > wholeBytes {
+	if footprint.Of(*d) > wholeBytes {
 		*d = appsv1.Deployment{ObjectMeta: d.ObjectMeta}
 		d.Annotations = map[string]string{outlined: ""}
 	}
@@ -128,11 +129,11 @@ func trimService(s *corev1.Service) {
 	owners, annotations := s.OwnerReferences, pick(s.Annotations, v1alpha1.EpochAnnotation)
 	identity(s)
 	outline := corev1.Service{ObjectMeta: s.ObjectMeta}
-	if Footprint(s.Spec.Selector) <= selectorBytes {
+	if footprint.Of(s.Spec.Selector) <= selectorBytes {
 		outline.Spec.Selector = s.Spec.Selector
 	}
 	s.OwnerReferences, s.Annotations, s.Status = owners, annotations, corev1.ServiceStatus{}
-	if s.Labels[v1alpha1.ReleaseLabel] == "" || Footprint(*s) > wholeBytes {
+	if s.Labels[v1alpha1.ReleaseLabel] == "" || footprint.Of(*s) > wholeBytes {
 		*s = outline
 		s.Annotations = map[string]string{outlined: ""}
 	}
@@ -172,7 +173,7 @@ func trimSlice(s *discoveryv1.EndpointSlice) {
 func trimBudget(b *policyv1.PodDisruptionBudget) {
 	identity(b)
 	b.Status = policyv1.PodDisruptionBudgetStatus{}
-	if Footprint(b.Spec) > selectorBytes {
+	if footprint.Of(b.Spec) > selectorBytes {
 		b.Spec = policyv1.PodDisruptionBudgetSpec{}
 	}
 }
@@ -225,41 +226,6 @@ func pick(from map[string]string, keys ...string) (picked map[string]string) {
 		}
 	}
 	return picked
-}
-
-// Footprint estimates the memory that an object refers to, in bytes.
-func Footprint(object any) int { return footprint(reflect.ValueOf(object)) }
-
-func footprint(v reflect.Value) (bytes int) {
-	switch v.Kind() {
-	case reflect.String:
-		return v.Len()
-	case reflect.Pointer, reflect.Interface:
-		if v.IsNil() {
-			return 0
-		}
-		return int(v.Elem().Type().Size()) + footprint(v.Elem())
-	case reflect.Slice:
-		bytes = v.Len() * int(v.Type().Elem().Size())
-		if v.Type().Elem().Kind() == reflect.Uint8 {
-			return bytes
-		}
-		for i := range v.Len() {
-			bytes += footprint(v.Index(i))
-		}
-	case reflect.Map:
-		for entry := v.MapRange(); entry.Next(); {
-			bytes += int(v.Type().Key().Size()+v.Type().Elem().Size()) + footprint(entry.Key()) + footprint(entry.Value())
-		}
-	case reflect.Struct:
-		if v.Type() == reflect.TypeFor[metav1.Time]() {
-			return 0 // all times share their time zone
-		}
-		for i := range v.NumField() {
-			bytes += footprint(v.Field(i))
-		}
-	}
-	return bytes
 }
 
 // Config returns the keys of the ConfigMaps and Secrets that the operator copies for a Release.

@@ -9,13 +9,13 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
-	goruntime "runtime"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/admission"
+	"github.com/countersign/countersign/controllers/process/footprint"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -111,7 +111,7 @@ func TestLargeObjects(t *testing.T) {
 				}
 			}
 		}
-		if bytes := footprint(reflect.ValueOf(o)); bytes > 2<<10 || o.GetName() != "shop" || o.GetUID() != "u" || o.GetResourceVersion() != "7" {
+		if bytes := footprint.Of(o); bytes > 2<<10 || o.GetName() != "shop" || o.GetUID() != "u" || o.GetResourceVersion() != "7" {
 			t.Errorf("sec/77: a large %T takes %d bytes as %+v", o, bytes, o)
 		}
 	}
@@ -158,7 +158,7 @@ func TestNamespace(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					most = max(most, footprint(reflect.ValueOf(kept)))
+					most = max(most, footprint.Of(kept))
 				}
 			}
 			return most
@@ -198,27 +198,8 @@ func TestPolicies(t *testing.T) {
 			}
 		}
 	}
-	if one := footprint(reflect.ValueOf(p)); one < allowed || one*admission.MaxPolicies > most {
+	if one := footprint.Of(p); one < allowed || one*admission.MaxPolicies > most {
 		t.Errorf("sec/108: %d policies take %d MiB, %d bytes each", admission.MaxPolicies, one*admission.MaxPolicies>>20, one)
-	}
-}
-
-// TestFootprint compares the estimate with the memory that a copy really uses.
-func TestFootprint(t *testing.T) {
-	pod := corev1.PodSpec{Containers: make([]corev1.Container, 200), NodeSelector: map[string]string{}}
-	for i := range 1000 {
-		pod.NodeSelector[fmt.Sprint("a", i)] = "b"
-	}
-	copies := make([]*corev1.PodSpec, 100)
-	var before, after goruntime.MemStats
-	goruntime.ReadMemStats(&before)
-	for i := range copies {
-		copies[i] = pod.DeepCopy()
-	}
-	goruntime.ReadMemStats(&after)
-	real, said := int(after.TotalAlloc-before.TotalAlloc)/len(copies), footprint(reflect.ValueOf(copies[0]))
-	if said < real/2 || said > 2*real {
-		t.Errorf("a copy takes %d bytes, and it says %d", real, said)
 	}
 }
 
@@ -325,7 +306,7 @@ func TestPods(t *testing.T) {
 		trimPod(p)
 	}
 	t.Run("sec/143", func(t *testing.T) {
-		if bytes := footprint(reflect.ValueOf(*p)); len(p.Spec.Containers) > 0 || len(p.Status.ContainerStatuses) > 0 || bytes > 8<<10 {
+		if bytes := footprint.Of(*p); len(p.Spec.Containers) > 0 || len(p.Status.ContainerStatuses) > 0 || bytes > 8<<10 {
 			t.Errorf("64 containers take %d bytes", bytes)
 		}
 	})
@@ -410,8 +391,8 @@ func TestLongTexts(t *testing.T) {
 			o.SetUID("u")
 			o.SetResourceVersion("7")
 			o.SetLabels(map[string]string{v1alpha1.ReleaseLabel: "shop"})
-			if _, err := by.Transform(o); err != nil || Footprint(o) > wholeBytes {
-				t.Errorf("the cache keeps %d bytes, %v", Footprint(o), err)
+			if _, err := by.Transform(o); err != nil || footprint.Of(o) > wholeBytes {
+				t.Errorf("the cache keeps %d bytes, %v", footprint.Of(o), err)
 			}
 		})
 	}

@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"time"
 
+	"github.com/countersign/countersign/controllers/process/footprint"
 	appsv1 "k8s.io/api/apps/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/utils/lru"
@@ -51,7 +52,7 @@ func (c Client) Get(ctx context.Context, key client.ObjectKey, o client.Object, 
 	}
 	reflect.ValueOf(o).Elem().SetZero() // the decoder would merge the object into the outline
 	err := c.live.Get(ctx, key, o, options...)
-	if err == nil && Footprint(o) <= recentBytes {
+	if err == nil && footprint.Of(o) <= recentBytes {
 		c.recent.Add(o.GetUID(), o.DeepCopyObject())
 	}
 	return err

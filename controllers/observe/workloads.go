@@ -14,6 +14,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/caches"
 	"github.com/countersign/countersign/controllers/digest"
+	"github.com/countersign/countersign/controllers/process/footprint"
 	"github.com/countersign/countersign/controllers/rollout"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -115,10 +116,10 @@ func (o *Observer) deployment(ctx context.Context, key client.ObjectKey, w *roll
 	} else if err != nil {
 		return nil, "", err
 	}
-	if n := caches.Footprint(d.Spec.Template); n > maxTemplate {
+	if n := footprint.Of(d.Spec.Template); n > maxTemplate {
 		problem = fmt.Sprintf("its template takes %d KiB of memory, and the limit is %d KiB", n>>10, maxTemplate>>10)
 		labels := d.Spec.Template.Labels
-		if d.Spec.Template = (corev1.PodTemplateSpec{}); caches.Footprint(labels) <= maxTemplate/32 {
+		if d.Spec.Template = (corev1.PodTemplateSpec{}); footprint.Of(labels) <= maxTemplate/32 {
 			d.Spec.Template.Labels = labels // Services select the Pods by them
 		}
 	}

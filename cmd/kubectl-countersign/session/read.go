@@ -12,10 +12,10 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
-	"github.com/countersign/countersign/controllers/caches"
 	"github.com/countersign/countersign/controllers/digest"
 	"github.com/countersign/countersign/controllers/identity"
 	"github.com/countersign/countersign/controllers/observe"
+	"github.com/countersign/countersign/controllers/process/footprint"
 	"github.com/countersign/countersign/controllers/rollout"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
@@ -195,7 +195,7 @@ func (s *Session) configMaps(ctx context.Context, w *show.World, copies []v1alph
 		} else if ok {
 			w.ConfigMaps[c.Copy] = m
 		}
-		if w.TooLarge = s.ConfigBytes > 0 && caches.Footprint(w.ConfigMaps) > s.ConfigBytes; w.TooLarge {
+		if w.TooLarge = s.ConfigBytes > 0 && footprint.Of(w.ConfigMaps) > s.ConfigBytes; w.TooLarge {
 			clear(w.ConfigMaps)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
-	"github.com/countersign/countersign/controllers/caches"
+	"github.com/countersign/countersign/controllers/process/footprint"
 )
 
 // frame is the data of templates/frame.html, which surrounds each page.
@@ -85,7 +85,7 @@ func fits(w *show.World, parts []show.Part) bool {
 		for i, c := range part.Changes {
 			part.Changes[i] = c.Excerpt()
 		}
-		size += caches.Footprint(part)
+		size += footprint.Of(part)
 	}
 	return size <= changeBytes && !w.TooLarge
 }

@@ -15,39 +15,37 @@ const (
 	// smallRequest is the largest size of a small request. It is enough for an ordinary Release
 	// with all of its votes, before and after the change.
 	smallRequest = 128 << 10
-	// smallLane and largeLane are how many requests of each kind the webhook reviews at the same
-	// time. More would not be faster. The memory limit in config/manager/webhook.yaml depends on
-	// them.
-	smallLane, largeLane = 8, 2
-	// largeTenure is how long a large request can take to arrive while others wait.
-	largeTenure = 50 * time.Millisecond
-	// patience is the timeoutSeconds in config/webhook. The API server ignores later answers.
-	patience = 5 * time.Second
+	// maxSmallRequests and maxLargeRequests are how many requests the webhook reviews at the same time. More would
+	// not be faster. The memory limit in config/manager/webhook.yaml depends on them.
+	maxSmallRequests, maxLargeRequests = 8, 2
+	// minHoldTime is how long a large request can take to arrive while others wait.
+	minHoldTime = 50 * time.Millisecond
+	// timeout is the timeoutSeconds in config/webhook. The API server ignores later answers.
+	timeout = 5 * time.Second
 )
 
-// lanes limit the memory of the webhook, regardless of how many requests arrive. Small requests
+// limiter limits the memory of the webhook, regardless of how many requests arrive. Small requests
 // never wait for large ones. So a flood of large Releases does not delay votes.
 //
-// A small request enters its lane when it is complete. This would take too much memory for a large
-// one. It enters after the first smallRequest bytes. It has to leave again if it arrives slowly
-// while others wait.
-type lanes struct {
+// The limiter admits a small request when it is complete. That would take too much memory for a large one, so it is
+// admitted after the first smallRequest bytes. The limiter interrupts it if it arrives slowly while others wait.
+type limiter struct {
 	small, large chan struct{}
-	// yield makes a slow sender leave, so that a waiting request can enter.
+	// yield interrupts a slow sender, so that a waiting request is admitted.
 	yield chan struct{}
 }
 
 //guard:i18
-func newLanes(small, large int) lanes {
-	return lanes{make(chan struct{}, small), make(chan struct{}, large), make(chan struct{})}
+func newLimiter(small, large int) limiter {
+	return limiter{make(chan struct{}, small), make(chan struct{}, large), make(chan struct{})}
 }
 
-// bound wraps a handler.
+// limit wraps a handler.
 //
 //guard:i18
-func (l lanes) bound(next http.Handler) http.Handler {
+func (l limiter) limit(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		ctx, cancel := context.WithTimeout(r.Context(), patience)
+		ctx, cancel := context.WithTimeout(r.Context(), timeout)
 		defer cancel()
 		deadline, _ := ctx.Deadline()
 		sender := http.NewResponseController(w)
@@ -58,20 +56,20 @@ func (l lanes) bound(next http.Handler) http.Handler {
 			return
 		}
 		large := len(start) > smallRequest
-		lane := l.small
+		running := l.small
 		if large {
-			lane = l.large
+			running = l.large
 		}
-		if !l.enter(ctx, lane) {
+		if !l.admit(ctx, running) {
 			http.Error(w, "too many reviews at once", http.StatusServiceUnavailable)
 			return
 		}
-		defer func() { <-lane }()
+		defer func() { <-running }()
 		arriving, arrived := context.WithCancel(ctx)
 		defer arrived()
 		r.Body = io.NopCloser(io.MultiReader(bytes.NewReader(start), &rest{r.Body, arrived}))
 		if large {
-			defer time.AfterFunc(largeTenure, func() {
+			defer time.AfterFunc(minHoldTime, func() {
 				select {
 				case l.yield <- struct{}{}:
 					_ = sender.SetReadDeadline(time.Now())
@@ -83,17 +81,17 @@ func (l lanes) bound(next http.Handler) http.Handler {
 	})
 }
 
-// enter waits until the lane has room, and reports whether it got in.
-func (l lanes) enter(ctx context.Context, lane chan<- struct{}) bool {
+// admit waits until fewer requests of this size run than the limit, and reports whether that happened in time.
+func (l limiter) admit(ctx context.Context, running chan<- struct{}) bool {
 	var yield <-chan struct{}
-	if lane == l.large {
+	if running == l.large {
 		yield = l.yield
 	}
 	for {
 		select {
-		case lane <- struct{}{}:
+		case running <- struct{}{}:
 			return true
-		case <-yield: // the slow sender still has to leave the lane
+		case <-yield: // the slow sender has not ended yet
 		case <-ctx.Done():
 			return false
 		}

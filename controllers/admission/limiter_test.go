@@ -24,7 +24,7 @@ func TestFlood(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var reviewed, answered, refused atomic.Int64
 			slow := make(chan struct{})
-			handler := newLanes(smallLane, largeLane).bound(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			handler := newLimiter(maxSmallRequests, maxLargeRequests).limit(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 				if size, _ := io.Copy(io.Discard, r.Body); size > smallRequest {
 					reviewed.Add(1)
 					<-slow
@@ -50,11 +50,11 @@ func TestFlood(t *testing.T) {
 					t.Errorf("sec/78: a request of %d bytes is answered with %d during the flood", size, code)
 				}
 			}
-			time.Sleep(patience)
+			time.Sleep(timeout)
 			synctest.Wait()
 			close(slow)
 			synctest.Wait()
-			if reviewed.Load() != largeLane || answered.Load() != largeLane || refused.Load() != 49-largeLane {
+			if reviewed.Load() != maxLargeRequests || answered.Load() != maxLargeRequests || refused.Load() != 49-maxLargeRequests {
 				t.Errorf("sec/78: of 49 large requests %d were reviewed at once, %d answered and %d turned away", reviewed.Load(), answered.Load(), refused.Load())
 			}
 			if code := send(1 << 20); code != http.StatusOK {
@@ -75,11 +75,10 @@ func (s slowSender) SetReadDeadline(at time.Time) error {
 	return nil
 }
 
-// Incomplete requests do not delay others. A small one never enters a lane, and a large one has to
-// leave it.
+// Incomplete requests do not delay others. A small one is never admitted, and a large one is interrupted.
 func TestSlowSenders(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		handler := newLanes(smallLane, largeLane).bound(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		handler := newLimiter(maxSmallRequests, maxLargeRequests).limit(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if _, err := io.Copy(io.Discard, r.Body); err != nil {
 				w.WriteHeader(http.StatusBadRequest)
 			}
@@ -91,33 +90,33 @@ func TestSlowSenders(t *testing.T) {
 			go handler.ServeHTTP(slowSender{httptest.NewRecorder(), body}, httptest.NewRequestWithContext(t.Context(), http.MethodPost, Path, body))
 		}
 		synctest.Wait()
-		for size, most := range map[int]time.Duration{1: 0, 1 << 20: senders / 2 / largeLane * largeTenure} {
+		for size, most := range map[int]time.Duration{1: 0, 1 << 20: senders / 2 / maxLargeRequests * minHoldTime} {
 			began, w := time.Now(), httptest.NewRecorder()
 			handler.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodPost, Path, bytes.NewReader(make([]byte, size))))
 			if took := time.Since(began); w.Code != http.StatusOK || took > most {
 				t.Errorf("sec/102: a request of %d bytes is answered with %d after %v", size, w.Code, took)
 			}
 		}
-		time.Sleep(patience)
+		time.Sleep(timeout)
 	})
 }
 
 func TestIncompleteRequest(t *testing.T) {
 	w, r := httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), http.MethodPost, Path, iotest.ErrReader(io.ErrUnexpectedEOF))
-	if newLanes(1, 1).bound(http.NotFoundHandler()).ServeHTTP(w, r); w.Code != http.StatusBadRequest {
+	if newLimiter(1, 1).limit(http.NotFoundHandler()).ServeHTTP(w, r); w.Code != http.StatusBadRequest {
 		t.Errorf("the webhook answers with %d", w.Code)
 	}
 }
 
 // A large request that waits cannot interrupt a small one.
-func TestSmallRequestsKeepTheirLane(t *testing.T) {
+func TestSmallRequestsAreNotInterrupted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newLanes(1, 1)
-		l.bound(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		l := newLimiter(1, 1)
+		l.limit(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
 			select {
 			case <-l.yield:
-				t.Error("a small request leaves its lane")
-			case <-time.After(patience): // virtual time
+				t.Error("a small request is interrupted")
+			case <-time.After(timeout): // virtual time
 			}
 		})).ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), http.MethodPost, Path, http.NoBody))
 	})
@@ -126,7 +125,7 @@ func TestSmallRequestsKeepTheirLane(t *testing.T) {
 func TestHandlerGetsTheWholeRequest(t *testing.T) {
 	sent, w := strings.Repeat("a", smallRequest)+"and the rest", httptest.NewRecorder()
 	echo := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = io.Copy(w, r.Body) })
-	newLanes(1, 1).bound(echo).ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodPost, Path, strings.NewReader(sent)))
+	newLimiter(1, 1).limit(echo).ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodPost, Path, strings.NewReader(sent)))
 	if w.Body.String() != sent {
 		t.Errorf("the handler gets %d of %d bytes", w.Body.Len(), len(sent))
 	}

@@ -1,0 +1,49 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package footprint estimates the memory of decoded objects. The size of their JSON says little about it: an empty
+// container has two bytes, and takes a kilobyte.
+//
+//	if footprint.Of(deployment) > limit { … }
+package footprint
+
+import (
+	"reflect"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// Of estimates the memory that an object refers to, in bytes.
+func Of(object any) int { return referenced(reflect.ValueOf(object)) }
+
+func referenced(v reflect.Value) (bytes int) {
+	switch v.Kind() {
+	case reflect.String:
+		return v.Len()
+	case reflect.Pointer, reflect.Interface:
+		if v.IsNil() {
+			return 0
+		}
+		return int(v.Elem().Type().Size()) + referenced(v.Elem())
+	case reflect.Slice:
+		bytes = v.Len() * int(v.Type().Elem().Size())
+		if v.Type().Elem().Kind() == reflect.Uint8 {
+			return bytes
+		}
+		for i := range v.Len() {
+			bytes += referenced(v.Index(i))
+		}
+	case reflect.Map:
+		for entry := v.MapRange(); entry.Next(); {
+			bytes += int(v.Type().Key().Size()+v.Type().Elem().Size()) + referenced(entry.Key()) + referenced(entry.Value())
+		}
+	case reflect.Struct:
+		if v.Type() == reflect.TypeFor[metav1.Time]() {
+			return 0 // all times share their time zone
+		}
+		for i := range v.NumField() {
+			bytes += referenced(v.Field(i))
+		}
+	}
+	return bytes
+}
