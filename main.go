@@ -277,7 +277,7 @@ func (p *process) setUpOperator(ctx context.Context) error {
 		}
 	}
 	ring := &keys.Ring{
-		Client: p.direct, Live: p.direct, Namespace: p.options.namespace, Verifier: verifier, Now: time.Now,
+		Client: p.direct, Namespace: p.options.namespace, Verifier: verifier, Now: time.Now,
 		Overlap: p.options.keyOverlap, Age: p.options.keyAge, Changed: reconcileAll, Recorder: recorder,
 	}
 	if err := ring.Load(ctx); err != nil {

@@ -141,7 +141,7 @@ func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	return b.Complete(keepPriority(r))
 }
 
-// releaseLogger returns the logger of a reconcile. It uses the same keys as telemetry.LogValues.
+// releaseLogger returns the logger of a reconcile. It uses the same keys as Release.LogValues.
 func releaseLogger(base logr.Logger) func(*reconcile.Request) logr.Logger {
 	return func(req *reconcile.Request) logr.Logger {
 		if req == nil {

@@ -21,7 +21,8 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/kubectl-countersign/web"
+	"github.com/countersign/countersign/cmd/client/pages"
+	"github.com/countersign/countersign/cmd/countersign-web/server"
 	"github.com/countersign/countersign/controllers/identity"
 	"github.com/countersign/countersign/controllers/serve"
 	"github.com/prometheus/client_golang/prometheus"
@@ -32,8 +33,8 @@ import (
 )
 
 type options struct {
-	site                            web.Options
-	oidc                            web.OIDC
+	site                            pages.Options
+	oidc                            server.OIDC
 	cluster                         rest.Config
 	address, healthAddress, secrets string
 	namespaces, scopes, logins      string
@@ -98,7 +99,7 @@ func (o *options) run(ctx context.Context) error {
 	if err := o.complete(); err != nil {
 		return err
 	}
-	pages, err := web.Hosted(&o.cluster, o.site, o.oidc)
+	handler, err := server.New(&o.cluster, o.site, o.oidc)
 	if err != nil {
 		return err
 	}
@@ -111,11 +112,11 @@ func (o *options) run(ctx context.Context) error {
 	health.Handle("GET /metrics", promhttp.Handler())
 	health.HandleFunc("GET /healthz", func(http.ResponseWriter, *http.Request) {})
 
-	site, err := serve.Listen("the pages", o.address, nil, promhttp.InstrumentHandlerDuration(times, pages))
+	site, err := serve.Listen("the pages", o.address, nil, promhttp.InstrumentHandlerDuration(times, handler))
 	if err != nil {
 		return err
 	}
-	site.Server.MaxHeaderBytes = web.HeaderBytes
+	site.Server.MaxHeaderBytes = pages.HeaderBytes
 	probes, err := serve.Listen("health probes", o.healthAddress, nil, health)
 	if err != nil {
 		return err

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
+	"github.com/countersign/countersign/cmd/client/view"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
@@ -153,7 +153,7 @@ func (s *terminal) tamper(t *testing.T) {
 func TestSlotOfTheVoter(t *testing.T) {
 	s := sit(t, scene(t, "waiting"))
 	digest := s.release(t).Status.Candidate.Digest
-	s.person = show.Person{User: "alice@elsewhere.example.com"} // another user owns the slot alice
+	s.person = view.Person{User: "alice@elsewhere.example.com"} // another user owns the slot alice
 	s.wants(t, nil, "approve shop --digest "+digest, true, "(slot alice-elsewhere.example.com)")
 	s.wants(t, nil, "withdraw shop", false, "has no vote on Release shop") // without the webhook, the vote has no receipt
 	s.person = bob
@@ -322,12 +322,12 @@ func TestOperatorStopped(t *testing.T) {
 	for pods, stopped := range map[int32]bool{0: true, 1: false} {
 		objects := scene(t, "waiting")
 		for _, o := range objects {
-			if d, is := o.(*appsv1.Deployment); is && d.Name == show.OperatorName {
+			if d, is := o.(*appsv1.Deployment); is && d.Name == view.OperatorName {
 				d.Status.AvailableReplicas = pods
 			}
 		}
 		for _, command := range []string{"status", "abort"} {
-			if out, err := sit(t, objects).run(nil, command, "shop"); err != nil || strings.Contains(out, show.Stopped) != stopped {
+			if out, err := sit(t, objects).run(nil, command, "shop"); err != nil || strings.Contains(out, view.Stopped) != stopped {
 				t.Errorf("%s with %d Pods of the operator: %v: %s", command, pods, err, out)
 			}
 		}

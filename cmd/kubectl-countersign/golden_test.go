@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/client/session"
+	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/command"
-	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
-	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
 	"github.com/countersign/countersign/config/policy"
 	"github.com/countersign/countersign/config/webhook"
 	"github.com/countersign/countersign/controllers/identity"
@@ -107,13 +107,13 @@ func decode(t *testing.T, raw []byte) (objects []client.Object) {
 // terminal runs commands as a person.
 type terminal struct {
 	client client.WithWatch
-	person show.Person
+	person view.Person
 	now    time.Time
 	// asks is true if the plugin can ask the person to confirm.
 	asks bool
 }
 
-var bob = show.Person{
+var bob = view.Person{
 	User: "bob@example.com", Groups: []string{"security", "system:authenticated"},
 	Extra: map[string]authenticationv1.ExtraValue{identity.CredentialID: {"JTI=1"}},
 }
@@ -153,7 +153,7 @@ func (s *terminal) runTo(ctx context.Context, out io.Writer, input io.Reader, ar
 	root := command.New(streams, command.Terminal{Asks: s.asks}, func() (*session.Session, error) {
 		return &session.Session{
 			Client: s.client, Namespace: "shop", Now: func() time.Time { return s.now },
-			WhoAmI: func(context.Context) (*show.Person, error) { return &s.person, nil },
+			WhoAmI: func(context.Context) (*view.Person, error) { return &s.person, nil },
 		}, nil
 	})
 	root.SetArgs(args)

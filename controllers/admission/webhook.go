@@ -30,7 +30,6 @@ import (
 	"github.com/countersign/countersign/controllers/approval"
 	"github.com/countersign/countersign/controllers/identity"
 	"github.com/countersign/countersign/controllers/receipt"
-	"github.com/countersign/countersign/controllers/telemetry"
 	admissionv1 "k8s.io/api/admission/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -110,7 +109,7 @@ func logRefusal(ctx context.Context, req admission.Request, reason string) {
 		was.Status = v1alpha1.ReleaseStatus{} // the request creates the Release
 	}
 	rel := v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: req.Namespace, Name: req.Name}, Status: was.Status}
-	log.FromContext(ctx).WithValues(telemetry.LogValues(&rel)...).Info("Refused a write", "user", req.UserInfo.Username, "reason", reason)
+	log.FromContext(ctx).WithValues(rel.LogValues()...).Info("Refused a write", "user", req.UserInfo.Username, "reason", reason)
 }
 
 func (w *Webhook) handle(ctx context.Context, req admission.Request) (admission.Response, string) {

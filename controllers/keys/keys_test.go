@@ -45,7 +45,7 @@ func newInstall(t *testing.T) *install {
 		now:    time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC), verifier: receipt.NewVerifier(),
 	}
 	clock := func() time.Time { return i.now }
-	i.ring = &Ring{Client: i, Live: i, Namespace: system, Verifier: i.verifier, Now: clock, Overlap: overlap, Age: 90 * overlap, Changed: func() { i.changes++ }}
+	i.ring = &Ring{Client: i, Namespace: system, Verifier: i.verifier, Now: clock, Overlap: overlap, Age: 90 * overlap, Changed: func() { i.changes++ }}
 	i.holder = &Holder{Reader: i, Namespace: system, Signer: receipt.NewSigner(nil), Verifier: receipt.NewVerifier(), Now: clock}
 	i.must(t, i.ring.Load(t.Context()))
 	i.must(t, i.holder.Refresh(t.Context()))
@@ -245,7 +245,7 @@ func TestLostKey(t *testing.T) {
 		i.must(t, i.Delete(t.Context(), i.configMap(t)))
 		i.must(t, deletePrivate(t.Context(), i, system, i.ring.set.Current().Slot))
 		i.must(t, deletePrivate(t.Context(), i, system, "a"))
-		again := &Ring{Client: i, Live: i, Namespace: system, Verifier: receipt.NewVerifier(), Now: i.ring.Now}
+		again := &Ring{Client: i, Namespace: system, Verifier: receipt.NewVerifier(), Now: i.ring.Now}
 		i.must(t, again.Load(t.Context()))
 		if _, err := again.Verifier.Verify(receipt.Vote, approval); err == nil {
 			t.Error("a vote is valid although its key is lost")
@@ -303,7 +303,7 @@ func TestReplicasAgree(t *testing.T) {
 	var rings [4]*Ring
 	var wait sync.WaitGroup
 	for n := range rings {
-		rings[n] = &Ring{Client: c, Live: c, Namespace: system, Verifier: receipt.NewVerifier(), Now: time.Now}
+		rings[n] = &Ring{Client: c, Namespace: system, Verifier: receipt.NewVerifier(), Now: time.Now}
 		wait.Go(func() {
 			if err := rings[n].Load(t.Context()); err != nil {
 				t.Error(err)
@@ -330,7 +330,7 @@ func TestNothingIsReadIntoAnError(t *testing.T) {
 			return nil
 		},
 	})
-	r := &Ring{Client: c, Live: c, Namespace: system, Verifier: receipt.NewVerifier(), Now: time.Now}
+	r := &Ring{Client: c, Namespace: system, Verifier: receipt.NewVerifier(), Now: time.Now}
 	if err := r.Load(t.Context()); err == nil || created {
 		t.Errorf("got %v, created %t", err, created)
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/countersign/countersign/controllers/receipt"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 )
 
@@ -27,7 +26,7 @@ func (r *Ring) maintain(ctx context.Context) error {
 	r.mu.Lock()
 	set := r.set
 	r.mu.Unlock()
-	configMap, err := r.compare(ctx, r.Client, set)
+	configMap, err := r.compare(ctx, set)
 	switch {
 	case apierrors.IsNotFound(err):
 		r.report(nil, eventRestored, "Somebody deleted ConfigMap %s. The operator restored it", receipt.KeysConfigMap)
@@ -52,12 +51,12 @@ func (r *Ring) maintain(ctx context.Context) error {
 // compare returns the ConfigMap. If it differs from the keys in memory, it also returns an error.
 //
 //guard:i6
-func (r *Ring) compare(ctx context.Context, from client.Reader, set receipt.KeySet) (*corev1.ConfigMap, error) {
+func (r *Ring) compare(ctx context.Context, set receipt.KeySet) (*corev1.ConfigMap, error) {
 	want, err := set.Format()
 	if err != nil {
 		return nil, err
 	}
-	_, configMap, err := read(ctx, from, r.Namespace)
+	_, configMap, err := read(ctx, r.Client, r.Namespace)
 	if configMap == nil {
 		return nil, err
 	}

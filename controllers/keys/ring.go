@@ -36,10 +36,8 @@ const attempts = 10
 // load, it trusts only the keys in its memory. If another user changes the ConfigMap, the operator
 // trusts no other keys, but it stops all promotions.
 type Ring struct {
-	// Client maintains the keys. Its reads can be late.
+	// Client reads from the API server, without a cache.
 	Client client.Client
-	// Live reads from the API server, to load the keys and to check them before a promotion.
-	Live client.Reader
 	// Namespace is the namespace of the keys.
 	Namespace string
 	// Verifier gets the trusted keys.
@@ -68,7 +66,7 @@ type Ring struct {
 // time use the same key.
 func (r *Ring) Load(ctx context.Context) error {
 	for range attempts {
-		set, configMap, err := read(ctx, r.Live, r.Namespace)
+		set, configMap, err := read(ctx, r.Client, r.Namespace)
 		switch {
 		case err == nil:
 			r.use(set)
@@ -89,7 +87,7 @@ func (r *Ring) Load(ctx context.Context) error {
 // createFirst creates the list of trusted keys with the first key. If the Secret already has a key, it
 // uses that one, because only the operator can write the Secret.
 func (r *Ring) createFirst(ctx context.Context) error {
-	private, err := readPrivate(ctx, r.Live, r.Namespace, receipt.KeySlots[0])
+	private, err := readPrivate(ctx, r.Client, r.Namespace, receipt.KeySlots[0])
 	if errors.Is(err, errNoKey) {
 		private, err = createPrivate(ctx, r.Client, r.Namespace, receipt.KeySlots[0])
 	}
@@ -174,6 +172,6 @@ func (r *Ring) Verify(ctx context.Context) error {
 	if len(set.Keys) == 0 {
 		return errors.New("the keys for receipts are not loaded yet")
 	}
-	_, err := r.compare(ctx, r.Live, set)
+	_, err := r.compare(ctx, set)
 	return err
 }

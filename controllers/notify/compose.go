@@ -12,7 +12,6 @@ import (
 	cloudevents "github.com/cloudevents/sdk-go/v2/event"
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rollout"
-	"github.com/countersign/countersign/controllers/telemetry"
 )
 
 // typePrefix is the first part of the type of each CloudEvent. The reason follows.
@@ -41,9 +40,9 @@ type data struct {
 //guard:notify
 func (s *Sender) compose(rel *v1alpha1.Release, n rollout.Notice) (message, error) {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%s\x00%s\x00%s\x00%s", s.options.Cluster, rel.UID, rel.ResourceVersion, n.Reason, n.Message))
-	m := message{id: hex.EncodeToString(sum[:16]), about: append(telemetry.LogValues(rel), "reason", n.Reason), since: s.options.Now()}
+	m := message{id: hex.EncodeToString(sum[:16]), about: append(rel.LogValues(), "reason", n.Reason), since: s.options.Now()}
 	explained, _ := rollout.Explain(n.Reason)
-	digest := telemetry.Digest(&rel.Status)
+	digest := rel.Status.NewestDigest()
 	e := cloudevents.New()
 	e.SetID(m.id)
 	e.SetType(typePrefix + n.Reason)

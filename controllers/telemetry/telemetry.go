@@ -65,28 +65,11 @@ func (r *Reporter) Report(rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, 
 		if n.Warning || !rollout.Routine(n.Reason) {
 			r.Recorder.Eventf(rel, nil, kind, n.Reason, action(n), "%s", note)
 		}
-		r.Log.WithValues(LogValues(rel)...).Info(n.Message, "reason", n.Reason)
+		r.Log.WithValues(rel.LogValues()...).Info(n.Message, "reason", n.Reason)
 		if r.Notifier != nil {
 			r.Notifier.Notify(rel, n)
 		}
 	}
-}
-
-// LogValues returns the keys and values that every log line about a Release has.
-func LogValues(rel *v1alpha1.Release) []any {
-	return []any{"namespace", rel.Namespace, "release", rel.Name, "digest", Digest(&rel.Status), "phase", string(rel.Status.Phase)}
-}
-
-// Digest returns the digest of the candidate. If there is none, it returns the digest of the
-// active revision.
-func Digest(s *v1alpha1.ReleaseStatus) string {
-	switch {
-	case s.Candidate != nil:
-		return s.Candidate.Digest
-	case s.Active != nil:
-		return s.Active.Digest
-	}
-	return ""
 }
 
 // action returns a different action for each message. Kubernetes merges events with the same

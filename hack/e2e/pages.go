@@ -17,8 +17,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
-	"github.com/countersign/countersign/cmd/kubectl-countersign/web"
+	"github.com/countersign/countersign/cmd/client/pages"
+	"github.com/countersign/countersign/cmd/client/session"
+	"github.com/countersign/countersign/cmd/kubectl-countersign/command"
 	"github.com/countersign/countersign/controllers/identity"
 	"github.com/countersign/countersign/hack/cluster/local"
 	"github.com/countersign/countersign/hack/e2e/operator"
@@ -36,9 +37,9 @@ func servePages(ctx context.Context, c *local.Cluster, user string) (address str
 	if err != nil {
 		return "", err
 	}
-	listener, pages, address, err := web.Local(s, web.Options{Cluster: c.Name(), SystemNamespace: operator.Namespace, Logins: identity.PlatformLogins("")}, 0)
+	listener, handler, address, err := command.ListenLocally(s, pages.Options{Cluster: c.Name(), SystemNamespace: operator.Namespace, Logins: identity.PlatformLogins("")}, 0)
 	if err == nil {
-		go func() { _ = web.Serve(ctx, listener, pages) }()
+		go func() { _ = command.Serve(ctx, listener, handler) }()
 	}
 	return address, err
 }

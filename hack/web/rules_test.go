@@ -22,9 +22,11 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
-	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
-	pages "github.com/countersign/countersign/cmd/kubectl-countersign/web"
+	"github.com/countersign/countersign/cmd/client/pages"
+	"github.com/countersign/countersign/cmd/client/session"
+	"github.com/countersign/countersign/cmd/client/view"
+	"github.com/countersign/countersign/cmd/countersign-web/server"
+	"github.com/countersign/countersign/cmd/kubectl-countersign/command"
 	"github.com/countersign/countersign/hack/cluster/identity"
 	"github.com/countersign/countersign/hack/e2e/operator"
 	appsv1 "k8s.io/api/apps/v1"
@@ -89,11 +91,11 @@ func (a answer) has(parts ...string) {
 }
 
 // host serves the pages in this process, with other options.
-func host(t *testing.T, server *rest.Config, o pages.OIDC) string {
+func host(t *testing.T, api *rest.Config, o server.OIDC) string {
 	site := httptest.NewUnstartedServer(nil)
 	o.URL, o.Issuer, o.ClientSecret = "https://"+site.Listener.Addr().String(), cluster.Plane.Issuer().URL, secret
 	o.CookieKey, o.Client = bytes.Repeat([]byte("k"), 32), newAgent(t, "").Client
-	site.Config.Handler = check(pages.Hosted(server, pages.Options{}, o))
+	site.Config.Handler = check(server.New(api, pages.Options{}, o))
 	site.StartTLS()
 	t.Cleanup(site.Close)
 	issue(o.URL, nil)
@@ -193,7 +195,7 @@ func TestLogin(t *testing.T) {
 		victim.get(strings.Split(stolen, "&")[0] + "&" + state).has("invalid_grant")
 	})
 	t.Run("sec/229 only with a valid ID token", func(t *testing.T) {
-		site := host(t, config("admin"), pages.OIDC{ClientID: "pages", AccessToken: true})
+		site := host(t, config("admin"), server.OIDC{ClientID: "pages", AccessToken: true})
 		newAgent(t, site).signIn("bob", "/me").has("bob@example.com")
 		cluster.Plane.Issuer().Register(identity.Client{Redirect: site + "/callback", Secret: secret, Forged: true})
 		newAgent(t, site).signIn("bob", "/me").has("The login failed", "signature")
@@ -224,16 +226,16 @@ func TestLogin(t *testing.T) {
 		for range 2 { // once for each process
 			a.get("/me").has("manymany")
 		}
-		agent{t, a.Client, host(t, config("admin"), pages.OIDC{ClientID: identity.Audience})}.get("/me").has(signInPage) // same key, other site
+		agent{t, a.Client, host(t, config("admin"), server.OIDC{ClientID: identity.Audience})}.get("/me").has(signInPage) // same key, other site
 		a.Jar.SetCookies(check(url.Parse(front.URL)), []*http.Cookie{{Name: "__Host-login-1", Value: strings.Repeat("A", 3600), Path: "/"}})
 		a.get("/me").has(signInPage)
 	})
 	t.Run("the API server does not accept it", func(t *testing.T) {
-		newAgent(t, host(t, config("admin"), pages.OIDC{ClientID: "pages"})).signIn("bob", "/").
+		newAgent(t, host(t, config("admin"), server.OIDC{ClientID: "pages"})).signIn("bob", "/").
 			has("does not accept your login", "issuer "+cluster.Plane.Issuer().URL, "audience pages", "kubectl countersign web")
 	})
 	t.Run("the API server is away", func(t *testing.T) {
-		a := newAgent(t, host(t, &rest.Config{Host: "https://" + freeAddress()}, pages.OIDC{ClientID: identity.Audience}))
+		a := newAgent(t, host(t, &rest.Config{Host: "https://" + freeAddress()}, server.OIDC{ClientID: identity.Audience}))
 		a.signIn("bob", "/").has("The cluster does not answer")
 		a.send("POST", "/a/b", "do=approve&comment=CHG-9").has("Your vote was not recorded", "CHG-9", "Review again")
 	})
@@ -242,9 +244,9 @@ func TestLogin(t *testing.T) {
 
 // serveLocally returns the address of the pages, without the final slash.
 func serveLocally(t *testing.T, s *session.Session) string {
-	listener, handler, address, err := pages.Local(s, pages.Options{SystemNamespace: operator.Namespace}, 0)
+	listener, handler, address, err := command.ListenLocally(s, pages.Options{SystemNamespace: operator.Namespace}, 0)
 	must(err)
-	go func() { _ = pages.Serve(t.Context(), listener, handler) }()
+	go func() { _ = command.Serve(t.Context(), listener, handler) }()
 	return strings.TrimSuffix(address, "/")
 }
 
@@ -319,7 +321,7 @@ func TestLinks(t *testing.T) {
 	if got := rel.Annotations["link.argocd.argoproj.io/external-link"]; got != want {
 		t.Errorf("Argo CD links to %q", got)
 	}
-	if err := contains(show.StatusOf(&show.World{Release: *rel}).Text(show.Style{}), want); err != nil {
+	if err := contains(view.StatusOf(&view.World{Release: *rel}).Text(view.Style{}), want); err != nil {
 		t.Error(err)
 	}
 	eventually(t, func() error {

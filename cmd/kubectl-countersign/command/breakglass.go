@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
-	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
+	"github.com/countersign/countersign/cmd/client/session"
+	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/spf13/cobra"
 )
@@ -31,8 +31,8 @@ func (p *plugin) breakGlassCommand() *cobra.Command {
 			return err
 		}
 		p.say("%s uses break-glass for candidate %s of Release %s.", w.Person.User, p.style().Digest(current), name)
-		p.say("Watch the progress: %s", show.Line(&w.Release, "status", "--watch"))
-		p.say("Ask another person to review it: %s", show.Line(&w.Release, "review"))
+		p.say("Watch the progress: %s", view.Line(&w.Release, "status", "--watch"))
+		p.say("Ask another person to review it: %s", view.Line(&w.Release, "review"))
 		return nil
 	})
 	cmd.Flags().StringVar(&digest, "digest", "", "Full digest of the candidate that you reviewed. Without it, the plugin shows the changes and asks you to confirm")
@@ -56,11 +56,11 @@ func (p *plugin) reviewCommand() *cobra.Command {
 			return r.By != person.User && !slices.Contains(r.Authors, person.User) && (digest == "" || digest == r.Digest)
 		})
 		if i < 0 {
-			return fmt.Errorf("Release %s has no use of break-glass that %s can review\nSee its state: %s", name, person.User, show.Line(rel, "status"))
+			return fmt.Errorf("Release %s has no use of break-glass that %s can review\nSee its state: %s", name, person.User, view.Line(rel, "status"))
 		}
 		r := rel.Status.Reviews[i]
 		if digest == "" {
-			p.say("%s", show.Review(r))
+			p.say("%s", view.Review(r))
 			if err := p.confirm(review, rel, r.Digest); err != nil {
 				return err
 			}

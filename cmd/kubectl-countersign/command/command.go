@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
-	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
+	"github.com/countersign/countersign/cmd/client/session"
+	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/spf13/cobra"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -37,7 +37,7 @@ type Terminal struct {
 }
 
 // report is the result of a command. Its fields are the JSON and YAML output.
-type report interface{ Text(show.Style) string }
+type report interface{ Text(view.Style) string }
 
 // New returns the root command, kubectl countersign.
 func New(streams genericiooptions.IOStreams, terminal Terminal, connect session.Connect) *cobra.Command {
@@ -72,8 +72,8 @@ func New(streams genericiooptions.IOStreams, terminal Terminal, connect session.
 	return root
 }
 
-func (p *plugin) style() show.Style {
-	return show.Style{Wide: p.output == "wide", Color: p.terminal.Color}
+func (p *plugin) style() view.Style {
+	return view.Style{Wide: p.output == "wide", Color: p.terminal.Color}
 }
 
 func (p *plugin) print(r report) error {

@@ -8,8 +8,8 @@ import (
 	"fmt"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
-	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
+	"github.com/countersign/countersign/cmd/client/session"
+	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/config/policy"
 	"github.com/countersign/countersign/controllers/receipt"
 	"github.com/spf13/cobra"
@@ -32,7 +32,7 @@ func (p *plugin) open(ctx context.Context) (*session.Session, error) {
 		return nil, err
 	}
 	if s.OperatorStopped(ctx, systemNamespace) {
-		_, _ = fmt.Fprintf(p.ErrOut, "Warning: %s\nDetails: kubectl countersign doctor\n", show.Stopped)
+		_, _ = fmt.Fprintf(p.ErrOut, "Warning: %s\nDetails: kubectl countersign doctor\n", view.Stopped)
 	}
 	return s, nil
 }
@@ -50,7 +50,7 @@ func (p *plugin) doctorCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			checkup := show.CheckupOf(gate)
+			checkup := view.CheckupOf(gate)
 			if err := p.print(checkup); err != nil {
 				return err
 			}
@@ -65,8 +65,8 @@ func (p *plugin) doctorCommand() *cobra.Command {
 }
 
 // readGate reads the parts of the approval gate that the user is allowed to read.
-func readGate(ctx context.Context, s *session.Session, system string, args []string) (*show.Gate, error) {
-	g := &show.Gate{
+func readGate(ctx context.Context, s *session.Session, system string, args []string) (*view.Gate, error) {
+	g := &view.Gate{
 		Policies: map[string]*admissionregistrationv1.ValidatingAdmissionPolicy{},
 		Bindings: map[string]*admissionregistrationv1.ValidatingAdmissionPolicyBinding{}, Unread: map[string]string{},
 	}
@@ -88,12 +88,12 @@ func readGate(ctx context.Context, s *session.Session, system string, args []str
 		guard, resource string
 		read            error
 	}{
-		{show.GuardPolicies, "validatingadmissionpolicies", s.Client.List(ctx, &policies)},
-		{show.GuardBindings, "validatingadmissionpolicybindings", s.Client.List(ctx, &bindings)},
-		{show.GuardWebhook, "mutatingwebhookconfigurations", s.Client.Get(ctx, client.ObjectKey{Name: "countersign"}, called)},
-		{show.GuardKeys, "configmaps of namespace " + system, s.Client.Get(ctx, client.ObjectKey{Namespace: system, Name: receipt.KeysConfigMap}, trusted)},
-		{show.GuardProcesses, "deployments of namespace " + system, s.Client.List(ctx, processes, client.InNamespace(system))},
-		{show.GuardPodSecurity, "namespace " + s.Namespace, s.Client.Get(ctx, client.ObjectKey{Name: s.Namespace}, namespace)},
+		{view.GuardPolicies, "validatingadmissionpolicies", s.Client.List(ctx, &policies)},
+		{view.GuardBindings, "validatingadmissionpolicybindings", s.Client.List(ctx, &bindings)},
+		{view.GuardWebhook, "mutatingwebhookconfigurations", s.Client.Get(ctx, client.ObjectKey{Name: "countersign"}, called)},
+		{view.GuardKeys, "configmaps of namespace " + system, s.Client.Get(ctx, client.ObjectKey{Namespace: system, Name: receipt.KeysConfigMap}, trusted)},
+		{view.GuardProcesses, "deployments of namespace " + system, s.Client.List(ctx, processes, client.InNamespace(system))},
+		{view.GuardPodSecurity, "namespace " + s.Namespace, s.Client.Get(ctx, client.ObjectKey{Name: s.Namespace}, namespace)},
 	} {
 		switch {
 		case part.read == nil || apierrors.IsNotFound(part.read):

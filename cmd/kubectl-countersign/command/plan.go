@@ -14,8 +14,8 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
-	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
+	"github.com/countersign/countersign/cmd/client/session"
+	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/controllers/configcopy"
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
@@ -115,7 +115,7 @@ func (p *plugin) tryOut(ctx context.Context, s *session.Session, o *unstructured
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, would); err != nil {
 		return fmt.Errorf("read the result of the dry run of Release %s: %w", o.GetName(), err)
 	}
-	w := &show.World{Release: *would, Now: s.Now()}
+	w := &view.World{Release: *would, Now: s.Now()}
 	if err := there.People(ctx, w); err != nil {
 		return err
 	}
@@ -123,7 +123,7 @@ func (p *plugin) tryOut(ctx context.Context, s *session.Session, o *unstructured
 	if err != nil {
 		return err
 	}
-	return p.print(show.PlanOf(was, w, changed))
+	return p.print(view.PlanOf(was, w, changed))
 }
 
 // changedConfig returns the ConfigMaps and Secrets of the file that the revision includes, and that

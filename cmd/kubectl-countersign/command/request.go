@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
-	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
+	"github.com/countersign/countersign/cmd/client/session"
+	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/util/wait"
 )
@@ -26,7 +26,7 @@ func (p *plugin) ask(ctx context.Context, s *session.Session, rel *v1alpha1.Rele
 		return err
 	}
 	p.say("%s", says)
-	p.say("Watch the progress: %s", show.Line(rel, "status", "--watch"))
+	p.say("Watch the progress: %s", view.Line(rel, "status", "--watch"))
 	return nil
 }
 
@@ -37,16 +37,16 @@ func (p *plugin) rollbackCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		request, target := show.RollbackOf(&rel.Status)
+		request, target := view.RollbackOf(&rel.Status)
 		switch {
 		case rel.Status.Active == nil:
-			return fmt.Errorf("Release %s has no active revision, so there is nothing to roll back\nSee its state: %s", name, show.Line(rel, "status"))
+			return fmt.Errorf("Release %s has no active revision, so there is nothing to roll back\nSee its state: %s", name, view.Line(rel, "status"))
 		case request == "" && rel.Status.RolledBack.Undoable(s.Now()):
-			return fmt.Errorf("Release %s was already rolled back\n%s\nIf that rollback was a mistake, undo it: %s", name, show.OlderRevisions, show.Line(rel, "undo"))
+			return fmt.Errorf("Release %s was already rolled back\n%s\nIf that rollback was a mistake, undo it: %s", name, view.OlderRevisions, view.Line(rel, "undo"))
 		case request == "":
-			return fmt.Errorf("Release %s has no earlier revision to roll back to\n%s", name, show.OlderRevisions)
+			return fmt.Errorf("Release %s has no earlier revision to roll back to\n%s", name, view.OlderRevisions)
 		case strings.HasPrefix(request, v1alpha1.IrreversiblePrefix) && !irreversible:
-			return fmt.Errorf("the active revision is marked irreversible, so a rollback can cause damage\nRoll back anyway: %s", show.Line(rel, "rollback", "--irreversible"))
+			return fmt.Errorf("the active revision is marked irreversible, so a rollback can cause damage\nRoll back anyway: %s", view.Line(rel, "rollback", "--irreversible"))
 		}
 		return p.ask(cmd.Context(), s, rel, v1alpha1.RollbackAnnotation, request,
 			fmt.Sprintf("Requested a rollback from %s to %s.", p.style().Digest(rel.Status.Active.Digest), p.style().Digest(target)))
@@ -62,7 +62,7 @@ func (p *plugin) undoCommand() *cobra.Command {
 			return err
 		}
 		if why := rel.Status.WhyNoUndo(s.Now()); why != "" {
-			return fmt.Errorf("you cannot undo a rollback of Release %s\n%s\nSee its state: %s", name, why, show.Line(rel, "status"))
+			return fmt.Errorf("you cannot undo a rollback of Release %s\n%s\nSee its state: %s", name, why, view.Line(rel, "status"))
 		}
 		r := rel.Status.RolledBack
 		if r.AskedBy != "" && rel.Status.Candidate.Halted != nil {
@@ -85,7 +85,7 @@ func withdrawUndo(ctx context.Context, s *session.Session, rel *v1alpha1.Release
 		return err == nil && (now.Status.RolledBack == nil || now.Status.RolledBack.AskedBy == ""), err
 	})
 	if wait.Interrupted(err) {
-		return fmt.Errorf("the operator has not ended the earlier try to undo the rollback\nCheck that it runs: %s", show.Line(rel, "doctor"))
+		return fmt.Errorf("the operator has not ended the earlier try to undo the rollback\nCheck that it runs: %s", view.Line(rel, "doctor"))
 	}
 	return err
 }
@@ -98,7 +98,7 @@ func (p *plugin) restartCommand() *cobra.Command {
 		}
 		a := rel.Status.Active
 		if a == nil {
-			return fmt.Errorf("Release %s has no active revision, so there are no Pods to restart\nSee its state: %s", name, show.Line(rel, "status"))
+			return fmt.Errorf("Release %s has no active revision, so there are no Pods to restart\nSee its state: %s", name, view.Line(rel, "status"))
 		}
 		return p.ask(cmd.Context(), s, rel, v1alpha1.RestartAnnotation, a.RestartRequest(), fmt.Sprintf("Requested a restart of the %s Pods.", a.Color))
 	})
@@ -122,7 +122,7 @@ func (p *plugin) candidateCommand(verb, short, key string) *cobra.Command {
 		}
 		c := rel.Status.Candidate
 		if c == nil {
-			return fmt.Errorf("Release %s has no candidate\nSee its state: %s", name, show.Line(rel, "status"))
+			return fmt.Errorf("Release %s has no candidate\nSee its state: %s", name, view.Line(rel, "status"))
 		}
 		return p.ask(cmd.Context(), s, rel, key, c.Name(), fmt.Sprintf("Requested to %s candidate %s.", verb, p.style().Digest(c.Name())))
 	})

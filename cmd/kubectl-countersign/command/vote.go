@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/kubectl-countersign/session"
-	"github.com/countersign/countersign/cmd/kubectl-countersign/show"
+	"github.com/countersign/countersign/cmd/client/session"
+	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/spf13/cobra"
 )
 
@@ -37,7 +37,7 @@ func (p *plugin) voteCommand(d decision) *cobra.Command {
 
 // examine returns the digest of the candidate that the user has seen. Without a digest from the
 // user, it shows the changes and asks.
-func (p *plugin) examine(ctx context.Context, s *session.Session, d decision, name, digest string) (*show.World, string, error) {
+func (p *plugin) examine(ctx context.Context, s *session.Session, d decision, name, digest string) (*view.World, string, error) {
 	w, err := s.World(ctx, name)
 	if err != nil {
 		return nil, "", err
@@ -47,17 +47,17 @@ func (p *plugin) examine(ctx context.Context, s *session.Session, d decision, na
 		return nil, "", err
 	}
 	if digest != "" && digest != current {
-		return nil, "", fmt.Errorf("%s is not the full digest of the current candidate\nReview the candidate: %s", digest, show.Line(&w.Release, "diff"))
+		return nil, "", fmt.Errorf("%s is not the full digest of the current candidate\nReview the candidate: %s", digest, view.Line(&w.Release, "diff"))
 	}
 	if err := s.Contents(ctx, w); err != nil {
 		return nil, "", err
 	}
-	diff := show.DiffOf(w)
+	diff := view.DiffOf(w)
 	if digest == "" {
 		_, _ = fmt.Fprintln(p.Out, diff.Text(p.style()))
 	}
 	if d != reject && diff.Digest.Differs() {
-		return nil, "", fmt.Errorf("the digest does not match the candidate in the cluster, so the plugin did not vote\nSee the details: %s", show.Line(&w.Release, "diff"))
+		return nil, "", fmt.Errorf("the digest does not match the candidate in the cluster, so the plugin did not vote\nSee the details: %s", view.Line(&w.Release, "diff"))
 	}
 	if digest == "" {
 		if err := p.confirm(d, &w.Release, current); err != nil {
@@ -81,8 +81,8 @@ func (p *plugin) vote(ctx context.Context, s *session.Session, d decision, name,
 		return err
 	}
 	p.say("%s %s candidate %s of Release %s (slot %s).", w.Person.User, d.done, p.style().Digest(current), name, slot)
-	p.say("See the result: %s", show.Line(&w.Release, "explain"))
-	p.say("Withdraw the vote: %s", show.Line(&w.Release, "withdraw"))
+	p.say("See the result: %s", view.Line(&w.Release, "explain"))
+	p.say("Withdraw the vote: %s", view.Line(&w.Release, "withdraw"))
 	return nil
 }
 
@@ -97,7 +97,7 @@ func (p *plugin) confirm(d decision, rel *v1alpha1.Release, digest string) error
 		if d.verb == breakGlass.verb {
 			flags = append(flags, "--ticket", "TICKET", "--reason", "REASON")
 		}
-		return fmt.Errorf("--digest is required without a terminal\n%s: %s", next, show.Line(rel, d.verb, flags...))
+		return fmt.Errorf("--digest is required without a terminal\n%s: %s", next, view.Line(rel, d.verb, flags...))
 	}
 	_, _ = fmt.Fprintf(p.Out, "%s%s %s %s of Release %s in namespace %s? [y/N] ", strings.ToUpper(d.verb[:1]), d.verb[1:], what, digest, rel.Name, rel.Namespace)
 	answer, _ := bufio.NewReader(p.In).ReadString('\n') // no answer is no
@@ -118,7 +118,7 @@ func unchanged(ctx context.Context, s *session.Session, d decision, name, digest
 		return *rel, fmt.Errorf("the candidate changed, so the plugin did not vote: %w", err)
 	}
 	if current != digest {
-		return *rel, fmt.Errorf("the candidate changed, so the plugin did not vote\nReview the new candidate: %s", show.Line(rel, "diff"))
+		return *rel, fmt.Errorf("the candidate changed, so the plugin did not vote\nReview the new candidate: %s", view.Line(rel, "diff"))
 	}
 	return *rel, nil
 }
@@ -135,10 +135,10 @@ func (p *plugin) withdrawCommand() *cobra.Command {
 		}
 		p.say("Your vote on Release %s is withdrawn (slot %s).", name, slot)
 		if a := rel.Status.Active; a != nil && a.Digest == voted {
-			p.say("The revision already receives traffic. To roll it back: %s", show.Line(rel, "rollback"))
+			p.say("The revision already receives traffic. To roll it back: %s", view.Line(rel, "rollback"))
 			return nil
 		}
-		p.say("See the result: %s", show.Line(rel, "explain"))
+		p.say("See the result: %s", view.Line(rel, "explain"))
 		return nil
 	})
 }

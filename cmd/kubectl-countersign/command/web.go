@@ -11,13 +11,13 @@ import (
 	"os"
 	"strings"
 
-	"github.com/countersign/countersign/cmd/kubectl-countersign/web"
+	"github.com/countersign/countersign/cmd/client/pages"
 	"github.com/pkg/browser"
 	"github.com/spf13/cobra"
 )
 
 func (p *plugin) webCommand() *cobra.Command {
-	var o web.Options
+	var o pages.Options
 	var port int
 	var open bool
 	cmd := &cobra.Command{
@@ -33,7 +33,7 @@ func (p *plugin) webCommand() *cobra.Command {
 			}
 			o.Cluster, o.Namespaces = strings.TrimPrefix(s.Server, "https://"), []string{s.Namespace}
 			o.Logins, o.People = s.Voters(cmd.Context())
-			listener, pages, address, err := web.Local(s, o, port)
+			listener, handler, address, err := ListenLocally(s, o, port)
 			if err != nil {
 				return err
 			}
@@ -44,7 +44,7 @@ func (p *plugin) webCommand() *cobra.Command {
 			if open {
 				defer p.openBrowser(address)()
 			}
-			return web.Serve(cmd.Context(), listener, pages)
+			return Serve(cmd.Context(), listener, handler)
 		},
 	}
 	cmd.Flags().IntVar(&port, "port", 0, "Port on 127.0.0.1. Defaults to a free one")

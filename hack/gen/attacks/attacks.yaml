@@ -312,7 +312,7 @@ rules:
     attacker: author
     attack: hides a change from kubectl countersign diff behind the name of a copied ConfigMap
     outcome: the command replaces the name of a copy only where the template refers to a ConfigMap
-    defense: cmd/kubectl-countersign/show
+    defense: cmd/client/view
   - id: sec/173
     attacker: author
     attack: changes the order of init containers or the binary data of a ConfigMap, which the plugin does not show to approvers
@@ -322,17 +322,17 @@ rules:
     attacker: author
     attack: replaces the candidate while an approver reads the page, or hides a change with invisible characters
     outcome: the form has the digest that the page showed, and the page reveals such characters
-    defense: cmd/kubectl-countersign/web
+    defense: cmd/client/pages
   - id: sec/231
     attacker: author
     attack: hides a new order of variables from the diff with a variable named 0, or a command with a no-break space
     outcome: only plain names identify the items of a list, and the diff reveals unusual spaces
-    defense: cmd/kubectl-countersign/show
+    defense: cmd/client/view
   - id: sec/236
     attacker: author
     attack: removes an additional approval rule, adds a public Service, or disguises a line break, and the diff does not show it
     outcome: the diff shows all three
-    defense: cmd/kubectl-countersign/show
+    defense: cmd/client/view
     residual: the digest covers the ports of a Service, but not its type or its addresses
   - id: sec/240
     attacker: author
@@ -346,18 +346,18 @@ rules:
     attacker: author
     attack: makes the browser of an approver send a vote from another site, or shows the page in a frame
     outcome: only a POST from the site itself votes, and no site can frame it
-    defense: cmd/kubectl-countersign/web
+    defense: cmd/client/pages
   - id: sec/229
     attacker: outsider
     attack: redirects or replays a login to the web pages, or forges their cookies
     outcome: state, nonce and PKCE tie a login to one browser, and cookies are encrypted for one site
-    defense: cmd/kubectl-countersign/web
+    defense: cmd/countersign-web/server
     residual: "a stolen cookie works until its token expires: docs/web.md"
   - id: sec/230
     attacker: outsider
     attack: connects to kubectl countersign web from another site or another account of the machine
     outcome: each request needs the host 127.0.0.1 and a secret path
-    defense: cmd/kubectl-countersign/web
+    defense: cmd/kubectl-countersign/command
 
 - rule: Authors and approvers cannot choose or weaken the rules that apply to them.
   attacks:
@@ -1227,7 +1227,7 @@ rules:
     attacker: author
     attack: proposes a change whose page takes more memory than the server has
     outcome: each page has limits for what it reads and writes. People can only reject a larger change there
-    defense: cmd/kubectl-countersign/web
+    defense: cmd/client/pages
     residual: "many large Releases slow down the lists of the whole cluster: docs/web.md"
 
 - rule: Tenants cannot delay the promotions and rollbacks of others.

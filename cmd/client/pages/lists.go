@@ -1,0 +1,219 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package pages
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"iter"
+	"net/http"
+	"net/url"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/client/session"
+	"github.com/countersign/countersign/cmd/client/view"
+	"github.com/countersign/countersign/controllers/approval"
+	"github.com/countersign/countersign/controllers/digest"
+	"golang.org/x/sync/errgroup"
+	"k8s.io/apimachinery/pkg/fields"
+)
+
+// rowsInList is the number of Releases on one page of a long list.
+const rowsInList = 25
+
+// waiting lets the API server leave out the Releases that wait for nothing. The phase cannot do that,
+// because a Stable Release can also need attention.
+var waiting = fields.OneTermNotEqualSelector("status.waitingFor", "")
+
+// scope is the part of the cluster that a list covers.
+type scope struct {
+	// Namespaces are those that the list is limited to, if Limited is true. Filter is the one that the person chose.
+	Namespaces []string
+	Limited    bool
+	Filter     string
+	// Next is the query of the next page, or empty.
+	Next     string
+	sessions []*session.Session
+}
+
+func (v *visit) filter() string { return v.r.URL.Query().Get("namespace") }
+
+// scope returns the whole cluster, or else the known namespaces in which the person may list Releases.
+func (v *visit) scope(ctx context.Context) (*scope, error) {
+	if name := v.filter(); name != "" {
+		return &scope{Namespaces: []string{name}, Limited: true, Filter: name, sessions: []*session.Session{v.session.In(name)}}, nil
+	}
+	if may, err := v.session.MayList(ctx); may || err != nil {
+		return &scope{sessions: []*session.Session{v.session}}, err
+	}
+	s := &scope{Limited: true}
+	for _, name := range v.Namespaces {
+		if may, err := v.session.In(name).MayList(ctx); err != nil {
+			return nil, err
+		} else if may {
+			s.Namespaces, s.sessions = append(s.Namespaces, name), append(s.sessions, v.session.In(name))
+		}
+	}
+	return s, nil
+}
+
+func (s *scope) releases(ctx context.Context, selector fields.Selector) iter.Seq2[*v1alpha1.Release, error] {
+	return func(yield func(*v1alpha1.Release, error) bool) {
+		for _, in := range s.sessions {
+			for rel, err := range in.Releases(ctx, selector) {
+				if !yield(rel, err) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// paged calls add for the Releases of the requested page.
+func (v *visit) paged(ctx context.Context, add func(*v1alpha1.Release)) (*scope, error) {
+	s, err := v.scope(ctx)
+	if err != nil {
+		return nil, err
+	}
+	skip, _ := strconv.Atoi(v.r.FormValue("skip")) // anything else is the first page
+	seen := 0
+	for rel, err := range s.releases(ctx, nil) {
+		if err != nil {
+			return nil, err
+		}
+		if seen >= skip+rowsInList {
+			s.Next = "?" + url.Values{"namespace": {s.Filter}, "skip": {strconv.Itoa(seen)}}.Encode()
+			break
+		}
+		if seen++; seen > skip {
+			add(rel)
+		}
+	}
+	return s, nil
+}
+
+// row is a Release in a list.
+type row struct {
+	Link, Namespace, Name, WaitingFor, Approvals string
+	Phase                                        v1alpha1.Phase
+	Wrong                                        bool
+	// Seat is the rule for which the approval of the person is needed, or empty.
+	Seat string
+	// The other fields describe the candidate. From and To are the images of the first container.
+	From, To string
+	Authors  []string
+	Since    time.Time
+	Tested   bool
+}
+
+func (v *visit) row(rel *v1alpha1.Release) row {
+	st := &rel.Status
+	r := row{
+		Link: v.link(rel), Namespace: rel.Namespace, Name: rel.Name, WaitingFor: st.WaitingFor, Approvals: st.Approvals, Phase: st.Phase,
+		Wrong: view.StatusOf(&view.World{Release: *rel}).Wrong,
+	}
+	if c, containers := st.Candidate, rel.Spec.Template.Spec.Containers; c != nil && len(containers) > 0 {
+		r.To, r.Authors, r.Since, r.Tested = containers[0].Image, c.Authors, c.StartTime.Time, c.TestTime != nil
+		if len(st.History) > 0 {
+			r.From = st.History[0].Image
+		}
+		r.From, r.To = shorten(r.From, r.To)
+	}
+	return r
+}
+
+// shorten removes the registry of two images if it is the same, and the digest if a tag shows the change.
+func shorten(from, to string) (string, string) {
+	short := view.Style{}.Image
+	if from == "" || path.Dir(from) == path.Dir(to) && (short(from) != short(to) || strings.HasPrefix(from, to)) {
+		from, to = short(from), short(to)
+	}
+	return fmt.Sprintf("%.160s", from), fmt.Sprintf("%.160s", to)
+}
+
+type inboxPage struct {
+	Scope                *scope
+	Yours, Stuck, Moving []row
+	Rest                 int
+}
+
+func (v *visit) inbox(ctx context.Context) (err error) {
+	var page inboxPage
+	if page.Scope, err = v.scope(ctx); err != nil {
+		return err
+	}
+	// The API server can delay each list by 100 ms, so they run at the same time.
+	requests, ctx := errgroup.WithContext(ctx)
+	requests.Go(func() error { return v.sortWaiting(ctx, &page) })
+	var total atomic.Int64
+	for _, in := range page.Scope.sessions {
+		requests.Go(func() error {
+			n, err := in.Count(ctx)
+			total.Add(int64(n))
+			return err
+		})
+	}
+	if err := requests.Wait(); err != nil {
+		return err
+	}
+	slices.SortStableFunc(page.Yours, func(a, b row) int { return a.Since.Compare(b.Since) })
+	page.Rest = max(0, int(total.Load())-len(page.Yours)-len(page.Stuck)-len(page.Moving))
+	return v.render(http.StatusOK, "inbox", frame{Title: "Inbox", Refresh: v.Base + v.r.URL.RequestURI(), Page: page})
+}
+
+// sortWaiting adds each Release that waits for something to its group.
+func (v *visit) sortWaiting(ctx context.Context, page *inboxPage) error {
+	w := &view.World{Now: v.session.Now(), People: v.People}
+	policies := sync.OnceValue(func() error { return v.session.Policies(ctx, w) })
+	go func() { _ = policies() }() // the loop waits for it before it uses w
+	rights := map[string]*view.Person{}
+	for rel, err := range page.Scope.releases(ctx, waiting) {
+		if err := cmp.Or(err, policies()); err != nil {
+			return err
+		}
+		r := v.row(rel)
+		if w.Release = *rel; digest.OfCandidate(rel) != "" || len(rel.Status.Reviews) > 0 {
+			key := fmt.Sprint(rel.Namespace, approval.RulesByRBAC(w.Applicable()))
+			if w.Person = rights[key]; w.Person == nil {
+				w.Person = new(*v.person)
+				rights[key] = w.Person
+				if err := v.session.In(rel.Namespace).Rights(ctx, w); err != nil {
+					return err
+				}
+			}
+			ballot := view.BallotOf(w, v.Logins)
+			if r.Seat = ballot.Seat; len(ballot.Reviews) > 0 {
+				r.Seat = "review of an emergency"
+			}
+		}
+		switch {
+		case r.Seat != "":
+			page.Yours = append(page.Yours, r)
+		case r.Wrong || len(rel.Status.Reviews) > 0:
+			page.Stuck = append(page.Stuck, r)
+		default:
+			page.Moving = append(page.Moving, r)
+		}
+	}
+	return nil
+}
+
+func (v *visit) all(ctx context.Context) (err error) {
+	var page struct {
+		Scope *scope
+		All   []row
+	}
+	if page.Scope, err = v.paged(ctx, func(rel *v1alpha1.Release) { page.All = append(page.All, v.row(rel)) }); err != nil {
+		return err
+	}
+	return v.render(http.StatusOK, "releases", frame{Title: "All releases", Page: page})
+}

@@ -1,0 +1,184 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package pages has the web pages on which people review and approve Releases. It has no login, no
+// listener and no rights of its own. Each read and each vote reaches the API server with the credentials
+// of the person.
+//
+//	browser -> kubectl countersign web (kubeconfig, on 127.0.0.1) -> Site -> session -> API server
+//	        -> countersign-web (OpenID Connect)                       |
+//	                                                                  +-> view -> templates/
+//
+// The buttons of a page are only advice. Admission decides about each vote, and the page shows its answer.
+//
+// The pages never impersonate, and therefore have no cache. Admission sees only the impersonated user,
+// so a stolen server could vote as everybody.
+//
+// For updates, static/live.js fetches the same page again. So there is one way to render a page, and no
+// connection to keep. The script never replaces changes that the page has already shown.
+package pages
+
+import (
+	"context"
+	"embed"
+	"net/http"
+	"time"
+
+	"github.com/countersign/countersign/cmd/client/session"
+	"github.com/countersign/countersign/cmd/client/view"
+	"github.com/countersign/countersign/controllers/identity"
+	"k8s.io/apimachinery/pkg/util/validation"
+)
+
+const (
+	// pageTimeout is the time limit for all requests of one page to the API server.
+	pageTimeout = 20 * time.Second
+	// formTimeout is short, because a slow form keeps one of few connections busy.
+	formTimeout = 2 * time.Second
+	// formBytes is the size limit of a form.
+	formBytes = 16 << 10
+	// HeaderBytes is the size limit of the headers of a request, which contain the cookies.
+	HeaderBytes = 32 << 10
+	// Authors decide how large a Release is. So these limit the ConfigMaps that a page reads, the changes that it shows, and its HTML.
+	configBytes, changeBytes, pageBytes = 4 << 20, 256 << 10, 4 << 20
+)
+
+// Options are the settings that both programs have.
+type Options struct {
+	// Cluster is the name of the cluster in the header of each page.
+	Cluster string
+	// Namespaces are searched for people who may not list the Releases of the whole cluster.
+	Namespaces []string
+	// SystemNamespace has the keys that verify receipts.
+	SystemNamespace string
+	// Logins are the logins that can vote, or nil if they are unknown.
+	Logins identity.Logins
+	// People says which users are people. It is the zero value if that is unknown.
+	People identity.Rule
+}
+
+// Site serves the pages.
+type Site struct {
+	Options
+	// Base is the beginning of all paths. It does not end with a slash.
+	Base string
+	// Connect returns the session of the person who sent a request.
+	Connect func(*http.Request) (*session.Session, error)
+	// Host is nil on the person's own machine.
+	Host Host
+}
+
+// Host is a server that many people share. They sign in at /login, and sign out at /logout.
+type Host interface {
+	// Limit calls page when the server has room for a request of this user.
+	Limit(ctx context.Context, user string, page func() error) error
+	// Advice says what the API server needs to accept the login of a request.
+	Advice(*http.Request) string
+	// KeepDraft saves a comment that a person typed before their login expired. TakeDraft returns it once.
+	KeepDraft(w http.ResponseWriter, r *http.Request, comment string)
+	TakeDraft(w http.ResponseWriter, r *http.Request) string
+}
+
+// visit is one request for a page.
+type visit struct {
+	*Site
+	w       http.ResponseWriter
+	r       *http.Request
+	session *session.Session
+	person  *view.Person
+	// stopped is true if the operator does not run.
+	stopped bool
+}
+
+//go:embed static templates
+var files embed.FS
+
+// Routes lists the pages. Give a new one a path of one segment, because a longer one would hide a Release.
+func (s *Site) Routes() *http.ServeMux {
+	mux := http.NewServeMux()
+	for pattern, page := range map[string]func(*visit, context.Context) error{
+		"GET /{$}":                        (*visit).inbox,
+		"GET /releases":                   (*visit).all,
+		"GET /calendar":                   (*visit).calendar,
+		"GET /audit":                      (*visit).audit,
+		"GET /me":                         (*visit).me,
+		"GET /{namespace}/{name}":         (*visit).release,
+		"POST /{namespace}/{name}":        (*visit).vote,
+		"GET /{namespace}/{name}/{epoch}": (*visit).pastSwitch,
+	} {
+		mux.Handle(pattern, s.handler(func(v *visit, ctx context.Context) error { return v.signedIn(ctx, page) }))
+	}
+	for _, name := range []string{"style.css", "live.js"} {
+		mux.HandleFunc("GET /"+name, func(w http.ResponseWriter, r *http.Request) { http.ServeFileFS(w, r, files, "static/"+name) })
+	}
+	mux.Handle("GET /", s.handler(func(*visit, context.Context) error { return errNoPage }))
+	return mux
+}
+
+// Public serves a page of the Host that needs no login. It shows an error as a page.
+func (s *Site) Public(page func(context.Context, http.ResponseWriter, *http.Request) error) http.Handler {
+	return s.handler(func(v *visit, ctx context.Context) error { return page(ctx, v.w, v.r) })
+}
+
+// handler limits the time and the form of a request.
+func (s *Site) handler(page func(*visit, context.Context) error) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		ctx, cancel := context.WithTimeout(r.Context(), pageTimeout)
+		defer cancel()
+		if r.ContentLength != 0 {
+			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(formTimeout)) // the server has a longer one, too
+		}
+		r.Body = http.MaxBytesReader(w, r.Body, formBytes)
+		v := &visit{Site: s, w: w, r: r}
+		if r.ParseForm() != nil {
+			v.fail(errForm)
+		} else if err := page(v, ctx); err != nil {
+			v.fail(err)
+		}
+	})
+}
+
+// signedIn asks the API server who sent the request, and then serves the page.
+func (v *visit) signedIn(ctx context.Context, page func(*visit, context.Context) error) error {
+	for _, name := range []string{v.r.PathValue("namespace"), v.r.PathValue("name"), v.filter()} {
+		if name != "" && validation.IsDNS1123Subdomain(name) != nil {
+			return errNoPage
+		}
+	}
+	s, err := v.Connect(v.r)
+	if err != nil {
+		return err
+	}
+	v.session = s.In(v.r.PathValue("namespace"))
+	v.session.ConfigBytes = configBytes
+	if v.person, err = s.WhoAmI(ctx); err != nil {
+		return err
+	}
+	serve := func() error {
+		v.stopped = s.OperatorStopped(ctx, v.SystemNamespace)
+		return page(v, ctx)
+	}
+	if v.Host == nil {
+		return serve()
+	}
+	return v.Host.Limit(ctx, v.person.User, serve)
+}
+
+// Protect refuses requests that another site has forged, and limits what a browser does with each answer.
+func Protect(next http.Handler) http.Handler {
+	next = http.NewCrossOriginProtection().Handler(next)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		for name, value := range map[string]string{
+			"Content-Security-Policy": "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; " +
+				"form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
+			"Cache-Control":                "no-store",
+			"Referrer-Policy":              "no-referrer",
+			"X-Content-Type-Options":       "nosniff",
+			"Cross-Origin-Opener-Policy":   "same-origin",
+			"Cross-Origin-Resource-Policy": "same-origin",
+		} {
+			w.Header().Set(name, value)
+		}
+		next.ServeHTTP(w, r)
+	})
+}

@@ -1,0 +1,255 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package session
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"iter"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/client/view"
+	"github.com/countersign/countersign/controllers/digest"
+	"github.com/countersign/countersign/controllers/identity"
+	"github.com/countersign/countersign/controllers/observe"
+	"github.com/countersign/countersign/controllers/process/footprint"
+	"github.com/countersign/countersign/controllers/rollout"
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
+	appsv1 "k8s.io/api/apps/v1"
+	authorizationv1 "k8s.io/api/authorization/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// Release reads a Release.
+func (s *Session) Release(ctx context.Context, name string) (*v1alpha1.Release, error) {
+	rel := &v1alpha1.Release{}
+	err := s.Client.Get(ctx, s.Key(name), rel)
+	if apierrors.IsNotFound(err) && !Uninstalled(err) {
+		return nil, s.missing(ctx, name)
+	}
+	return rel, s.Explain(err, "get", "releases")
+}
+
+// Key identifies an object in the namespace of the session.
+func (s *Session) Key(name string) client.ObjectKey {
+	return client.ObjectKey{Namespace: s.Namespace, Name: name}
+}
+
+// World reads a Release, its Deployments and its Services. It notes the objects that the
+// user is not allowed to read.
+func (s *Session) World(ctx context.Context, name string) (*view.World, error) {
+	rel, err := s.Release(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	w := &view.World{
+		Release: *rel, Deployments: map[v1alpha1.Color]*appsv1.Deployment{}, Services: map[string]*corev1.Service{},
+		ConfigMaps: map[string]*corev1.ConfigMap{}, Now: s.Now(),
+	}
+	for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
+		d := &appsv1.Deployment{}
+		if ok, err := s.optional(ctx, w, rollout.WorkloadName(name, c), d, "deployments"); err != nil {
+			return nil, err
+		} else if ok {
+			w.Deployments[c] = d
+		}
+	}
+	for service := range serviceNames(rel) {
+		svc := &corev1.Service{}
+		if ok, err := s.optional(ctx, w, service, svc, "services"); err != nil {
+			return nil, err
+		} else if ok {
+			w.Services[service] = svc
+		}
+	}
+	return w, nil
+}
+
+// serviceNames returns the Services of the spec and of the active revision. They differ
+// if the candidate adds or removes a Service.
+func serviceNames(rel *v1alpha1.Release) map[string]bool {
+	names := map[string]bool{}
+	refs := rel.Spec.Services
+	if a := rel.Status.Active; a != nil {
+		refs = append(refs[:len(refs):len(refs)], a.Services...)
+	}
+	for _, ref := range refs {
+		names[ref.Name], names[ref.PreviewServiceName()] = true, true
+	}
+	return names
+}
+
+// optional reads an object. It adds a note if the user is not allowed to read it, so that
+// the report has all other details.
+func (s *Session) optional(ctx context.Context, w *view.World, name string, into client.Object, resource string) (bool, error) {
+	err := s.Client.Get(ctx, s.Key(name), into)
+	switch {
+	case apierrors.IsNotFound(err):
+		return false, nil
+	case apierrors.IsForbidden(err):
+		w.NotRead(fmt.Sprintf("You are not allowed to get %s in namespace %s, so some details are missing. Ask an administrator for ClusterRole view there", resource, s.Namespace))
+		return false, nil
+	}
+	return err == nil, s.Explain(err, "get", resource)
+}
+
+// Policies reads all ApprovalPolicies, if the user may.
+func (s *Session) Policies(ctx context.Context, w *view.World) error {
+	var policies v1alpha1.ApprovalPolicyList
+	err := s.Client.List(ctx, &policies)
+	if w.Policies, w.PoliciesHidden = policies.Items, apierrors.IsForbidden(err); w.PoliciesHidden {
+		w.NotRead("You are not allowed to list ApprovalPolicies, so you see those that the digest covers. " +
+			"For the current ones, ask an administrator for a ClusterRoleBinding to ClusterRole release-viewer")
+		return nil
+	}
+	return s.Explain(err, "list", "approvalpolicies")
+}
+
+// People reads the policies, and the identity and the rights of the user.
+func (s *Session) People(ctx context.Context, w *view.World) (err error) {
+	if err := s.Policies(ctx, w); err != nil {
+		return err
+	}
+	if w.Person == nil {
+		if w.Person, err = s.WhoAmI(ctx); err != nil {
+			return err
+		}
+		_, w.People = s.Voters(ctx)
+	}
+	return s.Rights(ctx, w)
+}
+
+// Contents reads the objects that are necessary to compute the digest.
+func (s *Session) Contents(ctx context.Context, w *view.World) error {
+	if err := s.People(ctx, w); err != nil {
+		return err
+	}
+	system := &corev1.Namespace{}
+	switch err := s.Client.Get(ctx, client.ObjectKey{Name: "kube-system"}, system); {
+	case err == nil:
+		w.Cluster = string(system.UID)
+	case !apierrors.IsForbidden(err): // the authors' receipt also contains the ID
+		return s.Explain(err, "get", "namespaces")
+	}
+	w.CheckTemplates = map[string]*v1alpha1.CheckTemplate{}
+	for _, name := range w.Release.Spec.Checks.Templates() {
+		t := &v1alpha1.CheckTemplate{}
+		if err := s.Client.Get(ctx, client.ObjectKey{Name: name}, t); err == nil {
+			w.CheckTemplates[name] = t
+		} else if !apierrors.IsForbidden(err) && !apierrors.IsNotFound(err) {
+			return s.Explain(err, "get", "checktemplates")
+		}
+	}
+	var copies []v1alpha1.ConfigCopy
+	if a := w.Release.Status.Active; a != nil {
+		copies = append(copies, a.Config...)
+	}
+	if c := w.Release.Status.Candidate; c != nil {
+		copies = append(copies, c.Config...)
+	}
+	return s.configMaps(ctx, w, copies)
+}
+
+// Records reads the revisions with these digests from the revision history. It leaves out data that does not
+// match the hash in the status, because people can write ControllerRevisions.
+func (s *Session) Records(ctx context.Context, w *view.World, digests ...string) error {
+	w.Records = map[string]rollout.RevisionRecord{}
+	for _, past := range w.Release.Status.Revisions {
+		if !slices.Contains(digests, past.Digest) {
+			continue
+		}
+		stored := &appsv1.ControllerRevision{}
+		if _, err := s.optional(ctx, w, past.Revision, stored, "controllerrevisions"); err != nil {
+			return err
+		}
+		var record rollout.RevisionRecord
+		if !observe.Readable(stored.Data.Raw) || json.Unmarshal(stored.Data.Raw, &record) != nil {
+			continue
+		}
+		if hash, err := digest.RecordHash(record.Content, record.Template); err != nil || hash != past.Hash {
+			continue
+		}
+		w.Records[past.Digest] = record
+		if err := s.configMaps(ctx, w, record.Content.Config); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *Session) configMaps(ctx context.Context, w *view.World, copies []v1alpha1.ConfigCopy) error {
+	for _, c := range copies {
+		if c.Kind != v1alpha1.ConfigMap || w.ConfigMaps[c.Copy] != nil || w.TooLarge {
+			continue
+		}
+		m := &corev1.ConfigMap{}
+		if ok, err := s.optional(ctx, w, c.Copy, m, "configmaps"); err != nil {
+			return err
+		} else if ok {
+			w.ConfigMaps[c.Copy] = m
+		}
+		if w.TooLarge = s.ConfigBytes > 0 && footprint.Of(w.ConfigMaps) > s.ConfigBytes; w.TooLarge {
+			clear(w.ConfigMaps)
+		}
+	}
+	return nil
+}
+
+// releasesAtOnce limits the memory for one request of Releases.
+const releasesAtOnce = 32
+
+// Releases yields the Releases that match a field selector. An error ends the sequence.
+func (s *Session) Releases(ctx context.Context, selector fields.Selector) iter.Seq2[*v1alpha1.Release, error] {
+	return func(yield func(*v1alpha1.Release, error) bool) {
+		options := &client.ListOptions{Namespace: s.Namespace, FieldSelector: selector, Limit: releasesAtOnce}
+		for {
+			var list v1alpha1.ReleaseList
+			if err := s.Client.List(ctx, &list, options); err != nil {
+				yield(nil, s.Explain(err, "list", "releases"))
+				return
+			}
+			for i := range list.Items {
+				if !yield(&list.Items[i], nil) {
+					return
+				}
+			}
+			if options.Continue = list.Continue; list.Continue == "" {
+				return
+			}
+		}
+	}
+}
+
+// Count returns the number of Releases. It reads only the first.
+func (s *Session) Count(ctx context.Context) (int, error) {
+	var list v1alpha1.ReleaseList
+	err := s.Client.List(ctx, &list, client.InNamespace(s.Namespace), client.Limit(1))
+	return len(list.Items) + int(ptr.Deref(list.RemainingItemCount, 0)), s.Explain(err, "list", "releases")
+}
+
+// MayList reports whether the user may list Releases.
+func (s *Session) MayList(ctx context.Context) (bool, error) {
+	return s.may(ctx, authorizationv1.ResourceAttributes{Namespace: s.Namespace, Verb: "list", Group: v1alpha1.GroupVersion.Group, Resource: "releases"})
+}
+
+// Voters returns the logins and the names that can vote. Both are empty if the user cannot read the admission policy.
+func (s *Session) Voters(ctx context.Context) (identity.Logins, identity.Rule) {
+	votes := &admissionregistrationv1.ValidatingAdmissionPolicy{}
+	if s.Client.Get(ctx, client.ObjectKey{Name: view.VotesPolicy}, votes) != nil {
+		return nil, identity.Rule{}
+	}
+	return view.AcceptedLogins(votes), view.PeopleOf(votes)
+}
+
+// OperatorStopped reports whether the operator has no available Pod. It is false if the user cannot read its Deployment.
+func (s *Session) OperatorStopped(ctx context.Context, system string) bool {
+	d := &appsv1.Deployment{}
+	return s.Client.Get(ctx, client.ObjectKey{Namespace: system, Name: view.OperatorName}, d) == nil && d.Status.AvailableReplicas == 0
+}

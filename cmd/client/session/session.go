@@ -1,0 +1,168 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package session reads and writes Releases with the credentials of one person. The commands of the
+// plugin and the web pages both use it, so they read the same objects and write the same votes:
+//
+//	s, err := session.New(config, "shop")
+//	world, err := s.World(ctx, "shop")
+//	report := view.StatusOf(world)
+package session
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/client/view"
+	"github.com/countersign/countersign/controllers/access"
+	"github.com/countersign/countersign/controllers/approval"
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
+	appsv1 "k8s.io/api/apps/v1"
+	authenticationv1 "k8s.io/api/authentication/v1"
+	authorizationv1 "k8s.io/api/authorization/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
+	"k8s.io/cli-runtime/pkg/genericclioptions"
+	"k8s.io/cli-runtime/pkg/genericiooptions"
+	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
+	"k8s.io/client-go/rest"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// Session is a connection to a cluster.
+type Session struct {
+	Client client.WithWatch
+	// Server is the URL of the API server.
+	Server string
+	// Namespace from the flags or the kubeconfig.
+	Namespace string
+	// ConfigBytes limits the memory for the ConfigMaps of one Release. Zero means no limit.
+	ConfigBytes int
+	// WhoAmI returns the user that the API server authenticated.
+	WhoAmI func(context.Context) (*view.Person, error)
+	Now    func() time.Time
+}
+
+// Connect opens a session. Only commands that need a cluster call it, so that help works
+// without one.
+type Connect func() (*Session, error)
+
+// Scheme has the types that the plugin reads and writes.
+var Scheme = sync.OnceValue(func() *runtime.Scheme {
+	scheme := runtime.NewScheme()
+	utilruntime.Must(clientgoscheme.AddToScheme(scheme))
+	utilruntime.Must(v1alpha1.AddToScheme(scheme))
+	return scheme
+})
+
+// mapper lists the resources that the plugin uses. Discovery would need extra requests on
+// each run.
+func mapper() meta.RESTMapper {
+	m := meta.NewDefaultRESTMapper(nil)
+	for scope, kinds := range map[meta.RESTScope][]schema.GroupVersionKind{
+		meta.RESTScopeNamespace: {
+			v1alpha1.GroupVersion.WithKind("Release"), appsv1.SchemeGroupVersion.WithKind("Deployment"),
+			corev1.SchemeGroupVersion.WithKind("Service"), corev1.SchemeGroupVersion.WithKind("ConfigMap"),
+			corev1.SchemeGroupVersion.WithKind("Secret"), appsv1.SchemeGroupVersion.WithKind("ControllerRevision"),
+		},
+		meta.RESTScopeRoot: {
+			v1alpha1.GroupVersion.WithKind("ApprovalPolicy"), v1alpha1.GroupVersion.WithKind("CheckTemplate"), corev1.SchemeGroupVersion.WithKind("Namespace"),
+			admissionregistrationv1.SchemeGroupVersion.WithKind("ValidatingAdmissionPolicy"),
+			admissionregistrationv1.SchemeGroupVersion.WithKind("ValidatingAdmissionPolicyBinding"),
+			admissionregistrationv1.SchemeGroupVersion.WithKind("MutatingWebhookConfiguration"),
+			authenticationv1.SchemeGroupVersion.WithKind("SelfSubjectReview"),
+			authorizationv1.SchemeGroupVersion.WithKind("SelfSubjectAccessReview"),
+		},
+	} {
+		for _, kind := range kinds {
+			m.Add(kind, scope)
+		}
+	}
+	return m
+}
+
+// FromFlags connects with the flags and the kubeconfig of kubectl. Warnings of the API
+// server, for example that a vote cannot count yet, go to the error stream.
+func FromFlags(flags *genericclioptions.ConfigFlags, streams genericiooptions.IOStreams) Connect {
+	return func() (*Session, error) {
+		config, err := flags.ToRESTConfig()
+		if err != nil {
+			return nil, fmt.Errorf("no usable cluster configuration: %w\nList your contexts: kubectl config get-contexts", err)
+		}
+		namespace, _, err := flags.ToRawKubeConfigLoader().Namespace()
+		if err != nil {
+			return nil, fmt.Errorf("no usable namespace: %w\nSet the namespace with -n", err)
+		}
+		config.WarningHandler = rest.NewWarningWriter(streams.ErrOut, rest.WarningWriterOptions{Deduplicate: true})
+		return New(config, namespace)
+	}
+}
+
+// New opens a session without sending a request.
+func New(config *rest.Config, namespace string) (*Session, error) {
+	config = rest.CopyConfig(config)
+	config.QPS = -1 // a person waits for each request, and the API server has its own limits
+	c, err := client.NewWithWatch(config, client.Options{Scheme: Scheme(), Mapper: mapper()})
+	if err != nil {
+		return nil, fmt.Errorf("connect to %s: %w", config.Host, err)
+	}
+	s := &Session{Client: c, Server: config.Host, Namespace: namespace, Now: time.Now}
+	s.WhoAmI = s.identify
+	return s, nil
+}
+
+// In returns the same session for another namespace.
+func (s Session) In(namespace string) *Session {
+	s.Namespace = namespace
+	return &s
+}
+
+// identify returns the user that the API server authenticated.
+func (s *Session) identify(ctx context.Context) (*view.Person, error) {
+	var self authenticationv1.SelfSubjectReview
+	err := s.Client.Create(ctx, &self)
+	if Uninstalled(err) {
+		return nil, fmt.Errorf("the API server cannot identify you, because it is older than Kubernetes 1.28\nUse kubectl annotate to vote\nDetails: %w", err)
+	}
+	if err != nil {
+		return nil, s.Explain(err, "create", "selfsubjectreviews")
+	}
+	return &view.Person{User: self.Status.UserInfo.Username, Groups: self.Status.UserInfo.Groups, Extra: self.Status.UserInfo.Extra}, nil
+}
+
+func (s *Session) may(ctx context.Context, what authorizationv1.ResourceAttributes) (bool, error) {
+	review := &authorizationv1.SelfSubjectAccessReview{Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: &what}}
+	err := s.Explain(s.Client.Create(ctx, review), "create", "selfsubjectaccessreviews")
+	return review.Status.Allowed, err
+}
+
+// Rights adds the approval rules that RBAC allows the user. The webhook checks the same
+// permissions when the user votes.
+func (s *Session) Rights(ctx context.Context, w *view.World) error {
+	who, rules := w.Person, approval.RulesByRBAC(w.Applicable())
+	ask := access.Question(s.may)
+	for _, id := range rules {
+		permits, err := ask.Permits(ctx, s.Namespace, id)
+		if err != nil {
+			return err
+		}
+		if permits {
+			who.Permitted = append(who.Permitted, id)
+		}
+	}
+	var err error
+	if len(rules) > 0 && len(who.Permitted) == 0 {
+		if who.Unrestricted, err = ask.Unrestricted(ctx, s.Namespace); err != nil {
+			return err
+		}
+	}
+	writes, err := s.may(ctx, authorizationv1.ResourceAttributes{Namespace: s.Namespace, Verb: "patch", Group: v1alpha1.GroupVersion.Group, Resource: "releases"})
+	who.ReadOnly = !writes
+	return err
+}

@@ -1,0 +1,129 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package session
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/client/view"
+	"github.com/countersign/countersign/controllers/approval"
+	"github.com/countersign/countersign/controllers/digest"
+	"github.com/countersign/countersign/controllers/receipt"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// fieldManager owns the fields that the plugin writes. It begins with kubectl, so that
+// GitOps tools that revert manual changes treat them like those of kubectl.
+const fieldManager = "kubectl-countersign"
+
+// Vote writes a vote and its comment, and returns the slot. value is a digest, with RejectPrefix for a rejection.
+func (s *Session) Vote(ctx context.Context, w *view.World, value, comment string) (string, error) {
+	slot := SlotOf(&w.Release, w.Person.User, receipt.Vote)
+	annotations := map[string]any{v1alpha1.VotePrefix + slot: value}
+	if _, old := w.Release.Annotations[v1alpha1.CommentPrefix+slot]; old {
+		annotations[v1alpha1.CommentPrefix+slot] = nil // it was about an earlier vote
+	}
+	if comment != "" {
+		annotations[v1alpha1.CommentPrefix+slot] = comment
+	}
+	if expired(&w.Release, slot, value) {
+		// The API server ignores a change to the same value, so nobody would sign the new vote.
+		if err := s.Withdraw(ctx, &w.Release, slot); err != nil {
+			return "", err
+		}
+	}
+	if err := s.Annotate(ctx, &w.Release, annotations); err != nil {
+		return "", err
+	}
+	return slot, nil
+}
+
+// Withdraw removes the vote in a slot.
+func (s *Session) Withdraw(ctx context.Context, rel *v1alpha1.Release, slot string) error {
+	return s.Annotate(ctx, rel, map[string]any{v1alpha1.VotePrefix + slot: nil})
+}
+
+// expired reports whether the slot has the same vote, and the operator does not count it. It is false for
+// a rejection with a valid receipt, because removing a veto for a moment could allow a promotion.
+func expired(rel *v1alpha1.Release, slot, value string) bool {
+	rejects := strings.HasPrefix(value, v1alpha1.RejectPrefix)
+	return rel.Annotations[v1alpha1.VotePrefix+slot] == value && slices.ContainsFunc(rel.Status.Votes, func(v v1alpha1.VoteStatus) bool {
+		return v.Slot == slot && !v.Counted && (!rejects || v.User == "")
+	})
+}
+
+// Votable returns the digest of the candidate, or an error if nobody can vote on it now.
+func Votable(rel *v1alpha1.Release, rejects bool) (string, error) {
+	c := rel.Status.Candidate
+	switch {
+	case c == nil && rel.Status.Previous != nil && rel.Status.ObservedGeneration == rel.Generation &&
+		meta.IsStatusConditionTrue(rel.Status.Conditions, v1alpha1.ConditionReleased):
+		return "", fmt.Errorf("Release %s has no candidate to vote on, because its newest revision is already promoted\nTo roll it back: %s",
+			rel.Name, view.Line(rel, "rollback"))
+	case c == nil:
+		return "", fmt.Errorf("Release %s has no candidate to vote on\nSee its state: %s", rel.Name, view.Line(rel, "status"))
+	case c.Halted != nil:
+		return "", fmt.Errorf("the candidate of Release %s is halted (%s), so nobody can vote on it\nSee the next steps: %s", rel.Name, c.Halted.Reason, view.Line(rel, "status"))
+	case digest.Rejectable(rel) == "" || !rejects && digest.OfCandidate(rel) == "":
+		return "", fmt.Errorf("the candidate of Release %s has no digest yet\nWait for the digest: %s", rel.Name, view.Line(rel, "status", "--watch"))
+	}
+	return c.Digest, nil
+}
+
+// SlotOf returns the slot that the user had before, or a free one with the user's name.
+func SlotOf(rel *v1alpha1.Release, user string, kind receipt.Kind) string {
+	if slot, owns := kind.SlotOf(rel, user); owns {
+		return slot
+	}
+	return approval.Slot(user, func(slot string) bool {
+		_, taken := rel.Annotations[kind.ReceiptPrefix+slot]
+		return taken
+	})
+}
+
+// OwnVote returns the slot that contains the user's vote.
+func (s *Session) OwnVote(ctx context.Context, name string) (*v1alpha1.Release, string, error) {
+	rel, err := s.Release(ctx, name)
+	if err != nil {
+		return nil, "", err
+	}
+	person, err := s.WhoAmI(ctx)
+	if err != nil {
+		return nil, "", err
+	}
+	slot, owns := receipt.Vote.SlotOf(rel, person.User)
+	if _, votes := rel.Annotations[v1alpha1.VotePrefix+slot]; !owns || !votes {
+		return nil, "", fmt.Errorf("%s has no vote on Release %s\nSee all votes: %s", person.User, name, view.Line(rel, "explain"))
+	}
+	return rel, slot, nil
+}
+
+// Annotate sets annotations. A nil value removes one.
+func (s *Session) Annotate(ctx context.Context, rel *v1alpha1.Release, annotations map[string]any) error {
+	return s.Patch(ctx, rel, map[string]any{"metadata": map[string]any{"annotations": annotations}})
+}
+
+// Patch sends a merge patch to the Release.
+func (s *Session) Patch(ctx context.Context, rel *v1alpha1.Release, patch map[string]any) error {
+	raw, err := json.Marshal(patch)
+	if err != nil {
+		return fmt.Errorf("write the patch: %w", err)
+	}
+	target := &v1alpha1.Release{}
+	target.Namespace, target.Name = rel.Namespace, rel.Name
+	err = s.Client.Patch(ctx, target, client.RawPatch(types.MergePatchType, raw), client.FieldOwner(fieldManager))
+	return s.Explain(err, "patch", "releases")
+}
+
+// Review confirms that the user has reviewed a use of break-glass.
+func (s *Session) Review(ctx context.Context, rel *v1alpha1.Release, user, digest string) error {
+	return s.Annotate(ctx, rel, map[string]any{v1alpha1.ReviewPrefix + SlotOf(rel, user, receipt.BreakGlassReview): digest})
+}

@@ -1,0 +1,426 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/approval"
+	"github.com/countersign/countersign/controllers/configcopy"
+	"github.com/countersign/countersign/controllers/digest"
+	corev1 "k8s.io/api/core/v1"
+)
+
+// Diff is the report of kubectl countersign diff: the changes between the active revision
+// and the candidate.
+type Diff struct {
+	Name      string `json:"name"`
+	Namespace string `json:"namespace"`
+	// Active and Candidate are full digests.
+	Active    string `json:"serves,omitempty"`
+	Candidate string `json:"candidate,omitempty"`
+	// Proposed is true if there is a candidate, even without a digest.
+	Proposed bool `json:"proposed"`
+	// Halted is the reason if the candidate is halted.
+	Halted  string   `json:"halted,omitempty"`
+	Authors []string `json:"authors,omitempty"`
+	// Irreversible is true if a rollback from the candidate can cause damage.
+	Irreversible bool   `json:"irreversible,omitempty"`
+	Parts        []Part `json:"parts,omitempty"`
+	// Digest shows whether the plugin computes the same digest as the operator.
+	Digest Recomputed `json:"digest"`
+	Notes  []string   `json:"notes,omitempty"`
+}
+
+// Part is a section of the diff, for example the Pod template.
+type Part struct {
+	Name    string   `json:"name"`
+	Changes []Change `json:"changes,omitempty"`
+	// Says has notes about the changes.
+	Says []string `json:"says,omitempty"`
+}
+
+func DiffOf(w *World) Diff {
+	st := w.status()
+	d := Diff{Name: w.Release.Name, Namespace: w.Release.Namespace, Notes: append(older(&w.Release), w.Unread...)}
+	if st.Active != nil {
+		d.Active = st.Active.Digest
+	}
+	c := st.Candidate
+	if c == nil {
+		return d
+	}
+	d.Candidate, d.Proposed, d.Authors, d.Irreversible = c.Digest, true, c.Authors, w.Release.Spec.Irreversible
+	if c.Halted != nil {
+		d.Halted = c.Halted.Reason
+	}
+	d.Parts = []Part{w.templates(), w.services(), w.checks(), w.config(), w.parameters(), w.policyChanges()}
+	d.Digest = recompute(w)
+	return d
+}
+
+func (w *World) templates() Part {
+	part, st, c := Part{Name: "Pod template"}, w.status(), w.status().Candidate
+	var before, after any
+	var activeImages []string
+	if a := st.Active; a != nil {
+		activeImages = a.Images
+		if d := w.Deployments[a.Color]; d != nil {
+			before = original(unpinned(d.Spec.Template, a.Images, c.Images), a.Config)
+			if hash, err := digest.TemplateHash(d.Spec.Template); err == nil && hash != a.TemplateHash {
+				part.Says = append(part.Says, fmt.Sprintf("Deployment %s of the active revision was modified after its promotion", d.Name))
+			}
+		} else {
+			part.Says = append(part.Says, "You cannot read the active revision, so you see all fields of the candidate")
+		}
+	}
+	if st.AdoptedContent() != "" {
+		if d := w.Deployments[c.Color.Other()]; d != nil {
+			before = original(unpinned(d.Spec.Template, st.Adopted.Images, c.Images), nil)
+		}
+		part.Says = append(part.Says, fmt.Sprintf("A rollback of this first promotion runs a copy of Deployment %s. An approval covers this copy too", st.Adopted.Name))
+	}
+	if d := w.Deployments[c.Color]; d != nil && w.holds(c) {
+		after = original(unpinned(d.Spec.Template, c.Images, activeImages), c.Config)
+	} else {
+		after = digest.ApprovedTemplate(w.Release.Spec.Template)
+		part.Says = append(part.Says, fmt.Sprintf("The %s Deployment does not run the candidate yet, or you cannot read it. The template comes from the spec, without the defaults of the API server", c.Color))
+	}
+	if part.Changes = changes("", before, after); before != nil && len(part.Changes) == 0 && !reflect.DeepEqual(before, after) {
+		part.Says = append(part.Says, "The templates differ in a way that this comparison cannot show. Compare the Deployments: kubectl get deployments -o yaml")
+	}
+	return part
+}
+
+// holds reports whether the candidate's Deployment has the template that the operator
+// recorded.
+func (w *World) holds(c *v1alpha1.CandidateStatus) bool {
+	d := w.Deployments[c.Color]
+	if d == nil || c.TemplateHash == "" {
+		return false
+	}
+	hash, err := digest.TemplateHash(d.Spec.Template)
+	return err == nil && hash == c.TemplateHash
+}
+
+// unpinned removes the image digests that the operator added, so that people see the tags
+// that they wrote. It leaves the digest if the other revision has the same tag with another
+// digest, because the diff would otherwise hide that the tag moved.
+func unpinned(template corev1.PodTemplateSpec, pinned, others []string) corev1.PodTemplateSpec {
+	template = *template.DeepCopy()
+	for _, containers := range [][]corev1.Container{template.Spec.InitContainers, template.Spec.Containers} {
+		for i := range containers {
+			image := &containers[i].Image
+			written, _, _ := strings.Cut(*image, "@")
+			moved := slices.ContainsFunc(others, func(o string) bool { return strings.HasPrefix(o, written+"@") && o != *image })
+			if slices.Contains(pinned, *image) && !moved {
+				*image = written
+			}
+		}
+	}
+	return template
+}
+
+// original replaces the names of ConfigMap and Secret copies by the names that the author
+// wrote. The diff shows changes of their data separately.
+func original(template corev1.PodTemplateSpec, config []v1alpha1.ConfigCopy) any {
+	template = *template.DeepCopy()
+	back := slices.Clone(config)
+	for i, c := range config {
+		back[i].Name, back[i].Copy = c.Copy, c.Name
+	}
+	configcopy.Rewrite(&template, back) // only references, because another field can contain the same text
+	return digest.ApprovedTemplate(template)
+}
+
+// approvedService has the fields of a Service that people approve.
+type approvedService struct {
+	Name    string               `json:"name"`
+	Preview string               `json:"preview"`
+	Ports   []corev1.ServicePort `json:"ports,omitempty"`
+	// Type and ExternalIPs show that a new Service is public. The digest does not cover them.
+	Type        corev1.ServiceType `json:"type,omitempty"`
+	ExternalIPs []string           `json:"externalIPs,omitempty"`
+}
+
+func (w *World) services() Part {
+	part := Part{Name: "Services"}
+	approved := func(refs []v1alpha1.ServiceRef) (all []approvedService) {
+		for _, ref := range refs {
+			s := approvedService{Name: ref.Name, Preview: ref.PreviewServiceName(), Ports: digest.ApprovedPorts(ref.ServedPorts())}
+			if svc := w.Services[ref.Name]; svc != nil {
+				s.Ports, s.ExternalIPs = digest.ApprovedPorts(ref.ApprovedPorts(svc.Spec.Ports)), svc.Spec.ExternalIPs
+				if svc.Spec.Type != corev1.ServiceTypeClusterIP {
+					s.Type = svc.Spec.Type
+				}
+			}
+			all = append(all, s)
+		}
+		return all
+	}
+	var before []approvedService
+	if a := w.status().Active; a != nil {
+		before = approved(a.Services)
+		for i, s := range before { // of ports that its spec did not list, the active revision has only a hash
+			if hash := a.PortHashes[s.Name]; hash != "" && hash != digest.Ports(s.Ports) {
+				before[i].Ports = nil
+			}
+		}
+	}
+	part.Changes = changes("services", before, approved(w.Release.Spec.Services))
+	return part
+}
+
+func (w *World) checks() Part {
+	part := Part{Name: "Checks"}
+	var before []v1alpha1.Check
+	if a := w.status().Active; a != nil {
+		before = a.AfterSwitch
+	}
+	now := w.spec().Checks
+	if now == nil {
+		now = &v1alpha1.Checks{}
+	}
+	part.Changes = changes("afterSwitch", before, now.AfterSwitch)
+	if w.status().Active == nil {
+		part.Changes = append(part.Changes, changes("beforeSwitch", nil, now.BeforeSwitch)...)
+		return part
+	}
+	// The active revision has only hashes of these checks.
+	had, has := w.status().Active.CheckHashes, digest.Checks(now.BeforeSwitch)
+	part.Says = hashChanges("Check", "runs before the switch", had, has)
+	changed := slices.DeleteFunc(slices.Clone(now.BeforeSwitch), func(c v1alpha1.Check) bool { return has[c.Name] == had[c.Name] })
+	part.Changes = append(part.Changes, changes("beforeSwitch", nil, changed)...)
+	return part
+}
+
+// hashChanges names the checks or rules of the active revision that the candidate removes or changes.
+func hashChanges(kind, does string, had, has map[string]string) (says []string) {
+	for _, name := range slices.Sorted(maps.Keys(had)) {
+		if has[name] == "" {
+			says = append(says, fmt.Sprintf("%s %s no longer %s", kind, name, does))
+		} else if has[name] != had[name] {
+			says = append(says, fmt.Sprintf("%s %s has changed. You see its new definition", kind, name))
+		}
+	}
+	return says
+}
+
+func (w *World) config() Part {
+	var before []v1alpha1.ConfigCopy
+	if a := w.status().Active; a != nil {
+		before = a.Config
+	}
+	part := w.configChanges(before, w.status().Candidate.Config)
+	_, live := configcopy.Split(w.Release.Spec)
+	for _, ref := range live {
+		part.Says = append(part.Says, fmt.Sprintf("An approval does not cover the data of %s %s, which can change at any time", ref.Kind, ref.Name))
+	}
+	return part
+}
+
+func (w *World) configChanges(before, after []v1alpha1.ConfigCopy) Part {
+	part, had := Part{Name: "ConfigMaps and Secrets"}, map[string]v1alpha1.ConfigCopy{}
+	for _, c := range before {
+		had[string(c.Kind)+" "+c.Name] = c
+	}
+	for _, c := range after {
+		key := string(c.Kind) + " " + c.Name
+		was, is := had[key]
+		delete(had, key)
+		if is && was.Hash == c.Hash && was.Absent == c.Absent {
+			continue
+		}
+		part.Changes = append(part.Changes, w.contents(key, c, was)...)
+	}
+	for _, key := range slices.Sorted(maps.Keys(had)) {
+		part.Changes = append(part.Changes, Change{Path: key, Before: new(had[key].Hash)})
+	}
+	return part
+}
+
+// contents compares the data of two ConfigMaps. For Secrets it compares only the hashes, so
+// the output never contains their data.
+func (w *World) contents(key string, c, was v1alpha1.ConfigCopy) []Change {
+	state := func(c v1alpha1.ConfigCopy) *string {
+		if c.Absent {
+			return new("does not exist")
+		}
+		return &c.Hash
+	}
+	all := []Change{{Path: key, After: state(c)}}
+	if was.Hash != "" {
+		all[0].Before = state(was)
+	}
+	if now := w.ConfigMaps[c.Copy]; c.Kind == v1alpha1.ConfigMap && now != nil {
+		then := w.ConfigMaps[was.Copy]
+		if then == nil {
+			then = &corev1.ConfigMap{}
+		}
+		all = append(all, changes(key+" data", then.Data, now.Data)...)
+		all = append(all, changes(key+" binaryData", then.BinaryData, now.BinaryData)...)
+	}
+	return all
+}
+
+// parameters are the settings that the status records for the active revision.
+type parameters struct {
+	Irreversible            bool                    `json:"irreversible"`
+	DeletionPolicy          v1alpha1.DeletionPolicy `json:"deletionPolicy"`
+	ObservationSeconds      int32                   `json:"observationSeconds"`
+	OverlapSeconds          int32                   `json:"overlapSeconds"`
+	ScaleDownDelaySeconds   *int32                  `json:"scaleDownDelaySeconds"`
+	ReadinessGraceSeconds   *int32                  `json:"readinessGraceSeconds"`
+	MinReadySeconds         int32                   `json:"minReadySeconds"`
+	ProgressDeadlineSeconds int32                   `json:"progressDeadlineSeconds"`
+}
+
+func parametersOf(c v1alpha1.Content) parameters {
+	return parameters{
+		c.Irreversible, cmp.Or(c.DeletionPolicy, v1alpha1.RetainOnDeletion), c.ObservationSeconds, c.OverlapSeconds,
+		&c.ScaleDownDelaySeconds, &c.ReadinessGraceSeconds, c.MinReadySeconds, c.ProgressDeadlineSeconds,
+	}
+}
+
+func (w *World) parameters() Part {
+	part, spec := Part{Name: "Parameters"}, &w.Release.Spec
+	var before any
+	var had map[string]string
+	if a := w.status().Active; a != nil {
+		before, had = parametersOf(a.Content), a.RuleHashes
+	}
+	part.Changes = changes("", before, parameters{spec.Irreversible, cmp.Or(spec.DeletionPolicy, v1alpha1.RetainOnDeletion), spec.ObservationSeconds, spec.OverlapSeconds, spec.ScaleDownDelaySeconds, spec.ReadinessGraceSeconds, spec.MinReadySeconds, spec.ProgressDeadlineSeconds})
+	has := digest.Rules(spec.AdditionalApprovalRules)
+	changed := slices.DeleteFunc(slices.Clone(spec.AdditionalApprovalRules), func(r v1alpha1.ApprovalRule) bool { return has[r.Name] == had[r.Name] })
+	part.Changes = append(part.Changes, changes("additionalApprovalRules", nil, changed)...)
+	part.Says = hashChanges("Approval rule", "applies", had, has)
+	return part
+}
+
+// policyChanges compares the policies that the digest covers with the current ones.
+func (w *World) policyChanges() Part {
+	part := Part{Name: "Policies"}
+	covered, inForce, err := w.covered()
+	switch {
+	case err != nil:
+		part.Says = []string{err.Error()}
+	case w.PoliciesHidden:
+		part.Says = []string{"You cannot read the current policies"}
+	default:
+		part.Changes = changes("", byName(covered), byName(inForce))
+		part.Says = []string{"The digest covers the current policies"}
+		if len(part.Changes) > 0 {
+			part.Says = []string{"The digest covers the old values. Approvals must also satisfy the current ones"}
+		}
+	}
+	return part
+}
+
+func byName(policies []approval.Policy) map[string]approval.Policy {
+	all := map[string]approval.Policy{}
+	for _, p := range policies {
+		all[p.Name] = p
+	}
+	return all
+}
+
+// covered returns the policies that the candidate's digest covers, and the current ones.
+func (w *World) covered() (covered, inForce []approval.Policy, err error) {
+	inForce = approval.Requirements(approval.Applicable(w.Policies, w.Release.Namespace, w.Release.Spec.AdditionalApprovalRules))
+	text := w.status().Candidate.Policies
+	if text == "" {
+		return inForce, inForce, nil
+	}
+	covered, err = approval.DecodePolicies(text)
+	return covered, inForce, err
+}
+
+// Text prints the report.
+func (d Diff) Text(style Style) string {
+	p := &page{Style: style}
+	p.line(cell{fmt.Sprintf("Release %s in namespace %s", d.Name, d.Namespace), strong})
+	rows := [][]cell{{text("active"), text("%s", orNone(d.Active))}}
+	if !d.Proposed {
+		p.table(rows)
+		p.line(text("There is no candidate to compare with the active revision."))
+		p.notes(d.Notes)
+		return p.String()
+	}
+	rows = append(rows, []cell{text("candidate"), text("%s", orNone(d.Candidate))}, []cell{text("authors"), text("%s", strings.Join(d.Authors, ", "))})
+	p.table(rows)
+	if d.Irreversible {
+		p.line(cell{"  The candidate is marked irreversible, so Countersign will not roll it back automatically.", bad})
+	}
+	if d.Halted != "" {
+		p.line(cell{fmt.Sprintf("  The candidate is halted (%s), so nobody can approve it.", d.Halted), doubtful})
+	}
+	for _, part := range d.Parts {
+		if len(part.Changes)+len(part.Says) > 0 {
+			p.part(part)
+		}
+	}
+	if same := Unchanged(d.Parts); len(same) > 0 && d.Active != "" {
+		p.section("Unchanged")
+		p.line(text("  %s", strings.Join(same, ", ")))
+	}
+	p.recomputed(d.Digest)
+	p.notes(d.Notes)
+	return p.String()
+}
+
+// Unchanged returns the names of the parts without changes and notes.
+func Unchanged(parts []Part) (names []string) {
+	for _, part := range parts {
+		if len(part.Changes)+len(part.Says) == 0 {
+			names = append(names, part.Name)
+		}
+	}
+	return names
+}
+
+func orNone(digest string) string {
+	if digest == "" {
+		return "none"
+	}
+	return digest
+}
+
+func (p *page) part(part Part) {
+	p.section(part.Name)
+	value := func(s *string) string { return strings.ReplaceAll(*s, `\`, `\\`) } // the page prints a line break as \n
+	for _, c := range part.Changes {
+		switch {
+		case c.Before == nil:
+			p.line(cell{fmt.Sprintf("  + %s: %s", c.Path, value(c.After)), good})
+		case c.After == nil:
+			p.line(cell{fmt.Sprintf("  - %s: %s", c.Path, value(c.Before)), bad})
+		default:
+			p.line(cell{fmt.Sprintf("  ~ %s: %s -> %s", c.Path, value(c.Before), value(c.After)), doubtful})
+		}
+	}
+	for _, says := range part.Says {
+		p.message(says, plain)
+	}
+}
+
+func (p *page) recomputed(r Recomputed) {
+	p.section("Digest")
+	switch {
+	case r.Matches:
+		p.line(cell{"  matches: the plugin computed the same digest from the objects in the cluster", good})
+	case r.Computed != "":
+		p.line(cell{"  DOES NOT MATCH: the plugin computed " + r.Computed + " from the objects in the cluster", bad})
+	default:
+		p.line(cell{"  not verified", doubtful})
+	}
+	for _, why := range r.Why {
+		p.message(why, plain)
+	}
+}

@@ -1,0 +1,337 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package view
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/config/policy"
+	"github.com/countersign/countersign/controllers/identity"
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+)
+
+// Gate holds the objects that protect promotions. A nil object does not exist, unless Unread
+// has an entry for it.
+type Gate struct {
+	// WantedPolicies, WantedBindings and WantedWebhook are the manifests of this version.
+	WantedPolicies []admissionregistrationv1.ValidatingAdmissionPolicy
+	WantedBindings []admissionregistrationv1.ValidatingAdmissionPolicyBinding
+
+	Policies      map[string]*admissionregistrationv1.ValidatingAdmissionPolicy
+	Bindings      map[string]*admissionregistrationv1.ValidatingAdmissionPolicyBinding
+	WantedWebhook *admissionregistrationv1.MutatingWebhookConfiguration
+	Webhook       *admissionregistrationv1.MutatingWebhookConfiguration
+	// Keys is the ConfigMap with the trusted keys.
+	Keys *corev1.ConfigMap
+	// Processes are the Deployments of the operator and its webhook.
+	Processes []appsv1.Deployment
+	// PodSecurity is the level of the Pod Security Standards that Namespace enforces, or
+	// empty.
+	Namespace, PodSecurity string
+	// Releases have the result of the self-test in their conditions.
+	Releases []v1alpha1.Release
+	// Person is the user of the plugin.
+	Person *Person
+	// Unread has the reason for each guard that the user is not allowed to read.
+	Unread map[string]string
+}
+
+// Guards are the parts of the approval gate.
+const (
+	GuardPolicies    = "admission policies"
+	GuardBindings    = "bindings"
+	GuardWebhook     = "webhook"
+	GuardKeys        = "trusted keys"
+	GuardProcesses   = "operator"
+	GuardSelfTest    = "self-test"
+	GuardPodSecurity = "pod security"
+	GuardLogin       = "your login"
+)
+
+// States of a guard.
+const (
+	StateIntact  = "intact"
+	StateBroken  = "broken"
+	StateUnknown = "unknown"
+	// StateOpen is a missing guard that is optional.
+	StateOpen = "open"
+)
+
+// Stopped says what it means that no Pod of the operator is available.
+const Stopped = "The operator is not running. There are no promotions, rollbacks or repairs until you fix it. Active revisions keep serving. To roll back meanwhile: docs/recovery.md, Roll back without the operator"
+
+// OperatorName is the name of the operator's Deployment.
+const OperatorName = "countersign-operator"
+
+// Checkup is the report of kubectl countersign doctor.
+type Checkup struct {
+	Findings []Finding `json:"findings"`
+	// stopped is true if no Pod of the operator is available.
+	stopped bool
+}
+
+// Finding is the state of one guard.
+type Finding struct {
+	Guard string `json:"guard"`
+	State string `json:"state"`
+	Says  string `json:"says"`
+}
+
+// Intact reports whether no guard is broken. A guard can still be unknown.
+func (c Checkup) Intact() bool {
+	return !slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.State == StateBroken })
+}
+
+// CheckupOf finds guards that are missing or turned off. Only the self-test of the operator
+// compares each policy in full and tries it.
+func CheckupOf(g *Gate) (c Checkup) {
+	c.policies(g)
+	c.bindings(g)
+	c.webhook(g)
+	c.keys(g)
+	c.processes(g)
+	c.selfTest(g)
+	c.podSecurity(g)
+	c.login(g)
+	return c
+}
+
+func (c *Checkup) find(guard, state, format string, args ...any) {
+	c.Findings = append(c.Findings, Finding{guard, state, fmt.Sprintf(format, args...)})
+}
+
+// unread reports a guard as unknown if the user is not allowed to read it.
+func (c *Checkup) unread(g *Gate, guard string) bool {
+	why, is := g.Unread[guard]
+	if is {
+		c.find(guard, StateUnknown, "%s", why)
+	}
+	return is
+}
+
+func (c *Checkup) policies(g *Gate) {
+	if c.unread(g, GuardPolicies) {
+		return
+	}
+	broken := 0
+	for i := range g.WantedPolicies {
+		want := &g.WantedPolicies[i]
+		switch p := g.Policies[want.Name]; {
+		case p == nil:
+			c.find(GuardPolicies, StateBroken, "ValidatingAdmissionPolicy %s is missing. %s", want.Name, policy.Install)
+		case failure(p.Spec.FailurePolicy) != failure(want.Spec.FailurePolicy):
+			c.find(GuardPolicies, StateBroken, "ValidatingAdmissionPolicy %s has failurePolicy %s instead of %s. %s",
+				want.Name, failure(p.Spec.FailurePolicy), failure(want.Spec.FailurePolicy), policy.Replace("ValidatingAdmissionPolicy", want.Name))
+		default:
+			continue
+		}
+		broken++
+	}
+	if broken == 0 {
+		c.find(GuardPolicies, StateIntact, "all %d are installed", len(g.WantedPolicies))
+	}
+}
+
+func (c *Checkup) bindings(g *Gate) {
+	if c.unread(g, GuardBindings) {
+		return
+	}
+	broken := 0
+	for i := range g.WantedBindings {
+		name := g.WantedBindings[i].Name
+		switch b := g.Bindings[name]; {
+		case b == nil:
+			c.find(GuardBindings, StateBroken, "ValidatingAdmissionPolicyBinding %s is missing, so its policy refuses nothing. %s", name, policy.Install)
+		case !slices.Contains(b.Spec.ValidationActions, admissionregistrationv1.Deny):
+			c.find(GuardBindings, StateBroken, "ValidatingAdmissionPolicyBinding %s does not deny requests (validationActions %v). %s", name, b.Spec.ValidationActions, policy.Replace("ValidatingAdmissionPolicyBinding", name))
+		default:
+			err := policy.SameBinding(b, &g.WantedBindings[i])
+			if err == nil {
+				continue
+			}
+			c.find(GuardBindings, StateBroken, "%v", err)
+		}
+		broken++
+	}
+	if broken == 0 {
+		c.find(GuardBindings, StateIntact, "all %d deny forbidden requests", len(g.WantedBindings))
+	}
+}
+
+func (c *Checkup) webhook(g *Gate) {
+	restore := policy.Replace("MutatingWebhookConfiguration", "countersign")
+	if c.unread(g, GuardWebhook) {
+		return
+	}
+	if g.Webhook == nil {
+		c.find(GuardWebhook, StateBroken, "MutatingWebhookConfiguration countersign is missing, so votes are not signed. %s", policy.Install)
+		return
+	}
+	for i := range g.WantedWebhook.Webhooks {
+		want := &g.WantedWebhook.Webhooks[i]
+		k := slices.IndexFunc(g.Webhook.Webhooks, func(h admissionregistrationv1.MutatingWebhook) bool { return h.Name == want.Name })
+		if k < 0 {
+			c.find(GuardWebhook, StateBroken, "MutatingWebhookConfiguration countersign lacks webhook %s. %s", want.Name, restore)
+			return
+		}
+		if wanted, is := failure(want.FailurePolicy), failure(g.Webhook.Webhooks[k].FailurePolicy); wanted != is {
+			c.find(GuardWebhook, StateBroken, "Webhook %s has failurePolicy %s instead of %s. %s", want.Name, is, wanted, restore)
+			return
+		}
+	}
+	c.find(GuardWebhook, StateIntact, "%s configured", plural(len(g.WantedWebhook.Webhooks), "webhook"))
+}
+
+// failure returns the failure policy with the default of the API server.
+func failure(p *admissionregistrationv1.FailurePolicyType) admissionregistrationv1.FailurePolicyType {
+	if p == nil {
+		return admissionregistrationv1.Fail
+	}
+	return *p
+}
+
+func (c *Checkup) keys(g *Gate) {
+	if c.unread(g, GuardKeys) {
+		return
+	}
+	if g.Keys == nil || len(g.Keys.Data)+len(g.Keys.BinaryData) == 0 {
+		c.find(GuardKeys, StateBroken, "ConfigMap countersign-trusted-keys is missing or empty. The operator creates it, so check that the operator is running: kubectl get deployments -n countersign-system")
+		return
+	}
+	c.find(GuardKeys, StateIntact, "ConfigMap %s exists", g.Keys.Name)
+}
+
+func (c *Checkup) processes(g *Gate) {
+	if c.unread(g, GuardProcesses) {
+		return
+	}
+	if len(g.Processes) == 0 {
+		c.find(GuardProcesses, StateUnknown, "The namespace of the operator has no Deployments. If the operator runs in another namespace, set --system-namespace")
+		return
+	}
+	broken := 0
+	for i := range g.Processes {
+		if d := &g.Processes[i]; d.Status.AvailableReplicas == 0 && d.Name != "countersign-web" { // the gate works without the pages
+			broken++
+			c.stopped = c.stopped || d.Name == OperatorName
+			c.find(GuardProcesses, StateBroken, "Deployment %s has no available Pods. Find the cause: kubectl describe deployment %s -n %s", d.Name, d.Name, d.Namespace)
+		}
+	}
+	if broken == 0 {
+		c.find(GuardProcesses, StateIntact, "%s available", plural(len(g.Processes), "Deployment"))
+	}
+}
+
+// selfTest reads the result from the Releases. The operator reports a broken gate only on a
+// Release that could be promoted otherwise.
+func (c *Checkup) selfTest(g *Gate) {
+	if c.unread(g, GuardSelfTest) {
+		return
+	}
+	stopped, promotable := 0, 0
+	for i := range g.Releases {
+		rel := &g.Releases[i]
+		approved := meta.FindStatusCondition(rel.Status.Conditions, v1alpha1.ConditionApproved)
+		switch {
+		case approved == nil:
+		case approved.Reason == v1alpha1.ReasonGateBroken:
+			stopped++
+			c.find(GuardSelfTest, StateBroken, "Release %s: %s", rel.Name, approved.Message)
+		case approved.Reason == v1alpha1.ReasonGateNotVerified:
+			stopped++
+			c.find(GuardSelfTest, StateUnknown, "Release %s: %s", rel.Name, approved.Message)
+		case approved.Reason == v1alpha1.ReasonQuorumMet:
+			promotable++
+		}
+	}
+	switch {
+	case stopped > 0:
+	case promotable > 0:
+		c.find(GuardSelfTest, StateIntact, "it does not block approved Releases")
+	default:
+		c.find(GuardSelfTest, StateUnknown, "No approved Release in this namespace shows the result. See its events: kubectl get events -n countersign-probe")
+	}
+}
+
+// podSecurity matters because the Pods of a candidate start before anybody approves them.
+func (c *Checkup) podSecurity(g *Gate) {
+	switch {
+	case c.unread(g, GuardPodSecurity):
+	case g.PodSecurity == "" || g.PodSecurity == "privileged":
+		c.find(GuardPodSecurity, StateOpen, "Namespace %s does not enforce a Pod Security level. Candidates can access files and devices of their nodes before anybody approves them, "+
+			"unless an ApprovalPolicy sets requirements.podSecurity. Enforce a level: kubectl label namespace %s pod-security.kubernetes.io/enforce=restricted", g.Namespace, g.Namespace)
+	default:
+		c.find(GuardPodSecurity, StateIntact, "namespace %s enforces level %s", g.Namespace, g.PodSecurity)
+	}
+}
+
+// login reports whether the user could vote, if a policy names them. The accepted logins are in the
+// policy, where only administrators and auditors can read them.
+func (c *Checkup) login(g *Gate) {
+	votes := g.Policies[VotesPolicy]
+	if g.Person == nil || votes == nil {
+		return
+	}
+	switch accepted := AcceptedLogins(votes); {
+	case accepted == nil:
+		c.find(GuardLogin, StateUnknown, "Policy %s has an unknown list of logins", votes.Name)
+	case !PeopleOf(votes).IsPerson(g.Person.User):
+		c.find(GuardLogin, StateOpen, "%s cannot vote, because this cluster counts the name as a program. See docs/identity.md", g.Person.User)
+	case accepted.Prove(g.Person.Extra):
+		c.find(GuardLogin, StateIntact, "%s signed in personally and can vote, if a policy allows it", g.Person.User)
+	default:
+		c.find(GuardLogin, StateOpen, "%s cannot vote with this login, because it lacks %s. See docs/identity.md", g.Person.User, accepted.Wanted())
+	}
+}
+
+// Text prints the report.
+func (c Checkup) Text(style Style) string {
+	p := &page{Style: style}
+	switch {
+	case c.stopped:
+		p.line(cell{Stopped, bad})
+	case !c.Intact():
+		p.line(cell{"The approval gate is not intact. Promotions are blocked until you fix it. Automatic rollbacks still work.", bad})
+	case slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.State == StateUnknown }):
+		p.line(cell{"The plugin found no problems, but could not check every part of the approval gate.", doubtful})
+	default:
+		p.line(cell{"The approval gate is intact.", good})
+	}
+	p.text.WriteByte('\n')
+	tones := map[string]tone{StateIntact: good, StateBroken: bad, StateUnknown: doubtful, StateOpen: doubtful}
+	var rows [][]cell
+	for _, f := range c.Findings {
+		rows = append(rows, []cell{{f.State, tones[f.State]}, text("%s", f.Guard), text("%s", f.Says)})
+	}
+	p.table(rows)
+	return p.String()
+}
+
+// VotesPolicy is the admission policy for votes.
+const VotesPolicy = "release-votes.countersign.dev"
+
+// AcceptedLogins returns the logins in VotesPolicy, or nil if it has no valid list.
+func AcceptedLogins(votes *admissionregistrationv1.ValidatingAdmissionPolicy) (accepted identity.Logins) {
+	for _, v := range votes.Spec.Variables {
+		if v.Name == "logins" {
+			accepted, _ = identity.ParseLogins(v.Expression)
+		}
+	}
+	return accepted
+}
+
+// PeopleOf returns the rule for people in VotesPolicy, or the zero value if it has no valid one.
+func PeopleOf(votes *admissionregistrationv1.ValidatingAdmissionPolicy) identity.Rule {
+	expressions := map[string]string{}
+	for _, v := range votes.Spec.Variables {
+		expressions[v.Name] = v.Expression
+	}
+	rule, _ := identity.FromVariables(expressions)
+	return rule
+}

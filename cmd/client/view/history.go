@@ -1,0 +1,177 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/receipt"
+)
+
+// History is the report of kubectl countersign history: past switches, and the revision
+// history.
+type History struct {
+	Name      string                  `json:"name"`
+	Namespace string                  `json:"namespace"`
+	Switches  []v1alpha1.HistoryEntry `json:"switches"`
+	Revisions []Revision              `json:"kept,omitempty"`
+	Notes     []string                `json:"notes,omitempty"`
+}
+
+// Revision is an entry of the revision history.
+type Revision struct {
+	v1alpha1.PastRevision
+	// Command rolls back to the revision. It is empty unless the last promotion replaced it.
+	Command string `json:"command,omitempty"`
+	Active  bool   `json:"active,omitempty"`
+}
+
+func HistoryOf(w *World) History {
+	st := w.status()
+	h := History{Name: w.Release.Name, Namespace: w.Release.Namespace, Switches: st.History, Notes: slices.Concat(older(&w.Release), w.Unread, w.undo())}
+	for _, k := range st.Revisions {
+		revision := Revision{PastRevision: k, Active: st.Active != nil && st.Active.Digest == k.Digest}
+		if request := st.RollbackRequestTo(k); request != "" {
+			var more []string
+			if strings.HasPrefix(request, v1alpha1.IrreversiblePrefix) {
+				more = append(more, "--irreversible")
+			}
+			revision.Command = Line(&w.Release, "rollback", more...)
+		}
+		h.Revisions = append(h.Revisions, revision)
+	}
+	return h
+}
+
+// Text prints the report.
+func (h History) Text(style Style) string {
+	p := &page{Style: style}
+	if len(h.Switches) == 0 {
+		p.line(cell{fmt.Sprintf("No revision of Release %s in namespace %s was promoted yet.", h.Name, h.Namespace), strong})
+	} else {
+		p.line(cell{fmt.Sprintf("Switches of Release %s in namespace %s, latest first", h.Name, h.Namespace), strong})
+	}
+	rows := [][]cell{{text("EPOCH"), text("TIME"), text("REASON"), text("COLOR"), text("IMAGE"), text("DIGEST"), text("DETAILS")}}
+	for _, e := range h.Switches {
+		rows = append(rows, []cell{text("%d", e.Epoch), text("%s", clock(e.Time.Time)), text("%s", e.Reason), text("%s", e.Color), text("%s", p.Image(e.Image)), text("%s", p.Digest(e.Digest)), text("%s", Details(e))})
+	}
+	if len(h.Switches) > 0 {
+		p.table(rows)
+	}
+	if len(h.Revisions) > 0 {
+		p.section("Revision history")
+		rows = nil
+		for _, k := range h.Revisions {
+			command := cmp.Or(k.Command, "needs approvals again")
+			if k.Active {
+				command = "active"
+			}
+			rows = append(rows, []cell{text("epoch %d", k.Epoch), text("%s", p.Digest(k.Digest)), text("%s", command)})
+		}
+		p.table(rows)
+	}
+	p.notes(h.Notes)
+	return p.String()
+}
+
+// OlderRevisions says what to do if a rollback cannot restore a revision.
+const OlderRevisions = "Older revisions must pass the gate again: apply one, and get it approved or use break-glass"
+
+// RollbackOf returns the request for the only rollback that needs no approval, and the digest of its target. Both
+// are empty if there is none.
+func RollbackOf(st *v1alpha1.ReleaseStatus) (request, target string) {
+	if st.Active != nil && st.Previous != nil {
+		return st.Active.RollbackRequest(), st.Previous.Digest
+	}
+	for _, k := range st.Revisions {
+		if request := st.RollbackRequestTo(k); request != "" {
+			return request, k.Digest
+		}
+	}
+	return "", ""
+}
+
+// Details says who caused a switch.
+func Details(e v1alpha1.HistoryEntry) string {
+	switch {
+	case e.BreakGlass != nil && e.BreakGlass.ReviewedBy != "":
+		return fmt.Sprintf("break-glass by %s (%q: %q), reviewed by %s", e.BreakGlass.By, e.BreakGlass.Ticket, e.BreakGlass.Reason, e.BreakGlass.ReviewedBy)
+	case e.BreakGlass != nil:
+		return fmt.Sprintf("break-glass by %s (%q: %q), not reviewed yet", e.BreakGlass.By, e.BreakGlass.Ticket, e.BreakGlass.Reason)
+	case e.Reason == v1alpha1.SwitchUndo:
+		return "rollback undone by " + e.AskedBy
+	case e.AskedBy != "":
+		return "requested by " + e.AskedBy
+	case len(e.Approvers) > 0:
+		return "approved by " + strings.Join(e.Approvers, ", ")
+	case e.Message != "":
+		return e.Message
+	}
+	return "automatic"
+}
+
+// Image returns the last part of an image's name, unless the style is wide.
+func (s Style) Image(name string) string {
+	if s.Wide {
+		return name
+	}
+	name, _, _ = strings.Cut(name, "@")
+	return name[strings.LastIndex(name, "/")+1:]
+}
+
+// Between compares two revisions of World.Records. It returns nil if one is missing. An empty from means the first revision.
+func Between(w *World, from, to string) []Part {
+	a, hasFrom := w.Records[from]
+	b, hasTo := w.Records[to]
+	if !hasTo || !hasFrom && from != "" {
+		return nil
+	}
+	var template, settings any
+	if hasFrom {
+		template, settings = original(unpinned(a.Template, a.Content.Images, b.Content.Images), a.Content.Config), parametersOf(a.Content)
+	}
+	return []Part{
+		{Name: "Pod template", Changes: changes("", template, original(unpinned(b.Template, b.Content.Images, a.Content.Images), b.Content.Config))},
+		{Name: "Services", Changes: append(changes("services", a.Content.Services, b.Content.Services),
+			changes("hash of ports", a.Content.PortHashes, b.Content.PortHashes)...)},
+		{Name: "Checks", Changes: append(changes("hash of beforeSwitch", a.Content.CheckHashes, b.Content.CheckHashes),
+			changes("afterSwitch", a.Content.AfterSwitch, b.Content.AfterSwitch)...)},
+		w.configChanges(a.Content.Config, b.Content.Config),
+		{Name: "Parameters", Changes: changes("", settings, parametersOf(b.Content))},
+	}
+}
+
+// Approver is a person whose approval counted for a switch.
+type Approver struct {
+	User, Rule string
+	// Verified is true if the receipt is valid, and Invalid says why it is not. Neither is set if the Release no longer has it.
+	Verified bool
+	Invalid  string
+}
+
+// Approvers returns the approvers of a switch. With a verifier, it verifies their receipts again.
+func Approvers(rel *v1alpha1.Release, e v1alpha1.HistoryEntry, verifier *receipt.Verifier) (all []Approver) {
+	var votes []receipt.Checked
+	if verifier != nil {
+		votes = receipt.Read(rel, receipt.Vote, claimedCluster(rel), verifier)
+	}
+	for i, user := range e.Approvers {
+		a := Approver{User: user}
+		if i < len(e.Rules) {
+			a.Rule = e.Rules[i]
+		}
+		slot, _ := receipt.Vote.SlotOf(rel, user)
+		for _, v := range votes {
+			if v.Slot == slot && v.Digest == e.Digest && v.Decision == receipt.Approve {
+				a.Verified, a.Invalid = v.User == user, v.Problem()
+			}
+		}
+		all = append(all, a)
+	}
+	return all
+}

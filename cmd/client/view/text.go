@@ -1,0 +1,161 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package view
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+)
+
+// Style controls the text output.
+type Style struct {
+	// Color highlights text with the colors of the terminal.
+	Color bool
+	// Wide shows full digests.
+	Wide bool
+}
+
+// tone is the meaning of a text, which decides its color.
+type tone int
+
+const (
+	plain tone = iota
+	strong
+	good
+	bad
+	doubtful
+)
+
+var escapes = map[tone]string{strong: "\x1b[1m", good: "\x1b[32m", bad: "\x1b[31m", doubtful: "\x1b[33m"}
+
+const reset = "\x1b[0m"
+
+type cell struct {
+	text string
+	tone tone
+}
+
+func text(format string, args ...any) cell { return cell{text: fmt.Sprintf(format, args...)} }
+
+// page collects the lines of a report.
+type page struct {
+	Style
+	text strings.Builder
+}
+
+func (p *page) paint(c cell) string {
+	s := printable(c.text)
+	if escape := escapes[c.tone]; p.Color && escape != "" && s != "" {
+		return escape + s + reset
+	}
+	return s
+}
+
+func (p *page) line(cells ...cell) {
+	for i, c := range cells {
+		if i > 0 {
+			p.text.WriteByte(' ')
+		}
+		p.text.WriteString(p.paint(c))
+	}
+	p.text.WriteByte('\n')
+}
+
+func (p *page) section(title string) {
+	if p.text.Len() > 0 {
+		p.text.WriteByte('\n')
+	}
+	p.line(cell{title, strong})
+}
+
+// table aligns the columns of the rows. The last cell of a row does not widen its column,
+// because it can be a long sentence.
+func (p *page) table(rows [][]cell) {
+	var widths []int
+	for _, row := range rows {
+		for i, c := range row[:max(0, len(row)-1)] {
+			if i == len(widths) {
+				widths = append(widths, 0)
+			}
+			widths[i] = max(widths[i], utf8.RuneCountInString(printable(c.text)))
+		}
+	}
+	for _, row := range rows {
+		var line strings.Builder
+		for i, c := range row {
+			line.WriteString("  " + p.paint(c))
+			if i < len(row)-1 {
+				line.WriteString(strings.Repeat(" ", widths[i]-utf8.RuneCountInString(printable(c.text))))
+			}
+		}
+		p.text.WriteString(strings.TrimRight(line.String(), " ") + "\n")
+	}
+}
+
+// message prints a message of the operator or of the plugin. It stays in one line, so that text of
+// others inside it cannot look like a message of its own.
+func (p *page) message(message string, tone tone) { p.line(cell{"  " + message, tone}) }
+
+func (p *page) String() string { return p.text.String() }
+
+var gap = regexp.MustCompile(`[^ ] {16,}`)
+
+// printable replaces control characters. Authors of a Release could otherwise hide a change
+// from its approvers with escape sequences of the terminal.
+func printable(s string) string {
+	// A long run of spaces could wrap into a line that looks like one of the plugin.
+	s = gap.ReplaceAllStringFunc(s, func(run string) string { return fmt.Sprintf("%c(%d spaces)", run[0], len(run)-1) })
+	return strings.ReplaceAll(Reveal(s), "\n", `\n`)
+}
+
+// Hidden reports whether a character is invisible, only looks like a space, or changes the direction of text.
+func Hidden(r rune) bool {
+	const blankBraille = '\u2800'
+	return unicode.IsControl(r) || r == blankBraille || r > unicode.MaxASCII &&
+		unicode.In(r, unicode.Cf, unicode.Z, unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector)
+}
+
+// Reveal replaces hidden characters by their codes. It keeps line breaks.
+func Reveal(s string) string {
+	var b strings.Builder
+	for _, r := range s {
+		if r != '\n' && Hidden(r) {
+			fmt.Fprintf(&b, `\u%04x`, r)
+		} else {
+			b.WriteRune(r)
+		}
+	}
+	return b.String()
+}
+
+const digestHead = len("sha256:") + 12
+
+// Digest shortens a digest to 12 characters, unless the style is wide.
+func (s Style) Digest(d string) string {
+	switch {
+	case d == "":
+		return "no digest yet"
+	case !s.Wide && len(d) > digestHead:
+		return d[:digestHead]
+	}
+	return d
+}
+
+func clock(t time.Time) string {
+	if t.IsZero() {
+		return ""
+	}
+	return t.UTC().Format("2006-01-02 15:04:05 UTC")
+}
+
+func plural(n int, what string) string {
+	if n == 1 {
+		return fmt.Sprintf("1 %s", what)
+	}
+	return fmt.Sprintf("%d %ss", n, what)
+}

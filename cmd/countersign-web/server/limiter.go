@@ -1,0 +1,67 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package server
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"sync"
+
+	"github.com/countersign/countersign/cmd/client/pages"
+)
+
+const (
+	// maxPages limits the memory of a process, because a page can read many large Releases.
+	maxPages = 6
+	// maxRequestsOfPerson limits the connections that one person can keep busy.
+	maxRequestsOfPerson = 8
+)
+
+var errBusy = pages.Problem{Status: http.StatusServiceUnavailable, Title: "The server is busy", Advice: "Try again in a minute."}
+
+// limiter serves one request of each person at a time. So a person who sends many delays only their own pages.
+type limiter struct {
+	mu     sync.Mutex
+	pages  chan struct{}
+	people map[string]*queue
+}
+
+// queue has the requests of one person.
+type queue struct {
+	length int
+	first  chan struct{}
+}
+
+// Limit calls page when it is the turn of the request.
+func (l *limiter) Limit(ctx context.Context, user string, page func() error) error {
+	q, length := l.count(user, +1)
+	defer l.count(user, -1)
+	if length > maxRequestsOfPerson {
+		return errBusy
+	}
+	for _, semaphore := range []chan struct{}{q.first, l.pages} {
+		select {
+		case semaphore <- struct{}{}:
+			defer func() { <-semaphore }()
+		case <-ctx.Done():
+			return errBusy
+		}
+	}
+	return page()
+}
+
+func (l *limiter) count(user string, change int) (_ *queue, length int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.people == nil {
+		l.people, l.pages = map[string]*queue{}, make(chan struct{}, maxPages)
+	}
+	q := cmp.Or(l.people[user], &queue{first: make(chan struct{}, 1)})
+	l.people[user] = q
+	if q.length += change; q.length == 0 {
+		delete(l.people, user)
+	}
+	return q, q.length
+}

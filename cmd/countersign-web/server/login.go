@@ -1,0 +1,222 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package server hosts the web pages for many people. It signs them in with OpenID Connect, and
+// forwards the token of each person to the API server:
+//
+//	/login -> identity provider -> /callback -> encrypted cookie with the token -> package pages
+//
+// It stores nothing, so its replicas share only the key for cookies. A limiter keeps one person from
+// delaying the pages of others.
+package server
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+	"github.com/countersign/countersign/cmd/client/pages"
+	"github.com/countersign/countersign/cmd/client/session"
+	"github.com/countersign/countersign/controllers/approval"
+	"github.com/countersign/countersign/controllers/receipt"
+	"github.com/go-jose/go-jose/v4/jwt"
+	"golang.org/x/oauth2"
+	"k8s.io/client-go/rest"
+)
+
+// The names of the cookies.
+const (
+	loginCookie   = "login"
+	attemptCookie = "attempt"
+	draftCookie   = "draft"
+)
+
+// attemptTime is how long a person can take to sign in.
+const attemptTime = 30 * time.Minute
+
+// OIDC configures the login with OpenID Connect.
+type OIDC struct {
+	// URL is the address of the pages, from v1alpha1.ParseSite.
+	URL                            string
+	Issuer, ClientID, ClientSecret string
+	// Scopes are requested in addition to openid.
+	Scopes []string
+	// AccessToken sends the access token to the API server instead of the ID token.
+	AccessToken bool
+	// CookieKey encrypts the cookies. All replicas need the same one.
+	CookieKey []byte
+	// Client connects to the issuer.
+	Client *http.Client
+}
+
+// host implements pages.Host. It signs people in with the authorization code flow and PKCE.
+type host struct {
+	OIDC
+	jar
+	limiter
+	provider atomic.Pointer[oidc.Provider]
+}
+
+// attempt ties the answer of the identity provider to the browser that began the login.
+type attempt struct{ State, Nonce, Verifier, Next string }
+
+// cookieOf returns one of eight names, so that several tabs can usually sign in at once. More could make the headers too large.
+func cookieOf(state string) string {
+	return fmt.Sprint(attemptCookie, sha256.Sum256([]byte(state))[0]%8)
+}
+
+// New returns the pages for people who sign in with OpenID Connect. It ignores all credentials in cluster.
+func New(cluster *rest.Config, o pages.Options, c OIDC) (http.Handler, error) {
+	cookies, err := newJar(c.CookieKey, c.URL)
+	if err != nil {
+		return nil, err
+	}
+	h := &host{OIDC: c, jar: cookies}
+	site := &pages.Site{Options: o, Host: h, Connect: func(r *http.Request) (*session.Session, error) {
+		config := rest.AnonymousClientConfig(cluster)
+		if !cookies.get(r, loginCookie, &config.BearerToken) {
+			return nil, pages.ErrNoLogin
+		}
+		config.UserAgent, config.WarningHandler = "countersign-web", rest.NoWarnings{}
+		return session.New(config, "")
+	}}
+	mux := site.Routes()
+	mux.Handle("GET /login", site.Public(h.beginLogin))
+	mux.Handle("GET /callback", site.Public(h.finishLogin))
+	mux.Handle("POST /logout", site.Public(h.logout))
+	return pages.Protect(mux), nil
+}
+
+// discover reads the configuration of the issuer at the first login, so that the process can start without it.
+func (h *host) discover(ctx context.Context) (*oidc.Provider, *oauth2.Config, error) {
+	if h.provider.Load() == nil {
+		found, err := oidc.NewProvider(oidc.ClientContext(ctx, h.Client), h.Issuer)
+		if err != nil {
+			return nil, nil, err
+		}
+		h.provider.Store(found)
+	}
+	p := h.provider.Load()
+	return p, &oauth2.Config{
+		ClientID: h.ClientID, ClientSecret: h.ClientSecret, Endpoint: p.Endpoint(), RedirectURL: h.URL + "/callback",
+		Scopes: append([]string{oidc.ScopeOpenID}, h.Scopes...),
+	}, nil
+}
+
+// ownPath matches the paths of the pages. Browsers would read //host and /\host as another site.
+var ownPath = regexp.MustCompile(`^/([a-z0-9][a-z0-9./-]{0,200})?(\?[a-z0-9=&-]{0,200})?$`)
+
+func (h *host) beginLogin(ctx context.Context, w http.ResponseWriter, r *http.Request) error {
+	a := attempt{State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(), Next: "/"}
+	if next := r.FormValue("next"); ownPath.MatchString(next) {
+		a.Next = next
+	}
+	_, config, err := h.discover(ctx)
+	if err == nil {
+		err = h.put(w, r, cookieOf(a.State), a, time.Now().Add(attemptTime))
+	}
+	if err != nil {
+		return a.failed(err)
+	}
+	http.Redirect(w, r, config.AuthCodeURL(a.State, oidc.Nonce(a.Nonce), oauth2.S256ChallengeOption(a.Verifier)), http.StatusSeeOther)
+	return nil
+}
+
+func (h *host) finishLogin(ctx context.Context, w http.ResponseWriter, r *http.Request) error {
+	var a attempt
+	if state := r.FormValue("state"); !h.get(r, cookieOf(state), &a) || state != a.State {
+		return attempt{}.failed(errors.New("This browser did not begin the login, or it took too long. The browser has to allow cookies"))
+	}
+	h.drop(w, r, cookieOf(a.State))
+	if code := r.FormValue("error"); code != "" {
+		return a.failed(fmt.Errorf("The identity provider answered %s: %s", code, r.FormValue("error_description")))
+	}
+	token, until, err := h.redeem(ctx, a, r.FormValue("code"))
+	if err == nil {
+		err = h.put(w, r, loginCookie, token, until)
+	}
+	if err != nil {
+		return a.failed(err)
+	}
+	http.Redirect(w, r, h.URL+a.Next, http.StatusSeeOther)
+	return nil
+}
+
+// redeem returns the token for the API server. It always verifies the ID token, and never keeps a refresh token.
+func (h *host) redeem(ctx context.Context, a attempt, code string) (token string, until time.Time, err error) {
+	provider, config, err := h.discover(ctx)
+	if err != nil {
+		return "", until, err
+	}
+	tokens, err := config.Exchange(oidc.ClientContext(ctx, h.Client), code, oauth2.VerifierOption(a.Verifier))
+	if err != nil {
+		return "", until, err
+	}
+	token, _ = tokens.Extra("id_token").(string)
+	id, err := provider.Verifier(&oidc.Config{ClientID: h.ClientID}).Verify(ctx, token)
+	switch {
+	case err != nil:
+		return "", until, err
+	case id.Nonce != a.Nonce:
+		return "", until, errors.New("the ID token belongs to another login")
+	case h.AccessToken:
+		return tokens.AccessToken, approval.Earliest(id.Expiry, tokens.Expiry), nil
+	}
+	return token, id.Expiry, nil
+}
+
+func (a attempt) failed(err error) error {
+	return pages.Problem{
+		Status: http.StatusUnauthorized, Title: "The login failed", Advice: "Sign in again. If that fails, send these details to the platform team.",
+		Details: err.Error(), SignIn: "/login?next=" + url.QueryEscape(a.Next),
+	}
+}
+
+func (h *host) logout(_ context.Context, w http.ResponseWriter, r *http.Request) error {
+	h.drop(w, r, loginCookie)
+	h.drop(w, r, draftCookie)
+	return pages.Problem{Status: http.StatusOK, Title: "You are signed out", Advice: "On a shared device, also sign out at your identity provider.", SignIn: "/login"}
+}
+
+// Advice says what the API server needs to accept the token of a request.
+func (h *host) Advice(r *http.Request) string {
+	var token string
+	h.get(r, loginCookie, &token)
+	claims := jwt.Claims{Issuer: h.Issuer, Audience: jwt.Audience{h.ClientID}}
+	if parts := strings.Split(token, "."); len(parts) == 3 { // an access token can have another issuer and audience
+		payload, _ := base64.RawURLEncoding.DecodeString(parts[1])
+		_ = json.Unmarshal(payload, &claims) // only for this message
+	}
+	return fmt.Sprintf("Ask the platform team to configure the API server with the issuer %s and the audience %s. "+
+		"Some clusters accept no OpenID Connect tokens, such as EKS with IAM, and GKE. There, run this on your own machine: kubectl countersign web",
+		claims.Issuer, strings.Join(claims.Audience, ", "))
+}
+
+// draft is a comment that a person typed before their login expired.
+type draft struct{ Path, Comment string }
+
+func (h *host) KeepDraft(w http.ResponseWriter, r *http.Request, comment string) {
+	if len(comment) <= 4*receipt.MaxComment { // the page shows a longer one, too
+		_ = h.put(w, r, draftCookie, draft{r.URL.Path, comment}, time.Now().Add(attemptTime))
+	}
+}
+
+func (h *host) TakeDraft(w http.ResponseWriter, r *http.Request) string {
+	var d draft
+	if !h.get(r, draftCookie, &d) || d.Path != r.URL.Path {
+		return ""
+	}
+	h.drop(w, r, draftCookie)
+	return d.Comment
+}

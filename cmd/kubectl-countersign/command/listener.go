@@ -1,0 +1,49 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package command
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/subtle"
+	"fmt"
+	"net"
+	"net/http"
+	"time"
+
+	"github.com/countersign/countersign/cmd/client/pages"
+	"github.com/countersign/countersign/cmd/client/session"
+)
+
+// ListenLocally returns the pages for the person at this machine, and their address. Serve them with the listener.
+//
+// Other users of the machine and other sites can also connect to 127.0.0.1. So each path begins with a
+// secret. A cookie would not do, because browsers send it to all ports.
+func ListenLocally(s *session.Session, o pages.Options, port int) (_ net.Listener, _ http.Handler, address string, _ error) {
+	listener, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
+	if err != nil {
+		return nil, nil, "", fmt.Errorf("open the port of the pages: %w", err)
+	}
+	host, base := listener.Addr().String(), "/"+rand.Text()
+	site := &pages.Site{Options: o, Base: base, Connect: func(*http.Request) (*session.Session, error) { return s, nil }}
+	routes := http.StripPrefix(base, site.Routes())
+	return listener, pages.Protect(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		begins := r.URL.Path[:min(len(r.URL.Path), len(base)+1)]
+		if r.Host != host || subtle.ConstantTimeCompare([]byte(begins), []byte(base+"/")) != 1 {
+			http.Error(w, "Use the address that kubectl countersign web has printed.", http.StatusForbidden)
+			return
+		}
+		routes.ServeHTTP(w, r)
+	})), "http://" + host + base + "/", nil
+}
+
+// Serve serves the result of ListenLocally until ctx ends.
+func Serve(ctx context.Context, listener net.Listener, handler http.Handler) error {
+	server := &http.Server{Handler: handler, MaxHeaderBytes: pages.HeaderBytes, ReadTimeout: 10 * time.Second}
+	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
+	if err := server.Serve(listener); ctx.Err() == nil {
+		return err
+	}
+	return nil
+}
