@@ -130,7 +130,10 @@ func (r *Reconciler) read(ctx context.Context, rel *v1alpha1.Release) (rollout.W
 	if r.Gate != nil {
 		gate = r.Gate.State()
 	}
-	observer := observe.Observer{Client: r.Client, Live: r.Live, Slices: r.Slices, Verifier: r.Verifier, Hasher: r.Hasher, Memory: r.Memory, Cluster: r.Cluster, People: r.People}
+	observer := observe.Observer{
+		Client: r.Client, Live: r.Live, Slices: r.Slices, Verifier: r.Verifier, Hasher: r.Hasher, Memory: r.Memory,
+		Cluster: r.Cluster, People: r.People, Written: r.memory.of(rel).written,
+	}
 	watched := r.Checks.Since()
 	w, err := observer.Read(ctx, rel, r.Checks.Results(client.ObjectKeyFromObject(rel)), r.Now())
 	if err != nil {

@@ -209,3 +209,15 @@ func TestLargeObjectsAreReadLive(t *testing.T) {
 		t.Errorf("it sees %d variables and a selector of %d", len(s.Blue.Template.Spec.Containers[0].Env), len(s.Services[0].Selector))
 	}
 }
+
+// The status names a candidate only later. Until then, the cache is enough for a Deployment that this process wrote.
+func TestOwnDeploymentIsReadFromTheCache(t *testing.T) {
+	for color, reads := range map[v1alpha1.Color]int{v1alpha1.Blue: 0, v1alpha1.Green: 1} {
+		live := newReader(t, deployment("blue"))
+		o := observer(newReader(t, deployment("blue")), live, nil, key)
+		o.Written = map[v1alpha1.Color]rollout.Written{color: {}}
+		if w := look(t, o, release()); !w.Blue.Exists || live.read["Deployment"] != reads {
+			t.Errorf("after a write of %s, it reads %v, and blue exists: %t", color, live.read, w.Blue.Exists)
+		}
+	}
+}

@@ -55,6 +55,8 @@ type Observer struct {
 	Cluster string
 	// People says which users are people.
 	People identity.Rule
+	// Written are the colors whose Deployment this process has written for the Release. Client has these writes.
+	Written map[v1alpha1.Color]rollout.Written
 }
 
 // Read reads the state of a Release. Missing objects are part of the result. An error

@@ -274,7 +274,7 @@ func TestWorkloads(t *testing.T) {
 func TestOrphanedDeployment(t *testing.T) {
 	given := deployment("blue")
 	given.Labels = nil
-	for name, there := range map[string][]client.Object{"given back": {given}, "gone since": nil} {
+	for name, there := range map[string][]client.Object{"orphaned": {given}, "deleted": nil} {
 		t.Run(name, func(t *testing.T) {
 			s, err := readWorld(t, release(), newReader(t, deployment("blue")), newReader(t, there...))
 			if err != nil || s.Blue.Exists != (there != nil) || s.Blue.Foreign != (there != nil) {
@@ -299,8 +299,8 @@ func TestServices(t *testing.T) {
 		}},
 		"unrouted": {func(s *corev1.Service) { s.Spec.Selector[v1alpha1.ColorLabel] = v1alpha1.ColorNone },
 			func(s rollout.Service) bool { return s.Unrouted && s.Color == "" }},
-		"a key more": {func(s *corev1.Service) { s.Spec.Selector["app"] = "x" }, func(s rollout.Service) bool { return s.Color == "" && !s.Unrouted }},
-		"a key less": {func(s *corev1.Service) { delete(s.Spec.Selector, v1alpha1.ReleaseLabel) }, func(s rollout.Service) bool { return s.Color == "" }},
+		"another label in the selector": {func(s *corev1.Service) { s.Spec.Selector["app"] = "x" }, func(s rollout.Service) bool { return s.Color == "" && !s.Unrouted }},
+		"a key less":                    {func(s *corev1.Service) { delete(s.Spec.Selector, v1alpha1.ReleaseLabel) }, func(s rollout.Service) bool { return s.Color == "" }},
 		"another Release's selector": {func(s *corev1.Service) { s.Spec.Selector[v1alpha1.ReleaseLabel] = "x" },
 			func(s rollout.Service) bool { return s.Color == "" }},
 		"another color": {func(s *corev1.Service) { s.Spec.Selector[v1alpha1.ColorLabel] = "pink" }, func(s rollout.Service) bool { return s.Color == "" }},

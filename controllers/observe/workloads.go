@@ -82,7 +82,8 @@ func (o *Observer) workload(ctx context.Context, rel *v1alpha1.Release, color v1
 	// The cached Deployment can be from an earlier Release with this name. If somebody deleted that
 	// Release, its Deployment was orphaned and still serves traffic. Only its current labels show
 	// whether this Release may replace it.
-	orphaned := err == nil && rel.Status.Active == nil && !expected(&rel.Status, color)
+	_, own := o.Written[color]
+	orphaned := err == nil && !own && rel.Status.Active == nil && !expected(&rel.Status, color)
 	if hidden || orphaned {
 		d, _, err = o.deployment(ctx, key, w)
 	} else if err == nil {
