@@ -26,20 +26,20 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/config/policy"
-	"github.com/countersign/countersign/controllers"
-	"github.com/countersign/countersign/controllers/access"
-	"github.com/countersign/countersign/controllers/admission"
-	"github.com/countersign/countersign/controllers/caches"
-	"github.com/countersign/countersign/controllers/checks"
-	"github.com/countersign/countersign/controllers/identity"
-	"github.com/countersign/countersign/controllers/index"
-	"github.com/countersign/countersign/controllers/keys"
-	"github.com/countersign/countersign/controllers/notify"
+	"github.com/countersign/countersign/controllers/admission/index"
+	"github.com/countersign/countersign/controllers/admission/keys"
+	"github.com/countersign/countersign/controllers/admission/selftest"
+	"github.com/countersign/countersign/controllers/admission/webhook"
+	"github.com/countersign/countersign/controllers/process/access"
 	"github.com/countersign/countersign/controllers/process/certs"
-	"github.com/countersign/countersign/controllers/receipt"
-	"github.com/countersign/countersign/controllers/selftest"
-	"github.com/countersign/countersign/controllers/serve"
+	"github.com/countersign/countersign/controllers/process/serve"
+	"github.com/countersign/countersign/controllers/release"
+	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/controllers/release/checks"
+	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/telemetry"
+	"github.com/countersign/countersign/controllers/telemetry/notify"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -58,7 +58,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 	ctrlmetrics "sigs.k8s.io/controller-runtime/pkg/metrics"
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
-	"sigs.k8s.io/controller-runtime/pkg/webhook"
+	ctrlwebhook "sigs.k8s.io/controller-runtime/pkg/webhook"
 )
 
 // These objects are shared by all replicas of the operator and the webhook.
@@ -230,7 +230,7 @@ func (p *process) manager(certificates *certs.Certificates) (ctrl.Manager, error
 	if err != nil {
 		return nil, err
 	}
-	var hooks webhook.Server
+	var hooks ctrlwebhook.Server
 	if p.options.webhook {
 		if hooks, err = p.webhookServer(certificates); err != nil {
 			return nil, err
@@ -305,7 +305,7 @@ func (p *process) setUpOperator(ctx context.Context) error {
 	if reporter.Notifier, err = p.notifier(); err != nil {
 		return err
 	}
-	err = controllers.Setup(ctx, p.mgr, controllers.Options{
+	err = release.Setup(ctx, p.mgr, release.Options{
 		Verifier: verifier, ConfigKey: configKey, Gate: tester, ReconcileAll: changed,
 		Cluster: p.cluster, People: p.people, Workers: p.options.workers,
 		Reporter: reporter, WebURL: p.options.webURL,
@@ -423,14 +423,14 @@ func (p *process) certificates(ctx context.Context) (*certs.Certificates, error)
 
 // webhookServer serves the webhooks of controller-runtime with the limits of package serve.
 type webhookServer struct {
-	webhook.Server
+	ctrlwebhook.Server
 	open *manager.Server
 }
 
-// Start implements webhook.Server.
+// Start implements ctrlwebhook.Server.
 func (s webhookServer) Start(ctx context.Context) error { return s.open.Start(ctx) }
 
-func (p *process) webhookServer(certificates *certs.Certificates) (webhook.Server, error) {
+func (p *process) webhookServer(certificates *certs.Certificates) (ctrlwebhook.Server, error) {
 	config := &tls.Config{GetCertificate: certificates.GetCertificate}
 	if p.options.clientCA != "" {
 		pool, err := cert.NewPool(p.options.clientCA)
@@ -441,13 +441,13 @@ func (p *process) webhookServer(certificates *certs.Certificates) (webhook.Serve
 	}
 	mux := http.NewServeMux()
 	open, err := serve.Listen("the webhook", net.JoinHostPort(p.options.webhookHost, strconv.Itoa(p.options.webhookPort)), config, mux)
-	return webhookServer{webhook.NewServer(webhook.Options{WebhookMux: mux}), open}, err
+	return webhookServer{ctrlwebhook.NewServer(ctrlwebhook.Options{WebhookMux: mux}), open}, err
 }
 
 func (p *process) setUpWebhook(ctx context.Context, certificates *certs.Certificates) error {
 	signer, verifier := receipt.NewSigner(nil), receipt.NewVerifier()
 	holder := &keys.Holder{Reader: p.direct, Namespace: p.options.namespace, Signer: signer, Verifier: verifier, Now: time.Now}
-	err := admission.Register(p.mgr, admission.Webhook{
+	err := webhook.Register(p.mgr, webhook.Webhook{
 		Reader: p.mgr.GetClient(), Live: p.direct, DryRun: p.direct, WebURL: p.options.webURL,
 		Signer: signer, Verifier: verifier, Logins: p.logins, People: p.people, Cluster: p.cluster, Now: time.Now,
 		ConfigKey:    func(ctx context.Context) ([]byte, error) { return keys.ConfigKey(ctx, p.direct, p.options.namespace) },
@@ -457,7 +457,7 @@ func (p *process) setUpWebhook(ctx context.Context, certificates *certs.Certific
 	if err != nil {
 		return err
 	}
-	ctrlmetrics.Registry.MustRegister(admission.Collectors()...)
+	ctrlmetrics.Registry.MustRegister(webhook.Collectors()...)
 	synced, err := p.synced(ctx, &v1alpha1.ApprovalPolicy{})
 	if err != nil {
 		return err

@@ -23,7 +23,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/controllers/admission"
+	"github.com/countersign/countersign/controllers/admission/webhook"
 	"github.com/countersign/countersign/controllers/process/certs"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -107,11 +107,11 @@ func TestServers(t *testing.T) {
 // TestLongHeaders: each server refuses headers before they fill its memory.
 func TestLongHeaders(t *testing.T) {
 	metrics, health := startServers(t, true)
-	webhook := strings.TrimSuffix(strings.TrimPrefix(serveWebhook(t, ""), "https://"), admission.Path)
+	address := strings.TrimSuffix(strings.TrimPrefix(serveWebhook(t, ""), "https://"), webhook.Path)
 	for _, server := range []struct {
 		name, address string
 		secure        bool
-	}{{"sec/101 metrics", metrics, true}, {"sec/101 health probes", health, false}, {"sec/102 webhook", webhook, true}} {
+	}{{"sec/101 metrics", metrics, true}, {"sec/101 health probes", health, false}, {"sec/102 address", webhook, true}} {
 		t.Run(server.name, func(t *testing.T) {
 			c, err := net.Dial("tcp", server.address)
 			if err != nil {
@@ -208,7 +208,7 @@ func serveWebhook(t *testing.T, clientCA string) (address string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server.Register(admission.Path, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusTeapot) }))
+	server.Register(webhook.Path, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusTeapot) }))
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- server.Start(ctx) }()
@@ -218,7 +218,7 @@ func serveWebhook(t *testing.T, clientCA string) (address string) {
 			t.Error(err)
 		}
 	})
-	return "https://" + server.(webhookServer).open.Listener.Addr().String() + admission.Path
+	return "https://" + server.(webhookServer).open.Listener.Addr().String() + webhook.Path
 }
 
 // ask calls the webhook.

@@ -25,7 +25,7 @@ if [ $# -gt 0 ]; then
   web) hack/web/test.sh -v -bench=. -benchtime=1x ;; # also writes dist/screenshots
   platforms) oldest -v && api_server -run Platform -v ;;
   attacks) hack/run gen/attacks -test ;;
-  properties) go test ./controllers/approval -count=1 -timeout=4h -v -rapid.checks="${CHECKS:-1000000}" \
+  properties) go test ./controllers/rules/approval -count=1 -timeout=4h -v -rapid.checks="${CHECKS:-1000000}" \
     -run '^(TestEvaluateEqualsBruteForce|TestSeatsAreHeldByDistinctGoodVoters|TestTightensNeverApproves)$' ;;
   fuzz) hack/fuzz.sh "${FUZZTIME:-10m}" ;;
   benchmarks) go test -run=NONE -bench=. -benchmem ./controllers/... && api_server -run=NONE -bench=. -benchmem ;;

@@ -21,7 +21,7 @@ import (
 	"github.com/countersign/countersign/cmd/kubectl-countersign/command"
 	"github.com/countersign/countersign/config/policy"
 	"github.com/countersign/countersign/config/webhook"
-	"github.com/countersign/countersign/controllers/identity"
+	"github.com/countersign/countersign/controllers/rules/identity"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"

@@ -113,12 +113,12 @@ var notifications = edit{from: "            drop: [ALL]\n", to: `            dro
         {{- end }}
 `, times: 1}
 
-// acceptedLogins replaces the default of controllers/identity.
+// acceptedLogins replaces the default of controllers/rules/identity.
 var acceptedLogins = edit{
 	from: `{"authentication.kubernetes.io/credential-id":"JTI=","countersign.dev/login":""}`, to: `{{ include "countersign.logins" . }}`, times: 1,
 }
 
-// namesOfPeople replaces the defaults of controllers/identity.
+// namesOfPeople replaces the defaults of controllers/rules/identity.
 var namesOfPeople = edit{
 	from:  "r'([^:/@]+:)?[^:/@]+@[^:/@]+'\n  - name: programs\n    expression: r''",
 	to:    "r'{{ include \"countersign.people\" . }}'\n  - name: programs\n    expression: r'{{ .Values.programs }}'",

@@ -20,7 +20,7 @@ import (
 	"github.com/countersign/countersign/cmd/client/pages"
 	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/command"
-	"github.com/countersign/countersign/controllers/identity"
+	"github.com/countersign/countersign/controllers/rules/identity"
 	"github.com/countersign/countersign/hack/cluster/local"
 	"github.com/countersign/countersign/hack/e2e/operator"
 	"github.com/spf13/cobra"

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/keys"
-	"github.com/countersign/countersign/controllers/rollout"
-	"github.com/countersign/countersign/controllers/selftest"
+	"github.com/countersign/countersign/controllers/admission/keys"
+	"github.com/countersign/countersign/controllers/admission/selftest"
+	"github.com/countersign/countersign/controllers/rules/rollout"
 )
 
 func eventTables() string {

@@ -8,11 +8,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/countersign/countersign/controllers/admission"
-	"github.com/countersign/countersign/controllers/checks"
-	"github.com/countersign/countersign/controllers/notify"
-	"github.com/countersign/countersign/controllers/selftest"
+	"github.com/countersign/countersign/controllers/admission/selftest"
+	"github.com/countersign/countersign/controllers/admission/webhook"
+	"github.com/countersign/countersign/controllers/release/checks"
 	"github.com/countersign/countersign/controllers/telemetry"
+	"github.com/countersign/countersign/controllers/telemetry/notify"
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 )
@@ -25,7 +25,7 @@ func metricTables() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	webhook, err := families(admission.Collectors())
+	webhook, err := families(webhook.Collectors())
 	if err != nil {
 		return "", err
 	}

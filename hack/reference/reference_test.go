@@ -10,10 +10,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/controllers/admission"
-	"github.com/countersign/countersign/controllers/keys"
-	"github.com/countersign/countersign/controllers/rollout"
-	"github.com/countersign/countersign/controllers/selftest"
+	"github.com/countersign/countersign/controllers/admission/keys"
+	"github.com/countersign/countersign/controllers/admission/selftest"
+	"github.com/countersign/countersign/controllers/admission/webhook"
+	"github.com/countersign/countersign/controllers/rules/rollout"
 	"github.com/countersign/countersign/controllers/telemetry"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
@@ -29,7 +29,7 @@ var labelsThereAre = []string{
 // TestMetricsAreInOrder checks that metrics follow Prometheus' rules for names, have only allowed
 // labels, and explain what to do.
 func TestMetricsAreInOrder(t *testing.T) {
-	all, err := families(slices.Concat(operatorMetrics(), admission.Collectors(), []prometheus.Collector{telemetry.BuildInfo()}))
+	all, err := families(slices.Concat(operatorMetrics(), webhook.Collectors(), []prometheus.Collector{telemetry.BuildInfo()}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +61,7 @@ func TestMetricsAreInOrder(t *testing.T) {
 // TestEventsAreExplained checks that the pages explain all events of the self-test and of the keys.
 func TestEventsAreExplained(t *testing.T) {
 	for file, events := range map[string][]rollout.Explanation{
-		"../../controllers/selftest/events.go": selftest.Events(), "../../controllers/keys/events.go": keys.Events(),
+		"../../controllers/admission/selftest/events.go": selftest.Events(), "../../controllers/admission/keys/events.go": keys.Events(),
 	} {
 		source, err := os.ReadFile(file)
 		if err != nil {

@@ -11,10 +11,10 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/access"
-	"github.com/countersign/countersign/controllers/admission"
-	"github.com/countersign/countersign/controllers/identity"
-	"github.com/countersign/countersign/controllers/receipt"
+	"github.com/countersign/countersign/controllers/admission/webhook"
+	"github.com/countersign/countersign/controllers/process/access"
+	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/receipt"
 	jsonpatch "github.com/evanphx/json-patch/v5"
 	admissionv1 "k8s.io/api/admission/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
@@ -29,7 +29,7 @@ import (
 // webhook runs the real admission webhook for Releases, with a key that the operator trusts.
 type webhook struct {
 	signer   *receipt.Signer
-	handler  *admission.Webhook
+	handler  *webhook.Webhook
 	requests int
 	// down is true while the webhook does not answer. The API server then refuses all changes.
 	down bool
@@ -62,7 +62,7 @@ func (rights) May(context.Context, access.Person, authorizationv1.ResourceAttrib
 func newWebhook(s *sim) webhook {
 	signer := receipt.NewSigner(keyFrom("k"))
 	reader := &modelClient{actor: "webhook", server: s.server, faults: never{}}
-	return webhook{signer: signer, handler: &admission.Webhook{
+	return webhook{signer: signer, handler: &webhook.Webhook{
 		Reader: reader, Live: reader,
 		Signer: signer, Verifier: receipt.NewVerifier(signer.Public()), Logins: identity.Logins{identity.CredentialID: "JTI="}, Cluster: clusterID, Now: s.now, OperatorUser: operatorPrefix + "1", Access: rights{},
 	}}

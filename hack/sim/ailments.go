@@ -6,7 +6,7 @@ package sim
 import (
 	"time"
 
-	"github.com/countersign/countersign/controllers/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout"
 	corev1 "k8s.io/api/core/v1"
 )
 

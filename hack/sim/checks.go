@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/checks"
-	"github.com/countersign/countersign/controllers/rollout"
+	"github.com/countersign/countersign/controllers/release/checks"
+	"github.com/countersign/countersign/controllers/rules/rollout"
 	"k8s.io/apimachinery/pkg/types"
 )
 

@@ -30,5 +30,5 @@
 // This command changes conditions in the code one at a time, and lists those that the simulation does
 // not notice:
 //
-//	hack/run mutants -in controllers/rollout -by hack/sim
+//	hack/run mutants -in controllers/rules/rollout -by hack/sim
 package sim

@@ -7,7 +7,7 @@ import (
 	"maps"
 	"reflect"
 
-	"github.com/countersign/countersign/controllers/caches"
+	"github.com/countersign/countersign/controllers/release/caches"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"

@@ -7,8 +7,8 @@ import (
 	"context"
 	"testing"
 
-	"github.com/countersign/countersign/controllers"
-	"github.com/countersign/countersign/controllers/rollout"
+	"github.com/countersign/countersign/controllers/release"
+	"github.com/countersign/countersign/controllers/rules/rollout"
 )
 
 // lateGate passed its last self-test, but fails the test just before each promotion.
@@ -26,7 +26,7 @@ func (frozenGate) State() rollout.Gate { return rollout.Gate{Why: "an admission 
 func TestFrozenGate(t *testing.T) {
 	const seeds = 12
 	for name, row := range map[string]struct {
-		gate controllers.Gate
+		gate release.Gate
 		want bool
 	}{
 		"intact": {intactGate{}, true}, // proves that these seeds have promotions at all
@@ -47,7 +47,7 @@ func TestFrozenGate(t *testing.T) {
 	}
 }
 
-func promotions(t *testing.T, seed uint64, gate controllers.Gate) int {
+func promotions(t *testing.T, seed uint64, gate release.Gate) int {
 	t.Helper()
 	s := newSim(seed)
 	s.gate = gate

@@ -7,7 +7,7 @@ import (
 	"context"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/index"
+	"github.com/countersign/countersign/controllers/admission/index"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout"
 	corev1 "k8s.io/api/core/v1"
 )
 

@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers"
-	"github.com/countersign/countersign/controllers/configcopy"
-	"github.com/countersign/countersign/controllers/observe"
-	"github.com/countersign/countersign/controllers/receipt"
-	"github.com/countersign/countersign/controllers/rollout"
+	"github.com/countersign/countersign/controllers/release"
+	"github.com/countersign/countersign/controllers/release/observe"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/countersign/countersign/controllers/rules/rollout"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -40,7 +40,7 @@ type operator struct {
 	dead bool
 	// deposed is true if another process is the leader and this one has not noticed.
 	deposed    bool
-	reconciler *controllers.Reconciler
+	reconciler *release.Reconciler
 	queue      queue
 	run        *run
 	// thawsAt is when a frozen process continues, or zero.
@@ -118,7 +118,7 @@ func (s *sim) startOperator() *operator {
 	if o.keyless {
 		verifier, hasher = receipt.NewVerifier(), configcopy.Hasher{}
 	}
-	o.reconciler = &controllers.Reconciler{
+	o.reconciler = &release.Reconciler{
 		Client: &modelClient{actor: o.name, server: s.server, cache: o.cache, faults: o},
 		Live:   &modelClient{actor: o.name, server: s.server, faults: o},
 		Slices: foreignSlices{&modelClient{cache: o.cache}},
@@ -246,7 +246,7 @@ func (o *operator) crashed(where string) {
 	}
 }
 
-// Report implements controllers.Reporter.
+// Report implements release.Reporter.
 func (o *operator) Report(_ *v1alpha1.Release, _ v1alpha1.ReleaseStatus, notices []rollout.Notice) {
 	for _, n := range notices {
 		o.sim.seen.notice(n.Reason)
@@ -256,15 +256,15 @@ func (o *operator) Report(_ *v1alpha1.Release, _ v1alpha1.ReleaseStatus, notices
 	}
 }
 
-// Conflict implements controllers.Reporter.
+// Conflict implements release.Reporter.
 func (o *operator) Conflict() {
 	o.sim.seen.add("conflicts")
 }
 
-// Gone implements controllers.Reporter.
+// Gone implements release.Reporter.
 func (o *operator) Gone(types.NamespacedName) {}
 
-var _ controllers.Reporter = &operator{}
+var _ release.Reporter = &operator{}
 var _ client.Reader = &modelClient{}
 
 // intactGate is a self-test that always passes, because the policies of the model cannot be
@@ -276,7 +276,7 @@ func (intactGate) Try(context.Context) rollout.Gate { return rollout.Gate{Intact
 
 // operatorGate is the self-test of one operator. Sometimes it gets no answer.
 type operatorGate struct {
-	controllers.Gate
+	release.Gate
 	operator *operator
 }
 

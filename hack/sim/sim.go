@@ -8,7 +8,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/countersign/countersign/controllers"
+	"github.com/countersign/countersign/controllers/release"
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/types"
 )
@@ -39,7 +39,7 @@ type sim struct {
 
 	server *apiServer
 	// gate is the operators' self-test of the admission policies.
-	gate controllers.Gate
+	gate release.Gate
 	webhook
 	operators []*operator
 	// against is the operator that a planned disturbance waits for. plotted is the number of

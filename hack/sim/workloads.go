@@ -12,7 +12,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/countersign/countersign/controllers/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"

@@ -1,4 +1,4 @@
-{{- /* The proofs of a personal login, as JSON with sorted keys (controllers/identity). */}}
+{{- /* The proofs of a personal login, as JSON with sorted keys (controllers/rules/identity). */}}
 {{- define "countersign.logins" -}}
 {{- $proofs := dict "authentication.kubernetes.io/credential-id" "JTI=" "countersign.dev/login" "" -}}
 {{- $platforms := dict
@@ -13,7 +13,7 @@
 {{- toJson $proofs -}}
 {{- end }}
 
-{{- /* The usernames of people, as a regular expression (controllers/identity). */}}
+{{- /* The usernames of people, as a regular expression (controllers/rules/identity). */}}
 {{- define "countersign.people" -}}
 {{- $platforms := dict
   "eks" `|arn:[a-z-]+:sts::[0-9]+:assumed-role/AWSReservedSSO_[^/]+/[^/]+`

@@ -11,7 +11,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/view"
-	"github.com/countersign/countersign/controllers/receipt"
+	"github.com/countersign/countersign/controllers/rules/receipt"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )

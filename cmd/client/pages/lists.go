@@ -21,8 +21,8 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/cmd/client/view"
-	"github.com/countersign/countersign/controllers/approval"
-	"github.com/countersign/countersign/controllers/digest"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/digest"
 	"golang.org/x/sync/errgroup"
 	"k8s.io/apimachinery/pkg/fields"
 )

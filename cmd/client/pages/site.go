@@ -26,7 +26,7 @@ import (
 
 	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/cmd/client/view"
-	"github.com/countersign/countersign/controllers/identity"
+	"github.com/countersign/countersign/controllers/rules/identity"
 	"k8s.io/apimachinery/pkg/util/validation"
 )
 

@@ -10,7 +10,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/countersign/countersign/controllers/approval"
+	"github.com/countersign/countersign/controllers/rules/approval"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 )

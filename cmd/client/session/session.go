@@ -17,8 +17,8 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/view"
-	"github.com/countersign/countersign/controllers/access"
-	"github.com/countersign/countersign/controllers/approval"
+	"github.com/countersign/countersign/controllers/process/access"
+	"github.com/countersign/countersign/controllers/rules/approval"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"

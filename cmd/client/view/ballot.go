@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/approval"
-	"github.com/countersign/countersign/controllers/digest"
-	"github.com/countersign/countersign/controllers/identity"
-	"github.com/countersign/countersign/controllers/receipt"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/receipt"
 )
 
 // Ballot says what a vote of the user would do.

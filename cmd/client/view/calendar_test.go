@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/controllers/approval"
+	"github.com/countersign/countersign/controllers/rules/approval"
 )
 
 func TestCalendar(t *testing.T) {

@@ -12,9 +12,9 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/approval"
-	"github.com/countersign/countersign/controllers/configcopy"
-	"github.com/countersign/countersign/controllers/digest"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/digest"
 	corev1 "k8s.io/api/core/v1"
 )
 

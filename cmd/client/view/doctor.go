@@ -9,7 +9,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/config/policy"
-	"github.com/countersign/countersign/controllers/identity"
+	"github.com/countersign/countersign/controllers/rules/identity"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"

@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/approval"
-	"github.com/countersign/countersign/controllers/configcopy"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
 )
 
 // Explanation is the report of kubectl countersign explain: the result of the votes on a

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/receipt"
+	"github.com/countersign/countersign/controllers/rules/receipt"
 )
 
 // History is the report of kubectl countersign history: past switches, and the revision

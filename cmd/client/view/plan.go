@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/approval"
-	"github.com/countersign/countersign/controllers/digest"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/digest"
 )
 
 // Plan is the report of kubectl countersign plan: the effect of applying a Release.

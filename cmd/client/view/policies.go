@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/approval"
+	"github.com/countersign/countersign/controllers/rules/approval"
 )
 
 // PolicySummary lists the requirements of a policy in words.

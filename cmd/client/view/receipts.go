@@ -8,8 +8,8 @@ import (
 	"encoding/json"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/approval"
-	"github.com/countersign/countersign/controllers/receipt"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/secure-systems-lab/go-securesystemslib/dsse"
 )
 

@@ -8,8 +8,8 @@ import (
 	"fmt"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/configcopy"
-	"github.com/countersign/countersign/controllers/digest"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/digest"
 )
 
 // Recomputed is the result of computing the candidate's digest on the user's machine. It

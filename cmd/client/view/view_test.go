@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/configcopy"
-	"github.com/countersign/countersign/controllers/digest"
-	"github.com/countersign/countersign/controllers/receipt"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/secure-systems-lab/go-securesystemslib/dsse"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"

@@ -10,7 +10,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/cmd/client/view"
-	"github.com/countersign/countersign/controllers/receipt"
+	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/spf13/cobra"
 )
 

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/notify"
-	"github.com/countersign/countersign/controllers/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/telemetry/notify"
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )

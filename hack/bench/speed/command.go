@@ -12,7 +12,7 @@ import (
 	"os"
 	"runtime"
 
-	"github.com/countersign/countersign/controllers/admission"
+	"github.com/countersign/countersign/controllers/admission/webhook"
 	"github.com/countersign/countersign/hack/cluster/build"
 	"github.com/countersign/countersign/hack/e2e/operator"
 	"github.com/spf13/cobra"
@@ -43,8 +43,8 @@ func Command() *cobra.Command {
 			if o.n < 1 || o.n > 10000 || o.namespaces < 0 || o.namespaces > o.n || o.runs < 1 {
 				return errors.New("use 1 to 10000 applications, no more namespaces than applications, and at least one run")
 			}
-			if o.n > max(1, o.namespaces)*admission.MaxReleases {
-				return fmt.Errorf("a namespace can have %d Releases; use more --namespaces", admission.MaxReleases)
+			if o.n > max(1, o.namespaces)*webhook.MaxReleases {
+				return fmt.Errorf("a namespace can have %d Releases; use more --namespaces", webhook.MaxReleases)
 			}
 			o.stand.Progress, o.stand.Memory, o.stand.RecordAuthors = os.Stderr, memory<<20, o.realistic
 			return o.run(cmd.Context(), os.Stdout)

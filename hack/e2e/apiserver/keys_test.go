@@ -13,9 +13,9 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/admission"
-	"github.com/countersign/countersign/controllers/keys"
-	receipts "github.com/countersign/countersign/controllers/receipt"
+	"github.com/countersign/countersign/controllers/admission/keys"
+	"github.com/countersign/countersign/controllers/admission/webhook"
+	receipts "github.com/countersign/countersign/controllers/rules/receipt"
 	admissionv1 "k8s.io/api/admission/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -195,7 +195,7 @@ func (s *shop) askDirectly(t *testing.T, as, digest string) string {
 	}
 	review.Request.Object.Raw, review.Request.OldObject.Raw = raw(t, now), raw(t, was)
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}} // as an attacker would
-	response, err := client.Post(s.operator.webhook.WebhookURL+admission.Path, "application/json", bytes.NewReader(raw(t, review)))
+	response, err := client.Post(s.operator.webhook.WebhookURL+webhook.Path, "application/json", bytes.NewReader(raw(t, review)))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/keys"
-	receipts "github.com/countersign/countersign/controllers/receipt"
+	"github.com/countersign/countersign/controllers/admission/keys"
+	receipts "github.com/countersign/countersign/controllers/rules/receipt"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"

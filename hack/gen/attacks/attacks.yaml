@@ -14,7 +14,7 @@ rules:
     attacker: author
     attack: approves their own change
     outcome: the API server and the webhook refuse it, and the operator does not count it
-    defense: policy release-votes; webhook; controllers/approval
+    defense: policy release-votes; webhook; controllers/rules/approval
     residual: "a second account that no policy lists: sec/31"
   - id: sec/07
     attacker: approver
@@ -25,27 +25,27 @@ rules:
     attacker: author
     attack: removes their own name from the list of authors, or adds another one
     outcome: the webhook writes and signs the list, which only grows
-    defense: webhook; policy release-votes; controllers/receipt
+    defense: webhook; policy release-votes; controllers/rules/receipt
   - id: sec/35
     attacker: approver
     attack: changes the spec after others have approved, to use their votes
     outcome: the change invalidates all votes and makes the approver an author
-    defense: controllers/digest; webhook; controllers/approval
+    defense: controllers/rules/digest; webhook; controllers/rules/approval
   - id: sec/180
     attacker: author
     attack: copies the record of who changed a ConfigMap or Secret, so that their own change has another author
     outcome: the webhook signs the record with a hash of the data, and continues the previous one
-    defense: controllers/admission
+    defense: controllers/admission/webhook
   - id: sec/182
     attacker: approver
     attack: asks the webhook for a signed record in another person's name, and writes it to a changed ConfigMap
     outcome: a new record has to name the user of the request
-    defense: policy config-guard; controllers/receipt
+    defense: policy config-guard; controllers/rules/receipt
   - id: sec/188
     attacker: author
     attack: gets signed records of ConfigMap changes in other names from the webhook, so that these people cannot approve
     outcome: people can add only one entry to the record, with their own name
-    defense: policy config-guard; controllers/receipt
+    defense: policy config-guard; controllers/rules/receipt
 
 - rule: A change with an unknown author needs one more approval.
   attacks:
@@ -53,34 +53,34 @@ rules:
     attacker: developer
     attack: makes a program change the spec in another person's name, and approves it
     outcome: programs cannot name an author. The author is unknown, so one more approval is required
-    defense: controllers/approval; policy release-votes
+    defense: controllers/rules/approval; policy release-votes
   - id: sec/149
     attacker: certificate approver
     attack: changes a Release with a certificate in another person's name, and approves it
     outcome: the author of a change with a client certificate is unknown, so one more approval is required
-    defense: webhook; policy release-votes; controllers/approval
+    defense: webhook; policy release-votes; controllers/rules/approval
   - id: sec/184
     attacker: approver
     attack: stops the record of a ConfigMap with very long annotations, and restores older data whose recorded author is a colleague
     outcome: a change that does not fit removes the record. The author is also unknown if the record lacks the active data
-    defense: controllers/admission; controllers/configcopy
+    defense: controllers/admission/webhook; controllers/rules/configcopy
     residual: while the webhook does not answer, people can change the data and restore the last recorded data without becoming authors
   - id: sec/192
     attacker: approver
     attack: changes the adopted Deployment and approves the first promotion, so that a rollback restores the change
     outcome: the author of the change is unknown, so one more approval is required
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
     residual: changes from before the Release was created
   - id: sec/196
     attacker: approver
     attack: deletes an optional ConfigMap that the candidate uses, and approves the candidate without it
     outcome: it is unknown who deleted it, so one more approval is required
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
   - id: sec/200
     attacker: GitOps
     attack: adds a rule with other people to the Release, who give the extra approval for a change by an unknown author
     outcome: only people whom the ApprovalPolicies name can give it
-    defense: controllers/approval
+    defense: controllers/rules/approval
 
 - rule: Only people vote, each with a personal login.
   attacks:
@@ -88,7 +88,7 @@ rules:
     attacker: bot
     attack: votes with a ServiceAccount or from a pipeline
     outcome: "only people can vote, and a name that begins with system: is never that of a person"
-    defense: policy release-votes; webhook; controllers/approval
+    defense: policy release-votes; webhook; controllers/rules/approval
     residual: a person's token in a pipeline
   - id: sec/42
     attacker: certificate approver
@@ -121,7 +121,7 @@ rules:
     attacker: developer
     attack: lets a pipeline with an ordinary login apply a change, then approves it alone or lets the pipeline vote
     outcome: only usernames that the platform team names are people, by default email addresses. Other users cannot vote, and their changes have an unknown author
-    defense: controllers/identity; policies release-votes and release-breakglass; webhook; controllers/approval
+    defense: controllers/rules/identity; policies release-votes and release-breakglass; webhook; controllers/rules/approval
     residual: a program whose name looks like that of a person counts as one, until the platform team adds it to the value programs
 
 - rule: Each approver counts once, and only while the policy allows them to approve.
@@ -130,18 +130,18 @@ rules:
     attacker: person
     attack: votes with two accounts
     outcome: a policy can list a person's accounts, which then count as one approver
-    defense: controllers/approval, people
+    defense: controllers/rules/approval, people
     residual: accounts that no policy lists
   - id: sec/32
     attacker: person
     attack: approves for two rules at once
     outcome: each person counts for one rule only
-    defense: controllers/approval
+    defense: controllers/rules/approval
   - id: sec/33
     attacker: former member
     attack: votes, and then loses the group or role
     outcome: votes expire, and the operator checks RBAC rights again before the promotion
-    defense: controllers/approval, validFor; controllers
+    defense: controllers/rules/approval, validFor; controllers
     residual: a change of groups has no effect until the vote expires
   - id: sec/39
     attacker: two people
@@ -154,19 +154,19 @@ rules:
     attacker: admin
     attack: changes clocks so that votes expire later
     outcome: a vote from the future does not count
-    defense: controllers/approval
+    defense: controllers/rules/approval
     residual: the operator's own clock is trusted
   - id: sec/73
     attacker: cluster-admin
     attack: approves for an RBAC rule, because a role allows every verb
     outcome: "users with rights to all resources do not count: the operator also checks the verb on a resource that does not exist"
-    defense: controllers/access, at the vote and at the switch
+    defense: controllers/process/access, at the vote and at the switch
     residual: administrators can give the role to a second account, which the audit log shows
   - id: sec/163
     attacker: author
     attack: approves with a second account, which only a policy without rules lists
     outcome: people and unknownAuthorPolicy count in each policy
-    defense: controllers/approval
+    defense: controllers/rules/approval
 
 - rule: Nobody can forge, copy or replay a vote.
   attacks:
@@ -184,22 +184,22 @@ rules:
     attacker: author
     attack: deletes the Release and creates it again with its old annotations
     outcome: receipts and digests contain the UID of the Release
-    defense: controllers/receipt; policy release-votes
+    defense: controllers/rules/receipt; policy release-votes
   - id: sec/26
     attacker: any
     attack: collects signed receipts with dry-run requests
     outcome: the receipt of a dry run is marked and never counts
-    defense: webhook; controllers/receipt
+    defense: webhook; controllers/rules/receipt
   - id: sec/27
     attacker: any
     attack: uses a withdrawn receipt, or one for an earlier revision
     outcome: a receipt is valid for one digest, and the slot keeps the withdrawal
-    defense: controllers/receipt; policy release-votes
+    defense: controllers/rules/receipt; policy release-votes
   - id: sec/28
     attacker: any
     attack: copies a receipt to another Release, namespace or cluster
     outcome: the signature covers cluster, namespace, name, UID and slot
-    defense: controllers/receipt
+    defense: controllers/rules/receipt
   - id: sec/40
     attacker: Pod
     attack: calls the webhook directly to get a signed receipt
@@ -210,14 +210,14 @@ rules:
     attacker: root of etcd
     attack: restores a backup with old approvals
     outcome: votes expire and are valid for one UID, and the epoch of a Service only grows
-    defense: controllers/approval, validFor; controllers/receipt; controllers/rollout
+    defense: controllers/rules/approval, validFor; controllers/rules/receipt; controllers/rules/rollout
     residual: votes in the backup that have not expired
     accepted: true
   - id: sec/194
     attacker: admin of a namespace
     attack: restores an approval that was replaced by a veto, while Countersign is not installed
     outcome: Kubernetes deletes the keys with the installation, so earlier votes do not count
-    defense: controllers/keys
+    defense: controllers/admission/keys
 
 - rule: Only the voter can withdraw a vote, and nobody can suppress a veto.
   attacks:
@@ -252,17 +252,17 @@ rules:
     attacker: on call
     attack: aborts and retries a vetoed candidate, so that it gets a new digest, and promotes it with break-glass
     outcome: a retry waits until the veto is withdrawn
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
   - id: sec/233
     attacker: author
     attack: applies a faulty spec so that nobody can veto the candidate, and restores the candidate with its approvals later
     outcome: people can reject a digest as long as the status has it
-    defense: controllers/admission; controllers/digest
+    defense: controllers/admission/webhook; controllers/rules/digest
   - id: sec/235
     attacker: on call
     attack: changes a ConfigMap and resets it, or creates an empty optional one, so that a veto ends, and then promotes the candidate with break-glass
     outcome: a veto stays with its revision. Each change of the revision has an author, who cannot approve. If the author is unknown, break-glass is refused
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
     residual: authors can end a veto with any new revision. A vote on another candidate replaces the voter's veto
 
 - rule: An approval covers a whole revision, and no other revision.
@@ -271,17 +271,17 @@ rules:
     attacker: author
     attack: changes the Release after its approval
     outcome: the digest changes, so the votes no longer count
-    defense: controllers/digest; policy release-votes; controllers/receipt
+    defense: controllers/rules/digest; policy release-votes; controllers/rules/receipt
   - id: sec/05
     attacker: author
     attack: changes the Release and reverts it, to use earlier approvals again
     outcome: the digest contains the revision number, which only grows
-    defense: controllers/rollout; controllers/digest
+    defense: controllers/rules/rollout; controllers/rules/digest
   - id: sec/09
     attacker: author
     attack: changes a field that no approval covers
     outcome: the digest covers every field of the spec, except for a short list
-    defense: controllers/digest, with a test of all fields
+    defense: controllers/rules/digest, with a test of all fields
     residual: other webhooks that change Pods
   - id: sec/30
     attacker: author
@@ -293,7 +293,7 @@ rules:
     attacker: GitOps
     attack: reverts to a commit that was approved earlier
     outcome: the same spec gets a new revision number and a new digest
-    defense: controllers/digest; controllers/rollout
+    defense: controllers/rules/digest; controllers/rules/rollout
   - id: sec/65
     attacker: any
     attack: votes on many objects at once
@@ -306,7 +306,7 @@ rules:
     attacker: operator
     attack: shows approvers another spec than the digest covers
     outcome: approvers can compute the digest themselves
-    defense: controllers/digest, with golden tests
+    defense: controllers/rules/digest, with golden tests
     residual: approvers may not check it
   - id: sec/91
     attacker: author
@@ -365,7 +365,7 @@ rules:
     attacker: author
     attack: selects a weaker policy for the Release
     outcome: policies select namespaces by name. All matching policies apply, and without one nothing is promoted
-    defense: controllers/approval; roles in config/rbac
+    defense: controllers/rules/approval; roles in config/rbac
     residual: mistakes of policy owners
   - id: sec/45
     attacker: tenant
@@ -376,13 +376,13 @@ rules:
     attacker: cluster-admin
     attack: makes an ApprovalPolicy less strict
     outcome: the digest covers the policies, so all votes become invalid; with config/static, only policy owners can change them
-    defense: controllers/approval; role policy-owner; config/static
+    defense: controllers/rules/approval; role policy-owner; config/static
     residual: policy owners
   - id: sec/85
     attacker: author
     attack: mounts files of the node into a candidate, which runs before its approval
     outcome: a policy can require a Pod Security level, and Pods below that level do not start
-    defense: ApprovalPolicy, requirements.podSecurity; webhook; controllers/rollout
+    defense: ApprovalPolicy, requirements.podSecurity; webhook; controllers/rules/rollout
     residual: without such a policy or a namespace level, there is only a warning
   - id: sec/145
     attacker: approver
@@ -394,7 +394,7 @@ rules:
     attacker: author
     attack: adds so many rules to a Release that the policies no longer apply, and starts privileged Pods
     outcome: too many rules block all promotions, but the requirements of the policies stay
-    defense: controllers/approval
+    defense: controllers/rules/approval
 
 - rule: Break-glass needs a person who is not an author, and a review afterwards.
   attacks:
@@ -402,18 +402,18 @@ rules:
     attacker: on-call
     attack: uses break-glass without an emergency, or for their own change
     outcome: authors cannot use it, and it does not override a change freeze or a veto. The next promotion waits for another person's review
-    defense: webhook; policies; controllers/rollout
+    defense: webhook; policies; controllers/rules/rollout
     residual: one person can promote in an emergency, which the operator reports
   - id: sec/123
     attacker: on call
     attack: changes a ConfigMap, or the spec with a GitOps tool, and then promotes it alone with break-glass
     outcome: break-glass is refused if an author is unknown
-    defense: controllers/approval, at the request and at the switch
+    defense: controllers/rules/approval, at the request and at the switch
   - id: sec/198
     attacker: developer
     attack: adds a rule with their own name to the Release, to review a use of break-glass
     outcome: only rules of ApprovalPolicies say who can review
-    defense: controllers/approval
+    defense: controllers/rules/approval
 
 - rule: Nobody can forge the result of a check, or shorten an observation.
   attacks:
@@ -427,29 +427,29 @@ rules:
     attacker: Pod
     attack: reports a wrong health, to cause or prevent rollbacks
     outcome: there is at most one automatic rollback for each switch
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
     residual: the operator cannot detect a wrong health report
   - id: sec/119
     attacker: developer
     attack: scales an unhealthy revision down and up during the observation, so that fewer ready Pods are enough
     outcome: an observation does not end while new Pods start, and they fail after progressDeadlineSeconds
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
   - id: sec/125
     attacker: developer
     attack: makes a check query an address outside the cluster, or deletes the Service of Prometheus
     outcome: a check connects only to the cluster IP of a Service, and no time counts as observation without its result
-    defense: controllers/checks
+    defense: controllers/release/checks
     residual: "people who can change that Service control the result of the check: SECURITY.md, Checks"
   - id: sec/155
     attacker: developer
     attack: labels a Pod that succeeded like the Pods of a check's Job, so that the check passes
     outcome: such a Job selects its Pods only by a label that people cannot set
-    defense: controllers/act; policy pod-guard
+    defense: controllers/release/act; policy pod-guard
   - id: sec/160
     attacker: approver
     attack: restarts the Pods during the observation again and again, so that a revision that fails after a while passes
     outcome: a restart begins the time of the observation again
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
     residual: constant restarts delay the next candidate
   - id: sec/197
     attacker: approver
@@ -469,19 +469,19 @@ rules:
     attacker: author
     attack: changes a ConfigMap or Secret after the approval
     outcome: the candidate uses immutable copies, which the digest covers
-    defense: controllers/configcopy; policy config-guard
+    defense: controllers/rules/configcopy; policy config-guard
     residual: configuration that the application reads from other places
   - id: sec/88
     attacker: registry
     attack: moves the tag of an image after its approval, so that new Pods run another image
     outcome: the operator writes the digest of each tag into the Deployment before people can vote
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
     residual: images that were imported into the nodes, and images of checks' Jobs
   - id: sec/95
     attacker: developer
     attack: creates a Service, so that new Pods of an approved revision get its environment variables
     outcome: Pods only get such variables if the approved template sets enableServiceLinks
-    defense: controllers/act
+    defense: controllers/release/act
   - id: sec/103
     attacker: developer
     attack: changes an annotation or label that an active Pod reads through the downward API
@@ -492,13 +492,13 @@ rules:
     attacker: author
     attack: moves a tag between two candidates with the same template, so that a Pod of the first candidate still runs when the second one is promoted
     outcome: a revision is not promoted while one of its Pods runs an image with another digest
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
     residual: images that were imported into the nodes and have no digest
   - id: sec/113
     attacker: registry
     attack: moves the tag of an adopted Deployment's image and requests a rollback to its copy
     outcome: the copy uses the digests that the tags had at the time of the approval
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
   - id: sec/121
     attacker: developer
     attack: changes labels and annotations that an approved Pod reads about itself, through a Binding
@@ -509,17 +509,17 @@ rules:
     attacker: registry
     attack: moves the tag of an image that an adopted Deployment mounts as a volume, and requests a rollback to its copy
     outcome: a Deployment is adopted only if such images have digests
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
   - id: sec/130
     attacker: developer
     attack: replaces a ConfigMap that active Pods still use, after the Release was deleted and created again
     outcome: copies of ConfigMaps and Secrets stay protected while a Deployment uses them
-    defense: policy config-guard; controllers/rollout
+    defense: policy config-guard; controllers/rules/rollout
   - id: sec/190
     attacker: author
     attack: creates an immutable ConfigMap with the name of a deleted copy, and a Pod that uses it, so that the kubelet gives its data to approved Pods
     outcome: only the operator can create objects with the name of a copy
-    defense: policy config-guard; controllers/configcopy
+    defense: policy config-guard; controllers/rules/configcopy
 
 - rule: Only the operator and Kubernetes change the Deployments and Pods of a Release.
   attacks:
@@ -554,7 +554,7 @@ rules:
     attacker: developer
     attack: pauses a Deployment and changes its ReplicaSet while the policies are not installed, so that new Pods run another image
     outcome: the operator continues the Deployment, which then creates the approved ReplicaSet again
-    defense: controllers/rollout; controllers/act
+    defense: controllers/rules/rollout; controllers/release/act
 
 - rule: Only the operator changes where the Services of a Release send traffic.
   attacks:
@@ -568,14 +568,14 @@ rules:
     attacker: root of a node
     attack: steals the operator's token
     outcome: the operator reports and reverts switches that the status does not have
-    defense: separate nodes; controllers/rollout
+    defense: separate nodes; controllers/rules/rollout
     residual: the token can switch traffic until somebody revokes it
     accepted: true
   - id: sec/49
     attacker: GitOps bot
     attack: changes the selector or the replicas again and again
     outcome: the API server refuses changes of the selector, and the operator repairs and reports others
-    defense: policy service-guard; controllers/rollout
+    defense: policy service-guard; controllers/rules/rollout
     residual: without the policy, the Release stalls and reports the conflict
   - id: sec/63
     attacker: former leader
@@ -586,57 +586,57 @@ rules:
     attacker: developer
     attack: hides a Service from kube-proxy with a label, so that its traffic stops
     outcome: people can only change a few fields of a Release's Service, and the operator does not take over a Service with this label
-    defense: policy service-guard; controllers/observe
+    defense: policy service-guard; controllers/release/observe
   - id: sec/89
     attacker: developer
     attack: names a Service in the spec whose epoch annotation is the largest possible number
     outcome: an epoch counts only on a Service that a Release owns, where only the operator writes it
-    defense: controllers/observe; policy service-guard
+    defense: controllers/release/observe; policy service-guard
   - id: sec/97
     attacker: developer
     attack: keeps a deleted Service alive with a finalizer, so that it selects the next candidate
     outcome: the operator switches a terminating Service together with the others
-    defense: controllers/observe
+    defense: controllers/release/observe
   - id: sec/127
     attacker: developer
     attack: adds hundreds of labels to a Service before a Release owns it, to hide a label from the policies
     outcome: the operator does not take over a Service with more than 256 labels, and later ones are refused
-    defense: policy service-guard; controllers/observe
+    defense: policy service-guard; controllers/release/observe
   - id: sec/128
     attacker: developer
     attack: marks a Service as deletable before a Release owns it, and later replaces it with one with the same address
     outcome: the operator removes the label when it takes over the Service
-    defense: controllers/act; policy service-guard
+    defense: controllers/release/act; policy service-guard
   - id: sec/186
     attacker: developer
     attack: writes the largest epoch to a Service while the policies are not installed, so that no later switch is possible
     outcome: the operator ignores an epoch that is far ahead of the status, and replaces it at the next switch
-    defense: controllers/observe; policy service-guard
+    defense: controllers/release/observe; policy service-guard
   - id: sec/189
     attacker: developer
     attack: removes a Service from the spec after a rollback, or adds a fault to the spec, so that people can delete and replace a Service with traffic
     outcome: a Service can be deleted only after a promotion that left it out
-    defense: controllers/rollout; policy service-guard
+    defense: controllers/rules/rollout; policy service-guard
   - id: sec/209
     attacker: developer
     attack: deletes a Service that the active revision no longer uses, creates it again with the port of a debugger, and waits for a rollback
     outcome: a rollback moves only the Services of the active revision
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
   - id: sec/211
     attacker: developer
     attack: does the same without a rollback, by an unapproved change between the removal and the deletion of the Service
     outcome: a deleted Service leaves the active revision, whatever the spec says
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
   - id: sec/213
     attacker: developer
     attack: deletes a Service and creates it again, after a rollback to a revision that did not name it
     outcome: after a rollback, people can delete no other Services than before
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
   - id: sec/214
     attacker: developer
     attack: deletes a Service during a rollback, and creates it again with the port of a debugger
     outcome: the operator routes a Service that was created again only with its approved ports
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
 
 - rule: No other Pod, endpoint or Service can receive the traffic of a Release.
   attacks:
@@ -656,7 +656,7 @@ rules:
     attacker: developer
     attack: creates an EndpointSlice for a Service before a Release names the Service, and keeps a part of its traffic
     outcome: the operator neither takes over nor switches a Service with endpoints that its selector does not explain. People with the right to delete EndpointSlices can delete them
-    defense: controllers/observe, which reads EndpointSlices by the name of the Service; controllers/rollout; policy foreign-endpoints, which refuses new ones
+    defense: controllers/release/observe, which reads EndpointSlices by the name of the Service; controllers/rules/rollout; policy foreign-endpoints, which refuses new ones
   - id: sec/70
     attacker: developer
     attack: adds the labels of a Release to a Pod through a Binding
@@ -666,7 +666,7 @@ rules:
     attacker: developer
     attack: sets externalIPs of a Service to the address of a Pod, so that health checks reach another Pod
     outcome: a Service cannot use addresses of Pods
-    defense: policy pod-address-guard; controllers/index, which collects the Pod ranges of all Nodes
+    defense: policy pod-address-guard; controllers/admission/index, which collects the Pod ranges of all Nodes
     residual: "Pods whose address is not from spec.podCIDRs of a Node, without the Kubernetes admission plugin DenyServiceExternalIPs: SECURITY.md, Addresses"
   - id: sec/104
     attacker: tenant
@@ -682,18 +682,18 @@ rules:
     attacker: developer
     attack: creates a Pod with the labels of the active revision while the policies are not installed
     outcome: the operator deletes the Pod, and the status names it until then
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
     residual: docs/recovery.md says how to find a Pod that also copies the owner
   - id: sec/212
     attacker: author
     attack: uses the network of the node, so that an unapproved Pod and an active one share an address and a port
     outcome: a Release cannot use `hostNetwork`
-    defense: controllers/speccheck
+    defense: controllers/rules/speccheck
   - id: sec/221
     attacker: developer
     attack: keeps an EndpointSlice of Kubernetes terminating, with the address of an unapproved Pod, before a Release names its Service
     outcome: the operator watches all EndpointSlices, and one with a finalizer is foreign
-    defense: controllers/caches; controllers/observe
+    defense: controllers/release/caches; controllers/release/observe
   - id: sec/223
     attacker: developer
     attack: moves an EndpointSlice away from a Service and deletes it, so that nodes keep its addresses
@@ -703,7 +703,7 @@ rules:
     attacker: developer
     attack: hides one EndpointSlice from Kubernetes, which then stops updating the others of its Service
     outcome: people cannot take a slice from Kubernetes, and a promotion waits until all slices have the label of the Release
-    defense: policy endpointslice-guard; controllers/rollout
+    defense: policy endpointslice-guard; controllers/rules/rollout
   - id: sec/226
     attacker: developer
     attack: fills the metadata of Endpoints before a Release names their Service, so that Kubernetes cannot replace their addresses
@@ -744,7 +744,7 @@ rules:
     attacker: developer
     attack: applies a new spec while the Service of a deleted Release still selects the candidate's color
     outcome: after a deletion, the Service selects only the active revision
-    defense: controllers/rollout; policy selector-guard
+    defense: controllers/rules/rollout; policy selector-guard
   - id: sec/129
     attacker: developer
     attack: adds an empty Release label to the Deployment of a deleted Release, so that no policy protects it later
@@ -754,7 +754,7 @@ rules:
     attacker: developer
     attack: deletes a Release and changes its remaining Pods, so that they count as approved in a new Release of the same name
     outcome: a revision belongs to one Release, so Pods of an earlier Release do not count
-    defense: controllers/digest
+    defense: controllers/rules/digest
   - id: sec/152
     attacker: author
     attack: adds a finalizer, so that nobody can delete the Release or its namespace
@@ -770,7 +770,7 @@ rules:
     attacker: developer
     attack: creates a Release with the name of a deleted one, whose Pods another Release's Service still selects
     outcome: the operator makes this Service select only the revision that it served
-    defense: controllers/observe; controllers/rollout
+    defense: controllers/release/observe; controllers/rules/rollout
   - id: sec/234
     attacker: developer
     attack: orphans the ReplicaSets of a deleted Release, and adopts them with another Deployment that runs unapproved Pods for the next Release
@@ -783,50 +783,50 @@ rules:
     attacker: developer
     attack: leaves Pods of an unapproved revision that take hours to terminate, and deletes the Pods of the approved one
     outcome: a revision is not promoted or restored while its color still has a Pod of another revision
-    defense: controllers/rollout; controllers/observe, which reads the Pods again from the API server
+    defense: controllers/rules/rollout; controllers/release/observe, which reads the Pods again from the API server
     residual: such Pods delay the next promotion until somebody deletes them with --force; a rollback to the previous revision does not wait
   - id: sec/72
     attacker: developer
     attack: adds the labels of an adopted Deployment to another Pod and requests a rollback
     outcome: a rollback restores an approved copy of the Deployment, and only the operator can use its labels
-    defense: controllers/rollout; policy pod-guard
+    defense: controllers/rules/rollout; policy pod-guard
     residual: until the first promotion, its namespace can change the Deployment and the labels of its Pods, and does not count as an author
   - id: sec/92
     attacker: author
     attack: names a Service that does not exist during a rollback to an older revision
     outcome: a rollback uses the approved Services, and not those in the current spec
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
   - id: sec/112
     attacker: developer
     attack: scales an adopted Deployment to zero, so that its copy can be restored together with an unapproved Pod
     outcome: a copy can only be restored if it is complete and has no other Pods
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
   - id: sec/138
     attacker: author
     attack: sets minReadySeconds to years, so that the Pods of an earlier revision never become available
     outcome: a rollback restores the whole Deployment as it was approved
-    defense: controllers/rollout; controllers/act
+    defense: controllers/rules/rollout; controllers/release/act
   - id: sec/161
     attacker: developer
     attack: gives a Deployment more ConfigMaps than the status can record, before a Release adopts it
     outcome: the Release says so before anybody approves it
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
   - id: sec/191
     attacker: developer
     attack: changes the image of a Pod of the previous revision while the policies are not installed, and then requests a rollback
     outcome: the operator deletes the Pod, and rolls back only when the others run what was approved
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
   - id: sec/195
     attacker: developer
     attack: pauses a Deployment, sets another image, and waits until a Release adopts it, so that a rollback runs this image
     outcome: a Release adopts no Deployment that has not replaced its Pods
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
     residual: the image of a single Pod can differ from its Deployment; approvers see the image that a rollback would run
   - id: sec/202
     attacker: author
     attack: rolls back past a security fix, in one step or in several
     outcome: only a rollback to the revision that the last promotion replaced needs no approval
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
 
 - rule: An unapproved change of a Release cannot prevent a rollback.
   attacks:
@@ -840,45 +840,45 @@ rules:
     attacker: author
     attack: applies a new spec and deletes the Pods of the previous revision when the active one fails
     outcome: the previous revision has as much time to become ready again as a candidate
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
   - id: sec/118
     attacker: author
     attack: sets revisionHistoryLimit to 0 and applies a new spec, so that no rollback target remains
     outcome: the last active revision can be restored until the next promotion
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
   - id: sec/131
     attacker: author
     attack: applies a spec with a short deadline while the active revision fails and the previous one has no Pods, to cancel the rollback
     outcome: only approved values decide about the active revision, and the previous one has at least 10 minutes to recover
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
     residual: "people who can delete its Pods or its ServiceAccount for 10 minutes: SECURITY.md, Availability"
   - id: sec/137
     attacker: author
     attack: adds a Service to the spec that selects the idle color, so that no earlier revision can be deployed there
     outcome: a rollback looks only at Services that the operator switches
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
   - id: sec/140
     attacker: author
     attack: writes a ConfigMap named .. into the spec, so that the operator cannot read the Release while its revision fails
     outcome: names are checked, and only an answer that can change stops a decision
-    defense: controllers/observe; controllers/speccheck
+    defense: controllers/release/observe; controllers/rules/speccheck
   - id: sec/142
     attacker: author
     attack: lowers revisionHistoryLimit while the operator restores an earlier revision on request
     outcome: revisions leave the history with a promotion alone
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
     residual: nobody approves the limit, so it decides which revisions the next promotion keeps
   - id: sec/144
     attacker: author
     attack: scales the Release up, so that a rollback to an earlier revision waits for Pods that the cluster has no room for
     outcome: a rollback needs as many Pods as serve now
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
     residual: without room for one more Pod, people have to scale the Release down first
   - id: sec/158
     attacker: author
     attack: replaces and deletes the Services of a Release, so that a rollback has too many for the status
     outcome: a rollback leaves out deleted Services
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
   - id: sec/162
     attacker: developer
     attack: lets 64 accounts change a Release, so that nobody else can revert it
@@ -893,12 +893,12 @@ rules:
     attacker: author
     attack: names a Service of the active revision as a preview, so that the operator repairs it forever and never rolls back
     outcome: a candidate waits if its preview Services have another use
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
   - id: sec/170
     attacker: author
     attack: names a Service that refuses every write, so that the operator stops there and never rolls back
     outcome: the operator first writes what the active revision needs
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
   - id: sec/171
     attacker: author
     attack: makes a write of the operator fail again and again, so that it waits for minutes before it notices a failing revision
@@ -908,17 +908,17 @@ rules:
     attacker: author
     attack: renames a label of the template, so that the operator takes ownership of such a Service
     outcome: a rollback waits only for Services of the active revision
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
   - id: sec/204
     attacker: author
     attack: lets the Pods of an unapproved candidate take an hour to end, so that a rollback waits for them
     outcome: the operator gives these Pods 30 seconds to end
-    defense: controllers/rollout; controllers/act
+    defense: controllers/rules/rollout; controllers/release/act
   - id: sec/207
     attacker: author
     attack: lets these Pods wait for a preStop hook that never answers, so that their node exceeds the 30 seconds
     outcome: the operator then deletes them without waiting for the node
-    defense: controllers/rollout; controllers/act
+    defense: controllers/rules/rollout; controllers/release/act
 
 - rule: Large objects and competing writes cannot prevent a rollback.
   attacks:
@@ -932,12 +932,12 @@ rules:
     attacker: developer
     attack: fills a Service with labels until its selector cannot be changed
     outcome: a Release's Service can have at most 64 KiB, and the operator does not take over larger ones
-    defense: policy service-guard; controllers/observe
+    defense: policy service-guard; controllers/release/observe
   - id: sec/76
     attacker: developer
     attack: changes a Service or the scale of the Release all the time, so that the operator's patches fail
     outcome: a rollback needs no resourceVersion. It only compares fields that only the operator can change
-    defense: controllers/act, patches that test; controllers, the commit
+    defense: controllers/release/act, patches that test; controllers, the commit
     residual: promotions of this Release wait
   - id: sec/106
     attacker: approver
@@ -948,17 +948,17 @@ rules:
     attacker: developer
     attack: creates a Service with the name of a preview Service, to prevent rollbacks to older revisions
     outcome: a rollback does not wait for a Service of another owner
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
   - id: sec/139
     attacker: developer
     attack: deletes a Service of the active revision, so that a rollback waits for its preview Service
     outcome: a rollback does not wait for deleted Services
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
   - id: sec/141
     attacker: developer
     attack: writes a number into the adopted Deployment that has no digest, so that the operator cannot read the Release
     outcome: the Deployment then cannot be copied, and everything else continues
-    defense: controllers/observe
+    defense: controllers/release/observe
   - id: sec/157
     attacker: developer
     attack: fills a Release up to its size limit, so that a rollback request or a veto does not fit
@@ -968,22 +968,22 @@ rules:
     attacker: developer
     attack: keeps a preview Service from being created or deleted, so that a rollback to an earlier revision waits for it
     outcome: a rollback does not depend on preview Services
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
   - id: sec/168
     attacker: developer
     attack: keeps changing a Service that no Release owns, so that a rollback never reaches the other Services
     outcome: a rollback writes every Service, even if one write fails
-    defense: controllers/act
+    defense: controllers/release/act
   - id: sec/177
     attacker: namespace admin
     attack: sets a quota for ControllerRevisions, so that a rollback to an earlier revision waits for a record
     outcome: writes that only matter later come last
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
   - id: sec/215
     attacker: developer
     attack: creates 1,500 ReplicaSets with the names that the ReplicaSets of a rollback will have
     outcome: the template has the microsecond at which the operator wrote it, so nobody can predict these names
-    defense: controllers/act
+    defense: controllers/release/act
   - id: sec/218
     attacker: developer
     attack: adds thousands of `imagePullSecrets` to a ServiceAccount, so that its Pods are too large for the kubelet to report that they are not ready
@@ -996,7 +996,7 @@ rules:
     attacker: any
     attack: puts line breaks, escapes or JSON into usernames and comments
     outcome: users with other characters in their name cannot vote, and comments cannot have control characters
-    defense: policy release-votes; controllers/receipt
+    defense: policy release-votes; controllers/rules/receipt
     residual: people with other usernames cannot vote
   - id: sec/58
     attacker: admin
@@ -1009,17 +1009,17 @@ rules:
     attacker: any
     attack: relies on the status while other endpoints get traffic
     outcome: condition Available is Unknown and names these endpoints
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
   - id: sec/83
     attacker: any
     attack: relies on the status of a recreated Release, which shows no active revision
     outcome: condition Available names the active Pods
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
   - id: sec/86
     attacker: any
     attack: follows the advice of reason ServiceForeign and deletes a production Service or Release
     outcome: the message suggests another Service, or to ask the owner of the Release
-    defense: controllers/rollout; docs/troubleshooting.md
+    defense: controllers/rules/rollout; docs/troubleshooting.md
   - id: sec/135
     attacker: author
     attack: writes a fake approval into the path of a check, which the operator repeats in an event
@@ -1029,7 +1029,7 @@ rules:
     attacker: developer
     attack: puts a line break into a name that the operator quotes, so that an event seems to contain an approval
     outcome: every message has one line
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
   - id: sec/174
     attacker: author
     attack: lets the application print text that looks like a message of Countersign to approvers
@@ -1039,7 +1039,7 @@ rules:
     attacker: person on call
     attack: writes a sentence of the operator into the reason for break-glass, so that the event also reports a review
     outcome: the operator quotes the ticket and the reason
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
 
 - rule: The guards apply to every verb and API version, and to the object as it is stored.
   attacks:
@@ -1071,7 +1071,7 @@ rules:
     attacker: cluster-admin
     attack: deletes or weakens a policy, a binding or the webhook
     outcome: the self-test stops all promotions, and config/static refuses the change even for system:masters
-    defense: controllers/selftest; config/static; receipts
+    defense: controllers/admission/selftest; config/static; receipts
     residual: managed control planes do not support config/static
   - id: sec/56
     attacker: cluster-admin
@@ -1089,7 +1089,7 @@ rules:
     attacker: outage
     attack: the webhook, a key, a policy or its parameter is missing
     outcome: promotions stop, and rollbacks still work
-    defense: failurePolicy Fail; policies release-votes, release-breakglass; controllers/rollout
+    defense: failurePolicy Fail; policies release-votes, release-breakglass; controllers/rules/rollout
     residual: Releases wait, and only the audit log records who requests a rollback while the webhook does not answer
   - id: sec/98
     attacker: administrator by mistake
@@ -1100,12 +1100,12 @@ rules:
     attacker: approver
     attack: loses the permission to approve, or the candidate fails its checks, after a promotion was recorded and while the webhook does not answer
     outcome: traffic moves only after the self-test, and the operator cancels an interrupted promotion and checks everything again
-    defense: controllers; controllers/rollout
+    defense: controllers; controllers/rules/rollout
   - id: sec/237
     attacker: cluster-admin
     attack: removes service-guard, and moves a Service for a promotion that the self-test has just stopped, so that the operator finishes it
     outcome: the operator tests the gate before it records a promotion, so there is none to finish. It restores the Service
-    defense: controllers; controllers/rollout
+    defense: controllers; controllers/rules/rollout
     residual: if a crash, a changed policy or an expired approval interrupts a recorded promotion, an administrator can finish it this way
 
 - rule: Tenants cannot use the operator to read or change the objects of others.
@@ -1119,12 +1119,12 @@ rules:
     attacker: developer
     attack: adds the operator's label to DaemonSets, so that the operator keeps deleting their ControllerRevisions
     outcome: the operator uses only ControllerRevisions that the Release controls
-    defense: controllers/observe
+    defense: controllers/release/observe
   - id: sec/132
     attacker: author
     attack: adopts a Deployment under the name that another Release will use, so that the operator scales it to zero
     outcome: the operator does not scale an adopted Deployment that belongs to a Release
-    defense: controllers/rollout
+    defense: controllers/rules/rollout
   - id: sec/146
     attacker: author
     attack: names the Service of another team in a Release, so that the operator takes it over
@@ -1139,12 +1139,12 @@ rules:
     attacker: developer
     attack: replaces an adopted Deployment by another one with the same name, which the operator then scales to zero
     outcome: the operator recognizes the adopted Deployment by its UID
-    defense: controllers/observe
+    defense: controllers/release/observe
   - id: sec/183
     attacker: tenant
     attack: writes a guess into a Secret, and compares its hash with that of another tenant's Secret in the status of a Release
     outcome: the hash depends on the namespace, and the record of the webhook has another one
-    defense: controllers/configcopy
+    defense: controllers/rules/configcopy
 
 - rule: Tenants cannot exhaust the memory of the operator, the webhook or the web pages.
   attacks:
@@ -1152,77 +1152,77 @@ rules:
     attacker: developer
     attack: creates hundreds of Releases of 1.3 MB, or Services with 8,000 labels, so that the operators run out of memory
     outcome: a Release can have 256 KiB and 8,192 fields without its status, and the operator does not cache large objects
-    defense: webhook, before it decodes a Release; controllers/caches
+    defense: webhook, before it decodes a Release; controllers/release/caches
   - id: sec/78
     attacker: developer
     attack: sends many large Releases at once as dry runs, so that the webhooks run out of memory and refuse votes
     outcome: the webhook handles two large requests at a time, and small ones in parallel
-    defense: controllers/admission/limiter.go; a request waits before it is read
+    defense: controllers/admission/webhook/limiter.go; a request waits before it is read
   - id: sec/99
     attacker: tenant
     attack: makes Pods of many unapproved Releases answer checks with thousands of headers and then hang, so that the operators run out of memory
     outcome: the operator sends 64 checks at a time and reads 128 KiB each. Namespaces share them, and active revisions come first
-    defense: controllers/checks
+    defense: controllers/release/checks
     residual: people with Releases in more than 32 namespaces can delay the checks of others until their timeout
   - id: sec/101
     attacker: Pod
     attack: sends endless headers to the metrics port, so that the operators run out of memory and rollbacks stop
     outcome: each port reads from 64 connections at once, with 8 KiB of headers each, and distributes them among clients
-    defense: controllers/serve; NetworkPolicy
+    defense: controllers/process/serve; NetworkPolicy
     residual: on a busy node, the operator has only its requested CPU and answers slowly
   - id: sec/102
     attacker: Pod
     attack: sends endless headers or bodies to the webhook, so that changes of Releases are refused or delayed
     outcome: an unfinished request does not delay other requests
-    defense: controllers/serve; controllers/admission/limiter.go; NetworkPolicy
+    defense: controllers/process/serve; controllers/admission/webhook/limiter.go; NetworkPolicy
     residual: requests of more than 128 KiB take up to 2 seconds. On a busy node, all requests take longer, and some are refused
   - id: sec/107
     attacker: tenant
     attack: creates thousands of Releases, so that the operators run out of memory and cannot start again
     outcome: a namespace can have 1,000 Releases, which take at most 100 MiB of the operator's memory
-    defense: webhook; controllers/caches
+    defense: webhook; controllers/release/caches
     residual: the operator also keeps the names of all ConfigMaps, Secrets and Services, which only a ResourceQuota limits; several full namespaces need more memory
   - id: sec/108
     attacker: policy owner
     attack: writes hundreds of ApprovalPolicies of 1 MB, so that the webhooks run out of memory and no Release can be changed
     outcome: a cluster can have 300 ApprovalPolicies with 32 KiB each
-    defense: policy release-size; webhook; controllers/caches
+    defense: policy release-size; webhook; controllers/release/caches
     residual: there is no limit while the webhook does not answer
   - id: sec/143
     attacker: author
     attack: adopts a Deployment with thousands of containers, so that the operators run out of memory
     outcome: a copy has to pass the same checks as the template of a Release, and the cache keeps no containers
-    defense: controllers/rollout; controllers/caches
+    defense: controllers/rules/rollout; controllers/release/caches
   - id: sec/175
     attacker: namespace admin
     attack: creates a ControllerRevision with a million empty containers, so that all operators run out of memory
     outcome: the operator decodes only small ControllerRevisions, and only those in the history of a Release
-    defense: controllers/observe
+    defense: controllers/release/observe
   - id: sec/176
     attacker: developer
     attack: lets many Releases adopt a Deployment with thousands of containers or environment variables, so that all operators run out of memory
     outcome: the operator decodes only four objects at a time, and keeps only the labels of a large template
-    defense: controllers/caches
+    defense: controllers/release/caches
   - id: sec/178
     attacker: developer
     attack: lets many Releases use ConfigMaps with 200,000 empty values, so that all operators run out of memory
     outcome: the operator keeps no object that takes more than 4 MiB of memory, and the Release says so
-    defense: controllers/caches
+    defense: controllers/release/caches
   - id: sec/179
     attacker: namespace admin
     attack: creates 100 large EndpointSlices for a Service, and a Release that names it, so that all operators run out of memory
     outcome: the operator reads at most four of them, and counts the others as foreign endpoints
-    defense: controllers/observe
+    defense: controllers/release/observe
   - id: sec/219
     attacker: developer
     attack: scales such a Release to dozens of Pods, and requests a rollback, so that the operator runs out of memory
     outcome: the operator reads 50 Pods at a time, and keeps only what it needs of them
-    defense: controllers/observe
+    defense: controllers/release/observe
   - id: sec/222
     attacker: tenant
     attack: creates 188 PodDisruptionBudgets with a percentage of a million digits, so that all operators run out of memory
     outcome: the caches keep no long text from any field
-    defense: controllers/caches
+    defense: controllers/release/caches
   - id: sec/232
     attacker: author
     attack: proposes a change whose page takes more memory than the server has
@@ -1242,18 +1242,18 @@ rules:
     attacker: tenant
     attack: slows the API server down, so that the self-test fails and stops all promotions
     outcome: "a timeout is not a failed test: one promotion waits and tries again, and others continue"
-    defense: controllers/selftest
+    defense: controllers/admission/selftest
     residual: after 5 minutes without a result, promotions stop until there is one
   - id: sec/100
     attacker: tenant
     attack: creates two ApprovalPolicies without a common open window, so that the operator searches for one for minutes
     outcome: the search stops after 3,000 windows and continues later, and schedules such as February 30 are refused
-    defense: controllers/approval
+    defense: controllers/rules/approval
   - id: sec/120
     attacker: tenant
     attack: changes hundreds of large Releases all the time, or makes their Pods fail, to delay the Releases of other tenants
     outcome: the Releases of one namespace use at most half of the operator's workers, whatever their priority, and other namespaces do not wait for their writes
-    defense: controllers, queue.go; controllers/caches
+    defense: controllers, queue.go; controllers/release/caches
     residual: people who own several namespaces can keep most workers busy for a while
   - id: sec/124
     attacker: tenant
@@ -1264,17 +1264,17 @@ rules:
     attacker: policy owner
     attack: creates policies with thousands of seats, so that every decision takes minutes
     outcome: if the policies of a namespace are together too large, nobody can approve there, and the operator does not evaluate them
-    defense: controllers/approval
+    defense: controllers/rules/approval
   - id: sec/169
     attacker: policy owner
     attack: requires checks in the namespace of the self-test, so that the gate seems broken for everybody
     outcome: policies do not apply to the self-test
-    defense: controllers/admission
+    defense: controllers/admission/webhook
   - id: sec/181
     attacker: policy owner
     attack: covers a namespace with 30 policies that need 32 people each, so that the operator has no time for the checks of other tenants
     outcome: the time for a decision does not depend on how many people and groups the policies need
-    defense: controllers/approval
+    defense: controllers/rules/approval
   - id: sec/238
     attacker: developer
     attack: approves or changes many Releases at once, so that the rollback of another one gets no worker

@@ -1,0 +1,177 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package keys
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"reflect"
+	"sync"
+	"time"
+
+	"github.com/countersign/countersign/controllers/rules/receipt"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/tools/events"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+)
+
+// loadTime is how long the webhooks have to load a new key. After that, the operator deletes the
+// previous private key. Receipts from the previous key stay valid for longer.
+const loadTime = time.Minute
+
+// maintainPeriod is how often the operator checks the keys. So it starts a requested rotation after this
+// time at the latest.
+const maintainPeriod = 15 * time.Second
+
+// attempts limits how often a conflicting write is retried.
+const attempts = 10
+
+// Ring creates and rotates the keys, and loads them into the operator's verifier. After the first
+// load, it trusts only the keys in its memory. If another user changes the ConfigMap, the operator
+// trusts no other keys, but it stops all promotions.
+type Ring struct {
+	// Client reads from the API server, without a cache.
+	Client client.Client
+	// Namespace is the namespace of the keys.
+	Namespace string
+	// Verifier gets the trusted keys.
+	Verifier *receipt.Verifier
+	// Now returns the time.
+	Now func() time.Time
+	// Overlap is how long the previous key is trusted after a rotation.
+	Overlap time.Duration
+	// Age is the age at which the current key is replaced. Zero means never.
+	Age time.Duration
+	// Changed is called after the trusted keys have changed, so that votes are evaluated again. It
+	// may be nil.
+	Changed func()
+	// Recorder writes events about the ConfigMap. It may be nil.
+	Recorder events.EventRecorder
+
+	mu       sync.Mutex
+	set      receipt.KeySet
+	receipts receipt.Keys
+	fault    error
+	// cleared is the ID of the current key if the operator has deleted the previous private key.
+	cleared string
+}
+
+// Load reads the keys. If there are none, it creates the first one. Replicas that start at the same
+// time use the same key.
+func (r *Ring) Load(ctx context.Context) error {
+	for range attempts {
+		set, configMap, err := read(ctx, r.Client, r.Namespace)
+		switch {
+		case err == nil:
+			r.use(set)
+			return nil
+		case configMap != nil:
+			return fmt.Errorf("%w; create a new key, after which everybody has to vote again: kubectl delete configmap %s -n %s",
+				err, receipt.KeysConfigMap, r.Namespace)
+		case !apierrors.IsNotFound(err):
+			return err
+		}
+		if err := r.createFirst(ctx); err != nil && !apierrors.IsAlreadyExists(err) {
+			return err
+		}
+	}
+	return fmt.Errorf("ConfigMap %s/%s keeps disappearing", r.Namespace, receipt.KeysConfigMap)
+}
+
+// createFirst creates the list of trusted keys with the first key. If the Secret already has a key, it
+// uses that one, because only the operator can write the Secret.
+func (r *Ring) createFirst(ctx context.Context) error {
+	private, err := readPrivate(ctx, r.Client, r.Namespace, receipt.KeySlots[0])
+	if errors.Is(err, errNoKey) {
+		private, err = createPrivate(ctx, r.Client, r.Namespace, receipt.KeySlots[0])
+	}
+	if err != nil {
+		return err
+	}
+	return r.create(ctx, receipt.KeySet{Keys: []receipt.Key{receipt.NewKey(publicOf(private), receipt.KeySlots[0], r.Now())}})
+}
+
+func (r *Ring) create(ctx context.Context, set receipt.KeySet) error {
+	text, err := set.Format()
+	if err != nil {
+		return err
+	}
+	owners, err := owners(ctx, r.Client)
+	if err != nil {
+		return err
+	}
+	err = r.Client.Create(ctx, &corev1.ConfigMap{
+		ObjectMeta: metav1.ObjectMeta{Namespace: r.Namespace, Name: receipt.KeysConfigMap, OwnerReferences: owners},
+		Data:       map[string]string{receipt.KeysEntry: text},
+	})
+	if err != nil {
+		return fmt.Errorf("create ConfigMap %s/%s: %w", r.Namespace, receipt.KeysConfigMap, err)
+	}
+	return nil
+}
+
+// use loads the keys that are trusted at this time.
+func (r *Ring) use(set receipt.KeySet) {
+	r.mu.Lock()
+	receipts := set.At(r.Now())
+	changed := !reflect.DeepEqual(receipts, r.receipts)
+	r.set, r.receipts = set, receipts
+	r.Verifier.Use(receipts)
+	r.mu.Unlock()
+	if changed && r.Changed != nil {
+		r.Changed()
+	}
+}
+
+// Start loads the keys and maintains them until ctx ends. The operator keeps running without keys.
+// Receipts are invalid then, but rollbacks do not need them.
+func (r *Ring) Start(ctx context.Context) error {
+	loaded := false
+	every(ctx, func() time.Duration {
+		var err error
+		if loaded {
+			err = r.maintain(ctx)
+		} else if err = r.Load(ctx); err == nil {
+			loaded = true
+		}
+		if ctx.Err() != nil {
+			return maintainPeriod
+		}
+		if err != nil {
+			log.FromContext(ctx).Error(err, "Could not update the keys for receipts")
+		}
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.fault = err
+		return pause(err, maintainPeriod)
+	})
+	return nil
+}
+
+// Check is a health check. It fails if the keys are not loaded or another user changed them.
+func (r *Ring) Check(*http.Request) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.set.Keys) == 0 {
+		return errors.New("the keys for receipts are not loaded yet")
+	}
+	return r.fault
+}
+
+// Verify checks whether another user changed the ConfigMap.
+func (r *Ring) Verify(ctx context.Context) error {
+	r.mu.Lock()
+	set := r.set
+	r.mu.Unlock()
+	if len(set.Keys) == 0 {
+		return errors.New("the keys for receipts are not loaded yet")
+	}
+	_, err := r.compare(ctx, set)
+	return err
+}

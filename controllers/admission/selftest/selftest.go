@@ -1,0 +1,270 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package selftest tests whether the approval gate still works. The gate consists of admission
+// policies, the webhook and its keys. Every 25 seconds, and after each change of a policy, it tests
+// five guards:
+//
+//	configuration       all policies and the webhook equal the manifests of this version
+//	keys                nobody has replaced the trusted keys
+//	webhook             the webhook signs a Release with a trusted key
+//	release-votes       the API server refuses a forged vote
+//	foreign-endpoints   the API server finds the parameter of a policy, and refuses an endpoint
+//
+// Each test of a guard has one of three results:
+//
+//   - The guard works: promotions continue.
+//   - The guard does not work: the operator stops all promotions.
+//   - No answer: promotions wait for the next test. After 5 minutes, all Releases report it.
+//
+// Active revisions keep serving in all three cases, and automatic rollbacks still work.
+//
+// A promotion sends no request of its own. Only cluster administrators can remove a guard, and the
+// operator watches the policies, so it compares them once more in its cache.
+//
+// All requests are dry runs. The forbidden ones come from a separate ServiceAccount, the probe,
+// because the policies allow the operator to do what they refuse to others. If another rule of the
+// cluster refuses a request first, only the comparison with the manifests tests that guard.
+package selftest
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/config/policy"
+	"github.com/countersign/countersign/controllers/admission/keys"
+	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/countersign/countersign/controllers/rules/rollout"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/client-go/tools/events"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+)
+
+const (
+	// Period is the time between two tests while the gate works.
+	Period = 25 * time.Second
+	// retryDelay is the time until the next test after a failure.
+	retryDelay = 2 * time.Second
+	// settleDelay is the delay after a change of the configuration, because other changes often follow.
+	settleDelay = 100 * time.Millisecond
+	// requestTimeout limits each request.
+	requestTimeout = 3 * time.Second
+	// firstTestTimeout is how long State waits for the first test. Otherwise, each new process would
+	// briefly report an untested gate.
+	firstTestTimeout = time.Second
+)
+
+// The names of the guards, in messages and metrics.
+const (
+	guardConfiguration = "configuration"
+	guardKeys          = "keys"
+	guardWebhook       = "webhook"
+	guardVotes         = "release-votes.countersign.dev"
+	guardEndpoints     = "foreign-endpoints.countersign.dev"
+)
+
+// Tester tests the gate. Add it to the manager as a Runnable. Before the first test, the gate
+// allows no promotions.
+type Tester struct {
+	// Operator sends requests as the operator. Probe sends dry runs as the probe.
+	Operator, Probe client.Writer
+	// Cache has the policies, their bindings, the configuration of the webhook and the ReleaseIndexes.
+	Cache client.Reader
+	// Manifests are the expected policies, bindings and webhook configuration.
+	Manifests *policy.Manifests
+	// Verifier verifies receipts.
+	Verifier *receipt.Verifier
+	// Keys returns an error if another user has replaced the trusted keys.
+	Keys func(context.Context) error
+	// Cluster is the ID of the cluster. SystemNamespace and OperatorUser belong to the operator.
+	Cluster, SystemNamespace, OperatorUser string
+	// Changed is called when the state of the gate changes. Optional.
+	Changed func()
+	// Recorder records events. Optional.
+	Recorder events.EventRecorder
+
+	once   sync.Once
+	first  chan struct{} // closed after the first test
+	grace  chan struct{} // closed when State stops waiting for the first test
+	kicked chan struct{}
+
+	mu       sync.Mutex
+	guards   []*guard
+	reported rollout.Gate // the state in the last event
+}
+
+func (t *Tester) init() {
+	t.once.Do(func() {
+		t.first, t.grace, t.kicked = make(chan struct{}), make(chan struct{}), make(chan struct{}, 1)
+		time.AfterFunc(firstTestTimeout, func() { close(t.grace) })
+	})
+}
+
+// State returns the state of the gate after the last test.
+func (t *Tester) State() rollout.Gate {
+	t.init()
+	select {
+	case <-t.first:
+	case <-t.grace:
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.judge()
+}
+
+// noAnswer is the state for a promotion that has to wait for the next test.
+var noAnswer = rollout.Gate{Untested: true, Why: "the API server or the webhook does not answer the self-test"}
+
+// Try returns the state of the gate for a promotion, without a request. It is stricter than State:
+// it sees a change that the watch has just delivered, and every guard must have answered the last test.
+//
+//guard:i1
+func (t *Tester) Try(ctx context.Context) rollout.Gate {
+	gate := t.State()
+	if !gate.Intact {
+		return gate
+	}
+	err := t.compare(ctx)
+	if isFault(err) {
+		return broken(guardConfiguration, err)
+	}
+	if err != nil || !t.answered() {
+		return noAnswer
+	}
+	return gate
+}
+
+// NeedLeaderElection returns true, because only the leader promotes.
+func (t *Tester) NeedLeaderElection() bool { return true }
+
+// Kick requests a test soon, because the configuration has changed.
+func (t *Tester) Kick() {
+	t.init()
+	select {
+	case t.kicked <- struct{}{}:
+	default:
+	}
+}
+
+// Start tests the gate repeatedly until ctx is done.
+func (t *Tester) Start(ctx context.Context) error {
+	t.init()
+	for {
+		pause := Period
+		if !t.test(ctx) {
+			pause = retryDelay
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-t.kicked:
+			time.Sleep(settleDelay)
+		case <-time.After(pause):
+		}
+	}
+}
+
+// finding is the result of testing one guard.
+type finding struct {
+	guard string
+	err   error
+}
+
+// test tests all guards, and reports whether they work. The likely cause of a failure comes first.
+//
+//guard:i1
+func (t *Tester) test(ctx context.Context) bool {
+	try := func(test func(context.Context) error) error {
+		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+		defer cancel()
+		return test(ctx)
+	}
+	endpoints := try(t.ensureIndex) // first, so that the API server has time to load a new index
+	findings := []finding{
+		{guardConfiguration, try(t.compare)},
+		{guardKeys, try(t.checkKeys)},
+		{guardWebhook, try(t.roundTrip)},
+		{guardVotes, try(t.forgeVote)},
+	}
+	if endpoints == nil {
+		endpoints = try(t.addEndpoints)
+	}
+	// An interrupted test proves nothing.
+	return ctx.Err() == nil && t.record(ctx, append(findings, finding{guardEndpoints, endpoints}))
+}
+
+// compare returns a fault if a policy, a binding or the webhook differs from its manifest.
+func (t *Tester) compare(ctx context.Context) error {
+	err := t.Manifests.Compare(func(name string, into policy.Object) error {
+		return t.Cache.Get(ctx, client.ObjectKey{Name: name}, into)
+	})
+	if errors.As(err, new(policy.Difference)) {
+		return fault{err}
+	}
+	return err
+}
+
+// checkKeys returns a fault if the trusted keys are missing or not the operator's.
+func (t *Tester) checkKeys(ctx context.Context) error {
+	err := t.Keys(ctx)
+	if errors.Is(err, keys.ErrForeign) || apierrors.IsNotFound(err) {
+		return fault{err}
+	}
+	return err
+}
+
+// record saves the findings, and reports a changed state. It returns true if no guard has failed.
+//
+//guard:i1
+func (t *Tester) record(ctx context.Context, findings []finding) (passed bool) {
+	passed = true
+	t.mu.Lock()
+	for _, f := range findings {
+		g := t.guard(f.guard)
+		preempted := errors.Is(f.err, errOtherRule)
+		if preempted && !g.preempted {
+			log.FromContext(ctx).WithName("gate").Info("Only the comparison with the manifests tests this guard", "guard", f.guard, "cause", f.err.Error())
+		}
+		if g.preempted = preempted; preempted {
+			f.err = nil
+		}
+		g.update(f.err)
+		g.measure()
+		passed = passed && f.err == nil
+	}
+	before, now := t.reported, t.judge()
+	t.reported = now
+	t.mu.Unlock()
+	stopped.Set(oneIf(!now.Intact))
+	if now != before {
+		t.report(ctx, now)
+		if t.Changed != nil {
+			t.Changed()
+		}
+	}
+	select {
+	case <-t.first:
+	default:
+		close(t.first)
+	}
+	return passed
+}
+
+func (t *Tester) report(ctx context.Context, gate rollout.Gate) {
+	kind, reason, note := corev1.EventTypeNormal, eventIntact, "all parts of the approval gate passed the self-test"
+	switch {
+	case gate.Untested:
+		kind, reason, note = corev1.EventTypeWarning, eventUnverified, "promotions are stopped: "+gate.Why
+	case !gate.Intact:
+		kind, reason, note = corev1.EventTypeWarning, eventBroken, "promotions are stopped: "+gate.Why
+	}
+	log.FromContext(ctx).WithName("gate").Info(note, "reason", reason)
+	if t.Recorder != nil {
+		t.Recorder.Eventf(named(&corev1.ServiceAccount{}, v1alpha1.ProbeAccount), nil, kind, reason, "Test", "%s", note[:min(len(note), 1024)])
+	}
+}

@@ -1,0 +1,76 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/receipt"
+)
+
+// admitBreakGlass refuses a break-glass request unless every policy allows the user to make one. It warns if
+// the request is not enough for a promotion.
+//
+//guard:i6
+func (w *Webhook) admitBreakGlass(ctx context.Context, r *review, s *receipt.Statement) error {
+	if err := r.checkDigest("use break-glass for", s.Digest, digest.OfCandidate(r.was)); err != nil {
+		return err
+	}
+	if len(r.was.Status.Reviews) >= approval.ReviewLimit {
+		return refuse("ReviewPending", "You cannot use break-glass for Release %s, because %d earlier uses wait for a review.\nAsk an approver to review them. Details: %s",
+			r.now.Name, approval.ReviewLimit, r.describe())
+	}
+	policies, err := w.policies(ctx, r)
+	if err != nil {
+		return err
+	}
+	subject, doubt := w.subject(r)
+	s.Groups = r.namedGroups(policies)
+	if ok, why := approval.MayBreakGlass(policies, subject, r.user, s.Groups); !ok {
+		refused := explained("You cannot use break-glass for Release "+r.now.Name, withDoubt(why, doubt))
+		if slices.Contains(subject.Authors, r.user) {
+			refused = r.authored("use break-glass for it")
+		}
+		return refuse("Ineligible", "%s\nDetails: %s", refused, r.describe())
+	}
+	votes := receipt.Votes(r.was, w.Cluster, w.Verifier)
+	if verdict := approval.Evaluate(policies, subject, votes, w.Now()); !verdict.BreakGlassHelps() {
+		r.warn("Your break-glass is recorded, but it does not promote the candidate now: %s", verdict.Message)
+	}
+	return nil
+}
+
+// admitReview refuses the review of a break-glass promotion unless it waits for one, and the user may review it.
+//
+//guard:i6
+func (w *Webhook) admitReview(ctx context.Context, r *review, s *receipt.Statement) error {
+	var pending *v1alpha1.PendingReview
+	for i := range r.was.Status.Reviews {
+		if r.was.Status.Reviews[i].Digest == s.Digest {
+			pending = &r.was.Status.Reviews[i]
+		}
+	}
+	switch {
+	case len(r.was.Status.Reviews) == 0:
+		return refuse("NoReview", "You cannot review a break-glass of Release %s, because none waits for a review.", r.now.Name)
+	case pending == nil:
+		return refuse("Digest", "You cannot review this digest, because no break-glass for this digest waits for a review.\nSee the uses that wait: %s", r.describe())
+	}
+	policies, err := w.policies(ctx, r)
+	if err != nil {
+		return err
+	}
+	if s.Permitted, s.Groups, err = w.permitted(ctx, r, policies); err != nil {
+		return err
+	}
+	if ok, why := approval.MayReview(policies, approval.Subject{Authors: pending.Authors, People: w.People}, pending.By, r.user, s.Groups, s.Permitted...); !ok {
+		return refuse("Ineligible", "%s\nDetails: %s", explained(fmt.Sprintf("You cannot review break-glass %q", pending.Ticket), why), r.describe())
+	}
+	return nil
+}

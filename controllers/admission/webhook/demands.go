@@ -1,0 +1,154 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/process/access"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
+	authorizationv1 "k8s.io/api/authorization/v1"
+	corev1 "k8s.io/api/core/v1"
+)
+
+// Permitter reports what RBAC allows people. Package access implements it.
+type Permitter interface {
+	Permits(ctx context.Context, who access.Person, namespace, rule string) (bool, error)
+	Unrestricted(ctx context.Context, who access.Person, namespace string) (bool, error)
+	May(ctx context.Context, who access.Person, what authorizationv1.ResourceAttributes) (bool, error)
+}
+
+// checkRequirements refuses a spec that the policies do not allow, regardless of approvals. It warns
+// about requirements that nobody can satisfy. They do not apply to the self-test: the owner of a policy
+// must not be able to stop the promotions of others.
+//
+//guard:i6
+func (w *Webhook) checkRequirements(ctx context.Context, r *review) error {
+	if !r.contentChanged || r.isSelfTest(w.OperatorUser) {
+		return nil
+	}
+	policies, err := w.policies(ctx, r)
+	if err != nil {
+		return err
+	}
+	if policy := approval.RequiresImageDigests(policies); policy != "" {
+		if problems := speccheck.UnpinnedImages(r.now.Spec); len(problems) > 0 {
+			return refuse("Image", "You cannot use image tags in Release %s, because policy %s requires digests:%s", r.now.Name, policy, items(problems))
+		}
+	}
+	if policy, problems := approval.LacksChecks(policies, r.now.Spec); len(problems) > 0 {
+		return refuse("Checks", "Policy %s requires more tests of Release %s:%s", policy, r.now.Name, items(problems))
+	}
+	if err := checkPodSecurity(r, policies); err != nil {
+		return err
+	}
+	warnOfClaims(r)
+	if approval.NeedNone(policies) {
+		return nil
+	}
+	if !approval.AcceptsVotes(policies) {
+		r.warn("Nobody can approve Release %s, because no ApprovalPolicy with rules covers namespace %s: ask the platform team for one", r.now.Name, r.now.Namespace)
+		return nil
+	}
+	authors, err := receipt.ParseAuthors(r.annotations[v1alpha1.AuthorsAnnotation])
+	if err != nil {
+		return err
+	}
+	for _, sentence := range approval.Unsatisfiable(policies, approval.Subject{Authors: authors, People: w.People}) {
+		r.warn("Nobody can approve Release %s as it is: %s", r.now.Name, sentence)
+	}
+	if freeze := approval.ChangeFreeze(policies); freeze.Reason != "" {
+		r.warn("%s", freeze)
+	}
+	return nil
+}
+
+// checkPodSecurity refuses Pods that violate the policies. Without such a policy, it warns about
+// privileged Pods, because the Pods of a candidate start before anybody approves it.
+//
+//guard:i1
+func checkPodSecurity(r *review, policies []approval.Policy) error {
+	level, policy := approval.RequiresPodSecurity(policies)
+	if level != "" {
+		if problems := speccheck.InsecurePods(r.now.Spec, level); len(problems) > 0 {
+			return refuse("PodSecurity", "Policy %s does not allow the Pods of Release %s:%s", policy, r.now.Name, items(problems))
+		}
+		return nil
+	}
+	for _, problem := range speccheck.InsecurePods(r.now.Spec, "baseline") {
+		r.warn("These Pods start before people approve them, unless namespace %s enforces the level: %s", r.now.Namespace, problem)
+	}
+	return nil
+}
+
+// warnOfClaims warns about new volumes that a single Pod can block. Otherwise people would notice it with the
+// second revision.
+func warnOfClaims(r *review) {
+	claim := func(v corev1.Volume) bool { return v.PersistentVolumeClaim != nil }
+	if r.was != nil && slices.ContainsFunc(r.was.Spec.Template.Spec.Volumes, claim) {
+		return
+	}
+	if i := slices.IndexFunc(r.now.Spec.Template.Spec.Volumes, claim); i >= 0 {
+		r.warn("Both colors use PersistentVolumeClaim %s at the same time. With access mode ReadWriteOncePod, the next revision could not start (docs/comparison.md)",
+			r.now.Spec.Template.Spec.Volumes[i].PersistentVolumeClaim.ClaimName)
+	}
+}
+
+const (
+	// maxGroups and maxGroupsLength limit the groups that a receipt can record, in number and in
+	// bytes.
+	maxGroups       = 128
+	maxGroupsLength = 8192
+)
+
+// recordable reports whether a receipt can record all groups of a voter.
+//
+//guard:i6
+func recordable(groups []string) bool {
+	return len(groups) <= maxGroups && len(strings.Join(groups, "")) <= maxGroupsLength
+}
+
+// person returns the user who sent the request, with everything that RBAC needs.
+func (r *review) person() access.Person {
+	user := r.req.UserInfo
+	who := access.Person{User: user.Username, Groups: user.Groups, Extra: map[string]authorizationv1.ExtraValue{}}
+	for key, value := range user.Extra {
+		who.Extra[key] = authorizationv1.ExtraValue(value)
+	}
+	return who
+}
+
+// permitted returns the rules that RBAC allows the user to approve under. It also returns the groups
+// for the receipt. With such a rule, these are all groups, so that the operator can ask RBAC again.
+//
+//guard:i6
+func (w *Webhook) permitted(ctx context.Context, r *review, policies []approval.Policy) (rules, groups []string, err error) {
+	asked := approval.RulesByRBAC(policies)
+	user := r.req.UserInfo
+	if len(asked) == 0 || w.Access == nil {
+		return nil, r.namedGroups(policies), nil
+	}
+	if !recordable(user.Groups) {
+		r.warn("You are in too many groups to record, so you cannot approve under these RBAC rules: %s", strings.Join(asked, ", "))
+		return nil, r.namedGroups(policies), nil
+	}
+	for _, rule := range asked {
+		permits, err := w.Access.Permits(ctx, r.person(), r.now.Namespace, rule)
+		if err != nil {
+			return nil, nil, err
+		}
+		if permits {
+			rules = append(rules, rule)
+		}
+	}
+	if len(rules) == 0 {
+		return nil, r.namedGroups(policies), nil
+	}
+	return rules, slices.Clone(user.Groups), nil
+}

@@ -1,0 +1,32 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"gomodules.xyz/jsonpatch/v2"
+)
+
+// ensureFinalizer gives a new Release the operator's finalizer, which saves the operator a write. It restores the
+// finalizer if another user removes it. A kubectl replace with a manifest that does not have the finalizer must
+// neither fail nor remove it. The operator removes it after the cleanup.
+//
+//guard:i17
+func (w *Webhook) ensureFinalizer(r *review) []jsonpatch.Operation {
+	if r.user == w.OperatorUser || slices.Contains(r.now.Finalizers, v1alpha1.Finalizer) {
+		return nil
+	}
+	if !r.creating() {
+		if !slices.Contains(r.was.Finalizers, v1alpha1.Finalizer) {
+			return nil
+		}
+		r.warn("Finalizer %s was kept, because only the operator may remove it", v1alpha1.Finalizer)
+	}
+	if len(r.now.Finalizers) == 0 {
+		return []jsonpatch.Operation{jsonpatch.NewOperation("add", "/metadata/finalizers", []string{v1alpha1.Finalizer})}
+	}
+	return []jsonpatch.Operation{jsonpatch.NewOperation("add", "/metadata/finalizers/-", v1alpha1.Finalizer)}
+}

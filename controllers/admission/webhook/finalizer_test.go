@@ -1,0 +1,44 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"gomodules.xyz/jsonpatch/v2"
+)
+
+// Only the operator can remove its finalizer.
+func TestFinalizer(t *testing.T) {
+	finalizers := func(names ...string) func(*v1alpha1.Release) {
+		return func(rel *v1alpha1.Release) { rel.Finalizers = names }
+	}
+	want := func(names ...string) func(*testing.T, *v1alpha1.Release) {
+		return func(t *testing.T, rel *v1alpha1.Release) {
+			t.Helper()
+			if !slices.Equal(rel.Finalizers, names) {
+				t.Errorf("finalizers are %q, want %q", rel.Finalizers, names)
+			}
+		}
+	}
+	const other = "example.com/other"
+	held := stored(t, finalizers(v1alpha1.Finalizer))
+	cases(t, map[string]write{
+		"Dropped":  {reason: "a manifest from Git does not have the finalizer", by: person(bot), was: held, change: finalizers(), warns: "was kept", check: want(v1alpha1.Finalizer)},
+		"Replaced": {reason: "the finalizer is restored beside a new one", by: person(bot), was: held, change: finalizers(other), warns: "was kept", check: want(other, v1alpha1.Finalizer)},
+		"Added":    {reason: "other finalizers can be added", was: held, change: finalizers(v1alpha1.Finalizer, other), check: want(v1alpha1.Finalizer, other)},
+		"Other":    {reason: "other finalizers can be removed", was: stored(t, finalizers(other)), change: finalizers(), check: want()},
+		"Operator": {reason: "the operator can remove its finalizer", by: person(operator), was: held, change: finalizers(), check: want()},
+	})
+}
+
+func TestNewReleasesGetTheFinalizer(t *testing.T) {
+	response := webhook(t, prod()).Handle(t.Context(), creating(t, person(bot), manifest()))
+	adds := slices.ContainsFunc(response.Patches, func(p jsonpatch.Operation) bool { return p.Path == "/metadata/finalizers" })
+	if !response.Allowed || !adds || len(response.Warnings) > 0 {
+		t.Errorf("got %+v", response)
+	}
+}

@@ -1,0 +1,113 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"net/http"
+	"time"
+)
+
+const (
+	// smallRequest is the largest size of a small request. It is enough for an ordinary Release
+	// with all of its votes, before and after the change.
+	smallRequest = 128 << 10
+	// maxSmallRequests and maxLargeRequests are how many requests the webhook reviews at the same time. More would
+	// not be faster. The memory limit in config/manager/webhook.yaml depends on them.
+	maxSmallRequests, maxLargeRequests = 8, 2
+	// minHoldTime is how long a large request can take to arrive while others wait.
+	minHoldTime = 50 * time.Millisecond
+	// timeout is the timeoutSeconds in config/webhook. The API server ignores later answers.
+	timeout = 5 * time.Second
+)
+
+// limiter limits the memory of the webhook, regardless of how many requests arrive. Small requests
+// never wait for large ones. So a flood of large Releases does not delay votes.
+//
+// The limiter admits a small request when it is complete. That would take too much memory for a large one, so it is
+// admitted after the first smallRequest bytes. The limiter interrupts it if it arrives slowly while others wait.
+type limiter struct {
+	small, large chan struct{}
+	// yield interrupts a slow sender, so that a waiting request is admitted.
+	yield chan struct{}
+}
+
+//guard:i18
+func newLimiter(small, large int) limiter {
+	return limiter{make(chan struct{}, small), make(chan struct{}, large), make(chan struct{})}
+}
+
+// limit wraps a handler.
+//
+//guard:i18
+func (l limiter) limit(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		ctx, cancel := context.WithTimeout(r.Context(), timeout)
+		defer cancel()
+		deadline, _ := ctx.Deadline()
+		sender := http.NewResponseController(w)
+		_ = sender.SetReadDeadline(deadline)
+		start, err := io.ReadAll(io.LimitReader(r.Body, smallRequest+1))
+		if err != nil {
+			http.Error(w, "the request is incomplete", http.StatusBadRequest)
+			return
+		}
+		large := len(start) > smallRequest
+		running := l.small
+		if large {
+			running = l.large
+		}
+		if !l.admit(ctx, running) {
+			http.Error(w, "too many reviews at once", http.StatusServiceUnavailable)
+			return
+		}
+		defer func() { <-running }()
+		arriving, arrived := context.WithCancel(ctx)
+		defer arrived()
+		r.Body = io.NopCloser(io.MultiReader(bytes.NewReader(start), &rest{r.Body, arrived}))
+		if large {
+			defer time.AfterFunc(minHoldTime, func() {
+				select {
+				case l.yield <- struct{}{}:
+					_ = sender.SetReadDeadline(time.Now())
+				case <-arriving.Done():
+				}
+			}).Stop()
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// admit waits until fewer requests of this size run than the limit, and reports whether that happened in time.
+func (l limiter) admit(ctx context.Context, running chan<- struct{}) bool {
+	var yield <-chan struct{}
+	if running == l.large {
+		yield = l.yield
+	}
+	for {
+		select {
+		case running <- struct{}{}:
+			return true
+		case <-yield: // the slow sender has not ended yet
+		case <-ctx.Done():
+			return false
+		}
+	}
+}
+
+// rest is the part of a request after its first bytes. It reports when it is complete.
+type rest struct {
+	io.Reader
+	arrived func()
+}
+
+func (r *rest) Read(p []byte) (int, error) {
+	n, err := r.Reader.Read(p)
+	if err != nil {
+		r.arrived()
+	}
+	return n, err
+}

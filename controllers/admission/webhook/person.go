@@ -1,0 +1,39 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/receipt"
+)
+
+// usernames explains which usernames a receipt can record.
+const usernames = "You are signed in as %.64q. Ask for an account whose name has only letters, digits and @._:/#+=-"
+
+// checkPerson refuses users who are not people with their own credentials.
+//
+//guard:i6
+func (r *review) checkPerson(do string) error {
+	switch {
+	case identity.OfKubernetes(r.user):
+		return refuse("Bot", "Only people can %s.\n%s is not a person. Ask a person whom the policy names. Details: %s", do, r.user, r.describe())
+	case !receipt.SafeUser(r.user):
+		return refuse("Username", "You cannot %s, because your username has unsupported characters.\n"+usernames, do, r.user)
+	case !r.people.IsPerson(r.user):
+		return refuse("Bot", "Only people can %s.\n%s is not a person in this cluster. If you are one, ask the platform team to set the chart value people (docs/identity.md).", do, r.user)
+	case !r.logins.Prove(r.req.UserInfo.Extra):
+		return refuse("Credential", "You cannot %s: the request does not prove that %s signed in personally.\n"+
+			"Do not use --as. If you do not use it, your login lacks %s. Ask the platform team for a login that can vote (docs/identity.md).", do, r.user, r.logins.Wanted())
+	}
+	return nil
+}
+
+// identified reports whether the request proves who sent it. Impersonated requests do not. Client
+// certificates do, but people who can approve certificates can have one in another person's name.
+//
+//guard:i6
+func (r *review) identified() bool {
+	extra := r.req.UserInfo.Extra
+	return identity.OfKubernetes(r.user) || len(extra[identity.CredentialID]) > 0 || r.logins.Prove(extra)
+}

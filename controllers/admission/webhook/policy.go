@@ -1,0 +1,86 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	admissionv1 "k8s.io/api/admission/v1"
+	"k8s.io/apimachinery/pkg/util/json"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+)
+
+// PolicyPath is the URL path of the webhook for ApprovalPolicies.
+const PolicyPath = "/validate-countersign-dev-v1alpha1-approvalpolicy"
+
+// MaxPolicies is how many ApprovalPolicies a cluster can have. The webhook keeps all of them in
+// memory. The admission policy release-size limits the size of each.
+const MaxPolicies = 300
+
+// PolicyWebhook refuses an ApprovalPolicy with mistakes, so that its owners learn about them early.
+// It also limits the number of policies. It changes nothing, and the approval gate does not depend
+// on it, because an invalid policy blocks all promotions anyway.
+type PolicyWebhook struct {
+	// Reader lists the other ApprovalPolicies.
+	Reader client.Reader
+	// Now returns the time.
+	Now func() time.Time
+}
+
+// Handle reviews one request.
+func (w *PolicyWebhook) Handle(ctx context.Context, req admission.Request) admission.Response {
+	response, reason := w.handle(ctx, req)
+	count(ofPolicies, req, response, reason)
+	return response
+}
+
+//guard:i1
+func (w *PolicyWebhook) handle(ctx context.Context, req admission.Request) (admission.Response, string) {
+	var was, now v1alpha1.ApprovalPolicy
+	if err := json.Unmarshal(req.Object.Raw, &now); err != nil {
+		return admission.Errored(http.StatusBadRequest, fmt.Errorf("decode the ApprovalPolicy: %w", err)), "Malformed"
+	}
+	var others v1alpha1.ApprovalPolicyList
+	if err := w.Reader.List(ctx, &others); err != nil {
+		return admission.Errored(http.StatusInternalServerError, fmt.Errorf("list ApprovalPolicies: %w", err)), "Error"
+	}
+	if req.Operation == admissionv1.Create && len(others.Items) >= MaxPolicies {
+		return admission.Denied(fmt.Sprintf("You cannot create another ApprovalPolicy, because the cluster has %d, which is the limit.\nAdd the namespaces to an existing policy, or delete a policy that nobody needs.\nTo stop all releases, set spec.changeFreeze of an existing policy.", len(others.Items))), "TooMany"
+	}
+	var had []string
+	if len(req.OldObject.Raw) > 0 {
+		if err := json.Unmarshal(req.OldObject.Raw, &was); err != nil {
+			return admission.Errored(http.StatusBadRequest, fmt.Errorf("decode the previous ApprovalPolicy: %w", err)), "Malformed"
+		}
+		had = approval.Problems(approval.FromSpec(was.Name, was.Spec), w.Now())
+	}
+	policy := approval.FromSpec(now.Name, now.Spec)
+	var invalid, warnings []string
+	for _, problem := range approval.Problems(policy, w.Now()) {
+		// In an incident, people must be able to add a change freeze to a policy that already has
+		// mistakes.
+		if slices.Contains(had, problem) {
+			warnings = append(warnings, "This policy blocks all promotions: "+problem)
+		} else {
+			invalid = append(invalid, problem)
+		}
+	}
+	if len(invalid) > 0 {
+		log.FromContext(ctx).Info("Refused a policy", "policy", now.Name, "user", req.UserInfo.Username)
+		return admission.Denied(fmt.Sprintf("ApprovalPolicy %s would block all promotions:%s", now.Name, items(invalid))), "Unsatisfiable"
+	}
+	warnings = append(warnings, approval.Unsatisfiable([]approval.Policy{policy}, approval.Subject{})...)
+	if freeze := approval.ChangeFreeze([]approval.Policy{policy}); freeze.Reason != "" {
+		warnings = append(warnings, freeze.String())
+	}
+	return admission.Allowed("").WithWarnings(warnings...), ""
+}

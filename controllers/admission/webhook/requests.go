@@ -1,0 +1,221 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	coordinationv1 "k8s.io/api/coordination/v1"
+)
+
+// request is a command that people give with an annotation, such as a rollback. The value of the
+// annotation names the revision that it applies to.
+type request struct {
+	key string
+	// subjects returns the values that are valid now, the usual one first. If there are none,
+	// whyNot says why and what to do instead.
+	subjects func(*v1alpha1.Release) (values []string, whyNot string)
+	// also reports whether another value is valid, too. form describes these values. Both are
+	// optional.
+	also func(rel *v1alpha1.Release, value string) bool
+	form string
+}
+
+const oneStep = "Only a rollback by one step needs no approval. Older revisions must pass the gate again, or need break-glass."
+
+func (w *Webhook) requests() []request {
+	return []request{
+		{key: v1alpha1.RollbackAnnotation, subjects: rollbackFrom, form: "\n" + oneStep},
+		{key: v1alpha1.AbortAnnotation, subjects: abortable},
+		{key: v1alpha1.RetryAnnotation, subjects: retryable},
+		{key: v1alpha1.RestartAnnotation, subjects: restartable, also: numbersRestart,
+			form: "\nThe value is the active digest, a slash, and a number that is larger than the last one, by at most 9999999999."},
+		{key: v1alpha1.UndoAnnotation, subjects: w.undoable}, // the last, because it removes the request for a rollback
+	}
+}
+
+// stampRequests records who gives a command. It refuses a command for another revision than the
+// current one, because a late command must not affect a newer revision. Everybody who can write the
+// Release can give commands, but only people can undo a rollback.
+//
+// Removing the annotation cancels the command, but does not undo its effects. If a program removes
+// the annotation of another user, stampRequests restores it. A GitOps sync removes everything that
+// is not in Git, and this is no decision.
+//
+//guard:i6
+func (w *Webhook) stampRequests(ctx context.Context, r *review) error {
+	for _, q := range w.requests() {
+		by := q.key + v1alpha1.RequesterSuffix
+		was, had := r.before(q.key)
+		now, has := r.now.Annotations[q.key]
+		switch {
+		case had && has && was == now:
+			r.restoreRequester(by)
+		case !has && had && !r.people.IsPerson(r.user) && r.was.Annotations[by] != r.user:
+			r.restore(q.key)
+			r.restore(by)
+			r.warn("Annotation %s was kept, because %s did not set it: to remove it, run %s", q.key, r.user, r.annotate(q.key+"-"))
+		case !has:
+			delete(r.annotations, by)
+		default:
+			if err := w.checkRequest(r, q, now); err != nil {
+				return err
+			}
+			if r.identified() {
+				r.annotations[by] = r.user
+			} else {
+				delete(r.annotations, by) // it could be another person's name
+			}
+			r.accept(q.key)
+			w.warnIdle(ctx, r)
+		}
+	}
+	return nil
+}
+
+// accept adds the side effects of a valid command.
+func (r *review) accept(key string) {
+	switch previous := r.was.Status.Previous; {
+	case key == v1alpha1.UndoAnnotation: // the old request would roll the revision back again
+		delete(r.annotations, v1alpha1.RollbackAnnotation)
+		delete(r.annotations, v1alpha1.RollbackAnnotation+v1alpha1.RequesterSuffix)
+	case key == v1alpha1.RollbackAnnotation && previous != nil && previous.Unhealthy != "":
+		r.warn("The operator rolls back as you request, but the previous revision is not healthy: %s", approval.OneLine(previous.Unhealthy))
+	}
+}
+
+// idle is how old the last sign of life of a running operator can be.
+const idle = 30 * time.Second
+
+// warnIdle tells people that nothing follows from their command yet, because no operator runs.
+func (w *Webhook) warnIdle(ctx context.Context, r *review) {
+	lease := &coordinationv1.Lease{}
+	if w.Lease.Name == "" || w.Live.Get(ctx, w.Lease, lease) != nil || lease.Spec.RenewTime == nil {
+		return
+	}
+	if w.Now().Sub(lease.Spec.RenewTime.Time) > idle {
+		r.warn("The operator is not running, so nothing happens until the platform team starts it. To roll back meanwhile: docs/recovery.md, Roll back without the operator")
+	}
+}
+
+//guard:i6
+func (w *Webhook) checkRequest(r *review, q request, value string) error {
+	if r.creating() {
+		return refuse("AtCreation", "You cannot create a Release with the annotation %s.\nRemove it from the manifest.", q.key)
+	}
+	if q.key == v1alpha1.UndoAnnotation {
+		if err := r.checkPerson("undo a rollback"); err != nil {
+			return err
+		}
+	}
+	subjects, whyNot := q.subjects(r.was)
+	undo := fmt.Sprintf("kubectl countersign undo %s -n %s", r.now.Name, r.now.Namespace)
+	switch {
+	case len(subjects) == 0 && (q.key == v1alpha1.RollbackAnnotation || q.key == v1alpha1.RetryAnnotation) && r.was.Status.RolledBack.Undoable(w.Now()):
+		return refuse("Request", "%s\nIf the last rollback was a mistake, undo it: %s", whyNot, undo)
+	case len(subjects) == 0:
+		return refuse("Request", "%s\nDetails: %s", whyNot, r.describe())
+	case q.key == v1alpha1.UndoAnnotation && value != subjects[0]: // a lookup would restore a revision that the user has not named
+		return refuse("Request", "You named %s, which the last rollback did not replace.\nSee its digest in status.rolledBack: %s", short(value), r.describe())
+	case !slices.Contains(subjects, value) && (q.also == nil || !q.also(r.was, value)):
+		return refuse("Request", "Your request does not match the current state of Release %s (%s).%s\nCheck the Release. If you still want this, run: %s",
+			r.now.Name, q.key, q.form, r.assign(q.key, r.lookUp(subjects[0])))
+	}
+	return nil
+}
+
+// restoreRequester keeps the recorded user of a command.
+//
+//guard:i6
+func (r *review) restoreRequester(key string) {
+	was, had := r.before(key)
+	if now, has := r.now.Annotations[key]; was != now || had != has {
+		r.restore(key)
+		r.warn("Annotation %s was kept, because only Countersign may change it", key)
+	}
+}
+
+// rollbackFrom returns the possible rollbacks: to the previous revision if it is still running, and
+// to the same revision from the history.
+func rollbackFrom(rel *v1alpha1.Release) (requests []string, whyNot string) {
+	st := &rel.Status
+	if st.Active == nil {
+		return nil, "You cannot roll back Release " + rel.Name + " yet, because it has no active revision."
+	}
+	if st.Previous != nil {
+		requests = append(requests, st.Active.RollbackRequest())
+	}
+	for _, k := range st.Revisions {
+		if request := st.RollbackRequestTo(k); request != "" {
+			requests = append(requests, request)
+		}
+	}
+	switch {
+	case len(requests) > 0:
+		return requests, ""
+	case st.RolledBack != nil:
+		return nil, "You cannot roll back Release " + rel.Name + ", because it was already rolled back.\n" + oneStep
+	}
+	return nil, "You cannot roll back Release " + rel.Name + ", because it has no earlier revision to restore.\n" + oneStep
+}
+
+// undoable returns the revision that the last rollback replaced, if people can undo that rollback now.
+//
+//guard:i6
+func (w *Webhook) undoable(rel *v1alpha1.Release) (digests []string, whyNot string) {
+	if why := rel.Status.WhyNoUndo(w.Now()); why != "" {
+		return nil, "You cannot undo a rollback of Release " + rel.Name + ".\n" + why
+	}
+	return []string{rel.Status.RolledBack.Digest}, ""
+}
+
+// abortable returns the candidate, unless it has already stopped.
+//
+//guard:i6
+func abortable(rel *v1alpha1.Release) (names []string, whyNot string) {
+	switch c := rel.Status.Candidate; {
+	case c == nil:
+		return nil, "You cannot abort Release " + rel.Name + ", because it has no candidate.\nTo roll back the active revision, use " + v1alpha1.RollbackAnnotation + "."
+	case c.Halted != nil:
+		return nil, "You cannot abort Release " + rel.Name + ", because its candidate has already stopped:\n- " + c.Halted.Message
+	default:
+		return []string{c.Name()}, ""
+	}
+}
+
+// retryable returns the candidate if it failed before it received traffic.
+//
+//guard:i6
+func retryable(rel *v1alpha1.Release) (names []string, whyNot string) {
+	switch c := rel.Status.Candidate; {
+	case c == nil:
+		return nil, "You cannot retry Release " + rel.Name + ", because it has no candidate.\nApply the spec that you want."
+	case c.Halted == nil:
+		return nil, "You cannot retry Release " + rel.Name + ", because its candidate has not failed.\nIf people rejected it, ask them to withdraw."
+	case !c.Halted.Retryable():
+		return nil, "You cannot retry Release " + rel.Name + ". Change its spec instead (" + c.Halted.Reason + "):\n- " + c.Halted.Message
+	default:
+		return []string{c.Name()}, ""
+	}
+}
+
+// restartable returns the active revision with the next number.
+func restartable(rel *v1alpha1.Release) (requests []string, whyNot string) {
+	if rel.Status.Active == nil {
+		return nil, "You cannot restart Release " + rel.Name + " yet, because it has no active revision."
+	}
+	return []string{rel.Status.Active.RestartRequest()}, ""
+}
+
+// numbersRestart reports whether the value has a larger number than the last restart.
+//
+//guard:i6
+func numbersRestart(rel *v1alpha1.Release, value string) bool {
+	return rel.Status.Active.RestartNumber(value) > 0
+}

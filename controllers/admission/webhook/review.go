@@ -1,0 +1,247 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/identity"
+	"gomodules.xyz/jsonpatch/v2"
+	authorizationv1 "k8s.io/api/authorization/v1"
+	"k8s.io/apimachinery/pkg/util/json"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+)
+
+// review is the state of one request to the webhook.
+type review struct {
+	req  admission.Request
+	user string
+	// logins are the proofs of a personal login.
+	logins identity.Logins
+	people identity.Rule
+	// was is the Release before the request, or nil if the request creates it.
+	was *v1alpha1.Release
+	// now is the Release in the request.
+	now *v1alpha1.Release
+	// specChanged is true if any field of the spec changes. contentChanged is true if a field
+	// changes that approvals cover.
+	specChanged, contentChanged bool
+	// annotations are the annotations that the Release gets in the end.
+	annotations map[string]string
+	warnings    []string
+	// updates caches what the user may update.
+	updates map[authorizationv1.ResourceAttributes]bool
+}
+
+func newReview(req admission.Request) (*review, error) {
+	was, now, err := outlines(req)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkSize(req, was, now); err != nil {
+		return nil, err
+	}
+	r := &review{req: req, user: req.UserInfo.Username, now: &v1alpha1.Release{}, updates: map[authorizationv1.ResourceAttributes]bool{}}
+	if err := json.Unmarshal(now.raw, r.now); err != nil {
+		return nil, fmt.Errorf("decode the Release: %w", err)
+	}
+	if r.now.Namespace == "" {
+		r.now.Namespace = req.Namespace
+	}
+	r.annotations = maps.Clone(r.now.Annotations)
+	if r.annotations == nil {
+		r.annotations = map[string]string{}
+	}
+	if len(was.raw) == 0 {
+		r.specChanged, r.contentChanged = true, true
+		return r, nil
+	}
+	r.was = &v1alpha1.Release{}
+	if err := json.Unmarshal(was.raw, r.was); err != nil {
+		return nil, fmt.Errorf("decode the previous Release: %w", err)
+	}
+	r.specChanged, r.contentChanged, err = compare(was.Spec, now.Spec)
+	return r, err
+}
+
+// notCovered are the fields of the spec that approvals do not cover.
+var notCovered = [...]string{"replicas", "previewReplicas", "disruptionBudget", "revisionHistoryLimit", "abortScaleDownDelaySeconds", "paused"}
+
+// compare compares the specs as JSON. The admission policies do the same, so both agree on whether
+// a spec has changed.
+func compare(was, now []byte) (specChanged, contentChanged bool, err error) {
+	if bytes.Equal(was, now) {
+		return false, false, nil
+	}
+	var specs [2]map[string]any
+	for i, raw := range [][]byte{was, now} {
+		if len(raw) == 0 {
+			continue // the Release has no spec
+		}
+		if err := json.Unmarshal(raw, &specs[i]); err != nil {
+			return false, false, fmt.Errorf("decode the spec: %w", err)
+		}
+	}
+	specChanged = !reflect.DeepEqual(specs[0], specs[1])
+	for _, spec := range specs {
+		for _, field := range notCovered {
+			delete(spec, field)
+		}
+	}
+	return specChanged, !reflect.DeepEqual(specs[0], specs[1]), nil
+}
+
+func (r *review) creating() bool { return r.was == nil }
+
+// before returns the value of an annotation before the request.
+func (r *review) before(key string) (string, bool) {
+	if r.was == nil {
+		return "", false
+	}
+	value, ok := r.was.Annotations[key]
+	return value, ok
+}
+
+// changed returns the slots whose annotation with this prefix the request adds, changes or removes.
+func (r *review) changed(prefix string) (slots []string) {
+	seen := map[string]bool{}
+	collect := func(annotations map[string]string) {
+		for key := range annotations {
+			if slot, ok := strings.CutPrefix(key, prefix); ok && !seen[slot] {
+				seen[slot] = true
+				was, had := r.before(key)
+				now, has := r.now.Annotations[key]
+				if was != now || had != has {
+					slots = append(slots, slot)
+				}
+			}
+		}
+	}
+	collect(r.now.Annotations)
+	if r.was != nil {
+		collect(r.was.Annotations)
+	}
+	slices.Sort(slots)
+	return slots
+}
+
+// dropped reports whether the request removes an annotation.
+func (r *review) dropped(key string) bool {
+	_, had := r.before(key)
+	_, has := r.now.Annotations[key]
+	return had && !has
+}
+
+// restore gives an annotation its previous value.
+func (r *review) restore(key string) {
+	if value, had := r.before(key); had {
+		r.annotations[key] = value
+	} else {
+		delete(r.annotations, key)
+	}
+}
+
+func (r *review) warn(format string, args ...any) {
+	r.warnings = append(r.warnings, fmt.Sprintf(format, args...))
+}
+
+// annotate returns the command that sets an annotation of the Release.
+func (r *review) annotate(assignment string) string {
+	return fmt.Sprintf("kubectl annotate release %s -n %s --overwrite %s", r.now.Name, r.now.Namespace, assignment)
+}
+
+// describe returns the command that shows the Release.
+func (r *review) describe() string {
+	return fmt.Sprintf("kubectl describe release %s -n %s", r.now.Name, r.now.Namespace)
+}
+
+// wide returns the command that shows the digest of the candidate.
+func (r *review) wide() string {
+	return fmt.Sprintf("kubectl get release %s -n %s -o wide", r.now.Name, r.now.Namespace)
+}
+
+// diff returns the command that shows the changes of the candidate, with its digest.
+func (r *review) diff() string {
+	return fmt.Sprintf("kubectl countersign diff %s -n %s", r.now.Name, r.now.Namespace)
+}
+
+// assign returns the command that sets an annotation to a value.
+func (r *review) assign(key, value string) string { return r.annotate(key + `="` + value + `"`) }
+
+// lookUp makes the shell look up the digests in the value of a request, so that the command is short
+// enough to read. Use it only for requests that approve nothing.
+func (r *review) lookUp(value string) string {
+	replace := func(digest, path string) {
+		if digest != "" {
+			value = strings.ReplaceAll(value, digest, fmt.Sprintf("$(kubectl get release %s -n %s -o jsonpath='{%s}')", r.now.Name, r.now.Namespace, path))
+		}
+	}
+	if a := r.was.Status.Active; a != nil {
+		replace(a.Digest, ".status.active.digest")
+		replace(a.Replaced, ".status.active.replaced")
+	}
+	if c := r.was.Status.Candidate; c != nil {
+		replace(c.Digest, ".status.candidate.digest")
+	}
+	return value
+}
+
+// short shortens a digest for messages.
+func short(digest string) string { return digest[:min(len(digest), len("sha256:")+12)] }
+
+// firstLine is the longest first line of a refusal.
+const firstLine = 100
+
+// explained appends an explanation to a refusal. The advice goes to its own line, and so does a long reason.
+func explained(refused string, why approval.Explanation) string {
+	if text := refused + ": " + why.Reason + "."; len(text) <= firstLine {
+		refused = text
+	} else {
+		refused += ":" + items([]string{why.Reason})
+	}
+	if why.Advice == "" {
+		return refused
+	}
+	refused += "\n" + strings.ToUpper(why.Advice[:1]) + why.Advice[1:]
+	if why.Command != "" {
+		return refused + ": " + why.Command
+	}
+	return refused + "."
+}
+
+// items formats a list with one item per line.
+func items(lines []string) string { return "\n- " + strings.Join(lines, "\n- ") }
+
+// patch returns the operations that change the annotations of the request into r.annotations.
+func (r *review) patch() (operations []jsonpatch.Operation) {
+	have := r.now.Annotations
+	if len(have) == 0 {
+		if len(r.annotations) > 0 {
+			operations = append(operations, jsonpatch.NewOperation("add", "/metadata/annotations", r.annotations))
+		}
+		return operations
+	}
+	for _, key := range slices.Sorted(maps.Keys(r.annotations)) {
+		if value, has := have[key]; !has || value != r.annotations[key] {
+			operations = append(operations, jsonpatch.NewOperation("add", pointer(key), r.annotations[key]))
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(have)) {
+		if _, wanted := r.annotations[key]; !wanted {
+			operations = append(operations, jsonpatch.NewOperation("remove", pointer(key), nil))
+		}
+	}
+	return operations
+}
+
+func pointer(key string) string {
+	return "/metadata/annotations/" + strings.NewReplacer("~", "~0", "/", "~1").Replace(key)
+}

@@ -1,0 +1,204 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	authorizationv1 "k8s.io/api/authorization/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
+)
+
+// checkRights refuses changes that RBAC does not allow the user, although the API server lets them
+// write the Release.
+//
+//guard:i18
+func (w *Webhook) checkRights(ctx context.Context, r *review) error {
+	if r.user == w.OperatorUser {
+		return nil
+	}
+	if err := w.checkVoter(ctx, r); err != nil {
+		return err
+	}
+	return w.checkNamed(ctx, r)
+}
+
+// checkNamed refuses a spec that newly names an object which the user may not update. The operator
+// takes ownership of the Services in a spec before anybody approves it, and then their owner can no
+// longer change them.
+//
+//guard:i18
+func (w *Webhook) checkNamed(ctx context.Context, r *review) error {
+	for _, name := range r.newServices() {
+		if r.now.Namespace == metav1.NamespaceDefault && name == "kubernetes" {
+			return refuse("Named", "You cannot use Service kubernetes in a Release, because Pods use it to reach the API server.\nName another Service.")
+		}
+		if err := w.checkUpdate(ctx, r, "", "services", name); err != nil {
+			return err
+		}
+	}
+	ref := r.now.Spec.AdoptedDeploymentRef
+	if ref == nil || r.was != nil && r.was.Spec.AdoptedDeploymentRef != nil && *r.was.Spec.AdoptedDeploymentRef == *ref {
+		return nil
+	}
+	return w.checkUpdate(ctx, r, "apps", "deployments", ref.Name)
+}
+
+// newServices returns the Services and preview Services that the previous spec does not name.
+//
+//guard:i18
+func (r *review) newServices() (names []string) {
+	known := map[string]bool{}
+	if r.was != nil {
+		for _, ref := range r.was.Spec.Services {
+			known[ref.Name], known[ref.PreviewServiceName()] = true, true
+		}
+	}
+	for _, ref := range r.now.Spec.Services {
+		for _, name := range []string{ref.Name, ref.PreviewServiceName()} {
+			if !known[name] {
+				names = append(names, name)
+			}
+		}
+	}
+	return names
+}
+
+//guard:i18
+func (w *Webhook) checkUpdate(ctx context.Context, r *review, group, resource, name string) error {
+	may, err := w.may(ctx, r, authorizationv1.ResourceAttributes{Group: group, Resource: resource, Name: name})
+	if err != nil || may {
+		return err
+	}
+	return refuse("Named", "You cannot use %s/%s in Release %s, because you may not update it.\nUse one of your own, or ask the platform team for the verb update on it in namespace %s.",
+		resource, name, r.now.Name, r.now.Namespace)
+}
+
+// may reports whether RBAC allows the user to update an object. It remembers that the user may update
+// all objects of a resource, which is usual.
+func (w *Webhook) may(ctx context.Context, r *review, what authorizationv1.ResourceAttributes) (bool, error) {
+	if w.Access == nil {
+		return false, nil
+	}
+	what.Namespace, what.Verb = r.now.Namespace, "update"
+	name := what.Name
+	for _, what.Name = range []string{"", name} {
+		may, known := r.updates[what]
+		if !known {
+			var err error
+			if may, err = w.Access.May(ctx, r.person(), what); err != nil {
+				return false, err
+			}
+			r.updates[what] = may
+		}
+		if may {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// checkVoter refuses other changes than votes and spec.paused by people who have only the verb
+// patch. That includes metadata.managedFields: with server-side apply, the next sync of another
+// manager would delete the fields that it no longer sends.
+//
+//guard:i6
+func (w *Webhook) checkVoter(ctx context.Context, r *review) error {
+	if r.was == nil {
+		return nil
+	}
+	changes, err := changesManagers(r.was.ManagedFields, r.now.ManagedFields)
+	if err != nil || !changes && !r.contentChanged {
+		return err
+	}
+	may, err := w.may(ctx, r, authorizationv1.ResourceAttributes{Group: v1alpha1.GroupVersion.Group, Resource: "releases", Name: r.now.Name})
+	if err != nil || may {
+		return err
+	}
+	return refuse("Role", "You may only vote on Release %s and pause it, not change it.\nTo change it, ask for: kubectl create rolebinding release-authors -n %s --clusterrole=release-author --user=%s",
+		r.now.Name, r.now.Namespace, r.user)
+}
+
+type fieldManager struct{ name, operation, subresource string }
+
+// ancient is the manager to which the API server moves the fields of old managers.
+const ancient = "ancient-changes"
+
+// changesManagers reports whether a manager gets or loses fields that people who may only vote cannot
+// write.
+//
+//guard:i6
+func changesManagers(was, now []metav1.ManagedFieldsEntry) (bool, error) {
+	had, err := managed(was)
+	if err != nil {
+		return false, err
+	}
+	has, err := managed(now)
+	if err != nil {
+		return false, err
+	}
+	moved := &fieldpath.Set{}
+	for manager, fields := range has {
+		if manager.name == ancient {
+			moved = moved.Union(fields)
+		}
+	}
+	return gains(had, has, &fieldpath.Set{}) || gains(has, had, moved), nil
+}
+
+// gains reports whether a manager has more of these fields in after than in before. It ignores the
+// excepted ones.
+//
+//guard:i6
+func gains(before, after map[fieldManager]*fieldpath.Set, except *fieldpath.Set) (more bool) {
+	for manager, fields := range after {
+		if manager.name == ancient {
+			continue
+		}
+		if known := before[manager]; known != nil {
+			fields = fields.Difference(known)
+		}
+		fields.Difference(except).Iterate(func(path fieldpath.Path) { more = more || !writtenByVoters(path) })
+	}
+	return more
+}
+
+// statusFields are left out, because nobody applies them. The API server rewrites their entry when an
+// upgrade changes the schema, and the next request may be a vote.
+var statusFields = fieldpath.NewSet(fieldpath.MakePathOrDie("status"))
+
+func managed(entries []metav1.ManagedFieldsEntry) (map[fieldManager]*fieldpath.Set, error) {
+	by := map[fieldManager]*fieldpath.Set{}
+	for _, e := range entries {
+		fields := &fieldpath.Set{}
+		if e.FieldsV1 != nil {
+			if err := fields.FromJSON(e.FieldsV1.GetRawReader()); err != nil {
+				return nil, fmt.Errorf("decode the fields of manager %s: %w", e.Manager, err)
+			}
+		}
+		fields = fields.RecursiveDifference(statusFields)
+		manager := fieldManager{e.Manager, string(e.Operation), e.Subresource}
+		if before := by[manager]; before != nil {
+			fields = fields.Union(before)
+		}
+		by[manager] = fields
+	}
+	return by, nil
+}
+
+// writtenByVoters reports whether a field is spec.paused or an annotation of Countersign.
+//
+//guard:i6
+func writtenByVoters(path fieldpath.Path) bool {
+	where := path.String() // such as .metadata.annotations.example.com/name
+	if key, is := strings.CutPrefix(where, ".metadata.annotations."); is {
+		domain, _, _ := strings.Cut(key, "/")
+		return strings.HasSuffix(domain, v1alpha1.GroupVersion.Group)
+	}
+	return where == ".spec.paused" || where == ".metadata.annotations"
+}

@@ -1,0 +1,135 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+)
+
+const (
+	// maxBytes and maxFields limit the size of a Release without its status. etcd stores 1.5 MiB,
+	// so there is always room for the status. The number of fields has a limit because an empty
+	// field has two bytes of JSON, but takes 800 bytes of memory.
+	maxBytes, maxFields = 256 << 10, 8192
+	// votesBytes and votesFields are room for votes and requests, which nothing else can use. So
+	// people can always vote and roll back.
+	votesBytes, votesFields = 64 << 10, 2048
+	// MaxReleases is how many Releases a namespace can have. The operator keeps all Releases in
+	// memory, which all tenants share.
+	MaxReleases = 1000
+)
+
+// outline is a Release of which only the annotations are decoded.
+type outline struct {
+	raw      []byte
+	Metadata struct {
+		Annotations     map[string]string `json:"annotations"`
+		Labels          json.RawMessage   `json:"labels"`
+		Finalizers      json.RawMessage   `json:"finalizers"`
+		OwnerReferences json.RawMessage   `json:"ownerReferences"`
+	} `json:"metadata"`
+	Spec   json.RawMessage `json:"spec"`
+	Status json.RawMessage `json:"status"`
+}
+
+func outlineOf(raw []byte) (outline, error) {
+	o := outline{raw: raw}
+	return o, json.Unmarshal(raw, &o)
+}
+
+// size returns the size of the Release without its status. A request can have any status, because
+// the API server ignores it. So only as much as the stored status is subtracted.
+func (o outline) size(stored json.RawMessage) (size, fields int) {
+	comma := []byte(",")
+	return len(o.raw) - min(len(o.Status), len(stored)),
+		bytes.Count(o.raw, comma) - min(bytes.Count(o.Status, comma), bytes.Count(stored, comma))
+}
+
+// votes are the annotations of votes and requests. The webhook limits their number and length.
+var votes = []string{
+	v1alpha1.VotePrefix, v1alpha1.ReceiptPrefix, v1alpha1.CommentPrefix,
+	v1alpha1.BreakGlassPrefix, v1alpha1.BreakGlassReceiptPrefix, v1alpha1.ReviewPrefix, v1alpha1.ReviewReceiptPrefix,
+	v1alpha1.RollbackAnnotation, v1alpha1.AbortAnnotation, v1alpha1.RetryAnnotation, v1alpha1.RestartAnnotation,
+}
+
+// changesOnlyVotes reports whether a request changes only votes and requests.
+func changesOnlyVotes(was, now outline) bool {
+	others := func(annotations map[string]string) map[string]string {
+		annotations = maps.Clone(annotations)
+		maps.DeleteFunc(annotations, func(key, _ string) bool {
+			return slices.ContainsFunc(votes, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
+		})
+		return annotations
+	}
+	a, b := was.Metadata, now.Metadata
+	return bytes.Equal(was.Spec, now.Spec) && bytes.Equal(a.Labels, b.Labels) && bytes.Equal(a.Finalizers, b.Finalizers) &&
+		bytes.Equal(a.OwnerReferences, b.OwnerReferences) && maps.Equal(others(a.Annotations), others(b.Annotations))
+}
+
+// checkSize refuses a Release that is too large before it is decoded. A Release that was too large
+// before can become smaller.
+//
+//guard:i18
+func checkSize(req admission.Request, was, now outline) error {
+	size, fields := now.size(was.Status)
+	had, hadFields := was.size(was.Status)
+	if changesOnlyVotes(was, now) {
+		size, fields = size-votesBytes, fields-votesFields
+	}
+	if size > maxBytes && size > had {
+		return refuse("TooLarge", "Release %s is too large: it has %d KiB without its status, and the limit is %d KiB.\nMove large values into ConfigMaps, and remove annotations that nobody needs.",
+			req.Name, size>>10, maxBytes>>10)
+	}
+	if fields > maxFields && fields > hadFields {
+		return refuse("TooLarge", "Release %s is too large: it has %d fields without its status, and the limit is %d.\nMove long lists into ConfigMaps.",
+			req.Name, fields, maxFields)
+	}
+	return nil
+}
+
+// checkNumber refuses to create a Release in a full namespace. Simultaneous requests can exceed the
+// limit by a few.
+//
+//guard:i18
+func (w *Webhook) checkNumber(ctx context.Context, r *review) error {
+	if r.was != nil || r.user == w.OperatorUser { // it only creates those of the self-test, which promotions wait for
+		return nil
+	}
+	var first metav1.PartialObjectMetadataList
+	first.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("ReleaseList"))
+	if err := w.Live.List(ctx, &first, client.InNamespace(r.now.Namespace), client.Limit(1)); err != nil {
+		return fmt.Errorf("count the Releases of namespace %s: %w", r.now.Namespace, err)
+	}
+	number := len(first.Items)
+	if first.RemainingItemCount != nil {
+		number += int(*first.RemainingItemCount)
+	}
+	if number >= MaxReleases {
+		return refuse("TooMany", "You cannot create another Release, because namespace %s has %d, which is the limit.\nDelete the Releases that nobody needs, or use another namespace.", r.now.Namespace, number)
+	}
+	return nil
+}
+
+func outlines(req admission.Request) (was, now outline, err error) {
+	if now, err = outlineOf(req.Object.Raw); err != nil {
+		return was, now, fmt.Errorf("decode the Release: %w", err)
+	}
+	if len(req.OldObject.Raw) > 0 {
+		if was, err = outlineOf(req.OldObject.Raw); err != nil {
+			return was, now, fmt.Errorf("decode the previous Release: %w", err)
+		}
+	}
+	return was, now, nil
+}

@@ -1,0 +1,259 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/receipt"
+)
+
+// kind is a kind of statement, with the parts that only the webhook needs.
+type kind struct {
+	receipt.Kind
+	// verb completes the sentence "You cannot ...".
+	verb string
+	// usage is the form of the annotation's value, for a shell.
+	usage string
+	// admit refuses a statement that the user cannot make. Otherwise it adds the user's groups and permissions.
+	admit func(context.Context, *review, *receipt.Statement) error
+}
+
+// placeholder stands for the digest in a command that makes a statement. People paste such commands,
+// so a real digest or a lookup would approve a revision that they have never seen.
+const placeholder = "DIGEST"
+
+func (w *Webhook) votes() kind { return kind{receipt.Vote, "vote", placeholder, w.admitVote} }
+
+func (w *Webhook) kinds() []kind {
+	return []kind{
+		w.votes(),
+		{receipt.BreakGlass, "use break-glass", `"` + placeholder + `;TICKET;REASON"`, w.admitBreakGlass},
+		{receipt.BreakGlassReview, "review a break-glass", placeholder, w.admitReview},
+	}
+}
+
+// stampStatement signs the statement that the request makes or withdraws. A request can have only one.
+//
+//guard:i6
+func (w *Webhook) stampStatement(ctx context.Context, r *review) error {
+	var stated kind
+	var slots []string
+	for _, k := range w.kinds() {
+		if r.creating() && len(r.changed(k.Prefix))+len(r.changed(k.ReceiptPrefix)) > 0 {
+			return refuse("AtCreation", "You cannot create a Release with %ss.\nRemove the annotations %s* and %s* from the manifest.", k.Noun, k.Prefix, k.ReceiptPrefix)
+		}
+		own := w.keepStatements(r, k)
+		if err := w.keepReceipts(r, k, own); err != nil {
+			return err
+		}
+		if len(own) > 0 {
+			stated, slots = k, append(slots, own...)
+		}
+	}
+	switch {
+	case len(slots) == 0:
+		r.warnUncounted()
+		return nil
+	case len(slots) > 1:
+		return refuse("OneVote", "You can send only one vote, break-glass or review in a request, not %d (%s).\nRun a separate kubectl annotate for each.",
+			len(slots), strings.Join(slots, ", "))
+	case r.dropped(stated.Prefix + slots[0]):
+		return w.withdraw(ctx, r, stated, slots[0])
+	}
+	return w.state(ctx, r, stated, slots[0])
+}
+
+// keepStatements restores the statements that the user cannot remove. It returns the slots in which
+// the user makes or withdraws one.
+//
+// Only the owner can withdraw a statement, and not together with a change of the spec. Otherwise a GitOps
+// sync would withdraw votes, because they are not in Git. Anybody can remove a statement without a
+// receipt, because it never counts.
+//
+//guard:i6
+func (w *Webhook) keepStatements(r *review, k kind) (own []string) {
+	for _, slot := range r.changed(k.Prefix) {
+		key := k.Prefix + slot
+		switch owner := r.owner(k.Kind, slot); {
+		case !r.dropped(key) || owner == r.user && !r.specChanged:
+			own = append(own, slot)
+		case owner != "" && !w.swept(r, k.Kind, slot):
+			r.restore(key)
+			r.warn("The %s %q was kept, because %s", k.Noun, slot, r.whoWithdraws(key, owner))
+		}
+	}
+	return own
+}
+
+func (r *review) whoWithdraws(key, owner string) string {
+	command := r.annotate(key + "-")
+	switch owner {
+	case unknownOwner:
+		return "its receipt names no user, so nobody can withdraw it, and it does not count"
+	case r.user:
+		return "you cannot withdraw it and change the spec in one request: " + command
+	}
+	return fmt.Sprintf("only %s can withdraw it: %s", owner, command)
+}
+
+// keepReceipts restores receipts that the request removes, and refuses those that it adds or
+// changes. The webhook itself writes the receipts of the slots in own.
+//
+//guard:i6
+func (w *Webhook) keepReceipts(r *review, k kind, own []string) error {
+	for _, slot := range r.changed(k.ReceiptPrefix) {
+		key := k.ReceiptPrefix + slot
+		switch {
+		case slices.Contains(own, slot) || w.swept(r, k.Kind, slot):
+		case r.dropped(key):
+			r.restore(key)
+			r.warn("Receipt %s was kept, because only Countersign may change it", key)
+		default:
+			return refuse("Receipt", "You cannot write %s: only Countersign may.\nTo %s, run: %s", key, k.verb, r.suggest(k, r.slotFor(k.Kind)))
+		}
+	}
+	return nil
+}
+
+// swept reports whether the operator removes a statement that no longer has an effect, with its receipt.
+//
+//guard:i6
+func (w *Webhook) swept(r *review, k receipt.Kind, slot string) bool {
+	text, _ := r.before(k.ReceiptPrefix + slot)
+	_, stays := r.now.Annotations[k.Prefix+slot]
+	return r.user == w.OperatorUser && r.dropped(k.ReceiptPrefix+slot) && !stays && approval.Spent(text, k.Digests(&r.was.Status)...)
+}
+
+//guard:i6
+func (w *Webhook) withdraw(ctx context.Context, r *review, k kind, slot string) error {
+	if err := r.checkPerson(k.verb); err != nil {
+		return err
+	}
+	if k.SignsWithdrawal {
+		return w.sign(ctx, r, k, receipt.Statement{Slot: slot, Decision: receipt.Withdrawn})
+	}
+	delete(r.annotations, k.ReceiptPrefix+slot)
+	return nil
+}
+
+// state signs a new or changed statement.
+//
+//guard:i6
+func (w *Webhook) state(ctx context.Context, r *review, k kind, slot string) error {
+	if r.specChanged {
+		return refuse("WithChange", "You cannot %s and change the spec in one request.\nApply the change first, then wait for the new candidate: %s", k.verb, r.wide())
+	}
+	if err := r.checkPerson(k.verb); err != nil {
+		return err
+	}
+	s, malformed := k.Parse(r.now.Annotations[k.Prefix+slot])
+	if s.Slot = slot; s.Decision == receipt.Reject {
+		k.usage = v1alpha1.RejectPrefix + k.usage
+	}
+	if err := r.checkSlot(k, s); err != nil {
+		return err
+	}
+	if why, is := errors.AsType[approval.Explanation](malformed); is {
+		return refuse("Malformed", "%s\nReview the candidate, and use the digest that you see there: %s", explained("Your "+k.Noun+" is not valid", why), r.diff())
+	}
+	if err := k.admit(ctx, r, &s); err != nil {
+		return err
+	}
+	return w.sign(ctx, r, k, s)
+}
+
+// checkSlot refuses a statement in another user's slot, a second one by the same user, and more than
+// a Release can have.
+//
+//guard:i6
+func (r *review) checkSlot(k kind, s receipt.Statement) error {
+	if owner := r.owner(k.Kind, s.Slot); owner != "" && owner != r.user {
+		return refuse("Slot", "The %s %q belongs to %s.\nUse your own name: %s", k.Noun, s.Slot, owner, r.suggest(k, r.slotFor(k.Kind)))
+	}
+	others := slices.DeleteFunc(receipt.Slots(r.was.Annotations, k.ReceiptPrefix), func(slot string) bool { return slot == s.Slot })
+	for _, other := range others {
+		otherDigest := k.SlotPerDigest && approval.Spent(r.was.Annotations[k.ReceiptPrefix+other], s.Digest)
+		if r.owner(k.Kind, other) == r.user && !otherDigest {
+			return refuse("SecondSlot", "You already have the %s %q, and each person has only one.\nTo change it, run: %s", k.Noun, other, r.suggest(k, other))
+		}
+	}
+	if len(others) >= k.MaxSlots {
+		return refuse("TooManySlots", "You cannot %s: Release %s has %d %ss, which is the limit.\nAsk one of their owners to withdraw. Details: %s",
+			k.verb, r.now.Name, k.MaxSlots, k.Noun, r.describe())
+	}
+	return nil
+}
+
+// sign binds a statement to the Release, the user and the request, and adds its receipt to the annotations.
+//
+//guard:i6
+func (w *Webhook) sign(ctx context.Context, r *review, k kind, s receipt.Statement) error {
+	s.Cluster, s.Namespace, s.Name, s.UID = w.Cluster, r.was.Namespace, r.was.Name, string(r.was.UID)
+	s.User, s.At, s.Nonce, s.DryRun = r.user, w.Now(), string(r.req.UID), r.dryRun()
+	envelope, err := w.Signer.Sign(ctx, k.Kind, s)
+	if err != nil {
+		return fmt.Errorf("slot %s: %w", s.Slot, err)
+	}
+	r.annotations[k.ReceiptPrefix+s.Slot] = receipt.Format(r.user, s.Summary(), envelope)
+	return nil
+}
+
+// unknownOwner stands for the owner of a slot with an unreadable receipt. It is not a valid username.
+const unknownOwner = "an unknown user"
+
+// owner returns the user whose statement is in a slot before the request. A slot without a receipt has
+// no owner. If the receipt is unreadable, no user can take the slot. The admission policies apply the same rule.
+func (r *review) owner(k receipt.Kind, slot string) string {
+	return ownerOf(r.before(k.ReceiptPrefix + slot))
+}
+
+func ownerOf(receiptText string, has bool) string {
+	if !has {
+		return ""
+	}
+	if user, named := receipt.Owner(receiptText); named {
+		return user
+	}
+	return unknownOwner
+}
+
+// slotFor returns the user's slot, or suggests a new one.
+func (r *review) slotFor(k receipt.Kind) string {
+	if slot, owns := k.SlotOf(r.was, r.user); owns {
+		return slot
+	}
+	return approval.Slot(r.user, func(slot string) bool { return r.owner(k, slot) != "" })
+}
+
+// suggest returns the command that makes a statement, without the digest.
+func (r *review) suggest(k kind, slot string) string {
+	return r.annotate(k.Prefix + slot + "=" + k.usage)
+}
+
+// checkDigest refuses a statement on another digest than the candidate's. It does not name the right
+// one, because the user has not seen that revision.
+//
+//guard:i6
+func (r *review) checkDigest(verb, named, current string) error {
+	switch {
+	case current == "":
+		return refuse("NoCandidate", "You cannot %s Release %s yet, because its current spec has no digest.\nWait until it has one: %s", verb, r.now.Name, r.wide())
+	case named != current:
+		return refuse("Digest", "You named %s, which is not the current candidate.\nReview the current candidate first: %s", short(named), r.diff())
+	}
+	return nil
+}
+
+// namedGroups returns the groups of the user that the policies name.
+func (r *review) namedGroups(policies []approval.Policy) []string {
+	named := approval.GroupsNamed(policies)
+	return slices.DeleteFunc(slices.Clone(r.req.UserInfo.Groups), func(group string) bool { return !slices.Contains(named, group) })
+}

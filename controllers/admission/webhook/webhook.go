@@ -1,0 +1,185 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package webhook has the admission webhooks for Releases and ApprovalPolicies. For example, when
+// somebody runs
+//
+//	kubectl annotate release shop approvals.countersign.dev/alice="sha256:..."
+//
+// the API server sends the request to the webhook. It checks whether alice can approve this
+// candidate. If so, it adds a signed receipt, which proves who voted. If not, it refuses the
+// request and says what to do instead. In the same way, it records who changes the spec.
+//
+// The webhook stores nothing, and does not decide on promotions. The operator verifies the receipts
+// and counts the votes again before it promotes a candidate.
+//
+// The ValidatingAdmissionPolicies in config/policy enforce the same rules inside the API server. An
+// attacker would have to bypass both.
+package webhook
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/process/access"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/receipt"
+	admissionv1 "k8s.io/api/admission/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+	"sigs.k8s.io/controller-runtime/pkg/manager"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+)
+
+// Path is the URL path of the webhook for Releases.
+const Path = "/mutate-countersign-dev-v1alpha1-release"
+
+// Webhook reviews writes to Releases and signs votes.
+type Webhook struct {
+	// Reader lists the ApprovalPolicies.
+	Reader client.Reader
+	// Live counts Releases, without a cache.
+	Live client.Reader
+	// DryRun creates Deployments in the namespace of the self-test, as a dry run. Optional.
+	DryRun client.Writer
+	// Signer signs the receipts.
+	Signer *receipt.Signer
+	// Verifier verifies receipts, including those that older keys signed.
+	Verifier *receipt.Verifier
+	// Logins are the proofs that a person signed in. Without any, nobody can vote.
+	Logins identity.Logins
+	// People says which users are people.
+	People identity.Rule
+	// Cluster is the ID of the cluster. Each receipt has it.
+	Cluster string
+	// Now returns the time.
+	Now func() time.Time
+	// Lease is that of the running operator. Without a name, the webhook does not look at it.
+	Lease client.ObjectKey
+	// OperatorUser is the username of the operator, which can neither change the spec nor vote.
+	OperatorUser string
+	// WebURL is the address of the web pages. Optional.
+	WebURL string
+	// ConfigKey returns the key for hashes of Secrets.
+	ConfigKey func(context.Context) ([]byte, error)
+	// Access asks what RBAC allows a user. If it is nil, RBAC allows nothing.
+	Access Permitter
+}
+
+// Register adds all webhooks to the manager's webhook server.
+func Register(mgr manager.Manager, w Webhook) error {
+	if w.Access == nil {
+		authorizer, err := access.ForManager(mgr)
+		if err != nil {
+			return err
+		}
+		w.Access = authorizer
+	}
+	config := &ConfigWebhook{Signer: w.Signer, Logins: w.Logins, Cluster: w.Cluster, Key: w.ConfigKey}
+	mgr.GetWebhookServer().Register(ConfigPath, newLimiter(2, 1).limit(&admission.Webhook{Handler: config}))
+	releases := newLimiter(maxSmallRequests, maxLargeRequests)
+	mgr.GetWebhookServer().Register(Path, releases.limit(&admission.Webhook{Handler: &w}))
+	mgr.GetWebhookServer().Register(PolicyPath, releases.limit(&admission.Webhook{Handler: &PolicyWebhook{Reader: w.Reader, Now: w.Now}}))
+	return nil
+}
+
+// Handle reviews one request.
+func (w *Webhook) Handle(ctx context.Context, req admission.Request) admission.Response {
+	response, reason := w.handle(ctx, req)
+	count(ofReleases, req, response, reason)
+	if !response.Allowed {
+		logRefusal(ctx, req, reason)
+	}
+	return response
+}
+
+// logRefusal logs a refusal with the previous status of the Release.
+func logRefusal(ctx context.Context, req admission.Request, reason string) {
+	var was struct {
+		Status v1alpha1.ReleaseStatus `json:"status"`
+	}
+	if json.Unmarshal(req.OldObject.Raw, &was) != nil {
+		was.Status = v1alpha1.ReleaseStatus{} // the request creates the Release
+	}
+	rel := v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: req.Namespace, Name: req.Name}, Status: was.Status}
+	log.FromContext(ctx).WithValues(rel.LogValues()...).Info("Refused a write", "user", req.UserInfo.Username, "reason", reason)
+}
+
+func (w *Webhook) handle(ctx context.Context, req admission.Request) (admission.Response, string) {
+	if req.Operation != admissionv1.Create && req.Operation != admissionv1.Update || req.SubResource != "" {
+		return admission.Allowed(""), ""
+	}
+	r, err := newReview(req)
+	if no := (*refusal)(nil); errors.As(err, &no) {
+		return admission.Denied(no.message), no.reason
+	}
+	if err != nil {
+		return admission.Errored(http.StatusBadRequest, err), "Malformed"
+	}
+	r.logins, r.people = w.Logins, w.People
+	if r.isSelfTest(v1alpha1.ProbeUser) { // only the admission policies may refuse its requests
+		return admission.Allowed(""), "Probe"
+	}
+	steps := []func(context.Context, *review) error{
+		w.checkSpec, w.checkRights, w.checkNumber, w.stampStatement, w.keepComments, w.stampRequests, w.stampAuthors,
+		w.checkRequirements, w.checkTemplate, w.stampLink,
+	}
+	for _, step := range steps {
+		if err := step(ctx, r); err != nil {
+			var no *refusal
+			if errors.As(err, &no) {
+				return admission.Denied(no.message), no.reason
+			}
+			return admission.Errored(http.StatusInternalServerError, err), "Error"
+		}
+	}
+	operations := append(r.patch(), w.ensureFinalizer(r)...)
+	return admission.Patched("", operations...).WithWarnings(r.warnings...), ""
+}
+
+// argoLink is the annotation that Argo CD shows as a link beside an object.
+const argoLink = "link.argocd.argoproj.io/external-link"
+
+// stampLink links a new revision to its web page. It keeps a link from the manifest, because Argo CD would report a difference.
+func (w *Webhook) stampLink(_ context.Context, r *review) error {
+	if _, has := r.annotations[argoLink]; !has && r.contentChanged && w.WebURL != "" {
+		r.annotations[argoLink] = r.now.PageURL(w.WebURL)
+	}
+	return nil
+}
+
+// isSelfTest reports whether the request is a dry run of the self-test, sent as this user.
+//
+//guard:i6
+func (r *review) isSelfTest(user string) bool {
+	return r.user == user && r.now.Namespace == v1alpha1.ProbeNamespace && r.dryRun()
+}
+
+// policies returns the policies that apply to the Release.
+func (w *Webhook) policies(ctx context.Context, r *review) ([]approval.Policy, error) {
+	var list v1alpha1.ApprovalPolicyList
+	if err := w.Reader.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
+		return nil, fmt.Errorf("list ApprovalPolicies: %w", err)
+	}
+	return approval.Applicable(list.Items, r.now.Namespace, r.now.Spec.AdditionalApprovalRules), nil
+}
+
+// refusal is an error with a message for the user.
+type refusal struct {
+	// reason is a single word for the log and the metrics.
+	reason  string
+	message string
+}
+
+func (r *refusal) Error() string { return r.message }
+
+func refuse(reason, format string, args ...any) error {
+	return &refusal{reason: reason, message: fmt.Sprintf(format, args...)}
+}

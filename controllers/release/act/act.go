@@ -1,0 +1,193 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package act carries out the actions that package rollout decided on. Each write tests the
+// fields that the decision was based on. If they have changed, the API server refuses the write,
+// and the operator decides again:
+//
+//	{"op": "test", "path": "/metadata/generation", "value": 7}
+//	{"op": "add", "path": "/spec/replicas", "value": 3}
+//
+// The package decides only one thing itself. Before a promotion, it reads the policies, ConfigMaps
+// and Secrets from the API server. If they have changed, or the approval has expired, it does not
+// move traffic.
+package act
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/rollout"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// ErrPoliciesChanged means that a policy changed after the operator decided to promote. The next
+// decision cancels the promotion.
+var ErrPoliciesChanged = errors.New("a policy changed after the decision to promote")
+
+// ErrTooLate means that the promotion came too late: after the decision, an approval expired or a
+// change window closed. The next decision cancels the promotion.
+var ErrTooLate = errors.New("an approval expired or a change window closed after the decision to promote")
+
+// IsOutdated reports whether an action stopped because its decision is outdated. The operator then
+// decides again.
+func IsOutdated(err error) bool {
+	return errors.Is(err, ErrPoliciesChanged) || errors.Is(err, ErrConfigChanged) || errors.Is(err, ErrTooLate)
+}
+
+// Actor carries out the actions of one decision.
+type Actor struct {
+	// Client writes, and reads from the cache.
+	Client client.Client
+	// Live reads from the API server.
+	Live client.Reader
+	// Hasher hashes the data of ConfigMaps and Secrets.
+	Hasher configcopy.Hasher
+	Now    func() time.Time
+	// Written gets the Pod templates that Do writes.
+	Written map[v1alpha1.Color]rollout.Written
+	// Outdated gets the resourceVersions that Deployments had before Do scaled them. The cache waits for all other
+	// writes of the operator, but not for these.
+	Outdated []string
+}
+
+// Do carries out the actions in order, and stops at the first error. If the API server refuses a write that no other
+// one depends on, Do returns that error at the end. rel must have the committed status.
+//
+//guard:i14
+func (a *Actor) Do(ctx context.Context, rel *v1alpha1.Release, actions []rollout.Action) (refused error) {
+	for _, action := range actions {
+		switch err := a.do(ctx, rel, action); {
+		case IsRefused(err) && independent(action):
+			refused = cmp.Or(refused, err)
+		case err != nil:
+			return err
+		}
+	}
+	return refused
+}
+
+// independent reports whether no later action of a decision relies on this one.
+func independent(action rollout.Action) bool {
+	switch action.(type) {
+	case rollout.ApplyBudget, rollout.CreateRecord, rollout.Scale, rollout.Restart, rollout.DeletePod:
+		return true
+	}
+	return false
+}
+
+// IsRefused reports whether the API server will refuse a write until somebody fixes the cause.
+func IsRefused(err error) bool {
+	return (apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) || apierrors.IsRequestEntityTooLargeError(err)) &&
+		!apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause)
+}
+
+func (a *Actor) do(ctx context.Context, rel *v1alpha1.Release, action rollout.Action) error {
+	switch action := action.(type) {
+	case rollout.AddFinalizer:
+		return a.setFinalizer(ctx, rel, true)
+	case rollout.RemoveFinalizer:
+		return a.setFinalizer(ctx, rel, false)
+	case rollout.TakeOwnership:
+		return a.takeOwnership(ctx, rel, action)
+	case rollout.NarrowSelector:
+		return a.narrowSelector(ctx, rel, action)
+	case rollout.MarkService:
+		return a.markService(ctx, rel, action)
+	case rollout.CreateService:
+		return a.createService(ctx, rel, action)
+	case rollout.ApplyDeployment:
+		return a.applyDeployment(ctx, rel, action)
+	case rollout.CopyConfig:
+		return a.copyConfig(ctx, rel, action.ConfigCopy)
+	case rollout.MarkConfig:
+		return a.markConfig(ctx, rel, action)
+	case rollout.OrphanConfig:
+		return a.orphanConfig(ctx, rel, action)
+	case rollout.DeleteConfig:
+		return a.deleteConfig(ctx, rel, action)
+	case rollout.CreateRecord:
+		return a.createRecord(ctx, rel, action)
+	case rollout.DeleteRecord:
+		return a.deleteRecord(ctx, rel, action)
+	case rollout.StartJob:
+		return a.startJob(ctx, rel, action)
+	case rollout.DeleteJob:
+		return a.deleteJob(ctx, rel, action)
+	case rollout.DeletePod:
+		return a.deletePod(ctx, rel, action)
+	case rollout.Scale:
+		return a.scale(ctx, rel, action)
+	case rollout.Restart:
+		return a.restart(ctx, rel, action)
+	case rollout.ApplyBudget:
+		return a.applyBudget(ctx, rel, action)
+	case rollout.DeleteBudget:
+		return a.deleteBudget(ctx, rel, action)
+	case rollout.OrphanBudget:
+		return a.orphanBudget(ctx, rel, action)
+	case rollout.RoutePreview:
+		return a.routePreview(ctx, rel, action)
+	case rollout.ShiftTraffic:
+		return a.shiftTraffic(ctx, rel, action)
+	case rollout.Fence:
+		return a.fence(ctx, rel, action)
+	case rollout.ScaleDownAdopted:
+		return a.scaleDownAdopted(ctx, rel, action)
+	case rollout.RemoveAnnotations:
+		return a.removeAnnotations(ctx, rel, action)
+	case rollout.OrphanService:
+		return a.orphanService(ctx, rel, action)
+	case rollout.OrphanDeployment:
+		return a.orphanDeployment(ctx, rel, action.Color)
+	case rollout.DeletePreview:
+		return a.deletePreview(ctx, rel, action)
+	case rollout.DeleteDeployment:
+		return a.deleteDeployment(ctx, rel, action)
+	}
+	return fmt.Errorf("unknown action %T", action)
+}
+
+// verifyPolicies returns ErrPoliciesChanged if the policies in the API server differ from those
+// of the decision.
+//
+//guard:i14
+func (a *Actor) verifyPolicies(ctx context.Context, namespace string, judged []approval.Policy, added []v1alpha1.ApprovalRule) error {
+	var policies v1alpha1.ApprovalPolicyList
+	if err := a.Live.List(ctx, &policies); err != nil {
+		return fmt.Errorf("read the ApprovalPolicies before the switch: %w", err)
+	}
+	live := approval.Applicable(policies.Items, namespace, added)
+	if len(live) != len(judged) || len(live) > 0 && !reflect.DeepEqual(live, judged) {
+		return ErrPoliciesChanged
+	}
+	return nil
+}
+
+// removeAnnotations removes annotations from the Release, unless somebody has changed them.
+func (a *Actor) removeAnnotations(ctx context.Context, rel *v1alpha1.Release, s rollout.RemoveAnnotations) error {
+	p := sameRelease(rel)
+	for _, key := range s.Annotations {
+		p = p.Test(rel.Annotations[key], "metadata", "annotations", key).Drop("metadata", "annotations", key)
+	}
+	return a.patchRelease(ctx, rel, p)
+}
+
+// sameRelease returns a patch that fails if another Release now has this name.
+func sameRelease(rel *v1alpha1.Release) Patch { return Patch{}.Test(rel.UID, "metadata", "uid") }
+
+// patchRelease patches the Release, but does not update rel. The remaining actions belong to the
+// same decision, so they need the old values.
+func (a *Actor) patchRelease(ctx context.Context, rel *v1alpha1.Release, p Patch) error {
+	return a.patch(ctx, &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: rel.Name}}, p)
+}

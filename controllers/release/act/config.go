@@ -1,0 +1,147 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package act
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/controllers/rules/rollout"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// ErrConfigChanged means that the data of a ConfigMap or Secret has changed since the decision.
+// The next decision uses the current data.
+var ErrConfigChanged = errors.New("the data of a ConfigMap or Secret changed after the decision")
+
+// direct prevents the client from caching whole ConfigMaps and Secrets after a write.
+const direct = client.DisableReadYourWritesConsistency
+
+// copyConfig creates an immutable copy of a ConfigMap or Secret. If the original is optional and
+// does not exist, the copy is empty.
+//
+//guard:i1
+func (a *Actor) copyConfig(ctx context.Context, rel *v1alpha1.Release, c v1alpha1.ConfigCopy) error {
+	source, hash, err := a.config(ctx, rel.Namespace, v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Name})
+	if err != nil {
+		return err
+	}
+	if hash != c.Hash {
+		return fmt.Errorf("copy %s %s/%s: %w", c.Kind, rel.Namespace, c.Name, ErrConfigChanged)
+	}
+	next := copyOf(rel, c, source)
+	if err := a.Client.Create(ctx, next, direct); err != nil {
+		return fmt.Errorf("create %s %s/%s: %w", c.Kind, rel.Namespace, c.Copy, err)
+	}
+	return nil
+}
+
+// copyOf returns the copy of a ConfigMap or Secret. It has no owner, because active Pods still
+// need it after somebody deletes the Release. A copied Secret has the type Opaque, so that
+// controllers for other types ignore it.
+//
+//guard:i1
+func copyOf(rel *v1alpha1.Release, c v1alpha1.ConfigCopy, source client.Object) client.Object {
+	meta := metav1.ObjectMeta{
+		Namespace: rel.Namespace, Name: c.Copy, Labels: map[string]string{v1alpha1.ReleaseLabel: rel.Name},
+		Annotations: map[string]string{v1alpha1.ConfigSourceAnnotation: c.Name},
+	}
+	immutable := true
+	if secret, is := source.(*corev1.Secret); is {
+		return &corev1.Secret{ObjectMeta: meta, Immutable: &immutable, Data: secret.Data, Type: corev1.SecretTypeOpaque}
+	}
+	original := source.(*corev1.ConfigMap)
+	return &corev1.ConfigMap{ObjectMeta: meta, Immutable: &immutable, Data: original.Data, BinaryData: original.BinaryData}
+}
+
+// config reads a ConfigMap or Secret from the API server, and hashes its data. A missing object
+// counts as empty.
+func (a *Actor) config(ctx context.Context, namespace string, ref v1alpha1.ConfigRef) (client.Object, string, error) {
+	object := caches.BlankConfig(namespace, ref)
+	if err := a.Live.Get(ctx, client.ObjectKeyFromObject(object), object); client.IgnoreNotFound(err) != nil {
+		return nil, "", fmt.Errorf("get %s %s/%s: %w", ref.Kind, namespace, ref.Name, err)
+	}
+	hash, err := a.Hasher.Of(object)
+	if err != nil {
+		return nil, "", fmt.Errorf("hash %s %s/%s: %w", ref.Kind, namespace, ref.Name, err)
+	}
+	return object, hash, nil
+}
+
+// verifyConfig returns ErrConfigChanged if the data of an original or of its copy has changed
+// since the approval.
+//
+//guard:i1
+func (a *Actor) verifyConfig(ctx context.Context, namespace string, config []v1alpha1.ConfigCopy) error {
+	for _, c := range config {
+		for _, name := range []string{c.Copy, c.Name} {
+			_, hash, err := a.config(ctx, namespace, v1alpha1.ConfigRef{Kind: c.Kind, Name: name})
+			if err != nil {
+				return err
+			}
+			if hash != c.Hash {
+				return fmt.Errorf("%s %s/%s: %w", c.Kind, namespace, name, ErrConfigChanged)
+			}
+		}
+	}
+	return nil
+}
+
+//guard:i1
+func (a *Actor) deleteConfig(ctx context.Context, rel *v1alpha1.Release, d rollout.DeleteConfig) error {
+	uid, version := types.UID(d.UID), d.ResourceVersion
+	pre := client.Preconditions{UID: &uid, ResourceVersion: &version}
+	err := a.Client.Delete(ctx, caches.BlankConfig(rel.Namespace, d.ConfigRef), pre, direct)
+	if client.IgnoreNotFound(err) != nil {
+		return fmt.Errorf("delete %s %s/%s: %w", d.Kind, rel.Namespace, d.Name, err)
+	}
+	return nil
+}
+
+func (a *Actor) markConfig(ctx context.Context, rel *v1alpha1.Release, m rollout.MarkConfig) error {
+	value := "null"
+	if m.Unused {
+		value = `"true"`
+	}
+	return a.labelConfig(ctx, rel, m.ConfigRef, m.ResourceVersion, v1alpha1.UnusedLabel, value)
+}
+
+func (a *Actor) orphanConfig(ctx context.Context, rel *v1alpha1.Release, l rollout.OrphanConfig) error {
+	var owners []metav1.OwnerReference
+	for _, c := range l.Colors {
+		d := workload(rel, c)
+		err := a.Live.Get(ctx, client.ObjectKeyFromObject(d), d) // it has just lost the label by which the cache finds it
+		if client.IgnoreNotFound(err) != nil {
+			return fmt.Errorf("get Deployment %s/%s: %w", rel.Namespace, d.Name, err)
+		}
+		if err == nil {
+			owners = append(owners, metav1.OwnerReference{APIVersion: "apps/v1", Kind: "Deployment", Name: d.Name, UID: d.UID})
+		}
+	}
+	patch := merge{"metadata": map[string]any{
+		"resourceVersion": l.ResourceVersion, "ownerReferences": owners, "labels": map[string]any{v1alpha1.ReleaseLabel: ""},
+	}}
+	err := a.Client.Patch(ctx, caches.BlankConfig(rel.Namespace, l.ConfigRef), patch, direct)
+	if client.IgnoreNotFound(err) != nil {
+		return fmt.Errorf("leave %s %s/%s to its Deployments: %w", l.Kind, rel.Namespace, l.Name, err)
+	}
+	return nil
+}
+
+// labelConfig sets a label of a ConfigMap or Secret. The value is JSON: a string, or null to
+// remove the label.
+func (a *Actor) labelConfig(ctx context.Context, rel *v1alpha1.Release, ref v1alpha1.ConfigRef, version, label, value string) error {
+	patch := fmt.Appendf(nil, `{"metadata":{"resourceVersion":%q,"labels":{%q:%s}}}`, version, label, value)
+	err := a.Client.Patch(ctx, caches.BlankConfig(rel.Namespace, ref), client.RawPatch(types.MergePatchType, patch), direct)
+	if err != nil {
+		return fmt.Errorf("label %s %s/%s: %w", ref.Kind, rel.Namespace, ref.Name, err)
+	}
+	return nil
+}

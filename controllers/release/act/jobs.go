@@ -1,0 +1,100 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package act
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// These are the defaults of the CRD schema, in seconds.
+const (
+	jobTimeout = 300
+	jobTTL     = 3600
+)
+
+// jobOf returns the Job of a check. The Release owns it, so Kubernetes deletes both together.
+//
+//guard:i8
+func jobOf(rel *v1alpha1.Release, s rollout.StartJob) (*batchv1.Job, error) {
+	template, err := s.Check.Job.PodTemplate()
+	if err != nil {
+		return nil, fmt.Errorf("template of check %s: %w", s.Check.Name, err)
+	}
+	configcopy.Rewrite(&template, s.Config)
+	labels := map[string]string{v1alpha1.ReleaseLabel: rel.Name, v1alpha1.CheckLabel: s.Check.Name}
+	if template.Labels == nil {
+		template.Labels = map[string]string{}
+	}
+	maps.Copy(template.Labels, labels)
+	own := map[string]string{v1alpha1.JobLabel: s.Name}
+	maps.Copy(template.Labels, own)
+	if template.Spec.RestartPolicy == "" {
+		template.Spec.RestartPolicy = corev1.RestartPolicyNever
+	}
+	omitServiceLinks(&template.Spec)
+	environment := speccheck.JobEnvironment(rel, s.Color, s.Digest, s.Targets)
+	for _, containers := range [][]corev1.Container{template.Spec.InitContainers, template.Spec.Containers} {
+		for i := range containers {
+			containers[i].Env = slices.Concat(environment, containers[i].Env)
+		}
+	}
+	timeout, ttl := int64(cmp.Or(s.Check.Job.TimeoutSeconds, jobTimeout)), cmp.Or(s.Check.Job.TTLSecondsAfterFinished, jobTTL)
+	return &batchv1.Job{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: rel.Namespace, Name: s.Name, Labels: labels,
+			Annotations:     map[string]string{v1alpha1.DigestAnnotation: s.Digest, v1alpha1.TargetsAnnotation: s.Targets},
+			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(rel, v1alpha1.GroupVersion.WithKind("Release"))},
+		},
+		Spec: batchv1.JobSpec{
+			ManualSelector: new(true), Selector: &metav1.LabelSelector{MatchLabels: own},
+			PodFailurePolicy: ignoreDisruptions(template.Spec),
+			Template:         template, BackoffLimit: &s.Check.Job.BackoffLimit, ActiveDeadlineSeconds: &timeout, TTLSecondsAfterFinished: &ttl,
+		},
+	}, nil
+}
+
+// ignoreDisruptions makes a Job replace a Pod that Kubernetes evicts or preempts, instead of failing. Kubernetes
+// allows that only with restartPolicy Never.
+func ignoreDisruptions(pod corev1.PodSpec) *batchv1.PodFailurePolicy {
+	if pod.RestartPolicy != corev1.RestartPolicyNever {
+		return nil
+	}
+	return &batchv1.PodFailurePolicy{Rules: []batchv1.PodFailurePolicyRule{{
+		Action:          batchv1.PodFailurePolicyActionIgnore,
+		OnPodConditions: []batchv1.PodFailurePolicyOnPodConditionsPattern{{Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue}},
+	}}}
+}
+
+func (a *Actor) startJob(ctx context.Context, rel *v1alpha1.Release, s rollout.StartJob) error {
+	job, err := jobOf(rel, s)
+	if err != nil {
+		return err
+	}
+	if err := a.Client.Create(ctx, job); err != nil {
+		return fmt.Errorf("create Job %s/%s: %w", job.Namespace, job.Name, err)
+	}
+	return nil
+}
+
+// deleteJob deletes a Job and its Pods, but not a newer Job with the same name.
+//
+//guard:i8
+func (a *Actor) deleteJob(ctx context.Context, rel *v1alpha1.Release, d rollout.DeleteJob) error {
+	job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: d.Name}}
+	return a.remove(ctx, job, client.Preconditions{UID: (*types.UID)(&d.UID)}, client.PropagationPolicy(metav1.DeletePropagationBackground))
+}

@@ -1,0 +1,275 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package act
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strconv"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// change describes an update of a Service. An empty value removes a label or annotation. A nil
+// selector stays the same, and so do nil ports.
+type change struct {
+	labels, annotations, selector map[string]string
+	ports                         []corev1.ServicePort
+}
+
+func selectorOf(release, color string) map[string]string {
+	return map[string]string{v1alpha1.ReleaseLabel: release, v1alpha1.ColorLabel: color}
+}
+
+func epoch(n int64) map[string]string {
+	return map[string]string{v1alpha1.EpochAnnotation: strconv.FormatInt(n, 10)}
+}
+
+// marks returns the labels and annotations of an active Service. It removes the label that lets people
+// delete the Service: somebody may have written it while no Release owned the Service.
+func marks(release string, n int64) change {
+	return change{
+		labels:      map[string]string{v1alpha1.ReleaseLabel: release, v1alpha1.RoleLabel: v1alpha1.RoleActive, v1alpha1.DeletableLabel: ""},
+		annotations: epoch(n),
+	}
+}
+
+// patchService patches a Service if it is still as the operator last read it.
+func (a *Actor) patchService(ctx context.Context, namespace string, seen rollout.Seen, c change) error {
+	var patch client.Patch = c.tested(seen)
+	if seen.ResourceVersion != "" {
+		patch = c.merged(seen)
+	}
+	return a.patch(ctx, &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: seen.Service}}, patch)
+}
+
+// tested patches a Service that the Release owns. It tests the epoch and the selector, because
+// only the operator may change these. It tests the UID, because a new Service begins with epoch 0 again.
+//
+//guard:i10
+func (c change) tested(seen rollout.Seen) Patch {
+	p := Patch{}.Test(seen.UID, "metadata", "uid")
+	p = p.Test(epoch(seen.At)[v1alpha1.EpochAnnotation], "metadata", "annotations", v1alpha1.EpochAnnotation)
+	p = p.Test(seen.Selector, "spec", "selector")
+	for field, values := range map[string]map[string]string{"labels": c.labels, "annotations": c.annotations} {
+		for key, value := range values {
+			if value == "" {
+				p = p.Drop("metadata", field, key)
+			} else {
+				p = p.Set(value, "metadata", field, key)
+			}
+		}
+	}
+	if c.selector != nil {
+		p = p.Set(c.selector, "spec", "selector")
+	}
+	if c.ports != nil {
+		p = p.Set(c.ports, "spec", "ports")
+	}
+	return p
+}
+
+// merged patches a Service that no Release owns yet. A JSON patch would fail if the Service has
+// no labels or annotations, so this is a merge patch, which tests the resourceVersion.
+//
+//guard:i14
+func (c change) merged(seen rollout.Seen) client.Patch {
+	metadata := map[string]any{"resourceVersion": seen.ResourceVersion, "labels": orNull(c.labels), "annotations": orNull(c.annotations)}
+	if c.selector == nil {
+		return merge{"metadata": metadata}
+	}
+	selector := orNull(c.selector)
+	for key := range seen.Selector {
+		if _, stays := c.selector[key]; !stays {
+			selector[key] = nil
+		}
+	}
+	spec := map[string]any{"selector": selector}
+	if c.ports != nil {
+		spec["ports"] = c.ports
+	}
+	return merge{"metadata": metadata, "spec": spec}
+}
+
+// orNull replaces empty values by null, because null removes a key in a merge patch.
+func orNull(values map[string]string) map[string]any {
+	out := map[string]any{}
+	for key, value := range values {
+		if out[key] = value; value == "" {
+			out[key] = nil
+		}
+	}
+	return out
+}
+
+func (a *Actor) narrowSelector(ctx context.Context, rel *v1alpha1.Release, n rollout.NarrowSelector) error {
+	selector := selectorOf(rel.Name, string(n.Color))
+	selector[v1alpha1.RevisionLabel] = n.Revision
+	c := change{selector: selector}
+	if n.Epoch > 0 {
+		c.annotations = epoch(n.Epoch)
+	}
+	return client.IgnoreNotFound(a.patchService(ctx, rel.Namespace, n.Seen, c))
+}
+
+func (a *Actor) takeOwnership(ctx context.Context, rel *v1alpha1.Release, c rollout.TakeOwnership) error {
+	to := marks(rel.Name, c.Epoch)
+	if to.selector = c.Restore; c.Unroute {
+		to.selector = selectorOf(rel.Name, v1alpha1.ColorNone)
+	}
+	if c.ResourceVersion != "" {
+		var err error
+		if c.ResourceVersion, err = a.forgetSelector(ctx, rel.Namespace, c.Seen); err != nil {
+			return err
+		}
+	}
+	return a.patchService(ctx, rel.Namespace, c.Seen, to)
+}
+
+// forgetSelector removes the selector from what kubectl apply remembers of a Service. Otherwise kubectl
+// would try to remove the old selector when people apply a manifest without one. It returns the new
+// resourceVersion.
+//
+// It writes in the name of kubectl's field manager. When people change to server-side apply, kubectl moves
+// all fields of the manager of this annotation to theirs. These must not include the selector.
+func (a *Actor) forgetSelector(ctx context.Context, namespace string, seen rollout.Seen) (string, error) {
+	svc := &corev1.Service{}
+	key := client.ObjectKey{Namespace: namespace, Name: seen.Service}
+	if err := a.Client.Get(ctx, key, svc); err != nil {
+		return "", fmt.Errorf("get Service %s: %w", key, err)
+	}
+	before := svc.Annotations[corev1.LastAppliedConfigAnnotation]
+	var applied map[string]any
+	if err := json.Unmarshal([]byte(before), &applied); err != nil || applied == nil {
+		return seen.ResourceVersion, nil // nobody used kubectl apply
+	}
+	if _, has, _ := unstructured.NestedFieldNoCopy(applied, "spec", "selector"); !has {
+		return seen.ResourceVersion, nil
+	}
+	unstructured.RemoveNestedField(applied, "spec", "selector")
+	text, err := json.Marshal(applied)
+	if err != nil {
+		return "", fmt.Errorf("write what kubectl apply remembers of Service %s: %w", key, err)
+	}
+	if len(text) > len(before) {
+		return seen.ResourceVersion, nil // escaped characters could make it too long for the API server
+	}
+	patch := merge{"metadata": map[string]any{
+		"resourceVersion": seen.ResourceVersion, "annotations": map[string]any{corev1.LastAppliedConfigAnnotation: string(text) + "\n"},
+	}}
+	err = a.patch(ctx, svc, patch, client.FieldOwner("kubectl-client-side-apply"))
+	return svc.ResourceVersion, err
+}
+
+//guard:i14
+func (a *Actor) shiftTraffic(ctx context.Context, rel *v1alpha1.Release, s rollout.ShiftTraffic) error {
+	if s.Policies != nil {
+		if err := a.verifyConfig(ctx, rel.Namespace, s.Config); err != nil {
+			return err
+		}
+		if err := a.verifyPolicies(ctx, rel.Namespace, s.Policies, s.Added); err != nil {
+			return err
+		}
+		if !s.ValidUntil.IsZero() && !a.Now().Before(s.ValidUntil) {
+			return ErrTooLate
+		}
+	}
+	var failed []error
+	for _, svc := range s.Services {
+		to := marks(rel.Name, s.Epoch)
+		to.selector, to.ports = selectorOf(rel.Name, string(s.To)), s.Ports[svc.Service]
+		if s.Overlap && svc.Selector[v1alpha1.ColorLabel] == string(s.To.Other()) {
+			to.selector = rollout.SelectorOfBoth(rel.Name)
+		}
+		err := a.patchService(ctx, rel.Namespace, svc, to)
+		if err != nil && s.Policies != nil {
+			return err // the promotion may be canceled
+		}
+		failed = append(failed, err) // one Service, which people can keep changing, does not stop a rollback of the others
+	}
+	return errors.Join(failed...)
+}
+
+func (a *Actor) fence(ctx context.Context, rel *v1alpha1.Release, f rollout.Fence) error {
+	for _, svc := range f.Services {
+		if err := a.patchService(ctx, rel.Namespace, svc, change{annotations: epoch(f.Epoch)}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (a *Actor) routePreview(ctx context.Context, rel *v1alpha1.Release, pv rollout.RoutePreview) error {
+	svc := ours(rel, pv.Preview, v1alpha1.RolePreview)
+	selector, ports := selectorOf(rel.Name, string(pv.Color)), previewPorts(pv.Ports)
+	if pv.Exists {
+		return a.patch(ctx, svc, Patch{}.Test(v1alpha1.RolePreview, "metadata", "labels", v1alpha1.RoleLabel).
+			Test(pv.Selector, "spec", "selector").Set(selector, "spec", "selector").Set(ports, "spec", "ports"))
+	}
+	svc.Spec = corev1.ServiceSpec{Selector: selector, Ports: ports}
+	if err := a.Client.Create(ctx, svc); err != nil {
+		return fmt.Errorf("create preview Service %s/%s: %w", rel.Namespace, pv.Preview, err)
+	}
+	return nil
+}
+
+// ours returns a Service with the operator's labels.
+func ours(rel *v1alpha1.Release, name, role string) *corev1.Service {
+	return &corev1.Service{ObjectMeta: metav1.ObjectMeta{
+		Namespace: rel.Namespace, Name: name,
+		Labels: map[string]string{v1alpha1.ReleaseLabel: rel.Name, v1alpha1.RoleLabel: role},
+	}}
+}
+
+// createService creates a Service that selects no Pods until the first promotion.
+//
+//guard:i1
+func (a *Actor) createService(ctx context.Context, rel *v1alpha1.Release, m rollout.CreateService) error {
+	svc := ours(rel, m.Service, v1alpha1.RoleActive)
+	svc.Annotations = map[string]string{v1alpha1.EpochAnnotation: "0"}
+	svc.Spec = corev1.ServiceSpec{Type: corev1.ServiceTypeClusterIP, Selector: selectorOf(rel.Name, v1alpha1.ColorNone), Ports: m.Ports}
+	if err := a.Client.Create(ctx, svc); err != nil {
+		return fmt.Errorf("create Service %s/%s: %w", rel.Namespace, m.Service, err)
+	}
+	return nil
+}
+
+// previewPorts returns the ports of the active Service without their node ports, which only one
+// Service can have.
+func previewPorts(ports []corev1.ServicePort) []corev1.ServicePort {
+	out := make([]corev1.ServicePort, len(ports))
+	for i, p := range ports {
+		p.NodePort = 0
+		out[i] = p
+	}
+	return out
+}
+
+func (a *Actor) deletePreview(ctx context.Context, rel *v1alpha1.Release, d rollout.DeletePreview) error {
+	preview := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: d.Name}}
+	return a.remove(ctx, preview, client.Preconditions{ResourceVersion: &d.ResourceVersion})
+}
+
+// markService sets or removes the label that allows people to delete a Service.
+func (a *Actor) markService(ctx context.Context, rel *v1alpha1.Release, m rollout.MarkService) error {
+	deletable := ""
+	if m.Deletable {
+		deletable = "true"
+	}
+	return a.patchService(ctx, rel.Namespace, m.Seen, change{labels: map[string]string{v1alpha1.DeletableLabel: deletable}})
+}
+
+func (a *Actor) orphanService(ctx context.Context, rel *v1alpha1.Release, s rollout.OrphanService) error {
+	return client.IgnoreNotFound(a.patchService(ctx, rel.Namespace, s.Seen, change{
+		labels:      map[string]string{v1alpha1.ReleaseLabel: "", v1alpha1.RoleLabel: "", v1alpha1.DeletableLabel: ""},
+		annotations: map[string]string{v1alpha1.EpochAnnotation: ""},
+	}))
+}

@@ -1,0 +1,230 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package act
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"strconv"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
+	appsv1 "k8s.io/api/apps/v1"
+	autoscalingv1 "k8s.io/api/autoscaling/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/intstr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
+)
+
+// keptReplicaSets is the revisionHistoryLimit of a Deployment. Rollbacks use the other color, so
+// a Deployment needs few old ReplicaSets.
+const keptReplicaSets = 2
+
+// deployment returns the Deployment of a color, for the template of the spec or of an earlier
+// revision. It has no owner, because active Pods must keep running after somebody deletes the
+// Release.
+//
+//guard:i9
+func deployment(rel *v1alpha1.Release, m rollout.ApplyDeployment) *appsv1.Deployment {
+	labels := selectorOf(rel.Name, string(m.Color))
+	template := rel.Spec.Template.DeepCopy()
+	if m.Template != nil {
+		template = m.Template.DeepCopy()
+	}
+	if template.Labels == nil {
+		template.Labels = map[string]string{}
+	}
+	omitServiceLinks(&template.Spec)
+	configcopy.Rewrite(template, m.Config)
+	speccheck.UsePinned(template, m.Images)
+	maps.Copy(template.Labels, labels)
+	template.Labels[v1alpha1.RevisionLabel], template.Labels[v1alpha1.RoutableLabel] = m.Revision, "true"
+	if m.Restarts > 0 {
+		annotate(template, v1alpha1.RestartsAnnotation, m.Restarts)
+	}
+	kept, deadline := int32(keptReplicaSets), m.ProgressDeadlineSeconds
+	strategy := replacing("0%")
+	if m.EndOld {
+		strategy = replacing("100%")
+	}
+	d := &appsv1.Deployment{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: rel.Namespace, Name: rollout.WorkloadName(rel.Name, m.Color), Labels: maps.Clone(labels),
+		},
+		Spec: appsv1.DeploymentSpec{
+			Replicas: &m.Replicas, Selector: &metav1.LabelSelector{MatchLabels: labels}, Template: *template,
+			MinReadySeconds: m.MinReadySeconds, RevisionHistoryLimit: &kept,
+			Strategy: strategy,
+		},
+	}
+	if deadline > m.MinReadySeconds {
+		d.Spec.ProgressDeadlineSeconds = &deadline
+	}
+	return d
+}
+
+// omitServiceLinks changes a default of Kubernetes. Otherwise, anybody who creates a Service adds environment
+// variables to approved Pods and to checks.
+func omitServiceLinks(pod *corev1.PodSpec) {
+	if pod.EnableServiceLinks == nil {
+		pod.EnableServiceLinks = new(false)
+	}
+}
+
+// replacing returns the strategy that starts all new Pods at once. Until they are ready, the given part of
+// the old ones can be missing.
+func replacing(missing string) appsv1.DeploymentStrategy {
+	surge, unavailable := intstr.FromString("100%"), intstr.FromString(missing)
+	return appsv1.DeploymentStrategy{
+		Type:          appsv1.RollingUpdateDeploymentStrategyType,
+		RollingUpdate: &appsv1.RollingUpdateDeployment{MaxSurge: &surge, MaxUnavailable: &unavailable},
+	}
+}
+
+func (a *Actor) applyDeployment(ctx context.Context, rel *v1alpha1.Release, m rollout.ApplyDeployment) error {
+	want := deployment(rel, m)
+	annotate(&want.Spec.Template, v1alpha1.WrittenAnnotation, a.Now().UnixMicro())
+	if m.Generation == 0 {
+		sent := want.Spec.Template.DeepCopy()
+		if err := a.Client.Create(ctx, want); err != nil {
+			return fmt.Errorf("create Deployment %s/%s: %w", want.Namespace, want.Name, err)
+		}
+		return a.wrote(m.Color, m.Sequence, sent, &want.Spec.Template)
+	}
+	return a.respec(ctx, rel, m.Color, m.Generation, m.Sequence, func(spec *appsv1.DeploymentSpec) {
+		want.Spec.Selector = spec.Selector
+		*spec = want.Spec
+	})
+}
+
+// wrote records what admission made of a template.
+func (a *Actor) wrote(c v1alpha1.Color, sequence int64, sent, stored *corev1.PodTemplateSpec) error {
+	before, err := digest.TemplateHash(*sent)
+	if err != nil {
+		return err
+	}
+	after, err := digest.TemplateHash(*stored)
+	if err != nil {
+		return err
+	}
+	if a.Written == nil {
+		a.Written = map[v1alpha1.Color]rollout.Written{}
+	}
+	a.Written[c] = rollout.Written{
+		Sent: before, Stored: after, LostDigest: speccheck.LostDigest(sent.Spec, stored.Spec), Sequence: sequence, Time: a.Now(),
+	}
+	return nil
+}
+
+// scale uses the scale subresource, because other admission controllers can change the template with each write of
+// the Deployment itself. The subresource has no generation, so the patch tests the resourceVersion.
+//
+//guard:i9
+func (a *Actor) scale(ctx context.Context, rel *v1alpha1.Release, s rollout.Scale) error {
+	d := workload(rel, s.Color)
+	if s.Resume {
+		return a.patch(ctx, d, unchangedSpec(rel, s.Generation).Set(s.Replicas, "spec", "replicas").Set(false, "spec", "paused"))
+	}
+	patch := merge{"metadata": map[string]any{"resourceVersion": s.ResourceVersion}, "spec": map[string]any{"replicas": s.Replicas}}
+	scale := &autoscalingv1.Scale{}
+	d.ResourceVersion = s.ResourceVersion // the client reads it after the write, but the answer goes to scale
+	if err := a.Client.SubResource("scale").Patch(ctx, d, patch, client.WithSubResourceBody(scale)); err != nil {
+		return fmt.Errorf("scale Deployment %s/%s: %w", d.Namespace, d.Name, err)
+	}
+	if scale.ResourceVersion != s.ResourceVersion {
+		a.Outdated = append(a.Outdated, s.ResourceVersion)
+	}
+	return nil
+}
+
+// restart changes an annotation of the template. The Deployment then replaces its Pods.
+func (a *Actor) restart(ctx context.Context, rel *v1alpha1.Release, r rollout.Restart) error {
+	return a.respec(ctx, rel, r.Color, r.Generation, 0, func(spec *appsv1.DeploymentSpec) {
+		spec.Strategy = replacing("0%")
+		annotate(&spec.Template, v1alpha1.RestartsAnnotation, r.Number)
+	})
+}
+
+// respec changes the spec of a color's Deployment, and returns a conflict if the spec has
+// changed since the decision.
+//
+//guard:i9
+func (a *Actor) respec(ctx context.Context, rel *v1alpha1.Release, c v1alpha1.Color, generation, sequence int64, change func(*appsv1.DeploymentSpec)) error {
+	d := workload(rel, c)
+	if err := a.Client.Get(ctx, client.ObjectKeyFromObject(d), d); err != nil {
+		return fmt.Errorf("get Deployment %s/%s: %w", d.Namespace, d.Name, err)
+	}
+	if d.Generation != generation {
+		return Changed("Deployment " + d.Name)
+	}
+	change(&d.Spec)
+	sent := d.Spec.DeepCopy()
+	if err := a.patch(ctx, d, unchangedSpec(rel, generation).Set(sent, "spec")); err != nil {
+		return err
+	}
+	return a.wrote(c, sequence, &sent.Template, &d.Spec.Template)
+}
+
+// unchangedSpec returns a patch that fails if the Deployment no longer belongs to the Release, or if
+// its spec has changed. It does not test the resourceVersion, because that changes with the
+// status of each Pod.
+func unchangedSpec(rel *v1alpha1.Release, generation int64) Patch {
+	return Patch{}.Test(rel.Name, "metadata", "labels", v1alpha1.ReleaseLabel).Test(generation, "metadata", "generation")
+}
+
+func workload(rel *v1alpha1.Release, c v1alpha1.Color) *appsv1.Deployment {
+	return &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: rollout.WorkloadName(rel.Name, c)}}
+}
+
+func annotate(template *corev1.PodTemplateSpec, key string, number int64) {
+	if template.Annotations == nil {
+		template.Annotations = map[string]string{}
+	}
+	template.Annotations[key] = strconv.FormatInt(number, 10)
+}
+
+// scaleDownAdopted scales the adopted Deployment to zero. It can belong to other people, so any
+// change since the decision is a conflict.
+func (a *Actor) scaleDownAdopted(ctx context.Context, rel *v1alpha1.Release, o rollout.ScaleDownAdopted) error {
+	return a.patch(ctx, &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: o.Name}},
+		Patch{}.Test(o.ResourceVersion, "metadata", "resourceVersion").Set(0, "spec", "replicas"))
+}
+
+func (a *Actor) orphanDeployment(ctx context.Context, rel *v1alpha1.Release, c v1alpha1.Color) error {
+	return client.IgnoreNotFound(a.patch(ctx, workload(rel, c), Patch{}.Test(rel.Name, "metadata", "labels", v1alpha1.ReleaseLabel).
+		Drop("metadata", "labels", v1alpha1.ReleaseLabel).Drop("metadata", "labels", v1alpha1.ColorLabel)))
+}
+
+func (a *Actor) deleteDeployment(ctx context.Context, rel *v1alpha1.Release, d rollout.DeleteDeployment) error {
+	return a.remove(ctx, workload(rel, d.Color), client.Preconditions{ResourceVersion: &d.ResourceVersion},
+		client.PropagationPolicy(metav1.DeletePropagationBackground))
+}
+
+func (a *Actor) setFinalizer(ctx context.Context, rel *v1alpha1.Release, present bool) error {
+	next := rel.DeepCopy()
+	p := sameRelease(rel).Test(rel.Finalizers, "metadata", "finalizers")
+	if present {
+		controllerutil.AddFinalizer(next, v1alpha1.Finalizer)
+		p = p.Test(nil, "metadata", "deletionTimestamp")
+	} else {
+		controllerutil.RemoveFinalizer(next, v1alpha1.Finalizer)
+	}
+	return a.patchRelease(ctx, rel, p.Set(next.Finalizers, "metadata", "finalizers"))
+}
+
+func (a *Actor) deletePod(ctx context.Context, rel *v1alpha1.Release, d rollout.DeletePod) error {
+	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: d.Name}}
+	options := []client.DeleteOption{client.Preconditions{UID: (*types.UID)(&d.UID)}}
+	if d.Now {
+		options = append(options, client.GracePeriodSeconds(0))
+	}
+	return a.remove(ctx, pod, options...)
+}

@@ -1,0 +1,251 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package act_test
+
+import (
+	"context"
+	"errors"
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+func TestRoutePreview(t *testing.T) {
+	c := newCluster(t)
+	pv := rollout.RoutePreview{Service: "shop", Preview: "shop-preview", Color: v1alpha1.Blue, Ports: service("shop").Spec.Ports}
+	c.must(release(), pv)
+	made := get[corev1.Service](c, "shop-preview")
+	if made.Labels[v1alpha1.RoleLabel] != v1alpha1.RolePreview || made.Labels[v1alpha1.ReleaseLabel] != "shop" || made.Spec.Ports[0].NodePort != 0 {
+		t.Errorf("it is %v %+v", made.Labels, made.Spec)
+	}
+	pv.Exists, pv.Selector, pv.Color = true, made.Spec.Selector, v1alpha1.Green
+	c.must(release(), pv)
+	if s := get[corev1.Service](c, "shop-preview").Spec.Selector; !reflect.DeepEqual(s, ours("green")) {
+		t.Errorf("it selects %v", s)
+	}
+	if err := c.carry(release(), pv); !apierrors.IsConflict(err) {
+		t.Errorf("with another selector: %v", err)
+	}
+}
+
+// A new Service selects no Pods.
+func TestCreateService(t *testing.T) {
+	c := newCluster(t)
+	m := rollout.CreateService{Service: "shop", Ports: service("shop").Spec.Ports}
+	c.must(release(), m)
+	made := get[corev1.Service](c, "shop")
+	if !reflect.DeepEqual(made.Labels, map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.RoleLabel: v1alpha1.RoleActive}) || made.Annotations[v1alpha1.EpochAnnotation] != "0" {
+		t.Errorf("its marks are %v %v", made.Labels, made.Annotations)
+	}
+	if made.Spec.Type != corev1.ServiceTypeClusterIP || !reflect.DeepEqual(made.Spec.Selector, ours("none")) || !reflect.DeepEqual(made.Spec.Ports, m.Ports) {
+		t.Errorf("it is %+v", made.Spec)
+	}
+	if err := c.carry(release(), m); !apierrors.IsAlreadyExists(err) {
+		t.Errorf("made twice: %v", err)
+	}
+}
+
+// I17: Orphaned objects keep working, but without the operator's labels and annotations.
+func TestOrphan(t *testing.T) {
+	c := newCluster(t, service("shop"))
+	c.must(release(),
+		rollout.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3},
+		rollout.ShiftTraffic{Epoch: 4, To: v1alpha1.Blue, Services: writes("shop")},
+		rollout.OrphanService{Seen: rollout.Seen{Service: "shop", UID: "u", Selector: ours("blue"), At: 4}}, rollout.OrphanDeployment{Color: v1alpha1.Blue})
+	svc, d := get[corev1.Service](c, "shop"), get[appsv1.Deployment](c, "shop-blue")
+	if len(svc.Labels) > 0 || len(svc.Annotations) > 0 || !reflect.DeepEqual(svc.Spec.Selector, ours("blue")) {
+		t.Errorf("the Service is %v %v %v", svc.Labels, svc.Annotations, svc.Spec.Selector)
+	}
+	if len(d.Labels) > 0 || *d.Spec.Replicas != 3 || d.Spec.Template.Labels[v1alpha1.ColorLabel] != "blue" {
+		t.Errorf("the Deployment is %v %+v", d.Labels, d.Spec)
+	}
+}
+
+// A restart changes only the restart number in the template.
+func TestRestart(t *testing.T) {
+	c := newCluster(t)
+	was := standing(c, 4)
+	c.must(release(), rollout.Restart{Color: v1alpha1.Blue, Generation: 4, Number: 7})
+	now := get[appsv1.Deployment](c, "shop-blue")
+	if n := now.Spec.Template.Annotations[v1alpha1.RestartsAnnotation]; n != "7" {
+		t.Errorf("the number is %q, want 7", n)
+	}
+	delete(now.Spec.Template.Annotations, v1alpha1.RestartsAnnotation)
+	if !equality.Semantic.DeepEqual(was.Spec, now.Spec) || !reflect.DeepEqual(was.Labels, now.Labels) {
+		t.Errorf("it was %+v and is %+v", was.Spec, now.Spec)
+	}
+	if err := c.carry(release(), rollout.Restart{Color: v1alpha1.Blue, Generation: 3, Number: 8}); !apierrors.IsConflict(err) {
+		t.Errorf("of another generation: %v", err)
+	}
+	c.must(release(), rollout.DeleteDeployment{Color: v1alpha1.Blue, ResourceVersion: get[appsv1.Deployment](c, "shop-blue").ResourceVersion}, rollout.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3, Restarts: 7})
+	if n := get[appsv1.Deployment](c, "shop-blue").Spec.Template.Annotations[v1alpha1.RestartsAnnotation]; n != "7" {
+		t.Errorf("made again, the number is %q, want 7", n)
+	}
+}
+
+// Kubernetes derives the name of a ReplicaSet from the template. Nobody can know it before.
+func TestTemplatesAreUnpredictable(t *testing.T) {
+	t.Run("sec/215", func(t *testing.T) {
+		seen := map[string]bool{}
+		for range 2 {
+			c := newCluster(t)
+			c.must(release(), rollout.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3, Template: &release().Spec.Template})
+			seen[get[appsv1.Deployment](c, "shop-blue").Spec.Template.Annotations[v1alpha1.WrittenAnnotation]] = true
+		}
+		if len(seen) != 2 || seen[""] {
+			t.Errorf("the templates differ by %v", seen)
+		}
+	})
+}
+
+// behind is a cache with an outdated Deployment.
+type behind struct {
+	client.Client
+	has *appsv1.Deployment
+}
+
+func (b behind) Get(_ context.Context, _ client.ObjectKey, into client.Object, _ ...client.GetOption) error {
+	b.has.DeepCopyInto(into.(*appsv1.Deployment))
+	return nil
+}
+
+// A restart does not write an outdated template back.
+func TestRestartWithAnOutdatedCache(t *testing.T) {
+	c := newCluster(t)
+	old := standing(c, 4).DeepCopy()
+	old.Generation, old.Spec.Template.Spec.Containers[0].Image = 3, "v0"
+	c.actor.Client = behind{c, old}
+	if err := c.carry(release(), rollout.Restart{Color: v1alpha1.Blue, Generation: 4, Number: 7}); !apierrors.IsConflict(err) {
+		t.Errorf("got %v, want a conflict", err)
+	}
+	if image := get[appsv1.Deployment](c, "shop-blue").Spec.Template.Spec.Containers[0].Image; image != "v1" {
+		t.Errorf("it runs %s", image)
+	}
+}
+
+func TestRemove(t *testing.T) {
+	c := newCluster(t, service("shop-preview"))
+	c.must(release(), rollout.ApplyDeployment{Color: v1alpha1.Green, Revision: "r1", Replicas: 3})
+	c.must(release(),
+		rollout.DeletePreview{Name: "shop-preview", ResourceVersion: get[corev1.Service](c, "shop-preview").ResourceVersion},
+		rollout.DeleteDeployment{Color: v1alpha1.Green, ResourceVersion: get[appsv1.Deployment](c, "shop-green").ResourceVersion})
+	for _, o := range []client.Object{&corev1.Service{}, &appsv1.Deployment{}} {
+		name := map[bool]string{true: "shop-preview", false: "shop-green"}[reflect.TypeOf(o) == reflect.TypeFor[*corev1.Service]()]
+		if err := c.Get(t.Context(), client.ObjectKey{Namespace: "prod", Name: name}, o); !apierrors.IsNotFound(err) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+	// Deleting a missing object is not an error.
+	c.must(release(), rollout.DeletePreview{Name: "shop-preview"}, rollout.DeleteDeployment{Color: v1alpha1.Green},
+		rollout.OrphanService{Seen: rollout.Seen{Service: "gone"}}, rollout.OrphanDeployment{Color: v1alpha1.Blue})
+}
+
+// The operator does not delete an object that has changed since the decision.
+func TestDeleteTestsThePreconditions(t *testing.T) {
+	c := newCluster(t, service("shop-preview"))
+	err := c.carry(release(), rollout.DeletePreview{Name: "shop-preview", ResourceVersion: "1"})
+	if !apierrors.IsConflict(err) {
+		t.Errorf("got %v, want a conflict", err)
+	}
+	get[corev1.Service](c, "shop-preview")
+}
+
+func TestFinalizer(t *testing.T) {
+	rel := release()
+	c := newCluster(t, rel)
+	c.must(rel, rollout.AddFinalizer{})
+	got := get[v1alpha1.Release](c, "shop")
+	if len(got.Finalizers) != 1 {
+		t.Errorf("it has %v", got.Finalizers)
+	}
+	if err := c.carry(release(), rollout.RemoveFinalizer{}); !apierrors.IsConflict(err) {
+		t.Errorf("from a stale reading: %v", err)
+	}
+	got.Labels = map[string]string{"note": "x"}
+	if err := c.Update(t.Context(), got.DeepCopy()); err != nil {
+		t.Fatal(err)
+	}
+	c.must(got, rollout.RemoveFinalizer{})
+	if f := get[v1alpha1.Release](c, "shop").Finalizers; len(f) > 0 {
+		t.Errorf("it still has %v", f)
+	}
+}
+
+type unknown struct{ rollout.Action }
+
+// Each error names the object, and no later action runs.
+func TestErrors(t *testing.T) {
+	broken := errors.New("no answer")
+	for want, action := range map[string]rollout.Action{
+		"patch Service prod/shop":               rollout.TakeOwnership{Seen: seen("shop")},
+		"create Deployment prod/shop-green":     rollout.ApplyDeployment{Color: v1alpha1.Green},
+		"scale Deployment prod/shop-blue":       rollout.Scale{Color: v1alpha1.Blue, Replicas: 9},
+		"create Service prod/made":              rollout.CreateService{Service: "made"},
+		"create preview Service prod/p":         rollout.RoutePreview{Preview: "p"},
+		"patch Service prod/shop: ":             rollout.ShiftTraffic{Epoch: 1, To: v1alpha1.Blue, Services: writes("shop")},
+		"patch Service prod/shop: no":           rollout.Fence{Epoch: 1, Services: []rollout.Seen{seen("shop")}},
+		"patch Service prod/shop: no answer":    rollout.OrphanService{Seen: seen("shop")},
+		"patch Deployment prod/shop-blue: no a": rollout.Restart{Color: v1alpha1.Blue, Number: 1},
+		"patch Deployment prod/shop-blue: no":   rollout.OrphanDeployment{Color: v1alpha1.Blue},
+		"prod/p: no answer":                     rollout.DeletePreview{Name: "p"},
+		"patch Release prod/shop":               rollout.AddFinalizer{},
+	} {
+		t.Run(want, func(t *testing.T) {
+			rel := release()
+			c := newCluster(t, rel, service("shop"))
+			c.must(rel, rollout.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3})
+			c.refuse, c.writes = broken, nil
+			err := c.carry(rel, action, rollout.Fence{Epoch: 9, Services: []rollout.Seen{seen("shop")}})
+			if !errors.Is(err, broken) || !strings.Contains(err.Error(), want) {
+				t.Errorf("got %v, want %q around it", err, want)
+			}
+			if len(c.writes) != 1 {
+				t.Errorf("it went on: %v", c.writes)
+			}
+		})
+	}
+	if err := newCluster(t).carry(release(), unknown{}); err == nil || !strings.Contains(err.Error(), "unknown action") {
+		t.Errorf("got %v", err)
+	}
+	if err := newCluster(t).carry(release(), rollout.Scale{Color: v1alpha1.Blue}); !apierrors.IsNotFound(err) {
+		t.Errorf("got %v", err)
+	}
+}
+
+// An earlier revision gets its own template, with the images that people approved.
+func TestDeploymentOfEarlierRevision(t *testing.T) {
+	c := newCluster(t)
+	template := &corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "shop:v1"}}}}
+	m := rollout.ApplyDeployment{
+		Color: v1alpha1.Green, Revision: "r0", Replicas: 1, Template: template, Images: []string{"shop:v1@sha256:1"},
+		MinReadySeconds: 30, ProgressDeadlineSeconds: 30, EndOld: true,
+	}
+	c.must(release(), m)
+	d := get[appsv1.Deployment](c, "shop-green")
+	if pod := d.Spec.Template; pod.Spec.Containers[0].Image != "shop:v1@sha256:1" || pod.Labels[v1alpha1.RevisionLabel] != "r0" || *pod.Spec.EnableServiceLinks {
+		t.Errorf("its template is %+v", pod)
+	}
+	if missing := d.Spec.Strategy.RollingUpdate.MaxUnavailable.String(); missing != "100%" {
+		t.Errorf("maxUnavailable is %s, so the Pods of a candidate can use up the quota that a rollback needs", missing)
+	}
+	if d.Spec.ProgressDeadlineSeconds != nil {
+		t.Error("its deadline is not after minReadySeconds, and the API server would refuse that")
+	}
+	if len(template.Labels) > 0 || template.Spec.Containers[0].Image != "shop:v1" {
+		t.Errorf("the record of the revision is now %+v", template)
+	}
+	m.Color, m.ProgressDeadlineSeconds, template.Spec.EnableServiceLinks = v1alpha1.Blue, 31, new(true)
+	c.must(release(), m)
+	if d := get[appsv1.Deployment](c, "shop-blue"); !*d.Spec.Template.Spec.EnableServiceLinks || *d.Spec.ProgressDeadlineSeconds != 31 {
+		t.Errorf("it is %+v", d.Spec)
+	}
+}

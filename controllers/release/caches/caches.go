@@ -1,0 +1,257 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package caches limits the memory that the operator uses for cached objects. It keeps only the
+// fields that package observe reads. Of a large object, it keeps only an outline, and Client
+// reads the whole object from the API server.
+//
+//	options, err := caches.Options()                           // for the manager
+//	c := caches.NewClient(mgr.GetClient(), caches.Live{mgr.GetAPIReader()})
+//
+// The limits matter because any tenant can create many large objects, and all tenants share the operator.
+package caches
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/process/footprint"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/selection"
+	"k8s.io/apimachinery/pkg/types"
+	toolscache "k8s.io/client-go/tools/cache"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+)
+
+// wholeBytes is the maximum size of a cached object in memory. Larger objects become outlines. Together with the
+// maximum number of Releases, this limits the memory that one namespace can use.
+const wholeBytes = 16 << 10
+
+// releaseBytes is the same for a Release, whose history and receipts grow with its age.
+const releaseBytes = 24 << 10
+
+// outlined marks an outline. It is not a valid annotation key, so no real object has it. For a
+// Release, the value lists its ConfigMaps and Secrets.
+const outlined = "only an outline"
+
+// Options returns the options of the manager's cache. It contains most kinds only if they have
+// the label of a Release. A Release can wait for any Service, ConfigMap or Secret, so the cache
+// contains all of these, but only few of their fields.
+func Options() (cache.Options, error) {
+	ours, err := labels.NewRequirement(v1alpha1.ReleaseLabel, selection.Exists, nil)
+	if err != nil {
+		return cache.Options{}, fmt.Errorf("selector of %s: %w", v1alpha1.ReleaseLabel, err)
+	}
+	selector := labels.NewSelector().Add(*ours)
+	return cache.Options{
+		DefaultTransform: transform(func(client.Object) {}),
+		ByObject: map[client.Object]cache.ByObject{
+			&v1alpha1.Release{}:             {Transform: transform(trimRelease)},
+			&v1alpha1.ApprovalPolicy{}:      {Transform: transform(func(p *v1alpha1.ApprovalPolicy) { identity(p) })},
+			&v1alpha1.CheckTemplate{}:       {Transform: transform(func(t *v1alpha1.CheckTemplate) { identity(t) })},
+			&appsv1.Deployment{}:            {Label: selector, Transform: transform(trimDeployment)},
+			&corev1.Pod{}:                   {Label: selector, Transform: transform(trimPod)},
+			&batchv1.Job{}:                  {Label: selector, Transform: transform(trimJob)},
+			&appsv1.ControllerRevision{}:    {Label: selector, Transform: transform(trimRevision)},
+			&discoveryv1.EndpointSlice{}:    {Label: selector, Transform: transform(trimSlice)},
+			&corev1.Service{}:               {Transform: transform(trimService)},
+			&corev1.Node{}:                  {Transform: transform(trimNode)},
+			&policyv1.PodDisruptionBudget{}: {Transform: transform(trimBudget)},
+			&corev1.ConfigMap{}: {
+				Field: fields.OneTermNotEqualSelector("metadata.name", "kube-root-ca.crt"), Transform: identityOnly,
+			},
+			&corev1.Secret{}: {
+				Field: fields.OneTermNotEqualSelector("type", "helm.sh/release.v1"), Transform: identityOnly,
+			},
+		},
+	}, nil
+}
+
+// transform returns the transform for one kind. Objects from the cache lack the removed fields, so
+// never write a whole cached object back to the API server.
+func transform[T client.Object](trim func(T)) toolscache.TransformFunc {
+	return func(o any) (any, error) {
+		object, is := o.(T)
+		if !is {
+			return nil, fmt.Errorf("unexpected type %T in the cache", o)
+		}
+		object.SetManagedFields(nil)
+		delete(object.GetAnnotations(), corev1.LastAppliedConfigAnnotation)
+		trim(object)
+		return o, nil
+	}
+}
+
+func trimRelease(r *v1alpha1.Release) {
+	if footprint.Of(*r) <= releaseBytes {
+		return
+	}
+	outline := v1alpha1.Release{ObjectMeta: r.ObjectMeta}
+	for _, s := range r.RoutedServices() { // the ReleaseIndex lists these Services
+		outline.Spec.Services = append(outline.Spec.Services, v1alpha1.ServiceRef{Name: s.Name, PreviewName: s.PreviewName})
+	}
+	identity(&outline)
+	outline.Annotations = map[string]string{outlined: strings.Join(Config(r), " ")}
+	*r = outline
+}
+
+func trimDeployment(d *appsv1.Deployment) {
+	identity(d)
+	d.Status.Conditions = slices.DeleteFunc(d.Status.Conditions, func(c appsv1.DeploymentCondition) bool { return c.Type != appsv1.DeploymentReplicaFailure })
+	if footprint.Of(*d) > wholeBytes {
+		*d = appsv1.Deployment{ObjectMeta: d.ObjectMeta}
+		d.Annotations = map[string]string{outlined: ""}
+	}
+}
+
+// selectorBytes is the maximum size of a cached selector of an object that no Release owns. That is enough
+// for about ten labels. The operator assumes that a larger selector matches no Pods. There can be many such
+// objects: one tenant can create 100 in a second.
+const selectorBytes = 1 << 10
+
+// trimService keeps only the selector of a Service that no Release owns. The operator reads such a
+// Service from the API server before it takes ownership.
+func trimService(s *corev1.Service) {
+	owners, annotations := s.OwnerReferences, pick(s.Annotations, v1alpha1.EpochAnnotation)
+	identity(s)
+	outline := corev1.Service{ObjectMeta: s.ObjectMeta}
+	if footprint.Of(s.Spec.Selector) <= selectorBytes {
+		outline.Spec.Selector = s.Spec.Selector
+	}
+	s.OwnerReferences, s.Annotations, s.Status = owners, annotations, corev1.ServiceStatus{}
+	if s.Labels[v1alpha1.ReleaseLabel] == "" || footprint.Of(*s) > wholeBytes {
+		*s = outline
+		s.Annotations = map[string]string{outlined: ""}
+	}
+}
+
+func trimNode(n *corev1.Node) {
+	identity(n)
+	n.Spec, n.Status = corev1.NodeSpec{PodCIDRs: n.Spec.PodCIDRs}, corev1.NodeStatus{}
+}
+
+func trimJob(j *batchv1.Job) {
+	owners, annotations := controller(j), pick(j.Annotations, v1alpha1.DigestAnnotation, v1alpha1.TargetsAnnotation)
+	identity(j)
+	j.OwnerReferences, j.Annotations = owners, annotations
+	j.Spec, j.Status = batchv1.JobSpec{}, batchv1.JobStatus{Conditions: j.Status.Conditions}
+	for i := range j.Status.Conditions {
+		j.Status.Conditions[i].Message = ""
+	}
+}
+
+func trimRevision(r *appsv1.ControllerRevision) {
+	owners, annotations := controller(r), pick(r.Annotations, outlined)
+	identity(r)
+	r.OwnerReferences, r.Annotations = owners, annotations
+	if len(r.Data.Raw) > wholeBytes/4 {
+		r.Data.Raw, r.Annotations = nil, map[string]string{outlined: ""}
+	}
+}
+
+func trimSlice(s *discoveryv1.EndpointSlice) {
+	identity(s)
+	for i, e := range s.Endpoints {
+		s.Endpoints[i] = discoveryv1.Endpoint{Addresses: e.Addresses, Conditions: e.Conditions, TargetRef: e.TargetRef}
+	}
+}
+
+func trimBudget(b *policyv1.PodDisruptionBudget) {
+	identity(b)
+	b.Status = policyv1.PodDisruptionBudgetStatus{}
+	if footprint.Of(b.Spec) > selectorBytes {
+		b.Spec = policyv1.PodDisruptionBudgetSpec{}
+	}
+}
+
+// identityOnly is the transform of ConfigMaps and Secrets. It removes annotations as well,
+// because kubectl apply stores a copy of the whole object there.
+func identityOnly(o any) (any, error) {
+	m, is := o.(metav1.Object)
+	if !is {
+		return nil, fmt.Errorf("%T has no metadata", o)
+	}
+	identity(m)
+	return o, nil
+}
+
+// identity removes all metadata except names, versions and, if a Release owns the object, the labels that
+// the operator reads.
+func identity(m metav1.Object) {
+	labels := m.GetLabels()
+	if labels[v1alpha1.ReleaseLabel] == "" {
+		labels = nil
+	}
+	m.SetLabels(pick(labels, v1alpha1.ReleaseLabel, v1alpha1.ColorLabel, v1alpha1.RevisionLabel, v1alpha1.RoleLabel,
+		v1alpha1.DeletableLabel, v1alpha1.CheckLabel, v1alpha1.UnusedLabel, discoveryv1.LabelServiceName, discoveryv1.LabelManagedBy))
+	m.SetGenerateName("")
+	m.SetSelfLink("")
+	m.SetAnnotations(nil)
+	m.SetManagedFields(nil)
+	m.SetOwnerReferences(nil)
+	m.SetFinalizers(nil)
+}
+
+// controller returns the reference to the controller of an object, with only its UID.
+func controller(m metav1.Object) []metav1.OwnerReference {
+	owner := metav1.GetControllerOfNoCopy(m)
+	if owner == nil {
+		return nil
+	}
+	return []metav1.OwnerReference{{UID: types.UID(plain(string(owner.UID), 64)), Controller: owner.Controller}}
+}
+
+// pick returns the entries of a map with these keys, or nil if there are none.
+func pick(from map[string]string, keys ...string) (picked map[string]string) {
+	for _, key := range keys {
+		if value, has := from[key]; has {
+			if picked == nil {
+				picked = map[string]string{}
+			}
+			picked[key] = value
+		}
+	}
+	return picked
+}
+
+// Config returns the keys of the ConfigMaps and Secrets that the operator copies for a Release.
+func Config(rel *v1alpha1.Release) []string {
+	if index, is := rel.Annotations[outlined]; is {
+		return strings.Fields(index)
+	}
+	copied, _ := configcopy.Split(rel.Spec)
+	names := make([]string, 0, len(copied))
+	for _, s := range copied {
+		names = append(names, Key(s.Kind, s.Name))
+	}
+	return names
+}
+
+// Key identifies a ConfigMap or Secret in its namespace.
+func Key(kind v1alpha1.ConfigKind, name string) string { return string(kind) + "/" + name }
+
+// Changed ignores updates of fields that the cache does not keep, such as the node of a Pod.
+var Changed = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
+	before := e.ObjectOld.DeepCopyObject().(client.Object)
+	before.SetResourceVersion(e.ObjectNew.GetResourceVersion())
+	return isOutline(e.ObjectNew) || !reflect.DeepEqual(before, e.ObjectNew)
+}}
+
+func isOutline(o client.Object) bool {
+	_, is := o.GetAnnotations()[outlined]
+	return is
+}

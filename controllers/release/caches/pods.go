@@ -1,0 +1,165 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package caches
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/controllers/rules/speccheck"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// A cached Pod has these annotations instead of its containers. Thousands of Pods with many
+// containers would otherwise need more memory than the operator has.
+const (
+	imagesKey  = "images"
+	troubleKey = "trouble"
+	failedKey  = "failed"
+)
+
+// imageBytes limits cached image names. No node can run an image with a longer name.
+const imageBytes = 512
+
+func trimPod(p *corev1.Pod) {
+	owners, images, trouble := controller(p), Images(p), Trouble(p)
+	failed, started := Unready(p)
+	identity(p)
+	lines := make([]string, 0, len(images))
+	for container, image := range images {
+		lines = append(lines, container+" "+image)
+	}
+	slices.Sort(lines)
+	p.OwnerReferences, p.Spec = owners, corev1.PodSpec{}
+	p.Annotations = map[string]string{imagesKey: strings.Join(lines, "\n"), troubleKey: trouble}
+	conditions := p.Status.Conditions
+	p.Status = corev1.PodStatus{Phase: p.Status.Phase, PodIP: p.Status.PodIP, StartTime: started}
+	if failed {
+		p.Annotations[failedKey] = "true"
+	}
+	for _, c := range conditions {
+		if c.Type == corev1.PodReady {
+			p.Status.Conditions = append(p.Status.Conditions, corev1.PodCondition{Type: c.Type, Status: c.Status})
+		}
+	}
+}
+
+// cached reports whether a Pod is from the cache. The API server stores none without containers.
+func cached(p *corev1.Pod) bool { return len(p.Spec.Containers) == 0 && p.Annotations != nil }
+
+// Images are the images that the containers of a Pod run. A node can know an image by several
+// digests and reports any of them, so a digest that the Pod names itself counts.
+func Images(p *corev1.Pod) map[string]string {
+	images := map[string]string{}
+	if cached(p) {
+		for line := range strings.Lines(p.Annotations[imagesKey]) {
+			container, image, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
+			images[container] = image
+		}
+		return images
+	}
+	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
+		images[s.Name] = plain(s.ImageID, imageBytes)
+	}
+	for _, c := range slices.Concat(p.Spec.InitContainers, p.Spec.Containers) {
+		if speccheck.ImageDigest(c.Image) != "" {
+			images[c.Name] = plain(c.Image, imageBytes)
+		}
+	}
+	return images
+}
+
+// Unready says why a Pod is not ready. failed is true if that is its own fault: a container crashed, or was ready
+// before. started is since when its containers run, if it has yet to become ready. A Pod has neither while it waits
+// for a node or an image, or if Kubernetes disrupts it.
+//
+//guard:i11
+func Unready(p *corev1.Pod) (failed bool, started *metav1.Time) {
+	if cached(p) {
+		return p.Annotations[failedKey] != "", p.Status.StartTime
+	}
+	var changed metav1.Time
+	for _, c := range p.Status.Conditions {
+		// If a node is lost, Kubernetes changes only the condition Ready, and not ContainersReady.
+		if c.Status == corev1.ConditionTrue && (c.Type == corev1.PodReady || c.Type == corev1.ContainersReady || c.Type == corev1.DisruptionTarget) {
+			return false, nil
+		}
+		if c.Type == corev1.PodReady {
+			changed = c.LastTransitionTime
+		}
+	}
+	if p.DeletionTimestamp != nil || p.Status.Phase == corev1.PodFailed || p.Status.Phase == corev1.PodSucceeded {
+		return false, nil
+	}
+	for i, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
+		if s.Ready {
+			continue
+		}
+		ended := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated)
+		finished := i < len(p.Status.InitContainerStatuses) && ended != nil && ended.ExitCode == 0
+		if ended != nil && !finished && !strings.HasSuffix(ended.Reason, "Unknown") { // after a reboot, the reason is unknown
+			return true, nil
+		}
+		if running := s.State.Running; running != nil && (started == nil || started.Before(&running.StartedAt)) {
+			started = &running.StartedAt
+		}
+	}
+	if started != nil && started.Before(&changed) {
+		return true, nil
+	}
+	return false, started.DeepCopy()
+}
+
+// Trouble says what keeps a Pod from doing its work, or what ended it. It is empty if nothing
+// does.
+func Trouble(p *corev1.Pod) string {
+	if cached(p) {
+		return p.Annotations[troubleKey]
+	}
+	for _, c := range p.Status.Conditions {
+		if c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse {
+			cause, _, _ := strings.Cut(c.Message, " preemption:")
+			return fmt.Sprintf("its Pod %s cannot be scheduled (%s)", p.Name, plain(cause, 160))
+		}
+	}
+	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
+		ended := s.State.Terminated
+		if ended == nil {
+			ended = s.LastTerminationState.Terminated
+		}
+		switch waits := s.State.Waiting; {
+		case ended != nil && ended.ExitCode != 0 && ended.Message != "":
+			return fmt.Sprintf("its container %s ended with exit code %d and the message %q", s.Name, ended.ExitCode, plain(ended.Message, 160))
+		case ended != nil && ended.ExitCode != 0:
+			return fmt.Sprintf("its container %s ended with exit code %d (kubectl logs %s -n %s -c %s)", s.Name, ended.ExitCode, p.Name, p.Namespace, s.Name)
+		case waits != nil && waits.Reason == "CrashLoopBackOff":
+			return fmt.Sprintf("its container %s keeps ending (kubectl describe pod %s -n %s)", s.Name, p.Name, p.Namespace)
+		case waits != nil && waits.Reason != "" && waits.Reason != "ContainerCreating" && waits.Reason != "PodInitializing":
+			return fmt.Sprintf("its container %s cannot start with image %s (%s)", s.Name, plain(s.Image, imageBytes), steady(waits.Reason))
+		}
+	}
+	return ""
+}
+
+// steady returns the same reason for ErrImagePull and ImagePullBackOff. The kubelet alternates
+// between them, and each change would update the status.
+func steady(reason string) string {
+	if reason == "ErrImagePull" {
+		return "ImagePullBackOff"
+	}
+	return reason
+}
+
+// plain returns about n bytes of a text from another program, in one line. It keeps the end, which most
+// often has the cause.
+func plain(text string, n int) string {
+	text = strings.Join(strings.Fields(strings.ToValidUTF8(text, "")), " ")
+	if len(text) > n {
+		text = strings.ToValidUTF8(text[:n/3], "") + "…" + strings.ToValidUTF8(text[len(text)-n*2/3:], "")
+	}
+	return strings.Clone(text) // a part of a string keeps all of it in memory
+}

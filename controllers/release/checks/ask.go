@@ -1,0 +1,87 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package checks
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/countersign/countersign/controllers/rules/rollout"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// question sends one request to a Pod. It returns nil if the Pod answers as expected. An unclear
+// error says nothing about the Pod. Any other error means that the check failed. Errors never
+// repeat text from the Pod, except status codes and numbers.
+type question func(context.Context, Target) error
+
+// asker creates the questions of checks.
+type asker struct {
+	authorities authorities
+	services    services
+}
+
+func newAsker(reader client.Reader) *asker {
+	return &asker{authorities: authorities{reader: reader}, services: services{reader: reader}}
+}
+
+// question returns the question of a run.
+func (a *asker) question(ctx context.Context, release types.NamespacedName, run Run) (question, error) {
+	switch c := run.Check; {
+	case c.HTTP != nil:
+		config, err := a.authorities.config(ctx, release.Namespace, c.HTTP.TLS)
+		if err != nil {
+			return nil, err
+		}
+		return httpQuestion(*c.HTTP, config), nil
+	case c.TCP != nil:
+		return tcpQuestion, nil
+	case c.GRPC != nil:
+		config, err := a.authorities.config(ctx, release.Namespace, c.GRPC.TLS)
+		if err != nil {
+			return nil, err
+		}
+		return grpcQuestion(*c.GRPC, config), nil
+	case c.Prometheus != nil:
+		return a.prometheusQuestion(ctx, release, *c.Prometheus, run)
+	}
+	return nil, unclearf("the check has no type; set http, tcp, grpc or prometheus")
+}
+
+// asked returns the Pods that a run sends requests to. A Prometheus gets one request for all
+// Pods.
+func asked(run Run) []Target {
+	if run.Check.Prometheus != nil {
+		return run.Targets[:min(1, len(run.Targets))]
+	}
+	return run.Targets
+}
+
+// withTimeout adds the time limit of the check to a question, and drops the faults that the run ignores.
+func withTimeout(ask question, run Run) question {
+	timeout := time.Duration(max(run.Check.TimeoutSeconds, 1)) * time.Second
+	return func(ctx context.Context, t Target) error {
+		if port, field := run.Check.Port(); port != nil && t.Port == 0 {
+			return fmt.Errorf("the template has no container port with the name %s, but %s uses it", port.String(), field)
+		}
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		err := ask(ctx, t)
+		if err != nil && !isUnclear(err) && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+			err = noAnswer{fmt.Sprintf("Pod %s did not answer within %d s", t.Pod, int(timeout/time.Second)), rollout.NoAnswer}
+		}
+		return unlessIgnored(run, err)
+	}
+}
+
+// unlessIgnored returns nil for a fault that the run counts as a success.
+func unlessIgnored(run Run, err error) error {
+	if isFailure(err) && faultOf(err)&run.Ignores != 0 {
+		return nil
+	}
+	return err
+}

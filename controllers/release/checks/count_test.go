@@ -1,0 +1,125 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package checks
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout"
+)
+
+func TestOutcome(t *testing.T) {
+	a, b := Target{Pod: "a"}, Target{Pod: "b"}
+	sick, first, second := errors.New("500"), unclearf("first"), unclearf("second")
+	for name, tc := range map[string]struct {
+		errs []error
+		now  []Target
+		want error
+	}{
+		"a replaced Pod cannot pass":           {[]error{nil, nil}, []Target{b}, errPodsChanged},
+		"a replaced Pod cannot fail":           {[]error{sick, nil}, []Target{b}, errPodsChanged},
+		"a remaining Pod can fail":             {[]error{nil, sick}, []Target{b}, sick},
+		"a success does not hide a failure":    {[]error{nil, sick}, []Target{a, b}, sick},
+		"the first unclear result is reported": {[]error{first, second}, []Target{a, b}, first},
+	} {
+		if got := outcome(Run{Targets: []Target{a, b}}, tc.errs, tc.now); !errors.Is(got, tc.want) {
+			t.Errorf("%s: got %v, want %v", name, got, tc.want)
+		}
+	}
+}
+
+var (
+	late   = noAnswer{"late", rollout.NoAnswer}
+	closed = noAnswer{"closed", rollout.Refused}
+)
+
+func TestRoundIsUnreachableOnlyIfNoPodAnswers(t *testing.T) {
+	sick := errors.New("500")
+	for name, tc := range map[string]struct {
+		stage v1alpha1.CheckStage
+		errs  []error
+		state v1alpha1.CheckState
+		fault rollout.CheckFault
+	}{
+		"no Pod answers":                          {since, []error{late, late}, failed, rollout.NoAnswer},
+		"all Pods refuse":                         {since, []error{closed, closed}, failed, rollout.Refused},
+		"one Pod is healthy":                      {since, []error{late, nil}, failed, 0},
+		"one Pod is sick":                         {before, []error{late, sick}, failed, 0},
+		"one Pod of a candidate is late":          {before, []error{late, nil}, unsure, rollout.NoAnswer},
+		"a quarter of the previous Pods may fail": {rollout.StagePrevious, []error{sick, nil, nil, nil}, passed, 0},
+		"a third may not":                         {rollout.StagePrevious, []error{sick, nil, nil}, failed, 0},
+		"no active Pod may":                       {since, []error{sick, nil, nil, nil}, failed, 0},
+	} {
+		st := runState{run: run(tc.stage, "d1", []string{"a", "b", "c", "d"}[:len(tc.errs)]...)}
+		for range 3 {
+			st.count(outcome(st.run, tc.errs, st.run.Targets), time.Time{})
+		}
+		if st.result.State != tc.state || st.result.Unreachable != tc.fault {
+			t.Errorf("%s: got %+v, want %s with fault %d", name, st.result, tc.state, tc.fault)
+		}
+	}
+}
+
+func TestIgnoredFaults(t *testing.T) {
+	for _, err := range []error{late, closed, errors.New("500")} {
+		for _, ignores := range []rollout.CheckFault{rollout.NoAnswer, rollout.Refused, rollout.WrongAnswer} {
+			got := withTimeout(func(context.Context, Target) error { return err }, Run{Ignores: ignores})(t.Context(), Target{})
+			if (got == nil) != (faultOf(err) == ignores) {
+				t.Errorf("a run that ignores %d turns %v into %v", ignores, err, got)
+			}
+		}
+	}
+}
+
+func TestCount(t *testing.T) {
+	sick := errors.New("500")
+	for name, tc := range map[string]struct {
+		stage   v1alpha1.CheckStage
+		rounds  []error
+		state   v1alpha1.CheckState
+		message string
+	}{
+		"before the switch, one success is too few":   {before, []error{nil}, running, "passed, but has to pass 2 times in a row"},
+		"after the switch, one success is enough":     {since, []error{nil}, passed, "every Pod answered as expected"},
+		"Pods that are not ready do not fail":         {since, []error{errNotReady, errNotReady}, running, errNotReady.Error()},
+		"Pods that are not ready add no failure":      {since, []error{errNotReady, sick}, running, "last attempt failed: 500"},
+		"an unclear result adds no failure":           {since, []error{unclearf("no data"), sick}, running, "last attempt failed: 500"},
+		"a round with replaced Pods changes nothing":  {since, []error{nil, errPodsChanged}, passed, "every Pod answered as expected"},
+		"new Pods can pass after all were replaced":   {since, []error{errPodsChanged, errPodsChanged, errPodsChanged, nil}, passed, "every Pod answered as expected"},
+		"after the switch, a failed check recovers":   {since, []error{sick, sick, nil}, passed, "every Pod answered as expected"},
+		"it does not recover without a success":       {since, []error{sick, sick, errNotReady, unclearf("no data")}, failed, "2 times in a row: 500"},
+		"before the switch, a failure is final":       {before, []error{sick, sick, nil, nil}, failed, "2 times in a row: 500"},
+		"a candidate without an answer does not fail": {before, []error{nil, nil, late, late, late}, unsure, "late"},
+		"one missing answer keeps its success":        {before, []error{nil, nil, late}, passed, "every Pod answered as expected"},
+		"a candidate that refuses fails":              {before, []error{closed, closed}, failed, "2 times in a row: closed"},
+		"a test of the connection never fails":        {rollout.StageConnect, []error{closed, closed, closed}, unsure, "closed"},
+		"the previous revision fails with one round":  {rollout.StagePrevious, []error{nil, sick}, failed, "500"},
+		"one round does not make it healthy again":    {rollout.StagePrevious, []error{sick, nil}, failed, "500"},
+		"failureThreshold rounds do":                  {rollout.StagePrevious, []error{sick, nil, nil}, passed, "every Pod answered as expected"},
+		"the state can change without the message":    {since, []error{errNotReady, unclearf("%v", errNotReady)}, unsure, errNotReady.Error()},
+	} {
+		st := runState{run: Run{Stage: tc.stage, Check: v1alpha1.Check{SuccessThreshold: 2, FailureThreshold: 2}}}
+		for _, err := range tc.rounds {
+			st.count(err, time.Time{})
+		}
+		if st.result.State != tc.state || st.result.Message != tc.message {
+			t.Errorf("%s: got %+v, want %s: %s", name, st.result, tc.state, tc.message)
+		}
+	}
+}
+
+func TestUnclearAnswerEndsOnlyAFailureWithoutAnswer(t *testing.T) {
+	for failure, want := range map[error]v1alpha1.CheckState{late: unsure, errors.New("500"): failed} {
+		st := newRunState(Run{Stage: since}, time.Time{})
+		st.count(failure, time.Time{})
+		st.count(unclearf("no data"), time.Time{})
+		if st.result.State != want || st.result.Unreachable != 0 {
+			t.Errorf("after %v: got %+v, want %s", failure, st.result, want)
+		}
+	}
+}

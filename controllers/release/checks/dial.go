@@ -1,0 +1,120 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package checks
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"strconv"
+	"syscall"
+
+	"github.com/countersign/countersign/controllers/rules/rollout"
+)
+
+func address(t Target) string { return net.JoinHostPort(t.IP, strconv.Itoa(int(t.Port))) }
+
+// received is the maximum number of bytes that a check reads from a connection. That includes
+// the TLS handshake.
+const received = 128 << 10
+
+// bounded is a connection that ends after a number of bytes.
+type bounded struct {
+	net.Conn
+	from io.LimitedReader
+}
+
+func (b *bounded) Read(p []byte) (int, error) { return b.from.Read(p) }
+
+// connect opens every connection of a check, so that all of them have the limit.
+//
+//guard:i18
+func connect(ctx context.Context, network, to string) (net.Conn, error) {
+	conn, err := (&net.Dialer{}).DialContext(ctx, network, to)
+	if err != nil {
+		return nil, err
+	}
+	return &bounded{conn, io.LimitedReader{R: conn, N: received}}, nil
+}
+
+// tcpQuestion checks whether a Pod accepts connections.
+func tcpQuestion(ctx context.Context, t Target) error {
+	conn, err := connect(ctx, "tcp", address(t))
+	if err != nil {
+		return podError(t, err)
+	}
+	_ = conn.Close()
+	return nil
+}
+
+// dial opens a connection, and does the TLS handshake if there is a config.
+func dial(ctx context.Context, t Target, config *tls.Config) (net.Conn, error) {
+	conn, err := connect(ctx, "tcp", address(t))
+	if err != nil || config == nil {
+		return conn, err
+	}
+	secure := tls.Client(conn, config)
+	if err := secure.HandshakeContext(ctx); err != nil {
+		_ = conn.Close()
+		return nil, err
+	}
+	return secure, nil
+}
+
+// noAnswer is the error of a request that the Pod did not answer. The network can be its cause.
+type noAnswer struct {
+	text  string
+	fault rollout.CheckFault
+}
+
+func (n noAnswer) Error() string { return n.text }
+
+// faultOf classifies the error of a failed request.
+func faultOf(err error) rollout.CheckFault {
+	if n, is := errors.AsType[noAnswer](err); is {
+		return n.fault
+	}
+	return rollout.WrongAnswer
+}
+
+func podError(t Target, err error) error {
+	what, fault := complaint(err)
+	if fault == rollout.WrongAnswer {
+		return errors.New("Pod " + t.Pod + " " + what)
+	}
+	return noAnswer{"Pod " + t.Pod + " " + what, fault}
+}
+
+// complaint describes a connection error. It does not use the error texts of Go, because they
+// can repeat data from the Pod, and contain random ports.
+func complaint(err error) (string, rollout.CheckFault) {
+	var (
+		certificate *tls.CertificateVerificationError
+		operation   *net.OpError
+		record      tls.RecordHeaderError
+		timeout     interface{ Timeout() bool }
+	)
+	switch {
+	case errors.As(err, &certificate):
+		return "has an invalid certificate: it is expired, not signed by ca, or not for serverName", rollout.WrongAnswer
+	case errors.As(err, &record), errors.Is(err, http.ErrSchemeMismatch):
+		return "does not speak TLS", rollout.WrongAnswer
+	case errors.As(err, &operation) && operation.Op == "remote error":
+		return "rejected the TLS handshake", rollout.NoAnswer
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return "refused the connection", rollout.Refused
+	case errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
+		return "closed the connection", rollout.NoAnswer
+	case errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
+		return "cannot be reached", rollout.NoAnswer
+	case errors.As(err, &timeout) && timeout.Timeout():
+		return "did not answer in time", rollout.NoAnswer
+	case operation != nil && operation.Op == "dial": // for example, the operator has no free port
+		return "cannot be reached", rollout.NoAnswer
+	}
+	return "sent an invalid answer", rollout.WrongAnswer
+}

@@ -1,0 +1,112 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package checks
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"sync/atomic"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/health/grpc_health_v1"
+	"google.golang.org/grpc/status"
+)
+
+// answerLimit is the maximum size of a health answer in bytes.
+const answerLimit = 4 << 10
+
+// health sends the requests of a GRPCCheck.
+type health struct {
+	service string
+	config  *tls.Config
+}
+
+func grpcQuestion(c v1alpha1.GRPCCheck, config *tls.Config) question {
+	if config != nil {
+		config.NextProtos = []string{"h2"}
+	}
+	return health{c.Service, config}.ask
+}
+
+// ask opens the connection itself, because gRPC would hide the cause of a connection error, and
+// retry.
+//
+//guard:i8
+func (h health) ask(ctx context.Context, t Target) error {
+	conn, err := dial(ctx, t, h.config)
+	if err != nil {
+		return podError(t, err)
+	}
+	defer conn.Close()
+	client, err := newGRPC(conn, address(t))
+	if err != nil {
+		return unclearf("the operator cannot create a gRPC request")
+	}
+	defer client.Close()
+	answer, err := grpc_health_v1.NewHealthClient(client).Check(ctx, &grpc_health_v1.HealthCheckRequest{Service: h.service})
+	if err != nil {
+		return h.refusal(t, status.Code(err))
+	}
+	if answer.Status != grpc_health_v1.HealthCheckResponse_SERVING {
+		return fmt.Errorf("Pod %s is %s%s", t.Pod, statusName(answer.Status), h.of())
+	}
+	return nil
+}
+
+// newGRPC returns a client for one open connection. It uses no proxy, makes no retries, and
+// ignores settings from DNS or the server.
+func newGRPC(conn net.Conn, authority string) (*grpc.ClientConn, error) {
+	var used atomic.Bool
+	return grpc.NewClient("passthrough:///"+authority,
+		grpc.WithContextDialer(func(context.Context, string) (net.Conn, error) {
+			if used.Swap(true) {
+				return nil, errors.New("the connection was already used")
+			}
+			return conn, nil
+		}),
+		grpc.WithTransportCredentials(insecure.NewCredentials()), // the connection already uses TLS
+		grpc.WithNoProxy(), grpc.WithDisableServiceConfig(), grpc.WithDisableRetry(), grpc.WithDisableHealthCheck(),
+		grpc.WithUserAgent(userAgent), grpc.WithMaxHeaderListSize(headLimit),
+		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(answerLimit)),
+	)
+}
+
+// of names the service in a message.
+func (h health) of() string {
+	if h.service == "" {
+		return ""
+	}
+	return " for service " + h.service
+}
+
+// refusal describes a gRPC error code. It does not repeat the server's message.
+func (h health) refusal(t Target, code codes.Code) error {
+	switch code {
+	case codes.Unimplemented:
+		return fmt.Errorf("Pod %s does not implement the gRPC service grpc.health.v1.Health", t.Pod)
+	case codes.NotFound:
+		return fmt.Errorf("Pod %s has no health status%s", t.Pod, h.of())
+	case codes.DeadlineExceeded: // the server knows the deadline, and can report it first
+		return noAnswer{"Pod " + t.Pod + " did not answer in time", rollout.NoAnswer}
+	case codes.Unavailable, codes.Internal:
+		return noAnswer{"Pod " + t.Pod + " closed the connection, or does not speak gRPC", rollout.NoAnswer}
+	}
+	return fmt.Errorf("Pod %s answered gRPC code %s%s", t.Pod, code, h.of())
+}
+
+// statusName returns the name of a known status. It does not repeat other numbers from the
+// server.
+func statusName(s grpc_health_v1.HealthCheckResponse_ServingStatus) string {
+	if name, is := grpc_health_v1.HealthCheckResponse_ServingStatus_name[int32(s)]; is {
+		return name
+	}
+	return "in an unknown state"
+}

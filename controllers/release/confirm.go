@@ -1,0 +1,126 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package release
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/process/access"
+	"github.com/countersign/countersign/controllers/release/observe"
+	"github.com/countersign/countersign/controllers/rules/rollout"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+)
+
+// gateRetryDelay is the delay of a promotion that the self-test did not allow.
+const gateRetryDelay = 2 * time.Second
+
+// rbacRetryDelay is the delay before the operator asks RBAC about a reviewer again.
+const rbacRetryDelay = 5 * time.Second
+
+// Authorizer reports whether RBAC allows a person to approve under a rule.
+type Authorizer interface {
+	Permits(ctx context.Context, who access.Person, namespace, rule string) (bool, error)
+}
+
+// confirm replaces the facts of a decision that may be outdated, and decides again. Most decisions need none of this:
+//
+//	traffic enters a color     read its Pods, because the cache can miss one of an earlier revision
+//	a promotion                also test the gate, and ask RBAC about the voters
+//	a break-glass is reviewed  ask RBAC about the reviewers
+//
+// If RBAC does not answer about a reviewer, only the review waits.
+//
+//guard:i1
+func (r *Reconciler) confirm(ctx context.Context, w rollout.World, d rollout.Decision) (rollout.Decision, error) {
+	reviews := reviewed(w.Release.Status, d.Status)
+	if d.Enters == "" && !reviews {
+		return d, nil
+	}
+	var rbac sync.WaitGroup
+	var reviewsErr, votesErr, podsErr error
+	if reviews {
+		rbac.Go(func() { reviewsErr = r.authorizeReviews(ctx, &w) })
+	}
+	if d.Promotes() && d.Status.Switch.Reason == v1alpha1.SwitchPromote {
+		rbac.Go(func() { votesErr = r.authorizeVotes(ctx, &w) })
+	}
+	if d.Enters != "" {
+		podsErr = observe.RereadPods(ctx, r.Live, &w)
+	}
+	if d.Promotes() {
+		w.Gate = r.Gate.Try(ctx)
+	}
+	rbac.Wait()
+	if err := cmp.Or(votesErr, podsErr); err != nil {
+		return rollout.Decision{}, err
+	}
+	confirmed := rollout.Decide(w)
+	confirmed.WakeBy(d.WakeAt)
+	if d.Promotes() && !w.Gate.Intact {
+		confirmed.WakeBy(w.Now.Add(gateRetryDelay))
+	}
+	if reviewsErr != nil {
+		log.FromContext(ctx).Error(reviewsErr, "Cannot ask RBAC about the reviewer of a break-glass", "retryAfter", rbacRetryDelay.String())
+		confirmed.WakeBy(w.Now.Add(rbacRetryDelay))
+	}
+	return confirmed, nil
+}
+
+// reviewed reports whether a pending review of a break-glass is missing from the new status.
+func reviewed(before, after v1alpha1.ReleaseStatus) bool {
+	return slices.ContainsFunc(before.Reviews, func(had v1alpha1.PendingReview) bool {
+		return !slices.ContainsFunc(after.Reviews, func(has v1alpha1.PendingReview) bool {
+			return has.Digest == had.Digest && has.By == had.By && has.DueTime.Equal(&had.DueTime)
+		})
+	})
+}
+
+// authorizeVotes removes the permissions that voters have lost since they voted.
+//
+//guard:i6
+func (r *Reconciler) authorizeVotes(ctx context.Context, w *rollout.World) (err error) {
+	for i := range w.Votes {
+		v := &w.Votes[i]
+		if v.Permitted, err = r.stillPermitted(ctx, access.Person{User: v.User, Groups: v.Groups}, w.Release.Namespace, v.Permitted); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// authorizeReviews does the same for the reviewers of a break-glass. Without an answer, a reviewer has no permission.
+//
+//guard:i6
+func (r *Reconciler) authorizeReviews(ctx context.Context, w *rollout.World) (first error) {
+	for i := range w.Reviews {
+		v := &w.Reviews[i]
+		still, err := r.stillPermitted(ctx, access.Person{User: v.User, Groups: v.Groups}, w.Release.Namespace, v.Permitted)
+		v.Permitted, first = still, cmp.Or(first, err)
+	}
+	return first
+}
+
+// stillPermitted returns the rules under which RBAC still allows a person to approve.
+//
+//guard:i6
+func (r *Reconciler) stillPermitted(ctx context.Context, who access.Person, namespace string, rules []string) (still []string, err error) {
+	if r.Authorizer == nil {
+		return nil, nil
+	}
+	for _, rule := range rules {
+		permits, err := r.Authorizer.Permits(ctx, who, namespace, rule)
+		if err != nil {
+			return nil, err
+		}
+		if permits {
+			still = append(still, rule)
+		}
+	}
+	return still, nil
+}

@@ -1,0 +1,117 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package release
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/release/act"
+	"github.com/countersign/countersign/controllers/rules/rollout"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// memory has what this process learned about each Release from the answers of the API server. A new process
+// learns it again, at the cost of a retry.
+type memory struct {
+	releases sync.Map // a *learned for each name
+}
+
+// learned needs no lock, because the operator never reconciles one Release twice at the same time.
+type learned struct {
+	uid types.UID
+	// refused is the last write that the API server refused, for the spec of this generation.
+	refused    string
+	generation int64
+	written    map[v1alpha1.Color]rollout.Written
+	outdated   []string
+	postponed  time.Time // since when the operator postpones a write of the status
+	// unread is since when reads fail, and readAgain when they last began to succeed again.
+	unread, readAgain time.Time
+}
+
+//guard:i1
+func (m *memory) of(rel *v1alpha1.Release) *learned {
+	key := client.ObjectKeyFromObject(rel)
+	if l, has := m.releases.Load(key); has && l.(*learned).uid == rel.UID {
+		return l.(*learned)
+	}
+	l := &learned{uid: rel.UID}
+	m.releases.Store(key, l)
+	return l
+}
+
+func (m *memory) forget(release types.NamespacedName) { m.releases.Delete(release) }
+
+// recall adds the memory to a World. watched is since when the checks run without a break. Time in which the
+// operator could not read the Pods is a break, too.
+//
+//guard:i3
+func (m *memory) recall(w *rollout.World, watched time.Time) {
+	l := m.of(&w.Release)
+	if w.PostponedSince = l.postponed; l.generation == w.Release.Generation {
+		w.Refused = l.refused
+	}
+	if !l.unread.IsZero() && w.Now.Sub(l.unread) >= unreadFor {
+		l.readAgain = w.Now.Truncate(time.Microsecond)
+	}
+	if l.readAgain.After(watched) {
+		watched = l.readAgain
+	}
+	w.Written, w.WatchedSince = l.written, watched.Truncate(time.Microsecond)
+}
+
+// unreadSince records a failed read, and returns since when reads fail.
+func (m *memory) unreadSince(rel *v1alpha1.Release, now time.Time) time.Time {
+	l := m.of(rel)
+	if l.unread.IsZero() {
+		l.unread = now
+	}
+	return l.unread
+}
+
+func (m *memory) read(rel *v1alpha1.Release) { m.of(rel).unread = time.Time{} }
+
+// committed remembers whether the write of the status is done or postponed.
+func (m *memory) committed(w *rollout.World, postponed bool) {
+	if l := m.of(&w.Release); !postponed {
+		l.postponed = time.Time{}
+	} else if l.postponed.IsZero() {
+		l.postponed = w.Now
+	}
+}
+
+// wrote remembers the writes of Deployments.
+func (m *memory) wrote(rel *v1alpha1.Release, actor *act.Actor) {
+	l := m.of(rel)
+	if l.outdated = actor.Outdated; l.written == nil {
+		l.written = actor.Written
+	} else {
+		maps.Copy(l.written, actor.Written)
+	}
+}
+
+// outdated reports whether a World has a Deployment from before the operator scaled it.
+//
+//guard:i2
+func (m *memory) outdated(w *rollout.World) bool {
+	versions := m.of(&w.Release).outdated
+	return slices.Contains(versions, w.Blue.ResourceVersion) || slices.Contains(versions, w.Green.ResourceVersion)
+}
+
+// record remembers the result of all writes of a decision, and reports whether an earlier refusal is
+// over. Any other error says nothing about that.
+func (m *memory) record(rel *v1alpha1.Release, err error) (over bool) {
+	switch l := m.of(rel); {
+	case err == nil:
+		over, l.refused = l.refused != "", ""
+	case act.IsRefused(err):
+		l.refused, l.generation = err.Error(), rel.Generation
+	}
+	return over
+}

@@ -1,0 +1,60 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package observe
+
+import (
+	"context"
+	"fmt"
+	"maps"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/controllers/rules/rollout"
+	policyv1 "k8s.io/api/policy/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+func (o *Observer) budgets(ctx context.Context, w *rollout.World) error {
+	rel := &w.Release
+	for _, concerning := range []caches.Concerning{caches.Concerning(rel.Name), caches.AnyRelease} {
+		var list policyv1.PodDisruptionBudgetList
+		if err := o.Client.List(ctx, &list, client.InNamespace(rel.Namespace), concerning, client.UnsafeDisableDeepCopy); err != nil {
+			return fmt.Errorf("list PodDisruptionBudgets in namespace %s: %w", rel.Namespace, err)
+		}
+		for i := range list.Items {
+			readBudget(rel.Name, v1alpha1.Blue, &list.Items[i], &w.Blue)
+			readBudget(rel.Name, v1alpha1.Green, &list.Items[i], &w.Green)
+		}
+	}
+	return nil
+}
+
+//guard:i12
+func readBudget(release string, color v1alpha1.Color, b *policyv1.PodDisruptionBudget, w *rollout.Workload) {
+	ours := map[string]string{v1alpha1.ReleaseLabel: release, v1alpha1.ColorLabel: string(color)}
+	switch {
+	case b.DeletionTimestamp != nil:
+	case b.Name == w.Name && b.Labels[v1alpha1.ReleaseLabel] == release && b.Labels[v1alpha1.ColorLabel] == string(color):
+		w.Budget.Exists, w.Budget.ResourceVersion = true, b.ResourceVersion
+		if b.Spec.MaxUnavailable != nil {
+			w.Budget.MaxUnavailable = b.Spec.MaxUnavailable.String()
+		}
+		policy := b.Spec.UnhealthyPodEvictionPolicy
+		w.Budget.Intact = b.Spec.MinAvailable == nil && policy != nil && *policy == policyv1.AlwaysAllow &&
+			b.Spec.Selector != nil && len(b.Spec.Selector.MatchExpressions) == 0 && maps.Equal(b.Spec.Selector.MatchLabels, ours)
+	case b.Name == w.Name || covers(b, w.Template.Labels):
+		if w.Budget.Other == "" || b.Name < w.Budget.Other { // the cache has no order
+			w.Budget.Other = b.Name
+		}
+	}
+}
+
+// covers reports whether a budget selects Pods with these labels. An invalid selector selects
+// none.
+func covers(b *policyv1.PodDisruptionBudget, of map[string]string) bool {
+	selector, err := metav1.LabelSelectorAsSelector(b.Spec.Selector)
+	return err == nil && len(of) > 0 && selector.Matches(labels.Set(of))
+}

@@ -1,0 +1,233 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package observe
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/rollout"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/validate/content"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// config reads the ConfigMaps and Secrets of the template, and their copies. The cache has only
+// their metadata. So the operator reads the data of each version once from the API server, and
+// remembers only its hash.
+func (o *Observer) config(ctx context.Context, w *rollout.World) error {
+	var err error
+	if w.Revision, w.Config.Wanted, w.Config.Missing, err = o.resolve(ctx, &w.Release, w.Release.Spec, w.SpecRevision, w.Config.Changes); err != nil {
+		return err
+	}
+	_, w.Config.Live = configcopy.Split(w.Release.Spec)
+	return o.copies(ctx, w)
+}
+
+// resolve finds the ConfigMaps and Secrets that a spec uses. It returns their copies, the
+// missing ones, and the revision of the spec with this data. It adds the recorded changes of each
+// object to changes.
+func (o *Observer) resolve(ctx context.Context, rel *v1alpha1.Release, spec v1alpha1.ReleaseSpec, of string, changes map[v1alpha1.ConfigRef][]configcopy.Change) (revision string, wanted []v1alpha1.ConfigCopy, missing []string, err error) {
+	sources, _ := configcopy.Split(spec)
+	found := map[v1alpha1.ConfigRef]configcopy.Found{}
+	for _, source := range sources {
+		if found[source.ConfigRef], changes[source.ConfigRef], err = o.found(ctx, rel.Namespace, source); err != nil {
+			return "", nil, nil, err
+		}
+		changes[source.ConfigRef] = o.withHashes(changes[source.ConfigRef], rel, source.ConfigRef)
+	}
+	wanted, missing = configcopy.Resolve(configcopy.Owner{Namespace: rel.Namespace, Name: rel.Name, UID: string(rel.UID)}, sources, found)
+	if revision, err = digest.RevisionHash(string(rel.UID), of, wanted); err != nil {
+		return "", nil, nil, fmt.Errorf("revision of Release %s/%s: %w", rel.Namespace, rel.Name, err)
+	}
+	return revision, wanted, missing, nil
+}
+
+// withHashes replaces what receipts contain by the hashes in the status, for the data of the active revision,
+// the previous one and the candidate.
+func (o *Observer) withHashes(changes []configcopy.Change, rel *v1alpha1.Release, ref v1alpha1.ConfigRef) []configcopy.Change {
+	var copies []v1alpha1.ConfigCopy
+	if a := rel.Status.Active; a != nil {
+		copies = append(copies, a.Config...)
+	}
+	if p := rel.Status.Previous; p != nil {
+		copies = append(copies, p.Config...)
+	}
+	if c := rel.Status.Candidate; c != nil {
+		copies = append(copies, c.Config...)
+	}
+	changes = slices.Clone(changes)
+	for _, c := range copies {
+		if c.Kind != ref.Kind || c.Name != ref.Name {
+			continue
+		}
+		recorded := o.Hasher.ForReceipt(c.Hash)
+		for i := range changes {
+			if changes[i].Hash == recorded {
+				changes[i].Hash = c.Hash
+			}
+		}
+	}
+	return changes
+}
+
+// found reads one ConfigMap or Secret, and its recorded changes. A missing object counts as empty.
+func (o *Observer) found(ctx context.Context, namespace string, source configcopy.Source) (configcopy.Found, []configcopy.Change, error) {
+	ref := source.ConfigRef
+	if problems := content.IsPathSegmentName(ref.Name); len(problems) > 0 {
+		return configcopy.Found{Denied: "its name " + problems[0]}, nil, nil // it would name another object
+	}
+	m, err := o.metadata(ctx, namespace, ref)
+	var contents Contents
+	if m != nil {
+		contents, err = o.contents(ctx, m, ref, source.Keys)
+	}
+	if m == nil && err == nil || apierrors.IsNotFound(err) {
+		m = nil
+		contents, err = o.hash(caches.BlankConfig(namespace, ref), nil)
+	}
+	switch {
+	case unreadable(err):
+		return configcopy.Found{Denied: err.Error()}, nil, nil
+	case err != nil:
+		return configcopy.Found{}, nil, err
+	}
+	return configcopy.Found{Exists: m != nil, Hash: contents.hash, Keys: contents.keys}, contents.changes, nil
+}
+
+// unreadable reports whether a retry cannot fix an error. Such an error becomes part of the
+// World, because it must prevent promotions, but not rollbacks.
+//
+//guard:i14
+func unreadable(err error) bool {
+	var status apierrors.APIStatus
+	if !errors.As(err, &status) {
+		return errors.Is(err, configcopy.ErrNoKey{})
+	}
+	code := status.Status().Code
+	return code >= http.StatusBadRequest && code < http.StatusInternalServerError &&
+		!apierrors.IsTooManyRequests(err) && !apierrors.IsTimeout(err) && !apierrors.IsUnauthorized(err) && !apierrors.IsConflict(err)
+}
+
+// copies reads the copies that belong to the Release, and all objects with the name of a copy
+// that it needs.
+//
+//guard:i14
+func (o *Observer) copies(ctx context.Context, w *rollout.World) error {
+	rel, needed := &w.Release, neededCopies(w)
+	for _, kind := range []v1alpha1.ConfigKind{v1alpha1.ConfigMap, v1alpha1.Secret} {
+		list := &metav1.PartialObjectMetadataList{}
+		list.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind(string(kind) + "List"))
+		err := o.Client.List(ctx, list, client.InNamespace(rel.Namespace), client.MatchingLabels{v1alpha1.ReleaseLabel: rel.Name})
+		if err != nil {
+			return fmt.Errorf("list the copies of %ss of Release %s/%s: %w", kind, rel.Namespace, rel.Name, err)
+		}
+		for i := range list.Items {
+			ref := v1alpha1.ConfigRef{Kind: kind, Name: list.Items[i].Name}
+			if !configcopy.IsCopyName(rel.Name, ref.Name) {
+				continue // another object with the Release's label
+			}
+			if err := o.addCopy(ctx, w, &list.Items[i], ref, needed[ref]); err != nil {
+				return err
+			}
+			delete(needed, ref)
+		}
+	}
+	for _, ref := range sortedRefs(needed) {
+		m, err := o.metadata(ctx, rel.Namespace, ref)
+		if err != nil {
+			return err
+		}
+		if m == nil {
+			continue
+		}
+		if err := o.addCopy(ctx, w, m, ref, true); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (o *Observer) addCopy(ctx context.Context, w *rollout.World, m *metav1.PartialObjectMetadata, ref v1alpha1.ConfigRef, needed bool) error {
+	c := rollout.Copy{
+		ConfigRef: ref, UID: string(m.UID), ResourceVersion: m.ResourceVersion,
+		Foreign: m.Labels[v1alpha1.ReleaseLabel] != w.Release.Name, Unused: m.Labels[v1alpha1.UnusedLabel] != "",
+	}
+	if needed && !c.Foreign {
+		contents, err := o.contents(ctx, m, ref, nil)
+		switch {
+		case apierrors.IsNotFound(err):
+			return nil
+		case unreadable(err):
+			c.Unread = true
+		case err != nil:
+			return err
+		}
+		c.Hash = contents.hash
+	}
+	w.Config.Copies = append(w.Config.Copies, c)
+	return nil
+}
+
+// metadata returns the metadata of an object, or nil if it does not exist. It asks the API
+// server before it reports that, because the cache can be late and does not contain all objects.
+//
+//guard:i14
+func (o *Observer) metadata(ctx context.Context, namespace string, ref v1alpha1.ConfigRef) (*metav1.PartialObjectMetadata, error) {
+	key := client.ObjectKey{Namespace: namespace, Name: ref.Name}
+	for _, reader := range []client.Reader{o.Client, o.Live} {
+		m := &metav1.PartialObjectMetadata{}
+		m.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind(string(ref.Kind)))
+		err := reader.Get(ctx, key, m)
+		if err == nil {
+			return m, nil
+		}
+		if !apierrors.IsNotFound(err) {
+			return nil, fmt.Errorf("get the metadata of %s %s: %w", ref.Kind, key, err)
+		}
+	}
+	return nil, nil
+}
+
+// contents returns the hash and keys of an object, from its version in the metadata or a later
+// one.
+func (o *Observer) contents(ctx context.Context, m *metav1.PartialObjectMetadata, ref v1alpha1.ConfigRef, keys []configcopy.Key) (Contents, error) {
+	if known, ok := o.Memory.get(m, ref, keys); ok {
+		return known, nil
+	}
+	object := caches.BlankConfig(m.Namespace, ref)
+	if err := o.Live.Get(ctx, client.ObjectKeyFromObject(object), object); err != nil {
+		return Contents{}, fmt.Errorf("get %s %s/%s: %w", ref.Kind, m.Namespace, ref.Name, err)
+	}
+	contents, err := o.hash(object, keys)
+	if err != nil {
+		return Contents{}, err
+	}
+	o.Memory.put(object, ref, contents)
+	return contents, nil
+}
+
+func (o *Observer) hash(object client.Object, keys []configcopy.Key) (Contents, error) {
+	sum, err := o.Hasher.Of(object)
+	if err != nil {
+		return Contents{}, fmt.Errorf("hash the data of %s/%s: %w", object.GetNamespace(), object.GetName(), err)
+	}
+	contents := Contents{hash: sum}
+	switch object := object.(type) {
+	case *corev1.ConfigMap:
+		contents.keys, contents.changes = has(keys, object.Data, object.BinaryData), o.Verifier.ConfigChanges(o.Cluster, v1alpha1.ConfigMap, object, o.Hasher.ForReceipt(sum))
+	case *corev1.Secret:
+		contents.keys, contents.changes = has(keys, object.StringData, object.Data), o.Verifier.ConfigChanges(o.Cluster, v1alpha1.Secret, object, o.Hasher.ForReceipt(sum))
+	}
+	return contents, nil
+}

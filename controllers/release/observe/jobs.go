@@ -1,0 +1,80 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package observe
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/controllers/rules/rollout"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// jobs reads the Jobs of checks. If the status names a Job that is not in the cache, it asks the
+// API server. The cache can be late, and has only Jobs with the Release's label.
+//
+//guard:i8
+func (o *Observer) jobs(ctx context.Context, w *rollout.World, pods []corev1.Pod) error {
+	rel := &w.Release
+	var jobs batchv1.JobList
+	if err := o.Client.List(ctx, &jobs, client.InNamespace(rel.Namespace), client.MatchingLabels{v1alpha1.ReleaseLabel: rel.Name}); err != nil {
+		return fmt.Errorf("list Jobs of Release %s/%s: %w", rel.Namespace, rel.Name, err)
+	}
+	for _, name := range missing(rel.Status.Checks, jobs.Items) {
+		var job batchv1.Job
+		err := o.Live.Get(ctx, client.ObjectKey{Namespace: rel.Namespace, Name: name}, &job)
+		if apierrors.IsNotFound(err) || apierrors.IsRequestEntityTooLargeError(err) {
+			continue // the operator creates no large Job
+		}
+		if err != nil {
+			return fmt.Errorf("get Job %s/%s: %w", rel.Namespace, name, err)
+		}
+		jobs.Items = append(jobs.Items, job)
+	}
+	for i := range jobs.Items {
+		w.Jobs = append(w.Jobs, jobOf(rel, &jobs.Items[i], pods))
+	}
+	slices.SortFunc(w.Jobs, func(a, b rollout.Job) int { return cmp.Compare(a.Name, b.Name) })
+	return nil
+}
+
+// missing returns the Jobs of unfinished checks that the cache does not have.
+func missing(checks []v1alpha1.CheckStatus, jobs []batchv1.Job) (names []string) {
+	for _, c := range checks {
+		known := c.Job == nil || c.State == v1alpha1.CheckPassed || c.State == v1alpha1.CheckFailed ||
+			slices.ContainsFunc(jobs, func(j batchv1.Job) bool { return j.Name == c.Job.Name })
+		if !known {
+			names = append(names, c.Job.Name)
+		}
+	}
+	return names
+}
+
+//guard:i8
+func jobOf(rel *v1alpha1.Release, j *batchv1.Job, pods []corev1.Pod) rollout.Job {
+	job := rollout.Job{
+		Name: j.Name, UID: string(j.UID), Leaving: j.DeletionTimestamp != nil,
+		Foreign: j.Labels[v1alpha1.ReleaseLabel] != rel.Name || !metav1.IsControlledBy(j, rel),
+		Check:   j.Labels[v1alpha1.CheckLabel], Digest: j.Annotations[v1alpha1.DigestAnnotation], Targets: j.Annotations[v1alpha1.TargetsAnnotation],
+	}
+	for _, c := range j.Status.Conditions {
+		if c.Status == corev1.ConditionTrue && (c.Type == batchv1.JobComplete || c.Type == batchv1.JobFailed) {
+			job.Done, job.Succeeded, job.Reason = true, c.Type == batchv1.JobComplete, c.Reason
+		}
+	}
+	for i := range pods {
+		if !job.Succeeded && metav1.IsControlledBy(&pods[i], j) {
+			job.Trouble = cmp.Or(caches.Trouble(&pods[i]), job.Trouble)
+		}
+	}
+	return job
+}

@@ -1,0 +1,100 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package observe reads everything that a decision about a Release depends on into a
+// rollout.World:
+//
+//	world, err := observer.Read(ctx, release, results, time.Now())
+//	decision := rollout.Decide(world)
+//
+// It reads mostly from the cache. A cache can be late, so it asks the API server where an outdated
+// answer would be dangerous:
+//
+//   - a Service that a recorded promotion has not moved in the cache
+//   - the EndpointSlices of a Service if the cache has none, unless the Release is new
+//   - a Deployment, Job, ConfigMap or Secret that should exist, but is not in the cache
+//   - the Pods of a color that traffic enters (RereadPods)
+//
+// The cache has only the metadata of ConfigMaps and Secrets, because their data would include all secrets of all
+// tenants. The Observer reads each version once, and its Memory keeps only the hash.
+package observe
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/release/checks"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// Observer reads a World.
+type Observer struct {
+	// Client reads from the cache.
+	Client client.Reader
+	// Live reads from the API server.
+	Live client.Reader
+	// Slices reads the metadata of the EndpointSlices that Kubernetes does not create from
+	// selectors. It can return others as well.
+	Slices client.Reader
+	// Verifier verifies receipts.
+	Verifier *receipt.Verifier
+	// Hasher hashes the data of ConfigMaps and Secrets.
+	Hasher configcopy.Hasher
+	// Memory caches these hashes. Optional.
+	Memory *Memory
+	// Cluster is the ID of the cluster.
+	Cluster string
+	// People says which users are people.
+	People identity.Rule
+	// Written are the colors whose Deployment this process has written for the Release. Client has these writes.
+	Written map[v1alpha1.Color]rollout.Written
+}
+
+// Read reads the state of a Release. Missing objects are part of the result. An error
+// means that a read failed and is worth a retry.
+func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []checks.Result, now time.Time) (rollout.World, error) {
+	w := rollout.World{Now: now.UTC(), Release: *rel, Cluster: o.Cluster, People: o.People, Results: results}
+	missing, err := o.checkTemplates(ctx, &w.Release.Spec)
+	if err != nil {
+		return w, err
+	}
+	w.Problems = append(speccheck.Problems(w.Release.Spec), missing...)
+	if w.SpecRevision, err = o.Memory.hash("Release", rel, func() (string, error) { return digest.SpecHash(rel.Spec) }); err != nil {
+		w.Problems = append(w.Problems, err.Error())
+	}
+	var policies v1alpha1.ApprovalPolicyList
+	if err := o.Client.List(ctx, &policies, client.UnsafeDisableDeepCopy); err != nil {
+		return w, fmt.Errorf("list ApprovalPolicies: %w", err)
+	}
+	w.Policies = approval.Applicable(policies.Items, rel.Namespace, rel.Spec.AdditionalApprovalRules)
+	w.Votes = receipt.Votes(rel, o.Cluster, o.Verifier)
+	w.BreakGlassRequests = receipt.BreakGlassRequests(rel, o.Cluster, o.Verifier)
+	w.Reviews = receipt.Reviews(rel, o.Cluster, o.Verifier)
+	w.Authors = rollout.Authors(receipt.KnownAuthors(rel, w.SpecRevision, o.Cluster, o.Verifier))
+	if err := o.records(ctx, &w); err != nil {
+		return w, err
+	}
+	w.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{}
+	if err := o.adopted(ctx, &w); err != nil {
+		return w, err
+	}
+	if err := o.config(ctx, &w); err != nil {
+		return w, err
+	}
+	if err := o.workloads(ctx, &w); err != nil {
+		return w, err
+	}
+	if err := o.budgets(ctx, &w); err != nil {
+		return w, err
+	}
+	return w, o.services(ctx, &w)
+}

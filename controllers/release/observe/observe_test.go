@@ -1,0 +1,653 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package observe_test
+
+import (
+	"cmp"
+	"context"
+	"crypto/ed25519"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/controllers/release/observe"
+	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/countersign/countersign/controllers/rules/rollout"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+)
+
+// reader is a fake API server. It counts reads, can return an error for one kind, and lists the last object
+// first, because a cache has no order.
+type reader struct {
+	client.Client
+	read   map[string]int
+	broken string
+	err    error // errBroken if it is nil
+}
+
+var errBroken = errors.New("no answer")
+
+func newReader(t *testing.T, objects ...client.Object) *reader {
+	t.Helper()
+	scheme := runtime.NewScheme()
+	if err := errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha1.AddToScheme(scheme)); err != nil {
+		t.Fatal(err)
+	}
+	r := &reader{read: map[string]int{}}
+	about := func(o any) error {
+		kind := strings.TrimSuffix(reflect.TypeOf(o).Elem().Name(), "List")
+		r.read[kind]++
+		if kind == r.broken {
+			return cmp.Or(r.err, errBroken)
+		}
+		return nil
+	}
+	builder := fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...)
+	if err := caches.Index(t.Context(), indexer{builder}); err != nil {
+		t.Fatal(err)
+	}
+	r.Client = builder.WithInterceptorFuncs(interceptor.Funcs{
+		Get: func(ctx context.Context, w client.WithWatch, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
+			if err := about(o); err != nil {
+				return err
+			}
+			return w.Get(ctx, key, o, opts...)
+		},
+		List: func(ctx context.Context, w client.WithWatch, l client.ObjectList, opts ...client.ListOption) error {
+			if err := about(l); err != nil {
+				return err
+			}
+			err := w.List(ctx, l, opts...)
+			limit := (&client.ListOptions{}).ApplyOptions(opts).Limit // the fake client ignores it
+			if found, is := l.(*discoveryv1.EndpointSliceList); is && limit > 0 && len(found.Items) > int(limit) {
+				found.Items, found.Continue = found.Items[:limit], "more"
+			}
+			items, unlisted := apimeta.ExtractList(l)
+			if last := len(items) - 1; last > 0 {
+				items = slices.Concat(items[last:], items[:last])
+			}
+			return errors.Join(err, unlisted, apimeta.SetList(l, items))
+		},
+	}).Build()
+	return r
+}
+
+var noon = time.Date(2026, 11, 24, 12, 0, 0, 0, time.UTC)
+
+func readWorld(t *testing.T, rel *v1alpha1.Release, cache client.Reader, live *reader) (rollout.World, error) {
+	t.Helper()
+	o := observe.Observer{Client: cache, Live: live, Slices: cache, Verifier: receipt.NewVerifier(ed25519.PublicKey(make([]byte, 32))), Cluster: "c1"}
+	return o.Read(t.Context(), rel, []rollout.CheckResult{{Name: "smoke"}}, noon)
+}
+
+func see(t *testing.T, objects ...client.Object) rollout.World {
+	t.Helper()
+	r := newReader(t, objects...)
+	s, err := readWorld(t, release(), r, r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	cached, err := readWorld(t, release(), caches.NewClient(newReader(t, inCache(t, objects)...), r), r)
+	if err != nil || !reflect.DeepEqual(cached, s) {
+		t.Errorf("sec/77: it sees something else through the cache of the operator: %v\n%+v\n%+v", err, cached, s)
+	}
+	return s
+}
+
+// inCache returns the objects as they are in the operator's cache.
+func inCache(t *testing.T, objects []client.Object) (cached []client.Object) {
+	t.Helper()
+	options, err := caches.Options()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, original := range objects {
+		o, transform := original.DeepCopyObject().(client.Object), options.DefaultTransform
+		held := true
+		for kind, by := range options.ByObject {
+			if reflect.TypeOf(kind) == reflect.TypeOf(o) {
+				transform, held = by.Transform, by.Label == nil || by.Label.Matches(labels.Set(o.GetLabels()))
+			}
+		}
+		if _, err := transform(o); err != nil {
+			t.Fatal(err)
+		}
+		if held {
+			o.SetFinalizers(original.GetFinalizers()) // the fake client does not keep deleted objects without a finalizer
+			cached = append(cached, o)
+		}
+	}
+	return cached
+}
+
+func meta(name string, labels ...string) metav1.ObjectMeta {
+	m := metav1.ObjectMeta{Namespace: "prod", Name: name, Labels: map[string]string{}}
+	for i := 0; i < len(labels); i += 2 {
+		m.Labels[labels[i]] = labels[i+1]
+	}
+	return m
+}
+
+func release() *v1alpha1.Release {
+	return &v1alpha1.Release{
+		ObjectMeta: meta("shop"),
+		Spec: v1alpha1.ReleaseSpec{
+			Services: []v1alpha1.ServiceRef{{Name: "shop"}},
+			Template: corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "v1"}}}},
+		},
+	}
+}
+
+func deployment(color string) *appsv1.Deployment {
+	n := int32(3)
+	d := &appsv1.Deployment{ObjectMeta: meta("shop-"+color, v1alpha1.ReleaseLabel, "shop", v1alpha1.ColorLabel, color)}
+	d.Generation = 2
+	d.Spec.Replicas = &n
+	d.Spec.Template.Labels = map[string]string{v1alpha1.RevisionLabel: "r1"}
+	d.Spec.Template.Annotations = map[string]string{v1alpha1.RestartsAnnotation: "7"}
+	d.Status = appsv1.DeploymentStatus{ObservedGeneration: 2, Replicas: 4, UpdatedReplicas: 3, ReadyReplicas: 2, AvailableReplicas: 1}
+	return d
+}
+
+func pod(name, color string, ready bool) *corev1.Pod {
+	p := &corev1.Pod{ObjectMeta: meta(name, v1alpha1.ReleaseLabel, "shop", v1alpha1.ColorLabel, color, v1alpha1.RevisionLabel, "r1")}
+	p.OwnerReferences = []metav1.OwnerReference{{Kind: "ReplicaSet", Name: "shop-" + color + "-1", UID: "r", Controller: new(true)}}
+	status := corev1.ConditionFalse
+	if ready {
+		status = corev1.ConditionTrue
+	}
+	p.Status = corev1.PodStatus{PodIP: "10.0.0.1", Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: status}}}
+	return p
+}
+
+func phased(p *corev1.Pod, phase corev1.PodPhase) *corev1.Pod {
+	p.Status.Phase = phase
+	return p
+}
+
+func service(name string, change func(*corev1.Service)) *corev1.Service {
+	s := &corev1.Service{ObjectMeta: meta(name, v1alpha1.ReleaseLabel, "shop")}
+	s.Spec = corev1.ServiceSpec{Ports: []corev1.ServicePort{{Port: 80}}, Selector: map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: "blue"}}
+	if change != nil {
+		change(s)
+	}
+	return s
+}
+
+// endpoints returns the EndpointSlice of a Service. Pods with the prefix ! are not ready.
+func endpoints(service, name string, pods ...string) *discoveryv1.EndpointSlice {
+	s := &discoveryv1.EndpointSlice{ObjectMeta: meta(name, v1alpha1.ReleaseLabel, "shop", discoveryv1.LabelServiceName, service), AddressType: discoveryv1.AddressTypeIPv4}
+	for i, p := range pods {
+		p, unready := strings.CutPrefix(p, "!")
+		ready := !unready
+		e := discoveryv1.Endpoint{Addresses: []string{fmt.Sprintf("10.0.0.%d", i)}, Conditions: discoveryv1.EndpointConditions{Ready: &ready}}
+		if p != "" {
+			e.TargetRef = &corev1.ObjectReference{Kind: "Pod", Name: p}
+		}
+		s.Endpoints = append(s.Endpoints, e)
+	}
+	return s
+}
+
+func TestReleaseWithoutObjects(t *testing.T) {
+	s := see(t)
+	if s.Blue.Exists || s.Green.Exists || s.Blue.Name != "shop-blue" || len(s.Services) != 1 || s.Services[0].Exists || s.Services[0].Preview.Name != "shop-preview" {
+		t.Errorf("it sees %+v", s)
+	}
+	if len(s.Policies) > 0 || s.Authors.Known || s.Authors.Why == "" || s.Revision == "" || s.Cluster != "c1" || !s.Now.Equal(noon) || len(s.Results) != 1 {
+		t.Errorf("it sees %+v", s)
+	}
+}
+
+// A finalizer can delay the deletion of a Service. The Service still routes traffic until then.
+func TestServiceThatIsBeingDeleted(t *testing.T) {
+	t.Run("sec/97", func(t *testing.T) {
+		leaving := func(s *corev1.Service) {
+			now := metav1.NewTime(noon)
+			s.DeletionTimestamp, s.Finalizers = &now, []string{"service.kubernetes.io/load-balancer-cleanup"}
+		}
+		preview := service("shop-preview", func(s *corev1.Service) { s.Labels[v1alpha1.RoleLabel] = v1alpha1.RolePreview; leaving(s) })
+		got := see(t, service("shop", leaving), preview).Services[0]
+		if !got.Exists || got.Color != "blue" || got.Owner != "shop" || !strings.Contains(got.Unsupported, "is being deleted") || !got.Preview.Exists {
+			t.Errorf("sec/97: it sees %+v", got)
+		}
+	})
+}
+
+func TestWorkloads(t *testing.T) {
+	leaving := deployment("green")
+	now := metav1.NewTime(noon)
+	leaving.DeletionTimestamp, leaving.Finalizers = &now, []string{"foregroundDeletion"}
+	s := see(t, deployment("blue"), leaving, pod("b", "blue", true), pod("a", "blue", false), pod("x", "pink", true))
+	b := s.Blue
+	if !b.Exists || b.Foreign || b.Revision != "r1" || b.Restarts != 7 || b.Replicas != 3 || !b.Settled || b.Total != 4 || b.Updated != 3 || b.Available != 1 || b.ResourceVersion == "" {
+		t.Errorf("blue is %+v", b)
+	}
+	if b.Ready != 1 {
+		t.Errorf("%d Pods are ready, and one of those that the Deployment counts no longer is", b.Ready)
+	}
+	if ended := pod("e", "blue", false); !see(t, deployment("blue"), phased(ended, corev1.PodFailed)).Blue.Pods[0].Ended || b.Pods[0].Ended {
+		t.Errorf("a Pod that has failed has not ended, or one that runs has")
+	}
+	if len(b.Pods) != 2 || b.Pods[0].Name != "a" || b.Pods[0].Ready || !b.Pods[1].Ready || b.Pods[1].IP != "10.0.0.1" || b.Pods[1].Revision != "r1" {
+		t.Errorf("its Pods are %+v", b.Pods)
+	}
+	bare := pod("bare", "blue", true)
+	bare.OwnerReferences = nil
+	if got := see(t, deployment("blue"), bare).Blue.Pods[0].Revision; got != "" {
+		t.Errorf("sec/187: a Pod without a ReplicaSet counts as revision %s", got)
+	}
+	if s.Green.Exists || s.Green.ResourceVersion == "" {
+		t.Errorf("one that is being deleted is %+v", s.Green)
+	}
+	foreign, unsettled := deployment("blue"), deployment("green")
+	foreign.Labels[v1alpha1.ReleaseLabel] = "other"
+	unsettled.Generation = 3
+	if s := see(t, foreign, unsettled); !s.Blue.Foreign || s.Green.Settled {
+		t.Errorf("blue is %+v, green %+v", s.Blue, s.Green)
+	}
+}
+
+// I17: A Deployment that was orphaned by a deleted Release with the same name still serves
+// traffic. The operator must not replace it as if nobody had approved it, even if the cache is
+// outdated.
+func TestOrphanedDeployment(t *testing.T) {
+	given := deployment("blue")
+	given.Labels = nil
+	for name, there := range map[string][]client.Object{"orphaned": {given}, "deleted": nil} {
+		t.Run(name, func(t *testing.T) {
+			s, err := readWorld(t, release(), newReader(t, deployment("blue")), newReader(t, there...))
+			if err != nil || s.Blue.Exists != (there != nil) || s.Blue.Foreign != (there != nil) {
+				t.Errorf("blue is %+v, %v", s.Blue, err)
+			}
+		})
+	}
+	rel, live := release(), newReader(t, given)
+	rel.Status.Active = &v1alpha1.ActiveStatus{Content: v1alpha1.Content{Color: "green"}}
+	if _, err := readWorld(t, rel, newReader(t, deployment("blue")), live); err != nil || live.read["Deployment"] != 1 {
+		t.Errorf("after a promotion, it should read the cache: %v, %v", live.read, err)
+	}
+}
+
+func TestServices(t *testing.T) {
+	for name, tc := range map[string]struct {
+		change func(*corev1.Service)
+		right  func(rollout.Service) bool
+	}{
+		"ours": {nil, func(s rollout.Service) bool {
+			return s.Owner == "shop" && s.Color == "blue" && !s.Unrouted && s.Unsupported == ""
+		}},
+		"unrouted": {func(s *corev1.Service) { s.Spec.Selector[v1alpha1.ColorLabel] = v1alpha1.ColorNone },
+			func(s rollout.Service) bool { return s.Unrouted && s.Color == "" }},
+		"another label in the selector": {func(s *corev1.Service) { s.Spec.Selector["app"] = "x" }, func(s rollout.Service) bool { return s.Color == "" && !s.Unrouted }},
+		"a key less":                    {func(s *corev1.Service) { delete(s.Spec.Selector, v1alpha1.ReleaseLabel) }, func(s rollout.Service) bool { return s.Color == "" }},
+		"another Release's selector": {func(s *corev1.Service) { s.Spec.Selector[v1alpha1.ReleaseLabel] = "x" },
+			func(s rollout.Service) bool { return s.Color == "" }},
+		"another color": {func(s *corev1.Service) { s.Spec.Selector[v1alpha1.ColorLabel] = "pink" }, func(s rollout.Service) bool { return s.Color == "" }},
+		"an epoch": {func(s *corev1.Service) { s.Annotations = map[string]string{v1alpha1.EpochAnnotation: "7"} },
+			func(s rollout.Service) bool { return s.Epoch == 7 }},
+		"sec/89 an epoch that anybody could write": {func(s *corev1.Service) {
+			s.Labels, s.Annotations = nil, map[string]string{v1alpha1.EpochAnnotation: "999999999999999999"}
+		}, func(s rollout.Service) bool { return s.Epoch == 0 }},
+		"sec/186 an epoch that nothing explains": {func(s *corev1.Service) {
+			s.Annotations = map[string]string{v1alpha1.EpochAnnotation: "999999999999999998"}
+		}, func(s rollout.Service) bool { return s.Epoch == 0 && !s.Marked }},
+		"sec/89 a small one": {func(s *corev1.Service) {
+			s.Labels, s.Annotations = nil, map[string]string{v1alpha1.EpochAnnotation: "7"}
+		}, func(s rollout.Service) bool { return s.Epoch == 0 }},
+		"an epoch that is not a number": {func(s *corev1.Service) { s.Annotations = map[string]string{v1alpha1.EpochAnnotation: "x7"} },
+			func(s rollout.Service) bool { return s.Epoch == 0 }},
+		"an epoch below zero": {func(s *corev1.Service) { s.Annotations = map[string]string{v1alpha1.EpochAnnotation: "-7"} },
+			func(s rollout.Service) bool { return s.Epoch == 0 }},
+		"headless":     {func(s *corev1.Service) { s.Spec.ClusterIP = corev1.ClusterIPNone }, func(s rollout.Service) bool { return strings.Contains(s.Unsupported, "headless") }},
+		"ExternalName": {func(s *corev1.Service) { s.Spec.Type = corev1.ServiceTypeExternalName }, func(s rollout.Service) bool { return strings.Contains(s.Unsupported, "ExternalName") }},
+		"no ports":     {func(s *corev1.Service) { s.Spec.Ports = nil }, func(s rollout.Service) bool { return strings.Contains(s.Unsupported, "no ports") }},
+		"sec/67 Pods that are not ready": {func(s *corev1.Service) { s.Spec.PublishNotReadyAddresses = true },
+			func(s rollout.Service) bool { return strings.Contains(s.Unsupported, "publishNotReadyAddresses") }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if s := see(t, service("shop", tc.change)).Services[0]; !s.Exists || !tc.right(s) {
+				t.Errorf("it sees %+v", s)
+			}
+		})
+	}
+}
+
+// Before a Release takes ownership of a Service, people can change it so that the operator
+// cannot switch it.
+func TestServiceIsNotTakenOver(t *testing.T) {
+	for name, tc := range map[string]struct {
+		change func(*corev1.Service)
+		says   string
+	}{
+		"sec/84 a label for kube-proxy": {func(s *corev1.Service) {
+			s.Labels = map[string]string{"service.kubernetes.io/service-proxy-name": "none"}
+		}, "has the label service.kubernetes.io/service-proxy-name"},
+		"sec/75 too large to be switched": {func(s *corev1.Service) { s.Labels = map[string]string{"x": strings.Repeat("x", 64<<10)} }, "has 64 KiB"},
+		"sec/127 more labels than the guard reads": {func(s *corev1.Service) {
+			s.Labels = map[string]string{}
+			for i := range 257 {
+				s.Labels[fmt.Sprint(i)] = ""
+			}
+		}, "has 257 labels"},
+		"sec/66 an owner": {func(s *corev1.Service) {
+			s.Labels, s.OwnerReferences = nil, []metav1.OwnerReference{{Kind: "ConfigMap", Name: "never"}}
+		}, "belongs to ConfigMap never"},
+		"nothing": {func(s *corev1.Service) { s.Labels = nil }, ""},
+		"an owner, but the Release has taken it over": {func(s *corev1.Service) {
+			s.OwnerReferences = []metav1.OwnerReference{{Kind: "ConfigMap", Name: "never"}}
+		}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := see(t, service("shop", tc.change)).Services[0].Unsupported; (got == "") != (tc.says == "") || !strings.HasPrefix(got, tc.says) {
+				t.Errorf("it says %q, want %q", got, tc.says)
+			}
+		})
+	}
+}
+
+// largeServices has Services that are too large to read.
+type largeServices struct{ client.Reader }
+
+func (l largeServices) Get(ctx context.Context, name client.ObjectKey, o client.Object, opts ...client.GetOption) error {
+	if _, is := o.(*corev1.Service); is {
+		return apierrors.NewRequestEntityTooLargeError("service")
+	}
+	return l.Reader.Get(ctx, name, o, opts...)
+}
+
+func TestServiceThatIsTooLarge(t *testing.T) {
+	r := newReader(t, service("shop", nil))
+	if s, err := readWorld(t, release(), largeServices{r}, r); err != nil || !strings.HasPrefix(s.Services[0].Unsupported, "is too large") {
+		t.Errorf("it sees %+v, %v", s.Services, err)
+	}
+}
+
+// A DaemonSet copies the labels of its template to its ControllerRevisions. The operator must
+// not take these for its own, because it would delete them.
+func TestRecordsOfOthers(t *testing.T) {
+	rel := release()
+	record := func(name string, owner metav1.OwnerReference) client.Object {
+		m := meta(name, v1alpha1.ReleaseLabel, rel.Name)
+		m.OwnerReferences = []metav1.OwnerReference{owner}
+		return &appsv1.ControllerRevision{ObjectMeta: m, Data: runtime.RawExtension{Raw: []byte("{}")}}
+	}
+	daemons := metav1.OwnerReference{APIVersion: "apps/v1", Kind: "DaemonSet", Name: "x", UID: "x", Controller: new(true)}
+	s := see(t, record("ours", *metav1.NewControllerRef(rel, v1alpha1.GroupVersion.WithKind("Release"))), record("theirs", daemons))
+	t.Run("sec/94", func(t *testing.T) {
+		if len(s.Records) != 1 || s.Records[0].Name != "ours" {
+			t.Errorf("it sees the records %+v", s.Records)
+		}
+	})
+}
+
+// People can write ControllerRevisions. Only small ones from the revision history are decoded, because a large
+// one could use all memory of the operator.
+func TestLargeRecords(t *testing.T) {
+	for name, tc := range map[string]struct {
+		data   string
+		known  bool
+		hashed bool
+	}{
+		"in the history":     {"{}", true, true},
+		"not a record":       {`{"template":7}`, true, false},
+		"sec/175 unknown":    {"{}", false, false},
+		"sec/175 many parts": {`{"template":{"spec":{"containers":[{}` + strings.Repeat(",{}", 20000) + "]}}}", true, false},
+		"sec/175 large":      {`{"x":"` + strings.Repeat("x", 600<<10) + `"}`, true, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			rel := release()
+			if tc.known {
+				rel.Status.Revisions = []v1alpha1.PastRevision{{Revision: "shop-1"}}
+			}
+			m := meta("shop-1", v1alpha1.ReleaseLabel, rel.Name)
+			m.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(rel, v1alpha1.GroupVersion.WithKind("Release"))}
+			r := newReader(t, &appsv1.ControllerRevision{ObjectMeta: m, Data: runtime.RawExtension{Raw: []byte(tc.data)}})
+			if s := look(t, observer(r, r, &observe.Memory{}, key), rel); len(s.Records) != 1 || (s.Records[0].Hash != "") != tc.hashed {
+				t.Errorf("it sees %d records, hashed %v", len(s.Records), !tc.hashed)
+			}
+		})
+	}
+}
+
+// The cache does not have the data of large records. The operator then reads them from the API server.
+func TestRecordsWithoutData(t *testing.T) {
+	tooLarge := apierrors.NewRequestEntityTooLargeError("record")
+	for name, tc := range map[string]struct {
+		small bool
+		err   error
+		want  []string // the records that have a hash, or not
+		fails bool
+	}{
+		"in the cache": {small: true, want: []string{"shop-1 hashed", "shop-2 hashed"}},
+		"live":         {want: []string{"shop-1 hashed", "shop-2 hashed"}},
+		"deleted":      {err: apierrors.NewNotFound(schema.GroupResource{}, "shop-1")},
+		"too large":    {err: tooLarge, want: []string{"shop-1", "shop-2"}},
+		"no answer":    {err: errBroken, fails: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			rel := release()
+			records := func() (all []client.Object) {
+				for _, name := range []string{"shop-0", "shop-1", "shop-2"} {
+					m := meta(name, v1alpha1.ReleaseLabel, rel.Name)
+					m.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(rel, v1alpha1.GroupVersion.WithKind("Release"))}
+					if m.UID = types.UID(name); name == "shop-0" {
+						m.DeletionTimestamp, m.Finalizers = new(metav1.Now()), []string{"a/b"}
+					}
+					r := &appsv1.ControllerRevision{ObjectMeta: m}
+					if r.Data.Raw = []byte(`{"padding":"` + strings.Repeat("x", 8<<10) + `"}`); tc.small {
+						r.Data.Raw = []byte("{}")
+					}
+					all = append(all, r)
+				}
+				return all
+			}
+			rel.Status.Revisions = []v1alpha1.PastRevision{{Revision: "shop-0"}, {Revision: "shop-1"}, {Revision: "shop-2"}}
+			live := newReader(t, records()...)
+			if tc.err != nil {
+				live.broken, live.err = "ControllerRevision", tc.err
+			}
+			s, err := readWorld(t, rel, caches.NewClient(newReader(t, inCache(t, records())...), live), live)
+			var got []string
+			for _, r := range s.Records {
+				if r.Hash != "" {
+					r.Name += " hashed"
+				}
+				got = append(got, r.Name)
+			}
+			if (err != nil) != tc.fails || !slices.Equal(got, tc.want) {
+				t.Errorf("it sees %q, %v; want %q", got, err, tc.want)
+			}
+		})
+	}
+}
+
+func TestEndpoints(t *testing.T) {
+	was := pod("was", "blue", true)
+	was.Labels[v1alpha1.RevisionLabel] = "r0"
+	s := see(t, service("shop", nil), deployment("blue"), deployment("green"), pod("b", "blue", true), pod("g", "green", true), was,
+		endpoints("shop", "v4", "b", "!g", "foreign-pod", ""), endpoints("shop", "v6", "b"), endpoints("shop", "lag", "was"), endpoints("other", "o", "g"))
+	if got, want := s.Services[0].Endpoints, (rollout.Endpoints{Blue: 2, Other: 2, Outdated: 1}); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+// Nodes send traffic to terminating Pods if no other Pod is ready.
+func TestTerminatingEndpoints(t *testing.T) {
+	for name, tc := range map[string]struct {
+		conditions discoveryv1.EndpointConditions
+		want       rollout.Endpoints
+	}{
+		"ready":                      {discoveryv1.EndpointConditions{Ready: new(true)}, rollout.Endpoints{Blue: 1}},
+		"sec/67 terminating, serves": {discoveryv1.EndpointConditions{Ready: new(false), Serving: new(true), Terminating: new(true)}, rollout.Endpoints{Blue: 1, Leaving: 1}},
+		"sec/67 not known to serve":  {discoveryv1.EndpointConditions{Ready: new(false), Terminating: new(true)}, rollout.Endpoints{Blue: 1, Leaving: 1}},
+		"terminating, does not":      {discoveryv1.EndpointConditions{Ready: new(false), Serving: new(false), Terminating: new(true)}, rollout.Endpoints{}},
+		"starting":                   {discoveryv1.EndpointConditions{Ready: new(false), Serving: new(true)}, rollout.Endpoints{}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			slice := endpoints("shop", "s", "b")
+			slice.Endpoints[0].Conditions = tc.conditions
+			if got := see(t, service("shop", nil), deployment("blue"), pod("b", "blue", true), slice).Services[0].Endpoints; got != tc.want {
+				t.Errorf("got %+v, want %+v", got, tc.want)
+			}
+		})
+	}
+}
+
+func TestPreview(t *testing.T) {
+	preview := service("shop-preview", func(s *corev1.Service) { s.Labels[v1alpha1.RoleLabel] = v1alpha1.RolePreview })
+	s := see(t, service("shop", nil), preview, pod("b", "blue", true), endpoints("shop-preview", "p", "b"))
+	if p := s.Services[0].Preview; !p.Exists || p.Foreign || p.Color != "blue" || p.Endpoints.Blue != 1 {
+		t.Errorf("it sees %+v", p)
+	}
+	if p := see(t, service("shop", nil), service("shop-preview", nil)).Services[0].Preview; !p.Foreign {
+		t.Errorf("without the role it is %+v", p)
+	}
+}
+
+// The World contains preview Services without an active Service, but no foreign Services.
+func TestUnusedPreviews(t *testing.T) {
+	role := func(name, role string) *corev1.Service {
+		return service(name, func(s *corev1.Service) { s.Labels[v1alpha1.RoleLabel] = role })
+	}
+	s := see(t, service("shop", nil), role("shop-preview", v1alpha1.RolePreview), role("was", v1alpha1.RolePreview), role("x", "x"))
+	if len(s.UnusedPreviews) != 1 || s.UnusedPreviews[0].Name != "was" || !s.UnusedPreviews[0].Exists || s.UnusedPreviews[0].Foreign || len(s.Services) != 1 {
+		t.Errorf("it sees %+v of %+v", s.UnusedPreviews, s.Services)
+	}
+}
+
+// The World contains Services that select the active revision, even if the spec no longer
+// lists them.
+func TestServicesBesidesTheSpec(t *testing.T) {
+	r := newReader(t)
+	rel := release()
+	content := func(name string) v1alpha1.Content {
+		return v1alpha1.Content{Services: []v1alpha1.ServiceRef{{Name: "shop"}, {Name: name}}}
+	}
+	rel.Status.Active = &v1alpha1.ActiveStatus{Content: content("admin")}
+	rel.Status.Switch = &v1alpha1.SwitchStatus{To: content("api")}
+	s, err := readWorld(t, rel, r, r)
+	if err != nil || len(s.Services) != 3 || s.Services[1].Name != "admin" || s.Services[2].Name != "api" {
+		t.Errorf("it sees %+v, %v", s.Services, err)
+	}
+	settled := metav1.NewMicroTime(noon)
+	rel.Status.Switch.SettleTime = &settled
+	if s, err = readWorld(t, rel, r, r); err != nil || len(s.Services) != 2 {
+		t.Errorf("it sees %+v, %v", s.Services, err)
+	}
+}
+
+func TestOrphanedServices(t *testing.T) {
+	api, narrowed := &corev1.Service{}, &corev1.Service{}
+	api.Name, api.Spec.Selector = "api", map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: "blue"}
+	narrowed.Name, narrowed.Spec.Selector = "narrowed", map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: "blue", v1alpha1.RevisionLabel: "1"}
+	api.Namespace, narrowed.Namespace = "prod", "prod"
+	for name, owner := range map[string]string{"sec/115 of nobody": "", "sec/210 of another Release": "renamed"} {
+		t.Run(name, func(t *testing.T) {
+			api.Labels = map[string]string{v1alpha1.ReleaseLabel: owner, v1alpha1.RoleLabel: v1alpha1.RoleActive}
+			r := newReader(t, api.DeepCopy(), narrowed.DeepCopy())
+			s, err := readWorld(t, release(), r, r)
+			if err != nil || len(s.Orphaned) != 1 || s.Orphaned[0].Name != "api" || s.Orphaned[0].Color != v1alpha1.Blue {
+				t.Errorf("it sees %+v, %v", s.Orphaned, err)
+			}
+		})
+	}
+}
+
+func TestErrors(t *testing.T) {
+	for kind, want := range map[string]string{
+		"ApprovalPolicy": "list ApprovalPolicies", "Pod": "list Pods of Release prod/shop", "Deployment": "get Deployment prod/shop-",
+		"Service": "get Service prod/shop", "PodDisruptionBudget": "list PodDisruptionBudgets in namespace prod", "EndpointSlice": "list EndpointSlices of Service prod/shop",
+	} {
+		t.Run(kind, func(t *testing.T) {
+			r := newReader(t, service("shop", nil))
+			r.broken = kind
+			if _, err := readWorld(t, release(), r, r); !errors.Is(err, errBroken) || !strings.Contains(err.Error(), want) {
+				t.Errorf("got %v, want %q around it", err, want)
+			}
+		})
+	}
+}
+
+// The policies protect a Service when the ReleaseIndex lists the Release, the Service and its
+// preview.
+func TestListed(t *testing.T) {
+	whole := v1alpha1.ReleaseIndex{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: v1alpha1.IndexName},
+		Releases:   map[string]bool{"shop": true}, Services: map[string]string{"shop": "shop", "shop-preview": "shop"},
+	}
+	for name, tc := range map[string]struct {
+		change func(*v1alpha1.ReleaseIndex)
+		listed bool
+	}{
+		"whole":           {func(*v1alpha1.ReleaseIndex) {}, true},
+		"elsewhere":       {func(i *v1alpha1.ReleaseIndex) { i.Namespace = "test" }, false},
+		"without Release": {func(i *v1alpha1.ReleaseIndex) { i.Releases = nil }, false},
+		"without Service": {func(i *v1alpha1.ReleaseIndex) { delete(i.Services, "shop") }, false},
+		"without preview": {func(i *v1alpha1.ReleaseIndex) { delete(i.Services, "shop-preview") }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			index := whole.DeepCopy()
+			tc.change(index)
+			if s := see(t, service("shop", nil), index); s.Services[0].Listed != tc.listed || s.IndexFull {
+				t.Errorf("it is listed: %t, and the index is full: %t", s.Services[0].Listed, s.IndexFull)
+			}
+		})
+	}
+}
+
+// indexer adds indexes to a fake client.
+type indexer struct{ *fake.ClientBuilder }
+
+func (i indexer) IndexField(_ context.Context, o client.Object, field string, extract client.IndexerFunc) error {
+	i.WithIndex(o, field, extract)
+	return nil
+}
+
+func TestLargeRecordIsReadOnce(t *testing.T) {
+	rel := release()
+	rel.Status.Revisions = []v1alpha1.PastRevision{{Revision: "shop-1"}}
+	record := &appsv1.ControllerRevision{ObjectMeta: meta("shop-1", v1alpha1.ReleaseLabel, rel.Name)}
+	record.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(rel, v1alpha1.GroupVersion.WithKind("Release"))}
+	record.Data.Raw = []byte(`{"padding":"` + strings.Repeat("x", 8<<10) + `"}`)
+	live := newReader(t, record)
+	o := observer(caches.NewClient(newReader(t, inCache(t, []client.Object{record})...), live), live, nil, key)
+	for range 2 {
+		if records := look(t, o, rel).Records; len(records) != 1 || records[0].Hash == "" || live.read["ControllerRevision"] != 1 {
+			t.Errorf("it sees %+v after it read %v", records, live.read)
+		}
+	}
+}
+
+// I1: A hash is remembered only until the spec changes, or another object has the name.
+func TestHashFollowsTheSpec(t *testing.T) {
+	r, rel := newReader(t), release()
+	o := observer(r, r, &observe.Memory{}, key)
+	for name, change := range map[string]func(){"a new generation": func() { rel.Generation++ }, "another Release": func() { rel.UID += "2" }} {
+		before := look(t, o, rel).SpecRevision
+		rel.Spec.ObservationSeconds++
+		if change(); look(t, o, rel).SpecRevision == before {
+			t.Errorf("%s has the same hash", name)
+		}
+	}
+}

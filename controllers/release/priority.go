@@ -1,0 +1,127 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package release
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/release/checks"
+	"github.com/countersign/countersign/controllers/release/observe"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+)
+
+// These are the priorities in the queue, from the lowest.
+const (
+	progressPriority = iota
+	votePriority
+	// uncheckedPriority is for a switch whose checks have not started.
+	uncheckedPriority
+	// rollbackPriority is for a rollback, and for each failure that can cause one.
+	rollbackPriority
+)
+
+// priorityOf returns the priority of the next step of a Release.
+//
+//guard:i14
+func priorityOf(rel *v1alpha1.Release, st *v1alpha1.ReleaseStatus) int {
+	sw, active := st.Switch, st.Active
+	switch {
+	case rel.Annotations[v1alpha1.RollbackAnnotation] != "",
+		sw.InFlight() && (sw.Reason == v1alpha1.SwitchRollback || sw.Reason == v1alpha1.SwitchRepair),
+		active != nil && (active.UnreadyTime != nil || active.FailureTime != nil):
+		return rollbackPriority
+	case sw.Moving() && len(sw.To.AfterSwitch) > 0:
+		return uncheckedPriority
+	case sw.Moving() && rel.Status.Epoch != st.Epoch: // its commit has failed
+		return votePriority
+	}
+	return progressPriority
+}
+
+// keepPriority keeps an urgent Release in the queue. The queue merges each event with that entry, so the next step is
+// urgent whichever object causes it.
+//
+//guard:i14
+func keepPriority(r reconcile.Reconciler) reconcile.Func {
+	return func(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+		result, err := r.Reconcile(ctx, req)
+		if err == nil && result.RequeueAfter == 0 && result.Priority != nil && *result.Priority > progressPriority {
+			result.RequeueAfter = time.Hour
+		}
+		return result, err
+	}
+}
+
+// prioritized returns a handler that adds the Releases of an object with a priority. before is nil for a new object
+// and for a generic event, and after is nil for a deleted object.
+func prioritized(find handler.MapFunc, priority func(before, after client.Object) int) handler.EventHandler {
+	add := func(ctx context.Context, q requestQueue, before, after client.Object) {
+		var requests []reconcile.Request
+		for _, o := range []client.Object{before, after} {
+			if o != nil {
+				requests = append(requests, find(ctx, o)...)
+			}
+		}
+		options := priorityqueue.AddOpts{Priority: new(priority(before, after))}
+		q.(priorityqueue.PriorityQueue[reconcile.Request]).AddWithOpts(options, slices.Compact(requests)...)
+	}
+	return handler.Funcs{
+		CreateFunc:  func(ctx context.Context, e event.CreateEvent, q requestQueue) { add(ctx, q, nil, e.Object) },
+		UpdateFunc:  func(ctx context.Context, e event.UpdateEvent, q requestQueue) { add(ctx, q, e.ObjectOld, e.ObjectNew) },
+		DeleteFunc:  func(ctx context.Context, e event.DeleteEvent, q requestQueue) { add(ctx, q, e.Object, nil) },
+		GenericFunc: func(ctx context.Context, e event.GenericEvent, q requestQueue) { add(ctx, q, nil, e.Object) },
+	}
+}
+
+// releasePriority is the priority of a changed Release.
+//
+//guard:i14
+func releasePriority(before, after client.Object) int {
+	rel, exists := after.(*v1alpha1.Release)
+	if !exists {
+		return progressPriority
+	}
+	priority := priorityOf(rel, &rel.Status)
+	for key, receipt := range rel.Annotations {
+		if before != nil && strings.HasPrefix(key, v1alpha1.ReceiptPrefix) && before.GetAnnotations()[key] != receipt {
+			return max(priority, votePriority)
+		}
+	}
+	return priority
+}
+
+// podPriority is the priority of a changed Pod.
+//
+//guard:i14
+func podPriority(before, after client.Object) int {
+	serves := func(o client.Object) bool {
+		pod, exists := o.(*corev1.Pod)
+		return exists && pod.DeletionTimestamp == nil && observe.IsReady(pod)
+	}
+	if serves(before) && !serves(after) {
+		return rollbackPriority
+	}
+	return progressPriority
+}
+
+// checkPriority returns the priority of a Release with a new result of a check.
+//
+//guard:i14
+func checkPriority(runner checks.Runner) func(_, release client.Object) int {
+	return func(_, release client.Object) int {
+		if slices.ContainsFunc(runner.Results(client.ObjectKeyFromObject(release)), func(r checks.Result) bool { return r.State == v1alpha1.CheckFailed }) {
+			return rollbackPriority
+		}
+		return progressPriority
+	}
+}

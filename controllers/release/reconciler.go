@@ -1,0 +1,278 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package release
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/release/act"
+	"github.com/countersign/countersign/controllers/release/checks"
+	"github.com/countersign/countersign/controllers/release/observe"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/countersign/countersign/controllers/rules/rollout"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+)
+
+// conflictDelay is the delay after a conflict. The watch usually reports the change of the other
+// writer earlier.
+const conflictDelay = 20 * time.Millisecond
+
+// terminatingDelay is the delay while the namespace is being deleted. Nothing can be created
+// there, and usually the Release is deleted next.
+const terminatingDelay = time.Second
+
+// maxBackoff is the longest delay after an error. It is short, because an automatic rollback can become
+// necessary at any time, and people can make a write fail.
+const maxBackoff = 10 * time.Second
+
+// Reporter reports committed decisions as events, metrics and traces.
+type Reporter interface {
+	// Report reports one committed decision.
+	Report(rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, notices []rollout.Notice)
+	// Conflict counts a write that failed because the object had changed.
+	Conflict()
+	// Gone removes the metrics of a deleted Release.
+	Gone(release types.NamespacedName)
+}
+
+// Gate reports whether the admission policies and the webhook still protect votes.
+type Gate interface {
+	// State returns the result of the last self-test.
+	State() rollout.Gate
+	// Try tests the gate for a promotion, and returns its state.
+	Try(ctx context.Context) rollout.Gate
+}
+
+// Reconciler reconciles Releases. It makes no decisions of its own: rollout.Decide does.
+type Reconciler struct {
+	// Client writes, and reads from the cache.
+	Client client.Client
+	// Live reads from the API server.
+	Live client.Reader
+	// Slices reads the EndpointSlices that Kubernetes does not create from selectors.
+	Slices client.Reader
+	Checks checks.Runner
+	// Verifier verifies receipts.
+	Verifier *receipt.Verifier
+	// Gate is tested before each promotion. If it is nil, the operator promotes nothing.
+	Gate Gate
+	// Hasher hashes the data of ConfigMaps and Secrets. Memory caches these hashes.
+	Hasher configcopy.Hasher
+	Memory *observe.Memory
+	// People says which users are people.
+	People identity.Rule
+	// Cluster is the ID of the cluster.
+	Cluster string
+	Now     func() time.Time
+	// Authorizer asks RBAC who may approve. If it is nil, approvals that depend on RBAC do not count.
+	Authorizer Authorizer
+	// WebURL is the address of the web pages. Optional.
+	WebURL string
+	// Reporter is optional.
+	Reporter Reporter
+
+	memory memory
+}
+
+// Reconcile handles one Release: read, decide, confirm, commit, act, report.
+//
+//guard:i1
+func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+	rel := &v1alpha1.Release{}
+	if err := r.Client.Get(ctx, req.NamespacedName, rel); err != nil {
+		if apierrors.IsNotFound(err) {
+			r.Checks.Forget(req.NamespacedName)
+			r.memory.forget(req.NamespacedName)
+			if r.Reporter != nil {
+				r.Reporter.Gone(req.NamespacedName)
+			}
+			return reconcile.Result{}, nil
+		}
+		return reconcile.Result{}, fmt.Errorf("get Release %s: %w", req, err)
+	}
+	w, err := r.read(ctx, rel)
+	if err != nil {
+		return r.unread(ctx, rel, err)
+	}
+	if r.memory.outdated(&w) {
+		return reconcile.Result{RequeueAfter: conflictDelay}, nil
+	}
+	decision, err := r.confirm(ctx, w, rollout.Decide(w))
+	if err != nil {
+		return r.unread(ctx, rel, err)
+	}
+	r.memory.read(rel)
+	result, err := r.apply(ctx, rel, &w, decision)
+	result.Priority = new(priorityOf(rel, &decision.Status))
+	return result, err
+}
+
+// read returns everything that a decision depends on.
+//
+//guard:i1
+func (r *Reconciler) read(ctx context.Context, rel *v1alpha1.Release) (rollout.World, error) {
+	// The gate comes first. A new leader may still have old keys, and its gate is not intact until it has the current ones.
+	var gate rollout.Gate
+	if r.Gate != nil {
+		gate = r.Gate.State()
+	}
+	observer := observe.Observer{
+		Client: r.Client, Live: r.Live, Slices: r.Slices, Verifier: r.Verifier, Hasher: r.Hasher, Memory: r.Memory,
+		Cluster: r.Cluster, People: r.People, Written: r.memory.of(rel).written,
+	}
+	watched := r.Checks.Since()
+	w, err := observer.Read(ctx, rel, r.Checks.Results(client.ObjectKeyFromObject(rel)), r.Now())
+	if err != nil {
+		return w, err
+	}
+	w.Gate, w.URL = gate, rel.PageURL(r.WebURL)
+	r.memory.recall(&w, watched)
+	return w, nil
+}
+
+// apply commits a decision, acts on it, and reports it.
+//
+//guard:i9
+func (r *Reconciler) apply(ctx context.Context, rel *v1alpha1.Release, w *rollout.World, decision rollout.Decision) (reconcile.Result, error) {
+	before := rel.Status
+	decision, postponed := rollout.Postpone(w, decision)
+	if err := r.commit(ctx, rel, decision); err != nil {
+		return r.retryAfter(err)
+	}
+	r.memory.committed(w, postponed)
+	r.Checks.Sync(client.ObjectKeyFromObject(rel), decision.Checks)
+	actor := &act.Actor{Client: r.Client, Live: r.Live, Hasher: r.Hasher, Now: r.Now}
+	err := actor.Do(ctx, rel, decision.Actions)
+	r.memory.wrote(rel, actor)
+	return r.report(ctx, rel, before, decision, err)
+}
+
+// report reports a committed decision, and schedules the next one. err is the error of its actions.
+//
+//guard:i12
+func (r *Reconciler) report(
+	ctx context.Context, rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, decision rollout.Decision, err error,
+) (reconcile.Result, error) {
+	over := r.memory.record(rel, err)
+	notices := decision.Notices
+	if act.IsRefused(err) {
+		notices = append(slices.Clone(notices), rollout.WriteRefused(err.Error()))
+	}
+	if r.Reporter != nil && (len(notices) > 0 || r.memory.of(rel).postponed.IsZero()) {
+		r.Reporter.Report(rel, before, notices)
+	}
+	if act.IsRefused(err) {
+		log.FromContext(ctx).Error(err, "The API server refused a write")
+		next := r.wake(decision)
+		if next.RequeueAfter == 0 || next.RequeueAfter > maxBackoff {
+			next.RequeueAfter = maxBackoff
+		}
+		return next, nil
+	}
+	if err != nil {
+		return r.retryAfter(err)
+	}
+	if over {
+		return reconcile.Result{RequeueAfter: time.Millisecond}, nil // the status still has the refusal
+	}
+	return r.wake(decision), nil
+}
+
+// commit writes the status before the operator changes anything else. The patch fails if the
+// status has changed since the decision.
+//
+// Votes are annotations, so a promotion also tests the resourceVersion. Other decisions do not,
+// because people and programs can change labels, annotations or the scale at any time.
+//
+//guard:i7
+func (r *Reconciler) commit(ctx context.Context, rel *v1alpha1.Release, d rollout.Decision) error {
+	if equality.Semantic.DeepEqual(rel.Status, d.Status) {
+		if len(d.Actions) == 0 {
+			return nil
+		}
+		return r.verifyStatus(ctx, rel)
+	}
+	patch := act.Patch{}.Test(rel.UID, "metadata", "uid")
+	// The first write creates the status, so there is no field to test.
+	if d.Promotes() || rel.Status.Writes == 0 {
+		patch = patch.Test(rel.ResourceVersion, "metadata", "resourceVersion")
+	} else {
+		patch = patch.Test(rel.Status.Writes, "status", "writes")
+	}
+	d.Status.Writes++
+	patch = patch.Set(d.Status, "status")
+	written := &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: rel.Name}}
+	if err := act.Moved(r.Client.Status().Patch(ctx, written, patch)); err != nil {
+		return fmt.Errorf("write the status of Release %s/%s: %w", rel.Namespace, rel.Name, err)
+	}
+	// The spec and metadata stay as they were when the operator decided on the actions.
+	rel.Status, rel.ResourceVersion = written.Status, written.ResourceVersion
+	return nil
+}
+
+// verifyStatus returns a conflict if the API server has a newer status than rel. Actions that need no new status still
+// must not follow from an outdated one.
+//
+//guard:i7
+func (r *Reconciler) verifyStatus(ctx context.Context, rel *v1alpha1.Release) error {
+	live := &v1alpha1.Release{}
+	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(rel), live); err != nil {
+		return fmt.Errorf("get Release %s/%s: %w", rel.Namespace, rel.Name, err)
+	}
+	if live.UID != rel.UID || live.Status.Writes != rel.Status.Writes {
+		return act.Changed("the status")
+	}
+	return nil
+}
+
+// unreadFor is how long reads may fail before the status says so.
+const unreadFor = 5 * time.Second
+
+// unread handles a failed read. If that lasts, it reports in the status that the rest of it can be outdated.
+//
+//guard:i12
+func (r *Reconciler) unread(ctx context.Context, rel *v1alpha1.Release, err error) (reconcile.Result, error) {
+	if now := r.Now(); now.Sub(r.memory.unreadSince(rel, now)) >= unreadFor {
+		before, d := rel.Status, rollout.Unread(rel, err.Error(), now)
+		if r.commit(ctx, rel, d) == nil && r.Reporter != nil {
+			r.Reporter.Report(rel, before, d.Notices)
+		}
+	}
+	return reconcile.Result{}, err
+}
+
+// retryAfter handles errors. After a conflict, the operator decides again soon, and logs nothing.
+func (r *Reconciler) retryAfter(err error) (reconcile.Result, error) {
+	if apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) {
+		return reconcile.Result{RequeueAfter: terminatingDelay}, nil
+	}
+	if apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) || apierrors.IsNotFound(err) || act.IsOutdated(err) {
+		if r.Reporter != nil {
+			r.Reporter.Conflict()
+		}
+		return reconcile.Result{RequeueAfter: conflictDelay}, nil
+	}
+	return reconcile.Result{}, err
+}
+
+// wake schedules the next reconcile if time alone will change the decision.
+func (r *Reconciler) wake(d rollout.Decision) reconcile.Result {
+	if d.WakeAt.IsZero() {
+		return reconcile.Result{}
+	}
+	return reconcile.Result{RequeueAfter: max(d.WakeAt.Sub(r.Now()), time.Millisecond)}
+}

@@ -1,0 +1,266 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package release
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/process/access"
+	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/controllers/release/checks"
+	"github.com/countersign/countersign/controllers/release/observe"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/go-logr/logr"
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/workqueue"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+	"sigs.k8s.io/controller-runtime/pkg/source"
+)
+
+// Indexes find Releases by the Services in their spec, and by the ConfigMaps and Secrets in
+// their template.
+const (
+	serviceIndex = "spec.services.name"
+	configIndex  = "spec.template.config"
+)
+
+// Options configures Setup.
+type Options struct {
+	// Verifier verifies receipts.
+	Verifier *receipt.Verifier
+	// Gate is tested before each promotion.
+	Gate Gate
+	// ReconcileAll triggers a reconcile of all Releases. It receives an event when the state of
+	// the gate or the trusted keys change. Optional.
+	ReconcileAll <-chan event.GenericEvent
+	// ConfigKey is the key for hashes of Secrets.
+	ConfigKey []byte
+	// Cluster is the ID of the cluster.
+	Cluster string
+	// People says which users are people.
+	People identity.Rule
+	// Workers is the number of Releases to reconcile at the same time. Defaults to 1.
+	Workers int
+	// WebURL is the address of the web pages. Optional.
+	WebURL string
+	// Reporter reports events and metrics. Optional.
+	Reporter Reporter
+}
+
+// Setup adds the reconciler to a manager.
+func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
+	changed := make(chan event.GenericEvent, 256)
+	live := &caches.Lists{Reader: caches.Live{Reader: mgr.GetAPIReader()}, API: mgr.GetAPIReader(), EmptyNamespace: v1alpha1.ProbeNamespace}
+	runner := checks.NewProber(live, func(release types.NamespacedName) {
+		select {
+		case changed <- event.GenericEvent{Object: &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: release.Namespace, Name: release.Name}}}:
+		case <-ctx.Done():
+		}
+	})
+	if err := mgr.Add(runner); err != nil {
+		return fmt.Errorf("add the checks: %w", err)
+	}
+	authorizer, err := access.ForManager(mgr)
+	if err != nil {
+		return err
+	}
+	foreign, err := caches.ForeignSlices(ctx, mgr)
+	if err != nil {
+		return err
+	}
+	r := &Reconciler{
+		Client: caches.NewClient(mgr.GetClient(), live), Live: live, Slices: foreign, Checks: runner,
+		Verifier: o.Verifier, Hasher: configcopy.NewHasher(o.ConfigKey), Memory: &observe.Memory{}, Gate: o.Gate,
+		Cluster: o.Cluster, Now: time.Now, Reporter: o.Reporter,
+		Authorizer: authorizer, WebURL: o.WebURL, People: o.People,
+	}
+	if err := caches.Index(ctx, mgr.GetFieldIndexer()); err != nil {
+		return err
+	}
+	err = mgr.GetFieldIndexer().IndexField(ctx, &v1alpha1.Release{}, serviceIndex, serviceNames)
+	if err != nil {
+		return fmt.Errorf("index Releases by Service: %w", err)
+	}
+	if err := mgr.GetFieldIndexer().IndexField(ctx, &v1alpha1.Release{}, configIndex, configNames); err != nil {
+		return fmt.Errorf("index Releases by ConfigMap and Secret: %w", err)
+	}
+	// The status of a PodDisruptionBudget changes with each Pod, so the operator ignores it.
+	specOrLabels := builder.WithPredicates(predicate.Or[client.Object](predicate.GenerationChangedPredicate{}, predicate.LabelChangedPredicate{}))
+	workers := max(1, o.Workers)
+	labeled := handler.EnqueueRequestsFromMapFunc(byLabel)
+	b := ctrl.NewControllerManagedBy(mgr).
+		Named("release").
+		Watches(&v1alpha1.Release{}, prioritized(itself, releasePriority)).
+		Watches(&appsv1.Deployment{}, labeled, builder.WithPredicates(caches.Changed)).
+		Watches(&corev1.Pod{}, prioritized(byLabel, podPriority), builder.WithPredicates(caches.Changed)).
+		Watches(&batchv1.Job{}, labeled).
+		Watches(&appsv1.ControllerRevision{}, labeled).
+		Watches(&discoveryv1.EndpointSlice{}, labeled).
+		Watches(&policyv1.PodDisruptionBudget{}, handler.EnqueueRequestsFromMapFunc(r.byBudget), specOrLabels).
+		Watches(&corev1.Service{}, handler.EnqueueRequestsFromMapFunc(r.byService)).
+		WatchesMetadata(&corev1.ConfigMap{}, handler.EnqueueRequestsFromMapFunc(r.byConfig(v1alpha1.ConfigMap))).
+		WatchesMetadata(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(r.byConfig(v1alpha1.Secret))).
+		Watches(&v1alpha1.ApprovalPolicy{}, handler.EnqueueRequestsFromMapFunc(r.byPolicy)).
+		Watches(&v1alpha1.CheckTemplate{}, handler.EnqueueRequestsFromMapFunc(r.all)).
+		Watches(&v1alpha1.ReleaseIndex{}, listed).
+		WatchesRawSource(source.Kind[client.Object](foreign, caches.Slice(), handler.EnqueueRequestsFromMapFunc(r.byEndpoints))).
+		WatchesRawSource(source.Channel(changed, prioritized(itself, checkPriority(runner)))).
+		WithOptions(controller.Options{
+			EnableWarmup:            new(true), // a new leader does not have to list all objects before a rollback
+			MaxConcurrentReconciles: workers,
+			NewQueue: func(name string, retries workqueue.TypedRateLimiter[reconcile.Request]) requestQueue {
+				return newFairQueue(name, retries, workers)
+			},
+			RateLimiter: workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](5*time.Millisecond, maxBackoff),
+		}).
+		WithLogConstructor(releaseLogger(mgr.GetLogger()))
+	if o.ReconcileAll != nil {
+		b.WatchesRawSource(source.Channel(o.ReconcileAll, handler.EnqueueRequestsFromMapFunc(r.all)))
+	}
+	return b.Complete(keepPriority(r))
+}
+
+// releaseLogger returns the logger of a reconcile. It uses the same keys as Release.LogValues.
+func releaseLogger(base logr.Logger) func(*reconcile.Request) logr.Logger {
+	return func(req *reconcile.Request) logr.Logger {
+		if req == nil {
+			return base.WithValues("controller", "release")
+		}
+		return base.WithValues("controller", "release", "namespace", req.Namespace, "release", req.Name)
+	}
+}
+
+func serviceNames(o client.Object) []string {
+	rel, ok := o.(*v1alpha1.Release)
+	if !ok {
+		return nil
+	}
+	var names []string
+	for _, s := range rel.RoutedServices() {
+		names = append(names, s.Name, s.PreviewServiceName())
+	}
+	return names
+}
+
+func configNames(o client.Object) []string {
+	rel, ok := o.(*v1alpha1.Release)
+	if !ok {
+		return nil
+	}
+	return caches.Config(rel)
+}
+
+func itself(_ context.Context, release client.Object) []reconcile.Request {
+	return []reconcile.Request{{NamespacedName: client.ObjectKeyFromObject(release)}}
+}
+
+func byLabel(_ context.Context, o client.Object) []reconcile.Request {
+	name := o.GetLabels()[v1alpha1.ReleaseLabel]
+	if name == "" {
+		return nil
+	}
+	return []reconcile.Request{{NamespacedName: types.NamespacedName{Namespace: o.GetNamespace(), Name: name}}}
+}
+
+// byService finds the Release that owns a Service, and Releases that wait for the Service to
+// exist.
+func (r *Reconciler) byService(ctx context.Context, o client.Object) []reconcile.Request {
+	return append(byLabel(ctx, o), r.naming(ctx, client.ObjectKeyFromObject(o))...)
+}
+
+// byEndpoints finds the Releases that use the Service of an EndpointSlice.
+func (r *Reconciler) byEndpoints(ctx context.Context, o client.Object) []reconcile.Request {
+	return r.naming(ctx, types.NamespacedName{Namespace: o.GetNamespace(), Name: o.GetLabels()[discoveryv1.LabelServiceName]})
+}
+
+// naming finds the Releases that use a Service as their active or preview Service.
+func (r *Reconciler) naming(ctx context.Context, service types.NamespacedName) []reconcile.Request {
+	return r.releases(ctx, client.InNamespace(service.Namespace), client.MatchingFields{serviceIndex: service.Name})
+}
+
+// byConfig finds the Releases whose template uses a ConfigMap or Secret. For a copy, it also
+// finds the Release that the copy belongs to.
+func (r *Reconciler) byConfig(kind v1alpha1.ConfigKind) handler.MapFunc {
+	return func(ctx context.Context, o client.Object) []reconcile.Request {
+		users := r.releases(ctx, client.InNamespace(o.GetNamespace()), client.MatchingFields{configIndex: caches.Key(kind, o.GetName())})
+		return append(byLabel(ctx, o), users...)
+	}
+}
+
+// byBudget finds the Releases whose Pods a PodDisruptionBudget can cover, or whose budget has its name.
+func (r *Reconciler) byBudget(ctx context.Context, o client.Object) (requests []reconcile.Request) {
+	for _, name := range caches.Concerned(o) {
+		if name == caches.AnyRelease {
+			return r.releases(ctx, client.InNamespace(o.GetNamespace()))
+		}
+		requests = append(requests, reconcile.Request{NamespacedName: types.NamespacedName{Namespace: o.GetNamespace(), Name: name}})
+	}
+	return requests
+}
+
+// byPolicy finds the Releases in the namespaces of an ApprovalPolicy.
+func (r *Reconciler) byPolicy(ctx context.Context, o client.Object) []reconcile.Request {
+	return slices.DeleteFunc(r.releases(ctx), func(release reconcile.Request) bool {
+		return !approval.Covers(o.(*v1alpha1.ApprovalPolicy), release.Namespace)
+	})
+}
+
+// listed finds Releases whose Services are new in the ReleaseIndex. These Releases wait for
+// that.
+var listed = handler.Funcs{
+	CreateFunc: func(_ context.Context, e event.CreateEvent, queue requestQueue) {
+		addListed(queue, &v1alpha1.ReleaseIndex{}, e.Object)
+	},
+	UpdateFunc: func(_ context.Context, e event.UpdateEvent, queue requestQueue) {
+		addListed(queue, e.ObjectOld, e.ObjectNew)
+	},
+}
+
+// addListed adds the Releases of Services that are in the newer index only.
+func addListed(queue requestQueue, before, after client.Object) {
+	known := before.(*v1alpha1.ReleaseIndex).Services
+	for service, release := range after.(*v1alpha1.ReleaseIndex).Services {
+		if known[service] != release {
+			queue.Add(reconcile.Request{NamespacedName: types.NamespacedName{Namespace: after.GetNamespace(), Name: release}})
+		}
+	}
+}
+
+// all finds all Releases. It is for objects that many of them use and that rarely change.
+func (r *Reconciler) all(ctx context.Context, _ client.Object) []reconcile.Request {
+	return r.releases(ctx)
+}
+
+// releases lists the names of Releases in the cache.
+func (r *Reconciler) releases(ctx context.Context, options ...client.ListOption) []reconcile.Request {
+	var list v1alpha1.ReleaseList
+	if err := r.Client.List(ctx, &list, append(options, client.UnsafeDisableDeepCopy)...); err != nil {
+		ctrl.LoggerFrom(ctx).Error(err, "Cannot list the Releases that use a changed object")
+	}
+	requests := make([]reconcile.Request, len(list.Items))
+	for i := range list.Items {
+		requests[i].NamespacedName = client.ObjectKeyFromObject(&list.Items[i])
+	}
+	return requests
+}

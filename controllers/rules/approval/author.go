@@ -1,0 +1,77 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package approval
+
+import (
+	"slices"
+
+	"github.com/countersign/countersign/controllers/rules/identity"
+)
+
+// unknown describes the first change without a known human author, for example one that a program
+// made. It is empty if every author is known.
+//
+//guard:i6
+func (s Subject) unknown() string {
+	for _, author := range set(s.Authors) {
+		if !s.People.IsPerson(author) {
+			return author + " changed this release for an unknown person"
+		}
+	}
+	if s.UnknownAuthorOf != "" {
+		return "it is unknown who changed " + s.UnknownAuthorOf
+	}
+	return ""
+}
+
+// requireExtraApproval handles changes by an unknown author. Any voter could be that author, so
+// each policy requires one more person than usual.
+//
+// There is also one more seat over all policies together. Otherwise the same person could be the
+// extra approver of several policies. The rules that a Release adds do not count here: its authors
+// choose them, and could name people who fill this seat.
+//
+//guard:i6
+func (e *electorate) requireExtraApproval() {
+	first := slices.IndexFunc(e.policies, func(p Policy) bool { return !p.added() })
+	if e.unknown == "" || first < 0 {
+		return
+	}
+	extra := place{policy: first, seats: 1, extra: true, rule: Rule{Name: RuleUnknownAuthor}, broken: "nobody can satisfy any rule of the policies"}
+	for i := range e.policies {
+		p := &e.policies[i]
+		if p.added() {
+			continue
+		}
+		seats := 0
+		for _, where := range e.places {
+			if where.policy != i {
+				continue
+			}
+			seats += where.seats
+			if where.broken == "" {
+				extra.broken = ""
+				extra.among = append(extra.among, where.among...)
+				extra.rule.Users = append(extra.rule.Users, where.rule.Users...)
+				extra.rule.Groups = append(extra.rule.Groups, where.rule.Groups...)
+			}
+		}
+		p.MinDistinctApprovers = max(p.MinDistinctApprovers, seats) + 1
+	}
+	e.places = append(e.places, extra)
+}
+
+// ThroughProgram begins the result of ChangedByProgram.
+const ThroughProgram = "this release through "
+
+// ChangedByProgram returns a value for UnknownAuthorOf if only the cluster's rule shows that an author is
+// a program. Approvers cannot read that rule, so the status has to say it.
+func ChangedByProgram(rule identity.Rule, authors []string) string {
+	for _, author := range authors {
+		if !rule.IsPerson(author) && (identity.Rule{}).IsPerson(author) {
+			return ThroughProgram + author
+		}
+	}
+	return ""
+}

@@ -1,0 +1,162 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package approval_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/identity"
+)
+
+const bot = "system:serviceaccount:argocd:app"
+
+// TestUnknownAuthors checks the extra approval for changes by an unknown author. Any voter could be
+// that author.
+func TestUnknownAuthors(t *testing.T) {
+	of := func() approval.Subject {
+		return approval.Subject{Digest: candidate, Authors: []string{bot}, AuthorsKnown: true}
+	}
+	qa := policy("a", group("qa", 1, "qa"))
+	ops := policy("b", group("ops", 1, "ops"))
+	again := policy("c", group("qa", 1, "qa"))
+	refusing := with(policy("d", group("qa", 1, "qa")), func(p *approval.Policy) { p.RefuseUnknownAuthor = true })
+	people := []approval.Vote{yes("alice", "qa"), yes("quinn", "qa"), yes("olga", "ops"), yes("oscar", "ops")}
+	cases(t, map[string]evaluation{
+		"sec/51 alone": {reason: "one person is not enough", policies: []approval.Policy{qa}, subject: of(), votes: people[:1],
+			because: v1alpha1.ReasonAwaitingApproval, filled: "1/2", seats: []string{"a/qa=alice"}, missing: []string{"a/unknownAuthorPolicy:1"}, message: "a change has an unknown author"},
+		"sec/51 one more": {reason: "two people are enough", policies: []approval.Policy{qa}, subject: of(), votes: people[:2],
+			outcome: approval.Approved, because: v1alpha1.ReasonQuorumMet, filled: "2/2", seats: []string{"a/qa=quinn", "a/unknownAuthorPolicy=alice"}},
+		"sec/51 of every policy": {reason: "each policy needs its own extra approver", policies: []approval.Policy{qa, ops}, subject: of(),
+			votes: []approval.Vote{people[0], people[1], people[2]}, because: v1alpha1.ReasonAwaitingApproval, filled: "3/4",
+			seats: []string{"a/qa=quinn", "a/unknownAuthorPolicy=alice", "b/ops=olga"}, missing: []string{"b/minDistinctApprovers:1"}},
+		"sec/51 of every policy, the first too": {reason: "a person who matches no rule of a policy is not its extra approver", policies: []approval.Policy{qa, ops}, subject: of(),
+			votes: []approval.Vote{people[0], people[2], people[3]}, because: v1alpha1.ReasonAwaitingApproval, filled: "3/4",
+			seats: []string{"a/qa=alice", "a/unknownAuthorPolicy=olga", "b/ops=oscar"}, missing: []string{"a/minDistinctApprovers:1"}},
+		"sec/51 of every policy, all": {reason: "one person can be the extra approver of both policies", policies: []approval.Policy{qa, ops}, subject: of(), votes: people,
+			outcome: approval.Approved, because: v1alpha1.ReasonQuorumMet, filled: "4/4", seats: []string{"a/qa=alice", "a/unknownAuthorPolicy=olga", "b/ops=oscar"}},
+		"sec/51 and one in total": {reason: "two policies with the same approvers still need one extra seat together", policies: []approval.Policy{qa, again}, subject: of(), votes: people[:2],
+			because: v1alpha1.ReasonAwaitingApproval, filled: "3/4", seats: []string{"a/qa=quinn", "c/qa=alice"}, missing: []string{"a/unknownAuthorPolicy:1"}},
+		"sec/200 nor by people whom the Release names": {reason: "the author of a change cannot choose the extra approver", policies: []approval.Policy{qa, again, policy(approval.AddedName, users("x", 1, "carol", "dana"))},
+			subject: of(), votes: append([]approval.Vote{yes("carol"), yes("dana")}, people[:2]...),
+			because: v1alpha1.ReasonAwaitingApproval, filled: "4/5", seats: []string{"Release/x=carol", "a/qa=quinn", "c/qa=alice"}, missing: []string{"a/unknownAuthorPolicy:1"}},
+		"sec/51 refused": {reason: "a policy can refuse unknown authors", policies: []approval.Policy{qa, refusing}, subject: of(), votes: people,
+			outcome: approval.Blocked, because: v1alpha1.ReasonAuthorsUnknown, message: "policy d refuses unknown authors; a person has to apply the change"},
+		"Expired": {reason: "an approval for the extra seat expires as under the rule that its voter matches", policies: []approval.Policy{ops, with(again, validFor(10*time.Hour))}, subject: of(),
+			votes:   []approval.Vote{people[2], aged(11*time.Hour, yes("alice", "qa")), people[1]},
+			because: v1alpha1.ReasonAwaitingApproval, seats: []string{"b/ops=olga", "c/qa=quinn"}},
+	})
+	silent := approval.Policy{Name: "company", Windows: nightly(), RefuseUnknownAuthor: true}
+	cases(t, map[string]evaluation{
+		"sec/163 refused by a policy without rules": {reason: "each policy can refuse unknown authors", policies: []approval.Policy{qa, silent}, subject: of(), votes: people,
+			outcome: approval.Blocked, because: v1alpha1.ReasonAuthorsUnknown, message: "policy company refuses unknown authors"},
+	})
+	if ok, why := approval.Eligibility([]approval.Policy{refusing}, of(), "alice", []string{"qa"}); ok || !strings.Contains(why.String(), "a person has to apply the change") {
+		t.Errorf("alice is eligible: %v (%s)", ok, why)
+	}
+}
+
+// TestExtraApprovers checks whom the verdict names for the extra approval.
+func TestExtraApprovers(t *testing.T) {
+	subject := approval.Subject{Digest: candidate, Authors: []string{bot}, AuthorsKnown: true}
+	byRBAC, broken := group("ops", 1), users("broken", 0, "eve")
+	byRBAC.RBAC = true
+	got := approval.Evaluate([]approval.Policy{policy("a", users("leads", 1, "lea"), group("qa", 1, "qa"), byRBAC, broken)}, subject, nil, noon())
+	for _, m := range got.Missing {
+		if m.Rule == approval.RuleUnknownAuthor {
+			if !slices.Equal(m.Users, []string{"lea"}) || !slices.Equal(m.Groups, []string{"qa"}) || len(m.ByRBAC) != 1 || m.Broken != "" {
+				t.Errorf("got %+v", m)
+			}
+			return
+		}
+	}
+	t.Errorf("no extra approval is missing: %+v", got)
+}
+
+// A Release cannot bring its own policy, so its rules alone have no extra seat.
+func TestNoExtraSeatWithoutPolicies(t *testing.T) {
+	subject := approval.Subject{Digest: candidate, Authors: []string{bot}, AuthorsKnown: true}
+	if ok, why := approval.Eligibility([]approval.Policy{policy(approval.AddedName, users("x", 1, "dana"))}, subject, "carol", nil); ok || strings.Contains(why.String(), approval.RuleUnknownAuthor) {
+		t.Errorf("carol is eligible: %v (%s)", ok, why)
+	}
+}
+
+// TestSeatlessPolicies checks policies that have only windows or a change freeze. They require no
+// approvals and change nothing for other policies.
+func TestSeatlessPolicies(t *testing.T) {
+	freeze := v1alpha1.ApprovalPolicy{Spec: v1alpha1.ApprovalPolicySpec{Namespaces: []string{"*"}, ChangeFreeze: &v1alpha1.ChangeFreeze{Reason: "x"}}}
+	freeze.Name = "freeze"
+	added := []v1alpha1.ApprovalRule{{Name: "docs", RequiredApprovals: 1, Users: []string{"dan"}}}
+	t.Run("sec/08 a hold and what a Release adds are no policy", func(t *testing.T) {
+		got := approval.Applicable([]v1alpha1.ApprovalPolicy{freeze}, "prod", added)
+		if len(got) != 1 || got[0].Name != "freeze" {
+			t.Errorf("got %+v", got)
+		}
+	})
+	t.Run("they shorten no approval that a Release adds", func(t *testing.T) {
+		got := approval.Applicable([]v1alpha1.ApprovalPolicy{freeze, policyFor("a", 2, "*")}, "prod", added)
+		if len(got) != 3 || got[0].Name != approval.AddedName || got[0].ValidFor.Hours() != 2 {
+			t.Errorf("got %+v", got)
+		}
+	})
+}
+
+func TestUnknownAuthorsByDefault(t *testing.T) {
+	if approval.FromSpec("p", v1alpha1.ApprovalPolicySpec{}).RefuseUnknownAuthor {
+		t.Error("a policy without unknownAuthorPolicy refuses unknown authors")
+	}
+}
+
+func TestUnknownAuthorWithOnlyAddedRules(t *testing.T) {
+	evaluation{
+		reason:   "if no policy has rules, an unknown author adds no seat",
+		policies: []approval.Policy{{Name: "test", WithoutApproval: true}, policy(approval.AddedName, users("qa", 1, "bob"))},
+		subject:  approval.Subject{Digest: candidate, Authors: []string{bot}, AuthorsKnown: true},
+		votes:    []approval.Vote{yes("bob")},
+		outcome:  approval.Approved, because: v1alpha1.ReasonQuorumMet, filled: "1/1", seats: []string{approval.AddedName + "/qa=bob"},
+	}.run(t)
+}
+
+// The operator judges by the names of people itself, so a changed rule also applies to earlier votes and changes.
+func TestOnlyNamedUsersArePeople(t *testing.T) {
+	rule, err := identity.ParseRule("dev|alice|bob", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := policy("qa", group("qa", 1, "qa"))
+	p.BreakGlass = &approval.BreakGlass{Groups: []string{"qa"}}
+	policies := []approval.Policy{p}
+	by := func(author string) approval.Subject {
+		return approval.Subject{Digest: candidate, Authors: []string{author}, AuthorsKnown: true, People: rule}
+	}
+	for name, tc := range map[string]struct {
+		author, voter string
+		want          bool
+	}{
+		"two people": {"dev", "alice", true}, "sec/239 a pipeline votes": {"dev", "ci", false}, "sec/239 a pipeline is the author": {"ci", "alice", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			votes := []approval.Vote{{Slot: "a", Decision: approval.Approve, Digest: candidate, User: tc.voter, Groups: []string{"qa"}, At: noon()}}
+			if got := approval.Evaluate(policies, by(tc.author), votes, noon()); got.QuorumMet != tc.want {
+				t.Errorf("the verdict is %q", got.Message)
+			}
+			if got, why := approval.MayBreakGlass(policies, by(tc.author), tc.voter, []string{"qa"}); got != tc.want {
+				t.Errorf("break-glass is allowed: %t (%s)", got, why)
+			}
+		})
+	}
+	if ok, _ := approval.MayReview(policies, by("dev"), "bob", "ci", []string{"qa"}); ok {
+		t.Error("a pipeline may review a break-glass")
+	}
+	if got := approval.Unsatisfiable([]approval.Policy{p, policy("leads", users("leads", 1, "ci"))}, by("dev")); len(got) != 1 || !strings.Contains(got[0], "leads") {
+		t.Errorf("nobody can satisfy %q, want only the rule that names the pipeline", got)
+	}
+	if got := approval.ChangedByProgram(rule, []string{"dev", "system:certificate", "ci"}); got != "this release through ci" {
+		t.Errorf("the status says %q", got)
+	}
+}

@@ -1,0 +1,241 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package approval_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// emergency is a policy that lets members of sre use break-glass. It lists dev and dev2 as one
+// person, and erin and erin-admin as another.
+func emergency(name string) approval.Policy {
+	return with(policy(name, group("qa", 1, "qa")), same("erin", "erin", "erin-admin"), same("dev", "dev", "dev2"), func(p *approval.Policy) {
+		p.BreakGlass = &approval.BreakGlass{Groups: []string{"sre", "lead"}, ReviewWithin: 48 * time.Hour}
+	})
+}
+
+func breakGlass() approval.BreakGlassRequest {
+	return approval.BreakGlassRequest{Slot: "erin", Digest: candidate, Ticket: "INC-1", Reason: "checkout is down", User: "erin", Groups: []string{"sre"}, At: noon().Add(-time.Minute)}
+}
+
+func byDev() approval.Subject {
+	return approval.Subject{Digest: candidate, Authors: []string{"dev"}, AuthorsKnown: true}
+}
+
+func TestBreakGlassVoid(t *testing.T) {
+	for name, tc := range map[string]struct {
+		breakGlass func(*approval.BreakGlassRequest)
+		subject    func(*approval.Subject)
+		policies   []approval.Policy // nil: only emergency("a")
+		says       string            // empty: the request is valid
+	}{
+		"Stands":                            {},
+		"OtherGroup":                        {breakGlass: func(g *approval.BreakGlassRequest) { g.Groups = []string{"x", "lead"} }},
+		"TwoPolicies":                       {policies: []approval.Policy{emergency("a"), emergency("b")}},
+		"AddedPolicy":                       {policies: []approval.Policy{emergency("a"), policy(approval.AddedName, users("po", 1, "zoe"))}},
+		"OnlyAdded":                         {policies: []approval.Policy{with(emergency("a"), func(p *approval.Policy) { p.Name = approval.AddedName })}, says: "no ApprovalPolicy with rules covers"},
+		"NoPolicy":                          {policies: []approval.Policy{}, says: "no ApprovalPolicy with rules covers"},
+		"Unsigned":                          {breakGlass: func(g *approval.BreakGlassRequest) { g.Invalid = "it has no receipt" }, says: "it has no receipt"},
+		"Nobody":                            {breakGlass: func(g *approval.BreakGlassRequest) { g.User = "" }, says: "names no user"},
+		"NoTicket":                          {breakGlass: func(g *approval.BreakGlassRequest) { g.Ticket = "" }, says: "names no user, ticket or reason"},
+		"NoReason":                          {breakGlass: func(g *approval.BreakGlassRequest) { g.Reason = "" }, says: "names no user, ticket or reason"},
+		"OtherDigest":                       {breakGlass: func(g *approval.BreakGlassRequest) { g.Digest = another }, says: "it is for sha256:aaaaaaaaaaaa..."},
+		"NoDigest":                          {breakGlass: func(g *approval.BreakGlassRequest) { g.Digest = "" }, subject: func(s *approval.Subject) { s.Digest = "" }, says: "no digest"},
+		"Author":                            {breakGlass: func(g *approval.BreakGlassRequest) { g.User = "dev" }, says: "dev changed this release, so they cannot use break-glass"},
+		"AuthorElsewhere":                   {breakGlass: func(g *approval.BreakGlassRequest) { g.User = "dev2" }, says: "dev2 changed this release as dev, so they cannot"},
+		"AuthorsUnknown":                    {subject: func(s *approval.Subject) { s.AuthorsKnown = false }, says: "it is unknown who changed this release"},
+		"sec/123 part of an unknown author": {subject: func(s *approval.Subject) { s.UnknownAuthorOf = "ConfigMap settings" }, says: "it is unknown who changed ConfigMap settings, so break-glass is not possible"},
+		"Program":                           {breakGlass: func(g *approval.BreakGlassRequest) { g.User = "system:serviceaccount:ci:bot" }, says: "is not a person"},
+		"NotOnCall":                         {breakGlass: func(g *approval.BreakGlassRequest) { g.Groups = []string{"qa"} }, says: "only members of lead, sre can use break-glass"},
+		"NoGroup":                           {breakGlass: func(g *approval.BreakGlassRequest) { g.Groups = nil }, says: "only members of"},
+		"NotAllowed":                        {policies: []approval.Policy{emergency("a"), policy("b", group("qa", 1, "qa"))}, says: "policy b has no breakGlass"},
+		"EmptyGroups": {policies: []approval.Policy{with(emergency("a"), func(p *approval.Policy) { p.BreakGlass = &approval.BreakGlass{Groups: []string{""}} })},
+			breakGlass: func(g *approval.BreakGlassRequest) { g.Groups = []string{""} }, says: "policy a has no breakGlass"},
+		"Fresh":       {breakGlass: func(g *approval.BreakGlassRequest) { g.At = noon().Add(-time.Hour + time.Second) }},
+		"Expired":     {breakGlass: func(g *approval.BreakGlassRequest) { g.At = noon().Add(-time.Hour) }, says: "it has expired"},
+		"ShortPolicy": {breakGlass: func(g *approval.BreakGlassRequest) { g.At = noon().Add(-2 * time.Minute) }, policies: []approval.Policy{with(emergency("a"), validFor(2*time.Minute))}, says: "it has expired"},
+		"NoValidFor":  {policies: []approval.Policy{with(emergency("a"), validFor(0))}, says: "it has expired"},
+		"Future":      {breakGlass: func(g *approval.BreakGlassRequest) { g.At = noon().Add(2 * time.Minute) }, says: "in the future"},
+	} {
+		t.Run("sec/61 "+name, func(t *testing.T) {
+			g, s, policies := breakGlass(), byDev(), tc.policies
+			if tc.breakGlass != nil {
+				tc.breakGlass(&g)
+			}
+			if tc.subject != nil {
+				tc.subject(&s)
+			}
+			if policies == nil {
+				policies = []approval.Policy{emergency("a")}
+			}
+			why := approval.BreakGlassInvalid(policies, s, g, noon())
+			if (why == "") != (tc.says == "") || !strings.Contains(why, tc.says) || strings.HasSuffix(why, ".") {
+				t.Errorf("got %q, want %q", why, tc.says)
+			}
+		})
+	}
+}
+
+// TestBreakGlassHelps checks that break-glass replaces approvals and open windows, and nothing else.
+func TestBreakGlassHelps(t *testing.T) {
+	qa := policy("a", veto(group("qa", 1, "qa")))
+	closed := with(qa, func(p *approval.Policy) {
+		p.Windows = approval.Windows{Exclude: []approval.Window{{From: noon().Add(-time.Hour), To: noon().Add(time.Hour)}}}
+	})
+	held := policy("freeze")
+	held.ChangeFreeze = "INC-7"
+	for name, tc := range map[string]struct {
+		policies []approval.Policy
+		subject  func(*approval.Subject)
+		votes    []approval.Vote
+		because  string
+		helps    bool
+	}{
+		"Waits":          {policies: []approval.Policy{qa}, because: v1alpha1.ReasonAwaitingApproval, helps: true},
+		"Unsatisfiable":  {policies: []approval.Policy{policy("a", group("qa", 0, "qa"))}, because: v1alpha1.ReasonUnsatisfiable, helps: true},
+		"Closed":         {policies: []approval.Policy{closed}, votes: []approval.Vote{yes("quinn", "qa")}, because: v1alpha1.ReasonOutsideWindow, helps: true},
+		"Approved":       {policies: []approval.Policy{qa}, votes: []approval.Vote{yes("quinn", "qa")}, because: v1alpha1.ReasonQuorumMet, helps: true},
+		"Vetoed":         {policies: []approval.Policy{qa}, votes: []approval.Vote{no("quinn", "qa")}, because: v1alpha1.ReasonRejected},
+		"Held":           {policies: []approval.Policy{qa, held}, because: v1alpha1.ReasonChangeFreeze},
+		"HeldAndVetoed":  {policies: []approval.Policy{qa, held}, votes: []approval.Vote{no("quinn", "qa")}, because: v1alpha1.ReasonRejected},
+		"NoPolicy":       {because: v1alpha1.ReasonNoPolicy},
+		"AuthorsUnknown": {policies: []approval.Policy{qa}, subject: func(s *approval.Subject) { s.AuthorsKnown = false }, because: v1alpha1.ReasonAuthorsUnknown},
+	} {
+		t.Run("sec/61 "+name, func(t *testing.T) {
+			s := byDev()
+			if tc.subject != nil {
+				tc.subject(&s)
+			}
+			v := approval.Evaluate(tc.policies, s, tc.votes, noon())
+			if v.Reason != tc.because || v.BreakGlassHelps() != tc.helps {
+				t.Errorf("%s: BreakGlassHelps returns %v, want %s: %v", v.Reason, v.BreakGlassHelps(), tc.because, tc.helps)
+			}
+		})
+	}
+	if (approval.Verdict{}).BreakGlassHelps() || (approval.Verdict{Reason: v1alpha1.ReasonQuorumMet, Vetoes: []string{"quinn"}}).BreakGlassHelps() {
+		t.Error("BreakGlassHelps returns true without a verdict or for a veto")
+	}
+}
+
+func TestMayReview(t *testing.T) {
+	byRBAC := policy("b", approval.Rule{Name: "owner", RequiredApprovals: 1, RBAC: true})
+	for name, tc := range map[string]struct {
+		user      string
+		groups    []string
+		permitted []string
+		policies  []approval.Policy
+		says      string
+	}{
+		"Permitted":                 {user: "quinn", permitted: []string{"b.owner"}, policies: []approval.Policy{emergency("a"), byRBAC}},
+		"PermittedNot":              {user: "quinn", permitted: []string{"b.other"}, policies: []approval.Policy{emergency("a"), byRBAC}, says: "quinn"},
+		"NotByRBAC":                 {user: "quinn", permitted: []string{"a.qa"}, says: "no rule names quinn"},
+		"BreakerByRBAC":             {user: "erin", permitted: []string{"b.owner"}, policies: []approval.Policy{byRBAC}, says: "erin used break-glass"},
+		"Eligible":                  {user: "quinn", groups: []string{"qa"}},
+		"Unnamed":                   {user: "quinn", groups: []string{"sre"}, says: "no rule names quinn"},
+		"Breaker":                   {user: "erin", groups: []string{"qa"}, says: "erin used break-glass; ask another person to review it"},
+		"BreakerToo":                {user: "erin-admin", groups: []string{"qa"}, says: "erin-admin used break-glass as erin"},
+		"Author":                    {user: "dev", groups: []string{"qa"}, says: "dev changed this release; ask another person to review it"},
+		"AuthorToo":                 {user: "dev2", groups: []string{"qa"}, says: "dev2 changed this release as dev"},
+		"Program":                   {user: "system:node:x", groups: []string{"qa"}, says: "is not a person"},
+		"Nobody":                    {groups: []string{"qa"}, says: "has no name"},
+		"NoPolicy":                  {user: "quinn", groups: []string{"qa"}, policies: []approval.Policy{}, says: "no ApprovalPolicy"},
+		"BrokenRule":                {user: "quinn", groups: []string{"qa"}, policies: []approval.Policy{policy("a", group("qa", 0, "qa"))}, says: "nobody can satisfy any rule"},
+		"NoRules":                   {user: "quinn", policies: []approval.Policy{{Name: "staging", WithoutApproval: true}}},
+		"NoRulesSame":               {user: "erin", policies: []approval.Policy{{Name: "staging", WithoutApproval: true}}, says: "erin used break-glass"},
+		"SecondPolicy":              {user: "quinn", groups: []string{"po"}, policies: []approval.Policy{emergency("a"), policy("b", group("po", 1, "po"))}},
+		"sec/198 NamedByTheRelease": {user: "mallory", policies: []approval.Policy{emergency("a"), policy(approval.AddedName, users("x", 1, "mallory"))}, says: "no rule names mallory"},
+		"OnlyNamedByTheRelease":     {user: "mallory", policies: []approval.Policy{policy(approval.AddedName, users("x", 1, "mallory"))}, says: "no ApprovalPolicy"},
+	} {
+		t.Run("sec/61 "+name, func(t *testing.T) {
+			policies := tc.policies
+			if policies == nil {
+				policies = []approval.Policy{emergency("a")}
+			}
+			ok, explanation := approval.MayReview(policies, approval.Subject{Authors: []string{"dev"}}, "erin", tc.user, tc.groups, tc.permitted...)
+			why := explanation.String()
+			if ok != (tc.says == "") || ok != (why == "") || !strings.Contains(why, tc.says) {
+				t.Errorf("got %v, %q, want %q", ok, why, tc.says)
+			}
+		})
+	}
+}
+
+func TestParseBreakGlass(t *testing.T) {
+	got, err := approval.ParseBreakGlass(candidate + ";INC-1;checkout is down; so is search")
+	if want := (approval.BreakGlassValue{Digest: candidate, Ticket: "INC-1", Reason: "checkout is down; so is search"}); err != nil || got != want {
+		t.Errorf("got %+v, %v", got, err)
+	}
+	for value, says := range map[string]string{
+		"": "not have the form", candidate: "not have the form", candidate + ";INC-1": "not have the form",
+		"sha256:1;INC-1;x": "64 hex digits", "reject:" + candidate + ";INC-1;x": "vote",
+		candidate + ";;x": "no ticket", candidate + "; ;x": "no ticket", candidate + ";INC-1;": "no reason", candidate + ";INC-1; ": "no reason",
+		candidate + ";" + strings.Repeat("t", 65) + ";x": "ticket has 65 bytes", candidate + ";INC-1;" + strings.Repeat("r", 513): "reason has 513 bytes",
+		candidate + ";INC\n1;x": "ticket has control", candidate + ";INC-1;a\x1b[2J": "reason has control", candidate + ";INC-1;a\u202eb": "reason has control",
+		candidate + ";INC-1;a\u2028b": "one line", candidate + ";INC-1;a\u2066b": "one line", candidate + ";INC-1;a\u0085b": "one line", candidate + ";INC-1;a\xffb": "one line",
+	} {
+		t.Run("sec/47 "+says, func(t *testing.T) {
+			if got, err := approval.ParseBreakGlass(value); err == nil || !strings.Contains(err.Error(), says) {
+				t.Errorf("%q: got %+v, %v, want %q", value, got, err, says)
+			}
+		})
+	}
+}
+
+func FuzzParseBreakGlass(f *testing.F) {
+	f.Add(candidate + ";INC-1;checkout is down")
+	f.Fuzz(func(t *testing.T, value string) {
+		got, err := approval.ParseBreakGlass(value)
+		if err != nil {
+			return
+		}
+		if got.Digest+";"+got.Ticket+";"+got.Reason != value || strings.ContainsAny(value, "\n\r\x1b") {
+			t.Errorf("%q was read as %+v", value, got)
+		}
+	})
+}
+
+func TestReviewWithin(t *testing.T) {
+	short := with(emergency("b"), func(p *approval.Policy) { p.BreakGlass.ReviewWithin = time.Hour })
+	for want, policies := range map[time.Duration][]approval.Policy{
+		48 * time.Hour: {emergency("a"), policy(approval.AddedName)}, time.Hour: {short, emergency("a")}, 720 * time.Hour: nil,
+		0: {with(emergency("a"), func(p *approval.Policy) { p.BreakGlass = &approval.BreakGlass{ReviewWithin: -1} })},
+	} {
+		if got := approval.ReviewWithin(policies); got != want {
+			t.Errorf("%v: got %s, want %s", policies, got, want)
+		}
+	}
+}
+
+// TestEmergencyFromSpec checks that FromSpec copies the break-glass settings.
+func TestEmergencyFromSpec(t *testing.T) {
+	spec := v1alpha1.ApprovalPolicySpec{
+		BreakGlass: &v1alpha1.BreakGlass{Groups: []string{"sre", "", "sre"}, ReviewWithin: metav1.Duration{Duration: time.Hour}},
+	}
+	p := approval.FromSpec("a", spec)
+	if !slices.Equal(p.BreakGlass.Groups, []string{"sre"}) || p.BreakGlass.ReviewWithin != time.Hour {
+		t.Errorf("got %+v", p.BreakGlass)
+	}
+	if got := approval.GroupsNamed([]approval.Policy{p, policy("b", group("qa", 1, "qa"))}); !slices.Equal(got, []string{"qa", "sre"}) {
+		t.Errorf("a receipt records %v", got)
+	}
+}
+
+func TestOneLine(t *testing.T) {
+	for _, hidden := range "\x00\x1f\x7f\u0080\u009f\u2028\u2029\u202a\u202e\u2066\u2069" {
+		if got := approval.OneLine("a" + string(hidden) + "b"); got != "a b" {
+			t.Errorf("%U becomes %q", hidden, got)
+		}
+	}
+	const shown = " ~\u00a0\u00e9\u2027\u202f\u2065\u206a\u65e5"
+	if got := approval.OneLine(shown); got != shown {
+		t.Errorf("%q becomes %q", shown, got)
+	}
+}

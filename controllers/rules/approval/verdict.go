@@ -1,0 +1,154 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package approval
+
+import (
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/identity"
+)
+
+// Subject is the candidate that people vote on.
+type Subject struct {
+	// Digest identifies the candidate. While it is empty, no approval counts.
+	Digest string
+	// EarlierDigests are those of earlier candidates with the same revision. Only their rejections count.
+	EarlierDigests []string
+	// Authors are the users who changed the revision since the last promotion.
+	Authors []string
+	// AuthorsKnown is true if Authors is complete. Otherwise the candidate is blocked.
+	AuthorsKnown bool
+	// UnknownAuthorOf names a part of the revision, such as a ConfigMap, that an unknown author
+	// changed. It is empty if there is none.
+	UnknownAuthorOf string
+	// VotesEndedBy is what changed since people voted on an earlier digest of the same spec and
+	// configuration. It is empty if nothing did.
+	VotesEndedBy string
+	// People says which authors and voters are people.
+	People identity.Rule
+}
+
+// SubjectOf returns a candidate of a Release as a Subject, without knowing whether its authors are complete.
+//
+//guard:i6
+func SubjectOf(st *v1alpha1.ReleaseStatus, c *v1alpha1.CandidateStatus) Subject {
+	s := Subject{Digest: c.Digest, Authors: slices.Clone(c.Authors), UnknownAuthorOf: c.UnknownAuthorOf, VotesEndedBy: c.VotesEndedBy}
+	for digest, revision := range st.Rejected {
+		if revision == c.Revision {
+			s.EarlierDigests = append(s.EarlierDigests, digest)
+		}
+	}
+	return s
+}
+
+// Concerns reports whether a vote is about this subject. A rejection stays with its revision, because
+// people can get a new digest for it without becoming authors.
+//
+//guard:i6
+func (s Subject) Concerns(v Vote) bool {
+	return v.Digest == s.Digest || v.Decision == Reject && slices.Contains(s.EarlierDigests, v.Digest)
+}
+
+// Outcome is the result of a vote. Only Approved allows a promotion.
+type Outcome uint8
+
+const (
+	// Pending means that approvals are missing, or that traffic cannot move at this time. It is the
+	// zero value.
+	Pending Outcome = iota
+	// Approved means that every seat is filled and there is no veto.
+	Approved
+	// Rejected means that an author or a voter with a veto rejects the candidate.
+	Rejected
+	// Blocked means that votes cannot help. Reason says whether a policy or the list of authors is
+	// missing.
+	Blocked
+)
+
+// Seat is a filled seat.
+type Seat struct {
+	// Policy and Rule are the names of the rule that the seat belongs to.
+	Policy, Rule string
+	// Person is the name that a policy gives the voter, or User if there is none.
+	Person string
+	// User is the account that voted, and Slot is where its vote is.
+	User, Slot string
+}
+
+// ExplainedVote is a vote and its effect.
+type ExplainedVote struct {
+	Vote
+	// Counted is true if the vote has an effect. It fills a seat, counts toward
+	// minDistinctApprovers or is a veto.
+	Counted bool
+	// Rule is the rule under which the vote counts, as policy/rule, or empty.
+	Rule string
+	// Why says what the vote does, or what to do so that it counts. It is one sentence without a
+	// full stop, and never empty. It changes only when the verdict changes.
+	Why string
+}
+
+// Missing is what a rule still needs.
+type Missing struct {
+	// Policy and Rule are the names of the rule. Rule is empty for a policy without rules. It is
+	// RuleDistinctPersons if the seats are filled by too few people.
+	Policy, Rule string
+	// Count is how many more people have to approve.
+	Count int
+	// Users and Groups are the people who could still approve. Authors and people who already count
+	// are not included.
+	Users, Groups []string
+	// ByRBAC are the IDs of rules that also accept approvers by RBAC.
+	ByRBAC []string
+	// Broken says which mistake in the policy makes it impossible to approve, or is empty.
+	Broken string
+}
+
+// These names replace the name of a rule for requirements that are not rules. They are not in lower
+// case, so no rule can have the same name.
+const (
+	// RuleDistinctPersons is the requirement of minDistinctApprovers.
+	RuleDistinctPersons = "minDistinctApprovers"
+	// RuleUnknownAuthor is the extra approval that unknownAuthorPolicy requires.
+	RuleUnknownAuthor = "unknownAuthorPolicy"
+)
+
+// Verdict is the result of Evaluate.
+type Verdict struct {
+	Outcome Outcome
+	// Reason is one of these reasons of the API: QuorumMet, AwaitingApproval, Unsatisfiable,
+	// OutsideWindow, ChangeFreeze, Rejected, NoPolicy, AuthorsUnknown.
+	Reason string
+	// Seats are the filled seats, sorted by policy and rule.
+	Seats []Seat
+	// Votes are all votes, sorted by slot.
+	Votes []ExplainedVote
+	// Missing is what the policies still need, sorted by policy and rule. It is empty exactly when
+	// the quorum is met.
+	Missing []Missing
+	// Filled is how many people have approved, out of the Total that the policies require. Both are
+	// equal exactly when the quorum is met. Vetoes do not change them.
+	Filled, Total int
+	// Vetoes are the users whose rejections block the candidate.
+	Vetoes []string
+	// QuorumMet is true if every seat is filled and there is no veto. A change freeze or a closed
+	// window can still delay the promotion.
+	QuorumMet bool
+	// OpensAt is when to check the windows again. It is set only if Reason is OutsideWindow, and is
+	// zero if they never open.
+	OpensAt time.Time
+	// ValidUntil is when the approval ends if no vote changes. It is set only if Outcome is Approved
+	// or Reason is OutsideWindow.
+	ValidUntil time.Time
+	// Message says what has to happen next, in one sentence without a full stop. It changes only
+	// when the verdict changes.
+	Message string
+}
+
+// ExpireEarly reports whether the approvals expire before a window can open.
+func (v Verdict) ExpireEarly() bool {
+	return v.Reason == v1alpha1.ReasonOutsideWindow && !v.ValidUntil.IsZero() && v.ValidUntil.Before(v.OpensAt)
+}

@@ -1,0 +1,98 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package receipt
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// ConfigPayloadType is the payload type of the receipts of ConfigMaps and Secrets.
+const ConfigPayloadType = "application/vnd.countersign.config-authors.v1+json"
+
+// ConfigAuthors proves who made one change of the data of a ConfigMap or Secret.
+type ConfigAuthors struct {
+	// Cluster is the ID of the cluster. The next fields identify the object.
+	Cluster   string              `json:"cluster"`
+	Namespace string              `json:"namespace"`
+	Kind      v1alpha1.ConfigKind `json:"kind"`
+	Name      string              `json:"name"`
+	// Was is the hash of the data before the change, or empty for a new object.
+	Was string `json:"was,omitempty"`
+	configcopy.Change
+}
+
+// maxChanges is how many changes an annotation has. Only those since the last promotion matter.
+const maxChanges = 16
+
+// AddConfigAuthors signs a change by a user, and adds it to the value of the annotation. The value has one
+// entry for each change, the newest first: v1 <user> <envelope>,v1 <user> <envelope>
+func (s *Signer) AddConfigAuthors(ctx context.Context, annotation, user string, c ConfigAuthors) (string, error) {
+	if err := c.check(); err != nil {
+		return "", fmt.Errorf("sign the authors of a %s: %w", c.Kind, err)
+	}
+	if !SafeUser(user) {
+		return "", fmt.Errorf("username %q has characters that are not allowed", user)
+	}
+	envelope, err := s.sign(ctx, ConfigPayloadType, c)
+	entries := []string{version + " " + user + " " + envelope}
+	if annotation != "" {
+		entries = append(entries, strings.Split(annotation, ",")...)
+	}
+	return strings.Join(entries[:min(len(entries), maxChanges)], ","), err
+}
+
+// ConfigChanges returns the recorded changes that produced the current data of an object, the oldest
+// first. The author of the first one is unknown, unless it created the object.
+//
+// Everybody who can connect to the webhook can get a signed entry. So the admission policy
+// config-guard lets people add only entries with their own name, and that user has to be an author.
+//
+//guard:i6
+func (v *Verifier) ConfigChanges(cluster string, kind v1alpha1.ConfigKind, object metav1.Object, hash string) (changes []configcopy.Change) {
+	for entry := range strings.SplitSeq(object.GetAnnotations()[v1alpha1.ConfigAuthorsAnnotation], ",") {
+		c, err := v.configChange(entry)
+		if err != nil || c.Hash != hash || c.Cluster != cluster || c.Namespace != object.GetNamespace() || c.Kind != kind || c.Name != object.GetName() {
+			break
+		}
+		changes = append(changes, c.Change)
+		hash = c.Was
+	}
+	if hash != "" && len(changes) > 0 {
+		changes = append(changes, configcopy.Change{Hash: hash})
+	}
+	slices.Reverse(changes)
+	return changes
+}
+
+//guard:i6
+func (v *Verifier) configChange(entry string) (c ConfigAuthors, err error) {
+	words := strings.Split(entry, " ")
+	if len(words) != 3 || words[0] != version {
+		return c, errors.New("the entry has another format")
+	}
+	payload, err := open(v.known().Trusted, ConfigPayloadType, words[2])
+	if err != nil {
+		return c, err
+	}
+	if err := decode(payload, &c); err != nil {
+		return c, err
+	}
+	if len(c.Authors) > 0 && !slices.Contains(c.Authors, words[1]) {
+		return c, errors.New("the user of the entry is not an author")
+	}
+	return c, c.check()
+}
+
+//guard:i6
+func (c ConfigAuthors) check() error {
+	return complete(map[string]string{"cluster": c.Cluster, "namespace": c.Namespace, "kind": string(c.Kind), "name": c.Name, "hash": c.Hash})
+}

@@ -1,0 +1,233 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package receipt
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+)
+
+// MaxComment is the longest comment, in bytes.
+const MaxComment = 512
+
+// Checked is a statement in an annotation. Without a valid receipt, Err says why, and the statement
+// has only its slot and the fields of the annotation's value.
+type Checked struct {
+	Statement
+	Err error
+}
+
+// Problem returns the text of Err, or an empty string.
+func (c Checked) Problem() string {
+	if c.Err == nil {
+		return ""
+	}
+	return c.Err.Error()
+}
+
+// Read returns the statements of one kind on a Release, sorted by slot, and at most kind.MaxSlots.
+//
+//guard:i6
+func Read(rel *v1alpha1.Release, kind Kind, cluster string, v *Verifier) (all []Checked) {
+	slots := Slots(rel.Annotations, kind.Prefix)
+	for _, slot := range slots[:min(len(slots), kind.MaxSlots)] {
+		said, err := kind.Parse(rel.Annotations[kind.Prefix+slot])
+		said.Slot = slot
+		switch {
+		case err != nil:
+		case kind.ExcessVoidsAll && len(slots) > kind.MaxSlots:
+			err = approval.Explanation{
+				Reason: fmt.Sprintf("the Release has %d %ss, but only %d are allowed, so none counts", len(slots), kind.Noun, kind.MaxSlots),
+				Advice: "remove those without an owner",
+			}
+		default:
+			said, err = prove(rel, kind, cluster, said, v)
+		}
+		all = append(all, Checked{said, err})
+	}
+	return all
+}
+
+// Slots returns the sorted slots of the annotations with a prefix.
+func Slots(annotations map[string]string, prefix string) (slots []string) {
+	for key := range annotations {
+		if slot, ok := strings.CutPrefix(key, prefix); ok {
+			slots = append(slots, slot)
+		}
+	}
+	slices.Sort(slots)
+	return slots
+}
+
+// SlotOf returns the first slot whose receipt names the user. It verifies no signature.
+func (k Kind) SlotOf(rel *v1alpha1.Release, user string) (slot string, owns bool) {
+	for _, slot := range Slots(rel.Annotations, k.ReceiptPrefix) {
+		if owner, named := Owner(rel.Annotations[k.ReceiptPrefix+slot]); named && owner == user {
+			return slot, true
+		}
+	}
+	return "", false
+}
+
+// prove returns the signed statement, if it matches the one in the annotation. Otherwise it returns said.
+//
+//guard:i6
+func prove(rel *v1alpha1.Release, kind Kind, cluster string, said Statement, v *Verifier) (Statement, error) {
+	text, ok := rel.Annotations[kind.ReceiptPrefix+said.Slot]
+	if !ok {
+		return said, fmt.Errorf("the %s has no receipt, so the webhook did not sign it", kind.Noun)
+	}
+	annotation, err := Parse(text)
+	if err != nil {
+		return said, err
+	}
+	got, err := v.Verify(kind, annotation.Envelope)
+	if err != nil {
+		return said, fmt.Errorf("the receipt is not valid: %w", err)
+	}
+	object, signed := releaseID{cluster, rel.Namespace, rel.Name, string(rel.UID)}, releaseID{got.Cluster, got.Namespace, got.Name, got.UID}
+	switch {
+	case object != signed:
+		return said, fmt.Errorf("the receipt is for another Release: %s", object.difference(signed))
+	case got.Slot != said.Slot:
+		return said, fmt.Errorf("the receipt is for slot %s", got.Slot)
+	case got.Decision != said.Decision:
+		return said, fmt.Errorf("the receipt says %s", got.Decision)
+	case got.Digest != said.Digest || annotation.Summary != said.Summary():
+		return said, errors.New("the receipt is for another digest")
+	case got.Ticket != said.Ticket:
+		return said, errors.New("the receipt is for another ticket")
+	case got.Reason != said.Reason:
+		return said, errors.New("the receipt is for another reason")
+	case got.User != annotation.User:
+		return said, errors.New("the receipt and its envelope name different users")
+	case got.DryRun:
+		return said, errors.New("the receipt is from a dry run")
+	}
+	return got, nil
+}
+
+// Votes returns the votes on a Release, with their comments.
+func Votes(rel *v1alpha1.Release, cluster string, v *Verifier) (votes []approval.Vote) {
+	for _, c := range Read(rel, Vote, cluster, v) {
+		if c.Err != nil && !errors.As(c.Err, new(approval.Explanation)) {
+			// The webhook signs only changes, so the voter has to remove the annotation first.
+			annotate := fmt.Sprintf("kubectl annotate release %s -n %s %s", rel.Name, rel.Namespace, Vote.Prefix+c.Slot)
+			c.Err = approval.Explanation{Reason: c.Err.Error(), Advice: "to vote again", Command: annotate + "- && " + annotate + "=" + c.Summary()}
+		}
+		votes = append(votes, approval.Vote{
+			Slot: c.Slot, Decision: approval.Decision(c.Decision), Digest: c.Digest, Comment: clip(rel.Annotations[v1alpha1.CommentPrefix+c.Slot]),
+			User: c.User, Groups: c.Groups, At: c.At, Permitted: c.Permitted, Invalid: c.Problem(),
+		})
+	}
+	return votes
+}
+
+// BreakGlassRequests returns the break-glass requests on a Release.
+func BreakGlassRequests(rel *v1alpha1.Release, cluster string, v *Verifier) (requests []approval.BreakGlassRequest) {
+	for _, c := range Read(rel, BreakGlass, cluster, v) {
+		requests = append(requests, approval.BreakGlassRequest{
+			Slot: c.Slot, Digest: c.Digest, Ticket: c.Ticket, Reason: c.Reason, User: c.User, Groups: c.Groups, At: c.At, Invalid: c.Problem(),
+		})
+	}
+	return requests
+}
+
+// Reviews returns the reviews of break-glass promotions on a Release.
+func Reviews(rel *v1alpha1.Release, cluster string, v *Verifier) (reviews []approval.BreakGlassReview) {
+	for _, c := range Read(rel, BreakGlassReview, cluster, v) {
+		reviews = append(reviews, approval.BreakGlassReview{
+			Slot: c.Slot, Digest: c.Digest, User: c.User, Groups: c.Groups, At: c.At, Permitted: c.Permitted, Invalid: c.Problem(),
+		})
+	}
+	return reviews
+}
+
+// releaseID identifies a Release across clusters and after it was created again.
+type releaseID struct{ cluster, namespace, name, uid string }
+
+func (i releaseID) difference(other releaseID) string {
+	switch {
+	case i.cluster != other.cluster:
+		return "it was written in another cluster"
+	case i.namespace != other.namespace:
+		return "it was written in namespace " + other.namespace
+	case i.name != other.name:
+		return "it was written for " + other.name
+	}
+	return "it was written for an earlier Release of the same name"
+}
+
+// Record is the list of users who changed the spec since the last promotion.
+type Record struct {
+	// Names are the usernames.
+	Names []string
+	// Known is true if the list has a valid receipt for this Release and revision. Otherwise Names
+	// is empty and Why says what is wrong.
+	Known bool
+	Why   string
+}
+
+// KnownAuthors returns the authors of a revision.
+func KnownAuthors(rel *v1alpha1.Release, revision, cluster string, v *Verifier) Record {
+	got, err := authors(rel, revision, cluster, v)
+	if err != nil {
+		return Record{Why: err.Error()}
+	}
+	return Record{Names: got.Authors, Known: true}
+}
+
+//guard:i6
+func authors(rel *v1alpha1.Release, revision, cluster string, v *Verifier) (got Authors, err error) {
+	text, ok := rel.Annotations[v1alpha1.AuthorsAnnotation]
+	if !ok {
+		return got, fmt.Errorf("there is no record of the author of this revision")
+	}
+	names, err := ParseAuthors(text)
+	if err != nil {
+		return got, err
+	}
+	envelope, err := ParseAuthorsReceipt(rel.Annotations[v1alpha1.AuthorsReceiptAnnotation])
+	if err != nil {
+		return got, err
+	}
+	got, err = v.Authors(envelope)
+	if err != nil {
+		return got, fmt.Errorf("the receipt of the authors is not valid: %w", err)
+	}
+	object := releaseID{cluster, rel.Namespace, rel.Name, string(rel.UID)}
+	was := releaseID{got.Cluster, got.Namespace, got.Name, got.UID}
+	if got.UID == "" {
+		was.uid = object.uid // when a Release is created, it has no UID yet
+	}
+	switch {
+	case object != was:
+		return got, fmt.Errorf("the receipt of the authors is for another Release: %s", object.difference(was))
+	case !slices.Equal(got.Authors, names):
+		return got, fmt.Errorf("the list of authors does not match its receipt")
+	case got.Revision != revision:
+		return got, fmt.Errorf("the receipt of the authors is for another spec")
+	case got.DryRun:
+		return got, fmt.Errorf("the receipt of the authors is from a dry run")
+	}
+	return got, nil
+}
+
+// clip shortens a comment to the limit without splitting a character.
+func clip(s string) string {
+	if len(s) <= MaxComment {
+		return s
+	}
+	s = s[:MaxComment]
+	for !utf8.ValidString(s) && len(s) > 0 {
+		s = s[:len(s)-1]
+	}
+	return s
+}

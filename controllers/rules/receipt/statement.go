@@ -1,0 +1,145 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package receipt
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+)
+
+// Decisions in the receipt of a vote.
+const (
+	Approve = string(approval.Approve)
+	Reject  = string(approval.Reject)
+	// Withdrawn means that the user withdrew the vote.
+	Withdrawn = "withdrawn"
+)
+
+// Statement proves that a person stated something about a candidate: a vote, a break-glass request,
+// or the review of a break-glass.
+type Statement struct {
+	// Cluster is the ID of the cluster. Namespace, Name and UID identify the Release.
+	Cluster   string `json:"cluster"`
+	Namespace string `json:"namespace"`
+	Name      string `json:"name"`
+	UID       string `json:"uid"`
+	// Slot is the part of the annotation's key after the slash.
+	Slot string `json:"slot"`
+	// Digest identifies the candidate. It is empty if a vote was withdrawn.
+	Digest string `json:"digest,omitempty"`
+	// Decision is Approve, Reject or Withdrawn. Only a vote has it.
+	Decision string `json:"decision,omitempty"`
+	// Ticket and Reason are from the user. Only a break-glass request has them.
+	Ticket string `json:"ticket,omitempty"`
+	Reason string `json:"reason,omitempty"`
+	// User is the user whom the API server authenticated.
+	User string `json:"user"`
+	// Groups are the groups of the user that the policies named at that time. If Permitted is not
+	// empty, they are all groups of the user.
+	Groups []string `json:"groups,omitempty"`
+	// Permitted are the IDs of the rules that RBAC allowed the user to approve under at that time.
+	Permitted []string `json:"permitted,omitempty"`
+	// At is the time of the request, in UTC and whole seconds.
+	At time.Time `json:"at"`
+	// Nonce is the UID of the admission request.
+	Nonce string `json:"nonce"`
+	// DryRun is true if the request was a dry run. Then the statement never counts.
+	DryRun bool `json:"dryRun,omitempty"`
+}
+
+// Kind is a kind of annotation that the webhook signs for a person.
+type Kind struct {
+	// Noun names the kind in messages.
+	Noun string
+	// Prefix and ReceiptPrefix begin the keys of the annotation and of its receipt. The slot follows.
+	Prefix, ReceiptPrefix string
+	// PayloadType is signed, too, so that no receipt is valid as another kind.
+	PayloadType string
+	// MaxSlots is how many of these annotations a Release can have.
+	MaxSlots int
+	// Parse returns the fields that the value of the annotation has. Its error is an approval.Explanation.
+	Parse func(value string) (Statement, error)
+	// Digests returns the digests on which such a statement can still have an effect.
+	Digests func(*v1alpha1.ReleaseStatus) []string
+
+	// SignsWithdrawal leaves a receipt after a withdrawal. The slot then keeps its owner, and
+	// nobody can restore the earlier receipt.
+	SignsWithdrawal bool
+	// ExcessVoidsAll makes all statements invalid if there are more than MaxSlots. Otherwise
+	// somebody could hide a rejection behind many votes without an effect.
+	ExcessVoidsAll bool
+	// SlotPerDigest gives a person one slot for each digest, because several promotions can wait
+	// for a review. Otherwise a person has only one slot.
+	SlotPerDigest bool
+
+	// complete reports whether a statement has the fields of this kind.
+	complete func(Statement) bool
+}
+
+// The kinds of statements.
+var (
+	Vote = Kind{
+		Noun: "vote", Prefix: v1alpha1.VotePrefix, ReceiptPrefix: v1alpha1.ReceiptPrefix,
+		PayloadType: "application/vnd.countersign.vote.v1+json", MaxSlots: approval.MaxVotes,
+		Digests: approval.VoteDigests, SignsWithdrawal: true, ExcessVoidsAll: true,
+		Parse: func(value string) (Statement, error) {
+			decision, digest, err := approval.ParseVote(value)
+			return Statement{Digest: digest, Decision: string(decision)}, err
+		},
+		complete: func(s Statement) bool {
+			return s.Digest != "" && (s.Decision == Approve || s.Decision == Reject) || s.Digest == "" && s.Decision == Withdrawn
+		},
+	}
+	BreakGlass = Kind{
+		Noun: "break-glass request", Prefix: v1alpha1.BreakGlassPrefix, ReceiptPrefix: v1alpha1.BreakGlassReceiptPrefix,
+		PayloadType: "application/vnd.countersign.break-glass.v1+json", MaxSlots: 8,
+		Digests: approval.BreakGlassDigests, SlotPerDigest: true,
+		Parse: func(value string) (Statement, error) {
+			said, err := approval.ParseBreakGlass(value)
+			return Statement{Digest: said.Digest, Ticket: said.Ticket, Reason: said.Reason}, err
+		},
+		complete: func(s Statement) bool { return s.Digest != "" && s.Ticket != "" && s.Reason != "" },
+	}
+	BreakGlassReview = Kind{
+		Noun: "review", Prefix: v1alpha1.ReviewPrefix, ReceiptPrefix: v1alpha1.ReviewReceiptPrefix,
+		PayloadType: "application/vnd.countersign.review.v1+json", MaxSlots: 8,
+		Digests: approval.BreakGlassDigests, SlotPerDigest: true,
+		Parse:    func(value string) (Statement, error) { return Statement{Digest: value}, nil },
+		complete: func(s Statement) bool { return s.Digest != "" },
+	}
+)
+
+// Summary returns the part of a statement that its receipt repeats for the admission policies.
+//
+//guard:i6
+func (s Statement) Summary() string {
+	switch s.Decision {
+	case Withdrawn:
+		return Withdrawn
+	case Reject:
+		return v1alpha1.RejectPrefix + s.Digest
+	}
+	return s.Digest
+}
+
+// canonical returns the statement in the only format that is valid.
+func (s Statement) canonical() Statement {
+	s.At, s.Groups, s.Permitted = seconds(s.At), sorted(s.Groups), sorted(s.Permitted)
+	return s
+}
+
+//guard:i6
+func (k Kind) check(s Statement) error {
+	switch {
+	case !SafeUser(s.User):
+		return errors.New("user is missing or has unsupported characters")
+	case !k.complete(s):
+		return fmt.Errorf("it does not have the fields of a %s", k.Noun)
+	}
+	return complete(map[string]string{"cluster": s.Cluster, "namespace": s.Namespace, "name": s.Name, "uid": s.UID, "slot": s.Slot, "nonce": s.Nonce})
+}

@@ -1,0 +1,109 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package rollout_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+func TestForeignEndpoints(t *testing.T) {
+	const says = "endpointslice/early sends traffic of Service shop to addresses that nobody approved. Ask who created it, then delete it and remove any finalizers: kubectl delete endpointslice/early -n prod"
+	scenarios(t, map[string]func(*testing.T){
+		"sec/69 a Service with them is not taken over": func(t *testing.T) {
+			w := newWorld(t)
+			w.foreign["shop"] = "endpointslice/early"
+			w.run()
+			w.wantsStalled(v1alpha1.ReasonForeignEndpoints, says)
+			w.wantsActions("AddFinalizer")
+			w.foreign["shop"] = ""
+			w.run()
+			w.approve("bob")
+			w.run()
+			w.wantsTraffic(blue)
+		},
+		"sec/69 nor is one made, and a preview counts": func(t *testing.T) {
+			w := newWorld(t, withPorts)
+			w.foreign["shop"] = "endpoints/shop"
+			w.run()
+			if w.services["shop"] != nil {
+				t.Error("Service shop is made")
+			}
+			w = serving(t)
+			w.foreign["shop-preview"] = "endpointslice/early"
+			w.release("v2")
+			w.wantsTraffic(blue)
+			w.wantsStalled(v1alpha1.ReasonForeignEndpoints, "traffic of Service shop-preview")
+		},
+		"sec/69 no promotion, and sec/82 traffic is not settled": func(t *testing.T) {
+			w := serving(t)
+			w.edit("v2")
+			w.run()
+			w.approve("bob")
+			w.foreign["shop"] = "endpointslice/early"
+			w.run()
+			w.pass(time.Hour)
+			w.wantsTraffic(blue)
+			w.wantsReady(metav1.ConditionFalse, v1alpha1.ReasonForeignEndpoints)
+			w.foreign["shop"] = ""
+			w.run()
+			w.wantsTraffic(green)
+			w.wantsCondition(v1alpha1.ConditionStalled, "", "")
+		},
+		"sec/187 a Pod that nobody approved gets traffic": func(t *testing.T) {
+			w := serving(t)
+			w.colors[blue].leftovers = []rollout.Pod{{Name: "rogue", Revision: "x", Ready: true}}
+			w.step()
+			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionUnknown, v1alpha1.ReasonForeignEndpoints)
+			w.wantsActions("DeletePod rogue")
+			w.wantsNotice(rollout.NoticePodDeleted)
+			w.run()
+			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionTrue, v1alpha1.ReasonActiveServing)
+		},
+		"sec/187 the last ready Pod is not deleted": func(t *testing.T) {
+			w := serving(t)
+			w.colors[blue].missing = 1
+			w.colors[blue].leftovers = []rollout.Pod{{Name: "rogue", Revision: "x", Ready: true}}
+			w.run()
+			w.wantsActions()
+			w.colors[blue].missing = 0
+			w.step()
+			w.wantsActions("DeletePod rogue")
+		},
+		"sec/193 a paused Deployment continues": func(t *testing.T) {
+			w := secondObserved(t)
+			for _, c := range []v1alpha1.Color{blue, green} {
+				w.did, w.colors[c].paused = nil, true
+				w.step()
+				w.wantsActions("Scale " + string(c) + " 3")
+				w.run()
+			}
+		},
+		"sec/191 a rollback leads to no Pod that nobody approved": func(t *testing.T) {
+			w := secondObserved(t)
+			w.colors[blue].leftovers = []rollout.Pod{{Name: "rogue", Revision: "x", Ready: true}}
+			w.colors[green].missing = 3
+			w.step()
+			w.wantsTraffic(green)
+			w.run()
+			w.wantsTraffic(blue)
+			if !w.colors[blue].leftovers[0].Terminating {
+				t.Error("the Pod gets traffic")
+			}
+		},
+		"sec/69 a rollback does not wait, and sec/82 says what is left": func(t *testing.T) {
+			w := secondObserved(t)
+			w.foreign["shop"] = "endpointslice/early"
+			w.colors[green].missing = 3
+			w.run()
+			w.wantsTraffic(blue)
+			w.wantsNoNotice("TrafficSettled")
+			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionUnknown, v1alpha1.ReasonForeignEndpoints)
+		},
+	})
+}

@@ -1,0 +1,446 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package rollout_test
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
+	corev1 "k8s.io/api/core/v1"
+)
+
+// run decides and acts until there is nothing left to do. It has to come to an
+// end by itself: a quiet world gets no writes (I13).
+func (w *world) run() {
+	w.t.Helper()
+	for range 25 {
+		if w.step() {
+			continue
+		}
+		if !w.postponed.IsZero() {
+			return
+		}
+		if w.quiet(); !strings.Contains(w.rel.Status.WaitingFor, "more changes") {
+			return
+		}
+		w.now = w.last.WakeAt
+	}
+	w.t.Fatalf("it does not come to rest; the last actions: %v", w.did[max(0, len(w.did)-6):])
+}
+
+// step decides once, commits and acts, and tells whether that did anything.
+func (w *world) step() bool {
+	w.t.Helper()
+	s := w.snapshot()
+	d := rollout.Decide(s)
+	w.examine(s, d)
+	if later, postponed := rollout.Postpone(&s, d); postponed && w.postpones {
+		d, w.postponed = later, cmp.Or(w.postponed, w.now)
+	} else {
+		w.postponed = time.Time{}
+	}
+	if w.last = d; !reflect.DeepEqual(s.Release.Status, d.Status) {
+		w.statuses = append(w.statuses, d.Status.Phase)
+	}
+	idle := len(d.Actions) == 0 && reflect.DeepEqual(s.Release.Status, d.Status)
+	w.rel.Status = *d.Status.DeepCopy()
+	for _, n := range d.Notices {
+		w.told = append(w.told, n.Reason)
+		coverage.notice(n.Reason)
+	}
+	idle = !w.probe(d.Checks) && idle
+	for _, a := range d.Actions {
+		w.permitted(s, d, a)
+		if !w.carry(a) {
+			break
+		}
+	}
+	if sw := w.rel.Status.Switch; sw != nil && sw.Reason.Promotes() && sw.CancelTime == nil {
+		w.promoted[sw.To.Digest] = true
+	}
+	return !idle
+}
+
+// probe lets the declared checks find what they find, and tells whether that is
+// news.
+func (w *world) probe(runs []rollout.CheckRun) bool {
+	var results []rollout.CheckResult
+	for _, r := range runs {
+		found := w.find(r)
+		for _, had := range w.results {
+			if had.Stage == found.Stage && had.Name == found.Name && had.Digest == found.Digest && had.State == found.State {
+				found.At = had.At
+			}
+		}
+		results = append(results, found)
+	}
+	news := !reflect.DeepEqual(results, w.results)
+	w.results = results
+	return news
+}
+
+// find returns the result of a run once its threshold is reached.
+func (w *world) find(r rollout.CheckRun) rollout.CheckResult {
+	found := rollout.CheckResult{Stage: r.Stage, Name: r.Check.Name, Digest: r.Digest, Attempt: r.Attempt, State: v1alpha1.CheckPassed, Message: "as told", At: w.now}
+	if state := w.outcomes[r.Check.Name]; state != "" && (r.Stage == v1alpha1.StageBeforeSwitch || r.Stage == v1alpha1.StageAfterSwitch) {
+		found.State = state
+	}
+	if i := slices.IndexFunc(w.results, func(had rollout.CheckResult) bool { return had.Stage == r.Stage && had.Name == found.Name }); i >= 0 && r.Stage == rollout.StagePrevious {
+		if found.PassedFrom = w.results[i].PassedFrom; found.PassedFrom.IsZero() && w.results[i].State == v1alpha1.CheckPassed {
+			found.PassedFrom = w.results[i].At
+		}
+	}
+	for c, fault := range w.sick {
+		if fault&^r.Ignores == 0 || len(r.Targets) == 0 || !strings.Contains(r.Targets[0].Pod, string(c)) {
+			continue
+		}
+		found.State, found.Unreachable = v1alpha1.CheckFailed, fault&^rollout.WrongAnswer
+		if r.Stage == rollout.StageConnect || r.Stage == v1alpha1.StageBeforeSwitch && fault == rollout.NoAnswer {
+			found.State = v1alpha1.CheckInconclusive
+		}
+	}
+	return found
+}
+
+// admitted passes a write of the operator through the other admission controllers.
+func (w *world) admitted(c v1alpha1.Color, sequence int64) {
+	m := w.colors[c]
+	sent := m.template.DeepCopy()
+	if w.admit != nil {
+		w.admit(&m.template)
+	}
+	before, _ := digest.TemplateHash(*sent)
+	after, _ := digest.TemplateHash(m.template)
+	w.written[c] = rollout.Written{
+		Sent: before, Stored: after, LostDigest: speccheck.LostDigest(sent.Spec, m.template.Spec), Sequence: sequence, Time: w.now,
+	}
+}
+
+// carry does what package act does, and tells whether to go on.
+func (w *world) carry(a rollout.Action) bool {
+	switch a := a.(type) {
+	case rollout.ApplyBudget, rollout.DeleteBudget, rollout.OrphanBudget:
+		return w.writeBudget(a)
+	case rollout.CreateRecord, rollout.DeleteRecord:
+		return w.writeKept(a)
+	}
+	w.did = append(w.did, spell(a))
+	switch a := a.(type) {
+	case rollout.AddFinalizer:
+		w.rel.Finalizers = []string{v1alpha1.Finalizer}
+	case rollout.RemoveFinalizer:
+		w.rel.Finalizers = nil
+	case rollout.ApplyDeployment:
+		return w.applyDeployment(a)
+	case rollout.CopyConfig, rollout.MarkConfig, rollout.DeleteConfig, rollout.OrphanConfig:
+		return w.writeConfig(a)
+	case rollout.StartJob, rollout.DeleteJob:
+		return w.writeJob(a)
+	case rollout.DeletePod:
+		for _, m := range w.colors {
+			m.leftovers = slices.DeleteFunc(m.leftovers, func(pod rollout.Pod) bool { return a.Now && pod.Name == a.Name })
+			for i := range m.leftovers {
+				if m.leftovers[i].Name == a.Name {
+					m.leftovers[i].Terminating, m.leftovers[i].DeletionTime = true, w.now
+				}
+			}
+		}
+	case rollout.Scale:
+		m := w.colors[a.Color]
+		return m.generation() == a.Generation && w.touch(&m.version, func() { m.replicas, m.paused = a.Replicas, false; m.missing = min(m.missing, a.Replicas) })
+	case rollout.Restart:
+		m := w.colors[a.Color]
+		return m.generation() == a.Generation && w.touch(&m.version, func() { m.numbered(a.Number); w.admitted(a.Color, 0) })
+	case rollout.TakeOwnership:
+		svc := w.services[a.Service]
+		return w.fresh(svc.version, a.ResourceVersion) && w.touch(&svc.version, func() {
+			svc.owner, svc.epoch = "shop", a.Epoch
+			if a.Unroute {
+				svc.selector = ours(v1alpha1.ColorNone)
+			}
+			if a.Restore != nil {
+				svc.selector = a.Restore
+			}
+		})
+	case rollout.CreateService:
+		return w.makeService(a)
+	case rollout.MarkService:
+		svc := w.services[a.Service]
+		return w.fresh(svc.version, a.ResourceVersion) && w.touch(&svc.version, func() { svc.deletable = a.Deletable })
+	case rollout.RoutePreview:
+		return w.pointPreview(a)
+	case rollout.ShiftTraffic:
+		defer func() {
+			for name, ports := range a.Ports {
+				if svc := w.services[name]; svc != nil && svc.epoch == a.Epoch {
+					svc.ports = ports
+				}
+			}
+		}()
+		return w.write(a.Services, a.Epoch, func(had map[string]string) map[string]string {
+			if a.Overlap && had[v1alpha1.ColorLabel] == string(a.To.Other()) {
+				return bothColors
+			}
+			return ours(string(a.To))
+		})
+	case rollout.Fence:
+		return w.write(a.Services, a.Epoch, nil)
+	case rollout.ScaleDownAdopted:
+		return w.fresh(w.origin.version, a.ResourceVersion) && w.touch(&w.origin.version, func() { w.origin.replicas = 0 })
+	case rollout.RemoveAnnotations:
+		for _, key := range a.Annotations {
+			delete(w.rel.Annotations, key)
+		}
+	case rollout.NarrowSelector:
+		w.returned = nil
+	case rollout.OrphanService:
+		w.services[a.Service].owner, w.services[a.Service].epoch = "", 0
+	case rollout.OrphanDeployment:
+		w.colors[a.Color].foreign = true
+	case rollout.DeletePreview:
+		delete(w.services, a.Name)
+	case rollout.DeleteDeployment:
+		w.colors[a.Color] = &color{}
+	}
+	return true
+}
+
+func ours(color string) map[string]string {
+	return map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: color}
+}
+
+// bothColors is the selector during an overlap.
+var bothColors = map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.RoutableLabel: "true"}
+
+func (w *world) fresh(have int, read string) bool { return fmt.Sprint(have) == read }
+
+func (w *world) touch(version *int, change func()) bool {
+	w.version++
+	*version = w.version
+	change()
+	return true
+}
+
+func (w *world) applyDeployment(a rollout.ApplyDeployment) bool {
+	m := w.colors[a.Color]
+	switch {
+	case a.Generation == 0 && (m.exists || m.leaving):
+		return false
+	case a.Generation != 0 && m.generation() != a.Generation:
+		return false
+	}
+	return w.touch(&m.version, func() {
+		m.exists, m.revision, m.replicas, m.missing = true, a.Revision, a.Replicas, 0
+		m.template = *w.rel.Spec.Template.DeepCopy()
+		if a.Template != nil {
+			m.template = *a.Template.DeepCopy()
+		}
+		configcopy.Rewrite(&m.template, a.Config)
+		speccheck.UsePinned(&m.template, a.Images)
+		m.template.Spec.RestartPolicy = corev1.RestartPolicyAlways
+		m.template.Labels = maps.Clone(m.template.Labels)
+		maps.Copy(m.template.Labels, map[string]string{v1alpha1.RoutableLabel: "true"})
+		if m.older = 0; a.Restarts > 0 {
+			m.template.Annotations = map[string]string{v1alpha1.RestartsAnnotation: fmt.Sprint(a.Restarts)}
+		}
+		w.admitted(a.Color, a.Sequence)
+	})
+}
+
+func (m *color) generation() int64 { return int64(m.version) + 1 }
+
+// numbered makes the Pods anew, by a number in the template.
+func (m *color) numbered(restart int64) {
+	m.template = *m.template.DeepCopy()
+	if m.template.Annotations == nil {
+		m.template.Annotations = map[string]string{}
+	}
+	m.template.Annotations[v1alpha1.RestartsAnnotation] = fmt.Sprint(restart)
+	if m.older = 0; m.stubborn {
+		m.older = m.replicas
+	}
+}
+
+func (w *world) pointPreview(a rollout.RoutePreview) bool {
+	svc := w.services[a.Preview]
+	if a.Exists != (svc != nil) {
+		return false
+	}
+	if svc == nil {
+		svc = w.addService(a.Preview)
+		svc.owner, svc.preview = "shop", true
+	}
+	return w.touch(&svc.version, func() { svc.selector, svc.ports = ours(string(a.Color)), a.Ports })
+}
+
+func (w *world) makeService(a rollout.CreateService) bool {
+	if w.services[a.Service] != nil {
+		return false
+	}
+	svc := w.addService(a.Service)
+	svc.owner, svc.selector, svc.ports = "shop", ours(v1alpha1.ColorNone), a.Ports
+	if w.unwanted[a.Service] {
+		delete(w.services, a.Service)
+	}
+	return true
+}
+
+// write is one write for each Service, each refused when the Service changed or
+// its epoch does not grow, as the admission policy has it.
+func (w *world) write(writes []rollout.Seen, epoch int64, selector func(had map[string]string) map[string]string) bool {
+	for _, write := range writes {
+		svc := w.services[write.Service]
+		if svc == nil || !w.fresh(svc.version, write.ResourceVersion) || w.writes == 0 {
+			return false
+		}
+		if epoch <= svc.epoch {
+			w.t.Errorf("I5: Service %s has epoch %d and is written with %d", write.Service, svc.epoch, epoch)
+		}
+		w.writes--
+		w.touch(&svc.version, func() {
+			svc.epoch = epoch
+			if selector != nil {
+				svc.selector, svc.owner = selector(svc.selector), "shop"
+			}
+		})
+	}
+	return true
+}
+
+// follow brings the endpoints to the selectors.
+func (w *world) follow() {
+	if w.lag {
+		return
+	}
+	for _, svc := range w.services {
+		svc.endpoints = rollout.Endpoints{Other: svc.others}
+		if w.origin != nil && selects(svc.selector, w.origin.template.Labels) {
+			svc.endpoints.Other += int(w.origin.ready())
+		}
+		for c, m := range w.colors {
+			labels := map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: string(c), v1alpha1.RoutableLabel: "true", "app": m.template.Labels["app"]}
+			if !selects(svc.selector, labels) {
+				continue
+			}
+			if c == blue {
+				svc.endpoints.Blue = int(m.ready())
+			} else {
+				svc.endpoints.Green = int(m.ready())
+			}
+		}
+	}
+}
+
+func selects(selector, labels map[string]string) bool {
+	for k, v := range selector {
+		if labels[k] != v {
+			return false
+		}
+	}
+	return len(selector) > 0
+}
+
+// read is a Service and its preview as package observe reads them.
+func (w *world) read(ref v1alpha1.ServiceRef) rollout.Service {
+	out := rollout.Service{Name: ref.Name, Listed: !w.unlisted, Preview: rollout.Preview{Name: ref.PreviewServiceName()}}
+	out.ForeignEndpoints, out.Preview.ForeignEndpoints = w.foreign[ref.Name], w.foreign[ref.PreviewServiceName()]
+	if svc := w.services[ref.Name]; svc != nil {
+		out.Exists, out.Owner, out.Unsupported = true, svc.owner, svc.unsupported
+		out.ResourceVersion, out.Selector, out.Epoch = fmt.Sprint(svc.version), svc.selector, svc.epoch
+		out.Deletable = svc.deletable
+		out.Color, out.Unrouted = leadsTo(svc.selector)
+		out.Both = maps.Equal(svc.selector, bothColors)
+		if led := w.rel.Status.Adopted.Selector(ref.Name); led != nil && maps.Equal(led, svc.selector) {
+			out.Color = v1alpha1.Adopted
+		}
+		out.Ports, out.Endpoints = svc.ports, svc.endpoints
+	}
+	if pv := w.services[ref.PreviewServiceName()]; pv != nil {
+		out.Preview.Exists, out.Preview.Foreign = true, !pv.preview
+		out.Preview.ResourceVersion, out.Preview.Selector = fmt.Sprint(pv.version), pv.selector
+		out.Preview.Color, _ = leadsTo(pv.selector)
+		out.Preview.Ports, out.Preview.Endpoints = pv.ports, pv.endpoints
+	}
+	return out
+}
+
+func leadsTo(selector map[string]string) (v1alpha1.Color, bool) {
+	if len(selector) != 2 || selector[v1alpha1.ReleaseLabel] != "shop" || selector[v1alpha1.ColorLabel] == "" {
+		return "", false
+	}
+	c := selector[v1alpha1.ColorLabel]
+	if c == v1alpha1.ColorNone {
+		return "", true
+	}
+	return v1alpha1.Color(c), false
+}
+
+// spell names an action as scenarios write it.
+func spell(a rollout.Action) string {
+	kind := strings.TrimPrefix(fmt.Sprintf("%T", a), "rollout.")
+	switch a := a.(type) {
+	case rollout.TakeOwnership:
+		if a.Unroute {
+			return fmt.Sprintf("Unroute %s", a.Service)
+		}
+		if a.Restore != nil {
+			return fmt.Sprintf("LeadBack %s", a.Service)
+		}
+		return fmt.Sprintf("TakeOwnership %s", a.Service)
+	case rollout.CreateService:
+		return "CreateService " + a.Service
+	case rollout.ApplyDeployment:
+		return fmt.Sprintf("ApplyDeployment %s %d", a.Color, a.Replicas)
+	case rollout.StartJob:
+		return "StartJob " + a.Check.Name
+	case rollout.DeleteJob:
+		return "DeleteJob"
+	case rollout.DeletePod:
+		return "DeletePod " + a.Name
+	case rollout.Scale:
+		return fmt.Sprintf("Scale %s %d", a.Color, a.Replicas)
+	case rollout.Restart:
+		return fmt.Sprintf("Restart %s %d", a.Color, a.Number)
+	case rollout.MarkService:
+		return fmt.Sprintf("Mark %s %t", a.Service, a.Deletable)
+	case rollout.RoutePreview:
+		return fmt.Sprintf("RoutePreview %s %s", a.Preview, a.Color)
+	case rollout.ShiftTraffic:
+		if a.Overlap {
+			return fmt.Sprintf("Shift both, then %s epoch %d", a.To, a.Epoch)
+		}
+		return fmt.Sprintf("Shift %s epoch %d", a.To, a.Epoch)
+	case rollout.Fence:
+		return fmt.Sprintf("Fence epoch %d", a.Epoch)
+	case rollout.NarrowSelector:
+		return "NarrowSelector " + a.Service
+	case rollout.OrphanService:
+		return "Orphan " + a.Service
+	case rollout.OrphanDeployment:
+		return "Orphan " + string(a.Color)
+	case rollout.CopyConfig:
+		return "CopyConfig " + a.Name
+	case rollout.MarkConfig:
+		return fmt.Sprintf("MarkConfig %s %t", a.Name, a.Unused)
+	case rollout.DeleteConfig:
+		return "DeleteConfig " + a.Name
+	case rollout.OrphanConfig:
+		return "OrphanConfig " + a.Name
+	case rollout.DeletePreview:
+		return "Delete " + a.Name
+	case rollout.DeleteDeployment:
+		return "Delete " + string(a.Color)
+	}
+	return kind
+}

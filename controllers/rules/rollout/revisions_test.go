@@ -1,0 +1,614 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package rollout_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/rollout"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// writeKept does what package act does with records, and notes it apart: few
+// scenarios are about them.
+func (w *world) writeKept(a rollout.Action) bool {
+	switch a := a.(type) {
+	case rollout.CreateRecord:
+		w.recorded = append(w.recorded, "Keep "+a.Content.Digest)
+		hash, err := digest.RecordHash(a.Content, a.Template)
+		if err != nil {
+			w.t.Fatalf("hash of kept content: %v", err)
+		}
+		if w.records[a.Name] == nil {
+			w.version++
+			w.records[a.Name] = &rollout.StoredRecord{Name: a.Name, UID: fmt.Sprint(w.version), Hash: hash, RevisionRecord: a.RevisionRecord}
+		}
+	case rollout.DeleteRecord:
+		w.recorded = append(w.recorded, "Drop "+w.records[a.Name].Content.Digest)
+		delete(w.records, a.Name)
+	}
+	return true
+}
+
+// third is a world whose third content serves and is finished: the first is held by
+// no color any more.
+func third(t *testing.T, changes ...func(*world)) (w *world, first, second string) {
+	t.Helper()
+	w = serving(t, changes...)
+	first = w.rel.Status.Active.Digest
+	w.release("v2")
+	w.pass(600 * time.Second)
+	second = w.rel.Status.Active.Digest
+	w.release("v3")
+	w.pass(600 * time.Second)
+	w.wants(v1alpha1.PhaseStable)
+	w.wantsTraffic(blue)
+	w.did, w.told, w.recorded = nil, nil, nil
+	return w, first, second
+}
+
+// replaced is a world whose third revision serves. A candidate has since used the color of the second one, which is
+// the free rollback target.
+func replaced(t *testing.T, changes ...func(*world)) (w *world, target string) {
+	t.Helper()
+	w, _, target = third(t, changes...)
+	w.edit("withdrawn")
+	w.run()
+	w.edit("v3")
+	w.run()
+	w.wants(v1alpha1.PhaseStable)
+	w.did, w.told, w.recorded = nil, nil, nil
+	return w, target
+}
+
+// askFar asks to go back from what is active to kept content.
+func (w *world) askFar(to, by string) {
+	w.t.Helper()
+	i := slices.IndexFunc(w.rel.Status.Revisions, func(k v1alpha1.PastRevision) bool { return k.Digest == to })
+	if i < 0 {
+		w.t.Fatalf("%s is not kept: %+v", to, w.rel.Status.Revisions)
+	}
+	w.ask(v1alpha1.RollbackAnnotation, w.rel.Status.RollbackRequestTo(w.rel.Status.Revisions[i]), by)
+}
+
+// unrecorded keeps no records.
+func unrecorded(w *world) { w.rel.Spec.RevisionHistoryLimit = ptr(int32(0)) }
+
+func (w *world) keptDigests() (digests []string) {
+	for _, k := range w.rel.Status.Revisions {
+		digests = append(digests, k.Digest)
+	}
+	return digests
+}
+
+func (w *world) wantsKept(digests ...string) {
+	w.t.Helper()
+	if got := w.keptDigests(); !slices.Equal(got, digests) {
+		w.t.Errorf("kept is %v, want %v", got, digests)
+	}
+	if len(w.records) != len(digests) {
+		w.t.Errorf("there are %d records, want %d", len(w.records), len(digests))
+	}
+}
+
+// image of a color, without its digest.
+func (w *world) image(c v1alpha1.Color) string {
+	name, _, _ := strings.Cut(w.colors[c].template.Spec.Containers[0].Image, "@")
+	return name
+}
+
+func TestGoBackToKeptContent(t *testing.T) {
+	scenarios(t, map[string]func(*testing.T){
+		"that no color holds": func(t *testing.T) {
+			w, target := replaced(t)
+			w.askFar(target, "olga")
+			w.run()
+			w.wantsTraffic(green)
+			w.wantsActions("ApplyDeployment green 3", "Shift green epoch 4")
+			if got := w.image(green); got != "v2" {
+				t.Errorf("traffic is led to %s, want v2", got)
+			}
+			if a := w.rel.Status.Active; a.Digest != target || a.CompletionTime != nil {
+				t.Errorf("active is %+v, want %s, under observation", a, target)
+			}
+			if h := w.rel.Status.History[0]; h.AskedBy != "olga" || h.Reason != v1alpha1.SwitchRollback || h.Digest != target {
+				t.Errorf("on record is %+v", h)
+			}
+			w.wants(v1alpha1.PhaseHalted)
+			w.wantsStalled(v1alpha1.ReasonRolledBack, "olga requested a rollback")
+		},
+		"sec/92 whatever Services the spec names since": func(t *testing.T) {
+			w, target := replaced(t)
+			w.rel.Spec.Services = append(w.rel.Spec.Services, v1alpha1.ServiceRef{Name: "nope"})
+			w.askFar(target, "olga")
+			w.run()
+			w.wantsTraffic(green)
+		},
+		"sec/137 although the newest spec names a Service that selects the idle color": func(t *testing.T) {
+			w, target := replaced(t)
+			w.addService("trap").selector = w.colors[green].template.Labels
+			w.full = true // so the operator cannot take ownership of it
+			w.rel.Spec.Services = append(w.rel.Spec.Services, v1alpha1.ServiceRef{Name: "trap"})
+			w.askFar(target, "olga")
+			w.run()
+			if got, _ := leadsTo(w.services["shop"].selector); got != green {
+				t.Errorf("Service shop selects %s, want green", got)
+			}
+		},
+		"sec/201 also to one with other labels, although such a Service belongs to the Release": func(t *testing.T) {
+			w, target := replaced(t)
+			trap := w.addService("trap")
+			trap.selector = map[string]string{"app": w.colors[green].template.Labels["app"]}
+			w.respec(func(s *v1alpha1.ReleaseSpec) {
+				s.Services = append(s.Services, v1alpha1.ServiceRef{Name: "trap"})
+				s.Template.Labels = map[string]string{"app": "renamed"}
+			})
+			w.run()
+			w.askFar(target, "olga")
+			w.run()
+			if got, _ := leadsTo(w.services["shop"].selector); got != green || w.image(green) != "v2" {
+				t.Errorf("Service shop selects %s with %s, want green with v2", got, w.image(green))
+			}
+		},
+		"sec/202 only one step back is free, and a rollback frees no other revision": func(t *testing.T) {
+			w, oldest, target := third(t)
+			newest := w.rel.Status.Active.Digest
+			w.ask(v1alpha1.RollbackAnnotation, newest+"/"+oldest, "dev")
+			w.pass(time.Minute)
+			w.wantsActions()
+			w.askFar(target, "olga")
+			w.pass(time.Hour)
+			w.wantsKept(target, oldest)
+			w.did = nil
+			for _, request := range []string{target, target + "/" + oldest, target + "/" + newest} {
+				w.ask(v1alpha1.RollbackAnnotation, request, "dev")
+				w.pass(time.Minute)
+				w.wantsActions()
+			}
+		},
+		"sec/204 although Pods of an unapproved revision take an hour to end, and sec/207 although their node waits for a hook": func(t *testing.T) {
+			w, target := replaced(t)
+			w.edit("evil")
+			w.run()
+			w.colors[green].leftovers = []rollout.Pod{slow(w, green)}
+			w.askFar(target, "olga")
+			w.run()
+			w.wantsTraffic(blue)
+			w.pass(30 * time.Second)
+			w.wantsTraffic(green)
+		},
+		"sec/209 and it leaves out a Service that somebody created again": func(t *testing.T) {
+			w, _, _ := third(t, withTwoServices)
+			target := w.rel.Status.Active.Digest
+			w.rel.Spec.Services = w.rel.Spec.Services[:1]
+			w.release("v4")
+			w.pass(2 * time.Hour)
+			delete(w.services, "admin")
+			w.run()
+			again := w.addService("admin")
+			w.askFar(target, "olga")
+			w.run()
+			if got, _ := leadsTo(w.services["shop"].selector); got != blue || again.owner != "" || len(again.selector) > 0 {
+				t.Errorf("Service shop selects %s, and Service admin %v", got, again.selector)
+			}
+		},
+		"sec/138 with the times that were approved with it": func(t *testing.T) {
+			w, target := replaced(t, func(w *world) { w.rel.Spec.MinReadySeconds, w.rel.Spec.ProgressDeadlineSeconds = 3, 60 })
+			w.respec(func(s *v1alpha1.ReleaseSpec) { s.MinReadySeconds, s.ProgressDeadlineSeconds = 1<<30, 0 })
+			w.askFar(target, "olga")
+			for _, a := range rollout.Decide(w.snapshot()).Actions {
+				if m, ok := a.(rollout.ApplyDeployment); ok && (m.MinReadySeconds != 3 || m.ProgressDeadlineSeconds != 60) {
+					t.Errorf("minReadySeconds is %d and progressDeadlineSeconds is %d, want 3 and 60", m.MinReadySeconds, m.ProgressDeadlineSeconds)
+				}
+			}
+			w.run()
+			w.wantsTraffic(green)
+		},
+		"sec/139 although a Service of the active revision was deleted": func(t *testing.T) {
+			w, target := replaced(t, withTwoServices)
+			delete(w.services, "admin")
+			w.askFar(target, "olga")
+			w.run()
+			if got, _ := leadsTo(w.services["shop"].selector); got != green {
+				t.Errorf("Service shop selects %s, want green", got)
+			}
+		},
+		"nothing moves before its Pods are available": func(t *testing.T) {
+			w, target := replaced(t)
+			w.colors[green].slow = true
+			w.askFar(target, "olga")
+			w.run()
+			w.wantsTraffic(blue)
+			w.wants(v1alpha1.PhasePreparing)
+			w.wantsWaiting("the Pods of green for the rollback to " + target[:19])
+			w.pass(24 * time.Hour)
+			w.wantsTraffic(blue)
+			w.wantsReplicas(green, 3) // it is not retired meanwhile
+			w.colors[green].slow = false
+			w.run()
+			w.wantsTraffic(green)
+		},
+		"sec/144 with as many Pods as serve now, whatever spec.replicas is": func(t *testing.T) {
+			w, target := replaced(t)
+			w.colors[blue].missing, w.colors[green].missing = 7, 7
+			w.scale(10)
+			w.run()
+			w.colors[blue].missing = 7
+			w.askFar(target, "olga")
+			w.step()
+			w.colors[green].missing = 7
+			w.run()
+			w.wantsTraffic(green)
+		},
+		"with fewer Pods than serve, it waits": func(t *testing.T) {
+			w, target := replaced(t)
+			w.colors[green].missing = 1
+			w.askFar(target, "olga")
+			w.step()
+			w.colors[green].missing = 1
+			w.run()
+			w.wantsTraffic(blue)
+		},
+		"sec/164 it does not wait for the endpoints of its previews, because people can delete these": func(t *testing.T) {
+			w, target := replaced(t)
+			w.askFar(target, "olga")
+			w.lag = true
+			w.run()
+			w.wantsTraffic(green)
+		},
+		"nobody votes, and nothing of the gate is asked": func(t *testing.T) {
+			w, target := replaced(t)
+			w.policies, w.votes, w.frozen = nil, nil, "a policy is gone"
+			w.authors.Known = false
+			w.problems = []string{"spec.x is wrong. Fix it"}
+			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true })
+			w.askFar(target, "olga")
+			w.run()
+			w.wantsTraffic(green)
+		},
+		"the request is taken back in time": func(t *testing.T) {
+			w, target := replaced(t)
+			w.colors[green].slow = true
+			w.askFar(target, "olga")
+			w.run()
+			w.ask(v1alpha1.RollbackAnnotation, "", "")
+			w.colors[green].slow = false
+			w.run()
+			w.wantsTraffic(blue)
+			w.wants(v1alpha1.PhaseStable)
+		},
+		"the one before goes back at once": func(t *testing.T) {
+			w, _, second := third(t)
+			w.askFar(second, "olga")
+			w.run()
+			w.wantsTraffic(green)
+			w.wantsActions("Shift green epoch 4")
+		},
+		"the one before, while the active content is observed": func(t *testing.T) {
+			w := secondObserved(t)
+			w.askFar(w.rel.Status.Previous.Digest, "olga")
+			w.run()
+			w.wantsTraffic(blue)
+			w.wantsActions("Shift blue epoch 3")
+		},
+		"the one before, after its color was scaled to zero": func(t *testing.T) {
+			w, _, second := third(t)
+			w.pass(3601 * time.Second)
+			w.wantsReplicas(green, 0)
+			w.did = nil
+			w.askFar(second, "olga")
+			w.run()
+			w.wantsTraffic(green)
+			w.wantsActions("Scale green 3", "Shift green epoch 4")
+		},
+		"I2 what traffic was led away from just now is not replaced": func(t *testing.T) {
+			w := secondObserved(t)
+			w.colors[blue].template = template("evil")
+			w.askBack("olga")
+			w.run()
+			w.wantsActions()
+			w.pass(3 * time.Second)
+			w.wantsTraffic(blue)
+		},
+		"a candidate waits and comes after it": func(t *testing.T) {
+			w, target := replaced(t)
+			w.edit("v4")
+			w.run()
+			w.wants(v1alpha1.PhaseAwaitingApproval)
+			w.askFar(target, "olga")
+			w.run()
+			w.wantsTraffic(green)
+			w.pass(3 * time.Second)
+			w.wants(v1alpha1.PhaseAwaitingApproval)
+			if got := w.image(blue); got != "v4" {
+				t.Errorf("the candidate stands as %s, want v4", got)
+			}
+			w.approve("bob")
+			w.run()
+			w.wantsTraffic(blue)
+		},
+		"what is approved meanwhile waits": func(t *testing.T) {
+			w, target := replaced(t)
+			w.edit("v4")
+			w.run()
+			w.colors[green].slow = true
+			w.askFar(target, "olga")
+			w.step()
+			w.colors[green].slow = true
+			w.approve("bob")
+			w.run()
+			w.wantsTraffic(blue)
+			if got := w.image(green); got != "v2" {
+				t.Errorf("green holds %s, want v2", got)
+			}
+		},
+		"a record that was changed": func(t *testing.T) {
+			w, target := replaced(t)
+			for _, r := range w.records {
+				if r.Content.Digest == target {
+					r.Template.Spec.Containers[0].Image = "evil"
+					r.Hash, _ = digest.RecordHash(r.Content, r.Template)
+				}
+			}
+			w.askFar(target, "olga")
+			w.run()
+			w.wantsTraffic(blue)
+			w.wantsActions()
+			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "To withdraw the request: kubectl annotate release shop -n prod --overwrite countersign.dev/rollback-")
+		},
+		"a record that was changed, beside a candidate that was given up": func(t *testing.T) {
+			w, target := replaced(t)
+			w.edit("v4")
+			w.run()
+			w.ask(v1alpha1.AbortAnnotation, w.rel.Status.Candidate.Digest, "olga")
+			w.run()
+			w.wants(v1alpha1.PhaseHalted)
+			for _, r := range w.records {
+				if r.Content.Digest == target {
+					r.Hash = ""
+				}
+			}
+			w.askFar(target, "olga")
+			w.run()
+			w.wants(v1alpha1.PhaseHalted)
+			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "somebody deleted or changed")
+		},
+		"a record that cannot be read": func(t *testing.T) {
+			w, target := replaced(t)
+			for _, r := range w.records {
+				if r.Content.Digest == target {
+					r.Hash = ""
+				}
+			}
+			w.rel.Status.Revisions[1].Hash = ""
+			w.askFar(target, "olga")
+			w.run()
+			w.wantsTraffic(blue)
+			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "somebody deleted or changed")
+		},
+		"a Deployment of others stands there": func(t *testing.T) {
+			w, target := replaced(t)
+			w.colors[green].foreign = true
+			w.askFar(target, "olga")
+			w.run()
+			w.wantsTraffic(blue)
+			w.wantsActions()
+			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "Deployment shop-green does not belong")
+		},
+		"endpoints that are of earlier Pods count for nothing": func(t *testing.T) {
+			w, target := replaced(t)
+			w.services["shop-preview"].selector = ours("green")
+			w.follow()
+			w.lag = true
+			w.askFar(target, "olga")
+			w.step()
+			w.colors[green].slow = true
+			w.run()
+			w.wantsTraffic(blue)
+		},
+		"what stands in the color was changed": func(t *testing.T) {
+			w, _, second := third(t)
+			w.colors[green].template.Spec.Containers[0].Image = "evil"
+			w.askFar(second, "olga")
+			w.run()
+			w.wantsTraffic(green)
+			if got := w.image(green); got != "v2" {
+				t.Errorf("traffic is led to %s, want v2", got)
+			}
+		},
+		"somebody insists on leading a Service to the color": func(t *testing.T) {
+			w, target := replaced(t)
+			for range 4 {
+				w.services["shop"].selector = ours("green")
+				w.run()
+			}
+			w.did = nil
+			w.askFar(target, "olga")
+			w.run()
+			w.wantsActions()
+			w.wantsStalled(v1alpha1.ReasonSelectorConflict, "keeps changing")
+		},
+		"a copy is gone, and the original is another": func(t *testing.T) {
+			w, target := replaced(t, withConfig, func(w *world) { w.named = configured })
+			w.edit("v4")
+			w.rel.Spec.Template = configured("v4")
+			w.config[settings] = "sha256:s2"
+			w.run()
+			clear(w.copies)
+			w.did = nil
+			w.askFar(target, "olga")
+			w.run()
+			w.wantsTraffic(blue)
+			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "a copy of a ConfigMap or Secret is gone, and the original has changed")
+			w.config[settings] = "sha256:s1"
+			w.run()
+			w.wantsTraffic(green)
+		},
+		"an irreversible revision needs a confirmation": func(t *testing.T) {
+			w, target := replaced(t, irreversible)
+			request := w.rel.Status.Active.Digest + "/" + target
+			w.ask(v1alpha1.RollbackAnnotation, request, "olga")
+			w.run()
+			w.wantsTraffic(blue)
+			w.ask(v1alpha1.RollbackAnnotation, v1alpha1.IrreversiblePrefix+request, "olga")
+			w.run()
+			w.wantsTraffic(green)
+		},
+		"a Service that the Release does not name any more is left alone": func(t *testing.T) {
+			w := serving(t, withTwoServices)
+			w.release("v2")
+			w.pass(600 * time.Second)
+			target := w.rel.Status.Active.Digest
+			delete(w.services, "admin")
+			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Services = s.Services[:1] })
+			w.release("v3")
+			w.pass(600 * time.Second)
+			w.addService("admin").selector = map[string]string{"app": "foreign"}
+			w.askFar(target, "olga")
+			w.run()
+			if got := w.services["admin"].selector["app"]; got != "foreign" {
+				t.Errorf("Service admin is led to %v", w.services["admin"].selector)
+			}
+			if got, _ := leadsTo(w.services["shop"].selector); got != green {
+				t.Errorf("Service shop leads to %s, want green", got)
+			}
+		},
+		"the operator dies between every two writes": func(t *testing.T) {
+			w, target := replaced(t, withTwoServices)
+			w.askFar(target, "olga")
+			for range 12 {
+				w.writes = 1
+				w.step()
+			}
+			w.writes = 1 << 30
+			w.run()
+			w.wantsTraffic(green)
+		},
+	})
+}
+
+func TestKeptContents(t *testing.T) {
+	scenarios(t, map[string]func(*testing.T){
+		"the active one and those before it": func(t *testing.T) {
+			w, first, second := third(t)
+			w.wantsKept(w.rel.Status.Active.Digest, second, first)
+		},
+		"no more than there should be": func(t *testing.T) {
+			w, _, second := third(t, func(w *world) { w.rel.Spec.RevisionHistoryLimit = ptr(int32(1)) })
+			w.wantsKept(w.rel.Status.Active.Digest, second)
+		},
+		"none": func(t *testing.T) {
+			w, _, _ := third(t, unrecorded)
+			w.wantsKept()
+		},
+		"sec/142 a lower limit takes effect with the next promotion": func(t *testing.T) {
+			w, first, second := third(t)
+			active := w.rel.Status.Active.Digest
+			w.respec(func(s *v1alpha1.ReleaseSpec) { s.RevisionHistoryLimit = ptr(int32(1)) })
+			w.run()
+			w.wantsKept(active, second, first)
+			w.release("v4")
+			w.run()
+			w.wantsKept(w.rel.Status.Active.Digest, active)
+		},
+		"sec/118 not the last one while other content is to come": func(t *testing.T) {
+			w, _, second := third(t)
+			w.edit("v4")
+			w.respec(func(s *v1alpha1.ReleaseSpec) { s.RevisionHistoryLimit = ptr(int32(0)) })
+			w.run()
+			if !slices.Contains(w.keptDigests(), second) {
+				t.Errorf("kept is %v, and %s served last", w.keptDigests(), second)
+			}
+		},
+		"not what was gone back from": func(t *testing.T) {
+			w := secondObserved(t)
+			first := w.rel.Status.Previous.Digest
+			w.colors[green].missing = 3
+			w.run()
+			w.wantsTraffic(blue)
+			w.wantsKept(first)
+		},
+		"not what was given up without going back": func(t *testing.T) {
+			w := secondObserved(t)
+			first := w.rel.Status.Previous.Digest
+			w.colors[blue].missing, w.colors[green].missing = 3, 3
+			w.edit("v3")
+			w.run()
+			w.pass(600 * time.Second)
+			w.wantsKept(first)
+		},
+		"a record that somebody deleted is made again while its color holds it": func(t *testing.T) {
+			w := serving(t)
+			clear(w.records)
+			w.run()
+			w.wantsKept(w.rel.Status.Active.Digest)
+		},
+		"not from a template that somebody changed": func(t *testing.T) {
+			w := serving(t)
+			clear(w.records)
+			w.colors[blue].template.Spec.Containers[0].Image = "evil"
+			w.run()
+			if len(w.records) != 0 {
+				t.Errorf("records are %v, want none", w.records)
+			}
+		},
+		"they go with the Release": func(t *testing.T) {
+			w, _, _ := third(t)
+			now := metav1.NewTime(w.now)
+			w.rel.DeletionTimestamp = &now
+			w.run()
+			if len(w.records) != 0 {
+				t.Errorf("%d records are left", len(w.records))
+			}
+		},
+		"what serves is made again from its record when it is deleted": func(t *testing.T) {
+			w := serving(t)
+			w.edit("v2")
+			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true })
+			w.run()
+			*w.colors[blue] = color{}
+			w.run()
+			if got := w.image(blue); got != "v1" || w.colors[blue].ready() != 3 {
+				t.Errorf("blue runs %s, want v1", got)
+			}
+			w.wantsTraffic(blue)
+		},
+		"also when it is irreversible, and before anything is gone back to": func(t *testing.T) {
+			w := finished(t, irreversible)
+			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true })
+			w.edit("v3")
+			w.run()
+			*w.colors[green] = color{}
+			w.run()
+			w.wantsTraffic(green)
+			if got := w.image(green); got != "v2" || w.colors[green].ready() != 3 {
+				t.Errorf("green runs %s, want v2", got)
+			}
+		},
+		"the copies of a record stay": func(t *testing.T) {
+			w, target := replaced(t, withConfig, func(w *world) { w.named = configured })
+			for _, c := range w.copies {
+				if c.Unused {
+					t.Errorf("%s is marked as unused", c.Name)
+				}
+			}
+			w.askFar(target, "olga")
+			w.run()
+			w.wantsTraffic(green)
+		},
+	})
+}
+
+func TestKeptName(t *testing.T) {
+	name := rollout.RecordName(strings.Repeat("a", 40), "sha256:"+strings.Repeat("b", 64))
+	if len(name) != 57 {
+		t.Errorf("the name is %q", name)
+	}
+}

@@ -1,0 +1,147 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package rollout_test
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+
+	"k8s.io/apimachinery/pkg/util/yaml"
+)
+
+// node is what the schema of the CustomResourceDefinition says of a field, as
+// far as the bounds go that Decide has to keep.
+type node struct {
+	Type       string          `json:"type"`
+	Properties map[string]node `json:"properties"`
+	Items      *node           `json:"items"`
+	Required   []string        `json:"required"`
+	Enum       []any           `json:"enum"`
+	MinLength  *int            `json:"minLength"`
+	MaxLength  *int            `json:"maxLength"`
+	MaxItems   *int            `json:"maxItems"`
+	Schemaless bool            `json:"x-kubernetes-preserve-unknown-fields"`
+}
+
+// longest has the limits of inner fields of the status, which only Decide enforces. They keep the status
+// small enough for etcd. Other texts have at most 320 bytes, and other lists 64 items.
+var longest = map[string]int{
+	"policies": 32768, "message": 1024, "failed": 1024, "ignored[]": 1024, "unhealthy": 640,
+	"why": 512, "reason": 512, "image": 512, "images[]": 512, "trouble": 384,
+	"votes": 32, "checks": 32, "services": 16, "removedServices": 16, "revisions": 11, "history": 10,
+	"ignored": 8, "replacedPorts": 8, "reviews": 4, "repairTimes": 3, "budgets": 2,
+}
+
+// keys has the fields that identify an entry of a list.
+var listKeys = map[string][]string{
+	"conditions": {"type"}, "revisions": {"digest"}, "votes": {"slot"}, "reviews": {"epoch"}, "checks": {"stage", "name"},
+	"budgets": {"color"}, "history": {"epoch"}, "config": {"kind", "name"}, "services": {"name"}, "replacedPorts": {"name"},
+}
+
+func fieldOf(path string) string { return path[strings.LastIndex(path, ".")+1:] }
+
+// schema is that of status.
+var schema = sync.OnceValue(func() node {
+	raw, err := os.ReadFile("../../../config/crd/bases/countersign.dev_releases.yaml")
+	if err != nil {
+		panic(err)
+	}
+	var crd struct {
+		Spec struct {
+			Versions []struct {
+				Schema struct {
+					OpenAPIV3Schema node `json:"openAPIV3Schema"`
+				} `json:"schema"`
+			} `json:"versions"`
+		} `json:"spec"`
+	}
+	if err := yaml.Unmarshal(raw, &crd); err != nil {
+		panic(err)
+	}
+	return crd.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties["status"]
+})
+
+// problem is the first field of v that the API server would refuse, or that exceeds its limit.
+func (n node) problem(v any) string {
+	raw, err := json.Marshal(v)
+	if err != nil {
+		return err.Error()
+	}
+	var tree any
+	if err := json.Unmarshal(raw, &tree); err != nil {
+		return err.Error()
+	}
+	return n.at("status", tree)
+}
+
+func (n node) at(path string, v any) string {
+	if n.Schemaless {
+		n.MaxLength, n.MaxItems = new(cmp.Or(longest[fieldOf(path)], 320)), new(cmp.Or(longest[fieldOf(path)], 64))
+		n.Items = &node{Schemaless: true}
+	}
+	if len(n.Enum) > 0 && !slices.Contains(n.Enum, v) {
+		return fmt.Sprintf("%s is %v, not one of %v", path, v, n.Enum)
+	}
+	switch v := v.(type) {
+	case string:
+		if n.MaxLength != nil && len(v) > *n.MaxLength || n.MinLength != nil && len(v) < *n.MinLength {
+			return fmt.Sprintf("%s has %d characters", path, len(v))
+		}
+	case []any:
+		return n.list(path, v)
+	case map[string]any:
+		return n.object(path, v)
+	}
+	return ""
+}
+
+func (n node) object(path string, v map[string]any) string {
+	for _, name := range n.Required {
+		if _, ok := v[name]; !ok {
+			return path + "." + name + " is required"
+		}
+	}
+	for name, field := range v {
+		of, ok := n.Properties[name]
+		if len(n.Properties) > 0 && !ok {
+			return path + "." + name + " is not in the schema; run make generate"
+		}
+		of.Schemaless = of.Schemaless || n.Schemaless && name != "afterSwitch" // a copy of the spec, which has limits
+		if p := of.at(path+"."+name, field); p != "" {
+			return p
+		}
+	}
+	return ""
+}
+
+func (n node) list(path string, v []any) string {
+	if n.MaxItems != nil && len(v) > *n.MaxItems {
+		return fmt.Sprintf("%s has %d items", path, len(v))
+	}
+	seen := map[string]bool{}
+	for _, item := range v {
+		key := ""
+		if entry, is := item.(map[string]any); is {
+			for _, k := range listKeys[fieldOf(path)] {
+				key += fmt.Sprint(entry[k], "|")
+			}
+		}
+		if key != "" && seen[key] {
+			return fmt.Sprintf("%s has %s twice", path, key)
+		}
+		seen[key] = true
+		if n.Items == nil {
+			continue
+		}
+		if p := n.Items.at(path+"[]", item); p != "" {
+			return p
+		}
+	}
+	return ""
+}

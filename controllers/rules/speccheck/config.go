@@ -1,0 +1,45 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package speccheck
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"k8s.io/apimachinery/pkg/util/validation"
+)
+
+// MaxCopies is the maximum number of copies in the status of a Release.
+const MaxCopies = 64
+
+func configProblems(spec v1alpha1.ReleaseSpec) (problems []string) {
+	copied, live := configcopy.Split(spec)
+	if len(copied) > MaxCopies {
+		problems = append(problems, fmt.Sprintf(
+			"spec.template and the templates of checks use %d ConfigMaps and Secrets, but the operator can copy only %d; combine some of them, or add some to spec.config.live",
+			len(copied), MaxCopies))
+	}
+	named := slices.Clone(live)
+	for _, s := range copied {
+		named = append(named, s.ConfigRef)
+	}
+	for _, ref := range named {
+		if len(validation.IsDNS1123Subdomain(ref.Name)) > 0 {
+			problems = append(problems, fmt.Sprintf(
+				"spec.template or the template of a check uses %s %q, which is not a valid name; write lowercase letters, digits, - and .", ref.Kind, ref.Name))
+		}
+	}
+	if spec.Config == nil {
+		return problems
+	}
+	for _, ref := range spec.Config.Live {
+		if !slices.Contains(live, ref) {
+			problems = append(problems, fmt.Sprintf(
+				"spec.config.live names %s %s, but neither spec.template nor a check uses it; remove it", ref.Kind, ref.Name))
+		}
+	}
+	return problems
+}
