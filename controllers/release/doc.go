@@ -12,6 +12,9 @@
 //
 // Package checks runs the checks meanwhile, and package caches limits what the operator keeps in memory.
 //
+// Releases wait in a priority queue, with possible rollbacks first (priority.go). Each namespace has a limited
+// number of workers (queue.go).
+//
 // This is one promotion from blue to green. The switch is in the status before any Service
 // changes, so a new leader can complete it:
 //

@@ -8,9 +8,11 @@
 //	{"op": "test", "path": "/metadata/generation", "value": 7}
 //	{"op": "add", "path": "/spec/replicas", "value": 3}
 //
-// The package decides only one thing itself. Before a promotion, it reads the policies, ConfigMaps
-// and Secrets from the API server. If they have changed, or the approval has expired, it does not
-// move traffic.
+// Few writes test the resourceVersion. People can change labels or the scale at any time, and could delay a rollback.
+//
+// The package decides only one thing itself. Before a promotion changes a Service, it reads the policies, ConfigMaps
+// and Secrets from the API server. If they have changed, or the approval has expired, it does not move traffic.
+// It reads them after the commit, so that a slow commit hides no change freeze.
 package act
 
 import (

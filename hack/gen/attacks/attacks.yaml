@@ -241,7 +241,7 @@ rules:
     attacker: approver
     attack: withdraws an approval at the moment of the switch
     outcome: both are writes to the same object, so one of them fails
-    defense: controllers, the commit with resourceVersion
+    defense: controllers/release, the commit with resourceVersion
     residual: a withdrawal after the commit has no effect; a rollback needs no approval
   - id: sec/156
     attacker: developer
@@ -903,7 +903,7 @@ rules:
     attacker: author
     attack: makes a write of the operator fail again and again, so that it waits for minutes before it notices a failing revision
     outcome: the operator decides again after 10 seconds at the latest, and when time can change its decision
-    defense: controllers
+    defense: controllers/release
   - id: sec/201
     attacker: author
     attack: renames a label of the template, so that the operator takes ownership of such a Service
@@ -1100,12 +1100,12 @@ rules:
     attacker: approver
     attack: loses the permission to approve, or the candidate fails its checks, after a promotion was recorded and while the webhook does not answer
     outcome: traffic moves only after the self-test, and the operator cancels an interrupted promotion and checks everything again
-    defense: controllers; controllers/rules/rollout
+    defense: controllers/release; controllers/rules/rollout
   - id: sec/237
     attacker: cluster-admin
     attack: removes service-guard, and moves a Service for a promotion that the self-test has just stopped, so that the operator finishes it
     outcome: the operator tests the gate before it records a promotion, so there is none to finish. It restores the Service
-    defense: controllers; controllers/rules/rollout
+    defense: controllers/release; controllers/rules/rollout
     residual: if a crash, a changed policy or an expired approval interrupts a recorded promotion, an administrator can finish it this way
 
 - rule: Tenants cannot use the operator to read or change the objects of others.
@@ -1253,7 +1253,7 @@ rules:
     attacker: tenant
     attack: changes hundreds of large Releases all the time, or makes their Pods fail, to delay the Releases of other tenants
     outcome: the Releases of one namespace use at most half of the operator's workers, whatever their priority, and other namespaces do not wait for their writes
-    defense: controllers, queue.go; controllers/release/caches
+    defense: controllers/release, queue.go; controllers/release/caches
     residual: people who own several namespaces can keep most workers busy for a while
   - id: sec/124
     attacker: tenant
@@ -1279,7 +1279,7 @@ rules:
     attacker: developer
     attack: approves or changes many Releases at once, so that the rollback of another one gets no worker
     outcome: each step and each retry of a rollback comes before all votes and changes. Releases of one priority take turns
-    defense: controllers
+    defense: controllers/release
     residual: a rollback waits for a free worker, and for other Releases that fail. Releases that keep failing can delay the promotions of their own namespace
 
 # Reviewers who did not know the code tried these on real clusters, without success. Each attack that
