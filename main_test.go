@@ -111,7 +111,7 @@ func TestLongHeaders(t *testing.T) {
 	for _, server := range []struct {
 		name, address string
 		secure        bool
-	}{{"sec/101 metrics", metrics, true}, {"sec/101 health probes", health, false}, {"sec/102 address", webhook, true}} {
+	}{{"sec/101 metrics", metrics, true}, {"sec/101 health probes", health, false}, {"sec/102 webhook", address, true}} {
 		t.Run(server.name, func(t *testing.T) {
 			c, err := net.Dial("tcp", server.address)
 			if err != nil {
