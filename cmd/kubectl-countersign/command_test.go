@@ -37,14 +37,14 @@ func (s *terminal) release(t *testing.T) *v1alpha1.Release {
 }
 
 // wants runs a command, and checks whether it succeeds and what it prints.
-func (s *terminal) wants(t *testing.T, input io.Reader, args string, well bool, says ...string) {
+func (s *terminal) wants(t *testing.T, input io.Reader, args string, succeeds bool, says ...string) {
 	t.Helper()
 	out, err := s.run(input, strings.Fields(args)...)
 	if err != nil {
 		out += err.Error()
 	}
-	if well != (err == nil) {
-		t.Errorf("%s succeeded: %t, want %t\n%s", args, err == nil, well, out)
+	if succeeds != (err == nil) {
+		t.Errorf("%s succeeded: %t, want %t\n%s", args, err == nil, succeeds, out)
 	}
 	for _, part := range says {
 		if !strings.Contains(out, part) {
@@ -260,8 +260,8 @@ func undoable(rel *v1alpha1.Release) {
 	}
 }
 
-// TestTrouble checks that errors contain the next step.
-func TestTrouble(t *testing.T) {
+// TestErrorsNameTheNextStep checks that errors contain the next step.
+func TestErrorsNameTheNextStep(t *testing.T) {
 	releases := schema.GroupResource{Group: "countersign.dev", Resource: "releases"}
 	forbidden := func(resource string) error {
 		return apierrors.NewForbidden(schema.GroupResource{Resource: resource}, "shop", errors.New(`User "bob@example.com" cannot get resource "`+resource+`" in API group "" in the namespace "shop"`))
@@ -285,11 +285,11 @@ func TestTrouble(t *testing.T) {
 		return apierrors.NewInternalError(errors.New(`failed calling webhook "releases.countersign.dev": connection refused`))
 	}}
 	for _, row := range []struct {
-		name  string
-		funcs interceptor.Funcs
-		args  string
-		well  bool
-		says  []string
+		name     string
+		funcs    interceptor.Funcs
+		args     string
+		succeeds bool
+		says     []string
 	}{
 		{"not installed", failing(&v1alpha1.Release{}, unknown), "status shop", false, []string{"Countersign is not installed", "kubectl config get-contexts"}},
 		{"an expired login", failing(&v1alpha1.Release{}, apierrors.NewUnauthorized("Unauthorized")), "status shop", false, []string{"Log in again", "kubectl auth whoami"}},
@@ -312,7 +312,7 @@ func TestTrouble(t *testing.T) {
 				t.Fatal(err)
 			}
 			s.client = interceptor.NewClient(s.client, row.funcs)
-			s.wants(t, nil, row.args, row.well, row.says...)
+			s.wants(t, nil, row.args, row.succeeds, row.says...)
 		})
 	}
 }

@@ -248,7 +248,7 @@ func TestReviewOfBreakGlass(t *testing.T) {
 	s.annotate("bob", v1alpha1.BreakGlassPrefix+"bob="+s.candidate()+";INC-1;checkout is down")
 	s.phase(v1alpha1.PhaseStable)
 	bob.get(s.path).has("!Confirm my review")
-	b.signIn("alice", "/?namespace=emergency").shows("1 release waits for you", "review of an emergency")
+	b.signIn("alice", "/?namespace=emergency").shows("1 release waits for you", "review of a break-glass")
 	b.click(".row a")
 	b.inspect("emergency")
 	b.click("[value=confirm]")

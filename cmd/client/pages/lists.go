@@ -192,7 +192,7 @@ func (v *visit) sortWaiting(ctx context.Context, page *inboxPage) error {
 			}
 			ballot := view.BallotOf(w, v.Logins)
 			if r.Seat = ballot.Seat; len(ballot.Reviews) > 0 {
-				r.Seat = "review of an emergency"
+				r.Seat = "review of a break-glass"
 			}
 		}
 		switch {

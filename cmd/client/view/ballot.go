@@ -60,9 +60,9 @@ func BallotOf(w *World, accepted identity.Logins) (b Ballot) {
 	if b.Why = who.LoginProblem(accepted, w.People); b.Why != "" {
 		return b
 	}
-	you, now := w.you(policies), approval.Evaluate(policies, w.subject(), provenVotes(&w.Release), w.Now)
-	approved, vote := w.supposing(policies, approval.Approve)
-	_, rejection := w.supposing(policies, approval.Reject)
+	you, now := w.you(policies), approval.Evaluate(policies, w.subject(), verifiedVotes(&w.Release), w.Now)
+	approved, vote := w.withOwnVote(policies, approval.Approve)
+	_, rejection := w.withOwnVote(policies, approval.Reject)
 	if now.ExpireEarly() {
 		b.Expires = now.ValidUntil
 	}
@@ -99,7 +99,7 @@ func (w *World) effect(policies []approval.Policy, v approval.Verdict, validFor 
 	case !v.QuorumMet:
 		return "After yours, the release needs " + plural(v.Total-v.Filled, "more approval")
 	case len(w.status().Reviews) > 0:
-		return "Yours is the last approval. The traffic switches after the review of an earlier emergency"
+		return "Yours is the last approval. The traffic switches after the review of an earlier break-glass"
 	case closed.Reason != "":
 		return "Yours is the last approval. The traffic switches in the next change window"
 	case w.PoliciesHidden || w.Release.Spec.Paused:
@@ -142,10 +142,10 @@ func CandidateVotes(rel *v1alpha1.Release) (all []Vote) {
 	return all
 }
 
-// supposing evaluates the votes as if the user voted now, and also returns that vote.
-func (w *World) supposing(policies []approval.Policy, decision approval.Decision) (approval.Verdict, approval.ExplainedVote) {
+// withOwnVote evaluates the votes as if the user voted now, and also returns that vote.
+func (w *World) withOwnVote(policies []approval.Policy, decision approval.Decision) (approval.Verdict, approval.ExplainedVote) {
 	who := w.Person
-	votes := slices.DeleteFunc(provenVotes(&w.Release), func(v approval.Vote) bool { return v.User == who.User })
+	votes := slices.DeleteFunc(verifiedVotes(&w.Release), func(v approval.Vote) bool { return v.User == who.User })
 	verdict := approval.Evaluate(policies, w.subject(), append(votes, approval.Vote{
 		Decision: decision, Digest: w.subject().Digest, User: who.User, Groups: who.Groups, Permitted: who.Permitted, At: w.Now,
 	}), w.Now)

@@ -49,7 +49,7 @@ type Part struct {
 
 func DiffOf(w *World) Diff {
 	st := w.status()
-	d := Diff{Name: w.Release.Name, Namespace: w.Release.Namespace, Notes: append(older(&w.Release), w.Unread...)}
+	d := Diff{Name: w.Release.Name, Namespace: w.Release.Namespace, Notes: append(missingFields(&w.Release), w.Unread...)}
 	if st.Active != nil {
 		d.Active = st.Active.Digest
 	}

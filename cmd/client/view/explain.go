@@ -27,7 +27,7 @@ type Explanation struct {
 	Outcome  string          `json:"outcome"`
 	Seats    string          `json:"seats,omitempty"`
 	Votes    []Vote          `json:"votes,omitempty"`
-	Lacking  []Lacking       `json:"lacking,omitempty"`
+	Missing  []Missing       `json:"missing,omitempty"`
 	Authors  []string        `json:"authors,omitempty"`
 	You      *You            `json:"you,omitempty"`
 	Policies []PolicySummary `json:"policies,omitempty"`
@@ -41,8 +41,8 @@ type Vote struct {
 	Comment string `json:"comment,omitempty"`
 }
 
-// Lacking is a rule that needs more approvals, and the people who can give them.
-type Lacking struct {
+// Missing is a rule that needs more approvals, and the people who can give them.
+type Missing struct {
 	Rule   string   `json:"rule"`
 	Count  int      `json:"count"`
 	Users  []string `json:"users,omitempty"`
@@ -68,7 +68,7 @@ type You struct {
 
 func ExplanationOf(w *World) Explanation {
 	st := w.status()
-	e := Explanation{Name: w.Release.Name, Namespace: w.Release.Namespace, Seats: st.Approvals, Next: w.next("explain"), Notes: append(older(&w.Release), w.Unread...)}
+	e := Explanation{Name: w.Release.Name, Namespace: w.Release.Namespace, Seats: st.Approvals, Next: w.next("explain"), Notes: append(missingFields(&w.Release), w.Unread...)}
 	e.Outcome, _ = mainReason(&w.Release)
 	for _, v := range st.Votes {
 		e.Votes = append(e.Votes, Vote{v, w.Release.Annotations[v1alpha1.CommentPrefix+v.Slot]})
@@ -92,7 +92,7 @@ func ExplanationOf(w *World) Explanation {
 		return e
 	}
 	if c.Halted == nil {
-		e.Lacking = w.lacking(policies)
+		e.Missing = w.missing(policies)
 		e.You = w.you(policies)
 	}
 	if you := e.You; you != nil {
@@ -100,7 +100,7 @@ func ExplanationOf(w *World) Explanation {
 			return c.Verb == "approve" && (you.Approved || !you.MayApprove) || c.Verb == "reject" && !you.MayReject
 		})
 		vetoed := condition(&w.Release, v1alpha1.ConditionApproved, v1alpha1.ReasonRejected)
-		if you.MayBreakGlass && !vetoed && (len(e.Lacking) > 0 || condition(&w.Release, v1alpha1.ConditionApproved, v1alpha1.ReasonOutsideWindow)) {
+		if you.MayBreakGlass && !vetoed && (len(e.Missing) > 0 || condition(&w.Release, v1alpha1.ConditionApproved, v1alpha1.ReasonOutsideWindow)) {
 			e.Next = append(e.Next, Command{"break-glass", Line(&w.Release, "break-glass", "--ticket", "TICKET", "--reason", "REASON"), "promote in an emergency, without the missing approvals"})
 		}
 	}
@@ -117,14 +117,14 @@ func (w *World) subject() approval.Subject {
 	return subject
 }
 
-// lacking uses only votes that the operator verified.
-func (w *World) lacking(policies []approval.Policy) (all []Lacking) {
-	for _, m := range approval.Evaluate(policies, w.subject(), provenVotes(&w.Release), w.Now).Missing {
+// missing uses only votes that the operator verified.
+func (w *World) missing(policies []approval.Policy) (all []Missing) {
+	for _, m := range approval.Evaluate(policies, w.subject(), verifiedVotes(&w.Release), w.Now).Missing {
 		rule := m.Policy
 		if m.Rule != "" {
 			rule += "/" + m.Rule
 		}
-		all = append(all, Lacking{Rule: rule, Count: m.Count, Users: m.Users, Groups: m.Groups, ByRBAC: m.ByRBAC, Broken: m.Broken})
+		all = append(all, Missing{Rule: rule, Count: m.Count, Users: m.Users, Groups: m.Groups, ByRBAC: m.ByRBAC, Broken: m.Broken})
 	}
 	return all
 }
@@ -163,10 +163,10 @@ func (e Explanation) Text(style Style) string {
 	}
 	p.message(e.Outcome, plain)
 	p.explained(e)
-	if len(e.Lacking) > 0 {
+	if len(e.Missing) > 0 {
 		p.section("Missing approvals")
 		var rows [][]cell
-		for _, l := range e.Lacking {
+		for _, l := range e.Missing {
 			rows = append(rows, []cell{text("%s", l.Rule), {fmt.Sprintf("%d more", l.Count), doubtful}, text("%s", l.People())})
 		}
 		p.table(rows)
@@ -204,7 +204,7 @@ func (p *page) explained(e Explanation) {
 }
 
 // People lists the people who can approve.
-func (l Lacking) People() string {
+func (l Missing) People() string {
 	if l.Broken != "" {
 		return "nobody: " + l.Broken
 	}

@@ -19,7 +19,7 @@ type History struct {
 	Name      string                  `json:"name"`
 	Namespace string                  `json:"namespace"`
 	Switches  []v1alpha1.HistoryEntry `json:"switches"`
-	Revisions []Revision              `json:"kept,omitempty"`
+	Revisions []Revision              `json:"revisions,omitempty"`
 	Notes     []string                `json:"notes,omitempty"`
 }
 
@@ -33,7 +33,7 @@ type Revision struct {
 
 func HistoryOf(w *World) History {
 	st := w.status()
-	h := History{Name: w.Release.Name, Namespace: w.Release.Namespace, Switches: st.History, Notes: slices.Concat(older(&w.Release), w.Unread, w.undo())}
+	h := History{Name: w.Release.Name, Namespace: w.Release.Namespace, Switches: st.History, Notes: slices.Concat(missingFields(&w.Release), w.Unread, w.undo())}
 	for _, k := range st.Revisions {
 		revision := Revision{PastRevision: k, Active: st.Active != nil && st.Active.Digest == k.Digest}
 		if request := st.RollbackRequestTo(k); request != "" {
@@ -158,7 +158,7 @@ type Approver struct {
 func Approvers(rel *v1alpha1.Release, e v1alpha1.HistoryEntry, verifier *receipt.Verifier) (all []Approver) {
 	var votes []receipt.Checked
 	if verifier != nil {
-		votes = receipt.Read(rel, receipt.Vote, claimedCluster(rel), verifier)
+		votes = receipt.Read(rel, receipt.Vote, unverifiedCluster(rel), verifier)
 	}
 	for i, user := range e.Approvers {
 		a := Approver{User: user}

@@ -13,10 +13,10 @@ import (
 	"github.com/secure-systems-lab/go-securesystemslib/dsse"
 )
 
-// provenVotes returns the votes that the operator verified, with the groups from their
+// verifiedVotes returns the votes that the operator verified, with the groups from their
 // receipts. The plugin has no keys to verify a receipt, so it relies on the status, which
 // only the operator writes.
-func provenVotes(rel *v1alpha1.Release) (votes []approval.Vote) {
+func verifiedVotes(rel *v1alpha1.Release) (votes []approval.Vote) {
 	for _, v := range rel.Status.Votes {
 		vote := approval.Vote{Slot: v.Slot, User: v.User}
 		if v.Time != nil {
@@ -28,9 +28,9 @@ func provenVotes(rel *v1alpha1.Release) (votes []approval.Vote) {
 			vote.Invalid = v.Why
 		}
 		if annotation, err := receipt.Parse(rel.Annotations[v1alpha1.ReceiptPrefix+v.Slot]); err == nil {
-			var claims receipt.Statement
-			if claimed(annotation.Envelope, &claims) == nil && claims.User == v.User {
-				vote.Groups, vote.Permitted = claims.Groups, claims.Permitted
+			var signed receipt.Statement
+			if decodeUnverified(annotation.Envelope, &signed) == nil && signed.User == v.User {
+				vote.Groups, vote.Permitted = signed.Groups, signed.Permitted
 			}
 		}
 		votes = append(votes, vote)
@@ -38,22 +38,22 @@ func provenVotes(rel *v1alpha1.Release) (votes []approval.Vote) {
 	return votes
 }
 
-// claimedCluster returns the cluster ID from the authors' receipt without verifying the
+// unverifiedCluster returns the cluster ID from the authors' receipt without verifying the
 // signature. This is safe, because a digest with a wrong ID does not match.
-func claimedCluster(rel *v1alpha1.Release) string {
+func unverifiedCluster(rel *v1alpha1.Release) string {
 	envelope, err := receipt.ParseAuthorsReceipt(rel.Annotations[v1alpha1.AuthorsReceiptAnnotation])
 	if err != nil {
 		return ""
 	}
-	var claims receipt.Authors
-	if claimed(envelope, &claims) != nil {
+	var signed receipt.Authors
+	if decodeUnverified(envelope, &signed) != nil {
 		return ""
 	}
-	return claims.Cluster
+	return signed.Cluster
 }
 
-// claimed decodes an envelope without verifying its signature.
-func claimed(envelope string, into any) error {
+// decodeUnverified decodes an envelope without verifying its signature.
+func decodeUnverified(envelope string, into any) error {
 	raw, err := base64.RawURLEncoding.DecodeString(envelope)
 	if err != nil {
 		return err

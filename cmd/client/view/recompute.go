@@ -29,7 +29,7 @@ func (r Recomputed) Differs() bool { return r.Computed != "" && !r.Matches }
 // recompute computes the digest from the objects in the API server, like the operator.
 func recompute(w *World) (r Recomputed) {
 	c := w.status().Candidate
-	cluster := cmp.Or(w.Cluster, claimedCluster(&w.Release))
+	cluster := cmp.Or(w.Cluster, unverifiedCluster(&w.Release))
 	because := func(why string) { r.Why = append(r.Why, why) }
 	if cluster == "" {
 		because("The ID of the cluster is unknown. Ask an administrator for permission to get namespace kube-system")

@@ -79,7 +79,7 @@ func StatusOf(w *World) Status {
 	st := w.status()
 	s := Status{
 		Name: w.Release.Name, Namespace: w.Release.Namespace, Phase: st.Phase, WaitingFor: st.WaitingFor, Approvals: st.Approvals, URL: st.URL,
-		Colors: w.colors(), Checks: st.Checks, Votes: st.Votes, Next: w.next("status"), Notes: append(older(&w.Release), w.Unread...),
+		Colors: w.colors(), Checks: st.Checks, Votes: st.Votes, Next: w.next("status"), Notes: append(missingFields(&w.Release), w.Unread...),
 		Observation: w.observation(), now: w.Now,
 	}
 	if a := st.Active; a != nil && a.CompletionTime != nil && len(a.AfterSwitch) > 0 {
@@ -314,8 +314,8 @@ func (w *World) next(just string) (commands []Command) {
 	return commands
 }
 
-// older returns a note for each status field that an older operator does not set.
-func older(rel *v1alpha1.Release) (notes []string) {
+// missingFields returns a note for each status field that an older operator does not set.
+func missingFields(rel *v1alpha1.Release) (notes []string) {
 	missing := func(field string) {
 		notes = append(notes, "status."+field+" is missing, so some details are not shown. The operator or its CustomResourceDefinition is older than this plugin. Update both: kubectl apply --server-side -k config/default")
 	}

@@ -297,18 +297,18 @@ func TestExplainAfterRoleWasRemoved(t *testing.T) {
 	w.Release.Annotations = map[string]string{v1alpha1.VotePrefix + "bob": digest, v1alpha1.ReceiptPrefix + "bob": receipt.Format("bob", digest, envelope)}
 	w.Release.Status.Candidate = &v1alpha1.CandidateStatus{Digest: digest, Authors: []string{"dev"}}
 	w.Release.Status.Votes = []v1alpha1.VoteStatus{{Slot: "bob", User: "bob", Decision: "approve", Why: "no rule names bob", Time: &at}}
-	if e := ExplanationOf(&w); len(e.Lacking) != 1 {
-		t.Errorf("it lacks %+v, want the seat of prod/owner", e.Lacking)
+	if e := ExplanationOf(&w); len(e.Missing) != 1 {
+		t.Errorf("it lacks %+v, want the seat of prod/owner", e.Missing)
 	}
 	w.Release.Status.Votes[0].Counted = true
-	if e := ExplanationOf(&w); len(e.Lacking) != 0 {
-		t.Errorf("it lacks %+v, want nothing", e.Lacking)
+	if e := ExplanationOf(&w); len(e.Missing) != 0 {
+		t.Errorf("it lacks %+v, want nothing", e.Missing)
 	}
 }
 
-func envelopeOf(t *testing.T, claims any) string {
+func envelopeOf(t *testing.T, signed any) string {
 	t.Helper()
-	payload, err := json.Marshal(claims)
+	payload, err := json.Marshal(signed)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -188,7 +188,7 @@ func TestRotation(t *testing.T) {
 	}
 }
 
-func TestKeyGrowsOld(t *testing.T) {
+func TestOldKeyIsRotated(t *testing.T) {
 	i := newInstall(t)
 	first := i.current()
 	i.pass(t, 89*overlap)
@@ -233,12 +233,12 @@ func TestLostKey(t *testing.T) {
 	}
 	i.counts(t, approval, true)
 	i.counts(t, "", false)
-	told := events.NewFakeRecorder(1)
-	i.ring.Recorder = told
+	recorder := events.NewFakeRecorder(1)
+	i.ring.Recorder = recorder
 	i.must(t, i.Delete(t.Context(), i.configMap(t)))
 	i.pass(t, 0)
 	i.counts(t, approval, true)
-	if len(told.Events) != 1 {
+	if len(recorder.Events) != 1 {
 		t.Error("there is no event about the deleted ConfigMap")
 	}
 	t.Run("the ConfigMap and the Secrets are lost", func(t *testing.T) {
@@ -253,7 +253,7 @@ func TestLostKey(t *testing.T) {
 	})
 }
 
-// TestForeignKeys checks that the operator does not trust a key that somebody else wrote to the
+// TestForeignKeys checks that the operator does not trust a key that another user wrote to the
 // ConfigMap. It continues to trust its own keys.
 func TestForeignKeys(t *testing.T) {
 	i := newInstall(t)
@@ -318,8 +318,8 @@ func TestReplicasAgree(t *testing.T) {
 	}
 }
 
-// TestNothingIsReadIntoAnError checks that no key is created if the API server does not answer.
-func TestNothingIsReadIntoAnError(t *testing.T) {
+// TestNoKeyIsCreatedAfterAnError checks that no key is created if the API server does not answer.
+func TestNoKeyIsCreatedAfterAnError(t *testing.T) {
 	created := false
 	c := interceptor.NewClient(fake.NewClientBuilder().WithScheme(scheme.Scheme).Build(), interceptor.Funcs{
 		Get: func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {

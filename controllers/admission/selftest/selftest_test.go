@@ -44,8 +44,8 @@ type world struct {
 	// gone are policies that do not refuse anything. replaced are policies whose requests
 	// another policy of Countersign refuses.
 	gone, replaced map[string]bool
-	// stamp changes the receipts of the webhook.
-	stamp    func(*receipt.Authors)
+	// tamper changes the receipts of the webhook.
+	tamper   func(*receipt.Authors)
 	signer   *receipt.Signer
 	keys     error
 	requests atomic.Int32
@@ -75,7 +75,7 @@ func newWorld(t *testing.T) *world {
 	if err := errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha1.AddToScheme(scheme)); err != nil {
 		t.Fatal(err)
 	}
-	w := &world{gone: map[string]bool{}, replaced: map[string]bool{}, stamp: func(*receipt.Authors) {}}
+	w := &world{gone: map[string]bool{}, replaced: map[string]bool{}, tamper: func(*receipt.Authors) {}}
 	w.signer = receipt.NewSigner(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))
 	m, err := policy.Read(operatorUser, nil)
 	if err != nil {
@@ -114,7 +114,7 @@ func (w *world) webhook(ctx context.Context, c client.WithWatch, o client.Object
 			return err
 		}
 		a := receipt.Authors{Cluster: "c", Namespace: rel.Namespace, Name: rel.Name, Revision: revision, Authors: []string{operatorUser}, Nonce: "x", DryRun: true}
-		w.stamp(&a)
+		w.tamper(&a)
 		envelope, err := w.signer.SignAuthors(ctx, a)
 		if err != nil {
 			return err
@@ -168,13 +168,13 @@ func TestMissingGuardsBreakTheGate(t *testing.T) {
 	}{
 		"keys":                         {func(w *world) { w.keys = fmt.Errorf("they are replaced: %w", keys.ErrForeign) }, "keys: they are"},
 		"other signer":                 {func(w *world) { w.signer = receipt.NewSigner(ed25519.NewKeyFromSeed([]byte(strings.Repeat("x", 32)))) }, "not from a trusted key"},
-		"names others":                 {func(w *world) { w.stamp = func(a *receipt.Authors) { a.Authors = []string{"alice"} } }, "the receipt names [alice]"},
-		"names too many":               {func(w *world) { w.stamp = func(a *receipt.Authors) { a.Authors = append(a.Authors, "alice") } }, "the receipt names"},
-		"earlier revision":             {func(w *world) { w.stamp = func(a *receipt.Authors) { a.Revision = "x" } }, "belongs to another object"},
-		"another cluster":              {func(w *world) { w.stamp = func(a *receipt.Authors) { a.Cluster = "d" } }, "belongs to another object"},
-		"other namespace":              {func(w *world) { w.stamp = func(a *receipt.Authors) { a.Namespace = "prod" } }, "belongs to another object"},
-		"other name":                   {func(w *world) { w.stamp = func(a *receipt.Authors) { a.Name = "shop" } }, "belongs to another object"},
-		"no dry run":                   {func(w *world) { w.stamp = func(a *receipt.Authors) { a.DryRun = false } }, "not marked as a dry run"},
+		"names others":                 {func(w *world) { w.tamper = func(a *receipt.Authors) { a.Authors = []string{"alice"} } }, "the receipt names [alice]"},
+		"names too many":               {func(w *world) { w.tamper = func(a *receipt.Authors) { a.Authors = append(a.Authors, "alice") } }, "the receipt names"},
+		"earlier revision":             {func(w *world) { w.tamper = func(a *receipt.Authors) { a.Revision = "x" } }, "belongs to another object"},
+		"another cluster":              {func(w *world) { w.tamper = func(a *receipt.Authors) { a.Cluster = "d" } }, "belongs to another object"},
+		"other namespace":              {func(w *world) { w.tamper = func(a *receipt.Authors) { a.Namespace = "prod" } }, "belongs to another object"},
+		"other name":                   {func(w *world) { w.tamper = func(a *receipt.Authors) { a.Name = "shop" } }, "belongs to another object"},
+		"no dry run":                   {func(w *world) { w.tamper = func(a *receipt.Authors) { a.DryRun = false } }, "not marked as a dry run"},
 		"configuration":                {func(w *world) { w.Manifests.Webhook.Name = "other" }, "other is missing"},
 		"votes are allowed":            {func(w *world) { w.gone[guardVotes] = true }, guardVotes + " allowed a forbidden request"},
 		"endpoints are allowed":        {func(w *world) { w.gone[guardEndpoints] = true }, guardEndpoints + " allowed a forbidden request"},

@@ -24,8 +24,8 @@ const maxAuthors = 64
 // revision, so that people can always annotate and delete a Release.
 //
 //guard:i6
-func (w *Webhook) checkSpec(_ context.Context, r *review) error {
-	if !r.contentChanged {
+func (w *Webhook) checkSpec(_ context.Context, r *request) error {
+	if !r.revisionChanged {
 		return nil
 	}
 	if r.user == w.OperatorUser && !r.isSelfTest(w.OperatorUser) {
@@ -33,31 +33,31 @@ func (w *Webhook) checkSpec(_ context.Context, r *review) error {
 	}
 	if !r.identified() {
 		return refuse("Credential", "Cannot record who is changing Release %s: the request does not prove who sent it.\n"+
-			"Do not use --as. If you do not use it, ask the platform team to accept the login of %s (docs/identity.md).", r.now.Name, r.user)
+			"Do not use --as. If you do not use it, ask the platform team to accept the login of %s (docs/identity.md).", r.new.Name, r.user)
 	}
-	if r.now.Name == "" {
+	if r.new.Name == "" {
 		return refuse("Name", "You cannot create a Release without a name.\nWrite metadata.name instead of metadata.generateName.")
 	}
-	if problems := speccheck.Problems(r.now.Spec); len(problems) > 0 {
-		return refuse("Spec", "The spec of Release %s is not valid:%s", r.now.Name, items(problems))
+	if problems := speccheck.Problems(r.new.Spec); len(problems) > 0 {
+		return refuse("Spec", "The spec of Release %s is not valid:%s", r.new.Name, items(problems))
 	}
 	return nil
 }
 
-// stampAuthors records who changed the spec since the last promotion.
+// recordAuthors records who changed the spec since the last promotion.
 //
 //guard:i6
-func (w *Webhook) stampAuthors(ctx context.Context, r *review) error {
-	if !r.contentChanged {
+func (w *Webhook) recordAuthors(ctx context.Context, r *request) error {
+	if !r.revisionChanged {
 		r.restoreAuthors()
 		return nil
 	}
 	if !receipt.SafeUser(r.user) {
-		return refuse("Username", "You cannot change Release %s, because your username has unsupported characters.\n"+usernames, r.now.Name, r.user)
+		return refuse("Username", "You cannot change Release %s, because your username has unsupported characters.\n"+usernames, r.new.Name, r.user)
 	}
-	revision, err := digest.SpecHash(r.now.Spec)
+	revision, err := digest.SpecHash(r.new.Spec)
 	if err != nil {
-		return refuse("Spec", "The spec of Release %s is not valid:%s", r.now.Name, items([]string{err.Error()}))
+		return refuse("Spec", "The spec of Release %s is not valid:%s", r.new.Name, items([]string{err.Error()}))
 	}
 	previous, err := w.previousAuthors(r, revision)
 	if err != nil {
@@ -65,18 +65,18 @@ func (w *Webhook) stampAuthors(ctx context.Context, r *review) error {
 	}
 	authors := slices.Compact(slices.Sorted(slices.Values(append(previous.Names, r.author()...))))
 	if len(authors) > maxAuthors && !r.restoresActive(revision) {
-		return refuse("TooManyAuthors", "You cannot change Release %s: it has %d authors since its last promotion, which is the limit.\nFirst get the current candidate approved. Details: %s", r.now.Name, maxAuthors, r.describe())
+		return refuse("TooManyAuthors", "You cannot change Release %s: it has %d authors since its last promotion, which is the limit.\nFirst get the current candidate approved. Details: %s", r.new.Name, maxAuthors, r.describe())
 	}
 	text, err := receipt.FormatAuthors(authors)
 	if err != nil {
 		return fmt.Errorf("list the authors: %w", err)
 	}
 	statement := receipt.Authors{
-		Cluster: w.Cluster, Namespace: r.now.Namespace, Name: r.now.Name, Revision: revision,
+		Cluster: w.Cluster, Namespace: r.new.Namespace, Name: r.new.Name, Revision: revision,
 		Authors: authors, At: w.Now(), Nonce: string(r.req.UID), DryRun: r.dryRun(),
 	}
-	if r.was != nil {
-		statement.UID = string(r.was.UID)
+	if r.old != nil {
+		statement.UID = string(r.old.UID)
 	}
 	envelope, err := w.Signer.SignAuthors(ctx, statement)
 	if err != nil {
@@ -90,7 +90,7 @@ func (w *Webhook) stampAuthors(ctx context.Context, r *review) error {
 // author returns the user as an author. It returns nothing if the request does not prove who sent it.
 //
 //guard:i6
-func (r *review) author() []string {
+func (r *request) author() []string {
 	switch {
 	case !r.identified():
 		return nil
@@ -102,18 +102,18 @@ func (r *review) author() []string {
 
 // restoresActive reports whether a change returns to the spec of the active revision. That is always
 // possible, so that nobody can lock others out of a Release by many small changes.
-func (r *review) restoresActive(revision string) bool {
-	return r.was != nil && r.was.Status.Active != nil && r.was.Status.Active.OfSpec(revision)
+func (r *request) restoresActive(revision string) bool {
+	return r.old != nil && r.old.Status.Active != nil && r.old.Status.Active.OfSpec(revision)
 }
 
 // restoreAuthors keeps the recorded authors. A kubectl replace with a manifest that does not have
 // these annotations must not remove them.
 //
 //guard:i6
-func (r *review) restoreAuthors() {
+func (r *request) restoreAuthors() {
 	for _, key := range []string{v1alpha1.AuthorsAnnotation, v1alpha1.AuthorsReceiptAnnotation} {
 		was, had := r.before(key)
-		now, has := r.now.Annotations[key]
+		now, has := r.new.Annotations[key]
 		if was != now || had != has {
 			r.restore(key)
 			r.warn("Annotation %s was kept, because only Countersign may change it", key)
@@ -124,8 +124,8 @@ func (r *review) restoreAuthors() {
 // previousAuthors returns the authors of earlier changes that are not promoted yet.
 //
 //guard:i6
-func (w *Webhook) previousAuthors(r *review, revision string) (receipt.Record, error) {
-	if r.was == nil || nothingPending(r.was) {
+func (w *Webhook) previousAuthors(r *request, revision string) (receipt.Record, error) {
+	if r.old == nil || nothingPending(r.old) {
 		return receipt.Record{}, nil
 	}
 	record := w.knownAuthors(r)
@@ -134,30 +134,30 @@ func (w *Webhook) previousAuthors(r *review, revision string) (receipt.Record, e
 	}
 	// The active revision is already approved, so restoring its spec needs no record of the
 	// authors. This is also how people recover from an invalid record.
-	if active := r.was.Status.Active; active != nil && active.OfSpec(revision) {
+	if active := r.old.Status.Active; active != nil && active.OfSpec(revision) {
 		return receipt.Record{Names: r.namedAuthors()}, nil
 	}
 	return receipt.Record{}, refuse("AuthorsUnknown",
 		"You cannot change Release %s, because the record of its authors is not valid:\n- %s\n"+
 			"First apply the spec of the active revision, then apply this change.\n"+
-			"If there is no active revision, delete the Release and create it again.", r.now.Name, record.Why)
+			"If there is no active revision, delete the Release and create it again.", r.new.Name, record.Why)
 }
 
 // knownAuthors returns the authors that the receipt proves for the previous spec.
-func (w *Webhook) knownAuthors(r *review) receipt.Record {
-	revision, err := digest.SpecHash(r.was.Spec)
+func (w *Webhook) knownAuthors(r *request) receipt.Record {
+	revision, err := digest.SpecHash(r.old.Spec)
 	if err != nil {
 		return receipt.Record{Why: err.Error()}
 	}
-	return receipt.KnownAuthors(r.was, revision, w.Cluster, w.Verifier)
+	return receipt.KnownAuthors(r.old, revision, w.Cluster, w.Verifier)
 }
 
 // namedAuthors returns the authors in the annotation, even without a valid receipt. The admission
 // policies do not allow anybody to remove one. They ignore an annotation in another format, so this
 // function returns nil for it.
-func (r *review) namedAuthors() []string {
+func (r *request) namedAuthors() []string {
 	var names []string
-	text := r.was.Annotations[v1alpha1.AuthorsAnnotation]
+	text := r.old.Annotations[v1alpha1.AuthorsAnnotation]
 	if err := json.Unmarshal([]byte(text), &names); err != nil {
 		return nil
 	}
@@ -178,4 +178,4 @@ func nothingPending(was *v1alpha1.Release) bool {
 	return err == nil && s.Candidate == nil && s.Active != nil && s.Active.OfSpec(revision) && s.ObservedGeneration == was.Generation
 }
 
-func (r *review) dryRun() bool { return r.req.DryRun != nil && *r.req.DryRun }
+func (r *request) dryRun() bool { return r.req.DryRun != nil && *r.req.DryRun }

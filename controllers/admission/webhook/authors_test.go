@@ -32,7 +32,7 @@ func promoted(t testing.TB, changes ...func(*v1alpha1.Release)) *v1alpha1.Releas
 }
 
 // Everybody who changes the spec is an author until the next promotion.
-func TestStampAuthors(t *testing.T) {
+func TestAuthorsAreRecorded(t *testing.T) {
 	eve := person("eve@corp")
 	seconds := func(rel *v1alpha1.Release) { rel.Spec.ObservationSeconds = 1 }
 	grace := func(seconds int64) func(*v1alpha1.Release) {
@@ -68,13 +68,13 @@ func TestForgedAuthors(t *testing.T) {
 	eve := person("eve@corp")
 	forged := both(set(list, `["zoe@corp"]`), set(listStamp, "v1 x"))
 	cases(t, map[string]write{
-		"WithContent": {reason: "sec/25: the webhook overwrites the client's values", by: eve, change: both(forged, image("shop:2")), check: written(dev, "eve@corp")},
-		"Alone":       {reason: "sec/25: without a change of the spec, the webhook restores the list", by: eve, change: forged, warns: "because only Countersign may change it", want: map[string]string{list: "=", listStamp: "="}, check: written(dev)},
-		"Dropped":     {reason: "a missing list is restored", by: eve, change: drop(list, listStamp), warns: "because only Countersign may change it", check: written(dev)},
-		"OnlyReceipt": {reason: "a missing receipt is restored", by: eve, change: drop(listStamp), warns: listStamp, check: written(dev)},
-		"Added":       {reason: "a new list without a change of the spec is removed", by: eve, was: stored(t, drop(list, listStamp)), change: forged, warns: list, want: map[string]string{list: "-", listStamp: "-"}},
-		"Empty":       {reason: "an empty list is removed, too", by: eve, was: stored(t, drop(list, listStamp)), change: set(list, ""), warns: list, want: map[string]string{list: "-"}},
-		"ByOperator":  {reason: "the operator cannot write the list, either", by: person(operator), change: forged, warns: list, check: written(dev)},
+		"WithRevision": {reason: "sec/25: the webhook overwrites the client's values", by: eve, change: both(forged, image("shop:2")), check: written(dev, "eve@corp")},
+		"Alone":        {reason: "sec/25: without a change of the spec, the webhook restores the list", by: eve, change: forged, warns: "because only Countersign may change it", want: map[string]string{list: "=", listStamp: "="}, check: written(dev)},
+		"Dropped":      {reason: "a missing list is restored", by: eve, change: drop(list, listStamp), warns: "because only Countersign may change it", check: written(dev)},
+		"OnlyReceipt":  {reason: "a missing receipt is restored", by: eve, change: drop(listStamp), warns: listStamp, check: written(dev)},
+		"Added":        {reason: "a new list without a change of the spec is removed", by: eve, was: stored(t, drop(list, listStamp)), change: forged, warns: list, want: map[string]string{list: "-", listStamp: "-"}},
+		"Empty":        {reason: "an empty list is removed, too", by: eve, was: stored(t, drop(list, listStamp)), change: set(list, ""), warns: list, want: map[string]string{list: "-"}},
+		"ByOperator":   {reason: "the operator cannot write the list, either", by: person(operator), change: forged, warns: list, check: written(dev)},
 	})
 }
 
@@ -139,7 +139,7 @@ func TestTooManyAuthors(t *testing.T) {
 }
 
 // The webhook refuses an invalid spec, but ignores one that is already there.
-func TestContent(t *testing.T) {
+func TestInvalidSpecsAreRefused(t *testing.T) {
 	never := func(rel *v1alpha1.Release) { rel.Spec.Template.Spec.RestartPolicy = corev1.RestartPolicyNever }
 	bad := stored(t, never, wroteBy(t, dev))
 	cases(t, map[string]write{

@@ -18,13 +18,13 @@ import (
 // the request is not enough for a promotion.
 //
 //guard:i6
-func (w *Webhook) admitBreakGlass(ctx context.Context, r *review, s *receipt.Statement) error {
-	if err := r.checkDigest("use break-glass for", s.Digest, digest.OfCandidate(r.was)); err != nil {
+func (w *Webhook) admitBreakGlass(ctx context.Context, r *request, s *receipt.Statement) error {
+	if err := r.checkDigest("use break-glass for", s.Digest, digest.OfCandidate(r.old)); err != nil {
 		return err
 	}
-	if len(r.was.Status.Reviews) >= approval.ReviewLimit {
+	if len(r.old.Status.Reviews) >= approval.ReviewLimit {
 		return refuse("ReviewPending", "You cannot use break-glass for Release %s, because %d earlier uses wait for a review.\nAsk an approver to review them. Details: %s",
-			r.now.Name, approval.ReviewLimit, r.describe())
+			r.new.Name, approval.ReviewLimit, r.describe())
 	}
 	policies, err := w.policies(ctx, r)
 	if err != nil {
@@ -33,13 +33,13 @@ func (w *Webhook) admitBreakGlass(ctx context.Context, r *review, s *receipt.Sta
 	subject, doubt := w.subject(r)
 	s.Groups = r.namedGroups(policies)
 	if ok, why := approval.MayBreakGlass(policies, subject, r.user, s.Groups); !ok {
-		refused := explained("You cannot use break-glass for Release "+r.now.Name, withDoubt(why, doubt))
+		refused := explained("You cannot use break-glass for Release "+r.new.Name, withDoubt(why, doubt))
 		if slices.Contains(subject.Authors, r.user) {
 			refused = r.authored("use break-glass for it")
 		}
 		return refuse("Ineligible", "%s\nDetails: %s", refused, r.describe())
 	}
-	votes := receipt.Votes(r.was, w.Cluster, w.Verifier)
+	votes := receipt.Votes(r.old, w.Cluster, w.Verifier)
 	if verdict := approval.Evaluate(policies, subject, votes, w.Now()); !verdict.BreakGlassHelps() {
 		r.warn("Your break-glass is recorded, but it does not promote the candidate now: %s", verdict.Message)
 	}
@@ -49,16 +49,16 @@ func (w *Webhook) admitBreakGlass(ctx context.Context, r *review, s *receipt.Sta
 // admitReview refuses the review of a break-glass promotion unless it waits for one, and the user may review it.
 //
 //guard:i6
-func (w *Webhook) admitReview(ctx context.Context, r *review, s *receipt.Statement) error {
+func (w *Webhook) admitReview(ctx context.Context, r *request, s *receipt.Statement) error {
 	var pending *v1alpha1.PendingReview
-	for i := range r.was.Status.Reviews {
-		if r.was.Status.Reviews[i].Digest == s.Digest {
-			pending = &r.was.Status.Reviews[i]
+	for i := range r.old.Status.Reviews {
+		if r.old.Status.Reviews[i].Digest == s.Digest {
+			pending = &r.old.Status.Reviews[i]
 		}
 	}
 	switch {
-	case len(r.was.Status.Reviews) == 0:
-		return refuse("NoReview", "You cannot review a break-glass of Release %s, because none waits for a review.", r.now.Name)
+	case len(r.old.Status.Reviews) == 0:
+		return refuse("NoReview", "You cannot review a break-glass of Release %s, because none waits for a review.", r.new.Name)
 	case pending == nil:
 		return refuse("Digest", "You cannot review this digest, because no break-glass for this digest waits for a review.\nSee the uses that wait: %s", r.describe())
 	}

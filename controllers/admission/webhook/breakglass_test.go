@@ -17,15 +17,15 @@ import (
 )
 
 const (
-	breakGlass      = v1alpha1.BreakGlassPrefix
-	breakGlassStamp = v1alpha1.BreakGlassReceiptPrefix
-	seen            = v1alpha1.ReviewPrefix
-	seenStamp       = v1alpha1.ReviewReceiptPrefix
-	erin            = "erin@corp"
-	inc             = candidate + ";INC-1;checkout is down"
-	breakGlassRun   = "kubectl annotate release shop -n shop --overwrite break-glass.countersign.dev/"
-	reviewRun       = "kubectl annotate release shop -n shop --overwrite reviews.countersign.dev/"
-	onCallGroup     = "oidc:sre-oncall"
+	breakGlass        = v1alpha1.BreakGlassPrefix
+	breakGlassReceipt = v1alpha1.BreakGlassReceiptPrefix
+	review            = v1alpha1.ReviewPrefix
+	reviewReceipt     = v1alpha1.ReviewReceiptPrefix
+	erin              = "erin@corp"
+	inc               = candidate + ";INC-1;checkout is down"
+	breakGlassRun     = "kubectl annotate release shop -n shop --overwrite break-glass.countersign.dev/"
+	reviewRun         = "kubectl annotate release shop -n shop --overwrite reviews.countersign.dev/"
+	onCallGroup       = "oidc:sre-oncall"
 )
 
 // breakGlassPolicy allows the people on call to use break-glass.
@@ -77,7 +77,7 @@ func withBreakGlass(t testing.TB, slot, user string) func(*v1alpha1.Release) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		rel.Annotations[breakGlass+slot], rel.Annotations[breakGlassStamp+slot] = inc, receipt.Format(user, candidate, envelope)
+		rel.Annotations[breakGlass+slot], rel.Annotations[breakGlassReceipt+slot] = inc, receipt.Format(user, candidate, envelope)
 	}
 }
 
@@ -115,13 +115,13 @@ func TestBreakGlass(t *testing.T) {
 	}
 	author := stored(t, wroteBy(t, dev, erin))
 	breakGlassCases(t, map[string]write{
-		"OnCall": {reason: "a person on call can use break-glass", change: cast, want: map[string]string{breakGlass + "erin": inc, breakGlassStamp + "erin": "v1 " + erin + " " + candidate + " "},
+		"OnCall": {reason: "a person on call can use break-glass", change: cast, want: map[string]string{breakGlass + "erin": inc, breakGlassReceipt + "erin": "v1 " + erin + " " + candidate + " "},
 			check: validBreakGlassRequests("erin=" + erin + " INC-1")},
 		"Again":     {reason: "the owner of a request can change it", was: mine(), change: set(breakGlass+"erin", candidate+";INC-2;it is down still"), check: validBreakGlassRequests("erin=" + erin + " INC-2")},
 		"DryRun":    {reason: "sec/26: a dry run makes no valid request", change: cast, dryRun: true, check: validBreakGlassRequests()},
-		"Withdrawn": {reason: "the owner can remove the request, and the slot is free", was: mine(), change: drop(breakGlass + "erin"), want: map[string]string{breakGlass + "erin": "-", breakGlassStamp + "erin": "-"}},
+		"Withdrawn": {reason: "the owner can remove the request, and the slot is free", was: mine(), change: drop(breakGlass + "erin"), want: map[string]string{breakGlass + "erin": "-", breakGlassReceipt + "erin": "-"}},
 		"Veto":      {reason: "sec/61: break-glass does not override a veto", was: stored(t, voted(t, "carol", carol, reject)), change: cast, warns: "does not promote the candidate now: rejected by " + carol, check: validBreakGlassRequests("erin=" + erin + " INC-1")},
-		"Forged":    {reason: "the webhook overwrites the client's receipt", change: both(cast, set(breakGlassStamp+"erin", "v1 "+carol+" "+candidate+" x")), check: validBreakGlassRequests("erin=" + erin + " INC-1")},
+		"Forged":    {reason: "the webhook overwrites the client's receipt", change: both(cast, set(breakGlassReceipt+"erin", "v1 "+carol+" "+candidate+" x")), check: validBreakGlassRequests("erin=" + erin + " INC-1")},
 
 		"Author":         {reason: "sec/61: authors cannot use break-glass", was: author, change: cast, refused: "Ineligible", says: []string{"You changed this release, so you cannot use break-glass for it (signed in as " + erin + ")", "kubectl describe release"}},
 		"AuthorInStatus": {reason: "sec/61: an author whom only the status names cannot use break-glass", was: stored(t, func(rel *v1alpha1.Release) { rel.Status.Candidate.Authors = []string{erin} }), change: cast, refused: "Ineligible"},
@@ -140,24 +140,24 @@ func TestBreakGlass(t *testing.T) {
 		"NoTicket":       {reason: "sec/61: a ticket is required", change: set(breakGlass+"erin", candidate+";;x"), refused: "Malformed", says: []string{"no ticket", "<digest>;<ticket>;<reason>"}},
 		"NoReason":       {reason: "sec/61: a reason is required", change: set(breakGlass+"erin", candidate+";INC-1; "), refused: "Malformed", says: []string{"no reason"}},
 		"Escape":         {reason: "sec/47: the reason could forge a log message", change: set(breakGlass+"erin", inc+"\x1b[2J"), refused: "Malformed"},
-		"WithContent":    {reason: "sec/61: a change of the image in the same request is refused", change: both(cast, image("shop:2")), refused: "WithChange", says: []string{"You cannot use break-glass and change the spec"}},
+		"WithRevision":   {reason: "sec/61: a change of the image in the same request is refused", change: both(cast, image("shop:2")), refused: "WithChange", says: []string{"You cannot use break-glass and change the spec"}},
 		"WithReplicas":   {reason: "sec/61: any change of the spec in the same request is refused", change: both(cast, scaled), refused: "WithChange"},
 		"WithVote":       {reason: "a request can have only one vote or break-glass request", by: person(erin, onCallGroup, "oidc:qa"), change: both(cast, set(vote+"erin", candidate)), refused: "OneVote"},
 		"Two":            {reason: "a request can have only one vote or break-glass request", change: both(cast, set(breakGlass+"x", inc)), refused: "OneVote"},
 		"Foreign":        {reason: "sec/61: the slot belongs to another user", was: stored(t, withBreakGlass(t, "erin", "sam@corp")), change: set(breakGlass+"erin", candidate+";INC-9;x"), refused: "Slot", says: []string{"belongs to sam@corp", breakGlassRun + "erin-corp="}},
-		"ForeignDrop":    {reason: "other users cannot remove the request", by: person("sam@corp", onCallGroup), was: mine(), change: drop(breakGlass + "erin"), warns: "only " + erin + " can withdraw it", want: map[string]string{breakGlass + "erin": "=", breakGlassStamp + "erin": "="}},
+		"ForeignDrop":    {reason: "other users cannot remove the request", by: person("sam@corp", onCallGroup), was: mine(), change: drop(breakGlass + "erin"), warns: "only " + erin + " can withdraw it", want: map[string]string{breakGlass + "erin": "=", breakGlassReceipt + "erin": "="}},
 		"Sync":           {reason: "a GitOps sync does not remove the request", by: person(bot), was: mine(), change: replaced, warns: "was kept", check: validBreakGlassRequests("erin=" + erin + " INC-1")},
 		"DropAs":         {reason: "an impersonated owner cannot remove the request", by: with("", erin), was: mine(), change: drop(breakGlass + "erin"), refused: "Credential"},
 		"DropWithChange": {reason: "a change of the spec does not remove the request", was: mine(), change: both(drop(breakGlass+"erin"), scaled), warns: "was kept", want: map[string]string{breakGlass + "erin": "="}},
 		"Unowned":        {reason: "anybody can remove a request without a receipt", by: person(bot), was: stored(t, cast), change: drop(breakGlass + "erin"), want: map[string]string{breakGlass + "erin": "-"}},
-		"ReceiptAlone":   {reason: "sec/61: a forged receipt is refused", change: set(breakGlassStamp+"erin", "v1 "+erin+" "+candidate+" x"), refused: "Receipt", says: []string{"To use break-glass, run: " + breakGlassRun}},
-		"ReceiptDropped": {reason: "a missing receipt is restored", by: person(bot), was: mine(), change: drop(breakGlassStamp + "erin"), warns: "receipt", want: map[string]string{breakGlassStamp + "erin": "="}},
+		"ReceiptAlone":   {reason: "sec/61: a forged receipt is refused", change: set(breakGlassReceipt+"erin", "v1 "+erin+" "+candidate+" x"), refused: "Receipt", says: []string{"To use break-glass, run: " + breakGlassRun}},
+		"ReceiptDropped": {reason: "a missing receipt is restored", by: person(bot), was: mine(), change: drop(breakGlassReceipt + "erin"), warns: "receipt", want: map[string]string{breakGlassReceipt + "erin": "="}},
 		"Limit":          {reason: "after four promotions without a review, break-glass is refused", was: stored(t, pending(4)), change: cast, refused: "ReviewPending", says: []string{"Ask an approver to review them"}},
 		"BelowLimit":     {reason: "three promotions without a review do not prevent another", was: stored(t, pending(3)), change: cast, check: validBreakGlassRequests("erin=" + erin + " INC-1")},
 		"SecondSlot": {reason: "one person could take all slots", was: stored(t, withBreakGlass(t, "first", erin)), change: cast,
 			refused: "SecondSlot", says: []string{"You already have the break-glass request \"first\""}},
 		"EarlierSlot": {reason: "a slot for an earlier revision does not count", was: stored(t, func(rel *v1alpha1.Release) {
-			rel.Annotations[breakGlassStamp+"first"] = receipt.Format(erin, "sha256:"+strings.Repeat("9", 64), "x")
+			rel.Annotations[breakGlassReceipt+"first"] = receipt.Format(erin, "sha256:"+strings.Repeat("9", 64), "x")
 		}), change: cast, check: validBreakGlassRequests("erin=" + erin + " INC-1")},
 		"TooMany": {reason: "sec/29: all eight slots are taken", was: stored(t, func(rel *v1alpha1.Release) {
 			for i := range receipt.BreakGlass.MaxSlots {
@@ -166,7 +166,7 @@ func TestBreakGlass(t *testing.T) {
 		}), change: cast, refused: "TooManySlots", says: []string{"has 8 break-glass requests, which is the limit"}},
 	})
 	t.Run("sec/61 at creation", func(t *testing.T) {
-		for _, key := range []string{breakGlass, breakGlassStamp, seen, seenStamp} {
+		for _, key := range []string{breakGlass, breakGlassReceipt, review, reviewReceipt} {
 			rel := manifest()
 			set(key+"erin", inc)(rel)
 			write{reason: key, refused: "AtCreation", says: []string{"from the manifest"}}.judge(t, webhook(t, breakGlassPolicy()), creating(t, person(erin, onCallGroup), rel))
@@ -175,7 +175,7 @@ func TestBreakGlass(t *testing.T) {
 }
 
 func TestReviews(t *testing.T) {
-	cast := set(seen+"bob", another)
+	cast := set(review+"bob", another)
 	qaToo := func(user string) write { return write{by: person(user, "oidc:qa")} }
 	was := stored(t, pending(2))
 	by := func(w write, reason string, change func(*v1alpha1.Release), refused string, says ...string) write {
@@ -184,16 +184,16 @@ func TestReviews(t *testing.T) {
 	}
 	table := map[string]write{
 		"Eligible":     by(qaToo(qa), "another person whom a rule names can review", cast, ""),
-		"Second":       by(qaToo(qa), "any promotion that waits can be reviewed", set(seen+"bob", was.Status.Reviews[1].Digest), ""),
+		"Second":       by(qaToo(qa), "any promotion that waits can be reviewed", set(review+"bob", was.Status.Reviews[1].Digest), ""),
 		"Requester":    by(qaToo(erin), "sec/61: the person who used break-glass cannot review it", cast, "Ineligible", erin+" used break-glass", "Details: kubectl describe release"),
 		"Author":       by(qaToo(dev), "sec/61: authors cannot review it", cast, "Ineligible", dev+" changed this release"),
 		"OtherAccount": by(qaToo("dev-admin@corp"), "sec/61: another account of the same person is refused, too", cast, "Ineligible"),
 		"OnCall":       by(write{by: person("sam@corp", onCallGroup)}, "sec/61: people on call need a rule to review it", cast, "Ineligible", "no rule names sam@corp"),
 		"Impersonated": by(write{by: with("", qa, "oidc:qa")}, "sec/61: impersonated users are refused", cast, "Credential", "You cannot review a break-glass", "--as"),
 		"Bot":          by(write{by: person(bot, "oidc:qa")}, "sec/61: programs cannot review it", cast, "Bot"),
-		"OtherDigest":  by(qaToo(qa), "no promotion with this digest waits for a review", set(seen+"bob", candidate), "Digest", "no break-glass for this digest waits for a review", "kubectl describe release shop"),
-		"WithContent":  by(qaToo(qa), "a change of the spec in the same request is refused", both(cast, image("shop:2")), "WithChange"),
-		"ReceiptAlone": by(qaToo(qa), "sec/61: a forged receipt is refused", set(seenStamp+"bob", "v1 "+qa+" "+another+" x"), "Receipt", "To review a break-glass, run: "+reviewRun),
+		"OtherDigest":  by(qaToo(qa), "no promotion with this digest waits for a review", set(review+"bob", candidate), "Digest", "no break-glass for this digest waits for a review", "kubectl describe release shop"),
+		"WithRevision": by(qaToo(qa), "a change of the spec in the same request is refused", both(cast, image("shop:2")), "WithChange"),
+		"ReceiptAlone": by(qaToo(qa), "sec/61: a forged receipt is refused", set(reviewReceipt+"bob", "v1 "+qa+" "+another+" x"), "Receipt", "To review a break-glass, run: "+reviewRun),
 	}
 	accounts := breakGlassPolicy()
 	accounts.Spec.People = append(accounts.Spec.People, v1alpha1.Person{Name: "erin", Users: []string{erin, "erin-admin@corp"}})
@@ -229,7 +229,7 @@ func TestReviewByRBAC(t *testing.T) {
 		t.Run("sec/61 "+name, func(t *testing.T) {
 			was := stored(t, pending(1))
 			now := was.DeepCopy()
-			set(seen+"bob", another)(now)
+			set(review+"bob", another)(now)
 			w := webhook(t, p)
 			w.Access = tc.access
 			response, reason := w.handle(t.Context(), updating(t, person(tc.user, "b", "a"), was, now))

@@ -12,16 +12,16 @@ import (
 	"github.com/countersign/countersign/controllers/rules/receipt"
 )
 
-// keepComments allows only the voter to write the comment on a vote. It runs after stampStatement, so
+// keepComments allows only the voter to write the comment on a vote. It runs after signStatement, so
 // that one request can have both. Like the vote, a comment needs the person's own credentials.
 //
 //guard:i6
-func (w *Webhook) keepComments(_ context.Context, r *review) error {
+func (w *Webhook) keepComments(_ context.Context, r *request) error {
 	for _, slot := range r.changed(v1alpha1.CommentPrefix) {
 		key := v1alpha1.CommentPrefix + slot
 		text, has := r.annotations[v1alpha1.ReceiptPrefix+slot]
 		owner := ownerOf(text, has)
-		comment := r.now.Annotations[key]
+		comment := r.new.Annotations[key]
 		if r.dropped(key) {
 			if !w.swept(r, receipt.Vote, slot) && (owner != r.user || r.checkPerson("vote") != nil) {
 				r.restore(key)

@@ -42,9 +42,9 @@ func (w *ConfigWebhook) Handle(ctx context.Context, req admission.Request) admis
 	if err != nil {
 		return allowConfig(ctx, req, admission.Allowed(""), err)
 	}
-	r := review{annotations: map[string]string{}, now: &v1alpha1.Release{}}
-	r.now.Annotations = now.GetAnnotations()
-	maps.Copy(r.annotations, r.now.Annotations)
+	r := request{annotations: map[string]string{}, new: &v1alpha1.Release{}}
+	r.new.Annotations = now.GetAnnotations()
+	maps.Copy(r.annotations, r.new.Annotations)
 	text, err := w.receipt(ctx, req, now, was)
 	r.annotations[v1alpha1.ConfigAuthorsAnnotation] = text
 	err = errors.Join(err, validation.ValidateAnnotationsSize(r.annotations))
@@ -87,7 +87,7 @@ func (w *ConfigWebhook) receipt(ctx context.Context, req admission.Request, now,
 		}
 		kept = was.GetAnnotations()[v1alpha1.ConfigAuthorsAnnotation]
 	}
-	r := review{req: req, user: req.UserInfo.Username, logins: w.Logins}
+	r := request{req: req, user: req.UserInfo.Username, logins: w.Logins}
 	if had == hash || r.dryRun() {
 		return kept, nil
 	}

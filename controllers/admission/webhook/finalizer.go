@@ -15,17 +15,17 @@ import (
 // neither fail nor remove it. The operator removes it after the cleanup.
 //
 //guard:i17
-func (w *Webhook) ensureFinalizer(r *review) []jsonpatch.Operation {
-	if r.user == w.OperatorUser || slices.Contains(r.now.Finalizers, v1alpha1.Finalizer) {
+func (w *Webhook) ensureFinalizer(r *request) []jsonpatch.Operation {
+	if r.user == w.OperatorUser || slices.Contains(r.new.Finalizers, v1alpha1.Finalizer) {
 		return nil
 	}
 	if !r.creating() {
-		if !slices.Contains(r.was.Finalizers, v1alpha1.Finalizer) {
+		if !slices.Contains(r.old.Finalizers, v1alpha1.Finalizer) {
 			return nil
 		}
 		r.warn("Finalizer %s was kept, because only the operator may remove it", v1alpha1.Finalizer)
 	}
-	if len(r.now.Finalizers) == 0 {
+	if len(r.new.Finalizers) == 0 {
 		return []jsonpatch.Operation{jsonpatch.NewOperation("add", "/metadata/finalizers", []string{v1alpha1.Finalizer})}
 	}
 	return []jsonpatch.Operation{jsonpatch.NewOperation("add", "/metadata/finalizers/-", v1alpha1.Finalizer)}

@@ -25,13 +25,13 @@ func TestFinalizer(t *testing.T) {
 		}
 	}
 	const other = "example.com/other"
-	held := stored(t, finalizers(v1alpha1.Finalizer))
+	finalized := stored(t, finalizers(v1alpha1.Finalizer))
 	cases(t, map[string]write{
-		"Dropped":  {reason: "a manifest from Git does not have the finalizer", by: person(bot), was: held, change: finalizers(), warns: "was kept", check: want(v1alpha1.Finalizer)},
-		"Replaced": {reason: "the finalizer is restored beside a new one", by: person(bot), was: held, change: finalizers(other), warns: "was kept", check: want(other, v1alpha1.Finalizer)},
-		"Added":    {reason: "other finalizers can be added", was: held, change: finalizers(v1alpha1.Finalizer, other), check: want(v1alpha1.Finalizer, other)},
+		"Dropped":  {reason: "a manifest from Git does not have the finalizer", by: person(bot), was: finalized, change: finalizers(), warns: "was kept", check: want(v1alpha1.Finalizer)},
+		"Replaced": {reason: "the finalizer is restored beside a new one", by: person(bot), was: finalized, change: finalizers(other), warns: "was kept", check: want(other, v1alpha1.Finalizer)},
+		"Added":    {reason: "other finalizers can be added", was: finalized, change: finalizers(v1alpha1.Finalizer, other), check: want(v1alpha1.Finalizer, other)},
 		"Other":    {reason: "other finalizers can be removed", was: stored(t, finalizers(other)), change: finalizers(), check: want()},
-		"Operator": {reason: "the operator can remove its finalizer", by: person(operator), was: held, change: finalizers(), check: want()},
+		"Operator": {reason: "the operator can remove its finalizer", by: person(operator), was: finalized, change: finalizers(), check: want()},
 	})
 }
 

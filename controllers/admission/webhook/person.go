@@ -14,7 +14,7 @@ const usernames = "You are signed in as %.64q. Ask for an account whose name has
 // checkPerson refuses users who are not people with their own credentials.
 //
 //guard:i6
-func (r *review) checkPerson(do string) error {
+func (r *request) checkPerson(do string) error {
 	switch {
 	case identity.OfKubernetes(r.user):
 		return refuse("Bot", "Only people can %s.\n%s is not a person. Ask a person whom the policy names. Details: %s", do, r.user, r.describe())
@@ -33,7 +33,7 @@ func (r *review) checkPerson(do string) error {
 // certificates do, but people who can approve certificates can have one in another person's name.
 //
 //guard:i6
-func (r *review) identified() bool {
+func (r *request) identified() bool {
 	extra := r.req.UserInfo.Extra
 	return identity.OfKubernetes(r.user) || len(extra[identity.CredentialID]) > 0 || r.logins.Prove(extra)
 }

@@ -17,7 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 )
 
-// The webhook tells the owners of a policy about mistakes.
+// The webhook warns the owners of a policy about mistakes.
 func TestPolicies(t *testing.T) {
 	spec := func(changes ...func(*v1alpha1.ApprovalPolicySpec)) *v1alpha1.ApprovalPolicySpec {
 		s := &v1alpha1.ApprovalPolicySpec{
@@ -37,7 +37,7 @@ func TestPolicies(t *testing.T) {
 	few := func(s *v1alpha1.ApprovalPolicySpec) {
 		s.Rules = []v1alpha1.ApprovalRule{{Name: "qa", RequiredApprovals: 2, Users: []string{"bob"}}}
 	}
-	hold := func(s *v1alpha1.ApprovalPolicySpec) { s.ChangeFreeze = &v1alpha1.ChangeFreeze{Reason: "INC-1"} }
+	freeze := func(s *v1alpha1.ApprovalPolicySpec) { s.ChangeFreeze = &v1alpha1.ChangeFreeze{Reason: "INC-1"} }
 	for name, tc := range map[string]struct {
 		reason         string
 		was, now       *v1alpha1.ApprovalPolicySpec
@@ -49,9 +49,9 @@ func TestPolicies(t *testing.T) {
 		"NoZone":       {"a zone that does not exist", nil, spec(allow("0 9 * * *", "Europe/Atlantis")), "ApprovalPolicy p would block all promotions:\n- windows.timeZone \"Europe/Atlantis\"", ""},
 		"BadSchedule":  {"an invalid schedule is refused", nil, spec(allow("0 25 * * *", "")), "windows.allow[0].schedule", ""},
 		"Few":          {"too few people cause only a warning, because other policies can add accounts", nil, spec(few), "", "p/qa needs 1 more approval, but nobody else can approve"},
-		"Hold":         {"a warning says how to end a change freeze", nil, spec(hold), "", "policy p has a change freeze: INC-1"},
-		"HoldOnBroken": {"a change freeze can be added to a policy with old mistakes", spec(allow("0 25 * * *", "")), spec(allow("0 25 * * *", ""), hold), "", "This policy blocks all promotions: windows.allow[0]"},
-		"BrokenOnHold": {"a new mistake is refused even with a change freeze", spec(), spec(allow("0 25 * * *", ""), hold), "windows.allow[0]", ""},
+		"ChangeFreeze": {"a warning says how to end a change freeze", nil, spec(freeze), "", "policy p has a change freeze: INC-1"},
+		"HoldOnBroken": {"a change freeze can be added to a policy with old mistakes", spec(allow("0 25 * * *", "")), spec(allow("0 25 * * *", ""), freeze), "", "This policy blocks all promotions: windows.allow[0]"},
+		"BrokenOnHold": {"a new mistake is refused even with a change freeze", spec(), spec(allow("0 25 * * *", ""), freeze), "windows.allow[0]", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			req := admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{Operation: admissionv1.Create}}

@@ -16,24 +16,24 @@ func TestSyncKeepsAnnotations(t *testing.T) {
 	full := stored(t, voted(t, "bob", qa, candidate), voted(t, "carol", carol, reject), voted(t, "eve", "eve@corp", "withdrawn"), set(comment+"bob", "CHG-481"))
 	votes := counts("bob="+qa+" approve", "carol="+carol+" reject")
 	kept := map[string]string{
-		vote + "bob": "=", stamp + "bob": "=", comment + "bob": "=", vote + "carol": "=", stamp + "carol": "=", stamp + "eve": "=",
+		vote + "bob": "=", voteReceipt + "bob": "=", comment + "bob": "=", vote + "carol": "=", voteReceipt + "carol": "=", voteReceipt + "eve": "=",
 		v1alpha1.AuthorsAnnotation: "=", v1alpha1.AuthorsReceiptAnnotation: "=", "team": "shop",
 	}
-	keptVotes := map[string]string{vote + "bob": "=", stamp + "bob": "=", comment + "bob": "=", vote + "carol": "=", stamp + "carol": "=", stamp + "eve": "="}
+	keptVotes := map[string]string{vote + "bob": "=", voteReceipt + "bob": "=", comment + "bob": "=", vote + "carol": "=", voteReceipt + "carol": "=", voteReceipt + "eve": "="}
 	cases(t, map[string]write{
-		"Bot":          {reason: "sec/24: a replace from Git", by: person(bot), was: full, change: replaced, warns: `The vote "carol" was kept, because only ` + carol, want: kept, check: votes},
-		"BotNothing":   {reason: "an object without any annotations", by: person(bot), was: full, change: func(rel *v1alpha1.Release) { rel.Annotations = nil }, warns: "was kept", check: votes},
-		"BotContent":   {reason: "a sync that brings new content", by: person(bot), was: full, change: both(replaced, image("shop:2")), warns: "was kept", want: keptVotes, check: all(votes, written(dev, bot))},
-		"Person":       {reason: "sec/24: a replace by another person", by: person("eve@corp"), was: full, change: replaced, warns: "was kept", want: kept, check: votes},
-		"Certificate":  {reason: "an administrator with a client certificate can change the spec", by: with("X509SHA256=ab", "kubernetes-admin"), was: full, change: replaced, warns: "was kept", want: kept, check: votes},
-		"OwnerContent": {reason: "the owner of a vote syncs new content", was: full, change: both(replaced, image("shop:2")), warns: "was kept", want: map[string]string{vote + "bob": "=", vote + "carol": "="}},
-		"OneOwner":     {reason: "a voter who replaces the Release withdraws only their own vote", was: full, change: replaced, warns: "was kept", want: map[string]string{vote + "bob": "-", vote + "carol": "="}},
-		"OnlyVotes":    {reason: "votes are restored even if the receipts are there", by: person(bot), was: full, change: drop(vote+"bob", vote+"carol"), warns: "was kept", want: kept, check: votes},
-		"OnlyReceipts": {reason: "receipts are restored even if the votes are there", by: person(bot), was: full, change: drop(stamp+"bob", stamp+"carol", stamp+"eve"), warns: "was kept", want: kept, check: votes},
-		"OwnReceipts":  {reason: "voters cannot remove their own receipts", was: full, change: drop(stamp + "bob"), warns: "receipt", want: kept, check: votes},
-		"Nothing":      {reason: "a sync that changes nothing", by: person(bot), was: full, change: func(*v1alpha1.Release) {}, want: kept, check: votes},
-		"VoteInGit":    {reason: "sec/48: a vote from Git has no voter", by: person(bot), was: full, change: set(vote+"zoe", candidate), refused: "Bot"},
-		"StaleInGit":   {reason: "sec/48: an old vote from Git is refused, too", by: person(bot), was: full, change: set(vote+"bob", another), refused: "Bot"},
+		"Bot":           {reason: "sec/24: a replace from Git", by: person(bot), was: full, change: replaced, warns: `The vote "carol" was kept, because only ` + carol, want: kept, check: votes},
+		"BotNothing":    {reason: "an object without any annotations", by: person(bot), was: full, change: func(rel *v1alpha1.Release) { rel.Annotations = nil }, warns: "was kept", check: votes},
+		"BotRevision":   {reason: "a sync that brings a new revision", by: person(bot), was: full, change: both(replaced, image("shop:2")), warns: "was kept", want: keptVotes, check: all(votes, written(dev, bot))},
+		"Person":        {reason: "sec/24: a replace by another person", by: person("eve@corp"), was: full, change: replaced, warns: "was kept", want: kept, check: votes},
+		"Certificate":   {reason: "an administrator with a client certificate can change the spec", by: with("X509SHA256=ab", "kubernetes-admin"), was: full, change: replaced, warns: "was kept", want: kept, check: votes},
+		"OwnerRevision": {reason: "the owner of a vote syncs a new revision", was: full, change: both(replaced, image("shop:2")), warns: "was kept", want: map[string]string{vote + "bob": "=", vote + "carol": "="}},
+		"OneOwner":      {reason: "a voter who replaces the Release withdraws only their own vote", was: full, change: replaced, warns: "was kept", want: map[string]string{vote + "bob": "-", vote + "carol": "="}},
+		"OnlyVotes":     {reason: "votes are restored even if the receipts are there", by: person(bot), was: full, change: drop(vote+"bob", vote+"carol"), warns: "was kept", want: kept, check: votes},
+		"OnlyReceipts":  {reason: "receipts are restored even if the votes are there", by: person(bot), was: full, change: drop(voteReceipt+"bob", voteReceipt+"carol", voteReceipt+"eve"), warns: "was kept", want: kept, check: votes},
+		"OwnReceipts":   {reason: "voters cannot remove their own receipts", was: full, change: drop(voteReceipt + "bob"), warns: "receipt", want: kept, check: votes},
+		"Nothing":       {reason: "a sync that changes nothing", by: person(bot), was: full, change: func(*v1alpha1.Release) {}, want: kept, check: votes},
+		"VoteInGit":     {reason: "sec/48: a vote from Git has no voter", by: person(bot), was: full, change: set(vote+"zoe", candidate), refused: "Bot"},
+		"StaleInGit":    {reason: "sec/48: an old vote from Git is refused, too", by: person(bot), was: full, change: set(vote+"bob", another), refused: "Bot"},
 	})
 }
 
@@ -58,7 +58,7 @@ func TestComments(t *testing.T) {
 		"ForeignDrop":      {reason: "other users cannot remove the comment", by: person(carol), was: mine, change: drop(comment + "bob"), warns: "only " + qa + " can remove it", want: map[string]string{comment + "bob": "="}},
 		"NoVote":           {reason: "a comment needs a vote", change: say("x"), refused: "Comment", says: []string{`there is no vote "bob"`}},
 		"NoVoteDrop":       {reason: "nobody can remove a comment without a vote", was: stored(t, say("x")), change: drop(comment + "bob"), warns: "because only an unknown user can remove it", want: map[string]string{comment + "bob": "="}},
-		"Unreadable":       {reason: "nobody can comment on a vote with an unreadable receipt", was: stored(t, set(stamp+"bob", "v1 ?")), change: say("x"), refused: "Comment"},
+		"Unreadable":       {reason: "nobody can comment on a vote with an unreadable receipt", was: stored(t, set(voteReceipt+"bob", "v1 ?")), change: say("x"), refused: "Comment"},
 		"Impersonated":     {reason: "sec/55: an impersonated voter cannot comment", by: with("", qa), was: mine, change: say("x"), refused: "Credential"},
 		"ImpersonatedDrop": {reason: "an impersonated voter cannot remove a comment", by: with("", qa), was: mine, change: drop(comment + "bob"), warns: "with their own credentials", want: map[string]string{comment + "bob": "="}},
 		"OfTwoSlots":       {reason: "a vote in one slot does not allow a comment in another", was: mine, change: both(set(vote+"bob", reject), set(comment+"x", "y")), refused: "Comment", warns: ""},

@@ -18,7 +18,7 @@ import (
 // write the Release.
 //
 //guard:i18
-func (w *Webhook) checkRights(ctx context.Context, r *review) error {
+func (w *Webhook) checkRights(ctx context.Context, r *request) error {
 	if r.user == w.OperatorUser {
 		return nil
 	}
@@ -33,17 +33,17 @@ func (w *Webhook) checkRights(ctx context.Context, r *review) error {
 // longer change them.
 //
 //guard:i18
-func (w *Webhook) checkNamed(ctx context.Context, r *review) error {
+func (w *Webhook) checkNamed(ctx context.Context, r *request) error {
 	for _, name := range r.newServices() {
-		if r.now.Namespace == metav1.NamespaceDefault && name == "kubernetes" {
+		if r.new.Namespace == metav1.NamespaceDefault && name == "kubernetes" {
 			return refuse("Named", "You cannot use Service kubernetes in a Release, because Pods use it to reach the API server.\nName another Service.")
 		}
 		if err := w.checkUpdate(ctx, r, "", "services", name); err != nil {
 			return err
 		}
 	}
-	ref := r.now.Spec.AdoptedDeploymentRef
-	if ref == nil || r.was != nil && r.was.Spec.AdoptedDeploymentRef != nil && *r.was.Spec.AdoptedDeploymentRef == *ref {
+	ref := r.new.Spec.AdoptedDeploymentRef
+	if ref == nil || r.old != nil && r.old.Spec.AdoptedDeploymentRef != nil && *r.old.Spec.AdoptedDeploymentRef == *ref {
 		return nil
 	}
 	return w.checkUpdate(ctx, r, "apps", "deployments", ref.Name)
@@ -52,14 +52,14 @@ func (w *Webhook) checkNamed(ctx context.Context, r *review) error {
 // newServices returns the Services and preview Services that the previous spec does not name.
 //
 //guard:i18
-func (r *review) newServices() (names []string) {
+func (r *request) newServices() (names []string) {
 	known := map[string]bool{}
-	if r.was != nil {
-		for _, ref := range r.was.Spec.Services {
+	if r.old != nil {
+		for _, ref := range r.old.Spec.Services {
 			known[ref.Name], known[ref.PreviewServiceName()] = true, true
 		}
 	}
-	for _, ref := range r.now.Spec.Services {
+	for _, ref := range r.new.Spec.Services {
 		for _, name := range []string{ref.Name, ref.PreviewServiceName()} {
 			if !known[name] {
 				names = append(names, name)
@@ -70,22 +70,22 @@ func (r *review) newServices() (names []string) {
 }
 
 //guard:i18
-func (w *Webhook) checkUpdate(ctx context.Context, r *review, group, resource, name string) error {
+func (w *Webhook) checkUpdate(ctx context.Context, r *request, group, resource, name string) error {
 	may, err := w.may(ctx, r, authorizationv1.ResourceAttributes{Group: group, Resource: resource, Name: name})
 	if err != nil || may {
 		return err
 	}
 	return refuse("Named", "You cannot use %s/%s in Release %s, because you may not update it.\nUse one of your own, or ask the platform team for the verb update on it in namespace %s.",
-		resource, name, r.now.Name, r.now.Namespace)
+		resource, name, r.new.Name, r.new.Namespace)
 }
 
 // may reports whether RBAC allows the user to update an object. It remembers that the user may update
 // all objects of a resource, which is usual.
-func (w *Webhook) may(ctx context.Context, r *review, what authorizationv1.ResourceAttributes) (bool, error) {
+func (w *Webhook) may(ctx context.Context, r *request, what authorizationv1.ResourceAttributes) (bool, error) {
 	if w.Access == nil {
 		return false, nil
 	}
-	what.Namespace, what.Verb = r.now.Namespace, "update"
+	what.Namespace, what.Verb = r.new.Namespace, "update"
 	name := what.Name
 	for _, what.Name = range []string{"", name} {
 		may, known := r.updates[what]
@@ -108,26 +108,26 @@ func (w *Webhook) may(ctx context.Context, r *review, what authorizationv1.Resou
 // manager would delete the fields that it no longer sends.
 //
 //guard:i6
-func (w *Webhook) checkVoter(ctx context.Context, r *review) error {
-	if r.was == nil {
+func (w *Webhook) checkVoter(ctx context.Context, r *request) error {
+	if r.old == nil {
 		return nil
 	}
-	changes, err := changesManagers(r.was.ManagedFields, r.now.ManagedFields)
-	if err != nil || !changes && !r.contentChanged {
+	changes, err := changesManagers(r.old.ManagedFields, r.new.ManagedFields)
+	if err != nil || !changes && !r.revisionChanged {
 		return err
 	}
-	may, err := w.may(ctx, r, authorizationv1.ResourceAttributes{Group: v1alpha1.GroupVersion.Group, Resource: "releases", Name: r.now.Name})
+	may, err := w.may(ctx, r, authorizationv1.ResourceAttributes{Group: v1alpha1.GroupVersion.Group, Resource: "releases", Name: r.new.Name})
 	if err != nil || may {
 		return err
 	}
 	return refuse("Role", "You may only vote on Release %s and pause it, not change it.\nTo change it, ask for: kubectl create rolebinding release-authors -n %s --clusterrole=release-author --user=%s",
-		r.now.Name, r.now.Namespace, r.user)
+		r.new.Name, r.new.Namespace, r.user)
 }
 
 type fieldManager struct{ name, operation, subresource string }
 
-// ancient is the manager to which the API server moves the fields of old managers.
-const ancient = "ancient-changes"
+// ancientManager is the manager to which the API server moves the fields of old managers.
+const ancientManager = "ancient-changes"
 
 // changesManagers reports whether a manager gets or loses fields that people who may only vote cannot
 // write.
@@ -144,7 +144,7 @@ func changesManagers(was, now []metav1.ManagedFieldsEntry) (bool, error) {
 	}
 	moved := &fieldpath.Set{}
 	for manager, fields := range has {
-		if manager.name == ancient {
+		if manager.name == ancientManager {
 			moved = moved.Union(fields)
 		}
 	}
@@ -157,7 +157,7 @@ func changesManagers(was, now []metav1.ManagedFieldsEntry) (bool, error) {
 //guard:i6
 func gains(before, after map[fieldManager]*fieldpath.Set, except *fieldpath.Set) (more bool) {
 	for manager, fields := range after {
-		if manager.name == ancient {
+		if manager.name == ancientManager {
 			continue
 		}
 		if known := before[manager]; known != nil {

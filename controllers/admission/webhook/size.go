@@ -103,21 +103,21 @@ func checkSize(req admission.Request, was, now outline) error {
 // limit by a few.
 //
 //guard:i18
-func (w *Webhook) checkNumber(ctx context.Context, r *review) error {
-	if r.was != nil || r.user == w.OperatorUser { // it only creates those of the self-test, which promotions wait for
+func (w *Webhook) checkNumber(ctx context.Context, r *request) error {
+	if r.old != nil || r.user == w.OperatorUser { // it only creates those of the self-test, which promotions wait for
 		return nil
 	}
 	var first metav1.PartialObjectMetadataList
 	first.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("ReleaseList"))
-	if err := w.Live.List(ctx, &first, client.InNamespace(r.now.Namespace), client.Limit(1)); err != nil {
-		return fmt.Errorf("count the Releases of namespace %s: %w", r.now.Namespace, err)
+	if err := w.Live.List(ctx, &first, client.InNamespace(r.new.Namespace), client.Limit(1)); err != nil {
+		return fmt.Errorf("count the Releases of namespace %s: %w", r.new.Namespace, err)
 	}
 	number := len(first.Items)
 	if first.RemainingItemCount != nil {
 		number += int(*first.RemainingItemCount)
 	}
 	if number >= MaxReleases {
-		return refuse("TooMany", "You cannot create another Release, because namespace %s has %d, which is the limit.\nDelete the Releases that nobody needs, or use another namespace.", r.now.Namespace, number)
+		return refuse("TooMany", "You cannot create another Release, because namespace %s has %d, which is the limit.\nDelete the Releases that nobody needs, or use another namespace.", r.new.Namespace, number)
 	}
 	return nil
 }

@@ -57,8 +57,8 @@ func TestSize(t *testing.T) {
 	}
 }
 
-// TestNumber checks that a full namespace gets no more Releases, but allows changes.
-func TestNumber(t *testing.T) {
+// TestFullNamespaceGetsNoReleases checks that a full namespace gets no more Releases, but allows changes.
+func TestFullNamespaceGetsNoReleases(t *testing.T) {
 	w := webhook(t, prod())
 	full := int64(MaxReleases - 1)
 	w.Live = interceptor.NewClient(fake.NewClientBuilder().WithScheme(scheme(t)).Build(), interceptor.Funcs{

@@ -23,7 +23,7 @@ type kind struct {
 	// usage is the form of the annotation's value, for a shell.
 	usage string
 	// admit refuses a statement that the user cannot make. Otherwise it adds the user's groups and permissions.
-	admit func(context.Context, *review, *receipt.Statement) error
+	admit func(context.Context, *request, *receipt.Statement) error
 }
 
 // placeholder stands for the digest in a command that makes a statement. People paste such commands,
@@ -40,10 +40,10 @@ func (w *Webhook) kinds() []kind {
 	}
 }
 
-// stampStatement signs the statement that the request makes or withdraws. A request can have only one.
+// signStatement signs the statement that the request makes or withdraws. A request can have only one.
 //
 //guard:i6
-func (w *Webhook) stampStatement(ctx context.Context, r *review) error {
+func (w *Webhook) signStatement(ctx context.Context, r *request) error {
 	var stated kind
 	var slots []string
 	for _, k := range w.kinds() {
@@ -79,7 +79,7 @@ func (w *Webhook) stampStatement(ctx context.Context, r *review) error {
 // receipt, because it never counts.
 //
 //guard:i6
-func (w *Webhook) keepStatements(r *review, k kind) (own []string) {
+func (w *Webhook) keepStatements(r *request, k kind) (own []string) {
 	for _, slot := range r.changed(k.Prefix) {
 		key := k.Prefix + slot
 		switch owner := r.owner(k.Kind, slot); {
@@ -93,7 +93,7 @@ func (w *Webhook) keepStatements(r *review, k kind) (own []string) {
 	return own
 }
 
-func (r *review) whoWithdraws(key, owner string) string {
+func (r *request) whoWithdraws(key, owner string) string {
 	command := r.annotate(key + "-")
 	switch owner {
 	case unknownOwner:
@@ -108,7 +108,7 @@ func (r *review) whoWithdraws(key, owner string) string {
 // changes. The webhook itself writes the receipts of the slots in own.
 //
 //guard:i6
-func (w *Webhook) keepReceipts(r *review, k kind, own []string) error {
+func (w *Webhook) keepReceipts(r *request, k kind, own []string) error {
 	for _, slot := range r.changed(k.ReceiptPrefix) {
 		key := k.ReceiptPrefix + slot
 		switch {
@@ -126,14 +126,14 @@ func (w *Webhook) keepReceipts(r *review, k kind, own []string) error {
 // swept reports whether the operator removes a statement that no longer has an effect, with its receipt.
 //
 //guard:i6
-func (w *Webhook) swept(r *review, k receipt.Kind, slot string) bool {
+func (w *Webhook) swept(r *request, k receipt.Kind, slot string) bool {
 	text, _ := r.before(k.ReceiptPrefix + slot)
-	_, stays := r.now.Annotations[k.Prefix+slot]
-	return r.user == w.OperatorUser && r.dropped(k.ReceiptPrefix+slot) && !stays && approval.Spent(text, k.Digests(&r.was.Status)...)
+	_, stays := r.new.Annotations[k.Prefix+slot]
+	return r.user == w.OperatorUser && r.dropped(k.ReceiptPrefix+slot) && !stays && approval.Spent(text, k.Digests(&r.old.Status)...)
 }
 
 //guard:i6
-func (w *Webhook) withdraw(ctx context.Context, r *review, k kind, slot string) error {
+func (w *Webhook) withdraw(ctx context.Context, r *request, k kind, slot string) error {
 	if err := r.checkPerson(k.verb); err != nil {
 		return err
 	}
@@ -147,14 +147,14 @@ func (w *Webhook) withdraw(ctx context.Context, r *review, k kind, slot string) 
 // state signs a new or changed statement.
 //
 //guard:i6
-func (w *Webhook) state(ctx context.Context, r *review, k kind, slot string) error {
+func (w *Webhook) state(ctx context.Context, r *request, k kind, slot string) error {
 	if r.specChanged {
 		return refuse("WithChange", "You cannot %s and change the spec in one request.\nApply the change first, then wait for the new candidate: %s", k.verb, r.wide())
 	}
 	if err := r.checkPerson(k.verb); err != nil {
 		return err
 	}
-	s, malformed := k.Parse(r.now.Annotations[k.Prefix+slot])
+	s, malformed := k.Parse(r.new.Annotations[k.Prefix+slot])
 	if s.Slot = slot; s.Decision == receipt.Reject {
 		k.usage = v1alpha1.RejectPrefix + k.usage
 	}
@@ -174,20 +174,20 @@ func (w *Webhook) state(ctx context.Context, r *review, k kind, slot string) err
 // a Release can have.
 //
 //guard:i6
-func (r *review) checkSlot(k kind, s receipt.Statement) error {
+func (r *request) checkSlot(k kind, s receipt.Statement) error {
 	if owner := r.owner(k.Kind, s.Slot); owner != "" && owner != r.user {
 		return refuse("Slot", "The %s %q belongs to %s.\nUse your own name: %s", k.Noun, s.Slot, owner, r.suggest(k, r.slotFor(k.Kind)))
 	}
-	others := slices.DeleteFunc(receipt.Slots(r.was.Annotations, k.ReceiptPrefix), func(slot string) bool { return slot == s.Slot })
+	others := slices.DeleteFunc(receipt.Slots(r.old.Annotations, k.ReceiptPrefix), func(slot string) bool { return slot == s.Slot })
 	for _, other := range others {
-		otherDigest := k.SlotPerDigest && approval.Spent(r.was.Annotations[k.ReceiptPrefix+other], s.Digest)
+		otherDigest := k.SlotPerDigest && approval.Spent(r.old.Annotations[k.ReceiptPrefix+other], s.Digest)
 		if r.owner(k.Kind, other) == r.user && !otherDigest {
 			return refuse("SecondSlot", "You already have the %s %q, and each person has only one.\nTo change it, run: %s", k.Noun, other, r.suggest(k, other))
 		}
 	}
 	if len(others) >= k.MaxSlots {
 		return refuse("TooManySlots", "You cannot %s: Release %s has %d %ss, which is the limit.\nAsk one of their owners to withdraw. Details: %s",
-			k.verb, r.now.Name, k.MaxSlots, k.Noun, r.describe())
+			k.verb, r.new.Name, k.MaxSlots, k.Noun, r.describe())
 	}
 	return nil
 }
@@ -195,8 +195,8 @@ func (r *review) checkSlot(k kind, s receipt.Statement) error {
 // sign binds a statement to the Release, the user and the request, and adds its receipt to the annotations.
 //
 //guard:i6
-func (w *Webhook) sign(ctx context.Context, r *review, k kind, s receipt.Statement) error {
-	s.Cluster, s.Namespace, s.Name, s.UID = w.Cluster, r.was.Namespace, r.was.Name, string(r.was.UID)
+func (w *Webhook) sign(ctx context.Context, r *request, k kind, s receipt.Statement) error {
+	s.Cluster, s.Namespace, s.Name, s.UID = w.Cluster, r.old.Namespace, r.old.Name, string(r.old.UID)
 	s.User, s.At, s.Nonce, s.DryRun = r.user, w.Now(), string(r.req.UID), r.dryRun()
 	envelope, err := w.Signer.Sign(ctx, k.Kind, s)
 	if err != nil {
@@ -211,7 +211,7 @@ const unknownOwner = "an unknown user"
 
 // owner returns the user whose statement is in a slot before the request. A slot without a receipt has
 // no owner. If the receipt is unreadable, no user can take the slot. The admission policies apply the same rule.
-func (r *review) owner(k receipt.Kind, slot string) string {
+func (r *request) owner(k receipt.Kind, slot string) string {
 	return ownerOf(r.before(k.ReceiptPrefix + slot))
 }
 
@@ -226,15 +226,15 @@ func ownerOf(receiptText string, has bool) string {
 }
 
 // slotFor returns the user's slot, or suggests a new one.
-func (r *review) slotFor(k receipt.Kind) string {
-	if slot, owns := k.SlotOf(r.was, r.user); owns {
+func (r *request) slotFor(k receipt.Kind) string {
+	if slot, owns := k.SlotOf(r.old, r.user); owns {
 		return slot
 	}
 	return approval.Slot(r.user, func(slot string) bool { return r.owner(k, slot) != "" })
 }
 
 // suggest returns the command that makes a statement, without the digest.
-func (r *review) suggest(k kind, slot string) string {
+func (r *request) suggest(k kind, slot string) string {
 	return r.annotate(k.Prefix + slot + "=" + k.usage)
 }
 
@@ -242,10 +242,10 @@ func (r *review) suggest(k kind, slot string) string {
 // one, because the user has not seen that revision.
 //
 //guard:i6
-func (r *review) checkDigest(verb, named, current string) error {
+func (r *request) checkDigest(verb, named, current string) error {
 	switch {
 	case current == "":
-		return refuse("NoCandidate", "You cannot %s Release %s yet, because its current spec has no digest.\nWait until it has one: %s", verb, r.now.Name, r.wide())
+		return refuse("NoCandidate", "You cannot %s Release %s yet, because its current spec has no digest.\nWait until it has one: %s", verb, r.new.Name, r.wide())
 	case named != current:
 		return refuse("Digest", "You named %s, which is not the current candidate.\nReview the current candidate first: %s", short(named), r.diff())
 	}
@@ -253,7 +253,7 @@ func (r *review) checkDigest(verb, named, current string) error {
 }
 
 // namedGroups returns the groups of the user that the policies name.
-func (r *review) namedGroups(policies []approval.Policy) []string {
+func (r *request) namedGroups(policies []approval.Policy) []string {
 	named := approval.GroupsNamed(policies)
 	return slices.DeleteFunc(slices.Clone(r.req.UserInfo.Groups), func(group string) bool { return !slices.Contains(named, group) })
 }

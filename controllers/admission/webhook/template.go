@@ -27,10 +27,10 @@ const (
 // checkTemplate refuses a template that no Deployment can have. Only the API server knows all the rules, so
 // the webhook sends it a dry run. Without a clear answer, it allows the template, and the status shows any
 // problem later.
-func (w *Webhook) checkTemplate(ctx context.Context, r *review) error {
-	template := r.now.Spec.Template
+func (w *Webhook) checkTemplate(ctx context.Context, r *request) error {
+	template := r.new.Spec.Template
 	if w.DryRun == nil || r.user == w.OperatorUser || template.Size() > templateBytes ||
-		r.was != nil && reflect.DeepEqual(r.was.Spec.Template, template) {
+		r.old != nil && reflect.DeepEqual(r.old.Spec.Template, template) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, templateWait)
@@ -54,5 +54,5 @@ func (w *Webhook) checkTemplate(ctx context.Context, r *review) error {
 	if len(problems) == 0 {
 		return nil
 	}
-	return refuse("Spec", "The spec of Release %s is not valid:%s", r.now.Name, items(problems[:min(len(problems), 8)]))
+	return refuse("Spec", "The spec of Release %s is not valid:%s", r.new.Name, items(problems[:min(len(problems), 8)]))
 }

@@ -20,11 +20,11 @@ import (
 // admitVote refuses a vote on another candidate, or by a user who cannot vote on it.
 //
 //guard:i6
-func (w *Webhook) admitVote(ctx context.Context, r *review, s *receipt.Statement) error {
-	current := digest.OfCandidate(r.was)
+func (w *Webhook) admitVote(ctx context.Context, r *request, s *receipt.Statement) error {
+	current := digest.OfCandidate(r.old)
 	specIsNewer := current == ""
 	if s.Decision == receipt.Reject {
-		current = digest.Rejectable(r.was)
+		current = digest.Rejectable(r.old)
 	}
 	if err := r.checkDigest("vote on", s.Digest, current); err != nil {
 		return err
@@ -34,7 +34,7 @@ func (w *Webhook) admitVote(ctx context.Context, r *review, s *receipt.Statement
 		return err
 	}
 	if specIsNewer { // it can lack the rule that gives the voter a veto
-		covered, _ := approval.DecodePolicies(r.was.Status.Candidate.Policies)
+		covered, _ := approval.DecodePolicies(r.old.Status.Candidate.Policies)
 		policies = append(policies, covered...)
 	}
 	if s.Permitted, s.Groups, err = w.permitted(ctx, r, policies); err != nil {
@@ -47,16 +47,16 @@ func (w *Webhook) admitVote(ctx context.Context, r *review, s *receipt.Statement
 
 // warnUncounted answers a voter who repeats a vote that no longer counts. The request changes nothing
 // then, so kubectl reports success.
-func (r *review) warnUncounted() {
-	if r.specChanged || !maps.Equal(r.was.Annotations, r.now.Annotations) || !maps.Equal(r.was.Labels, r.now.Labels) {
+func (r *request) warnUncounted() {
+	if r.specChanged || !maps.Equal(r.old.Annotations, r.new.Annotations) || !maps.Equal(r.old.Labels, r.new.Labels) {
 		return
 	}
-	slot, voted := receipt.Vote.SlotOf(r.was, r.user)
+	slot, voted := receipt.Vote.SlotOf(r.old, r.user)
 	again := "first withdraw the vote: " + r.annotate(v1alpha1.VotePrefix+slot+"-")
-	if c := r.was.Status.Candidate; c != nil && c.Digest != "" && !strings.HasSuffix(r.was.Annotations[v1alpha1.VotePrefix+slot], c.Digest) {
+	if c := r.old.Status.Candidate; c != nil && c.Digest != "" && !strings.HasSuffix(r.old.Annotations[v1alpha1.VotePrefix+slot], c.Digest) {
 		again = "first review the current candidate: " + r.diff()
 	}
-	for _, v := range r.was.Status.Votes {
+	for _, v := range r.old.Status.Votes {
 		if voted && v.Slot == slot && !v.Counted {
 			r.warn("This request changes nothing, and your vote does not count: %s. To vote again, %s", v.Why, again)
 		}
@@ -69,17 +69,17 @@ func (r *review) warnUncounted() {
 // before the promotion.
 //
 //guard:i6
-func (w *Webhook) checkEligible(ctx context.Context, r *review, policies []approval.Policy, vote approval.Vote) error {
+func (w *Webhook) checkEligible(ctx context.Context, r *request, policies []approval.Policy, vote approval.Vote) error {
 	if !approval.AcceptsVotes(policies) {
-		return refuse("NoPolicy", "You cannot vote, because no ApprovalPolicy with rules covers namespace %s.\nAsk the platform team for one. Existing policies: kubectl get approvalpolicies", r.now.Namespace)
+		return refuse("NoPolicy", "You cannot vote, because no ApprovalPolicy with rules covers namespace %s.\nAsk the platform team for one. Existing policies: kubectl get approvalpolicies", r.new.Namespace)
 	}
 	subject, doubt := w.subject(r)
-	others := slices.DeleteFunc(receipt.Votes(r.was, w.Cluster, w.Verifier),
+	others := slices.DeleteFunc(receipt.Votes(r.old, w.Cluster, w.Verifier),
 		func(v approval.Vote) bool { return v.Slot == vote.Slot })
 	mayReject, noRejection := approval.MayReject(policies, subject, vote.User, vote.Groups, vote.Permitted...)
 	if vote.Decision == approval.Reject {
 		if _, voted := r.before(v1alpha1.VotePrefix + vote.Slot); !mayReject && !voted {
-			return refuse("Ineligible", "%s\nDetails: %s", explained("You cannot reject Release "+r.now.Name, noRejection), r.describe())
+			return refuse("Ineligible", "%s\nDetails: %s", explained("You cannot reject Release "+r.new.Name, noRejection), r.describe())
 		}
 	} else if ok, why := approval.Eligibility(policies, subject, vote.User, vote.Groups, vote.Permitted...); !ok {
 		if err := w.checkUnrestricted(ctx, r, policies, subject, vote); err != nil {
@@ -87,19 +87,19 @@ func (w *Webhook) checkEligible(ctx context.Context, r *review, policies []appro
 		}
 		return r.refuseApproval(why, doubt, approval.Evaluate(policies, subject, others, w.Now()), subject)
 	}
-	r.warnOf(vote, approval.Evaluate(policies, subject, append(others, vote), w.Now()))
+	r.warnOfVerdict(vote, approval.Evaluate(policies, subject, append(others, vote), w.Now()))
 	return nil
 }
 
 // checkUnrestricted explains to an administrator that a role for everything is no approval role. It does
 // so only if that role is all that they lack.
-func (w *Webhook) checkUnrestricted(ctx context.Context, r *review, policies []approval.Policy, subject approval.Subject, vote approval.Vote) error {
+func (w *Webhook) checkUnrestricted(ctx context.Context, r *request, policies []approval.Policy, subject approval.Subject, vote approval.Vote) error {
 	if w.Access == nil || !approval.LacksRole(policies, subject, vote.User, vote.Groups) {
 		return nil
 	}
-	unrestricted, err := w.Access.Unrestricted(ctx, r.person(), r.now.Namespace)
+	unrestricted, err := w.Access.Unrestricted(ctx, r.person(), r.new.Namespace)
 	if unrestricted {
-		return refuse("Ineligible", "%s", explained("You cannot approve Release "+r.now.Name, approval.Unrestricted(r.user, r.now.Namespace)))
+		return refuse("Ineligible", "%s", explained("You cannot approve Release "+r.new.Name, approval.Unrestricted(r.user, r.new.Namespace)))
 	}
 	return err
 }
@@ -108,9 +108,9 @@ func (w *Webhook) checkUnrestricted(ctx context.Context, r *review, policies []a
 // doubt says why.
 //
 //guard:i6
-func (w *Webhook) subject(r *review) (subject approval.Subject, doubt string) {
+func (w *Webhook) subject(r *request) (subject approval.Subject, doubt string) {
 	record := w.knownAuthors(r)
-	subject = approval.SubjectOf(&r.was.Status, r.was.Status.Candidate)
+	subject = approval.SubjectOf(&r.old.Status, r.old.Status.Candidate)
 	subject.Authors, subject.AuthorsKnown = append(subject.Authors, record.Names...), record.Known
 	subject.People = w.People
 	return subject, record.Why
@@ -125,8 +125,8 @@ func withDoubt(why approval.Explanation, doubt string) approval.Explanation {
 }
 
 // refuseApproval says why the user cannot approve, and which approvals are missing.
-func (r *review) refuseApproval(why approval.Explanation, doubt string, verdict approval.Verdict, subject approval.Subject) error {
-	refused := explained("You cannot approve Release "+r.now.Name, withDoubt(why, doubt))
+func (r *request) refuseApproval(why approval.Explanation, doubt string, verdict approval.Verdict, subject approval.Subject) error {
+	refused := explained("You cannot approve Release "+r.new.Name, withDoubt(why, doubt))
 	if doubt != "" {
 		return refuse("AuthorsUnknown", "%s", refused)
 	}
@@ -140,11 +140,11 @@ func (r *review) refuseApproval(why approval.Explanation, doubt string, verdict 
 }
 
 // authored says what an author cannot do.
-func (r *review) authored(do string) string {
+func (r *request) authored(do string) string {
 	return fmt.Sprintf("You changed this release, so you cannot %s (signed in as %s).", do, r.user)
 }
 
-func (r *review) warnOf(vote approval.Vote, verdict approval.Verdict) {
+func (r *request) warnOfVerdict(vote approval.Vote, verdict approval.Verdict) {
 	if verdict.ExpireEarly() {
 		r.warn("Your vote is recorded, but the approvals expire at %s, before the next change window can open at %s. Approve again before it opens",
 			verdict.ValidUntil.UTC().Format(time.RFC3339), verdict.OpensAt.UTC().Format(time.RFC3339))

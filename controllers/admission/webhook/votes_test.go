@@ -14,10 +14,10 @@ import (
 )
 
 const (
-	vote    = v1alpha1.VotePrefix
-	stamp   = v1alpha1.ReceiptPrefix
-	comment = v1alpha1.CommentPrefix
-	diff    = "kubectl countersign diff shop -n shop"
+	vote        = v1alpha1.VotePrefix
+	voteReceipt = v1alpha1.ReceiptPrefix
+	comment     = v1alpha1.CommentPrefix
+	diff        = "kubectl countersign diff shop -n shop"
 )
 
 // The voter is the user whom the API server authenticated. They can vote only on the current
@@ -26,7 +26,7 @@ func TestCastVotes(t *testing.T) {
 	command := "kubectl annotate release shop -n shop --overwrite approvals.countersign.dev/"
 	cases(t, map[string]write{
 		"Approve": {reason: "an approval is signed for the user", change: set(vote+"bob", candidate),
-			want: map[string]string{vote + "bob": candidate, stamp + "bob": "v1 " + qa + " " + candidate + " ", "team": "="}, check: counts("bob=" + qa + " approve")},
+			want: map[string]string{vote + "bob": candidate, voteReceipt + "bob": "v1 " + qa + " " + candidate + " ", "team": "="}, check: counts("bob=" + qa + " approve")},
 		"Reject": {reason: "a rejection is signed for the user", by: person(carol), change: set(vote+"c", reject), check: counts("c=" + carol + " reject")},
 		"Again": {reason: "voters can change their vote", was: stored(t, voted(t, "bob", qa, candidate)), change: set(vote+"bob", reject),
 			warns: "it does not block the candidate, because its voter has no veto", check: counts("bob=" + qa + " reject")},
@@ -45,15 +45,15 @@ func TestCastVotes(t *testing.T) {
 		"WithComment": {reason: "a vote and its comment come in one request", change: both(set(vote+"bob", candidate), set(comment+"bob", "CHG-481")),
 			want: map[string]string{comment + "bob": "CHG-481"}, check: counts("bob=" + qa + " approve")},
 		"DryRun": {reason: "sec/26: a receipt of a dry run never counts", change: set(vote+"bob", candidate), dryRun: true,
-			want: map[string]string{stamp + "bob": "v1 "}, check: counts()},
-		"ForgedReceiptOfOwn": {reason: "the webhook overwrites a receipt from the client", change: both(set(vote+"bob", candidate), set(stamp+"bob", "v1 "+carol+" "+candidate+" x")),
-			want: map[string]string{stamp + "bob": "v1 " + qa + " "}, check: counts("bob=" + qa + " approve")},
+			want: map[string]string{voteReceipt + "bob": "v1 "}, check: counts()},
+		"ForgedReceiptOfOwn": {reason: "the webhook overwrites a receipt from the client", change: both(set(vote+"bob", candidate), set(voteReceipt+"bob", "v1 "+carol+" "+candidate+" x")),
+			want: map[string]string{voteReceipt + "bob": "v1 " + qa + " "}, check: counts("bob=" + qa + " approve")},
 
 		"Two": {reason: "a request can have only one vote", change: both(set(vote+"bob", candidate), set(vote+"bobby", candidate)),
 			refused: "OneVote", says: []string{"only one vote, break-glass or review in a request, not 2 (bob, bobby)"}},
 		"CastAndWithdraw": {reason: "a request can have only one vote", was: stored(t, voted(t, "bob", qa, candidate)), change: both(drop(vote+"bob"), set(vote+"bobby", candidate)),
 			refused: "OneVote", says: []string{"(bob, bobby)"}},
-		"WithContent": {reason: "sec/07: a vote and a change in one request are refused", change: both(set(vote+"bob", candidate), image("shop:2")),
+		"WithRevision": {reason: "sec/07: a vote and a change in one request are refused", change: both(set(vote+"bob", candidate), image("shop:2")),
 			refused: "WithChange", says: []string{"kubectl get release shop -n shop -o wide"}},
 		"WithReplicas": {reason: "a vote and any other change of the spec in one request are refused", change: both(set(vote+"bob", candidate), scaled), refused: "WithChange"},
 		"Malformed": {reason: "the message has the right command", change: set(vote+"bob", "yes"),
@@ -117,19 +117,19 @@ func TestSlots(t *testing.T) {
 		"ForeignMalformed": {reason: "the suggested command is valid even if the vote is not", was: foreign, change: set(vote+"bob", "yes"), refused: "Slot",
 			says: []string{"approvals.countersign.dev/bob-corp=DIGEST"}},
 		"ForeignWithdrawn": {reason: "the slot still belongs to another user after a withdrawal", was: stored(t, voted(t, "bob", carol, "withdrawn")), change: cast, refused: "Slot"},
-		"Unreadable": {reason: "nobody can take a slot with an unreadable receipt", was: stored(t, set(stamp+"bob", "v1 ?")), change: cast, refused: "Slot",
+		"Unreadable": {reason: "nobody can take a slot with an unreadable receipt", was: stored(t, set(voteReceipt+"bob", "v1 ?")), change: cast, refused: "Slot",
 			says: []string{"belongs to an unknown user"}},
-		"Damaged":       {reason: "a damaged receipt still identifies the owner of the slot", was: stored(t, set(stamp+"bob", "v1 "+qa+" x")), change: cast, check: counts("bob=" + qa + " approve")},
-		"DamagedOther":  {reason: "other users cannot take a slot with a damaged receipt", was: stored(t, set(stamp+"bob", "v1 "+carol+" x")), change: cast, refused: "Slot"},
-		"DamagedSecond": {reason: "a slot with a damaged receipt counts as the user's slot", was: stored(t, set(stamp+"bobby", "v1 "+qa+" x")), change: cast, refused: "SecondSlot"},
-		"EmptyReceipt":  {reason: "an empty receipt is unreadable", was: stored(t, set(stamp+"bob", "")), change: cast, refused: "Slot"},
+		"Damaged":       {reason: "a damaged receipt still identifies the owner of the slot", was: stored(t, set(voteReceipt+"bob", "v1 "+qa+" x")), change: cast, check: counts("bob=" + qa + " approve")},
+		"DamagedOther":  {reason: "other users cannot take a slot with a damaged receipt", was: stored(t, set(voteReceipt+"bob", "v1 "+carol+" x")), change: cast, refused: "Slot"},
+		"DamagedSecond": {reason: "a slot with a damaged receipt counts as the user's slot", was: stored(t, set(voteReceipt+"bobby", "v1 "+qa+" x")), change: cast, refused: "SecondSlot"},
+		"EmptyReceipt":  {reason: "an empty receipt is unreadable", was: stored(t, set(voteReceipt+"bob", "")), change: cast, refused: "Slot"},
 		"Second": {reason: "each user has only one slot", was: stored(t, voted(t, "bobby", qa, "withdrawn")), change: cast, refused: "SecondSlot",
 			says: []string{`You already have the vote "bobby"`, "approvals.countersign.dev/bobby=DIGEST"}},
 		"Unowned": {reason: "a vote without a receipt does not reserve the slot", was: stored(t, set(vote+"bob", another)), change: cast, check: counts("bob=" + qa + " approve")},
-		"Last":    {reason: "the last free slot can be used", was: crowd(31), change: cast, warns: "it is in reserve", want: map[string]string{stamp + "bob": "v1 " + qa}},
+		"Last":    {reason: "the last free slot can be used", was: crowd(31), change: cast, warns: "it is in reserve", want: map[string]string{voteReceipt + "bob": "v1 " + qa}},
 		"TooMany": {reason: "sec/29: all 32 slots are taken", was: crowd(32), change: cast, refused: "TooManySlots", says: []string{"has 32 votes, which is the limit"}},
 		"OwnOfMany": {reason: "users with a slot can vote again", by: person("u7", "oidc:qa"), was: crowd(32), change: set(vote+"s7", reject), warns: "it does not block the candidate, because its voter has no veto",
-			want: map[string]string{stamp + "s7": "v1 u7 " + reject}},
+			want: map[string]string{voteReceipt + "s7": "v1 u7 " + reject}},
 	})
 }
 
@@ -137,28 +137,28 @@ func TestSlots(t *testing.T) {
 func TestWithdrawals(t *testing.T) {
 	mine := stored(t, voted(t, "bob", qa, candidate))
 	unowned := stored(t, set(vote+"x", candidate))
-	kept := map[string]string{vote + "bob": "=", stamp + "bob": "="}
+	kept := map[string]string{vote + "bob": "=", voteReceipt + "bob": "="}
 	cases(t, map[string]write{
 		"Owner": {reason: "voters can withdraw their vote and keep the slot", was: mine, change: drop(vote + "bob"),
-			want: map[string]string{vote + "bob": "-", stamp + "bob": "v1 " + qa + " withdrawn "}, check: counts()},
+			want: map[string]string{vote + "bob": "-", voteReceipt + "bob": "v1 " + qa + " withdrawn "}, check: counts()},
 		"OwnerReplaces": {reason: "a replace by the voter withdraws the vote, too", was: mine, change: replaced, warns: "because only Countersign may change it",
-			want: map[string]string{vote + "bob": "-", stamp + "bob": "v1 " + qa + " withdrawn "}},
-		"WithContent": {reason: "a vote cannot be withdrawn together with a change of the image", was: mine, change: both(drop(vote+"bob"), image("shop:2")),
+			want: map[string]string{vote + "bob": "-", voteReceipt + "bob": "v1 " + qa + " withdrawn "}},
+		"WithRevision": {reason: "a vote cannot be withdrawn together with a change of the image", was: mine, change: both(drop(vote+"bob"), image("shop:2")),
 			warns: "you cannot withdraw it and change the spec in one request", want: kept},
 		"WithReplicas": {reason: "a vote cannot be withdrawn together with any change of the spec", was: mine, change: both(drop(vote+"bob"), scaled), warns: `The vote "bob" was kept`, want: kept},
 		"Other": {reason: "sec/36: other users cannot remove a vote", by: person(carol), was: mine, change: drop(vote + "bob"),
 			warns: "only " + qa + " can withdraw it: kubectl annotate release shop -n shop --overwrite approvals.countersign.dev/bob-", want: kept, check: counts("bob=" + qa + " approve")},
-		"OtherWithReceipt": {reason: "other users cannot remove a vote with its receipt", by: person(carol), was: mine, change: drop(vote+"bob", stamp+"bob"), warns: "only " + qa, want: kept},
-		"OnlyReceipt":      {reason: "voters cannot remove their receipt", was: mine, change: drop(stamp + "bob"), warns: "receipt", want: kept},
-		"ForgedWithdrawal": {reason: "the webhook writes the receipt of a withdrawal", was: mine, change: both(drop(vote+"bob"), set(stamp+"bob", "v1 "+carol+" withdrawn x")),
-			want: map[string]string{stamp + "bob": "v1 " + qa + " withdrawn "}},
+		"OtherWithReceipt": {reason: "other users cannot remove a vote with its receipt", by: person(carol), was: mine, change: drop(vote+"bob", voteReceipt+"bob"), warns: "only " + qa, want: kept},
+		"OnlyReceipt":      {reason: "voters cannot remove their receipt", was: mine, change: drop(voteReceipt + "bob"), warns: "receipt", want: kept},
+		"ForgedWithdrawal": {reason: "the webhook writes the receipt of a withdrawal", was: mine, change: both(drop(vote+"bob"), set(voteReceipt+"bob", "v1 "+carol+" withdrawn x")),
+			want: map[string]string{voteReceipt + "bob": "v1 " + qa + " withdrawn "}},
 		"Unowned": {reason: "anybody can remove a vote without a receipt, and gets no slot", was: unowned, change: drop(vote + "x"),
-			want: map[string]string{vote + "x": "-", stamp + "x": "-"}},
-		"UnownedBot":  {reason: "a GitOps sync can remove a vote without a receipt", by: person(bot), was: unowned, change: replaced, warns: "because only Countersign may change it", want: map[string]string{vote + "x": "-", stamp + "x": "-"}},
-		"UnownedToo":  {reason: "a vote without a receipt can be removed together with a change of the spec", was: unowned, change: both(drop(vote+"x"), scaled), want: map[string]string{vote + "x": "-", stamp + "x": "-"}},
-		"UnownedMore": {reason: "removing a vote without a receipt can be combined with the user's own vote", was: unowned, change: both(drop(vote+"x"), set(vote+"bob", candidate)), want: map[string]string{vote + "x": "-", stamp + "x": "-"}, check: counts("bob=" + qa + " approve")},
-		"Unreadable": {reason: "nobody can withdraw a vote with an unreadable receipt", was: stored(t, set(vote+"x", candidate), set(stamp+"x", "v1 ?")), change: drop(vote + "x"),
-			warns: "names no user", want: map[string]string{vote + "x": "=", stamp + "x": "="}},
+			want: map[string]string{vote + "x": "-", voteReceipt + "x": "-"}},
+		"UnownedBot":  {reason: "a GitOps sync can remove a vote without a receipt", by: person(bot), was: unowned, change: replaced, warns: "because only Countersign may change it", want: map[string]string{vote + "x": "-", voteReceipt + "x": "-"}},
+		"UnownedToo":  {reason: "a vote without a receipt can be removed together with a change of the spec", was: unowned, change: both(drop(vote+"x"), scaled), want: map[string]string{vote + "x": "-", voteReceipt + "x": "-"}},
+		"UnownedMore": {reason: "removing a vote without a receipt can be combined with the user's own vote", was: unowned, change: both(drop(vote+"x"), set(vote+"bob", candidate)), want: map[string]string{vote + "x": "-", voteReceipt + "x": "-"}, check: counts("bob=" + qa + " approve")},
+		"Unreadable": {reason: "nobody can withdraw a vote with an unreadable receipt", was: stored(t, set(vote+"x", candidate), set(voteReceipt+"x", "v1 ?")), change: drop(vote + "x"),
+			warns: "names no user", want: map[string]string{vote + "x": "=", voteReceipt + "x": "="}},
 	})
 }
 
@@ -166,10 +166,10 @@ func TestWithdrawals(t *testing.T) {
 func TestReceipts(t *testing.T) {
 	mine := stored(t, voted(t, "bob", qa, candidate))
 	cases(t, map[string]write{
-		"Forged":    {reason: "users cannot write the receipt of another slot", change: set(stamp+"carol", "v1 "+carol+" "+candidate+" x"), refused: "Receipt", says: []string{"receipts.approvals.countersign.dev/carol"}},
-		"ForgedToo": {reason: "a vote of their own does not allow users to write another receipt", change: both(set(vote+"bob", candidate), set(stamp+"carol", "v1 "+carol+" "+candidate+" x")), refused: "Receipt"},
-		"Changed":   {reason: "users cannot change the receipt of an existing vote", was: mine, change: set(stamp+"bob", "v1 "+carol+" "+candidate+" x"), refused: "Receipt"},
-		"Garbage":   {reason: "programs cannot write a receipt", by: person(bot), change: set(stamp+"x", ""), refused: "Receipt"},
+		"Forged":    {reason: "users cannot write the receipt of another slot", change: set(voteReceipt+"carol", "v1 "+carol+" "+candidate+" x"), refused: "Receipt", says: []string{"receipts.approvals.countersign.dev/carol"}},
+		"ForgedToo": {reason: "a vote of their own does not allow users to write another receipt", change: both(set(vote+"bob", candidate), set(voteReceipt+"carol", "v1 "+carol+" "+candidate+" x")), refused: "Receipt"},
+		"Changed":   {reason: "users cannot change the receipt of an existing vote", was: mine, change: set(voteReceipt+"bob", "v1 "+carol+" "+candidate+" x"), refused: "Receipt"},
+		"Garbage":   {reason: "programs cannot write a receipt", by: person(bot), change: set(voteReceipt+"x", ""), refused: "Receipt"},
 	})
 }
 

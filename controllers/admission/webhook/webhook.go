@@ -13,8 +13,12 @@
 // The webhook stores nothing, and does not decide on promotions. The operator verifies the receipts
 // and counts the votes again before it promotes a candidate.
 //
-// The ValidatingAdmissionPolicies in config/policy enforce the same rules inside the API server. An
-// attacker would have to bypass both.
+// The ValidatingAdmissionPolicies in config/policy repeat the rules that must hold without the webhook,
+// so an attacker would have to bypass both. The webhook can read ApprovalPolicies, so it gives the
+// better messages.
+//
+// Webhook.handle lists the steps. Each step reads the request, and either refuses it or changes the
+// annotations that the Release gets. Votes, break-glass requests and reviews share one step (statement.go).
 package webhook
 
 import (
@@ -116,7 +120,7 @@ func (w *Webhook) handle(ctx context.Context, req admission.Request) (admission.
 	if req.Operation != admissionv1.Create && req.Operation != admissionv1.Update || req.SubResource != "" {
 		return admission.Allowed(""), ""
 	}
-	r, err := newReview(req)
+	r, err := newRequest(req)
 	if no := (*refusal)(nil); errors.As(err, &no) {
 		return admission.Denied(no.message), no.reason
 	}
@@ -127,9 +131,9 @@ func (w *Webhook) handle(ctx context.Context, req admission.Request) (admission.
 	if r.isSelfTest(v1alpha1.ProbeUser) { // only the admission policies may refuse its requests
 		return admission.Allowed(""), "Probe"
 	}
-	steps := []func(context.Context, *review) error{
-		w.checkSpec, w.checkRights, w.checkNumber, w.stampStatement, w.keepComments, w.stampRequests, w.stampAuthors,
-		w.checkRequirements, w.checkTemplate, w.stampLink,
+	steps := []func(context.Context, *request) error{
+		w.checkSpec, w.checkRights, w.checkNumber, w.signStatement, w.keepComments, w.recordCommands, w.recordAuthors,
+		w.checkRequirements, w.checkTemplate, w.addLink,
 	}
 	for _, step := range steps {
 		if err := step(ctx, r); err != nil {
@@ -147,10 +151,10 @@ func (w *Webhook) handle(ctx context.Context, req admission.Request) (admission.
 // argoLink is the annotation that Argo CD shows as a link beside an object.
 const argoLink = "link.argocd.argoproj.io/external-link"
 
-// stampLink links a new revision to its web page. It keeps a link from the manifest, because Argo CD would report a difference.
-func (w *Webhook) stampLink(_ context.Context, r *review) error {
-	if _, has := r.annotations[argoLink]; !has && r.contentChanged && w.WebURL != "" {
-		r.annotations[argoLink] = r.now.PageURL(w.WebURL)
+// addLink links a new revision to its web page. It keeps a link from the manifest, because Argo CD would report a difference.
+func (w *Webhook) addLink(_ context.Context, r *request) error {
+	if _, has := r.annotations[argoLink]; !has && r.revisionChanged && w.WebURL != "" {
+		r.annotations[argoLink] = r.new.PageURL(w.WebURL)
 	}
 	return nil
 }
@@ -158,17 +162,17 @@ func (w *Webhook) stampLink(_ context.Context, r *review) error {
 // isSelfTest reports whether the request is a dry run of the self-test, sent as this user.
 //
 //guard:i6
-func (r *review) isSelfTest(user string) bool {
-	return r.user == user && r.now.Namespace == v1alpha1.ProbeNamespace && r.dryRun()
+func (r *request) isSelfTest(user string) bool {
+	return r.user == user && r.new.Namespace == v1alpha1.ProbeNamespace && r.dryRun()
 }
 
 // policies returns the policies that apply to the Release.
-func (w *Webhook) policies(ctx context.Context, r *review) ([]approval.Policy, error) {
+func (w *Webhook) policies(ctx context.Context, r *request) ([]approval.Policy, error) {
 	var list v1alpha1.ApprovalPolicyList
 	if err := w.Reader.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("list ApprovalPolicies: %w", err)
 	}
-	return approval.Applicable(list.Items, r.now.Namespace, r.now.Spec.AdditionalApprovalRules), nil
+	return approval.Applicable(list.Items, r.new.Namespace, r.new.Spec.AdditionalApprovalRules), nil
 }
 
 // refusal is an error with a message for the user.

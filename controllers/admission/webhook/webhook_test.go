@@ -28,7 +28,7 @@ func TestCreate(t *testing.T) {
 		"Forged":      {write: write{by: person(dev), change: both(set(list, `["zoe@corp"]`), set(listStamp, "v1 x")), check: written(dev)}},
 		"DryRun":      {write: write{by: person(dev), dryRun: true, change: func(*v1alpha1.Release) {}, check: unproven("from a dry run")}},
 		"Vote":        {write: write{by: person(qa, "oidc:qa"), change: set(vote+"bob", candidate), refused: "AtCreation", says: []string{"approvals.countersign.dev/* from the manifest"}}},
-		"Receipt":     {write: write{by: person(qa, "oidc:qa"), change: set(stamp+"bob", "v1 x"), refused: "AtCreation", says: []string{"receipts.approvals.countersign.dev/*"}}},
+		"Receipt":     {write: write{by: person(qa, "oidc:qa"), change: set(voteReceipt+"bob", "v1 x"), refused: "AtCreation", says: []string{"receipts.approvals.countersign.dev/*"}}},
 		"Comment":     {write: write{by: person(qa, "oidc:qa"), change: set(comment+"bob", "x"), refused: "AtCreation", says: []string{"comments.approvals.countersign.dev/*"}}},
 		"Saved":       {write: write{by: person(qa, "oidc:qa"), change: both(func(rel *v1alpha1.Release) { rel.UID = "u1" }, voted(t, "bob", qa, candidate)), refused: "AtCreation"}},
 		"NoName":      {write: write{by: person(dev), change: func(rel *v1alpha1.Release) { rel.Name, rel.GenerateName = "", "shop-" }, refused: "Name", says: []string{"Write metadata.name"}}},
@@ -57,7 +57,7 @@ func TestCreate(t *testing.T) {
 
 // The receipt of the authors is valid for one Release. Another Release with the same name does not
 // inherit them.
-func TestLifeOfAuthors(t *testing.T) {
+func TestAuthorsBelongToOneRelease(t *testing.T) {
 	w := webhook(t, prod())
 	by := func(user string, was, now *v1alpha1.Release) *v1alpha1.Release {
 		t.Helper()
@@ -92,7 +92,7 @@ func TestLifeOfAuthors(t *testing.T) {
 }
 
 // The webhook ignores requests that change neither the metadata nor the spec.
-func TestNotReviewed(t *testing.T) {
+func TestOtherOperationsAreAllowed(t *testing.T) {
 	w := webhook(t)
 	for name, req := range map[string]admissionv1.AdmissionRequest{
 		"Delete":  {Operation: admissionv1.Delete},
@@ -149,7 +149,7 @@ func TestReceiptsAreSmall(t *testing.T) {
 	write{reason: "a user in many groups", by: person(strings.Repeat("b", 253), groups...), change: set(vote+strings.Repeat("s", 63), candidate),
 		check: func(t *testing.T, rel *v1alpha1.Release) {
 			t.Helper()
-			if size := len(rel.Annotations[stamp+strings.Repeat("s", 63)]); size == 0 || size > 4<<10 {
+			if size := len(rel.Annotations[voteReceipt+strings.Repeat("s", 63)]); size == 0 || size > 4<<10 {
 				t.Errorf("the receipt has %d bytes", size)
 			}
 		}}.run(t)
@@ -158,10 +158,10 @@ func TestReceiptsAreSmall(t *testing.T) {
 // For any annotations, the webhook returns a response. No result has a vote that this user did not
 // cast.
 func FuzzHandle(f *testing.F) {
-	f.Add(vote+"bob", candidate, stamp+"bob", "v1 bob x y", qa, "JTI=1", true)
-	f.Add(vote, "reject:", stamp, "", "system:a", "", false)
+	f.Add(vote+"bob", candidate, voteReceipt+"bob", "v1 bob x y", qa, "JTI=1", true)
+	f.Add(vote, "reject:", voteReceipt, "", "system:a", "", false)
 	f.Add(list, `["a"]`, listStamp, "v1 ", "a\nb", "JTI=", false)
-	f.Add(breakGlass+"bob", inc, breakGlassStamp+"bob", "v1 bob x y", erin, "JTI=1", true)
+	f.Add(breakGlass+"bob", inc, breakGlassReceipt+"bob", "v1 bob x y", erin, "JTI=1", true)
 	f.Add(comment+"bob", "\x1b", vote+"bob~1/", "\xff", "", "X509", true)
 	w := webhook(f, breakGlassPolicy())
 	f.Fuzz(func(t *testing.T, k1, v1, k2, v2, user, credential string, old bool) {
@@ -190,7 +190,7 @@ func FuzzHandle(f *testing.F) {
 func noVoteFromNowhere(t *testing.T, was, got *v1alpha1.Release, by authenticationv1.UserInfo) {
 	t.Helper()
 	for _, v := range receipt.Votes(got, "c1", verifier()) {
-		before := was.Annotations[vote+v.Slot] == got.Annotations[vote+v.Slot] && was.Annotations[stamp+v.Slot] == got.Annotations[stamp+v.Slot]
+		before := was.Annotations[vote+v.Slot] == got.Annotations[vote+v.Slot] && was.Annotations[voteReceipt+v.Slot] == got.Annotations[voteReceipt+v.Slot]
 		if v.Invalid == "" && !before && v.User != by.Username {
 			t.Errorf("%s cast a vote of %s", by.Username, v.User)
 		}

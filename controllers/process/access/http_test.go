@@ -29,7 +29,7 @@ func TestProtect(t *testing.T) {
 				return io.EOF
 			}
 		case *authorizationv1.SubjectAccessReview:
-			o.Status.Allowed = o.Spec.User != "stranger" && slices.Contains(o.Spec.Groups, "team") && slices.Contains(o.Spec.Extra["scope"], "read") &&
+			o.Status.Allowed = o.Spec.User != "outsider" && slices.Contains(o.Spec.Groups, "team") && slices.Contains(o.Spec.Extra["scope"], "read") &&
 				*o.Spec.NonResourceAttributes == authorizationv1.NonResourceAttributes{Verb: "get", Path: "/metrics"}
 			if o.Spec.User == "no-review" {
 				return io.EOF
@@ -38,7 +38,7 @@ func TestProtect(t *testing.T) {
 		return nil
 	}})
 	for header, want := range map[string]int{
-		"Bearer prometheus": http.StatusOK, "bearer prometheus": http.StatusOK, "Bearer stranger": http.StatusForbidden,
+		"Bearer prometheus": http.StatusOK, "bearer prometheus": http.StatusOK, "Bearer outsider": http.StatusForbidden,
 		"": http.StatusUnauthorized, "Bearer ": http.StatusUnauthorized, "Basic prometheus": http.StatusUnauthorized, "Bearer made-up": http.StatusUnauthorized,
 		"Bearer no-login": http.StatusInternalServerError, "Bearer no-review": http.StatusInternalServerError,
 	} {

@@ -92,7 +92,7 @@ func TestSeatlessPolicies(t *testing.T) {
 	freeze := v1alpha1.ApprovalPolicy{Spec: v1alpha1.ApprovalPolicySpec{Namespaces: []string{"*"}, ChangeFreeze: &v1alpha1.ChangeFreeze{Reason: "x"}}}
 	freeze.Name = "freeze"
 	added := []v1alpha1.ApprovalRule{{Name: "docs", RequiredApprovals: 1, Users: []string{"dan"}}}
-	t.Run("sec/08 a hold and what a Release adds are no policy", func(t *testing.T) {
+	t.Run("sec/08 a change freeze and what a Release adds are no policy", func(t *testing.T) {
 		got := approval.Applicable([]v1alpha1.ApprovalPolicy{freeze}, "prod", added)
 		if len(got) != 1 || got[0].Name != "freeze" {
 			t.Errorf("got %+v", got)

@@ -14,9 +14,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// emergency is a policy that lets members of sre use break-glass. It lists dev and dev2 as one
+// withBreakGlass is a policy that lets members of sre use break-glass. It lists dev and dev2 as one
 // person, and erin and erin-admin as another.
-func emergency(name string) approval.Policy {
+func withBreakGlass(name string) approval.Policy {
 	return with(policy(name, group("qa", 1, "qa")), same("erin", "erin", "erin-admin"), same("dev", "dev", "dev2"), func(p *approval.Policy) {
 		p.BreakGlass = &approval.BreakGlass{Groups: []string{"sre", "lead"}, ReviewWithin: 48 * time.Hour}
 	})
@@ -30,18 +30,18 @@ func byDev() approval.Subject {
 	return approval.Subject{Digest: candidate, Authors: []string{"dev"}, AuthorsKnown: true}
 }
 
-func TestBreakGlassVoid(t *testing.T) {
+func TestInvalidBreakGlass(t *testing.T) {
 	for name, tc := range map[string]struct {
 		breakGlass func(*approval.BreakGlassRequest)
 		subject    func(*approval.Subject)
-		policies   []approval.Policy // nil: only emergency("a")
+		policies   []approval.Policy // nil: only withBreakGlass("a")
 		says       string            // empty: the request is valid
 	}{
 		"Stands":                            {},
 		"OtherGroup":                        {breakGlass: func(g *approval.BreakGlassRequest) { g.Groups = []string{"x", "lead"} }},
-		"TwoPolicies":                       {policies: []approval.Policy{emergency("a"), emergency("b")}},
-		"AddedPolicy":                       {policies: []approval.Policy{emergency("a"), policy(approval.AddedName, users("po", 1, "zoe"))}},
-		"OnlyAdded":                         {policies: []approval.Policy{with(emergency("a"), func(p *approval.Policy) { p.Name = approval.AddedName })}, says: "no ApprovalPolicy with rules covers"},
+		"TwoPolicies":                       {policies: []approval.Policy{withBreakGlass("a"), withBreakGlass("b")}},
+		"AddedPolicy":                       {policies: []approval.Policy{withBreakGlass("a"), policy(approval.AddedName, users("po", 1, "zoe"))}},
+		"OnlyAdded":                         {policies: []approval.Policy{with(withBreakGlass("a"), func(p *approval.Policy) { p.Name = approval.AddedName })}, says: "no ApprovalPolicy with rules covers"},
 		"NoPolicy":                          {policies: []approval.Policy{}, says: "no ApprovalPolicy with rules covers"},
 		"Unsigned":                          {breakGlass: func(g *approval.BreakGlassRequest) { g.Invalid = "it has no receipt" }, says: "it has no receipt"},
 		"Nobody":                            {breakGlass: func(g *approval.BreakGlassRequest) { g.User = "" }, says: "names no user"},
@@ -56,13 +56,13 @@ func TestBreakGlassVoid(t *testing.T) {
 		"Program":                           {breakGlass: func(g *approval.BreakGlassRequest) { g.User = "system:serviceaccount:ci:bot" }, says: "is not a person"},
 		"NotOnCall":                         {breakGlass: func(g *approval.BreakGlassRequest) { g.Groups = []string{"qa"} }, says: "only members of lead, sre can use break-glass"},
 		"NoGroup":                           {breakGlass: func(g *approval.BreakGlassRequest) { g.Groups = nil }, says: "only members of"},
-		"NotAllowed":                        {policies: []approval.Policy{emergency("a"), policy("b", group("qa", 1, "qa"))}, says: "policy b has no breakGlass"},
-		"EmptyGroups": {policies: []approval.Policy{with(emergency("a"), func(p *approval.Policy) { p.BreakGlass = &approval.BreakGlass{Groups: []string{""}} })},
+		"NotAllowed":                        {policies: []approval.Policy{withBreakGlass("a"), policy("b", group("qa", 1, "qa"))}, says: "policy b has no breakGlass"},
+		"EmptyGroups": {policies: []approval.Policy{with(withBreakGlass("a"), func(p *approval.Policy) { p.BreakGlass = &approval.BreakGlass{Groups: []string{""}} })},
 			breakGlass: func(g *approval.BreakGlassRequest) { g.Groups = []string{""} }, says: "policy a has no breakGlass"},
 		"Fresh":       {breakGlass: func(g *approval.BreakGlassRequest) { g.At = noon().Add(-time.Hour + time.Second) }},
 		"Expired":     {breakGlass: func(g *approval.BreakGlassRequest) { g.At = noon().Add(-time.Hour) }, says: "it has expired"},
-		"ShortPolicy": {breakGlass: func(g *approval.BreakGlassRequest) { g.At = noon().Add(-2 * time.Minute) }, policies: []approval.Policy{with(emergency("a"), validFor(2*time.Minute))}, says: "it has expired"},
-		"NoValidFor":  {policies: []approval.Policy{with(emergency("a"), validFor(0))}, says: "it has expired"},
+		"ShortPolicy": {breakGlass: func(g *approval.BreakGlassRequest) { g.At = noon().Add(-2 * time.Minute) }, policies: []approval.Policy{with(withBreakGlass("a"), validFor(2*time.Minute))}, says: "it has expired"},
+		"NoValidFor":  {policies: []approval.Policy{with(withBreakGlass("a"), validFor(0))}, says: "it has expired"},
 		"Future":      {breakGlass: func(g *approval.BreakGlassRequest) { g.At = noon().Add(2 * time.Minute) }, says: "in the future"},
 	} {
 		t.Run("sec/61 "+name, func(t *testing.T) {
@@ -74,7 +74,7 @@ func TestBreakGlassVoid(t *testing.T) {
 				tc.subject(&s)
 			}
 			if policies == nil {
-				policies = []approval.Policy{emergency("a")}
+				policies = []approval.Policy{withBreakGlass("a")}
 			}
 			why := approval.BreakGlassInvalid(policies, s, g, noon())
 			if (why == "") != (tc.says == "") || !strings.Contains(why, tc.says) || strings.HasSuffix(why, ".") {
@@ -90,8 +90,8 @@ func TestBreakGlassHelps(t *testing.T) {
 	closed := with(qa, func(p *approval.Policy) {
 		p.Windows = approval.Windows{Exclude: []approval.Window{{From: noon().Add(-time.Hour), To: noon().Add(time.Hour)}}}
 	})
-	held := policy("freeze")
-	held.ChangeFreeze = "INC-7"
+	frozen := policy("freeze")
+	frozen.ChangeFreeze = "INC-7"
 	for name, tc := range map[string]struct {
 		policies []approval.Policy
 		subject  func(*approval.Subject)
@@ -104,8 +104,8 @@ func TestBreakGlassHelps(t *testing.T) {
 		"Closed":         {policies: []approval.Policy{closed}, votes: []approval.Vote{yes("quinn", "qa")}, because: v1alpha1.ReasonOutsideWindow, helps: true},
 		"Approved":       {policies: []approval.Policy{qa}, votes: []approval.Vote{yes("quinn", "qa")}, because: v1alpha1.ReasonQuorumMet, helps: true},
 		"Vetoed":         {policies: []approval.Policy{qa}, votes: []approval.Vote{no("quinn", "qa")}, because: v1alpha1.ReasonRejected},
-		"Held":           {policies: []approval.Policy{qa, held}, because: v1alpha1.ReasonChangeFreeze},
-		"HeldAndVetoed":  {policies: []approval.Policy{qa, held}, votes: []approval.Vote{no("quinn", "qa")}, because: v1alpha1.ReasonRejected},
+		"ChangeFreeze":   {policies: []approval.Policy{qa, frozen}, because: v1alpha1.ReasonChangeFreeze},
+		"HeldAndVetoed":  {policies: []approval.Policy{qa, frozen}, votes: []approval.Vote{no("quinn", "qa")}, because: v1alpha1.ReasonRejected},
 		"NoPolicy":       {because: v1alpha1.ReasonNoPolicy},
 		"AuthorsUnknown": {policies: []approval.Policy{qa}, subject: func(s *approval.Subject) { s.AuthorsKnown = false }, because: v1alpha1.ReasonAuthorsUnknown},
 	} {
@@ -134,14 +134,14 @@ func TestMayReview(t *testing.T) {
 		policies  []approval.Policy
 		says      string
 	}{
-		"Permitted":                 {user: "quinn", permitted: []string{"b.owner"}, policies: []approval.Policy{emergency("a"), byRBAC}},
-		"PermittedNot":              {user: "quinn", permitted: []string{"b.other"}, policies: []approval.Policy{emergency("a"), byRBAC}, says: "quinn"},
+		"Permitted":                 {user: "quinn", permitted: []string{"b.owner"}, policies: []approval.Policy{withBreakGlass("a"), byRBAC}},
+		"PermittedNot":              {user: "quinn", permitted: []string{"b.other"}, policies: []approval.Policy{withBreakGlass("a"), byRBAC}, says: "quinn"},
 		"NotByRBAC":                 {user: "quinn", permitted: []string{"a.qa"}, says: "no rule names quinn"},
-		"BreakerByRBAC":             {user: "erin", permitted: []string{"b.owner"}, policies: []approval.Policy{byRBAC}, says: "erin used break-glass"},
+		"RequesterByRBAC":           {user: "erin", permitted: []string{"b.owner"}, policies: []approval.Policy{byRBAC}, says: "erin used break-glass"},
 		"Eligible":                  {user: "quinn", groups: []string{"qa"}},
 		"Unnamed":                   {user: "quinn", groups: []string{"sre"}, says: "no rule names quinn"},
-		"Breaker":                   {user: "erin", groups: []string{"qa"}, says: "erin used break-glass; ask another person to review it"},
-		"BreakerToo":                {user: "erin-admin", groups: []string{"qa"}, says: "erin-admin used break-glass as erin"},
+		"Requester":                 {user: "erin", groups: []string{"qa"}, says: "erin used break-glass; ask another person to review it"},
+		"RequesterToo":              {user: "erin-admin", groups: []string{"qa"}, says: "erin-admin used break-glass as erin"},
 		"Author":                    {user: "dev", groups: []string{"qa"}, says: "dev changed this release; ask another person to review it"},
 		"AuthorToo":                 {user: "dev2", groups: []string{"qa"}, says: "dev2 changed this release as dev"},
 		"Program":                   {user: "system:node:x", groups: []string{"qa"}, says: "is not a person"},
@@ -150,14 +150,14 @@ func TestMayReview(t *testing.T) {
 		"BrokenRule":                {user: "quinn", groups: []string{"qa"}, policies: []approval.Policy{policy("a", group("qa", 0, "qa"))}, says: "nobody can satisfy any rule"},
 		"NoRules":                   {user: "quinn", policies: []approval.Policy{{Name: "staging", WithoutApproval: true}}},
 		"NoRulesSame":               {user: "erin", policies: []approval.Policy{{Name: "staging", WithoutApproval: true}}, says: "erin used break-glass"},
-		"SecondPolicy":              {user: "quinn", groups: []string{"po"}, policies: []approval.Policy{emergency("a"), policy("b", group("po", 1, "po"))}},
-		"sec/198 NamedByTheRelease": {user: "mallory", policies: []approval.Policy{emergency("a"), policy(approval.AddedName, users("x", 1, "mallory"))}, says: "no rule names mallory"},
+		"SecondPolicy":              {user: "quinn", groups: []string{"po"}, policies: []approval.Policy{withBreakGlass("a"), policy("b", group("po", 1, "po"))}},
+		"sec/198 NamedByTheRelease": {user: "mallory", policies: []approval.Policy{withBreakGlass("a"), policy(approval.AddedName, users("x", 1, "mallory"))}, says: "no rule names mallory"},
 		"OnlyNamedByTheRelease":     {user: "mallory", policies: []approval.Policy{policy(approval.AddedName, users("x", 1, "mallory"))}, says: "no ApprovalPolicy"},
 	} {
 		t.Run("sec/61 "+name, func(t *testing.T) {
 			policies := tc.policies
 			if policies == nil {
-				policies = []approval.Policy{emergency("a")}
+				policies = []approval.Policy{withBreakGlass("a")}
 			}
 			ok, explanation := approval.MayReview(policies, approval.Subject{Authors: []string{"dev"}}, "erin", tc.user, tc.groups, tc.permitted...)
 			why := explanation.String()
@@ -203,10 +203,10 @@ func FuzzParseBreakGlass(f *testing.F) {
 }
 
 func TestReviewWithin(t *testing.T) {
-	short := with(emergency("b"), func(p *approval.Policy) { p.BreakGlass.ReviewWithin = time.Hour })
+	short := with(withBreakGlass("b"), func(p *approval.Policy) { p.BreakGlass.ReviewWithin = time.Hour })
 	for want, policies := range map[time.Duration][]approval.Policy{
-		48 * time.Hour: {emergency("a"), policy(approval.AddedName)}, time.Hour: {short, emergency("a")}, 720 * time.Hour: nil,
-		0: {with(emergency("a"), func(p *approval.Policy) { p.BreakGlass = &approval.BreakGlass{ReviewWithin: -1} })},
+		48 * time.Hour: {withBreakGlass("a"), policy(approval.AddedName)}, time.Hour: {short, withBreakGlass("a")}, 720 * time.Hour: nil,
+		0: {with(withBreakGlass("a"), func(p *approval.Policy) { p.BreakGlass = &approval.BreakGlass{ReviewWithin: -1} })},
 	} {
 		if got := approval.ReviewWithin(policies); got != want {
 			t.Errorf("%v: got %s, want %s", policies, got, want)
@@ -214,8 +214,8 @@ func TestReviewWithin(t *testing.T) {
 	}
 }
 
-// TestEmergencyFromSpec checks that FromSpec copies the break-glass settings.
-func TestEmergencyFromSpec(t *testing.T) {
+// TestBreakGlassFromSpec checks that FromSpec copies the break-glass settings.
+func TestBreakGlassFromSpec(t *testing.T) {
 	spec := v1alpha1.ApprovalPolicySpec{
 		BreakGlass: &v1alpha1.BreakGlass{Groups: []string{"sre", "", "sre"}, ReviewWithin: metav1.Duration{Duration: time.Hour}},
 	}

@@ -11,23 +11,23 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 )
 
-// TestHold checks that a change freeze blocks promotions but not votes.
-func TestHold(t *testing.T) {
+// TestChangeFreezeBlocksOnlyPromotions checks that a change freeze blocks promotions but not votes.
+func TestChangeFreezeBlocksOnlyPromotions(t *testing.T) {
 	qa := policy("prod", users("qa", 1, "bob"))
-	held := func(p *approval.Policy) { p.ChangeFreeze = "INC-1" }
+	frozen := func(p *approval.Policy) { p.ChangeFreeze = "INC-1" }
 	cases(t, map[string]evaluation{
-		"OfThePolicy": {reason: "approvals do not override a change freeze", policies: []approval.Policy{with(qa, held)}, votes: []approval.Vote{yes("bob")},
+		"OfThePolicy": {reason: "approvals do not override a change freeze", policies: []approval.Policy{with(qa, frozen)}, votes: []approval.Vote{yes("bob")},
 			because: v1alpha1.ReasonChangeFreeze, filled: "1/1", seats: []string{"prod/qa=bob"}, message: "policy prod has a change freeze: INC-1"},
-		"OfAnother": {reason: "a policy with only a change freeze blocks promotions, too", policies: []approval.Policy{qa, with(policy("stop"), held)}, votes: []approval.Vote{yes("bob")},
+		"OfAnother": {reason: "a policy with only a change freeze blocks promotions, too", policies: []approval.Policy{qa, with(policy("stop"), frozen)}, votes: []approval.Vote{yes("bob")},
 			because: v1alpha1.ReasonChangeFreeze, filled: "1/1", seats: []string{"prod/qa=bob"}, message: "kubectl delete approvalpolicy stop"},
-		"Open": {reason: "the message also says which approvals are missing", policies: []approval.Policy{with(qa, held)}, because: v1alpha1.ReasonChangeFreeze, message: "people can vote meanwhile"},
-		"HoldAlone": {reason: "a policy without rules approves nothing", policies: []approval.Policy{with(policy("stop"), held)}, votes: []approval.Vote{yes("bob")},
+		"Open": {reason: "the message also says which approvals are missing", policies: []approval.Policy{with(qa, frozen)}, because: v1alpha1.ReasonChangeFreeze, message: "people can vote meanwhile"},
+		"HoldAlone": {reason: "a policy without rules approves nothing", policies: []approval.Policy{with(policy("stop"), frozen)}, votes: []approval.Vote{yes("bob")},
 			outcome: approval.Blocked, because: v1alpha1.ReasonNoPolicy},
 	})
 }
 
 // A change freeze with all approvals asks nobody to vote.
-func TestFrozenAfterVotes(t *testing.T) {
+func TestChangeFreezeAfterAllVotes(t *testing.T) {
 	frozen := with(policy("prod", users("qa", 1, "bob")), func(p *approval.Policy) { p.ChangeFreeze = "INC-1" })
 	got := approval.Evaluate([]approval.Policy{frozen}, approval.Subject{Digest: candidate, Authors: []string{"dev"}, AuthorsKnown: true}, []approval.Vote{yes("bob")}, noon())
 	if strings.Contains(got.Message, "people can vote") {

@@ -14,6 +14,13 @@
 // rule and is not an author. Each person fills one seat only. The quorum is met when every seat is
 // filled.
 //
+// Policies add up. One with only windows or a change freeze has no seats and approves nothing, so a
+// freeze of all namespaces needs no approvers.
+//
+// No program can name the author of a change, because the API server authenticates only the program.
+// People could otherwise make it name another person, and approve their own change. So a change by a
+// program needs one more approver.
+//
 // The reconciler, the admission webhook and the kubectl plugin all call this package, so they
 // always agree. Its functions read no clock and no API object. The order of policies, rules and
 // votes does not matter. Empty or missing input never causes an approval.

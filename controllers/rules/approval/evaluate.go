@@ -47,7 +47,7 @@ type ballot struct {
 //guard:i6
 func Evaluate(policies []Policy, subject Subject, votes []Vote, now time.Time) Verdict {
 	b := newBallot(policies, subject, votes)
-	if outcome, reason, message := b.unready(); reason != "" {
+	if outcome, reason, message := b.whyNotReady(); reason != "" {
 		return b.unjudged(outcome, reason, message)
 	}
 	b.sort()
@@ -111,10 +111,10 @@ func compareVotes(a, b Vote) int {
 	)
 }
 
-// unready says why votes cannot be judged yet. The reason is empty if they can.
+// whyNotReady says why votes cannot be judged yet. The reason is empty if they can.
 //
 //guard:i6
-func (b *ballot) unready() (Outcome, string, string) {
+func (b *ballot) whyNotReady() (Outcome, string, string) {
 	switch {
 	case !b.enabled:
 		return Blocked, v1alpha1.ReasonNoPolicy, noPolicy.String()
@@ -150,7 +150,7 @@ func (b *ballot) unjudged(outcome Outcome, reason, message string) Verdict {
 func (b *ballot) sort() {
 	proven := make([]int, 0, len(b.votes))
 	for i := range b.votes {
-		if b.votes[i].Why = b.void(b.votes[i].Vote); b.votes[i].Why == "" {
+		if b.votes[i].Why = b.whyInvalid(b.votes[i].Vote); b.votes[i].Why == "" {
 			proven = append(proven, i)
 		}
 	}
@@ -163,7 +163,7 @@ func (b *ballot) sort() {
 	for _, i := range proven {
 		if v := &b.votes[i]; v.Decision == Approve {
 			b.admitted[i] = b.admission(v.Vote)
-			if v.Why = b.barred(i); v.Why == "" {
+			if v.Why = b.whyIneligible(i); v.Why == "" {
 				b.approvals = append(b.approvals, i)
 			}
 		}

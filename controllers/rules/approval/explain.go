@@ -55,11 +55,11 @@ func Unrestricted(user, namespace string) Explanation {
 	}
 }
 
-// void says why a vote proves nothing about the subject, or returns an empty string. It ignores who
+// whyInvalid says why a vote proves nothing about the subject, or returns an empty string. It ignores who
 // is allowed to vote.
 //
 //guard:i6
-func (b *ballot) void(v Vote) string {
+func (b *ballot) whyInvalid(v Vote) string {
 	switch {
 	case v.Invalid != "":
 		return v.Invalid
@@ -75,10 +75,10 @@ func (b *ballot) void(v Vote) string {
 	return notAPerson(b.people, v.User).String()
 }
 
-// barred says why an approval can never count, or returns an empty string.
+// whyIneligible says why an approval can never count, or returns an empty string.
 //
 //guard:i6
-func (b *ballot) barred(i int) string {
+func (b *ballot) whyIneligible(i int) string {
 	v := &b.votes[i]
 	if slot, ok := b.rejects[b.persons.of(v.User)]; ok {
 		return fmt.Sprintf("the same person rejects as %s; withdraw the rejection so that this vote counts", slot)
@@ -132,12 +132,12 @@ func (b *ballot) explainApprovals(f *filling) {
 	for _, vote := range b.approvals {
 		if v := &b.votes[vote]; v.At.After(f.at.Add(ClockSkew)) {
 			v.Why = ahead
-		} else if !f.standsAnywhere(vote) {
+		} else if !f.validAnywhere(vote) {
 			v.Why = b.expired(vote)
 		}
 	}
 	b.explainSeats(f)
-	b.explainVoices(f)
+	b.explainDistinct(f)
 	for _, who := range f.voters {
 		counts := who.votes[0]
 		for _, vote := range who.votes {
@@ -158,30 +158,30 @@ func (b *ballot) explainApprovals(f *filling) {
 func (b *ballot) explainSeats(f *filling) {
 	for at, holders := range f.holders {
 		for _, who := range holders {
-			v := &b.votes[f.claim(who, at)]
+			v := &b.votes[f.approvalFor(who, at)]
 			v.Counted, v.Rule = true, b.label(b.places[at])
 			v.Why = "it fills a seat of " + v.Rule
 		}
 	}
 }
 
-// explainVoices marks the approvers without a seat who count toward MinDistinctApprovers.
-func (b *ballot) explainVoices(f *filling) {
+// explainDistinct marks the approvers without a seat who count toward MinDistinctApprovers.
+func (b *ballot) explainDistinct(f *filling) {
 	sits, marked := f.seated(), make([]bool, len(f.voters))
 	for p := range b.policies {
 		required := b.policies[p].MinDistinctApprovers
 		need := required
-		for _, who := range f.voices[p] {
+		for _, who := range f.approvers[p] {
 			if sits[who] {
 				need--
 			}
 		}
-		for _, who := range f.voices[p] {
+		for _, who := range f.approvers[p] {
 			if sits[who] || need <= 0 {
 				continue
 			}
 			need--
-			if v := &b.votes[f.voice(who, p)]; !marked[who] {
+			if v := &b.votes[f.approvalUnder(who, p)]; !marked[who] {
 				marked[who] = true
 				v.Counted, v.Rule = true, b.policies[p].Name+"/"+RuleDistinctPersons
 				v.Why = fmt.Sprintf("it is one of the %d people that policy %s requires", required, b.policies[p].Name)

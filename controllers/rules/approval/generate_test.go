@@ -46,7 +46,7 @@ func somePolicy(t *rapid.T, i int) approval.Policy {
 		p.Persons = append(p.Persons, approval.Person{Name: rapid.SampledFrom([]string{"a", "b", ""}).Draw(t, "name"), Users: someUsers(t, 3)})
 	}
 	p.RefuseUnknownAuthor = rarely(t, "refuse")
-	if rarely(t, "hold") {
+	if rarely(t, "change freeze") {
 		p.ChangeFreeze = "an incident"
 	}
 	switch rapid.IntRange(0, 15).Draw(t, "windows") {

@@ -20,8 +20,8 @@ type oracle struct {
 	now      time.Time
 }
 
-// demanding returns the policies that require approvals.
-func (o oracle) demanding() []approval.Policy {
+// requiringApproval returns the policies that require approvals.
+func (o oracle) requiringApproval() []approval.Policy {
 	return slices.DeleteFunc(slices.Clone(o.policies), func(p approval.Policy) bool {
 		return len(p.Rules) == 0 && (p.ChangeFreeze != "" || len(p.Windows.Allow)+len(p.Windows.Exclude) > 0)
 	})
@@ -87,7 +87,7 @@ func (o oracle) vetoed() bool {
 		if o.author(v.User) {
 			return true
 		}
-		for _, p := range o.demanding() {
+		for _, p := range o.requiringApproval() {
 			for _, r := range p.Rules {
 				self := func(u string) bool { return u != "" && o.one(u, v.User) }
 				if r.CanVeto && (o.named(p, r, v) || slices.ContainsFunc(r.Users, self)) {
@@ -132,7 +132,7 @@ func (o oracle) seated() (filled, seats int) {
 		}
 		best = next
 	}
-	for _, p := range o.demanding() {
+	for _, p := range o.requiringApproval() {
 		for _, r := range p.Rules {
 			seats := r.RequiredApprovals
 			if seats < 1 || seats > 64 {
@@ -154,7 +154,7 @@ func (o oracle) seated() (filled, seats int) {
 
 // needsExtra reports whether an unknown author makes an extra approval necessary.
 func (o oracle) needsExtra() bool {
-	return len(o.demanding()) > 0 && o.refused() == "" && o.unknownAuthor()
+	return len(o.requiringApproval()) > 0 && o.refused() == "" && o.unknownAuthor()
 }
 
 func (o oracle) unknownAuthor() bool {
@@ -178,7 +178,7 @@ func (o oracle) refused() string {
 // oneMore reports whether a person can fill the extra seat for an unknown author. Their approval
 // has to be valid under any rule.
 func (o oracle) oneMore(person string) bool {
-	return slices.ContainsFunc(o.demanding(), func(p approval.Policy) bool {
+	return slices.ContainsFunc(o.requiringApproval(), func(p approval.Policy) bool {
 		return slices.ContainsFunc(p.Rules, func(r approval.Rule) bool { return o.may(person, p, r) })
 	})
 }
@@ -199,7 +199,7 @@ func (o oracle) persons(p approval.Policy) int {
 }
 
 func (o oracle) enoughPersons() bool {
-	for _, p := range o.demanding() {
+	for _, p := range o.requiringApproval() {
 		n := 0
 		for _, person := range o.people() {
 			if slices.ContainsFunc(p.Rules, func(r approval.Rule) bool { return o.may(person, p, r) }) {
@@ -216,7 +216,7 @@ func (o oracle) enoughPersons() bool {
 func (o oracle) outcome() approval.Outcome {
 	filled, seats := o.seated()
 	switch {
-	case len(o.demanding()) == 0:
+	case len(o.requiringApproval()) == 0:
 		return approval.Blocked
 	case o.subject.Digest == "":
 		return approval.Pending
@@ -226,14 +226,14 @@ func (o oracle) outcome() approval.Outcome {
 		return approval.Blocked
 	case o.vetoed():
 		return approval.Rejected
-	case filled == seats && seats > 0 && o.enoughPersons() && !o.held():
+	case filled == seats && seats > 0 && o.enoughPersons() && !o.frozen():
 		return approval.Approved
 	}
 	return approval.Pending
 }
 
-// held reports whether there is a change freeze or a closed window at noon. All generated
+// frozen reports whether there is a change freeze or a closed window at noon. All generated
 // exclusions include noon.
-func (o oracle) held() bool {
+func (o oracle) frozen() bool {
 	return slices.ContainsFunc(o.policies, func(p approval.Policy) bool { return p.ChangeFreeze != "" || len(p.Windows.Exclude) > 0 })
 }

@@ -24,7 +24,7 @@ type links map[string]string
 //guard:i6
 func (next links) last(user string) string {
 	for next[user] != user {
-		next[user] = next[next[user]] // shortens the way, so that long lists stay fast
+		next[user] = next[next[user]] // shortens the path, so that long lists stay fast
 		user = next[user]
 	}
 	return user
@@ -71,8 +71,8 @@ func (p persons) of(user string) string {
 	return user
 }
 
-// called returns the person's name for messages, or the account if they have none.
-func (p persons) called(user string) string {
+// nameOf returns the person's name for messages, or the account if they have none.
+func (p persons) nameOf(user string) string {
 	if name, ok := p.name[p.of(user)]; ok {
 		return name
 	}

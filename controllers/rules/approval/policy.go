@@ -96,11 +96,11 @@ func (p Policy) enables() bool { return !p.seatless() || p.WithoutApproval }
 
 // NeedNone reports whether the policies allow promotions without any approval.
 func NeedNone(policies []Policy) bool {
-	return len(demanding(policies)) == 0 && slices.ContainsFunc(policies, Policy.enables)
+	return len(requiringApproval(policies)) == 0 && slices.ContainsFunc(policies, Policy.enables)
 }
 
-// demanding returns the policies that require approvals.
-func demanding(policies []Policy) (some []Policy) {
+// requiringApproval returns the policies that require approvals.
+func requiringApproval(policies []Policy) (some []Policy) {
 	for _, p := range policies {
 		if !p.seatless() {
 			some = append(some, p)
@@ -110,7 +110,7 @@ func demanding(policies []Policy) (some []Policy) {
 }
 
 // AcceptsVotes reports whether any policy requires approvals.
-func AcceptsVotes(policies []Policy) bool { return len(demanding(policies)) > 0 }
+func AcceptsVotes(policies []Policy) bool { return len(requiringApproval(policies)) > 0 }
 
 // FromSpec converts the spec of an ApprovalPolicy. Lists are sorted and have neither duplicates nor
 // empty entries.

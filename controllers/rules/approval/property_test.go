@@ -32,14 +32,14 @@ func TestEvaluateEqualsBruteForce(t *testing.T) {
 			t.Fatalf("got %d seats filled, want %d", len(v.Seats), filled)
 		}
 		full := len(v.Missing) == 0
-		if full != (v.Filled == v.Total) || v.QuorumMet != (full && !o.vetoed()) || (v.Outcome == approval.Approved) != (v.QuorumMet && !o.held()) || v.Filled > v.Total {
+		if full != (v.Filled == v.Total) || v.QuorumMet != (full && !o.vetoed()) || (v.Outcome == approval.Approved) != (v.QuorumMet && !o.frozen()) || v.Filled > v.Total {
 			t.Fatalf("%d of %d filled, missing %+v, outcome %v", v.Filled, v.Total, v.Missing, v.Outcome)
 		}
 	})
 }
 
 // The other tests are useful only if the generators produce every outcome.
-func TestGeneratorsComeToEverything(t *testing.T) {
+func TestGeneratorsReachEveryOutcome(t *testing.T) {
 	outcomes, turned := map[approval.Outcome]int{}, map[approval.Decision]int{}
 	some := rapid.Custom(someCase)
 	for seed := range 1000 {
@@ -60,7 +60,7 @@ func TestGeneratorsComeToEverything(t *testing.T) {
 }
 
 // Each seat belongs to another person, whose vote is valid for that rule.
-func TestSeatsAreHeldByDistinctGoodVoters(t *testing.T) {
+func TestSeatsHaveDistinctEligibleVoters(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		o := someCase(t)
 		v := o.evaluate()
@@ -150,7 +150,7 @@ func TestAddingAPolicyNeverApproves(t *testing.T) {
 		o := someCase(t)
 		more := o
 		more.policies = append(slices.Clone(o.policies), somePolicy(t, len(o.policies)))
-		if len(o.demanding()) > 0 && o.evaluate().Outcome != approval.Approved && more.evaluate().Outcome == approval.Approved {
+		if len(o.requiringApproval()) > 0 && o.evaluate().Outcome != approval.Approved && more.evaluate().Outcome == approval.Approved {
 			t.Fatalf("with %+v it is approved", more.policies[len(o.policies)])
 		}
 	})
@@ -227,7 +227,7 @@ func totality(t *rapid.T) {
 			Name: text.Draw(t, "name"), Rules: rapid.SliceOfN(rule, 0, 3).Draw(t, "rules"),
 			MinDistinctApprovers: rapid.IntRange(math.MinInt32, math.MaxInt32).Draw(t, "distinct"),
 			ValidFor:             time.Duration(rapid.Int64().Draw(t, "validFor")),
-			Windows:              windows.Draw(t, "windows"), ChangeFreeze: text.Draw(t, "hold"), RefuseUnknownAuthor: rapid.Bool().Draw(t, "refuse"),
+			Windows:              windows.Draw(t, "windows"), ChangeFreeze: text.Draw(t, "change freeze"), RefuseUnknownAuthor: rapid.Bool().Draw(t, "refuse"),
 			Persons: rapid.SliceOfN(person, 0, 3).Draw(t, "persons"),
 		}
 	})
@@ -241,7 +241,7 @@ func totality(t *rapid.T) {
 	o := oracle{rapid.SliceOfN(policy, 0, 3).Draw(t, "policies"), approval.Subject{Digest: text.Draw(t, "digest"), Authors: texts.Draw(t, "authors"), AuthorsKnown: rapid.Bool().Draw(t, "known")},
 		rapid.SliceOfN(vote, 0, 40).Draw(t, "votes"), moment.Draw(t, "now")}
 	always := o
-	always.policies = slices.Clone(o.demanding())
+	always.policies = slices.Clone(o.requiringApproval())
 	for i := range always.policies {
 		always.policies[i].Windows = approval.Windows{}
 	}
@@ -256,7 +256,7 @@ func totality(t *rapid.T) {
 }
 
 // The admission webhook may only refuse votes that have no effect.
-func TestTurnedAwayVotesHaveNoEffect(t *testing.T) {
+func TestRefusedVotesHaveNoEffect(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		o := someCase(t)
 		v := someVote(t, len(o.votes))

@@ -18,22 +18,22 @@ type voter struct {
 
 // filling assigns voters to seats at one point in time.
 type filling struct {
-	ballot  *ballot
-	at      time.Time
-	voters  []voter // sorted by earliest approval
-	holders [][]int // the voters with a seat, by place
-	voices  [][]int // the voters who approve under any rule, by policy
+	ballot    *ballot
+	at        time.Time
+	voters    []voter // sorted by earliest approval
+	holders   [][]int // the voters with a seat, by place
+	approvers [][]int // the voters who approve under any rule, by policy
 }
 
-// stands reports whether an approval is valid for a place. For the extra seat, it has to be valid for
+// valid reports whether an approval is valid for a place. For the extra seat, it has to be valid for
 // any other place of an ApprovalPolicy.
 //
 //guard:i6
-func (b *ballot) stands(vote, at int, now time.Time) bool {
+func (b *ballot) valid(vote, at int, now time.Time) bool {
 	v, where := &b.votes[vote], &b.places[at]
 	if where.extra {
 		for other := range b.places {
-			if at := b.places[other]; !at.extra && !b.policies[at.policy].added() && b.stands(vote, other, now) {
+			if at := b.places[other]; !at.extra && !b.policies[at.policy].added() && b.valid(vote, other, now) {
 				return true
 			}
 		}
@@ -49,13 +49,13 @@ func (b *ballot) stands(vote, at int, now time.Time) bool {
 // who approved earlier get their seats first.
 func (b *ballot) fill(now time.Time) *filling {
 	f := &filling{ballot: b, at: now,
-		holders: make([][]int, len(b.places)), voices: make([][]int, len(b.policies))}
+		holders: make([][]int, len(b.places)), approvers: make([][]int, len(b.policies))}
 	f.gather()
 	for i := range f.voters {
 		f.seat(i, make([]bool, len(b.places)))
 		for p := range b.policies {
-			if f.voice(i, p) >= 0 {
-				f.voices[p] = append(f.voices[p], i)
+			if f.approvalUnder(i, p) >= 0 {
+				f.approvers[p] = append(f.approvers[p], i)
 			}
 		}
 	}
@@ -68,7 +68,7 @@ func (b *ballot) fill(now time.Time) *filling {
 func (f *filling) gather() {
 	byPerson := map[string]int{}
 	for _, vote := range f.ballot.approvals { // earliest first
-		if !f.standsAnywhere(vote) {
+		if !f.validAnywhere(vote) {
 			continue
 		}
 		key := f.ballot.persons.of(f.ballot.votes[vote].User)
@@ -82,9 +82,9 @@ func (f *filling) gather() {
 	}
 }
 
-func (f *filling) standsAnywhere(vote int) bool {
+func (f *filling) validAnywhere(vote int) bool {
 	for at := range f.ballot.places {
-		if f.ballot.stands(vote, at, f.at) {
+		if f.ballot.valid(vote, at, f.at) {
 			return true
 		}
 	}
@@ -97,7 +97,7 @@ func (f *filling) standsAnywhere(vote int) bool {
 //guard:i6
 func (f *filling) seat(who int, asked []bool) bool {
 	for at := range f.ballot.places {
-		if asked[at] || f.claim(who, at) < 0 {
+		if asked[at] || f.approvalFor(who, at) < 0 {
 			continue
 		}
 		asked[at] = true
@@ -115,23 +115,23 @@ func (f *filling) seat(who int, asked []bool) bool {
 	return false
 }
 
-// claim returns the voter's earliest approval that is valid for a place, or -1.
-func (f *filling) claim(who, at int) int {
+// approvalFor returns the voter's earliest approval that is valid for a place, or -1.
+func (f *filling) approvalFor(who, at int) int {
 	for _, vote := range f.voters[who].votes {
-		if f.ballot.stands(vote, at, f.at) {
+		if f.ballot.valid(vote, at, f.at) {
 			return vote
 		}
 	}
 	return -1
 }
 
-// voice returns the voter's earliest approval that is valid under any rule of a policy, or -1.
+// approvalUnder returns the voter's earliest approval that is valid under any rule of a policy, or -1.
 //
 //guard:i6
-func (f *filling) voice(who, policy int) int {
+func (f *filling) approvalUnder(who, policy int) int {
 	for at := range f.ballot.places {
 		if where := f.ballot.places[at]; where.policy == policy && !where.extra {
-			if vote := f.claim(who, at); vote >= 0 {
+			if vote := f.approvalFor(who, at); vote >= 0 {
 				return vote
 			}
 		}
@@ -149,7 +149,7 @@ func (f *filling) lacking(policy int) (seats, more int) {
 			seats += where.seats - len(f.holders[at])
 		}
 	}
-	return seats, max(0, f.ballot.policies[policy].MinDistinctApprovers-len(f.voices[policy])-seats)
+	return seats, max(0, f.ballot.policies[policy].MinDistinctApprovers-len(f.approvers[policy])-seats)
 }
 
 // complete reports whether every policy is satisfied and there is at least one.

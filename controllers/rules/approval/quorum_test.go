@@ -73,7 +73,7 @@ func TestVetoes(t *testing.T) {
 		"WithoutVote": {reason: "a veto counts before anybody approves", policies: []approval.Policy{prod}, votes: []approval.Vote{no("dora")}, outcome: approval.Rejected, because: v1alpha1.ReasonRejected, filled: "0/2"},
 		"NoVeto": {reason: "a rejection without a veto cancels only the voter's own approval", policies: []approval.Policy{prod}, votes: []approval.Vote{bob, carol, no("eve", "qa")},
 			outcome: approval.Approved, because: v1alpha1.ReasonQuorumMet, seats: seats, why: map[string]string{"eve": "it does not block the candidate"}},
-		"Stranger": {reason: "users whom no rule names cannot block the candidate", policies: []approval.Policy{prod}, votes: []approval.Vote{bob, carol, no("mallory")}, outcome: approval.Approved, because: v1alpha1.ReasonQuorumMet, seats: seats},
+		"UnnamedVoter": {reason: "users whom no rule names cannot block the candidate", policies: []approval.Policy{prod}, votes: []approval.Vote{bob, carol, no("mallory")}, outcome: approval.Approved, because: v1alpha1.ReasonQuorumMet, seats: seats},
 		"Author": {reason: "authors have a veto even if no rule names them", policies: []approval.Policy{prod}, votes: []approval.Vote{bob, carol, no("dev")},
 			outcome: approval.Rejected, because: v1alpha1.ReasonRejected, seats: seats, why: map[string]string{"dev": "+its voter changed this release"}, message: "dev (an author)"},
 		"AuthorsOtherAccount": {reason: "authors have a veto with any account", policies: []approval.Policy{with(prod, same("d", "dev", "dev2"))}, votes: []approval.Vote{bob, carol, no("dev2")}, outcome: approval.Rejected, because: v1alpha1.ReasonRejected, seats: seats},
@@ -107,7 +107,7 @@ func TestValidUntil(t *testing.T) {
 }
 
 // Approvers beyond the seats count for minDistinctApprovers, whichever rule they match.
-func TestEveryRuleHasAVoice(t *testing.T) {
+func TestEveryRuleCountsForDistinctApprovers(t *testing.T) {
 	p := with(policy("a", group("qa", 1, "qa"), group("ops", 1, "ops")), distinct(3))
 	got := approval.Evaluate([]approval.Policy{p}, approval.Subject{Digest: candidate, Authors: []string{"dev"}, AuthorsKnown: true},
 		[]approval.Vote{yes("alice", "qa"), yes("olga", "ops"), yes("oscar", "ops")}, noon())

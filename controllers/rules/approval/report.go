@@ -15,10 +15,10 @@ func (f *filling) seats() (seats []Seat) {
 	b := f.ballot
 	for at, holders := range f.holders {
 		for _, who := range holders {
-			v := &b.votes[f.claim(who, at)]
+			v := &b.votes[f.approvalFor(who, at)]
 			seats = append(seats, Seat{
 				Policy: b.policies[b.places[at].policy].Name, Rule: b.places[at].rule.Name,
-				Person: b.persons.called(v.User), User: v.User, Slot: v.Slot,
+				Person: b.persons.nameOf(v.User), User: v.User, Slot: v.Slot,
 			})
 		}
 	}
@@ -48,7 +48,7 @@ func (f *filling) missing() (missing []Missing) {
 		}
 		if _, more := f.lacking(p); more > 0 {
 			counts := make([]bool, len(f.voters))
-			for _, who := range f.voices[p] {
+			for _, who := range f.approvers[p] {
 				counts[who] = true
 			}
 			missing = append(missing, f.lack(Missing{Policy: name, Rule: RuleDistinctPersons, Count: more, ByRBAC: RulesByRBAC(f.ballot.policies[p : p+1])}, everyone, counts))

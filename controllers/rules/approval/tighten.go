@@ -56,7 +56,7 @@ func Tightens(was, now []Policy, subject Subject) bool {
 		return false
 	}
 	// The extra approver for an unknown author could come from an added policy.
-	if unknown && len(demanding(now)) != len(demanding(was)) {
+	if unknown && len(requiringApproval(now)) != len(requiringApproval(was)) {
 		return false
 	}
 	for i := range was {

@@ -73,7 +73,7 @@ func TestTightens(t *testing.T) {
 
 // A rule that nobody can satisfy is the strictest, and so is a number of people that the seats do
 // not cover. More requirements elsewhere do not replace them.
-func TestTightensNotWhatNeverWas(t *testing.T) {
+func TestUnsatisfiableRulesAreTheStrictest(t *testing.T) {
 	known := approval.Subject{Digest: candidate, Authors: []string{"dev"}, AuthorsKnown: true}
 	for name, tc := range map[string]struct{ was, now approval.Policy }{
 		"Broken":      {policy("prod", users("qa", 0, "bob")), policy("prod", users("qa", 1, "bob"))},
@@ -97,7 +97,7 @@ func TestTightensNotWhatNeverWas(t *testing.T) {
 }
 
 // Each of these policies is less strict in one way only.
-func TestTightensNotByLess(t *testing.T) {
+func TestLooserPoliciesDoNotTighten(t *testing.T) {
 	qa := func(count int) approval.Policy { return policy("prod", group("qa", count, "qa")) }
 	vetoer := func(change func(*approval.Rule)) approval.Policy {
 		r := veto(group("sec", 1, "security", "ciso"))
@@ -156,7 +156,7 @@ func TestTightensNeverApproves(t *testing.T) {
 }
 
 // The test above is useful only if the generated changes produce all four combinations.
-func TestChangesComeToEverything(t *testing.T) {
+func TestChangesReachEveryCombination(t *testing.T) {
 	seen := map[[2]bool]int{}
 	some := rapid.Custom(func(t *rapid.T) [2]bool {
 		o := someCase(t)
@@ -226,13 +226,13 @@ func changeRule(t *rapid.T, r *approval.Rule) {
 // TestEncodePolicies checks that DecodePolicies returns the input of EncodePolicies.
 func TestEncodePolicies(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		demands := approval.Requirements(somePolicies(t))
-		text, err := approval.EncodePolicies(demands)
+		requirements := approval.Requirements(somePolicies(t))
+		text, err := approval.EncodePolicies(requirements)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := approval.DecodePolicies(text); err != nil || !reflect.DeepEqual(got, demands) {
-			t.Fatalf("got %+v of %+v, %v", got, demands, err)
+		if got, err := approval.DecodePolicies(text); err != nil || !reflect.DeepEqual(got, requirements) {
+			t.Fatalf("got %+v of %+v, %v", got, requirements, err)
 		}
 	})
 	if got, err := approval.DecodePolicies(""); err == nil || got != nil {

@@ -10,7 +10,7 @@ import (
 
 // A quorum without any requirements must not count as complete. Evaluate never asks for this, so
 // the test calls complete directly.
-func TestNothingDemandedIsNotComplete(t *testing.T) {
+func TestEmptyQuorumIsNotComplete(t *testing.T) {
 	b := newBallot(nil, Subject{Digest: "d", Authors: []string{"dev"}, AuthorsKnown: true}, nil)
 	b.sort()
 	if b.fill(time.Time{}).complete() {

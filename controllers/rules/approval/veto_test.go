@@ -12,7 +12,7 @@ import (
 )
 
 // If a new rule gives a veto to somebody who already rejected, everybody votes again.
-func TestUnheard(t *testing.T) {
+func TestNewVetoNeedsNewVotes(t *testing.T) {
 	qa := group("qa", 1, "qa")
 	was := []approval.Policy{policy("prod", qa)}
 	by := func(rules ...approval.Rule) []approval.Policy {

@@ -54,7 +54,7 @@ func TestVotes(t *testing.T) {
 }
 
 // An approval is valid for validFor. Its time may be up to one minute in the future.
-func TestTime(t *testing.T) {
+func TestApprovalsExpire(t *testing.T) {
 	day := []approval.Policy{policy("prod", users("qa", 1, "bob"))}
 	both := []approval.Policy{with(policy("a", users("qa", 1, "bob")), validFor(time.Hour)), policy("b", users("qa", 1, "carol"))}
 	seat := []string{"prod/qa=bob"}

@@ -132,7 +132,7 @@ func TestClosed(t *testing.T) {
 }
 
 // The windows change exactly at the announced time, also when the clocks change.
-func TestWindowsAreAsPromised(t *testing.T) {
+func TestWindowsChangeAtTheAnnouncedTime(t *testing.T) {
 	zone := berlin(t)
 	schedule := rapid.Custom(func(t *rapid.T) approval.Window {
 		return approval.Window{
@@ -235,14 +235,14 @@ func TestProblemsOfRules(t *testing.T) {
 		policy approval.Policy
 		says   string
 	}{
-		"sound":            {policy("prod", users("qa", 1, "bob")), ""},
-		"nobody":           {policy("prod", users("qa", 1)), "rule qa cannot be satisfied, because "},
-		"the second":       {policy("prod", users("qa", 1, "bob"), users("lead", 0, "erin")), "rule lead cannot be satisfied, because "},
-		"nothing at all":   {policy("prod"), "add rules, windows or a change freeze"},
-		"without a name":   {policy("prod", users("", 1, "bob")), ""},
-		"unused time zone": {approval.Policy{WithoutApproval: true, Windows: approval.Windows{TimeZone: "Local"}}, ""},
-		"closed for years": {approval.Policy{Windows: approval.Windows{Exclude: []approval.Window{{From: noon(), To: noon().AddDate(10, 0, 0)}}}}, "windows never open"},
-		"a hold alone":     {approval.Policy{Name: "freeze", ChangeFreeze: "x"}, ""},
+		"sound":                 {policy("prod", users("qa", 1, "bob")), ""},
+		"nobody":                {policy("prod", users("qa", 1)), "rule qa cannot be satisfied, because "},
+		"the second":            {policy("prod", users("qa", 1, "bob"), users("lead", 0, "erin")), "rule lead cannot be satisfied, because "},
+		"nothing at all":        {policy("prod"), "add rules, windows or a change freeze"},
+		"without a name":        {policy("prod", users("", 1, "bob")), ""},
+		"unused time zone":      {approval.Policy{WithoutApproval: true, Windows: approval.Windows{TimeZone: "Local"}}, ""},
+		"closed for years":      {approval.Policy{Windows: approval.Windows{Exclude: []approval.Window{{From: noon(), To: noon().AddDate(10, 0, 0)}}}}, "windows never open"},
+		"a change freeze alone": {approval.Policy{Name: "freeze", ChangeFreeze: "x"}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := strings.Join(approval.Problems(tc.policy, noon()), "; "); !strings.Contains(got, tc.says) || tc.says == "" && got != "" {
@@ -253,7 +253,7 @@ func TestProblemsOfRules(t *testing.T) {
 }
 
 // A long exclusion may consist of many short ones. It still ends.
-func TestLongFreezeIsNotForEver(t *testing.T) {
+func TestLongExclusionEnds(t *testing.T) {
 	p := with(policy("prod", users("qa", 1, "bob")), func(p *approval.Policy) { p.Windows.Exclude = weekly("* * 20-31 12 *", time.Minute) })
 	now := at("2026-12-20T12:00:00Z")
 	if got := approval.Problems(p, now); len(got) > 0 {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestVoteAnnotation(t *testing.T) {
+func TestReceiptAnnotation(t *testing.T) {
 	text := Format("alice@example.com", "reject:"+digestA, "abc")
 	got, err := Parse(text)
 	if want := (Annotation{"alice@example.com", "reject:" + digestA, "abc"}); err != nil || got != want {

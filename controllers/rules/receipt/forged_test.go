@@ -21,9 +21,9 @@ func TestForgedReceipts(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, envelope := range map[string]string{
-		"payload of somebody else": edited(t, good, func(e *dsse.Envelope) { e.Payload = edit(t, signVote(t, bob)).Payload }),
-		"name of a trusted key":    edited(t, other, func(e *dsse.Envelope) { e.Signatures[0].KeyID = edit(t, good).Signatures[0].KeyID }),
-		"spelled otherwise":        loose(t),
+		"payload of another user": edited(t, good, func(e *dsse.Envelope) { e.Payload = edit(t, signVote(t, bob)).Payload }),
+		"name of a trusted key":   edited(t, other, func(e *dsse.Envelope) { e.Signatures[0].KeyID = edit(t, good).Signatures[0].KeyID }),
+		"another encoding":        loose(t),
 	} {
 		t.Run(name, func(t *testing.T) {
 			if v, err := trusting().Verify(Vote, envelope); err == nil {

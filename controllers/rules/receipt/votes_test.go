@@ -33,7 +33,7 @@ func shop(t *testing.T) *v1alpha1.Release {
 	}}}
 }
 
-func TestVotesProven(t *testing.T) {
+func TestVotesAreProven(t *testing.T) {
 	want := approval.Vote{
 		Slot: "alice", Decision: approval.Approve, Digest: digestA, User: "alice@example.com", Groups: []string{"qa"}, At: aVote().At, Comment: "CHG-481",
 	}
@@ -44,9 +44,9 @@ func TestVotesProven(t *testing.T) {
 }
 
 // Without a valid receipt, there is no user, and Invalid says why.
-func TestVotesUnproven(t *testing.T) {
-	// stamped replaces the receipt with one for a different vote.
-	stamped := func(change func(*Statement)) func(*v1alpha1.Release) {
+func TestVotesNeedAValidReceipt(t *testing.T) {
+	// signedAs replaces the receipt with one for a different vote.
+	signedAs := func(change func(*Statement)) func(*v1alpha1.Release) {
 		return func(rel *v1alpha1.Release) {
 			v := aVote()
 			change(&v)
@@ -66,15 +66,15 @@ func TestVotesUnproven(t *testing.T) {
 		"NoReceipt":           {"the webhook did not see the vote", func(rel *v1alpha1.Release) { delete(rel.Annotations, v1alpha1.ReceiptPrefix+"alice") }, "the vote has no receipt"},
 		"Garbage":             {"the annotation is not valid", set(v1alpha1.ReceiptPrefix, "x"), "does not have the form"},
 		"NotSigned":           {"the receipt has no signature", set(v1alpha1.ReceiptPrefix, "v1 alice@example.com "+digestA+" x"), "the receipt is not valid"},
-		"D26 other cluster":   {"sec/28: the receipt is from another cluster", stamped(func(v *Statement) { v.Cluster = "c2" }), "it was written in another cluster"},
-		"D26 other namespace": {"sec/28: the receipt is from another namespace", stamped(func(v *Statement) { v.Namespace = "bank" }), "it was written in namespace bank"},
-		"D26 other name":      {"sec/28: the receipt is for another Release", stamped(func(v *Statement) { v.Name = "bank" }), "it was written for bank"},
-		"D26 other uid":       {"sec/06: the receipt is for a deleted Release", stamped(func(v *Statement) { v.UID = "u0" }), "an earlier Release of the same name"},
-		"OtherSlot":           {"a copy of a receipt in another slot would count twice", stamped(func(v *Statement) { v.Slot = "bob" }), "the receipt is for slot bob"},
-		"OtherDigest":         {"sec/04: the receipt is for another digest", stamped(func(v *Statement) { v.Digest = digestB }), "the receipt is for another digest"},
-		"Rejection":           {"a rejection cannot become an approval", stamped(func(v *Statement) { v.Decision = Reject }), "the receipt says reject"},
-		"Withdrawn":           {"sec/27: a withdrawn vote cannot be restored", stamped(withdrawn), "the receipt says withdrawn"},
-		"DryRun":              {"sec/26: a dry run does not count", stamped(func(v *Statement) { v.DryRun = true }), "the receipt is from a dry run"},
+		"D26 other cluster":   {"sec/28: the receipt is from another cluster", signedAs(func(v *Statement) { v.Cluster = "c2" }), "it was written in another cluster"},
+		"D26 other namespace": {"sec/28: the receipt is from another namespace", signedAs(func(v *Statement) { v.Namespace = "bank" }), "it was written in namespace bank"},
+		"D26 other name":      {"sec/28: the receipt is for another Release", signedAs(func(v *Statement) { v.Name = "bank" }), "it was written for bank"},
+		"D26 other uid":       {"sec/06: the receipt is for a deleted Release", signedAs(func(v *Statement) { v.UID = "u0" }), "an earlier Release of the same name"},
+		"OtherSlot":           {"a copy of a receipt in another slot would count twice", signedAs(func(v *Statement) { v.Slot = "bob" }), "the receipt is for slot bob"},
+		"OtherDigest":         {"sec/04: the receipt is for another digest", signedAs(func(v *Statement) { v.Digest = digestB }), "the receipt is for another digest"},
+		"Rejection":           {"a rejection cannot become an approval", signedAs(func(v *Statement) { v.Decision = Reject }), "the receipt says reject"},
+		"Withdrawn":           {"sec/27: a withdrawn vote cannot be restored", signedAs(withdrawn), "the receipt says withdrawn"},
+		"DryRun":              {"sec/26: a dry run does not count", signedAs(func(v *Statement) { v.DryRun = true }), "the receipt is from a dry run"},
 		"OtherUser":           {"the user before the envelope has to match it", set(v1alpha1.ReceiptPrefix, strings.Replace(good, "alice@example.com", "bob@example.com", 1)), "the receipt and its envelope name different users"},
 		"OtherValue":          {"the digest before the envelope has to match the vote", set(v1alpha1.ReceiptPrefix, strings.Replace(good, digestA, digestB, 1)), "the receipt is for another digest"},
 		"ChangedVote":         {"the vote was changed without the webhook", set(v1alpha1.VotePrefix, digestB), "the receipt is for another digest"},
@@ -144,7 +144,7 @@ func TestCommentsAreClipped(t *testing.T) {
 }
 
 func TestKnownAuthors(t *testing.T) {
-	stamped := func(change func(*Authors)) func(*v1alpha1.Release) {
+	signedAs := func(change func(*Authors)) func(*v1alpha1.Release) {
 		return func(rel *v1alpha1.Release) {
 			a := someAuthors()
 			change(&a)
@@ -160,7 +160,7 @@ func TestKnownAuthors(t *testing.T) {
 		why    string
 	}{
 		"Proven":         {"the list matches the receipt", func(*v1alpha1.Release) {}, ""},
-		"AtCreation":     {"when a Release is created, it has no UID", stamped(func(a *Authors) { a.UID = "" }), ""},
+		"AtCreation":     {"when a Release is created, it has no UID", signedAs(func(a *Authors) { a.UID = "" }), ""},
 		"NoList":         {"a missing list is not an empty list", func(rel *v1alpha1.Release) { delete(rel.Annotations, v1alpha1.AuthorsAnnotation) }, "no record of the author"},
 		"Nothing":        {"a missing list is not an empty list", func(rel *v1alpha1.Release) { clear(rel.Annotations) }, "no record of the author"},
 		"EmptyList":      {"every spec has an author", set(v1alpha1.AuthorsAnnotation, "[]"), "does not match its receipt"},
@@ -168,12 +168,12 @@ func TestKnownAuthors(t *testing.T) {
 		"NoReceipt":      {"the webhook did not see the vote", func(rel *v1alpha1.Release) { delete(rel.Annotations, v1alpha1.AuthorsReceiptAnnotation) }, "has no receipt"},
 		"NotSigned":      {"the receipt has no signature", set(v1alpha1.AuthorsReceiptAnnotation, "v1 x"), "is not valid"},
 		"ShorterList":    {"sec/25: somebody removed their name", set(v1alpha1.AuthorsAnnotation, `["dana@example.com"]`), "does not match its receipt"},
-		"OtherCluster":   {"sec/28: the receipt is from another cluster", stamped(func(a *Authors) { a.Cluster = "c2" }), "another cluster"},
-		"OtherNamespace": {"sec/28: the receipt is from another namespace", stamped(func(a *Authors) { a.Namespace = "bank" }), "in namespace bank"},
-		"OtherName":      {"sec/28: the receipt is for another Release", stamped(func(a *Authors) { a.Name = "bank" }), "written for bank"},
-		"OtherUID":       {"sec/06: the receipt is for a deleted Release", stamped(func(a *Authors) { a.UID = "u0" }), "an earlier Release"},
-		"OtherRevision":  {"the receipt is for another spec", stamped(func(a *Authors) { a.Revision = "fedcba9876543210" }), "for another spec"},
-		"DryRun":         {"sec/26: a dry run does not count", stamped(func(a *Authors) { a.DryRun = true }), "from a dry run"},
+		"OtherCluster":   {"sec/28: the receipt is from another cluster", signedAs(func(a *Authors) { a.Cluster = "c2" }), "another cluster"},
+		"OtherNamespace": {"sec/28: the receipt is from another namespace", signedAs(func(a *Authors) { a.Namespace = "bank" }), "in namespace bank"},
+		"OtherName":      {"sec/28: the receipt is for another Release", signedAs(func(a *Authors) { a.Name = "bank" }), "written for bank"},
+		"OtherUID":       {"sec/06: the receipt is for a deleted Release", signedAs(func(a *Authors) { a.UID = "u0" }), "an earlier Release"},
+		"OtherRevision":  {"the receipt is for another spec", signedAs(func(a *Authors) { a.Revision = "fedcba9876543210" }), "for another spec"},
+		"DryRun":         {"sec/26: a dry run does not count", signedAs(func(a *Authors) { a.DryRun = true }), "from a dry run"},
 		"VoteAsReceipt":  {"the receipt has another type", set(v1alpha1.AuthorsReceiptAnnotation, "v1 "+signVote(t, aVote())), "the envelope has another type"},
 	} {
 		t.Run(threat(tc.reason)+name, func(t *testing.T) {

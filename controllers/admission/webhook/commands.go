@@ -14,9 +14,9 @@ import (
 	coordinationv1 "k8s.io/api/coordination/v1"
 )
 
-// request is a command that people give with an annotation, such as a rollback. The value of the
+// command is an order that people give with an annotation, such as a rollback. The value of the
 // annotation names the revision that it applies to.
-type request struct {
+type command struct {
 	key string
 	// subjects returns the values that are valid now, the usual one first. If there are none,
 	// whyNot says why and what to do instead.
@@ -29,8 +29,8 @@ type request struct {
 
 const oneStep = "Only a rollback by one step needs no approval. Older revisions must pass the gate again, or need break-glass."
 
-func (w *Webhook) requests() []request {
-	return []request{
+func (w *Webhook) commands() []command {
+	return []command{
 		{key: v1alpha1.RollbackAnnotation, subjects: rollbackFrom, form: "\n" + oneStep},
 		{key: v1alpha1.AbortAnnotation, subjects: abortable},
 		{key: v1alpha1.RetryAnnotation, subjects: retryable},
@@ -40,31 +40,31 @@ func (w *Webhook) requests() []request {
 	}
 }
 
-// stampRequests records who gives a command. It refuses a command for another revision than the
+// recordCommands records who gives a command. It refuses a command for another revision than the
 // current one, because a late command must not affect a newer revision. Everybody who can write the
 // Release can give commands, but only people can undo a rollback.
 //
 // Removing the annotation cancels the command, but does not undo its effects. If a program removes
-// the annotation of another user, stampRequests restores it. A GitOps sync removes everything that
+// the annotation of another user, recordCommands restores it. A GitOps sync removes everything that
 // is not in Git, and this is no decision.
 //
 //guard:i6
-func (w *Webhook) stampRequests(ctx context.Context, r *review) error {
-	for _, q := range w.requests() {
-		by := q.key + v1alpha1.RequesterSuffix
-		was, had := r.before(q.key)
-		now, has := r.now.Annotations[q.key]
+func (w *Webhook) recordCommands(ctx context.Context, r *request) error {
+	for _, cmd := range w.commands() {
+		by := cmd.key + v1alpha1.RequesterSuffix
+		was, had := r.before(cmd.key)
+		now, has := r.new.Annotations[cmd.key]
 		switch {
 		case had && has && was == now:
 			r.restoreRequester(by)
-		case !has && had && !r.people.IsPerson(r.user) && r.was.Annotations[by] != r.user:
-			r.restore(q.key)
+		case !has && had && !r.people.IsPerson(r.user) && r.old.Annotations[by] != r.user:
+			r.restore(cmd.key)
 			r.restore(by)
-			r.warn("Annotation %s was kept, because %s did not set it: to remove it, run %s", q.key, r.user, r.annotate(q.key+"-"))
+			r.warn("Annotation %s was kept, because %s did not set it: to remove it, run %s", cmd.key, r.user, r.annotate(cmd.key+"-"))
 		case !has:
 			delete(r.annotations, by)
 		default:
-			if err := w.checkRequest(r, q, now); err != nil {
+			if err := w.checkCommand(r, cmd, now); err != nil {
 				return err
 			}
 			if r.identified() {
@@ -72,7 +72,7 @@ func (w *Webhook) stampRequests(ctx context.Context, r *review) error {
 			} else {
 				delete(r.annotations, by) // it could be another person's name
 			}
-			r.accept(q.key)
+			r.accept(cmd.key)
 			w.warnIdle(ctx, r)
 		}
 	}
@@ -80,8 +80,8 @@ func (w *Webhook) stampRequests(ctx context.Context, r *review) error {
 }
 
 // accept adds the side effects of a valid command.
-func (r *review) accept(key string) {
-	switch previous := r.was.Status.Previous; {
+func (r *request) accept(key string) {
+	switch previous := r.old.Status.Previous; {
 	case key == v1alpha1.UndoAnnotation: // the old request would roll the revision back again
 		delete(r.annotations, v1alpha1.RollbackAnnotation)
 		delete(r.annotations, v1alpha1.RollbackAnnotation+v1alpha1.RequesterSuffix)
@@ -90,42 +90,42 @@ func (r *review) accept(key string) {
 	}
 }
 
-// idle is how old the last sign of life of a running operator can be.
-const idle = 30 * time.Second
+// maxLeaseAge is the longest time for which a running operator does not renew its Lease.
+const maxLeaseAge = 30 * time.Second
 
-// warnIdle tells people that nothing follows from their command yet, because no operator runs.
-func (w *Webhook) warnIdle(ctx context.Context, r *review) {
+// warnIdle warns people that nothing follows from their command yet, because no operator runs.
+func (w *Webhook) warnIdle(ctx context.Context, r *request) {
 	lease := &coordinationv1.Lease{}
 	if w.Lease.Name == "" || w.Live.Get(ctx, w.Lease, lease) != nil || lease.Spec.RenewTime == nil {
 		return
 	}
-	if w.Now().Sub(lease.Spec.RenewTime.Time) > idle {
+	if w.Now().Sub(lease.Spec.RenewTime.Time) > maxLeaseAge {
 		r.warn("The operator is not running, so nothing happens until the platform team starts it. To roll back meanwhile: docs/recovery.md, Roll back without the operator")
 	}
 }
 
 //guard:i6
-func (w *Webhook) checkRequest(r *review, q request, value string) error {
+func (w *Webhook) checkCommand(r *request, cmd command, value string) error {
 	if r.creating() {
-		return refuse("AtCreation", "You cannot create a Release with the annotation %s.\nRemove it from the manifest.", q.key)
+		return refuse("AtCreation", "You cannot create a Release with the annotation %s.\nRemove it from the manifest.", cmd.key)
 	}
-	if q.key == v1alpha1.UndoAnnotation {
+	if cmd.key == v1alpha1.UndoAnnotation {
 		if err := r.checkPerson("undo a rollback"); err != nil {
 			return err
 		}
 	}
-	subjects, whyNot := q.subjects(r.was)
-	undo := fmt.Sprintf("kubectl countersign undo %s -n %s", r.now.Name, r.now.Namespace)
+	subjects, whyNot := cmd.subjects(r.old)
+	undo := fmt.Sprintf("kubectl countersign undo %s -n %s", r.new.Name, r.new.Namespace)
 	switch {
-	case len(subjects) == 0 && (q.key == v1alpha1.RollbackAnnotation || q.key == v1alpha1.RetryAnnotation) && r.was.Status.RolledBack.Undoable(w.Now()):
+	case len(subjects) == 0 && (cmd.key == v1alpha1.RollbackAnnotation || cmd.key == v1alpha1.RetryAnnotation) && r.old.Status.RolledBack.Undoable(w.Now()):
 		return refuse("Request", "%s\nIf the last rollback was a mistake, undo it: %s", whyNot, undo)
 	case len(subjects) == 0:
 		return refuse("Request", "%s\nDetails: %s", whyNot, r.describe())
-	case q.key == v1alpha1.UndoAnnotation && value != subjects[0]: // a lookup would restore a revision that the user has not named
+	case cmd.key == v1alpha1.UndoAnnotation && value != subjects[0]: // a lookup would restore a revision that the user has not named
 		return refuse("Request", "You named %s, which the last rollback did not replace.\nSee its digest in status.rolledBack: %s", short(value), r.describe())
-	case !slices.Contains(subjects, value) && (q.also == nil || !q.also(r.was, value)):
+	case !slices.Contains(subjects, value) && (cmd.also == nil || !cmd.also(r.old, value)):
 		return refuse("Request", "Your request does not match the current state of Release %s (%s).%s\nCheck the Release. If you still want this, run: %s",
-			r.now.Name, q.key, q.form, r.assign(q.key, r.lookUp(subjects[0])))
+			r.new.Name, cmd.key, cmd.form, r.assign(cmd.key, r.lookUp(subjects[0])))
 	}
 	return nil
 }
@@ -133,9 +133,9 @@ func (w *Webhook) checkRequest(r *review, q request, value string) error {
 // restoreRequester keeps the recorded user of a command.
 //
 //guard:i6
-func (r *review) restoreRequester(key string) {
+func (r *request) restoreRequester(key string) {
 	was, had := r.before(key)
-	if now, has := r.now.Annotations[key]; was != now || had != has {
+	if now, has := r.new.Annotations[key]; was != now || had != has {
 		r.restore(key)
 		r.warn("Annotation %s was kept, because only Countersign may change it", key)
 	}

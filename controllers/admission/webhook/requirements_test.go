@@ -25,7 +25,7 @@ func policyWith(change func(*v1alpha1.ApprovalPolicySpec)) []client.Object {
 	return []client.Object{p}
 }
 
-func TestDemands(t *testing.T) {
+func TestRequirementsOfPolicies(t *testing.T) {
 	digests := policyWith(func(s *v1alpha1.ApprovalPolicySpec) { s.Requirements.ImageDigests = true })
 	pinned := "example.com/shop@sha256:" + strings.Repeat("0123", 16)
 	atHome := func(r *v1alpha1.Release) {
@@ -53,7 +53,7 @@ func TestDemands(t *testing.T) {
 		"Digest": {reason: "sec/10: an image digest is allowed", policies: digests, change: image(pinned)},
 		"TagIsThere": {reason: "a Release with an image tag can be annotated", policies: digests,
 			change: func(r *v1alpha1.Release) { r.Labels = map[string]string{"a": "b"} }},
-		"Held": {reason: "a change freeze causes a warning", change: image("shop:2"), warns: "policy prod has a change freeze: INC-1",
+		"ChangeFreeze": {reason: "a change freeze causes a warning", change: image("shop:2"), warns: "policy prod has a change freeze: INC-1",
 			policies: policyWith(func(s *v1alpha1.ApprovalPolicySpec) { s.ChangeFreeze = &v1alpha1.ChangeFreeze{Reason: "INC-1"} })},
 		"NoRules": {reason: "a policy without rules causes a warning", change: image("shop:2"), warns: "no ApprovalPolicy with rules covers namespace",
 			policies: policyWith(func(s *v1alpha1.ApprovalPolicySpec) {

@@ -102,7 +102,7 @@ func TestRollbackRequest(t *testing.T) {
 		"nothing kept": {reason: "the message says what to do instead", was: canRollBack(t, func(rel *v1alpha1.Release) { rel.Status.Previous = nil }), change: notes(v1alpha1.RollbackAnnotation, served),
 			refused: "Request", says: []string{"has no earlier revision to restore", "kubectl describe release"}},
 		"to what is kept": {reason: "a revision in the history can be restored without a running Deployment", was: withHistory(t, false), change: notes(v1alpha1.RollbackAnnotation, served+"/"+earlier), want: map[string]string{rollbackBy: qa}},
-		"to what serves": {reason: "the active revision is not a target for a rollback", was: withHistory(t, false), change: notes(v1alpha1.RollbackAnnotation, served+"/"+served),
+		"to the active revision": {reason: "the active revision is not a target for a rollback", was: withHistory(t, false), change: notes(v1alpha1.RollbackAnnotation, served+"/"+served),
 			refused: "Request", says: []string{v1alpha1.RollbackAnnotation + "=" + served + "/" + earlier}},
 		"two steps": {reason: "only the revision that the last promotion replaced is free", was: withHistory(t, false), change: notes(v1alpha1.RollbackAnnotation, served+"/"+another),
 			refused: "Request", says: []string{"Older revisions must pass the gate again, or need break-glass"}},

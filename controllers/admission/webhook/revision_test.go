@@ -17,7 +17,7 @@ import (
 
 // The admission policies and this package must agree on which fields of the spec approvals cover.
 // If this test fails after you added a field, add it to the policy as well.
-func TestPoliciesKnowAllContent(t *testing.T) {
+func TestPoliciesKnowTheWholeRevision(t *testing.T) {
 	raw, err := os.ReadFile("../../../config/crd/bases/countersign.dev_releases.yaml")
 	if err != nil {
 		t.Fatal(err)

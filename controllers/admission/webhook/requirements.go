@@ -29,8 +29,8 @@ type Permitter interface {
 // must not be able to stop the promotions of others.
 //
 //guard:i6
-func (w *Webhook) checkRequirements(ctx context.Context, r *review) error {
-	if !r.contentChanged || r.isSelfTest(w.OperatorUser) {
+func (w *Webhook) checkRequirements(ctx context.Context, r *request) error {
+	if !r.revisionChanged || r.isSelfTest(w.OperatorUser) {
 		return nil
 	}
 	policies, err := w.policies(ctx, r)
@@ -38,22 +38,22 @@ func (w *Webhook) checkRequirements(ctx context.Context, r *review) error {
 		return err
 	}
 	if policy := approval.RequiresImageDigests(policies); policy != "" {
-		if problems := speccheck.UnpinnedImages(r.now.Spec); len(problems) > 0 {
-			return refuse("Image", "You cannot use image tags in Release %s, because policy %s requires digests:%s", r.now.Name, policy, items(problems))
+		if problems := speccheck.UnpinnedImages(r.new.Spec); len(problems) > 0 {
+			return refuse("Image", "You cannot use image tags in Release %s, because policy %s requires digests:%s", r.new.Name, policy, items(problems))
 		}
 	}
-	if policy, problems := approval.LacksChecks(policies, r.now.Spec); len(problems) > 0 {
-		return refuse("Checks", "Policy %s requires more tests of Release %s:%s", policy, r.now.Name, items(problems))
+	if policy, problems := approval.LacksChecks(policies, r.new.Spec); len(problems) > 0 {
+		return refuse("Checks", "Policy %s requires more tests of Release %s:%s", policy, r.new.Name, items(problems))
 	}
 	if err := checkPodSecurity(r, policies); err != nil {
 		return err
 	}
-	warnOfClaims(r)
+	warnOfVolumeClaims(r)
 	if approval.NeedNone(policies) {
 		return nil
 	}
 	if !approval.AcceptsVotes(policies) {
-		r.warn("Nobody can approve Release %s, because no ApprovalPolicy with rules covers namespace %s: ask the platform team for one", r.now.Name, r.now.Namespace)
+		r.warn("Nobody can approve Release %s, because no ApprovalPolicy with rules covers namespace %s: ask the platform team for one", r.new.Name, r.new.Namespace)
 		return nil
 	}
 	authors, err := receipt.ParseAuthors(r.annotations[v1alpha1.AuthorsAnnotation])
@@ -61,7 +61,7 @@ func (w *Webhook) checkRequirements(ctx context.Context, r *review) error {
 		return err
 	}
 	for _, sentence := range approval.Unsatisfiable(policies, approval.Subject{Authors: authors, People: w.People}) {
-		r.warn("Nobody can approve Release %s as it is: %s", r.now.Name, sentence)
+		r.warn("Nobody can approve Release %s as it is: %s", r.new.Name, sentence)
 	}
 	if freeze := approval.ChangeFreeze(policies); freeze.Reason != "" {
 		r.warn("%s", freeze)
@@ -73,30 +73,30 @@ func (w *Webhook) checkRequirements(ctx context.Context, r *review) error {
 // privileged Pods, because the Pods of a candidate start before anybody approves it.
 //
 //guard:i1
-func checkPodSecurity(r *review, policies []approval.Policy) error {
+func checkPodSecurity(r *request, policies []approval.Policy) error {
 	level, policy := approval.RequiresPodSecurity(policies)
 	if level != "" {
-		if problems := speccheck.InsecurePods(r.now.Spec, level); len(problems) > 0 {
-			return refuse("PodSecurity", "Policy %s does not allow the Pods of Release %s:%s", policy, r.now.Name, items(problems))
+		if problems := speccheck.InsecurePods(r.new.Spec, level); len(problems) > 0 {
+			return refuse("PodSecurity", "Policy %s does not allow the Pods of Release %s:%s", policy, r.new.Name, items(problems))
 		}
 		return nil
 	}
-	for _, problem := range speccheck.InsecurePods(r.now.Spec, "baseline") {
-		r.warn("These Pods start before people approve them, unless namespace %s enforces the level: %s", r.now.Namespace, problem)
+	for _, problem := range speccheck.InsecurePods(r.new.Spec, "baseline") {
+		r.warn("These Pods start before people approve them, unless namespace %s enforces the level: %s", r.new.Namespace, problem)
 	}
 	return nil
 }
 
-// warnOfClaims warns about new volumes that a single Pod can block. Otherwise people would notice it with the
+// warnOfVolumeClaims warns about new volumes that a single Pod can block. Otherwise people would notice it with the
 // second revision.
-func warnOfClaims(r *review) {
+func warnOfVolumeClaims(r *request) {
 	claim := func(v corev1.Volume) bool { return v.PersistentVolumeClaim != nil }
-	if r.was != nil && slices.ContainsFunc(r.was.Spec.Template.Spec.Volumes, claim) {
+	if r.old != nil && slices.ContainsFunc(r.old.Spec.Template.Spec.Volumes, claim) {
 		return
 	}
-	if i := slices.IndexFunc(r.now.Spec.Template.Spec.Volumes, claim); i >= 0 {
+	if i := slices.IndexFunc(r.new.Spec.Template.Spec.Volumes, claim); i >= 0 {
 		r.warn("Both colors use PersistentVolumeClaim %s at the same time. With access mode ReadWriteOncePod, the next revision could not start (docs/comparison.md)",
-			r.now.Spec.Template.Spec.Volumes[i].PersistentVolumeClaim.ClaimName)
+			r.new.Spec.Template.Spec.Volumes[i].PersistentVolumeClaim.ClaimName)
 	}
 }
 
@@ -115,7 +115,7 @@ func recordable(groups []string) bool {
 }
 
 // person returns the user who sent the request, with everything that RBAC needs.
-func (r *review) person() access.Person {
+func (r *request) person() access.Person {
 	user := r.req.UserInfo
 	who := access.Person{User: user.Username, Groups: user.Groups, Extra: map[string]authorizationv1.ExtraValue{}}
 	for key, value := range user.Extra {
@@ -128,7 +128,7 @@ func (r *review) person() access.Person {
 // for the receipt. With such a rule, these are all groups, so that the operator can ask RBAC again.
 //
 //guard:i6
-func (w *Webhook) permitted(ctx context.Context, r *review, policies []approval.Policy) (rules, groups []string, err error) {
+func (w *Webhook) permitted(ctx context.Context, r *request, policies []approval.Policy) (rules, groups []string, err error) {
 	asked := approval.RulesByRBAC(policies)
 	user := r.req.UserInfo
 	if len(asked) == 0 || w.Access == nil {
@@ -139,7 +139,7 @@ func (w *Webhook) permitted(ctx context.Context, r *review, policies []approval.
 		return nil, r.namedGroups(policies), nil
 	}
 	for _, rule := range asked {
-		permits, err := w.Access.Permits(ctx, r.person(), r.now.Namespace, rule)
+		permits, err := w.Access.Permits(ctx, r.person(), r.new.Namespace, rule)
 		if err != nil {
 			return nil, nil, err
 		}

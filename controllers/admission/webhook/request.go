@@ -20,20 +20,20 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 )
 
-// review is the state of one request to the webhook.
-type review struct {
+// request is the state of one request to the webhook.
+type request struct {
 	req  admission.Request
 	user string
 	// logins are the proofs of a personal login.
 	logins identity.Logins
 	people identity.Rule
-	// was is the Release before the request, or nil if the request creates it.
-	was *v1alpha1.Release
-	// now is the Release in the request.
-	now *v1alpha1.Release
-	// specChanged is true if any field of the spec changes. contentChanged is true if a field
+	// old is the Release before the request, or nil if the request creates it.
+	old *v1alpha1.Release
+	// new is the Release in the request.
+	new *v1alpha1.Release
+	// specChanged is true if any field of the spec changes. revisionChanged is true if a field
 	// changes that approvals cover.
-	specChanged, contentChanged bool
+	specChanged, revisionChanged bool
 	// annotations are the annotations that the Release gets in the end.
 	annotations map[string]string
 	warnings    []string
@@ -41,7 +41,7 @@ type review struct {
 	updates map[authorizationv1.ResourceAttributes]bool
 }
 
-func newReview(req admission.Request) (*review, error) {
+func newRequest(req admission.Request) (*request, error) {
 	was, now, err := outlines(req)
 	if err != nil {
 		return nil, err
@@ -49,26 +49,26 @@ func newReview(req admission.Request) (*review, error) {
 	if err := checkSize(req, was, now); err != nil {
 		return nil, err
 	}
-	r := &review{req: req, user: req.UserInfo.Username, now: &v1alpha1.Release{}, updates: map[authorizationv1.ResourceAttributes]bool{}}
-	if err := json.Unmarshal(now.raw, r.now); err != nil {
+	r := &request{req: req, user: req.UserInfo.Username, new: &v1alpha1.Release{}, updates: map[authorizationv1.ResourceAttributes]bool{}}
+	if err := json.Unmarshal(now.raw, r.new); err != nil {
 		return nil, fmt.Errorf("decode the Release: %w", err)
 	}
-	if r.now.Namespace == "" {
-		r.now.Namespace = req.Namespace
+	if r.new.Namespace == "" {
+		r.new.Namespace = req.Namespace
 	}
-	r.annotations = maps.Clone(r.now.Annotations)
+	r.annotations = maps.Clone(r.new.Annotations)
 	if r.annotations == nil {
 		r.annotations = map[string]string{}
 	}
 	if len(was.raw) == 0 {
-		r.specChanged, r.contentChanged = true, true
+		r.specChanged, r.revisionChanged = true, true
 		return r, nil
 	}
-	r.was = &v1alpha1.Release{}
-	if err := json.Unmarshal(was.raw, r.was); err != nil {
+	r.old = &v1alpha1.Release{}
+	if err := json.Unmarshal(was.raw, r.old); err != nil {
 		return nil, fmt.Errorf("decode the previous Release: %w", err)
 	}
-	r.specChanged, r.contentChanged, err = compare(was.Spec, now.Spec)
+	r.specChanged, r.revisionChanged, err = compare(was.Spec, now.Spec)
 	return r, err
 }
 
@@ -77,7 +77,7 @@ var notCovered = [...]string{"replicas", "previewReplicas", "disruptionBudget", 
 
 // compare compares the specs as JSON. The admission policies do the same, so both agree on whether
 // a spec has changed.
-func compare(was, now []byte) (specChanged, contentChanged bool, err error) {
+func compare(was, now []byte) (specChanged, revisionChanged bool, err error) {
 	if bytes.Equal(was, now) {
 		return false, false, nil
 	}
@@ -99,49 +99,49 @@ func compare(was, now []byte) (specChanged, contentChanged bool, err error) {
 	return specChanged, !reflect.DeepEqual(specs[0], specs[1]), nil
 }
 
-func (r *review) creating() bool { return r.was == nil }
+func (r *request) creating() bool { return r.old == nil }
 
 // before returns the value of an annotation before the request.
-func (r *review) before(key string) (string, bool) {
-	if r.was == nil {
+func (r *request) before(key string) (string, bool) {
+	if r.old == nil {
 		return "", false
 	}
-	value, ok := r.was.Annotations[key]
+	value, ok := r.old.Annotations[key]
 	return value, ok
 }
 
 // changed returns the slots whose annotation with this prefix the request adds, changes or removes.
-func (r *review) changed(prefix string) (slots []string) {
+func (r *request) changed(prefix string) (slots []string) {
 	seen := map[string]bool{}
 	collect := func(annotations map[string]string) {
 		for key := range annotations {
 			if slot, ok := strings.CutPrefix(key, prefix); ok && !seen[slot] {
 				seen[slot] = true
 				was, had := r.before(key)
-				now, has := r.now.Annotations[key]
+				now, has := r.new.Annotations[key]
 				if was != now || had != has {
 					slots = append(slots, slot)
 				}
 			}
 		}
 	}
-	collect(r.now.Annotations)
-	if r.was != nil {
-		collect(r.was.Annotations)
+	collect(r.new.Annotations)
+	if r.old != nil {
+		collect(r.old.Annotations)
 	}
 	slices.Sort(slots)
 	return slots
 }
 
 // dropped reports whether the request removes an annotation.
-func (r *review) dropped(key string) bool {
+func (r *request) dropped(key string) bool {
 	_, had := r.before(key)
-	_, has := r.now.Annotations[key]
+	_, has := r.new.Annotations[key]
 	return had && !has
 }
 
 // restore gives an annotation its previous value.
-func (r *review) restore(key string) {
+func (r *request) restore(key string) {
 	if value, had := r.before(key); had {
 		r.annotations[key] = value
 	} else {
@@ -149,46 +149,46 @@ func (r *review) restore(key string) {
 	}
 }
 
-func (r *review) warn(format string, args ...any) {
+func (r *request) warn(format string, args ...any) {
 	r.warnings = append(r.warnings, fmt.Sprintf(format, args...))
 }
 
 // annotate returns the command that sets an annotation of the Release.
-func (r *review) annotate(assignment string) string {
-	return fmt.Sprintf("kubectl annotate release %s -n %s --overwrite %s", r.now.Name, r.now.Namespace, assignment)
+func (r *request) annotate(assignment string) string {
+	return fmt.Sprintf("kubectl annotate release %s -n %s --overwrite %s", r.new.Name, r.new.Namespace, assignment)
 }
 
 // describe returns the command that shows the Release.
-func (r *review) describe() string {
-	return fmt.Sprintf("kubectl describe release %s -n %s", r.now.Name, r.now.Namespace)
+func (r *request) describe() string {
+	return fmt.Sprintf("kubectl describe release %s -n %s", r.new.Name, r.new.Namespace)
 }
 
 // wide returns the command that shows the digest of the candidate.
-func (r *review) wide() string {
-	return fmt.Sprintf("kubectl get release %s -n %s -o wide", r.now.Name, r.now.Namespace)
+func (r *request) wide() string {
+	return fmt.Sprintf("kubectl get release %s -n %s -o wide", r.new.Name, r.new.Namespace)
 }
 
 // diff returns the command that shows the changes of the candidate, with its digest.
-func (r *review) diff() string {
-	return fmt.Sprintf("kubectl countersign diff %s -n %s", r.now.Name, r.now.Namespace)
+func (r *request) diff() string {
+	return fmt.Sprintf("kubectl countersign diff %s -n %s", r.new.Name, r.new.Namespace)
 }
 
 // assign returns the command that sets an annotation to a value.
-func (r *review) assign(key, value string) string { return r.annotate(key + `="` + value + `"`) }
+func (r *request) assign(key, value string) string { return r.annotate(key + `="` + value + `"`) }
 
 // lookUp makes the shell look up the digests in the value of a request, so that the command is short
 // enough to read. Use it only for requests that approve nothing.
-func (r *review) lookUp(value string) string {
+func (r *request) lookUp(value string) string {
 	replace := func(digest, path string) {
 		if digest != "" {
-			value = strings.ReplaceAll(value, digest, fmt.Sprintf("$(kubectl get release %s -n %s -o jsonpath='{%s}')", r.now.Name, r.now.Namespace, path))
+			value = strings.ReplaceAll(value, digest, fmt.Sprintf("$(kubectl get release %s -n %s -o jsonpath='{%s}')", r.new.Name, r.new.Namespace, path))
 		}
 	}
-	if a := r.was.Status.Active; a != nil {
+	if a := r.old.Status.Active; a != nil {
 		replace(a.Digest, ".status.active.digest")
 		replace(a.Replaced, ".status.active.replaced")
 	}
-	if c := r.was.Status.Candidate; c != nil {
+	if c := r.old.Status.Candidate; c != nil {
 		replace(c.Digest, ".status.candidate.digest")
 	}
 	return value
@@ -221,8 +221,8 @@ func explained(refused string, why approval.Explanation) string {
 func items(lines []string) string { return "\n- " + strings.Join(lines, "\n- ") }
 
 // patch returns the operations that change the annotations of the request into r.annotations.
-func (r *review) patch() (operations []jsonpatch.Operation) {
-	have := r.now.Annotations
+func (r *request) patch() (operations []jsonpatch.Operation) {
+	have := r.new.Annotations
 	if len(have) == 0 {
 		if len(r.annotations) > 0 {
 			operations = append(operations, jsonpatch.NewOperation("add", "/metadata/annotations", r.annotations))
