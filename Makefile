@@ -25,20 +25,20 @@ demo demo-adopt cluster: export COUNTERSIGN_KUBERNETES ?= packaged
 ##@ Try it
 
 demo: ## Play three releases on a real cluster (root on Linux). FLAGS=--keep leaves it running. STORY=install or loadbalancer plays another story.
-	hack/run e2e demo$(STORY:%=-%) $(FLAGS)
+	hack/run test/e2e demo$(STORY:%=-%) $(FLAGS)
 
 demo-adopt: ## Adopt a Deployment under load, promote a revision, and delete the Release again.
-	hack/run e2e demo-adopt $(FLAGS)
+	hack/run test/e2e demo-adopt $(FLAGS)
 
 cluster: ## Start a real cluster with Countersign. "hack/run cluster down" deletes it.
 	hack/run cluster up
-	hack/run e2e install
+	hack/run test/e2e install
 
 build.plugin   = go build -o bin/kubectl-countersign ./cmd/kubectl-countersign
 build.operator = go build -o bin/countersign .
-build.chart    = go -C hack/chart run . -package "$(CURDIR)/dist"
-build.image    = hack/run image
-build.archives = hack/run krew -version "$(VERSION)" -address "$(ADDRESS)"
+build.chart    = go -C hack/gen/chart run . -package "$(CURDIR)/dist"
+build.image    = hack/run release/image
+build.archives = hack/run release/krew -version "$(VERSION)" -address "$(ADDRESS)"
 
 build: ## Build the plugin into bin/. ONLY=operator, chart, image or archives (VERSION, ADDRESS) builds that instead, into bin/ or dist/.
 	$(or $(build.$(or $(ONLY),plugin)),$(error cannot build $(ONLY); see: make help))
@@ -60,14 +60,14 @@ generate: ## Write deep copies, CustomResourceDefinitions, the chart, the script
 	go tool controller-gen object:headerFile=hack/boilerplate.go.txt paths=./api/...
 	go tool controller-gen crd paths=./api/... output:crd:dir=config/crd/bases
 	hack/run gen/attacks
-	hack/run reference/reasons docs/troubleshooting.md
-	hack/reference/api/generate.sh docs/api.md
-	hack/run reference docs/observability.md
-	go -C hack/chart run .
-	hack/run gitops -write
+	hack/run gen/reference/reasons docs/troubleshooting.md
+	hack/gen/reference/api/generate.sh docs/api.md
+	hack/run gen/reference docs/observability.md
+	go -C hack/gen/chart run .
+	hack/run test/gitops -write
 
 publish: ## Publish image, chart, plugin and signatures: VERSION=v0.1.0 REGISTRY=… ADDRESS=… COSIGN_KEY=…
-	@hack/publish/publish.sh
+	@hack/release/publish.sh
 
 ##@ Long runs
 
@@ -78,16 +78,16 @@ mutants: ## Break each guard and each expression of the policies in turn, and ch
 	hack/run mutants $(FLAGS)
 
 test-gitops: ## Sync a Release through its life with the code of Argo CD and Flux.
-	hack/run gitops
+	hack/run test/gitops
 
 docs-test: ## Run the commands of README.md and docs/ on a real cluster (root on Linux).
-	hack/run docs $(FLAGS)
+	hack/run test/docs $(FLAGS)
 
 soak: ## Play PROMOTIONS (default 100) and ROLLBACKS (20) on a real cluster, and fail if a request is lost.
-	hack/run e2e soak --promotions $(PROMOTIONS) --rollbacks $(ROLLBACKS)
+	hack/run test/e2e soak --promotions $(PROMOTIONS) --rollbacks $(ROLLBACKS)
 
 outage: ## Cause outages under traffic, and print how long users saw errors (root on Linux). ONLY=NAME,NAME plays some.
-	COUNTERSIGN_KUBERNETES=newest hack/run e2e outage --only "$(ONLY)" $(FLAGS)
+	COUNTERSIGN_KUBERNETES=newest hack/run test/e2e outage --only "$(ONLY)" $(FLAGS)
 
 flood: ## Flood the cluster in each known way while a Release turns unhealthy (root on Linux).
 	hack/run bench flood $(FLAGS)

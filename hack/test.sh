@@ -12,8 +12,8 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 export COUNTERSIGN_KUBERNETES=newest
 
-api_server() { go test -count=1 -timeout=40m -parallel=3 ./hack/e2e/apiserver/ "$@"; }
-e2e() { COUNTERSIGN_REAL=1 go test -count=1 -timeout=40m -parallel=3 -v ./hack/e2e/; }
+api_server() { go test -count=1 -timeout=40m -parallel=3 ./hack/test/apiserver/ "$@"; }
+e2e() { COUNTERSIGN_REAL=1 go test -count=1 -timeout=40m -parallel=3 -v ./hack/test/e2e/; }
 oldest() { COUNTERSIGN_KUBERNETES=oldest api_server -run 'Policy|Policies|Platform' "$@"; }
 unit() { go test -short $(go list ./... | grep -vE '/hack/(sim|web)$'); }
 
@@ -22,7 +22,7 @@ if [ $# -gt 0 ]; then
   unit) unit ;;
   apiserver) api_server ;;
   e2e) e2e ;;
-  web) hack/web/test.sh -v -bench=. -benchtime=1x ;; # also writes dist/screenshots
+  web) hack/test/web/test.sh -v -bench=. -benchtime=1x ;; # also writes dist/screenshots
   platforms) oldest -v && api_server -run Platform -v ;;
   attacks) hack/run gen/attacks -test ;;
   properties) go test ./controllers/rules/approval -count=1 -timeout=4h -v -rapid.checks="${CHECKS:-1000000}" \
@@ -65,8 +65,8 @@ real_cluster() {
 
 with_operator() {
   step "operator on an API server" api_server -args -operator=yes
-  step "engines of GitOps" hack/run gitops
-  step "web pages" hack/web/test.sh
+  step "engines of GitOps" hack/run test/gitops
+  step "web pages" hack/test/web/test.sh
 }
 
 without_operator() {
@@ -79,9 +79,9 @@ without_operator() {
 computing() {
   step "verify" nice -n 19 hack/verify.sh
   step "simulation" nice -n 19 go test -count=1 -timeout=60m ./hack/sim/ -args -enough=100
-  module "cost of policies" hack/celcost config
-  module "chart" hack/chart charts config docs/install.md
-  module "alerts and dashboard" hack/observability config/observability docs/observability.md
+  module "cost of policies" hack/test/celcost config
+  module "chart" hack/gen/chart charts config docs/install.md
+  module "alerts and dashboard" hack/test/alerts config/observability docs/observability.md
 }
 
 # Build first, because the first build takes long and tests have time limits. Go keeps these
@@ -89,8 +89,8 @@ computing() {
 echo "--- building the programs"
 hack/run cluster build
 for program in . ./cmd/kubectl-countersign ./cmd/countersign-web; do go run -exec=true "$program"; done
-for engine in argocd flux; do go -C "hack/gitops/$engine" run -exec=true .; done
-go -C hack/chart run -exec=true helm.sh/helm/v4/cmd/helm
+for engine in argocd flux; do go -C "hack/test/gitops/$engine" run -exec=true .; done
+go -C hack/gen/chart run -exec=true helm.sh/helm/v4/cmd/helm
 echo "--- programs built in $SECONDS s"
 
 # The lanes are pipelines, not background jobs, so that Ctrl-C ends all of them. Some unit tests have

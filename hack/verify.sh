@@ -13,15 +13,15 @@ trap 'rm -rf "$aside"' EXIT
 # same compares a generated file or directory with a new one.
 same() { diff -ru "$1" "$2" || { echo "$1 is outdated; run: make generate"; exit 1; }; }
 
-vale() { CGO_ENABLED=1 go -C hack/prose tool vale --config=.vale.ini --output=line "$@"; } # its parsers are written in C
+vale() { CGO_ENABLED=1 go -C hack/tools/prose tool vale --config=.vale.ini --output=line "$@"; } # its parsers are written in C
 
 prose_of_docs() {
-  vale ../../{README,SECURITY,ARCHITECTURE,CONTRIBUTING}.md ../../docs ||
+  vale ../../../{README,SECURITY,ARCHITECTURE,CONTRIBUTING}.md ../../../docs ||
     { echo 'these sentences are hard to read; see CONTRIBUTING.md, "Write plain English"'; exit 1; }
 }
 
 prose_of_go() {
-  git ls-files '*.go' | grep -vE '^hack/|_test.go$|zz_generated' | sed 's|^|../../|' | xargs go -C hack/prose run . >"$aside/go.md"
+  git ls-files '*.go' | grep -vE '^hack/|_test.go$|zz_generated' | sed 's|^|../../../|' | xargs go -C hack/tools/prose run . >"$aside/go.md"
   vale "$aside/go.md" | while IFS=: read -r _ line _ _ message; do
     echo "$(sed -n "$((line - 2))p" "$aside/go.md") $message" # the Go file and its line
   done
@@ -32,13 +32,13 @@ api() {
     output:crd:dir="$aside/crd" output:object:dir="$aside/api"
   same config/crd/bases "$aside/crd"
   same api/v1alpha1/zz_generated.deepcopy.go "$aside/api/zz_generated.deepcopy.go"
-  hack/reference/api/generate.sh "$aside/api.md"
+  hack/gen/reference/api/generate.sh "$aside/api.md"
   same docs/api.md "$aside/api.md"
 }
 
 chart() {
-  go -C hack/chart vet ./... # the linter does not enter modules of their own
-  go -C hack/chart run . -into "$aside/install"
+  go -C hack/gen/chart vet ./... # the linter does not enter modules of their own
+  go -C hack/gen/chart run . -into "$aside/install"
   for file in $(cd "$aside/install" && find . -type f); do
     same "$file" "$aside/install/$file"
   done
@@ -64,22 +64,22 @@ if [ -n "$unformatted" ]; then
   exit 1
 fi
 if [ -n "$packages" ]; then # go vet is one of the linters
-  go tool -modfile=hack/lint/go.mod golangci-lint run --allow-serial-runners $packages
+  go tool -modfile=hack/tools/lint/go.mod golangci-lint run --allow-serial-runners $packages
 fi
-hack/unless-passed.sh celcost hack/celcost -- go -C hack/celcost vet ./...
+hack/unless-passed.sh celcost hack/test/celcost -- go -C hack/test/celcost vet ./...
 go mod tidy -diff || { echo 'go.mod is not tidy; run: go mod tidy'; exit 1; }
 
-part prose_of_docs hack/prose '*.md' docs
-part prose_of_go hack/prose '*.go'
-part api api config/crd docs/api.md hack/reference/api hack/boilerplate.go.txt go.mod
-part chart hack/chart charts config docs/install.md
+part prose_of_docs hack/tools/prose '*.md' docs
+part prose_of_go hack/tools/prose '*.go'
+part api api config/crd docs/api.md hack/gen/reference/api hack/boilerplate.go.txt go.mod
+part chart hack/gen/chart charts config docs/install.md
 
 hack/run gen/attacks -into "$aside/SECURITY.md"
 same SECURITY.md "$aside/SECURITY.md"
 
 cp docs/observability.md "$aside"
-hack/run reference "$aside/observability.md"
-hack/run reference/reasons "$aside/troubleshooting.md"
+hack/run gen/reference "$aside/observability.md"
+hack/run gen/reference/reasons "$aside/troubleshooting.md"
 for page in observability troubleshooting; do
   same "docs/$page.md" "$aside/$page.md"
 done

@@ -28,7 +28,7 @@ type event struct{ Action, Test, Output string }
 
 // expressions runs that test. Every expression is one guard.
 func expressions(o options) (tally, error) {
-	args := []string{"-C", "hack/e2e/apiserver", "test", "-json", "-count=1", "-timeout=40m", "-run", "^" + needed + "$"}
+	args := []string{"-C", "hack/test/apiserver", "test", "-json", "-count=1", "-timeout=40m", "-run", "^" + needed + "$"}
 	command := exec.Command("go", args...)
 	command.Stderr = os.Stderr
 	stdout, err := command.StdoutPipe()

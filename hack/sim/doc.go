@@ -19,8 +19,8 @@
 // healthy revision with all approvals must be promoted, and an unhealthy one must be rolled back. A person must be
 // able to undo that.
 //
-//	go test ./hack/sim -run TestSeeds -count=1 -v -args -seeds=2000
-//	go test ./hack/sim -run TestReplay -count=1 -v -args -seed=17
+//	go -C hack test ./sim -run TestSeeds -count=1 -v -args -seeds=2000
+//	go -C hack test ./sim -run TestReplay -count=1 -v -args -seed=17
 //
 // The first command ends with a line like "seeds=2000 steps=900000 violations=0". For a failed seed,
 // it prints the violated invariant and the last writes. The second command repeats one seed and

@@ -66,7 +66,7 @@ func playAll(from, n uint64, each func(result) (more bool)) {
 func report(t *testing.T, r result) {
 	t.Helper()
 	if r.defect != nil {
-		t.Errorf("%v\nthe last writes:\n%sreplay: go test ./hack/sim -run TestReplay -count=1 -v -args -seed=%d",
+		t.Errorf("%v\nthe last writes:\n%sreplay: go -C hack test ./sim -run TestReplay -count=1 -v -args -seed=%d",
 			r.defect, r.trace(traceLines), r.seed)
 	}
 }

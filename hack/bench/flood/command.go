@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/hack/bench/stand"
-	"github.com/countersign/countersign/hack/e2e/operator"
+	"github.com/countersign/countersign/hack/test/harness"
 	"github.com/spf13/cobra"
 )
 
@@ -58,7 +58,7 @@ func run(ctx context.Context, chosen []kind, out, progress io.Writer) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	program, err := operator.Build(ctx, dir)
+	program, err := harness.Build(ctx, dir)
 	if err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/hack/bench/stand"
 	"github.com/countersign/countersign/hack/cluster/identity"
-	"github.com/countersign/countersign/hack/e2e/operator"
+	"github.com/countersign/countersign/hack/test/harness"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/watch"
@@ -83,7 +83,7 @@ func (v *victim) promote(ctx context.Context) error {
 }
 
 func (v *victim) await(ctx context.Context, phase v1alpha1.Phase) error {
-	return operator.Until(ctx, patience, func(ctx context.Context) error {
+	return harness.Until(ctx, patience, func(ctx context.Context) error {
 		rel := v.release("")
 		if err := v.admin.Get(ctx, client.ObjectKeyFromObject(rel), rel); err != nil {
 			return err

@@ -16,7 +16,7 @@ import (
 	"github.com/countersign/countersign/hack/bench/stand"
 	"github.com/countersign/countersign/hack/cluster/identity"
 	"github.com/countersign/countersign/hack/cluster/process"
-	"github.com/countersign/countersign/hack/e2e/operator"
+	"github.com/countersign/countersign/hack/test/harness"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
@@ -35,7 +35,7 @@ const argoModule, argoAccount = "github.com/argoproj/argo-rollouts", "argo-rollo
 
 // buildArgo builds the version that hack/bench/argo pins.
 func buildArgo(ctx context.Context, w workload) (*argo, error) {
-	root, err := operator.Root()
+	root, err := harness.Root()
 	if err != nil {
 		return nil, err
 	}
@@ -87,7 +87,7 @@ func (r *argo) start(ctx context.Context, s *stand.Stand, objects cache.Cache, s
 // install applies the manifests of Argo Rollouts, and runs its controller until ctx ends.
 func (r *argo) install(ctx context.Context, s *stand.Stand) (pid int, err error) {
 	kubectl := func(args ...string) error {
-		return operator.Until(ctx, time.Minute, func(ctx context.Context) error { return operator.Kubectl(ctx, s.Plane, args...) })
+		return harness.Until(ctx, time.Minute, func(ctx context.Context) error { return harness.Kubectl(ctx, s.Plane, args...) })
 	}
 	for _, args := range [][]string{
 		{"create", "namespace", argoAccount},
@@ -99,7 +99,7 @@ func (r *argo) install(ctx context.Context, s *stand.Stand) (pid int, err error)
 		}
 	}
 	kubeconfig := filepath.Join(s.Plane.Dir(), "argo.kubeconfig")
-	if err := operator.WriteKubeconfig(ctx, s.Plane, argoAccount, argoAccount, kubeconfig); err != nil {
+	if err := harness.WriteKubeconfig(ctx, s.Plane, argoAccount, argoAccount, kubeconfig); err != nil {
 		return 0, err
 	}
 	p, err := process.Start(process.Spec{

@@ -14,7 +14,7 @@ import (
 
 	"github.com/countersign/countersign/controllers/admission/webhook"
 	"github.com/countersign/countersign/hack/cluster/build"
-	"github.com/countersign/countersign/hack/e2e/operator"
+	"github.com/countersign/countersign/hack/test/harness"
 	"github.com/spf13/cobra"
 )
 
@@ -105,7 +105,7 @@ func (o options) run(ctx context.Context, out io.Writer) error {
 func (o options) trials(ctx context.Context, dir string) (all []trial, err error) {
 	t, v := o.trial, newWorkload(o.tags, o.realistic)
 	if t.stand.Program == "" {
-		if t.stand.Program, err = operator.Build(ctx, dir); err != nil {
+		if t.stand.Program, err = harness.Build(ctx, dir); err != nil {
 			return nil, err
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/hack/bench/stand"
-	"github.com/countersign/countersign/hack/e2e/operator"
+	"github.com/countersign/countersign/hack/test/harness"
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -33,7 +33,7 @@ func (c *countersign) start(ctx context.Context, s *stand.Stand, objects cache.C
 	}
 	return controller{
 		pids: []int{s.Operator.Pid(), s.Webhook.Pid()}, gatesFirst: true,
-		accounts: []string{operator.User, "system:serviceaccount:" + operator.Namespace + ":" + operator.Webhook, v1alpha1.ProbeUser},
+		accounts: []string{harness.User, "system:serviceaccount:" + harness.Namespace + ":" + harness.Webhook, v1alpha1.ProbeUser},
 	}, c.watch(ctx, objects, saw)
 }
 

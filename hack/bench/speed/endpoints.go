@@ -12,7 +12,7 @@ import (
 
 	"github.com/countersign/countersign/hack/bench/stand"
 	"github.com/countersign/countersign/hack/cluster/identity"
-	"github.com/countersign/countersign/hack/e2e/operator"
+	"github.com/countersign/countersign/hack/test/harness"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -48,7 +48,7 @@ func newBystander(ctx context.Context, s *stand.Stand) (b bystander, err error) 
 	service := stand.Service(b.quiet.namespace, b.quiet.name)
 	service.Spec.Selector = map[string]string{"app": b.quiet.name}
 	// The API server can refuse Services at first, until it knows the parameters of the policies.
-	return b, operator.Until(ctx, 2*time.Minute, func(ctx context.Context) error { return client.IgnoreAlreadyExists(admin.Create(ctx, service)) })
+	return b, harness.Until(ctx, 2*time.Minute, func(ctx context.Context) error { return client.IgnoreAlreadyExists(admin.Create(ctx, service)) })
 }
 
 // during updates the endpoints of the quiet Service a few times a second, until work returns.
@@ -87,7 +87,7 @@ func (b bystander) compare(ctx context.Context, a app) (beside, elsewhere phase,
 
 // updateEndpoint updates the EndpointSlice of a Service and returns the duration.
 func updateEndpoint(ctx context.Context, controller client.Client, a app) (took time.Duration, err error) {
-	return took, operator.Until(ctx, 30*time.Second, func(ctx context.Context) error {
+	return took, harness.Until(ctx, 30*time.Second, func(ctx context.Context) error {
 		var slices discoveryv1.EndpointSliceList
 		err := controller.List(ctx, &slices, client.InNamespace(a.namespace), client.MatchingLabels{discoveryv1.LabelServiceName: a.name})
 		if err != nil {

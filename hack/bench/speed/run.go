@@ -16,7 +16,7 @@ import (
 
 	"github.com/countersign/countersign/hack/bench/stand"
 	"github.com/countersign/countersign/hack/cluster/identity"
-	"github.com/countersign/countersign/hack/e2e/story"
+	"github.com/countersign/countersign/hack/test/e2e/story"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 )
 

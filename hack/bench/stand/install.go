@@ -10,7 +10,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/hack/cluster/identity"
-	"github.com/countersign/countersign/hack/e2e/operator"
+	"github.com/countersign/countersign/hack/test/harness"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -24,17 +24,17 @@ const Namespaces = "tenant-"
 // install applies the manifests of config/ and the roles of people.
 func (s *Stand) install(ctx context.Context) error {
 	s.say("installing config/")
-	if err := operator.Install(ctx, s.Plane, "config/rbac", "config/policy", "config/exec"); err != nil {
+	if err := harness.Install(ctx, s.Plane, "config/rbac", "config/policy", "config/exec"); err != nil {
 		return err
 	}
-	if err := operator.Kubectl(ctx, s.Plane, "apply", "--server-side", "-f=config/manager/flowcontrol.yaml"); err != nil {
+	if err := harness.Kubectl(ctx, s.Plane, "apply", "--server-side", "-f=config/manager/flowcontrol.yaml"); err != nil {
 		return err
 	}
 	admin, err := s.Client(identity.Admin)
 	if err != nil {
 		return err
 	}
-	return operator.Until(ctx, patience, func(ctx context.Context) error { // the API server may not serve the new kinds yet
+	return harness.Until(ctx, patience, func(ctx context.Context) error { // the API server may not serve the new kinds yet
 		for _, o := range []client.Object{approvers(), policy()} {
 			if err := client.IgnoreAlreadyExists(admin.Create(ctx, o)); err != nil {
 				return err
@@ -80,7 +80,7 @@ func (s *Stand) Namespace(ctx context.Context, name string) (string, error) {
 }
 
 func (s *Stand) awaitWebhook(ctx context.Context) error {
-	if err := operator.AwaitWebhook(ctx, s.Plane); err != nil {
+	if err := harness.AwaitWebhook(ctx, s.Plane); err != nil {
 		return fmt.Errorf("%w\n%s\n%s", err, s.Operator.process.LogTail(), s.Webhook.process.LogTail())
 	}
 	return nil

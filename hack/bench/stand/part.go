@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/hack/cluster/process"
-	"github.com/countersign/countersign/hack/e2e/operator"
+	"github.com/countersign/countersign/hack/test/harness"
 )
 
 // The kubelet's defaults, and the values of the probes in config/manager.
@@ -31,14 +31,14 @@ type Part struct {
 	ended  chan struct{}
 
 	mu       sync.Mutex
-	process  *operator.Process
+	process  *harness.Process
 	restarts int
 }
 
 func (s *Stand) startParts(ctx context.Context) error {
 	s.say("starting the operator and the webhook")
 	clean()
-	controller, webhook, err := operator.Prepare(ctx, s.Plane, s.options.Program)
+	controller, webhook, err := harness.Prepare(ctx, s.Plane, s.options.Program)
 	if err != nil {
 		return err
 	}
@@ -51,15 +51,15 @@ func (s *Stand) startParts(ctx context.Context) error {
 	if s.Webhook, err = s.start(webhook); err != nil {
 		return err
 	}
-	for _, p := range []*operator.Process{controller, webhook} {
-		if err := operator.Until(ctx, patience, func(ctx context.Context) error { return p.Probe(ctx, "/readyz") }); err != nil {
+	for _, p := range []*harness.Process{controller, webhook} {
+		if err := harness.Until(ctx, patience, func(ctx context.Context) error { return p.Probe(ctx, "/readyz") }); err != nil {
 			return fmt.Errorf("wait for the %s, which may lack memory: %w\n%s", p.Name, err, p.LogTail())
 		}
 	}
 	return nil
 }
 
-func (s *Stand) start(program *operator.Process) (*Part, error) {
+func (s *Stand) start(program *harness.Process) (*Part, error) {
 	profiles, err := process.FreePort()
 	if err != nil {
 		return nil, err
@@ -155,5 +155,5 @@ func (p *Part) Stop() error {
 	if p.group == "" {
 		return nil
 	}
-	return operator.Until(context.Background(), 5*time.Second, func(context.Context) error { return os.Remove(p.group) })
+	return harness.Until(context.Background(), 5*time.Second, func(context.Context) error { return os.Remove(p.group) })
 }

@@ -35,7 +35,7 @@ const patience = time.Minute
 
 // Options are the options of Start.
 type Options struct {
-	// Program is the path that operator.Build returned. If it is empty, the stand has no Countersign.
+	// Program is the path that harness.Build returned. If it is empty, the stand has no Countersign.
 	Program string
 	// Args are more arguments of the operator and the webhook.
 	Args []string

@@ -24,7 +24,7 @@ import (
 
 // TestReal starts a whole cluster. It only runs on request:
 //
-//	COUNTERSIGN_REAL=1 go test ./hack/cluster/local -run TestReal
+//	COUNTERSIGN_REAL=1 go -C hack test ./cluster/local -run TestReal
 func TestReal(t *testing.T) {
 	if os.Getenv("COUNTERSIGN_REAL") == "" {
 		t.Skip("COUNTERSIGN_REAL is not set")

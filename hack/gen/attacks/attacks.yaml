@@ -141,7 +141,7 @@ rules:
     attacker: former member
     attack: votes, and then loses the group or role
     outcome: votes expire, and the operator checks RBAC rights again before the promotion
-    defense: controllers/rules/approval, validFor; controllers
+    defense: controllers/rules/approval, validFor; controllers/release
     residual: a change of groups has no effect until the vote expires
   - id: sec/39
     attacker: two people
@@ -937,7 +937,7 @@ rules:
     attacker: developer
     attack: changes a Service or the scale of the Release all the time, so that the operator's patches fail
     outcome: a rollback needs no resourceVersion. It only compares fields that only the operator can change
-    defense: controllers/release/act, patches that test; controllers, the commit
+    defense: controllers/release/act, patches that test; controllers/release, the commit
     residual: promotions of this Release wait
   - id: sec/106
     attacker: approver
@@ -1157,7 +1157,7 @@ rules:
     attacker: developer
     attack: sends many large Releases at once as dry runs, so that the webhooks run out of memory and refuse votes
     outcome: the webhook handles two large requests at a time, and small ones in parallel
-    defense: controllers/admission/webhook/limiter.go; a request waits before it is read
+    defense: controllers/admission/webhook.go; a request waits before it is read
   - id: sec/99
     attacker: tenant
     attack: makes Pods of many unapproved Releases answer checks with thousands of headers and then hang, so that the operators run out of memory
@@ -1174,7 +1174,7 @@ rules:
     attacker: Pod
     attack: sends endless headers or bodies to the webhook, so that changes of Releases are refused or delayed
     outcome: an unfinished request does not delay other requests
-    defense: controllers/process/serve; controllers/admission/webhook/limiter.go; NetworkPolicy
+    defense: controllers/process/serve; controllers/admission/webhook.go; NetworkPolicy
     residual: requests of more than 128 KiB take up to 2 seconds. On a busy node, all requests take longer, and some are refused
   - id: sec/107
     attacker: tenant
@@ -1236,7 +1236,7 @@ rules:
     attacker: tenant
     attack: creates hundreds of Releases, so that admission policies slow down the API server
     outcome: the cost of a request does not depend on the number of Releases and ApprovalPolicies
-    defense: policies use one ReleaseIndex per namespace as their only parameter; hack/celcost
+    defense: policies use one ReleaseIndex per namespace as their only parameter; hack/test/celcost
     residual: a namespace can have 2,048 Services of Releases, and further Releases wait
   - id: sec/80
     attacker: tenant
@@ -1253,7 +1253,7 @@ rules:
     attacker: tenant
     attack: changes hundreds of large Releases all the time, or makes their Pods fail, to delay the Releases of other tenants
     outcome: the Releases of one namespace use at most half of the operator's workers, whatever their priority, and other namespaces do not wait for their writes
-    defense: controllers/release, queue.go; controllers/release/caches
+    defense: controllers/release; controllers/release/caches
     residual: people who own several namespaces can keep most workers busy for a while
   - id: sec/124
     attacker: tenant

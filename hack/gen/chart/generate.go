@@ -1,0 +1,329 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"sigs.k8s.io/yaml"
+)
+
+// parts are the directories of config/ that belong to the installation.
+var parts = []string{"crd", "rbac", "policy", "webhook", "manager", "default"}
+
+// edit replaces text of a manifest with text of a template. The number of occurrences must be
+// exact. A change of the manifest can then not silently break a value.
+type edit struct {
+	from, to string
+	times    int
+}
+
+// everywhere applies to all manifests, with any number of occurrences.
+var everywhere = edit{from: "countersign-system", to: "{{ .Release.Namespace }}"}
+
+// edits are the replacements for each file in config/.
+var edits = map[string][]edit{
+	// An uninstallation must not delete Releases and their applications.
+	"crd/bases/countersign.dev_releases.yaml":         {keep},
+	"crd/bases/countersign.dev_approvalpolicies.yaml": {keep},
+	"crd/bases/countersign.dev_checktemplates.yaml":   {keep},
+	"crd/bases/countersign.dev_releaseindexes.yaml":   {keep},
+	"manager/operator.yaml":                           append(deployment("operator", "        - --metrics-bind-address=:8443\n", flags), notifications),
+	"manager/webhook.yaml": append(deployment("webhook", "        - --memory-limit=$(MEMORY_LIMIT)\n", logLevel+loginsFlag+webFlag),
+		edit{from: "--webhook-port=9443", to: "--webhook-port={{ .Values.webhook.port }}", times: 1},
+		edit{from: "containerPort: 9443", to: "containerPort: {{ .Values.webhook.port }}", times: 1},
+		edit{from: "      serviceAccountName: countersign-webhook\n", to: `      serviceAccountName: countersign-webhook
+      {{- if .Values.webhook.hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      {{- end }}
+`, times: 1}),
+	"policy/release-votes.yaml":      {acceptedLogins, namesOfPeople},
+	"policy/release-breakglass.yaml": {acceptedLogins, namesOfPeople},
+	"policy/release-requests.yaml":   {acceptedLogins, namesOfPeople},
+	"manager/network.yaml": {{
+		from: "    - port: webhook\n      protocol: TCP\n",
+		to: `    - port: webhook
+      protocol: TCP
+    {{- with .Values.networkPolicy.apiServers }}
+    from:
+    {{- range . }}
+    - ipBlock:
+        cidr: {{ . }}
+    {{- end }}
+    {{- end }}
+`,
+		times: 1,
+	}, {
+		from: "    - port: metrics\n      protocol: TCP\n",
+		to: `    - port: metrics
+      protocol: TCP
+    {{- with .Values.networkPolicy.metricsNamespaces }}
+    from:
+    - namespaceSelector:
+        matchExpressions:
+        - {key: kubernetes.io/metadata.name, operator: In, values: {{ toJson . }}}
+    {{- end }}
+`,
+		times: 2,
+	}},
+	"default/policy.yaml": {{
+		from: "metadata:\n  name: default\n",
+		to: `metadata:
+  name: default
+  annotations:
+    helm.sh/hook: post-install
+    helm.sh/hook-delete-policy: hook-failed
+`,
+		times: 1,
+	}, {
+		from: "  namespaces: [default]\n", to: "  namespaces: {{ toJson .Values.firstPolicy.namespaces }}\n", times: 1,
+	}, {
+		from: "    requiredApprovals: 1\n", to: "    requiredApprovals: {{ .Values.firstPolicy.approvals }}\n", times: 1,
+	}, {
+		from: "    rbac: true\n", to: `    {{- with .Values.firstPolicy.groups }}
+    groups: {{ toJson . }}
+    {{- else }}
+    rbac: true
+    {{- end }}
+`, times: 1,
+	}},
+}
+
+// keep tells Helm not to delete an object.
+var keep = edit{from: "  annotations:\n    controller-gen", to: "  annotations:\n    helm.sh/resource-policy: keep\n    controller-gen", times: 1}
+
+// notifications mounts the Secret with the key for notifications. The mount is a directory, so that
+// a new key needs no restart.
+var notifications = edit{from: "            drop: [ALL]\n", to: `            drop: [ALL]
+        {{- if .Values.notifications.url }}
+        volumeMounts:
+        - name: notifications
+          mountPath: /etc/countersign/notifications
+          readOnly: true
+      volumes:
+      - name: notifications
+        secret:
+          secretName: {{ .Values.notifications.secret }}
+        {{- end }}
+`, times: 1}
+
+// acceptedLogins replaces the default of controllers/rules/identity.
+var acceptedLogins = edit{
+	from: `{"authentication.kubernetes.io/credential-id":"JTI=","countersign.dev/login":""}`, to: `{{ include "countersign.logins" . }}`, times: 1,
+}
+
+// namesOfPeople replaces the defaults of controllers/rules/identity.
+var namesOfPeople = edit{
+	from:  "r'([^:/@]+:)?[^:/@]+@[^:/@]+'\n  - name: programs\n    expression: r''",
+	to:    "r'{{ include \"countersign.people\" . }}'\n  - name: programs\n    expression: r'{{ .Values.programs }}'",
+	times: 1,
+}
+
+const loginsFlag = `        {{- if or .Values.platform .Values.logins }}
+        - '--logins={{ include "countersign.logins" . }}'
+        {{- end }}
+        {{- if or .Values.platform .Values.people }}
+        - '--people={{ include "countersign.people" . }}'
+        {{- end }}
+        {{- with .Values.programs }}
+        - '--programs={{ . }}'
+        {{- end }}
+`
+
+const webFlag = `        {{- if .Values.web.enabled }}
+        - --web-url={{ .Values.web.url }}
+        {{- end }}
+`
+
+const logLevel = `        {{- with .Values.logLevel }}
+        - --zap-log-level={{ . }}
+        {{- end }}
+`
+
+const flags = logLevel + loginsFlag + webFlag + `        {{- with .Values.operator.keyAge }}
+        - --key-age={{ . }}
+        {{- end }}
+        {{- with .Values.operator.workers }}
+        - --workers={{ . }}
+        {{- end }}
+        {{- with .Values.operator.qps }}
+        - --kube-api-qps={{ . }}
+        {{- end }}
+        {{- with .Values.operator.keyOverlap }}
+        - --key-overlap={{ . }}
+        {{- end }}
+        {{- with .Values.traces.endpoint }}
+        - --traces-endpoint={{ . }}
+        {{- end }}
+        {{- with .Values.notifications }}
+        {{- if .url }}
+        - --notify-url={{ .url }}
+        - --notify-key-file=/etc/countersign/notifications/key
+        {{- if .ca }}
+        - --notify-ca-file=/etc/countersign/notifications/ca.crt
+        {{- end }}
+        {{- with .reasons }}
+        - --notify-reasons={{ join "," . }}
+        {{- end }}
+        {{- with .retryFor }}
+        - --notify-retry-for={{ . }}
+        {{- end }}
+        {{- end }}
+        {{- end }}
+`
+
+// deployment returns the edits of one of the two Deployments. last is the last argument in the
+// manifest, after which flags are inserted.
+func deployment(name, last, flags string) []edit {
+	value := "{{ .Values." + name
+	return []edit{
+		{from: "  replicas: 2\n", to: "  replicas: " + value + ".replicas }}\n", times: 1},
+		{from: "      priorityClassName: system-node-critical\n", to: `      {{- with .Values.priorityClassName }}
+      priorityClassName: {{ . }}
+      {{- end }}
+      {{- with .Values.imagePullSecrets }}
+      imagePullSecrets:
+      {{- toYaml . | nindent 6 }}
+      {{- end }}
+`, times: 1},
+		{from: "        image: countersign.local/operator:v1\n", to: `        image: {{ with .Values.image }}{{ .repository }}{{ if .digest }}@{{ .digest }}{{ else }}:{{ .tag }}{{ end }}{{ end }}
+        {{- with .Values.image.pullPolicy }}
+        imagePullPolicy: {{ . }}
+        {{- end }}
+`, times: 1},
+		{from: last, to: last + flags, times: 1},
+		{from: resources(name), to: "        resources:\n          {{- toYaml .Values." + name + ".resources | nindent 10 }}\n", times: 1},
+		{from: "      terminationGracePeriodSeconds: 30\n", to: `      terminationGracePeriodSeconds: 30
+      {{- with .Values.` + name + `.nodeSelector }}
+      nodeSelector:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- with .Values.` + name + `.tolerations }}
+      tolerations:
+      {{- toYaml . | nindent 6 }}
+      {{- end }}
+      {{- with .Values.` + name + `.affinity }}
+      affinity:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+`, times: 1},
+	}
+}
+
+func resources(name string) string {
+	memory := map[string]string{"operator": "256Mi", "webhook": "192Mi"}[name]
+	return "        resources:\n          requests:\n            cpu: 100m\n            memory: 64Mi\n          limits:\n            memory: " + memory + "\n"
+}
+
+// conditions decide by kind which objects the chart installs.
+var conditions = map[string]string{
+	"PodDisruptionBudget": ".Values.podDisruptionBudget.create",
+	"NetworkPolicy":       ".Values.networkPolicy.create",
+	// If the policy exists, somebody may have changed it since an earlier installation.
+	"ApprovalPolicy": `and .Values.firstPolicy.create (not (and (.Capabilities.APIVersions.Has "countersign.dev/v1alpha1/ApprovalPolicy") (lookup "countersign.dev/v1alpha1" "ApprovalPolicy" "" "default")))`,
+}
+
+// generate returns all generated files by their path in the repository.
+func generate(root string) (map[string][]byte, error) {
+	files, err := templates(root)
+	if err != nil {
+		return nil, err
+	}
+	schema, err := readSchema(filepath.Join(root, directory, "values.schema.json"))
+	if err != nil {
+		return nil, err
+	}
+	files[directory+"/values.yaml"] = []byte(schema.defaults())
+	if err := watching(root, files); err != nil {
+		return nil, err
+	}
+	name := "docs/install.md"
+	page, err := os.ReadFile(filepath.Join(root, name))
+	if err != nil {
+		return nil, err
+	}
+	files[name], err = replaceTable(page, schema.table())
+	return files, err
+}
+
+func templates(root string) (map[string][]byte, error) {
+	files, done := map[string][]byte{}, map[string]bool{}
+	for _, part := range parts {
+		var list struct{ Resources []string }
+		raw, err := os.ReadFile(filepath.Join(root, "config", part, "kustomization.yaml"))
+		if err != nil {
+			return nil, err
+		}
+		if err := yaml.Unmarshal(raw, &list); err != nil {
+			return nil, fmt.Errorf("config/%s: %w", part, err)
+		}
+		for _, name := range list.Resources {
+			if strings.HasPrefix(name, "../") {
+				continue // already in parts
+			}
+			source := part + "/" + name
+			raw, err := os.ReadFile(filepath.Join(root, "config", source))
+			if err != nil {
+				return nil, err
+			}
+			text, err := template(source, raw)
+			if err != nil {
+				return nil, err
+			}
+			files[directory+"/templates/config-"+part+"-"+filepath.Base(name)] = text
+			done[source] = true
+		}
+	}
+	for source := range edits {
+		if !done[source] {
+			return nil, fmt.Errorf("config/%s has edits, but is not part of the installation", source)
+		}
+	}
+	return files, nil
+}
+
+// template converts a manifest to a template, with its comments.
+func template(source string, manifest []byte) ([]byte, error) {
+	text := strings.TrimPrefix(string(manifest), "---\n")
+	if strings.Contains(text, "{{") {
+		return nil, fmt.Errorf("config/%s contains {{, which Helm would evaluate", source)
+	}
+	for _, e := range edits[source] {
+		if got := strings.Count(text, e.from); got != e.times {
+			return nil, fmt.Errorf("config/%s contains the following text %d times, want %d; adapt edits in hack/gen/chart/generate.go:\n%s", source, got, e.times, e.from)
+		}
+		text = strings.ReplaceAll(text, e.from, e.to)
+	}
+	var out bytes.Buffer
+	fmt.Fprintf(&out, "{{- /* Generated from config/%s. To change it, edit that file and run: make generate */}}\n", source)
+	for _, document := range strings.Split(text, "\n---\n") {
+		var o struct {
+			Kind     string
+			Metadata struct{ Name string }
+		}
+		// A template is not valid YAML, so search for the kind as text.
+		for _, line := range strings.Split(document, "\n") {
+			if kind, ok := strings.CutPrefix(line, "kind: "); ok {
+				o.Kind = kind
+			}
+			if name, ok := strings.CutPrefix(line, "  name: "); ok && o.Metadata.Name == "" {
+				o.Metadata.Name = name
+			}
+		}
+		if o.Kind == "Namespace" && o.Metadata.Name == everywhere.from {
+			continue // the chart's own namespace, which has to exist before
+		}
+		document = strings.ReplaceAll(strings.TrimSuffix(document, "\n"), everywhere.from, everywhere.to) + "\n"
+		if condition := conditions[o.Kind]; condition != "" {
+			document = "{{- if " + condition + " }}\n" + document + "{{- end }}\n"
+		}
+		out.WriteString("---\n" + document)
+	}
+	return out.Bytes(), nil
+}

@@ -1,0 +1,81 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/countersign/countersign/controllers/admission/keys"
+	"github.com/countersign/countersign/controllers/admission/selftest"
+	"github.com/countersign/countersign/controllers/admission/webhook"
+	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/telemetry"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
+)
+
+// labelsThereAre are the allowed labels. They have few values, except for namespace and name of a
+// Release.
+var labelsThereAre = []string{
+	"namespace", "name", "phase", "reason", "from", "to", "outcome", "step", "trigger", "counted", "guard", "kind", "stage", "result",
+	"handler", "operation", "allowed", "version", "commit", "go",
+}
+
+// TestMetricsAreInOrder checks that metrics follow Prometheus' rules for names, have only allowed
+// labels, and explain what to do.
+func TestMetricsAreInOrder(t *testing.T) {
+	all, err := families(slices.Concat(operatorMetrics(), webhook.Collectors(), []prometheus.Collector{telemetry.BuildInfo()}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	problems, err := promlint.NewWithMetricFamilies(all).Lint()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, p := range problems {
+		t.Errorf("%s: %s", p.Metric, p.Text)
+	}
+	if len(all) < 18 {
+		t.Errorf("only %d metrics", len(all))
+	}
+	for _, f := range all {
+		if !strings.HasPrefix(f.GetName(), "countersign_") {
+			t.Errorf("%s is not named after the program", f.GetName())
+		}
+		if !strings.Contains(f.GetHelp(), ". ") {
+			t.Errorf("%s does not explain what to do: %s", f.GetName(), f.GetHelp())
+		}
+		for _, l := range f.GetMetric()[0].GetLabel() {
+			if !slices.Contains(labelsThereAre, l.GetName()) {
+				t.Errorf("%s has the label %s", f.GetName(), l.GetName())
+			}
+		}
+	}
+}
+
+// TestEventsAreExplained checks that the pages explain all events of the self-test and of the keys.
+func TestEventsAreExplained(t *testing.T) {
+	for file, events := range map[string][]rollout.Explanation{
+		"../../../controllers/admission/selftest/events.go": selftest.Events(), "../../../controllers/admission/keys/events.go": keys.Events(),
+	} {
+		source, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var declared, explained []string
+		for _, found := range regexp.MustCompile(`(?m)^\tevent\w+ += "(\w+)"$`).FindAllSubmatch(source, -1) {
+			declared = append(declared, string(found[1]))
+		}
+		for _, e := range events {
+			explained = append(explained, e.Reason)
+		}
+		if len(declared) == 0 || !slices.Equal(declared, explained) {
+			t.Errorf("%s declares %q and explains %q", file, declared, explained)
+		}
+	}
+}

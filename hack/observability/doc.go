@@ -1,6 +1,0 @@
-// Copyright The Countersign Authors.
-// SPDX-License-Identifier: Apache-2.0
-
-// Package observability tests the alerts and the dashboard in config/observability with Prometheus'
-// own code. It is a separate module, because only these tests need Prometheus.
-package observability

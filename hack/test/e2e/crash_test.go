@@ -1,0 +1,229 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/hack/cluster/identity"
+	"github.com/countersign/countersign/hack/test/e2e/story"
+	"github.com/countersign/countersign/hack/test/harness"
+	"k8s.io/apimachinery/pkg/types"
+)
+
+// stage is a namespace with a Release. process is nil on a shared stage.
+type stage struct {
+	*story.Story
+	t        *testing.T
+	process  *harness.Process
+	switches *story.Switchboard
+}
+
+// newStage runs the operator as a process of this machine, so that the test can kill it at any moment.
+func newStage(t *testing.T, namespace string) *stage {
+	t.Helper()
+	real(t)
+	binary, err := prepared()
+	if err != nil {
+		t.Fatal(err)
+	}
+	g := &stage{t: t}
+	if g.process, err = harness.TakeOver(t.Context(), cluster, binary); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(g.kill)
+	g.start()
+	return g.open(namespace)
+}
+
+// sharedStage is for a test that kills nothing and stays in its namespace. It runs in parallel with
+// others.
+func sharedStage(t *testing.T, namespace string) *stage {
+	t.Helper()
+	inParallel(t)
+	return (&stage{t: t}).open(namespace)
+}
+
+func (g *stage) open(namespace string) *stage {
+	t := g.t
+	t.Helper()
+	root, err := harness.Root()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := story.New(t.Context(), cluster, root, types.NamespacedName{Namespace: namespace, Name: "shop"}, t.Output())
+	if err != nil {
+		t.Fatal(err)
+	}
+	g.Story = s
+	// Deleting a Release of an earlier run needs a running operator, which removes the finalizer.
+	s.Do(identity.Admin, "delete", "namespace", namespace, "--ignore-not-found", "--wait", "--timeout=120s")
+	s.Apply(identity.Admin, "the namespace, its policy and its Service", strings.ReplaceAll(stageManifest, "NAMESPACE", namespace))
+	if g.switches, err = s.WatchSwitches("shop"); err != nil {
+		t.Fatal(err)
+	}
+	g.check()
+	return g
+}
+
+func (g *stage) start() {
+	g.t.Helper()
+	if err := g.process.Start(); err != nil {
+		g.t.Fatal(err)
+	}
+	if err := g.process.AwaitReady(g.t.Context()); err != nil {
+		g.t.Fatal(err)
+	}
+}
+
+func (g *stage) kill() { g.process.Stop(0) }
+
+func (g *stage) check() {
+	g.t.Helper()
+	if err := g.Err(); err != nil {
+		g.t.Fatalf("%v\n%s", err, g.logTail())
+	}
+}
+
+func (g *stage) logTail() string {
+	if g.process != nil {
+		return g.process.LogTail()
+	}
+	return harness.Output(g.t.Context(), cluster, ".", "logs", "deployment/"+harness.Account, "-n", harness.Namespace, "--all-pods", "--tail=40")
+}
+
+// candidate applies a version of the application and waits until people can vote on it.
+func (g *stage) candidate(version string, replicas int) *v1alpha1.Release {
+	g.t.Helper()
+	before := g.now().Status.Sequence
+	g.Apply("dev", "version "+version, strings.NewReplacer(
+		"NAMESPACE", g.Release.Namespace, "VERSION", version, "REPLICAS", fmt.Sprint(replicas)).Replace(releaseManifest))
+	rel := g.AwaitCandidate(before)
+	g.check()
+	return rel
+}
+
+func (g *stage) now() *v1alpha1.Release {
+	rel := &v1alpha1.Release{}
+	if err := g.Client.Get(g.t.Context(), g.Release, rel); err != nil {
+		return &v1alpha1.Release{}
+	}
+	return rel
+}
+
+func (g *stage) vote(rel *v1alpha1.Release, users ...string) {
+	g.t.Helper()
+	for _, user := range users {
+		g.Do(user, "annotate", "release", "shop", "-n", g.Release.Namespace, "--overwrite", v1alpha1.VotePrefix+user+"="+digestOf(rel))
+	}
+	g.check()
+}
+
+func (g *stage) awaitEpoch(epoch int64) *v1alpha1.Release {
+	g.t.Helper()
+	rel := g.Await(fmt.Sprintf("epoch %d is settled", epoch), func(r *v1alpha1.Release) bool {
+		sw := r.Status.Switch
+		return sw != nil && sw.Epoch == epoch && sw.SettleTime != nil
+	})
+	g.check()
+	return rel
+}
+
+func (g *stage) promote(version string, epoch int64) {
+	g.t.Helper()
+	g.vote(g.candidate(version, 2), "alice", "bob")
+	g.awaitEpoch(epoch)
+	g.AwaitPhase(v1alpha1.PhaseStable)
+	g.check()
+}
+
+// TestKilledBetweenCommitAndPatch kills the operator after it recorded a switch in the status, and
+// before it writes the Service. The operator cancels this switch, and decides again.
+func TestKilledBetweenCommitAndPatch(t *testing.T) {
+	g := newStage(t, "e2e-crash")
+	g.promote("v1", 1)
+	rel := g.candidate("v2", 2)
+	g.Do(identity.Admin, "apply", "-f", hold)
+	g.check()
+	g.awaitHold(true)
+	g.vote(rel, "alice", "bob")
+	g.Await("the switch is recorded", func(r *v1alpha1.Release) bool {
+		sw := r.Status.Switch
+		return sw != nil && sw.Epoch == 2 && sw.PatchTime == nil
+	})
+	g.kill()
+	g.Do(identity.Admin, "delete", "-f", hold)
+	g.awaitHold(false)
+	if got := g.switches.Seen(); len(got) != 1 || got[0] != "epoch 1 blue" {
+		t.Errorf("before the restart the Service had the switches %v, want only the first one", got)
+	}
+	g.start()
+	after := g.awaitEpoch(3)
+	g.AwaitPhase(v1alpha1.PhaseStable)
+	g.check()
+	if after.Status.Epoch != 3 || len(after.Status.History) != 2 {
+		t.Errorf("epoch is %d with %d switches on record, want 3 and 2", after.Status.Epoch, len(after.Status.History))
+	}
+	if got := fmt.Sprint(g.switches.Seen()); got != "[epoch 1 blue epoch 3 green]" {
+		t.Errorf("the Service was switched as %s, want exactly one switch for each promotion", got)
+	}
+}
+
+// awaitHold waits until the hold policy is in force, or no longer is.
+func (g *stage) awaitHold(held bool) {
+	g.t.Helper()
+	if err := awaitHold(g.t.Context(), cluster, g.Release.Namespace, held); err != nil {
+		g.t.Fatal(err)
+	}
+}
+
+// TestKilledAnywhere kills the operator at a random moment after the last required vote, several
+// times, while a client counts failed requests.
+func TestKilledAnywhere(t *testing.T) {
+	g := newStage(t, "e2e-kill")
+	g.promote("v1", 1)
+	load, err := story.StartLoad(cluster, t.TempDir(), "http://shop.e2e-kill/", 100)
+	if err != nil {
+		t.Fatal(err)
+	}
+	seed := uint64(time.Now().UnixNano())
+	t.Logf("seed %d", seed)
+	random := rand.New(rand.NewPCG(seed, 0))
+	want, last := []string{"epoch 1 blue"}, int64(1)
+	for i := range 4 {
+		color := []v1alpha1.Color{v1alpha1.Green, v1alpha1.Blue}[i%2]
+		g.vote(g.candidate([]string{"v2", "v3", "v4", "v5"}[i], 2), "alice", "bob")
+		time.Sleep(time.Duration(random.IntN(80)) * time.Millisecond) // a random moment between the vote and the end of the switch
+		g.kill()
+		g.start()
+		rel := g.Await(fmt.Sprintf("the traffic has settled in %s", color), func(r *v1alpha1.Release) bool {
+			sw := r.Status.Switch
+			return sw != nil && sw.To.Color == color && sw.SettleTime != nil
+		})
+		// A switch that was killed before any traffic moved is canceled, so the next one has another epoch.
+		if epoch := rel.Status.Epoch; epoch != last+1 && epoch != last+2 {
+			t.Errorf("epoch is %d after %d", epoch, last)
+		}
+		last = rel.Status.Epoch
+		want = append(want, fmt.Sprintf("epoch %d %s", last, color))
+		g.AwaitPhase(v1alpha1.PhaseStable)
+		g.check()
+	}
+	sum, err := load.Stop(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Log(sum)
+	if sum.Failed+sum.Unexpected+sum.Sick > 0 || sum.Sent == 0 {
+		t.Errorf("requests failed: %s", sum)
+	}
+	if got := g.switches.Seen(); fmt.Sprint(got) != fmt.Sprint(want) {
+		t.Errorf("the Service was switched as %v, want %v", got, want)
+	}
+}

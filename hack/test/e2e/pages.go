@@ -1,0 +1,130 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/countersign/countersign/cmd/client/pages"
+	"github.com/countersign/countersign/cmd/client/session"
+	"github.com/countersign/countersign/cmd/kubectl-countersign/command"
+	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/hack/cluster/local"
+	"github.com/countersign/countersign/hack/test/harness"
+	"github.com/spf13/cobra"
+)
+
+// servePages does the same as kubectl countersign web, until ctx ends. It listens outside the network of
+// the cluster, where a browser can reach it.
+func servePages(ctx context.Context, c *local.Cluster, user string) (address string, err error) {
+	config, err := c.Config(user)
+	if err != nil {
+		return "", err
+	}
+	s, err := session.New(config, "")
+	if err != nil {
+		return "", err
+	}
+	listener, handler, address, err := command.ListenLocally(s, pages.Options{Cluster: c.Name(), SystemNamespace: harness.Namespace, Logins: identity.PlatformLogins("")}, 0)
+	if err == nil {
+		go func() { _ = command.Serve(ctx, listener, handler) }()
+	}
+	return address, err
+}
+
+func pagesCommand() *cobra.Command {
+	return &cobra.Command{
+		Use: "pages CLUSTER", Short: "Serve the web pages of four people until the cluster stops", Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx := cmd.Context()
+			c, err := local.Open(ctx, args[0])
+			if err != nil {
+				return err
+			}
+			for _, user := range []string{"alice", "bob", "dev", "erin"} {
+				address, err := servePages(ctx, c, user)
+				if err != nil {
+					return err
+				}
+				fmt.Printf("  %-6s %s\n", user, address)
+			}
+			os.Stdout.Close() // leavePages waits for this
+			for tick := time.Tick(time.Second); ctx.Err() == nil && c.Alive(); {
+				<-tick
+			}
+			return nil
+		},
+	}
+}
+
+// leavePages starts pagesCommand in the background, and prints its addresses.
+func leavePages(c *local.Cluster) error {
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	cmd := exec.Command(self, "pages", c.Name())
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	out, err := cmd.StdoutPipe()
+	if err := cmp.Or(err, cmd.Start()); err != nil {
+		return err
+	}
+	fmt.Println("\nOpen the web pages as one of these people:")
+	if n, _ := io.Copy(os.Stdout, out); n == 0 {
+		return fmt.Errorf("the pages did not start; to see why: hack/run test/e2e pages %s", c.Name())
+	}
+	return nil
+}
+
+var hiddenField = regexp.MustCompile(`<input type="hidden" name="(\w+)" value="([^"]*)">`)
+
+// approveOnPage reads the page of the Release and sends its form, as a browser without JavaScript does.
+func (d *demo) approveOnPage(ctx context.Context, user string) {
+	if d.Err() != nil {
+		return
+	}
+	address, err := servePages(ctx, d.cluster, user)
+	if err != nil {
+		d.Fail("serve the pages: %w", err)
+	}
+	address += "shop/shop"
+	d.Say("%s has no kubectl, opens %s and presses Approve", user, address)
+	form := url.Values{"do": {"approve"}, "comment": {"CHG-481"}}
+	for _, field := range hiddenField.FindAllStringSubmatch(d.page(ctx, http.MethodGet, address, nil, `id="approve"`), -1) {
+		form.Set(field[1], field[2])
+	}
+	d.page(ctx, http.MethodPost, address, form, "You approved")
+}
+
+// page returns a page, which has to contain a text.
+func (d *demo) page(ctx context.Context, method, address string, form url.Values, want string) string {
+	request, err := http.NewRequestWithContext(ctx, method, address, strings.NewReader(form.Encode()))
+	if err != nil {
+		d.Fail("%w", err)
+		return ""
+	}
+	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		d.Fail("%w", err)
+		return ""
+	}
+	defer response.Body.Close()
+	body, _ := io.ReadAll(response.Body)
+	if !strings.Contains(string(body), want) {
+		d.Fail("the page lacks %q:\n%s", want, body)
+	}
+	return string(body)
+}
