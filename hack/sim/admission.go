@@ -26,8 +26,8 @@ import (
 	ctrladmission "sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 )
 
-// webhook runs the real admission webhook for Releases, with a key that the operator trusts.
-type webhook struct {
+// admitter runs the real admission webhook for Releases, with a key that the operator trusts.
+type admitter struct {
 	signer   *receipt.Signer
 	handler  *webhook.Webhook
 	requests int
@@ -59,10 +59,10 @@ func (rights) May(context.Context, access.Person, authorizationv1.ResourceAttrib
 	return true, nil
 }
 
-func newWebhook(s *sim) webhook {
+func newAdmitter(s *sim) admitter {
 	signer := receipt.NewSigner(keyFrom("k"))
 	reader := &modelClient{actor: "webhook", server: s.server, faults: never{}}
-	return webhook{signer: signer, handler: &webhook.Webhook{
+	return admitter{signer: signer, handler: &webhook.Webhook{
 		Reader: reader, Live: reader,
 		Signer: signer, Verifier: receipt.NewVerifier(signer.Public()), Logins: identity.Logins{identity.CredentialID: "JTI="}, Cluster: clusterID, Now: s.now, OperatorUser: operatorPrefix + "1", Access: rights{},
 	}}

@@ -40,7 +40,7 @@ type sim struct {
 	server *apiServer
 	// gate is the operators' self-test of the admission policies.
 	gate release.Gate
-	webhook
+	admitter
 	operators []*operator
 	// against is the operator that a planned disturbance waits for. plotted is the number of
 	// disturbances that remain.
@@ -110,7 +110,7 @@ func newSim(seed uint64) *sim {
 	s.server.admit = s.guards
 	s.oracle = newOracle(s)
 	s.server.observe = s.oracle.observe
-	s.webhook = newWebhook(s)
+	s.admitter = newAdmitter(s)
 	return s
 }
 
