@@ -137,7 +137,7 @@ func TestBreakGlass(t *testing.T) {
 		"OddName":        {reason: "sec/47: the name could forge a receipt", by: person("erin "+candidate, onCallGroup), change: cast, refused: "Username"},
 		"OtherDigest":    {reason: "sec/61: the digest has to be the candidate's", change: set(breakGlass+"erin", another+";INC-1;x"), refused: "Digest", says: []string{"You named sha256:aaaaaaaaaaaa, which is not the current candidate", diff}},
 		"NoCandidate":    {reason: "sec/61: there is no candidate", was: stored(t, func(rel *v1alpha1.Release) { rel.Status.Candidate = nil }), change: cast, refused: "NoCandidate"},
-		"NoTicket":       {reason: "sec/61: a ticket is required", change: set(breakGlass+"erin", candidate+";;x"), refused: "Malformed", says: []string{"no ticket", "<digest>;<ticket>;<reason>"}},
+		"NoTicket":       {reason: "sec/61: a ticket is required", change: set(breakGlass+"erin", candidate+";;x"), refused: "Malformed", says: []string{"no ticket", breakGlassRun + "erin=DIGEST;TICKET;REASON"}},
 		"NoReason":       {reason: "sec/61: a reason is required", change: set(breakGlass+"erin", candidate+";INC-1; "), refused: "Malformed", says: []string{"no reason"}},
 		"Escape":         {reason: "sec/47: the reason could forge a log message", change: set(breakGlass+"erin", inc+"\x1b[2J"), refused: "Malformed"},
 		"WithRevision":   {reason: "sec/61: a change of the image in the same request is refused", change: both(cast, image("shop:2")), refused: "WithChange", says: []string{"You cannot use break-glass and change the spec"}},

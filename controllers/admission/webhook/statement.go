@@ -162,7 +162,11 @@ func (w *Webhook) state(ctx context.Context, r *request, k kind, slot string) er
 		return err
 	}
 	if why, is := errors.AsType[approval.Explanation](malformed); is {
-		return refuse("Malformed", "%s\nReview the candidate, and use the digest that you see there: %s", explained("Your "+k.Noun+" is not valid", why), r.diff())
+		next := "Review the candidate, and use the digest that you see there: " + r.diff()
+		if k.Prefix == receipt.BreakGlass.Prefix { // its value has more parts than the digest
+			next = "Run: " + r.suggest(k, slot)
+		}
+		return refuse("Malformed", "%s\n%s", explained("Your "+k.Noun+" is not valid", why), next)
 	}
 	if err := k.admit(ctx, r, &s); err != nil {
 		return err
