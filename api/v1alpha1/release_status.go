@@ -455,10 +455,10 @@ type CandidateStatus struct {
 	// operator does not know who wrote the code in the images.
 	// +optional
 	Authors []string `json:"authors,omitempty"`
-	// unknownAuthorOf is a ConfigMap, a Secret or the adopted Deployment, if an unknown
-	// author changed it since the last promotion. Empty if all authors are known.
+	// unknownAuthor is a change since the last promotion whose author is unknown. The candidate
+	// then needs one more approval. Unset if all authors are known.
 	// +optional
-	UnknownAuthorOf string `json:"unknownAuthorOf,omitempty"`
+	UnknownAuthor *UnknownAuthor `json:"unknownAuthor,omitempty"`
 	// policies is the part of the ApprovalPolicies that the digest covers, as JSON. A
 	// change that only adds requirements keeps the digest and its votes. Any other
 	// change to this part makes the votes invalid. Empty before there is a digest, and
@@ -508,6 +508,62 @@ type CandidateStatus struct {
 	// halted says why the candidate was halted. Unset otherwise.
 	// +optional
 	Halted *HaltedStatus `json:"halted,omitempty"`
+}
+
+// UnknownAuthor is a change whose author the operator cannot identify.
+type UnknownAuthor struct {
+	// cause is Changed, NotCopied, Missing, Reverted, AdoptedChanged, TooManyAuthors or Program.
+	Cause UnknownAuthorCause `json:"cause"`
+	// kind is ConfigMap or Secret. Unset for other changes.
+	// +optional
+	Kind ConfigKind `json:"kind,omitempty"`
+	// name is the name of the object, or the username of the program.
+	// +optional
+	Name string `json:"name,omitempty"`
+}
+
+// UnknownAuthorCause is why the author of a change is unknown.
+type UnknownAuthorCause string
+
+// Values of UnknownAuthorCause.
+const (
+	// CauseChanged: the webhook did not record who changed the data of a ConfigMap or Secret.
+	CauseChanged UnknownAuthorCause = "Changed"
+	// CauseNotCopied: the Pods use a ConfigMap or Secret without a copy, so anybody can change it.
+	CauseNotCopied UnknownAuthorCause = "NotCopied"
+	// CauseMissing: an optional ConfigMap or Secret does not exist, and somebody may have deleted it.
+	CauseMissing UnknownAuthorCause = "Missing"
+	// CauseReverted: somebody changed a ConfigMap or Secret of an earlier candidate back to the active data.
+	CauseReverted UnknownAuthorCause = "Reverted"
+	// CauseAdoptedChanged: the adopted Deployment changed after the Release adopted it.
+	CauseAdoptedChanged UnknownAuthorCause = "AdoptedChanged"
+	// CauseTooManyAuthors: the status cannot hold all authors of the ConfigMaps and Secrets.
+	CauseTooManyAuthors UnknownAuthorCause = "TooManyAuthors"
+	// CauseProgram: a program changed the Release for an unknown person.
+	CauseProgram UnknownAuthorCause = "Program"
+)
+
+// Is reports whether u is not nil and has this cause.
+func (u *UnknownAuthor) Is(cause UnknownAuthorCause) bool { return u != nil && u.Cause == cause }
+
+// String completes the sentence "It is unknown who changed". No code reads it.
+func (u *UnknownAuthor) String() string {
+	object := string(u.Kind) + " " + u.Name
+	switch u.Cause {
+	case CauseNotCopied:
+		return object + ", which is not copied"
+	case CauseMissing:
+		return object + ", which does not exist"
+	case CauseReverted:
+		return object + " back to the active data"
+	case CauseAdoptedChanged:
+		return "Deployment " + u.Name
+	case CauseTooManyAuthors:
+		return "the ConfigMaps and Secrets"
+	case CauseProgram:
+		return "this release through " + u.Name
+	}
+	return object
 }
 
 // CandidateSize defines how many Pods a candidate should have.

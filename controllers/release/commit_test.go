@@ -14,6 +14,8 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -26,27 +28,27 @@ import (
 
 // approvedByRBAC returns a Release whose first candidate can be promoted. The only approval is
 // from user, whose permission comes from RBAC.
-func approvedByRBAC(t *testing.T, user string, changes ...func(*rollout.World)) *rollout.World {
+func approvedByRBAC(t *testing.T, user string, changes ...func(*world.World)) *world.World {
 	t.Helper()
 	template := corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "v1"}}}}
-	ready := rollout.Endpoints{Blue: 1}
-	s := &rollout.World{
-		Now: time.Unix(1e9, 0), Cluster: "c1", Revision: "r1", SpecRevision: "r1", Gate: rollout.Gate{Intact: true},
+	ready := world.Endpoints{Blue: 1}
+	s := &world.World{
+		Now: time.Unix(1e9, 0), Cluster: "c1", Revision: "r1", SpecRevision: "r1", Gate: world.Gate{Intact: true},
 		Release: v1alpha1.Release{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop", UID: "u1", Generation: 1, Finalizers: []string{v1alpha1.Finalizer}},
 			Spec:       v1alpha1.ReleaseSpec{Template: template, Services: []v1alpha1.ServiceRef{{Name: "shop"}}, ProgressDeadlineSeconds: 600},
 		},
 		Policies: []approval.Policy{{Name: "p", ValidFor: time.Hour, MinDistinctApprovers: 1, Rules: []approval.Rule{{Name: "owner", RequiredApprovals: 1, RBAC: true}}}},
-		Authors:  rollout.Authors{Names: []string{"dev"}, Known: true},
-		Blue: rollout.Workload{
+		Authors:  world.Authors{Names: []string{"dev"}, Known: true},
+		Blue: world.Workload{
 			Exists: true, Name: "shop-blue", ResourceVersion: "1", Revision: "r1", Template: template, TemplateHash: "h1",
 			Replicas: 1, Settled: true, Total: 1, Updated: 1, Ready: 1, Available: 1,
-			Pods: []rollout.Pod{{Name: "shop-blue-0", Revision: "r1", Ready: true, Images: map[string]string{"app": "v1"}}},
+			Pods: []world.Pod{{Name: "shop-blue-0", Revision: "r1", Ready: true, Images: map[string]string{"app": "v1"}}},
 		},
-		Services: []rollout.Service{{
+		Services: []world.Service{{
 			Name: "shop", Exists: true, Owner: "shop", Listed: true, ResourceVersion: "1", Unrouted: true,
 			Selector: map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: v1alpha1.ColorNone},
-			Preview: rollout.Preview{
+			Preview: world.Preview{
 				Name: "shop-preview", Exists: true, ResourceVersion: "1", Color: v1alpha1.Blue, Endpoints: ready,
 				Selector: map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: string(v1alpha1.Blue)},
 			},
@@ -71,10 +73,10 @@ func approvedByRBAC(t *testing.T, user string, changes ...func(*rollout.World)) 
 // intactGate passes each test.
 type intactGate struct{ Gate }
 
-func (intactGate) Try(context.Context) rollout.Gate { return rollout.Gate{Intact: true} }
+func (intactGate) Try(context.Context) world.Gate { return world.Gate{Intact: true} }
 
 // decide returns the confirmed decision. The API server has no Pod of an earlier revision.
-func decide(ctx context.Context, authorizer Authorizer, w *rollout.World) (rollout.Decision, error) {
+func decide(ctx context.Context, authorizer Authorizer, w *world.World) (effect.Decision, error) {
 	r := &Reconciler{Authorizer: authorizer, Gate: intactGate{}, Live: fake.NewClientBuilder().Build()}
 	return r.confirm(ctx, *w, rollout.Decide(*w))
 }
@@ -82,8 +84,8 @@ func decide(ctx context.Context, authorizer Authorizer, w *rollout.World) (rollo
 // I14: A rollback reads the Pods of the color that it enters, but never waits for the self-test.
 func TestRollbackDoesNotTestTheGate(t *testing.T) {
 	r := &Reconciler{Live: fake.NewClientBuilder().Build()} // it has no gate to test
-	rollback := rollout.Decision{Enters: v1alpha1.Blue, Actions: []rollout.Action{rollout.ShiftTraffic{To: v1alpha1.Blue}}}
-	if _, err := r.confirm(t.Context(), rollout.World{}, rollback); err != nil {
+	rollback := effect.Decision{Enters: v1alpha1.Blue, Actions: []effect.Action{effect.ShiftTraffic{To: v1alpha1.Blue}}}
+	if _, err := r.confirm(t.Context(), world.World{}, rollback); err != nil {
 		t.Error(err)
 	}
 }
@@ -123,7 +125,7 @@ func TestRBACIsAskedBeforeAPromotion(t *testing.T) {
 }
 
 func TestBreakGlassDoesNotWaitForRBAC(t *testing.T) {
-	s := approvedByRBAC(t, "unanswered", func(s *rollout.World) {
+	s := approvedByRBAC(t, "unanswered", func(s *world.World) {
 		s.Policies[0].Rules[0].RequiredApprovals = 2
 		s.Policies[0].BreakGlass = &approval.BreakGlass{Groups: []string{"oncall"}, ReviewWithin: time.Hour}
 	})
@@ -139,14 +141,14 @@ func TestBreakGlassDoesNotWaitForRBAC(t *testing.T) {
 // Constant changes of the metadata delay promotions, because votes are metadata, but nothing
 // else. If two operators decide from the same status, only one of them can commit.
 func TestCommitFailsForAnOutdatedDecision(t *testing.T) {
-	promotion := []rollout.Action{rollout.ShiftTraffic{Epoch: 1, To: v1alpha1.Blue, Policies: []approval.Policy{}}}
+	promotion := []effect.Action{effect.ShiftTraffic{Epoch: 1, To: v1alpha1.Blue, Policies: []approval.Policy{}}}
 	label := func(rel *v1alpha1.Release) { rel.Labels = map[string]string{"note": "x"} }
 	scale := func(rel *v1alpha1.Release) { rel.Spec.Replicas = new(int32(7)) }
 	status := func(rel *v1alpha1.Release) { rel.Status.Writes++ }
 	for name, tc := range map[string]struct {
 		writes    int64
 		meanwhile func(*v1alpha1.Release)
-		actions   []rollout.Action
+		actions   []effect.Action
 		same      bool
 		conflict  bool
 	}{
@@ -154,10 +156,10 @@ func TestCommitFailsForAnOutdatedDecision(t *testing.T) {
 		"sec/76 a label":   {writes: 3, meanwhile: label},
 		"sec/76 the scale": {writes: 3, meanwhile: scale},
 		"the status":       {writes: 3, meanwhile: status, conflict: true},
-		"the status, and only actions are decided": {writes: 3, meanwhile: status, actions: []rollout.Action{rollout.AddFinalizer{}}, same: true, conflict: true},
+		"the status, and only actions are decided": {writes: 3, meanwhile: status, actions: []effect.Action{effect.AddFinalizer{}}, same: true, conflict: true},
 		"a promotion, and nothing happens":         {writes: 3, actions: promotion},
 		"a promotion, and metadata change":         {writes: 3, meanwhile: label, actions: promotion, conflict: true},
-		"only actions are decided":                 {writes: 3, actions: []rollout.Action{rollout.AddFinalizer{}}, same: true},
+		"only actions are decided":                 {writes: 3, actions: []effect.Action{effect.AddFinalizer{}}, same: true},
 		"the first write":                          {},
 		"the first write, and metadata change":     {meanwhile: label, conflict: true},
 	} {
@@ -184,7 +186,7 @@ func TestCommitFailsForAnOutdatedDecision(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			decision := rollout.Decision{Status: *read.Status.DeepCopy(), Actions: tc.actions}
+			decision := effect.Decision{Status: *read.Status.DeepCopy(), Actions: tc.actions}
 			if !tc.same {
 				decision.Status.Approvals = "1/1"
 			}
@@ -217,14 +219,14 @@ func asServer(ctx context.Context, c client.Client, sub string, o client.Object,
 
 // Only a promotion that has moved no traffic needs the gate and the permission of the approvers.
 func TestPromotes(t *testing.T) {
-	shift := rollout.ShiftTraffic{Epoch: 1, To: v1alpha1.Blue, Policies: []approval.Policy{}}
+	shift := effect.ShiftTraffic{Epoch: 1, To: v1alpha1.Blue, Policies: []approval.Policy{}}
 	begun, back := shift, shift
 	begun.Begun, back.Policies = true, nil
 	for name, tc := range map[string]struct {
-		action rollout.Action
+		action effect.Action
 		want   bool
 	}{"promotion": {shift, true}, "promotion that has begun": {begun, false}, "rollback": {back, false}} {
-		if got := (rollout.Decision{Actions: []rollout.Action{tc.action}}).Promotes(); got != tc.want {
+		if got := (effect.Decision{Actions: []effect.Action{tc.action}}).Promotes(); got != tc.want {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}

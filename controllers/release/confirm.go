@@ -14,6 +14,8 @@ import (
 	"github.com/countersign/countersign/controllers/process/access"
 	"github.com/countersign/countersign/controllers/release/observe"
 	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 )
 
@@ -37,7 +39,7 @@ type Authorizer interface {
 // If RBAC does not answer about a reviewer, only the review waits.
 //
 //guard:i1
-func (r *Reconciler) confirm(ctx context.Context, w rollout.World, d rollout.Decision) (rollout.Decision, error) {
+func (r *Reconciler) confirm(ctx context.Context, w world.World, d effect.Decision) (effect.Decision, error) {
 	reviews := reviewed(w.Release.Status, d.Status)
 	if d.Enters == "" && !reviews {
 		return d, nil
@@ -58,7 +60,7 @@ func (r *Reconciler) confirm(ctx context.Context, w rollout.World, d rollout.Dec
 	}
 	rbac.Wait()
 	if err := cmp.Or(votesErr, podsErr); err != nil {
-		return rollout.Decision{}, err
+		return effect.Decision{}, err
 	}
 	confirmed := rollout.Decide(w)
 	confirmed.WakeBy(d.WakeAt)
@@ -84,7 +86,7 @@ func reviewed(before, after v1alpha1.ReleaseStatus) bool {
 // authorizeVotes removes the permissions that voters have lost since they voted.
 //
 //guard:i6
-func (r *Reconciler) authorizeVotes(ctx context.Context, w *rollout.World) (err error) {
+func (r *Reconciler) authorizeVotes(ctx context.Context, w *world.World) (err error) {
 	for i := range w.Votes {
 		v := &w.Votes[i]
 		if v.Permitted, err = r.stillPermitted(ctx, access.Person{User: v.User, Groups: v.Groups}, w.Release.Namespace, v.Permitted); err != nil {
@@ -97,7 +99,7 @@ func (r *Reconciler) authorizeVotes(ctx context.Context, w *rollout.World) (err 
 // authorizeReviews does the same for the reviewers of a break-glass. Without an answer, a reviewer has no permission.
 //
 //guard:i6
-func (r *Reconciler) authorizeReviews(ctx context.Context, w *rollout.World) (first error) {
+func (r *Reconciler) authorizeReviews(ctx context.Context, w *world.World) (first error) {
 	for i := range w.Reviews {
 		v := &w.Reviews[i]
 		still, err := r.stillPermitted(ctx, access.Person{User: v.User, Groups: v.Groups}, w.Release.Namespace, v.Permitted)

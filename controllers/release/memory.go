@@ -11,7 +11,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/act"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -28,7 +28,7 @@ type learned struct {
 	// refused is the last write that the API server refused, for the spec of this generation.
 	refused    string
 	generation int64
-	written    map[v1alpha1.Color]rollout.Written
+	written    map[v1alpha1.Color]world.Written
 	outdated   []string
 	postponed  time.Time // since when the operator postpones a write of the status
 	// unread is since when reads fail, and readAgain when they last began to succeed again.
@@ -52,7 +52,7 @@ func (m *memory) forget(release types.NamespacedName) { m.releases.Delete(releas
 // operator could not read the Pods is a break, too.
 //
 //guard:i3
-func (m *memory) recall(w *rollout.World, watched time.Time) {
+func (m *memory) recall(w *world.World, watched time.Time) {
 	l := m.of(&w.Release)
 	if w.PostponedSince = l.postponed; l.generation == w.Release.Generation {
 		w.Refused = l.refused
@@ -78,7 +78,7 @@ func (m *memory) unreadSince(rel *v1alpha1.Release, now time.Time) time.Time {
 func (m *memory) read(rel *v1alpha1.Release) { m.of(rel).unread = time.Time{} }
 
 // committed remembers whether the write of the status is done or postponed.
-func (m *memory) committed(w *rollout.World, postponed bool) {
+func (m *memory) committed(w *world.World, postponed bool) {
 	if l := m.of(&w.Release); !postponed {
 		l.postponed = time.Time{}
 	} else if l.postponed.IsZero() {
@@ -99,7 +99,7 @@ func (m *memory) wrote(rel *v1alpha1.Release, actor *act.Actor) {
 // outdated reports whether a World has a Deployment from before the operator scaled it.
 //
 //guard:i2
-func (m *memory) outdated(w *rollout.World) bool {
+func (m *memory) outdated(w *world.World) bool {
 	versions := m.of(&w.Release).outdated
 	return slices.Contains(versions, w.Blue.ResourceVersion) || slices.Contains(versions, w.Green.ResourceVersion)
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/process/access"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -27,8 +27,8 @@ func (r rbac) Permits(_ context.Context, who access.Person, namespace, rule stri
 }
 
 func TestLostPermissionsAreRemovedFromVotes(t *testing.T) {
-	newWorld := func() *rollout.World {
-		return &rollout.World{
+	newWorld := func() *world.World {
+		return &world.World{
 			Release: v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop"}},
 			Votes: []approval.Vote{
 				{User: "bob", Groups: []string{"team"}, Permitted: []string{"p.a", "p.b"}},

@@ -17,6 +17,9 @@ import (
 	"github.com/countersign/countersign/controllers/rules/identity"
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/status"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -42,7 +45,7 @@ const maxBackoff = 10 * time.Second
 // Reporter reports committed decisions as events, metrics and traces.
 type Reporter interface {
 	// Report reports one committed decision.
-	Report(rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, notices []rollout.Notice)
+	Report(rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, notices []effect.Notice)
 	// Conflict counts a write that failed because the object had changed.
 	Conflict()
 	// Gone removes the metrics of a deleted Release.
@@ -52,9 +55,9 @@ type Reporter interface {
 // Gate reports whether the admission policies and the webhook still protect votes.
 type Gate interface {
 	// State returns the result of the last self-test.
-	State() rollout.Gate
+	State() world.Gate
 	// Try tests the gate for a promotion, and returns its state.
-	Try(ctx context.Context) rollout.Gate
+	Try(ctx context.Context) world.Gate
 }
 
 // Reconciler reconciles Releases. It makes no decisions of its own: rollout.Decide does.
@@ -124,9 +127,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 // read returns everything that a decision depends on.
 //
 //guard:i1
-func (r *Reconciler) read(ctx context.Context, rel *v1alpha1.Release) (rollout.World, error) {
+func (r *Reconciler) read(ctx context.Context, rel *v1alpha1.Release) (world.World, error) {
 	// The gate comes first. A new leader may still have old keys, and its gate is not intact until it has the current ones.
-	var gate rollout.Gate
+	var gate world.Gate
 	if r.Gate != nil {
 		gate = r.Gate.State()
 	}
@@ -147,7 +150,7 @@ func (r *Reconciler) read(ctx context.Context, rel *v1alpha1.Release) (rollout.W
 // apply commits a decision, acts on it, and reports it.
 //
 //guard:i9
-func (r *Reconciler) apply(ctx context.Context, rel *v1alpha1.Release, w *rollout.World, decision rollout.Decision) (reconcile.Result, error) {
+func (r *Reconciler) apply(ctx context.Context, rel *v1alpha1.Release, w *world.World, decision effect.Decision) (reconcile.Result, error) {
 	before := rel.Status
 	decision, postponed := rollout.Postpone(w, decision)
 	if err := r.commit(ctx, rel, decision); err != nil {
@@ -165,12 +168,12 @@ func (r *Reconciler) apply(ctx context.Context, rel *v1alpha1.Release, w *rollou
 //
 //guard:i12
 func (r *Reconciler) report(
-	ctx context.Context, rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, decision rollout.Decision, err error,
+	ctx context.Context, rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, decision effect.Decision, err error,
 ) (reconcile.Result, error) {
 	over := r.memory.record(rel, err)
 	notices := decision.Notices
 	if act.IsRefused(err) {
-		notices = append(slices.Clone(notices), rollout.WriteRefused(err.Error()))
+		notices = append(slices.Clone(notices), effect.WriteRefused(err.Error()))
 	}
 	if r.Reporter != nil && (len(notices) > 0 || r.memory.of(rel).postponed.IsZero()) {
 		r.Reporter.Report(rel, before, notices)
@@ -199,7 +202,7 @@ func (r *Reconciler) report(
 // because people and programs can change labels, annotations or the scale at any time.
 //
 //guard:i7
-func (r *Reconciler) commit(ctx context.Context, rel *v1alpha1.Release, d rollout.Decision) error {
+func (r *Reconciler) commit(ctx context.Context, rel *v1alpha1.Release, d effect.Decision) error {
 	if equality.Semantic.DeepEqual(rel.Status, d.Status) {
 		if len(d.Actions) == 0 {
 			return nil
@@ -247,7 +250,7 @@ const unreadFor = 5 * time.Second
 //guard:i12
 func (r *Reconciler) unread(ctx context.Context, rel *v1alpha1.Release, err error) (reconcile.Result, error) {
 	if now := r.Now(); now.Sub(r.memory.unreadSince(rel, now)) >= unreadFor {
-		before, d := rel.Status, rollout.Unread(rel, err.Error(), now)
+		before, d := rel.Status, status.Unread(rel, err.Error(), now)
 		if r.commit(ctx, rel, d) == nil && r.Reporter != nil {
 			r.Reporter.Report(rel, before, d.Notices)
 		}
@@ -270,7 +273,7 @@ func (r *Reconciler) retryAfter(err error) (reconcile.Result, error) {
 }
 
 // wake schedules the next reconcile if time alone will change the decision.
-func (r *Reconciler) wake(d rollout.Decision) reconcile.Result {
+func (r *Reconciler) wake(d effect.Decision) reconcile.Result {
 	if d.WakeAt.IsZero() {
 		return reconcile.Result{}
 	}

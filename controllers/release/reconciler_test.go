@@ -17,7 +17,8 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release"
 	"github.com/countersign/countersign/controllers/rules/receipt"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/go-logr/logr/funcr"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -41,7 +42,7 @@ type rig struct {
 	release.Reconciler
 	// log contains all steps in order.
 	log      []string
-	reported []rollout.Notice
+	reported []effect.Notice
 	refuse   map[string]error
 	now      time.Time
 }
@@ -102,15 +103,15 @@ func (r *rig) done(what string) error {
 
 // The rig also implements checks.Runner and Reporter.
 
-func (r *rig) Sync(_ types.NamespacedName, runs []rollout.CheckRun) {
+func (r *rig) Sync(_ types.NamespacedName, runs []effect.CheckRun) {
 	r.log = append(r.log, fmt.Sprintf("sync %d", len(runs)))
 }
-func (r *rig) Results(types.NamespacedName) []rollout.CheckResult { return nil }
-func (r *rig) Since() time.Time                                   { return time.Time{} }
-func (r *rig) Forget(types.NamespacedName)                        { r.log = append(r.log, "forget") }
-func (r *rig) Conflict()                                          { r.log = append(r.log, "conflict") }
-func (r *rig) Gone(types.NamespacedName)                          { r.log = append(r.log, "gone") }
-func (r *rig) Report(_ *v1alpha1.Release, _ v1alpha1.ReleaseStatus, notices []rollout.Notice) {
+func (r *rig) Results(types.NamespacedName) []world.CheckResult { return nil }
+func (r *rig) Since() time.Time                                 { return time.Time{} }
+func (r *rig) Forget(types.NamespacedName)                      { r.log = append(r.log, "forget") }
+func (r *rig) Conflict()                                        { r.log = append(r.log, "conflict") }
+func (r *rig) Gone(types.NamespacedName)                        { r.log = append(r.log, "gone") }
+func (r *rig) Report(_ *v1alpha1.Release, _ v1alpha1.ReleaseStatus, notices []effect.Notice) {
 	r.log = append(r.log, fmt.Sprintf("report %d", len(notices)))
 	r.reported = notices
 }
@@ -247,7 +248,7 @@ func TestRefusedWriteIsReported(t *testing.T) {
 				t.Errorf("got %v", err)
 			}
 			last := r.reported[len(r.reported)-1]
-			if reported := last.Reason == rollout.NoticeWriteRefused && last.Warning; reported != tc.reported {
+			if reported := last.Reason == effect.NoticeWriteRefused && last.Warning; reported != tc.reported {
 				t.Errorf("it reports %+v", r.reported)
 			}
 			if tc.reported && !strings.Contains(last.Message, tc.with.Error()+". The operator keeps retrying") {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/go-logr/logr/funcr"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/log"
@@ -17,9 +17,9 @@ import (
 
 // reviewedByRBAC returns a Release with a reviewed break-glass. The reviewer's permission comes
 // from RBAC.
-func reviewedByRBAC(user string) *rollout.World {
+func reviewedByRBAC(user string) *world.World {
 	now := time.Unix(1e9, 0)
-	return &rollout.World{
+	return &world.World{
 		Now: now,
 		Release: v1alpha1.Release{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop"},

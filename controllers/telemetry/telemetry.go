@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -30,7 +30,7 @@ const noteLimit = 1024
 
 // Notifier sends events to a system outside the cluster.
 type Notifier interface {
-	Notify(*v1alpha1.Release, rollout.Notice)
+	Notify(*v1alpha1.Release, effect.Notice)
 }
 
 // Reporter reports decisions. It never blocks the reconciler.
@@ -48,7 +48,7 @@ type Reporter struct {
 }
 
 // Report reports one committed decision.
-func (r *Reporter) Report(rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, notices []rollout.Notice) {
+func (r *Reporter) Report(rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, notices []effect.Notice) {
 	stages := ended(&before, &rel.Status, r.Now())
 	r.measure(rel, before, stages)
 	r.Traces.send(rel, &before, stages)
@@ -62,7 +62,7 @@ func (r *Reporter) Report(rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, 
 			link = "\n" + rel.Status.URL // on its own line, because many messages end with a command
 		}
 		note := strings.ToValidUTF8(n.Message[:min(len(n.Message), noteLimit-len(link))], "") + link
-		if n.Warning || !rollout.Routine(n.Reason) {
+		if n.Warning || !effect.Routine(n.Reason) {
 			r.Recorder.Eventf(rel, nil, kind, n.Reason, action(n), "%s", note)
 		}
 		r.Log.WithValues(rel.LogValues()...).Info(n.Message, "reason", n.Reason)
@@ -74,7 +74,7 @@ func (r *Reporter) Report(rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, 
 
 // action returns a different action for each message. Kubernetes merges events with the same
 // reason and action, and keeps only the first note.
-func action(n rollout.Notice) string {
+func action(n effect.Notice) string {
 	sum := sha256.Sum256([]byte(n.Message))
 	return n.Reason + "-" + hex.EncodeToString(sum[:8])
 }

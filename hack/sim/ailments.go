@@ -6,14 +6,14 @@ package sim
 import (
 	"time"
 
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 )
 
 // ailment makes all Pods of an image fail for a time, although Kubernetes does nothing to them. Pods that give
 // wrong answers or none stay ready. Those that refuse connections have crashed.
 type ailment struct {
-	fault rollout.CheckFault
+	fault world.CheckFault
 	until time.Time
 }
 
@@ -25,7 +25,7 @@ func (s *sim) infect() {
 		return
 	}
 	active, previous := s.oracle.offered[rel.Status.Active.Digest].image, s.oracle.offered[rel.Status.Previous.Digest].image
-	fault := []rollout.CheckFault{rollout.WrongAnswer, rollout.WrongAnswer, rollout.NoAnswer, rollout.Refused}[a.rng.IntN(4)]
+	fault := []world.CheckFault{world.WrongAnswer, world.WrongAnswer, world.NoAnswer, world.Refused}[a.rng.IntN(4)]
 	lasts := seconds(5 + a.rng.IntN(90))
 	switch a.rng.IntN(6) {
 	case 0:
@@ -41,7 +41,7 @@ func (s *sim) infect() {
 	}
 }
 
-func (s *sim) ail(image string, fault rollout.CheckFault, lasts time.Duration) {
+func (s *sim) ail(image string, fault world.CheckFault, lasts time.Duration) {
 	s.logf("%s has fault %d for %s", image, fault, lasts)
 	s.ailments[image] = ailment{fault, s.clock.Add(lasts)}
 	s.oracle.examine(image)

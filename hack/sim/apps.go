@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -61,38 +61,38 @@ func (s *sim) gotTraffic(p *corev1.Pod) {
 }
 
 // symptom returns what all Pods of an image do wrong now, or 0.
-func (s *sim) symptom(image string) rollout.CheckFault {
+func (s *sim) symptom(image string) world.CheckFault {
 	if a := s.ailments[image]; s.clock.Before(a.until) {
 		return a.fault
 	}
 	at := s.sickAt[image]
 	switch behaviour, sick := behaviorOf(image), !at.IsZero() && !s.clock.Before(at); {
 	case behaviour == failsTest, behaviour == sickLater && sick:
-		return rollout.WrongAnswer
+		return world.WrongAnswer
 	case behaviour == badStart, behaviour == unreadyLater && sick:
-		return rollout.Refused
+		return world.Refused
 	case behaviour == hangsLater && sick:
-		return rollout.NoAnswer
+		return world.NoAnswer
 	}
 	return 0
 }
 
 // answer returns how the Pod at an address fails a request now, or 0.
-func (s *sim) answer(ip string) rollout.CheckFault {
+func (s *sim) answer(ip string) world.CheckFault {
 	facts := s.podAt[ip]
 	switch {
 	case facts.silent:
 		s.oracle.askedInVain, s.oracle.unwellAt = max(s.oracle.askedInVain, facts.leftAt), s.oracle.elapsed
 		if s.pods[facts.name] == nil || !facts.lostAt.IsZero() {
-			return rollout.NoAnswer
+			return world.NoAnswer
 		}
-		return rollout.Refused
+		return world.Refused
 	case s.clock.Before(facts.crashedUntil):
 		s.oracle.unwellAt = s.oracle.elapsed
-		return rollout.Refused
+		return world.Refused
 	case behaviorOf(facts.image) == flaky && !s.calm && crc32.ChecksumIEEE(fmt.Append(nil, facts.name, s.clock.Unix()/5))%8 == 0:
 		s.oracle.healthOf(facts.image).failed, s.oracle.unwellAt = true, s.oracle.elapsed
-		return rollout.WrongAnswer
+		return world.WrongAnswer
 	}
 	return s.oracle.examine(facts.image).fault
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/checks"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"k8s.io/apimachinery/pkg/types"
 )
 
@@ -99,11 +99,11 @@ func (s *sim) ask(run checks.Run, t checks.Target) checks.Answer {
 	declared := run.Stage == v1alpha1.StageBeforeSwitch || run.Stage == v1alpha1.StageAfterSwitch
 	switch {
 	case s.blindBy(networkCut):
-		return checks.Answer{Fault: rollout.NoAnswer}
+		return checks.Answer{Fault: world.NoAnswer}
 	case s.blindBy(noData) && declared:
 		return checks.Answer{Unclear: true}
 	case t.Port != s.podAt[t.IP].port:
-		return checks.Answer{Fault: rollout.Refused}
+		return checks.Answer{Fault: world.Refused}
 	}
 	return checks.Answer{Fault: s.answer(t.IP)}
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -37,7 +37,7 @@ type health struct {
 	// failed is true once its Pods have failed by their own fault, or have all been missing for too long.
 	failed bool
 	// fault is what all its Pods do wrong now, and since is when that began.
-	fault rollout.CheckFault
+	fault world.CheckFault
 	since time.Duration
 	// downAt is since when none of its Pods is ready, or zero.
 	downAt time.Time
@@ -194,8 +194,8 @@ func (o *oracle) automatic(actor string, a *v1alpha1.ActiveStatus, sw *v1alpha1.
 	h, known := o.healthOf(image), o.elapsed-o.sinceDecision(actor)-notice
 	checked := len(a.AfterSwitch)+len(sw.To.AfterSwitch) > 0 && o.blindAt < known
 	// Without an answer from the active Pods, the operator's network can be why the target is silent.
-	visible := h.fault != rollout.NoAnswer || len(a.AfterSwitch) > 0 && o.unwellAt < known || o.steadyPods(a.Color)
-	if h.fault != 0 && h.since < known && checked && visible && h.fault != rollout.Refused {
+	visible := h.fault != world.NoAnswer || len(a.AfterSwitch) > 0 && o.unwellAt < known || o.steadyPods(a.Color)
+	if h.fault != 0 && h.since < known && checked && visible && h.fault != world.Refused {
 		o.sim.violate("I11", "epoch %d rolls back to %s, which has had fault %d for %s", sw.Epoch, image, h.fault, o.elapsed-h.since)
 	}
 	d := o.sim.deployment(a.Color)

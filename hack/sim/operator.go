@@ -17,7 +17,8 @@ import (
 	"github.com/countersign/countersign/controllers/release/observe"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/receipt"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -247,7 +248,7 @@ func (o *operator) crashed(where string) {
 }
 
 // Report implements release.Reporter.
-func (o *operator) Report(_ *v1alpha1.Release, _ v1alpha1.ReleaseStatus, notices []rollout.Notice) {
+func (o *operator) Report(_ *v1alpha1.Release, _ v1alpha1.ReleaseStatus, notices []effect.Notice) {
 	for _, n := range notices {
 		o.sim.seen.notice(n.Reason)
 		if n.Message == "" {
@@ -271,8 +272,8 @@ var _ client.Reader = &modelClient{}
 // deleted.
 type intactGate struct{}
 
-func (intactGate) State() rollout.Gate              { return rollout.Gate{Intact: true} }
-func (intactGate) Try(context.Context) rollout.Gate { return rollout.Gate{Intact: true} }
+func (intactGate) State() world.Gate              { return world.Gate{Intact: true} }
+func (intactGate) Try(context.Context) world.Gate { return world.Gate{Intact: true} }
 
 // operatorGate is the self-test of one operator. Sometimes it gets no answer.
 type operatorGate struct {
@@ -280,11 +281,11 @@ type operatorGate struct {
 	operator *operator
 }
 
-func (g operatorGate) Try(ctx context.Context) rollout.Gate {
+func (g operatorGate) Try(ctx context.Context) world.Gate {
 	s := g.operator.sim
 	if !s.calm && s.chance(2*s.weather.serverError) {
 		s.seen.add("self-tests without an answer")
-		return rollout.Gate{Untested: true, Why: "the API server does not answer"}
+		return world.Gate{Untested: true, Why: "the API server does not answer"}
 	}
 	gate := g.Gate.Try(ctx)
 	g.operator.run.tested = gate.Intact

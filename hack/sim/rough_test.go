@@ -6,7 +6,7 @@ package sim
 import (
 	"testing"
 
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 )
 
 // TestRoughLives runs a few seeds with much higher rates of one kind of fault than in TestSeeds. No
@@ -47,7 +47,7 @@ func through(t *testing.T, seed uint64, rough func(*weather)) int {
 	for range s.weather.steps {
 		s.step()
 	}
-	got := s.seen.notices[rollout.NoticeTrafficSwitched]
+	got := s.seen.notices[effect.NoticeTrafficSwitched]
 	s.settleDown()
 	return got
 }

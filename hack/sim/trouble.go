@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
@@ -90,7 +90,7 @@ func (s *sim) rollBackUnhealthy() {
 	s.promoteChecked(image, 200)
 	trouble := s.rng.IntN(3)
 	if previous := s.oracle.offered[before].image; trouble == 0 {
-		s.ail(previous, rollout.WrongAnswer, time.Hour)
+		s.ail(previous, world.WrongAnswer, time.Hour)
 		s.expect("an alert about both colors", stalledBy(v1alpha1.ReasonRollbackImpossible))
 		s.ail(previous, 0, 0)
 		s.seen.add("rollbacks after the previous revision recovered")

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
@@ -292,7 +292,7 @@ func (s *sim) container(p *corev1.Pod) corev1.ContainerStatus {
 	}
 	st.ImageID = s.imageID(p)
 	// The Pods of badStart and unreadyLater keep running, and only their readiness probe fails.
-	fails := s.oracle.examine(facts.image).fault == rollout.Refused
+	fails := s.oracle.examine(facts.image).fault == world.Refused
 	if s.clock.Before(facts.crashedUntil) || fails && s.clock.Before(s.ailments[facts.image].until) {
 		st.State.Terminated = &corev1.ContainerStateTerminated{ExitCode: 1, Reason: "Error"}
 		return st

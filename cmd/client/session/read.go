@@ -13,10 +13,9 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/controllers/process/footprint"
-	"github.com/countersign/countersign/controllers/release/observe"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/identity"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
@@ -55,7 +54,7 @@ func (s *Session) World(ctx context.Context, name string) (*view.World, error) {
 	}
 	for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
 		d := &appsv1.Deployment{}
-		if ok, err := s.optional(ctx, w, rollout.WorkloadName(name, c), d, "deployments"); err != nil {
+		if ok, err := s.optional(ctx, w, world.WorkloadName(name, c), d, "deployments"); err != nil {
 			return nil, err
 		} else if ok {
 			w.Deployments[c] = d
@@ -160,7 +159,7 @@ func (s *Session) Contents(ctx context.Context, w *view.World) error {
 // Records reads the revisions with these digests from the revision history. It leaves out data that does not
 // match the hash in the status, because people can write ControllerRevisions.
 func (s *Session) Records(ctx context.Context, w *view.World, digests ...string) error {
-	w.Records = map[string]rollout.RevisionRecord{}
+	w.Records = map[string]world.RevisionRecord{}
 	for _, past := range w.Release.Status.Revisions {
 		if !slices.Contains(digests, past.Digest) {
 			continue
@@ -169,8 +168,8 @@ func (s *Session) Records(ctx context.Context, w *view.World, digests ...string)
 		if _, err := s.optional(ctx, w, past.Revision, stored, "controllerrevisions"); err != nil {
 			return err
 		}
-		var record rollout.RevisionRecord
-		if !observe.Readable(stored.Data.Raw) || json.Unmarshal(stored.Data.Raw, &record) != nil {
+		var record world.RevisionRecord
+		if !world.Readable(stored.Data.Raw) || json.Unmarshal(stored.Data.Raw, &record) != nil {
 			continue
 		}
 		if hash, err := digest.RecordHash(record.Content, record.Template); err != nil || hash != past.Hash {

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/telemetry/notify"
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -49,7 +49,7 @@ func TestRelay(t *testing.T) {
 	go func() { _ = sender.Start(t.Context()) }()
 	rel := &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop"}}
 	rel.Status.Phase, rel.Status.URL = v1alpha1.PhaseAwaitingApproval, rel.PageURL("https://countersign.example.com")
-	sender.Notify(rel, rollout.Notice{Reason: rollout.NoticeChecksPassed})
+	sender.Notify(rel, effect.Notice{Reason: effect.NoticeChecksPassed})
 	for _, begins := range []string{`/slack {"text":`, `/teams {"attachments":`} {
 		select {
 		case got := <-posts:

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 const (
@@ -95,9 +95,9 @@ func (g *guard) unverified(system string) string {
 
 // judge combines the state of all guards. It reports the first guard with a problem. Guards are
 // sorted so that the cause comes first.
-func (t *Tester) judge() rollout.Gate {
+func (t *Tester) judge() world.Gate {
 	if len(t.guards) == 0 {
-		return rollout.Gate{Untested: true, Why: "the gate has not been tested yet"}
+		return world.Gate{Untested: true, Why: "the gate has not been tested yet"}
 	}
 	for _, g := range t.guards {
 		if g.fault != nil {
@@ -106,14 +106,14 @@ func (t *Tester) judge() rollout.Gate {
 	}
 	for _, g := range t.guards {
 		if g.silent() {
-			return rollout.Gate{Untested: true, Why: g.unverified(t.SystemNamespace)}
+			return world.Gate{Untested: true, Why: g.unverified(t.SystemNamespace)}
 		}
 	}
-	return rollout.Gate{Intact: true}
+	return world.Gate{Intact: true}
 }
 
-func broken(guard string, fault error) rollout.Gate {
-	return rollout.Gate{Why: guard + ": " + fault.Error()}
+func broken(guard string, fault error) world.Gate {
+	return world.Gate{Why: guard + ": " + fault.Error()}
 }
 
 // answered reports whether every guard has answered the last test.

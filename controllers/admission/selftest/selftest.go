@@ -37,7 +37,7 @@ import (
 	"github.com/countersign/countersign/config/policy"
 	"github.com/countersign/countersign/controllers/admission/keys"
 	"github.com/countersign/countersign/controllers/rules/receipt"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/tools/events"
@@ -95,7 +95,7 @@ type Tester struct {
 
 	mu       sync.Mutex
 	guards   []*guard
-	reported rollout.Gate // the state in the last event
+	reported world.Gate // the state in the last event
 }
 
 func (t *Tester) init() {
@@ -106,7 +106,7 @@ func (t *Tester) init() {
 }
 
 // State returns the state of the gate after the last test.
-func (t *Tester) State() rollout.Gate {
+func (t *Tester) State() world.Gate {
 	t.init()
 	select {
 	case <-t.first:
@@ -118,13 +118,13 @@ func (t *Tester) State() rollout.Gate {
 }
 
 // noAnswer is the state for a promotion that has to wait for the next test.
-var noAnswer = rollout.Gate{Untested: true, Why: "the API server or the webhook does not answer the self-test"}
+var noAnswer = world.Gate{Untested: true, Why: "the API server or the webhook does not answer the self-test"}
 
 // Try returns the state of the gate for a promotion, without a request. It is stricter than State:
 // it sees a change that the watch has just delivered, and every guard must have answered the last test.
 //
 //guard:i1
-func (t *Tester) Try(ctx context.Context) rollout.Gate {
+func (t *Tester) Try(ctx context.Context) world.Gate {
 	gate := t.State()
 	if !gate.Intact {
 		return gate
@@ -255,7 +255,7 @@ func (t *Tester) record(ctx context.Context, findings []finding) (passed bool) {
 	return passed
 }
 
-func (t *Tester) report(ctx context.Context, gate rollout.Gate) {
+func (t *Tester) report(ctx context.Context, gate world.Gate) {
 	kind, reason, note := corev1.EventTypeNormal, eventIntact, "all parts of the approval gate passed the self-test"
 	switch {
 	case gate.Untested:

@@ -37,8 +37,8 @@ import (
 
 const operatorUser = "system:serviceaccount:countersign-system:countersign-operator"
 
-// world is a fake API server. Tests can remove its guards.
-type world struct {
+// fixture is a fake API server. Tests can remove its guards.
+type fixture struct {
 	*Tester
 	cluster client.WithWatch
 	// gone are policies that do not refuse anything. replaced are policies whose requests
@@ -61,7 +61,7 @@ type world struct {
 }
 
 // answers returns the error that ends every request, or nil.
-func (w *world) answers(ctx context.Context) error {
+func (w *fixture) answers(ctx context.Context) error {
 	if w.slow.Load() {
 		<-ctx.Done()
 		return ctx.Err()
@@ -69,13 +69,13 @@ func (w *world) answers(ctx context.Context) error {
 	return w.answer
 }
 
-func newWorld(t *testing.T) *world {
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
 	scheme := runtime.NewScheme()
 	if err := errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha1.AddToScheme(scheme)); err != nil {
 		t.Fatal(err)
 	}
-	w := &world{gone: map[string]bool{}, replaced: map[string]bool{}, tamper: func(*receipt.Authors) {}}
+	w := &fixture{gone: map[string]bool{}, replaced: map[string]bool{}, tamper: func(*receipt.Authors) {}}
 	w.signer = receipt.NewSigner(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))
 	m, err := policy.Read(operatorUser, nil)
 	if err != nil {
@@ -100,7 +100,7 @@ func newWorld(t *testing.T) *world {
 }
 
 // webhook records and signs the author of a Release.
-func (w *world) webhook(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption) error {
+func (w *fixture) webhook(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption) error {
 	if w.unwanted != nil {
 		return w.unwanted
 	}
@@ -125,7 +125,7 @@ func (w *world) webhook(ctx context.Context, c client.WithWatch, o client.Object
 }
 
 // admit refuses the requests of the probe, as the policies do.
-func (w *world) admit(ctx context.Context, c client.WithWatch, o client.Object, _ ...client.CreateOption) error {
+func (w *fixture) admit(ctx context.Context, c client.WithWatch, o client.Object, _ ...client.CreateOption) error {
 	w.requests.Add(1)
 	if err := w.answers(ctx); err != nil {
 		return err
@@ -149,7 +149,7 @@ func (w *world) admit(ctx context.Context, c client.WithWatch, o client.Object, 
 		fmt.Errorf("ValidatingAdmissionPolicy '%s' with binding '%s' denied request: no", name, name))
 }
 
-func (w *world) wants(t *testing.T, intact bool, says string) {
+func (w *fixture) wants(t *testing.T, intact bool, says string) {
 	t.Helper()
 	if got := w.State(); got.Intact != intact || !strings.Contains(got.Why, says) {
 		t.Errorf("the gate is %+v; want it intact %t, saying %q", got, intact, says)
@@ -163,26 +163,26 @@ func (w *world) wants(t *testing.T, intact bool, says string) {
 // Each missing guard stops all promotions.
 func TestMissingGuardsBreakTheGate(t *testing.T) {
 	rows := map[string]struct {
-		change func(*world)
+		change func(*fixture)
 		says   string
 	}{
-		"keys":                         {func(w *world) { w.keys = fmt.Errorf("they are replaced: %w", keys.ErrForeign) }, "keys: they are"},
-		"other signer":                 {func(w *world) { w.signer = receipt.NewSigner(ed25519.NewKeyFromSeed([]byte(strings.Repeat("x", 32)))) }, "not from a trusted key"},
-		"names others":                 {func(w *world) { w.tamper = func(a *receipt.Authors) { a.Authors = []string{"alice"} } }, "the receipt names [alice]"},
-		"names too many":               {func(w *world) { w.tamper = func(a *receipt.Authors) { a.Authors = append(a.Authors, "alice") } }, "the receipt names"},
-		"earlier revision":             {func(w *world) { w.tamper = func(a *receipt.Authors) { a.Revision = "x" } }, "belongs to another object"},
-		"another cluster":              {func(w *world) { w.tamper = func(a *receipt.Authors) { a.Cluster = "d" } }, "belongs to another object"},
-		"other namespace":              {func(w *world) { w.tamper = func(a *receipt.Authors) { a.Namespace = "prod" } }, "belongs to another object"},
-		"other name":                   {func(w *world) { w.tamper = func(a *receipt.Authors) { a.Name = "shop" } }, "belongs to another object"},
-		"no dry run":                   {func(w *world) { w.tamper = func(a *receipt.Authors) { a.DryRun = false } }, "not marked as a dry run"},
-		"configuration":                {func(w *world) { w.Manifests.Webhook.Name = "other" }, "other is missing"},
-		"votes are allowed":            {func(w *world) { w.gone[guardVotes] = true }, guardVotes + " allowed a forbidden request"},
-		"endpoints are allowed":        {func(w *world) { w.gone[guardEndpoints] = true }, guardEndpoints + " allowed a forbidden request"},
-		"another policy refuses first": {func(w *world) { w.replaced[guardVotes] = true }, "refused the test for another reason"},
+		"keys":                         {func(w *fixture) { w.keys = fmt.Errorf("they are replaced: %w", keys.ErrForeign) }, "keys: they are"},
+		"other signer":                 {func(w *fixture) { w.signer = receipt.NewSigner(ed25519.NewKeyFromSeed([]byte(strings.Repeat("x", 32)))) }, "not from a trusted key"},
+		"names others":                 {func(w *fixture) { w.tamper = func(a *receipt.Authors) { a.Authors = []string{"alice"} } }, "the receipt names [alice]"},
+		"names too many":               {func(w *fixture) { w.tamper = func(a *receipt.Authors) { a.Authors = append(a.Authors, "alice") } }, "the receipt names"},
+		"earlier revision":             {func(w *fixture) { w.tamper = func(a *receipt.Authors) { a.Revision = "x" } }, "belongs to another object"},
+		"another cluster":              {func(w *fixture) { w.tamper = func(a *receipt.Authors) { a.Cluster = "d" } }, "belongs to another object"},
+		"other namespace":              {func(w *fixture) { w.tamper = func(a *receipt.Authors) { a.Namespace = "prod" } }, "belongs to another object"},
+		"other name":                   {func(w *fixture) { w.tamper = func(a *receipt.Authors) { a.Name = "shop" } }, "belongs to another object"},
+		"no dry run":                   {func(w *fixture) { w.tamper = func(a *receipt.Authors) { a.DryRun = false } }, "not marked as a dry run"},
+		"configuration":                {func(w *fixture) { w.Manifests.Webhook.Name = "other" }, "other is missing"},
+		"votes are allowed":            {func(w *fixture) { w.gone[guardVotes] = true }, guardVotes + " allowed a forbidden request"},
+		"endpoints are allowed":        {func(w *fixture) { w.gone[guardEndpoints] = true }, guardEndpoints + " allowed a forbidden request"},
+		"another policy refuses first": {func(w *fixture) { w.replaced[guardVotes] = true }, "refused the test for another reason"},
 	}
 	for name, row := range rows {
 		t.Run("sec/53 "+name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newFixture(t)
 			w.test(t.Context())
 			w.wants(t, true, "")
 			row.change(w)
@@ -204,7 +204,7 @@ func TestOtherRulesDoNotBreakTheGate(t *testing.T) {
 		"a built-in plugin":      forbidden("unable to validate against any security context constraint"),
 	} {
 		t.Run(name+" refuses all requests", func(t *testing.T) {
-			w := newWorld(t)
+			w := newFixture(t)
 			w.answer = refusal
 			w.test(t.Context())
 			if gate := w.Try(t.Context()); !gate.Intact {
@@ -215,7 +215,7 @@ func TestOtherRulesDoNotBreakTheGate(t *testing.T) {
 			w.wants(t, false, "other is missing")
 		})
 		t.Run(name+" refuses the index", func(t *testing.T) {
-			w := newWorld(t)
+			w := newFixture(t)
 			w.unwanted = refusal
 			w.test(t.Context())
 			w.wants(t, true, "")
@@ -225,7 +225,7 @@ func TestOtherRulesDoNotBreakTheGate(t *testing.T) {
 		})
 	}
 	t.Run("missing roles are a fault", func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		w.answer = forbidden(`User "probe" cannot create resource "pods"`)
 		w.test(t.Context())
 		w.wants(t, false, "cannot create resource")
@@ -238,13 +238,13 @@ var webhookDown = apierrors.NewInternalError(errors.New(`failed calling webhook 
 // A slow API server does not prove that a guard is missing. For some minutes, only promotions
 // wait for an answer. After that, all Releases report it until a test succeeds.
 func TestSlowIsNotBroken(t *testing.T) {
-	for name, silence := range map[string]func(*world){
-		"no answer in time":   func(w *world) { w.slow.Store(true) },
-		"too many requests":   func(w *world) { w.answer = apierrors.NewTooManyRequests("later", 1) },
-		"an error of its own": func(w *world) { w.answer = apierrors.NewInternalError(errors.New("etcdserver: request timed out")) },
-		"unavailable":         func(w *world) { w.answer = apierrors.NewServiceUnavailable("shutting down") },
-		"connection refused":  func(w *world) { w.answer = &url.Error{Op: "Post", URL: "https://10.0.0.1", Err: syscall.ECONNREFUSED} },
-		"policies not read yet": func(w *world) {
+	for name, silence := range map[string]func(*fixture){
+		"no answer in time":   func(w *fixture) { w.slow.Store(true) },
+		"too many requests":   func(w *fixture) { w.answer = apierrors.NewTooManyRequests("later", 1) },
+		"an error of its own": func(w *fixture) { w.answer = apierrors.NewInternalError(errors.New("etcdserver: request timed out")) },
+		"unavailable":         func(w *fixture) { w.answer = apierrors.NewServiceUnavailable("shutting down") },
+		"connection refused":  func(w *fixture) { w.answer = &url.Error{Op: "Post", URL: "https://10.0.0.1", Err: syscall.ECONNREFUSED} },
+		"policies not read yet": func(w *fixture) {
 			w.answer = apierrors.NewForbidden(schema.GroupResource{}, "x", errors.New("not yet ready to handle request"))
 		},
 	} {
@@ -320,9 +320,9 @@ func TestWebhookDown(t *testing.T) {
 }
 
 // start runs the self-test continuously, with virtual time.
-func start(t *testing.T) *world {
+func start(t *testing.T) *fixture {
 	t.Helper()
-	w := newWorld(t)
+	w := newFixture(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	var ended sync.WaitGroup
 	ended.Go(func() { _ = w.Start(ctx) })
@@ -333,7 +333,7 @@ func start(t *testing.T) *world {
 
 func TestUntestedGateAllowsNoPromotion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		if gate := newWorld(t).Try(t.Context()); gate.Intact || !gate.Untested {
+		if gate := newFixture(t).Try(t.Context()); gate.Intact || !gate.Untested {
 			t.Errorf("got %+v", gate)
 		}
 	})
@@ -341,7 +341,7 @@ func TestUntestedGateAllowsNoPromotion(t *testing.T) {
 
 // A promotion sends no request, and still sees a policy that was deleted after the last test.
 func TestPromotionComparesTheWatchedPolicies(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.test(t.Context())
 	before := w.requests.Load()
 	if gate := w.Try(t.Context()); !gate.Intact {
@@ -369,7 +369,7 @@ func TestPromotionComparesTheWatchedPolicies(t *testing.T) {
 
 // A promotion also stops for a fault that only a request can find.
 func TestPromotionKnowsTheLastTest(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.gone[guardVotes] = true
 	w.test(t.Context())
 	if gate := w.Try(t.Context()); gate.Intact || !strings.Contains(gate.Why, guardVotes) {
@@ -379,7 +379,7 @@ func TestPromotionKnowsTheLastTest(t *testing.T) {
 
 // An event names the first fault, and the metric of each guard reports its own.
 func TestFindingsAreReported(t *testing.T) {
-	w, recorder := newWorld(t), events.NewFakeRecorder(1)
+	w, recorder := newFixture(t), events.NewFakeRecorder(1)
 	w.Recorder = recorder
 	intact.WithLabelValues("x").Set(1)
 	if w.record(t.Context(), []finding{{"x", faultf("gone")}, {"y", faultf("changed")}, {"z", nil}}) {

@@ -26,7 +26,8 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -57,7 +58,7 @@ type Actor struct {
 	Hasher configcopy.Hasher
 	Now    func() time.Time
 	// Written gets the Pod templates that Do writes.
-	Written map[v1alpha1.Color]rollout.Written
+	Written map[v1alpha1.Color]world.Written
 	// Outdated gets the resourceVersions that Deployments had before Do scaled them. The cache waits for all other
 	// writes of the operator, but not for these.
 	Outdated []string
@@ -67,7 +68,7 @@ type Actor struct {
 // one depends on, Do returns that error at the end. rel must have the committed status.
 //
 //guard:i14
-func (a *Actor) Do(ctx context.Context, rel *v1alpha1.Release, actions []rollout.Action) (refused error) {
+func (a *Actor) Do(ctx context.Context, rel *v1alpha1.Release, actions []effect.Action) (refused error) {
 	for _, action := range actions {
 		switch err := a.do(ctx, rel, action); {
 		case IsRefused(err) && independent(action):
@@ -80,9 +81,9 @@ func (a *Actor) Do(ctx context.Context, rel *v1alpha1.Release, actions []rollout
 }
 
 // independent reports whether no later action of a decision relies on this one.
-func independent(action rollout.Action) bool {
+func independent(action effect.Action) bool {
 	switch action.(type) {
-	case rollout.ApplyBudget, rollout.CreateRecord, rollout.Scale, rollout.Restart, rollout.DeletePod:
+	case effect.ApplyBudget, effect.CreateRecord, effect.Scale, effect.Restart, effect.DeletePod:
 		return true
 	}
 	return false
@@ -94,67 +95,67 @@ func IsRefused(err error) bool {
 		!apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause)
 }
 
-func (a *Actor) do(ctx context.Context, rel *v1alpha1.Release, action rollout.Action) error {
+func (a *Actor) do(ctx context.Context, rel *v1alpha1.Release, action effect.Action) error {
 	switch action := action.(type) {
-	case rollout.AddFinalizer:
+	case effect.AddFinalizer:
 		return a.setFinalizer(ctx, rel, true)
-	case rollout.RemoveFinalizer:
+	case effect.RemoveFinalizer:
 		return a.setFinalizer(ctx, rel, false)
-	case rollout.TakeOwnership:
+	case effect.TakeOwnership:
 		return a.takeOwnership(ctx, rel, action)
-	case rollout.NarrowSelector:
+	case effect.NarrowSelector:
 		return a.narrowSelector(ctx, rel, action)
-	case rollout.MarkService:
+	case effect.MarkService:
 		return a.markService(ctx, rel, action)
-	case rollout.CreateService:
+	case effect.CreateService:
 		return a.createService(ctx, rel, action)
-	case rollout.ApplyDeployment:
+	case effect.ApplyDeployment:
 		return a.applyDeployment(ctx, rel, action)
-	case rollout.CopyConfig:
+	case effect.CopyConfig:
 		return a.copyConfig(ctx, rel, action.ConfigCopy)
-	case rollout.MarkConfig:
+	case effect.MarkConfig:
 		return a.markConfig(ctx, rel, action)
-	case rollout.OrphanConfig:
+	case effect.OrphanConfig:
 		return a.orphanConfig(ctx, rel, action)
-	case rollout.DeleteConfig:
+	case effect.DeleteConfig:
 		return a.deleteConfig(ctx, rel, action)
-	case rollout.CreateRecord:
+	case effect.CreateRecord:
 		return a.createRecord(ctx, rel, action)
-	case rollout.DeleteRecord:
+	case effect.DeleteRecord:
 		return a.deleteRecord(ctx, rel, action)
-	case rollout.StartJob:
+	case effect.StartJob:
 		return a.startJob(ctx, rel, action)
-	case rollout.DeleteJob:
+	case effect.DeleteJob:
 		return a.deleteJob(ctx, rel, action)
-	case rollout.DeletePod:
+	case effect.DeletePod:
 		return a.deletePod(ctx, rel, action)
-	case rollout.Scale:
+	case effect.Scale:
 		return a.scale(ctx, rel, action)
-	case rollout.Restart:
+	case effect.Restart:
 		return a.restart(ctx, rel, action)
-	case rollout.ApplyBudget:
+	case effect.ApplyBudget:
 		return a.applyBudget(ctx, rel, action)
-	case rollout.DeleteBudget:
+	case effect.DeleteBudget:
 		return a.deleteBudget(ctx, rel, action)
-	case rollout.OrphanBudget:
+	case effect.OrphanBudget:
 		return a.orphanBudget(ctx, rel, action)
-	case rollout.RoutePreview:
+	case effect.RoutePreview:
 		return a.routePreview(ctx, rel, action)
-	case rollout.ShiftTraffic:
+	case effect.ShiftTraffic:
 		return a.shiftTraffic(ctx, rel, action)
-	case rollout.Fence:
+	case effect.Fence:
 		return a.fence(ctx, rel, action)
-	case rollout.ScaleDownAdopted:
+	case effect.ScaleDownAdopted:
 		return a.scaleDownAdopted(ctx, rel, action)
-	case rollout.RemoveAnnotations:
+	case effect.RemoveAnnotations:
 		return a.removeAnnotations(ctx, rel, action)
-	case rollout.OrphanService:
+	case effect.OrphanService:
 		return a.orphanService(ctx, rel, action)
-	case rollout.OrphanDeployment:
+	case effect.OrphanDeployment:
 		return a.orphanDeployment(ctx, rel, action.Color)
-	case rollout.DeletePreview:
+	case effect.DeletePreview:
 		return a.deletePreview(ctx, rel, action)
-	case rollout.DeleteDeployment:
+	case effect.DeleteDeployment:
 		return a.deleteDeployment(ctx, rel, action)
 	}
 	return fmt.Errorf("unknown action %T", action)
@@ -177,7 +178,7 @@ func (a *Actor) verifyPolicies(ctx context.Context, namespace string, judged []a
 }
 
 // removeAnnotations removes annotations from the Release, unless somebody has changed them.
-func (a *Actor) removeAnnotations(ctx context.Context, rel *v1alpha1.Release, s rollout.RemoveAnnotations) error {
+func (a *Actor) removeAnnotations(ctx context.Context, rel *v1alpha1.Release, s effect.RemoveAnnotations) error {
 	p := sameRelease(rel)
 	for _, key := range s.Annotations {
 		p = p.Test(rel.Annotations[key], "metadata", "annotations", key).Drop("metadata", "annotations", key)

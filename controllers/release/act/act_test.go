@@ -16,7 +16,8 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/act"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -113,11 +114,11 @@ func sameUID(ctx context.Context, r client.Reader, o client.Object, opts []clien
 	return apierrors.NewConflict(schema.GroupResource{}, o.GetName(), errors.New("it is another object"))
 }
 
-func (c *cluster) carry(rel *v1alpha1.Release, actions ...rollout.Action) error {
+func (c *cluster) carry(rel *v1alpha1.Release, actions ...effect.Action) error {
 	return c.actor.Do(c.Context(), rel, actions)
 }
 
-func (c *cluster) must(rel *v1alpha1.Release, actions ...rollout.Action) {
+func (c *cluster) must(rel *v1alpha1.Release, actions ...effect.Action) {
 	c.Helper()
 	if err := c.carry(rel, actions...); err != nil {
 		c.Fatal(err)
@@ -164,11 +165,11 @@ func ours(color string) map[string]string {
 }
 
 // seen returns a Service that no Release owns, as the operator read it.
-func seen(name string) rollout.Seen {
-	return rollout.Seen{Service: name, ResourceVersion: "7", Selector: service(name).Spec.Selector}
+func seen(name string) world.Seen {
+	return world.Seen{Service: name, ResourceVersion: "7", Selector: service(name).Spec.Selector}
 }
 
-func writes(names ...string) (out []rollout.Seen) {
+func writes(names ...string) (out []world.Seen) {
 	for _, n := range names {
 		out = append(out, seen(n))
 	}
@@ -176,12 +177,12 @@ func writes(names ...string) (out []rollout.Seen) {
 }
 
 // routed returns a Service that selects blue since epoch 3, and how the operator read it.
-func routed(name string) (*corev1.Service, rollout.Seen) {
+func routed(name string) (*corev1.Service, world.Seen) {
 	svc := service(name)
 	svc.Labels = map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.RoleLabel: v1alpha1.RoleActive}
 	svc.Annotations = map[string]string{v1alpha1.EpochAnnotation: "3"}
 	svc.Spec.Selector = ours("blue")
-	return svc, rollout.Seen{Service: name, UID: "u", Selector: ours("blue"), At: 3}
+	return svc, world.Seen{Service: name, UID: "u", Selector: ours("blue"), At: 3}
 }
 
 func TestTakeOwnership(t *testing.T) {
@@ -190,8 +191,8 @@ func TestTakeOwnership(t *testing.T) {
 	planted.Annotations = map[string]string{corev1.LastAppliedConfigAnnotation: `{"kind":"Service","spec":{"ports":[{"port":80}],"selector":{"app":"shop"}}}`}
 	c := newCluster(t, planted, service("admin"))
 	c.must(release(),
-		rollout.TakeOwnership{Seen: seen("shop"), Epoch: 3},
-		rollout.TakeOwnership{Seen: seen("admin"), Unroute: true})
+		effect.TakeOwnership{Seen: seen("shop"), Epoch: 3},
+		effect.TakeOwnership{Seen: seen("admin"), Unroute: true})
 	shop, admin := get[corev1.Service](c, "shop"), get[corev1.Service](c, "admin")
 	if shop.Labels[v1alpha1.ReleaseLabel] != "shop" || shop.Labels[v1alpha1.RoleLabel] != v1alpha1.RoleActive || shop.Annotations[v1alpha1.EpochAnnotation] != "3" {
 		t.Errorf("it is marked %v %v", shop.Labels, shop.Annotations)
@@ -208,7 +209,7 @@ func TestTakeOwnership(t *testing.T) {
 	long := service("long")
 	long.Annotations = map[string]string{corev1.LastAppliedConfigAnnotation: `{"x":"` + strings.Repeat("<", 50000) + `"}`}
 	c = newCluster(t, long)
-	c.must(release(), rollout.TakeOwnership{Seen: seen("long")})
+	c.must(release(), effect.TakeOwnership{Seen: seen("long")})
 	if got := get[corev1.Service](c, "long").Annotations[corev1.LastAppliedConfigAnnotation]; len(got) > 50010 {
 		t.Errorf("sec/170: the annotation grew to %d bytes, which the API server can refuse", len(got))
 	}
@@ -221,7 +222,7 @@ func TestTakeOwnership(t *testing.T) {
 func TestOverlap(t *testing.T) {
 	from, read := routed("shop")
 	c := newCluster(t, from, service("admin"))
-	c.must(release(), rollout.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Overlap: true, Services: append(writes("admin"), read)})
+	c.must(release(), effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Overlap: true, Services: append(writes("admin"), read)})
 	both := map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.RoutableLabel: "true"}
 	if shop, admin := get[corev1.Service](c, "shop"), get[corev1.Service](c, "admin"); !reflect.DeepEqual(shop.Spec.Selector, both) || !reflect.DeepEqual(admin.Spec.Selector, ours("green")) {
 		t.Errorf("I4: they select %v and %v", shop.Spec.Selector, admin.Spec.Selector)
@@ -230,7 +231,7 @@ func TestOverlap(t *testing.T) {
 
 func TestShiftTraffic(t *testing.T) {
 	c := newCluster(t, service("shop"), service("admin"))
-	c.must(release(), rollout.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Services: writes("shop", "admin")})
+	c.must(release(), effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Services: writes("shop", "admin")})
 	for _, name := range []string{"shop", "admin"} {
 		svc := get[corev1.Service](c, name)
 		if !reflect.DeepEqual(svc.Spec.Selector, ours("green")) || svc.Annotations[v1alpha1.EpochAnnotation] != "4" || svc.Labels[v1alpha1.ReleaseLabel] != "shop" {
@@ -265,7 +266,7 @@ func TestServicesThatOthersWrite(t *testing.T) {
 			if err := c.Update(t.Context(), changed); err != nil {
 				t.Fatal(err)
 			}
-			err := c.carry(release(), rollout.ShiftTraffic{Epoch: 5, To: v1alpha1.Green, Services: []rollout.Seen{read}})
+			err := c.carry(release(), effect.ShiftTraffic{Epoch: 5, To: v1alpha1.Green, Services: []world.Seen{read}})
 			if apierrors.IsConflict(err) != tc.conflict || (err != nil) != tc.conflict {
 				t.Errorf("got %v, want a conflict: %t", err, tc.conflict)
 			}
@@ -286,8 +287,8 @@ func TestNarrowSelector(t *testing.T) {
 	svc.Spec.Selector = ours("blue")
 	c := newCluster(t, svc)
 	read := get[corev1.Service](c, "api")
-	seen := rollout.Seen{Service: "api", Selector: read.Spec.Selector, ResourceVersion: read.ResourceVersion}
-	if err := c.carry(release(), rollout.NarrowSelector{Seen: seen, Color: v1alpha1.Blue, Revision: "r1", Epoch: 5}); err != nil {
+	seen := world.Seen{Service: "api", Selector: read.Spec.Selector, ResourceVersion: read.ResourceVersion}
+	if err := c.carry(release(), effect.NarrowSelector{Seen: seen, Color: v1alpha1.Blue, Revision: "r1", Epoch: 5}); err != nil {
 		t.Fatal(err)
 	}
 	if got := get[corev1.Service](c, "api").Annotations[v1alpha1.EpochAnnotation]; got != "5" {
@@ -308,7 +309,7 @@ func TestShiftTrafficOfAnotherVersion(t *testing.T) {
 			c := newCluster(t, service("shop"), service("admin"))
 			w := writes("shop", "admin")
 			w[0].ResourceVersion = "6"
-			err := c.carry(release(), rollout.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Services: w, Policies: policies})
+			err := c.carry(release(), effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Services: w, Policies: policies})
 			if !apierrors.IsConflict(err) || !strings.Contains(err.Error(), "patch Service prod/shop") {
 				t.Errorf("got %v", err)
 			}
@@ -355,7 +356,7 @@ func TestPoliciesAreReadAgain(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, append(tc.live, service("shop"))...)
 			c.read = tc.read
-			err := c.carry(release(), rollout.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Policies: tc.judged, Added: tc.added, Services: writes("shop")})
+			err := c.carry(release(), effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Policies: tc.judged, Added: tc.added, Services: writes("shop")})
 			if (err != nil) != tc.holds || len(c.writes) > 0 == tc.holds {
 				t.Errorf("got %v and writes %v, want held %v", err, c.writes, tc.holds)
 			}
@@ -382,7 +383,7 @@ func TestPromotionComesTooLate(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, policy(), service("shop"))
 			c.actor.Now = func() time.Time { return tc.now }
-			err := c.carry(release(), rollout.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Policies: judged, ValidUntil: tc.until, Services: writes("shop")})
+			err := c.carry(release(), effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Policies: judged, ValidUntil: tc.until, Services: writes("shop")})
 			if errors.Is(err, act.ErrTooLate) != tc.holds || err != nil != tc.holds || act.IsOutdated(err) != tc.holds || len(c.writes) > 0 == tc.holds {
 				t.Errorf("got %v and writes %v, want held %v", err, c.writes, tc.holds)
 			}
@@ -392,7 +393,7 @@ func TestPromotionComesTooLate(t *testing.T) {
 
 func TestFence(t *testing.T) {
 	c := newCluster(t, service("shop"))
-	c.must(release(), rollout.Fence{Epoch: 5, Services: []rollout.Seen{seen("shop")}})
+	c.must(release(), effect.Fence{Epoch: 5, Services: []world.Seen{seen("shop")}})
 	svc := get[corev1.Service](c, "shop")
 	if svc.Annotations[v1alpha1.EpochAnnotation] != "5" || !reflect.DeepEqual(svc.Spec.Selector, service("shop").Spec.Selector) {
 		t.Errorf("it is %v %v", svc.Annotations, svc.Spec.Selector)
@@ -401,7 +402,7 @@ func TestFence(t *testing.T) {
 
 func TestApplyingADeployment(t *testing.T) {
 	c := newCluster(t)
-	c.must(release(), rollout.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3, MinReadySeconds: 5, ProgressDeadlineSeconds: 600})
+	c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3, MinReadySeconds: 5, ProgressDeadlineSeconds: 600})
 	d := get[appsv1.Deployment](c, "shop-blue")
 	if len(d.OwnerReferences) > 0 {
 		t.Errorf("I17: it goes with the Release: %v", d.OwnerReferences)
@@ -423,7 +424,7 @@ func TestApplyingADeployment(t *testing.T) {
 	if err := c.Update(t.Context(), d); err != nil {
 		t.Fatal(err)
 	}
-	again := rollout.ApplyDeployment{Color: v1alpha1.Blue, Generation: 4, Revision: "r2", Replicas: 2}
+	again := effect.ApplyDeployment{Color: v1alpha1.Blue, Generation: 4, Revision: "r2", Replicas: 2}
 	c.must(rel, again)
 	next := get[appsv1.Deployment](c, "shop-blue")
 	if next.Spec.Template.Spec.Containers[0].Image != "v2" || next.Spec.Template.Labels[v1alpha1.RevisionLabel] != "r2" || *next.Spec.Replicas != 2 {
@@ -446,7 +447,7 @@ func TestApplyingADeployment(t *testing.T) {
 // fake client does not.
 func standing(c *cluster, generation int64) *appsv1.Deployment {
 	c.Helper()
-	c.must(release(), rollout.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3})
+	c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3})
 	d := get[appsv1.Deployment](c, "shop-blue")
 	d.Generation = generation
 	if err := c.Update(c.Context(), d); err != nil {
@@ -462,21 +463,21 @@ func TestScale(t *testing.T) {
 	if err := c.Update(c.Context(), d); err != nil {
 		t.Fatal(err)
 	}
-	c.must(release(), rollout.Scale{Color: v1alpha1.Blue, Generation: 4, Replicas: 0, Resume: true})
+	c.must(release(), effect.Scale{Color: v1alpha1.Blue, Generation: 4, Replicas: 0, Resume: true})
 	next := get[appsv1.Deployment](c, "shop-blue")
 	if *next.Spec.Replicas != 0 || next.Spec.Paused || !reflect.DeepEqual(next.Spec.Template, d.Spec.Template) {
 		t.Errorf("it is now %+v", next.Spec)
 	}
-	if err := c.carry(release(), rollout.Scale{Color: v1alpha1.Blue, Generation: 3, Replicas: 3, Resume: true}); !apierrors.IsConflict(err) {
+	if err := c.carry(release(), effect.Scale{Color: v1alpha1.Blue, Generation: 3, Replicas: 3, Resume: true}); !apierrors.IsConflict(err) {
 		t.Errorf("of another generation: %v", err)
 	}
 	c.writes = nil
-	c.must(release(), rollout.Scale{Color: v1alpha1.Blue, ResourceVersion: next.ResourceVersion, Replicas: 5})
+	c.must(release(), effect.Scale{Color: v1alpha1.Blue, ResourceVersion: next.ResourceVersion, Replicas: 5})
 	if n := *get[appsv1.Deployment](c, "shop-blue").Spec.Replicas; n != 5 || !slices.Equal(c.writes, []string{"scale shop-blue"}) ||
 		!slices.Equal(c.actor.Outdated, []string{next.ResourceVersion}) {
 		t.Errorf("it has %d replicas after the writes %v, and outdated are %v", n, c.writes, c.actor.Outdated)
 	}
-	if err := c.carry(release(), rollout.Scale{Color: v1alpha1.Blue, ResourceVersion: next.ResourceVersion}); !apierrors.IsConflict(err) {
+	if err := c.carry(release(), effect.Scale{Color: v1alpha1.Blue, ResourceVersion: next.ResourceVersion}); !apierrors.IsConflict(err) {
 		t.Errorf("of another resourceVersion: %v", err)
 	}
 }
@@ -484,7 +485,7 @@ func TestScale(t *testing.T) {
 func TestRefusedBudgetDoesNotStopTheDeployment(t *testing.T) {
 	c := newCluster(t)
 	c.refuse = apierrors.NewForbidden(schema.GroupResource{}, "", errors.New("another policy"))
-	err := c.carry(release(), rollout.ApplyBudget{Color: v1alpha1.Blue}, rollout.ApplyDeployment{Color: v1alpha1.Green}, rollout.CreateService{Service: "late"})
+	err := c.carry(release(), effect.ApplyBudget{Color: v1alpha1.Blue}, effect.ApplyDeployment{Color: v1alpha1.Green}, effect.CreateService{Service: "late"})
 	if !act.IsRefused(err) || !slices.Equal(c.writes, []string{"create shop-blue", "create shop-green"}) {
 		t.Errorf("it wrote %v, and returned %v", c.writes, err)
 	}
@@ -503,16 +504,16 @@ func TestRemoveAnnotations(t *testing.T) {
 		t.Fatal(err)
 	}
 	keys := []string{"approvals.countersign.dev/a", "receipts.approvals.countersign.dev/a"}
-	c.must(read, rollout.RemoveAnnotations{Annotations: keys})
+	c.must(read, effect.RemoveAnnotations{Annotations: keys})
 	want := map[string]string{"approvals.countersign.dev/b": "again", "team": "shop"}
 	if got := get[v1alpha1.Release](c, "shop").Annotations; !reflect.DeepEqual(got, want) {
 		t.Errorf("it has %v, want %v", got, want)
 	}
-	if err := c.carry(read, rollout.RemoveAnnotations{Annotations: []string{"approvals.countersign.dev/b"}}); !apierrors.IsConflict(err) {
+	if err := c.carry(read, effect.RemoveAnnotations{Annotations: []string{"approvals.countersign.dev/b"}}); !apierrors.IsConflict(err) {
 		t.Errorf("what was cast again since: %v, want a conflict", err)
 	}
 	read.UID = "u0"
-	if err := c.carry(read, rollout.RemoveAnnotations{Annotations: []string{"team"}}); !apierrors.IsConflict(err) {
+	if err := c.carry(read, effect.RemoveAnnotations{Annotations: []string{"team"}}); !apierrors.IsConflict(err) {
 		t.Errorf("of another Release of this name: %v, want a conflict", err)
 	}
 }

@@ -9,7 +9,8 @@ import (
 	"maps"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -19,11 +20,11 @@ import (
 // not ready, because they must not prevent people from draining a node.
 //
 //guard:i2
-func budget(rel *v1alpha1.Release, k rollout.ApplyBudget) *policyv1.PodDisruptionBudget {
+func budget(rel *v1alpha1.Release, k effect.ApplyBudget) *policyv1.PodDisruptionBudget {
 	labels := selectorOf(rel.Name, string(k.Color))
 	always := policyv1.AlwaysAllow
 	return &policyv1.PodDisruptionBudget{
-		ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: rollout.WorkloadName(rel.Name, k.Color), Labels: labels},
+		ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: world.WorkloadName(rel.Name, k.Color), Labels: labels},
 		Spec: policyv1.PodDisruptionBudgetSpec{
 			MaxUnavailable: &k.MaxUnavailable, Selector: &metav1.LabelSelector{MatchLabels: maps.Clone(labels)},
 			UnhealthyPodEvictionPolicy: &always,
@@ -31,7 +32,7 @@ func budget(rel *v1alpha1.Release, k rollout.ApplyBudget) *policyv1.PodDisruptio
 	}
 }
 
-func (a *Actor) applyBudget(ctx context.Context, rel *v1alpha1.Release, k rollout.ApplyBudget) error {
+func (a *Actor) applyBudget(ctx context.Context, rel *v1alpha1.Release, k effect.ApplyBudget) error {
 	want := budget(rel, k)
 	if k.ResourceVersion == "" {
 		if err := a.Client.Create(ctx, want); err != nil {
@@ -49,15 +50,15 @@ func (a *Actor) applyBudget(ctx context.Context, rel *v1alpha1.Release, k rollou
 }
 
 //guard:i2
-func (a *Actor) deleteBudget(ctx context.Context, rel *v1alpha1.Release, d rollout.DeleteBudget) error {
-	b := budget(rel, rollout.ApplyBudget{Color: d.Color})
+func (a *Actor) deleteBudget(ctx context.Context, rel *v1alpha1.Release, d effect.DeleteBudget) error {
+	b := budget(rel, effect.ApplyBudget{Color: d.Color})
 	return a.remove(ctx, b, client.Preconditions{ResourceVersion: &d.ResourceVersion})
 }
 
 // orphanBudget makes the Deployment the owner of its PodDisruptionBudget, so Kubernetes
 // deletes both together.
-func (a *Actor) orphanBudget(ctx context.Context, rel *v1alpha1.Release, s rollout.OrphanBudget) error {
-	have, err := a.budget(ctx, budget(rel, rollout.ApplyBudget{Color: s.Color}), s.ResourceVersion)
+func (a *Actor) orphanBudget(ctx context.Context, rel *v1alpha1.Release, s effect.OrphanBudget) error {
+	have, err := a.budget(ctx, budget(rel, effect.ApplyBudget{Color: s.Color}), s.ResourceVersion)
 	if err != nil {
 		return client.IgnoreNotFound(err)
 	}

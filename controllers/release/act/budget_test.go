@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	appsv1 "k8s.io/api/apps/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -18,7 +18,7 @@ import (
 
 func TestApplyBudget(t *testing.T) {
 	c := newCluster(t)
-	keep := rollout.ApplyBudget{Color: v1alpha1.Blue, MaxUnavailable: intstr.FromString("25%")}
+	keep := effect.ApplyBudget{Color: v1alpha1.Blue, MaxUnavailable: intstr.FromString("25%")}
 	c.must(release(), keep)
 	b := get[policyv1.PodDisruptionBudget](c, "shop-blue")
 	if b.Spec.MaxUnavailable.String() != "25%" || !maps.Equal(b.Spec.Selector.MatchLabels, ours("blue")) || !maps.Equal(b.Labels, ours("blue")) || len(b.OwnerReferences) > 0 {
@@ -33,7 +33,7 @@ func TestApplyBudget(t *testing.T) {
 	if err := c.Update(t.Context(), spoilt); err != nil {
 		t.Fatal(err)
 	}
-	again := rollout.ApplyBudget{Color: v1alpha1.Blue, ResourceVersion: spoilt.ResourceVersion, MaxUnavailable: intstr.FromInt32(2)}
+	again := effect.ApplyBudget{Color: v1alpha1.Blue, ResourceVersion: spoilt.ResourceVersion, MaxUnavailable: intstr.FromInt32(2)}
 	c.must(release(), again)
 	next := get[policyv1.PodDisruptionBudget](c, "shop-blue")
 	if next.Spec.MinAvailable != nil || next.Spec.MaxUnavailable.String() != "2" || !maps.Equal(next.Spec.Selector.MatchLabels, ours("blue")) {
@@ -49,12 +49,12 @@ func TestApplyBudget(t *testing.T) {
 
 func TestDeleteBudget(t *testing.T) {
 	c := newCluster(t)
-	c.must(release(), rollout.ApplyBudget{Color: v1alpha1.Blue, MaxUnavailable: intstr.FromInt32(1)})
+	c.must(release(), effect.ApplyBudget{Color: v1alpha1.Blue, MaxUnavailable: intstr.FromInt32(1)})
 	b := get[policyv1.PodDisruptionBudget](c, "shop-blue")
-	if err := c.carry(release(), rollout.DeleteBudget{Color: v1alpha1.Blue, ResourceVersion: "1" + b.ResourceVersion}); !apierrors.IsConflict(err) {
+	if err := c.carry(release(), effect.DeleteBudget{Color: v1alpha1.Blue, ResourceVersion: "1" + b.ResourceVersion}); !apierrors.IsConflict(err) {
 		t.Errorf("of another version: %v", err)
 	}
-	drop := rollout.DeleteBudget{Color: v1alpha1.Blue, ResourceVersion: b.ResourceVersion}
+	drop := effect.DeleteBudget{Color: v1alpha1.Blue, ResourceVersion: b.ResourceVersion}
 	c.must(release(), drop, drop)
 	if err := c.Get(t.Context(), client.ObjectKeyFromObject(b), b); !apierrors.IsNotFound(err) {
 		t.Errorf("it is there: %v", err)
@@ -64,10 +64,10 @@ func TestDeleteBudget(t *testing.T) {
 // I17: An orphaned Deployment keeps its PodDisruptionBudget, and owns it.
 func TestOrphanBudget(t *testing.T) {
 	c := newCluster(t)
-	c.must(release(), rollout.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3},
-		rollout.ApplyBudget{Color: v1alpha1.Blue, MaxUnavailable: intstr.FromInt32(1)})
+	c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3},
+		effect.ApplyBudget{Color: v1alpha1.Blue, MaxUnavailable: intstr.FromInt32(1)})
 	b := get[policyv1.PodDisruptionBudget](c, "shop-blue")
-	surrender := rollout.OrphanBudget{Color: v1alpha1.Blue, ResourceVersion: b.ResourceVersion}
+	surrender := effect.OrphanBudget{Color: v1alpha1.Blue, ResourceVersion: b.ResourceVersion}
 	c.must(release(), surrender)
 	d, next := get[appsv1.Deployment](c, "shop-blue"), get[policyv1.PodDisruptionBudget](c, "shop-blue")
 	if len(next.Labels) > 0 || len(next.OwnerReferences) != 1 || next.OwnerReferences[0].Name != d.Name || next.OwnerReferences[0].UID != d.UID || next.Spec.MaxUnavailable.String() != "1" {
@@ -76,5 +76,5 @@ func TestOrphanBudget(t *testing.T) {
 	if err := c.carry(release(), surrender); !apierrors.IsConflict(err) {
 		t.Errorf("of another version: %v", err)
 	}
-	c.must(release(), rollout.OrphanBudget{Color: v1alpha1.Green, ResourceVersion: "1"})
+	c.must(release(), effect.OrphanBudget{Color: v1alpha1.Green, ResourceVersion: "1"})
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -95,7 +95,7 @@ func (a *Actor) verifyConfig(ctx context.Context, namespace string, config []v1a
 }
 
 //guard:i1
-func (a *Actor) deleteConfig(ctx context.Context, rel *v1alpha1.Release, d rollout.DeleteConfig) error {
+func (a *Actor) deleteConfig(ctx context.Context, rel *v1alpha1.Release, d effect.DeleteConfig) error {
 	uid, version := types.UID(d.UID), d.ResourceVersion
 	pre := client.Preconditions{UID: &uid, ResourceVersion: &version}
 	err := a.Client.Delete(ctx, caches.BlankConfig(rel.Namespace, d.ConfigRef), pre, direct)
@@ -105,7 +105,7 @@ func (a *Actor) deleteConfig(ctx context.Context, rel *v1alpha1.Release, d rollo
 	return nil
 }
 
-func (a *Actor) markConfig(ctx context.Context, rel *v1alpha1.Release, m rollout.MarkConfig) error {
+func (a *Actor) markConfig(ctx context.Context, rel *v1alpha1.Release, m effect.MarkConfig) error {
 	value := "null"
 	if m.Unused {
 		value = `"true"`
@@ -113,7 +113,7 @@ func (a *Actor) markConfig(ctx context.Context, rel *v1alpha1.Release, m rollout
 	return a.labelConfig(ctx, rel, m.ConfigRef, m.ResourceVersion, v1alpha1.UnusedLabel, value)
 }
 
-func (a *Actor) orphanConfig(ctx context.Context, rel *v1alpha1.Release, l rollout.OrphanConfig) error {
+func (a *Actor) orphanConfig(ctx context.Context, rel *v1alpha1.Release, l effect.OrphanConfig) error {
 	var owners []metav1.OwnerReference
 	for _, c := range l.Colors {
 		d := workload(rel, c)

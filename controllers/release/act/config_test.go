@@ -13,7 +13,7 @@ import (
 	"github.com/countersign/countersign/controllers/release/act"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -59,7 +59,7 @@ func configCluster(t *testing.T, objects ...client.Object) *cluster {
 
 func TestCopyConfig(t *testing.T) {
 	c := configCluster(t, settings("x"), password("y"))
-	c.must(release(), rollout.CopyConfig{ConfigCopy: wanted(t, settings("x"))}, rollout.CopyConfig{ConfigCopy: wanted(t, password("y"))})
+	c.must(release(), effect.CopyConfig{ConfigCopy: wanted(t, settings("x"))}, effect.CopyConfig{ConfigCopy: wanted(t, password("y"))})
 	m, s := get[corev1.ConfigMap](c, "copy-of-settings"), get[corev1.Secret](c, "copy-of-password")
 	if m.Data["a"] != "x" || m.BinaryData["b"][0] != 1 || m.Immutable == nil || !*m.Immutable {
 		t.Errorf("the copy of the ConfigMap is %+v", m)
@@ -90,7 +90,7 @@ func TestCopyConfigThatChanged(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := configCluster(t, row.there)
-			if err := c.carry(release(), rollout.CopyConfig{ConfigCopy: row.want}); !errors.Is(err, act.ErrConfigChanged) || len(c.writes) > 0 {
+			if err := c.carry(release(), effect.CopyConfig{ConfigCopy: row.want}); !errors.Is(err, act.ErrConfigChanged) || len(c.writes) > 0 {
 				t.Errorf("got %v, and it wrote %v", err, c.writes)
 			}
 		})
@@ -102,7 +102,7 @@ func TestCopyConfigThatChanged(t *testing.T) {
 func TestCopyOfAMissingObject(t *testing.T) {
 	c := configCluster(t)
 	nothing := wanted(t, &corev1.Secret{ObjectMeta: inProd("password")})
-	c.must(release(), rollout.CopyConfig{ConfigCopy: nothing})
+	c.must(release(), effect.CopyConfig{ConfigCopy: nothing})
 	if s := get[corev1.Secret](c, nothing.Copy); len(s.Data) > 0 || !*s.Immutable {
 		t.Errorf("the copy is %+v", s)
 	}
@@ -112,7 +112,7 @@ func TestPodsUseCopies(t *testing.T) {
 	c := configCluster(t)
 	rel := release()
 	rel.Spec.Template.Spec.Volumes = []corev1.Volume{{Name: "v", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "password"}}}}
-	c.must(rel, rollout.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r", Replicas: 1, Config: []v1alpha1.ConfigCopy{wanted(t, password("y"))}})
+	c.must(rel, effect.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r", Replicas: 1, Config: []v1alpha1.ConfigCopy{wanted(t, password("y"))}})
 	if got := get[appsv1.Deployment](c, "shop-blue").Spec.Template.Spec.Volumes[0].Secret.SecretName; got != "copy-of-password" {
 		t.Errorf("the Pods use %s", got)
 	}
@@ -154,7 +154,7 @@ func TestConfigIsReadBeforeTheSwitch(t *testing.T) {
 				}
 			}
 			c.writes = nil
-			err := c.carry(release(), rollout.ShiftTraffic{
+			err := c.carry(release(), effect.ShiftTraffic{
 				Epoch: 2, To: v1alpha1.Green, Policies: []approval.Policy{}, Config: want,
 				Services: writes("shop"),
 			})
@@ -171,36 +171,36 @@ func TestConfigIsReadBeforeTheSwitch(t *testing.T) {
 func TestMarkAndDeleteConfig(t *testing.T) {
 	c := configCluster(t, settings("x"))
 	ref := v1alpha1.ConfigRef{Kind: v1alpha1.ConfigMap, Name: "settings"}
-	c.must(release(), rollout.MarkConfig{ConfigRef: ref, ResourceVersion: "7", Unused: true})
+	c.must(release(), effect.MarkConfig{ConfigRef: ref, ResourceVersion: "7", Unused: true})
 	marked := get[corev1.ConfigMap](c, "settings")
 	if marked.Labels[v1alpha1.UnusedLabel] != "true" {
 		t.Fatalf("the labels are %v", marked.Labels)
 	}
-	late := rollout.DeleteConfig{ConfigRef: ref, UID: string(marked.UID), ResourceVersion: "7"}
+	late := effect.DeleteConfig{ConfigRef: ref, UID: string(marked.UID), ResourceVersion: "7"}
 	if err := c.carry(release(), late); !apierrors.IsConflict(err) {
 		t.Errorf("one that changed since is dropped: %v", err)
 	}
-	if err := c.carry(release(), rollout.MarkConfig{ConfigRef: ref, ResourceVersion: "7"}); !apierrors.IsConflict(err) {
+	if err := c.carry(release(), effect.MarkConfig{ConfigRef: ref, ResourceVersion: "7"}); !apierrors.IsConflict(err) {
 		t.Errorf("one that changed since is marked: %v", err)
 	}
-	c.must(release(), rollout.MarkConfig{ConfigRef: ref, ResourceVersion: marked.ResourceVersion})
+	c.must(release(), effect.MarkConfig{ConfigRef: ref, ResourceVersion: marked.ResourceVersion})
 	now := get[corev1.ConfigMap](c, "settings")
 	if _, has := now.Labels[v1alpha1.UnusedLabel]; has {
 		t.Errorf("the labels are %v", now.Labels)
 	}
-	c.must(release(), rollout.DeleteConfig{ConfigRef: ref, UID: string(now.UID), ResourceVersion: now.ResourceVersion})
+	c.must(release(), effect.DeleteConfig{ConfigRef: ref, UID: string(now.UID), ResourceVersion: now.ResourceVersion})
 	if err := c.Get(t.Context(), client.ObjectKeyFromObject(now), now); !apierrors.IsNotFound(err) {
 		t.Errorf("it is there: %v", err)
 	}
-	c.must(release(), rollout.DeleteConfig{ConfigRef: ref, UID: "x", ResourceVersion: "1"}) // already deleted
+	c.must(release(), effect.DeleteConfig{ConfigRef: ref, UID: "x", ResourceVersion: "1"}) // already deleted
 }
 
 // I17: The Deployments that use a copy own it. The policies protect the copy until then.
 func TestOrphanConfig(t *testing.T) {
 	copied := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "copy", Labels: map[string]string{v1alpha1.ReleaseLabel: "shop"}}}
 	c := newCluster(t, copied)
-	c.must(release(), rollout.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3})
-	leave := rollout.OrphanConfig{
+	c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3})
+	leave := effect.OrphanConfig{
 		ConfigRef: v1alpha1.ConfigRef{Kind: v1alpha1.ConfigMap, Name: "copy"}, ResourceVersion: get[corev1.ConfigMap](c, "copy").ResourceVersion,
 		Colors: []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green},
 	}

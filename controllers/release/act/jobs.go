@@ -12,7 +12,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -30,7 +30,7 @@ const (
 // jobOf returns the Job of a check. The Release owns it, so Kubernetes deletes both together.
 //
 //guard:i8
-func jobOf(rel *v1alpha1.Release, s rollout.StartJob) (*batchv1.Job, error) {
+func jobOf(rel *v1alpha1.Release, s effect.StartJob) (*batchv1.Job, error) {
 	template, err := s.Check.Job.PodTemplate()
 	if err != nil {
 		return nil, fmt.Errorf("template of check %s: %w", s.Check.Name, err)
@@ -80,7 +80,7 @@ func ignoreDisruptions(pod corev1.PodSpec) *batchv1.PodFailurePolicy {
 	}}}
 }
 
-func (a *Actor) startJob(ctx context.Context, rel *v1alpha1.Release, s rollout.StartJob) error {
+func (a *Actor) startJob(ctx context.Context, rel *v1alpha1.Release, s effect.StartJob) error {
 	job, err := jobOf(rel, s)
 	if err != nil {
 		return err
@@ -94,7 +94,7 @@ func (a *Actor) startJob(ctx context.Context, rel *v1alpha1.Release, s rollout.S
 // deleteJob deletes a Job and its Pods, but not a newer Job with the same name.
 //
 //guard:i8
-func (a *Actor) deleteJob(ctx context.Context, rel *v1alpha1.Release, d rollout.DeleteJob) error {
+func (a *Actor) deleteJob(ctx context.Context, rel *v1alpha1.Release, d effect.DeleteJob) error {
 	job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: d.Name}}
 	return a.remove(ctx, job, client.Preconditions{UID: (*types.UID)(&d.UID)}, client.PropagationPolicy(metav1.DeletePropagationBackground))
 }

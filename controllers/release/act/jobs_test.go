@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -15,8 +15,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-func startJob() rollout.StartJob {
-	return rollout.StartJob{
+func startJob() effect.StartJob {
+	return effect.StartJob{
 		Name: "shop-e2e-1", Color: v1alpha1.Green, Digest: "sha256:0", Targets: "shop-green-1=10.0.0.1",
 		Config: []v1alpha1.ConfigCopy{{Kind: v1alpha1.Secret, Name: "password", Copy: "copy-of-password"}},
 		Check: v1alpha1.Check{Name: "e2e", Job: &v1alpha1.JobCheck{BackoffLimit: 2, Template: runtime.RawExtension{Raw: []byte(`{
@@ -67,7 +67,7 @@ func TestStartJob(t *testing.T) {
 	if env[v1alpha1.EnvAddresses] != "10.0.0.1" || env[v1alpha1.EnvColor] != "green" || env["A"] != "b" || len(pod.Spec.InitContainers[0].Env) != len(env)-1 {
 		t.Errorf("its environment is %v, %v", env, pod.Spec.InitContainers[0].Env)
 	}
-	if err := c.actor.Do(t.Context(), rel, []rollout.Action{startJob()}); !apierrors.IsAlreadyExists(err) {
+	if err := c.actor.Do(t.Context(), rel, []effect.Action{startJob()}); !apierrors.IsAlreadyExists(err) {
 		t.Errorf("again: %v", err)
 	}
 }
@@ -83,7 +83,7 @@ func TestStartJobSaysMore(t *testing.T) {
 		t.Errorf("it is %+v", j.Spec)
 	}
 	s.Check.Job.Template.Raw = []byte(`{"spec":1}`)
-	if err := c.actor.Do(t.Context(), release(), []rollout.Action{s}); err == nil {
+	if err := c.actor.Do(t.Context(), release(), []effect.Action{s}); err == nil {
 		t.Error("it is started from no template")
 	}
 }
@@ -91,8 +91,8 @@ func TestStartJobSaysMore(t *testing.T) {
 // The operator does not delete a newer Job with the same name.
 func TestDeleteJob(t *testing.T) {
 	c := newCluster(t, &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "j", UID: "new"}})
-	if err := c.actor.Do(t.Context(), release(), []rollout.Action{rollout.DeleteJob{Name: "j", UID: "other"}}); !apierrors.IsConflict(err) {
+	if err := c.actor.Do(t.Context(), release(), []effect.Action{effect.DeleteJob{Name: "j", UID: "other"}}); !apierrors.IsConflict(err) {
 		t.Errorf("another is dropped: %v", err)
 	}
-	c.must(release(), rollout.DeleteJob{Name: "j", UID: "new"}, rollout.DeleteJob{Name: "gone", UID: "x"})
+	c.must(release(), effect.DeleteJob{Name: "j", UID: "new"}, effect.DeleteJob{Name: "gone", UID: "x"})
 }

@@ -9,7 +9,7 @@ import (
 	"fmt"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -21,7 +21,7 @@ import (
 // createRecord stores a promoted revision in a ControllerRevision, for later rollbacks. The
 // Release owns it. If an object with this name exists, it stays as it is: package observe
 // verifies its data before a rollback.
-func (a *Actor) createRecord(ctx context.Context, rel *v1alpha1.Release, k rollout.CreateRecord) error {
+func (a *Actor) createRecord(ctx context.Context, rel *v1alpha1.Release, k effect.CreateRecord) error {
 	data, err := json.Marshal(k.RevisionRecord)
 	if err != nil {
 		return fmt.Errorf("encode the data of ControllerRevision %s/%s: %w", rel.Namespace, k.Name, err)
@@ -40,7 +40,7 @@ func (a *Actor) createRecord(ctx context.Context, rel *v1alpha1.Release, k rollo
 	return nil
 }
 
-func (a *Actor) deleteRecord(ctx context.Context, rel *v1alpha1.Release, d rollout.DeleteRecord) error {
+func (a *Actor) deleteRecord(ctx context.Context, rel *v1alpha1.Release, d effect.DeleteRecord) error {
 	record := &appsv1.ControllerRevision{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: d.Name}}
 	return a.remove(ctx, record, client.Preconditions{UID: (*types.UID)(&d.UID)})
 }

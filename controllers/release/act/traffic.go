@@ -11,7 +11,8 @@ import (
 	"strconv"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -43,7 +44,7 @@ func marks(release string, n int64) change {
 }
 
 // patchService patches a Service if it is still as the operator last read it.
-func (a *Actor) patchService(ctx context.Context, namespace string, seen rollout.Seen, c change) error {
+func (a *Actor) patchService(ctx context.Context, namespace string, seen world.Seen, c change) error {
 	var patch client.Patch = c.tested(seen)
 	if seen.ResourceVersion != "" {
 		patch = c.merged(seen)
@@ -55,7 +56,7 @@ func (a *Actor) patchService(ctx context.Context, namespace string, seen rollout
 // only the operator may change these. It tests the UID, because a new Service begins with epoch 0 again.
 //
 //guard:i10
-func (c change) tested(seen rollout.Seen) Patch {
+func (c change) tested(seen world.Seen) Patch {
 	p := Patch{}.Test(seen.UID, "metadata", "uid")
 	p = p.Test(epoch(seen.At)[v1alpha1.EpochAnnotation], "metadata", "annotations", v1alpha1.EpochAnnotation)
 	p = p.Test(seen.Selector, "spec", "selector")
@@ -81,7 +82,7 @@ func (c change) tested(seen rollout.Seen) Patch {
 // no labels or annotations, so this is a merge patch, which tests the resourceVersion.
 //
 //guard:i14
-func (c change) merged(seen rollout.Seen) client.Patch {
+func (c change) merged(seen world.Seen) client.Patch {
 	metadata := map[string]any{"resourceVersion": seen.ResourceVersion, "labels": orNull(c.labels), "annotations": orNull(c.annotations)}
 	if c.selector == nil {
 		return merge{"metadata": metadata}
@@ -110,7 +111,7 @@ func orNull(values map[string]string) map[string]any {
 	return out
 }
 
-func (a *Actor) narrowSelector(ctx context.Context, rel *v1alpha1.Release, n rollout.NarrowSelector) error {
+func (a *Actor) narrowSelector(ctx context.Context, rel *v1alpha1.Release, n effect.NarrowSelector) error {
 	selector := selectorOf(rel.Name, string(n.Color))
 	selector[v1alpha1.RevisionLabel] = n.Revision
 	c := change{selector: selector}
@@ -120,7 +121,7 @@ func (a *Actor) narrowSelector(ctx context.Context, rel *v1alpha1.Release, n rol
 	return client.IgnoreNotFound(a.patchService(ctx, rel.Namespace, n.Seen, c))
 }
 
-func (a *Actor) takeOwnership(ctx context.Context, rel *v1alpha1.Release, c rollout.TakeOwnership) error {
+func (a *Actor) takeOwnership(ctx context.Context, rel *v1alpha1.Release, c effect.TakeOwnership) error {
 	to := marks(rel.Name, c.Epoch)
 	if to.selector = c.Restore; c.Unroute {
 		to.selector = selectorOf(rel.Name, v1alpha1.ColorNone)
@@ -140,7 +141,7 @@ func (a *Actor) takeOwnership(ctx context.Context, rel *v1alpha1.Release, c roll
 //
 // It writes in the name of kubectl's field manager. When people change to server-side apply, kubectl moves
 // all fields of the manager of this annotation to theirs. These must not include the selector.
-func (a *Actor) forgetSelector(ctx context.Context, namespace string, seen rollout.Seen) (string, error) {
+func (a *Actor) forgetSelector(ctx context.Context, namespace string, seen world.Seen) (string, error) {
 	svc := &corev1.Service{}
 	key := client.ObjectKey{Namespace: namespace, Name: seen.Service}
 	if err := a.Client.Get(ctx, key, svc); err != nil {
@@ -170,7 +171,7 @@ func (a *Actor) forgetSelector(ctx context.Context, namespace string, seen rollo
 }
 
 //guard:i14
-func (a *Actor) shiftTraffic(ctx context.Context, rel *v1alpha1.Release, s rollout.ShiftTraffic) error {
+func (a *Actor) shiftTraffic(ctx context.Context, rel *v1alpha1.Release, s effect.ShiftTraffic) error {
 	if s.Policies != nil {
 		if err := a.verifyConfig(ctx, rel.Namespace, s.Config); err != nil {
 			return err
@@ -187,7 +188,7 @@ func (a *Actor) shiftTraffic(ctx context.Context, rel *v1alpha1.Release, s rollo
 		to := marks(rel.Name, s.Epoch)
 		to.selector, to.ports = selectorOf(rel.Name, string(s.To)), s.Ports[svc.Service]
 		if s.Overlap && svc.Selector[v1alpha1.ColorLabel] == string(s.To.Other()) {
-			to.selector = rollout.SelectorOfBoth(rel.Name)
+			to.selector = world.SelectorOfBoth(rel.Name)
 		}
 		err := a.patchService(ctx, rel.Namespace, svc, to)
 		if err != nil && s.Policies != nil {
@@ -198,7 +199,7 @@ func (a *Actor) shiftTraffic(ctx context.Context, rel *v1alpha1.Release, s rollo
 	return errors.Join(failed...)
 }
 
-func (a *Actor) fence(ctx context.Context, rel *v1alpha1.Release, f rollout.Fence) error {
+func (a *Actor) fence(ctx context.Context, rel *v1alpha1.Release, f effect.Fence) error {
 	for _, svc := range f.Services {
 		if err := a.patchService(ctx, rel.Namespace, svc, change{annotations: epoch(f.Epoch)}); err != nil {
 			return err
@@ -207,7 +208,7 @@ func (a *Actor) fence(ctx context.Context, rel *v1alpha1.Release, f rollout.Fenc
 	return nil
 }
 
-func (a *Actor) routePreview(ctx context.Context, rel *v1alpha1.Release, pv rollout.RoutePreview) error {
+func (a *Actor) routePreview(ctx context.Context, rel *v1alpha1.Release, pv effect.RoutePreview) error {
 	svc := ours(rel, pv.Preview, v1alpha1.RolePreview)
 	selector, ports := selectorOf(rel.Name, string(pv.Color)), previewPorts(pv.Ports)
 	if pv.Exists {
@@ -232,7 +233,7 @@ func ours(rel *v1alpha1.Release, name, role string) *corev1.Service {
 // createService creates a Service that selects no Pods until the first promotion.
 //
 //guard:i1
-func (a *Actor) createService(ctx context.Context, rel *v1alpha1.Release, m rollout.CreateService) error {
+func (a *Actor) createService(ctx context.Context, rel *v1alpha1.Release, m effect.CreateService) error {
 	svc := ours(rel, m.Service, v1alpha1.RoleActive)
 	svc.Annotations = map[string]string{v1alpha1.EpochAnnotation: "0"}
 	svc.Spec = corev1.ServiceSpec{Type: corev1.ServiceTypeClusterIP, Selector: selectorOf(rel.Name, v1alpha1.ColorNone), Ports: m.Ports}
@@ -253,13 +254,13 @@ func previewPorts(ports []corev1.ServicePort) []corev1.ServicePort {
 	return out
 }
 
-func (a *Actor) deletePreview(ctx context.Context, rel *v1alpha1.Release, d rollout.DeletePreview) error {
+func (a *Actor) deletePreview(ctx context.Context, rel *v1alpha1.Release, d effect.DeletePreview) error {
 	preview := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: d.Name}}
 	return a.remove(ctx, preview, client.Preconditions{ResourceVersion: &d.ResourceVersion})
 }
 
 // markService sets or removes the label that allows people to delete a Service.
-func (a *Actor) markService(ctx context.Context, rel *v1alpha1.Release, m rollout.MarkService) error {
+func (a *Actor) markService(ctx context.Context, rel *v1alpha1.Release, m effect.MarkService) error {
 	deletable := ""
 	if m.Deletable {
 		deletable = "true"
@@ -267,7 +268,7 @@ func (a *Actor) markService(ctx context.Context, rel *v1alpha1.Release, m rollou
 	return a.patchService(ctx, rel.Namespace, m.Seen, change{labels: map[string]string{v1alpha1.DeletableLabel: deletable}})
 }
 
-func (a *Actor) orphanService(ctx context.Context, rel *v1alpha1.Release, s rollout.OrphanService) error {
+func (a *Actor) orphanService(ctx context.Context, rel *v1alpha1.Release, s effect.OrphanService) error {
 	return client.IgnoreNotFound(a.patchService(ctx, rel.Namespace, s.Seen, change{
 		labels:      map[string]string{v1alpha1.ReleaseLabel: "", v1alpha1.RoleLabel: "", v1alpha1.DeletableLabel: ""},
 		annotations: map[string]string{v1alpha1.EpochAnnotation: ""},

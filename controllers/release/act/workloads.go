@@ -12,7 +12,8 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 	appsv1 "k8s.io/api/apps/v1"
 	autoscalingv1 "k8s.io/api/autoscaling/v1"
@@ -33,7 +34,7 @@ const keptReplicaSets = 2
 // Release.
 //
 //guard:i9
-func deployment(rel *v1alpha1.Release, m rollout.ApplyDeployment) *appsv1.Deployment {
+func deployment(rel *v1alpha1.Release, m effect.ApplyDeployment) *appsv1.Deployment {
 	labels := selectorOf(rel.Name, string(m.Color))
 	template := rel.Spec.Template.DeepCopy()
 	if m.Template != nil {
@@ -57,7 +58,7 @@ func deployment(rel *v1alpha1.Release, m rollout.ApplyDeployment) *appsv1.Deploy
 	}
 	d := &appsv1.Deployment{
 		ObjectMeta: metav1.ObjectMeta{
-			Namespace: rel.Namespace, Name: rollout.WorkloadName(rel.Name, m.Color), Labels: maps.Clone(labels),
+			Namespace: rel.Namespace, Name: world.WorkloadName(rel.Name, m.Color), Labels: maps.Clone(labels),
 		},
 		Spec: appsv1.DeploymentSpec{
 			Replicas: &m.Replicas, Selector: &metav1.LabelSelector{MatchLabels: labels}, Template: *template,
@@ -89,7 +90,7 @@ func replacing(missing string) appsv1.DeploymentStrategy {
 	}
 }
 
-func (a *Actor) applyDeployment(ctx context.Context, rel *v1alpha1.Release, m rollout.ApplyDeployment) error {
+func (a *Actor) applyDeployment(ctx context.Context, rel *v1alpha1.Release, m effect.ApplyDeployment) error {
 	want := deployment(rel, m)
 	annotate(&want.Spec.Template, v1alpha1.WrittenAnnotation, a.Now().UnixMicro())
 	if m.Generation == 0 {
@@ -116,9 +117,9 @@ func (a *Actor) wrote(c v1alpha1.Color, sequence int64, sent, stored *corev1.Pod
 		return err
 	}
 	if a.Written == nil {
-		a.Written = map[v1alpha1.Color]rollout.Written{}
+		a.Written = map[v1alpha1.Color]world.Written{}
 	}
-	a.Written[c] = rollout.Written{
+	a.Written[c] = world.Written{
 		Sent: before, Stored: after, LostDigest: speccheck.LostDigest(sent.Spec, stored.Spec), Sequence: sequence, Time: a.Now(),
 	}
 	return nil
@@ -128,7 +129,7 @@ func (a *Actor) wrote(c v1alpha1.Color, sequence int64, sent, stored *corev1.Pod
 // the Deployment itself. The subresource has no generation, so the patch tests the resourceVersion.
 //
 //guard:i9
-func (a *Actor) scale(ctx context.Context, rel *v1alpha1.Release, s rollout.Scale) error {
+func (a *Actor) scale(ctx context.Context, rel *v1alpha1.Release, s effect.Scale) error {
 	d := workload(rel, s.Color)
 	if s.Resume {
 		return a.patch(ctx, d, unchangedSpec(rel, s.Generation).Set(s.Replicas, "spec", "replicas").Set(false, "spec", "paused"))
@@ -146,7 +147,7 @@ func (a *Actor) scale(ctx context.Context, rel *v1alpha1.Release, s rollout.Scal
 }
 
 // restart changes an annotation of the template. The Deployment then replaces its Pods.
-func (a *Actor) restart(ctx context.Context, rel *v1alpha1.Release, r rollout.Restart) error {
+func (a *Actor) restart(ctx context.Context, rel *v1alpha1.Release, r effect.Restart) error {
 	return a.respec(ctx, rel, r.Color, r.Generation, 0, func(spec *appsv1.DeploymentSpec) {
 		spec.Strategy = replacing("0%")
 		annotate(&spec.Template, v1alpha1.RestartsAnnotation, r.Number)
@@ -181,7 +182,7 @@ func unchangedSpec(rel *v1alpha1.Release, generation int64) Patch {
 }
 
 func workload(rel *v1alpha1.Release, c v1alpha1.Color) *appsv1.Deployment {
-	return &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: rollout.WorkloadName(rel.Name, c)}}
+	return &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: world.WorkloadName(rel.Name, c)}}
 }
 
 func annotate(template *corev1.PodTemplateSpec, key string, number int64) {
@@ -193,7 +194,7 @@ func annotate(template *corev1.PodTemplateSpec, key string, number int64) {
 
 // scaleDownAdopted scales the adopted Deployment to zero. It can belong to other people, so any
 // change since the decision is a conflict.
-func (a *Actor) scaleDownAdopted(ctx context.Context, rel *v1alpha1.Release, o rollout.ScaleDownAdopted) error {
+func (a *Actor) scaleDownAdopted(ctx context.Context, rel *v1alpha1.Release, o effect.ScaleDownAdopted) error {
 	return a.patch(ctx, &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: o.Name}},
 		Patch{}.Test(o.ResourceVersion, "metadata", "resourceVersion").Set(0, "spec", "replicas"))
 }
@@ -203,7 +204,7 @@ func (a *Actor) orphanDeployment(ctx context.Context, rel *v1alpha1.Release, c v
 		Drop("metadata", "labels", v1alpha1.ReleaseLabel).Drop("metadata", "labels", v1alpha1.ColorLabel)))
 }
 
-func (a *Actor) deleteDeployment(ctx context.Context, rel *v1alpha1.Release, d rollout.DeleteDeployment) error {
+func (a *Actor) deleteDeployment(ctx context.Context, rel *v1alpha1.Release, d effect.DeleteDeployment) error {
 	return a.remove(ctx, workload(rel, d.Color), client.Preconditions{ResourceVersion: &d.ResourceVersion},
 		client.PropagationPolicy(metav1.DeletePropagationBackground))
 }
@@ -220,7 +221,7 @@ func (a *Actor) setFinalizer(ctx context.Context, rel *v1alpha1.Release, present
 	return a.patchRelease(ctx, rel, p.Set(next.Finalizers, "metadata", "finalizers"))
 }
 
-func (a *Actor) deletePod(ctx context.Context, rel *v1alpha1.Release, d rollout.DeletePod) error {
+func (a *Actor) deletePod(ctx context.Context, rel *v1alpha1.Release, d effect.DeletePod) error {
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: d.Name}}
 	options := []client.DeleteOption{client.Preconditions{UID: (*types.UID)(&d.UID)}}
 	if d.Now {

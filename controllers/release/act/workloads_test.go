@@ -11,7 +11,8 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -21,7 +22,7 @@ import (
 
 func TestRoutePreview(t *testing.T) {
 	c := newCluster(t)
-	pv := rollout.RoutePreview{Service: "shop", Preview: "shop-preview", Color: v1alpha1.Blue, Ports: service("shop").Spec.Ports}
+	pv := effect.RoutePreview{Service: "shop", Preview: "shop-preview", Color: v1alpha1.Blue, Ports: service("shop").Spec.Ports}
 	c.must(release(), pv)
 	made := get[corev1.Service](c, "shop-preview")
 	if made.Labels[v1alpha1.RoleLabel] != v1alpha1.RolePreview || made.Labels[v1alpha1.ReleaseLabel] != "shop" || made.Spec.Ports[0].NodePort != 0 {
@@ -40,7 +41,7 @@ func TestRoutePreview(t *testing.T) {
 // A new Service selects no Pods.
 func TestCreateService(t *testing.T) {
 	c := newCluster(t)
-	m := rollout.CreateService{Service: "shop", Ports: service("shop").Spec.Ports}
+	m := effect.CreateService{Service: "shop", Ports: service("shop").Spec.Ports}
 	c.must(release(), m)
 	made := get[corev1.Service](c, "shop")
 	if !reflect.DeepEqual(made.Labels, map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.RoleLabel: v1alpha1.RoleActive}) || made.Annotations[v1alpha1.EpochAnnotation] != "0" {
@@ -58,9 +59,9 @@ func TestCreateService(t *testing.T) {
 func TestOrphan(t *testing.T) {
 	c := newCluster(t, service("shop"))
 	c.must(release(),
-		rollout.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3},
-		rollout.ShiftTraffic{Epoch: 4, To: v1alpha1.Blue, Services: writes("shop")},
-		rollout.OrphanService{Seen: rollout.Seen{Service: "shop", UID: "u", Selector: ours("blue"), At: 4}}, rollout.OrphanDeployment{Color: v1alpha1.Blue})
+		effect.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3},
+		effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Blue, Services: writes("shop")},
+		effect.OrphanService{Seen: world.Seen{Service: "shop", UID: "u", Selector: ours("blue"), At: 4}}, effect.OrphanDeployment{Color: v1alpha1.Blue})
 	svc, d := get[corev1.Service](c, "shop"), get[appsv1.Deployment](c, "shop-blue")
 	if len(svc.Labels) > 0 || len(svc.Annotations) > 0 || !reflect.DeepEqual(svc.Spec.Selector, ours("blue")) {
 		t.Errorf("the Service is %v %v %v", svc.Labels, svc.Annotations, svc.Spec.Selector)
@@ -74,7 +75,7 @@ func TestOrphan(t *testing.T) {
 func TestRestart(t *testing.T) {
 	c := newCluster(t)
 	was := standing(c, 4)
-	c.must(release(), rollout.Restart{Color: v1alpha1.Blue, Generation: 4, Number: 7})
+	c.must(release(), effect.Restart{Color: v1alpha1.Blue, Generation: 4, Number: 7})
 	now := get[appsv1.Deployment](c, "shop-blue")
 	if n := now.Spec.Template.Annotations[v1alpha1.RestartsAnnotation]; n != "7" {
 		t.Errorf("the number is %q, want 7", n)
@@ -83,10 +84,10 @@ func TestRestart(t *testing.T) {
 	if !equality.Semantic.DeepEqual(was.Spec, now.Spec) || !reflect.DeepEqual(was.Labels, now.Labels) {
 		t.Errorf("it was %+v and is %+v", was.Spec, now.Spec)
 	}
-	if err := c.carry(release(), rollout.Restart{Color: v1alpha1.Blue, Generation: 3, Number: 8}); !apierrors.IsConflict(err) {
+	if err := c.carry(release(), effect.Restart{Color: v1alpha1.Blue, Generation: 3, Number: 8}); !apierrors.IsConflict(err) {
 		t.Errorf("of another generation: %v", err)
 	}
-	c.must(release(), rollout.DeleteDeployment{Color: v1alpha1.Blue, ResourceVersion: get[appsv1.Deployment](c, "shop-blue").ResourceVersion}, rollout.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3, Restarts: 7})
+	c.must(release(), effect.DeleteDeployment{Color: v1alpha1.Blue, ResourceVersion: get[appsv1.Deployment](c, "shop-blue").ResourceVersion}, effect.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3, Restarts: 7})
 	if n := get[appsv1.Deployment](c, "shop-blue").Spec.Template.Annotations[v1alpha1.RestartsAnnotation]; n != "7" {
 		t.Errorf("made again, the number is %q, want 7", n)
 	}
@@ -98,7 +99,7 @@ func TestTemplatesAreUnpredictable(t *testing.T) {
 		seen := map[string]bool{}
 		for range 2 {
 			c := newCluster(t)
-			c.must(release(), rollout.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3, Template: &release().Spec.Template})
+			c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3, Template: &release().Spec.Template})
 			seen[get[appsv1.Deployment](c, "shop-blue").Spec.Template.Annotations[v1alpha1.WrittenAnnotation]] = true
 		}
 		if len(seen) != 2 || seen[""] {
@@ -124,7 +125,7 @@ func TestRestartWithAnOutdatedCache(t *testing.T) {
 	old := standing(c, 4).DeepCopy()
 	old.Generation, old.Spec.Template.Spec.Containers[0].Image = 3, "v0"
 	c.actor.Client = behind{c, old}
-	if err := c.carry(release(), rollout.Restart{Color: v1alpha1.Blue, Generation: 4, Number: 7}); !apierrors.IsConflict(err) {
+	if err := c.carry(release(), effect.Restart{Color: v1alpha1.Blue, Generation: 4, Number: 7}); !apierrors.IsConflict(err) {
 		t.Errorf("got %v, want a conflict", err)
 	}
 	if image := get[appsv1.Deployment](c, "shop-blue").Spec.Template.Spec.Containers[0].Image; image != "v1" {
@@ -134,10 +135,10 @@ func TestRestartWithAnOutdatedCache(t *testing.T) {
 
 func TestRemove(t *testing.T) {
 	c := newCluster(t, service("shop-preview"))
-	c.must(release(), rollout.ApplyDeployment{Color: v1alpha1.Green, Revision: "r1", Replicas: 3})
+	c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Green, Revision: "r1", Replicas: 3})
 	c.must(release(),
-		rollout.DeletePreview{Name: "shop-preview", ResourceVersion: get[corev1.Service](c, "shop-preview").ResourceVersion},
-		rollout.DeleteDeployment{Color: v1alpha1.Green, ResourceVersion: get[appsv1.Deployment](c, "shop-green").ResourceVersion})
+		effect.DeletePreview{Name: "shop-preview", ResourceVersion: get[corev1.Service](c, "shop-preview").ResourceVersion},
+		effect.DeleteDeployment{Color: v1alpha1.Green, ResourceVersion: get[appsv1.Deployment](c, "shop-green").ResourceVersion})
 	for _, o := range []client.Object{&corev1.Service{}, &appsv1.Deployment{}} {
 		name := map[bool]string{true: "shop-preview", false: "shop-green"}[reflect.TypeOf(o) == reflect.TypeFor[*corev1.Service]()]
 		if err := c.Get(t.Context(), client.ObjectKey{Namespace: "prod", Name: name}, o); !apierrors.IsNotFound(err) {
@@ -145,14 +146,14 @@ func TestRemove(t *testing.T) {
 		}
 	}
 	// Deleting a missing object is not an error.
-	c.must(release(), rollout.DeletePreview{Name: "shop-preview"}, rollout.DeleteDeployment{Color: v1alpha1.Green},
-		rollout.OrphanService{Seen: rollout.Seen{Service: "gone"}}, rollout.OrphanDeployment{Color: v1alpha1.Blue})
+	c.must(release(), effect.DeletePreview{Name: "shop-preview"}, effect.DeleteDeployment{Color: v1alpha1.Green},
+		effect.OrphanService{Seen: world.Seen{Service: "gone"}}, effect.OrphanDeployment{Color: v1alpha1.Blue})
 }
 
 // The operator does not delete an object that has changed since the decision.
 func TestDeleteTestsThePreconditions(t *testing.T) {
 	c := newCluster(t, service("shop-preview"))
-	err := c.carry(release(), rollout.DeletePreview{Name: "shop-preview", ResourceVersion: "1"})
+	err := c.carry(release(), effect.DeletePreview{Name: "shop-preview", ResourceVersion: "1"})
 	if !apierrors.IsConflict(err) {
 		t.Errorf("got %v, want a conflict", err)
 	}
@@ -162,49 +163,49 @@ func TestDeleteTestsThePreconditions(t *testing.T) {
 func TestFinalizer(t *testing.T) {
 	rel := release()
 	c := newCluster(t, rel)
-	c.must(rel, rollout.AddFinalizer{})
+	c.must(rel, effect.AddFinalizer{})
 	got := get[v1alpha1.Release](c, "shop")
 	if len(got.Finalizers) != 1 {
 		t.Errorf("it has %v", got.Finalizers)
 	}
-	if err := c.carry(release(), rollout.RemoveFinalizer{}); !apierrors.IsConflict(err) {
+	if err := c.carry(release(), effect.RemoveFinalizer{}); !apierrors.IsConflict(err) {
 		t.Errorf("from a stale reading: %v", err)
 	}
 	got.Labels = map[string]string{"note": "x"}
 	if err := c.Update(t.Context(), got.DeepCopy()); err != nil {
 		t.Fatal(err)
 	}
-	c.must(got, rollout.RemoveFinalizer{})
+	c.must(got, effect.RemoveFinalizer{})
 	if f := get[v1alpha1.Release](c, "shop").Finalizers; len(f) > 0 {
 		t.Errorf("it still has %v", f)
 	}
 }
 
-type unknown struct{ rollout.Action }
+type unknown struct{ effect.Action }
 
 // Each error names the object, and no later action runs.
 func TestErrors(t *testing.T) {
 	broken := errors.New("no answer")
-	for want, action := range map[string]rollout.Action{
-		"patch Service prod/shop":               rollout.TakeOwnership{Seen: seen("shop")},
-		"create Deployment prod/shop-green":     rollout.ApplyDeployment{Color: v1alpha1.Green},
-		"scale Deployment prod/shop-blue":       rollout.Scale{Color: v1alpha1.Blue, Replicas: 9},
-		"create Service prod/made":              rollout.CreateService{Service: "made"},
-		"create preview Service prod/p":         rollout.RoutePreview{Preview: "p"},
-		"patch Service prod/shop: ":             rollout.ShiftTraffic{Epoch: 1, To: v1alpha1.Blue, Services: writes("shop")},
-		"patch Service prod/shop: no":           rollout.Fence{Epoch: 1, Services: []rollout.Seen{seen("shop")}},
-		"patch Service prod/shop: no answer":    rollout.OrphanService{Seen: seen("shop")},
-		"patch Deployment prod/shop-blue: no a": rollout.Restart{Color: v1alpha1.Blue, Number: 1},
-		"patch Deployment prod/shop-blue: no":   rollout.OrphanDeployment{Color: v1alpha1.Blue},
-		"prod/p: no answer":                     rollout.DeletePreview{Name: "p"},
-		"patch Release prod/shop":               rollout.AddFinalizer{},
+	for want, action := range map[string]effect.Action{
+		"patch Service prod/shop":               effect.TakeOwnership{Seen: seen("shop")},
+		"create Deployment prod/shop-green":     effect.ApplyDeployment{Color: v1alpha1.Green},
+		"scale Deployment prod/shop-blue":       effect.Scale{Color: v1alpha1.Blue, Replicas: 9},
+		"create Service prod/made":              effect.CreateService{Service: "made"},
+		"create preview Service prod/p":         effect.RoutePreview{Preview: "p"},
+		"patch Service prod/shop: ":             effect.ShiftTraffic{Epoch: 1, To: v1alpha1.Blue, Services: writes("shop")},
+		"patch Service prod/shop: no":           effect.Fence{Epoch: 1, Services: []world.Seen{seen("shop")}},
+		"patch Service prod/shop: no answer":    effect.OrphanService{Seen: seen("shop")},
+		"patch Deployment prod/shop-blue: no a": effect.Restart{Color: v1alpha1.Blue, Number: 1},
+		"patch Deployment prod/shop-blue: no":   effect.OrphanDeployment{Color: v1alpha1.Blue},
+		"prod/p: no answer":                     effect.DeletePreview{Name: "p"},
+		"patch Release prod/shop":               effect.AddFinalizer{},
 	} {
 		t.Run(want, func(t *testing.T) {
 			rel := release()
 			c := newCluster(t, rel, service("shop"))
-			c.must(rel, rollout.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3})
+			c.must(rel, effect.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3})
 			c.refuse, c.writes = broken, nil
-			err := c.carry(rel, action, rollout.Fence{Epoch: 9, Services: []rollout.Seen{seen("shop")}})
+			err := c.carry(rel, action, effect.Fence{Epoch: 9, Services: []world.Seen{seen("shop")}})
 			if !errors.Is(err, broken) || !strings.Contains(err.Error(), want) {
 				t.Errorf("got %v, want %q around it", err, want)
 			}
@@ -216,7 +217,7 @@ func TestErrors(t *testing.T) {
 	if err := newCluster(t).carry(release(), unknown{}); err == nil || !strings.Contains(err.Error(), "unknown action") {
 		t.Errorf("got %v", err)
 	}
-	if err := newCluster(t).carry(release(), rollout.Scale{Color: v1alpha1.Blue}); !apierrors.IsNotFound(err) {
+	if err := newCluster(t).carry(release(), effect.Scale{Color: v1alpha1.Blue}); !apierrors.IsNotFound(err) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -225,7 +226,7 @@ func TestErrors(t *testing.T) {
 func TestDeploymentOfEarlierRevision(t *testing.T) {
 	c := newCluster(t)
 	template := &corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "shop:v1"}}}}
-	m := rollout.ApplyDeployment{
+	m := effect.ApplyDeployment{
 		Color: v1alpha1.Green, Revision: "r0", Replicas: 1, Template: template, Images: []string{"shop:v1@sha256:1"},
 		MinReadySeconds: 30, ProgressDeadlineSeconds: 30, EndOld: true,
 	}

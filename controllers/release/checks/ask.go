@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -72,7 +72,7 @@ func withTimeout(ask question, run Run) question {
 		defer cancel()
 		err := ask(ctx, t)
 		if err != nil && !isUnclear(err) && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			err = noAnswer{fmt.Sprintf("Pod %s did not answer within %d s", t.Pod, int(timeout/time.Second)), rollout.NoAnswer}
+			err = noAnswer{fmt.Sprintf("Pod %s did not answer within %d s", t.Pod, int(timeout/time.Second)), world.NoAnswer}
 		}
 		return unlessIgnored(run, err)
 	}

@@ -17,15 +17,16 @@ package checks
 import (
 	"time"
 
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"k8s.io/apimachinery/pkg/types"
 )
 
 // Package rollout defines these types, because it decides which checks run.
 type (
-	Target = rollout.CheckTarget
-	Run    = rollout.CheckRun
-	Result = rollout.CheckResult
+	Target = world.CheckTarget
+	Run    = effect.CheckRun
+	Result = world.CheckResult
 )
 
 // Runner runs checks in the background.

@@ -10,7 +10,8 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 // errNotReady is neither a success nor a failure. The operator watches the readiness of Pods
@@ -48,7 +49,7 @@ func (e ofPod) Unwrap() error { return e.error }
 
 // afterSwitch reports whether a run decides about a rollback.
 func afterSwitch(run Run) bool {
-	return run.Stage == v1alpha1.StageAfterSwitch || run.Stage == rollout.StagePrevious
+	return run.Stage == v1alpha1.StageAfterSwitch || run.Stage == effect.StagePrevious
 }
 
 // outcome combines the results of all Pods in a round. A failure counts only if the Pod is still
@@ -77,10 +78,10 @@ func outcome(run Run, errs []error, now []Target) error {
 			other = errs[i]
 		}
 	}
-	if len(failed) == 0 || run.Stage == rollout.StagePrevious && len(failed) <= len(errs)/4 {
+	if len(failed) == 0 || run.Stage == effect.StagePrevious && len(failed) <= len(errs)/4 {
 		return other
 	}
-	if i := slices.IndexFunc(failed, func(err ofPod) bool { return faultOf(err) == rollout.WrongAnswer }); i >= 0 {
+	if i := slices.IndexFunc(failed, func(err ofPod) bool { return faultOf(err) == world.WrongAnswer }); i >= 0 {
 		return failed[i]
 	}
 	if afterSwitch(run) && slices.Contains(errs, nil) {
@@ -109,7 +110,7 @@ func (st *runState) count(err error, now time.Time) bool {
 	}
 	if state, message, changes := st.verdict(err, next.Failures); changes {
 		next.State, next.Message, next.Unreachable = state, message, 0
-		if isFailure(err) && faultOf(err) != rollout.WrongAnswer && (state == v1alpha1.CheckInconclusive || afterSwitch(st.run) && state == v1alpha1.CheckFailed) {
+		if isFailure(err) && faultOf(err) != world.WrongAnswer && (state == v1alpha1.CheckInconclusive || afterSwitch(st.run) && state == v1alpha1.CheckFailed) {
 			next.Unreachable = faultOf(err)
 		}
 	}
@@ -142,7 +143,7 @@ func (st *runState) threshold() int32 { return max(st.run.Check.FailureThreshold
 //
 //guard:i8
 func (st *runState) unreachable(err error) bool {
-	return st.run.Stage == rollout.StageConnect || st.run.Stage == v1alpha1.StageBeforeSwitch && faultOf(err) == rollout.NoAnswer
+	return st.run.Stage == effect.StageConnect || st.run.Stage == v1alpha1.StageBeforeSwitch && faultOf(err) == world.NoAnswer
 }
 
 // verdict returns the state and message after a round, unless they stay the same. Messages contain no running
@@ -160,13 +161,13 @@ func (st *runState) verdict(err error, failures int32) (state v1alpha1.CheckStat
 	case st.final():
 	case st.passes >= needed:
 		return v1alpha1.CheckPassed, passedText(st.run.Check), true
-	case isFailure(err) && st.run.Stage == rollout.StagePrevious:
+	case isFailure(err) && st.run.Stage == effect.StagePrevious:
 		return v1alpha1.CheckFailed, err.Error(), true
 	case isFailure(err) && st.silences >= st.threshold():
 		return v1alpha1.CheckInconclusive, err.Error(), true
 	case isFailure(err) && failures >= st.threshold():
 		return v1alpha1.CheckFailed, fmt.Sprintf("%d times in a row: %v", failures, err), true
-	case isUnclear(err) && st.run.Stage == v1alpha1.StageAfterSwitch && st.result.Unreachable == rollout.NoAnswer:
+	case isUnclear(err) && st.run.Stage == v1alpha1.StageAfterSwitch && st.result.Unreachable == world.NoAnswer:
 		return v1alpha1.CheckInconclusive, err.Error(), true
 	case was == v1alpha1.CheckFailed, was == v1alpha1.CheckPassed && before:
 	case err == nil:
@@ -188,7 +189,7 @@ func (st *runState) neededPasses() int32 {
 	switch {
 	case st.run.Stage == v1alpha1.StageBeforeSwitch:
 		return max(st.run.Check.SuccessThreshold, 1)
-	case st.run.Stage == rollout.StagePrevious && st.result.State == v1alpha1.CheckFailed:
+	case st.run.Stage == effect.StagePrevious && st.result.State == v1alpha1.CheckFailed:
 		return st.threshold()
 	}
 	return 1
@@ -205,9 +206,9 @@ func (st *runState) dependsOn(other *runState, err error) bool {
 //
 //guard:i11
 func (st *runState) allowsRollback(err error) bool {
-	if st.run.Stage == rollout.StagePrevious {
+	if st.run.Stage == effect.StagePrevious {
 		if isFailure(err) { // also a wrong answer shows that the operator's network works
-			return faultOf(err) == rollout.WrongAnswer && (st.result.Unreachable != 0 || st.result.State == v1alpha1.CheckRunning)
+			return faultOf(err) == world.WrongAnswer && (st.result.Unreachable != 0 || st.result.State == v1alpha1.CheckRunning)
 		}
 		return err == nil && st.result.State != v1alpha1.CheckPassed && st.passes+1 >= st.neededPasses()
 	}
@@ -219,7 +220,7 @@ func (st *runState) allowsRollback(err error) bool {
 //guard:i11
 func (st *runState) speaksForRollback() bool {
 	return st.run.Stage == v1alpha1.StageAfterSwitch && st.result.State == v1alpha1.CheckFailed ||
-		st.run.Stage == rollout.StagePrevious && st.result.Unreachable == 0
+		st.run.Stage == effect.StagePrevious && st.result.Unreachable == 0
 }
 
 func passedText(c v1alpha1.Check) string {

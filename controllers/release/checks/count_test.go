@@ -10,7 +10,8 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 func TestOutcome(t *testing.T) {
@@ -34,8 +35,8 @@ func TestOutcome(t *testing.T) {
 }
 
 var (
-	late   = noAnswer{"late", rollout.NoAnswer}
-	closed = noAnswer{"closed", rollout.Refused}
+	late   = noAnswer{"late", world.NoAnswer}
+	closed = noAnswer{"closed", world.Refused}
 )
 
 func TestRoundIsUnreachableOnlyIfNoPodAnswers(t *testing.T) {
@@ -44,15 +45,15 @@ func TestRoundIsUnreachableOnlyIfNoPodAnswers(t *testing.T) {
 		stage v1alpha1.CheckStage
 		errs  []error
 		state v1alpha1.CheckState
-		fault rollout.CheckFault
+		fault world.CheckFault
 	}{
-		"no Pod answers":                          {since, []error{late, late}, failed, rollout.NoAnswer},
-		"all Pods refuse":                         {since, []error{closed, closed}, failed, rollout.Refused},
+		"no Pod answers":                          {since, []error{late, late}, failed, world.NoAnswer},
+		"all Pods refuse":                         {since, []error{closed, closed}, failed, world.Refused},
 		"one Pod is healthy":                      {since, []error{late, nil}, failed, 0},
 		"one Pod is sick":                         {before, []error{late, sick}, failed, 0},
-		"one Pod of a candidate is late":          {before, []error{late, nil}, unsure, rollout.NoAnswer},
-		"a quarter of the previous Pods may fail": {rollout.StagePrevious, []error{sick, nil, nil, nil}, passed, 0},
-		"a third may not":                         {rollout.StagePrevious, []error{sick, nil, nil}, failed, 0},
+		"one Pod of a candidate is late":          {before, []error{late, nil}, unsure, world.NoAnswer},
+		"a quarter of the previous Pods may fail": {effect.StagePrevious, []error{sick, nil, nil, nil}, passed, 0},
+		"a third may not":                         {effect.StagePrevious, []error{sick, nil, nil}, failed, 0},
 		"no active Pod may":                       {since, []error{sick, nil, nil, nil}, failed, 0},
 	} {
 		st := runState{run: run(tc.stage, "d1", []string{"a", "b", "c", "d"}[:len(tc.errs)]...)}
@@ -67,7 +68,7 @@ func TestRoundIsUnreachableOnlyIfNoPodAnswers(t *testing.T) {
 
 func TestIgnoredFaults(t *testing.T) {
 	for _, err := range []error{late, closed, errors.New("500")} {
-		for _, ignores := range []rollout.CheckFault{rollout.NoAnswer, rollout.Refused, rollout.WrongAnswer} {
+		for _, ignores := range []world.CheckFault{world.NoAnswer, world.Refused, world.WrongAnswer} {
 			got := withTimeout(func(context.Context, Target) error { return err }, Run{Ignores: ignores})(t.Context(), Target{})
 			if (got == nil) != (faultOf(err) == ignores) {
 				t.Errorf("a run that ignores %d turns %v into %v", ignores, err, got)
@@ -97,10 +98,10 @@ func TestCount(t *testing.T) {
 		"a candidate without an answer does not fail": {before, []error{nil, nil, late, late, late}, unsure, "late"},
 		"one missing answer keeps its success":        {before, []error{nil, nil, late}, passed, "every Pod answered as expected"},
 		"a candidate that refuses fails":              {before, []error{closed, closed}, failed, "2 times in a row: closed"},
-		"a test of the connection never fails":        {rollout.StageConnect, []error{closed, closed, closed}, unsure, "closed"},
-		"the previous revision fails with one round":  {rollout.StagePrevious, []error{nil, sick}, failed, "500"},
-		"one round does not make it healthy again":    {rollout.StagePrevious, []error{sick, nil}, failed, "500"},
-		"failureThreshold rounds do":                  {rollout.StagePrevious, []error{sick, nil, nil}, passed, "every Pod answered as expected"},
+		"a test of the connection never fails":        {effect.StageConnect, []error{closed, closed, closed}, unsure, "closed"},
+		"the previous revision fails with one round":  {effect.StagePrevious, []error{nil, sick}, failed, "500"},
+		"one round does not make it healthy again":    {effect.StagePrevious, []error{sick, nil}, failed, "500"},
+		"failureThreshold rounds do":                  {effect.StagePrevious, []error{sick, nil, nil}, passed, "every Pod answered as expected"},
 		"the state can change without the message":    {since, []error{errNotReady, unclearf("%v", errNotReady)}, unsure, errNotReady.Error()},
 	} {
 		st := runState{run: Run{Stage: tc.stage, Check: v1alpha1.Check{SuccessThreshold: 2, FailureThreshold: 2}}}

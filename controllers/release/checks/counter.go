@@ -7,7 +7,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 // Counter counts the rounds of one run as a Prober does, but has no clock and no network. The simulation uses it.
@@ -15,7 +15,7 @@ type Counter struct{ st *runState }
 
 // Answer is the answer of a Pod. The zero value is a success.
 type Answer struct {
-	Fault rollout.CheckFault
+	Fault world.CheckFault
 	// Unclear is true if the answer says nothing about the Pod.
 	Unclear bool
 }
@@ -24,7 +24,7 @@ func (a Answer) err(t Target) error {
 	switch {
 	case a.Unclear:
 		return unclear("there is no data about Pod " + t.Pod)
-	case a.Fault == rollout.WrongAnswer:
+	case a.Fault == world.WrongAnswer:
 		return errors.New("Pod " + t.Pod + " did not answer as expected")
 	case a.Fault != 0:
 		return noAnswer{"Pod " + t.Pod + " did not answer", a.Fault}

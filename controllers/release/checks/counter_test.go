@@ -8,22 +8,23 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 func counterOf(stage v1alpha1.CheckStage, pod string) Counter {
 	return NewCounter(Run{Stage: stage, Check: v1alpha1.Check{FailureThreshold: 1}, Targets: []Target{{Pod: pod}}}, time.Time{})
 }
 
-func always(fault rollout.CheckFault) func(Run, Target) Answer {
+func always(fault world.CheckFault) func(Run, Target) Answer {
 	return func(Run, Target) Answer { return Answer{Fault: fault} }
 }
 
 func TestFailureOfAStoppedPodIsForgotten(t *testing.T) {
 	c := counterOf(v1alpha1.StageBeforeSwitch, "a")
-	c.Round(always(rollout.Refused), nil, time.Time{})
+	c.Round(always(world.Refused), nil, time.Time{})
 	c.Retarget(Run{Targets: []Target{{Pod: "b"}}, Stopped: "other"})
-	c.Round(always(rollout.Refused), nil, time.Time{})
+	c.Round(always(world.Refused), nil, time.Time{})
 	if r := c.Result(); r.State != v1alpha1.CheckFailed || r.Pod != "a" {
 		t.Errorf("got %+v, want the final failure of Pod a", r)
 	}
@@ -34,8 +35,8 @@ func TestFailureOfAStoppedPodIsForgotten(t *testing.T) {
 }
 
 func TestFirstAnswerOfThePreviousRevisionRepeatsAFailedCheck(t *testing.T) {
-	active, previous := counterOf(v1alpha1.StageAfterSwitch, "a"), counterOf(rollout.StagePrevious, "b")
-	active.Round(always(rollout.NoAnswer), nil, time.Time{})
+	active, previous := counterOf(v1alpha1.StageAfterSwitch, "a"), counterOf(effect.StagePrevious, "b")
+	active.Round(always(world.NoAnswer), nil, time.Time{})
 	previous.Round(always(0), []Counter{active}, time.Time{})
 	if r := active.Result(); r.State != v1alpha1.CheckPassed {
 		t.Errorf("the network works again, but the active revision has %+v", r)
@@ -44,7 +45,7 @@ func TestFirstAnswerOfThePreviousRevisionRepeatsAFailedCheck(t *testing.T) {
 
 func TestResultSaysWhenTheCheckPassed(t *testing.T) {
 	c := counterOf(v1alpha1.StageAfterSwitch, "a")
-	for i, fault := range []rollout.CheckFault{0, rollout.WrongAnswer, 0, 0, rollout.WrongAnswer, rollout.NoAnswer} {
+	for i, fault := range []world.CheckFault{0, world.WrongAnswer, 0, 0, world.WrongAnswer, world.NoAnswer} {
 		c.Round(always(fault), nil, time.Unix(int64(i), 0))
 	}
 	if r := c.Result(); r.PassedFrom.Unix() != 2 || r.PassedUntil.Unix() != 4 {
@@ -53,13 +54,13 @@ func TestResultSaysWhenTheCheckPassed(t *testing.T) {
 }
 
 func TestSickPreviousRevisionDoesNotHideAFaultOfTheNetwork(t *testing.T) {
-	active, previous := counterOf(v1alpha1.StageAfterSwitch, "a"), counterOf(rollout.StagePrevious, "b")
-	previous.Round(always(rollout.WrongAnswer), nil, time.Time{})
-	active.Round(always(rollout.NoAnswer), []Counter{previous}, time.Time{})
-	if r := previous.Result(); r.Unreachable != rollout.NoAnswer {
+	active, previous := counterOf(v1alpha1.StageAfterSwitch, "a"), counterOf(effect.StagePrevious, "b")
+	previous.Round(always(world.WrongAnswer), nil, time.Time{})
+	active.Round(always(world.NoAnswer), []Counter{previous}, time.Time{})
+	if r := previous.Result(); r.Unreachable != world.NoAnswer {
 		t.Errorf("the network is down, but the previous revision has %+v", r)
 	}
-	previous.Round(always(rollout.WrongAnswer), []Counter{active}, time.Time{})
+	previous.Round(always(world.WrongAnswer), []Counter{active}, time.Time{})
 	if r := active.Result(); r.Unreachable != 0 {
 		t.Errorf("the network works again, but the active revision has %+v", r)
 	}

@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"syscall"
 
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 func address(t Target) string { return net.JoinHostPort(t.IP, strconv.Itoa(int(t.Port))) }
@@ -68,22 +68,22 @@ func dial(ctx context.Context, t Target, config *tls.Config) (net.Conn, error) {
 // noAnswer is the error of a request that the Pod did not answer. The network can be its cause.
 type noAnswer struct {
 	text  string
-	fault rollout.CheckFault
+	fault world.CheckFault
 }
 
 func (n noAnswer) Error() string { return n.text }
 
 // faultOf classifies the error of a failed request.
-func faultOf(err error) rollout.CheckFault {
+func faultOf(err error) world.CheckFault {
 	if n, is := errors.AsType[noAnswer](err); is {
 		return n.fault
 	}
-	return rollout.WrongAnswer
+	return world.WrongAnswer
 }
 
 func podError(t Target, err error) error {
 	what, fault := complaint(err)
-	if fault == rollout.WrongAnswer {
+	if fault == world.WrongAnswer {
 		return errors.New("Pod " + t.Pod + " " + what)
 	}
 	return noAnswer{"Pod " + t.Pod + " " + what, fault}
@@ -91,7 +91,7 @@ func podError(t Target, err error) error {
 
 // complaint describes a connection error. It does not use the error texts of Go, because they
 // can repeat data from the Pod, and contain random ports.
-func complaint(err error) (string, rollout.CheckFault) {
+func complaint(err error) (string, world.CheckFault) {
 	var (
 		certificate *tls.CertificateVerificationError
 		operation   *net.OpError
@@ -100,21 +100,21 @@ func complaint(err error) (string, rollout.CheckFault) {
 	)
 	switch {
 	case errors.As(err, &certificate):
-		return "has an invalid certificate: it is expired, not signed by ca, or not for serverName", rollout.WrongAnswer
+		return "has an invalid certificate: it is expired, not signed by ca, or not for serverName", world.WrongAnswer
 	case errors.As(err, &record), errors.Is(err, http.ErrSchemeMismatch):
-		return "does not speak TLS", rollout.WrongAnswer
+		return "does not speak TLS", world.WrongAnswer
 	case errors.As(err, &operation) && operation.Op == "remote error":
-		return "rejected the TLS handshake", rollout.NoAnswer
+		return "rejected the TLS handshake", world.NoAnswer
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return "refused the connection", rollout.Refused
+		return "refused the connection", world.Refused
 	case errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return "closed the connection", rollout.NoAnswer
+		return "closed the connection", world.NoAnswer
 	case errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
-		return "cannot be reached", rollout.NoAnswer
+		return "cannot be reached", world.NoAnswer
 	case errors.As(err, &timeout) && timeout.Timeout():
-		return "did not answer in time", rollout.NoAnswer
+		return "did not answer in time", world.NoAnswer
 	case operation != nil && operation.Op == "dial": // for example, the operator has no free port
-		return "cannot be reached", rollout.NoAnswer
+		return "cannot be reached", world.NoAnswer
 	}
-	return "sent an invalid answer", rollout.WrongAnswer
+	return "sent an invalid answer", world.WrongAnswer
 }

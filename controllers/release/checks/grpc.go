@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
@@ -95,9 +95,9 @@ func (h health) refusal(t Target, code codes.Code) error {
 	case codes.NotFound:
 		return fmt.Errorf("Pod %s has no health status%s", t.Pod, h.of())
 	case codes.DeadlineExceeded: // the server knows the deadline, and can report it first
-		return noAnswer{"Pod " + t.Pod + " did not answer in time", rollout.NoAnswer}
+		return noAnswer{"Pod " + t.Pod + " did not answer in time", world.NoAnswer}
 	case codes.Unavailable, codes.Internal:
-		return noAnswer{"Pod " + t.Pod + " closed the connection, or does not speak gRPC", rollout.NoAnswer}
+		return noAnswer{"Pod " + t.Pod + " closed the connection, or does not speak gRPC", world.NoAnswer}
 	}
 	return fmt.Errorf("Pod %s answered gRPC code %s%s", t.Pod, code, h.of())
 }

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
@@ -157,7 +157,7 @@ func TestBothColorsAreCompared(t *testing.T) {
 	start := func(b *bench, activePeriod, previousPeriod int32) {
 		b.prober.Sync(shop, slices.Concat(
 			with(run(since, "d2", "green"), func(c *v1alpha1.Check) { c.PeriodSeconds, c.FailureThreshold = activePeriod, 1 }),
-			with(run(rollout.StagePrevious, "d1", "blue"), func(c *v1alpha1.Check) { c.PeriodSeconds = previousPeriod })))
+			with(run(effect.StagePrevious, "d1", "blue"), func(c *v1alpha1.Check) { c.PeriodSeconds = previousPeriod })))
 		b.after(0)
 		b.setSick("blue", true)
 		b.setSick("green", true)

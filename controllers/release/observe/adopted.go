@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -22,7 +22,7 @@ import (
 // adopted reads the adopted Deployment, as long as the operator may still copy it, roll back to
 // it or scale it down. It has no label of the Release, so it is not in the cache, and each
 // reconcile reads it from the API server.
-func (o *Observer) adopted(ctx context.Context, w *rollout.World) error {
+func (o *Observer) adopted(ctx context.Context, w *world.World) error {
 	rel := &w.Release
 	name := originName(rel)
 	if name == "" {
@@ -37,7 +37,7 @@ func (o *Observer) adopted(ctx context.Context, w *rollout.World) error {
 		return fmt.Errorf("get Deployment %s/%s: %w", rel.Namespace, name, err)
 	}
 	if rel.Status.Active != nil && string(d.UID) != rel.Status.Adopted.UID {
-		*workload = rollout.AdoptedDeployment{} // somebody deleted the adopted one
+		*workload = world.AdoptedDeployment{} // somebody deleted the adopted one
 		return nil
 	}
 	workload.UID = string(d.UID)

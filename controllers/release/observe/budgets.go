@@ -10,14 +10,14 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-func (o *Observer) budgets(ctx context.Context, w *rollout.World) error {
+func (o *Observer) budgets(ctx context.Context, w *world.World) error {
 	rel := &w.Release
 	for _, concerning := range []caches.Concerning{caches.Concerning(rel.Name), caches.AnyRelease} {
 		var list policyv1.PodDisruptionBudgetList
@@ -33,7 +33,7 @@ func (o *Observer) budgets(ctx context.Context, w *rollout.World) error {
 }
 
 //guard:i12
-func readBudget(release string, color v1alpha1.Color, b *policyv1.PodDisruptionBudget, w *rollout.Workload) {
+func readBudget(release string, color v1alpha1.Color, b *policyv1.PodDisruptionBudget, w *world.Workload) {
 	ours := map[string]string{v1alpha1.ReleaseLabel: release, v1alpha1.ColorLabel: string(color)}
 	switch {
 	case b.DeletionTimestamp != nil:

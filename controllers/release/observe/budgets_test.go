@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
@@ -41,18 +41,18 @@ func TestBudgets(t *testing.T) {
 	app := func(name string) *metav1.LabelSelector {
 		return &metav1.LabelSelector{MatchLabels: map[string]string{"app": name}}
 	}
-	ours := rollout.Budget{Exists: true, ResourceVersion: "999", MaxUnavailable: "25%", Intact: true}
+	ours := world.Budget{Exists: true, ResourceVersion: "999", MaxUnavailable: "25%", Intact: true}
 	spoilt := ours
 	spoilt.Intact = false
 	for name, tc := range map[string]struct {
 		there []client.Object
-		want  rollout.Budget
+		want  world.Budget
 	}{
-		"none":     {nil, rollout.Budget{}},
+		"none":     {nil, world.Budget{}},
 		"ours":     {[]client.Object{budget("shop-blue", nil)}, ours},
-		"elsewise": {[]client.Object{budget("shop-blue", func(b *policyv1.PodDisruptionBudget) { b.Spec.MaxUnavailable = &two })}, rollout.Budget{Exists: true, ResourceVersion: "999", MaxUnavailable: "2", Intact: true}},
+		"elsewise": {[]client.Object{budget("shop-blue", func(b *policyv1.PodDisruptionBudget) { b.Spec.MaxUnavailable = &two })}, world.Budget{Exists: true, ResourceVersion: "999", MaxUnavailable: "2", Intact: true}},
 		"minAvailable": {[]client.Object{budget("shop-blue", func(b *policyv1.PodDisruptionBudget) { b.Spec.MaxUnavailable, b.Spec.MinAvailable = nil, &two })},
-			rollout.Budget{Exists: true, ResourceVersion: "999"}},
+			world.Budget{Exists: true, ResourceVersion: "999"}},
 		"another selector": {[]client.Object{budget("shop-blue", func(b *policyv1.PodDisruptionBudget) { b.Spec.Selector = app("x") })}, spoilt},
 		"no selector":      {[]client.Object{budget("shop-blue", func(b *policyv1.PodDisruptionBudget) { b.Spec.Selector = nil })}, spoilt},
 		"an expression more": {[]client.Object{budget("shop-blue", func(b *policyv1.PodDisruptionBudget) {
@@ -61,24 +61,24 @@ func TestBudgets(t *testing.T) {
 		"unready Pods": {[]client.Object{budget("shop-blue", func(b *policyv1.PodDisruptionBudget) { b.Spec.UnhealthyPodEvictionPolicy = nil })}, spoilt},
 		"of our name": {[]client.Object{budget("shop-blue", func(b *policyv1.PodDisruptionBudget) {
 			b.Labels[v1alpha1.ReleaseLabel], b.Spec.Selector = "other", app("x")
-		})}, rollout.Budget{Other: "shop-blue"}},
+		})}, world.Budget{Other: "shop-blue"}},
 		"being deleted": {[]client.Object{budget("shop-blue", func(b *policyv1.PodDisruptionBudget) {
 			b.DeletionTimestamp, b.Finalizers = new(metav1.Now()), []string{"a/b"}
-		})}, rollout.Budget{}},
-		"of our name, for the other color": {[]client.Object{budget("shop-blue", func(b *policyv1.PodDisruptionBudget) { b.Labels[v1alpha1.ColorLabel] = "green" })}, rollout.Budget{Other: "shop-blue"}},
-		"like ours, with another name":     {[]client.Object{budget("shop", nil)}, rollout.Budget{Other: "shop"}},
+		})}, world.Budget{}},
+		"of our name, for the other color": {[]client.Object{budget("shop-blue", func(b *policyv1.PodDisruptionBudget) { b.Labels[v1alpha1.ColorLabel] = "green" })}, world.Budget{Other: "shop-blue"}},
+		"like ours, with another name":     {[]client.Object{budget("shop", nil)}, world.Budget{Other: "shop"}},
 		"unready Pods stay": {[]client.Object{budget("shop-blue", func(b *policyv1.PodDisruptionBudget) {
 			b.Spec.UnhealthyPodEvictionPolicy = new(policyv1.IfHealthyBudget)
 		})}, spoilt},
-		"a foreign budget":     {[]client.Object{covering("a", app("shop")), covering("b", app("shop")), covering("c", app("shop"))}, rollout.Budget{Other: "a"}},
-		"of all Pods":          {[]client.Object{covering("a", &metav1.LabelSelector{})}, rollout.Budget{Other: "a"}},
-		"of others":            {[]client.Object{covering("a", app("x")), covering("b", nil)}, rollout.Budget{}},
-		"an invalid selector":  {[]client.Object{covering("a", &metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "app", Operator: "?"}}})}, rollout.Budget{}},
-		"in another namespace": {[]client.Object{elsewhere(covering("a", app("shop")))}, rollout.Budget{}},
-		"beside ours":          {[]client.Object{budget("shop-blue", nil), covering("z", app("shop"))}, rollout.Budget{Exists: true, ResourceVersion: "999", MaxUnavailable: "25%", Intact: true, Other: "z"}},
+		"a foreign budget":     {[]client.Object{covering("a", app("shop")), covering("b", app("shop")), covering("c", app("shop"))}, world.Budget{Other: "a"}},
+		"of all Pods":          {[]client.Object{covering("a", &metav1.LabelSelector{})}, world.Budget{Other: "a"}},
+		"of others":            {[]client.Object{covering("a", app("x")), covering("b", nil)}, world.Budget{}},
+		"an invalid selector":  {[]client.Object{covering("a", &metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "app", Operator: "?"}}})}, world.Budget{}},
+		"in another namespace": {[]client.Object{elsewhere(covering("a", app("shop")))}, world.Budget{}},
+		"beside ours":          {[]client.Object{budget("shop-blue", nil), covering("z", app("shop"))}, world.Budget{Exists: true, ResourceVersion: "999", MaxUnavailable: "25%", Intact: true, Other: "z"}},
 		"the other color's": {[]client.Object{budget("shop-green", func(b *policyv1.PodDisruptionBudget) {
 			b.Labels[v1alpha1.ColorLabel], b.Spec.Selector = "green", app("x")
-		})}, rollout.Budget{}},
+		})}, world.Budget{}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := see(t, append(tc.there, blue.DeepCopy())...).Blue.Budget; got != tc.want {

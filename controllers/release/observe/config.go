@@ -14,7 +14,7 @@ import (
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/validate/content"
@@ -25,7 +25,7 @@ import (
 // config reads the ConfigMaps and Secrets of the template, and their copies. The cache has only
 // their metadata. So the operator reads the data of each version once from the API server, and
 // remembers only its hash.
-func (o *Observer) config(ctx context.Context, w *rollout.World) error {
+func (o *Observer) config(ctx context.Context, w *world.World) error {
 	var err error
 	if w.Revision, w.Config.Wanted, w.Config.Missing, err = o.resolve(ctx, &w.Release, w.Release.Spec, w.SpecRevision, w.Config.Changes); err != nil {
 		return err
@@ -123,7 +123,7 @@ func unreadable(err error) bool {
 // that it needs.
 //
 //guard:i14
-func (o *Observer) copies(ctx context.Context, w *rollout.World) error {
+func (o *Observer) copies(ctx context.Context, w *world.World) error {
 	rel, needed := &w.Release, neededCopies(w)
 	for _, kind := range []v1alpha1.ConfigKind{v1alpha1.ConfigMap, v1alpha1.Secret} {
 		list := &metav1.PartialObjectMetadataList{}
@@ -158,8 +158,8 @@ func (o *Observer) copies(ctx context.Context, w *rollout.World) error {
 	return nil
 }
 
-func (o *Observer) addCopy(ctx context.Context, w *rollout.World, m *metav1.PartialObjectMetadata, ref v1alpha1.ConfigRef, needed bool) error {
-	c := rollout.Copy{
+func (o *Observer) addCopy(ctx context.Context, w *world.World, m *metav1.PartialObjectMetadata, ref v1alpha1.ConfigRef, needed bool) error {
+	c := world.Copy{
 		ConfigRef: ref, UID: string(m.UID), ResourceVersion: m.ResourceVersion,
 		Foreign: m.Labels[v1alpha1.ReleaseLabel] != w.Release.Name, Unused: m.Labels[v1alpha1.UnusedLabel] != "",
 	}

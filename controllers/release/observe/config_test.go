@@ -17,7 +17,7 @@ import (
 	contents "github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/receipt"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -51,7 +51,7 @@ func observer(cache, live client.Reader, memory *observe.Memory, key []byte) obs
 	return observe.Observer{Client: cache, Live: live, Slices: cache, Verifier: receipt.NewVerifier(), Hasher: contents.NewHasher(key), Memory: memory, Cluster: "c1"}
 }
 
-func look(t *testing.T, o observe.Observer, rel *v1alpha1.Release) rollout.World {
+func look(t *testing.T, o observe.Observer, rel *v1alpha1.Release) world.World {
 	t.Helper()
 	s, err := o.Read(t.Context(), rel, nil, noon)
 	if err != nil {
@@ -140,7 +140,7 @@ func TestCopies(t *testing.T) {
 	r = newReader(t, settings, configMap(wanted, "one", v1alpha1.ReleaseLabel, "shop"), configMap(unused, "", v1alpha1.ReleaseLabel, "shop", v1alpha1.UnusedLabel, "true"),
 		configMap("previous", "zero"), configMap("own", "", v1alpha1.ReleaseLabel, "shop"), configMap("shop-x-"+strings.Repeat("1", 32)+".countersign-copy", "", v1alpha1.ReleaseLabel, "other"))
 	s := look(t, observer(r, r, nil, key), rel)
-	got := map[string]rollout.Copy{}
+	got := map[string]world.Copy{}
 	for _, c := range s.Config.Copies {
 		got[c.Name] = c
 	}

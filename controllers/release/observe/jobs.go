@@ -11,7 +11,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -23,7 +23,7 @@ import (
 // API server. The cache can be late, and has only Jobs with the Release's label.
 //
 //guard:i8
-func (o *Observer) jobs(ctx context.Context, w *rollout.World, pods []corev1.Pod) error {
+func (o *Observer) jobs(ctx context.Context, w *world.World, pods []corev1.Pod) error {
 	rel := &w.Release
 	var jobs batchv1.JobList
 	if err := o.Client.List(ctx, &jobs, client.InNamespace(rel.Namespace), client.MatchingLabels{v1alpha1.ReleaseLabel: rel.Name}); err != nil {
@@ -43,7 +43,7 @@ func (o *Observer) jobs(ctx context.Context, w *rollout.World, pods []corev1.Pod
 	for i := range jobs.Items {
 		w.Jobs = append(w.Jobs, jobOf(rel, &jobs.Items[i], pods))
 	}
-	slices.SortFunc(w.Jobs, func(a, b rollout.Job) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(w.Jobs, func(a, b world.Job) int { return cmp.Compare(a.Name, b.Name) })
 	return nil
 }
 
@@ -60,8 +60,8 @@ func missing(checks []v1alpha1.CheckStatus, jobs []batchv1.Job) (names []string)
 }
 
 //guard:i8
-func jobOf(rel *v1alpha1.Release, j *batchv1.Job, pods []corev1.Pod) rollout.Job {
-	job := rollout.Job{
+func jobOf(rel *v1alpha1.Release, j *batchv1.Job, pods []corev1.Pod) world.Job {
+	job := world.Job{
 		Name: j.Name, UID: string(j.UID), Leaving: j.DeletionTimestamp != nil,
 		Foreign: j.Labels[v1alpha1.ReleaseLabel] != rel.Name || !metav1.IsControlledBy(j, rel),
 		Check:   j.Labels[v1alpha1.CheckLabel], Digest: j.Annotations[v1alpha1.DigestAnnotation], Targets: j.Annotations[v1alpha1.TargetsAnnotation],

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -40,22 +40,22 @@ func ended(kind batchv1.JobConditionType, status corev1.ConditionStatus, reason 
 }
 
 func TestJobs(t *testing.T) {
-	is := rollout.Job{Name: "j", UID: "job-1", Check: "e2e", Digest: "sha256:0", Targets: "a=10.0.0.1"}
-	with := func(change func(*rollout.Job)) rollout.Job { want := is; change(&want); return want }
-	foreign := with(func(j *rollout.Job) { j.Foreign = true })
+	is := world.Job{Name: "j", UID: "job-1", Check: "e2e", Digest: "sha256:0", Targets: "a=10.0.0.1"}
+	with := func(change func(*world.Job)) world.Job { want := is; change(&want); return want }
+	foreign := with(func(j *world.Job) { j.Foreign = true })
 	for name, tc := range map[string]struct {
 		job  *batchv1.Job
-		want rollout.Job
+		want world.Job
 	}{
 		"Running":          {job(nil), is},
-		"Complete":         {job(ended(batchv1.JobComplete, corev1.ConditionTrue, "")), with(func(j *rollout.Job) { j.Done, j.Succeeded = true, true })},
-		"Failed":           {job(ended(batchv1.JobFailed, corev1.ConditionTrue, "DeadlineExceeded")), with(func(j *rollout.Job) { j.Done, j.Reason = true, "DeadlineExceeded" })},
+		"Complete":         {job(ended(batchv1.JobComplete, corev1.ConditionTrue, "")), with(func(j *world.Job) { j.Done, j.Succeeded = true, true })},
+		"Failed":           {job(ended(batchv1.JobFailed, corev1.ConditionTrue, "DeadlineExceeded")), with(func(j *world.Job) { j.Done, j.Reason = true, "DeadlineExceeded" })},
 		"NotYetComplete":   {job(ended(batchv1.JobComplete, corev1.ConditionFalse, "")), is},
 		"NotQuiteComplete": {job(ended(batchv1.JobSuccessCriteriaMet, corev1.ConditionTrue, "")), is},
 		"OfNobody":         {job(func(j *batchv1.Job) { j.OwnerReferences = nil }), foreign},
 		"OfAnEarlierOne":   {job(func(j *batchv1.Job) { j.OwnerReferences[0].UID = "other" }), foreign},
 		"Leaving": {job(func(j *batchv1.Job) { j.DeletionTimestamp, j.Finalizers = new(metav1.Now()), []string{"a/b"} }),
-			with(func(j *rollout.Job) { j.Leaving = true })},
+			with(func(j *world.Job) { j.Leaving = true })},
 	} {
 		t.Run(name, func(t *testing.T) {
 			rel, r := release(), newReader(t, tc.job)

@@ -14,7 +14,7 @@ import (
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/controllers/release/observe"
 	"github.com/countersign/countersign/controllers/rules/receipt"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -116,7 +116,7 @@ func (p *paged) List(_ context.Context, l client.ObjectList, opts ...client.List
 func TestManyPods(t *testing.T) {
 	t.Run("sec/219", func(t *testing.T) {
 		live := &paged{pages: [][]corev1.Pod{{*pod("a", "blue", true), *pod("b", "green", true)}, {*pod("c", "blue", true)}}}
-		s := rollout.World{Release: *release()}
+		s := world.World{Release: *release()}
 		if err := observe.RereadPods(t.Context(), live, &s); err != nil || len(s.Blue.Pods) != 2 || len(s.Green.Pods) != 1 || live.limit != 50 {
 			t.Errorf("it sees %+v and %+v, %d at a time, %v", s.Blue.Pods, s.Green.Pods, live.limit, err)
 		}
@@ -215,7 +215,7 @@ func TestOwnDeploymentIsReadFromTheCache(t *testing.T) {
 	for color, reads := range map[v1alpha1.Color]int{v1alpha1.Blue: 0, v1alpha1.Green: 1} {
 		live := newReader(t, deployment("blue"))
 		o := observer(newReader(t, deployment("blue")), live, nil, key)
-		o.Written = map[v1alpha1.Color]rollout.Written{color: {}}
+		o.Written = map[v1alpha1.Color]world.Written{color: {}}
 		if w := look(t, o, release()); !w.Blue.Exists || live.read["Deployment"] != reads {
 			t.Errorf("after a write of %s, it reads %v, and blue exists: %t", color, live.read, w.Blue.Exists)
 		}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -101,7 +101,7 @@ func (m *Memory) put(o client.Object, ref v1alpha1.ConfigRef, contents Contents)
 }
 
 // neededCopies returns the copies that the spec and all revisions in the status use.
-func neededCopies(w *rollout.World) map[v1alpha1.ConfigRef]bool {
+func neededCopies(w *world.World) map[v1alpha1.ConfigRef]bool {
 	st, needed := &w.Release.Status, map[v1alpha1.ConfigRef]bool{}
 	contents := [][]v1alpha1.ConfigCopy{w.Config.Wanted, w.AdoptedDeployment.Config}
 	if st.Active != nil {

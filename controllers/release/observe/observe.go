@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package observe reads everything that a decision about a Release depends on into a
-// rollout.World:
+// world.World:
 //
 //	world, err := observer.Read(ctx, release, results, time.Now())
 //	decision := rollout.Decide(world)
@@ -31,7 +31,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/identity"
 	"github.com/countersign/countersign/controllers/rules/receipt"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -56,13 +56,13 @@ type Observer struct {
 	// People says which users are people.
 	People identity.Rule
 	// Written are the colors whose Deployment this process has written for the Release. Client has these writes.
-	Written map[v1alpha1.Color]rollout.Written
+	Written map[v1alpha1.Color]world.Written
 }
 
 // Read reads the state of a Release. Missing objects are part of the result. An error
 // means that a read failed and is worth a retry.
-func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []checks.Result, now time.Time) (rollout.World, error) {
-	w := rollout.World{Now: now.UTC(), Release: *rel, Cluster: o.Cluster, People: o.People, Results: results}
+func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []checks.Result, now time.Time) (world.World, error) {
+	w := world.World{Now: now.UTC(), Release: *rel, Cluster: o.Cluster, People: o.People, Results: results}
 	missing, err := o.checkTemplates(ctx, &w.Release.Spec)
 	if err != nil {
 		return w, err
@@ -79,7 +79,7 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 	w.Votes = receipt.Votes(rel, o.Cluster, o.Verifier)
 	w.BreakGlassRequests = receipt.BreakGlassRequests(rel, o.Cluster, o.Verifier)
 	w.Reviews = receipt.Reviews(rel, o.Cluster, o.Verifier)
-	w.Authors = rollout.Authors(receipt.KnownAuthors(rel, w.SpecRevision, o.Cluster, o.Verifier))
+	w.Authors = world.Authors(receipt.KnownAuthors(rel, w.SpecRevision, o.Cluster, o.Verifier))
 	if err := o.records(ctx, &w); err != nil {
 		return w, err
 	}

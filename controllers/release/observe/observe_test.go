@@ -19,7 +19,7 @@ import (
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/controllers/release/observe"
 	"github.com/countersign/countersign/controllers/rules/receipt"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
@@ -94,13 +94,13 @@ func newReader(t *testing.T, objects ...client.Object) *reader {
 
 var noon = time.Date(2026, 11, 24, 12, 0, 0, 0, time.UTC)
 
-func readWorld(t *testing.T, rel *v1alpha1.Release, cache client.Reader, live *reader) (rollout.World, error) {
+func readWorld(t *testing.T, rel *v1alpha1.Release, cache client.Reader, live *reader) (world.World, error) {
 	t.Helper()
 	o := observe.Observer{Client: cache, Live: live, Slices: cache, Verifier: receipt.NewVerifier(ed25519.PublicKey(make([]byte, 32))), Cluster: "c1"}
-	return o.Read(t.Context(), rel, []rollout.CheckResult{{Name: "smoke"}}, noon)
+	return o.Read(t.Context(), rel, []world.CheckResult{{Name: "smoke"}}, noon)
 }
 
-func see(t *testing.T, objects ...client.Object) rollout.World {
+func see(t *testing.T, objects ...client.Object) world.World {
 	t.Helper()
 	r := newReader(t, objects...)
 	s, err := readWorld(t, release(), r, r)
@@ -292,38 +292,38 @@ func TestOrphanedDeployment(t *testing.T) {
 func TestServices(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change func(*corev1.Service)
-		right  func(rollout.Service) bool
+		right  func(world.Service) bool
 	}{
-		"ours": {nil, func(s rollout.Service) bool {
+		"ours": {nil, func(s world.Service) bool {
 			return s.Owner == "shop" && s.Color == "blue" && !s.Unrouted && s.Unsupported == ""
 		}},
 		"unrouted": {func(s *corev1.Service) { s.Spec.Selector[v1alpha1.ColorLabel] = v1alpha1.ColorNone },
-			func(s rollout.Service) bool { return s.Unrouted && s.Color == "" }},
-		"another label in the selector": {func(s *corev1.Service) { s.Spec.Selector["app"] = "x" }, func(s rollout.Service) bool { return s.Color == "" && !s.Unrouted }},
-		"a key less":                    {func(s *corev1.Service) { delete(s.Spec.Selector, v1alpha1.ReleaseLabel) }, func(s rollout.Service) bool { return s.Color == "" }},
+			func(s world.Service) bool { return s.Unrouted && s.Color == "" }},
+		"another label in the selector": {func(s *corev1.Service) { s.Spec.Selector["app"] = "x" }, func(s world.Service) bool { return s.Color == "" && !s.Unrouted }},
+		"a key less":                    {func(s *corev1.Service) { delete(s.Spec.Selector, v1alpha1.ReleaseLabel) }, func(s world.Service) bool { return s.Color == "" }},
 		"another Release's selector": {func(s *corev1.Service) { s.Spec.Selector[v1alpha1.ReleaseLabel] = "x" },
-			func(s rollout.Service) bool { return s.Color == "" }},
-		"another color": {func(s *corev1.Service) { s.Spec.Selector[v1alpha1.ColorLabel] = "pink" }, func(s rollout.Service) bool { return s.Color == "" }},
+			func(s world.Service) bool { return s.Color == "" }},
+		"another color": {func(s *corev1.Service) { s.Spec.Selector[v1alpha1.ColorLabel] = "pink" }, func(s world.Service) bool { return s.Color == "" }},
 		"an epoch": {func(s *corev1.Service) { s.Annotations = map[string]string{v1alpha1.EpochAnnotation: "7"} },
-			func(s rollout.Service) bool { return s.Epoch == 7 }},
+			func(s world.Service) bool { return s.Epoch == 7 }},
 		"sec/89 an epoch that anybody could write": {func(s *corev1.Service) {
 			s.Labels, s.Annotations = nil, map[string]string{v1alpha1.EpochAnnotation: "999999999999999999"}
-		}, func(s rollout.Service) bool { return s.Epoch == 0 }},
+		}, func(s world.Service) bool { return s.Epoch == 0 }},
 		"sec/186 an epoch that nothing explains": {func(s *corev1.Service) {
 			s.Annotations = map[string]string{v1alpha1.EpochAnnotation: "999999999999999998"}
-		}, func(s rollout.Service) bool { return s.Epoch == 0 && !s.Marked }},
+		}, func(s world.Service) bool { return s.Epoch == 0 && !s.Marked }},
 		"sec/89 a small one": {func(s *corev1.Service) {
 			s.Labels, s.Annotations = nil, map[string]string{v1alpha1.EpochAnnotation: "7"}
-		}, func(s rollout.Service) bool { return s.Epoch == 0 }},
+		}, func(s world.Service) bool { return s.Epoch == 0 }},
 		"an epoch that is not a number": {func(s *corev1.Service) { s.Annotations = map[string]string{v1alpha1.EpochAnnotation: "x7"} },
-			func(s rollout.Service) bool { return s.Epoch == 0 }},
+			func(s world.Service) bool { return s.Epoch == 0 }},
 		"an epoch below zero": {func(s *corev1.Service) { s.Annotations = map[string]string{v1alpha1.EpochAnnotation: "-7"} },
-			func(s rollout.Service) bool { return s.Epoch == 0 }},
-		"headless":     {func(s *corev1.Service) { s.Spec.ClusterIP = corev1.ClusterIPNone }, func(s rollout.Service) bool { return strings.Contains(s.Unsupported, "headless") }},
-		"ExternalName": {func(s *corev1.Service) { s.Spec.Type = corev1.ServiceTypeExternalName }, func(s rollout.Service) bool { return strings.Contains(s.Unsupported, "ExternalName") }},
-		"no ports":     {func(s *corev1.Service) { s.Spec.Ports = nil }, func(s rollout.Service) bool { return strings.Contains(s.Unsupported, "no ports") }},
+			func(s world.Service) bool { return s.Epoch == 0 }},
+		"headless":     {func(s *corev1.Service) { s.Spec.ClusterIP = corev1.ClusterIPNone }, func(s world.Service) bool { return strings.Contains(s.Unsupported, "headless") }},
+		"ExternalName": {func(s *corev1.Service) { s.Spec.Type = corev1.ServiceTypeExternalName }, func(s world.Service) bool { return strings.Contains(s.Unsupported, "ExternalName") }},
+		"no ports":     {func(s *corev1.Service) { s.Spec.Ports = nil }, func(s world.Service) bool { return strings.Contains(s.Unsupported, "no ports") }},
 		"sec/67 Pods that are not ready": {func(s *corev1.Service) { s.Spec.PublishNotReadyAddresses = true },
-			func(s rollout.Service) bool { return strings.Contains(s.Unsupported, "publishNotReadyAddresses") }},
+			func(s world.Service) bool { return strings.Contains(s.Unsupported, "publishNotReadyAddresses") }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if s := see(t, service("shop", tc.change)).Services[0]; !s.Exists || !tc.right(s) {
@@ -487,7 +487,7 @@ func TestEndpoints(t *testing.T) {
 	was.Labels[v1alpha1.RevisionLabel] = "r0"
 	s := see(t, service("shop", nil), deployment("blue"), deployment("green"), pod("b", "blue", true), pod("g", "green", true), was,
 		endpoints("shop", "v4", "b", "!g", "foreign-pod", ""), endpoints("shop", "v6", "b"), endpoints("shop", "lag", "was"), endpoints("other", "o", "g"))
-	if got, want := s.Services[0].Endpoints, (rollout.Endpoints{Blue: 2, Other: 2, Outdated: 1}); got != want {
+	if got, want := s.Services[0].Endpoints, (world.Endpoints{Blue: 2, Other: 2, Outdated: 1}); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
@@ -496,13 +496,13 @@ func TestEndpoints(t *testing.T) {
 func TestTerminatingEndpoints(t *testing.T) {
 	for name, tc := range map[string]struct {
 		conditions discoveryv1.EndpointConditions
-		want       rollout.Endpoints
+		want       world.Endpoints
 	}{
-		"ready":                      {discoveryv1.EndpointConditions{Ready: new(true)}, rollout.Endpoints{Blue: 1}},
-		"sec/67 terminating, serves": {discoveryv1.EndpointConditions{Ready: new(false), Serving: new(true), Terminating: new(true)}, rollout.Endpoints{Blue: 1, Leaving: 1}},
-		"sec/67 not known to serve":  {discoveryv1.EndpointConditions{Ready: new(false), Terminating: new(true)}, rollout.Endpoints{Blue: 1, Leaving: 1}},
-		"terminating, does not":      {discoveryv1.EndpointConditions{Ready: new(false), Serving: new(false), Terminating: new(true)}, rollout.Endpoints{}},
-		"starting":                   {discoveryv1.EndpointConditions{Ready: new(false), Serving: new(true)}, rollout.Endpoints{}},
+		"ready":                      {discoveryv1.EndpointConditions{Ready: new(true)}, world.Endpoints{Blue: 1}},
+		"sec/67 terminating, serves": {discoveryv1.EndpointConditions{Ready: new(false), Serving: new(true), Terminating: new(true)}, world.Endpoints{Blue: 1, Leaving: 1}},
+		"sec/67 not known to serve":  {discoveryv1.EndpointConditions{Ready: new(false), Terminating: new(true)}, world.Endpoints{Blue: 1, Leaving: 1}},
+		"terminating, does not":      {discoveryv1.EndpointConditions{Ready: new(false), Serving: new(false), Terminating: new(true)}, world.Endpoints{}},
+		"starting":                   {discoveryv1.EndpointConditions{Ready: new(false), Serving: new(true)}, world.Endpoints{}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			slice := endpoints("shop", "s", "b")

@@ -4,7 +4,6 @@
 package observe
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -13,7 +12,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/digest"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -24,7 +23,7 @@ import (
 // rollback uses only data with the hash in the status, so changed data has no effect.
 //
 //guard:i13
-func (o *Observer) records(ctx context.Context, w *rollout.World) error {
+func (o *Observer) records(ctx context.Context, w *world.World) error {
 	rel := &w.Release
 	var records appsv1.ControllerRevisionList
 	if err := o.Client.List(ctx, &records, client.InNamespace(rel.Namespace), client.MatchingLabels{v1alpha1.ReleaseLabel: rel.Name}); err != nil {
@@ -39,7 +38,7 @@ func (o *Observer) records(ctx context.Context, w *rollout.World) error {
 		if !metav1.IsControlledBy(r, rel) {
 			continue
 		}
-		k := rollout.StoredRecord{Name: r.Name, UID: string(r.UID)}
+		k := world.StoredRecord{Name: r.Name, UID: string(r.UID)}
 		if !slices.ContainsFunc(rel.Status.Revisions, func(known v1alpha1.PastRevision) bool { return known.Revision == r.Name }) {
 			w.Records = append(w.Records, k) // to be deleted
 			continue
@@ -53,23 +52,12 @@ func (o *Observer) records(ctx context.Context, w *rollout.World) error {
 				return fmt.Errorf("get ControllerRevision %s/%s: %w", rel.Namespace, k.Name, err)
 			}
 		}
-		if Readable(r.Data.Raw) && json.Unmarshal(r.Data.Raw, &k.RevisionRecord) == nil {
+		if world.Readable(r.Data.Raw) && json.Unmarshal(r.Data.Raw, &k.RevisionRecord) == nil {
 			// Invalid data has no hash.
 			k.Hash, _ = o.Memory.hash("ControllerRevision", r, func() (string, error) { return digest.RecordHash(k.Content, k.Template) })
 		}
 		w.Records = append(w.Records, k)
 	}
-	slices.SortFunc(w.Records, func(a, b rollout.StoredRecord) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(w.Records, func(a, b world.StoredRecord) int { return cmp.Compare(a.Name, b.Name) })
 	return nil
-}
-
-// maxRecordBytes and maxRecordObjects are more than the record of any Release can have.
-const maxRecordBytes, maxRecordObjects = 512 << 10, 1 << 14
-
-// Readable reports whether a record is small enough to decode. People can write ControllerRevisions, and an empty
-// container of two bytes takes a kilobyte of memory.
-//
-//guard:i18
-func Readable(raw []byte) bool {
-	return len(raw) <= maxRecordBytes && bytes.Count(raw, []byte("{")) <= maxRecordObjects
 }

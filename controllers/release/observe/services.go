@@ -13,7 +13,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -22,7 +22,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-func (o *Observer) services(ctx context.Context, w *rollout.World) error {
+func (o *Observer) services(ctx context.Context, w *world.World) error {
 	index := &v1alpha1.ReleaseIndex{}
 	key := client.ObjectKey{Namespace: w.Release.Namespace, Name: v1alpha1.IndexName}
 	if err := o.Client.Get(ctx, key, index, client.UnsafeDisableDeepCopy); client.IgnoreNotFound(err) != nil {
@@ -42,7 +42,7 @@ func (o *Observer) services(ctx context.Context, w *rollout.World) error {
 
 // unlistedServices reads Services that the spec does not list, but that have the labels of the
 // Release or select its colors.
-func (o *Observer) unlistedServices(ctx context.Context, w *rollout.World) error {
+func (o *Observer) unlistedServices(ctx context.Context, w *world.World) error {
 	rel := &w.Release
 	var all corev1.ServiceList
 	if err := o.Client.List(ctx, &all, client.InNamespace(rel.Namespace), caches.Concerning(rel.Name), client.UnsafeDisableDeepCopy); err != nil {
@@ -56,7 +56,7 @@ func (o *Observer) unlistedServices(ctx context.Context, w *rollout.World) error
 		switch {
 		case owner == rel.Name && role == v1alpha1.RolePreview:
 			previews = append(previews, svc.Name)
-		case slices.ContainsFunc(w.Services, func(known rollout.Service) bool { return known.Name == svc.Name }):
+		case slices.ContainsFunc(w.Services, func(known world.Service) bool { return known.Name == svc.Name }):
 		case owner == rel.Name && role == v1alpha1.RoleActive: // removed from the spec, so the operator orphans it
 			forgotten, err := o.service(ctx, w, v1alpha1.ServiceRef{Name: svc.Name})
 			if err != nil {
@@ -64,17 +64,17 @@ func (o *Observer) unlistedServices(ctx context.Context, w *rollout.World) error
 			}
 			w.Services = append(w.Services, forgotten)
 		case color != "": // orphaned, and maybe taken over by another Release, but it still selects a color
-			w.Orphaned = append(w.Orphaned, rollout.Service{
+			w.Orphaned = append(w.Orphaned, world.Service{
 				Name: svc.Name, UID: string(svc.UID), Exists: true, Color: color, Selector: svc.Spec.Selector, ResourceVersion: svc.ResourceVersion,
 				Owner: owner, Epoch: epochOf(svc, rel.Status.Epoch),
 			})
 		}
 	}
 	for _, name := range previews {
-		if slices.ContainsFunc(w.Services, func(known rollout.Service) bool { return known.Preview.Name == name }) {
+		if slices.ContainsFunc(w.Services, func(known world.Service) bool { return known.Preview.Name == name }) {
 			continue
 		}
-		stray := rollout.Preview{Name: name} // a preview without an active Service
+		stray := world.Preview{Name: name} // a preview without an active Service
 		if err := o.preview(ctx, w, &stray); err != nil {
 			return err
 		}
@@ -83,9 +83,9 @@ func (o *Observer) unlistedServices(ctx context.Context, w *rollout.World) error
 	return nil
 }
 
-func (o *Observer) service(ctx context.Context, w *rollout.World, ref v1alpha1.ServiceRef) (rollout.Service, error) {
+func (o *Observer) service(ctx context.Context, w *world.World, ref v1alpha1.ServiceRef) (world.Service, error) {
 	rel := &w.Release
-	out := rollout.Service{Name: ref.Name}
+	out := world.Service{Name: ref.Name}
 	out.Preview.Name = ref.PreviewServiceName()
 	active, err := o.activeService(ctx, rel, ref.Name)
 	if err != nil {
@@ -105,7 +105,7 @@ func (o *Observer) service(ctx context.Context, w *rollout.World, ref v1alpha1.S
 		out.UID, out.ResourceVersion = string(active.UID), active.ResourceVersion
 		out.Selector = active.Spec.Selector
 		out.Color, out.Unrouted = selectedColor(rel.Name, active.Spec.Selector)
-		out.Both = maps.Equal(active.Spec.Selector, rollout.SelectorOfBoth(rel.Name))
+		out.Both = maps.Equal(active.Spec.Selector, world.SelectorOfBoth(rel.Name))
 		if original := rel.Status.Adopted.Selector(ref.Name); len(original) > 0 && maps.Equal(original, active.Spec.Selector) {
 			out.Color = v1alpha1.Adopted
 		}
@@ -119,7 +119,7 @@ func (o *Observer) service(ctx context.Context, w *rollout.World, ref v1alpha1.S
 	return out, o.preview(ctx, w, &out.Preview)
 }
 
-func (o *Observer) preview(ctx context.Context, w *rollout.World, pv *rollout.Preview) error {
+func (o *Observer) preview(ctx context.Context, w *world.World, pv *world.Preview) error {
 	svc, err := get(ctx, o.Client, w.Release.Namespace, pv.Name)
 	if err != nil || svc == nil {
 		return err
@@ -261,7 +261,7 @@ const maxSlices = 4
 // as those of others. It does not ask about a new Service without a selector while the Release has no Pods.
 //
 //guard:i18
-func (o *Observer) endpoints(ctx context.Context, w *rollout.World, svc *rollout.Service) (rollout.Endpoints, error) {
+func (o *Observer) endpoints(ctx context.Context, w *world.World, svc *world.Service) (world.Endpoints, error) {
 	found, err := slicesOf(ctx, o.Client, w, svc.Name)
 	unused := (len(svc.Selector) == 0 || svc.Unrouted) && !svc.Unguarded && svc.ForeignEndpoints == ""
 	if err != nil || len(found.Items) > 0 || unused && len(w.Blue.Pods)+len(w.Green.Pods) == 0 {
@@ -300,7 +300,7 @@ func (o *Observer) foreignEndpoints(ctx context.Context, namespace, service stri
 	return first, unguarded, nil
 }
 
-func slicesOf(ctx context.Context, reader client.Reader, w *rollout.World, service string, options ...client.ListOption) (list discoveryv1.EndpointSliceList, err error) {
+func slicesOf(ctx context.Context, reader client.Reader, w *world.World, service string, options ...client.ListOption) (list discoveryv1.EndpointSliceList, err error) {
 	options = append(options, client.InNamespace(w.Release.Namespace), client.MatchingLabels{discoveryv1.LabelServiceName: service})
 	if err := reader.List(ctx, &list, options...); err != nil {
 		return list, fmt.Errorf("list EndpointSlices of Service %s/%s: %w", w.Release.Namespace, service, err)
@@ -322,7 +322,7 @@ func getsTraffic(c discoveryv1.EndpointConditions) bool {
 func leaves(c discoveryv1.EndpointConditions) bool { return c.Terminating != nil && *c.Terminating }
 
 // count returns the number of endpoints of each color.
-func count(w *rollout.World, found []discoveryv1.EndpointSlice, counts func(discoveryv1.EndpointConditions) bool) rollout.Endpoints {
+func count(w *world.World, found []discoveryv1.EndpointSlice, counts func(discoveryv1.EndpointConditions) bool) world.Endpoints {
 	colors, outdated := map[string]v1alpha1.Color{}, map[string]bool{}
 	for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
 		workload := w.Workload(c)
@@ -331,7 +331,7 @@ func count(w *rollout.World, found []discoveryv1.EndpointSlice, counts func(disc
 		}
 	}
 	seen := map[string]bool{}
-	var e rollout.Endpoints
+	var e world.Endpoints
 	for i := range found {
 		for _, ep := range found[i].Endpoints {
 			if !counts(ep.Conditions) {

@@ -15,7 +15,7 @@ import (
 	"github.com/countersign/countersign/controllers/process/footprint"
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/controllers/rules/digest"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -24,13 +24,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-func (o *Observer) workloads(ctx context.Context, w *rollout.World) error {
+func (o *Observer) workloads(ctx context.Context, w *world.World) error {
 	rel := &w.Release
 	pods, err := listPods(ctx, o.Client, rel)
 	if err != nil {
 		return err
 	}
-	for color, workload := range map[v1alpha1.Color]*rollout.Workload{v1alpha1.Blue: &w.Blue, v1alpha1.Green: &w.Green} {
+	for color, workload := range map[v1alpha1.Color]*world.Workload{v1alpha1.Blue: &w.Blue, v1alpha1.Green: &w.Green} {
 		workload.Pods = podsOf(pods.Items, color)
 		if err := o.workload(ctx, rel, color, workload); err != nil {
 			return err
@@ -55,8 +55,8 @@ const podsAtOnce = 50
 // RereadPods reads the Pods of both colors from the API server, because the cache can be late.
 //
 //guard:i18
-func RereadPods(ctx context.Context, live client.Reader, w *rollout.World) error {
-	var blue, green []rollout.Pod
+func RereadPods(ctx context.Context, live client.Reader, w *world.World) error {
+	var blue, green []world.Pod
 	next := ""
 	for {
 		pods, err := listPods(ctx, live, &w.Release, client.Limit(podsAtOnce), client.Continue(next))
@@ -71,8 +71,8 @@ func RereadPods(ctx context.Context, live client.Reader, w *rollout.World) error
 	}
 }
 
-func (o *Observer) workload(ctx context.Context, rel *v1alpha1.Release, color v1alpha1.Color, w *rollout.Workload) error {
-	w.Name = rollout.WorkloadName(rel.Name, color)
+func (o *Observer) workload(ctx context.Context, rel *v1alpha1.Release, color v1alpha1.Color, w *world.Workload) error {
+	w.Name = world.WorkloadName(rel.Name, color)
 	d := &appsv1.Deployment{}
 	key := types.NamespacedName{Namespace: rel.Namespace, Name: w.Name}
 	err := o.Client.Get(ctx, key, d)
@@ -109,7 +109,7 @@ const maxTemplate = 512 << 10
 // large template, the operator keeps only the labels. problem then says why no Release can have this template.
 //
 //guard:i18
-func (o *Observer) deployment(ctx context.Context, key client.ObjectKey, w *rollout.Workload) (d *appsv1.Deployment, problem string, err error) {
+func (o *Observer) deployment(ctx context.Context, key client.ObjectKey, w *world.Workload) (d *appsv1.Deployment, problem string, err error) {
 	d = &appsv1.Deployment{}
 	err = o.Live.Get(ctx, key, d)
 	if apierrors.IsRequestEntityTooLargeError(err) {
@@ -132,7 +132,7 @@ func (o *Observer) deployment(ctx context.Context, key client.ObjectKey, w *roll
 }
 
 // fill copies the fields that all Deployments have.
-func fill(w *rollout.Workload, d *appsv1.Deployment) {
+func fill(w *world.Workload, d *appsv1.Deployment) {
 	w.Name, w.Exists, w.ResourceVersion = d.Name, d.DeletionTimestamp == nil, d.ResourceVersion
 	w.Generation, w.Paused = d.Generation, d.Spec.Paused
 	w.Revision = d.Spec.Template.Labels[v1alpha1.RevisionLabel]
@@ -159,14 +159,14 @@ func expected(st *v1alpha1.ReleaseStatus, color v1alpha1.Color) bool {
 	return st.Active != nil && st.Active.Color == color || st.Candidate != nil && st.Candidate.Color == color
 }
 
-func podsOf(pods []corev1.Pod, color v1alpha1.Color) []rollout.Pod {
-	var out []rollout.Pod
+func podsOf(pods []corev1.Pod, color v1alpha1.Color) []world.Pod {
+	var out []world.Pod
 	for i := range pods {
 		p := &pods[i]
 		if p.Labels[v1alpha1.ColorLabel] != string(color) {
 			continue
 		}
-		pod := rollout.Pod{
+		pod := world.Pod{
 			Name: p.Name, UID: string(p.UID), IP: p.Status.PodIP, Revision: p.Labels[v1alpha1.RevisionLabel],
 			Ready: IsReady(p), Terminating: p.DeletionTimestamp != nil, Images: caches.Images(p),
 			Ended: p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed,
@@ -188,7 +188,7 @@ func podsOf(pods []corev1.Pod, color v1alpha1.Color) []rollout.Pod {
 		}
 		out = append(out, pod)
 	}
-	slices.SortFunc(out, func(a, b rollout.Pod) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(out, func(a, b world.Pod) int { return cmp.Compare(a.Name, b.Name) })
 	return out
 }
 
@@ -196,7 +196,7 @@ func podsOf(pods []corev1.Pod, color v1alpha1.Color) []rollout.Pod {
 // work on every Deployment of the cluster to write it. That would delay rollbacks.
 //
 //guard:i3
-func readyPods(pods []rollout.Pod) (n int32) {
+func readyPods(pods []world.Pod) (n int32) {
 	for _, pod := range pods {
 		if pod.Serves() {
 			n++

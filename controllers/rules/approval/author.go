@@ -6,6 +6,7 @@ package approval
 import (
 	"slices"
 
+	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/identity"
 )
 
@@ -19,8 +20,8 @@ func (s Subject) unknown() string {
 			return author + " changed this release for an unknown person"
 		}
 	}
-	if s.UnknownAuthorOf != "" {
-		return "it is unknown who changed " + s.UnknownAuthorOf
+	if s.UnknownAuthor != nil {
+		return "it is unknown who changed " + s.UnknownAuthor.String()
 	}
 	return ""
 }
@@ -62,16 +63,13 @@ func (e *electorate) requireExtraApproval() {
 	e.places = append(e.places, extra)
 }
 
-// ThroughProgram begins the result of ChangedByProgram.
-const ThroughProgram = "this release through "
-
-// ChangedByProgram returns a value for UnknownAuthorOf if only the cluster's rule shows that an author is
+// ChangedByProgram returns an unknown author if only the cluster's rule shows that an author is
 // a program. Approvers cannot read that rule, so the status has to say it.
-func ChangedByProgram(rule identity.Rule, authors []string) string {
+func ChangedByProgram(rule identity.Rule, authors []string) *v1alpha1.UnknownAuthor {
 	for _, author := range authors {
 		if !rule.IsPerson(author) && (identity.Rule{}).IsPerson(author) {
-			return ThroughProgram + author
+			return &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseProgram, Name: author}
 		}
 	}
-	return ""
+	return nil
 }

@@ -52,7 +52,7 @@ func TestInvalidBreakGlass(t *testing.T) {
 		"Author":                            {breakGlass: func(g *approval.BreakGlassRequest) { g.User = "dev" }, says: "dev changed this release, so they cannot use break-glass"},
 		"AuthorElsewhere":                   {breakGlass: func(g *approval.BreakGlassRequest) { g.User = "dev2" }, says: "dev2 changed this release as dev, so they cannot"},
 		"AuthorsUnknown":                    {subject: func(s *approval.Subject) { s.AuthorsKnown = false }, says: "it is unknown who changed this release"},
-		"sec/123 part of an unknown author": {subject: func(s *approval.Subject) { s.UnknownAuthorOf = "ConfigMap settings" }, says: "it is unknown who changed ConfigMap settings, so break-glass is not possible"},
+		"sec/123 part of an unknown author": {subject: func(s *approval.Subject) { s.UnknownAuthor = &v1alpha1.UnknownAuthor{Kind: v1alpha1.ConfigMap, Name: "settings"} }, says: "it is unknown who changed ConfigMap settings, so break-glass is not possible"},
 		"Program":                           {breakGlass: func(g *approval.BreakGlassRequest) { g.User = "system:serviceaccount:ci:bot" }, says: "is not a person"},
 		"NotOnCall":                         {breakGlass: func(g *approval.BreakGlassRequest) { g.Groups = []string{"qa"} }, says: "only members of lead, sre can use break-glass"},
 		"NoGroup":                           {breakGlass: func(g *approval.BreakGlassRequest) { g.Groups = nil }, says: "only members of"},

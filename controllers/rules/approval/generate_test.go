@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"pgregory.net/rapid"
 )
@@ -74,7 +75,7 @@ func someSubject(t *rapid.T) approval.Subject {
 		s.Authors = someUsers(t, 2)
 	}
 	if rarely(t, "unknownAuthor") {
-		s.UnknownAuthorOf = "ConfigMap settings"
+		s.UnknownAuthor = &v1alpha1.UnknownAuthor{Kind: v1alpha1.ConfigMap, Name: "settings"}
 	}
 	return s
 }

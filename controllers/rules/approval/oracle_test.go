@@ -158,7 +158,7 @@ func (o oracle) needsExtra() bool {
 }
 
 func (o oracle) unknownAuthor() bool {
-	return o.subject.UnknownAuthorOf != "" || slices.ContainsFunc(o.subject.Authors, o.program)
+	return o.subject.UnknownAuthor != nil || slices.ContainsFunc(o.subject.Authors, o.program)
 }
 
 func (o oracle) program(author string) bool {

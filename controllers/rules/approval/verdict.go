@@ -21,9 +21,8 @@ type Subject struct {
 	Authors []string
 	// AuthorsKnown is true if Authors is complete. Otherwise the candidate is blocked.
 	AuthorsKnown bool
-	// UnknownAuthorOf names a part of the revision, such as a ConfigMap, that an unknown author
-	// changed. It is empty if there is none.
-	UnknownAuthorOf string
+	// UnknownAuthor is a change of the revision whose author is unknown, or nil.
+	UnknownAuthor *v1alpha1.UnknownAuthor
 	// VotesEndedBy is what changed since people voted on an earlier digest of the same spec and
 	// configuration. It is empty if nothing did.
 	VotesEndedBy string
@@ -35,7 +34,7 @@ type Subject struct {
 //
 //guard:i6
 func SubjectOf(st *v1alpha1.ReleaseStatus, c *v1alpha1.CandidateStatus) Subject {
-	s := Subject{Digest: c.Digest, Authors: slices.Clone(c.Authors), UnknownAuthorOf: c.UnknownAuthorOf, VotesEndedBy: c.VotesEndedBy}
+	s := Subject{Digest: c.Digest, Authors: slices.Clone(c.Authors), UnknownAuthor: c.UnknownAuthor, VotesEndedBy: c.VotesEndedBy}
 	for digest, revision := range st.Rejected {
 		if revision == c.Revision {
 			s.EarlierDigests = append(s.EarlierDigests, digest)

@@ -13,7 +13,7 @@ import (
 )
 
 // askOf asks for something about the candidate.
-func (w *world) askOf(key, by string) {
+func (w *model) askOf(key, by string) {
 	w.t.Helper()
 	if w.rel.Status.Candidate == nil {
 		w.t.Fatalf("there is no candidate to ask about")
@@ -22,8 +22,8 @@ func (w *world) askOf(key, by string) {
 }
 
 // awaiting is a world whose second content waits for approval.
-func awaiting(t tester, changes ...func(*world)) *world {
-	w := serving(t, changes...)
+func awaiting(t tester, changes ...func(*model)) *model {
+	w := stable(t, changes...)
 	w.edit("v2")
 	w.run()
 	w.wants(v1alpha1.PhaseAwaitingApproval)
@@ -48,7 +48,7 @@ func TestAbort(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"before there is a digest": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.colors[green].leaving = true
 			w.edit("v2")
 			w.run()
@@ -127,7 +127,7 @@ func TestAbort(t *testing.T) {
 			w.wants(v1alpha1.PhaseSwitching)
 		},
 		"the first content, and half of the Services have moved": func(t *testing.T) {
-			w := newWorld(t, withTwoServices)
+			w := newModel(t, withTwoServices)
 			w.run()
 			w.approve("bob")
 			w.writes = 1
@@ -142,7 +142,7 @@ func TestAbort(t *testing.T) {
 			w.wants(v1alpha1.PhaseObserving)
 		},
 		"the first content, and nothing serves": func(t *testing.T) {
-			w := newWorld(t)
+			w := newModel(t)
 			w.run()
 			w.askOf(v1alpha1.AbortAnnotation, "olga")
 			w.run()
@@ -154,8 +154,8 @@ func TestAbort(t *testing.T) {
 
 func TestRetry(t *testing.T) {
 	// failed is a world whose second content failed its check.
-	failed := func(t *testing.T) *world {
-		w := serving(t, withChecks)
+	failed := func(t *testing.T) *model {
+		w := stable(t, withChecks)
 		w.edit("v2")
 		w.outcomes["smoke"] = v1alpha1.CheckFailed
 		w.run()
@@ -207,7 +207,7 @@ func TestRetry(t *testing.T) {
 			}
 		},
 		"C24 after the deadline": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.colors[green].slow = true
 			w.edit("v2")
 			w.run()

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
@@ -20,14 +20,14 @@ var legacy = map[string]string{"app": "legacy"}
 
 // withOrigin has a Deployment that serves through the Service, and is to be taken
 // over.
-func withOrigin(w *world) {
+func withOrigin(w *model) {
 	t := corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: legacy}, Spec: template("v0").Spec}
 	w.origin = &color{exists: true, version: 1, template: t, replicas: 2}
 	w.services["shop"].selector = legacy
 	w.rel.Spec.AdoptedDeploymentRef = &v1alpha1.AdoptedDeploymentRef{Name: "legacy"}
 }
 
-func (w *world) readOrigin(s *rollout.World) {
+func (w *model) readOrigin(s *world.World) {
 	if w.origin != nil {
 		s.AdoptedDeployment.Workload, s.AdoptedDeployment.UsedBy = w.asRead(w.origin, "legacy"), w.usedBy
 		s.AdoptedDeployment.Revision, s.AdoptedDeployment.Config, s.AdoptedDeployment.Missing = w.resolve(v1alpha1.ReleaseSpec{Template: w.origin.template}, "copy-of-"+tagOf(w.origin.template))
@@ -36,7 +36,7 @@ func (w *world) readOrigin(s *rollout.World) {
 
 // isCopy tells whether a rollback leads to a copy of what served before the Release, by
 // labels that only the operator writes.
-func (w *world) isCopy(sw *v1alpha1.SwitchStatus) bool {
+func (w *model) isCopy(sw *v1alpha1.SwitchStatus) bool {
 	return sw.Reason == v1alpha1.SwitchRollback && w.origin != nil && tagOf(w.colors[sw.To.Color].template) == "v0"
 }
 
@@ -45,7 +45,7 @@ func tagOf(template corev1.PodTemplateSpec) string {
 	return tag
 }
 
-func (w *world) wantsOrigin(service string) {
+func (w *model) wantsOrigin(service string) {
 	w.t.Helper()
 	if svc := w.services[service]; !maps.Equal(svc.selector, legacy) {
 		w.t.Errorf("Service %s leads to %v, want what served before", service, svc.selector)
@@ -55,7 +55,7 @@ func (w *world) wantsOrigin(service string) {
 func TestTakeOver(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"sec/113 its copy runs the image that its tag stood for when people approved": func(t *testing.T) {
-			w := newWorld(t, withOrigin, func(w *world) {
+			w := newModel(t, withOrigin, func(w *model) {
 				w.origin.template.Spec = tagged("v0").Spec
 				w.colors[green].runs = inRegistry("v0", "a")
 			})
@@ -69,9 +69,9 @@ func TestTakeOver(t *testing.T) {
 			}
 		},
 		"sec/112 a copy beside Pods of something else is nothing to go back to": func(t *testing.T) {
-			w := newWorld(t, withOrigin)
+			w := newModel(t, withOrigin)
 			w.run()
-			w.colors[green].leftovers = []rollout.Pod{{Name: "evil", Revision: "other", Ready: true, Terminating: true}}
+			w.colors[green].leftovers = []world.Pod{{Name: "evil", Revision: "other", Ready: true, Terminating: true}}
 			w.origin.missing = 3 // somebody scales it to zero
 			w.approve("bob")
 			w.run()
@@ -81,7 +81,7 @@ func TestTakeOver(t *testing.T) {
 			}
 		},
 		"I1 the operator writes its copy again if somebody changed it": func(t *testing.T) {
-			w := newWorld(t, withOrigin)
+			w := newModel(t, withOrigin)
 			w.run()
 			w.colors[green].template.Spec.Containers[0].Image = "evil"
 			w.approve("bob")
@@ -92,7 +92,7 @@ func TestTakeOver(t *testing.T) {
 			}
 		},
 		"a Service that would also select the copy stops it, also before the Service is listed": func(t *testing.T) {
-			w := newWorld(t, withOrigin, func(w *world) { w.unlisted, w.origin.missing = true, w.origin.replicas })
+			w := newModel(t, withOrigin, func(w *model) { w.unlisted, w.origin.missing = true, w.origin.replicas })
 			w.rel.Spec.Template.Labels = legacy
 			w.step()
 			w.origin.missing = 0
@@ -106,7 +106,7 @@ func TestTakeOver(t *testing.T) {
 			w.wantsOrigin("shop")
 		},
 		"D04 what serves is not touched until people agree": func(t *testing.T) {
-			w := newWorld(t, withOrigin)
+			w := newModel(t, withOrigin)
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 			w.wantsActions("AddFinalizer", "ApplyDeployment green 3", "TakeOwnership shop", "ApplyDeployment blue 3", "RoutePreview shop-preview blue")
@@ -157,7 +157,7 @@ func TestTakeOver(t *testing.T) {
 			w.outcomes["live"] = v1alpha1.CheckFailed
 			w.run()
 			w.wantsTraffic(green)
-			w = serving(t, withOrigin)
+			w = stable(t, withOrigin)
 			w.ask(v1alpha1.RollbackAnnotation, w.rel.Status.Active.Digest, "olga")
 			w.run()
 			w.wantsTraffic(green)
@@ -166,7 +166,7 @@ func TestTakeOver(t *testing.T) {
 			}
 		},
 		"half switched, it is compensated": func(t *testing.T) {
-			w := newWorld(t, withOrigin, withTwoServices)
+			w := newModel(t, withOrigin, withTwoServices)
 			w.run()
 			w.approve("bob")
 			w.writes = 1
@@ -188,12 +188,12 @@ func TestTakeOver(t *testing.T) {
 			}
 		},
 		"sec/72 a change of the Deployment stops no rollback": func(t *testing.T) {
-			for name, change := range map[string]func(*world){
-				"changed": func(w *world) { w.origin.template.Spec.Containers = []corev1.Container{{Name: "app", Image: "evil"}} },
-				"scaled":  func(w *world) { w.origin.replicas = 0 },
-				"deleted": func(w *world) { w.origin.exists = false },
+			for name, change := range map[string]func(*model){
+				"changed": func(w *model) { w.origin.template.Spec.Containers = []corev1.Container{{Name: "app", Image: "evil"}} },
+				"scaled":  func(w *model) { w.origin.replicas = 0 },
+				"deleted": func(w *model) { w.origin.exists = false },
 			} {
-				w := newWorld(t, withOrigin, withTwoServices)
+				w := newModel(t, withOrigin, withTwoServices)
 				w.run()
 				w.approve("bob")
 				w.writes = 1
@@ -211,7 +211,7 @@ func TestTakeOver(t *testing.T) {
 			}
 		},
 		"nothing is promoted before the copy stands": func(t *testing.T) {
-			w := newWorld(t, withOrigin)
+			w := newModel(t, withOrigin)
 			w.colors[green].slow = true
 			w.run()
 			w.approve("bob")
@@ -219,7 +219,7 @@ func TestTakeOver(t *testing.T) {
 			w.wantsOrigin("shop")
 			w.wantsWaiting("the copy of Deployment legacy for a rollback")
 			w.colors[green].slow = false
-			w.colors[green].leftovers = []rollout.Pod{{Name: "slow", Revision: "other", Ready: true, Terminating: true}}
+			w.colors[green].leftovers = []world.Pod{{Name: "slow", Revision: "other", Ready: true, Terminating: true}}
 			w.run()
 			w.wantsOrigin("shop")
 			w.wantsWaiting("Pod slow to end")
@@ -228,7 +228,7 @@ func TestTakeOver(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"sec/72 an approval covers what a rollback restores, and sec/192 so does one more": func(t *testing.T) {
-			w := newWorld(t, withOrigin)
+			w := newModel(t, withOrigin)
 			w.run()
 			w.approve("bob")
 			w.origin.template.Spec.Containers = []corev1.Container{{Name: "app", Image: "evil"}}
@@ -244,7 +244,7 @@ func TestTakeOver(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"sec/192 nobody can make the operator forget the change": func(t *testing.T) {
-			w := newWorld(t, withOrigin)
+			w := newModel(t, withOrigin)
 			w.run()
 			w.origin.template.Spec.Containers = []corev1.Container{{Name: "app", Image: "evil"}}
 			w.run()
@@ -260,7 +260,7 @@ func TestTakeOver(t *testing.T) {
 		},
 		"sec/195 a copy runs what served": func(t *testing.T) {
 			for _, change := range []func(*color){func(c *color) { c.paused = true }, func(c *color) { c.older = 1 }} {
-				w := newWorld(t, withOrigin, func(w *world) { change(w.origin) })
+				w := newModel(t, withOrigin, func(w *model) { change(w.origin) })
 				w.run()
 				w.approve("bob")
 				w.run()
@@ -271,7 +271,7 @@ func TestTakeOver(t *testing.T) {
 				w.approve("bob")
 				w.run()
 				w.wantsTraffic(blue)
-				w = newWorld(t, withOrigin, func(w *world) { change(w.origin) })
+				w = newModel(t, withOrigin, func(w *model) { change(w.origin) })
 				w.run()
 				w.origin.template.Spec.Containers = []corev1.Container{{Name: "app", Image: "evil"}}
 				w.origin.paused, w.origin.older = false, 0
@@ -282,7 +282,7 @@ func TestTakeOver(t *testing.T) {
 			}
 		},
 		"a Deployment without ready Pods delays no promotion": func(t *testing.T) {
-			w := newWorld(t, withOrigin)
+			w := newModel(t, withOrigin)
 			w.origin.missing, w.colors[green].slow = 2, true
 			w.run()
 			w.approve("bob")
@@ -290,7 +290,7 @@ func TestTakeOver(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"the copy keeps the configuration that the Deployment had": func(t *testing.T) {
-			w := newWorld(t, withOrigin, withConfig)
+			w := newModel(t, withOrigin, withConfig)
 			w.origin.template.Spec = configured("v0").Spec
 			w.run()
 			w.config[settings] = "sha256:s2"
@@ -306,13 +306,13 @@ func TestTakeOver(t *testing.T) {
 			w.wantsConfig(green, "sha256:s2", "hmac-sha256:p1")
 		},
 		"a Deployment whose configuration is not there cannot be copied": func(t *testing.T) {
-			w := newWorld(t, withOrigin)
+			w := newModel(t, withOrigin)
 			w.origin.template.Spec.Volumes = volumesOf("gone", false)
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonAdoptedUnusable, "cannot copy the adopted Deployment legacy for a rollback: ConfigMap gone")
 		},
 		"there is no place for a copy": func(t *testing.T) {
-			w := newWorld(t, withOrigin)
+			w := newModel(t, withOrigin)
 			w.colors[green] = &color{exists: true, foreign: true, version: 9}
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonAdoptedUnusable, "Deployment shop-green blocks the copy")
@@ -327,13 +327,13 @@ func TestTakeOver(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"sec/132 one that belongs to another Release by now is left alone": func(t *testing.T) {
-			w := serving(t, withOrigin)
+			w := stable(t, withOrigin)
 			w.origin.foreign = true
 			w.pass(2 * time.Hour)
 			w.wantsActions("Scale green 0")
 		},
 		"it stays while another Service leads to its Pods, and that is told once": func(t *testing.T) {
-			w := serving(t, withOrigin)
+			w := stable(t, withOrigin)
 			w.usedBy = []string{"internal"}
 			w.pass(2 * time.Hour)
 			w.wantsActions("Scale green 0")
@@ -344,7 +344,7 @@ func TestTakeOver(t *testing.T) {
 			w.wantsNoNotice("AdoptedInUse")
 		},
 		"a Service that is led to the candidate before people agree is led back": func(t *testing.T) {
-			w := newWorld(t, withOrigin)
+			w := newModel(t, withOrigin)
 			w.run()
 			w.services["shop"].selector = ours("blue")
 			w.run()
@@ -352,16 +352,16 @@ func TestTakeOver(t *testing.T) {
 		},
 		"sec/126 one that is not there, leads nowhere, is another Release's or has more Pods": func(t *testing.T) {
 			for name, c := range map[string]struct {
-				change func(*world)
+				change func(*model)
 				says   string
 			}{
-				"missing": {func(w *world) { w.origin.exists = false }, "does not exist in namespace prod"},
-				"foreign": {func(w *world) { w.origin.foreign = true }, "belongs to a Release"},
-				"sec/126": {func(w *world) {
+				"missing": {func(w *model) { w.origin.exists = false }, "does not exist in namespace prod"},
+				"foreign": {func(w *model) { w.origin.foreign = true }, "belongs to a Release"},
+				"sec/126": {func(w *model) {
 					w.origin.template.Spec.Volumes = []corev1.Volume{{Name: "code", VolumeSource: corev1.VolumeSource{Image: &corev1.ImageVolumeSource{Reference: "code:v1"}}}}
 				}, "mounts image code:v1"},
-				"sec/143": {func(w *world) { w.origin.template.Spec.Containers = make([]corev1.Container, 65) }, "its template.spec has 65 containers"},
-				"sec/161": {func(w *world) {
+				"sec/143": {func(w *model) { w.origin.template.Spec.Containers = make([]corev1.Container, 65) }, "its template.spec has 65 containers"},
+				"sec/161": {func(w *model) {
 					for i := range 65 {
 						w.origin.template.Spec.Containers[0].EnvFrom = append(w.origin.template.Spec.Containers[0].EnvFrom, corev1.EnvFromSource{
 							ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: fmt.Sprintf("many-%d", i)}},
@@ -369,11 +369,11 @@ func TestTakeOver(t *testing.T) {
 						w.config[v1alpha1.ConfigRef{Kind: v1alpha1.ConfigMap, Name: fmt.Sprintf("many-%d", i)}] = "sha256:x"
 					}
 				}, "uses 65 ConfigMaps and Secrets"},
-				"no Pods":  {func(w *world) { w.services["shop"].selector = map[string]string{"app": "else"} }, "No Service in spec.services selects the Pods"},
-				"too many": {func(w *world) { w.origin.replicas = 5 }, "--replicas=5"},
+				"no Pods":  {func(w *model) { w.services["shop"].selector = map[string]string{"app": "else"} }, "No Service in spec.services selects the Pods"},
+				"too many": {func(w *model) { w.origin.replicas = 5 }, "--replicas=5"},
 			} {
 				t.Run(name, func(t *testing.T) {
-					w := newWorld(t, withOrigin)
+					w := newModel(t, withOrigin)
 					c.change(w)
 					w.run()
 					w.wantsStalled(v1alpha1.ReasonAdoptedUnusable, c.says)
@@ -384,7 +384,7 @@ func TestTakeOver(t *testing.T) {
 			}
 		},
 		"it is let go when the Release is deleted": func(t *testing.T) {
-			w := newWorld(t, withOrigin)
+			w := newModel(t, withOrigin)
 			w.run()
 			w.rel.DeletionTimestamp = new(metav1.NewTime(w.now))
 			w.run()

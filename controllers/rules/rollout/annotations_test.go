@@ -14,7 +14,7 @@ import (
 )
 
 // crowd fills slots of votes with receipts of a value.
-func (w *world) crowd(receipts, prefix string, n int, value string) {
+func (w *model) crowd(receipts, prefix string, n int, value string) {
 	if w.rel.Annotations == nil {
 		w.rel.Annotations = map[string]string{"team": "shop"}
 	}
@@ -27,7 +27,7 @@ func (w *world) crowd(receipts, prefix string, n int, value string) {
 }
 
 // slots are those of a kind that are left.
-func (w *world) slots(receipts string) (n int) {
+func (w *model) slots(receipts string) (n int) {
 	for key := range w.rel.Annotations {
 		if strings.HasPrefix(key, receipts) {
 			n++
@@ -41,7 +41,7 @@ const earlier = "sha256:eeee"
 func TestSweep(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"sec/29 what has no effect makes room when few slots are left": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			candidate, active := w.rel.Status.Candidate.Digest, w.rel.Status.Active.Digest
@@ -61,7 +61,7 @@ func TestSweep(t *testing.T) {
 			}
 		},
 		"up to then it stays as a record": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.crowd(v1alpha1.ReceiptPrefix, v1alpha1.VotePrefix, 23, earlier)
 			w.crowd(v1alpha1.BreakGlassReceiptPrefix, v1alpha1.BreakGlassPrefix, 5, earlier)
 			w.run()
@@ -70,7 +70,7 @@ func TestSweep(t *testing.T) {
 			}
 		},
 		"what counts is never swept": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			w.crowd(v1alpha1.ReceiptPrefix, v1alpha1.VotePrefix, 32, w.rel.Status.Candidate.Digest)

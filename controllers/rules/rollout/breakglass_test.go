@@ -14,12 +14,12 @@ import (
 )
 
 // onCall lets members of sre use break-glass.
-func onCall(w *world) {
+func onCall(w *model) {
 	w.policies[0].BreakGlass = &approval.BreakGlass{Groups: []string{"sre"}, ReviewWithin: 48 * time.Hour}
 }
 
 // breakGlass is what erin, on call, does about the candidate.
-func (w *world) breakGlass(changes ...func(*approval.BreakGlassRequest)) {
+func (w *model) breakGlass(changes ...func(*approval.BreakGlassRequest)) {
 	w.t.Helper()
 	g := approval.BreakGlassRequest{
 		Slot: "erin", Digest: w.rel.Status.Candidate.Digest, Ticket: "INC-1", Reason: "checkout is down",
@@ -32,7 +32,7 @@ func (w *world) breakGlass(changes ...func(*approval.BreakGlassRequest)) {
 }
 
 // lookAt is a review of the first use of break-glass that waits for one.
-func (w *world) lookAt(user string) {
+func (w *model) lookAt(user string) {
 	w.t.Helper()
 	if len(w.rel.Status.Reviews) == 0 {
 		w.t.Fatalf("nothing has to be reviewed")
@@ -41,9 +41,9 @@ func (w *world) lookAt(user string) {
 }
 
 // broken is a world where blue is kept and green was let through by break-glass.
-func broken(t tester, changes ...func(*world)) *world {
+func broken(t tester, changes ...func(*model)) *model {
 	t.Helper()
-	w := serving(t, append([]func(*world){withChecks, onCall}, changes...)...)
+	w := stable(t, append([]func(*model){withChecks, onCall}, changes...)...)
 	w.edit("v2")
 	w.run()
 	w.breakGlass()
@@ -85,14 +85,14 @@ func TestBreakGlass(t *testing.T) {
 // match for.
 func TestBreakGlassHeldBack(t *testing.T) {
 	for name, row := range map[string]struct {
-		before     func(*world)
+		before     func(*model)
 		breakGlass func(*approval.BreakGlassRequest)
-		after      func(*world)
+		after      func(*model)
 		// condition Approved, or what it waits for.
 		reason, waiting, says string
 	}{
-		"no policy lets anybody": {before: func(w *world) { w.policies[0].BreakGlass = nil }, reason: "AwaitingApproval", says: "policy prod has no breakGlass"},
-		"a second policy does not": {before: func(w *world) {
+		"no policy lets anybody": {before: func(w *model) { w.policies[0].BreakGlass = nil }, reason: "AwaitingApproval", says: "policy prod has no breakGlass"},
+		"a second policy does not": {before: func(w *model) {
 			w.policies = append(w.policies, approval.Policy{Name: "two", ValidFor: time.Hour, Rules: w.policies[0].Rules})
 		}, reason: "AwaitingApproval", says: "policy two has no breakGlass"},
 		"not on call":    {breakGlass: func(g *approval.BreakGlassRequest) { g.Groups = nil }, reason: "AwaitingApproval", says: "only members of sre can use break-glass"},
@@ -100,32 +100,32 @@ func TestBreakGlassHeldBack(t *testing.T) {
 		"unsigned":       {breakGlass: func(g *approval.BreakGlassRequest) { g.Invalid = "it has no receipt" }, reason: "AwaitingApproval", says: "it has no receipt"},
 		"another digest": {breakGlass: func(g *approval.BreakGlassRequest) { g.Digest = "sha256:other" }, reason: "AwaitingApproval"},
 		"expired":        {breakGlass: func(g *approval.BreakGlassRequest) { g.At = g.At.Add(-time.Hour) }, reason: "AwaitingApproval", says: "it has expired"},
-		"taken back":     {after: func(w *world) { w.breakGlassRequests = nil }, reason: "AwaitingApproval"},
-		"a veto":         {after: func(w *world) { w.reject("carol") }, reason: "Rejected", waiting: "carol to withdraw the veto"},
-		"a freeze that does not let anybody": {before: func(w *world) {
+		"taken back":     {after: func(w *model) { w.breakGlassRequests = nil }, reason: "AwaitingApproval"},
+		"a veto":         {after: func(w *model) { w.reject("carol") }, reason: "Rejected", waiting: "carol to withdraw the veto"},
+		"a freeze that does not let anybody": {before: func(w *model) {
 			w.policies = append(w.policies, approval.Policy{Name: "freeze", ValidFor: time.Hour, Windows: approval.Windows{Exclude: []approval.Window{{Schedule: "0 0 * * *", Duration: 24 * time.Hour}}}})
 		}, reason: "AwaitingApproval", says: "policy freeze has no breakGlass"},
-		"an author's veto":          {after: func(w *world) { w.reject("dev") }, reason: "Rejected"},
-		"failed checks":             {before: func(w *world) { w.outcomes["smoke"] = v1alpha1.CheckFailed }, waiting: "check failed"},
-		"checks that run":           {before: func(w *world) { w.outcomes["smoke"] = v1alpha1.CheckRunning }, reason: "BreakGlass", waiting: "the checks before the switch"},
-		"Pods that are missing":     {after: func(w *world) { w.colors[green].missing = 1 }, reason: "BreakGlass", waiting: "the Pods of green"},
-		"endpoints that lag":        {before: func(w *world) { w.lag = true }, reason: "BreakGlass", waiting: "preview"},
-		"no policy":                 {after: func(w *world) { w.policies = nil }, reason: "NoPolicy"},
-		"authors that nobody knows": {after: func(w *world) { w.authors.Known = false }, reason: "AuthorsUnknown"},
-		"a pause":                   {after: func(w *world) { w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true }) }, reason: "BreakGlass", waiting: "spec.paused"},
-		"a gate that does not hold": {after: func(w *world) { w.frozen = "the policy release-votes is not enforced" }, reason: "GateBroken", waiting: "the gate to be fixed"},
-		"a hold":                    {after: func(w *world) { w.policies[0].ChangeFreeze = "an audit" }, reason: "ChangeFreeze", says: "an audit"},
-		"a hold of another policy": {before: func(w *world) {
+		"an author's veto":          {after: func(w *model) { w.reject("dev") }, reason: "Rejected"},
+		"failed checks":             {before: func(w *model) { w.outcomes["smoke"] = v1alpha1.CheckFailed }, waiting: "check failed"},
+		"checks that run":           {before: func(w *model) { w.outcomes["smoke"] = v1alpha1.CheckRunning }, reason: "BreakGlass", waiting: "the checks before the switch"},
+		"Pods that are missing":     {after: func(w *model) { w.colors[green].missing = 1 }, reason: "BreakGlass", waiting: "the Pods of green"},
+		"endpoints that lag":        {before: func(w *model) { w.lag = true }, reason: "BreakGlass", waiting: "preview"},
+		"no policy":                 {after: func(w *model) { w.policies = nil }, reason: "NoPolicy"},
+		"authors that nobody knows": {after: func(w *model) { w.authors.Known = false }, reason: "AuthorsUnknown"},
+		"a pause":                   {after: func(w *model) { w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true }) }, reason: "BreakGlass", waiting: "spec.paused"},
+		"a gate that does not hold": {after: func(w *model) { w.frozen = "the policy release-votes is not enforced" }, reason: "GateBroken", waiting: "the gate to be fixed"},
+		"a hold":                    {after: func(w *model) { w.policies[0].ChangeFreeze = "an audit" }, reason: "ChangeFreeze", says: "an audit"},
+		"a hold of another policy": {before: func(w *model) {
 			w.policies = append(w.policies, approval.Policy{Name: "stop", ChangeFreeze: "an audit", BreakGlass: w.policies[0].BreakGlass, ValidFor: time.Hour})
 		}, reason: "ChangeFreeze", says: "kubectl delete approvalpolicy stop"},
-		"an image that is not pinned": {before: func(w *world) {
+		"an image that is not pinned": {before: func(w *model) {
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Template = tagged("v2") })
 			w.policies[0].RequireImageDigests = true
 		}},
-		"other content": {after: func(w *world) { w.edit("v3") }},
+		"other content": {after: func(w *model) { w.edit("v3") }},
 	} {
 		t.Run("sec/61 "+name, func(t *testing.T) {
-			w := serving(t, withChecks, onCall)
+			w := stable(t, withChecks, onCall)
 			w.edit("v2")
 			if row.before != nil {
 				row.before(w)
@@ -183,7 +183,7 @@ func TestReview(t *testing.T) {
 			}
 		},
 		"sec/61 not by its user, its author, or people without a say": func(t *testing.T) {
-			w := broken(t, func(w *world) {
+			w := broken(t, func(w *model) {
 				w.policies[0].Rules[0].Users = append(w.policies[0].Rules[0].Users, "erin", "dev")
 			})
 			for _, user := range []string{"erin", "dev", "zoe", ""} {
@@ -238,7 +238,7 @@ func TestReview(t *testing.T) {
 			w.wants(v1alpha1.PhaseObserving)
 		},
 		"it stands in for a window that is closed, with all approvals there": func(t *testing.T) {
-			w := serving(t, onCall)
+			w := stable(t, onCall)
 			w.policies[0].Windows = approval.Windows{Exclude: []approval.Window{{Schedule: "0 0 * * *", Duration: 24 * time.Hour}}}
 			w.edit("v2")
 			w.run()
@@ -254,7 +254,7 @@ func TestReview(t *testing.T) {
 			}
 		},
 		"sec/123 the user of break-glass may be the unknown author": func(t *testing.T) {
-			w := serving(t, onCall)
+			w := stable(t, onCall)
 			w.authors.Names = []string{"system:serviceaccount:argocd:app"}
 			w.edit("v2")
 			w.run()
@@ -267,7 +267,7 @@ func TestReview(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"with every approval there it is an ordinary promotion": func(t *testing.T) {
-			w := serving(t, onCall)
+			w := stable(t, onCall)
 			w.edit("v2")
 			w.run()
 			w.approve("bob")
@@ -279,7 +279,7 @@ func TestReview(t *testing.T) {
 			}
 		},
 		"the first that stands is taken, and those before it are explained": func(t *testing.T) {
-			w := serving(t, onCall)
+			w := stable(t, onCall)
 			w.edit("v2")
 			w.run()
 			w.breakGlass(func(g *approval.BreakGlassRequest) { g.Slot, g.User = "a", "dev" })
@@ -291,7 +291,7 @@ func TestReview(t *testing.T) {
 			}
 		},
 		"one of a clock that is ahead counts by that time": func(t *testing.T) {
-			w := serving(t, onCall)
+			w := stable(t, onCall)
 			w.edit("v2")
 			w.run()
 			w.breakGlass(func(g *approval.BreakGlassRequest) { g.At = w.now.Add(2 * time.Minute) })
@@ -309,15 +309,15 @@ func TestReview(t *testing.T) {
 
 // Between the decision and the Services, it can be taken back.
 func TestBreakGlassCalledOff(t *testing.T) {
-	for name, change := range map[string]func(*world){
-		"taken back": func(w *world) { w.breakGlassRequests = nil },
-		"another's":  func(w *world) { w.breakGlassRequests[0].User = "sam" },
-		"expired":    func(w *world) { w.now = w.now.Add(time.Hour) },
-		"a veto":     func(w *world) { w.reject("carol") },
-		"the policy": func(w *world) { w.policies[0].BreakGlass = nil },
+	for name, change := range map[string]func(*model){
+		"taken back": func(w *model) { w.breakGlassRequests = nil },
+		"another's":  func(w *model) { w.breakGlassRequests[0].User = "sam" },
+		"expired":    func(w *model) { w.now = w.now.Add(time.Hour) },
+		"a veto":     func(w *model) { w.reject("carol") },
+		"the policy": func(w *model) { w.policies[0].BreakGlass = nil },
 	} {
 		t.Run("sec/61 "+name, func(t *testing.T) {
-			w := serving(t, onCall)
+			w := stable(t, onCall)
 			w.edit("v2")
 			w.run()
 			w.breakGlass()
@@ -339,7 +339,7 @@ func TestBreakGlassCalledOff(t *testing.T) {
 
 // Somebody deleted the Service. It may have sent traffic to the candidate, so the review stays.
 func TestBreakGlassOfDeletedService(t *testing.T) {
-	w := serving(t, onCall)
+	w := stable(t, onCall)
 	w.edit("v2")
 	w.run()
 	w.breakGlass()
@@ -354,7 +354,7 @@ func TestBreakGlassOfDeletedService(t *testing.T) {
 
 // A switch that gets another epoch keeps what has to be reviewed.
 func TestBreakGlassRenumbered(t *testing.T) {
-	w := serving(t, onCall)
+	w := stable(t, onCall)
 	w.edit("v2")
 	w.run()
 	w.breakGlass()

@@ -10,11 +10,12 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
-func (w *world) wantsBudgets(blueHas, greenHas string) {
+func (w *model) wantsBudgets(blueHas, greenHas string) {
 	w.t.Helper()
 	for c, want := range map[v1alpha1.Color]string{blue: blueHas, green: greenHas} {
 		got := ""
@@ -28,7 +29,7 @@ func (w *world) wantsBudgets(blueHas, greenHas string) {
 }
 
 // wantsBudgeted that was done to budgets since the last time it was asked.
-func (w *world) wantsBudgeted(want ...string) {
+func (w *model) wantsBudgeted(want ...string) {
 	w.t.Helper()
 	if !slices.Equal(w.budgeted, want) {
 		w.t.Errorf("it did %q to budgets, want %q", w.budgeted, want)
@@ -37,7 +38,7 @@ func (w *world) wantsBudgeted(want ...string) {
 }
 
 // disrupt sets spec.disruptionBudget.
-func (w *world) disrupt(max *intstr.IntOrString) {
+func (w *model) disrupt(max *intstr.IntOrString) {
 	w.respec(func(s *v1alpha1.ReleaseSpec) {
 		s.DisruptionBudget = nil
 		if max != nil {
@@ -49,7 +50,7 @@ func (w *world) disrupt(max *intstr.IntOrString) {
 func TestBudgets(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"D27 each color has its own, from its first Pod to the last": func(t *testing.T) {
-			w := newWorld(t)
+			w := newModel(t)
 			w.run()
 			w.wantsBudgets("25%", "")
 			w.approve("bob")
@@ -66,7 +67,7 @@ func TestBudgets(t *testing.T) {
 			w.wantsReplicas(blue, 0)
 			w.wantsBudgets("", "25%")
 			w.wantsBudgeted("Keep blue 25%", "Keep green 25%", "Drop blue")
-			w.wantsNoNotice(rollout.NoticeBudgetRestored)
+			w.wantsNoNotice(effect.NoticeBudgetRestored)
 		},
 		"D27 it stays while the color that is scaled down still has Pods": func(t *testing.T) {
 			w := secondObserved(t)
@@ -90,7 +91,7 @@ func TestBudgets(t *testing.T) {
 			w.wantsBudgeted("Drop blue")
 		},
 		"another size of it, and back": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.budgeted = nil
 			w.disrupt(ptr(intstr.FromInt32(2)))
 			w.run()
@@ -99,26 +100,26 @@ func TestBudgets(t *testing.T) {
 			w.run()
 			w.wantsBudgeted("Keep blue 2", "Keep blue 25%")
 			w.wants(v1alpha1.PhaseStable) // it is not content
-			w.wantsNoNotice(rollout.NoticeBudgetRestored)
+			w.wantsNoNotice(effect.NoticeBudgetRestored)
 		},
 		"somebody deletes it": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.budgets[blue].exists = false
 			w.run()
 			w.wantsBudgets("25%", "")
-			w.wantsNotice(rollout.NoticeBudgetRestored)
+			w.wantsNotice(effect.NoticeBudgetRestored)
 		},
 		"somebody changes it": func(t *testing.T) {
 			for _, spoil := range []func(*budget){func(b *budget) { b.max = "100%" }, func(b *budget) { b.spoilt = true }} {
-				w := serving(t)
+				w := stable(t)
 				w.touch(&w.budgets[blue].version, func() { spoil(w.budgets[blue]) })
 				w.run()
 				w.wantsBudgets("25%", "")
-				w.wantsNotice(rollout.NoticeBudgetRestored)
+				w.wantsNotice(effect.NoticeBudgetRestored)
 			}
 		},
 		"somebody who insists is left alone for a while, and named": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.budgeted = nil
 			for range 4 {
 				w.budgets[blue].exists = false
@@ -133,7 +134,7 @@ func TestBudgets(t *testing.T) {
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
 		},
 		"that holds no candidate back": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			for range 4 {
 				w.budgets[blue].exists = false
 				w.run()
@@ -142,24 +143,24 @@ func TestBudgets(t *testing.T) {
 			w.wants(v1alpha1.PhaseObserving)
 		},
 		"one of somebody else's is told once, and takes its place": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.budgeted = nil
 			w.budgets[blue].other = "mine"
 			w.run()
 			w.wantsBudgets("", "")
-			w.wantsNotice(rollout.NoticeBudgetLeftToOthers)
+			w.wantsNotice(effect.NoticeBudgetLeftToOthers)
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
 			w.told = nil
 			w.pass(time.Hour)
-			w.wantsNoNotice(rollout.NoticeBudgetLeftToOthers)
+			w.wantsNoNotice(effect.NoticeBudgetLeftToOthers)
 			w.budgets[blue].other = ""
 			w.run()
 			w.wantsBudgets("25%", "")
-			w.wantsNoNotice(rollout.NoticeBudgetRestored)
+			w.wantsNoNotice(effect.NoticeBudgetRestored)
 			w.wantsBudgeted("Drop blue", "Keep blue 25%")
 		},
 		"a color that is not ours has none of ours": func(t *testing.T) {
-			w := newWorld(t)
+			w := newModel(t)
 			w.colors[blue] = &color{exists: true, foreign: true, replicas: 3}
 			w.run()
 			w.wantsBudgets("", "")
@@ -172,7 +173,7 @@ func TestBudgets(t *testing.T) {
 			w.wantsBudgeted("Drop blue", "Orphan green")
 		},
 		"a deletion that takes all down takes it, too": func(t *testing.T) {
-			w := serving(t, mortal)
+			w := stable(t, mortal)
 			w.budgeted, w.rel.DeletionTimestamp = nil, &metav1.Time{Time: w.now}
 			w.run()
 			w.wantsBudgeted("Drop blue")
@@ -180,4 +181,4 @@ func TestBudgets(t *testing.T) {
 	})
 }
 
-func isDropBudget(a rollout.Action) bool { _, is := a.(rollout.DeleteBudget); return is }
+func isDropBudget(a effect.Action) bool { _, is := a.(effect.DeleteBudget); return is }

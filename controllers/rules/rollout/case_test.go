@@ -14,7 +14,8 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/digest"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
@@ -32,10 +33,10 @@ type tester interface {
 	Fatalf(string, ...any)
 }
 
-// world is a model of what a Release stands in: Services, Deployments, people
+// model is a model of what a Release stands in: Services, Deployments, people
 // and a clock. Decisions are made on it and carried out in it, and each of them
 // is checked (checks_test.go).
-type world struct {
+type model struct {
 	t tester
 	// named is the template with an image.
 	named    func(image string) corev1.PodTemplateSpec
@@ -52,14 +53,14 @@ type world struct {
 	votes              map[string]approval.Vote
 	breakGlassRequests []approval.BreakGlassRequest
 	reviews            []approval.BreakGlassReview
-	authors            rollout.Authors
+	authors            world.Authors
 	colors             map[v1alpha1.Color]*color
 	// origin is what served before; usedBy are other Services that lead to it.
 	origin *color
 	usedBy []string
 	// config is what ConfigMaps and Secrets hold; copies are of them.
 	config   map[v1alpha1.ConfigRef]string
-	copies   map[v1alpha1.ConfigRef]*rollout.Copy
+	copies   map[v1alpha1.ConfigRef]*world.Copy
 	services map[string]*service
 	// unlisted is true while the ReleaseIndex has none of the Services, and full when
 	// it takes no other.
@@ -67,7 +68,7 @@ type world struct {
 	// foreign are objects that add endpoints to a Service, by its name.
 	foreign map[string]string
 	// returned are Services that were given back.
-	returned []rollout.Service
+	returned []world.Service
 	// unwanted are Services that somebody deletes as soon as they are there.
 	unwanted map[string]bool
 	budgets  map[v1alpha1.Color]*budget
@@ -75,18 +76,18 @@ type world struct {
 	budgeted []string
 	// outcomes are what checks find, by name; Passed unless told.
 	outcomes map[string]v1alpha1.CheckState
-	results  []rollout.CheckResult
+	results  []world.CheckResult
 	// sick are the colors whose Pods fail each request, and how.
-	sick map[v1alpha1.Color]rollout.CheckFault
+	sick map[v1alpha1.Color]world.CheckFault
 	// since is when the operator started. written is what it remembers, and admit changes its writes.
 	since   time.Time
-	written map[v1alpha1.Color]rollout.Written
+	written map[v1alpha1.Color]world.Written
 	admit   func(*corev1.PodTemplateSpec)
 	// records of contents that were let through, by name, and what was done to them.
-	records  map[string]*rollout.StoredRecord
+	records  map[string]*world.StoredRecord
 	recorded []string
 	// jobs are those of checks. They run until a test ends them.
-	jobs map[string]*rollout.Job
+	jobs map[string]*world.Job
 	// postpones makes the operator use Postpone, as the reconciler does. postponed is since when it does.
 	postpones bool
 	postponed time.Time
@@ -97,7 +98,7 @@ type world struct {
 	// writes is how many Services can still be written before the operator dies.
 	writes   int
 	version  int
-	last     rollout.Decision
+	last     effect.Decision
 	did      []string
 	told     []string
 	promoted map[string]bool
@@ -126,7 +127,7 @@ type color struct {
 	stubborn bool
 	older    int32
 	// leftovers are Pods that the Deployment has deleted, and that still run.
-	leftovers []rollout.Pod
+	leftovers []world.Pod
 	// runs is the image that the kubelet tells of; unset means that of the template.
 	runs *string
 }
@@ -138,25 +139,25 @@ type service struct {
 	epoch              int64
 	ports              []corev1.ServicePort
 	version            int
-	endpoints          rollout.Endpoints
+	endpoints          world.Endpoints
 	others             int
 }
 
-// newWorld has a Release of three Pods with one Service that somebody made, a
+// newModel has a Release of three Pods with one Service that somebody made, a
 // policy with one seat for bob or carol, and nothing else yet.
-func newWorld(t tester, changes ...func(*world)) *world {
-	w := &world{
+func newModel(t tester, changes ...func(*model)) *model {
+	w := &model{
 		t: t, named: template, now: time.Date(2026, 11, 24, 12, 0, 0, 0, time.UTC), writes: 1 << 30,
 		policies: []approval.Policy{{
 			Name: "prod", ValidFor: 24 * time.Hour,
 			Rules: []approval.Rule{{Name: "qa", RequiredApprovals: 1, Users: []string{"bob", "carol"}, CanVeto: true}},
 		}},
-		authors:  rollout.Authors{Names: []string{"dev"}, Known: true},
+		authors:  world.Authors{Names: []string{"dev"}, Known: true},
 		colors:   map[v1alpha1.Color]*color{blue: {}, green: {}},
 		services: map[string]*service{}, foreign: map[string]string{}, budgets: map[v1alpha1.Color]*budget{blue: {}, green: {}}, votes: map[string]approval.Vote{},
 		outcomes: map[string]v1alpha1.CheckState{}, promoted: map[string]bool{},
-		sick: map[v1alpha1.Color]rollout.CheckFault{}, written: map[v1alpha1.Color]rollout.Written{},
-		records: map[string]*rollout.StoredRecord{}, jobs: map[string]*rollout.Job{}, config: map[v1alpha1.ConfigRef]string{}, copies: map[v1alpha1.ConfigRef]*rollout.Copy{},
+		sick: map[v1alpha1.Color]world.CheckFault{}, written: map[v1alpha1.Color]world.Written{},
+		records: map[string]*world.StoredRecord{}, jobs: map[string]*world.Job{}, config: map[v1alpha1.ConfigRef]string{}, copies: map[v1alpha1.ConfigRef]*world.Copy{},
 	}
 	w.rel = v1alpha1.Release{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop", UID: "uid-1", Generation: 1},
@@ -197,26 +198,26 @@ func check(name string) v1alpha1.Check {
 }
 
 // withChecks declares one check before and one after the switch.
-func withChecks(w *world) {
+func withChecks(w *model) {
 	w.rel.Spec.Checks = &v1alpha1.Checks{
 		BeforeSwitch: []v1alpha1.Check{check("smoke")}, AfterSwitch: []v1alpha1.Check{check("live")},
 	}
 }
 
 // withTwoServices names a second Service in the spec.
-func withTwoServices(w *world) {
+func withTwoServices(w *model) {
 	w.addService("admin")
 	w.rel.Spec.Services = append(w.rel.Spec.Services, v1alpha1.ServiceRef{Name: "admin"})
 }
 
-func (w *world) addService(name string) *service {
+func (w *model) addService(name string) *service {
 	w.version++
 	w.services[name] = &service{version: w.version, ports: []corev1.ServicePort{{Name: "http", Port: 80, Protocol: corev1.ProtocolTCP}}}
 	return w.services[name]
 }
 
-// serving is a world whose first content is promoted, observed and finished.
-func serving(t tester, changes ...func(*world)) *world {
+// stable is a world whose first content is promoted, observed and finished.
+func stable(t tester, changes ...func(*model)) *model {
 	w := observing(t, changes...)
 	w.pass(600 * time.Second)
 	w.wants(v1alpha1.PhaseStable)
@@ -225,9 +226,9 @@ func serving(t tester, changes ...func(*world)) *world {
 }
 
 // observing is a world whose first content was just promoted.
-func observing(t tester, changes ...func(*world)) *world {
+func observing(t tester, changes ...func(*model)) *model {
 	t.Helper()
-	w := newWorld(t, changes...)
+	w := newModel(t, changes...)
 	w.run()
 	w.approve("bob")
 	if len(w.config) > 0 {
@@ -240,8 +241,8 @@ func observing(t tester, changes ...func(*world)) *world {
 }
 
 // secondObserved is a world where blue is kept and green was just promoted.
-func secondObserved(t tester, changes ...func(*world)) *world {
-	w := serving(t, changes...)
+func secondObserved(t tester, changes ...func(*model)) *model {
+	w := stable(t, changes...)
 	w.edit("v2")
 	w.run()
 	w.approve("bob")
@@ -252,26 +253,26 @@ func secondObserved(t tester, changes ...func(*world)) *world {
 }
 
 // edit changes the content of the spec.
-func (w *world) edit(image string) {
+func (w *model) edit(image string) {
 	w.rel.Spec.Template = w.named(image)
 	w.rel.Generation++
 }
 
-func (w *world) respec(change func(*v1alpha1.ReleaseSpec)) {
+func (w *model) respec(change func(*v1alpha1.ReleaseSpec)) {
 	change(&w.rel.Spec)
 	w.rel.Generation++
 }
 
-func (w *world) scale(n int32) {
+func (w *model) scale(n int32) {
 	w.respec(func(s *v1alpha1.ReleaseSpec) { s.Replicas = &n })
 }
 
 // approve casts a vote on the candidate in a slot of the user's name.
-func (w *world) approve(user string) { w.vote(user, approval.Approve) }
+func (w *model) approve(user string) { w.vote(user, approval.Approve) }
 
-func (w *world) reject(user string) { w.vote(user, approval.Reject) }
+func (w *model) reject(user string) { w.vote(user, approval.Reject) }
 
-func (w *world) vote(user string, d approval.Decision) {
+func (w *model) vote(user string, d approval.Decision) {
 	w.t.Helper()
 	if w.rel.Status.Candidate == nil {
 		w.t.Fatalf("there is no candidate to vote on")
@@ -279,10 +280,10 @@ func (w *world) vote(user string, d approval.Decision) {
 	w.votes[user] = approval.Vote{Slot: user, User: user, Decision: d, Digest: w.rel.Status.Candidate.Digest, At: w.now}
 }
 
-func (w *world) withdraw(user string) { delete(w.votes, user) }
+func (w *model) withdraw(user string) { delete(w.votes, user) }
 
 // release brings new content all the way to the traffic.
-func (w *world) release(image string) {
+func (w *model) release(image string) {
 	w.t.Helper()
 	w.edit(image)
 	w.run()
@@ -291,7 +292,7 @@ func (w *world) release(image string) {
 }
 
 // pass lets time go by as the operator sees it: it is woken when it asked to be.
-func (w *world) pass(d time.Duration) {
+func (w *model) pass(d time.Duration) {
 	w.t.Helper()
 	end := w.now.Add(d)
 	for at := w.last.WakeAt; !at.IsZero() && !at.After(end); at = w.last.WakeAt {
@@ -305,17 +306,17 @@ func (w *world) pass(d time.Duration) {
 }
 
 // snapshot reads the world as package observe does.
-func (w *world) snapshot() rollout.World {
+func (w *model) snapshot() world.World {
 	w.follow()
 	revision, err := digest.SpecHash(w.rel.Spec)
 	if err != nil {
 		w.t.Fatalf("revision: %v", err)
 	}
-	s := rollout.World{
+	s := world.World{
 		IndexFull: w.full, Orphaned: w.returned, Refused: w.refused, WatchedSince: w.since, PostponedSince: w.postponed, Written: maps.Clone(w.written),
 		Now: w.now, Release: *w.rel.DeepCopy(), SpecRevision: revision, Cluster: "c1", Problems: slices.Clone(w.problems),
 		Policies: slices.Clone(w.policies), Authors: w.authors, Results: slices.Clone(w.results),
-		Blue: w.workload(blue), Green: w.workload(green), Gate: rollout.Gate{Intact: w.frozen == "" && !w.untested, Untested: w.untested, Why: w.frozen},
+		Blue: w.workload(blue), Green: w.workload(green), Gate: world.Gate{Intact: w.frozen == "" && !w.untested, Untested: w.untested, Why: w.frozen},
 		BreakGlassRequests: slices.Clone(w.breakGlassRequests), Reviews: slices.Clone(w.reviews),
 	}
 	w.readOrigin(&s)
@@ -333,14 +334,14 @@ func (w *world) snapshot() rollout.World {
 		s.Services = append(s.Services, w.read(ref))
 	}
 	for _, name := range slices.Sorted(maps.Keys(w.services)) {
-		if w.services[name].preview && !slices.ContainsFunc(s.Services, func(svc rollout.Service) bool { return svc.Preview.Name == name }) {
-			s.UnusedPreviews = append(s.UnusedPreviews, rollout.Preview{Name: name, Exists: true, ResourceVersion: fmt.Sprint(w.services[name].version)})
+		if w.services[name].preview && !slices.ContainsFunc(s.Services, func(svc world.Service) bool { return svc.Preview.Name == name }) {
+			s.UnusedPreviews = append(s.UnusedPreviews, world.Preview{Name: name, Exists: true, ResourceVersion: fmt.Sprint(w.services[name].version)})
 		}
 	}
 	return s
 }
 
-func (w *world) refs() []v1alpha1.ServiceRef {
+func (w *model) refs() []v1alpha1.ServiceRef {
 	st, refs := w.rel.Status, slices.Clone(w.rel.Spec.Services)
 	var more []v1alpha1.ServiceRef
 	if st.Active != nil {
@@ -357,14 +358,14 @@ func (w *world) refs() []v1alpha1.ServiceRef {
 	return refs
 }
 
-func (w *world) workload(c v1alpha1.Color) rollout.Workload {
-	out := w.asRead(w.colors[c], rollout.WorkloadName("shop", c))
+func (w *model) workload(c v1alpha1.Color) world.Workload {
+	out := w.asRead(w.colors[c], world.WorkloadName("shop", c))
 	out.Budget = w.budgets[c].read()
 	return out
 }
 
-func (w *world) asRead(m *color, name string) rollout.Workload {
-	out := rollout.Workload{Name: name}
+func (w *model) asRead(m *color, name string) world.Workload {
+	out := world.Workload{Name: name}
 	if !m.exists && !m.leaving {
 		return out
 	}
@@ -379,7 +380,7 @@ func (w *world) asRead(m *color, name string) rollout.Workload {
 	out.Replicas, out.Settled, out.Total, out.Updated = m.replicas, true, m.replicas+m.older, m.replicas
 	out.Ready, out.Available, out.Trouble = m.ready(), m.ready(), m.quota
 	for i := range m.replicas {
-		out.Pods = append(out.Pods, rollout.Pod{
+		out.Pods = append(out.Pods, world.Pod{
 			Name: fmt.Sprintf("%s-%d", out.Name, i), IP: fmt.Sprintf("10.0.0.%d", i), Revision: m.revision, Ready: i < m.ready(), Images: m.images(),
 		})
 		if pod := &out.Pods[i]; !pod.Ready {

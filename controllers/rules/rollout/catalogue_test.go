@@ -7,13 +7,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 )
 
 // Every notice is explained, once.
 func TestCatalogue(t *testing.T) {
-	declared, explained := constants("decision.go", "Notice"), map[string]bool{}
-	for _, e := range rollout.Catalogue() {
+	declared, explained := constants("effect/events.go", "Notice"), map[string]bool{}
+	for _, e := range effect.Events() {
 		if explained[e.Reason] {
 			t.Errorf("%s is explained twice", e.Reason)
 		}

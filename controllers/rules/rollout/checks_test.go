@@ -15,7 +15,7 @@ import (
 func TestChecks(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"D06 they ask the candidate's own ready Pods": func(t *testing.T) {
-			w := serving(t, withChecks)
+			w := stable(t, withChecks)
 			w.outcomes["smoke"] = v1alpha1.CheckRunning
 			w.edit("v2")
 			w.run()
@@ -41,7 +41,7 @@ func TestChecks(t *testing.T) {
 			}
 		},
 		"one that fails halts": func(t *testing.T) {
-			w := serving(t, withChecks)
+			w := stable(t, withChecks)
 			w.outcomes["smoke"] = v1alpha1.CheckFailed
 			w.edit("v2")
 			w.run()
@@ -69,7 +69,7 @@ func TestChecks(t *testing.T) {
 			w.wantsStalled(v1alpha1.ReasonProgressDeadlineExceeded, "or retry with the annotation")
 		},
 		"a check that fails while people decide stops the candidate": func(t *testing.T) {
-			w := serving(t, withChecks)
+			w := stable(t, withChecks)
 			w.edit("v2")
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
@@ -79,7 +79,7 @@ func TestChecks(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"D02 a Pod lost while it waits for people": func(t *testing.T) {
-			w := serving(t, withChecks)
+			w := stable(t, withChecks)
 			w.edit("v2")
 			w.run()
 			w.colors[green].missing = 1
@@ -94,7 +94,7 @@ func TestChecks(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"D02 a Pod lost during the tests": func(t *testing.T) {
-			w := serving(t, withChecks)
+			w := stable(t, withChecks)
 			w.outcomes["smoke"] = v1alpha1.CheckRunning
 			w.edit("v2")
 			w.run()
@@ -108,7 +108,7 @@ func TestChecks(t *testing.T) {
 			}
 		},
 		"what passed before a restart is not run again": func(t *testing.T) {
-			w := serving(t, withChecks, func(w *world) {
+			w := stable(t, withChecks, func(w *model) {
 				w.rel.Spec.Checks.BeforeSwitch = append(w.rel.Spec.Checks.BeforeSwitch, check("slow"))
 			})
 			w.outcomes["slow"] = v1alpha1.CheckRunning
@@ -139,7 +139,7 @@ func TestChecks(t *testing.T) {
 			w.wants(v1alpha1.PhaseObserving)
 		},
 		"a port that the template does not name has no number": func(t *testing.T) {
-			w := serving(t, withChecks)
+			w := stable(t, withChecks)
 			w.outcomes["smoke"] = v1alpha1.CheckRunning
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Checks.BeforeSwitch[0].HTTP.Port.StrVal = "nope" })
 			w.run()
@@ -152,16 +152,16 @@ func TestChecks(t *testing.T) {
 
 // A change of size in every phase (D03, D16, D17).
 func TestSize(t *testing.T) {
-	phases := map[string]func(tester, ...func(*world)) *world{
-		"Stable": serving, "Observing": secondObserved, "Switching": decided, "Halted": rolledBack,
-		"AwaitingApproval": func(t tester, changes ...func(*world)) *world {
-			w := serving(t, changes...)
+	phases := map[string]func(tester, ...func(*model)) *model{
+		"Stable": stable, "Observing": secondObserved, "Switching": decided, "Halted": rolledBack,
+		"AwaitingApproval": func(t tester, changes ...func(*model)) *model {
+			w := stable(t, changes...)
 			w.edit("v2")
 			w.run()
 			return w
 		},
-		"Preparing": func(t tester, changes ...func(*world)) *world {
-			w := serving(t, changes...)
+		"Preparing": func(t tester, changes ...func(*model)) *model {
+			w := stable(t, changes...)
 			w.edit("v2")
 			w.colors[green].missing = 1
 			w.run()
@@ -206,7 +206,7 @@ func TestSize(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"D17 the candidate has at least what the live color is about to have": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			w.scale(5)
@@ -218,7 +218,7 @@ func TestSize(t *testing.T) {
 			w.wantsReplicas(green, 5)
 		},
 		"D16 it needs no new votes": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			d := w.rel.Status.Candidate.Digest

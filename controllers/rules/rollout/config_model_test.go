@@ -12,7 +12,8 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -22,13 +23,13 @@ var (
 )
 
 // withConfig has a template that refers to a ConfigMap and a Secret.
-func withConfig(w *world) {
+func withConfig(w *model) {
 	w.config[settings], w.config[password] = "sha256:s1", "hmac-sha256:p1"
 	w.rel.Spec.Template = configured("v1")
 }
 
 // approveBoth is one vote and one more.
-func (w *world) approveBoth() {
+func (w *model) approveBoth() {
 	w.t.Helper()
 	w.approve("bob")
 	w.approve("carol")
@@ -46,7 +47,7 @@ func configured(image string) corev1.PodTemplateSpec {
 }
 
 // readConfig reads ConfigMaps and Secrets as package observe does.
-func (w *world) readConfig(s *rollout.World) {
+func (w *model) readConfig(s *world.World) {
 	s.Revision, s.Config.Wanted, s.Config.Missing = w.resolve(w.rel.Spec, s.SpecRevision)
 	_, s.Config.Live = configcopy.Split(w.rel.Spec)
 	for _, ref := range slices.SortedFunc(maps.Keys(w.copies), func(a, b v1alpha1.ConfigRef) int { return cmp.Compare(a.Name, b.Name) }) {
@@ -55,7 +56,7 @@ func (w *world) readConfig(s *rollout.World) {
 }
 
 // resolve does what package observe does with what a spec refers to.
-func (w *world) resolve(spec v1alpha1.ReleaseSpec, of string) (revision string, wanted []v1alpha1.ConfigCopy, missing []string) {
+func (w *model) resolve(spec v1alpha1.ReleaseSpec, of string) (revision string, wanted []v1alpha1.ConfigCopy, missing []string) {
 	sources, _ := configcopy.Split(spec)
 	found := map[v1alpha1.ConfigRef]configcopy.Found{}
 	for _, source := range sources {
@@ -71,30 +72,30 @@ func (w *world) resolve(spec v1alpha1.ReleaseSpec, of string) (revision string, 
 }
 
 // writeConfig does what package act does with copies.
-func (w *world) writeConfig(a rollout.Action) bool {
+func (w *model) writeConfig(a effect.Action) bool {
 	switch a := a.(type) {
-	case rollout.CopyConfig:
+	case effect.CopyConfig:
 		ref := v1alpha1.ConfigRef{Kind: a.Kind, Name: a.Copy}
 		hash, exists := w.config[v1alpha1.ConfigRef{Kind: a.Kind, Name: a.Name}]
 		if w.copies[ref] != nil || exists && hash != a.Hash {
 			return false
 		}
 		w.version++
-		w.copies[ref] = &rollout.Copy{ConfigRef: ref, UID: fmt.Sprint("uid-", w.version), ResourceVersion: fmt.Sprint(w.version), Hash: a.Hash}
-	case rollout.MarkConfig:
+		w.copies[ref] = &world.Copy{ConfigRef: ref, UID: fmt.Sprint("uid-", w.version), ResourceVersion: fmt.Sprint(w.version), Hash: a.Hash}
+	case effect.MarkConfig:
 		c := w.copies[a.ConfigRef]
 		if c == nil || c.ResourceVersion != a.ResourceVersion {
 			return false
 		}
 		w.version++
 		c.Unused, c.ResourceVersion = a.Unused, fmt.Sprint(w.version)
-	case rollout.DeleteConfig:
+	case effect.DeleteConfig:
 		c := w.copies[a.ConfigRef]
 		if c != nil && (c.UID != a.UID || c.ResourceVersion != a.ResourceVersion) {
 			return false
 		}
 		delete(w.copies, a.ConfigRef)
-	case rollout.OrphanConfig:
+	case effect.OrphanConfig:
 		delete(w.copies, a.ConfigRef) // it belongs to no Release now
 	}
 	return true
@@ -102,7 +103,7 @@ func (w *world) writeConfig(a rollout.Action) bool {
 
 // mayDrop: no Pod of a content that serves or is kept loses what it starts with,
 // unless that is not what it was.
-func (w *world) mayDrop(s rollout.World, d rollout.Decision, a rollout.DeleteConfig) {
+func (w *model) mayDrop(s world.World, d effect.Decision, a effect.DeleteConfig) {
 	w.t.Helper()
 	var contents []v1alpha1.ConfigCopy
 	if d.Status.Active != nil && s.Release.DeletionTimestamp == nil {
@@ -119,7 +120,7 @@ func (w *world) mayDrop(s rollout.World, d rollout.Decision, a rollout.DeleteCon
 }
 
 // copiesOf are the names that the copies have that a color uses.
-func (w *world) copiesOf(c v1alpha1.Color) (refs []v1alpha1.ConfigRef) {
+func (w *model) copiesOf(c v1alpha1.Color) (refs []v1alpha1.ConfigRef) {
 	for _, s := range configcopy.Sources(w.colors[c].template) {
 		refs = append(refs, s.ConfigRef)
 	}
@@ -127,7 +128,7 @@ func (w *world) copiesOf(c v1alpha1.Color) (refs []v1alpha1.ConfigRef) {
 }
 
 // wantsConfig checks that a color uses copies with such contents.
-func (w *world) wantsConfig(c v1alpha1.Color, hashes ...string) {
+func (w *model) wantsConfig(c v1alpha1.Color, hashes ...string) {
 	w.t.Helper()
 	var got []string
 	for _, ref := range w.copiesOf(c) {
@@ -144,7 +145,7 @@ func (w *world) wantsConfig(c v1alpha1.Color, hashes ...string) {
 
 // unknownAuthor is the oracle of who changed the configuration: nobody knows,
 // unless all that it holds was let through with the active content.
-func unknownAuthor(s rollout.World) string {
+func unknownAuthor(s world.World) *v1alpha1.UnknownAuthor {
 	approved := map[string]bool{}
 	if s.Release.Status.Active != nil {
 		for _, c := range s.Release.Status.Active.Config {
@@ -153,11 +154,11 @@ func unknownAuthor(s rollout.World) string {
 	}
 	for _, c := range s.Config.Wanted {
 		if !c.Absent && !approved[c.Name+c.Hash] {
-			return c.Name
+			return &v1alpha1.UnknownAuthor{}
 		}
 	}
 	if len(s.Config.Live) > 0 {
-		return s.Config.Live[0].Name
+		return &v1alpha1.UnknownAuthor{}
 	}
-	return ""
+	return nil
 }

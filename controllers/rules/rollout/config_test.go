@@ -12,6 +12,8 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
@@ -19,7 +21,7 @@ import (
 func TestConfig(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"copies come before the Pods that use them": func(t *testing.T) {
-			w := newWorld(t, withConfig)
+			w := newModel(t, withConfig)
 			w.run()
 			i, j := slices.Index(w.did, "CopyConfig settings"), slices.Index(w.did, "ApplyDeployment blue 3")
 			if i < 0 || j < i {
@@ -28,7 +30,7 @@ func TestConfig(t *testing.T) {
 			w.wantsConfig(blue, "sha256:s1", "hmac-sha256:p1")
 		},
 		"sec/11 edited after the approval": func(t *testing.T) {
-			w := serving(t, withConfig)
+			w := stable(t, withConfig)
 			w.rel.Spec.Template = configured("v2")
 			w.run()
 			voted := w.rel.Status.Candidate.Digest
@@ -47,7 +49,7 @@ func TestConfig(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"sec/11 edited there and back": func(t *testing.T) {
-			w := serving(t, withConfig)
+			w := stable(t, withConfig)
 			w.rel.Spec.Template = configured("v2")
 			w.run()
 			w.approveBoth()
@@ -62,22 +64,22 @@ func TestConfig(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"sec/11 edited between the decision and the switch": func(t *testing.T) {
-			w := serving(t, withConfig)
+			w := stable(t, withConfig)
 			w.rel.Spec.Template = configured("v2")
 			w.run()
 			w.approveBoth()
 			w.writes = 0
 			w.step()
-			if shift, is := w.last.Actions[len(w.last.Actions)-1].(rollout.ShiftTraffic); !is || len(shift.Config) != 2 {
+			if shift, is := w.last.Actions[len(w.last.Actions)-1].(effect.ShiftTraffic); !is || len(shift.Config) != 2 {
 				t.Fatalf("the switch does not look at the ConfigMap and the Secret again: %v", w.last.Actions)
 			}
 			w.config[settings], w.writes = "sha256:s2", 1<<30
 			w.run()
 			w.wantsTraffic(blue)
-			w.wantsNotice(rollout.NoticeSwitchCanceled)
+			w.wantsNotice(effect.NoticeSwitchCanceled)
 		},
 		"sec/11 a copy that is gone at the decision": func(t *testing.T) {
-			w := serving(t, withConfig)
+			w := stable(t, withConfig)
 			w.rel.Spec.Template = configured("v2")
 			w.config[settings] = "sha256:s2"
 			w.run()
@@ -88,23 +90,23 @@ func TestConfig(t *testing.T) {
 			delete(w.copies, w.copiesOf(green)[0])
 			w.step()
 			w.wantsTraffic(blue)
-			w.wantsNotice(rollout.NoticeSwitchCanceled)
+			w.wantsNotice(effect.NoticeSwitchCanceled)
 			w.run()
 			w.wantsTraffic(green) // it was made anew, and the vote still holds
 		},
 		"a change of a ConfigMap alone is a candidate": func(t *testing.T) {
-			w := serving(t, withConfig)
+			w := stable(t, withConfig)
 			w.config[password] = "hmac-sha256:p2"
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
-			w.wantsNotice(rollout.NoticeCandidateDetected)
+			w.wantsNotice(effect.NoticeCandidateDetected)
 			w.config[password] = "hmac-sha256:p1" // as it was: nothing to release
 			w.run()
 			w.wants(v1alpha1.PhaseStable)
 			w.wantsConfig(blue, "sha256:s1", "hmac-sha256:p1")
 		},
 		"going back brings the former configuration": func(t *testing.T) {
-			w := serving(t, withConfig, withChecks)
+			w := stable(t, withConfig, withChecks)
 			w.config[settings] = "sha256:s2"
 			w.run()
 			w.approveBoth()
@@ -117,7 +119,7 @@ func TestConfig(t *testing.T) {
 			w.wants(v1alpha1.PhaseHalted) // what failed is not tried again
 		},
 		"copies that nothing uses are removed": func(t *testing.T) {
-			w := serving(t, withConfig, unrecorded)
+			w := stable(t, withConfig, unrecorded)
 			for _, next := range []string{"sha256:s2", "sha256:s3", "sha256:s4"} {
 				w.config[settings] = next
 				w.run()
@@ -130,7 +132,7 @@ func TestConfig(t *testing.T) {
 			}
 		},
 		"deletion leaves what serves its copies": func(t *testing.T) {
-			w := serving(t, withConfig)
+			w := stable(t, withConfig)
 			w.config[settings] = "sha256:s2"
 			w.run()
 			serves, other := w.copiesOf(blue), w.copiesOf(green)
@@ -144,17 +146,17 @@ func TestConfig(t *testing.T) {
 			}
 		},
 		"deletion, tried again, leaves them too": func(t *testing.T) {
-			w := serving(t, withConfig)
+			w := stable(t, withConfig)
 			s := w.snapshot()
 			s.Release.DeletionTimestamp, s.Blue.Foreign = new(metav1.NewTime(w.now)), true
 			for _, a := range rollout.Decide(s).Actions {
-				if _, is := a.(rollout.DeleteConfig); is {
+				if _, is := a.(effect.DeleteConfig); is {
 					t.Errorf("%s, and the Deployment that was given back uses it", spell(a))
 				}
 			}
 		},
 		"an optional one that is not there is content": func(t *testing.T) {
-			w := serving(t, withConfig)
+			w := stable(t, withConfig)
 			w.respec(func(s *v1alpha1.ReleaseSpec) {
 				s.Template = configured("v2")
 				s.Template.Spec.Containers[0].EnvFrom[0].ConfigMapRef.Optional = new(true)
@@ -170,7 +172,7 @@ func TestConfig(t *testing.T) {
 			}
 		},
 		"what is on record says what it was made of": func(t *testing.T) {
-			w := serving(t, withConfig, withChecks)
+			w := stable(t, withConfig, withChecks)
 			revision, err := digest.SpecHash(w.rel.Spec)
 			if a := w.rel.Status.Active; err != nil || len(a.Config) != 2 || a.Revision == revision || !a.OfSpec(revision) {
 				t.Errorf("active is %+v, and the revision of the spec is %s", a, revision)
@@ -186,7 +188,7 @@ func TestConfig(t *testing.T) {
 			}
 		},
 		"the digest covers what they hold, whatever the copies are called": func(t *testing.T) {
-			w := serving(t, withConfig)
+			w := stable(t, withConfig)
 			w.config[settings] = "sha256:s2"
 			w.run()
 			s := w.snapshot()
@@ -197,25 +199,25 @@ func TestConfig(t *testing.T) {
 		},
 		"a copy that is about to be removed is kept when it is needed again": func(t *testing.T) {
 			for _, color := range []v1alpha1.Color{blue, green} { // what serves, and the candidate
-				w := serving(t, withConfig)
+				w := stable(t, withConfig)
 				w.config[settings] = "sha256:s2"
 				w.run()
 				w.approveBoth()
 				ref := w.copiesOf(color)[0]
 				w.copies[ref].Unused = true
-				if i := slices.IndexFunc(rollout.Decide(w.snapshot()).Actions, func(a rollout.Action) bool { _, is := a.(rollout.ShiftTraffic); return is }); i >= 0 && color == green {
+				if i := slices.IndexFunc(rollout.Decide(w.snapshot()).Actions, func(a effect.Action) bool { _, is := a.(effect.ShiftTraffic); return is }); i >= 0 && color == green {
 					t.Error("traffic goes to what may be without it")
 				}
 				w.run()
 				if c := w.copies[ref]; c == nil || c.Unused {
 					t.Errorf("%s: it is %+v", color, c)
 				}
-				w.wantsNoNotice(rollout.NoticeConfigRestored)
+				w.wantsNoNotice(effect.NoticeConfigRestored)
 				w.wantsTraffic(green)
 			}
 		},
 		"copies that two contents share are made once": func(t *testing.T) {
-			w := serving(t, withConfig)
+			w := stable(t, withConfig)
 			w.rel.Spec.Template = configured("v2")
 			w.run()
 			delete(w.copies, w.copiesOf(blue)[0])
@@ -230,7 +232,7 @@ func TestConfig(t *testing.T) {
 			}
 		},
 		"a Deployment that is made anew gets its copies first": func(t *testing.T) {
-			w := serving(t, withConfig)
+			w := stable(t, withConfig)
 			w.colors[blue] = &color{}
 			clear(w.copies)
 			w.run()
@@ -240,7 +242,7 @@ func TestConfig(t *testing.T) {
 			}
 		},
 		"none is copied when the spec says so": func(t *testing.T) {
-			w := newWorld(t, withConfig, func(w *world) { w.rel.Spec.Config = &v1alpha1.ConfigSpec{Snapshot: new(false)} })
+			w := newModel(t, withConfig, func(w *model) { w.rel.Spec.Config = &v1alpha1.ConfigSpec{Snapshot: new(false)} })
 			w.run()
 			if len(w.copies) > 0 || !slices.Contains(w.copiesOf(blue), settings) {
 				t.Errorf("blue uses %v, and the copies are %v", w.copiesOf(blue), w.copies)
@@ -253,36 +255,36 @@ func TestConfig(t *testing.T) {
 // more person has to approve, unless all of it was let through before.
 func TestNobodyKnowsWhoChangedConfig(t *testing.T) {
 	rows := map[string]struct {
-		change func(*world)
+		change func(*model)
 		more   bool
 		says   string
 	}{
-		"nothing of it": {func(w *world) { w.rel.Spec.Template = configured("v2") }, false, ""},
-		"a ConfigMap":   {func(w *world) { w.config[settings] = "sha256:s2" }, true, "ConfigMap settings is new or has changed since the last promotion"},
-		"a Secret":      {func(w *world) { w.config[password] = "hmac-sha256:p2" }, true, "Secret password is new"},
-		"one that is new": {func(w *world) {
+		"nothing of it": {func(w *model) { w.rel.Spec.Template = configured("v2") }, false, ""},
+		"a ConfigMap":   {func(w *model) { w.config[settings] = "sha256:s2" }, true, "ConfigMap settings is new or has changed since the last promotion"},
+		"a Secret":      {func(w *model) { w.config[password] = "hmac-sha256:p2" }, true, "Secret password is new"},
+		"one that is new": {func(w *model) {
 			w.config[v1alpha1.ConfigRef{Kind: v1alpha1.ConfigMap, Name: "more"}] = "sha256:m"
 			w.rel.Spec.Template = configured("v2")
 			w.rel.Spec.Template.Spec.Volumes = volumesOf("more", false)
 		}, true, "ConfigMap more is new"},
-		"sec/196 one that is optional and that somebody may have deleted": {func(w *world) {
+		"sec/196 one that is optional and that somebody may have deleted": {func(w *model) {
 			w.rel.Spec.Template = configured("v2")
 			w.rel.Spec.Template.Spec.Volumes = volumesOf("more", true)
 		}, true, "ConfigMap more is new"},
-		"sec/235 one that somebody changes and resets while a candidate waits": {func(w *world) {
+		"sec/235 one that somebody changes and resets while a candidate waits": {func(w *model) {
 			w.rel.Spec.Template = configured("v2")
 			w.run()
 			w.config[settings] = "sha256:s2"
 			w.run()
 			w.config[settings] = "sha256:s1"
 		}, true, "ConfigMap settings back to the active data"},
-		"one that is not copied": {func(w *world) {
+		"one that is not copied": {func(w *model) {
 			w.rel.Spec.Config = &v1alpha1.ConfigSpec{Live: []v1alpha1.ConfigRef{password}}
 		}, true, "Approvals do not cover the data of Secret password"},
 	}
 	for name, row := range rows {
 		t.Run(name, func(t *testing.T) {
-			w := serving(t, withConfig)
+			w := stable(t, withConfig)
 			row.change(w)
 			w.run()
 			w.approve("bob")
@@ -311,7 +313,7 @@ func volumesOf(name string, optional bool) []corev1.Volume {
 func TestConfigFaults(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"one that is missing": func(t *testing.T) {
-			w := newWorld(t, withConfig, func(w *world) { delete(w.config, password) })
+			w := newModel(t, withConfig, func(w *model) { delete(w.config, password) })
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonConfigMissing, "kubectl create secret generic password -n prod")
 			w.wantsWaiting("Secret password does not exist")
@@ -323,7 +325,7 @@ func TestConfigFaults(t *testing.T) {
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
 		"one that goes missing for a moment takes no votes": func(t *testing.T) {
-			w := serving(t, withConfig)
+			w := stable(t, withConfig)
 			w.rel.Spec.Template = configured("v2")
 			w.outcomes["smoke"] = v1alpha1.CheckRunning
 			w.run()
@@ -341,7 +343,7 @@ func TestConfigFaults(t *testing.T) {
 			}
 		},
 		"who edits while one is missing is an author": func(t *testing.T) {
-			w := serving(t, withConfig)
+			w := stable(t, withConfig)
 			w.rel.Spec.Template = configured("v2")
 			w.run()
 			delete(w.config, settings)
@@ -354,7 +356,7 @@ func TestConfigFaults(t *testing.T) {
 			}
 		},
 		"the original of what serves is deleted": func(t *testing.T) {
-			w := serving(t, withConfig)
+			w := stable(t, withConfig)
 			delete(w.config, settings)
 			w.run()
 			w.wantsTraffic(blue)
@@ -362,10 +364,10 @@ func TestConfigFaults(t *testing.T) {
 			w.wantsReady(metav1.ConditionFalse, v1alpha1.ReasonConfigMissing)
 		},
 		"somebody else's object in the place of a copy": func(t *testing.T) {
-			w := newWorld(t, withConfig)
+			w := newModel(t, withConfig)
 			s := w.snapshot()
 			ref := v1alpha1.ConfigRef{Kind: v1alpha1.ConfigMap, Name: s.Config.Wanted[0].Copy}
-			w.copies[ref] = &rollout.Copy{ConfigRef: ref, UID: "theirs", Foreign: true, Hash: "sha256:s1"}
+			w.copies[ref] = &world.Copy{ConfigRef: ref, UID: "theirs", Foreign: true, Hash: "sha256:s1"}
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonConfigForeign, "kubectl delete configmap "+ref.Name)
 			if w.colors[blue].exists {
@@ -376,21 +378,21 @@ func TestConfigFaults(t *testing.T) {
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
 		"a copy of what serves is deleted": func(t *testing.T) {
-			w := serving(t, withConfig)
+			w := stable(t, withConfig)
 			delete(w.copies, w.copiesOf(blue)[0])
 			w.run()
-			w.wantsNotice(rollout.NoticeConfigRestored)
+			w.wantsNotice(effect.NoticeConfigRestored)
 			w.wantsConfig(blue, "sha256:s1", "hmac-sha256:p1")
 		},
 		"a copy of what serves is replaced": func(t *testing.T) {
-			w := serving(t, withConfig)
+			w := stable(t, withConfig)
 			w.copies[w.copiesOf(blue)[0]].Hash = "sha256:evil"
 			w.run()
-			w.wantsNotice(rollout.NoticeConfigRestored)
+			w.wantsNotice(effect.NoticeConfigRestored)
 			w.wantsConfig(blue, "sha256:s1", "hmac-sha256:p1")
 		},
 		"a copy of what serves is deleted, and the original has moved on": func(t *testing.T) {
-			w := serving(t, withConfig)
+			w := stable(t, withConfig)
 			w.config[settings] = "sha256:s2"
 			delete(w.copies, w.copiesOf(blue)[0])
 			w.run()
@@ -400,17 +402,17 @@ func TestConfigFaults(t *testing.T) {
 			w.wantsTraffic(green) // other content mends it
 		},
 		"somebody else's object in the place of a copy that serves": func(t *testing.T) {
-			w := serving(t, withConfig)
+			w := stable(t, withConfig)
 			w.copies[w.copiesOf(blue)[0]].Foreign = true
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonConfigForeign, "settings")
-			w.wantsNoNotice(rollout.NoticeConfigRestored)
+			w.wantsNoNotice(effect.NoticeConfigRestored)
 			w.config[settings] = "sha256:s2"
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonConfigLost, "settings for blue")
 		},
 		"a copy of what is kept is deleted": func(t *testing.T) {
-			w := serving(t, withConfig, withChecks)
+			w := stable(t, withConfig, withChecks)
 			w.config[settings] = "sha256:s2"
 			w.run()
 			w.approveBoth()
@@ -423,7 +425,7 @@ func TestConfigFaults(t *testing.T) {
 			w.wantsTraffic(blue) // a rollback asks for nothing
 		},
 		"sec/62 a copy that cannot be read": func(t *testing.T) {
-			w := serving(t, withConfig)
+			w := stable(t, withConfig)
 			w.rel.Spec.Template = configured("v2")
 			w.run()
 			for _, c := range w.copies {
@@ -432,7 +434,7 @@ func TestConfigFaults(t *testing.T) {
 			w.approveBoth()
 			w.run()
 			w.wantsTraffic(blue)
-			w.wantsNoNotice(rollout.NoticeConfigRestored)
+			w.wantsNoNotice(effect.NoticeConfigRestored)
 			for _, c := range w.copies {
 				if c.UID == "" {
 					t.Error("it was replaced")
@@ -440,7 +442,7 @@ func TestConfigFaults(t *testing.T) {
 			}
 		},
 		"the candidate's copy was replaced": func(t *testing.T) {
-			w := serving(t, withConfig)
+			w := stable(t, withConfig)
 			w.config[settings] = "sha256:s2"
 			w.run()
 			w.copies[w.copiesOf(green)[0]].Hash = "sha256:evil"
@@ -458,30 +460,30 @@ func TestConfigFaults(t *testing.T) {
 func TestCopiesOnRecordAreKept(t *testing.T) {
 	config := []v1alpha1.ConfigCopy{{Kind: v1alpha1.ConfigMap, Name: "settings", Copy: "copy", Hash: "sha256:s1"}}
 	content := v1alpha1.Content{Color: blue, Digest: "sha256:x", Config: config}
-	rows := map[string]func(*rollout.World){
-		"nothing":       func(*rollout.World) {},
-		"of others":     func(s *rollout.World) { s.Config.Copies[0].Foreign = true },
-		"of the spec":   func(s *rollout.World) { s.Config.Wanted = config },
-		"of the active": func(s *rollout.World) { s.Release.Status.Active = &v1alpha1.ActiveStatus{Content: content} },
-		"of the former": func(s *rollout.World) {
+	rows := map[string]func(*world.World){
+		"nothing":       func(*world.World) {},
+		"of others":     func(s *world.World) { s.Config.Copies[0].Foreign = true },
+		"of the spec":   func(s *world.World) { s.Config.Wanted = config },
+		"of the active": func(s *world.World) { s.Release.Status.Active = &v1alpha1.ActiveStatus{Content: content} },
+		"of the former": func(s *world.World) {
 			s.Release.Status.Active = &v1alpha1.ActiveStatus{Content: v1alpha1.Content{Color: green, ScaleDownDelaySeconds: 60}}
 			s.Release.Spec.Paused = true // no candidate takes its place
 			s.Release.Status.Previous = &v1alpha1.PreviousStatus{Content: content}
 		},
-		"of the candidate": func(s *rollout.World) {
+		"of the candidate": func(s *world.World) {
 			s.Release.Status.Candidate = &v1alpha1.CandidateStatus{Color: blue, Revision: s.Revision, Config: config}
 		},
-		"of a switch": func(s *rollout.World) {
+		"of a switch": func(s *world.World) {
 			s.Release.Status.Switch = &v1alpha1.SwitchStatus{Epoch: 1, Reason: v1alpha1.SwitchRollback, To: content}
 		},
 	}
 	for name, row := range rows {
 		t.Run(name, func(t *testing.T) {
-			s := newWorld(t).snapshot()
-			s.Config.Copies = []rollout.Copy{{ConfigRef: v1alpha1.ConfigRef{Kind: v1alpha1.ConfigMap, Name: "copy"}, UID: "1", Hash: "sha256:s1"}}
+			s := newModel(t).snapshot()
+			s.Config.Copies = []world.Copy{{ConfigRef: v1alpha1.ConfigRef{Kind: v1alpha1.ConfigMap, Name: "copy"}, UID: "1", Hash: "sha256:s1"}}
 			row(&s)
 			did := func(what string) bool {
-				return slices.ContainsFunc(rollout.Decide(s).Actions, func(a rollout.Action) bool { return spell(a) == what })
+				return slices.ContainsFunc(rollout.Decide(s).Actions, func(a effect.Action) bool { return spell(a) == what })
 			}
 			if marked := did("MarkConfig copy true"); marked != (name == "nothing") || did("DeleteConfig copy") {
 				t.Errorf("marked: %t, dropped: %t", marked, did("DeleteConfig copy"))
@@ -495,7 +497,7 @@ func TestCopiesOnRecordAreKept(t *testing.T) {
 }
 
 func TestOneApplyMakesOneRevision(t *testing.T) {
-	w := serving(t, withConfig)
+	w := stable(t, withConfig)
 	w.did, w.told = nil, nil
 	for _, ref := range []v1alpha1.ConfigRef{settings, password} {
 		w.config[ref] += "2"
@@ -517,7 +519,7 @@ func TestOneApplyMakesOneRevision(t *testing.T) {
 }
 
 func TestOneApplyWarnsOfAnIrreversibleRevision(t *testing.T) {
-	w := serving(t, withConfig)
+	w := stable(t, withConfig)
 	w.config[settings] += "2"
 	w.step()
 	w.rel.Spec.Irreversible = true
@@ -529,7 +531,7 @@ func TestOneApplyWarnsOfAnIrreversibleRevision(t *testing.T) {
 func TestVetoStaysWithItsRevision(t *testing.T) {
 	for name, between := range map[string]string{"other data": "sha256:s3", "the active data": "sha256:s1"} {
 		t.Run("sec/235 after "+name, func(t *testing.T) {
-			w := serving(t, withConfig)
+			w := stable(t, withConfig)
 			w.config[settings] = "sha256:s2"
 			w.run()
 			w.reject("carol")

@@ -27,7 +27,7 @@ func TestDefects(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"D07 a preview is led only to a candidate that is complete": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.colors[green].slow = true
 			w.edit("v2")
 			w.run()
@@ -40,7 +40,7 @@ func TestDefects(t *testing.T) {
 			w.wantsActions("RoutePreview shop-preview green")
 		},
 		"D14 a color that somebody scaled to zero gets its size back": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.touch(&w.colors[blue].version, func() { w.colors[blue].replicas = 0 })
 			w.run()
 			w.wantsActions("Scale blue 3")
@@ -48,7 +48,7 @@ func TestDefects(t *testing.T) {
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
 		},
 		"D16 a change of size together with content, while people decide": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Replicas, s.Template = ptr(int32(5)), template("v3") })
@@ -61,7 +61,7 @@ func TestDefects(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"D17 what serves has more Pods than the spec says": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			w.approve("bob")
@@ -74,7 +74,7 @@ func TestDefects(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"D18 people take three months": func(t *testing.T) {
-			w := serving(t, withChecks)
+			w := stable(t, withChecks)
 			w.edit("v2")
 			w.run()
 			w.pass(90 * 24 * time.Hour)
@@ -98,7 +98,7 @@ func TestDefects(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"D25 it is not released before all of the traffic is there": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.wantsCondition(v1alpha1.ConditionReleased, metav1.ConditionTrue, v1alpha1.ReasonReleased)
 			w.edit("v2")
 			w.step()
@@ -129,7 +129,7 @@ func TestSelectorIsNoApproval(t *testing.T) {
 		"to the candidate":  ours("green"),
 	} {
 		t.Run("D05 a selector "+name, func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
@@ -149,7 +149,7 @@ func TestSelectorIsNoApproval(t *testing.T) {
 func TestKilledInASwitch(t *testing.T) {
 	for n := range 3 {
 		t.Run(fmt.Sprintf("D12 after %d of two writes", n), func(t *testing.T) {
-			w := serving(t, withTwoServices)
+			w := stable(t, withTwoServices)
 			w.edit("v2")
 			w.run()
 			w.approve("bob")

@@ -12,10 +12,10 @@ import (
 )
 
 // mortal content goes with its Release.
-func mortal(w *world) { w.rel.Spec.DeletionPolicy = v1alpha1.DeleteOnDeletion }
+func mortal(w *model) { w.rel.Spec.DeletionPolicy = v1alpha1.DeleteOnDeletion }
 
 func TestTakenDown(t *testing.T) {
-	gone := func(w *world) {
+	gone := func(w *model) {
 		w.t.Helper()
 		w.did, w.rel.DeletionTimestamp = nil, &metav1.Time{Time: w.now}
 		w.run()
@@ -34,13 +34,13 @@ func TestTakenDown(t *testing.T) {
 			}
 		},
 		"before anything was let through": func(t *testing.T) {
-			w := newWorld(t, mortal)
+			w := newModel(t, mortal)
 			w.run()
 			gone(w)
 			w.wantsActions("Delete shop-preview", "Orphan shop", "Delete blue", "RemoveFinalizer")
 		},
 		"what was let through was to stay": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.DeletionPolicy = v1alpha1.DeleteOnDeletion })
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval) // it is content
@@ -49,7 +49,7 @@ func TestTakenDown(t *testing.T) {
 			w.wantsWaiting("the application keeps running")
 		},
 		"it is to stay by now": func(t *testing.T) {
-			w := serving(t, mortal)
+			w := stable(t, mortal)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.DeletionPolicy = v1alpha1.RetainOnDeletion })
 			gone(w)
 			w.wantsReplicas(blue, 3)
@@ -64,7 +64,7 @@ func TestTakenDown(t *testing.T) {
 			w.wantsReplicas(green, 3)
 		},
 		"what is another's stays": func(t *testing.T) {
-			w := serving(t, mortal)
+			w := stable(t, mortal)
 			w.colors[green] = &color{exists: true, foreign: true, version: 9}
 			w.services["shop"].owner = "other"
 			gone(w)

@@ -1,17 +1,22 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package rollout decides what the operator does for a Release. Decide reads a World, the state of the
-// cluster, and returns the new status with the writes that follow from it:
+// Package rollout decides what the operator does for a Release. Decide reads a world.World, the state of the
+// cluster, and returns an effect.Decision: the new status, and the writes that follow from it.
 //
-//	World -> inspection -> traffic -> serving -> candidate -> gate -> traffic -> upkeep -> Decision
+// Each stage is a package, and imports only those above it. It owns some fields of the status (see its Fill),
+// and each of its calls returns a new value:
 //
-// A revision takes this way. In each decision, each stage takes one step:
+//	traffic    How far did the last switch get? Does the Release own its Services?
+//	serving    Is the active revision healthy? What can a rollback restore?
+//	candidate  What is the next step for the newest revision?
+//	gate       Who approved it, and what else is in the way?
+//	upkeep     What can be restored or cleaned up?
+//	status     What do people and tools have to know?
 //
-//	candidate: deploy to the idle color, test      gate: count votes
-//	traffic:   switch the Services to it           serving: observe it, and roll back if it fails
+// This is the life of a revision:
 //
-// A stage reads the stages before it. It owns some fields of the status (see plan.status) and has
-// its own list of actions, so no stage can undo what another one did. Other stages ask traffic for
-// a switch, and only traffic starts one.
+//	Preparing -> Testing -> AwaitingApproval -> Switching -> Observing -> Stable
+//	    |           |              |                            |
+//	    +-----------+--> Halted <--+---------- RollingBack <----+
 package rollout

@@ -17,16 +17,19 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // examine holds every decision of every scenario to what must always hold.
-func (w *world) examine(s rollout.World, d rollout.Decision) {
+func (w *model) examine(s world.World, d effect.Decision) {
 	w.t.Helper()
 	if again := rollout.Decide(s); !reflect.DeepEqual(again, d) {
 		w.t.Errorf("decided again, it is another decision: %+v, before %+v", again, d)
 	}
 	w.ignoresDerived(s, d)
+	w.keepsArguments(s)
 	if problem := schema().problem(d.Status); problem != "" {
 		w.t.Errorf("the status is not valid: %s", problem)
 	}
@@ -34,7 +37,7 @@ func (w *world) examine(s rollout.World, d rollout.Decision) {
 }
 
 // ignoresDerived fills what is derived with garbage: nothing may follow from it.
-func (w *world) ignoresDerived(s rollout.World, d rollout.Decision) {
+func (w *model) ignoresDerived(s world.World, d effect.Decision) {
 	w.t.Helper()
 	st := s.Release.Status.DeepCopy()
 	st.Phase, st.WaitingFor, st.Approvals, st.Replicas, st.Selector = v1alpha1.PhaseHalted, "x", "9/9", 99, "x=y"
@@ -60,7 +63,7 @@ func facts(st v1alpha1.ReleaseStatus) v1alpha1.ReleaseStatus {
 
 // quiet holds a world at rest to it: until the moment that it asks to be woken
 // at, time alone brings no action and changes no word.
-func (w *world) quiet() {
+func (w *model) quiet() {
 	w.t.Helper()
 	end := w.last.WakeAt
 	if end.IsZero() {
@@ -99,13 +102,13 @@ func difference(a, b any) string {
 }
 
 // permitted holds an action to the invariants before it is carried out.
-func (w *world) permitted(s rollout.World, d rollout.Decision, a rollout.Action) {
+func (w *model) permitted(s world.World, d effect.Decision, a effect.Action) {
 	w.t.Helper()
 	idle := func(c v1alpha1.Color) {
 		counted := s
-		if m, ok := a.(rollout.ApplyDeployment); ok && m.Template != nil && s.Release.Status.Active != nil {
+		if m, ok := a.(effect.ApplyDeployment); ok && m.Template != nil && s.Release.Status.Active != nil {
 			// An earlier revision, which must not wait for Services of a spec that nobody has approved.
-			counted.Services = slices.DeleteFunc(slices.Clone(s.Services), func(svc rollout.Service) bool { return !s.Release.Status.Active.Routes(svc.Name) })
+			counted.Services = slices.DeleteFunc(slices.Clone(s.Services), func(svc world.Service) bool { return !s.Release.Status.Active.Routes(svc.Name) })
 		}
 		if counted.InUse(c) {
 			w.t.Errorf("I2: %s, and %s is in use", spell(a), c)
@@ -116,15 +119,15 @@ func (w *world) permitted(s rollout.World, d rollout.Decision, a rollout.Action)
 		}
 	}
 	switch a := a.(type) {
-	case rollout.ApplyDeployment:
+	case effect.ApplyDeployment:
 		if m := s.Workload(a.Color); m.Exists {
 			idle(a.Color)
 		}
-	case rollout.Scale:
+	case effect.Scale:
 		if a.Replicas == 0 {
 			idle(a.Color)
 		}
-	case rollout.Restart:
+	case effect.Restart:
 		st := d.Status
 		if st.Active == nil || st.Active.Color != a.Color || !st.Active.Restart.Open() || st.Active.Restart.Number != a.Number {
 			w.t.Errorf("I9: %s, and what is on record is %+v", spell(a), st.Active)
@@ -132,26 +135,26 @@ func (w *world) permitted(s rollout.World, d rollout.Decision, a rollout.Action)
 		if sw := st.Switch; sw.SettleTime == nil && sw.CancelTime == nil {
 			w.t.Errorf("I2: %s while traffic moves: %+v", spell(a), sw)
 		}
-	case rollout.DeleteDeployment:
+	case effect.DeleteDeployment:
 		if !takenDown(s) {
 			idle(a.Color)
 		}
-	case rollout.DeleteConfig:
+	case effect.DeleteConfig:
 		w.mayDrop(s, d, a)
-	case rollout.ShiftTraffic:
+	case effect.ShiftTraffic:
 		w.mayShift(s, d, a)
 	}
 }
 
 // takenDown tells whether a Release is deleted with all that it has.
-func takenDown(s rollout.World) bool {
+func takenDown(s world.World) bool {
 	a := s.Release.Status.Active
 	return s.Release.DeletionTimestamp != nil && s.Release.Spec.DeletionPolicy == "Delete" && (a == nil || a.DeletionPolicy == "Delete")
 }
 
 // mayShift is I1 and I9: traffic moves by a switch that is on record, which
 // begins under a quorum or goes to content that was let through before.
-func (w *world) mayShift(s rollout.World, d rollout.Decision, a rollout.ShiftTraffic) {
+func (w *model) mayShift(s world.World, d effect.Decision, a effect.ShiftTraffic) {
 	w.t.Helper()
 	sw := d.Status.Switch
 	if sw == nil || sw.Epoch != a.Epoch || sw.To.Color != a.To || sw.CancelTime != nil {
@@ -175,12 +178,12 @@ func (w *world) mayShift(s rollout.World, d rollout.Decision, a rollout.ShiftTra
 
 // mayPromote is I1: under a quorum, if nothing has to be looked at first; or by
 // somebody on call who used break-glass for this and wrote none of it.
-func (w *world) mayPromote(s rollout.World, d rollout.Decision, a rollout.ShiftTraffic) {
+func (w *model) mayPromote(s world.World, d effect.Decision, a effect.ShiftTraffic) {
 	w.t.Helper()
 	c, sw := d.Status.Candidate, d.Status.Switch
 	verdict := approval.Evaluate(s.Policies, approval.Subject{
 		Digest: c.Digest, Authors: slices.Concat(s.Authors.Names, c.Authors), AuthorsKnown: s.Authors.Known,
-		UnknownAuthorOf: unknownAuthor(s),
+		UnknownAuthor: unknownAuthor(s),
 	}, s.Votes, s.Now)
 	if a.Policies == nil {
 		w.t.Errorf("I1: %s does not say by which policies", spell(a))
@@ -222,7 +225,7 @@ func (w *world) mayPromote(s rollout.World, d rollout.Decision, a rollout.ShiftT
 var ticking = regexp.MustCompile(`\d{4}-\d\d-\d\d|\b\d\d:\d\d\b|\b\d+(\.\d+)?(ns|µs|ms|s|m|h)\b| ago\b|remaining|elapsed|uid-1|0x[0-9a-f]+|%!`)
 
 // lint is what people and tools can rely on in everything that they read.
-func lint(t tester, d rollout.Decision) {
+func lint(t tester, d effect.Decision) {
 	t.Helper()
 	texts := map[string]string{}
 	for _, c := range d.Status.Conditions {

@@ -9,13 +9,13 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // wants the Release to be in a phase.
-func (w *world) wants(phase v1alpha1.Phase) {
+func (w *model) wants(phase v1alpha1.Phase) {
 	w.t.Helper()
 	if got := w.rel.Status.Phase; got != phase {
 		w.t.Errorf("it is %s, want %s; it waits for %q; %+v", got, phase, w.rel.Status.WaitingFor, w.condition(v1alpha1.ConditionReady))
@@ -23,7 +23,7 @@ func (w *world) wants(phase v1alpha1.Phase) {
 }
 
 // wantsActions that were carried out since the last time it was asked.
-func (w *world) wantsActions(want ...string) {
+func (w *model) wantsActions(want ...string) {
 	w.t.Helper()
 	if !slices.Equal(w.did, want) {
 		w.t.Errorf("it did %q, want %q", w.did, want)
@@ -31,21 +31,21 @@ func (w *world) wantsActions(want ...string) {
 	w.did = nil
 }
 
-func (w *world) wantsNotice(reason string) {
+func (w *model) wantsNotice(reason string) {
 	w.t.Helper()
 	if !slices.Contains(w.told, reason) {
 		w.t.Errorf("it told %v, want %s among them", w.told, reason)
 	}
 }
 
-func (w *world) wantsNoNotice(reason string) {
+func (w *model) wantsNoNotice(reason string) {
 	w.t.Helper()
 	if slices.Contains(w.told, reason) {
 		w.t.Errorf("it told %v, and %s should not be among them", w.told, reason)
 	}
 }
 
-func (w *world) condition(kind string) metav1.Condition {
+func (w *model) condition(kind string) metav1.Condition {
 	if c := meta.FindStatusCondition(w.rel.Status.Conditions, kind); c != nil {
 		return *c
 	}
@@ -53,20 +53,20 @@ func (w *world) condition(kind string) metav1.Condition {
 }
 
 // wantsCondition; an empty status means that it is not there.
-func (w *world) wantsCondition(kind string, status metav1.ConditionStatus, reason string) {
+func (w *model) wantsCondition(kind string, status metav1.ConditionStatus, reason string) {
 	w.t.Helper()
 	if c := w.condition(kind); c.Status != status || c.Reason != reason {
 		w.t.Errorf("%s is %s %s (%s), want %s %s", kind, c.Status, c.Reason, c.Message, status, reason)
 	}
 }
 
-func (w *world) wantsReady(status metav1.ConditionStatus, reason string) {
+func (w *model) wantsReady(status metav1.ConditionStatus, reason string) {
 	w.t.Helper()
 	w.wantsCondition(v1alpha1.ConditionReady, status, reason)
 }
 
 // wantsStalled with a part of its message.
-func (w *world) wantsStalled(reason, part string) {
+func (w *model) wantsStalled(reason, part string) {
 	w.t.Helper()
 	w.wantsCondition(v1alpha1.ConditionStalled, metav1.ConditionTrue, reason)
 	if m := w.condition(v1alpha1.ConditionStalled).Message; !strings.Contains(m, part) {
@@ -75,7 +75,7 @@ func (w *world) wantsStalled(reason, part string) {
 }
 
 // wantsTraffic of every Service of ours to lead to a color.
-func (w *world) wantsTraffic(c v1alpha1.Color) {
+func (w *model) wantsTraffic(c v1alpha1.Color) {
 	w.t.Helper()
 	for name, svc := range w.services {
 		if got, _ := leadsTo(svc.selector); !svc.preview && got != c {
@@ -84,14 +84,14 @@ func (w *world) wantsTraffic(c v1alpha1.Color) {
 	}
 }
 
-func (w *world) wantsReplicas(c v1alpha1.Color, n int32) {
+func (w *model) wantsReplicas(c v1alpha1.Color, n int32) {
 	w.t.Helper()
 	if got := w.colors[c].replicas; got != n {
 		w.t.Errorf("%s has %d replicas, want %d", c, got, n)
 	}
 }
 
-func (w *world) wantsWaiting(part string) {
+func (w *model) wantsWaiting(part string) {
 	w.t.Helper()
 	if !strings.Contains(w.rel.Status.WaitingFor, part) {
 		w.t.Errorf("it waits for %q, want %q in it", w.rel.Status.WaitingFor, part)
@@ -107,8 +107,8 @@ func scenarios(t *testing.T, table map[string]func(*testing.T)) {
 }
 
 // ofSpec are the runs of a decision without the operator's own.
-func ofSpec(runs []rollout.CheckRun) []rollout.CheckRun {
-	return slices.DeleteFunc(slices.Clone(runs), func(r rollout.CheckRun) bool {
-		return r.Stage == rollout.StageConnect || r.Stage == rollout.StagePrevious
+func ofSpec(runs []effect.CheckRun) []effect.CheckRun {
+	return slices.DeleteFunc(slices.Clone(runs), func(r effect.CheckRun) bool {
+		return r.Stage == effect.StageConnect || r.Stage == effect.StagePrevious
 	})
 }

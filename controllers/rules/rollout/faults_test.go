@@ -17,38 +17,38 @@ import (
 func TestFaults(t *testing.T) {
 	for name, row := range map[string]struct {
 		reason, says string
-		breaks       func(*world)
-		mends        func(*world)
+		breaks       func(*model)
+		mends        func(*model)
 	}{
 		"a Service is not there": {v1alpha1.ReasonServiceMissing, "Create it",
-			func(w *world) { delete(w.services, "admin") }, func(w *world) { w.addService("admin") }},
+			func(w *model) { delete(w.services, "admin") }, func(w *model) { w.addService("admin") }},
 		"a Service is not there, and can be made": {v1alpha1.ReasonServiceMissing, "or set services[].ports and the operator creates it: kubectl edit release shop -n prod",
-			func(w *world) { delete(w.services, "admin") }, func(w *world) { w.setPorts("admin", 80) }},
+			func(w *model) { delete(w.services, "admin") }, func(w *model) { w.setPorts("admin", 80) }},
 		"a Service has too many other ports": {v1alpha1.ReasonServicePortsDiffer, `kubectl patch release shop -n prod --type=json -p '[{"op":"remove","path":"/spec/services/1/ports"}]'`,
-			func(w *world) {
+			func(w *model) {
 				w.setPorts("admin", 81)
 				w.services["admin"].ports = slices.Repeat(w.services["admin"].ports, 17)
-			}, func(w *world) { w.setPorts("admin") }},
+			}, func(w *model) { w.setPorts("admin") }},
 		"sec/86 a Service is another Release's": {v1alpha1.ReasonServiceForeign, "belongs to Release other. Use another Service",
-			func(w *world) { w.services["admin"].owner = "other" }, func(w *world) { w.services["admin"].owner = "" }},
+			func(w *model) { w.services["admin"].owner = "other" }, func(w *model) { w.services["admin"].owner = "" }},
 		"a Service has no selector to switch": {v1alpha1.ReasonServiceUnsupported, "is headless",
-			func(w *world) { w.services["admin"].unsupported = "is headless" }, func(w *world) { w.services["admin"].unsupported = "" }},
+			func(w *model) { w.services["admin"].unsupported = "is headless" }, func(w *model) { w.services["admin"].unsupported = "" }},
 		"sec/86 the preview's name is taken": {v1alpha1.ReasonServiceForeign, "Set services[].previewName to another name",
-			func(w *world) { w.addService("admin-preview") }, func(w *world) { delete(w.services, "admin-preview") }},
+			func(w *model) { w.addService("admin-preview") }, func(w *model) { delete(w.services, "admin-preview") }},
 		"the Deployment's name is taken": {v1alpha1.ReasonWorkloadForeign, "kubectl delete deployment shop-green",
-			func(w *world) {
+			func(w *model) {
 				w.touch(&w.colors[green].version, func() { *w.colors[green] = color{exists: true, foreign: true} })
 			},
-			func(w *world) { w.colors[green] = &color{} }},
+			func(w *model) { w.colors[green] = &color{} }},
 		"the spec contradicts itself": {v1alpha1.ReasonInvalidSpec, "Fix it",
-			func(w *world) { w.problems = []string{"spec.x is wrong. Fix it"} }, func(w *world) { w.problems = nil }},
+			func(w *model) { w.problems = []string{"spec.x is wrong. Fix it"} }, func(w *model) { w.problems = nil }},
 		"no policy": {v1alpha1.ReasonNoPolicy, "ask the platform team",
-			func(w *world) { w.policies = nil }, func(w *world) { w.policies = newWorld(w.t).policies }},
+			func(w *model) { w.policies = nil }, func(w *model) { w.policies = newModel(w.t).policies }},
 		"the authors are not proven": {v1alpha1.ReasonAuthorsUnknown, "(as told)",
-			func(w *world) { w.authors.Known, w.authors.Why = false, "as told" }, func(w *world) { w.authors.Known = true }},
+			func(w *model) { w.authors.Known, w.authors.Why = false, "as told" }, func(w *model) { w.authors.Known = true }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			withTwoServices(w)
 			w.edit("v2")
 			row.breaks(w)
@@ -70,14 +70,14 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-func (w *world) approveIfAny() {
+func (w *model) approveIfAny() {
 	if c := w.rel.Status.Candidate; c != nil {
 		w.approve("bob")
 	}
 }
 
 func TestMoreServicesThanCanFollow(t *testing.T) {
-	w := serving(t, func(w *world) {
+	w := stable(t, func(w *model) {
 		w.rel.Spec.Services = nil
 		for _, name := range []string{"shop", "a", "b", "c", "d", "e", "f", "g", "h"} {
 			w.addService(name)
@@ -98,7 +98,7 @@ func TestMoreServicesThanCanFollow(t *testing.T) {
 // What keeps the Pods of a candidate from starting is said while it is waited for,
 // and when it is given up.
 func TestTroubledCandidate(t *testing.T) {
-	w := serving(t)
+	w := stable(t)
 	w.edit("v2")
 	w.colors[green] = &color{slow: true, trouble: "its container app cannot start with image v2 (ImagePullBackOff)"}
 	w.run()
@@ -112,7 +112,7 @@ func TestTroubledCandidate(t *testing.T) {
 func TestDrift(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"of what serves is told, and what was approved is not forgotten": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.touch(&w.colors[blue].version, func() { w.colors[blue].template = template("evil") })
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonDrifted, "Promote a new revision, or roll back")
@@ -122,7 +122,7 @@ func TestDrift(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"of the candidate is undone": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			d := w.rel.Status.Candidate.Digest
@@ -137,7 +137,7 @@ func TestDrift(t *testing.T) {
 			}
 		},
 		"the Deployment that serves is deleted": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.colors[blue] = &color{}
 			w.run()
 			w.wantsActions("ApplyDeployment blue 3")
@@ -153,7 +153,7 @@ func TestDrift(t *testing.T) {
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonPaused)
 		},
 		"of the candidate is undone as often as it is done": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			d := w.rel.Status.Candidate.Digest
@@ -166,7 +166,7 @@ func TestDrift(t *testing.T) {
 			}
 		},
 		"what people voted on was never the spec's": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			for !w.colors[green].exists {
 				w.step()
@@ -202,7 +202,7 @@ func TestDrift(t *testing.T) {
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonObserving)
 		},
 		"a Deployment that is being deleted is waited for": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.colors[blue].exists, w.colors[blue].leaving = false, true
 			w.colors[green] = &color{leaving: true, version: 9}
 			w.edit("v2")
@@ -213,7 +213,7 @@ func TestDrift(t *testing.T) {
 			w.wantsActions("ApplyDeployment green 3", "RoutePreview shop-preview green")
 		},
 		"the one that serves is waited for, too": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.colors[blue].exists, w.colors[blue].leaving = false, true
 			w.run()
 			w.wantsActions()
@@ -222,7 +222,7 @@ func TestDrift(t *testing.T) {
 			w.wantsActions("ApplyDeployment blue 3")
 		},
 		"the digest without a cluster id": func(t *testing.T) {
-			w := newWorld(t)
+			w := newModel(t)
 			w.rel.UID = ""
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonInvalidSpec, "the uid is not known")
@@ -231,7 +231,7 @@ func TestDrift(t *testing.T) {
 }
 
 func TestPause(t *testing.T) {
-	w := serving(t)
+	w := stable(t)
 	w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused, s.Template = true, template("v2") })
 	w.run()
 	w.wants(v1alpha1.PhasePaused)
@@ -250,7 +250,7 @@ func TestPause(t *testing.T) {
 func TestRetire(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"D09 not while a Service that is not ours to write leads there": func(t *testing.T) {
-			w := serving(t, withTwoServices)
+			w := stable(t, withTwoServices)
 			w.release("v2")
 			w.pass(700 * time.Second)
 			w.services["admin"].selector, w.services["admin"].owner = ours("blue"), "other"
@@ -284,7 +284,7 @@ func TestRetire(t *testing.T) {
 			w.wantsActions("Scale blue 0")
 		},
 		"D09 not while a Service of ours still leads there": func(t *testing.T) {
-			w := serving(t, withTwoServices)
+			w := stable(t, withTwoServices)
 			w.release("v2")
 			w.pass(700 * time.Second)
 			w.services["admin"].selector, w.writes = ours("blue"), 0
@@ -298,7 +298,7 @@ func TestRetire(t *testing.T) {
 }
 
 func TestDeletion(t *testing.T) {
-	deleted := func(w *world) {
+	deleted := func(w *model) {
 		now := metav1.NewTime(w.now)
 		w.rel.DeletionTimestamp = &now
 		w.run()
@@ -319,7 +319,7 @@ func TestDeletion(t *testing.T) {
 			w.wantsActions("Delete shop-preview", "Orphan shop", "Orphan blue", "Delete green", "RemoveFinalizer")
 		},
 		"D14 I17 what serves goes on serving": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			w.did = nil
@@ -335,7 +335,7 @@ func TestDeletion(t *testing.T) {
 			w.wantsReplicas(green, 3)
 		},
 		"before anything was promoted": func(t *testing.T) {
-			w := newWorld(t)
+			w := newModel(t)
 			w.run()
 			deleted(w)
 			if w.colors[blue].exists {
@@ -343,7 +343,7 @@ func TestDeletion(t *testing.T) {
 			}
 		},
 		"what is another's stays": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.colors[green] = &color{exists: true, foreign: true, version: 9}
 			w.services["shop"].owner = "other"
 			deleted(w)

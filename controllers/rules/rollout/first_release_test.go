@@ -16,7 +16,7 @@ import (
 func TestFirstRelease(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"D04 the gate applies to it": func(t *testing.T) {
-			w := newWorld(t)
+			w := newModel(t)
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 			w.wantsTraffic("")
@@ -28,7 +28,7 @@ func TestFirstRelease(t *testing.T) {
 			w.wantsCondition(v1alpha1.ConditionStalled, "", "")
 		},
 		"a policy needs no approval": func(t *testing.T) {
-			w := newWorld(t, withChecks, func(w *world) { w.policies = []approval.Policy{{Name: "staging", WithoutApproval: true}} })
+			w := newModel(t, withChecks, func(w *model) { w.policies = []approval.Policy{{Name: "staging", WithoutApproval: true}} })
 			w.outcomes["smoke"] = v1alpha1.CheckRunning
 			w.run()
 			w.wants(v1alpha1.PhaseTesting)
@@ -49,7 +49,7 @@ func TestFirstRelease(t *testing.T) {
 			w.wants(v1alpha1.PhaseObserving)
 		},
 		"paused, it does not claim to serve": func(t *testing.T) {
-			w := newWorld(t)
+			w := newModel(t)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true })
 			w.run()
 			w.wants(v1alpha1.PhasePaused)
@@ -59,7 +59,7 @@ func TestFirstRelease(t *testing.T) {
 			}
 		},
 		"from nothing to Stable": func(t *testing.T) {
-			w := newWorld(t)
+			w := newModel(t)
 			w.run()
 			w.wantsActions("AddFinalizer", "Unroute shop", "ApplyDeployment blue 3", "RoutePreview shop-preview blue")
 			w.approve("bob")
@@ -81,7 +81,7 @@ func TestFirstRelease(t *testing.T) {
 			w.wantsActions()
 		},
 		"D04 a Service that serves others keeps serving them until the switch": func(t *testing.T) {
-			w := newWorld(t)
+			w := newModel(t)
 			w.services["shop"].selector = map[string]string{"app": "legacy"}
 			w.services["shop"].others = 2
 			w.run()
@@ -94,7 +94,7 @@ func TestFirstRelease(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"sec/83 a Release that is created again says what serves": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.rel.DeletionTimestamp = &metav1.Time{Time: w.now}
 			w.run()
 			w.rel.ObjectMeta = metav1.ObjectMeta{Namespace: "prod", Name: "shop", UID: "uid-2", Generation: 1}
@@ -107,14 +107,14 @@ func TestFirstRelease(t *testing.T) {
 			}
 		},
 		"sec/83 so does one whose Service selects other Pods": func(t *testing.T) {
-			w := newWorld(t)
+			w := newModel(t)
 			w.services["shop"].selector = map[string]string{"app": "legacy"}
 			w.services["shop"].others = 2
 			w.run()
 			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionTrue, v1alpha1.ReasonAdoptedServing)
 		},
 		"a selector that would catch the candidate is parked when it serves nobody": func(t *testing.T) {
-			w := newWorld(t)
+			w := newModel(t)
 			w.services["shop"].selector = map[string]string{"app": "shop"}
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
@@ -123,7 +123,7 @@ func TestFirstRelease(t *testing.T) {
 			}
 		},
 		"a selector that would catch the candidate and serves others is a fault": func(t *testing.T) {
-			w := newWorld(t)
+			w := newModel(t)
 			w.services["shop"].selector = map[string]string{"app": "shop"}
 			w.services["shop"].others = 2
 			w.run()
@@ -131,14 +131,14 @@ func TestFirstRelease(t *testing.T) {
 			w.wantsActions("AddFinalizer")
 		},
 		"a selector of labels that are ours and serves others is a fault": func(t *testing.T) {
-			w := newWorld(t)
+			w := newModel(t)
 			w.services["shop"].selector = map[string]string{v1alpha1.ReleaseLabel: "shop"}
 			w.services["shop"].others = 2
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonSelectorConflict, "kubectl edit service shop -n prod")
 		},
 		"D04 a Service that leads to a color before anyone approved is parked": func(t *testing.T) {
-			w := newWorld(t)
+			w := newModel(t)
 			w.run()
 			w.services["shop"].selector = ours("blue")
 			w.run()
@@ -149,7 +149,7 @@ func TestFirstRelease(t *testing.T) {
 			w.wants(v1alpha1.PhaseObserving)
 		},
 		"the reason why there are no Pods is in the column": func(t *testing.T) {
-			w := newWorld(t)
+			w := newModel(t)
 			w.colors[blue].slow = true
 			w.run()
 			w.wantsWaiting("the Pods of blue")
@@ -161,7 +161,7 @@ func TestFirstRelease(t *testing.T) {
 			w.wantsWaiting("the Pods of blue: its container app cannot start")
 		},
 		"the API server refuses the Deployment": func(t *testing.T) {
-			w := newWorld(t)
+			w := newModel(t)
 			w.colors[blue].slow = true
 			w.run()
 			w.refused = "create Deployment prod/shop-blue: spec.template.spec.containers[0].name: Duplicate value"
@@ -173,13 +173,13 @@ func TestFirstRelease(t *testing.T) {
 			w.wantsCondition(v1alpha1.ConditionStalled, "", "")
 		},
 		"a stable Release without a ready Pod does not look healthy": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.colors[blue].missing = 3
 			w.run()
 			w.wantsWaiting("a ready Pod of blue")
 		},
 		"pods that never come up run into the deadline": func(t *testing.T) {
-			w := newWorld(t)
+			w := newModel(t)
 			w.colors[blue].slow = true
 			w.run()
 			w.wants(v1alpha1.PhasePreparing)
@@ -215,7 +215,7 @@ func TestFirstRelease(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"mended content replaces Pods that crash before the endpoints follow": func(t *testing.T) {
-			w := newWorld(t)
+			w := newModel(t)
 			w.run()
 			w.approve("bob")
 			w.lag = true

@@ -8,7 +8,8 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -16,7 +17,7 @@ func TestForeignEndpoints(t *testing.T) {
 	const says = "endpointslice/early sends traffic of Service shop to addresses that nobody approved. Ask who created it, then delete it and remove any finalizers: kubectl delete endpointslice/early -n prod"
 	scenarios(t, map[string]func(*testing.T){
 		"sec/69 a Service with them is not taken over": func(t *testing.T) {
-			w := newWorld(t)
+			w := newModel(t)
 			w.foreign["shop"] = "endpointslice/early"
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonForeignEndpoints, says)
@@ -28,20 +29,20 @@ func TestForeignEndpoints(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"sec/69 nor is one made, and a preview counts": func(t *testing.T) {
-			w := newWorld(t, withPorts)
+			w := newModel(t, withPorts)
 			w.foreign["shop"] = "endpoints/shop"
 			w.run()
 			if w.services["shop"] != nil {
 				t.Error("Service shop is made")
 			}
-			w = serving(t)
+			w = stable(t)
 			w.foreign["shop-preview"] = "endpointslice/early"
 			w.release("v2")
 			w.wantsTraffic(blue)
 			w.wantsStalled(v1alpha1.ReasonForeignEndpoints, "traffic of Service shop-preview")
 		},
 		"sec/69 no promotion, and sec/82 traffic is not settled": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			w.approve("bob")
@@ -56,19 +57,19 @@ func TestForeignEndpoints(t *testing.T) {
 			w.wantsCondition(v1alpha1.ConditionStalled, "", "")
 		},
 		"sec/187 a Pod that nobody approved gets traffic": func(t *testing.T) {
-			w := serving(t)
-			w.colors[blue].leftovers = []rollout.Pod{{Name: "rogue", Revision: "x", Ready: true}}
+			w := stable(t)
+			w.colors[blue].leftovers = []world.Pod{{Name: "rogue", Revision: "x", Ready: true}}
 			w.step()
 			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionUnknown, v1alpha1.ReasonForeignEndpoints)
 			w.wantsActions("DeletePod rogue")
-			w.wantsNotice(rollout.NoticePodDeleted)
+			w.wantsNotice(effect.NoticePodDeleted)
 			w.run()
 			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionTrue, v1alpha1.ReasonActiveServing)
 		},
 		"sec/187 the last ready Pod is not deleted": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.colors[blue].missing = 1
-			w.colors[blue].leftovers = []rollout.Pod{{Name: "rogue", Revision: "x", Ready: true}}
+			w.colors[blue].leftovers = []world.Pod{{Name: "rogue", Revision: "x", Ready: true}}
 			w.run()
 			w.wantsActions()
 			w.colors[blue].missing = 0
@@ -86,7 +87,7 @@ func TestForeignEndpoints(t *testing.T) {
 		},
 		"sec/191 a rollback leads to no Pod that nobody approved": func(t *testing.T) {
 			w := secondObserved(t)
-			w.colors[blue].leftovers = []rollout.Pod{{Name: "rogue", Revision: "x", Ready: true}}
+			w.colors[blue].leftovers = []world.Pod{{Name: "rogue", Revision: "x", Ready: true}}
 			w.colors[green].missing = 3
 			w.step()
 			w.wantsTraffic(green)

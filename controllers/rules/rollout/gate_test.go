@@ -10,7 +10,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
@@ -22,39 +22,39 @@ func vote(user, digest string, at time.Time) approval.Vote {
 // Each row takes away one thing that a promotion needs, with the vote there.
 func TestHoldback(t *testing.T) {
 	rows := map[string]struct {
-		before  func(*world) // the candidate is brought up
-		after   func(*world) // it is approved
+		before  func(*model) // the candidate is brought up
+		after   func(*model) // it is approved
 		waiting string
 	}{
-		"D02 its Pods are not available": {after: func(w *world) { w.colors[green].missing = 1 }, waiting: "the Pods of green"},
-		"its Pods are not available, and the endpoints lag": {after: func(w *world) {
+		"D02 its Pods are not available": {after: func(w *model) { w.colors[green].missing = 1 }, waiting: "the Pods of green"},
+		"its Pods are not available, and the endpoints lag": {after: func(w *model) {
 			w.lag, w.colors[green].missing = true, 1
 		}, waiting: "the Pods of green"},
-		"its checks run":                    {before: func(w *world) { w.outcomes["smoke"] = v1alpha1.CheckRunning }, waiting: "the checks before the switch"},
-		"nobody approved":                   {after: func(w *world) { w.votes = map[string]approval.Vote{} }, waiting: "1 of qa"},
-		"D19 the vote is for other content": {after: func(w *world) { w.votes["bob"] = vote("bob", "sha256:other", w.now) }, waiting: "1 of qa"},
-		"the vote proves nothing": {after: func(w *world) {
+		"its checks run":                    {before: func(w *model) { w.outcomes["smoke"] = v1alpha1.CheckRunning }, waiting: "the checks before the switch"},
+		"nobody approved":                   {after: func(w *model) { w.votes = map[string]approval.Vote{} }, waiting: "1 of qa"},
+		"D19 the vote is for other content": {after: func(w *model) { w.votes["bob"] = vote("bob", "sha256:other", w.now) }, waiting: "1 of qa"},
+		"the vote proves nothing": {after: func(w *model) {
 			v := w.votes["bob"]
 			v.Invalid = "the receipt is not valid"
 			w.votes["bob"] = v
 		}, waiting: "1 of qa"},
-		"its author approved": {after: func(w *world) {
+		"its author approved": {after: func(w *model) {
 			w.authors.Names = []string{"bob"}
 		}, waiting: "1 of qa"},
-		"D08 the endpoints of the preview lag": {before: func(w *world) { w.lag = true }, waiting: "preview"},
-		"D08 the preview leads to others, too": {after: func(w *world) { w.services["shop-preview"].others = 1 }, waiting: "preview"},
-		"no policy":                            {after: func(w *world) { w.policies = nil }, waiting: "no ApprovalPolicy with rules covers the namespace"},
-		"authors not known": {after: func(w *world) {
-			w.authors = rollout.Authors{Why: "there is no record of the author of the content"}
-		}, waiting: "it is unknown who changed this release"},
-		"it is paused":                {before: func(w *world) {}, after: func(w *world) { w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true }) }, waiting: "spec.paused"},
-		"the gate is frozen":          {after: func(w *world) { w.frozen = "a guard is gone" }, waiting: "GateBroken"},
-		"sec/80 nobody answers":       {after: func(w *world) { w.untested = true }, waiting: "GateNotVerified"},
-		"the spec contradicts itself": {after: func(w *world) { w.problems = []string{"spec.x is wrong. Fix it"} }, waiting: "spec.x is wrong"},
+		"D08 the endpoints of the preview lag": {before: func(w *model) { w.lag = true }, waiting: "preview"},
+		"D08 the preview leads to others, too": {after: func(w *model) { w.services["shop-preview"].others = 1 }, waiting: "preview"},
+		"no policy":                            {after: func(w *model) { w.policies = nil }, waiting: "an ApprovalPolicy with rules for this namespace"},
+		"authors not known": {after: func(w *model) {
+			w.authors = world.Authors{Why: "there is no record of the author of the content"}
+		}, waiting: "a change with known authors"},
+		"it is paused":                {before: func(w *model) {}, after: func(w *model) { w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true }) }, waiting: "spec.paused"},
+		"the gate is frozen":          {after: func(w *model) { w.frozen = "a guard is gone" }, waiting: "GateBroken"},
+		"sec/80 nobody answers":       {after: func(w *model) { w.untested = true }, waiting: "GateNotVerified"},
+		"the spec contradicts itself": {after: func(w *model) { w.problems = []string{"spec.x is wrong. Fix it"} }, waiting: "spec.x is wrong"},
 	}
 	for name, row := range rows {
 		t.Run(name, func(t *testing.T) {
-			w := serving(t, withChecks)
+			w := stable(t, withChecks)
 			w.edit("v2")
 			if row.before != nil {
 				row.before(w)
@@ -79,7 +79,7 @@ func TestHoldback(t *testing.T) {
 func TestVotes(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"a veto halts and its withdrawal goes on": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			w.reject("carol")
@@ -95,7 +95,7 @@ func TestVotes(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"sec/37 I07 a withdrawal before the commit never counts": func(t *testing.T) {
-			w := serving(t, withChecks)
+			w := stable(t, withChecks)
 			w.outcomes["smoke"] = v1alpha1.CheckRunning
 			w.edit("v2")
 			w.run()
@@ -109,7 +109,7 @@ func TestVotes(t *testing.T) {
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
 		"D30 an approval expires while it waits for something else": func(t *testing.T) {
-			w := serving(t, func(w *world) { w.policies[0].ValidFor = time.Minute })
+			w := stable(t, func(w *model) { w.policies[0].ValidFor = time.Minute })
 			w.edit("v2")
 			w.lag = true
 			w.run()
@@ -126,7 +126,7 @@ func TestVotes(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"a policy that changes has the checks run again": func(t *testing.T) {
-			w := serving(t, withChecks)
+			w := stable(t, withChecks)
 			w.edit("v2")
 			w.run()
 			w.policies[0].ValidFor *= 2
@@ -138,7 +138,7 @@ func TestVotes(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"sec/09 ports that change while votes are open make them void": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			before := w.rel.Status.Candidate.Digest
@@ -150,7 +150,7 @@ func TestVotes(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"an approval of a clock that is ahead counts when it could be the operator's": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			w.votes["bob"] = vote("bob", w.rel.Status.Candidate.Digest, w.now.Add(2*time.Minute))
@@ -164,7 +164,7 @@ func TestVotes(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"nothing is decided before the Services are claimed": func(t *testing.T) {
-			w := newWorld(t)
+			w := newModel(t)
 			w.run()
 			w.services["shop"].owner = ""
 			w.approve("bob")
@@ -176,7 +176,7 @@ func TestVotes(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"I16 every vote is explained, also without a candidate": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			for i := range 40 {
 				user := fmt.Sprintf("u%02d", i)
 				w.votes[user] = vote(user, "sha256:x", w.now)
@@ -188,7 +188,7 @@ func TestVotes(t *testing.T) {
 			}
 		},
 		"more authors than the status holds are not known": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.authors.Names = nil
 			for i := range 64 {
 				w.authors.Names = append(w.authors.Names, fmt.Sprintf("dev%02d", i))
@@ -212,15 +212,15 @@ func TestVotes(t *testing.T) {
 // enough of them, and nothing else.
 func TestEndpointsOnly(t *testing.T) {
 	for name, tc := range map[string]struct {
-		e    rollout.Endpoints
+		e    world.Endpoints
 		only bool
 	}{
-		"enough":                {rollout.Endpoints{Green: 2}, true},
-		"more":                  {rollout.Endpoints{Green: 3}, true},
-		"too few":               {rollout.Endpoints{Green: 1}, false},
-		"some of the other":     {rollout.Endpoints{Green: 2, Blue: 1}, false},
-		"some of others":        {rollout.Endpoints{Green: 2, Other: 1}, false},
-		"of the content before": {rollout.Endpoints{Green: 3, Outdated: 1}, false},
+		"enough":                {world.Endpoints{Green: 2}, true},
+		"more":                  {world.Endpoints{Green: 3}, true},
+		"too few":               {world.Endpoints{Green: 1}, false},
+		"some of the other":     {world.Endpoints{Green: 2, Blue: 1}, false},
+		"some of others":        {world.Endpoints{Green: 2, Other: 1}, false},
+		"of the content before": {world.Endpoints{Green: 3, Outdated: 1}, false},
 	} {
 		if got := tc.e.Only(green, 2); got != tc.only {
 			t.Errorf("%s: got %t", name, got)

@@ -16,23 +16,23 @@ import (
 )
 
 // withPreview has candidates with one Pod of three until people let them through.
-func withPreview(w *world) { w.preview(1) }
+func withPreview(w *model) { w.preview(1) }
 
-func (w *world) preview(n int32) {
+func (w *model) preview(n int32) {
 	w.respec(func(s *v1alpha1.ReleaseSpec) { s.PreviewReplicas = &n })
 }
 
 // small is a world whose second content was tested on one Pod and waits for people.
-func small(t tester, changes ...func(*world)) *world {
+func small(t tester, changes ...func(*model)) *model {
 	t.Helper()
-	w := awaiting(t, append([]func(*world){withChecks, withPreview}, changes...)...)
+	w := awaiting(t, append([]func(*model){withChecks, withPreview}, changes...)...)
 	w.wantsReplicas(green, 1)
 	return w
 }
 
 // growing is a world whose second content is approved, has all of its Pods, and is
 // tested on them.
-func growing(t tester, changes ...func(*world)) *world {
+func growing(t tester, changes ...func(*model)) *model {
 	t.Helper()
 	w := small(t, changes...)
 	w.outcomes["smoke"] = v1alpha1.CheckRunning
@@ -45,7 +45,7 @@ func growing(t tester, changes ...func(*world)) *world {
 }
 
 // wantsTested on so many Pods, in a round; 0 Pods for not yet.
-func (w *world) wantsTested(size v1alpha1.CandidateSize, round, pods int32) {
+func (w *model) wantsTested(size v1alpha1.CandidateSize, round, pods int32) {
 	w.t.Helper()
 	c := w.rel.Status.Candidate
 	tested := int32(0)
@@ -60,7 +60,7 @@ func (w *world) wantsTested(size v1alpha1.CandidateSize, round, pods int32) {
 func TestPreviewReplicas(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"few Pods until people let it through, all of them before the switch": func(t *testing.T) {
-			w := serving(t, withChecks, withPreview)
+			w := stable(t, withChecks, withPreview)
 			w.edit("v2")
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
@@ -79,7 +79,7 @@ func TestPreviewReplicas(t *testing.T) {
 			w.wantsReplicas(blue, 3)
 		},
 		"the first content is no other": func(t *testing.T) {
-			w := newWorld(t, withPreview)
+			w := newModel(t, withPreview)
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 			w.wantsReplicas(blue, 1)
@@ -201,7 +201,7 @@ func TestPreviewReplicas(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"images have to be known of all of its Pods, few or many": func(t *testing.T) {
-			w := newWorld(t, withPreview, func(w *world) {
+			w := newModel(t, withPreview, func(w *model) {
 				w.policies[0].RequireImageDigests, w.rel.Spec.Template = true, template(pinned)
 			})
 			w.run()
@@ -365,7 +365,7 @@ func TestSizeOfPreviews(t *testing.T) {
 		"as many as serve, or more, are all of them": func(t *testing.T) {
 			unset := awaiting(t, withChecks)
 			for _, n := range []int32{3, 7} {
-				w := awaiting(t, withChecks, func(w *world) { w.preview(n) })
+				w := awaiting(t, withChecks, func(w *model) { w.preview(n) })
 				w.wantsReplicas(green, 3)
 				w.approve("bob")
 				w.run()
@@ -422,7 +422,7 @@ func TestSizeOfPreviews(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"larger while it is tested, so that fewer may have been asked": func(t *testing.T) {
-			w := serving(t, withChecks, func(w *world) { w.preview(5) })
+			w := stable(t, withChecks, func(w *model) { w.preview(5) })
 			w.outcomes["smoke"] = v1alpha1.CheckRunning
 			w.edit("v2")
 			w.run()
@@ -439,7 +439,7 @@ func TestSizeOfPreviews(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"smaller while it is tested, so that fewer are asked": func(t *testing.T) {
-			w := serving(t, withChecks, func(w *world) { w.preview(3) })
+			w := stable(t, withChecks, func(w *model) { w.preview(3) })
 			w.outcomes["smoke"] = v1alpha1.CheckRunning
 			w.edit("v2")
 			w.run()
@@ -474,7 +474,7 @@ func TestSizeOfPreviews(t *testing.T) {
 			}
 		},
 		"previewReplicas is taken out while it is tested": func(t *testing.T) {
-			w := serving(t, withChecks, withPreview)
+			w := stable(t, withChecks, withPreview)
 			w.outcomes["smoke"] = v1alpha1.CheckRunning
 			w.edit("v2")
 			w.run()

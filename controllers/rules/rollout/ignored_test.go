@@ -12,13 +12,14 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 )
 
 // TestBreakGlassIgnored: each use that does not count is told once, with what to
 // do, and again when it does not for another reason.
 func TestBreakGlassIgnored(t *testing.T) {
-	start := func(t *testing.T) *world {
-		w := serving(t, withChecks, onCall)
+	start := func(t *testing.T) *model {
+		w := stable(t, withChecks, onCall)
 		w.edit("v2")
 		w.run()
 		return w
@@ -29,7 +30,7 @@ func TestBreakGlassIgnored(t *testing.T) {
 			w.breakGlass(func(g *approval.BreakGlassRequest) { g.Groups = nil })
 			want := "The break-glass request in slot erin does not count: "
 			const command = ". To remove it: kubectl annotate release shop -n prod --overwrite break-glass.countersign.dev/erin-"
-			if !slices.ContainsFunc(rollout.Decide(w.snapshot()).Notices, func(n rollout.Notice) bool {
+			if !slices.ContainsFunc(rollout.Decide(w.snapshot()).Notices, func(n effect.Notice) bool {
 				return n.Warning && n.Reason == "BreakGlassIgnored" && strings.HasPrefix(n.Message, want) && strings.HasSuffix(n.Message, command)
 			}) {
 				t.Errorf("no notice says %q", want)
@@ -74,7 +75,7 @@ func TestBreakGlassIgnored(t *testing.T) {
 			w.wantsNoNotice("BreakGlassIgnored")
 		},
 		"nothing is while there is no digest for break-glass": func(t *testing.T) {
-			w := serving(t, withChecks, onCall)
+			w := stable(t, withChecks, onCall)
 			w.edit("v2")
 			w.breakGlassRequests = []approval.BreakGlassRequest{{Slot: "erin", User: "erin", Invalid: "its receipt is not valid", At: w.now}}
 			w.step()

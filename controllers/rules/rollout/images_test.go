@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 // inRegistry is the reference by which nodes know an image that they have pulled.
@@ -18,8 +18,8 @@ func inRegistry(name, digit string) *string {
 }
 
 // byTag serves v1, and v2 is to come, by its tag.
-func byTag(t *testing.T, changes ...func(*world)) *world {
-	w := serving(t, changes...)
+func byTag(t *testing.T, changes ...func(*model)) *model {
+	w := stable(t, changes...)
 	w.named = tagged
 	w.colors[green].runs = inRegistry("v2", "a")
 	w.edit("v2")
@@ -27,7 +27,7 @@ func byTag(t *testing.T, changes ...func(*world)) *world {
 }
 
 // running is the image in the template of a color.
-func (w *world) running(c v1alpha1.Color) string {
+func (w *model) running(c v1alpha1.Color) string {
 	return w.colors[c].template.Spec.Containers[0].Image
 }
 
@@ -64,7 +64,7 @@ func TestTags(t *testing.T) {
 			w.wants(v1alpha1.PhaseHalted)
 		},
 		"sec/88 a deleted Deployment comes back with the approved image": func(t *testing.T) {
-			for _, change := range []func(*world){func(*world) {}, unrecorded} {
+			for _, change := range []func(*model){func(*model) {}, unrecorded} {
 				w := byTag(t, change)
 				w.run()
 				w.approve("bob")
@@ -91,9 +91,9 @@ func TestTags(t *testing.T) {
 		"a first Pod that ends slowly delays nothing": func(t *testing.T) {
 			w := byTag(t)
 			w.step()
-			first := rollout.Pod{Name: "first", Revision: w.colors[green].revision, Ready: true, Terminating: true}
+			first := world.Pod{Name: "first", Revision: w.colors[green].revision, Ready: true, Terminating: true}
 			w.run()
-			w.colors[green].leftovers = []rollout.Pod{first}
+			w.colors[green].leftovers = []world.Pod{first}
 			w.approve("bob")
 			w.run()
 			w.wantsTraffic(green)
@@ -101,9 +101,9 @@ func TestTags(t *testing.T) {
 		"sec/88 a first Pod that still runs keeps the traffic away": func(t *testing.T) {
 			w := byTag(t)
 			w.step()
-			first := rollout.Pod{Name: "first", Revision: w.colors[green].revision, Ready: true}
+			first := world.Pod{Name: "first", Revision: w.colors[green].revision, Ready: true}
 			w.run()
-			w.colors[green].leftovers = []rollout.Pod{first}
+			w.colors[green].leftovers = []world.Pod{first}
 			w.approve("bob")
 			w.run()
 			w.wantsTraffic(blue)
@@ -119,9 +119,9 @@ func TestTags(t *testing.T) {
 				w := byTag(t)
 				w.step()
 				green := w.colors[green]
-				first := rollout.Pod{Name: "first", Revision: green.revision, Ready: true}
+				first := world.Pod{Name: "first", Revision: green.revision, Ready: true}
 				w.step()
-				w.did, green.leftovers = nil, []rollout.Pod{first}
+				w.did, green.leftovers = nil, []world.Pod{first}
 				full(green)
 				w.step()
 				w.wantsActions("Scale green 0")

@@ -17,7 +17,7 @@ import (
 func TestInconclusive(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"before the switch it holds the candidate until its time is over": func(t *testing.T) {
-			w := serving(t, withChecks)
+			w := stable(t, withChecks)
 			w.outcomes["smoke"] = v1alpha1.CheckInconclusive
 			w.edit("v2")
 			w.run()
@@ -32,7 +32,7 @@ func TestInconclusive(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"what passed before stays passed": func(t *testing.T) {
-			w := serving(t, withChecks, func(w *world) {
+			w := stable(t, withChecks, func(w *model) {
 				w.rel.Spec.Checks.BeforeSwitch = append(w.rel.Spec.Checks.BeforeSwitch, check("slow"))
 			})
 			w.outcomes["slow"] = v1alpha1.CheckRunning
@@ -74,7 +74,7 @@ func TestInconclusive(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"the latest message is told with its time": func(t *testing.T) {
-			w := serving(t, withChecks)
+			w := stable(t, withChecks)
 			w.outcomes["smoke"] = v1alpha1.CheckRunning
 			w.edit("v2")
 			w.run()
@@ -89,7 +89,7 @@ func TestInconclusive(t *testing.T) {
 			}
 		},
 		"D02 a Pod that is not known yet is not left out": func(t *testing.T) {
-			w := serving(t, withChecks)
+			w := stable(t, withChecks)
 			w.outcomes["smoke"] = v1alpha1.CheckRunning
 			w.edit("v2")
 			w.run()

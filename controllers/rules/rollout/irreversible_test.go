@@ -12,12 +12,12 @@ import (
 )
 
 // irreversible marks all content.
-func irreversible(w *world) { w.rel.Spec.Irreversible = true }
+func irreversible(w *model) { w.rel.Spec.Irreversible = true }
 
 func TestIrreversible(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"it is shown before anybody votes": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Irreversible = true })
 			w.run()
 			w.wantsWaiting("(irreversible)")
@@ -138,7 +138,7 @@ func TestIrreversible(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"content of before is gone back to as ever": func(t *testing.T) {
-			w := serving(t, irreversible)
+			w := stable(t, irreversible)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Irreversible = false })
 			w.release("v2")
 			w.colors[green].missing = 3

@@ -11,6 +11,8 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 )
@@ -18,22 +20,22 @@ import (
 const testTemplate = `{"metadata":{"labels":{"app":"test"}},"spec":{"containers":[{"name":"test","image":"test:1"}]}}`
 
 // withJob declares a check that is a Job.
-func withJob(w *world) {
+func withJob(w *model) {
 	w.rel.Spec.Checks = &v1alpha1.Checks{BeforeSwitch: []v1alpha1.Check{{
 		Name: "e2e", Job: &v1alpha1.JobCheck{Template: runtime.RawExtension{Raw: []byte(testTemplate)}, TimeoutSeconds: 300},
 	}}}
 }
 
 // writeJob makes and deletes Jobs as the API server does, and tells whether to go on.
-func (w *world) writeJob(a rollout.Action) bool {
+func (w *model) writeJob(a effect.Action) bool {
 	switch a := a.(type) {
-	case rollout.StartJob:
+	case effect.StartJob:
 		if w.jobs[a.Name] != nil {
 			return false
 		}
 		w.version++
-		w.jobs[a.Name] = &rollout.Job{Name: a.Name, UID: fmt.Sprint("job-", w.version), Check: a.Check.Name, Digest: a.Digest, Targets: a.Targets}
-	case rollout.DeleteJob:
+		w.jobs[a.Name] = &world.Job{Name: a.Name, UID: fmt.Sprint("job-", w.version), Check: a.Check.Name, Digest: a.Digest, Targets: a.Targets}
+	case effect.DeleteJob:
 		if job := w.jobs[a.Name]; job == nil || job.UID != a.UID {
 			return false
 		}
@@ -43,7 +45,7 @@ func (w *world) writeJob(a rollout.Action) bool {
 }
 
 // theJob is the only one.
-func (w *world) theJob() *rollout.Job {
+func (w *model) theJob() *world.Job {
 	w.t.Helper()
 	if len(w.jobs) != 1 {
 		w.t.Fatalf("there are %d Jobs: %v; it did %v", len(w.jobs), w.jobs, w.did)
@@ -54,12 +56,12 @@ func (w *world) theJob() *rollout.Job {
 	return nil
 }
 
-func (w *world) succeed() { job := w.theJob(); job.Done, job.Succeeded = true, true }
+func (w *model) succeed() { job := w.theJob(); job.Done, job.Succeeded = true, true }
 
-func (w *world) fail(reason string) { job := w.theJob(); job.Done, job.Reason = true, reason }
+func (w *model) fail(reason string) { job := w.theJob(); job.Done, job.Reason = true, reason }
 
 // wantsCheck is what the check has come to.
-func (w *world) wantsCheck(state v1alpha1.CheckState, part string) {
+func (w *model) wantsCheck(state v1alpha1.CheckState, part string) {
 	w.t.Helper()
 	for _, c := range w.rel.Status.Checks {
 		if c.Name == "e2e" && (c.State != state || !strings.Contains(c.Message, part)) {
@@ -72,8 +74,8 @@ func (w *world) wantsCheck(state v1alpha1.CheckState, part string) {
 }
 
 // jobbed is a world whose second content is being tested.
-func jobbed(t tester) *world {
-	w := newWorld(t, withJob)
+func jobbed(t tester) *model {
+	w := newModel(t, withJob)
 	w.run()
 	w.succeed()
 	w.approve("bob")
@@ -81,7 +83,7 @@ func jobbed(t tester) *world {
 	w.pass(600 * time.Second)
 	w.wants(v1alpha1.PhaseStable)
 	w.wantsTraffic(blue)
-	w.jobs = map[string]*rollout.Job{} // its time to live is over
+	w.jobs = map[string]*world.Job{} // its time to live is over
 	w.run()
 	w.edit("v2")
 	w.did, w.told = nil, nil
@@ -113,7 +115,7 @@ func TestJobs(t *testing.T) {
 			w := jobbed(t)
 			c := &w.rel.Status.Checks[0]
 			made := w.theJob()
-			w.jobs, c.Job.UID = map[string]*rollout.Job{}, "" // ended before it was made
+			w.jobs, c.Job.UID = map[string]*world.Job{}, "" // ended before it was made
 			w.run()
 			if again := w.theJob(); again.Name != made.Name || c.Job.Run != 1 {
 				t.Errorf("it made %s, and then %s", made.Name, again.Name)
@@ -153,14 +155,14 @@ func TestJobs(t *testing.T) {
 		"one that is deleted is run again, until that has happened too often": func(t *testing.T) {
 			w := jobbed(t)
 			for n := 2; n <= 5; n++ {
-				w.jobs = map[string]*rollout.Job{}
+				w.jobs = map[string]*world.Job{}
 				w.run()
 				w.theJob()
 				if got := w.rel.Status.Checks[0].Job.Run; got != int32(n) {
 					t.Errorf("it is run %d, want %d", got, n)
 				}
 			}
-			w.jobs = map[string]*rollout.Job{}
+			w.jobs = map[string]*world.Job{}
 			w.run()
 			w.wantsCheck(v1alpha1.CheckInconclusive, "was deleted before it had a result. After 5 runs without a valid result, the operator gives up. Find out what")
 			w.approve("bob")
@@ -242,8 +244,8 @@ func TestJobs(t *testing.T) {
 			w.wantsReady(metav1.ConditionFalse, v1alpha1.ReasonChecksInconclusive)
 		},
 		"somebody else's is left alone": func(t *testing.T) {
-			w := serving(t)
-			w.jobs["other"] = &rollout.Job{Name: "other", UID: "other", Foreign: true}
+			w := stable(t)
+			w.jobs["other"] = &world.Job{Name: "other", UID: "other", Foreign: true}
 			w.run()
 			w.theJob()
 		},
@@ -255,13 +257,13 @@ func TestJobs(t *testing.T) {
 			w.wantsCheck(v1alpha1.CheckRunning, "Kubernetes is deleting Job")
 		},
 		"the Jobs of content that is replaced, given up or deleted go": func(t *testing.T) {
-			for name, change := range map[string]func(*world){
-				"replaced": func(w *world) { w.edit("v3"); w.colors[green].slow = true },
-				"aborted": func(w *world) {
+			for name, change := range map[string]func(*model){
+				"replaced": func(w *model) { w.edit("v3"); w.colors[green].slow = true },
+				"aborted": func(w *model) {
 					w.rel.Annotations = map[string]string{v1alpha1.AbortAnnotation: w.rel.Status.Candidate.Digest}
 				},
-				"reverted": func(w *world) { w.edit("v1") },
-				"deleted":  func(w *world) { w.rel.DeletionTimestamp = ptr(metav1.NewTime(w.now)) },
+				"reverted": func(w *model) { w.edit("v1") },
+				"deleted":  func(w *model) { w.rel.DeletionTimestamp = ptr(metav1.NewTime(w.now)) },
 			} {
 				w := jobbed(t)
 				change(w)
@@ -272,7 +274,7 @@ func TestJobs(t *testing.T) {
 			}
 		},
 		"it waits for its delay": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.respec(func(s *v1alpha1.ReleaseSpec) {
 				withJob(w)
 				s.Checks.BeforeSwitch[0].InitialDelaySeconds = 20
@@ -286,7 +288,7 @@ func TestJobs(t *testing.T) {
 			w.theJob()
 		},
 		"it waits for the preview Services": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.lag = true
 			w.respec(func(*v1alpha1.ReleaseSpec) { withJob(w) })
 			w.run()
@@ -296,7 +298,7 @@ func TestJobs(t *testing.T) {
 			w.theJob()
 		},
 		"a Service that would find its Pods holds it": func(t *testing.T) {
-			w := newWorld(t, withJob, withTwoServices, func(w *world) {
+			w := newModel(t, withJob, withTwoServices, func(w *model) {
 				w.services["admin"].selector, w.services["admin"].owner = map[string]string{"app": "test"}, ""
 			})
 			w.run()
@@ -309,7 +311,7 @@ func TestJobs(t *testing.T) {
 			}
 		},
 		"paused, none is started": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { withJob(w); s.Paused = true })
 			w.run()
 			if len(w.jobs) > 0 {
@@ -320,7 +322,7 @@ func TestJobs(t *testing.T) {
 			w.theJob()
 		},
 		"changed and changed back, it is run for what it is then": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.respec(func(*v1alpha1.ReleaseSpec) { withJob(w) })
 			w.run()
 			first := w.theJob().Name
@@ -348,7 +350,7 @@ func TestJobs(t *testing.T) {
 
 // A demand for image digests is one for those of tests, too.
 func TestImagesOfJobs(t *testing.T) {
-	w := serving(t)
+	w := stable(t)
 	w.policies[0].RequireImageDigests = true
 	pinned := "test@sha256:" + strings.Repeat("0a", 32)
 	w.rel.Spec.Template.Spec.Containers[0].Image = pinned

@@ -9,18 +9,19 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
 // activeResult is the result of the active revision's check, as the next decision gets it.
-func (w *world) activeResult() *rollout.CheckResult {
-	return &w.results[slices.IndexFunc(w.results, func(r rollout.CheckResult) bool { return r.Stage == v1alpha1.StageAfterSwitch })]
+func (w *model) activeResult() *world.CheckResult {
+	return &w.results[slices.IndexFunc(w.results, func(r world.CheckResult) bool { return r.Stage == v1alpha1.StageAfterSwitch })]
 }
 
-func (w *world) activeRun() rollout.CheckRun {
-	return w.last.Checks[slices.IndexFunc(w.last.Checks, func(r rollout.CheckRun) bool { return r.Stage == v1alpha1.StageAfterSwitch })]
+func (w *model) activeRun() effect.CheckRun {
+	return w.last.Checks[slices.IndexFunc(w.last.Checks, func(r effect.CheckRun) bool { return r.Stage == v1alpha1.StageAfterSwitch })]
 }
 
 func TestLateDecisions(t *testing.T) {
@@ -62,7 +63,7 @@ func TestLateDecisions(t *testing.T) {
 
 func TestSilentRevisionIsNoBetterThanOneThatLostAPod(t *testing.T) {
 	w := secondObserved(t, withChecks)
-	w.sick[blue] = rollout.NoAnswer
+	w.sick[blue] = world.NoAnswer
 	w.run()
 	w.colors[green].missing = 1
 	w.run()
@@ -73,14 +74,14 @@ func TestSilentRevisionIsNoBetterThanOneThatLostAPod(t *testing.T) {
 
 func TestBlindOperatorBlamesNobodyWhileThePreviousRevisionLacksPods(t *testing.T) {
 	w := secondObserved(t, withChecks)
-	w.colors[blue].missing, w.sick[blue], w.sick[green] = 2, rollout.NoAnswer, rollout.NoAnswer
+	w.colors[blue].missing, w.sick[blue], w.sick[green] = 2, world.NoAnswer, world.NoAnswer
 	w.run()
 	w.wantsStalled(v1alpha1.ReasonChecksUnreachable, "The previous revision does not answer either")
 }
 
 func TestBlindOperatorDoesNotSwitchToAnUndeclaredPort(t *testing.T) {
-	w := serving(t)
-	w.sick[green] = rollout.NoAnswer
+	w := stable(t)
+	w.sick[green] = world.NoAnswer
 	w.edit("v2")
 	w.rel.Spec.Template.Spec.Containers[0].Ports = []corev1.ContainerPort{{Name: "other", ContainerPort: 7}}
 	w.rel.Spec.Services[0].Ports = []v1alpha1.ServicePort{{Port: 80, TargetPort: new(intstr.FromInt32(9090))}}

@@ -9,25 +9,25 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 // slow is a Pod of a revision that nobody approved. It takes an hour to terminate.
-func slow(w *world, c v1alpha1.Color) rollout.Pod {
-	return rollout.Pod{Name: "slow", Revision: w.colors[c].revision, Ready: true, Terminating: true, DeletionTime: w.now}
+func slow(w *model, c v1alpha1.Color) world.Pod {
+	return world.Pod{Name: "slow", Revision: w.colors[c].revision, Ready: true, Terminating: true, DeletionTime: w.now}
 }
 
 func TestLeftoverPods(t *testing.T) {
 	const says = "Pod slow to end"
 	scenarios(t, map[string]func(*testing.T){
 		"sec/67 no revision is promoted beside Pods of an earlier one": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("evil")
 			w.run()
 			left := slow(w, green)
 			w.edit("harmless")
 			w.run()
-			w.colors[green].leftovers = []rollout.Pod{left}
+			w.colors[green].leftovers = []world.Pod{left}
 			w.approve("bob")
 			w.run()
 			w.pass(time.Hour)
@@ -38,13 +38,13 @@ func TestLeftoverPods(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"people are asked to approve once they alone are waited for": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("evil")
 			w.run()
 			left := slow(w, green)
 			w.edit("harmless")
 			w.run()
-			w.colors[green].leftovers = []rollout.Pod{left}
+			w.colors[green].leftovers = []world.Pod{left}
 			w.run()
 			w.wants(v1alpha1.PhasePreparing)
 			w.wantsWaiting(says)
@@ -53,31 +53,31 @@ func TestLeftoverPods(t *testing.T) {
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
 		"sec/67 the Pod may have stopped, or belong to the same revision": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			same, ended := slow(w, green), slow(w, blue)
 			ended.Ended = true
-			w.colors[green].leftovers = []rollout.Pod{same, ended}
+			w.colors[green].leftovers = []world.Pod{same, ended}
 			w.approve("bob")
 			w.run()
 			w.wantsTraffic(green)
 		},
 		"sec/110 the same template, made when its tag stood for another image, is an earlier one": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			evil := slow(w, green)
 			evil.Images = map[string]string{"app": "docker.io/library/v2@sha256:" + strings.Repeat("e", 64)}
-			w.colors[green].leftovers = []rollout.Pod{evil}
+			w.colors[green].leftovers = []world.Pod{evil}
 			w.approve("bob")
 			w.run()
 			w.wantsTraffic(blue)
 			w.wantsWaiting(says)
 		},
 		"sec/115 nor in a color while a Service that was given back leads to whatever runs there": func(t *testing.T) {
-			w := serving(t)
-			w.returned = []rollout.Service{{Name: "api", Exists: true, Color: green, ResourceVersion: "7"}}
+			w := stable(t)
+			w.returned = []world.Service{{Name: "api", Exists: true, Color: green, ResourceVersion: "7"}}
 			w.edit("evil")
 			w.run()
 			w.wantsActions("NarrowSelector api", "ApplyDeployment green 3", "RoutePreview shop-preview green")
@@ -97,7 +97,7 @@ func TestLeftoverPods(t *testing.T) {
 			w.run()
 			left := slow(w, green)
 			w.askFar(target, "olga")
-			w.colors[green].leftovers = []rollout.Pod{left}
+			w.colors[green].leftovers = []world.Pod{left}
 			w.run()
 			w.pass(10 * time.Second)
 			w.wantsTraffic(blue)
@@ -115,7 +115,7 @@ func TestLeftoverPods(t *testing.T) {
 		},
 		"sec/67 a rollback to the previous revision does not wait for them": func(t *testing.T) {
 			w := secondObserved(t)
-			w.colors[blue].leftovers = []rollout.Pod{slow(w, green)}
+			w.colors[blue].leftovers = []world.Pod{slow(w, green)}
 			w.colors[green].missing = 3
 			w.run()
 			w.wantsTraffic(blue)

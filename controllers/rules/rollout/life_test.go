@@ -20,7 +20,7 @@ import (
 // permitted), and once nothing happens any more it comes to rest.
 func TestAnyLife(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		l := &life{T: t, w: newWorld(t, withChecks, withTwoServices, onCall), rollbacks: map[int64]int64{}}
+		l := &life{T: t, w: newModel(t, withChecks, withTwoServices, onCall), rollbacks: map[int64]int64{}}
 		for range rapid.IntRange(1, 40).Draw(t, "events") {
 			names := slices.Sorted(maps.Keys(l.events()))
 			l.events()[rapid.SampledFrom(names).Draw(t, "event")]()
@@ -41,7 +41,7 @@ func TestAnyLife(t *testing.T) {
 
 type life struct {
 	*rapid.T
-	w         *world
+	w         *model
 	rollbacks map[int64]int64
 }
 
@@ -71,7 +71,7 @@ func (l *life) step() bool {
 func (l *life) calm() {
 	w := l.w
 	w.writes, w.lag, w.problems = 1<<30, false, nil
-	w.policies, w.authors = newWorld(l, onCall).policies, newWorld(l).authors
+	w.policies, w.authors = newModel(l, onCall).policies, newModel(l).authors
 	for _, m := range w.colors {
 		m.missing, m.slow, m.foreign = 0, false, false
 		if m.leaving {
@@ -177,7 +177,7 @@ func (l *life) mischief() map[string]func() {
 		"policy": func() {
 			w.policies = nil
 			if rapid.Bool().Draw(l.T, "any") {
-				w.policies = []approval.Policy{{Name: "prod", BreakGlass: newWorld(l, onCall).policies[0].BreakGlass, ValidFor: rapid.SampledFrom([]time.Duration{time.Minute, time.Hour}).Draw(l.T, "validFor"), Rules: newWorld(l).policies[0].Rules}}
+				w.policies = []approval.Policy{{Name: "prod", BreakGlass: newModel(l, onCall).policies[0].BreakGlass, ValidFor: rapid.SampledFrom([]time.Duration{time.Minute, time.Hour}).Draw(l.T, "validFor"), Rules: newModel(l).policies[0].Rules}}
 			}
 		},
 		"selector": func() {

@@ -16,13 +16,15 @@ import (
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 	corev1 "k8s.io/api/core/v1"
 )
 
 // run decides and acts until there is nothing left to do. It has to come to an
 // end by itself: a quiet world gets no writes (I13).
-func (w *world) run() {
+func (w *model) run() {
 	w.t.Helper()
 	for range 25 {
 		if w.step() {
@@ -40,7 +42,7 @@ func (w *world) run() {
 }
 
 // step decides once, commits and acts, and tells whether that did anything.
-func (w *world) step() bool {
+func (w *model) step() bool {
 	w.t.Helper()
 	s := w.snapshot()
 	d := rollout.Decide(s)
@@ -74,8 +76,8 @@ func (w *world) step() bool {
 
 // probe lets the declared checks find what they find, and tells whether that is
 // news.
-func (w *world) probe(runs []rollout.CheckRun) bool {
-	var results []rollout.CheckResult
+func (w *model) probe(runs []effect.CheckRun) bool {
+	var results []world.CheckResult
 	for _, r := range runs {
 		found := w.find(r)
 		for _, had := range w.results {
@@ -91,12 +93,12 @@ func (w *world) probe(runs []rollout.CheckRun) bool {
 }
 
 // find returns the result of a run once its threshold is reached.
-func (w *world) find(r rollout.CheckRun) rollout.CheckResult {
-	found := rollout.CheckResult{Stage: r.Stage, Name: r.Check.Name, Digest: r.Digest, Attempt: r.Attempt, State: v1alpha1.CheckPassed, Message: "as told", At: w.now}
+func (w *model) find(r effect.CheckRun) world.CheckResult {
+	found := world.CheckResult{Stage: r.Stage, Name: r.Check.Name, Digest: r.Digest, Attempt: r.Attempt, State: v1alpha1.CheckPassed, Message: "as told", At: w.now}
 	if state := w.outcomes[r.Check.Name]; state != "" && (r.Stage == v1alpha1.StageBeforeSwitch || r.Stage == v1alpha1.StageAfterSwitch) {
 		found.State = state
 	}
-	if i := slices.IndexFunc(w.results, func(had rollout.CheckResult) bool { return had.Stage == r.Stage && had.Name == found.Name }); i >= 0 && r.Stage == rollout.StagePrevious {
+	if i := slices.IndexFunc(w.results, func(had world.CheckResult) bool { return had.Stage == r.Stage && had.Name == found.Name }); i >= 0 && r.Stage == effect.StagePrevious {
 		if found.PassedFrom = w.results[i].PassedFrom; found.PassedFrom.IsZero() && w.results[i].State == v1alpha1.CheckPassed {
 			found.PassedFrom = w.results[i].At
 		}
@@ -105,8 +107,8 @@ func (w *world) find(r rollout.CheckRun) rollout.CheckResult {
 		if fault&^r.Ignores == 0 || len(r.Targets) == 0 || !strings.Contains(r.Targets[0].Pod, string(c)) {
 			continue
 		}
-		found.State, found.Unreachable = v1alpha1.CheckFailed, fault&^rollout.WrongAnswer
-		if r.Stage == rollout.StageConnect || r.Stage == v1alpha1.StageBeforeSwitch && fault == rollout.NoAnswer {
+		found.State, found.Unreachable = v1alpha1.CheckFailed, fault&^world.WrongAnswer
+		if r.Stage == effect.StageConnect || r.Stage == v1alpha1.StageBeforeSwitch && fault == world.NoAnswer {
 			found.State = v1alpha1.CheckInconclusive
 		}
 	}
@@ -114,7 +116,7 @@ func (w *world) find(r rollout.CheckRun) rollout.CheckResult {
 }
 
 // admitted passes a write of the operator through the other admission controllers.
-func (w *world) admitted(c v1alpha1.Color, sequence int64) {
+func (w *model) admitted(c v1alpha1.Color, sequence int64) {
 	m := w.colors[c]
 	sent := m.template.DeepCopy()
 	if w.admit != nil {
@@ -122,47 +124,47 @@ func (w *world) admitted(c v1alpha1.Color, sequence int64) {
 	}
 	before, _ := digest.TemplateHash(*sent)
 	after, _ := digest.TemplateHash(m.template)
-	w.written[c] = rollout.Written{
+	w.written[c] = world.Written{
 		Sent: before, Stored: after, LostDigest: speccheck.LostDigest(sent.Spec, m.template.Spec), Sequence: sequence, Time: w.now,
 	}
 }
 
 // carry does what package act does, and tells whether to go on.
-func (w *world) carry(a rollout.Action) bool {
+func (w *model) carry(a effect.Action) bool {
 	switch a := a.(type) {
-	case rollout.ApplyBudget, rollout.DeleteBudget, rollout.OrphanBudget:
+	case effect.ApplyBudget, effect.DeleteBudget, effect.OrphanBudget:
 		return w.writeBudget(a)
-	case rollout.CreateRecord, rollout.DeleteRecord:
+	case effect.CreateRecord, effect.DeleteRecord:
 		return w.writeKept(a)
 	}
 	w.did = append(w.did, spell(a))
 	switch a := a.(type) {
-	case rollout.AddFinalizer:
+	case effect.AddFinalizer:
 		w.rel.Finalizers = []string{v1alpha1.Finalizer}
-	case rollout.RemoveFinalizer:
+	case effect.RemoveFinalizer:
 		w.rel.Finalizers = nil
-	case rollout.ApplyDeployment:
+	case effect.ApplyDeployment:
 		return w.applyDeployment(a)
-	case rollout.CopyConfig, rollout.MarkConfig, rollout.DeleteConfig, rollout.OrphanConfig:
+	case effect.CopyConfig, effect.MarkConfig, effect.DeleteConfig, effect.OrphanConfig:
 		return w.writeConfig(a)
-	case rollout.StartJob, rollout.DeleteJob:
+	case effect.StartJob, effect.DeleteJob:
 		return w.writeJob(a)
-	case rollout.DeletePod:
+	case effect.DeletePod:
 		for _, m := range w.colors {
-			m.leftovers = slices.DeleteFunc(m.leftovers, func(pod rollout.Pod) bool { return a.Now && pod.Name == a.Name })
+			m.leftovers = slices.DeleteFunc(m.leftovers, func(pod world.Pod) bool { return a.Now && pod.Name == a.Name })
 			for i := range m.leftovers {
 				if m.leftovers[i].Name == a.Name {
 					m.leftovers[i].Terminating, m.leftovers[i].DeletionTime = true, w.now
 				}
 			}
 		}
-	case rollout.Scale:
+	case effect.Scale:
 		m := w.colors[a.Color]
 		return m.generation() == a.Generation && w.touch(&m.version, func() { m.replicas, m.paused = a.Replicas, false; m.missing = min(m.missing, a.Replicas) })
-	case rollout.Restart:
+	case effect.Restart:
 		m := w.colors[a.Color]
 		return m.generation() == a.Generation && w.touch(&m.version, func() { m.numbered(a.Number); w.admitted(a.Color, 0) })
-	case rollout.TakeOwnership:
+	case effect.TakeOwnership:
 		svc := w.services[a.Service]
 		return w.fresh(svc.version, a.ResourceVersion) && w.touch(&svc.version, func() {
 			svc.owner, svc.epoch = "shop", a.Epoch
@@ -173,14 +175,14 @@ func (w *world) carry(a rollout.Action) bool {
 				svc.selector = a.Restore
 			}
 		})
-	case rollout.CreateService:
+	case effect.CreateService:
 		return w.makeService(a)
-	case rollout.MarkService:
+	case effect.MarkService:
 		svc := w.services[a.Service]
 		return w.fresh(svc.version, a.ResourceVersion) && w.touch(&svc.version, func() { svc.deletable = a.Deletable })
-	case rollout.RoutePreview:
+	case effect.RoutePreview:
 		return w.pointPreview(a)
-	case rollout.ShiftTraffic:
+	case effect.ShiftTraffic:
 		defer func() {
 			for name, ports := range a.Ports {
 				if svc := w.services[name]; svc != nil && svc.epoch == a.Epoch {
@@ -194,23 +196,23 @@ func (w *world) carry(a rollout.Action) bool {
 			}
 			return ours(string(a.To))
 		})
-	case rollout.Fence:
+	case effect.Fence:
 		return w.write(a.Services, a.Epoch, nil)
-	case rollout.ScaleDownAdopted:
+	case effect.ScaleDownAdopted:
 		return w.fresh(w.origin.version, a.ResourceVersion) && w.touch(&w.origin.version, func() { w.origin.replicas = 0 })
-	case rollout.RemoveAnnotations:
+	case effect.RemoveAnnotations:
 		for _, key := range a.Annotations {
 			delete(w.rel.Annotations, key)
 		}
-	case rollout.NarrowSelector:
+	case effect.NarrowSelector:
 		w.returned = nil
-	case rollout.OrphanService:
+	case effect.OrphanService:
 		w.services[a.Service].owner, w.services[a.Service].epoch = "", 0
-	case rollout.OrphanDeployment:
+	case effect.OrphanDeployment:
 		w.colors[a.Color].foreign = true
-	case rollout.DeletePreview:
+	case effect.DeletePreview:
 		delete(w.services, a.Name)
-	case rollout.DeleteDeployment:
+	case effect.DeleteDeployment:
 		w.colors[a.Color] = &color{}
 	}
 	return true
@@ -223,16 +225,16 @@ func ours(color string) map[string]string {
 // bothColors is the selector during an overlap.
 var bothColors = map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.RoutableLabel: "true"}
 
-func (w *world) fresh(have int, read string) bool { return fmt.Sprint(have) == read }
+func (w *model) fresh(have int, read string) bool { return fmt.Sprint(have) == read }
 
-func (w *world) touch(version *int, change func()) bool {
+func (w *model) touch(version *int, change func()) bool {
 	w.version++
 	*version = w.version
 	change()
 	return true
 }
 
-func (w *world) applyDeployment(a rollout.ApplyDeployment) bool {
+func (w *model) applyDeployment(a effect.ApplyDeployment) bool {
 	m := w.colors[a.Color]
 	switch {
 	case a.Generation == 0 && (m.exists || m.leaving):
@@ -272,7 +274,7 @@ func (m *color) numbered(restart int64) {
 	}
 }
 
-func (w *world) pointPreview(a rollout.RoutePreview) bool {
+func (w *model) pointPreview(a effect.RoutePreview) bool {
 	svc := w.services[a.Preview]
 	if a.Exists != (svc != nil) {
 		return false
@@ -284,7 +286,7 @@ func (w *world) pointPreview(a rollout.RoutePreview) bool {
 	return w.touch(&svc.version, func() { svc.selector, svc.ports = ours(string(a.Color)), a.Ports })
 }
 
-func (w *world) makeService(a rollout.CreateService) bool {
+func (w *model) makeService(a effect.CreateService) bool {
 	if w.services[a.Service] != nil {
 		return false
 	}
@@ -298,7 +300,7 @@ func (w *world) makeService(a rollout.CreateService) bool {
 
 // write is one write for each Service, each refused when the Service changed or
 // its epoch does not grow, as the admission policy has it.
-func (w *world) write(writes []rollout.Seen, epoch int64, selector func(had map[string]string) map[string]string) bool {
+func (w *model) write(writes []world.Seen, epoch int64, selector func(had map[string]string) map[string]string) bool {
 	for _, write := range writes {
 		svc := w.services[write.Service]
 		if svc == nil || !w.fresh(svc.version, write.ResourceVersion) || w.writes == 0 {
@@ -319,12 +321,12 @@ func (w *world) write(writes []rollout.Seen, epoch int64, selector func(had map[
 }
 
 // follow brings the endpoints to the selectors.
-func (w *world) follow() {
+func (w *model) follow() {
 	if w.lag {
 		return
 	}
 	for _, svc := range w.services {
-		svc.endpoints = rollout.Endpoints{Other: svc.others}
+		svc.endpoints = world.Endpoints{Other: svc.others}
 		if w.origin != nil && selects(svc.selector, w.origin.template.Labels) {
 			svc.endpoints.Other += int(w.origin.ready())
 		}
@@ -352,8 +354,8 @@ func selects(selector, labels map[string]string) bool {
 }
 
 // read is a Service and its preview as package observe reads them.
-func (w *world) read(ref v1alpha1.ServiceRef) rollout.Service {
-	out := rollout.Service{Name: ref.Name, Listed: !w.unlisted, Preview: rollout.Preview{Name: ref.PreviewServiceName()}}
+func (w *model) read(ref v1alpha1.ServiceRef) world.Service {
+	out := world.Service{Name: ref.Name, Listed: !w.unlisted, Preview: world.Preview{Name: ref.PreviewServiceName()}}
 	out.ForeignEndpoints, out.Preview.ForeignEndpoints = w.foreign[ref.Name], w.foreign[ref.PreviewServiceName()]
 	if svc := w.services[ref.Name]; svc != nil {
 		out.Exists, out.Owner, out.Unsupported = true, svc.owner, svc.unsupported
@@ -387,10 +389,10 @@ func leadsTo(selector map[string]string) (v1alpha1.Color, bool) {
 }
 
 // spell names an action as scenarios write it.
-func spell(a rollout.Action) string {
-	kind := strings.TrimPrefix(fmt.Sprintf("%T", a), "rollout.")
+func spell(a effect.Action) string {
+	kind := strings.TrimPrefix(fmt.Sprintf("%T", a), "effect.")
 	switch a := a.(type) {
-	case rollout.TakeOwnership:
+	case effect.TakeOwnership:
 		if a.Unroute {
 			return fmt.Sprintf("Unroute %s", a.Service)
 		}
@@ -398,48 +400,48 @@ func spell(a rollout.Action) string {
 			return fmt.Sprintf("LeadBack %s", a.Service)
 		}
 		return fmt.Sprintf("TakeOwnership %s", a.Service)
-	case rollout.CreateService:
+	case effect.CreateService:
 		return "CreateService " + a.Service
-	case rollout.ApplyDeployment:
+	case effect.ApplyDeployment:
 		return fmt.Sprintf("ApplyDeployment %s %d", a.Color, a.Replicas)
-	case rollout.StartJob:
+	case effect.StartJob:
 		return "StartJob " + a.Check.Name
-	case rollout.DeleteJob:
+	case effect.DeleteJob:
 		return "DeleteJob"
-	case rollout.DeletePod:
+	case effect.DeletePod:
 		return "DeletePod " + a.Name
-	case rollout.Scale:
+	case effect.Scale:
 		return fmt.Sprintf("Scale %s %d", a.Color, a.Replicas)
-	case rollout.Restart:
+	case effect.Restart:
 		return fmt.Sprintf("Restart %s %d", a.Color, a.Number)
-	case rollout.MarkService:
+	case effect.MarkService:
 		return fmt.Sprintf("Mark %s %t", a.Service, a.Deletable)
-	case rollout.RoutePreview:
+	case effect.RoutePreview:
 		return fmt.Sprintf("RoutePreview %s %s", a.Preview, a.Color)
-	case rollout.ShiftTraffic:
+	case effect.ShiftTraffic:
 		if a.Overlap {
 			return fmt.Sprintf("Shift both, then %s epoch %d", a.To, a.Epoch)
 		}
 		return fmt.Sprintf("Shift %s epoch %d", a.To, a.Epoch)
-	case rollout.Fence:
+	case effect.Fence:
 		return fmt.Sprintf("Fence epoch %d", a.Epoch)
-	case rollout.NarrowSelector:
+	case effect.NarrowSelector:
 		return "NarrowSelector " + a.Service
-	case rollout.OrphanService:
+	case effect.OrphanService:
 		return "Orphan " + a.Service
-	case rollout.OrphanDeployment:
+	case effect.OrphanDeployment:
 		return "Orphan " + string(a.Color)
-	case rollout.CopyConfig:
+	case effect.CopyConfig:
 		return "CopyConfig " + a.Name
-	case rollout.MarkConfig:
+	case effect.MarkConfig:
 		return fmt.Sprintf("MarkConfig %s %t", a.Name, a.Unused)
-	case rollout.DeleteConfig:
+	case effect.DeleteConfig:
 		return "DeleteConfig " + a.Name
-	case rollout.OrphanConfig:
+	case effect.OrphanConfig:
 		return "OrphanConfig " + a.Name
-	case rollout.DeletePreview:
+	case effect.DeletePreview:
 		return "Delete " + a.Name
-	case rollout.DeleteDeployment:
+	case effect.DeleteDeployment:
 		return "Delete " + string(a.Color)
 	}
 	return kind

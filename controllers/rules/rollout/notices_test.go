@@ -7,12 +7,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 )
 
 // What the API server refuses for good is told in its own words.
 func TestWriteRefused(t *testing.T) {
-	n := rollout.WriteRefused("create Deployment prod/shop-green: exceeded quota")
+	n := effect.WriteRefused("create Deployment prod/shop-green: exceeded quota")
 	coverage.notice(n.Reason)
 	if !n.Warning || !strings.HasPrefix(n.Message, "create Deployment prod/shop-green: exceeded quota. ") {
 		t.Errorf("it says %+v", n)

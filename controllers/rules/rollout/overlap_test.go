@@ -12,17 +12,17 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-func withOverlap(w *world) { w.rel.Spec.OverlapSeconds = 30 }
+func withOverlap(w *model) { w.rel.Spec.OverlapSeconds = 30 }
 
 // overlapping returns a world in which all Services select both colors, after a promotion to green.
-func overlapping(t *testing.T, changes ...func(*world)) *world {
+func overlapping(t *testing.T, changes ...func(*model)) *model {
 	t.Helper()
 	w := secondObserved(t, append(changes, withOverlap)...)
 	w.wantsBoth()
 	return w
 }
 
-func (w *world) wantsBoth() {
+func (w *model) wantsBoth() {
 	w.t.Helper()
 	for name, svc := range w.services {
 		if !svc.preview && !maps.Equal(svc.selector, bothColors) {
@@ -34,7 +34,7 @@ func (w *world) wantsBoth() {
 func TestOverlap(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"promotion": func(t *testing.T) {
-			w := serving(t, withOverlap)
+			w := stable(t, withOverlap)
 			w.release("v2")
 			w.wantsBoth()
 			w.wantsWaiting("the Services select both colors")
@@ -111,14 +111,14 @@ func TestOverlap(t *testing.T) {
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
 		"the observation continues after the overlap": func(t *testing.T) {
-			w := overlapping(t, func(w *world) { w.rel.Spec.ObservationSeconds = 5 })
+			w := overlapping(t, func(w *model) { w.rel.Spec.ObservationSeconds = 5 })
 			w.pass(34 * time.Second)
 			w.wants(v1alpha1.PhaseObserving)
 			w.pass(time.Second)
 			w.wants(v1alpha1.PhaseStable)
 		},
 		"a Service that selected nothing selects only the target": func(t *testing.T) {
-			w := serving(t, withOverlap)
+			w := stable(t, withOverlap)
 			withTwoServices(w)
 			w.release("v2")
 			if color, _ := leadsTo(w.services["admin"].selector); color != green {
@@ -132,20 +132,20 @@ func TestOverlap(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"I4 somebody else makes a Service select both colors": func(t *testing.T) {
-			w := serving(t, withOverlap)
+			w := stable(t, withOverlap)
 			w.touch(&w.services["shop"].version, func() { w.services["shop"].selector = bothColors })
 			w.run()
 			w.wantsTraffic(blue)
 			w.wantsNotice("SelectorRepaired")
 		},
 		"the Deployment of an earlier operator has no label for it": func(t *testing.T) {
-			w := serving(t, withOverlap)
+			w := stable(t, withOverlap)
 			delete(w.colors[blue].template.Labels, v1alpha1.RoutableLabel)
 			w.release("v2")
 			w.wantsTraffic(green)
 		},
 		"I4 somebody changed the previous Deployment": func(t *testing.T) {
-			w := serving(t, withOverlap)
+			w := stable(t, withOverlap)
 			w.colors[blue].template.Spec.Containers[0].Image = "evil"
 			w.release("v2")
 			w.wantsTraffic(green)

@@ -13,12 +13,13 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // policy changes the one policy of a world.
-func (w *world) policy(change func(*approval.Policy)) {
+func (w *model) policy(change func(*approval.Policy)) {
 	w.policies = slices.Clone(w.policies)
 	w.policies[0].Rules = slices.Clone(w.policies[0].Rules)
 	change(&w.policies[0])
@@ -30,8 +31,8 @@ func rule(name string, users ...string) approval.Rule {
 
 // waiting is a world whose candidate is approved by bob, and for which the
 // endpoints are still waited.
-func waiting(t *testing.T, changes ...func(*world)) *world {
-	w := serving(t, changes...)
+func waiting(t *testing.T, changes ...func(*model)) *model {
+	w := stable(t, changes...)
 	w.edit("v2")
 	w.lag = true
 	w.run()
@@ -43,7 +44,7 @@ func waiting(t *testing.T, changes ...func(*world)) *world {
 }
 
 // settle lets the endpoints follow, which is the last thing that is waited for.
-func (w *world) settle() {
+func (w *model) settle() {
 	w.lag = false
 	w.run()
 }
@@ -124,11 +125,11 @@ func TestNobodyVotesOnAnEarlierSpec(t *testing.T) {
 
 // Voters learn what ended their votes, because the application is the same.
 func TestVotesEndedBy(t *testing.T) {
-	for want, change := range map[string]func(*world){
-		"policy prod": func(w *world) {
+	for want, change := range map[string]func(*model){
+		"policy prod": func(w *model) {
 			w.policy(func(p *approval.Policy) { p.Rules[0].Users = append(slices.Clone(p.Rules[0].Users), "dana") })
 		},
-		"a CheckTemplate, a Service or a Deployment": func(w *world) { w.services["shop"].ports = []corev1.ServicePort{{Name: "other", Port: 81}} },
+		"a CheckTemplate, a Service or a Deployment": func(w *model) { w.services["shop"].ports = []corev1.ServicePort{{Name: "other", Port: 81}} },
 	} {
 		t.Run(want, func(t *testing.T) {
 			w := waiting(t)
@@ -169,7 +170,7 @@ func TestVetoAddedAfterRejection(t *testing.T) {
 
 // A policy that is too large to be kept voids votes whenever it changes.
 func TestPolicyTooLargeToFreeze(t *testing.T) {
-	w := waiting(t, func(w *world) {
+	w := waiting(t, func(w *model) {
 		w.policy(func(p *approval.Policy) {
 			for i := range 900 {
 				p.Persons = append(p.Persons, approval.Person{Name: fmt.Sprint(i), Users: []string{fmt.Sprintf("somebody-with-a-long-name-%d@example.com", i)}})
@@ -227,7 +228,7 @@ func TestHolds(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"votes are taken under a hold, and count when it is lifted": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.policies = append(w.policies, approval.Policy{Name: "stop", ChangeFreeze: "an incident"})
 			w.edit("v2")
 			w.run()
@@ -263,7 +264,7 @@ func TestHolds(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"a veto stays valid when a policy changes, and later everybody votes again": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.policy(func(p *approval.Policy) { p.Rules[0].CanVeto = true })
 			w.edit("v2")
 			w.run()
@@ -284,7 +285,7 @@ func TestHolds(t *testing.T) {
 			}
 		},
 		"a hold alone is no policy that lets anything through": func(t *testing.T) {
-			w := newWorld(t, func(w *world) { w.policies = []approval.Policy{{Name: "stop", ChangeFreeze: "x"}} })
+			w := newModel(t, func(w *model) { w.policies = []approval.Policy{{Name: "stop", ChangeFreeze: "x"}} })
 			w.run()
 			w.wantsCondition(v1alpha1.ConditionApproved, metav1.ConditionFalse, v1alpha1.ReasonNoPolicy)
 		},
@@ -299,7 +300,7 @@ func noonToOne(p *approval.Policy) {
 func TestWindowsAtTheSwitch(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"D30 a window that closes between vote and switch keeps it out, and opens by itself": func(t *testing.T) {
-			w := waiting(t, func(w *world) { w.policy(noonToOne) })
+			w := waiting(t, func(w *model) { w.policy(noonToOne) })
 			w.pass(2 * time.Hour)
 			w.wantsCondition(v1alpha1.ConditionApproved, metav1.ConditionFalse, v1alpha1.ReasonOutsideWindow)
 			w.settle()
@@ -317,7 +318,7 @@ func TestWindowsAtTheSwitch(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"D30 a window that closes after the commit and before any traffic calls it off": func(t *testing.T) {
-			w := waiting(t, func(w *world) { w.policy(noonToOne) })
+			w := waiting(t, func(w *model) { w.policy(noonToOne) })
 			w.writes, w.lag = 0, false
 			w.step()
 			w.now = w.now.Add(2 * time.Hour)
@@ -338,7 +339,7 @@ func TestWindowsAtTheSwitch(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"sec/61 break-glass does not wait for a window": func(t *testing.T) {
-			w := serving(t, onCall, func(w *world) {
+			w := stable(t, onCall, func(w *model) {
 				w.policies[0].Windows = approval.Windows{Exclude: []approval.Window{{Schedule: "0 13 * * *", Duration: time.Hour}}}
 			})
 			w.edit("v2")
@@ -389,7 +390,7 @@ func TestWindowsAtTheSwitch(t *testing.T) {
 func TestUnsatisfiablePolicies(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"fewer people than seats are told before anyone votes": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.policy(func(p *approval.Policy) { p.Rules[0].RequiredApprovals = 3 })
 			w.edit("v2")
 			w.run()
@@ -400,7 +401,7 @@ func TestUnsatisfiablePolicies(t *testing.T) {
 			}
 		},
 		"sec/51 the author is a program, nobody knows for whom: one more person": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.authors.Names = []string{"system:serviceaccount:argocd:app"}
 			w.edit("v2")
 			w.run()
@@ -413,7 +414,7 @@ func TestUnsatisfiablePolicies(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"sec/51 or nothing at all, where the policy says so": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.policy(func(p *approval.Policy) { p.RefuseUnknownAuthor = true })
 			w.authors.Names = []string{"system:serviceaccount:argocd:app"}
 			w.edit("v2")
@@ -430,7 +431,7 @@ func TestUnsatisfiablePolicies(t *testing.T) {
 // The Pods of a candidate start before anybody approves them: where a policy requires
 // a level, those that do not meet it never start.
 func TestPodSecurity(t *testing.T) {
-	w := serving(t)
+	w := stable(t)
 	w.policy(func(p *approval.Policy) { p.PodSecurity = "baseline" })
 	w.run()
 	w.wants(v1alpha1.PhaseStable) // what serves was let through before
@@ -448,7 +449,7 @@ func TestPodSecurity(t *testing.T) {
 
 // A policy that is newer than the spec keeps a revision without checks from starting.
 func TestRequiredChecks(t *testing.T) {
-	w := serving(t)
+	w := stable(t)
 	w.policy(func(p *approval.Policy) { p.RequiredChecks = []string{"AfterSwitch"} })
 	w.run()
 	w.wants(v1alpha1.PhaseStable)
@@ -463,7 +464,7 @@ func TestImages(t *testing.T) {
 	demanded := func(p *approval.Policy) { p.RequireImageDigests = true }
 	scenarios(t, map[string]func(*testing.T){
 		"sec/10 a tag is not let through where digests are demanded": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.policy(demanded)
 			w.run()
 			w.wants(v1alpha1.PhaseStable) // what serves was let through before
@@ -477,14 +478,14 @@ func TestImages(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"sec/10 a demand that comes after the vote keeps a tag out": func(t *testing.T) {
-			w := waiting(t, func(w *world) { w.named = tagged })
+			w := waiting(t, func(w *model) { w.named = tagged })
 			w.policy(demanded)
 			w.settle()
 			w.wantsTraffic(blue)
 			w.wantsStalled(v1alpha1.ReasonImageNotPinned, "Policy prod requires image digests")
 		},
 		"sec/10 what runs has to be what was approved": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit(pinned)
 			w.run()
 			w.colors[green].runs = ptr("example.com/app@sha256:" + strings.Repeat("f", 64))
@@ -497,32 +498,32 @@ func TestImages(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"sec/10 of every Pod that is counted, and of no other": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit(pinned)
 			w.lag = true
 			w.run()
 			w.approve("bob")
 			w.run()
 			w.lag = false
-			promotes := func(change func(*rollout.Workload)) bool {
+			promotes := func(change func(*world.Workload)) bool {
 				s := w.snapshot()
 				change(&s.Green)
 				sw := rollout.Decide(s).Status.Switch
 				return sw.Epoch == 2
 			}
-			other := rollout.Pod{Name: "x", Revision: w.colors[green].revision, Images: map[string]string{"app": "other"}}
+			other := world.Pod{Name: "x", Revision: w.colors[green].revision, Images: map[string]string{"app": "other"}}
 			leaving, starting := other, other
 			leaving.Ready, leaving.Terminating, starting.Images = true, true, nil
 			for name, tc := range map[string]struct {
-				change func(*rollout.Workload)
+				change func(*world.Workload)
 				want   bool
 			}{
-				"all":             {func(*rollout.Workload) {}, true},
-				"none is known":   {func(g *rollout.Workload) { g.Pods = nil }, false},
-				"one is not":      {func(g *rollout.Workload) { g.Pods = g.Pods[1:] }, false},
-				"one more starts": {func(g *rollout.Workload) { g.Pods = append(g.Pods, starting) }, true},
-				"another starts":  {func(g *rollout.Workload) { g.Pods = append(g.Pods, other) }, false},
-				"another ends":    {func(g *rollout.Workload) { g.Pods = append(g.Pods, leaving) }, false},
+				"all":             {func(*world.Workload) {}, true},
+				"none is known":   {func(g *world.Workload) { g.Pods = nil }, false},
+				"one is not":      {func(g *world.Workload) { g.Pods = g.Pods[1:] }, false},
+				"one more starts": {func(g *world.Workload) { g.Pods = append(g.Pods, starting) }, true},
+				"another starts":  {func(g *world.Workload) { g.Pods = append(g.Pods, other) }, false},
+				"another ends":    {func(g *world.Workload) { g.Pods = append(g.Pods, leaving) }, false},
 			} {
 				if got := promotes(tc.change); got != tc.want {
 					t.Errorf("%s: it is promoted: %v", name, got)
@@ -530,7 +531,7 @@ func TestImages(t *testing.T) {
 			}
 		},
 		"sec/10 what runs has to be known": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit(pinned)
 			w.run()
 			w.colors[green].runs = ptr("")
@@ -543,7 +544,7 @@ func TestImages(t *testing.T) {
 
 // Votes on what was let through are told as what they did.
 func TestVotesThatLetContentThrough(t *testing.T) {
-	w := serving(t)
+	w := stable(t)
 	w.edit("v2")
 	w.lag = true
 	w.run()

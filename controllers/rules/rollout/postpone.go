@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 )
@@ -26,13 +28,13 @@ const (
 // The operator remembers nothing of a postponed decision but its time, so a crash loses nothing.
 //
 //guard:i9
-func Postpone(w *World, d Decision) (later Decision, postponed bool) {
+func Postpone(w *world.World, d effect.Decision) (later effect.Decision, postponed bool) {
 	was := w.Release.Status
-	later = Decision{Status: was, Checks: d.Checks, WakeAt: d.WakeAt}
+	later = effect.Decision{Status: was, Checks: d.Checks, WakeAt: d.WakeAt}
 	var until time.Time
 	switch {
 	case stalled(was), stalled(d.Status):
-	case slices.ContainsFunc(d.Notices, func(n Notice) bool { return n.Warning }):
+	case slices.ContainsFunc(d.Notices, func(n effect.Notice) bool { return n.Warning }):
 	case onlyLands(was, d):
 		until = was.Switch.StartTime.Add(switchWait)
 	case onlyStarts(was, d):
@@ -53,18 +55,18 @@ func stalled(st v1alpha1.ReleaseStatus) bool {
 // the endpoints, and for the first results of the checks.
 //
 //guard:i9
-func onlyLands(was v1alpha1.ReleaseStatus, d Decision) bool {
+func onlyLands(was v1alpha1.ReleaseStatus, d effect.Decision) bool {
 	sw, active := d.Status.Switch, d.Status.Active
 	return was.Switch.Moving() && sw.Epoch == was.Switch.Epoch && sw.Reason.Promotes() && sw.PatchTime != nil && sw.OverlapSeconds == 0 &&
 		active.ObservedTime == nil && active.UnreadyTime == nil &&
-		!slices.ContainsFunc(d.Actions, func(a Action) bool { _, records := a.(CreateRecord); return !records })
+		!slices.ContainsFunc(d.Actions, func(a effect.Action) bool { _, records := a.(effect.CreateRecord); return !records })
 }
 
 // onlyStarts reports whether a decision only prepares or tests a candidate on which nobody can vote yet. The next
 // decision finds the same candidate without a record, and none of these actions changes a color that has traffic.
 //
 //guard:i9
-func onlyStarts(was v1alpha1.ReleaseStatus, d Decision) bool {
+func onlyStarts(was v1alpha1.ReleaseStatus, d effect.Decision) bool {
 	now := d.Status
 	if now.Phase != v1alpha1.PhasePreparing && now.Phase != v1alpha1.PhaseTesting || now.Candidate == nil ||
 		slices.ContainsFunc(d.Actions, needsRecord) || slices.ContainsFunc(now.Checks, func(c v1alpha1.CheckStatus) bool { return c.Job != nil }) ||
@@ -93,11 +95,11 @@ func withoutProgress(c v1alpha1.CandidateStatus) v1alpha1.CandidateStatus {
 // needsRecord reports whether the status has to be written before an action.
 //
 //guard:i9
-func needsRecord(action Action) bool {
+func needsRecord(action effect.Action) bool {
 	switch a := action.(type) {
-	case ApplyDeployment:
+	case effect.ApplyDeployment:
 		return a.Sequence == 0
-	case AddFinalizer, TakeOwnership, CreateService, CopyConfig, ApplyBudget, RoutePreview:
+	case effect.AddFinalizer, effect.TakeOwnership, effect.CreateService, effect.CopyConfig, effect.ApplyBudget, effect.RoutePreview:
 		return false
 	}
 	return true

@@ -9,19 +9,19 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	corev1 "k8s.io/api/core/v1"
 )
 
 // postponing is a stable Release whose operator postpones writes from now on.
-func postponing(t *testing.T, changes ...func(*world)) *world {
-	w := serving(t, changes...)
+func postponing(t *testing.T, changes ...func(*model)) *model {
+	w := stable(t, changes...)
 	w.postpones, w.statuses = true, nil
 	return w
 }
 
 // wantsWrites compares the phases of the writes of the status since the last call.
-func (w *world) wantsWrites(phases string) {
+func (w *model) wantsWrites(phases string) {
 	w.t.Helper()
 	if got := fmt.Sprint(w.statuses); got != "["+phases+"]" {
 		w.t.Errorf("the writes of the status are %s, want [%s]", got, phases)
@@ -32,7 +32,7 @@ func (w *world) wantsWrites(phases string) {
 func TestPostponedWrites(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"a first revision needs three writes": func(t *testing.T) {
-			w := newWorld(t, withChecks)
+			w := newModel(t, withChecks)
 			w.postpones = true
 			w.run()
 			w.approve("bob")
@@ -56,10 +56,10 @@ func TestPostponedWrites(t *testing.T) {
 			w.pass(4 * time.Second)
 			w.wantsActions("ApplyDeployment green 3")
 			w.wantsWrites("")
-			w.wantsNoNotice(rollout.NoticeCandidateDetected)
+			w.wantsNoNotice(effect.NoticeCandidateDetected)
 			w.pass(time.Second)
 			w.wantsWrites("Preparing")
-			w.wantsNotice(rollout.NoticeCandidateDetected)
+			w.wantsNotice(effect.NoticeCandidateDetected)
 			if c := w.rel.Status.Candidate; c.Digest == "" || !c.StartTime.Time.Equal(began) {
 				t.Errorf("the candidate is %+v, want a digest and the start %s", c, began)
 			}
@@ -75,7 +75,7 @@ func TestPostponedWrites(t *testing.T) {
 			w.wantsWrites("Switching")
 			w.pass(time.Second)
 			w.wantsWrites("Switching")
-			w.wantsNotice(rollout.NoticeTrafficSwitched)
+			w.wantsNotice(effect.NoticeTrafficSwitched)
 		},
 		"the images of a tag are recorded before all Pods start": func(t *testing.T) {
 			w := postponing(t, withChecks)
@@ -100,19 +100,19 @@ func TestPostponedWrites(t *testing.T) {
 
 // Each of these first decisions about a new revision is written at once.
 func TestWritesThatCannotWait(t *testing.T) {
-	for name, change := range map[string]func(*world){
-		"a fault":                               func(w *world) { w.foreign["shop"] = "endpointslice/x" },
-		"an outage":                             func(w *world) { w.colors[blue].missing = 3 },
-		"a pause":                               func(w *world) { w.rel.Spec.Paused = true },
-		"the active color is scaled":            func(w *world) { w.scale(5) },
-		"a warning":                             func(w *world) { w.budgets[blue].exists = false },
-		"it replaces a candidate with a digest": func(w *world) { w.run(); w.edit("v3") },
-		"it replaces the rollback target": func(w *world) {
+	for name, change := range map[string]func(*model){
+		"a fault":                               func(w *model) { w.foreign["shop"] = "endpointslice/x" },
+		"an outage":                             func(w *model) { w.colors[blue].missing = 3 },
+		"a pause":                               func(w *model) { w.rel.Spec.Paused = true },
+		"the active color is scaled":            func(w *model) { w.scale(5) },
+		"a warning":                             func(w *model) { w.budgets[blue].exists = false },
+		"it replaces a candidate with a digest": func(w *model) { w.run(); w.edit("v3") },
+		"it replaces the rollback target": func(w *model) {
 			w.release("v2")
 			w.pass(600 * time.Second)
 			w.edit("v3")
 		},
-		"admission removed a digest": func(w *world) {
+		"admission removed a digest": func(w *model) {
 			w.admit = func(t *corev1.PodTemplateSpec) { t.Spec.Containers[0].Image = "v2" }
 			w.step()
 		},

@@ -15,7 +15,7 @@ import (
 func TestPromotion(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"step by step": func(t *testing.T) {
-			w := serving(t, withChecks, withTwoServices)
+			w := stable(t, withChecks, withTwoServices)
 			w.edit("v2")
 			w.run()
 			w.wantsActions("ApplyDeployment green 3", "RoutePreview shop-preview green", "RoutePreview admin-preview green")
@@ -53,7 +53,7 @@ func TestPromotion(t *testing.T) {
 			}
 		},
 		"D12 the decision is on record before traffic moves": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			w.approve("bob")
@@ -73,7 +73,7 @@ func TestPromotion(t *testing.T) {
 			}
 		},
 		"D08 D09 the former color is not touched while endpoints still use it": func(t *testing.T) {
-			w := serving(t, func(w *world) { w.rel.Spec.ScaleDownDelaySeconds, w.rel.Spec.ObservationSeconds = ptr(int32(0)), 1 })
+			w := stable(t, func(w *model) { w.rel.Spec.ScaleDownDelaySeconds, w.rel.Spec.ObservationSeconds = ptr(int32(0)), 1 })
 			w.edit("v2")
 			w.run()
 			w.lag = true
@@ -91,7 +91,7 @@ func TestPromotion(t *testing.T) {
 			w.wantsReplicas(blue, 0)
 		},
 		"traffic does not move to fewer Pods than serve": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			w.did = nil
@@ -107,7 +107,7 @@ func TestPromotion(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"a Release without a ready Pod is not stable": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.colors[blue].missing = 3
 			w.run()
 			w.wants(v1alpha1.PhaseUnavailable)
@@ -126,7 +126,7 @@ func TestPromotion(t *testing.T) {
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
 		"the live color lost Pods": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			w.colors[blue].missing = 3
@@ -139,7 +139,7 @@ func TestPromotion(t *testing.T) {
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonObserving)
 		},
 		"sec/05 A, B, A needs votes again": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			second := w.rel.Status.Candidate.Digest
@@ -196,7 +196,7 @@ func TestPromotion(t *testing.T) {
 			w.wantsActions("Fence epoch 2", "ApplyDeployment green 3")
 		},
 		"sec/35 authors add up while the candidate changes": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			w.authors.Names = []string{"bob"}
@@ -217,14 +217,14 @@ func TestPromotion(t *testing.T) {
 
 // decided is a world where the operator died after it had recorded that traffic
 // goes from blue to green, and before it wrote any Service.
-func decided(t tester, changes ...func(*world)) *world {
-	w := serving(t, changes...)
+func decided(t tester, changes ...func(*model)) *model {
+	w := stable(t, changes...)
 	w.interrupt("v2")
 	return w
 }
 
 // interrupt lets the operator record the promotion of an image, and then fail before it writes anything else.
-func (w *world) interrupt(image string) {
+func (w *model) interrupt(image string) {
 	w.t.Helper()
 	w.edit(image)
 	w.run()
@@ -257,7 +257,7 @@ func TestCanceledAgainAndAgain(t *testing.T) {
 
 // People on call see the trouble of the active revision in kubectl get, whatever else the Release waits for.
 func TestTroubleOfTheActiveRevision(t *testing.T) {
-	w := serving(t)
+	w := stable(t)
 	s := w.snapshot()
 	s.Blue.Trouble = "exceeded quota"
 	if got := rollout.Decide(s).Status.WaitingFor; got != "more Pods of blue: Kubernetes cannot create them: exceeded quota" {

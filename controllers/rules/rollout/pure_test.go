@@ -7,80 +7,42 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"io/fs"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 )
 
-// pure are the packages that decide. What they may import is listed: values,
-// text, and one another. What can read the world, keep time, draw lots or write
-// a log is not on the list.
-var pure = map[string][]string{
-	"approval":   {"cmp", "encoding/json", "errors", "fmt", "math", "slices", "strings", "time"},
-	"digest":     {"bytes", "crypto/sha256", "encoding/hex", "encoding/json", "errors", "fmt", "maps", "slices", "strconv", "strings", "unicode/utf8"},
-	"configcopy": {"cmp", "crypto/hmac", "crypto/sha256", "encoding/binary", "encoding/hex", "fmt", "hash", "maps", "slices", "strings"},
-	"speccheck":  {"crypto/sha256", "encoding/hex", "fmt", "maps", "regexp", "regexp/syntax", "slices", "strings"},
-	"rollout":    {"cmp", "fmt", "maps", "math", "slices", "strings", "time"},
-}
-
-var values = []string{
-	"github.com/countersign/countersign/api/v1alpha1",
-	"github.com/countersign/countersign/controllers/rules/approval",
-	"github.com/countersign/countersign/controllers/rules/digest",
-	"github.com/countersign/countersign/controllers/rules/configcopy",
-	"github.com/countersign/countersign/controllers/rules/identity",
-	"github.com/countersign/countersign/controllers/rules/speccheck",
-	"github.com/gowebpki/jcs",
-	"github.com/robfig/cron/v3",
-	"k8s.io/api/core/v1", "k8s.io/apimachinery/pkg/api/meta", "k8s.io/apimachinery/pkg/apis/meta/v1", "k8s.io/apimachinery/pkg/util/intstr",
-	"k8s.io/apimachinery/pkg/api/equality", "k8s.io/apimachinery/pkg/util/validation",
-	"k8s.io/pod-security-admission/api", "k8s.io/pod-security-admission/policy",
-	"sigs.k8s.io/json",
-}
-
-func TestWhatDecidesIsPure(t *testing.T) {
-	for name, standard := range pure {
-		files, err := filepath.Glob("../" + name + "/*.go")
-		if err != nil || len(files) < 2 {
-			t.Fatalf("%s has %d files: %v", name, len(files), err)
+// The linter limits what the packages below controllers/rules import. This test finds what an import does not show:
+// clocks, output, goroutines and state.
+func TestRulesArePure(t *testing.T) {
+	files := 0
+	err := filepath.WalkDir("..", func(path string, _ fs.DirEntry, err error) error {
+		if err != nil || filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go") || strings.Contains(path, "stagetest") {
+			return err
 		}
-		for _, file := range files {
-			if strings.HasSuffix(file, "_test.go") {
-				continue
-			}
-			f, err := parser.ParseFile(token.NewFileSet(), file, nil, 0)
-			if err != nil {
-				t.Fatal(err)
-			}
-			for _, problem := range impurities(f, append(slices.Clone(values), standard...)) {
-				t.Errorf("%s: %s", file, problem)
+		f, err := parser.ParseFile(token.NewFileSet(), path, nil, 0)
+		if files++; err == nil {
+			for _, problem := range impurities(f) {
+				t.Errorf("%s: %s", path, problem)
 			}
 		}
+		return err
+	})
+	if err != nil || files < 50 {
+		t.Errorf("it read %d files: %v", files, err)
 	}
 }
 
-func impurities(f *ast.File, allowed []string) (problems []string) {
-	for _, spec := range f.Imports {
-		path, err := strconv.Unquote(spec.Path.Value)
-		if err != nil || !slices.Contains(allowed, path) {
-			problems = append(problems, "it imports "+path)
-		}
-	}
-	for _, decl := range f.Decls {
-		switch d := decl.(type) {
-		case *ast.GenDecl:
-			if d.Tok == token.VAR {
-				problems = append(problems, "it has a package variable")
-			}
-		case *ast.FuncDecl:
-			if d.Recv == nil && d.Name.Name == "init" {
-				problems = append(problems, "it has an init function")
-			}
-		}
-	}
+func impurities(f *ast.File) (problems []string) {
 	ast.Inspect(f, func(n ast.Node) bool {
+		if d, ok := n.(*ast.FuncDecl); ok && d.Recv == nil && d.Name.Name == "init" {
+			problems = append(problems, "it has an init function")
+		}
+		if assign, ok := n.(*ast.AssignStmt); ok && slices.ContainsFunc(assign.Lhs, func(e ast.Expr) bool { return isGlobal(f, e) }) {
+			problems = append(problems, "it changes a package variable")
+		}
 		if sel, ok := n.(*ast.SelectorExpr); ok {
 			if x, ok := sel.X.(*ast.Ident); ok && slices.Contains(clocks, x.Name+"."+sel.Sel.Name) {
 				problems = append(problems, "it asks "+x.Name+"."+sel.Sel.Name)
@@ -94,6 +56,19 @@ func impurities(f *ast.File, allowed []string) (problems []string) {
 	return problems
 }
 
+// isGlobal reports whether an expression is a part of a variable that is not local.
+func isGlobal(f *ast.File, e ast.Expr) bool {
+	switch e := e.(type) {
+	case *ast.SelectorExpr:
+		return isGlobal(f, e.X)
+	case *ast.IndexExpr:
+		return isGlobal(f, e.X)
+	case *ast.Ident:
+		return e.Name != "_" && (e.Obj == nil || e.Obj == f.Scope.Lookup(e.Name))
+	}
+	return false
+}
+
 var clocks = []string{
 	"time.Now", "time.Since", "time.Until", "time.After", "time.AfterFunc", "time.Sleep", "time.NewTimer", "time.NewTicker", "time.Tick",
 	"metav1.Now", "metav1.NowMicro", "fmt.Print", "fmt.Println", "fmt.Printf",
@@ -105,12 +80,12 @@ func TestImpurityIsFound(t *testing.T) {
 import ("net/http"; "time")
 var client = http.DefaultClient
 func init() {}
-func f() time.Time { go init(); return time.Now() }`
+func f() time.Time { go init(); client.Timeout = 0; return time.Now() }`
 	f, err := parser.ParseFile(token.NewFileSet(), "p.go", source, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := impurities(f, []string{"time"}); len(got) != 5 {
-		t.Errorf("found %q, want five", got)
+	if got := impurities(f); len(got) != 4 {
+		t.Errorf("found %q, want four", got)
 	}
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // ask is an annotation as admission lets it in; an empty value takes it back.
-func (w *world) ask(key, value, by string) {
+func (w *model) ask(key, value, by string) {
 	w.rel.Annotations = map[string]string{key: value, key + "-by": by}
 	if value == "" {
 		w.rel.Annotations = nil
@@ -21,13 +21,13 @@ func (w *world) ask(key, value, by string) {
 }
 
 // askBack asks to go back from what is active.
-func (w *world) askBack(by string) {
+func (w *model) askBack(by string) {
 	w.ask(v1alpha1.RollbackAnnotation, w.rel.Status.Active.Digest, by)
 }
 
 // finished is a world whose second content serves and is finished; the first is
 // kept.
-func finished(t tester, changes ...func(*world)) *world {
+func finished(t tester, changes ...func(*model)) *model {
 	w := secondObserved(t, changes...)
 	w.pass(600 * time.Second)
 	w.wants(v1alpha1.PhaseStable)
@@ -145,7 +145,7 @@ func TestRollbackByHand(t *testing.T) {
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
 		},
 		"before the endpoints have followed": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			w.approve("bob")

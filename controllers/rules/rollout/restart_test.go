@@ -14,17 +14,17 @@ import (
 )
 
 // askAnew asks to make the Pods of what is active anew.
-func (w *world) askAnew(number any, by string) {
+func (w *model) askAnew(number any, by string) {
 	w.ask(v1alpha1.RestartAnnotation, fmt.Sprintf("%s/%v", w.rel.Status.Active.Digest, number), by)
 }
 
 // restarts is the number in the template of a color.
-func (w *world) restarts(c v1alpha1.Color) string {
+func (w *model) restarts(c v1alpha1.Color) string {
 	return w.colors[c].template.Annotations[v1alpha1.RestartsAnnotation]
 }
 
 // wantsRestart on record for what is active.
-func (w *world) wantsRestart(number int64, finished bool) {
+func (w *model) wantsRestart(number int64, finished bool) {
 	w.t.Helper()
 	r := w.rel.Status.Active.Restart
 	if r.Last() != number || r != nil && (r.CompletionTime != nil) != finished {
@@ -33,7 +33,7 @@ func (w *world) wantsRestart(number int64, finished bool) {
 }
 
 // wantsNothingToDo about the Pods, whatever is asked.
-func (w *world) wantsNothingToDo(number any) {
+func (w *model) wantsNothingToDo(number any) {
 	w.t.Helper()
 	w.askAnew(number, "olga")
 	w.run()
@@ -44,7 +44,7 @@ func (w *world) wantsNothingToDo(number any) {
 func TestRestart(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"of what serves": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			digest, hash := w.rel.Status.Active.Digest, w.rel.Status.Active.TemplateHash
 			w.askAnew(1, "olga")
 			w.step()
@@ -73,7 +73,7 @@ func TestRestart(t *testing.T) {
 			w.wants(v1alpha1.PhaseStable)
 		},
 		"by the time, and by a larger one": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			for _, number := range []int64{1796000000, 1796000001} {
 				w.askAnew(number, "olga")
 				w.run()
@@ -82,7 +82,7 @@ func TestRestart(t *testing.T) {
 			}
 		},
 		"a request is carried out once": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.askAnew(5, "olga")
 			w.run()
 			w.did = nil
@@ -96,13 +96,13 @@ func TestRestart(t *testing.T) {
 				t.Errorf("on record is %+v, want number 5 of olga", r)
 			}
 		},
-		"of what has no number":                   func(t *testing.T) { serving(t).wantsNothingToDo("") },
-		"by no number":                            func(t *testing.T) { serving(t).wantsNothingToDo("now") },
-		"by nothing":                              func(t *testing.T) { serving(t).wantsNothingToDo(0) },
-		"by less than nothing":                    func(t *testing.T) { serving(t).wantsNothingToDo(-1) },
-		"by a number that is padded":              func(t *testing.T) { serving(t).wantsNothingToDo("07") },
-		"by a number that is too long":            func(t *testing.T) { serving(t).wantsNothingToDo("1000000000000000000") },
-		"sec/96 by the last number that there is": func(t *testing.T) { serving(t).wantsNothingToDo(999999999999999999) },
+		"of what has no number":                   func(t *testing.T) { stable(t).wantsNothingToDo("") },
+		"by no number":                            func(t *testing.T) { stable(t).wantsNothingToDo("now") },
+		"by nothing":                              func(t *testing.T) { stable(t).wantsNothingToDo(0) },
+		"by less than nothing":                    func(t *testing.T) { stable(t).wantsNothingToDo(-1) },
+		"by a number that is padded":              func(t *testing.T) { stable(t).wantsNothingToDo("07") },
+		"by a number that is too long":            func(t *testing.T) { stable(t).wantsNothingToDo("1000000000000000000") },
+		"sec/96 by the last number that there is": func(t *testing.T) { stable(t).wantsNothingToDo(999999999999999999) },
 		"of other content": func(t *testing.T) {
 			w := finished(t)
 			w.ask(v1alpha1.RestartAnnotation, w.rel.Status.Previous.Digest+"/1", "olga")
@@ -110,12 +110,12 @@ func TestRestart(t *testing.T) {
 			w.wantsActions()
 		},
 		"of a record without a digest": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.rel.Status.Active.Digest = ""
 			w.wantsNothingToDo(1)
 		},
 		"before anything was let through": func(t *testing.T) {
-			w := newWorld(t)
+			w := newModel(t)
 			w.run()
 			w.did = nil
 			w.ask(v1alpha1.RestartAnnotation, w.rel.Status.Candidate.Digest+"/1", "olga")
@@ -123,7 +123,7 @@ func TestRestart(t *testing.T) {
 			w.wantsActions()
 		},
 		"nobody is on record": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.askAnew(1, "")
 			w.run()
 			if by := w.rel.Status.Active.Restart.AskedBy; by != "somebody without a record" {
@@ -141,7 +141,7 @@ func TestRestart(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"while a candidate waits": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			w.did = nil
@@ -155,7 +155,7 @@ func TestRestart(t *testing.T) {
 			}
 		},
 		"it waits for nobody and for no candidate": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.policies, w.votes, w.frozen = nil, nil, "a policy is gone"
 			w.problems = []string{"spec.x is wrong. Fix it"}
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true })
@@ -164,14 +164,14 @@ func TestRestart(t *testing.T) {
 			w.wantsActions("Restart blue 1")
 		},
 		"at a size of its own": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.scale(5)
 			w.askAnew(1, "olga")
 			w.run()
 			w.wantsActions("Scale blue 5", "Restart blue 1")
 		},
 		"the operator dies before the Deployment is written": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.askAnew(1, "olga")
 			w.rel.Status = rollout.Decide(w.snapshot()).Status
 			w.ask(v1alpha1.RestartAnnotation, "", "")
@@ -180,14 +180,14 @@ func TestRestart(t *testing.T) {
 			w.wantsRestart(1, true)
 		},
 		"the Deployment has another number already": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.colors[blue].numbered(7)
 			w.askAnew(7, "olga")
 			w.run()
 			w.wantsRestart(7, true)
 		},
 		"what was changed is not made anew": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.colors[blue].template = template("evil")
 			w.askAnew(1, "olga")
 			w.run()
@@ -196,7 +196,7 @@ func TestRestart(t *testing.T) {
 			w.wantsStalled(v1alpha1.ReasonDrifted, "Somebody changed")
 		},
 		"what is changed meanwhile is not made anew": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.askAnew(1, "olga")
 			w.rel.Status = rollout.Decide(w.snapshot()).Status
 			w.colors[blue].template = template("evil")
@@ -205,13 +205,13 @@ func TestRestart(t *testing.T) {
 			w.wantsRestart(1, false)
 		},
 		"no number but a word is drift": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.colors[blue].template.Annotations = map[string]string{v1alpha1.RestartsAnnotation: "evil"}
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonDrifted, "Somebody changed")
 		},
 		"the Deployment is deleted": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.askAnew(5, "olga")
 			w.run()
 			w.colors[blue] = &color{}
@@ -223,7 +223,7 @@ func TestRestart(t *testing.T) {
 			}
 		},
 		"of a Deployment that is gone": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.colors[blue] = &color{}
 			w.askAnew(5, "olga")
 			w.run()
@@ -231,7 +231,7 @@ func TestRestart(t *testing.T) {
 			w.wantsRestart(5, true)
 		},
 		"of a Release that is being deleted": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.askAnew(1, "olga")
 			w.rel.DeletionTimestamp = &metav1.Time{Time: w.now}
 			w.run()
@@ -243,7 +243,7 @@ func TestRestart(t *testing.T) {
 }
 
 func TestRestartThatIsStuck(t *testing.T) {
-	stuck := func(t *testing.T, stage func(tester, ...func(*world)) *world, c v1alpha1.Color) *world {
+	stuck := func(t *testing.T, stage func(tester, ...func(*model)) *model, c v1alpha1.Color) *model {
 		w := stage(t)
 		w.colors[c].stubborn = true
 		w.askAnew(1, "olga")
@@ -253,7 +253,7 @@ func TestRestartThatIsStuck(t *testing.T) {
 	}
 	scenarios(t, map[string]func(*testing.T){
 		"the Pods from before serve on, and people are told": func(t *testing.T) {
-			w := stuck(t, serving, blue)
+			w := stuck(t, stable, blue)
 			w.wantsWaiting("the Pods of blue to restart")
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
 			w.pass(600 * time.Second)
@@ -266,7 +266,7 @@ func TestRestartThatIsStuck(t *testing.T) {
 			w.wantsRestart(1, true)
 		},
 		"people are told while the endpoints cannot follow a repair": func(t *testing.T) {
-			w := stuck(t, serving, blue)
+			w := stuck(t, stable, blue)
 			w.colors[blue].older, w.colors[blue].missing = 0, 3
 			w.touch(&w.services["shop"].version, func() { w.services["shop"].selector = ours("green") })
 			w.run()
@@ -277,7 +277,7 @@ func TestRestartThatIsStuck(t *testing.T) {
 			w.wantsStalled(v1alpha1.ReasonRestartStuck, "Check the Pods")
 		},
 		"without a deadline nobody is told": func(t *testing.T) {
-			w := serving(t, func(w *world) { w.rel.Spec.ProgressDeadlineSeconds = 0 })
+			w := stable(t, func(w *model) { w.rel.Spec.ProgressDeadlineSeconds = 0 })
 			w.colors[blue].stubborn = true
 			w.askAnew(1, "olga")
 			w.run()
@@ -285,7 +285,7 @@ func TestRestartThatIsStuck(t *testing.T) {
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
 		},
 		"it is asked again": func(t *testing.T) {
-			w := stuck(t, serving, blue)
+			w := stuck(t, stable, blue)
 			w.colors[blue].stubborn = false
 			w.askAnew(2, "olga")
 			w.run()
@@ -312,7 +312,7 @@ func TestRestartThatIsStuck(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"other content is let through all the same": func(t *testing.T) {
-			w := stuck(t, serving, blue)
+			w := stuck(t, stable, blue)
 			w.pass(600 * time.Second)
 			w.release("v2")
 			w.wantsTraffic(green)
@@ -326,14 +326,14 @@ func TestRestartThatIsStuck(t *testing.T) {
 
 // What is gone back to serves with the Pods that it has.
 func TestRestartAndSwitches(t *testing.T) {
-	fails := func(w *world) {
+	fails := func(w *model) {
 		w.colors[w.rel.Status.Active.Color].missing = 3
 		w.did = nil
 		w.run()
 	}
 	scenarios(t, map[string]func(*testing.T){
 		"other content begins without a number": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.askAnew(5, "olga")
 			w.run()
 			w.release("v2")
@@ -344,7 +344,7 @@ func TestRestartAndSwitches(t *testing.T) {
 			}
 		},
 		"what is gone back to keeps its number and its Pods": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.askAnew(5, "olga")
 			w.run()
 			w.release("v2")
@@ -368,7 +368,7 @@ func TestRestartAndSwitches(t *testing.T) {
 			w.wantsActions("Scale green 0")
 		},
 		"asked while traffic moves away": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			w.approve("bob")
@@ -383,7 +383,7 @@ func TestRestartAndSwitches(t *testing.T) {
 			w.wantsActions("Shift blue epoch 3")
 		},
 		"on record and not begun when traffic moves away": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.askAnew(1, "olga")
 			w.rel.Status = rollout.Decide(w.snapshot()).Status
 			w.colors[blue].template.Annotations = map[string]string{"x": "evil"}
@@ -406,7 +406,7 @@ func TestRestartAndSwitches(t *testing.T) {
 			}
 		},
 		"asked as soon as the Services lead to it": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			w.approve("bob")
@@ -429,7 +429,7 @@ func TestRestartAndSwitches(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"a half-done promotion is led back": func(t *testing.T) {
-			w := serving(t, withTwoServices)
+			w := stable(t, withTwoServices)
 			w.edit("v2")
 			w.run()
 			w.approve("bob")
@@ -450,7 +450,7 @@ func TestRestartAndSwitches(t *testing.T) {
 			}
 		},
 		"content that is gone back to far begins without a number": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			first := w.rel.Status.Active.Digest
 			w.askAnew(5, "olga")
 			w.run()
@@ -476,7 +476,7 @@ func TestRestartAndSwitches(t *testing.T) {
 			}
 		},
 		"kept content in the color that holds it begins without a number": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			first := w.rel.Status.Active.Digest
 			w.askAnew(5, "olga")
 			w.run()
@@ -492,7 +492,7 @@ func TestRestartAndSwitches(t *testing.T) {
 			w.wantsActions("Restart blue 5")
 		},
 		"what serves is made again from its record with its number": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.askAnew(5, "olga")
 			w.run()
 			w.edit("v2")
@@ -507,7 +507,7 @@ func TestRestartAndSwitches(t *testing.T) {
 			}
 		},
 		"content that is sent again begins without a number": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.askAnew(5, "olga")
 			w.run()
 			w.release("v2")

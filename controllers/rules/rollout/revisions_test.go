@@ -13,14 +13,16 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // writeKept does what package act does with records, and notes it apart: few
 // scenarios are about them.
-func (w *world) writeKept(a rollout.Action) bool {
+func (w *model) writeKept(a effect.Action) bool {
 	switch a := a.(type) {
-	case rollout.CreateRecord:
+	case effect.CreateRecord:
 		w.recorded = append(w.recorded, "Keep "+a.Content.Digest)
 		hash, err := digest.RecordHash(a.Content, a.Template)
 		if err != nil {
@@ -28,9 +30,9 @@ func (w *world) writeKept(a rollout.Action) bool {
 		}
 		if w.records[a.Name] == nil {
 			w.version++
-			w.records[a.Name] = &rollout.StoredRecord{Name: a.Name, UID: fmt.Sprint(w.version), Hash: hash, RevisionRecord: a.RevisionRecord}
+			w.records[a.Name] = &world.StoredRecord{Name: a.Name, UID: fmt.Sprint(w.version), Hash: hash, RevisionRecord: a.RevisionRecord}
 		}
-	case rollout.DeleteRecord:
+	case effect.DeleteRecord:
 		w.recorded = append(w.recorded, "Drop "+w.records[a.Name].Content.Digest)
 		delete(w.records, a.Name)
 	}
@@ -39,9 +41,9 @@ func (w *world) writeKept(a rollout.Action) bool {
 
 // third is a world whose third content serves and is finished: the first is held by
 // no color any more.
-func third(t *testing.T, changes ...func(*world)) (w *world, first, second string) {
+func third(t *testing.T, changes ...func(*model)) (w *model, first, second string) {
 	t.Helper()
-	w = serving(t, changes...)
+	w = stable(t, changes...)
 	first = w.rel.Status.Active.Digest
 	w.release("v2")
 	w.pass(600 * time.Second)
@@ -56,7 +58,7 @@ func third(t *testing.T, changes ...func(*world)) (w *world, first, second strin
 
 // replaced is a world whose third revision serves. A candidate has since used the color of the second one, which is
 // the free rollback target.
-func replaced(t *testing.T, changes ...func(*world)) (w *world, target string) {
+func replaced(t *testing.T, changes ...func(*model)) (w *model, target string) {
 	t.Helper()
 	w, _, target = third(t, changes...)
 	w.edit("withdrawn")
@@ -69,7 +71,7 @@ func replaced(t *testing.T, changes ...func(*world)) (w *world, target string) {
 }
 
 // askFar asks to go back from what is active to kept content.
-func (w *world) askFar(to, by string) {
+func (w *model) askFar(to, by string) {
 	w.t.Helper()
 	i := slices.IndexFunc(w.rel.Status.Revisions, func(k v1alpha1.PastRevision) bool { return k.Digest == to })
 	if i < 0 {
@@ -79,16 +81,16 @@ func (w *world) askFar(to, by string) {
 }
 
 // unrecorded keeps no records.
-func unrecorded(w *world) { w.rel.Spec.RevisionHistoryLimit = ptr(int32(0)) }
+func unrecorded(w *model) { w.rel.Spec.RevisionHistoryLimit = ptr(int32(0)) }
 
-func (w *world) keptDigests() (digests []string) {
+func (w *model) keptDigests() (digests []string) {
 	for _, k := range w.rel.Status.Revisions {
 		digests = append(digests, k.Digest)
 	}
 	return digests
 }
 
-func (w *world) wantsKept(digests ...string) {
+func (w *model) wantsKept(digests ...string) {
 	w.t.Helper()
 	if got := w.keptDigests(); !slices.Equal(got, digests) {
 		w.t.Errorf("kept is %v, want %v", got, digests)
@@ -99,7 +101,7 @@ func (w *world) wantsKept(digests ...string) {
 }
 
 // image of a color, without its digest.
-func (w *world) image(c v1alpha1.Color) string {
+func (w *model) image(c v1alpha1.Color) string {
 	name, _, _ := strings.Cut(w.colors[c].template.Spec.Containers[0].Image, "@")
 	return name
 }
@@ -177,7 +179,7 @@ func TestGoBackToKeptContent(t *testing.T) {
 			w, target := replaced(t)
 			w.edit("evil")
 			w.run()
-			w.colors[green].leftovers = []rollout.Pod{slow(w, green)}
+			w.colors[green].leftovers = []world.Pod{slow(w, green)}
 			w.askFar(target, "olga")
 			w.run()
 			w.wantsTraffic(blue)
@@ -200,11 +202,11 @@ func TestGoBackToKeptContent(t *testing.T) {
 			}
 		},
 		"sec/138 with the times that were approved with it": func(t *testing.T) {
-			w, target := replaced(t, func(w *world) { w.rel.Spec.MinReadySeconds, w.rel.Spec.ProgressDeadlineSeconds = 3, 60 })
+			w, target := replaced(t, func(w *model) { w.rel.Spec.MinReadySeconds, w.rel.Spec.ProgressDeadlineSeconds = 3, 60 })
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.MinReadySeconds, s.ProgressDeadlineSeconds = 1<<30, 0 })
 			w.askFar(target, "olga")
 			for _, a := range rollout.Decide(w.snapshot()).Actions {
-				if m, ok := a.(rollout.ApplyDeployment); ok && (m.MinReadySeconds != 3 || m.ProgressDeadlineSeconds != 60) {
+				if m, ok := a.(effect.ApplyDeployment); ok && (m.MinReadySeconds != 3 || m.ProgressDeadlineSeconds != 60) {
 					t.Errorf("minReadySeconds is %d and progressDeadlineSeconds is %d, want 3 and 60", m.MinReadySeconds, m.ProgressDeadlineSeconds)
 				}
 			}
@@ -436,7 +438,7 @@ func TestGoBackToKeptContent(t *testing.T) {
 			w.wantsStalled(v1alpha1.ReasonSelectorConflict, "keeps changing")
 		},
 		"a copy is gone, and the original is another": func(t *testing.T) {
-			w, target := replaced(t, withConfig, func(w *world) { w.named = configured })
+			w, target := replaced(t, withConfig, func(w *model) { w.named = configured })
 			w.edit("v4")
 			w.rel.Spec.Template = configured("v4")
 			w.config[settings] = "sha256:s2"
@@ -462,7 +464,7 @@ func TestGoBackToKeptContent(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"a Service that the Release does not name any more is left alone": func(t *testing.T) {
-			w := serving(t, withTwoServices)
+			w := stable(t, withTwoServices)
 			w.release("v2")
 			w.pass(600 * time.Second)
 			target := w.rel.Status.Active.Digest
@@ -501,7 +503,7 @@ func TestKeptContents(t *testing.T) {
 			w.wantsKept(w.rel.Status.Active.Digest, second, first)
 		},
 		"no more than there should be": func(t *testing.T) {
-			w, _, second := third(t, func(w *world) { w.rel.Spec.RevisionHistoryLimit = ptr(int32(1)) })
+			w, _, second := third(t, func(w *model) { w.rel.Spec.RevisionHistoryLimit = ptr(int32(1)) })
 			w.wantsKept(w.rel.Status.Active.Digest, second)
 		},
 		"none": func(t *testing.T) {
@@ -545,13 +547,13 @@ func TestKeptContents(t *testing.T) {
 			w.wantsKept(first)
 		},
 		"a record that somebody deleted is made again while its color holds it": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			clear(w.records)
 			w.run()
 			w.wantsKept(w.rel.Status.Active.Digest)
 		},
 		"not from a template that somebody changed": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			clear(w.records)
 			w.colors[blue].template.Spec.Containers[0].Image = "evil"
 			w.run()
@@ -569,7 +571,7 @@ func TestKeptContents(t *testing.T) {
 			}
 		},
 		"what serves is made again from its record when it is deleted": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true })
 			w.run()
@@ -593,7 +595,7 @@ func TestKeptContents(t *testing.T) {
 			}
 		},
 		"the copies of a record stay": func(t *testing.T) {
-			w, target := replaced(t, withConfig, func(w *world) { w.named = configured })
+			w, target := replaced(t, withConfig, func(w *model) { w.named = configured })
 			for _, c := range w.copies {
 				if c.Unused {
 					t.Errorf("%s is marked as unused", c.Name)
@@ -607,7 +609,7 @@ func TestKeptContents(t *testing.T) {
 }
 
 func TestKeptName(t *testing.T) {
-	name := rollout.RecordName(strings.Repeat("a", 40), "sha256:"+strings.Repeat("b", 64))
+	name := world.RecordName(strings.Repeat("a", 40), "sha256:"+strings.Repeat("b", 64))
 	if len(name) != 57 {
 		t.Errorf("the name is %q", name)
 	}

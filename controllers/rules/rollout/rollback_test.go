@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -39,7 +39,7 @@ func TestRollback(t *testing.T) {
 		},
 		"a check that fails": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
-			w.sick[green] = rollout.WrongAnswer
+			w.sick[green] = world.WrongAnswer
 			w.run()
 			w.wantsNoNotice("ApprovalCounted")
 			w.wantsTraffic(blue)
@@ -90,7 +90,7 @@ func TestRollback(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"D01 before the endpoints have followed": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			w.approve("bob")
@@ -343,7 +343,7 @@ func TestRollback(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"a Service that only the failed content had comes along": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			withTwoServices(w)
 			w.release("v2")
 			w.wantsTraffic(green)
@@ -360,7 +360,7 @@ func TestRollback(t *testing.T) {
 }
 
 // rolledBack is a world where green failed and blue serves again.
-func rolledBack(t tester, changes ...func(*world)) *world {
+func rolledBack(t tester, changes ...func(*model)) *model {
 	w := secondObserved(t, changes...)
 	w.colors[green].missing = 3
 	w.run()
@@ -374,7 +374,7 @@ func rolledBack(t tester, changes ...func(*world)) *world {
 
 // halfSwitched is a world where the operator died after it had led one of two
 // Services to green.
-func halfSwitched(t tester) *world {
+func halfSwitched(t tester) *model {
 	w := decided(t, withTwoServices)
 	w.services["admin"].selector, w.services["admin"].epoch = ours("green"), 2
 	w.touch(&w.services["admin"].version, func() {})

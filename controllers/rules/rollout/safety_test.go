@@ -12,13 +12,16 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/status"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
 // withReadinessProbe gives each revision an HTTP readiness probe.
-func withReadinessProbe(w *world) {
+func withReadinessProbe(w *model) {
 	w.named = func(image string) corev1.PodTemplateSpec {
 		pod := template(image)
 		pod.Spec.Containers[0].ReadinessProbe = &corev1.Probe{ProbeHandler: corev1.ProbeHandler{
@@ -30,7 +33,7 @@ func withReadinessProbe(w *world) {
 }
 
 // restartOperator stops the operator for some time. The new process remembers nothing.
-func (w *world) restartOperator(after time.Duration) {
+func (w *model) restartOperator(after time.Duration) {
 	w.now = w.now.Add(after)
 	w.since, w.results = w.now, nil
 	clear(w.written)
@@ -40,11 +43,11 @@ func TestRollbackGoesToSomethingBetter(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"a hiccup does not move the traffic to a broken revision": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
-			w.sick[blue] = rollout.WrongAnswer
+			w.sick[blue] = world.WrongAnswer
 			w.run()
 			w.pass(300 * time.Second)
 			w.wantsNotice("PreviousUnhealthy")
-			w.sick[green] = rollout.WrongAnswer
+			w.sick[green] = world.WrongAnswer
 			w.run()
 			w.wantsTraffic(green)
 			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "The traffic stays, because the previous revision in blue fails check live")
@@ -59,7 +62,7 @@ func TestRollbackGoesToSomethingBetter(t *testing.T) {
 		},
 		"the operator rolls back as soon as that helps": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
-			w.sick[blue], w.sick[green] = rollout.WrongAnswer, rollout.WrongAnswer
+			w.sick[blue], w.sick[green] = world.WrongAnswer, world.WrongAnswer
 			w.run()
 			w.pass(time.Hour)
 			w.wantsTraffic(green)
@@ -68,21 +71,21 @@ func TestRollbackGoesToSomethingBetter(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"a previous revision without checks gets those of the active one, leniently": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			withChecks(w)
 			w.rel.Spec.Checks.AfterSwitch[0].HTTP.BodyContains = "v2"
 			w.release("v2")
-			i := slices.IndexFunc(w.last.Checks, func(r rollout.CheckRun) bool { return r.Stage == rollout.StagePrevious })
+			i := slices.IndexFunc(w.last.Checks, func(r effect.CheckRun) bool { return r.Stage == effect.StagePrevious })
 			if got := w.last.Checks[i].Check.HTTP; got.BodyContains != "" || fmt.Sprint(got.Statuses) != "[100-499]" {
 				t.Errorf("the previous revision gets the check %+v", got)
 			}
-			w.sick[blue], w.sick[green] = rollout.WrongAnswer, rollout.WrongAnswer
+			w.sick[blue], w.sick[green] = world.WrongAnswer, world.WrongAnswer
 			w.run()
 			w.wantsTraffic(green)
 		},
 		"the readiness probe shows a broken dependency before Kubernetes does": func(t *testing.T) {
 			w := secondObserved(t, withReadinessProbe)
-			w.sick[blue] = rollout.WrongAnswer
+			w.sick[blue] = world.WrongAnswer
 			w.run()
 			w.colors[green].missing = 3
 			w.run()
@@ -90,7 +93,7 @@ func TestRollbackGoesToSomethingBetter(t *testing.T) {
 		},
 		"the previous revision needs capacity": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
-			w.colors[blue].missing, w.sick[green] = 2, rollout.WrongAnswer
+			w.colors[blue].missing, w.sick[green] = 2, world.WrongAnswer
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "has only 1 of 3 ready Pods")
 			w.colors[blue].missing = 1
@@ -100,19 +103,19 @@ func TestRollbackGoesToSomethingBetter(t *testing.T) {
 		"a new process asks the previous revision first": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
 			w.restartOperator(time.Minute)
-			w.colors[green].missing, w.sick[blue] = 3, rollout.WrongAnswer
+			w.colors[green].missing, w.sick[blue] = 3, world.WrongAnswer
 			w.run()
 			w.wantsTraffic(green)
 		},
 		"a timeout is a failure if the previous revision answers": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
-			w.sick[green] = rollout.NoAnswer
+			w.sick[green] = world.NoAnswer
 			w.run()
 			w.wantsTraffic(blue)
 		},
 		"a person's request is carried out, with a warning": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
-			w.sick[blue] = rollout.WrongAnswer
+			w.sick[blue] = world.WrongAnswer
 			w.run()
 			w.askBack("olga")
 			w.step()
@@ -152,7 +155,7 @@ func TestOnlyFailuresOfTheRevisionCount(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"a blind operator moves no traffic, blames nobody and counts no time": func(t *testing.T) {
-			for _, fault := range []rollout.CheckFault{rollout.NoAnswer, rollout.Refused} {
+			for _, fault := range []world.CheckFault{world.NoAnswer, world.Refused} {
 				w := secondObserved(t, withChecks)
 				w.pass(100 * time.Second)
 				w.sick[blue], w.sick[green] = fault, fault
@@ -171,7 +174,7 @@ func TestOnlyFailuresOfTheRevisionCount(t *testing.T) {
 		},
 		"it still rolls back if Kubernetes reports the failure": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
-			w.sick[blue], w.sick[green] = rollout.NoAnswer, rollout.NoAnswer
+			w.sick[blue], w.sick[green] = world.NoAnswer, world.NoAnswer
 			w.run()
 			w.colors[green].missing = 3
 			w.run()
@@ -179,32 +182,32 @@ func TestOnlyFailuresOfTheRevisionCount(t *testing.T) {
 		},
 		"without a previous revision, only a refusal is a failure": func(t *testing.T) {
 			w := observing(t, withChecks)
-			w.sick[blue] = rollout.NoAnswer
+			w.sick[blue] = world.NoAnswer
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonChecksUnreachable, "cannot see")
-			w.sick[blue] = rollout.Refused
+			w.sick[blue] = world.Refused
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "Check live failed")
 		},
 		"checks after the switch have to connect before people vote": func(t *testing.T) {
-			w := serving(t, withChecks)
+			w := stable(t, withChecks)
 			w.rel.Spec.Checks.BeforeSwitch = nil
-			w.sick[green] = rollout.NoAnswer
+			w.sick[green] = world.NoAnswer
 			w.release("v2")
 			w.pass(time.Hour)
 			w.wants(v1alpha1.PhaseTesting)
 			w.wantsStalled(v1alpha1.ReasonChecksUnreachable, "Check live gets no answer from the candidate")
-			w.sick[green] = rollout.WrongAnswer // its answer only matters with traffic
+			w.sick[green] = world.WrongAnswer // its answer only matters with traffic
 			w.step()
 			w.step()
 			w.wantsTraffic(green)
 		},
 		"a tested candidate waits while it gets no answer, and keeps its votes": func(t *testing.T) {
-			w := serving(t, withChecks)
+			w := stable(t, withChecks)
 			w.rel.Spec.Checks.AfterSwitch = nil
 			w.edit("v2")
 			w.run()
-			w.sick[green] = rollout.NoAnswer
+			w.sick[green] = world.NoAnswer
 			w.run()
 			w.approve("bob")
 			w.pass(time.Hour)
@@ -229,7 +232,7 @@ func TestUnwatchedTimeDoesNotCount(t *testing.T) {
 			w.wants(v1alpha1.PhaseStable)
 		},
 		"against the deadline of a candidate": func(t *testing.T) {
-			w := serving(t, withChecks)
+			w := stable(t, withChecks)
 			w.outcomes["smoke"] = v1alpha1.CheckRunning
 			w.edit("v2")
 			w.run()
@@ -251,14 +254,14 @@ func TestUnwatchedTimeDoesNotCount(t *testing.T) {
 }
 
 // askUndo asks to undo the last rollback.
-func (w *world) askUndo(by string) {
+func (w *model) askUndo(by string) {
 	w.ask(v1alpha1.UndoAnnotation, w.rel.Status.RolledBack.Digest, by)
 }
 
 // mistaken is a world whose second revision was rolled back a minute ago, although it is healthy now.
-func mistaken(t *testing.T) *world {
+func mistaken(t *testing.T) *model {
 	w := secondObserved(t, withChecks)
-	w.sick[green] = rollout.WrongAnswer
+	w.sick[green] = world.WrongAnswer
 	w.run()
 	w.pass(time.Minute)
 	w.wantsTraffic(blue)
@@ -269,7 +272,7 @@ func mistaken(t *testing.T) *world {
 }
 
 func TestUndoingARollback(t *testing.T) {
-	refused := func(change func(*world)) func(*testing.T) {
+	refused := func(change func(*model)) func(*testing.T) {
 		return func(t *testing.T) {
 			w := mistaken(t)
 			w.askUndo("olga")
@@ -292,7 +295,7 @@ func TestUndoingARollback(t *testing.T) {
 				t.Errorf("the history has %+v", h)
 			}
 			w.wants(v1alpha1.PhaseObserving)
-			w.sick[green] = rollout.WrongAnswer
+			w.sick[green] = world.WrongAnswer
 			w.run()
 			clear(w.sick)
 			w.pass(time.Minute)
@@ -334,17 +337,17 @@ func TestUndoingARollback(t *testing.T) {
 			w.wantsTraffic(blue)
 			w.wants(v1alpha1.PhaseHalted)
 		},
-		"not without a recorded person": refused(func(w *world) { delete(w.rel.Annotations, v1alpha1.UndoAnnotation+v1alpha1.RequesterSuffix) }),
-		"not for another digest":        refused(func(w *world) { w.rel.Annotations[v1alpha1.UndoAnnotation] = w.rel.Status.Active.Digest }),
-		"not after 24 hours":            refused(func(w *world) { w.now = w.now.Add(24*time.Hour - time.Minute) }),
-		"not after a veto":              refused(func(w *world) { w.reject("carol") }),
-		"not after a veto in a freeze":  refused(func(w *world) { w.policies[0].ChangeFreeze = "INC-1"; w.reject("carol") }),
-		"not after a late veto":         refused(func(w *world) { w.step(); w.reject("carol") }),
-		"not with other ports":          refused(func(w *world) { w.services["shop"].ports[0].Port = 81 }),
-		"not while the rollback is requested": refused(func(w *world) {
+		"not without a recorded person": refused(func(w *model) { delete(w.rel.Annotations, v1alpha1.UndoAnnotation+v1alpha1.RequesterSuffix) }),
+		"not for another digest":        refused(func(w *model) { w.rel.Annotations[v1alpha1.UndoAnnotation] = w.rel.Status.Active.Digest }),
+		"not after 24 hours":            refused(func(w *model) { w.now = w.now.Add(24*time.Hour - time.Minute) }),
+		"not after a veto":              refused(func(w *model) { w.reject("carol") }),
+		"not after a veto in a freeze":  refused(func(w *model) { w.policies[0].ChangeFreeze = "INC-1"; w.reject("carol") }),
+		"not after a late veto":         refused(func(w *model) { w.step(); w.reject("carol") }),
+		"not with other ports":          refused(func(w *model) { w.services["shop"].ports[0].Port = 81 }),
+		"not while the rollback is requested": refused(func(w *model) {
 			w.rel.Annotations[v1alpha1.RollbackAnnotation] = w.rel.Status.RolledBack.Digest
 		}),
-		"not with a template that admission changes now": refused(func(w *world) {
+		"not with a template that admission changes now": refused(func(w *model) {
 			w.colors[green], w.admit = &color{}, addPriority
 			clear(w.votes)
 		}),
@@ -352,7 +355,7 @@ func TestUndoingARollback(t *testing.T) {
 }
 
 func TestStoppedPodsEnd(t *testing.T) {
-	ends := func(w *world, c v1alpha1.Color) {
+	ends := func(w *model, c v1alpha1.Color) {
 		w.t.Helper()
 		w.run()
 		w.pass(9 * time.Second)
@@ -362,13 +365,13 @@ func TestStoppedPodsEnd(t *testing.T) {
 	}
 	scenarios(t, map[string]func(*testing.T){
 		"of an aborted first candidate": func(t *testing.T) {
-			w := newWorld(t)
+			w := newModel(t)
 			w.run()
 			w.ask(v1alpha1.AbortAnnotation, w.rel.Status.Candidate.Digest, "olga")
 			ends(w, blue)
 		},
 		"of a vetoed candidate, which is tested again after the veto": func(t *testing.T) {
-			w := serving(t, withChecks)
+			w := stable(t, withChecks)
 			w.edit("v2")
 			w.run()
 			w.reject("carol")
@@ -404,16 +407,16 @@ func TestStoppedPodsEnd(t *testing.T) {
 }
 
 // on8080 gives the Service a node port, and a numeric target port.
-func on8080(w *world) {
+func on8080(w *model) {
 	w.services["shop"].ports[0].TargetPort, w.services["shop"].ports[0].NodePort = intstr.FromInt32(8080), 30080
 }
 
-func (w *world) moveTo(port intstr.IntOrString) {
+func (w *model) moveTo(port intstr.IntOrString) {
 	w.edit("v2")
 	w.rel.Spec.Services[0].Ports = []v1alpha1.ServicePort{{Name: "http", Port: 80, TargetPort: &port}}
 }
 
-func (w *world) wantsTargetPort(service string, want int32) {
+func (w *model) wantsTargetPort(service string, want int32) {
 	w.t.Helper()
 	if p := w.services[service].ports[0]; p.TargetPort.IntVal != want || service == "shop" && p.NodePort != 30080 {
 		w.t.Errorf("Service %s has the port %+v, want target port %d and the same node port", service, p, want)
@@ -423,7 +426,7 @@ func (w *world) wantsTargetPort(service string, want int32) {
 func TestPortsBelongToTheRevision(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"they switch and roll back with the selector, without an overlap": func(t *testing.T) {
-			w := serving(t, on8080, func(w *world) { w.rel.Spec.OverlapSeconds = 20 })
+			w := stable(t, on8080, func(w *model) { w.rel.Spec.OverlapSeconds = 20 })
 			w.moveTo(intstr.FromInt32(9090))
 			w.run()
 			w.wantsTargetPort("shop", 8080)
@@ -438,7 +441,7 @@ func TestPortsBelongToTheRevision(t *testing.T) {
 			w.wantsTargetPort("shop", 8080)
 		},
 		"a revision from the history gets its ports too": func(t *testing.T) {
-			w := serving(t, on8080)
+			w := stable(t, on8080)
 			w.moveTo(intstr.FromInt32(9090))
 			w.release("v2")
 			w.pass(2 * time.Hour)
@@ -448,32 +451,32 @@ func TestPortsBelongToTheRevision(t *testing.T) {
 			w.wantsTargetPort("shop", 8080)
 		},
 		"the operator restores approved ports": func(t *testing.T) {
-			w := serving(t, on8080, func(w *world) { w.moveTo(intstr.FromInt32(9090)) })
+			w := stable(t, on8080, func(w *model) { w.moveTo(intstr.FromInt32(9090)) })
 			w.services["shop"].ports[0].TargetPort = intstr.FromInt32(1)
 			w.run()
 			w.wantsTargetPort("shop", 9090)
 			w.wantsNotice("SelectorRepaired")
 		},
 		"a candidate that refuses the target port gets no traffic": func(t *testing.T) {
-			w := serving(t, on8080)
-			w.sick[green] = rollout.Refused
+			w := stable(t, on8080)
+			w.sick[green] = world.Refused
 			w.release("v2")
 			w.pass(time.Hour)
 			w.wantsTraffic(blue)
 			w.wantsStalled(v1alpha1.ReasonPortNotServed, "target port 8080 of Service shop")
-			w.sick[green] = rollout.NoAnswer // a NetworkPolicy
+			w.sick[green] = world.NoAnswer // a NetworkPolicy
 			w.run()
 			w.wantsTraffic(green)
 		},
 		"nor does one without a port of that name": func(t *testing.T) {
-			w := serving(t, on8080)
+			w := stable(t, on8080)
 			w.moveTo(intstr.FromString("web"))
 			w.release("v2")
 			w.wantsTraffic(blue)
 			w.wantsStalled(v1alpha1.ReasonPortNotServed, "no container has a port with this name")
 		},
 		"a readiness probe proves the port": func(t *testing.T) {
-			w := newWorld(t, on8080, withReadinessProbe)
+			w := newModel(t, on8080, withReadinessProbe)
 			if w.run(); len(w.last.Checks) > 0 {
 				t.Errorf("these run: %+v", w.last.Checks)
 			}
@@ -490,7 +493,7 @@ func dropDigest(pod *corev1.PodTemplateSpec) {
 func TestOtherAdmissionControllers(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"a restart under a new rule is no drift, and a rollback to it works": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.admit = addPriority
 			w.askAnew(1, "olga")
 			w.run()
@@ -501,7 +504,7 @@ func TestOtherAdmissionControllers(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"a restart that loses a digest is": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.admit = dropDigest
 			w.askAnew(1, "olga")
 			w.run()
@@ -515,7 +518,7 @@ func TestOtherAdmissionControllers(t *testing.T) {
 			w.wantsActions("ApplyDeployment green 3", "Shift green epoch 4")
 		},
 		"a lost digest halts the candidate until a retry": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.admit = dropDigest
 			w.edit("v2")
 			w.run()
@@ -530,7 +533,7 @@ func TestOtherAdmissionControllers(t *testing.T) {
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
 		"a rule that changes each write differently causes no loop": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.admit = func(pod *corev1.PodTemplateSpec) { pod.Spec.PriorityClassName = fmt.Sprint(w.version) }
 			w.edit("v2")
 			w.run()
@@ -542,9 +545,9 @@ func TestOtherAdmissionControllers(t *testing.T) {
 }
 
 func TestFailedReadShowsInTheStatus(t *testing.T) {
-	w := serving(t)
+	w := stable(t)
 	for _, why := range []string{"Too large resource version: 7", "Too large resource version: 8"} {
-		d := rollout.Unread(&w.rel, why, w.now)
+		d := status.Unread(&w.rel, why, w.now)
 		lint(t, d)
 		w.rel.Status = d.Status
 		w.wantsStalled(v1alpha1.ReasonReadFailed, "version: 7")
@@ -557,8 +560,8 @@ func TestFailedReadShowsInTheStatus(t *testing.T) {
 func TestOnCallSeesWhatToDo(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"a fix reaches the open connections of a broken revision": func(t *testing.T) {
-			w := serving(t, withChecks)
-			w.sick[blue] = rollout.WrongAnswer
+			w := stable(t, withChecks)
+			w.sick[blue] = world.WrongAnswer
 			w.release("v2")
 			w.did = nil
 			w.pass(9 * time.Second)
@@ -568,7 +571,7 @@ func TestOnCallSeesWhatToDo(t *testing.T) {
 		},
 		"a previous revision that fails later keeps its Pods": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
-			w.sick[blue] = rollout.WrongAnswer
+			w.sick[blue] = world.WrongAnswer
 			w.run()
 			w.pass(5 * time.Minute)
 			w.wantsActions()
@@ -605,7 +608,7 @@ func TestOnCallSeesWhatToDo(t *testing.T) {
 			w.wantsWaiting("Services need a label")
 		},
 		"a changed ConfigMap offers the failed spec again": func(t *testing.T) {
-			w := secondObserved(t, withConfig, func(w *world) { w.named = configured })
+			w := secondObserved(t, withConfig, func(w *model) { w.named = configured })
 			w.askBack("olga")
 			w.run()
 			w.config[settings] = "sha256:s2"

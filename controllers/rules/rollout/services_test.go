@@ -11,6 +11,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
@@ -18,7 +19,7 @@ import (
 
 // setPorts writes the ports of a Service into the spec; none of them means that
 // people make it.
-func (w *world) setPorts(name string, ports ...int32) {
+func (w *model) setPorts(name string, ports ...int32) {
 	w.respec(func(s *v1alpha1.ReleaseSpec) {
 		i := slices.IndexFunc(s.Services, func(r v1alpha1.ServiceRef) bool { return r.Name == name })
 		s.Services[i].Ports = nil
@@ -29,20 +30,20 @@ func (w *world) setPorts(name string, ports ...int32) {
 }
 
 // withPorts lets the operator make Service shop, which is not there.
-func withPorts(w *world) {
+func withPorts(w *model) {
 	delete(w.services, "shop")
 	w.setPorts("shop", 80)
 }
 
 // deleteShop is what somebody does behind the operator's back.
-func (w *world) deleteShop() {
+func (w *model) deleteShop() {
 	w.version++
 	delete(w.services, "shop")
 }
 
 // insist lets somebody delete Service shop as soon as it is there, for as long as it
 // is made again.
-func (w *world) insist() {
+func (w *model) insist() {
 	w.t.Helper()
 	w.did = nil
 	for range 3 {
@@ -56,7 +57,7 @@ func (w *world) insist() {
 func TestServiceIsMade(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"before the first content, leading nowhere": func(t *testing.T) {
-			w := newWorld(t, withPorts)
+			w := newModel(t, withPorts)
 			w.run()
 			w.wantsActions("AddFinalizer", "CreateService shop", "ApplyDeployment blue 3", "RoutePreview shop-preview blue")
 			w.wants(v1alpha1.PhaseAwaitingApproval)
@@ -74,7 +75,7 @@ func TestServiceIsMade(t *testing.T) {
 			}
 		},
 		"its ports are those of the spec, with what the API server fills in": func(t *testing.T) {
-			w := newWorld(t, withPorts, func(w *world) {
+			w := newModel(t, withPorts, func(w *model) {
 				w.rel.Spec.Services[0].Ports = []v1alpha1.ServicePort{{Port: 81}, {Name: "https", Port: 443, TargetPort: ptr(intstr.FromString("http")), Protocol: "UDP", AppProtocol: "https"}}
 			})
 			w.run()
@@ -88,7 +89,7 @@ func TestServiceIsMade(t *testing.T) {
 			w.wantsCondition(v1alpha1.ConditionStalled, "", "")
 		},
 		"one with these ports is adopted, in whatever order and with whatever node port": func(t *testing.T) {
-			w := newWorld(t, func(w *world) {
+			w := newModel(t, func(w *model) {
 				w.rel.Spec.Services[0].Ports = []v1alpha1.ServicePort{{Name: "a", Port: 80}, {Name: "b", Port: 80, Protocol: "UDP"}, {Name: "c", Port: 79}}
 				ports := w.rel.Spec.Services[0].ServedPorts()
 				slices.Reverse(ports)
@@ -105,7 +106,7 @@ func TestServiceIsMade(t *testing.T) {
 				"target": func(p *corev1.ServicePort) { p.TargetPort.IntVal = 81 }, "protocol": func(p *corev1.ServicePort) { p.Protocol = "UDP" },
 				"appProtocol": func(p *corev1.ServicePort) { p.AppProtocol = ptr("https") },
 			} {
-				w := newWorld(t)
+				w := newModel(t)
 				w.setPorts("shop", 80)
 				change(&w.services["shop"].ports[0])
 				w.run()
@@ -121,7 +122,7 @@ func TestServiceIsMade(t *testing.T) {
 			}
 		},
 		"one that is added to the spec leads nowhere until content is let through with it": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Services = append(s.Services, v1alpha1.ServiceRef{Name: "admin"}) })
 			w.setPorts("admin", 80)
 			w.run()
@@ -134,7 +135,7 @@ func TestServiceIsMade(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"not while the spec contradicts itself": func(t *testing.T) {
-			w := newWorld(t, withPorts, func(w *world) { w.problems = []string{"spec.x is wrong. Fix it"} })
+			w := newModel(t, withPorts, func(w *model) { w.problems = []string{"spec.x is wrong. Fix it"} })
 			w.run()
 			w.wantsActions("AddFinalizer")
 		},
@@ -146,7 +147,7 @@ func TestServiceIsMade(t *testing.T) {
 			w.wantsActions("Shift green epoch 2")
 		},
 		"a candidate whose Service is gone has to wait, and keeps its votes": func(t *testing.T) {
-			w := newWorld(t, withPorts)
+			w := newModel(t, withPorts)
 			w.run()
 			digest := w.rel.Status.Candidate.Digest
 			w.deleteShop()
@@ -163,7 +164,7 @@ func TestServiceIsMade(t *testing.T) {
 		},
 		"it stays when the Release is deleted, whatever the deletionPolicy": func(t *testing.T) {
 			for _, policy := range []v1alpha1.DeletionPolicy{v1alpha1.RetainOnDeletion, v1alpha1.DeleteOnDeletion} {
-				w := serving(t, withPorts, func(w *world) { w.rel.Spec.DeletionPolicy = policy })
+				w := stable(t, withPorts, func(w *model) { w.rel.Spec.DeletionPolicy = policy })
 				w.rel.DeletionTimestamp = &metav1.Time{Time: w.now}
 				w.run()
 				if svc := w.services["shop"]; svc == nil || svc.owner != "" {
@@ -172,7 +173,7 @@ func TestServiceIsMade(t *testing.T) {
 			}
 		},
 		"a Release that is deleted makes none": func(t *testing.T) {
-			w := serving(t, withPorts)
+			w := stable(t, withPorts)
 			w.deleteShop()
 			w.rel.DeletionTimestamp = &metav1.Time{Time: w.now}
 			w.run()
@@ -186,7 +187,7 @@ func TestServiceIsMade(t *testing.T) {
 func TestServiceIsMadeAgain(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"and leads to what is active": func(t *testing.T) {
-			w := serving(t, withPorts)
+			w := stable(t, withPorts)
 			w.deleteShop()
 			w.step()
 			w.wantsActions("CreateService shop")
@@ -204,7 +205,7 @@ func TestServiceIsMadeAgain(t *testing.T) {
 			}
 		},
 		"with the ports that were let through": func(t *testing.T) {
-			w := serving(t, withPorts)
+			w := stable(t, withPorts)
 			w.setPorts("shop", 81)
 			w.deleteShop()
 			w.run()
@@ -215,7 +216,7 @@ func TestServiceIsMadeAgain(t *testing.T) {
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
 		"not with ports that were not let through": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.setPorts("shop", 80)
 			w.deleteShop()
 			w.run()
@@ -223,7 +224,7 @@ func TestServiceIsMadeAgain(t *testing.T) {
 			w.wantsStalled(v1alpha1.ReasonServiceMissing, "the active revision has no services[].ports for it. Create it in namespace prod")
 		},
 		"not when it was taken out of the spec": func(t *testing.T) {
-			w := serving(t, withPorts, withTwoServices)
+			w := stable(t, withPorts, withTwoServices)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Services = s.Services[1:] })
 			w.run()
 			w.deleteShop()
@@ -232,7 +233,7 @@ func TestServiceIsMadeAgain(t *testing.T) {
 			w.wantsActions()
 		},
 		"while another Service serves, which is led back first": func(t *testing.T) {
-			w := serving(t, withPorts, withTwoServices)
+			w := stable(t, withPorts, withTwoServices)
 			w.deleteShop()
 			w.services["admin"].selector = nil
 			w.step()
@@ -241,7 +242,7 @@ func TestServiceIsMadeAgain(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"for as long as another Service that serves cannot be led back": func(t *testing.T) {
-			w := serving(t, withPorts, withTwoServices)
+			w := stable(t, withPorts, withTwoServices)
 			w.unwanted, w.writes = map[string]bool{"shop": true}, 0
 			w.deleteShop()
 			w.services["admin"].selector = nil
@@ -266,7 +267,7 @@ func TestServiceIsMadeAgain(t *testing.T) {
 			w.wants(v1alpha1.PhaseHalted)
 		},
 		"when it goes while endpoints follow": func(t *testing.T) {
-			w := serving(t, withPorts)
+			w := stable(t, withPorts)
 			w.edit("v2")
 			w.run()
 			w.approve("bob")
@@ -290,7 +291,7 @@ func TestServiceIsMadeAgain(t *testing.T) {
 			}
 		},
 		"once it is gone": func(t *testing.T) {
-			w := serving(t, withPorts)
+			w := stable(t, withPorts)
 			w.services["shop"].unsupported = "is being deleted"
 			w.run()
 			w.wantsActions()
@@ -301,7 +302,7 @@ func TestServiceIsMadeAgain(t *testing.T) {
 			w.wantsCondition(v1alpha1.ConditionStalled, "", "")
 		},
 		"who insists on deleting it is told, and is not fought": func(t *testing.T) {
-			w := serving(t, withPorts)
+			w := stable(t, withPorts)
 			for range 3 {
 				w.deleteShop()
 				w.run()
@@ -317,7 +318,7 @@ func TestServiceIsMadeAgain(t *testing.T) {
 			w.wantsCondition(v1alpha1.ConditionStalled, "", "")
 		},
 		"nor is who deletes it at once": func(t *testing.T) {
-			w := serving(t, withPorts)
+			w := stable(t, withPorts)
 			w.unwanted = map[string]bool{"shop": true}
 			w.deleteShop()
 			w.insist()
@@ -348,7 +349,7 @@ func TestServiceIsMadeAgain(t *testing.T) {
 
 // A Service that was made at last is led by the record of that time alone.
 func TestServiceIsMadeLate(t *testing.T) {
-	w := serving(t, withPorts)
+	w := stable(t, withPorts)
 	w.deleteShop()
 	d := rollout.Decide(w.snapshot())
 	w.rel.Status = d.Status
@@ -366,18 +367,18 @@ func TestServiceIsMadeLate(t *testing.T) {
 // unapproved spec can name a Service that refuses every write.
 func TestUnapprovedSpecComesLast(t *testing.T) {
 	t.Run("sec/177 scale the active revision before its record", func(t *testing.T) {
-		w := serving(t)
+		w := stable(t)
 		clear(w.records)
 		w.respec(func(s *v1alpha1.ReleaseSpec) { s.Replicas = ptr(int32(5)) })
 		w.step()
-		scale := slices.IndexFunc(w.last.Actions, func(a rollout.Action) bool { _, is := a.(rollout.Scale); return is })
-		record := slices.IndexFunc(w.last.Actions, func(a rollout.Action) bool { _, is := a.(rollout.CreateRecord); return is })
+		scale := slices.IndexFunc(w.last.Actions, func(a effect.Action) bool { _, is := a.(effect.Scale); return is })
+		record := slices.IndexFunc(w.last.Actions, func(a effect.Action) bool { _, is := a.(effect.CreateRecord); return is })
 		if scale < 0 || record < scale {
 			t.Errorf("it does %+v", w.last.Actions)
 		}
 	})
 	t.Run("sec/170 scale the active revision first", func(t *testing.T) {
-		w := serving(t)
+		w := stable(t)
 		w.services["other"] = &service{selector: map[string]string{"app": "other"}}
 		w.did = nil
 		w.respec(func(s *v1alpha1.ReleaseSpec) {
@@ -393,7 +394,7 @@ func TestUnapprovedSpecComesLast(t *testing.T) {
 func TestPreviewsOfActiveServices(t *testing.T) {
 	for name, preview := range map[string]string{"the preview of an active Service": "shop-preview", "sec/167 an active Service": "shop"} {
 		t.Run(name, func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.services["other"] = &service{}
 			w.did = nil
 			w.respec(func(s *v1alpha1.ReleaseSpec) {
@@ -411,7 +412,7 @@ func TestPreviewsOfActiveServices(t *testing.T) {
 func TestServiceIsListedFirst(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"sec/69 it is not taken over": func(t *testing.T) {
-			w := newWorld(t, func(w *world) { w.unlisted = true })
+			w := newModel(t, func(w *model) { w.unlisted = true })
 			w.run()
 			w.approve("bob")
 			w.run()
@@ -423,14 +424,14 @@ func TestServiceIsListedFirst(t *testing.T) {
 			w.wants(v1alpha1.PhaseObserving)
 		},
 		"it is not made": func(t *testing.T) {
-			w := newWorld(t, withPorts, func(w *world) { w.unlisted = true })
+			w := newModel(t, withPorts, func(w *model) { w.unlisted = true })
 			w.run()
 			if w.services["shop"] != nil {
 				t.Error("Service shop is made")
 			}
 		},
 		"sec/69 a next content waits": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.unlisted = true
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Template = template("v2") })
 			w.run()
@@ -442,7 +443,7 @@ func TestServiceIsListedFirst(t *testing.T) {
 			w.wants(v1alpha1.PhaseObserving)
 		},
 		"the namespace has too many": func(t *testing.T) {
-			w := newWorld(t, func(w *world) { w.unlisted, w.full = true, true })
+			w := newModel(t, func(w *model) { w.unlisted, w.full = true, true })
 			w.run()
 			w.wantsCondition(v1alpha1.ConditionStalled, metav1.ConditionTrue, v1alpha1.ReasonNamespaceFull)
 		},

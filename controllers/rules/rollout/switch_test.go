@@ -13,6 +13,8 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
@@ -22,26 +24,26 @@ import (
 func TestCallingOff(t *testing.T) {
 	// Each change comes after the decision was recorded and before any write.
 	for name, tc := range map[string]struct {
-		change func(*world)
+		change func(*model)
 		again  bool
 	}{
-		"nothing changed":                  {func(*world) {}, true},
-		"a policy changed":                 {func(w *world) { w.policies[0].ValidFor *= 2 }, false},
-		"all policies went":                {func(w *world) { w.policies = nil }, false},
-		"the ports changed":                {func(w *world) { w.services["shop"].ports[0].Port = 81 }, false},
-		"the spec changed":                 {func(w *world) { w.edit("v3") }, false},
-		"it was paused":                    {func(w *world) { w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true }) }, false},
-		"the gate is frozen":               {func(w *world) { w.frozen = "a guard is gone" }, false},
-		"the gate is untested":             {func(w *world) { w.untested = true }, false},
-		"somebody vetoed":                  {func(w *world) { w.reject("carol") }, false},
-		"the approval was taken":           {func(w *world) { w.withdraw("bob") }, false},
-		"the approval expired":             {func(w *world) { w.now = w.now.Add(25 * time.Hour) }, false},
-		"the candidate lost all Pods":      {func(w *world) { w.colors[green].missing = 3 }, false},
-		"sec/216 the candidate lost a Pod": {func(w *world) { w.colors[green].missing = 1 }, false},
-		"the candidate was deleted":        {func(w *world) { w.colors[green] = &color{} }, true},
-		"the candidate was changed":        {func(w *world) { w.colors[green].template = template("evil") }, true},
-		"the candidate is not known":       {func(w *world) { w.rel.Status.Candidate = nil }, false},
-		"other content is approved": {func(w *world) {
+		"nothing changed":                  {func(*model) {}, true},
+		"a policy changed":                 {func(w *model) { w.policies[0].ValidFor *= 2 }, false},
+		"all policies went":                {func(w *model) { w.policies = nil }, false},
+		"the ports changed":                {func(w *model) { w.services["shop"].ports[0].Port = 81 }, false},
+		"the spec changed":                 {func(w *model) { w.edit("v3") }, false},
+		"it was paused":                    {func(w *model) { w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true }) }, false},
+		"the gate is frozen":               {func(w *model) { w.frozen = "a guard is gone" }, false},
+		"the gate is untested":             {func(w *model) { w.untested = true }, false},
+		"somebody vetoed":                  {func(w *model) { w.reject("carol") }, false},
+		"the approval was taken":           {func(w *model) { w.withdraw("bob") }, false},
+		"the approval expired":             {func(w *model) { w.now = w.now.Add(25 * time.Hour) }, false},
+		"the candidate lost all Pods":      {func(w *model) { w.colors[green].missing = 3 }, false},
+		"sec/216 the candidate lost a Pod": {func(w *model) { w.colors[green].missing = 1 }, false},
+		"the candidate was deleted":        {func(w *model) { w.colors[green] = &color{} }, true},
+		"the candidate was changed":        {func(w *model) { w.colors[green].template = template("evil") }, true},
+		"the candidate is not known":       {func(w *model) { w.rel.Status.Candidate = nil }, false},
+		"other content is approved": {func(w *model) {
 			w.rel.Status.Candidate.Digest = "sha256:other"
 			w.approve("bob")
 		}, false},
@@ -106,7 +108,7 @@ func TestCallingOff(t *testing.T) {
 			}
 		},
 		"the first release": func(t *testing.T) {
-			w := newWorld(t, withTwoServices)
+			w := newModel(t, withTwoServices)
 			w.run()
 			w.approve("bob")
 			w.writes = 0
@@ -180,7 +182,7 @@ func TestCallingOff(t *testing.T) {
 func TestRepair(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"D05 a key of the selector is removed": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.touch(&w.services["shop"].version, func() { w.services["shop"].selector = map[string]string{v1alpha1.ReleaseLabel: "shop"} })
 			w.run()
 			w.wantsTraffic(blue)
@@ -189,7 +191,7 @@ func TestRepair(t *testing.T) {
 			w.wants(v1alpha1.PhaseStable)
 		},
 		"D05 a selector led to the candidate is no approval": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			w.touch(&w.services["shop"].version, func() { w.services["shop"].selector = ours("green") })
@@ -198,7 +200,7 @@ func TestRepair(t *testing.T) {
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
 		"D13 a Service that is made anew with the selector of its manifest": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			w.addService("shop").selector = map[string]string{"app": "shop"}
@@ -209,7 +211,7 @@ func TestRepair(t *testing.T) {
 			}
 		},
 		"D13 a Service that is deleted and made anew": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			delete(w.services, "shop")
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonServiceMissing, "Create it")
@@ -222,7 +224,7 @@ func TestRepair(t *testing.T) {
 			}
 		},
 		"a Service deleted while endpoints follow settles nothing": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			w.approve("bob")
@@ -240,7 +242,7 @@ func TestRepair(t *testing.T) {
 			w.wants(v1alpha1.PhaseObserving)
 		},
 		"an epoch that was taken off": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.touch(&w.services["shop"].version, func() { w.services["shop"].epoch = 0 })
 			w.run()
 			if e := w.services["shop"].epoch; e != 2 {
@@ -248,7 +250,7 @@ func TestRepair(t *testing.T) {
 			}
 		},
 		"an epoch that is larger than any of ours": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.touch(&w.services["shop"].version, func() { w.services["shop"].epoch, w.services["shop"].selector = 57, nil })
 			w.run()
 			w.wantsTraffic(blue)
@@ -257,7 +259,7 @@ func TestRepair(t *testing.T) {
 			}
 		},
 		"sec/49 D23 somebody who keeps changing it is named, and the release is frozen": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			revert := func() {
 				w.touch(&w.services["shop"].version, func() { w.services["shop"].selector = map[string]string{"app": "shop"} })
 				w.run()
@@ -280,7 +282,7 @@ func TestRepair(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"a Service that was only added to the spec is not led along": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			withTwoServices(w)
 			w.rel.Generation++
 			w.run()
@@ -295,7 +297,7 @@ func TestRepair(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"a label that was taken off": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.touch(&w.services["shop"].version, func() { w.services["shop"].owner = "" })
 			w.run()
 			w.wantsActions("Shift blue epoch 2")
@@ -304,14 +306,14 @@ func TestRepair(t *testing.T) {
 			}
 		},
 		"a paused Release repairs": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true })
 			w.services["shop"].selector = nil
 			w.run()
 			w.wantsTraffic(blue)
 		},
 		"the history is bounded": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			for range 12 {
 				w.services["shop"].selector = nil
 				w.run()
@@ -326,7 +328,7 @@ func TestRepair(t *testing.T) {
 
 // An operator that was started anew promotes only after it has tested the gate.
 func TestUntested(t *testing.T) {
-	w := newWorld(t)
+	w := newModel(t)
 	w.untested = true
 	w.run()
 	w.approve("bob")
@@ -340,7 +342,7 @@ func TestUntested(t *testing.T) {
 // A Service taken out of the spec follows until it is deleted, and then the
 // Release goes on without it.
 func TestServiceTakenOut(t *testing.T) {
-	w := serving(t, withTwoServices)
+	w := stable(t, withTwoServices)
 	w.respec(func(s *v1alpha1.ReleaseSpec) { s.Services = s.Services[:1] })
 	w.run()
 	w.wantsDeletable() // nobody has agreed to that yet
@@ -360,8 +362,8 @@ func TestServiceTakenOut(t *testing.T) {
 
 // Only what the approved spec does not name is let go, and only while that serves.
 func TestServiceLetGo(t *testing.T) {
-	withoutAdmin := func(t *testing.T) *world {
-		w := serving(t, withTwoServices)
+	withoutAdmin := func(t *testing.T) *model {
+		w := stable(t, withTwoServices)
 		w.respec(func(s *v1alpha1.ReleaseSpec) { s.Services = s.Services[:1] })
 		w.run()
 		w.approve("bob")
@@ -408,7 +410,7 @@ func TestServiceLetGo(t *testing.T) {
 			}
 		},
 		"one of the active revision is created again with the same ports": func(t *testing.T) {
-			w := serving(t, withTwoServices)
+			w := stable(t, withTwoServices)
 			delete(w.services, "admin")
 			w.run()
 			w.addService("admin")
@@ -416,7 +418,7 @@ func TestServiceLetGo(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"one of the active revision is created again with other ports": func(t *testing.T) {
-			w := serving(t, withTwoServices)
+			w := stable(t, withTwoServices)
 			w.pass(600 * time.Second)
 			delete(w.services, "admin")
 			w.run()
@@ -458,7 +460,7 @@ func TestServiceLetGo(t *testing.T) {
 			w.wantsDeletable()
 		},
 		"sec/189 a rollback is no approval to delete a Service": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			spec := *w.rel.Spec.DeepCopy()
 			w.addService("admin")
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Services = append(s.Services, v1alpha1.ServiceRef{Name: "admin"}) })
@@ -492,7 +494,7 @@ func TestServiceLetGo(t *testing.T) {
 					}
 				}
 			}
-			w := newWorld(t)
+			w := newModel(t)
 			for i, set := range []string{"a", "b", "c"} {
 				w.respec(names(set))
 				for _, ref := range w.rel.Spec.Services {
@@ -515,11 +517,11 @@ func TestServiceLetGo(t *testing.T) {
 			w.wantsReady(metav1.ConditionFalse, v1alpha1.ReasonRolledBack)
 		},
 		"somebody marked it before it was claimed": func(t *testing.T) {
-			w := serving(t, func(w *world) { w.services["shop"].deletable = true })
+			w := stable(t, func(w *model) { w.services["shop"].deletable = true })
 			w.wantsDeletable()
 		},
 		"nobody's": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.services["shop"].owner = "other"
 			w.services["shop"].deletable = true
 			w.run()
@@ -528,7 +530,7 @@ func TestServiceLetGo(t *testing.T) {
 	})
 }
 
-func (w *world) wantsDeletable(want ...string) {
+func (w *model) wantsDeletable(want ...string) {
 	w.t.Helper()
 	var got []string
 	for _, name := range slices.Sorted(maps.Keys(w.services)) {
@@ -544,11 +546,11 @@ func (w *world) wantsDeletable(want ...string) {
 // Before anything is active, such a Service is parked, and the color that it led
 // to is left alone until its endpoints can be known to be gone.
 func TestFirstSwitchThatCameThrough(t *testing.T) {
-	w := newWorld(t)
+	w := newModel(t)
 	w.run()
 	w.approve("bob")
 	d := rollout.Decide(w.snapshot())
-	late := d.Actions[len(d.Actions)-1].(rollout.ShiftTraffic)
+	late := d.Actions[len(d.Actions)-1].(effect.ShiftTraffic)
 	w.rel.Status = d.Status
 	w.edit("v2")
 	w.rel.Status = rollout.Decide(w.snapshot()).Status
@@ -570,7 +572,7 @@ func TestFirstSwitchThatCameThrough(t *testing.T) {
 func TestStrayPreview(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"another name": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Services[0].PreviewName = "next" })
 			w.run()
 			if w.services["shop-preview"] != nil || w.services["next"] == nil {
@@ -578,7 +580,7 @@ func TestStrayPreview(t *testing.T) {
 			}
 		},
 		"the Service was deleted": func(t *testing.T) {
-			w := serving(t, withTwoServices)
+			w := stable(t, withTwoServices)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Services = s.Services[:1] })
 			delete(w.services, "admin")
 			w.run()
@@ -589,15 +591,15 @@ func TestStrayPreview(t *testing.T) {
 			}
 		},
 		"somebody else's": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			s := w.snapshot()
-			s.UnusedPreviews = []rollout.Preview{{Name: "x", Exists: true, Foreign: true}}
+			s.UnusedPreviews = []world.Preview{{Name: "x", Exists: true, Foreign: true}}
 			if d := rollout.Decide(s); len(d.Actions) > 0 {
 				t.Errorf("it does %+v", d.Actions)
 			}
 		},
 		"with the Release": func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.addService("next").preview = true
 			now := metav1.NewTime(w.now)
 			w.rel.DeletionTimestamp = &now
@@ -612,7 +614,7 @@ func TestStrayPreview(t *testing.T) {
 // Two leaders: what the deposed one decided cannot be carried out late.
 func TestFenceIsWrittenBeforeAnythingElse(t *testing.T) {
 	w := decided(t)
-	late := w.last.Actions[len(w.last.Actions)-1].(rollout.ShiftTraffic)
+	late := w.last.Actions[len(w.last.Actions)-1].(effect.ShiftTraffic)
 	w.edit("v3")
 	w.run()
 	if w.carry(late) {
@@ -625,7 +627,7 @@ func TestFenceIsWrittenBeforeAnythingElse(t *testing.T) {
 // taken back and nobody else is blamed.
 func TestSwitchThatCameThrough(t *testing.T) {
 	w := decided(t)
-	late := w.last.Actions[len(w.last.Actions)-1].(rollout.ShiftTraffic)
+	late := w.last.Actions[len(w.last.Actions)-1].(effect.ShiftTraffic)
 	w.edit("v3")
 	w.rel.Status = rollout.Decide(w.snapshot()).Status
 	if sw := w.rel.Status.Switch; sw.CancelTime == nil || !w.carry(late) {

@@ -11,6 +11,8 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"pgregory.net/rapid"
 )
@@ -28,7 +30,7 @@ func totality(t *rapid.T) {
 		t.Fatalf("got %+v, then %+v", d, again)
 	}
 	for _, a := range d.Actions {
-		shift, is := a.(rollout.ShiftTraffic)
+		shift, is := a.(effect.ShiftTraffic)
 		if !is {
 			continue
 		}
@@ -153,28 +155,28 @@ func anySwitch(t *rapid.T) v1alpha1.SwitchStatus {
 	}
 }
 
-func anyWorkload(t *rapid.T) rollout.Workload {
-	return rollout.Workload{
+func anyWorkload(t *rapid.T) world.Workload {
+	return world.Workload{
 		Exists: rapid.Bool().Draw(t, "exists"), Foreign: rapid.Bool().Draw(t, "foreign"), Name: "w", ResourceVersion: anyText(t),
 		Revision: anyText(t), TemplateHash: anyText(t), Template: template("v1"), Replicas: int32(anyInt(t)),
 		Settled: rapid.Bool().Draw(t, "settled"), Total: int32(anyInt(t)), Updated: int32(anyInt(t)), Ready: int32(anyInt(t)), Available: int32(anyInt(t)),
-		Pods: anyOf(t, "pods", nil, []rollout.Pod{{Name: "p", IP: "10.0.0.1", Revision: "x", Ready: true}}),
+		Pods: anyOf(t, "pods", nil, []world.Pod{{Name: "p", IP: "10.0.0.1", Revision: "x", Ready: true}}),
 	}
 }
 
-func anyService(t *rapid.T, name string) rollout.Service {
-	return rollout.Service{
+func anyService(t *rapid.T, name string) world.Service {
+	return world.Service{
 		Name: name, Exists: rapid.Bool().Draw(t, "exists"), Owner: anyOf(t, "owner", "", "shop", "other"), Unsupported: anyOf(t, "unsupported", "", "", "x"),
 		ResourceVersion: anyText(t), Selector: anyOf(t, "selector", nil, ours("blue"), map[string]string{"app": "shop"}),
 		Listed: rapid.Bool().Draw(t, "listed"), Color: anyColor(t), Both: rapid.Bool().Draw(t, "both"), Unrouted: rapid.Bool().Draw(t, "parked"), Epoch: anyInt(t),
 		ForeignEndpoints: anyOf(t, "foreign endpoints", "", "", "endpointslice/x"),
-		Endpoints:        rollout.Endpoints{Blue: anyOf(t, "n", 0, 1), Green: anyOf(t, "n", 0, 1), Other: anyOf(t, "n", 0, 1)},
-		Preview:          rollout.Preview{Name: name + "-preview", Exists: rapid.Bool().Draw(t, "exists"), Foreign: rapid.Bool().Draw(t, "foreign"), Color: anyColor(t)},
+		Endpoints:        world.Endpoints{Blue: anyOf(t, "n", 0, 1), Green: anyOf(t, "n", 0, 1), Other: anyOf(t, "n", 0, 1)},
+		Preview:          world.Preview{Name: name + "-preview", Exists: rapid.Bool().Draw(t, "exists"), Foreign: rapid.Bool().Draw(t, "foreign"), Color: anyColor(t)},
 	}
 }
 
-func anySnapshot(t *rapid.T) rollout.World {
-	w := newWorld(t, withChecks, onCall)
+func anySnapshot(t *rapid.T) world.World {
+	w := newModel(t, withChecks, onCall)
 	rel := w.rel
 	rel.Status, rel.Spec.Services = anyStatus(t), anyRefs(t)
 	rel.Generation, rel.Spec.Paused = anyInt(t), rapid.Bool().Draw(t, "paused")
@@ -189,8 +191,8 @@ func anySnapshot(t *rapid.T) rollout.World {
 		withJob(w)
 		rel.Spec.Checks = w.rel.Spec.Checks
 	}
-	return rollout.World{
-		Jobs: anyOf(t, "jobs", nil, []rollout.Job{{
+	return world.World{
+		Jobs: anyOf(t, "jobs", nil, []world.Job{{
 			Name: "j", UID: anyText(t), Check: anyOf(t, "check", "e2e", "x"), Digest: anyText(t), Targets: anyOf(t, "targets", "", "p=10.0.0.1", "=,"),
 			Foreign: rapid.Bool().Draw(t, "foreign"), Leaving: rapid.Bool().Draw(t, "leaving"), Done: rapid.Bool().Draw(t, "done"), Succeeded: rapid.Bool().Draw(t, "succeeded"),
 		}}),
@@ -199,9 +201,9 @@ func anySnapshot(t *rapid.T) rollout.World {
 		BreakGlassRequests: anyOf(t, "breakGlassRequests", nil, []approval.BreakGlassRequest{{Slot: "s", Digest: anyText(t), Ticket: "t", Reason: "r", User: "erin", Groups: []string{"sre"}, At: start}}),
 		Reviews:            anyOf(t, "reviews", nil, []approval.BreakGlassReview{{Slot: "s", Digest: anyText(t), User: "bob"}}),
 		Votes:              anyOf(t, "votes", nil, []approval.Vote{{Slot: "s"}}),
-		Authors:            rollout.Authors{Names: anyOf(t, "authors", nil, []string{"dev"}), Known: rapid.Bool().Draw(t, "known")},
-		Blue:               anyWorkload(t), Green: anyWorkload(t), Gate: rollout.Gate{Intact: rapid.Bool().Draw(t, "intact"), Why: anyText(t)},
-		UnusedPreviews: anyOf(t, "strays", nil, []rollout.Preview{{Name: "x", Exists: true}}, []rollout.Preview{{Name: "x", Foreign: true}}),
-		Services:       anyOf(t, "services", nil, []rollout.Service{anyService(t, "shop")}, []rollout.Service{anyService(t, "shop"), anyService(t, "admin")}),
+		Authors:            world.Authors{Names: anyOf(t, "authors", nil, []string{"dev"}), Known: rapid.Bool().Draw(t, "known")},
+		Blue:               anyWorkload(t), Green: anyWorkload(t), Gate: world.Gate{Intact: rapid.Bool().Draw(t, "intact"), Why: anyText(t)},
+		UnusedPreviews: anyOf(t, "strays", nil, []world.Preview{{Name: "x", Exists: true}}, []world.Preview{{Name: "x", Foreign: true}}),
+		Services:       anyOf(t, "services", nil, []world.Service{anyService(t, "shop")}, []world.Service{anyService(t, "shop"), anyService(t, "admin")}),
 	}
 }

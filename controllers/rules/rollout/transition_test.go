@@ -15,6 +15,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
@@ -26,24 +27,24 @@ type transition struct {
 	// otherwise it takes effect at once, and nobody is asked.
 	content bool
 	// seen tells whether the changed world differs, but for what is on record.
-	seen func(*world) bool
+	seen func(*model) bool
 }
 
 // transitions has one for every field. A field without one fails the test.
 func transitions() map[string]transition {
-	active := func(is func(*v1alpha1.ActiveStatus) bool) func(*world) bool {
-		return func(w *world) bool { return is(w.rel.Status.Active) }
+	active := func(is func(*v1alpha1.ActiveStatus) bool) func(*model) bool {
+		return func(w *model) bool { return is(w.rel.Status.Active) }
 	}
 	released := active(func(a *v1alpha1.ActiveStatus) bool { return a.Sequence == 2 })
 	return map[string]transition{
-		"replicas":        {func(s *v1alpha1.ReleaseSpec) { s.Replicas = ptr(int32(5)) }, false, func(w *world) bool { return w.serves().replicas == 5 }},
-		"previewReplicas": {func(s *v1alpha1.ReleaseSpec) { s.PreviewReplicas = ptr(int32(1)) }, false, (*world).wouldPreview},
-		"template": {func(s *v1alpha1.ReleaseSpec) { s.Template = template("v2") }, true, func(w *world) bool {
+		"replicas":        {func(s *v1alpha1.ReleaseSpec) { s.Replicas = ptr(int32(5)) }, false, func(w *model) bool { return w.serves().replicas == 5 }},
+		"previewReplicas": {func(s *v1alpha1.ReleaseSpec) { s.PreviewReplicas = ptr(int32(1)) }, false, (*model).wouldPreview},
+		"template": {func(s *v1alpha1.ReleaseSpec) { s.Template = template("v2") }, true, func(w *model) bool {
 			return w.image(w.rel.Status.Active.Color) == "v2"
 		}},
 		"services": {func(s *v1alpha1.ReleaseSpec) {
 			s.Services = []v1alpha1.ServiceRef{{Name: "shop", PreviewName: "next", Ports: []v1alpha1.ServicePort{{Name: "http", Port: 80, TargetPort: &intstr.IntOrString{}}}}}
-		}, true, func(w *world) bool {
+		}, true, func(w *model) bool {
 			return w.services["next"] != nil && len(w.rel.Status.Active.Services[0].Ports) == 1
 		}},
 		"config": {func(s *v1alpha1.ReleaseSpec) { s.Config = &v1alpha1.ConfigSpec{Snapshot: ptr(false)} }, true, released},
@@ -52,7 +53,7 @@ func transitions() map[string]transition {
 		}, true, active(func(a *v1alpha1.ActiveStatus) bool { return len(a.AfterSwitch) == 1 })},
 		"disruptionBudget": {func(s *v1alpha1.ReleaseSpec) {
 			s.DisruptionBudget = &v1alpha1.DisruptionBudget{MaxUnavailable: ptr(intstr.FromInt32(2))}
-		}, false, func(w *world) bool { return w.budgetOfActive() == "2" }},
+		}, false, func(w *model) bool { return w.budgetOfActive() == "2" }},
 		"minReadySeconds":         {func(s *v1alpha1.ReleaseSpec) { s.MinReadySeconds = 7 }, true, released},
 		"observationSeconds":      {func(s *v1alpha1.ReleaseSpec) { s.ObservationSeconds = 7 }, true, active(func(a *v1alpha1.ActiveStatus) bool { return a.ObservationSeconds == 7 })},
 		"overlapSeconds":          {func(s *v1alpha1.ReleaseSpec) { s.OverlapSeconds = 7 }, true, active(func(a *v1alpha1.ActiveStatus) bool { return a.OverlapSeconds == 7 })},
@@ -65,42 +66,42 @@ func transitions() map[string]transition {
 		"adoptedDeploymentRef": {func(s *v1alpha1.ReleaseSpec) { s.AdoptedDeploymentRef = &v1alpha1.AdoptedDeploymentRef{Name: "legacy"} }, true, released},
 		"irreversible":         {func(s *v1alpha1.ReleaseSpec) { s.Irreversible = true }, true, active(func(a *v1alpha1.ActiveStatus) bool { return a.Irreversible })},
 		"deletionPolicy":       {func(s *v1alpha1.ReleaseSpec) { s.DeletionPolicy = v1alpha1.DeleteOnDeletion }, true, active(func(a *v1alpha1.ActiveStatus) bool { return a.DeletionPolicy == v1alpha1.DeleteOnDeletion })},
-		"revisionHistoryLimit": {func(s *v1alpha1.ReleaseSpec) { s.RevisionHistoryLimit = ptr(int32(0)) }, false, func(w *world) bool { return !w.wouldRecord() }},
-		"abortScaleDownDelaySeconds": {func(s *v1alpha1.ReleaseSpec) { s.AbortScaleDownDelaySeconds = ptr(int32(60)) }, false, func(w *world) bool {
+		"revisionHistoryLimit": {func(s *v1alpha1.ReleaseSpec) { s.RevisionHistoryLimit = ptr(int32(0)) }, false, func(w *model) bool { return !w.wouldRecord() }},
+		"abortScaleDownDelaySeconds": {func(s *v1alpha1.ReleaseSpec) { s.AbortScaleDownDelaySeconds = ptr(int32(60)) }, false, func(w *model) bool {
 			s := w.snapshot() // with an aborted candidate that still runs
 			idle := s.Release.Status.Active.Color.Other()
 			s.Revision, s.Blue, s.Green = "aborted", s.Workload(idle.Other()), s.Workload(idle.Other())
 			s.Release.Status.Candidate = &v1alpha1.CandidateStatus{Color: idle, Revision: "aborted", Halted: &v1alpha1.HaltedStatus{Time: metav1.NewTime(w.now)}}
 			return rollout.Decide(s).WakeAt.Equal(w.now.Add(time.Minute))
 		}},
-		"paused": {func(s *v1alpha1.ReleaseSpec) { s.Paused = true }, false, func(w *world) bool { return w.condition(v1alpha1.ConditionPaused).Status == "True" }},
+		"paused": {func(s *v1alpha1.ReleaseSpec) { s.Paused = true }, false, func(w *model) bool { return w.condition(v1alpha1.ConditionPaused).Status == "True" }},
 	}
 }
 
 // wouldPreview tells whether other content would be prepared with one Pod.
-func (w *world) wouldPreview() bool {
+func (w *model) wouldPreview() bool {
 	s := w.snapshot()
 	s.Revision, s.SpecRevision = "other", "other"
-	return slices.ContainsFunc(rollout.Decide(s).Actions, func(a rollout.Action) bool {
-		m, is := a.(rollout.ApplyDeployment)
+	return slices.ContainsFunc(rollout.Decide(s).Actions, func(a effect.Action) bool {
+		m, is := a.(effect.ApplyDeployment)
 		return is && m.Replicas == 1
 	})
 }
 
 // wouldRecord reports whether a new active revision would be recorded.
-func (w *world) wouldRecord() bool {
+func (w *model) wouldRecord() bool {
 	s := w.snapshot()
 	s.Release.Status.Revisions = nil
-	return slices.ContainsFunc(rollout.Decide(s).Actions, func(a rollout.Action) bool {
-		_, is := a.(rollout.CreateRecord)
+	return slices.ContainsFunc(rollout.Decide(s).Actions, func(a effect.Action) bool {
+		_, is := a.(effect.CreateRecord)
 		return is
 	})
 }
 
 // serves is the color that does.
-func (w *world) serves() *color { return w.colors[w.rel.Status.Active.Color] }
+func (w *model) serves() *color { return w.colors[w.rel.Status.Active.Color] }
 
-func (w *world) budgetOfActive() string {
+func (w *model) budgetOfActive() string {
 	return w.workload(w.rel.Status.Active.Color).Budget.MaxUnavailable
 }
 
@@ -125,7 +126,7 @@ func TestTransitions(t *testing.T) {
 	}
 	for name, tr := range all {
 		t.Run(name, func(t *testing.T) {
-			w := serving(t)
+			w := stable(t)
 			w.pass(2 * time.Hour)
 			before, spec := w.picture(), *w.rel.Spec.DeepCopy()
 			w.become(tr, func(s *v1alpha1.ReleaseSpec) { tr.change(s) })
@@ -144,7 +145,7 @@ func TestTransitions(t *testing.T) {
 }
 
 // become brings a change to its end, with everybody's good will.
-func (w *world) become(tr transition, change func(*v1alpha1.ReleaseSpec)) {
+func (w *model) become(tr transition, change func(*v1alpha1.ReleaseSpec)) {
 	w.t.Helper()
 	epoch := w.rel.Status.Epoch
 	w.respec(change)
@@ -165,7 +166,7 @@ func (w *world) become(tr transition, change func(*v1alpha1.ReleaseSpec)) {
 
 // picture is what serves and what there is, without the names of the colors and
 // what counts up.
-func (w *world) picture() string {
+func (w *model) picture() string {
 	a, out := w.rel.Status.Active, &strings.Builder{}
 	content := a.Content
 	content.Color, content.Digest, content.Sequence = "", "", 0

@@ -11,7 +11,7 @@ import (
 
 	cloudevents "github.com/cloudevents/sdk-go/v2/event"
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 )
 
 // typePrefix is the first part of the type of each CloudEvent. The reason follows.
@@ -38,10 +38,10 @@ type data struct {
 // of the Release, so receivers can ignore a repeated notification.
 //
 //guard:notify
-func (s *Sender) compose(rel *v1alpha1.Release, n rollout.Notice) (message, error) {
+func (s *Sender) compose(rel *v1alpha1.Release, n effect.Notice) (message, error) {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%s\x00%s\x00%s\x00%s", s.options.Cluster, rel.UID, rel.ResourceVersion, n.Reason, n.Message))
 	m := message{id: hex.EncodeToString(sum[:16]), about: append(rel.LogValues(), "reason", n.Reason), since: s.options.Now()}
-	explained, _ := rollout.Explain(n.Reason)
+	explained, _ := effect.Explain(n.Reason)
 	digest := rel.Status.NewestDigest()
 	e := cloudevents.New()
 	e.SetID(m.id)

@@ -29,7 +29,7 @@ import (
 
 	"github.com/cenkalti/backoff/v5"
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/go-logr/logr"
 )
 
@@ -95,7 +95,7 @@ func New(o Options) (*Sender, error) {
 		return nil, fmt.Errorf("--notify-key-file: %w", err)
 	}
 	for _, reason := range o.Reasons {
-		if _, known := rollout.Explain(reason); !known {
+		if _, known := effect.Explain(reason); !known {
 			return nil, fmt.Errorf("--notify-reasons: unknown event %q; docs/observability.md lists all events", reason)
 		}
 	}
@@ -125,7 +125,7 @@ func New(o Options) (*Sender, error) {
 }
 
 // Notify adds a notification to the queue, and returns immediately.
-func (s *Sender) Notify(rel *v1alpha1.Release, n rollout.Notice) {
+func (s *Sender) Notify(rel *v1alpha1.Release, n effect.Notice) {
 	if len(s.options.Reasons) > 0 && !slices.Contains(s.options.Reasons, n.Reason) {
 		return
 	}

@@ -23,7 +23,7 @@ import (
 	"github.com/cenkalti/backoff/v5"
 	cloudevents "github.com/cloudevents/sdk-go/v2/event"
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/go-logr/logr"
 	"github.com/go-logr/logr/funcr"
 	"github.com/prometheus/client_golang/prometheus"
@@ -139,7 +139,7 @@ func shop(version string) *v1alpha1.Release {
 	}
 }
 
-var rolledBack = rollout.Notice{Warning: true, Reason: rollout.NoticeRolledBack, Message: "blue serves again"}
+var rolledBack = effect.Notice{Warning: true, Reason: effect.NoticeRolledBack, Message: "blue serves again"}
 
 func value(t *testing.T, m prometheus.Metric) float64 {
 	t.Helper()
@@ -230,7 +230,7 @@ func TestSignature(t *testing.T) {
 // differ.
 func TestIDs(t *testing.T) {
 	s := sender(t, "http://127.0.0.1:1")
-	of := func(version string, n rollout.Notice) string {
+	of := func(version string, n effect.Notice) string {
 		m, err := s.compose(shop(version), n)
 		if err != nil {
 			t.Fatal(err)
@@ -464,8 +464,8 @@ func TestNotifyWaitsForNobody(t *testing.T) {
 }
 
 func TestReasons(t *testing.T) {
-	s := sender(t, "http://127.0.0.1:1", func(o *Options) { o.Reasons = []string{rollout.NoticeRolledBack} })
-	s.Notify(shop("7"), rollout.Notice{Reason: rollout.NoticeReleaseFinished, Message: "x"})
+	s := sender(t, "http://127.0.0.1:1", func(o *Options) { o.Reasons = []string{effect.NoticeRolledBack} })
+	s.Notify(shop("7"), effect.Notice{Reason: effect.NoticeReleaseFinished, Message: "x"})
 	s.Notify(shop("7"), rolledBack)
 	if len(s.queue) != 1 {
 		t.Errorf("%d wait", len(s.queue))

@@ -10,22 +10,22 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/admission/keys"
 	"github.com/countersign/countersign/controllers/admission/selftest"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 )
 
 func eventTables() string {
 	var w strings.Builder
 	for _, part := range []struct {
 		title  string
-		events []rollout.Explanation
+		events []effect.Explanation
 	}{
-		{"Events of a Release", rollout.Catalogue()},
+		{"Events of a Release", effect.Events()},
 		{"Events of the approval gate, in namespace `" + v1alpha1.ProbeNamespace + "`", selftest.Events()},
 		{"Events of the receipt keys, in the namespace of the operator", keys.Events()},
 	} {
 		fmt.Fprintf(&w, "\n### %s\n\n| reason | meaning | what to do |\n|---|---|---|\n", part.title)
 		for _, e := range part.events {
-			if rollout.Routine(e.Reason) {
+			if effect.Routine(e.Reason) {
 				e.Means += " Unless it is a Warning, only the log and the notifications have this event."
 			}
 			fmt.Fprintf(&w, "| `%s` | %s | %s |\n", e.Reason, e.Means, e.Next)

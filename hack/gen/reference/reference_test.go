@@ -13,7 +13,7 @@ import (
 	"github.com/countersign/countersign/controllers/admission/keys"
 	"github.com/countersign/countersign/controllers/admission/selftest"
 	"github.com/countersign/countersign/controllers/admission/webhook"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/telemetry"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
@@ -60,7 +60,7 @@ func TestMetricsAreInOrder(t *testing.T) {
 
 // TestEventsAreExplained checks that the pages explain all events of the self-test and of the keys.
 func TestEventsAreExplained(t *testing.T) {
-	for file, events := range map[string][]rollout.Explanation{
+	for file, events := range map[string][]effect.Explanation{
 		"../../../controllers/admission/selftest/events.go": selftest.Events(), "../../../controllers/admission/keys/events.go": keys.Events(),
 	} {
 		source, err := os.ReadFile(file)

@@ -28,7 +28,7 @@ func TestPipelineIsAProgram(t *testing.T) {
 		s.mustVote(t, "bob", digest)
 		s.await(t, "both votes count", func(r *v1alpha1.Release) bool { return len(r.Status.Votes) == 2 })
 		s.awaitApproved(t, v1alpha1.ReasonAwaitingApproval, "a change has an unknown author")
-		if got := s.release(t).Status.Candidate.UnknownAuthorOf; got != "this release through "+pipelineName {
+		if got := s.release(t).Status.Candidate.UnknownAuthor; !got.Is(v1alpha1.CauseProgram) || got.Name != pipelineName {
 			t.Errorf("approvers read that it is unknown who changed %q", got)
 		}
 	})

@@ -1,0 +1,116 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package candidate
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+)
+
+// addConfigAuthors adds the people who changed the ConfigMaps and Secrets, and says if it is unknown who
+// changed them or the adopted Deployment. If the status cannot hold
+// all of them, the author counts as unknown, so that nobody can stop the candidate with many accounts.
+// earlier has the objects of a candidate that this decision replaces.
+//
+//guard:i6
+func (c *State) addConfigAuthors(earlier ...v1alpha1.ConfigCopy) {
+	recorded := c.Status.UnknownAuthor
+	authors, unknown := c.configAuthors(c.serving.Active)
+	if !c.addAuthors(authors) {
+		unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseTooManyAuthors}
+	}
+	if active := c.serving.Active; active != nil {
+		unknown = cmp.Or(c.addResetAuthors(active.Config, earlier), unknown)
+	}
+	switch adopted, first := c.serving.Adopted, c.serving.Active == nil; {
+	case first && adopted != nil && adopted.Changed:
+		unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseAdoptedChanged, Name: adopted.Name}
+	case first && recorded.Is(v1alpha1.CauseAdoptedChanged), // somebody may remove the reference and add it again
+		recorded.Is(v1alpha1.CauseReverted): // only the status remembers this change
+		unknown = recorded
+	}
+	c.Status.UnknownAuthor = cmp.Or(unknown, approval.ChangedByProgram(c.People, c.Status.Authors))
+}
+
+// configAuthors returns who changed the ConfigMaps and Secrets since the active revision. If an author
+// is unknown, unknown names the object. Data that the active revision already uses was approved with
+// that revision.
+//
+//guard:i6
+func (c *State) configAuthors(active *v1alpha1.ActiveStatus) (authors []string, unknown *v1alpha1.UnknownAuthor) {
+	if live := c.Config.Live; len(live) > 0 {
+		unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseNotCopied, Kind: live[0].Kind, Name: live[0].Name}
+	}
+	for _, check := range c.ChangedConfig(active) {
+		names, known := configcopy.AuthorsSince(c.Config.Changes[check.ConfigRef], check.Was)
+		authors = append(authors, names...)
+		if !known && unknown == nil {
+			unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseChanged, Kind: check.Kind, Name: check.Name}
+			if check.Absent {
+				unknown.Cause = v1alpha1.CauseMissing
+			}
+		}
+	}
+	return authors, unknown
+}
+
+// addResetAuthors adds the people who reset ConfigMaps and Secrets of an earlier candidate to the data of the active
+// revision. That changes the candidate and ends its vetoes, although configAuthors sees no difference.
+// It names an object whose author is unknown, or does not fit into the status.
+//
+//guard:i6
+func (c *State) addResetAuthors(active, earlier []v1alpha1.ConfigCopy) (unknown *v1alpha1.UnknownAuthor) {
+	for _, was := range earlier {
+		reset := func(now v1alpha1.ConfigCopy) bool {
+			return now.Kind == was.Kind && now.Name == was.Name && now != was && slices.Contains(active, now)
+		}
+		if slices.ContainsFunc(c.Config.Wanted, reset) {
+			names, known := configcopy.AuthorsSince(c.Config.Changes[v1alpha1.ConfigRef{Kind: was.Kind, Name: was.Name}], was.Hash)
+			if fits := c.addAuthors(names); !fits || !known {
+				unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseReverted, Kind: was.Kind, Name: was.Name}
+			}
+		}
+	}
+	return unknown
+}
+
+// addAuthors adds authors to the candidate if the status can hold all of them.
+//
+//guard:i6
+func (c *State) addAuthors(names []string) (fits bool) {
+	all := union(c.Status.Authors, names)
+	if len(all) > authorLimit {
+		return false
+	}
+	c.Status.Authors = all
+	return true
+}
+
+// authorLimit is how many authors the status can hold.
+const authorLimit = 64
+
+// allAuthors is the sorted union of both. If there are too many, an empty name replaces the
+// rest. It makes the authors unknown, so that none of them can approve.
+func allAuthors(a, b []string) []string {
+	all := union(a, b)
+	if len(all) > authorLimit {
+		all = union(all[:authorLimit-1], []string{""})
+	}
+	return all
+}
+
+// union returns the names of both, sorted and without duplicates.
+func union(a, b []string) []string {
+	out := slices.Concat(a, b)
+	slices.Sort(out)
+	out = slices.Compact(out)
+	if len(out) == 0 {
+		return nil
+	}
+	return out
+}

@@ -1,0 +1,552 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package candidate is the stage for the newest revision of the spec, until it is promoted. It only changes the
+// idle color, and takes one step in each decision:
+//
+//	pick -> deploy -> compute the digest -> test -> (people approve) -> grow to its full size
+//	                                         +-> halt
+package candidate
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/fault"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/rollout/serving"
+	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+)
+
+// State is the state of the newest revision of the spec, until it is promoted.
+type State struct {
+	effect.Stage
+	// Status is nil if there is no candidate.
+	Status     *v1alpha1.CandidateStatus
+	sequence   int64
+	RolledBack *v1alpha1.RolledBackStatus
+	// Checks are the results before the switch.
+	Checks checklist.List
+	// BlockedRequests are the requests of people that the operator cannot carry out. Unlike alarms, they do not stop the candidate.
+	BlockedRequests []fault.Fault
+
+	traffic traffic.Flow
+	serving serving.State
+	// invalid is true if the inspection has found a fault.
+	invalid bool
+	// replaces is true when this decision replaces the Deployment of the previous revision.
+	replaces bool
+}
+
+// Recorded returns the state that the status records.
+func Recorded(flow traffic.Flow, active serving.State) State {
+	c := State{Stage: effect.Stage{World: flow.World}, traffic: flow, serving: active}
+	st := &c.Release.Status
+	c.Status, c.sequence, c.RolledBack, c.Checks = st.Candidate, st.Sequence, st.RolledBack.DeepCopy(), checklist.Of(st, v1alpha1.StageBeforeSwitch)
+	c.unshare()
+	return c
+}
+
+// Fill sets the fields of the status that this stage owns.
+func (c *State) Fill(st *v1alpha1.ReleaseStatus) {
+	st.Candidate, st.Sequence, st.RolledBack = c.Status, c.sequence, c.RolledBack
+}
+
+// unshare copies what the later calls change, so that the change does not show in an earlier value.
+func (c *State) unshare() { c.Status, c.Checks = c.Status.DeepCopy(), slices.Clone(c.Checks) }
+
+// Slot returns how the candidate uses the idle color.
+func (c *State) Slot() effect.Slot {
+	slot := effect.Slot{Idle: c.Idle(), Workable: c.Workable(), Replaces: c.replaces, StoppedSince: c.stoppedSince()}
+	if c.Status != nil {
+		slot.Candidate = c.Status.Color
+	}
+	return slot
+}
+
+// Advance takes the next step for the newest revision of the spec. faults are those of the inspection.
+func Advance(faults []fault.Fault, flow traffic.Flow, active serving.State) State {
+	c := Recorded(flow, active)
+	c.invalid = len(faults) > 0
+	c.afterSwitch()
+	c.pick()
+	c.abort()
+	c.retry()
+	c.undo()
+	c.followVeto()
+	c.prepare()
+	if c.Collecting() {
+		c.WakeBy(c.Status.StartTime.Add(collectFor))
+	}
+	if c.RolledBack.Undoable(c.Now) {
+		c.WakeBy(c.RolledBack.UndoDeadline.Time)
+	}
+	return c
+}
+
+// afterSwitch ends a candidate that was promoted, and halts one that was rolled back.
+func (c *State) afterSwitch() {
+	sw := c.traffic.Landed
+	if sw == nil {
+		return
+	}
+	switch failed := c.serving.Failed; {
+	case sw.Reason.Promotes():
+		c.RolledBack = nil
+		if c.Status != nil && c.Status.Digest == sw.To.Digest {
+			c.Status = nil
+		}
+	case failed != nil:
+		c.recordRollback(failed)
+		c.haltFailed(failed, sw.Message)
+	case sw.Reason == v1alpha1.SwitchRollback && c.Status != nil:
+		c.halt(v1alpha1.ReasonRolledBack, text.Sentences(sw.Message, tryAgain)) // the promotion did not finish
+	}
+}
+
+// haltFailed turns the failed revision into a halted candidate. If the spec has a newer revision,
+// the authors of the failed one become authors of that, because it contains their changes.
+func (c *State) haltFailed(failed *v1alpha1.ActiveStatus, why string) {
+	if c.Status == nil && failed.Revision == c.Revision {
+		c.Status = &v1alpha1.CandidateStatus{
+			Color: failed.Color, Digest: failed.Digest, Revision: failed.Revision, TemplateHash: failed.TemplateHash,
+			SpecRevision: failed.SpecRevision, Config: failed.Config, Images: failed.Images,
+			Sequence: failed.Sequence, ObservedGeneration: c.Release.Generation, Authors: failed.Authors, StartTime: failed.StartTime,
+		}
+		next := tryAgain
+		if c.RolledBack.Undoable(c.Now) {
+			next += ". If the rollback was a mistake, a person can undo it within 24 hours: " + c.UndoCommand(c.RolledBack)
+		}
+		c.halt(v1alpha1.ReasonRolledBack, text.Sentences(text.Clip(why, 600), next))
+		return
+	}
+	if c.Status == nil {
+		c.Status = c.fresh(failed.Color)
+	}
+	c.Status.Color = failed.Color
+	c.Status.Authors = allAuthors(c.Status.Authors, failed.Authors)
+}
+
+// pick makes the newest revision of the spec the candidate, and computes its digest from the
+// Deployment in its color.
+//
+//guard:i1
+func (c *State) pick() {
+	if c.Status != nil && c.Authors.Known {
+		c.Status.Authors = allAuthors(c.Status.Authors, c.Authors.Names) // also while the spec has faults
+	}
+	if c.traffic.Busy() || len(c.Problems) > 0 || len(c.Config.Missing) > 0 {
+		return
+	}
+	if a := c.serving.Active; a != nil && a.Revision == c.Revision {
+		c.Status = nil
+		return
+	}
+	if c.Collecting() && c.Status.Revision != c.Revision {
+		c.sequence-- // no digest has this number yet
+		c.supersede()
+		if warning := c.IrreversibleWarning(); warning != "" {
+			c.Note(false, effect.NoticeCandidateDetected, warning)
+		}
+		return
+	}
+	if first := c.Status == nil; first || c.Status.Revision != c.Revision {
+		c.supersede()
+		c.Note(false, effect.NoticeCandidateDetected, text.Sentences(fmt.Sprintf("The operator prepares revision %d in %s", c.Status.Sequence, c.Status.Color), c.IrreversibleWarning()))
+		if first && !c.PostponedSince.IsZero() { // a postponed decision has found it before
+			c.Status.StartTime = *world.WholeSeconds(c.PostponedSince)
+			c.refreshDigest()
+		}
+		return
+	}
+	c.Status.Color = c.Idle()
+	c.addConfigAuthors()
+	c.refreshDigest()
+}
+
+// collectFor is how long a candidate waits for more changes. Its start is recorded in whole seconds, so
+// it waits at least one second.
+const collectFor = 2 * time.Second
+
+// Collecting reports whether the candidate still waits for more changes, because so far only ConfigMaps or Secrets
+// have changed. One kubectl apply writes them and then the Release, and that should make one revision.
+//
+//guard:i1
+func (c *State) Collecting() bool {
+	st, a := c.Status, c.serving.Active
+	return st != nil && st.Digest == "" && st.Halted == nil && a != nil && st.SpecRevision == a.SpecRevision && !c.Passed(st.StartTime.Add(collectFor))
+}
+
+// Idle is the color for the next candidate.
+func (c *State) Idle() v1alpha1.Color { return c.IdleColor(c.serving.Active, c.Status) }
+
+func (c *State) fresh(color v1alpha1.Color) *v1alpha1.CandidateStatus {
+	c.sequence++
+	next := &v1alpha1.CandidateStatus{
+		Color: color, Revision: c.Revision, SpecRevision: c.SpecRevision, Sequence: c.sequence,
+		Config:             slices.Clone(c.Config.Wanted),
+		ObservedGeneration: c.Release.Generation, StartTime: c.Time(),
+	}
+	if c.Authors.Known {
+		next.Authors = allAuthors(nil, c.Authors.Names)
+	}
+	return next
+}
+
+// supersede replaces a candidate that was not promoted, if there is one. Its authors are authors of the next
+// candidate as well, because that contains their changes. addConfigAuthors decides whether an unknown author stays.
+func (c *State) supersede() {
+	next := c.fresh(c.Idle())
+	var earlier []v1alpha1.ConfigCopy
+	if c.Status != nil {
+		next.Authors = allAuthors(next.Authors, c.Status.Authors)
+		next.UnknownAuthor, earlier = c.Status.UnknownAuthor, c.Status.Config
+	}
+	c.Status = next
+	c.addConfigAuthors(earlier...)
+}
+
+// Deployed reports whether a Deployment has the template of the candidate, unchanged since
+// the digest was computed. Each revision counts its own restarts, so a candidate has none.
+//
+//guard:i2
+func Deployed(c *v1alpha1.CandidateStatus, w world.Workload) bool {
+	return w.Exists && !w.Foreign && w.Revision == c.Revision && w.Restarts == 0 &&
+		(c.TemplateHash == "" || c.TemplateHash == w.TemplateHash)
+}
+
+// Workable reports whether the operator may change the idle color for the candidate.
+//
+//guard:i2
+func (c *State) Workable() bool {
+	return c.MayContinue() && !c.traffic.Busy() && c.traffic.Fenced() && !c.serving.KeepsPrevious() &&
+		!c.traffic.LateSwitch() && c.serving.Restoring == nil && !c.traffic.Reachable(c.Status.Color)
+}
+
+// MayContinue reports whether there is a candidate that is not halted, vetoed, paused or blocked.
+//
+//guard:i2
+func (c *State) MayContinue() bool {
+	return c.Status != nil && c.Status.Halted == nil && c.Status.VetoTime == nil && !c.Spec().Paused && !c.blocked()
+}
+
+// blocked reports whether people have to fix something before the candidate can continue.
+func (c *State) blocked() bool {
+	return c.invalid || len(c.serving.Blockers)+len(c.traffic.Blockers)+len(c.Blockers) > 0
+}
+
+// abort halts the candidate on request. It does not touch the active revision: a switch that has
+// begun is canceled or rolled back.
+//
+//guard:i1
+func (c *State) abort() {
+	if c.Status == nil || c.Status.Halted != nil || c.traffic.Busy() {
+		return
+	}
+	if by := c.RequesterOf(c.Status, v1alpha1.AbortAnnotation); by != "" {
+		c.halt(v1alpha1.ReasonAborted, text.Sentences(by+" aborted the release", c.howToRetry()))
+	}
+}
+
+// retry makes a new candidate of a halted revision that never had traffic. It needs new votes,
+// because the approvers did not know that the revision would fail. It waits until a veto is withdrawn.
+//
+//guard:i1
+func (c *State) retry() {
+	was := c.Status
+	if was == nil || was.Halted == nil || !was.Halted.Retryable() || c.traffic.Busy() || was.Revision != c.Revision {
+		return
+	}
+	by := c.RequesterOf(was, v1alpha1.RetryAnnotation)
+	if by == "" || c.MayBeVetoed() {
+		return
+	}
+	c.supersede()
+	c.Status.TemplateHash = was.TemplateHash // detects changes to the Deployment since then
+	c.Status.Images = was.Images
+	c.Note(false, effect.NoticeCandidateRetried, fmt.Sprintf("%s requested a retry of revision %d. It is now revision %d and needs new approvals", by, was.Sequence, c.Status.Sequence))
+}
+
+// followVeto stops a vetoed candidate. If its Pods have ended when the veto is withdrawn, the new ones are tested again.
+//
+//guard:i2
+func (c *State) followVeto() {
+	st := c.Status
+	if st == nil || c.traffic.Busy() {
+		return
+	}
+	rejects := slices.ContainsFunc(c.Votes, func(v approval.Vote) bool { return v.Decision == approval.Reject })
+	switch vetoed := rejects && c.Evaluate(st).Outcome == approval.Rejected; {
+	case vetoed && st.VetoTime == nil:
+		st.VetoTime = c.TimePtr()
+	case !vetoed && st.VetoTime != nil:
+		st.VetoTime = nil
+		if c.Workload(st.Color).Replicas == 0 && st.Halted == nil {
+			c.retest()
+		}
+	}
+}
+
+// retest forgets the results of the checks, because they are about other Pods.
+//
+//guard:i1
+func (c *State) retest() {
+	st := c.Status
+	st.Attempt++
+	st.ReadyTime, st.TestTime, st.ProgressTime, st.TestedReplicas = nil, nil, c.TimePtr(), 0
+	c.Checks = nil
+}
+
+// stoppedSince returns when the revision in the idle color failed, or people stopped it. It is zero otherwise.
+//
+//guard:i2
+func (c *State) stoppedSince() time.Time {
+	switch st, back := c.Status, c.RolledBack; {
+	case st != nil && st.Halted != nil:
+		return st.Halted.Time.Time
+	case st != nil && st.VetoTime != nil:
+		return st.VetoTime.Time
+	case back != nil && c.Workload(c.Idle()).Revision == back.Revision && (st == nil || st.Revision != back.Revision):
+		return back.Time.Time
+	}
+	return time.Time{}
+}
+
+// prepare deploys the candidate to the idle color. When all its Pods are available, the
+// preview Services select it.
+//
+//guard:i1
+func (c *State) prepare() {
+	st := c.Status
+	if !c.Workable() || c.serving.Undetermined() || c.Collecting() {
+		if st != nil {
+			st.ProgressTime = nil
+		}
+		return
+	}
+	w := c.Workload(st.Color)
+	c.chooseSize(w)
+	if st.TestTime == nil && st.ProgressTime == nil {
+		st.ProgressTime = c.TimePtr()
+	}
+	if w.Leaving() || !c.CopyConfig(st.Config) {
+		return
+	}
+	if !Deployed(st, w) || c.lostDigest(w) != "" {
+		c.deploy(w)
+		return
+	}
+	st.PutBackFrom = ""
+	if w.FirstPodBlocks() {
+		c.Scale(st.Color, 0)
+		return
+	}
+	if w.Replicas != c.Size() {
+		c.Scale(st.Color, c.Size())
+	}
+	if !w.Complete(c.Size()) {
+		return
+	}
+	if st.ReadyTime == nil {
+		st.ReadyTime, st.TestedReplicas = c.TimePtr(), c.Size()
+		c.Note(false, effect.NoticeCandidateReady, c.podsAvailable())
+	}
+	if st.TestTime == nil {
+		st.TestedReplicas = min(st.TestedReplicas, c.Size())
+	}
+	c.routePreviews(st.Color)
+}
+
+// deploy writes the template of the spec to the idle color.
+func (c *State) deploy(w world.Workload) {
+	st := c.Status
+	own := c.OwnWrite(st.Color)
+	fresh := own != nil && own.Sequence == c.sequence
+	if lost := c.lostDigest(w); lost != "" && fresh {
+		c.halt(v1alpha1.ReasonImageDigestLost, text.Sentences(fmt.Sprintf(
+			"Another admission controller removed the digest from the image of container %s, so the Pods could run an image that nobody approved", lost),
+			"Ask the platform team to keep digests in the rule that rewrites images", "Then retry: "+c.AnnotateCommand(v1alpha1.RetryAnnotation+"="+st.Name())))
+		return
+	} else if lost == "" && c.changedBeforeDigest(w, fresh && st.PutBackFrom != "") {
+		return
+	}
+	previous := c.serving.Previous
+	c.replaces = previous != nil && previous.Color == st.Color
+	c.narrow(st.Color)
+	m := effect.ApplyDeployment{
+		Color: st.Color, Revision: st.Revision, Sequence: c.sequence, Config: st.Config, EndOld: c.RolledBack != nil,
+		MinReadySeconds: c.Spec().MinReadySeconds, ProgressDeadlineSeconds: c.Spec().ProgressDeadlineSeconds,
+	}
+	if len(st.Images) == 0 {
+		images, known := c.ResolveTags(c.Spec().Template.Spec, w, m)
+		if len(images) > 0 {
+			st.Images, st.ProgressTime = images, c.TimePtr() // all Pods restart
+		}
+		if !known {
+			return
+		}
+	}
+	m.Generation, m.Replicas, m.Images = w.Generation, c.Size(), st.Images
+	c.Do(m)
+}
+
+// changedBeforeDigest detects that somebody changed the Deployment before its digest was computed. Then
+// the recorded template does not follow from the spec, and restoring the Deployment does not
+// produce it. The same happens if other admission controllers change the template differently now. The
+// restored Deployment becomes a new candidate, which needs new votes.
+//
+//guard:i1
+func (c *State) changedBeforeDigest(w world.Workload, restored bool) bool {
+	st := c.Status
+	switch {
+	case !w.Exists || w.Foreign || w.Revision != st.Revision || w.Restarts != 0:
+		return false
+	case st.PutBackFrom != w.TemplateHash && !restored:
+		st.PutBackFrom = w.TemplateHash
+		return false
+	}
+	c.sequence++
+	st.Sequence, st.Digest, st.TemplateHash, st.PutBackFrom = c.sequence, "", "", ""
+	st.ReadyTime, st.TestTime = nil, nil
+	c.Note(true, effect.NoticeCandidateDetected, fmt.Sprintf("The candidate needs new approvals, because its Deployment in %s no longer gets the template that its digest covers. It is now revision %d", st.Color, st.Sequence))
+	return true
+}
+
+// narrow keeps orphaned Services from selecting the next candidate. They select a color, so the
+// operator adds the revision that runs there now to their selectors.
+func (c *State) narrow(color v1alpha1.Color) {
+	revision, w := "none", c.Workload(color)
+	if i := slices.IndexFunc(w.Pods, world.Pod.Serves); i >= 0 {
+		revision = w.Pods[i].Revision
+	} else if i := slices.IndexFunc(w.Pods, func(pod world.Pod) bool { return pod.Ready }); i >= 0 {
+		revision = w.Pods[i].Revision // nodes use a terminating Pod if there is no other one
+	}
+	for i := range c.Orphaned {
+		svc := &c.Orphaned[i]
+		if svc.Color != color {
+			continue
+		}
+		n := effect.NarrowSelector{Seen: svc.Seen(), Color: color, Revision: revision}
+		if svc.Owner != "" {
+			n.Epoch = svc.Epoch + 1
+		}
+		c.Do(n)
+	}
+}
+
+// routePreviews makes the preview Services select a color. Call it only when all Pods of the
+// color are available, so that a preview always has endpoints.
+func (c *State) routePreviews(color v1alpha1.Color) {
+	for i := range c.Services {
+		svc := &c.Services[i]
+		pv, ports := svc.Preview, world.PortsWith(c.Spec().Services, svc)
+		if !c.Usable(svc) || !c.Named(c.serving.Active, svc.Name) || pv.Foreign || pv.Exists && pv.Color == color && world.SamePorts(pv.Ports, ports) {
+			continue
+		}
+		c.Do(effect.RoutePreview{
+			Service: svc.Name, Preview: pv.Name, Exists: pv.Exists,
+			Selector: pv.Selector, Color: color, Ports: ports,
+		})
+	}
+}
+
+// Test runs the beforeSwitch checks when all Pods of the candidate are available, until the candidate is
+// promoted. It halts a candidate that fails one, or that exceeds its deadline.
+func Test(c State, active serving.State) State {
+	c.unshare()
+	c.serving = active
+	c.runChecks()
+	c.enforceDeadline()
+	return c
+}
+
+func (c *State) runChecks() {
+	st := c.Status
+	if !c.Workable() || st.Digest == "" {
+		return
+	}
+	w := c.Workload(st.Color)
+	if !Deployed(st, w) || !w.Complete(c.Size()) {
+		return
+	}
+	declared := checklist.BeforeSwitch(c.Spec())
+	c.Declare(v1alpha1.StageBeforeSwitch, st.Digest, st.Attempt, declared, w, c.Size(), c.Checks)
+	c.testConnections(w)
+	c.Checks.Record(c.World, v1alpha1.StageBeforeSwitch, st.Digest, st.Attempt, declared)
+	if st.TestTime == nil {
+		c.runJobs(declared, w)
+	}
+	if f := c.Checks.Failed(st.Digest); f != "" {
+		c.halt(v1alpha1.ReasonCheckFailed, text.Sentences(f, c.howToRetry()))
+		return
+	}
+	if len(c.Alarms) > 0 {
+		st.ProgressTime = nil // people have to fix the ports or the network
+	}
+	if st.TestTime == nil && c.Passes() {
+		st.TestTime, st.ProgressTime = c.TimePtr(), nil
+		c.Note(false, effect.NoticeChecksPassed, text.Sentences(fmt.Sprintf("Revision %d (%s) is ready in %s", st.Sequence, text.Short(st.Digest), st.Color),
+			c.checksPassed()+c.OnAllPods(), c.IrreversibleWarning()))
+	}
+}
+
+// Passes reports whether the candidate has passed its checks, and the operator can still connect to it.
+//
+//guard:i8
+func (c *State) Passes() bool {
+	return len(c.Alarms) == 0 && c.PassNow(effect.StageConnect) && c.Checks.Passed(c.Status.Digest, checklist.BeforeSwitch(c.Spec()))
+}
+
+func (c *State) enforceDeadline() {
+	st, limit := c.Status, c.Spec().ProgressDeadlineSeconds
+	if st == nil || st.Halted != nil || st.TestTime != nil || st.ProgressTime == nil || limit <= 0 {
+		return
+	}
+	if deadline := c.DeadlineAfter(st.ProgressTime.Time, limit); !c.Passed(deadline) {
+		c.WakeBy(deadline)
+		return
+	}
+	why, next := cmp.Or(c.Checks.Inconclusive(st.Digest), c.unfinishedJob()), c.howToRetry()
+	if why == "" && c.Cause(st.Color) == "" {
+		next = retryByAnnotation + fmt.Sprintf(". To see what is wrong: kubectl describe pods -n %s -l %s", c.Release.Namespace, c.SelectorOf(st.Color))
+	}
+	c.halt(v1alpha1.ReasonProgressDeadlineExceeded, text.Sentences(fmt.Sprintf(
+		"The candidate in %s was not ready and tested%s within %d seconds%s", st.Color, c.OnAllPods(), limit, c.Cause(st.Color)), why, next))
+}
+
+func (c *State) halt(reason, message string) {
+	c.Status.ProgressTime = nil
+	c.Status.Halted = &v1alpha1.HaltedStatus{Reason: reason, Message: text.Clip(message, 1024), Time: c.Time()}
+	c.Note(true, effect.NoticeReleaseHalted, message)
+}
+
+func (c *State) checksPassed() string {
+	if n := len(checklist.BeforeSwitch(c.Spec())); n > 0 {
+		return fmt.Sprintf("All checks before the switch passed (%d)", n)
+	}
+	return "There are no checks before the switch"
+}
+
+// tryAgain says how to continue after a rollback. The operator never promotes the same
+// revision again, but another annotation is enough to make a new one.
+const tryAgain = "To try again, apply a fixed template, or add an annotation to spec.template"
+
+// howToRetry says how to continue after a candidate was halted before it had any traffic. It has no command
+// if the message already has one about a Job.
+func (c *State) howToRetry() string {
+	for _, k := range c.Checks {
+		if k.Digest == c.Status.Digest && k.Job != nil && k.State != v1alpha1.CheckPassed {
+			return retryByAnnotation
+		}
+	}
+	return "Apply a fixed template, or retry: " + c.AnnotateCommand(v1alpha1.RetryAnnotation+"="+c.Status.Name())
+}
+
+const retryByAnnotation = "Apply a fixed template, or retry with the annotation " + v1alpha1.RetryAnnotation

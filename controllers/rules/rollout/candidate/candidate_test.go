@@ -1,0 +1,392 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package candidate
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	. "github.com/countersign/countersign/controllers/rules/rollout/internal/stagetest"
+	"github.com/countersign/countersign/controllers/rules/rollout/serving"
+	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+)
+
+func TestPickingTheCandidate(t *testing.T) {
+	step := func(p *Case, s *State) { s.pick() }
+	tables.Step(t, All(WithCandidate, GreenGone), step, []Row{
+		{"the same revision", AsIs, NoEffect},
+		{"a new revision", NoCandidate, "event CandidateDetected, +candidate, sequence=3"},
+		{"its Deployment exists", All(WithCandidate, NoDigest), "candidate.digest=..., candidate.policies=..."},
+		{"a newer revision", func(p *Case) { p.Revision = "r3" },
+			"event CandidateDetected, -candidate.digest, -candidate.readyTime, candidate.revision=r3, candidate.sequence=3, " +
+				"-candidate.size, candidate.startTime=now, -candidate.templateHash, -candidate.testTime, -candidate.testedReplicas, " +
+				"sequence=3"},
+		{"the spec returns to the active revision", func(p *Case) { p.Revision = "r1" }, "-candidate"},
+		{"before the first promotion", NoActive, NoEffect},
+		{"during a switch", All(NoCandidate, Promoting), NoEffect},
+		{"an invalid spec", All(NoCandidate, func(p *Case) { p.Problems = []string{"invalid"} }), NoEffect},
+		{"a ConfigMap is missing", All(NoCandidate, func(p *Case) { p.Config.Missing = []string{"settings"} }), NoEffect},
+		{"another author", func(p *Case) { p.Authors.Names = []string{"eve"} }, "candidate.authors=[dev eve]"},
+		{"an author without a receipt", func(p *Case) { p.Authors = world.Authors{Names: []string{"eve"}} }, NoEffect},
+		{"its color has become active", func(p *Case) { p.Status.Candidate.Color = Blue }, "candidate.color=green"},
+		{"an unknown author of a ConfigMap", SettingsWanted, "+candidate.unknownAuthor"},
+	})
+}
+
+func TestUnknownAuthorOfTheCandidate(t *testing.T) {
+	step := func(p *Case, s *State) { s.addConfigAuthors() }
+	tables.Step(t, WithCandidate, step, []Row{
+		{"all authors are known", AsIs, NoEffect},
+		{"a known person changed a ConfigMap", All(SettingsWanted, func(p *Case) {
+			ref := v1alpha1.ConfigRef{Kind: Settings.Kind, Name: Settings.Name}
+			p.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{ref: {{Hash: "c1", Authors: []string{"eve"}}}}
+		}),
+			"candidate.authors=[dev eve]"},
+		{"too many authors", manyAuthors, "+candidate.unknownAuthor"},
+		{"the adopted Deployment is unchanged", Adopting, NoEffect},
+		{"the adopted Deployment changed", All(Adopting, func(p *Case) { p.Status.Adopted.Changed = true }),
+			"+candidate.unknownAuthor"},
+		{"it changed before an earlier promotion", func(p *Case) { p.Status.Adopted = &v1alpha1.AdoptedStatus{Changed: true} }, NoEffect},
+		{"its reference was removed", All(NoActive, func(p *Case) {
+			p.Status.Candidate.UnknownAuthor = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseAdoptedChanged}
+		}), NoEffect},
+		{"a ConfigMap is no longer used", All(NoActive, func(p *Case) {
+			p.Status.Candidate.UnknownAuthor = &v1alpha1.UnknownAuthor{Kind: v1alpha1.ConfigMap, Name: "settings"}
+		}),
+			"-candidate.unknownAuthor"},
+	})
+}
+
+func TestAuthorOfAReset(t *testing.T) {
+	var earlier v1alpha1.ConfigCopy
+	reset := All(WithCandidate, SettingsWanted, func(p *Case) {
+		p.Status.Active.Config, earlier = SettingsOnly, Settings
+		earlier.Hash = "c2"
+	})
+	ask := func(p *Case, s *State) any {
+		s.addConfigAuthors(earlier)
+		s.addConfigAuthors() // the next decision
+		return fmt.Sprint(p.Status.Candidate.Authors, describeUnknown(p.Status.Candidate.UnknownAuthor))
+	}
+	resetBy := func(names ...string) func(*Case) {
+		return func(p *Case) {
+			ref := v1alpha1.ConfigRef{Kind: Settings.Kind, Name: Settings.Name}
+			p.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{ref: {{Hash: "c2", Authors: []string{"dev"}}, {Hash: "c1", Authors: names}}}
+		}
+	}
+	var crowd []string
+	for i := range authorLimit {
+		crowd = append(crowd, fmt.Sprint(i))
+	}
+	tables.Answer(t, reset, ask, []Row{
+		{"sec/235 by an unknown author", AsIs, "[dev]ConfigMap settings back to the active data, +candidate.unknownAuthor"},
+		{"sec/235 by more people than the status holds", resetBy(crowd...), "[dev]ConfigMap settings back to the active data, +candidate.unknownAuthor"},
+		{"sec/235 by an approver", resetBy("eve"), "[dev eve], candidate.authors=[dev eve]"},
+		{"the data never changed", func(*Case) { earlier = Settings }, "[dev]"},
+		{"another name", func(*Case) { earlier.Name = "other" }, "[dev]"},
+		{"another kind", func(*Case) { earlier.Kind = v1alpha1.Secret }, "[dev]"},
+		{"other data than the active one", func(p *Case) { p.Status.Active.Config = nil }, "[dev]ConfigMap settings, +candidate.unknownAuthor"},
+	})
+}
+
+// A number that people may have used is never used again.
+func TestNumberOfAChangedCandidate(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*Case)
+		want   int64
+	}{
+		"it waits for more changes": {NoDigest, 2},
+		"it has a digest":           {AsIs, 3},
+		"it was aborted":            {All(NoDigest, Aborted), 3},
+	} {
+		base := All(WithCandidate, func(p *Case) { p.Revision, p.Status.Candidate.StartTime = "r3", *Ago(0) })
+		ask := func(p *Case, s *State) any {
+			next := *s
+			next.pick()
+			return next.Status.Sequence
+		}
+		tables.Answer(t, base, ask, []Row{{name, c.change, fmt.Sprint(c.want)}})
+	}
+}
+
+func manyAuthors(p *Case) {
+	for i := range authorLimit + 1 {
+		p.Status.Candidate.Authors = append(p.Status.Candidate.Authors, fmt.Sprint(i))
+	}
+}
+
+func refreshed(p *Case) {
+	s := tables(p.Commit())
+	s.refreshDigest()
+	s.Fill(&p.Status)
+}
+
+func digestComputed(p *Case) { NoDigest(p); refreshed(p) }
+
+func stricterPolicy(p *Case) { p.Policies[0].ValidFor = time.Minute }
+
+func TestRefreshingTheDigest(t *testing.T) {
+	step := func(p *Case, s *State) { s.refreshDigest() }
+	tables.Step(t, All(WithCandidate, digestComputed), step, []Row{
+		{"nothing changed", AsIs, NoEffect},
+		{"the first digest", NoDigest, "candidate.digest=..."},
+		{"a port changed", PortChanged,
+			"event CandidateDetected, candidate.digest=..., -candidate.readyTime, candidate.sequence=3, -candidate.testTime, " +
+				"candidate.votesEndedBy=..., sequence=3"},
+		{"the new digest is stable", All(PortChanged, refreshed), NoEffect},
+		{"a stricter policy", stricterPolicy, NoEffect},
+		{"a new digest covers the stricter policy", All(stricterPolicy, PortChanged),
+			"event CandidateDetected, candidate.digest=..., candidate.policies=..., -candidate.readyTime, candidate.sequence=3, " +
+				"-candidate.testTime, candidate.votesEndedBy=..., sequence=3"},
+		{"the first digest covers the stricter policy", All(stricterPolicy, NoDigest), "candidate.digest=..., candidate.policies=..."},
+		{"a veto keeps the digest", All(PortChanged, Vetoed, func(p *Case) { p.Release.Generation = 2 }), "candidate.observedGeneration=2"},
+		{"a changed Deployment", All(NoDigest, GreenChanged), NoEffect},
+		{"a missing Service", All(NoDigest, ServiceGone), NoEffect},
+		{"a fault", All(NoDigest, func(p *Case) { p.Invalid = true }), NoEffect},
+		{"the cluster is unknown", func(p *Case) { p.Cluster = "" }, "block InvalidSpec"},
+	})
+}
+
+func TestVetoesThatKeepTheDigest(t *testing.T) {
+	noPolicy := func(p *Case) { p.Policies = nil }
+	tables.Answer(t, All(WithCandidate, digestComputed, Vetoed), func(p *Case, s *State) any { return s.MayBeVetoed() }, []Row{
+		{"a veto", AsIs, "true"},
+		{"a rejection without a veto right", func(p *Case) { p.Votes[0].User = "eve" }, "false"},
+		{"somebody deleted the policy", noPolicy, "true"},
+		{"the authors are unknown", func(p *Case) { p.Authors.Known = false }, "true"},
+		{"an approval without a policy", All(noPolicy, func(p *Case) { p.Votes[0].Decision = approval.Approve }), "false"},
+		{"an old rejection without a policy", All(noPolicy, func(p *Case) { p.Votes[0].Digest = "other" }), "false"},
+	})
+}
+
+func TestPoliciesThatTheDigestCovers(t *testing.T) {
+	ask := func(p *Case, s *State) any { return s.covered(p.Status.Candidate)[0].ValidFor }
+	tables.Answer(t, All(WithCandidate, digestComputed, stricterPolicy), ask, []Row{
+		{"the recorded ones if the current ones are stricter", AsIs, "1h0m0s"},
+		{"the current ones if they are less strict", func(p *Case) { p.Policies[0].ValidFor = 2 * time.Hour }, "2h0m0s"},
+		{"the current ones if none are recorded", func(p *Case) { p.Status.Candidate.Policies = "" }, "1m0s"},
+		{"the current ones if a rejection may have become a veto", All(Vetoed, func(p *Case) {
+			p.Votes[0].User = "eve"
+			p.Policies[0].Rules = append(p.Policies[0].Rules, approval.Rule{Name: "security", RequiredApprovals: 1, Groups: []string{"security"}, CanVeto: true})
+		}), "1m0s"},
+	})
+}
+
+func TestPoliciesFitInTheStatus(t *testing.T) {
+	ask := func(p *Case, s *State) any { return policyJSON(p.Policies) != "" }
+	tables.Answer(t, AsIs, ask, []Row{
+		{"short", AsIs, "true"},
+		{"too long", func(p *Case) { p.Policies[0].Name = strings.Repeat("a", policyJSONLimit) }, "false"},
+	})
+}
+
+func TestDeploymentOfTheCandidate(t *testing.T) {
+	ask := func(p *Case, s *State) any { return Deployed(p.Status.Candidate, p.Green) }
+	tables.Answer(t, WithCandidate, ask, []Row{
+		{"unchanged", AsIs, "true"},
+		{"no hash is recorded yet", func(p *Case) { p.Status.Candidate.TemplateHash = "" }, "true"},
+		{"terminating", GreenTerminating, "false"},
+		{"foreign", GreenForeign, "false"},
+		{"changed", GreenChanged, "false"},
+		{"another revision", func(p *Case) { p.Green.Revision = "r0" }, "false"},
+		{"restarted", func(p *Case) { p.Green.Restarts = 1 }, "false"},
+	})
+}
+
+func TestCandidateMayUseTheIdleColor(t *testing.T) {
+	ask := func(p *Case, s *State) any { return s.Workable() }
+	tables.Answer(t, WithCandidate, ask, []Row{
+		{"the color is free", AsIs, "true"},
+		{"no candidate", NoCandidate, "false"},
+		{"halted", Aborted, "false"},
+		{"during a switch", Promoting, "false"},
+		{"a canceled switch can still happen", Canceled, "false"},
+		{"a canceled switch just happened", LateSwitchUndone, "false"},
+		{"the observation needs the color", All(WithPrevious, Observed), "false"},
+		{"an observation without a previous revision", Observed, "true"},
+		{"after the observation", WithPrevious, "true"},
+		{"a rollback needs the color", Restoring, "false"},
+		{"paused", func(p *Case) { p.Release.Spec.Paused = true }, "false"},
+		{"a fault", func(p *Case) { p.Invalid = true }, "false"},
+		{"the color has endpoints", GreenInUse, "false"},
+		{"traffic just left the color", JustLeftGreen, "false"},
+	})
+}
+
+func TestAbortingTheCandidate(t *testing.T) {
+	step := func(p *Case, s *State) { s.abort() }
+	tables.Step(t, All(WithCandidate, Requested(v1alpha1.AbortAnnotation, "d2")), step, []Row{
+		{"on request", AsIs, "event ReleaseHalted, +candidate.halted"},
+		{"no candidate", NoCandidate, NoEffect},
+		{"already halted", Aborted, NoEffect},
+		{"during a switch", Promoting, NoEffect},
+		{"no digest and no request", All(NoDigest, func(p *Case) { p.Release.Annotations = nil }), NoEffect},
+	})
+}
+
+func TestRetryingTheCandidate(t *testing.T) {
+	step := func(p *Case, s *State) { s.retry() }
+	tables.Step(t, All(WithCandidate, Aborted, Requested(v1alpha1.RetryAnnotation, "d2")), step, []Row{
+		{"the images and the template hash stay", func(p *Case) { p.Status.Candidate.Images = []string{"app@1"} },
+			"event CandidateRetried, -candidate.digest, -candidate.halted, -candidate.readyTime, candidate.sequence=3, " +
+				"-candidate.size, candidate.startTime=now, -candidate.testTime, -candidate.testedReplicas, sequence=3"},
+		{"no request", func(p *Case) { p.Release.Annotations = nil }, NoEffect},
+		{"no candidate", NoCandidate, NoEffect},
+		{"sec/225 a veto", Vetoed, NoEffect},
+		{"not halted", func(p *Case) { p.Status.Candidate.Halted = nil }, NoEffect},
+		{"after a rollback", func(p *Case) { p.Status.Candidate.Halted.Reason = v1alpha1.ReasonRolledBack }, NoEffect},
+		{"during a switch", SwitchRequested, NoEffect},
+		{"the spec has changed", func(p *Case) { p.Revision = "r3" }, NoEffect},
+	})
+}
+
+func TestPreparingTheCandidate(t *testing.T) {
+	step := func(p *Case, s *State) { s.prepare() }
+	tables.Step(t, WithCandidate, step, []Row{
+		{"it is complete", AsIs, NoEffect},
+		{"no candidate", NoCandidate, NoEffect},
+		{"its size is recorded", func(p *Case) { p.Status.Candidate.Size = "" }, "candidate.size=Full"},
+		{"the deadline starts", Untested, "candidate.progressTime=now"},
+		{"the deadline continues", All(Untested, func(p *Case) { p.Status.Candidate.ProgressTime = Ago(5) }), NoEffect},
+		{"a pause stops the deadline", func(p *Case) { p.Release.Spec.Paused, p.Status.Candidate.ProgressTime = true, Ago(5) },
+			"-candidate.progressTime"},
+		{"the adopted images are unknown", All(Adopting, AdoptedByTag, GreenGone), NoEffect},
+		{"no Deployment", GreenGone, "ApplyDeployment(green r2 3)"},
+		{"a terminating Deployment", GreenTerminating, NoEffect},
+		{"a ConfigMap cannot be copied", All(GreenGone, ForeignCopy, func(p *Case) { p.Status.Candidate.Config = SettingsOnly }), NoEffect},
+		{"the Deployment is restored", func(p *Case) { p.Status.Candidate.PutBackFrom = "changed" }, "-candidate.putBackFrom"},
+		{"the first Pod uses up the quota", func(p *Case) { p.Green.Pods[0].Revision, p.Green.Trouble = "r2"+world.FirstPod, "quota" }, "Scale(green 0)"},
+		{"all Pods become ready", func(p *Case) { p.Status.Candidate.ReadyTime, p.Services[0].Preview.Color = nil, Blue },
+			"RoutePreview(shop green), event CandidateReady, candidate.readyTime=now"},
+		{"Pods are missing", All(GreenDown, func(p *Case) { p.Status.Candidate.ReadyTime = nil }), NoEffect},
+		{"scaled down during the checks", All(Untested, func(p *Case) { *p.Release.Spec.Replicas = 2 }),
+			"Scale(green 2), candidate.progressTime=now, candidate.testedReplicas=2"},
+		{"scaled down after the checks", func(p *Case) { *p.Release.Spec.Replicas = 2 }, "Scale(green 2)"},
+	})
+}
+
+func TestDeploymentChangedBeforeTheDigest(t *testing.T) {
+	ask := func(p *Case, s *State) any { return s.changedBeforeDigest(p.Green, false) }
+	tables.Answer(t, All(WithCandidate, GreenChanged, func(p *Case) { p.Status.Candidate.PutBackFrom = "changed" }), ask, []Row{
+		{"restoring it changed nothing", AsIs,
+			"true, event CandidateDetected, -candidate.digest, -candidate.putBackFrom, -candidate.readyTime, candidate.sequence=3, " +
+				"-candidate.templateHash, -candidate.testTime, sequence=3"},
+		{"it was not restored yet", func(p *Case) { p.Status.Candidate.PutBackFrom = "" }, "false, candidate.putBackFrom=changed"},
+		{"terminating", GreenTerminating, "false"},
+		{"foreign", GreenForeign, "false"},
+		{"another revision", func(p *Case) { p.Green.Revision = "r0" }, "false"},
+		{"restarted", func(p *Case) { p.Green.Restarts = 1 }, "false"},
+	})
+}
+
+func TestSizeOfTheCandidate(t *testing.T) {
+	ask := func(p *Case, s *State) any { return s.Size() }
+	tables.Answer(t, All(WithCandidate, PreviewSized), ask, []Row{
+		{"a preview", AsIs, "1"},
+		{"no candidate", NoCandidate, "3"},
+		{"after it has grown", func(p *Case) { p.Status.Candidate.Size = v1alpha1.FullSize }, "3"},
+		{"previewReplicas was removed", func(p *Case) { p.Release.Spec.PreviewReplicas = nil }, "3"},
+	})
+}
+
+func TestChoosingTheSize(t *testing.T) {
+	step := func(p *Case, s *State) { s.chooseSize(p.Green) }
+	tables.Step(t, All(WithPrevious, WithCandidate, PreviewSized, func(p *Case) {
+		p.Status.Candidate.Size, p.Status.Candidate.ReadyTime, p.Status.Candidate.TestTime = "", nil, nil
+	}), step, []Row{
+		{"its Pods run as the rollback target", AsIs, "candidate.size=Full"},
+		{"the rollback target has another template", GreenChanged, "candidate.size=Preview"},
+		{"the rollback target has another color", func(p *Case) { p.Status.Previous.Color = Blue }, "candidate.size=Preview"},
+		{"no rollback target", NoPrevious, "candidate.size=Preview"},
+		{"no previewReplicas", All(NoPrevious, func(p *Case) { p.Release.Spec.PreviewReplicas = nil }), "candidate.size=Full"},
+		{"it never shrinks", All(NoPrevious, func(p *Case) { p.Status.Candidate.Size = v1alpha1.FullSize }), NoEffect},
+	})
+}
+
+func TestGrowingTheCandidate(t *testing.T) {
+	step := func(p *Case, s *State) { s.grow() }
+	tables.Step(t, All(WithCandidate, PreviewSized, func(p *Case) { p.BeforeSwitch = checklist.List{{Name: "smoke"}} }), step, []Row{
+		{"tested with fewer Pods", AsIs,
+			"event CandidateScaledUp, candidate.attempt=1, candidate.progressTime=now, -candidate.readyTime, candidate.size=Full, " +
+				"-candidate.testTime, -candidate.testedReplicas, -checks"},
+		{"tested with all Pods", func(p *Case) { p.Status.Candidate.TestedReplicas = 3 }, "candidate.size=Full"},
+		{"the checks are not finished", All(Untested, func(p *Case) { p.Status.Candidate.TestedReplicas = 3 }),
+			"event CandidateScaledUp, candidate.attempt=1, candidate.progressTime=now, -candidate.readyTime, candidate.size=Full, " +
+				"-candidate.testedReplicas, -checks"},
+	})
+}
+
+func describeUnknown(u *v1alpha1.UnknownAuthor) string {
+	if u == nil {
+		return ""
+	}
+	return u.String()
+}
+
+func alreadyReported(p *Case) { p.Status.Candidate = ReportIgnored(*tables(p), p.Ignored).Status }
+
+func TestReportingIgnoredBreakGlass(t *testing.T) {
+	step := func(p *Case, s *State) { *s = ReportIgnored(*s, p.Ignored) }
+	tables.Step(t, All(WithCandidate, IgnoredIn("a")), step, []Row{
+		{"a new request", AsIs, "event BreakGlassIgnored, candidate.ignored=[a: old]"},
+		{"the same request twice", IgnoredIn("a"), "event BreakGlassIgnored, candidate.ignored=[a: old]"},
+		{"already reported", alreadyReported, NoEffect},
+		{"withdrawn", All(alreadyReported, func(p *Case) { p.Ignored = nil }), "-candidate.ignored"},
+		{"no digest", NoDigest, NoEffect},
+		{"the status is full", All(IgnoredIn("b c d e f g h"), alreadyReported, IgnoredIn("i")), NoEffect},
+	})
+}
+
+func TestDigestOfAServiceThatWasNotRead(t *testing.T) {
+	p := Stable()
+	s := tables(p)
+	with, _ := s.computeDigest(1, p.Blue, p.Policies, "")
+	ServiceNotRead(p)
+	if without, _ := s.computeDigest(1, p.Blue, p.Policies, ""); with == without {
+		t.Errorf("the digest is %q with and without the Service", with)
+	}
+}
+
+func TestUnknownAuthorOfConfig(t *testing.T) {
+	ask := func(p *Case, s *State) any {
+		_, unknown := s.configAuthors(p.Status.Active)
+		return describeUnknown(unknown)
+	}
+	tables.Answer(t, SettingsWanted, ask, []Row{
+		{"no change is recorded", AsIs, "ConfigMap settings"},
+		{"before the first promotion", NoActive, "ConfigMap settings"},
+		{"the active revision has the same data", func(p *Case) { p.Status.Active.Config = SettingsOnly }, NoEffect},
+		{"sec/235 an empty object replaces a missing one", func(p *Case) {
+			p.Status.Active.Config = []v1alpha1.ConfigCopy{Settings}
+			p.Status.Active.Config[0].Absent = true
+		}, "ConfigMap settings"},
+		{"the first unknown object is named", func(p *Case) { p.Config.Live = []v1alpha1.ConfigRef{{Kind: v1alpha1.Secret, Name: "tls"}} },
+			"Secret tls, which is not copied"},
+		{"a new object without data", func(p *Case) {
+			p.Config.Wanted = []v1alpha1.ConfigCopy{{Kind: v1alpha1.Secret, Name: "tls", Absent: true}}
+		},
+			"Secret tls, which does not exist"},
+	})
+}
+
+// tables builds the stage. It shares its fields with the Case, so that a step can name them.
+var tables = Tables[*State](func(p *Case) *State {
+	flow := traffic.Recorded(p.World)
+	if flow.Landed = p.Landed; p.Move != nil {
+		flow = traffic.Own(flow, effect.Routes{Active: p.Status.Active}, p.Move)
+	}
+	active := serving.Recorded(flow)
+	active.Restoring = p.Restoring
+	c := Recorded(flow, active)
+	c.Status, c.Checks, c.invalid = p.Status.Candidate, p.BeforeSwitch, p.Invalid
+	return &c
+})

@@ -1,0 +1,55 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package candidate
+
+import (
+	"strings"
+
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
+)
+
+// ImageMismatch is a container that does not run the approved image digest. The zero value stands for a Pod that
+// the operator has not seen yet.
+type ImageMismatch struct{ Pod, Container, Image string }
+
+// WrongImage returns nil if all Pods of the candidate run the approved image digests.
+//
+//guard:i1
+func (c *State) WrongImage() *ImageMismatch {
+	w := c.Workload(c.Status.Color)
+	containers := w.NamedByDigest()
+	if len(containers) == 0 {
+		return nil
+	}
+	seen := int32(0)
+	for _, pod := range w.Pods {
+		if !pod.Serves() {
+			continue
+		}
+		seen++
+		for _, k := range containers {
+			if id := pod.Images[k.Name]; !strings.HasSuffix(id, speccheck.ImageDigest(k.Image)) {
+				return &ImageMismatch{Pod: pod.Name, Container: k.Name, Image: id}
+			}
+		}
+	}
+	if seen < c.Size() {
+		return &ImageMismatch{}
+	}
+	return nil
+}
+
+// lostDigest names a container whose image has lost its digest in the Deployment of the candidate. It is empty if
+// there is none, or if the Deployment runs another revision.
+//
+//guard:i1
+func (c *State) lostDigest(w world.Workload) string {
+	if !w.Exists || w.Revision != c.Status.Revision || c.Status.Revision != c.Revision {
+		return ""
+	}
+	want := c.Spec().Template.DeepCopy()
+	speccheck.UsePinned(want, c.Status.Images)
+	return speccheck.LostDigest(want.Spec, w.Template.Spec)
+}

@@ -1,0 +1,83 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package candidate
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/fault"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+)
+
+// testConnections finds faults that would otherwise show only after the switch. The candidate has to serve the target
+// ports of its Services, and the afterSwitch checks have to connect to it. A problem halts nothing, because the
+// application may still start, and because the network can be the cause.
+//
+//guard:i8
+func (c *State) testConnections(w world.Workload) {
+	st, pod := c.Status, w.Template.Spec
+	connect := func(check v1alpha1.Check, ignores world.CheckFault) world.CheckResult {
+		check.InitialDelaySeconds, check.SuccessThreshold = 0, 1
+		run := effect.CheckRun{Stage: effect.StageConnect, Digest: st.Digest, Attempt: st.Attempt, Check: check, Targets: checklist.Targets(check, w, c.Size()), Ignores: ignores}
+		c.Runs = append(c.Runs, run)
+		return c.Result(run)
+	}
+	for _, ref := range c.Spec().Services {
+		for _, p := range c.ApprovedPorts(ref) {
+			check := v1alpha1.Check{
+				Name: fmt.Sprintf("%s:%d", ref.Name, p.Port), TCP: &v1alpha1.TCPCheck{Port: p.TargetPort}, PeriodSeconds: 5, TimeoutSeconds: 1, FailureThreshold: 3,
+			}
+			number, missing := checklist.PortOf(check, pod), fault.PortNotServed{Service: ref.Name, Port: p.TargetPort.String()}
+			switch {
+			case p.TargetPort.Type == intstr.String && !checklist.HasPort(pod, func(k corev1.ContainerPort) bool { return k.Name == p.TargetPort.StrVal }):
+				c.Alarm(missing)
+				continue
+			case p.Protocol != corev1.ProtocolTCP || number == 0 || probes(pod, number):
+				continue
+			}
+			// A NetworkPolicy may keep the operator away from the port, so only a refusal counts. But if the template
+			// names only other ports, the Pods have to answer.
+			ignores := world.WrongAnswer | world.NoAnswer
+			if missing.Undeclared = !checklist.Declares(pod, number) && checklist.HasPort(pod, func(corev1.ContainerPort) bool { return true }); missing.Undeclared {
+				ignores = world.WrongAnswer
+			}
+			if r := connect(check, ignores); r.Unreachable != 0 {
+				missing.Error = r.Message
+				c.Alarm(missing)
+			}
+		}
+	}
+	for _, check := range checklist.PodChecks(checklist.AfterSwitch(c.Spec())) {
+		check.PeriodSeconds = min(check.PeriodSeconds, 60)
+		connect(check, world.WrongAnswer)
+	}
+	for _, run := range c.Runs {
+		if r := c.Result(run); r.Unreachable != 0 && run.Ignores&world.NoAnswer == 0 {
+			c.Alarm(fault.CandidateUnreachable{Check: r.Name, Error: r.Message, Refused: r.Unreachable == world.Refused})
+		}
+	}
+}
+
+// probes reports whether a readiness probe connects to a port. Then each ready Pod listens on it.
+func probes(pod corev1.PodSpec, number int32) bool {
+	return slices.ContainsFunc(pod.Containers, func(c corev1.Container) bool {
+		var port intstr.IntOrString
+		switch p := c.ReadinessProbe; {
+		case p == nil:
+		case p.HTTPGet != nil:
+			port = p.HTTPGet.Port
+		case p.TCPSocket != nil:
+			port = p.TCPSocket.Port
+		case p.GRPC != nil:
+			port = intstr.FromInt32(p.GRPC.Port)
+		}
+		return checklist.PortOf(v1alpha1.Check{TCP: &v1alpha1.TCPCheck{Port: port}}, pod) == number
+	})
+}

@@ -1,0 +1,98 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package candidate
+
+import (
+	"fmt"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+)
+
+// Size is the number of Pods that the candidate should have now.
+//
+//guard:i1
+func (c *State) Size() int32 {
+	preview := c.Spec().PreviewReplicas
+	if c.Status == nil || c.Status.Size == v1alpha1.FullSize || preview == nil {
+		return c.Replicas()
+	}
+	return min(max(*preview, 1), c.Replicas())
+}
+
+// Enough is the number of available Pods that the candidate needs for its next step. A switch
+// needs at least as many as the active revision has.
+//
+//guard:i1
+func (c *State) Enough() int32 {
+	if c.Status.Size != v1alpha1.FullSize {
+		return c.Size()
+	}
+	return max(c.Replicas(), c.serving.ReadyPods())
+}
+
+// chooseSize records whether the candidate starts with previewReplicas. It does not if its Pods
+// already run as the rollback target.
+//
+//guard:i1
+func (c *State) chooseSize(w world.Workload) {
+	previous := c.serving.Previous
+	runs := previous != nil && previous.Color == c.Status.Color && Deployed(c.Status, w)
+	switch {
+	case c.Status.Size == v1alpha1.FullSize:
+	case c.Spec().PreviewReplicas == nil || runs:
+		c.grow()
+	default:
+		c.Status.Size = v1alpha1.PreviewSize
+	}
+}
+
+// Grow gives the candidate its full size if nothing else keeps it from being promoted.
+func Grow(c State, onlyTooSmall bool) State {
+	if onlyTooSmall {
+		c.unshare()
+		c.grow()
+	}
+	return c
+}
+
+// grow scales the candidate to its full size. Its checks run again, because their results are only
+// about fewer Pods.
+//
+//guard:i1
+func (c *State) grow() {
+	st := c.Status
+	st.Size = v1alpha1.FullSize
+	if st.TestTime != nil && st.TestedReplicas >= c.Replicas() {
+		return
+	}
+	st.TestTime = nil
+	if st.ReadyTime == nil {
+		return // nothing was tested yet
+	}
+	c.retest()
+	c.Note(false, effect.NoticeCandidateScaledUp, fmt.Sprintf("The operator scales %s to %d Pods and repeats the checks%s", st.Color, c.Replicas(), c.OnAllPods()))
+}
+
+// Grown reports whether the candidate was tested with previewReplicas, and has its full size now.
+func (c *State) Grown() bool {
+	return c.Status.Attempt > 0 && c.Status.Size == v1alpha1.FullSize && c.Spec().PreviewReplicas != nil
+}
+
+// OnAllPods marks messages about the repeated checks on all Pods.
+func (c *State) OnAllPods() string {
+	if !c.Grown() {
+		return ""
+	}
+	return fmt.Sprintf(" on all %d Pods", c.Replicas())
+}
+
+// podsAvailable says how many Pods of the candidate are available.
+func (c *State) podsAvailable() string {
+	if n := c.Size(); n < c.Replicas() {
+		return fmt.Sprintf("%d of %d Pods of %s are available. The others start after the approval (previewReplicas)", n, c.Replicas(), c.Status.Color)
+	}
+	return fmt.Sprintf("All Pods of %s are available", c.Status.Color)
+}

@@ -1,0 +1,91 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package candidate
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/fault"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+)
+
+// undoFor is how long a person can undo a rollback.
+const undoFor = 24 * time.Hour
+
+// recordRollback remembers the revision that a rollback replaced. People can undo that once for each promotion.
+//
+//guard:i1
+func (c *State) recordRollback(failed *v1alpha1.ActiveStatus) {
+	c.RolledBack = &v1alpha1.RolledBackStatus{Content: failed.Content, Time: c.Time()}
+	if !failed.Restored {
+		c.RolledBack.UndoDeadline = world.WholeSeconds(c.Now.Add(undoFor))
+	}
+}
+
+// Undoing reports whether the candidate is the revision that was rolled back, and a person has undone that. The
+// candidate then keeps its approved digest, and needs no votes.
+//
+//guard:i1
+func (c *State) Undoing() bool {
+	back, st := c.RolledBack, c.Status
+	return back != nil && back.AskedBy != "" && st != nil && st.Digest == back.Digest && st.Halted == nil
+}
+
+// undo makes the revision that was rolled back the candidate again, if a person requests it. It then takes the way
+// of each candidate, except for the votes.
+//
+//guard:i1
+func (c *State) undo() {
+	back := c.RolledBack
+	if back == nil || c.traffic.Busy() {
+		return
+	}
+	by := "" // only the webhook records people, and only people may undo
+	if annotations := c.Release.Annotations; annotations[v1alpha1.UndoAnnotation] == back.Digest {
+		by = text.Clip(annotations[v1alpha1.UndoAnnotation+v1alpha1.RequesterSuffix], 253)
+	}
+	switch obstacle := c.undoObstacle(); {
+	case by == "" || !back.Undoable(c.Now):
+		if c.Undoing() {
+			c.halt(v1alpha1.ReasonRolledBack, text.Sentences("The request to undo the rollback was withdrawn or has expired", tryAgain))
+		}
+		back.AskedBy = ""
+	case back.AskedBy != "": // one request is one try
+	case obstacle != 0:
+		c.BlockedRequests = append(c.BlockedRequests, fault.UndoBlocked{Cause: obstacle, By: by})
+	default:
+		st := c.Status
+		back.AskedBy = by
+		st.Digest, st.Sequence, st.TemplateHash, st.Images = back.Digest, back.Sequence, back.TemplateHash, slices.Clone(back.Images)
+		st.Halted, st.PutBackFrom, st.Size = nil, "", v1alpha1.FullSize
+		c.retest()
+		c.Note(true, effect.NoticeUndoStarted, fmt.Sprintf("%s undoes the rollback. The operator starts %s in %s again, and switches to it when its checks pass", by, text.Short(back.Digest), st.Color))
+	}
+}
+
+// undoObstacle returns what people have to change before the operator can undo the rollback, or 0.
+//
+//guard:i1
+func (c *State) undoObstacle() fault.UndoCause {
+	back := c.RolledBack
+	now := c.PortHashes(c.Spec().Services)
+	switch {
+	case c.Status == nil || c.Status.Revision != back.Revision || c.Revision != back.Revision:
+		return fault.SpecChanged
+	case c.MayBeVetoed():
+		return fault.Vetoed
+	case c.Requester(v1alpha1.RollbackAnnotation, back.RollbackRequest()) != "":
+		return fault.RollbackStillRequested
+	case slices.ContainsFunc(c.Spec().Services, func(ref v1alpha1.ServiceRef) bool {
+		return len(ref.Ports) == 0 && now[ref.Name] != back.PortHashes[ref.Name]
+	}):
+		return fault.PortsChanged
+	}
+	return 0
+}

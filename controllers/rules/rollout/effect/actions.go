@@ -1,0 +1,273 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package effect
+
+import (
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+)
+
+// Action is one write to the API server. Only this package has implementations.
+type Action interface{ isAction() }
+
+// NarrowSelector makes an orphaned Service select only the revision that it has now.
+type NarrowSelector struct {
+	world.Seen
+	Color    v1alpha1.Color
+	Revision string
+	// Epoch is its next epoch if another Release owns it, or 0.
+	Epoch int64
+}
+
+// TakeOwnership takes ownership of a Service, so that the admission policies protect it.
+type TakeOwnership struct {
+	world.Seen
+	// Unroute also makes the Service select nothing.
+	Unroute bool
+	// Restore, if not nil, is the selector for the adopted Deployment.
+	Restore map[string]string
+	Epoch   int64
+}
+
+// MarkService labels a Service as deletable for people, or removes that label.
+type MarkService struct {
+	world.Seen
+	Deletable bool
+}
+
+// CreateService creates a missing Service that selects nothing. So a slow process that does this late
+// moves no traffic.
+type CreateService struct {
+	Service string
+	Ports   []corev1.ServicePort
+}
+
+// ApplyDeployment deploys the revision of the spec to a color or, if Template is not nil, an earlier
+// revision. Generation 0 means that the Deployment does not exist yet.
+type ApplyDeployment struct {
+	Color      v1alpha1.Color
+	Generation int64
+
+	Revision string
+	Replicas int32
+	// MinReadySeconds and ProgressDeadlineSeconds of the Deployment, as approved with the revision.
+	MinReadySeconds, ProgressDeadlineSeconds int32
+	// Sequence is the revision number of the candidate, or 0 for another revision.
+	Sequence int64
+	// Restarts is the number of the last restart of the revision, or 0.
+	Restarts int64
+	// Config are the copies that its Pods use.
+	Config []v1alpha1.ConfigCopy
+	// Images with their digests, for those that the spec names by a tag.
+	Images []string
+	// Template of an earlier revision. It already uses the copies.
+	Template *corev1.PodTemplateSpec
+	// EndOld ends the old Pods of the color at once, and not when the new ones are ready.
+	EndOld bool
+}
+
+// CreateRecord records a promoted revision for later rollbacks.
+type CreateRecord struct {
+	Name string
+	world.RevisionRecord
+}
+
+// DeleteRecord deletes the record of a revision that left the history.
+type DeleteRecord struct{ Name, UID string }
+
+// CopyConfig copies a ConfigMap or Secret, if it still has the expected data.
+type CopyConfig struct{ v1alpha1.ConfigCopy }
+
+// MarkConfig marks a copy as unused, or as used again. The operator marks a copy before it deletes
+// it. If the copy is needed again, the mark changes, and a slow process cannot delete it.
+type MarkConfig struct {
+	v1alpha1.ConfigRef
+	ResourceVersion string
+	Unused          bool
+}
+
+// DeleteConfig deletes a copy as it was read.
+type DeleteConfig struct {
+	v1alpha1.ConfigRef
+	UID, ResourceVersion string
+}
+
+// OrphanConfig makes Deployments the owners of a copy, so that it is deleted with them. The
+// copy keeps an empty label of a Release: it belongs to none, and nobody can replace it.
+type OrphanConfig struct {
+	v1alpha1.ConfigRef
+	ResourceVersion string
+	Colors          []v1alpha1.Color
+}
+
+// StartJob creates the Job of a check. Its Pods use the copies in Config.
+type StartJob struct {
+	Name   string
+	Check  v1alpha1.Check
+	Color  v1alpha1.Color
+	Digest string
+	// Targets are the Pods to test, in the format of the annotation.
+	Targets string
+	Config  []v1alpha1.ConfigCopy
+}
+
+// DeleteJob deletes the Job of a check, and its Pods.
+type DeleteJob struct{ Name, UID string }
+
+// DeletePod deletes a Pod that does not run what its Deployment says.
+type DeletePod struct {
+	Name, UID string
+	// Now is true if the operator does not wait for the node.
+	Now bool
+}
+
+// Scale sets the replicas of a color's Deployment, unless that has changed since it was read.
+type Scale struct {
+	Color           v1alpha1.Color
+	Generation      int64
+	ResourceVersion string
+	Replicas        int32
+	// Resume also makes a paused Deployment continue.
+	Resume bool
+}
+
+// Restart replaces the Pods of a color by writing the number of the restart to the template of its
+// Deployment.
+type Restart struct {
+	Color      v1alpha1.Color
+	Generation int64
+	Number     int64
+}
+
+// ApplyBudget creates or restores the PodDisruptionBudget of a color. An empty ResourceVersion means
+// that it does not exist.
+type ApplyBudget struct {
+	Color           v1alpha1.Color
+	ResourceVersion string
+	MaxUnavailable  intstr.IntOrString
+}
+
+// DeleteBudget deletes the PodDisruptionBudget of a color as it was read.
+type DeleteBudget struct {
+	Color           v1alpha1.Color
+	ResourceVersion string
+}
+
+// OrphanBudget orphans the PodDisruptionBudget of a color. The Deployment becomes its owner, so
+// that Kubernetes deletes both together.
+type OrphanBudget struct {
+	Color           v1alpha1.Color
+	ResourceVersion string
+}
+
+// RoutePreview makes a preview Service select a color, and creates it with Ports if it does not
+// exist.
+type RoutePreview struct {
+	Service, Preview string
+	Exists           bool
+	Selector         map[string]string
+	Color            v1alpha1.Color
+	Ports            []corev1.ServicePort
+}
+
+// ShiftTraffic makes Services select a color. Each write compares the Service with what was read,
+// and has a larger epoch than the one before.
+type ShiftTraffic struct {
+	Epoch int64
+	To    v1alpha1.Color
+	// Overlap makes Services that select the other color select both.
+	Overlap bool
+	// Policies are those that approved the promotion. If not nil, the operator reads the policies
+	// again from the API server, and writes nothing if they differ.
+	Policies []approval.Policy
+	// Added are the additional rules of the Release, for the same comparison.
+	Added []v1alpha1.ApprovalRule
+	// ValidUntil is when an approval expires or a window closes. Afterwards nothing is written,
+	// unless the switch has Begun. Zero means never.
+	ValidUntil time.Time
+	// Begun is true when some Services already select the target. Then the switch continues,
+	// because a half-finished one is worse.
+	Begun bool
+	// Config are the approved ConfigMaps and Secrets. Unless the switch has Begun, the operator
+	// reads them and their copies again as well.
+	Config   []v1alpha1.ConfigCopy
+	Services []world.Seen
+	// Ports are the new ports of those Services whose ports change, by their names.
+	Ports map[string][]corev1.ServicePort
+}
+
+// Fence raises the epoch of Services but keeps their selectors. So a slow process cannot carry out a
+// canceled switch.
+type Fence struct {
+	Epoch    int64
+	Services []world.Seen
+}
+
+// ScaleDownAdopted scales the adopted Deployment to zero.
+type ScaleDownAdopted struct {
+	Name, ResourceVersion string
+}
+
+// AddFinalizer and RemoveFinalizer change the finalizer of the Release.
+type (
+	AddFinalizer    struct{}
+	RemoveFinalizer struct{}
+)
+
+// RemoveAnnotations removes votes and other annotations that no longer have an effect.
+type RemoveAnnotations struct {
+	Annotations []string
+}
+
+// OrphanService and OrphanDeployment remove the labels and annotations of the operator. The object
+// keeps working, and belongs to people from then on.
+type (
+	OrphanService    struct{ world.Seen }
+	OrphanDeployment struct{ Color v1alpha1.Color }
+)
+
+// DeletePreview and DeleteDeployment delete nothing that has changed since it was read.
+type (
+	DeletePreview    struct{ Name, ResourceVersion string }
+	DeleteDeployment struct {
+		Color           v1alpha1.Color
+		ResourceVersion string
+	}
+)
+
+func (TakeOwnership) isAction()     {}
+func (MarkService) isAction()       {}
+func (CreateService) isAction()     {}
+func (ApplyDeployment) isAction()   {}
+func (Scale) isAction()             {}
+func (Restart) isAction()           {}
+func (RoutePreview) isAction()      {}
+func (ShiftTraffic) isAction()      {}
+func (Fence) isAction()             {}
+func (ScaleDownAdopted) isAction()  {}
+func (AddFinalizer) isAction()      {}
+func (RemoveFinalizer) isAction()   {}
+func (RemoveAnnotations) isAction() {}
+func (NarrowSelector) isAction()    {}
+func (OrphanService) isAction()     {}
+func (OrphanDeployment) isAction()  {}
+func (DeletePreview) isAction()     {}
+func (DeleteDeployment) isAction()  {}
+func (CopyConfig) isAction()        {}
+func (MarkConfig) isAction()        {}
+func (DeleteConfig) isAction()      {}
+func (OrphanConfig) isAction()      {}
+func (ApplyBudget) isAction()       {}
+func (DeleteBudget) isAction()      {}
+func (OrphanBudget) isAction()      {}
+func (CreateRecord) isAction()      {}
+func (DeleteRecord) isAction()      {}
+func (StartJob) isAction()          {}
+func (DeleteJob) isAction()         {}
+func (DeletePod) isAction()         {}

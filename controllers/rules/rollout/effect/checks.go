@@ -1,0 +1,71 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package effect
+
+import (
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+)
+
+// Runs of these stages are the operator's own. status.checks does not list them.
+const (
+	// StageConnect tests before the switch that the Services and the afterSwitch checks can connect to the candidate.
+	StageConnect v1alpha1.CheckStage = "Connect"
+	// StagePrevious watches the previous revision during the observation.
+	StagePrevious v1alpha1.CheckStage = "Previous"
+)
+
+// CheckRun is one check that should be running.
+type CheckRun struct {
+	Stage v1alpha1.CheckStage
+	// Digest of the tested revision. A new digest starts without results.
+	Digest string
+	// Attempt is that of the candidate. A new one also starts without results. It is
+	// 0 after the switch.
+	Attempt int32
+	Check   v1alpha1.Check
+	// Targets must all answer. A run without targets neither passes nor fails.
+	Targets []world.CheckTarget
+	// Ignores are the faults that count as a success.
+	Ignores world.CheckFault
+	// Failures is the recorded number of failed rounds in a row, with which a new run begins.
+	Failures int32
+	// Stopped is the Pod of the last result, if Kubernetes has stopped it. The runner then forgets its failures.
+	Stopped string
+}
+
+// Declare adds checks against the ready Pods of a workload. With fewer than atLeast ready Pods,
+// the checks have no targets and so no result.
+func (s *Stage) Declare(stage v1alpha1.CheckStage, digest string, attempt int32, declared []v1alpha1.Check, w world.Workload, atLeast int32, recorded checklist.List) {
+	for _, c := range declared {
+		if c.Job != nil {
+			continue
+		}
+		run := CheckRun{Stage: stage, Digest: digest, Attempt: attempt, Check: c, Targets: checklist.Targets(c, w, atLeast)}
+		if i := slices.IndexFunc(recorded, func(k v1alpha1.CheckStatus) bool { return k.Name == c.Name && k.Digest == digest }); i >= 0 {
+			run.Failures = recorded[i].Failures
+		}
+		s.Runs = append(s.Runs, run)
+	}
+}
+
+// Result is the current result of a run. It is Running if there is none yet.
+func (s *Stage) Result(run CheckRun) world.CheckResult {
+	for _, r := range s.Results {
+		if r.Stage == run.Stage && r.Name == run.Check.Name && r.Digest == run.Digest && r.Attempt == run.Attempt {
+			return r
+		}
+	}
+	return world.CheckResult{Name: run.Check.Name, State: v1alpha1.CheckRunning}
+}
+
+// PassNow reports whether all runs of a stage pass now. The status can be older than the operator process.
+//
+//guard:i8
+func (s *Stage) PassNow(of v1alpha1.CheckStage) bool {
+	return !slices.ContainsFunc(s.Runs, func(run CheckRun) bool { return run.Stage == of && s.Result(run).State != v1alpha1.CheckPassed })
+}

@@ -1,0 +1,68 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package effect is the output of a decision: writes, checks, events and the time of the next decision. Each
+// stage collects its own in a Stage, and package status joins them to a Decision:
+//
+//	s.Do(effect.DeletePod{Name: pod.Name, UID: pod.UID})
+//	s.WakeBy(deadline)
+//
+// A stage that comes earlier learns about a later one only through the plain values Move, Routes and Slot.
+package effect
+
+import (
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+)
+
+// Decision is the result of Decide. First write Status, then do the Actions in order, then send the
+// Notices, and decide again at WakeAt.
+type Decision struct {
+	Status  v1alpha1.ReleaseStatus
+	Actions []Action
+	Notices []Notice
+	// Checks that should run from now on. All others stop.
+	Checks []CheckRun
+	// Enters is the color that gets traffic next, if its Pods are new. Read these Pods from the
+	// API server and decide again before you act, because a cache can miss a Pod of an
+	// earlier revision. Empty when there is none.
+	Enters v1alpha1.Color
+	// WakeAt is when the decision changes even if nothing else does. Zero means never.
+	WakeAt time.Time
+}
+
+// Promotes reports whether the Decision starts to move traffic for a promotion.
+func (d Decision) Promotes() bool {
+	return slices.ContainsFunc(d.Actions, func(a Action) bool {
+		shift, is := a.(ShiftTraffic)
+		return is && shift.Policies != nil && !shift.Begun
+	})
+}
+
+// WakeBy makes WakeAt no later than a time.
+func (d *Decision) WakeBy(at time.Time) { d.WakeAt = approval.Earliest(d.WakeAt, at) }
+
+// Add appends the effects of a stage to a decision. Revisions share copies of ConfigMaps and
+// Secrets, so two stages can ask for the same write.
+func (d *Decision) Add(s Stage) {
+	for _, a := range s.Actions {
+		switch a.(type) {
+		case CopyConfig, MarkConfig, DeleteConfig:
+			if slices.Contains(d.Actions, a) {
+				continue
+			}
+		}
+		d.Actions = append(d.Actions, a)
+	}
+	d.Notices = append(d.Notices, s.Notices...)
+	for _, run := range s.Runs {
+		if r := s.Result(run); s.Stopped(r) {
+			run.Stopped = r.Pod
+		}
+		d.Checks = append(d.Checks, run)
+	}
+	d.WakeBy(s.WakeAt)
+}

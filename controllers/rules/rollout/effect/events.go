@@ -1,0 +1,139 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package effect
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/controllers/rules/approval"
+)
+
+// Notice is an event to send after Status is written.
+type Notice struct {
+	// Warning is true for events of type Warning.
+	Warning bool
+	// Reason is one of the Notice constants.
+	Reason  string
+	Message string
+}
+
+// Reasons of notices. They are in the past tense.
+const (
+	NoticeCandidateDetected  = "CandidateDetected"
+	NoticeCandidateRetried   = "CandidateRetried"
+	NoticeCandidateReady     = "CandidateReady"
+	NoticeCandidateScaledUp  = "CandidateScaledUp"
+	NoticeChecksPassed       = "ChecksPassed"
+	NoticeApprovalCounted    = "ApprovalCounted"
+	NoticeApprovalIgnored    = "ApprovalIgnored"
+	NoticeReleaseApproved    = "ReleaseApproved"
+	NoticeBreakGlassUsed     = "BreakGlassUsed"
+	NoticeBreakGlassIgnored  = "BreakGlassIgnored"
+	NoticeBreakGlassReviewed = "BreakGlassReviewed"
+	NoticeReviewOverdue      = "ReviewOverdue"
+	NoticeReleaseRejected    = "ReleaseRejected"
+	NoticeReleaseHalted      = "ReleaseHalted"
+	NoticeSwitchCanceled     = "SwitchCanceled"
+	NoticeTrafficSwitched    = "TrafficSwitched"
+	NoticeTrafficSettled     = "TrafficSettled"
+	NoticeReleaseFinished    = "ReleaseFinished"
+	NoticeRollbackStarted    = "RollbackStarted"
+	NoticeRolledBack         = "RolledBack"
+	NoticePreviousUnhealthy  = "PreviousUnhealthy"
+	NoticeUndoStarted        = "UndoStarted"
+	NoticeSelectorRepaired   = "SelectorRepaired"
+	NoticeAdoptedScaledDown  = "AdoptedScaledDown"
+	NoticeAdoptedInUse       = "AdoptedInUse"
+	NoticeColorRetired       = "ColorRetired"
+	NoticeRestartStarted     = "RestartStarted"
+	NoticeRestarted          = "Restarted"
+	NoticeRestartCanceled    = "RestartCanceled"
+	NoticeConfigRestored     = "ConfigRestored"
+	NoticePodDeleted         = "PodDeleted"
+	NoticeBudgetRestored     = "BudgetRestored"
+	NoticeBudgetLeftToOthers = "BudgetLeftToOthers"
+	NoticeStalled            = "Stalled"
+	NoticeWriteRefused       = "WriteRefused"
+)
+
+// WriteRefused reports that the API server refuses a write for a reason that a retry does not
+// fix.
+func WriteRefused(why string) Notice {
+	return Notice{Warning: true, Reason: NoticeWriteRefused, Message: approval.OneLine(why) +
+		". The operator keeps retrying. Check the ResourceQuota, LimitRange and admission policies of the namespace"}
+}
+
+// Explanation describes an event: its meaning, and what a person does next. NAME and
+// NAMESPACE are placeholders for those of the Release.
+type Explanation struct{ Reason, Means, Next string }
+
+// NextFor is Next with the names of one Release.
+func (e Explanation) NextFor(namespace, name string) string {
+	return strings.NewReplacer("NAMESPACE", namespace, "NAME", name).Replace(e.Next)
+}
+
+// Explain finds the explanation of a Notice.
+func Explain(reason string) (e Explanation, known bool) {
+	for _, e := range Events() {
+		if e.Reason == reason {
+			return e, true
+		}
+	}
+	return Explanation{}, false
+}
+
+const (
+	nothing = "Nothing."
+	look    = "For details: kubectl describe release NAME -n NAMESPACE"
+)
+
+// Events explains every Notice, in the order of a release. docs/observability.md prints it.
+func Events() []Explanation {
+	return []Explanation{
+		{NoticeCandidateDetected, "The operator prepares a new candidate in the idle color. The cause is a new revision, or a change to something else that approvals cover. Earlier votes do not count for it.", nothing},
+		{NoticeCandidateRetried, "Somebody requested a retry of a halted candidate. The same revision is now a new candidate.", "Vote again, because the digest has changed: kubectl get release NAME -n NAMESPACE -o jsonpath='{.status.candidate.digest}'"},
+		{NoticeCandidateReady, "The Pods of the candidate are available. Its checks run next.", nothing},
+		{NoticeCandidateScaledUp, "The candidate can be promoted, but still runs on few Pods (previewReplicas). The operator scales it to full size and repeats its checks.", nothing},
+		{NoticeChecksPassed, "The candidate passed all its checks before the switch.", "Vote, if you are an approver and have not voted yet. To see whose approval is missing: kubectl get release NAME -n NAMESPACE"},
+		{NoticeApprovalCounted, "A vote counts. The event is a Warning if the vote is a rejection.", "The remaining approvers vote: kubectl get release NAME -n NAMESPACE shows who is missing. To withdraw your own vote: kubectl annotate release NAME -n NAMESPACE approvals.countersign.dev/SLOT-"},
+		{NoticeApprovalIgnored, "A vote does not count. The message says why.", "The voter follows the message. Usually that means to vote again on the current digest: kubectl get release NAME -n NAMESPACE -o jsonpath='{.status.candidate.digest}'"},
+		{NoticeReleaseApproved, "The candidate has all required approvals. The operator moves traffic next.", nothing},
+		{NoticeBreakGlassUsed, "Somebody on call promotes the candidate with break-glass, without all required approvals.", "Another person reviews this with the command in the message. Until then, approvals cannot promote another candidate."},
+		{NoticeBreakGlassIgnored, "A use of break-glass does not count. The message says why.", "The person who used break-glass follows the message, or approves the candidate instead."},
+		{NoticeBreakGlassReviewed, "Another person has reviewed a use of break-glass.", nothing},
+		{NoticeReviewOverdue, "The review of a use of break-glass is past the deadline of the policy.", "Review it with the command in the message. Until then, approvals cannot promote another candidate."},
+		{NoticeReleaseRejected, "A person with veto rights rejected the candidate. The active revision keeps serving.", "Apply a fixed template, or ask the person named in the message to withdraw the rejection."},
+		{NoticeReleaseHalted, "The operator stopped work on the candidate. A check failed, it was not ready in time, or somebody aborted it or rolled it back. The active revision keeps serving.", "Apply a fixed template, as the message says. " + look},
+		{NoticeSwitchCanceled, "A promotion was interrupted before any traffic moved, for example by a restart of the operator or by a change of a policy. The operator canceled it.", "Nothing. The operator checks the candidate again, and promotes it if everything is still in order."},
+		{NoticeTrafficSwitched, "All Services now select the color named in the message. The event is a Warning unless approvals promoted the revision.", nothing},
+		{NoticeTrafficSettled, "All endpoints of the Services belong to the color that the Services select.", nothing},
+		{NoticeReleaseFinished, "The active revision passed its observation.", nothing},
+		{NoticeRollbackStarted, "The active revision failed, or somebody requested a rollback. Traffic moves back to an earlier revision.", nothing},
+		{NoticeRolledBack, "The earlier revision serves traffic again.", "Find the cause in the message and in the logs of the failed Pods: kubectl logs -n NAMESPACE -l countersign.dev/release=NAME --prefix. Then apply a fixed template."},
+		{NoticePreviousUnhealthy, "The previous revision fails its checks or lacks Pods. Until it recovers, the operator does not roll back to it automatically. If it has failed since the switch, the operator restarts its Pods once.", "Look at its Pods. If both revisions fail, look at what they depend on. " + look},
+		{NoticeUndoStarted, "A person undoes the last rollback. The operator starts that revision again and tests it. It needs no new votes.", nothing},
+		{NoticeSelectorRepaired, "Somebody changed the selector or the ports of a Service, or deleted the Service. The operator restored it.", "Find the writer in the audit log of the API server, and stop it from changing the Service."},
+		{NoticeAdoptedScaledDown, "The adopted Deployment is scaled to zero.", "Delete the Deployment when you no longer need it."},
+		{NoticeAdoptedInUse, "The adopted Deployment keeps running, because another Service selects its Pods.", "Add that Service to spec.services, or delete it."},
+		{NoticeColorRetired, "The operator scales the previous revision to zero, because its time as a rollback target is over (scaleDownDelaySeconds).", nothing},
+		{NoticeRestartStarted, "Somebody requested a restart of the active Pods.", nothing},
+		{NoticeRestarted, "All active Pods were restarted.", nothing},
+		{NoticeRestartCanceled, "The operator canceled a restart. The message says why.", "If the Pods still need a restart, request it again when their revision serves traffic."},
+		{NoticePodDeleted, "The operator deleted a Pod that did not run the revision and the images of its Deployment. Kubernetes creates a new one.", "Check that all admission policies are installed, because they prevent such Pods: kubectl countersign doctor"},
+		{NoticeConfigRestored, "Somebody changed or deleted a copy of a ConfigMap or Secret. The operator restored the approved copy.", "Find the writer in the audit log of the API server, and stop it from changing the copy."},
+		{NoticeBudgetRestored, "Somebody changed or deleted a PodDisruptionBudget of the operator. The operator restored it.", "To change the budget, set spec.disruptionBudget in the Release."},
+		{NoticeBudgetLeftToOthers, "The operator creates no PodDisruptionBudget, because an existing one covers the same Pods or has the same name.", nothing},
+		{NoticeStalled, "The Release cannot continue until somebody acts. The message says what to do.", "Follow the message. " + look},
+		{NoticeWriteRefused, "The API server refuses a write of the operator, for example because of a quota or another admission policy.", "Fix the cause in the message. The operator retries automatically."},
+	}
+}
+
+// Routine reports whether a Notice only confirms a step that the status shows too. Unless it is a warning, the operator
+// only logs it and sends it as a notification. So a release has two Kubernetes events: at the gate, and at the switch.
+func Routine(reason string) bool {
+	return slices.Contains([]string{
+		NoticeCandidateDetected, NoticeCandidateReady, NoticeApprovalCounted, NoticeReleaseApproved, NoticeTrafficSettled, NoticeReleaseFinished,
+	}, reason)
+}

@@ -1,0 +1,52 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package effect
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+)
+
+// Move is a switch that a stage asks for. Only stage traffic starts it.
+type Move struct {
+	Reason  v1alpha1.SwitchReason
+	To      v1alpha1.Content
+	Message string
+	// NewPods is true if the target has had no traffic since its Pods were replaced (see Decision.Enters).
+	NewPods bool
+	// Rules has the rule of each approver of a promotion.
+	Rules []string
+	// AskedBy is the user who requested a rollback, or empty.
+	AskedBy string
+	// BreakGlass is the break-glass request that allows a promotion, or nil.
+	BreakGlass *approval.BreakGlassRequest
+}
+
+// Routes tells stage traffic where the Services belong. It must not change them.
+type Routes struct {
+	Active  *v1alpha1.ActiveStatus
+	Adopted *v1alpha1.AdoptedStatus
+}
+
+// Slot tells stage serving how the candidate uses the idle color.
+type Slot struct {
+	// Idle is the color for the next candidate. Candidate is the color of the current one, or empty.
+	Idle, Candidate v1alpha1.Color
+	// Workable is true if the operator may change that color for the candidate.
+	Workable bool
+	// Replaces is true if this decision replaces the Deployment of the previous revision.
+	Replaces bool
+	// StoppedSince is when the revision in the idle color failed, or people stopped it. It is zero otherwise.
+	StoppedSince time.Time
+}
+
+// IgnoredRequest is a break-glass request that does not count.
+type IgnoredRequest struct{ Slot, Why string }
+
+func (i IgnoredRequest) String() string {
+	return fmt.Sprintf("The break-glass request in slot %s does not count: %s", i.Slot, i.Why)
+}

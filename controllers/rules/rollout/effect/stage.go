@@ -1,0 +1,50 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package effect
+
+import (
+	"time"
+
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/rollout/fault"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+)
+
+// Stage is what all stages have in common. Each one reads the World, and collects its own effects.
+type Stage struct {
+	*world.World
+	// Actions are writes. Neither traffic nor the active revision waits for the later ones, because people can make the
+	// API server refuse them, for example with a quota.
+	Actions, Later []Action
+	Notices        []Notice
+	Runs           []CheckRun
+	WakeAt         time.Time
+	// Blockers are faults that prevent a promotion, the most important first. Alarms do not,
+	// because a promotion may fix them.
+	Blockers, Alarms []fault.Fault
+}
+
+// Do adds a write.
+func (s *Stage) Do(a Action) { s.Actions = append(s.Actions, a) }
+
+// DoLater adds a write that comes after those for the active revision.
+func (s *Stage) DoLater(a Action) { s.Later = append(s.Later, a) }
+
+// Note adds an event.
+func (s *Stage) Note(warning bool, reason, message string) {
+	s.Notices = append(s.Notices, Notice{Warning: warning, Reason: reason, Message: approval.OneLine(message)})
+}
+
+// Block adds a fault that stops the candidate.
+func (s *Stage) Block(f fault.Fault) { s.Blockers = append(s.Blockers, f) }
+
+// Alarm adds a fault that does not stop the candidate.
+func (s *Stage) Alarm(f fault.Fault) { s.Alarms = append(s.Alarms, f) }
+
+// WakeBy schedules another decision at t, if that is in the future.
+func (s *Stage) WakeBy(t time.Time) {
+	if t.After(s.Now) {
+		s.WakeAt = approval.Earliest(s.WakeAt, t)
+	}
+}

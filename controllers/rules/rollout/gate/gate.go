@@ -1,0 +1,230 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package gate is the stage that decides whether the candidate may get traffic. Judge counts the votes, and
+// Promote asks for a switch if there is no Obstacle:
+//
+//	ruling := gate.Promote(gate.Judge(flow, active, cand), cand)
+//	if ruling.Move != nil {
+package gate
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/rollout/serving"
+	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+)
+
+// Ruling is the result of the votes and break-glass requests for the candidate.
+type Ruling struct {
+	effect.Stage
+	votes     []v1alpha1.VoteStatus
+	approvals string
+	rejected  map[string]string
+	Verdict   approval.Verdict
+	// BreakGlass is the valid break-glass request for the candidate, or nil. ignored are others.
+	BreakGlass *approval.BreakGlassRequest
+	Ignored    []effect.IgnoredRequest
+	// Move is the promotion that this stage asks for, or nil.
+	Move *effect.Move
+
+	traffic   traffic.Flow
+	serving   serving.State
+	candidate candidate.State
+}
+
+// Recorded returns the votes that the status records.
+func Recorded(flow traffic.Flow, active serving.State, cand candidate.State) Ruling {
+	st := &flow.Release.Status
+	return Ruling{
+		Stage: effect.Stage{World: flow.World}, traffic: flow, serving: active, candidate: cand,
+		votes: st.Votes, approvals: st.Approvals, rejected: st.Rejected,
+	}
+}
+
+// Fill sets the fields of the status that this stage owns.
+func (g *Ruling) Fill(st *v1alpha1.ReleaseStatus) {
+	st.Votes, st.Approvals, st.Rejected = g.votes, g.approvals, g.rejected
+}
+
+// Judge evaluates the votes on the candidate and explains each of them.
+func Judge(flow traffic.Flow, active serving.State, cand candidate.State) Ruling {
+	g := Recorded(flow, active, cand)
+	g.votes, g.approvals, g.rejected = nil, "", g.stillRejected()
+	c := cand.Status
+	if c == nil {
+		for _, v := range g.Votes {
+			g.explain(approval.ExplainedVote{Vote: v, Why: cmp.Or(g.record(v), "There is no candidate to vote on. The vote stays as a record")})
+		}
+		return g
+	}
+	g.Verdict = g.Evaluate(c)
+	g.judgeBreakGlass(c)
+	for _, v := range g.Verdict.Votes {
+		if was := g.record(v.Vote); was != "" && !v.Counted {
+			v.Why = was + ". The current candidate needs new votes"
+		}
+		g.explain(v)
+	}
+	if g.Verdict.Total > 0 {
+		g.approvals = fmt.Sprintf("%d/%d", g.Verdict.Filled, g.Verdict.Total)
+	}
+	g.wakeForVotes(c)
+	return g
+}
+
+// stillRejected returns the revisions of the candidates that have a rejection, by their digests. It reads the
+// recorded candidate, because this decision may have replaced it.
+//
+//guard:i6
+func (g *Ruling) stillRejected() (revisions map[string]string) {
+	if sw := g.traffic.Landed; sw != nil && sw.Reason.Promotes() {
+		return nil
+	}
+	for _, v := range g.Votes {
+		revision := g.rejected[v.Digest]
+		if c := g.Release.Status.Candidate; c != nil && c.Digest == v.Digest {
+			revision = c.Revision
+		}
+		if v.Decision == approval.Reject && revision != "" {
+			if revisions == nil {
+				revisions = map[string]string{}
+			}
+			revisions[v.Digest] = revision
+		}
+	}
+	return revisions
+}
+
+// wakeForVotes schedules a new decision for when an approval starts or stops counting. The
+// status shows that even if the candidate is not ready.
+func (g *Ruling) wakeForVotes(c *v1alpha1.CandidateStatus) {
+	g.WakeBy(g.Verdict.ValidUntil)
+	g.WakeBy(g.Verdict.OpensAt)
+	for _, v := range g.Votes {
+		if v.Decision != approval.Approve || v.Digest != c.Digest {
+			continue
+		}
+		g.WakeBy(v.At.Add(-approval.ClockSkew)) // a vote from a clock that is ahead counts later
+		for _, policy := range g.Policies {
+			g.WakeBy(v.At.Add(policy.ValidFor))
+		}
+	}
+}
+
+func (g *Ruling) explain(v approval.ExplainedVote) {
+	vs := v1alpha1.VoteStatus{
+		Slot: text.Clip(v.Slot, 63), User: text.Clip(v.User, 253), Decision: text.Clip(string(v.Decision), 16), Counted: v.Counted,
+		Rule: text.Clip(v.Rule, 320), Why: text.Clip(v.Why, 512),
+	}
+	if !v.At.IsZero() {
+		vs.Time = world.WholeSeconds(v.At)
+	}
+	if len(g.votes) < 32 {
+		g.votes = append(g.votes, vs)
+	}
+}
+
+// record says what a vote did for a revision that was promoted. It is empty if the vote is not
+// valid, or if the history does not have its revision.
+func (g *Ruling) record(v approval.Vote) string {
+	if v.Invalid != "" || v.Digest == "" {
+		return ""
+	}
+	i := slices.IndexFunc(g.traffic.History, func(h v1alpha1.HistoryEntry) bool {
+		return h.Digest == v.Digest && h.Reason == v1alpha1.SwitchPromote
+	})
+	if i < 0 {
+		return ""
+	}
+	revision, promotion := "an earlier revision", g.traffic.History[i]
+	if a := g.serving.Active; a != nil && a.Digest == v.Digest {
+		revision = "the active revision"
+	}
+	if v.Decision == approval.Approve && slices.Contains(promotion.Approvers, v.User) {
+		return fmt.Sprintf("The vote helped to promote %s (epoch %d)", revision, promotion.Epoch)
+	}
+	return fmt.Sprintf("The vote is for %s, which was promoted without it (epoch %d)", revision, promotion.Epoch)
+}
+
+// judgeBreakGlass finds the break-glass request that promotes the candidate.
+func (g *Ruling) judgeBreakGlass(c *v1alpha1.CandidateStatus) {
+	g.BreakGlass, g.Ignored = g.validBreakGlass(c)
+	if g.BreakGlass != nil {
+		g.WakeBy(approval.BreakGlassExpiry(g.Policies, *g.BreakGlass))
+	}
+	for _, request := range g.BreakGlassRequests {
+		g.WakeBy(request.At) // a request from a clock that is ahead counts later
+	}
+}
+
+// validBreakGlass returns the first valid break-glass request by slot, and why earlier ones are not valid.
+func (g *Ruling) validBreakGlass(c *v1alpha1.CandidateStatus) (valid *approval.BreakGlassRequest, void []effect.IgnoredRequest) {
+	subject := g.Subject(c)
+	for i := range g.BreakGlassRequests {
+		request := &g.BreakGlassRequests[i]
+		why := approval.BreakGlassInvalid(g.Policies, subject, *request, g.Now)
+		if why == "" {
+			return request, void
+		}
+		if request.Digest == c.Digest {
+			void = append(void, effect.IgnoredRequest{Slot: request.Slot, Why: why})
+		}
+	}
+	return nil, void
+}
+
+// Method is how people promote the candidate, or empty. Approvals wait for the review of a
+// break-glass. Another break-glass does not. The undoing of a rollback waits only for a veto.
+//
+//guard:i1
+func (g *Ruling) Method() v1alpha1.SwitchReason {
+	switch {
+	case g.candidate.Undoing():
+		if !g.candidate.MayBeVetoed() {
+			return v1alpha1.SwitchUndo
+		}
+	case g.Verdict.Outcome == approval.Approved && len(g.traffic.PendingReviews) == 0:
+		return v1alpha1.SwitchPromote
+	case g.BreakGlass != nil && g.Verdict.BreakGlassHelps() && len(g.traffic.PendingReviews) < approval.ReviewLimit:
+		return v1alpha1.SwitchBreakGlass
+	}
+	return ""
+}
+
+// ValidUntil is when the requested promotion or the one in progress expires, if nothing else changes. Zero means never.
+//
+//guard:i7
+func (g *Ruling) ValidUntil() time.Time {
+	var reason v1alpha1.SwitchReason
+	if g.Move != nil {
+		reason = g.Move.Reason
+	} else if sw := g.traffic.Moving(); sw != nil {
+		reason = sw.Reason
+	}
+	if reason == v1alpha1.SwitchPromote {
+		return g.Verdict.ValidUntil
+	}
+	if back := g.candidate.RolledBack; reason == v1alpha1.SwitchUndo && back != nil && back.UndoDeadline != nil {
+		return back.UndoDeadline.Time
+	}
+	if g.BreakGlass != nil {
+		return approval.BreakGlassExpiry(g.Policies, *g.BreakGlass)
+	}
+	return g.Now
+}
+
+// Spent reports whether the vote in a slot is for a promoted revision. Nobody needs an event that
+// it does not count for the next one.
+func (g *Ruling) Spent(slot string) bool {
+	return slices.ContainsFunc(g.Votes, func(v approval.Vote) bool { return v.Slot == slot && g.record(v) != "" })
+}

@@ -1,0 +1,149 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package gate
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
+	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/rollout/serving"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+)
+
+// OnlyTooSmall reports whether the candidate can be promoted as soon as it has its full size.
+//
+//guard:i1
+func (g *Ruling) OnlyTooSmall() bool { return g.candidate.Workable() && g.Obstacle() == TooSmall }
+
+// Promote asks for a switch to the candidate if there is no obstacle.
+//
+//guard:i1
+func Promote(g Ruling, cand candidate.State) Ruling {
+	if g.candidate = cand; cand.Workable() && g.Obstacle() == NoObstacle {
+		g.Move = g.promotion()
+		if g.Move.Reason == v1alpha1.SwitchPromote {
+			g.Note(false, effect.NoticeReleaseApproved, fmt.Sprintf("%s approved %s", text.List(g.Move.To.Approvers), text.Short(cand.Status.Digest)))
+		}
+	}
+	return g
+}
+
+// promotion records everything that the operator needs to observe the candidate, and to roll back to it later.
+//
+//guard:i1
+func (g *Ruling) promotion() *effect.Move {
+	c := g.candidate.Status
+	approvers, rules := approversOf(g.Verdict)
+	spec, reason := g.Spec(), g.Method()
+	services := g.ServicesWithActive(g.serving.Active, spec.Services)
+	var removed []string
+	for _, ref := range services {
+		if !v1alpha1.HasService(spec.Services, ref.Name) {
+			removed = append(removed, ref.Name)
+		}
+	}
+	m := &effect.Move{Reason: reason, NewPods: true, Rules: rules, BreakGlass: g.BreakGlass, To: serving.WithSettings(spec, v1alpha1.Content{
+		Color: c.Color, Digest: c.Digest, Revision: c.Revision, TemplateHash: c.TemplateHash, Sequence: c.Sequence,
+		SpecRevision: c.SpecRevision, Config: slices.Clone(c.Config), Images: slices.Clone(c.Images),
+		Authors: slices.Clone(c.Authors), Services: services, RemovedServices: removed, PortHashes: g.PortHashes(services), AfterSwitch: checklist.AfterSwitch(spec),
+		Irreversible: spec.Irreversible, DeletionPolicy: spec.DeletionPolicy, Approvers: approvers, CheckHashes: digest.Checks(checklist.BeforeSwitch(spec)),
+		RuleHashes: digest.Rules(spec.AdditionalApprovalRules), ReplacedPorts: g.portsReplacedBy(spec.Services),
+	})}
+	if back := g.candidate.RolledBack; reason == v1alpha1.SwitchUndo {
+		m.Rules, m.AskedBy, m.Message = nil, back.AskedBy, back.AskedBy+" undid the rollback"
+		m.To.Approvers, m.To.AfterSwitch = back.Approvers, back.AfterSwitch // a CheckTemplate may have changed since
+	}
+	return m
+}
+
+// approversOf returns the sorted users whose approvals count, and the rule of each.
+func approversOf(verdict approval.Verdict) (users, rules []string) {
+	counted := map[string]string{}
+	for _, v := range verdict.Votes {
+		if v.Counted { // a promotion has no veto
+			counted[v.User] = v.Rule
+		}
+	}
+	for _, user := range slices.Sorted(maps.Keys(counted)) {
+		users, rules = append(users, user), append(rules, text.Clip(counted[user], 128))
+	}
+	return users, rules
+}
+
+// Obstacle keeps a workable candidate from being promoted.
+type Obstacle int
+
+// Obstacles, in the order in which holdback tests them.
+const (
+	NoObstacle Obstacle = iota
+	NotPrepared
+	CopiesMissing
+	PodsMissing
+	NotTested
+	NotApproved
+	GateNotVerified
+	OtherImage
+	EarlierPods
+	PreviewsIncomplete
+	NoRollbackTarget
+	ServicesNotOwned
+	CanceledOften
+	TooSmall
+)
+
+// Obstacle is the first obstacle to the promotion of a workable candidate. It is the one
+// place where the gate opens.
+//
+//guard:i1
+func (g *Ruling) Obstacle() Obstacle {
+	c := g.candidate.Status
+	w := g.Workload(c.Color)
+	switch {
+	case c.Digest == "" || c.Revision != g.Revision || !candidate.Deployed(c, w):
+		return NotPrepared
+	case !g.Copied(c.Config):
+		return CopiesMissing
+	case !w.Complete(g.candidate.Enough()):
+		return PodsMissing
+	case c.TestTime == nil || !g.candidate.Passes():
+		return NotTested
+	case g.Method() == "":
+		return NotApproved
+	case !g.Gate.Intact:
+		return GateNotVerified
+	case g.candidate.WrongImage() != nil:
+		return OtherImage
+	case w.Leftover() != nil:
+		return EarlierPods
+	case !g.PreviewsComplete(g.Spec().Services, c.Color, g.candidate.Size()):
+		return PreviewsIncomplete
+	case g.serving.WaitsForCopy(c.Color.Other()):
+		return NoRollbackTarget
+	case !g.traffic.OwnsServices():
+		return ServicesNotOwned
+	case g.traffic.BacksOff():
+		return CanceledOften
+	case c.Size != v1alpha1.FullSize:
+		return TooSmall
+	}
+	return NoObstacle
+}
+
+// portsReplacedBy lists the current ports of the Services whose ports a revision changes.
+func (g *Ruling) portsReplacedBy(refs []v1alpha1.ServiceRef) (replaced []v1alpha1.ServiceRef) {
+	for i := range g.Services {
+		if svc := &g.Services[i]; world.PortsDiffer(refs, svc) {
+			replaced = append(replaced, v1alpha1.ServiceRef{Name: svc.Name, Ports: v1alpha1.PortsOf(svc.Ports)})
+		}
+	}
+	return replaced
+}

@@ -1,0 +1,50 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package rollout
+
+import (
+	"testing"
+
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	. "github.com/countersign/countersign/controllers/rules/rollout/internal/stagetest"
+	corev1 "k8s.io/api/core/v1"
+)
+
+func TestFaultsOfAService(t *testing.T) {
+	step := func(p *Case, s *inspection) { s.findServiceFaults(&p.Services[0]) }
+	tables.Step(t, WithAdminService, step, []Row{
+		{"none", AsIs, NoEffect},
+		{"no owner yet", NoOwner, NoEffect},
+		{"another owner", OtherOwner, "block ServiceForeign"},
+		{"missing", ServiceGone, "block ServiceMissing"},
+		{"its preview is an active Service", func(p *Case) { p.Services[0].Preview.Name = "admin" }, "block InvalidSpec"},
+		{"its preview is shared", func(p *Case) { p.Services[0].Preview.Name = "admin-preview" }, "block InvalidSpec"},
+		{"its preview is foreign", func(p *Case) { p.Services[0].Preview.Foreign = true }, "block ServiceForeign"},
+		{"foreign endpoints", func(p *Case) { p.Services[0].ForeignEndpoints = "endpointslice/x" }, "block ForeignEndpoints"},
+		{"foreign endpoints of the preview", func(p *Case) { p.Services[0].Preview.ForeignEndpoints = "endpointslice/x" }, "block ForeignEndpoints"},
+		{"not listed yet", func(p *Case) { p.Services[0].Listed = false }, NoEffect},
+		{"listed in a full index", func(p *Case) { p.IndexFull = true }, NoEffect},
+		{"no room in the index", func(p *Case) { p.Services[0].Listed, p.IndexFull = false, true }, "block NamespaceFull"},
+		{"unsupported", func(p *Case) { p.Services[0].Unsupported = "is headless" }, "block ServiceUnsupported"},
+		{"other ports than the spec", PortsInSpec, NoEffect},
+		{"too many other ports", All(PortsInSpec, func(p *Case) { p.Services[0].Ports = make([]corev1.ServicePort, 17) }), "block ServicePortsDiffer"},
+		{"the same ports as the spec", All(PortsInSpec, func(p *Case) { p.Services[0].Ports = p.Release.Spec.Services[0].ServedPorts() }), NoEffect},
+		{"the spec has no ports", PortChanged, NoEffect},
+	})
+}
+
+func TestFaultsOfATemplate(t *testing.T) {
+	step := func(p *Case, s *inspection) { s.findFaults() }
+	tables.Step(t, func(p *Case) {
+		p.Release.Spec.Template.Spec.HostPID, p.Release.Spec.Template.Spec.Containers[0].Image = true, "app:1"
+	}, step, []Row{
+		{"no requirements", NewSpec, NoEffect},
+		{"digests are required", All(NewSpec, func(p *Case) { p.Policies[0].RequireImageDigests = true }), "block ImageNotPinned"},
+		{"Pod security is required", All(NewSpec, func(p *Case) { p.Policies[0].PodSecurity = "baseline" }), "block PodSecurity"},
+	})
+}
+
+var tables = Tables[*inspection](func(p *Case) *inspection {
+	return &inspection{effect.Stage{World: p.World}, p.Status.Active}
+})

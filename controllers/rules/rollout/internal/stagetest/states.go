@@ -1,0 +1,310 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package stagetest
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// Adopting is a Release before its first promotion. Blue has the copy of the adopted Deployment.
+func Adopting(p *Case) {
+	NoActive(p)
+	labels := map[string]string{"app": "old"}
+	p.Release.Spec.AdoptedDeploymentRef = &v1alpha1.AdoptedDeploymentRef{Name: "old"}
+	p.AdoptedDeployment.Workload = Running("1")
+	p.AdoptedDeployment.Template.Labels = labels
+	p.Services[0].Color, p.Services[0].Selector, p.Services[0].Endpoints = v1alpha1.Adopted, labels, world.Endpoints{Other: 3}
+	p.Status.Adopted = &v1alpha1.AdoptedStatus{Name: "old", Revision: "r1", CopyTemplateHash: "h1", Services: []v1alpha1.AdoptedService{{Name: "shop", Selector: labels}}}
+}
+
+func AdoptedByTag(p *Case) { p.AdoptedDeployment.Template.Spec.Containers[0].Image = "app:1" }
+
+func PortChanged(p *Case) { p.Services[0].Ports = []corev1.ServicePort{{Port: 81}} }
+
+func Vetoed(p *Case) {
+	p.Votes = []approval.Vote{{Slot: "bob", User: "bob", Decision: approval.Reject, Digest: p.Status.Candidate.Digest, At: Noon}}
+}
+
+func PreviewSized(p *Case) {
+	p.Release.Spec.PreviewReplicas, p.Status.Candidate.Size, p.Status.Candidate.TestedReplicas = new(int32(1)), v1alpha1.PreviewSize, 1
+}
+
+// WithJob adds a candidate whose check e2e has a running Job.
+func WithJob(p *Case) {
+	WithCandidate(p)
+	check := v1alpha1.Check{Name: "e2e", Job: &v1alpha1.JobCheck{}}
+	check.Job.Template.Raw = []byte(`{"spec":{"containers":[{"name":"test","image":"test"}]}}`)
+	p.Release.Spec.Checks = &v1alpha1.Checks{BeforeSwitch: []v1alpha1.Check{check}}
+	p.Jobs = []world.Job{{Name: "job", UID: "u1", Check: "e2e", Digest: "d2", Targets: speccheck.FormatTargets([]speccheck.JobTarget{
+		{Pod: "1", IP: "10.0.0.1"}, {Pod: "2", IP: "10.0.0.2"}, {Pod: "3", IP: "10.0.0.3"},
+	})}}
+	p.BeforeSwitch = checklist.List{{Name: "e2e", Digest: "d2", State: v1alpha1.CheckRunning, Job: &v1alpha1.CheckJob{Name: "job", UID: "u1", Run: 1}}}
+}
+
+func JobDone(p *Case) { p.Jobs[0].Done = true }
+
+func JobNotSeen(p *Case) { p.BeforeSwitch[0].Job.UID = "" }
+
+func JobNotRecorded(p *Case) { p.BeforeSwitch[0].Job = nil }
+
+func DeleteInSpec(p *Case) { p.Release.Spec.DeletionPolicy = v1alpha1.DeleteOnDeletion }
+
+func DeleteApproved(p *Case) { p.Status.Active.DeletionPolicy = v1alpha1.DeleteOnDeletion }
+
+func Approved(p *Case) {
+	p.Verdict = approval.Verdict{Outcome: approval.Approved, Seats: []approval.Seat{{User: "bob"}}, ValidUntil: Noon.Add(time.Minute)}
+}
+
+func WithBreakGlass(p *Case) {
+	p.Verdict, p.BreakGlass = p.Evaluate(p.Status.Candidate), &approval.BreakGlassRequest{User: "eve", At: Noon}
+}
+
+func IgnoredIn(slots string) func(*Case) {
+	return func(p *Case) {
+		for slot := range strings.FieldsSeq(slots) {
+			p.Ignored = append(p.Ignored, effect.IgnoredRequest{slot, "old"})
+		}
+	}
+}
+
+// NewService makes shop a Service without a selector that the active revision does not have.
+func NewService(p *Case) {
+	p.Status.Active.Services, p.Services[0] = nil, world.Service{Name: "shop", Exists: true, Listed: true}
+}
+
+func RecordHasSettings(p *Case) { p.Records[0].Content.Config = SettingsOnly }
+
+const (
+	Blue  = v1alpha1.Blue
+	Green = v1alpha1.Green
+)
+
+var (
+	Noon         = time.Date(2026, 11, 24, 12, 0, 0, 0, time.UTC)
+	Settings     = v1alpha1.ConfigCopy{Kind: v1alpha1.ConfigMap, Name: "settings", Copy: "settings-1", Hash: "c1"}
+	SettingsOnly = []v1alpha1.ConfigCopy{Settings}
+	PinnedImage  = "app@sha256:" + strings.Repeat("a", 64)
+)
+
+func Ago(seconds time.Duration) *metav1.Time {
+	return world.WholeSeconds(Noon.Add(-seconds * time.Second))
+}
+
+func MicroAgo(seconds time.Duration) *metav1.MicroTime {
+	return &metav1.MicroTime{Time: Ago(seconds).Time}
+}
+
+func ServiceRefs(names ...string) (refs []v1alpha1.ServiceRef) {
+	for _, name := range names {
+		refs = append(refs, v1alpha1.ServiceRef{Name: name})
+	}
+	return refs
+}
+
+// RevisionIn is revision n. Revision 1 has the name r1, the digest d1 and the template hash h1.
+func RevisionIn(c v1alpha1.Color, n string) v1alpha1.Content {
+	return v1alpha1.Content{
+		Color: c, Revision: "r" + n, Digest: "d" + n, TemplateHash: "h" + n, Services: ServiceRefs("shop"),
+		ObservationSeconds: 60, ProgressDeadlineSeconds: 300, ReadinessGraceSeconds: 15,
+	}
+}
+
+// Running is a Deployment with three ready Pods of revision n.
+func Running(n string) world.Workload {
+	w := world.Workload{
+		Exists: true, ResourceVersion: "1", Revision: "r" + n, TemplateHash: "h" + n, Settled: true,
+		Replicas: 3, Total: 3, Updated: 3, Ready: 3, Available: 3,
+	}
+	w.Template.Labels = map[string]string{v1alpha1.RoutableLabel: "true"}
+	w.Template.Spec.Containers = []corev1.Container{{Name: "app", Image: PinnedImage}}
+	for _, name := range []string{"1", "2", "3"} {
+		w.Pods = append(w.Pods, world.Pod{Name: name, IP: "10.0.0." + name, Revision: w.Revision, Ready: true, Images: map[string]string{"app": PinnedImage}})
+	}
+	return w
+}
+
+func BlueService(name string) world.Service {
+	return world.Service{
+		Name: name, Exists: true, Owner: "shop", Listed: true, Color: Blue, Epoch: 1,
+		Endpoints: world.Endpoints{Blue: 3}, Preview: world.Preview{Name: name + "-preview"},
+	}
+}
+
+// Stable is a Release whose revision 1 is active in blue and has passed its observation. Green has no Deployment.
+func Stable() *Case {
+	s := &world.World{
+		Now: Noon, Cluster: "c1", Revision: "r1", Blue: Running("1"), Services: []world.Service{BlueService("shop")},
+		Authors: world.Authors{Known: true}, Gate: world.Gate{Intact: true},
+		Policies: []approval.Policy{{
+			Name: "prod", ValidFor: time.Hour, Rules: []approval.Rule{{Name: "qa", RequiredApprovals: 1, Users: []string{"bob"}, CanVeto: true}},
+		}},
+	}
+	s.Release.ObjectMeta = metav1.ObjectMeta{Namespace: "prod", Name: "shop", UID: "uid-1", Finalizers: []string{v1alpha1.Finalizer}}
+	s.Release.Spec = v1alpha1.ReleaseSpec{Replicas: new(int32(3)), Services: ServiceRefs("shop"), Template: Running("1").Template}
+	s.Release.Spec.Template.Labels = map[string]string{"app": "shop"}
+	s.Release.Status = v1alpha1.ReleaseStatus{Epoch: 1, Sequence: 1, Active: &v1alpha1.ActiveStatus{
+		Content: RevisionIn(Blue, "1"), Epoch: 1, StartTime: *Ago(120), CompletionTime: Ago(60), ObservedSeconds: 60,
+	}}
+	return &Case{World: s, Status: *s.Release.Status.DeepCopy()}
+}
+
+// Revisions.
+
+func NoActive(p *Case) { p.Status.Active = nil }
+
+func Observed(p *Case) { p.Status.Active.CompletionTime = nil }
+
+func Irreversible(p *Case) { p.Status.Active.Irreversible = true }
+
+func NewSpec(p *Case) { p.Revision = "r2" }
+
+func ScaledUp(p *Case) { *p.Release.Spec.Replicas = 5 }
+
+func WithPrevious(p *Case) {
+	p.Green, p.Status.Previous = Running("0"), &v1alpha1.PreviousStatus{Content: RevisionIn(Green, "0")}
+}
+
+func NoPrevious(p *Case) { p.Status.Previous = nil }
+
+// WithCandidate adds revision 2 in green. It has passed its checks.
+func WithCandidate(p *Case) {
+	p.Revision, p.Green, p.Status.Sequence = "r2", Running("2"), 2
+	p.Status.Candidate = &v1alpha1.CandidateStatus{
+		Color: Green, Revision: "r2", Digest: "d2", TemplateHash: "h2", Sequence: 2, Authors: []string{"dev"}, StartTime: *Ago(30),
+		Size: v1alpha1.FullSize, ReadyTime: Ago(20), TestTime: Ago(10), TestedReplicas: 3,
+	}
+	p.Services[0].Preview = world.Preview{Name: "shop-preview", Exists: true, Color: Green, Endpoints: world.Endpoints{Green: 3}}
+}
+
+func NoCandidate(p *Case) { p.Status.Candidate = nil }
+
+func NoDigest(p *Case) { p.Status.Candidate.Digest = "" }
+
+func Untested(p *Case) { p.Status.Candidate.TestTime = nil }
+
+func Aborted(p *Case) {
+	p.Status.Candidate.Halted = &v1alpha1.HaltedStatus{Reason: v1alpha1.ReasonAborted, Time: *Ago(5)}
+}
+
+// InHistory adds revision n to the history, with its record.
+func InHistory(n int64) func(*Case) {
+	return func(p *Case) {
+		c := RevisionIn(Green, fmt.Sprint(n))
+		p.Status.Revisions = append(p.Status.Revisions, v1alpha1.PastRevision{Digest: c.Digest, Revision: c.Revision, Hash: "hash", Epoch: n})
+		p.Records = append(p.Records, world.StoredRecord{Name: c.Revision, Hash: "hash", RevisionRecord: world.RevisionRecord{Content: c}})
+	}
+}
+
+func Restoring(p *Case) { p.Restoring = &v1alpha1.PastRevision{} }
+
+func Requested(key, value string) func(*Case) {
+	return func(p *Case) {
+		p.Release.Annotations = map[string]string{key: value, key + v1alpha1.RequesterSuffix: "bob"}
+	}
+}
+
+func ReleaseDeleted(p *Case) { p.Release.DeletionTimestamp = Ago(0) }
+
+// Deployments.
+
+func BlueGone(p *Case) { p.Blue = world.Workload{} }
+
+func BlueTerminating(p *Case) { p.Blue.Exists = false }
+
+func BlueForeign(p *Case) { p.Blue.Foreign = true }
+
+func BlueChanged(p *Case) { p.Blue.TemplateHash = "changed" }
+
+func BlueDown(p *Case) { BlueEvicted(p); p.Blue.Pods[0].Failed = true }
+
+func BlueEvicted(p *Case) {
+	p.Blue.Ready, p.Blue.Available = 0, 0
+	for i := range p.Blue.Pods {
+		p.Blue.Pods[i].Ready = false
+	}
+}
+
+func GreenGone(p *Case) { p.Green = world.Workload{} }
+
+func GreenTerminating(p *Case) { p.Green.Exists = false }
+
+func GreenForeign(p *Case) { p.Green.Foreign = true }
+
+func GreenChanged(p *Case) { p.Green.TemplateHash = "changed" }
+
+func GreenDown(p *Case) { p.Green.Ready, p.Green.Available = 0, 0 }
+
+func OtherPodInGreen(p *Case) { p.Green.Pods[0].Revision = "other" }
+
+// Services and switches.
+
+func ServiceGone(p *Case) { p.Services[0] = world.Service{Name: "shop", Listed: true} }
+
+func ServiceNotRead(p *Case) { p.Services = nil }
+
+func NoOwner(p *Case) { p.Services[0].Owner = "" }
+
+func OtherOwner(p *Case) { p.Services[0].Owner = "other" }
+
+func GreenInUse(p *Case) { p.Services[0].Endpoints.Green = 1 }
+
+func SelectsBoth(p *Case) { p.Services[0].Color, p.Services[0].Both = "", true }
+
+func WithAdminService(p *Case) {
+	p.Services, p.Status.Active.Services = append(p.Services, BlueService("admin")), ServiceRefs("shop", "admin")
+}
+
+func PortsInSpec(p *Case) { p.Release.Spec.Services[0].Ports = []v1alpha1.ServicePort{{Port: 80}} }
+
+func ApprovedPorts(p *Case) { p.Status.Active.Services[0].Ports = []v1alpha1.ServicePort{{Port: 81}} }
+
+func SwitchRequested(p *Case) {
+	p.Move = &effect.Move{Reason: v1alpha1.SwitchRepair, To: RevisionIn(Blue, "1")}
+}
+
+// Promoting records a switch to green that has not changed a Service yet.
+func Promoting(p *Case) {
+	p.Status.Epoch = 2
+	p.Status.Switch = &v1alpha1.SwitchStatus{Epoch: 2, Reason: v1alpha1.SwitchPromote, To: RevisionIn(Green, "2"), StartTime: *MicroAgo(1)}
+}
+
+func AsRepair(p *Case) { p.Status.Switch.Reason = v1alpha1.SwitchRepair }
+
+func AsRollback(p *Case) { p.Status.Switch.Reason = v1alpha1.SwitchRollback }
+
+func ShopSwitched(p *Case) { p.Services[0].Color, p.Services[0].Epoch = Green, 2 }
+
+// EndpointsLag records a switch from green to blue that waits for the endpoints.
+func EndpointsLag(p *Case) {
+	p.Status.Switch = &v1alpha1.SwitchStatus{Epoch: 1, Reason: v1alpha1.SwitchPromote, From: new(Green), To: RevisionIn(Blue, "1"), PatchTime: MicroAgo(2)}
+}
+
+func JustLeftGreen(p *Case) { EndpointsLag(p); p.Status.Switch.SettleTime = MicroAgo(1) }
+
+// Canceled records a canceled switch that a slow process can still carry out.
+func Canceled(p *Case) { Promoting(p); p.Status.Switch.CancelTime = MicroAgo(1) }
+
+// LateSwitchUndone is the state after the operator has undone the write of such a process.
+func LateSwitchUndone(p *Case) { Canceled(p); p.Status.Epoch, p.Services[0].Epoch = 3, 3 }
+
+// ConfigMaps.
+
+func SettingsWanted(p *Case) { p.Config.Wanted = SettingsOnly }
+
+func WithCopy(p *Case) {
+	p.Config.Copies = []world.Copy{{ConfigRef: v1alpha1.ConfigRef{Kind: Settings.Kind, Name: Settings.Copy}, Hash: Settings.Hash}}
+}
+
+func ForeignCopy(p *Case) { WithCopy(p); p.Config.Copies[0].Foreign = true }

@@ -1,0 +1,283 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package serving
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/fault"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// failure is why the active revision fails. The zero value means that it does not.
+type failure struct {
+	why string
+	// ofPods is true if Kubernetes reports it, and not a check. It then does not depend on the operator's network.
+	ofPods bool
+}
+
+// observe watches the active revision until it was healthy for observationSeconds. It rolls back if the revision
+// fails and the previous one is better, or if somebody requests it.
+//
+//guard:i11
+func (s *State) observe() {
+	if sw := s.traffic.Moving(); sw != nil && sw.Reason.Promotes() {
+		s.watchHalfSwitched(sw)
+		return
+	}
+	if s.traffic.RollingBack() || s.rollbackRequested() || !s.Observing() {
+		return
+	}
+	active := s.Active
+	s.Declare(v1alpha1.StageAfterSwitch, active.Digest, 0, active.AfterSwitch, s.Workload(active.Color), 1, s.Checks)
+	s.Checks.Record(s.World, v1alpha1.StageAfterSwitch, active.Digest, 0, active.AfterSwitch)
+	previous := s.watchPrevious()
+	f := s.watchPods()
+	if why := s.judgeChecks(previous); why != "" && f.why == "" {
+		f = failure{why: why}
+	}
+	if len(checklist.PodChecks(active.AfterSwitch)) > 0 && s.Workload(active.Color).Ready > 0 && s.PassNow(v1alpha1.StageAfterSwitch) {
+		previous.unreachable = false // the other active Pods answer, so the operator's network works
+	}
+	if f.why == "" {
+		active.FailureTime = nil
+		s.reportOutage()
+		s.restartBroken(previous)
+		s.count()
+		return
+	}
+	active.ObservedSeconds, active.ObservedTime = 0, nil
+	if active.Irreversible {
+		s.reportIrreversible(f.why)
+		return
+	}
+	s.rollBack(f, previous)
+}
+
+// watchPods finds Pods that fail by their own fault. Evictions, scaling and lost nodes do not count, unless the
+// revision has no ready Pod for progressDeadlineSeconds.
+//
+//guard:i11
+func (s *State) watchPods() failure {
+	active, w := s.Active, s.Workload(s.Active.Color)
+	failed := false
+	for _, pod := range w.Pods {
+		if failed = failed || pod.Failed; !pod.StartTime.IsZero() {
+			deadline := s.DeadlineAfter(pod.StartTime, active.ProgressDeadlineSeconds)
+			s.WakeBy(deadline)
+			failed = failed || s.Passed(deadline)
+		}
+	}
+	down := !w.Exists || !slices.ContainsFunc(w.Pods, world.Pod.Serves) // the status of the Deployment can be late
+	if !failed && !down {
+		active.UnreadyTime = nil
+		return failure{}
+	}
+	if active.UnreadyTime == nil {
+		active.UnreadyTime = s.TimePtr()
+	}
+	deadline, grace := s.DeadlineAfter(active.UnreadyTime.Time, active.ProgressDeadlineSeconds), active.UnreadyTime.Add(world.Seconds(active.ReadinessGraceSeconds))
+	switch {
+	case down && (failed || !w.Exists || s.Passed(deadline)):
+		return failure{fmt.Sprintf("No Pod of %s is ready", active.Color), true}
+	case down:
+		s.WakeBy(deadline)
+	case s.Passed(grace):
+		return failure{fmt.Sprintf("Some Pods of %s were not ready for %d seconds", active.Color, active.ReadinessGraceSeconds), true}
+	default:
+		s.WakeBy(grace)
+	}
+	return failure{}
+}
+
+// reportOutage asks people to decide if Kubernetes cannot start any Pod of the active revision, and the previous one
+// could serve. That is no failure of the revision, so the operator itself waits.
+func (s *State) reportOutage() {
+	active := s.Active
+	if s.Workload(active.Color).Ready == 0 && s.Cause(active.Color) != "" && s.RollbackTarget() != nil {
+		s.Alarm(fault.NoPodStarts{})
+	}
+}
+
+// judgeChecks says which check of the active revision fails. A check without an answer fails only if the previous
+// revision answers. Otherwise the operator's own network can be the cause, and the check is inconclusive.
+//
+//guard:i11
+func (s *State) judgeChecks(previous health) string {
+	for _, run := range s.Runs {
+		r := s.Result(run)
+		blind := r.Unreachable != 0 && previous.silent || r.Unreachable == world.NoAnswer && (!previous.watched || previous.pending)
+		if run.Stage == v1alpha1.StageAfterSwitch && r.State == v1alpha1.CheckFailed && blind {
+			r.State = v1alpha1.CheckInconclusive
+			s.Checks.SetResult(r)
+			s.Blind = fault.ActiveUnreachable{Check: r.Name, Error: r.Message, Both: previous.watched}
+		}
+	}
+	if s.Blind != nil {
+		s.Alarm(s.Blind)
+	}
+	return s.Checks.Failed(s.Active.Digest)
+}
+
+// leastRecovery is how many seconds the previous revision has at least to become healthy again
+// before another revision may take its place.
+const leastRecovery = 600
+
+// rollBack starts a rollback if that helps. Otherwise the active revision stays under observation, because it may
+// recover, and so may the previous one. The observation ends without a rollback when a newer revision waits, and the
+// previous one did not recover within the progress deadline.
+//
+//guard:i3
+func (s *State) rollBack(f failure, previous health) {
+	active, to := s.Active, s.Previous
+	if to != nil && previous.better(f) {
+		s.startRollback(to.Content, f.why, "")
+		return
+	}
+	if active.FailureTime == nil {
+		active.FailureTime = s.TimePtr()
+	}
+	if to == nil {
+		s.Alarm(fault.NoRollbackTarget{Failure: f.why})
+		return
+	}
+	deadline := active.FailureTime.Add(world.Seconds(max(active.ProgressDeadlineSeconds, leastRecovery)))
+	recovers := s.Unchanged(to.Content) && !s.Passed(deadline)
+	if recovers {
+		s.WakeBy(deadline)
+	}
+	switch {
+	case active.Revision != s.Revision && !recovers:
+		active.Failed = text.Clip(f.why, 1024)
+		s.endObservation()
+	case previous.why != "":
+		s.Alarm(fault.PreviousNoBetter{Failure: f.why, Why: previous.why, Color: to.Color})
+	}
+}
+
+// reportIrreversible reports the failure of an irreversible revision, and leaves the decision to
+// people. A revision applied after the failure is their decision to roll forward. One applied
+// before it waits, because preparing it would replace the rollback target.
+//
+//guard:i11
+func (s *State) reportIrreversible(why string) {
+	active, c := s.Active, s.Release.Status.Candidate
+	if active.FailureTime == nil {
+		active.FailureTime = s.TimePtr()
+	}
+	if c != nil && c.StartTime.After(active.FailureTime.Time) {
+		active.Failed, active.FailureTime = text.Clip(why, 1024), nil
+		s.endObservation()
+		return
+	}
+	s.Alarm(fault.Irreversible{Failure: why})
+}
+
+// An observation has about this many checkpoints, with at least a minute between them. A restart of the
+// operator loses the time since the last one.
+const checkpoints = 4
+
+// count adds up the time in which the operator sees a healthy revision, and ends the observation when that is enough.
+//
+//guard:i3
+func (s *State) count() {
+	active := s.Active
+	from, until := s.passing()
+	if active.ObservedTime != nil && active.ObservedTime.Time.Before(from) {
+		active.ObservedTime = nil // there was a gap since the last checkpoint
+	}
+	if !s.healthy() {
+		s.checkpoint(until)
+		active.ObservedTime = nil
+		s.endForNewerRevision()
+		return
+	}
+	if active.ObservedTime == nil {
+		active.ObservedTime = s.MicroTime()
+	}
+	if left := active.ObservationSeconds - active.ObservedSeconds; left > 0 {
+		next := active.ObservedTime.Add(world.Seconds(min(left, max(60, active.ObservationSeconds/checkpoints))))
+		if s.WakeBy(next); s.Passed(next) {
+			s.checkpoint(s.Now)
+			s.count()
+		}
+		return
+	}
+	if s.Starting() == "" {
+		s.endObservation()
+		s.Note(false, effect.NoticeReleaseFinished, fmt.Sprintf("%s passed %d seconds of observation", text.Short(active.Digest), active.ObservationSeconds))
+	}
+}
+
+// passing returns the last time span in which the operator ran, and all checks passed. A decision can be late, for
+// example while the API server does not answer, so a check may have failed and recovered since the last one.
+//
+//guard:i3
+func (s *State) passing() (from, until time.Time) {
+	from, until = s.WatchedSince, s.Now
+	for _, run := range s.Runs {
+		if r := s.Result(run); run.Stage == v1alpha1.StageAfterSwitch {
+			if r.PassedFrom.After(from) {
+				from = r.PassedFrom
+			}
+			until = approval.Earliest(until, r.PassedUntil)
+		}
+	}
+	return from, until
+}
+
+// checkpoint records the whole seconds from the last checkpoint until a time.
+func (s *State) checkpoint(until time.Time) {
+	if active := s.Active; active.ObservedTime != nil {
+		whole := max(0, int64(until.Sub(active.ObservedTime.Time)/time.Second))
+		active.ObservedSeconds = int32(min(int64(active.ObservedSeconds)+whole, int64(active.ObservationSeconds)))
+		active.ObservedTime = &metav1.MicroTime{Time: active.ObservedTime.Add(time.Duration(whole) * time.Second)}
+	}
+}
+
+// healthy reports whether the operator sees now that the active revision alone has the traffic, and serves it.
+//
+//guard:i3
+func (s *State) healthy() bool {
+	return s.settled() && !s.traffic.Overlapping() && len(s.misrouted()) == 0 &&
+		s.Active.UnreadyTime == nil && s.PassNow(v1alpha1.StageAfterSwitch)
+}
+
+// Starting names a Pod of the active revision that has yet to show that it can start. It is empty if there is none.
+func (s *State) Starting() string {
+	for _, pod := range s.Workload(s.Active.Color).Pods {
+		if !pod.StartTime.IsZero() {
+			return pod.Name
+		}
+	}
+	return ""
+}
+
+// endForNewerRevision ends an observation that cannot get a result, if a newer revision has waited for it long enough.
+//
+//guard:i3
+func (s *State) endForNewerRevision() {
+	active := s.Active
+	if s.Previous != nil && active.Revision != s.Revision && s.Checks.Inconclusive(active.Digest) != "" {
+		deadline := s.DeadlineAfter(active.StartTime.Time, active.ObservationSeconds)
+		if s.WakeBy(deadline); s.Passed(deadline) {
+			s.endObservation()
+		}
+	}
+}
+
+func (s *State) endObservation() {
+	s.Active.CompletionTime = s.TimePtr()
+	if s.Previous != nil {
+		s.Previous.Unhealthy = ""
+	}
+}

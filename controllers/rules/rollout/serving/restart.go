@@ -1,0 +1,88 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package serving
+
+import (
+	"fmt"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/fault"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+)
+
+// restart restarts the active Pods on request and reports when all are new. The status records
+// the restart before any Pod is replaced. Old Pods serve until new ones are ready.
+//
+//guard:i2
+func (s *State) restart() {
+	active := s.Active
+	if active == nil || s.busy() {
+		return
+	}
+	w := s.Workload(active.Color)
+	// A restart does not begin before the endpoints follow a switch. A running restart
+	// continues: if no Pod becomes ready, the endpoints never follow, and people must know.
+	if r := s.requestedRestart(&active.Content); r != nil && s.settled() && (!w.Exists || s.Unchanged(active.Content)) {
+		active.Restart = r
+		if s.Observing() { // new Pods are observed as long as the first ones
+			active.ObservedSeconds, active.ObservedTime = 0, nil
+		}
+		s.Note(false, effect.NoticeRestartStarted, fmt.Sprintf("%s requested restart %d of the Pods in %s. The current Pods serve until the new ones are ready", r.AskedBy, r.Number, text.Describe(active.Content)))
+	}
+	if !active.Restart.Open() {
+		return
+	}
+	if w.Restarts == active.Restart.Number && w.Complete(s.Replicas()) {
+		active.Restart.CompletionTime = s.TimePtr()
+		s.Note(false, effect.NoticeRestarted, fmt.Sprintf("The operator restarted all Pods in %s (restart %d)", text.Describe(active.Content), active.Restart.Number))
+		return
+	}
+	deadline := active.Restart.RequestTime.Add(world.Seconds(active.ProgressDeadlineSeconds))
+	if s.WakeBy(deadline); active.ProgressDeadlineSeconds > 0 && s.Passed(deadline) {
+		s.Alarm(fault.RestartStuck{Restart: *active.Restart})
+	}
+}
+
+// requestedRestart is a new request to restart the Pods of a revision, or nil.
+//
+//guard:i2
+func (s *State) requestedRestart(c *v1alpha1.Content) *v1alpha1.RestartStatus {
+	request := s.Release.Annotations[v1alpha1.RestartAnnotation]
+	number := c.RestartNumber(request)
+	if number == 0 {
+		return nil
+	}
+	return &v1alpha1.RestartStatus{Number: number, AskedBy: s.Requester(v1alpha1.RestartAnnotation, request), RequestTime: s.Time()}
+}
+
+// replacePods makes the active Deployment replace its Pods, if a restart is recorded. It never
+// does that to a changed Deployment, whose new Pods would run what nobody approved.
+//
+//guard:i2
+func (s *State) replacePods(w world.Workload) {
+	active := s.Active
+	if active.Restart.Open() && s.settled() && s.Unchanged(active.Content) && w.Restarts != active.Restart.Number {
+		s.Do(effect.Restart{Color: active.Color, Generation: w.Generation, Number: active.Restart.Number})
+	}
+}
+
+// cancelRestart cancels the restart of a revision that traffic leaves or returns to. A rollback
+// needs the Pods that are ready now.
+//
+//guard:i2
+func (s *State) cancelRestart(c *v1alpha1.Content) {
+	r := s.requestedRestart(c)
+	if r == nil {
+		if !c.Restart.Open() {
+			return
+		}
+		r = c.Restart.DeepCopy()
+	}
+	r.CancelTime = s.TimePtr()
+	c.Restart = r
+	s.Note(true, effect.NoticeRestartCanceled, fmt.Sprintf(
+		"The operator canceled restart %d of the Pods in %s, requested by %s, because traffic moved. Request it again if you still need it", r.Number, text.Describe(*c), r.AskedBy))
+}

@@ -1,0 +1,250 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package serving
+
+import (
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/fault"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	corev1 "k8s.io/api/core/v1"
+)
+
+// defaultRevisions is spec.revisionHistoryLimit when it is not set.
+const defaultRevisions = 5
+
+// keepRevisions records promoted revisions, so that people can roll back to them later. The
+// status stores the hash of each record first. So nobody else can create a record that a
+// rollback would use. Old revisions leave the history with a promotion alone: nobody approves
+// spec.revisionHistoryLimit, so a lower limit must not take a rollback target away.
+//
+//guard:i1
+func (s *State) keepRevisions() {
+	active, limit := s.Active, int(world.OrDefault(s.Spec().RevisionHistoryLimit, defaultRevisions))
+	if active == nil {
+		return
+	}
+	if active.Failed == "" && limit > 0 && !s.busy() {
+		s.keepRevision(active)
+	}
+	sw, others := s.traffic.Landed, 0
+	s.Revisions = slices.DeleteFunc(s.Revisions, func(k v1alpha1.PastRevision) bool {
+		if k.Digest == active.Digest {
+			return active.Failed != ""
+		}
+		others++
+		return sw != nil && sw.Reason.Promotes() && others > max(limit, 1) // the previous revision stays
+	})
+}
+
+// withoutMarks removes the annotations that the operator writes for one Deployment.
+func withoutMarks(template *corev1.PodTemplateSpec) {
+	delete(template.Annotations, v1alpha1.RestartsAnnotation)
+	delete(template.Annotations, v1alpha1.WrittenAnnotation)
+}
+
+// keepRevision records the active revision while its Deployment is unchanged, and again if
+// somebody deletes the record.
+//
+//guard:i2
+func (s *State) keepRevision(active *v1alpha1.ActiveStatus) {
+	i := slices.IndexFunc(s.Revisions, func(k v1alpha1.PastRevision) bool { return k.Digest == active.Digest })
+	if !s.Unchanged(active.Content) || i >= 0 && s.Record(s.Revisions[i]) != nil {
+		return
+	}
+	w := s.Workload(active.Color)
+	record := world.RevisionRecord{Content: *active.Content.DeepCopy(), Template: *w.Template.DeepCopy()}
+	record.Content.Restart = nil // a restart belongs to the current Pods, not to the revision
+	withoutMarks(&record.Template)
+	hash, err := digest.RecordHash(record.Content, record.Template)
+	if err != nil {
+		return // it has no canonical form, so it had no digest either
+	}
+	if i < 0 {
+		s.Revisions = slices.Insert(s.Revisions, 0, v1alpha1.PastRevision{Digest: active.Digest, Epoch: active.Epoch, StartTime: active.StartTime})
+		i = 0
+	}
+	k := &s.Revisions[i]
+	k.Hash, k.Revision = hash, world.RecordName(s.Release.Name, hash)
+	s.DoLater(effect.CreateRecord{Name: k.Revision, RevisionRecord: record})
+}
+
+// freeTarget is the only revision of the history that a rollback can restore: the one that the last promotion
+// replaced. It is nil if there is none.
+//
+//guard:i1
+func (s *State) freeTarget() *v1alpha1.PastRevision {
+	for i := range s.Revisions {
+		if s.Active != nil && s.Revisions[i].Digest == s.Active.Replaced {
+			return &s.Revisions[i]
+		}
+	}
+	return nil
+}
+
+// requestedRevision is the free target if somebody requests a rollback to it, and who requests it.
+// rollbackRequested handles a request without a target while the Deployment of the previous revision is unchanged.
+//
+//guard:i1
+func (s *State) requestedRevision() (k *v1alpha1.PastRevision, by string) {
+	if k = s.freeTarget(); k == nil {
+		return nil, ""
+	}
+	st := v1alpha1.ReleaseStatus{Active: s.Active}
+	by = s.Requester(v1alpha1.RollbackAnnotation, st.RollbackRequestTo(*k))
+	if by == "" && (s.Previous == nil || !s.Unchanged(s.Previous.Content)) {
+		by = s.Requester(v1alpha1.RollbackAnnotation, s.Active.RollbackRequest())
+	}
+	if by == "" {
+		return nil, ""
+	}
+	return k, by
+}
+
+// restoreOnRequest deploys an earlier revision to the idle color on request, and moves traffic
+// there once all its Pods are available. This needs no votes, because the revision was approved
+// before. Until then, nothing else may use the idle color.
+//
+//guard:i1
+func (s *State) restoreOnRequest() {
+	k, by := s.requestedRevision()
+	if k == nil || s.busy() {
+		return
+	}
+	blocked := fault.RollbackBlocked{By: by, Digest: k.Digest, Color: s.Active.Color.Other()}
+	record, w := s.Record(*k), s.Workload(s.Active.Color.Other())
+	switch {
+	case s.Previous != nil && s.Previous.Digest == k.Digest && s.RollbackTarget() != nil:
+		s.startRollback(s.Previous.Content, by+" requested a rollback", by)
+	case record == nil:
+		s.Alarm(blocked.Because(fault.RecordLost, k.Revision))
+	case w.Foreign:
+		s.Alarm(blocked.Because(fault.ColorForeign, w.Name))
+	default:
+		s.Restoring = k
+		s.restore(*record, blocked)
+	}
+}
+
+// restore takes the next step to deploy an earlier revision to the idle color. blocked describes the request.
+//
+//guard:i1
+func (s *State) restore(record world.RevisionRecord, blocked fault.RollbackBlocked) {
+	to := record.Content
+	to.Color = s.Active.Color.Other()
+	w, own := s.Workload(to.Color), s.OwnWrite(to.Color)
+	written := own != nil && own.Sent == to.TemplateHash && w.Revision == to.Revision
+	if written && own.LostDigest == "" {
+		to.TemplateHash = own.Stored // other admission controllers may have changed it
+	}
+	switch {
+	case !s.traffic.Fenced() || s.traffic.LateSwitch() || s.traffic.JustLeft(to.Color) || s.serves(to.Color) || w.Leaving():
+		return
+	case !s.restoreConfig(to.Config):
+		s.Alarm(blocked.Because(fault.ConfigLost, ""))
+		return
+	case !s.Copied(to.Config):
+		return
+	case written && own.LostDigest != "" && !s.Passed(own.Time.Add(rewriteDelay)):
+		s.WakeBy(own.Time.Add(rewriteDelay))
+		s.Alarm(blocked.Because(fault.DigestLost, own.LostDigest))
+		return
+	case !w.Exists || w.Revision != to.Revision || w.TemplateHash != to.TemplateHash || w.Restarts != 0:
+		if previous := s.Previous; previous != nil && previous.Color == to.Color {
+			s.Previous = nil
+		}
+		s.Do(effect.ApplyDeployment{
+			Color: to.Color, Generation: w.Generation, Revision: to.Revision, Replicas: s.Replicas(), Template: &record.Template, EndOld: true,
+			MinReadySeconds: to.MinReadySeconds, ProgressDeadlineSeconds: to.ProgressDeadlineSeconds,
+		})
+		return
+	}
+	if w.Replicas != s.Replicas() {
+		s.Scale(to.Color, s.Replicas())
+	}
+	enough := max(1, s.ReadyPods()) // and not spec.replicas, which anybody can increase
+	if s.endOutdatedPods(w, enough) || !w.Complete(enough) {
+		if s.Cause(to.Color) != "" {
+			s.Alarm(blocked.Because(fault.PodsDoNotStart, ""))
+		}
+		return
+	}
+	s.startRollback(to, blocked.By+" requested a rollback", blocked.By)
+	s.Move.NewPods = true
+}
+
+// rewriteDelay is the time before the operator writes a template again that admission made unusable.
+const rewriteDelay = time.Minute
+
+// terminationTimeout is how long a rollback waits for a Pod to end that runs something else.
+const terminationTimeout = 30 * time.Second
+
+// endOutdatedPods reports whether Pods in the color of a rollback still run something else. Their template says
+// how long they may take to end, and a candidate needs no approval before its Pods start. So after 30
+// seconds, the operator deletes them without waiting for their nodes. They then get no more traffic, and do
+// not use up a quota.
+//
+//guard:i1
+func (s *State) endOutdatedPods(w world.Workload, enough int32) (wait bool) {
+	for _, pod := range w.OutdatedPods() {
+		if pod.Ended {
+			continue
+		}
+		wait = true
+		s.WakeBy(pod.DeletionTime.Add(terminationTimeout))
+		late := pod.Terminating && s.Passed(pod.DeletionTime.Add(terminationTimeout))
+		if late || !pod.Terminating && w.Complete(enough) {
+			s.Do(effect.DeletePod{Name: pod.Name, UID: pod.UID, Now: late})
+		}
+	}
+	return wait
+}
+
+// serves reports whether a Service of the active revision can still reach Pods of a color. Others must not
+// stop a rollback, because anybody can create them.
+func (s *State) serves(c v1alpha1.Color) bool {
+	return slices.ContainsFunc(s.Services, func(svc world.Service) bool {
+		return svc.Owner == s.Release.Name && s.Active.Routes(svc.Name) && s.Reaches(&svc, c)
+	})
+}
+
+// ReadyPods is the number of ready Pods of the active revision.
+func (s *State) ReadyPods() int32 {
+	if s.Active == nil {
+		return 0
+	}
+	w := s.Workload(s.Active.Color)
+	return min(w.Ready, w.Replicas)
+}
+
+// restoreConfig creates the missing copies of ConfigMaps and Secrets for an earlier revision.
+// It returns false if that is impossible, because the original has changed.
+//
+//guard:i1
+func (s *State) restoreConfig(config []v1alpha1.ConfigCopy) bool {
+	for _, c := range config {
+		have := s.CopyOf(c)
+		if s.CopyUsable(c) || have != nil && (have.Unread || have.Unused && have.Hash == c.Hash) {
+			continue
+		}
+		if have != nil && have.Foreign || !slices.Contains(s.Config.Wanted, c) {
+			return false
+		}
+	}
+	s.CopyConfig(config)
+	return true
+}
+
+// WithSettings adds the durations of a spec to the content that it describes.
+func WithSettings(spec *v1alpha1.ReleaseSpec, c v1alpha1.Content) v1alpha1.Content {
+	c.ObservationSeconds, c.OverlapSeconds = spec.ObservationSeconds, spec.OverlapSeconds
+	c.ScaleDownDelaySeconds = world.OrDefault(spec.ScaleDownDelaySeconds, 3600)
+	c.ReadinessGraceSeconds = world.OrDefault(spec.ReadinessGraceSeconds, 15)
+	c.MinReadySeconds, c.ProgressDeadlineSeconds = spec.MinReadySeconds, spec.ProgressDeadlineSeconds
+	return c
+}

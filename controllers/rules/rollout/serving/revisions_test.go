@@ -1,0 +1,120 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package serving
+
+import (
+	"testing"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	. "github.com/countersign/countersign/controllers/rules/rollout/internal/stagetest"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+)
+
+func noHistoryWanted(p *Case) { p.Release.Spec.RevisionHistoryLimit = new(int32(0)) }
+
+func justLanded(p *Case) { EndpointsLag(p); p.Landed = p.Status.Switch }
+
+func TestKeepingTheHistory(t *testing.T) {
+	step := func(p *Case, s *State) { s.keepRevisions() }
+	tables.Step(t, All(InHistory(3), InHistory(2)), step, []Row{
+		{"a new active revision", AsIs, "CreateRecord(Template), +revisions.d1"},
+		{"already recorded", InHistory(1), NoEffect},
+		{"its record was deleted", All(InHistory(1), func(p *Case) { p.Records = nil }),
+			"CreateRecord(Template), revisions.d1.hash=..., revisions.d1.revision=..."},
+		{"no active revision", NoActive, NoEffect},
+		{"a failed revision", All(InHistory(1), func(p *Case) { p.Status.Active.Failed, p.Records = "failed", nil }), "-revisions.d1"},
+		{"a changed Deployment", BlueChanged, NoEffect},
+		{"during a switch", Promoting, NoEffect},
+		{"a lower limit removes nothing", noHistoryWanted, NoEffect},
+		{"a promotion applies the limit", All(noHistoryWanted, justLanded), "-revisions.d2"},
+		{"a repair does not apply the limit", All(noHistoryWanted, justLanded, AsRepair), NoEffect},
+	})
+}
+
+func TestRecordHasNoRestart(t *testing.T) {
+	p := Stable()
+	restartOpen(p)
+	p.Blue.Template.Annotations = map[string]string{v1alpha1.RestartsAnnotation: "1"}
+	s := tables(p.Commit())
+	s.keepRevisions()
+	if got := s.Later[0].(effect.CreateRecord); got.Content.Restart != nil || len(got.Template.Annotations) > 0 {
+		t.Errorf("the record has restart %v and annotations %v, want none", got.Content.Restart, got.Template.Annotations)
+	}
+}
+
+// wroteGreen remembers a write of revision 0 that admission turned into the current template.
+func wroteGreen(lostDigest string, age time.Duration) func(*Case) {
+	return func(p *Case) {
+		p.Written = map[v1alpha1.Color]world.Written{Green: {Sent: "h0", Stored: p.Green.TemplateHash, LostDigest: lostDigest, Time: Ago(age).Time}}
+	}
+}
+
+func TestRestoringARevision(t *testing.T) {
+	ask := func(p *Case, s *State) any {
+		s.restoreOnRequest()
+		if s.Restoring != nil {
+			return "restoring"
+		}
+		return causeOf(s)
+	}
+	tables.Answer(t, All(InHistory(0), Requested(v1alpha1.RollbackAnnotation, "d1/d0"), func(p *Case) {
+		p.Green, p.Records[0].Content.Color, p.Status.Active.Replaced = Running("0"), Blue, "d0"
+	}), ask, []Row{
+		{"its Pods are available", AsIs, "restoring, switch Rollback green, reread green, event RollbackStarted"},
+		{"no request", func(p *Case) { p.Release.Annotations = nil }, NoEffect},
+		{"during a switch", Promoting, NoEffect},
+		{"it is the previous revision", WithPrevious, "switch Rollback green, event RollbackStarted"},
+		{"it is the previous revision and is changed", All(WithPrevious, GreenChanged), "restoring, ApplyDeployment(green r0 3 Template), -previous"},
+		{"a previous revision in another color stays", All(WithPrevious, GreenChanged, func(p *Case) { p.Status.Previous.Color = Blue }),
+			"restoring, ApplyDeployment(green r0 3 Template)"},
+		{"the last promotion replaced another revision", func(p *Case) { p.Status.Active.Replaced = "d5" }, NoEffect},
+		{"the request names no target", Requested(v1alpha1.RollbackAnnotation, "d1"), "restoring, switch Rollback green, reread green, event RollbackStarted"},
+		{"admission changed the template", All(GreenChanged, wroteGreen("", 0)), "restoring, switch Rollback green, reread green, event RollbackStarted"},
+		{"somebody changed it afterwards", All(wroteGreen("", 0), GreenChanged), "restoring, ApplyDeployment(green r0 3 Template)"},
+		{"admission removed a digest", All(GreenChanged, wroteGreen("app", 20)), "restoring, alarm RollbackImpossible, wake 40s"},
+		{"the rule may be fixed by now", All(GreenChanged, wroteGreen("app", 60)), "restoring, ApplyDeployment(green r0 3 Template)"},
+		{"its record is gone", func(p *Case) { p.Records = nil }, "record lost, alarm RollbackImpossible"},
+		{"a foreign Deployment", GreenForeign, "foreign, alarm RollbackImpossible"},
+		{"a canceled switch can still happen", Canceled, "restoring"},
+		{"a canceled switch just happened", LateSwitchUndone, "restoring"},
+		{"traffic just left the color", JustLeftGreen, "restoring"},
+		{"the color has endpoints", GreenInUse, "restoring"},
+		{"a terminating Deployment", GreenTerminating, "restoring"},
+		{"a copy is lost", RecordHasSettings, "restoring, alarm RollbackImpossible"},
+		{"its copies come first", All(RecordHasSettings, SettingsWanted), "restoring, CopyConfig"},
+		{"no Deployment", GreenGone, "restoring, ApplyDeployment(green r0 3 Template)"},
+		{"no Deployment and an empty record", All(GreenGone, func(p *Case) { p.Records[0].Content = v1alpha1.Content{} }),
+			"restoring, ApplyDeployment(green 3 Template)"},
+		{"another revision", func(p *Case) { p.Green.Revision = "r2" }, "restoring, ApplyDeployment(green r0 3 Template)"},
+		{"a restarted Deployment", func(p *Case) { p.Green.Restarts = 1 }, "restoring, ApplyDeployment(green r0 3 Template)"},
+		{"scaled to zero", func(p *Case) { p.Green.Replicas = 0 }, "restoring, Scale(green 3)"},
+		{"a Pod of another revision", OtherPodInGreen, "restoring, DeletePod"},
+	})
+}
+
+func TestEndingPodsBeforeARollback(t *testing.T) {
+	ask := func(p *Case, s *State) any { return s.endOutdatedPods(p.Green, 3) }
+	tables.Answer(t, All(WithPrevious, OtherPodInGreen), ask, []Row{
+		{"it runs", AsIs, "true, DeletePod"},
+		{"the Deployment is still replacing it", GreenDown, "true"},
+		{"it has ended", func(p *Case) { p.Green.Pods[0].Ended = true }, "false"},
+		{"it terminates", func(p *Case) { p.Green.Pods[0].Terminating, p.Green.Pods[0].DeletionTime = true, Ago(10).Time }, "true, wake 20s"},
+		{"it terminates too slowly", func(p *Case) { p.Green.Pods[0].Terminating, p.Green.Pods[0].DeletionTime = true, Ago(30).Time },
+			"true, DeletePod(Now)"},
+	})
+}
+
+func TestRestoringCopies(t *testing.T) {
+	ask := func(p *Case, s *State) any { return s.restoreConfig(SettingsOnly) }
+	tables.Answer(t, WithCopy, ask, []Row{
+		{"intact", AsIs, "true"},
+		{"not readable", func(p *Case) { p.Config.Copies[0].Unread, p.Config.Copies[0].Hash = true, "" }, "true"},
+		{"marked as unused", func(p *Case) { p.Config.Copies[0].Unused = true }, "true, MarkConfig"},
+		{"marked as unused and changed", func(p *Case) { p.Config.Copies[0].Unused, p.Config.Copies[0].Hash = true, "changed" }, "false"},
+		{"changed while the original is intact", All(SettingsWanted, func(p *Case) { p.Config.Copies[0].Hash = "changed" }), "true, DeleteConfig"},
+		{"foreign", All(SettingsWanted, ForeignCopy), "false"},
+	})
+}

@@ -1,0 +1,497 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package serving is the stage for the active revision, and for those to which people can roll back. It is the
+// safety net, so it reads neither votes nor policies. Decide calls it three times:
+//
+//	Watch        observes the active revision, and may ask for a rollback or a repair
+//	CopyAdopted  runs a copy of the adopted Deployment in the color that the candidate leaves free
+//	Keep         scales, restarts and restores the Deployments of promoted revisions
+package serving
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/fault"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// State is the state of the active revision, and of those to which people can roll back.
+type State struct {
+	effect.Stage
+	Active    *v1alpha1.ActiveStatus
+	Previous  *v1alpha1.PreviousStatus
+	Revisions []v1alpha1.PastRevision
+	Adopted   *v1alpha1.AdoptedStatus
+	// Checks are the results after the switch.
+	Checks checklist.List
+	// Move is the rollback, the repair or the end of an overlap that this stage asks for, or nil.
+	Move *effect.Move
+	// Failed is the revision that a rollback replaced in this decision, or nil.
+	Failed *v1alpha1.ActiveStatus
+	// Restoring is the earlier revision that the operator deploys to the idle color for a
+	// requested rollback, or nil.
+	Restoring *v1alpha1.PastRevision
+	// Blind is a check that gets no answer from either color. It is nil if the operator can see.
+	Blind fault.Fault
+
+	traffic traffic.Flow
+	// promoting is true if a promotion starts at the end of this decision.
+	promoting bool
+}
+
+// Recorded returns the state that the status records.
+func Recorded(flow traffic.Flow) State {
+	s := State{Stage: effect.Stage{World: flow.World}, traffic: flow}
+	st := &s.Release.Status
+	s.Active, s.Previous, s.Revisions, s.Adopted, s.Checks = st.Active, st.Previous, st.Revisions, st.Adopted, checklist.Of(st, v1alpha1.StageAfterSwitch)
+	s.unshare()
+	return s
+}
+
+// Fill sets the fields of the status that this stage owns.
+func (s *State) Fill(st *v1alpha1.ReleaseStatus) {
+	st.Active, st.Previous, st.Revisions, st.Adopted = s.Active, s.Previous, s.Revisions, s.Adopted
+}
+
+// unshare copies these fields, so that a change does not show in an earlier value.
+func (s *State) unshare() {
+	s.Active, s.Previous, s.Revisions, s.Adopted = s.Active.DeepCopy(), s.Previous.DeepCopy(), slices.Clone(s.Revisions), s.Adopted.DeepCopy()
+}
+
+// Routes returns where the Services belong.
+func (s *State) Routes() effect.Routes { return effect.Routes{Active: s.Active, Adopted: s.Adopted} }
+
+// Watch observes the active revision from the decision to switch to it until its observation
+// ends. If it fails, the result asks for a rollback.
+func Watch(flow traffic.Flow) State {
+	s := Recorded(flow)
+	s.forgetDeleted()
+	if sw := flow.Landed; sw != nil {
+		s.recordSwitch(sw)
+	}
+	s.acceptAdmission()
+	s.adopt()
+	s.observe()
+	s.repair()
+	s.endOverlap()
+	s.keepRevisions()
+	s.restoreOnRequest()
+	return s
+}
+
+// ask requests a switch. The first request of a decision wins.
+func (s *State) ask(m effect.Move) { s.Move = cmp.Or(s.Move, &m) }
+
+// busy reports whether traffic moves, or will at the end of this decision.
+func (s *State) busy() bool { return s.Move != nil || s.promoting || s.traffic.Moving() != nil }
+
+// settled reports whether traffic has arrived where the last switch led it, and stays there.
+func (s *State) settled() bool { return !s.busy() && s.traffic.InFlight() == nil }
+
+// recordSwitch records which revision is active after a switch.
+func (s *State) recordSwitch(sw *v1alpha1.SwitchStatus) {
+	switch {
+	case sw.Reason.Promotes():
+		s.recordPromotion(sw)
+	case sw.Reason == v1alpha1.SwitchRollback:
+		s.recordRollback(sw)
+	case s.Active != nil:
+		s.Active.Epoch = sw.Epoch
+	}
+}
+
+// acceptAdmission accepts what other admission controllers changed when the operator wrote the approved template
+// of the active revision, for example at a restart. They are trusted, but the images have to stay the same.
+//
+//guard:i1
+func (s *State) acceptAdmission() {
+	if active := s.Active; active != nil {
+		if own := s.OwnWrite(active.Color); own != nil && own.Sent == active.TemplateHash && own.LostDigest == "" {
+			active.TemplateHash = own.Stored
+		}
+	}
+}
+
+// forgetDeleted removes Services from the active revision that people deleted with approval, or created again
+// with other ports. They belong to those people.
+//
+//guard:i1
+func (s *State) forgetDeleted() {
+	if s.Active == nil {
+		return
+	}
+	gone := func(name string) bool {
+		svc := s.Service(name)
+		if svc == nil || !svc.Exists {
+			return slices.Contains(s.Active.RemovedServices, name)
+		}
+		return !s.MayRoute(s.Active, svc)
+	}
+	s.Active.Services = slices.DeleteFunc(slices.Clone(s.Active.Services), func(ref v1alpha1.ServiceRef) bool { return gone(ref.Name) })
+	s.Active.RemovedServices = slices.DeleteFunc(slices.Clone(s.Active.RemovedServices), func(name string) bool { return !s.Active.Routes(name) })
+}
+
+// rollbackServices are the Services that a rollback moves: those of the active revision. Another Service of
+// the target was deleted since, and may belong to another user now.
+//
+//guard:i1
+func (s *State) rollbackServices(target []v1alpha1.ServiceRef) []v1alpha1.ServiceRef {
+	return slices.DeleteFunc(s.ServicesWithActive(s.Active, target), func(ref v1alpha1.ServiceRef) bool { return !s.Active.Routes(ref.Name) })
+}
+
+//guard:i2
+func (s *State) recordPromotion(sw *v1alpha1.SwitchStatus) {
+	replaced := ""
+	if s.Active != nil {
+		s.cancelRestart(&s.Active.Content)
+		s.Previous, replaced = &v1alpha1.PreviousStatus{Content: s.Active.Content}, s.Active.Digest
+	}
+	s.Active = &v1alpha1.ActiveStatus{Content: sw.To, Epoch: sw.Epoch, StartTime: s.Time(), Replaced: replaced, Restored: sw.Reason == v1alpha1.SwitchUndo}
+	s.Checks = nil
+}
+
+// recordRollback records that the earlier revision has the traffic again, and which one failed. The operator
+// observes the earlier revision, but it has no rollback target: a rollback frees no older revision.
+//
+//guard:i2
+func (s *State) recordRollback(sw *v1alpha1.SwitchStatus) {
+	next := &v1alpha1.ActiveStatus{Content: *sw.To.DeepCopy(), Epoch: sw.Epoch, StartTime: s.Time()}
+	s.cancelRestart(&next.Content)
+	if was := s.Active; was != nil {
+		next.Services = s.rollbackServices(next.Services)
+		if was.Color == next.Color { // the promotion did not finish
+			next.Replaced, next.Restored = was.Replaced, was.Restored
+		} else {
+			s.Failed = was
+			s.Revisions = slices.DeleteFunc(s.Revisions, func(r v1alpha1.PastRevision) bool { return r.Digest == was.Digest })
+		}
+	}
+	s.Previous, s.Active = nil, next
+	s.Note(true, effect.NoticeRolledBack, fmt.Sprintf("%s serves traffic again. Reason for the rollback: %s", text.Describe(sw.To), sw.Message))
+}
+
+// Observing reports whether the active revision is under observation.
+func (s *State) Observing() bool { return s.Active != nil && s.Active.CompletionTime == nil }
+
+// KeepsPrevious reports whether a rollback of the observed revision needs the idle color. After a
+// first promotion it does not, so the next candidate need not wait.
+//
+//guard:i3
+func (s *State) KeepsPrevious() bool { return s.Observing() && s.Previous != nil }
+
+// watchHalfSwitched rolls back a promotion that cannot finish while some Services already
+// select the candidate.
+//
+//guard:i7
+func (s *State) watchHalfSwitched(sw *v1alpha1.SwitchStatus) {
+	to := s.halfSwitchTarget()
+	if to == nil || !s.traffic.HasMoved(s.Routes()) {
+		return
+	}
+	limit := sw.To.ProgressDeadlineSeconds // the spec may have changed since it was approved
+	by := ""
+	if c := s.Release.Status.Candidate; c != nil && c.Digest == sw.To.Digest {
+		by = s.RequesterOf(c, v1alpha1.AbortAnnotation)
+	}
+	deadline := sw.StartTime.Add(world.Seconds(limit))
+	switch {
+	case by != "":
+		s.startRollback(*to, by+" aborted the release while the operator was switching the Services", by)
+	case s.Workload(sw.To.Color).Ready == 0:
+		s.startRollback(*to, "The candidate lost all ready Pods while the operator was switching the Services", "")
+	case !s.Passed(deadline):
+		s.WakeBy(deadline)
+	case limit > 0:
+		s.startRollback(*to, fmt.Sprintf("The operator could not switch all Services within %d seconds", limit), "")
+	}
+}
+
+// halfSwitchTarget is the rollback target of a half-finished promotion: the active revision or, for
+// a first promotion, the copy of the adopted Deployment while that has ready Pods.
+func (s *State) halfSwitchTarget() *v1alpha1.Content {
+	if s.Active != nil {
+		return &s.Active.Content
+	}
+	return s.RollbackTarget()
+}
+
+// RollbackTarget is the previous revision if it is unchanged and has a ready Pod, or nil. It is nil
+// while a ready Pod there runs something else: the operator deletes that Pod.
+//
+//guard:i1
+func (s *State) RollbackTarget() *v1alpha1.Content {
+	if to := s.Previous; to != nil && s.Unchanged(to.Content) && s.Workload(to.Color).Ready > 0 && s.Workload(to.Color).OutdatedPod(world.Pod.Serves) == nil {
+		return &to.Content
+	}
+	return nil
+}
+
+// startRollback asks for a rollback. It replaces a switch that is still in progress. People may delete no other
+// Services afterwards than before.
+//
+//guard:i14
+func (s *State) startRollback(to v1alpha1.Content, why, askedBy string) {
+	if active := s.Active; active != nil {
+		to.Services, to.PortHashes = s.rollbackServices(to.Services), maps.Clone(active.PortHashes)
+		to.RemovedServices = slices.DeleteFunc(slices.Clone(to.RemovedServices), func(name string) bool { return !slices.Contains(active.RemovedServices, name) })
+	}
+	s.restorePorts(&to)
+	warning := ""
+	if previous := s.Previous; askedBy != "" && previous != nil && previous.Digest == to.Digest && previous.Unhealthy != "" {
+		warning = ", although it " + previous.Unhealthy
+	}
+	s.Note(true, effect.NoticeRollbackStarted, fmt.Sprintf("%s. The operator rolls back to %s%s", why, text.Describe(to), warning))
+	s.ask(effect.Move{Reason: v1alpha1.SwitchRollback, To: to, Message: why, AskedBy: askedBy})
+}
+
+// rollbackRequested rolls back to the previous revision on request, also after the observation,
+// and reports whether it does. One request causes one rollback: afterwards there is no previous
+// revision, and the next promotion has another digest.
+//
+//guard:i1
+func (s *State) rollbackRequested() bool {
+	if s.Active == nil || s.Previous == nil {
+		return false
+	}
+	to := s.Previous.Content
+	by := s.Requester(v1alpha1.RollbackAnnotation, s.Active.RollbackRequest())
+	switch {
+	case by == "":
+		return false
+	case s.RollbackTarget() != nil:
+		s.startRollback(to, by+" requested a rollback", by)
+		return true
+	case s.Unchanged(to):
+		s.Alarm(fault.RollbackBlocked{Cause: fault.TargetNotReady, By: by, Digest: to.Digest, Color: to.Color})
+	case s.freeTarget() == nil: // otherwise restoreOnRequest deploys it again
+		s.Alarm(fault.RollbackBlocked{Cause: fault.TargetReplaced, By: by, Digest: to.Digest, Name: world.WorkloadName(s.Release.Name, to.Color)})
+	}
+	return false
+}
+
+// Keep scales and repairs the Deployments of the active and the previous revision, after it is
+// clear whether this decision starts a promotion. The result asks for a rollback if the active Deployment is gone.
+func Keep(s State, slot effect.Slot, promotion *effect.Move) State {
+	s.unshare()
+	if slot.Replaces {
+		s.Previous = nil
+	}
+	if s.promoting = promotion != nil; s.promoting && s.Active == nil {
+		s.Previous = s.copyOfAdopted(slot.Candidate.Other()) // now: somebody may change the Deployment while traffic moves
+	}
+	s.retire()
+	s.scaleDownIdle(slot)
+	s.scaleDownAdopted()
+	s.restart()
+	s.keepActive()
+	return s
+}
+
+// retire forgets the previous revision after scaleDownDelaySeconds.
+//
+//guard:i2
+func (s *State) retire() {
+	previous := s.Previous
+	if s.Active == nil || previous == nil || !s.settled() || s.Observing() || s.Restoring != nil {
+		return
+	}
+	if previous.ScaleDownTime == nil {
+		previous.ScaleDownTime = s.scaleDownTime()
+	}
+	if s.WakeBy(previous.ScaleDownTime.Time); s.Passed(previous.ScaleDownTime.Time) {
+		s.Previous = nil
+		s.Note(false, effect.NoticeColorRetired, fmt.Sprintf("The operator scales %s to zero, because its %d seconds as a rollback target are over", previous.Color, s.Active.ScaleDownDelaySeconds))
+	}
+}
+
+// scaleDownIdle scales the idle color to zero when nothing needs its Pods. The Pods of a revision that failed, or
+// that people stopped, get abortScaleDownDelaySeconds. Their clients connect again only when they end.
+//
+//guard:i2
+func (s *State) scaleDownIdle(slot effect.Slot) {
+	if s.Active == nil && slot.Candidate == "" || s.Restoring != nil || !s.settled() {
+		return
+	}
+	idle := slot.Idle
+	w := s.Workload(idle)
+	if !w.Exists || w.Foreign || w.Replicas == 0 || s.Previous != nil && s.Previous.Color == idle {
+		return
+	}
+	unused := slot.Candidate == ""
+	if since := slot.StoppedSince; !since.IsZero() {
+		end := since.Add(world.Seconds(s.AbortDelay()))
+		s.WakeBy(end)
+		unused = s.Passed(end)
+	}
+	if unused && !s.traffic.Reachable(idle) {
+		s.Scale(idle, 0)
+	}
+}
+
+// scaleDownTime returns until when the operator keeps the Pods that the last promotion replaced.
+func (s *State) scaleDownTime() *metav1.Time {
+	return world.WholeSeconds(s.Active.CompletionTime.Add(world.Seconds(s.Active.ScaleDownDelaySeconds)))
+}
+
+// keepActive scales the active color and the rollback target to spec.replicas, and reports
+// changes to the active Deployment.
+//
+//guard:i2
+func (s *State) keepActive() {
+	active := s.Active
+	if active == nil {
+		return
+	}
+	if previous := s.Previous; previous != nil && !s.busy() {
+		if w := s.Workload(previous.Color); w.Exists && w.TemplateHash == previous.TemplateHash && (w.Paused || w.Replicas != s.Replicas()) {
+			s.Scale(previous.Color, s.Replicas())
+		}
+	}
+	w := s.Workload(active.Color)
+	if w.Exists && w.TemplateHash != active.TemplateHash {
+		s.Alarm(fault.Drifted{Deployment: w.Name})
+	}
+	switch {
+	case w.Exists && (w.Paused || w.Replicas != s.Replicas()):
+		s.Scale(active.Color, s.Replicas())
+	case w.Leaving() || s.busy():
+	case w.Exists:
+		s.replacePods(w)
+	default:
+		s.recreate()
+	}
+}
+
+// recreate handles a deleted active Deployment. The operator creates it from the spec or, if
+// that has changed, rolls back if possible, and otherwise creates it from its record.
+//
+//guard:i1
+func (s *State) recreate() {
+	active := s.Active
+	m := effect.ApplyDeployment{
+		Color: active.Color, Revision: active.Revision, Replicas: s.Replicas(), Restarts: active.Restart.Last(),
+		MinReadySeconds: active.MinReadySeconds, ProgressDeadlineSeconds: active.ProgressDeadlineSeconds,
+	}
+	if active.Revision == s.Revision {
+		if s.CopyConfig(active.Config) {
+			m.Config, m.Images = active.Config, active.Images
+			s.Do(m)
+		}
+		return
+	}
+	var record *world.RevisionRecord
+	for _, k := range s.Revisions {
+		if k.Digest == active.Digest {
+			record = s.Record(k)
+		}
+	}
+	to := s.RollbackTarget()
+	switch {
+	case to != nil && !active.Irreversible:
+		s.startRollback(*to, "Somebody deleted the active Deployment", "")
+	case record != nil && s.restoreConfig(active.Config):
+		if s.Copied(active.Config) {
+			m.Template = &record.Template
+			s.Do(m)
+		}
+	case active.Irreversible:
+		s.Alarm(fault.Irreversible{Failure: "Somebody deleted the active Deployment"})
+	}
+}
+
+// RepairLimit is how many repairs there are within RepairWindow before the operator stops and
+// reports the Service. Otherwise it would fight another controller forever.
+const (
+	RepairLimit  = 3
+	RepairWindow = 10 * time.Minute
+)
+
+// repair restores selectors that somebody changed, and Services that somebody deleted.
+func (s *State) repair() {
+	if s.Active == nil || !s.settled() || !s.traffic.Fenced() {
+		return
+	}
+	moved := s.misrouted()
+	if len(moved) == 0 {
+		return
+	}
+	if n, until := s.recentRepairs(); n >= RepairLimit {
+		s.WakeBy(until)
+		s.Block(fault.RepairsUndone{Service: moved[0].Name, Deleted: s.NeedsCreation(s.Active, moved[0])})
+		return
+	}
+	s.ask(effect.Move{Reason: v1alpha1.SwitchRepair, To: s.Active.Content, Message: s.whyRepair(moved[0])})
+}
+
+// whyRepair says what a repair restores. Either somebody changed the selector, or a slow process
+// of the operator that still carried out a canceled switch.
+func (s *State) whyRepair(svc *world.Service) string {
+	if s.NeedsCreation(s.Active, svc) {
+		return fmt.Sprintf("Somebody deleted Service %s. The operator creates it again for %s", svc.Name, s.Active.Color)
+	}
+	if svc.Color == s.Active.Color && world.PortsDiffer(s.Active.Services, svc) {
+		return fmt.Sprintf("Somebody changed the ports of Service %s. The operator restores the approved ports", svc.Name)
+	}
+	who := "Somebody"
+	if sw := s.traffic.Switch; sw != nil && sw.CancelTime != nil && svc.Epoch == sw.Epoch && svc.Color == sw.To.Color {
+		who = fmt.Sprintf("The canceled switch of epoch %d", sw.Epoch)
+	}
+	return fmt.Sprintf("%s changed the selector of Service %s. The operator restores it to %s", who, svc.Name, s.Active.Color)
+}
+
+// misrouted are the Services of the active revision that somebody changed or deleted.
+func (s *State) misrouted() (services []*world.Service) {
+	for i := range s.Services {
+		svc := &s.Services[i]
+		if s.Active.Routes(svc.Name) && (s.changed(svc) || s.NeedsCreation(s.Active, svc)) {
+			services = append(services, svc)
+		}
+	}
+	return services
+}
+
+// changed reports whether somebody changed what the last switch wrote to a Service.
+func (s *State) changed(svc *world.Service) bool {
+	return s.Usable(svc) && (svc.Color != s.Active.Color && !s.traffic.Overlaps(svc) || svc.Owner == "" || svc.Epoch < s.Active.Epoch ||
+		world.PortsDiffer(s.Active.Services, svc))
+}
+
+// recentRepairs counts the repairs in the window, and says when the oldest leaves it.
+func (s *State) recentRepairs() (n int, until time.Time) {
+	for _, h := range s.traffic.History {
+		if end := h.Time.Add(RepairWindow); h.Reason == v1alpha1.SwitchRepair && end.After(s.Now) {
+			n, until = n+1, end
+		}
+	}
+	return n, until
+}
+
+// endOverlap makes the Services select only the active color, overlapSeconds after they began to
+// select both.
+//
+//guard:i4
+func (s *State) endOverlap() {
+	sw := s.traffic.Switch
+	if s.Active == nil || sw == nil || sw.PatchTime == nil || s.busy() || !s.traffic.Overlapping() {
+		return
+	}
+	if end := sw.PatchTime.Add(world.Seconds(sw.OverlapSeconds)); !s.Passed(end) {
+		s.WakeBy(end)
+		return
+	}
+	s.ask(effect.Move{
+		Reason: v1alpha1.SwitchEndOverlap, To: s.Active.Content,
+		Message: fmt.Sprintf("The Services selected both colors for %d seconds (spec.overlapSeconds)", sw.OverlapSeconds),
+	})
+}

@@ -1,0 +1,238 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/fault"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/rollout/serving"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
+)
+
+// explanation is a fault in words. The column WAITING-FOR shows only the problem.
+type explanation struct{ problem, advice string }
+
+func (e explanation) String() string { return text.Sentences(e.problem, e.advice) }
+
+// explain has the sentences of all faults.
+func (r *report) explain(of fault.Fault) explanation {
+	say, namespace, active := fmt.Sprintf, r.Release.Namespace, r.st.Active
+	switch f := of.(type) {
+	case fault.InvalidSpec:
+		return explanation{problem: f.Problem}
+	case fault.ConfigMissing:
+		return explanation{problem: f.Problem}
+	case fault.ChecksRequired:
+		return explanation{problem: say("Policy %s requires more tests: %s", f.Policy, f.Problem)}
+	case fault.ImageNotPinned:
+		return explanation{problem: say("Policy %s requires image digests: %s", f.Policy, f.Problem)}
+	case fault.PodSecurity:
+		return explanation{problem: say("Policy %s does not allow these Pods: %s", f.Policy, f.Problem)}
+	case fault.NoDigest:
+		return explanation{problem: "The operator cannot compute a digest of this revision: " + f.Error}
+
+	case fault.TooManyServices:
+		return explanation{say("The Release switches %d Services, but %d are allowed", f.Count, f.Limit),
+			"This includes Services that were removed from spec.services. Delete those that you no longer need"}
+	case fault.TooManyPorts:
+		at := slices.IndexFunc(r.Spec().Services, func(ref v1alpha1.ServiceRef) bool { return ref.Name == f.Service })
+		return explanation{say("Service %s has other ports than services[].ports, and too many to restore them at a rollback", f.Service),
+			say(`Use a new Service, or accept these ports: kubectl patch release %s -n %s --type=json -p '[{"op":"remove","path":"/spec/services/%d/ports"}]'`, r.Release.Name, namespace, at)}
+	case fault.NamespaceFull:
+		return explanation{say("Namespace %s has too many Releases, so the operator cannot protect the endpoints of Service %s", namespace, f.Service),
+			"Create the Release in another namespace"}
+	case fault.ServiceForeign:
+		return explanation{say("Service %s in spec.services belongs to Release %s", f.Service, f.Owner), "Use another Service, or ask the owner of that Release"}
+	case fault.ServiceUnsupported:
+		return explanation{problem: say("Service %s in spec.services %s", f.Service, f.Why)}
+	case fault.ServiceMissing:
+		create := say("Create it in namespace %s without a selector", namespace)
+		if f.Active {
+			return explanation{say("Service %s in spec.services does not exist, and the active revision has no services[].ports for it", f.Service), create}
+		}
+		return explanation{say("Service %s in spec.services does not exist", f.Service),
+			say("%s, or set services[].ports and the operator creates it: kubectl edit release %s -n %s", create, r.Release.Name, namespace)}
+	case fault.PreviewInUse:
+		return explanation{say("Service %s cannot be the preview of Service %s, because the active revision or another Service uses it", f.Preview, f.Service), otherPreview}
+	case fault.PreviewForeign:
+		return explanation{say("Service %s exists and is not the preview of Service %s", f.Preview, f.Service), otherPreview}
+	case fault.ForeignEndpoints:
+		return explanation{say("%s sends traffic of Service %s to addresses that nobody approved", f.Object, f.Service),
+			say("Ask who created it, then delete it and remove any finalizers: kubectl delete %s -n %s", f.Object, namespace)}
+	case fault.OutdatedPodServes:
+		return explanation{say("Pod %s gets traffic, but it does not run the active revision", f.Pod), "The operator deletes it"}
+	case fault.SelectsCandidate:
+		return explanation{say("The selector of Service %s matches the Pods of the candidate, which is not approved yet", f.Service), r.selectorAdvice(r.Service(f.Service))}
+	case fault.RepairsUndone:
+		if f.Deleted {
+			return explanation{say("Something keeps deleting the active Service %s, or the API server refuses to create it", f.Service),
+				"Exclude the Service from pruning, and check the quota: kubectl get resourcequota -n " + namespace}
+		}
+		return explanation{"Something keeps changing the selector or the ports of Service " + f.Service, "Remove the selector from the manifests of the Service"}
+
+	case fault.DeploymentForeign:
+		return explanation{say("Deployment %s exists and does not belong to this Release", f.Name),
+			say("Give the Release another name, or delete the Deployment if nobody uses it: kubectl delete deployment %s -n %s", f.Name, namespace)}
+	case fault.Drifted:
+		return explanation{say("Somebody changed the active Deployment %s, so it runs a template that nobody approved", f.Deployment), "Promote a new revision, or roll back"}
+	case fault.BudgetConflict:
+		return explanation{"Somebody keeps changing or deleting PodDisruptionBudget " + f.Name, "Set spec.disruptionBudget instead, or create a budget for the Pods with another name"}
+	case fault.WriteRefused:
+		return explanation{"The API server refuses a write of the operator", f.Error}
+	case fault.CopyForeign:
+		c := f.Copy
+		return explanation{say("%s %s does not belong to this Release, but has the name of the copy of %s", c.Kind, c.Copy, c.Name),
+			say("Delete it: kubectl delete %s %s -n %s", strings.ToLower(string(c.Kind)), c.Copy, namespace)}
+	case fault.CopyLost:
+		harm := "a rollback to it can fail. Restore the original"
+		if active != nil && active.Color == f.Color {
+			harm = "new Pods cannot start. Promote a new revision, or restore the original"
+		}
+		return explanation{say("Somebody changed or deleted %s %s, the copy of %s for %s", f.Copy.Kind, f.Copy.Copy, f.Copy.Name, f.Color), "The original has changed too, so " + harm}
+	case fault.RestartStuck:
+		return explanation{say("The restart that %s requested is not finished after %d seconds", f.Restart.AskedBy, active.ProgressDeadlineSeconds),
+			say("Old Pods in %s serve until the new ones are ready. Check the Pods: %s", active.Color, r.PodsCommand(active.Color))}
+	case fault.AdoptedUnusable:
+		return r.explainAdoption(f)
+
+	case fault.PortNotServed:
+		why := cmp.Or(f.Error, "no container has a port with this name")
+		if f.Undeclared {
+			why += ", and no container declares this port"
+		}
+		return explanation{say("The candidate does not serve target port %s of Service %s: %s", f.Port, f.Service, why),
+			"Make the application listen on this port, or set the right ports in spec.services[].ports. They switch together with the traffic"}
+	case fault.CandidateUnreachable:
+		if f.Refused {
+			return explanation{say("Check %s cannot connect to the candidate: %s", f.Check, f.Error), "Fix the port of the check"}
+		}
+		return explanation{say("Check %s gets no answer from the candidate: %s", f.Check, f.Error), unreachableAdvice}
+	case fault.ActiveUnreachable:
+		effect := "The operator cannot see whether the active revision is healthy"
+		if f.Both {
+			effect = "The previous revision does not answer either, so the traffic stays"
+		}
+		return explanation{say("Check %s gets no answer: %s", f.Check, f.Error), text.Sentences(effect, unreachableAdvice)}
+
+	case fault.NoPodStarts:
+		return explanation{say("No Pod of %s is ready%s", active.Color, r.Cause(active.Color)),
+			say("The revision has not failed, so the operator waits for up to %d seconds. To roll back now: %s", active.ProgressDeadlineSeconds, r.rollbackCommand())}
+	case fault.Irreversible:
+		if r.st.Previous == nil {
+			return explanation{f.Failure, "There is no previous revision for a rollback. Apply a fixed template"}
+		}
+		return explanation{f.Failure, "The revision is marked irreversible, so the operator does not roll back automatically. Apply a fixed template, or roll back: " + r.rollbackCommand()}
+	case fault.NoRollbackTarget:
+		if back := r.st.RolledBack; back.Undoable(r.Now) {
+			return explanation{f.Failure, "The operator never undoes a rollback by itself. If the other revision was better, undo the rollback: " + r.UndoCommand(back)}
+		}
+		return explanation{f.Failure, "The operator cannot roll back, because there is no previous revision. Check the active Pods: " + r.PodsCommand(active.Color)}
+	case fault.PreviousNoBetter:
+		return explanation{f.Failure, say("The traffic stays, because the previous revision in %s %s. The operator rolls back as soon as that helps. Check its Pods: %s",
+			f.Color, f.Why, r.PodsCommand(f.Color))}
+	case fault.RollbackBlocked:
+		return r.explainRollback(f)
+	case fault.UndoBlocked:
+		return r.explainUndo(f)
+	}
+	return explanation{problem: of.Reason()}
+}
+
+const (
+	otherPreview = "Set services[].previewName to another name"
+	// unreachableAdvice names the usual reasons why checks get no answer.
+	unreachableAdvice = "A NetworkPolicy or the strict mTLS of a service mesh may block the operator. " +
+		"Allow it to connect to this port, or use a job or prometheus check"
+)
+
+func (r *report) rollbackCommand() string {
+	return r.AnnotateCommand(v1alpha1.RollbackAnnotation + "=" + r.st.Active.RollbackRequest())
+}
+
+// selectorAdvice says how to keep a selector from matching the candidate.
+func (r *report) selectorAdvice(svc *world.Service) string {
+	if r.MatchesCandidate(svc.Selector, nil) {
+		return fmt.Sprintf("Remove the labels of the operator from the selector, and use labels of the current Pods: kubectl edit service %s -n %s",
+			svc.Name, r.Release.Namespace)
+	}
+	for key, value := range svc.Selector {
+		if len(svc.Selector) == 1 && r.Spec().Template.Labels[key] == value {
+			return fmt.Sprintf("Change spec.template.metadata.labels so that the selector does not match, for example to %s: %s-release", key, value)
+		}
+	}
+	return "Change spec.template.metadata.labels so that the selector does not match"
+}
+
+func (r *report) explainAdoption(f fault.AdoptedUnusable) explanation {
+	const orRemove = ", or remove spec.adoptedDeploymentRef"
+	say, name, namespace := fmt.Sprintf, r.st.Adopted.Name, r.Release.Namespace
+	switch f.Cause {
+	case fault.AdoptedMissing:
+		return explanation{say("Deployment %s in spec.adoptedDeploymentRef does not exist in namespace %s", name, namespace), "Name the Deployment that the Services select" + orRemove}
+	case fault.AdoptedByOther:
+		return explanation{say("Deployment %s in spec.adoptedDeploymentRef belongs to a Release", name), "Name another Deployment" + orRemove}
+	case fault.AdoptedRollsOut:
+		return explanation{say("Some Pods of Deployment %s in spec.adoptedDeploymentRef do not run its template, so a copy for a rollback would run something else", name),
+			say("Wait until it has replaced them: kubectl rollout resume deployment/%s -n %s; kubectl rollout status deployment/%[1]s -n %[2]s", name, namespace)}
+	case fault.AdoptedNotSelected:
+		return explanation{say("No Service in spec.services selects the Pods of Deployment %s in spec.adoptedDeploymentRef", name), "Add a Service that does" + orRemove}
+	case fault.AdoptedSelectorTooLong:
+		return explanation{say("The selector of Service %s has more than %d labels, which the status cannot record", f.Detail, serving.SelectorLimit), "Remove some"}
+	case fault.AdoptedTooLarge:
+		ready := r.AdoptedDeployment.Ready
+		return explanation{say("Deployment %s has %d ready Pods, but spec.replicas is only %d", name, ready, r.Replicas()),
+			say("Increase it: kubectl scale release %s -n %s --replicas=%d", r.Release.Name, namespace, ready)}
+	case fault.AdoptedNameTaken:
+		return explanation{say("Deployment %s blocks the copy of the adopted Deployment %s, because it does not belong to this Release", f.Detail, name), "Give the Release another name"}
+	case fault.AdoptedTooManyCopies:
+		return explanation{say("The adopted Deployment %s uses %d ConfigMaps and Secrets, but the operator can copy only %d", name, len(r.AdoptedDeployment.Config), speccheck.MaxCopies),
+			"Combine some of them"}
+	case fault.AdoptedTaggedVolume:
+		return explanation{say("The adopted Deployment %s mounts image %s by a tag, which can change", name, f.Detail),
+			say("Use a digest instead: kubectl edit deployment %s -n %s", name, namespace)}
+	}
+	return explanation{problem: say("The operator cannot copy the adopted Deployment %s for a rollback: %s", name, f.Detail)}
+}
+
+func (r *report) explainRollback(f fault.RollbackBlocked) explanation {
+	command := r.AnnotateCommand(v1alpha1.RollbackAnnotation + "-")
+	withdraw := "To withdraw the request: " + command
+	cannot := fmt.Sprintf("The operator cannot roll back to %s, as %s requested, because ", text.Short(f.Digest), f.By)
+	switch f.Cause {
+	case fault.TargetNotReady:
+		return explanation{fmt.Sprintf("%sthe previous revision in %s %s", cannot, f.Color, r.Workload(f.Color).WhyNotReady()), "Check its Pods: " + r.PodsCommand(f.Color)}
+	case fault.TargetReplaced:
+		return explanation{cannot + "Deployment " + f.Name + " no longer has the previous revision", text.Sentences("Apply the template that you need", withdraw)}
+	case fault.RecordLost:
+		return explanation{cannot + "somebody deleted or changed ControllerRevision " + f.Name, withdraw}
+	case fault.ColorForeign:
+		return explanation{cannot + "Deployment " + f.Name + " does not belong to this Release", withdraw}
+	case fault.ConfigLost:
+		return explanation{cannot + "a copy of a ConfigMap or Secret is gone, and the original has changed", "Restore the original, or withdraw the request: " + command}
+	case fault.DigestLost:
+		return explanation{cannot + "another admission controller removes the digest from the image of container " + f.Name, "Ask the platform team to fix that rule"}
+	}
+	return explanation{problem: cannot + "its Pods do not start" + r.Cause(f.Color)}
+}
+
+func (r *report) explainUndo(f fault.UndoBlocked) explanation {
+	withdraw := "To withdraw the request: " + r.AnnotateCommand(v1alpha1.UndoAnnotation+"-")
+	cannot := "The operator cannot undo the rollback, as " + f.By + " requested, because "
+	switch f.Cause {
+	case fault.SpecChanged:
+		return explanation{cannot + "the spec or its configuration has changed since", text.Sentences("Apply those of the revision that was rolled back", withdraw)}
+	case fault.Vetoed:
+		return explanation{cannot + "somebody has vetoed the revision", withdraw}
+	case fault.RollbackStillRequested:
+		return explanation{cannot + "the annotation " + v1alpha1.RollbackAnnotation + " still requests the rollback", text.Sentences("Remove it", withdraw)}
+	}
+	return explanation{cannot + "a Service no longer has the approved ports", withdraw}
+}

@@ -1,0 +1,56 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package status
+
+import (
+	"fmt"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"k8s.io/apimachinery/pkg/api/meta"
+)
+
+// notify adds the events that follow from changes of the status, so that each is sent once.
+func (r *report) notify() {
+	st := &r.st
+	before := r.Release.Status
+	for _, v := range st.Votes {
+		if had := voteIn(before.Votes, v.Slot); had != nil && had.Counted == v.Counted && had.User == v.User && had.Decision == v.Decision {
+			continue
+		}
+		who := v.User
+		if who == "" {
+			who = "slot " + v.Slot
+		}
+		if v.Counted {
+			if st.Candidate != nil && st.Candidate.Halted != nil {
+				continue // reported earlier, before the candidate was halted
+			}
+			r.Note(v.Decision == "reject", effect.NoticeApprovalCounted, fmt.Sprintf("The vote of %s (%s) counts: %s", who, v.Decision, v.Why))
+		} else if st.Candidate != nil && !r.gate.Spent(v.Slot) {
+			r.Note(true, effect.NoticeApprovalIgnored, fmt.Sprintf("The vote of %s does not count: %s", who, v.Why))
+		}
+	}
+	s := meta.FindStatusCondition(st.Conditions, v1alpha1.ConditionStalled)
+	had := meta.FindStatusCondition(before.Conditions, v1alpha1.ConditionStalled)
+	if s == nil || had != nil && had.Reason == s.Reason && had.Message == s.Message {
+		return
+	}
+	if s.Reason == v1alpha1.ReasonRejected {
+		r.Note(true, effect.NoticeReleaseRejected, s.Message)
+		return
+	}
+	if st.Candidate == nil || st.Candidate.Halted == nil || st.Candidate.Halted.Reason != s.Reason {
+		r.Note(true, effect.NoticeStalled, s.Message)
+	}
+}
+
+func voteIn(votes []v1alpha1.VoteStatus, slot string) *v1alpha1.VoteStatus {
+	for i := range votes {
+		if votes[i].Slot == slot {
+			return &votes[i]
+		}
+	}
+	return nil
+}

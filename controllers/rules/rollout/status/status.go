@@ -1,0 +1,128 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package status is the last stage. Report joins the results of the others, and adds what people and tools read:
+// the phase, the conditions and the column WAITING-FOR. It has the sentences of all faults and obstacles:
+//
+//	fault.ServiceForeign{Service: "shop", Owner: "other"} -> "Service shop in spec.services belongs to Release other"
+//
+// No decision reads these fields again.
+package status
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/fault"
+	"github.com/countersign/countersign/controllers/rules/rollout/gate"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/rollout/serving"
+	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
+	"github.com/countersign/countersign/controllers/rules/rollout/upkeep"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+)
+
+// report has the results of all stages, and the new status.
+type report struct {
+	effect.Stage
+	inspection effect.Stage
+	traffic    traffic.Flow
+	serving    serving.State
+	candidate  candidate.State
+	gate       gate.Ruling
+	upkeep     upkeep.Result
+	st         v1alpha1.ReleaseStatus
+}
+
+// Report joins the results of all stages. Only people and tools read what it adds to the status.
+func Report(inspection effect.Stage, flow traffic.Flow, active serving.State, cand candidate.State, ruling gate.Ruling, rest upkeep.Result) effect.Decision {
+	r := report{Stage: effect.Stage{World: flow.World}, inspection: inspection, traffic: flow, serving: active, candidate: cand, gate: ruling, upkeep: rest}
+	flow.Fill(&r.st)
+	active.Fill(&r.st)
+	cand.Fill(&r.st)
+	ruling.Fill(&r.st)
+	rest.Fill(&r.st)
+	r.fill()
+	r.notify()
+
+	// The operator stops at the first error, so what an unapproved spec needs comes last. It must not delay a rollback,
+	// or the active revision. Only the finalizer of a new Release comes first.
+	d := effect.Decision{Status: r.st, Enters: flow.Enters}
+	later := effect.Stage{Actions: slices.Concat(active.Later, flow.Later)}
+	for _, s := range []effect.Stage{inspection, flow.Stage, active.Stage, rest.Stage, later, cand.Stage, ruling.Stage, r.Stage} {
+		d.Add(s)
+	}
+	return d
+}
+
+// fill sets the fields of the status that this stage owns.
+func (r *report) fill() {
+	st := &r.st
+	st.Writes, st.ObservedGeneration, st.URL = r.Release.Status.Writes, r.Release.Generation, r.URL
+	st.Checks = slices.Concat(r.candidate.Checks, r.serving.Checks)
+	if a := st.Active; a != nil {
+		st.Replicas, st.Selector = r.Workload(a.Color).Total, r.SelectorOf(a.Color)
+	}
+	st.Phase = r.phase()
+	st.WaitingFor = text.Clip(r.waitingFor(), 256)
+	st.Conditions = slices.Clone(r.Release.Status.Conditions)
+	r.conditions()
+}
+
+// allBlockers are the faults that prevent a promotion, the most important first.
+func (r *report) allBlockers() []fault.Fault {
+	return slices.Concat(r.inspection.Blockers, r.serving.Blockers, r.traffic.Blockers, r.candidate.Blockers)
+}
+
+// firstFault is the most important blocker or alarm, or nil. Those about the active revision come first, because users
+// notice them.
+func (r *report) firstFault() fault.Fault {
+	return cmp.Or(slices.Concat(r.serving.Alarms, r.allBlockers(), r.upkeep.Alarms, r.candidate.BlockedRequests, r.candidate.Alarms)...)
+}
+
+func (r *report) phase() v1alpha1.Phase {
+	c, w := r.st.Candidate, world.Workload{}
+	if c != nil {
+		w = r.Workload(c.Color)
+	}
+	switch {
+	case r.Deleting():
+		return v1alpha1.PhaseDeleting
+	case r.traffic.RollingBack() && !r.stuck():
+		return v1alpha1.PhaseRollingBack
+	case r.traffic.InFlight() != nil && !r.stuck():
+		return v1alpha1.PhaseSwitching
+	case r.serving.Restoring != nil:
+		return v1alpha1.PhasePreparing
+	case r.serving.Observing() && (c == nil || r.serving.KeepsPrevious()):
+		return v1alpha1.PhaseObserving
+	case c != nil && (c.Halted != nil || r.gate.Verdict.Outcome == approval.Rejected):
+		return v1alpha1.PhaseHalted
+	case c != nil && r.Spec().Paused:
+		return v1alpha1.PhasePaused
+	case c == nil && r.unavailable():
+		return v1alpha1.PhaseUnavailable
+	case c == nil && r.st.Active != nil:
+		return v1alpha1.PhaseStable
+	case c == nil || c.Digest == "" || !w.Complete(r.candidate.Size()) || w.Leftover() != nil:
+		return v1alpha1.PhasePreparing // AwaitingApproval means that only approvals are missing
+	case c.TestTime == nil || len(r.candidate.Alarms) > 0 || r.candidate.Undoing():
+		return v1alpha1.PhaseTesting
+	}
+	return v1alpha1.PhaseAwaitingApproval
+}
+
+// unavailable reports whether the active revision has no ready Pod.
+func (r *report) unavailable() bool {
+	return r.st.Active != nil && r.Workload(r.st.Active.Color).Ready == 0
+}
+
+// stuck reports whether a switch cannot settle, because its target has no ready Pod and so no
+// endpoints. Nothing else waits for such a switch.
+func (r *report) stuck() bool {
+	return r.traffic.Moving() == nil && r.Workload(r.st.Switch.To.Color).Ready == 0
+}

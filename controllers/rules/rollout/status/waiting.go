@@ -1,0 +1,326 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/rollout/gate"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+)
+
+// waitingFor is a short phrase for the column WAITING-FOR. The next step is in the
+// conditions.
+func (r *report) waitingFor() string {
+	switch r.st.Phase {
+	case v1alpha1.PhaseDeleting:
+		if r.traffic.DeletesWorkload() {
+			return "cleanup (with the application)"
+		}
+		return "cleanup (the application keeps running)"
+	case v1alpha1.PhaseRollingBack, v1alpha1.PhaseSwitching:
+		if why := r.rollbackRefused(); why != "" {
+			return "the API server to accept the rollback: " + why
+		}
+		return "the Services to select " + string(r.st.Switch.To.Color)
+	}
+	if a := r.st.Active; r.unavailable() { // an outage comes first
+		outage := fmt.Sprintf("a ready Pod of %s%s", a.Color, r.Cause(a.Color))
+		return phrases(outage, r.nextStep())
+	}
+	return phrases(r.nextStep(), r.draining())
+}
+
+// phrases joins those that are not empty.
+func phrases(all ...string) string {
+	return strings.Join(slices.DeleteFunc(all, func(s string) bool { return s == "" }), "; ")
+}
+
+// draining says which Pods of a revision that was rolled back still run. A rollback ends only when they have ended,
+// because their clients can keep connections open.
+func (r *report) draining() string {
+	back := r.st.RolledBack
+	if back == nil || r.st.Candidate != nil && r.st.Candidate.Revision == back.Revision && r.st.Candidate.Halted == nil ||
+		!slices.ContainsFunc(r.Workload(back.Color).Pods, func(pod world.Pod) bool { return pod.Revision == back.Revision && !pod.Ended }) {
+		return ""
+	}
+	return fmt.Sprintf("the failed Pods of %s to end, which open connections still reach (abortScaleDownDelaySeconds: %d)", back.Color, r.AbortDelay())
+}
+
+// observation says what the observation waits for.
+func (r *report) observation() string {
+	a := r.st.Active
+	unclear := r.serving.Checks.First(a.Digest, v1alpha1.CheckInconclusive)
+	switch {
+	case a.FailureTime != nil:
+		return fmt.Sprintf("the failing revision in %s to recover, or a rollback", a.Color)
+	case unclear != nil:
+		return fmt.Sprintf("a result of check %s, without which no time counts as observation", unclear.Name)
+	case r.Workload(a.Color).Ready > 0 && r.Cause(a.Color) != "":
+		return fmt.Sprintf("%d seconds of observation, and more Pods of %s%s", a.ObservationSeconds, a.Color, r.Cause(a.Color))
+	case a.ObservedSeconds == a.ObservationSeconds && r.serving.Starting() != "":
+		return fmt.Sprintf("Pod %s to become ready", r.serving.Starting())
+	}
+	return fmt.Sprintf("%d seconds of observation", a.ObservationSeconds)
+}
+
+// nextStep says what the Release waits for while no traffic moves.
+func (r *report) nextStep() string {
+	c := r.st.Candidate
+	switch r.st.Phase {
+	case v1alpha1.PhaseObserving:
+		if sw := r.st.Switch; sw != nil && r.traffic.Overlapping() {
+			return fmt.Sprintf("%d seconds in which the Services select both colors", sw.OverlapSeconds)
+		}
+		observation := r.observation()
+		if r.candidate.MayContinue() && r.serving.RollbackTarget() != nil && !r.st.Active.Irreversible {
+			return observation + " (to start the next revision now, roll back)"
+		}
+		return observation
+	case v1alpha1.PhaseHalted:
+		if c.Halted != nil && c.Halted.Retryable() && len(r.gate.Verdict.Vetoes) == 0 {
+			why := haltedBy(c.Halted.Reason)
+			if c.Halted.Reason == v1alpha1.ReasonProgressDeadlineExceeded {
+				why += r.Cause(c.Color)
+			}
+			return "a new version or a retry (" + why + ")"
+		}
+		if c.Halted != nil && !c.Halted.Retryable() {
+			return "a new version (" + haltedBy(c.Halted.Reason) + ")"
+		}
+		return "a new version, or " + text.List(r.gate.Verdict.Vetoes) + " to withdraw the veto"
+	}
+	if idle := r.candidate.Idle(); r.serving.Restoring != nil {
+		if w := r.Workload(idle); w.Total == w.Updated && r.leftoverPhrase(idle) != "" {
+			return r.leftoverPhrase(idle)
+		}
+		instead := ""
+		if c != nil && c.Halted == nil {
+			instead = " (to start the candidate instead, withdraw the request)"
+		}
+		return fmt.Sprintf("the Pods of %s for the rollback to %s%s%s", idle, text.Short(r.serving.Restoring.Digest), instead, r.Cause(idle))
+	}
+	if r.Refused != "" {
+		return "the API server to accept a write: " + r.Refused
+	}
+	if blockers := r.allBlockers(); len(blockers) > 0 {
+		return r.explain(blockers[0]).problem
+	}
+	switch r.st.Phase {
+	case v1alpha1.PhasePaused:
+		return "spec.paused to be set to false"
+	case v1alpha1.PhasePreparing:
+		if c != nil && r.candidate.Grown() && c.ReadyTime == nil {
+			return r.growth()
+		}
+		if r.candidate.Collecting() {
+			return "more changes of the same apply"
+		}
+		if r.serving.Undetermined() {
+			return "the first Pod of the copy of Deployment " + r.st.Adopted.Name
+		}
+		if c != nil && r.Workload(c.Color).Complete(r.candidate.Size()) {
+			return cmp.Or(r.imagePhrase(), r.leftoverPhrase(c.Color), "the Pods of "+string(c.Color))
+		}
+		if c != nil {
+			return "the Pods of " + string(c.Color) + r.Cause(c.Color)
+		}
+	case v1alpha1.PhaseTesting:
+		if alarms := r.candidate.Alarms; len(alarms) > 0 {
+			return r.explain(alarms[0]).problem
+		}
+		if c.TestTime != nil {
+			return r.missing() // a rollback is being undone
+		}
+		return "the checks before the switch" + r.candidate.OnAllPods()
+	case v1alpha1.PhaseAwaitingApproval:
+		return r.missing() + r.marked()
+	case v1alpha1.PhaseStable, v1alpha1.PhaseUnavailable:
+		switch a := r.st.Active; {
+		case a.Failed != "":
+			return "a fixed template, because the active revision failed"
+		case a.Restart.Open():
+			return fmt.Sprintf("the Pods of %s to restart", a.Color)
+		case r.Workload(a.Color).Ready > 0 && r.Cause(a.Color) != "":
+			return fmt.Sprintf("more Pods of %s%s", a.Color, r.Cause(a.Color))
+		case len(r.st.Reviews) > 0:
+			return r.unapproved()
+		case r.firstFault() != nil:
+			return r.explain(r.firstFault()).problem
+		}
+	}
+	return ""
+}
+
+// missing says which approvals are missing, or what else blocks the promotion.
+func (r *report) missing() string {
+	switch {
+	case r.gate.Method() != "" && !r.traffic.Fenced():
+		return "the canceled switch to be invalidated"
+	case r.gate.Method() != "" && r.traffic.LateSwitch():
+		return "the endpoints of the canceled switch to drain"
+	case r.gate.Method() != "" && r.traffic.Reachable(r.st.Candidate.Color):
+		return "the traffic to leave " + string(r.st.Candidate.Color)
+	case r.gateUnverified() && r.Gate.Untested:
+		return "the gate to be verified (" + v1alpha1.ReasonGateNotVerified + ")"
+	case r.gateUnverified():
+		return "the gate to be fixed (" + v1alpha1.ReasonGateBroken + ")"
+	case r.gate.Method() != "" || r.gate.Verdict.Outcome == approval.Approved:
+		return r.waitsFor(r.gate.Obstacle())
+	case r.gate.Verdict.Reason == v1alpha1.ReasonNoPolicy:
+		return "an ApprovalPolicy with rules for this namespace"
+	case r.gate.Verdict.Outcome == approval.Blocked:
+		return "a change with known authors"
+	case r.gate.Verdict.Reason == v1alpha1.ReasonChangeFreeze:
+		return "the end of " + r.changeFreeze()
+	case r.gate.Verdict.Reason == v1alpha1.ReasonOutsideWindow && r.gate.Verdict.OpensAt.IsZero():
+		return "the change windows of the policies to be fixed"
+	case r.gate.Verdict.Reason == v1alpha1.ReasonOutsideWindow:
+		if at := approval.Opening(r.Policies, r.gate.Verdict.OpensAt); at != "" {
+			return "the next change window at " + at
+		}
+		return "the next change window"
+	case r.gate.Verdict.Reason == v1alpha1.ReasonUnsatisfiable:
+		return "more people who may approve: " + r.seats()
+	}
+	if len(r.st.Reviews) > 0 {
+		return r.seats() + "; " + r.unapproved()
+	}
+	return r.seats()
+}
+
+// seats lists the missing approvals, with the people who can give them.
+func (r *report) seats() string {
+	seats := make([]string, 0, len(r.gate.Verdict.Missing))
+	for _, m := range r.gate.Verdict.Missing {
+		seat := fmt.Sprintf("%d of %s", m.Count, cmp.Or(m.Rule, m.Policy))
+		switch m.Rule {
+		case approval.RuleUnknownAuthor:
+			seat = fmt.Sprintf("%d more, because an author is unknown", m.Count)
+		case approval.RuleDistinctPersons:
+			seat = fmt.Sprintf("%d more for policy %s", m.Count, m.Policy)
+		}
+		if who := slices.Concat(m.Groups, m.Users); len(who) > 0 {
+			seat += " (" + text.List(who) + ")"
+		}
+		seats = append(seats, seat)
+	}
+	return strings.Join(seats, "; ")
+}
+
+// changeFreeze names the policy that forbids promotions now, and its reason. With several
+// it is the first by name, as in the condition.
+func (r *report) changeFreeze() string {
+	policies := slices.DeleteFunc(slices.Clone(r.Policies), func(a approval.Policy) bool { return a.ChangeFreeze == "" })
+	slices.SortStableFunc(policies, func(a, b approval.Policy) int { return cmp.Compare(a.Name, b.Name) })
+	if len(policies) == 0 {
+		return "the change freeze"
+	}
+	return fmt.Sprintf("the change freeze of policy %s (%s)", policies[0].Name, policies[0].ChangeFreeze)
+}
+
+// haltedBy is why a candidate was halted, in words.
+func haltedBy(reason string) string {
+	switch reason {
+	case v1alpha1.ReasonRolledBack:
+		return "rolled back"
+	case v1alpha1.ReasonAborted:
+		return "aborted"
+	case v1alpha1.ReasonCheckFailed:
+		return "check failed"
+	case v1alpha1.ReasonProgressDeadlineExceeded:
+		return "not ready in time"
+	case v1alpha1.ReasonImageDigestLost:
+		return "admission removed an image digest"
+	}
+	return reason
+}
+
+// waitsFor is an obstacle as a phrase for the column WAITING-FOR.
+func (r *report) waitsFor(o gate.Obstacle) string {
+	c := r.st.Candidate
+	switch o {
+	case gate.NotPrepared:
+		return "the candidate to be prepared"
+	case gate.CopiesMissing:
+		return "the copies of ConfigMaps and Secrets"
+	case gate.PodsMissing:
+		return "the Pods of " + string(c.Color)
+	case gate.NotTested:
+		return "the checks before the switch"
+	case gate.NotApproved:
+		return r.unapproved()
+	case gate.GateNotVerified:
+		return "the gate to be verified"
+	case gate.OtherImage:
+		return r.imagePhrase()
+	case gate.EarlierPods:
+		return r.leftoverPhrase(c.Color)
+	case gate.PreviewsIncomplete:
+		return "the endpoints of the preview Services"
+	case gate.NoRollbackTarget:
+		other := c.Color.Other()
+		return cmp.Or(r.leftoverPhrase(other),
+			fmt.Sprintf("the Pods of Deployment %s, the copy of Deployment %s for a rollback", world.WorkloadName(r.Release.Name, other), r.st.Adopted.Name))
+	case gate.ServicesNotOwned:
+		return "the operator to take ownership of the Services and their EndpointSlices (delete those that do not get the label " +
+			v1alpha1.ReleaseLabel + ")"
+	case gate.CanceledOften:
+		return "the next try. " + r.st.Switch.Message
+	case gate.TooSmall:
+		return r.growth()
+	}
+	return ""
+}
+
+// imagePhrase says which Pod of the candidate does not run the approved image, or is empty.
+func (r *report) imagePhrase() string {
+	switch wrong := r.candidate.WrongImage(); {
+	case wrong == nil:
+		return ""
+	case wrong.Pod == "":
+		return "the image digests of the Pods"
+	default:
+		return fmt.Sprintf("the approved image in container %s of Pod %s, which runs %q", wrong.Container, wrong.Pod, wrong.Image)
+	}
+}
+
+// leftoverPhrase names a Pod of an earlier revision in a color, or is empty.
+func (r *report) leftoverPhrase(c v1alpha1.Color) string {
+	if pod := r.Workload(c).Leftover(); pod != nil {
+		return fmt.Sprintf("Pod %s to end", pod.Name)
+	}
+	return ""
+}
+
+func (r *report) growth() string {
+	return fmt.Sprintf("the candidate to scale up to %d Pods", r.Replicas())
+}
+
+// unapproved says what people still have to do.
+func (r *report) unapproved() string {
+	if len(r.st.Reviews) > 0 {
+		return fmt.Sprintf("a review of the break-glass by %s (%q)", r.st.Reviews[0].By, r.st.Reviews[0].Ticket)
+	}
+	return "approval"
+}
+
+// marked warns about a candidate that was rolled back, or cannot be.
+func (r *report) marked() string {
+	switch {
+	case r.rolledBackNote() != "":
+		return " (the same spec was rolled back)"
+	case r.Spec().Irreversible:
+		return " (irreversible)"
+	case r.st.Active == nil && r.st.Adopted == nil && slices.ContainsFunc(r.Services, func(svc world.Service) bool { return svc.Endpoints.Other > 0 }):
+		return " (no rollback is possible: name the Deployment that serves now in spec.adoptedDeploymentRef)"
+	}
+	return ""
+}

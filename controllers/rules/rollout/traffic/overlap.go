@@ -1,0 +1,48 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package traffic
+
+import (
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+)
+
+// Some load balancers send traffic to Pods directly, and learn new Pods late. For them, a switch
+// with an overlap takes two steps: the Services first select both colors, and after
+// overlapSeconds only the target. Both colors run promoted revisions.
+
+// overlap is how many seconds a switch takes between these steps. It is 0 if the colors do not
+// change, if ports change, or if the Services already select both. It is also 0 if the previous color has no ready Pod or somebody
+// changed its Deployment.
+//
+//guard:i4
+func (t *Flow) overlap(m effect.Move) int32 {
+	from := t.active
+	if from == nil || from.Color == m.To.Color || !t.Unchanged(from.Content) || t.Workload(from.Color).Ready == 0 ||
+		slices.ContainsFunc(t.Services, func(svc world.Service) bool { return svc.Both || world.PortsDiffer(m.To.Services, &svc) }) {
+		return 0
+	}
+	for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
+		if t.Workload(c).Template.Labels[v1alpha1.RoutableLabel] == "" {
+			return 0 // an earlier version of the operator created the Deployment
+		}
+	}
+	return max(from.OverlapSeconds, m.To.OverlapSeconds)
+}
+
+// Overlaps reports whether a Service selects both colors because the last switch has an overlap.
+//
+//guard:i4
+func (t *Flow) Overlaps(svc *world.Service) bool {
+	sw := t.Switch
+	return svc.Both && sw != nil && sw.CancelTime == nil && sw.OverlapSeconds > 0 && svc.Epoch == sw.Epoch
+}
+
+// Overlapping reports whether any Service selects both colors.
+func (t *Flow) Overlapping() bool {
+	return slices.ContainsFunc(t.Services, func(svc world.Service) bool { return t.Usable(&svc) && svc.Both })
+}

@@ -1,0 +1,166 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package traffic
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/fault"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+)
+
+// Own takes ownership of the Services in the spec, creates missing ones, and orphans those that
+// the Release no longer needs. It waits while a switch is in progress or requested.
+func Own(t Flow, routes effect.Routes, request *effect.Move) Flow {
+	if t.active, t.requested = routes.Active, request != nil; t.Busy() {
+		return t
+	}
+	if len(t.Problems) == 0 {
+		t.takeOwnership(routes.Adopted)
+		t.createServices()
+		t.orphanServices()
+	}
+	t.allowDeletion()
+	return t
+}
+
+// takeOwnership takes ownership of the Services before they select any revision. If a selector would
+// match the Pods of the candidate, the operator makes it match nothing. If the Service has
+// other endpoints, that would be an outage, so people have to change the selector.
+//
+//guard:i1
+func (t *Flow) takeOwnership(adopted *v1alpha1.AdoptedStatus) {
+	for i := range t.Services {
+		svc := &t.Services[i]
+		if !t.Usable(svc) || !v1alpha1.HasService(t.Spec().Services, svc.Name) || t.active.Routes(svc.Name) || svc.Unrouted && svc.Owner != "" {
+			continue
+		}
+		rightly, caught := svc.Color != "" && t.MayServe(t.active, svc.Color), t.selectsCandidate(svc.Selector)
+		serves := t.hasOtherEndpoints(svc) || maps.Equal(svc.Selector, adopted.Selector(svc.Name))
+		switch {
+		case !rightly && caught && serves:
+			t.WakeBy(t.Now.Add(world.PollInterval))
+			t.Block(fault.SelectsCandidate{Service: svc.Name})
+		case svc.Owner == "" && (!svc.Listed || svc.ForeignEndpoints != ""): // later
+		case rightly, !caught && len(svc.Selector) > 0:
+			if svc.Owner == "" {
+				t.take(effect.TakeOwnership{Seen: svc.Seen(), Epoch: svc.Epoch})
+			}
+		case svc.Color != "" && svc.Color != v1alpha1.Adopted && adopted.Selector(svc.Name) != nil:
+			// Somebody made it select an unapproved revision instead of the adopted Deployment.
+			t.epoch = t.nextEpoch()
+			t.take(effect.TakeOwnership{Seen: svc.Seen(), Restore: adopted.Selector(svc.Name), Epoch: t.epoch})
+		case svc.Color != "" || svc.Owner != "":
+			t.unroute(svc)
+		default:
+			t.take(effect.TakeOwnership{Seen: svc.Seen(), Epoch: svc.Epoch, Unroute: true})
+		}
+	}
+}
+
+func (t *Flow) take(c effect.TakeOwnership) {
+	t.takingOwnership = true
+	t.DoLater(c)
+}
+
+// unroute makes a Service select nothing, after somebody made it select an unapproved revision.
+func (t *Flow) unroute(svc *world.Service) {
+	t.epoch = t.nextEpoch()
+	t.take(effect.TakeOwnership{Seen: svc.Seen(), Unroute: true, Epoch: t.epoch})
+}
+
+// selectsCandidate reports whether a selector would match Pods of the candidate in either color.
+func (t *Flow) selectsCandidate(selector map[string]string) bool {
+	return t.MatchesCandidate(selector, t.Spec().Template.Labels)
+}
+
+// hasOtherEndpoints reports whether a Service has endpoints that are not of the candidate.
+func (t *Flow) hasOtherEndpoints(svc *world.Service) bool {
+	for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
+		if svc.Endpoints.Of(c) > 0 && t.MayServe(t.active, c) {
+			return true
+		}
+	}
+	return svc.Endpoints.Other > 0
+}
+
+// orphanServices orphans Services that neither the spec nor the active revision names. If somebody made
+// such a Service select an unapproved revision, the operator first makes it select nothing.
+func (t *Flow) orphanServices() {
+	for i := range t.Services {
+		svc := &t.Services[i]
+		switch {
+		case svc.Owner != t.Release.Name || t.Named(t.active, svc.Name):
+		case svc.Both, svc.Color != "" && svc.Color != v1alpha1.Adopted && !t.MayServe(t.active, svc.Color):
+			t.unroute(svc)
+		default:
+			if svc.Preview.Exists && !svc.Preview.Foreign {
+				t.DoLater(effect.DeletePreview{Name: svc.Preview.Name, ResourceVersion: svc.Preview.ResourceVersion})
+			}
+			t.DoLater(effect.OrphanService{Seen: svc.Seen()})
+		}
+	}
+	t.DeleteUnusedPreviews()
+}
+
+// allowDeletion labels the Services that the approved spec no longer names, so that people can delete them.
+// Until then they follow the active revision. Otherwise they would lose their endpoints, or select an
+// unapproved revision.
+//
+//guard:i2
+func (t *Flow) allowDeletion() {
+	if t.active == nil {
+		return
+	}
+	for i := range t.Services {
+		svc := &t.Services[i]
+		removed := slices.Contains(t.active.RemovedServices, svc.Name)
+		if svc.Owner == t.Release.Name && svc.Deletable != removed {
+			t.DoLater(effect.MarkService{Seen: svc.Seen(), Deletable: removed})
+		}
+	}
+}
+
+// OwnsServices reports whether the Release owns all Services of the spec.
+func (t *Flow) OwnsServices() bool {
+	if t.takingOwnership {
+		return false // a misrouted Service is corrected first
+	}
+	for _, ref := range t.Spec().Services {
+		if svc := t.Service(ref.Name); svc == nil || !t.Usable(svc) || svc.Owner != t.Release.Name || !svc.Listed || svc.Unguarded {
+			return false
+		}
+	}
+	return len(t.Spec().Services) > 0
+}
+
+// createServices creates missing Services that the active revision does not have.
+//
+//guard:i1
+func (t *Flow) createServices() {
+	for i := range t.Services {
+		if svc := &t.Services[i]; svc.Listed && svc.ForeignEndpoints == "" && !t.active.Routes(svc.Name) && t.NeedsCreation(t.active, svc) {
+			t.DoLater(effect.CreateService{Service: svc.Name, Ports: t.PortsToCreate(t.active, svc.Name)})
+		}
+	}
+}
+
+// createActiveServices creates missing Services of the active revision. A new Service selects nothing.
+// The next decision repairs its selector, because the operator only writes selectors of
+// Services that it has read.
+func (t *Flow) createActiveServices() {
+	for i := range t.Services {
+		if svc := &t.Services[i]; t.active.Routes(svc.Name) && t.NeedsCreation(t.active, svc) {
+			t.DoLater(effect.CreateService{Service: svc.Name, Ports: t.PortsToCreate(t.active, svc.Name)})
+		}
+	}
+}
+
+// missesService reports whether the operator has to create a Service of the active revision.
+func (t *Flow) missesService() bool {
+	return slices.ContainsFunc(t.Services, func(svc world.Service) bool { return t.active.Routes(svc.Name) && t.NeedsCreation(t.active, &svc) })
+}

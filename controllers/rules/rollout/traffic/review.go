@@ -1,0 +1,95 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package traffic
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+)
+
+// recordBreakGlass records who used break-glass, and that another user has to review it.
+//
+//guard:i1
+func (t *Flow) recordBreakGlass(sw *v1alpha1.SwitchStatus, g *approval.BreakGlassRequest) {
+	sw.BreakGlass = &v1alpha1.BreakGlassUse{By: g.User, Ticket: text.Clip(g.Ticket, 64), Reason: text.Clip(g.Reason, 512)}
+	sw.Message = text.Clip(fmt.Sprintf("Break-glass by %s (%q): %q", g.User, g.Ticket, g.Reason), 1024)
+	due := t.Now.Add(approval.ReviewWithin(t.Policies))
+	t.PendingReviews = append(t.PendingReviews, v1alpha1.PendingReview{
+		Epoch: sw.Epoch, Digest: sw.To.Digest, By: g.User, Ticket: sw.BreakGlass.Ticket, Reason: sw.BreakGlass.Reason,
+		Authors: slices.Clone(sw.To.Authors), DueTime: *world.WholeSeconds(due),
+	})
+	t.Note(true, effect.NoticeBreakGlassUsed, fmt.Sprintf("%s promotes %s with break-glass (%q: %q). Another approver has to review this: %s",
+		g.User, text.Short(sw.To.Digest), g.Ticket, g.Reason, t.ReviewCommand(sw.To.Digest)))
+}
+
+// forgetReview removes the review of a switch that was canceled before traffic moved.
+func (t *Flow) forgetReview(epoch int64) {
+	t.PendingReviews = slices.DeleteFunc(t.PendingReviews, func(r v1alpha1.PendingReview) bool { return r.Epoch == epoch })
+	if len(t.PendingReviews) == 0 {
+		t.PendingReviews = nil
+	}
+}
+
+func (t *Flow) renumberReview(was, now int64) {
+	for i := range t.PendingReviews {
+		if t.PendingReviews[i].Epoch == was {
+			t.PendingReviews[i].Epoch = now
+		}
+	}
+}
+
+// review removes reviewed uses of break-glass from the status, and reports overdue reviews.
+func (t *Flow) review() {
+	var left []v1alpha1.PendingReview
+	for _, pending := range t.PendingReviews {
+		if by := t.reviewer(pending); by != "" {
+			t.reviewed(pending, by)
+			continue
+		}
+		if t.WakeBy(pending.DueTime.Time); !pending.Overdue && t.Passed(pending.DueTime.Time) {
+			pending.Overdue = true
+			t.Note(true, effect.NoticeReviewOverdue, fmt.Sprintf("The review of the break-glass by %s (%q) is overdue. To review it: %s",
+				pending.By, pending.Ticket, t.ReviewCommand(pending.Digest)))
+		}
+		left = append(left, pending)
+	}
+	t.PendingReviews = left
+}
+
+// reviewer is an eligible person who reviewed a use of break-glass, or empty.
+//
+//guard:i1
+func (t *Flow) reviewer(pending v1alpha1.PendingReview) string {
+	for _, r := range t.Reviews {
+		if r.Invalid != "" || r.Digest == "" || r.Digest != pending.Digest {
+			continue
+		}
+		if ok, _ := approval.MayReview(t.Policies, approval.Subject{Authors: pending.Authors, People: t.People}, pending.By, r.User, r.Groups, r.Permitted...); ok {
+			return r.User
+		}
+	}
+	return ""
+}
+
+// reviewed records a review in the switch and in the history.
+func (t *Flow) reviewed(pending v1alpha1.PendingReview, by string) {
+	record := func(epoch int64, g *v1alpha1.BreakGlassUse) {
+		if g != nil && epoch == pending.Epoch {
+			g.ReviewedBy, g.ReviewTime = by, t.TimePtr()
+		}
+	}
+	for i := range t.History {
+		record(t.History[i].Epoch, t.History[i].BreakGlass)
+	}
+	if t.Switch != nil {
+		record(t.Switch.Epoch, t.Switch.BreakGlass)
+	}
+	t.Note(false, effect.NoticeBreakGlassReviewed, fmt.Sprintf("%s reviewed the break-glass by %s (%q)", by, pending.By, pending.Ticket))
+}

@@ -1,0 +1,518 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package traffic is the stage that owns the Services and switches them. Other stages only ask for a switch.
+// Move starts at most one in a decision, and the status records it before any Service changes:
+//
+//	begins (startTime) -> all Services select the target (patchTime) -> the endpoints follow (settleTime)
+//	   +-> interrupted before any Service changed (cancelTime): the operator checks everything again
+package traffic
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	corev1 "k8s.io/api/core/v1"
+)
+
+// Flow is the state of the switch in this decision.
+type Flow struct {
+	effect.Stage
+	// Switch is the switch in progress or the last one, or nil.
+	Switch         *v1alpha1.SwitchStatus
+	epoch          int64
+	History        []v1alpha1.HistoryEntry
+	PendingReviews []v1alpha1.PendingReview
+	// Landed is the switch that reached its last Service in this decision, or nil.
+	Landed *v1alpha1.SwitchStatus
+	// Enters is the value of Decision.Enters.
+	Enters v1alpha1.Color
+
+	// active is the revision whose Services follow every switch.
+	active *v1alpha1.ActiveStatus
+	// requested is true if a switch starts at the end of this decision.
+	requested bool
+	// takingOwnership is true when this decision takes ownership of a Service.
+	takingOwnership bool
+}
+
+// historyLimit is the number of switches in status.history.
+const historyLimit = 10
+
+// Recorded returns the state that the status records.
+func Recorded(w *world.World) Flow {
+	t := Flow{Stage: effect.Stage{World: w}, active: w.Release.Status.Active}
+	t.copyFrom(&w.Release.Status)
+	return t
+}
+
+// Fill sets the fields of the status that this stage owns.
+func (t *Flow) Fill(st *v1alpha1.ReleaseStatus) {
+	st.Switch, st.Epoch, st.History, st.Reviews = t.Switch, t.epoch, t.History, t.PendingReviews
+}
+
+func (t *Flow) copyFrom(st *v1alpha1.ReleaseStatus) {
+	own := (&v1alpha1.ReleaseStatus{Switch: st.Switch, History: st.History, Reviews: st.Reviews}).DeepCopy()
+	t.Switch, t.epoch, t.History, t.PendingReviews = own.Switch, st.Epoch, own.History, own.Reviews
+}
+
+// Resume finds out how far the recorded switch got, and which uses of break-glass are reviewed.
+func Resume(w *world.World) Flow {
+	t := Recorded(w)
+	t.updateSwitch()
+	t.review()
+	t.WakeBy(t.forwardsUntil())
+	t.WakeBy(t.lateUntil())
+	t.WakeBy(t.retryTime())
+	return t
+}
+
+// Move starts the requested switch, if there is one, and continues the one in progress. No other function
+// moves traffic. ValidUntil is when a promotion expires.
+func Move(t Flow, routes effect.Routes, request *effect.Move, validUntil time.Time) Flow {
+	if request == nil && t.Moving() == nil {
+		return t
+	}
+	var before v1alpha1.ReleaseStatus
+	t.Fill(&before)
+	t.copyFrom(&before)
+	if t.active = routes.Active; request != nil {
+		t.begin(*request)
+	}
+	t.renumber(t.Switch)
+	t.shift(t.Switch, validUntil)
+	return t
+}
+
+// InFlight is the switch in progress, or nil.
+func (t *Flow) InFlight() *v1alpha1.SwitchStatus {
+	if t.Switch.InFlight() {
+		return t.Switch
+	}
+	return nil
+}
+
+// Moving is a switch that has not changed all Services yet, or nil. Candidates do not wait for
+// the endpoints afterwards: without a ready Pod there are none, and the wait would never end.
+func (t *Flow) Moving() *v1alpha1.SwitchStatus {
+	if t.Switch.Moving() {
+		return t.Switch
+	}
+	return nil
+}
+
+// Busy reports whether traffic moves, or will at the end of this decision.
+func (t *Flow) Busy() bool { return t.requested || t.Moving() != nil }
+
+// RollingBack reports whether a rollback is in progress.
+func (t *Flow) RollingBack() bool {
+	sw := t.InFlight()
+	return sw != nil && sw.Reason == v1alpha1.SwitchRollback
+}
+
+// updateSwitch updates the record of the last switch from the state of the Services.
+//
+//guard:i12
+func (t *Flow) updateSwitch() {
+	sw := t.InFlight()
+	if sw == nil {
+		t.fence()
+		return
+	}
+	all, some := t.progress(sw)
+	switch {
+	case sw.PatchTime != nil:
+		if !all || t.missesService() {
+			sw.SettleTime = t.MicroTime() // somebody changed or deleted a Service: a new switch repairs it
+			return
+		}
+		t.settle(sw)
+	case sw.Reason == v1alpha1.SwitchRepair && t.missesService():
+		t.endRepair(sw, all)
+	case all && some:
+		t.land(sw)
+	case !some && sw.Reason.Promotes():
+		t.cancel(sw)
+	}
+}
+
+// begin records a switch, and replaces one that is in progress. The operator writes this record
+// before any Service, so that it can resume the switch after a crash.
+func (t *Flow) begin(m effect.Move) {
+	if was := t.Moving(); was != nil && was.Reason.Promotes() {
+		if _, some := t.progress(was); some {
+			t.remember(was) // its revision had traffic
+		}
+	}
+	t.epoch = t.nextEpoch()
+	sw := &v1alpha1.SwitchStatus{
+		Epoch: t.epoch, Reason: m.Reason, To: *m.To.DeepCopy(), Message: text.Clip(m.Message, 1024), AskedBy: m.AskedBy, StartTime: *t.MicroTime(),
+		OverlapSeconds: t.overlap(m), Rules: m.Rules,
+	}
+	if t.active != nil {
+		from := t.active.Color
+		if m.Reason == v1alpha1.SwitchEndOverlap {
+			from = from.Other()
+		}
+		sw.From = &from
+	}
+	if t.Switch = sw; m.NewPods {
+		t.Enters = m.To.Color
+	}
+	if m.Reason == v1alpha1.SwitchBreakGlass {
+		t.recordBreakGlass(sw, m.BreakGlass)
+	}
+}
+
+// nextEpoch is larger than all earlier epochs. A Service can have a larger one than the status if
+// the Release was restored from a backup.
+func (t *Flow) nextEpoch() int64 {
+	last := t.epoch
+	for i := range t.Services {
+		if e := t.Services[i].Epoch; t.Usable(&t.Services[i]) && e < math.MaxInt64 {
+			last = max(last, e)
+		}
+	}
+	return last + 1
+}
+
+// moves reports whether a switch changes a Service. A Service that was added to the spec later
+// selects nothing until the next promotion.
+func (t *Flow) moves(sw *v1alpha1.SwitchStatus, svc *world.Service) bool {
+	return t.Usable(svc) && t.MayRoute(t.active, svc) && (v1alpha1.HasService(sw.To.Services, svc.Name) || t.active.Routes(svc.Name))
+}
+
+// shift switches the Services that do not select the target yet.
+//
+//guard:i12
+func (t *Flow) shift(sw *v1alpha1.SwitchStatus, validUntil time.Time) {
+	a := effect.ShiftTraffic{Epoch: sw.Epoch, To: sw.To.Color, Overlap: sw.OverlapSeconds > 0}
+	_, a.Begun = t.progress(sw)
+	if sw.Reason.Promotes() {
+		a.Policies, a.Added = t.Policies, t.Spec().AdditionalApprovalRules
+		if !a.Begun {
+			a.Config, a.ValidUntil = sw.To.Config, validUntil
+		}
+		if a.Policies == nil {
+			a.Policies = []approval.Policy{}
+		}
+	}
+	for i := range t.Services {
+		svc := &t.Services[i]
+		if t.moves(sw, svc) && !arrived(svc, sw) {
+			a.Services = append(a.Services, svc.Seen())
+			if world.PortsDiffer(sw.To.Services, svc) {
+				if a.Ports == nil {
+					a.Ports = map[string][]corev1.ServicePort{}
+				}
+				a.Ports[svc.Name] = world.PortsWith(sw.To.Services, svc)
+			}
+		}
+	}
+	if len(a.Services) > 0 {
+		t.Do(a)
+	}
+	if sw.Reason == v1alpha1.SwitchRepair || !sw.Reason.Promotes() && len(a.Services) == 0 {
+		t.createActiveServices() // last: a Service that cannot be created must not delay the others
+	}
+}
+
+func arrived(svc *world.Service, sw *v1alpha1.SwitchStatus) bool {
+	return svc.Epoch >= sw.Epoch && selects(svc, sw)
+}
+
+// selects reports whether a Service has the selector that a switch gives it.
+func selects(svc *world.Service, sw *v1alpha1.SwitchStatus) bool {
+	return svc.Color == sw.To.Color || svc.Both && sw.OverlapSeconds > 0
+}
+
+// renumber gives a switch a new epoch after somebody changed the selector or the epoch of a
+// Service. The operator can only write a larger epoch.
+//
+//guard:i2
+func (t *Flow) renumber(sw *v1alpha1.SwitchStatus) {
+	if t.movedAway(sw) == nil {
+		return
+	}
+	was := sw.Epoch
+	sw.Epoch = t.nextEpoch()
+	t.epoch = sw.Epoch
+	t.renumberReview(was, sw.Epoch)
+}
+
+// movedAway returns a Service that somebody changed after a switch, or nil.
+func (t *Flow) movedAway(sw *v1alpha1.SwitchStatus) *world.Service {
+	for i := range t.Services {
+		if svc := &t.Services[i]; t.moves(sw, svc) && svc.Epoch >= sw.Epoch && !selects(svc, sw) {
+			return svc
+		}
+	}
+	return nil
+}
+
+// progress reports whether all, and whether some, Services of a switch select the target.
+func (t *Flow) progress(sw *v1alpha1.SwitchStatus) (all, some bool) {
+	all = true
+	for i := range t.Services {
+		if svc := &t.Services[i]; t.moves(sw, svc) {
+			all = all && arrived(svc, sw)
+			some = some || arrived(svc, sw)
+		}
+	}
+	return all, some
+}
+
+// HasMoved reports whether some Services already select the target of the switch in progress.
+func (t *Flow) HasMoved(routes effect.Routes) bool {
+	with := *t
+	with.active = routes.Active
+	_, some := with.progress(t.Switch)
+	return some
+}
+
+// cancel ends a promotion that was interrupted before any traffic moved, for example by a crash. The
+// approvals and the candidate can have changed since. If somebody deleted a Service meanwhile, it may have
+// moved, so a break-glass still needs its review.
+//
+//guard:i7
+func (t *Flow) cancel(sw *v1alpha1.SwitchStatus) {
+	sw.CancelTime = t.MicroTime()
+	sw.Message = "The switch was interrupted before any traffic moved. The operator checks everything again"
+	if t.Refused != "" {
+		sw.Message = text.Clip("No traffic moved. The API server last refused this write: "+t.Refused, 1024)
+	}
+	t.Note(true, effect.NoticeSwitchCanceled, sw.Message)
+	deleted := func(ref v1alpha1.ServiceRef) bool {
+		svc := t.Service(ref.Name)
+		return svc == nil || svc.Owner != t.Release.Name
+	}
+	if !slices.ContainsFunc(sw.To.Services, deleted) {
+		t.forgetReview(sw.Epoch)
+	}
+	t.fence()
+}
+
+// After quickTries canceled switches in a row, the operator waits for retryDelay before each new one.
+const (
+	quickTries = 3
+	retryDelay = 10 * time.Second
+)
+
+// BacksOff reports whether the next promotion has to wait, because the last ones were canceled. For
+// example, another admission policy can refuse each of them.
+//
+//guard:i18
+func (t *Flow) BacksOff() bool {
+	if t.Passed(t.retryTime()) {
+		return false
+	}
+	tries := t.Switch.Epoch // each switch uses one epoch
+	if t.active != nil {
+		tries -= t.active.Epoch
+	}
+	return tries >= quickTries
+}
+
+// retryTime is the earliest time for another try of a canceled switch, or zero.
+func (t *Flow) retryTime() time.Time {
+	if sw := t.Switch; sw != nil && sw.CancelTime != nil {
+		return sw.CancelTime.Add(retryDelay)
+	}
+	return time.Time{}
+}
+
+// fence makes sure that no slow process can carry out the last switch after it was canceled.
+func (t *Flow) fence() {
+	sw := t.unfenced()
+	if sw == nil {
+		return
+	}
+	f := effect.Fence{Epoch: sw.Epoch}
+	for i := range t.Services {
+		if svc := &t.Services[i]; t.behind(sw, svc) {
+			f.Services = append(f.Services, svc.Seen())
+		}
+	}
+	if len(f.Services) > 0 {
+		t.Do(f)
+	}
+}
+
+// unfenced returns the last switch if a slow process can still carry out an older one, or nil. This
+// is possible after a canceled switch. It is also possible after the rollback of a half-finished
+// promotion, because that does not write the Services that the promotion had not reached.
+func (t *Flow) unfenced() *v1alpha1.SwitchStatus {
+	sw := t.Switch
+	if sw == nil || sw.CancelTime == nil && sw.Reason != v1alpha1.SwitchRollback {
+		return nil
+	}
+	return sw
+}
+
+// Fenced reports whether a canceled switch can no longer happen.
+func (t *Flow) Fenced() bool {
+	sw := t.unfenced()
+	if sw == nil {
+		return true
+	}
+	for i := range t.Services {
+		if t.behind(sw, &t.Services[i]) {
+			return false
+		}
+	}
+	return true
+}
+
+// behind reports whether a slow process can still carry out an older switch than this one in a
+// Service. The Release owned the Service before that switch.
+func (t *Flow) behind(sw *v1alpha1.SwitchStatus, svc *world.Service) bool {
+	return svc.Owner == t.Release.Name && svc.Epoch < sw.Epoch
+}
+
+// LateSwitch reports whether a canceled switch still changed a Service. The operator has corrected
+// the selector since, but the endpoints may not be updated yet.
+func (t *Flow) LateSwitch() bool { return !t.Passed(t.lateUntil()) }
+
+func (t *Flow) lateUntil() time.Time {
+	if sw := t.Switch; sw != nil && sw.CancelTime != nil && t.epoch > sw.Epoch {
+		return sw.CancelTime.Add(world.PollInterval)
+	}
+	return time.Time{}
+}
+
+// forwarding is how long nodes may send connections to removed endpoints. kube-proxy updates its
+// rules at most once a second.
+const forwarding = 3 * time.Second
+
+// Reachable reports whether a color can still get traffic. If so, its Pods must stay. This is the
+// case while a Service selects it or has endpoints in it, and until the nodes follow.
+//
+//guard:i2
+func (t *Flow) Reachable(c v1alpha1.Color) bool { return t.InUse(c) || t.JustLeft(c) }
+
+// JustLeft reports whether traffic left a color so recently that nodes may still send some.
+//
+//guard:i2
+func (t *Flow) JustLeft(c v1alpha1.Color) bool {
+	return !t.Passed(t.forwardsUntil()) && *t.Switch.From == c
+}
+
+// forwardsUntil is until when nodes may send traffic to the color that the last switch left, or zero.
+//
+//guard:i2
+func (t *Flow) forwardsUntil() time.Time {
+	if sw := t.Switch; sw != nil && sw.SettleTime != nil && sw.From != nil && *sw.From != sw.To.Color {
+		return sw.SettleTime.Add(forwarding)
+	}
+	return time.Time{}
+}
+
+// endpointsFollow reports whether all endpoints of the Services belong to the target of a switch
+// or, during an overlap, to either color.
+// It is false without any Service.
+func (t *Flow) endpointsFollow(sw *v1alpha1.SwitchStatus) bool {
+	followed := false
+	for i := range t.Services {
+		svc := &t.Services[i]
+		if !t.moves(sw, svc) {
+			continue
+		}
+		least := 1
+		if svc.Unrouted {
+			least = 0 // it selects nothing on purpose
+		}
+		endpoints := svc.Endpoints
+		if svc.Both {
+			endpoints = endpoints.Without(sw.To.Color.Other())
+		}
+		if svc.ForeignEndpoints != "" || !endpoints.Only(sw.To.Color, least) {
+			return false
+		}
+		followed = true
+	}
+	return followed
+}
+
+// land records that all Services select the target.
+func (t *Flow) land(sw *v1alpha1.SwitchStatus) {
+	sw.PatchTime = t.MicroTime()
+	if since := t.PostponedSince; since.After(sw.StartTime.Time) { // a postponed decision has seen it before
+		sw.PatchTime.Time = since.Truncate(time.Microsecond)
+	}
+	selected := string(sw.To.Color)
+	if sw.OverlapSeconds > 0 {
+		selected = fmt.Sprintf("both colors for %d seconds, and then %s", sw.OverlapSeconds, selected)
+	}
+	message := fmt.Sprintf("The Services select %s (%s, epoch %d, %s)", selected, text.Short(sw.To.Digest), sw.Epoch, sw.Reason)
+	if sw.Reason == v1alpha1.SwitchPromote {
+		message += fmt.Sprintf(". %s approved revision %d", text.List(sw.To.Approvers), sw.To.Sequence)
+	}
+	t.Note(sw.Reason != v1alpha1.SwitchPromote && sw.Reason != v1alpha1.SwitchEndOverlap, effect.NoticeTrafficSwitched, text.Clip(message, 1024))
+	if sw.Reason == v1alpha1.SwitchRepair {
+		t.Note(true, effect.NoticeSelectorRepaired, sw.Message)
+	}
+	t.Landed = sw
+	t.remember(sw)
+	if sw.Reason.Promotes() {
+		t.active = &v1alpha1.ActiveStatus{Content: sw.To}
+	}
+	t.settle(sw)
+}
+
+// remember adds a switch to the history. The end of an overlap belongs to its switch.
+func (t *Flow) remember(sw *v1alpha1.SwitchStatus) {
+	if sw.Reason == v1alpha1.SwitchEndOverlap {
+		return
+	}
+	entry := v1alpha1.HistoryEntry{
+		Epoch: sw.Epoch, Reason: sw.Reason, Color: sw.To.Color, Digest: sw.To.Digest,
+		BreakGlass: sw.BreakGlass.DeepCopy(), AskedBy: sw.AskedBy, Time: t.Time(),
+	}
+	if containers := t.Workload(sw.To.Color).Template.Spec.Containers; len(containers) > 0 {
+		entry.Image = text.Clip(containers[0].Image, 512)
+	}
+	if sw.Reason.Promotes() {
+		entry.Approvers, entry.Authors, entry.Checks = sw.To.Approvers, sw.To.Authors, slices.Sorted(maps.Keys(sw.To.CheckHashes))
+		entry.Rules = sw.Rules
+	} else {
+		entry.Message = text.Clip(sw.Message, 256)
+	}
+	t.History = slices.Insert(t.History, 0, entry)
+	t.History = t.History[:min(len(t.History), historyLimit)]
+}
+
+// settle records that the endpoints follow the selectors.
+func (t *Flow) settle(sw *v1alpha1.SwitchStatus) {
+	if t.endpointsFollow(sw) {
+		sw.SettleTime = t.MicroTime()
+		if sw.OverlapSeconds == 0 {
+			t.Note(false, effect.NoticeTrafficSettled, fmt.Sprintf("All endpoints belong to %s (epoch %d)", sw.To.Color, sw.Epoch))
+		}
+	}
+}
+
+// repairTimeout is how long one repair tries to create a deleted Service. Then it counts as one of
+// the repairs that somebody undid.
+const repairTimeout = 5 * time.Second
+
+// endRepair ends a repair whose Services cannot all be created, once the others have
+// arrived and some time has passed. So somebody who keeps deleting a Service is counted
+// like somebody who keeps changing a selector.
+//
+//guard:i12
+func (t *Flow) endRepair(sw *v1alpha1.SwitchStatus, arrived bool) {
+	end := sw.StartTime.Add(repairTimeout)
+	if t.WakeBy(end); arrived && t.Passed(end) {
+		t.remember(sw)
+		t.Landed = sw
+		sw.PatchTime, sw.SettleTime = t.MicroTime(), t.MicroTime()
+	}
+}

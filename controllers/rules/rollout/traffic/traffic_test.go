@@ -1,0 +1,261 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package traffic
+
+import (
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	. "github.com/countersign/countersign/controllers/rules/rollout/internal/stagetest"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+)
+
+func TestDeletingTheApplication(t *testing.T) {
+	ask := func(p *Case, s *Flow) any { return s.DeletesWorkload() }
+	tables.Answer(t, All(DeleteInSpec, DeleteApproved), ask, []Row{
+		{"approved", AsIs, "true"},
+		{"not approved", func(p *Case) { p.Status.Active.DeletionPolicy = "" }, "false"},
+		{"no longer in the spec", func(p *Case) { p.Release.Spec.DeletionPolicy = "" }, "false"},
+		{"no active revision", NoActive, "true"},
+		{"a switch to a revision that stays", Promoting, "false"},
+		{"a switch to a revision that is deleted too", All(Promoting, func(p *Case) { p.Status.Switch.To.DeletionPolicy = v1alpha1.DeleteOnDeletion }), "true"},
+	})
+}
+
+func TestReviewerOfABreakGlass(t *testing.T) {
+	ask := func(p *Case, s *Flow) any { return s.reviewer(p.Status.Reviews[0]) }
+	tables.Answer(t, func(p *Case) {
+		p.Status.Reviews = []v1alpha1.PendingReview{{Digest: "d1", By: "eve"}}
+		p.Reviews = []approval.BreakGlassReview{{Digest: "d1", User: "bob"}}
+	}, ask, []Row{
+		{"an approver", AsIs, "bob"},
+		{"not an approver", func(p *Case) { p.Reviews[0].User = "dev" }, NoEffect},
+		{"an invalid receipt", func(p *Case) { p.Reviews[0].Invalid = "forged" }, NoEffect},
+		{"another digest", func(p *Case) { p.Reviews[0].Digest = "d0" }, NoEffect},
+		{"empty digests do not match", func(p *Case) { p.Reviews[0].Digest, p.Status.Reviews[0].Digest = "", "" }, NoEffect},
+	})
+}
+
+func TestRecordingABreakGlass(t *testing.T) {
+	step := func(p *Case, s *Flow) { s.recordBreakGlass(p.Status.Switch, p.BreakGlass) }
+	tables.Step(t, All(WithCandidate, WithBreakGlass, Promoting), step, []Row{
+		{"it needs a review", AsIs, "event BreakGlassUsed, +reviews, +switch.breakGlass, switch.message=..."},
+	})
+}
+
+func owned(p *Case) { p.Services[0].Owner = "shop" }
+
+func selectsApp(name string) func(*Case) {
+	return func(p *Case) { p.Services[0].Selector = map[string]string{"app": name} }
+}
+
+func selectsColor(c v1alpha1.Color) func(*Case) {
+	return func(p *Case) {
+		p.Services[0].Color, p.Services[0].Selector = c, map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: string(c)}
+	}
+}
+
+func TestTakingOwnership(t *testing.T) {
+	step := func(p *Case, s *Flow) { s.takeOwnership(p.Status.Adopted) }
+	tables.Step(t, NewService, step, []Row{
+		{"no selector", AsIs, "TakeOwnership(shop Unroute)"},
+		{"somebody removed the selector", owned, "TakeOwnership(shop Unroute), epoch=2"},
+		{"another owner", OtherOwner, NoEffect},
+		{"not in the spec", func(p *Case) { p.Release.Spec.Services = nil }, NoEffect},
+		{"a Service of the active revision", func(p *Case) { p.Status.Active.Services = ServiceRefs("shop") }, NoEffect},
+		{"already unrouted", All(owned, func(p *Case) { p.Services[0].Unrouted = true }), NoEffect},
+		{"unrouted without an owner", func(p *Case) { p.Services[0].Unrouted = true }, "TakeOwnership(shop Unroute)"},
+		{"not listed yet", func(p *Case) { p.Services[0].Listed = false }, NoEffect},
+		{"owned and no longer listed", All(owned, selectsColor(Green), func(p *Case) { p.Services[0].Listed = false }),
+			"TakeOwnership(shop Unroute), epoch=2"},
+		{"foreign endpoints", func(p *Case) { p.Services[0].ForeignEndpoints = "endpointslice/x" }, NoEffect},
+		{"it selects other Pods", All(selectsApp("old"), func(p *Case) { p.Services[0].Endpoints.Other = 1 }), "TakeOwnership(shop)"},
+		{"it selects other Pods and is owned", All(selectsApp("old"), owned), NoEffect},
+		{"it would select the candidate", selectsApp("shop"), "TakeOwnership(shop Unroute)"},
+		{"it would select the candidate while orphaned Pods run", All(selectsApp("shop"), NoActive, WithCandidate, GreenForeign),
+			"TakeOwnership(shop Unroute)"},
+		{"it would select the candidate and has other endpoints", All(selectsApp("shop"), func(p *Case) { p.Services[0].Endpoints.Other = 1 }),
+			"block SelectorConflict, wake 30s"},
+		{"the adopted selector would select the candidate", All(Adopting, func(p *Case) {
+			p.Release.Spec.Template.Labels, p.Services[0].Endpoints = p.Services[0].Selector, world.Endpoints{}
+		}),
+			"block SelectorConflict, wake 30s"},
+		{"it selects the active color", All(selectsColor(Blue), func(p *Case) { p.Services[0].Endpoints.Blue = 3 }), "TakeOwnership(shop)"},
+		{"it selects the idle color", selectsColor(Green), "TakeOwnership(shop Unroute), epoch=2"},
+		{"it left the adopted Deployment for a color", All(Adopting, selectsColor(Green), func(p *Case) { p.Services[0].Endpoints.Other = 0 }),
+			"TakeOwnership(shop Restore), epoch=2"},
+		{"it left the adopted Deployment for no color", All(Adopting, func(p *Case) { p.Services[0].Color, p.Services[0].Selector = "", nil }),
+			"TakeOwnership(shop Unroute)"},
+		{"it selects a Deployment that was adopted earlier", All(Adopting, selectsApp("shop"), func(p *Case) { p.Services[0].Endpoints.Other = 0 }),
+			"TakeOwnership(shop Unroute), epoch=2"},
+	})
+}
+
+func TestAllowingTheDeletionOfAService(t *testing.T) {
+	step := func(p *Case, s *Flow) { s.allowDeletion() }
+	tables.Step(t, func(p *Case) { p.Status.Active.RemovedServices = []string{"shop"} }, step, []Row{
+		{"its removal was approved", AsIs, "MarkService(shop Deletable)"},
+		{"already labeled", func(p *Case) { p.Services[0].Deletable = true }, NoEffect},
+		{"another owner", OtherOwner, NoEffect},
+		{"no active revision", NoActive, NoEffect},
+	})
+}
+
+func TestCreatingNewServices(t *testing.T) {
+	step := func(p *Case, s *Flow) { s.createServices() }
+	tables.Step(t, All(NewService, ServiceGone, PortsInSpec), step, []Row{
+		{"missing", AsIs, "CreateService(shop)"},
+		{"it exists", NewService, NoEffect},
+		{"not listed yet", func(p *Case) { p.Services[0].Listed = false }, NoEffect},
+		{"foreign endpoints", func(p *Case) { p.Services[0].ForeignEndpoints = "endpointslice/x" }, NoEffect},
+		{"a Service of the active revision", func(p *Case) { p.Status.Active.Services = p.Release.Spec.Services }, NoEffect},
+	})
+}
+
+func patched(p *Case) { p.Status.Switch.PatchTime = MicroAgo(1) }
+
+func TestResumingASwitch(t *testing.T) {
+	ask := func(p *Case, s *Flow) any {
+		s.updateSwitch()
+		if s.Landed != nil {
+			return "landed"
+		}
+		return ""
+	}
+	tables.Answer(t, Promoting, ask, []Row{
+		{"an interrupted promotion", AsIs, "Fence, event SwitchCanceled, switch.cancelTime=now, switch.message=..."},
+		{"an interrupted rollback", AsRollback, NoEffect},
+		{"an interrupted repair", AsRepair, NoEffect},
+		{"a canceled switch", Canceled, "Fence"},
+		{"one of two Services has switched", All(WithAdminService, ShopSwitched), NoEffect},
+		{"all Services have switched", ShopSwitched, "landed, event TrafficSwitched, +history, switch.patchTime=now"},
+		{"a repair has switched all Services", All(ShopSwitched, AsRepair),
+			"landed, event TrafficSwitched, event SelectorRepaired, +history, switch.patchTime=now"},
+		{"no Service is left", All(AsRollback, ApprovedPorts, ServiceGone), NoEffect},
+		{"the endpoints lag", All(ShopSwitched, patched), NoEffect},
+		{"the endpoints follow", All(ShopSwitched, patched, func(p *Case) { p.Services[0].Endpoints = world.Endpoints{Green: 3} }),
+			"event TrafficSettled, switch.settleTime=now"},
+		{"somebody changed a Service afterward", patched, "switch.settleTime=now"},
+		{"somebody deleted a Service afterward", All(patched, ApprovedPorts, ServiceGone), "switch.settleTime=now"},
+		{"a repair waits for a deleted Service", All(AsRepair, ApprovedPorts, ServiceGone), "wake 4s"},
+		{"that repair times out", All(AsRepair, ApprovedPorts, ServiceGone, func(p *Case) { p.Status.Switch.StartTime = *MicroAgo(5) }),
+			"landed, +history, switch.patchTime=now, switch.settleTime=now"},
+		{"it switches the other Services first", All(AsRepair, WithAdminService, ApprovedPorts, ServiceGone, func(p *Case) { p.Status.Switch.StartTime = *MicroAgo(5) }), NoEffect},
+	})
+}
+
+func TestShiftingTraffic(t *testing.T) {
+	step := func(p *Case, s *Flow) { s.shift(p.Status.Switch, Noon) }
+	tables.Step(t, All(WithAdminService, ApprovedPorts, Promoting, func(p *Case) { p.Status.Switch.To.Config = SettingsOnly }), step, []Row{
+		{"a promotion", AsIs, "ShiftTraffic(green Config Policies)"},
+		{"a promotion without policies", func(p *Case) { p.Policies = nil }, "ShiftTraffic(green Config Policies)"},
+		{"a promotion that has begun", ShopSwitched, "ShiftTraffic(green Begun Policies)"},
+		{"all Services have switched", All(ShopSwitched, func(p *Case) { p.Services = p.Services[:1] }), NoEffect},
+		{"a repair creates a Service at once", All(AsRepair, ServiceGone), "ShiftTraffic(green), CreateService(shop)"},
+		{"a rollback switches the other Services first", All(AsRollback, ServiceGone), "ShiftTraffic(green)"},
+		{"a rollback creates the last Service", All(AsRollback, ServiceGone, func(p *Case) { p.Services = p.Services[:1] }), "CreateService(shop)"},
+		{"a promotion creates none", All(ServiceGone, func(p *Case) { p.Services = p.Services[:1] }), NoEffect},
+	})
+}
+
+func TestPromotionCarriesItsPolicies(t *testing.T) {
+	p := Stable()
+	Promoting(p)
+	p.Release.Spec.AdditionalApprovalRules = []v1alpha1.ApprovalRule{{Name: "team"}}
+	s := tables(p.Commit())
+	s.shift(p.Status.Switch, Noon)
+	if got := s.Actions[0].(effect.ShiftTraffic); len(got.Policies) != 1 || len(got.Added) != 1 {
+		t.Errorf("the switch has policies %v and additional rules %v, want one of each", got.Policies, got.Added)
+	}
+}
+
+func TestCancelingABreakGlass(t *testing.T) {
+	ask := func(p *Case, s *Flow) any {
+		s.cancel(p.Status.Switch)
+		return Says(p.Status.Switch.Message, "interrupted", "refused")
+	}
+	tables.Answer(t, All(Promoting, func(p *Case) { p.Status.Reviews = []v1alpha1.PendingReview{{Digest: "d2", Epoch: 2}} }), ask, []Row{
+		{"it needs no review", AsIs, "interrupted, Fence, event SwitchCanceled, -reviews, switch.cancelTime=now, switch.message=..."},
+		{"the API server refused it", func(p *Case) { p.Refused = "forbidden" },
+			"refused, Fence, event SwitchCanceled, -reviews, switch.cancelTime=now, switch.message=..."},
+		{"a deleted Service may have moved", ServiceGone, "interrupted, event SwitchCanceled, switch.cancelTime=now, switch.message=..."},
+		{"a Service that was not read may have moved", ServiceNotRead, "interrupted, event SwitchCanceled, switch.cancelTime=now, switch.message=..."},
+	})
+}
+
+func TestRenumberingASwitch(t *testing.T) {
+	step := func(p *Case, s *Flow) { s.renumber(p.Status.Switch) }
+	tables.Step(t, All(Promoting, func(p *Case) { p.Status.Reviews = []v1alpha1.PendingReview{{Digest: "d2", Epoch: 2}} }), step, []Row{
+		{"its epoch is unused", AsIs, NoEffect},
+		{"a Service has used its epoch", func(p *Case) { p.Services[0].Epoch = 2 }, "epoch=3, reviews.d2.epoch=3, switch.epoch=3"},
+	})
+}
+
+func TestWaitingAfterCanceledSwitches(t *testing.T) {
+	ask := func(p *Case, s *Flow) any { return s.BacksOff() }
+	tables.Answer(t, All(Canceled, func(p *Case) { p.Status.Switch.Epoch = 4 }), ask, []Row{
+		{"three in a row", AsIs, "true"},
+		{"two in a row", func(p *Case) { p.Status.Active.Epoch = 2 }, "false"},
+		{"before the first promotion", NoActive, "true"},
+		{"the delay is over", func(p *Case) { p.Status.Switch.CancelTime = MicroAgo(10) }, "false"},
+		{"the last switch was not canceled", func(p *Case) { p.Status.Switch.CancelTime = nil }, "false"},
+	})
+}
+
+func TestTrafficJustLeftAColor(t *testing.T) {
+	ask := func(p *Case, s *Flow) any { return s.JustLeft(Green) }
+	tables.Answer(t, JustLeftGreen, ask, []Row{
+		{"a second ago", AsIs, "true"},
+		{"the nodes have followed", func(p *Case) { p.Status.Switch.SettleTime = MicroAgo(3) }, "false"},
+		{"the switch has not settled", EndpointsLag, "false"},
+		{"the first promotion", func(p *Case) { p.Status.Switch.From = nil }, "false"},
+		{"a repair of the other color", func(p *Case) { p.Status.Switch.From = new(Blue) }, "false"},
+		{"a repair of this color", func(p *Case) { p.Status.Switch.To.Color = Green }, "false"},
+	})
+}
+
+func TestLengthOfAnOverlap(t *testing.T) {
+	ask := func(p *Case, s *Flow) any { return s.overlap(effect.Move{To: RevisionIn(Green, "2")}) }
+	tables.Answer(t, All(WithCandidate, func(p *Case) { p.Status.Active.OverlapSeconds = 20 }), ask, []Row{
+		{"both colors are healthy", AsIs, "20"},
+		{"the first promotion", NoActive, "0"},
+		{"the same color", func(p *Case) { p.Status.Active.Color, p.Status.Active.TemplateHash = Green, "h2" }, "0"},
+		{"a changed Deployment", BlueChanged, "0"},
+		{"no ready Pod", BlueDown, "0"},
+		{"the Services already select both", SelectsBoth, "0"},
+		{"Pods without the shared label", func(p *Case) { p.Green.Template.Labels = nil }, "0"},
+	})
+}
+
+func TestServiceInAnOverlap(t *testing.T) {
+	ask := func(p *Case, s *Flow) any { return s.Overlaps(&p.Services[0]) }
+	tables.Answer(t, All(EndpointsLag, SelectsBoth, func(p *Case) { p.Status.Switch.OverlapSeconds = 20 }), ask, []Row{
+		{"the switch wrote the selector", AsIs, "true"},
+		{"it selects one color", func(p *Case) { p.Services[0].Both = false }, "false"},
+		{"no switch", func(p *Case) { p.Status.Switch = nil }, "false"},
+		{"a canceled switch", func(p *Case) { p.Status.Switch.CancelTime = MicroAgo(1) }, "false"},
+		{"a switch without an overlap", func(p *Case) { p.Status.Switch.OverlapSeconds = 0 }, "false"},
+		{"another epoch", func(p *Case) { p.Services[0].Epoch = 2 }, "false"},
+	})
+}
+
+// tables builds the stage. It shares its fields with the Case, so that a step can name them.
+var tables = Tables[*Flow](func(p *Case) *Flow {
+	t := Recorded(p.World)
+	t.Switch, t.active, t.requested = p.Status.Switch, p.Status.Active, p.Move != nil
+	return &t
+})
+
+// Questions schedule nothing, so Resume decides again whenever an answer changes with time.
+func TestTimersOfASwitch(t *testing.T) {
+	step := func(p *Case, s *Flow) { *s = Resume(p.World) }
+	tables.Step(t, AsIs, step, []Row{
+		{"no switch", AsIs, NoEffect},
+		{"nodes still forward", JustLeftGreen, "wake 2s"},
+		{"the next try", Canceled, "Fence, wake 9s"},
+		{"a late switch", All(LateSwitchUndone, func(p *Case) { p.Status.Switch.CancelTime = MicroAgo(10) }), "wake 20s"},
+	})
+}

@@ -1,0 +1,251 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package upkeep is the stage for the objects around the revisions: copies of ConfigMaps and Secrets, records,
+// Jobs, disruption budgets and old votes.
+//
+//	Plan    restores what the recorded revisions need, and deletes the rest
+//	Remove  cleans up after a deleted Release, and leaves the application running
+package upkeep
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/fault"
+	"github.com/countersign/countersign/controllers/rules/rollout/gate"
+	"github.com/countersign/countersign/controllers/rules/rollout/serving"
+	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+)
+
+// Result has the writes that neither move traffic nor change the template of a Deployment.
+type Result struct {
+	effect.Stage
+	budgets []v1alpha1.BudgetStatus
+	// Move is the switch that a deletion waits for, or nil.
+	Move *effect.Move
+
+	traffic   traffic.Flow
+	serving   serving.State
+	candidate candidate.State
+}
+
+func recorded(flow traffic.Flow, active serving.State, cand candidate.State) Result {
+	return Result{Stage: effect.Stage{World: flow.World}, traffic: flow, serving: active, candidate: cand, budgets: slices.Clone(flow.Release.Status.Budgets)}
+}
+
+// Fill sets the fields of the status that this stage owns.
+func (u *Result) Fill(st *v1alpha1.ReleaseStatus) { st.Budgets = u.budgets }
+
+// Plan restores what the recorded revisions need, and deletes what none of them needs.
+func Plan(flow traffic.Flow, active serving.State, cand candidate.State, ruling gate.Ruling) Result {
+	u := recorded(flow, active, cand)
+	var st v1alpha1.ReleaseStatus
+	flow.Fill(&st)
+	active.Fill(&st)
+	cand.Fill(&st)
+	ruling.Fill(&st)
+	if u.Refused != "" {
+		u.Alarm(fault.WriteRefused{Error: u.Refused})
+	}
+	u.keepConfig()
+	u.deleteOutdatedPods()
+	u.collect()
+	u.deleteJobs()
+	u.deleteRecords()
+	u.sweep(&st)
+	u.keepBudgets()
+	return u
+}
+
+// deleteOutdatedPods deletes Pods of the active and the previous revision that run something else. The
+// admission policies prevent such Pods, so somebody changed or created them while a policy was missing.
+func (u *Result) deleteOutdatedPods() {
+	if a := u.serving.Active; a != nil {
+		u.deleteOutdatedPod(a.Content)
+	}
+	if previous := u.serving.Previous; previous != nil {
+		u.deleteOutdatedPod(previous.Content)
+	}
+}
+
+// deleteOutdatedPod deletes one Pod. If that is ready, it may be all that serves, so the others have to be
+// ready as well.
+//
+//guard:i1
+func (u *Result) deleteOutdatedPod(content v1alpha1.Content) {
+	w := u.Workload(content.Color)
+	if !u.Unchanged(content) || w.Paused || !w.Settled || w.Total != w.Updated {
+		return // the Deployment itself is about to replace Pods
+	}
+	pod := w.OutdatedPod(func(pod world.Pod) bool {
+		return !pod.Terminating && !pod.Ended && (!pod.Ready || w.Ready >= w.Replicas)
+	})
+	if pod == nil {
+		return
+	}
+	u.Do(effect.DeletePod{Name: pod.Name, UID: pod.UID})
+	u.Note(true, effect.NoticePodDeleted, fmt.Sprintf("Pod %s did not run the revision and the images of Deployment %s. The operator deletes it", pod.Name, w.Name))
+}
+
+// keepConfig restores changed or deleted copies of the active and the previous revision. It
+// reports a copy that it cannot restore, because the original has changed.
+func (u *Result) keepConfig() {
+	if a := u.serving.Active; a != nil {
+		u.keepCopies(&a.Content)
+	}
+	if previous := u.serving.Previous; previous != nil {
+		u.keepCopies(&previous.Content)
+	}
+}
+
+func (u *Result) keepCopies(content *v1alpha1.Content) {
+	for _, c := range content.Config {
+		have := u.CopyOf(c)
+		switch {
+		case u.CopyUsable(c) || have != nil && have.Unread:
+		case have != nil && have.Unused && have.Hash == c.Hash:
+			u.CopyConfig([]v1alpha1.ConfigCopy{c})
+		case slices.Contains(u.Config.Wanted, c) && (have == nil || !have.Foreign):
+			u.CopyConfig([]v1alpha1.ConfigCopy{c})
+			u.Note(true, effect.NoticeConfigRestored, fmt.Sprintf(
+				"Somebody changed or deleted %s %s, the copy of %s for %s. The operator restores it", c.Kind, c.Copy, c.Name, content.Color))
+		default:
+			u.Alarm(fault.CopyLost{Copy: c, Color: content.Color})
+		}
+	}
+}
+
+// collect deletes copies that no recorded revision and no Deployment uses. It marks them as
+// unused first, so that a slow process cannot delete a copy that is needed again.
+//
+//guard:i2
+func (u *Result) collect() {
+	used := u.References(v1alpha1.Blue, v1alpha1.Green)
+	contents := [][]v1alpha1.ConfigCopy{u.Config.Wanted, u.AdoptedDeployment.Config}
+	if a := u.serving.Active; a != nil {
+		contents = append(contents, a.Config)
+	}
+	if previous := u.serving.Previous; previous != nil {
+		contents = append(contents, previous.Config)
+	}
+	if c := u.candidate.Status; c != nil {
+		contents = append(contents, c.Config)
+	}
+	if sw := u.traffic.InFlight(); sw != nil {
+		contents = append(contents, sw.To.Config)
+	}
+	for _, k := range u.serving.Revisions {
+		if record := u.Record(k); record != nil {
+			contents = append(contents, record.Content.Config)
+		}
+	}
+	for _, c := range slices.Concat(contents...) {
+		used = append(used, v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Copy})
+	}
+	for _, have := range u.Config.Copies {
+		switch {
+		case have.Foreign || slices.Contains(used, have.ConfigRef):
+		case have.Unused:
+			u.Do(effect.DeleteConfig{ConfigRef: have.ConfigRef, UID: have.UID, ResourceVersion: have.ResourceVersion})
+		default:
+			u.Do(effect.MarkConfig{ConfigRef: have.ConfigRef, ResourceVersion: have.ResourceVersion, Unused: true})
+		}
+	}
+}
+
+// deleteJobs deletes Jobs that nobody needs: those of old revisions, earlier runs, and running Jobs of
+// a halted candidate.
+//
+//guard:i8
+func (u *Result) deleteJobs() {
+	for _, job := range u.Jobs {
+		if !job.Foreign && !job.Leaving && !u.keepsJob(job) {
+			u.Do(effect.DeleteJob{Name: job.Name, UID: job.UID})
+		}
+	}
+}
+
+//guard:i8
+func (u *Result) keepsJob(job world.Job) bool {
+	if u.Deleting() {
+		return false
+	}
+	if a := u.serving.Active; a != nil && a.Digest == job.Digest {
+		return job.Done
+	}
+	c := u.candidate.Status
+	if c == nil || c.Digest == "" || c.Digest != job.Digest || c.Halted != nil && !job.Done {
+		return false
+	}
+	return slices.ContainsFunc(u.candidate.Checks, func(k v1alpha1.CheckStatus) bool {
+		return k.Digest == job.Digest && k.Job != nil && k.Job.Name == job.Name && (k.Job.UID == "" || k.Job.UID == job.UID)
+	})
+}
+
+// deleteRecords deletes the records that are not in the revision history.
+//
+//guard:i1
+func (u *Result) deleteRecords() {
+	for _, r := range u.Records {
+		listed := slices.ContainsFunc(u.serving.Revisions, func(k v1alpha1.PastRevision) bool { return k.Revision == r.Name })
+		if !listed || u.Deleting() {
+			u.Do(effect.DeleteRecord{Name: r.Name, UID: r.UID})
+		}
+	}
+}
+
+// When this many slots are taken, the operator frees those without an effect. A quarter of the slots
+// is still free then, so that people can vote meanwhile.
+const (
+	voteSlots       = 24
+	breakGlassSlots = 6
+)
+
+// sweep frees slots when few are left. Until then, withdrawn votes and votes on earlier revisions
+// stay as a record.
+func (u *Result) sweep(st *v1alpha1.ReleaseStatus) {
+	if u.traffic.Busy() {
+		return
+	}
+	keys := u.spentSlots(v1alpha1.ReceiptPrefix, voteSlots, approval.VoteDigests(st), v1alpha1.VotePrefix, v1alpha1.CommentPrefix)
+	digests := approval.BreakGlassDigests(st)
+	keys = append(keys, u.spentSlots(v1alpha1.BreakGlassReceiptPrefix, breakGlassSlots, digests, v1alpha1.BreakGlassPrefix)...)
+	keys = append(keys, u.spentSlots(v1alpha1.ReviewReceiptPrefix, breakGlassSlots, digests, v1alpha1.ReviewPrefix)...)
+	if len(keys) > 0 {
+		u.Do(effect.RemoveAnnotations{Annotations: keys})
+	}
+}
+
+// spentSlots are the annotations of slots without an effect, if at least limit slots are taken.
+func (u *Result) spentSlots(receipts string, limit int, contents []string, beside ...string) (keys []string) {
+	annotations := u.Release.Annotations
+	taken := 0
+	for _, key := range slices.Sorted(maps.Keys(annotations)) {
+		slot, is := strings.CutPrefix(key, receipts)
+		if !is {
+			continue
+		}
+		taken++
+		if !approval.Spent(annotations[key], contents...) {
+			continue
+		}
+		keys = append(keys, key)
+		for _, prefix := range beside {
+			if _, has := annotations[prefix+slot]; has {
+				keys = append(keys, prefix+slot)
+			}
+		}
+	}
+	if taken < limit {
+		return nil
+	}
+	return keys
+}

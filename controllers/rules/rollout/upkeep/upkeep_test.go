@@ -1,0 +1,173 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package upkeep
+
+import (
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	. "github.com/countersign/countersign/controllers/rules/rollout/internal/stagetest"
+	"github.com/countersign/countersign/controllers/rules/rollout/serving"
+	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+)
+
+func TestDeletingJobs(t *testing.T) {
+	step := func(p *Case, s *Result) { s.deleteJobs() }
+	tables.Step(t, WithJob, step, []Row{
+		{"the current run", AsIs, NoEffect},
+		{"before the first promotion", NoActive, NoEffect},
+		{"seen for the first time", JobNotSeen, NoEffect},
+		{"the Release is deleted", ReleaseDeleted, "DeleteJob"},
+		{"no candidate", NoCandidate, "DeleteJob"},
+		{"foreign", All(NoCandidate, func(p *Case) { p.Jobs[0].Foreign = true }), NoEffect},
+		{"terminating", All(NoCandidate, func(p *Case) { p.Jobs[0].Leaving = true }), NoEffect},
+		{"finished for the active revision", All(JobDone, func(p *Case) { p.Jobs[0].Digest = "d1" }), NoEffect},
+		{"the candidate has a new digest", func(p *Case) { p.Status.Candidate.Digest = "d3" }, "DeleteJob"},
+		{"empty digests do not match", All(NoDigest, func(p *Case) { p.Jobs[0].Digest, p.BeforeSwitch[0].Digest = "", "" }), "DeleteJob"},
+		{"running for a halted candidate", Aborted, "DeleteJob"},
+		{"finished for a halted candidate", All(Aborted, JobDone), NoEffect},
+		{"recorded for another digest", func(p *Case) { p.BeforeSwitch[0].Digest = "d0" }, "DeleteJob"},
+		{"not recorded", JobNotRecorded, "DeleteJob"},
+		{"an earlier run", All(JobNotSeen, func(p *Case) { p.Jobs[0].Name = "earlier" }), "DeleteJob"},
+		{"created again", func(p *Case) { p.Jobs[0].UID = "u2" }, "DeleteJob"},
+	})
+}
+
+func blueUsesCopy(p *Case) {
+	WithCopy(p)
+	source := &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: Settings.Copy}}
+	p.Blue.Template.Spec.Containers[0].EnvFrom = []corev1.EnvFromSource{{ConfigMapRef: source}}
+}
+
+func TestCleaningUpARelease(t *testing.T) {
+	step := func(p *Case, s *Result) { s.cleanUp() }
+	tables.Step(t, ReleaseDeleted, step, []Row{
+		{"the active color keeps its budget and copies", All(withBudget, blueUsesCopy),
+			"OrphanService(shop), OrphanBudget(blue), OrphanDeployment(blue), OrphanConfig([blue]), RemoveFinalizer"},
+		{"a color that is already orphaned keeps its copies", All(BlueForeign, blueUsesCopy),
+			"OrphanService(shop), OrphanConfig([blue]), RemoveFinalizer"},
+		{"the candidate and the history are deleted", All(WithJob, InHistory(1)),
+			"DeletePreview, OrphanService(shop), OrphanDeployment(blue), DeleteDeployment(green), DeleteJob, DeleteRecord, RemoveFinalizer"},
+		{"the application is deleted too", All(DeleteInSpec, DeleteApproved, withBudget),
+			"OrphanService(shop), DeleteDeployment(blue), DeleteBudget(blue), RemoveFinalizer"},
+		{"the active color has no Service", ServiceGone, "OrphanDeployment(blue), RemoveFinalizer"},
+		{"a color has traffic before the first promotion", All(WithCandidate, NoActive),
+			"DeletePreview, OrphanService(shop), OrphanDeployment(blue), DeleteDeployment(green), RemoveFinalizer"},
+		{"foreign Services", All(OtherOwner, func(p *Case) { p.Services[0].Preview = world.Preview{Exists: true, Foreign: true} }),
+			"OrphanDeployment(blue), RemoveFinalizer"},
+		{"an unused preview", func(p *Case) { p.UnusedPreviews = []world.Preview{{Exists: true}} },
+			"OrphanService(shop), DeletePreview, OrphanDeployment(blue), RemoveFinalizer"},
+		{"no finalizer", func(p *Case) { p.Release.Finalizers = nil }, NoEffect},
+		{"traffic just left green", JustLeftGreen, "wake 2s"},
+		{"traffic just left blue", All(JustLeftGreen, func(p *Case) { p.Status.Switch.From, p.Status.Switch.To.Color = new(Blue), Green }), "wake 2s"},
+		{"an overlap ends first", SelectsBoth, "switch EndOverlap blue"},
+		{"an overlap without an active revision", All(SelectsBoth, NoActive), "OrphanService(shop), OrphanDeployment(blue), RemoveFinalizer"},
+		{"an overlap just ended", All(Promoting, func(p *Case) { p.Status.Switch.Reason = v1alpha1.SwitchEndOverlap }), "wake 2s"},
+		{"the nodes have followed its end", All(Promoting, func(p *Case) {
+			p.Status.Switch.Reason, p.Status.Switch.StartTime = v1alpha1.SwitchEndOverlap, *MicroAgo(3)
+		}),
+			"OrphanService(shop), OrphanDeployment(blue), RemoveFinalizer"},
+		{"another switch just started", Promoting, "OrphanService(shop), OrphanDeployment(blue), RemoveFinalizer"},
+	})
+}
+
+func TestDeletingAPodThatRunsSomethingElse(t *testing.T) {
+	step := func(p *Case, s *Result) { s.deleteOutdatedPod(p.Status.Previous.Content) }
+	tables.Step(t, All(WithPrevious, OtherPodInGreen), step, []Row{
+		{"all Pods are ready", AsIs, "DeletePod, event PodDeleted"},
+		{"another Pod is not ready", func(p *Case) { p.Green.Ready = 2 }, NoEffect},
+		{"this Pod is not ready", func(p *Case) { p.Green.Ready, p.Green.Pods[0].Ready = 2, false }, "DeletePod, event PodDeleted"},
+		{"it terminates", func(p *Case) { p.Green.Pods[0].Terminating = true }, NoEffect},
+		{"it has ended", func(p *Case) { p.Green.Pods[0].Ended = true }, NoEffect},
+		{"a changed Deployment", GreenChanged, NoEffect},
+		{"a paused Deployment", func(p *Case) { p.Green.Paused = true }, NoEffect},
+		{"a Deployment with a stale status", func(p *Case) { p.Green.Settled = false }, NoEffect},
+		{"the Deployment is replacing Pods", func(p *Case) { p.Green.Total = 4 }, NoEffect},
+	})
+}
+
+func TestCollectingCopies(t *testing.T) {
+	step := func(p *Case, s *Result) { s.collect() }
+	tables.Step(t, WithCopy, step, []Row{
+		{"unused", NoActive, "MarkConfig(Unused)"},
+		{"already marked", func(p *Case) { p.Config.Copies[0].Unused = true }, "DeleteConfig"},
+		{"foreign", ForeignCopy, NoEffect},
+		{"of the active revision", func(p *Case) { p.Status.Active.Config = SettingsOnly }, NoEffect},
+		{"of the previous revision", All(WithPrevious, func(p *Case) { p.Status.Previous.Config = SettingsOnly }), NoEffect},
+		{"of the candidate", All(WithCandidate, func(p *Case) { p.Status.Candidate.Config = SettingsOnly }), NoEffect},
+		{"of a switch", All(Promoting, func(p *Case) { p.Status.Switch.To.Config = SettingsOnly }), NoEffect},
+		{"of a record", All(InHistory(0), RecordHasSettings), NoEffect},
+		{"of a deleted record", All(InHistory(0), func(p *Case) { p.Records = nil }), "MarkConfig(Unused)"},
+	})
+}
+
+func TestDeletingRecords(t *testing.T) {
+	step := func(p *Case, s *Result) { s.deleteRecords() }
+	tables.Step(t, InHistory(0), step, []Row{
+		{"in the history", AsIs, NoEffect},
+		{"not in the history", func(p *Case) { p.Status.Revisions = nil }, "DeleteRecord"},
+	})
+}
+
+func withBudget(p *Case) {
+	p.Blue.Budget = world.Budget{Exists: true, Intact: true, MaxUnavailable: "25%"}
+	p.Status.Budgets = []v1alpha1.BudgetStatus{{Color: Blue, MaxUnavailable: "25%"}}
+}
+
+func otherBudgetRecorded(p *Case) {
+	p.Status.Budgets[0] = v1alpha1.BudgetStatus{Color: Blue, Other: "other"}
+}
+
+func budgetChanged(p *Case) { p.Blue.Budget.Intact = false }
+
+func TestKeepingABudget(t *testing.T) {
+	step := func(p *Case, s *Result) { s.applyBudget(Blue) }
+	tables.Step(t, withBudget, step, []Row{
+		{"intact", AsIs, NoEffect},
+		{"read for the first time", func(p *Case) { p.Status.Budgets = nil }, "+budgets"},
+		{"deleted", func(p *Case) { p.Blue.Budget.Exists = false },
+			"ApplyBudget(blue), event BudgetRestored, -budgets.blue.maxUnavailable, budgets.blue.repairTimes=[now]"},
+		{"changed", budgetChanged, "ApplyBudget(blue), event BudgetRestored, -budgets.blue.maxUnavailable, budgets.blue.repairTimes=[now]"},
+		{"another value", func(p *Case) { p.Blue.Budget.MaxUnavailable = "3" },
+			"ApplyBudget(blue), event BudgetRestored, -budgets.blue.maxUnavailable, budgets.blue.repairTimes=[now]"},
+		{"changed too often", All(budgetChanged, func(p *Case) { p.Status.Budgets[0].RepairTimes = []metav1.Time{*Ago(1), *Ago(2), *Ago(60)} }),
+			"alarm BudgetConflict, wake 9m0s"},
+		{"changed often long ago", All(budgetChanged, func(p *Case) { p.Status.Budgets[0].RepairTimes = []metav1.Time{*Ago(1), *Ago(2), *Ago(600)} }),
+			"ApplyBudget(blue), event BudgetRestored, -budgets.blue.maxUnavailable, budgets.blue.repairTimes=[now now-1s now-2s]"},
+		{"another budget covers the Pods", func(p *Case) { p.Blue.Budget.Other = "other" },
+			"DeleteBudget(blue), event BudgetLeftToOthers, -budgets.blue.maxUnavailable, budgets.blue.other=other"},
+		{"that budget is reported once", All(otherBudgetRecorded, func(p *Case) { p.Blue.Budget = world.Budget{Other: "other"} }), NoEffect},
+		{"that budget is gone", All(otherBudgetRecorded, func(p *Case) { p.Blue.Budget = world.Budget{} }), "ApplyBudget(blue), -budgets"},
+		{"a terminating Deployment", BlueTerminating, "DeleteBudget(blue), -budgets"},
+		{"a foreign Deployment", BlueForeign, "DeleteBudget(blue), -budgets"},
+		{"Pods are about to start", func(p *Case) { p.Blue.Total = 0 }, NoEffect},
+		{"Pods are about to end", func(p *Case) { p.Blue.Replicas = 0 }, NoEffect},
+		{"one Pod may be evicted anyway", func(p *Case) { p.Blue.Replicas = 1 }, "DeleteBudget(blue), -budgets"},
+		{"two Pods", func(p *Case) { p.Blue.Replicas = 2 }, NoEffect},
+		{"one Pod that may not be evicted", func(p *Case) {
+			p.Blue.Replicas, p.Release.Spec.DisruptionBudget = 1, &v1alpha1.DisruptionBudget{MaxUnavailable: new(intstr.FromInt32(0))}
+		}, "ApplyBudget(blue), -budgets"},
+		{"no Pods", func(p *Case) { p.Blue.Replicas, p.Blue.Total = 0, 0 }, "DeleteBudget(blue), -budgets"},
+	})
+}
+
+// tables builds the stage. It shares its fields with the Case, so that a step can name them.
+var tables = Tables[*Result](func(p *Case) *Result {
+	flow := traffic.Recorded(p.World)
+	if flow.Landed = p.Landed; p.Move != nil {
+		flow = traffic.Own(flow, effect.Routes{Active: p.Status.Active}, p.Move)
+	}
+	active := serving.Recorded(flow)
+	active.Restoring = p.Restoring
+	cand := candidate.Recorded(flow, active)
+	cand.Checks = p.BeforeSwitch
+	u := recorded(flow, active, cand)
+	return &u
+})

@@ -1,0 +1,108 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package world
+
+import (
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+)
+
+// Config describes the ConfigMaps and Secrets of a Release.
+type Config struct {
+	// Wanted are the copies that the template of the spec needs, with current data.
+	Wanted []v1alpha1.ConfigCopy
+	// Live are the originals that Pods use without a copy.
+	Live []v1alpha1.ConfigRef
+	// Changes are the recorded changes of the originals.
+	Changes map[v1alpha1.ConfigRef][]configcopy.Change
+	// Missing lists what people have to fix before the operator can copy them. Each message
+	// names the field and the remedy.
+	Missing []string
+	// Copies of the Release, and foreign objects with the name of a copy.
+	Copies []Copy
+}
+
+// ChangedConfig is a ConfigMap or Secret, with the hash of its data in the active revision. The hash
+// is empty if that revision does not use it.
+type ConfigChange struct {
+	v1alpha1.ConfigRef
+	Was string
+	// Absent is true if the object is optional and does not exist. Somebody may have deleted it.
+	Absent bool
+}
+
+// ChangedConfig returns the ConfigMaps and Secrets with other data than in the active revision. Before
+// the first promotion, those of the adopted Deployment are among them, because a rollback uses them.
+//
+//guard:i6
+func (w *World) ChangedConfig(active *v1alpha1.ActiveStatus) (changed []ConfigChange) {
+	had := map[v1alpha1.ConfigRef]v1alpha1.ConfigCopy{}
+	if active != nil {
+		for _, c := range active.Config {
+			had[v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Name}] = c
+		}
+	}
+	for _, c := range slices.Concat(w.Config.Wanted, w.AdoptedDeployment.Config) {
+		ref := v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Name}
+		before := had[ref]
+		if before == c { // the revision covers all fields, so each difference has an author
+			continue
+		}
+		if before.Absent {
+			before.Hash = ""
+		}
+		changed = append(changed, ConfigChange{ref, before.Hash, c.Absent})
+	}
+	return changed
+}
+
+// Copy is a copy, or a foreign object with its name.
+type Copy struct {
+	v1alpha1.ConfigRef
+	UID, ResourceVersion string
+	// Foreign is true when it does not carry the Release's label.
+	Foreign bool
+	// Unused is true when the operator has marked it as unused.
+	Unused bool
+	// Hash of its data. Empty if nothing needs the copy.
+	Hash string
+	// Unread is true when the operator could not read its data. Then the copy is neither valid
+	// nor known to be lost.
+	Unread bool
+}
+
+// CopyOf returns the object with the name of a copy, or nil.
+func (w *World) CopyOf(c v1alpha1.ConfigCopy) *Copy {
+	for i := range w.Config.Copies {
+		if have := &w.Config.Copies[i]; have.ConfigRef == (v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Copy}) {
+			return have
+		}
+	}
+	return nil
+}
+
+// CopyUsable reports whether a copy exists, has the expected data and is in use.
+//
+//guard:i1
+func (w *World) CopyUsable(c v1alpha1.ConfigCopy) bool {
+	have := w.CopyOf(c)
+	return have != nil && !have.Foreign && !have.Unused && c.Hash != "" && have.Hash == c.Hash
+}
+
+// Copied reports whether all copies of a revision are valid.
+func (w *World) Copied(config []v1alpha1.ConfigCopy) bool {
+	return !slices.ContainsFunc(config, func(c v1alpha1.ConfigCopy) bool { return !w.CopyUsable(c) })
+}
+
+// References are the ConfigMaps and Secrets that the templates of colors use.
+func (w *World) References(colors ...v1alpha1.Color) (refs []v1alpha1.ConfigRef) {
+	for _, color := range colors {
+		for _, source := range configcopy.Sources(w.Workload(color).Template) {
+			refs = append(refs, source.ConfigRef)
+		}
+	}
+	return refs
+}

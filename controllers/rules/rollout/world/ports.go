@@ -1,0 +1,118 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package world
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	corev1 "k8s.io/api/core/v1"
+)
+
+// The ports in spec.services belong to the revision. The operator writes them in the same patch as the selector, so
+// that a Service never sends traffic to the port of another revision.
+
+// ApprovedPorts are the ports that a Service has with a revision.
+func (w *World) ApprovedPorts(ref v1alpha1.ServiceRef) []corev1.ServicePort {
+	if svc := w.Service(ref.Name); svc != nil {
+		return ref.ApprovedPorts(svc.Ports)
+	}
+	return ref.ServedPorts()
+}
+
+// portsIn returns the ports that a revision lists for a Service, or nil.
+func portsIn(refs []v1alpha1.ServiceRef, name string) []corev1.ServicePort {
+	for _, r := range refs {
+		if r.Name == name {
+			return r.ServedPorts()
+		}
+	}
+	return nil
+}
+
+// PortsDiffer reports whether a Service has other ports than a revision lists for it. It ignores what the API
+// server chooses.
+//
+//guard:i1
+func PortsDiffer(refs []v1alpha1.ServiceRef, svc *Service) bool {
+	want := portsIn(refs, svc.Name)
+	return svc.Exists && len(want) > 0 && !SamePorts(byPort(want), byPort(svc.Ports))
+}
+
+// SamePorts compares ports without nodePort, which the API server chooses.
+func SamePorts(a, b []corev1.ServicePort) bool {
+	return slices.EqualFunc(a, b, func(x, y corev1.ServicePort) bool {
+		return x.Name == y.Name && x.Port == y.Port && x.TargetPort == y.TargetPort && x.Protocol == y.Protocol && appProtocol(x) == appProtocol(y)
+	})
+}
+
+// appProtocol is the appProtocol of a port, or empty.
+func appProtocol(p corev1.ServicePort) string {
+	if p.AppProtocol == nil {
+		return ""
+	}
+	return *p.AppProtocol
+}
+
+// byPort sorts ports, because their order in a Service has no meaning.
+//
+//guard:i1
+func byPort(ports []corev1.ServicePort) []corev1.ServicePort {
+	return slices.SortedFunc(slices.Values(ports), func(a, b corev1.ServicePort) int {
+		return cmp.Or(cmp.Compare(a.Port, b.Port), cmp.Compare(a.Protocol, b.Protocol))
+	})
+}
+
+// PortsWith returns the ports that a Service gets with a revision. They keep their node ports, because clients use those.
+func PortsWith(refs []v1alpha1.ServiceRef, svc *Service) []corev1.ServicePort {
+	if !PortsDiffer(refs, svc) {
+		return svc.Ports
+	}
+	ports, old := portsIn(refs, svc.Name), slices.Clone(svc.Ports)
+	for _, same := range []func(a, b corev1.ServicePort) bool{
+		func(a, b corev1.ServicePort) bool { return a.Port == b.Port && a.Protocol == b.Protocol },
+		func(a, b corev1.ServicePort) bool { return a.Name == b.Name },
+	} {
+		for i := range ports {
+			if k := slices.IndexFunc(old, func(p corev1.ServicePort) bool { return same(p, ports[i]) }); k >= 0 && ports[i].NodePort == 0 {
+				ports[i].NodePort = old[k].NodePort
+				old = slices.Delete(old, k, k+1)
+			}
+		}
+	}
+	return ports
+}
+
+// PortHashes identifies the ports that Services have with a revision.
+func (w *World) PortHashes(refs []v1alpha1.ServiceRef) map[string]string {
+	hashes := map[string]string{}
+	for _, ref := range refs {
+		if svc := w.Service(ref.Name); svc != nil {
+			hashes[ref.Name] = digest.Ports(PortsWith(refs, svc))
+		}
+	}
+	return hashes
+}
+
+// PortsToCreate are the ports with which the operator creates a Service of the spec. A Service of
+// the active revision gets the approved ports. Without ports, people create the Service.
+//
+//guard:i1
+func (w *World) PortsToCreate(active *v1alpha1.ActiveStatus, name string) []corev1.ServicePort {
+	if !v1alpha1.HasService(w.Spec().Services, name) {
+		return nil
+	}
+	refs := w.Spec().Services
+	if active.Routes(name) {
+		refs = active.Services
+	}
+	return portsIn(refs, name)
+}
+
+// NeedsCreation reports whether the operator has to create a missing Service.
+func (w *World) NeedsCreation(active *v1alpha1.ActiveStatus, svc *Service) bool {
+	return !svc.Exists && len(w.PortsToCreate(active, svc.Name)) > 0
+}

@@ -1,0 +1,55 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package world
+
+import (
+	"bytes"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	corev1 "k8s.io/api/core/v1"
+)
+
+// RevisionRecord is a promoted revision with the template of its Deployment. This is all that a
+// rollback needs to deploy it again.
+type RevisionRecord struct {
+	Content  v1alpha1.Content       `json:"content"`
+	Template corev1.PodTemplateSpec `json:"template"`
+}
+
+// StoredRecord is a record as read from its ControllerRevision.
+type StoredRecord struct {
+	Name, UID string
+	// Hash of its data. Empty when the data cannot be read.
+	Hash string
+	RevisionRecord
+}
+
+// RecordName is the name of a record. It contains the hash, because records never change.
+func RecordName(release, hash string) string {
+	return release + "-" + strings.TrimPrefix(hash, "sha256:")[:16]
+}
+
+// Record of an earlier revision. It is nil if the record is gone or was changed.
+//
+//guard:i1
+func (w *World) Record(k v1alpha1.PastRevision) *RevisionRecord {
+	for i := range w.Records {
+		if r := &w.Records[i]; r.Name == k.Revision && r.Hash == k.Hash && r.Hash != "" {
+			return &r.RevisionRecord
+		}
+	}
+	return nil
+}
+
+// maxRecordBytes and maxRecordObjects are more than the record of any Release can have.
+const maxRecordBytes, maxRecordObjects = 512 << 10, 1 << 14
+
+// Readable reports whether a record is small enough to decode. People can write ControllerRevisions, and an empty
+// container of two bytes takes a kilobyte of memory.
+//
+//guard:i18
+func Readable(raw []byte) bool {
+	return len(raw) <= maxRecordBytes && bytes.Count(raw, []byte("{")) <= maxRecordObjects
+}

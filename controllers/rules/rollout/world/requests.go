@@ -1,0 +1,68 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package world
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+)
+
+// Requester is the user who set an annotation to this value, as admission recorded it. It is
+// empty if nobody did.
+//
+//guard:i1
+func (w *World) Requester(key, value string) string {
+	annotations := w.Release.Annotations
+	if strings.TrimPrefix(value, v1alpha1.IrreversiblePrefix) == "" || annotations[key] != value {
+		return ""
+	}
+	return text.Clip(cmp.Or(annotations[key+v1alpha1.RequesterSuffix], "somebody without a record"), 253)
+}
+
+// RequesterOf is the user who requests something for a candidate. The request may name the
+// revision number, because it can be older than the digest.
+//
+//guard:i1
+func (w *World) RequesterOf(c *v1alpha1.CandidateStatus, key string) string {
+	return cmp.Or(w.Requester(key, c.Digest), w.Requester(key, fmt.Sprint(c.Sequence)))
+}
+
+// AnnotateCommand is the command that sets or removes an annotation of the Release.
+func (w *World) AnnotateCommand(assignment string) string {
+	return fmt.Sprintf("kubectl annotate release %s -n %s --overwrite %s", w.Release.Name, w.Release.Namespace, assignment)
+}
+
+// PodsCommand is the command that shows the Pods of a color.
+func (w *World) PodsCommand(c v1alpha1.Color) string {
+	return fmt.Sprintf("kubectl get pods -n %s -l %s", w.Release.Namespace, w.SelectorOf(c))
+}
+
+// SelectorOf is the label selector for the Pods of a color, as kubectl reads it.
+func (w *World) SelectorOf(c v1alpha1.Color) string {
+	return fmt.Sprintf("%s=%s,%s=%s", v1alpha1.ReleaseLabel, w.Release.Name, v1alpha1.ColorLabel, c)
+}
+
+// ReviewCommand is the command that reviews a use of break-glass.
+func (w *World) ReviewCommand(digest string) string {
+	return w.AnnotateCommand(v1alpha1.ReviewPrefix + "YOUR-NAME=" + digest)
+}
+
+// UndoCommand is the command that undoes a rollback.
+func (w *World) UndoCommand(back *v1alpha1.RolledBackStatus) string {
+	return w.AnnotateCommand(v1alpha1.UndoAnnotation + "=" + back.Digest)
+}
+
+// IrreversibleWarning warns approvers about an irreversible candidate. It is empty for others.
+//
+//guard:i11
+func (w *World) IrreversibleWarning() string {
+	if !w.Spec().Irreversible {
+		return ""
+	}
+	return "The candidate is marked irreversible: after the switch, the operator does not roll back automatically"
+}

@@ -1,0 +1,83 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package world
+
+import (
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+)
+
+// CheckTarget is a Pod to check.
+type CheckTarget struct {
+	// Pod name, for messages.
+	Pod string
+	// IP of the Pod.
+	IP string
+	// Port to connect to.
+	Port int32
+}
+
+// CheckFault is a set of ways in which a request to a Pod can fail.
+type CheckFault uint8
+
+const (
+	// WrongAnswer: the Pod answered, but not as expected.
+	WrongAnswer CheckFault = 1 << iota
+	// Refused: nothing listens on the port, or a firewall rejects the connection.
+	Refused
+	// NoAnswer: the request timed out, or the connection ended without an answer. The network can be the cause.
+	NoAnswer
+)
+
+// CheckResult is the current result of a run.
+type CheckResult struct {
+	Stage   v1alpha1.CheckStage
+	Name    string
+	Digest  string
+	Attempt int32
+	// State is Passed once successThreshold rounds in a row succeeded, Failed
+	// once failureThreshold rounds in a row failed, else Running. Before the switch, a
+	// failed check stays failed until its digest or attempt changes.
+	State   v1alpha1.CheckState
+	Message string
+	At      time.Time
+	// Failures is the number of failed rounds since the last successful one, at most failureThreshold.
+	Failures int32
+	// Unreachable is Refused or NoAnswer if that is the reason of the state, and 0 otherwise.
+	Unreachable CheckFault
+	// PassedFrom and PassedUntil are the last time span in which the state was Passed. PassedUntil is zero while it lasts.
+	PassedFrom, PassedUntil time.Time
+	// Pod is the Pod that caused the last failure, or empty.
+	Pod string
+}
+
+// Forgiven returns the result without its failures.
+func (r CheckResult) Forgiven() CheckResult {
+	if r.Failures, r.Unreachable = 0, 0; r.State != v1alpha1.CheckPassed {
+		r.State, r.Message = v1alpha1.CheckRunning, "Kubernetes stopped Pod "+r.Pod+" during the check"
+	}
+	return r
+}
+
+// Stopped reports whether Kubernetes has evicted, deleted or lost the Pod that failed a check.
+//
+//guard:i11
+func (w *World) Stopped(r CheckResult) bool {
+	runs := func(pod Pod) bool { return pod.Name == r.Pod && !pod.Terminating && (pod.Ready || pod.Failed) }
+	return r.Pod != "" && !slices.ContainsFunc(w.Blue.Pods, runs) && !slices.ContainsFunc(w.Green.Pods, runs)
+}
+
+// WithoutStopped returns the results without the failures of stopped Pods. A check keeps asking such a Pod until the
+// next decision, which can be late.
+func (w *World) WithoutStopped() []CheckResult {
+	results := slices.Clone(w.Results)
+	for i, r := range results {
+		if w.Stopped(r) {
+			results[i] = r.Forgiven()
+		}
+	}
+	return results
+}

@@ -1,0 +1,252 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package world
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	corev1 "k8s.io/api/core/v1"
+)
+
+// Service is an active Service and its preview.
+type Service struct {
+	Name string
+	// Exists is true until it is gone, because it routes traffic during its deletion.
+	Exists bool
+	// Owner is the Release in its label. Empty before a Release takes ownership.
+	Owner string
+	// Marked is true when that label and the epoch are valid.
+	Marked bool
+	// Listed is true when the ReleaseIndex has it and its preview. Then the API server refuses
+	// endpoints that people add to them.
+	Listed bool
+	// Deletable is true when its label allows people to delete it.
+	Deletable bool
+	// Unsupported says why the operator cannot switch the Service, and what to do. Empty if it can.
+	Unsupported          string
+	UID, ResourceVersion string
+	Selector             map[string]string
+	// Color that it selects, or Adopted if it selects the adopted Deployment, or empty.
+	Color v1alpha1.Color
+	// Both is true when it selects both colors (spec.overlapSeconds).
+	Both bool
+	// Unrouted is true when the operator made it select nothing.
+	Unrouted bool
+	// Epoch of the last switch that wrote the selector.
+	Epoch     int64
+	Ports     []corev1.ServicePort
+	Endpoints Endpoints
+	// ForeignEndpoints is the first object that adds endpoints which the selector does not match,
+	// in the notation of kubectl. Empty when there is none.
+	ForeignEndpoints string
+	// Unguarded is true until Kubernetes has copied the label of the Release to all its EndpointSlices.
+	// People can still write the others.
+	Unguarded bool
+	Preview   Preview
+}
+
+// Seen is a Service as it was read. Each write compares it with the current one, so that a decision
+// from old data fails.
+type Seen struct {
+	Service string
+	// UID differs if somebody deleted the Service and it was created again.
+	UID      string
+	Selector map[string]string
+	// At is its epoch.
+	At int64
+	// ResourceVersion is compared until the operator owns the Service. Then it is empty, because
+	// only the operator writes the selector and the epoch, and other changes do not matter.
+	ResourceVersion string
+}
+
+// Seen is the state that a write of the Service compares.
+func (s *Service) Seen() Seen {
+	seen := Seen{Service: s.Name, UID: s.UID, Selector: s.Selector, At: s.Epoch}
+	if !s.Marked {
+		seen.ResourceVersion = s.ResourceVersion
+	}
+	return seen
+}
+
+// Preview is the Service that selects the candidate.
+type Preview struct {
+	Name   string
+	Exists bool
+	// Foreign is true when it exists and is not the Release's preview.
+	Foreign         bool
+	ResourceVersion string
+	Selector        map[string]string
+	Color           v1alpha1.Color
+	Ports           []corev1.ServicePort
+	Endpoints       Endpoints
+	// ForeignEndpoints as of a Service.
+	ForeignEndpoints string
+}
+
+// Endpoints counts the endpoints of a Service that can get traffic, by the color of their Pods. For
+// a preview Service, only ready ones count.
+type Endpoints struct {
+	Blue, Green, Other int
+	// Leaving are the terminating ones among them. Nodes send traffic to these when no other
+	// endpoint is ready.
+	Leaving int
+	// Outdated are those of Blue and Green whose Pods have an older template than their
+	// Deployment.
+	Outdated int
+}
+
+// Of is the number of endpoints of a color. Those of the adopted Deployment are in Other.
+func (e Endpoints) Of(c v1alpha1.Color) int {
+	switch c {
+	case v1alpha1.Blue:
+		return e.Blue
+	case v1alpha1.Adopted:
+		return e.Other
+	}
+	return e.Green
+}
+
+// Only reports whether there are at least n ready endpoints, and all belong to the current template
+// of color c.
+func (e Endpoints) Only(c v1alpha1.Color, n int) bool {
+	return e.Of(c) >= n+e.Leaving && e.Outdated == 0 && e.Of(c) == e.Blue+e.Green+e.Other
+}
+
+// Without returns the endpoints without those of a color.
+func (e Endpoints) Without(c v1alpha1.Color) Endpoints {
+	if c == v1alpha1.Blue {
+		e.Blue = 0
+	} else {
+		e.Green = 0
+	}
+	return e
+}
+
+// SelectorOfBoth is the selector of a Service that selects both colors.
+func SelectorOfBoth(release string) map[string]string {
+	return map[string]string{v1alpha1.ReleaseLabel: release, v1alpha1.RoutableLabel: "true"}
+}
+
+// Service returns the Service with a name, or nil if it was not read.
+func (w *World) Service(name string) *Service {
+	for i := range w.Services {
+		if w.Services[i].Name == name {
+			return &w.Services[i]
+		}
+	}
+	return nil
+}
+
+// InUse reports whether a Service selects the color by any labels, or still has endpoints in it.
+// Preview Services do not count, because they have no live traffic.
+func (w *World) InUse(c v1alpha1.Color) bool {
+	return slices.ContainsFunc(w.Services, func(svc Service) bool { return w.Reaches(&svc, c) })
+}
+
+func (w *World) Reaches(svc *Service, c v1alpha1.Color) bool {
+	return svc.Exists && (svc.Color == c || svc.Endpoints.Of(c) > 0 || Matches(svc.Selector, w.Workload(c).Template.Labels))
+}
+
+// Usable reports whether the operator may write the selector of a Service. It always may if the
+// Release owns the Service: a rollback must not wait for an unsupported field.
+func (w *World) Usable(svc *Service) bool {
+	return svc.Exists && (svc.Owner == w.Release.Name || svc.Owner == "" && svc.Unsupported == "")
+}
+
+// MayRoute reports whether a switch may route a Service. While the Release owns it, nobody else can change
+// or delete it. If somebody deleted it and created it again, it needs the approved ports.
+//
+//guard:i1
+func (w *World) MayRoute(active *v1alpha1.ActiveStatus, svc *Service) bool {
+	return svc.Owner == w.Release.Name ||
+		active != nil && !slices.Contains(active.RemovedServices, svc.Name) && active.PortHashes[svc.Name] == digest.Ports(svc.Ports)
+}
+
+// MayServe reports whether a color may have traffic. It does if its revision was promoted,
+// or if it belongs to a deleted Release of the same name, whose Pods keep serving.
+func (w *World) MayServe(active *v1alpha1.ActiveStatus, c v1alpha1.Color) bool {
+	if active != nil {
+		return active.Color == c
+	}
+	workload := w.Workload(c)
+	return (!workload.Exists || workload.Foreign) && len(workload.Pods) > 0
+}
+
+// Named reports whether the spec or the active revision names a Service.
+func (w *World) Named(active *v1alpha1.ActiveStatus, service string) bool {
+	return v1alpha1.HasService(w.Spec().Services, service) || active.Routes(service)
+}
+
+// ServicesWithActive are the given Services and all others that select the active revision. A Service
+// that was removed from the spec follows every switch until it is deleted. Otherwise it
+// would lose its Pods. Deleted ones are left out, because the status has a limit.
+func (w *World) ServicesWithActive(active *v1alpha1.ActiveStatus, services []v1alpha1.ServiceRef) []v1alpha1.ServiceRef {
+	refs := slices.DeleteFunc(slices.Clone(services), func(r v1alpha1.ServiceRef) bool {
+		svc := w.Service(r.Name)
+		return !v1alpha1.HasService(w.Spec().Services, r.Name) && (svc == nil || !svc.Exists)
+	})
+	if active != nil {
+		for _, r := range active.Services {
+			if svc := w.Service(r.Name); !v1alpha1.HasService(refs, r.Name) && svc != nil && w.Usable(svc) {
+				refs = append(refs, r)
+			}
+		}
+	}
+	return refs
+}
+
+// ServicesExist reports whether all Services of the spec exist. Approvals cover their ports as the
+// API server stores them.
+func (w *World) ServicesExist() bool {
+	return !slices.ContainsFunc(w.Spec().Services, func(r v1alpha1.ServiceRef) bool {
+		svc := w.Service(r.Name)
+		return svc == nil || !svc.Exists
+	})
+}
+
+// PreviewsComplete is the barrier before a switch. The preview Services select the same Pods
+// as the active Services will. So their endpoints, at least n, show that the endpoint
+// controller knows these Pods.
+//
+//guard:i1
+func (w *World) PreviewsComplete(services []v1alpha1.ServiceRef, c v1alpha1.Color, n int32) bool {
+	for _, ref := range services {
+		svc := w.Service(ref.Name)
+		if svc == nil || svc.Preview.Color != c || !svc.Preview.Endpoints.Only(c, int(n)) {
+			return false
+		}
+	}
+	return true
+}
+
+// MatchesCandidate reports whether a selector would match Pods with these labels and those of the operator.
+func (w *World) MatchesCandidate(selector, by map[string]string) bool {
+	labels := maps.Clone(by)
+	if labels == nil {
+		labels = map[string]string{}
+	}
+	labels[v1alpha1.ReleaseLabel], labels[v1alpha1.RevisionLabel], labels[v1alpha1.RoutableLabel] = w.Release.Name, w.Revision, "true"
+	for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
+		if labels[v1alpha1.ColorLabel] = string(c); Matches(selector, labels) {
+			return true
+		}
+	}
+	return false
+}
+
+// Matches reports whether a selector matches these labels. An empty one matches nothing.
+func Matches(selector, labels map[string]string) bool {
+	if len(selector) == 0 {
+		return false
+	}
+	for k, v := range selector {
+		if labels[k] != v {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,44 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package world
+
+import (
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// PollInterval is the interval for reading objects of others again, because no watch reports
+// their changes.
+const PollInterval = 30 * time.Second
+
+// Passed reports whether a time is now or earlier.
+func (w *World) Passed(t time.Time) bool { return !t.After(w.Now) }
+
+// DeadlineAfter is some seconds after a time. After a break of the operator, they begin again.
+func (w *World) DeadlineAfter(since time.Time, n int32) time.Time {
+	if w.WatchedSince.After(since) {
+		since = w.WatchedSince
+	}
+	return since.Add(Seconds(n))
+}
+
+// Seconds converts a field of the API to a duration.
+func Seconds(n int32) time.Duration { return time.Duration(n) * time.Second }
+
+// Time is the time of the reading, as the status stores it. TimePtr and MicroTime are the same for other fields.
+func (w *World) Time() metav1.Time { return metav1.NewTime(w.Now.Truncate(time.Second)) }
+
+func (w *World) TimePtr() *metav1.Time { t := w.Time(); return &t }
+
+func (w *World) MicroTime() *metav1.MicroTime {
+	t := metav1.NewMicroTime(w.Now.Truncate(time.Microsecond))
+	return &t
+}
+
+// WholeSeconds cuts a time to whole seconds, as metav1.Time stores it.
+func WholeSeconds(t time.Time) *metav1.Time {
+	m := metav1.NewTime(t.Truncate(time.Second))
+	return &m
+}

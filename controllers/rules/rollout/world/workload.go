@@ -1,0 +1,238 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package world
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
+	corev1 "k8s.io/api/core/v1"
+)
+
+// Workload is a color's Deployment and its Pods.
+type Workload struct {
+	// Exists is false as soon as its deletion starts. It has a ResourceVersion until it is gone.
+	Exists bool
+	// Foreign is true when the Deployment does not have the labels of the Release. For an adopted
+	// Deployment, it is true when it has the labels of any Release.
+	Foreign         bool
+	Name            string
+	ResourceVersion string
+	// Generation grows with each change of its spec.
+	Generation int64
+	// Revision of the spec that its template was made from.
+	Revision string
+	// Template as the API server keeps it, with its defaults.
+	Template     corev1.PodTemplateSpec
+	TemplateHash string
+	// Restarts is the number of the last restart in its template, or 0.
+	Restarts int64
+	// Replicas wanted in the Deployment's spec.
+	Replicas int32
+	// Paused is true when somebody paused the Deployment. Its ReplicaSets keep Pods then that it would
+	// replace.
+	Paused bool
+	// Settled is true when the status of the Deployment is for its newest spec.
+	Settled bool
+	// Total, Updated, Ready and Available Pods as the Deployment counts them.
+	Total, Updated, Ready, Available int32
+	Pods                             []Pod
+	// Trouble is why Kubernetes cannot create its Pods, for example a full quota. Empty if it can.
+	Trouble string
+	Budget  Budget
+}
+
+// WorkloadName is the name of a color's Deployment.
+func WorkloadName(release string, c v1alpha1.Color) string { return release + "-" + string(c) }
+
+// AdoptedDeployment is the adopted Deployment, which serves traffic before the first promotion.
+type AdoptedDeployment struct {
+	Workload
+	UID string
+	// Config are the copies of ConfigMaps and Secrets for a copy of the Deployment. Missing says
+	// which cannot be copied.
+	Config  []v1alpha1.ConfigCopy
+	Missing []string
+	// UsedBy are other Services that select its Pods. They are read when the operator wants to
+	// scale the Deployment to zero.
+	UsedBy []string
+}
+
+// Budget is the PodDisruptionBudget of a color.
+type Budget struct {
+	// Exists is true when it has the expected name and the labels of the operator.
+	Exists          bool
+	ResourceVersion string
+	// MaxUnavailable in its spec.
+	MaxUnavailable string
+	// Intact is true when nobody changed the rest of its spec.
+	Intact bool
+	// Other is a foreign budget that covers the same Pods or has the same name.
+	Other string
+}
+
+// Pod is one Pod of a color.
+type Pod struct {
+	Name, UID, IP, Revision string
+	Ready, Terminating      bool
+	// DeletionTime is when somebody deleted the Pod, if it is Terminating.
+	DeletionTime time.Time
+	// Ended is true when it has succeeded or failed. Then it gets no more traffic.
+	Ended bool
+	// Failed is true when it is not ready by its own fault: a container crashed, or its readiness probe no longer succeeds.
+	Failed bool
+	// StartTime is since when its containers run, if it has not become ready yet. Zero otherwise.
+	StartTime time.Time
+	// Trouble is why it is not ready, or empty if unknown.
+	Trouble string
+	// Images that its containers run, by container: as the Pod names them if that has a
+	// digest, or else as the kubelet reports them. Empty before a container starts.
+	Images map[string]string
+}
+
+// Serves reports whether the Pod gets the traffic of its color.
+func (p Pod) Serves() bool { return p.Ready && !p.Terminating }
+
+// Job is the Job of a check.
+type Job struct {
+	Name, UID string
+	// Foreign is true when the Release does not own it.
+	Foreign bool
+	// Leaving is true while it is being deleted.
+	Leaving bool
+	// Check and Digest that it tests, and the Pods that it tests.
+	Check, Digest, Targets string
+	// Done is true when it has finished. If it has not Succeeded, Reason says why.
+	Done, Succeeded bool
+	Reason          string
+	// Trouble is why its Pods cannot run, or why they failed.
+	Trouble string
+}
+
+// Workload of a color.
+func (w *World) Workload(c v1alpha1.Color) Workload {
+	switch c {
+	case v1alpha1.Blue:
+		return w.Blue
+	case v1alpha1.Adopted:
+		return w.AdoptedDeployment.Workload
+	}
+	return w.Green
+}
+
+// Complete reports whether at least n Pods are available, and all Pods have the newest template.
+func (w Workload) Complete(n int32) bool {
+	return w.Exists && !w.Foreign && w.Settled &&
+		w.Replicas >= n && w.Total == w.Updated && w.Updated >= n && w.Available >= n
+}
+
+// Leaving reports whether a Deployment is being deleted, so that its name is still in use.
+func (w Workload) Leaving() bool { return !w.Exists && w.ResourceVersion != "" }
+
+// Unchanged reports whether the Deployment of a revision is as it was approved.
+//
+//guard:i1
+func (w *World) Unchanged(r v1alpha1.Content) bool {
+	workload := w.Workload(r.Color)
+	return workload.Exists && !workload.Foreign && workload.TemplateHash == r.TemplateHash
+}
+
+// IdleColor is the color for the next candidate. It is never a color that still serves traffic for
+// a deleted Release of the same name.
+func (w *World) IdleColor(active *v1alpha1.ActiveStatus, c *v1alpha1.CandidateStatus) v1alpha1.Color {
+	if active != nil {
+		return active.Color.Other()
+	}
+	if c != nil && c.Digest != "" {
+		return c.Color
+	}
+	if w.InUse(v1alpha1.Blue) && w.MayServe(nil, v1alpha1.Blue) {
+		return v1alpha1.Green
+	}
+	return v1alpha1.Blue
+}
+
+// Cause says why Pods of a color are not available, after a colon. It is empty if that is unknown.
+func (w *World) Cause(c v1alpha1.Color) string {
+	workload := w.Workload(c)
+	for _, pod := range workload.Pods {
+		if pod.Trouble != "" && pod.Revision == workload.Revision {
+			return ": " + text.Clip(pod.Trouble, 384)
+		}
+	}
+	if workload.Trouble != "" {
+		return ": Kubernetes cannot create them: " + text.Clip(workload.Trouble, 384)
+	}
+	return ""
+}
+
+// WhyNotReady says why the Pods cannot take a rollback, after the word "it".
+func (w Workload) WhyNotReady() string {
+	if pod := w.OutdatedPod(Pod.Serves); pod != nil {
+		return "shares its color with Pod " + pod.Name + " of another revision"
+	}
+	return "has no ready Pod"
+}
+
+// FirstPod marks the revision of the Pod that shows which images the tags of a spec
+// stand for. Anybody who can push to a registry can move a tag, and Pods that start later would
+// run an image that nobody approved. No candidate has this revision, so the Pod never gets traffic.
+const FirstPod = "-first"
+
+// FirstPodBlocks reports whether the other Pods cannot start while the first Pod runs. It can use up
+// the quota, or a volume for a single Pod.
+func (w Workload) FirstPodBlocks() bool {
+	first := func(pod Pod) bool { return strings.HasSuffix(pod.Revision, FirstPod) && !pod.Terminating }
+	return !strings.HasSuffix(w.Revision, FirstPod) && slices.ContainsFunc(w.Pods, first) &&
+		(w.Trouble != "" || slices.ContainsFunc(w.Pods, func(pod Pod) bool { return !first(pod) && pod.Trouble != "" }))
+}
+
+// Leftover returns a Pod that runs an earlier revision, or nil. A terminating Pod can run for hours, and it would
+// get the traffic of the color as soon as no other Pod is ready.
+//
+//guard:i1
+func (w Workload) Leftover() *Pod { return w.OutdatedPod(func(pod Pod) bool { return !pod.Ended }) }
+
+// OutdatedPod is the first of some Pods that strangers returns, or nil.
+func (w Workload) OutdatedPod(some func(Pod) bool) *Pod {
+	strangers := w.OutdatedPods()
+	if i := slices.IndexFunc(strangers, some); i >= 0 {
+		return &strangers[i]
+	}
+	return nil
+}
+
+// OutdatedPods are the Pods that do not run the revision and the images of the workload. A first Pod that
+// terminates runs them: the images of the workload are those that it started with.
+//
+//guard:i1
+func (w Workload) OutdatedPods() (strangers []Pod) {
+	pinned := w.NamedByDigest()
+	for _, pod := range w.Pods {
+		ours := pod.Revision == w.Revision || pod.Terminating && pod.Revision == w.Revision+FirstPod
+		if !ours || runsOther(pod, pinned) {
+			strangers = append(strangers, pod)
+		}
+	}
+	return strangers
+}
+
+// NamedByDigest are the containers whose images the template names by their digest.
+func (w Workload) NamedByDigest() []corev1.Container {
+	containers := slices.Concat(w.Template.Spec.InitContainers, w.Template.Spec.Containers)
+	return slices.DeleteFunc(containers, func(c corev1.Container) bool { return speccheck.ImageDigest(c.Image) == "" })
+}
+
+// runsOther reports whether a Pod runs another image than the digests of its template.
+// A tag can stand for another image when the same template is made again.
+func runsOther(pod Pod, pinned []corev1.Container) bool {
+	return slices.ContainsFunc(pinned, func(c corev1.Container) bool {
+		id := pod.Images[c.Name]
+		return id != "" && !strings.HasSuffix(id, speccheck.ImageDigest(c.Image))
+	})
+}

@@ -1,0 +1,158 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package world is the input of a decision: a Release and its objects, as the operator read them. Its methods
+// are questions. They change nothing, and they schedule nothing:
+//
+//	if !w.InUse(v1alpha1.Green) && w.Passed(deadline) {
+package world
+
+import (
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/identity"
+)
+
+// World is the complete input of Decide.
+type World struct {
+	// Now is the time of the reading.
+	Now time.Time
+	// WatchedSince is since when this process of the operator runs checks without a break. Earlier time
+	// counts neither as observation nor against a deadline.
+	WatchedSince time.Time
+	// PostponedSince is since when this process postpones a write of the status (see Postpone), or zero.
+	PostponedSince time.Time
+	// Release as read. Decide ignores its phase and conditions.
+	Release v1alpha1.Release
+	// Revision identifies the spec of this Release with the data of its ConfigMaps and Secrets.
+	// SpecRevision identifies the spec alone.
+	Revision, SpecRevision string
+	// Cluster is the id of the cluster, part of every digest.
+	Cluster string
+	// People says which users are people.
+	People identity.Rule
+	// URL is the web page of the Release, or empty.
+	URL string
+	// Problems of the spec. Each message names the field and the remedy.
+	Problems []string
+	// Policies that apply to the Release, the Release's additional rules included.
+	Policies []approval.Policy
+	// Votes on the Release, verified by their receipts.
+	Votes []approval.Vote
+	// BreakGlassRequests are the break-glass requests. They and the Reviews are verified by their receipts.
+	BreakGlassRequests []approval.BreakGlassRequest
+	Reviews            []approval.BreakGlassReview
+	// Config describes the ConfigMaps and Secrets.
+	Config Config
+	// Authors of the revision as the webhook recorded them.
+	Authors Authors
+	// Blue and Green are the two workloads.
+	Blue, Green Workload
+	// AdoptedDeployment is the adopted Deployment, while the Release needs it.
+	AdoptedDeployment AdoptedDeployment
+	// Services in the order of spec.services, then other ones of the active revision or of a switch
+	// in progress.
+	Services []Service
+	// Orphaned are Services that the Release does not own, but that select a color, whatever runs there.
+	Orphaned []Service
+	// IndexFull is true when the ReleaseIndex has no room for another Service.
+	IndexFull bool
+	// UnusedPreviews are preview Services that the Release no longer needs.
+	UnusedPreviews []Preview
+	// Results of the checks.
+	Results []CheckResult
+	// Records are the records of promoted revisions.
+	Records []StoredRecord
+	// Jobs of checks, and foreign Jobs with the name of one.
+	Jobs []Job
+	// Refused is the last write for this spec that the API server refused, and why. Empty after it
+	// accepted one.
+	Refused string
+	// Written is the last template that this process wrote to each color.
+	Written map[v1alpha1.Color]Written
+	// Gate is the result of the self-test. With the zero value, nothing is promoted.
+	Gate Gate
+}
+
+// Written is a write of a Pod template. Other admission controllers can change it.
+type Written struct {
+	// Sent and Stored are the hashes of the template before and after admission.
+	Sent, Stored string
+	// LostDigest is the container whose image lost its digest in admission, or empty.
+	LostDigest string
+	// Sequence is the revision number of the candidate that the write was for, or 0.
+	Sequence int64
+	Time     time.Time
+}
+
+// OwnWrite returns the write that the template of a color comes from. It returns nil if somebody may have changed the
+// template since.
+//
+//guard:i1
+func (w *World) OwnWrite(c v1alpha1.Color) *Written {
+	if written, has := w.Written[c]; has && written.Stored == w.Workload(c).TemplateHash {
+		return &written
+	}
+	return nil
+}
+
+// Gate is the result of the self-test of the approval gate.
+type Gate struct {
+	// Intact is true when all guards passed a recent test.
+	Intact bool
+	// Untested is true when no guard failed, but there is no recent result either.
+	Untested bool
+	// Why it is not intact, and what to do. Empty if it is.
+	Why string
+}
+
+// Authors are the people who changed the spec since the last promotion.
+type Authors struct {
+	Names []string
+	// Known is true when a valid receipt proves Names for the current spec.
+	Known bool
+	// Why they are not known. Empty if they are.
+	Why string
+}
+
+// Spec is the spec of the Release.
+func (w *World) Spec() *v1alpha1.ReleaseSpec { return &w.Release.Spec }
+
+// Replicas is the number of Pods that a color with traffic should have.
+func (w *World) Replicas() int32 {
+	if r := w.Spec().Replicas; r != nil && *r > 0 {
+		return *r
+	}
+	return 1
+}
+
+// AbortDelay is spec.abortScaleDownDelaySeconds. With its default and that of terminationGracePeriodSeconds, even
+// a Pod that ignores SIGTERM has ended after 40 seconds.
+func (w *World) AbortDelay() int32 { return OrDefault(w.Spec().AbortScaleDownDelaySeconds, 10) }
+
+// Deleting reports whether somebody has deleted the Release.
+func (w *World) Deleting() bool { return w.Release.DeletionTimestamp != nil }
+
+// OrDefault returns the value of an optional field.
+func OrDefault(v *int32, d int32) int32 {
+	if v == nil {
+		return d
+	}
+	return *v
+}
+
+// Evaluate counts the votes on a candidate.
+func (w *World) Evaluate(c *v1alpha1.CandidateStatus) approval.Verdict {
+	return approval.Evaluate(w.Policies, w.Subject(c), w.Votes, w.Now)
+}
+
+// Subject describes a candidate for package approval.
+//
+//guard:i1
+func (w *World) Subject(c *v1alpha1.CandidateStatus) approval.Subject {
+	subject := approval.SubjectOf(&w.Release.Status, c)
+	subject.AuthorsKnown, subject.People = w.Authors.Known, w.People
+	return subject
+}

@@ -1,0 +1,89 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package world_test
+
+import (
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	. "github.com/countersign/countersign/controllers/rules/rollout/internal/stagetest"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+)
+
+func TestWarningForApprovers(t *testing.T) {
+	ask := func(p *Case, _ none) any { return p.IrreversibleWarning() != "" }
+	tables.Answer(t, AsIs, ask, []Row{
+		{"reversible", AsIs, "false"},
+		{"irreversible", func(p *Case) { p.Release.Spec.Irreversible = true }, "true"},
+	})
+}
+
+func TestPodsThatRunSomethingElse(t *testing.T) {
+	ask := func(p *Case, _ none) any { return len(p.Blue.OutdatedPods()) }
+	tables.Answer(t, AsIs, ask, []Row{
+		{"none", AsIs, "0"},
+		{"a first Pod that runs", func(p *Case) { p.Blue.Pods[0].Revision += world.FirstPod }, "1"},
+		{"a first Pod that terminates", func(p *Case) { p.Blue.Pods[0].Revision, p.Blue.Pods[0].Terminating = "r1"+world.FirstPod, true }, "0"},
+		{"another revision that terminates", func(p *Case) { p.Blue.Pods[0].Revision, p.Blue.Pods[0].Terminating = "r0", true }, "1"},
+		{"another image", func(p *Case) { p.Blue.Pods[0].Images["app"] = "other" }, "1"},
+	})
+}
+
+func TestEarlierDataOfConfig(t *testing.T) {
+	ask := func(p *Case, _ none) any { return p.ChangedConfig(p.Status.Active)[0].Was }
+	tables.Answer(t, All(SettingsWanted, func(p *Case) {
+		p.Status.Active.Config = []v1alpha1.ConfigCopy{{Kind: Settings.Kind, Name: Settings.Name, Hash: "c0"}}
+	}), ask, []Row{
+		{"it had other data", AsIs, "c0"},
+		{"it did not exist", func(p *Case) { p.Status.Active.Config[0].Absent = true }, NoEffect},
+	})
+}
+
+func TestRoutingARecreatedService(t *testing.T) {
+	ask := func(p *Case, _ none) any { return p.MayRoute(p.Status.Active, &p.Services[0]) }
+	tables.Answer(t, All(NoOwner, func(p *Case) { p.Status.Active.PortHashes = p.PortHashes(p.Status.Active.Services) }), ask, []Row{
+		{"the approved ports", AsIs, "true"},
+		{"other ports", PortChanged, "false"},
+		{"no active revision", NoActive, "false"},
+		{"its removal was approved", func(p *Case) { p.Status.Active.RemovedServices = []string{"shop"} }, "false"},
+	})
+}
+
+func TestPortsOfACreatedService(t *testing.T) {
+	ask := func(p *Case, _ none) any {
+		for _, port := range p.PortsToCreate(p.Status.Active, "shop") {
+			return port.Port
+		}
+		return "none"
+	}
+	tables.Answer(t, All(PortsInSpec, ApprovedPorts), ask, []Row{
+		{"a Service of the active revision", AsIs, "81"},
+		{"a new Service", NewService, "80"},
+		{"not in the spec", func(p *Case) { p.Release.Spec.Services = nil }, "none"},
+	})
+}
+
+func TestFindingARecord(t *testing.T) {
+	ask := func(p *Case, _ none) any { return p.Record(p.Status.Revisions[0]) != nil }
+	tables.Answer(t, InHistory(0), ask, []Row{
+		{"unchanged", AsIs, "true"},
+		{"another name", func(p *Case) { p.Records[0].Name = "other" }, "false"},
+		{"changed", func(p *Case) { p.Records[0].Hash = "changed" }, "false"},
+		{"empty hashes do not match", func(p *Case) { p.Records[0].Hash, p.Status.Revisions[0].Hash = "", "" }, "false"},
+	})
+}
+
+func TestCopyWithoutAHashIsNotUsable(t *testing.T) {
+	p, wanted := Stable(), Settings
+	WithCopy(p)
+	wanted.Hash, p.Config.Copies[0].Hash = "", ""
+	if p.CopyUsable(wanted) {
+		t.Error("two empty hashes match")
+	}
+}
+
+// none stands for the stage. These tables only ask questions.
+type none *struct{}
+
+var tables = Tables[none](func(*Case) none { return &struct{}{} })
