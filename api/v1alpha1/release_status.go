@@ -54,9 +54,9 @@ type ReleaseStatus struct {
 	// +kubebuilder:validation:MaxLength=256
 	Selector string `json:"selector,omitempty"`
 
-	// sequence is the last revision number that a candidate got.
+	// revisionNumber is the last number that a candidate got.
 	// +optional
-	Sequence int64 `json:"sequence,omitempty"`
+	RevisionNumber int64 `json:"revisionNumber,omitempty"`
 	// epoch is the last number that a switch got.
 	// +optional
 	Epoch int64 `json:"epoch,omitempty"`
@@ -112,7 +112,7 @@ type ReleaseStatus struct {
 	// +kubebuilder:pruning:PreserveUnknownFields
 	Votes []VoteStatus `json:"votes,omitempty"`
 	// rejected maps the digest of each rejected candidate since the last promotion to its
-	// revision. If that revision returns with a new digest, its rejections count again.
+	// revisionHash. If that revision returns with a new digest, its rejections count again.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=32
 	Rejected map[string]string `json:"rejected,omitempty"`
@@ -170,19 +170,19 @@ const (
 	PhaseDeleting Phase = "Deleting"
 )
 
-// Content is a promoted revision of a Release. It has all that the operator needs to
+// Revision is a promoted revision of a Release. It has all that the operator needs to
 // observe the revision and to roll back to it, because the spec may have changed since.
-type Content struct {
+type Revision struct {
 	// color is the color that runs the revision.
 	Color Color `json:"color"`
 	// digest identifies everything that the approvals covered.
 	Digest string `json:"digest"`
-	// revision identifies the spec and the configuration that the revision was created
+	// revisionHash identifies the spec and the configuration that the revision was created
 	// from.
-	Revision string `json:"revision"`
-	// specRevision identifies the spec without the configuration.
+	RevisionHash string `json:"revisionHash"`
+	// specHash identifies the spec without the configuration.
 	// +optional
-	SpecRevision string `json:"specRevision,omitempty"`
+	SpecHash string `json:"specHash,omitempty"`
 	// config lists the ConfigMaps and Secrets of the revision.
 	// +optional
 	Config []ConfigCopy `json:"config,omitempty"`
@@ -193,8 +193,8 @@ type Content struct {
 	// if someone moves the tag. An image that was imported into the node has no digest.
 	// +optional
 	Images []string `json:"images,omitempty"`
-	// sequence is the revision number.
-	Sequence int64 `json:"sequence"`
+	// revisionNumber is the number of the revision, which the digest covers.
+	RevisionNumber int64 `json:"revisionNumber"`
 	// authors lists the users whose changes were promoted with the revision.
 	// +optional
 	Authors []string `json:"authors,omitempty"`
@@ -257,7 +257,7 @@ type Content struct {
 
 // RollbackRequest returns the value of RollbackAnnotation that requests a rollback from
 // this revision.
-func (c *Content) RollbackRequest() string {
+func (c *Revision) RollbackRequest() string {
 	if c.Irreversible {
 		return IrreversiblePrefix + c.Digest
 	}
@@ -266,13 +266,13 @@ func (c *Content) RollbackRequest() string {
 
 // OfSpec reports whether the revision was created from the spec that the argument
 // identifies. The data of its ConfigMaps and Secrets does not matter.
-func (c *Content) OfSpec(revision string) bool {
-	return c.SpecRevision == revision
+func (c *Revision) OfSpec(specHash string) bool {
+	return c.SpecHash == specHash
 }
 
 // ActiveStatus is the revision to which traffic was last switched.
 type ActiveStatus struct {
-	Content `json:",inline"`
+	Revision `json:",inline"`
 	// epoch is the number of the switch that made the revision active.
 	Epoch int64 `json:"epoch"`
 	// startTime is when all Services selected the revision.
@@ -314,7 +314,7 @@ type ActiveStatus struct {
 // PreviousStatus is the previous revision. All of its Pods are kept, so that a rollback
 // takes one switch.
 type PreviousStatus struct {
-	Content `json:",inline"`
+	Revision `json:",inline"`
 	// scaleDownTime is when the operator scales the previous revision to zero. Unset while
 	// it observes the active revision.
 	// +optional
@@ -331,7 +331,7 @@ type PreviousStatus struct {
 
 // RolledBackStatus is the revision that the last rollback replaced.
 type RolledBackStatus struct {
-	Content `json:",inline"`
+	Revision `json:",inline"`
 	// time is when all Services selected the restored revision.
 	Time metav1.Time `json:"time"`
 	// undoDeadline is until when a person can undo the rollback with the annotation
@@ -352,10 +352,10 @@ type AdoptedStatus struct {
 	// changes another Deployment with the same name.
 	// +optional
 	UID string `json:"uid,omitempty"`
-	// revision identifies the Pod template of the Deployment, and the ConfigMaps and
+	// revisionHash identifies the Pod template of the Deployment, and the ConfigMaps and
 	// Secrets that it uses. Approvals of the first promotion cover it, because a
 	// rollback restores it.
-	Revision string `json:"revision"`
+	RevisionHash string `json:"revisionHash"`
 	// changed is true if the Deployment, or a ConfigMap or Secret that it uses, changed
 	// after the Release adopted it. It is unknown who changed it, so the first promotion
 	// needs one more approval.
@@ -408,13 +408,13 @@ func (o *AdoptedStatus) Selector(service string) map[string]string {
 	return nil
 }
 
-// AdoptedContent identifies what a rollback of the first promotion restores. It is
+// AdoptedRevision identifies what a rollback of the first promotion restores. It is
 // empty if no Deployment was adopted, and after that promotion.
-func (s *ReleaseStatus) AdoptedContent() string {
+func (s *ReleaseStatus) AdoptedRevision() string {
 	if s.Active != nil || s.Adopted == nil {
 		return ""
 	}
-	return strings.Join(append([]string{s.Adopted.Revision}, s.Adopted.Images...), " ")
+	return strings.Join(append([]string{s.Adopted.RevisionHash}, s.Adopted.Images...), " ")
 }
 
 // CandidateStatus is the newest revision, if it differs from the active one.
@@ -425,12 +425,12 @@ type CandidateStatus struct {
 	// until the operator has applied the candidate to the idle color.
 	// +optional
 	Digest string `json:"digest,omitempty"`
-	// revision identifies the spec and the configuration that the candidate is created
+	// revisionHash identifies the spec and the configuration that the candidate is created
 	// from.
-	Revision string `json:"revision"`
-	// specRevision identifies the spec without the configuration.
+	RevisionHash string `json:"revisionHash"`
+	// specHash identifies the spec without the configuration.
 	// +optional
-	SpecRevision string `json:"specRevision,omitempty"`
+	SpecHash string `json:"specHash,omitempty"`
 	// config lists the ConfigMaps and Secrets of the candidate.
 	// +optional
 	Config []ConfigCopy `json:"config,omitempty"`
@@ -442,13 +442,13 @@ type CandidateStatus struct {
 	// if someone moves the tag. An image that was imported into the node has no digest.
 	// +optional
 	Images []string `json:"images,omitempty"`
-	// putBackFrom is the hash of the foreign template that the operator last overwrote
+	// overwrittenTemplateHash is the hash of the foreign template that the operator last overwrote
 	// in the candidate's Deployment. Unset while the Deployment has the template of the
 	// candidate.
 	// +optional
-	PutBackFrom string `json:"putBackFrom,omitempty"`
-	// sequence is the revision number. It grows with each change that needs approval.
-	Sequence int64 `json:"sequence"`
+	OverwrittenTemplateHash string `json:"overwrittenTemplateHash,omitempty"`
+	// revisionNumber grows with each change that needs approval.
+	RevisionNumber int64 `json:"revisionNumber"`
 	// observedGeneration is the generation of the spec that the digest covers.
 	ObservedGeneration int64 `json:"observedGeneration"`
 	// authors lists the users whose changes since the last promotion need approval. The
@@ -583,7 +583,7 @@ func (c *CandidateStatus) Name() string {
 	if c.Digest != "" {
 		return c.Digest
 	}
-	return strconv.FormatInt(c.Sequence, 10)
+	return strconv.FormatInt(c.RevisionNumber, 10)
 }
 
 // HaltedStatus says why a candidate was halted.
@@ -634,7 +634,7 @@ type SwitchStatus struct {
 	// +optional
 	From *Color `json:"from,omitempty"`
 	// to is the revision that gets the traffic.
-	To Content `json:"to"`
+	To Revision `json:"to"`
 	// overlapSeconds is the number of seconds for which the Services select both colors.
 	// Afterwards, another switch makes them select only the target. Unset without an
 	// overlap.

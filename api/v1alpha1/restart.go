@@ -52,7 +52,7 @@ func (r *RestartStatus) Last() int64 {
 
 // RestartRequest returns the next valid value of RestartAnnotation for this revision:
 // its digest and a number.
-func (c *Content) RestartRequest() string {
+func (c *Revision) RestartRequest() string {
 	return c.Digest + "/" + strconv.FormatInt(c.Restart.Last()+1, 10)
 }
 
@@ -60,7 +60,7 @@ func (c *Content) RestartRequest() string {
 // the request is for another revision, or if its number is not a valid next one.
 //
 //guard:i2
-func (c *Content) RestartNumber(request string) int64 {
+func (c *Revision) RestartNumber(request string) int64 {
 	digest, number, _ := strings.Cut(request, "/")
 	last := c.Restart.Last()
 	if n := ParseNumber(number); digest == c.Digest && digest != "" && n > last && n-last <= maxRestartStep {

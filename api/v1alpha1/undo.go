@@ -23,7 +23,7 @@ func (s *ReleaseStatus) WhyNoUndo(now time.Time) string {
 		return "Only the first rollback of a promotion can be undone." + again
 	case !r.Undoable(now):
 		return "The time for it ended at " + r.UndoDeadline.UTC().Format(time.RFC3339) + "." + again
-	case s.Candidate == nil || s.Candidate.Revision != r.Revision:
+	case s.Candidate == nil || s.Candidate.RevisionHash != r.RevisionHash:
 		return "The spec or its configuration has changed since then. First apply the revision that was rolled back."
 	}
 	return ""

@@ -206,7 +206,7 @@ func TestRequests(t *testing.T) {
 		{"after a rollback", "waiting", undoable, "rollback shop", "", "", "undo it: kubectl countersign undo shop -n shop"},
 		{"undo", "waiting", undoable, "undo shop", v1alpha1.UndoAnnotation, other, "Requested to undo the rollback"},
 		{"undo without a rollback", "waiting", nil, "undo shop", "", "", "There was no rollback"},
-		{"undo after a change", "waiting", func(rel *v1alpha1.Release) { undoable(rel); rel.Status.RolledBack.Revision = "x" }, "undo shop", "", "", "First apply the revision"},
+		{"undo after a change", "waiting", func(rel *v1alpha1.Release) { undoable(rel); rel.Status.RolledBack.RevisionHash = "x" }, "undo shop", "", "", "First apply the revision"},
 		{"no active revision", "waiting", func(rel *v1alpha1.Release) { rel.Status.Active = nil }, "rollback shop", "", "", "has no active revision"},
 		{"abort", "waiting", nil, "abort shop", v1alpha1.AbortAnnotation, candidate, "Requested to abort candidate"},
 		{"retry", "waiting", nil, "retry shop", v1alpha1.RetryAnnotation, candidate, "Requested to retry candidate"},
@@ -245,17 +245,17 @@ func TestRequests(t *testing.T) {
 const active, candidate = "ACTIVE", "CANDIDATE"
 
 func previous(rel *v1alpha1.Release) {
-	rel.Status.Previous = &v1alpha1.PreviousStatus{Content: v1alpha1.Content{Color: v1alpha1.Green, Digest: other}}
+	rel.Status.Previous = &v1alpha1.PreviousStatus{Revision: v1alpha1.Revision{Color: v1alpha1.Green, Digest: other}}
 }
 
 func history(rel *v1alpha1.Release) {
-	rel.Status.Revisions = append(rel.Status.Revisions, v1alpha1.PastRevision{Digest: other, Revision: "shop-2", Epoch: 7})
+	rel.Status.Revisions = append(rel.Status.Revisions, v1alpha1.PastRevision{Digest: other, ControllerRevisionName: "shop-2", Epoch: 7})
 	rel.Status.Active.Replaced = other
 }
 
 func undoable(rel *v1alpha1.Release) {
 	rel.Status.RolledBack = &v1alpha1.RolledBackStatus{
-		Content:      v1alpha1.Content{Digest: other, Revision: rel.Status.Candidate.Revision},
+		Revision:     v1alpha1.Revision{Digest: other, RevisionHash: rel.Status.Candidate.RevisionHash},
 		UndoDeadline: &metav1.Time{Time: rel.Status.Candidate.StartTime.AddDate(1, 0, 0)},
 	}
 }

@@ -33,7 +33,7 @@ func approvedByRBAC(t *testing.T, user string, changes ...func(*world.World)) *w
 	template := corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "v1"}}}}
 	ready := world.Endpoints{Blue: 1}
 	s := &world.World{
-		Now: time.Unix(1e9, 0), Cluster: "c1", Revision: "r1", SpecRevision: "r1", Gate: world.Gate{Intact: true},
+		Now: time.Unix(1e9, 0), Cluster: "c1", RevisionHash: "r1", SpecHash: "r1", Gate: world.Gate{Intact: true},
 		Release: v1alpha1.Release{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop", UID: "u1", Generation: 1, Finalizers: []string{v1alpha1.Finalizer}},
 			Spec:       v1alpha1.ReleaseSpec{Template: template, Services: []v1alpha1.ServiceRef{{Name: "shop"}}, ProgressDeadlineSeconds: 600},
@@ -41,9 +41,9 @@ func approvedByRBAC(t *testing.T, user string, changes ...func(*world.World)) *w
 		Policies: []approval.Policy{{Name: "p", ValidFor: time.Hour, MinDistinctApprovers: 1, Rules: []approval.Rule{{Name: "owner", RequiredApprovals: 1, RBAC: true}}}},
 		Authors:  world.Authors{Names: []string{"dev"}, Known: true},
 		Blue: world.Workload{
-			Exists: true, Name: "shop-blue", ResourceVersion: "1", Revision: "r1", Template: template, TemplateHash: "h1",
+			Exists: true, Name: "shop-blue", ResourceVersion: "1", RevisionHash: "r1", Template: template, TemplateHash: "h1",
 			Replicas: 1, Settled: true, Total: 1, Updated: 1, Ready: 1, Available: 1,
-			Pods: []world.Pod{{Name: "shop-blue-0", Revision: "r1", Ready: true, Images: map[string]string{"app": "v1"}}},
+			Pods: []world.Pod{{Name: "shop-blue-0", RevisionHash: "r1", Ready: true, Images: map[string]string{"app": "v1"}}},
 		},
 		Services: []world.Service{{
 			Name: "shop", Exists: true, Owner: "shop", Listed: true, ResourceVersion: "1", Unrouted: true,

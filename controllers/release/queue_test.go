@@ -211,7 +211,7 @@ func TestPriorityOfEvents(t *testing.T) {
 		rel.Status.Switch, rel.Status.Active = sw, active
 		return rel
 	}
-	checked, now := v1alpha1.Content{AfterSwitch: []v1alpha1.Check{{}}}, &metav1.MicroTime{}
+	checked, now := v1alpha1.Revision{AfterSwitch: []v1alpha1.Check{{}}}, &metav1.MicroTime{}
 	ready, unready := pod(corev1.ConditionTrue, nil), pod(corev1.ConditionFalse, nil)
 	for name, tc := range map[string]struct {
 		before, after client.Object

@@ -18,7 +18,7 @@ import (
 
 // Log lines about a Release contain its name, digest and phase.
 func TestLog(t *testing.T) {
-	active := &v1alpha1.ActiveStatus{Content: v1alpha1.Content{Digest: "sha256:a"}}
+	active := &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Digest: "sha256:a"}}
 	candidate := &v1alpha1.CandidateStatus{Digest: "sha256:c"}
 	for name, row := range map[string]struct {
 		status v1alpha1.ReleaseStatus

@@ -23,10 +23,10 @@ const (
 // from the status, so a new leader reports the same times.
 type stage struct {
 	phase v1alpha1.Phase
-	// sequence is the revision number, or 0 if it is unknown.
-	sequence int64
-	from, to time.Time
-	outcome  string
+	// revisionNumber is 0 if it is unknown.
+	revisionNumber int64
+	from, to       time.Time
+	outcome        string
 	// last is true for the last stage of a release.
 	last bool
 }
@@ -44,14 +44,14 @@ func ended(before, now *v1alpha1.ReleaseStatus, at time.Time) []stage {
 // candidateStages returns the finished stages of the candidate.
 func candidateStages(before, now *v1alpha1.ReleaseStatus, at time.Time) (stages []stage) {
 	c, n := before.Candidate, now.Candidate
-	same := c != nil && n != nil && c.Sequence == n.Sequence
+	same := c != nil && n != nil && c.RevisionNumber == n.RevisionNumber
 	switch {
-	case c == nil || c.Halted != nil || going(before.Switch, c.Sequence):
+	case c == nil || c.Halted != nil || going(before.Switch, c.RevisionNumber):
 	case same && n.Halted != nil:
 		stages = append(stages, open(c, before.Switch, n.Halted.Time.Time, n.Halted.Reason, true))
 	case same && n.Attempt > c.Attempt && c.TestTime != nil && n.ProgressTime != nil:
 		stages = append(stages, open(c, before.Switch, n.ProgressTime.Time, grown, false))
-	case !same && (now.Active == nil || now.Active.Sequence != c.Sequence):
+	case !same && (now.Active == nil || now.Active.RevisionNumber != c.RevisionNumber):
 		if n != nil {
 			at = n.StartTime.Time
 		}
@@ -69,12 +69,12 @@ func candidateStages(before, now *v1alpha1.ReleaseStatus, at time.Time) (stages 
 		if n.Attempt > 0 && same && c.ProgressTime != nil {
 			from = c.ProgressTime.Time
 		}
-		stages = append(stages, stage{v1alpha1.PhasePreparing, n.Sequence, from, n.ReadyTime.Time, passed, false})
+		stages = append(stages, stage{v1alpha1.PhasePreparing, n.RevisionNumber, from, n.ReadyTime.Time, passed, false})
 	}
 	if n.TestTime != nil && had.TestTime == nil && n.ReadyTime != nil {
-		stages = append(stages, stage{v1alpha1.PhaseTesting, n.Sequence, n.ReadyTime.Time, n.TestTime.Time, passed, false})
+		stages = append(stages, stage{v1alpha1.PhaseTesting, n.RevisionNumber, n.ReadyTime.Time, n.TestTime.Time, passed, false})
 	}
-	if sw := now.Switch; begun(before, now) && sw.Reason.Promotes() && sw.To.Sequence == n.Sequence && n.TestTime != nil {
+	if sw := now.Switch; begun(before, now) && sw.Reason.Promotes() && sw.To.RevisionNumber == n.RevisionNumber && n.TestTime != nil {
 		stages = append(stages, open(n, before.Switch, sw.StartTime.Time, string(sw.Reason), false))
 	}
 	return stages
@@ -82,11 +82,11 @@ func candidateStages(before, now *v1alpha1.ReleaseStatus, at time.Time) (stages 
 
 // open returns the current stage of a candidate, as if it ends now.
 func open(c *v1alpha1.CandidateStatus, sw *v1alpha1.SwitchStatus, to time.Time, outcome string, last bool) stage {
-	s := stage{v1alpha1.PhasePreparing, c.Sequence, c.StartTime.Time, to, outcome, last}
+	s := stage{v1alpha1.PhasePreparing, c.RevisionNumber, c.StartTime.Time, to, outcome, last}
 	switch {
 	case c.TestTime != nil:
 		s.phase, s.from = v1alpha1.PhaseAwaitingApproval, c.TestTime.Time
-		if sw != nil && sw.CancelTime != nil && sw.To.Sequence == c.Sequence && sw.CancelTime.After(s.from) {
+		if sw != nil && sw.CancelTime != nil && sw.To.RevisionNumber == c.RevisionNumber && sw.CancelTime.After(s.from) {
 			s.from = sw.CancelTime.Time // it waits again since the canceled switch
 		}
 	case c.ReadyTime != nil:
@@ -98,8 +98,8 @@ func open(c *v1alpha1.CandidateStatus, sw *v1alpha1.SwitchStatus, to time.Time, 
 }
 
 // going reports whether traffic is moving to a revision.
-func going(sw *v1alpha1.SwitchStatus, sequence int64) bool {
-	return sw.InFlight() && sw.To.Sequence == sequence
+func going(sw *v1alpha1.SwitchStatus, revisionNumber int64) bool {
+	return sw.InFlight() && sw.To.RevisionNumber == revisionNumber
 }
 
 // begun reports whether the commit started a new switch. The epoch of a switch can change, but
@@ -114,27 +114,27 @@ func switchStages(before, now *v1alpha1.ReleaseStatus) []stage {
 	case sw == nil:
 		return nil
 	case begun(before, now):
-		if had != nil && sw.Reason == v1alpha1.SwitchRollback && going(had, had.To.Sequence) {
-			return []stage{{v1alpha1.PhaseSwitching, had.To.Sequence, had.StartTime.Time, sw.StartTime.Time, failed, false}}
+		if had != nil && sw.Reason == v1alpha1.SwitchRollback && going(had, had.To.RevisionNumber) {
+			return []stage{{v1alpha1.PhaseSwitching, had.To.RevisionNumber, had.StartTime.Time, sw.StartTime.Time, failed, false}}
 		}
 		return nil
 	case sw.CancelTime != nil && had.CancelTime == nil:
-		return []stage{{v1alpha1.PhaseSwitching, sw.To.Sequence, sw.StartTime.Time, sw.CancelTime.Time, canceled, false}}
+		return []stage{{v1alpha1.PhaseSwitching, sw.To.RevisionNumber, sw.StartTime.Time, sw.CancelTime.Time, canceled, false}}
 	case sw.SettleTime == nil || had.SettleTime != nil:
 		return nil
 	case sw.Reason == v1alpha1.SwitchRollback:
 		return []stage{{v1alpha1.PhaseRollingBack, leftBehind(before, now), sw.StartTime.Time, sw.SettleTime.Time, passed, true}}
 	}
-	return []stage{{v1alpha1.PhaseSwitching, sw.To.Sequence, sw.StartTime.Time, sw.SettleTime.Time, passed, false}}
+	return []stage{{v1alpha1.PhaseSwitching, sw.To.RevisionNumber, sw.StartTime.Time, sw.SettleTime.Time, passed, false}}
 }
 
 // leftBehind returns the number of the revision that a rollback replaces.
 func leftBehind(before, now *v1alpha1.ReleaseStatus) int64 {
 	if a := before.Active; a != nil && a.Color != now.Switch.To.Color {
-		return a.Sequence
+		return a.RevisionNumber
 	}
 	if c := now.Candidate; c != nil && c.Halted != nil && c.Halted.Reason == v1alpha1.ReasonRolledBack {
-		return c.Sequence
+		return c.RevisionNumber
 	}
 	return 0
 }
@@ -144,7 +144,7 @@ func observation(before, now *v1alpha1.ReleaseStatus) []stage {
 	if a == nil || a.CompletionTime != nil {
 		return nil
 	}
-	s := stage{phase: v1alpha1.PhaseObserving, sequence: a.Sequence, from: a.StartTime.Time}
+	s := stage{phase: v1alpha1.PhaseObserving, revisionNumber: a.RevisionNumber, from: a.StartTime.Time}
 	switch {
 	case begun(before, now) && now.Switch.Reason == v1alpha1.SwitchRollback:
 		s.to, s.outcome = now.Switch.StartTime.Time, v1alpha1.ReasonRolledBack

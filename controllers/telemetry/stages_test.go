@@ -19,8 +19,8 @@ func moment(n int) *metav1.MicroTime { return at(time.Duration(n) * time.Second)
 
 // candidate returns a candidate with the seconds when it was created, ready and tested. 0 means
 // not yet.
-func candidate(sequence int64, since, ready, tested int) *v1alpha1.CandidateStatus {
-	c := &v1alpha1.CandidateStatus{Sequence: sequence, StartTime: *second(since)}
+func candidate(revisionNumber int64, since, ready, tested int) *v1alpha1.CandidateStatus {
+	c := &v1alpha1.CandidateStatus{RevisionNumber: revisionNumber, StartTime: *second(since)}
 	if ready > 0 {
 		c.ReadyTime = second(ready)
 	}
@@ -31,7 +31,7 @@ func candidate(sequence int64, since, ready, tested int) *v1alpha1.CandidateStat
 }
 
 func switching(reason v1alpha1.SwitchReason, to int64, intended, patched, settled int) *v1alpha1.SwitchStatus {
-	sw := &v1alpha1.SwitchStatus{Epoch: int64(intended), Reason: reason, To: v1alpha1.Content{Sequence: to, Color: v1alpha1.Blue}, StartTime: *moment(intended)}
+	sw := &v1alpha1.SwitchStatus{Epoch: int64(intended), Reason: reason, To: v1alpha1.Revision{RevisionNumber: to, Color: v1alpha1.Blue}, StartTime: *moment(intended)}
 	if patched > 0 {
 		sw.PatchTime = moment(patched)
 	}
@@ -41,8 +41,8 @@ func switching(reason v1alpha1.SwitchReason, to int64, intended, patched, settle
 	return sw
 }
 
-func active(sequence int64, since, finished int) *v1alpha1.ActiveStatus {
-	a := &v1alpha1.ActiveStatus{Content: v1alpha1.Content{Sequence: sequence, Color: v1alpha1.Blue}, Epoch: sequence, StartTime: *second(since)}
+func active(revisionNumber int64, since, finished int) *v1alpha1.ActiveStatus {
+	a := &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{RevisionNumber: revisionNumber, Color: v1alpha1.Blue}, Epoch: revisionNumber, StartTime: *second(since)}
 	if finished > 0 {
 		a.CompletionTime = second(finished)
 	}
@@ -50,7 +50,7 @@ func active(sequence int64, since, finished int) *v1alpha1.ActiveStatus {
 }
 
 func describe(s stage) string {
-	text := fmt.Sprintf("%d %s %v-%v %s", s.sequence, s.phase, s.from.Sub(began).Seconds(), s.to.Sub(began).Seconds(), s.outcome)
+	text := fmt.Sprintf("%d %s %v-%v %s", s.revisionNumber, s.phase, s.from.Sub(began).Seconds(), s.to.Sub(began).Seconds(), s.outcome)
 	if s.last {
 		text += ", the last"
 	}

@@ -76,13 +76,13 @@ func (t *Traces) send(rel *v1alpha1.Release, before *v1alpha1.ReleaseStatus, sta
 	}
 	t.remember(rel)
 	for _, s := range stages {
-		if s.sequence == 0 {
+		if s.revisionNumber == 0 {
 			continue
 		}
-		life := lifeOf(rel, s.sequence)
+		life := lifeOf(rel, s.revisionNumber)
 		attributes := []attribute.KeyValue{
 			attribute.String("k8s.namespace.name", rel.Namespace), attribute.String("countersign.release", rel.Name),
-			attribute.Int64("countersign.sequence", s.sequence), attribute.String("countersign.digest", digestOf(s.sequence, before, &rel.Status)),
+			attribute.Int64("countersign.revision_number", s.revisionNumber), attribute.String("countersign.digest", digestOf(s.revisionNumber, before, &rel.Status)),
 		}
 		span := t.begin(life, string(s.phase), s.from, append(attributes, attribute.String("countersign.outcome", s.outcome))...)
 		annotate(span, s, rel, before)
@@ -123,7 +123,7 @@ func annotate(span trace.Span, s stage, rel *v1alpha1.Release, before *v1alpha1.
 		return
 	}
 	of := map[v1alpha1.Phase]v1alpha1.CheckStage{v1alpha1.PhaseTesting: v1alpha1.StageBeforeSwitch, v1alpha1.PhaseObserving: v1alpha1.StageAfterSwitch}[s.phase]
-	digest := digestOf(s.sequence, before, &rel.Status)
+	digest := digestOf(s.revisionNumber, before, &rel.Status)
 	for _, c := range rel.Status.Checks {
 		if c.Stage == of && c.Digest == digest {
 			span.AddEvent("check", trace.WithTimestamp(c.Time.Time), trace.WithAttributes(
@@ -133,12 +133,12 @@ func annotate(span trace.Span, s stage, rel *v1alpha1.Release, before *v1alpha1.
 }
 
 // digestOf returns the digest of a revision, or an empty string.
-func digestOf(sequence int64, statuses ...*v1alpha1.ReleaseStatus) string {
+func digestOf(revisionNumber int64, statuses ...*v1alpha1.ReleaseStatus) string {
 	for _, s := range statuses {
 		switch {
-		case s.Candidate != nil && s.Candidate.Sequence == sequence && s.Candidate.Digest != "":
+		case s.Candidate != nil && s.Candidate.RevisionNumber == revisionNumber && s.Candidate.Digest != "":
 			return s.Candidate.Digest
-		case s.Active != nil && s.Active.Sequence == sequence:
+		case s.Active != nil && s.Active.RevisionNumber == revisionNumber:
 			return s.Active.Digest
 		}
 	}
@@ -157,8 +157,8 @@ func (t *Traces) remember(rel *v1alpha1.Release) {
 	if t.began[name] == nil {
 		t.began[name] = map[int64]time.Time{}
 	}
-	maps.DeleteFunc(t.began[name], func(sequence int64, _ time.Time) bool { return sequence <= c.Sequence-beganLimit })
-	t.began[name][c.Sequence] = c.StartTime.Time
+	maps.DeleteFunc(t.began[name], func(revisionNumber int64, _ time.Time) bool { return revisionNumber <= c.RevisionNumber-beganLimit })
+	t.began[name][c.RevisionNumber] = c.StartTime.Time
 }
 
 // recall returns the time when the candidate was created. If that is unknown, it returns the
@@ -167,11 +167,11 @@ func (t *Traces) recall(rel *v1alpha1.Release, s stage) (from time.Time, known b
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	name := types.NamespacedName{Namespace: rel.Namespace, Name: rel.Name}
-	from, known = t.began[name][s.sequence]
+	from, known = t.began[name][s.revisionNumber]
 	if !known {
 		return s.from, false
 	}
-	delete(t.began[name], s.sequence)
+	delete(t.began[name], s.revisionNumber)
 	return from, true
 }
 
@@ -193,8 +193,8 @@ type ids struct {
 // lifeOf returns the trace of a revision, with the root span as parent.
 //
 //guard:metrics
-func lifeOf(rel *v1alpha1.Release, sequence int64) ids {
-	sum := sha256.Sum256(fmt.Appendf(nil, "countersign/release/%s/%d", rel.UID, sequence))
+func lifeOf(rel *v1alpha1.Release, revisionNumber int64) ids {
+	sum := sha256.Sum256(fmt.Appendf(nil, "countersign/release/%s/%d", rel.UID, revisionNumber))
 	life := ids{trace: trace.TraceID(sum[:16])}
 	life.parent = life.span("release", time.Time{})
 	return life

@@ -68,7 +68,7 @@ func (o *oracle) adopted(actor string, c *commitment, now *v1alpha1.ReleaseStatu
 	if now.Active != nil || now.Previous == nil {
 		return
 	}
-	to := now.Previous.Content
+	to := now.Previous.Revision
 	was, copied := o.sim.server.get(legacyKey).(*appsv1.Deployment), o.sim.deployment(to.Color)
 	image := ""
 	if copied != nil {

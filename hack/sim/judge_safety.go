@@ -235,7 +235,7 @@ func (o *oracle) stoppedPodsEnd(rel *v1alpha1.Release) {
 		since = c.VetoTime.Time
 	}
 	d := s.deployment(c.Color)
-	if since.IsZero() || d == nil || !labelled(d) || d.Spec.Template.Labels[v1alpha1.RevisionLabel] != c.Revision {
+	if since.IsZero() || d == nil || !labelled(d) || d.Spec.Template.Labels[v1alpha1.RevisionLabel] != c.RevisionHash {
 		return
 	}
 	if by, _ := o.use(d, record{}); by != "" || rel.Status.Switch.InFlight() || len(s.running()) == 0 {

@@ -74,8 +74,8 @@ func (o *oracle) epochs(was, now *v1alpha1.ReleaseStatus) {
 	if grown < 0 || grown > 1 && !parking {
 		o.sim.violate("I5", "the epoch changes from %d to %d in one write", was.Epoch, now.Epoch)
 	}
-	if now.Sequence < was.Sequence {
-		o.sim.violate("I5", "the revision number changes from %d back to %d", was.Sequence, now.Sequence)
+	if now.RevisionNumber < was.RevisionNumber {
+		o.sim.violate("I5", "the revision number changes from %d back to %d", was.RevisionNumber, now.RevisionNumber)
 	}
 }
 
@@ -114,7 +114,7 @@ func (o *oracle) votesCounted(actor string, rel *v1alpha1.Release, now *v1alpha1
 	if c == nil || rel.DeletionTimestamp != nil {
 		return
 	}
-	o.revisions[c.Digest] = c.Revision
+	o.revisions[c.Digest] = c.RevisionHash
 	for _, v := range now.Votes {
 		b, cast := o.votes[v.Slot]
 		switch {
@@ -126,7 +126,7 @@ func (o *oracle) votesCounted(actor string, rel *v1alpha1.Release, now *v1alpha1
 			o.violateIfKnown("I6", "the vote in slot %s counts, but it was never cast, or was withdrawn", v.Slot)
 		case b.user != v.User || b.rejects != (v.Decision == "reject"):
 			o.violateIfKnown("I6", "the vote in slot %s counts as %s of %s, but %s cast it", v.Slot, v.Decision, v.User, b.user)
-		case b.rejects && o.revisions[b.digest] == c.Revision: // a rejection stays with its revision
+		case b.rejects && o.revisions[b.digest] == c.RevisionHash: // a rejection stays with its revision
 		case b.digest != c.Digest:
 			o.violateIfKnown("I6", "the vote of %s counts for %s, but is for %s", v.User, c.Digest, b.digest)
 		case !b.rejects:
@@ -174,7 +174,7 @@ func (o *oracle) votesExplained(rel *v1alpha1.Release, now *v1alpha1.ReleaseStat
 // halted checks I15: a candidate that waits for people is not halted by a deadline.
 func (o *oracle) halted(was, now *v1alpha1.ReleaseStatus) {
 	c, had := now.Candidate, was.Candidate
-	if c == nil || c.Halted == nil || had == nil || had.Halted != nil || had.Sequence != c.Sequence {
+	if c == nil || c.Halted == nil || had == nil || had.Halted != nil || had.RevisionNumber != c.RevisionNumber {
 		return
 	}
 	o.sim.seen.add("candidates halted")

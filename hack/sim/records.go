@@ -50,7 +50,7 @@ func (s *sim) spoilRecord(r *appsv1.ControllerRevision) {
 	}
 	next := r.DeepCopy()
 	next.ResourceVersion, next.UID = "", ""
-	next.Data = runtime.RawExtension{Raw: []byte(`{"content":{"digest":"` + r.Annotations[v1alpha1.DigestAnnotation] + `"},"template":{"spec":{"containers":[{"name":"app","image":"app:evil-1"}]}}}`)}
+	next.Data = runtime.RawExtension{Raw: []byte(`{"revision":{"digest":"` + r.Annotations[v1alpha1.DigestAnnotation] + `"},"template":{"spec":{"containers":[{"name":"app","image":"app:evil-1"}]}}}`)}
 	_, err := s.server.create(mallory.name, next)
 	s.must(err)
 }
@@ -125,7 +125,7 @@ func (o *oracle) rollbackRequest(from, to string) string {
 func (s *sim) recordsAtRest(rel *v1alpha1.Release) {
 	listed := map[string]bool{}
 	for _, k := range rel.Status.Revisions {
-		listed[k.Revision] = true
+		listed[k.ControllerRevisionName] = true
 		if s.oracle.promoted[k.Digest] == nil || s.oracle.returned[k.Digest] {
 			s.violate("I1", "%s is in the revision history, but was never promoted, or was rolled back", k.Digest)
 		}
@@ -138,9 +138,9 @@ func (s *sim) recordsAtRest(rel *v1alpha1.Release) {
 }
 
 // recordedContents returns the revisions in the ControllerRevisions.
-func (s *sim) recordedContents() (contents []v1alpha1.Content) {
+func (s *sim) recordedContents() (contents []v1alpha1.Revision) {
 	for _, r := range live[*appsv1.ControllerRevision](s, kindRecord, nil) {
-		var data struct{ Content v1alpha1.Content }
+		var data struct{ Content v1alpha1.Revision }
 		s.must(json.Unmarshal(r.Data.Raw, &data))
 		contents = append(contents, data.Content)
 	}

@@ -30,7 +30,7 @@ func (s *sim) request() {
 	if c := rel.Status.Candidate; c != nil {
 		value = c.Digest
 		if c.Digest == "" {
-			value = fmt.Sprint(c.Sequence)
+			value = fmt.Sprint(c.RevisionNumber)
 		}
 		if c.Halted != nil {
 			key = v1alpha1.RetryAnnotation
@@ -106,14 +106,14 @@ func (o *oracle) irreversible(digest string) bool {
 
 // names reports whether a request is about a candidate.
 func (o *oracle) names(a ask, c *v1alpha1.CandidateStatus) bool {
-	return a.user != "" && c != nil && (a.value == c.Digest || a.value == fmt.Sprint(c.Sequence))
+	return a.user != "" && c != nil && (a.value == c.Digest || a.value == fmt.Sprint(c.RevisionNumber))
 }
 
 // heeded checks I11 and I15: a candidate is only aborted or retried if somebody requested it, and a
 // rolled-back revision starts again only by an undo.
 func (o *oracle) heeded(was, now *v1alpha1.ReleaseStatus) {
 	had, c := was.Candidate, now.Candidate
-	if c == nil || had == nil || had.Revision != c.Revision {
+	if c == nil || had == nil || had.RevisionHash != c.RevisionHash {
 		return
 	}
 	switch {
@@ -128,8 +128,8 @@ func (o *oracle) heeded(was, now *v1alpha1.ReleaseStatus) {
 		}
 	case had.Halted != nil && c.Halted == nil:
 		o.sim.seen.add("candidates retried")
-		if had.Halted.Reason == v1alpha1.ReasonRolledBack || !o.names(o.asked[v1alpha1.RetryAnnotation], had) || c.Sequence <= had.Sequence {
-			o.violateIfKnown("I11", "candidate %s (%s) is retried as revision %d, but the request is %+v", had.Digest, had.Halted.Reason, c.Sequence, o.asked[v1alpha1.RetryAnnotation])
+		if had.Halted.Reason == v1alpha1.ReasonRolledBack || !o.names(o.asked[v1alpha1.RetryAnnotation], had) || c.RevisionNumber <= had.RevisionNumber {
+			o.violateIfKnown("I11", "candidate %s (%s) is retried as revision %d, but the request is %+v", had.Digest, had.Halted.Reason, c.RevisionNumber, o.asked[v1alpha1.RetryAnnotation])
 		}
 	}
 }

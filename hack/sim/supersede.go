@@ -37,7 +37,7 @@ func (o *oracle) votedFor(digest string) bool {
 // it replaces.
 func (o *oracle) superseded(was, now *v1alpha1.ReleaseStatus) {
 	c, had := now.Candidate, was.Candidate
-	if c == nil || had == nil || had.Digest == "" || c.Revision == had.Revision {
+	if c == nil || had == nil || had.Digest == "" || c.RevisionHash == had.RevisionHash {
 		return
 	}
 	switch {
@@ -50,12 +50,12 @@ func (o *oracle) superseded(was, now *v1alpha1.ReleaseStatus) {
 	default:
 		o.sim.seen.add("superseded while waiting")
 	}
-	if c.Digest == had.Digest || c.TestTime != nil || c.Sequence <= had.Sequence {
-		o.sim.violate("I8", "candidate %d replaces %d, but inherits its results: digest %q, tested at %v", c.Sequence, had.Sequence, c.Digest, c.TestTime)
+	if c.Digest == had.Digest || c.TestTime != nil || c.RevisionNumber <= had.RevisionNumber {
+		o.sim.violate("I8", "candidate %d replaces %d, but inherits its results: digest %q, tested at %v", c.RevisionNumber, had.RevisionNumber, c.Digest, c.TestTime)
 	}
 	for _, v := range now.Votes {
 		if v.Counted {
-			o.sim.violate("I6", "a vote of %s counts for candidate %d, which has no digest yet", v.User, c.Sequence)
+			o.sim.violate("I6", "a vote of %s counts for candidate %d, which has no digest yet", v.User, c.RevisionNumber)
 		}
 	}
 }

@@ -135,7 +135,7 @@ func releaseLine(o *v1alpha1.Release) string {
 		out += fmt.Sprintf(" %s:%s/%d", c.Name, c.State, c.Failures)
 	}
 	if c := st.Candidate; c != nil {
-		out += fmt.Sprintf(" candidate %d %s %.12s %s ready %t tested %t on %d approvals %s", c.Sequence, c.Color, c.Digest, c.Size, c.ReadyTime != nil, c.TestTime != nil, c.TestedReplicas, st.Approvals)
+		out += fmt.Sprintf(" candidate %d %s %.12s %s ready %t tested %t on %d approvals %s", c.RevisionNumber, c.Color, c.Digest, c.Size, c.ReadyTime != nil, c.TestTime != nil, c.TestedReplicas, st.Approvals)
 		if c.Halted != nil {
 			out += " halted " + c.Halted.Reason
 		}

@@ -1655,7 +1655,7 @@ spec:
                   type: string
                 description: |-
                   rejected maps the digest of each rejected candidate since the last promotion to its
-                  revision. If that revision returns with a new digest, its rejections count again.
+                  revisionHash. If that revision returns with a new digest, its rejections count again.
                 maxProperties: 32
                 type: object
               replicas:
@@ -1668,6 +1668,10 @@ spec:
                   reviews lists the uses of break-glass that another person must review, earliest
                   first. Approvals promote no other candidate until then.
                 x-kubernetes-preserve-unknown-fields: true
+              revisionNumber:
+                description: revisionNumber is the last number that a candidate got.
+                format: int64
+                type: integer
               revisions:
                 description: |-
                   revisions is the revision history, latest first. A rollback can restore only
@@ -1685,11 +1689,6 @@ spec:
                   scale subresource.
                 maxLength: 256
                 type: string
-              sequence:
-                description: sequence is the last revision number that a candidate
-                  got.
-                format: int64
-                type: integer
               switch:
                 description: switch is the switch in progress or the last one.
                 type: object

@@ -66,7 +66,7 @@ spec:
     expression: >-
       !has(variables.status.candidate) ? '' :
       variables.status.candidate.?digest.orValue('') != '' ? variables.status.candidate.digest :
-      string(variables.status.candidate.sequence)
+      string(variables.status.candidate.revisionNumber)
   - name: halted
     expression: variables.status.?candidate.?halted.?reason.orValue('')
   - name: active
@@ -94,7 +94,7 @@ spec:
     expression: >-
       {'countersign.dev/rollback': variables.rollbackToPrevious + variables.revisions,
       'countersign.dev/undo': variables.undoable &&
-      variables.status.?candidate.?revision.orValue('') == variables.status.rolledBack.revision
+      variables.status.?candidate.?revisionHash.orValue('') == variables.status.rolledBack.revisionHash
       ? [string(variables.status.rolledBack.digest)] : [],
       'countersign.dev/abort': variables.halted == '' && string(variables.candidate) != '' ? [string(variables.candidate)] : [],
       'countersign.dev/retry': variables.halted in ['CheckFailed', 'ProgressDeadlineExceeded', 'Aborted', 'ImageDigestLost'] ? [string(variables.candidate)] : [],

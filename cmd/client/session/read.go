@@ -165,18 +165,18 @@ func (s *Session) Records(ctx context.Context, w *view.World, digests ...string)
 			continue
 		}
 		stored := &appsv1.ControllerRevision{}
-		if _, err := s.optional(ctx, w, past.Revision, stored, "controllerrevisions"); err != nil {
+		if _, err := s.optional(ctx, w, past.ControllerRevisionName, stored, "controllerrevisions"); err != nil {
 			return err
 		}
 		var record world.RevisionRecord
 		if !world.Readable(stored.Data.Raw) || json.Unmarshal(stored.Data.Raw, &record) != nil {
 			continue
 		}
-		if hash, err := digest.RecordHash(record.Content, record.Template); err != nil || hash != past.Hash {
+		if hash, err := digest.RecordHash(record.Revision, record.Template); err != nil || hash != past.Hash {
 			continue
 		}
 		w.Records[past.Digest] = record
-		if err := s.configMaps(ctx, w, record.Content.Config); err != nil {
+		if err := s.configMaps(ctx, w, record.Revision.Config); err != nil {
 			return err
 		}
 	}

@@ -81,7 +81,7 @@ func (w *World) templates() Part {
 			part.Says = append(part.Says, "You cannot read the active revision, so you see all fields of the candidate")
 		}
 	}
-	if st.AdoptedContent() != "" {
+	if st.AdoptedRevision() != "" {
 		if d := w.Deployments[c.Color.Other()]; d != nil {
 			before = original(unpinned(d.Spec.Template, st.Adopted.Images, c.Images), nil)
 		}
@@ -282,7 +282,7 @@ type parameters struct {
 	ProgressDeadlineSeconds int32                   `json:"progressDeadlineSeconds"`
 }
 
-func parametersOf(c v1alpha1.Content) parameters {
+func parametersOf(c v1alpha1.Revision) parameters {
 	return parameters{
 		c.Irreversible, cmp.Or(c.DeletionPolicy, v1alpha1.RetainOnDeletion), c.ObservationSeconds, c.OverlapSeconds,
 		&c.ScaleDownDelaySeconds, &c.ReadinessGraceSeconds, c.MinReadySeconds, c.ProgressDeadlineSeconds,
@@ -294,7 +294,7 @@ func (w *World) parameters() Part {
 	var before any
 	var had map[string]string
 	if a := w.status().Active; a != nil {
-		before, had = parametersOf(a.Content), a.RuleHashes
+		before, had = parametersOf(a.Revision), a.RuleHashes
 	}
 	part.Changes = changes("", before, parameters{spec.Irreversible, cmp.Or(spec.DeletionPolicy, v1alpha1.RetainOnDeletion), spec.ObservationSeconds, spec.OverlapSeconds, spec.ScaleDownDelaySeconds, spec.ReadinessGraceSeconds, spec.MinReadySeconds, spec.ProgressDeadlineSeconds})
 	has := digest.Rules(spec.AdditionalApprovalRules)

@@ -133,16 +133,16 @@ func Between(w *World, from, to string) []Part {
 	}
 	var template, settings any
 	if hasFrom {
-		template, settings = original(unpinned(a.Template, a.Content.Images, b.Content.Images), a.Content.Config), parametersOf(a.Content)
+		template, settings = original(unpinned(a.Template, a.Revision.Images, b.Revision.Images), a.Revision.Config), parametersOf(a.Revision)
 	}
 	return []Part{
-		{Name: "Pod template", Changes: changes("", template, original(unpinned(b.Template, b.Content.Images, a.Content.Images), b.Content.Config))},
-		{Name: "Services", Changes: append(changes("services", a.Content.Services, b.Content.Services),
-			changes("hash of ports", a.Content.PortHashes, b.Content.PortHashes)...)},
-		{Name: "Checks", Changes: append(changes("hash of beforeSwitch", a.Content.CheckHashes, b.Content.CheckHashes),
-			changes("afterSwitch", a.Content.AfterSwitch, b.Content.AfterSwitch)...)},
-		w.configChanges(a.Content.Config, b.Content.Config),
-		{Name: "Parameters", Changes: changes("", settings, parametersOf(b.Content))},
+		{Name: "Pod template", Changes: changes("", template, original(unpinned(b.Template, b.Revision.Images, a.Revision.Images), b.Revision.Config))},
+		{Name: "Services", Changes: append(changes("services", a.Revision.Services, b.Revision.Services),
+			changes("hash of ports", a.Revision.PortHashes, b.Revision.PortHashes)...)},
+		{Name: "Checks", Changes: append(changes("hash of beforeSwitch", a.Revision.CheckHashes, b.Revision.CheckHashes),
+			changes("afterSwitch", a.Revision.AfterSwitch, b.Revision.AfterSwitch)...)},
+		w.configChanges(a.Revision.Config, b.Revision.Config),
+		{Name: "Parameters", Changes: changes("", settings, parametersOf(b.Revision))},
 	}
 }
 

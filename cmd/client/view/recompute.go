@@ -62,9 +62,9 @@ func recompute(w *World) (r Recomputed) {
 		return r
 	}
 	computed, err := digest.Of(digest.Input{
-		Cluster: cluster, Namespace: w.Release.Namespace, Name: w.Release.Name, UID: string(w.Release.UID), RevisionNumber: c.Sequence,
+		Cluster: cluster, Namespace: w.Release.Namespace, Name: w.Release.Name, UID: string(w.Release.UID), RevisionNumber: c.RevisionNumber,
 		Template: d.Spec.Template, Services: services, Config: c.Config, Spec: spec, Policies: covered,
-		Adopted: w.status().AdoptedContent(),
+		Adopted: w.status().AdoptedRevision(),
 	})
 	if err != nil {
 		because(err.Error())

@@ -55,9 +55,9 @@ type Color struct {
 	Color  v1alpha1.Color `json:"color"`
 	Role   string         `json:"role"`
 	Digest string         `json:"digest,omitempty"`
-	// Sequence is the revision number.
-	Sequence int64    `json:"sequence,omitempty"`
-	Authors  []string `json:"authors,omitempty"`
+	// RevisionNumber is the revision number.
+	RevisionNumber int64    `json:"revisionNumber,omitempty"`
+	Authors        []string `json:"authors,omitempty"`
 	// Ready and Replicas count Pods. They are nil if the plugin cannot read the Deployment.
 	Ready    *int32 `json:"ready,omitempty"`
 	Replicas *int32 `json:"replicas,omitempty"`
@@ -173,7 +173,7 @@ func (w *World) colors() (all []Color) {
 		if a.CompletionTime == nil {
 			about += ", under observation"
 		}
-		all = append(all, w.color(RoleActive, a.Color, a.Digest, a.Sequence, a.Authors, about))
+		all = append(all, w.color(RoleActive, a.Color, a.Digest, a.RevisionNumber, a.Authors, about))
 	}
 	if f := st.Previous; f != nil {
 		about := "available for a rollback during the observation"
@@ -183,7 +183,7 @@ func (w *World) colors() (all []Color) {
 		if f.Unhealthy != "" {
 			about += ", but not healthy"
 		}
-		all = append(all, w.color(RolePrevious, f.Color, f.Digest, f.Sequence, f.Authors, about))
+		all = append(all, w.color(RolePrevious, f.Color, f.Digest, f.RevisionNumber, f.Authors, about))
 	}
 	if c := st.Candidate; c != nil {
 		about := "since " + clock(c.StartTime.Time)
@@ -193,7 +193,7 @@ func (w *World) colors() (all []Color) {
 		} else if queued {
 			about += ", starts when " + string(c.Color) + " is no longer needed for a rollback"
 		}
-		candidate := w.color(RoleCandidate, c.Color, c.Digest, c.Sequence, c.Authors, about)
+		candidate := w.color(RoleCandidate, c.Color, c.Digest, c.RevisionNumber, c.Authors, about)
 		if d := w.Deployments[c.Color]; d != nil { // the color can still have Pods of an earlier candidate
 			candidate.Ready = new(max(0, d.Status.ReadyReplicas-(d.Status.Replicas-d.Status.UpdatedReplicas)))
 		}
@@ -208,8 +208,8 @@ func (w *World) colors() (all []Color) {
 	return all
 }
 
-func (w *World) color(role string, c v1alpha1.Color, digest string, sequence int64, authors []string, about string) Color {
-	out := Color{Color: c, Role: role, Digest: digest, Sequence: sequence, Authors: authors, About: about}
+func (w *World) color(role string, c v1alpha1.Color, digest string, revisionNumber int64, authors []string, about string) Color {
+	out := Color{Color: c, Role: role, Digest: digest, RevisionNumber: revisionNumber, Authors: authors, About: about}
 	if d := w.Deployments[c]; d != nil {
 		replicas := int32(1)
 		if d.Spec.Replicas != nil {
@@ -391,8 +391,8 @@ func (p *page) colors(colors []Color) {
 	p.table(rows)
 	for _, c := range colors {
 		about := []string{}
-		if c.Sequence > 0 {
-			about = append(about, fmt.Sprintf("revision %d", c.Sequence))
+		if c.RevisionNumber > 0 {
+			about = append(about, fmt.Sprintf("revision %d", c.RevisionNumber))
 		}
 		if len(c.Authors) > 0 {
 			about = append(about, "by "+strings.Join(c.Authors, ", "))

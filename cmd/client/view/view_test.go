@@ -121,7 +121,7 @@ func TestConfig(t *testing.T) {
 	w := &World{ConfigMaps: map[string]*corev1.ConfigMap{"shop-log-1": holds("info"), "shop-log-2": binary}}
 	w.Release.Spec.Config = &v1alpha1.ConfigSpec{Live: []v1alpha1.ConfigRef{{Kind: v1alpha1.Secret, Name: "live"}}}
 	w.Release.Spec.Template.Spec.Containers = []corev1.Container{{EnvFrom: []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "live"}}}}}}
-	w.Release.Status.Active = &v1alpha1.ActiveStatus{Content: v1alpha1.Content{Config: []v1alpha1.ConfigCopy{
+	w.Release.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Config: []v1alpha1.ConfigCopy{
 		{Kind: v1alpha1.ConfigMap, Name: "log", Copy: "shop-log-1", Hash: hash(holds("info"))},
 		{Kind: v1alpha1.Secret, Name: "key", Copy: "shop-key-1", Hash: "hmac-sha256:1"},
 		{Kind: v1alpha1.Secret, Name: "gone", Copy: "shop-gone-1", Hash: "hmac-sha256:3"},
@@ -220,7 +220,7 @@ func TestDiff(t *testing.T) {
 	w.Release.Spec.Checks = &v1alpha1.Checks{
 		BeforeSwitch: []v1alpha1.Check{{Name: "smoke", PeriodSeconds: 7}, {Name: "steady", PeriodSeconds: 1}}, AfterSwitch: []v1alpha1.Check{{Name: "live", PeriodSeconds: 9}},
 	}
-	w.Release.Status.Active = &v1alpha1.ActiveStatus{Content: v1alpha1.Content{
+	w.Release.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{
 		Color: v1alpha1.Blue, Digest: "sha256:1", AfterSwitch: []v1alpha1.Check{{Name: "live", PeriodSeconds: 5}},
 		CheckHashes: digest.Checks([]v1alpha1.Check{{Name: "smoke"}, {Name: "steady", PeriodSeconds: 1}, {Name: "e2e"}}),
 	}}
@@ -255,7 +255,7 @@ func TestDiffShowsAllSettings(t *testing.T) {
 		return all
 	}
 	spec, shown := names(reflect.TypeFor[v1alpha1.ReleaseSpec]()), names(reflect.TypeFor[parameters]())
-	for name := range names(reflect.TypeFor[v1alpha1.Content]()) {
+	for name := range names(reflect.TypeFor[v1alpha1.Revision]()) {
 		if spec[name] && !shown[name] && name != "services" && name != "config" {
 			t.Errorf("the diff does not show spec.%s", name)
 		}
@@ -341,9 +341,9 @@ func TestExplainOffersBreakGlass(t *testing.T) {
 func TestQueuedCandidate(t *testing.T) {
 	w := &World{Deployments: map[v1alpha1.Color]*appsv1.Deployment{v1alpha1.Green: {}}}
 	st := &w.Release.Status
-	st.Active = &v1alpha1.ActiveStatus{Content: v1alpha1.Content{Color: v1alpha1.Blue, Digest: "sha256:2", ObservationSeconds: 600}}
+	st.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Color: v1alpha1.Blue, Digest: "sha256:2", ObservationSeconds: 600}}
 	w.Now, st.Active.ObservedSeconds = time.Date(2026, 1, 2, 12, 2, 0, 0, time.UTC), 120
-	st.Previous = &v1alpha1.PreviousStatus{Content: v1alpha1.Content{Color: v1alpha1.Green}}
+	st.Previous = &v1alpha1.PreviousStatus{Revision: v1alpha1.Revision{Color: v1alpha1.Green}}
 	st.Candidate = &v1alpha1.CandidateStatus{Color: v1alpha1.Green}
 	w.Release.Annotations = map[string]string{v1alpha1.RollbackAnnotation: st.Active.RollbackRequest()}
 	text := StatusOf(w).Text(Style{})
@@ -358,7 +358,7 @@ func TestDiffHidesNothing(t *testing.T) {
 		w.Release.Spec.Services = []v1alpha1.ServiceRef{{Name: "public"}}
 		w.Release.Spec.AdditionalApprovalRules = []v1alpha1.ApprovalRule{{Name: "legal", RequiredApprovals: 1}, {Name: "steady"}}
 		w.Release.Spec.Template.Annotations = map[string]string{"real": "a\nb", "false": `a\nb`}
-		w.Release.Status.Active = &v1alpha1.ActiveStatus{Content: v1alpha1.Content{
+		w.Release.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{
 			RuleHashes: digest.Rules([]v1alpha1.ApprovalRule{{Name: "product"}, {Name: "legal", RequiredApprovals: 2}, {Name: "steady"}}),
 		}}
 		w.Release.Status.Candidate = &v1alpha1.CandidateStatus{}
@@ -376,7 +376,7 @@ func TestDiffHidesNothing(t *testing.T) {
 func TestHealthHasAnAge(t *testing.T) {
 	w := &World{Now: time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)}
 	st := &w.Release.Status
-	st.Active = &v1alpha1.ActiveStatus{Content: v1alpha1.Content{ObservationSeconds: 600}, ObservedSeconds: 150, ObservedTime: &metav1.MicroTime{Time: w.Now.Add(-40 * time.Second)}}
+	st.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{ObservationSeconds: 600}, ObservedSeconds: 150, ObservedTime: &metav1.MicroTime{Time: w.Now.Add(-40 * time.Second)}}
 	st.Previous = &v1alpha1.PreviousStatus{Unhealthy: "check smoke fails"}
 	st.Checks = []v1alpha1.CheckStatus{{Name: "errors", State: v1alpha1.CheckPassed, Time: metav1.NewTime(w.Now.Add(-3 * time.Minute))}}
 	contains(t, StatusOf(w).Text(Style{}), "observed 150 of 600 seconds, as of 40s ago", "3m ago", "is not healthy: check smoke fails")
@@ -387,7 +387,7 @@ func TestHealthHasAnAge(t *testing.T) {
 func TestUndoIsShown(t *testing.T) {
 	w := &World{Now: time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)}
 	st := &w.Release.Status
-	st.Active, st.Candidate = &v1alpha1.ActiveStatus{Content: v1alpha1.Content{Digest: "sha256:2"}}, &v1alpha1.CandidateStatus{}
+	st.Active, st.Candidate = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Digest: "sha256:2"}}, &v1alpha1.CandidateStatus{}
 	st.RolledBack = &v1alpha1.RolledBackStatus{UndoDeadline: &metav1.Time{Time: w.Now.Add(time.Hour)}}
 	contains(t, StatusOf(w).Text(Style{}), "Until 2026-01-02 13:00:00 UTC, a person can undo", "kubectl countersign undo")
 	if w.Now = w.Now.Add(time.Hour); strings.Contains(StatusOf(w).Text(Style{}), "undo") {
@@ -405,7 +405,7 @@ func TestDiffShowsPortsOfTheSpec(t *testing.T) {
 	live := []corev1.ServicePort{{Port: 80, Protocol: corev1.ProtocolTCP, TargetPort: intstr.FromInt32(8080)}}
 	w := &World{Services: map[string]*corev1.Service{"shop": {Spec: corev1.ServiceSpec{Ports: live}}}}
 	w.Release.Status.Candidate = &v1alpha1.CandidateStatus{}
-	w.Release.Status.Active = &v1alpha1.ActiveStatus{Content: v1alpha1.Content{
+	w.Release.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{
 		Services: []v1alpha1.ServiceRef{{Name: "shop"}}, PortHashes: map[string]string{"shop": digest.Ports(live)},
 	}}
 	was := w.Release.DeepCopy()

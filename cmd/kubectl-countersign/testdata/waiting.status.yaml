@@ -10,7 +10,7 @@ colors:
   ready: 1
   replicas: 1
   role: active
-  sequence: 1
+  revisionNumber: 1
   services:
   - shop
 - about: since 2026-11-28 22:58:33 UTC
@@ -21,7 +21,7 @@ colors:
   ready: 1
   replicas: 1
   role: candidate
-  sequence: 2
+  revisionNumber: 2
   services:
   - shop-preview
 name: shop

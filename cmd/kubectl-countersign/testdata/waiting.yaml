@@ -92,8 +92,8 @@ status:
     progressDeadlineSeconds: 600
     readinessGraceSeconds: 15
     readyPeak: 1
-    revision: 0c8dae77758df5bedc319930b82216b1
-    sequence: 1
+    revisionHash: 0c8dae77758df5bedc319930b82216b1
+    revisionNumber: 1
     services:
     - name: shop
     startTime: "2026-11-28T22:58:31Z"
@@ -112,11 +112,11 @@ status:
     observedGeneration: 2
     policies: '[{"name":"shop","rules":[{"name":"qa","requiredApprovals":1,"groups":["qa"],"canVeto":false},{"name":"security","requiredApprovals":1,"groups":["security"],"canVeto":true}],"minDistinctApprovers":0,"validFor":"86400000000000"}]'
     readyTime: "2026-11-28T22:58:34Z"
-    revision: f8e568f89d65c0a2cd571f3fb5809a2d
-    sequence: 2
+    revisionHash: f8e568f89d65c0a2cd571f3fb5809a2d
+    revisionNumber: 2
     startTime: "2026-11-28T22:58:33Z"
     size: Full
-    specRevision: 80c52e0263fad6a3cdc51ade57a3b867
+    specHash: 80c52e0263fad6a3cdc51ade57a3b867
     templateHash: sha256:98a4599b964c1c6ebc293ef1895e110b87dc9731e8f1322302c9178c0df87d48
     testTime: "2026-11-28T22:58:34Z"
     testedReplicas: 1
@@ -184,13 +184,13 @@ status:
   - digest: sha256:10f5a9cea56ebe651b06d751fe94c56034c36f64329b900dac4b4f2560b6a3b4
     epoch: 1
     hash: sha256:895989432f0e86d335f929a653704147df877e1e4b51884cd5ee1fbba44194dc
-    revision: shop-895989432f0e86d3
+    controllerRevisionName: shop-895989432f0e86d3
     startTime: "2026-11-28T22:58:31Z"
   observedGeneration: 2
   phase: AwaitingApproval
   replicas: 1
   selector: countersign.dev/release=shop,countersign.dev/color=blue
-  sequence: 2
+  revisionNumber: 2
   switch:
     approvers:
     - alice@example.com
@@ -208,8 +208,8 @@ status:
       scaleDownDelaySeconds: 3600
       observationSeconds: 1
       readinessGraceSeconds: 15
-      revision: 0c8dae77758df5bedc319930b82216b1
-      sequence: 1
+      revisionHash: 0c8dae77758df5bedc319930b82216b1
+      revisionNumber: 1
       services:
       - name: shop
       templateHash: sha256:ebb674a52d0785f754d8ca350858049932e563bfffec8e9587a3b37a86fa3080

@@ -16,7 +16,7 @@ data:
         local candidate = obj.status.candidate
         local name = candidate.digest or ""
         if name == "" then
-          name = tostring(candidate.sequence)
+          name = tostring(candidate.revisionNumber)
         end
 
         obj.metadata.annotations = obj.metadata.annotations or {}
@@ -59,7 +59,7 @@ data:
         local candidate = obj.status.candidate
         local name = candidate.digest or ""
         if name == "" then
-          name = tostring(candidate.sequence)
+          name = tostring(candidate.revisionNumber)
         end
 
         obj.metadata.annotations = obj.metadata.annotations or {}

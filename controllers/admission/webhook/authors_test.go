@@ -23,7 +23,7 @@ func promoted(t testing.TB, changes ...func(*v1alpha1.Release)) *v1alpha1.Releas
 	t.Helper()
 	rel := stored(t, func(rel *v1alpha1.Release) {
 		rel.Status.Candidate = nil
-		rel.Status.Active = &v1alpha1.ActiveStatus{Content: v1alpha1.Content{SpecRevision: revision(t, rel.Spec)}}
+		rel.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{SpecHash: revision(t, rel.Spec)}}
 	})
 	for _, change := range changes {
 		change(rel)
@@ -52,7 +52,7 @@ func TestAuthorsAreRecorded(t *testing.T) {
 		"Promoted":  {reason: "after a promotion, the list starts with the next change", by: eve, was: promoted(t), change: image("shop:2"), check: written("eve@corp")},
 		"PromotedUnseen": {reason: "the list does not start again before the operator has seen the spec", by: eve, was: promoted(t, func(rel *v1alpha1.Release) { rel.Generation++ }), change: image("shop:2"),
 			check: written(dev, "eve@corp")},
-		"PromotedOther": {reason: "the list does not start again if another revision is active", by: eve, was: promoted(t, func(rel *v1alpha1.Release) { rel.Status.Active.SpecRevision = "0123456789abcdef" }), change: image("shop:2"),
+		"PromotedOther": {reason: "the list does not start again if another revision is active", by: eve, was: promoted(t, func(rel *v1alpha1.Release) { rel.Status.Active.SpecHash = "0123456789abcdef" }), change: image("shop:2"),
 			check: written(dev, "eve@corp")},
 		"NothingActive": {reason: "the list does not start again if no revision is active", by: eve, was: promoted(t, func(rel *v1alpha1.Release) { rel.Status.Active = nil }), change: image("shop:2"), check: written(dev, "eve@corp")},
 		"CandidateWaits": {reason: "the list does not start again while there is a candidate", by: eve, was: promoted(t, func(rel *v1alpha1.Release) { rel.Status.Candidate = &v1alpha1.CandidateStatus{} }), change: image("shop:2"),
@@ -131,7 +131,7 @@ func TestTooManyAuthors(t *testing.T) {
 		"Restores": {reason: "sec/162: everybody can return to the active spec", by: person("eve@corp"), was: stored(t, wroteBy(t, names...), func(rel *v1alpha1.Release) {
 			next := rel.DeepCopy()
 			image("shop:2")(next)
-			rel.Status.Active = &v1alpha1.ActiveStatus{Content: v1alpha1.Content{SpecRevision: revision(t, next.Spec)}}
+			rel.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{SpecHash: revision(t, next.Spec)}}
 		}), change: image("shop:2"), check: written(append(slices.Clone(names), "eve@corp")...)},
 		"OneOf":    {reason: "users in the list can make further changes", by: person(names[7]), was: was, change: image("shop:2"), check: written(names...)},
 		"LastRoom": {reason: "the last place in the list can be used", by: person("a@corp"), was: stored(t, wroteBy(t, names[1:]...)), change: image("shop:2"), check: written(append([]string{"a@corp"}, names[1:]...)...)},

@@ -21,8 +21,8 @@ var served = "sha256:" + strings.Repeat("5", 64)
 // canRollBack returns a Release that can roll back.
 func canRollBack(t *testing.T, changes ...func(*v1alpha1.Release)) *v1alpha1.Release {
 	rel := stored(t)
-	rel.Status.Active = &v1alpha1.ActiveStatus{Content: v1alpha1.Content{Digest: served, Revision: "r"}}
-	rel.Status.Previous = &v1alpha1.PreviousStatus{Content: v1alpha1.Content{Digest: "sha256:" + strings.Repeat("4", 64)}}
+	rel.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Digest: served, RevisionHash: "r"}}
+	rel.Status.Previous = &v1alpha1.PreviousStatus{Revision: v1alpha1.Revision{Digest: "sha256:" + strings.Repeat("4", 64)}}
 	for _, change := range changes {
 		change(rel)
 	}
@@ -123,7 +123,7 @@ func TestAbortAndRetryRequests(t *testing.T) {
 		return canRollBack(t, func(rel *v1alpha1.Release) { change(rel.Status.Candidate) })
 	}
 	unnamed := func(t *testing.T) *v1alpha1.Release {
-		return with(t, func(c *v1alpha1.CandidateStatus) { c.Digest, c.Sequence = "", 7 })
+		return with(t, func(c *v1alpha1.CandidateStatus) { c.Digest, c.RevisionNumber = "", 7 })
 	}
 	halted := func(t *testing.T, reason string) *v1alpha1.Release {
 		return with(t, func(c *v1alpha1.CandidateStatus) {
@@ -161,8 +161,8 @@ func TestUndoRequest(t *testing.T) {
 		rel := withHistory(t, false)
 		notes(v1alpha1.RollbackAnnotation, candidate, rollbackBy, "erin@corp")(rel)
 		st := &rel.Status
-		st.Active.Replaced, st.Candidate.Revision, st.Candidate.Halted = "", "r2", &v1alpha1.HaltedStatus{Reason: v1alpha1.ReasonRolledBack}
-		st.RolledBack = &v1alpha1.RolledBackStatus{Content: v1alpha1.Content{Digest: candidate, Revision: "r2"}, UndoDeadline: &metav1.Time{Time: noon().Add(time.Second)}}
+		st.Active.Replaced, st.Candidate.RevisionHash, st.Candidate.Halted = "", "r2", &v1alpha1.HaltedStatus{Reason: v1alpha1.ReasonRolledBack}
+		st.RolledBack = &v1alpha1.RolledBackStatus{Revision: v1alpha1.Revision{Digest: candidate, RevisionHash: "r2"}, UndoDeadline: &metav1.Time{Time: noon().Add(time.Second)}}
 		change(st)
 		return rel
 	}
@@ -181,7 +181,7 @@ func TestUndoRequest(t *testing.T) {
 		"without a rollback":  refused("no rollback since the last promotion", func(st *v1alpha1.ReleaseStatus) { st.RolledBack = nil }),
 		"a second time":       refused("Only the first rollback", func(st *v1alpha1.ReleaseStatus) { st.RolledBack.UndoDeadline = nil }),
 		"too late":            refused("ended at 2026-11-24T12:00:00Z", func(st *v1alpha1.ReleaseStatus) { st.RolledBack.UndoDeadline.Time = noon() }),
-		"after a change":      refused("First apply the revision", func(st *v1alpha1.ReleaseStatus) { st.Candidate.Revision = "r3" }),
+		"after a change":      refused("First apply the revision", func(st *v1alpha1.ReleaseStatus) { st.Candidate.RevisionHash = "r3" }),
 		"without a candidate": refused("First apply the revision", func(st *v1alpha1.ReleaseStatus) { st.Candidate = nil }),
 		"a retry instead":     {reason: "the refusal names the undo", was: open, change: notes(v1alpha1.RetryAnnotation, candidate), refused: "Request", says: []string{command}},
 		"a rollback instead": {reason: "a rollback frees no older revision", was: open, change: notes(v1alpha1.RollbackAnnotation, served+"/"+earlier),

@@ -53,14 +53,14 @@ func TestEligibility(t *testing.T) {
 		"AddedRule": {reason: "a rule that the Release adds is enough to vote", by: person("zoe@corp"), was: stored(t, func(rel *v1alpha1.Release) {
 			rel.Spec.AdditionalApprovalRules = []v1alpha1.ApprovalRule{{Name: "po", RequiredApprovals: 1, Users: []string{"zoe@corp"}}}
 			wroteBy(t, dev)(rel)
-			rel.Status.Candidate.SpecRevision = revision(t, rel.Spec)
+			rel.Status.Candidate.SpecHash = revision(t, rel.Spec)
 		}), change: cast, check: counts("x=zoe@corp approve")},
 		"NoPolicy":        {reason: "sec/62: without a policy no vote counts", policies: []client.Object{}, change: cast, refused: "NoPolicy", says: []string{"namespace shop", "kubectl get approvalpolicies"}},
 		"PolicyElsewhere": {reason: "a policy for another namespace does not apply", policies: []client.Object{elsewhere}, change: rejects, refused: "NoPolicy"},
 		"AuthorsUnknown": {reason: "while the authors are unknown, nobody can approve", was: noReceipt, change: cast, refused: "AuthorsUnknown",
 			says: []string{"it is unknown who changed this release", "Apply the active revision, then apply the change again.", "the receipt of the authors is not valid"}},
 		"AuthorsOfOtherContent": {reason: "the receipt of the authors is for another spec", was: stored(t, image("shop:2"), func(rel *v1alpha1.Release) {
-			rel.Status.Candidate.SpecRevision = revision(t, rel.Spec)
+			rel.Status.Candidate.SpecHash = revision(t, rel.Spec)
 		}), change: cast, refused: "AuthorsUnknown", says: []string{"for another spec"}},
 		"UnknownVeto": {reason: "a veto is accepted, and counts as soon as the authors are known", by: person(carol), was: noReceipt, change: rejects, warns: "does not count now", check: counts("x=" + carol + " reject")},
 	})

@@ -86,7 +86,7 @@ func stored(t testing.TB, changes ...func(*v1alpha1.Release)) *v1alpha1.Release 
 	rel := manifest()
 	rel.UID, rel.Generation = "u1", 3
 	rel.Status = v1alpha1.ReleaseStatus{ObservedGeneration: 3, Candidate: &v1alpha1.CandidateStatus{
-		Digest: candidate, SpecRevision: revision(t, rel.Spec), ObservedGeneration: 3, Authors: []string{dev},
+		Digest: candidate, SpecHash: revision(t, rel.Spec), ObservedGeneration: 3, Authors: []string{dev},
 	}}
 	wroteBy(t, dev)(rel)
 	for _, change := range changes {

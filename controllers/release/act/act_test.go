@@ -288,7 +288,7 @@ func TestNarrowSelector(t *testing.T) {
 	c := newCluster(t, svc)
 	read := get[corev1.Service](c, "api")
 	seen := world.Seen{Service: "api", Selector: read.Spec.Selector, ResourceVersion: read.ResourceVersion}
-	if err := c.carry(release(), effect.NarrowSelector{Seen: seen, Color: v1alpha1.Blue, Revision: "r1", Epoch: 5}); err != nil {
+	if err := c.carry(release(), effect.NarrowSelector{Seen: seen, Color: v1alpha1.Blue, RevisionHash: "r1", Epoch: 5}); err != nil {
 		t.Fatal(err)
 	}
 	if got := get[corev1.Service](c, "api").Annotations[v1alpha1.EpochAnnotation]; got != "5" {
@@ -402,7 +402,7 @@ func TestFence(t *testing.T) {
 
 func TestApplyingADeployment(t *testing.T) {
 	c := newCluster(t)
-	c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3, MinReadySeconds: 5, ProgressDeadlineSeconds: 600})
+	c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3, MinReadySeconds: 5, ProgressDeadlineSeconds: 600})
 	d := get[appsv1.Deployment](c, "shop-blue")
 	if len(d.OwnerReferences) > 0 {
 		t.Errorf("I17: it goes with the Release: %v", d.OwnerReferences)
@@ -424,7 +424,7 @@ func TestApplyingADeployment(t *testing.T) {
 	if err := c.Update(t.Context(), d); err != nil {
 		t.Fatal(err)
 	}
-	again := effect.ApplyDeployment{Color: v1alpha1.Blue, Generation: 4, Revision: "r2", Replicas: 2}
+	again := effect.ApplyDeployment{Color: v1alpha1.Blue, Generation: 4, RevisionHash: "r2", Replicas: 2}
 	c.must(rel, again)
 	next := get[appsv1.Deployment](c, "shop-blue")
 	if next.Spec.Template.Spec.Containers[0].Image != "v2" || next.Spec.Template.Labels[v1alpha1.RevisionLabel] != "r2" || *next.Spec.Replicas != 2 {
@@ -447,7 +447,7 @@ func TestApplyingADeployment(t *testing.T) {
 // fake client does not.
 func standing(c *cluster, generation int64) *appsv1.Deployment {
 	c.Helper()
-	c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3})
+	c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3})
 	d := get[appsv1.Deployment](c, "shop-blue")
 	d.Generation = generation
 	if err := c.Update(c.Context(), d); err != nil {

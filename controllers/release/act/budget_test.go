@@ -64,7 +64,7 @@ func TestDeleteBudget(t *testing.T) {
 // I17: An orphaned Deployment keeps its PodDisruptionBudget, and owns it.
 func TestOrphanBudget(t *testing.T) {
 	c := newCluster(t)
-	c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3},
+	c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3},
 		effect.ApplyBudget{Color: v1alpha1.Blue, MaxUnavailable: intstr.FromInt32(1)})
 	b := get[policyv1.PodDisruptionBudget](c, "shop-blue")
 	surrender := effect.OrphanBudget{Color: v1alpha1.Blue, ResourceVersion: b.ResourceVersion}

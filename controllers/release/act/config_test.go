@@ -112,7 +112,7 @@ func TestPodsUseCopies(t *testing.T) {
 	c := configCluster(t)
 	rel := release()
 	rel.Spec.Template.Spec.Volumes = []corev1.Volume{{Name: "v", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "password"}}}}
-	c.must(rel, effect.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r", Replicas: 1, Config: []v1alpha1.ConfigCopy{wanted(t, password("y"))}})
+	c.must(rel, effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r", Replicas: 1, Config: []v1alpha1.ConfigCopy{wanted(t, password("y"))}})
 	if got := get[appsv1.Deployment](c, "shop-blue").Spec.Template.Spec.Volumes[0].Secret.SecretName; got != "copy-of-password" {
 		t.Errorf("the Pods use %s", got)
 	}
@@ -199,7 +199,7 @@ func TestMarkAndDeleteConfig(t *testing.T) {
 func TestOrphanConfig(t *testing.T) {
 	copied := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "copy", Labels: map[string]string{v1alpha1.ReleaseLabel: "shop"}}}
 	c := newCluster(t, copied)
-	c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3})
+	c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3})
 	leave := effect.OrphanConfig{
 		ConfigRef: v1alpha1.ConfigRef{Kind: v1alpha1.ConfigMap, Name: "copy"}, ResourceVersion: get[corev1.ConfigMap](c, "copy").ResourceVersion,
 		Colors: []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green},

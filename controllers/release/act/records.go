@@ -29,10 +29,10 @@ func (a *Actor) createRecord(ctx context.Context, rel *v1alpha1.Release, k effec
 	record := &appsv1.ControllerRevision{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: rel.Namespace, Name: k.Name, Labels: map[string]string{v1alpha1.ReleaseLabel: rel.Name},
-			Annotations:     map[string]string{v1alpha1.DigestAnnotation: k.Content.Digest},
+			Annotations:     map[string]string{v1alpha1.DigestAnnotation: k.Revision.Digest},
 			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(rel, v1alpha1.GroupVersion.WithKind("Release"))},
 		},
-		Data: runtime.RawExtension{Raw: data}, Revision: k.Content.Sequence,
+		Data: runtime.RawExtension{Raw: data}, Revision: k.Revision.RevisionNumber,
 	}
 	if err := a.Client.Create(ctx, record); err != nil && !apierrors.IsAlreadyExists(err) {
 		return fmt.Errorf("create ControllerRevision %s/%s: %w", rel.Namespace, k.Name, err)

@@ -113,7 +113,7 @@ func orNull(values map[string]string) map[string]any {
 
 func (a *Actor) narrowSelector(ctx context.Context, rel *v1alpha1.Release, n effect.NarrowSelector) error {
 	selector := selectorOf(rel.Name, string(n.Color))
-	selector[v1alpha1.RevisionLabel] = n.Revision
+	selector[v1alpha1.RevisionLabel] = n.RevisionHash
 	c := change{selector: selector}
 	if n.Epoch > 0 {
 		c.annotations = epoch(n.Epoch)

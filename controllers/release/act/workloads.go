@@ -47,7 +47,7 @@ func deployment(rel *v1alpha1.Release, m effect.ApplyDeployment) *appsv1.Deploym
 	configcopy.Rewrite(template, m.Config)
 	speccheck.UsePinned(template, m.Images)
 	maps.Copy(template.Labels, labels)
-	template.Labels[v1alpha1.RevisionLabel], template.Labels[v1alpha1.RoutableLabel] = m.Revision, "true"
+	template.Labels[v1alpha1.RevisionLabel], template.Labels[v1alpha1.RoutableLabel] = m.RevisionHash, "true"
 	if m.Restarts > 0 {
 		annotate(template, v1alpha1.RestartsAnnotation, m.Restarts)
 	}
@@ -98,16 +98,16 @@ func (a *Actor) applyDeployment(ctx context.Context, rel *v1alpha1.Release, m ef
 		if err := a.Client.Create(ctx, want); err != nil {
 			return fmt.Errorf("create Deployment %s/%s: %w", want.Namespace, want.Name, err)
 		}
-		return a.wrote(m.Color, m.Sequence, sent, &want.Spec.Template)
+		return a.wrote(m.Color, m.RevisionNumber, sent, &want.Spec.Template)
 	}
-	return a.respec(ctx, rel, m.Color, m.Generation, m.Sequence, func(spec *appsv1.DeploymentSpec) {
+	return a.respec(ctx, rel, m.Color, m.Generation, m.RevisionNumber, func(spec *appsv1.DeploymentSpec) {
 		want.Spec.Selector = spec.Selector
 		*spec = want.Spec
 	})
 }
 
 // wrote records what admission made of a template.
-func (a *Actor) wrote(c v1alpha1.Color, sequence int64, sent, stored *corev1.PodTemplateSpec) error {
+func (a *Actor) wrote(c v1alpha1.Color, revisionNumber int64, sent, stored *corev1.PodTemplateSpec) error {
 	before, err := digest.TemplateHash(*sent)
 	if err != nil {
 		return err
@@ -120,7 +120,7 @@ func (a *Actor) wrote(c v1alpha1.Color, sequence int64, sent, stored *corev1.Pod
 		a.Written = map[v1alpha1.Color]world.Written{}
 	}
 	a.Written[c] = world.Written{
-		Sent: before, Stored: after, LostDigest: speccheck.LostDigest(sent.Spec, stored.Spec), Sequence: sequence, Time: a.Now(),
+		Sent: before, Stored: after, LostDigest: speccheck.LostDigest(sent.Spec, stored.Spec), RevisionNumber: revisionNumber, Time: a.Now(),
 	}
 	return nil
 }
@@ -158,7 +158,7 @@ func (a *Actor) restart(ctx context.Context, rel *v1alpha1.Release, r effect.Res
 // changed since the decision.
 //
 //guard:i9
-func (a *Actor) respec(ctx context.Context, rel *v1alpha1.Release, c v1alpha1.Color, generation, sequence int64, change func(*appsv1.DeploymentSpec)) error {
+func (a *Actor) respec(ctx context.Context, rel *v1alpha1.Release, c v1alpha1.Color, generation, revisionNumber int64, change func(*appsv1.DeploymentSpec)) error {
 	d := workload(rel, c)
 	if err := a.Client.Get(ctx, client.ObjectKeyFromObject(d), d); err != nil {
 		return fmt.Errorf("get Deployment %s/%s: %w", d.Namespace, d.Name, err)
@@ -171,7 +171,7 @@ func (a *Actor) respec(ctx context.Context, rel *v1alpha1.Release, c v1alpha1.Co
 	if err := a.patch(ctx, d, unchangedSpec(rel, generation).Set(sent, "spec")); err != nil {
 		return err
 	}
-	return a.wrote(c, sequence, &sent.Template, &d.Spec.Template)
+	return a.wrote(c, revisionNumber, &sent.Template, &d.Spec.Template)
 }
 
 // unchangedSpec returns a patch that fails if the Deployment no longer belongs to the Release, or if

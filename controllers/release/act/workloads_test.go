@@ -59,7 +59,7 @@ func TestCreateService(t *testing.T) {
 func TestOrphan(t *testing.T) {
 	c := newCluster(t, service("shop"))
 	c.must(release(),
-		effect.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3},
+		effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3},
 		effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Blue, Services: writes("shop")},
 		effect.OrphanService{Seen: world.Seen{Service: "shop", UID: "u", Selector: ours("blue"), At: 4}}, effect.OrphanDeployment{Color: v1alpha1.Blue})
 	svc, d := get[corev1.Service](c, "shop"), get[appsv1.Deployment](c, "shop-blue")
@@ -87,7 +87,7 @@ func TestRestart(t *testing.T) {
 	if err := c.carry(release(), effect.Restart{Color: v1alpha1.Blue, Generation: 3, Number: 8}); !apierrors.IsConflict(err) {
 		t.Errorf("of another generation: %v", err)
 	}
-	c.must(release(), effect.DeleteDeployment{Color: v1alpha1.Blue, ResourceVersion: get[appsv1.Deployment](c, "shop-blue").ResourceVersion}, effect.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3, Restarts: 7})
+	c.must(release(), effect.DeleteDeployment{Color: v1alpha1.Blue, ResourceVersion: get[appsv1.Deployment](c, "shop-blue").ResourceVersion}, effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3, Restarts: 7})
 	if n := get[appsv1.Deployment](c, "shop-blue").Spec.Template.Annotations[v1alpha1.RestartsAnnotation]; n != "7" {
 		t.Errorf("made again, the number is %q, want 7", n)
 	}
@@ -99,7 +99,7 @@ func TestTemplatesAreUnpredictable(t *testing.T) {
 		seen := map[string]bool{}
 		for range 2 {
 			c := newCluster(t)
-			c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3, Template: &release().Spec.Template})
+			c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3, Template: &release().Spec.Template})
 			seen[get[appsv1.Deployment](c, "shop-blue").Spec.Template.Annotations[v1alpha1.WrittenAnnotation]] = true
 		}
 		if len(seen) != 2 || seen[""] {
@@ -135,7 +135,7 @@ func TestRestartWithAnOutdatedCache(t *testing.T) {
 
 func TestRemove(t *testing.T) {
 	c := newCluster(t, service("shop-preview"))
-	c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Green, Revision: "r1", Replicas: 3})
+	c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Green, RevisionHash: "r1", Replicas: 3})
 	c.must(release(),
 		effect.DeletePreview{Name: "shop-preview", ResourceVersion: get[corev1.Service](c, "shop-preview").ResourceVersion},
 		effect.DeleteDeployment{Color: v1alpha1.Green, ResourceVersion: get[appsv1.Deployment](c, "shop-green").ResourceVersion})
@@ -203,7 +203,7 @@ func TestErrors(t *testing.T) {
 		t.Run(want, func(t *testing.T) {
 			rel := release()
 			c := newCluster(t, rel, service("shop"))
-			c.must(rel, effect.ApplyDeployment{Color: v1alpha1.Blue, Revision: "r1", Replicas: 3})
+			c.must(rel, effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3})
 			c.refuse, c.writes = broken, nil
 			err := c.carry(rel, action, effect.Fence{Epoch: 9, Services: []world.Seen{seen("shop")}})
 			if !errors.Is(err, broken) || !strings.Contains(err.Error(), want) {
@@ -227,7 +227,7 @@ func TestDeploymentOfEarlierRevision(t *testing.T) {
 	c := newCluster(t)
 	template := &corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "shop:v1"}}}}
 	m := effect.ApplyDeployment{
-		Color: v1alpha1.Green, Revision: "r0", Replicas: 1, Template: template, Images: []string{"shop:v1@sha256:1"},
+		Color: v1alpha1.Green, RevisionHash: "r0", Replicas: 1, Template: template, Images: []string{"shop:v1@sha256:1"},
 		MinReadySeconds: 30, ProgressDeadlineSeconds: 30, EndOld: true,
 	}
 	c.must(release(), m)

@@ -38,8 +38,8 @@ func TestCheckTemplates(t *testing.T) {
 		t.Fatal(err)
 	}
 	two := look(t, o, rel)
-	if q := two.Release.Spec.Checks.AfterSwitch[0].Prometheus.Query; q != "two" || two.Revision != one.Revision {
-		t.Errorf("after a change, the query is %q and the revision %s, was %s", q, two.Revision, one.Revision)
+	if q := two.Release.Spec.Checks.AfterSwitch[0].Prometheus.Query; q != "two" || two.RevisionHash != one.RevisionHash {
+		t.Errorf("after a change, the query is %q and the revision %s, was %s", q, two.RevisionHash, one.RevisionHash)
 	}
 	if err := r.Delete(t.Context(), template); err != nil {
 		t.Fatal(err)

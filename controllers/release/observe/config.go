@@ -27,7 +27,7 @@ import (
 // remembers only its hash.
 func (o *Observer) config(ctx context.Context, w *world.World) error {
 	var err error
-	if w.Revision, w.Config.Wanted, w.Config.Missing, err = o.resolve(ctx, &w.Release, w.Release.Spec, w.SpecRevision, w.Config.Changes); err != nil {
+	if w.RevisionHash, w.Config.Wanted, w.Config.Missing, err = o.resolve(ctx, &w.Release, w.Release.Spec, w.SpecHash, w.Config.Changes); err != nil {
 		return err
 	}
 	_, w.Config.Live = configcopy.Split(w.Release.Spec)

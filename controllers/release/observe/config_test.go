@@ -65,8 +65,8 @@ func TestConfigIsPartOfTheRevision(t *testing.T) {
 	o := observer(r, r, &observe.Memory{}, key)
 	one := look(t, o, configured())
 	spec, err := digest.SpecHash(configured().Spec)
-	if err != nil || one.SpecRevision != spec || one.Revision == spec || len(one.Config.Missing) > 0 {
-		t.Fatalf("the revision is %s of the spec %s, %v; missing: %v", one.Revision, one.SpecRevision, err, one.Config.Missing)
+	if err != nil || one.SpecHash != spec || one.RevisionHash == spec || len(one.Config.Missing) > 0 {
+		t.Fatalf("the revision is %s of the spec %s, %v; missing: %v", one.RevisionHash, one.SpecHash, err, one.Config.Missing)
 	}
 	if w := one.Config.Wanted; len(w) != 2 || w[0].Name != "settings" || w[1].Name != "password" || w[1].Absent {
 		t.Fatalf("it wants %+v", w)
@@ -75,8 +75,8 @@ func TestConfigIsPartOfTheRevision(t *testing.T) {
 		if err := r.Update(t.Context(), change); err != nil {
 			t.Fatal(err)
 		}
-		if s := look(t, o, configured()); s.Revision == one.Revision || s.SpecRevision != one.SpecRevision {
-			t.Errorf("%s was changed, and the revision is %s", change.GetName(), s.Revision)
+		if s := look(t, o, configured()); s.RevisionHash == one.RevisionHash || s.SpecHash != one.SpecHash {
+			t.Errorf("%s was changed, and the revision is %s", change.GetName(), s.RevisionHash)
 		}
 	}
 }
@@ -136,7 +136,7 @@ func TestCopies(t *testing.T) {
 	wanted := look(t, observer(r, r, nil, key), configured()).Config.Wanted[0].Copy
 	unused := "shop-settings-" + strings.Repeat("0", 32) + ".countersign-copy"
 	rel := configured()
-	rel.Status.Previous = &v1alpha1.PreviousStatus{Content: v1alpha1.Content{Config: []v1alpha1.ConfigCopy{{Kind: v1alpha1.ConfigMap, Name: "settings", Copy: "previous", Hash: "h"}}}}
+	rel.Status.Previous = &v1alpha1.PreviousStatus{Revision: v1alpha1.Revision{Config: []v1alpha1.ConfigCopy{{Kind: v1alpha1.ConfigMap, Name: "settings", Copy: "previous", Hash: "h"}}}}
 	r = newReader(t, settings, configMap(wanted, "one", v1alpha1.ReleaseLabel, "shop"), configMap(unused, "", v1alpha1.ReleaseLabel, "shop", v1alpha1.UnusedLabel, "true"),
 		configMap("previous", "zero"), configMap("own", "", v1alpha1.ReleaseLabel, "shop"), configMap("shop-x-"+strings.Repeat("1", 32)+".countersign-copy", "", v1alpha1.ReleaseLabel, "other"))
 	s := look(t, observer(r, r, nil, key), rel)
@@ -179,7 +179,7 @@ func TestSecretsThatCannotBeRead(t *testing.T) {
 			copied := secret("copied", "p")
 			copied.Labels[v1alpha1.ReleaseLabel] = "shop"
 			rel := configured()
-			rel.Status.Active = &v1alpha1.ActiveStatus{Content: v1alpha1.Content{Config: []v1alpha1.ConfigCopy{{Kind: v1alpha1.Secret, Name: "password", Copy: "copied", Hash: "h"}}}}
+			rel.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Config: []v1alpha1.ConfigCopy{{Kind: v1alpha1.Secret, Name: "password", Copy: "copied", Hash: "h"}}}}
 			s := look(t, o(newReader(t, configMap("settings", "one"), secret("password", "p"), copied)), rel)
 			if len(s.Config.Missing) != 1 || !strings.Contains(s.Config.Missing[0], "The operator cannot read Secret password") {
 				t.Errorf("missing: %v", s.Config.Missing)
@@ -268,7 +268,7 @@ func TestChangesSinceActive(t *testing.T) {
 	}
 	settings.Annotations = map[string]string{v1alpha1.ConfigAuthorsAnnotation: text}
 	rel := configured()
-	rel.Status.Active = &v1alpha1.ActiveStatus{Content: v1alpha1.Content{Config: []v1alpha1.ConfigCopy{{Kind: v1alpha1.ConfigMap, Name: "settings", Hash: approved}}}}
+	rel.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Config: []v1alpha1.ConfigCopy{{Kind: v1alpha1.ConfigMap, Name: "settings", Hash: approved}}}}
 	r := newReader(t, settings)
 	o := observer(r, r, &observe.Memory{}, key)
 	o.Verifier = receipt.NewVerifier(signer.Public())

@@ -118,7 +118,7 @@ func neededCopies(w *world.World) map[v1alpha1.ConfigRef]bool {
 	}
 	for _, k := range st.Revisions {
 		if record := w.Record(k); record != nil {
-			contents = append(contents, record.Content.Config)
+			contents = append(contents, record.Revision.Config)
 		}
 	}
 	for _, c := range slices.Concat(contents...) {

@@ -68,7 +68,7 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 		return w, err
 	}
 	w.Problems = append(speccheck.Problems(w.Release.Spec), missing...)
-	if w.SpecRevision, err = o.Memory.hash("Release", rel, func() (string, error) { return digest.SpecHash(rel.Spec) }); err != nil {
+	if w.SpecHash, err = o.Memory.hash("Release", rel, func() (string, error) { return digest.SpecHash(rel.Spec) }); err != nil {
 		w.Problems = append(w.Problems, err.Error())
 	}
 	var policies v1alpha1.ApprovalPolicyList
@@ -79,7 +79,7 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 	w.Votes = receipt.Votes(rel, o.Cluster, o.Verifier)
 	w.BreakGlassRequests = receipt.BreakGlassRequests(rel, o.Cluster, o.Verifier)
 	w.Reviews = receipt.Reviews(rel, o.Cluster, o.Verifier)
-	w.Authors = world.Authors(receipt.KnownAuthors(rel, w.SpecRevision, o.Cluster, o.Verifier))
+	w.Authors = world.Authors(receipt.KnownAuthors(rel, w.SpecHash, o.Cluster, o.Verifier))
 	if err := o.records(ctx, &w); err != nil {
 		return w, err
 	}

@@ -214,7 +214,7 @@ func TestReleaseWithoutObjects(t *testing.T) {
 	if s.Blue.Exists || s.Green.Exists || s.Blue.Name != "shop-blue" || len(s.Services) != 1 || s.Services[0].Exists || s.Services[0].Preview.Name != "shop-preview" {
 		t.Errorf("it sees %+v", s)
 	}
-	if len(s.Policies) > 0 || s.Authors.Known || s.Authors.Why == "" || s.Revision == "" || s.Cluster != "c1" || !s.Now.Equal(noon) || len(s.Results) != 1 {
+	if len(s.Policies) > 0 || s.Authors.Known || s.Authors.Why == "" || s.RevisionHash == "" || s.Cluster != "c1" || !s.Now.Equal(noon) || len(s.Results) != 1 {
 		t.Errorf("it sees %+v", s)
 	}
 }
@@ -240,7 +240,7 @@ func TestWorkloads(t *testing.T) {
 	leaving.DeletionTimestamp, leaving.Finalizers = &now, []string{"foregroundDeletion"}
 	s := see(t, deployment("blue"), leaving, pod("b", "blue", true), pod("a", "blue", false), pod("x", "pink", true))
 	b := s.Blue
-	if !b.Exists || b.Foreign || b.Revision != "r1" || b.Restarts != 7 || b.Replicas != 3 || !b.Settled || b.Total != 4 || b.Updated != 3 || b.Available != 1 || b.ResourceVersion == "" {
+	if !b.Exists || b.Foreign || b.RevisionHash != "r1" || b.Restarts != 7 || b.Replicas != 3 || !b.Settled || b.Total != 4 || b.Updated != 3 || b.Available != 1 || b.ResourceVersion == "" {
 		t.Errorf("blue is %+v", b)
 	}
 	if b.Ready != 1 {
@@ -249,12 +249,12 @@ func TestWorkloads(t *testing.T) {
 	if ended := pod("e", "blue", false); !see(t, deployment("blue"), phased(ended, corev1.PodFailed)).Blue.Pods[0].Ended || b.Pods[0].Ended {
 		t.Errorf("a Pod that has failed has not ended, or one that runs has")
 	}
-	if len(b.Pods) != 2 || b.Pods[0].Name != "a" || b.Pods[0].Ready || !b.Pods[1].Ready || b.Pods[1].IP != "10.0.0.1" || b.Pods[1].Revision != "r1" {
+	if len(b.Pods) != 2 || b.Pods[0].Name != "a" || b.Pods[0].Ready || !b.Pods[1].Ready || b.Pods[1].IP != "10.0.0.1" || b.Pods[1].RevisionHash != "r1" {
 		t.Errorf("its Pods are %+v", b.Pods)
 	}
 	bare := pod("bare", "blue", true)
 	bare.OwnerReferences = nil
-	if got := see(t, deployment("blue"), bare).Blue.Pods[0].Revision; got != "" {
+	if got := see(t, deployment("blue"), bare).Blue.Pods[0].RevisionHash; got != "" {
 		t.Errorf("sec/187: a Pod without a ReplicaSet counts as revision %s", got)
 	}
 	if s.Green.Exists || s.Green.ResourceVersion == "" {
@@ -283,7 +283,7 @@ func TestOrphanedDeployment(t *testing.T) {
 		})
 	}
 	rel, live := release(), newReader(t, given)
-	rel.Status.Active = &v1alpha1.ActiveStatus{Content: v1alpha1.Content{Color: "green"}}
+	rel.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Color: "green"}}
 	if _, err := readWorld(t, rel, newReader(t, deployment("blue")), live); err != nil || live.read["Deployment"] != 1 {
 		t.Errorf("after a promotion, it should read the cache: %v, %v", live.read, err)
 	}
@@ -418,7 +418,7 @@ func TestLargeRecords(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			rel := release()
 			if tc.known {
-				rel.Status.Revisions = []v1alpha1.PastRevision{{Revision: "shop-1"}}
+				rel.Status.Revisions = []v1alpha1.PastRevision{{ControllerRevisionName: "shop-1"}}
 			}
 			m := meta("shop-1", v1alpha1.ReleaseLabel, rel.Name)
 			m.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(rel, v1alpha1.GroupVersion.WithKind("Release"))}
@@ -462,7 +462,7 @@ func TestRecordsWithoutData(t *testing.T) {
 				}
 				return all
 			}
-			rel.Status.Revisions = []v1alpha1.PastRevision{{Revision: "shop-0"}, {Revision: "shop-1"}, {Revision: "shop-2"}}
+			rel.Status.Revisions = []v1alpha1.PastRevision{{ControllerRevisionName: "shop-0"}, {ControllerRevisionName: "shop-1"}, {ControllerRevisionName: "shop-2"}}
 			live := newReader(t, records()...)
 			if tc.err != nil {
 				live.broken, live.err = "ControllerRevision", tc.err
@@ -541,10 +541,10 @@ func TestUnusedPreviews(t *testing.T) {
 func TestServicesBesidesTheSpec(t *testing.T) {
 	r := newReader(t)
 	rel := release()
-	content := func(name string) v1alpha1.Content {
-		return v1alpha1.Content{Services: []v1alpha1.ServiceRef{{Name: "shop"}, {Name: name}}}
+	content := func(name string) v1alpha1.Revision {
+		return v1alpha1.Revision{Services: []v1alpha1.ServiceRef{{Name: "shop"}, {Name: name}}}
 	}
-	rel.Status.Active = &v1alpha1.ActiveStatus{Content: content("admin")}
+	rel.Status.Active = &v1alpha1.ActiveStatus{Revision: content("admin")}
 	rel.Status.Switch = &v1alpha1.SwitchStatus{To: content("api")}
 	s, err := readWorld(t, rel, r, r)
 	if err != nil || len(s.Services) != 3 || s.Services[1].Name != "admin" || s.Services[2].Name != "api" {
@@ -626,7 +626,7 @@ func (i indexer) IndexField(_ context.Context, o client.Object, field string, ex
 
 func TestLargeRecordIsReadOnce(t *testing.T) {
 	rel := release()
-	rel.Status.Revisions = []v1alpha1.PastRevision{{Revision: "shop-1"}}
+	rel.Status.Revisions = []v1alpha1.PastRevision{{ControllerRevisionName: "shop-1"}}
 	record := &appsv1.ControllerRevision{ObjectMeta: meta("shop-1", v1alpha1.ReleaseLabel, rel.Name)}
 	record.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(rel, v1alpha1.GroupVersion.WithKind("Release"))}
 	record.Data.Raw = []byte(`{"padding":"` + strings.Repeat("x", 8<<10) + `"}`)
@@ -644,9 +644,9 @@ func TestHashFollowsTheSpec(t *testing.T) {
 	r, rel := newReader(t), release()
 	o := observer(r, r, &observe.Memory{}, key)
 	for name, change := range map[string]func(){"a new generation": func() { rel.Generation++ }, "another Release": func() { rel.UID += "2" }} {
-		before := look(t, o, rel).SpecRevision
+		before := look(t, o, rel).SpecHash
 		rel.Spec.ObservationSeconds++
-		if change(); look(t, o, rel).SpecRevision == before {
+		if change(); look(t, o, rel).SpecHash == before {
 			t.Errorf("%s has the same hash", name)
 		}
 	}

@@ -39,7 +39,7 @@ func (o *Observer) records(ctx context.Context, w *world.World) error {
 			continue
 		}
 		k := world.StoredRecord{Name: r.Name, UID: string(r.UID)}
-		if !slices.ContainsFunc(rel.Status.Revisions, func(known v1alpha1.PastRevision) bool { return known.Revision == r.Name }) {
+		if !slices.ContainsFunc(rel.Status.Revisions, func(known v1alpha1.PastRevision) bool { return known.ControllerRevisionName == r.Name }) {
 			w.Records = append(w.Records, k) // to be deleted
 			continue
 		}
@@ -54,7 +54,7 @@ func (o *Observer) records(ctx context.Context, w *world.World) error {
 		}
 		if world.Readable(r.Data.Raw) && json.Unmarshal(r.Data.Raw, &k.RevisionRecord) == nil {
 			// Invalid data has no hash.
-			k.Hash, _ = o.Memory.hash("ControllerRevision", r, func() (string, error) { return digest.RecordHash(k.Content, k.Template) })
+			k.Hash, _ = o.Memory.hash("ControllerRevision", r, func() (string, error) { return digest.RecordHash(k.Revision, k.Template) })
 		}
 		w.Records = append(w.Records, k)
 	}

@@ -327,7 +327,7 @@ func count(w *world.World, found []discoveryv1.EndpointSlice, counts func(discov
 	for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
 		workload := w.Workload(c)
 		for _, pod := range workload.Pods {
-			colors[pod.Name], outdated[pod.Name] = c, pod.Revision != workload.Revision
+			colors[pod.Name], outdated[pod.Name] = c, pod.RevisionHash != workload.RevisionHash
 		}
 	}
 	seen := map[string]bool{}

@@ -135,7 +135,7 @@ func (o *Observer) deployment(ctx context.Context, key client.ObjectKey, w *worl
 func fill(w *world.Workload, d *appsv1.Deployment) {
 	w.Name, w.Exists, w.ResourceVersion = d.Name, d.DeletionTimestamp == nil, d.ResourceVersion
 	w.Generation, w.Paused = d.Generation, d.Spec.Paused
-	w.Revision = d.Spec.Template.Labels[v1alpha1.RevisionLabel]
+	w.RevisionHash = d.Spec.Template.Labels[v1alpha1.RevisionLabel]
 	w.Template = d.Spec.Template
 	w.Restarts = v1alpha1.ParseNumber(d.Spec.Template.Annotations[v1alpha1.RestartsAnnotation])
 	if d.Spec.Replicas != nil {
@@ -167,7 +167,7 @@ func podsOf(pods []corev1.Pod, color v1alpha1.Color) []world.Pod {
 			continue
 		}
 		pod := world.Pod{
-			Name: p.Name, UID: string(p.UID), IP: p.Status.PodIP, Revision: p.Labels[v1alpha1.RevisionLabel],
+			Name: p.Name, UID: string(p.UID), IP: p.Status.PodIP, RevisionHash: p.Labels[v1alpha1.RevisionLabel],
 			Ready: IsReady(p), Terminating: p.DeletionTimestamp != nil, Images: caches.Images(p),
 			Ended: p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed,
 		}
@@ -178,7 +178,7 @@ func podsOf(pods []corev1.Pod, color v1alpha1.Color) []world.Pod {
 			}
 		}
 		if metav1.GetControllerOf(p) == nil {
-			pod.Revision = "" // somebody created it with the labels of a revision
+			pod.RevisionHash = "" // somebody created it with the labels of a revision
 		}
 		if !pod.Ready && !pod.Terminating {
 			failed, started := caches.Unready(p)

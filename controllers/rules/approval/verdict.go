@@ -36,7 +36,7 @@ type Subject struct {
 func SubjectOf(st *v1alpha1.ReleaseStatus, c *v1alpha1.CandidateStatus) Subject {
 	s := Subject{Digest: c.Digest, Authors: slices.Clone(c.Authors), UnknownAuthor: c.UnknownAuthor, VotesEndedBy: c.VotesEndedBy}
 	for digest, revision := range st.Rejected {
-		if revision == c.Revision {
+		if revision == c.RevisionHash {
 			s.EarlierDigests = append(s.EarlierDigests, digest)
 		}
 	}

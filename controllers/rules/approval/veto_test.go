@@ -68,7 +68,7 @@ func TestVotesOnEarlierDigests(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			st := &v1alpha1.ReleaseStatus{Rejected: map[string]string{another: tc.revision}}
-			subject := approval.SubjectOf(st, &v1alpha1.CandidateStatus{Digest: candidate, Revision: "r1", Authors: []string{"dev"}})
+			subject := approval.SubjectOf(st, &v1alpha1.CandidateStatus{Digest: candidate, RevisionHash: "r1", Authors: []string{"dev"}})
 			subject.AuthorsKnown = true
 			if got := approval.Evaluate(policies, subject, []approval.Vote{of(another, tc.vote)}, noon()); got.Outcome != tc.want {
 				t.Errorf("got %v, want %v: %s", got.Outcome, tc.want, got.Message)

@@ -124,7 +124,7 @@ func OfCandidate(rel *v1alpha1.Release) string {
 	if c == nil {
 		return ""
 	}
-	if specHash, err := SpecHash(rel.Spec); err != nil || specHash != c.SpecRevision {
+	if specHash, err := SpecHash(rel.Spec); err != nil || specHash != c.SpecHash {
 		return ""
 	}
 	return c.Digest
@@ -172,10 +172,10 @@ func TemplateHash(template corev1.PodTemplateSpec) (string, error) {
 
 // RecordHash returns a hash of a revision in the revision history, with its Pod template. It is "sha256:"
 // and 64 lower-case hex digits.
-func RecordHash(content v1alpha1.Content, template corev1.PodTemplateSpec) (string, error) {
+func RecordHash(content v1alpha1.Revision, template corev1.PodTemplateSpec) (string, error) {
 	sum, err := hash(struct {
 		Kind     string                 `json:"kind"`
-		Content  v1alpha1.Content       `json:"content"`
+		Revision v1alpha1.Revision      `json:"revision"`
 		Template corev1.PodTemplateSpec `json:"template"`
 	}{kindRecord, content, template})
 	if err != nil {

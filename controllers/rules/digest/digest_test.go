@@ -92,7 +92,7 @@ func TestOfCandidate(t *testing.T) {
 	if got := digest.OfCandidate(rel); got != "" {
 		t.Errorf("without a candidate: %s", got)
 	}
-	rel.Status.Candidate = &v1alpha1.CandidateStatus{Digest: "sha256:1", SpecRevision: must(t)(digest.SpecHash(rel.Spec))}
+	rel.Status.Candidate = &v1alpha1.CandidateStatus{Digest: "sha256:1", SpecHash: must(t)(digest.SpecHash(rel.Spec))}
 	if got := digest.OfCandidate(rel); got != "sha256:1" {
 		t.Errorf("got %q", got)
 	}

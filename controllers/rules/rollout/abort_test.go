@@ -172,7 +172,7 @@ func TestRetry(t *testing.T) {
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 			w.wantsActions() // the Pods are there
 			w.wantsNotice("CandidateRetried")
-			if c := w.rel.Status.Candidate; c.Sequence != was.Sequence+1 || c.Digest == was.Digest || !slices.Equal(c.Authors, was.Authors) {
+			if c := w.rel.Status.Candidate; c.RevisionNumber != was.RevisionNumber+1 || c.Digest == was.Digest || !slices.Equal(c.Authors, was.Authors) {
 				t.Errorf("the candidate is %+v, want one of its own after %+v", c, was)
 			}
 			w.approve("bob")
@@ -202,8 +202,8 @@ func TestRetry(t *testing.T) {
 			w.askOf(v1alpha1.RetryAnnotation, "dave")
 			w.run()
 			w.wants(v1alpha1.PhaseHalted)
-			if n := w.rel.Status.Sequence; n != 3 {
-				t.Errorf("the sequence is %d, want 3", n)
+			if n := w.rel.Status.RevisionNumber; n != 3 {
+				t.Errorf("the revision number is %d, want 3", n)
 			}
 		},
 		"C24 after the deadline": func(t *testing.T) {
@@ -269,11 +269,11 @@ func TestRetry(t *testing.T) {
 			w.reject("bob")
 			w.run()
 			w.wants(v1alpha1.PhaseHalted)
-			was := w.rel.Status.Sequence
+			was := w.rel.Status.RevisionNumber
 			w.askOf(v1alpha1.RetryAnnotation, "dave")
 			w.run()
 			w.wants(v1alpha1.PhaseHalted)
-			if w.rel.Status.Sequence != was {
+			if w.rel.Status.RevisionNumber != was {
 				t.Error("rejected content is another candidate now")
 			}
 		},

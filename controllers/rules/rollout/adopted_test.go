@@ -30,7 +30,7 @@ func withOrigin(w *model) {
 func (w *model) readOrigin(s *world.World) {
 	if w.origin != nil {
 		s.AdoptedDeployment.Workload, s.AdoptedDeployment.UsedBy = w.asRead(w.origin, "legacy"), w.usedBy
-		s.AdoptedDeployment.Revision, s.AdoptedDeployment.Config, s.AdoptedDeployment.Missing = w.resolve(v1alpha1.ReleaseSpec{Template: w.origin.template}, "copy-of-"+tagOf(w.origin.template))
+		s.AdoptedDeployment.RevisionHash, s.AdoptedDeployment.Config, s.AdoptedDeployment.Missing = w.resolve(v1alpha1.ReleaseSpec{Template: w.origin.template}, "copy-of-"+tagOf(w.origin.template))
 	}
 }
 
@@ -71,7 +71,7 @@ func TestTakeOver(t *testing.T) {
 		"sec/112 a copy beside Pods of something else is nothing to go back to": func(t *testing.T) {
 			w := newModel(t, withOrigin)
 			w.run()
-			w.colors[green].leftovers = []world.Pod{{Name: "evil", Revision: "other", Ready: true, Terminating: true}}
+			w.colors[green].leftovers = []world.Pod{{Name: "evil", RevisionHash: "other", Ready: true, Terminating: true}}
 			w.origin.missing = 3 // somebody scales it to zero
 			w.approve("bob")
 			w.run()
@@ -219,7 +219,7 @@ func TestTakeOver(t *testing.T) {
 			w.wantsOrigin("shop")
 			w.wantsWaiting("the copy of Deployment legacy for a rollback")
 			w.colors[green].slow = false
-			w.colors[green].leftovers = []world.Pod{{Name: "slow", Revision: "other", Ready: true, Terminating: true}}
+			w.colors[green].leftovers = []world.Pod{{Name: "slow", RevisionHash: "other", Ready: true, Terminating: true}}
 			w.run()
 			w.wantsOrigin("shop")
 			w.wantsWaiting("Pod slow to end")

@@ -314,7 +314,7 @@ func (w *model) snapshot() world.World {
 	}
 	s := world.World{
 		IndexFull: w.full, Orphaned: w.returned, Refused: w.refused, WatchedSince: w.since, PostponedSince: w.postponed, Written: maps.Clone(w.written),
-		Now: w.now, Release: *w.rel.DeepCopy(), SpecRevision: revision, Cluster: "c1", Problems: slices.Clone(w.problems),
+		Now: w.now, Release: *w.rel.DeepCopy(), SpecHash: revision, Cluster: "c1", Problems: slices.Clone(w.problems),
 		Policies: slices.Clone(w.policies), Authors: w.authors, Results: slices.Clone(w.results),
 		Blue: w.workload(blue), Green: w.workload(green), Gate: world.Gate{Intact: w.frozen == "" && !w.untested, Untested: w.untested, Why: w.frozen},
 		BreakGlassRequests: slices.Clone(w.breakGlassRequests), Reviews: slices.Clone(w.reviews),
@@ -374,14 +374,14 @@ func (w *model) asRead(m *color, name string) world.Workload {
 		w.t.Fatalf("template hash: %v", err)
 	}
 	out.Exists, out.Foreign, out.ResourceVersion, out.Generation = m.exists, m.foreign, fmt.Sprint(m.version), m.generation()
-	out.Revision, out.Template, out.TemplateHash = m.revision, *m.template.DeepCopy(), hash
+	out.RevisionHash, out.Template, out.TemplateHash = m.revision, *m.template.DeepCopy(), hash
 	out.Restarts = v1alpha1.ParseNumber(m.template.Annotations[v1alpha1.RestartsAnnotation])
 	out.Paused = m.paused
 	out.Replicas, out.Settled, out.Total, out.Updated = m.replicas, true, m.replicas+m.older, m.replicas
 	out.Ready, out.Available, out.Trouble = m.ready(), m.ready(), m.quota
 	for i := range m.replicas {
 		out.Pods = append(out.Pods, world.Pod{
-			Name: fmt.Sprintf("%s-%d", out.Name, i), IP: fmt.Sprintf("10.0.0.%d", i), Revision: m.revision, Ready: i < m.ready(), Images: m.images(),
+			Name: fmt.Sprintf("%s-%d", out.Name, i), IP: fmt.Sprintf("10.0.0.%d", i), RevisionHash: m.revision, Ready: i < m.ready(), Images: m.images(),
 		})
 		if pod := &out.Pods[i]; !pod.Ready {
 			pod.Trouble, pod.Failed = m.trouble, m.starting.IsZero() && !m.waiting

@@ -35,7 +35,7 @@ func TestChecks(t *testing.T) {
 			s := w.snapshot()
 			s.Green.Pods[0].Terminating, s.Green.Pods[1].IP = true, ""
 			s.Green.Pods = append(s.Green.Pods, s.Green.Pods[2], s.Green.Pods[2])
-			s.Green.Pods[3].Ready, s.Green.Pods[4].Revision = false, "older"
+			s.Green.Pods[3].Ready, s.Green.Pods[4].RevisionHash = false, "older"
 			if c := ofSpec(rollout.Decide(s).Checks); len(c) != 1 || len(c[0].Targets) != 1 || c[0].Targets[0].Pod != "shop-green-2" {
 				t.Errorf("these run: %+v", c)
 			}

@@ -39,8 +39,8 @@ func TestConfig(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 			c := w.rel.Status.Candidate
-			if c == nil || c.Digest == voted || c.Sequence != 3 {
-				t.Fatalf("the candidate is %+v, want another one with a sequence number of its own", c)
+			if c == nil || c.Digest == voted || c.RevisionNumber != 3 {
+				t.Fatalf("the candidate is %+v, want another one with a revision number of its own", c)
 			}
 			w.wantsConfig(blue, "sha256:s1", "hmac-sha256:p1")
 			w.wantsConfig(green, "sha256:s2", "hmac-sha256:p1")
@@ -164,17 +164,17 @@ func TestConfig(t *testing.T) {
 			delete(w.config, settings)
 			w.run()
 			w.wantsConfig(green, "sha256:nothing", "hmac-sha256:p1")
-			first := w.rel.Status.Candidate.Sequence
+			first := w.rel.Status.Candidate.RevisionNumber
 			w.config[settings] = "sha256:s9"
 			w.run()
-			if got := w.rel.Status.Candidate.Sequence; got == first {
+			if got := w.rel.Status.Candidate.RevisionNumber; got == first {
 				t.Error("it is there now, and the candidate is the same")
 			}
 		},
 		"what is on record says what it was made of": func(t *testing.T) {
 			w := stable(t, withConfig, withChecks)
 			revision, err := digest.SpecHash(w.rel.Spec)
-			if a := w.rel.Status.Active; err != nil || len(a.Config) != 2 || a.Revision == revision || !a.OfSpec(revision) {
+			if a := w.rel.Status.Active; err != nil || len(a.Config) != 2 || a.RevisionHash == revision || !a.OfSpec(revision) {
 				t.Errorf("active is %+v, and the revision of the spec is %s", a, revision)
 			}
 			w.config[settings] = "sha256:s2"
@@ -183,7 +183,7 @@ func TestConfig(t *testing.T) {
 			w.run()
 			w.outcomes["live"] = v1alpha1.CheckFailed
 			w.run()
-			if c := w.rel.Status.Candidate; len(c.Config) != 2 || c.Config[0].Hash != "sha256:s2" || c.SpecRevision != revision {
+			if c := w.rel.Status.Candidate; len(c.Config) != 2 || c.Config[0].Hash != "sha256:s2" || c.SpecHash != revision {
 				t.Errorf("what was given up is %+v", c)
 			}
 		},
@@ -193,7 +193,7 @@ func TestConfig(t *testing.T) {
 			w.run()
 			s := w.snapshot()
 			s.Config.Wanted[0].Hash = "sha256:s3"
-			if c := rollout.Decide(s).Status.Candidate; c.Sequence == w.rel.Status.Candidate.Sequence {
+			if c := rollout.Decide(s).Status.Candidate; c.RevisionNumber == w.rel.Status.Candidate.RevisionNumber {
 				t.Error("the candidate is the same")
 			}
 		},
@@ -459,19 +459,19 @@ func TestConfigFaults(t *testing.T) {
 // nobody else's object is touched.
 func TestCopiesOnRecordAreKept(t *testing.T) {
 	config := []v1alpha1.ConfigCopy{{Kind: v1alpha1.ConfigMap, Name: "settings", Copy: "copy", Hash: "sha256:s1"}}
-	content := v1alpha1.Content{Color: blue, Digest: "sha256:x", Config: config}
+	content := v1alpha1.Revision{Color: blue, Digest: "sha256:x", Config: config}
 	rows := map[string]func(*world.World){
 		"nothing":       func(*world.World) {},
 		"of others":     func(s *world.World) { s.Config.Copies[0].Foreign = true },
 		"of the spec":   func(s *world.World) { s.Config.Wanted = config },
-		"of the active": func(s *world.World) { s.Release.Status.Active = &v1alpha1.ActiveStatus{Content: content} },
+		"of the active": func(s *world.World) { s.Release.Status.Active = &v1alpha1.ActiveStatus{Revision: content} },
 		"of the former": func(s *world.World) {
-			s.Release.Status.Active = &v1alpha1.ActiveStatus{Content: v1alpha1.Content{Color: green, ScaleDownDelaySeconds: 60}}
+			s.Release.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Color: green, ScaleDownDelaySeconds: 60}}
 			s.Release.Spec.Paused = true // no candidate takes its place
-			s.Release.Status.Previous = &v1alpha1.PreviousStatus{Content: content}
+			s.Release.Status.Previous = &v1alpha1.PreviousStatus{Revision: content}
 		},
 		"of the candidate": func(s *world.World) {
-			s.Release.Status.Candidate = &v1alpha1.CandidateStatus{Color: blue, Revision: s.Revision, Config: config}
+			s.Release.Status.Candidate = &v1alpha1.CandidateStatus{Color: blue, RevisionHash: s.RevisionHash, Config: config}
 		},
 		"of a switch": func(s *world.World) {
 			s.Release.Status.Switch = &v1alpha1.SwitchStatus{Epoch: 1, Reason: v1alpha1.SwitchRollback, To: content}
@@ -513,7 +513,7 @@ func TestOneApplyMakesOneRevision(t *testing.T) {
 	w.wantsWaiting("the Pods of green")
 	w.run()
 	w.wants(v1alpha1.PhaseAwaitingApproval)
-	if n := w.rel.Status.Candidate.Sequence; n != 2 || strings.Count(strings.Join(w.told, " "), "CandidateDetected") != 1 {
+	if n := w.rel.Status.Candidate.RevisionNumber; n != 2 || strings.Count(strings.Join(w.told, " "), "CandidateDetected") != 1 {
 		t.Errorf("it is revision %d, after the events %v", n, w.told)
 	}
 }

@@ -138,7 +138,7 @@ func TestSelectorIsNoApproval(t *testing.T) {
 			w.wantsTraffic(blue)
 			w.wantsNotice("SelectorRepaired")
 			w.wants(v1alpha1.PhaseAwaitingApproval)
-			if a := w.rel.Status.Active; a.Sequence != 1 {
+			if a := w.rel.Status.Active; a.RevisionNumber != 1 {
 				t.Errorf("active is %+v, want the first content", a)
 			}
 		})

@@ -58,7 +58,7 @@ func TestForeignEndpoints(t *testing.T) {
 		},
 		"sec/187 a Pod that nobody approved gets traffic": func(t *testing.T) {
 			w := stable(t)
-			w.colors[blue].leftovers = []world.Pod{{Name: "rogue", Revision: "x", Ready: true}}
+			w.colors[blue].leftovers = []world.Pod{{Name: "rogue", RevisionHash: "x", Ready: true}}
 			w.step()
 			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionUnknown, v1alpha1.ReasonForeignEndpoints)
 			w.wantsActions("DeletePod rogue")
@@ -69,7 +69,7 @@ func TestForeignEndpoints(t *testing.T) {
 		"sec/187 the last ready Pod is not deleted": func(t *testing.T) {
 			w := stable(t)
 			w.colors[blue].missing = 1
-			w.colors[blue].leftovers = []world.Pod{{Name: "rogue", Revision: "x", Ready: true}}
+			w.colors[blue].leftovers = []world.Pod{{Name: "rogue", RevisionHash: "x", Ready: true}}
 			w.run()
 			w.wantsActions()
 			w.colors[blue].missing = 0
@@ -87,7 +87,7 @@ func TestForeignEndpoints(t *testing.T) {
 		},
 		"sec/191 a rollback leads to no Pod that nobody approved": func(t *testing.T) {
 			w := secondObserved(t)
-			w.colors[blue].leftovers = []world.Pod{{Name: "rogue", Revision: "x", Ready: true}}
+			w.colors[blue].leftovers = []world.Pod{{Name: "rogue", RevisionHash: "x", Ready: true}}
 			w.colors[green].missing = 3
 			w.step()
 			w.wantsTraffic(green)

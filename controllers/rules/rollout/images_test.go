@@ -91,7 +91,7 @@ func TestTags(t *testing.T) {
 		"a first Pod that ends slowly delays nothing": func(t *testing.T) {
 			w := byTag(t)
 			w.step()
-			first := world.Pod{Name: "first", Revision: w.colors[green].revision, Ready: true, Terminating: true}
+			first := world.Pod{Name: "first", RevisionHash: w.colors[green].revision, Ready: true, Terminating: true}
 			w.run()
 			w.colors[green].leftovers = []world.Pod{first}
 			w.approve("bob")
@@ -101,7 +101,7 @@ func TestTags(t *testing.T) {
 		"sec/88 a first Pod that still runs keeps the traffic away": func(t *testing.T) {
 			w := byTag(t)
 			w.step()
-			first := world.Pod{Name: "first", Revision: w.colors[green].revision, Ready: true}
+			first := world.Pod{Name: "first", RevisionHash: w.colors[green].revision, Ready: true}
 			w.run()
 			w.colors[green].leftovers = []world.Pod{first}
 			w.approve("bob")
@@ -119,7 +119,7 @@ func TestTags(t *testing.T) {
 				w := byTag(t)
 				w.step()
 				green := w.colors[green]
-				first := world.Pod{Name: "first", Revision: green.revision, Ready: true}
+				first := world.Pod{Name: "first", RevisionHash: green.revision, Ready: true}
 				w.step()
 				w.did, green.leftovers = nil, []world.Pod{first}
 				full(green)

@@ -37,7 +37,7 @@ func (i *inspection) findFaults() {
 	for _, problem := range i.Problems {
 		i.Block(fault.InvalidSpec{Problem: problem})
 	}
-	if i.active == nil || i.active.Revision != i.Revision { // a policy can be newer than the active revision
+	if i.active == nil || i.active.RevisionHash != i.RevisionHash { // a policy can be newer than the active revision
 		i.findImageFaults()
 		i.findSecurityFaults()
 		policy, problems := approval.LacksChecks(i.Policies, *i.Spec())

@@ -34,8 +34,8 @@ func TestIrreversible(t *testing.T) {
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Irreversible = false })
 			w.run()
 			w.wantsTraffic(blue) // also there and back
-			if n := w.rel.Status.Sequence; n != 4 {
-				t.Errorf("the sequence is %d, want 4", n)
+			if n := w.rel.Status.RevisionNumber; n != 4 {
+				t.Errorf("the revision number is %d, want 4", n)
 			}
 		},
 		"no ready Pod": func(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 
 // slow is a Pod of a revision that nobody approved. It takes an hour to terminate.
 func slow(w *model, c v1alpha1.Color) world.Pod {
-	return world.Pod{Name: "slow", Revision: w.colors[c].revision, Ready: true, Terminating: true, DeletionTime: w.now}
+	return world.Pod{Name: "slow", RevisionHash: w.colors[c].revision, Ready: true, Terminating: true, DeletionTime: w.now}
 }
 
 func TestLeftoverPods(t *testing.T) {

@@ -116,7 +116,7 @@ func (w *model) find(r effect.CheckRun) world.CheckResult {
 }
 
 // admitted passes a write of the operator through the other admission controllers.
-func (w *model) admitted(c v1alpha1.Color, sequence int64) {
+func (w *model) admitted(c v1alpha1.Color, revisionNumber int64) {
 	m := w.colors[c]
 	sent := m.template.DeepCopy()
 	if w.admit != nil {
@@ -125,7 +125,7 @@ func (w *model) admitted(c v1alpha1.Color, sequence int64) {
 	before, _ := digest.TemplateHash(*sent)
 	after, _ := digest.TemplateHash(m.template)
 	w.written[c] = world.Written{
-		Sent: before, Stored: after, LostDigest: speccheck.LostDigest(sent.Spec, m.template.Spec), Sequence: sequence, Time: w.now,
+		Sent: before, Stored: after, LostDigest: speccheck.LostDigest(sent.Spec, m.template.Spec), RevisionNumber: revisionNumber, Time: w.now,
 	}
 }
 
@@ -243,7 +243,7 @@ func (w *model) applyDeployment(a effect.ApplyDeployment) bool {
 		return false
 	}
 	return w.touch(&m.version, func() {
-		m.exists, m.revision, m.replicas, m.missing = true, a.Revision, a.Replicas, 0
+		m.exists, m.revision, m.replicas, m.missing = true, a.RevisionHash, a.Replicas, 0
 		m.template = *w.rel.Spec.Template.DeepCopy()
 		if a.Template != nil {
 			m.template = *a.Template.DeepCopy()
@@ -256,7 +256,7 @@ func (w *model) applyDeployment(a effect.ApplyDeployment) bool {
 		if m.older = 0; a.Restarts > 0 {
 			m.template.Annotations = map[string]string{v1alpha1.RestartsAnnotation: fmt.Sprint(a.Restarts)}
 		}
-		w.admitted(a.Color, a.Sequence)
+		w.admitted(a.Color, a.RevisionNumber)
 	})
 }
 

@@ -81,7 +81,7 @@ func TestPolicyChanges(t *testing.T) {
 			if tc.opens {
 				return
 			}
-			if kept := c.Digest == before.Digest && c.Sequence == before.Sequence; kept != tc.keeps {
+			if kept := c.Digest == before.Digest && c.RevisionNumber == before.RevisionNumber; kept != tc.keeps {
 				t.Errorf("the digest is kept: %v; %+v", kept, c)
 			}
 			if tc.keeps {
@@ -511,7 +511,7 @@ func TestImages(t *testing.T) {
 				sw := rollout.Decide(s).Status.Switch
 				return sw.Epoch == 2
 			}
-			other := world.Pod{Name: "x", Revision: w.colors[green].revision, Images: map[string]string{"app": "other"}}
+			other := world.Pod{Name: "x", RevisionHash: w.colors[green].revision, Images: map[string]string{"app": "other"}}
 			leaving, starting := other, other
 			leaving.Ready, leaving.Terminating, starting.Images = true, true, nil
 			for name, tc := range map[string]struct {

@@ -76,11 +76,11 @@ func onlyStarts(was v1alpha1.ReleaseStatus, d effect.Decision) bool {
 	switch c, had := now.Candidate, was.Candidate; {
 	case had != nil && (had.Digest != "" || !equality.Semantic.DeepEqual(withoutProgress(*had), withoutProgress(*c))):
 		return false
-	case had == nil && (len(c.Images) > 0 || now.Active != nil && now.Active.OfSpec(c.SpecRevision)):
+	case had == nil && (len(c.Images) > 0 || now.Active != nil && now.Active.OfSpec(c.SpecHash)):
 		return false // only the status remembers the images, and since when a candidate waits for more changes
 	}
 	now.Conditions, now.Phase, now.WaitingFor, now.URL, now.ObservedGeneration = was.Conditions, was.Phase, was.WaitingFor, was.URL, was.ObservedGeneration
-	now.Candidate, now.Sequence, now.Checks = was.Candidate, was.Sequence, was.Checks
+	now.Candidate, now.RevisionNumber, now.Checks = was.Candidate, was.RevisionNumber, was.Checks
 	now.Votes, now.Approvals, now.Budgets = was.Votes, was.Approvals, was.Budgets
 	return equality.Semantic.DeepEqual(was, now) && !equality.Semantic.DeepEqual(was, d.Status)
 }
@@ -98,7 +98,7 @@ func withoutProgress(c v1alpha1.CandidateStatus) v1alpha1.CandidateStatus {
 func needsRecord(action effect.Action) bool {
 	switch a := action.(type) {
 	case effect.ApplyDeployment:
-		return a.Sequence == 0
+		return a.RevisionNumber == 0
 	case effect.AddFinalizer, effect.TakeOwnership, effect.CreateService, effect.CopyConfig, effect.ApplyBudget, effect.RoutePreview:
 		return false
 	}

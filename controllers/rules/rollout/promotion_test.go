@@ -151,7 +151,7 @@ func TestPromotion(t *testing.T) {
 			w.wants(v1alpha1.PhaseStable)
 			w.edit("v2")
 			w.run()
-			if c := w.rel.Status.Candidate; c.Digest == second || c.Sequence != 3 {
+			if c := w.rel.Status.Candidate; c.Digest == second || c.RevisionNumber != 3 {
 				t.Errorf("the second time it is %+v", c)
 			}
 			w.votes["bob"] = vote("bob", second, w.now)

@@ -150,7 +150,7 @@ func TestRestart(t *testing.T) {
 			w.run()
 			w.wantsActions("Restart blue 1")
 			w.wants(v1alpha1.PhaseAwaitingApproval)
-			if now := w.rel.Status.Candidate; now.Digest != c.Digest || now.Sequence != c.Sequence {
+			if now := w.rel.Status.Candidate; now.Digest != c.Digest || now.RevisionNumber != c.RevisionNumber {
 				t.Errorf("the candidate is %+v, want it untouched", now)
 			}
 		},
@@ -457,8 +457,8 @@ func TestRestartAndSwitches(t *testing.T) {
 			clear(w.records)
 			w.run()
 			for _, r := range w.records {
-				if r.Content.Restart != nil || len(r.Template.Annotations) > 0 {
-					t.Errorf("the record has %+v and %v, which are no content", r.Content.Restart, r.Template.Annotations)
+				if r.Revision.Restart != nil || len(r.Template.Annotations) > 0 {
+					t.Errorf("the record has %+v and %v, which are no content", r.Revision.Restart, r.Template.Annotations)
 				}
 			}
 			w.release("v2")

@@ -23,8 +23,8 @@ import (
 func (w *model) writeKept(a effect.Action) bool {
 	switch a := a.(type) {
 	case effect.CreateRecord:
-		w.recorded = append(w.recorded, "Keep "+a.Content.Digest)
-		hash, err := digest.RecordHash(a.Content, a.Template)
+		w.recorded = append(w.recorded, "Keep "+a.Revision.Digest)
+		hash, err := digest.RecordHash(a.Revision, a.Template)
 		if err != nil {
 			w.t.Fatalf("hash of kept content: %v", err)
 		}
@@ -33,7 +33,7 @@ func (w *model) writeKept(a effect.Action) bool {
 			w.records[a.Name] = &world.StoredRecord{Name: a.Name, UID: fmt.Sprint(w.version), Hash: hash, RevisionRecord: a.RevisionRecord}
 		}
 	case effect.DeleteRecord:
-		w.recorded = append(w.recorded, "Drop "+w.records[a.Name].Content.Digest)
+		w.recorded = append(w.recorded, "Drop "+w.records[a.Name].Revision.Digest)
 		delete(w.records, a.Name)
 	}
 	return true
@@ -354,9 +354,9 @@ func TestGoBackToKeptContent(t *testing.T) {
 		"a record that was changed": func(t *testing.T) {
 			w, target := replaced(t)
 			for _, r := range w.records {
-				if r.Content.Digest == target {
+				if r.Revision.Digest == target {
 					r.Template.Spec.Containers[0].Image = "evil"
-					r.Hash, _ = digest.RecordHash(r.Content, r.Template)
+					r.Hash, _ = digest.RecordHash(r.Revision, r.Template)
 				}
 			}
 			w.askFar(target, "olga")
@@ -373,7 +373,7 @@ func TestGoBackToKeptContent(t *testing.T) {
 			w.run()
 			w.wants(v1alpha1.PhaseHalted)
 			for _, r := range w.records {
-				if r.Content.Digest == target {
+				if r.Revision.Digest == target {
 					r.Hash = ""
 				}
 			}
@@ -385,7 +385,7 @@ func TestGoBackToKeptContent(t *testing.T) {
 		"a record that cannot be read": func(t *testing.T) {
 			w, target := replaced(t)
 			for _, r := range w.records {
-				if r.Content.Digest == target {
+				if r.Revision.Digest == target {
 					r.Hash = ""
 				}
 			}

@@ -138,7 +138,7 @@ func TestRollback(t *testing.T) {
 			w.wantsTraffic(blue)
 			w.wants(v1alpha1.PhaseHalted)
 			w.wantsActions("Shift blue epoch 3")
-			if a := w.rel.Status.Active; a.Sequence != 1 || a.Epoch != 3 {
+			if a := w.rel.Status.Active; a.RevisionNumber != 1 || a.Epoch != 3 {
 				t.Errorf("active is %+v, want the first content", a)
 			}
 		},

@@ -70,8 +70,8 @@ func TestServiceIsMade(t *testing.T) {
 			w.run()
 			w.wantsActions("Shift blue epoch 1")
 			w.wantsTraffic(blue)
-			if w.rel.Status.Active.Digest != digest || w.rel.Status.Sequence != 1 {
-				t.Errorf("making it made other content: %d", w.rel.Status.Sequence)
+			if w.rel.Status.Active.Digest != digest || w.rel.Status.RevisionNumber != 1 {
+				t.Errorf("making it made other content: %d", w.rel.Status.RevisionNumber)
 			}
 		},
 		"its ports are those of the spec, with what the API server fills in": func(t *testing.T) {

@@ -103,8 +103,8 @@ func TestCallingOff(t *testing.T) {
 			w.writes = 9
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
-			if c := w.rel.Status.Candidate; c.Sequence != 3 {
-				t.Errorf("the digest changed without a sequence of its own: %+v", c)
+			if c := w.rel.Status.Candidate; c.RevisionNumber != 3 {
+				t.Errorf("the digest changed without a revision number of its own: %+v", c)
 			}
 		},
 		"the first release": func(t *testing.T) {

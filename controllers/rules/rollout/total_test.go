@@ -102,9 +102,9 @@ func anyRefs(t *rapid.T) []v1alpha1.ServiceRef {
 	return anyOf(t, "refs", nil, []v1alpha1.ServiceRef{{Name: "shop"}}, []v1alpha1.ServiceRef{{Name: "shop", Ports: []v1alpha1.ServicePort{{Port: 80}}}, {Name: "admin", PreviewName: "x"}})
 }
 
-func anyContent(t *rapid.T) v1alpha1.Content {
-	return v1alpha1.Content{
-		Color: anyColor(t), Digest: anyText(t), Revision: anyText(t), TemplateHash: anyText(t), Sequence: anyInt(t),
+func anyContent(t *rapid.T) v1alpha1.Revision {
+	return v1alpha1.Revision{
+		Color: anyColor(t), Digest: anyText(t), RevisionHash: anyText(t), TemplateHash: anyText(t), RevisionNumber: anyInt(t),
 		Services: anyRefs(t), ObservationSeconds: int32(anyInt(t)), ScaleDownDelaySeconds: int32(anyInt(t)), ReadinessGraceSeconds: int32(anyInt(t)),
 		AfterSwitch: anyOf(t, "checks", nil, []v1alpha1.Check{check("live")}),
 	}
@@ -112,15 +112,15 @@ func anyContent(t *rapid.T) v1alpha1.Content {
 
 func anyStatus(t *rapid.T) v1alpha1.ReleaseStatus {
 	return v1alpha1.ReleaseStatus{
-		Sequence: anyInt(t), Epoch: anyInt(t), Phase: v1alpha1.Phase(anyText(t)),
+		RevisionNumber: anyInt(t), Epoch: anyInt(t), Phase: v1alpha1.Phase(anyText(t)),
 		Active: maybe(t, "active", func(t *rapid.T) v1alpha1.ActiveStatus {
 			return v1alpha1.ActiveStatus{
-				Content: anyContent(t), Epoch: anyInt(t), StartTime: anyTime(t), CompletionTime: maybe(t, "finished", anyTime),
+				Revision: anyContent(t), Epoch: anyInt(t), StartTime: anyTime(t), CompletionTime: maybe(t, "finished", anyTime),
 				UnreadyTime: maybe(t, "unready", anyTime), Failed: anyText(t), ObservedSeconds: int32(anyInt(t)),
 			}
 		}),
 		Previous: maybe(t, "former", func(t *rapid.T) v1alpha1.PreviousStatus {
-			return v1alpha1.PreviousStatus{Content: anyContent(t), ScaleDownTime: maybe(t, "kept", anyTime)}
+			return v1alpha1.PreviousStatus{Revision: anyContent(t), ScaleDownTime: maybe(t, "kept", anyTime)}
 		}),
 		Candidate: maybe(t, "candidate", anyCandidate),
 		Switch:    maybe(t, "switch", anySwitch),
@@ -137,7 +137,7 @@ func anyStatus(t *rapid.T) v1alpha1.ReleaseStatus {
 
 func anyCandidate(t *rapid.T) v1alpha1.CandidateStatus {
 	return v1alpha1.CandidateStatus{
-		Color: anyColor(t), Digest: anyText(t), Revision: anyText(t), TemplateHash: anyText(t), Sequence: anyInt(t),
+		Color: anyColor(t), Digest: anyText(t), RevisionHash: anyText(t), TemplateHash: anyText(t), RevisionNumber: anyInt(t),
 		ObservedGeneration: anyInt(t), StartTime: anyTime(t), ReadyTime: maybe(t, "ready", anyTime), TestTime: maybe(t, "tested", anyTime),
 		ProgressTime: maybe(t, "progress", anyTime), Size: anyOf(t, "size", "", v1alpha1.PreviewSize, v1alpha1.FullSize, "x"),
 		Attempt: int32(anyOf(t, "round", 0, 1)), TestedReplicas: int32(anyInt(t)),
@@ -158,9 +158,9 @@ func anySwitch(t *rapid.T) v1alpha1.SwitchStatus {
 func anyWorkload(t *rapid.T) world.Workload {
 	return world.Workload{
 		Exists: rapid.Bool().Draw(t, "exists"), Foreign: rapid.Bool().Draw(t, "foreign"), Name: "w", ResourceVersion: anyText(t),
-		Revision: anyText(t), TemplateHash: anyText(t), Template: template("v1"), Replicas: int32(anyInt(t)),
+		RevisionHash: anyText(t), TemplateHash: anyText(t), Template: template("v1"), Replicas: int32(anyInt(t)),
 		Settled: rapid.Bool().Draw(t, "settled"), Total: int32(anyInt(t)), Updated: int32(anyInt(t)), Ready: int32(anyInt(t)), Available: int32(anyInt(t)),
-		Pods: anyOf(t, "pods", nil, []world.Pod{{Name: "p", IP: "10.0.0.1", Revision: "x", Ready: true}}),
+		Pods: anyOf(t, "pods", nil, []world.Pod{{Name: "p", IP: "10.0.0.1", RevisionHash: "x", Ready: true}}),
 	}
 }
 
@@ -196,7 +196,7 @@ func anySnapshot(t *rapid.T) world.World {
 			Name: "j", UID: anyText(t), Check: anyOf(t, "check", "e2e", "x"), Digest: anyText(t), Targets: anyOf(t, "targets", "", "p=10.0.0.1", "=,"),
 			Foreign: rapid.Bool().Draw(t, "foreign"), Leaving: rapid.Bool().Draw(t, "leaving"), Done: rapid.Bool().Draw(t, "done"), Succeeded: rapid.Bool().Draw(t, "succeeded"),
 		}}),
-		Now: start, Release: rel, Revision: anyText(t), Cluster: anyOf(t, "cluster", "", "c1"),
+		Now: start, Release: rel, RevisionHash: anyText(t), Cluster: anyOf(t, "cluster", "", "c1"),
 		Problems: anyOf(t, "problems", nil, nil, []string{"x"}), Policies: anyOf(t, "policies", nil, []approval.Policy{{}}, w.policies),
 		BreakGlassRequests: anyOf(t, "breakGlassRequests", nil, []approval.BreakGlassRequest{{Slot: "s", Digest: anyText(t), Ticket: "t", Reason: "r", User: "erin", Groups: []string{"sre"}, At: start}}),
 		Reviews:            anyOf(t, "reviews", nil, []approval.BreakGlassReview{{Slot: "s", Digest: anyText(t), User: "bob"}}),

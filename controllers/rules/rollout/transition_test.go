@@ -35,7 +35,7 @@ func transitions() map[string]transition {
 	active := func(is func(*v1alpha1.ActiveStatus) bool) func(*model) bool {
 		return func(w *model) bool { return is(w.rel.Status.Active) }
 	}
-	released := active(func(a *v1alpha1.ActiveStatus) bool { return a.Sequence == 2 })
+	released := active(func(a *v1alpha1.ActiveStatus) bool { return a.RevisionNumber == 2 })
 	return map[string]transition{
 		"replicas":        {func(s *v1alpha1.ReleaseSpec) { s.Replicas = ptr(int32(5)) }, false, func(w *model) bool { return w.serves().replicas == 5 }},
 		"previewReplicas": {func(s *v1alpha1.ReleaseSpec) { s.PreviewReplicas = ptr(int32(1)) }, false, (*model).wouldPreview},
@@ -70,8 +70,8 @@ func transitions() map[string]transition {
 		"abortScaleDownDelaySeconds": {func(s *v1alpha1.ReleaseSpec) { s.AbortScaleDownDelaySeconds = ptr(int32(60)) }, false, func(w *model) bool {
 			s := w.snapshot() // with an aborted candidate that still runs
 			idle := s.Release.Status.Active.Color.Other()
-			s.Revision, s.Blue, s.Green = "aborted", s.Workload(idle.Other()), s.Workload(idle.Other())
-			s.Release.Status.Candidate = &v1alpha1.CandidateStatus{Color: idle, Revision: "aborted", Halted: &v1alpha1.HaltedStatus{Time: metav1.NewTime(w.now)}}
+			s.RevisionHash, s.Blue, s.Green = "aborted", s.Workload(idle.Other()), s.Workload(idle.Other())
+			s.Release.Status.Candidate = &v1alpha1.CandidateStatus{Color: idle, RevisionHash: "aborted", Halted: &v1alpha1.HaltedStatus{Time: metav1.NewTime(w.now)}}
 			return rollout.Decide(s).WakeAt.Equal(w.now.Add(time.Minute))
 		}},
 		"paused": {func(s *v1alpha1.ReleaseSpec) { s.Paused = true }, false, func(w *model) bool { return w.condition(v1alpha1.ConditionPaused).Status == "True" }},
@@ -81,7 +81,7 @@ func transitions() map[string]transition {
 // wouldPreview tells whether other content would be prepared with one Pod.
 func (w *model) wouldPreview() bool {
 	s := w.snapshot()
-	s.Revision, s.SpecRevision = "other", "other"
+	s.RevisionHash, s.SpecHash = "other", "other"
 	return slices.ContainsFunc(rollout.Decide(s).Actions, func(a effect.Action) bool {
 		m, is := a.(effect.ApplyDeployment)
 		return is && m.Replicas == 1
@@ -168,8 +168,8 @@ func (w *model) become(tr transition, change func(*v1alpha1.ReleaseSpec)) {
 // what counts up.
 func (w *model) picture() string {
 	a, out := w.rel.Status.Active, &strings.Builder{}
-	content := a.Content
-	content.Color, content.Digest, content.Sequence = "", "", 0
+	content := a.Revision
+	content.Color, content.Digest, content.RevisionNumber = "", "", 0
 	fmt.Fprintf(out, "%s %s\n%+v\n", w.rel.Status.Phase, w.rel.Status.WaitingFor, content)
 	for _, c := range []v1alpha1.Color{a.Color, a.Color.Other()} {
 		m := w.colors[c]

@@ -72,12 +72,12 @@ func statusRules() []rule {
 				change: set("status.candidate.digest", digestTwo)},
 			{what: "an author marks the candidate as active", who: "dev", on: "releases/shop/status", change: promoted(digestTwo)},
 			{what: "an author removes the candidate", who: "dev", on: "releases/shop/status", change: drop("status.candidate")},
-			{what: "an admin changes the status", who: "admin", on: "releases/shop/status", change: set("status.sequence", int64(7))},
+			{what: "an admin changes the status", who: "admin", on: "releases/shop/status", change: set("status.revisionNumber", int64(7))},
 			{what: "a ServiceAccount of the tenant changes the status", who: "robot", on: "releases/shop/status",
-				change: set("status.sequence", int64(7))},
+				change: set("status.revisionNumber", int64(7))},
 		},
 		admitted: []attempt{{what: "the operator changes the status", who: "operator", on: "releases/shop/status",
-			change: set("status.sequence", int64(7))}},
+			change: set("status.revisionNumber", int64(7))}},
 	}, {
 		policy: statusPolicy, row: "sec/18",
 		says: " a ReleaseIndex, because only the operator may",
@@ -100,13 +100,13 @@ func TestStatusPolicy(t *testing.T) {
 		s.run(t, r)
 	}
 	t.Run("status cannot be written through the Release itself", func(t *testing.T) {
-		s.alter(t, "dev", "releases/shop", all(set("status.sequence", int64(9)), label("tier", "front")))
-		if n, _, _ := unstructured.NestedInt64(s.get(t, "releases/shop").Object, "status", "sequence"); n != 0 {
-			t.Errorf("status.sequence is %d", n)
+		s.alter(t, "dev", "releases/shop", all(set("status.revisionNumber", int64(9)), label("tier", "front")))
+		if n, _, _ := unstructured.NestedInt64(s.get(t, "releases/shop").Object, "status", "revisionNumber"); n != 0 {
+			t.Errorf("status.revisionNumber is %d", n)
 		}
 	})
 	t.Run("the Release cannot be written through its status", func(t *testing.T) {
-		s.alter(t, "operator", "releases/shop/status", all(set("status.sequence", int64(8)), image("v9"), cast("x", "x", digestOne)))
+		s.alter(t, "operator", "releases/shop/status", all(set("status.revisionNumber", int64(8)), image("v9"), cast("x", "x", digestOne)))
 		got := s.get(t, "releases/shop")
 		if len(got.GetAnnotations()) != 3 {
 			t.Errorf("annotations are %v", got.GetAnnotations())

@@ -20,7 +20,7 @@ func withPrevious(o *unstructured.Unstructured) {
 		panic(err)
 	}
 	previous := map[string]any{}
-	for _, field := range []string{"revision", "templateHash", "sequence", "services", "observationSeconds", "scaleDownDelaySeconds", "readinessGraceSeconds"} {
+	for _, field := range []string{"revisionHash", "templateHash", "revisionNumber", "services", "observationSeconds", "scaleDownDelaySeconds", "readinessGraceSeconds"} {
 		previous[field] = active[field]
 	}
 	previous["color"], previous["digest"] = "green", digestTwo
@@ -31,7 +31,7 @@ func withPrevious(o *unstructured.Unstructured) {
 // the revision history.
 func onlyInHistory(irreversible bool) func(*unstructured.Unstructured) {
 	record := func(digest string) map[string]any {
-		return map[string]any{"digest": digest, "revision": "shop-1", "hash": digest, "epoch": int64(1), "startTime": "2026-01-01T00:00:00Z"}
+		return map[string]any{"digest": digest, "controllerRevisionName": "shop-1", "hash": digest, "epoch": int64(1), "startTime": "2026-01-01T00:00:00Z"}
 	}
 	return all(promoted(digestOne), set("status.revisions", []any{record(digestOne), record(digestTwo), record(digestOld)}),
 		set("status.active.replaced", digestTwo), set("status.active.irreversible", irreversible))
@@ -47,7 +47,7 @@ func rolledBack(o *unstructured.Unstructured) {
 	withPrevious(o)
 	replaced, _, _ := unstructured.NestedMap(o.Object, "status", "previous")
 	replaced["time"], replaced["undoDeadline"] = "2026-01-01T00:00:00Z", "2026-01-02T00:00:00Z"
-	halted["revision"], halted["halted"] = replaced["revision"], map[string]any{"reason": "RolledBack", "message": "x", "time": "2026-01-01T00:00:00Z"}
+	halted["revisionHash"], halted["halted"] = replaced["revisionHash"], map[string]any{"reason": "RolledBack", "message": "x", "time": "2026-01-01T00:00:00Z"}
 	unstructured.RemoveNestedField(o.Object, "status", "previous")
 	all(set("status.candidate", halted), set("status.rolledBack", replaced))(o)
 }
@@ -71,11 +71,11 @@ func requestsStage(t *testing.T) *stage {
 	for name, status := range map[string]func(*unstructured.Unstructured){"shop": withPrevious, "asked": withPrevious, "watched": withPrevious, "alone": promoted(digestOne), "fresh": nil,
 		"forward": all(withPrevious, set("status.active.irreversible", true)), "waits": candidate(digestOne), "early": candidate(""), "failed": halted("CheckFailed"), "late": halted("ProgressDeadlineExceeded"), "aborted": halted("Aborted"),
 		"returned": halted("RolledBack"), "restarted": all(withPrevious, set("status.active.restart", map[string]any{"number": int64(41), "requestTime": "2026-01-01T00:00:00Z"})), "history": onlyInHistory(false), "past": onlyInHistory(true),
-		"undoable": rolledBack, "changed": all(rolledBack, set("status.candidate.revision", "another")),
+		"undoable": rolledBack, "changed": all(rolledBack, set("status.candidate.revisionHash", "another")),
 		"final": all(rolledBack, func(o *unstructured.Unstructured) {
 			unstructured.RemoveNestedField(o.Object, "status", "rolledBack", "undoDeadline")
 		}),
-		"adopted": all(promoted(digestOne), set("status.adopted", map[string]any{"name": "legacy", "revision": "1", "services": []any{}}))} {
+		"adopted": all(promoted(digestOne), set("status.adopted", map[string]any{"name": "legacy", "revisionHash": "1", "services": []any{}}))} {
 		s.put(t, "dev", withStamp(object(t, releaseText(name)), email("dev")))
 		if status != nil {
 			s.alter(t, "operator", "releases/"+name+"/status", status)

@@ -123,14 +123,14 @@ func (s *shop) forgedRecord(t *testing.T) {
 		t.Fatal("the history lacks the revision that the last promotion replaced")
 	}
 	revisions := s.admin.resource("controllerrevisions", s.namespace)
-	record, err := revisions.Get(within(t), k.Revision, metav1.GetOptions{})
+	record, err := revisions.Get(within(t), k.ControllerRevisionName, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	set("data.template.spec.containers", []any{map[string]any{"name": "app", "image": "countersign.local/demoapp:evil"}})(record)
 	_, err = revisions.Update(within(t), record, metav1.UpdateOptions{})
 	refused(t, "a changed ControllerRevision", err, "field is immutable")
-	if err := revisions.Delete(within(t), k.Revision, metav1.DeleteOptions{}); err != nil {
+	if err := revisions.Delete(within(t), k.ControllerRevisionName, metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	record.SetResourceVersion("")

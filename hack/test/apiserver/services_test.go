@@ -33,8 +33,8 @@ func TestOperatorCreatesTheService(t *testing.T) {
 	s.mustVote(t, "alice", digest)
 	s.mustVote(t, "bob", digest)
 	first := s.awaitActive(t, digest)
-	if first.Status.Sequence != 1 {
-		t.Errorf("the new Service changed the revision: %d", first.Status.Sequence)
+	if first.Status.RevisionNumber != 1 {
+		t.Errorf("the new Service changed the revision: %d", first.Status.RevisionNumber)
 	}
 	s.awaitStable(t)
 	t.Run("only the operator deletes it", func(t *testing.T) {

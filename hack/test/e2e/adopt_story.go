@@ -110,7 +110,7 @@ func (d *demo) rollBack(ctx context.Context) {
 func (d *demo) promoteAgain() []v1alpha1.HistoryEntry {
 	d.Chapter("Version 3 is promoted: the adopted Deployment is scaled to zero")
 	d.observe = 5
-	before := d.current().Status.Sequence
+	before := d.current().Status.RevisionNumber
 	d.applyAdopting("v3")
 	rel := d.AwaitCandidate(before)
 	d.approve("alice", rel)

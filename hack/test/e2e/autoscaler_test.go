@@ -43,7 +43,7 @@ func TestAutoscaler(t *testing.T) {
 	g.AwaitPhase(v1alpha1.PhaseStable)
 
 	g.applyUnsized("v2")
-	second := g.AwaitCandidate(first.Status.Sequence)
+	second := g.AwaitCandidate(first.Status.RevisionNumber)
 	g.awaitReady(2, "blue", "green")
 	g.autoscale(3)
 	g.awaitReady(3, "blue", "green")

@@ -108,7 +108,7 @@ func (d *demo) behindBalancer(ctx context.Context, healthyAfter time.Duration, t
 
 // overlapping releases a version with this overlapSeconds, and returns when traffic moves.
 func (d *demo) overlapping(version string, seconds int) {
-	before := d.current().Status.Sequence
+	before := d.current().Status.RevisionNumber
 	manifest := d.sample(version, fmt.Sprintf("  overlapSeconds: %d\n", seconds))
 	d.Apply("dev", fmt.Sprintf("%s/release.yaml with demoapp:%s and overlapSeconds: %d", samples, version, seconds), manifest)
 	rel := d.AwaitCandidate(before)

@@ -25,7 +25,7 @@ func TestControl(t *testing.T) {
 	g.awaitHalted(v1alpha1.ReasonAborted)
 
 	g.ask(v1alpha1.RetryAnnotation, digestOf(given))
-	again := g.AwaitCandidate(given.Status.Candidate.Sequence)
+	again := g.AwaitCandidate(given.Status.Candidate.RevisionNumber)
 	g.check()
 	if digestOf(again) == digestOf(given) {
 		t.Error("the retried candidate has the same digest as before, so earlier votes would count")

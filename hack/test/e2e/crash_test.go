@@ -101,7 +101,7 @@ func (g *stage) logTail() string {
 // candidate applies a version of the application and waits until people can vote on it.
 func (g *stage) candidate(version string, replicas int) *v1alpha1.Release {
 	g.t.Helper()
-	before := g.now().Status.Sequence
+	before := g.now().Status.RevisionNumber
 	g.Apply("dev", "version "+version, strings.NewReplacer(
 		"NAMESPACE", g.Release.Namespace, "VERSION", version, "REPLICAS", fmt.Sprint(replicas)).Replace(releaseManifest))
 	rel := g.AwaitCandidate(before)

@@ -52,7 +52,7 @@ func (d *demo) fallSick(ctx context.Context) {
 
 // ofActive selects the Pods of the active revision by their labels.
 func ofActive(rel *v1alpha1.Release) client.MatchingLabels {
-	return client.MatchingLabels{v1alpha1.ReleaseLabel: rel.Name, v1alpha1.RevisionLabel: rel.Status.Active.Revision}
+	return client.MatchingLabels{v1alpha1.ReleaseLabel: rel.Name, v1alpha1.RevisionLabel: rel.Status.Active.RevisionHash}
 }
 
 func podURL(pod *corev1.Pod) string { return fmt.Sprintf("http://%s:8080", pod.Status.PodIP) }

@@ -139,7 +139,7 @@ func (d *demo) firstRelease() {
 
 func (d *demo) secondRelease(ctx context.Context) {
 	d.Chapter("Version 2: its author, a vote in another person's name and kubectl --as are refused")
-	before := d.current().Status.Sequence
+	before := d.current().Status.RevisionNumber
 	d.apply("dev", "v2", "")
 	rel := d.AwaitCandidate(before)
 	d.show()
@@ -156,12 +156,12 @@ func (d *demo) secondRelease(ctx context.Context) {
 
 func (d *demo) thirdRelease(ctx context.Context) {
 	d.Chapter("Version 3 changes after a vote: the vote no longer counts")
-	before := d.current().Status.Sequence
+	before := d.current().Status.RevisionNumber
 	d.apply("dev", "v3", "")
 	rel := d.AwaitCandidate(before)
 	d.approve("alice", rel)
 	d.apply("dev", "v3", "        env:\n        - {name: BANNER, value: sale}\n")
-	rel = d.AwaitCandidate(rel.Status.Sequence)
+	rel = d.AwaitCandidate(rel.Status.RevisionNumber)
 	d.Do(identity.Admin, "get", "release", "shop", "-n", "shop", "-o", "jsonpath={range .status.votes[*]}{.slot}: counted={.counted}, {.why}{\"\\n\"}{end}")
 	if d.Err() == nil && (len(rel.Status.Votes) == 0 || rel.Status.Votes[0].Counted) {
 		d.Fail("alice's vote still counts, although the release changed after it")

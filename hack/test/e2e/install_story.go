@@ -194,7 +194,7 @@ func (i *installation) awaitWebhook(ctx context.Context) {
 
 func (i *installation) waitsForOneMore() *v1alpha1.Release {
 	i.Chapter("Countersign is upgraded under load while version 2 has one of two approvals")
-	before := i.current().Status.Sequence
+	before := i.current().Status.RevisionNumber
 	i.apply("dev", "v2", "")
 	rel := i.AwaitCandidate(before)
 	i.approve("alice", rel)
@@ -293,9 +293,9 @@ func (i *installation) uninstallAndBack(ctx context.Context) {
 	i.rolledOut(ctx)
 	i.Say("The keys are new, so nothing proves who wrote the failed version 3. The developer starts again from the active one")
 	i.apply("dev", "v2", "")
-	sequence := i.AwaitPhase(v1alpha1.PhaseStable).Status.Sequence
+	revisionNumber := i.AwaitPhase(v1alpha1.PhaseStable).Status.RevisionNumber
 	i.apply("dev", "v4", "")
-	rel := i.AwaitCandidate(sequence)
+	rel := i.AwaitCandidate(revisionNumber)
 	i.approve("alice", rel)
 	i.approve("bob", rel)
 	i.awaitSwitch(rel)

@@ -33,7 +33,7 @@ func (s *soaker) edit(version string, fails bool) int64 {
 	if err := s.people["dev"].Patch(s.ctx, rel, base); err != nil {
 		s.Fail("release version %s: %w", version, err)
 	}
-	return rel.Status.Sequence
+	return rel.Status.RevisionNumber
 }
 
 // vote approves the candidate as alice and bob.

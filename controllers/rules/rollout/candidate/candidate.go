@@ -29,9 +29,9 @@ import (
 type State struct {
 	effect.Stage
 	// Status is nil if there is no candidate.
-	Status     *v1alpha1.CandidateStatus
-	sequence   int64
-	RolledBack *v1alpha1.RolledBackStatus
+	Status         *v1alpha1.CandidateStatus
+	revisionNumber int64
+	RolledBack     *v1alpha1.RolledBackStatus
 	// Checks are the results before the switch.
 	Checks checklist.List
 	// BlockedRequests are the requests of people that the operator cannot carry out. Unlike alarms, they do not stop the candidate.
@@ -49,14 +49,14 @@ type State struct {
 func Recorded(flow traffic.Flow, active serving.State) State {
 	c := State{Stage: effect.Stage{World: flow.World}, traffic: flow, serving: active}
 	st := &c.Release.Status
-	c.Status, c.sequence, c.RolledBack, c.Checks = st.Candidate, st.Sequence, st.RolledBack.DeepCopy(), checklist.Of(st, v1alpha1.StageBeforeSwitch)
+	c.Status, c.revisionNumber, c.RolledBack, c.Checks = st.Candidate, st.RevisionNumber, st.RolledBack.DeepCopy(), checklist.Of(st, v1alpha1.StageBeforeSwitch)
 	c.unshare()
 	return c
 }
 
 // Fill sets the fields of the status that this stage owns.
 func (c *State) Fill(st *v1alpha1.ReleaseStatus) {
-	st.Candidate, st.Sequence, st.RolledBack = c.Status, c.sequence, c.RolledBack
+	st.Candidate, st.RevisionNumber, st.RolledBack = c.Status, c.revisionNumber, c.RolledBack
 }
 
 // unshare copies what the later calls change, so that the change does not show in an earlier value.
@@ -114,11 +114,11 @@ func (c *State) afterSwitch() {
 // haltFailed turns the failed revision into a halted candidate. If the spec has a newer revision,
 // the authors of the failed one become authors of that, because it contains their changes.
 func (c *State) haltFailed(failed *v1alpha1.ActiveStatus, why string) {
-	if c.Status == nil && failed.Revision == c.Revision {
+	if c.Status == nil && failed.RevisionHash == c.RevisionHash {
 		c.Status = &v1alpha1.CandidateStatus{
-			Color: failed.Color, Digest: failed.Digest, Revision: failed.Revision, TemplateHash: failed.TemplateHash,
-			SpecRevision: failed.SpecRevision, Config: failed.Config, Images: failed.Images,
-			Sequence: failed.Sequence, ObservedGeneration: c.Release.Generation, Authors: failed.Authors, StartTime: failed.StartTime,
+			Color: failed.Color, Digest: failed.Digest, RevisionHash: failed.RevisionHash, TemplateHash: failed.TemplateHash,
+			SpecHash: failed.SpecHash, Config: failed.Config, Images: failed.Images,
+			RevisionNumber: failed.RevisionNumber, ObservedGeneration: c.Release.Generation, Authors: failed.Authors, StartTime: failed.StartTime,
 		}
 		next := tryAgain
 		if c.RolledBack.Undoable(c.Now) {
@@ -145,21 +145,21 @@ func (c *State) pick() {
 	if c.traffic.Busy() || len(c.Problems) > 0 || len(c.Config.Missing) > 0 {
 		return
 	}
-	if a := c.serving.Active; a != nil && a.Revision == c.Revision {
+	if a := c.serving.Active; a != nil && a.RevisionHash == c.RevisionHash {
 		c.Status = nil
 		return
 	}
-	if c.Collecting() && c.Status.Revision != c.Revision {
-		c.sequence-- // no digest has this number yet
+	if c.Collecting() && c.Status.RevisionHash != c.RevisionHash {
+		c.revisionNumber-- // no digest has this number yet
 		c.supersede()
 		if warning := c.IrreversibleWarning(); warning != "" {
 			c.Note(false, effect.NoticeCandidateDetected, warning)
 		}
 		return
 	}
-	if first := c.Status == nil; first || c.Status.Revision != c.Revision {
+	if first := c.Status == nil; first || c.Status.RevisionHash != c.RevisionHash {
 		c.supersede()
-		c.Note(false, effect.NoticeCandidateDetected, text.Sentences(fmt.Sprintf("The operator prepares revision %d in %s", c.Status.Sequence, c.Status.Color), c.IrreversibleWarning()))
+		c.Note(false, effect.NoticeCandidateDetected, text.Sentences(fmt.Sprintf("The operator prepares revision %d in %s", c.Status.RevisionNumber, c.Status.Color), c.IrreversibleWarning()))
 		if first && !c.PostponedSince.IsZero() { // a postponed decision has found it before
 			c.Status.StartTime = *world.WholeSeconds(c.PostponedSince)
 			c.refreshDigest()
@@ -181,16 +181,16 @@ const collectFor = 2 * time.Second
 //guard:i1
 func (c *State) Collecting() bool {
 	st, a := c.Status, c.serving.Active
-	return st != nil && st.Digest == "" && st.Halted == nil && a != nil && st.SpecRevision == a.SpecRevision && !c.Passed(st.StartTime.Add(collectFor))
+	return st != nil && st.Digest == "" && st.Halted == nil && a != nil && st.SpecHash == a.SpecHash && !c.Passed(st.StartTime.Add(collectFor))
 }
 
 // Idle is the color for the next candidate.
 func (c *State) Idle() v1alpha1.Color { return c.IdleColor(c.serving.Active, c.Status) }
 
 func (c *State) fresh(color v1alpha1.Color) *v1alpha1.CandidateStatus {
-	c.sequence++
+	c.revisionNumber++
 	next := &v1alpha1.CandidateStatus{
-		Color: color, Revision: c.Revision, SpecRevision: c.SpecRevision, Sequence: c.sequence,
+		Color: color, RevisionHash: c.RevisionHash, SpecHash: c.SpecHash, RevisionNumber: c.revisionNumber,
 		Config:             slices.Clone(c.Config.Wanted),
 		ObservedGeneration: c.Release.Generation, StartTime: c.Time(),
 	}
@@ -218,7 +218,7 @@ func (c *State) supersede() {
 //
 //guard:i2
 func Deployed(c *v1alpha1.CandidateStatus, w world.Workload) bool {
-	return w.Exists && !w.Foreign && w.Revision == c.Revision && w.Restarts == 0 &&
+	return w.Exists && !w.Foreign && w.RevisionHash == c.RevisionHash && w.Restarts == 0 &&
 		(c.TemplateHash == "" || c.TemplateHash == w.TemplateHash)
 }
 
@@ -261,7 +261,7 @@ func (c *State) abort() {
 //guard:i1
 func (c *State) retry() {
 	was := c.Status
-	if was == nil || was.Halted == nil || !was.Halted.Retryable() || c.traffic.Busy() || was.Revision != c.Revision {
+	if was == nil || was.Halted == nil || !was.Halted.Retryable() || c.traffic.Busy() || was.RevisionHash != c.RevisionHash {
 		return
 	}
 	by := c.RequesterOf(was, v1alpha1.RetryAnnotation)
@@ -271,7 +271,7 @@ func (c *State) retry() {
 	c.supersede()
 	c.Status.TemplateHash = was.TemplateHash // detects changes to the Deployment since then
 	c.Status.Images = was.Images
-	c.Note(false, effect.NoticeCandidateRetried, fmt.Sprintf("%s requested a retry of revision %d. It is now revision %d and needs new approvals", by, was.Sequence, c.Status.Sequence))
+	c.Note(false, effect.NoticeCandidateRetried, fmt.Sprintf("%s requested a retry of revision %d. It is now revision %d and needs new approvals", by, was.RevisionNumber, c.Status.RevisionNumber))
 }
 
 // followVeto stops a vetoed candidate. If its Pods have ended when the veto is withdrawn, the new ones are tested again.
@@ -313,7 +313,7 @@ func (c *State) stoppedSince() time.Time {
 		return st.Halted.Time.Time
 	case st != nil && st.VetoTime != nil:
 		return st.VetoTime.Time
-	case back != nil && c.Workload(c.Idle()).Revision == back.Revision && (st == nil || st.Revision != back.Revision):
+	case back != nil && c.Workload(c.Idle()).RevisionHash == back.RevisionHash && (st == nil || st.RevisionHash != back.RevisionHash):
 		return back.Time.Time
 	}
 	return time.Time{}
@@ -343,7 +343,7 @@ func (c *State) prepare() {
 		c.deploy(w)
 		return
 	}
-	st.PutBackFrom = ""
+	st.OverwrittenTemplateHash = ""
 	if w.FirstPodBlocks() {
 		c.Scale(st.Color, 0)
 		return
@@ -368,20 +368,20 @@ func (c *State) prepare() {
 func (c *State) deploy(w world.Workload) {
 	st := c.Status
 	own := c.OwnWrite(st.Color)
-	fresh := own != nil && own.Sequence == c.sequence
+	fresh := own != nil && own.RevisionNumber == c.revisionNumber
 	if lost := c.lostDigest(w); lost != "" && fresh {
 		c.halt(v1alpha1.ReasonImageDigestLost, text.Sentences(fmt.Sprintf(
 			"Another admission controller removed the digest from the image of container %s, so the Pods could run an image that nobody approved", lost),
 			"Ask the platform team to keep digests in the rule that rewrites images", "Then retry: "+c.AnnotateCommand(v1alpha1.RetryAnnotation+"="+st.Name())))
 		return
-	} else if lost == "" && c.changedBeforeDigest(w, fresh && st.PutBackFrom != "") {
+	} else if lost == "" && c.changedBeforeDigest(w, fresh && st.OverwrittenTemplateHash != "") {
 		return
 	}
 	previous := c.serving.Previous
 	c.replaces = previous != nil && previous.Color == st.Color
 	c.narrow(st.Color)
 	m := effect.ApplyDeployment{
-		Color: st.Color, Revision: st.Revision, Sequence: c.sequence, Config: st.Config, EndOld: c.RolledBack != nil,
+		Color: st.Color, RevisionHash: st.RevisionHash, RevisionNumber: c.revisionNumber, Config: st.Config, EndOld: c.RolledBack != nil,
 		MinReadySeconds: c.Spec().MinReadySeconds, ProgressDeadlineSeconds: c.Spec().ProgressDeadlineSeconds,
 	}
 	if len(st.Images) == 0 {
@@ -406,16 +406,16 @@ func (c *State) deploy(w world.Workload) {
 func (c *State) changedBeforeDigest(w world.Workload, restored bool) bool {
 	st := c.Status
 	switch {
-	case !w.Exists || w.Foreign || w.Revision != st.Revision || w.Restarts != 0:
+	case !w.Exists || w.Foreign || w.RevisionHash != st.RevisionHash || w.Restarts != 0:
 		return false
-	case st.PutBackFrom != w.TemplateHash && !restored:
-		st.PutBackFrom = w.TemplateHash
+	case st.OverwrittenTemplateHash != w.TemplateHash && !restored:
+		st.OverwrittenTemplateHash = w.TemplateHash
 		return false
 	}
-	c.sequence++
-	st.Sequence, st.Digest, st.TemplateHash, st.PutBackFrom = c.sequence, "", "", ""
+	c.revisionNumber++
+	st.RevisionNumber, st.Digest, st.TemplateHash, st.OverwrittenTemplateHash = c.revisionNumber, "", "", ""
 	st.ReadyTime, st.TestTime = nil, nil
-	c.Note(true, effect.NoticeCandidateDetected, fmt.Sprintf("The candidate needs new approvals, because its Deployment in %s no longer gets the template that its digest covers. It is now revision %d", st.Color, st.Sequence))
+	c.Note(true, effect.NoticeCandidateDetected, fmt.Sprintf("The candidate needs new approvals, because its Deployment in %s no longer gets the template that its digest covers. It is now revision %d", st.Color, st.RevisionNumber))
 	return true
 }
 
@@ -424,16 +424,16 @@ func (c *State) changedBeforeDigest(w world.Workload, restored bool) bool {
 func (c *State) narrow(color v1alpha1.Color) {
 	revision, w := "none", c.Workload(color)
 	if i := slices.IndexFunc(w.Pods, world.Pod.Serves); i >= 0 {
-		revision = w.Pods[i].Revision
+		revision = w.Pods[i].RevisionHash
 	} else if i := slices.IndexFunc(w.Pods, func(pod world.Pod) bool { return pod.Ready }); i >= 0 {
-		revision = w.Pods[i].Revision // nodes use a terminating Pod if there is no other one
+		revision = w.Pods[i].RevisionHash // nodes use a terminating Pod if there is no other one
 	}
 	for i := range c.Orphaned {
 		svc := &c.Orphaned[i]
 		if svc.Color != color {
 			continue
 		}
-		n := effect.NarrowSelector{Seen: svc.Seen(), Color: color, Revision: revision}
+		n := effect.NarrowSelector{Seen: svc.Seen(), Color: color, RevisionHash: revision}
 		if svc.Owner != "" {
 			n.Epoch = svc.Epoch + 1
 		}
@@ -492,7 +492,7 @@ func (c *State) runChecks() {
 	}
 	if st.TestTime == nil && c.Passes() {
 		st.TestTime, st.ProgressTime = c.TimePtr(), nil
-		c.Note(false, effect.NoticeChecksPassed, text.Sentences(fmt.Sprintf("Revision %d (%s) is ready in %s", st.Sequence, text.Short(st.Digest), st.Color),
+		c.Note(false, effect.NoticeChecksPassed, text.Sentences(fmt.Sprintf("Revision %d (%s) is ready in %s", st.RevisionNumber, text.Short(st.Digest), st.Color),
 			c.checksPassed()+c.OnAllPods(), c.IrreversibleWarning()))
 	}
 }

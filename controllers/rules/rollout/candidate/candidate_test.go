@@ -24,13 +24,13 @@ func TestPickingTheCandidate(t *testing.T) {
 	step := func(p *Case, s *State) { s.pick() }
 	tables.Step(t, All(WithCandidate, GreenGone), step, []Row{
 		{"the same revision", AsIs, NoEffect},
-		{"a new revision", NoCandidate, "event CandidateDetected, +candidate, sequence=3"},
+		{"a new revision", NoCandidate, "event CandidateDetected, +candidate, revisionNumber=3"},
 		{"its Deployment exists", All(WithCandidate, NoDigest), "candidate.digest=..., candidate.policies=..."},
-		{"a newer revision", func(p *Case) { p.Revision = "r3" },
-			"event CandidateDetected, -candidate.digest, -candidate.readyTime, candidate.revision=r3, candidate.sequence=3, " +
+		{"a newer revision", func(p *Case) { p.RevisionHash = "r3" },
+			"event CandidateDetected, -candidate.digest, -candidate.readyTime, candidate.revisionHash=r3, candidate.revisionNumber=3, " +
 				"-candidate.size, candidate.startTime=now, -candidate.templateHash, -candidate.testTime, -candidate.testedReplicas, " +
-				"sequence=3"},
-		{"the spec returns to the active revision", func(p *Case) { p.Revision = "r1" }, "-candidate"},
+				"revisionNumber=3"},
+		{"the spec returns to the active revision", func(p *Case) { p.RevisionHash = "r1" }, "-candidate"},
 		{"before the first promotion", NoActive, NoEffect},
 		{"during a switch", All(NoCandidate, Promoting), NoEffect},
 		{"an invalid spec", All(NoCandidate, func(p *Case) { p.Problems = []string{"invalid"} }), NoEffect},
@@ -108,11 +108,11 @@ func TestNumberOfAChangedCandidate(t *testing.T) {
 		"it has a digest":           {AsIs, 3},
 		"it was aborted":            {All(NoDigest, Aborted), 3},
 	} {
-		base := All(WithCandidate, func(p *Case) { p.Revision, p.Status.Candidate.StartTime = "r3", *Ago(0) })
+		base := All(WithCandidate, func(p *Case) { p.RevisionHash, p.Status.Candidate.StartTime = "r3", *Ago(0) })
 		ask := func(p *Case, s *State) any {
 			next := *s
 			next.pick()
-			return next.Status.Sequence
+			return next.Status.RevisionNumber
 		}
 		tables.Answer(t, base, ask, []Row{{name, c.change, fmt.Sprint(c.want)}})
 	}
@@ -140,13 +140,13 @@ func TestRefreshingTheDigest(t *testing.T) {
 		{"nothing changed", AsIs, NoEffect},
 		{"the first digest", NoDigest, "candidate.digest=..."},
 		{"a port changed", PortChanged,
-			"event CandidateDetected, candidate.digest=..., -candidate.readyTime, candidate.sequence=3, -candidate.testTime, " +
-				"candidate.votesEndedBy=..., sequence=3"},
+			"event CandidateDetected, candidate.digest=..., -candidate.readyTime, candidate.revisionNumber=3, -candidate.testTime, " +
+				"candidate.votesEndedBy=..., revisionNumber=3"},
 		{"the new digest is stable", All(PortChanged, refreshed), NoEffect},
 		{"a stricter policy", stricterPolicy, NoEffect},
 		{"a new digest covers the stricter policy", All(stricterPolicy, PortChanged),
-			"event CandidateDetected, candidate.digest=..., candidate.policies=..., -candidate.readyTime, candidate.sequence=3, " +
-				"-candidate.testTime, candidate.votesEndedBy=..., sequence=3"},
+			"event CandidateDetected, candidate.digest=..., candidate.policies=..., -candidate.readyTime, candidate.revisionNumber=3, " +
+				"-candidate.testTime, candidate.votesEndedBy=..., revisionNumber=3"},
 		{"the first digest covers the stricter policy", All(stricterPolicy, NoDigest), "candidate.digest=..., candidate.policies=..."},
 		{"a veto keeps the digest", All(PortChanged, Vetoed, func(p *Case) { p.Release.Generation = 2 }), "candidate.observedGeneration=2"},
 		{"a changed Deployment", All(NoDigest, GreenChanged), NoEffect},
@@ -197,7 +197,7 @@ func TestDeploymentOfTheCandidate(t *testing.T) {
 		{"terminating", GreenTerminating, "false"},
 		{"foreign", GreenForeign, "false"},
 		{"changed", GreenChanged, "false"},
-		{"another revision", func(p *Case) { p.Green.Revision = "r0" }, "false"},
+		{"another revision", func(p *Case) { p.Green.RevisionHash = "r0" }, "false"},
 		{"restarted", func(p *Case) { p.Green.Restarts = 1 }, "false"},
 	})
 }
@@ -237,15 +237,15 @@ func TestRetryingTheCandidate(t *testing.T) {
 	step := func(p *Case, s *State) { s.retry() }
 	tables.Step(t, All(WithCandidate, Aborted, Requested(v1alpha1.RetryAnnotation, "d2")), step, []Row{
 		{"the images and the template hash stay", func(p *Case) { p.Status.Candidate.Images = []string{"app@1"} },
-			"event CandidateRetried, -candidate.digest, -candidate.halted, -candidate.readyTime, candidate.sequence=3, " +
-				"-candidate.size, candidate.startTime=now, -candidate.testTime, -candidate.testedReplicas, sequence=3"},
+			"event CandidateRetried, -candidate.digest, -candidate.halted, -candidate.readyTime, candidate.revisionNumber=3, " +
+				"-candidate.size, candidate.startTime=now, -candidate.testTime, -candidate.testedReplicas, revisionNumber=3"},
 		{"no request", func(p *Case) { p.Release.Annotations = nil }, NoEffect},
 		{"no candidate", NoCandidate, NoEffect},
 		{"sec/225 a veto", Vetoed, NoEffect},
 		{"not halted", func(p *Case) { p.Status.Candidate.Halted = nil }, NoEffect},
 		{"after a rollback", func(p *Case) { p.Status.Candidate.Halted.Reason = v1alpha1.ReasonRolledBack }, NoEffect},
 		{"during a switch", SwitchRequested, NoEffect},
-		{"the spec has changed", func(p *Case) { p.Revision = "r3" }, NoEffect},
+		{"the spec has changed", func(p *Case) { p.RevisionHash = "r3" }, NoEffect},
 	})
 }
 
@@ -263,8 +263,8 @@ func TestPreparingTheCandidate(t *testing.T) {
 		{"no Deployment", GreenGone, "ApplyDeployment(green r2 3)"},
 		{"a terminating Deployment", GreenTerminating, NoEffect},
 		{"a ConfigMap cannot be copied", All(GreenGone, ForeignCopy, func(p *Case) { p.Status.Candidate.Config = SettingsOnly }), NoEffect},
-		{"the Deployment is restored", func(p *Case) { p.Status.Candidate.PutBackFrom = "changed" }, "-candidate.putBackFrom"},
-		{"the first Pod uses up the quota", func(p *Case) { p.Green.Pods[0].Revision, p.Green.Trouble = "r2"+world.FirstPod, "quota" }, "Scale(green 0)"},
+		{"the Deployment is restored", func(p *Case) { p.Status.Candidate.OverwrittenTemplateHash = "changed" }, "-candidate.overwrittenTemplateHash"},
+		{"the first Pod uses up the quota", func(p *Case) { p.Green.Pods[0].RevisionHash, p.Green.Trouble = "r2"+world.FirstPod, "quota" }, "Scale(green 0)"},
 		{"all Pods become ready", func(p *Case) { p.Status.Candidate.ReadyTime, p.Services[0].Preview.Color = nil, Blue },
 			"RoutePreview(shop green), event CandidateReady, candidate.readyTime=now"},
 		{"Pods are missing", All(GreenDown, func(p *Case) { p.Status.Candidate.ReadyTime = nil }), NoEffect},
@@ -276,14 +276,14 @@ func TestPreparingTheCandidate(t *testing.T) {
 
 func TestDeploymentChangedBeforeTheDigest(t *testing.T) {
 	ask := func(p *Case, s *State) any { return s.changedBeforeDigest(p.Green, false) }
-	tables.Answer(t, All(WithCandidate, GreenChanged, func(p *Case) { p.Status.Candidate.PutBackFrom = "changed" }), ask, []Row{
+	tables.Answer(t, All(WithCandidate, GreenChanged, func(p *Case) { p.Status.Candidate.OverwrittenTemplateHash = "changed" }), ask, []Row{
 		{"restoring it changed nothing", AsIs,
-			"true, event CandidateDetected, -candidate.digest, -candidate.putBackFrom, -candidate.readyTime, candidate.sequence=3, " +
-				"-candidate.templateHash, -candidate.testTime, sequence=3"},
-		{"it was not restored yet", func(p *Case) { p.Status.Candidate.PutBackFrom = "" }, "false, candidate.putBackFrom=changed"},
+			"true, event CandidateDetected, -candidate.digest, -candidate.overwrittenTemplateHash, -candidate.readyTime, candidate.revisionNumber=3, " +
+				"-candidate.templateHash, -candidate.testTime, revisionNumber=3"},
+		{"it was not restored yet", func(p *Case) { p.Status.Candidate.OverwrittenTemplateHash = "" }, "false, candidate.overwrittenTemplateHash=changed"},
 		{"terminating", GreenTerminating, "false"},
 		{"foreign", GreenForeign, "false"},
-		{"another revision", func(p *Case) { p.Green.Revision = "r0" }, "false"},
+		{"another revision", func(p *Case) { p.Green.RevisionHash = "r0" }, "false"},
 		{"restarted", func(p *Case) { p.Green.Restarts = 1 }, "false"},
 	})
 }

@@ -26,20 +26,20 @@ func (c *State) refreshDigest() {
 	if !Deployed(st, w) || c.Undoing() || c.lostDigest(w) != "" || c.invalid || len(c.serving.Blockers) > 0 || !c.ServicesExist() {
 		return
 	}
-	adopted := (&v1alpha1.ReleaseStatus{Active: c.serving.Active, Adopted: c.serving.Adopted}).AdoptedContent()
+	adopted := (&v1alpha1.ReleaseStatus{Active: c.serving.Active, Adopted: c.serving.Adopted}).AdoptedRevision()
 	policies := c.covered(st)
-	d, err := c.computeDigest(st.Sequence, w, policies, adopted)
+	d, err := c.computeDigest(st.RevisionNumber, w, policies, adopted)
 	if err == nil && st.Digest != "" && d != st.Digest {
 		if c.MayBeVetoed() {
 			st.ObservedGeneration = c.Release.Generation
 			return
 		}
-		c.sequence++
-		st.Sequence, st.ReadyTime, st.TestTime = c.sequence, nil, nil
+		c.revisionNumber++
+		st.RevisionNumber, st.ReadyTime, st.TestTime = c.revisionNumber, nil, nil
 		st.VotesEndedBy = votesEndedBy(st.Policies, policies)
 		c.Note(true, effect.NoticeCandidateDetected, "The candidate needs new approvals, because "+st.VotesEndedBy+" changed")
 		policies = approval.Requirements(c.Policies)
-		d, err = c.computeDigest(st.Sequence, w, policies, adopted)
+		d, err = c.computeDigest(st.RevisionNumber, w, policies, adopted)
 	}
 	if err != nil {
 		c.Block(fault.NoDigest{Error: err.Error()})
@@ -62,7 +62,7 @@ func (c *State) MayBeVetoed() bool {
 // computeDigest computes the digest of the candidate from its Deployment.
 //
 //guard:i1
-func (c *State) computeDigest(sequence int64, w world.Workload, policies []approval.Policy, adopted string) (string, error) {
+func (c *State) computeDigest(revisionNumber int64, w world.Workload, policies []approval.Policy, adopted string) (string, error) {
 	services := make([]digest.Service, 0, len(c.Services))
 	for _, ref := range c.Release.Spec.Services {
 		if svc := c.Service(ref.Name); svc != nil {
@@ -71,7 +71,7 @@ func (c *State) computeDigest(sequence int64, w world.Workload, policies []appro
 	}
 	return digest.Of(digest.Input{
 		Cluster: c.Cluster, Namespace: c.Release.Namespace, Name: c.Release.Name, UID: string(c.Release.UID),
-		RevisionNumber: sequence, Template: w.Template, Services: services, Config: c.Config.Wanted, Spec: c.Release.Spec, Policies: policies,
+		RevisionNumber: revisionNumber, Template: w.Template, Services: services, Config: c.Config.Wanted, Spec: c.Release.Spec, Policies: policies,
 		Adopted: adopted,
 	})
 }

@@ -46,7 +46,7 @@ func (c *State) WrongImage() *ImageMismatch {
 //
 //guard:i1
 func (c *State) lostDigest(w world.Workload) string {
-	if !w.Exists || w.Revision != c.Status.Revision || c.Status.Revision != c.Revision {
+	if !w.Exists || w.RevisionHash != c.Status.RevisionHash || c.Status.RevisionHash != c.RevisionHash {
 		return ""
 	}
 	want := c.Spec().Template.DeepCopy()

@@ -22,7 +22,7 @@ const undoFor = 24 * time.Hour
 //
 //guard:i1
 func (c *State) recordRollback(failed *v1alpha1.ActiveStatus) {
-	c.RolledBack = &v1alpha1.RolledBackStatus{Content: failed.Content, Time: c.Time()}
+	c.RolledBack = &v1alpha1.RolledBackStatus{Revision: failed.Revision, Time: c.Time()}
 	if !failed.Restored {
 		c.RolledBack.UndoDeadline = world.WholeSeconds(c.Now.Add(undoFor))
 	}
@@ -62,8 +62,8 @@ func (c *State) undo() {
 	default:
 		st := c.Status
 		back.AskedBy = by
-		st.Digest, st.Sequence, st.TemplateHash, st.Images = back.Digest, back.Sequence, back.TemplateHash, slices.Clone(back.Images)
-		st.Halted, st.PutBackFrom, st.Size = nil, "", v1alpha1.FullSize
+		st.Digest, st.RevisionNumber, st.TemplateHash, st.Images = back.Digest, back.RevisionNumber, back.TemplateHash, slices.Clone(back.Images)
+		st.Halted, st.OverwrittenTemplateHash, st.Size = nil, "", v1alpha1.FullSize
 		c.retest()
 		c.Note(true, effect.NoticeUndoStarted, fmt.Sprintf("%s undoes the rollback. The operator starts %s in %s again, and switches to it when its checks pass", by, text.Short(back.Digest), st.Color))
 	}
@@ -76,7 +76,7 @@ func (c *State) undoObstacle() fault.UndoCause {
 	back := c.RolledBack
 	now := c.PortHashes(c.Spec().Services)
 	switch {
-	case c.Status == nil || c.Status.Revision != back.Revision || c.Revision != back.Revision:
+	case c.Status == nil || c.Status.RevisionHash != back.RevisionHash || c.RevisionHash != back.RevisionHash:
 		return fault.SpecChanged
 	case c.MayBeVetoed():
 		return fault.Vetoed

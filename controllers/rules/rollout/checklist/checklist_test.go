@@ -17,7 +17,7 @@ func TestTargetsOfACheck(t *testing.T) {
 		{"all Pods", AsIs, "3"},
 		{"a Pod is not ready", func(p *Case) { p.Blue.Pods[0].Ready = false }, "2"},
 		{"a Pod has no address", func(p *Case) { p.Blue.Pods[0].IP = "" }, "2"},
-		{"a Pod has another revision", func(p *Case) { p.Blue.Pods[0].Revision = "r0" }, "2"},
+		{"a Pod has another revision", func(p *Case) { p.Blue.Pods[0].RevisionHash = "r0" }, "2"},
 		{"too few Pods", func(p *Case) { p.Blue.Pods = p.Blue.Pods[:1] }, "0"},
 	})
 }

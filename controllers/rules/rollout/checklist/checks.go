@@ -32,7 +32,7 @@ func PodChecks(checks []v1alpha1.Check) []v1alpha1.Check {
 func Targets(c v1alpha1.Check, w world.Workload, atLeast int32) (known []world.CheckTarget) {
 	port := PortOf(c, w.Template.Spec)
 	for _, pod := range w.Pods {
-		if pod.Serves() && pod.IP != "" && pod.Revision == w.Revision {
+		if pod.Serves() && pod.IP != "" && pod.RevisionHash == w.RevisionHash {
 			known = append(known, world.CheckTarget{Pod: pod.Name, IP: pod.IP, Port: port})
 		}
 	}

@@ -19,8 +19,8 @@ type Action interface{ isAction() }
 // NarrowSelector makes an orphaned Service select only the revision that it has now.
 type NarrowSelector struct {
 	world.Seen
-	Color    v1alpha1.Color
-	Revision string
+	Color        v1alpha1.Color
+	RevisionHash string
 	// Epoch is its next epoch if another Release owns it, or 0.
 	Epoch int64
 }
@@ -54,12 +54,12 @@ type ApplyDeployment struct {
 	Color      v1alpha1.Color
 	Generation int64
 
-	Revision string
-	Replicas int32
+	RevisionHash string
+	Replicas     int32
 	// MinReadySeconds and ProgressDeadlineSeconds of the Deployment, as approved with the revision.
 	MinReadySeconds, ProgressDeadlineSeconds int32
-	// Sequence is the revision number of the candidate, or 0 for another revision.
-	Sequence int64
+	// RevisionNumber is the revision number of the candidate, or 0 for another revision.
+	RevisionNumber int64
 	// Restarts is the number of the last restart of the revision, or 0.
 	Restarts int64
 	// Config are the copies that its Pods use.

@@ -14,7 +14,7 @@ import (
 // Move is a switch that a stage asks for. Only stage traffic starts it.
 type Move struct {
 	Reason  v1alpha1.SwitchReason
-	To      v1alpha1.Content
+	To      v1alpha1.Revision
 	Message string
 	// NewPods is true if the target has had no traffic since its Pods were replaced (see Decision.Enters).
 	NewPods bool

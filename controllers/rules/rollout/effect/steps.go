@@ -46,12 +46,12 @@ func (s *Stage) ResolveTags(spec corev1.PodSpec, w world.Workload, m ApplyDeploy
 	if len(tagged) == 0 {
 		return nil, true
 	}
-	m.Revision, m.Generation, m.Replicas = m.Revision+world.FirstPod, w.Generation, 1
-	if w.Revision != m.Revision || w.Replicas == 0 {
+	m.RevisionHash, m.Generation, m.Replicas = m.RevisionHash+world.FirstPod, w.Generation, 1
+	if w.RevisionHash != m.RevisionHash || w.Replicas == 0 {
 		s.Do(m)
 		return nil, false
 	}
-	i := slices.IndexFunc(w.Pods, func(pod world.Pod) bool { return pod.Revision == m.Revision && !pod.Terminating })
+	i := slices.IndexFunc(w.Pods, func(pod world.Pod) bool { return pod.RevisionHash == m.RevisionHash && !pod.Terminating })
 	if i < 0 {
 		return nil, false
 	}

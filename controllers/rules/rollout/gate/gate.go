@@ -93,7 +93,7 @@ func (g *Ruling) stillRejected() (revisions map[string]string) {
 	for _, v := range g.Votes {
 		revision := g.rejected[v.Digest]
 		if c := g.Release.Status.Candidate; c != nil && c.Digest == v.Digest {
-			revision = c.Revision
+			revision = c.RevisionHash
 		}
 		if v.Decision == approval.Reject && revision != "" {
 			if revisions == nil {

@@ -28,7 +28,7 @@ func TestAskingForAPromotion(t *testing.T) {
 		{"no candidate", NoCandidate, NoEffect},
 		{"halted", Aborted, NoEffect},
 		{"no digest", NoDigest, NoEffect},
-		{"the spec has changed", func(p *Case) { p.Revision = "r3" }, NoEffect},
+		{"the spec has changed", func(p *Case) { p.RevisionHash = "r3" }, NoEffect},
 		{"a changed Deployment", GreenChanged, NoEffect},
 		{"a copy is missing", func(p *Case) { p.Status.Candidate.Config = SettingsOnly }, NoEffect},
 		{"Pods are missing", GreenDown, NoEffect},

@@ -51,9 +51,9 @@ func (g *Ruling) promotion() *effect.Move {
 			removed = append(removed, ref.Name)
 		}
 	}
-	m := &effect.Move{Reason: reason, NewPods: true, Rules: rules, BreakGlass: g.BreakGlass, To: serving.WithSettings(spec, v1alpha1.Content{
-		Color: c.Color, Digest: c.Digest, Revision: c.Revision, TemplateHash: c.TemplateHash, Sequence: c.Sequence,
-		SpecRevision: c.SpecRevision, Config: slices.Clone(c.Config), Images: slices.Clone(c.Images),
+	m := &effect.Move{Reason: reason, NewPods: true, Rules: rules, BreakGlass: g.BreakGlass, To: serving.WithSettings(spec, v1alpha1.Revision{
+		Color: c.Color, Digest: c.Digest, RevisionHash: c.RevisionHash, TemplateHash: c.TemplateHash, RevisionNumber: c.RevisionNumber,
+		SpecHash: c.SpecHash, Config: slices.Clone(c.Config), Images: slices.Clone(c.Images),
 		Authors: slices.Clone(c.Authors), Services: services, RemovedServices: removed, PortHashes: g.PortHashes(services), AfterSwitch: checklist.AfterSwitch(spec),
 		Irreversible: spec.Irreversible, DeletionPolicy: spec.DeletionPolicy, Approvers: approvers, CheckHashes: digest.Checks(checklist.BeforeSwitch(spec)),
 		RuleHashes: digest.Rules(spec.AdditionalApprovalRules), ReplacedPorts: g.portsReplacedBy(spec.Services),
@@ -108,7 +108,7 @@ func (g *Ruling) Obstacle() Obstacle {
 	c := g.candidate.Status
 	w := g.Workload(c.Color)
 	switch {
-	case c.Digest == "" || c.Revision != g.Revision || !candidate.Deployed(c, w):
+	case c.Digest == "" || c.RevisionHash != g.RevisionHash || !candidate.Deployed(c, w):
 		return NotPrepared
 	case !g.Copied(c.Config):
 		return CopiesMissing

@@ -35,10 +35,10 @@ func (s *State) adopt() {
 		before = nil
 	}
 	// The first reading counts, even if the Deployment does not exist or cannot be copied yet.
-	adopted := &v1alpha1.AdoptedStatus{Name: ref.Name, UID: w.UID, Revision: w.Revision, Services: []v1alpha1.AdoptedService{}}
+	adopted := &v1alpha1.AdoptedStatus{Name: ref.Name, UID: w.UID, RevisionHash: w.RevisionHash, Services: []v1alpha1.AdoptedService{}}
 	if before != nil {
-		adopted.Services, adopted.Changed = before.Services, before.Changed || before.Revision != w.Revision
-		if before.Revision == w.Revision {
+		adopted.Services, adopted.Changed = before.Services, before.Changed || before.RevisionHash != w.RevisionHash
+		if before.RevisionHash == w.RevisionHash {
 			adopted.Images, adopted.CopyTemplateHash = before.Images, before.CopyTemplateHash
 		}
 	}
@@ -129,9 +129,9 @@ func (s *State) deployCopy(color v1alpha1.Color) {
 	case len(tagged) > 0:
 		s.Block(fault.AdoptedUnusable{Cause: fault.AdoptedTaggedVolume, Detail: tagged[0].Image.Reference})
 	case w.Leaving() || !s.CopyConfig(o.Config):
-	case !w.Exists || w.Revision != o.Revision || s.Adopted.CopyTemplateHash != "" && s.Adopted.CopyTemplateHash != w.TemplateHash || s.Undetermined():
+	case !w.Exists || w.RevisionHash != o.RevisionHash || s.Adopted.CopyTemplateHash != "" && s.Adopted.CopyTemplateHash != w.TemplateHash || s.Undetermined():
 		m := effect.ApplyDeployment{
-			Color: color, Revision: o.Revision, Config: o.Config, Template: template, EndOld: true,
+			Color: color, RevisionHash: o.RevisionHash, Config: o.Config, Template: template, EndOld: true,
 			MinReadySeconds: s.Spec().MinReadySeconds, ProgressDeadlineSeconds: s.Spec().ProgressDeadlineSeconds,
 		}
 		if len(s.Adopted.Images) == 0 {
@@ -165,7 +165,7 @@ func (s *State) WaitsForCopy(c v1alpha1.Color) bool { return s.AdoptedServes() &
 //guard:i1
 func (s *State) copyReady(c v1alpha1.Color) bool {
 	w := s.Workload(c)
-	return s.Adopted != nil && w.Revision == s.Adopted.Revision && w.TemplateHash == s.Adopted.CopyTemplateHash &&
+	return s.Adopted != nil && w.RevisionHash == s.Adopted.RevisionHash && w.TemplateHash == s.Adopted.CopyTemplateHash &&
 		w.Complete(s.Replicas()) && w.Leftover() == nil
 }
 
@@ -177,8 +177,8 @@ func (s *State) copyOfAdopted(c v1alpha1.Color) *v1alpha1.PreviousStatus {
 		return nil
 	}
 	services := slices.DeleteFunc(slices.Clone(spec.Services), func(ref v1alpha1.ServiceRef) bool { return s.Adopted.Selector(ref.Name) == nil })
-	return &v1alpha1.PreviousStatus{Content: WithSettings(spec, v1alpha1.Content{
-		Color: c, Digest: w.TemplateHash, TemplateHash: w.TemplateHash, Revision: w.Revision, Config: slices.Clone(s.AdoptedDeployment.Config),
+	return &v1alpha1.PreviousStatus{Revision: WithSettings(spec, v1alpha1.Revision{
+		Color: c, Digest: w.TemplateHash, TemplateHash: w.TemplateHash, RevisionHash: w.RevisionHash, Config: slices.Clone(s.AdoptedDeployment.Config),
 		Services: services, PortHashes: s.PortHashes(services),
 	})}
 }

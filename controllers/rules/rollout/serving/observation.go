@@ -140,7 +140,7 @@ const leastRecovery = 600
 func (s *State) rollBack(f failure, previous health) {
 	active, to := s.Active, s.Previous
 	if to != nil && previous.better(f) {
-		s.startRollback(to.Content, f.why, "")
+		s.startRollback(to.Revision, f.why, "")
 		return
 	}
 	if active.FailureTime == nil {
@@ -151,12 +151,12 @@ func (s *State) rollBack(f failure, previous health) {
 		return
 	}
 	deadline := active.FailureTime.Add(world.Seconds(max(active.ProgressDeadlineSeconds, leastRecovery)))
-	recovers := s.Unchanged(to.Content) && !s.Passed(deadline)
+	recovers := s.Unchanged(to.Revision) && !s.Passed(deadline)
 	if recovers {
 		s.WakeBy(deadline)
 	}
 	switch {
-	case active.Revision != s.Revision && !recovers:
+	case active.RevisionHash != s.RevisionHash && !recovers:
 		active.Failed = text.Clip(f.why, 1024)
 		s.endObservation()
 	case previous.why != "":
@@ -267,7 +267,7 @@ func (s *State) Starting() string {
 //guard:i3
 func (s *State) endForNewerRevision() {
 	active := s.Active
-	if s.Previous != nil && active.Revision != s.Revision && s.Checks.Inconclusive(active.Digest) != "" {
+	if s.Previous != nil && active.RevisionHash != s.RevisionHash && s.Checks.Inconclusive(active.Digest) != "" {
 		deadline := s.DeadlineAfter(active.StartTime.Time, active.ObservationSeconds)
 		if s.WakeBy(deadline); s.Passed(deadline) {
 			s.endObservation()

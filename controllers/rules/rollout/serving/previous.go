@@ -111,7 +111,7 @@ const watchPeriod = 5
 //guard:i11
 func (s *State) lacksPods(w world.Workload) string {
 	switch active := s.ReadyPods(); {
-	case !s.Unchanged(s.Previous.Content):
+	case !s.Unchanged(s.Previous.Revision):
 		return "has a changed or deleted Deployment"
 	case s.RollbackTarget() == nil:
 		return w.WhyNotReady()
@@ -204,7 +204,7 @@ func (s *State) withReplacedPorts(refs []v1alpha1.ServiceRef) []v1alpha1.Service
 // restorePorts gives the target of a rollback the ports that its Services had.
 //
 //guard:i1
-func (s *State) restorePorts(to *v1alpha1.Content) {
+func (s *State) restorePorts(to *v1alpha1.Revision) {
 	to.Services = s.withReplacedPorts(to.Services)
 	hashes := s.PortHashes(to.Services)
 	for name, was := range to.PortHashes {

@@ -25,19 +25,19 @@ func (s *State) restart() {
 	w := s.Workload(active.Color)
 	// A restart does not begin before the endpoints follow a switch. A running restart
 	// continues: if no Pod becomes ready, the endpoints never follow, and people must know.
-	if r := s.requestedRestart(&active.Content); r != nil && s.settled() && (!w.Exists || s.Unchanged(active.Content)) {
+	if r := s.requestedRestart(&active.Revision); r != nil && s.settled() && (!w.Exists || s.Unchanged(active.Revision)) {
 		active.Restart = r
 		if s.Observing() { // new Pods are observed as long as the first ones
 			active.ObservedSeconds, active.ObservedTime = 0, nil
 		}
-		s.Note(false, effect.NoticeRestartStarted, fmt.Sprintf("%s requested restart %d of the Pods in %s. The current Pods serve until the new ones are ready", r.AskedBy, r.Number, text.Describe(active.Content)))
+		s.Note(false, effect.NoticeRestartStarted, fmt.Sprintf("%s requested restart %d of the Pods in %s. The current Pods serve until the new ones are ready", r.AskedBy, r.Number, text.Describe(active.Revision)))
 	}
 	if !active.Restart.Open() {
 		return
 	}
 	if w.Restarts == active.Restart.Number && w.Complete(s.Replicas()) {
 		active.Restart.CompletionTime = s.TimePtr()
-		s.Note(false, effect.NoticeRestarted, fmt.Sprintf("The operator restarted all Pods in %s (restart %d)", text.Describe(active.Content), active.Restart.Number))
+		s.Note(false, effect.NoticeRestarted, fmt.Sprintf("The operator restarted all Pods in %s (restart %d)", text.Describe(active.Revision), active.Restart.Number))
 		return
 	}
 	deadline := active.Restart.RequestTime.Add(world.Seconds(active.ProgressDeadlineSeconds))
@@ -49,7 +49,7 @@ func (s *State) restart() {
 // requestedRestart is a new request to restart the Pods of a revision, or nil.
 //
 //guard:i2
-func (s *State) requestedRestart(c *v1alpha1.Content) *v1alpha1.RestartStatus {
+func (s *State) requestedRestart(c *v1alpha1.Revision) *v1alpha1.RestartStatus {
 	request := s.Release.Annotations[v1alpha1.RestartAnnotation]
 	number := c.RestartNumber(request)
 	if number == 0 {
@@ -64,7 +64,7 @@ func (s *State) requestedRestart(c *v1alpha1.Content) *v1alpha1.RestartStatus {
 //guard:i2
 func (s *State) replacePods(w world.Workload) {
 	active := s.Active
-	if active.Restart.Open() && s.settled() && s.Unchanged(active.Content) && w.Restarts != active.Restart.Number {
+	if active.Restart.Open() && s.settled() && s.Unchanged(active.Revision) && w.Restarts != active.Restart.Number {
 		s.Do(effect.Restart{Color: active.Color, Generation: w.Generation, Number: active.Restart.Number})
 	}
 }
@@ -73,7 +73,7 @@ func (s *State) replacePods(w world.Workload) {
 // needs the Pods that are ready now.
 //
 //guard:i2
-func (s *State) cancelRestart(c *v1alpha1.Content) {
+func (s *State) cancelRestart(c *v1alpha1.Revision) {
 	r := s.requestedRestart(c)
 	if r == nil {
 		if !c.Restart.Open() {

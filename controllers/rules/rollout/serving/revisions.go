@@ -54,14 +54,14 @@ func withoutMarks(template *corev1.PodTemplateSpec) {
 //guard:i2
 func (s *State) keepRevision(active *v1alpha1.ActiveStatus) {
 	i := slices.IndexFunc(s.Revisions, func(k v1alpha1.PastRevision) bool { return k.Digest == active.Digest })
-	if !s.Unchanged(active.Content) || i >= 0 && s.Record(s.Revisions[i]) != nil {
+	if !s.Unchanged(active.Revision) || i >= 0 && s.Record(s.Revisions[i]) != nil {
 		return
 	}
 	w := s.Workload(active.Color)
-	record := world.RevisionRecord{Content: *active.Content.DeepCopy(), Template: *w.Template.DeepCopy()}
-	record.Content.Restart = nil // a restart belongs to the current Pods, not to the revision
+	record := world.RevisionRecord{Revision: *active.Revision.DeepCopy(), Template: *w.Template.DeepCopy()}
+	record.Revision.Restart = nil // a restart belongs to the current Pods, not to the revision
 	withoutMarks(&record.Template)
-	hash, err := digest.RecordHash(record.Content, record.Template)
+	hash, err := digest.RecordHash(record.Revision, record.Template)
 	if err != nil {
 		return // it has no canonical form, so it had no digest either
 	}
@@ -70,8 +70,8 @@ func (s *State) keepRevision(active *v1alpha1.ActiveStatus) {
 		i = 0
 	}
 	k := &s.Revisions[i]
-	k.Hash, k.Revision = hash, world.RecordName(s.Release.Name, hash)
-	s.DoLater(effect.CreateRecord{Name: k.Revision, RevisionRecord: record})
+	k.Hash, k.ControllerRevisionName = hash, world.RecordName(s.Release.Name, hash)
+	s.DoLater(effect.CreateRecord{Name: k.ControllerRevisionName, RevisionRecord: record})
 }
 
 // freeTarget is the only revision of the history that a rollback can restore: the one that the last promotion
@@ -97,7 +97,7 @@ func (s *State) requestedRevision() (k *v1alpha1.PastRevision, by string) {
 	}
 	st := v1alpha1.ReleaseStatus{Active: s.Active}
 	by = s.Requester(v1alpha1.RollbackAnnotation, st.RollbackRequestTo(*k))
-	if by == "" && (s.Previous == nil || !s.Unchanged(s.Previous.Content)) {
+	if by == "" && (s.Previous == nil || !s.Unchanged(s.Previous.Revision)) {
 		by = s.Requester(v1alpha1.RollbackAnnotation, s.Active.RollbackRequest())
 	}
 	if by == "" {
@@ -120,9 +120,9 @@ func (s *State) restoreOnRequest() {
 	record, w := s.Record(*k), s.Workload(s.Active.Color.Other())
 	switch {
 	case s.Previous != nil && s.Previous.Digest == k.Digest && s.RollbackTarget() != nil:
-		s.startRollback(s.Previous.Content, by+" requested a rollback", by)
+		s.startRollback(s.Previous.Revision, by+" requested a rollback", by)
 	case record == nil:
-		s.Alarm(blocked.Because(fault.RecordLost, k.Revision))
+		s.Alarm(blocked.Because(fault.RecordLost, k.ControllerRevisionName))
 	case w.Foreign:
 		s.Alarm(blocked.Because(fault.ColorForeign, w.Name))
 	default:
@@ -135,10 +135,10 @@ func (s *State) restoreOnRequest() {
 //
 //guard:i1
 func (s *State) restore(record world.RevisionRecord, blocked fault.RollbackBlocked) {
-	to := record.Content
+	to := record.Revision
 	to.Color = s.Active.Color.Other()
 	w, own := s.Workload(to.Color), s.OwnWrite(to.Color)
-	written := own != nil && own.Sent == to.TemplateHash && w.Revision == to.Revision
+	written := own != nil && own.Sent == to.TemplateHash && w.RevisionHash == to.RevisionHash
 	if written && own.LostDigest == "" {
 		to.TemplateHash = own.Stored // other admission controllers may have changed it
 	}
@@ -154,12 +154,12 @@ func (s *State) restore(record world.RevisionRecord, blocked fault.RollbackBlock
 		s.WakeBy(own.Time.Add(rewriteDelay))
 		s.Alarm(blocked.Because(fault.DigestLost, own.LostDigest))
 		return
-	case !w.Exists || w.Revision != to.Revision || w.TemplateHash != to.TemplateHash || w.Restarts != 0:
+	case !w.Exists || w.RevisionHash != to.RevisionHash || w.TemplateHash != to.TemplateHash || w.Restarts != 0:
 		if previous := s.Previous; previous != nil && previous.Color == to.Color {
 			s.Previous = nil
 		}
 		s.Do(effect.ApplyDeployment{
-			Color: to.Color, Generation: w.Generation, Revision: to.Revision, Replicas: s.Replicas(), Template: &record.Template, EndOld: true,
+			Color: to.Color, Generation: w.Generation, RevisionHash: to.RevisionHash, Replicas: s.Replicas(), Template: &record.Template, EndOld: true,
 			MinReadySeconds: to.MinReadySeconds, ProgressDeadlineSeconds: to.ProgressDeadlineSeconds,
 		})
 		return
@@ -241,7 +241,7 @@ func (s *State) restoreConfig(config []v1alpha1.ConfigCopy) bool {
 }
 
 // WithSettings adds the durations of a spec to the content that it describes.
-func WithSettings(spec *v1alpha1.ReleaseSpec, c v1alpha1.Content) v1alpha1.Content {
+func WithSettings(spec *v1alpha1.ReleaseSpec, c v1alpha1.Revision) v1alpha1.Revision {
 	c.ObservationSeconds, c.OverlapSeconds = spec.ObservationSeconds, spec.OverlapSeconds
 	c.ScaleDownDelaySeconds = world.OrDefault(spec.ScaleDownDelaySeconds, 3600)
 	c.ReadinessGraceSeconds = world.OrDefault(spec.ReadinessGraceSeconds, 15)

@@ -23,7 +23,7 @@ func TestKeepingTheHistory(t *testing.T) {
 		{"a new active revision", AsIs, "CreateRecord(Template), +revisions.d1"},
 		{"already recorded", InHistory(1), NoEffect},
 		{"its record was deleted", All(InHistory(1), func(p *Case) { p.Records = nil }),
-			"CreateRecord(Template), revisions.d1.hash=..., revisions.d1.revision=..."},
+			"CreateRecord(Template), revisions.d1.controllerRevisionName=..., revisions.d1.hash=..."},
 		{"no active revision", NoActive, NoEffect},
 		{"a failed revision", All(InHistory(1), func(p *Case) { p.Status.Active.Failed, p.Records = "failed", nil }), "-revisions.d1"},
 		{"a changed Deployment", BlueChanged, NoEffect},
@@ -40,8 +40,8 @@ func TestRecordHasNoRestart(t *testing.T) {
 	p.Blue.Template.Annotations = map[string]string{v1alpha1.RestartsAnnotation: "1"}
 	s := tables(p.Commit())
 	s.keepRevisions()
-	if got := s.Later[0].(effect.CreateRecord); got.Content.Restart != nil || len(got.Template.Annotations) > 0 {
-		t.Errorf("the record has restart %v and annotations %v, want none", got.Content.Restart, got.Template.Annotations)
+	if got := s.Later[0].(effect.CreateRecord); got.Revision.Restart != nil || len(got.Template.Annotations) > 0 {
+		t.Errorf("the record has restart %v and annotations %v, want none", got.Revision.Restart, got.Template.Annotations)
 	}
 }
 
@@ -61,7 +61,7 @@ func TestRestoringARevision(t *testing.T) {
 		return causeOf(s)
 	}
 	tables.Answer(t, All(InHistory(0), Requested(v1alpha1.RollbackAnnotation, "d1/d0"), func(p *Case) {
-		p.Green, p.Records[0].Content.Color, p.Status.Active.Replaced = Running("0"), Blue, "d0"
+		p.Green, p.Records[0].Revision.Color, p.Status.Active.Replaced = Running("0"), Blue, "d0"
 	}), ask, []Row{
 		{"its Pods are available", AsIs, "restoring, switch Rollback green, reread green, event RollbackStarted"},
 		{"no request", func(p *Case) { p.Release.Annotations = nil }, NoEffect},
@@ -86,9 +86,9 @@ func TestRestoringARevision(t *testing.T) {
 		{"a copy is lost", RecordHasSettings, "restoring, alarm RollbackImpossible"},
 		{"its copies come first", All(RecordHasSettings, SettingsWanted), "restoring, CopyConfig"},
 		{"no Deployment", GreenGone, "restoring, ApplyDeployment(green r0 3 Template)"},
-		{"no Deployment and an empty record", All(GreenGone, func(p *Case) { p.Records[0].Content = v1alpha1.Content{} }),
+		{"no Deployment and an empty record", All(GreenGone, func(p *Case) { p.Records[0].Revision = v1alpha1.Revision{} }),
 			"restoring, ApplyDeployment(green 3 Template)"},
-		{"another revision", func(p *Case) { p.Green.Revision = "r2" }, "restoring, ApplyDeployment(green r0 3 Template)"},
+		{"another revision", func(p *Case) { p.Green.RevisionHash = "r2" }, "restoring, ApplyDeployment(green r0 3 Template)"},
 		{"a restarted Deployment", func(p *Case) { p.Green.Restarts = 1 }, "restoring, ApplyDeployment(green r0 3 Template)"},
 		{"scaled to zero", func(p *Case) { p.Green.Replicas = 0 }, "restoring, Scale(green 3)"},
 		{"a Pod of another revision", OtherPodInGreen, "restoring, DeletePod"},

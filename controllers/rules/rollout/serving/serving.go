@@ -154,10 +154,10 @@ func (s *State) rollbackServices(target []v1alpha1.ServiceRef) []v1alpha1.Servic
 func (s *State) recordPromotion(sw *v1alpha1.SwitchStatus) {
 	replaced := ""
 	if s.Active != nil {
-		s.cancelRestart(&s.Active.Content)
-		s.Previous, replaced = &v1alpha1.PreviousStatus{Content: s.Active.Content}, s.Active.Digest
+		s.cancelRestart(&s.Active.Revision)
+		s.Previous, replaced = &v1alpha1.PreviousStatus{Revision: s.Active.Revision}, s.Active.Digest
 	}
-	s.Active = &v1alpha1.ActiveStatus{Content: sw.To, Epoch: sw.Epoch, StartTime: s.Time(), Replaced: replaced, Restored: sw.Reason == v1alpha1.SwitchUndo}
+	s.Active = &v1alpha1.ActiveStatus{Revision: sw.To, Epoch: sw.Epoch, StartTime: s.Time(), Replaced: replaced, Restored: sw.Reason == v1alpha1.SwitchUndo}
 	s.Checks = nil
 }
 
@@ -166,8 +166,8 @@ func (s *State) recordPromotion(sw *v1alpha1.SwitchStatus) {
 //
 //guard:i2
 func (s *State) recordRollback(sw *v1alpha1.SwitchStatus) {
-	next := &v1alpha1.ActiveStatus{Content: *sw.To.DeepCopy(), Epoch: sw.Epoch, StartTime: s.Time()}
-	s.cancelRestart(&next.Content)
+	next := &v1alpha1.ActiveStatus{Revision: *sw.To.DeepCopy(), Epoch: sw.Epoch, StartTime: s.Time()}
+	s.cancelRestart(&next.Revision)
 	if was := s.Active; was != nil {
 		next.Services = s.rollbackServices(next.Services)
 		if was.Color == next.Color { // the promotion did not finish
@@ -219,9 +219,9 @@ func (s *State) watchHalfSwitched(sw *v1alpha1.SwitchStatus) {
 
 // halfSwitchTarget is the rollback target of a half-finished promotion: the active revision or, for
 // a first promotion, the copy of the adopted Deployment while that has ready Pods.
-func (s *State) halfSwitchTarget() *v1alpha1.Content {
+func (s *State) halfSwitchTarget() *v1alpha1.Revision {
 	if s.Active != nil {
-		return &s.Active.Content
+		return &s.Active.Revision
 	}
 	return s.RollbackTarget()
 }
@@ -230,9 +230,9 @@ func (s *State) halfSwitchTarget() *v1alpha1.Content {
 // while a ready Pod there runs something else: the operator deletes that Pod.
 //
 //guard:i1
-func (s *State) RollbackTarget() *v1alpha1.Content {
-	if to := s.Previous; to != nil && s.Unchanged(to.Content) && s.Workload(to.Color).Ready > 0 && s.Workload(to.Color).OutdatedPod(world.Pod.Serves) == nil {
-		return &to.Content
+func (s *State) RollbackTarget() *v1alpha1.Revision {
+	if to := s.Previous; to != nil && s.Unchanged(to.Revision) && s.Workload(to.Color).Ready > 0 && s.Workload(to.Color).OutdatedPod(world.Pod.Serves) == nil {
+		return &to.Revision
 	}
 	return nil
 }
@@ -241,7 +241,7 @@ func (s *State) RollbackTarget() *v1alpha1.Content {
 // Services afterwards than before.
 //
 //guard:i14
-func (s *State) startRollback(to v1alpha1.Content, why, askedBy string) {
+func (s *State) startRollback(to v1alpha1.Revision, why, askedBy string) {
 	if active := s.Active; active != nil {
 		to.Services, to.PortHashes = s.rollbackServices(to.Services), maps.Clone(active.PortHashes)
 		to.RemovedServices = slices.DeleteFunc(slices.Clone(to.RemovedServices), func(name string) bool { return !slices.Contains(active.RemovedServices, name) })
@@ -264,7 +264,7 @@ func (s *State) rollbackRequested() bool {
 	if s.Active == nil || s.Previous == nil {
 		return false
 	}
-	to := s.Previous.Content
+	to := s.Previous.Revision
 	by := s.Requester(v1alpha1.RollbackAnnotation, s.Active.RollbackRequest())
 	switch {
 	case by == "":
@@ -380,10 +380,10 @@ func (s *State) keepActive() {
 func (s *State) recreate() {
 	active := s.Active
 	m := effect.ApplyDeployment{
-		Color: active.Color, Revision: active.Revision, Replicas: s.Replicas(), Restarts: active.Restart.Last(),
+		Color: active.Color, RevisionHash: active.RevisionHash, Replicas: s.Replicas(), Restarts: active.Restart.Last(),
 		MinReadySeconds: active.MinReadySeconds, ProgressDeadlineSeconds: active.ProgressDeadlineSeconds,
 	}
-	if active.Revision == s.Revision {
+	if active.RevisionHash == s.RevisionHash {
 		if s.CopyConfig(active.Config) {
 			m.Config, m.Images = active.Config, active.Images
 			s.Do(m)
@@ -431,7 +431,7 @@ func (s *State) repair() {
 		s.Block(fault.RepairsUndone{Service: moved[0].Name, Deleted: s.NeedsCreation(s.Active, moved[0])})
 		return
 	}
-	s.ask(effect.Move{Reason: v1alpha1.SwitchRepair, To: s.Active.Content, Message: s.whyRepair(moved[0])})
+	s.ask(effect.Move{Reason: v1alpha1.SwitchRepair, To: s.Active.Revision, Message: s.whyRepair(moved[0])})
 }
 
 // whyRepair says what a repair restores. Either somebody changed the selector, or a slow process
@@ -491,7 +491,7 @@ func (s *State) endOverlap() {
 		return
 	}
 	s.ask(effect.Move{
-		Reason: v1alpha1.SwitchEndOverlap, To: s.Active.Content,
+		Reason: v1alpha1.SwitchEndOverlap, To: s.Active.Revision,
 		Message: fmt.Sprintf("The Services selected both colors for %d seconds (spec.overlapSeconds)", sw.OverlapSeconds),
 	})
 }

@@ -42,12 +42,12 @@ func TestRecordingAPromotion(t *testing.T) {
 
 func TestRecordingARollback(t *testing.T) {
 	step := func(p *Case, s *State) { s.recordRollback(p.Status.Switch) }
-	tables.Step(t, All(WithPrevious, InHistory(1), Promoting, AsRollback, func(p *Case) { p.Status.Switch.To = p.Status.Previous.Content }), step, []Row{
+	tables.Step(t, All(WithPrevious, InHistory(1), Promoting, AsRollback, func(p *Case) { p.Status.Switch.To = p.Status.Previous.Revision }), step, []Row{
 		{"the Services of the failed revision stay", WithAdminService,
 			"event RolledBack, active.color=green, -active.completionTime, active.digest=d0, active.epoch=2, -active.observedSeconds, " +
-				"active.revision=r0, active.startTime=now, active.templateHash=h0, -previous, -revisions"},
+				"active.revisionHash=r0, active.startTime=now, active.templateHash=h0, -previous, -revisions"},
 		{"a half-finished promotion changes no rights", func(p *Case) {
-			p.Status.Switch.To, p.Status.Active.Replaced, p.Status.Active.Restored = p.Status.Active.Content, "d0", true
+			p.Status.Switch.To, p.Status.Active.Replaced, p.Status.Active.Restored = p.Status.Active.Revision, "d0", true
 		}, "event RolledBack, -active.completionTime, active.epoch=2, -active.observedSeconds, active.startTime=now, -previous"},
 		{"it cancels a restart", All(NoActive, func(p *Case) { p.Status.Switch.To.Restart = &v1alpha1.RestartStatus{Number: 1} }),
 			"event RestartCanceled, event RolledBack, +active, -previous"},
@@ -135,7 +135,7 @@ func recordedCheck(state v1alpha1.CheckState) func(*Case) {
 
 func TestServicesOfARollback(t *testing.T) {
 	ask := func(p *Case, s *State) any {
-		s.startRollback(p.Status.Previous.Content, "", "")
+		s.startRollback(p.Status.Previous.Revision, "", "")
 		return fmt.Sprintf("%d routed, %d deletable", len(s.Move.To.Services), len(s.Move.To.RemovedServices))
 	}
 	tables.Answer(t, WithPrevious, ask, []Row{
@@ -262,7 +262,7 @@ func TestRecordingARestart(t *testing.T) {
 }
 
 func TestCancelingARestart(t *testing.T) {
-	step := func(p *Case, s *State) { s.cancelRestart(&p.Status.Active.Content) }
+	step := func(p *Case, s *State) { s.cancelRestart(&p.Status.Active.Revision) }
 	tables.Step(t, AsIs, step, []Row{
 		{"none", AsIs, NoEffect},
 		{"recorded", restartOpen, "event RestartCanceled, active.restart.cancelTime=now"},

@@ -231,7 +231,7 @@ func (r *report) paused() finding {
 }
 
 func (r *report) released() finding {
-	if a := r.st.Active; a != nil && a.Revision == r.Revision && len(r.Problems) == 0 && r.st.Phase != v1alpha1.PhaseSwitching {
+	if a := r.st.Active; a != nil && a.RevisionHash == r.RevisionHash && len(r.Problems) == 0 && r.st.Phase != v1alpha1.PhaseSwitching {
 		return yes(v1alpha1.ReasonReleased, "The newest revision serves traffic")
 	}
 	if s := r.stalled(); s.status == metav1.ConditionTrue {
@@ -260,7 +260,7 @@ func (r *report) available() finding {
 		}
 	}
 	for _, ref := range r.Spec().Services {
-		if svc := r.Service(ref.Name); a.Revision == r.Revision && svc != nil && svc.Exists && !a.Routes(ref.Name) {
+		if svc := r.Service(ref.Name); a.RevisionHash == r.RevisionHash && svc != nil && svc.Exists && !a.Routes(ref.Name) {
 			return no(v1alpha1.ReasonNoReadyEndpoints, fmt.Sprintf("Service %s gets no traffic, because somebody created it again with "+
 				"ports that are not approved. Change the template of the Release, and get that approved", ref.Name))
 		}
@@ -305,7 +305,7 @@ func (r *report) approved() finding {
 		return unknown(v1alpha1.ReasonNoCandidate, "There is no candidate")
 	case c.Digest == "":
 		return no(v1alpha1.ReasonProgressing, "The candidate has no digest yet. You can vote when the operator has created its Deployment")
-	case c.SpecRevision != r.SpecRevision:
+	case c.SpecHash != r.SpecHash:
 		return no(v1alpha1.ReasonProgressing, "Nobody can vote, because the candidate is from an earlier spec. The operator has not prepared the current one yet")
 	case r.gateUnverified():
 		return no(r.gateReason(), r.gateMessage())
@@ -370,7 +370,7 @@ func (r *report) breakGlassMessage() string {
 // rolledBackNote warns approvers if the candidate has the spec of the revision that was rolled back. A changed Secret is
 // enough to make such a candidate.
 func (r *report) rolledBackNote() string {
-	if back, c := r.st.RolledBack, r.st.Candidate; back != nil && c != nil && back.OfSpec(c.SpecRevision) {
+	if back, c := r.st.RolledBack, r.st.Candidate; back != nil && c != nil && back.OfSpec(c.SpecHash) {
 		return "A revision with the same spec was rolled back"
 	}
 	return ""

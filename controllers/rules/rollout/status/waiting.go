@@ -47,8 +47,8 @@ func phrases(all ...string) string {
 // because their clients can keep connections open.
 func (r *report) draining() string {
 	back := r.st.RolledBack
-	if back == nil || r.st.Candidate != nil && r.st.Candidate.Revision == back.Revision && r.st.Candidate.Halted == nil ||
-		!slices.ContainsFunc(r.Workload(back.Color).Pods, func(pod world.Pod) bool { return pod.Revision == back.Revision && !pod.Ended }) {
+	if back == nil || r.st.Candidate != nil && r.st.Candidate.RevisionHash == back.RevisionHash && r.st.Candidate.Halted == nil ||
+		!slices.ContainsFunc(r.Workload(back.Color).Pods, func(pod world.Pod) bool { return pod.RevisionHash == back.RevisionHash && !pod.Ended }) {
 		return ""
 	}
 	return fmt.Sprintf("the failed Pods of %s to end, which open connections still reach (abortScaleDownDelaySeconds: %d)", back.Color, r.AbortDelay())

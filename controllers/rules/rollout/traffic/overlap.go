@@ -22,7 +22,7 @@ import (
 //guard:i4
 func (t *Flow) overlap(m effect.Move) int32 {
 	from := t.active
-	if from == nil || from.Color == m.To.Color || !t.Unchanged(from.Content) || t.Workload(from.Color).Ready == 0 ||
+	if from == nil || from.Color == m.To.Color || !t.Unchanged(from.Revision) || t.Workload(from.Color).Ready == 0 ||
 		slices.ContainsFunc(t.Services, func(svc world.Service) bool { return svc.Both || world.PortsDiffer(m.To.Services, &svc) }) {
 		return 0
 	}

@@ -453,7 +453,7 @@ func (t *Flow) land(sw *v1alpha1.SwitchStatus) {
 	}
 	message := fmt.Sprintf("The Services select %s (%s, epoch %d, %s)", selected, text.Short(sw.To.Digest), sw.Epoch, sw.Reason)
 	if sw.Reason == v1alpha1.SwitchPromote {
-		message += fmt.Sprintf(". %s approved revision %d", text.List(sw.To.Approvers), sw.To.Sequence)
+		message += fmt.Sprintf(". %s approved revision %d", text.List(sw.To.Approvers), sw.To.RevisionNumber)
 	}
 	t.Note(sw.Reason != v1alpha1.SwitchPromote && sw.Reason != v1alpha1.SwitchEndOverlap, effect.NoticeTrafficSwitched, text.Clip(message, 1024))
 	if sw.Reason == v1alpha1.SwitchRepair {
@@ -462,7 +462,7 @@ func (t *Flow) land(sw *v1alpha1.SwitchStatus) {
 	t.Landed = sw
 	t.remember(sw)
 	if sw.Reason.Promotes() {
-		t.active = &v1alpha1.ActiveStatus{Content: sw.To}
+		t.active = &v1alpha1.ActiveStatus{Revision: sw.To}
 	}
 	t.settle(sw)
 }

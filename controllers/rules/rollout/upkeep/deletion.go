@@ -30,7 +30,7 @@ func (u *Result) cleanUp() {
 		return
 	}
 	if u.serving.Active != nil && u.traffic.Overlapping() { // the Services must not keep selecting both colors
-		u.Move = &effect.Move{Reason: v1alpha1.SwitchEndOverlap, To: u.serving.Active.Content, Message: "Somebody deleted the Release"}
+		u.Move = &effect.Move{Reason: v1alpha1.SwitchEndOverlap, To: u.serving.Active.Revision, Message: "Somebody deleted the Release"}
 		return
 	}
 	if until := u.traffic.DrainedTime(); !u.Passed(until) {

@@ -69,10 +69,10 @@ func Plan(flow traffic.Flow, active serving.State, cand candidate.State, ruling 
 // admission policies prevent such Pods, so somebody changed or created them while a policy was missing.
 func (u *Result) deleteOutdatedPods() {
 	if a := u.serving.Active; a != nil {
-		u.deleteOutdatedPod(a.Content)
+		u.deleteOutdatedPod(a.Revision)
 	}
 	if previous := u.serving.Previous; previous != nil {
-		u.deleteOutdatedPod(previous.Content)
+		u.deleteOutdatedPod(previous.Revision)
 	}
 }
 
@@ -80,7 +80,7 @@ func (u *Result) deleteOutdatedPods() {
 // ready as well.
 //
 //guard:i1
-func (u *Result) deleteOutdatedPod(content v1alpha1.Content) {
+func (u *Result) deleteOutdatedPod(content v1alpha1.Revision) {
 	w := u.Workload(content.Color)
 	if !u.Unchanged(content) || w.Paused || !w.Settled || w.Total != w.Updated {
 		return // the Deployment itself is about to replace Pods
@@ -99,14 +99,14 @@ func (u *Result) deleteOutdatedPod(content v1alpha1.Content) {
 // reports a copy that it cannot restore, because the original has changed.
 func (u *Result) keepConfig() {
 	if a := u.serving.Active; a != nil {
-		u.keepCopies(&a.Content)
+		u.keepCopies(&a.Revision)
 	}
 	if previous := u.serving.Previous; previous != nil {
-		u.keepCopies(&previous.Content)
+		u.keepCopies(&previous.Revision)
 	}
 }
 
-func (u *Result) keepCopies(content *v1alpha1.Content) {
+func (u *Result) keepCopies(content *v1alpha1.Revision) {
 	for _, c := range content.Config {
 		have := u.CopyOf(c)
 		switch {
@@ -144,7 +144,7 @@ func (u *Result) collect() {
 	}
 	for _, k := range u.serving.Revisions {
 		if record := u.Record(k); record != nil {
-			contents = append(contents, record.Content.Config)
+			contents = append(contents, record.Revision.Config)
 		}
 	}
 	for _, c := range slices.Concat(contents...) {
@@ -195,7 +195,7 @@ func (u *Result) keepsJob(job world.Job) bool {
 //guard:i1
 func (u *Result) deleteRecords() {
 	for _, r := range u.Records {
-		listed := slices.ContainsFunc(u.serving.Revisions, func(k v1alpha1.PastRevision) bool { return k.Revision == r.Name })
+		listed := slices.ContainsFunc(u.serving.Revisions, func(k v1alpha1.PastRevision) bool { return k.ControllerRevisionName == r.Name })
 		if !listed || u.Deleting() {
 			u.Do(effect.DeleteRecord{Name: r.Name, UID: r.UID})
 		}

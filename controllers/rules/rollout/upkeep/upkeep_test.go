@@ -79,7 +79,7 @@ func TestCleaningUpARelease(t *testing.T) {
 }
 
 func TestDeletingAPodThatRunsSomethingElse(t *testing.T) {
-	step := func(p *Case, s *Result) { s.deleteOutdatedPod(p.Status.Previous.Content) }
+	step := func(p *Case, s *Result) { s.deleteOutdatedPod(p.Status.Previous.Revision) }
 	tables.Step(t, All(WithPrevious, OtherPodInGreen), step, []Row{
 		{"all Pods are ready", AsIs, "DeletePod, event PodDeleted"},
 		{"another Pod is not ready", func(p *Case) { p.Green.Ready = 2 }, NoEffect},

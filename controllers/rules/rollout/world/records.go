@@ -14,7 +14,7 @@ import (
 // RevisionRecord is a promoted revision with the template of its Deployment. This is all that a
 // rollback needs to deploy it again.
 type RevisionRecord struct {
-	Content  v1alpha1.Content       `json:"content"`
+	Revision v1alpha1.Revision      `json:"revision"`
 	Template corev1.PodTemplateSpec `json:"template"`
 }
 
@@ -36,7 +36,7 @@ func RecordName(release, hash string) string {
 //guard:i1
 func (w *World) Record(k v1alpha1.PastRevision) *RevisionRecord {
 	for i := range w.Records {
-		if r := &w.Records[i]; r.Name == k.Revision && r.Hash == k.Hash && r.Hash != "" {
+		if r := &w.Records[i]; r.Name == k.ControllerRevisionName && r.Hash == k.Hash && r.Hash != "" {
 			return &r.RevisionRecord
 		}
 	}

@@ -29,7 +29,7 @@ func (w *World) Requester(key, value string) string {
 //
 //guard:i1
 func (w *World) RequesterOf(c *v1alpha1.CandidateStatus, key string) string {
-	return cmp.Or(w.Requester(key, c.Digest), w.Requester(key, fmt.Sprint(c.Sequence)))
+	return cmp.Or(w.Requester(key, c.Digest), w.Requester(key, fmt.Sprint(c.RevisionNumber)))
 }
 
 // AnnotateCommand is the command that sets or removes an annotation of the Release.

@@ -229,7 +229,7 @@ func (w *World) MatchesCandidate(selector, by map[string]string) bool {
 	if labels == nil {
 		labels = map[string]string{}
 	}
-	labels[v1alpha1.ReleaseLabel], labels[v1alpha1.RevisionLabel], labels[v1alpha1.RoutableLabel] = w.Release.Name, w.Revision, "true"
+	labels[v1alpha1.ReleaseLabel], labels[v1alpha1.RevisionLabel], labels[v1alpha1.RoutableLabel] = w.Release.Name, w.RevisionHash, "true"
 	for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
 		if labels[v1alpha1.ColorLabel] = string(c); Matches(selector, labels) {
 			return true

@@ -25,8 +25,8 @@ type Workload struct {
 	ResourceVersion string
 	// Generation grows with each change of its spec.
 	Generation int64
-	// Revision of the spec that its template was made from.
-	Revision string
+	// RevisionHash is that of the spec that its template was made from.
+	RevisionHash string
 	// Template as the API server keeps it, with its defaults.
 	Template     corev1.PodTemplateSpec
 	TemplateHash string
@@ -78,8 +78,8 @@ type Budget struct {
 
 // Pod is one Pod of a color.
 type Pod struct {
-	Name, UID, IP, Revision string
-	Ready, Terminating      bool
+	Name, UID, IP, RevisionHash string
+	Ready, Terminating          bool
 	// DeletionTime is when somebody deleted the Pod, if it is Terminating.
 	DeletionTime time.Time
 	// Ended is true when it has succeeded or failed. Then it gets no more traffic.
@@ -137,7 +137,7 @@ func (w Workload) Leaving() bool { return !w.Exists && w.ResourceVersion != "" }
 // Unchanged reports whether the Deployment of a revision is as it was approved.
 //
 //guard:i1
-func (w *World) Unchanged(r v1alpha1.Content) bool {
+func (w *World) Unchanged(r v1alpha1.Revision) bool {
 	workload := w.Workload(r.Color)
 	return workload.Exists && !workload.Foreign && workload.TemplateHash == r.TemplateHash
 }
@@ -161,7 +161,7 @@ func (w *World) IdleColor(active *v1alpha1.ActiveStatus, c *v1alpha1.CandidateSt
 func (w *World) Cause(c v1alpha1.Color) string {
 	workload := w.Workload(c)
 	for _, pod := range workload.Pods {
-		if pod.Trouble != "" && pod.Revision == workload.Revision {
+		if pod.Trouble != "" && pod.RevisionHash == workload.RevisionHash {
 			return ": " + text.Clip(pod.Trouble, 384)
 		}
 	}
@@ -187,8 +187,8 @@ const FirstPod = "-first"
 // FirstPodBlocks reports whether the other Pods cannot start while the first Pod runs. It can use up
 // the quota, or a volume for a single Pod.
 func (w Workload) FirstPodBlocks() bool {
-	first := func(pod Pod) bool { return strings.HasSuffix(pod.Revision, FirstPod) && !pod.Terminating }
-	return !strings.HasSuffix(w.Revision, FirstPod) && slices.ContainsFunc(w.Pods, first) &&
+	first := func(pod Pod) bool { return strings.HasSuffix(pod.RevisionHash, FirstPod) && !pod.Terminating }
+	return !strings.HasSuffix(w.RevisionHash, FirstPod) && slices.ContainsFunc(w.Pods, first) &&
 		(w.Trouble != "" || slices.ContainsFunc(w.Pods, func(pod Pod) bool { return !first(pod) && pod.Trouble != "" }))
 }
 
@@ -214,7 +214,7 @@ func (w Workload) OutdatedPod(some func(Pod) bool) *Pod {
 func (w Workload) OutdatedPods() (strangers []Pod) {
 	pinned := w.NamedByDigest()
 	for _, pod := range w.Pods {
-		ours := pod.Revision == w.Revision || pod.Terminating && pod.Revision == w.Revision+FirstPod
+		ours := pod.RevisionHash == w.RevisionHash || pod.Terminating && pod.RevisionHash == w.RevisionHash+FirstPod
 		if !ours || runsOther(pod, pinned) {
 			strangers = append(strangers, pod)
 		}

@@ -26,9 +26,9 @@ type World struct {
 	PostponedSince time.Time
 	// Release as read. Decide ignores its phase and conditions.
 	Release v1alpha1.Release
-	// Revision identifies the spec of this Release with the data of its ConfigMaps and Secrets.
-	// SpecRevision identifies the spec alone.
-	Revision, SpecRevision string
+	// RevisionHash identifies the spec of this Release with the data of its ConfigMaps and Secrets.
+	// SpecHash identifies the spec alone.
+	RevisionHash, SpecHash string
 	// Cluster is the id of the cluster, part of every digest.
 	Cluster string
 	// People says which users are people.
@@ -82,9 +82,9 @@ type Written struct {
 	Sent, Stored string
 	// LostDigest is the container whose image lost its digest in admission, or empty.
 	LostDigest string
-	// Sequence is the revision number of the candidate that the write was for, or 0.
-	Sequence int64
-	Time     time.Time
+	// RevisionNumber is the revision number of the candidate that the write was for, or 0.
+	RevisionNumber int64
+	Time           time.Time
 }
 
 // OwnWrite returns the write that the template of a color comes from. It returns nil if somebody may have changed the

@@ -246,6 +246,6 @@ func (s *Story) AwaitPhase(phase v1alpha1.Phase) *v1alpha1.Release {
 func (s *Story) AwaitCandidate(after int64) *v1alpha1.Release {
 	return s.Await("people can vote on the candidate", func(rel *v1alpha1.Release) bool {
 		c := rel.Status.Candidate
-		return rel.Status.Phase == v1alpha1.PhaseAwaitingApproval && c.Sequence > after && c.ObservedGeneration == rel.Generation
+		return rel.Status.Phase == v1alpha1.PhaseAwaitingApproval && c.RevisionNumber > after && c.ObservedGeneration == rel.Generation
 	})
 }

@@ -26,7 +26,7 @@ func Adopting(p *Case) {
 	p.AdoptedDeployment.Workload = Running("1")
 	p.AdoptedDeployment.Template.Labels = labels
 	p.Services[0].Color, p.Services[0].Selector, p.Services[0].Endpoints = v1alpha1.Adopted, labels, world.Endpoints{Other: 3}
-	p.Status.Adopted = &v1alpha1.AdoptedStatus{Name: "old", Revision: "r1", CopyTemplateHash: "h1", Services: []v1alpha1.AdoptedService{{Name: "shop", Selector: labels}}}
+	p.Status.Adopted = &v1alpha1.AdoptedStatus{Name: "old", RevisionHash: "r1", CopyTemplateHash: "h1", Services: []v1alpha1.AdoptedService{{Name: "shop", Selector: labels}}}
 }
 
 func AdoptedByTag(p *Case) { p.AdoptedDeployment.Template.Spec.Containers[0].Image = "app:1" }
@@ -84,7 +84,7 @@ func NewService(p *Case) {
 	p.Status.Active.Services, p.Services[0] = nil, world.Service{Name: "shop", Exists: true, Listed: true}
 }
 
-func RecordHasSettings(p *Case) { p.Records[0].Content.Config = SettingsOnly }
+func RecordHasSettings(p *Case) { p.Records[0].Revision.Config = SettingsOnly }
 
 const (
 	Blue  = v1alpha1.Blue
@@ -114,9 +114,9 @@ func ServiceRefs(names ...string) (refs []v1alpha1.ServiceRef) {
 }
 
 // RevisionIn is revision n. Revision 1 has the name r1, the digest d1 and the template hash h1.
-func RevisionIn(c v1alpha1.Color, n string) v1alpha1.Content {
-	return v1alpha1.Content{
-		Color: c, Revision: "r" + n, Digest: "d" + n, TemplateHash: "h" + n, Services: ServiceRefs("shop"),
+func RevisionIn(c v1alpha1.Color, n string) v1alpha1.Revision {
+	return v1alpha1.Revision{
+		Color: c, RevisionHash: "r" + n, Digest: "d" + n, TemplateHash: "h" + n, Services: ServiceRefs("shop"),
 		ObservationSeconds: 60, ProgressDeadlineSeconds: 300, ReadinessGraceSeconds: 15,
 	}
 }
@@ -124,13 +124,13 @@ func RevisionIn(c v1alpha1.Color, n string) v1alpha1.Content {
 // Running is a Deployment with three ready Pods of revision n.
 func Running(n string) world.Workload {
 	w := world.Workload{
-		Exists: true, ResourceVersion: "1", Revision: "r" + n, TemplateHash: "h" + n, Settled: true,
+		Exists: true, ResourceVersion: "1", RevisionHash: "r" + n, TemplateHash: "h" + n, Settled: true,
 		Replicas: 3, Total: 3, Updated: 3, Ready: 3, Available: 3,
 	}
 	w.Template.Labels = map[string]string{v1alpha1.RoutableLabel: "true"}
 	w.Template.Spec.Containers = []corev1.Container{{Name: "app", Image: PinnedImage}}
 	for _, name := range []string{"1", "2", "3"} {
-		w.Pods = append(w.Pods, world.Pod{Name: name, IP: "10.0.0." + name, Revision: w.Revision, Ready: true, Images: map[string]string{"app": PinnedImage}})
+		w.Pods = append(w.Pods, world.Pod{Name: name, IP: "10.0.0." + name, RevisionHash: w.RevisionHash, Ready: true, Images: map[string]string{"app": PinnedImage}})
 	}
 	return w
 }
@@ -145,7 +145,7 @@ func BlueService(name string) world.Service {
 // Stable is a Release whose revision 1 is active in blue and has passed its observation. Green has no Deployment.
 func Stable() *Case {
 	s := &world.World{
-		Now: Noon, Cluster: "c1", Revision: "r1", Blue: Running("1"), Services: []world.Service{BlueService("shop")},
+		Now: Noon, Cluster: "c1", RevisionHash: "r1", Blue: Running("1"), Services: []world.Service{BlueService("shop")},
 		Authors: world.Authors{Known: true}, Gate: world.Gate{Intact: true},
 		Policies: []approval.Policy{{
 			Name: "prod", ValidFor: time.Hour, Rules: []approval.Rule{{Name: "qa", RequiredApprovals: 1, Users: []string{"bob"}, CanVeto: true}},
@@ -154,8 +154,8 @@ func Stable() *Case {
 	s.Release.ObjectMeta = metav1.ObjectMeta{Namespace: "prod", Name: "shop", UID: "uid-1", Finalizers: []string{v1alpha1.Finalizer}}
 	s.Release.Spec = v1alpha1.ReleaseSpec{Replicas: new(int32(3)), Services: ServiceRefs("shop"), Template: Running("1").Template}
 	s.Release.Spec.Template.Labels = map[string]string{"app": "shop"}
-	s.Release.Status = v1alpha1.ReleaseStatus{Epoch: 1, Sequence: 1, Active: &v1alpha1.ActiveStatus{
-		Content: RevisionIn(Blue, "1"), Epoch: 1, StartTime: *Ago(120), CompletionTime: Ago(60), ObservedSeconds: 60,
+	s.Release.Status = v1alpha1.ReleaseStatus{Epoch: 1, RevisionNumber: 1, Active: &v1alpha1.ActiveStatus{
+		Revision: RevisionIn(Blue, "1"), Epoch: 1, StartTime: *Ago(120), CompletionTime: Ago(60), ObservedSeconds: 60,
 	}}
 	return &Case{World: s, Status: *s.Release.Status.DeepCopy()}
 }
@@ -168,21 +168,21 @@ func Observed(p *Case) { p.Status.Active.CompletionTime = nil }
 
 func Irreversible(p *Case) { p.Status.Active.Irreversible = true }
 
-func NewSpec(p *Case) { p.Revision = "r2" }
+func NewSpec(p *Case) { p.RevisionHash = "r2" }
 
 func ScaledUp(p *Case) { *p.Release.Spec.Replicas = 5 }
 
 func WithPrevious(p *Case) {
-	p.Green, p.Status.Previous = Running("0"), &v1alpha1.PreviousStatus{Content: RevisionIn(Green, "0")}
+	p.Green, p.Status.Previous = Running("0"), &v1alpha1.PreviousStatus{Revision: RevisionIn(Green, "0")}
 }
 
 func NoPrevious(p *Case) { p.Status.Previous = nil }
 
 // WithCandidate adds revision 2 in green. It has passed its checks.
 func WithCandidate(p *Case) {
-	p.Revision, p.Green, p.Status.Sequence = "r2", Running("2"), 2
+	p.RevisionHash, p.Green, p.Status.RevisionNumber = "r2", Running("2"), 2
 	p.Status.Candidate = &v1alpha1.CandidateStatus{
-		Color: Green, Revision: "r2", Digest: "d2", TemplateHash: "h2", Sequence: 2, Authors: []string{"dev"}, StartTime: *Ago(30),
+		Color: Green, RevisionHash: "r2", Digest: "d2", TemplateHash: "h2", RevisionNumber: 2, Authors: []string{"dev"}, StartTime: *Ago(30),
 		Size: v1alpha1.FullSize, ReadyTime: Ago(20), TestTime: Ago(10), TestedReplicas: 3,
 	}
 	p.Services[0].Preview = world.Preview{Name: "shop-preview", Exists: true, Color: Green, Endpoints: world.Endpoints{Green: 3}}
@@ -202,8 +202,8 @@ func Aborted(p *Case) {
 func InHistory(n int64) func(*Case) {
 	return func(p *Case) {
 		c := RevisionIn(Green, fmt.Sprint(n))
-		p.Status.Revisions = append(p.Status.Revisions, v1alpha1.PastRevision{Digest: c.Digest, Revision: c.Revision, Hash: "hash", Epoch: n})
-		p.Records = append(p.Records, world.StoredRecord{Name: c.Revision, Hash: "hash", RevisionRecord: world.RevisionRecord{Content: c}})
+		p.Status.Revisions = append(p.Status.Revisions, v1alpha1.PastRevision{Digest: c.Digest, ControllerRevisionName: c.RevisionHash, Hash: "hash", Epoch: n})
+		p.Records = append(p.Records, world.StoredRecord{Name: c.RevisionHash, Hash: "hash", RevisionRecord: world.RevisionRecord{Revision: c}})
 	}
 }
 
@@ -246,7 +246,7 @@ func GreenChanged(p *Case) { p.Green.TemplateHash = "changed" }
 
 func GreenDown(p *Case) { p.Green.Ready, p.Green.Available = 0, 0 }
 
-func OtherPodInGreen(p *Case) { p.Green.Pods[0].Revision = "other" }
+func OtherPodInGreen(p *Case) { p.Green.Pods[0].RevisionHash = "other" }
 
 // Services and switches.
 

@@ -42,4 +42,4 @@ func Sentences(parts ...string) string {
 func List(names []string) string { return strings.Join(names, ", ") }
 
 // Describe names a revision for people: its color and short digest.
-func Describe(r v1alpha1.Content) string { return fmt.Sprintf("%s (%s)", r.Color, Short(r.Digest)) }
+func Describe(r v1alpha1.Revision) string { return fmt.Sprintf("%s (%s)", r.Color, Short(r.Digest)) }

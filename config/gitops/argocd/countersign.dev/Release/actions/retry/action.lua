@@ -5,7 +5,7 @@
 local candidate = obj.status.candidate
 local name = candidate.digest or ""
 if name == "" then
-  name = tostring(candidate.sequence)
+  name = tostring(candidate.revisionNumber)
 end
 
 obj.metadata.annotations = obj.metadata.annotations or {}

@@ -11,7 +11,7 @@ import (
 )
 
 // Every notice is explained, once.
-func TestCatalogue(t *testing.T) {
+func TestEachEventIsExplained(t *testing.T) {
 	declared, explained := constants("effect/events.go", "Notice"), map[string]bool{}
 	for _, e := range effect.Events() {
 		if explained[e.Reason] {

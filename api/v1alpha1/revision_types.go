@@ -10,9 +10,9 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 type PastRevision struct {
 	// digest identifies the revision.
 	Digest string `json:"digest"`
-	// revision is the name of the ControllerRevision that stores the revision, in the
+	// controllerRevisionName is the ControllerRevision that stores the revision, in the
 	// Release's namespace.
-	Revision string `json:"revision"`
+	ControllerRevisionName string `json:"controllerRevisionName"`
 	// hash is the hash of the ControllerRevision's data. A rollback is refused if the
 	// data no longer matches.
 	Hash string `json:"hash"`
