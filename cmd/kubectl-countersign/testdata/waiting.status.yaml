@@ -9,8 +9,8 @@ colors:
   digest: sha256:10f5a9cea56ebe651b06d751fe94c56034c36f64329b900dac4b4f2560b6a3b4
   ready: 1
   replicas: 1
-  role: active
   revisionNumber: 1
+  role: active
   services:
   - shop
 - about: since 2026-11-28 22:58:33 UTC
@@ -20,8 +20,8 @@ colors:
   digest: sha256:fd5f464e046a016729b14407d67bdd034eec1983d6465329cc6886fbd5ba5619
   ready: 1
   replicas: 1
-  role: candidate
   revisionNumber: 2
+  role: candidate
   services:
   - shop-preview
 name: shop

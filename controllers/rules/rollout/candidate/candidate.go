@@ -85,9 +85,6 @@ func Advance(faults []fault.Fault, flow traffic.Flow, active serving.State) Stat
 	if c.Collecting() {
 		c.WakeBy(c.Status.StartTime.Add(collectFor))
 	}
-	if c.RolledBack.Undoable(c.Now) {
-		c.WakeBy(c.RolledBack.UndoDeadline.Time)
-	}
 	return c
 }
 

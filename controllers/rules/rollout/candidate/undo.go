@@ -50,6 +50,9 @@ func (c *State) undo() {
 	if annotations := c.Release.Annotations; annotations[v1alpha1.UndoAnnotation] == back.Digest {
 		by = text.Clip(annotations[v1alpha1.UndoAnnotation+v1alpha1.RequesterSuffix], 253)
 	}
+	if by != "" && back.Undoable(c.Now) {
+		c.WakeBy(back.UndoDeadline.Time)
+	}
 	switch obstacle := c.undoObstacle(); {
 	case by == "" || !back.Undoable(c.Now):
 		if c.Undoing() {

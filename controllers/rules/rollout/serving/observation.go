@@ -148,6 +148,9 @@ func (s *State) rollBack(f failure, previous health) {
 	}
 	if to == nil {
 		s.Alarm(fault.NoRollbackTarget{Failure: f.why})
+		if back := s.Release.Status.RolledBack; back.Undoable(s.Now) {
+			s.WakeBy(back.UndoDeadline.Time) // the advice changes
+		}
 		return
 	}
 	deadline := active.FailureTime.Add(world.Seconds(max(active.ProgressDeadlineSeconds, leastRecovery)))

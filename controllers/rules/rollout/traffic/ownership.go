@@ -25,6 +25,7 @@ func Own(t Flow, routes effect.Routes, request *effect.Move) Flow {
 		t.orphanServices()
 	}
 	t.allowDeletion()
+	t.WakeBy(t.lateUntil()) // it depends on the epoch
 	return t
 }
 

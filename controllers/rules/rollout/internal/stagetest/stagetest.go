@@ -156,7 +156,7 @@ func effects(stage any) (found []string) {
 func describeAction(a effect.Action) string {
 	v := reflect.ValueOf(a)
 	var parts []string
-	for _, name := range strings.Fields("Service Color Colors To Revision Replicas Images Config Template Restore Unroute Deletable Unused Now Begun Policies") {
+	for _, name := range strings.Fields("Service Color Colors To RevisionHash Replicas Images Config Template Restore Unroute Deletable Unused Now Begun Policies") {
 		switch f := v.FieldByName(name); {
 		case !f.IsValid() || f.IsZero() && name != "Replicas":
 		case f.Kind() == reflect.String || f.CanInt() || name == "Colors":
