@@ -192,7 +192,7 @@ func (o *oracle) automatic(actor string, a *v1alpha1.ActiveStatus, sw *v1alpha1.
 	}
 	image := o.offered[sw.To.Digest].image
 	h, known := o.healthOf(image), o.elapsed-o.sinceDecision(actor)-notice
-	checked := len(a.AfterSwitch)+len(sw.To.AfterSwitch) > 0 && o.blindAt < known
+	checked := len(a.AfterSwitch)+len(sw.To.AfterSwitch) > 0 && o.blindAt < known && !o.sim.blindBy(networkCut) // a cut can begin in this step
 	// Without an answer from the active Pods, the operator's network can be why the target is silent.
 	visible := h.fault != world.NoAnswer || len(a.AfterSwitch) > 0 && o.unwellAt < known || o.steadyPods(a.Color)
 	if h.fault != 0 && h.since < known && checked && visible && h.fault != world.Refused {
