@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// askOf asks for something about the candidate.
+// askOf makes a request about the candidate.
 func (w *model) askOf(key, by string) {
 	w.t.Helper()
 	if w.rel.Status.Candidate == nil {
@@ -21,19 +21,19 @@ func (w *model) askOf(key, by string) {
 	w.ask(key, w.rel.Status.Candidate.Name(), by)
 }
 
-// awaiting is a world whose second content waits for approval.
+// awaiting is a world whose second revision waits for approval.
 func awaiting(t tester, changes ...func(*model)) *model {
 	w := stable(t, changes...)
 	w.edit("v2")
 	w.run()
 	w.wants(v1alpha1.PhaseAwaitingApproval)
-	w.did, w.told = nil, nil
+	w.did, w.reported = nil, nil
 	return w
 }
 
 func TestAbort(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"while it waits for people": func(t *testing.T) {
+		"while the candidate waits for approval": func(t *testing.T) {
 			w := awaiting(t)
 			w.askOf(v1alpha1.AbortAnnotation, "olga")
 			w.run()
@@ -56,19 +56,19 @@ func TestAbort(t *testing.T) {
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonAborted, "countersign.dev/retry=2")
 		},
-		"the digest came after it was named by its number": func(t *testing.T) {
+		"a request by revision number still applies once there is a digest": func(t *testing.T) {
 			w := awaiting(t)
 			w.ask(v1alpha1.AbortAnnotation, "2", "olga")
 			w.run()
 			w.wants(v1alpha1.PhaseHalted)
 		},
-		"of other content": func(t *testing.T) {
+		"a request for another revision is ignored": func(t *testing.T) {
 			w := awaiting(t)
 			w.ask(v1alpha1.AbortAnnotation, w.rel.Status.Active.Digest, "olga")
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
-		"what follows is not hit": func(t *testing.T) {
+		"the next revision is not affected": func(t *testing.T) {
 			w := awaiting(t)
 			w.askOf(v1alpha1.AbortAnnotation, "olga")
 			w.run()
@@ -79,7 +79,7 @@ func TestAbort(t *testing.T) {
 			w.wantsTraffic(green)
 			w.wants(v1alpha1.PhaseObserving)
 		},
-		"what serves is not given up": func(t *testing.T) {
+		"the active revision cannot be aborted": func(t *testing.T) {
 			w := secondObserved(t)
 			w.ask(v1alpha1.AbortAnnotation, w.rel.Status.Active.Digest, "olga")
 			w.run()
@@ -118,7 +118,7 @@ func TestAbort(t *testing.T) {
 				t.Errorf("on record is %+v, want olga", h)
 			}
 		},
-		"half of the Services have moved to something else": func(t *testing.T) {
+		"half of the Services have switched to another revision": func(t *testing.T) {
 			w := halfSwitched(t)
 			w.rel.Status.Candidate.Digest = "sha256:other"
 			w.askOf(v1alpha1.AbortAnnotation, "olga")
@@ -126,7 +126,7 @@ func TestAbort(t *testing.T) {
 			w.step()
 			w.wants(v1alpha1.PhaseSwitching)
 		},
-		"the first content, and half of the Services have moved": func(t *testing.T) {
+		"the first revision, after half of the Services have switched": func(t *testing.T) {
 			w := newModel(t, withTwoServices)
 			w.run()
 			w.approve("bob")
@@ -135,13 +135,13 @@ func TestAbort(t *testing.T) {
 			w.askOf(v1alpha1.AbortAnnotation, "olga")
 			w.step()
 			if c := w.rel.Status.Candidate; c.Halted != nil {
-				t.Errorf("it is given up half-way, and nothing can be gone back to: %+v", c.Halted)
+				t.Errorf("the switch was aborted halfway, without a rollback target: %+v", c.Halted)
 			}
 			w.writes = 1 << 30
 			w.run()
 			w.wants(v1alpha1.PhaseObserving)
 		},
-		"the first content, and nothing serves": func(t *testing.T) {
+		"the first revision, while no revision is active": func(t *testing.T) {
 			w := newModel(t)
 			w.run()
 			w.askOf(v1alpha1.AbortAnnotation, "olga")
@@ -153,14 +153,14 @@ func TestAbort(t *testing.T) {
 }
 
 func TestRetry(t *testing.T) {
-	// failed is a world whose second content failed its check.
+	// failed is a world whose second revision failed its check.
 	failed := func(t *testing.T) *model {
 		w := stable(t, withChecks)
 		w.edit("v2")
 		w.outcomes["smoke"] = v1alpha1.CheckFailed
 		w.run()
 		w.wantsStalled(v1alpha1.ReasonCheckFailed, "or retry: kubectl annotate release shop")
-		w.outcomes["smoke"], w.did, w.told = v1alpha1.CheckPassed, nil, nil
+		w.outcomes["smoke"], w.did, w.reported = v1alpha1.CheckPassed, nil, nil
 		return w
 	}
 	scenarios(t, map[string]func(*testing.T){
@@ -187,7 +187,7 @@ func TestRetry(t *testing.T) {
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 			w.wantsTraffic(blue)
 		},
-		"the authors of before are authors still": func(t *testing.T) {
+		"earlier authors remain authors": func(t *testing.T) {
 			w := failed(t)
 			w.authors.Names = []string{"carol"}
 			w.askOf(v1alpha1.RetryAnnotation, "dave")
@@ -231,7 +231,7 @@ func TestRetry(t *testing.T) {
 			w.wantsReplicas(green, 3)
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
-		"after it was given up": func(t *testing.T) {
+		"after an abort": func(t *testing.T) {
 			w := awaiting(t)
 			w.askOf(v1alpha1.AbortAnnotation, "olga")
 			w.run()
@@ -243,7 +243,7 @@ func TestRetry(t *testing.T) {
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
-		"what was changed meanwhile is put back": func(t *testing.T) {
+		"changes made in the meantime are reverted": func(t *testing.T) {
 			w := failed(t)
 			w.colors[green].template = template("evil")
 			w.askOf(v1alpha1.RetryAnnotation, "dave")
@@ -251,20 +251,20 @@ func TestRetry(t *testing.T) {
 			w.wantsActions("ApplyDeployment green 3")
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
-		"of other content": func(t *testing.T) {
+		"a request for another revision is ignored": func(t *testing.T) {
 			w := failed(t)
 			w.ask(v1alpha1.RetryAnnotation, w.rel.Status.Active.Digest, "dave")
 			w.run()
 			w.wants(v1alpha1.PhaseHalted)
 		},
-		"not what was gone back from": func(t *testing.T) {
+		"a revision that was rolled back is not retried": func(t *testing.T) {
 			w := rolledBack(t)
 			w.askOf(v1alpha1.RetryAnnotation, "dave")
 			w.run()
 			w.wants(v1alpha1.PhaseHalted)
 			w.wantsActions()
 		},
-		"not what was rejected": func(t *testing.T) {
+		"a rejected revision is not retried": func(t *testing.T) {
 			w := awaiting(t)
 			w.reject("bob")
 			w.run()
@@ -274,10 +274,10 @@ func TestRetry(t *testing.T) {
 			w.run()
 			w.wants(v1alpha1.PhaseHalted)
 			if w.rel.Status.RevisionNumber != was {
-				t.Error("rejected content is another candidate now")
+				t.Error("the rejected revision became a new candidate")
 			}
 		},
-		"other content came in the same moment": func(t *testing.T) {
+		"another revision arrives at the same moment": func(t *testing.T) {
 			w := failed(t)
 			w.askOf(v1alpha1.RetryAnnotation, "dave")
 			w.edit("v3")
@@ -287,7 +287,7 @@ func TestRetry(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"the spec is wrong meanwhile": func(t *testing.T) {
+		"the spec is invalid in the meantime": func(t *testing.T) {
 			w := failed(t)
 			w.askOf(v1alpha1.RetryAnnotation, "dave")
 			w.edit("v3")

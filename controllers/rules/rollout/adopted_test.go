@@ -18,26 +18,25 @@ import (
 
 var legacy = map[string]string{"app": "legacy"}
 
-// withOrigin has a Deployment that serves through the Service, and is to be taken
-// over.
-func withOrigin(w *model) {
+// withAdopted has a Deployment that receives the traffic of the Service, and that the Release adopts.
+func withAdopted(w *model) {
 	t := corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: legacy}, Spec: template("v0").Spec}
-	w.origin = &color{exists: true, version: 1, template: t, replicas: 2}
+	w.adopted = &color{exists: true, version: 1, template: t, replicas: 2}
 	w.services["shop"].selector = legacy
 	w.rel.Spec.AdoptedDeploymentRef = &v1alpha1.AdoptedDeploymentRef{Name: "legacy"}
 }
 
-func (w *model) readOrigin(s *world.World) {
-	if w.origin != nil {
-		s.AdoptedDeployment.Workload, s.AdoptedDeployment.UsedBy = w.asRead(w.origin, "legacy"), w.usedBy
-		s.AdoptedDeployment.RevisionHash, s.AdoptedDeployment.Config, s.AdoptedDeployment.Missing = w.resolve(v1alpha1.ReleaseSpec{Template: w.origin.template}, "copy-of-"+tagOf(w.origin.template))
+func (w *model) readAdopted(s *world.World) {
+	if w.adopted != nil {
+		s.AdoptedDeployment.Workload, s.AdoptedDeployment.UsedBy = w.asRead(w.adopted, "legacy"), w.usedBy
+		s.AdoptedDeployment.RevisionHash, s.AdoptedDeployment.Config, s.AdoptedDeployment.Missing = w.resolve(v1alpha1.ReleaseSpec{Template: w.adopted.template}, "copy-of-"+tagOf(w.adopted.template))
 	}
 }
 
-// isCopy tells whether a rollback leads to a copy of what served before the Release, by
+// isCopy reports whether a rollback routes to a copy of the adopted Deployment, by
 // labels that only the operator writes.
 func (w *model) isCopy(sw *v1alpha1.SwitchStatus) bool {
-	return sw.Reason == v1alpha1.SwitchRollback && w.origin != nil && tagOf(w.colors[sw.To.Color].template) == "v0"
+	return sw.Reason == v1alpha1.SwitchRollback && w.adopted != nil && tagOf(w.colors[sw.To.Color].template) == "v0"
 }
 
 func tagOf(template corev1.PodTemplateSpec) string {
@@ -45,18 +44,18 @@ func tagOf(template corev1.PodTemplateSpec) string {
 	return tag
 }
 
-func (w *model) wantsOrigin(service string) {
+func (w *model) wantsAdopted(service string) {
 	w.t.Helper()
 	if svc := w.services[service]; !maps.Equal(svc.selector, legacy) {
-		w.t.Errorf("Service %s leads to %v, want what served before", service, svc.selector)
+		w.t.Errorf("Service %s selects %v, want the adopted Deployment", service, svc.selector)
 	}
 }
 
 func TestTakeOver(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"sec/113 its copy runs the image that its tag stood for when people approved": func(t *testing.T) {
-			w := newModel(t, withOrigin, func(w *model) {
-				w.origin.template.Spec = tagged("v0").Spec
+		"sec/113 the copy runs the image that its tag resolved to at approval": func(t *testing.T) {
+			w := newModel(t, withAdopted, func(w *model) {
+				w.adopted.template.Spec = tagged("v0").Spec
 				w.colors[green].runs = inRegistry("v0", "a")
 			})
 			w.run()
@@ -68,11 +67,11 @@ func TestTakeOver(t *testing.T) {
 				t.Errorf("the copy runs %s, want %s", got, want)
 			}
 		},
-		"sec/112 a copy beside Pods of something else is nothing to go back to": func(t *testing.T) {
-			w := newModel(t, withOrigin)
+		"sec/112 a copy beside Pods of another revision is not a rollback target": func(t *testing.T) {
+			w := newModel(t, withAdopted)
 			w.run()
 			w.colors[green].leftovers = []world.Pod{{Name: "evil", RevisionHash: "other", Ready: true, Terminating: true}}
-			w.origin.missing = 3 // somebody scales it to zero
+			w.adopted.missing = 3 // somebody scales it to zero
 			w.approve("bob")
 			w.run()
 			w.wantsTraffic(blue)
@@ -80,8 +79,8 @@ func TestTakeOver(t *testing.T) {
 				t.Errorf("it can be rolled back to %s, where a Pod of something else runs", f.Color)
 			}
 		},
-		"I1 the operator writes its copy again if somebody changed it": func(t *testing.T) {
-			w := newModel(t, withOrigin)
+		"I1 the operator restores the copy if somebody changed it": func(t *testing.T) {
+			w := newModel(t, withAdopted)
 			w.run()
 			w.colors[green].template.Spec.Containers[0].Image = "evil"
 			w.approve("bob")
@@ -91,11 +90,11 @@ func TestTakeOver(t *testing.T) {
 				t.Errorf("the copy runs %s, want v0", got)
 			}
 		},
-		"a Service that would also select the copy stops it, also before the Service is listed": func(t *testing.T) {
-			w := newModel(t, withOrigin, func(w *model) { w.unlisted, w.origin.missing = true, w.origin.replicas })
+		"a Service that would also select the copy blocks it, even before the Service is listed": func(t *testing.T) {
+			w := newModel(t, withAdopted, func(w *model) { w.unlisted, w.adopted.missing = true, w.adopted.replicas })
 			w.rel.Spec.Template.Labels = legacy
 			w.step()
-			w.origin.missing = 0
+			w.adopted.missing = 0
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonSelectorConflict, "Change spec.template.metadata.labels")
 			w.wantsActions("AddFinalizer")
@@ -103,24 +102,24 @@ func TestTakeOver(t *testing.T) {
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Template.Labels = map[string]string{"app": "shop"} })
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
-			w.wantsOrigin("shop")
+			w.wantsAdopted("shop")
 		},
-		"D04 what serves is not touched until people agree": func(t *testing.T) {
-			w := newModel(t, withOrigin)
+		"D04 the adopted Deployment is unchanged until approval": func(t *testing.T) {
+			w := newModel(t, withAdopted)
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 			w.wantsActions("AddFinalizer", "ApplyDeployment green 3", "TakeOwnership shop", "ApplyDeployment blue 3", "RoutePreview shop-preview blue")
-			w.wantsOrigin("shop")
+			w.wantsAdopted("shop")
 			if labels := w.colors[green].template.Labels; labels["app"] != "shop" {
 				t.Errorf("the Service sends traffic to the copy, which has the labels %v", labels)
 			}
 			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionTrue, v1alpha1.ReasonAdoptedServing)
 			w.pass(time.Hour)
 			w.wantsActions()
-			w.wantsOrigin("shop")
+			w.wantsAdopted("shop")
 		},
-		"it is kept while the first content is observed and for its time, then scaled to zero once": func(t *testing.T) {
-			w := observing(t, withOrigin)
+		"the adopted Deployment runs through the observation and the delay, then is scaled to zero once": func(t *testing.T) {
+			w := observing(t, withAdopted)
 			w.wantsTraffic(blue)
 			w.pass(600 * time.Second)
 			w.wants(v1alpha1.PhaseStable)
@@ -129,19 +128,19 @@ func TestTakeOver(t *testing.T) {
 			w.pass(time.Second)
 			w.wantsActions("Scale green 0", "ScaleDownAdopted")
 			w.wantsNotice("AdoptedScaledDown")
-			w.origin.replicas = 2 // somebody wants it after all
+			w.adopted.replicas = 2 // somebody wants it after all
 			w.pass(time.Hour)
 			w.wantsActions()
-			if w.origin.replicas != 2 {
-				t.Errorf("it has %d Pods, and somebody wants 2", w.origin.replicas)
+			if w.adopted.replicas != 2 {
+				t.Errorf("it has %d Pods, and somebody wants 2", w.adopted.replicas)
 			}
 		},
-		"sec/72 when the first content fails, a copy of what served before serves": func(t *testing.T) {
-			w := observing(t, withOrigin)
+		"sec/72 when the first revision fails, a copy of the adopted Deployment receives the traffic": func(t *testing.T) {
+			w := observing(t, withAdopted)
 			w.colors[blue].missing = 3
 			w.run()
 			w.wantsActions("Shift green epoch 2")
-			w.wantsTraffic(green) // by labels that nobody else can write
+			w.wantsTraffic(green) // by labels that only the operator can write
 			w.wants(v1alpha1.PhaseHalted)
 			w.wantsStalled(v1alpha1.ReasonRolledBack, "No Pod of blue is ready")
 			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionTrue, v1alpha1.ReasonActiveServing)
@@ -152,12 +151,12 @@ func TestTakeOver(t *testing.T) {
 			w.wantsTraffic(blue)
 			w.wants(v1alpha1.PhaseObserving)
 		},
-		"a failed check leads back, too, and so does whoever asks": func(t *testing.T) {
-			w := observing(t, withOrigin, withChecks)
+		"a failed check also rolls back, and so does a request": func(t *testing.T) {
+			w := observing(t, withAdopted, withChecks)
 			w.outcomes["live"] = v1alpha1.CheckFailed
 			w.run()
 			w.wantsTraffic(green)
-			w = stable(t, withOrigin)
+			w = stable(t, withAdopted)
 			w.ask(v1alpha1.RollbackAnnotation, w.rel.Status.Active.Digest, "olga")
 			w.run()
 			w.wantsTraffic(green)
@@ -165,8 +164,8 @@ func TestTakeOver(t *testing.T) {
 				t.Errorf("the history says %+v", h)
 			}
 		},
-		"half switched, it is compensated": func(t *testing.T) {
-			w := newModel(t, withOrigin, withTwoServices)
+		"a partial switch is reverted": func(t *testing.T) {
+			w := newModel(t, withAdopted, withTwoServices)
 			w.run()
 			w.approve("bob")
 			w.writes = 1
@@ -181,19 +180,19 @@ func TestTakeOver(t *testing.T) {
 			w.run()
 			w.wants(v1alpha1.PhaseHalted)
 			if got := w.services["shop"].selector; got[v1alpha1.ColorLabel] != "green" {
-				t.Errorf("Service shop leads to %v", got)
+				t.Errorf("Service shop selects %v", got)
 			}
 			if svc := w.services["admin"]; svc.selector[v1alpha1.ColorLabel] != v1alpha1.ColorNone {
-				t.Errorf("a Service that led nowhere leads to %v", svc.selector)
+				t.Errorf("a Service that was unrouted selects %v", svc.selector)
 			}
 		},
 		"sec/72 a change of the Deployment stops no rollback": func(t *testing.T) {
 			for name, change := range map[string]func(*model){
-				"changed": func(w *model) { w.origin.template.Spec.Containers = []corev1.Container{{Name: "app", Image: "evil"}} },
-				"scaled":  func(w *model) { w.origin.replicas = 0 },
-				"deleted": func(w *model) { w.origin.exists = false },
+				"changed": func(w *model) { w.adopted.template.Spec.Containers = []corev1.Container{{Name: "app", Image: "evil"}} },
+				"scaled":  func(w *model) { w.adopted.replicas = 0 },
+				"deleted": func(w *model) { w.adopted.exists = false },
 			} {
-				w := newModel(t, withOrigin, withTwoServices)
+				w := newModel(t, withAdopted, withTwoServices)
 				w.run()
 				w.approve("bob")
 				w.writes = 1
@@ -210,43 +209,43 @@ func TestTakeOver(t *testing.T) {
 				}
 			}
 		},
-		"nothing is promoted before the copy stands": func(t *testing.T) {
-			w := newModel(t, withOrigin)
+		"promotion waits until the copy is ready": func(t *testing.T) {
+			w := newModel(t, withAdopted)
 			w.colors[green].slow = true
 			w.run()
 			w.approve("bob")
 			w.run()
-			w.wantsOrigin("shop")
+			w.wantsAdopted("shop")
 			w.wantsWaiting("the copy of Deployment legacy for a rollback")
 			w.colors[green].slow = false
 			w.colors[green].leftovers = []world.Pod{{Name: "slow", RevisionHash: "other", Ready: true, Terminating: true}}
 			w.run()
-			w.wantsOrigin("shop")
+			w.wantsAdopted("shop")
 			w.wantsWaiting("Pod slow to end")
 			w.colors[green].leftovers = nil
 			w.run()
 			w.wantsTraffic(blue)
 		},
 		"sec/72 an approval covers what a rollback restores, and sec/192 so does one more": func(t *testing.T) {
-			w := newModel(t, withOrigin)
+			w := newModel(t, withAdopted)
 			w.run()
 			w.approve("bob")
-			w.origin.template.Spec.Containers = []corev1.Container{{Name: "app", Image: "evil"}}
+			w.adopted.template.Spec.Containers = []corev1.Container{{Name: "app", Image: "evil"}}
 			w.run()
-			w.wantsOrigin("shop")
+			w.wantsAdopted("shop")
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 			w.approve("bob")
 			w.run()
-			w.wantsOrigin("shop") // bob may have changed the Deployment
+			w.wantsAdopted("shop") // bob may have changed the Deployment
 			w.wantsWaiting("1 more, because an author is unknown")
 			w.approve("carol")
 			w.run()
 			w.wantsTraffic(blue)
 		},
 		"sec/192 nobody can make the operator forget the change": func(t *testing.T) {
-			w := newModel(t, withOrigin)
+			w := newModel(t, withAdopted)
 			w.run()
-			w.origin.template.Spec.Containers = []corev1.Container{{Name: "app", Image: "evil"}}
+			w.adopted.template.Spec.Containers = []corev1.Container{{Name: "app", Image: "evil"}}
 			w.run()
 			ref := w.rel.Spec.AdoptedDeploymentRef
 			for _, next := range []*v1alpha1.AdoptedDeploymentRef{nil, ref} {
@@ -255,26 +254,26 @@ func TestTakeOver(t *testing.T) {
 			}
 			w.approve("bob")
 			w.run()
-			w.wantsOrigin("shop")
+			w.wantsAdopted("shop")
 			w.wantsWaiting("1 more, because an author is unknown")
 		},
-		"sec/195 a copy runs what served": func(t *testing.T) {
+		"sec/195 the copy runs what the adopted Deployment ran": func(t *testing.T) {
 			for _, change := range []func(*color){func(c *color) { c.paused = true }, func(c *color) { c.older = 1 }} {
-				w := newModel(t, withOrigin, func(w *model) { change(w.origin) })
+				w := newModel(t, withAdopted, func(w *model) { change(w.adopted) })
 				w.run()
 				w.approve("bob")
 				w.run()
-				w.wantsOrigin("shop")
+				w.wantsAdopted("shop")
 				w.wantsStalled(v1alpha1.ReasonAdoptedUnusable, "kubectl rollout resume deployment/legacy -n prod")
-				w.origin.paused, w.origin.older = false, 0
+				w.adopted.paused, w.adopted.older = false, 0
 				w.run()
 				w.approve("bob")
 				w.run()
 				w.wantsTraffic(blue)
-				w = newModel(t, withOrigin, func(w *model) { change(w.origin) })
+				w = newModel(t, withAdopted, func(w *model) { change(w.adopted) })
 				w.run()
-				w.origin.template.Spec.Containers = []corev1.Container{{Name: "app", Image: "evil"}}
-				w.origin.paused, w.origin.older = false, 0
+				w.adopted.template.Spec.Containers = []corev1.Container{{Name: "app", Image: "evil"}}
+				w.adopted.paused, w.adopted.older = false, 0
 				w.run()
 				w.approve("bob")
 				w.run()
@@ -282,16 +281,16 @@ func TestTakeOver(t *testing.T) {
 			}
 		},
 		"a Deployment without ready Pods delays no promotion": func(t *testing.T) {
-			w := newModel(t, withOrigin)
-			w.origin.missing, w.colors[green].slow = 2, true
+			w := newModel(t, withAdopted)
+			w.adopted.missing, w.colors[green].slow = 2, true
 			w.run()
 			w.approve("bob")
 			w.run()
 			w.wantsTraffic(blue)
 		},
 		"the copy keeps the configuration that the Deployment had": func(t *testing.T) {
-			w := newModel(t, withOrigin, withConfig)
-			w.origin.template.Spec = configured("v0").Spec
+			w := newModel(t, withAdopted, withConfig)
+			w.adopted.template.Spec = configured("v0").Spec
 			w.run()
 			w.config[settings] = "sha256:s2"
 			w.run()
@@ -305,20 +304,20 @@ func TestTakeOver(t *testing.T) {
 			w.wantsTraffic(green)
 			w.wantsConfig(green, "sha256:s2", "hmac-sha256:p1")
 		},
-		"a Deployment whose configuration is not there cannot be copied": func(t *testing.T) {
-			w := newModel(t, withOrigin)
-			w.origin.template.Spec.Volumes = volumesOf("gone", false)
+		"a Deployment whose configuration is missing cannot be copied": func(t *testing.T) {
+			w := newModel(t, withAdopted)
+			w.adopted.template.Spec.Volumes = volumesOf("gone", false)
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonAdoptedUnusable, "cannot copy the adopted Deployment legacy for a rollback: ConfigMap gone")
 		},
-		"there is no place for a copy": func(t *testing.T) {
-			w := newModel(t, withOrigin)
+		"no color is free for a copy": func(t *testing.T) {
+			w := newModel(t, withAdopted)
 			w.colors[green] = &color{exists: true, foreign: true, version: 9}
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonAdoptedUnusable, "Deployment shop-green blocks the copy")
 		},
-		"it is not gone back to when the content after the first fails": func(t *testing.T) {
-			w := secondObserved(t, withOrigin)
+		"the adopted Deployment is not the rollback target of the second revision": func(t *testing.T) {
+			w := secondObserved(t, withAdopted)
 			w.colors[green].missing = 3
 			w.run()
 			w.wantsTraffic(blue)
@@ -326,54 +325,54 @@ func TestTakeOver(t *testing.T) {
 			w.pass(time.Minute)
 			w.wantsTraffic(blue)
 		},
-		"sec/132 one that belongs to another Release by now is left alone": func(t *testing.T) {
-			w := stable(t, withOrigin)
-			w.origin.foreign = true
+		"sec/132 a Deployment that now belongs to another Release is left alone": func(t *testing.T) {
+			w := stable(t, withAdopted)
+			w.adopted.foreign = true
 			w.pass(2 * time.Hour)
 			w.wantsActions("Scale green 0")
 		},
-		"it stays while another Service leads to its Pods, and that is told once": func(t *testing.T) {
-			w := stable(t, withOrigin)
+		"the Deployment stays while another Service selects its Pods, and this is reported once": func(t *testing.T) {
+			w := stable(t, withAdopted)
 			w.usedBy = []string{"internal"}
 			w.pass(2 * time.Hour)
 			w.wantsActions("Scale green 0")
 			w.wantsNotice("AdoptedInUse")
-			w.told, w.usedBy = nil, nil
+			w.reported, w.usedBy = nil, nil
 			w.pass(time.Minute)
 			w.wantsActions("ScaleDownAdopted")
 			w.wantsNoNotice("AdoptedInUse")
 		},
-		"a Service that is led to the candidate before people agree is led back": func(t *testing.T) {
-			w := newModel(t, withOrigin)
+		"a Service that selects the candidate before approval is repaired": func(t *testing.T) {
+			w := newModel(t, withAdopted)
 			w.run()
 			w.services["shop"].selector = ours("blue")
 			w.run()
-			w.wantsOrigin("shop")
+			w.wantsAdopted("shop")
 		},
-		"sec/126 one that is not there, leads nowhere, is another Release's or has more Pods": func(t *testing.T) {
+		"sec/126 a Deployment that is missing, is unrouted, belongs to another Release or has more Pods": func(t *testing.T) {
 			for name, c := range map[string]struct {
 				change func(*model)
 				says   string
 			}{
-				"missing": {func(w *model) { w.origin.exists = false }, "does not exist in namespace prod"},
-				"foreign": {func(w *model) { w.origin.foreign = true }, "belongs to a Release"},
+				"missing": {func(w *model) { w.adopted.exists = false }, "does not exist in namespace prod"},
+				"foreign": {func(w *model) { w.adopted.foreign = true }, "belongs to a Release"},
 				"sec/126": {func(w *model) {
-					w.origin.template.Spec.Volumes = []corev1.Volume{{Name: "code", VolumeSource: corev1.VolumeSource{Image: &corev1.ImageVolumeSource{Reference: "code:v1"}}}}
+					w.adopted.template.Spec.Volumes = []corev1.Volume{{Name: "code", VolumeSource: corev1.VolumeSource{Image: &corev1.ImageVolumeSource{Reference: "code:v1"}}}}
 				}, "mounts image code:v1"},
-				"sec/143": {func(w *model) { w.origin.template.Spec.Containers = make([]corev1.Container, 65) }, "its template.spec has 65 containers"},
+				"sec/143": {func(w *model) { w.adopted.template.Spec.Containers = make([]corev1.Container, 65) }, "its template.spec has 65 containers"},
 				"sec/161": {func(w *model) {
 					for i := range 65 {
-						w.origin.template.Spec.Containers[0].EnvFrom = append(w.origin.template.Spec.Containers[0].EnvFrom, corev1.EnvFromSource{
+						w.adopted.template.Spec.Containers[0].EnvFrom = append(w.adopted.template.Spec.Containers[0].EnvFrom, corev1.EnvFromSource{
 							ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: fmt.Sprintf("many-%d", i)}},
 						})
 						w.config[v1alpha1.ConfigRef{Kind: v1alpha1.ConfigMap, Name: fmt.Sprintf("many-%d", i)}] = "sha256:x"
 					}
 				}, "uses 65 ConfigMaps and Secrets"},
 				"no Pods":  {func(w *model) { w.services["shop"].selector = map[string]string{"app": "else"} }, "No Service in spec.services selects the Pods"},
-				"too many": {func(w *model) { w.origin.replicas = 5 }, "--replicas=5"},
+				"too many": {func(w *model) { w.adopted.replicas = 5 }, "--replicas=5"},
 			} {
 				t.Run(name, func(t *testing.T) {
-					w := newModel(t, withOrigin)
+					w := newModel(t, withAdopted)
 					c.change(w)
 					w.run()
 					w.wantsStalled(v1alpha1.ReasonAdoptedUnusable, c.says)
@@ -383,14 +382,14 @@ func TestTakeOver(t *testing.T) {
 				})
 			}
 		},
-		"it is let go when the Release is deleted": func(t *testing.T) {
-			w := newModel(t, withOrigin)
+		"the adopted Deployment is orphaned when the Release is deleted": func(t *testing.T) {
+			w := newModel(t, withAdopted)
 			w.run()
 			w.rel.DeletionTimestamp = new(metav1.NewTime(w.now))
 			w.run()
-			w.wantsOrigin("shop")
-			if w.services["shop"].owner != "" || w.origin.replicas != 2 {
-				t.Errorf("it is kept: %+v, %+v", w.services["shop"], w.origin)
+			w.wantsAdopted("shop")
+			if w.services["shop"].owner != "" || w.adopted.replicas != 2 {
+				t.Errorf("the Deployment was not orphaned: %+v, %+v", w.services["shop"], w.adopted)
 			}
 		},
 	})

@@ -13,7 +13,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 )
 
-// crowd fills slots of votes with receipts of a value.
+// crowd fills vote slots with receipts for a value.
 func (w *model) crowd(receipts, prefix string, n int, value string) {
 	if w.rel.Annotations == nil {
 		w.rel.Annotations = map[string]string{"team": "shop"}
@@ -26,7 +26,7 @@ func (w *model) crowd(receipts, prefix string, n int, value string) {
 	}
 }
 
-// slots are those of a kind that are left.
+// slots returns the remaining slots of a kind.
 func (w *model) slots(receipts string) (n int) {
 	for key := range w.rel.Annotations {
 		if strings.HasPrefix(key, receipts) {
@@ -40,7 +40,7 @@ const earlier = "sha256:eeee"
 
 func TestSweep(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"sec/29 what has no effect makes room when few slots are left": func(t *testing.T) {
+		"sec/29 annotations without effect are removed when few slots are left": func(t *testing.T) {
 			w := stable(t)
 			w.edit("v2")
 			w.run()
@@ -60,7 +60,7 @@ func TestSweep(t *testing.T) {
 				t.Errorf("left are %v", w.rel.Annotations)
 			}
 		},
-		"up to then it stays as a record": func(t *testing.T) {
+		"annotations stay as a record while enough slots are left": func(t *testing.T) {
 			w := stable(t)
 			w.crowd(v1alpha1.ReceiptPrefix, v1alpha1.VotePrefix, 23, earlier)
 			w.crowd(v1alpha1.BreakGlassReceiptPrefix, v1alpha1.BreakGlassPrefix, 5, earlier)
@@ -69,7 +69,7 @@ func TestSweep(t *testing.T) {
 				t.Errorf("%d slots are left", n)
 			}
 		},
-		"what counts is never swept": func(t *testing.T) {
+		"annotations that count are never removed": func(t *testing.T) {
 			w := stable(t)
 			w.edit("v2")
 			w.run()
@@ -79,8 +79,8 @@ func TestSweep(t *testing.T) {
 				t.Errorf("%d slots are left", n)
 			}
 		},
-		"break-glass and reviews that are over": func(t *testing.T) {
-			w := broken(t)
+		"finished break-glass requests and reviews are removed": func(t *testing.T) {
+			w := afterBreakGlass(t)
 			waits := w.rel.Status.Reviews[0].Digest
 			w.crowd(v1alpha1.BreakGlassReceiptPrefix, v1alpha1.BreakGlassPrefix, 6, earlier)
 			w.crowd(v1alpha1.ReviewReceiptPrefix, v1alpha1.ReviewPrefix, 6, earlier)

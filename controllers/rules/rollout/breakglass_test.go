@@ -18,7 +18,7 @@ func onCall(w *model) {
 	w.policies[0].BreakGlass = &approval.BreakGlass{Groups: []string{"sre"}, ReviewWithin: 48 * time.Hour}
 }
 
-// breakGlass is what erin, on call, does about the candidate.
+// breakGlass has erin, who is on call, request break-glass for the candidate.
 func (w *model) breakGlass(changes ...func(*approval.BreakGlassRequest)) {
 	w.t.Helper()
 	g := approval.BreakGlassRequest{
@@ -31,17 +31,17 @@ func (w *model) breakGlass(changes ...func(*approval.BreakGlassRequest)) {
 	w.breakGlassRequests = append(w.breakGlassRequests, g)
 }
 
-// lookAt is a review of the first use of break-glass that waits for one.
-func (w *model) lookAt(user string) {
+// reviewFirstUse reviews the first use of break-glass that waits for a review.
+func (w *model) reviewFirstUse(user string) {
 	w.t.Helper()
 	if len(w.rel.Status.Reviews) == 0 {
-		w.t.Fatalf("nothing has to be reviewed")
+		w.t.Fatalf("no use of break-glass waits for a review")
 	}
 	w.reviews = append(w.reviews, approval.BreakGlassReview{Slot: user, Digest: w.rel.Status.Reviews[0].Digest, User: user, At: w.now})
 }
 
-// broken is a world where blue is kept and green was let through by break-glass.
-func broken(t tester, changes ...func(*model)) *model {
+// afterBreakGlass is a world where green was promoted by break-glass, and blue is the previous revision.
+func afterBreakGlass(t tester, changes ...func(*model)) *model {
 	t.Helper()
 	w := stable(t, append([]func(*model){withChecks, onCall}, changes...)...)
 	w.edit("v2")
@@ -53,7 +53,7 @@ func broken(t tester, changes ...func(*model)) *model {
 }
 
 func TestBreakGlass(t *testing.T) {
-	w := broken(t)
+	w := afterBreakGlass(t)
 	w.wants(v1alpha1.PhaseObserving)
 	w.wantsNotice("BreakGlassUsed")
 	w.wantsNoNotice("ReleaseApproved")
@@ -81,9 +81,9 @@ func TestBreakGlass(t *testing.T) {
 	}
 }
 
-// Each row takes away one thing that break-glass needs, or adds one that it is no
-// match for.
-func TestBreakGlassHeldBack(t *testing.T) {
+// Each row removes one thing that break-glass needs, or adds one that it cannot
+// override.
+func TestBreakGlassIsBlocked(t *testing.T) {
 	for name, row := range map[string]struct {
 		before     func(*model)
 		breakGlass func(*approval.BreakGlassRequest)
@@ -91,38 +91,38 @@ func TestBreakGlassHeldBack(t *testing.T) {
 		// condition Approved, or what it waits for.
 		reason, waiting, says string
 	}{
-		"no policy lets anybody": {before: func(w *model) { w.policies[0].BreakGlass = nil }, reason: "AwaitingApproval", says: "policy prod has no breakGlass"},
-		"a second policy does not": {before: func(w *model) {
+		"no policy allows break-glass": {before: func(w *model) { w.policies[0].BreakGlass = nil }, reason: "AwaitingApproval", says: "policy prod has no breakGlass"},
+		"a second policy does not allow break-glass": {before: func(w *model) {
 			w.policies = append(w.policies, approval.Policy{Name: "two", ValidFor: time.Hour, Rules: w.policies[0].Rules})
 		}, reason: "AwaitingApproval", says: "policy two has no breakGlass"},
-		"not on call":    {breakGlass: func(g *approval.BreakGlassRequest) { g.Groups = nil }, reason: "AwaitingApproval", says: "only members of sre can use break-glass"},
-		"the author":     {breakGlass: func(g *approval.BreakGlassRequest) { g.User = "dev" }, reason: "AwaitingApproval", says: "dev changed this release, so they cannot use break-glass"},
-		"unsigned":       {breakGlass: func(g *approval.BreakGlassRequest) { g.Invalid = "it has no receipt" }, reason: "AwaitingApproval", says: "it has no receipt"},
-		"another digest": {breakGlass: func(g *approval.BreakGlassRequest) { g.Digest = "sha256:other" }, reason: "AwaitingApproval"},
-		"expired":        {breakGlass: func(g *approval.BreakGlassRequest) { g.At = g.At.Add(-time.Hour) }, reason: "AwaitingApproval", says: "it has expired"},
-		"taken back":     {after: func(w *model) { w.breakGlassRequests = nil }, reason: "AwaitingApproval"},
-		"a veto":         {after: func(w *model) { w.reject("carol") }, reason: "Rejected", waiting: "carol to withdraw the veto"},
-		"a freeze that does not let anybody": {before: func(w *model) {
+		"not on call":              {breakGlass: func(g *approval.BreakGlassRequest) { g.Groups = nil }, reason: "AwaitingApproval", says: "only members of sre can use break-glass"},
+		"the author":               {breakGlass: func(g *approval.BreakGlassRequest) { g.User = "dev" }, reason: "AwaitingApproval", says: "dev changed this release, so they cannot use break-glass"},
+		"unsigned":                 {breakGlass: func(g *approval.BreakGlassRequest) { g.Invalid = "it has no receipt" }, reason: "AwaitingApproval", says: "it has no receipt"},
+		"another digest":           {breakGlass: func(g *approval.BreakGlassRequest) { g.Digest = "sha256:other" }, reason: "AwaitingApproval"},
+		"expired":                  {breakGlass: func(g *approval.BreakGlassRequest) { g.At = g.At.Add(-time.Hour) }, reason: "AwaitingApproval", says: "it has expired"},
+		"the request is withdrawn": {after: func(w *model) { w.breakGlassRequests = nil }, reason: "AwaitingApproval"},
+		"a veto":                   {after: func(w *model) { w.reject("carol") }, reason: "Rejected", waiting: "carol to withdraw the veto"},
+		"a change freeze that allows no break-glass": {before: func(w *model) {
 			w.policies = append(w.policies, approval.Policy{Name: "freeze", ValidFor: time.Hour, Windows: approval.Windows{Exclude: []approval.Window{{Schedule: "0 0 * * *", Duration: 24 * time.Hour}}}})
 		}, reason: "AwaitingApproval", says: "policy freeze has no breakGlass"},
-		"an author's veto":          {after: func(w *model) { w.reject("dev") }, reason: "Rejected"},
-		"failed checks":             {before: func(w *model) { w.outcomes["smoke"] = v1alpha1.CheckFailed }, waiting: "check failed"},
-		"checks that run":           {before: func(w *model) { w.outcomes["smoke"] = v1alpha1.CheckRunning }, reason: "BreakGlass", waiting: "the checks before the switch"},
-		"Pods that are missing":     {after: func(w *model) { w.colors[green].missing = 1 }, reason: "BreakGlass", waiting: "the Pods of green"},
-		"endpoints that lag":        {before: func(w *model) { w.lag = true }, reason: "BreakGlass", waiting: "preview"},
-		"no policy":                 {after: func(w *model) { w.policies = nil }, reason: "NoPolicy"},
-		"authors that nobody knows": {after: func(w *model) { w.authors.Known = false }, reason: "AuthorsUnknown"},
-		"a pause":                   {after: func(w *model) { w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true }) }, reason: "BreakGlass", waiting: "spec.paused"},
-		"a gate that does not hold": {after: func(w *model) { w.frozen = "the policy release-votes is not enforced" }, reason: "GateBroken", waiting: "the gate to be fixed"},
-		"a hold":                    {after: func(w *model) { w.policies[0].ChangeFreeze = "an audit" }, reason: "ChangeFreeze", says: "an audit"},
-		"a hold of another policy": {before: func(w *model) {
+		"an author's veto":         {after: func(w *model) { w.reject("dev") }, reason: "Rejected"},
+		"failed checks":            {before: func(w *model) { w.outcomes["smoke"] = v1alpha1.CheckFailed }, waiting: "check failed"},
+		"checks are still running": {before: func(w *model) { w.outcomes["smoke"] = v1alpha1.CheckRunning }, reason: "BreakGlass", waiting: "the checks before the switch"},
+		"Pods are missing":         {after: func(w *model) { w.colors[green].missing = 1 }, reason: "BreakGlass", waiting: "the Pods of green"},
+		"the endpoints lag":        {before: func(w *model) { w.lag = true }, reason: "BreakGlass", waiting: "preview"},
+		"no policy":                {after: func(w *model) { w.policies = nil }, reason: "NoPolicy"},
+		"the authors are unknown":  {after: func(w *model) { w.authors.Known = false }, reason: "AuthorsUnknown"},
+		"a pause":                  {after: func(w *model) { w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true }) }, reason: "BreakGlass", waiting: "spec.paused"},
+		"the gate is not verified": {after: func(w *model) { w.frozen = "the policy release-votes is not enforced" }, reason: "GateBroken", waiting: "the gate to be fixed"},
+		"a change freeze":          {after: func(w *model) { w.policies[0].ChangeFreeze = "an audit" }, reason: "ChangeFreeze", says: "an audit"},
+		"a change freeze in another policy": {before: func(w *model) {
 			w.policies = append(w.policies, approval.Policy{Name: "stop", ChangeFreeze: "an audit", BreakGlass: w.policies[0].BreakGlass, ValidFor: time.Hour})
 		}, reason: "ChangeFreeze", says: "kubectl delete approvalpolicy stop"},
 		"an image that is not pinned": {before: func(w *model) {
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Template = tagged("v2") })
 			w.policies[0].RequireImageDigests = true
 		}},
-		"other content": {after: func(w *model) { w.edit("v3") }},
+		"a request for another revision": {after: func(w *model) { w.edit("v3") }},
 	} {
 		t.Run("sec/61 "+name, func(t *testing.T) {
 			w := stable(t, withChecks, onCall)
@@ -154,8 +154,8 @@ func TestBreakGlassHeldBack(t *testing.T) {
 
 func TestReview(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"sec/61 approvals wait for it": func(t *testing.T) {
-			w := broken(t)
+		"sec/61 later promotions wait for the review": func(t *testing.T) {
+			w := afterBreakGlass(t)
 			w.pass(600 * time.Second)
 			w.edit("v3")
 			w.run()
@@ -165,7 +165,7 @@ func TestReview(t *testing.T) {
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 			w.wantsWaiting(`a review of the break-glass by erin ("INC-1")`)
 			w.wantsCondition(v1alpha1.ConditionApproved, metav1.ConditionFalse, v1alpha1.ReasonReviewPending)
-			w.lookAt("carol")
+			w.reviewFirstUse("carol")
 			w.run()
 			w.wantsTraffic(blue)
 			w.wantsNotice("BreakGlassReviewed")
@@ -174,43 +174,43 @@ func TestReview(t *testing.T) {
 				t.Errorf("the history has %+v", h.BreakGlass)
 			}
 		},
-		"it is on record beside the last switch": func(t *testing.T) {
-			w := broken(t)
-			w.lookAt("bob")
+		"the pending review is recorded beside the last switch": func(t *testing.T) {
+			w := afterBreakGlass(t)
+			w.reviewFirstUse("bob")
 			w.run()
 			if g := w.rel.Status.Switch.BreakGlass; g.ReviewedBy != "bob" || len(w.rel.Status.Reviews) != 0 {
 				t.Errorf("the record is %+v, to be reviewed %+v", g, w.rel.Status.Reviews)
 			}
 		},
-		"sec/61 not by its user, its author, or people without a say": func(t *testing.T) {
-			w := broken(t, func(w *model) {
+		"sec/61 the break-glass user, the author and unauthorized people cannot review": func(t *testing.T) {
+			w := afterBreakGlass(t, func(w *model) {
 				w.policies[0].Rules[0].Users = append(w.policies[0].Rules[0].Users, "erin", "dev")
 			})
 			for _, user := range []string{"erin", "dev", "zoe", ""} {
-				w.lookAt(user)
+				w.reviewFirstUse(user)
 			}
-			w.lookAt("bob")
+			w.reviewFirstUse("bob")
 			w.reviews[4].Digest = "sha256:other"
-			w.lookAt("carol")
+			w.reviewFirstUse("carol")
 			w.reviews[5].Invalid = "it has no receipt"
 			w.run()
 			if len(w.rel.Status.Reviews) != 1 {
 				t.Errorf("it counts as reviewed: %+v", w.rel.Status.Switch.BreakGlass)
 			}
 		},
-		"sec/61 its deadline is told": func(t *testing.T) {
-			w := broken(t)
+		"sec/61 the deadline of the review is reported": func(t *testing.T) {
+			w := afterBreakGlass(t)
 			w.pass(48*time.Hour - time.Second)
 			w.wantsNoNotice("ReviewOverdue")
 			w.pass(time.Second)
 			w.wantsNotice("ReviewOverdue")
 			w.wantsCondition(v1alpha1.ConditionReviewPending, metav1.ConditionTrue, v1alpha1.ReasonReviewOverdue)
-			w.lookAt("bob")
+			w.reviewFirstUse("bob")
 			w.run()
 			w.wantsCondition(v1alpha1.ConditionReviewPending, "", "")
 		},
-		"sec/61 a rollback does not wait for it": func(t *testing.T) {
-			w := broken(t)
+		"sec/61 a rollback does not wait for the review": func(t *testing.T) {
+			w := afterBreakGlass(t)
 			w.outcomes["live"] = v1alpha1.CheckFailed
 			w.run()
 			w.wantsTraffic(blue)
@@ -218,8 +218,8 @@ func TestReview(t *testing.T) {
 				t.Errorf("to be reviewed are %+v", w.rel.Status.Reviews)
 			}
 		},
-		"another emergency does not wait, up to a limit": func(t *testing.T) {
-			w := broken(t)
+		"another break-glass request does not wait, up to a limit": func(t *testing.T) {
+			w := afterBreakGlass(t)
 			for i, image := range []string{"v3", "v4", "v5", "v6"} {
 				w.pass(600 * time.Second)
 				w.edit(image)
@@ -233,11 +233,11 @@ func TestReview(t *testing.T) {
 			}
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 			w.wantsWaiting("a review of the break-glass")
-			w.lookAt("bob")
+			w.reviewFirstUse("bob")
 			w.run()
 			w.wants(v1alpha1.PhaseObserving)
 		},
-		"it stands in for a window that is closed, with all approvals there": func(t *testing.T) {
+		"break-glass overrides a closed window when all approvals exist": func(t *testing.T) {
 			w := stable(t, onCall)
 			w.policies[0].Windows = approval.Windows{Exclude: []approval.Window{{Schedule: "0 0 * * *", Duration: 24 * time.Hour}}}
 			w.edit("v2")
@@ -266,7 +266,7 @@ func TestReview(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"with every approval there it is an ordinary promotion": func(t *testing.T) {
+		"with all approvals it is an ordinary promotion": func(t *testing.T) {
 			w := stable(t, onCall)
 			w.edit("v2")
 			w.run()
@@ -278,7 +278,7 @@ func TestReview(t *testing.T) {
 				t.Errorf("the record is %+v", sw)
 			}
 		},
-		"the first that stands is taken, and those before it are explained": func(t *testing.T) {
+		"the first valid request is used, and earlier ones are explained": func(t *testing.T) {
 			w := stable(t, onCall)
 			w.edit("v2")
 			w.run()
@@ -290,7 +290,7 @@ func TestReview(t *testing.T) {
 				t.Errorf("the record is %+v", w.rel.Status.Switch.BreakGlass)
 			}
 		},
-		"one of a clock that is ahead counts by that time": func(t *testing.T) {
+		"a request from a clock that is ahead counts once that time is reached": func(t *testing.T) {
 			w := stable(t, onCall)
 			w.edit("v2")
 			w.run()
@@ -307,14 +307,14 @@ func TestReview(t *testing.T) {
 	})
 }
 
-// Between the decision and the Services, it can be taken back.
-func TestBreakGlassCalledOff(t *testing.T) {
+// A request can be withdrawn between the decision and the update of the Services.
+func TestBreakGlassCanceled(t *testing.T) {
 	for name, change := range map[string]func(*model){
-		"taken back": func(w *model) { w.breakGlassRequests = nil },
-		"another's":  func(w *model) { w.breakGlassRequests[0].User = "sam" },
-		"expired":    func(w *model) { w.now = w.now.Add(time.Hour) },
-		"a veto":     func(w *model) { w.reject("carol") },
-		"the policy": func(w *model) { w.policies[0].BreakGlass = nil },
+		"the request is withdrawn": func(w *model) { w.breakGlassRequests = nil },
+		"another's":                func(w *model) { w.breakGlassRequests[0].User = "sam" },
+		"expired":                  func(w *model) { w.now = w.now.Add(time.Hour) },
+		"a veto":                   func(w *model) { w.reject("carol") },
+		"the policy":               func(w *model) { w.policies[0].BreakGlass = nil },
 	} {
 		t.Run("sec/61 "+name, func(t *testing.T) {
 			w := stable(t, onCall)
@@ -352,7 +352,7 @@ func TestBreakGlassOfDeletedService(t *testing.T) {
 	}
 }
 
-// A switch that gets another epoch keeps what has to be reviewed.
+// A switch that gets another epoch keeps its pending review.
 func TestBreakGlassRenumbered(t *testing.T) {
 	w := stable(t, onCall)
 	w.edit("v2")

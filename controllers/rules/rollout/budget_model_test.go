@@ -16,7 +16,7 @@ type budget struct {
 	version        int
 	// max is its maxUnavailable.
 	max string
-	// other is one of somebody else's.
+	// other is a budget that the Release does not own.
 	other string
 }
 

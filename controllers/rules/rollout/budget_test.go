@@ -28,7 +28,7 @@ func (w *model) wantsBudgets(blueHas, greenHas string) {
 	}
 }
 
-// wantsBudgeted that was done to budgets since the last time it was asked.
+// wantsBudgeted checks the writes to budgets since the last call.
 func (w *model) wantsBudgeted(want ...string) {
 	w.t.Helper()
 	if !slices.Equal(w.budgeted, want) {
@@ -49,7 +49,7 @@ func (w *model) disrupt(max *intstr.IntOrString) {
 
 func TestBudgets(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"D27 each color has its own, from its first Pod to the last": func(t *testing.T) {
+		"D27 each color has its own budget, from its first Pod to its last": func(t *testing.T) {
 			w := newModel(t)
 			w.run()
 			w.wantsBudgets("25%", "")
@@ -69,20 +69,20 @@ func TestBudgets(t *testing.T) {
 			w.wantsBudgeted("Keep blue 25%", "Keep green 25%", "Drop blue")
 			w.wantsNoNotice(effect.NoticeBudgetRestored)
 		},
-		"D27 it stays while the color that is scaled down still has Pods": func(t *testing.T) {
+		"D27 the budget stays while a scaled-down color still has Pods": func(t *testing.T) {
 			w := secondObserved(t)
 			w.pass(600 * time.Second)
-			s := w.snapshot()
+			s := w.observe()
 			s.Blue.Replicas = 0
 			if d := rollout.Decide(s); slices.ContainsFunc(d.Actions, isDropBudget) {
 				t.Errorf("it is dropped while there are %d Pods: %v", s.Blue.Total, d.Actions)
 			}
 			s.Blue.Total = 0
 			if d := rollout.Decide(s); !slices.ContainsFunc(d.Actions, isDropBudget) {
-				t.Errorf("it is kept without any Pod: %v", d.Actions)
+				t.Errorf("the budget remains without any Pod: %v", d.Actions)
 			}
 		},
-		"D27 what is done to the other color leaves it alone": func(t *testing.T) {
+		"D27 changes to the other color do not affect the budget": func(t *testing.T) {
 			w := secondObserved(t)
 			w.budgeted = nil
 			w.colors[blue] = &color{}
@@ -90,7 +90,7 @@ func TestBudgets(t *testing.T) {
 			w.wantsBudgets("", "25%")
 			w.wantsBudgeted("Drop blue")
 		},
-		"another size of it, and back": func(t *testing.T) {
+		"the budget is resized and restored": func(t *testing.T) {
 			w := stable(t)
 			w.budgeted = nil
 			w.disrupt(ptr(intstr.FromInt32(2)))
@@ -99,17 +99,17 @@ func TestBudgets(t *testing.T) {
 			w.disrupt(nil)
 			w.run()
 			w.wantsBudgeted("Keep blue 2", "Keep blue 25%")
-			w.wants(v1alpha1.PhaseStable) // it is not content
+			w.wants(v1alpha1.PhaseStable) // it is not part of the revision
 			w.wantsNoNotice(effect.NoticeBudgetRestored)
 		},
-		"somebody deletes it": func(t *testing.T) {
+		"a deleted budget is created again": func(t *testing.T) {
 			w := stable(t)
 			w.budgets[blue].exists = false
 			w.run()
 			w.wantsBudgets("25%", "")
 			w.wantsNotice(effect.NoticeBudgetRestored)
 		},
-		"somebody changes it": func(t *testing.T) {
+		"a changed budget is restored": func(t *testing.T) {
 			for _, spoil := range []func(*budget){func(b *budget) { b.max = "100%" }, func(b *budget) { b.spoilt = true }} {
 				w := stable(t)
 				w.touch(&w.budgets[blue].version, func() { spoil(w.budgets[blue]) })
@@ -118,7 +118,7 @@ func TestBudgets(t *testing.T) {
 				w.wantsNotice(effect.NoticeBudgetRestored)
 			}
 		},
-		"somebody who insists is left alone for a while, and named": func(t *testing.T) {
+		"the operator reports repeated changes, and stops repairing for a while": func(t *testing.T) {
 			w := stable(t)
 			w.budgeted = nil
 			for range 4 {
@@ -133,7 +133,7 @@ func TestBudgets(t *testing.T) {
 			w.wantsBudgets("25%", "")
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
 		},
-		"that holds no candidate back": func(t *testing.T) {
+		"repeated changes do not block a candidate": func(t *testing.T) {
 			w := stable(t)
 			for range 4 {
 				w.budgets[blue].exists = false
@@ -142,7 +142,7 @@ func TestBudgets(t *testing.T) {
 			w.release("v2")
 			w.wants(v1alpha1.PhaseObserving)
 		},
-		"one of somebody else's is told once, and takes its place": func(t *testing.T) {
+		"a foreign budget is reported once, and replaces ours": func(t *testing.T) {
 			w := stable(t)
 			w.budgeted = nil
 			w.budgets[blue].other = "mine"
@@ -150,7 +150,7 @@ func TestBudgets(t *testing.T) {
 			w.wantsBudgets("", "")
 			w.wantsNotice(effect.NoticeBudgetLeftToOthers)
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
-			w.told = nil
+			w.reported = nil
 			w.pass(time.Hour)
 			w.wantsNoNotice(effect.NoticeBudgetLeftToOthers)
 			w.budgets[blue].other = ""
@@ -159,20 +159,20 @@ func TestBudgets(t *testing.T) {
 			w.wantsNoNotice(effect.NoticeBudgetRestored)
 			w.wantsBudgeted("Drop blue", "Keep blue 25%")
 		},
-		"a color that is not ours has none of ours": func(t *testing.T) {
+		"a foreign Deployment gets no budget": func(t *testing.T) {
 			w := newModel(t)
 			w.colors[blue] = &color{exists: true, foreign: true, replicas: 3}
 			w.run()
 			w.wantsBudgets("", "")
 		},
-		"after a deletion what serves keeps it": func(t *testing.T) {
+		"the active revision keeps its budget after the Release is deleted": func(t *testing.T) {
 			w := secondObserved(t)
 			w.pass(600 * time.Second)
 			w.budgeted, w.rel.DeletionTimestamp = nil, &metav1.Time{Time: w.now}
 			w.run()
 			w.wantsBudgeted("Drop blue", "Orphan green")
 		},
-		"a deletion that takes all down takes it, too": func(t *testing.T) {
+		"a deletion that removes the Deployments also removes the budgets": func(t *testing.T) {
 			w := stable(t, mortal)
 			w.budgeted, w.rel.DeletionTimestamp = nil, &metav1.Time{Time: w.now}
 			w.run()

@@ -26,24 +26,24 @@ const (
 	green = v1alpha1.Green
 )
 
-// tester is what a world needs of a test, so that properties have worlds too.
+// tester is the part of a test that a model needs, so that property tests can use models too.
 type tester interface {
 	Helper()
 	Errorf(string, ...any)
 	Fatalf(string, ...any)
 }
 
-// model is a model of what a Release stands in: Services, Deployments, people
-// and a clock. Decisions are made on it and carried out in it, and each of them
-// is checked (checks_test.go).
+// model simulates the surroundings of a Release: Services, Deployments, people
+// and a clock. The scenarios make decisions, apply them to the model, and check each
+// one (examine_test.go).
 type model struct {
 	t tester
-	// named is the template with an image.
+	// named returns the template for an image.
 	named    func(image string) corev1.PodTemplateSpec
 	now      time.Time
 	rel      v1alpha1.Release
 	problems []string
-	// frozen is why the gate is; empty while it is intact.
+	// frozen is why the gate is not verified. It is empty while the gate works.
 	frozen string
 	// refused is the last write that the API server refused, and why.
 	refused string
@@ -55,26 +55,26 @@ type model struct {
 	reviews            []approval.BreakGlassReview
 	authors            world.Authors
 	colors             map[v1alpha1.Color]*color
-	// origin is what served before; usedBy are other Services that lead to it.
-	origin *color
-	usedBy []string
-	// config is what ConfigMaps and Secrets hold; copies are of them.
+	// adopted is the adopted Deployment. usedBy are other Services that select its Pods.
+	adopted *color
+	usedBy  []string
+	// config is the data of ConfigMaps and Secrets. copies are their copies.
 	config   map[v1alpha1.ConfigRef]string
 	copies   map[v1alpha1.ConfigRef]*world.Copy
 	services map[string]*service
 	// unlisted is true while the ReleaseIndex has none of the Services, and full when
-	// it takes no other.
+	// it has no room for another.
 	unlisted, full bool
 	// foreign are objects that add endpoints to a Service, by its name.
 	foreign map[string]string
-	// returned are Services that were given back.
+	// returned are the Services that the operator orphaned.
 	returned []world.Service
-	// unwanted are Services that somebody deletes as soon as they are there.
+	// unwanted are Services that somebody deletes as soon as they exist.
 	unwanted map[string]bool
 	budgets  map[v1alpha1.Color]*budget
-	// budgeted is what was done to them. It is not in did: few scenarios are about it.
+	// budgeted lists the writes to budgets. They are not in did, because few scenarios need them.
 	budgeted []string
-	// outcomes are what checks find, by name; Passed unless told.
+	// outcomes are the results of checks, by name. The default is Passed.
 	outcomes map[string]v1alpha1.CheckState
 	results  []world.CheckResult
 	// sick are the colors whose Pods fail each request, and how.
@@ -83,10 +83,10 @@ type model struct {
 	since   time.Time
 	written map[v1alpha1.Color]world.Written
 	admit   func(*corev1.PodTemplateSpec)
-	// records of contents that were let through, by name, and what was done to them.
+	// records are the stored revisions, by name. recorded lists the writes to them.
 	records  map[string]*world.StoredRecord
 	recorded []string
-	// jobs are those of checks. They run until a test ends them.
+	// jobs are the Jobs of checks. They run until a test ends them.
 	jobs map[string]*world.Job
 	// postpones makes the operator use Postpone, as the reconciler does. postponed is since when it does.
 	postpones bool
@@ -100,7 +100,7 @@ type model struct {
 	version  int
 	last     effect.Decision
 	did      []string
-	told     []string
+	reported []string
 	promoted map[string]bool
 }
 
@@ -111,24 +111,24 @@ type color struct {
 	revision                 string
 	template                 corev1.PodTemplateSpec
 	replicas                 int32
-	// missing Pods are there and not ready.
+	// missing Pods exist, but are not ready.
 	missing int32
 	// starting is since when they start. If it is zero, they have failed.
 	starting time.Time
-	// slow Deployments bring up no Pod; trouble is why.
+	// slow Deployments start no Pod, and trouble is the reason.
 	slow bool
 	// waiting Pods have started no container yet.
 	waiting bool
 	trouble string
 	// quota is why Kubernetes creates no Pods.
 	quota string
-	// stubborn Deployments do not bring up the Pods that are made anew, and older are
-	// those from before that serve on.
+	// stubborn Deployments start no new Pods during a restart. older counts
+	// the earlier Pods that keep serving.
 	stubborn bool
 	older    int32
 	// leftovers are Pods that the Deployment has deleted, and that still run.
 	leftovers []world.Pod
-	// runs is the image that the kubelet tells of; unset means that of the template.
+	// runs is the image that the kubelet reports. The default is the image of the template.
 	runs *string
 }
 
@@ -143,7 +143,7 @@ type service struct {
 	others             int
 }
 
-// newModel has a Release of three Pods with one Service that somebody made, a
+// newModel has a Release of three Pods with one existing Service, a
 // policy with one seat for bob or carol, and nothing else yet.
 func newModel(t tester, changes ...func(*model)) *model {
 	w := &model{
@@ -176,7 +176,7 @@ func newModel(t tester, changes ...func(*model)) *model {
 
 func ptr[T any](v T) *T { return &v }
 
-// template has an image by its digest: one by a tag takes a step more (images_test.go).
+// template names its image by digest, because a tag takes one more step (images_test.go).
 func template(image string) corev1.PodTemplateSpec {
 	if !strings.Contains(image, "@") {
 		image = fmt.Sprintf("%s@sha256:%x", image, sha256.Sum256([]byte(image)))
@@ -216,31 +216,31 @@ func (w *model) addService(name string) *service {
 	return w.services[name]
 }
 
-// stable is a world whose first content is promoted, observed and finished.
+// stable is a world whose first revision is promoted and has passed its observation.
 func stable(t tester, changes ...func(*model)) *model {
 	w := observing(t, changes...)
 	w.pass(600 * time.Second)
 	w.wants(v1alpha1.PhaseStable)
-	w.did, w.told = nil, nil
+	w.did, w.reported = nil, nil
 	return w
 }
 
-// observing is a world whose first content was just promoted.
+// observing is a world whose first revision was just promoted.
 func observing(t tester, changes ...func(*model)) *model {
 	t.Helper()
 	w := newModel(t, changes...)
 	w.run()
 	w.approve("bob")
 	if len(w.config) > 0 {
-		w.approve("carol") // nobody knows who wrote it
+		w.approve("carol") // the author is unknown
 	}
 	w.run()
 	w.wants(v1alpha1.PhaseObserving)
-	w.did, w.told = nil, nil
+	w.did, w.reported = nil, nil
 	return w
 }
 
-// secondObserved is a world where blue is kept and green was just promoted.
+// secondObserved is a world where green was just promoted, and blue is the previous revision.
 func secondObserved(t tester, changes ...func(*model)) *model {
 	w := stable(t, changes...)
 	w.edit("v2")
@@ -248,11 +248,11 @@ func secondObserved(t tester, changes ...func(*model)) *model {
 	w.approve("bob")
 	w.run()
 	w.wants(v1alpha1.PhaseObserving)
-	w.did, w.told = nil, nil
+	w.did, w.reported = nil, nil
 	return w
 }
 
-// edit changes the content of the spec.
+// edit changes the revision in the spec.
 func (w *model) edit(image string) {
 	w.rel.Spec.Template = w.named(image)
 	w.rel.Generation++
@@ -282,7 +282,7 @@ func (w *model) vote(user string, d approval.Decision) {
 
 func (w *model) withdraw(user string) { delete(w.votes, user) }
 
-// release brings new content all the way to the traffic.
+// release takes a new revision through its promotion.
 func (w *model) release(image string) {
 	w.t.Helper()
 	w.edit(image)
@@ -291,7 +291,7 @@ func (w *model) release(image string) {
 	w.run()
 }
 
-// pass lets time go by as the operator sees it: it is woken when it asked to be.
+// pass advances the clock, and wakes the operator at the times that it requested.
 func (w *model) pass(d time.Duration) {
 	w.t.Helper()
 	end := w.now.Add(d)
@@ -305,8 +305,8 @@ func (w *model) pass(d time.Duration) {
 	w.run()
 }
 
-// snapshot reads the world as package observe does.
-func (w *model) snapshot() world.World {
+// observe reads the world as package observe does.
+func (w *model) observe() world.World {
 	w.follow()
 	revision, err := digest.SpecHash(w.rel.Spec)
 	if err != nil {
@@ -319,7 +319,7 @@ func (w *model) snapshot() world.World {
 		Blue: w.workload(blue), Green: w.workload(green), Gate: world.Gate{Intact: w.frozen == "" && !w.untested, Untested: w.untested, Why: w.frozen},
 		BreakGlassRequests: slices.Clone(w.breakGlassRequests), Reviews: slices.Clone(w.reviews),
 	}
-	w.readOrigin(&s)
+	w.readAdopted(&s)
 	w.readConfig(&s)
 	for _, name := range slices.Sorted(maps.Keys(w.jobs)) {
 		s.Jobs = append(s.Jobs, *w.jobs[name])

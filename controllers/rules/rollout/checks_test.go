@@ -14,7 +14,7 @@ import (
 
 func TestChecks(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"D06 they ask the candidate's own ready Pods": func(t *testing.T) {
+		"D06 checks probe the candidate's own ready Pods": func(t *testing.T) {
 			w := stable(t, withChecks)
 			w.outcomes["smoke"] = v1alpha1.CheckRunning
 			w.edit("v2")
@@ -30,9 +30,9 @@ func TestChecks(t *testing.T) {
 				t.Errorf("it runs %+v", r)
 			}
 		},
-		"only Pods that are ready, stay and have an address are asked": func(t *testing.T) {
+		"checks probe only Pods that are ready, are not terminating and have an address": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
-			s := w.snapshot()
+			s := w.observe()
 			s.Green.Pods[0].Terminating, s.Green.Pods[1].IP = true, ""
 			s.Green.Pods = append(s.Green.Pods, s.Green.Pods[2], s.Green.Pods[2])
 			s.Green.Pods[3].Ready, s.Green.Pods[4].RevisionHash = false, "older"
@@ -40,7 +40,7 @@ func TestChecks(t *testing.T) {
 				t.Errorf("these run: %+v", c)
 			}
 		},
-		"one that fails halts": func(t *testing.T) {
+		"a failed check halts the candidate": func(t *testing.T) {
 			w := stable(t, withChecks)
 			w.outcomes["smoke"] = v1alpha1.CheckFailed
 			w.edit("v2")
@@ -57,7 +57,7 @@ func TestChecks(t *testing.T) {
 			w.release("v3")
 			w.wantsTraffic(green)
 		},
-		"one that never comes to an end runs into the deadline": func(t *testing.T) {
+		"a check that never finishes exceeds the deadline": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
 			w.outcomes["smoke"] = v1alpha1.CheckRunning
 			w.edit("v1") // its Pods are there from the start
@@ -68,7 +68,7 @@ func TestChecks(t *testing.T) {
 			w.wants(v1alpha1.PhaseHalted)
 			w.wantsStalled(v1alpha1.ReasonProgressDeadlineExceeded, "or retry with the annotation")
 		},
-		"a check that fails while people decide stops the candidate": func(t *testing.T) {
+		"a check that fails during the vote halts the candidate": func(t *testing.T) {
 			w := stable(t, withChecks)
 			w.edit("v2")
 			w.run()
@@ -78,7 +78,7 @@ func TestChecks(t *testing.T) {
 			w.wantsStalled(v1alpha1.ReasonCheckFailed, "Check smoke failed")
 			w.wantsTraffic(blue)
 		},
-		"D02 a Pod lost while it waits for people": func(t *testing.T) {
+		"D02 a Pod is lost while the candidate waits for approval": func(t *testing.T) {
 			w := stable(t, withChecks)
 			w.edit("v2")
 			w.run()
@@ -107,7 +107,7 @@ func TestChecks(t *testing.T) {
 				t.Errorf("it counts as tested, and it is not complete")
 			}
 		},
-		"what passed before a restart is not run again": func(t *testing.T) {
+		"a check that passed before an operator restart does not run again": func(t *testing.T) {
 			w := stable(t, withChecks, func(w *model) {
 				w.rel.Spec.Checks.BeforeSwitch = append(w.rel.Spec.Checks.BeforeSwitch, check("slow"))
 			})
@@ -121,7 +121,7 @@ func TestChecks(t *testing.T) {
 				t.Errorf("the checks are %+v", w.rel.Status.Checks)
 			}
 		},
-		"those after the switch are the ones that were approved": func(t *testing.T) {
+		"the checks after the switch are the approved ones": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Checks = nil })
 			w.run()
@@ -170,7 +170,7 @@ func TestSize(t *testing.T) {
 	}
 	for name, in := range phases {
 		for _, n := range []int32{7, 1} {
-			t.Run("D03 D16 another size while it is "+name, func(t *testing.T) {
+			t.Run("D03 D16 scaling in phase "+name, func(t *testing.T) {
 				w := in(t)
 				w.scale(n)
 				w.run()
@@ -182,14 +182,14 @@ func TestSize(t *testing.T) {
 				if c := w.rel.Status.Candidate; c != nil && c.Halted == nil {
 					w.wantsReplicas(c.Color, n)
 				}
-				if w.rel.Status.Phase != v1alpha1.PhaseHalted && slices.Contains(w.told, "RollbackStarted") {
-					t.Errorf("a change of size went back")
+				if w.rel.Status.Phase != v1alpha1.PhaseHalted && slices.Contains(w.reported, "RollbackStarted") {
+					t.Errorf("scaling caused a rollback")
 				}
 			})
 		}
 	}
 	scenarios(t, map[string]func(*testing.T){
-		"D03 Pods that were only just asked for are not missing": func(t *testing.T) {
+		"D03 Pods that were just requested do not count as missing": func(t *testing.T) {
 			w := secondObserved(t)
 			w.scale(10)
 			w.step()
@@ -205,7 +205,7 @@ func TestSize(t *testing.T) {
 			w.pass(15 * time.Second)
 			w.wantsTraffic(blue)
 		},
-		"D17 the candidate has at least what the live color is about to have": func(t *testing.T) {
+		"D17 the candidate has at least as many Pods as the active color will have": func(t *testing.T) {
 			w := stable(t)
 			w.edit("v2")
 			w.run()
@@ -217,7 +217,7 @@ func TestSize(t *testing.T) {
 			w.wantsTraffic(green)
 			w.wantsReplicas(green, 5)
 		},
-		"D16 it needs no new votes": func(t *testing.T) {
+		"D16 scaling needs no new votes": func(t *testing.T) {
 			w := stable(t)
 			w.edit("v2")
 			w.run()

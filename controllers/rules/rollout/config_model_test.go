@@ -28,7 +28,7 @@ func withConfig(w *model) {
 	w.rel.Spec.Template = configured("v1")
 }
 
-// approveBoth is one vote and one more.
+// approveBoth casts the required approval and the extra one.
 func (w *model) approveBoth() {
 	w.t.Helper()
 	w.approve("bob")
@@ -55,7 +55,7 @@ func (w *model) readConfig(s *world.World) {
 	}
 }
 
-// resolve does what package observe does with what a spec refers to.
+// resolve resolves the references of a spec as package observe does.
 func (w *model) resolve(spec v1alpha1.ReleaseSpec, of string) (revision string, wanted []v1alpha1.ConfigCopy, missing []string) {
 	sources, _ := configcopy.Split(spec)
 	found := map[v1alpha1.ConfigRef]configcopy.Found{}
@@ -101,25 +101,25 @@ func (w *model) writeConfig(a effect.Action) bool {
 	return true
 }
 
-// mayDrop: no Pod of a content that serves or is kept loses what it starts with,
-// unless that is not what it was.
+// mayDrop checks that the active and previous revisions keep the copies that their Pods need,
+// unless a copy was changed.
 func (w *model) mayDrop(s world.World, d effect.Decision, a effect.DeleteConfig) {
 	w.t.Helper()
-	var contents []v1alpha1.ConfigCopy
+	var revisions []v1alpha1.ConfigCopy
 	if d.Status.Active != nil && s.Release.DeletionTimestamp == nil {
-		contents = append(contents, d.Status.Active.Config...)
+		revisions = append(revisions, d.Status.Active.Config...)
 	}
 	if d.Status.Previous != nil && s.Release.DeletionTimestamp == nil {
-		contents = append(contents, d.Status.Previous.Config...)
+		revisions = append(revisions, d.Status.Previous.Config...)
 	}
-	for _, c := range contents {
+	for _, c := range revisions {
 		if a.Kind == c.Kind && a.Name == c.Copy && w.copies[a.ConfigRef].Hash == c.Hash {
-			w.t.Errorf("I2: %s %s is dropped, and content on record uses it", a.Kind, a.Name)
+			w.t.Errorf("I2: %s %s is deleted, but a recorded revision uses it", a.Kind, a.Name)
 		}
 	}
 }
 
-// copiesOf are the names that the copies have that a color uses.
+// copiesOf returns the names of the copies that a color uses.
 func (w *model) copiesOf(c v1alpha1.Color) (refs []v1alpha1.ConfigRef) {
 	for _, s := range configcopy.Sources(w.colors[c].template) {
 		refs = append(refs, s.ConfigRef)
@@ -127,7 +127,7 @@ func (w *model) copiesOf(c v1alpha1.Color) (refs []v1alpha1.ConfigRef) {
 	return refs
 }
 
-// wantsConfig checks that a color uses copies with such contents.
+// wantsConfig checks that a color uses copies with this data.
 func (w *model) wantsConfig(c v1alpha1.Color, hashes ...string) {
 	w.t.Helper()
 	var got []string
@@ -143,8 +143,8 @@ func (w *model) wantsConfig(c v1alpha1.Color, hashes ...string) {
 	}
 }
 
-// unknownAuthor is the oracle of who changed the configuration: nobody knows,
-// unless all that it holds was let through with the active content.
+// unknownAuthor is the oracle for the author of the configuration. The author is unknown
+// unless all of the data was promoted with the active revision.
 func unknownAuthor(s world.World) *v1alpha1.UnknownAuthor {
 	approved := map[string]bool{}
 	if s.Release.Status.Active != nil {

@@ -48,7 +48,7 @@ func TestConfig(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"sec/11 edited there and back": func(t *testing.T) {
+		"sec/11 edited and reverted": func(t *testing.T) {
 			w := stable(t, withConfig)
 			w.rel.Spec.Template = configured("v2")
 			w.run()
@@ -92,7 +92,7 @@ func TestConfig(t *testing.T) {
 			w.wantsTraffic(blue)
 			w.wantsNotice(effect.NoticeSwitchCanceled)
 			w.run()
-			w.wantsTraffic(green) // it was made anew, and the vote still holds
+			w.wantsTraffic(green) // it was created again, and the vote still counts
 		},
 		"a change of a ConfigMap alone is a candidate": func(t *testing.T) {
 			w := stable(t, withConfig)
@@ -105,7 +105,7 @@ func TestConfig(t *testing.T) {
 			w.wants(v1alpha1.PhaseStable)
 			w.wantsConfig(blue, "sha256:s1", "hmac-sha256:p1")
 		},
-		"going back brings the former configuration": func(t *testing.T) {
+		"a rollback restores the previous configuration": func(t *testing.T) {
 			w := stable(t, withConfig, withChecks)
 			w.config[settings] = "sha256:s2"
 			w.run()
@@ -116,7 +116,7 @@ func TestConfig(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 			w.wantsConfig(blue, "sha256:s1", "hmac-sha256:p1")
-			w.wants(v1alpha1.PhaseHalted) // what failed is not tried again
+			w.wants(v1alpha1.PhaseHalted) // the failed revision is not retried
 		},
 		"copies that nothing uses are removed": func(t *testing.T) {
 			w := stable(t, withConfig, unrecorded)
@@ -131,7 +131,7 @@ func TestConfig(t *testing.T) {
 				t.Errorf("%d copies stand: %v", len(w.copies), w.copies)
 			}
 		},
-		"deletion leaves what serves its copies": func(t *testing.T) {
+		"the active revision keeps its copies after a deletion": func(t *testing.T) {
 			w := stable(t, withConfig)
 			w.config[settings] = "sha256:s2"
 			w.run()
@@ -145,17 +145,17 @@ func TestConfig(t *testing.T) {
 				}
 			}
 		},
-		"deletion, tried again, leaves them too": func(t *testing.T) {
+		"the copies also stay when the deletion is retried": func(t *testing.T) {
 			w := stable(t, withConfig)
-			s := w.snapshot()
+			s := w.observe()
 			s.Release.DeletionTimestamp, s.Blue.Foreign = new(metav1.NewTime(w.now)), true
 			for _, a := range rollout.Decide(s).Actions {
 				if _, is := a.(effect.DeleteConfig); is {
-					t.Errorf("%s, and the Deployment that was given back uses it", spell(a))
+					t.Errorf("%s, but the orphaned Deployment uses it", spell(a))
 				}
 			}
 		},
-		"an optional one that is not there is content": func(t *testing.T) {
+		"the absence of an optional object is part of the revision": func(t *testing.T) {
 			w := stable(t, withConfig)
 			w.respec(func(s *v1alpha1.ReleaseSpec) {
 				s.Template = configured("v2")
@@ -171,7 +171,7 @@ func TestConfig(t *testing.T) {
 				t.Error("it is there now, and the candidate is the same")
 			}
 		},
-		"what is on record says what it was made of": func(t *testing.T) {
+		"a recorded revision lists its configuration": func(t *testing.T) {
 			w := stable(t, withConfig, withChecks)
 			revision, err := digest.SpecHash(w.rel.Spec)
 			if a := w.rel.Status.Active; err != nil || len(a.Config) != 2 || a.RevisionHash == revision || !a.OfSpec(revision) {
@@ -184,29 +184,29 @@ func TestConfig(t *testing.T) {
 			w.outcomes["live"] = v1alpha1.CheckFailed
 			w.run()
 			if c := w.rel.Status.Candidate; len(c.Config) != 2 || c.Config[0].Hash != "sha256:s2" || c.SpecHash != revision {
-				t.Errorf("what was given up is %+v", c)
+				t.Errorf("the aborted revision is %+v", c)
 			}
 		},
-		"the digest covers what they hold, whatever the copies are called": func(t *testing.T) {
+		"the digest covers the data of the copies, not their names": func(t *testing.T) {
 			w := stable(t, withConfig)
 			w.config[settings] = "sha256:s2"
 			w.run()
-			s := w.snapshot()
+			s := w.observe()
 			s.Config.Wanted[0].Hash = "sha256:s3"
 			if c := rollout.Decide(s).Status.Candidate; c.RevisionNumber == w.rel.Status.Candidate.RevisionNumber {
 				t.Error("the candidate is the same")
 			}
 		},
 		"a copy that is about to be removed is kept when it is needed again": func(t *testing.T) {
-			for _, color := range []v1alpha1.Color{blue, green} { // what serves, and the candidate
+			for _, color := range []v1alpha1.Color{blue, green} { // the active revision and the candidate
 				w := stable(t, withConfig)
 				w.config[settings] = "sha256:s2"
 				w.run()
 				w.approveBoth()
 				ref := w.copiesOf(color)[0]
 				w.copies[ref].Unused = true
-				if i := slices.IndexFunc(rollout.Decide(w.snapshot()).Actions, func(a effect.Action) bool { _, is := a.(effect.ShiftTraffic); return is }); i >= 0 && color == green {
-					t.Error("traffic goes to what may be without it")
+				if i := slices.IndexFunc(rollout.Decide(w.observe()).Actions, func(a effect.Action) bool { _, is := a.(effect.ShiftTraffic); return is }); i >= 0 && color == green {
+					t.Error("traffic goes to Pods that may lack the copy")
 				}
 				w.run()
 				if c := w.copies[ref]; c == nil || c.Unused {
@@ -216,13 +216,13 @@ func TestConfig(t *testing.T) {
 				w.wantsTraffic(green)
 			}
 		},
-		"copies that two contents share are made once": func(t *testing.T) {
+		"copies that two revisions share are created once": func(t *testing.T) {
 			w := stable(t, withConfig)
 			w.rel.Spec.Template = configured("v2")
 			w.run()
 			delete(w.copies, w.copiesOf(blue)[0])
 			var asked int
-			for _, a := range rollout.Decide(w.snapshot()).Actions {
+			for _, a := range rollout.Decide(w.observe()).Actions {
 				if spell(a) == "CopyConfig settings" {
 					asked++
 				}
@@ -231,7 +231,7 @@ func TestConfig(t *testing.T) {
 				t.Errorf("it asks %d times", asked)
 			}
 		},
-		"a Deployment that is made anew gets its copies first": func(t *testing.T) {
+		"a Deployment that is created again gets its copies first": func(t *testing.T) {
 			w := stable(t, withConfig)
 			w.colors[blue] = &color{}
 			clear(w.copies)
@@ -241,7 +241,7 @@ func TestConfig(t *testing.T) {
 				t.Errorf("it did %v", w.did)
 			}
 		},
-		"none is copied when the spec says so": func(t *testing.T) {
+		"the spec can turn copying off": func(t *testing.T) {
 			w := newModel(t, withConfig, func(w *model) { w.rel.Spec.Config = &v1alpha1.ConfigSpec{Snapshot: new(false)} })
 			w.run()
 			if len(w.copies) > 0 || !slices.Contains(w.copiesOf(blue), settings) {
@@ -251,34 +251,34 @@ func TestConfig(t *testing.T) {
 	})
 }
 
-// Who changes ConfigMaps and Secrets is not known, so that a voter may have: one
-// more person has to approve, unless all of it was let through before.
-func TestNobodyKnowsWhoChangedConfig(t *testing.T) {
+// The author of a change to ConfigMaps and Secrets is unknown, and could be a voter. So one
+// more person must approve, unless all of the data was promoted before.
+func TestConfigAuthorIsUnknown(t *testing.T) {
 	rows := map[string]struct {
 		change func(*model)
 		more   bool
 		says   string
 	}{
-		"nothing of it": {func(w *model) { w.rel.Spec.Template = configured("v2") }, false, ""},
-		"a ConfigMap":   {func(w *model) { w.config[settings] = "sha256:s2" }, true, "ConfigMap settings is new or has changed since the last promotion"},
-		"a Secret":      {func(w *model) { w.config[password] = "hmac-sha256:p2" }, true, "Secret password is new"},
-		"one that is new": {func(w *model) {
+		"unchanged configuration": {func(w *model) { w.rel.Spec.Template = configured("v2") }, false, ""},
+		"a ConfigMap":             {func(w *model) { w.config[settings] = "sha256:s2" }, true, "ConfigMap settings is new or has changed since the last promotion"},
+		"a Secret":                {func(w *model) { w.config[password] = "hmac-sha256:p2" }, true, "Secret password is new"},
+		"a new object": {func(w *model) {
 			w.config[v1alpha1.ConfigRef{Kind: v1alpha1.ConfigMap, Name: "more"}] = "sha256:m"
 			w.rel.Spec.Template = configured("v2")
 			w.rel.Spec.Template.Spec.Volumes = volumesOf("more", false)
 		}, true, "ConfigMap more is new"},
-		"sec/196 one that is optional and that somebody may have deleted": {func(w *model) {
+		"sec/196 an optional object that somebody may have deleted": {func(w *model) {
 			w.rel.Spec.Template = configured("v2")
 			w.rel.Spec.Template.Spec.Volumes = volumesOf("more", true)
 		}, true, "ConfigMap more is new"},
-		"sec/235 one that somebody changes and resets while a candidate waits": {func(w *model) {
+		"sec/235 an object that somebody changes and reverts while a candidate waits": {func(w *model) {
 			w.rel.Spec.Template = configured("v2")
 			w.run()
 			w.config[settings] = "sha256:s2"
 			w.run()
 			w.config[settings] = "sha256:s1"
 		}, true, "ConfigMap settings back to the active data"},
-		"one that is not copied": {func(w *model) {
+		"an object that is not copied": {func(w *model) {
 			w.rel.Spec.Config = &v1alpha1.ConfigSpec{Live: []v1alpha1.ConfigRef{password}}
 		}, true, "Approvals do not cover the data of Secret password"},
 	}
@@ -312,19 +312,19 @@ func volumesOf(name string, optional bool) []corev1.Volume {
 
 func TestConfigFaults(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"one that is missing": func(t *testing.T) {
+		"a missing object": func(t *testing.T) {
 			w := newModel(t, withConfig, func(w *model) { delete(w.config, password) })
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonConfigMissing, "kubectl create secret generic password -n prod")
 			w.wantsWaiting("Secret password does not exist")
 			if len(w.copies) > 0 || w.rel.Status.Candidate != nil {
-				t.Error("a candidate is made of what is missing")
+				t.Error("there is a candidate although its configuration is missing")
 			}
 			w.config[password] = "hmac-sha256:p1"
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
-		"one that goes missing for a moment takes no votes": func(t *testing.T) {
+		"votes stay valid when an object is briefly missing": func(t *testing.T) {
 			w := stable(t, withConfig)
 			w.rel.Spec.Template = configured("v2")
 			w.outcomes["smoke"] = v1alpha1.CheckRunning
@@ -342,7 +342,7 @@ func TestConfigFaults(t *testing.T) {
 				t.Error("the digest changed")
 			}
 		},
-		"who edits while one is missing is an author": func(t *testing.T) {
+		"a person who edits while an object is missing is an author": func(t *testing.T) {
 			w := stable(t, withConfig)
 			w.rel.Spec.Template = configured("v2")
 			w.run()
@@ -355,7 +355,7 @@ func TestConfigFaults(t *testing.T) {
 				t.Errorf("the votes are %+v", v)
 			}
 		},
-		"the original of what serves is deleted": func(t *testing.T) {
+		"an original of the active revision is deleted": func(t *testing.T) {
 			w := stable(t, withConfig)
 			delete(w.config, settings)
 			w.run()
@@ -363,35 +363,35 @@ func TestConfigFaults(t *testing.T) {
 			w.wantsConfig(blue, "sha256:s1", "hmac-sha256:p1")
 			w.wantsReady(metav1.ConditionFalse, v1alpha1.ReasonConfigMissing)
 		},
-		"somebody else's object in the place of a copy": func(t *testing.T) {
+		"a foreign object has the name of a copy": func(t *testing.T) {
 			w := newModel(t, withConfig)
-			s := w.snapshot()
+			s := w.observe()
 			ref := v1alpha1.ConfigRef{Kind: v1alpha1.ConfigMap, Name: s.Config.Wanted[0].Copy}
 			w.copies[ref] = &world.Copy{ConfigRef: ref, UID: "theirs", Foreign: true, Hash: "sha256:s1"}
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonConfigForeign, "kubectl delete configmap "+ref.Name)
 			if w.colors[blue].exists {
-				t.Error("Pods are made that would use it")
+				t.Error("the operator creates Pods that would use the foreign object")
 			}
 			delete(w.copies, ref)
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
-		"a copy of what serves is deleted": func(t *testing.T) {
+		"a copy of the active revision is deleted": func(t *testing.T) {
 			w := stable(t, withConfig)
 			delete(w.copies, w.copiesOf(blue)[0])
 			w.run()
 			w.wantsNotice(effect.NoticeConfigRestored)
 			w.wantsConfig(blue, "sha256:s1", "hmac-sha256:p1")
 		},
-		"a copy of what serves is replaced": func(t *testing.T) {
+		"a copy of the active revision is replaced": func(t *testing.T) {
 			w := stable(t, withConfig)
 			w.copies[w.copiesOf(blue)[0]].Hash = "sha256:evil"
 			w.run()
 			w.wantsNotice(effect.NoticeConfigRestored)
 			w.wantsConfig(blue, "sha256:s1", "hmac-sha256:p1")
 		},
-		"a copy of what serves is deleted, and the original has moved on": func(t *testing.T) {
+		"a copy of the active revision is deleted, and the original has changed": func(t *testing.T) {
 			w := stable(t, withConfig)
 			w.config[settings] = "sha256:s2"
 			delete(w.copies, w.copiesOf(blue)[0])
@@ -399,9 +399,9 @@ func TestConfigFaults(t *testing.T) {
 			w.wantsStalled(v1alpha1.ReasonConfigLost, "settings for blue")
 			w.approveBoth()
 			w.run()
-			w.wantsTraffic(green) // other content mends it
+			w.wantsTraffic(green) // a new revision fixes it
 		},
-		"somebody else's object in the place of a copy that serves": func(t *testing.T) {
+		"a foreign object replaces a copy of the active revision": func(t *testing.T) {
 			w := stable(t, withConfig)
 			w.copies[w.copiesOf(blue)[0]].Foreign = true
 			w.run()
@@ -411,7 +411,7 @@ func TestConfigFaults(t *testing.T) {
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonConfigLost, "settings for blue")
 		},
-		"a copy of what is kept is deleted": func(t *testing.T) {
+		"a copy of the previous revision is deleted": func(t *testing.T) {
 			w := stable(t, withConfig, withChecks)
 			w.config[settings] = "sha256:s2"
 			w.run()
@@ -422,7 +422,7 @@ func TestConfigFaults(t *testing.T) {
 			w.wantsStalled(v1alpha1.ReasonConfigLost, "a rollback to it can fail")
 			w.outcomes["live"] = v1alpha1.CheckFailed
 			w.run()
-			w.wantsTraffic(blue) // a rollback asks for nothing
+			w.wantsTraffic(blue) // a rollback has no preconditions
 		},
 		"sec/62 a copy that cannot be read": func(t *testing.T) {
 			w := stable(t, withConfig)
@@ -455,31 +455,31 @@ func TestConfigFaults(t *testing.T) {
 	})
 }
 
-// What is on record keeps its copies though no template refers to them, and
-// nobody else's object is touched.
+// A recorded revision keeps its copies even if no template refers to them. The operator
+// never touches a foreign object.
 func TestCopiesOnRecordAreKept(t *testing.T) {
 	config := []v1alpha1.ConfigCopy{{Kind: v1alpha1.ConfigMap, Name: "settings", Copy: "copy", Hash: "sha256:s1"}}
-	content := v1alpha1.Revision{Color: blue, Digest: "sha256:x", Config: config}
+	revision := v1alpha1.Revision{Color: blue, Digest: "sha256:x", Config: config}
 	rows := map[string]func(*world.World){
 		"nothing":       func(*world.World) {},
 		"of others":     func(s *world.World) { s.Config.Copies[0].Foreign = true },
 		"of the spec":   func(s *world.World) { s.Config.Wanted = config },
-		"of the active": func(s *world.World) { s.Release.Status.Active = &v1alpha1.ActiveStatus{Revision: content} },
-		"of the former": func(s *world.World) {
+		"of the active": func(s *world.World) { s.Release.Status.Active = &v1alpha1.ActiveStatus{Revision: revision} },
+		"of the previous revision": func(s *world.World) {
 			s.Release.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Color: green, ScaleDownDelaySeconds: 60}}
 			s.Release.Spec.Paused = true // no candidate takes its place
-			s.Release.Status.Previous = &v1alpha1.PreviousStatus{Revision: content}
+			s.Release.Status.Previous = &v1alpha1.PreviousStatus{Revision: revision}
 		},
 		"of the candidate": func(s *world.World) {
 			s.Release.Status.Candidate = &v1alpha1.CandidateStatus{Color: blue, RevisionHash: s.RevisionHash, Config: config}
 		},
 		"of a switch": func(s *world.World) {
-			s.Release.Status.Switch = &v1alpha1.SwitchStatus{Epoch: 1, Reason: v1alpha1.SwitchRollback, To: content}
+			s.Release.Status.Switch = &v1alpha1.SwitchStatus{Epoch: 1, Reason: v1alpha1.SwitchRollback, To: revision}
 		},
 	}
 	for name, row := range rows {
 		t.Run(name, func(t *testing.T) {
-			s := newModel(t).snapshot()
+			s := newModel(t).observe()
 			s.Config.Copies = []world.Copy{{ConfigRef: v1alpha1.ConfigRef{Kind: v1alpha1.ConfigMap, Name: "copy"}, UID: "1", Hash: "sha256:s1"}}
 			row(&s)
 			did := func(what string) bool {
@@ -498,7 +498,7 @@ func TestCopiesOnRecordAreKept(t *testing.T) {
 
 func TestOneApplyMakesOneRevision(t *testing.T) {
 	w := stable(t, withConfig)
-	w.did, w.told = nil, nil
+	w.did, w.reported = nil, nil
 	for _, ref := range []v1alpha1.ConfigRef{settings, password} {
 		w.config[ref] += "2"
 		w.step()
@@ -513,8 +513,8 @@ func TestOneApplyMakesOneRevision(t *testing.T) {
 	w.wantsWaiting("the Pods of green")
 	w.run()
 	w.wants(v1alpha1.PhaseAwaitingApproval)
-	if n := w.rel.Status.Candidate.RevisionNumber; n != 2 || strings.Count(strings.Join(w.told, " "), "CandidateDetected") != 1 {
-		t.Errorf("it is revision %d, after the events %v", n, w.told)
+	if n := w.rel.Status.Candidate.RevisionNumber; n != 2 || strings.Count(strings.Join(w.reported, " "), "CandidateDetected") != 1 {
+		t.Errorf("it is revision %d, after the events %v", n, w.reported)
 	}
 }
 

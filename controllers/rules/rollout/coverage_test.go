@@ -20,7 +20,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// covered is what the scenarios have seen said.
+// covered holds the reasons and notices that the scenarios produced.
 type covered struct {
 	mu      sync.Mutex
 	reasons map[string]bool // of conditions, such as "Serving on Ready=True"

@@ -14,10 +14,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// What other tools got wrong and no other table plays (hack/gen/attacks/attacks.yaml).
+// These are defects of other tools that no other table covers (hack/gen/attacks/attacks.yaml).
 func TestDefects(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"D01 checks that find nothing out do not keep it": func(t *testing.T) {
+		"D01 inconclusive checks do not block a rollback": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
 			w.outcomes["live"] = v1alpha1.CheckInconclusive
 			w.run()
@@ -26,7 +26,7 @@ func TestDefects(t *testing.T) {
 			w.step()
 			w.wantsTraffic(blue)
 		},
-		"D07 a preview is led only to a candidate that is complete": func(t *testing.T) {
+		"D07 a preview selects only a complete candidate": func(t *testing.T) {
 			w := stable(t)
 			w.colors[green].slow = true
 			w.edit("v2")
@@ -47,7 +47,7 @@ func TestDefects(t *testing.T) {
 			w.wantsTraffic(blue)
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
 		},
-		"D16 a change of size together with content, while people decide": func(t *testing.T) {
+		"D16 scaling together with a new revision, during the vote": func(t *testing.T) {
 			w := stable(t)
 			w.edit("v2")
 			w.run()
@@ -60,7 +60,7 @@ func TestDefects(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"D17 what serves has more Pods than the spec says": func(t *testing.T) {
+		"D17 the active revision has more Pods than the spec says": func(t *testing.T) {
 			w := stable(t)
 			w.edit("v2")
 			w.run()
@@ -73,7 +73,7 @@ func TestDefects(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"D18 people take three months": func(t *testing.T) {
+		"D18 approval can take three months": func(t *testing.T) {
 			w := stable(t, withChecks)
 			w.edit("v2")
 			w.run()
@@ -86,7 +86,7 @@ func TestDefects(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"D19 what let one content through lets no other through": func(t *testing.T) {
+		"D19 the approvals of one revision promote no other revision": func(t *testing.T) {
 			w := secondObserved(t)
 			if len(w.votes) == 0 {
 				t.Fatal("the votes are gone")
@@ -97,7 +97,7 @@ func TestDefects(t *testing.T) {
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 			w.wantsTraffic(green)
 		},
-		"D25 it is not released before all of the traffic is there": func(t *testing.T) {
+		"D25 a release is not complete before all traffic has switched": func(t *testing.T) {
 			w := stable(t)
 			w.wantsCondition(v1alpha1.ConditionReleased, metav1.ConditionTrue, v1alpha1.ReasonReleased)
 			w.edit("v2")
@@ -117,8 +117,8 @@ func TestDefects(t *testing.T) {
 	})
 }
 
-// Whatever a selector is changed to while a candidate is ready, it is led back
-// and approves nothing.
+// The operator repairs any change to a selector while a candidate is ready. The change
+// approves nothing.
 func TestSelectorIsNoApproval(t *testing.T) {
 	for name, selector := range map[string]map[string]string{
 		"none":              nil,
@@ -139,13 +139,13 @@ func TestSelectorIsNoApproval(t *testing.T) {
 			w.wantsNotice("SelectorRepaired")
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 			if a := w.rel.Status.Active; a.RevisionNumber != 1 {
-				t.Errorf("active is %+v, want the first content", a)
+				t.Errorf("active is %+v, want the first revision", a)
 			}
 		})
 	}
 }
 
-// The operator dies between any two writes of a switch, and another goes on.
+// The operator dies between any two writes of a switch, and another one continues.
 func TestKilledInASwitch(t *testing.T) {
 	for n := range 3 {
 		t.Run(fmt.Sprintf("D12 after %d of two writes", n), func(t *testing.T) {
@@ -172,7 +172,7 @@ func TestKilledInASwitch(t *testing.T) {
 				t.Errorf("it did %q", w.did)
 			}
 		})
-		t.Run(fmt.Sprintf("D12 on the way back, after %d of two writes", n), func(t *testing.T) {
+		t.Run(fmt.Sprintf("D12 during a rollback, after %d of two writes", n), func(t *testing.T) {
 			w := secondObserved(t, withTwoServices)
 			w.colors[green].missing, w.writes = 3, n
 			w.step()
@@ -186,13 +186,12 @@ func TestKilledInASwitch(t *testing.T) {
 	}
 }
 
-// Going back and forward again leaves one color that serves and one that is
-// drained.
+// Rolling back and promoting again leaves one active color and one idle color.
 func TestBackAndForward(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"D15 back, forward and back": func(t *testing.T) {
+		"D15 roll back, promote and roll back again": func(t *testing.T) {
 			w := finished(t)
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.run()
 			w.wantsTraffic(blue)
 			w.pass(3599 * time.Second) // green is about to be drained
@@ -202,7 +201,7 @@ func TestBackAndForward(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 			w.pass(2 * time.Hour / 3)
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.run()
 			w.wantsTraffic(blue)
 			w.pass(2 * time.Hour)
@@ -215,10 +214,10 @@ func TestBackAndForward(t *testing.T) {
 			w.wantsReplicas(green, 3)
 			w.wantsReplicas(blue, 0)
 		},
-		"D15 back in the last moment in which the former color is kept": func(t *testing.T) {
+		"D15 a rollback just before the previous color is scaled down": func(t *testing.T) {
 			w := finished(t)
 			w.pass(3600*time.Second - time.Millisecond)
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.run()
 			w.wantsTraffic(blue)
 			w.pass(2 * time.Hour)

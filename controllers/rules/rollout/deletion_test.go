@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// mortal content goes with its Release.
+// mortal sets the deletionPolicy that deletes the Deployments with the Release.
 func mortal(w *model) { w.rel.Spec.DeletionPolicy = v1alpha1.DeleteOnDeletion }
 
 func TestTakenDown(t *testing.T) {
@@ -20,11 +20,11 @@ func TestTakenDown(t *testing.T) {
 		w.did, w.rel.DeletionTimestamp = nil, &metav1.Time{Time: w.now}
 		w.run()
 		if len(w.rel.Finalizers) > 0 {
-			w.t.Errorf("it does not let go")
+			w.t.Errorf("the operator does not allow the deletion")
 		}
 	}
 	scenarios(t, map[string]func(*testing.T){
-		"all Deployments go, and the Services are given back": func(t *testing.T) {
+		"all Deployments are deleted, and the Services are orphaned": func(t *testing.T) {
 			w := finished(t, mortal)
 			gone(w)
 			w.wantsActions("Delete shop-preview", "Orphan shop", "Delete blue", "Delete green", "RemoveFinalizer")
@@ -33,29 +33,29 @@ func TestTakenDown(t *testing.T) {
 				t.Errorf("the message is %q", m)
 			}
 		},
-		"before anything was let through": func(t *testing.T) {
+		"before the first promotion": func(t *testing.T) {
 			w := newModel(t, mortal)
 			w.run()
 			gone(w)
 			w.wantsActions("Delete shop-preview", "Orphan shop", "Delete blue", "RemoveFinalizer")
 		},
-		"what was let through was to stay": func(t *testing.T) {
+		"the deletionPolicy of the promoted revision applies": func(t *testing.T) {
 			w := stable(t)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.DeletionPolicy = v1alpha1.DeleteOnDeletion })
 			w.run()
-			w.wants(v1alpha1.PhaseAwaitingApproval) // it is content
+			w.wants(v1alpha1.PhaseAwaitingApproval) // it is part of the revision
 			gone(w)
 			w.wantsReplicas(blue, 3)
 			w.wantsWaiting("the application keeps running")
 		},
-		"it is to stay by now": func(t *testing.T) {
+		"the spec now says to keep the Deployments": func(t *testing.T) {
 			w := stable(t, mortal)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.DeletionPolicy = v1alpha1.RetainOnDeletion })
 			gone(w)
 			w.wantsReplicas(blue, 3)
 			w.wantsTraffic(blue)
 		},
-		"half switched to what is to stay": func(t *testing.T) {
+		"during a switch to a revision that keeps its Deployments": func(t *testing.T) {
 			w := halfSwitched(t)
 			w.rel.Status.Active.DeletionPolicy = v1alpha1.DeleteOnDeletion
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.DeletionPolicy = v1alpha1.DeleteOnDeletion })
@@ -63,7 +63,7 @@ func TestTakenDown(t *testing.T) {
 			w.wantsReplicas(blue, 3)
 			w.wantsReplicas(green, 3)
 		},
-		"what is another's stays": func(t *testing.T) {
+		"foreign objects stay": func(t *testing.T) {
 			w := stable(t, mortal)
 			w.colors[green] = &color{exists: true, foreign: true, version: 9}
 			w.services["shop"].owner = "other"

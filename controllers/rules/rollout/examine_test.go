@@ -22,7 +22,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// examine holds every decision of every scenario to what must always hold.
+// examine checks the invariants on every decision of every scenario.
 func (w *model) examine(s world.World, d effect.Decision) {
 	w.t.Helper()
 	if again := rollout.Decide(s); !reflect.DeepEqual(again, d) {
@@ -36,7 +36,7 @@ func (w *model) examine(s world.World, d effect.Decision) {
 	lint(w.t, d)
 }
 
-// ignoresDerived fills what is derived with garbage: nothing may follow from it.
+// ignoresDerived fills the derived fields with garbage, which must not affect the decision.
 func (w *model) ignoresDerived(s world.World, d effect.Decision) {
 	w.t.Helper()
 	st := s.Release.Status.DeepCopy()
@@ -50,19 +50,19 @@ func (w *model) ignoresDerived(s world.World, d effect.Decision) {
 	s.Release.Status = *st
 	g := rollout.Decide(s)
 	if !reflect.DeepEqual(g.Actions, d.Actions) || !reflect.DeepEqual(g.Checks, d.Checks) || !g.WakeAt.Equal(d.WakeAt) || !reflect.DeepEqual(facts(g.Status), facts(d.Status)) {
-		w.t.Errorf("the decision depends on what is derived: %v, without it %v", g.Actions, d.Actions)
+		w.t.Errorf("the decision depends on derived fields: %v, without them %v", g.Actions, d.Actions)
 	}
 }
 
-// facts are the status without what is derived from it.
+// facts returns the status without its derived fields.
 func facts(st v1alpha1.ReleaseStatus) v1alpha1.ReleaseStatus {
 	st.Phase, st.WaitingFor, st.Approvals, st.Replicas, st.Selector = "", "", "", 0, ""
 	st.Conditions, st.Votes, st.ObservedGeneration = nil, nil, 0
 	return st
 }
 
-// quiet holds a world at rest to it: until the moment that it asks to be woken
-// at, time alone brings no action and changes no word.
+// quiet checks an idle world. Until the requested wake-up time,
+// time alone must cause no action and change no message.
 func (w *model) quiet() {
 	w.t.Helper()
 	end := w.last.WakeAt
@@ -72,7 +72,7 @@ func (w *model) quiet() {
 	if !end.After(w.now) {
 		w.t.Fatalf("it asks to be woken at %s, which is not after %s", end, w.now)
 	}
-	s := w.snapshot()
+	s := w.observe()
 	for _, at := range []time.Duration{end.Sub(w.now) / 2, end.Sub(w.now) - 1} {
 		later := s
 		later.Now = w.now.Add(at)
@@ -101,7 +101,7 @@ func difference(a, b any) string {
 	return fmt.Sprintf("before %d lines, then %d", len(x), len(y))
 }
 
-// permitted holds an action to the invariants before it is carried out.
+// permitted checks an action against the invariants before it is applied.
 func (w *model) permitted(s world.World, d effect.Decision, a effect.Action) {
 	w.t.Helper()
 	idle := func(c v1alpha1.Color) {
@@ -113,9 +113,9 @@ func (w *model) permitted(s world.World, d effect.Decision, a effect.Action) {
 		if counted.InUse(c) {
 			w.t.Errorf("I2: %s, and %s is in use", spell(a), c)
 		}
-		// Whoever deletes a Release gives up going back.
+		// Deleting a Release gives up the rollback target.
 		if st := d.Status; s.Release.DeletionTimestamp == nil && st.Previous != nil && st.Previous.Color == c && st.Active != nil && st.Active.CompletionTime == nil {
-			w.t.Errorf("I3: %s, and %s is kept for going back", spell(a), c)
+			w.t.Errorf("I3: %s, but %s is the rollback target", spell(a), c)
 		}
 	}
 	switch a := a.(type) {
@@ -130,7 +130,7 @@ func (w *model) permitted(s world.World, d effect.Decision, a effect.Action) {
 	case effect.Restart:
 		st := d.Status
 		if st.Active == nil || st.Active.Color != a.Color || !st.Active.Restart.Open() || st.Active.Restart.Number != a.Number {
-			w.t.Errorf("I9: %s, and what is on record is %+v", spell(a), st.Active)
+			w.t.Errorf("I9: %s, but the status records %+v", spell(a), st.Active)
 		}
 		if sw := st.Switch; sw.SettleTime == nil && sw.CancelTime == nil {
 			w.t.Errorf("I2: %s while traffic moves: %+v", spell(a), sw)
@@ -146,14 +146,14 @@ func (w *model) permitted(s world.World, d effect.Decision, a effect.Action) {
 	}
 }
 
-// takenDown tells whether a Release is deleted with all that it has.
+// takenDown reports whether a Release is deleted with all of its objects.
 func takenDown(s world.World) bool {
 	a := s.Release.Status.Active
 	return s.Release.DeletionTimestamp != nil && s.Release.Spec.DeletionPolicy == "Delete" && (a == nil || a.DeletionPolicy == "Delete")
 }
 
-// mayShift is I1 and I9: traffic moves by a switch that is on record, which
-// begins under a quorum or goes to content that was let through before.
+// mayShift checks I1 and I9. Traffic moves only by a recorded switch, which
+// begins with a quorum or goes to a revision that was promoted before.
 func (w *model) mayShift(s world.World, d effect.Decision, a effect.ShiftTraffic) {
 	w.t.Helper()
 	sw := d.Status.Switch
@@ -164,7 +164,7 @@ func (w *model) mayShift(s world.World, d effect.Decision, a effect.ShiftTraffic
 	had := s.Release.Status.Switch
 	begins := had == nil || had.To.Digest != sw.To.Digest || !had.StartTime.Equal(&sw.StartTime) || had.Reason != sw.Reason
 	if begins && !sw.Reason.Promotes() && !w.promoted[sw.To.Digest] && !w.isCopy(sw) {
-		w.t.Errorf("I1: %s goes to %s, which was never let through", spell(a), sw.To.Digest)
+		w.t.Errorf("I1: %s goes to %s, which was never promoted", spell(a), sw.To.Digest)
 	}
 	if !begins || !sw.Reason.Promotes() {
 		return
@@ -176,8 +176,8 @@ func (w *model) mayShift(s world.World, d effect.Decision, a effect.ShiftTraffic
 	}
 }
 
-// mayPromote is I1: under a quorum, if nothing has to be looked at first; or by
-// somebody on call who used break-glass for this and wrote none of it.
+// mayPromote checks I1. A promotion needs a quorum and no pending review, or
+// a break-glass request for this revision from a person on call who is not an author.
 func (w *model) mayPromote(s world.World, d effect.Decision, a effect.ShiftTraffic) {
 	w.t.Helper()
 	c, sw := d.Status.Candidate, d.Status.Switch
@@ -221,10 +221,10 @@ func (w *model) mayPromote(s world.World, d effect.Decision, a effect.ShiftTraff
 	}
 }
 
-// ticking is what makes a message change while nothing happens.
+// ticking matches text that would change a message while nothing happens.
 var ticking = regexp.MustCompile(`\d{4}-\d\d-\d\d|\b\d\d:\d\d\b|\b\d+(\.\d+)?(ns|µs|ms|s|m|h)\b| ago\b|remaining|elapsed|uid-1|0x[0-9a-f]+|%!`)
 
-// lint is what people and tools can rely on in everything that they read.
+// lint checks the rules that people and tools rely on in every message.
 func lint(t tester, d effect.Decision) {
 	t.Helper()
 	texts := map[string]string{}
@@ -247,6 +247,6 @@ func lint(t tester, d effect.Decision) {
 		}
 	}
 	if d.Status.WaitingFor == "" && d.Status.Phase != v1alpha1.PhaseStable {
-		t.Errorf("in phase %s it does not say what it waits for", d.Status.Phase)
+		t.Errorf("in phase %s, the status does not say what the Release waits for", d.Status.Phase)
 	}
 }

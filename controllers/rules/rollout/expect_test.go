@@ -14,7 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// wants the Release to be in a phase.
+// wants checks the phase of the Release.
 func (w *model) wants(phase v1alpha1.Phase) {
 	w.t.Helper()
 	if got := w.rel.Status.Phase; got != phase {
@@ -22,7 +22,7 @@ func (w *model) wants(phase v1alpha1.Phase) {
 	}
 }
 
-// wantsActions that were carried out since the last time it was asked.
+// wantsActions checks the actions since the last call.
 func (w *model) wantsActions(want ...string) {
 	w.t.Helper()
 	if !slices.Equal(w.did, want) {
@@ -33,15 +33,15 @@ func (w *model) wantsActions(want ...string) {
 
 func (w *model) wantsNotice(reason string) {
 	w.t.Helper()
-	if !slices.Contains(w.told, reason) {
-		w.t.Errorf("it told %v, want %s among them", w.told, reason)
+	if !slices.Contains(w.reported, reason) {
+		w.t.Errorf("the operator reported %v, want %s among them", w.reported, reason)
 	}
 }
 
 func (w *model) wantsNoNotice(reason string) {
 	w.t.Helper()
-	if slices.Contains(w.told, reason) {
-		w.t.Errorf("it told %v, and %s should not be among them", w.told, reason)
+	if slices.Contains(w.reported, reason) {
+		w.t.Errorf("the operator reported %v, and %s should not be among them", w.reported, reason)
 	}
 }
 
@@ -52,7 +52,7 @@ func (w *model) condition(kind string) metav1.Condition {
 	return metav1.Condition{}
 }
 
-// wantsCondition; an empty status means that it is not there.
+// wantsCondition checks a condition. An empty status means that the condition is absent.
 func (w *model) wantsCondition(kind string, status metav1.ConditionStatus, reason string) {
 	w.t.Helper()
 	if c := w.condition(kind); c.Status != status || c.Reason != reason {
@@ -65,7 +65,7 @@ func (w *model) wantsReady(status metav1.ConditionStatus, reason string) {
 	w.wantsCondition(v1alpha1.ConditionReady, status, reason)
 }
 
-// wantsStalled with a part of its message.
+// wantsStalled checks the Stalled condition and a part of its message.
 func (w *model) wantsStalled(reason, part string) {
 	w.t.Helper()
 	w.wantsCondition(v1alpha1.ConditionStalled, metav1.ConditionTrue, reason)
@@ -74,12 +74,12 @@ func (w *model) wantsStalled(reason, part string) {
 	}
 }
 
-// wantsTraffic of every Service of ours to lead to a color.
+// wantsTraffic checks that every Service of the Release selects a color.
 func (w *model) wantsTraffic(c v1alpha1.Color) {
 	w.t.Helper()
 	for name, svc := range w.services {
-		if got, _ := leadsTo(svc.selector); !svc.preview && got != c {
-			w.t.Errorf("Service %s leads to %q, want %q", name, got, c)
+		if got, _ := routesTo(svc.selector); !svc.preview && got != c {
+			w.t.Errorf("Service %s selects %q, want %q", name, got, c)
 		}
 	}
 }
@@ -106,7 +106,7 @@ func scenarios(t *testing.T, table map[string]func(*testing.T)) {
 	}
 }
 
-// ofSpec are the runs of a decision without the operator's own.
+// ofSpec returns the check runs of a decision, without the operator's own.
 func ofSpec(runs []effect.CheckRun) []effect.CheckRun {
 	return slices.DeleteFunc(slices.Clone(runs), func(r effect.CheckRun) bool {
 		return r.Stage == effect.StageConnect || r.Stage == effect.StagePrevious

@@ -12,24 +12,24 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Each fault keeps a candidate out, says what to do, and ends when it is mended.
-// What serves goes on serving.
+// Each fault blocks a candidate, says what to do, and ends when it is fixed.
+// The active revision keeps serving.
 func TestFaults(t *testing.T) {
 	for name, row := range map[string]struct {
 		reason, says string
 		breaks       func(*model)
-		mends        func(*model)
+		fixes        func(*model)
 	}{
-		"a Service is not there": {v1alpha1.ReasonServiceMissing, "Create it",
+		"a Service is missing": {v1alpha1.ReasonServiceMissing, "Create it",
 			func(w *model) { delete(w.services, "admin") }, func(w *model) { w.addService("admin") }},
-		"a Service is not there, and can be made": {v1alpha1.ReasonServiceMissing, "or set services[].ports and the operator creates it: kubectl edit release shop -n prod",
+		"a Service is missing, and can be created": {v1alpha1.ReasonServiceMissing, "or set services[].ports and the operator creates it: kubectl edit release shop -n prod",
 			func(w *model) { delete(w.services, "admin") }, func(w *model) { w.setPorts("admin", 80) }},
 		"a Service has too many other ports": {v1alpha1.ReasonServicePortsDiffer, `kubectl patch release shop -n prod --type=json -p '[{"op":"remove","path":"/spec/services/1/ports"}]'`,
 			func(w *model) {
 				w.setPorts("admin", 81)
 				w.services["admin"].ports = slices.Repeat(w.services["admin"].ports, 17)
 			}, func(w *model) { w.setPorts("admin") }},
-		"sec/86 a Service is another Release's": {v1alpha1.ReasonServiceForeign, "belongs to Release other. Use another Service",
+		"sec/86 a Service belongs to another Release": {v1alpha1.ReasonServiceForeign, "belongs to Release other. Use another Service",
 			func(w *model) { w.services["admin"].owner = "other" }, func(w *model) { w.services["admin"].owner = "" }},
 		"a Service has no selector to switch": {v1alpha1.ReasonServiceUnsupported, "is headless",
 			func(w *model) { w.services["admin"].unsupported = "is headless" }, func(w *model) { w.services["admin"].unsupported = "" }},
@@ -58,9 +58,9 @@ func TestFaults(t *testing.T) {
 			w.wantsStalled(row.reason, row.says)
 			w.wantsNotice("Stalled")
 			if svc := w.services["shop"]; svc.selector[v1alpha1.ColorLabel] != "blue" || svc.endpoints.Blue != 3 {
-				t.Errorf("what serves is disturbed: %+v", svc)
+				t.Errorf("the active revision is affected: %+v", svc)
 			}
-			row.mends(w)
+			row.fixes(w)
 			w.run()
 			w.wantsCondition(v1alpha1.ConditionStalled, "", "")
 			w.approveIfAny()
@@ -95,8 +95,8 @@ func TestMoreServicesThanCanFollow(t *testing.T) {
 	w.wantsStalled(v1alpha1.ReasonInvalidSpec, "switches 17 Services")
 }
 
-// What keeps the Pods of a candidate from starting is said while it is waited for,
-// and when it is given up.
+// The status says why the Pods of a candidate cannot start, both while the operator waits
+// and after the deadline.
 func TestTroubledCandidate(t *testing.T) {
 	w := stable(t)
 	w.edit("v2")
@@ -111,17 +111,17 @@ func TestTroubledCandidate(t *testing.T) {
 
 func TestDrift(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"of what serves is told, and what was approved is not forgotten": func(t *testing.T) {
+		"drift of the active revision is reported, and the approved revision is remembered": func(t *testing.T) {
 			w := stable(t)
 			w.touch(&w.colors[blue].version, func() { w.colors[blue].template = template("evil") })
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonDrifted, "Promote a new revision, or roll back")
 			w.wantsReady(metav1.ConditionFalse, v1alpha1.ReasonDrifted)
-			w.wantsActions() // I2: what serves is not changed by us
+			w.wantsActions() // I2: the operator does not change the active revision
 			w.release("v2")
 			w.wantsTraffic(green)
 		},
-		"of the candidate is undone": func(t *testing.T) {
+		"drift of the candidate is reverted": func(t *testing.T) {
 			w := stable(t)
 			w.edit("v2")
 			w.run()
@@ -133,17 +133,17 @@ func TestDrift(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 			if a := w.rel.Status.Active; a.Digest != d || w.image(green) != "v2" {
-				t.Errorf("what was promoted is %+v", a)
+				t.Errorf("the promoted revision is %+v", a)
 			}
 		},
-		"the Deployment that serves is deleted": func(t *testing.T) {
+		"the active Deployment is deleted": func(t *testing.T) {
 			w := stable(t)
 			w.colors[blue] = &color{}
 			w.run()
 			w.wantsActions("ApplyDeployment blue 3")
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
 		},
-		"it is deleted, the spec has moved on and the former content is warm": func(t *testing.T) {
+		"the active Deployment is deleted after a spec change, while the previous revision still runs": func(t *testing.T) {
 			w := secondObserved(t)
 			w.pass(600 * time.Second)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Template = template("v3"); s.Paused = true })
@@ -152,7 +152,7 @@ func TestDrift(t *testing.T) {
 			w.wantsTraffic(blue)
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonPaused)
 		},
-		"of the candidate is undone as often as it is done": func(t *testing.T) {
+		"drift of the candidate is reverted every time": func(t *testing.T) {
 			w := stable(t)
 			w.edit("v2")
 			w.run()
@@ -165,7 +165,7 @@ func TestDrift(t *testing.T) {
 				}
 			}
 		},
-		"what people voted on was never the spec's": func(t *testing.T) {
+		"people voted on a template that was never in the spec": func(t *testing.T) {
 			w := stable(t)
 			w.edit("v2")
 			for !w.colors[green].exists {
@@ -201,7 +201,7 @@ func TestDrift(t *testing.T) {
 			w.wantsTraffic(blue)
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonObserving)
 		},
-		"a Deployment that is being deleted is waited for": func(t *testing.T) {
+		"the operator waits for a Deployment that is being deleted": func(t *testing.T) {
 			w := stable(t)
 			w.colors[blue].exists, w.colors[blue].leaving = false, true
 			w.colors[green] = &color{leaving: true, version: 9}
@@ -212,7 +212,7 @@ func TestDrift(t *testing.T) {
 			w.run()
 			w.wantsActions("ApplyDeployment green 3", "RoutePreview shop-preview green")
 		},
-		"the one that serves is waited for, too": func(t *testing.T) {
+		"the operator also waits for the active Deployment": func(t *testing.T) {
 			w := stable(t)
 			w.colors[blue].exists, w.colors[blue].leaving = false, true
 			w.run()
@@ -249,7 +249,7 @@ func TestPause(t *testing.T) {
 
 func TestRetire(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"D09 not while a Service that is not ours to write leads there": func(t *testing.T) {
+		"D09 not while a foreign Service selects the color": func(t *testing.T) {
 			w := stable(t, withTwoServices)
 			w.release("v2")
 			w.pass(700 * time.Second)
@@ -257,7 +257,7 @@ func TestRetire(t *testing.T) {
 			w.pass(2 * time.Hour)
 			w.wantsReplicas(blue, 3)
 		},
-		"not while it is being gone back to": func(t *testing.T) {
+		"not during a rollback to the color": func(t *testing.T) {
 			w := secondObserved(t)
 			w.pass(600 * time.Second)
 			w.edit("v3")
@@ -270,9 +270,9 @@ func TestRetire(t *testing.T) {
 			w.wantsTraffic(blue)
 			w.wantsReplicas(blue, 3)
 		},
-		"the former color is kept as long as approved": func(t *testing.T) {
+		"the previous color runs for the approved delay": func(t *testing.T) {
 			w := secondObserved(t)
-			w.respec(func(s *v1alpha1.ReleaseSpec) { s.ScaleDownDelaySeconds = ptr(int32(0)) }) // of the next content
+			w.respec(func(s *v1alpha1.ReleaseSpec) { s.ScaleDownDelaySeconds = ptr(int32(0)) }) // of the next revision
 			w.run()
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.ScaleDownDelaySeconds = ptr(int32(3600)) })
 			w.pass(600 * time.Second)
@@ -283,7 +283,7 @@ func TestRetire(t *testing.T) {
 			w.pass(1000 * time.Hour)
 			w.wantsActions("Scale blue 0")
 		},
-		"D09 not while a Service of ours still leads there": func(t *testing.T) {
+		"D09 not while a Service of the Release still selects the color": func(t *testing.T) {
 			w := stable(t, withTwoServices)
 			w.release("v2")
 			w.pass(700 * time.Second)
@@ -303,12 +303,12 @@ func TestDeletion(t *testing.T) {
 		w.rel.DeletionTimestamp = &now
 		w.run()
 		if len(w.rel.Finalizers) > 0 {
-			w.t.Errorf("it does not let go")
+			w.t.Errorf("the operator does not allow the deletion")
 		}
 		w.wants(v1alpha1.PhaseDeleting)
 	}
 	scenarios(t, map[string]func(*testing.T){
-		"I2 what traffic was led away from just now stays until nodes have followed": func(t *testing.T) {
+		"I2 a color that just lost the traffic stays until the nodes have followed": func(t *testing.T) {
 			w := rolledBack(t)
 			now := metav1.NewTime(w.now)
 			w.rel.DeletionTimestamp = &now
@@ -318,7 +318,7 @@ func TestDeletion(t *testing.T) {
 			w.pass(3 * time.Second)
 			w.wantsActions("Delete shop-preview", "Orphan shop", "Orphan blue", "Delete green", "RemoveFinalizer")
 		},
-		"D14 I17 what serves goes on serving": func(t *testing.T) {
+		"D14 I17 the active revision keeps serving": func(t *testing.T) {
 			w := stable(t)
 			w.edit("v2")
 			w.run()
@@ -328,7 +328,7 @@ func TestDeletion(t *testing.T) {
 			w.wantsTraffic(blue)
 			w.wantsReplicas(blue, 3)
 		},
-		"D14 half switched, both stay": func(t *testing.T) {
+		"D14 both colors stay during a partial switch": func(t *testing.T) {
 			w := halfSwitched(t)
 			deleted(w)
 			w.wantsReplicas(blue, 3)
@@ -342,7 +342,7 @@ func TestDeletion(t *testing.T) {
 				t.Errorf("the candidate stays")
 			}
 		},
-		"what is another's stays": func(t *testing.T) {
+		"foreign objects stay": func(t *testing.T) {
 			w := stable(t)
 			w.colors[green] = &color{exists: true, foreign: true, version: 9}
 			w.services["shop"].owner = "other"

@@ -15,7 +15,7 @@ import (
 
 func TestFirstRelease(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"D04 the gate applies to it": func(t *testing.T) {
+		"D04 the gate applies to the first revision": func(t *testing.T) {
 			w := newModel(t)
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
@@ -36,7 +36,7 @@ func TestFirstRelease(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"the next revision does not wait, because nothing is kept for a rollback": func(t *testing.T) {
+		"the next revision does not wait, because there is no rollback target": func(t *testing.T) {
 			w := observing(t)
 			w.edit("v2")
 			w.run()
@@ -48,7 +48,7 @@ func TestFirstRelease(t *testing.T) {
 			w.run()
 			w.wants(v1alpha1.PhaseObserving)
 		},
-		"paused, it does not claim to serve": func(t *testing.T) {
+		"a paused Release does not claim to serve": func(t *testing.T) {
 			w := newModel(t)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true })
 			w.run()
@@ -93,7 +93,7 @@ func TestFirstRelease(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"sec/83 a Release that is created again says what serves": func(t *testing.T) {
+		"sec/83 a Release that is created again reports which Pods receive the traffic": func(t *testing.T) {
 			w := stable(t)
 			w.rel.DeletionTimestamp = &metav1.Time{Time: w.now}
 			w.run()
@@ -113,7 +113,7 @@ func TestFirstRelease(t *testing.T) {
 			w.run()
 			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionTrue, v1alpha1.ReasonAdoptedServing)
 		},
-		"a selector that would catch the candidate is parked when it serves nobody": func(t *testing.T) {
+		"a Service that would select the candidate is unrouted if it has no endpoints": func(t *testing.T) {
 			w := newModel(t)
 			w.services["shop"].selector = map[string]string{"app": "shop"}
 			w.run()
@@ -122,7 +122,7 @@ func TestFirstRelease(t *testing.T) {
 				t.Errorf("%d Pods of the candidate get traffic", e)
 			}
 		},
-		"a selector that would catch the candidate and serves others is a fault": func(t *testing.T) {
+		"a selector that matches the candidate and other Pods is a fault": func(t *testing.T) {
 			w := newModel(t)
 			w.services["shop"].selector = map[string]string{"app": "shop"}
 			w.services["shop"].others = 2
@@ -130,14 +130,14 @@ func TestFirstRelease(t *testing.T) {
 			w.wantsStalled(v1alpha1.ReasonSelectorConflict, "Change spec.template.metadata.labels")
 			w.wantsActions("AddFinalizer")
 		},
-		"a selector of labels that are ours and serves others is a fault": func(t *testing.T) {
+		"a selector with the operator's labels that matches other Pods is a fault": func(t *testing.T) {
 			w := newModel(t)
 			w.services["shop"].selector = map[string]string{v1alpha1.ReleaseLabel: "shop"}
 			w.services["shop"].others = 2
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonSelectorConflict, "kubectl edit service shop -n prod")
 		},
-		"D04 a Service that leads to a color before anyone approved is parked": func(t *testing.T) {
+		"D04 a Service that selects an unapproved color is unrouted": func(t *testing.T) {
 			w := newModel(t)
 			w.run()
 			w.services["shop"].selector = ours("blue")
@@ -178,7 +178,7 @@ func TestFirstRelease(t *testing.T) {
 			w.run()
 			w.wantsWaiting("a ready Pod of blue")
 		},
-		"pods that never come up run into the deadline": func(t *testing.T) {
+		"Pods that never start exceed the deadline": func(t *testing.T) {
 			w := newModel(t)
 			w.colors[blue].slow = true
 			w.run()
@@ -189,7 +189,7 @@ func TestFirstRelease(t *testing.T) {
 			w.wantsStalled(v1alpha1.ReasonProgressDeadlineExceeded, "kubectl describe pods")
 			w.wantsNotice("ReleaseHalted")
 		},
-		"it may recover from losing all Pods, for there is nothing to go back to": func(t *testing.T) {
+		"the first revision may recover from losing all Pods, because there is no rollback target": func(t *testing.T) {
 			w := observing(t)
 			w.colors[blue].missing = 3
 			w.run()
@@ -201,7 +201,7 @@ func TestFirstRelease(t *testing.T) {
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonObserving)
 			w.wantsActions()
 		},
-		"when it fails for good, mended content can be released": func(t *testing.T) {
+		"after a permanent failure, a fixed revision can be released": func(t *testing.T) {
 			w := observing(t, withChecks)
 			w.outcomes["live"] = v1alpha1.CheckFailed
 			w.run()
@@ -214,7 +214,7 @@ func TestFirstRelease(t *testing.T) {
 			w.wants(v1alpha1.PhaseObserving)
 			w.wantsTraffic(green)
 		},
-		"mended content replaces Pods that crash before the endpoints follow": func(t *testing.T) {
+		"a fixed revision replaces Pods that crash before the endpoints follow": func(t *testing.T) {
 			w := newModel(t)
 			w.run()
 			w.approve("bob")

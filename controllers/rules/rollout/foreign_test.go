@@ -16,7 +16,7 @@ import (
 func TestForeignEndpoints(t *testing.T) {
 	const says = "endpointslice/early sends traffic of Service shop to addresses that nobody approved. Ask who created it, then delete it and remove any finalizers: kubectl delete endpointslice/early -n prod"
 	scenarios(t, map[string]func(*testing.T){
-		"sec/69 a Service with them is not taken over": func(t *testing.T) {
+		"sec/69 a Service with foreign endpoints is not taken over": func(t *testing.T) {
 			w := newModel(t)
 			w.foreign["shop"] = "endpointslice/early"
 			w.run()
@@ -28,12 +28,12 @@ func TestForeignEndpoints(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"sec/69 nor is one made, and a preview counts": func(t *testing.T) {
+		"sec/69 such a Service is not created either, and the same applies to a preview": func(t *testing.T) {
 			w := newModel(t, withPorts)
 			w.foreign["shop"] = "endpoints/shop"
 			w.run()
 			if w.services["shop"] != nil {
-				t.Error("Service shop is made")
+				t.Error("Service shop was created")
 			}
 			w = stable(t)
 			w.foreign["shop-preview"] = "endpointslice/early"
@@ -85,7 +85,7 @@ func TestForeignEndpoints(t *testing.T) {
 				w.run()
 			}
 		},
-		"sec/191 a rollback leads to no Pod that nobody approved": func(t *testing.T) {
+		"sec/191 a rollback routes to no unapproved Pod": func(t *testing.T) {
 			w := secondObserved(t)
 			w.colors[blue].leftovers = []world.Pod{{Name: "rogue", RevisionHash: "x", Ready: true}}
 			w.colors[green].missing = 3
@@ -97,7 +97,7 @@ func TestForeignEndpoints(t *testing.T) {
 				t.Error("the Pod gets traffic")
 			}
 		},
-		"sec/69 a rollback does not wait, and sec/82 says what is left": func(t *testing.T) {
+		"sec/69 a rollback does not wait, and sec/82 reports the remaining endpoints": func(t *testing.T) {
 			w := secondObserved(t)
 			w.foreign["shop"] = "endpointslice/early"
 			w.colors[green].missing = 3

@@ -19,8 +19,8 @@ func vote(user, digest string, at time.Time) approval.Vote {
 	return approval.Vote{Slot: user, User: user, Decision: approval.Approve, Digest: digest, At: at}
 }
 
-// Each row takes away one thing that a promotion needs, with the vote there.
-func TestHoldback(t *testing.T) {
+// Each row has the vote, and removes one other thing that a promotion needs.
+func TestPromotionIsBlocked(t *testing.T) {
 	rows := map[string]struct {
 		before  func(*model) // the candidate is brought up
 		after   func(*model) // it is approved
@@ -30,9 +30,9 @@ func TestHoldback(t *testing.T) {
 		"its Pods are not available, and the endpoints lag": {after: func(w *model) {
 			w.lag, w.colors[green].missing = true, 1
 		}, waiting: "the Pods of green"},
-		"its checks run":                    {before: func(w *model) { w.outcomes["smoke"] = v1alpha1.CheckRunning }, waiting: "the checks before the switch"},
-		"nobody approved":                   {after: func(w *model) { w.votes = map[string]approval.Vote{} }, waiting: "1 of qa"},
-		"D19 the vote is for other content": {after: func(w *model) { w.votes["bob"] = vote("bob", "sha256:other", w.now) }, waiting: "1 of qa"},
+		"its checks run":                       {before: func(w *model) { w.outcomes["smoke"] = v1alpha1.CheckRunning }, waiting: "the checks before the switch"},
+		"nobody approved":                      {after: func(w *model) { w.votes = map[string]approval.Vote{} }, waiting: "1 of qa"},
+		"D19 the vote is for another revision": {after: func(w *model) { w.votes["bob"] = vote("bob", "sha256:other", w.now) }, waiting: "1 of qa"},
 		"the vote proves nothing": {after: func(w *model) {
 			v := w.votes["bob"]
 			v.Invalid = "the receipt is not valid"
@@ -41,14 +41,14 @@ func TestHoldback(t *testing.T) {
 		"its author approved": {after: func(w *model) {
 			w.authors.Names = []string{"bob"}
 		}, waiting: "1 of qa"},
-		"D08 the endpoints of the preview lag": {before: func(w *model) { w.lag = true }, waiting: "preview"},
-		"D08 the preview leads to others, too": {after: func(w *model) { w.services["shop-preview"].others = 1 }, waiting: "preview"},
-		"no policy":                            {after: func(w *model) { w.policies = nil }, waiting: "an ApprovalPolicy with rules for this namespace"},
+		"D08 the endpoints of the preview lag":      {before: func(w *model) { w.lag = true }, waiting: "preview"},
+		"D08 the preview also routes to other Pods": {after: func(w *model) { w.services["shop-preview"].others = 1 }, waiting: "preview"},
+		"no policy": {after: func(w *model) { w.policies = nil }, waiting: "an ApprovalPolicy with rules for this namespace"},
 		"authors not known": {after: func(w *model) {
 			w.authors = world.Authors{Why: "there is no record of the author of the content"}
 		}, waiting: "a change with known authors"},
 		"it is paused":                {before: func(w *model) {}, after: func(w *model) { w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true }) }, waiting: "spec.paused"},
-		"the gate is frozen":          {after: func(w *model) { w.frozen = "a guard is gone" }, waiting: "GateBroken"},
+		"the gate is not verified":    {after: func(w *model) { w.frozen = "a guard is gone" }, waiting: "GateBroken"},
 		"sec/80 nobody answers":       {after: func(w *model) { w.untested = true }, waiting: "GateNotVerified"},
 		"the spec contradicts itself": {after: func(w *model) { w.problems = []string{"spec.x is wrong. Fix it"} }, waiting: "spec.x is wrong"},
 	}
@@ -78,7 +78,7 @@ func TestHoldback(t *testing.T) {
 
 func TestVotes(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"a veto halts and its withdrawal goes on": func(t *testing.T) {
+		"a veto halts the candidate, and its withdrawal resumes it": func(t *testing.T) {
 			w := stable(t)
 			w.edit("v2")
 			w.run()
@@ -125,7 +125,7 @@ func TestVotes(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"a policy that changes has the checks run again": func(t *testing.T) {
+		"a policy change runs the checks again": func(t *testing.T) {
 			w := stable(t, withChecks)
 			w.edit("v2")
 			w.run()
@@ -149,7 +149,7 @@ func TestVotes(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"an approval of a clock that is ahead counts when it could be the operator's": func(t *testing.T) {
+		"an approval from a clock that is ahead counts once the operator's clock is close enough": func(t *testing.T) {
 			w := stable(t)
 			w.edit("v2")
 			w.run()
@@ -163,7 +163,7 @@ func TestVotes(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"nothing is decided before the Services are claimed": func(t *testing.T) {
+		"nothing is decided before the Release owns the Services": func(t *testing.T) {
 			w := newModel(t)
 			w.run()
 			w.services["shop"].owner = ""
@@ -187,7 +187,7 @@ func TestVotes(t *testing.T) {
 				t.Errorf("%d votes are explained, want as many as fit", n)
 			}
 		},
-		"more authors than the status holds are not known": func(t *testing.T) {
+		"the authors are unknown if there are more than the status can hold": func(t *testing.T) {
 			w := stable(t)
 			w.authors.Names = nil
 			for i := range 64 {
@@ -208,19 +208,19 @@ func TestVotes(t *testing.T) {
 	})
 }
 
-// The barrier before and after a switch: endpoints of what the color holds now,
-// enough of them, and nothing else.
+// The barrier before and after a switch requires enough endpoints of the color's current revision,
+// and no other endpoints.
 func TestEndpointsOnly(t *testing.T) {
 	for name, tc := range map[string]struct {
 		e    world.Endpoints
 		only bool
 	}{
-		"enough":                {world.Endpoints{Green: 2}, true},
-		"more":                  {world.Endpoints{Green: 3}, true},
-		"too few":               {world.Endpoints{Green: 1}, false},
-		"some of the other":     {world.Endpoints{Green: 2, Blue: 1}, false},
-		"some of others":        {world.Endpoints{Green: 2, Other: 1}, false},
-		"of the content before": {world.Endpoints{Green: 3, Outdated: 1}, false},
+		"enough":                  {world.Endpoints{Green: 2}, true},
+		"more":                    {world.Endpoints{Green: 3}, true},
+		"too few":                 {world.Endpoints{Green: 1}, false},
+		"some of the other color": {world.Endpoints{Green: 2, Blue: 1}, false},
+		"some of foreign Pods":    {world.Endpoints{Green: 2, Other: 1}, false},
+		"of the earlier revision": {world.Endpoints{Green: 3, Outdated: 1}, false},
 	} {
 		if got := tc.e.Only(green, 2); got != tc.only {
 			t.Errorf("%s: got %t", name, got)

@@ -15,14 +15,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// withPreview has candidates with one Pod of three until people let them through.
+// withPreview runs candidates with one Pod of three until they are approved.
 func withPreview(w *model) { w.preview(1) }
 
 func (w *model) preview(n int32) {
 	w.respec(func(s *v1alpha1.ReleaseSpec) { s.PreviewReplicas = &n })
 }
 
-// small is a world whose second content was tested on one Pod and waits for people.
+// small is a world whose second revision was tested on one Pod and waits for approval.
 func small(t tester, changes ...func(*model)) *model {
 	t.Helper()
 	w := awaiting(t, append([]func(*model){withChecks, withPreview}, changes...)...)
@@ -30,7 +30,7 @@ func small(t tester, changes ...func(*model)) *model {
 	return w
 }
 
-// growing is a world whose second content is approved, has all of its Pods, and is
+// growing is a world whose second revision is approved, has all of its Pods, and is
 // tested on them.
 func growing(t tester, changes ...func(*model)) *model {
 	t.Helper()
@@ -44,7 +44,7 @@ func growing(t tester, changes ...func(*model)) *model {
 	return w
 }
 
-// wantsTested on so many Pods, in a round; 0 Pods for not yet.
+// wantsTested checks the number of tested Pods and the round. 0 Pods means not tested yet.
 func (w *model) wantsTested(size v1alpha1.CandidateSize, round, pods int32) {
 	w.t.Helper()
 	c := w.rel.Status.Candidate
@@ -59,7 +59,7 @@ func (w *model) wantsTested(size v1alpha1.CandidateSize, round, pods int32) {
 
 func TestPreviewReplicas(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"few Pods until people let it through, all of them before the switch": func(t *testing.T) {
+		"a candidate has few Pods until approval, and all of them before the switch": func(t *testing.T) {
 			w := stable(t, withChecks, withPreview)
 			w.edit("v2")
 			w.run()
@@ -78,7 +78,7 @@ func TestPreviewReplicas(t *testing.T) {
 			w.wantsReplicas(green, 3)
 			w.wantsReplicas(blue, 3)
 		},
-		"the first content is no other": func(t *testing.T) {
+		"the first revision behaves the same way": func(t *testing.T) {
 			w := newModel(t, withPreview)
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
@@ -88,7 +88,7 @@ func TestPreviewReplicas(t *testing.T) {
 			w.wantsTraffic(blue)
 			w.wantsReplicas(blue, 3)
 		},
-		"what is missing is told while it grows, and the votes stay": func(t *testing.T) {
+		"missing Pods are reported while the candidate grows, and the votes stay": func(t *testing.T) {
 			w := small(t)
 			digest := w.rel.Status.Candidate.Digest
 			w.approve("bob")
@@ -115,7 +115,7 @@ func TestPreviewReplicas(t *testing.T) {
 			}
 			w.wantsTraffic(blue)
 		},
-		"the checks ask all Pods": func(t *testing.T) {
+		"the checks probe all Pods": func(t *testing.T) {
 			w := growing(t)
 			r := ofSpec(w.last.Checks)
 			if len(r) != 1 || r[0].Attempt != 1 || len(r[0].Targets) != 3 {
@@ -125,10 +125,10 @@ func TestPreviewReplicas(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"what was found on few Pods does not count": func(t *testing.T) {
+		"results from the few Pods do not count": func(t *testing.T) {
 			w := growing(t)
 			for round, tested := range []bool{false, true} {
-				s := w.snapshot()
+				s := w.observe()
 				s.Results[0].Attempt, s.Results[0].State = int32(round), v1alpha1.CheckPassed
 				if d := rollout.Decide(s); (d.Status.Switch.Epoch == 2) != tested {
 					t.Errorf("with a result of round %d: %+v", round, d.Status.Checks)
@@ -164,7 +164,7 @@ func TestPreviewReplicas(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"the deadline runs anew, and ends it with a sentence": func(t *testing.T) {
+		"the deadline starts again, and halts the candidate with a message": func(t *testing.T) {
 			w := small(t)
 			w.pass(100 * time.Hour) // of people, which does not count
 			w.approve("bob")
@@ -178,7 +178,7 @@ func TestPreviewReplicas(t *testing.T) {
 			w.wantsStalled(v1alpha1.ReasonProgressDeadlineExceeded, "The candidate in green was not ready and tested on all 3 Pods within 600 seconds. ")
 			w.wantsTraffic(blue)
 		},
-		"the gate is frozen": func(t *testing.T) {
+		"the gate is not verified": func(t *testing.T) {
 			w := small(t)
 			w.frozen = "a guard is gone"
 			w.approve("bob")
@@ -223,7 +223,7 @@ func TestPreviewReplicas(t *testing.T) {
 	})
 }
 
-// Whatever comes between, the candidate neither shrinks and grows nor is switched to
+// After any interruption, the candidate does not shrink and grow again. It receives no traffic
 // before it was tested in full.
 func TestGrowingIsInterrupted(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
@@ -258,7 +258,7 @@ func TestGrowingIsInterrupted(t *testing.T) {
 			w.pass(30 * time.Minute)
 			w.wantsActions("Shift green epoch 2")
 		},
-		"the operator starts anew": func(t *testing.T) {
+		"the operator restarts": func(t *testing.T) {
 			w := small(t)
 			w.approve("bob")
 			w.step() // on record, and not yet carried out
@@ -279,7 +279,7 @@ func TestGrowingIsInterrupted(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"it is given up, and tried again as a small one": func(t *testing.T) {
+		"an aborted candidate is retried with few Pods": func(t *testing.T) {
 			w := growing(t)
 			w.askOf(v1alpha1.AbortAnnotation, "olga")
 			w.run()
@@ -291,7 +291,7 @@ func TestGrowingIsInterrupted(t *testing.T) {
 			w.wantsReplicas(green, 1)
 			w.wantsTested(v1alpha1.PreviewSize, 0, 1)
 		},
-		"other content": func(t *testing.T) {
+		"a request for another revision": func(t *testing.T) {
 			w := growing(t)
 			w.outcomes["smoke"] = v1alpha1.CheckPassed
 			w.edit("v3")
@@ -310,7 +310,7 @@ func TestGrowingIsInterrupted(t *testing.T) {
 			w.wantsReplicas(green, 3)
 			w.wantsTested(v1alpha1.FullSize, 1, 3)
 		},
-		"all Pods of what serves are lost after the switch": func(t *testing.T) {
+		"all Pods of the active revision are lost after the switch": func(t *testing.T) {
 			w := growing(t)
 			w.outcomes["smoke"] = v1alpha1.CheckPassed
 			w.run()
@@ -320,7 +320,7 @@ func TestGrowingIsInterrupted(t *testing.T) {
 			w.wantsTraffic(blue)
 			w.wantsReplicas(blue, 3)
 		},
-		"content that is kept for going back is not made smaller": func(t *testing.T) {
+		"the rollback target is not scaled down": func(t *testing.T) {
 			w := secondObserved(t, withPreview)
 			w.pass(600 * time.Second)
 			w.did = nil
@@ -332,12 +332,12 @@ func TestGrowingIsInterrupted(t *testing.T) {
 			w.pass(2 * time.Hour)
 			w.wantsReplicas(blue, 3)
 		},
-		"kept content is gone back to with all of its Pods, in the place of a small candidate": func(t *testing.T) {
+		"a rollback to an older revision replaces a small candidate, and starts all Pods": func(t *testing.T) {
 			w, target := replaced(t, withPreview)
 			w.edit("v4")
 			w.run()
 			w.wantsReplicas(green, 1)
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.run()
 			w.wantsReplicas(green, 3)
 			w.wantsTraffic(green)
@@ -359,10 +359,10 @@ func TestGrowingIsInterrupted(t *testing.T) {
 	})
 }
 
-// The size changes in every phase, be it by an autoscaler.
+// The size can change in every phase, for example by an autoscaler.
 func TestSizeOfPreviews(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"as many as serve, or more, are all of them": func(t *testing.T) {
+		"previewReplicas at or above the active size means all Pods": func(t *testing.T) {
 			unset := awaiting(t, withChecks)
 			for _, n := range []int32{3, 7} {
 				w := awaiting(t, withChecks, func(w *model) { w.preview(n) })
@@ -387,7 +387,7 @@ func TestSizeOfPreviews(t *testing.T) {
 			w.wantsTraffic(green)
 			w.wantsReplicas(green, 7)
 		},
-		"D16 smaller while it waits, so that what was tested is all of it": func(t *testing.T) {
+		"D16 smaller while it waits, so that all remaining Pods were tested": func(t *testing.T) {
 			w := small(t)
 			w.scale(1)
 			w.run()
@@ -421,7 +421,7 @@ func TestSizeOfPreviews(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"larger while it is tested, so that fewer may have been asked": func(t *testing.T) {
+		"larger while it is tested, so that some Pods may not have been probed": func(t *testing.T) {
 			w := stable(t, withChecks, func(w *model) { w.preview(5) })
 			w.outcomes["smoke"] = v1alpha1.CheckRunning
 			w.edit("v2")
@@ -438,7 +438,7 @@ func TestSizeOfPreviews(t *testing.T) {
 			w.wants(v1alpha1.PhaseTesting)
 			w.wantsTraffic(blue)
 		},
-		"smaller while it is tested, so that fewer are asked": func(t *testing.T) {
+		"smaller while it is tested, so that fewer Pods are probed": func(t *testing.T) {
 			w := stable(t, withChecks, func(w *model) { w.preview(3) })
 			w.outcomes["smoke"] = v1alpha1.CheckRunning
 			w.edit("v2")
@@ -473,7 +473,7 @@ func TestSizeOfPreviews(t *testing.T) {
 				t.Errorf("another previewReplicas is another digest")
 			}
 		},
-		"previewReplicas is taken out while it is tested": func(t *testing.T) {
+		"previewReplicas is removed while it is tested": func(t *testing.T) {
 			w := stable(t, withChecks, withPreview)
 			w.outcomes["smoke"] = v1alpha1.CheckRunning
 			w.edit("v2")

@@ -15,8 +15,8 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 )
 
-// TestBreakGlassIgnored: each use that does not count is told once, with what to
-// do, and again when it does not for another reason.
+// The operator reports each ignored break-glass request once, and says what to
+// do. It reports the request again when the reason changes.
 func TestBreakGlassIgnored(t *testing.T) {
 	start := func(t *testing.T) *model {
 		w := stable(t, withChecks, onCall)
@@ -30,37 +30,37 @@ func TestBreakGlassIgnored(t *testing.T) {
 			w.breakGlass(func(g *approval.BreakGlassRequest) { g.Groups = nil })
 			want := "The break-glass request in slot erin does not count: "
 			const command = ". To remove it: kubectl annotate release shop -n prod --overwrite break-glass.countersign.dev/erin-"
-			if !slices.ContainsFunc(rollout.Decide(w.snapshot()).Notices, func(n effect.Notice) bool {
+			if !slices.ContainsFunc(rollout.Decide(w.observe()).Notices, func(n effect.Notice) bool {
 				return n.Warning && n.Reason == "BreakGlassIgnored" && strings.HasPrefix(n.Message, want) && strings.HasSuffix(n.Message, command)
 			}) {
 				t.Errorf("no notice says %q", want)
 			}
 			w.run()
 			w.wantsNotice("BreakGlassIgnored")
-			w.told = nil
+			w.reported = nil
 			w.pass(time.Minute)
 			w.wantsNoNotice("BreakGlassIgnored")
 			if n := len(w.rel.Status.Candidate.Ignored); n != 1 {
 				t.Errorf("on record are %d", n)
 			}
 		},
-		"sec/61 for another reason": func(t *testing.T) {
+		"sec/61 a request is reported again for another reason": func(t *testing.T) {
 			w := start(t)
 			w.breakGlass(func(g *approval.BreakGlassRequest) { g.Groups = nil })
 			w.run()
-			w.told = nil
+			w.reported = nil
 			w.breakGlassRequests[0].Groups, w.breakGlassRequests[0].User = []string{"sre"}, "dev"
 			w.run()
 			w.wantsNotice("BreakGlassIgnored")
 		},
-		"sec/61 it expires": func(t *testing.T) {
+		"sec/61 the request expires": func(t *testing.T) {
 			w := start(t)
 			w.outcomes["smoke"] = v1alpha1.CheckRunning
 			w.breakGlass(func(g *approval.BreakGlassRequest) { g.At = g.At.Add(-time.Hour) })
 			w.run()
 			w.wantsNotice("BreakGlassIgnored")
 		},
-		"it is taken away": func(t *testing.T) {
+		"the request is removed": func(t *testing.T) {
 			w := start(t)
 			w.breakGlass(func(g *approval.BreakGlassRequest) { g.Groups = nil })
 			w.run()
@@ -70,11 +70,11 @@ func TestBreakGlassIgnored(t *testing.T) {
 				t.Errorf("on record is %q", got)
 			}
 		},
-		"what counts is not": func(t *testing.T) {
-			w := broken(t)
+		"a valid request is not reported": func(t *testing.T) {
+			w := afterBreakGlass(t)
 			w.wantsNoNotice("BreakGlassIgnored")
 		},
-		"nothing is while there is no digest for break-glass": func(t *testing.T) {
+		"nothing is reported while there is no digest for break-glass": func(t *testing.T) {
 			w := stable(t, withChecks, onCall)
 			w.edit("v2")
 			w.breakGlassRequests = []approval.BreakGlassRequest{{Slot: "erin", User: "erin", Invalid: "its receipt is not valid", At: w.now}}
@@ -84,7 +84,7 @@ func TestBreakGlassIgnored(t *testing.T) {
 			}
 			w.wantsNoNotice("BreakGlassIgnored")
 		},
-		"other content is not": func(t *testing.T) {
+		"a request for another revision is not reported": func(t *testing.T) {
 			w := start(t)
 			w.breakGlass(func(g *approval.BreakGlassRequest) { g.Digest = "sha256:other" })
 			w.run()

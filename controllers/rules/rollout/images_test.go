@@ -17,7 +17,7 @@ func inRegistry(name, digit string) *string {
 	return ptr("docker.io/library/" + name + "@sha256:" + strings.Repeat(digit, 64))
 }
 
-// byTag serves v1, and v2 is to come, by its tag.
+// byTag serves v1, and the spec names v2 by its tag.
 func byTag(t *testing.T, changes ...func(*model)) *model {
 	w := stable(t, changes...)
 	w.named = tagged
@@ -74,7 +74,7 @@ func TestTags(t *testing.T) {
 				w.colors[green] = &color{}
 				w.run()
 				if got := w.running(green); got != pinned {
-					t.Errorf("what serves runs %s, want %s", got, pinned)
+					t.Errorf("the active revision runs %s, want %s", got, pinned)
 				}
 			}
 		},
@@ -132,7 +132,7 @@ func TestTags(t *testing.T) {
 				}
 			}
 		},
-		"the time of the first Pod is not the candidate's": func(t *testing.T) {
+		"the first Pod's time does not count against the candidate's deadline": func(t *testing.T) {
 			w := byTag(t)
 			w.colors[green].waiting = true
 			w.run()
@@ -156,7 +156,7 @@ func TestTags(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"what was given up before it had started is tried again": func(t *testing.T) {
+		"a candidate that was aborted before it started can be retried": func(t *testing.T) {
 			w := byTag(t)
 			w.colors[green].waiting = true
 			w.run()

@@ -13,10 +13,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// What could not be found out is not passed, and no failure of the content.
+// An inconclusive check has not passed, but it is not a failure of the revision.
 func TestInconclusive(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"before the switch it holds the candidate until its time is over": func(t *testing.T) {
+		"before the switch, it blocks the candidate until the deadline": func(t *testing.T) {
 			w := stable(t, withChecks)
 			w.outcomes["smoke"] = v1alpha1.CheckInconclusive
 			w.edit("v2")
@@ -31,7 +31,7 @@ func TestInconclusive(t *testing.T) {
 			w.wantsStalled(v1alpha1.ReasonProgressDeadlineExceeded, "Check smoke is inconclusive: as told. Apply a fixed template, or retry")
 			w.wantsTraffic(blue)
 		},
-		"what passed before stays passed": func(t *testing.T) {
+		"a check that passed stays passed": func(t *testing.T) {
 			w := stable(t, withChecks, func(w *model) {
 				w.rel.Spec.Checks.BeforeSwitch = append(w.rel.Spec.Checks.BeforeSwitch, check("slow"))
 			})
@@ -43,7 +43,7 @@ func TestInconclusive(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"after the switch it does not go back, and does not finish": func(t *testing.T) {
+		"after the switch, it neither rolls back nor finishes the observation": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
 			w.outcomes["live"] = v1alpha1.CheckInconclusive
 			w.run()
@@ -58,7 +58,7 @@ func TestInconclusive(t *testing.T) {
 			w.pass(time.Second)
 			w.wants(v1alpha1.PhaseStable)
 		},
-		"other content does not wait for it longer than the observation": func(t *testing.T) {
+		"a new revision waits no longer than the observation": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
 			w.outcomes["live"] = v1alpha1.CheckInconclusive
 			w.edit("v3")
@@ -73,13 +73,13 @@ func TestInconclusive(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"the latest message is told with its time": func(t *testing.T) {
+		"the latest message is reported with its time": func(t *testing.T) {
 			w := stable(t, withChecks)
 			w.outcomes["smoke"] = v1alpha1.CheckRunning
 			w.edit("v2")
 			w.run()
 			had := w.rel.Status.Checks[0]
-			s := w.snapshot()
+			s := w.observe()
 			s.Now = s.Now.Add(time.Minute)
 			for i := range s.Results {
 				s.Results[i].Message, s.Results[i].At = "it does not pass", s.Now
@@ -93,7 +93,7 @@ func TestInconclusive(t *testing.T) {
 			w.outcomes["smoke"] = v1alpha1.CheckRunning
 			w.edit("v2")
 			w.run()
-			s := w.snapshot()
+			s := w.observe()
 			s.Green.Pods = s.Green.Pods[:2]
 			if c := ofSpec(rollout.Decide(s).Checks); len(c) != 1 || len(c[0].Targets) != 0 {
 				t.Errorf("with two of three Pods these run: %+v", c)
@@ -102,7 +102,7 @@ func TestInconclusive(t *testing.T) {
 		"a port that a sidecar names": func(t *testing.T) {
 			always := corev1.ContainerRestartPolicyAlways
 			w := secondObserved(t, withChecks)
-			s := w.snapshot()
+			s := w.observe()
 			pod := &s.Green.Template.Spec
 			pod.InitContainers = []corev1.Container{{RestartPolicy: &always, Ports: []corev1.ContainerPort{{Name: "http", ContainerPort: 9090}}}}
 			pod.Containers = []corev1.Container{{Ports: []corev1.ContainerPort{{Name: "http", ContainerPort: 53, Protocol: corev1.ProtocolUDP}}}}

@@ -11,7 +11,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 )
 
-// irreversible marks all content.
+// irreversible marks every revision as irreversible.
 func irreversible(w *model) { w.rel.Spec.Irreversible = true }
 
 func TestIrreversible(t *testing.T) {
@@ -25,7 +25,7 @@ func TestIrreversible(t *testing.T) {
 				t.Errorf("the message is %q", m)
 			}
 		},
-		"it is part of what is approved": func(t *testing.T) {
+		"the mark is part of the approved revision": func(t *testing.T) {
 			w := awaiting(t)
 			w.approve("bob")
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Irreversible = true })
@@ -33,7 +33,7 @@ func TestIrreversible(t *testing.T) {
 			w.wantsTraffic(blue)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Irreversible = false })
 			w.run()
-			w.wantsTraffic(blue) // also there and back
+			w.wantsTraffic(blue) // also when it is changed and reverted
 			if n := w.rel.Status.RevisionNumber; n != 4 {
 				t.Errorf("the revision number is %d, want 4", n)
 			}
@@ -59,7 +59,7 @@ func TestIrreversible(t *testing.T) {
 			w.wantsTraffic(green)
 			w.wantsStalled(v1alpha1.ReasonIrreversible, "Check live failed")
 		},
-		"people go back": func(t *testing.T) {
+		"people roll back": func(t *testing.T) {
 			w := secondObserved(t, irreversible)
 			w.colors[green].missing = 3
 			w.run()
@@ -68,13 +68,13 @@ func TestIrreversible(t *testing.T) {
 			w.wantsTraffic(blue)
 			w.wantsStalled(v1alpha1.ReasonRolledBack, "olga requested a rollback")
 		},
-		"people go back without saying that they know": func(t *testing.T) {
+		"people roll back without a confirmation": func(t *testing.T) {
 			w := finished(t, irreversible)
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"people go on": func(t *testing.T) {
+		"people continue with a new revision": func(t *testing.T) {
 			w := secondObserved(t, irreversible)
 			w.colors[green].missing = 3
 			w.run()
@@ -86,7 +86,7 @@ func TestIrreversible(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"what was sent before is no decision": func(t *testing.T) {
+		"a revision that was applied earlier is not a decision": func(t *testing.T) {
 			w := secondObserved(t, irreversible)
 			w.edit("v3")
 			w.run()
@@ -99,7 +99,7 @@ func TestIrreversible(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"what was sent before goes on when it mends": func(t *testing.T) {
+		"a revision that was applied earlier continues when the active one recovers": func(t *testing.T) {
 			w := secondObserved(t, irreversible)
 			w.edit("v3")
 			w.run()
@@ -129,7 +129,7 @@ func TestIrreversible(t *testing.T) {
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonIrreversible, "There is no previous revision for a rollback. Apply a fixed template")
 		},
-		"half switched, it is gone back from": func(t *testing.T) {
+		"a partial switch is rolled back": func(t *testing.T) {
 			w := decided(t, withTwoServices, irreversible)
 			w.services["admin"].selector, w.services["admin"].epoch = ours("green"), 2
 			w.touch(&w.services["admin"].version, func() {})
@@ -137,7 +137,7 @@ func TestIrreversible(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"content of before is gone back to as ever": func(t *testing.T) {
+		"a rollback from a later revision works as usual": func(t *testing.T) {
 			w := stable(t, irreversible)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Irreversible = false })
 			w.release("v2")

@@ -26,7 +26,7 @@ func withJob(w *model) {
 	}}}
 }
 
-// writeJob makes and deletes Jobs as the API server does, and tells whether to go on.
+// writeJob creates and deletes Jobs as the API server does, and reports whether to continue.
 func (w *model) writeJob(a effect.Action) bool {
 	switch a := a.(type) {
 	case effect.StartJob:
@@ -44,7 +44,7 @@ func (w *model) writeJob(a effect.Action) bool {
 	return true
 }
 
-// theJob is the only one.
+// theJob returns the only Job.
 func (w *model) theJob() *world.Job {
 	w.t.Helper()
 	if len(w.jobs) != 1 {
@@ -60,7 +60,7 @@ func (w *model) succeed() { job := w.theJob(); job.Done, job.Succeeded = true, t
 
 func (w *model) fail(reason string) { job := w.theJob(); job.Done, job.Reason = true, reason }
 
-// wantsCheck is what the check has come to.
+// wantsCheck checks the state of the check.
 func (w *model) wantsCheck(state v1alpha1.CheckState, part string) {
 	w.t.Helper()
 	for _, c := range w.rel.Status.Checks {
@@ -73,7 +73,7 @@ func (w *model) wantsCheck(state v1alpha1.CheckState, part string) {
 	}
 }
 
-// jobbed is a world whose second content is being tested.
+// jobbed is a world whose second revision is being tested.
 func jobbed(t tester) *model {
 	w := newModel(t, withJob)
 	w.run()
@@ -86,14 +86,14 @@ func jobbed(t tester) *model {
 	w.jobs = map[string]*world.Job{} // its time to live is over
 	w.run()
 	w.edit("v2")
-	w.did, w.told = nil, nil
+	w.did, w.reported = nil, nil
 	w.run()
 	return w
 }
 
 func TestJobs(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"one is run once, on the candidate's own Pods": func(t *testing.T) {
+		"a Job runs once, against the candidate's own Pods": func(t *testing.T) {
 			w := jobbed(t)
 			w.wants(v1alpha1.PhaseTesting)
 			job, digest := w.theJob(), w.rel.Status.Candidate.Digest
@@ -111,17 +111,17 @@ func TestJobs(t *testing.T) {
 				t.Errorf("it was run %d times: %q", n, w.did)
 			}
 		},
-		"it is on record before it is made, and made once, whatever ends the operator": func(t *testing.T) {
+		"a Job is recorded first and created once, whenever the operator dies": func(t *testing.T) {
 			w := jobbed(t)
 			c := &w.rel.Status.Checks[0]
 			made := w.theJob()
-			w.jobs, c.Job.UID = map[string]*world.Job{}, "" // ended before it was made
+			w.jobs, c.Job.UID = map[string]*world.Job{}, "" // it died before it created the Job
 			w.run()
 			if again := w.theJob(); again.Name != made.Name || c.Job.Run != 1 {
-				t.Errorf("it made %s, and then %s", made.Name, again.Name)
+				t.Errorf("the operator created %s, and then %s", made.Name, again.Name)
 			}
 		},
-		"one that fails halts, and another try is another Job": func(t *testing.T) {
+		"a failed Job halts the candidate, and a retry creates another Job": func(t *testing.T) {
 			w := jobbed(t)
 			first := w.theJob().Name
 			w.theJob().Trouble = `its container test ended with exit code 1 and says "no answer"`
@@ -142,7 +142,7 @@ func TestJobs(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"one that hangs says what it waited for": func(t *testing.T) {
+		"a Job that hangs reports what it waited for": func(t *testing.T) {
 			w := jobbed(t)
 			w.theJob().Trouble = "its container test cannot start with image nope:1 (ImagePullBackOff)"
 			w.run()
@@ -152,7 +152,7 @@ func TestJobs(t *testing.T) {
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonCheckFailed, "did not finish within 300 seconds: its container test cannot start with image nope:1 (ImagePullBackOff). Fix the cause, or increase job.timeoutSeconds")
 		},
-		"one that is deleted is run again, until that has happened too often": func(t *testing.T) {
+		"a deleted Job runs again, up to a limit": func(t *testing.T) {
 			w := jobbed(t)
 			for n := 2; n <= 5; n++ {
 				w.jobs = map[string]*world.Job{}
@@ -170,7 +170,7 @@ func TestJobs(t *testing.T) {
 			w.wantsStalled(v1alpha1.ReasonProgressDeadlineExceeded, "Check e2e is inconclusive: Job ")
 			w.wantsTraffic(blue)
 		},
-		"what it says of Pods that are gone proves nothing": func(t *testing.T) {
+		"a result for Pods that are gone does not count": func(t *testing.T) {
 			w := jobbed(t)
 			w.theJob().Targets = "shop-green-0=10.0.0.0,shop-green-1=10.0.0.1,shop-green-gone=10.0.0.2"
 			w.succeed()
@@ -181,7 +181,7 @@ func TestJobs(t *testing.T) {
 				t.Errorf("it is %+v", job)
 			}
 		},
-		"nor without any Pods": func(t *testing.T) {
+		"a result does not count without any Pods": func(t *testing.T) {
 			w := jobbed(t)
 			w.theJob().Targets = ""
 			w.succeed()
@@ -190,17 +190,17 @@ func TestJobs(t *testing.T) {
 				t.Errorf("it counts: %+v", w.rel.Status.Checks)
 			}
 		},
-		"nor while the Pods are not all known": func(t *testing.T) {
+		"a result does not count while some Pods are unknown": func(t *testing.T) {
 			w := jobbed(t)
 			w.succeed()
-			s := w.snapshot()
+			s := w.observe()
 			s.Green.Pods[1].IP = ""
 			d := rollout.Decide(s)
 			if c := d.Status.Checks[0]; c.State != v1alpha1.CheckRunning || !strings.Contains(c.Message, "waits to confirm that the Job tested the current Pods") || len(d.Actions) > 0 {
 				t.Errorf("it is %+v, %v", c, d.Actions)
 			}
 		},
-		"more Pods do not void it": func(t *testing.T) {
+		"more Pods do not void the result": func(t *testing.T) {
 			w := jobbed(t)
 			w.scale(5)
 			w.run()
@@ -209,20 +209,20 @@ func TestJobs(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"one of other content does not count": func(t *testing.T) {
+		"a Job of another revision does not count": func(t *testing.T) {
 			w := jobbed(t)
 			w.theJob().Digest = "sha256:" + strings.Repeat("0", 64)
 			w.succeed()
-			s := w.snapshot()
+			s := w.observe()
 			if d := rollout.Decide(s); d.Status.Candidate.TestTime != nil || d.Status.Checks[0].State != v1alpha1.CheckInconclusive {
 				t.Errorf("it counts: %+v", d.Status.Checks)
 			}
 		},
-		"one of another check does not count": func(t *testing.T) {
+		"a Job of another check does not count": func(t *testing.T) {
 			w := jobbed(t)
 			w.theJob().Check = "other"
 			w.succeed()
-			if d := rollout.Decide(w.snapshot()); d.Status.Candidate.TestTime != nil {
+			if d := rollout.Decide(w.observe()); d.Status.Candidate.TestTime != nil {
 				t.Errorf("it counts: %+v", d.Status.Checks)
 			}
 		},
@@ -235,7 +235,7 @@ func TestJobs(t *testing.T) {
 				t.Errorf("it counts: %+v", w.rel.Status.Checks)
 			}
 		},
-		"somebody else's in its place is named": func(t *testing.T) {
+		"a foreign Job with the same name is reported": func(t *testing.T) {
 			w := jobbed(t)
 			w.theJob().Foreign = true
 			w.succeed()
@@ -243,20 +243,20 @@ func TestJobs(t *testing.T) {
 			w.wantsCheck(v1alpha1.CheckInconclusive, "does not belong to it. Delete the Job: kubectl delete job "+w.theJob().Name+" -n prod")
 			w.wantsReady(metav1.ConditionFalse, v1alpha1.ReasonChecksInconclusive)
 		},
-		"somebody else's is left alone": func(t *testing.T) {
+		"a foreign Job is left alone": func(t *testing.T) {
 			w := stable(t)
 			w.jobs["other"] = &world.Job{Name: "other", UID: "other", Foreign: true}
 			w.run()
 			w.theJob()
 		},
-		"one that is being deleted does not count": func(t *testing.T) {
+		"a Job that is being deleted does not count": func(t *testing.T) {
 			w := jobbed(t)
 			w.theJob().Leaving = true
 			w.succeed()
 			w.run()
 			w.wantsCheck(v1alpha1.CheckRunning, "Kubernetes is deleting Job")
 		},
-		"the Jobs of content that is replaced, given up or deleted go": func(t *testing.T) {
+		"the Jobs of a replaced, aborted or deleted revision are deleted": func(t *testing.T) {
 			for name, change := range map[string]func(*model){
 				"replaced": func(w *model) { w.edit("v3"); w.colors[green].slow = true },
 				"aborted": func(w *model) {
@@ -297,12 +297,12 @@ func TestJobs(t *testing.T) {
 			w.run()
 			w.theJob()
 		},
-		"a Service that would find its Pods holds it": func(t *testing.T) {
+		"a Service that would select the Job's Pods blocks the Job": func(t *testing.T) {
 			w := newModel(t, withJob, withTwoServices, func(w *model) {
 				w.services["admin"].selector, w.services["admin"].owner = map[string]string{"app": "test"}, ""
 			})
 			w.run()
-			s := w.snapshot()
+			s := w.observe()
 			s.Services[1].Selector = map[string]string{"app": "test"}
 			s.Release.Status.Checks, s.Jobs = nil, nil
 			d := rollout.Decide(s)
@@ -310,7 +310,7 @@ func TestJobs(t *testing.T) {
 				t.Errorf("the checks are %+v", c)
 			}
 		},
-		"paused, none is started": func(t *testing.T) {
+		"a paused Release starts no Job": func(t *testing.T) {
 			w := stable(t)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { withJob(w); s.Paused = true })
 			w.run()
@@ -321,7 +321,7 @@ func TestJobs(t *testing.T) {
 			w.run()
 			w.theJob()
 		},
-		"changed and changed back, it is run for what it is then": func(t *testing.T) {
+		"the Job runs again after a change is reverted": func(t *testing.T) {
 			w := stable(t)
 			w.respec(func(*v1alpha1.ReleaseSpec) { withJob(w) })
 			w.run()
@@ -334,10 +334,10 @@ func TestJobs(t *testing.T) {
 			w.respec(func(*v1alpha1.ReleaseSpec) { withJob(w) })
 			w.run()
 			if again := w.theJob(); again.Name == first {
-				t.Errorf("it goes by what an earlier candidate's Job found")
+				t.Errorf("the operator uses the result of an earlier candidate's Job")
 			}
 		},
-		"an unfinished one is named when the time is over": func(t *testing.T) {
+		"an unfinished Job is named after the deadline": func(t *testing.T) {
 			w := jobbed(t)
 			w.pass(600 * time.Second)
 			w.wantsStalled(v1alpha1.ReasonProgressDeadlineExceeded, "Check e2e has no result: Job ")
@@ -348,7 +348,7 @@ func TestJobs(t *testing.T) {
 	})
 }
 
-// A demand for image digests is one for those of tests, too.
+// A requirement for image digests also applies to the Jobs of checks.
 func TestImagesOfJobs(t *testing.T) {
 	w := stable(t)
 	w.policies[0].RequireImageDigests = true

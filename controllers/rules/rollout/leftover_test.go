@@ -37,7 +37,7 @@ func TestLeftoverPods(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"people are asked to approve once they alone are waited for": func(t *testing.T) {
+		"people are asked to approve once only their approval is missing": func(t *testing.T) {
 			w := stable(t)
 			w.edit("evil")
 			w.run()
@@ -63,7 +63,7 @@ func TestLeftoverPods(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"sec/110 the same template, made when its tag stood for another image, is an earlier one": func(t *testing.T) {
+		"sec/110 the same template with another image behind its tag is an earlier revision": func(t *testing.T) {
 			w := stable(t)
 			w.edit("v2")
 			w.run()
@@ -75,19 +75,19 @@ func TestLeftoverPods(t *testing.T) {
 			w.wantsTraffic(blue)
 			w.wantsWaiting(says)
 		},
-		"sec/115 nor in a color while a Service that was given back leads to whatever runs there": func(t *testing.T) {
+		"sec/115 no revision starts in a color that an orphaned Service selects": func(t *testing.T) {
 			w := stable(t)
 			w.returned = []world.Service{{Name: "api", Exists: true, Color: green, ResourceVersion: "7"}}
 			w.edit("evil")
 			w.run()
 			w.wantsActions("NarrowSelector api", "ApplyDeployment green 3", "RoutePreview shop-preview green")
 		},
-		"sec/116 an older revision is restored whoever has the preview's name": func(t *testing.T) {
+		"sec/116 an older revision is restored even if the preview's name is taken": func(t *testing.T) {
 			w, target := replaced(t)
 			w.services["shop-preview"] = &service{selector: map[string]string{"app": "other"}}
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.run()
-			if c, _ := leadsTo(w.services["shop"].selector); c != green {
+			if c, _ := routesTo(w.services["shop"].selector); c != green {
 				t.Errorf("the traffic goes to %s, want green", c)
 			}
 		},
@@ -96,7 +96,7 @@ func TestLeftoverPods(t *testing.T) {
 			w.edit("evil")
 			w.run()
 			left := slow(w, green)
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.colors[green].leftovers = []world.Pod{left}
 			w.run()
 			w.pass(10 * time.Second)
@@ -106,7 +106,7 @@ func TestLeftoverPods(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"sec/67 a rollback does not wait for what somebody made of a Service": func(t *testing.T) {
+		"sec/67 a rollback does not wait for a Service that somebody changed": func(t *testing.T) {
 			w := secondObserved(t)
 			w.services["shop"].unsupported = "sends traffic to Pods that are not ready"
 			w.colors[green].missing = 3

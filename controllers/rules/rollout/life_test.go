@@ -16,8 +16,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Whatever happens to a Release, each decision keeps to the rules (examine,
-// permitted), and once nothing happens any more it comes to rest.
+// In any sequence of events, each decision keeps the invariants (examine,
+// permitted). When the events stop, the Release becomes idle.
 func TestAnyLife(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		l := &life{T: t, w: newModel(t, withChecks, withTwoServices, onCall), rollbacks: map[int64]int64{}}
@@ -55,19 +55,19 @@ func (l *life) step() bool {
 	if sw := now.Switch; sw != nil && sw.Reason == v1alpha1.SwitchRollback && sw.Epoch != before.Epoch && now.Epoch != before.Epoch {
 		from := before.Active.Epoch
 		if other, is := l.rollbacks[from]; is && other != sw.Epoch && sw.To.Color != before.Active.Color {
-			l.Errorf("I11: epoch %d is gone back from by %d and %d", from, other, sw.Epoch)
+			l.Errorf("I11: epoch %d is rolled back by %d and %d", from, other, sw.Epoch)
 		}
 		l.rollbacks[from] = sw.Epoch
 	}
 	for c, m := range l.w.colors {
 		if f := now.Previous; f != nil && f.Color == c && m.exists && now.Active.CompletionTime == nil && m.replicas == 0 {
-			l.Errorf("I3: %s is kept and has no Pods", c)
+			l.Errorf("I3: %s is the rollback target and has no Pods", c)
 		}
 	}
 	return busy
 }
 
-// calm ends all trouble but leaves the content and the votes as they are.
+// calm ends all trouble, and keeps the revision and the votes.
 func (l *life) calm() {
 	w := l.w
 	w.writes, w.lag, w.problems = 1<<30, false, nil
@@ -129,7 +129,7 @@ func (l *life) events() map[string]func() {
 		"no break-glass": func() { w.breakGlassRequests = nil },
 		"review": func() {
 			if len(w.rel.Status.Reviews) > 0 {
-				w.lookAt(l.user())
+				w.reviewFirstUse(l.user())
 			}
 		},
 		"withdraw": func() { w.withdraw(l.user()) },
@@ -152,7 +152,7 @@ func (l *life) events() map[string]func() {
 	return all
 }
 
-// mischief is what others do to the objects of a Release.
+// mischief changes the objects of a Release as other people would.
 func (l *life) mischief() map[string]func() {
 	w := l.w
 	return map[string]func(){

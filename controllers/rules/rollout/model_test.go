@@ -41,10 +41,10 @@ func (w *model) run() {
 	w.t.Fatalf("it does not come to rest; the last actions: %v", w.did[max(0, len(w.did)-6):])
 }
 
-// step decides once, commits and acts, and tells whether that did anything.
+// step decides once, commits and acts, and reports whether anything changed.
 func (w *model) step() bool {
 	w.t.Helper()
-	s := w.snapshot()
+	s := w.observe()
 	d := rollout.Decide(s)
 	w.examine(s, d)
 	if later, postponed := rollout.Postpone(&s, d); postponed && w.postpones {
@@ -58,7 +58,7 @@ func (w *model) step() bool {
 	idle := len(d.Actions) == 0 && reflect.DeepEqual(s.Release.Status, d.Status)
 	w.rel.Status = *d.Status.DeepCopy()
 	for _, n := range d.Notices {
-		w.told = append(w.told, n.Reason)
+		w.reported = append(w.reported, n.Reason)
 		coverage.notice(n.Reason)
 	}
 	idle = !w.probe(d.Checks) && idle
@@ -74,8 +74,7 @@ func (w *model) step() bool {
 	return !idle
 }
 
-// probe lets the declared checks find what they find, and tells whether that is
-// news.
+// probe runs the declared checks, and reports whether a result changed.
 func (w *model) probe(runs []effect.CheckRun) bool {
 	var results []world.CheckResult
 	for _, r := range runs {
@@ -129,13 +128,13 @@ func (w *model) admitted(c v1alpha1.Color, revisionNumber int64) {
 	}
 }
 
-// carry does what package act does, and tells whether to go on.
+// carry does what package act does, and reports whether to continue.
 func (w *model) carry(a effect.Action) bool {
 	switch a := a.(type) {
 	case effect.ApplyBudget, effect.DeleteBudget, effect.OrphanBudget:
 		return w.writeBudget(a)
 	case effect.CreateRecord, effect.DeleteRecord:
-		return w.writeKept(a)
+		return w.writeRecord(a)
 	}
 	w.did = append(w.did, spell(a))
 	switch a := a.(type) {
@@ -176,7 +175,7 @@ func (w *model) carry(a effect.Action) bool {
 			}
 		})
 	case effect.CreateService:
-		return w.makeService(a)
+		return w.createService(a)
 	case effect.MarkService:
 		svc := w.services[a.Service]
 		return w.fresh(svc.version, a.ResourceVersion) && w.touch(&svc.version, func() { svc.deletable = a.Deletable })
@@ -199,7 +198,7 @@ func (w *model) carry(a effect.Action) bool {
 	case effect.Fence:
 		return w.write(a.Services, a.Epoch, nil)
 	case effect.ScaleDownAdopted:
-		return w.fresh(w.origin.version, a.ResourceVersion) && w.touch(&w.origin.version, func() { w.origin.replicas = 0 })
+		return w.fresh(w.adopted.version, a.ResourceVersion) && w.touch(&w.adopted.version, func() { w.adopted.replicas = 0 })
 	case effect.RemoveAnnotations:
 		for _, key := range a.Annotations {
 			delete(w.rel.Annotations, key)
@@ -262,7 +261,7 @@ func (w *model) applyDeployment(a effect.ApplyDeployment) bool {
 
 func (m *color) generation() int64 { return int64(m.version) + 1 }
 
-// numbered makes the Pods anew, by a number in the template.
+// numbered restarts the Pods with a number in the template.
 func (m *color) numbered(restart int64) {
 	m.template = *m.template.DeepCopy()
 	if m.template.Annotations == nil {
@@ -286,7 +285,7 @@ func (w *model) pointPreview(a effect.RoutePreview) bool {
 	return w.touch(&svc.version, func() { svc.selector, svc.ports = ours(string(a.Color)), a.Ports })
 }
 
-func (w *model) makeService(a effect.CreateService) bool {
+func (w *model) createService(a effect.CreateService) bool {
 	if w.services[a.Service] != nil {
 		return false
 	}
@@ -327,8 +326,8 @@ func (w *model) follow() {
 	}
 	for _, svc := range w.services {
 		svc.endpoints = world.Endpoints{Other: svc.others}
-		if w.origin != nil && selects(svc.selector, w.origin.template.Labels) {
-			svc.endpoints.Other += int(w.origin.ready())
+		if w.adopted != nil && selects(svc.selector, w.adopted.template.Labels) {
+			svc.endpoints.Other += int(w.adopted.ready())
 		}
 		for c, m := range w.colors {
 			labels := map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: string(c), v1alpha1.RoutableLabel: "true", "app": m.template.Labels["app"]}
@@ -361,9 +360,9 @@ func (w *model) read(ref v1alpha1.ServiceRef) world.Service {
 		out.Exists, out.Owner, out.Unsupported = true, svc.owner, svc.unsupported
 		out.ResourceVersion, out.Selector, out.Epoch = fmt.Sprint(svc.version), svc.selector, svc.epoch
 		out.Deletable = svc.deletable
-		out.Color, out.Unrouted = leadsTo(svc.selector)
+		out.Color, out.Unrouted = routesTo(svc.selector)
 		out.Both = maps.Equal(svc.selector, bothColors)
-		if led := w.rel.Status.Adopted.Selector(ref.Name); led != nil && maps.Equal(led, svc.selector) {
+		if original := w.rel.Status.Adopted.Selector(ref.Name); original != nil && maps.Equal(original, svc.selector) {
 			out.Color = v1alpha1.Adopted
 		}
 		out.Ports, out.Endpoints = svc.ports, svc.endpoints
@@ -371,13 +370,13 @@ func (w *model) read(ref v1alpha1.ServiceRef) world.Service {
 	if pv := w.services[ref.PreviewServiceName()]; pv != nil {
 		out.Preview.Exists, out.Preview.Foreign = true, !pv.preview
 		out.Preview.ResourceVersion, out.Preview.Selector = fmt.Sprint(pv.version), pv.selector
-		out.Preview.Color, _ = leadsTo(pv.selector)
+		out.Preview.Color, _ = routesTo(pv.selector)
 		out.Preview.Ports, out.Preview.Endpoints = pv.ports, pv.endpoints
 	}
 	return out
 }
 
-func leadsTo(selector map[string]string) (v1alpha1.Color, bool) {
+func routesTo(selector map[string]string) (v1alpha1.Color, bool) {
 	if len(selector) != 2 || selector[v1alpha1.ReleaseLabel] != "shop" || selector[v1alpha1.ColorLabel] == "" {
 		return "", false
 	}

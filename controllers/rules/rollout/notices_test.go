@@ -10,7 +10,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 )
 
-// What the API server refuses for good is told in its own words.
+// The operator quotes the API server's message for a permanent refusal.
 func TestWriteRefused(t *testing.T) {
 	n := effect.WriteRefused("create Deployment prod/shop-green: exceeded quota")
 	coverage.notice(n.Reason)

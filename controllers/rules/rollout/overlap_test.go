@@ -80,7 +80,7 @@ func TestOverlap(t *testing.T) {
 			w := overlapping(t)
 			w.pass(30 * time.Second)
 			w.did = nil
-			w.askBack("bob")
+			w.askRollback("bob")
 			w.run()
 			w.wantsBoth()
 			w.pass(30 * time.Second)
@@ -99,7 +99,7 @@ func TestOverlap(t *testing.T) {
 		"I1 a new candidate waits until the overlap of a rollback ends": func(t *testing.T) {
 			w := overlapping(t)
 			w.pass(30 * time.Second)
-			w.askBack("bob")
+			w.askRollback("bob")
 			w.run()
 			old := w.colors[green].revision
 			w.edit("v3")
@@ -121,7 +121,7 @@ func TestOverlap(t *testing.T) {
 			w := stable(t, withOverlap)
 			withTwoServices(w)
 			w.release("v2")
-			if color, _ := leadsTo(w.services["admin"].selector); color != green {
+			if color, _ := routesTo(w.services["admin"].selector); color != green {
 				t.Errorf("the new Service selects %v, want green", w.services["admin"].selector)
 			}
 		},
@@ -131,7 +131,7 @@ func TestOverlap(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"I4 somebody else makes a Service select both colors": func(t *testing.T) {
+		"I4 a third party makes a Service select both colors": func(t *testing.T) {
 			w := stable(t, withOverlap)
 			w.touch(&w.services["shop"].version, func() { w.services["shop"].selector = bothColors })
 			w.run()

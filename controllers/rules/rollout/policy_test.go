@@ -29,8 +29,8 @@ func rule(name string, users ...string) approval.Rule {
 	return approval.Rule{Name: name, RequiredApprovals: 1, Users: users}
 }
 
-// waiting is a world whose candidate is approved by bob, and for which the
-// endpoints are still waited.
+// waiting is a world whose candidate is approved by bob, and still waits
+// for the endpoints.
 func waiting(t *testing.T, changes ...func(*model)) *model {
 	w := stable(t, changes...)
 	w.edit("v2")
@@ -43,13 +43,13 @@ func waiting(t *testing.T, changes ...func(*model)) *model {
 	return w
 }
 
-// settle lets the endpoints follow, which is the last thing that is waited for.
+// settle updates the endpoints, which are the last thing that the candidate waits for.
 func (w *model) settle() {
 	w.lag = false
 	w.run()
 }
 
-// Demands that are added leave votes as they are and are asked for besides. Any
+// Added requirements keep the votes valid, and must also be met. Any
 // other change makes the votes void.
 func TestPolicyChanges(t *testing.T) {
 	for name, tc := range map[string]struct {
@@ -58,16 +58,16 @@ func TestPolicyChanges(t *testing.T) {
 		opens  bool // with bob's vote alone
 	}{
 		"sec/54 nothing": {func(*approval.Policy) {}, true, true},
-		"sec/54 fewer who may": {func(p *approval.Policy) {
+		"sec/54 fewer approvers": {func(p *approval.Policy) {
 			p.Rules = []approval.Rule{{Name: "qa", RequiredApprovals: 1, Users: []string{"bob", "carol"}, CanVeto: true}, rule("security", "bob", "erin")}
 		}, true, false},
-		"sec/54 another rule":             {func(p *approval.Policy) { p.Rules = append(p.Rules, rule("security", "erin")) }, true, false},
-		"sec/54 a shorter time":           {func(p *approval.Policy) { p.ValidFor = time.Hour }, true, true},
-		"sec/54 who may, grants himself":  {func(p *approval.Policy) { p.Rules[0].Users = []string{"bob", "carol", "mallory"} }, false, false},
-		"sec/54 another map of persons":   {func(p *approval.Policy) { p.Rules[0].Users = []string{"bob"}; p.Persons = nil }, false, false},
-		"sec/54 fewer seats":              {func(p *approval.Policy) { p.Rules[0].CanVeto = false }, false, false},
-		"sec/54 a longer time":            {func(p *approval.Policy) { p.ValidFor = 25 * time.Hour }, false, false},
-		"sec/54 the policy by other name": {func(p *approval.Policy) { p.Name = "other" }, false, false},
+		"sec/54 another rule":           {func(p *approval.Policy) { p.Rules = append(p.Rules, rule("security", "erin")) }, true, false},
+		"sec/54 a shorter time":         {func(p *approval.Policy) { p.ValidFor = time.Hour }, true, true},
+		"sec/54 an approver is added":   {func(p *approval.Policy) { p.Rules[0].Users = []string{"bob", "carol", "mallory"} }, false, false},
+		"sec/54 another list of people": {func(p *approval.Policy) { p.Rules[0].Users = []string{"bob"}; p.Persons = nil }, false, false},
+		"sec/54 fewer seats":            {func(p *approval.Policy) { p.Rules[0].CanVeto = false }, false, false},
+		"sec/54 a longer time":          {func(p *approval.Policy) { p.ValidFor = 25 * time.Hour }, false, false},
+		"sec/54 the policy is renamed":  {func(p *approval.Policy) { p.Name = "other" }, false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := waiting(t)
@@ -75,7 +75,7 @@ func TestPolicyChanges(t *testing.T) {
 			w.policy(tc.change)
 			w.settle()
 			if w.rel.Status.Active.Digest == before.Digest != tc.opens {
-				t.Errorf("it is let through: %v", !tc.opens)
+				t.Errorf("the candidate was promoted: %v", !tc.opens)
 			}
 			c := w.rel.Status.Candidate
 			if tc.opens {
@@ -97,8 +97,8 @@ func TestPolicyChanges(t *testing.T) {
 	}
 }
 
-// Votes that survive are judged by what is in force, and what was there at first
-// is what changes are measured by.
+// The current policy judges the remaining votes. Changes are compared
+// with the initial policy.
 func TestPolicyTightenedAndBack(t *testing.T) {
 	w := waiting(t)
 	before := w.rel.Status.Candidate.Digest
@@ -108,7 +108,7 @@ func TestPolicyTightenedAndBack(t *testing.T) {
 	w.policy(func(p *approval.Policy) { p.Rules = p.Rules[:1] })
 	w.run()
 	if c := w.rel.Status.Candidate; c.Digest != before {
-		t.Error("going back to what was approved makes the votes void")
+		t.Error("restoring the approved policy makes the votes void")
 	}
 	w.settle()
 	w.wantsTraffic(green)
@@ -146,8 +146,8 @@ func TestVotesEndedBy(t *testing.T) {
 	}
 }
 
-// A veto that is added is not passed over because its voter rejected before: what
-// they are was not asked then.
+// An earlier rejection does not bypass an added veto rule. The receipt
+// does not say whether the voter belongs to that rule.
 func TestVetoAddedAfterRejection(t *testing.T) {
 	for user, kept := range map[string]bool{"": true, "zoe": false} {
 		t.Run("sec/54 rejected by "+user, func(t *testing.T) {
@@ -168,8 +168,8 @@ func TestVetoAddedAfterRejection(t *testing.T) {
 	}
 }
 
-// A policy that is too large to be kept voids votes whenever it changes.
-func TestPolicyTooLargeToFreeze(t *testing.T) {
+// A policy that is too large to store voids the votes whenever it changes.
+func TestPolicyTooLargeToStore(t *testing.T) {
 	w := waiting(t, func(w *model) {
 		w.policy(func(p *approval.Policy) {
 			for i := range 900 {
@@ -192,8 +192,8 @@ func TestPolicyTooLargeToFreeze(t *testing.T) {
 	}
 }
 
-// A frozen policy that was tampered with is not what the digest says.
-func TestFrozenPoliciesAreBoundToTheDigest(t *testing.T) {
+// A stored policy that was tampered with does not match the digest.
+func TestStoredPoliciesAreBoundToTheDigest(t *testing.T) {
 	for name, text := range map[string]string{"Garbage": "{", "Weaker": `[{"name":"prod","rules":[{"name":"qa","requiredApprovals":1,"users":["bob","carol","mallory"],"canVeto":false}],"minDistinctApprovers":0,"validFor":"86400000000000"}]`} {
 		t.Run(name, func(t *testing.T) {
 			w := waiting(t)
@@ -210,13 +210,13 @@ func TestFrozenPoliciesAreBoundToTheDigest(t *testing.T) {
 	}
 }
 
-func hold(p *approval.Policy) { p.ChangeFreeze = "the database is being moved" }
+func changeFreeze(p *approval.Policy) { p.ChangeFreeze = "the database is being moved" }
 
-func TestHolds(t *testing.T) {
+func TestChangeFreeze(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"a hold keeps what is approved from moving, and is no failure": func(t *testing.T) {
+		"a change freeze blocks an approved candidate, and is not a failure": func(t *testing.T) {
 			w := waiting(t)
-			w.policy(hold)
+			w.policy(changeFreeze)
 			w.settle()
 			w.wantsTraffic(blue)
 			w.wants(v1alpha1.PhaseAwaitingApproval)
@@ -227,7 +227,7 @@ func TestHolds(t *testing.T) {
 			w.pass(48 * time.Hour)
 			w.wantsTraffic(blue)
 		},
-		"votes are taken under a hold, and count when it is lifted": func(t *testing.T) {
+		"votes are accepted during a change freeze, and count when it is lifted": func(t *testing.T) {
 			w := stable(t)
 			w.policies = append(w.policies, approval.Policy{Name: "stop", ChangeFreeze: "an incident"})
 			w.edit("v2")
@@ -245,20 +245,20 @@ func TestHolds(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"a hold that comes between commit and traffic calls it off": func(t *testing.T) {
+		"a change freeze between the commit and the switch cancels the promotion": func(t *testing.T) {
 			w := waiting(t)
 			w.writes, w.lag = 0, false
 			w.step()
 			w.wantsTraffic(blue)
-			w.policy(hold)
+			w.policy(changeFreeze)
 			w.writes = 1 << 30
 			w.run()
 			w.wantsTraffic(blue)
 			w.wantsNotice("SwitchCanceled")
 		},
-		"a rollback happens under a hold": func(t *testing.T) {
+		"a rollback works during a change freeze": func(t *testing.T) {
 			w := secondObserved(t)
-			w.policy(hold)
+			w.policy(changeFreeze)
 			w.colors[green].missing = 3
 			w.run()
 			w.wantsTraffic(blue)
@@ -284,7 +284,7 @@ func TestHolds(t *testing.T) {
 				t.Error("the old approvals count under the new policy")
 			}
 		},
-		"a hold alone is no policy that lets anything through": func(t *testing.T) {
+		"a policy with only a change freeze allows no promotion": func(t *testing.T) {
 			w := newModel(t, func(w *model) { w.policies = []approval.Policy{{Name: "stop", ChangeFreeze: "x"}} })
 			w.run()
 			w.wantsCondition(v1alpha1.ConditionApproved, metav1.ConditionFalse, v1alpha1.ReasonNoPolicy)
@@ -292,14 +292,14 @@ func TestHolds(t *testing.T) {
 	})
 }
 
-// noonToOne of every day. Worlds begin at noon.
+// noonToOne is a daily window. Every model starts at noon.
 func noonToOne(p *approval.Policy) {
 	p.Windows = approval.Windows{Allow: []approval.Window{{Schedule: "0 12 * * *", Duration: time.Hour}}}
 }
 
 func TestWindowsAtTheSwitch(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"D30 a window that closes between vote and switch keeps it out, and opens by itself": func(t *testing.T) {
+		"D30 a window that closes between vote and switch blocks the promotion until it opens again": func(t *testing.T) {
 			w := waiting(t, func(w *model) { w.policy(noonToOne) })
 			w.pass(2 * time.Hour)
 			w.wantsCondition(v1alpha1.ConditionApproved, metav1.ConditionFalse, v1alpha1.ReasonOutsideWindow)
@@ -317,7 +317,7 @@ func TestWindowsAtTheSwitch(t *testing.T) {
 			w.pass(22 * time.Hour)
 			w.wantsTraffic(green)
 		},
-		"D30 a window that closes after the commit and before any traffic calls it off": func(t *testing.T) {
+		"D30 a window that closes between the commit and the switch cancels the promotion": func(t *testing.T) {
 			w := waiting(t, func(w *model) { w.policy(noonToOne) })
 			w.writes, w.lag = 0, false
 			w.step()
@@ -374,7 +374,7 @@ func TestWindowsAtTheSwitch(t *testing.T) {
 			w.settle()
 			w.wantsTraffic(blue)
 		},
-		"a zone that does not exist lets nothing through": func(t *testing.T) {
+		"an unknown time zone blocks all promotions": func(t *testing.T) {
 			w := waiting(t)
 			w.policy(func(p *approval.Policy) { noonToOne(p); p.Windows.TimeZone = "Europe/Atlantis" })
 			w.settle()
@@ -389,7 +389,7 @@ func TestWindowsAtTheSwitch(t *testing.T) {
 
 func TestUnsatisfiablePolicies(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"fewer people than seats are told before anyone votes": func(t *testing.T) {
+		"too few people for the seats are reported before anyone votes": func(t *testing.T) {
 			w := stable(t)
 			w.policy(func(p *approval.Policy) { p.Rules[0].RequiredApprovals = 3 })
 			w.edit("v2")
@@ -400,7 +400,7 @@ func TestUnsatisfiablePolicies(t *testing.T) {
 				t.Errorf("it asks for votes that cannot help: %q", m)
 			}
 		},
-		"sec/51 the author is a program, nobody knows for whom: one more person": func(t *testing.T) {
+		"sec/51 a program that acts for an unknown author requires one more approval": func(t *testing.T) {
 			w := stable(t)
 			w.authors.Names = []string{"system:serviceaccount:argocd:app"}
 			w.edit("v2")
@@ -413,7 +413,7 @@ func TestUnsatisfiablePolicies(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"sec/51 or nothing at all, where the policy says so": func(t *testing.T) {
+		"sec/51 a policy can refuse an unknown author": func(t *testing.T) {
 			w := stable(t)
 			w.policy(func(p *approval.Policy) { p.RefuseUnknownAuthor = true })
 			w.authors.Names = []string{"system:serviceaccount:argocd:app"}
@@ -434,7 +434,7 @@ func TestPodSecurity(t *testing.T) {
 	w := stable(t)
 	w.policy(func(p *approval.Policy) { p.PodSecurity = "baseline" })
 	w.run()
-	w.wants(v1alpha1.PhaseStable) // what serves was let through before
+	w.wants(v1alpha1.PhaseStable) // the active revision was promoted earlier
 	w.did = nil
 	w.respec(func(s *v1alpha1.ReleaseSpec) {
 		s.Template = template("v2")
@@ -463,11 +463,11 @@ const pinned = "example.com/app@sha256:0123456789abcdef0123456789abcdef012345678
 func TestImages(t *testing.T) {
 	demanded := func(p *approval.Policy) { p.RequireImageDigests = true }
 	scenarios(t, map[string]func(*testing.T){
-		"sec/10 a tag is not let through where digests are demanded": func(t *testing.T) {
+		"sec/10 a tag is not promoted where digests are required": func(t *testing.T) {
 			w := stable(t)
 			w.policy(demanded)
 			w.run()
-			w.wants(v1alpha1.PhaseStable) // what serves was let through before
+			w.wants(v1alpha1.PhaseStable) // the active revision was promoted earlier
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Template = tagged("v2") })
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonImageNotPinned, "containers[name=app].image")
@@ -477,14 +477,14 @@ func TestImages(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"sec/10 a demand that comes after the vote keeps a tag out": func(t *testing.T) {
+		"sec/10 a requirement that is added after the vote blocks a tag": func(t *testing.T) {
 			w := waiting(t, func(w *model) { w.named = tagged })
 			w.policy(demanded)
 			w.settle()
 			w.wantsTraffic(blue)
 			w.wantsStalled(v1alpha1.ReasonImageNotPinned, "Policy prod requires image digests")
 		},
-		"sec/10 what runs has to be what was approved": func(t *testing.T) {
+		"sec/10 the running images must be the approved ones": func(t *testing.T) {
 			w := stable(t)
 			w.edit(pinned)
 			w.run()
@@ -497,7 +497,7 @@ func TestImages(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"sec/10 of every Pod that is counted, and of no other": func(t *testing.T) {
+		"sec/10 only the images of counted Pods matter": func(t *testing.T) {
 			w := stable(t)
 			w.edit(pinned)
 			w.lag = true
@@ -506,7 +506,7 @@ func TestImages(t *testing.T) {
 			w.run()
 			w.lag = false
 			promotes := func(change func(*world.Workload)) bool {
-				s := w.snapshot()
+				s := w.observe()
 				change(&s.Green)
 				sw := rollout.Decide(s).Status.Switch
 				return sw.Epoch == 2
@@ -530,7 +530,7 @@ func TestImages(t *testing.T) {
 				}
 			}
 		},
-		"sec/10 what runs has to be known": func(t *testing.T) {
+		"sec/10 the running images must be known": func(t *testing.T) {
 			w := stable(t)
 			w.edit(pinned)
 			w.run()
@@ -542,8 +542,8 @@ func TestImages(t *testing.T) {
 	})
 }
 
-// Votes on what was let through are told as what they did.
-func TestVotesThatLetContentThrough(t *testing.T) {
+// The status explains the effect that votes had on a promoted revision.
+func TestVotesOfPromotedRevision(t *testing.T) {
 	w := stable(t)
 	w.edit("v2")
 	w.lag = true
@@ -557,14 +557,14 @@ func TestVotesThatLetContentThrough(t *testing.T) {
 		t.Helper()
 		for _, v := range w.rel.Status.Votes {
 			if v.Slot == slot && (v.Counted || v.Why != want) {
-				t.Errorf("the vote of %s is told as %q, counted %v; want %q", slot, v.Why, v.Counted, want)
+				t.Errorf("the vote of %s is reported as %q, counted %v; want %q", slot, v.Why, v.Counted, want)
 			}
 		}
 	}
 	why("bob", "The vote helped to promote the active revision (epoch 2)")
 	why("carol", "The vote is for the active revision, which was promoted without it (epoch 2)")
 	w.pass(600 * time.Second)
-	w.told = nil
+	w.reported = nil
 	w.edit("v3")
 	w.run()
 	w.wantsNoNotice("ApprovalIgnored")

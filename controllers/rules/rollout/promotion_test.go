@@ -37,7 +37,7 @@ func TestPromotion(t *testing.T) {
 			w.wantsActions("Scale blue 0")
 			w.wantsNotice("ColorRetired")
 		},
-		"who approved what serves stays on record": func(t *testing.T) {
+		"the approvers of the active revision stay on record": func(t *testing.T) {
 			w := secondObserved(t)
 			before := w.rel.Status.Previous.Approvers
 			for range 12 { // as many switches as push a promotion out of the history
@@ -49,7 +49,7 @@ func TestPromotion(t *testing.T) {
 				t.Fatalf("the promotion is still in the history: %+v", h)
 			}
 			if a := w.rel.Status.Active; len(a.Approvers) != 1 || len(before) != 1 {
-				t.Errorf("%q approved what serves, and %q what served before", a.Approvers, before)
+				t.Errorf("%q approved the active revision, and %q the previous one", a.Approvers, before)
 			}
 		},
 		"D12 the decision is on record before traffic moves": func(t *testing.T) {
@@ -72,7 +72,7 @@ func TestPromotion(t *testing.T) {
 				t.Errorf("it decides again, and the history is %+v", h)
 			}
 		},
-		"D08 D09 the former color is not touched while endpoints still use it": func(t *testing.T) {
+		"D08 D09 the previous color is unchanged while endpoints still use it": func(t *testing.T) {
 			w := stable(t, func(w *model) { w.rel.Spec.ScaleDownDelaySeconds, w.rel.Spec.ObservationSeconds = ptr(int32(0)), 1 })
 			w.edit("v2")
 			w.run()
@@ -120,12 +120,12 @@ func TestPromotion(t *testing.T) {
 			w.edit("v3")
 			w.run()
 			w.wantsWaiting("600 seconds of observation (to start the next revision now, roll back)")
-			w.askBack("erin")
+			w.askRollback("erin")
 			w.run()
 			w.pass(30 * time.Second) // the nodes stop sending traffic to green
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
-		"the live color lost Pods": func(t *testing.T) {
+		"the active color lost Pods": func(t *testing.T) {
 			w := stable(t)
 			w.edit("v2")
 			w.run()
@@ -146,7 +146,7 @@ func TestPromotion(t *testing.T) {
 			w.edit("v1")
 			w.run()
 			if c := w.rel.Status.Candidate; c != nil {
-				t.Errorf("what serves is its own candidate: %+v", c)
+				t.Errorf("the active revision is its own candidate: %+v", c)
 			}
 			w.wants(v1alpha1.PhaseStable)
 			w.edit("v2")
@@ -158,7 +158,7 @@ func TestPromotion(t *testing.T) {
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
-		"sec/52 back to former content while it is still warm needs votes": func(t *testing.T) {
+		"sec/52 applying the previous revision again needs votes, even while it still runs": func(t *testing.T) {
 			w := secondObserved(t)
 			w.edit("v1")
 			w.run()
@@ -172,7 +172,7 @@ func TestPromotion(t *testing.T) {
 			w.wantsTraffic(blue)
 			w.wants(v1alpha1.PhaseObserving)
 		},
-		"content edited while it is observed waits for the end of that": func(t *testing.T) {
+		"a revision that is applied during an observation waits for its end": func(t *testing.T) {
 			w := secondObserved(t)
 			w.edit("v3")
 			w.run()
@@ -183,10 +183,10 @@ func TestPromotion(t *testing.T) {
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 			w.wantsActions("ApplyDeployment blue 3", "RoutePreview shop-preview blue")
 			if f := w.rel.Status.Previous; f != nil {
-				t.Errorf("%+v is kept, and its color is another's", f)
+				t.Errorf("%+v is the previous revision, but another revision uses its color", f)
 			}
 		},
-		"sec/04 content edited between decision and traffic calls it off": func(t *testing.T) {
+		"sec/04 an edit between the decision and the switch cancels the promotion": func(t *testing.T) {
 			w := decided(t)
 			w.edit("v3")
 			w.run()
@@ -232,7 +232,7 @@ func (w *model) interrupt(image string) {
 	w.writes = 0
 	w.step()
 	w.wants(v1alpha1.PhaseSwitching)
-	w.writes, w.did, w.told = 1<<30, nil, nil
+	w.writes, w.did, w.reported = 1<<30, nil, nil
 }
 
 // Another admission policy can refuse every switch. The operator must not retry at full speed.
@@ -258,14 +258,14 @@ func TestCanceledAgainAndAgain(t *testing.T) {
 // People on call see the trouble of the active revision in kubectl get, whatever else the Release waits for.
 func TestTroubleOfTheActiveRevision(t *testing.T) {
 	w := stable(t)
-	s := w.snapshot()
+	s := w.observe()
 	s.Blue.Trouble = "exceeded quota"
 	if got := rollout.Decide(s).Status.WaitingFor; got != "more Pods of blue: Kubernetes cannot create them: exceeded quota" {
 		t.Errorf("it waits for %q", got)
 	}
 	w.edit("v2")
 	w.run()
-	s = w.snapshot()
+	s = w.observe()
 	s.Blue.Ready = 0
 	if got := rollout.Decide(s).Status.WaitingFor; got != "a ready Pod of blue; "+w.rel.Status.WaitingFor {
 		t.Errorf("it waits for %q", got)

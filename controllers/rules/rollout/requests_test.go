@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// ask is an annotation as admission lets it in; an empty value takes it back.
+// ask sets an annotation as admission accepts it. An empty value withdraws the request.
 func (w *model) ask(key, value, by string) {
 	w.rel.Annotations = map[string]string{key: value, key + "-by": by}
 	if value == "" {
@@ -20,18 +20,18 @@ func (w *model) ask(key, value, by string) {
 	}
 }
 
-// askBack asks to go back from what is active.
-func (w *model) askBack(by string) {
+// askRollback requests a rollback from the active revision.
+func (w *model) askRollback(by string) {
 	w.ask(v1alpha1.RollbackAnnotation, w.rel.Status.Active.Digest, by)
 }
 
-// finished is a world whose second content serves and is finished; the first is
-// kept.
+// finished is a world whose second revision is active and has passed its observation. The first one
+// still runs.
 func finished(t tester, changes ...func(*model)) *model {
 	w := secondObserved(t, changes...)
 	w.pass(600 * time.Second)
 	w.wants(v1alpha1.PhaseStable)
-	w.did, w.told = nil, nil
+	w.did, w.reported = nil, nil
 	return w
 }
 
@@ -39,7 +39,7 @@ func TestRollbackByHand(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"while it is observed": func(t *testing.T) {
 			w := secondObserved(t)
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.run()
 			w.wantsTraffic(blue)
 			w.wantsActions("Shift blue epoch 3")
@@ -48,7 +48,7 @@ func TestRollbackByHand(t *testing.T) {
 		},
 		"after the observation": func(t *testing.T) {
 			w := finished(t)
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.lag = true
 			w.step()
 			w.wants(v1alpha1.PhaseRollingBack)
@@ -61,24 +61,24 @@ func TestRollbackByHand(t *testing.T) {
 				t.Errorf("on record is %+v, want a rollback that olga asked for", h)
 			}
 		},
-		"it asks nobody and waits for nothing": func(t *testing.T) {
+		"a rollback needs no approval and does not wait": func(t *testing.T) {
 			w := finished(t)
 			w.policies, w.votes, w.frozen = nil, nil, "a policy is gone"
 			w.authors.Known = false
 			w.problems = []string{"spec.x is wrong. Fix it"}
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true })
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"nobody is on record": func(t *testing.T) {
+		"the request has no recorded person": func(t *testing.T) {
 			w := finished(t)
-			w.askBack("")
+			w.askRollback("")
 			w.run()
 			w.wantsTraffic(blue)
 			w.wantsStalled(v1alpha1.ReasonRolledBack, "somebody without a record")
 		},
-		"of other content": func(t *testing.T) {
+		"a request for another revision is ignored": func(t *testing.T) {
 			w := finished(t)
 			w.ask(v1alpha1.RollbackAnnotation, w.rel.Status.Previous.Digest, "olga")
 			w.run()
@@ -100,7 +100,7 @@ func TestRollbackByHand(t *testing.T) {
 		},
 		"I11 a request is carried out once": func(t *testing.T) {
 			w := finished(t)
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.run()
 			w.pass(2 * time.Hour)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Template.Annotations = map[string]string{"try": "2"} })
@@ -114,18 +114,18 @@ func TestRollbackByHand(t *testing.T) {
 				t.Errorf("the epoch is %d, want 4", e)
 			}
 		},
-		"of content that keeps nothing": func(t *testing.T) {
+		"without a previous revision": func(t *testing.T) {
 			w := finished(t, unrecorded)
 			w.pass(3601 * time.Second)
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.run()
 			w.wantsTraffic(green)
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
 		},
-		"the content before has no ready Pod": func(t *testing.T) {
+		"the previous revision has no ready Pod": func(t *testing.T) {
 			w := finished(t)
 			w.colors[blue].missing = 3
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.run()
 			w.wantsTraffic(green)
 			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "as olga requested, because the previous revision in blue has no ready Pod")
@@ -133,10 +133,10 @@ func TestRollbackByHand(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"the content before was changed": func(t *testing.T) {
+		"the previous revision was changed": func(t *testing.T) {
 			w := finished(t, unrecorded)
 			w.colors[blue].template = template("evil")
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.run()
 			w.wantsTraffic(green)
 			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "no longer has the previous revision")
@@ -151,22 +151,22 @@ func TestRollbackByHand(t *testing.T) {
 			w.approve("bob")
 			w.lag = true
 			w.run()
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"in the moment in which its place is to be taken": func(t *testing.T) {
+		"just as a candidate is about to replace the previous revision": func(t *testing.T) {
 			w := finished(t)
 			w.edit("v3")
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.step()
 			w.wantsTraffic(blue)
 		},
-		"the authors of what was gone back from are authors of what follows": func(t *testing.T) {
+		"the authors of a rolled-back revision are authors of the next one": func(t *testing.T) {
 			w := finished(t)
 			w.authors.Names = []string{"carol"}
 			w.edit("v3")
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.run()
 			if a := strings.Join(w.rel.Status.Candidate.Authors, " "); a != "carol dev" {
 				t.Errorf("the authors are %q, want carol and dev", a)
@@ -174,7 +174,7 @@ func TestRollbackByHand(t *testing.T) {
 		},
 		"of a Release that is being deleted": func(t *testing.T) {
 			w := finished(t)
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.rel.DeletionTimestamp = &metav1.Time{Time: w.now}
 			w.run()
 			w.wantsTraffic(green)

@@ -13,8 +13,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// askAnew asks to make the Pods of what is active anew.
-func (w *model) askAnew(number any, by string) {
+// askRestart requests a restart of the active revision's Pods.
+func (w *model) askRestart(number any, by string) {
 	w.ask(v1alpha1.RestartAnnotation, fmt.Sprintf("%s/%v", w.rel.Status.Active.Digest, number), by)
 }
 
@@ -23,7 +23,7 @@ func (w *model) restarts(c v1alpha1.Color) string {
 	return w.colors[c].template.Annotations[v1alpha1.RestartsAnnotation]
 }
 
-// wantsRestart on record for what is active.
+// wantsRestart checks the recorded restart of the active revision.
 func (w *model) wantsRestart(number int64, finished bool) {
 	w.t.Helper()
 	r := w.rel.Status.Active.Restart
@@ -32,10 +32,10 @@ func (w *model) wantsRestart(number int64, finished bool) {
 	}
 }
 
-// wantsNothingToDo about the Pods, whatever is asked.
+// wantsNothingToDo checks that no request changes the Pods.
 func (w *model) wantsNothingToDo(number any) {
 	w.t.Helper()
-	w.askAnew(number, "olga")
+	w.askRestart(number, "olga")
 	w.run()
 	w.wantsActions()
 	w.wantsRestart(0, false)
@@ -43,10 +43,10 @@ func (w *model) wantsNothingToDo(number any) {
 
 func TestRestart(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"of what serves": func(t *testing.T) {
+		"the active revision restarts": func(t *testing.T) {
 			w := stable(t)
 			digest, hash := w.rel.Status.Active.Digest, w.rel.Status.Active.TemplateHash
-			w.askAnew(1, "olga")
+			w.askRestart(1, "olga")
 			w.step()
 			if r := w.rel.Status.Active.Restart; r == nil || r.AskedBy != "olga" || !r.RequestTime.Time.Equal(w.now) || r.CompletionTime != nil {
 				t.Errorf("on record is %+v, want that olga asked now", r)
@@ -58,24 +58,24 @@ func TestRestart(t *testing.T) {
 			w.wantsRestart(1, true)
 			w.wants(v1alpha1.PhaseStable)
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
-			if a := w.rel.Status.Active; a.Digest != digest || a.TemplateHash != hash || w.snapshot().Blue.TemplateHash != hash {
-				t.Errorf("it serves %s (%s), want the content that was let through", a.Digest, w.snapshot().Blue.TemplateHash)
+			if a := w.rel.Status.Active; a.Digest != digest || a.TemplateHash != hash || w.observe().Blue.TemplateHash != hash {
+				t.Errorf("the active revision is %s (%s), want the promoted one", a.Digest, w.observe().Blue.TemplateHash)
 			}
 		},
 		"sec/160 new Pods are observed as long as the first ones": func(t *testing.T) {
 			w := secondObserved(t)
 			w.pass(590 * time.Second)
-			w.askAnew(1, "olga")
+			w.askRestart(1, "olga")
 			w.run()
 			w.pass(590 * time.Second)
 			w.wants(v1alpha1.PhaseObserving)
 			w.pass(10 * time.Second)
 			w.wants(v1alpha1.PhaseStable)
 		},
-		"by the time, and by a larger one": func(t *testing.T) {
+		"with a timestamp, and then a larger one": func(t *testing.T) {
 			w := stable(t)
 			for _, number := range []int64{1796000000, 1796000001} {
-				w.askAnew(number, "olga")
+				w.askRestart(number, "olga")
 				w.run()
 				w.wantsActions(fmt.Sprintf("Restart blue %d", number))
 				w.wantsRestart(number, true)
@@ -83,11 +83,11 @@ func TestRestart(t *testing.T) {
 		},
 		"a request is carried out once": func(t *testing.T) {
 			w := stable(t)
-			w.askAnew(5, "olga")
+			w.askRestart(5, "olga")
 			w.run()
 			w.did = nil
 			for _, number := range []int64{5, 4} {
-				w.askAnew(number, "mallory")
+				w.askRestart(number, "mallory")
 				w.run()
 				w.pass(time.Hour)
 				w.wantsActions()
@@ -96,14 +96,14 @@ func TestRestart(t *testing.T) {
 				t.Errorf("on record is %+v, want number 5 of olga", r)
 			}
 		},
-		"of what has no number":                   func(t *testing.T) { stable(t).wantsNothingToDo("") },
-		"by no number":                            func(t *testing.T) { stable(t).wantsNothingToDo("now") },
-		"by nothing":                              func(t *testing.T) { stable(t).wantsNothingToDo(0) },
-		"by less than nothing":                    func(t *testing.T) { stable(t).wantsNothingToDo(-1) },
-		"by a number that is padded":              func(t *testing.T) { stable(t).wantsNothingToDo("07") },
-		"by a number that is too long":            func(t *testing.T) { stable(t).wantsNothingToDo("1000000000000000000") },
-		"sec/96 by the last number that there is": func(t *testing.T) { stable(t).wantsNothingToDo(999999999999999999) },
-		"of other content": func(t *testing.T) {
+		"a request without a revision number": func(t *testing.T) { stable(t).wantsNothingToDo("") },
+		"with a value that is not a number":   func(t *testing.T) { stable(t).wantsNothingToDo("now") },
+		"with zero":                           func(t *testing.T) { stable(t).wantsNothingToDo(0) },
+		"with a negative number":              func(t *testing.T) { stable(t).wantsNothingToDo(-1) },
+		"with a padded number":                func(t *testing.T) { stable(t).wantsNothingToDo("07") },
+		"with a number that is too long":      func(t *testing.T) { stable(t).wantsNothingToDo("1000000000000000000") },
+		"sec/96 with the largest number":      func(t *testing.T) { stable(t).wantsNothingToDo(999999999999999999) },
+		"a request for another revision is ignored": func(t *testing.T) {
 			w := finished(t)
 			w.ask(v1alpha1.RestartAnnotation, w.rel.Status.Previous.Digest+"/1", "olga")
 			w.run()
@@ -114,7 +114,7 @@ func TestRestart(t *testing.T) {
 			w.rel.Status.Active.Digest = ""
 			w.wantsNothingToDo(1)
 		},
-		"before anything was let through": func(t *testing.T) {
+		"before the first promotion": func(t *testing.T) {
 			w := newModel(t)
 			w.run()
 			w.did = nil
@@ -122,9 +122,9 @@ func TestRestart(t *testing.T) {
 			w.run()
 			w.wantsActions()
 		},
-		"nobody is on record": func(t *testing.T) {
+		"the request has no recorded person": func(t *testing.T) {
 			w := stable(t)
-			w.askAnew(1, "")
+			w.askRestart(1, "")
 			w.run()
 			if by := w.rel.Status.Active.Restart.AskedBy; by != "somebody without a record" {
 				t.Errorf("asked has %q", by)
@@ -132,7 +132,7 @@ func TestRestart(t *testing.T) {
 		},
 		"while it is observed": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
-			w.askAnew(1, "olga")
+			w.askRestart(1, "olga")
 			w.run()
 			w.wantsActions("Restart green 1")
 			w.wants(v1alpha1.PhaseObserving)
@@ -146,7 +146,7 @@ func TestRestart(t *testing.T) {
 			w.run()
 			w.did = nil
 			c := w.rel.Status.Candidate.DeepCopy()
-			w.askAnew(1, "olga")
+			w.askRestart(1, "olga")
 			w.run()
 			w.wantsActions("Restart blue 1")
 			w.wants(v1alpha1.PhaseAwaitingApproval)
@@ -154,26 +154,26 @@ func TestRestart(t *testing.T) {
 				t.Errorf("the candidate is %+v, want it untouched", now)
 			}
 		},
-		"it waits for nobody and for no candidate": func(t *testing.T) {
+		"a restart waits for no approval and no candidate": func(t *testing.T) {
 			w := stable(t)
 			w.policies, w.votes, w.frozen = nil, nil, "a policy is gone"
 			w.problems = []string{"spec.x is wrong. Fix it"}
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true })
-			w.askAnew(1, "olga")
+			w.askRestart(1, "olga")
 			w.run()
 			w.wantsActions("Restart blue 1")
 		},
 		"at a size of its own": func(t *testing.T) {
 			w := stable(t)
 			w.scale(5)
-			w.askAnew(1, "olga")
+			w.askRestart(1, "olga")
 			w.run()
 			w.wantsActions("Scale blue 5", "Restart blue 1")
 		},
 		"the operator dies before the Deployment is written": func(t *testing.T) {
 			w := stable(t)
-			w.askAnew(1, "olga")
-			w.rel.Status = rollout.Decide(w.snapshot()).Status
+			w.askRestart(1, "olga")
+			w.rel.Status = rollout.Decide(w.observe()).Status
 			w.ask(v1alpha1.RestartAnnotation, "", "")
 			w.run()
 			w.wantsActions("Restart blue 1")
@@ -182,29 +182,29 @@ func TestRestart(t *testing.T) {
 		"the Deployment has another number already": func(t *testing.T) {
 			w := stable(t)
 			w.colors[blue].numbered(7)
-			w.askAnew(7, "olga")
+			w.askRestart(7, "olga")
 			w.run()
 			w.wantsRestart(7, true)
 		},
-		"what was changed is not made anew": func(t *testing.T) {
+		"a changed Deployment is not restarted": func(t *testing.T) {
 			w := stable(t)
 			w.colors[blue].template = template("evil")
-			w.askAnew(1, "olga")
+			w.askRestart(1, "olga")
 			w.run()
 			w.wantsActions()
 			w.wantsRestart(0, false)
 			w.wantsStalled(v1alpha1.ReasonDrifted, "Somebody changed")
 		},
-		"what is changed meanwhile is not made anew": func(t *testing.T) {
+		"a Deployment that changes in the meantime is not restarted": func(t *testing.T) {
 			w := stable(t)
-			w.askAnew(1, "olga")
-			w.rel.Status = rollout.Decide(w.snapshot()).Status
+			w.askRestart(1, "olga")
+			w.rel.Status = rollout.Decide(w.observe()).Status
 			w.colors[blue].template = template("evil")
 			w.run()
 			w.wantsActions()
 			w.wantsRestart(1, false)
 		},
-		"no number but a word is drift": func(t *testing.T) {
+		"a word instead of a number is drift": func(t *testing.T) {
 			w := stable(t)
 			w.colors[blue].template.Annotations = map[string]string{v1alpha1.RestartsAnnotation: "evil"}
 			w.run()
@@ -212,31 +212,31 @@ func TestRestart(t *testing.T) {
 		},
 		"the Deployment is deleted": func(t *testing.T) {
 			w := stable(t)
-			w.askAnew(5, "olga")
+			w.askRestart(5, "olga")
 			w.run()
 			w.colors[blue] = &color{}
 			w.did = nil
 			w.run()
 			w.wantsActions("ApplyDeployment blue 3")
 			if n := w.restarts(blue); n != "5" {
-				t.Errorf("it is made again with number %q, want 5", n)
+				t.Errorf("the Deployment was created again with number %q, want 5", n)
 			}
 		},
 		"of a Deployment that is gone": func(t *testing.T) {
 			w := stable(t)
 			w.colors[blue] = &color{}
-			w.askAnew(5, "olga")
+			w.askRestart(5, "olga")
 			w.run()
 			w.wantsActions("ApplyDeployment blue 3")
 			w.wantsRestart(5, true)
 		},
 		"of a Release that is being deleted": func(t *testing.T) {
 			w := stable(t)
-			w.askAnew(1, "olga")
+			w.askRestart(1, "olga")
 			w.rel.DeletionTimestamp = &metav1.Time{Time: w.now}
 			w.run()
 			if n := w.restarts(blue); n != "" {
-				t.Errorf("it was made anew with number %s", n)
+				t.Errorf("the Pods were restarted with number %s", n)
 			}
 		},
 	})
@@ -246,13 +246,13 @@ func TestRestartThatIsStuck(t *testing.T) {
 	stuck := func(t *testing.T, stage func(tester, ...func(*model)) *model, c v1alpha1.Color) *model {
 		w := stage(t)
 		w.colors[c].stubborn = true
-		w.askAnew(1, "olga")
+		w.askRestart(1, "olga")
 		w.run()
 		w.wantsActions(fmt.Sprintf("Restart %s 1", c))
 		return w
 	}
 	scenarios(t, map[string]func(*testing.T){
-		"the Pods from before serve on, and people are told": func(t *testing.T) {
+		"the old Pods keep serving, and the operator reports it": func(t *testing.T) {
 			w := stuck(t, stable, blue)
 			w.wantsWaiting("the Pods of blue to restart")
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
@@ -265,7 +265,7 @@ func TestRestartThatIsStuck(t *testing.T) {
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
 			w.wantsRestart(1, true)
 		},
-		"people are told while the endpoints cannot follow a repair": func(t *testing.T) {
+		"a stuck restart is reported while the endpoints cannot follow a repair": func(t *testing.T) {
 			w := stuck(t, stable, blue)
 			w.colors[blue].older, w.colors[blue].missing = 0, 3
 			w.touch(&w.services["shop"].version, func() { w.services["shop"].selector = ours("green") })
@@ -276,42 +276,42 @@ func TestRestartThatIsStuck(t *testing.T) {
 			w.pass(600 * time.Second)
 			w.wantsStalled(v1alpha1.ReasonRestartStuck, "Check the Pods")
 		},
-		"without a deadline nobody is told": func(t *testing.T) {
+		"without a deadline nothing is reported": func(t *testing.T) {
 			w := stable(t, func(w *model) { w.rel.Spec.ProgressDeadlineSeconds = 0 })
 			w.colors[blue].stubborn = true
-			w.askAnew(1, "olga")
+			w.askRestart(1, "olga")
 			w.run()
 			w.pass(24 * time.Hour)
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
 		},
-		"it is asked again": func(t *testing.T) {
+		"the restart is requested again": func(t *testing.T) {
 			w := stuck(t, stable, blue)
 			w.colors[blue].stubborn = false
-			w.askAnew(2, "olga")
+			w.askRestart(2, "olga")
 			w.run()
 			w.wantsActions("Restart blue 2")
 			w.wantsRestart(2, true)
 		},
-		"it is no failure of what is observed": func(t *testing.T) {
+		"a stuck restart does not fail the observation": func(t *testing.T) {
 			w := stuck(t, secondObserved, green)
 			w.pass(599 * time.Second)
 			w.wantsTraffic(green)
 			w.wantsNoNotice("RollbackStarted")
 		},
-		"what is observed goes back when it loses its Pods": func(t *testing.T) {
+		"an observed revision is rolled back when it loses its Pods": func(t *testing.T) {
 			w := stuck(t, secondObserved, green)
 			w.colors[green].missing = 3
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"what is observed goes back when some Pods stay away": func(t *testing.T) {
+		"an observed revision is rolled back when some Pods stay missing": func(t *testing.T) {
 			w := stuck(t, secondObserved, green)
 			w.colors[green].missing = 1
 			w.run()
 			w.pass(16 * time.Second)
 			w.wantsTraffic(blue)
 		},
-		"other content is let through all the same": func(t *testing.T) {
+		"a new revision is still promoted": func(t *testing.T) {
 			w := stuck(t, stable, blue)
 			w.pass(600 * time.Second)
 			w.release("v2")
@@ -324,7 +324,7 @@ func TestRestartThatIsStuck(t *testing.T) {
 	})
 }
 
-// What is gone back to serves with the Pods that it has.
+// A rollback target serves with its existing Pods.
 func TestRestartAndSwitches(t *testing.T) {
 	fails := func(w *model) {
 		w.colors[w.rel.Status.Active.Color].missing = 3
@@ -332,9 +332,9 @@ func TestRestartAndSwitches(t *testing.T) {
 		w.run()
 	}
 	scenarios(t, map[string]func(*testing.T){
-		"other content begins without a number": func(t *testing.T) {
+		"a new revision begins without a number": func(t *testing.T) {
 			w := stable(t)
-			w.askAnew(5, "olga")
+			w.askRestart(5, "olga")
 			w.run()
 			w.release("v2")
 			w.wantsTraffic(green)
@@ -343,20 +343,20 @@ func TestRestartAndSwitches(t *testing.T) {
 				t.Errorf("it has number %s, want none", n)
 			}
 		},
-		"what is gone back to keeps its number and its Pods": func(t *testing.T) {
+		"a rollback target keeps its number and its Pods": func(t *testing.T) {
 			w := stable(t)
-			w.askAnew(5, "olga")
+			w.askRestart(5, "olga")
 			w.run()
 			w.release("v2")
 			fails(w)
 			w.wantsTraffic(blue)
 			w.wantsActions("Shift blue epoch 3")
 			w.wantsRestart(5, true)
-			w.askAnew(6, "olga")
+			w.askRestart(6, "olga")
 			w.run()
 			w.wantsActions("Restart blue 6")
 		},
-		"the former content is asked for behind its back": func(t *testing.T) {
+		"a restart is requested for the previous revision": func(t *testing.T) {
 			w := secondObserved(t)
 			w.ask(v1alpha1.RestartAnnotation, w.rel.Status.Previous.Digest+"/1", "olga")
 			fails(w)
@@ -367,12 +367,12 @@ func TestRestartAndSwitches(t *testing.T) {
 			w.pass(time.Hour)
 			w.wantsActions("Scale green 0")
 		},
-		"asked while traffic moves away": func(t *testing.T) {
+		"requested while traffic moves away": func(t *testing.T) {
 			w := stable(t)
 			w.edit("v2")
 			w.run()
 			w.approve("bob")
-			w.askAnew(1, "olga")
+			w.askRestart(1, "olga")
 			w.did = nil
 			w.run()
 			w.wantsTraffic(green)
@@ -382,10 +382,10 @@ func TestRestartAndSwitches(t *testing.T) {
 			w.wantsTraffic(blue)
 			w.wantsActions("Shift blue epoch 3")
 		},
-		"on record and not begun when traffic moves away": func(t *testing.T) {
+		"recorded but not begun when traffic moves away": func(t *testing.T) {
 			w := stable(t)
-			w.askAnew(1, "olga")
-			w.rel.Status = rollout.Decide(w.snapshot()).Status
+			w.askRestart(1, "olga")
+			w.rel.Status = rollout.Decide(w.observe()).Status
 			w.colors[blue].template.Annotations = map[string]string{"x": "evil"}
 			w.edit("v2")
 			w.run()
@@ -401,18 +401,18 @@ func TestRestartAndSwitches(t *testing.T) {
 			w.wantsTraffic(blue)
 			for _, did := range w.did {
 				if did == "Restart blue 1" {
-					t.Errorf("it did %q, and going back makes no Pods anew", w.did)
+					t.Errorf("the operator did %q, but a rollback must not restart Pods", w.did)
 				}
 			}
 		},
-		"asked as soon as the Services lead to it": func(t *testing.T) {
+		"requested as soon as the Services select the revision": func(t *testing.T) {
 			w := stable(t)
 			w.edit("v2")
 			w.run()
 			w.approve("bob")
 			w.lag = true
 			w.run()
-			w.askAnew(1, "olga")
+			w.askRestart(1, "olga")
 			w.did = nil
 			w.run()
 			w.wantsActions()
@@ -421,14 +421,14 @@ func TestRestartAndSwitches(t *testing.T) {
 			w.run()
 			w.wantsActions("Restart green 1")
 		},
-		"asked in the moment in which it is gone back from": func(t *testing.T) {
+		"requested at the moment of a rollback": func(t *testing.T) {
 			w := secondObserved(t)
-			w.askAnew(1, "olga")
+			w.askRestart(1, "olga")
 			fails(w)
 			w.wantsActions("Shift blue epoch 3")
 			w.wantsTraffic(blue)
 		},
-		"a half-done promotion is led back": func(t *testing.T) {
+		"a partial promotion is rolled back": func(t *testing.T) {
 			w := stable(t, withTwoServices)
 			w.edit("v2")
 			w.run()
@@ -436,7 +436,7 @@ func TestRestartAndSwitches(t *testing.T) {
 			w.writes = 1
 			w.step()
 			w.writes = 1 << 30
-			w.askAnew(1, "olga")
+			w.askRestart(1, "olga")
 			w.colors[green].missing = 3
 			w.did = nil
 			w.run()
@@ -445,27 +445,27 @@ func TestRestartAndSwitches(t *testing.T) {
 			w.wantsRestart(1, false)
 			for _, did := range w.did {
 				if did == "Restart blue 1" {
-					t.Errorf("it did %q, and going back makes no Pods anew", w.did)
+					t.Errorf("the operator did %q, but a rollback must not restart Pods", w.did)
 				}
 			}
 		},
-		"content that is gone back to far begins without a number": func(t *testing.T) {
+		"a revision from the history begins without a number": func(t *testing.T) {
 			w := stable(t)
 			first := w.rel.Status.Active.Digest
-			w.askAnew(5, "olga")
+			w.askRestart(5, "olga")
 			w.run()
 			clear(w.records)
 			w.run()
 			for _, r := range w.records {
 				if r.Revision.Restart != nil || len(r.Template.Annotations) > 0 {
-					t.Errorf("the record has %+v and %v, which are no content", r.Revision.Restart, r.Template.Annotations)
+					t.Errorf("the record has %+v and %v, which are not part of a revision", r.Revision.Restart, r.Template.Annotations)
 				}
 			}
 			w.release("v2")
 			w.pass(600 * time.Second)
 			w.colors[blue] = &color{}
 			w.did = nil
-			w.askFar(first, "olga")
+			w.askRollbackTo(first, "olga")
 			w.rel.Annotations[v1alpha1.RestartAnnotation] = first + "/5"
 			w.run()
 			w.pass(time.Hour)
@@ -475,25 +475,25 @@ func TestRestartAndSwitches(t *testing.T) {
 				t.Errorf("it has number %s, want none", n)
 			}
 		},
-		"kept content in the color that holds it begins without a number": func(t *testing.T) {
+		"an older revision that is still in its color begins without a number": func(t *testing.T) {
 			w := stable(t)
 			first := w.rel.Status.Active.Digest
-			w.askAnew(5, "olga")
+			w.askRestart(5, "olga")
 			w.run()
 			w.release("v2")
 			w.pass(2 * time.Hour)
 			w.did = nil
-			w.askFar(first, "olga")
+			w.askRollbackTo(first, "olga")
 			w.run()
 			w.wantsTraffic(blue)
 			w.did = nil
-			w.askAnew(5, "olga")
+			w.askRestart(5, "olga")
 			w.run()
 			w.wantsActions("Restart blue 5")
 		},
-		"what serves is made again from its record with its number": func(t *testing.T) {
+		"the active revision is restored from its record with its number": func(t *testing.T) {
 			w := stable(t)
-			w.askAnew(5, "olga")
+			w.askRestart(5, "olga")
 			w.run()
 			w.edit("v2")
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true })
@@ -503,12 +503,12 @@ func TestRestartAndSwitches(t *testing.T) {
 			w.run()
 			w.wantsActions("ApplyDeployment blue 3")
 			if n := w.restarts(blue); n != "5" {
-				t.Errorf("it is made again with number %q, want 5", n)
+				t.Errorf("the Deployment was created again with number %q, want 5", n)
 			}
 		},
-		"content that is sent again begins without a number": func(t *testing.T) {
+		"a revision that is applied again begins without a number": func(t *testing.T) {
 			w := stable(t)
-			w.askAnew(5, "olga")
+			w.askRestart(5, "olga")
 			w.run()
 			w.release("v2")
 			w.pass(600 * time.Second)
@@ -519,7 +519,7 @@ func TestRestartAndSwitches(t *testing.T) {
 				t.Errorf("it has number %s, want none", n)
 			}
 			w.did = nil
-			w.askAnew(5, "olga")
+			w.askRestart(5, "olga")
 			w.run()
 			w.wantsActions("Restart blue 5")
 		},

@@ -18,15 +18,15 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// writeKept does what package act does with records, and notes it apart: few
+// writeRecord writes records as package act does. It logs them separately, because few
 // scenarios are about them.
-func (w *model) writeKept(a effect.Action) bool {
+func (w *model) writeRecord(a effect.Action) bool {
 	switch a := a.(type) {
 	case effect.CreateRecord:
 		w.recorded = append(w.recorded, "Keep "+a.Revision.Digest)
 		hash, err := digest.RecordHash(a.Revision, a.Template)
 		if err != nil {
-			w.t.Fatalf("hash of kept content: %v", err)
+			w.t.Fatalf("hash of the stored revision: %v", err)
 		}
 		if w.records[a.Name] == nil {
 			w.version++
@@ -39,8 +39,8 @@ func (w *model) writeKept(a effect.Action) bool {
 	return true
 }
 
-// third is a world whose third content serves and is finished: the first is held by
-// no color any more.
+// third is a world whose third revision is active and has passed its observation. The first one
+// is no longer in any color.
 func third(t *testing.T, changes ...func(*model)) (w *model, first, second string) {
 	t.Helper()
 	w = stable(t, changes...)
@@ -52,7 +52,7 @@ func third(t *testing.T, changes ...func(*model)) (w *model, first, second strin
 	w.pass(600 * time.Second)
 	w.wants(v1alpha1.PhaseStable)
 	w.wantsTraffic(blue)
-	w.did, w.told, w.recorded = nil, nil, nil
+	w.did, w.reported, w.recorded = nil, nil, nil
 	return w, first, second
 }
 
@@ -66,16 +66,16 @@ func replaced(t *testing.T, changes ...func(*model)) (w *model, target string) {
 	w.edit("v3")
 	w.run()
 	w.wants(v1alpha1.PhaseStable)
-	w.did, w.told, w.recorded = nil, nil, nil
+	w.did, w.reported, w.recorded = nil, nil, nil
 	return w, target
 }
 
-// askFar asks to go back from what is active to kept content.
-func (w *model) askFar(to, by string) {
+// askRollbackTo requests a rollback to a revision from the history.
+func (w *model) askRollbackTo(to, by string) {
 	w.t.Helper()
 	i := slices.IndexFunc(w.rel.Status.Revisions, func(k v1alpha1.PastRevision) bool { return k.Digest == to })
 	if i < 0 {
-		w.t.Fatalf("%s is not kept: %+v", to, w.rel.Status.Revisions)
+		w.t.Fatalf("%s is not in the history: %+v", to, w.rel.Status.Revisions)
 	}
 	w.ask(v1alpha1.RollbackAnnotation, w.rel.Status.RollbackRequestTo(w.rel.Status.Revisions[i]), by)
 }
@@ -83,17 +83,17 @@ func (w *model) askFar(to, by string) {
 // unrecorded keeps no records.
 func unrecorded(w *model) { w.rel.Spec.RevisionHistoryLimit = ptr(int32(0)) }
 
-func (w *model) keptDigests() (digests []string) {
+func (w *model) historyDigests() (digests []string) {
 	for _, k := range w.rel.Status.Revisions {
 		digests = append(digests, k.Digest)
 	}
 	return digests
 }
 
-func (w *model) wantsKept(digests ...string) {
+func (w *model) wantsHistory(digests ...string) {
 	w.t.Helper()
-	if got := w.keptDigests(); !slices.Equal(got, digests) {
-		w.t.Errorf("kept is %v, want %v", got, digests)
+	if got := w.historyDigests(); !slices.Equal(got, digests) {
+		w.t.Errorf("the history is %v, want %v", got, digests)
 	}
 	if len(w.records) != len(digests) {
 		w.t.Errorf("there are %d records, want %d", len(w.records), len(digests))
@@ -106,16 +106,16 @@ func (w *model) image(c v1alpha1.Color) string {
 	return name
 }
 
-func TestGoBackToKeptContent(t *testing.T) {
+func TestRollbackToOlderRevision(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"that no color holds": func(t *testing.T) {
+		"a revision that is in no color is restored": func(t *testing.T) {
 			w, target := replaced(t)
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.run()
 			w.wantsTraffic(green)
 			w.wantsActions("ApplyDeployment green 3", "Shift green epoch 4")
 			if got := w.image(green); got != "v2" {
-				t.Errorf("traffic is led to %s, want v2", got)
+				t.Errorf("traffic is routed to %s, want v2", got)
 			}
 			if a := w.rel.Status.Active; a.Digest != target || a.CompletionTime != nil {
 				t.Errorf("active is %+v, want %s, under observation", a, target)
@@ -126,10 +126,10 @@ func TestGoBackToKeptContent(t *testing.T) {
 			w.wants(v1alpha1.PhaseHalted)
 			w.wantsStalled(v1alpha1.ReasonRolledBack, "olga requested a rollback")
 		},
-		"sec/92 whatever Services the spec names since": func(t *testing.T) {
+		"sec/92 regardless of the Services that the spec now names": func(t *testing.T) {
 			w, target := replaced(t)
 			w.rel.Spec.Services = append(w.rel.Spec.Services, v1alpha1.ServiceRef{Name: "nope"})
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.run()
 			w.wantsTraffic(green)
 		},
@@ -138,9 +138,9 @@ func TestGoBackToKeptContent(t *testing.T) {
 			w.addService("trap").selector = w.colors[green].template.Labels
 			w.full = true // so the operator cannot take ownership of it
 			w.rel.Spec.Services = append(w.rel.Spec.Services, v1alpha1.ServiceRef{Name: "trap"})
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.run()
-			if got, _ := leadsTo(w.services["shop"].selector); got != green {
+			if got, _ := routesTo(w.services["shop"].selector); got != green {
 				t.Errorf("Service shop selects %s, want green", got)
 			}
 		},
@@ -153,9 +153,9 @@ func TestGoBackToKeptContent(t *testing.T) {
 				s.Template.Labels = map[string]string{"app": "renamed"}
 			})
 			w.run()
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.run()
-			if got, _ := leadsTo(w.services["shop"].selector); got != green || w.image(green) != "v2" {
+			if got, _ := routesTo(w.services["shop"].selector); got != green || w.image(green) != "v2" {
 				t.Errorf("Service shop selects %s with %s, want green with v2", got, w.image(green))
 			}
 		},
@@ -165,9 +165,9 @@ func TestGoBackToKeptContent(t *testing.T) {
 			w.ask(v1alpha1.RollbackAnnotation, newest+"/"+oldest, "dev")
 			w.pass(time.Minute)
 			w.wantsActions()
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.pass(time.Hour)
-			w.wantsKept(target, oldest)
+			w.wantsHistory(target, oldest)
 			w.did = nil
 			for _, request := range []string{target, target + "/" + oldest, target + "/" + newest} {
 				w.ask(v1alpha1.RollbackAnnotation, request, "dev")
@@ -180,7 +180,7 @@ func TestGoBackToKeptContent(t *testing.T) {
 			w.edit("evil")
 			w.run()
 			w.colors[green].leftovers = []world.Pod{slow(w, green)}
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.run()
 			w.wantsTraffic(blue)
 			w.pass(30 * time.Second)
@@ -195,17 +195,17 @@ func TestGoBackToKeptContent(t *testing.T) {
 			delete(w.services, "admin")
 			w.run()
 			again := w.addService("admin")
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.run()
-			if got, _ := leadsTo(w.services["shop"].selector); got != blue || again.owner != "" || len(again.selector) > 0 {
+			if got, _ := routesTo(w.services["shop"].selector); got != blue || again.owner != "" || len(again.selector) > 0 {
 				t.Errorf("Service shop selects %s, and Service admin %v", got, again.selector)
 			}
 		},
 		"sec/138 with the times that were approved with it": func(t *testing.T) {
 			w, target := replaced(t, func(w *model) { w.rel.Spec.MinReadySeconds, w.rel.Spec.ProgressDeadlineSeconds = 3, 60 })
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.MinReadySeconds, s.ProgressDeadlineSeconds = 1<<30, 0 })
-			w.askFar(target, "olga")
-			for _, a := range rollout.Decide(w.snapshot()).Actions {
+			w.askRollbackTo(target, "olga")
+			for _, a := range rollout.Decide(w.observe()).Actions {
 				if m, ok := a.(effect.ApplyDeployment); ok && (m.MinReadySeconds != 3 || m.ProgressDeadlineSeconds != 60) {
 					t.Errorf("minReadySeconds is %d and progressDeadlineSeconds is %d, want 3 and 60", m.MinReadySeconds, m.ProgressDeadlineSeconds)
 				}
@@ -216,16 +216,16 @@ func TestGoBackToKeptContent(t *testing.T) {
 		"sec/139 although a Service of the active revision was deleted": func(t *testing.T) {
 			w, target := replaced(t, withTwoServices)
 			delete(w.services, "admin")
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.run()
-			if got, _ := leadsTo(w.services["shop"].selector); got != green {
+			if got, _ := routesTo(w.services["shop"].selector); got != green {
 				t.Errorf("Service shop selects %s, want green", got)
 			}
 		},
 		"nothing moves before its Pods are available": func(t *testing.T) {
 			w, target := replaced(t)
 			w.colors[green].slow = true
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.run()
 			w.wantsTraffic(blue)
 			w.wants(v1alpha1.PhasePreparing)
@@ -243,7 +243,7 @@ func TestGoBackToKeptContent(t *testing.T) {
 			w.scale(10)
 			w.run()
 			w.colors[blue].missing = 7
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.step()
 			w.colors[green].missing = 7
 			w.run()
@@ -252,7 +252,7 @@ func TestGoBackToKeptContent(t *testing.T) {
 		"with fewer Pods than serve, it waits": func(t *testing.T) {
 			w, target := replaced(t)
 			w.colors[green].missing = 1
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.step()
 			w.colors[green].missing = 1
 			w.run()
@@ -260,25 +260,25 @@ func TestGoBackToKeptContent(t *testing.T) {
 		},
 		"sec/164 it does not wait for the endpoints of its previews, because people can delete these": func(t *testing.T) {
 			w, target := replaced(t)
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.lag = true
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"nobody votes, and nothing of the gate is asked": func(t *testing.T) {
+		"it needs no votes and does not depend on the gate": func(t *testing.T) {
 			w, target := replaced(t)
 			w.policies, w.votes, w.frozen = nil, nil, "a policy is gone"
 			w.authors.Known = false
 			w.problems = []string{"spec.x is wrong. Fix it"}
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true })
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"the request is taken back in time": func(t *testing.T) {
+		"the request is withdrawn in time": func(t *testing.T) {
 			w, target := replaced(t)
 			w.colors[green].slow = true
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.run()
 			w.ask(v1alpha1.RollbackAnnotation, "", "")
 			w.colors[green].slow = false
@@ -286,34 +286,34 @@ func TestGoBackToKeptContent(t *testing.T) {
 			w.wantsTraffic(blue)
 			w.wants(v1alpha1.PhaseStable)
 		},
-		"the one before goes back at once": func(t *testing.T) {
+		"a rollback to the previous revision is immediate": func(t *testing.T) {
 			w, _, second := third(t)
-			w.askFar(second, "olga")
+			w.askRollbackTo(second, "olga")
 			w.run()
 			w.wantsTraffic(green)
 			w.wantsActions("Shift green epoch 4")
 		},
-		"the one before, while the active content is observed": func(t *testing.T) {
+		"to the previous revision, while the active one is observed": func(t *testing.T) {
 			w := secondObserved(t)
-			w.askFar(w.rel.Status.Previous.Digest, "olga")
+			w.askRollbackTo(w.rel.Status.Previous.Digest, "olga")
 			w.run()
 			w.wantsTraffic(blue)
 			w.wantsActions("Shift blue epoch 3")
 		},
-		"the one before, after its color was scaled to zero": func(t *testing.T) {
+		"to the previous revision, after its color was scaled to zero": func(t *testing.T) {
 			w, _, second := third(t)
 			w.pass(3601 * time.Second)
 			w.wantsReplicas(green, 0)
 			w.did = nil
-			w.askFar(second, "olga")
+			w.askRollbackTo(second, "olga")
 			w.run()
 			w.wantsTraffic(green)
 			w.wantsActions("Scale green 3", "Shift green epoch 4")
 		},
-		"I2 what traffic was led away from just now is not replaced": func(t *testing.T) {
+		"I2 a color that just lost the traffic is not replaced": func(t *testing.T) {
 			w := secondObserved(t)
 			w.colors[blue].template = template("evil")
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.run()
 			w.wantsActions()
 			w.pass(3 * time.Second)
@@ -324,7 +324,7 @@ func TestGoBackToKeptContent(t *testing.T) {
 			w.edit("v4")
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.run()
 			w.wantsTraffic(green)
 			w.pass(3 * time.Second)
@@ -336,12 +336,12 @@ func TestGoBackToKeptContent(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"what is approved meanwhile waits": func(t *testing.T) {
+		"a candidate that is approved in the meantime waits": func(t *testing.T) {
 			w, target := replaced(t)
 			w.edit("v4")
 			w.run()
 			w.colors[green].slow = true
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.step()
 			w.colors[green].slow = true
 			w.approve("bob")
@@ -359,13 +359,13 @@ func TestGoBackToKeptContent(t *testing.T) {
 					r.Hash, _ = digest.RecordHash(r.Revision, r.Template)
 				}
 			}
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.run()
 			w.wantsTraffic(blue)
 			w.wantsActions()
 			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "To withdraw the request: kubectl annotate release shop -n prod --overwrite countersign.dev/rollback-")
 		},
-		"a record that was changed, beside a candidate that was given up": func(t *testing.T) {
+		"a record that was changed, beside an aborted candidate": func(t *testing.T) {
 			w, target := replaced(t)
 			w.edit("v4")
 			w.run()
@@ -377,7 +377,7 @@ func TestGoBackToKeptContent(t *testing.T) {
 					r.Hash = ""
 				}
 			}
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.run()
 			w.wants(v1alpha1.PhaseHalted)
 			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "somebody deleted or changed")
@@ -390,54 +390,54 @@ func TestGoBackToKeptContent(t *testing.T) {
 				}
 			}
 			w.rel.Status.Revisions[1].Hash = ""
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.run()
 			w.wantsTraffic(blue)
 			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "somebody deleted or changed")
 		},
-		"a Deployment of others stands there": func(t *testing.T) {
+		"a foreign Deployment occupies the color": func(t *testing.T) {
 			w, target := replaced(t)
 			w.colors[green].foreign = true
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.run()
 			w.wantsTraffic(blue)
 			w.wantsActions()
 			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "Deployment shop-green does not belong")
 		},
-		"endpoints that are of earlier Pods count for nothing": func(t *testing.T) {
+		"endpoints of earlier Pods do not count": func(t *testing.T) {
 			w, target := replaced(t)
 			w.services["shop-preview"].selector = ours("green")
 			w.follow()
 			w.lag = true
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.step()
 			w.colors[green].slow = true
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"what stands in the color was changed": func(t *testing.T) {
+		"the Deployment of the color was changed": func(t *testing.T) {
 			w, _, second := third(t)
 			w.colors[green].template.Spec.Containers[0].Image = "evil"
-			w.askFar(second, "olga")
+			w.askRollbackTo(second, "olga")
 			w.run()
 			w.wantsTraffic(green)
 			if got := w.image(green); got != "v2" {
-				t.Errorf("traffic is led to %s, want v2", got)
+				t.Errorf("traffic is routed to %s, want v2", got)
 			}
 		},
-		"somebody insists on leading a Service to the color": func(t *testing.T) {
+		"somebody keeps routing a Service to the color": func(t *testing.T) {
 			w, target := replaced(t)
 			for range 4 {
 				w.services["shop"].selector = ours("green")
 				w.run()
 			}
 			w.did = nil
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.run()
 			w.wantsActions()
 			w.wantsStalled(v1alpha1.ReasonSelectorConflict, "keeps changing")
 		},
-		"a copy is gone, and the original is another": func(t *testing.T) {
+		"a copy is gone, and the original has changed": func(t *testing.T) {
 			w, target := replaced(t, withConfig, func(w *model) { w.named = configured })
 			w.edit("v4")
 			w.rel.Spec.Template = configured("v4")
@@ -445,7 +445,7 @@ func TestGoBackToKeptContent(t *testing.T) {
 			w.run()
 			clear(w.copies)
 			w.did = nil
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.run()
 			w.wantsTraffic(blue)
 			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "a copy of a ConfigMap or Secret is gone, and the original has changed")
@@ -473,18 +473,18 @@ func TestGoBackToKeptContent(t *testing.T) {
 			w.release("v3")
 			w.pass(600 * time.Second)
 			w.addService("admin").selector = map[string]string{"app": "foreign"}
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.run()
 			if got := w.services["admin"].selector["app"]; got != "foreign" {
-				t.Errorf("Service admin is led to %v", w.services["admin"].selector)
+				t.Errorf("Service admin selects %v", w.services["admin"].selector)
 			}
-			if got, _ := leadsTo(w.services["shop"].selector); got != green {
-				t.Errorf("Service shop leads to %s, want green", got)
+			if got, _ := routesTo(w.services["shop"].selector); got != green {
+				t.Errorf("Service shop selects %s, want green", got)
 			}
 		},
 		"the operator dies between every two writes": func(t *testing.T) {
 			w, target := replaced(t, withTwoServices)
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			for range 12 {
 				w.writes = 1
 				w.step()
@@ -496,61 +496,61 @@ func TestGoBackToKeptContent(t *testing.T) {
 	})
 }
 
-func TestKeptContents(t *testing.T) {
+func TestRevisionHistory(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"the active one and those before it": func(t *testing.T) {
+		"the history has the active revision and the earlier ones": func(t *testing.T) {
 			w, first, second := third(t)
-			w.wantsKept(w.rel.Status.Active.Digest, second, first)
+			w.wantsHistory(w.rel.Status.Active.Digest, second, first)
 		},
-		"no more than there should be": func(t *testing.T) {
+		"the history stays within its limit": func(t *testing.T) {
 			w, _, second := third(t, func(w *model) { w.rel.Spec.RevisionHistoryLimit = ptr(int32(1)) })
-			w.wantsKept(w.rel.Status.Active.Digest, second)
+			w.wantsHistory(w.rel.Status.Active.Digest, second)
 		},
 		"none": func(t *testing.T) {
 			w, _, _ := third(t, unrecorded)
-			w.wantsKept()
+			w.wantsHistory()
 		},
 		"sec/142 a lower limit takes effect with the next promotion": func(t *testing.T) {
 			w, first, second := third(t)
 			active := w.rel.Status.Active.Digest
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.RevisionHistoryLimit = ptr(int32(1)) })
 			w.run()
-			w.wantsKept(active, second, first)
+			w.wantsHistory(active, second, first)
 			w.release("v4")
 			w.run()
-			w.wantsKept(w.rel.Status.Active.Digest, active)
+			w.wantsHistory(w.rel.Status.Active.Digest, active)
 		},
-		"sec/118 not the last one while other content is to come": func(t *testing.T) {
+		"sec/118 the last revision stays while a new one is pending": func(t *testing.T) {
 			w, _, second := third(t)
 			w.edit("v4")
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.RevisionHistoryLimit = ptr(int32(0)) })
 			w.run()
-			if !slices.Contains(w.keptDigests(), second) {
-				t.Errorf("kept is %v, and %s served last", w.keptDigests(), second)
+			if !slices.Contains(w.historyDigests(), second) {
+				t.Errorf("the history is %v, and %s served last", w.historyDigests(), second)
 			}
 		},
-		"not what was gone back from": func(t *testing.T) {
+		"a revision that was rolled back is not retried": func(t *testing.T) {
 			w := secondObserved(t)
 			first := w.rel.Status.Previous.Digest
 			w.colors[green].missing = 3
 			w.run()
 			w.wantsTraffic(blue)
-			w.wantsKept(first)
+			w.wantsHistory(first)
 		},
-		"not what was given up without going back": func(t *testing.T) {
+		"a revision that was aborted without a rollback is not in the history": func(t *testing.T) {
 			w := secondObserved(t)
 			first := w.rel.Status.Previous.Digest
 			w.colors[blue].missing, w.colors[green].missing = 3, 3
 			w.edit("v3")
 			w.run()
 			w.pass(600 * time.Second)
-			w.wantsKept(first)
+			w.wantsHistory(first)
 		},
-		"a record that somebody deleted is made again while its color holds it": func(t *testing.T) {
+		"a deleted record is created again while its revision is still in a color": func(t *testing.T) {
 			w := stable(t)
 			clear(w.records)
 			w.run()
-			w.wantsKept(w.rel.Status.Active.Digest)
+			w.wantsHistory(w.rel.Status.Active.Digest)
 		},
 		"not from a template that somebody changed": func(t *testing.T) {
 			w := stable(t)
@@ -561,7 +561,7 @@ func TestKeptContents(t *testing.T) {
 				t.Errorf("records are %v, want none", w.records)
 			}
 		},
-		"they go with the Release": func(t *testing.T) {
+		"the records are deleted with the Release": func(t *testing.T) {
 			w, _, _ := third(t)
 			now := metav1.NewTime(w.now)
 			w.rel.DeletionTimestamp = &now
@@ -570,7 +570,7 @@ func TestKeptContents(t *testing.T) {
 				t.Errorf("%d records are left", len(w.records))
 			}
 		},
-		"what serves is made again from its record when it is deleted": func(t *testing.T) {
+		"a deleted active Deployment is restored from its record": func(t *testing.T) {
 			w := stable(t)
 			w.edit("v2")
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true })
@@ -582,7 +582,7 @@ func TestKeptContents(t *testing.T) {
 			}
 			w.wantsTraffic(blue)
 		},
-		"also when it is irreversible, and before anything is gone back to": func(t *testing.T) {
+		"also when it is irreversible, and before any rollback": func(t *testing.T) {
 			w := finished(t, irreversible)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true })
 			w.edit("v3")
@@ -601,14 +601,14 @@ func TestKeptContents(t *testing.T) {
 					t.Errorf("%s is marked as unused", c.Name)
 				}
 			}
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.run()
 			w.wantsTraffic(green)
 		},
 	})
 }
 
-func TestKeptName(t *testing.T) {
+func TestRevisionRecordName(t *testing.T) {
 	name := world.RecordName(strings.Repeat("a", 40), "sha256:"+strings.Repeat("b", 64))
 	if len(name) != 57 {
 		t.Errorf("the name is %q", name)

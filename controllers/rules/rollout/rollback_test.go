@@ -78,7 +78,7 @@ func TestRollback(t *testing.T) {
 			w.pass(5 * time.Second)
 			w.wantsTraffic(blue)
 		},
-		"D01 it asks nobody and waits for nothing": func(t *testing.T) {
+		"D01 a rollback needs no approval and does not wait": func(t *testing.T) {
 			w := secondObserved(t)
 			w.policies, w.votes = nil, nil
 			w.authors.Known = false
@@ -104,7 +104,7 @@ func TestRollback(t *testing.T) {
 			w.run()
 			w.wants(v1alpha1.PhaseHalted)
 		},
-		"a Service was led away in the same moment": func(t *testing.T) {
+		"a Service was misrouted at the same moment": func(t *testing.T) {
 			w := secondObserved(t)
 			was := w.rel.Status.Epoch
 			w.colors[green].missing = 3
@@ -118,7 +118,7 @@ func TestRollback(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"a Service is astray when the observation would end": func(t *testing.T) {
+		"a Service is misrouted when the observation would end": func(t *testing.T) {
 			w := secondObserved(t)
 			w.pass(600*time.Second - time.Millisecond)
 			w.touch(&w.services["shop"].version, func() { w.services["shop"].selector = ours("blue") })
@@ -139,7 +139,7 @@ func TestRollback(t *testing.T) {
 			w.wants(v1alpha1.PhaseHalted)
 			w.wantsActions("Shift blue epoch 3")
 			if a := w.rel.Status.Active; a.RevisionNumber != 1 || a.Epoch != 3 {
-				t.Errorf("active is %+v, want the first content", a)
+				t.Errorf("active is %+v, want the first revision", a)
 			}
 		},
 		"half switched, and a Service refuses for too long": func(t *testing.T) {
@@ -153,7 +153,7 @@ func TestRollback(t *testing.T) {
 			w.step()
 			w.wants(v1alpha1.PhaseRollingBack)
 		},
-		"the same content is not promoted again": func(t *testing.T) {
+		"the same revision is not promoted again": func(t *testing.T) {
 			w := rolledBack(t)
 			w.pass(time.Hour)
 			w.policies[0].ValidFor *= 2 // another digest
@@ -163,19 +163,19 @@ func TestRollback(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"C23 the same content with another annotation is": func(t *testing.T) {
+		"C23 the same template with another annotation is promoted again": func(t *testing.T) {
 			w := rolledBack(t)
 			w.did = nil
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Template.Annotations = map[string]string{"try": "2"} })
 			w.run()
-			w.wantsActions() // nodes may still send to what was gone back from
+			w.wantsActions() // nodes may still send traffic to the rolled-back color
 			w.pass(3 * time.Second)
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 			w.approve("bob")
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"the authors of what failed are authors of what follows": func(t *testing.T) {
+		"the authors of a failed revision are authors of the next one": func(t *testing.T) {
 			w := secondObserved(t)
 			w.authors.Names = []string{"carol"}
 			w.edit("v3")
@@ -204,7 +204,7 @@ func TestRollback(t *testing.T) {
 			w.pass(time.Second)
 			w.wantsReplicas(green, 0)
 		},
-		"a target without ready Pods is waited for": func(t *testing.T) {
+		"the operator waits for a target without ready Pods": func(t *testing.T) {
 			w := secondObserved(t)
 			w.colors[blue].missing, w.colors[green].missing = 3, 3
 			w.run()
@@ -216,7 +216,7 @@ func TestRollback(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"sec/119 what was scaled down and up is not verified before its Pods are there": func(t *testing.T) {
+		"sec/119 a target that was scaled down and up is not verified before its Pods exist": func(t *testing.T) {
 			w := secondObserved(t)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Replicas = ptr(int32(1)) })
 			w.run()
@@ -230,7 +230,7 @@ func TestRollback(t *testing.T) {
 			w.run()
 			w.wants(v1alpha1.PhaseStable)
 		},
-		"sec/111 nor does other content in the spec take it away while it may recover": func(t *testing.T) {
+		"sec/111 a new revision does not replace a target that may recover": func(t *testing.T) {
 			w := secondObserved(t)
 			w.edit("v3")
 			w.colors[blue].missing, w.colors[green].missing = 3, 3
@@ -241,7 +241,7 @@ func TestRollback(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"sec/131 nor does a short deadline that nobody approved": func(t *testing.T) {
+		"sec/131 a short, unapproved deadline does not remove the target": func(t *testing.T) {
 			w := secondObserved(t)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Template, s.ProgressDeadlineSeconds = template("v3"), 60 })
 			w.colors[blue].missing, w.colors[green].missing = 3, 3
@@ -252,7 +252,7 @@ func TestRollback(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"mended content waits for a dead target as long as for a candidate": func(t *testing.T) {
+		"a fixed revision waits for a dead target as long as for a candidate": func(t *testing.T) {
 			w := secondObserved(t)
 			w.edit("v3")
 			w.colors[blue].missing, w.colors[green].missing = 3, 3
@@ -267,7 +267,7 @@ func TestRollback(t *testing.T) {
 				t.Errorf("%s serves, want v3", got)
 			}
 		},
-		"a target that is gone does not keep mended content out": func(t *testing.T) {
+		"a missing target does not block a fixed revision": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
 			w.colors[blue] = &color{}
 			w.outcomes["live"] = v1alpha1.CheckFailed
@@ -282,7 +282,7 @@ func TestRollback(t *testing.T) {
 			w.wants(v1alpha1.PhaseObserving)
 			w.wantsTraffic(blue)
 		},
-		"a target that was changed is none": func(t *testing.T) {
+		"a changed Deployment is not a rollback target": func(t *testing.T) {
 			w := secondObserved(t)
 			w.touch(&w.colors[blue].version, func() { w.colors[blue].template = template("other") })
 			w.colors[green].missing = 3
@@ -290,7 +290,7 @@ func TestRollback(t *testing.T) {
 			w.wantsTraffic(green)
 			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "has a changed or deleted Deployment")
 		},
-		"both dead for good do not keep mended content out": func(t *testing.T) {
+		"two dead colors do not block a fixed revision": func(t *testing.T) {
 			w := secondObserved(t)
 			w.colors[green].missing = 3
 			w.run()
@@ -304,7 +304,7 @@ func TestRollback(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"a target that dies before its endpoints are there does not either": func(t *testing.T) {
+		"a target that dies before it has endpoints does not block a fixed revision": func(t *testing.T) {
 			w := secondObserved(t)
 			w.lag = true
 			w.colors[green].missing = 3
@@ -332,7 +332,7 @@ func TestRollback(t *testing.T) {
 			w.wantsTraffic(blue)
 			w.wantsStalled(v1alpha1.ReasonRolledBack, "No Pod of green is ready")
 		},
-		"after a restart nothing is finished by what checks said before": func(t *testing.T) {
+		"check results from before an operator restart do not finish the observation": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
 			w.results, w.outcomes["live"] = nil, v1alpha1.CheckRunning
 			w.now = w.now.Add(time.Hour)
@@ -342,7 +342,7 @@ func TestRollback(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"a Service that only the failed content had comes along": func(t *testing.T) {
+		"a Service that only the failed revision had is also rolled back": func(t *testing.T) {
 			w := stable(t)
 			withTwoServices(w)
 			w.release("v2")
@@ -368,11 +368,11 @@ func rolledBack(t tester, changes ...func(*model)) *model {
 	w.wantsTraffic(blue)
 	w.colors[green].missing = 0
 	w.run()
-	w.did, w.told = nil, nil
+	w.did, w.reported = nil, nil
 	return w
 }
 
-// halfSwitched is a world where the operator died after it had led one of two
+// halfSwitched is a world where the operator died after it had switched one of two
 // Services to green.
 func halfSwitched(t tester) *model {
 	w := decided(t, withTwoServices)

@@ -117,7 +117,7 @@ func TestRollbackGoesToSomethingBetter(t *testing.T) {
 			w := secondObserved(t, withChecks)
 			w.sick[blue] = world.WrongAnswer
 			w.run()
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.step()
 			if n := w.last.Notices[0]; !n.Warning || !strings.Contains(n.Message, "although it fails check live") {
 				t.Errorf("the event is %+v", n)
@@ -243,7 +243,7 @@ func TestUnwatchedTimeDoesNotCount(t *testing.T) {
 		},
 		"failed rounds still count after a restart": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
-			s := w.snapshot()
+			s := w.observe()
 			s.Results[0].State, s.Results[0].Failures = v1alpha1.CheckRunning, 2
 			s.Release.Status, s.Results = rollout.Decide(s).Status, nil
 			if runs := ofSpec(rollout.Decide(s).Checks); runs[0].Failures != 2 {
@@ -389,13 +389,13 @@ func TestStoppedPodsEnd(t *testing.T) {
 			w := secondObserved(t)
 			w.edit("v3")
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true })
-			w.askBack("olga")
+			w.askRollback("olga")
 			ends(w, green)
 		},
 		"the status says what a longer delay means": func(t *testing.T) {
 			w := secondObserved(t)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.AbortScaleDownDelaySeconds = ptr(int32(3600)) })
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.pass(time.Minute)
 			w.wantsWaiting("open connections still reach")
 			w.pass(time.Hour)
@@ -435,7 +435,7 @@ func TestPortsBelongToTheRevision(t *testing.T) {
 			w.approve("bob")
 			w.run()
 			w.wantsTargetPort("shop", 9090)
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.run()
 			w.wantsActions("Shift green epoch 2", "Shift blue epoch 3")
 			w.wantsTargetPort("shop", 8080)
@@ -445,7 +445,7 @@ func TestPortsBelongToTheRevision(t *testing.T) {
 			w.moveTo(intstr.FromInt32(9090))
 			w.release("v2")
 			w.pass(2 * time.Hour)
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.run()
 			w.wantsTraffic(blue)
 			w.wantsTargetPort("shop", 8080)
@@ -495,7 +495,7 @@ func TestOtherAdmissionControllers(t *testing.T) {
 		"a restart under a new rule is no drift, and a rollback to it works": func(t *testing.T) {
 			w := stable(t)
 			w.admit = addPriority
-			w.askAnew(1, "olga")
+			w.askRestart(1, "olga")
 			w.run()
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
 			w.release("v2")
@@ -506,14 +506,14 @@ func TestOtherAdmissionControllers(t *testing.T) {
 		"a restart that loses a digest is": func(t *testing.T) {
 			w := stable(t)
 			w.admit = dropDigest
-			w.askAnew(1, "olga")
+			w.askRestart(1, "olga")
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonDrifted, "nobody approved")
 		},
 		"a rollback writes a revision from the history once": func(t *testing.T) {
 			w, target := replaced(t)
 			w.admit = addPriority
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.run()
 			w.wantsActions("ApplyDeployment green 3", "Shift green epoch 4")
 		},
@@ -592,13 +592,13 @@ func TestOnCallSeesWhatToDo(t *testing.T) {
 		"a quota stops a rollback": func(t *testing.T) {
 			w, target := replaced(t)
 			w.colors[green].waiting, w.colors[green].quota = true, "exceeded quota"
-			w.askFar(target, "olga")
+			w.askRollbackTo(target, "olga")
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "exceeded quota")
 		},
 		"another policy refuses the rollback": func(t *testing.T) {
 			w := secondObserved(t)
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.writes = 0
 			w.step()
 			w.refused = "Services need a label"
@@ -609,7 +609,7 @@ func TestOnCallSeesWhatToDo(t *testing.T) {
 		},
 		"a changed ConfigMap offers the failed spec again": func(t *testing.T) {
 			w := secondObserved(t, withConfig, func(w *model) { w.named = configured })
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.run()
 			w.config[settings] = "sha256:s2"
 			w.pass(time.Minute)

@@ -17,8 +17,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
-// setPorts writes the ports of a Service into the spec; none of them means that
-// people make it.
+// setPorts writes the ports of a Service into the spec. Without ports,
+// people create the Service.
 func (w *model) setPorts(name string, ports ...int32) {
 	w.respec(func(s *v1alpha1.ReleaseSpec) {
 		i := slices.IndexFunc(s.Services, func(r v1alpha1.ServiceRef) bool { return r.Name == name })
@@ -29,20 +29,20 @@ func (w *model) setPorts(name string, ports ...int32) {
 	})
 }
 
-// withPorts lets the operator make Service shop, which is not there.
+// withPorts lets the operator create the missing Service shop.
 func withPorts(w *model) {
 	delete(w.services, "shop")
 	w.setPorts("shop", 80)
 }
 
-// deleteShop is what somebody does behind the operator's back.
+// deleteShop deletes Service shop outside the operator.
 func (w *model) deleteShop() {
 	w.version++
 	delete(w.services, "shop")
 }
 
-// insist lets somebody delete Service shop as soon as it is there, for as long as it
-// is made again.
+// insist deletes Service shop each time that the operator
+// creates it again.
 func (w *model) insist() {
 	w.t.Helper()
 	w.did = nil
@@ -54,9 +54,9 @@ func (w *model) insist() {
 	}
 }
 
-func TestServiceIsMade(t *testing.T) {
+func TestServiceIsCreated(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"before the first content, leading nowhere": func(t *testing.T) {
+		"before the first revision, the Service is unrouted": func(t *testing.T) {
 			w := newModel(t, withPorts)
 			w.run()
 			w.wantsActions("AddFinalizer", "CreateService shop", "ApplyDeployment blue 3", "RoutePreview shop-preview blue")
@@ -71,10 +71,10 @@ func TestServiceIsMade(t *testing.T) {
 			w.wantsActions("Shift blue epoch 1")
 			w.wantsTraffic(blue)
 			if w.rel.Status.Active.Digest != digest || w.rel.Status.RevisionNumber != 1 {
-				t.Errorf("making it made other content: %d", w.rel.Status.RevisionNumber)
+				t.Errorf("creating the Service caused a new revision: %d", w.rel.Status.RevisionNumber)
 			}
 		},
-		"its ports are those of the spec, with what the API server fills in": func(t *testing.T) {
+		"the Service has the ports of the spec, with the API server's defaults": func(t *testing.T) {
 			w := newModel(t, withPorts, func(w *model) {
 				w.rel.Spec.Services[0].Ports = []v1alpha1.ServicePort{{Port: 81}, {Name: "https", Port: 443, TargetPort: ptr(intstr.FromString("http")), Protocol: "UDP", AppProtocol: "https"}}
 			})
@@ -88,7 +88,7 @@ func TestServiceIsMade(t *testing.T) {
 			}
 			w.wantsCondition(v1alpha1.ConditionStalled, "", "")
 		},
-		"one with these ports is adopted, in whatever order and with whatever node port": func(t *testing.T) {
+		"a Service with these ports is adopted, in any order and with any node port": func(t *testing.T) {
 			w := newModel(t, func(w *model) {
 				w.rel.Spec.Services[0].Ports = []v1alpha1.ServicePort{{Name: "a", Port: 80}, {Name: "b", Port: 80, Protocol: "UDP"}, {Name: "c", Port: 79}}
 				ports := w.rel.Spec.Services[0].ServedPorts()
@@ -100,7 +100,7 @@ func TestServiceIsMade(t *testing.T) {
 			w.wantsActions("AddFinalizer", "Unroute shop", "ApplyDeployment blue 3", "RoutePreview shop-preview blue")
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
-		"one with anything else than these ports gets them with the promotion": func(t *testing.T) {
+		"a Service with other ports gets these ports with the promotion": func(t *testing.T) {
 			for what, change := range map[string]func(*corev1.ServicePort){
 				"name": func(p *corev1.ServicePort) { p.Name = "x" }, "port": func(p *corev1.ServicePort) { p.Port = 81 },
 				"target": func(p *corev1.ServicePort) { p.TargetPort.IntVal = 81 }, "protocol": func(p *corev1.ServicePort) { p.Protocol = "UDP" },
@@ -121,13 +121,13 @@ func TestServiceIsMade(t *testing.T) {
 				}
 			}
 		},
-		"one that is added to the spec leads nowhere until content is let through with it": func(t *testing.T) {
+		"an added Service is unrouted until a revision with it is promoted": func(t *testing.T) {
 			w := stable(t)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Services = append(s.Services, v1alpha1.ServiceRef{Name: "admin"}) })
 			w.setPorts("admin", 80)
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
-			if _, parked := leadsTo(w.services["admin"].selector); !parked {
+			if _, unrouted := routesTo(w.services["admin"].selector); !unrouted {
 				t.Errorf("it is %+v", w.services["admin"])
 			}
 			w.approve("bob")
@@ -159,7 +159,7 @@ func TestServiceIsMade(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 			if w.rel.Status.Active.Digest != digest {
-				t.Errorf("it is other content: %s", w.rel.Status.Active.Digest)
+				t.Errorf("the revision changed: %s", w.rel.Status.Active.Digest)
 			}
 		},
 		"it stays when the Release is deleted, whatever the deletionPolicy": func(t *testing.T) {
@@ -172,26 +172,26 @@ func TestServiceIsMade(t *testing.T) {
 				}
 			}
 		},
-		"a Release that is deleted makes none": func(t *testing.T) {
+		"a Release that is being deleted creates no Service": func(t *testing.T) {
 			w := stable(t, withPorts)
 			w.deleteShop()
 			w.rel.DeletionTimestamp = &metav1.Time{Time: w.now}
 			w.run()
 			if w.services["shop"] != nil {
-				t.Error("it is made")
+				t.Error("the Service was created")
 			}
 		},
 	})
 }
 
-func TestServiceIsMadeAgain(t *testing.T) {
+func TestServiceIsCreatedAgain(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"and leads to what is active": func(t *testing.T) {
+		"the new Service selects the active revision": func(t *testing.T) {
 			w := stable(t, withPorts)
 			w.deleteShop()
 			w.step()
 			w.wantsActions("CreateService shop")
-			w.wantsTraffic("") // whoever was asleep and makes it late leads it nowhere
+			w.wantsTraffic("") // a stale operator that creates it late leaves it unrouted
 			if sw := w.rel.Status.Switch; sw.Reason != v1alpha1.SwitchRepair || sw.Epoch != 2 || sw.PatchTime != nil {
 				t.Errorf("it is on record as %+v", sw)
 			}
@@ -204,7 +204,7 @@ func TestServiceIsMadeAgain(t *testing.T) {
 				t.Errorf("the history is %+v", h)
 			}
 		},
-		"with the ports that were let through": func(t *testing.T) {
+		"with the promoted ports": func(t *testing.T) {
 			w := stable(t, withPorts)
 			w.setPorts("shop", 81)
 			w.deleteShop()
@@ -215,7 +215,7 @@ func TestServiceIsMadeAgain(t *testing.T) {
 			}
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
-		"not with ports that were not let through": func(t *testing.T) {
+		"not with ports that were never promoted": func(t *testing.T) {
 			w := stable(t)
 			w.setPorts("shop", 80)
 			w.deleteShop()
@@ -223,7 +223,7 @@ func TestServiceIsMadeAgain(t *testing.T) {
 			w.wantsActions()
 			w.wantsStalled(v1alpha1.ReasonServiceMissing, "the active revision has no services[].ports for it. Create it in namespace prod")
 		},
-		"not when it was taken out of the spec": func(t *testing.T) {
+		"not after it was removed from the spec": func(t *testing.T) {
 			w := stable(t, withPorts, withTwoServices)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Services = s.Services[1:] })
 			w.run()
@@ -232,7 +232,7 @@ func TestServiceIsMadeAgain(t *testing.T) {
 			w.run()
 			w.wantsActions()
 		},
-		"while another Service serves, which is led back first": func(t *testing.T) {
+		"while another active Service is misrouted, which is repaired first": func(t *testing.T) {
 			w := stable(t, withPorts, withTwoServices)
 			w.deleteShop()
 			w.services["admin"].selector = nil
@@ -241,7 +241,7 @@ func TestServiceIsMadeAgain(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"for as long as another Service that serves cannot be led back": func(t *testing.T) {
+		"while another active Service cannot be repaired": func(t *testing.T) {
 			w := stable(t, withPorts, withTwoServices)
 			w.unwanted, w.writes = map[string]bool{"shop": true}, 0
 			w.deleteShop()
@@ -254,9 +254,9 @@ func TestServiceIsMadeAgain(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"when traffic goes back, and nothing is left to lead there": func(t *testing.T) {
+		"during a rollback that has no other Service to switch": func(t *testing.T) {
 			w := secondObserved(t, withPorts)
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.writes = 0
 			w.step()
 			w.deleteShop()
@@ -266,7 +266,7 @@ func TestServiceIsMadeAgain(t *testing.T) {
 			w.wantsTraffic(blue)
 			w.wants(v1alpha1.PhaseHalted)
 		},
-		"when it goes while endpoints follow": func(t *testing.T) {
+		"when it is deleted while the endpoints follow": func(t *testing.T) {
 			w := stable(t, withPorts)
 			w.edit("v2")
 			w.run()
@@ -279,7 +279,7 @@ func TestServiceIsMadeAgain(t *testing.T) {
 			w.wantsTraffic(green)
 			w.wants(v1alpha1.PhaseObserving)
 		},
-		"when the time of the observation is over without it": func(t *testing.T) {
+		"when the observation ends without it": func(t *testing.T) {
 			w := observing(t, withPorts)
 			w.unwanted = map[string]bool{"shop": true}
 			w.deleteShop()
@@ -287,7 +287,7 @@ func TestServiceIsMadeAgain(t *testing.T) {
 			w.now = w.now.Add(585 * time.Second)
 			w.step()
 			if w.rel.Status.Active.CompletionTime != nil {
-				t.Error("it is finished, and nothing leads to it")
+				t.Error("the observation finished, but no Service selects the revision")
 			}
 		},
 		"once it is gone": func(t *testing.T) {
@@ -301,7 +301,7 @@ func TestServiceIsMadeAgain(t *testing.T) {
 			w.wantsTraffic(blue)
 			w.wantsCondition(v1alpha1.ConditionStalled, "", "")
 		},
-		"who insists on deleting it is told, and is not fought": func(t *testing.T) {
+		"repeated deletions are reported, and the operator stops creating the Service": func(t *testing.T) {
 			w := stable(t, withPorts)
 			for range 3 {
 				w.deleteShop()
@@ -317,7 +317,7 @@ func TestServiceIsMadeAgain(t *testing.T) {
 			w.wantsTraffic(blue)
 			w.wantsCondition(v1alpha1.ConditionStalled, "", "")
 		},
-		"nor is who deletes it at once": func(t *testing.T) {
+		"the operator also stops if the Service is deleted at once": func(t *testing.T) {
 			w := stable(t, withPorts)
 			w.unwanted = map[string]bool{"shop": true}
 			w.deleteShop()
@@ -330,7 +330,7 @@ func TestServiceIsMadeAgain(t *testing.T) {
 			w.wantsTraffic(blue)
 			w.wantsCondition(v1alpha1.ConditionStalled, "", "")
 		},
-		"and never keeps content that fails from going back": func(t *testing.T) {
+		"a missing Service never blocks the rollback of a failed revision": func(t *testing.T) {
 			w := secondObserved(t, withTwoServices, withPorts)
 			w.unwanted = map[string]bool{"shop": true}
 			w.deleteShop()
@@ -347,11 +347,11 @@ func TestServiceIsMadeAgain(t *testing.T) {
 	})
 }
 
-// A Service that was made at last is led by the record of that time alone.
-func TestServiceIsMadeLate(t *testing.T) {
+// Only the current status decides where a Service that was created late routes to.
+func TestServiceIsCreatedLate(t *testing.T) {
 	w := stable(t, withPorts)
 	w.deleteShop()
-	d := rollout.Decide(w.snapshot())
+	d := rollout.Decide(w.observe())
 	w.rel.Status = d.Status
 	w.addService("shop") // somebody was faster
 	for _, a := range d.Actions {
@@ -408,7 +408,7 @@ func TestPreviewsOfActiveServices(t *testing.T) {
 }
 
 // TestServiceIsListedFirst: as long as the API server does not guard its endpoints, a
-// Service is neither taken over nor made, and no traffic moves.
+// Service is neither taken over nor created, and no traffic moves.
 func TestServiceIsListedFirst(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"sec/69 it is not taken over": func(t *testing.T) {
@@ -423,14 +423,14 @@ func TestServiceIsListedFirst(t *testing.T) {
 			w.run()
 			w.wants(v1alpha1.PhaseObserving)
 		},
-		"it is not made": func(t *testing.T) {
+		"the Service is not created": func(t *testing.T) {
 			w := newModel(t, withPorts, func(w *model) { w.unlisted = true })
 			w.run()
 			if w.services["shop"] != nil {
-				t.Error("Service shop is made")
+				t.Error("Service shop was created")
 			}
 		},
-		"sec/69 a next content waits": func(t *testing.T) {
+		"sec/69 the next revision waits": func(t *testing.T) {
 			w := stable(t)
 			w.unlisted = true
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Template = template("v2") })

@@ -21,7 +21,7 @@ import (
 
 // A promotion that was interrupted before any traffic moved is canceled. Only what still passes every check is
 // promoted again.
-func TestCallingOff(t *testing.T) {
+func TestCanceledPromotion(t *testing.T) {
 	// Each change comes after the decision was recorded and before any write.
 	for name, tc := range map[string]struct {
 		change func(*model)
@@ -29,21 +29,21 @@ func TestCallingOff(t *testing.T) {
 	}{
 		"nothing changed":                  {func(*model) {}, true},
 		"a policy changed":                 {func(w *model) { w.policies[0].ValidFor *= 2 }, false},
-		"all policies went":                {func(w *model) { w.policies = nil }, false},
+		"all policies were deleted":        {func(w *model) { w.policies = nil }, false},
 		"the ports changed":                {func(w *model) { w.services["shop"].ports[0].Port = 81 }, false},
 		"the spec changed":                 {func(w *model) { w.edit("v3") }, false},
 		"it was paused":                    {func(w *model) { w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true }) }, false},
-		"the gate is frozen":               {func(w *model) { w.frozen = "a guard is gone" }, false},
+		"the gate is not verified":         {func(w *model) { w.frozen = "a guard is gone" }, false},
 		"the gate is untested":             {func(w *model) { w.untested = true }, false},
 		"somebody vetoed":                  {func(w *model) { w.reject("carol") }, false},
-		"the approval was taken":           {func(w *model) { w.withdraw("bob") }, false},
+		"the approval was withdrawn":       {func(w *model) { w.withdraw("bob") }, false},
 		"the approval expired":             {func(w *model) { w.now = w.now.Add(25 * time.Hour) }, false},
 		"the candidate lost all Pods":      {func(w *model) { w.colors[green].missing = 3 }, false},
 		"sec/216 the candidate lost a Pod": {func(w *model) { w.colors[green].missing = 1 }, false},
 		"the candidate was deleted":        {func(w *model) { w.colors[green] = &color{} }, true},
 		"the candidate was changed":        {func(w *model) { w.colors[green].template = template("evil") }, true},
 		"the candidate is not known":       {func(w *model) { w.rel.Status.Candidate = nil }, false},
-		"other content is approved": {func(w *model) {
+		"another revision is approved": {func(w *model) {
 			w.rel.Status.Candidate.Digest = "sha256:other"
 			w.approve("bob")
 		}, false},
@@ -69,7 +69,7 @@ func TestCallingOff(t *testing.T) {
 		})
 	}
 	scenarios(t, map[string]func(*testing.T){
-		"what was called off can be decided again": func(t *testing.T) {
+		"a canceled promotion can be decided again": func(t *testing.T) {
 			w := decided(t)
 			w.colors[green].missing = 3
 			w.run()
@@ -88,7 +88,7 @@ func TestCallingOff(t *testing.T) {
 				t.Errorf("%s serves", image)
 			}
 		},
-		"nothing is decided before the fence stands": func(t *testing.T) {
+		"nothing is decided before the fence is written": func(t *testing.T) {
 			w := decided(t, withTwoServices)
 			w.colors[green].missing = 3
 			w.writes = 1
@@ -115,7 +115,7 @@ func TestCallingOff(t *testing.T) {
 			w.step()
 			w.edit("v2")
 			w.writes = 1
-			w.step() // one Service is fenced; somebody leads the other to blue
+			w.step() // one Service is fenced, and somebody routes the other to blue
 			for _, svc := range w.services {
 				if svc.epoch == 0 && !svc.preview {
 					w.touch(&svc.version, func() { svc.selector = ours("blue") })
@@ -128,7 +128,7 @@ func TestCallingOff(t *testing.T) {
 			w.pass(30 * time.Second)
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
-		"I5 a repair that is undone as what it leads to fails takes one number": func(t *testing.T) {
+		"I5 a repair that is reverted while its target fails uses one epoch": func(t *testing.T) {
 			w := secondObserved(t, withTwoServices)
 			w.touch(&w.services["admin"].version, func() { w.services["admin"].selector = map[string]string{"app": "shop"} })
 			w.step() // the repair is on record, and written
@@ -143,7 +143,7 @@ func TestCallingOff(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"if somebody leads the only switched Service away, the switch begins again": func(t *testing.T) {
+		"if somebody misroutes the only switched Service, the switch begins again": func(t *testing.T) {
 			w := halfSwitched(t)
 			w.touch(&w.services["admin"].version, func() { w.services["admin"].selector = ours("blue") })
 			w.run()
@@ -161,14 +161,14 @@ func TestCallingOff(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"once a Service is led there, the switch does not wait for the gate": func(t *testing.T) {
+		"once a Service has switched, the switch does not wait for the gate": func(t *testing.T) {
 			w := halfSwitched(t)
 			w.untested = true
 			w.run()
 			w.wantsTraffic(green)
 			w.wantsNoNotice("SwitchCanceled")
 		},
-		"once a Service is led there, it is brought to its end": func(t *testing.T) {
+		"once a Service has switched, the switch is completed": func(t *testing.T) {
 			w := halfSwitched(t)
 			w.policies[0].ValidFor *= 2
 			w.withdraw("bob")
@@ -190,7 +190,7 @@ func TestRepair(t *testing.T) {
 			w.wantsNotice("SelectorRepaired")
 			w.wants(v1alpha1.PhaseStable)
 		},
-		"D05 a selector led to the candidate is no approval": func(t *testing.T) {
+		"D05 a selector that is changed to the candidate is not an approval": func(t *testing.T) {
 			w := stable(t)
 			w.edit("v2")
 			w.run()
@@ -199,7 +199,7 @@ func TestRepair(t *testing.T) {
 			w.wantsTraffic(blue)
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
-		"D13 a Service that is made anew with the selector of its manifest": func(t *testing.T) {
+		"D13 a Service that is created again with the selector of its manifest": func(t *testing.T) {
 			w := stable(t)
 			w.edit("v2")
 			w.run()
@@ -210,7 +210,7 @@ func TestRepair(t *testing.T) {
 				t.Errorf("its endpoints are %+v", e)
 			}
 		},
-		"D13 a Service that is deleted and made anew": func(t *testing.T) {
+		"D13 a Service that is deleted and created again": func(t *testing.T) {
 			w := stable(t)
 			delete(w.services, "shop")
 			w.run()
@@ -241,7 +241,7 @@ func TestRepair(t *testing.T) {
 			w.wantsTraffic(green)
 			w.wants(v1alpha1.PhaseObserving)
 		},
-		"an epoch that was taken off": func(t *testing.T) {
+		"an epoch that was removed": func(t *testing.T) {
 			w := stable(t)
 			w.touch(&w.services["shop"].version, func() { w.services["shop"].epoch = 0 })
 			w.run()
@@ -258,7 +258,7 @@ func TestRepair(t *testing.T) {
 				t.Errorf("the epoch is %d, want 58", e)
 			}
 		},
-		"sec/49 D23 somebody who keeps changing it is named, and the release is frozen": func(t *testing.T) {
+		"sec/49 D23 repeated changes are reported with their author, and block promotions": func(t *testing.T) {
 			w := stable(t)
 			revert := func() {
 				w.touch(&w.services["shop"].version, func() { w.services["shop"].selector = map[string]string{"app": "shop"} })
@@ -281,7 +281,7 @@ func TestRepair(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"a Service that was only added to the spec is not led along": func(t *testing.T) {
+		"a Service that was only added to the spec is not switched": func(t *testing.T) {
 			w := stable(t)
 			withTwoServices(w)
 			w.rel.Generation++
@@ -289,14 +289,14 @@ func TestRepair(t *testing.T) {
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 			w.touch(&w.services["shop"].version, func() { w.services["shop"].selector = nil })
 			w.run()
-			if c, parked := leadsTo(w.services["admin"].selector); c != "" || !parked {
-				t.Errorf("it leads to %q", c)
+			if c, unrouted := routesTo(w.services["admin"].selector); c != "" || !unrouted {
+				t.Errorf("the Service selects %q", c)
 			}
 			w.approve("bob")
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"a label that was taken off": func(t *testing.T) {
+		"a label that was removed": func(t *testing.T) {
 			w := stable(t)
 			w.touch(&w.services["shop"].version, func() { w.services["shop"].owner = "" })
 			w.run()
@@ -326,7 +326,7 @@ func TestRepair(t *testing.T) {
 	})
 }
 
-// An operator that was started anew promotes only after it has tested the gate.
+// A restarted operator promotes only after it has tested the gate.
 func TestUntested(t *testing.T) {
 	w := newModel(t)
 	w.untested = true
@@ -339,13 +339,13 @@ func TestUntested(t *testing.T) {
 	w.wantsTraffic(blue)
 }
 
-// A Service taken out of the spec follows until it is deleted, and then the
-// Release goes on without it.
-func TestServiceTakenOut(t *testing.T) {
+// A Service that is removed from the spec follows switches until it is deleted. Then the
+// Release continues without it.
+func TestServiceRemovedFromSpec(t *testing.T) {
 	w := stable(t, withTwoServices)
 	w.respec(func(s *v1alpha1.ReleaseSpec) { s.Services = s.Services[:1] })
 	w.run()
-	w.wantsDeletable() // nobody has agreed to that yet
+	w.wantsDeletable() // nobody has approved that yet
 	w.approve("bob")
 	w.run()
 	w.wantsTraffic(green)
@@ -360,8 +360,8 @@ func TestServiceTakenOut(t *testing.T) {
 	w.wantsCondition(v1alpha1.ConditionStalled, "", "")
 }
 
-// Only what the approved spec does not name is let go, and only while that serves.
-func TestServiceLetGo(t *testing.T) {
+// The operator allows the deletion of a Service only while the active, approved revision does not name it.
+func TestServiceDeletionIsAllowed(t *testing.T) {
 	withoutAdmin := func(t *testing.T) *model {
 		w := stable(t, withTwoServices)
 		w.respec(func(s *v1alpha1.ReleaseSpec) { s.Services = s.Services[:1] })
@@ -376,7 +376,7 @@ func TestServiceLetGo(t *testing.T) {
 			w := withoutAdmin(t)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Services = append(s.Services, v1alpha1.ServiceRef{Name: "admin"}) })
 			w.run()
-			w.wantsDeletable("admin") // nobody has agreed to that yet
+			w.wantsDeletable("admin") // nobody has approved that yet
 			w.pass(600 * time.Second)
 			w.approve("bob")
 			w.run()
@@ -389,7 +389,7 @@ func TestServiceLetGo(t *testing.T) {
 			w.run()
 			w.approve("bob")
 			w.run()
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.run()
 			w.wantsTraffic(green)
 			w.wantsDeletable()
@@ -397,7 +397,7 @@ func TestServiceLetGo(t *testing.T) {
 		"sec/214 it is deleted and created again during a rollback": func(t *testing.T) {
 			w := withoutAdmin(t)
 			w.writes = 0
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.step()
 			delete(w.services, "admin")
 			again := w.addService("admin")
@@ -444,9 +444,9 @@ func TestServiceLetGo(t *testing.T) {
 				t.Errorf("these follow: %v, and Service admin is %+v", s, again)
 			}
 		},
-		"what named it serves again": func(t *testing.T) {
+		"a revision that names it is active again": func(t *testing.T) {
 			w := withoutAdmin(t)
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.run()
 			w.wantsTraffic(blue)
 			w.wantsDeletable()
@@ -454,7 +454,7 @@ func TestServiceLetGo(t *testing.T) {
 		"sec/189 a fault in the spec changes nothing about that": func(t *testing.T) {
 			w := withoutAdmin(t)
 			w.problems = []string{"CheckTemplate x does not exist"}
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.run()
 			w.wantsTraffic(blue)
 			w.wantsDeletable()
@@ -468,7 +468,7 @@ func TestServiceLetGo(t *testing.T) {
 			w.approve("bob")
 			w.run()
 			w.wantsTraffic(green)
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.run()
 			w.respec(func(s *v1alpha1.ReleaseSpec) { *s = spec })
 			w.run()
@@ -512,15 +512,15 @@ func TestServiceLetGo(t *testing.T) {
 					}
 				}
 			}
-			w.askBack("olga")
+			w.askRollback("olga")
 			w.run()
 			w.wantsReady(metav1.ConditionFalse, v1alpha1.ReasonRolledBack)
 		},
-		"somebody marked it before it was claimed": func(t *testing.T) {
+		"somebody marked it before the Release owned it": func(t *testing.T) {
 			w := stable(t, func(w *model) { w.services["shop"].deletable = true })
 			w.wantsDeletable()
 		},
-		"nobody's": func(t *testing.T) {
+		"a Service without an owner": func(t *testing.T) {
 			w := stable(t)
 			w.services["shop"].owner = "other"
 			w.services["shop"].deletable = true
@@ -543,17 +543,17 @@ func (w *model) wantsDeletable(want ...string) {
 	}
 }
 
-// Before anything is active, such a Service is parked, and the color that it led
-// to is left alone until its endpoints can be known to be gone.
+// Before any revision is active, such a Service is unrouted. The color that it selected
+// is left alone until its endpoints are certain to be gone.
 func TestFirstSwitchThatCameThrough(t *testing.T) {
 	w := newModel(t)
 	w.run()
 	w.approve("bob")
-	d := rollout.Decide(w.snapshot())
+	d := rollout.Decide(w.observe())
 	late := d.Actions[len(d.Actions)-1].(effect.ShiftTraffic)
 	w.rel.Status = d.Status
 	w.edit("v2")
-	w.rel.Status = rollout.Decide(w.snapshot()).Status
+	w.rel.Status = rollout.Decide(w.observe()).Status
 	if sw := w.rel.Status.Switch; sw.CancelTime == nil || !w.carry(late) {
 		t.Fatalf("the switch %+v is not called off, or was not carried out", sw)
 	}
@@ -567,8 +567,8 @@ func TestFirstSwitchThatCameThrough(t *testing.T) {
 	w.wantsActions("ApplyDeployment blue 3")
 }
 
-// A preview that the spec calls by another name, or whose Service it names no
-// more, does not stay behind.
+// The operator deletes a preview when the spec renames it, or no longer names
+// its Service.
 func TestStrayPreview(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"another name": func(t *testing.T) {
@@ -590,9 +590,9 @@ func TestStrayPreview(t *testing.T) {
 				t.Errorf("the Services are %v", slices.Sorted(maps.Keys(w.services)))
 			}
 		},
-		"somebody else's": func(t *testing.T) {
+		"a foreign preview": func(t *testing.T) {
 			w := stable(t)
-			s := w.snapshot()
+			s := w.observe()
 			s.UnusedPreviews = []world.Preview{{Name: "x", Exists: true, Foreign: true}}
 			if d := rollout.Decide(s); len(d.Actions) > 0 {
 				t.Errorf("it does %+v", d.Actions)
@@ -611,7 +611,7 @@ func TestStrayPreview(t *testing.T) {
 	})
 }
 
-// Two leaders: what the deposed one decided cannot be carried out late.
+// With two leaders, a decision of the deposed one cannot be applied late.
 func TestFenceIsWrittenBeforeAnythingElse(t *testing.T) {
 	w := decided(t)
 	late := w.last.Actions[len(w.last.Actions)-1].(effect.ShiftTraffic)
@@ -623,13 +623,13 @@ func TestFenceIsWrittenBeforeAnythingElse(t *testing.T) {
 	w.wantsTraffic(blue)
 }
 
-// A switch that was under way when it was called off, before that was fenced, is
-// taken back and nobody else is blamed.
+// A canceled switch can still arrive before the fence is written. The operator
+// reverts it, and blames nobody.
 func TestSwitchThatCameThrough(t *testing.T) {
 	w := decided(t)
 	late := w.last.Actions[len(w.last.Actions)-1].(effect.ShiftTraffic)
 	w.edit("v3")
-	w.rel.Status = rollout.Decide(w.snapshot()).Status
+	w.rel.Status = rollout.Decide(w.observe()).Status
 	if sw := w.rel.Status.Switch; sw.CancelTime == nil || !w.carry(late) {
 		t.Fatalf("the switch %+v is not called off, or was not carried out", sw)
 	}

@@ -17,14 +17,14 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Whatever the snapshot, however little it makes sense, there is a decision, it
+// Decide returns a decision for every World, even a senseless one. The decision
 // is always the same, and it promotes nothing that has no votes.
 func TestDecideIsTotal(t *testing.T) { rapid.Check(t, totality) }
 
 func FuzzDecide(f *testing.F) { f.Fuzz(rapid.MakeFuzz(totality)) }
 
 func totality(t *rapid.T) {
-	s := anySnapshot(t)
+	s := anyWorld(t)
 	d := rollout.Decide(s)
 	if again := rollout.Decide(s); !reflect.DeepEqual(again, d) {
 		t.Fatalf("got %+v, then %+v", d, again)
@@ -52,11 +52,11 @@ func TestSenselessRecords(t *testing.T) {
 			func(st *v1alpha1.ReleaseStatus) { st.Candidate = nil },
 			func(st *v1alpha1.ReleaseStatus) { st.Active, st.Candidate, st.Previous = nil, nil, nil },
 		} {
-			for _, leads := range []v1alpha1.Color{blue, green, ""} {
-				s := w.snapshot()
+			for _, selected := range []v1alpha1.Color{blue, green, ""} {
+				s := w.observe()
 				strip(&s.Release.Status)
 				s.Release.Status.Switch.Reason, s.Release.Status.Switch.Message = reason, "as told"
-				s.Services[0].Color, s.Services[0].Epoch = leads, 2
+				s.Services[0].Color, s.Services[0].Epoch = selected, 2
 				lint(t, rollout.Decide(s))
 			}
 		}
@@ -66,7 +66,7 @@ func TestSenselessRecords(t *testing.T) {
 // A damaged status can lack the switch while the Services select both colors. After three repairs,
 // the operator does not change them either.
 func TestOverlapWithoutSwitch(t *testing.T) {
-	s := overlapping(t).snapshot()
+	s := overlapping(t).observe()
 	s.Release.Status.Switch = nil
 	repair := v1alpha1.HistoryEntry{Reason: v1alpha1.SwitchRepair, Time: metav1.NewTime(s.Now)}
 	s.Release.Status.History = []v1alpha1.HistoryEntry{repair, repair, repair}
@@ -102,7 +102,7 @@ func anyRefs(t *rapid.T) []v1alpha1.ServiceRef {
 	return anyOf(t, "refs", nil, []v1alpha1.ServiceRef{{Name: "shop"}}, []v1alpha1.ServiceRef{{Name: "shop", Ports: []v1alpha1.ServicePort{{Port: 80}}}, {Name: "admin", PreviewName: "x"}})
 }
 
-func anyContent(t *rapid.T) v1alpha1.Revision {
+func anyRevision(t *rapid.T) v1alpha1.Revision {
 	return v1alpha1.Revision{
 		Color: anyColor(t), Digest: anyText(t), RevisionHash: anyText(t), TemplateHash: anyText(t), RevisionNumber: anyInt(t),
 		Services: anyRefs(t), ObservationSeconds: int32(anyInt(t)), ScaleDownDelaySeconds: int32(anyInt(t)), ReadinessGraceSeconds: int32(anyInt(t)),
@@ -115,12 +115,12 @@ func anyStatus(t *rapid.T) v1alpha1.ReleaseStatus {
 		RevisionNumber: anyInt(t), Epoch: anyInt(t), Phase: v1alpha1.Phase(anyText(t)),
 		Active: maybe(t, "active", func(t *rapid.T) v1alpha1.ActiveStatus {
 			return v1alpha1.ActiveStatus{
-				Revision: anyContent(t), Epoch: anyInt(t), StartTime: anyTime(t), CompletionTime: maybe(t, "finished", anyTime),
+				Revision: anyRevision(t), Epoch: anyInt(t), StartTime: anyTime(t), CompletionTime: maybe(t, "finished", anyTime),
 				UnreadyTime: maybe(t, "unready", anyTime), Failed: anyText(t), ObservedSeconds: int32(anyInt(t)),
 			}
 		}),
-		Previous: maybe(t, "former", func(t *rapid.T) v1alpha1.PreviousStatus {
-			return v1alpha1.PreviousStatus{Revision: anyContent(t), ScaleDownTime: maybe(t, "kept", anyTime)}
+		Previous: maybe(t, "previous", func(t *rapid.T) v1alpha1.PreviousStatus {
+			return v1alpha1.PreviousStatus{Revision: anyRevision(t), ScaleDownTime: maybe(t, "kept", anyTime)}
 		}),
 		Candidate: maybe(t, "candidate", anyCandidate),
 		Switch:    maybe(t, "switch", anySwitch),
@@ -149,7 +149,7 @@ func anyCandidate(t *rapid.T) v1alpha1.CandidateStatus {
 
 func anySwitch(t *rapid.T) v1alpha1.SwitchStatus {
 	return v1alpha1.SwitchStatus{
-		Epoch: anyInt(t), To: anyContent(t), Message: anyText(t), StartTime: anyMicroTime(t),
+		Epoch: anyInt(t), To: anyRevision(t), Message: anyText(t), StartTime: anyMicroTime(t),
 		Reason:    anyOf(t, "reason", v1alpha1.SwitchPromote, v1alpha1.SwitchBreakGlass, v1alpha1.SwitchRollback, v1alpha1.SwitchRepair, "x"),
 		PatchTime: maybe(t, "patched", anyMicroTime), SettleTime: maybe(t, "settled", anyMicroTime), CancelTime: maybe(t, "canceled", anyMicroTime),
 	}
@@ -168,14 +168,14 @@ func anyService(t *rapid.T, name string) world.Service {
 	return world.Service{
 		Name: name, Exists: rapid.Bool().Draw(t, "exists"), Owner: anyOf(t, "owner", "", "shop", "other"), Unsupported: anyOf(t, "unsupported", "", "", "x"),
 		ResourceVersion: anyText(t), Selector: anyOf(t, "selector", nil, ours("blue"), map[string]string{"app": "shop"}),
-		Listed: rapid.Bool().Draw(t, "listed"), Color: anyColor(t), Both: rapid.Bool().Draw(t, "both"), Unrouted: rapid.Bool().Draw(t, "parked"), Epoch: anyInt(t),
+		Listed: rapid.Bool().Draw(t, "listed"), Color: anyColor(t), Both: rapid.Bool().Draw(t, "both"), Unrouted: rapid.Bool().Draw(t, "unrouted"), Epoch: anyInt(t),
 		ForeignEndpoints: anyOf(t, "foreign endpoints", "", "", "endpointslice/x"),
 		Endpoints:        world.Endpoints{Blue: anyOf(t, "n", 0, 1), Green: anyOf(t, "n", 0, 1), Other: anyOf(t, "n", 0, 1)},
 		Preview:          world.Preview{Name: name + "-preview", Exists: rapid.Bool().Draw(t, "exists"), Foreign: rapid.Bool().Draw(t, "foreign"), Color: anyColor(t)},
 	}
 }
 
-func anySnapshot(t *rapid.T) world.World {
+func anyWorld(t *rapid.T) world.World {
 	w := newModel(t, withChecks, onCall)
 	rel := w.rel
 	rel.Status, rel.Spec.Services = anyStatus(t), anyRefs(t)

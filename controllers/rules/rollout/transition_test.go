@@ -23,10 +23,10 @@ import (
 // transition is a change of one field of the spec.
 type transition struct {
 	change func(*v1alpha1.ReleaseSpec)
-	// content is true when the change is a candidate that people have to agree to;
-	// otherwise it takes effect at once, and nobody is asked.
-	content bool
-	// seen tells whether the changed world differs, but for what is on record.
+	// revision is true when the change creates a candidate that people must approve.
+	// Otherwise it takes effect at once, without approval.
+	revision bool
+	// seen reports whether the changed world differs, apart from its records.
 	seen func(*model) bool
 }
 
@@ -68,7 +68,7 @@ func transitions() map[string]transition {
 		"deletionPolicy":       {func(s *v1alpha1.ReleaseSpec) { s.DeletionPolicy = v1alpha1.DeleteOnDeletion }, true, active(func(a *v1alpha1.ActiveStatus) bool { return a.DeletionPolicy == v1alpha1.DeleteOnDeletion })},
 		"revisionHistoryLimit": {func(s *v1alpha1.ReleaseSpec) { s.RevisionHistoryLimit = ptr(int32(0)) }, false, func(w *model) bool { return !w.wouldRecord() }},
 		"abortScaleDownDelaySeconds": {func(s *v1alpha1.ReleaseSpec) { s.AbortScaleDownDelaySeconds = ptr(int32(60)) }, false, func(w *model) bool {
-			s := w.snapshot() // with an aborted candidate that still runs
+			s := w.observe() // with an aborted candidate that still runs
 			idle := s.Release.Status.Active.Color.Other()
 			s.RevisionHash, s.Blue, s.Green = "aborted", s.Workload(idle.Other()), s.Workload(idle.Other())
 			s.Release.Status.Candidate = &v1alpha1.CandidateStatus{Color: idle, RevisionHash: "aborted", Halted: &v1alpha1.HaltedStatus{Time: metav1.NewTime(w.now)}}
@@ -78,9 +78,9 @@ func transitions() map[string]transition {
 	}
 }
 
-// wouldPreview tells whether other content would be prepared with one Pod.
+// wouldPreview reports whether a new revision would start with one Pod.
 func (w *model) wouldPreview() bool {
-	s := w.snapshot()
+	s := w.observe()
 	s.RevisionHash, s.SpecHash = "other", "other"
 	return slices.ContainsFunc(rollout.Decide(s).Actions, func(a effect.Action) bool {
 		m, is := a.(effect.ApplyDeployment)
@@ -90,7 +90,7 @@ func (w *model) wouldPreview() bool {
 
 // wouldRecord reports whether a new active revision would be recorded.
 func (w *model) wouldRecord() bool {
-	s := w.snapshot()
+	s := w.observe()
 	s.Release.Status.Revisions = nil
 	return slices.ContainsFunc(rollout.Decide(s).Actions, func(a effect.Action) bool {
 		_, is := a.(effect.CreateRecord)
@@ -98,7 +98,7 @@ func (w *model) wouldRecord() bool {
 	})
 }
 
-// serves is the color that does.
+// serves returns the active color.
 func (w *model) serves() *color { return w.colors[w.rel.Status.Active.Color] }
 
 func (w *model) budgetOfActive() string {
@@ -117,8 +117,8 @@ func fields() (names []string) {
 	return names
 }
 
-// TestTransitions changes each field of a Release that serves and rests, and changes
-// it back: the world is what it was, but for what is on record of it.
+// TestTransitions changes each field of a stable Release, and reverts
+// the change. The world must be the same as before, apart from its records.
 func TestTransitions(t *testing.T) {
 	all := transitions()
 	if want := slices.Sorted(maps.Keys(all)); !slices.Equal(fields(), want) {
@@ -144,33 +144,33 @@ func TestTransitions(t *testing.T) {
 	}
 }
 
-// become brings a change to its end, with everybody's good will.
+// become completes a change, with every approval that it needs.
 func (w *model) become(tr transition, change func(*v1alpha1.ReleaseSpec)) {
 	w.t.Helper()
 	epoch := w.rel.Status.Epoch
 	w.respec(change)
 	w.run()
-	if asked := w.rel.Status.Candidate != nil; asked != tr.content {
-		w.t.Fatalf("people are asked: %t, want %t", asked, tr.content)
+	if asked := w.rel.Status.Candidate != nil; asked != tr.revision {
+		w.t.Fatalf("people are asked: %t, want %t", asked, tr.revision)
 	}
-	if tr.content {
+	if tr.revision {
 		w.approve("bob")
 		w.approve("carol")
 		w.run()
 	}
 	w.pass(3 * time.Hour)
-	if switched := w.rel.Status.Epoch != epoch; switched != tr.content {
-		w.t.Errorf("traffic was switched: %t, want %t; it waits for %s", switched, tr.content, w.rel.Status.WaitingFor)
+	if switched := w.rel.Status.Epoch != epoch; switched != tr.revision {
+		w.t.Errorf("traffic was switched: %t, want %t; it waits for %s", switched, tr.revision, w.rel.Status.WaitingFor)
 	}
 }
 
-// picture is what serves and what there is, without the names of the colors and
-// what counts up.
+// picture describes the active revision and the existing objects, without color names and
+// counters.
 func (w *model) picture() string {
 	a, out := w.rel.Status.Active, &strings.Builder{}
-	content := a.Revision
-	content.Color, content.Digest, content.RevisionNumber = "", "", 0
-	fmt.Fprintf(out, "%s %s\n%+v\n", w.rel.Status.Phase, w.rel.Status.WaitingFor, content)
+	revision := a.Revision
+	revision.Color, revision.Digest, revision.RevisionNumber = "", "", 0
+	fmt.Fprintf(out, "%s %s\n%+v\n", w.rel.Status.Phase, w.rel.Status.WaitingFor, revision)
 	for _, c := range []v1alpha1.Color{a.Color, a.Color.Other()} {
 		m := w.colors[c]
 		fmt.Fprintf(out, "active=%t: %d Pods", c == a.Color, m.replicas)
@@ -196,8 +196,8 @@ func TestTransitionsAreDocumented(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, tr := range transitions() {
-		if listed := strings.Contains(string(raw), "\n| `"+name+"` | "); listed == tr.content {
-			t.Errorf("field %s: needs approval: %t, but docs/releases.md lists it as needing none: %t", name, tr.content, listed)
+		if listed := strings.Contains(string(raw), "\n| `"+name+"` | "); listed == tr.revision {
+			t.Errorf("field %s: needs approval: %t, but docs/releases.md lists it as needing none: %t", name, tr.revision, listed)
 		}
 	}
 }
