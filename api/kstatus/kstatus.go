@@ -8,6 +8,7 @@ package kstatus
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -37,5 +38,6 @@ func Problems(st *v1alpha1.ReleaseStatus) (problems []string) {
 			problems = append(problems, fmt.Sprintf("%s has observedGeneration %d, want %d", c.Type, c.ObservedGeneration, st.ObservedGeneration))
 		}
 	}
+	slices.Sort(problems)
 	return problems
 }

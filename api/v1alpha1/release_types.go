@@ -39,8 +39,9 @@ type Release struct {
 	// +required
 	Spec ReleaseSpec `json:"spec"`
 	// status is the state that the operator observed and recorded. Only the operator
-	// can write it.
+	// can write it. Until it does, observedGeneration is -1, so that tools such as Flux and Helm wait.
 	// +optional
+	// +kubebuilder:default={"observedGeneration":-1}
 	Status ReleaseStatus `json:"status,omitempty"`
 }
 

@@ -56,11 +56,11 @@ type Reporter interface {
 type Gate interface {
 	// State returns the result of the last self-test.
 	State() world.Gate
-	// Try tests the gate for a promotion, and returns its state.
+	// Try returns the state for a promotion. It compares the watched policies again, and sends no request.
 	Try(ctx context.Context) world.Gate
 }
 
-// Reconciler reconciles Releases. It makes no decisions of its own: rollout.Decide does.
+// Reconciler reconciles Releases. rollout.Decide decides what it does, and rollout.Postpone when it writes the status.
 type Reconciler struct {
 	// Client writes, and reads from the cache.
 	Client client.Client
@@ -161,23 +161,21 @@ func (r *Reconciler) apply(ctx context.Context, rel *v1alpha1.Release, w *world.
 	actor := &act.Actor{Client: r.Client, Live: r.Live, Hasher: r.Hasher, Now: r.Now}
 	err := actor.Do(ctx, rel, decision.Actions)
 	r.memory.wrote(rel, actor)
-	return r.report(ctx, rel, before, decision, err)
-}
-
-// report reports a committed decision, and schedules the next one. err is the error of its actions.
-//
-//guard:i12
-func (r *Reconciler) report(
-	ctx context.Context, rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, decision effect.Decision, err error,
-) (reconcile.Result, error) {
-	over := r.memory.record(rel, err)
 	notices := decision.Notices
 	if act.IsRefused(err) {
 		notices = append(slices.Clone(notices), effect.WriteRefused(err.Error()))
 	}
-	if r.Reporter != nil && (len(notices) > 0 || r.memory.of(rel).postponed.IsZero()) {
+	if r.Reporter != nil && (len(notices) > 0 || !postponed) {
 		r.Reporter.Report(rel, before, notices)
 	}
+	return r.schedule(ctx, rel, decision, err)
+}
+
+// schedule returns when the operator decides again. err is the error of the actions.
+//
+//guard:i12
+func (r *Reconciler) schedule(ctx context.Context, rel *v1alpha1.Release, decision effect.Decision, err error) (reconcile.Result, error) {
+	over := r.memory.record(rel, err)
 	if act.IsRefused(err) {
 		log.FromContext(ctx).Error(err, "The API server refused a write")
 		next := r.wake(decision)

@@ -1521,9 +1521,11 @@ spec:
                 ? t.previewName : t.name + ''-preview'') == (has(s.previewName) ?
                 s.previewName : s.name + ''-preview'')))'
           status:
+            default:
+              observedGeneration: -1
             description: |-
               status is the state that the operator observed and recorded. Only the operator
-              can write it.
+              can write it. Until it does, observedGeneration is -1, so that tools such as Flux and Helm wait.
             properties:
               active:
                 description: |-

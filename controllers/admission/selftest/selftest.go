@@ -90,7 +90,7 @@ type Tester struct {
 
 	once   sync.Once
 	first  chan struct{} // closed after the first test
-	grace  chan struct{} // closed when State stops waiting for the first test
+	waited sync.Once     // done when State has waited for it
 	kicked chan struct{}
 
 	mu       sync.Mutex
@@ -99,19 +99,18 @@ type Tester struct {
 }
 
 func (t *Tester) init() {
-	t.once.Do(func() {
-		t.first, t.grace, t.kicked = make(chan struct{}), make(chan struct{}), make(chan struct{}, 1)
-		time.AfterFunc(firstTestTimeout, func() { close(t.grace) })
-	})
+	t.once.Do(func() { t.first, t.kicked = make(chan struct{}), make(chan struct{}, 1) })
 }
 
 // State returns the state of the gate after the last test.
 func (t *Tester) State() world.Gate {
 	t.init()
-	select {
-	case <-t.first:
-	case <-t.grace:
-	}
+	t.waited.Do(func() {
+		select {
+		case <-t.first:
+		case <-time.After(firstTestTimeout):
+		}
+	})
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.judge()
@@ -231,7 +230,7 @@ func (t *Tester) record(ctx context.Context, findings []finding) (passed bool) {
 			log.FromContext(ctx).WithName("gate").Info("Only the comparison with the manifests tests this guard", "guard", f.guard, "cause", f.err.Error())
 		}
 		if g.preempted = preempted; preempted {
-			f.err = nil
+			f.err = g.fault // only a passed test clears a fault
 		}
 		g.update(f.err)
 		g.measure()

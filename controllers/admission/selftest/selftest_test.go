@@ -166,8 +166,10 @@ func TestMissingGuardsBreakTheGate(t *testing.T) {
 		change func(*fixture)
 		says   string
 	}{
-		"keys":                         {func(w *fixture) { w.keys = fmt.Errorf("they are replaced: %w", keys.ErrForeign) }, "keys: they are"},
-		"other signer":                 {func(w *fixture) { w.signer = receipt.NewSigner(ed25519.NewKeyFromSeed([]byte(strings.Repeat("x", 32)))) }, "not from a trusted key"},
+		"keys": {func(w *fixture) { w.keys = fmt.Errorf("they are replaced: %w", keys.ErrForeign) }, "keys: they are"},
+		"other signer": {func(w *fixture) {
+			w.signer = receipt.NewSigner(ed25519.NewKeyFromSeed([]byte(strings.Repeat("x", 32))))
+		}, "not from a trusted key"},
 		"names others":                 {func(w *fixture) { w.tamper = func(a *receipt.Authors) { a.Authors = []string{"alice"} } }, "the receipt names [alice]"},
 		"names too many":               {func(w *fixture) { w.tamper = func(a *receipt.Authors) { a.Authors = append(a.Authors, "alice") } }, "the receipt names"},
 		"earlier revision":             {func(w *fixture) { w.tamper = func(a *receipt.Authors) { a.Revision = "x" } }, "belongs to another object"},
@@ -214,6 +216,14 @@ func TestOtherRulesDoNotBreakTheGate(t *testing.T) {
 			w.test(t.Context())
 			w.wants(t, false, "other is missing")
 		})
+		t.Run("sec/53 "+name+" clears no fault", func(t *testing.T) {
+			w := newFixture(t)
+			w.gone[guardVotes] = true
+			w.test(t.Context())
+			w.answer = refusal
+			w.test(t.Context())
+			w.wants(t, false, guardVotes+" allowed a forbidden request")
+		})
 		t.Run(name+" refuses the index", func(t *testing.T) {
 			w := newFixture(t)
 			w.unwanted = refusal
@@ -243,7 +253,9 @@ func TestSlowIsNotBroken(t *testing.T) {
 		"too many requests":   func(w *fixture) { w.answer = apierrors.NewTooManyRequests("later", 1) },
 		"an error of its own": func(w *fixture) { w.answer = apierrors.NewInternalError(errors.New("etcdserver: request timed out")) },
 		"unavailable":         func(w *fixture) { w.answer = apierrors.NewServiceUnavailable("shutting down") },
-		"connection refused":  func(w *fixture) { w.answer = &url.Error{Op: "Post", URL: "https://10.0.0.1", Err: syscall.ECONNREFUSED} },
+		"connection refused": func(w *fixture) {
+			w.answer = &url.Error{Op: "Post", URL: "https://10.0.0.1", Err: syscall.ECONNREFUSED}
+		},
 		"policies not read yet": func(w *fixture) {
 			w.answer = apierrors.NewForbidden(schema.GroupResource{}, "x", errors.New("not yet ready to handle request"))
 		},
@@ -335,6 +347,19 @@ func TestUntestedGateAllowsNoPromotion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		if gate := newFixture(t).Try(t.Context()); gate.Intact || !gate.Untested {
 			t.Errorf("got %+v", gate)
+		}
+	})
+}
+
+// A standby gets changes long before it leads.
+func TestNewLeaderWaitsForItsFirstTest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t)
+		w.Kick()
+		time.Sleep(time.Hour)
+		time.AfterFunc(firstTestTimeout/2, func() { w.test(t.Context()) })
+		if gate := w.State(); !gate.Intact {
+			t.Errorf("the gate is %+v", gate)
 		}
 	})
 }

@@ -50,7 +50,7 @@ func Evaluate(policies []Policy, subject Subject, votes []Vote, now time.Time) V
 	if outcome, reason, message := b.whyNotReady(); reason != "" {
 		return b.unjudged(outcome, reason, message)
 	}
-	b.sort()
+	b.classify()
 	filling := b.fill(now)
 	b.explainApprovals(filling)
 	verdict := Verdict{
@@ -145,9 +145,9 @@ func (b *ballot) unjudged(outcome Outcome, reason, message string) Verdict {
 	return Verdict{Outcome: outcome, Reason: reason, Votes: b.votes, Message: message}
 }
 
-// sort finds the vetoes, and the approvals that count unless they have expired. It explains why
+// classify finds the vetoes, and the approvals that count unless they have expired. It explains why
 // each other vote has no effect.
-func (b *ballot) sort() {
+func (b *ballot) classify() {
 	proven := make([]int, 0, len(b.votes))
 	for i := range b.votes {
 		if b.votes[i].Why = b.whyInvalid(b.votes[i].Vote); b.votes[i].Why == "" {

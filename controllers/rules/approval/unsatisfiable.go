@@ -36,7 +36,7 @@ func (b *ballot) unsatisfiable() []string {
 			needed, MaxVotes)}
 	}
 	all := b.everybody()
-	all.sort()
+	all.classify()
 	return sentences(all.fill(time.Time{}).missing())
 }
 

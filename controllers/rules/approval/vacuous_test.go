@@ -12,7 +12,7 @@ import (
 // the test calls complete directly.
 func TestEmptyQuorumIsNotComplete(t *testing.T) {
 	b := newBallot(nil, Subject{Digest: "d", Authors: []string{"dev"}, AuthorsKnown: true}, nil)
-	b.sort()
+	b.classify()
 	if b.fill(time.Time{}).complete() {
 		t.Error("the quorum is complete without a policy")
 	}

@@ -41,11 +41,11 @@ func Decide(w world.World) effect.Decision {
 	return status.Report(faults, flow, active, cand, ruling, rest)
 }
 
-// remove decides for a deleted Release. No revision advances.
+// remove decides for a deleted Release. No revision advances, but a promotion that has moved the traffic is recorded.
 func remove(w *world.World) effect.Decision {
-	flow := traffic.Recorded(w)
-	active := serving.Recorded(flow)
-	cand := candidate.Recorded(flow, active)
+	flow := traffic.Finish(w)
+	active := serving.Follow(flow)
+	cand := candidate.Follow(flow, active)
 	rest := upkeep.Remove(flow, active, cand)
 	if rest.Move != nil {
 		flow = traffic.Move(flow, active.Routes(), rest.Move, time.Time{})

@@ -21,11 +21,11 @@ const (
 	switchWait = 2 * time.Second
 )
 
-// Postpone saves a write of the status, which is the operator's most expensive request. If a decision only records
-// progress that the next one includes, Postpone returns it with the recorded status and without notices. A revision
-// that starts quickly then needs three writes: at the gate, before the switch, and after it.
+// Postpone skips a write of the status that only records progress, because that is the operator's most expensive
+// request. It then returns the decision with the recorded status and without notices. A revision that starts quickly
+// needs three writes: at the gate, before the switch, and after it.
 //
-// The operator remembers nothing of a postponed decision but its time, so a crash loses nothing.
+// After a crash, the next decision finds the same facts, with later times.
 //
 //guard:i9
 func Postpone(w *world.World, d effect.Decision) (later effect.Decision, postponed bool) {
@@ -51,8 +51,8 @@ func stalled(st v1alpha1.ReleaseStatus) bool {
 	return meta.IsStatusConditionTrue(st.Conditions, v1alpha1.ConditionStalled)
 }
 
-// onlyLands reports whether the Services of a promotion have moved, and the observation is about to begin. It waits for
-// the endpoints, and for the first results of the checks.
+// onlyLands reports whether the Services of a promotion have moved, and the observation is about to begin. The write
+// then waits for the endpoints and the first results of the checks.
 //
 //guard:i9
 func onlyLands(was v1alpha1.ReleaseStatus, d effect.Decision) bool {
@@ -62,27 +62,40 @@ func onlyLands(was v1alpha1.ReleaseStatus, d effect.Decision) bool {
 		!slices.ContainsFunc(d.Actions, func(a effect.Action) bool { _, records := a.(effect.CreateRecord); return !records })
 }
 
-// onlyStarts reports whether a decision only prepares or tests a candidate on which nobody can vote yet. The next
-// decision finds the same candidate without a record, and none of these actions changes a color that has traffic.
+// onlyStarts reports whether a decision only prepares or tests a candidate on which nobody can vote yet.
 //
 //guard:i9
 func onlyStarts(was v1alpha1.ReleaseStatus, d effect.Decision) bool {
-	now := d.Status
-	if now.Phase != v1alpha1.PhasePreparing && now.Phase != v1alpha1.PhaseTesting || now.Candidate == nil ||
-		slices.ContainsFunc(d.Actions, needsRecord) || slices.ContainsFunc(now.Checks, func(c v1alpha1.CheckStatus) bool { return c.Job != nil }) ||
-		meta.IsStatusConditionFalse(now.Conditions, v1alpha1.ConditionAvailable) && now.Active != nil {
+	next := d.Status
+	starts := next.Candidate != nil && (next.Phase == v1alpha1.PhasePreparing || next.Phase == v1alpha1.PhaseTesting)
+	outage := next.Active != nil && meta.IsStatusConditionFalse(next.Conditions, v1alpha1.ConditionAvailable)
+	return starts && !outage && !slices.ContainsFunc(d.Actions, needsRecord) && foundAgain(was, next) && onlyCandidateDiffers(was, next)
+}
+
+// foundAgain reports whether the next decision finds the same candidate without a new status.
+//
+//guard:i9
+func foundAgain(was, next v1alpha1.ReleaseStatus) bool {
+	c, recorded := next.Candidate, was.Candidate
+	if slices.ContainsFunc(next.Checks, func(check v1alpha1.CheckStatus) bool { return check.Job != nil }) {
 		return false
 	}
-	switch c, had := now.Candidate, was.Candidate; {
-	case had != nil && (had.Digest != "" || !equality.Semantic.DeepEqual(withoutProgress(*had), withoutProgress(*c))):
-		return false
-	case had == nil && (len(c.Images) > 0 || now.Active != nil && now.Active.OfSpec(c.SpecHash)):
-		return false // only the status remembers the images, and since when a candidate waits for more changes
+	if recorded != nil {
+		return recorded.Digest == "" && equality.Semantic.DeepEqual(withoutProgress(*recorded), withoutProgress(*c))
 	}
-	now.Conditions, now.Phase, now.WaitingFor, now.URL, now.ObservedGeneration = was.Conditions, was.Phase, was.WaitingFor, was.URL, was.ObservedGeneration
-	now.Candidate, now.RevisionNumber, now.Checks = was.Candidate, was.RevisionNumber, was.Checks
-	now.Votes, now.Approvals, now.Budgets = was.Votes, was.Approvals, was.Budgets
-	return equality.Semantic.DeepEqual(was, now) && !equality.Semantic.DeepEqual(was, d.Status)
+	// Only the status remembers the images of tags, and since when a candidate waits for more changes.
+	return len(c.Images) == 0 && (next.Active == nil || !next.Active.OfSpec(c.SpecHash))
+}
+
+// onlyCandidateDiffers ignores the fields that each decision computes again.
+//
+//guard:i9
+func onlyCandidateDiffers(was, next v1alpha1.ReleaseStatus) bool {
+	same := next
+	same.Conditions, same.Phase, same.WaitingFor, same.URL, same.ObservedGeneration = was.Conditions, was.Phase, was.WaitingFor, was.URL, was.ObservedGeneration
+	same.Candidate, same.RevisionNumber, same.Checks = was.Candidate, was.RevisionNumber, was.Checks
+	same.Votes, same.Approvals, same.Budgets = was.Votes, was.Approvals, was.Budgets
+	return equality.Semantic.DeepEqual(was, same) && !equality.Semantic.DeepEqual(was, next)
 }
 
 // withoutProgress removes what each decision can find out again.

@@ -11,6 +11,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // postponing is a stable Release whose operator postpones writes from now on.
@@ -86,6 +87,22 @@ func TestPostponedWrites(t *testing.T) {
 			w.wantsWrites("Preparing")
 			w.run()
 			w.wantsWrites("AwaitingApproval")
+		},
+		"a deletion records a postponed switch, and keeps only the new color": func(t *testing.T) {
+			w := postponing(t)
+			w.edit("v2")
+			w.run()
+			w.approve("bob")
+			w.lag = true
+			w.run()
+			w.did, w.rel.DeletionTimestamp = nil, &metav1.Time{Time: w.now}
+			w.run()
+			w.wantsNotice(effect.NoticeTrafficSwitched)
+			w.wantsActions()
+			w.lag = false
+			w.run()
+			w.pass(3 * time.Second)
+			w.wantsActions("Delete shop-preview", "Orphan shop", "Delete blue", "Orphan green", "RemoveFinalizer")
 		},
 		"a Job is recorded before it starts": func(t *testing.T) {
 			w := jobbed(t)

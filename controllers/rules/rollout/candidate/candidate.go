@@ -71,11 +71,17 @@ func (c *State) Slot() effect.Slot {
 	return slot
 }
 
+// Follow only ends a candidate that was promoted, or halts one that was rolled back.
+func Follow(flow traffic.Flow, active serving.State) State {
+	c := Recorded(flow, active)
+	c.afterSwitch()
+	return c
+}
+
 // Advance takes the next step for the newest revision of the spec. faults are those of the inspection.
 func Advance(faults []fault.Fault, flow traffic.Flow, active serving.State) State {
-	c := Recorded(flow, active)
+	c := Follow(flow, active)
 	c.invalid = len(faults) > 0
-	c.afterSwitch()
 	c.pick()
 	c.abort()
 	c.retry()
@@ -157,7 +163,7 @@ func (c *State) pick() {
 	if first := c.Status == nil; first || c.Status.RevisionHash != c.RevisionHash {
 		c.supersede()
 		c.Note(false, effect.NoticeCandidateDetected, text.Sentences(fmt.Sprintf("The operator prepares revision %d in %s", c.Status.RevisionNumber, c.Status.Color), c.IrreversibleWarning()))
-		if first && !c.PostponedSince.IsZero() { // a postponed decision has found it before
+		if first && !c.PostponedSince.IsZero() && c.traffic.Landed == nil { // a postponed decision has found it before
 			c.Status.StartTime = *world.WholeSeconds(c.PostponedSince)
 			c.refreshDigest()
 		}

@@ -18,8 +18,8 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 )
 
-// Decision is the result of Decide. First write Status, then do the Actions in order, then send the
-// Notices, and decide again at WakeAt.
+// Decision is the result of Decide. First write Status, unless rollout.Postpone delays that. Then do the Actions
+// in order, send the Notices, and decide again at WakeAt.
 type Decision struct {
 	Status  v1alpha1.ReleaseStatus
 	Actions []Action

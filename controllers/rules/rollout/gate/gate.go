@@ -31,7 +31,7 @@ type Ruling struct {
 	approvals string
 	rejected  map[string]string
 	Verdict   approval.Verdict
-	// BreakGlass is the valid break-glass request for the candidate, or nil. ignored are others.
+	// BreakGlass is the valid break-glass request for the candidate, or nil. Ignored are the invalid requests for its digest.
 	BreakGlass *approval.BreakGlassRequest
 	Ignored    []effect.IgnoredRequest
 	// Move is the promotion that this stage asks for, or nil.

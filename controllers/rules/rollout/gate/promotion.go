@@ -82,7 +82,7 @@ func approversOf(verdict approval.Verdict) (users, rules []string) {
 // Obstacle keeps a workable candidate from being promoted.
 type Obstacle int
 
-// Obstacles, in the order in which holdback tests them.
+// Obstacles, in the order in which Ruling.Obstacle tests them.
 const (
 	NoObstacle Obstacle = iota
 	NotPrepared

@@ -45,7 +45,7 @@ func (s *State) watchPrevious() (h health) {
 	if to == nil {
 		return h
 	}
-	w, silent := s.Workload(to.Color), ""
+	w, noAnswer, wrongAnswer := s.Workload(to.Color), "", ""
 	for _, run := range s.previousRuns(w) {
 		run.Stage, run.Digest, run.Targets = effect.StagePrevious, to.Digest, checklist.Targets(run.Check, w, 1)
 		run.Check.InitialDelaySeconds, run.Check.PeriodSeconds = 0, min(run.Check.PeriodSeconds, watchPeriod)
@@ -58,16 +58,16 @@ func (s *State) watchPrevious() (h health) {
 		switch {
 		case r.State != v1alpha1.CheckFailed:
 		case r.Unreachable != 0:
-			silent = fmt.Sprintf("does not answer check %s: %s", r.Name, r.Message)
+			noAnswer = fmt.Sprintf("does not answer check %s: %s", r.Name, r.Message)
 		default:
-			h.why = fmt.Sprintf("fails check %s: %s", r.Name, r.Message)
+			wrongAnswer = fmt.Sprintf("fails check %s: %s", r.Name, r.Message)
 			h.broken = h.broken || r.PassedFrom.IsZero()
 		}
 	}
-	h.silent = h.why == "" && silent != ""
-	h.why = cmp.Or(s.lacksPods(w), h.why)
-	h.unreachable = h.why == "" && h.silent
-	h.why = text.Clip(cmp.Or(h.why, silent), 640)
+	lacksPods := s.lacksPods(w)
+	h.why = text.Clip(cmp.Or(lacksPods, wrongAnswer, noAnswer), 640)
+	h.silent = noAnswer != "" && wrongAnswer == ""
+	h.unreachable = h.silent && lacksPods == ""
 	if h.why != "" && to.Unhealthy == "" {
 		s.Note(true, effect.NoticePreviousUnhealthy, fmt.Sprintf("The previous revision in %s %s", to.Color, h.why))
 	}

@@ -90,6 +90,15 @@ func Watch(flow traffic.Flow) State {
 	return s
 }
 
+// Follow only records which revision is active after a switch.
+func Follow(flow traffic.Flow) State {
+	s := Recorded(flow)
+	if sw := flow.Landed; sw != nil {
+		s.recordSwitch(sw)
+	}
+	return s
+}
+
 // ask requests a switch. The first request of a decision wins.
 func (s *State) ask(m effect.Move) { s.Move = cmp.Or(s.Move, &m) }
 

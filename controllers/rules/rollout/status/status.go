@@ -6,7 +6,7 @@
 //
 //	fault.ServiceForeign{Service: "shop", Owner: "other"} -> "Service shop in spec.services belongs to Release other"
 //
-// No decision reads these fields again.
+// Decide never reads these fields. Only rollout.Postpone does, to time their write.
 package status
 
 import (

@@ -7,15 +7,37 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
+
+// Finish records how far a promotion got before the Release was deleted. It writes no Service.
+//
+//guard:i17
+func Finish(w *world.World) Flow {
+	t := Recorded(w)
+	sw := t.InFlight()
+	if sw == nil || !sw.Reason.Promotes() {
+		return t
+	}
+	if all, some := t.progress(sw); sw.PatchTime != nil {
+		t.settle(sw)
+	} else if all && some {
+		t.land(sw)
+	}
+	return t
+}
 
 // DrainedTime is until when a deletion waits, because nodes may still send traffic to the other color.
 //
 //guard:i4
 func (t *Flow) DrainedTime() time.Time {
-	until := t.forwardsUntil()
-	if sw := t.Switch; sw != nil && sw.Reason == v1alpha1.SwitchEndOverlap && until.IsZero() {
+	sw, until := t.Switch, t.forwardsUntil()
+	switch {
+	case sw == nil || !until.IsZero():
+	case sw.Reason == v1alpha1.SwitchEndOverlap:
 		return sw.StartTime.Add(forwarding)
+	case sw.InFlight() && sw.PatchTime != nil:
+		return sw.PatchTime.Add(forwarding) // the endpoints usually follow by then
 	}
 	return until
 }

@@ -25,7 +25,7 @@ type Config struct {
 	Copies []Copy
 }
 
-// ChangedConfig is a ConfigMap or Secret, with the hash of its data in the active revision. The hash
+// ConfigChange is a ConfigMap or Secret, with the hash of its data in the active revision. The hash
 // is empty if that revision does not use it.
 type ConfigChange struct {
 	v1alpha1.ConfigRef
