@@ -35,7 +35,7 @@ func upCommand(s *settings) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			tell(c, running, time.Since(start), wrapper)
+			printUsage(c, running, time.Since(start), wrapper)
 			return nil
 		},
 	}
@@ -77,7 +77,7 @@ func buildCommand(s *settings) *cobra.Command {
 	}
 }
 
-func tell(c *local.Cluster, running bool, took time.Duration, wrapper string) {
+func printUsage(c *local.Cluster, running bool, took time.Duration, wrapper string) {
 	if running {
 		fmt.Printf("Cluster %s is already running (form %s).\n", c.Name(), c.Form())
 	} else {

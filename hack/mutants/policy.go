@@ -52,7 +52,7 @@ func expressions(o options) (tally, error) {
 	return sum, nil
 }
 
-// count tells of every expression as soon as its result is there, of which the test's third level is one.
+// count reports each expression as soon as it has a result. Expressions are the third level of the test.
 func (o options) count(out io.Reader) (sum tally, twice int) {
 	double := map[string]bool{}
 	for lines := bufio.NewScanner(out); lines.Scan(); {

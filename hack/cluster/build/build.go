@@ -53,7 +53,7 @@ func (b Binaries) Path(name string) string {
 
 // target is one call of go install.
 type target struct {
-	name    string // told to the person who waits
+	name    string // for the progress messages
 	module  string // directory under hack/cluster
 	pkgs    []string
 	makes   []string          // the files that it creates

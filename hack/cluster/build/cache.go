@@ -86,7 +86,7 @@ func Lock(ctx context.Context, file string, out io.Writer) (unlock func(), err e
 	if err != nil {
 		return nil, err
 	}
-	told := false
+	announced := false
 	for {
 		err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 		if err == nil {
@@ -96,8 +96,8 @@ func Lock(ctx context.Context, file string, out io.Writer) (unlock func(), err e
 			f.Close()
 			return nil, fmt.Errorf("lock %s: %w", file, err)
 		}
-		if !told {
-			told = true
+		if !announced {
+			announced = true
 			fmt.Fprintln(out, "waiting for another process that is doing the same")
 		}
 		select {

@@ -370,7 +370,7 @@ func TestValues(t *testing.T) {
 				if err != nil || string(value) != row.want {
 					t.Errorf("%s has %s at %s, want %s", key, value, row.path, row.want)
 				}
-				if former, _ := json.Marshal(at(byDefault[key], row.path)); string(former) == row.want {
+				if previous, _ := json.Marshal(at(byDefault[key], row.path)); string(previous) == row.want {
 					t.Errorf("%s has the same value by default", key)
 				}
 			}

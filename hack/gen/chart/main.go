@@ -52,11 +52,11 @@ func writeAll(into string) error {
 		return err
 	}
 	// Delete old files first, because Helm would still install those without a source.
-	former, err := filepath.Glob(filepath.Join(into, directory, "templates", "config-*.yaml"))
+	previous, err := filepath.Glob(filepath.Join(into, directory, "templates", "config-*.yaml"))
 	if err != nil {
 		return err
 	}
-	for _, file := range former {
+	for _, file := range previous {
 		if err := os.Remove(file); err != nil {
 			return err
 		}
