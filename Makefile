@@ -47,7 +47,7 @@ build: ## Build the plugin into bin/. ONLY=operator, chart, image or archives (V
 
 check: ## Before each commit: lint what changed, check generated files, and run the product's unit tests and 20 simulations.
 	@hack/verify.sh --changed
-	go test -short -vet=off . ./api/... ./cmd/... ./config/... ./controllers/...
+	go test -short -vet=off ./...
 	go -C hack test -short -vet=off -run '^TestSeeds$$' ./sim
 
 test: ## Run all tests; FORCE=1 skips no step. ONLY=unit, apiserver, e2e, web, platforms, attacks, properties (CHECKS), fuzz (FUZZTIME) or benchmarks.
@@ -57,8 +57,7 @@ verify: ## Lint code and prose, and fail if generated files or go.mod are outdat
 	@hack/verify.sh
 
 generate: ## Write deep copies, CustomResourceDefinitions, the chart, the scripts of Argo CD, and the generated pages.
-	go tool controller-gen object:headerFile=hack/boilerplate.go.txt paths=./api/...
-	go tool controller-gen crd paths=./api/... output:crd:dir=config/crd/bases
+	go -C hack tool controller-gen crd object:headerFile=boilerplate.go.txt paths=../api/... output:crd:dir=../config/crd/bases
 	hack/run gen/attacks
 	hack/run gen/reference/reasons docs/troubleshooting.md
 	hack/gen/reference/api/generate.sh docs/api.md

@@ -12,14 +12,15 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 export COUNTERSIGN_KUBERNETES=newest
 
-api_server() { go test -count=1 -timeout=40m -parallel=3 ./hack/test/apiserver/ "$@"; }
-e2e() { COUNTERSIGN_REAL=1 go test -count=1 -timeout=40m -parallel=3 -v ./hack/test/e2e/; }
+api_server() { go -C hack test -count=1 -timeout=40m -parallel=3 ./test/apiserver/ "$@"; }
+e2e() { COUNTERSIGN_REAL=1 go -C hack test -count=1 -timeout=40m -parallel=3 -v ./test/e2e/; }
 oldest() { COUNTERSIGN_KUBERNETES=oldest api_server -run 'Policy|Policies|Platform' "$@"; }
-unit() { go test -short $(go list ./... | grep -vE '/hack/(sim|web)$'); }
+unit() { go test -short ./...; }
+tools() { go -C hack test -short $(go -C hack list ./... | grep -vE '/hack/(sim|test/web)$'); }
 
 if [ $# -gt 0 ]; then
   case $1 in
-  unit) unit ;;
+  unit) unit && tools ;;
   apiserver) api_server ;;
   e2e) e2e ;;
   web) hack/test/web/test.sh -v -bench=. -benchtime=1x ;; # also writes dist/screenshots
@@ -72,13 +73,13 @@ with_operator() {
 without_operator() {
   step "policies and schemas" api_server -args -operator=no
   step "oldest Kubernetes" oldest
-  step "control plane" go test -count=1 -timeout=30m ./hack/cluster/local/
+  step "control plane" go -C hack test -count=1 -timeout=30m ./cluster/local/
 }
 
 # These steps have no time limits, so they get the CPU that the others leave.
 computing() {
   step "verify" nice -n 19 hack/verify.sh
-  step "simulation" nice -n 19 go test -count=1 -timeout=60m ./hack/sim/ -args -enough=100
+  step "simulation" nice -n 19 go -C hack test -count=1 -timeout=60m ./sim/ -args -enough=100
   module "cost of policies" hack/test/celcost config
   module "chart" hack/gen/chart charts config docs/install.md
   module "alerts and dashboard" hack/test/alerts config/observability docs/observability.md
@@ -98,6 +99,7 @@ echo "--- programs built in $SECONDS s"
 exec 3>&1
 real_cluster >&3 | {
   step "unit" unit
+  step "unit of the tools" tools
   with_operator >&3 | without_operator >&3 | computing
 }
 

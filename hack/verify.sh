@@ -28,7 +28,7 @@ prose_of_go() {
 }
 
 api() {
-  go tool controller-gen crd object:headerFile=hack/boilerplate.go.txt paths=./api/... \
+  go -C hack tool controller-gen crd object:headerFile=boilerplate.go.txt paths=../api/... \
     output:crd:dir="$aside/crd" output:object:dir="$aside/api"
   same config/crd/bases "$aside/crd"
   same api/v1alpha1/zz_generated.deepcopy.go "$aside/api/zz_generated.deepcopy.go"
@@ -44,16 +44,17 @@ chart() {
   done
 }
 
-changed_packages() {
-  { git diff --name-only "$(git merge-base HEAD '@{upstream}' 2>/dev/null || echo HEAD)" -- '*.go'; git ls-files --others --exclude-standard '*.go'; } |
+# changed_packages lists the packages of a module that differ from the upstream branch.
+changed_packages() (
+  cd "$1"
+  { git diff --relative --name-only "$(git merge-base HEAD '@{upstream}' 2>/dev/null || echo HEAD)" -- '*.go'; git ls-files --others --exclude-standard '*.go'; } |
     sed -E 's|^|./|; s|/[^/]*$||' | sort -u | grep -xFf <(go list -e -find -f '.{{slice .ImportPath (len .Module.Path)}}' ./...) || true
-}
+)
 
-case "${1:-}" in
---part) "$2"; exit ;;
---changed) packages=$(changed_packages) ;;
-*) packages=./... ;;
-esac
+if [ "${1:-}" = --part ]; then
+  "$2"
+  exit
+fi
 
 # part runs one of the functions above if its files have changed.
 part() { hack/unless-passed.sh "$1" hack/verify.sh "${@:2}" -- hack/verify.sh --part "$1"; }
@@ -63,15 +64,23 @@ if [ -n "$unformatted" ]; then
   printf 'not formatted; run gofmt -w on:\n%s\n' "$unformatted"
   exit 1
 fi
-if [ -n "$packages" ]; then # go vet is one of the linters
-  go tool -modfile=hack/tools/lint/go.mod golangci-lint run --allow-serial-runners $packages
-fi
+for module in . hack; do
+  go -C "$module" mod tidy -diff || { echo "$module/go.mod is not tidy; run: go -C $module mod tidy"; exit 1; }
+  packages=./...
+  if [ "${1:-}" = --changed ]; then packages=$(changed_packages "$module"); fi
+  if [ -n "$packages" ]; then # go vet is one of the linters
+    go -C "$module" tool -modfile="$PWD/hack/tools/lint/go.mod" golangci-lint run --config="$PWD/.golangci.yml" --allow-serial-runners $packages
+  fi
+done
+# With other versions, the tests would not run the libraries that the product ships.
+awk '{ sub(/^require/, "") } $2 !~ /^v[0-9]/ { next }
+  $1 in first && first[$1] != $2 { print $1 " is " first[$1] " in go.mod, but " $2 " in hack/go.mod"; differ = 1 }
+  { first[$1] = $2 } END { exit differ }' go.mod hack/go.mod
 hack/unless-passed.sh celcost hack/test/celcost -- go -C hack/test/celcost vet ./...
-go mod tidy -diff || { echo 'go.mod is not tidy; run: go mod tidy'; exit 1; }
 
 part prose_of_docs hack/tools/prose '*.md' docs
 part prose_of_go hack/tools/prose '*.go'
-part api api config/crd docs/api.md hack/gen/reference/api hack/boilerplate.go.txt go.mod
+part api api config/crd docs/api.md hack/gen/reference/api hack/boilerplate.go.txt go.mod hack/go.mod
 part chart hack/gen/chart charts config docs/install.md
 
 hack/run gen/attacks -into "$aside/SECURITY.md"

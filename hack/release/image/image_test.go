@@ -62,7 +62,7 @@ func TestBill(t *testing.T) {
 	if bom.SerialNumber != "" || bom.Metadata.Timestamp != "" {
 		t.Error("the list has a serial number or a time")
 	}
-	if s := bom.Metadata.Component; s.Type != "application" || s.PURL != "pkg:golang/github.com/countersign/countersign@v7" {
+	if s := bom.Metadata.Component; s.Type != "application" || s.PURL != "pkg:golang/github.com/countersign/countersign/hack@v7" {
 		t.Errorf("the list is for %+v", s)
 	}
 	seen := map[string]bool{}
@@ -71,7 +71,8 @@ func TestBill(t *testing.T) {
 		if c.Ref == "" || seen[c.Ref] || c.Type != "library" || c.Name == "" || c.Version == "" || c.PURL != "pkg:golang/"+c.Name+"@"+c.Version {
 			t.Errorf("component %+v", c)
 		}
-		if c.Name != "std" && (len(c.Hashes) != 1 || c.Hashes[0].Alg != "SHA-256" || !sum.MatchString(c.Hashes[0].Content)) {
+		fromFolder := c.Name == "std" || strings.HasPrefix(c.Name, "..") // the product's module, which this test imports
+		if !fromFolder && (len(c.Hashes) != 1 || c.Hashes[0].Alg != "SHA-256" || !sum.MatchString(c.Hashes[0].Content)) {
 			t.Errorf("%s has no sum: %+v", c.Ref, c.Hashes)
 		}
 		seen[c.Ref] = true

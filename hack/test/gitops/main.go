@@ -57,7 +57,7 @@ func run() error {
 			return fmt.Errorf("build engine %s: %w", engine, err)
 		}
 	}
-	test := command("go", "test", "-count=1", "-v", "-parallel=4", "-timeout=20m", "-run=^TestEngines$", "./hack/test/apiserver/")
+	test := command("go", "-C", "hack", "test", "-count=1", "-v", "-parallel=4", "-timeout=20m", "-run=^TestEngines$", "./test/apiserver/")
 	test.Env = append(os.Environ(), "COUNTERSIGN_ENGINES="+programs)
 	test.Stdout = nil
 	out, err := test.StdoutPipe()
