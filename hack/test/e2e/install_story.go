@@ -34,7 +34,7 @@ import (
 // previous is the revision of this repository that demo-install upgrades from. It has the current
 // names of the API, and its keys end with the installation. Replace it with a tag
 // after the first version is published.
-const previous = "76d36e08a34f766b10ec4f10b91c1dea14f691b2"
+const previous = "365addda36183a225771dae95c16bbb004a0a797"
 
 const (
 	previousTag = "previous"
