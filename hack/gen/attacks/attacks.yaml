@@ -1157,7 +1157,7 @@ rules:
     attacker: developer
     attack: sends many large Releases at once as dry runs, so that the webhooks run out of memory and refuse votes
     outcome: the webhook handles two large requests at a time, and small ones in parallel
-    defense: controllers/admission/webhook.go; a request waits before it is read
+    defense: controllers/admission/webhook; a request waits before it is read
   - id: sec/99
     attacker: tenant
     attack: makes Pods of many unapproved Releases answer checks with thousands of headers and then hang, so that the operators run out of memory
@@ -1174,7 +1174,7 @@ rules:
     attacker: Pod
     attack: sends endless headers or bodies to the webhook, so that changes of Releases are refused or delayed
     outcome: an unfinished request does not delay other requests
-    defense: controllers/process/serve; controllers/admission/webhook.go; NetworkPolicy
+    defense: controllers/process/serve; controllers/admission/webhook; NetworkPolicy
     residual: requests of more than 128 KiB take up to 2 seconds. On a busy node, all requests take longer, and some are refused
   - id: sec/107
     attacker: tenant
