@@ -47,7 +47,11 @@ func runController(t *testing.T, workers int, r reconcile.Func) *fairQueue {
 	}
 	ended := make(chan error)
 	go func() { ended <- c.Start(t.Context()) }()
-	t.Cleanup(func() { <-ended })
+	t.Cleanup(func() {
+		if err := <-ended; err != nil {
+			t.Error(err)
+		}
+	})
 	return q
 }
 

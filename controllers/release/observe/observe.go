@@ -1,11 +1,11 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package observe reads everything that a decision about a Release depends on into a
-// world.World:
+// Package observe reads everything that a decision about a Release depends on. The result is
+// a World:
 //
-//	world, err := observer.Read(ctx, release, results, time.Now())
-//	decision := rollout.Decide(world)
+//	w, err := observer.Read(ctx, release, results, time.Now())
+//	decision := rollout.Decide(w)
 //
 // It reads mostly from the cache. A cache can be late, so it asks the API server where an outdated
 // answer would be dangerous:

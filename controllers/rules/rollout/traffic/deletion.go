@@ -37,7 +37,7 @@ func (t *Flow) DrainedTime() time.Time {
 	case sw.Reason == v1alpha1.SwitchEndOverlap:
 		return sw.StartTime.Add(forwarding)
 	case sw.InFlight() && sw.PatchTime != nil:
-		return sw.PatchTime.Add(forwarding) // the endpoints usually follow by then
+		return sw.PatchTime.Add(forwarding) // the endpoints usually follow earlier
 	}
 	return until
 }

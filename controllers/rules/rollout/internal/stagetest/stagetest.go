@@ -63,7 +63,7 @@ type Row = struct {
 	Want  string
 }
 
-// NoEffect is what a row wants if the step does nothing.
+// NoEffect is what a row wants if the step has no effect.
 const NoEffect = ""
 
 // All combines changes.

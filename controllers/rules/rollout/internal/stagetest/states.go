@@ -74,7 +74,7 @@ func WithBreakGlass(p *Case) {
 func IgnoredIn(slots string) func(*Case) {
 	return func(p *Case) {
 		for slot := range strings.FieldsSeq(slots) {
-			p.Ignored = append(p.Ignored, effect.IgnoredRequest{slot, "old"})
+			p.Ignored = append(p.Ignored, effect.IgnoredRequest{Slot: slot, Why: "old"})
 		}
 	}
 }
