@@ -131,7 +131,7 @@ func (o *oracle) promotion(actor string, rel *v1alpha1.Release, c *commitment) {
 // votesSurvived checks I1: if policies changed after the votes, the votes must also satisfy the
 // policies that people saw when they voted.
 func (o *oracle) votesSurvived(c *commitment, policies []*v1alpha1.ApprovalPolicy) {
-	then, now := o.offered[c.to.Digest].policies, timeless(policies)
+	then, now := o.shownUnder[c.to.Digest], timeless(policies)
 	if reflect.DeepEqual(specs(then), specs(now)) {
 		return
 	}

@@ -82,7 +82,13 @@ func (o *oracle) epochs(was, now *v1alpha1.ReleaseStatus) {
 // notesOffer records what a digest stands for when the status first has it.
 func (o *oracle) notesOffer(actor string, rel *v1alpha1.Release, now *v1alpha1.ReleaseStatus) {
 	c := now.Candidate
-	if c == nil || c.Digest == "" || c.ObservedGeneration != rel.Generation {
+	if c == nil || c.Digest == "" {
+		return
+	}
+	if _, known := o.shownUnder[c.Digest]; !known {
+		o.shownUnder[c.Digest] = timeless(o.policiesSeen(actor))
+	}
+	if c.ObservedGeneration != rel.Generation { // the spec has changed since the decision
 		return
 	}
 	shown := offer{content: contentOf(rel.Spec), services: rel.Spec.Services, image: named(rel.Spec.Template.Spec.Containers[0].Image)}
@@ -91,7 +97,6 @@ func (o *oracle) notesOffer(actor string, rel *v1alpha1.Release, now *v1alpha1.R
 		o.sim.violate("I1", "digest %s stands for both %s and %s", c.Digest, had.image, shown.image)
 	}
 	if !known {
-		shown.policies = timeless(o.policiesSeen(actor))
 		shown.runs = o.runs(c)
 		o.offered[c.Digest] = shown
 	}

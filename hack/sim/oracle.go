@@ -31,6 +31,8 @@ type oracle struct {
 	authors, inherited map[string]bool
 	// offered are the revisions that people could vote on, by digest.
 	offered map[string]offer
+	// shownUnder has the policies that the operator knew when it first showed a digest.
+	shownUnder map[string][]*v1alpha1.ApprovalPolicy
 	// revisions has the revision of each digest.
 	revisions map[string]string
 	// commits are the recorded switches by epoch.
@@ -92,8 +94,6 @@ type offer struct {
 	services       []v1alpha1.ServiceRef
 	// runs is the image with its digest.
 	runs string
-	// policies are the policies that the operator knew.
-	policies []*v1alpha1.ApprovalPolicy
 }
 
 // commitment is a switch that the operator recorded in the status.
@@ -144,6 +144,7 @@ func (o *oracle) open(uid types.UID) {
 	o.votes, o.slots = map[string]ballot{}, map[string]string{}
 	o.authors, o.inherited = map[string]bool{}, map[string]bool{}
 	o.offered, o.commits, o.promoted = map[string]offer{}, map[int64]*commitment{}, map[string]*commitment{}
+	o.shownUnder = map[string][]*v1alpha1.ApprovalPolicy{}
 	o.emergencies, o.asked = newEmergencies(), map[string]ask{}
 	o.known, o.returned = map[string]bool{}, map[string]bool{}
 	o.recordedRestarts = map[string]bool{}
