@@ -252,7 +252,7 @@ func totality(t *rapid.T) {
 		approval.Problems(p, o.now)
 	}
 	approval.Tightens(o.policies, always.policies, o.subject)
-	_ = approval.Eligibility(o.policies, o.subject, text.Draw(t, "user"), texts.Draw(t, "groups"))
+	_, _ = approval.Eligibility(o.policies, o.subject, text.Draw(t, "user"), texts.Draw(t, "groups"))
 }
 
 // The admission webhook may only refuse votes that have no effect.
