@@ -296,9 +296,10 @@ func (a *app) undoInFreeze() {
 	if a.Err() != nil {
 		return
 	}
+	since := time.Now() // the undo records an observation at once, and the next record is minutes away
 	a.annotate("erin", v1alpha1.UndoAnnotation, rel.Status.RolledBack.Digest)
 	a.reconnect("v2")
-	a.observes("v2")
+	a.observesSince("v2", since)
 }
 
 // without scales a Deployment of Countersign to zero, while it calls during.
