@@ -1,8 +1,8 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package observe reads everything that a decision about a Release depends on. The result is
-// a World:
+// Package observe reads everything that a decision about a Release depends on.
+// It returns a World.
 //
 //	w, err := observer.Read(ctx, release, results, time.Now())
 //	decision := rollout.Decide(w)
@@ -10,10 +10,10 @@
 // It reads mostly from the cache. A cache can be late, so it asks the API server where an outdated
 // answer would be dangerous:
 //
-//   - a Service that a recorded promotion has not moved in the cache
-//   - the EndpointSlices of a Service if the cache has none, unless the Release is new
-//   - a Deployment, Job, ConfigMap or Secret that should exist, but is not in the cache
-//   - the Pods of a color that traffic enters (RereadPods)
+//   - A Service that a recorded promotion has not moved in the cache.
+//   - The EndpointSlices of a Service if the cache has none, unless the Release is new.
+//   - A Deployment, Job, ConfigMap or Secret that should exist, but is not in the cache.
+//   - The Pods of a color that traffic enters (RereadPods).
 //
 // The cache has only the metadata of ConfigMaps and Secrets, because their data would include all secrets of all
 // tenants. The Observer reads each version once, and its Memory keeps only the hash.

@@ -87,3 +87,14 @@ func TestCopyWithoutAHashIsNotUsable(t *testing.T) {
 type none *struct{}
 
 var tables = Tables[none](func(*Case) none { return &struct{}{} })
+
+func TestFailuresOfRunningPodsCountInBothColors(t *testing.T) {
+	var w world.World
+	w.Blue.Pods = []world.Pod{{Name: "blue", Ready: true}, {Name: "evicted", Ready: true, Terminating: true}}
+	w.Green.Pods = []world.Pod{{Name: "green", Ready: true}}
+	for pod, want := range map[string]bool{"blue": false, "green": false, "evicted": true, "gone": true} {
+		if got := w.Stopped(world.CheckResult{Pod: pod}); got != want {
+			t.Errorf("Stopped for Pod %s is %t, want %t", pod, got, want)
+		}
+	}
+}
