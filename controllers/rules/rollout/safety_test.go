@@ -311,6 +311,21 @@ func TestUndoingARollback(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
+		"the status names a veto as the obstacle": func(t *testing.T) {
+			w := mistaken(t)
+			w.reject("carol")
+			w.askUndo("olga")
+			w.run()
+			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "somebody has vetoed the revision")
+		},
+		"the status names a request for the rollback as the obstacle": func(t *testing.T) {
+			w := mistaken(t)
+			w.askUndo("olga")
+			w.rel.Annotations[v1alpha1.RollbackAnnotation] = w.rel.Status.RolledBack.Digest
+			w.run()
+			w.wantsTraffic(blue)
+			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "still requests the rollback")
+		},
 		"a failed try is not repeated until a person asks again": func(t *testing.T) {
 			w := mistaken(t)
 			w.outcomes["smoke"] = v1alpha1.CheckFailed
@@ -321,9 +336,34 @@ func TestUndoingARollback(t *testing.T) {
 			w.wantsStalled(v1alpha1.ReasonCheckFailed, "smoke")
 			w.ask(v1alpha1.UndoAnnotation, "", "")
 			w.run()
+			w.wantsStalled(v1alpha1.ReasonCheckFailed, "smoke")
 			w.askUndo("olga")
 			w.run()
 			w.wantsTraffic(green)
+		},
+		"does not replace the votes for a newer revision": func(t *testing.T) {
+			w := mistaken(t)
+			w.outcomes["smoke"] = v1alpha1.CheckRunning
+			w.askUndo("olga")
+			w.run()
+			w.edit("v3")
+			clear(w.outcomes)
+			w.run()
+			w.pass(time.Minute)
+			w.wantsTraffic(blue)
+			w.wants(v1alpha1.PhaseAwaitingApproval)
+		},
+		"ends when the spec returns to the active revision": func(t *testing.T) {
+			w := mistaken(t)
+			w.outcomes["smoke"] = v1alpha1.CheckRunning
+			w.askUndo("olga")
+			w.run()
+			w.edit("v1")
+			w.run()
+			w.wantsTraffic(blue)
+			if c := w.rel.Status.Candidate; c != nil {
+				t.Errorf("the candidate is %+v, want none", c)
+			}
 		},
 		"a withdrawn request does not revive the old votes": func(t *testing.T) {
 			w := mistaken(t)
@@ -563,11 +603,13 @@ func TestOnCallSeesWhatToDo(t *testing.T) {
 			w := stable(t, withChecks)
 			w.sick[blue] = world.WrongAnswer
 			w.release("v2")
-			w.did = nil
+			w.did, w.reported = nil, nil
 			w.pass(9 * time.Second)
 			w.wantsActions()
+			w.wantsNoNotice(effect.NoticePreviousUnhealthy)
 			w.pass(5 * time.Minute)
 			w.wantsActions("DeletePod shop-blue-0", "DeletePod shop-blue-1", "DeletePod shop-blue-2")
+			w.wantsNotice(effect.NoticePreviousUnhealthy)
 		},
 		"a previous revision that fails later keeps its Pods": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
