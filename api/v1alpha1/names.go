@@ -70,10 +70,11 @@ const (
 	// AuthorsReceiptAnnotation is the signed receipt for AuthorsAnnotation.
 	AuthorsReceiptAnnotation = "receipts.countersign.dev/authors"
 
-	// RecordConfigAuthorsLabel, with the value "true" on a namespace, makes the webhook
-	// record who changes its ConfigMaps and Secrets.
-	RecordConfigAuthorsLabel = "countersign.dev/record-config-authors"
-	// ConfigAuthorsAnnotation, on a ConfigMap or Secret, is the signed receipt of these
+	// GovernedLabel, with the value "true" on a namespace, makes the admission policies guard
+	// its objects, and the webhook record who changes them. Anybody may add it, and only the
+	// operator removes it.
+	GovernedLabel = "countersign.dev/governed"
+	// ConfigAuthorsAnnotation, on a ConfigMap or Secret, is the signed receipt of its
 	// changes.
 	ConfigAuthorsAnnotation = "receipts.countersign.dev/config-authors"
 

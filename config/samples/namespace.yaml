@@ -6,4 +6,4 @@ kind: Namespace
 metadata:
   name: shop
   labels:
-    countersign.dev/record-config-authors: "true" # so a changed ConfigMap needs no additional approver
+    countersign.dev/governed: "true" # so a changed ConfigMap needs no additional approver

@@ -119,7 +119,7 @@ webhooks:
   timeoutSeconds: 2
   namespaceSelector:
     matchLabels:
-      countersign.dev/record-config-authors: "true"
+      countersign.dev/governed: "true"
   matchConditions:
   - name: no-data-of-helm
     expression: "!has(object.type) || object.type != 'helm.sh/release.v1'"

@@ -25,7 +25,7 @@ import (
 const ConfigPath = "/mutate-v1-config"
 
 // ConfigWebhook records who changes ConfigMaps and Secrets, in the namespaces with the label
-// countersign.dev/record-config-authors. Without a record, a change needs one more approver. So the
+// countersign.dev/governed. Without a record, a change needs one more approver. So the
 // webhook never refuses a request, and the API server does not wait for it if it does not answer.
 type ConfigWebhook struct {
 	Signer  *receipt.Signer

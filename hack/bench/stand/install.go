@@ -74,7 +74,7 @@ func (s *Stand) Namespace(ctx context.Context, name string) (string, error) {
 	name = Namespaces + name
 	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}
 	if s.options.RecordAuthors {
-		namespace.Labels = map[string]string{v1alpha1.RecordConfigAuthorsLabel: "true"}
+		namespace.Labels = map[string]string{v1alpha1.GovernedLabel: "true"}
 	}
 	return name, client.IgnoreAlreadyExists(admin.Create(ctx, namespace))
 }

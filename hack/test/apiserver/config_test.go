@@ -149,7 +149,7 @@ func TestConfigAuthors(t *testing.T) {
 	together(t)
 	s := openShop(t)
 	s.allow(t, s.namespace, "edit", "group:developers", "group:qa")
-	label := fmt.Sprintf(`{"metadata":{"labels":{%q:"true"}}}`, v1alpha1.RecordConfigAuthorsLabel)
+	label := fmt.Sprintf(`{"metadata":{"labels":{%q:"true"}}}`, v1alpha1.GovernedLabel)
 	if _, err := s.admin.resource("namespaces", "").Patch(within(t), s.namespace, types.MergePatchType, []byte(label), metav1.PatchOptions{}); err != nil {
 		t.Fatal(err)
 	}
