@@ -112,6 +112,15 @@ type ApprovalPolicySpec struct {
 	// +optional
 	Requirements Requirements `json:"requirements,omitzero"`
 
+	// trustedPrograms lists programs that may change a running revision in certain ways,
+	// without an approval. Every policy with rules that covers the namespace must list the
+	// program. By default, no program is trusted.
+	// +optional
+	// +listType=map
+	// +listMapKey=user
+	// +kubebuilder:validation:MaxItems=16
+	TrustedPrograms []TrustedProgram `json:"trustedPrograms,omitempty"`
+
 	// unknownAuthorPolicy defines what happens when the author of a revision is unknown. An
 	// example is a GitOps controller that changes a Release without naming a person.
 	// That person could be one of the approvers. RequireExtraApproval requires one more

@@ -17,15 +17,16 @@ const (
 type ConfigSpec struct {
 	// snapshot makes the data of ConfigMaps and Secrets part of each revision, so that
 	// approvals cover it. The operator copies the objects that the template refers to,
-	// and the Pods use the copies. The copies never change, and a rollback restores the
-	// copies of its revision. If false, the Pods use the live objects and approvals
+	// and the Pods use the copies. Only rotations change a copy, and a rollback restores
+	// the copies of its revision. If false, the Pods use the live objects and approvals
 	// cover only their names. Each promotion then needs one more approver, because the
 	// author of the data is unknown. Defaults to true.
 	// +optional
 	Snapshot *bool `json:"snapshot,omitempty"`
 	// live lists objects that the Pods use directly although snapshot is true, for
-	// example a certificate that is renewed while it is in use. Approvals cover only
-	// their names, so each promotion needs one more approver. Defaults to none.
+	// example feature flags. Approvals cover only their names, so each promotion needs
+	// one more approver. A Secret that a trusted program rotates needs no entry.
+	// Defaults to none.
 	// +optional
 	// +listType=map
 	// +listMapKey=kind
@@ -63,6 +64,30 @@ type ConfigCopy struct {
 	// not become part of the revision.
 	// +optional
 	Absent bool `json:"absent,omitempty"`
+	// rotates is true if trusted programs may change the values of this Secret without an
+	// approval. The copy then follows them, and hash stays that of the approved data.
+	// Anybody who controls the source of the Secret controls its values.
+	// +optional
+	Rotates bool `json:"rotates,omitempty"`
+}
+
+// SecretChange names the keys in which a Secret of the candidate differs from the active
+// revision. Each list has at most 16 names.
+type SecretChange struct {
+	// name is the name of the Secret.
+	Name string `json:"name"`
+	// added lists the new keys.
+	// +optional
+	Added []string `json:"added,omitempty"`
+	// changed lists the keys with another value.
+	// +optional
+	Changed []string `json:"changed,omitempty"`
+	// removed lists the keys that no longer exist.
+	// +optional
+	Removed []string `json:"removed,omitempty"`
+	// more is the number of keys that the lists omit.
+	// +optional
+	More int32 `json:"more,omitempty"`
 }
 
 // SnapshotsConfig reports whether the operator copies ConfigMaps and Secrets.

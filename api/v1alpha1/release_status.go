@@ -132,6 +132,12 @@ type ReleaseStatus struct {
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	Budgets []BudgetStatus `json:"budgets,omitempty"`
+	// outdatedSecrets lists the Secrets whose values differ from those that the active
+	// revision uses.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=64
+	OutdatedSecrets []string `json:"outdatedSecrets,omitempty"`
 	// history lists the last switches, latest first.
 	// +optional
 	// +kubebuilder:validation:Schemaless
@@ -434,6 +440,10 @@ type CandidateStatus struct {
 	// config lists the ConfigMaps and Secrets of the candidate.
 	// +optional
 	Config []ConfigCopy `json:"config,omitempty"`
+	// secretChanges names the keys of Secrets that differ from the active revision, for
+	// approvers who cannot read Secrets.
+	// +optional
+	SecretChanges []SecretChange `json:"secretChanges,omitempty"`
 	// templateHash is the hash of the Deployment's Pod template.
 	// +optional
 	TemplateHash string `json:"templateHash,omitempty"`

@@ -43,6 +43,11 @@ type ReleaseIndex struct {
 	// +mapType=atomic
 	// +kubebuilder:validation:MaxProperties=2048
 	Services map[string]string `json:"services,omitempty"`
+	// resizers lists the programs that the ApprovalPolicies trust to resize Pods.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=2048
+	Resizers []string `json:"resizers,omitempty"`
 	// podNetworks lists the address ranges from which Nodes assign addresses to Pods
 	// (spec.podCIDRs), for example 10.244.0.0/16. An admission policy rejects Services
 	// that claim such an address. Only the index in namespace countersign-probe has

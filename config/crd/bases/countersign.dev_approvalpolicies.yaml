@@ -276,6 +276,54 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
+              trustedPrograms:
+                description: |-
+                  trustedPrograms lists programs that may change a running revision in certain ways,
+                  without an approval. Every policy with rules that covers the namespace must list the
+                  program. By default, no program is trusted.
+                items:
+                  description: TrustedProgram is a program that may do certain things
+                    without an approval.
+                  properties:
+                    may:
+                      description: |-
+                        may lists what the program may do. RotateSecrets changes the values of Secrets that
+                        people approved as rotating. RestartPods replaces Pods, and changes nothing in them.
+                        ResizePods changes the CPU and memory of running Pods. RestoreBackups restores a
+                        Release from a backup.
+                      items:
+                        description: ProgramAction is something that a trusted program
+                          may do.
+                        enum:
+                        - RotateSecrets
+                        - RestartPods
+                        - ResizePods
+                        - RestoreBackups
+                        type: string
+                      maxItems: 4
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-type: set
+                    user:
+                      description: |-
+                        user is the exact name that the API server uses for the program, for example
+                        system:serviceaccount:cert-manager:cert-manager. Anybody who can run Pods with this
+                        ServiceAccount is trusted as well.
+                      maxLength: 253
+                      minLength: 1
+                      type: string
+                      x-kubernetes-validations:
+                      - message: write one exact user, for example system:serviceaccount:cert-manager:cert-manager
+                        rule: '!self.contains(''*'')'
+                  required:
+                  - may
+                  - user
+                  type: object
+                maxItems: 16
+                type: array
+                x-kubernetes-list-map-keys:
+                - user
+                x-kubernetes-list-type: map
               unknownAuthorPolicy:
                 default: RequireExtraApproval
                 description: |-

@@ -58,6 +58,14 @@ spec:
             maxProperties: 2048
             type: object
             x-kubernetes-map-type: atomic
+          resizers:
+            description: resizers lists the programs that the ApprovalPolicies trust
+              to resize Pods.
+            items:
+              type: string
+            maxItems: 2048
+            type: array
+            x-kubernetes-list-type: atomic
           services:
             additionalProperties:
               type: string

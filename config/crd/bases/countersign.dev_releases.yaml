@@ -1207,8 +1207,9 @@ spec:
                   live:
                     description: |-
                       live lists objects that the Pods use directly although snapshot is true, for
-                      example a certificate that is renewed while it is in use. Approvals cover only
-                      their names, so each promotion needs one more approver. Defaults to none.
+                      example feature flags. Approvals cover only their names, so each promotion needs
+                      one more approver. A Secret that a trusted program rotates needs no entry.
+                      Defaults to none.
                     items:
                       description: ConfigRef refers to a ConfigMap or Secret in the
                         Release's namespace.
@@ -1239,8 +1240,8 @@ spec:
                     description: |-
                       snapshot makes the data of ConfigMaps and Secrets part of each revision, so that
                       approvals cover it. The operator copies the objects that the template refers to,
-                      and the Pods use the copies. The copies never change, and a rollback restores the
-                      copies of its revision. If false, the Pods use the live objects and approvals
+                      and the Pods use the copies. Only rotations change a copy, and a rollback restores
+                      the copies of its revision. If false, the Pods use the live objects and approvals
                       cover only their names. Each promotion then needs one more approver, because the
                       author of the data is unknown. Defaults to true.
                     type: boolean
@@ -1628,6 +1629,15 @@ spec:
                   this status describes.
                 format: int64
                 type: integer
+              outdatedSecrets:
+                description: |-
+                  outdatedSecrets lists the Secrets whose values differ from those that the active
+                  revision uses.
+                items:
+                  type: string
+                maxItems: 64
+                type: array
+                x-kubernetes-list-type: atomic
               phase:
                 description: |-
                   phase summarizes the progress of the newest revision, for people. Tools should

@@ -83,6 +83,9 @@ type Policy struct {
 	Windows Windows `json:"-"`
 	// ChangeFreeze is the reason of a change freeze, or empty if there is none.
 	ChangeFreeze string `json:"-"`
+	// Programs are the trusted programs. The digest does not include them, because the trust counts
+	// when a program acts.
+	Programs []v1alpha1.TrustedProgram `json:"-"`
 }
 
 // seatless reports whether the policy has no rules on purpose: it requires no approval, or has only
@@ -128,6 +131,7 @@ func FromSpec(name string, spec v1alpha1.ApprovalPolicySpec) Policy {
 		RequireImageDigests: spec.Requirements.ImageDigests,
 		PodSecurity:         podSecurityOf(spec.Requirements.PodSecurity),
 		Windows:             windowsOf(spec.Windows),
+		Programs:            spec.TrustedPrograms,
 
 		MinObservationSeconds: spec.Requirements.MinObservationSeconds,
 	}
@@ -167,6 +171,10 @@ func normal(p Policy) Policy {
 	}
 	slices.SortStableFunc(p.Persons, func(a, b Person) int { return cmp.Compare(a.Name, b.Name) })
 	p.RequiredChecks = set(p.RequiredChecks)
+	p.Programs = slices.Clone(p.Programs)
+	for i := range p.Programs {
+		p.Programs[i].May = slices.Clone(p.Programs[i].May)
+	}
 	if p.BreakGlass != nil {
 		p.BreakGlass = &BreakGlass{Groups: set(p.BreakGlass.Groups), ReviewWithin: p.BreakGlass.ReviewWithin}
 	}

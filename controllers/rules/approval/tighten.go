@@ -19,7 +19,7 @@ func Requirements(policies []Policy) (requirements []Policy) {
 			continue
 		}
 		p = normal(p)
-		p.Windows, p.ChangeFreeze, p.BreakGlass = Windows{}, "", nil
+		p.Windows, p.ChangeFreeze, p.BreakGlass, p.Programs = Windows{}, "", nil, nil
 		requirements = append(requirements, p)
 	}
 	slices.SortStableFunc(requirements, func(a, b Policy) int { return cmp.Compare(a.Name, b.Name) })
