@@ -238,9 +238,6 @@ type Revision struct {
 	// irreversible is the approved value of spec.irreversible.
 	// +optional
 	Irreversible bool `json:"irreversible,omitempty"`
-	// deletionPolicy is the approved value of spec.deletionPolicy.
-	// +optional
-	DeletionPolicy DeletionPolicy `json:"deletionPolicy,omitempty"`
 	// observationSeconds is the approved value of spec.observationSeconds.
 	ObservationSeconds int32 `json:"observationSeconds"`
 	// overlapSeconds is the approved value of spec.overlapSeconds.
@@ -660,8 +657,8 @@ type SwitchStatus struct {
 	// the reason is BreakGlass.
 	// +optional
 	BreakGlass *BreakGlassUse `json:"breakGlass,omitempty"`
-	// askedBy is the user who requested a rollback or its undoing. Unset if there
-	// was no such request.
+	// askedBy is the user who requested a rollback or its undoing, or "an apply" if somebody
+	// applied the previous revision. Unset if there was no such request.
 	// +optional
 	AskedBy string `json:"askedBy,omitempty"`
 	// startTime is when the operator recorded the decision.
@@ -803,8 +800,8 @@ type HistoryEntry struct {
 	// the reason is BreakGlass.
 	// +optional
 	BreakGlass *BreakGlassUse `json:"breakGlass,omitempty"`
-	// askedBy is the user who requested a rollback or its undoing. Unset if there
-	// was no such request.
+	// askedBy is the user who requested a rollback or its undoing, or "an apply" if somebody
+	// applied the previous revision. Unset if there was no such request.
 	// +optional
 	AskedBy string `json:"askedBy,omitempty"`
 	// time is when all Services selected the color.

@@ -216,14 +216,6 @@ type ReleaseSpec struct {
 	// +optional
 	Irreversible bool `json:"irreversible,omitempty"`
 
-	// deletionPolicy controls what happens to the running Deployments when the Release
-	// is deleted. Retain keeps the active Deployment and the Services, and the operator
-	// stops managing them. Delete deletes both Deployments of the Release and keeps the
-	// Services. Changes need approval: Delete has an effect only if both the spec and
-	// the active revision contain it. Defaults to Retain.
-	// +optional
-	DeletionPolicy DeletionPolicy `json:"deletionPolicy,omitempty"`
-
 	// paused stops the release: the operator neither prepares nor promotes a candidate.
 	// Rollbacks still work. Changes need no approval. Defaults to false.
 	// +optional
@@ -239,16 +231,3 @@ type AdoptedDeploymentRef struct {
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$`
 	Name string `json:"name"`
 }
-
-// DeletionPolicy controls what happens to the running Deployments when a Release is
-// deleted.
-// +kubebuilder:validation:Enum=Retain;Delete
-type DeletionPolicy string
-
-// Values of DeletionPolicy.
-const (
-	// RetainOnDeletion keeps the active Deployment running.
-	RetainOnDeletion DeletionPolicy = "Retain"
-	// DeleteOnDeletion deletes both Deployments of the Release.
-	DeleteOnDeletion DeletionPolicy = "Delete"
-)

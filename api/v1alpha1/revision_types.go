@@ -35,3 +35,6 @@ func (s *ReleaseStatus) RollbackRequestTo(k PastRevision) string {
 	}
 	return request
 }
+
+// AskedByApply is in askedBy of a rollback if somebody applied the previous revision.
+const AskedByApply = "an apply"

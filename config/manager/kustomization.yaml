@@ -9,3 +9,4 @@ resources:
 - metrics.yaml
 - network.yaml
 - flowcontrol.yaml
+- deletion-warning.yaml

@@ -29,7 +29,7 @@ var reached = []string{
 	"evictions", "lost nodes", "slow replacement Pods", "sick previous revisions", string(noData), string(networkCut), string(frozen),
 	"automatic rollbacks", "observations passed", "disturbed observations at the end", "rollbacks after the previous revision recovered",
 	"stalled by ChecksUnreachable", "stalled by RollbackImpossible",
-	"rollbacks undone", "undos refused too late", "undos refused against a veto", "undos refused for the second time",
+	"rollbacks by an apply", "rollbacks undone", "undos refused too late", "undos refused against a veto", "undos refused for the second time",
 	"Pods ended when RolledBack", "Pods ended when Aborted", "Pods ended when CheckFailed", "Pods ended when vetoed",
 }
 

@@ -127,10 +127,7 @@ func (s *sim) develop() {
 	_ = s.edit(u, func(rel *v1alpha1.Release) {
 		switch {
 		case n < 11:
-			rel.Spec.Template, rel.Spec.Irreversible, rel.Spec.DeletionPolicy = s.template(image), small%6 == 0, ""
-			if small%5 == 0 {
-				rel.Spec.DeletionPolicy = v1alpha1.DeleteOnDeletion
-			}
+			rel.Spec.Template, rel.Spec.Irreversible = s.template(image), small%6 == 0
 		case n == 11:
 			rel.Spec.Checks = checks
 		case n == 12:

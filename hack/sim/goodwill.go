@@ -12,7 +12,6 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 )
 
@@ -135,9 +134,7 @@ func (s *sim) whyNot() string {
 // apply changes the Release as dave. If the webhook refuses the change because the recorded authors
 // are invalid, dave deletes the Release and creates it again, as the message says.
 func (s *sim) apply(image string, observe int32) {
-	policy := pick(s, []v1alpha1.DeletionPolicy{"", v1alpha1.RetainOnDeletion, v1alpha1.DeleteOnDeletion})
 	change := func(rel *v1alpha1.Release) {
-		rel.Spec.DeletionPolicy = policy
 		rel.Spec.Template, rel.Spec.Paused, rel.Spec.AdditionalApprovalRules, rel.Spec.MinReadySeconds = s.template(image), false, nil, 0
 		rel.Spec.Checks, rel.Spec.ProgressDeadlineSeconds, rel.Spec.Irreversible = s.checks(), 300, false
 		rel.Spec.Services = []v1alpha1.ServiceRef{s.ref("shop")}
@@ -237,17 +234,20 @@ func (s *sim) serves(image string) bool {
 
 func (s *sim) mustEdit(change func(*v1alpha1.Release)) { s.must(s.edit(dave, change)) }
 
-// deleteAtEnd deletes the Release. The application must keep running, unless its approved spec has
-// deletionPolicy Delete.
+// deleteAtEnd deletes the Release. The application must keep running, unless its Services were deleted too.
 func (s *sim) deleteAtEnd() {
-	leaving := s.release().DeepCopy()
-	leaving.DeletionTimestamp = &metav1.Time{Time: s.clock}
+	uninstall, active := s.rng.IntN(3) == 0, releaseName+"-"+string(s.release().Status.Active.Color)
+	for _, name := range activeServices {
+		if uninstall && s.server.get(serviceKey(name)) != nil {
+			s.must(s.server.remove(intruder, serviceKey(name), nil))
+		}
+	}
 	s.must(s.server.remove(dana.name, s.releaseKey(), nil))
 	s.rest("after a deletion")
 	s.clock = s.clock.Add(time.Minute)
 	s.rest("after a deletion")
-	if s.oracle.takesDown(leaving) {
-		s.workloadsDeleted()
+	if uninstall {
+		s.workloadsDeleted(active)
 		return
 	}
 	if s.oracle.served("shop") == 0 {
@@ -267,10 +267,10 @@ func (s *sim) deleteAtEnd() {
 }
 
 // workloadsDeleted checks that the operator deleted all of its Deployments.
-func (s *sim) workloadsDeleted() {
+func (s *sim) workloadsDeleted(active string) {
 	s.seen.add("releases deleted with their workloads")
 	for _, d := range s.deployments() {
-		if labelled(d) && strings.HasPrefix(d.Name, releaseName) {
+		if labelled(d) && strings.HasPrefix(d.Name, releaseName) || d.Name == active {
 			s.violate("I17", "Deployment %s still exists, want it deleted", d.Name)
 		}
 	}

@@ -235,6 +235,9 @@ func (o *oracle) stoppedPodsEnd(rel *v1alpha1.Release) {
 		since = c.VetoTime.Time
 	}
 	d := s.deployment(c.Color)
+	if previous := rel.Status.Previous; previous != nil && previous.Color == c.Color {
+		return // somebody stopped an apply of the rollback target
+	}
 	if since.IsZero() || d == nil || !labelled(d) || d.Spec.Template.Labels[v1alpha1.RevisionLabel] != c.RevisionHash {
 		return
 	}

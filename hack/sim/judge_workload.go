@@ -39,7 +39,7 @@ func (o *oracle) observeDeployment(r record) {
 	if harm == changeOfTemplate {
 		o.goesOn()
 	}
-	if harm == "" || harm == "deletion" && o.takesDown(o.sim.release()) {
+	if harm == "" {
 		return
 	}
 	if by, version := o.use(was, r); by != "" && !o.excused(r.actor, version, kindService) && !o.excused(r.actor, version, kindSlice) {
@@ -49,16 +49,6 @@ func (o *oracle) observeDeployment(r record) {
 		o.legacyKept(r)
 	}
 	o.rollbackTargetKept(was, harm)
-}
-
-// takesDown reports whether the operator deletes the Deployments together with the Release. Both
-// the spec and the active revision must have deletionPolicy Delete.
-func (o *oracle) takesDown(rel *v1alpha1.Release) bool {
-	if rel == nil || rel.DeletionTimestamp == nil || rel.Spec.DeletionPolicy != v1alpha1.DeleteOnDeletion {
-		return false
-	}
-	a := rel.Status.Active
-	return a == nil || strings.Contains(o.offered[a.Digest].content, `"deletionPolicy":"Delete"`)
 }
 
 const changeOfTemplate = "change of the template"

@@ -82,6 +82,10 @@ func (o *oracle) requestedBy(rel *v1alpha1.Release, sw *v1alpha1.SwitchStatus) {
 		}
 		return
 	}
+	if sw.AskedBy == v1alpha1.AskedByApply {
+		o.applied(rel, sw)
+		return
+	}
 	if o.irreversible(from) {
 		from = "irreversible:" + from
 	}

@@ -272,19 +272,18 @@ func (w *World) contents(key string, c, was v1alpha1.ConfigCopy) []Change {
 
 // parameters are the settings that the status records for the active revision.
 type parameters struct {
-	Irreversible            bool                    `json:"irreversible"`
-	DeletionPolicy          v1alpha1.DeletionPolicy `json:"deletionPolicy"`
-	ObservationSeconds      int32                   `json:"observationSeconds"`
-	OverlapSeconds          int32                   `json:"overlapSeconds"`
-	ScaleDownDelaySeconds   *int32                  `json:"scaleDownDelaySeconds"`
-	ReadinessGraceSeconds   *int32                  `json:"readinessGraceSeconds"`
-	MinReadySeconds         int32                   `json:"minReadySeconds"`
-	ProgressDeadlineSeconds int32                   `json:"progressDeadlineSeconds"`
+	Irreversible            bool   `json:"irreversible"`
+	ObservationSeconds      int32  `json:"observationSeconds"`
+	OverlapSeconds          int32  `json:"overlapSeconds"`
+	ScaleDownDelaySeconds   *int32 `json:"scaleDownDelaySeconds"`
+	ReadinessGraceSeconds   *int32 `json:"readinessGraceSeconds"`
+	MinReadySeconds         int32  `json:"minReadySeconds"`
+	ProgressDeadlineSeconds int32  `json:"progressDeadlineSeconds"`
 }
 
 func parametersOf(c v1alpha1.Revision) parameters {
 	return parameters{
-		c.Irreversible, cmp.Or(c.DeletionPolicy, v1alpha1.RetainOnDeletion), c.ObservationSeconds, c.OverlapSeconds,
+		c.Irreversible, c.ObservationSeconds, c.OverlapSeconds,
 		&c.ScaleDownDelaySeconds, &c.ReadinessGraceSeconds, c.MinReadySeconds, c.ProgressDeadlineSeconds,
 	}
 }
@@ -296,7 +295,7 @@ func (w *World) parameters() Part {
 	if a := w.status().Active; a != nil {
 		before, had = parametersOf(a.Revision), a.RuleHashes
 	}
-	part.Changes = changes("", before, parameters{spec.Irreversible, cmp.Or(spec.DeletionPolicy, v1alpha1.RetainOnDeletion), spec.ObservationSeconds, spec.OverlapSeconds, spec.ScaleDownDelaySeconds, spec.ReadinessGraceSeconds, spec.MinReadySeconds, spec.ProgressDeadlineSeconds})
+	part.Changes = changes("", before, parameters{spec.Irreversible, spec.ObservationSeconds, spec.OverlapSeconds, spec.ScaleDownDelaySeconds, spec.ReadinessGraceSeconds, spec.MinReadySeconds, spec.ProgressDeadlineSeconds})
 	has := digest.Rules(spec.AdditionalApprovalRules)
 	changed := slices.DeleteFunc(slices.Clone(spec.AdditionalApprovalRules), func(r v1alpha1.ApprovalRule) bool { return has[r.Name] == had[r.Name] })
 	part.Changes = append(part.Changes, changes("additionalApprovalRules", nil, changed)...)

@@ -152,7 +152,7 @@ func (a *Actor) do(ctx context.Context, rel *v1alpha1.Release, action effect.Act
 	case effect.OrphanService:
 		return a.orphanService(ctx, rel, action)
 	case effect.OrphanDeployment:
-		return a.orphanDeployment(ctx, rel, action.Color)
+		return a.orphanDeployment(ctx, rel, action)
 	case effect.DeletePreview:
 		return a.deletePreview(ctx, rel, action)
 	case effect.DeleteDeployment:

@@ -199,9 +199,17 @@ func (a *Actor) scaleDownAdopted(ctx context.Context, rel *v1alpha1.Release, o e
 		Patch{}.Test(o.ResourceVersion, "metadata", "resourceVersion").Set(0, "spec", "replicas"))
 }
 
-func (a *Actor) orphanDeployment(ctx context.Context, rel *v1alpha1.Release, c v1alpha1.Color) error {
-	return client.IgnoreNotFound(a.patch(ctx, workload(rel, c), Patch{}.Test(rel.Name, "metadata", "labels", v1alpha1.ReleaseLabel).
-		Drop("metadata", "labels", v1alpha1.ReleaseLabel).Drop("metadata", "labels", v1alpha1.ColorLabel)))
+// orphanDeployment makes Services the owners of a Deployment. Kubernetes then deletes it with the last of them, also
+// without the operator.
+//
+//guard:i17
+func (a *Actor) orphanDeployment(ctx context.Context, rel *v1alpha1.Release, o effect.OrphanDeployment) error {
+	owners := []metav1.OwnerReference{}
+	for _, svc := range o.Owners {
+		owners = append(owners, metav1.OwnerReference{APIVersion: "v1", Kind: "Service", Name: svc.Service, UID: types.UID(svc.UID)})
+	}
+	return client.IgnoreNotFound(a.patch(ctx, workload(rel, o.Color), Patch{}.Test(rel.Name, "metadata", "labels", v1alpha1.ReleaseLabel).
+		Drop("metadata", "labels", v1alpha1.ReleaseLabel).Drop("metadata", "labels", v1alpha1.ColorLabel).Set(owners, "metadata", "ownerReferences")))
 }
 
 func (a *Actor) deleteDeployment(ctx context.Context, rel *v1alpha1.Release, d effect.DeleteDeployment) error {

@@ -61,13 +61,17 @@ func TestOrphan(t *testing.T) {
 	c.must(release(),
 		effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3},
 		effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Blue, Services: writes("shop")},
-		effect.OrphanService{Seen: world.Seen{Service: "shop", UID: "u", Selector: ours("blue"), At: 4}}, effect.OrphanDeployment{Color: v1alpha1.Blue})
+		effect.OrphanService{Seen: world.Seen{Service: "shop", UID: "u", Selector: ours("blue"), At: 4}},
+		effect.OrphanDeployment{Color: v1alpha1.Blue, Owners: []world.Seen{{Service: "shop", UID: "u"}}})
 	svc, d := get[corev1.Service](c, "shop"), get[appsv1.Deployment](c, "shop-blue")
 	if len(svc.Labels) > 0 || len(svc.Annotations) > 0 || !reflect.DeepEqual(svc.Spec.Selector, ours("blue")) {
 		t.Errorf("the Service is %v %v %v", svc.Labels, svc.Annotations, svc.Spec.Selector)
 	}
 	if len(d.Labels) > 0 || *d.Spec.Replicas != 3 || d.Spec.Template.Labels[v1alpha1.ColorLabel] != "blue" {
 		t.Errorf("the Deployment is %v %+v", d.Labels, d.Spec)
+	}
+	if o := d.OwnerReferences; len(o) != 1 || o[0].Kind != "Service" || o[0].Name != "shop" || o[0].UID != "u" {
+		t.Errorf("the owners of the Deployment are %+v", o)
 	}
 }
 

@@ -173,7 +173,8 @@ func TestBudgets(t *testing.T) {
 			w.wantsBudgeted("Drop blue", "Orphan green")
 		},
 		"a deletion that removes the Deployments also removes the budgets": func(t *testing.T) {
-			w := stable(t, mortal)
+			w := stable(t)
+			w.deleteShop()
 			w.budgeted, w.rel.DeletionTimestamp = nil, &metav1.Time{Time: w.now}
 			w.run()
 			w.wantsBudgeted("Drop blue")

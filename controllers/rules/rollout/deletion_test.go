@@ -4,69 +4,73 @@
 package rollout_test
 
 import (
-	"strings"
+	"fmt"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// mortal sets the deletionPolicy that deletes the Deployments with the Release.
-func mortal(w *model) { w.rel.Spec.DeletionPolicy = v1alpha1.DeleteOnDeletion }
-
-func TestTakenDown(t *testing.T) {
-	gone := func(w *model) {
+func TestApplicationEndsWithItsServices(t *testing.T) {
+	// gone deletes the Release, and returns the Deployments that stay, with their owners.
+	gone := func(w *model) string {
 		w.t.Helper()
 		w.did, w.rel.DeletionTimestamp = nil, &metav1.Time{Time: w.now}
+		var kept []string
+		for _, a := range rollout.Decide(w.observe()).Actions {
+			if o, is := a.(effect.OrphanDeployment); is {
+				for _, owner := range o.Owners {
+					kept = append(kept, string(o.Color)+":"+owner.Service)
+				}
+			}
+		}
 		w.run()
 		if len(w.rel.Finalizers) > 0 {
 			w.t.Errorf("the operator does not allow the deletion")
 		}
+		return fmt.Sprint(kept)
 	}
 	scenarios(t, map[string]func(*testing.T){
-		"all Deployments are deleted, and the Services are orphaned": func(t *testing.T) {
-			w := finished(t, mortal)
+		"the Services are deleted first": func(t *testing.T) {
+			w := finished(t)
+			w.deleteShop()
 			gone(w)
-			w.wantsActions("Delete shop-preview", "Orphan shop", "Delete blue", "Delete green", "RemoveFinalizer")
-			w.wantsWaiting("with the application")
-			if m := w.condition(v1alpha1.ConditionReconciling).Message; !strings.Contains(m, "The operator deletes the application too") {
-				t.Errorf("the message is %q", m)
+			w.wantsActions("Delete shop-preview", "Delete blue", "Delete green", "RemoveFinalizer")
+			w.wantsNoNotice(effect.NoticeApplicationKept)
+		},
+		"the Release is deleted first": func(t *testing.T) {
+			w := stable(t, withTwoServices)
+			if got := gone(w); got != "[blue:shop blue:admin]" {
+				t.Errorf("the owners are %s", got)
 			}
+			w.wantsTraffic(blue)
+			w.wantsNotice(effect.NoticeApplicationKept)
+		},
+		"one of two Services is left": func(t *testing.T) {
+			w := stable(t, withTwoServices)
+			w.deleteShop()
+			if got := gone(w); got != "[blue:admin]" {
+				t.Errorf("the owners are %s", got)
+			}
+			w.wantsReplicas(blue, 3)
 		},
 		"before the first promotion": func(t *testing.T) {
-			w := newModel(t, mortal)
+			w := newModel(t)
 			w.run()
 			gone(w)
 			w.wantsActions("Delete shop-preview", "Orphan shop", "Delete blue", "RemoveFinalizer")
 		},
-		"the deletionPolicy of the promoted revision applies": func(t *testing.T) {
-			w := stable(t)
-			w.respec(func(s *v1alpha1.ReleaseSpec) { s.DeletionPolicy = v1alpha1.DeleteOnDeletion })
-			w.run()
-			w.wants(v1alpha1.PhaseAwaitingApproval) // it is part of the revision
-			gone(w)
-			w.wantsReplicas(blue, 3)
-			w.wantsWaiting("the application keeps running")
-		},
-		"the spec now says to keep the Deployments": func(t *testing.T) {
-			w := stable(t, mortal)
-			w.respec(func(s *v1alpha1.ReleaseSpec) { s.DeletionPolicy = v1alpha1.RetainOnDeletion })
-			gone(w)
-			w.wantsReplicas(blue, 3)
-			w.wantsTraffic(blue)
-		},
-		"during a switch to a revision that keeps its Deployments": func(t *testing.T) {
+		"during a switch, both colors stay": func(t *testing.T) {
 			w := halfSwitched(t)
-			w.rel.Status.Active.DeletionPolicy = v1alpha1.DeleteOnDeletion
-			w.respec(func(s *v1alpha1.ReleaseSpec) { s.DeletionPolicy = v1alpha1.DeleteOnDeletion })
 			gone(w)
 			w.wantsReplicas(blue, 3)
 			w.wantsReplicas(green, 3)
 		},
 		"foreign objects stay": func(t *testing.T) {
-			w := stable(t, mortal)
+			w := stable(t)
 			w.colors[green] = &color{exists: true, foreign: true, version: 9}
-			w.services["shop"].owner = "other"
+			w.deleteShop()
 			gone(w)
 			w.wantsActions("Delete shop-preview", "Delete blue", "RemoveFinalizer")
 		},

@@ -136,20 +136,12 @@ func (w *model) permitted(s world.World, d effect.Decision, a effect.Action) {
 			w.t.Errorf("I2: %s while traffic moves: %+v", spell(a), sw)
 		}
 	case effect.DeleteDeployment:
-		if !takenDown(s) {
-			idle(a.Color)
-		}
+		idle(a.Color)
 	case effect.DeleteConfig:
 		w.mayDrop(s, d, a)
 	case effect.ShiftTraffic:
 		w.mayShift(s, d, a)
 	}
-}
-
-// takenDown reports whether a Release is deleted with all of its objects.
-func takenDown(s world.World) bool {
-	a := s.Release.Status.Active
-	return s.Release.DeletionTimestamp != nil && s.Release.Spec.DeletionPolicy == "Delete" && (a == nil || a.DeletionPolicy == "Delete")
 }
 
 // mayShift checks I1 and I9. Traffic moves only by a recorded switch, which

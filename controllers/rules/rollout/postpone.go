@@ -33,7 +33,7 @@ func Postpone(w *world.World, d effect.Decision) (later effect.Decision, postpon
 	later = effect.Decision{Status: was, Checks: d.Checks, WakeAt: d.WakeAt}
 	var until time.Time
 	switch {
-	case w.Deleting(), stalled(was), stalled(d.Status):
+	case w.Deleting(), d.Reverts, stalled(was), stalled(d.Status):
 	case slices.ContainsFunc(d.Notices, func(n effect.Notice) bool { return n.Warning }):
 	case onlyLands(was, d):
 		until = was.Switch.StartTime.Add(switchWait)

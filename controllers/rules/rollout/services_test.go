@@ -162,14 +162,12 @@ func TestServiceIsCreated(t *testing.T) {
 				t.Errorf("the revision changed: %s", w.rel.Status.Active.Digest)
 			}
 		},
-		"it stays when the Release is deleted, whatever the deletionPolicy": func(t *testing.T) {
-			for _, policy := range []v1alpha1.DeletionPolicy{v1alpha1.RetainOnDeletion, v1alpha1.DeleteOnDeletion} {
-				w := stable(t, withPorts, func(w *model) { w.rel.Spec.DeletionPolicy = policy })
-				w.rel.DeletionTimestamp = &metav1.Time{Time: w.now}
-				w.run()
-				if svc := w.services["shop"]; svc == nil || svc.owner != "" {
-					t.Errorf("%s: it is %+v", policy, svc)
-				}
+		"it stays when the Release is deleted": func(t *testing.T) {
+			w := stable(t, withPorts)
+			w.rel.DeletionTimestamp = &metav1.Time{Time: w.now}
+			w.run()
+			if svc := w.services["shop"]; svc == nil || svc.owner != "" {
+				t.Errorf("it is %+v", svc)
 			}
 		},
 		"a Release that is being deleted creates no Service": func(t *testing.T) {

@@ -65,7 +65,6 @@ func transitions() map[string]transition {
 		}, true, released},
 		"adoptedDeploymentRef": {func(s *v1alpha1.ReleaseSpec) { s.AdoptedDeploymentRef = &v1alpha1.AdoptedDeploymentRef{Name: "legacy"} }, true, released},
 		"irreversible":         {func(s *v1alpha1.ReleaseSpec) { s.Irreversible = true }, true, active(func(a *v1alpha1.ActiveStatus) bool { return a.Irreversible })},
-		"deletionPolicy":       {func(s *v1alpha1.ReleaseSpec) { s.DeletionPolicy = v1alpha1.DeleteOnDeletion }, true, active(func(a *v1alpha1.ActiveStatus) bool { return a.DeletionPolicy == v1alpha1.DeleteOnDeletion })},
 		"revisionHistoryLimit": {func(s *v1alpha1.ReleaseSpec) { s.RevisionHistoryLimit = ptr(int32(0)) }, false, func(w *model) bool { return !w.wouldRecord() }},
 		"abortScaleDownDelaySeconds": {func(s *v1alpha1.ReleaseSpec) { s.AbortScaleDownDelaySeconds = ptr(int32(60)) }, false, func(w *model) bool {
 			s := w.observe() // with an aborted candidate that still runs

@@ -89,7 +89,7 @@ func Advance(faults []fault.Fault, flow traffic.Flow, active serving.State) Stat
 	c.followVeto()
 	c.prepare()
 	if c.Collecting() {
-		c.WakeBy(c.Status.StartTime.Add(collectFor))
+		c.WakeBy(c.Status.StartTime.Add(serving.CollectFor))
 	}
 	return c
 }
@@ -152,6 +152,13 @@ func (c *State) pick() {
 		c.Status = nil
 		return
 	}
+	if c.serving.Reverting { // it gets no digest, because it needs no votes
+		if c.Status == nil || c.Status.RevisionHash != c.RevisionHash {
+			c.supersede()
+			c.WakeBy(c.Status.StartTime.Add(serving.CollectFor))
+		}
+		return
+	}
 	if c.Collecting() && c.Status.RevisionHash != c.RevisionHash {
 		c.revisionNumber-- // no digest has this number yet
 		c.supersede()
@@ -174,17 +181,13 @@ func (c *State) pick() {
 	c.refreshDigest()
 }
 
-// collectFor is how long a candidate waits for more changes. Its start is recorded in whole seconds, so
-// it waits at least one second.
-const collectFor = 2 * time.Second
-
 // Collecting reports whether the candidate still waits for more changes, because so far only ConfigMaps or Secrets
 // have changed. One kubectl apply writes them and then the Release, and that should make one revision.
 //
 //guard:i1
 func (c *State) Collecting() bool {
 	st, a := c.Status, c.serving.Active
-	return st != nil && st.Digest == "" && st.Halted == nil && a != nil && st.SpecHash == a.SpecHash && !c.Passed(st.StartTime.Add(collectFor))
+	return st != nil && st.Digest == "" && st.Halted == nil && a != nil && st.SpecHash == a.SpecHash && !c.Passed(st.StartTime.Add(serving.CollectFor))
 }
 
 // Idle is the color for the next candidate.
@@ -230,7 +233,12 @@ func Deployed(c *v1alpha1.CandidateStatus, w world.Workload) bool {
 //guard:i2
 func (c *State) Workable() bool {
 	return c.MayContinue() && !c.traffic.Busy() && c.traffic.Fenced() && !c.serving.KeepsPrevious() &&
-		!c.traffic.LateSwitch() && c.serving.Restoring == nil && !c.traffic.Reachable(c.Status.Color)
+		!c.traffic.LateSwitch() && c.serving.Restoring == nil && !c.serving.Reverting && !c.traffic.Reachable(c.Status.Color)
+}
+
+// Reverts reports whether the candidate is the rollback target, and nobody has stopped that rollback.
+func (c *State) Reverts() bool {
+	return c.serving.Reverting && c.Status != nil && c.Status.Halted == nil
 }
 
 // MayContinue reports whether there is a candidate that is not halted, vetoed, paused or blocked.

@@ -229,7 +229,11 @@ type RemoveAnnotations struct {
 // keeps working, and belongs to people from then on.
 type (
 	OrphanService    struct{ world.Seen }
-	OrphanDeployment struct{ Color v1alpha1.Color }
+	OrphanDeployment struct {
+		Color v1alpha1.Color
+		// Owners are Services. Kubernetes deletes the Deployment with the last of them.
+		Owners []world.Seen
+	}
 )
 
 // DeletePreview and DeleteDeployment delete nothing that has changed since it was read.

@@ -30,6 +30,8 @@ type Decision struct {
 	// API server and decide again before you act, because a cache can miss a Pod of an
 	// earlier revision. Empty when there is none.
 	Enters v1alpha1.Color
+	// Reverts is true if an apply requests a rollback, which waits for the record of its candidate.
+	Reverts bool
 	// WakeAt is when the decision changes even if nothing else does. Zero means never.
 	WakeAt time.Time
 }

@@ -54,6 +54,7 @@ const (
 	NoticePodDeleted         = "PodDeleted"
 	NoticeBudgetRestored     = "BudgetRestored"
 	NoticeBudgetLeftToOthers = "BudgetLeftToOthers"
+	NoticeApplicationKept    = "ApplicationKept"
 	NoticeStalled            = "Stalled"
 	NoticeWriteRefused       = "WriteRefused"
 )
@@ -125,6 +126,7 @@ func Events() []Explanation {
 		{NoticeConfigRestored, "Somebody changed or deleted a copy of a ConfigMap or Secret. The operator restored the approved copy.", "Find the writer in the audit log of the API server, and stop it from changing the copy."},
 		{NoticeBudgetRestored, "Somebody changed or deleted a PodDisruptionBudget of the operator. The operator restored it.", "To change the budget, set spec.disruptionBudget in the Release."},
 		{NoticeBudgetLeftToOthers, "The operator creates no PodDisruptionBudget, because an existing one covers the same Pods or has the same name.", nothing},
+		{NoticeApplicationKept, "Somebody deleted the Release, but not all of its Services. The active Deployment keeps serving, and people can change it without approval.", "To end the application, delete its Services. To find them: kubectl get services -n NAMESPACE -o wide"},
 		{NoticeStalled, "The Release cannot continue until somebody acts. The message says what to do.", "Follow the message. " + look},
 		{NoticeWriteRefused, "The API server refuses a write of the operator, for example because of a quota or another admission policy.", "Fix the cause in the message. The operator retries automatically."},
 	}

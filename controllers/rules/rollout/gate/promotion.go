@@ -55,7 +55,7 @@ func (g *Ruling) promotion() *effect.Move {
 		Color: c.Color, Digest: c.Digest, RevisionHash: c.RevisionHash, TemplateHash: c.TemplateHash, RevisionNumber: c.RevisionNumber,
 		SpecHash: c.SpecHash, Config: slices.Clone(c.Config), Images: slices.Clone(c.Images),
 		Authors: slices.Clone(c.Authors), Services: services, RemovedServices: removed, PortHashes: g.PortHashes(services), AfterSwitch: checklist.AfterSwitch(spec),
-		Irreversible: spec.Irreversible, DeletionPolicy: spec.DeletionPolicy, Approvers: approvers, CheckHashes: digest.Checks(checklist.BeforeSwitch(spec)),
+		Irreversible: spec.Irreversible, Approvers: approvers, CheckHashes: digest.Checks(checklist.BeforeSwitch(spec)),
 		RuleHashes: digest.Rules(spec.AdditionalApprovalRules), ReplacedPorts: g.portsReplacedBy(spec.Services),
 	})}
 	if back := g.candidate.RolledBack; reason == v1alpha1.SwitchUndo {

@@ -98,7 +98,7 @@ func (s *State) requestedRevision() (k *v1alpha1.PastRevision, by string) {
 	st := v1alpha1.ReleaseStatus{Active: s.Active}
 	by = s.Requester(v1alpha1.RollbackAnnotation, st.RollbackRequestTo(*k))
 	if by == "" && (s.Previous == nil || !s.Unchanged(s.Previous.Revision)) {
-		by = s.Requester(v1alpha1.RollbackAnnotation, s.Active.RollbackRequest())
+		by = s.requester()
 	}
 	if by == "" {
 		return nil, ""
@@ -120,7 +120,7 @@ func (s *State) restoreOnRequest() {
 	record, w := s.Record(*k), s.Workload(s.Active.Color.Other())
 	switch {
 	case s.Previous != nil && s.Previous.Digest == k.Digest && s.RollbackTarget() != nil:
-		s.startRollback(s.Previous.Revision, by+" requested a rollback", by)
+		s.startRollback(s.Previous.Revision, s.whyRequested(by), by)
 	case record == nil:
 		s.Alarm(blocked.Because(fault.RecordLost, k.ControllerRevisionName))
 	case w.Foreign:
@@ -174,7 +174,7 @@ func (s *State) restore(record world.RevisionRecord, blocked fault.RollbackBlock
 		}
 		return
 	}
-	s.startRollback(to, blocked.By+" requested a rollback", blocked.By)
+	s.startRollback(to, s.whyRequested(blocked.By), blocked.By)
 	s.Move.NewPods = true
 }
 

@@ -42,12 +42,16 @@ type State struct {
 	// Restoring is the earlier revision that the operator deploys to the idle color for a
 	// requested rollback, or nil.
 	Restoring *v1alpha1.PastRevision
+	// Reverting is true while the spec is that of the rollback target. The candidate then only stands for that rollback.
+	Reverting bool
 	// Blind is a check that gets no answer from either color. It is nil if the operator can see.
 	Blind fault.Fault
 
 	traffic traffic.Flow
 	// promoting is true if a promotion starts at the end of this decision.
 	promoting bool
+	// reverter is AskedByApply if an apply requests a rollback.
+	reverter string
 }
 
 // Recorded returns the state that the status records.
@@ -82,6 +86,7 @@ func Watch(flow traffic.Flow) State {
 	}
 	s.acceptAdmission()
 	s.adopt()
+	s.watchRevert()
 	s.observe()
 	s.repair()
 	s.endOverlap()
@@ -274,12 +279,12 @@ func (s *State) rollbackRequested() bool {
 		return false
 	}
 	to := s.Previous.Revision
-	by := s.Requester(v1alpha1.RollbackAnnotation, s.Active.RollbackRequest())
+	by := s.requester()
 	switch {
 	case by == "":
 		return false
 	case s.RollbackTarget() != nil:
-		s.startRollback(to, by+" requested a rollback", by)
+		s.startRollback(to, s.whyRequested(by), by)
 		return true
 	case s.Unchanged(to):
 		s.Alarm(fault.RollbackBlocked{Cause: fault.TargetNotReady, By: by, Digest: to.Digest, Color: to.Color})

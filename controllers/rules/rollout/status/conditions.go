@@ -42,10 +42,7 @@ func (r *report) conditions() {
 		r.st.Conditions = slices.DeleteFunc(r.st.Conditions, func(c metav1.Condition) bool {
 			return c.Type != v1alpha1.ConditionReady && c.Type != v1alpha1.ConditionReconciling
 		})
-		deleting := "Kubernetes is deleting the Release. The application keeps running"
-		if r.traffic.DeletesWorkload() {
-			deleting = "Kubernetes is deleting the Release. The operator deletes the application too (spec.deletionPolicy)"
-		}
+		deleting := "Kubernetes is deleting the Release. The application keeps running as long as one of its Services exists"
 		r.set(v1alpha1.ConditionReady, no(v1alpha1.ReasonProgressing, deleting))
 		r.set(v1alpha1.ConditionReconciling, yes(v1alpha1.ReasonProgressing, deleting))
 		return
@@ -303,6 +300,8 @@ func (r *report) approved() finding {
 	switch {
 	case c == nil:
 		return unknown(v1alpha1.ReasonNoCandidate, "There is no candidate")
+	case r.serving.Reverting:
+		return unknown(v1alpha1.ReasonNoCandidate, "Somebody applied the previous revision. That is a rollback, which needs no approval")
 	case c.Digest == "":
 		return no(v1alpha1.ReasonProgressing, "The candidate has no digest yet. You can vote when the operator has created its Deployment")
 	case c.SpecHash != r.SpecHash:

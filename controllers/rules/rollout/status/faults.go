@@ -204,6 +204,9 @@ func (r *report) explainAdoption(f fault.AdoptedUnusable) explanation {
 
 func (r *report) explainRollback(f fault.RollbackBlocked) explanation {
 	command := r.AnnotateCommand(v1alpha1.RollbackAnnotation + "-")
+	if f.By == v1alpha1.AskedByApply {
+		command = "apply another revision"
+	}
 	withdraw := "To withdraw the request: " + command
 	cannot := fmt.Sprintf("The operator cannot roll back to %s, as %s requested, because ", text.Short(f.Digest), f.By)
 	switch f.Cause {

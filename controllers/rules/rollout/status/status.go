@@ -51,7 +51,7 @@ func Report(inspection effect.Stage, flow traffic.Flow, active serving.State, ca
 
 	// The operator stops at the first error, so what an unapproved spec needs comes last. It must not delay a rollback,
 	// or the active revision. Only the finalizer of a new Release comes first.
-	d := effect.Decision{Status: r.st, Enters: flow.Enters}
+	d := effect.Decision{Status: r.st, Enters: flow.Enters, Reverts: cand.Reverts()}
 	later := effect.Stage{Actions: slices.Concat(active.Later, flow.Later)}
 	for _, s := range []effect.Stage{inspection, flow.Stage, active.Stage, rest.Stage, later, cand.Stage, ruling.Stage, r.Stage} {
 		d.Add(s)
@@ -96,7 +96,7 @@ func (r *report) phase() v1alpha1.Phase {
 		return v1alpha1.PhaseRollingBack
 	case r.traffic.InFlight() != nil && !r.stuck():
 		return v1alpha1.PhaseSwitching
-	case r.serving.Restoring != nil:
+	case r.serving.Restoring != nil || r.candidate.Reverts():
 		return v1alpha1.PhasePreparing
 	case r.serving.Observing() && (c == nil || r.serving.KeepsPrevious()):
 		return v1alpha1.PhaseObserving

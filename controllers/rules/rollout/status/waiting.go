@@ -21,10 +21,7 @@ import (
 func (r *report) waitingFor() string {
 	switch r.st.Phase {
 	case v1alpha1.PhaseDeleting:
-		if r.traffic.DeletesWorkload() {
-			return "cleanup (with the application)"
-		}
-		return "cleanup (the application keeps running)"
+		return "cleanup (the application runs as long as its Services exist)"
 	case v1alpha1.PhaseRollingBack, v1alpha1.PhaseSwitching:
 		if why := r.rollbackRefused(); why != "" {
 			return "the API server to accept the rollback: " + why
@@ -102,10 +99,13 @@ func (r *report) nextStep() string {
 			return r.leftoverPhrase(idle)
 		}
 		instead := ""
-		if c != nil && c.Halted == nil {
+		if c != nil && c.Halted == nil && !r.serving.Reverting {
 			instead = " (to start the candidate instead, withdraw the request)"
 		}
 		return fmt.Sprintf("the Pods of %s for the rollback to %s%s%s", idle, text.Short(r.serving.Restoring.Digest), instead, r.Cause(idle))
+	}
+	if r.candidate.Reverts() {
+		return "the rollback to the previous revision, which somebody applied"
 	}
 	if r.Refused != "" {
 		return "the API server to accept a write: " + r.Refused

@@ -41,17 +41,3 @@ func (t *Flow) DrainedTime() time.Time {
 	}
 	return until
 }
-
-// DeletesWorkload reports whether the active Deployment is deleted with the Release. Both the spec and
-// every approved revision with traffic have to say so.
-//
-//guard:i17
-func (t *Flow) DeletesWorkload() bool {
-	if t.Spec().DeletionPolicy != v1alpha1.DeleteOnDeletion {
-		return false
-	}
-	if sw := t.Moving(); sw != nil && sw.To.DeletionPolicy != v1alpha1.DeleteOnDeletion {
-		return false
-	}
-	return t.active == nil || t.active.DeletionPolicy == v1alpha1.DeleteOnDeletion
-}

@@ -13,18 +13,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-func TestDeletingTheApplication(t *testing.T) {
-	ask := func(p *Case, s *Flow) any { return s.DeletesWorkload() }
-	tables.Answer(t, All(DeleteInSpec, DeleteApproved), ask, []Row{
-		{"approved", AsIs, "true"},
-		{"not approved", func(p *Case) { p.Status.Active.DeletionPolicy = "" }, "false"},
-		{"no longer in the spec", func(p *Case) { p.Release.Spec.DeletionPolicy = "" }, "false"},
-		{"no active revision", NoActive, "true"},
-		{"a switch to a revision that stays", Promoting, "false"},
-		{"a switch to a revision that is deleted too", All(Promoting, func(p *Case) { p.Status.Switch.To.DeletionPolicy = v1alpha1.DeleteOnDeletion }), "true"},
-	})
-}
-
 func TestReviewerOfABreakGlass(t *testing.T) {
 	ask := func(p *Case, s *Flow) any { return s.reviewer(p.Status.Reviews[0]) }
 	tables.Answer(t, func(p *Case) {

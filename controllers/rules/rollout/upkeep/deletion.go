@@ -4,6 +4,7 @@
 package upkeep
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -11,11 +12,12 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/serving"
 	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// Remove cleans up after a Release. Unless spec.deletionPolicy says Delete, it orphans each
-// Deployment that a Service selects or has endpoints of, so that the application keeps running.
-// It deletes the other Deployment and the preview Services, but never an active Service.
+// Remove cleans up after a Release. It leaves each Deployment with traffic to its Services: the application keeps
+// running until the last of them is deleted, whether before the Release or after it. It deletes the other
+// Deployment and the preview Services, but never an active Service.
 //
 //guard:i17
 func Remove(flow traffic.Flow, active serving.State, cand candidate.State) Result {
@@ -49,15 +51,16 @@ func (u *Result) cleanUp() {
 	u.DeleteUnusedPreviews()
 	var staying []v1alpha1.Color
 	for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
-		w, a := u.Workload(c), u.serving.Active
+		w, services := u.Workload(c), u.servicesOf(c)
 		switch {
 		case w.Foreign:
 			staying = append(staying, c) // orphaned before
 		case !w.Exists:
-		case !u.traffic.DeletesWorkload() && (u.InUse(c) || a != nil && a.Color == c):
+		case len(services) > 0:
 			staying = append(staying, c)
 			u.orphanBudget(c)
-			u.Do(effect.OrphanDeployment{Color: c})
+			u.Do(effect.OrphanDeployment{Color: c, Owners: services})
+			u.Note(true, effect.NoticeApplicationKept, fmt.Sprintf("Deployment %s keeps running without approvals, because Service %s still exists", w.Name, services[0].Service))
 			continue
 		default:
 			u.Do(effect.DeleteDeployment{Color: c, ResourceVersion: w.ResourceVersion})
@@ -68,6 +71,25 @@ func (u *Result) cleanUp() {
 	u.deleteJobs()
 	u.deleteRecords()
 	u.Do(effect.RemoveFinalizer{})
+}
+
+// servicesOf returns the Services that keep a color running: those that reach it, and those of its active revision.
+//
+//guard:i17
+func (u *Result) servicesOf(c v1alpha1.Color) (services []world.Seen) {
+	a := u.serving.Active
+	active := a != nil && a.Color == c
+	for i := range u.Services {
+		if svc := &u.Services[i]; u.Reaches(svc, c) || active && svc.Exists && a.Routes(svc.Name) {
+			services = append(services, svc.Seen())
+		}
+	}
+	for i := range u.Orphaned {
+		if svc := &u.Orphaned[i]; active && svc.Color == c {
+			services = append(services, svc.Seen())
+		}
+	}
+	return services
 }
 
 // deleteConfig leaves the copies that remaining Deployments use to these, and deletes the

@@ -5,7 +5,7 @@
 // Jobs, disruption budgets and old votes.
 //
 //	Plan    restores what the recorded revisions need, and deletes the rest
-//	Remove  cleans up after a deleted Release, and leaves the application running
+//	Remove  cleans up after a deleted Release, and leaves the application to its Services
 package upkeep
 
 import (

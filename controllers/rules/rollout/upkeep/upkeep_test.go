@@ -50,31 +50,31 @@ func TestCleaningUpARelease(t *testing.T) {
 	step := func(p *Case, s *Result) { s.cleanUp() }
 	tables.Step(t, ReleaseDeleted, step, []Row{
 		{"the active color keeps its budget and copies", All(withBudget, blueUsesCopy),
-			"OrphanService(shop), OrphanBudget(blue), OrphanDeployment(blue), OrphanConfig([blue]), RemoveFinalizer"},
+			"OrphanService(shop), OrphanBudget(blue), OrphanDeployment(blue), OrphanConfig([blue]), RemoveFinalizer, event ApplicationKept"},
 		{"a color that is already orphaned keeps its copies", All(BlueForeign, blueUsesCopy),
 			"OrphanService(shop), OrphanConfig([blue]), RemoveFinalizer"},
 		{"the candidate and the history are deleted", All(WithJob, InHistory(1)),
-			"DeletePreview, OrphanService(shop), OrphanDeployment(blue), DeleteDeployment(green), DeleteJob, DeleteRecord, RemoveFinalizer"},
-		{"the application is deleted too", All(DeleteInSpec, DeleteApproved, withBudget),
-			"OrphanService(shop), DeleteDeployment(blue), DeleteBudget(blue), RemoveFinalizer"},
-		{"the active color has no Service", ServiceGone, "OrphanDeployment(blue), RemoveFinalizer"},
+			"DeletePreview, OrphanService(shop), OrphanDeployment(blue), DeleteDeployment(green), DeleteJob, DeleteRecord, RemoveFinalizer, event ApplicationKept"},
+		{"the Services are gone, so the application goes too", All(ServiceGone, withBudget), "DeleteDeployment(blue), DeleteBudget(blue), RemoveFinalizer"},
+		{"a Service of another Release selects the active color", All(ServiceGone, func(p *Case) { p.Orphaned = []world.Service{{Exists: true, Color: Blue}} }),
+			"OrphanDeployment(blue), RemoveFinalizer, event ApplicationKept"},
 		{"a color has traffic before the first promotion", All(WithCandidate, NoActive),
-			"DeletePreview, OrphanService(shop), OrphanDeployment(blue), DeleteDeployment(green), RemoveFinalizer"},
+			"DeletePreview, OrphanService(shop), OrphanDeployment(blue), DeleteDeployment(green), RemoveFinalizer, event ApplicationKept"},
 		{"foreign Services", All(OtherOwner, func(p *Case) { p.Services[0].Preview = world.Preview{Exists: true, Foreign: true} }),
-			"OrphanDeployment(blue), RemoveFinalizer"},
+			"OrphanDeployment(blue), RemoveFinalizer, event ApplicationKept"},
 		{"an unused preview", func(p *Case) { p.UnusedPreviews = []world.Preview{{Exists: true}} },
-			"OrphanService(shop), DeletePreview, OrphanDeployment(blue), RemoveFinalizer"},
+			"OrphanService(shop), DeletePreview, OrphanDeployment(blue), RemoveFinalizer, event ApplicationKept"},
 		{"no finalizer", func(p *Case) { p.Release.Finalizers = nil }, NoEffect},
 		{"traffic just left green", JustLeftGreen, "wake 2s"},
 		{"traffic just left blue", All(JustLeftGreen, func(p *Case) { p.Status.Switch.From, p.Status.Switch.To.Color = new(Blue), Green }), "wake 2s"},
 		{"an overlap ends first", SelectsBoth, "switch EndOverlap blue"},
-		{"an overlap without an active revision", All(SelectsBoth, NoActive), "OrphanService(shop), OrphanDeployment(blue), RemoveFinalizer"},
+		{"an overlap without an active revision", All(SelectsBoth, NoActive), "OrphanService(shop), OrphanDeployment(blue), RemoveFinalizer, event ApplicationKept"},
 		{"an overlap just ended", All(Promoting, func(p *Case) { p.Status.Switch.Reason = v1alpha1.SwitchEndOverlap }), "wake 2s"},
 		{"the nodes have followed its end", All(Promoting, func(p *Case) {
 			p.Status.Switch.Reason, p.Status.Switch.StartTime = v1alpha1.SwitchEndOverlap, *MicroAgo(3)
 		}),
-			"OrphanService(shop), OrphanDeployment(blue), RemoveFinalizer"},
-		{"another switch just started", Promoting, "OrphanService(shop), OrphanDeployment(blue), RemoveFinalizer"},
+			"OrphanService(shop), OrphanDeployment(blue), RemoveFinalizer, event ApplicationKept"},
+		{"another switch just started", Promoting, "OrphanService(shop), OrphanDeployment(blue), RemoveFinalizer, event ApplicationKept"},
 	})
 }
 

@@ -59,10 +59,6 @@ func JobNotSeen(p *Case) { p.BeforeSwitch[0].Job.UID = "" }
 
 func JobNotRecorded(p *Case) { p.BeforeSwitch[0].Job = nil }
 
-func DeleteInSpec(p *Case) { p.Release.Spec.DeletionPolicy = v1alpha1.DeleteOnDeletion }
-
-func DeleteApproved(p *Case) { p.Status.Active.DeletionPolicy = v1alpha1.DeleteOnDeletion }
-
 func Approved(p *Case) {
 	p.Verdict = approval.Verdict{Outcome: approval.Approved, Seats: []approval.Seat{{User: "bob"}}, ValidUntil: Noon.Add(time.Minute)}
 }

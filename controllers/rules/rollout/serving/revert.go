@@ -1,0 +1,70 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package serving
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+)
+
+// CollectFor is how long a candidate waits for more changes of the same apply. Its start is recorded in whole
+// seconds, so it waits at least one second.
+const CollectFor = 2 * time.Second
+
+// watchRevert turns an apply of the rollback target, as by helm rollback or git revert, into a request for a rollback.
+//
+// One apply writes several objects, and can pass through the rollback target on its way to a new revision. So the
+// request begins only when the recorded candidate has been the target for CollectFor. An abort withdraws it.
+//
+//guard:i1
+func (s *State) watchRevert() {
+	c := s.Release.Status.Candidate
+	if s.Reverting = s.specIsTarget(); !s.Reverting || c == nil || c.RevisionHash != s.RevisionHash || c.Halted != nil {
+		return
+	}
+	if at := c.StartTime.Add(CollectFor); s.Passed(at) {
+		s.reverter = v1alpha1.AskedByApply
+	} else {
+		s.WakeBy(at)
+	}
+}
+
+// specIsTarget reports whether the spec and its configuration are those of the revision that the last promotion replaced.
+// An apply confirms nothing. So it leaves no irreversible revision, and restores none that failed and left the history.
+//
+//guard:i1
+func (s *State) specIsTarget() bool {
+	active, k := s.Active, s.freeTarget()
+	switch {
+	case active == nil || active.Irreversible || active.RevisionHash == s.RevisionHash || len(s.Problems)+len(s.Config.Missing) > 0:
+		return false
+	case k == nil && active.Replaced != "" && len(s.Revisions) > 0:
+		return false
+	case s.Previous != nil && s.Unchanged(s.Previous.Revision):
+		return s.Previous.RevisionHash == s.RevisionHash
+	}
+	return k != nil && s.Record(*k) != nil && s.Record(*k).Revision.RevisionHash == s.RevisionHash
+}
+
+// requester is the user who requests a rollback by one step, or AskedByApply. It is empty without a request.
+func (s *State) requester() string {
+	return cmp.Or(s.Requester(v1alpha1.RollbackAnnotation, s.Active.RollbackRequest()), s.reverter)
+}
+
+// whyRequested is the message of a requested rollback. Nobody records who made the last of several changes, so
+// the message of an apply names all authors.
+func (s *State) whyRequested(by string) string {
+	if s.reverter == "" || by != s.reverter {
+		return by + " requested a rollback"
+	}
+	why := "Somebody applied the previous revision"
+	if authors := slices.DeleteFunc(slices.Clone(s.Release.Status.Candidate.Authors), func(name string) bool { return name == "" }); len(authors) > 0 {
+		why += " (changes by " + text.Clip(text.List(authors), 512) + ")"
+	}
+	return why
+}
