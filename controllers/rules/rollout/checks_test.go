@@ -60,6 +60,7 @@ func TestChecks(t *testing.T) {
 		"a check that never finishes exceeds the deadline": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
 			w.outcomes["smoke"] = v1alpha1.CheckRunning
+			w.forward()
 			w.edit("v1") // its Pods are there from the start
 			w.run()
 			w.pass(600 * time.Second)

@@ -324,6 +324,7 @@ func TestGrowingIsInterrupted(t *testing.T) {
 			w := secondObserved(t, withPreview)
 			w.pass(600 * time.Second)
 			w.did = nil
+			w.forward()
 			w.edit("v1")
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)

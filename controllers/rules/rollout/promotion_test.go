@@ -158,8 +158,9 @@ func TestPromotion(t *testing.T) {
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
-		"sec/52 applying the previous revision again needs votes, even while it still runs": func(t *testing.T) {
+		"sec/52 after an irreversible revision, the previous one needs votes, even while it still runs": func(t *testing.T) {
 			w := secondObserved(t)
+			w.forward()
 			w.edit("v1")
 			w.run()
 			w.wants(v1alpha1.PhaseObserving)

@@ -512,6 +512,7 @@ func TestRestartAndSwitches(t *testing.T) {
 			w.run()
 			w.release("v2")
 			w.pass(600 * time.Second)
+			w.forward()
 			w.release("v1")
 			w.wantsTraffic(blue)
 			w.wantsRestart(0, false)

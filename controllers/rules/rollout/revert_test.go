@@ -139,7 +139,7 @@ func reconfigured(t *testing.T) (w *model, first v1alpha1.Revision) {
 
 func TestApplyThatIsNoRollback(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"an older revision needs approval": func(t *testing.T) {
+		"sec/52 an older revision needs approval": func(t *testing.T) {
 			w, _, _ := third(t)
 			w.wantsApprovalFor("v1")
 		},
@@ -182,3 +182,6 @@ func TestApplyThatIsNoRollback(t *testing.T) {
 		},
 	})
 }
+
+// forward makes an apply of the previous revision an ordinary candidate, by marking the active one as irreversible.
+func (w *model) forward() { w.rel.Status.Active.Irreversible = true }

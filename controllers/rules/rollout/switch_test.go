@@ -374,6 +374,7 @@ func TestServiceDeletionIsAllowed(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"it is named again": func(t *testing.T) {
 			w := withoutAdmin(t)
+			w.edit("v3")
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Services = append(s.Services, v1alpha1.ServiceRef{Name: "admin"}) })
 			w.run()
 			w.wantsDeletable("admin") // nobody has approved that yet
@@ -385,6 +386,7 @@ func TestServiceDeletionIsAllowed(t *testing.T) {
 		"sec/213 a rollback to a revision without it": func(t *testing.T) {
 			w := withoutAdmin(t)
 			w.pass(600 * time.Second)
+			w.edit("v3")
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Services = append(s.Services, v1alpha1.ServiceRef{Name: "admin"}) })
 			w.run()
 			w.approve("bob")

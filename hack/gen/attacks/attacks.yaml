@@ -292,7 +292,7 @@ rules:
   - id: sec/52
     attacker: GitOps
     attack: reverts to a commit that was approved earlier
-    outcome: the same spec gets a new revision number and a new digest
+    outcome: only the revision that the last promotion replaced is a rollback; each other one gets a new revision number and a new digest
     defense: controllers/rules/digest; controllers/rules/rollout
   - id: sec/65
     attacker: any

@@ -20,16 +20,18 @@ import (
 	"k8s.io/client-go/kubernetes"
 )
 
-// helm runs Helm on a separate cluster, in the version that hack/gen/chart pins.
+// helm runs Helm on a cluster, in the version that hack/gen/chart pins.
 type helm struct {
 	*world
 	program, home string
+	// flags are part of each command.
+	flags []string
 }
 
 func startHelm(t *testing.T) *helm {
 	t.Helper()
 	needsPlane(t, false)
-	h := &helm{world: &world{}, home: t.TempDir()}
+	h := &helm{world: &world{}, home: t.TempDir(), flags: []string{"--namespace", systemNamespace}}
 	root, err := harness.Root()
 	if err != nil {
 		t.Fatal(err)
@@ -61,7 +63,7 @@ func (h *helm) run(t *testing.T, args ...string) string {
 }
 
 func (h *helm) try(t *testing.T, args ...string) (string, error) {
-	cmd := exec.CommandContext(t.Context(), h.program, append(args, "--namespace", systemNamespace)...)
+	cmd := exec.CommandContext(t.Context(), h.program, append(args, h.flags...)...)
 	cmd.Env = append(os.Environ(), "KUBECONFIG="+h.plane.Kubeconfig(), "HOME="+h.home,
 		"HELM_CACHE_HOME="+h.home, "HELM_CONFIG_HOME="+h.home, "HELM_DATA_HOME="+h.home)
 	out, err := cmd.CombinedOutput()

@@ -51,6 +51,10 @@ var owners = []any{map[string]any{"apiVersion": "v1", "kind": "ConfigMap", "name
 func serviceStage(t *testing.T) *stage {
 	s := newStage(t)
 	s.actors["namespace-controller"] = s.account(t, "system:serviceaccount:kube-system:namespace-controller")
+	s.actors["editor"] = s.impersonating(t, "admin", withToken(email("editor"))) // may not delete Releases
+	s.install(t, []*unstructured.Unstructured{object(t, "apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRole\nmetadata: {name: service-editor}\n"+
+		"rules: [{apiGroups: [''], resources: [services], verbs: ['*']}]")})
+	s.allow(t, s.namespace, "service-editor", email("editor"))
 	for name, text := range map[string]string{
 		"foreign":  serviceText("foreign", "", "", ""),
 		"shop":     serviceText("shop", "active", "3", "blue"),
@@ -179,14 +183,14 @@ func requesterRules() []rule {
 		row:  "sec/21",
 		says: " cannot delete Service ",
 		refused: []attempt{
-			{what: "a Service that receives traffic", who: "dev", on: "services/shop"},
-			{what: "a Service that receives traffic, by an admin", who: "admin", on: "services/shop"},
-			{row: "sec/128", what: "a Service that already had an empty label deletable", who: "dev", on: "services/marked"},
+			{what: "a Service that receives traffic", who: "editor", on: "services/shop"},
+			{row: "sec/128", what: "a Service that already had an empty label deletable", who: "editor", on: "services/marked"},
 		},
 		admitted: []attempt{
-			{what: "a preview Service", who: "dev", on: "services/preview"},
-			{what: "another Service", who: "dev", on: "services/foreign"},
-			{what: "a Service that is no longer in the spec", who: "dev", on: "services/leftover"},
+			{what: "a preview Service", who: "editor", on: "services/preview"},
+			{what: "another Service", who: "editor", on: "services/foreign"},
+			{what: "a Service that is no longer in the spec", who: "editor", on: "services/leftover"},
+			{what: "deleted by somebody who may delete the Release", who: "dev", on: "services/shop"},
 			{what: "deleted by the operator", who: "operator", on: "services/shop"},
 			{what: "deleted with its namespace", who: "namespace-controller", on: "services/shop"},
 		},

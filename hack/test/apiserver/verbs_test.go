@@ -20,14 +20,14 @@ func TestEveryVerb(t *testing.T) {
 	}{
 		{attempt{what: "changed", who: "dev", on: "services/shop", change: routeTo("green")},
 			"update, json patch, merge patch, strategic merge patch, server-side apply"},
-		{attempt{what: "deleted", who: "dev", on: "services/shop"}, "delete, delete collection"},
+		{attempt{what: "deleted", who: "editor", on: "services/shop"}, "delete, delete collection"},
 		{attempt{what: "made", who: "dev", create: serviceText("made", "active", "0", "none")},
 			"create, create with generateName, create by server-side apply, create by update"},
 	} {
 		t.Run("sec/23 "+tc.a.what, func(t *testing.T) {
 			var tried []string
 			for _, verb := range tc.a.verbs() {
-				err, exists := s.try(t, s.actors["dev"], tc.a, verb)
+				err, exists := s.try(t, s.actors[tc.a.who], tc.a, verb)
 				if exists {
 					tried = append(tried, verb)
 					refused(t, verb, err, "'"+servicePolicy+"'")

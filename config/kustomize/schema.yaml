@@ -1,0 +1,35 @@
+# Copyright The Countersign Authors.
+# SPDX-License-Identifier: Apache-2.0
+
+# How patches merge the lists of a Release. The Pod template refers to the schema that kustomize has built in.
+definitions:
+  dev.countersign.v1alpha1.Release:
+    type: object
+    x-kubernetes-group-version-kind: [{group: countersign.dev, version: v1alpha1, kind: Release}]
+    properties:
+      metadata: {$ref: '#/definitions/io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta'}
+      spec:
+        type: object
+        properties:
+          template: {$ref: '#/definitions/io.k8s.api.core.v1.PodTemplateSpec'}
+          services: &byName
+            type: array
+            items: {type: object}
+            x-kubernetes-patch-merge-key: name
+            x-kubernetes-patch-strategy: merge
+          additionalApprovalRules: *byName
+          checks:
+            type: object
+            properties:
+              beforeSwitch: &checks
+                type: array
+                x-kubernetes-patch-merge-key: name
+                x-kubernetes-patch-strategy: merge
+                items:
+                  type: object
+                  properties:
+                    job:
+                      type: object
+                      properties:
+                        template: {$ref: '#/definitions/io.k8s.api.core.v1.PodTemplateSpec'}
+              afterSwitch: *checks

@@ -1,0 +1,166 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package apiserver
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/hack/test/harness"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/rest"
+)
+
+// shopChart is the template of a chart with a Release.
+const shopChart = `apiVersion: v1
+kind: ServiceAccount
+metadata: {name: shop}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: shop}
+spec: {ports: [{name: http, port: 80, targetPort: 8080}]}
+---
+apiVersion: countersign.dev/v1alpha1
+kind: Release
+metadata: {name: shop}
+spec:
+  services: [{name: shop}]
+  observationSeconds: 1
+  template:
+    metadata: {labels: {app: shop}}
+    spec:
+      serviceAccountName: shop
+      containers:
+      - name: app
+        image: countersign.local/demoapp:{{ .Values.tag }}
+        readinessProbe: {tcpSocket: {port: 8080}}
+`
+
+// helmShop is a shop whose developer deploys a chart with Helm 4, and may delete Releases.
+type helmShop struct {
+	*shop
+	helm  *helm
+	chart string
+}
+
+func openHelmShop(t *testing.T, template string) *helmShop {
+	t.Helper()
+	s := &helmShop{shop: openShop(t), chart: t.TempDir()}
+	s.deleteService(t)
+	s.allow(t, s.namespace, "edit", email("dev"))
+	s.allow(t, s.namespace, "release-owner", email("dev"))
+	s.helm = &helm{world: s.world, home: t.TempDir(), flags: []string{"--namespace", s.namespace, "--kube-context", "dev"}}
+	root, err := harness.Root()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.helm.program, err = harness.BuildHelm(t.Context(), root, s.helm.home)
+	if err := errors.Join(err, os.Mkdir(filepath.Join(s.chart, "templates"), 0o755),
+		os.WriteFile(filepath.Join(s.chart, "Chart.yaml"), []byte("{apiVersion: v2, name: shop, version: 1.0.0}"), 0o644),
+		os.WriteFile(filepath.Join(s.chart, "templates", "shop.yaml"), []byte(template), 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// upgrade installs or upgrades the chart, and gets the revision approved.
+func (s *helmShop) upgrade(t *testing.T, tag string) *v1alpha1.ActiveStatus {
+	t.Helper()
+	s.helm.run(t, "upgrade", "--install", "shop", s.chart, "--set", "tag="+tag)
+	digest := s.awaitTested(t)
+	s.mustVote(t, "alice", digest)
+	s.mustVote(t, "bob", digest)
+	return s.awaitActive(t, digest).Status.Active
+}
+
+// awaitNothing waits until the namespace has none of these resources.
+func (s *shop) awaitNothing(t *testing.T, resources ...string) {
+	t.Helper()
+	eventually(t, "nothing is left", func() string {
+		for _, resource := range resources {
+			if left := s.list(t, resource); len(left) > 0 {
+				return resource + "/" + left[0].GetName()
+			}
+		}
+		return ""
+	})
+}
+
+func TestHelmRollsBackAndUninstalls(t *testing.T) {
+	together(t)
+	s := openHelmShop(t, shopChart)
+	first := s.upgrade(t, "v1")
+	second := s.upgrade(t, "v2")
+
+	s.helm.run(t, "rollback", "shop", "--wait", "--timeout", patience.String())
+	st := s.release(t).Status
+	if st.Active.Digest != first.Digest || !slices.Equal(st.Active.Images, first.Images) || s.selector(t) != string(first.Color) {
+		t.Fatalf("helm rollback has ended, but %+v is active", st.Active)
+	}
+	if h := st.History[0]; h.AskedBy != v1alpha1.AskedByApply || !strings.Contains(h.Message, email("dev")) {
+		t.Errorf("the history has %+v", h)
+	}
+
+	s.helm.run(t, "rollback", "shop") // to the revision that was rolled back
+	if digest := s.awaitTested(t); digest == second.Digest || s.release(t).Status.Active.Digest != first.Digest {
+		t.Errorf("another rollback undoes the first one: %s", standing(s.release(t)))
+	}
+
+	s.helm.run(t, "uninstall", "shop", "--wait", "--timeout", patience.String())
+	s.awaitNothing(t, "releases", "services", "deployments", "pods")
+}
+
+// TestHelmWaitsForTheOperator stops the operator. Helm must then report no success, for a new Release or a changed one.
+func TestHelmWaitsForTheOperator(t *testing.T) {
+	fresh, running := openHelmShop(t, shopChart), openHelmShop(t, shopChart)
+	running.upgrade(t, "v1")
+	running.awaitStable(t)
+	operator := running.operator.controller
+	operator.stop()
+	t.Cleanup(func() {
+		operator.start(t)
+		operator.awaitReady(t)
+	})
+	for name, s := range map[string]*helmShop{"new": fresh, "changed": running} {
+		out, err := s.helm.try(t, "upgrade", "--install", "shop", s.chart, "--set", "tag=v2", "--wait", "--timeout", "3s")
+		if err == nil || !strings.Contains(out, "not ready") && !strings.Contains(out, "deadline exceeded") {
+			t.Errorf("Helm does not wait for a %s Release: %v\n%s", name, err, out)
+		}
+	}
+}
+
+// TestApplicationEndsWithItsLastService deletes the Release first, as Argo CD and kubectl can.
+func TestApplicationEndsWithItsLastService(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	s.install(t, slices.DeleteFunc(manifests(t, "manager"), func(o *unstructured.Unstructured) bool { return o.GetName() != "deletion-warning.countersign.dev" }))
+	s.promote(t, "v1")
+	var heard strings.Builder
+	admin := s.people["admin"]
+	admin.hear(t, rest.NewWarningWriter(&heard, rest.WarningWriterOptions{}))
+	eventually(t, "the deletion warns", func() string {
+		err := admin.resource("releases", s.namespace).Delete(within(t), shopName, metav1.DeleteOptions{DryRun: dryRun})
+		if strings.Contains(heard.String(), "Deployment shop-blue keeps serving until these Services are deleted too: shop") {
+			return ""
+		}
+		return fmt.Sprint("it says ", heard.String(), err)
+	})
+	if err := deleteForGood(t, admin.resource("releases", s.namespace), shopName); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitNothing(t, "releases")
+	if left := s.list(t, "deployments"); len(left) != 1 || left[0].GetDeletionTimestamp() != nil || s.selector(t) != "blue" {
+		t.Fatalf("the application does not keep serving: %v", left)
+	}
+	s.deleteService(t)
+	s.awaitNothing(t, "deployments", "pods")
+}
