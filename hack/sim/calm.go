@@ -28,7 +28,7 @@ func (s *sim) settleDown() {
 	}
 	if s.recorded() && s.records.rng.IntN(2) == 0 {
 		s.rollBackFromRecord()
-	} else if s.records.rng.IntN(4) == 0 {
+	} else if s.recorded() {
 		s.revertAtEnd()
 	}
 	if s.rng.IntN(4) == 0 {

@@ -1248,17 +1248,6 @@ spec:
                       author of the data is unknown. Defaults to true.
                     type: boolean
                 type: object
-              deletionPolicy:
-                description: |-
-                  deletionPolicy controls what happens to the running Deployments when the Release
-                  is deleted. Retain keeps the active Deployment and the Services, and the operator
-                  stops managing them. Delete deletes both Deployments of the Release and keeps the
-                  Services. Changes need approval: Delete has an effect only if both the spec and
-                  the active revision contain it. Defaults to Retain.
-                enum:
-                - Retain
-                - Delete
-                type: string
               disruptionBudget:
                 description: |-
                   disruptionBudget limits how many Pods of a color can be evicted at the same time.

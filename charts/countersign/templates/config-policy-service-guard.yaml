@@ -155,13 +155,15 @@ spec:
     messageExpression: >-
       'Service ' + variables.name + ' cannot move to another Release or role while Release ' + variables.release +
       ' owns it: remove it from spec.services of the Release first'
+  # Helm and Argo CD delete the Services before the Release. Deleting the Release would allow the same.
   - expression: >-
       request.operation != 'DELETE' || variables.isOperator || variables.isPreview ||
       variables.oldLabels[?'countersign.dev/deletable'].orValue('') == 'true' ||
-      variables.namespaceControllers.exists(c, c == request.userInfo.username)
+      variables.namespaceControllers.exists(c, c == request.userInfo.username) ||
+      authorizer.group('countersign.dev').resource('releases').namespace(request.namespace).name(variables.release).check('delete').allowed()
     messageExpression: >-
       'You cannot delete Service ' + variables.name + ', because it receives the traffic of Release ' + variables.release +
-      ': remove it from spec.services and get that approved first'
+      ': remove it from spec.services and get that approved first, or ask for ClusterRole release-owner to uninstall'
   - expression: >-
       variables.size <= 65536 || variables.size <= bytes('%s'.format([dyn(oldObject)])).size()
     messageExpression: >-

@@ -132,6 +132,9 @@ func TestTransitions(t *testing.T) {
 			if !tr.seen(w) {
 				t.Errorf("the change is not to be seen: %s", w.picture())
 			}
+			if tr.revision {
+				w.forward()
+			}
 			w.become(tr, func(s *v1alpha1.ReleaseSpec) { *s = spec })
 			if tr.seen(w) {
 				t.Error("the change is still to be seen after it was changed back")
@@ -152,7 +155,7 @@ func (w *model) become(tr transition, change func(*v1alpha1.ReleaseSpec)) {
 	if asked := w.rel.Status.Candidate != nil; asked != tr.revision {
 		w.t.Fatalf("people are asked: %t, want %t", asked, tr.revision)
 	}
-	if tr.revision && w.rel.Status.Candidate.Digest != "" { // a change back is a rollback
+	if tr.revision {
 		w.approve("bob")
 		w.approve("carol")
 		w.run()
@@ -180,7 +183,7 @@ func (w *model) picture() string {
 	}
 	for _, name := range slices.Sorted(maps.Keys(w.services)) {
 		svc := w.services[name]
-		fmt.Fprintf(out, "%s: preview=%t active=%t %v\n", name, svc.preview, !svc.preview && svc.selector[v1alpha1.ColorLabel] == string(a.Color), svc.ports)
+		fmt.Fprintf(out, "%s: preview=%t active=%t %v\n", name, svc.preview, svc.selector[v1alpha1.ColorLabel] == string(a.Color), svc.ports)
 	}
 	for _, c := range w.rel.Status.Conditions {
 		fmt.Fprintf(out, "%s=%s %s\n", c.Type, c.Status, c.Reason)

@@ -1,0 +1,34 @@
+{{- /* Generated from config/manager/deletion-warning.yaml. To change it, edit that file and run: make generate */}}
+---
+# Copyright The Countersign Authors.
+# SPDX-License-Identifier: Apache-2.0
+
+# A deleted Release leaves its application running. kubectl and Helm print this warning, so that
+# nobody overlooks that. It refuses nothing, and is no part of the gate.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: deletion-warning.countersign.dev
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    matchPolicy: Equivalent
+    resourceRules:
+    - apiGroups: [countersign.dev]
+      apiVersions: ["*"]
+      operations: [DELETE]
+      resources: [releases]
+      scope: Namespaced
+  validations:
+  - expression: "!dyn(oldObject).?status.?active.hasValue()"
+    messageExpression: >-
+      'Deployment ' + oldObject.metadata.name + '-' + string(dyn(oldObject).?status.?active.?color.orValue('')) +
+      ' keeps serving until these Services are deleted too: ' + oldObject.spec.services.map(s, s.name).join(', ')
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: deletion-warning.countersign.dev
+spec:
+  policyName: deletion-warning.countersign.dev
+  validationActions: [Warn]
