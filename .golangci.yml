@@ -17,6 +17,7 @@ linters:
             - github.com/secure-systems-lab/go-securesystemslib/dsse
             - k8s.io/api/
             - k8s.io/apimachinery/pkg/api
+            - k8s.io/apimachinery/pkg/labels
             - k8s.io/apimachinery/pkg/util/intstr
             - k8s.io/apimachinery/pkg/util/validation
             - k8s.io/pod-security-admission

@@ -103,6 +103,12 @@ const (
 	// Next: look at the active Pods. If the revision is the cause, a rollback is the fastest fix.
 	// Run: kubectl get pods -n NAMESPACE -l countersign.dev/release=RELEASE
 	ReasonUnavailable = "Unavailable"
+	// ReasonScaledToZero: the active revision has no Pods, because the Release is scaled to zero.
+	//
+	// On: Available=False, Ready=True.
+	// Next: nothing. To start the Pods again, scale the Release up. That needs no approval.
+	// Run: kubectl scale release RELEASE -n NAMESPACE --replicas=1
+	ReasonScaledToZero = "ScaledToZero"
 )
 
 // Reasons of Stalled, and of a halted candidate.

@@ -25,6 +25,9 @@ const (
 	// RoutableLabel is "true" on the Pods of both colors. A Service selects it while it
 	// routes to both (spec.overlapSeconds).
 	RoutableLabel = "countersign.dev/routable"
+	// DeploymentLabel, on the Pods of a color, is the name of their Deployment. Their affinity
+	// and spread constraints exclude the other color by it.
+	DeploymentLabel = "countersign.dev/deployment"
 	// RoleLabel distinguishes the active Service from the preview Service.
 	RoleLabel = "countersign.dev/role"
 

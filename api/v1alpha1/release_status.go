@@ -41,6 +41,12 @@ type ReleaseStatus struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=256
 	WaitingFor string `json:"waitingFor,omitempty"`
+	// warnings lists risks that do not stop the Release. Each names the object and the fix.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=8
+	// +kubebuilder:validation:items:MaxLength=512
+	Warnings []string `json:"warnings,omitempty"`
 
 	// url is the web page of the Release. Unset if the installation has no web pages.
 	// +optional
@@ -312,6 +318,22 @@ type ActiveStatus struct {
 	// nevertheless.
 	// +optional
 	Failed string `json:"failed,omitempty"`
+	// shortage is set while some Pods of the revision wait for quota, a node or a volume.
+	// +optional
+	Shortage *ShortageStatus `json:"shortage,omitempty"`
+}
+
+// ShortageStatus is a lack of room for the active Pods. The operator scales the idle color down
+// for a while, so that they can take its place.
+type ShortageStatus struct {
+	// startTime is when the shortage began, or last became worse.
+	StartTime metav1.Time `json:"startTime"`
+	// pods is the largest number of active Pods that have had room since then.
+	Pods int32 `json:"pods"`
+	// idleReplicas is the largest number of Pods that the idle color may have now. Unset
+	// if there is no limit.
+	// +optional
+	IdleReplicas *int32 `json:"idleReplicas,omitempty"`
 }
 
 // PreviousStatus is the previous revision. All of its Pods are kept, so that a rollback

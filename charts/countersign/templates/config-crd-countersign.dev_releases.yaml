@@ -1352,7 +1352,7 @@ spec:
                   subresource. Changes need no approval. Defaults to 1.
                 format: int32
                 maximum: 10000
-                minimum: 1
+                minimum: 0
                 type: integer
               revisionHistoryLimit:
                 default: 5
@@ -1707,6 +1707,15 @@ spec:
                 description: waitingFor says in a few words what must happen next.
                 maxLength: 256
                 type: string
+              warnings:
+                description: warnings lists risks that do not stop the Release. Each
+                  names the object and the fix.
+                items:
+                  maxLength: 512
+                  type: string
+                maxItems: 8
+                type: array
+                x-kubernetes-list-type: atomic
               writes:
                 description: |-
                   writes is the number of times that the operator changed this status. Each change

@@ -70,6 +70,7 @@ func ExplanationOf(w *World) Explanation {
 	st := w.status()
 	e := Explanation{Name: w.Release.Name, Namespace: w.Release.Namespace, Seats: st.Approvals, Next: w.next("explain"), Notes: append(missingFields(&w.Release), w.Unread...)}
 	e.Outcome, _ = mainReason(&w.Release)
+	e.Notes = append(e.Notes, st.Warnings...)
 	for _, v := range st.Votes {
 		e.Votes = append(e.Votes, Vote{v, w.Release.Annotations[v1alpha1.CommentPrefix+v.Slot]})
 	}

@@ -86,7 +86,7 @@ func StatusOf(w *World) Status {
 		s.Observed = clock(a.CompletionTime.Time)
 	}
 	s.Because, s.Wrong = mainReason(&w.Release)
-	s.Notes = slices.Concat(s.Notes, w.pending(), w.undo())
+	s.Notes = slices.Concat(s.Notes, st.Warnings, w.pending(), w.undo())
 	for _, r := range st.Reviews {
 		s.Notes = append(s.Notes, Review(r))
 	}
@@ -240,7 +240,7 @@ func mainReason(rel *v1alpha1.Release) (message string, wrong bool) {
 		return c.Message, true
 	}
 	available := is(v1alpha1.ConditionAvailable, metav1.ConditionFalse)
-	if available != nil && rel.Status.Active != nil {
+	if available != nil && rel.Status.Active != nil && available.Reason != v1alpha1.ReasonScaledToZero {
 		return available.Message, true
 	}
 	if c := is(v1alpha1.ConditionReady, metav1.ConditionFalse); c != nil && rel.Status.Phase != v1alpha1.PhaseAwaitingApproval {

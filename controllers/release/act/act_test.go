@@ -410,11 +410,9 @@ func TestApplyingADeployment(t *testing.T) {
 	if l := d.Spec.Template.Labels; l["app"] != "shop" || l[v1alpha1.RevisionLabel] != "r1" || l[v1alpha1.ColorLabel] != "blue" || *d.Spec.Replicas != 3 {
 		t.Errorf("it has %v and %d replicas", l, *d.Spec.Replicas)
 	}
-	t.Run("sec/95 no variables of Services", func(t *testing.T) {
-		if links := d.Spec.Template.Spec.EnableServiceLinks; links == nil || *links {
-			t.Errorf("enableServiceLinks is %v", links)
-		}
-	})
+	if links := d.Spec.Template.Spec.EnableServiceLinks; links != nil {
+		t.Errorf("enableServiceLinks is %t, want the default of Kubernetes", *links)
+	}
 	if u := d.Spec.Strategy.RollingUpdate.MaxUnavailable.IntValue(); u != 0 || d.Spec.MinReadySeconds != 5 || *d.Spec.ProgressDeadlineSeconds != 600 {
 		t.Errorf("it rolls with %+v", d.Spec)
 	}

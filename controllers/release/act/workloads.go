@@ -12,6 +12,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/placement"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
@@ -43,11 +44,11 @@ func deployment(rel *v1alpha1.Release, m effect.ApplyDeployment) *appsv1.Deploym
 	if template.Labels == nil {
 		template.Labels = map[string]string{}
 	}
-	omitServiceLinks(&template.Spec)
 	configcopy.Rewrite(template, m.Config)
 	speccheck.UsePinned(template, m.Images)
 	maps.Copy(template.Labels, labels)
 	template.Labels[v1alpha1.RevisionLabel], template.Labels[v1alpha1.RoutableLabel] = m.RevisionHash, "true"
+	placement.Separate(template, world.WorkloadName(rel.Name, m.Color), world.WorkloadName(rel.Name, m.Color.Other()))
 	if m.Restarts > 0 {
 		annotate(template, v1alpha1.RestartsAnnotation, m.Restarts)
 	}
@@ -73,7 +74,7 @@ func deployment(rel *v1alpha1.Release, m effect.ApplyDeployment) *appsv1.Deploym
 }
 
 // omitServiceLinks changes a default of Kubernetes. Otherwise, anybody who creates a Service adds environment
-// variables to approved Pods and to checks.
+// variables to the Pods of checks.
 func omitServiceLinks(pod *corev1.PodSpec) {
 	if pod.EnableServiceLinks == nil {
 		pod.EnableServiceLinks = new(false)

@@ -236,7 +236,7 @@ func TestDeploymentOfEarlierRevision(t *testing.T) {
 	}
 	c.must(release(), m)
 	d := get[appsv1.Deployment](c, "shop-green")
-	if pod := d.Spec.Template; pod.Spec.Containers[0].Image != "shop:v1@sha256:1" || pod.Labels[v1alpha1.RevisionLabel] != "r0" || *pod.Spec.EnableServiceLinks {
+	if pod := d.Spec.Template; pod.Spec.Containers[0].Image != "shop:v1@sha256:1" || pod.Labels[v1alpha1.RevisionLabel] != "r0" {
 		t.Errorf("its template is %+v", pod)
 	}
 	if missing := d.Spec.Strategy.RollingUpdate.MaxUnavailable.String(); missing != "100%" {
@@ -248,9 +248,9 @@ func TestDeploymentOfEarlierRevision(t *testing.T) {
 	if len(template.Labels) > 0 || template.Spec.Containers[0].Image != "shop:v1" {
 		t.Errorf("the record of the revision is now %+v", template)
 	}
-	m.Color, m.ProgressDeadlineSeconds, template.Spec.EnableServiceLinks = v1alpha1.Blue, 31, new(true)
+	m.Color, m.ProgressDeadlineSeconds = v1alpha1.Blue, 31
 	c.must(release(), m)
-	if d := get[appsv1.Deployment](c, "shop-blue"); !*d.Spec.Template.Spec.EnableServiceLinks || *d.Spec.ProgressDeadlineSeconds != 31 {
+	if d := get[appsv1.Deployment](c, "shop-blue"); *d.Spec.ProgressDeadlineSeconds != 31 {
 		t.Errorf("it is %+v", d.Spec)
 	}
 }

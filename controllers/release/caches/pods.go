@@ -20,6 +20,7 @@ const (
 	imagesKey  = "images"
 	troubleKey = "trouble"
 	failedKey  = "failed"
+	placeKey   = "unplaced"
 )
 
 // imageBytes limits cached image names. No node can run an image with a longer name.
@@ -28,6 +29,7 @@ const imageBytes = 512
 func trimPod(p *corev1.Pod) {
 	owners, images, trouble := controller(p), Images(p), Trouble(p)
 	failed, started := Unready(p)
+	unplaced := Unplaced(p)
 	identity(p)
 	lines := make([]string, 0, len(images))
 	for container, image := range images {
@@ -40,6 +42,9 @@ func trimPod(p *corev1.Pod) {
 	p.Status = corev1.PodStatus{Phase: p.Status.Phase, PodIP: p.Status.PodIP, StartTime: started}
 	if failed {
 		p.Annotations[failedKey] = "true"
+	}
+	if unplaced {
+		p.Annotations[placeKey] = "true"
 	}
 	for _, c := range conditions {
 		if c.Type == corev1.PodReady {
@@ -112,6 +117,19 @@ func Unready(p *corev1.Pod) (failed bool, started *metav1.Time) {
 		return true, nil
 	}
 	return false, started.DeepCopy()
+}
+
+// Unplaced reports whether a Pod fits on no node, or waits for its PersistentVolumeClaims. The kubelet mounts
+// volumes before it creates the sandbox.
+func Unplaced(p *corev1.Pod) bool {
+	if cached(p) {
+		return p.Annotations[placeKey] != ""
+	}
+	claims := slices.ContainsFunc(p.Spec.Volumes, func(v corev1.Volume) bool { return v.PersistentVolumeClaim != nil })
+	return p.Status.Phase == corev1.PodPending && slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool {
+		return c.Status == corev1.ConditionFalse &&
+			(c.Type == corev1.PodScheduled && c.Reason == corev1.PodReasonUnschedulable || c.Type == corev1.PodReadyToStartContainers && claims)
+	})
 }
 
 // Trouble says what keeps a Pod from doing its work, or what ended it. It is empty if nothing

@@ -14,6 +14,7 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/intstr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -27,6 +28,9 @@ func (o *Observer) budgets(ctx context.Context, w *world.World) error {
 		for i := range list.Items {
 			readBudget(rel.Name, v1alpha1.Blue, &list.Items[i], &w.Blue)
 			readBudget(rel.Name, v1alpha1.Green, &list.Items[i], &w.Green)
+			if b := &list.Items[i]; countsBoth(b, w) && (w.SharedBudget == "" || b.Name < w.SharedBudget) {
+				w.SharedBudget = b.Name
+			}
 		}
 	}
 	return nil
@@ -50,6 +54,22 @@ func readBudget(release string, color v1alpha1.Color, b *policyv1.PodDisruptionB
 			w.Budget.Other = b.Name
 		}
 	}
+}
+
+// countsBoth reports whether idle Pods can satisfy a budget in place of active ones. With a number in
+// maxUnavailable, they cannot.
+func countsBoth(b *policyv1.PodDisruptionBudget, w *world.World) bool {
+	most := b.Spec.MaxUnavailable
+	if b.DeletionTimestamp != nil || most != nil && most.Type == intstr.Int || most == nil && b.Spec.MinAvailable == nil {
+		return false
+	}
+	for color, workload := range map[v1alpha1.Color]*world.Workload{v1alpha1.Blue: &w.Blue, v1alpha1.Green: &w.Green} {
+		if own := workload.Template.Labels; covers(b, own) && b.Name != workload.Name &&
+			covers(b, labels.Merge(own, labels.Set{v1alpha1.ColorLabel: string(color.Other())})) {
+			return true
+		}
+	}
+	return false
 }
 
 // covers reports whether a budget selects Pods with these labels. An invalid selector selects

@@ -146,7 +146,7 @@ func fill(w *world.Workload, d *appsv1.Deployment) {
 	w.Ready, w.Available = d.Status.ReadyReplicas, d.Status.AvailableReplicas
 	for _, c := range d.Status.Conditions {
 		if c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue {
-			w.Trouble = c.Message
+			w.Trouble, w.OverQuota = c.Message, strings.Contains(c.Message, "exceeded quota")
 			if _, why, named := strings.Cut(c.Message, " is forbidden: "); named { // without the name of the Pod, which changes
 				w.Trouble = why
 			}
@@ -181,6 +181,7 @@ func podsOf(pods []corev1.Pod, color v1alpha1.Color) []world.Pod {
 			pod.RevisionHash = "" // somebody created it with the labels of a revision
 		}
 		if !pod.Ready && !pod.Terminating {
+			pod.Unplaced = caches.Unplaced(p)
 			failed, started := caches.Unready(p)
 			if pod.Trouble, pod.Failed = caches.Trouble(p), failed; started != nil {
 				pod.StartTime = started.Time

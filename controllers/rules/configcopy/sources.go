@@ -150,6 +150,9 @@ func Resolve(owner Owner, sources []Source, found map[v1alpha1.ConfigRef]Found) 
 	return copies, missing
 }
 
+// madeByPod is for objects that exist only after a Pod has started, such as those of the Secrets Store CSI driver.
+const madeByPod = "If a starting Pod creates it, add it to spec.config.live. "
+
 //guard:i8
 func (s Source) problem(namespace string, f Found) string {
 	kind := strings.ToLower(string(s.Kind))
@@ -158,14 +161,14 @@ func (s Source) problem(namespace string, f Found) string {
 		return fmt.Sprintf("The operator cannot read %s %s, which the template uses: %s. Allow it to, or add the object to spec.config.live",
 			s.Kind, s.Name, f.Denied)
 	case !f.Exists && s.Required != "":
-		return fmt.Sprintf("%s %s does not exist, but %s needs it. Set optional: true there, or create it: kubectl create %s %s -n %s",
+		return fmt.Sprintf("%s %s does not exist, but %s needs it. "+madeByPod+"Otherwise set optional: true there, or create it: kubectl create %s %s -n %s",
 			s.Kind, s.Name, s.Required, createWord(kind), s.Name, namespace)
 	case f.Hash == "":
 		return fmt.Sprintf("The data of %s %s is unknown", s.Kind, s.Name)
 	}
 	for _, key := range s.Keys {
 		if !f.Keys[key.Name] {
-			return fmt.Sprintf("%s %s has no key %s, but %s needs it. Set optional: true there, or add it: kubectl edit %s %s -n %s",
+			return fmt.Sprintf("%s %s has no key %s, but %s needs it. "+madeByPod+"Otherwise set optional: true there, or add it: kubectl edit %s %s -n %s",
 				s.Kind, s.Name, key.Name, key.Field, kind, s.Name, namespace)
 		}
 	}

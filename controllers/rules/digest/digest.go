@@ -13,6 +13,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/placement"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -197,6 +198,7 @@ func approvedSpec(spec v1alpha1.ReleaseSpec) v1alpha1.ReleaseSpec {
 //
 //guard:i1
 func ApprovedTemplate(template corev1.PodTemplateSpec) corev1.PodTemplateSpec {
+	template = placement.Written(template)
 	template.Labels = maps.Clone(template.Labels)
 	for _, label := range []string{v1alpha1.ReleaseLabel, v1alpha1.ColorLabel, v1alpha1.RevisionLabel, v1alpha1.RoutableLabel} {
 		delete(template.Labels, label)

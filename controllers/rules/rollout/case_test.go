@@ -93,6 +93,11 @@ type model struct {
 	postponed time.Time
 	// statuses has the phase of each write of the status.
 	statuses []v1alpha1.Phase
+	// wasZero is true once somebody has scaled the Release to zero.
+	wasZero bool
+	// room is how many Pods both colors can have together, or 0 for any number. sharedBudget counts both.
+	room         int32
+	sharedBudget string
 	// lag keeps the endpoints as they are.
 	lag bool
 	// writes is how many Services can still be written before the operator dies.
@@ -122,6 +127,8 @@ type color struct {
 	trouble string
 	// quota is why Kubernetes creates no Pods.
 	quota string
+	// placed Pods have a node, if the model has little room.
+	placed int32
 	// stubborn Deployments start no new Pods during a restart. older counts
 	// the earlier Pods that keep serving.
 	stubborn bool
@@ -264,6 +271,7 @@ func (w *model) respec(change func(*v1alpha1.ReleaseSpec)) {
 }
 
 func (w *model) scale(n int32) {
+	w.wasZero = w.wasZero || n == 0
 	w.respec(func(s *v1alpha1.ReleaseSpec) { s.Replicas = &n })
 }
 
@@ -307,6 +315,7 @@ func (w *model) pass(d time.Duration) {
 
 // observe reads the world as package observe does.
 func (w *model) observe() world.World {
+	w.place()
 	w.follow()
 	revision, err := digest.SpecHash(w.rel.Spec)
 	if err != nil {
@@ -319,6 +328,7 @@ func (w *model) observe() world.World {
 		Blue: w.workload(blue), Green: w.workload(green), Gate: world.Gate{Intact: w.frozen == "" && !w.untested, Untested: w.untested, Why: w.frozen},
 		BreakGlassRequests: slices.Clone(w.breakGlassRequests), Reviews: slices.Clone(w.reviews),
 	}
+	s.SharedBudget = w.sharedBudget
 	w.readAdopted(&s)
 	w.readConfig(&s)
 	for _, name := range slices.Sorted(maps.Keys(w.jobs)) {
@@ -386,6 +396,9 @@ func (w *model) asRead(m *color, name string) world.Workload {
 		if pod := &out.Pods[i]; !pod.Ready {
 			pod.Trouble, pod.Failed = m.trouble, m.starting.IsZero() && !m.waiting
 			pod.StartTime = m.starting
+			if pod.Unplaced = w.room > 0 && i >= m.placed; pod.Unplaced {
+				pod.Failed = false
+			}
 		}
 	}
 	out.Pods = append(out.Pods, m.leftovers...)

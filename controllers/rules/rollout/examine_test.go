@@ -124,7 +124,7 @@ func (w *model) permitted(s world.World, d effect.Decision, a effect.Action) {
 			idle(a.Color)
 		}
 	case effect.Scale:
-		if a.Replicas == 0 {
+		if a.Replicas == 0 && !s.ScaledToZero() {
 			idle(a.Color)
 		}
 	case effect.Restart:
@@ -163,7 +163,7 @@ func (w *model) mayShift(s world.World, d effect.Decision, a effect.ShiftTraffic
 	}
 	m := s.Workload(a.To)
 	w.mayPromote(s, d, a)
-	if sw.To.TemplateHash != m.TemplateHash || m.Available < *s.Release.Spec.Replicas || len(s.Problems) > 0 {
+	if sw.To.TemplateHash != m.TemplateHash || m.Available < max(1, *s.Release.Spec.Replicas) || len(s.Problems) > 0 {
 		w.t.Errorf("I1: %s is a promotion of %+v to a color with %+v", spell(a), sw.To, m)
 	}
 }
@@ -229,6 +229,9 @@ func lint(t tester, d effect.Decision) {
 	}
 	for _, n := range d.Notices {
 		texts["notice "+n.Reason] = n.Message
+	}
+	for i, warning := range d.Status.Warnings {
+		texts[fmt.Sprint("warning ", i)] = warning
 	}
 	for _, v := range d.Status.Votes {
 		texts["vote "+v.Slot] = v.Why

@@ -111,27 +111,6 @@ func TestTags(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"a first Pod that keeps the others from starting is removed": func(t *testing.T) {
-			for name, full := range map[string]func(*color){
-				"quota":  func(c *color) { c.quota = "exceeded quota" },
-				"volume": func(c *color) { c.missing, c.trouble = 3, "the volume is in use" },
-			} {
-				w := byTag(t)
-				w.step()
-				green := w.colors[green]
-				first := world.Pod{Name: "first", RevisionHash: green.revision, Ready: true}
-				w.step()
-				w.did, green.leftovers = nil, []world.Pod{first}
-				full(green)
-				w.step()
-				w.wantsActions("Scale green 0")
-				green.leftovers, green.quota, green.missing = nil, "", 0
-				w.run()
-				if w.rel.Status.Phase != v1alpha1.PhaseAwaitingApproval {
-					t.Errorf("%s: the phase is %s", name, w.rel.Status.Phase)
-				}
-			}
-		},
 		"the first Pod's time does not count against the candidate's deadline": func(t *testing.T) {
 			w := byTag(t)
 			w.colors[green].waiting = true

@@ -60,7 +60,7 @@ func (l *life) step() bool {
 		l.rollbacks[from] = sw.Epoch
 	}
 	for c, m := range l.w.colors {
-		if f := now.Previous; f != nil && f.Color == c && m.exists && now.Active.CompletionTime == nil && m.replicas == 0 {
+		if f := now.Previous; f != nil && f.Color == c && m.exists && now.Active.CompletionTime == nil && m.replicas == 0 && !l.w.wasZero {
 			l.Errorf("I3: %s is the rollback target and has no Pods", c)
 		}
 	}
@@ -165,7 +165,7 @@ func (l *life) mischief() map[string]func() {
 			}
 		},
 		"pause": func() { w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = !s.Paused }) },
-		"scale": func() { w.scale(rapid.Int32Range(1, 5).Draw(l.T, "replicas")) },
+		"scale": func() { w.scale(rapid.Int32Range(0, 5).Draw(l.T, "replicas")) },
 		"services": func() {
 			w.respec(func(s *v1alpha1.ReleaseSpec) {
 				s.Services = []v1alpha1.ServiceRef{{Name: "shop"}}

@@ -67,9 +67,6 @@ func templateProblems(t corev1.PodTemplateSpec) []string {
 				"spec.template.metadata.annotations has %s, which belongs to the operator; remove it", key))
 		}
 	}
-	if pod.HostNetwork {
-		problems = append(problems, "spec.template.spec.hostNetwork would give the Pods of both colors on a node the same address; remove it")
-	}
 	if len(pod.Containers) == 0 {
 		problems = append(problems, "spec.template.spec.containers is empty; add a container")
 	}

@@ -56,11 +56,11 @@ func TestProblems(t *testing.T) {
 		"OwnAnnotation": {func(s *v1alpha1.ReleaseSpec) {
 			s.Template.Annotations = map[string]string{"a": "b", v1alpha1.RestartsAnnotation: "1"}
 		}, []string{"countersign.dev/restarts", "remove it"}},
-		"RestartNever":        {func(s *v1alpha1.ReleaseSpec) { s.Template.Spec.RestartPolicy = "Never" }, []string{"restartPolicy is Never", "write Always"}},
-		"RestartAlways":       {change: func(s *v1alpha1.ReleaseSpec) { s.Template.Spec.RestartPolicy = "Always" }},
-		"sec/212 HostNetwork": {func(s *v1alpha1.ReleaseSpec) { s.Template.Spec.HostNetwork = true }, []string{"hostNetwork"}},
-		"Finalizers":          {change: func(s *v1alpha1.ReleaseSpec) { s.Template.Finalizers = []string{"a/b"} }},
-		"ActiveDeadline":      {func(s *v1alpha1.ReleaseSpec) { s.Template.Spec.ActiveDeadlineSeconds = &deadline }, []string{"activeDeadlineSeconds"}},
+		"RestartNever":   {func(s *v1alpha1.ReleaseSpec) { s.Template.Spec.RestartPolicy = "Never" }, []string{"restartPolicy is Never", "write Always"}},
+		"RestartAlways":  {change: func(s *v1alpha1.ReleaseSpec) { s.Template.Spec.RestartPolicy = "Always" }},
+		"HostNetwork":    {change: func(s *v1alpha1.ReleaseSpec) { s.Template.Spec.HostNetwork = true }},
+		"Finalizers":     {change: func(s *v1alpha1.ReleaseSpec) { s.Template.Finalizers = []string{"a/b"} }},
+		"ActiveDeadline": {func(s *v1alpha1.ReleaseSpec) { s.Template.Spec.ActiveDeadlineSeconds = &deadline }, []string{"activeDeadlineSeconds"}},
 		"VolumesWithoutTags": {change: func(s *v1alpha1.ReleaseSpec) {
 			pinned := &corev1.ImageVolumeSource{Reference: "model@sha256:" + strings.Repeat("0a", 32)}
 			s.Template.Spec.Volumes = []corev1.Volume{{Name: "scratch"}, {Name: "model", VolumeSource: corev1.VolumeSource{Image: pinned}}}

@@ -477,11 +477,6 @@ rules:
     outcome: the operator writes the digest of each tag into the Deployment before people can vote
     defense: controllers/rules/rollout
     residual: images that were imported into the nodes, and images of checks' Jobs
-  - id: sec/95
-    attacker: developer
-    attack: creates a Service, so that new Pods of an approved revision get its environment variables
-    outcome: Pods only get such variables if the approved template sets enableServiceLinks
-    defense: controllers/release/act
   - id: sec/103
     attacker: developer
     attack: changes an annotation or label that an active Pod reads through the downward API
@@ -687,8 +682,9 @@ rules:
   - id: sec/212
     attacker: author
     attack: uses the network of the node, so that an unapproved Pod and an active one share an address and a port
-    outcome: a Release cannot use `hostNetwork`
-    defense: controllers/rules/speccheck
+    outcome: with `hostNetwork`, the scheduler keeps the colors on different nodes
+    defense: controllers/rules/placement
+    residual: a Pod with `nodeName`, and other Pods with `hostNetwork`
   - id: sec/221
     attacker: developer
     attack: keeps an EndpointSlice of Kubernetes terminating, with the address of an unapproved Pod, before a Release names its Service

@@ -23,9 +23,6 @@ func TestAutoscaler(t *testing.T) {
 	s := openShop(t)
 	s.promote(t, "v1")
 	s.awaitStable(t)
-	t.Run("D14 D29 a scale of zero is refused", func(t *testing.T) {
-		refused(t, "an autoscaler with minReplicas 0", s.scale(within(t), 0), "spec.replicas", "greater than or equal to 1")
-	})
 	t.Run("D11 D16 D17 scale and annotations change all the time", s.promotesWhileScaled)
 	t.Run("D29 the scale keeps the autoscaler's value", func(t *testing.T) {
 		if err := s.scale(within(t), 4); err != nil {

@@ -280,7 +280,7 @@ func releaseCases() []schemaCase {
 		{"sec/165 a preview with the default name of another", servicesAre(service("a", "b-preview"), service("b", "")), "two Services have the same preview Service: give each its own services[].previewName"},
 		{"a preview that would be another Service", servicesAre(service("a", ""), service("a-preview", "x")), "the default preview name <name>-preview is the name of an active Service: set services[].previewName to another name"},
 		{"negative replicas", set("spec.replicas", int64(-1)), "spec.replicas"},
-		{"no replicas", set("spec.replicas", int64(0)), "spec.replicas"},
+		{"negative replicas", set("spec.replicas", int64(-1)), "spec.replicas"},
 		{"too many replicas", set("spec.replicas", int64(10001)), "spec.replicas"},
 		{"no preview Pods", set("spec.previewReplicas", int64(0)), "spec.previewReplicas in body should be greater than or equal to 1"},
 		{"too many preview Pods", set("spec.previewReplicas", int64(10001)), "spec.previewReplicas in body should be less than or equal to 10000"},

@@ -88,6 +88,7 @@ func Advance(faults []fault.Fault, flow traffic.Flow, active serving.State) Stat
 	c.undo()
 	c.followVeto()
 	c.prepare()
+	c.warnOfContention()
 	if c.Collecting() {
 		c.WakeBy(c.Status.StartTime.Add(serving.CollectFor))
 	}
@@ -336,7 +337,7 @@ func (c *State) stoppedSince() time.Time {
 //guard:i1
 func (c *State) prepare() {
 	st := c.Status
-	if !c.Workable() || c.serving.Undetermined() || c.Collecting() {
+	if !c.Workable() || c.serving.Undetermined() || c.Collecting() || c.Yields() {
 		if st != nil {
 			st.ProgressTime = nil
 		}
@@ -355,10 +356,6 @@ func (c *State) prepare() {
 		return
 	}
 	st.OverwrittenTemplateHash = ""
-	if w.FirstPodBlocks() {
-		c.Scale(st.Color, 0)
-		return
-	}
 	if w.Replicas != c.Size() {
 		c.Scale(st.Color, c.Size())
 	}
@@ -392,7 +389,7 @@ func (c *State) deploy(w world.Workload) {
 	c.replaces = previous != nil && previous.Color == st.Color
 	c.narrow(st.Color)
 	m := effect.ApplyDeployment{
-		Color: st.Color, RevisionHash: st.RevisionHash, RevisionNumber: c.revisionNumber, Config: st.Config, EndOld: c.RolledBack != nil,
+		Color: st.Color, RevisionHash: st.RevisionHash, RevisionNumber: c.revisionNumber, Config: st.Config, EndOld: true,
 		MinReadySeconds: c.Spec().MinReadySeconds, ProgressDeadlineSeconds: c.Spec().ProgressDeadlineSeconds,
 	}
 	if len(st.Images) == 0 {
@@ -453,7 +450,7 @@ func (c *State) narrow(color v1alpha1.Color) {
 }
 
 // routePreviews makes the preview Services select a color. Call it only when all Pods of the
-// color are available, so that a preview always has endpoints.
+// color are available, so that a preview has endpoints.
 func (c *State) routePreviews(color v1alpha1.Color) {
 	for i := range c.Services {
 		svc := &c.Services[i]

@@ -264,7 +264,6 @@ func TestPreparingTheCandidate(t *testing.T) {
 		{"a terminating Deployment", GreenTerminating, NoEffect},
 		{"a ConfigMap cannot be copied", All(GreenGone, ForeignCopy, func(p *Case) { p.Status.Candidate.Config = SettingsOnly }), NoEffect},
 		{"the Deployment is restored", func(p *Case) { p.Status.Candidate.OverwrittenTemplateHash = "changed" }, "-candidate.overwrittenTemplateHash"},
-		{"the first Pod uses up the quota", func(p *Case) { p.Green.Pods[0].RevisionHash, p.Green.Trouble = "r2"+world.FirstPod, "quota" }, "Scale(green 0)"},
 		{"all Pods become ready", func(p *Case) { p.Status.Candidate.ReadyTime, p.Services[0].Preview.Color = nil, Blue },
 			"RoutePreview(shop green), event CandidateReady, candidate.readyTime=now"},
 		{"Pods are missing", All(GreenDown, func(p *Case) { p.Status.Candidate.ReadyTime = nil }), NoEffect},

@@ -11,15 +11,20 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
+// FullSize is the number of Pods with which a candidate is promoted. It is at least 1, because zero Pods pass no check.
+//
+//guard:i8
+func (c *State) FullSize() int32 { return max(c.Replicas(), 1) }
+
 // Size is the number of Pods that the candidate should have now.
 //
 //guard:i1
 func (c *State) Size() int32 {
 	preview := c.Spec().PreviewReplicas
 	if c.Status == nil || c.Status.Size == v1alpha1.FullSize || preview == nil {
-		return c.Replicas()
+		return c.FullSize()
 	}
-	return min(max(*preview, 1), c.Replicas())
+	return min(max(*preview, 1), c.FullSize())
 }
 
 // Enough is the number of available Pods that the candidate needs for its next step. A switch
@@ -30,7 +35,7 @@ func (c *State) Enough() int32 {
 	if c.Status.Size != v1alpha1.FullSize {
 		return c.Size()
 	}
-	return max(c.Replicas(), c.serving.ReadyPods())
+	return max(c.FullSize(), c.serving.ReadyPods())
 }
 
 // chooseSize records whether the candidate starts with previewReplicas. It does not if its Pods
@@ -65,7 +70,7 @@ func Grow(c State, onlyTooSmall bool) State {
 func (c *State) grow() {
 	st := c.Status
 	st.Size = v1alpha1.FullSize
-	if st.TestTime != nil && st.TestedReplicas >= c.Replicas() {
+	if st.TestTime != nil && st.TestedReplicas >= c.FullSize() {
 		return
 	}
 	st.TestTime = nil
@@ -73,7 +78,7 @@ func (c *State) grow() {
 		return // nothing was tested yet
 	}
 	c.retest()
-	c.Note(false, effect.NoticeCandidateScaledUp, fmt.Sprintf("The operator scales %s to %d Pods and repeats the checks%s", st.Color, c.Replicas(), c.OnAllPods()))
+	c.Note(false, effect.NoticeCandidateScaledUp, fmt.Sprintf("The operator scales %s to %d Pods and repeats the checks%s", st.Color, c.FullSize(), c.OnAllPods()))
 }
 
 // Grown reports whether the candidate was tested with previewReplicas, and has its full size now.
@@ -86,13 +91,13 @@ func (c *State) OnAllPods() string {
 	if !c.Grown() {
 		return ""
 	}
-	return fmt.Sprintf(" on all %d Pods", c.Replicas())
+	return fmt.Sprintf(" on all %d Pods", c.FullSize())
 }
 
 // podsAvailable says how many Pods of the candidate are available.
 func (c *State) podsAvailable() string {
-	if n := c.Size(); n < c.Replicas() {
-		return fmt.Sprintf("%d of %d Pods of %s are available. The others start after the approval (previewReplicas)", n, c.Replicas(), c.Status.Color)
+	if n := c.Size(); n < c.FullSize() {
+		return fmt.Sprintf("%d of %d Pods of %s are available. The others start after the approval (previewReplicas)", n, c.FullSize(), c.Status.Color)
 	}
 	return fmt.Sprintf("All Pods of %s are available", c.Status.Color)
 }

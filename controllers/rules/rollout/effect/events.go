@@ -55,6 +55,7 @@ const (
 	NoticeBudgetRestored     = "BudgetRestored"
 	NoticeBudgetLeftToOthers = "BudgetLeftToOthers"
 	NoticeApplicationKept    = "ApplicationKept"
+	NoticeRiskDetected       = "RiskDetected"
 	NoticeStalled            = "Stalled"
 	NoticeWriteRefused       = "WriteRefused"
 )
@@ -127,6 +128,7 @@ func Events() []Explanation {
 		{NoticeBudgetRestored, "Somebody changed or deleted a PodDisruptionBudget of the operator. The operator restored it.", "To change the budget, set spec.disruptionBudget in the Release."},
 		{NoticeBudgetLeftToOthers, "The operator creates no PodDisruptionBudget, because an existing one covers the same Pods or has the same name.", nothing},
 		{NoticeApplicationKept, "Somebody deleted the Release, but not all of its Services. The active Deployment keeps serving, and people can change it without approval.", "To end the application, delete its Services. To find them: kubectl get services -n NAMESPACE -o wide"},
+		{NoticeRiskDetected, "The field status.warnings has a new entry. The Release continues, but another object does not work as its owner expects.", "Follow the message. " + look},
 		{NoticeStalled, "The Release cannot continue until somebody acts. The message says what to do.", "Follow the message. " + look},
 		{NoticeWriteRefused, "The API server refuses a write of the operator, for example because of a quota or another admission policy.", "Fix the cause in the message. The operator retries automatically."},
 	}

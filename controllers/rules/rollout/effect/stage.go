@@ -23,6 +23,8 @@ type Stage struct {
 	// Blockers are faults that prevent a promotion, the most important first. Alarms do not,
 	// because a promotion may fix them.
 	Blockers, Alarms []fault.Fault
+	// Warnings are risks that change neither the candidate nor the conditions.
+	Warnings []fault.Warning
 }
 
 // Do adds a write.
@@ -41,6 +43,9 @@ func (s *Stage) Block(f fault.Fault) { s.Blockers = append(s.Blockers, f) }
 
 // Alarm adds a fault that does not stop the candidate.
 func (s *Stage) Alarm(f fault.Fault) { s.Alarms = append(s.Alarms, f) }
+
+// Warn adds a risk that stops nothing.
+func (s *Stage) Warn(w fault.Warning) { s.Warnings = append(s.Warnings, w) }
 
 // WakeBy schedules another decision at t, if that is in the future.
 func (s *Stage) WakeBy(t time.Time) {

@@ -39,6 +39,10 @@ func (s *State) observe() {
 	}
 	active := s.Active
 	s.Declare(v1alpha1.StageAfterSwitch, active.Digest, 0, active.AfterSwitch, s.Workload(active.Color), 1, s.Checks)
+	if s.ScaledToZero() {
+		s.pause()
+		return
+	}
 	s.Checks.Record(s.World, v1alpha1.StageAfterSwitch, active.Digest, 0, active.AfterSwitch)
 	previous := s.watchPrevious()
 	f := s.watchPods()
@@ -61,6 +65,17 @@ func (s *State) observe() {
 		return
 	}
 	s.rollBack(f, previous)
+}
+
+// pause interrupts the observation while the Release is scaled to zero. Zero Pods neither pass a check nor fail.
+//
+//guard:i3
+func (s *State) pause() {
+	s.count() // the time since the last checkpoint
+	s.Runs, s.Checks, s.Active.UnreadyTime, s.Active.FailureTime = nil, nil, nil, nil
+	if s.Previous != nil {
+		s.Previous.Unhealthy = ""
+	}
 }
 
 // watchPods finds Pods that fail by their own fault. Evictions, scaling and lost nodes do not count, unless the
@@ -251,7 +266,7 @@ func (s *State) checkpoint(until time.Time) {
 //
 //guard:i3
 func (s *State) healthy() bool {
-	return s.settled() && !s.traffic.Overlapping() && len(s.misrouted()) == 0 &&
+	return !s.ScaledToZero() && s.settled() && !s.traffic.Overlapping() && len(s.misrouted()) == 0 &&
 		s.Active.UnreadyTime == nil && s.PassNow(v1alpha1.StageAfterSwitch)
 }
 
@@ -270,7 +285,7 @@ func (s *State) Starting() string {
 //guard:i3
 func (s *State) endForNewerRevision() {
 	active := s.Active
-	if s.Previous != nil && active.RevisionHash != s.RevisionHash && s.Checks.Inconclusive(active.Digest) != "" {
+	if s.Previous != nil && active.RevisionHash != s.RevisionHash && (s.ScaledToZero() || s.Checks.Inconclusive(active.Digest) != "") {
 		deadline := s.DeadlineAfter(active.StartTime.Time, active.ObservationSeconds)
 		if s.WakeBy(deadline); s.Passed(deadline) {
 			s.endObservation()

@@ -168,6 +168,9 @@ func (s *State) restore(record world.RevisionRecord, blocked fault.RollbackBlock
 		s.Scale(to.Color, s.Replicas())
 	}
 	enough := max(1, s.ReadyPods()) // and not spec.replicas, which anybody can increase
+	if s.ScaledToZero() {
+		enough = 0
+	}
 	if s.endOutdatedPods(w, enough) || !w.Complete(enough) {
 		if s.Cause(to.Color) != "" {
 			s.Alarm(blocked.Because(fault.PodsDoNotStart, ""))

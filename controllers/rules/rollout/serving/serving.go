@@ -92,6 +92,7 @@ func Watch(flow traffic.Flow) State {
 	s.endOverlap()
 	s.keepRevisions()
 	s.restoreOnRequest()
+	s.makeRoom()
 	return s
 }
 
@@ -241,11 +242,12 @@ func (s *State) halfSwitchTarget() *v1alpha1.Revision {
 }
 
 // RollbackTarget is the previous revision if it is unchanged and has a ready Pod, or nil. It is nil
-// while a ready Pod there runs something else: the operator deletes that Pod.
+// while a ready Pod there runs something else: the operator deletes that Pod. At zero replicas, it needs no Pod.
 //
 //guard:i1
 func (s *State) RollbackTarget() *v1alpha1.Revision {
-	if to := s.Previous; to != nil && s.Unchanged(to.Revision) && s.Workload(to.Color).Ready > 0 && s.Workload(to.Color).OutdatedPod(world.Pod.Serves) == nil {
+	if to := s.Previous; to != nil && s.Unchanged(to.Revision) && (s.Workload(to.Color).Ready > 0 || s.ScaledToZero()) &&
+		s.Workload(to.Color).OutdatedPod(world.Pod.Serves) == nil {
 		return &to.Revision
 	}
 	return nil
@@ -348,8 +350,12 @@ func (s *State) scaleDownIdle(slot effect.Slot) {
 		s.WakeBy(end)
 		unused = s.Passed(end)
 	}
-	if unused && !s.traffic.Reachable(idle) {
-		s.Scale(idle, 0)
+	size := s.IdleSize(w.Replicas)
+	if unused {
+		size = 0
+	}
+	if size < w.Replicas && !s.traffic.Reachable(idle) {
+		s.Scale(idle, size)
 	}
 }
 
@@ -368,8 +374,8 @@ func (s *State) keepActive() {
 		return
 	}
 	if previous := s.Previous; previous != nil && !s.busy() {
-		if w := s.Workload(previous.Color); w.Exists && w.TemplateHash == previous.TemplateHash && (w.Paused || w.Replicas != s.Replicas()) {
-			s.Scale(previous.Color, s.Replicas())
+		if w := s.Workload(previous.Color); w.Exists && w.TemplateHash == previous.TemplateHash && (w.Paused || w.Replicas != s.IdleSize(s.Replicas())) {
+			s.Scale(previous.Color, s.IdleSize(s.Replicas()))
 		}
 	}
 	w := s.Workload(active.Color)

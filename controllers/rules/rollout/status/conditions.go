@@ -104,6 +104,9 @@ func (r *report) ready() finding {
 	if s := r.stalled(); s.status == metav1.ConditionTrue {
 		return no(s.reason, s.message)
 	}
+	if phase := r.st.Phase; r.ScaledToZero() && (phase == v1alpha1.PhaseStable || phase == v1alpha1.PhaseObserving) {
+		return yes(v1alpha1.ReasonScaledToZero, scaledToZero)
+	}
 	switch r.st.Phase {
 	case v1alpha1.PhasePaused:
 		if r.st.Active == nil {
@@ -126,6 +129,8 @@ func (r *report) ready() finding {
 	}
 	return no(v1alpha1.ReasonProgressing, r.inProgress())
 }
+
+const scaledToZero = "The Release is scaled to zero, so the active revision has no Pods and serves no traffic"
 
 // inProgress says what the operator is waiting for.
 func (r *report) inProgress() string {
@@ -229,6 +234,9 @@ func (r *report) paused() finding {
 
 func (r *report) released() finding {
 	if a := r.st.Active; a != nil && a.RevisionHash == r.RevisionHash && len(r.Problems) == 0 && r.st.Phase != v1alpha1.PhaseSwitching {
+		if r.ScaledToZero() {
+			return yes(v1alpha1.ReasonReleased, "The newest revision is active, but scaled to zero")
+		}
 		return yes(v1alpha1.ReasonReleased, "The newest revision serves traffic")
 	}
 	if s := r.stalled(); s.status == metav1.ConditionTrue {
@@ -249,6 +257,8 @@ func (r *report) available() finding {
 		return yes(v1alpha1.ReasonAdoptedServing, r.earlierPods())
 	case a == nil:
 		return no(v1alpha1.ReasonNothingPromoted, "No revision has been promoted yet, so the Services have no endpoints")
+	case r.ScaledToZero():
+		return no(v1alpha1.ReasonScaledToZero, scaledToZero)
 	}
 	for i := range r.Services {
 		svc := &r.Services[i]

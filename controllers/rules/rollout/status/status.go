@@ -48,6 +48,7 @@ func Report(inspection effect.Stage, flow traffic.Flow, active serving.State, ca
 	rest.Fill(&r.st)
 	r.fill()
 	r.notify()
+	r.warn()
 
 	// The operator stops at the first error, so what an unapproved spec needs comes last. It must not delay a rollback,
 	// or the active revision. Only the finalizer of a new Release comes first.
@@ -116,9 +117,9 @@ func (r *report) phase() v1alpha1.Phase {
 	return v1alpha1.PhaseAwaitingApproval
 }
 
-// unavailable reports whether the active revision has no ready Pod.
+// unavailable reports whether the active revision should have Pods, and has no ready one.
 func (r *report) unavailable() bool {
-	return r.st.Active != nil && r.Workload(r.st.Active.Color).Ready == 0
+	return r.st.Active != nil && !r.ScaledToZero() && r.Workload(r.st.Active.Color).Ready == 0
 }
 
 // stuck reports whether a switch cannot settle, because its target has no ready Pod and so no

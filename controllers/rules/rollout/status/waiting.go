@@ -56,6 +56,8 @@ func (r *report) observation() string {
 	a := r.st.Active
 	unclear := r.serving.Checks.First(a.Digest, v1alpha1.CheckInconclusive)
 	switch {
+	case r.ScaledToZero():
+		return "the Release to be scaled up, because time without Pods does not count as observation"
 	case a.FailureTime != nil:
 		return fmt.Sprintf("the failing revision in %s to recover, or a rollback", a.Color)
 	case unclear != nil:
@@ -119,6 +121,9 @@ func (r *report) nextStep() string {
 	case v1alpha1.PhasePreparing:
 		if c != nil && r.candidate.Grown() && c.ReadyTime == nil {
 			return r.growth()
+		}
+		if c != nil && r.candidate.Yields() {
+			return fmt.Sprintf("room for the active Pods of %s%s", r.st.Active.Color, r.Cause(r.st.Active.Color))
 		}
 		if r.candidate.Collecting() {
 			return "more changes of the same apply"
@@ -301,7 +306,7 @@ func (r *report) leftoverPhrase(c v1alpha1.Color) string {
 }
 
 func (r *report) growth() string {
-	return fmt.Sprintf("the candidate to scale up to %d Pods", r.Replicas())
+	return fmt.Sprintf("the candidate to scale up to %d Pods", r.candidate.FullSize())
 }
 
 // unapproved says what people still have to do.

@@ -426,8 +426,8 @@ func (t *Flow) endpointsFollow(sw *v1alpha1.SwitchStatus) bool {
 			continue
 		}
 		least := 1
-		if svc.Unrouted {
-			least = 0 // it selects nothing on purpose
+		if svc.Unrouted || t.ScaledToZero() {
+			least = 0 // it has no endpoints on purpose
 		}
 		endpoints := svc.Endpoints
 		if svc.Both {

@@ -30,6 +30,17 @@ func (u *Result) keepBudgets() {
 	}
 }
 
+// warnOfSelectors names objects that a team wrote for one Deployment, and that now select both colors.
+func (u *Result) warnOfSelectors() {
+	if u.SharedBudget != "" {
+		u.Warn(fault.BudgetCountsBoth{Name: u.SharedBudget})
+	}
+	if u.SharedAutoscaler != "" {
+		u.WakeBy(u.Now.Add(world.AutoscalerInterval))
+		u.Warn(fault.AutoscalerCountsBoth{Name: u.SharedAutoscaler})
+	}
+}
+
 //guard:i12
 func (u *Result) applyBudget(c v1alpha1.Color) {
 	b, known := u.Workload(c).Budget, u.budget(c)

@@ -62,6 +62,7 @@ func Plan(flow traffic.Flow, active serving.State, cand candidate.State, ruling 
 	u.deleteRecords()
 	u.sweep(&st)
 	u.keepBudgets()
+	u.warnOfSelectors()
 	return u
 }
 

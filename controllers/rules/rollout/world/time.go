@@ -13,6 +13,9 @@ import (
 // their changes.
 const PollInterval = 30 * time.Second
 
+// AutoscalerInterval is the interval for listing the autoscalers of a namespace again.
+const AutoscalerInterval = 5 * time.Minute
+
 // Passed reports whether a time is now or earlier.
 func (w *World) Passed(t time.Time) bool { return !t.After(w.Now) }
 

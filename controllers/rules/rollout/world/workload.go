@@ -44,7 +44,9 @@ type Workload struct {
 	Pods                             []Pod
 	// Trouble is why Kubernetes cannot create its Pods, for example a full quota. Empty if it can.
 	Trouble string
-	Budget  Budget
+	// OverQuota is true if a ResourceQuota is that trouble.
+	OverQuota bool
+	Budget    Budget
 }
 
 // WorkloadName is the name of a color's Deployment.
@@ -86,6 +88,8 @@ type Pod struct {
 	Ended bool
 	// Failed is true when it is not ready by its own fault: a container crashed, or its readiness probe no longer succeeds.
 	Failed bool
+	// Unplaced is true while it fits on no node, or waits for its PersistentVolumeClaims.
+	Unplaced bool
 	// StartTime is since when its containers run, if it has not become ready yet. Zero otherwise.
 	StartTime time.Time
 	// Trouble is why it is not ready, or empty if unknown.
@@ -184,13 +188,27 @@ func (w Workload) WhyNotReady() string {
 // run an image that nobody approved. No candidate has this revision, so the Pod never gets traffic.
 const FirstPod = "-first"
 
-// FirstPodBlocks reports whether the other Pods cannot start while the first Pod runs. It can use up
-// the quota, or a volume for a single Pod.
-func (w Workload) FirstPodBlocks() bool {
-	first := func(pod Pod) bool { return strings.HasSuffix(pod.RevisionHash, FirstPod) && !pod.Terminating }
-	return !strings.HasSuffix(w.RevisionHash, FirstPod) && slices.ContainsFunc(w.Pods, first) &&
-		(w.Trouble != "" || slices.ContainsFunc(w.Pods, func(pod Pod) bool { return !first(pod) && pod.Trouble != "" }))
+// Unplaced is the number of Pods that wait for a node or a volume.
+func (w Workload) Unplaced() (n int32) {
+	for _, pod := range w.Pods {
+		if pod.Unplaced {
+			n++
+		}
+	}
+	return n
 }
+
+// WithoutRoom is the number of Pods that wait for quota, a node or a volume.
+func (w Workload) WithoutRoom() int32 {
+	n := w.Unplaced()
+	if w.OverQuota {
+		n += max(0, w.Replicas-w.Updated)
+	}
+	return min(n, w.Replicas)
+}
+
+// WithRoom is the number of the other Pods.
+func (w Workload) WithRoom() int32 { return w.Replicas - w.WithoutRoom() }
 
 // Leftover returns a Pod that runs an earlier revision, or nil. A terminating Pod can run for hours, and it would
 // get the traffic of the color as soon as no other Pod is ready.

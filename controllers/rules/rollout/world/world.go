@@ -61,6 +61,9 @@ type World struct {
 	IndexFull bool
 	// UnusedPreviews are preview Services that the Release no longer needs.
 	UnusedPreviews []Preview
+	// SharedBudget is a PodDisruptionBudget, and SharedAutoscaler a HorizontalPodAutoscaler, that counts idle Pods as
+	// active ones. Each is empty if there is none.
+	SharedBudget, SharedAutoscaler string
 	// Results of the checks.
 	Results []CheckResult
 	// Records are the records of promoted revisions.
@@ -122,11 +125,14 @@ func (w *World) Spec() *v1alpha1.ReleaseSpec { return &w.Release.Spec }
 
 // Replicas is the number of Pods that a color with traffic should have.
 func (w *World) Replicas() int32 {
-	if r := w.Spec().Replicas; r != nil && *r > 0 {
+	if r := w.Spec().Replicas; r != nil && *r >= 0 {
 		return *r
 	}
 	return 1
 }
+
+// ScaledToZero reports whether people or an autoscaler have stopped the application. Only a candidate has a Pod then.
+func (w *World) ScaledToZero() bool { return w.Replicas() == 0 }
 
 // AbortDelay is spec.abortScaleDownDelaySeconds. With its default and that of terminationGracePeriodSeconds, even
 // a Pod that ignores SIGTERM has ended after 40 seconds.

@@ -147,6 +147,9 @@ func effects(stage any) (found []string) {
 	for _, f := range s.Alarms {
 		found = append(found, "alarm "+f.Reason())
 	}
+	for _, w := range s.Warnings {
+		found = append(found, "warn "+reflect.TypeOf(w).Name())
+	}
 	if !s.WakeAt.IsZero() {
 		found = append(found, "wake "+s.WakeAt.Sub(Noon).String())
 	}

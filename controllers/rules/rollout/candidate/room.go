@@ -1,0 +1,52 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package candidate
+
+import (
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/placement"
+	"github.com/countersign/countersign/controllers/rules/rollout/fault"
+)
+
+// Yields reports whether the candidate waits, because the active Pods need its room.
+func (c *State) Yields() bool { return c.serving.IdleSize(c.Size()) < c.Size() }
+
+// usualStart is how long the Pods of a candidate may wait for a node or a volume without a warning.
+const usualStart = 20 * time.Second
+
+// warnOfContention names what a waiting candidate shares with the serving Pods. These come first, so only people
+// can help. The warning stays after the candidate has missed its deadline.
+func (c *State) warnOfContention() {
+	st, serves := c.Status, c.AdoptedDeployment.Workload
+	if active := c.serving.Active; active != nil {
+		serves = c.Workload(active.Color)
+	}
+	if st == nil || st.ReadyTime != nil || serves.Ready == 0 {
+		return
+	}
+	w := c.Workload(st.Color)
+	late := st.Halted != nil && st.Halted.Reason == v1alpha1.ReasonProgressDeadlineExceeded
+	if !late && w.Unplaced() == 0 {
+		return
+	}
+	if at := st.StartTime.Add(usualStart); !c.Passed(at) {
+		c.WakeBy(at)
+		return
+	}
+	name := serves.Name
+	if c.serving.Active == nil && c.serving.Adopted != nil {
+		name = c.serving.Adopted.Name
+	}
+	if claim := placement.SharedClaim(serves.Template.Spec, w.Template.Spec); claim != "" {
+		c.Warn(fault.VolumeInUse{Claim: claim, Deployment: name})
+	}
+	if port := placement.SharedHostPort(serves.Template.Spec, w.Template.Spec); port != 0 {
+		c.Warn(fault.HostPortInUse{Port: port, Deployment: name})
+	}
+	if c.serving.Active == nil && placement.Repels(serves.Template.Spec, w.Template.Labels) {
+		c.Warn(fault.NodesInUse{Deployment: name})
+	}
+}

@@ -1,0 +1,33 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package fault
+
+// Warning is a risk that stops nothing. People see it in status.warnings, and once as an event.
+type Warning interface{ isWarning() }
+
+// Warnings about what both colors share.
+type (
+	// BudgetCountsBoth is a PodDisruptionBudget of others for which idle Pods can stand in for active ones.
+	BudgetCountsBoth struct{ Name string }
+	// AutoscalerCountsBoth is a HorizontalPodAutoscaler that measures the Pods of both colors.
+	AutoscalerCountsBoth struct{ Name string }
+	// IdleScaledDown is an idle color that makes room for the active one.
+	IdleScaledDown struct{ Active, Idle string }
+	// VolumeInUse is a PersistentVolumeClaim that a waiting candidate shares with the serving Deployment.
+	VolumeInUse struct{ Claim, Deployment string }
+	// HostPortInUse is a port of the nodes that a waiting candidate shares with the serving Deployment.
+	HostPortInUse struct {
+		Port       int32
+		Deployment string
+	}
+	// NodesInUse is a serving Deployment whose required anti-affinity keeps a waiting candidate away.
+	NodesInUse struct{ Deployment string }
+)
+
+func (BudgetCountsBoth) isWarning()     {}
+func (AutoscalerCountsBoth) isWarning() {}
+func (IdleScaledDown) isWarning()       {}
+func (VolumeInUse) isWarning()          {}
+func (HostPortInUse) isWarning()        {}
+func (NodesInUse) isWarning()           {}

@@ -1,0 +1,56 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package status
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/fault"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+)
+
+// maxWarnings is the limit of the status.
+const maxWarnings = 8
+
+// warn lists the warnings of all stages in the status, and sends an event for each new one.
+func (r *report) warn() {
+	for _, w := range slices.Concat(r.inspection.Warnings, r.traffic.Warnings, r.serving.Warnings, r.candidate.Warnings, r.gate.Warnings, r.upkeep.Warnings) {
+		message := text.Clip(r.explainWarning(w).String(), 512)
+		if slices.Contains(r.st.Warnings, message) || len(r.st.Warnings) == maxWarnings {
+			continue
+		}
+		r.st.Warnings = append(r.st.Warnings, message)
+		if !slices.Contains(r.Release.Status.Warnings, message) {
+			r.Note(true, effect.NoticeRiskDetected, message)
+		}
+	}
+}
+
+// explainWarning has the sentences of all warnings. Each names the object, the harm and the fix.
+func (r *report) explainWarning(of fault.Warning) explanation {
+	say := fmt.Sprintf
+	switch w := of.(type) {
+	case fault.BudgetCountsBoth:
+		return explanation{say("PodDisruptionBudget %s counts the Pods of both colors, so a drain can evict too many active Pods", w.Name),
+			"Remove it and set spec.disruptionBudget in the Release, or give it a maxUnavailable that is a number"}
+	case fault.AutoscalerCountsBoth:
+		return explanation{say("HorizontalPodAutoscaler %s measures the Pods of both colors, so it can choose a wrong size while both run", w.Name),
+			say("Set spec.replicas in the Release, and make Release %s its scaleTargetRef", r.Release.Name)}
+	case fault.IdleScaledDown:
+		return explanation{say("Pods of Deployment %s wait for quota, nodes or a volume, so the operator scales Deployment %s down for a few minutes", w.Active, w.Idle),
+			"Make room for both colors, or set spec.previewReplicas"}
+	case fault.VolumeInUse:
+		return explanation{say("The Pods of the candidate do not start, and Deployment %s uses their PersistentVolumeClaim %s", w.Deployment, w.Claim),
+			"Both colors need it at the same time, so use the access mode ReadWriteMany, or an ephemeral volume"}
+	case fault.HostPortInUse:
+		return explanation{say("The Pods of the candidate do not start, and Deployment %s uses their hostPort %d", w.Deployment, w.Port),
+			"Add a node for each Pod of the candidate, or remove hostPort and hostNetwork"}
+	case fault.NodesInUse:
+		return explanation{say("The Pods of the candidate do not start, and the required podAntiAffinity of Deployment %s keeps them away from its Pods", w.Deployment),
+			"Add nodes or reduce the replicas until the first promotion. Afterwards, the rule applies to each color on its own"}
+	}
+	return explanation{problem: say("%T", of)}
+}
