@@ -317,7 +317,7 @@ func (p *process) setUpOperator(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(p.mgr.Add(ring), p.mgr.Add(tester), index.Setup(p.mgr, caches.NewClient(p.mgr.GetClient(), p.direct))); err != nil {
+	if err := errors.Join(p.mgr.Add(ring), p.mgr.Add(tester), index.Setup(p.mgr, caches.NewClient(p.mgr.GetClient(), p.direct), caches.Live{Reader: p.direct})); err != nil {
 		return fmt.Errorf("set up the operator: %w", err)
 	}
 	p.ready["trusted-keys"], p.ready["caches"] = ring.Check, synced
@@ -458,7 +458,7 @@ func (p *process) setUpWebhook(ctx context.Context, certificates *certs.Certific
 		return err
 	}
 	ctrlmetrics.Registry.MustRegister(webhook.Collectors()...)
-	synced, err := p.synced(ctx, &v1alpha1.ApprovalPolicy{})
+	synced, err := p.synced(ctx, &v1alpha1.ApprovalPolicy{}, webhook.IndexMetadata())
 	if err != nil {
 		return err
 	}

@@ -172,6 +172,13 @@ const (
 	//   delete the Service: it can carry production traffic.
 	// Run: kubectl get service SERVICE -n NAMESPACE -o jsonpath='{.metadata.labels}'
 	ReasonServiceForeign = "ServiceForeign"
+	// ReasonNamespaceNotGoverned: the admission policies do not protect the namespace yet, or
+	// it has objects with Countersign's labels from before that time.
+	//
+	// On: Ready=False, Released=False, Stalled=True.
+	// Next: do what the message says. If the label is missing, look for a refusal in the operator's log.
+	// Run: kubectl get namespace NAMESPACE -L countersign.dev/governed
+	ReasonNamespaceNotGoverned = "NamespaceNotGoverned"
 	// ReasonNamespaceFull: the namespace has too many Releases, so the API server cannot protect
 	// the endpoints of another Service.
 	//

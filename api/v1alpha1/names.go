@@ -41,6 +41,11 @@ const (
 	// them up. It is not part of the revision.
 	WrittenAnnotation = "countersign.dev/written"
 
+	// ApprovedKeysAnnotation, on a Pod, lists the keys of the labels and annotations that its
+	// template has, or reads by name. If the Pod can read them, nobody may change them. It is
+	// not part of the revision.
+	ApprovedKeysAnnotation = "countersign.dev/approved-keys"
+
 	// DeletableLabel is on a Service that the active revision no longer names. The
 	// Service still follows the active color, and its owner may delete it.
 	DeletableLabel = "countersign.dev/deletable"

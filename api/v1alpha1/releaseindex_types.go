@@ -22,7 +22,8 @@ const IndexLimit = 2048
 
 // ReleaseIndex lists the Releases of a namespace and the Services that they route. Only
 // the operator writes it. Admission policies look up names in it, which costs the same
-// for one Release and for a thousand.
+// for one Release and for a thousand. Each namespace with the label countersign.dev/governed
+// has one.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:path=releaseindexes
@@ -48,6 +49,21 @@ type ReleaseIndex struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=2048
 	Resizers []string `json:"resizers,omitempty"`
+	// inspected is true when the operator has found no planted object in the namespace. It
+	// looks once, for the first Release. Until then, the index lists nothing.
+	// +optional
+	Inspected bool `json:"inspected,omitempty"`
+	// planted names an object that could run unapproved Pods with the labels of a Release,
+	// for example replicaset/old. Somebody created it before the namespace had its label.
+	// +optional
+	// +kubebuilder:validation:MaxLength=320
+	Planted string `json:"planted,omitempty"`
+	// spent lists the revision hashes and names of copies that objects had at the
+	// inspection. No candidate can use them, because anybody could have written these objects.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=2048
+	Spent []string `json:"spent,omitempty"`
 	// podNetworks lists the address ranges from which Nodes assign addresses to Pods
 	// (spec.podCIDRs), for example 10.244.0.0/16. An admission policy rejects Services
 	// that claim such an address. Only the index in namespace countersign-probe has

@@ -1040,6 +1040,11 @@ func (in *ReleaseIndex) DeepCopyInto(out *ReleaseIndex) {
 		*out = make([]string, len(*in))
 		copy(*out, *in)
 	}
+	if in.Spent != nil {
+		in, out := &in.Spent, &out.Spent
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
 	if in.PodNetworks != nil {
 		in, out := &in.PodNetworks, &out.PodNetworks
 		*out = make([]string, len(*in))

@@ -15,6 +15,9 @@ spec:
     kind: ReleaseIndex
   matchConstraints:
     matchPolicy: Equivalent
+    namespaceSelector:
+      matchLabels:
+        countersign.dev/governed: "true"
     resourceRules:
     - apiGroups: [""]
       apiVersions: ["*"]

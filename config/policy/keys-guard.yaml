@@ -41,3 +41,7 @@ metadata:
 spec:
   policyName: keys-guard.countersign.dev
   validationActions: [Deny]
+  matchResources:
+    namespaceSelector:
+      matchLabels:
+        kubernetes.io/metadata.name: countersign-system

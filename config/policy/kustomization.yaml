@@ -14,6 +14,8 @@
 #       - op: replace
 #         path: /spec/variables/0/expression
 #         value: "'system:serviceaccount:release-tools:countersign-operator'"
+#
+# The binding of keys-guard also names the operator's namespace.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
@@ -23,6 +25,7 @@ resources:
 - release-status.yaml
 - release-deletion.yaml
 - release-size.yaml
+- namespace-guard.yaml
 - service-guard.yaml
 - selector-guard.yaml
 - address-guard.yaml

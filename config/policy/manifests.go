@@ -19,8 +19,11 @@ import (
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 )
 
-// shippedUser is the user name of the operator in the manifests.
-const shippedUser = "system:serviceaccount:countersign-system:countersign-operator"
+// These are the namespace and the user name of the operator in the manifests.
+const (
+	shippedNamespace = "countersign-system"
+	shippedUser      = "system:serviceaccount:" + shippedNamespace + ":countersign-operator"
+)
 
 // Manifests are the objects of the gate that the API server must have.
 type Manifests struct {
@@ -30,9 +33,11 @@ type Manifests struct {
 }
 
 // Read parses the manifests of the policies and the webhook. It replaces the parts that depend on
-// the installation: the user name of the operator, and the expressions of the given variables.
+// the installation: the operator's namespace and user name, and the expressions of the given variables.
 func Read(operatorUser string, variables map[string]string) (*Manifests, error) {
 	m := &Manifests{}
+	namespace, _, _ := strings.Cut(strings.TrimPrefix(operatorUser, "system:serviceaccount:"), ":")
+	installed := strings.NewReplacer(shippedUser, operatorUser, shippedNamespace, namespace)
 	names, err := fs.Glob(Files, "*.yaml")
 	if err != nil {
 		return nil, fmt.Errorf("list the policies: %w", err)
@@ -42,7 +47,7 @@ func Read(operatorUser string, variables map[string]string) (*Manifests, error) 
 		if err != nil {
 			return nil, fmt.Errorf("read policy: %w", err)
 		}
-		text := strings.ReplaceAll(string(raw), shippedUser, operatorUser)
+		text := installed.Replace(string(raw))
 		if err := m.add([]byte(text)); err != nil {
 			return nil, fmt.Errorf("read policy %s: %w", name, err)
 		}

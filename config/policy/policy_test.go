@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -38,5 +39,33 @@ func TestParametersCannotBeMultiplied(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// TestOtherNamespacesPayNothing checks that only the guards of Countersign's own kinds, of the label and of addresses
+// apply everywhere. A policy with a parameter selects namespaces itself, because without the parameter's
+// definition it refuses each request that it matches. The others leave that to their bindings, which
+// the API server looks at only for their resources.
+func TestOtherNamespacesPayNothing(t *testing.T) {
+	everywhere := []string{"namespace-guard", "address-guard", "pod-address-guard", "definition-guard"}
+	m, err := Read(shippedUser, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, p := range m.Policies {
+		name := strings.TrimSuffix(p.Name, ".countersign.dev")
+		if strings.HasPrefix(name, "release-") || slices.Contains(everywhere, name) || p.Spec.MatchConstraints.NamespaceSelector != nil {
+			continue
+		}
+		for _, b := range m.Bindings {
+			if in := b.Spec.MatchResources; b.Spec.PolicyName == p.Name && (p.Spec.ParamKind != nil || in == nil || in.NamespaceSelector == nil) {
+				t.Errorf("policy %s applies in all namespaces", p.Name)
+			}
+		}
+	}
+	for _, w := range m.Webhook.Webhooks {
+		if w.NamespaceSelector == nil && !slices.Equal(w.Rules[0].APIGroups, []string{"countersign.dev"}) {
+			t.Errorf("webhook %s applies in all namespaces", w.Name)
+		}
 	}
 }

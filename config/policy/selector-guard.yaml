@@ -43,3 +43,7 @@ metadata:
 spec:
   policyName: selector-guard.countersign.dev
   validationActions: [Deny]
+  matchResources:
+    namespaceSelector:
+      matchLabels:
+        countersign.dev/governed: "true"

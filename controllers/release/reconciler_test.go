@@ -142,7 +142,7 @@ func objects() []client.Object {
 		&corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop", UID: "s"}, Spec: corev1.ServiceSpec{Ports: []corev1.ServicePort{{Port: 80}}}},
 		&v1alpha1.ReleaseIndex{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: v1alpha1.IndexName},
-			Releases:   map[string]bool{"shop": true}, Services: map[string]string{"shop": "shop", "shop-preview": "shop"},
+			Releases:   map[string]bool{"shop": true}, Services: map[string]string{"shop": "shop", "shop-preview": "shop"}, Inspected: true,
 		},
 	}
 }

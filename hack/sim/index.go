@@ -9,7 +9,6 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/admission/index"
 	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
 var indexKey = key{kindIndex, types.NamespacedName{Namespace: namespace, Name: v1alpha1.IndexName}}
@@ -24,8 +23,11 @@ func (s *sim) keepIndex() {
 		return
 	}
 	s.indexedAt = s.oracle.editedAt
-	r := index.Reconciler{Client: &modelClient{actor: "index", server: s.server, faults: faultless{}}}
-	_, err := r.Reconcile(context.Background(), reconcile.Request{NamespacedName: indexKey.NamespacedName})
+	c := &modelClient{actor: "index", server: s.server, faults: faultless{}}
+	_, err := index.Write(context.Background(), c, namespace, func(i *v1alpha1.ReleaseIndex) error {
+		i.Inspected = true // the namespace of the model always had its label
+		return nil
+	})
 	s.must(err)
 }
 

@@ -34,6 +34,8 @@ type Gate struct {
 	// PodSecurity is the level of the Pod Security Standards that Namespace enforces, or
 	// empty.
 	Namespace, PodSecurity string
+	// Unlabeled is true if Namespace lacks the label by which the admission policies select it.
+	Unlabeled bool
 	// Releases have the result of the self-test in their conditions.
 	Releases []v1alpha1.Release
 	// Person is the user of the plugin.
@@ -51,6 +53,7 @@ const (
 	GuardProcesses   = "operator"
 	GuardSelfTest    = "self-test"
 	GuardPodSecurity = "pod security"
+	GuardNamespace   = "namespace"
 	GuardLogin       = "your login"
 )
 
@@ -97,6 +100,7 @@ func CheckupOf(g *Gate) (c Checkup) {
 	c.keys(g)
 	c.processes(g)
 	c.selfTest(g)
+	c.namespace(g)
 	c.podSecurity(g)
 	c.login(g)
 	return c
@@ -256,6 +260,14 @@ func (c *Checkup) selfTest(g *Gate) {
 		c.find(GuardSelfTest, StateIntact, "it does not block approved Releases")
 	default:
 		c.find(GuardSelfTest, StateUnknown, "No approved Release in this namespace shows the result. See its events: kubectl get events -n countersign-probe")
+	}
+}
+
+// namespace reports Releases that the admission policies do not protect.
+func (c *Checkup) namespace(g *Gate) {
+	if g.Unlabeled && len(g.Releases) > 0 {
+		c.find(GuardNamespace, StateBroken, "Namespace %s has Releases, but the operator could not label it. Read its log, or run: kubectl label namespace %s %s=true",
+			g.Namespace, g.Namespace, v1alpha1.GovernedLabel)
 	}
 }
 

@@ -81,7 +81,7 @@ func ExplanationOf(w *World) Explanation {
 	e.Digest, e.Authors = c.Digest, c.Authors
 	_, live := configcopy.Split(w.Release.Spec)
 	if what := c.UnknownAuthor; what != nil && len(live) == 0 && !what.Is(v1alpha1.CauseProgram) {
-		e.Notes = append(e.Notes, fmt.Sprintf("It is unknown who changed %s, so it needs one more approver. To record the authors of objects that people create from now on: kubectl label namespace %s %s=true",
+		e.Notes = append(e.Notes, fmt.Sprintf("It is unknown who changed %s, so it needs one more approver. Countersign records authors only since namespace %s has the label %s",
 			what, w.Release.Namespace, v1alpha1.GovernedLabel))
 	}
 	if c.Halted != nil {

@@ -74,8 +74,8 @@ func readGate(ctx context.Context, s *session.Session, system string, args []str
 	if g.Releases, err = selected(ctx, s, args); err != nil {
 		return nil, err
 	}
-	// Only the operator compares the user names and logins in the policies, so they can be empty.
-	shipped, err := policy.Read("", nil)
+	// Only the operator compares the logins in the policies, so they can be empty.
+	shipped, err := policy.Read("system:serviceaccount:"+system+":"+view.OperatorName, nil)
 	if err != nil {
 		return nil, fmt.Errorf("read the manifests of this version: %w", err)
 	}
@@ -119,6 +119,7 @@ func readGate(ctx context.Context, s *session.Session, system string, args []str
 		return nil, err
 	}
 	g.Processes, g.Namespace, g.PodSecurity = processes.Items, s.Namespace, namespace.Labels[api.EnforceLevelLabel]
+	g.Unlabeled = namespace.Name != "" && namespace.Labels[v1alpha1.GovernedLabel] != "true"
 	return g, nil
 }
 

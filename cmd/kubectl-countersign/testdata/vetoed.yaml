@@ -4,6 +4,7 @@ kind: Namespace
 metadata:
   creationTimestamp: "2026-11-28T22:58:10Z"
   labels:
+    countersign.dev/governed: "true"
     kubernetes.io/metadata.name: kube-system
   name: kube-system
   resourceVersion: "5"

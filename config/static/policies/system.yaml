@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # Namespace countersign-system has the keys. Only installers and Kubernetes' controllers write its
-# workloads, and the operator writes its Secrets and ConfigMaps. Admission cannot refuse reads. Only
-# RBAC can, and cluster administrators can always read.
+# workloads, and the operator writes its labels, Secrets and ConfigMaps. Admission cannot refuse reads.
+# Only RBAC can, and cluster administrators can always read.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -33,11 +33,6 @@ spec:
       apiVersions: ["*"]
       operations: [CREATE, UPDATE, DELETE]
       resources: [secrets, configmaps, services, serviceaccounts, replicationcontrollers, namespaces]
-  matchConditions:
-  - name: is-in-our-namespace
-    expression: >-
-      request.namespace == 'countersign-system' || (request.resource.resource == 'namespaces' &&
-      [object, oldObject].exists(o, o != null && o.metadata.name == 'countersign-system'))
   variables:
   - name: installers
     expression: "'countersign:installers'"
@@ -56,7 +51,7 @@ spec:
       (has(request.userInfo.groups) && request.userInfo.groups.exists(g, g == 'system:nodes')))
   - name: keeps
     expression: >-
-      request.userInfo.username == variables.operator && request.resource.resource in ['secrets', 'configmaps']
+      request.userInfo.username == variables.operator && request.resource.resource in ['secrets', 'configmaps', 'namespaces']
   validations:
   - expression: variables.installs || variables.carries || variables.keeps
     messageExpression: >-
@@ -71,3 +66,7 @@ metadata:
 spec:
   policyName: system.countersign.static.k8s.io
   validationActions: [Deny]
+  matchResources:
+    namespaceSelector:
+      matchLabels:
+        kubernetes.io/metadata.name: countersign-system

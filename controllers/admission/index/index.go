@@ -1,7 +1,8 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package index maintains a ReleaseIndex in each namespace with Releases. It maps each Service to
+// Package index labels the namespaces that a policy covers or that have a Release. Most admission policies
+// apply only there. It also maintains a ReleaseIndex in each of them, which maps each Service to
 // the Release that routes it:
 //
 //	services:
@@ -11,6 +12,12 @@
 // The ValidatingAdmissionPolicies need it to protect the Services. They cannot search the Releases
 // for the one that routes a Service. Without the index, the API server would have to evaluate a
 // policy once for each Release.
+//
+// Each step depends on the one before it, and a Release starts after the last one:
+//
+//	label the namespace -> create the index -> inspect older objects -> list the Releases
+//
+// The API server refuses the index until its own cache has the label.
 //
 // The index in the namespace of the self-test is permanent. It has the Pod networks of the cluster,
 // and one Service that the self-test tries to add endpoints to.
@@ -22,6 +29,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -32,6 +40,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
@@ -41,24 +50,40 @@ import (
 // batchDelay is how long the controller waits for further changes before it writes the index.
 const batchDelay = 20 * time.Millisecond
 
-// Setup adds the Reconciler to a manager. c reads and writes the objects.
-func Setup(mgr ctrl.Manager, c client.Client) error {
-	later := func(o client.Object, queue workqueue.TypedRateLimitingInterface[reconcile.Request]) {
-		namespace := cmp.Or(o.GetNamespace(), v1alpha1.ProbeNamespace) // a Node has no namespace
-		queue.AddAfter(reconcile.Request{NamespacedName: client.ObjectKey{Namespace: namespace, Name: v1alpha1.IndexName}}, batchDelay)
-	}
+// workers is the number of namespaces that the controller handles at once. An inspection can take seconds.
+const workers = 4
+
+// Setup adds the Reconciler to a manager. c reads from the cache and writes, and live reads from the API server.
+func Setup(mgr ctrl.Manager, c client.Client, live client.Reader) error {
 	type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
+	later := func(o client.Object, q queue) {
+		q.AddAfter(request(cmp.Or(o.GetNamespace(), v1alpha1.ProbeNamespace)), batchDelay) // a Node has no namespace
+	}
 	changed := handler.Funcs{
 		CreateFunc: func(_ context.Context, e event.CreateEvent, q queue) { later(e.Object, q) },
 		UpdateFunc: func(_ context.Context, e event.UpdateEvent, q queue) { later(e.ObjectNew, q) },
 		DeleteFunc: func(_ context.Context, e event.DeleteEvent, q queue) { later(e.Object, q) },
 	}
+	itself := func(_ context.Context, namespace client.Object) []reconcile.Request {
+		return []reconcile.Request{request(namespace.GetName())}
+	}
+	r := &Reconciler{Client: c, Live: live, Now: time.Now}
 	return ctrl.NewControllerManagedBy(mgr).
 		Named("releaseindex").
 		Watches(&v1alpha1.Release{}, changed, builder.WithPredicates(predicate.Funcs{UpdateFunc: servicesChanged})).
 		Watches(&v1alpha1.ReleaseIndex{}, changed).
 		Watches(&corev1.Node{}, changed, builder.WithPredicates(predicate.Funcs{UpdateFunc: podRangesChanged})).
-		Complete(&Reconciler{Client: c})
+		Watches(&corev1.Namespace{}, handler.EnqueueRequestsFromMapFunc(itself)).
+		Watches(&v1alpha1.ApprovalPolicy{}, handler.EnqueueRequestsFromMapFunc(r.byPolicy)).
+		WithOptions(controller.Options{
+			MaxConcurrentReconciles: workers,
+			RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](5*time.Millisecond, time.Minute),
+		}).
+		Complete(r)
+}
+
+func request(namespace string) reconcile.Request {
+	return reconcile.Request{NamespacedName: client.ObjectKey{Namespace: namespace, Name: v1alpha1.IndexName}}
 }
 
 // servicesChanged reports whether a Release routes other Services than before. Most updates change only
@@ -68,58 +93,74 @@ func servicesChanged(e event.UpdateEvent) bool {
 	return !equality.Semantic.DeepEqual(before.RoutedServices(), after.RoutedServices())
 }
 
-// Reconciler writes the index of a namespace.
+// Reconciler writes the label and the index of a namespace.
 type Reconciler struct {
 	// Client reads from caches and writes to the API server.
 	Client client.Client
+	// Live reads from the API server.
+	Live client.Reader
+	Now  func() time.Time
+
+	// needless says since when a namespace has a label that it does not need, by its name.
+	needless sync.Map
 }
 
-// Reconcile updates the index of one namespace.
+// Reconcile updates one namespace.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
-	err := r.write(ctx, req.NamespacedName)
-	if apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) || apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) {
-		return reconcile.Result{}, nil // the newer object triggers another call
+	again, err := r.govern(ctx, req.Namespace)
+	switch {
+	case apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) || apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
+		return reconcile.Result{RequeueAfter: batchDelay}, nil
+	case err != nil:
+		return reconcile.Result{}, fmt.Errorf("govern namespace %s: %w", req.Namespace, err)
+	}
+	return reconcile.Result{RequeueAfter: again}, nil
+}
+
+// Write creates or updates the index of a labeled namespace, and returns it. It calls inspect
+// until that marks the index as inspected, and lists the Releases only then.
+//
+//guard:i3
+func Write(ctx context.Context, c client.Client, namespace string, inspect func(*v1alpha1.ReleaseIndex) error) (*v1alpha1.ReleaseIndex, error) {
+	var releases v1alpha1.ReleaseList
+	if err := c.List(ctx, &releases, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {
+		return nil, err
+	}
+	have := blank(namespace)
+	err := c.Get(ctx, client.ObjectKeyFromObject(have), have)
+	if apierrors.IsNotFound(err) {
+		err = c.Create(ctx, have) // an inspection proves nothing before the policies apply
 	}
 	if err != nil {
-		return reconcile.Result{}, fmt.Errorf("write ReleaseIndex %s: %w", req, err)
+		return nil, err
 	}
-	return reconcile.Result{}, nil
-}
-
-//guard:i3
-func (r *Reconciler) write(ctx context.Context, name client.ObjectKey) error {
-	var releases v1alpha1.ReleaseList
-	if err := r.Client.List(ctx, &releases, client.InNamespace(name.Namespace), client.UnsafeDisableDeepCopy); err != nil {
-		return err
-	}
-	have := &v1alpha1.ReleaseIndex{}
-	err := r.Client.Get(ctx, name, have)
-	if client.IgnoreNotFound(err) != nil {
-		return err
-	}
-	missing := err != nil
 	next := have.DeepCopy()
-	next.Namespace, next.Name = name.Namespace, name.Name
-	next.Releases, next.Services = names(releases.Items)
-	next.Releases, next.Services = fit(next.Releases, have.Releases), fit(next.Services, have.Services)
-	if name.Namespace == v1alpha1.ProbeNamespace {
-		next.Services[v1alpha1.ProbeService] = v1alpha1.ProbeService
-		if next.PodNetworks, err = podNetworks(ctx, r.Client); err != nil {
-			return fmt.Errorf("list the ranges of Nodes: %w", err)
+	if next.Planted = ""; !next.Inspected && len(releases.Items) > 0 {
+		if err := inspect(next); err != nil {
+			return nil, err
 		}
 	}
-	empty := len(releases.Items) == 0 && name.Namespace != v1alpha1.ProbeNamespace
-	switch {
-	case missing && empty:
-		return nil
-	case missing:
-		return r.Client.Create(ctx, next)
-	case empty:
-		return client.IgnoreNotFound(r.Client.Delete(ctx, have))
-	case equality.Semantic.DeepEqual(have, next):
-		return nil
+	if !next.Inspected {
+		releases.Items = nil
 	}
-	return r.Client.Update(ctx, next)
+	next.Releases, next.Services = names(releases.Items)
+	next.Releases, next.Services = fit(next.Releases, have.Releases), fit(next.Services, have.Services)
+	if namespace == v1alpha1.ProbeNamespace {
+		next.Services[v1alpha1.ProbeService] = v1alpha1.ProbeService
+		if next.PodNetworks, err = podNetworks(ctx, c); err != nil {
+			return nil, fmt.Errorf("list the ranges of Nodes: %w", err)
+		}
+	}
+	if equality.Semantic.DeepEqual(have, next) {
+		return next, nil
+	}
+	return next, c.Update(ctx, next)
+}
+
+func blank(namespace string) *v1alpha1.ReleaseIndex {
+	index := &v1alpha1.ReleaseIndex{}
+	index.Namespace, index.Name = namespace, v1alpha1.IndexName
+	return index
 }
 
 // names returns the names of the Releases, and a map from each Service to its Release. If several

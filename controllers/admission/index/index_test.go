@@ -11,12 +11,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
@@ -43,8 +45,13 @@ func reconciled(t *testing.T, c client.Client) *v1alpha1.ReleaseIndex {
 func reconciledAs(t *testing.T, c client.Client, namespace string) *v1alpha1.ReleaseIndex {
 	t.Helper()
 	name := client.ObjectKey{Namespace: namespace, Name: v1alpha1.IndexName}
-	if _, err := (&Reconciler{Client: c}).Reconcile(context.Background(), reconcile.Request{NamespacedName: name}); err != nil {
+	if err := c.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}); client.IgnoreAlreadyExists(err) != nil {
 		t.Fatal(err)
+	}
+	for range 2 { // the first call adds the label
+		if _, err := (&Reconciler{Client: c, Live: c, Now: time.Now}).Reconcile(t.Context(), request(namespace)); err != nil {
+			t.Fatal(err)
+		}
 	}
 	index := &v1alpha1.ReleaseIndex{}
 	if err := c.Get(context.Background(), name, index); apierrors.IsNotFound(err) {
@@ -58,14 +65,14 @@ func reconciledAs(t *testing.T, c client.Client, namespace string) *v1alpha1.Rel
 func cluster(t *testing.T, objects ...client.Object) client.Client {
 	t.Helper()
 	scheme := runtime.NewScheme()
-	if err := errors.Join(v1alpha1.AddToScheme(scheme), corev1.AddToScheme(scheme)); err != nil {
+	if err := errors.Join(v1alpha1.AddToScheme(scheme), clientgoscheme.AddToScheme(scheme)); err != nil {
 		t.Fatal(err)
 	}
 	return fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).Build()
 }
 
 // TestIndexFollowsReleases checks that the index has the Services of the spec, of the active
-// revision and of a switch. The index is deleted with the last Release.
+// revision and of a switch.
 func TestIndexFollowsReleases(t *testing.T) {
 	shop, other := release("shop", "shop", "admin/admin-next"), release("aside", "admin")
 	shop.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Services: []v1alpha1.ServiceRef{{Name: "dropped"}}}}
@@ -96,11 +103,8 @@ func TestIndexFollowsReleases(t *testing.T) {
 	if err := c.Delete(context.Background(), shop); err != nil {
 		t.Fatal(err)
 	}
-	if got := reconciled(t, c); got != nil {
-		t.Errorf("a namespace without Releases has an index: %v", got)
-	}
-	if got := reconciled(t, c); got != nil {
-		t.Errorf("the index was created again: %v", got)
+	if got := reconciled(t, c); len(got.Releases)+len(got.Services) > 0 {
+		t.Errorf("the index of a namespace without Releases is %v", got)
 	}
 }
 

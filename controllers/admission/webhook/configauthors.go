@@ -31,6 +31,8 @@ type ConfigWebhook struct {
 	Signer  *receipt.Signer
 	Logins  identity.Logins
 	Cluster string
+	// Reader has the metadata of ReleaseIndexes.
+	Reader client.Reader
 	// Key returns the key for hashes of Secrets.
 	Key func(context.Context) ([]byte, error)
 }
@@ -94,8 +96,12 @@ func (w *ConfigWebhook) receipt(ctx context.Context, req admission.Request, now,
 	if had != "" {
 		had = hasher.ForReceipt(had)
 	}
+	in, err := scope(ctx, w.Reader, w.Cluster, req.Namespace)
+	if err != nil {
+		return "", err
+	}
 	return w.Signer.AddConfigAuthors(ctx, kept, r.user, receipt.ConfigAuthors{
-		Cluster: w.Cluster, Namespace: req.Namespace, Kind: kind, Name: req.Name,
+		Cluster: in, Namespace: req.Namespace, Kind: kind, Name: req.Name,
 		Was: had, Change: configcopy.Change{Hash: hasher.ForReceipt(hash), Authors: r.author()},
 	})
 }

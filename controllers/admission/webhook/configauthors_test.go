@@ -19,9 +19,12 @@ import (
 	admissionv1 "k8s.io/api/admission/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/json"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 )
 
@@ -36,6 +39,7 @@ func newConfigWrites(t *testing.T) *configWrites {
 	key := func(context.Context) ([]byte, error) { return []byte(strings.Repeat("k", configcopy.KeySize)), nil }
 	return &configWrites{t: t, webhook: ConfigWebhook{
 		Signer: signer("k"), Logins: identity.Logins{identity.CredentialID: "JTI="}, Cluster: "c1", Key: key,
+		Reader: indexes{"shop": "first"},
 	}}
 }
 
@@ -97,7 +101,7 @@ func (w *configWrites) hash() string {
 // wants checks who changed the data since it had a hash.
 func (w *configWrites) wants(since string, known bool, authors ...string) {
 	w.t.Helper()
-	changes := verifier().ConfigChanges("c1", v1alpha1.Secret, w.secret, w.hash())
+	changes := verifier().ConfigChanges(receipt.Scope("c1", "first"), v1alpha1.Secret, w.secret, w.hash())
 	got, all := configcopy.AuthorsSince(changes, since)
 	if !reflect.DeepEqual(got, authors) || all != known {
 		w.t.Errorf("got authors %v (%v), want %v (%v)", got, all, authors, known)
@@ -208,7 +212,7 @@ func TestConfigAuthors(t *testing.T) {
 		for i := range 17 {
 			w.write(alice, false, data(strings.Repeat("x", i+1)))
 		}
-		changes := verifier().ConfigChanges("c1", v1alpha1.Secret, w.secret, w.hash())
+		changes := verifier().ConfigChanges(receipt.Scope("c1", "first"), v1alpha1.Secret, w.secret, w.hash())
 		if _, known := configcopy.AuthorsSince(changes, ""); known || len(changes) != 17 { // the first one is unknown
 			t.Errorf("%d changes are recorded, and all authors are known: %v", len(changes), known)
 		}
@@ -223,4 +227,26 @@ func TestConfigAuthors(t *testing.T) {
 			t.Error("the API server would refuse the annotations")
 		}
 	})
+}
+
+// indexes has the UID of the ReleaseIndex of each governed namespace.
+type indexes map[string]types.UID
+
+func (i indexes) Get(_ context.Context, key client.ObjectKey, o client.Object, _ ...client.GetOption) error {
+	if o.SetUID(i[key.Namespace]); o.GetUID() == "" {
+		return apierrors.NewNotFound(v1alpha1.GroupVersion.WithResource("releaseindexes").GroupResource(), key.Name)
+	}
+	return nil
+}
+
+func (indexes) List(context.Context, client.ObjectList, ...client.ListOption) error { return nil }
+
+// Everybody who can connect to the webhook could write such a receipt before the namespace gets its label.
+func TestNoReceiptWithoutTheLabel(t *testing.T) {
+	w := newConfigWrites(t)
+	w.webhook.Reader = indexes{}
+	got := w.write(authenticationv1.UserInfo{Username: "alice@example.com"}, false, func(s *corev1.Secret) { s.Data = map[string][]byte{"a": nil} })
+	if text := got.Annotations[v1alpha1.ConfigAuthorsAnnotation]; text != "" {
+		t.Errorf("the webhook signed %q", text)
+	}
 }

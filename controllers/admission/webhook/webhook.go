@@ -86,7 +86,7 @@ func Register(mgr manager.Manager, w Webhook) error {
 		}
 		w.Access = authorizer
 	}
-	config := &ConfigWebhook{Signer: w.Signer, Logins: w.Logins, Cluster: w.Cluster, Key: w.ConfigKey}
+	config := &ConfigWebhook{Signer: w.Signer, Logins: w.Logins, Cluster: w.Cluster, Reader: w.Reader, Key: w.ConfigKey}
 	mgr.GetWebhookServer().Register(ConfigPath, newLimiter(2, 1).limit(&admission.Webhook{Handler: config}))
 	releases := newLimiter(maxSmallRequests, maxLargeRequests)
 	mgr.GetWebhookServer().Register(Path, releases.limit(&admission.Webhook{Handler: &w}))

@@ -85,6 +85,7 @@ func (a *Actor) startJob(ctx context.Context, rel *v1alpha1.Release, s effect.St
 	if err != nil {
 		return err
 	}
+	listApprovedKeys(&job.Spec.Template)
 	if err := a.Client.Create(ctx, job); err != nil {
 		return fmt.Errorf("create Job %s/%s: %w", job.Namespace, job.Name, err)
 	}

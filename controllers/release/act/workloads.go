@@ -94,6 +94,7 @@ func replacing(missing string) appsv1.DeploymentStrategy {
 func (a *Actor) applyDeployment(ctx context.Context, rel *v1alpha1.Release, m effect.ApplyDeployment) error {
 	want := deployment(rel, m)
 	annotate(&want.Spec.Template, v1alpha1.WrittenAnnotation, a.Now().UnixMicro())
+	listApprovedKeys(&want.Spec.Template)
 	if m.Generation == 0 {
 		sent := want.Spec.Template.DeepCopy()
 		if err := a.Client.Create(ctx, want); err != nil {

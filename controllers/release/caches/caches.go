@@ -69,6 +69,7 @@ func Options() (cache.Options, error) {
 			&appsv1.ControllerRevision{}:    {Label: selector, Transform: transform(trimRevision)},
 			&discoveryv1.EndpointSlice{}:    {Label: selector, Transform: transform(trimSlice)},
 			&corev1.Service{}:               {Transform: transform(trimService)},
+			&corev1.Namespace{}:             {Transform: transform(trimNamespace)},
 			&corev1.Node{}:                  {Transform: transform(trimNode)},
 			&policyv1.PodDisruptionBudget{}: {Transform: transform(trimBudget)},
 			&corev1.ConfigMap{}: {
@@ -137,6 +138,12 @@ func trimService(s *corev1.Service) {
 		*s = outline
 		s.Annotations = map[string]string{outlined: ""}
 	}
+}
+
+func trimNamespace(n *corev1.Namespace) {
+	labels := pick(n.Labels, v1alpha1.GovernedLabel)
+	identity(n)
+	n.Labels, n.Spec, n.Status = labels, corev1.NamespaceSpec{}, corev1.NamespaceStatus{}
 }
 
 func trimNode(n *corev1.Node) {

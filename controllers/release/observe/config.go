@@ -202,7 +202,7 @@ func (o *Observer) metadata(ctx context.Context, namespace string, ref v1alpha1.
 // contents returns the hash and keys of an object, from its version in the metadata or a later
 // one.
 func (o *Observer) contents(ctx context.Context, m *metav1.PartialObjectMetadata, ref v1alpha1.ConfigRef, keys []configcopy.Key) (Contents, error) {
-	if known, ok := o.Memory.get(m, ref, keys); ok {
+	if known, ok := o.Memory.get(m, ref, keys); ok && known.scope == o.scope {
 		return known, nil
 	}
 	object := caches.BlankConfig(m.Namespace, ref)
@@ -222,12 +222,12 @@ func (o *Observer) hash(object client.Object, keys []configcopy.Key) (Contents, 
 	if err != nil {
 		return Contents{}, fmt.Errorf("hash the data of %s/%s: %w", object.GetNamespace(), object.GetName(), err)
 	}
-	contents := Contents{hash: sum}
+	contents := Contents{hash: sum, scope: o.scope}
 	switch object := object.(type) {
 	case *corev1.ConfigMap:
-		contents.keys, contents.changes = has(keys, object.Data, object.BinaryData), o.Verifier.ConfigChanges(o.Cluster, v1alpha1.ConfigMap, object, o.Hasher.ForReceipt(sum))
+		contents.keys, contents.changes = has(keys, object.Data, object.BinaryData), o.Verifier.ConfigChanges(o.scope, v1alpha1.ConfigMap, object, o.Hasher.ForReceipt(sum))
 	case *corev1.Secret:
-		contents.keys, contents.changes = has(keys, object.StringData, object.Data), o.Verifier.ConfigChanges(o.Cluster, v1alpha1.Secret, object, o.Hasher.ForReceipt(sum))
+		contents.keys, contents.changes = has(keys, object.StringData, object.Data), o.Verifier.ConfigChanges(o.scope, v1alpha1.Secret, object, o.Hasher.ForReceipt(sum))
 	}
 	return contents, nil
 }

@@ -29,6 +29,8 @@ type Contents struct {
 	keys map[string]bool
 	// changes are the recorded changes of the data.
 	changes []configcopy.Change
+	// scope is that of the receipts when the operator verified them.
+	scope string
 }
 
 // Memory remembers the hashes of objects by version, so that the operator does not read

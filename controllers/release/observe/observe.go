@@ -57,12 +57,19 @@ type Observer struct {
 	People identity.Rule
 	// Written are the colors whose Deployment this process has written for the Release. Client has these writes.
 	Written map[v1alpha1.Color]world.Written
+
+	// index is the ReleaseIndex of the current Read, and scope is what receipts in its namespace must name.
+	index *v1alpha1.ReleaseIndex
+	scope string
 }
 
 // Read reads the state of a Release. Missing objects are part of the result. An error
 // means that a read failed and is worth a retry.
 func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []checks.Result, now time.Time) (world.World, error) {
 	w := world.World{Now: now.UTC(), Release: *rel, Cluster: o.Cluster, People: o.People, Results: results}
+	if err := o.namespace(ctx, &w); err != nil {
+		return w, err
+	}
 	missing, err := o.checkTemplates(ctx, &w.Release.Spec)
 	if err != nil {
 		return w, err

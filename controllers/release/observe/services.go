@@ -23,18 +23,12 @@ import (
 )
 
 func (o *Observer) services(ctx context.Context, w *world.World) error {
-	index := &v1alpha1.ReleaseIndex{}
-	key := client.ObjectKey{Namespace: w.Release.Namespace, Name: v1alpha1.IndexName}
-	if err := o.Client.Get(ctx, key, index, client.UnsafeDisableDeepCopy); client.IgnoreNotFound(err) != nil {
-		return fmt.Errorf("get ReleaseIndex %s: %w", key, err)
-	}
-	w.IndexFull = index.Full()
 	for _, ref := range w.Release.RoutedServices() {
 		svc, err := o.service(ctx, w, ref)
 		if err != nil {
 			return err
 		}
-		svc.Listed = index.Lists(w.Release.Name, ref)
+		svc.Listed = o.index.Lists(w.Release.Name, ref)
 		w.Services = append(w.Services, svc)
 	}
 	return o.unlistedServices(ctx, w)

@@ -204,6 +204,7 @@ func ApprovedTemplate(template corev1.PodTemplateSpec) corev1.PodTemplateSpec {
 		delete(template.Labels, label)
 	}
 	template.Annotations = maps.Clone(template.Annotations)
+	delete(template.Annotations, v1alpha1.ApprovedKeysAnnotation) // it follows from the rest
 	for _, annotation := range []string{v1alpha1.RestartsAnnotation, v1alpha1.WrittenAnnotation} {
 		if v1alpha1.ParseNumber(template.Annotations[annotation]) > 0 {
 			delete(template.Annotations, annotation)

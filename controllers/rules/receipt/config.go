@@ -13,6 +13,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 )
 
 // ConfigPayloadType is the payload type of the receipts of ConfigMaps and Secrets.
@@ -20,7 +21,7 @@ const ConfigPayloadType = "application/vnd.countersign.config-authors.v1+json"
 
 // ConfigAuthors proves who made one change of the data of a ConfigMap or Secret.
 type ConfigAuthors struct {
-	// Cluster is the ID of the cluster. The next fields identify the object.
+	// Cluster is the result of Scope. The next fields identify the object.
 	Cluster   string              `json:"cluster"`
 	Namespace string              `json:"namespace"`
 	Kind      v1alpha1.ConfigKind `json:"kind"`
@@ -29,6 +30,12 @@ type ConfigAuthors struct {
 	Was string `json:"was,omitempty"`
 	configcopy.Change
 }
+
+// Scope ties a receipt to the ReleaseIndex of a namespace, which exists only while the namespace has its label.
+// Without the label, no admission policy keeps people from writing receipts in the names of others.
+//
+//guard:i6
+func Scope(cluster string, index types.UID) string { return cluster + string(index) }
 
 // maxChanges is how many changes an annotation has. Only those since the last promotion matter.
 const maxChanges = 16

@@ -65,6 +65,10 @@ type model struct {
 	// unlisted is true while the ReleaseIndex has none of the Services, and full when
 	// it has no room for another.
 	unlisted, full bool
+	// ungoverned, planted and spent are what the ReleaseIndex says about the namespace.
+	ungoverned bool
+	planted    string
+	spent      []string
 	// foreign are objects that add endpoints to a Service, by its name.
 	foreign map[string]string
 	// returned are the Services that the operator orphaned.
@@ -322,6 +326,7 @@ func (w *model) observe() world.World {
 		w.t.Fatalf("revision: %v", err)
 	}
 	s := world.World{
+		Ungoverned: w.ungoverned, Planted: w.planted, Spent: w.spent,
 		IndexFull: w.full, Orphaned: w.returned, Refused: w.refused, WatchedSince: w.since, PostponedSince: w.postponed, Written: maps.Clone(w.written),
 		Now: w.now, Release: *w.rel.DeepCopy(), SpecHash: revision, Cluster: "c1", Problems: slices.Clone(w.problems),
 		Policies: slices.Clone(w.policies), Authors: w.authors, Results: slices.Clone(w.results),

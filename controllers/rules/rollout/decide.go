@@ -24,6 +24,9 @@ func Decide(w world.World) effect.Decision {
 	if w.Deleting() {
 		return remove(&w)
 	}
+	if d, waits := awaitLabel(&w); waits {
+		return d
+	}
 	faults := inspect(&w)         // what do people have to fix?
 	flow := traffic.Resume(&w)    // how far did the recorded switch get?
 	active := serving.Watch(flow) // healthy? It may ask for a rollback or a repair
@@ -38,7 +41,7 @@ func Decide(w world.World) effect.Decision {
 	active = serving.Keep(active, cand.Slot(), ruling.Move)
 	flow = traffic.Move(flow, active.Routes(), cmp.Or(active.Move, ruling.Move), ruling.ValidUntil())
 	rest := upkeep.Plan(flow, active, cand, ruling)
-	return status.Report(faults, flow, active, cand, ruling, rest)
+	return onlyGuardedPods(&w, status.Report(faults, flow, active, cand, ruling, rest))
 }
 
 // remove decides for a deleted Release. No revision advances, but a promotion that has moved the traffic is recorded.

@@ -45,6 +45,7 @@ func (i *inspection) findFaults() {
 			i.Block(fault.ChecksRequired{Policy: policy, Problem: problem})
 		}
 	}
+	i.findNamespaceFaults()
 	i.findConfigFaults()
 	for _, ref := range i.Spec().Services {
 		if svc := i.Service(ref.Name); svc != nil {

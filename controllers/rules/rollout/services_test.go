@@ -440,6 +440,29 @@ func TestServiceIsListedFirst(t *testing.T) {
 			w.run()
 			w.wants(v1alpha1.PhaseObserving)
 		},
+		"the namespace has no label yet": func(t *testing.T) {
+			w := newModel(t, func(w *model) { w.unlisted, w.ungoverned, w.rel.CreationTimestamp.Time = true, true, w.now })
+			if d := Decide(w.observe()); len(d.Actions)+len(d.Status.Conditions) > 0 || !d.WakeAt.Equal(w.now.Add(labelTime)) {
+				t.Errorf("a new Release does not wait: %+v", d)
+			}
+			w.now = w.now.Add(labelTime)
+			w.run()
+			w.wantsCondition(v1alpha1.ConditionStalled, metav1.ConditionTrue, v1alpha1.ReasonNamespaceNotGoverned)
+		},
+		"sec/701 the namespace has a planted object": func(t *testing.T) {
+			w := newModel(t, func(w *model) { w.unlisted, w.ungoverned, w.planted = true, true, "replicaset/old" })
+			w.run()
+			w.wantsCondition(v1alpha1.ConditionStalled, metav1.ConditionTrue, v1alpha1.ReasonNamespaceNotGoverned)
+		},
+		"sec/704 a planted Pod has the hash of the revision": func(t *testing.T) {
+			w := newModel(t)
+			w.spent = []string{w.observe().RevisionHash}
+			w.run()
+			w.wantsCondition(v1alpha1.ConditionStalled, metav1.ConditionTrue, v1alpha1.ReasonNamespaceNotGoverned)
+			if w.observe().Blue.Exists {
+				t.Error("the candidate started")
+			}
+		},
 		"the namespace has too many": func(t *testing.T) {
 			w := newModel(t, func(w *model) { w.unlisted, w.full = true, true })
 			w.run()

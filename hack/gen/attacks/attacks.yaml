@@ -59,6 +59,11 @@ rules:
     attack: changes a Release with a certificate in another person's name, and approves it
     outcome: the author of a change with a client certificate is unknown, so one more approval is required
     defense: webhook; policy release-votes; controllers/rules/approval
+  - id: sec/702
+    attacker: approver
+    attack: writes a signed record in another person's name to a ConfigMap while its namespace has no label
+    outcome: a record counts only for the ReleaseIndex with which it was signed, and the index ends before the label
+    defense: controllers/rules/receipt; controllers/admission/index
   - id: sec/184
     attacker: approver
     attack: stops the record of a ConfigMap with very long annotations, and restores older data whose recorded author is a colleague
@@ -370,8 +375,8 @@ rules:
   - id: sec/45
     attacker: tenant
     attack: changes the labels of the namespace, so that no policy matches
-    outcome: no policy depends on labels of namespaces
-    defense: config/policy and config/webhook, which use no labels that tenants can change
+    outcome: ApprovalPolicies select namespaces by name, and only the operator removes the label by which the guards select them
+    defense: policy namespace-guard
   - id: sec/54
     attacker: cluster-admin
     attack: makes an ApprovalPolicy less strict
@@ -480,9 +485,9 @@ rules:
   - id: sec/103
     attacker: developer
     attack: changes an annotation or label that an active Pod reads through the downward API
-    outcome: such annotations and labels cannot be changed
+    outcome: the keys that the template has, or reads by name, cannot be changed
     defense: policy pod-guard
-    residual: a Pod that reads all its labels or annotations also sees new ones
+    residual: a Pod that reads all its labels or annotations also sees those of others
   - id: sec/110
     attacker: author
     attack: moves a tag between two candidates with the same template, so that a Pod of the first candidate still runs when the second one is promoted
@@ -520,8 +525,8 @@ rules:
   attacks:
   - id: sec/14
     attacker: developer
-    attack: changes, rolls back, pauses or deletes a Deployment or ReplicaSet of a color
-    outcome: only the operator and the controllers of Kubernetes write them
+    attack: changes, rolls back or pauses a Deployment or ReplicaSet of a color, or deletes the Deployment
+    outcome: only the operator and the controllers of Kubernetes write their spec
     defense: policy workload-guard; the operator, which repairs them
   - id: sec/15
     attacker: developer
@@ -679,6 +684,23 @@ rules:
     outcome: the operator deletes the Pod, and the status names it until then
     defense: controllers/rules/rollout
     residual: docs/recovery.md says how to find a Pod that also copies the owner
+  - id: sec/701
+    attacker: developer
+    attack: creates a ReplicaSet, Deployment, Job or Pod with the labels of a Release before the namespace has its label, and uses it after a promotion
+    outcome: the operator inspects the namespace, and starts no candidate until people have deleted such objects
+    defense: controllers/admission/index; controllers/rules/rollout
+    residual: "EndpointSlices that somebody moved before the label: SECURITY.md, Before a namespace has its label"
+  - id: sec/703
+    attacker: developer
+    attack: creates such an object after the label, while the cache of the API server does not have the label yet
+    outcome: the inspection begins only when the API server accepts the ReleaseIndex, which needs the label in that cache
+    defense: policy release-status; controllers/admission/index
+    residual: another API server whose cache is later still
+  - id: sec/704
+    attacker: author
+    attack: creates a Release, computes its revision hash or the name of a copy, and gives it to other Pods before the namespace has its label
+    outcome: no candidate can use a hash or a name that the inspection found
+    defense: controllers/admission/index; controllers/rules/rollout
   - id: sec/212
     attacker: author
     attack: uses the network of the node, so that an unapproved Pod and an active one share an address and a port
@@ -751,11 +773,6 @@ rules:
     attack: deletes a Release and changes its remaining Pods, so that they count as approved in a new Release of the same name
     outcome: a revision belongs to one Release, so Pods of an earlier Release do not count
     defense: controllers/rules/digest
-  - id: sec/152
-    attacker: author
-    attack: adds a finalizer, so that nobody can delete the Release or its namespace
-    outcome: adding a finalizer needs the verb delete
-    defense: policy release-deletion
   - id: sec/154
     attacker: developer
     attack: gives a Release the label by which a pipeline prunes objects, so that the pipeline deletes it

@@ -24,6 +24,7 @@ var stages = []struct {
 	{"requests", requestsStage, requestsRules},
 	{"status", statusStage, statusRules},
 	{"deletion", deletionStage, deletionRules},
+	{"namespaces", namespaceStage, namespaceRules},
 	{"services", serviceStage, serviceRules},
 	{"workloads", workloadStage, workloadRules},
 	{"endpoints", endpointsStage, endpointsRules},

@@ -37,6 +37,7 @@ func configStage(t *testing.T) *stage {
 	s.put(t, "operator", object(t, configText("Secret", copyName, "stringData: {a: b}")))
 	s.put(t, "operator", object(t, configText("ConfigMap", "returned", "data: {a: b}")))
 	s.alter(t, "operator", "configmaps/returned", label("countersign.dev/release", ""))
+	s.put(t, "operator", object(t, transform(configText("ConfigMap", "mutable", "data: {a: b}"), drop("immutable"))))
 	unguarded := all(drop("metadata.labels"), drop("metadata.annotations"), drop("immutable"))
 	for _, kind := range []string{"ConfigMap", "Secret"} {
 		s.put(t, "dev", object(t, transform(configText(kind, "own", ""), unguarded)))
@@ -71,6 +72,7 @@ func configRules() []rule {
 				change: set("metadata.labels", map[string]any{release: ""})},
 			{what: "a new copy of a ConfigMap", who: "dev", create: configText("ConfigMap", "made", "data: {a: evil}")},
 			{what: "a new copy of a Secret", who: "robot", create: configText("Secret", "made", "stringData: {a: evil}")},
+			{what: "other data in a copy that is not immutable", who: "dev", on: "configmaps/mutable", change: set("data.a", "evil")},
 			{what: "a ConfigMap turned into a copy", who: "dev", on: "configmaps/own", change: label(release, "shop")},
 		},
 		admitted: []attempt{
@@ -82,6 +84,8 @@ func configRules() []rule {
 			{what: "a ConfigMap that is no copy", who: "dev", on: "configmaps/own", change: set("data", map[string]any{"a": "c"})},
 			{what: "a Secret that is no copy deleted", who: "dev", on: "secrets/own"},
 			{what: "a new Secret that is no copy", who: "dev", create: own("Secret")},
+			{what: "metadata of another controller on a ConfigMap", who: "robot", on: "configmaps/" + copyName, change: ofAnotherController},
+			{what: "metadata of another controller on a Secret", who: "robot", on: "secrets/" + copyName, change: ofAnotherController},
 			{what: "an orphaned copy deleted", who: "dev", on: "configmaps/returned"},
 		},
 	}, {
@@ -105,21 +109,6 @@ func configRules() []rule {
 		},
 		admitted: []attempt{
 			{what: "a record of one's own", who: "dev", on: "configmaps/own", change: annotate(v1alpha1.ConfigAuthorsAnnotation, "v1 "+email("dev")+" x")},
-		},
-	}, {
-		policy: configPolicy, row: "sec/41",
-		says: "The operator may write only copies for a Release",
-		refused: []attempt{
-			{what: "a new ConfigMap that is no copy", who: "operator", create: own("ConfigMap")},
-			{what: "a new Secret that is no copy", who: "operator", create: own("Secret")},
-			{what: "a copy that is not immutable", who: "operator", create: transform(configText("Secret", "made", ""), drop("immutable"))},
-			{what: "another Secret changed", who: "operator", on: "secrets/own", change: annotate("a", "b")},
-			{what: "another ConfigMap turned into a copy", who: "operator", on: "configmaps/own", change: label(release, "shop")},
-			{what: "another Secret deleted", who: "operator", on: "secrets/own"},
-		},
-		admitted: []attempt{
-			{what: "a new copy of a Secret", who: "operator", create: configText("Secret", "made", "stringData: {a: b}")},
-			{what: "a copy deleted", who: "operator", on: "configmaps/" + copyName},
 		},
 	}}
 }

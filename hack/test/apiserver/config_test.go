@@ -4,17 +4,14 @@
 package apiserver
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/types"
 )
 
 // configured adds a ConfigMap and a Secret to the template.
@@ -143,30 +140,12 @@ func TestConfig(t *testing.T) {
 	t.Run("neither logs nor status contain Secrets", s.nothingLeaks)
 }
 
-// TestConfigAuthors checks that the author of a ConfigMap or Secret is known in a namespace with the label for
-// that, so two approvals are enough. The author cannot approve.
+// TestConfigAuthors checks that the author of a ConfigMap or Secret is known in a governed
+// namespace, so two approvals are enough. The author cannot approve.
 func TestConfigAuthors(t *testing.T) {
 	together(t)
 	s := openShop(t)
 	s.allow(t, s.namespace, "edit", "group:developers", "group:qa")
-	label := fmt.Sprintf(`{"metadata":{"labels":{%q:"true"}}}`, v1alpha1.GovernedLabel)
-	if _, err := s.admin.resource("namespaces", "").Patch(within(t), s.namespace, types.MergePatchType, []byte(label), metav1.PatchOptions{}); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "the API server uses the label", func() string {
-		s.configureAs(t, "dev", fmt.Sprint("v", time.Now().UnixNano()))
-		o, err := s.admin.resource("secrets", s.namespace).Get(within(t), "password", metav1.GetOptions{})
-		if err != nil || o.GetAnnotations()[v1alpha1.ConfigAuthorsAnnotation] == "" {
-			return fmt.Sprintf("Secret password has the annotations %v (%v)", o.GetAnnotations(), err)
-		}
-		return ""
-	})
-	for _, kind := range []string{"configmaps", "secrets"} { // without the changes before the label was used
-		name := map[string]string{"configmaps": "settings", "secrets": "password"}[kind]
-		if err := s.people["dev"].resource(kind, s.namespace).Delete(within(t), name, metav1.DeleteOptions{}); err != nil {
-			t.Fatal(err)
-		}
-	}
 	s.configureAs(t, "dev", "one")
 	s.mustApply(t, "dev", s.configuredManifest(t, "v1"))
 	digest := s.awaitTested(t)

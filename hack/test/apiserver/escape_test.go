@@ -5,6 +5,7 @@ package apiserver
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -14,7 +15,7 @@ import (
 )
 
 // TestNoRequestAvoidsAGuard checks that no user can avoid a policy or webhook with a label, another API
-// version or another resource.
+// version or another resource. The exceptions are labels of namespaces that nobody can remove.
 func TestNoRequestAvoidsAGuard(t *testing.T) {
 	for _, part := range []string{"policy", "webhook", "exec"} {
 		for _, o := range manifests(t, part) {
@@ -25,7 +26,7 @@ func TestNoRequestAvoidsAGuard(t *testing.T) {
 			for _, matching := range matchings(t, o) {
 				t.Run("sec/45 "+what, func(t *testing.T) {
 					for _, field := range []string{"namespaceSelector", "objectSelector", "excludeResourceRules"} {
-						if v, has := matching[field]; has {
+						if v, has := matching[field]; has && !(field == "namespaceSelector" && unavoidable(v)) {
 							t.Errorf("%s is %v: a label could exempt a request", field, v)
 						}
 					}
@@ -34,6 +35,15 @@ func TestNoRequestAvoidsAGuard(t *testing.T) {
 			}
 		}
 	}
+}
+
+// unavoidable reports whether a selector of namespaces uses only a label that namespace-guard or Kubernetes protects.
+func unavoidable(selector any) bool {
+	return slices.Contains([]string{
+		"map[matchLabels:map[countersign.dev/governed:true]]",
+		"map[matchLabels:map[kubernetes.io/metadata.name:countersign-system]]",
+		"map[matchLabels:map[kubernetes.io/metadata.name:countersign-probe]]",
+	}, fmt.Sprint(selector))
 }
 
 // matchings returns the fields that select requests for a policy, binding or webhook.
@@ -47,7 +57,7 @@ func matchings(t *testing.T, o *unstructured.Unstructured) []map[string]any {
 		}
 		return []map[string]any{m}
 	case "ValidatingAdmissionPolicyBinding":
-		if m, found, err := unstructured.NestedMap(o.Object, "spec", "matchResources"); found || err != nil {
+		if m, found, err := unstructured.NestedMap(o.Object, "spec", "matchResources"); err != nil || found && (len(m) != 1 || !unavoidable(m["namespaceSelector"])) {
 			t.Errorf("binding %s narrows its policy: %v, %v", o.GetName(), m, err)
 		}
 	case "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration":
@@ -57,11 +67,7 @@ func matchings(t *testing.T, o *unstructured.Unstructured) []map[string]any {
 		}
 		var all []map[string]any
 		for _, w := range list {
-			w := w.(map[string]any)
-			if w["name"] == "config-authors.countersign.dev" {
-				delete(w, "namespaceSelector") // without this webhook, a change has an unknown author
-			}
-			all = append(all, w)
+			all = append(all, w.(map[string]any))
 		}
 		return all
 	}
@@ -98,10 +104,10 @@ func TestOneVersionIsServed(t *testing.T) {
 	}
 }
 
-// TestRelabeledNamespace checks that no label of a namespace turns off a policy.
+// TestRelabeledNamespace checks that no other label of a namespace turns off a policy.
 func TestRelabeledNamespace(t *testing.T) {
 	s := statusStage(t)
-	for _, labels := range []string{"{}", "{control-plane: 'true', countersign.dev/ignore: 'true', admission: disabled, gated: 'false'}"} {
+	for _, labels := range []string{governed, "{countersign.dev/governed: 'true', control-plane: 'true', countersign.dev/ignore: 'true', admission: disabled, gated: 'false'}"} {
 		s.install(t, []*unstructured.Unstructured{object(t, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+s.namespace+", labels: "+labels+"}")})
 		for _, a := range statusRules()[0].refused {
 			t.Run("sec/45 "+labels+" "+a.what, func(t *testing.T) {

@@ -58,8 +58,6 @@ var succeeded = set("status", map[string]any{
 func jobRules() []rule {
 	const release = "countersign.dev/release"
 	noApply := []string{"server-side apply"}
-	other := transform(jobText("made", testLabels, testLabels), set("metadata.ownerReferences", []any{map[string]any{
-		"apiVersion": "countersign.dev/v1alpha1", "kind": "Release", "name": "other", "uid": "x", "controller": true}}))
 	return []rule{{
 		policy: jobPolicy, row: "sec/22",
 		says: ", which tests a candidate, or has ",
@@ -71,6 +69,8 @@ func jobRules() []rule {
 			{what: "another annotation", who: "dev", on: "jobs/shop-e2e", change: annotate("countersign.dev/targets", "a=10.0.0.1")},
 			{what: "suspended", who: "admin", on: "jobs/shop-e2e", change: set("spec.suspend", true)},
 			{what: "an owner that can be deleted", who: "dev", on: "jobs/shop-e2e", change: set("metadata.ownerReferences", owners)},
+			{what: "a condition of Kubernetes", who: "dev", on: "jobs/shop-e2e/status", change: podCondition("Suspended"), not: noApply},
+			{what: "its Pods orphaned", who: "dev", on: "jobs/shop-e2e", change: set("metadata.finalizers", []any{"orphan"})},
 			{what: "deleted", who: "dev", on: "jobs/shop-e2e"},
 			{what: "a new Job of a check", who: "dev", create: jobText("made", testLabels, testLabels)},
 			{what: "a new Job with the labels, but without labeled Pods", who: "admin", create: jobText("made", testLabels, "{app: test}")},
@@ -85,24 +85,11 @@ func jobRules() []rule {
 			{what: "deleted after its time to live", who: "ttl-after-finished-controller", on: "jobs/shop-e2e"},
 			{what: "deleted with its Release", who: "generic-garbage-collector", on: "jobs/shop-e2e"},
 			{what: "deleted with its namespace", who: "namespace-controller", on: "jobs/shop-e2e"},
+			{what: "metadata of another controller", who: "robot", on: "jobs/shop-e2e", change: ofAnotherController},
+			{what: "a condition of another controller", who: "robot", on: "jobs/shop-e2e/status", change: podCondition("example.com/Seen"), not: noApply},
 			{what: "another Job changed", who: "dev", on: "jobs/own", change: set("spec.suspend", true)},
 			{what: "another Job deleted", who: "dev", on: "jobs/own"},
 			{what: "another new Job", who: "dev", create: transform(jobText("made", "{team: shop}", "{app: test}"), drop("metadata.ownerReferences"))},
 		},
-	}, {
-		policy: jobPolicy, row: "sec/41",
-		says: "The operator may create only Jobs ",
-		refused: []attempt{
-			{what: "a Job without a Release", who: "operator", create: transform(jobText("made", testLabels, testLabels), drop("metadata.ownerReferences"))},
-			{what: "a Job of another Release", who: "operator", create: other},
-			{what: "a Job without the labels", who: "operator", create: jobText("made", "{team: shop}", "{app: test}")},
-			{what: "a Job without a check", who: "operator", create: jobText("made", "{countersign.dev/release: shop}", testLabels)},
-		},
-		admitted: []attempt{{what: "the Job of a check", who: "operator", create: jobText("made", testLabels, testLabels)}},
-	}, {
-		policy: jobPolicy, row: "sec/41",
-		says:     "The operator may delete only Jobs ",
-		refused:  []attempt{{what: "another Job", who: "operator", on: "jobs/own"}},
-		admitted: []attempt{{what: "the Job of a check", who: "operator", on: "jobs/shop-e2e"}},
 	}}
 }

@@ -28,6 +28,8 @@ data: {signing.key: eA==}
 // keysStage has the ConfigMap of trusted keys and a private key.
 func keysStage(t *testing.T) *stage {
 	s := newStage(t)
+	s.namespace = systemNamespace
+	s.allow(t, s.namespace, "cluster-admin", s.actors["robot"].name, email("dev"))
 	s.put(t, "operator", object(t, trustedKeysText))
 	a := object(t, signingKeyText)
 	a.SetName("countersign-signing-key-a")

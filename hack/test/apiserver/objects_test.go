@@ -53,7 +53,7 @@ func versioned(names map[string][]string) map[string]schema.GroupVersionResource
 }
 
 // clusterWide are those of the tested resources that are cluster-scoped.
-var clusterWide = []string{"approvalpolicies", "checktemplates", "customresourcedefinitions"}
+var clusterWide = []string{"approvalpolicies", "checktemplates", "customresourcedefinitions", "namespaces"}
 
 // resource returns the actor's client for a resource. namespace is empty for cluster-scoped ones.
 func (a *actor) resource(name, namespace string) dynamic.ResourceInterface {

@@ -180,23 +180,9 @@ func deletionRules() []rule {
 			{what: "removed by the operator", who: "operator", on: "releases/shop", change: empty},
 			{what: "another finalizer added", who: "dev", on: "releases/shop",
 				change: set("metadata.finalizers", []any{finalizer, "example.com/other"})},
+			{what: "another finalizer added by a user who cannot delete the Release", who: "author", on: "releases/shop",
+				change: set("metadata.finalizers", []any{finalizer, "example.com/other"})},
 			{what: "a Release is deleted", who: "dev", on: "releases/shop"},
-		},
-	}, {
-		policy: deletionPolicy, row: "sec/152",
-		says: "You cannot add a finalizer to ",
-		refused: []attempt{
-			{what: "a developer adds a finalizer", who: "author", on: "releases/shop", change: set("metadata.finalizers", []any{finalizer, "example.com/keep"})},
-			{what: "a developer creates a Release with a finalizer", who: "author", create: withAnnotations(releaseText("fresh"), stamp(email("author")), other)},
-			{what: "a new Release with another finalizer beside that of the operator", who: "author",
-				create: withAnnotations(releaseText("fresh"), stamp(email("author")), set("metadata.finalizers", []any{finalizer, "example.com/keep"}))},
-			{what: "a finalizer on an ApprovalPolicy", who: "author", on: "approvalpolicies/lasting", change: other},
-		},
-		admitted: []attempt{
-			{what: "a new Release with the finalizer of the operator", who: "author",
-				create: withAnnotations(releaseText("fresh"), stamp(email("author")), set("metadata.finalizers", []any{finalizer}))},
-			{what: "a user who can delete the Release", who: "dev", on: "releases/shop", change: set("metadata.finalizers", []any{finalizer, "example.com/keep"})},
-			{what: "another label", who: "author", on: "releases/shop", change: label("tier", "front")},
 		},
 	}, {
 		policy: deletionPolicy, row: "sec/154",

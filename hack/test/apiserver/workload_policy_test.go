@@ -47,7 +47,7 @@ func podText(name, labels, owner string) string {
 	text := fmt.Sprintf(`
 apiVersion: v1
 kind: Pod
-metadata: {name: %s, labels: %s}
+metadata: {name: %s, labels: %s, annotations: {countersign.dev/approved-keys: account tier}}
 spec:
   automountServiceAccountToken: false
   containers: [{name: app, image: "registry/app:v1", resources: {requests: {cpu: "1"}, limits: {cpu: "1"}}}]
@@ -86,9 +86,10 @@ func workloadStage(t *testing.T) *stage {
 	stamp(email("dev"))(release)
 	s.put(t, "dev", release)
 	s.put(t, "operator", object(t, indexText("shop", "shop", "shop-preview")))
-	s.put(t, "operator", object(t, workloadText("Deployment", "shop-blue", ourLabels, ourLabels)))
+	s.put(t, "operator", object(t, transform(workloadText("Deployment", "shop-blue", ourLabels, ourLabels), drop("spec.selector.matchLabels.tier"))))
+	s.put(t, "operator", object(t, workloadText("Deployment", "planted", ourLabels, ourLabels)))
 	s.put(t, "deployment-controller", object(t, workloadText("ReplicaSet", "shop-blue-1", ourLabels, ourLabels)))
-	s.put(t, "replicaset-controller", object(t, podText("shop-blue-1-x", ourLabels, "ReplicaSet")))
+	s.put(t, "replicaset-controller", object(t, transform(podText("shop-blue-1-x", ourLabels, "ReplicaSet"), label("injected", "yes"))))
 	s.put(t, "job-controller", object(t, podText("shop-e2e-x", testLabels, "Job")))
 	s.put(t, "operator", object(t, workloadText("Deployment", "returned", "{team: shop}", ourLabels)))
 	s.put(t, "operator", object(t, workloadText("Deployment", "orphan", "{team: shop}", "{countersign.dev/release: gone, countersign.dev/color: blue}")))
@@ -131,6 +132,10 @@ func orphanRule() rule {
 	}
 }
 
+// ofAnotherController writes what Rancher, Kyverno or a cost tool writes on any object.
+var ofAnotherController = all(annotate("field.cattle.io/publicEndpoints", "[]"), label("example.com/cost", "a"),
+	set("metadata.finalizers", []any{"example.com/keep"}))
+
 // restarts sets an annotation of the template, which restarts all Pods.
 func restarts(key, value string) func(*unstructured.Unstructured) {
 	return set("spec.template.metadata.annotations", map[string]any{key: value})
@@ -165,7 +170,8 @@ func deploymentRules() []rule {
 			{row: "sec/19", what: "another owner of the ReplicaSet", who: "dev", on: "replicasets/shop-blue-1", change: set("metadata.ownerReferences", owners)},
 			{what: "another image in the ReplicaSet", who: "dev", on: "replicasets/shop-blue-1", change: image("evil")},
 			{what: "another status of the ReplicaSet", who: "dev", on: "replicasets/shop-blue-1/status", change: set("status.replicas", int64(9))},
-			{what: "the ReplicaSet deleted", who: "dev", on: "replicasets/shop-blue-1"},
+			{what: "the request to roll back a Deployment", who: "dev", on: "deployments/shop-blue", change: annotate("deprecated.deployment.rollback.to", "1")},
+			{what: "the label by which a Deployment finds its ReplicaSet", who: "dev", on: "replicasets/shop-blue-1", change: label("pod-template-hash", "other")},
 			{what: "a new Deployment", who: "dev", create: workloadText("Deployment", "made", ourLabels, ourLabels)},
 			{what: "a new ReplicaSet", who: "dev", create: workloadText("ReplicaSet", "made", ourLabels, ourLabels)},
 			{what: "another Deployment added to a Release", who: "dev", on: "deployments/foreign", change: label("countersign.dev/release", "shop")},
@@ -178,6 +184,11 @@ func deploymentRules() []rule {
 			{what: "deleted by the operator", who: "operator", on: "deployments/shop-blue"},
 			{what: "the ReplicaSet scaled by its controller", who: "deployment-controller", on: "replicasets/shop-blue-1", change: more},
 			{what: "the revision written by the Deployment controller", who: "deployment-controller", on: "deployments/shop-blue", change: annotate("deployment.kubernetes.io/revision", "2")},
+			{what: "metadata of another controller", who: "robot", on: "deployments/shop-blue", change: ofAnotherController},
+			{what: "metadata of another controller on the ReplicaSet", who: "robot", on: "replicasets/shop-blue-1", change: ofAnotherController},
+			{what: "a condition of another controller", who: "robot", on: "deployments/shop-blue/status", change: podCondition("example.com/Seen"), not: []string{"server-side apply"}},
+			{what: "the ReplicaSet deleted, which Kubernetes replaces", who: "dev", on: "replicasets/shop-blue-1"},
+			{what: "a Deployment with the labels that is no color deleted", who: "dev", on: "deployments/planted"},
 			{what: "deleted with its namespace", who: "namespace-controller", on: "deployments/shop-blue"},
 			{what: "deleted with its owner", who: "generic-garbage-collector", on: "replicasets/shop-blue-1"},
 			{what: "another Deployment", who: "dev", on: "deployments/foreign", change: image("v2")},
@@ -222,11 +233,12 @@ func deploymentRules() []rule {
 			{what: "a restart", who: "dev", on: "deployments/returned", change: restarts("kubectl.kubernetes.io/restartedAt", "2026-11-28T12:00:00Z")},
 			{what: "zero replicas", who: "dev", on: "deployments/returned", change: set("spec.replicas", int64(0))},
 			{what: "paused", who: "dev", on: "deployments/returned", change: set("spec.paused", true)},
-			{what: "an owner that can be deleted", who: "dev", on: "deployments/returned", change: set("metadata.ownerReferences", owners)},
+			{what: "the request to roll back", who: "dev", on: "deployments/returned", change: annotate("deprecated.deployment.rollback.to", "1")},
 		},
 		admitted: []attempt{
 			{what: "changed by the Deployment controller", who: "deployment-controller", on: "deployments/returned", change: annotate("deployment.kubernetes.io/revision", "2")},
 			{what: "scaled by the operator", who: "operator", on: "deployments/returned", change: more},
+			{what: "metadata of another controller", who: "robot", on: "deployments/returned", change: ofAnotherController},
 			{what: "deleted while no Service selects its Pods", who: "dev", on: "deployments/returned"},
 			{what: "the Deployment of a deleted Release", who: "dev", on: "deployments/orphan", change: image("v2")},
 			{what: "another Deployment", who: "dev", on: "deployments/foreign", change: image("v2")},
@@ -343,8 +355,10 @@ func podRules() []rule {
 		refused: []attempt{
 			{what: "an annotation that the Pod reads", who: "dev", on: "pods/shop-blue-1-x", change: annotate("account", "mallory")},
 			{what: "a label that the Pod reads", who: "dev", on: "pods/shop-blue-1-x", change: label("tier", "back")},
+			{what: "the list of approved keys", who: "dev", on: "pods/shop-blue-1-x", change: annotate("countersign.dev/approved-keys", "none")},
 		},
 		admitted: []attempt{
+			{what: "a label that the template does not have", who: "robot", on: "pods/shop-blue-1-x", change: label("injected", "")},
 			{what: "an annotation that the Pod does not read", who: "dev", on: "pods/shop-blue-1-x", change: annotate("example.com/seen", "yes")},
 			{what: "changed by the kubelet", who: "kubelet", on: "pods/shop-blue-1-x", change: annotate("account", "other")},
 			{what: "an annotation of another Pod", who: "dev", on: "pods/foreign", change: annotate("account", "other")},

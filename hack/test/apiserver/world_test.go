@@ -119,15 +119,24 @@ func canary(name string) []*unstructured.Unstructured {
 	return []*unstructured.Unstructured{{Object: policy}, {Object: binding}}
 }
 
-// namespace creates a namespace for one test. It stays, because the control plane may have no
-// controllers.
+// namespace creates a namespace in which the policies apply.
 func (w *world) namespace(t testing.TB) string {
+	t.Helper()
+	return w.namespaceWith(t, governed)
+}
+
+// governed are the labels of a namespace in which the policies apply.
+const governed = "{countersign.dev/governed: 'true'}"
+
+// namespaceWith creates a namespace for one test. It stays, because the control plane may have no
+// controllers.
+func (w *world) namespaceWith(t testing.TB, labels string) string {
 	t.Helper()
 	w.mu.Lock()
 	w.serial++
 	name := fmt.Sprintf("test-%d", w.serial)
 	w.mu.Unlock()
-	w.install(t, []*unstructured.Unstructured{object(t, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+name+"}")})
+	w.install(t, []*unstructured.Unstructured{object(t, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+name+", labels: "+labels+"}")})
 	return name
 }
 

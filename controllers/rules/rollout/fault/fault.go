@@ -30,6 +30,8 @@ type (
 	TooManyServices    struct{ Count, Limit int }
 	TooManyPorts       struct{ Service string }
 	NamespaceFull      struct{ Service string }
+	Ungoverned         struct{ Planted string }
+	RevisionSpent      struct{}
 	ServiceForeign     struct{ Service, Owner string }
 	ServiceUnsupported struct{ Service, Why string }
 	// ServiceMissing is a Service that people have to create. Active is true if the active revision has it.
@@ -174,6 +176,8 @@ func (NoDigest) Reason() string             { return v1alpha1.ReasonInvalidSpec 
 func (TooManyServices) Reason() string      { return v1alpha1.ReasonInvalidSpec }
 func (TooManyPorts) Reason() string         { return v1alpha1.ReasonServicePortsDiffer }
 func (NamespaceFull) Reason() string        { return v1alpha1.ReasonNamespaceFull }
+func (Ungoverned) Reason() string           { return v1alpha1.ReasonNamespaceNotGoverned }
+func (RevisionSpent) Reason() string        { return v1alpha1.ReasonNamespaceNotGoverned }
 func (ServiceForeign) Reason() string       { return v1alpha1.ReasonServiceForeign }
 func (ServiceUnsupported) Reason() string   { return v1alpha1.ReasonServiceUnsupported }
 func (ServiceMissing) Reason() string       { return v1alpha1.ReasonServiceMissing }

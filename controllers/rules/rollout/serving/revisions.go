@@ -46,6 +46,7 @@ func (s *State) keepRevisions() {
 func withoutMarks(template *corev1.PodTemplateSpec) {
 	delete(template.Annotations, v1alpha1.RestartsAnnotation)
 	delete(template.Annotations, v1alpha1.WrittenAnnotation)
+	delete(template.Annotations, v1alpha1.ApprovedKeysAnnotation)
 }
 
 // keepRevision records the active revision while its Deployment is unchanged, and again if

@@ -46,6 +46,16 @@ func (r *report) explain(of fault.Fault) explanation {
 		at := slices.IndexFunc(r.Spec().Services, func(ref v1alpha1.ServiceRef) bool { return ref.Name == f.Service })
 		return explanation{say("Service %s has other ports than services[].ports, and too many to restore them at a rollback", f.Service),
 			say(`Use a new Service, or accept these ports: kubectl patch release %s -n %s --type=json -p '[{"op":"remove","path":"/spec/services/%d/ports"}]'`, r.Release.Name, namespace, at)}
+	case fault.Ungoverned:
+		if f.Planted == "" {
+			return explanation{say("The operator could not label and inspect namespace %s", namespace),
+				say("Ask the platform team to read the operator's log, and to check the label %s", v1alpha1.GovernedLabel)}
+		}
+		return explanation{say("The object %s has labels of Countersign, but the operator did not create it", f.Planted),
+			say("Delete it: kubectl delete %s -n %s", f.Planted, namespace)}
+	case fault.RevisionSpent:
+		return explanation{say("Objects claimed to belong to this revision before Countersign protected namespace %s", namespace),
+			"Delete the Release and create it again"}
 	case fault.NamespaceFull:
 		return explanation{say("Namespace %s has too many Releases, so the operator cannot protect the endpoints of Service %s", namespace, f.Service),
 			"Create the Release in another namespace"}

@@ -57,6 +57,11 @@ type World struct {
 	Services []Service
 	// Orphaned are Services that the Release does not own, but that select a color, whatever runs there.
 	Orphaned []Service
+	// Ungoverned is true until the admission policies apply in the namespace, and the operator has inspected
+	// it. Planted is the object that keeps it so, and Spent has the names that no candidate may use.
+	Ungoverned bool
+	Planted    string
+	Spent      []string
 	// IndexFull is true when the ReleaseIndex has no room for another Service.
 	IndexFull bool
 	// UnusedPreviews are preview Services that the Release no longer needs.

@@ -1,0 +1,135 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package index
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+)
+
+// labelGrace is how long a needless label stays. People create a namespace before its policy, or replace
+// a policy. Removing the label at once would make the authors of all ConfigMaps and Secrets unknown.
+const labelGrace = 20 * time.Second
+
+// inspectionPeriod is the time between two inspections of a namespace with a planted object.
+const inspectionPeriod = 5 * time.Second
+
+// govern takes the next step for a namespace. again says when to repeat it without an event, or is zero.
+//
+//guard:i1
+func (r *Reconciler) govern(ctx context.Context, name string) (again time.Duration, err error) {
+	namespace := &corev1.Namespace{}
+	err = r.Client.Get(ctx, client.ObjectKey{Name: name}, namespace)
+	if apierrors.IsNotFound(err) || namespace.DeletionTimestamp != nil {
+		r.needless.Delete(name)
+		return 0, nil
+	}
+	if err != nil {
+		return 0, err
+	}
+	needed, err := needsLabel(ctx, r.Client, name)
+	if err != nil {
+		return 0, err
+	}
+	if needed || !labeled(namespace) {
+		r.needless.Delete(name)
+	} else {
+		since, _ := r.needless.LoadOrStore(name, r.Now())
+		if again = labelGrace - r.Now().Sub(since.(time.Time)); again <= 0 {
+			return 0, r.removeLabel(ctx, namespace)
+		}
+	}
+	if !labeled(namespace) {
+		return 0, r.addLabel(ctx, namespace, needed)
+	}
+	index, err := Write(ctx, r.Client, name, func(index *v1alpha1.ReleaseIndex) error { return r.inspect(ctx, index) })
+	if err == nil && index.Planted != "" {
+		again = inspectionPeriod
+	}
+	return again, err
+}
+
+func labeled(namespace *corev1.Namespace) bool {
+	return namespace.Labels[v1alpha1.GovernedLabel] == "true"
+}
+
+// needsLabel reports whether a policy covers a namespace, or the namespace has a Release.
+func needsLabel(ctx context.Context, c client.Reader, namespace string) (bool, error) {
+	var releases v1alpha1.ReleaseList
+	if err := c.List(ctx, &releases, client.InNamespace(namespace), client.Limit(1), client.UnsafeDisableDeepCopy); err != nil {
+		return false, err
+	}
+	if len(releases.Items) > 0 || namespace == v1alpha1.ProbeNamespace {
+		return true, nil
+	}
+	var policies v1alpha1.ApprovalPolicyList
+	if err := c.List(ctx, &policies, client.UnsafeDisableDeepCopy); err != nil {
+		return false, err
+	}
+	return slices.ContainsFunc(policies.Items, func(p v1alpha1.ApprovalPolicy) bool { return approval.Covers(&p, namespace) }), nil
+}
+
+// addLabel labels a namespace that needs it. If somebody removed the label while the policies were
+// missing, the old index goes first. Its inspection and its receipts prove nothing any more.
+//
+//guard:i1
+func (r *Reconciler) addLabel(ctx context.Context, namespace *corev1.Namespace, needed bool) error {
+	index := blank(namespace.Name)
+	err := r.Client.Get(ctx, client.ObjectKeyFromObject(index), index)
+	if err == nil {
+		if err := r.Live.Get(ctx, client.ObjectKeyFromObject(namespace), namespace); err != nil || labeled(namespace) {
+			return err // the cache is late, and an event follows
+		}
+		err = r.Client.Delete(ctx, index)
+	}
+	if client.IgnoreNotFound(err) != nil || !needed {
+		return client.IgnoreNotFound(err)
+	}
+	return r.setLabel(ctx, namespace, `"true"`)
+}
+
+// removeLabel deletes the index, and only then asks whether a new Release needs the label. A Release that comes later
+// finds no index, and waits.
+//
+//guard:i1
+func (r *Reconciler) removeLabel(ctx context.Context, namespace *corev1.Namespace) error {
+	if err := r.Client.Delete(ctx, blank(namespace.Name)); client.IgnoreNotFound(err) != nil {
+		return err
+	}
+	if needed, err := needsLabel(ctx, r.Live, namespace.Name); needed || err != nil {
+		return err
+	}
+	return r.setLabel(ctx, namespace, "null")
+}
+
+// setLabel writes the label, if the namespace is unchanged. The value is JSON.
+func (r *Reconciler) setLabel(ctx context.Context, namespace *corev1.Namespace, value string) error {
+	patch := fmt.Appendf(nil, `{"metadata":{"resourceVersion":%q,"labels":{%q:%s}}}`, namespace.ResourceVersion, v1alpha1.GovernedLabel, value)
+	return r.Client.Patch(ctx, namespace, client.RawPatch(types.MergePatchType, patch))
+}
+
+// byPolicy finds the namespaces of an ApprovalPolicy.
+func (r *Reconciler) byPolicy(ctx context.Context, policy client.Object) (requests []reconcile.Request) {
+	var namespaces corev1.NamespaceList
+	if err := r.Client.List(ctx, &namespaces, client.UnsafeDisableDeepCopy); err != nil {
+		log.FromContext(ctx).Error(err, "Cannot list the namespaces of an ApprovalPolicy")
+	}
+	for i := range namespaces.Items {
+		if name := namespaces.Items[i].Name; approval.Covers(policy.(*v1alpha1.ApprovalPolicy), name) {
+			requests = append(requests, request(name))
+		}
+	}
+	return requests
+}

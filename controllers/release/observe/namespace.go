@@ -1,0 +1,28 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package observe
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// namespace reads what the ReleaseIndex says about the namespace of the Release.
+//
+//guard:i1
+func (o *Observer) namespace(ctx context.Context, w *world.World) error {
+	o.index = &v1alpha1.ReleaseIndex{}
+	key := client.ObjectKey{Namespace: w.Release.Namespace, Name: v1alpha1.IndexName}
+	if err := o.Client.Get(ctx, key, o.index, client.UnsafeDisableDeepCopy); client.IgnoreNotFound(err) != nil {
+		return fmt.Errorf("get ReleaseIndex %s: %w", key, err)
+	}
+	o.scope = receipt.Scope(o.Cluster, o.index.UID)
+	w.Ungoverned, w.Planted, w.Spent, w.IndexFull = !o.index.Inspected, o.index.Planted, o.index.Spent, o.index.Full()
+	return nil
+}
