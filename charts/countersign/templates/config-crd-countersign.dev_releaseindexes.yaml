@@ -22,7 +22,8 @@ spec:
         description: |-
           ReleaseIndex lists the Releases of a namespace and the Services that they route. Only
           the operator writes it. Admission policies look up names in it, which costs the same
-          for one Release and for a thousand.
+          for one Release and for a thousand. Each namespace with the label countersign.dev/governed
+          has one.
         properties:
           apiVersion:
             description: |-
@@ -31,6 +32,11 @@ spec:
               may reject unrecognized values.
               More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources
             type: string
+          inspected:
+            description: |-
+              inspected is true when the operator has found no planted object in the namespace. It
+              looks once, for the first Release. Until then, the index lists nothing.
+            type: boolean
           kind:
             description: |-
               Kind is a string value representing the REST resource this object represents.
@@ -41,6 +47,12 @@ spec:
             type: string
           metadata:
             type: object
+          planted:
+            description: |-
+              planted names an object that could run unapproved Pods with the labels of a Release,
+              for example replicaset/old. Somebody created it before the namespace had its label.
+            maxLength: 320
+            type: string
           podNetworks:
             description: |-
               podNetworks lists the address ranges from which Nodes assign addresses to Pods
@@ -77,6 +89,15 @@ spec:
             maxProperties: 2048
             type: object
             x-kubernetes-map-type: atomic
+          spent:
+            description: |-
+              spent lists the revision hashes and names of copies that objects had at the
+              inspection. No candidate can use them, because anybody could have written these objects.
+            items:
+              type: string
+            maxItems: 2048
+            type: array
+            x-kubernetes-list-type: atomic
         type: object
         x-kubernetes-validations:
         - message: the name of a ReleaseIndex must be releases

@@ -41,3 +41,7 @@ metadata:
 spec:
   policyName: binding-guard.countersign.dev
   validationActions: [Deny]
+  matchResources:
+    namespaceSelector:
+      matchLabels:
+        countersign.dev/governed: "true"

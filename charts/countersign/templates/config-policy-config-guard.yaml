@@ -4,9 +4,8 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # Pods of a Release use copies of ConfigMaps and Secrets, which people approved. Only the operator
-# creates and deletes these copies. They are immutable, so nobody can change their data. This policy
-# also refuses to replace them, and to add their label to other objects. The operator itself can
-# write only such copies, although its RBAC role allows more.
+# creates and deletes these copies. This policy refuses to change their data, and to add their label
+# to other objects. Others can write their own labels, annotations and finalizers.
 #
 # A kubelet reads an immutable object only once, and finds it by its name. So only the operator can
 # create objects with .countersign-copy in their name, as the names of copies have.
@@ -31,7 +30,6 @@ spec:
   matchConditions:
   - name: is-guarded
     expression: >-
-      request.userInfo.username.endsWith(':countersign-operator') ||
       request.operation == 'CREATE' && (object.metadata.?name.orValue('') + object.metadata.?generateName.orValue('')).contains('.countersign-copy') ||
       [object, oldObject].exists(o, o != null && has(o.metadata.labels) && 'countersign.dev/release' in o.metadata.labels) ||
       object != null && has(object.metadata.annotations) && 'receipts.countersign.dev/config-authors' in object.metadata.annotations
@@ -67,6 +65,21 @@ spec:
     expression: >-
       oldObject != null && has(oldObject.metadata.annotations)
       ? oldObject.metadata.annotations[?'receipts.countersign.dev/config-authors'].orValue('') : ''
+  - name: newAnnotations
+    expression: "object != null && has(object.metadata.annotations) ? object.metadata.annotations : {}"
+  - name: oldAnnotations
+    expression: "oldObject != null && has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {}"
+  # An update that changes neither the owners, nor the labels and annotations on which Countersign relies.
+  - name: keepsMetadata
+    expression: >-
+      request.operation == 'UPDATE' && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences &&
+      !(variables.newLabels != variables.oldLabels && [variables.newLabels, variables.oldLabels].exists(m, m.exists(k,
+      k.startsWith('countersign.dev/') && variables.newLabels[?k] != variables.oldLabels[?k]))) &&
+      !(variables.newAnnotations != variables.oldAnnotations && [variables.newAnnotations, variables.oldAnnotations].exists(m, m.exists(k,
+      k.startsWith('countersign.dev/') && variables.newAnnotations[?k] != variables.oldAnnotations[?k])))
+  - name: harmless
+    expression: >-
+      variables.keepsMetadata && ['data', 'binaryData', 'immutable'].all(k, dyn(object)[?k] == dyn(oldObject)[?k])
   validations:
   - expression: >-
       request.operation != 'CREATE' || request.userInfo.username == variables.operator ||
@@ -84,21 +97,11 @@ spec:
   - expression: >-
       !('countersign.dev/release' in variables.oldLabels || 'countersign.dev/release' in variables.newLabels) ||
       request.userInfo.username == variables.operator ||
-      variables.controllers.exists(c, c == request.userInfo.username)
+      variables.controllers.exists(c, c == request.userInfo.username) || variables.harmless
     messageExpression: >-
       'You cannot ' + request.operation.lowerAscii() + ' ' + request.kind.kind + ' ' + variables.name + ', a copy that ' +
       'the Pods of Release ' + variables.release + ' use: change the original instead, with kubectl edit ' +
       request.kind.kind.lowerAscii() + ' ' + variables.source + ' -n ' + request.namespace
-  # keys-guard protects the operator's keys.
-  - expression: >-
-      request.userInfo.username != variables.operator || request.namespace == variables.operator.split(':')[2] ||
-      variables.name == 'countersign-trusted-keys' || variables.name.startsWith('countersign-signing-key-') ||
-      (request.operation == 'CREATE'
-      ? 'countersign.dev/release' in variables.newLabels && object.?immutable.orValue(false)
-      : 'countersign.dev/release' in variables.oldLabels)
-    messageExpression: >-
-      'The operator may write only copies for a Release, and ' + request.kind.kind + ' ' + variables.name + ' is not ' +
-      'one: use your own account'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -107,3 +110,7 @@ metadata:
 spec:
   policyName: config-guard.countersign.dev
   validationActions: [Deny]
+  matchResources:
+    namespaceSelector:
+      matchLabels:
+        countersign.dev/governed: "true"

@@ -3,10 +3,9 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# Two policies use the ReleaseIndex of a namespace as their parameter. Without its
-# CustomResourceDefinition, the API server would refuse new endpoints of all Services, and changes
-# of the scale of all Deployments. This policy therefore refuses to delete the definition while
-# those policies exist.
+# Some policies use a ReleaseIndex as their parameter. Without its CustomResourceDefinition, the API
+# server would refuse changes of all Services, and new endpoints in governed namespaces. This policy
+# therefore refuses to delete the definition while those policies exist.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

@@ -84,3 +84,7 @@ metadata:
 spec:
   policyName: endpointslice-guard.countersign.dev
   validationActions: [Deny]
+  matchResources:
+    namespaceSelector:
+      matchLabels:
+        countersign.dev/governed: "true"

@@ -18,6 +18,9 @@ spec:
     kind: ReleaseIndex
   matchConstraints:
     matchPolicy: Equivalent
+    namespaceSelector:
+      matchLabels:
+        countersign.dev/governed: "true"
     resourceRules:
     - apiGroups: [discovery.k8s.io]
       apiVersions: ["*"]

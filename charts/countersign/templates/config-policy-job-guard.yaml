@@ -4,8 +4,8 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # A check passes if its Job succeeds. Only the operator creates and deletes such Jobs, and only
-# Kubernetes writes their results. The operator itself can write only such Jobs, although its RBAC
-# role allows more.
+# Kubernetes writes their results. Others can write their own labels, annotations, finalizers and
+# conditions.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -21,9 +21,8 @@ spec:
       resources: [jobs, jobs/status]
       scope: Namespaced
   matchConditions:
-  - name: is-a-check-or-written-by-the-operator
+  - name: is-a-check
     expression: >-
-      request.userInfo.username.endsWith(':countersign-operator') ||
       [object, oldObject].exists(o, o != null && (
       (has(o.metadata.labels) && 'countersign.dev/release' in o.metadata.labels) ||
       (has(o.spec.template.metadata) && has(o.spec.template.metadata.labels) &&
@@ -49,28 +48,40 @@ spec:
       variables.oldLabels[?'countersign.dev/release'].orValue(variables.newLabels[?'countersign.dev/release'].orValue('RELEASE'))
   - name: name
     expression: "oldObject != null ? oldObject.metadata.name : object.metadata.?name.orValue('')"
+  - name: newAnnotations
+    expression: "object != null && has(object.metadata.annotations) ? object.metadata.annotations : {}"
+  - name: oldAnnotations
+    expression: "oldObject != null && has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {}"
+  # An update that changes neither the owners, nor the labels and annotations on which Countersign relies.
+  - name: keepsMetadata
+    expression: >-
+      request.operation == 'UPDATE' && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences &&
+      !(variables.newLabels != variables.oldLabels && [variables.newLabels, variables.oldLabels].exists(m, m.exists(k,
+      k.startsWith('countersign.dev/') && variables.newLabels[?k] != variables.oldLabels[?k]))) &&
+      !(variables.newAnnotations != variables.oldAnnotations && [variables.newAnnotations, variables.oldAnnotations].exists(m, m.exists(k,
+      k.startsWith('countersign.dev/') && variables.newAnnotations[?k] != variables.oldAnnotations[?k])))
+  - name: status
+    expression: "request.operation == 'UPDATE' ? [dyn(object).?status.orValue({}), dyn(oldObject).?status.orValue({})] : []"
+  # The conditions of Kubernetes, in the new and the old Job.
+  - name: results
+    expression: >-
+      variables.status.map(s, s.?conditions.orValue([]).filter(c,
+      c.type in ['Complete', 'Failed', 'FailureTarget', 'SuccessCriteriaMet', 'Suspended']))
+  # The next Job with this name would adopt orphaned Pods, with their results.
+  - name: harmless
+    expression: >-
+      variables.keepsMetadata && object.spec == oldObject.spec && variables.results[0] == variables.results[1] &&
+      variables.status.all(s, s.all(k, k == 'conditions' || variables.status[0][?k] == variables.status[1][?k])) &&
+      !('orphan' in object.metadata.?finalizers.orValue([]))
   validations:
   - expression: >-
       request.userInfo.username == variables.operator ||
-      (request.operation != 'CREATE' && variables.controllers.exists(c, c == request.userInfo.username))
+      (request.operation != 'CREATE' && variables.controllers.exists(c, c == request.userInfo.username)) ||
+      variables.harmless
     messageExpression: >-
       'You cannot ' + request.operation.lowerAscii() + ' Job ' + variables.name + ', which tests a candidate, or has ' +
       'Pods with the labels countersign.dev/*: remove these labels, or retry the candidate with kubectl annotate ' +
       'release ' + variables.release + ' countersign.dev/retry=DIGEST'
-  - expression: >-
-      request.userInfo.username != variables.operator || request.operation != 'CREATE' ||
-      ('countersign.dev/release' in variables.newLabels && 'countersign.dev/check' in variables.newLabels &&
-      object.metadata.?ownerReferences.orValue([]).exists(r, r.kind == 'Release' && r.?controller.orValue(false) &&
-      r.name == variables.newLabels['countersign.dev/release']))
-    messageExpression: >-
-      'The operator may create only Jobs that check a Release, and ' + variables.name + ' is not one: use your own ' +
-      'account'
-  - expression: >-
-      request.userInfo.username != variables.operator || request.operation != 'DELETE' ||
-      'countersign.dev/check' in variables.oldLabels
-    messageExpression: >-
-      'The operator may delete only Jobs that check a Release, and ' + variables.name + ' is not one: use your own ' +
-      'account'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -79,3 +90,7 @@ metadata:
 spec:
   policyName: job-guard.countersign.dev
   validationActions: [Deny]
+  matchResources:
+    namespaceSelector:
+      matchLabels:
+        countersign.dev/governed: "true"

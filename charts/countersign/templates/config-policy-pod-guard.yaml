@@ -90,16 +90,14 @@ spec:
     messageExpression: >-
       'You cannot change the labels countersign.dev/* and pod-template-hash of Pod ' + variables.name + ', because they ' +
       'select the Pods of a Release: to remove the Pod, run kubectl delete pod ' + variables.name
-  # People approved the labels and annotations that a Pod reads through the downward API.
+  # People approved the labels and annotations that the template has, or reads by name. The operator lists their
+  # keys in the Pod. Other keys belong to others, such as network plugins, even if a sidecar mounts all of them.
   - expression: >-
       !variables.withinLimits || variables.specText == '' ||
-      (!variables.specText.contains('metadata.annotations') ||
-      variables.oldAnnotations.all(k, variables.newAnnotations[?k] == variables.oldAnnotations[?k]) &&
-      variables.newAnnotations.all(k, k in variables.oldAnnotations ||
-      !variables.specText.contains("metadata.annotations['" + k + "']"))) &&
-      (!variables.specText.contains('metadata.labels') ||
-      variables.oldLabels.all(k, variables.newLabels[?k] == variables.oldLabels[?k]) &&
-      variables.newLabels.all(k, k in variables.oldLabels || !variables.specText.contains("metadata.labels['" + k + "']")))
+      variables.newAnnotations[?'countersign.dev/approved-keys'] == variables.oldAnnotations[?'countersign.dev/approved-keys'] &&
+      [variables.oldAnnotations[?'countersign.dev/approved-keys'].orValue('').split(' ')].all(keys,
+      (!variables.specText.contains('metadata.annotations') || keys.all(k, variables.newAnnotations[?k] == variables.oldAnnotations[?k])) &&
+      (!variables.specText.contains('metadata.labels') || keys.all(k, variables.newLabels[?k] == variables.oldLabels[?k])))
     messageExpression: >-
       'You cannot change the labels and annotations that Pod ' + variables.name + ' reads through the downward API, ' +
       'because people approved them: change the Release instead, with kubectl edit release ' + variables.release
@@ -166,3 +164,7 @@ metadata:
 spec:
   policyName: pod-guard.countersign.dev
   validationActions: [Deny]
+  matchResources:
+    namespaceSelector:
+      matchLabels:
+        countersign.dev/governed: "true"

@@ -48,3 +48,7 @@ metadata:
 spec:
   policyName: probe-guard.countersign.dev
   validationActions: [Deny]
+  matchResources:
+    namespaceSelector:
+      matchLabels:
+        kubernetes.io/metadata.name: countersign-probe

@@ -5,9 +5,8 @@
 
 # Releases and ApprovalPolicies enforce approvals, so deleting them requires the verb delete. There
 # is a way around it: Kubernetes deletes an object when its owner does not exist. Changing
-# metadata.ownerReferences therefore requires the same verb. So does adding a finalizer, which would
-# keep others from deleting the object, and changing the labels and annotations by which tools find
-# the objects that they prune.
+# metadata.ownerReferences therefore requires the same verb. So does changing the labels and
+# annotations by which tools find the objects that they prune.
 #
 # The operator removes its labels from Services and Deployments before a Release is deleted. Without
 # the finalizer, these labels would remain, and nobody could remove them.
@@ -64,15 +63,6 @@ spec:
     messageExpression: >-
       'You cannot change the owners of ' + request.kind.kind + ' ' + variables.name + ', because you may not delete it, ' +
       'and Kubernetes deletes an object together with its owner: keep metadata.ownerReferences'
-  # The webhook adds the operator's finalizer to a new Release.
-  - expression: >-
-      request.operation == 'CREATE' && request.kind.kind == 'Release' && variables.newFinalizers == ['countersign.dev/release'] ||
-      variables.newFinalizers.all(f, f in variables.oldFinalizers) || request.userInfo.username == variables.operator ||
-      authorizer.group('countersign.dev').resource(request.resource.resource)
-      .namespace(request.?namespace.orValue('')).name(variables.name).check('delete').allowed()
-    messageExpression: >-
-      'You cannot add a finalizer to ' + request.kind.kind + ' ' + variables.name + ', because you may not delete it, ' +
-      'and a finalizer keeps others from deleting it: keep metadata.finalizers'
   - expression: >-
       request.userInfo.username == variables.operator ||
       !('countersign.dev/release' in variables.oldFinalizers) || 'countersign.dev/release' in variables.newFinalizers

@@ -41,6 +41,14 @@ spec:
       request.operation == 'DELETE' && variables.namespaceControllers.exists(c, c == request.userInfo.username)
     messageExpression: >-
       'You cannot ' + request.operation.lowerAscii() + ' a ReleaseIndex, because only the operator may'
+  # The API server selects policies by its cache of namespaces, which can be late. It reads namespaceObject
+  # from the same cache. So a ReleaseIndex proves that the policies apply in its namespace.
+  - expression: >-
+      request.resource.resource != 'releaseindexes' || request.operation != 'CREATE' ||
+      has(namespaceObject.metadata.labels) && 'countersign.dev/governed' in namespaceObject.metadata.labels &&
+      namespaceObject.metadata.labels['countersign.dev/governed'] == 'true'
+    messageExpression: >-
+      'The API server does not see the label countersign.dev/governed on namespace ' + request.namespace + ' yet: try again'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

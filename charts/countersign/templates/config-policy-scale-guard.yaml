@@ -18,6 +18,9 @@ spec:
     kind: ReleaseIndex
   matchConstraints:
     matchPolicy: Equivalent
+    namespaceSelector:
+      matchLabels:
+        countersign.dev/governed: "true"
     resourceRules:
     - apiGroups: [apps]
       apiVersions: ["*"]
@@ -57,7 +60,8 @@ spec:
       'instead, also in autoscalers, with kubectl scale release ' + variables.release + ' --replicas=' +
       string(object.spec.?replicas.orValue(0))
   - expression: >-
-      variables.scales || !variables.refused || variables.controllers.exists(c, c == request.userInfo.username)
+      variables.scales || !variables.refused || variables.controllers.exists(c, c == request.userInfo.username) ||
+      dyn(object).spec == dyn(oldObject).spec && !object.metadata.?annotations[?'deprecated.deployment.rollback.to'].hasValue()
     messageExpression: >-
       'You cannot change Deployment ' + request.name + ', because Services of Release ' + variables.release + ' can ' +
       'select its Pods: change the Release instead, with kubectl edit release ' + variables.release

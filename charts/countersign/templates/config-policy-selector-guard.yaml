@@ -45,3 +45,7 @@ metadata:
 spec:
   policyName: selector-guard.countersign.dev
   validationActions: [Deny]
+  matchResources:
+    namespaceSelector:
+      matchLabels:
+        countersign.dev/governed: "true"

@@ -183,3 +183,7 @@ metadata:
 spec:
   policyName: service-guard.countersign.dev
   validationActions: [Deny]
+  matchResources:
+    namespaceSelector:
+      matchLabels:
+        countersign.dev/governed: "true"

@@ -3,9 +3,9 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# Only the operator and Kubernetes' own controllers write the Deployments and ReplicaSets of a
-# Release, so that their Pods always run the approved revision. No other Deployment can create Pods
-# with the same labels.
+# Only the operator and Kubernetes' own controllers write the spec of a Release's Deployments and
+# ReplicaSets, so that their Pods always run the approved revision. No other Deployment can create Pods
+# with the same labels. Others can write their own labels, annotations, finalizers and conditions.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -60,10 +60,38 @@ spec:
     expression: >-
       oldObject != null && has(oldObject.spec.template) && has(oldObject.spec.template.metadata) &&
       has(oldObject.spec.template.metadata.labels) ? oldObject.spec.template.metadata.labels : {}
+  - name: newAnnotations
+    expression: "object != null && has(object.metadata.annotations) ? object.metadata.annotations : {}"
+  - name: oldAnnotations
+    expression: "oldObject != null && has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {}"
+  # An update that changes neither the owners, nor the labels and annotations on which Countersign relies.
+  - name: keepsMetadata
+    expression: >-
+      request.operation == 'UPDATE' && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences &&
+      !(variables.newLabels != variables.oldLabels && [variables.newLabels, variables.oldLabels].exists(m, m.exists(k,
+      (k.startsWith('countersign.dev/') || k == 'pod-template-hash') && variables.newLabels[?k] != variables.oldLabels[?k]))) &&
+      !(variables.newAnnotations != variables.oldAnnotations && [variables.newAnnotations, variables.oldAnnotations].exists(m, m.exists(k,
+      (k.startsWith('countersign.dev/') && k != 'countersign.dev/restart-request' || k == 'deprecated.deployment.rollback.to') && variables.newAnnotations[?k] != variables.oldAnnotations[?k])))
+  - name: status
+    expression: "request.operation == 'UPDATE' ? [dyn(object).?status.orValue({}), dyn(oldObject).?status.orValue({})] : []"
+  - name: harmless
+    expression: >-
+      variables.keepsMetadata && dyn(object).spec == dyn(oldObject).spec &&
+      variables.status.all(s, s.all(k, k == 'conditions' || variables.status[0][?k] == variables.status[1][?k]))
+  # A rollback needs the Deployment of a color. Kubernetes replaces a deleted ReplicaSet. Other objects with the
+  # label are older than the label of the namespace, and people have to delete them.
+  - name: deletable
+    expression: >-
+      request.operation == 'DELETE' && (request.kind.kind == 'ReplicaSet' ||
+      oldObject.metadata.name != variables.release + '-' + variables.oldPodLabels[?'countersign.dev/color'].orValue('') ||
+      has(dyn(oldObject).spec.selector.matchExpressions) || dyn(oldObject).spec.selector.matchLabels.size() != 2 ||
+      !['countersign.dev/release', 'countersign.dev/color'].all(k, k in dyn(oldObject).spec.selector.matchLabels))
   - name: what
     expression: "request.kind.kind + ' ' + (oldObject != null ? oldObject.metadata.name : request.name)"
   validations:
-  - expression: "variables.trusted || !('countersign.dev/release' in variables.oldLabels || 'countersign.dev/release' in variables.newLabels)"
+  - expression: >-
+      variables.trusted || !('countersign.dev/release' in variables.oldLabels || 'countersign.dev/release' in variables.newLabels) ||
+      variables.harmless || variables.deletable
     messageExpression: >-
       'You cannot ' + request.operation.lowerAscii() + ' ' + variables.what + ', because it belongs to Release ' +
       variables.release + ': change the Release instead, or roll back or restart it with kubectl countersign'
@@ -92,3 +120,7 @@ metadata:
 spec:
   policyName: workload-guard.countersign.dev
   validationActions: [Deny]
+  matchResources:
+    namespaceSelector:
+      matchLabels:
+        countersign.dev/governed: "true"

@@ -37,7 +37,7 @@ rules:
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
   verbs: [get, list, watch, create, patch, delete]
-# Jobs of checks. Policy job-guard refuses all others.
+# Jobs of checks.
 - apiGroups: [batch]
   resources: [jobs]
   verbs: [get, list, watch, create, delete]
@@ -55,7 +55,7 @@ rules:
   resources: [nodes]
   verbs: [list, watch]
 # The operator reads the ConfigMaps and Secrets that Releases use, and those in tls.ca of checks. It
-# watches only the metadata of the others. Policy config-guard allows it to write only copies.
+# watches only the metadata of the others. It writes only copies.
 - apiGroups: [""]
   resources: [configmaps, secrets]
   verbs: [get, list, watch, create, patch, delete]
@@ -70,11 +70,14 @@ rules:
 - apiGroups: [authentication.k8s.io]
   resources: [tokenreviews]
   verbs: [create]
-# The UID of kube-system identifies the cluster.
+# The operator writes the label countersign.dev/governed. The UID of kube-system identifies the cluster.
 - apiGroups: [""]
   resources: [namespaces]
-  resourceNames: [kube-system]
-  verbs: [get]
+  verbs: [get, list, watch, patch]
+# To find ReplicaSets that are older than this label.
+- apiGroups: [apps]
+  resources: [replicasets]
+  verbs: [list]
 # To write caBundle.
 - apiGroups: [admissionregistration.k8s.io]
   resources: [mutatingwebhookconfigurations]

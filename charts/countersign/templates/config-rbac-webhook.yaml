@@ -17,6 +17,10 @@ rules:
 - apiGroups: [countersign.dev]
   resources: [releases]
   verbs: [list]
+# A receipt for a ConfigMap or Secret names the ReleaseIndex of its namespace.
+- apiGroups: [countersign.dev]
+  resources: [releaseindexes]
+  verbs: [list, watch]
 # To check RBAC rights to approve and to read metrics.
 - apiGroups: [authorization.k8s.io]
   resources: [subjectaccessreviews]

@@ -4,7 +4,6 @@
 package view
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"reflect"

@@ -29,6 +29,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -110,6 +111,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	again, err := r.govern(ctx, req.Namespace)
 	switch {
 	case apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) || apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
+		return reconcile.Result{RequeueAfter: batchDelay}, nil
+	case err != nil && strings.Contains(err.Error(), "does not see the label"): // policy release-status says so
 		return reconcile.Result{RequeueAfter: batchDelay}, nil
 	case err != nil:
 		return reconcile.Result{}, fmt.Errorf("govern namespace %s: %w", req.Namespace, err)

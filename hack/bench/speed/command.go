@@ -29,8 +29,8 @@ const many = 30
 
 type options struct {
 	trial
-	runs                   int
-	alone, tags, realistic bool
+	runs, rounds                       int
+	alone, tags, realistic, ungoverned bool
 }
 
 // Command returns the subcommand.
@@ -40,13 +40,13 @@ func Command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "speed", Short: "Measure how long it takes to create, update and promote many Releases", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if o.n < 1 || o.n > 10000 || o.namespaces < 0 || o.namespaces > o.n || o.runs < 1 {
-				return errors.New("use 1 to 10000 applications, no more namespaces than applications, and at least one run")
+			if o.n < 1 || o.n > 10000 || o.namespaces < 0 || o.namespaces > o.n || o.runs < 1 || o.rounds < 1 {
+				return errors.New("use 1 to 10000 applications, no more namespaces than applications, and at least one run and round")
 			}
 			if o.n > max(1, o.namespaces)*webhook.MaxReleases {
 				return fmt.Errorf("a namespace can have %d Releases; use more --namespaces", webhook.MaxReleases)
 			}
-			o.stand.Progress, o.stand.Memory, o.stand.RecordAuthors = os.Stderr, memory<<20, o.realistic
+			o.stand.Progress, o.stand.Memory = os.Stderr, memory<<20
 			return o.run(cmd.Context(), os.Stdout)
 		},
 	}
@@ -55,6 +55,8 @@ func Command() *cobra.Command {
 	flags.IntVar(&o.namespaces, "namespaces", 0, "number of namespaces; 0 uses 30, and also measures Countersign in one namespace")
 	flags.IntVar(&o.runs, "runs", 1, "number of runs; the table shows their median and their range")
 	flags.BoolVar(&o.alone, "alone", false, "measure only Countersign")
+	flags.BoolVar(&o.ungoverned, "ungoverned", false, "measure only writes in a namespace without a policy or a Release; takes about two minutes")
+	flags.IntVar(&o.rounds, "rounds", 25, "number of rounds of these writes; more rounds narrow the interval of the result")
 	flags.BoolVar(&o.tags, "tags", false, "name images by tags instead of digests; Countersign then starts a first Pod to resolve them")
 	flags.DurationVar(&o.idle, "idle", 0, "how long to count the requests of Countersign after all work is done, such as 2m")
 	flags.BoolVar(&o.realistic, "realistic", false, "give each application three Pods, the template of a real chart, a ConfigMap and two checks; needs root on Linux")
@@ -70,7 +72,15 @@ func (o options) run(ctx context.Context, out io.Writer) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	trials, err := o.trials(ctx, dir)
+	if o.stand.Program == "" {
+		if o.stand.Program, err = harness.Build(ctx, dir); err != nil {
+			return err
+		}
+	}
+	if o.ungoverned {
+		return o.measureUngoverned(ctx, out)
+	}
+	trials, err := o.trials(ctx)
 	if err != nil {
 		return err
 	}
@@ -98,17 +108,12 @@ func (o options) run(ctx context.Context, out io.Writer) error {
 		o.n, trials[0].namespaces, o.realistic, build.KubernetesVersion, runtime.NumCPU())
 	all.print(out)
 	all.printGoals(out)
-	return all.judge(out)
+	return errors.Join(o.measureUngoverned(ctx, out), all.judge(out))
 }
 
-// trials builds the programs, and returns a trial for each column.
-func (o options) trials(ctx context.Context, dir string) (all []trial, err error) {
+// trials builds Argo Rollouts, and returns a trial for each column.
+func (o options) trials(ctx context.Context) (all []trial, err error) {
 	t, v := o.trial, newWorkload(o.tags, o.realistic)
-	if t.stand.Program == "" {
-		if t.stand.Program, err = harness.Build(ctx, dir); err != nil {
-			return nil, err
-		}
-	}
 	add := func(name string, c contender, namespaces int) {
 		t.name, t.contender, t.namespaces = name, c, namespaces
 		all = append(all, t)

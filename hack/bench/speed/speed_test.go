@@ -63,3 +63,16 @@ func TestJudge(t *testing.T) {
 		}
 	}
 }
+
+func TestUngoverned(t *testing.T) {
+	for with, met := range map[float64]bool{1.02: true, 1.05: false} {
+		rounds := []cost{{1, 9}, {9, 1}} // two disturbed rounds
+		for range 23 {
+			rounds = append(rounds, cost{2, 2 * with})
+		}
+		var out strings.Builder
+		if err := reportUngoverned(&out, [][]cost{rounds}); (err == nil) != met {
+			t.Errorf("ratio %.2f: %v after %s", with, err, &out)
+		}
+	}
+}

@@ -72,10 +72,8 @@ func (s *Stand) Namespace(ctx context.Context, name string) (string, error) {
 		return "", err
 	}
 	name = Namespaces + name
-	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}
-	if s.options.RecordAuthors {
-		namespace.Labels = map[string]string{v1alpha1.GovernedLabel: "true"}
-	}
+	// With the label from the start, the authors of the first ConfigMaps are known.
+	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{v1alpha1.GovernedLabel: "true"}}}
 	return name, client.IgnoreAlreadyExists(admin.Create(ctx, namespace))
 }
 

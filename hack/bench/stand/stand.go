@@ -43,8 +43,6 @@ type Options struct {
 	Memory int64
 	// Unlimited turns off the memory limits, which need root on Linux.
 	Unlimited bool
-	// RecordAuthors makes the webhook record who writes ConfigMaps, so that these need no extra approval.
-	RecordAuthors bool
 	// Progress gets a line for each step.
 	Progress io.Writer
 }

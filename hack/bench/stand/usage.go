@@ -6,6 +6,7 @@ package stand
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
@@ -61,4 +62,25 @@ func memory(file, field string) (bytes int64, err error) {
 		}
 	}
 	return 0, fmt.Errorf("%s has no %s", file, field)
+}
+
+// ExactCPU returns the CPU time of the threads that a process has now, in nanoseconds. UsageOf has only ticks.
+func ExactCPU(pid int) (sum time.Duration, err error) {
+	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid))
+	for _, file := range threads {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			return 0, err
+		}
+		first, _, _ := strings.Cut(string(text), " ")
+		ns, err := strconv.ParseInt(first, 10, 64)
+		if err != nil {
+			return 0, fmt.Errorf("parse %s: %w", file, err)
+		}
+		sum += time.Duration(ns)
+	}
+	if sum == 0 {
+		return 0, fmt.Errorf("process %d has no scheduler statistics in /proc", pid)
+	}
+	return sum, nil
 }

@@ -24,7 +24,7 @@ var stages = []struct {
 	{"requests", requestsStage, requestsRules},
 	{"status", statusStage, statusRules},
 	{"deletion", deletionStage, deletionRules},
-	{"namespaces", namespaceStage, namespaceRules},
+	{"namespaces", labelStage, labelRules},
 	{"services", serviceStage, serviceRules},
 	{"workloads", workloadStage, workloadRules},
 	{"endpoints", endpointsStage, endpointsRules},

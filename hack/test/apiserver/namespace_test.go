@@ -20,8 +20,8 @@ import (
 
 const namespacePolicy = "namespace-guard.countersign.dev"
 
-// namespaceStage has the namespaces labeled and plain. Its own namespace has no label either.
-func namespaceStage(t *testing.T) *stage {
+// labelStage has the namespaces labeled and plain. Its own namespace has no label either.
+func labelStage(t *testing.T) *stage {
 	s := newStage(t)
 	s.namespace = s.namespaceWith(t, "{}")
 	s.allow(t, s.namespace, "cluster-admin", email("dev"))
@@ -32,7 +32,7 @@ func namespaceStage(t *testing.T) *stage {
 	return s
 }
 
-func namespaceRules() []rule {
+func labelRules() []rule {
 	noApply := []string{"server-side apply"}
 	return []rule{{
 		policy: namespacePolicy, row: "sec/45",
@@ -58,8 +58,8 @@ func namespaceRules() []rule {
 }
 
 func TestNamespacePolicy(t *testing.T) {
-	s := namespaceStage(t)
-	for _, r := range namespaceRules() {
+	s := labelStage(t)
+	for _, r := range labelRules() {
 		t.Run(r.says, func(t *testing.T) { s.run(t, r) })
 	}
 	t.Run("sec/45 removed through the subresource finalize", func(t *testing.T) {
