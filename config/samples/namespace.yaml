@@ -6,4 +6,4 @@ kind: Namespace
 metadata:
   name: shop
   labels:
-    countersign.dev/governed: "true" # so a changed ConfigMap needs no additional approver
+    countersign.dev/governed: "true" # the operator would add it, but the first ConfigMaps would have unknown authors
