@@ -102,7 +102,8 @@ func (in *inspection) look(ctx context.Context, c client.Writer, o runtime.Objec
 		in.note("deployment/"+o.Name, o.Spec.Template.Labels, regular, nil)
 	case *appsv1.ReplicaSet:
 		owner, color := metav1.GetControllerOfNoCopy(o), colorOf(o.Labels)
-		regular := owner != nil && color != nil && owner.Kind == "Deployment" && owner.APIVersion == "apps/v1" &&
+		// With a second owner, it would outlive its Deployment.
+		regular := owner != nil && len(o.OwnerReferences) == 1 && color != nil && owner.Kind == "Deployment" && owner.APIVersion == "apps/v1" &&
 			owner.Name == color[v1alpha1.ReleaseLabel]+"-"+color[v1alpha1.ColorLabel] &&
 			maps.Equal(in.colors[owner.UID], color) && maps.Equal(colorOf(o.Spec.Selector.MatchLabels), color)
 		in.note("replicaset/"+o.Name, o.Spec.Template.Labels, regular, nil)

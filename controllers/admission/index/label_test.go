@@ -96,6 +96,8 @@ func TestInspection(t *testing.T) {
 		return s
 	}
 	pod := func(labels map[string]string) *corev1.Pod { return &corev1.Pod{ObjectMeta: named("pod", labels)} }
+	lasting := set(pods, blue, true)
+	lasting.OwnerReferences = append(lasting.OwnerReferences, metav1.OwnerReference{APIVersion: "v1", Kind: "ConfigMap", Name: "a", UID: "a"})
 	holder := pod(app)
 	holder.Spec.Volumes = []corev1.Volume{{Name: "a", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "shop-a-1.countersign-copy"}}}}
 	for name, tc := range map[string]struct {
@@ -110,6 +112,7 @@ func TestInspection(t *testing.T) {
 		"a Deployment with another selector":  {objects: []client.Object{deployment("shop-blue", app, pods)}, planted: "deployment/shop-blue"},
 		"a Deployment that orphans":           {objects: []client.Object{deployment("shop-blue", blue, pods, "orphan")}, planted: "deployment/shop-blue"},
 		"a ReplicaSet without an owner":       {objects: []client.Object{color(), set(pods, blue, false)}, planted: "replicaset/set"},
+		"a ReplicaSet with a second owner":    {objects: []client.Object{color(), lasting}, planted: "replicaset/set"},
 		"a ReplicaSet of no Deployment":       {objects: []client.Object{set(pods, blue, true)}, planted: "replicaset/set"},
 		"a ReplicaSet that its owner ignores": {objects: []client.Object{color(), set(app, blue, true)}, planted: "replicaset/set"},
 		"a ReplicaSet that people can scale":  {objects: []client.Object{color(), set(pods, app, true)}, planted: "replicaset/set"},

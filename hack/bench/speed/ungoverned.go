@@ -112,33 +112,40 @@ func newServer(ctx context.Context, s *stand.Stand) (server, error) {
 	})
 }
 
+// measureKind returns the median cost of the objects of one round. A garbage collection takes as long as dozens of
+// writes, so a sum would mostly show in which server one ran.
 func measureKind(ctx context.Context, servers [2]server, kind, round int) (c cost, err error) {
-	charge := func(sign float64) error {
-		for i, s := range servers {
-			used, err := stand.ExactCPU(s.pid)
-			if err != nil {
-				return err
-			}
-			c[i] += sign * ms(used) / (3 * objectsPerRound)
-		}
-		return nil
-	}
-	if err := charge(-1); err != nil {
-		return c, err
-	}
-	for n := range objectsPerRound {
+	var each [2][]float64
+	before, err := cpuOf(servers)
+	for n := 0; n < objectsPerRound && err == nil; n++ {
 		for turn := range servers {
 			s, o := servers[(turn+n+round)%2], ordinary(fmt.Sprintf("object-%d-%d", round, n))[kind]
-			if err := s.Create(ctx, o); err != nil {
-				return c, err
-			}
-			if err := errors.Join(s.Patch(ctx, o, merge(`{"metadata":{"annotations":{"seen":"yes"}}}`)), s.Delete(ctx, o)); err != nil {
+			if err := errors.Join(s.Create(ctx, o), s.Patch(ctx, o, merge(`{"metadata":{"annotations":{"seen":"yes"}}}`)), s.Delete(ctx, o)); err != nil {
 				return c, err
 			}
 		}
+		var after cost
+		after, err = cpuOf(servers)
+		for i := range each {
+			each[i] = append(each[i], (after[i]-before[i])/3)
+		}
+		before = after
 	}
-	err = charge(1)
+	for i := 0; i < len(c) && err == nil; i++ {
+		_, c[i], _ = medianOf(each[i])
+	}
 	return c, err
+}
+
+func cpuOf(servers [2]server) (c cost, err error) {
+	for i, s := range servers {
+		used, err := stand.ExactCPU(s.pid)
+		if err != nil {
+			return c, err
+		}
+		c[i] = ms(used)
+	}
+	return c, nil
 }
 
 // reportUngoverned prints the costs of each kind and round. It fails only if the whole interval misses the goal.

@@ -93,9 +93,9 @@ func TestOtherControllers(t *testing.T) {
 		t.Fatal(err)
 	}
 	mode := set("spec.template.metadata.annotations", fieldsOf{"example.com/mode": "safe"})
-	first := s.promote(t, "v1", mode).Status.Active
+	first := s.promote(t, "v1", mode, tested(nil)).Status.Active
 	s.awaitStable(t)
-	pod := s.oneOf(t, "pods", "")
+	pod := s.oneOf(t, "pods", ","+v1alpha1.ColorLabel)
 	for _, w := range [][3]string{
 		{"Calico adds an address", pod + "/status", annotations(`"cni.projectcalico.org/podIP":"10.244.0.9/32","cni.projectcalico.org/containerID":"a"`)},
 		{"Calico removes it", pod + "/status", annotations(`"cni.projectcalico.org/podIP":""`)},
