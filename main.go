@@ -308,7 +308,7 @@ func (p *process) setUpOperator(ctx context.Context) error {
 	err = release.Setup(ctx, p.mgr, release.Options{
 		Verifier: verifier, ConfigKey: configKey, Gate: tester, ReconcileAll: changed,
 		Cluster: p.cluster, People: p.people, Workers: p.options.workers,
-		Reporter: reporter, WebURL: p.options.webURL,
+		Reporter: reporter, WebURL: p.options.webURL, Namespace: p.options.namespace,
 	})
 	if err != nil {
 		return fmt.Errorf("set up the controllers: %w", err)

@@ -82,7 +82,7 @@ computing() {
   step "simulation" nice -n 19 go -C hack test -count=1 -timeout=60m ./sim/ -args -enough=100
   module "cost of policies" hack/test/celcost config
   module "chart" hack/gen/chart charts config docs/install.md
-  module "alerts and dashboard" hack/test/alerts config/observability docs/observability.md
+  module "alerts and dashboard" hack/test/alerts controllers/release/checks/testdata config/observability docs/observability.md
 }
 
 # Build first, because the first build takes long and tests have time limits. Go keeps these

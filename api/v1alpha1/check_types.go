@@ -4,6 +4,9 @@
 package v1alpha1
 
 import (
+	"iter"
+	"slices"
+
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
@@ -25,7 +28,6 @@ type Checks struct {
 	// +listType=map
 	// +listMapKey=name
 	// +kubebuilder:validation:MaxItems=16
-	// +kubebuilder:validation:XValidation:rule="self.all(c, !has(c.job))",message="a job cannot run after the switch: move it to beforeSwitch, or use http, tcp, grpc or prometheus"
 	AfterSwitch []Check `json:"afterSwitch,omitempty"`
 }
 
@@ -50,16 +52,19 @@ type Check struct {
 	// +optional
 	GRPC *GRPCCheck `json:"grpc,omitempty"`
 	// prometheus queries a Prometheus in the cluster about the color, once per run. If
-	// the result is not exactly one number, the run is inconclusive.
+	// the result is not exactly one number, the run is inconclusive. For a Prometheus
+	// with a login, with headers or outside the cluster, use templateRef.
 	// +optional
+	// +kubebuilder:validation:XValidation:rule="self.address.matches('^https?://[a-z0-9]([-a-z0-9]*[a-z0-9])?[.][a-z0-9]([-a-z0-9]*[a-z0-9])?[.]svc([.][-.a-z0-9]*[a-z0-9])?(:[1-9][0-9]{0,4})?(/[-._~a-zA-Z0-9/]*)?$')",message="address must be a Service in the cluster: write http://<service>.<namespace>.svc:<port>, or ask the platform team for a CheckTemplate"
+	// +kubebuilder:validation:XValidation:rule="self.address.startsWith('https:') == has(self.tls)",message="address and tls do not match: use https with tls, or http without tls"
+	// +kubebuilder:validation:XValidation:rule="!has(self.httpHeaders) && !has(self.secretRef)",message="only a CheckTemplate can have httpHeaders and secretRef: ask the platform team for one, and name it in templateRef"
 	Prometheus *PrometheusCheck `json:"prometheus,omitempty"`
 	// templateRef refers to a CheckTemplate, whose query the check uses like a prometheus
 	// of its own. Approvals cover the query.
 	// +optional
 	TemplateRef *CheckTemplateRef `json:"templateRef,omitempty"`
-	// job runs a Job of your own once to test the candidate. It is allowed only in
-	// beforeSwitch. periodSeconds, timeoutSeconds, successThreshold and
-	// failureThreshold do not apply to it.
+	// job runs a Job of your own once, before or after the switch. periodSeconds,
+	// timeoutSeconds, successThreshold and failureThreshold do not apply to it.
 	// +optional
 	Job *JobCheck `json:"job,omitempty"`
 	// initialDelaySeconds is the number of seconds to wait before the first run,
@@ -213,14 +218,12 @@ const (
 )
 
 // PrometheusCheck runs an instant query and compares the result with a number.
-// +kubebuilder:validation:XValidation:rule="self.address.matches('^https?://[a-z0-9]([-a-z0-9]*[a-z0-9])?[.][a-z0-9]([-a-z0-9]*[a-z0-9])?[.]svc([.][-.a-z0-9]*[a-z0-9])?(:[1-9][0-9]{0,4})?(/[-._~a-zA-Z0-9/]*)?$')",message="address must be a Service in the cluster: write http://<service>.<namespace>.svc:<port>"
-// +kubebuilder:validation:XValidation:rule="self.address.startsWith('https:') == has(self.tls)",message="address and tls do not match: use https with tls, or http without tls"
 // +kubebuilder:validation:XValidation:rule="has(self.min) || has(self.max)",message="the check accepts any result: write min, max or both"
 type PrometheusCheck struct {
 	// address is the URL of a Service in the cluster that has the API of Prometheus,
 	// for example http://prometheus.monitoring.svc:9090. If the API has a path before
 	// /api/v1/query, add it. The Service needs a cluster IP, and the operator connects
-	// to that.
+	// to that. A CheckTemplate can also have an https URL outside the cluster.
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=512
@@ -232,6 +235,14 @@ type PrometheusCheck struct {
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=2048
 	Query string `json:"query"`
+	// dataQuery is a PromQL query that has a result only if Prometheus has data about the
+	// tested Pods. Without a result, the run is inconclusive. Defaults to a query for two
+	// samples of each metric that query selects by ${pods}, or two successful scrapes. Write
+	// vector(1) if query needs no data about the Pods.
+	// +optional
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=2048
+	DataQuery string `json:"dataQuery,omitempty"`
 	// min is the lowest result that passes: a decimal number, for example "0.99". Unset
 	// means no lower limit.
 	// +optional
@@ -246,9 +257,30 @@ type PrometheusCheck struct {
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:Pattern=`^-?[0-9]{1,15}([.][0-9]{1,9})?$`
 	Max string `json:"max,omitempty"`
-	// tls makes the check use HTTPS. Required if address begins with https.
+	// tls says how the check verifies the server. A Release needs it if address begins with
+	// https. In a CheckTemplate, it defaults to the public CAs.
 	// +optional
 	TLS *CheckTLS `json:"tls,omitempty"`
+	// httpHeaders lists the headers of the request, such as X-Scope-OrgID. Only a
+	// CheckTemplate can have them. ${namespace} in a value stands for the namespace of the
+	// Release. Defaults to none.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=16
+	HTTPHeaders []HTTPHeader `json:"httpHeaders,omitempty"`
+	// secretRef refers to the login. Only a CheckTemplate can have it. Defaults to none.
+	// +optional
+	SecretRef *CheckSecretRef `json:"secretRef,omitempty"`
+}
+
+// CheckSecretRef refers to a Secret in the operator's namespace. It has the key token for a
+// bearer token, or the keys username and password for basic authentication.
+type CheckSecretRef struct {
+	// name is the name of the Secret.
+	// +required
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=253
+	Name string `json:"name"`
 }
 
 // Environment variables that the operator sets in the containers of a JobCheck.
@@ -257,32 +289,36 @@ const (
 	// with this prefix.
 	EnvPrefix = "COUNTERSIGN_"
 	// EnvRelease, EnvNamespace, EnvColor and EnvDigest are the Release, its namespace,
-	// the color of the candidate, and the digest that people vote on.
+	// the tested color, and the digest that people vote on.
 	EnvRelease   = "COUNTERSIGN_RELEASE"
 	EnvNamespace = "COUNTERSIGN_NAMESPACE"
 	EnvColor     = "COUNTERSIGN_COLOR"
 	EnvDigest    = "COUNTERSIGN_DIGEST"
-	// EnvAddresses lists the addresses of the candidate's Pods, separated by commas.
+	// EnvAddresses lists the addresses of the tested Pods, separated by commas.
 	EnvAddresses = "COUNTERSIGN_ADDRESSES"
 	// EnvPreviews lists the hosts of the preview Services in the order of
 	// spec.services, separated by commas.
 	EnvPreviews = "COUNTERSIGN_PREVIEWS"
+	// EnvServices lists the hosts of the Services that select the tested Pods in the same way.
+	// Before the switch, these are the preview Services.
+	EnvServices = "COUNTERSIGN_SERVICES"
 )
 
-// JobCheck is a Job that tests the candidate. The check passes if the Job completes,
-// and fails if the Job fails.
+// JobCheck is a Job that tests a revision. The check passes if the containers of its template
+// succeed, and fails if one of them fails. Injected sidecars do not count.
 type JobCheck struct {
 	// template is the PodTemplateSpec of the Job, with at most 32 KiB. restartPolicy
-	// can be Never (the default) or OnFailure. The operator describes the candidate in
+	// can be Never (the default) or OnFailure. The operator describes the revision in
 	// the environment variables COUNTERSIGN_RELEASE, COUNTERSIGN_NAMESPACE,
-	// COUNTERSIGN_COLOR, COUNTERSIGN_DIGEST, COUNTERSIGN_ADDRESSES and
+	// COUNTERSIGN_COLOR, COUNTERSIGN_DIGEST, COUNTERSIGN_ADDRESSES, COUNTERSIGN_SERVICES and
 	// COUNTERSIGN_PREVIEWS. Approvals also cover the ConfigMaps and Secrets that the
 	// template refers to. Unknown fields are rejected.
 	// +required
 	// +kubebuilder:pruning:PreserveUnknownFields
 	Template runtime.RawExtension `json:"template"`
 	// timeoutSeconds is the number of seconds in which the Job must complete, including
-	// all retries. After that, the Job is stopped and the check fails. Defaults to 300.
+	// all retries. After that, the Job is stopped and the check fails. After the switch, the
+	// seconds count for each try, from the start of its containers. Defaults to 300.
 	// +optional
 	// +kubebuilder:default=300
 	// +kubebuilder:validation:Minimum=5
@@ -325,8 +361,8 @@ type CheckTLS struct {
 }
 
 // CheckCA refers to certificates in PEM format, in a ConfigMap or Secret in the
-// Release's namespace. The operator reads them when the check runs, so approvals cover
-// only the names.
+// Release's namespace. For a CheckTemplate, the object is in the operator's namespace. The operator
+// reads it when the check runs, so approvals cover only the names.
 type CheckCA struct {
 	ConfigRef `json:",inline"`
 	// key is the key of the object that holds the certificates. Defaults to ca.crt.
@@ -357,4 +393,22 @@ func (c Check) Port() (port *intstr.IntOrString, field string) {
 		return &c.GRPC.Port, "grpc.port"
 	}
 	return nil, ""
+}
+
+// Jobs returns the checks that are Jobs, each with the path of its field in a Release.
+func (c *Checks) Jobs() iter.Seq2[string, *JobCheck] {
+	return func(yield func(string, *JobCheck) bool) {
+		if c == nil {
+			return
+		}
+		for i, check := range slices.Concat(c.BeforeSwitch, c.AfterSwitch) {
+			stage := "beforeSwitch"
+			if i >= len(c.BeforeSwitch) {
+				stage = "afterSwitch"
+			}
+			if check.Job != nil && !yield("spec.checks."+stage+"[name="+check.Name+"].job", check.Job) {
+				return
+			}
+		}
+	}
 }

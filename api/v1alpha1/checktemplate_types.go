@@ -27,8 +27,13 @@ type CheckTemplate struct {
 // CheckTemplateSpec defines the query of a CheckTemplate.
 type CheckTemplateSpec struct {
 	// prometheus is the query, as in a check. If it changes, candidates that use it need
-	// new approvals. Active revisions keep the query that was approved with them.
+	// new approvals. Active revisions keep the query that was approved with them, but use
+	// the current address, tls, httpHeaders and secretRef.
 	// +required
+	// +kubebuilder:validation:XValidation:rule="self.address.matches('^https?://[a-z0-9]([-.a-z0-9]*[a-z0-9])?(:[1-9][0-9]{0,4})?(/[-._~a-zA-Z0-9/]*)?$')",message="address must be a URL without a login or parameters: write https://<host>/<path>, and put a login into secretRef"
+	// +kubebuilder:validation:XValidation:rule="self.address.matches('^https?://[a-z0-9]([-a-z0-9]*[a-z0-9])?[.][a-z0-9]([-a-z0-9]*[a-z0-9])?[.]svc([.:/].*)?$') || self.address.startsWith('https:') && !(has(self.tls) && has(self.tls.insecureSkipVerify) && self.tls.insecureSkipVerify)",message="an address outside the cluster needs a verified certificate: use https without insecureSkipVerify, or http://<service>.<namespace>.svc:<port>"
+	// +kubebuilder:validation:XValidation:rule="self.address.startsWith('https:') || !has(self.tls)",message="address and tls do not match: use https with tls, or http without tls"
+	// +kubebuilder:validation:XValidation:rule="!has(self.httpHeaders) || self.httpHeaders.all(h, h.name.lowerAscii() != 'authorization')",message="all teams can read a CheckTemplate: put the login into a Secret, and name it in secretRef"
 	Prometheus PrometheusCheck `json:"prometheus"`
 }
 
@@ -49,19 +54,19 @@ type CheckTemplateRef struct {
 	Name string `json:"name"`
 }
 
-// Resolve returns a copy of the checks with the content of each CheckTemplate instead of
-// its name. If a CheckTemplate is missing, the check keeps its templateRef.
+// Resolve returns a copy of the checks with the content of each CheckTemplate beside its
+// name. The schema allows no spec to have both, so the name proves where the query comes from.
 func (c *Checks) Resolve(templates map[string]*CheckTemplate) *Checks {
 	resolved := c.DeepCopy()
 	for _, check := range resolved.byTemplate() {
 		if t := templates[check.TemplateRef.Name]; t != nil {
-			check.TemplateRef, check.Prometheus = nil, t.Spec.Prometheus.DeepCopy()
+			check.Prometheus = t.Spec.Prometheus.DeepCopy()
 		}
 	}
 	return resolved
 }
 
-// Templates returns the names of the CheckTemplates that the checks use.
+// Templates returns the names of the CheckTemplates that the checks use, and that are not resolved.
 func (c *Checks) Templates() (names []string) {
 	for _, check := range c.byTemplate() {
 		names = append(names, check.TemplateRef.Name)
@@ -75,7 +80,7 @@ func (c *Checks) byTemplate() (some []*Check) {
 	}
 	for _, stage := range [][]Check{c.BeforeSwitch, c.AfterSwitch} {
 		for i := range stage {
-			if stage[i].TemplateRef != nil {
+			if stage[i].TemplateRef != nil && stage[i].Prometheus == nil {
 				some = append(some, &stage[i])
 			}
 		}

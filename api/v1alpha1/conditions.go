@@ -145,7 +145,7 @@ const (
 	// whether they are healthy. It halts nothing, promotes nothing and does not roll back.
 	//
 	// On: Available=Unknown, Ready=False, Released=False, Stalled=True.
-	// Next: allow connections from the operator in the NetworkPolicies and in the service mesh. Under
+	// Next: in a namespace that denies traffic by default, apply config/network/allow-checks.yaml. Under
 	//   strict mTLS, exclude the port of the check, or use a job or prometheus check.
 	// Run: kubectl get networkpolicies -n NAMESPACE
 	ReasonChecksUnreachable = "ChecksUnreachable"

@@ -788,6 +788,10 @@ type CheckJob struct {
 	// there was none.
 	// +optional
 	Trouble string `json:"trouble,omitempty"`
+	// previousUnhealthy is true if the previous revision was unhealthy during or after this run.
+	// A failure then causes no rollback. The operator repeats the Job when that revision recovers.
+	// +optional
+	PreviousUnhealthy bool `json:"previousUnhealthy,omitempty"`
 }
 
 // HistoryEntry is a switch that was carried out.

@@ -56,6 +56,8 @@ type Options struct {
 	ReconcileAll <-chan event.GenericEvent
 	// ConfigKey is the key for hashes of Secrets.
 	ConfigKey []byte
+	// Namespace is the operator's own. It has the logins and CA certificates of CheckTemplates.
+	Namespace string
 	// Cluster is the ID of the cluster.
 	Cluster string
 	// People says which users are people.
@@ -72,7 +74,7 @@ type Options struct {
 func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	changed := make(chan event.GenericEvent, 256)
 	live := &caches.Lists{Reader: caches.Live{Reader: mgr.GetAPIReader()}, API: mgr.GetAPIReader(), EmptyNamespace: v1alpha1.ProbeNamespace}
-	runner := checks.NewProber(live, func(release types.NamespacedName) {
+	runner := checks.NewProber(live, o.Namespace, func(release types.NamespacedName) {
 		select {
 		case changed <- event.GenericEvent{Object: &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: release.Namespace, Name: release.Name}}}:
 		case <-ctx.Done():

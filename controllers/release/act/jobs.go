@@ -27,6 +27,15 @@ const (
 	jobTTL     = 3600
 )
 
+// jobStart is how many more seconds a Job after the switch has, so that a slow start does not shorten its test.
+const jobStart = 300
+
+// maxFailureRules is Kubernetes' limit for a podFailurePolicy.
+const maxFailureRules = 20
+
+// Istio starts its sidecar together with the test, whose first requests would then fail. This annotation makes it wait.
+const istioConfig, istioWaits = "proxy.istio.io/config", `{"holdApplicationUntilProxyStarts":true}`
+
 // jobOf returns the Job of a check. The Release owns it, so Kubernetes deletes both together.
 //
 //guard:i8
@@ -43,17 +52,24 @@ func jobOf(rel *v1alpha1.Release, s effect.StartJob) (*batchv1.Job, error) {
 	maps.Copy(template.Labels, labels)
 	own := map[string]string{v1alpha1.JobLabel: s.Name}
 	maps.Copy(template.Labels, own)
-	if template.Spec.RestartPolicy == "" {
+	if template.Spec.RestartPolicy == "" || s.Stage == v1alpha1.StageAfterSwitch {
 		template.Spec.RestartPolicy = corev1.RestartPolicyNever
 	}
+	if !metav1.HasAnnotation(template.ObjectMeta, istioConfig) {
+		metav1.SetMetaDataAnnotation(&template.ObjectMeta, istioConfig, istioWaits)
+	}
 	omitServiceLinks(&template.Spec)
-	environment := speccheck.JobEnvironment(rel, s.Color, s.Digest, s.Targets)
+	environment := speccheck.JobEnvironment(rel, s.Stage, s.Services, s.Color, s.Digest, s.Targets)
 	for _, containers := range [][]corev1.Container{template.Spec.InitContainers, template.Spec.Containers} {
 		for i := range containers {
 			containers[i].Env = slices.Concat(environment, containers[i].Env)
 		}
 	}
 	timeout, ttl := int64(cmp.Or(s.Check.Job.TimeoutSeconds, jobTimeout)), cmp.Or(s.Check.Job.TTLSecondsAfterFinished, jobTTL)
+	retries, policy := s.Check.Job.BackoffLimit, ignoreDisruptions(template.Spec)
+	if s.Stage == v1alpha1.StageAfterSwitch { // the operator counts the seconds and the retries of the test itself
+		timeout, retries, policy.Rules = timeout+jobStart, 0, append(policy.Rules, testFailures(template.Spec)...)
+	}
 	return &batchv1.Job{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: rel.Namespace, Name: s.Name, Labels: labels,
@@ -62,8 +78,8 @@ func jobOf(rel *v1alpha1.Release, s effect.StartJob) (*batchv1.Job, error) {
 		},
 		Spec: batchv1.JobSpec{
 			ManualSelector: new(true), Selector: &metav1.LabelSelector{MatchLabels: own},
-			PodFailurePolicy: ignoreDisruptions(template.Spec),
-			Template:         template, BackoffLimit: &s.Check.Job.BackoffLimit, ActiveDeadlineSeconds: &timeout, TTLSecondsAfterFinished: &ttl,
+			PodFailurePolicy: policy,
+			Template:         template, BackoffLimit: &retries, ActiveDeadlineSeconds: &timeout, TTLSecondsAfterFinished: &ttl,
 		},
 	}, nil
 }
@@ -78,6 +94,22 @@ func ignoreDisruptions(pod corev1.PodSpec) *batchv1.PodFailurePolicy {
 		Action:          batchv1.PodFailurePolicyActionIgnore,
 		OnPodConditions: []batchv1.PodFailurePolicyOnPodConditionsPattern{{Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue}},
 	}}}
+}
+
+// testFailures makes a Job fail with the reason PodFailurePolicy if the test itself fails. That record outlasts the Pod,
+// and distinguishes the failure from a Job that could not run.
+//
+//guard:i11
+func testFailures(pod corev1.PodSpec) (rules []batchv1.PodFailurePolicyRule) {
+	for _, c := range pod.Containers[:min(len(pod.Containers), maxFailureRules-1)] {
+		rules = append(rules, batchv1.PodFailurePolicyRule{
+			Action: batchv1.PodFailurePolicyActionFailJob,
+			OnExitCodes: &batchv1.PodFailurePolicyOnExitCodesRequirement{
+				ContainerName: &c.Name, Operator: batchv1.PodFailurePolicyOnExitCodesOpNotIn, Values: speccheck.NoVerdict(),
+			},
+		})
+	}
+	return rules
 }
 
 func (a *Actor) startJob(ctx context.Context, rel *v1alpha1.Release, s effect.StartJob) error {

@@ -88,6 +88,24 @@ func TestStartJobSaysMore(t *testing.T) {
 	}
 }
 
+func TestStartJobAfterTheSwitch(t *testing.T) {
+	c := newCluster(t)
+	s := startJob()
+	s.Stage = v1alpha1.StageAfterSwitch
+	s.Check.Job.Template.Raw = []byte(`{"spec":{"restartPolicy":"OnFailure","containers":[{"name":"test","image":"test:1"}]}}`)
+	c.must(release(), s)
+	j := get[batchv1.Job](c, "shop-e2e-1").Spec
+	if *j.BackoffLimit != 0 || *j.ActiveDeadlineSeconds != 600 || j.Template.Spec.RestartPolicy != corev1.RestartPolicyNever {
+		t.Errorf("Kubernetes counts the retries or the seconds of the test: %+v", j)
+	}
+	if rules := j.PodFailurePolicy.Rules; len(rules) != 2 || rules[0].Action != batchv1.PodFailurePolicyActionIgnore || *rules[1].OnExitCodes.ContainerName != "test" {
+		t.Errorf("the rules are %+v", rules)
+	}
+	if j.Template.Annotations["proxy.istio.io/config"] == "" {
+		t.Error("the test can start before the sidecar of Istio")
+	}
+}
+
 // The operator does not delete a newer Job with the same name.
 func TestDeleteJob(t *testing.T) {
 	c := newCluster(t, &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "j", UID: "new"}})

@@ -30,6 +30,7 @@ func trimPod(p *corev1.Pod) {
 	owners, images, trouble := controller(p), Images(p), Trouble(p)
 	failed, started := Unready(p)
 	unplaced := Unplaced(p)
+	test := testText(p)
 	identity(p)
 	lines := make([]string, 0, len(images))
 	for container, image := range images {
@@ -45,6 +46,9 @@ func trimPod(p *corev1.Pod) {
 	}
 	if unplaced {
 		p.Annotations[placeKey] = "true"
+	}
+	if test != "" {
+		p.Annotations[testKey] = test
 	}
 	for _, c := range conditions {
 		if c.Type == corev1.PodReady {

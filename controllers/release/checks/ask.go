@@ -23,10 +23,11 @@ type question func(context.Context, Target) error
 type asker struct {
 	authorities authorities
 	services    services
+	templates   templates
 }
 
-func newAsker(reader client.Reader) *asker {
-	return &asker{authorities: authorities{reader: reader}, services: services{reader: reader}}
+func newAsker(reader client.Reader, namespace string) *asker {
+	return &asker{authorities: authorities{reader: reader}, services: services{reader: reader}, templates: templates{reader: reader, namespace: namespace}}
 }
 
 // question returns the question of a run.

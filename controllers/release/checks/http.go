@@ -102,9 +102,14 @@ func (x exchange) request(ctx context.Context, t Target) (*http.Request, error) 
 	if err != nil {
 		return nil, err
 	}
+	setHeaders(req, x.HTTPHeaders)
+	return req, nil
+}
+
+func setHeaders(req *http.Request, headers []v1alpha1.HTTPHeader) {
 	req.Header.Set("User-Agent", userAgent)
 	given := http.Header{}
-	for _, h := range x.HTTPHeaders {
+	for _, h := range headers {
 		if strings.EqualFold(h.Name, "Host") {
 			req.Host = h.Value
 			continue
@@ -114,7 +119,6 @@ func (x exchange) request(ctx context.Context, t Target) (*http.Request, error) 
 	for name, values := range given {
 		req.Header[name] = values
 	}
-	return req, nil
 }
 
 // judge compares an answer with the check. Its error does not repeat the body.

@@ -4,6 +4,7 @@
 package checks
 
 import (
+	"errors"
 	"io"
 	"net"
 	"net/http"
@@ -16,6 +17,8 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
@@ -51,7 +54,11 @@ func put(t *testing.T, c v1alpha1.Check, to Target, objects ...client.Object) er
 
 func putRun(t *testing.T, run Run, to Target, objects ...client.Object) error {
 	t.Helper()
-	ask, err := newAsker(fake.NewClientBuilder().WithObjects(objects...).Build()).question(t.Context(), shop, run)
+	scheme := runtime.NewScheme()
+	if err := errors.Join(corev1.AddToScheme(scheme), v1alpha1.AddToScheme(scheme)); err != nil {
+		t.Fatal(err)
+	}
+	ask, err := newAsker(fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).Build(), system).question(t.Context(), shop, run)
 	if err != nil {
 		return err
 	}

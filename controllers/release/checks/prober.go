@@ -47,10 +47,10 @@ type runState struct {
 }
 
 // NewProber returns a Prober that calls changed when a result of a Release changes. It reads CA
-// certificates and Services with live. Checks run after Start.
-func NewProber(live client.Reader, changed func(types.NamespacedName)) *Prober {
+// certificates, Services, CheckTemplates and their logins with live. namespace is the operator's own. Checks run after Start.
+func NewProber(live client.Reader, namespace string, changed func(types.NamespacedName)) *Prober {
 	return &Prober{
-		changed: changed, question: newAsker(live).question,
+		changed: changed, question: newAsker(live, namespace).question,
 		releases: map[types.NamespacedName]map[runKey]*runState{},
 	}
 }

@@ -42,7 +42,7 @@ func inBubble(t *testing.T, test func(*bench)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		b := &bench{T: t, sick: map[string]bool{}, silent: map[string]bool{}, begun: time.Now()}
-		b.prober = NewProber(nil, func(types.NamespacedName) {
+		b.prober = NewProber(nil, "", func(types.NamespacedName) {
 			b.mu.Lock()
 			defer b.mu.Unlock()
 			b.news = append(b.news, time.Since(b.begun))

@@ -5,6 +5,7 @@ package checks
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -15,23 +16,21 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// measure sends the query of a PrometheusCheck.
+// measure sends the queries of a PrometheusCheck.
 type measure struct {
+	source
 	check    v1alpha1.PrometheusCheck
 	min, max float64
-	client   *http.Client
-	url      string
+	// data and query have no placeholders.
+	data, query, timeout string
 }
 
 // prometheusQuestion returns a question that covers all Pods of a run.
 func (a *asker) prometheusQuestion(ctx context.Context, release types.NamespacedName, c v1alpha1.PrometheusCheck, run Run) (question, error) {
-	at, err := url.Parse(c.Address)
-	if err != nil || at.Scheme != "http" && at.Scheme != "https" {
-		return nil, unclearf("address is not a URL; use http://<service>.<namespace>.svc:<port>")
-	}
 	lowest, err := limit(c.Min, math.Inf(-1))
 	if err != nil {
 		return nil, unclearf("min is not a decimal number")
@@ -40,20 +39,14 @@ func (a *asker) prometheusQuestion(ctx context.Context, release types.Namespaced
 	if err != nil {
 		return nil, unclearf("max is not a decimal number")
 	}
-	config, err := a.authorities.config(ctx, release.Namespace, c.TLS)
+	from, err := a.source(ctx, release.Namespace, run.Check)
 	if err != nil {
 		return nil, err
 	}
-	dial, err := a.services.dialer(ctx, at)
-	if err != nil {
-		return nil, err
-	}
-	at = at.JoinPath("api", "v1", "query")
-	at.RawQuery = url.Values{
-		"query":   {fill(c.Query, release.Namespace, run.Targets)},
-		"timeout": {strconv.Itoa(int(max(run.Check.TimeoutSeconds, 1))) + "s"},
-	}.Encode()
-	return measure{c, lowest, highest, newClient(config, dial), at.String()}.ask, nil
+	return measure{
+		source: from, check: c, min: lowest, max: highest, timeout: strconv.Itoa(int(max(run.Check.TimeoutSeconds, 1))) + "s",
+		data: fill(dataQuery(c), release.Namespace, run.Targets), query: fill(c.Query, release.Namespace, run.Targets),
+	}.ask, nil
 }
 
 // fill replaces the placeholders of a query.
@@ -82,27 +75,16 @@ func podsPattern(pods []Target) string {
 }
 
 // ask sends the query, and compares the result with the limits. Any other problem is unclear,
-// because it says nothing about the Pods.
+// because it says nothing about the Pods. That includes a result without data about them.
+//
+//guard:i8
 func (m measure) ask(ctx context.Context, _ Target) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, m.url, nil)
-	if err != nil {
-		return unclearf("the query is invalid; check address")
+	if _, err := m.get(ctx, m.data); errors.Is(err, errNoResult) {
+		return unclearf("Prometheus has no data about the tested Pods yet; scrape them with a PodMonitor, or set dataQuery")
+	} else if err != nil {
+		return err
 	}
-	req.Header.Set("User-Agent", userAgent)
-	resp, err := send(m.client, req)
-	if err != nil {
-		what, _ := complaint(err)
-		return unclearf("Prometheus %s", what)
-	}
-	defer resp.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(resp.Body, bodyLimit+1))
-	switch {
-	case err != nil:
-		return unclearf("Prometheus closed the connection before the end of its answer")
-	case len(body) > bodyLimit:
-		return unclearf("the answer of Prometheus is larger than %d KiB; use a query that returns one number", bodyLimit>>10)
-	}
-	value, err := number(resp.StatusCode, body)
+	value, err := m.get(ctx, m.query)
 	if err != nil {
 		return err
 	}
@@ -114,6 +96,34 @@ func (m measure) ask(ctx context.Context, _ Target) error {
 		return fmt.Errorf("the result is %s, but min is %s", result, m.check.Min)
 	}
 	return fmt.Errorf("the result is %s, but max is %s", result, m.check.Max)
+}
+
+// get returns the result of a query. Its errors are unclear, and repeat nothing from the request or the answer.
+func (m measure) get(ctx context.Context, query string) (float64, error) {
+	at := m.url.JoinPath("api", "v1", "query")
+	at.RawQuery = url.Values{"query": {query}, "timeout": {m.timeout}}.Encode()
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, at.String(), nil)
+	if err != nil {
+		return 0, unclearf("the query is invalid; check address")
+	}
+	setHeaders(req, m.headers)
+	resp, err := send(m.client, req)
+	if err != nil {
+		what, fault := complaint(err)
+		if fault == world.NoAnswer {
+			what += "; check timeoutSeconds, and that NetworkPolicies allow the operator to connect to it"
+		}
+		return 0, unclearf("Prometheus %s", what)
+	}
+	defer resp.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(resp.Body, bodyLimit+1))
+	switch {
+	case err != nil:
+		return 0, unclearf("Prometheus closed the connection before the end of its answer")
+	case len(body) > bodyLimit:
+		return 0, unclearf("the answer of Prometheus is larger than %d KiB; use a query that returns one number", bodyLimit>>10)
+	}
+	return number(resp.StatusCode, body)
 }
 
 // limit parses a limit. An empty text means none.

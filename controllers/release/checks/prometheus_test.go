@@ -33,10 +33,21 @@ func atMostOne(port int32) v1alpha1.PrometheusCheck {
 	}
 }
 
+// withData answers the default dataQuery, and passes other queries to a handler.
+func withData(handler http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasPrefix(r.FormValue("query"), "count(up{") {
+			says(vector("1"))(w, r)
+			return
+		}
+		handler(w, r)
+	}
+}
+
 // measured runs a query against a Prometheus with this handler.
 func measured(t *testing.T, timeout int32, handler http.HandlerFunc, change func(*v1alpha1.PrometheusCheck), pods ...string) error {
 	t.Helper()
-	to := target(t, handler)
+	to := target(t, withData(handler))
 	c := atMostOne(to.Port)
 	if change != nil {
 		change(&c)

@@ -12,6 +12,9 @@ import (
 	"strings"
 )
 
+// errNoResult is the error of a query without series.
+const errNoResult unclear = "the query has no result; if that means zero, add to the query: or vector(0)"
+
 // reply is an answer of the Prometheus HTTP API.
 type reply struct {
 	Status    string   `json:"status"`
@@ -55,6 +58,8 @@ func knownError(kind string) bool {
 
 func refused(status int, kind string) error {
 	switch {
+	case status == http.StatusUnauthorized || status == http.StatusForbidden:
+		return unclearf("Prometheus refuses the query with status %d; ask the platform team for a CheckTemplate with a valid login", status)
 	case kind == "bad_data":
 		return unclearf("Prometheus cannot parse the query (bad_data); fix it")
 	case knownError(kind):
@@ -72,7 +77,7 @@ func single(result json.RawMessage) (float64, error) {
 	case err != nil:
 		return 0, unclearf("the result is not in the format of Prometheus")
 	case len(series) == 0:
-		return 0, unclearf("the query has no result; if that means zero, add to the query: or vector(0)")
+		return 0, errNoResult
 	case len(series) > 1:
 		return 0, unclearf("the result has more than one series; aggregate them, for example with sum or max")
 	}

@@ -16,22 +16,28 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// services finds the cluster IP of a Service from its DNS name, without DNS. Checks can connect
-// only to Services. Otherwise, somebody could use a check to reach other addresses from the
+// services finds the cluster IP of a Service from its DNS name, without DNS. The query of a Release can
+// go only to a Service. Otherwise, somebody could use a check to reach other addresses from the
 // operator, such as the metadata server of its node.
 type services struct {
 	reader client.Reader
 	recent recent[types.NamespacedName, netip.Addr]
 }
 
-// dialer returns a function that connects to the Service in a URL.
-func (s *services) dialer(ctx context.Context, at *url.URL) (dialer, error) {
+// serviceOf returns the Service that a URL names, if it names one.
+func serviceOf(at *url.URL) (key types.NamespacedName, is bool) {
 	name, rest, _ := strings.Cut(at.Hostname(), ".")
 	namespace, rest, _ := strings.Cut(rest, ".")
-	if domain, _, _ := strings.Cut(rest, "."); name == "" || namespace == "" || domain != "svc" {
+	domain, _, _ := strings.Cut(rest, ".")
+	return types.NamespacedName{Namespace: namespace, Name: name}, name != "" && namespace != "" && domain == "svc"
+}
+
+// dialer returns a function that connects to the Service in a URL.
+func (s *services) dialer(ctx context.Context, at *url.URL) (dialer, error) {
+	key, is := serviceOf(at)
+	if !is {
 		return nil, unclearf("address does not name a Service; use http://<service>.<namespace>.svc:<port>")
 	}
-	key := types.NamespacedName{Namespace: namespace, Name: name}
 	ip, err := s.recent.get(ctx, key, func(ctx context.Context) (netip.Addr, error) { return s.find(ctx, key) })
 	if err != nil {
 		return nil, err

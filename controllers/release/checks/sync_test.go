@@ -188,7 +188,7 @@ func TestSync(t *testing.T) {
 func TestDeclaredBeforeStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &bench{T: t, sick: map[string]bool{}, silent: map[string]bool{}, begun: time.Now()}
-		b.prober = NewProber(nil, func(types.NamespacedName) {})
+		b.prober = NewProber(nil, "", func(types.NamespacedName) {})
 		b.prober.question = b.question
 		b.prober.Sync(shop, []Run{run(since, "d1", "a")})
 		b.wants(running)
@@ -204,7 +204,7 @@ func TestDeclaredBeforeStart(t *testing.T) {
 // Start returns only after all goroutines of the checks have ended.
 func TestStartWaitsForItsLoops(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := NewProber(nil, func(types.NamespacedName) {})
+		p := NewProber(nil, "", func(types.NamespacedName) {})
 		p.question = func(context.Context, types.NamespacedName, Run) (question, error) {
 			return func(context.Context, Target) error { time.Sleep(3 * time.Second); return nil }, nil
 		}
@@ -232,7 +232,7 @@ func TestMessagesHaveNoRunningCounter(t *testing.T) {
 }
 
 func TestForgetBeforeStart(t *testing.T) {
-	p := NewProber(nil, nil)
+	p := NewProber(nil, "", nil)
 	p.Sync(shop, []Run{run(since, "d1", "a")})
 	if p.Forget(shop); len(p.releases) > 0 {
 		t.Errorf("the Prober still has %v", p.releases)

@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// checkTemplates replaces the names of CheckTemplates in a spec by their content. So the digest
+// checkTemplates adds the content of its CheckTemplates to a spec. So the digest
 // covers the content, and the active revision keeps it.
 //
 //guard:i1

@@ -62,19 +62,41 @@ func missing(checks []v1alpha1.CheckStatus, jobs []batchv1.Job) (names []string)
 //guard:i8
 func jobOf(rel *v1alpha1.Release, j *batchv1.Job, pods []corev1.Pod) world.Job {
 	job := world.Job{
-		Name: j.Name, UID: string(j.UID), Leaving: j.DeletionTimestamp != nil,
+		Name: j.Name, UID: string(j.UID), Leaving: j.DeletionTimestamp != nil, CreationTime: j.CreationTimestamp.Time,
 		Foreign: j.Labels[v1alpha1.ReleaseLabel] != rel.Name || !metav1.IsControlledBy(j, rel),
 		Check:   j.Labels[v1alpha1.CheckLabel], Digest: j.Annotations[v1alpha1.DigestAnnotation], Targets: j.Annotations[v1alpha1.TargetsAnnotation],
 	}
 	for _, c := range j.Status.Conditions {
 		if c.Status == corev1.ConditionTrue && (c.Type == batchv1.JobComplete || c.Type == batchv1.JobFailed) {
 			job.Done, job.Succeeded, job.Reason = true, c.Type == batchv1.JobComplete, c.Reason
+			job.TestFailed = c.Reason == batchv1.JobReasonPodFailurePolicy
 		}
 	}
 	for i := range pods {
-		if !job.Succeeded && metav1.IsControlledBy(&pods[i], j) {
-			job.Trouble = cmp.Or(caches.Trouble(&pods[i]), job.Trouble)
+		if metav1.IsControlledBy(&pods[i], j) {
+			readTest(&job, &pods[i])
 		}
 	}
 	return job
+}
+
+// readTest adds what a Pod says about its Job. Kubernetes never finishes a Job whose sidecar keeps running, so the
+// containers of the test decide then.
+//
+//guard:i8
+func readTest(job *world.Job, pod *corev1.Pod) {
+	switch state, since := caches.Test(pod); state {
+	case caches.TestWaits:
+	case caches.TestInterrupted:
+		job.Interrupted = true
+	case caches.TestStarted:
+		job.Started, job.RunningSince = true, since
+	case caches.TestPassed, caches.TestFailed:
+		if job.Started = true; !job.Done {
+			job.Done, job.Lingers, job.Succeeded, job.TestFailed = true, true, state == caches.TestPassed, state == caches.TestFailed
+		}
+	}
+	if !job.Succeeded {
+		job.Trouble = cmp.Or(caches.Trouble(pod), job.Trouble)
+	}
 }

@@ -47,9 +47,11 @@ func TestJobs(t *testing.T) {
 		job  *batchv1.Job
 		want world.Job
 	}{
-		"Running":          {job(nil), is},
-		"Complete":         {job(ended(batchv1.JobComplete, corev1.ConditionTrue, "")), with(func(j *world.Job) { j.Done, j.Succeeded = true, true })},
-		"Failed":           {job(ended(batchv1.JobFailed, corev1.ConditionTrue, "DeadlineExceeded")), with(func(j *world.Job) { j.Done, j.Reason = true, "DeadlineExceeded" })},
+		"Running":  {job(nil), is},
+		"Complete": {job(ended(batchv1.JobComplete, corev1.ConditionTrue, "")), with(func(j *world.Job) { j.Done, j.Succeeded = true, true })},
+		"Failed":   {job(ended(batchv1.JobFailed, corev1.ConditionTrue, "DeadlineExceeded")), with(func(j *world.Job) { j.Done, j.Reason = true, "DeadlineExceeded" })},
+		"TestFailed": {job(ended(batchv1.JobFailed, corev1.ConditionTrue, "PodFailurePolicy")),
+			with(func(j *world.Job) { j.Done, j.TestFailed, j.Reason = true, true, "PodFailurePolicy" })},
 		"NotYetComplete":   {job(ended(batchv1.JobComplete, corev1.ConditionFalse, "")), is},
 		"NotQuiteComplete": {job(ended(batchv1.JobSuccessCriteriaMet, corev1.ConditionTrue, "")), is},
 		"OfNobody":         {job(func(j *batchv1.Job) { j.OwnerReferences = nil }), foreign},

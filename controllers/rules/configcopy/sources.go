@@ -40,15 +40,9 @@ func Sources(template corev1.PodTemplateSpec) []Source {
 func sources(spec v1alpha1.ReleaseSpec) []Source {
 	all := sourceSet{}
 	all.add("spec.template", spec.Template)
-	if spec.Checks == nil {
-		return all.sorted()
-	}
-	for _, c := range spec.Checks.BeforeSwitch {
-		if c.Job == nil {
-			continue
-		}
-		if template, err := c.Job.PodTemplate(); err == nil {
-			all.add(fmt.Sprintf("spec.checks.beforeSwitch[name=%s].job.template", c.Name), template)
+	for field, job := range spec.Checks.Jobs() {
+		if template, err := job.PodTemplate(); err == nil {
+			all.add(field+".template", template)
 		}
 	}
 	return all.sorted()

@@ -34,7 +34,7 @@ func (w *model) writeJob(a effect.Action) bool {
 			return false
 		}
 		w.version++
-		w.jobs[a.Name] = &world.Job{Name: a.Name, UID: fmt.Sprint("job-", w.version), Check: a.Check.Name, Digest: a.Digest, Targets: a.Targets}
+		w.jobs[a.Name] = &world.Job{Name: a.Name, UID: fmt.Sprint("job-", w.version), Check: a.Check.Name, Digest: a.Digest, Targets: a.Targets, CreationTime: w.now}
 	case effect.DeleteJob:
 		if job := w.jobs[a.Name]; job == nil || job.UID != a.UID {
 			return false
@@ -151,6 +151,18 @@ func TestJobs(t *testing.T) {
 			w.fail("DeadlineExceeded")
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonCheckFailed, "did not finish within 300 seconds: its container test cannot start with image nope:1 (ImagePullBackOff). Fix the cause, or increase job.timeoutSeconds")
+		},
+		"the operator retries a test whose sidecar keeps the Job running": func(t *testing.T) {
+			w := jobbed(t)
+			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Checks.BeforeSwitch[0].Job.BackoffLimit = 1 })
+			for range 2 {
+				w.run()
+				w.wantsCheck(v1alpha1.CheckRunning, " is running")
+				w.failTest()
+				w.theJob().Lingers = true
+			}
+			w.run()
+			w.wantsStalled(v1alpha1.ReasonCheckFailed, "Check e2e failed")
 		},
 		"a deleted Job runs again, up to a limit": func(t *testing.T) {
 			w := jobbed(t)

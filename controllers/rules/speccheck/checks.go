@@ -21,7 +21,8 @@ func checksProblems(spec v1alpha1.ReleaseSpec) (problems []string) {
 		field := fmt.Sprintf("spec.checks.beforeSwitch[name=%s]", c.Name)
 		problems = append(problems, checkProblems(field, c, spec.Template.Spec)...)
 		if c.Job != nil {
-			problems = append(problems, jobProblems(c, spec)...)
+			takes := int64(c.InitialDelaySeconds) + int64(c.Job.TimeoutSeconds)
+			problems = append(problems, durationProblems(field, "can take", takes, "initialDelaySeconds, job.timeoutSeconds", spec.ProgressDeadlineSeconds)...)
 			continue
 		}
 		takes := int64(c.InitialDelaySeconds) + int64(max(c.SuccessThreshold, 1)-1)*int64(c.PeriodSeconds)
@@ -30,10 +31,7 @@ func checksProblems(spec v1alpha1.ReleaseSpec) (problems []string) {
 	for _, c := range spec.Checks.AfterSwitch {
 		field := fmt.Sprintf("spec.checks.afterSwitch[name=%s]", c.Name)
 		problems = append(problems, checkProblems(field, c, spec.Template.Spec)...)
-		if c.Job != nil {
-			problems = append(problems, field+".job runs once and cannot observe the active revision; move it to beforeSwitch, or use http, tcp, grpc or prometheus")
-		}
-		if limit := spec.ObservationSeconds; limit > 0 && c.InitialDelaySeconds >= limit {
+		if limit := spec.ObservationSeconds; limit > 0 && c.InitialDelaySeconds >= limit && c.Job == nil {
 			problems = append(problems, fmt.Sprintf(
 				"%s.initialDelaySeconds is %d, but spec.observationSeconds is %d; decrease initialDelaySeconds, or increase spec.observationSeconds",
 				field, c.InitialDelaySeconds, limit))
@@ -62,7 +60,11 @@ func checkProblems(field string, c v1alpha1.Check, pod corev1.PodSpec) []string 
 		}
 	}
 	if c.Prometheus != nil {
-		problems = append(problems, queryProblems(field, c.Prometheus.Query)...)
+		problems = append(problems, queryProblems(field+".prometheus.query", c.Prometheus.Query)...)
+		problems = append(problems, queryProblems(field+".prometheus.dataQuery", c.Prometheus.DataQuery)...)
+	}
+	if c.Job != nil {
+		problems = append(problems, jobProblems(field, c)...)
 	}
 	return problems
 }
@@ -76,7 +78,7 @@ func queryProblems(field, query string) (problems []string) {
 		}
 		name, _, _ := strings.Cut(after, "}")
 		if mark := "${" + name + "}"; mark != v1alpha1.QueryNamespace && mark != v1alpha1.QueryPods {
-			problems = append(problems, fmt.Sprintf("%s.prometheus.query has the unknown placeholder %q; use %s or %s",
+			problems = append(problems, fmt.Sprintf("%s has the unknown placeholder %q; use %s or %s",
 				field, mark, v1alpha1.QueryNamespace, v1alpha1.QueryPods))
 		}
 		rest = after

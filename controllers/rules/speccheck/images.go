@@ -18,9 +18,9 @@ import (
 //guard:i1
 func UnpinnedImages(spec v1alpha1.ReleaseSpec) []string {
 	problems := unpinnedImages("spec.template", spec.Template.Spec)
-	for _, j := range jobs(spec) {
-		if template, err := j.Job.PodTemplate(); err == nil {
-			problems = append(problems, unpinnedImages(jobField(j)+".template", template.Spec)...)
+	for field, job := range spec.Checks.Jobs() {
+		if template, err := job.PodTemplate(); err == nil {
+			problems = append(problems, unpinnedImages(field+".template", template.Spec)...)
 		}
 	}
 	return slices.Clip(problems)

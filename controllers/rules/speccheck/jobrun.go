@@ -24,11 +24,13 @@ const (
 	maxTargets = 500
 )
 
-// JobRun is one run of a check for one candidate.
+// JobRun is one run of a check for one revision.
 type JobRun struct {
 	Release, UID, Check, Digest string
 	// Attempt is that of the candidate. Number counts the runs in it.
 	Attempt, Number int32
+	// Epoch is that of the switch after which the Job runs, or 0 before the switch.
+	Epoch int64
 }
 
 // Name returns the name of the Job. It is always the same for the same run, so no run happens
@@ -37,7 +39,7 @@ type JobRun struct {
 //guard:i8
 func (r JobRun) Name() string {
 	sum := sha256.New()
-	for _, part := range []string{kindJobName, r.Release, r.UID, r.Check, r.Digest, fmt.Sprint(r.Attempt), fmt.Sprint(r.Number)} {
+	for _, part := range []string{kindJobName, r.Release, r.UID, r.Check, r.Digest, fmt.Sprint(r.Attempt), fmt.Sprint(r.Number), fmt.Sprint(r.Epoch)} {
 		_, _ = fmt.Fprintf(sum, "%d:%s,", len(part), part) // a hash never returns an error
 	}
 	name := r.Release + "-" + r.Check
@@ -69,6 +71,15 @@ func addresses(targets string) string {
 	return strings.Join(ips, ",")
 }
 
+// TargetPods returns the names of the Pods from this annotation.
+func TargetPods(targets string) (pods []string) {
+	for text := range strings.SplitSeq(targets, ",") {
+		pod, _, _ := strings.Cut(text, "=")
+		pods = append(pods, pod)
+	}
+	return pods
+}
+
 // TargetsExist reports whether all Pods in this annotation still exist. It returns false for an empty
 // list, because such a Job tested nothing.
 //
@@ -86,11 +97,18 @@ func TargetsExist(targets string, pods []JobTarget) bool {
 	return true
 }
 
-// JobEnvironment returns the variables that every container of a Job gets.
-func JobEnvironment(rel *v1alpha1.Release, color v1alpha1.Color, digest, targets string) []corev1.EnvVar {
-	previews := make([]string, len(rel.Spec.Services))
-	for i, s := range rel.Spec.Services {
-		previews[i] = s.PreviewServiceName() + "." + rel.Namespace + ".svc"
+// NoVerdict returns the exit codes that say nothing about the tested revision, in ascending order. The command is missing
+// or cannot start (126 to 128), a signal stopped it (137 and 143), or its node restarted (255).
+func NoVerdict() []int32 { return []int32{126, 127, 128, 137, 143, 255} }
+
+// JobEnvironment returns the variables that every container of a Job gets. services are those of the tested revision.
+func JobEnvironment(rel *v1alpha1.Release, stage v1alpha1.CheckStage, services []v1alpha1.ServiceRef, color v1alpha1.Color, digest, targets string) []corev1.EnvVar {
+	var previews, hosts []string
+	for _, s := range services {
+		previews, hosts = append(previews, s.PreviewServiceName()+"."+rel.Namespace+".svc"), append(hosts, s.Name+"."+rel.Namespace+".svc")
+	}
+	if stage != v1alpha1.StageAfterSwitch {
+		hosts = previews
 	}
 	return []corev1.EnvVar{
 		{Name: v1alpha1.EnvRelease, Value: rel.Name},
@@ -99,5 +117,6 @@ func JobEnvironment(rel *v1alpha1.Release, color v1alpha1.Color, digest, targets
 		{Name: v1alpha1.EnvDigest, Value: digest},
 		{Name: v1alpha1.EnvAddresses, Value: addresses(targets)},
 		{Name: v1alpha1.EnvPreviews, Value: strings.Join(previews, ",")},
+		{Name: v1alpha1.EnvServices, Value: strings.Join(hosts, ",")},
 	}
 }

@@ -19,6 +19,7 @@ func TestJobName(t *testing.T) {
 	for what, change := range map[string]func(*JobRun){
 		"nothing": func(*JobRun) {}, "UID": func(r *JobRun) { r.UID = "v" }, "digest": func(r *JobRun) { r.Digest = "sha256:1" },
 		"number": func(r *JobRun) { r.Number = 2 }, "attempt": func(r *JobRun) { r.Attempt = 1 }, "check": func(r *JobRun) { r.Check = "e3e" },
+		"epoch":   func(r *JobRun) { r.Epoch = 1 },
 		"shifted": func(r *JobRun) { r.Release, r.Check = "shop-e2e", "e" },
 		"long":    func(r *JobRun) { r.Release, r.Check = strings.Repeat("r", 40), strings.Repeat("c", 40) },
 		"longer":  func(r *JobRun) { r.Release, r.Check = strings.Repeat("r", 40), strings.Repeat("c", 39)+"d" },
@@ -71,14 +72,18 @@ func TestJobTargets(t *testing.T) {
 
 func TestJobEnvironment(t *testing.T) {
 	rel := &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop"}}
-	rel.Spec.Services = []v1alpha1.ServiceRef{{Name: "shop"}, {Name: "api", PreviewName: "next"}}
+	services := []v1alpha1.ServiceRef{{Name: "shop"}, {Name: "api", PreviewName: "next"}}
 	var got []string
-	for _, e := range JobEnvironment(rel, v1alpha1.Green, "sha256:0", "a=10.0.0.1,b=10.0.0.2") {
+	for _, e := range JobEnvironment(rel, v1alpha1.StageBeforeSwitch, services, v1alpha1.Green, "sha256:0", "a=10.0.0.1,b=10.0.0.2") {
 		got = append(got, e.Name+"="+e.Value)
 	}
 	const want = "COUNTERSIGN_RELEASE=shop COUNTERSIGN_NAMESPACE=prod COUNTERSIGN_COLOR=green COUNTERSIGN_DIGEST=sha256:0 " +
-		"COUNTERSIGN_ADDRESSES=10.0.0.1,10.0.0.2 COUNTERSIGN_PREVIEWS=shop-preview.prod.svc,next.prod.svc"
+		"COUNTERSIGN_ADDRESSES=10.0.0.1,10.0.0.2 COUNTERSIGN_PREVIEWS=shop-preview.prod.svc,next.prod.svc COUNTERSIGN_SERVICES=shop-preview.prod.svc,next.prod.svc"
 	if text := strings.Join(got, " "); text != want {
 		t.Errorf("it is %s, want %s", text, want)
+	}
+	after := JobEnvironment(rel, v1alpha1.StageAfterSwitch, services, v1alpha1.Green, "sha256:0", "")
+	if e := after[len(after)-1]; e.Name != v1alpha1.EnvServices || e.Value != "shop.prod.svc,api.prod.svc" {
+		t.Errorf("after the switch, it is %+v", e)
 	}
 }

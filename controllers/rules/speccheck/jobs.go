@@ -12,22 +12,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// jobs returns the checks that run as a Job.
-func jobs(spec v1alpha1.ReleaseSpec) []v1alpha1.Check {
-	if spec.Checks == nil {
-		return nil
-	}
-	return slices.DeleteFunc(slices.Clone(spec.Checks.BeforeSwitch), func(c v1alpha1.Check) bool { return c.Job == nil })
-}
-
-func jobField(c v1alpha1.Check) string {
-	return fmt.Sprintf("spec.checks.beforeSwitch[name=%s].job", c.Name)
-}
-
-func jobProblems(c v1alpha1.Check, spec v1alpha1.ReleaseSpec) (problems []string) {
-	field := fmt.Sprintf("spec.checks.beforeSwitch[name=%s]", c.Name)
-	takes := int64(c.InitialDelaySeconds) + int64(c.Job.TimeoutSeconds)
-	problems = append(problems, durationProblems(field, "can take", takes, "initialDelaySeconds, job.timeoutSeconds", spec.ProgressDeadlineSeconds)...)
+// jobProblems returns the mistakes that a Job can have before and after the switch.
+func jobProblems(field string, c v1alpha1.Check) (problems []string) {
 	for _, f := range []struct {
 		name             string
 		value, otherwise int32

@@ -61,11 +61,19 @@ func TestJobProblems(t *testing.T) {
 	}
 }
 
-// A Job runs once, so it cannot observe the active revision.
+// The observation waits for a Job, so no deadline limits it. All other rules for Jobs apply.
 func TestJobAfterTheSwitch(t *testing.T) {
 	spec := valid()
-	spec.Checks.AfterSwitch = append(spec.Checks.AfterSwitch, v1alpha1.Check{Name: "e2e", Job: &v1alpha1.JobCheck{}})
-	if problems := Problems(spec); len(problems) != 1 || !strings.Contains(problems[0], "spec.checks.afterSwitch[name=e2e].job runs once") {
+	job := &v1alpha1.JobCheck{TimeoutSeconds: 86400, Template: runtime.RawExtension{Raw: []byte(`{"spec":{"hostPID":true,"containers":[{"name":"test","image":"test:1"}]}}`)}}
+	spec.Checks.AfterSwitch = append(spec.Checks.AfterSwitch, v1alpha1.Check{Name: "e2e", InitialDelaySeconds: 3600, Job: job})
+	if problems := Problems(spec); len(problems) > 0 {
 		t.Errorf("got %q", problems)
+	}
+	unpinned, insecure := UnpinnedImages(spec), InsecurePods(spec, "baseline")
+	job.Template.Raw = []byte(`{"spec":{}}`)
+	for what, problems := range map[string][]string{"a tag": unpinned, "a privileged Pod": insecure, "no container": Problems(spec)} {
+		if !strings.Contains(strings.Join(problems, " "), "spec.checks.afterSwitch[name=e2e].job.template") {
+			t.Errorf("%s: got %q", what, problems)
+		}
 	}
 }

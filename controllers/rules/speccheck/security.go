@@ -29,9 +29,9 @@ func InsecurePods(spec v1alpha1.ReleaseSpec, level string) (problems []string) {
 		}
 	}
 	judge("spec.template", spec.Template)
-	for _, j := range jobs(spec) {
-		if template, err := j.Job.PodTemplate(); err == nil {
-			judge(jobField(j)+".template", template)
+	for field, job := range spec.Checks.Jobs() {
+		if template, err := job.PodTemplate(); err == nil {
+			judge(field+".template", template)
 		}
 	}
 	return problems

@@ -4,7 +4,12 @@
 package apiserver
 
 import (
+	"encoding/pem"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -23,14 +28,25 @@ spec: {prometheus: {address: "http://prometheus.monitoring.svc:9090", query: up,
 func TestCheckTemplateSchema(t *testing.T) {
 	w := policies.start(t)
 	query := func(more fieldsOf) func(*unstructured.Unstructured) { return set("spec.prometheus", metric(more)) }
+	header := func(name string) fieldsOf {
+		return fieldsOf{"httpHeaders": []any{fieldsOf{"name": name, "value": "a"}}}
+	}
+	const outside = "an address outside the cluster needs a verified certificate"
 	refusals := tryCases(t, w, object(t, templateText), []schemaCase{
 		{"no query", set("spec", fieldsOf{}), "spec.prometheus: Required value"},
-		{"an address outside the cluster", query(fieldsOf{"address": "http://example.com"}), clusterOnly},
+		{"an address outside the cluster with http", query(fieldsOf{"address": "http://example.com"}), outside},
+		{"an address outside the cluster with any certificate", query(fieldsOf{"address": "https://example.com", "tls": fieldsOf{"insecureSkipVerify": true}}), outside},
+		{"a login in the address", query(fieldsOf{"address": "https://me:secret@example.com"}), "put a login into secretRef"},
+		{"a login in a header", query(header("Authorization")), "all teams can read a CheckTemplate"},
+		{"a header of the connection", query(header("TE")), ownHeader},
 		{"TLS with http", query(fieldsOf{"tls": fieldsOf{"insecureSkipVerify": true}}), withHTTPS},
 		{"no limit", drop("spec.prometheus.min"), "the check accepts any result: write min, max or both"},
 		{"TLS without a way to verify", query(fieldsOf{"address": "https://prometheus.monitoring.svc", "tls": fieldsOf{}}), verified},
 		{"a CA without a name", query(fieldsOf{"address": "https://prometheus.monitoring.svc", "tls": fieldsOf{"ca": authority(nil)}}), named},
-	}, map[string]func(*unstructured.Unstructured){"as it is": func(*unstructured.Unstructured) {}})
+	}, map[string]func(*unstructured.Unstructured){
+		"as it is": func(*unstructured.Unstructured) {}, "a tenant header": query(header("X-Scope-OrgID")),
+		"a login outside the cluster": query(fieldsOf{"address": "https://metrics.example.com/prometheus", "secretRef": fieldsOf{"name": "login"}}),
+	})
 	wantsEveryRuleTested(t, "checktemplates", refusals)
 }
 
@@ -61,4 +77,58 @@ func TestCheckTemplate(t *testing.T) {
 	if c := active.AfterSwitch; len(c) != 1 || c[0].Prometheus == nil || c[0].Prometheus.Query != "vector(1)" {
 		t.Errorf("the active revision has the checks %+v", c)
 	}
+}
+
+// TestPrometheusWithLogin queries a server outside the cluster, with a login and a tenant header. It answers like a
+// Prometheus that scrapes only some Pods, and for which "or vector(0)" always has a result.
+func TestPrometheusWithLogin(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	var scraped, failing atomic.Bool
+	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		result := `{"value":[1,"0"]}`
+		switch own := strings.HasSuffix(r.FormValue("query"), "or vector(0)"); {
+		case r.Header.Get("Authorization") != "Bearer hidden" || r.Header.Get("X-Scope-OrgID") != s.namespace:
+			w.WriteHeader(http.StatusUnauthorized)
+		case !own && !scraped.Load():
+			result = ""
+		case !own || failing.Load():
+			result = `{"value":[1,"2"]}`
+		}
+		_, _ = io.WriteString(w, `{"status":"success","data":{"resultType":"vector","result":[`+result+`]}}`)
+	}))
+	t.Cleanup(server.Close)
+	login := object(t, "apiVersion: v1\nkind: Secret\nmetadata: {namespace: countersign-system, name: "+s.namespace+"}")
+	set("stringData", fieldsOf{"token": "hidden", "ca.crt": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}))})(login)
+	template := object(t, templateText)
+	template.SetName(s.namespace)
+	set("spec.prometheus", fieldsOf{
+		"address": server.URL, "query": `sum(rate(errors_total{pod=~"${pods}"}[1m])) or vector(0)`, "max": "0.1",
+		"httpHeaders": []any{fieldsOf{"name": "X-Scope-OrgID", "value": "${namespace}"}}, "secretRef": fieldsOf{"name": s.namespace},
+		"tls": fieldsOf{"serverName": "example.com", "ca": fieldsOf{"kind": "Secret", "name": s.namespace}},
+	})(template)
+	s.install(t, []*unstructured.Unstructured{login, template})
+	check := fieldsOf{"name": "e2e", "templateRef": fieldsOf{"name": s.namespace}, "periodSeconds": int64(2), "timeoutSeconds": int64(2), "failureThreshold": int64(1)}
+	unscraped := func(r *v1alpha1.Release) bool {
+		c := checkOf(r)
+		return c != nil && c.State == v1alpha1.CheckInconclusive && strings.Contains(c.Message, "no data about the tested Pods")
+	}
+
+	s.mustApply(t, "dev", s.manifest(t, "v1", checks("beforeSwitch", check)))
+	s.await(t, "the query does not pass without data", unscraped)
+	scraped.Store(true)
+	first := s.awaitTested(t)
+	s.mustVote(t, "alice", first)
+	s.mustVote(t, "bob", first)
+	s.awaitActive(t, first)
+
+	scraped.Store(false)
+	failing.Store(true)
+	s.promote(t, "v2", checks("afterSwitch", check))
+	rel := s.await(t, "the query does not fail without data", func(r *v1alpha1.Release) bool { return unscraped(r) && checkOf(r).Stage == v1alpha1.StageAfterSwitch })
+	if a := rel.Status.Active; a.Digest == first || a.ObservedSeconds > 0 || a.ObservedTime != nil {
+		t.Errorf("without data, the active revision is %+v", a)
+	}
+	scraped.Store(true)
+	s.awaitActive(t, first)
 }

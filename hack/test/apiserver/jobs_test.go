@@ -31,6 +31,7 @@ func TestJobChecks(t *testing.T) {
 	together(t)
 	s := openShop(t)
 	t.Run("it runs once and passes", s.passesOnce)
+	t.Run("the NetworkPolicies allow it", s.networkAllowsChecks)
 	t.Run("it hangs", s.hangs)
 	t.Run("deleted, aborted and retried", s.jobIsRetried)
 	t.Run("an invalid template is refused", s.badTemplates)

@@ -55,6 +55,7 @@ const (
 	oneWay      = "a check needs exactly one of http, tcp, grpc, prometheus, templateRef and job"
 	verified    = "tls needs either ca, or insecureSkipVerify: true to accept any certificate"
 	named       = "ca needs serverName: add the name that the certificate is valid for"
+	onlyShared  = "only a CheckTemplate can have httpHeaders and secretRef"
 	ownHeader   = "the check sets this header itself: remove it"
 )
 
@@ -102,6 +103,10 @@ func invalidChecks() []badCheck {
 	}
 	return append(bad,
 		badCheck{"a query without limits", fieldsOf{"name": "smoke", "prometheus": fieldsOf{"address": "http://a.b.svc", "query": "up"}}, "the check accepts any result: write min, max or both"},
+		badCheck{"a tenant header", checkOfKind("prometheus", metric(fieldsOf{"httpHeaders": []any{fieldsOf{"name": "X-Scope-OrgID", "value": "a"}}})), onlyShared},
+		badCheck{"a login", checkOfKind("prometheus", metric(fieldsOf{"secretRef": fieldsOf{"name": "login"}})), onlyShared},
+		badCheck{"a query with a header of the connection", checkOfKind("prometheus", metric(fieldsOf{"httpHeaders": []any{fieldsOf{"name": "TE", "value": "a"}}})), ownHeader},
+		badCheck{"an own query with the login of a CheckTemplate", fieldsOf{"name": "smoke", "prometheus": metric(nil), "templateRef": fieldsOf{"name": "errors"}}, oneWay},
 		badCheck{"TLS with http", checkOfKind("prometheus", metric(fieldsOf{"tls": fieldsOf{"insecureSkipVerify": true}})), withHTTPS},
 		badCheck{"https without TLS", checkOfKind("prometheus", metric(fieldsOf{"address": "https://prometheus.monitoring.svc"})), withHTTPS},
 	)
@@ -146,7 +151,6 @@ func checkCases() (cases []schemaCase) {
 	}
 	one("a job without a template", fieldsOf{"name": "e2e", "job": fieldsOf{"backoffLimit": int64(1)}}, "job.template: Required value")
 	one("a job with a template that is no object", running(fieldsOf{"template": "x"}), "job.template")
-	cases = append(cases, schemaCase{"a job, afterSwitch", checks("afterSwitch", running(nil)), "a job cannot run after the switch: move it to beforeSwitch, or use http, tcp, grpc or prometheus"})
 	one("too late a first run", fieldsOf{"name": "smoke", "tcp": fieldsOf{"port": int64(80)}, "initialDelaySeconds": int64(3601)}, "initialDelaySeconds")
 	return cases
 }
@@ -179,5 +183,6 @@ func goodChecks() map[string]func(*unstructured.Unstructured) {
 	} {
 		good["a check: "+what] = checks("beforeSwitch", c)
 	}
+	good["a job after the switch"] = checks("afterSwitch", running(nil))
 	return good
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	. "github.com/countersign/countersign/controllers/rules/rollout/internal/stagetest"
 )
 
@@ -16,7 +17,7 @@ func jobGone(p *Case) { p.Jobs = nil }
 // stepOfJob returns the state of the check and the main phrase of its message.
 func stepOfJob(p *Case, s *State) string {
 	check := p.BeforeSwitch[0].DeepCopy()
-	s.runJob(p.Release.Spec.Checks.BeforeSwitch[0], jobTargets(checklist.Targets(v1alpha1.Check{}, p.Green, 3)), check)
+	s.runJob(p.Release.Spec.Checks.BeforeSwitch[0], checklist.JobTargets(p.Green, 3), check)
 	p.BeforeSwitch[0].Job = check.Job
 	return string(check.State) + ": " + Says(check.Message,
 		"gives up", "was deleted", "have changed", "(run", "starts Job", "does not belong", "deleting", "running: quota", "running (kubectl logs job/job -n prod -f)",
@@ -33,7 +34,7 @@ func TestRunningAJob(t *testing.T) {
 		{"deleted", jobGone, "Running: was deleted, StartJob(green), checks.e2e.job.name=..., checks.e2e.job.run=2, -checks.e2e.job.uid"},
 		{"replaced", func(p *Case) { p.Jobs[0].UID = "u2" },
 			"Running: was deleted, StartJob(green), checks.e2e.job.name=..., checks.e2e.job.run=2, -checks.e2e.job.uid"},
-		{"deleted too often", All(jobGone, func(p *Case) { p.BeforeSwitch[0].Job.Run = maxJobRuns }), "Inconclusive: gives up"},
+		{"deleted too often", All(jobGone, func(p *Case) { p.BeforeSwitch[0].Job.Run = effect.MaxJobRuns }), "Inconclusive: gives up"},
 		{"foreign", func(p *Case) { p.Jobs[0].Foreign = true }, "Inconclusive: does not belong, wake 30s"},
 		{"of another check", func(p *Case) { p.Jobs[0].Check = "other" }, "Inconclusive: does not belong, wake 30s"},
 		{"of another digest", func(p *Case) { p.Jobs[0].Digest = "d0" }, "Inconclusive: does not belong, wake 30s"},

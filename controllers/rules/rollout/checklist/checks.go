@@ -42,6 +42,14 @@ func Targets(c v1alpha1.Check, w world.Workload, atLeast int32) (known []world.C
 	return known
 }
 
+// JobTargets are the same Pods for a Job.
+func JobTargets(w world.Workload, atLeast int32) (pods []speccheck.JobTarget) {
+	for _, t := range Targets(v1alpha1.Check{}, w, atLeast) {
+		pods = append(pods, speccheck.JobTarget{Pod: t.Pod, IP: t.IP})
+	}
+	return pods
+}
+
 // PortOf resolves the port of a check. It is 0 if the check has none, or if the template does not
 // name it.
 func PortOf(c v1alpha1.Check, pod corev1.PodSpec) int32 {
@@ -104,6 +112,24 @@ func (l *List) Set(c v1alpha1.CheckStatus) {
 		c.Time = have.Time
 	}
 	(*l)[i] = c
+}
+
+// Find returns a copy of the result of a check, or nil.
+func (l List) Find(digest, name string) *v1alpha1.CheckStatus {
+	if i := slices.IndexFunc(l, func(c v1alpha1.CheckStatus) bool { return c.Name == name && c.Digest == digest }); i >= 0 {
+		return l[i].DeepCopy()
+	}
+	return nil
+}
+
+// OfJob returns the result of the check that records a Job, or nil.
+func (l List) OfJob(job world.Job) *v1alpha1.CheckStatus {
+	for i, c := range l {
+		if c.Digest == job.Digest && c.Job != nil && c.Job.Name == job.Name && (c.Job.UID == "" || c.Job.UID == job.UID) {
+			return &l[i]
+		}
+	}
+	return nil
 }
 
 // Failed says which check of a revision failed. It is empty if none did.

@@ -109,9 +109,12 @@ type OrphanConfig struct {
 // StartJob creates the Job of a check. Its Pods use the copies in Config.
 type StartJob struct {
 	Name   string
+	Stage  v1alpha1.CheckStage
 	Check  v1alpha1.Check
 	Color  v1alpha1.Color
 	Digest string
+	// Services are those of the tested revision.
+	Services []v1alpha1.ServiceRef
 	// Targets are the Pods to test, in the format of the annotation.
 	Targets string
 	Config  []v1alpha1.ConfigCopy

@@ -17,9 +17,11 @@ type Stage struct {
 	// Actions are writes. Neither traffic nor the active revision waits for the later ones, because people can make the
 	// API server refuse them, for example with a quota.
 	Actions, Later []Action
-	Notices        []Notice
-	Runs           []CheckRun
-	WakeAt         time.Time
+	// Last are writes that not even the next revision waits for.
+	Last    []Action
+	Notices []Notice
+	Runs    []CheckRun
+	WakeAt  time.Time
 	// Blockers are faults that prevent a promotion, the most important first. Alarms do not,
 	// because a promotion may fix them.
 	Blockers, Alarms []fault.Fault

@@ -45,9 +45,10 @@ func (s *State) observe() {
 	}
 	s.Checks.Record(s.World, v1alpha1.StageAfterSwitch, active.Digest, 0, active.AfterSwitch)
 	previous := s.watchPrevious()
+	s.runJobs(previous)
 	f := s.watchPods()
 	if why := s.judgeChecks(previous); why != "" && f.why == "" {
-		f = failure{why: why}
+		f, previous.pending = failure{why: why}, previous.pending || s.awaitsPrevious()
 	}
 	if len(checklist.PodChecks(active.AfterSwitch)) > 0 && s.Workload(active.Color).Ready > 0 && s.PassNow(v1alpha1.StageAfterSwitch) {
 		previous.unreachable = false // the other active Pods answer, so the operator's network works
@@ -72,7 +73,7 @@ func (s *State) observe() {
 //guard:i3
 func (s *State) pause() {
 	s.count() // the time since the last checkpoint
-	s.Runs, s.Checks, s.Active.UnreadyTime, s.Active.FailureTime = nil, nil, nil, nil
+	s.Runs, s.Checks, s.Active.UnreadyTime, s.Active.FailureTime = nil, s.jobResults(), nil, nil
 	if s.Previous != nil {
 		s.Previous.Unhealthy = ""
 	}
@@ -213,7 +214,7 @@ func (s *State) count() {
 	if active.ObservedTime != nil && active.ObservedTime.Time.Before(from) {
 		active.ObservedTime = nil // there was a gap since the last checkpoint
 	}
-	if !s.healthy() {
+	if !s.healthy() || s.JobIn(v1alpha1.CheckInconclusive) != "" {
 		s.checkpoint(until)
 		active.ObservedTime = nil
 		s.endForNewerRevision()
@@ -230,7 +231,7 @@ func (s *State) count() {
 		}
 		return
 	}
-	if s.Starting() == "" {
+	if s.Starting() == "" && s.JobIn(v1alpha1.CheckRunning) == "" {
 		s.endObservation()
 		s.Note(false, effect.NoticeReleaseFinished, fmt.Sprintf("%s passed %d seconds of observation", text.Short(active.Digest), active.ObservationSeconds))
 	}

@@ -173,7 +173,7 @@ func (s *State) recordPromotion(sw *v1alpha1.SwitchStatus) {
 		s.Previous, replaced = &v1alpha1.PreviousStatus{Revision: s.Active.Revision}, s.Active.Digest
 	}
 	s.Active = &v1alpha1.ActiveStatus{Revision: sw.To, Epoch: sw.Epoch, StartTime: s.Time(), Replaced: replaced, Restored: sw.Reason == v1alpha1.SwitchUndo}
-	s.Checks = nil
+	s.Checks = s.dueJobs()
 }
 
 // recordRollback records that the earlier revision has the traffic again, and which one failed. The operator

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/fault"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/serving"
@@ -160,7 +161,7 @@ const (
 	otherPreview = "Set services[].previewName to another name"
 	// unreachableAdvice names the usual reasons why checks get no answer.
 	unreachableAdvice = "A NetworkPolicy or the strict mTLS of a service mesh may block the operator. " +
-		"Allow it to connect to this port, or use a job or prometheus check"
+		effect.AllowChecks + ". In a mesh, use a job or prometheus check"
 )
 
 func (r *report) rollbackCommand() string {

@@ -64,6 +64,8 @@ func (r *report) observation() string {
 		return fmt.Sprintf("a result of check %s, without which no time counts as observation", unclear.Name)
 	case r.Workload(a.Color).Ready > 0 && r.Cause(a.Color) != "":
 		return fmt.Sprintf("%d seconds of observation, and more Pods of %s%s", a.ObservationSeconds, a.Color, r.Cause(a.Color))
+	case a.ObservedSeconds == a.ObservationSeconds && r.serving.JobIn(v1alpha1.CheckRunning) != "":
+		return "the Job of check " + r.serving.JobIn(v1alpha1.CheckRunning)
 	case a.ObservedSeconds == a.ObservationSeconds && r.serving.Starting() != "":
 		return fmt.Sprintf("Pod %s to become ready", r.serving.Starting())
 	}

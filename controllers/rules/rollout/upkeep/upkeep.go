@@ -9,6 +9,7 @@
 package upkeep
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -179,16 +180,21 @@ func (u *Result) keepsJob(job world.Job) bool {
 	if u.Deleting() {
 		return false
 	}
+	check := cmp.Or(u.candidate.Checks.OfJob(job), u.serving.Checks.OfJob(job))
+	if job.Lingers && job.Succeeded && (check == nil || check.State == v1alpha1.CheckPassed) {
+		return false // Kubernetes would let it run until its deadline, and then call it failed
+	}
 	if a := u.serving.Active; a != nil && a.Digest == job.Digest {
-		return job.Done
+		return job.Done || u.serving.Observing() && u.serving.Checks.OfJob(job) != nil && check.State != v1alpha1.CheckFailed
+	}
+	if back := u.candidate.RolledBack; back != nil && back.Digest == job.Digest && job.TestFailed {
+		return true // its logs explain the rollback
 	}
 	c := u.candidate.Status
 	if c == nil || c.Digest == "" || c.Digest != job.Digest || c.Halted != nil && !job.Done {
 		return false
 	}
-	return slices.ContainsFunc(u.candidate.Checks, func(k v1alpha1.CheckStatus) bool {
-		return k.Digest == job.Digest && k.Job != nil && k.Job.Name == job.Name && (k.Job.UID == "" || k.Job.UID == job.UID)
-	})
+	return u.candidate.Checks.OfJob(job) != nil
 }
 
 // deleteRecords deletes the records that are not in the revision history.

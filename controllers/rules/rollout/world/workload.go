@@ -116,6 +116,18 @@ type Job struct {
 	Reason          string
 	// Trouble is why its Pods cannot run, or why they failed.
 	Trouble string
+	// CreationTime is when the operator created it.
+	CreationTime time.Time
+	// Started is true when the containers of its template run or have a result. RunningSince is since when they
+	// run, and zero after they have ended.
+	Started      bool
+	RunningSince time.Time
+	// TestFailed is true if such a container is known to have failed by itself.
+	TestFailed bool
+	// Interrupted is true if Kubernetes or a person stopped one of its Pods.
+	Interrupted bool
+	// Lingers is true if it is Done, but an injected sidecar keeps its Pod running.
+	Lingers bool
 }
 
 // Workload of a color.

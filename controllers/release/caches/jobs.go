@@ -1,0 +1,101 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package caches
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
+	corev1 "k8s.io/api/core/v1"
+)
+
+// testKey is the annotation of a cached Pod that has the result of Test.
+const testKey = "test"
+
+// TestState says how far the test in the Pod of a check's Job is.
+type TestState string
+
+// Values of TestState.
+const (
+	// TestWaits: the test has not started, or ended without a verdict.
+	TestWaits TestState = ""
+	// TestStarted: the test runs, or Kubernetes reports its result in the Job.
+	TestStarted TestState = "started"
+	// TestPassed and TestFailed: the test has ended, but an injected sidecar keeps the Pod running.
+	TestPassed TestState = "passed"
+	TestFailed TestState = "failed"
+	// TestInterrupted: Kubernetes or a person stopped the Pod.
+	TestInterrupted TestState = "interrupted"
+)
+
+// Test returns the state of the test in a Pod, and since when it runs. The test consists of the containers that have
+// the operator's environment variables. Nobody can change those in a Pod, unlike an annotation.
+//
+//guard:i8
+func Test(p *corev1.Pod) (state TestState, since time.Time) {
+	if cached(p) {
+		text, number, _ := strings.Cut(p.Annotations[testKey], " ")
+		if seconds, err := strconv.ParseInt(number, 10, 64); err == nil {
+			since = time.Unix(seconds, 0)
+		}
+		return TestState(text), since
+	}
+	if p.DeletionTimestamp != nil || p.Status.Reason != "" || podIs(p, corev1.DisruptionTarget) {
+		return TestInterrupted, since
+	}
+	var passes, fails, waits, sidecar bool
+	for _, c := range p.Spec.Containers {
+		var now corev1.ContainerState
+		if i := slices.IndexFunc(p.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool { return s.Name == c.Name }); i >= 0 {
+			now = p.Status.ContainerStatuses[i].State
+		}
+		switch ended := now.Terminated; {
+		case !slices.ContainsFunc(c.Env, func(e corev1.EnvVar) bool { return e.Name == v1alpha1.EnvDigest }):
+			sidecar = sidecar || ended == nil
+		case now.Running != nil:
+			since = slices.MaxFunc([]time.Time{since, now.Running.StartedAt.Time}, time.Time.Compare)
+		case ended == nil || slices.Contains(speccheck.NoVerdict(), ended.ExitCode):
+			waits = true
+		case ended.ExitCode == 0:
+			passes = true
+		case p.Spec.RestartPolicy == corev1.RestartPolicyNever:
+			fails = true
+		default:
+			waits = true // the kubelet starts it again
+		}
+	}
+	switch {
+	case fails && sidecar:
+		return TestFailed, time.Time{}
+	case fails:
+		return TestStarted, since
+	case waits || !passes && since.IsZero():
+		return TestWaits, time.Time{}
+	case since.IsZero() && sidecar:
+		return TestPassed, since
+	case podIs(p, corev1.ContainersReady) && !podIs(p, corev1.PodReady): // its node is lost
+		return TestStarted, time.Time{}
+	}
+	return TestStarted, since
+}
+
+func podIs(p *corev1.Pod, kind corev1.PodConditionType) bool {
+	return slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == kind && c.Status == corev1.ConditionTrue })
+}
+
+// testText returns the value of testKey. It is empty for other Pods than those of checks.
+func testText(p *corev1.Pod) string {
+	if p.Labels[v1alpha1.CheckLabel] == "" {
+		return ""
+	}
+	state, since := Test(p)
+	if since.IsZero() {
+		return string(state)
+	}
+	return string(state) + " " + strconv.FormatInt(since.Unix(), 10)
+}

@@ -1,0 +1,166 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package serving
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
+)
+
+// jobStartsWithin is how long the containers of a Job may take to start before its check is inconclusive.
+const jobStartsWithin = time.Minute
+
+const noPodToTest = "The Job starts when a Pod to test is ready"
+
+// dueJobs lists the Jobs of a promoted revision, and only listed Jobs run. So a rollback starts none: their
+// failure would have no remedy, and people do not expect tests during an incident.
+//
+//guard:i3
+func (s *State) dueJobs() (due checklist.List) {
+	for _, d := range s.Active.AfterSwitch {
+		if d.Job != nil {
+			due.Set(v1alpha1.CheckStatus{Stage: v1alpha1.StageAfterSwitch, Name: d.Name, Digest: s.Active.Digest, State: v1alpha1.CheckRunning, Message: noPodToTest, Time: s.Time()})
+		}
+	}
+	return due
+}
+
+// jobResults returns the results of the checks that are Jobs. Unlike other results, they cannot be found again.
+//
+//guard:i3
+func (s *State) jobResults() (results checklist.List) {
+	for _, d := range s.Active.AfterSwitch {
+		if c := s.Checks.Find(s.Active.Digest, d.Name); d.Job != nil && c != nil {
+			results.Set(*c)
+		}
+	}
+	return results
+}
+
+// JobIn names a check of the active revision that is a Job and has a state, or is empty.
+func (s *State) JobIn(state v1alpha1.CheckState) string {
+	if c := s.jobResults().First(s.Active.Digest, state); c != nil {
+		return c.Name
+	}
+	return ""
+}
+
+// runJobs takes the next step of the checks that are Jobs.
+//
+//guard:i11
+func (s *State) runJobs(previous health) {
+	for _, d := range s.Active.AfterSwitch {
+		now := s.Checks.Find(s.Active.Digest, d.Name)
+		if d.Job == nil || now == nil || now.State == v1alpha1.CheckPassed {
+			continue
+		}
+		if now.Job != nil && previous.why != "" {
+			now.Job.PreviousUnhealthy = true
+		}
+		plan, failed := s.planJob(d), now.State == v1alpha1.CheckFailed
+		// A fault of both revisions can have failed the test, and can be over now.
+		recovered := now.Job != nil && now.Job.PreviousUnhealthy && previous.why == "" && !previous.pending
+		if !failed {
+			now.State = v1alpha1.CheckRunning
+			if job := s.FollowJob(plan, now); job != nil {
+				s.readJob(plan, job, now)
+			}
+		}
+		if now.State == v1alpha1.CheckFailed && recovered {
+			now.State = v1alpha1.CheckRunning
+			s.RepeatJob(plan, now, "failed while the previous revision was unhealthy too")
+		}
+		now.Message, now.Time = text.Clip(now.Message, 512), s.Time()
+		s.Checks.Set(*now)
+	}
+}
+
+// planJob starts a Job only when the Services send all new connections to the active revision.
+//
+//guard:i11
+func (s *State) planJob(d v1alpha1.Check) effect.JobPlan {
+	active := s.Active
+	pods, start := checklist.JobTargets(s.Workload(active.Color), 1), active.StartTime.Add(world.Seconds(d.InitialDelaySeconds))
+	services := slices.DeleteFunc(slices.Clone(active.Services), func(ref v1alpha1.ServiceRef) bool { return slices.Contains(active.RemovedServices, ref.Name) })
+	plan := effect.JobPlan{Epoch: active.Epoch, StartJob: effect.StartJob{
+		Stage: v1alpha1.StageAfterSwitch, Check: d, Color: active.Color, Digest: active.Digest, Services: services, Targets: speccheck.FormatTargets(pods), Config: active.Config,
+	}}
+	switch s.WakeBy(start); {
+	case !s.Passed(start):
+		plan.Waits = fmt.Sprintf("The Job starts %d seconds after the switch", d.InitialDelaySeconds)
+	case len(pods) == 0:
+		plan.Waits = noPodToTest
+	case !s.settled() || s.traffic.Overlapping() || len(s.misrouted()) > 0:
+		plan.Waits = "The Job starts when the Services select only " + string(active.Color)
+	}
+	return plan
+}
+
+// readJob writes the result of a Job to now. Only the test itself can fail: its container ends with an error, or runs
+// for too long. The operator repeats a Job that could not start, or that Kubernetes disturbed.
+//
+//guard:i11
+func (s *State) readJob(plan effect.JobPlan, job *world.Job, now *v1alpha1.CheckStatus) {
+	now.Job.UID, now.Job.Trouble = job.UID, cmp.Or(text.Clip(job.Trouble, 384), now.Job.Trouble)
+	because, limit := "", plan.Check.Job.TimeoutSeconds
+	if now.Job.Trouble != "" {
+		because = ": " + now.Job.Trouble
+	}
+	logs := fmt.Sprintf("kubectl logs job/%s -n %s", job.Name, s.Release.Namespace)
+	running, end, late := !job.Done && !job.RunningSince.IsZero(), job.RunningSince.Add(world.Seconds(limit)), job.CreationTime.Add(jobStartsWithin)
+	stopped := func(pod string) bool { return s.Stopped(world.CheckResult{Pod: pod}) }
+	switch failed := job.TestFailed || running && s.Passed(end); {
+	case job.Interrupted:
+		s.RepeatJob(plan, now, "lost its Pod before it had a result"+because)
+	case job.Succeeded:
+		now.State, now.Message = v1alpha1.CheckPassed, fmt.Sprintf("Job %s succeeded", job.Name)
+	case failed && slices.ContainsFunc(speccheck.TargetPods(job.Targets), stopped):
+		s.RepeatJob(plan, now, "failed while Kubernetes stopped a tested Pod")
+	case failed && s.RetryJob(plan, now):
+	case job.TestFailed:
+		now.State, now.Message = v1alpha1.CheckFailed, fmt.Sprintf("Job %s failed%s (%s)", job.Name, because, logs)
+	case failed:
+		now.State, now.Message = v1alpha1.CheckFailed, fmt.Sprintf("Job %s did not finish within %d seconds. %s", job.Name, limit, effect.AllowChecks)
+	case job.Done:
+		s.RepeatJob(plan, now, "could not run its test"+because)
+	case !job.Started && (job.Trouble != "" || s.Passed(late)):
+		now.State = v1alpha1.CheckInconclusive
+		now.Message = fmt.Sprintf("Job %s cannot run its test%s (kubectl describe job %[1]s -n %[3]s)", job.Name, because, s.Release.Namespace)
+	default:
+		now.Message = fmt.Sprintf("Job %s is running (%s -f)", job.Name, logs)
+		if running {
+			s.WakeBy(end)
+		} else if !job.Started {
+			s.WakeBy(late)
+		}
+	}
+}
+
+// awaitsPrevious reports whether a Job has just failed, and the checks of the previous revision have yet to run again.
+// A fault that hits both revisions would otherwise look like a fault of one.
+//
+//guard:i11
+func (s *State) awaitsPrevious() (waits bool) {
+	failed := s.Checks.First(s.Active.Digest, v1alpha1.CheckFailed)
+	if failed == nil || failed.Job == nil {
+		return false
+	}
+	for _, run := range s.Runs {
+		// The recorded time can be a second early.
+		if at := failed.Time.Add(world.Seconds(run.Check.PeriodSeconds + run.Check.TimeoutSeconds + 1)); run.Stage == effect.StagePrevious && !s.Passed(at) {
+			s.WakeBy(at)
+			waits = true
+		}
+	}
+	return waits
+}
