@@ -110,9 +110,9 @@ func (s *sim) checks() *v1alpha1.Checks {
 		c.BeforeSwitch = append(c.BeforeSwitch, check("smoke"))
 	}
 	if s.rng.IntN(5) > 0 {
-		c.AfterSwitch = append(c.AfterSwitch, check("live"))
+		c.AfterSwitch = append(append(c.AfterSwitch, check("live")), s.jobChecks(systemTest)...)
 	}
-	c.BeforeSwitch = append(c.BeforeSwitch, s.jobChecks()...)
+	c.BeforeSwitch = append(c.BeforeSwitch, s.jobChecks("e2e")...)
 	if len(c.BeforeSwitch)+len(c.AfterSwitch) == 0 {
 		return nil
 	}

@@ -25,6 +25,8 @@ type jobs struct {
 	on    bool
 	rng   *rand.Rand
 	facts map[types.UID]*jobFacts
+	// passed has the digests whose Job after the switch has succeeded.
+	passed map[string]bool
 }
 
 // jobFacts is the planned result of a Job.
@@ -37,18 +39,21 @@ type jobFacts struct {
 }
 
 func newJobs(seed uint64) *jobs {
-	return &jobs{on: seed%5 == 4, rng: rand.New(rand.NewPCG(seed, 0x6a6f6273)), facts: map[types.UID]*jobFacts{}}
+	return &jobs{on: seed%5 == 4, rng: rand.New(rand.NewPCG(seed, 0x6a6f6273)), facts: map[types.UID]*jobFacts{}, passed: map[string]bool{}}
 }
 
 // tested reports whether checks can be Jobs in this simulation.
 func (s *sim) tested() bool { return s.jobs.on }
 
-func (s *sim) jobChecks() []v1alpha1.Check {
+// systemTest is the name of the Job after the switch.
+const systemTest = "system"
+
+func (s *sim) jobChecks(name string) []v1alpha1.Check {
 	if !s.tested() || s.jobs.rng.IntN(3) == 0 {
 		return nil
 	}
 	return []v1alpha1.Check{{
-		Name: "e2e", InitialDelaySeconds: int32(s.jobs.rng.IntN(5)), Job: &v1alpha1.JobCheck{
+		Name: name, InitialDelaySeconds: int32(s.jobs.rng.IntN(5)), Job: &v1alpha1.JobCheck{
 			Template:       runtime.RawExtension{Raw: []byte(`{"spec":{"containers":[{"name":"test","image":"test:1"}]}}`)},
 			TimeoutSeconds: int32(10 + s.jobs.rng.IntN(40)),
 		},
@@ -110,16 +115,23 @@ func (s *sim) meddle(j *batchv1.Job) {
 func (s *sim) endJob(j *batchv1.Job, facts *jobFacts) {
 	end := batchv1.JobCondition{Type: batchv1.JobComplete, Status: corev1.ConditionTrue}
 	addresses := strings.Split(environment(j, v1alpha1.EnvAddresses), ",")
+	digest, after := environment(j, v1alpha1.EnvDigest), j.Labels[v1alpha1.CheckLabel] == systemTest
+	image := s.oracle.offered[digest].image
 	switch {
 	case facts.hangs:
 		end.Type, end.Reason = batchv1.JobFailed, "DeadlineExceeded"
+	case after && (facts.fails || s.oracle.examine(image).fault != 0):
+		end.Type, end.Reason = batchv1.JobFailed, batchv1.JobReasonPodFailurePolicy
+	case after:
+		s.jobs.passed[digest] = true
 	case facts.fails || slices.ContainsFunc(addresses, func(ip string) bool { return s.answer(ip) != 0 }):
 		end.Type, end.Reason = batchv1.JobFailed, "BackoffLimitExceeded"
 	default:
 		s.oracle.jobPassed(j, addresses)
 	}
-	if facts.hangs || facts.fails { // the test is a part of the revision
-		s.oracle.healthOf(s.oracle.offered[environment(j, v1alpha1.EnvDigest)].image).failed = true
+	// The test is a part of the revision. After the switch, Kubernetes' deadline means that it never started.
+	if facts.hangs && !after || facts.fails && !facts.hangs {
+		s.oracle.healthOf(image).failed = true
 	}
 	s.seen.add(fmt.Sprintf("jobs that ended as %s", end.Type))
 	next := j.DeepCopy()

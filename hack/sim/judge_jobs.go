@@ -51,6 +51,16 @@ func (o *oracle) jobsSeen(now *v1alpha1.ReleaseStatus) {
 	}
 }
 
+// systemTested checks I3: a promoted revision passes its observation only after its Job has succeeded.
+func (o *oracle) systemTested(a *v1alpha1.ActiveStatus) {
+	if a.Replaced == "" || !slices.ContainsFunc(a.AfterSwitch, func(c v1alpha1.Check) bool { return c.Job != nil }) {
+		return
+	}
+	if o.sim.seen.add("observations passed with a Job"); !o.sim.jobs.passed[a.Digest] {
+		o.sim.violate("I3", "%s is verified, but its Job after the switch has not succeeded", o.offered[a.Digest].image)
+	}
+}
+
 // jobsAtRest checks I13: no Job is left.
 func (s *sim) jobsAtRest(rel *v1alpha1.Release) {
 	for _, j := range live[*batchv1.Job](s, kindJob, nil) {
@@ -58,7 +68,8 @@ func (s *sim) jobsAtRest(rel *v1alpha1.Release) {
 		if len(j.Status.Conditions) == 0 {
 			s.violate("I13", "Job %s does not end", j.Name)
 		}
-		if (st.Active == nil || st.Active.Digest != digest) && (st.Candidate == nil || st.Candidate.Digest != digest) {
+		explains := st.RolledBack != nil && st.RolledBack.Digest == digest && j.Labels[v1alpha1.CheckLabel] == systemTest
+		if !explains && (st.Active == nil || st.Active.Digest != digest) && (st.Candidate == nil || st.Candidate.Digest != digest) {
 			s.violate("I13", "Job %s is not needed, but still exists", j.Name)
 		}
 	}

@@ -171,6 +171,7 @@ func (o *oracle) sinceDecision(actor string) time.Duration {
 // verified checks I3: a revision passes its observation only after an operator saw it healthy for that long.
 func (o *oracle) verified(actor string, a *v1alpha1.ActiveStatus) {
 	o.sim.seen.add("observations passed")
+	o.systemTested(a)
 	image := o.offered[a.Digest].image
 	if o.meddled(a.Color) {
 		return
