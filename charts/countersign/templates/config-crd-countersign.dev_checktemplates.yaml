@@ -59,17 +59,58 @@ spec:
               prometheus:
                 description: |-
                   prometheus is the query, as in a check. If it changes, candidates that use it need
-                  new approvals. Active revisions keep the query that was approved with them.
+                  new approvals. Active revisions keep the query that was approved with them, but use
+                  the current address, tls, httpHeaders and secretRef.
                 properties:
                   address:
                     description: |-
                       address is the URL of a Service in the cluster that has the API of Prometheus,
                       for example http://prometheus.monitoring.svc:9090. If the API has a path before
                       /api/v1/query, add it. The Service needs a cluster IP, and the operator connects
-                      to that.
+                      to that. A CheckTemplate can also have an https URL outside the cluster.
                     maxLength: 512
                     minLength: 1
                     type: string
+                  dataQuery:
+                    description: |-
+                      dataQuery is a PromQL query that has a result only if Prometheus has data about the
+                      tested Pods. Without a result, the run is inconclusive. Defaults to a query for two
+                      samples of each metric that query selects by ${pods}, or two successful scrapes. Write
+                      vector(1) if query needs no data about the Pods.
+                    maxLength: 2048
+                    minLength: 1
+                    type: string
+                  httpHeaders:
+                    description: |-
+                      httpHeaders lists the headers of the request, such as X-Scope-OrgID. Only a
+                      CheckTemplate can have them. ${namespace} in a value stands for the namespace of the
+                      Release. Defaults to none.
+                    items:
+                      description: HTTPHeader is one header of a request.
+                      properties:
+                        name:
+                          description: name is the name of the header.
+                          maxLength: 128
+                          minLength: 1
+                          pattern: ^[-A-Za-z0-9_]+$
+                          type: string
+                        value:
+                          description: value is the value of the header, in printable
+                            ASCII.
+                          maxLength: 1024
+                          pattern: ^[ -~]*$
+                          type: string
+                      required:
+                      - name
+                      - value
+                      type: object
+                      x-kubernetes-validations:
+                      - message: 'the check sets this header itself: remove it'
+                        rule: '!(self.name.lowerAscii() in [''connection'', ''content-length'',
+                          ''transfer-encoding'', ''upgrade'', ''te'', ''trailer''])'
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-type: atomic
                   max:
                     description: |-
                       max is the highest result that passes: a decimal number, for example "0.01". Unset
@@ -94,9 +135,22 @@ spec:
                     maxLength: 2048
                     minLength: 1
                     type: string
+                  secretRef:
+                    description: secretRef refers to the login. Only a CheckTemplate
+                      can have it. Defaults to none.
+                    properties:
+                      name:
+                        description: name is the name of the Secret.
+                        maxLength: 253
+                        minLength: 1
+                        type: string
+                    required:
+                    - name
+                    type: object
                   tls:
-                    description: tls makes the check use HTTPS. Required if address
-                      begins with https.
+                    description: |-
+                      tls says how the check verifies the server. A Release needs it if address begins with
+                      https. In a CheckTemplate, it defaults to the public CAs.
                     properties:
                       ca:
                         description: |-
@@ -152,11 +206,21 @@ spec:
                 - query
                 type: object
                 x-kubernetes-validations:
-                - message: 'address must be a Service in the cluster: write http://<service>.<namespace>.svc:<port>'
-                  rule: self.address.matches('^https?://[a-z0-9]([-a-z0-9]*[a-z0-9])?[.][a-z0-9]([-a-z0-9]*[a-z0-9])?[.]svc([.][-.a-z0-9]*[a-z0-9])?(:[1-9][0-9]{0,4})?(/[-._~a-zA-Z0-9/]*)?$')
+                - message: 'address must be a URL without a login or parameters: write
+                    https://<host>/<path>, and put a login into secretRef'
+                  rule: self.address.matches('^https?://[a-z0-9]([-.a-z0-9]*[a-z0-9])?(:[1-9][0-9]{0,4})?(/[-._~a-zA-Z0-9/]*)?$')
+                - message: 'an address outside the cluster needs a verified certificate:
+                    use https without insecureSkipVerify, or http://<service>.<namespace>.svc:<port>'
+                  rule: self.address.matches('^https?://[a-z0-9]([-a-z0-9]*[a-z0-9])?[.][a-z0-9]([-a-z0-9]*[a-z0-9])?[.]svc([.:/].*)?$')
+                    || self.address.startsWith('https:') && !(has(self.tls) && has(self.tls.insecureSkipVerify)
+                    && self.tls.insecureSkipVerify)
                 - message: 'address and tls do not match: use https with tls, or http
                     without tls'
-                  rule: self.address.startsWith('https:') == has(self.tls)
+                  rule: self.address.startsWith('https:') || !has(self.tls)
+                - message: 'all teams can read a CheckTemplate: put the login into
+                    a Secret, and name it in secretRef'
+                  rule: '!has(self.httpHeaders) || self.httpHeaders.all(h, h.name.lowerAscii()
+                    != ''authorization'')'
                 - message: 'the check accepts any result: write min, max or both'
                   rule: has(self.min) || has(self.max)
             required:

@@ -467,9 +467,8 @@ spec:
                           type: integer
                         job:
                           description: |-
-                            job runs a Job of your own once to test the candidate. It is allowed only in
-                            beforeSwitch. periodSeconds, timeoutSeconds, successThreshold and
-                            failureThreshold do not apply to it.
+                            job runs a Job of your own once, before or after the switch. periodSeconds,
+                            timeoutSeconds, successThreshold and failureThreshold do not apply to it.
                           properties:
                             backoffLimit:
                               description: |-
@@ -482,9 +481,9 @@ spec:
                             template:
                               description: |-
                                 template is the PodTemplateSpec of the Job, with at most 32 KiB. restartPolicy
-                                can be Never (the default) or OnFailure. The operator describes the candidate in
+                                can be Never (the default) or OnFailure. The operator describes the revision in
                                 the environment variables COUNTERSIGN_RELEASE, COUNTERSIGN_NAMESPACE,
-                                COUNTERSIGN_COLOR, COUNTERSIGN_DIGEST, COUNTERSIGN_ADDRESSES and
+                                COUNTERSIGN_COLOR, COUNTERSIGN_DIGEST, COUNTERSIGN_ADDRESSES, COUNTERSIGN_SERVICES and
                                 COUNTERSIGN_PREVIEWS. Approvals also cover the ConfigMaps and Secrets that the
                                 template refers to. Unknown fields are rejected.
                               type: object
@@ -493,7 +492,8 @@ spec:
                               default: 300
                               description: |-
                                 timeoutSeconds is the number of seconds in which the Job must complete, including
-                                all retries. After that, the Job is stopped and the check fails. Defaults to 300.
+                                all retries. After that, the Job is stopped and the check fails. After the switch, the
+                                seconds count for each try, from the start of its containers. Defaults to 300.
                               format: int32
                               maximum: 86400
                               minimum: 5
@@ -527,17 +527,60 @@ spec:
                         prometheus:
                           description: |-
                             prometheus queries a Prometheus in the cluster about the color, once per run. If
-                            the result is not exactly one number, the run is inconclusive.
+                            the result is not exactly one number, the run is inconclusive. For a Prometheus
+                            with a login, with headers or outside the cluster, use templateRef.
                           properties:
                             address:
                               description: |-
                                 address is the URL of a Service in the cluster that has the API of Prometheus,
                                 for example http://prometheus.monitoring.svc:9090. If the API has a path before
                                 /api/v1/query, add it. The Service needs a cluster IP, and the operator connects
-                                to that.
+                                to that. A CheckTemplate can also have an https URL outside the cluster.
                               maxLength: 512
                               minLength: 1
                               type: string
+                            dataQuery:
+                              description: |-
+                                dataQuery is a PromQL query that has a result only if Prometheus has data about the
+                                tested Pods. Without a result, the run is inconclusive. Defaults to a query for two
+                                samples of each metric that query selects by ${pods}, or two successful scrapes. Write
+                                vector(1) if query needs no data about the Pods.
+                              maxLength: 2048
+                              minLength: 1
+                              type: string
+                            httpHeaders:
+                              description: |-
+                                httpHeaders lists the headers of the request, such as X-Scope-OrgID. Only a
+                                CheckTemplate can have them. ${namespace} in a value stands for the namespace of the
+                                Release. Defaults to none.
+                              items:
+                                description: HTTPHeader is one header of a request.
+                                properties:
+                                  name:
+                                    description: name is the name of the header.
+                                    maxLength: 128
+                                    minLength: 1
+                                    pattern: ^[-A-Za-z0-9_]+$
+                                    type: string
+                                  value:
+                                    description: value is the value of the header,
+                                      in printable ASCII.
+                                    maxLength: 1024
+                                    pattern: ^[ -~]*$
+                                    type: string
+                                required:
+                                - name
+                                - value
+                                type: object
+                                x-kubernetes-validations:
+                                - message: 'the check sets this header itself: remove
+                                    it'
+                                  rule: '!(self.name.lowerAscii() in [''connection'',
+                                    ''content-length'', ''transfer-encoding'', ''upgrade'',
+                                    ''te'', ''trailer''])'
+                              maxItems: 16
+                              type: array
+                              x-kubernetes-list-type: atomic
                             max:
                               description: |-
                                 max is the highest result that passes: a decimal number, for example "0.01". Unset
@@ -562,9 +605,22 @@ spec:
                               maxLength: 2048
                               minLength: 1
                               type: string
+                            secretRef:
+                              description: secretRef refers to the login. Only a CheckTemplate
+                                can have it. Defaults to none.
+                              properties:
+                                name:
+                                  description: name is the name of the Secret.
+                                  maxLength: 253
+                                  minLength: 1
+                                  type: string
+                              required:
+                              - name
+                              type: object
                             tls:
-                              description: tls makes the check use HTTPS. Required
-                                if address begins with https.
+                              description: |-
+                                tls says how the check verifies the server. A Release needs it if address begins with
+                                https. In a CheckTemplate, it defaults to the public CAs.
                               properties:
                                 ca:
                                   description: |-
@@ -622,11 +678,16 @@ spec:
                           type: object
                           x-kubernetes-validations:
                           - message: 'address must be a Service in the cluster: write
-                              http://<service>.<namespace>.svc:<port>'
+                              http://<service>.<namespace>.svc:<port>, or ask the
+                              platform team for a CheckTemplate'
                             rule: self.address.matches('^https?://[a-z0-9]([-a-z0-9]*[a-z0-9])?[.][a-z0-9]([-a-z0-9]*[a-z0-9])?[.]svc([.][-.a-z0-9]*[a-z0-9])?(:[1-9][0-9]{0,4})?(/[-._~a-zA-Z0-9/]*)?$')
                           - message: 'address and tls do not match: use https with
                               tls, or http without tls'
                             rule: self.address.startsWith('https:') == has(self.tls)
+                          - message: 'only a CheckTemplate can have httpHeaders and
+                              secretRef: ask the platform team for one, and name it
+                              in templateRef'
+                            rule: '!has(self.httpHeaders) && !has(self.secretRef)'
                           - message: 'the check accepts any result: write min, max
                               or both'
                             rule: has(self.min) || has(self.max)
@@ -692,10 +753,6 @@ spec:
                     x-kubernetes-list-map-keys:
                     - name
                     x-kubernetes-list-type: map
-                    x-kubernetes-validations:
-                    - message: 'a job cannot run after the switch: move it to beforeSwitch,
-                        or use http, tcp, grpc or prometheus'
-                      rule: self.all(c, !has(c.job))
                   beforeSwitch:
                     description: |-
                       beforeSwitch lists the checks of the candidate. They run directly against each of
@@ -974,9 +1031,8 @@ spec:
                           type: integer
                         job:
                           description: |-
-                            job runs a Job of your own once to test the candidate. It is allowed only in
-                            beforeSwitch. periodSeconds, timeoutSeconds, successThreshold and
-                            failureThreshold do not apply to it.
+                            job runs a Job of your own once, before or after the switch. periodSeconds,
+                            timeoutSeconds, successThreshold and failureThreshold do not apply to it.
                           properties:
                             backoffLimit:
                               description: |-
@@ -989,9 +1045,9 @@ spec:
                             template:
                               description: |-
                                 template is the PodTemplateSpec of the Job, with at most 32 KiB. restartPolicy
-                                can be Never (the default) or OnFailure. The operator describes the candidate in
+                                can be Never (the default) or OnFailure. The operator describes the revision in
                                 the environment variables COUNTERSIGN_RELEASE, COUNTERSIGN_NAMESPACE,
-                                COUNTERSIGN_COLOR, COUNTERSIGN_DIGEST, COUNTERSIGN_ADDRESSES and
+                                COUNTERSIGN_COLOR, COUNTERSIGN_DIGEST, COUNTERSIGN_ADDRESSES, COUNTERSIGN_SERVICES and
                                 COUNTERSIGN_PREVIEWS. Approvals also cover the ConfigMaps and Secrets that the
                                 template refers to. Unknown fields are rejected.
                               type: object
@@ -1000,7 +1056,8 @@ spec:
                               default: 300
                               description: |-
                                 timeoutSeconds is the number of seconds in which the Job must complete, including
-                                all retries. After that, the Job is stopped and the check fails. Defaults to 300.
+                                all retries. After that, the Job is stopped and the check fails. After the switch, the
+                                seconds count for each try, from the start of its containers. Defaults to 300.
                               format: int32
                               maximum: 86400
                               minimum: 5
@@ -1034,17 +1091,60 @@ spec:
                         prometheus:
                           description: |-
                             prometheus queries a Prometheus in the cluster about the color, once per run. If
-                            the result is not exactly one number, the run is inconclusive.
+                            the result is not exactly one number, the run is inconclusive. For a Prometheus
+                            with a login, with headers or outside the cluster, use templateRef.
                           properties:
                             address:
                               description: |-
                                 address is the URL of a Service in the cluster that has the API of Prometheus,
                                 for example http://prometheus.monitoring.svc:9090. If the API has a path before
                                 /api/v1/query, add it. The Service needs a cluster IP, and the operator connects
-                                to that.
+                                to that. A CheckTemplate can also have an https URL outside the cluster.
                               maxLength: 512
                               minLength: 1
                               type: string
+                            dataQuery:
+                              description: |-
+                                dataQuery is a PromQL query that has a result only if Prometheus has data about the
+                                tested Pods. Without a result, the run is inconclusive. Defaults to a query for two
+                                samples of each metric that query selects by ${pods}, or two successful scrapes. Write
+                                vector(1) if query needs no data about the Pods.
+                              maxLength: 2048
+                              minLength: 1
+                              type: string
+                            httpHeaders:
+                              description: |-
+                                httpHeaders lists the headers of the request, such as X-Scope-OrgID. Only a
+                                CheckTemplate can have them. ${namespace} in a value stands for the namespace of the
+                                Release. Defaults to none.
+                              items:
+                                description: HTTPHeader is one header of a request.
+                                properties:
+                                  name:
+                                    description: name is the name of the header.
+                                    maxLength: 128
+                                    minLength: 1
+                                    pattern: ^[-A-Za-z0-9_]+$
+                                    type: string
+                                  value:
+                                    description: value is the value of the header,
+                                      in printable ASCII.
+                                    maxLength: 1024
+                                    pattern: ^[ -~]*$
+                                    type: string
+                                required:
+                                - name
+                                - value
+                                type: object
+                                x-kubernetes-validations:
+                                - message: 'the check sets this header itself: remove
+                                    it'
+                                  rule: '!(self.name.lowerAscii() in [''connection'',
+                                    ''content-length'', ''transfer-encoding'', ''upgrade'',
+                                    ''te'', ''trailer''])'
+                              maxItems: 16
+                              type: array
+                              x-kubernetes-list-type: atomic
                             max:
                               description: |-
                                 max is the highest result that passes: a decimal number, for example "0.01". Unset
@@ -1069,9 +1169,22 @@ spec:
                               maxLength: 2048
                               minLength: 1
                               type: string
+                            secretRef:
+                              description: secretRef refers to the login. Only a CheckTemplate
+                                can have it. Defaults to none.
+                              properties:
+                                name:
+                                  description: name is the name of the Secret.
+                                  maxLength: 253
+                                  minLength: 1
+                                  type: string
+                              required:
+                              - name
+                              type: object
                             tls:
-                              description: tls makes the check use HTTPS. Required
-                                if address begins with https.
+                              description: |-
+                                tls says how the check verifies the server. A Release needs it if address begins with
+                                https. In a CheckTemplate, it defaults to the public CAs.
                               properties:
                                 ca:
                                   description: |-
@@ -1129,11 +1242,16 @@ spec:
                           type: object
                           x-kubernetes-validations:
                           - message: 'address must be a Service in the cluster: write
-                              http://<service>.<namespace>.svc:<port>'
+                              http://<service>.<namespace>.svc:<port>, or ask the
+                              platform team for a CheckTemplate'
                             rule: self.address.matches('^https?://[a-z0-9]([-a-z0-9]*[a-z0-9])?[.][a-z0-9]([-a-z0-9]*[a-z0-9])?[.]svc([.][-.a-z0-9]*[a-z0-9])?(:[1-9][0-9]{0,4})?(/[-._~a-zA-Z0-9/]*)?$')
                           - message: 'address and tls do not match: use https with
                               tls, or http without tls'
                             rule: self.address.startsWith('https:') == has(self.tls)
+                          - message: 'only a CheckTemplate can have httpHeaders and
+                              secretRef: ask the platform team for one, and name it
+                              in templateRef'
+                            rule: '!has(self.httpHeaders) && !has(self.secretRef)'
                           - message: 'the check accepts any result: write min, max
                               or both'
                             rule: has(self.min) || has(self.max)

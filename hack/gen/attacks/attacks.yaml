@@ -441,8 +441,8 @@ rules:
     defense: controllers/rules/rollout
   - id: sec/125
     attacker: developer
-    attack: makes a check query an address outside the cluster, or deletes the Service of Prometheus
-    outcome: a check connects only to the cluster IP of a Service, and no time counts as observation without its result
+    attack: makes a check query an address outside the cluster, redirects the login of a CheckTemplate, or deletes the Service of Prometheus
+    outcome: a Release can name only the cluster IP of a Service, a login goes only to the address of its CheckTemplate, and no time counts as observation without its result
     defense: controllers/release/checks
     residual: "people who can change that Service control the result of the check: SECURITY.md, Checks"
   - id: sec/155
