@@ -83,6 +83,15 @@ spec:
         summary: "A break-glass of Release {{ $labels.namespace }}/{{ $labels.name }} was not reviewed in time"
         description: "Until another approver has reviewed it, approvals cannot promote another candidate. The message of condition ReviewPending has the command."
         runbook: "kubectl get release {{ $labels.name }} -n {{ $labels.namespace }} -o jsonpath='{.status.reviews}'"
+    - alert: CountersignSecretOutdated
+      expr: max by (namespace, name) (countersign_outdated_secrets) > 0
+      for: 1h
+      labels:
+        severity: warning
+      annotations:
+        summary: "Release {{ $labels.namespace }}/{{ $labels.name }} has been serving with outdated values of a Secret for an hour"
+        description: "The new values need an approval, and the old ones may expire. The warnings of the Release name the Secret and its keys."
+        runbook: "kubectl get release {{ $labels.name }} -n {{ $labels.namespace }} -o jsonpath='{.status.warnings}'"
     - alert: CountersignBreakGlassUsed
       expr: sum(increase(countersign_break_glass_total[15m])) > 0
       labels:

@@ -39,6 +39,10 @@ var (
 		Name: "countersign_review_overdue",
 		Help: "Uses of break-glass whose review is overdue. status.reviews of the Release lists them, with the people who cannot review them.",
 	}, []string{"namespace", "name"})
+	outdated = prometheus.NewGaugeVec(prometheus.GaugeOpts{
+		Name: "countersign_outdated_secrets",
+		Help: "Secrets whose new values the active revision does not use yet, because they need an approval. status.outdatedSecrets lists them. Approve the candidate before the old values expire.",
+	}, []string{"namespace", "name"})
 	transitions = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "countersign_phase_transitions_total",
 		Help: "Phase changes of all Releases. If many go to Halted, candidates keep failing: look at their templates.",
@@ -82,7 +86,7 @@ func Collectors() []prometheus.Collector {
 		rollbacks.WithLabelValues(trigger) // Prometheus then sees the first event as an increase
 	}
 	return []prometheus.Collector{
-		phase, stalled, waiting, overdue, transitions, durations, waits, switches, rollbacks, breakGlass, votes, conflicts,
+		phase, stalled, waiting, overdue, outdated, transitions, durations, waits, switches, rollbacks, breakGlass, votes, conflicts,
 	}
 }
 
@@ -163,6 +167,7 @@ func (r *Reporter) show(rel *v1alpha1.Release) {
 	}
 	showIf(waiting, name, since)
 	showIf(overdue, name, overdueReviews(rel))
+	showIf(outdated, name, float64(len(rel.Status.OutdatedSecrets)))
 }
 
 // showIf sets a series. If the value is 0, it removes the series.
@@ -189,6 +194,7 @@ func (r *Reporter) forget(name types.NamespacedName) {
 	delete(r.shown, name)
 	showIf(waiting, name, 0)
 	showIf(overdue, name, 0)
+	showIf(outdated, name, 0)
 }
 
 func overdueReviews(rel *v1alpha1.Release) float64 {

@@ -251,3 +251,11 @@ func scrapeOverdue(t *testing.T) string {
 	registry.MustRegister(overdue)
 	return scrape(t, registry)
 }
+
+func TestOutdatedSecretsAreMeasured(t *testing.T) {
+	eventsOf(t, v1alpha1.ReleaseStatus{}, v1alpha1.ReleaseStatus{OutdatedSecrets: []string{"db", "tls"}})
+	if got := value(t, `countersign_outdated_secrets{name="",namespace=""}`); got != 2 {
+		t.Errorf("%v Secrets are outdated", got)
+	}
+	eventsOf(t, v1alpha1.ReleaseStatus{}, v1alpha1.ReleaseStatus{})
+}

@@ -102,6 +102,38 @@ webhooks:
     operations: [CREATE, UPDATE]
     resources: [approvalpolicies]
     scope: Cluster
+# This webhook turns a restart, such as Reloader's, into a request to the operator. It comes before the
+# one that records the authors of templates. If it does not answer, a restart is a change like any other.
+- name: restarts.countersign.dev
+  admissionReviewVersions: [v1]
+  clientConfig:
+    service:
+      namespace: {{ .Release.Namespace }}
+      name: countersign-webhook
+      path: /mutate-apps-v1-restart
+      port: 443
+  failurePolicy: Ignore
+  matchPolicy: Equivalent
+  reinvocationPolicy: Never
+  sideEffects: None
+  timeoutSeconds: 2
+  namespaceSelector:
+    matchLabels:
+      countersign.dev/governed: "true"
+  matchConditions:
+  - name: may-be-a-restart
+    expression: >-
+      !request.userInfo.username.endsWith(':countersign-operator') &&
+      ['countersign.dev/release', 'countersign.dev/template-of'].exists(k, oldObject.metadata.?labels[?k].hasValue()) &&
+      (['kubectl.kubernetes.io/restartedAt', 'reloader.stakater.com/last-reloaded-from'].exists(k,
+      object.spec.template.?metadata.?annotations[?k].hasValue()) ||
+      object.spec.template.spec.containers.exists(c, c.?env.orValue([]).exists(e, e.name.startsWith('STAKATER_'))))
+  rules:
+  - apiGroups: [apps]
+    apiVersions: ["*"]
+    operations: [UPDATE]
+    resources: [deployments]
+    scope: Namespaced
 # This webhook records who changes ConfigMaps and Secrets, in namespaces with the label below. It
 # refuses nothing. If it does not answer, the API server accepts the change, and the author is unknown.
 - name: config-authors.countersign.dev

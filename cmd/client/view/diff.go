@@ -218,6 +218,7 @@ func (w *World) config() Part {
 		before = a.Config
 	}
 	part := w.configChanges(before, w.status().Candidate.Config)
+	part.Says = append(part.Says, secretNotes(w.status().Candidate)...)
 	_, live := configcopy.Split(w.Release.Spec)
 	for _, ref := range live {
 		part.Says = append(part.Says, fmt.Sprintf("An approval does not cover the data of %s %s, which can change at any time", ref.Kind, ref.Name))
@@ -234,7 +235,7 @@ func (w *World) configChanges(before, after []v1alpha1.ConfigCopy) Part {
 		key := string(c.Kind) + " " + c.Name
 		was, is := had[key]
 		delete(had, key)
-		if is && was.Hash == c.Hash && was.Absent == c.Absent {
+		if is && was.Hash == c.Hash && was.Absent == c.Absent && was.Rotates == c.Rotates {
 			continue
 		}
 		part.Changes = append(part.Changes, w.contents(key, c, was)...)
@@ -251,6 +252,9 @@ func (w *World) contents(key string, c, was v1alpha1.ConfigCopy) []Change {
 	state := func(c v1alpha1.ConfigCopy) *string {
 		if c.Absent {
 			return new("does not exist")
+		}
+		if c.Rotates {
+			return new(c.Hash + " (rotates)")
 		}
 		return &c.Hash
 	}

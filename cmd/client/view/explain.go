@@ -84,6 +84,7 @@ func ExplanationOf(w *World) Explanation {
 		e.Notes = append(e.Notes, fmt.Sprintf("It is unknown who changed %s, so it needs one more approver. Countersign records authors only since namespace %s has the label %s",
 			what, w.Release.Namespace, v1alpha1.GovernedLabel))
 	}
+	e.Notes = append(e.Notes, rotationNotes(c)...)
 	if c.Halted != nil {
 		e.Halted = c.Halted.Reason
 	}

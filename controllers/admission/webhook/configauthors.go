@@ -100,9 +100,13 @@ func (w *ConfigWebhook) receipt(ctx context.Context, req admission.Request, now,
 	if err != nil {
 		return "", err
 	}
+	change := configcopy.Change{Hash: hasher.ForReceipt(hash), Authors: r.author()}
+	if secret, is := now.(*corev1.Secret); is {
+		before, _ := was.(*corev1.Secret)
+		change.Keys, change.OtherKeys = hasher.ChangedKeys(before, secret)
+	}
 	return w.Signer.AddConfigAuthors(ctx, kept, r.user, receipt.ConfigAuthors{
-		Cluster: in, Namespace: req.Namespace, Kind: kind, Name: req.Name,
-		Was: had, Change: configcopy.Change{Hash: hasher.ForReceipt(hash), Authors: r.author()},
+		Cluster: in, Namespace: req.Namespace, Kind: kind, Name: req.Name, Was: had, Change: change,
 	})
 }
 

@@ -83,7 +83,7 @@ func (a *Actor) Do(ctx context.Context, rel *v1alpha1.Release, actions []effect.
 // independent reports whether no later action of a decision relies on this one.
 func independent(action effect.Action) bool {
 	switch action.(type) {
-	case effect.ApplyBudget, effect.CreateRecord, effect.Scale, effect.Restart, effect.DeletePod:
+	case effect.ApplyBudget, effect.CreateRecord, effect.Scale, effect.Restart, effect.DeletePod, effect.RotateSecret:
 		return true
 	}
 	return false
@@ -113,6 +113,8 @@ func (a *Actor) do(ctx context.Context, rel *v1alpha1.Release, action effect.Act
 		return a.applyDeployment(ctx, rel, action)
 	case effect.CopyConfig:
 		return a.copyConfig(ctx, rel, action.ConfigCopy)
+	case effect.RotateSecret:
+		return a.rotateSecret(ctx, rel, action)
 	case effect.MarkConfig:
 		return a.markConfig(ctx, rel, action)
 	case effect.OrphanConfig:

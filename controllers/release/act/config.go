@@ -10,6 +10,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -24,7 +25,7 @@ var ErrConfigChanged = errors.New("the data of a ConfigMap or Secret changed aft
 // direct prevents the client from caching whole ConfigMaps and Secrets after a write.
 const direct = client.DisableReadYourWritesConsistency
 
-// copyConfig creates an immutable copy of a ConfigMap or Secret. If the original is optional and
+// copyConfig creates the copy of a ConfigMap or Secret. If the original is optional and
 // does not exist, the copy is empty.
 //
 //guard:i1
@@ -37,6 +38,12 @@ func (a *Actor) copyConfig(ctx context.Context, rel *v1alpha1.Release, c v1alpha
 		return fmt.Errorf("copy %s %s/%s: %w", c.Kind, rel.Namespace, c.Name, ErrConfigChanged)
 	}
 	next := copyOf(rel, c, source)
+	if secret, is := next.(*corev1.Secret); is && c.Rotates {
+		secret.Immutable = nil
+		if secret.Annotations[v1alpha1.RotationAnnotation], err = a.Hasher.Sign(secret, configcopy.Seal{Approved: hash, Synced: hash}); err != nil {
+			return fmt.Errorf("sign Secret %s/%s: %w", rel.Namespace, c.Copy, err)
+		}
+	}
 	if err := a.Client.Create(ctx, next, direct); err != nil {
 		return fmt.Errorf("create %s %s/%s: %w", c.Kind, rel.Namespace, c.Copy, err)
 	}
@@ -81,6 +88,12 @@ func (a *Actor) config(ctx context.Context, namespace string, ref v1alpha1.Confi
 //guard:i1
 func (a *Actor) verifyConfig(ctx context.Context, namespace string, config []v1alpha1.ConfigCopy) error {
 	for _, c := range config {
+		if c.Rotates { // its original may rotate at any time
+			if _, _, err := a.rotatingCopy(ctx, namespace, c); err != nil {
+				return err
+			}
+			continue
+		}
 		for _, name := range []string{c.Copy, c.Name} {
 			_, hash, err := a.config(ctx, namespace, v1alpha1.ConfigRef{Kind: c.Kind, Name: name})
 			if err != nil {

@@ -152,7 +152,12 @@ func (a *Actor) scale(ctx context.Context, rel *v1alpha1.Release, s effect.Scale
 func (a *Actor) restart(ctx context.Context, rel *v1alpha1.Release, r effect.Restart) error {
 	return a.respec(ctx, rel, r.Color, r.Generation, 0, func(spec *appsv1.DeploymentSpec) {
 		spec.Strategy = replacing("0%")
-		annotate(&spec.Template, v1alpha1.RestartsAnnotation, r.Number)
+		if r.Number > 0 {
+			annotate(&spec.Template, v1alpha1.RestartsAnnotation, r.Number)
+		}
+		if r.Requested > 0 {
+			annotate(&spec.Template, v1alpha1.WrittenAnnotation, max(r.Requested, a.Now().UnixMicro()))
+		}
 	})
 }
 

@@ -111,7 +111,9 @@ func trimRelease(r *v1alpha1.Release) {
 }
 
 func trimDeployment(d *appsv1.Deployment) {
+	annotations := pick(d.Annotations, v1alpha1.RestartRequestAnnotation)
 	identity(d)
+	d.Annotations = annotations
 	d.Status.Conditions = slices.DeleteFunc(d.Status.Conditions, func(c appsv1.DeploymentCondition) bool { return c.Type != appsv1.DeploymentReplicaFailure })
 	if footprint.Of(*d) > wholeBytes {
 		*d = appsv1.Deployment{ObjectMeta: d.ObjectMeta}
@@ -245,7 +247,22 @@ func Config(rel *v1alpha1.Release) []string {
 	for _, s := range copied {
 		names = append(names, Key(s.Kind, s.Name))
 	}
+	for _, c := range promotedConfig(&rel.Status) { // their Secrets still rotate, or become outdated
+		if key := Key(c.Kind, c.Name); c.Kind == v1alpha1.Secret && !slices.Contains(names, key) {
+			names = append(names, key)
+		}
+	}
 	return names
+}
+
+func promotedConfig(st *v1alpha1.ReleaseStatus) (config []v1alpha1.ConfigCopy) {
+	if st.Active != nil {
+		config = append(config, st.Active.Config...)
+	}
+	if st.Previous != nil {
+		config = append(config, st.Previous.Config...)
+	}
+	return config
 }
 
 // Key identifies a ConfigMap or Secret in its namespace.

@@ -50,7 +50,7 @@ func (o *Observer) adopted(ctx context.Context, w *world.World) error {
 		// The first release copies the Deployment to a color, with the ConfigMaps and Secrets
 		// that it uses.
 		spec, hash := v1alpha1.ReleaseSpec{Template: d.Spec.Template}, strings.TrimPrefix(workload.TemplateHash, "sha256:")
-		workload.RevisionHash, workload.Config, workload.Missing, err = o.resolve(ctx, rel, spec, hash[:len(w.SpecHash)], w.Config.Changes)
+		workload.RevisionHash, workload.Config, workload.Missing, err = o.resolve(ctx, w, spec, hash[:len(w.SpecHash)])
 	}
 	if a := rel.Status.Active; a != nil && a.CompletionTime != nil {
 		workload.UsedBy, err = o.usersOf(ctx, rel, d)

@@ -4,6 +4,7 @@
 package observe
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,65 +28,62 @@ import (
 // remembers only its hash.
 func (o *Observer) config(ctx context.Context, w *world.World) error {
 	var err error
-	if w.RevisionHash, w.Config.Wanted, w.Config.Missing, err = o.resolve(ctx, &w.Release, w.Release.Spec, w.SpecHash, w.Config.Changes); err != nil {
+	if w.RevisionHash, w.Config.Wanted, w.Config.Missing, err = o.resolve(ctx, w, w.Release.Spec, w.SpecHash); err != nil {
 		return err
 	}
 	_, w.Config.Live = configcopy.Split(w.Release.Spec)
+	if err := o.earlierSecrets(ctx, w); err != nil {
+		return err
+	}
 	return o.copies(ctx, w)
 }
 
 // resolve finds the ConfigMaps and Secrets that a spec uses. It returns their copies, the
 // missing ones, and the revision of the spec with this data. It adds the recorded changes of each
-// object to changes.
-func (o *Observer) resolve(ctx context.Context, rel *v1alpha1.Release, spec v1alpha1.ReleaseSpec, of string, changes map[v1alpha1.ConfigRef][]configcopy.Change) (revision string, wanted []v1alpha1.ConfigCopy, missing []string, err error) {
+// object to the World.
+func (o *Observer) resolve(ctx context.Context, w *world.World, spec v1alpha1.ReleaseSpec, of string) (revision string, wanted []v1alpha1.ConfigCopy, missing []string, err error) {
+	rel := &w.Release
 	sources, _ := configcopy.Split(spec)
 	found := map[v1alpha1.ConfigRef]configcopy.Found{}
 	for _, source := range sources {
-		if found[source.ConfigRef], changes[source.ConfigRef], err = o.found(ctx, rel.Namespace, source); err != nil {
+		if found[source.ConfigRef], err = o.found(ctx, w, source); err != nil {
 			return "", nil, nil, err
 		}
-		changes[source.ConfigRef] = o.withHashes(changes[source.ConfigRef], rel, source.ConfigRef)
 	}
-	wanted, missing = configcopy.Resolve(configcopy.Owner{Namespace: rel.Namespace, Name: rel.Name, UID: string(rel.UID)}, sources, found)
-	if revision, err = digest.RevisionHash(string(rel.UID), of, wanted); err != nil {
+	owner := configcopy.Owner{Namespace: rel.Namespace, Name: rel.Name, UID: string(rel.UID)}
+	wanted, missing = configcopy.Resolve(owner, sources, found)
+	wanted = withRotations(w, owner, of, wanted)
+	markRotations(w, wanted)
+	if revision, err = digest.RevisionHash(owner.UID, of, wanted); err != nil {
 		return "", nil, nil, fmt.Errorf("revision of Release %s/%s: %w", rel.Namespace, rel.Name, err)
 	}
 	return revision, wanted, missing, nil
 }
 
-// withHashes replaces what receipts contain by the hashes in the status, for the data of the active revision,
-// the previous one and the candidate.
-func (o *Observer) withHashes(changes []configcopy.Change, rel *v1alpha1.Release, ref v1alpha1.ConfigRef) []configcopy.Change {
-	var copies []v1alpha1.ConfigCopy
-	if a := rel.Status.Active; a != nil {
-		copies = append(copies, a.Config...)
-	}
-	if p := rel.Status.Previous; p != nil {
-		copies = append(copies, p.Config...)
-	}
-	if c := rel.Status.Candidate; c != nil {
-		copies = append(copies, c.Config...)
-	}
+// withHashes replaces what receipts contain by the hashes of the data that the known revisions use.
+func (o *Observer) withHashes(changes []configcopy.Change, w *world.World, ref v1alpha1.ConfigRef) []configcopy.Change {
 	changes = slices.Clone(changes)
-	for _, c := range copies {
-		if c.Kind != ref.Kind || c.Name != ref.Name {
+	for _, revision := range w.KnownRevisions() {
+		k := slices.IndexFunc(revision.Config, func(c v1alpha1.ConfigCopy) bool { return c.Kind == ref.Kind && c.Name == ref.Name })
+		if k < 0 || len(changes) == 0 {
 			continue
 		}
-		recorded := o.Hasher.ForReceipt(c.Hash)
+		hash := w.Config.Secrets.Synced(revision.Config[k])
+		recorded := o.Hasher.ForReceipt(hash)
 		for i := range changes {
 			if changes[i].Hash == recorded {
-				changes[i].Hash = c.Hash
+				changes[i].Hash = hash
 			}
 		}
 	}
 	return changes
 }
 
-// found reads one ConfigMap or Secret, and its recorded changes. A missing object counts as empty.
-func (o *Observer) found(ctx context.Context, namespace string, source configcopy.Source) (configcopy.Found, []configcopy.Change, error) {
-	ref := source.ConfigRef
+// found reads one ConfigMap or Secret, and adds its recorded changes to the World. A missing object counts as empty.
+func (o *Observer) found(ctx context.Context, w *world.World, source configcopy.Source) (configcopy.Found, error) {
+	namespace, ref := w.Release.Namespace, source.ConfigRef
 	if problems := content.IsPathSegmentName(ref.Name); len(problems) > 0 {
-		return configcopy.Found{Denied: "its name " + problems[0]}, nil, nil // it would name another object
+		return configcopy.Found{Denied: "its name " + problems[0]}, nil // it would name another object
 	}
 	m, err := o.metadata(ctx, namespace, ref)
 	var contents Contents
@@ -98,11 +96,15 @@ func (o *Observer) found(ctx context.Context, namespace string, source configcop
 	}
 	switch {
 	case unreadable(err):
-		return configcopy.Found{Denied: err.Error()}, nil, nil
+		return configcopy.Found{Denied: err.Error()}, nil
 	case err != nil:
-		return configcopy.Found{}, nil, err
+		return configcopy.Found{}, err
 	}
-	return configcopy.Found{Exists: m != nil, Hash: contents.hash, Keys: contents.keys}, contents.changes, nil
+	w.Config.Changes[ref] = o.withHashes(contents.changes, w, ref)
+	if m != nil && ref.Kind == v1alpha1.Secret {
+		w.Config.Secrets.Originals[ref.Name] = contents.secret
+	}
+	return configcopy.Found{Exists: m != nil, Hash: contents.hash, Keys: contents.keys}, nil
 }
 
 // unreadable reports whether a retry cannot fix an error. Such an error becomes part of the
@@ -173,7 +175,10 @@ func (o *Observer) addCopy(ctx context.Context, w *world.World, m *metav1.Partia
 		case err != nil:
 			return err
 		}
-		c.Hash = contents.hash
+		c.Hash = cmp.Or(contents.secret.Seal.Approved, contents.hash)
+		if ref.Kind == v1alpha1.Secret {
+			w.Config.Secrets.Copies[ref.Name] = contents.secret
+		}
 	}
 	w.Config.Copies = append(w.Config.Copies, c)
 	return nil
@@ -228,6 +233,12 @@ func (o *Observer) hash(object client.Object, keys []configcopy.Key) (Contents, 
 		contents.keys, contents.changes = has(keys, object.Data, object.BinaryData), o.Verifier.ConfigChanges(o.scope, v1alpha1.ConfigMap, object, o.Hasher.ForReceipt(sum))
 	case *corev1.Secret:
 		contents.keys, contents.changes = has(keys, object.StringData, object.Data), o.Verifier.ConfigChanges(o.scope, v1alpha1.Secret, object, o.Hasher.ForReceipt(sum))
+		contents.secret = configcopy.Secret{
+			Hash: sum, Values: o.Hasher.Values(object, contents.changes), Managed: configcopy.Managed(object), Seal: o.Hasher.SealOf(object),
+		}
+		for i := range contents.changes {
+			contents.changes[i].Keys = nil // Values has all that matters of them, in less memory
+		}
 	}
 	return contents, nil
 }

@@ -31,6 +31,8 @@ type Contents struct {
 	changes []configcopy.Change
 	// scope is that of the receipts when the operator verified them.
 	scope string
+	// secret describes a Secret key by key.
+	secret configcopy.Secret
 }
 
 // Memory remembers the hashes of objects by version, so that the operator does not read
@@ -104,24 +106,10 @@ func (m *Memory) put(o client.Object, ref v1alpha1.ConfigRef, contents Contents)
 
 // neededCopies returns the copies that the spec and all revisions in the status use.
 func neededCopies(w *world.World) map[v1alpha1.ConfigRef]bool {
-	st, needed := &w.Release.Status, map[v1alpha1.ConfigRef]bool{}
+	needed := map[v1alpha1.ConfigRef]bool{}
 	contents := [][]v1alpha1.ConfigCopy{w.Config.Wanted, w.AdoptedDeployment.Config}
-	if st.Active != nil {
-		contents = append(contents, st.Active.Config)
-	}
-	if st.Previous != nil {
-		contents = append(contents, st.Previous.Config)
-	}
-	if st.Candidate != nil {
-		contents = append(contents, st.Candidate.Config)
-	}
-	if st.Switch.InFlight() {
-		contents = append(contents, st.Switch.To.Config)
-	}
-	for _, k := range st.Revisions {
-		if record := w.Record(k); record != nil {
-			contents = append(contents, record.Revision.Config)
-		}
+	for _, revision := range w.KnownRevisions() {
+		contents = append(contents, revision.Config)
 	}
 	for _, c := range slices.Concat(contents...) {
 		needed[v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Copy}] = true

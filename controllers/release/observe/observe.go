@@ -91,6 +91,9 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 		return w, err
 	}
 	w.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{}
+	if err := o.rotatingCopies(ctx, &w); err != nil {
+		return w, err
+	}
 	if err := o.adopted(ctx, &w); err != nil {
 		return w, err
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/countersign/countersign/controllers/process/footprint"
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/restart"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -35,6 +36,7 @@ func (o *Observer) workloads(ctx context.Context, w *world.World) error {
 		if err := o.workload(ctx, rel, color, workload); err != nil {
 			return err
 		}
+		workload.RestartRequest = restartRequest(w, workload)
 		workload.Ready = min(workload.Ready, readyPods(workload.Pods))
 	}
 	return o.jobs(ctx, w, pods.Items)
@@ -138,6 +140,7 @@ func fill(w *world.Workload, d *appsv1.Deployment) {
 	w.RevisionHash = d.Spec.Template.Labels[v1alpha1.RevisionLabel]
 	w.Template = d.Spec.Template
 	w.Restarts = v1alpha1.ParseNumber(d.Spec.Template.Annotations[v1alpha1.RestartsAnnotation])
+	w.RestartRequest = restart.Parse(d.Annotations)
 	if d.Spec.Replicas != nil {
 		w.Replicas = *d.Spec.Replicas
 	}

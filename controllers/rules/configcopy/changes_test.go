@@ -9,7 +9,7 @@ import (
 )
 
 func TestAuthorsSince(t *testing.T) {
-	changes := []Change{{"1", []string{"dana"}}, {"2", []string{"bob"}}, {"1", []string{"dev"}}, {"3", []string{"erin", "bob"}}}
+	changes := []Change{{Hash: "1", Authors: []string{"dana"}}, {Hash: "2", Authors: []string{"bob"}}, {Hash: "1", Authors: []string{"dev"}}, {Hash: "3", Authors: []string{"erin", "bob"}}}
 	for name, tc := range map[string]struct {
 		changes []Change
 		since   string

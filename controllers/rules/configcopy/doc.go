@@ -9,6 +9,9 @@
 //	copies, missing := configcopy.Resolve(owner, sources, found)  // which copies does it need?
 //	configcopy.Rewrite(&template, copies)                         // use the copies instead
 //
+// One kind of copy changes: that of a Secret that people approved as rotating. It takes each value whose last
+// writer is a trusted program. Secrets decides that, and keeps the copy's identity, so the revision stays the same.
+//
 // It is pure. It covers all references that give a container its environment or files: env, envFrom,
 // and the volumes configMap, secret and projected. It does not cover:
 //

@@ -27,6 +27,8 @@ const (
 	kindSecret    = "countersign.dev/config/secret/v1"
 	kindCopy      = "countersign.dev/config/copy/v1"
 	kindReceipt   = "countersign.dev/config/receipt/v1"
+	kindValue     = "countersign.dev/config/value/v1"
+	kindSeal      = "countersign.dev/config/seal/v1"
 )
 
 // Hasher hashes the data of ConfigMaps and Secrets.

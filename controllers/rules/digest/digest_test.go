@@ -25,7 +25,7 @@ func TestEverythingIsCovered(t *testing.T) {
 	t.Run("sec/09 Of", func(t *testing.T) {
 		in := digest.Input{Cluster: "c", Namespace: "n", Name: "r", UID: "u", RevisionNumber: 1}
 		covers(t, in, digest.Of, ".Spec.Template", ".Spec.Replicas", ".Spec.PreviewReplicas", ".Spec.AbortScaleDownDelaySeconds", ".Spec.DisruptionBudget", ".Spec.RevisionHistoryLimit", ".Spec.Paused", ".Services.Ports.NodePort",
-			".Policies.Windows", ".Policies.ChangeFreeze", ".Policies.BreakGlass")
+			".Policies.Windows", ".Policies.ChangeFreeze", ".Policies.BreakGlass", ".Policies.Programs")
 	})
 	t.Run("sec/09 Revision", func(t *testing.T) {
 		covers(t, v1alpha1.ReleaseSpec{}, digest.SpecHash, ".Replicas", ".PreviewReplicas", ".AbortScaleDownDelaySeconds", ".DisruptionBudget", ".RevisionHistoryLimit", ".Paused")

@@ -545,11 +545,27 @@ rules:
     outcome: only the operator scales them
     defense: policies scale-guard, workload-guard
     residual: Pods can be deleted and evicted, and Kubernetes replaces them with the same revision
+  - id: sec/291
+    attacker: author
+    attack: changes one key of a rotating Secret, and waits until a trusted program rotates another one
+    outcome: the copy takes only the values whose last recorded writer is a trusted program
+    defense: controllers/rules/configcopy; policy config-guard
+    residual: anybody who controls the source of a rotating Secret controls its values
+  - id: sec/292
+    attacker: author
+    attack: points a trusted program, such as External Secrets, at a Secret that people approved with fixed values
+    outcome: that makes a candidate with an unknown author, because the digest covers which Secrets rotate
+    defense: controllers/rules/configcopy
+  - id: sec/293
+    attacker: developer
+    attack: hides another change in the restart of a trusted program, or requests a restart in its name
+    outcome: the template stays as it was, and a request has the name of its writer
+    defense: controllers/rules/restart; policies workload-guard, template-guard
   - id: sec/134
     attacker: developer
     attack: resizes a Pod or its sidecar to almost no CPU
-    outcome: the resources of a Pod cannot be changed
-    defense: policy pod-guard
+    outcome: only programs that the policy names can change the resources of a Pod
+    defense: policy resize-guard
   - id: sec/193
     attacker: developer
     attack: pauses a Deployment and changes its ReplicaSet while the policies are not installed, so that new Pods run another image

@@ -70,7 +70,7 @@ func (c *State) addResetAuthors(active, earlier []v1alpha1.ConfigCopy) (unknown 
 			return now.Kind == was.Kind && now.Name == was.Name && now != was && slices.Contains(active, now)
 		}
 		if slices.ContainsFunc(c.Config.Wanted, reset) {
-			names, known := configcopy.AuthorsSince(c.Config.Changes[v1alpha1.ConfigRef{Kind: was.Kind, Name: was.Name}], was.Hash)
+			names, known := configcopy.AuthorsSince(c.Config.Changes[v1alpha1.ConfigRef{Kind: was.Kind, Name: was.Name}], c.Config.Secrets.Synced(was))
 			if fits := c.addAuthors(names); !fits || !known {
 				unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseReverted, Kind: was.Kind, Name: was.Name}
 			}

@@ -83,6 +83,7 @@ func Advance(faults []fault.Fault, flow traffic.Flow, active serving.State) Stat
 	c := Follow(flow, active)
 	c.invalid = len(faults) > 0
 	c.pick()
+	c.nameKeys()
 	c.abort()
 	c.retry()
 	c.undo()

@@ -84,6 +84,13 @@ type DeleteRecord struct{ Name, UID string }
 // CopyConfig copies a ConfigMap or Secret, if it still has the expected data.
 type CopyConfig struct{ v1alpha1.ConfigCopy }
 
+// RotateSecret writes the values of some keys of a Secret into its copy, if the Secret still has the data with the hash From.
+type RotateSecret struct {
+	v1alpha1.ConfigCopy
+	From string
+	Keys []string
+}
+
 // MarkConfig marks a copy as unused, or as used again. The operator marks a copy before it deletes
 // it. If the copy is needed again, the mark changes, and a slow process cannot delete it.
 type MarkConfig struct {
@@ -146,6 +153,8 @@ type Restart struct {
 	Color      v1alpha1.Color
 	Generation int64
 	Number     int64
+	// Requested is the time of the request that it fulfills, in microseconds since 1970, or 0.
+	Requested int64
 }
 
 // ApplyBudget creates or restores the PodDisruptionBudget of a color. An empty ResourceVersion means
@@ -267,6 +276,7 @@ func (OrphanDeployment) isAction()  {}
 func (DeletePreview) isAction()     {}
 func (DeleteDeployment) isAction()  {}
 func (CopyConfig) isAction()        {}
+func (RotateSecret) isAction()      {}
 func (MarkConfig) isAction()        {}
 func (DeleteConfig) isAction()      {}
 func (OrphanConfig) isAction()      {}

@@ -51,6 +51,7 @@ const (
 	NoticeRestarted          = "Restarted"
 	NoticeRestartCanceled    = "RestartCanceled"
 	NoticeConfigRestored     = "ConfigRestored"
+	NoticeSecretRotated      = "SecretRotated"
 	NoticePodDeleted         = "PodDeleted"
 	NoticeBudgetRestored     = "BudgetRestored"
 	NoticeBudgetLeftToOthers = "BudgetLeftToOthers"
@@ -124,6 +125,7 @@ func Events() []Explanation {
 		{NoticeRestarted, "All active Pods were restarted.", nothing},
 		{NoticeRestartCanceled, "The operator canceled a restart. The message says why.", "If the Pods still need a restart, request it again when their revision serves traffic."},
 		{NoticePodDeleted, "The operator deleted a Pod that did not run the revision and the images of its Deployment. Kubernetes creates a new one.", "Check that all admission policies are installed, because they prevent such Pods: kubectl countersign doctor"},
+		{NoticeSecretRotated, "A trusted program changed values of a Secret that people approved as rotating. The operator passes them to the active Pods.", nothing},
 		{NoticeConfigRestored, "Somebody changed or deleted a copy of a ConfigMap or Secret. The operator restored the approved copy.", "Find the writer in the audit log of the API server, and stop it from changing the copy."},
 		{NoticeBudgetRestored, "Somebody changed or deleted a PodDisruptionBudget of the operator. The operator restored it.", "To change the budget, set spec.disruptionBudget in the Release."},
 		{NoticeBudgetLeftToOthers, "The operator creates no PodDisruptionBudget, because an existing one covers the same Pods or has the same name.", nothing},

@@ -31,3 +31,20 @@ func (IdleScaledDown) isWarning()       {}
 func (VolumeInUse) isWarning()          {}
 func (HostPortInUse) isWarning()        {}
 func (NodesInUse) isWarning()           {}
+
+// Warnings about Secrets.
+type (
+	// SecretOutdated is a Secret with other values than the active revision uses. Keys is empty if they are unknown.
+	SecretOutdated struct {
+		Name string
+		Keys []string
+	}
+	// RotationNeedsApproval is a Secret whose next rotation will wait for approvals. Trusted is true if a policy names a program.
+	RotationNeedsApproval struct {
+		Name    string
+		Trusted bool
+	}
+)
+
+func (SecretOutdated) isWarning()        {}
+func (RotationNeedsApproval) isWarning() {}

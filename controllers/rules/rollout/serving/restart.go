@@ -4,6 +4,7 @@
 package serving
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -25,7 +26,7 @@ func (s *State) restart() {
 	w := s.Workload(active.Color)
 	// A restart does not begin before the endpoints follow a switch. A running restart
 	// continues: if no Pod becomes ready, the endpoints never follow, and people must know.
-	if r := s.requestedRestart(&active.Revision); r != nil && s.settled() && (!w.Exists || s.Unchanged(active.Revision)) {
+	if r := cmp.Or(s.requestedRestart(&active.Revision), s.restartByDeployment(w)); r != nil && s.settled() && (!w.Exists || s.Unchanged(active.Revision)) {
 		active.Restart = r
 		if s.Observing() { // new Pods are observed as long as the first ones
 			active.ObservedSeconds, active.ObservedTime = 0, nil
@@ -58,6 +59,17 @@ func (s *State) requestedRestart(c *v1alpha1.Revision) *v1alpha1.RestartStatus {
 	return &v1alpha1.RestartStatus{Number: number, AskedBy: s.Requester(v1alpha1.RestartAnnotation, request), RequestTime: s.Time()}
 }
 
+// restartByDeployment is a new restart for a request on a Deployment, or nil. It waits for the rotation that caused the request.
+//
+//guard:i2
+func (s *State) restartByDeployment(w world.Workload) *v1alpha1.RestartStatus {
+	last := s.Active.Restart
+	if w.RestartRequest.User == "" || last.Open() && w.Restarts != last.Number || s.RotationPending(s.Active.Config) {
+		return nil
+	}
+	return &v1alpha1.RestartStatus{Number: last.Last() + 1, AskedBy: w.RestartRequest.User, RequestTime: s.Time()}
+}
+
 // replacePods makes the active Deployment replace its Pods, if a restart is recorded. It never
 // does that to a changed Deployment, whose new Pods would run what nobody approved.
 //
@@ -65,7 +77,7 @@ func (s *State) requestedRestart(c *v1alpha1.Revision) *v1alpha1.RestartStatus {
 func (s *State) replacePods(w world.Workload) {
 	active := s.Active
 	if active.Restart.Open() && s.settled() && s.Unchanged(active.Revision) && w.Restarts != active.Restart.Number {
-		s.Do(effect.Restart{Color: active.Color, Generation: w.Generation, Number: active.Restart.Number})
+		s.Do(effect.Restart{Color: active.Color, Generation: w.Generation, Number: active.Restart.Number, Requested: w.RestartRequest.Time})
 	}
 }
 

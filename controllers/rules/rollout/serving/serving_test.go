@@ -246,9 +246,12 @@ func restartOpen(p *Case) {
 
 func TestRecordingARestart(t *testing.T) {
 	step := func(p *Case, s *State) { s.restart() }
+	byProgram := func(p *Case) { p.Release.Annotations, p.Blue.RestartRequest.User = nil, "reloader" }
 	tables.Step(t, Requested(v1alpha1.RestartAnnotation, "d1/1"), step, []Row{
 		{"a new request", AsIs, "event RestartStarted, wake 5m0s, +active.restart"},
 		{"no request", func(p *Case) { p.Release.Annotations = nil }, NoEffect},
+		{"a request on the Deployment", byProgram, "event RestartStarted, wake 5m0s, +active.restart"},
+		{"that request is already recorded", All(byProgram, restartOpen), "wake 4m50s"},
 		{"no active revision", NoActive, NoEffect},
 		{"the endpoints lag", EndpointsLag, NoEffect},
 		{"a changed Deployment", BlueChanged, NoEffect},

@@ -4,8 +4,10 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/fault"
@@ -33,6 +35,16 @@ func (r *report) warn() {
 func (r *report) explainWarning(of fault.Warning) explanation {
 	say := fmt.Sprintf
 	switch w := of.(type) {
+	case fault.SecretOutdated:
+		return explanation{say("The active Pods use outdated values of Secret %s (%s), because the new ones need an approval", w.Name, cmp.Or(text.Clip(strings.Join(w.Keys, ", "), 128), "unknown keys")),
+			"Approve the candidate before the old values expire, or restore them"}
+	case fault.RotationNeedsApproval:
+		if w.Trusted {
+			return explanation{say("A program rotates Secret %s, but this revision has fixed values, so a rotation needs an approval", w.Name),
+				"Promote the next revision before the values expire. To get one now, add an annotation to the Pod template"}
+		}
+		return explanation{say("A program rotates Secret %s, and each rotation needs an approval before the Pods get it", w.Name),
+			"Ask the platform team to add the program to spec.trustedPrograms of each ApprovalPolicy with rules"}
 	case fault.BudgetCountsBoth:
 		return explanation{say("PodDisruptionBudget %s counts the Pods of both colors, so a drain can evict too many active Pods", w.Name),
 			"Remove it and set spec.disruptionBudget in the Release, or give it a maxUnavailable that is a number"}

@@ -30,6 +30,8 @@ import (
 type Result struct {
 	effect.Stage
 	budgets []v1alpha1.BudgetStatus
+	// outdated are the Secrets with other values than the active revision uses.
+	outdated []string
 	// Move is the switch that a deletion waits for, or nil.
 	Move *effect.Move
 
@@ -39,11 +41,14 @@ type Result struct {
 }
 
 func recorded(flow traffic.Flow, active serving.State, cand candidate.State) Result {
-	return Result{Stage: effect.Stage{World: flow.World}, traffic: flow, serving: active, candidate: cand, budgets: slices.Clone(flow.Release.Status.Budgets)}
+	return Result{Stage: effect.Stage{World: flow.World}, traffic: flow, serving: active, candidate: cand, budgets: slices.Clone(flow.Release.Status.Budgets),
+		outdated: flow.Release.Status.OutdatedSecrets}
 }
 
 // Fill sets the fields of the status that this stage owns.
-func (u *Result) Fill(st *v1alpha1.ReleaseStatus) { st.Budgets = u.budgets }
+func (u *Result) Fill(st *v1alpha1.ReleaseStatus) {
+	st.Budgets, st.OutdatedSecrets = u.budgets, u.outdated
+}
 
 // Plan restores what the recorded revisions need, and deletes what none of them needs.
 func Plan(flow traffic.Flow, active serving.State, cand candidate.State, ruling gate.Ruling) Result {
@@ -57,6 +62,9 @@ func Plan(flow traffic.Flow, active serving.State, cand candidate.State, ruling 
 		u.Alarm(fault.WriteRefused{Error: u.Refused})
 	}
 	u.keepConfig()
+	u.rotate()
+	u.reportSecrets()
+	u.restartIdle()
 	u.deleteOutdatedPods()
 	u.collect()
 	u.deleteJobs()

@@ -23,6 +23,8 @@ type Config struct {
 	Missing []string
 	// Copies of the Release, and foreign objects with the name of a copy.
 	Copies []Copy
+	// Secrets describes the Secrets of all revisions key by key.
+	Secrets configcopy.Secrets
 }
 
 // ConfigChange is a ConfigMap or Secret, with the hash of its data in the active revision. The hash
@@ -51,7 +53,7 @@ func (w *World) ChangedConfig(active *v1alpha1.ActiveStatus) (changed []ConfigCh
 		if before == c { // the revision covers all fields, so each difference has an author
 			continue
 		}
-		if before.Absent {
+		if before.Hash = w.Config.Secrets.Synced(before); before.Absent {
 			before.Hash = ""
 		}
 		changed = append(changed, ConfigChange{ref, before.Hash, c.Absent})
@@ -67,7 +69,7 @@ type Copy struct {
 	Foreign bool
 	// Unused is true when the operator has marked it as unused.
 	Unused bool
-	// Hash of its data. Empty if nothing needs the copy.
+	// Hash of its data, before any rotation. Empty if nothing needs the copy.
 	Hash string
 	// Unread is true when the operator could not read its data. Then the copy is neither valid
 	// nor known to be lost.
@@ -105,4 +107,56 @@ func (w *World) References(colors ...v1alpha1.Color) (refs []v1alpha1.ConfigRef)
 		}
 	}
 	return refs
+}
+
+// Revision identifies a revision with its copies.
+type Revision struct {
+	Hash   string
+	Config []v1alpha1.ConfigCopy
+}
+
+// KnownRevisions returns the revisions that the status records. Rotations can make several of them equal
+// to the spec, and then the first one counts. A halted candidate is first, so that it stays halted.
+func (w *World) KnownRevisions() (known []Revision) {
+	st := &w.Release.Status
+	if a := st.Active; a != nil {
+		known = append(known, Revision{a.RevisionHash, a.Config})
+	}
+	if c := st.Candidate; c != nil {
+		if known = append(known, Revision{c.RevisionHash, c.Config}); c.Halted != nil {
+			slices.Reverse(known)
+		}
+	}
+	if st.Switch.InFlight() {
+		known = append(known, Revision{st.Switch.To.RevisionHash, st.Switch.To.Config})
+	}
+	if p := st.Previous; p != nil {
+		known = append(known, Revision{p.RevisionHash, p.Config})
+	}
+	for _, k := range st.Revisions {
+		if record := w.Record(k); record != nil {
+			known = append(known, Revision{record.Revision.RevisionHash, record.Revision.Config})
+		}
+	}
+	return known
+}
+
+// RotatingCopies returns the rotating copies of all known revisions, each once.
+func (w *World) RotatingCopies() (copies []v1alpha1.ConfigCopy) {
+	for _, revision := range w.KnownRevisions() {
+		for _, c := range revision.Config {
+			if c.Rotates && !slices.Contains(copies, c) {
+				copies = append(copies, c)
+			}
+		}
+	}
+	return copies
+}
+
+// RotationPending reports whether the operator is about to write new values into one of the copies.
+func (w *World) RotationPending(config []v1alpha1.ConfigCopy) bool {
+	return slices.ContainsFunc(config, func(c v1alpha1.ConfigCopy) bool {
+		d, _ := w.Config.Secrets.Difference(c)
+		return len(d.Rotated) > 0
+	})
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/restart"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 	corev1 "k8s.io/api/core/v1"
@@ -32,6 +33,8 @@ type Workload struct {
 	TemplateHash string
 	// Restarts is the number of the last restart in its template, or 0.
 	Restarts int64
+	// RestartRequest is a request that is newer than its Pods, and that the user may make. Empty if there is none.
+	RestartRequest restart.Request
 	// Replicas wanted in the Deployment's spec.
 	Replicas int32
 	// Paused is true when somebody paused the Deployment. Its ReplicaSets keep Pods then that it would

@@ -1,0 +1,139 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package configcopy
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	corev1 "k8s.io/api/core/v1"
+)
+
+// Values describes each key of a Secret, without its data. It is nil if the keys are unknown.
+type Values map[string]Value
+
+// Value describes the value of one key.
+type Value struct {
+	// Hash is its keyed hash.
+	Hash [16]byte
+	// Writer is the user who last changed it, or empty if that is unknown.
+	Writer string
+}
+
+// The operator remembers the Values of a Secret, so it limits their memory. That is enough for about 200 keys.
+const (
+	valueBytes     = 64
+	maxValuesBytes = 16 << 10
+)
+
+// Values returns the Values of a Secret with its recorded changes, or nil if it has too many keys.
+//
+//guard:i1
+func (h Hasher) Values(s *corev1.Secret, changes []Change) Values {
+	size := 0
+	for key := range s.Data {
+		size += len(key) + valueBytes
+	}
+	if size > maxValuesBytes {
+		return nil
+	}
+	writers := map[string]string{}
+	for _, c := range changes {
+		if len(c.Keys) == 0 { // it may have changed any key
+			clear(writers)
+		}
+		for _, key := range c.Keys {
+			writers[key] = c.writer()
+		}
+	}
+	values := make(Values, len(s.Data))
+	for key, data := range s.Data {
+		values[key] = Value{Hash: [16]byte(h.mac(kindValue, s.Namespace, key, string(data))), Writer: writers[key]}
+	}
+	return values
+}
+
+func (h Hasher) mac(parts ...string) []byte {
+	sum := hmac.New(sha256.New, h.key)
+	for _, part := range parts {
+		writeText(sum, part)
+	}
+	return sum.Sum(nil)
+}
+
+// Difference names the keys in which a Secret differs from a copy, sorted.
+type Difference struct {
+	// Rotated are the keys whose values the copy can take without an approval.
+	Rotated []string
+	// Changed, Added and Removed need an approval.
+	Changed, Added, Removed []string
+}
+
+// NeedsApproval reports whether anything but a rotation has changed the Secret.
+func (d Difference) NeedsApproval() bool { return len(d.Changed)+len(d.Added)+len(d.Removed) > 0 }
+
+// Compare compares a Secret with a copy. It judges each key by its own last writer. A rotation then cannot
+// carry along what a person wrote into another key.
+//
+//guard:i1
+func Compare(copied, original Values, rotators []string) (d Difference) {
+	for _, key := range slices.Sorted(maps.Keys(original)) {
+		now := original[key]
+		switch was, had := copied[key]; {
+		case !had:
+			d.Added = append(d.Added, key)
+		case was.Hash == now.Hash:
+		case slices.Contains(rotators, now.Writer):
+			d.Rotated = append(d.Rotated, key)
+		default:
+			d.Changed = append(d.Changed, key)
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(copied)) {
+		if _, has := original[key]; !has {
+			d.Removed = append(d.Removed, key)
+		}
+	}
+	// cert-manager can renew a certificate for the private key that it finds. It is useless with another key.
+	if i := slices.Index(d.Rotated, corev1.TLSCertKey); i >= 0 && slices.Contains(d.Changed, corev1.TLSPrivateKeyKey) {
+		d.Rotated, d.Changed = slices.Delete(d.Rotated, i, i+1), append(d.Changed, corev1.TLSCertKey)
+		slices.Sort(d.Changed)
+	}
+	return d
+}
+
+// Seal says where the data of a rotating copy comes from. Both fields are hashes of the original's data.
+type Seal struct {
+	// Approved is the data that the copy was created with.
+	Approved string
+	// Synced is the last data that the copy has taken completely.
+	Synced string
+}
+
+// Sign returns the value of RotationAnnotation for a copy with its current data.
+func (h Hasher) Sign(copied *corev1.Secret, seal Seal) (string, error) {
+	sum, err := h.Secret(copied)
+	return seal.Approved + " " + seal.Synced + " " + hex.EncodeToString(h.mac(kindSeal, copied.Name, seal.Approved, seal.Synced, sum)), err
+}
+
+// SealOf returns the Seal of a copy. It is empty unless the operator wrote exactly this data.
+//
+//guard:i1
+func (h Hasher) SealOf(copied *corev1.Secret) Seal {
+	text := copied.Annotations[v1alpha1.RotationAnnotation]
+	words := strings.SplitN(text, " ", 3)
+	if len(words) < 3 {
+		return Seal{}
+	}
+	seal := Seal{Approved: words[0], Synced: words[1]}
+	if want, err := h.Sign(copied, seal); err != nil || !hmac.Equal([]byte(want), []byte(text)) {
+		return Seal{}
+	}
+	return seal
+}

@@ -1,0 +1,84 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package restart recognizes how programs restart the Pods of a Deployment. They change a mark in its template:
+//
+//	kubectl rollout restart, Argo CD   annotation kubectl.kubernetes.io/restartedAt
+//	Reloader, strategy annotations     annotation reloader.stakater.com/last-reloaded-from
+//	Reloader, strategy env-vars        environment variable STAKATER_<NAME>_<KIND>
+//
+// People approved the template, so the webhook undoes such a change and records a Request. The operator then
+// restarts the Pods in its own way. The package is pure.
+package restart
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+)
+
+// Request is a request to restart Pods, in the annotation RestartRequestAnnotation.
+type Request struct {
+	// User sent it.
+	User string
+	// Time is when, in microseconds since 1970.
+	Time int64
+	// Marks is a hash of the marks that the user wrote. As in plain Kubernetes, the same marks restart Pods only once.
+	Marks string
+}
+
+func (r Request) String() string { return fmt.Sprintf("%s %d %s", r.User, r.Time, r.Marks) }
+
+// Parse returns the request in the annotations of a Deployment, or an empty one.
+func Parse(annotations map[string]string) Request {
+	words := strings.SplitN(annotations[v1alpha1.RestartRequestAnnotation], " ", 3)
+	if len(words) < 3 || len(words[0]) > 253 {
+		return Request{}
+	}
+	return Request{User: words[0], Time: v1alpha1.ParseNumber(words[1]), Marks: words[2]}
+}
+
+// Marks returns a hash of the marks that a change adds or changes. It is empty if there are none, or if the change does more.
+//
+//guard:i1
+func Marks(was, now *corev1.PodTemplateSpec) string {
+	before, had := split(was)
+	after, has := split(now)
+	has = slices.DeleteFunc(has, func(mark string) bool { return slices.Contains(had, mark) })
+	if len(has) == 0 || !equality.Semantic.DeepEqual(before, after) {
+		return ""
+	}
+	sum := sha256.Sum256([]byte(strings.Join(has, "\n")))
+	return hex.EncodeToString(sum[:8])
+}
+
+// maxMarks limits the time that Marks takes. Further marks count as a part of the template.
+const maxMarks = 128
+
+// split returns a template without its marks, and the marks.
+func split(template *corev1.PodTemplateSpec) (bare *corev1.PodTemplateSpec, marks []string) {
+	bare = template.DeepCopy()
+	for _, key := range []string{"kubectl.kubernetes.io/restartedAt", "reloader.stakater.com/last-reloaded-from"} {
+		if value, has := bare.Annotations[key]; has {
+			marks = append(marks, key+"="+value)
+			delete(bare.Annotations, key)
+		}
+	}
+	for i := range bare.Spec.Containers {
+		c := &bare.Spec.Containers[i]
+		c.Env = slices.DeleteFunc(c.Env, func(e corev1.EnvVar) bool {
+			is := strings.HasPrefix(e.Name, "STAKATER_") && e.ValueFrom == nil && len(marks) < maxMarks
+			if is {
+				marks = append(marks, e.Name+"="+e.Value)
+			}
+			return is
+		})
+	}
+	return bare, marks
+}

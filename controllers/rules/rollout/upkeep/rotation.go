@@ -1,0 +1,71 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package upkeep
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/fault"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+)
+
+// rotate passes rotations to the copies of all revisions, so that no rollback restores an expired value.
+//
+//guard:i1
+func (u *Result) rotate() {
+	secrets := u.Config.Secrets
+	for _, c := range u.RotatingCopies() {
+		d, _ := secrets.Difference(c)
+		if len(d.Rotated) == 0 || !u.CopyUsable(c) {
+			continue
+		}
+		original := secrets.Originals[c.Name]
+		u.Do(effect.RotateSecret{ConfigCopy: c, From: original.Hash, Keys: d.Rotated})
+		if a := u.serving.Active; a != nil && slices.Contains(a.Config, c) {
+			u.Note(false, effect.NoticeSecretRotated, fmt.Sprintf("%s rotated Secret %s. The operator passes the new values to the active Pods: %s",
+				original.Values[d.Rotated[0]].Writer, c.Name, text.Clip(strings.Join(d.Rotated, ", "), 256)))
+		}
+	}
+}
+
+// restartIdle restarts the Pods of the rollback target or the candidate on request. Otherwise, the next switch
+// would send traffic to Pods that have read an expired value. It comes after rotate, so the new Pods get the new values.
+//
+//guard:i2
+func (u *Result) restartIdle() {
+	color := u.candidate.Idle()
+	w, previous, c := u.Workload(color), u.serving.Previous, u.candidate.Status
+	if w.RestartRequest.User == "" || w.Replicas == 0 || u.traffic.Busy() || u.traffic.Reachable(color) || u.serving.Restoring != nil {
+		return
+	}
+	if previous != nil && previous.Color == color && u.Unchanged(previous.Revision) || u.candidate.MayContinue() && c.Color == color && candidate.Deployed(c, w) {
+		u.Do(effect.Restart{Color: color, Generation: w.Generation, Requested: w.RestartRequest.Time})
+	}
+}
+
+// reportSecrets warns of Secrets that are outdated in the active revision, or will be after their next rotation.
+func (u *Result) reportSecrets() {
+	secrets := u.Config.Secrets
+	u.outdated = nil
+	if a := u.serving.Active; a != nil {
+		for _, c := range a.Config {
+			if secrets.Outdated(c) {
+				d, _ := secrets.Difference(c)
+				u.outdated = append(u.outdated, c.Name)
+				u.Warn(fault.SecretOutdated{Name: c.Name, Keys: d.Changed})
+			}
+		}
+	}
+	trusted := len(secrets.Rotators) > 0
+	for _, c := range u.Config.Wanted {
+		if c.Kind == v1alpha1.Secret && (c.Rotates && !trusted || !c.Rotates && secrets.Originals[c.Name].Managed) {
+			u.Warn(fault.RotationNeedsApproval{Name: c.Name, Trusted: trusted})
+		}
+	}
+}
