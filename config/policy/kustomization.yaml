@@ -34,6 +34,7 @@ resources:
 - foreign-endpoints.yaml
 - workload-guard.yaml
 - pod-guard.yaml
+- resize-guard.yaml
 - binding-guard.yaml
 - job-guard.yaml
 - scale-guard.yaml

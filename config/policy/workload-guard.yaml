@@ -93,6 +93,13 @@ spec:
     messageExpression: >-
       'You cannot ' + request.operation.lowerAscii() + ' ' + variables.what + ', because it belongs to Release ' +
       variables.release + ': change the Release instead, or roll back or restart it with kubectl countersign'
+  # The operator restarts Pods if this annotation names a trusted program.
+  - expression: >-
+      variables.trusted || request.operation != 'UPDATE' || variables.newAnnotations[?'countersign.dev/restart-request'].optMap(r,
+      r.startsWith(request.userInfo.username + ' ') || r == variables.oldAnnotations[?'countersign.dev/restart-request'].orValue('')).orValue(true)
+    messageExpression: >-
+      'You cannot request a restart of ' + variables.what + ' for another user: remove the annotation ' +
+      'countersign.dev/restart-request from your manifest'
   # The Deployment of a deleted Release keeps the labels in its template, and people can change it.
   # They cannot create another one with these labels.
   - expression: >-

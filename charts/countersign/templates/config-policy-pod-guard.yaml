@@ -136,14 +136,6 @@ spec:
     messageExpression: >-
       'You cannot change the status of Pod ' + variables.name + ', because only Kubernetes may: keep status.phase, ' +
       'podIP, podIPs, containerStatuses, the conditions Ready and ContainersReady, and the finalizer of its Job'
-  - expression: >-
-      request.operation != 'UPDATE' ||
-      (object.spec.containers.map(c, c.?resources) == oldObject.spec.containers.map(c, c.?resources) &&
-      object.spec.?initContainers.orValue([]).map(c, c.?resources) == oldObject.spec.?initContainers.orValue([]).map(c, c.?resources) &&
-      dyn(object).spec.?resources == dyn(oldObject).spec.?resources)
-    messageExpression: >-
-      'You cannot resize Pod ' + variables.name + ', because people approved its resources: change the Release instead, ' +
-      'with kubectl edit release ' + variables.release
   # The operator reads these Pods into the memory that all tenants share. Kubernetes copies imagePullSecrets
   # from the ServiceAccount into new Pods.
   - expression: variables.size <= 262144

@@ -34,6 +34,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -148,6 +149,12 @@ func Write(ctx context.Context, c client.Client, namespace string, inspect func(
 	}
 	next.Releases, next.Services = names(releases.Items)
 	next.Releases, next.Services = fit(next.Releases, have.Releases), fit(next.Services, have.Services)
+	var policies v1alpha1.ApprovalPolicyList
+	if err := c.List(ctx, &policies, client.UnsafeDisableDeepCopy); err != nil {
+		return nil, err
+	}
+	next.Resizers = approval.TrustedTo(approval.Applicable(policies.Items, namespace, nil), v1alpha1.ResizePods)
+	next.Resizers = next.Resizers[:min(len(next.Resizers), v1alpha1.IndexLimit)]
 	if namespace == v1alpha1.ProbeNamespace {
 		next.Services[v1alpha1.ProbeService] = v1alpha1.ProbeService
 		if next.PodNetworks, err = podNetworks(ctx, c); err != nil {

@@ -17,6 +17,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/rest"
 )
 
 // trust makes the policy trust the account bot with these actions only.
@@ -84,9 +85,9 @@ func (s *shop) awaitRisk(t *testing.T, says string) *v1alpha1.Release {
 	})
 }
 
-func (s *shop) promoteConfigured(t *testing.T, version string) string {
+func (s *shop) promoteUntilStable(t *testing.T, release *unstructured.Unstructured) string {
 	t.Helper()
-	s.mustApply(t, "dev", s.configuredManifest(t, version))
+	s.mustApply(t, "dev", release)
 	digest := s.awaitTested(t)
 	s.mustVote(t, "alice", digest)
 	s.mustVote(t, "bob", digest)
@@ -101,7 +102,7 @@ func TestRotatingSecret(t *testing.T) {
 	s := openRotatingShop(t)
 	p := buildPlugin(t, s)
 	s.trust(t, v1alpha1.RotateSecrets)
-	first := s.promoteConfigured(t, "v1")
+	first := s.promoteUntilStable(t, s.configuredManifest(t, "v1"))
 
 	s.mustApply(t, "dev", s.configuredManifest(t, "v2"))
 	second := s.awaitTested(t)
@@ -137,8 +138,8 @@ func TestRotatingSecret(t *testing.T) {
 		}
 		third := s.awaitNewDigest(t, second)
 		p.says(t, "alice", true, words("diff shop"), "Secret password has new keys: extra", "Secret password has other values in: url")
-		if c := s.release(t).Status.Candidate; !slices.Contains(c.Authors, email("dev")) || c.UnknownAuthor == nil {
-			t.Errorf("the authors are %v and %v, want dev, and an unknown one for the program's new key", c.Authors, c.UnknownAuthor)
+		if st := s.release(t).Status; !slices.Contains(st.Candidate.Authors, email("dev")) || st.Approvals != "0/3" {
+			t.Errorf("the authors are %v, with %s approvals; want dev, and one more approval for the program's new key", st.Candidate.Authors, st.Approvals)
 		}
 		s.addThirdApprover(t)
 		s.voteConfigured(t, s.awaitNewDigest(t, third))
@@ -181,7 +182,7 @@ func TestOnlyApprovedSecretsRotate(t *testing.T) {
 func TestRotationWithoutWebhook(t *testing.T) {
 	s := openRotatingShop(t)
 	s.trust(t, v1alpha1.RotateSecrets)
-	s.promoteConfigured(t, "v1")
+	s.promoteUntilStable(t, s.configuredManifest(t, "v1"))
 	s.operator.webhook.stop()
 	func() {
 		defer s.operator.webhook.awaitReady(t)
@@ -253,10 +254,20 @@ func TestReloaderAndVPA(t *testing.T) {
 	s := openShop(t)
 	bot := s.people["bot"].name
 	s.allow(t, s.namespace, "cluster-admin", bot, "group:developers")
-	s.promote(t, "v1")
-	s.awaitStable(t)
+	first := s.manifest(t, "v1")
+	containers, _, _ := unstructured.NestedSlice(first.Object, "spec", "template", "spec", "containers")
+	containers[0].(map[string]any)["resources"] = fieldsOf{"requests": fieldsOf{"cpu": "1m"}}
+	set("spec.template.spec.containers", containers)(first)
+	s.promoteUntilStable(t, first)
+	pod := s.pods(t, "blue")[0]
+	// A real kubelet reports the resources of a container. Without them, the API server refuses each resize.
+	kubelet := s.impersonating(t, "admin", rest.ImpersonationConfig{UserName: "kubelet", Groups: []string{"system:nodes", "system:masters"}})
+	if _, err := kubelet.resource("pods", s.namespace).Patch(within(t), pod, types.JSONPatchType,
+		[]byte(`[{"op":"add","path":"/status/containerStatuses/0/resources","value":{}}]`), metav1.PatchOptions{}, "status"); err != nil {
+		t.Fatal(err)
+	}
 	resize := func(who string) error {
-		_, err := s.people[who].resource("pods", s.namespace).Patch(within(t), s.pods(t, "blue")[0], types.StrategicMergePatchType,
+		_, err := s.people[who].resource("pods", s.namespace).Patch(within(t), pod, types.StrategicMergePatchType,
 			[]byte(`{"spec":{"containers":[{"name":"app","resources":{"requests":{"cpu":"10m"}}}]}}`), metav1.PatchOptions{DryRun: dryRun}, "resize")
 		return err
 	}

@@ -384,7 +384,16 @@ func podRules() []rule {
 			{what: "a large Pod of another controller", who: "dev", create: transform(podText("large", "{}", "ReplicaSet"), pullSecrets(6000))},
 		},
 	}, {
-		policy: podPolicy, row: "sec/14",
+		policy: workloadPolicy, row: "sec/293",
+		says: " cannot request a restart of ",
+		refused: []attempt{
+			{what: "in the name of a program", who: "dev", on: "deployments/shop-blue", change: annotate("countersign.dev/restart-request", "reloader 1 x")},
+		},
+		admitted: []attempt{
+			{what: "in one's own name", who: "dev", on: "deployments/shop-blue", change: annotate("countersign.dev/restart-request", email("dev")+" 1 x")},
+		},
+	}, {
+		policy: "resize-guard.countersign.dev", row: "sec/14",
 		says: " cannot resize Pod ", newer: true,
 		refused: []attempt{
 			{what: "the CPU of a container", who: "dev", on: "pods/shop-blue-1-x/resize", change: podCPU("2"), not: []string{"server-side apply"}},
