@@ -24,7 +24,7 @@ demo demo-adopt cluster: export COUNTERSIGN_KUBERNETES ?= packaged
 
 ##@ Try it
 
-demo: ## Play three releases on a real cluster (root on Linux). FLAGS=--keep leaves it running. STORY=install or loadbalancer plays another story.
+demo: ## Play three releases on a real cluster (root on Linux). FLAGS=--keep leaves it running. STORY=install, loadbalancer or restore plays another story.
 	hack/run test/e2e demo$(STORY:%=-%) $(FLAGS)
 
 demo-adopt: ## Adopt a Deployment under load, promote a revision, and delete the Release again.

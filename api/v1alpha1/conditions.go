@@ -252,6 +252,14 @@ const (
 	//   out who made the change.
 	// Run: kubectl get deployment RELEASE-COLOR -n NAMESPACE -o yaml --show-managed-fields
 	ReasonDrifted = "Drifted"
+	// ReasonRestorePending: the Release comes from a backup, and nobody has confirmed that yet. Its
+	// Pods keep serving, and the operator changes nothing.
+	//
+	// On: Ready=False, Released=False, Stalled=True, Available=True, Available=False.
+	// Next: a cluster administrator checks that the objects come from the backup, and confirms the
+	//   restore (docs/recovery.md).
+	// Run: kubectl countersign restore RELEASE -n NAMESPACE
+	ReasonRestorePending = "RestorePending"
 	// ReasonRestartStuck: restarted Pods did not become available in time. The old Pods keep
 	// serving.
 	//

@@ -22,6 +22,11 @@ type ReleaseStatus struct {
 	// tests the number, so that only one of two concurrent changes succeeds.
 	// +optional
 	Writes int64 `json:"writes,omitempty"`
+	// uid is the UID of the Release for which the operator wrote this status. The operator
+	// ignores the revisions in a status with another UID, because it comes from a backup.
+	// +optional
+	// +kubebuilder:validation:MaxLength=128
+	UID string `json:"uid,omitempty"`
 	// conditions describe the state of the Release, for people and tools.
 	// +optional
 	// +listType=map
@@ -93,6 +98,13 @@ type ReleaseStatus struct {
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +kubebuilder:validation:Type=object
 	Adopted *AdoptedStatus `json:"adopted,omitempty"`
+	// restore is the revision from a backup that the Services select. Unset once a cluster
+	// administrator has confirmed it, and without a backup.
+	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	// +kubebuilder:validation:Type=object
+	Restore *RestoreStatus `json:"restore,omitempty"`
 	// revisions is the revision history, latest first. A rollback can restore only
 	// active.replaced. It holds the active revision and as many earlier ones as
 	// spec.revisionHistoryLimit allows. Revisions that were rolled back are not in it.
@@ -643,6 +655,8 @@ const (
 	SwitchBreakGlass SwitchReason = "BreakGlass"
 	// SwitchUndo: a person undid the rollback of an approved revision.
 	SwitchUndo SwitchReason = "Undo"
+	// SwitchRestore: a cluster administrator confirmed a revision from a backup. Its color keeps the traffic.
+	SwitchRestore SwitchReason = "Restore"
 	// SwitchRollback: the active revision failed, or someone requested a rollback.
 	SwitchRollback SwitchReason = "Rollback"
 	// SwitchRepair: someone else changed a selector, and the operator restores it.
@@ -657,7 +671,7 @@ const (
 type SwitchStatus struct {
 	// epoch is the number of the switch.
 	Epoch int64 `json:"epoch"`
-	// reason is why traffic moves: Promote, BreakGlass, Undo, Rollback, Repair or EndOverlap.
+	// reason is why traffic moves: Promote, BreakGlass, Undo, Restore, Rollback, Repair or EndOverlap.
 	Reason SwitchReason `json:"reason"`
 	// from is the color that had the traffic. Unset for the first switch.
 	// +optional
@@ -679,8 +693,8 @@ type SwitchStatus struct {
 	// the reason is BreakGlass.
 	// +optional
 	BreakGlass *BreakGlassUse `json:"breakGlass,omitempty"`
-	// askedBy is the user who requested a rollback or its undoing, or "an apply" if somebody
-	// applied the previous revision. Unset if there was no such request.
+	// askedBy is the user who requested a rollback or its undoing, or who confirmed a restore. It
+	// is "an apply" if somebody applied the previous revision. Unset if there was no such request.
 	// +optional
 	AskedBy string `json:"askedBy,omitempty"`
 	// startTime is when the operator recorded the decision.
@@ -798,7 +812,7 @@ type CheckJob struct {
 type HistoryEntry struct {
 	// epoch is the number of the switch.
 	Epoch int64 `json:"epoch"`
-	// reason is why traffic moved: Promote, BreakGlass, Undo, Rollback or Repair.
+	// reason is why traffic moved: Promote, BreakGlass, Undo, Restore, Rollback or Repair.
 	Reason SwitchReason `json:"reason"`
 	// color is the color that got the traffic.
 	Color Color `json:"color"`
@@ -826,8 +840,8 @@ type HistoryEntry struct {
 	// the reason is BreakGlass.
 	// +optional
 	BreakGlass *BreakGlassUse `json:"breakGlass,omitempty"`
-	// askedBy is the user who requested a rollback or its undoing, or "an apply" if somebody
-	// applied the previous revision. Unset if there was no such request.
+	// askedBy is the user who requested a rollback or its undoing, or who confirmed a restore. It
+	// is "an apply" if somebody applied the previous revision. Unset if there was no such request.
 	// +optional
 	AskedBy string `json:"askedBy,omitempty"`
 	// time is when all Services selected the color.

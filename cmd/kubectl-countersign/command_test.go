@@ -485,3 +485,22 @@ func TestDoctorFindsANarrowedBinding(t *testing.T) {
 	}
 	s.wants(t, nil, "doctor", false, "release-votes.countersign.dev was changed")
 }
+
+// TestRestore confirms the Releases that wait for it, but only after the user has agreed.
+func TestRestore(t *testing.T) {
+	s := sit(t, scene(t, "waiting"))
+	s.wants(t, nil, "restore -A --yes", true, "No Release waits")
+	rel := s.release(t)
+	rel.Status.Restore = &v1alpha1.RestoreStatus{Digest: "sha256:restored", Color: v1alpha1.Blue, Image: "shop:v1"}
+	if err := s.client.Update(context.Background(), rel); err != nil {
+		t.Fatal(err)
+	}
+	s.wants(t, nil, "restore -A", false, "--yes is required")
+	if got := s.release(t).Annotations[v1alpha1.RestoreAnnotation]; got != "" {
+		t.Errorf("the plugin confirmed %q without asking", got)
+	}
+	s.wants(t, nil, "restore -A --yes", true, "Confirmed 1 of 1 restores")
+	if got := s.release(t).Annotations[v1alpha1.RestoreAnnotation]; got != "sha256:restored" {
+		t.Errorf("the plugin confirmed %q", got)
+	}
+}

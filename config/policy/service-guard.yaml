@@ -23,6 +23,12 @@ spec:
     expression: >-
       (object != null && has(object.metadata.labels) && 'countersign.dev/release' in object.metadata.labels) ||
       (oldObject != null && has(oldObject.metadata.labels) && 'countersign.dev/release' in oldObject.metadata.labels)
+  # The webhook reviews the objects of a backup.
+  - name: no-restore
+    expression: >-
+      request.operation != 'CREATE' || ['velero.io/restore-name', 'countersign.dev/release'].exists(k,
+      !(k in object.metadata.?labels.orValue({}))) ||
+      !authorizer.group('countersign.dev').resource('releases').check('restore').allowed()
   variables:
   - name: operator
     expression: "'system:serviceaccount:countersign-system:countersign-operator'"

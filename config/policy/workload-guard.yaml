@@ -28,6 +28,12 @@ spec:
       (has(o.metadata.labels) && 'countersign.dev/release' in o.metadata.labels) ||
       (has(o.spec.template) && has(o.spec.template.metadata) && has(o.spec.template.metadata.labels) &&
       o.spec.template.metadata.labels.exists(k, k.startsWith('countersign.dev/')))))
+  # The webhook reviews the objects of a backup.
+  - name: no-restore
+    expression: >-
+      request.operation != 'CREATE' || ['velero.io/restore-name', 'countersign.dev/release'].exists(k,
+      !(k in object.metadata.?labels.orValue({}))) ||
+      !authorizer.group('countersign.dev').resource('releases').check('restore').allowed()
   variables:
   - name: operator
     expression: "'system:serviceaccount:countersign-system:countersign-operator'"

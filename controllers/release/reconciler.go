@@ -4,6 +4,7 @@
 package release
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -158,7 +159,7 @@ func (r *Reconciler) apply(ctx context.Context, rel *v1alpha1.Release, w *world.
 	}
 	r.memory.committed(w, postponed)
 	r.Checks.Sync(client.ObjectKeyFromObject(rel), decision.Checks)
-	actor := &act.Actor{Client: r.Client, Live: r.Live, Hasher: r.Hasher, Now: r.Now}
+	actor := &act.Actor{Client: r.Client, Live: r.Live, Hasher: r.Hasher, Origin: w.Origin, Now: r.Now}
 	err := actor.Do(ctx, rel, decision.Actions)
 	r.memory.wrote(rel, actor)
 	notices := decision.Notices
@@ -215,6 +216,7 @@ func (r *Reconciler) commit(ctx context.Context, rel *v1alpha1.Release, d effect
 		patch = patch.Test(rel.Status.Writes, "status", "writes")
 	}
 	d.Status.Writes++
+	d.Status.UID = cmp.Or(d.Status.UID, string(rel.UID))
 	patch = patch.Set(d.Status, "status")
 	written := &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: rel.Name}}
 	if err := act.Moved(r.Client.Status().Patch(ctx, written, patch)); err != nil {

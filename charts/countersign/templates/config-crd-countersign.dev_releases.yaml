@@ -1782,6 +1782,12 @@ spec:
                   the scale subresource.
                 format: int32
                 type: integer
+              restore:
+                description: |-
+                  restore is the revision from a backup that the Services select. Unset once a cluster
+                  administrator has confirmed it, and without a backup.
+                type: object
+                x-kubernetes-preserve-unknown-fields: true
               reviews:
                 description: |-
                   reviews lists the uses of break-glass that another person must review, earliest
@@ -1812,6 +1818,12 @@ spec:
                 description: switch is the switch in progress or the last one.
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
+              uid:
+                description: |-
+                  uid is the UID of the Release for which the operator wrote this status. The operator
+                  ignores the revisions in a status with another UID, because it comes from a backup.
+                maxLength: 128
+                type: string
               url:
                 description: url is the web page of the Release. Unset if the installation
                   has no web pages.

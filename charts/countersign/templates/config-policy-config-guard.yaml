@@ -33,6 +33,12 @@ spec:
       request.operation == 'CREATE' && (object.metadata.?name.orValue('') + object.metadata.?generateName.orValue('')).contains('.countersign-copy') ||
       [object, oldObject].exists(o, o != null && has(o.metadata.labels) && 'countersign.dev/release' in o.metadata.labels) ||
       object != null && has(object.metadata.annotations) && 'receipts.countersign.dev/config-authors' in object.metadata.annotations
+  # The webhook reviews the objects of a backup.
+  - name: no-restore
+    expression: >-
+      request.operation != 'CREATE' || ['velero.io/restore-name', 'countersign.dev/release'].exists(k,
+      !(k in object.metadata.?labels.orValue({}))) ||
+      !authorizer.group('countersign.dev').resource('releases').check('restore').allowed()
   variables:
   - name: operator
     expression: "'system:serviceaccount:{{ .Release.Namespace }}:countersign-operator'"

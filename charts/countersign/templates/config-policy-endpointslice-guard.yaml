@@ -35,6 +35,12 @@ spec:
     expression: >-
       !(request.userInfo.username in ['system:serviceaccount:kube-system:endpointslice-controller',
       'system:serviceaccount:kube-system:endpoint-controller'])
+  # The webhook reviews the objects of a backup.
+  - name: no-restore
+    expression: >-
+      request.operation != 'CREATE' || ['velero.io/restore-name', 'countersign.dev/release'].exists(k,
+      !(k in object.metadata.?labels.orValue({}))) ||
+      !authorizer.group('countersign.dev').resource('releases').check('restore').allowed()
   variables:
   # The last name is for a controller manager without separate ServiceAccounts.
   - name: controllers
@@ -55,9 +61,15 @@ spec:
     expression: >-
       request.operation == 'UPDATE' && has(oldObject.metadata.deletionTimestamp) &&
       object.metadata.?finalizers.orValue([]).size() == 0
+  # Velero writes metadata.managedFields after it has restored an object.
+  - name: onlyManagers
+    expression: >-
+      request.operation == 'UPDATE' && 'velero.io/restore-name' in variables.oldLabels &&
+      ['endpoints', 'ports', 'subsets'].all(k, dyn(object)[?k] == dyn(oldObject)[?k]) &&
+      ['labels', 'annotations', 'ownerReferences', 'finalizers'].all(k, dyn(object.metadata)[?k] == dyn(oldObject.metadata)[?k])
   validations:
   - expression: >-
-      variables.trusted || variables.isDeleted ||
+      variables.trusted || variables.isDeleted || variables.onlyManagers ||
       !('countersign.dev/release' in variables.newLabels || 'countersign.dev/release' in variables.oldLabels)
     messageExpression: >-
       'You cannot ' + request.operation.lowerAscii() + ' ' + request.kind.kind + ' ' +

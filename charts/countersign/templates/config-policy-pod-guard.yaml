@@ -29,6 +29,12 @@ spec:
     expression: >-
       [object, oldObject].exists(o, o != null && has(o.metadata.labels) &&
       o.metadata.labels.exists(k, k.startsWith('countersign.dev/')))
+  # The webhook reviews the objects of a backup.
+  - name: no-restore
+    expression: >-
+      request.operation != 'CREATE' || ['velero.io/restore-name', 'countersign.dev/release'].exists(k,
+      !(k in object.metadata.?labels.orValue({}))) ||
+      !authorizer.group('countersign.dev').resource('releases').check('restore').allowed()
   variables:
   # The controllers that create the Pods of ReplicaSets. The second name is for a controller manager
   # without separate ServiceAccounts.

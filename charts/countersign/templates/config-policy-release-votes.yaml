@@ -148,10 +148,25 @@ spec:
       has(variables.status.active) &&
       !has(variables.status.candidate) && has(variables.status.observedGeneration) &&
       variables.status.observedGeneration == oldObject.metadata.generation
+  # The user confirms a restore, or creates the Release from a backup. The webhook then signs the authors
+  # in the backup again. It also refuses programs that no ApprovalPolicy names.
+  - name: confirms
+    expression: variables.changed.exists(k, k.endsWith('countersign.dev/restore') && k in variables.newAnnotations)
+  - name: restores
+    expression: >-
+      (oldObject == null ? 'velero.io/restore-name' in object.metadata.?labels.orValue({}) : variables.confirms) &&
+      authorizer.group('countersign.dev').resource('releases').check('restore').allowed()
   validations:
   - expression: >-
+      !variables.confirms || variables.restores && has(variables.status.restore) && object.spec == oldObject.spec &&
+      variables.newAnnotations[?'receipts.countersign.dev/restore'].orValue('')
+      .startsWith('v1 ' + variables.user + ' ' + variables.status.restore.digest + ' ')
+    messageExpression: >-
+      'You cannot confirm a restore of Release ' + variables.name + ', because only a cluster administrator may, and only ' +
+      'while the Release waits for it: check it with kubectl describe release ' + variables.name
+  - expression: >-
       variables.changed.all(k, !(k in variables.newAnnotations) || k.matches(
-      r'^((receipts\.|comments\.)?approvals|(receipts\.)?(break-glass|reviews))\.countersign\.dev/|^(receipts\.)?countersign\.dev/authors$|' +
+      r'^((receipts\.|comments\.)?approvals|(receipts\.)?(break-glass|reviews))\.countersign\.dev/|^(receipts\.)?countersign\.dev/(authors|restore)$|' +
       r'^countersign\.dev/(rollback|undo|abort|retry|restart)(-by)?$'))
     messageExpression: >-
       'Countersign does not know the annotation ' + variables.changed.filter(k, k in variables.newAnnotations)[0] + ' of a ' +
@@ -259,7 +274,7 @@ spec:
       'Cannot record who is changing Release ' + variables.name + ', because the request of ' + variables.user +
       ' has no credential ID: do not use --as'
   - expression: >-
-      !variables.revisionChanged || (variables.newAuthors.exists(a, a == variables.user) &&
+      !variables.revisionChanged || variables.restores || (variables.newAuthors.exists(a, a == variables.user) &&
       variables.newAuthors.all(a, a == variables.user || a == 'system:certificate' || variables.oldAuthors.exists(b, b == a)) &&
       (variables.personal || variables.user.startsWith('system:') || variables.newAuthors.exists(a, a == 'system:certificate')) &&
       (variables.nothingPending || variables.oldAuthors.all(a, variables.newAuthors.exists(b, b == a))))
@@ -274,7 +289,8 @@ spec:
       'kubectl get mutatingwebhookconfiguration countersign'
   - expression: >-
       variables.revisionChanged || (variables.newAnnotations[?'countersign.dev/authors'] == variables.oldAnnotations[?'countersign.dev/authors'] &&
-      variables.newAnnotations[?'receipts.countersign.dev/authors'] == variables.oldAnnotations[?'receipts.countersign.dev/authors'])
+      (variables.restores ||
+      variables.newAnnotations[?'receipts.countersign.dev/authors'] == variables.oldAnnotations[?'receipts.countersign.dev/authors']))
     message: >-
       You cannot write countersign.dev/authors or receipts.countersign.dev/authors, because only Countersign may
 ---

@@ -161,3 +161,37 @@ webhooks:
     operations: [CREATE, UPDATE]
     resources: [configmaps, secrets]
     scope: Namespaced
+# The admission policies allow users with the verb restore to create the objects of a Release from a backup. This
+# webhook refuses programs that no ApprovalPolicy names, and objects of a Release with an active revision.
+- name: backups.countersign.dev
+  admissionReviewVersions: [v1]
+  clientConfig:
+    service:
+      namespace: {{ .Release.Namespace }}
+      name: countersign-webhook
+      path: /validate-backup
+      port: 443
+  failurePolicy: Fail
+  matchPolicy: Equivalent
+  reinvocationPolicy: IfNeeded
+  sideEffects: None
+  timeoutSeconds: 5
+  namespaceSelector:
+    matchLabels:
+      countersign.dev/governed: "true"
+  objectSelector:
+    matchExpressions:
+    - {key: velero.io/restore-name, operator: Exists}
+    - {key: countersign.dev/release, operator: Exists}
+  matchConditions:
+  # Kubernetes copies the labels of a restored Service to its endpoints.
+  - name: may-restore
+    expression: >-
+      request.userInfo.username != 'system:kube-controller-manager' &&
+      authorizer.group('countersign.dev').resource('releases').check('restore').allowed()
+  rules:
+  - apiGroups: ["", apps, discovery.k8s.io]
+    apiVersions: ["*"]
+    operations: [CREATE]
+    resources: [configmaps, secrets, pods, services, endpoints, deployments, replicasets, endpointslices]
+    scope: Namespaced

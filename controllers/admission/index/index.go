@@ -170,6 +170,7 @@ func Write(ctx context.Context, c client.Client, namespace string, inspect func(
 func blank(namespace string) *v1alpha1.ReleaseIndex {
 	index := &v1alpha1.ReleaseIndex{}
 	index.Namespace, index.Name = namespace, v1alpha1.IndexName
+	index.Labels = map[string]string{v1alpha1.ExcludeFromBackupLabel: "true"} // it is true only for this cluster
 	return index
 }
 

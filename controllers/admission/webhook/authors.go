@@ -67,6 +67,13 @@ func (w *Webhook) recordAuthors(ctx context.Context, r *request) error {
 	if len(authors) > maxAuthors && !r.restoresActive(revision) {
 		return refuse("TooManyAuthors", "You cannot change Release %s: it has %d authors since its last promotion, which is the limit.\nFirst get the current candidate approved. Details: %s", r.new.Name, maxAuthors, r.describe())
 	}
+	return w.signAuthors(ctx, r, revision, authors)
+}
+
+// signAuthors writes the authors of a spec with their receipt.
+//
+//guard:i6
+func (w *Webhook) signAuthors(ctx context.Context, r *request, revision string, authors []string) error {
 	text, err := receipt.FormatAuthors(authors)
 	if err != nil {
 		return fmt.Errorf("list the authors: %w", err)

@@ -89,6 +89,7 @@ func Register(mgr manager.Manager, w Webhook) error {
 	config := &ConfigWebhook{Signer: w.Signer, Logins: w.Logins, Cluster: w.Cluster, Reader: w.Reader, Key: w.ConfigKey}
 	mgr.GetWebhookServer().Register(ConfigPath, newLimiter(2, 1).limit(&admission.Webhook{Handler: config}))
 	mgr.GetWebhookServer().Register(RestartPath, newLimiter(2, 1).limit(&admission.Webhook{Handler: &RestartWebhook{Reader: w.Reader, People: w.People, Now: w.Now}}))
+	mgr.GetWebhookServer().Register(BackupPath, newLimiter(2, 1).limit(&admission.Webhook{Handler: admission.HandlerFunc(w.handleBackup)}))
 	releases := newLimiter(maxSmallRequests, maxLargeRequests)
 	mgr.GetWebhookServer().Register(Path, releases.limit(&admission.Webhook{Handler: &w}))
 	mgr.GetWebhookServer().Register(PolicyPath, releases.limit(&admission.Webhook{Handler: &PolicyWebhook{Reader: w.Reader, Now: w.Now}}))
@@ -133,8 +134,13 @@ func (w *Webhook) handle(ctx context.Context, req admission.Request) (admission.
 		return admission.Allowed(""), "Probe"
 	}
 	steps := []func(context.Context, *request) error{
-		w.checkSpec, w.checkRights, w.checkNumber, w.signStatement, w.keepComments, w.recordCommands, w.recordAuthors,
+		w.checkSpec, w.checkRights, w.checkNumber, w.signStatement, w.keepComments, w.recordCommands, w.recordAuthors, w.confirmRestore,
 		w.checkRequirements, w.checkTemplate, w.addLink,
+	}
+	if restores, err := w.restoresRelease(ctx, r); err != nil {
+		return admission.Errored(http.StatusInternalServerError, err), "Error"
+	} else if restores { // the operator checks the requirements before a candidate starts
+		steps = []func(context.Context, *request) error{w.checkSpec, w.checkRights, w.checkNumber, w.restoreRelease}
 	}
 	for _, step := range steps {
 		if err := step(ctx, r); err != nil {

@@ -26,6 +26,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
@@ -57,6 +58,8 @@ type Actor struct {
 	// Hasher hashes the data of ConfigMaps and Secrets.
 	Hasher configcopy.Hasher
 	Now    func() time.Time
+	// Origin marks the Pod templates that Do makes from the spec.
+	Origin digest.Origin
 	// Written gets the Pod templates that Do writes.
 	Written map[v1alpha1.Color]world.Written
 	// Outdated gets the resourceVersions that Deployments had before Do scaled them. The cache waits for all other

@@ -93,6 +93,12 @@ func replacing(missing string) appsv1.DeploymentStrategy {
 
 func (a *Actor) applyDeployment(ctx context.Context, rel *v1alpha1.Release, m effect.ApplyDeployment) error {
 	want := deployment(rel, m)
+	origin := a.Origin
+	if m.Template != nil { // it does not come from the current spec
+		origin = digest.OriginOf(*m.Template)
+		origin.Release = a.Origin.Release
+	}
+	origin.Mark(&want.Spec.Template)
 	annotate(&want.Spec.Template, v1alpha1.WrittenAnnotation, a.Now().UnixMicro())
 	listApprovedKeys(&want.Spec.Template)
 	if m.Generation == 0 {

@@ -52,6 +52,7 @@ func (o *Observer) resolve(ctx context.Context, w *world.World, spec v1alpha1.Re
 	}
 	owner := configcopy.Owner{Namespace: rel.Namespace, Name: rel.Name, UID: string(rel.UID)}
 	wanted, missing = configcopy.Resolve(owner, sources, found)
+	keepNames(w, wanted)
 	wanted = withRotations(w, owner, of, wanted)
 	markRotations(w, wanted)
 	if revision, err = digest.RevisionHash(owner.UID, of, wanted); err != nil {

@@ -70,6 +70,7 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 	if err := o.namespace(ctx, &w); err != nil {
 		return w, err
 	}
+	w.Release.Status = ownStatus(rel)
 	missing, err := o.checkTemplates(ctx, &w.Release.Spec)
 	if err != nil {
 		return w, err
@@ -106,5 +107,9 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 	if err := o.budgets(ctx, &w); err != nil {
 		return w, err
 	}
-	return w, o.services(ctx, &w)
+	w.Origin = digest.NewOrigin(string(rel.UID), w.SpecHash, "")
+	if err := o.services(ctx, &w); err != nil {
+		return w, err
+	}
+	return w, o.restore(ctx, &w)
 }

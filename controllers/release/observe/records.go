@@ -35,7 +35,9 @@ func (o *Observer) records(ctx context.Context, w *world.World) error {
 			continue
 		}
 		// A DaemonSet copies its labels to its own ControllerRevisions.
-		if !metav1.IsControlledBy(r, rel) {
+		// Those from a backup have no owner, and are of no use.
+		restored := metav1.GetControllerOf(r) == nil && rel.Status.Switch != nil && rel.Status.Switch.Reason == v1alpha1.SwitchRestore
+		if !metav1.IsControlledBy(r, rel) && !restored {
 			continue
 		}
 		k := world.StoredRecord{Name: r.Name, UID: string(r.UID)}

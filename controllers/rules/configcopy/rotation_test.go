@@ -86,7 +86,7 @@ func TestTheSealCoversTheCopy(t *testing.T) {
 		signed, err := rotationHasher.Sign(s, seal)
 		s.Annotations = map[string]string{v1alpha1.RotationAnnotation: signed}
 		change(s)
-		if got := rotationHasher.SealOf(s); err != nil || (got == seal) != (name == "") || name != "" && got.Approved != "" {
+		if got := rotationHasher.SealOf(s); err != nil || (got == seal) != (name == "") || name != "" && !strings.HasPrefix(got.Approved, "hmac-sha256:") {
 			t.Errorf("%q: the seal is %+v (%v)", name, got, err)
 		}
 	}

@@ -122,7 +122,8 @@ func (h Hasher) Sign(copied *corev1.Secret, seal Seal) (string, error) {
 	return seal.Approved + " " + seal.Synced + " " + hex.EncodeToString(h.mac(kindSeal, copied.Name, seal.Approved, seal.Synced, sum)), err
 }
 
-// SealOf returns the Seal of a copy. It is empty unless the operator wrote exactly this data.
+// SealOf returns the Seal of a copy. Unless the operator wrote exactly this data with this key, it has only the hash
+// of the current data. So a copy from a backup still rotates, and a changed one matches no revision.
 //
 //guard:i1
 func (h Hasher) SealOf(copied *corev1.Secret) Seal {
@@ -133,7 +134,8 @@ func (h Hasher) SealOf(copied *corev1.Secret) Seal {
 	}
 	seal := Seal{Approved: words[0], Synced: words[1]}
 	if want, err := h.Sign(copied, seal); err != nil || !hmac.Equal([]byte(want), []byte(text)) {
-		return Seal{}
+		sum, _ := h.Secret(copied)
+		return Seal{Approved: sum, Synced: sum}
 	}
 	return seal
 }

@@ -193,7 +193,7 @@ func approvedSpec(spec v1alpha1.ReleaseSpec) v1alpha1.ReleaseSpec {
 }
 
 // ApprovedTemplate returns the part of a template that approvals cover, which is the same for both colors. It
-// removes the operator's labels, and its annotations only if they are numbers.
+// removes the operator's labels, and its annotations only if they are numbers or hashes.
 // Otherwise somebody could use them to pass unapproved data to a Pod.
 //
 //guard:i1
@@ -205,6 +205,9 @@ func ApprovedTemplate(template corev1.PodTemplateSpec) corev1.PodTemplateSpec {
 	}
 	template.Annotations = maps.Clone(template.Annotations)
 	delete(template.Annotations, v1alpha1.ApprovedKeysAnnotation) // it follows from the rest
+	if OriginOf(template) != (Origin{}) {
+		delete(template.Annotations, v1alpha1.OriginAnnotation)
+	}
 	for _, annotation := range []string{v1alpha1.RestartsAnnotation, v1alpha1.WrittenAnnotation} {
 		if v1alpha1.ParseNumber(template.Annotations[annotation]) > 0 {
 			delete(template.Annotations, annotation)

@@ -19,6 +19,7 @@
 //     countersign.dev/release, countersign.dev/color, countersign.dev/revision.
 //   - The annotation countersign.dev/restarts on the template, if it is a number.
 //     A restart increases it and changes nothing else.
+//   - The annotation countersign.dev/origin on the template, if it has only hashes.
 //   - The nodePort of a Service, which the API server assigns.
 //
 // The digest covers new fields of the API automatically. A test changes each field and checks that

@@ -67,6 +67,11 @@ func (r Rule) IsPerson(user string) bool {
 	return r.people == nil || r.people.MatchString(user) && !r.programs.MatchString(user)
 }
 
+// NamesProgram reports whether the flag --programs matches a user.
+func (r Rule) NamesProgram(user string) bool {
+	return r.programs != nil && r.programs.MatchString(user)
+}
+
 // OfKubernetes reports whether a user is a ServiceAccount, a node or a component of Kubernetes.
 //
 //guard:i6

@@ -92,6 +92,8 @@ type model struct {
 	recorded []string
 	// jobs are the Jobs of checks. They run until a test ends them.
 	jobs map[string]*world.Job
+	// confirmed is the digest of a restored revision that an administrator has confirmed.
+	confirmed string
 	// postpones makes the operator use Postpone, as the reconciler does. postponed is since when it does.
 	postpones bool
 	postponed time.Time
@@ -353,6 +355,7 @@ func (w *model) observe() world.World {
 			s.UnusedPreviews = append(s.UnusedPreviews, world.Preview{Name: name, Exists: true, ResourceVersion: fmt.Sprint(w.services[name].version)})
 		}
 	}
+	w.readRestore(&s)
 	return s
 }
 

@@ -24,6 +24,9 @@ func Decide(w world.World) effect.Decision {
 	if w.Deleting() {
 		return remove(&w)
 	}
+	if w.Restore != nil {
+		return restore(&w)
+	}
 	if d, waits := awaitLabel(&w); waits {
 		return d
 	}
@@ -54,4 +57,14 @@ func remove(w *world.World) effect.Decision {
 		flow = traffic.Move(flow, active.Routes(), rest.Move, time.Time{})
 	}
 	return status.Report(effect.Stage{World: w}, flow, active, cand, gate.Recorded(flow, active, cand), rest)
+}
+
+// restore decides for a Release from a backup. It writes nothing until an administrator has confirmed the revision.
+func restore(w *world.World) effect.Decision {
+	flow := traffic.Recorded(w)
+	active := serving.Restore(flow)
+	cand := candidate.Recorded(flow, active)
+	cand.Status, cand.Checks = nil, nil // the operator has seen the Release before its other objects
+	flow = traffic.Move(flow, active.Routes(), active.Move, time.Time{})
+	return status.Report(effect.Stage{World: w}, flow, active, cand, gate.Recorded(flow, active, cand), upkeep.Result{})
 }

@@ -857,6 +857,20 @@ rules:
     outcome: only a rollback to the revision that the last promotion replaced needs no approval
     defense: controllers/rules/rollout
 
+- rule: Only cluster administrators and trusted programs restore a backup.
+  attacks:
+  - id: sec/370
+    attacker: namespace administrator, or an author through a GitOps controller with cluster-admin
+    attack: creates Pods, Deployments or a Release with the label of a restored object
+    outcome: only administrators and programs that the policies name can, and only while the Release has no active revision
+    defense: policies pod-guard, workload-guard, service-guard and config-guard; webhook
+    residual: while no policy covers the namespace, each program with cluster-admin can create such objects, but cannot confirm them
+  - id: sec/371
+    attacker: namespace administrator, or an author through a GitOps controller with cluster-admin
+    attack: plants objects that look like a backup, and confirms the restore or commits the confirmation
+    outcome: the webhook signs only the confirmation of an administrator or a trusted program, for one digest, and never one from a manifest
+    defense: webhook; policy release-votes; controllers/rules/rollout/serving
+    residual: an administrator who confirms objects that a tenant wrote before Countersign was installed
 - rule: An unapproved change of a Release cannot prevent a rollback.
   attacks:
   - id: sec/96

@@ -29,7 +29,7 @@ func main() {
 		demoCommand("demo", "Show three releases and a rollback on a separate cluster", runDemo),
 		demoCommand("demo-adopt", "Adopt a running Deployment, then delete the Release, on a separate cluster", runAdoptDemo),
 		demoCommand("demo-loadbalancer", "Switch traffic behind a load balancer that uses new Pods late, on a separate cluster", runBalancerDemo),
-		demoInstallCommand(),
+		demoInstallCommand(), demoRestoreCommand(),
 		soakCommand(), outageCommand(),
 	)
 	if err := root.ExecuteContext(ctx); err != nil {

@@ -43,6 +43,7 @@ const (
 	NoticeRolledBack         = "RolledBack"
 	NoticePreviousUnhealthy  = "PreviousUnhealthy"
 	NoticeUndoStarted        = "UndoStarted"
+	NoticeBackupRestored     = "BackupRestored"
 	NoticeSelectorRepaired   = "SelectorRepaired"
 	NoticeAdoptedScaledDown  = "AdoptedScaledDown"
 	NoticeAdoptedInUse       = "AdoptedInUse"
@@ -117,6 +118,7 @@ func Events() []Explanation {
 		{NoticeRolledBack, "The earlier revision serves traffic again.", "Find the cause in the message and in the logs of the failed Pods: kubectl logs -n NAMESPACE -l countersign.dev/release=NAME --prefix. Then apply a fixed template."},
 		{NoticePreviousUnhealthy, "The previous revision fails its checks or lacks Pods. Until it recovers, the operator does not roll back to it automatically. If it has failed since the switch, the operator restarts its Pods once.", "Look at its Pods. If both revisions fail, look at what they depend on. " + look},
 		{NoticeUndoStarted, "A person undoes the last rollback. The operator starts that revision again and tests it. It needs no new votes.", nothing},
+		{NoticeBackupRestored, "A cluster administrator or a trusted program confirmed a revision from a backup. It becomes the active revision without votes.", "If nobody has restored a backup, ask the user in the message."},
 		{NoticeSelectorRepaired, "Somebody changed the selector or the ports of a Service, or deleted the Service. The operator restored it.", "Find the writer in the audit log of the API server, and stop it from changing the Service."},
 		{NoticeAdoptedScaledDown, "The adopted Deployment is scaled to zero.", "Delete the Deployment when you no longer need it."},
 		{NoticeAdoptedInUse, "The adopted Deployment keeps running, because another Service selects its Pods.", "Add that Service to spec.services, or delete it."},

@@ -47,6 +47,7 @@ func withoutMarks(template *corev1.PodTemplateSpec) {
 	delete(template.Annotations, v1alpha1.RestartsAnnotation)
 	delete(template.Annotations, v1alpha1.WrittenAnnotation)
 	delete(template.Annotations, v1alpha1.ApprovedKeysAnnotation)
+	delete(template.Annotations, v1alpha1.OriginAnnotation)
 }
 
 // keepRevision records the active revision while its Deployment is unchanged, and again if
@@ -62,6 +63,7 @@ func (s *State) keepRevision(active *v1alpha1.ActiveStatus) {
 	record := world.RevisionRecord{Revision: *active.Revision.DeepCopy(), Template: *w.Template.DeepCopy()}
 	record.Revision.Restart = nil // a restart belongs to the current Pods, not to the revision
 	withoutMarks(&record.Template)
+	digest.OriginOf(w.Template).Mark(&record.Template) // a backup needs it after a rollback, too
 	hash, err := digest.RecordHash(record.Revision, record.Template)
 	if err != nil {
 		return // it has no canonical form, so it had no digest either

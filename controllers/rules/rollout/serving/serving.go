@@ -33,6 +33,8 @@ type State struct {
 	Previous  *v1alpha1.PreviousStatus
 	Revisions []v1alpha1.PastRevision
 	Adopted   *v1alpha1.AdoptedStatus
+	// Unconfirmed is the revision from a backup that waits for a confirmation, or nil.
+	Unconfirmed *v1alpha1.RestoreStatus
 	// Checks are the results after the switch.
 	Checks checklist.List
 	// Move is the rollback, the repair or the end of an overlap that this stage asks for, or nil.
@@ -59,6 +61,7 @@ func Recorded(flow traffic.Flow) State {
 	s := State{Stage: effect.Stage{World: flow.World}, traffic: flow}
 	st := &s.Release.Status
 	s.Active, s.Previous, s.Revisions, s.Adopted, s.Checks = st.Active, st.Previous, st.Revisions, st.Adopted, checklist.Of(st, v1alpha1.StageAfterSwitch)
+	s.Unconfirmed = st.Restore
 	s.unshare()
 	return s
 }
@@ -66,6 +69,7 @@ func Recorded(flow traffic.Flow) State {
 // Fill sets the fields of the status that this stage owns.
 func (s *State) Fill(st *v1alpha1.ReleaseStatus) {
 	st.Active, st.Previous, st.Revisions, st.Adopted = s.Active, s.Previous, s.Revisions, s.Adopted
+	st.Restore = s.Unconfirmed
 }
 
 // unshare copies these fields, so that a change does not show in an earlier value.
@@ -80,6 +84,7 @@ func (s *State) Routes() effect.Routes { return effect.Routes{Active: s.Active, 
 // ends. If it fails, the result asks for a rollback.
 func Watch(flow traffic.Flow) State {
 	s := Recorded(flow)
+	s.Unconfirmed = nil
 	s.forgetDeleted()
 	if sw := flow.Landed; sw != nil {
 		s.recordSwitch(sw)
@@ -121,6 +126,8 @@ func (s *State) recordSwitch(sw *v1alpha1.SwitchStatus) {
 		s.recordPromotion(sw)
 	case sw.Reason == v1alpha1.SwitchRollback:
 		s.recordRollback(sw)
+	case sw.Reason == v1alpha1.SwitchRestore:
+		s.recordRestore(sw)
 	case s.Active != nil:
 		s.Active.Epoch = sw.Epoch
 	}

@@ -251,6 +251,8 @@ func (r *report) released() finding {
 func (r *report) available() finding {
 	a := r.st.Active
 	switch {
+	case r.Restore != nil:
+		return r.restoredAvailable()
 	case a == nil && r.serving.AdoptedServes():
 		return yes(v1alpha1.ReasonAdoptedServing, fmt.Sprintf("The adopted Deployment %s serves traffic, because no revision has been promoted yet", r.st.Adopted.Name))
 	case a == nil && r.earlierPods() != "":

@@ -108,6 +108,8 @@ func (r *report) explain(of fault.Fault) explanation {
 			harm = "new Pods cannot start. Promote a new revision, or restore the original"
 		}
 		return explanation{say("Somebody changed or deleted %s %s, the copy of %s for %s", f.Copy.Kind, f.Copy.Copy, f.Copy.Name, f.Color), "The original has changed too, so " + harm}
+	case fault.RestorePending:
+		return r.explainRestore(f)
 	case fault.RestartStuck:
 		return explanation{say("The restart that %s requested is not finished after %d seconds", f.Restart.AskedBy, active.ProgressDeadlineSeconds),
 			say("Old Pods in %s serve until the new ones are ready. Check the Pods: %s", active.Color, r.PodsCommand(active.Color))}

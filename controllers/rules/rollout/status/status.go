@@ -64,6 +64,7 @@ func Report(inspection effect.Stage, flow traffic.Flow, active serving.State, ca
 func (r *report) fill() {
 	st := &r.st
 	st.Writes, st.ObservedGeneration, st.URL = r.Release.Status.Writes, r.Release.Generation, r.URL
+	st.UID = r.Release.Status.UID
 	st.Checks = slices.Concat(r.candidate.Checks, r.serving.Checks)
 	if a := st.Active; a != nil {
 		st.Replicas, st.Selector = r.Workload(a.Color).Total, r.SelectorOf(a.Color)

@@ -259,7 +259,8 @@ func (u *Result) spentSlots(receipts string, limit int, contents []string, besid
 			}
 		}
 	}
-	if taken < limit {
+	restored := u.traffic.Switch != nil && u.traffic.Switch.Reason == v1alpha1.SwitchRestore // votes from a backup are no record of this Release
+	if taken < limit && !restored {
 		return nil
 	}
 	return keys

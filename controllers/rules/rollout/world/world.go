@@ -12,6 +12,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/identity"
 )
 
@@ -29,6 +30,10 @@ type World struct {
 	// RevisionHash identifies the spec of this Release with the data of its ConfigMaps and Secrets.
 	// SpecHash identifies the spec alone.
 	RevisionHash, SpecHash string
+	// Origin is what the operator writes to a template that it makes from the spec.
+	Origin digest.Origin
+	// Restore is nil unless the Release comes from a backup, and has no active revision yet.
+	Restore *Restore
 	// Cluster is the id of the cluster, part of every digest.
 	Cluster string
 	// People says which users are people.

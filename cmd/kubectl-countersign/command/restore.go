@@ -1,0 +1,90 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package command
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/client/session"
+	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/fields"
+)
+
+func (p *plugin) restoreCommand() *cobra.Command {
+	var everywhere, yes bool
+	cmd := &cobra.Command{
+		Use: "restore [RELEASE]", Short: "Confirm that Releases come from your backup (for cluster administrators)", ValidArgsFunction: p.names, Args: cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 && everywhere {
+				return errors.New("--all-namespaces takes no name\nUsage: kubectl countersign restore -A")
+			}
+			s, err := p.open(cmd.Context())
+			if err != nil {
+				return err
+			}
+			var selector fields.Selector
+			if everywhere {
+				s.Namespace = ""
+			} else if len(args) > 0 {
+				selector = fields.OneTermEqualSelector("metadata.name", nameOf(args[0]))
+			}
+			return p.restore(cmd.Context(), s, selector, yes)
+		},
+	}
+	cmd.Flags().BoolVarP(&everywhere, "all-namespaces", "A", false, "Confirm the Releases of all namespaces")
+	cmd.Flags().BoolVar(&yes, "yes", false, "Do not ask. Use it only if no tenant could write to the cluster before Countersign was installed")
+	return cmd
+}
+
+// restore lists the Releases that wait for a confirmation, and confirms exactly these revisions.
+func (p *plugin) restore(ctx context.Context, s *session.Session, selector fields.Selector, yes bool) error {
+	var waiting []*v1alpha1.Release
+	table := tabwriter.NewWriter(p.Out, 0, 0, 3, ' ', 0)
+	_, _ = fmt.Fprintln(table, "NAMESPACE\tRELEASE\tCOLOR\tIMAGE")
+	for rel, err := range s.Releases(ctx, selector) {
+		if err != nil {
+			return err
+		}
+		if found := rel.Status.Restore; found != nil {
+			waiting = append(waiting, rel)
+			_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", rel.Namespace, rel.Name, found.Color, found.Image)
+		}
+	}
+	if len(waiting) == 0 {
+		p.say("No Release waits for the confirmation of a restore.")
+		return nil
+	}
+	if err := errors.Join(table.Flush(), p.confirmRestore(yes)); err != nil {
+		return err
+	}
+	var failed []error
+	for _, rel := range waiting {
+		if err := s.Annotate(ctx, rel, map[string]any{v1alpha1.RestoreAnnotation: rel.Status.Restore.Digest}); err != nil {
+			failed = append(failed, fmt.Errorf("confirm Release %s in namespace %s: %w", rel.Name, rel.Namespace, err))
+		}
+	}
+	p.say("Confirmed %d of %d restores.", len(waiting)-len(failed), len(waiting))
+	return errors.Join(failed...)
+}
+
+func (p *plugin) confirmRestore(yes bool) error {
+	if yes {
+		return nil
+	}
+	if !p.terminal.Asks {
+		return errors.New("--yes is required without a terminal\nCheck that these revisions come from your backup, then add --yes")
+	}
+	_, _ = fmt.Fprint(p.Out, "These revisions become active without votes. Do they come from your backup? [y/N] ")
+	answer, _ := bufio.NewReader(p.In).ReadString('\n') // no answer is no
+	if answer = strings.ToLower(strings.TrimSpace(answer)); answer != "y" && answer != "yes" {
+		return errors.New("canceled: the plugin confirmed nothing")
+	}
+	return nil
+}

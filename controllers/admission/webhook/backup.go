@@ -1,0 +1,188 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/receipt"
+	authorizationv1 "k8s.io/api/authorization/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+)
+
+// BackupPath is the URL path of the webhook for objects from a backup.
+const BackupPath = "/validate-backup"
+
+// mayRestore reports whether RBAC allows the user to restore Releases in all namespaces, as it does for cluster-admin.
+//
+//guard:i1
+func (w *Webhook) mayRestore(ctx context.Context, r *request) (bool, error) {
+	if w.Access == nil {
+		return false, nil
+	}
+	return w.Access.May(ctx, r.person(), authorizationv1.ResourceAttributes{Verb: "restore", Group: v1alpha1.GroupVersion.Group, Resource: "releases"})
+}
+
+// administrator reports whether the user is a person, or has a client certificate such as kubernetes-admin. After a
+// disaster, that can be the only login.
+//
+//guard:i1
+func (r *request) administrator() bool {
+	certificate := slices.ContainsFunc(r.req.UserInfo.Extra[identity.CredentialID], func(id string) bool { return strings.HasPrefix(id, "X509") })
+	return r.identified() && r.people.IsPerson(r.user) || certificate && !identity.OfKubernetes(r.user) && !r.people.NamesProgram(r.user)
+}
+
+// checkRestorer refuses a program that the policies do not name. RBAC is not enough: a GitOps controller has
+// cluster-admin, and applies whatever developers commit. Velero restores the ApprovalPolicies after the Services, so
+// each such program can create objects while no policy covers the namespace. It cannot confirm them.
+//
+//guard:i1
+func (w *Webhook) checkRestorer(ctx context.Context, r *request) (named bool, err error) {
+	policies, err := w.policies(ctx, r)
+	if err != nil {
+		return false, err
+	}
+	named = slices.Contains(approval.TrustedTo(policies, v1alpha1.RestoreBackups), r.user)
+	if named || r.administrator() || r.creating() && len(policies) == 0 {
+		return named, nil
+	}
+	return false, refuse("Restorer", "Only cluster administrators and trusted programs can restore a Release.\n"+
+		"To trust %s, add it with RestoreBackups to spec.trustedPrograms of each ApprovalPolicy of namespace %s (docs/recovery.md).", r.user, r.new.Namespace)
+}
+
+// handleBackup reviews an object of a Release that a user with the verb restore creates from a backup. The admission
+// policies leave these requests to the webhook, because they cannot read ApprovalPolicies and Releases.
+func (w *Webhook) handleBackup(ctx context.Context, req admission.Request) admission.Response {
+	response, reason := admission.Allowed(""), ""
+	err := w.checkBackup(ctx, req)
+	if no, is := errors.AsType[*refusal](err); is {
+		response, reason = admission.Denied(no.message), no.reason
+	} else if err != nil {
+		response, reason = admission.Errored(http.StatusInternalServerError, err), "Error"
+	}
+	count("backup", req, response, reason)
+	return response
+}
+
+//guard:i1
+func (w *Webhook) checkBackup(ctx context.Context, req admission.Request) error {
+	var object struct {
+		Metadata struct {
+			Labels map[string]string `json:"labels"`
+		} `json:"metadata"`
+	}
+	if err := json.Unmarshal(req.Object.Raw, &object); err != nil {
+		return fmt.Errorf("decode the %s: %w", req.Kind.Kind, err)
+	}
+	r := &request{req: req, user: req.UserInfo.Username, logins: w.Logins, people: w.People, new: &v1alpha1.Release{}}
+	r.new.Namespace, r.new.Name = req.Namespace, object.Metadata.Labels[v1alpha1.ReleaseLabel]
+	if _, err := w.checkRestorer(ctx, r); err != nil {
+		return err
+	}
+	var found v1alpha1.ReleaseList
+	if err := w.Live.List(ctx, &found, client.InNamespace(r.new.Namespace), client.MatchingFields{"metadata.name": r.new.Name}); err != nil {
+		return fmt.Errorf("read Release %s/%s: %w", r.new.Namespace, r.new.Name, err)
+	}
+	if slices.ContainsFunc(found.Items, func(rel v1alpha1.Release) bool { return rel.Status.Active != nil || rel.Status.Switch != nil }) {
+		return refuse("Active", "You cannot restore objects of Release %s, which has an active revision.\nRestore the backup into another namespace.", r.new.Name)
+	}
+	return nil
+}
+
+// restoresRelease reports whether a user with the verb restore creates the Release from a backup.
+func (w *Webhook) restoresRelease(ctx context.Context, r *request) (bool, error) {
+	if _, restored := r.new.Labels[v1alpha1.RestoredLabel]; !restored || !r.creating() {
+		return false, nil
+	}
+	return w.mayRestore(ctx, r)
+}
+
+// restoreRelease removes the votes, receipts and requests of a backup. The authors of the spec stay its authors.
+//
+//guard:i6
+func (w *Webhook) restoreRelease(ctx context.Context, r *request) error {
+	named, err := w.checkRestorer(ctx, r)
+	if err != nil {
+		return err
+	}
+	maps.DeleteFunc(r.annotations, func(key, _ string) bool { return strings.Contains(key, v1alpha1.GroupVersion.Group+"/") })
+	specHash, err := digest.SpecHash(r.new.Spec)
+	authors := receipt.AuthorsInBackup(r.new, specHash)
+	if err != nil || len(authors) == 0 {
+		return w.recordAuthors(ctx, r)
+	}
+	if !named { // the user may have edited the manifest
+		authors = append(authors, r.author()...)
+	}
+	return w.signAuthors(ctx, r, specHash, authors)
+}
+
+// confirmers are the field managers of kubectl annotate and of the plugin. No manifest can confirm a restore, even if an
+// administrator applies it, or a pipeline with an administrator's certificate.
+var confirmers = []string{"kubectl-annotate", "kubectl-countersign"}
+
+// confirmRestore signs the confirmation that a revision comes from a backup. It also covers the authors in the backup.
+//
+//guard:i1
+func (w *Webhook) confirmRestore(ctx context.Context, r *request) error {
+	value, has := r.new.Annotations[v1alpha1.RestoreAnnotation]
+	if was, _ := r.before(v1alpha1.RestoreAnnotation); !has {
+		delete(r.annotations, v1alpha1.RestoreReceiptAnnotation)
+		return nil
+	} else if value == was {
+		r.restore(v1alpha1.RestoreReceiptAnnotation)
+		return nil
+	}
+	if err := w.checkConfirmation(ctx, r, value); err != nil {
+		return err
+	}
+	specHash, err := digest.SpecHash(r.old.Spec)
+	if authors := receipt.AuthorsInBackup(r.old, specHash); err == nil && len(authors) > 0 && !w.knownAuthors(r).Known {
+		if err := w.signAuthors(ctx, r, specHash, authors); err != nil {
+			return err
+		}
+	}
+	return w.sign(ctx, r, kind{Kind: receipt.Restore}, receipt.Statement{Slot: receipt.RestoreSlot, Digest: value})
+}
+
+//guard:i1
+func (w *Webhook) checkConfirmation(ctx context.Context, r *request, value string) error {
+	if r.creating() || r.specChanged {
+		return refuse("WithChange", "You cannot confirm a restore together with a spec.\nRemove the annotation %s from the manifest.", v1alpha1.RestoreAnnotation)
+	}
+	switch may, err := w.mayRestore(ctx, r); {
+	case err != nil:
+		return err
+	case !may:
+		return refuse("Restorer", "Only cluster administrators and trusted programs can confirm a restore.\nAsk the platform team. You are signed in as %s.", r.user)
+	}
+	named, err := w.checkRestorer(ctx, r)
+	if err != nil {
+		return err
+	}
+	var options metav1.UpdateOptions
+	command := fmt.Sprintf("kubectl countersign restore %s -n %s", r.new.Name, r.new.Namespace)
+	switch pending := r.old.Status.Restore; {
+	case pending == nil:
+		return refuse("Request", "Release %s waits for no restore.\nOnly a Release without an active revision can be restored. Details: %s", r.new.Name, r.describe())
+	case value != pending.Digest:
+		return refuse("Digest", "You named %s, which is not the restored revision.\nCheck the revision first: %s", short(value), command)
+	case !named && (json.Unmarshal(r.req.Options.Raw, &options) != nil || !slices.Contains(confirmers, options.FieldManager)):
+		return refuse("Restorer", "A manifest cannot confirm a restore.\nRemove the annotation %s from it, and run: %s", v1alpha1.RestoreAnnotation, command)
+	}
+	return nil
+}

@@ -1,0 +1,122 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package rollout_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// readRestore finds a revision from a backup, as package observe does.
+func (w *model) readRestore(s *world.World) {
+	s.Origin = digest.NewOrigin(string(w.rel.UID), s.SpecHash, "")
+	if c := s.RestoredColor(); c != "" && w.rel.Status.Active == nil && w.rel.Status.Switch == nil {
+		s.Restore = &world.Restore{Color: c, Confirmed: w.confirmed, ConfirmedBy: "root"}
+	}
+}
+
+// fromBackup removes what a backup does not have. The Deployments were made for another UID.
+func (w *model) fromBackup() *model {
+	active, candidate := w.rel.Status.Active, w.rel.Status.Candidate
+	digest.NewOrigin("lost", active.SpecHash, "").Mark(&w.colors[active.Color].template)
+	if candidate != nil {
+		digest.NewOrigin("lost", candidate.SpecHash, "").Mark(&w.colors[candidate.Color].template)
+	}
+	for _, m := range w.colors {
+		m.revision += "-lost"
+	}
+	w.rel.Status, w.did, w.reported, w.records = v1alpha1.ReleaseStatus{}, nil, nil, map[string]*world.StoredRecord{}
+	clear(w.votes)
+	clear(w.written)
+	w.run()
+	return w
+}
+
+func (w *model) confirmRestore() {
+	w.t.Helper()
+	if w.rel.Status.Restore == nil {
+		w.t.Fatalf("no restore waits for a confirmation")
+	}
+	w.confirmed = w.rel.Status.Restore.Digest
+	w.promoted[w.confirmed] = true
+	w.run()
+}
+
+// waitingInBackup has v1 in blue, and the unapproved v2 in the spec and in green.
+func waitingInBackup(t *testing.T) *model {
+	w := stable(t, withChecks)
+	w.edit("v2")
+	w.rel.Spec.OverlapSeconds = 600
+	w.run()
+	return w.fromBackup()
+}
+
+func TestRestore(t *testing.T) {
+	scenarios(t, map[string]func(*testing.T){
+		"the operator writes nothing until an administrator confirms the digest": func(t *testing.T) {
+			w := waitingInBackup(t)
+			w.confirmed = "sha256:other"
+			w.pass(24 * time.Hour)
+			w.wantsActions()
+			w.wantsTraffic(blue)
+			w.wantsStalled(v1alpha1.ReasonRestorePending, v1alpha1.RestoreAnnotation+"="+w.rel.Status.Restore.Digest)
+			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionTrue, v1alpha1.ReasonRestorePending)
+			w.colors[blue].missing = 3
+			w.run()
+			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionFalse, v1alpha1.ReasonRestorePending)
+		},
+		"sec/371 a confirmation ends when the Deployment changes, and waits for the gate": func(t *testing.T) {
+			w := waitingInBackup(t)
+			w.frozen = "a policy is missing"
+			w.confirmRestore()
+			w.wantsStalled(v1alpha1.ReasonRestorePending, "a policy is missing")
+			w.frozen, w.colors[blue].template.Spec.Containers[0].Args = "", []string{"--backdoor"}
+			w.run()
+			w.wantsActions()
+			w.wantsStalled(v1alpha1.ReasonRestorePending, "has to confirm")
+		},
+		"the waiting spec needs approvals, and gives the restored revision none of its settings": func(t *testing.T) {
+			w := waitingInBackup(t)
+			w.confirmRestore()
+			w.wantsNotice(effect.NoticeBackupRestored)
+			w.wants(v1alpha1.PhaseAwaitingApproval)
+			w.wantsTraffic(blue)
+			if a, h := w.rel.Status.Active, w.rel.Status.History; a.OverlapSeconds != 0 || len(a.AfterSwitch) > 0 || h[0].AskedBy != "root" || !strings.HasPrefix(h[0].Image, "v1") {
+				t.Errorf("the active revision is %+v, and the history is %+v", a, h)
+			}
+		},
+		"the spec of the restored revision makes no candidate, and keeps its checks": func(t *testing.T) {
+			w := stable(t, withChecks)
+			w.colors[blue].numbered(7)
+			w.fromBackup().confirmRestore()
+			w.wants(v1alpha1.PhaseStable)
+			w.wantsActions("Shift blue epoch 2")
+			if a := w.rel.Status.Active; len(a.AfterSwitch) != 1 || a.Restart.Last() != 7 {
+				t.Errorf("the active revision is %+v", a)
+			}
+		},
+		"the operator finishes a switch that the backup interrupted": func(t *testing.T) {
+			w := secondObserved(t, withTwoServices)
+			digest.NewOrigin("lost", "", "").Mark(&w.colors[blue].template)
+			w.services["shop"].selector, w.services["shop"].epoch = ours("blue"), 1
+			w.fromBackup().confirmRestore()
+			w.wantsTraffic(green)
+		},
+		"sec/371 the Release's own candidate is no backup": func(t *testing.T) {
+			w := newModel(t)
+			w.run()
+			digest.NewOrigin(string(w.rel.UID), "", "").Mark(&w.colors[blue].template)
+			w.services["shop"].selector, w.services["shop"].epoch = ours("blue"), 1
+			w.run()
+			w.wantsTraffic("")
+		},
+	})
+}

@@ -1,0 +1,118 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package serving
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/fault"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
+)
+
+// Restore waits for the confirmation of a revision from a backup, and then asks for a switch to it. The objects alone
+// prove nothing, because tenants could write them before Countersign was installed.
+//
+//guard:i1
+func Restore(flow traffic.Flow) State {
+	s := Recorded(flow)
+	s.Unconfirmed = nil
+	to, err := s.revisionInBackup()
+	if err != nil {
+		s.Block(fault.NoDigest{Error: err.Error()})
+		return s
+	}
+	confirmed := s.Restore.Confirmed == to.Digest
+	if by := s.Restore.ConfirmedBy; confirmed && s.Gate.Intact && !s.Ungoverned {
+		s.ask(effect.Move{Reason: v1alpha1.SwitchRestore, To: to, AskedBy: by, Message: by + " confirmed the restore of a backup"})
+		s.Note(true, effect.NoticeBackupRestored, fmt.Sprintf("%s confirmed that %s comes from a backup. It becomes the active revision without votes", by, text.Describe(to)))
+		return s
+	}
+	s.Unconfirmed = &v1alpha1.RestoreStatus{Digest: to.Digest, Color: to.Color}
+	if containers := s.Workload(to.Color).Template.Spec.Containers; len(containers) > 0 {
+		s.Unconfirmed.Image = text.Clip(containers[0].Image, 256)
+	}
+	if confirmed && s.Ungoverned {
+		s.WakeBy(s.Now.Add(world.PollInterval))
+		s.Block(fault.Ungoverned{Planted: s.Planted})
+	}
+	s.Block(fault.RestorePending{Confirmed: confirmed})
+	return s
+}
+
+// settingsOfBackup replace those of a spec that nobody approved.
+var settingsOfBackup = v1alpha1.ReleaseSpec{ObservationSeconds: 600, ProgressDeadlineSeconds: 600}
+
+// revisionInBackup describes what the restored Deployment runs. It takes checks and settings from the spec only if
+// the Deployment was made from that spec.
+//
+//guard:i1
+func (s *State) revisionInBackup() (to v1alpha1.Revision, err error) {
+	w, spec := s.Workload(s.Restore.Color), &settingsOfBackup
+	origin := digest.OriginOf(w.Template)
+	if origin.SpecHash == s.SpecHash {
+		spec = s.Spec()
+	}
+	to = WithSettings(spec, v1alpha1.Revision{
+		Color: s.Restore.Color, RevisionHash: w.RevisionHash, SpecHash: origin.SpecHash, TemplateHash: w.TemplateHash, Config: slices.Clone(s.Restore.Config),
+		AfterSwitch: checklist.AfterSwitch(spec), CheckHashes: digest.Checks(checklist.BeforeSwitch(spec)), RuleHashes: digest.Rules(spec.AdditionalApprovalRules),
+	})
+	to.Services, to.RemovedServices = s.servicesInBackup(spec.Services)
+	to.PortHashes = s.PortHashes(to.Services)
+	for _, c := range slices.Concat(w.Template.Spec.InitContainers, w.Template.Spec.Containers) {
+		if speccheck.ImageDigest(c.Image) != "" && !slices.Contains(to.Images, c.Image) {
+			to.Images = append(to.Images, c.Image)
+		}
+	}
+	if w.Restarts > 0 { // the next restart needs a larger number
+		to.Restart = &v1alpha1.RestartStatus{Number: w.Restarts, RequestTime: s.Time(), CompletionTime: s.TimePtr()}
+	}
+	uid := string(s.Release.UID)
+	if origin.SpecHash != "" && s.Restore.Missing.Name == "" { // its spec then makes no candidate
+		if to.RevisionHash, err = digest.RevisionHash(uid, origin.SpecHash+origin.SourceHash, to.Config); err != nil {
+			return to, err
+		}
+	}
+	in := digest.Input{
+		Cluster: s.Cluster, Namespace: s.Release.Namespace, Name: s.Release.Name, UID: uid, RevisionNumber: 1,
+		Template: w.Template, Config: to.Config, Adopted: "backup " + to.RevisionHash,
+	}
+	for _, ref := range to.Services {
+		in.Services = append(in.Services, digest.Service{Name: ref.Name, Ports: s.ApprovedPorts(ref)})
+	}
+	to.Digest, err = digest.Of(in)
+	return to, err
+}
+
+// servicesInBackup adds the Services that select a color to the approved ones. removed are those that people may delete.
+//
+//guard:i1
+func (s *State) servicesInBackup(approved []v1alpha1.ServiceRef) (refs []v1alpha1.ServiceRef, removed []string) {
+	refs = slices.Clone(approved)
+	for i := range s.Services {
+		svc := &s.Services[i]
+		if svc.Owner != s.Release.Name || svc.Color != v1alpha1.Blue && svc.Color != v1alpha1.Green && !svc.Both || v1alpha1.HasService(refs, svc.Name) {
+			continue
+		}
+		if refs = append(refs, v1alpha1.ServiceRef{Name: svc.Name, PreviewName: svc.Preview.Name}); svc.Deletable {
+			removed = append(removed, svc.Name)
+		}
+	}
+	slices.SortFunc(refs, func(a, b v1alpha1.ServiceRef) int { return cmp.Compare(a.Name, b.Name) }) // the cache has no order
+	slices.Sort(removed)
+	return refs, removed
+}
+
+// recordRestore makes the revision from a backup active. It needs no observation, because the traffic has not moved.
+func (s *State) recordRestore(sw *v1alpha1.SwitchStatus) {
+	s.Active = &v1alpha1.ActiveStatus{Revision: *sw.To.DeepCopy(), Epoch: sw.Epoch, StartTime: s.Time(), CompletionTime: s.TimePtr()}
+}
