@@ -31,6 +31,9 @@ func (s *sim) settleDown() {
 	} else if s.recorded() {
 		s.revertAtEnd()
 	}
+	if s.parts.zero.chance(400) {
+		s.releaseAtZero()
+	}
 	if s.rng.IntN(4) == 0 {
 		s.deleteAtEnd()
 	}
@@ -44,6 +47,7 @@ func (s *sim) stopFaults() {
 	s.logf("all faults stop")
 	s.oneOperator()
 	s.rest("after all faults stopped")
+	s.startAgain()
 }
 
 // oneOperator stops all operators except the leader, and sometimes replaces it too.

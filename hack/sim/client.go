@@ -10,6 +10,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	autoscalingv1 "k8s.io/api/autoscaling/v1"
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/labels"
@@ -43,6 +44,10 @@ func notModelled(what string) error { return fmt.Errorf("%s is not modelled", wh
 
 // Get implements client.Reader.
 func (c *modelClient) Get(_ context.Context, name client.ObjectKey, into client.Object, _ ...client.GetOption) error {
+	if n, is := into.(*corev1.Namespace); is { // it never changes
+		n.Name, n.UID = name.Name, "namespace"
+		return nil
+	}
 	k := key{kindOf(into), name}
 	var o client.Object
 	if c.cache != nil {

@@ -23,6 +23,7 @@ var reached = []string{
 	"services created", "services created again", "repeated deletions of a service", "ports switched by Promote", "ports switched by Rollback", "stalled by PortNotServed", "selectors from Git", "repeated changes of a selector", "syncs", "syncs that revert edits",
 	"scaled while Preparing", "scaled while Testing", "scaled while AwaitingApproval", "scaled while Switching", "scaled while Observing", "scaled while Stable",
 	"scaled while RollingBack", "scaled while Halted", "scaled while Paused", "scaled while Deleting",
+	"scaled to zero while Preparing", "scaled to zero while Observing", "promotions and rollbacks at zero",
 	"inconclusive BeforeSwitch", "inconclusive AfterSwitch", "candidates halted while checks were inconclusive",
 	"superseded when halted", "superseded while tested", "superseded while waiting", "superseded with votes",
 	"candidates deployed before their record", "self-tests without an answer",

@@ -75,7 +75,7 @@ func (o *oracle) elapse() {
 	}
 	a := rel.Status.Active
 	h := o.healthOf(o.offered[a.Digest].image)
-	well := watched && (len(a.AfterSwitch) == 0 || !blind && h.fault == 0)
+	well := watched && !o.stopped(a.Color) && (len(a.AfterSwitch) == 0 || !blind && h.fault == 0)
 	if well || o.elapsed-o.wellAt < notice || o.wellAt == o.elapsed-passed {
 		o.observed += passed
 	}
@@ -86,7 +86,7 @@ func (o *oracle) elapse() {
 		h.failed = true // users get nothing, whoever is at fault
 	}
 	up := o.readyPods(a.Color) > 0
-	if up {
+	if up || o.stopped(a.Color) {
 		h.downAt = time.Time{}
 	} else if h.downAt.IsZero() {
 		h.downAt = s.clock.Add(-passed)
@@ -158,7 +158,8 @@ func (o *oracle) verdicts(actor string, was, now *v1alpha1.ReleaseStatus) {
 	if a.FailureTime != nil && had.FailureTime == nil || a.ObservedSeconds < had.ObservedSeconds && a.Restart.Last() == had.Restart.Last() {
 		o.blamed(actor, a.Color, a.Digest, "its observation starts again: "+now.WaitingFor)
 	}
-	if had.CompletionTime == nil && a.CompletionTime != nil && a.Failed == "" && !checkIs(now, a.Digest, v1alpha1.CheckInconclusive) {
+	superseded := o.readZero(actor) && (now.Candidate != nil || conditionOf(now, v1alpha1.ConditionStalled) != nil)
+	if had.CompletionTime == nil && a.CompletionTime != nil && a.Failed == "" && !superseded && !checkIs(now, a.Digest, v1alpha1.CheckInconclusive) {
 		o.verified(actor, a)
 	}
 }

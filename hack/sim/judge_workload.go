@@ -36,6 +36,9 @@ func (o *oracle) observeDeployment(r record) {
 	if harm == changeOfTemplate && o.restartOnly(was, r.after.(*appsv1.Deployment)) {
 		return
 	}
+	if harm == scalingToZero && o.readZero(r.actor) {
+		return
+	}
 	if harm == changeOfTemplate {
 		o.goesOn()
 	}
@@ -51,7 +54,7 @@ func (o *oracle) observeDeployment(r record) {
 	o.rollbackTargetKept(was, harm)
 }
 
-const changeOfTemplate = "change of the template"
+const changeOfTemplate, scalingToZero = "change of the template", "scaling to zero"
 
 // harmOf returns how a write affects the Pods of a Deployment, or an empty string.
 func harmOf(was *appsv1.Deployment, r record) string {
@@ -63,7 +66,7 @@ func harmOf(was *appsv1.Deployment, r record) string {
 	case !equality.Semantic.DeepEqual(was.Spec.Template, now.Spec.Template):
 		return changeOfTemplate
 	case *now.Spec.Replicas == 0 && *was.Spec.Replicas > 0:
-		return "scaling to zero"
+		return scalingToZero
 	}
 	return ""
 }

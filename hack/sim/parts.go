@@ -31,7 +31,9 @@ type parts struct {
 	ports part
 	// autoscaler scales the Release.
 	autoscaler part
-	gitops     gitops
+	// zero scales it to zero.
+	zero   part
+	gitops gitops
 	// blind keeps the operator from seeing the health of Pods for a time.
 	blind blind
 	// disruptions evicts Pods, and delays their replacements.
@@ -58,6 +60,7 @@ func newParts(seed uint64) parts {
 	return parts{
 		ports:       newPart(seed, 0x706f727473, 4),
 		autoscaler:  newPart(seed, 0x7363616c65, 2),
+		zero:        newPart(seed, 0x7a65726f, 4),
 		gitops:      gitops{part: newPart(seed, 0x676974, 3)},
 		blind:       blind{part: newPart(seed, 0x626c696e64, 3)},
 		disruptions: newPart(seed, 0x6576696374, 2),
@@ -75,6 +78,7 @@ func newParts(seed uint64) parts {
 // harm runs the parts that affect Pods, or what the operator sees of them.
 func (s *sim) harm() {
 	s.autoscale()
+	s.stopAndStart()
 	s.blindfold()
 	s.disrupt()
 	s.infect()

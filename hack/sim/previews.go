@@ -61,7 +61,7 @@ func (o *oracle) complete(actor string, rel *v1alpha1.Release, c *commitment) {
 		return
 	}
 	o.sim.seen.add("promotions with a checked number of Pods")
-	if want := *rel.Spec.Replicas; *d.Spec.Replicas < want || d.Status.AvailableReplicas < want {
+	if want := max(1, *rel.Spec.Replicas); *d.Spec.Replicas < want || d.Status.AvailableReplicas < want {
 		o.sim.violate("I1", "epoch %d is committed, but only %d of %d Pods of %s are available",
 			c.epoch, d.Status.AvailableReplicas, want, d.Name)
 	}

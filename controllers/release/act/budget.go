@@ -6,7 +6,6 @@ package act
 import (
 	"context"
 	"fmt"
-	"maps"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
@@ -24,9 +23,9 @@ func budget(rel *v1alpha1.Release, k effect.ApplyBudget) *policyv1.PodDisruption
 	labels := selectorOf(rel.Name, string(k.Color))
 	always := policyv1.AlwaysAllow
 	return &policyv1.PodDisruptionBudget{
-		ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: world.WorkloadName(rel.Name, k.Color), Labels: labels},
+		ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: world.WorkloadName(rel.Name, k.Color), Labels: inherit(rel, nil, labels)},
 		Spec: policyv1.PodDisruptionBudgetSpec{
-			MaxUnavailable: &k.MaxUnavailable, Selector: &metav1.LabelSelector{MatchLabels: maps.Clone(labels)},
+			MaxUnavailable: &k.MaxUnavailable, Selector: &metav1.LabelSelector{MatchLabels: labels},
 			UnhealthyPodEvictionPolicy: &always,
 		},
 	}

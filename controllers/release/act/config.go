@@ -57,7 +57,7 @@ func (a *Actor) copyConfig(ctx context.Context, rel *v1alpha1.Release, c v1alpha
 //guard:i1
 func copyOf(rel *v1alpha1.Release, c v1alpha1.ConfigCopy, source client.Object) client.Object {
 	meta := metav1.ObjectMeta{
-		Namespace: rel.Namespace, Name: c.Copy, Labels: map[string]string{v1alpha1.ReleaseLabel: rel.Name},
+		Namespace: rel.Namespace, Name: c.Copy, Labels: inherit(rel, source.GetLabels(), map[string]string{v1alpha1.ReleaseLabel: rel.Name}),
 		Annotations: map[string]string{v1alpha1.ConfigSourceAnnotation: c.Name},
 	}
 	immutable := true

@@ -72,7 +72,7 @@ func jobOf(rel *v1alpha1.Release, s effect.StartJob) (*batchv1.Job, error) {
 	}
 	return &batchv1.Job{
 		ObjectMeta: metav1.ObjectMeta{
-			Namespace: rel.Namespace, Name: s.Name, Labels: labels,
+			Namespace: rel.Namespace, Name: s.Name, Labels: inherit(rel, template.Labels, labels),
 			Annotations:     map[string]string{v1alpha1.DigestAnnotation: s.Digest, v1alpha1.TargetsAnnotation: s.Targets},
 			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(rel, v1alpha1.GroupVersion.WithKind("Release"))},
 		},

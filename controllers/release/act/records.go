@@ -28,7 +28,7 @@ func (a *Actor) createRecord(ctx context.Context, rel *v1alpha1.Release, k effec
 	}
 	record := &appsv1.ControllerRevision{
 		ObjectMeta: metav1.ObjectMeta{
-			Namespace: rel.Namespace, Name: k.Name, Labels: map[string]string{v1alpha1.ReleaseLabel: rel.Name},
+			Namespace: rel.Namespace, Name: k.Name, Labels: inherit(rel, nil, map[string]string{v1alpha1.ReleaseLabel: rel.Name}),
 			Annotations:     map[string]string{v1alpha1.DigestAnnotation: k.Revision.Digest},
 			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(rel, v1alpha1.GroupVersion.WithKind("Release"))},
 		},

@@ -215,6 +215,11 @@ func (a *Actor) routePreview(ctx context.Context, rel *v1alpha1.Release, pv effe
 		return a.patch(ctx, svc, Patch{}.Test(v1alpha1.RolePreview, "metadata", "labels", v1alpha1.RoleLabel).
 			Test(pv.Selector, "spec", "selector").Set(selector, "spec", "selector").Set(ports, "spec", "ports"))
 	}
+	original, err := a.labelsOf(ctx, rel.Namespace, pv.Service)
+	if err != nil {
+		return err
+	}
+	svc.Labels = inherit(rel, original, map[string]string{v1alpha1.ReleaseLabel: rel.Name, v1alpha1.RoleLabel: v1alpha1.RolePreview})
 	svc.Spec = corev1.ServiceSpec{Selector: selector, Ports: ports}
 	if err := a.Client.Create(ctx, svc); err != nil {
 		return fmt.Errorf("create preview Service %s/%s: %w", rel.Namespace, pv.Preview, err)
@@ -226,7 +231,7 @@ func (a *Actor) routePreview(ctx context.Context, rel *v1alpha1.Release, pv effe
 func ours(rel *v1alpha1.Release, name, role string) *corev1.Service {
 	return &corev1.Service{ObjectMeta: metav1.ObjectMeta{
 		Namespace: rel.Namespace, Name: name,
-		Labels: map[string]string{v1alpha1.ReleaseLabel: rel.Name, v1alpha1.RoleLabel: role},
+		Labels: inherit(rel, nil, map[string]string{v1alpha1.ReleaseLabel: rel.Name, v1alpha1.RoleLabel: role}),
 	}}
 }
 

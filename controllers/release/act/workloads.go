@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 	"strconv"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -31,8 +32,7 @@ import (
 const keptReplicaSets = 2
 
 // deployment returns the Deployment of a color, for the template of the spec or of an earlier
-// revision. It has no owner, because active Pods must keep running after somebody deletes the
-// Release.
+// revision.
 //
 //guard:i9
 func deployment(rel *v1alpha1.Release, m effect.ApplyDeployment) *appsv1.Deployment {
@@ -59,7 +59,7 @@ func deployment(rel *v1alpha1.Release, m effect.ApplyDeployment) *appsv1.Deploym
 	}
 	d := &appsv1.Deployment{
 		ObjectMeta: metav1.ObjectMeta{
-			Namespace: rel.Namespace, Name: world.WorkloadName(rel.Name, m.Color), Labels: maps.Clone(labels),
+			Namespace: rel.Namespace, Name: world.WorkloadName(rel.Name, m.Color), Labels: inherit(rel, nil, labels),
 		},
 		Spec: appsv1.DeploymentSpec{
 			Replicas: &m.Replicas, Selector: &metav1.LabelSelector{MatchLabels: labels}, Template: *template,
@@ -102,6 +102,10 @@ func (a *Actor) applyDeployment(ctx context.Context, rel *v1alpha1.Release, m ef
 	annotate(&want.Spec.Template, v1alpha1.WrittenAnnotation, a.Now().UnixMicro())
 	listApprovedKeys(&want.Spec.Template)
 	if m.Generation == 0 {
+		var err error
+		if want.OwnerReferences, err = a.owners(ctx, rel); err != nil {
+			return err
+		}
 		sent := want.Spec.Template.DeepCopy()
 		if err := a.Client.Create(ctx, want); err != nil {
 			return fmt.Errorf("create Deployment %s/%s: %w", want.Namespace, want.Name, err)
@@ -181,7 +185,14 @@ func (a *Actor) respec(ctx context.Context, rel *v1alpha1.Release, c v1alpha1.Co
 	}
 	change(&d.Spec)
 	sent := d.Spec.DeepCopy()
-	if err := a.patch(ctx, d, unchangedSpec(rel, generation).Set(sent, "spec")); err != nil {
+	patch := unchangedSpec(rel, generation).Set(sent, "spec")
+	if revisionNumber > 0 { // only for a candidate, because labels can make other admission controllers change the template
+		labels := inherit(rel, nil, nil)
+		for _, key := range slices.Sorted(maps.Keys(labels)) {
+			patch = patch.Set(labels[key], "metadata", "labels", key)
+		}
+	}
+	if err := a.patch(ctx, d, patch); err != nil {
 		return err
 	}
 	return a.wrote(c, revisionNumber, &sent.Template, &d.Spec.Template)
