@@ -27,8 +27,9 @@ const configDirectory = "../../../config"
 
 // resources are the resources that the tests use, by name.
 var resources = versioned(map[string][]string{
-	"/v1":                             {"namespaces", "nodes", "configmaps", "services", "serviceaccounts", "pods", "endpoints", "secrets", "bindings"},
+	"/v1":                             {"namespaces", "nodes", "configmaps", "services", "serviceaccounts", "pods", "endpoints", "secrets", "bindings", "resourcequotas"},
 	"apps/v1":                         {"deployments", "replicasets", "statefulsets", "controllerrevisions"},
+	"autoscaling/v2":                  {"horizontalpodautoscalers"},
 	"batch/v1":                        {"jobs"},
 	"events.k8s.io/v1":                {"events"},
 	"discovery.k8s.io/v1":             {"endpointslices"},
