@@ -92,3 +92,25 @@ func elsewhere(b *policyv1.PodDisruptionBudget) *policyv1.PodDisruptionBudget {
 	b.Namespace = "stage"
 	return b
 }
+
+func TestABudgetThatCountsBothColors(t *testing.T) {
+	blue := deployment("blue")
+	blue.Spec.Template.Labels = map[string]string{"app": "shop", v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: "blue"}
+	one, half := intstr.FromInt32(1), intstr.FromString("50%")
+	app := &metav1.LabelSelector{MatchLabels: map[string]string{"app": "shop"}}
+	for name, tc := range map[string]struct {
+		spec policyv1.PodDisruptionBudgetSpec
+		want string
+	}{
+		"minAvailable":       {policyv1.PodDisruptionBudgetSpec{MinAvailable: &one, Selector: app}, "team"},
+		"a percentage":       {policyv1.PodDisruptionBudgetSpec{MaxUnavailable: &half, Selector: app}, "team"},
+		"a number":           {policyv1.PodDisruptionBudgetSpec{MaxUnavailable: &one, Selector: app}, ""},
+		"one color":          {policyv1.PodDisruptionBudgetSpec{MinAvailable: &one, Selector: budget("", nil).Spec.Selector}, ""},
+		"the Pods of others": {policyv1.PodDisruptionBudgetSpec{MinAvailable: &one, Selector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": "db"}}}, ""},
+	} {
+		team := &policyv1.PodDisruptionBudget{ObjectMeta: meta("team"), Spec: tc.spec}
+		if got := see(t, team, budget("shop-blue", nil), blue.DeepCopy()).SharedBudget; got != tc.want {
+			t.Errorf("%s: got %q, want %q", name, got, tc.want)
+		}
+	}
+}

@@ -156,8 +156,9 @@ func TestObjectsInheritLabels(t *testing.T) {
 	const pruned = "app.kubernetes.io/instance"
 	labeled := func(o *unstructured.Unstructured) {
 		all(label("original", "yes"), label(pruned, "shop"))(o)
-		s.install(t, []*unstructured.Unstructured{o})
+		eventually(t, "dev applies "+o.GetKind(), func() string { return text(s.apply(t, "dev", o)) })
 	}
+	s.allow(t, s.namespace, "edit", email("dev"))
 	labeled(object(t, "apiVersion: v1\nkind: Service\nmetadata: {name: shop, namespace: "+s.namespace+"}\nspec: {ports: [{name: http, port: 80, targetPort: 8080}]}"))
 	o := s.manifest(t, "v1", set("spec.replicas", int64(2)), tested(nil), label("team", "shop"), label(pruned, "shop"))
 	first("spec.template.spec.containers", "envFrom", []any{fieldsOf{"secretRef": fieldsOf{"name": "settings"}}})(o)
