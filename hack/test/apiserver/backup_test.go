@@ -206,3 +206,43 @@ func restoreWithCountersign(t *testing.T, backup harness.Backup) {
 		return r.Status.Candidate == nil && strings.Contains(standing(r), "Released=True")
 	})
 }
+
+// restoreStage has a Release that waits for the confirmation of a restore, and one with an active revision.
+func restoreStage(t *testing.T) *stage {
+	s := newStage(t)
+	for name, status := range map[string]func(*unstructured.Unstructured){
+		"shop": set("status.restore", fieldsOf{"digest": digestOne, "color": "blue"}), "active": promoted(digestOne),
+	} {
+		s.put(t, "dev", withStamp(object(t, releaseText(name)), email("dev")))
+		s.alter(t, "operator", "releases/"+name+"/status", status)
+	}
+	return s
+}
+
+func restoreRules() []rule {
+	confirms := func(user, digest string) func(*unstructured.Unstructured) {
+		return all(annotate(v1alpha1.RestoreAnnotation, digest), annotate(v1alpha1.RestoreReceiptAnnotation, "v1 "+email(user)+" "+digest+" envelope"))
+	}
+	return []rule{{
+		policy: votesPolicy, row: "sec/371", says: "You cannot confirm a restore of Release ",
+		refused: []attempt{
+			{what: "by the namespace's administrator", who: "mallory", on: "releases/shop", change: confirms("mallory", digestOne)},
+			{what: "with the receipt of an administrator", who: "mallory", on: "releases/shop", change: confirms("admin", digestOne)},
+			{what: "without a receipt", who: "admin", on: "releases/shop", change: annotate(v1alpha1.RestoreAnnotation, digestOne)},
+			{what: "of another digest", who: "admin", on: "releases/shop", change: confirms("admin", digestTwo)},
+			{what: "with an active revision", who: "admin", on: "releases/active", change: confirms("admin", digestOne)},
+		},
+		admitted: []attempt{
+			{what: "by a cluster administrator", who: "admin", on: "releases/shop", change: confirms("admin", digestOne)},
+			{what: "with a new receipt for the authors", who: "admin", on: "releases/shop",
+				change: all(confirms("admin", digestOne), annotate(v1alpha1.AuthorsReceiptAnnotation, "v1 again"))},
+		},
+	}}
+}
+
+func TestRestorePolicy(t *testing.T) {
+	s := restoreStage(t)
+	for _, r := range restoreRules() {
+		s.run(t, r)
+	}
+}

@@ -23,6 +23,7 @@ var stages = []struct {
 	{"break-glass", breakGlassStage, breakGlassRules},
 	{"requests", requestsStage, requestsRules},
 	{"status", statusStage, statusRules},
+	{"restore", restoreStage, restoreRules},
 	{"deletion", deletionStage, deletionRules},
 	{"namespaces", labelStage, labelRules},
 	{"services", serviceStage, serviceRules},
