@@ -122,7 +122,7 @@ const (
 	// ReasonServiceMissing: a Service in spec.services does not exist.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
-	// Next: create the Service without a selector. Or set its ports in spec.services, and the
+	// Next: create the Service. Or set its ports in spec.services, and the
 	//   operator creates it.
 	// Run: kubectl create service clusterip SERVICE -n NAMESPACE --tcp=80:8080 --dry-run=client -o yaml
 	ReasonServiceMissing = "ServiceMissing"

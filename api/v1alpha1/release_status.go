@@ -385,6 +385,9 @@ type RolledBackStatus struct {
 type AdoptedStatus struct {
 	// name is the name of the Deployment.
 	Name string `json:"name"`
+	// podTemplateHash is the label pod-template-hash of the Pods that serve. Unset if there are none.
+	// +optional
+	PodTemplateHash string `json:"podTemplateHash,omitempty"`
 	// uid is the UID of the Deployment. After the first promotion, the operator never
 	// changes another Deployment with the same name.
 	// +optional

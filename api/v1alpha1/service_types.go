@@ -20,8 +20,8 @@ type ServiceRef struct {
 	// +kubebuilder:validation:MaxLength=55
 	// +kubebuilder:validation:Pattern=`^[a-z]([-a-z0-9]*[a-z0-9])?$`
 	Name string `json:"name"`
-	// previewName is the name of the Service that routes to the candidate. The operator
-	// creates it with the ports of the active Service. Defaults to the name of the
+	// previewName is the name of the Service that routes to the candidate. If it does not exist,
+	// the operator creates it with the ports of the active Service. Defaults to the name of the
 	// active Service with the suffix -preview, for example shop-preview.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
@@ -32,7 +32,7 @@ type ServiceRef struct {
 	// creates it with these ports and type ClusterIP. It has no endpoints until the
 	// first promotion. If the Service has other ports, they change together with its
 	// selector, at the promotion and at a rollback. If unset,
-	// create the Service yourself, with any ports.
+	// create the Service yourself. The ports of its manifest then switch in the same way.
 	// +optional
 	// +listType=map
 	// +listMapKey=port
@@ -168,3 +168,13 @@ func PortsOf(served []corev1.ServicePort) (ports []ServicePort) {
 	}
 	return ports
 }
+
+// Annotations that record what the manifest of a Service says, while the operator routes the Service.
+const (
+	// SelectorAnnotation is the selector of the manifest, as a JSON object. The operator adds its own
+	// keys to it. A preview Service with this annotation belongs to people, and is never deleted.
+	SelectorAnnotation = "countersign.dev/selector"
+	// PortsAnnotation has the ports of the manifest, after somebody has changed them. The Service gets
+	// them with the next promotion. ConfigAuthorsAnnotation says who changed them.
+	PortsAnnotation = "countersign.dev/ports"
+)

@@ -2,8 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # Only the operator changes the selector of a Release's Service, each time with a higher epoch. A
-# previous leader can then not switch a Service late. People can change only the fields in variable
-# changeable. New fields of future Kubernetes versions are therefore protected too.
+# previous leader can then not switch a Service late. People can change all that does not decide which
+# Pods and ports get the traffic. The webhook restores the rest when they apply a manifest, so this
+# policy sees such a write only if the webhook does not answer.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -69,27 +70,22 @@ spec:
   - name: selectorChanged
     expression: >-
       request.operation == 'UPDATE' && object.spec.?selector.orValue({}) != oldObject.spec.?selector.orValue({})
+  # The operator's keys in the new and the old selector. They alone decide which Pods of a Release get traffic.
+  - name: route
+    expression: >-
+      [object, oldObject].map(o, ['countersign.dev/release', 'countersign.dev/color', 'countersign.dev/routable',
+      'countersign.dev/revision'].map(k, o == null ? '' : o.spec.?selector[?k].orValue('')))
   - name: unrouted
+    expression: variables.route[0] == [variables.release, 'none', '', '']
+  # The new and the old ports, without their node ports.
+  - name: ports
     expression: >-
-      request.operation == 'UPDATE' && object.spec.?selector.orValue({}) ==
-      {'countersign.dev/release': variables.release, 'countersign.dev/color': 'none'}
-  # Fields that decide how clients are distributed, and which clients may connect.
-  - name: changeable
+      [object, oldObject].map(o, o == null || variables.isOperator ? [] : o.spec.?ports.orValue([]).map(p,
+      [dyn(p.?name.orValue('')), dyn(p.port), dyn(p.targetPort), dyn(p.protocol), dyn(p.?appProtocol.orValue(''))]))
+  # Who changed the ports of the manifest, in the new and the old Service. config-guard has the same rule for them.
+  - name: receipts
     expression: >-
-      ['sessionAffinity', 'sessionAffinityConfig', 'trafficDistribution', 'externalTrafficPolicy', 'healthCheckNodePort',
-      'allocateLoadBalancerNodePorts', 'loadBalancerSourceRanges']
-  - name: newSpec
-    expression: "request.operation == 'UPDATE' ? dyn(object.spec) : {}"
-  - name: oldSpec
-    expression: "request.operation == 'UPDATE' ? dyn(oldObject.spec) : {}"
-  # Other fields that people change. selector and ports have their own messages. Removing
-  # publishNotReadyAddresses is always allowed.
-  - name: changed
-    expression: >-
-      variables.isOperator ? [] :
-      (variables.newSpec.map(f, f) + variables.oldSpec.filter(f, !(f in variables.newSpec))).filter(f,
-      !(f in variables.changeable + ['selector', 'ports']) && variables.newSpec[?f] != variables.oldSpec[?f] &&
-      (f != 'publishNotReadyAddresses' || f in variables.newSpec))
+      [object, oldObject].map(o, o == null ? '' : o.metadata.?annotations[?'receipts.countersign.dev/config-authors'].orValue(''))
   # The approximate size of the Service in etcd, in bytes, when people change it. The API server computes all
   # messages for each request, so this is 0 for a switch.
   - name: size
@@ -102,18 +98,26 @@ spec:
   - expression: request.operation != 'UPDATE' || variables.isOperator || !variables.selectorChanged
     messageExpression: >-
       'You cannot change the selector of Service ' + variables.name + ', because Release ' + variables.release +
-      ' switches it: remove spec.selector from your manifest'
+      ' switches it: remove countersign.dev/* from your manifest, and try again when the webhook of Countersign runs'
   - expression: >-
-      request.operation != 'UPDATE' || variables.isOperator ||
-      object.spec.?ports.orValue([]) == oldObject.spec.?ports.orValue([])
+      request.operation != 'UPDATE' || variables.ports[0] == variables.ports[1] ||
+      variables.isPreview && object.metadata.?annotations[?'countersign.dev/selector'].hasValue()
     messageExpression: >-
-      'You cannot change the ports of Service ' + variables.name + ', because people approved them for Release ' +
-      variables.release + ': write the new ports to spec.services[].ports of the Release, and they switch with the next promotion'
-  - expression: variables.changed.size() == 0
+      'You cannot change the ports of Service ' + variables.name + ' at once, because people approved them for Release ' +
+      variables.release + ': write at most 16 ports, and try again when the webhook of Countersign runs'
+  - expression: >-
+      request.operation != 'UPDATE' || object.spec.?externalName.orValue('') in ['', string(oldObject.spec.?externalName.orValue(''))] &&
+      (object.spec.?type.orValue('') != 'ExternalName' || oldObject.spec.?type.orValue('') == 'ExternalName') || variables.isOperator
     messageExpression: >-
-      'You cannot change ' + variables.changed.map(f, 'spec.' + f).join(' and ') + ' of Service ' + variables.name +
-      ', because Release ' + variables.release + ' switches it: create another Service, and add it to spec.services of ' +
-      'the Release'
+      'You cannot give Service ' + variables.name + ' an externalName, because Release ' + variables.release +
+      ' decides where its traffic goes: create another Service'
+  - expression: >-
+      request.operation != 'UPDATE' || variables.receipts[0] in ['', string(variables.receipts[1])] ||
+      variables.receipts[0].startsWith('v1 ' + request.userInfo.username + ' ') &&
+      variables.receipts[1].startsWith(variables.receipts[0].contains(',') ? variables.receipts[0].substring(variables.receipts[0].indexOf(',') + 1) : '')
+    messageExpression: >-
+      'You cannot write who changed the ports of Service ' + variables.name + ': remove the annotation ' +
+      'receipts.countersign.dev/config-authors from your manifest'
   - expression: >-
       request.operation != 'UPDATE' || variables.isOperator || (variables.newEpoch == variables.oldEpoch &&
       (variables.newLabels == variables.oldLabels || variables.newLabels.size() > 256 ||
@@ -130,10 +134,13 @@ spec:
     messageExpression: >-
       'You cannot change the owners of Service ' + variables.name + ', because Release ' + variables.release + ' uses ' +
       'it: keep metadata.ownerReferences'
+  # The keys of the manifest need no epoch. A Service that selects no color can be orphaned with them alone.
   - expression: >-
       !variables.wasOwned || !variables.selectorChanged || variables.isPreview ||
       variables.epochGrows ||
-      (variables.unrouted && variables.oldEpoch == '0' && variables.newEpoch == '0')
+      (variables.unrouted && variables.oldEpoch == '0' && variables.newEpoch == '0') ||
+      (variables.route[0] == variables.route[1] && variables.route[0][0] != '') ||
+      (!variables.staysOwned && variables.route[0][0] == '' && variables.route[1][1] in ['', 'none'] && variables.route[1][2] == '')
     messageExpression: >-
       'The selector of Service ' + variables.name + ' cannot change unless its epoch ' + variables.oldEpoch +
       ' increases, because another replica of the operator may have switched it: read Release ' + variables.release +
@@ -144,7 +151,8 @@ spec:
       'The operator cannot take ownership of Service ' + variables.name + ' for Release ' + variables.release +
       ' without the annotation countersign.dev/epoch: write it together with the label'
   - expression: >-
-      !variables.becomesOwned || !variables.selectorChanged || variables.unrouted || int(variables.newEpoch) > 0
+      !variables.becomesOwned || !variables.selectorChanged || variables.unrouted || variables.route[0] == ['', '', '', ''] ||
+      variables.newLabels[?'countersign.dev/role'].orValue('') == 'preview' || int(variables.newEpoch) > 0
     messageExpression: >-
       'The operator cannot take ownership of Service ' + variables.name + ' for Release ' + variables.release + ' and ' +
       'route it to a color before the first switch: leave it unrouted'

@@ -39,7 +39,7 @@ func (s *sim) atRest() {
 	}
 	for _, ref := range a.Services {
 		svc, _ := s.server.get(serviceKey(ref.Name)).(*corev1.Service)
-		leads := svc != nil && len(svc.Spec.Selector) == 2 && svc.Spec.Selector[v1alpha1.ReleaseLabel] == releaseName &&
+		leads := svc != nil && len(route(svc)) == 2 && svc.Spec.Selector[v1alpha1.ReleaseLabel] == releaseName &&
 			svc.Spec.Selector[v1alpha1.ColorLabel] == string(a.Color)
 		if svc == nil && !names(rel, ref.Name) {
 			continue // removed from the spec, and then deleted

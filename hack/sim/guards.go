@@ -106,12 +106,12 @@ func guardService(actor string, before, after client.Object) string {
 func guardEpoch(was, now *corev1.Service) string {
 	oldEpoch, oldOK := number(epochText(was))
 	newEpoch, newOK := number(epochText(now))
-	changed := !maps.Equal(was.Spec.Selector, now.Spec.Selector)
-	parked := now.Spec.Selector[v1alpha1.ColorLabel] == v1alpha1.ColorNone && len(now.Spec.Selector) == 2
+	changed := !maps.Equal(was.Spec.Selector, now.Spec.Selector) && (len(route(now)) == 0 || !maps.Equal(route(was), route(now)))
+	parked := now.Spec.Selector[v1alpha1.ColorLabel] == v1alpha1.ColorNone && len(route(now)) == 2
 	switch {
 	case !isOurs(was) && !newOK:
 		return "the Service gets the operator's labels without an epoch"
-	case !isOurs(was) && changed && !parked && newEpoch == 0:
+	case !isOurs(was) && changed && !parked && newEpoch == 0 && len(route(now)) > 0 && now.Labels[v1alpha1.RoleLabel] != v1alpha1.RolePreview:
 		return "the Service selects a color before the first switch"
 	case !isOurs(was) || !isOurs(now):
 		return ""

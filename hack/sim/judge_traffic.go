@@ -78,6 +78,14 @@ func (o *oracle) narrowed(r record) {
 func (o *oracle) moved(r record) {
 	after := r.after.(*corev1.Service)
 	selector := after.Spec.Selector
+	if isOurs(r.before) && !isOurs(after) {
+		o.givenBack(r)
+		return
+	}
+	o.aligned(r)
+	if isOurs(r.before) && len(route(after)) > 0 && maps.Equal(route(r.before.(*corev1.Service)), route(after)) && epochText(r.before.(*corev1.Service)) == epochText(after) {
+		return // only keys of the manifest change
+	}
 	if maps.Equal(selector, legacyLabels) {
 		o.routedToLegacy(r)
 		return
@@ -87,7 +95,7 @@ func (o *oracle) moved(r record) {
 		return
 	}
 	color := selector[v1alpha1.ColorLabel]
-	if len(selector) != 2 || selector[v1alpha1.ReleaseLabel] != releaseName {
+	if len(route(after)) != 2 || selector[v1alpha1.ReleaseLabel] != releaseName {
 		o.sim.violate("I4", "Service %s gets the wrong selector %v", after.Name, selector)
 	}
 	if color == v1alpha1.ColorNone {

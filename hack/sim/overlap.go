@@ -12,7 +12,7 @@ import (
 )
 
 func selectsBoth(svc *corev1.Service) bool {
-	return maps.Equal(svc.Spec.Selector, map[string]string{v1alpha1.ReleaseLabel: releaseName, v1alpha1.RoutableLabel: "true"})
+	return maps.Equal(route(svc), map[string]string{v1alpha1.ReleaseLabel: releaseName, v1alpha1.RoutableLabel: "true"})
 }
 
 // routesTo reports whether a Service selects a color, alone or with the other one.

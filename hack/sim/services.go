@@ -4,8 +4,10 @@
 package sim
 
 import (
+	"maps"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
@@ -170,5 +172,37 @@ func (s *sim) insist(undo func() (undone bool)) {
 	}
 	if len(s.oracle.repairedAt) > repairsAllowed {
 		s.violate("I12", "the operator does not stop its repairs: %d of them", len(s.oracle.repairedAt))
+	}
+}
+
+// route returns the keys of Countersign in the selector of a Service. The other keys are those of its manifest.
+func route(svc *corev1.Service) map[string]string {
+	keys := maps.Clone(svc.Spec.Selector)
+	maps.DeleteFunc(keys, func(key, _ string) bool { return !strings.HasPrefix(key, "countersign.dev/") })
+	return keys
+}
+
+// aligned checks I2: the keys of a manifest cost a Service none of its Pods.
+func (o *oracle) aligned(r record) {
+	svc := r.after.(*corev1.Service)
+	name := releaseName + "-" + svc.Spec.Selector[v1alpha1.ColorLabel]
+	for _, d := range o.sim.deployments() {
+		if d.Name == name && labelled(d) && o.tampered[name] == 0 && !matches(svc.Spec.Selector, d.Spec.Template.Labels) {
+			o.sim.violate("I2", "Service %s selects %v, which no Pod of %s has", svc.Name, svc.Spec.Selector, name)
+		}
+	}
+}
+
+// givenBack checks I1: an orphaned Service that gets its own selector again reaches no Pod of a deleted Release.
+func (o *oracle) givenBack(r record) {
+	svc, rel := r.after.(*corev1.Service), o.sim.release()
+	if rel == nil || rel.DeletionTimestamp == nil || rel.Status.Active != nil {
+		return
+	}
+	for _, d := range o.sim.deployments() {
+		version, _ := number(d.ResourceVersion)
+		if labelled(d) && matches(svc.Spec.Selector, d.Spec.Template.Labels) && !o.excused(r.actor, version, kindDeployment) {
+			o.sim.violate("I1", "Service %s gets its own selector while %s runs", svc.Name, d.Name)
+		}
 	}
 }

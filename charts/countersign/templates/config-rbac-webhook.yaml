@@ -21,6 +21,10 @@ rules:
 - apiGroups: [countersign.dev]
   resources: [releaseindexes]
   verbs: [list, watch]
+# The webhook refuses a new Release that would replace a running Deployment.
+- apiGroups: [apps]
+  resources: [deployments]
+  verbs: [get]
 # To check RBAC rights to approve and to read metrics.
 - apiGroups: [authorization.k8s.io]
   resources: [subjectaccessreviews]

@@ -195,3 +195,33 @@ webhooks:
     operations: [CREATE]
     resources: [configmaps, secrets, pods, services, endpoints, deployments, replicasets, endpointslices]
     scope: Namespaced
+# This webhook restores what the operator wrote to a Service, so that people can apply its manifest. If
+# it does not answer, the policy service-guard refuses such a write. The operator never waits for it.
+- name: services.countersign.dev
+  admissionReviewVersions: [v1]
+  clientConfig:
+    service:
+      namespace: {{ .Release.Namespace }}
+      name: countersign-webhook
+      path: /mutate-v1-service
+      port: 443
+  failurePolicy: Ignore
+  matchPolicy: Equivalent
+  reinvocationPolicy: Never
+  sideEffects: None
+  timeoutSeconds: 2
+  namespaceSelector:
+    matchLabels:
+      countersign.dev/governed: "true"
+  objectSelector:
+    matchExpressions:
+    - {key: countersign.dev/release, operator: Exists}
+  matchConditions:
+  - name: not-the-operator
+    expression: "!request.userInfo.username.endsWith(':countersign-operator')"
+  rules:
+  - apiGroups: [""]
+    apiVersions: ["*"]
+    operations: [UPDATE]
+    resources: [services]
+    scope: Namespaced

@@ -14,6 +14,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/servicespec"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -173,7 +174,13 @@ func (w *World) services() Part {
 			}
 		}
 	}
-	part.Changes = changes("services", before, approved(w.Release.Spec.Services))
+	refs := slices.Clone(w.Release.Spec.Services)
+	for i, ref := range refs {
+		if svc := w.Services[ref.Name]; svc != nil {
+			refs[i] = servicespec.WithPorts(ref, servicespec.Waiting(svc))
+		}
+	}
+	part.Changes = changes("services", before, approved(refs))
 	return part
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/servicespec"
 )
 
 // Recomputed is the result of computing the candidate's digest on the user's machine. It
@@ -48,7 +49,7 @@ func recompute(w *World) (r Recomputed) {
 			because(fmt.Sprintf("You cannot read Service %s. Ask an administrator for ClusterRole view in namespace %s", ref.Name, w.Release.Namespace))
 			continue
 		}
-		services = append(services, digest.Service{Name: ref.Name, Preview: ref.PreviewServiceName(), Ports: ref.ApprovedPorts(svc.Spec.Ports)})
+		services = append(services, digest.Service{Name: ref.Name, Preview: ref.PreviewServiceName(), Ports: servicespec.WithPorts(ref, servicespec.Waiting(svc)).ApprovedPorts(svc.Spec.Ports)})
 	}
 	spec := w.spec()
 	for _, name := range spec.Checks.Templates() {

@@ -1514,7 +1514,7 @@ spec:
                         creates it with these ports and type ClusterIP. It has no endpoints until the
                         first promotion. If the Service has other ports, they change together with its
                         selector, at the promotion and at a rollback. If unset,
-                        create the Service yourself, with any ports.
+                        create the Service yourself. The ports of its manifest then switch in the same way.
                       items:
                         description: ServicePort is a port of a Service that the operator
                           creates.
@@ -1578,8 +1578,8 @@ spec:
                       x-kubernetes-list-type: map
                     previewName:
                       description: |-
-                        previewName is the name of the Service that routes to the candidate. The operator
-                        creates it with the ports of the active Service. Defaults to the name of the
+                        previewName is the name of the Service that routes to the candidate. If it does not exist,
+                        the operator creates it with the ports of the active Service. Defaults to the name of the
                         active Service with the suffix -preview, for example shop-preview.
                       maxLength: 63
                       minLength: 1

@@ -90,6 +90,7 @@ func Register(mgr manager.Manager, w Webhook) error {
 	mgr.GetWebhookServer().Register(ConfigPath, newLimiter(2, 1).limit(&admission.Webhook{Handler: config}))
 	mgr.GetWebhookServer().Register(RestartPath, newLimiter(2, 1).limit(&admission.Webhook{Handler: &RestartWebhook{Reader: w.Reader, People: w.People, Now: w.Now}}))
 	mgr.GetWebhookServer().Register(BackupPath, newLimiter(2, 1).limit(&admission.Webhook{Handler: admission.HandlerFunc(w.handleBackup)}))
+	mgr.GetWebhookServer().Register(ServicePath, newLimiter(4, 1).limit(&admission.Webhook{Handler: ServiceWebhook{config}}))
 	releases := newLimiter(maxSmallRequests, maxLargeRequests)
 	mgr.GetWebhookServer().Register(Path, releases.limit(&admission.Webhook{Handler: &w}))
 	mgr.GetWebhookServer().Register(PolicyPath, releases.limit(&admission.Webhook{Handler: &PolicyWebhook{Reader: w.Reader, Now: w.Now}}))
@@ -135,7 +136,7 @@ func (w *Webhook) handle(ctx context.Context, req admission.Request) (admission.
 	}
 	steps := []func(context.Context, *request) error{
 		w.checkSpec, w.checkRights, w.checkNumber, w.signStatement, w.keepComments, w.recordCommands, w.recordAuthors, w.confirmRestore,
-		w.checkRequirements, w.checkTemplate, w.addLink,
+		w.checkRequirements, w.checkTemplate, w.checkReplacement, w.addLink,
 	}
 	if restores, err := w.restoresRelease(ctx, r); err != nil {
 		return admission.Errored(http.StatusInternalServerError, err), "Error"

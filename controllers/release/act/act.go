@@ -86,7 +86,7 @@ func (a *Actor) Do(ctx context.Context, rel *v1alpha1.Release, actions []effect.
 // independent reports whether no later action of a decision relies on this one.
 func independent(action effect.Action) bool {
 	switch action.(type) {
-	case effect.ApplyBudget, effect.CreateRecord, effect.Scale, effect.Restart, effect.DeletePod, effect.RotateSecret:
+	case effect.AlignSelector, effect.DisownFields, effect.ApplyBudget, effect.CreateRecord, effect.Scale, effect.Restart, effect.DeletePod, effect.RotateSecret:
 		return true
 	}
 	return false
@@ -108,6 +108,10 @@ func (a *Actor) do(ctx context.Context, rel *v1alpha1.Release, action effect.Act
 		return a.takeOwnership(ctx, rel, action)
 	case effect.NarrowSelector:
 		return a.narrowSelector(ctx, rel, action)
+	case effect.AlignSelector:
+		return a.patchService(ctx, rel.Namespace, action.Seen, change{selector: action.With})
+	case effect.DisownFields:
+		return a.disownFields(ctx, rel.Namespace, action)
 	case effect.MarkService:
 		return a.markService(ctx, rel, action)
 	case effect.CreateService:

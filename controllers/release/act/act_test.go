@@ -18,6 +18,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/servicespec"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -188,7 +189,7 @@ func routed(name string) (*corev1.Service, world.Seen) {
 func TestTakeOwnership(t *testing.T) {
 	planted := service("shop")
 	planted.Labels = map[string]string{v1alpha1.DeletableLabel: "true"}
-	planted.Annotations = map[string]string{corev1.LastAppliedConfigAnnotation: `{"kind":"Service","spec":{"ports":[{"port":80}],"selector":{"app":"shop"}}}`}
+	planted.Annotations = map[string]string{v1alpha1.PortsAnnotation: "x", v1alpha1.ConfigAuthorsAnnotation: "x", v1alpha1.SelectorAnnotation: "x"}
 	c := newCluster(t, planted, service("admin"))
 	c.must(release(),
 		effect.TakeOwnership{Seen: seen("shop"), Epoch: 3},
@@ -200,20 +201,13 @@ func TestTakeOwnership(t *testing.T) {
 	if _, still := shop.Labels[v1alpha1.DeletableLabel]; still {
 		t.Error("sec/128: people may delete it, because of a label from before")
 	}
-	if applied := shop.Annotations[corev1.LastAppliedConfigAnnotation]; applied != `{"kind":"Service","spec":{"ports":[{"port":80}]}}`+"\n" {
-		t.Errorf("kubectl apply would remove the selector, because it remembers %s", applied)
+	if len(shop.Annotations) != 2 || shop.Annotations[v1alpha1.SelectorAnnotation] != `{"app":"shop","tier":"web"}` {
+		t.Errorf("records from before count: %v", shop.Annotations)
 	}
 	if !reflect.DeepEqual(shop.Spec.Selector, service("shop").Spec.Selector) {
 		t.Errorf("its selector is now %v", shop.Spec.Selector)
 	}
-	long := service("long")
-	long.Annotations = map[string]string{corev1.LastAppliedConfigAnnotation: `{"x":"` + strings.Repeat("<", 50000) + `"}`}
-	c = newCluster(t, long)
-	c.must(release(), effect.TakeOwnership{Seen: seen("long")})
-	if got := get[corev1.Service](c, "long").Annotations[corev1.LastAppliedConfigAnnotation]; len(got) > 50010 {
-		t.Errorf("sec/170: the annotation grew to %d bytes, which the API server can refuse", len(got))
-	}
-	if !reflect.DeepEqual(admin.Spec.Selector, ours("none")) || admin.Annotations[v1alpha1.EpochAnnotation] != "0" {
+	if !reflect.DeepEqual(admin.Spec.Selector, servicespec.Join(service("admin").Spec.Selector, ours("none"))) || admin.Annotations[v1alpha1.EpochAnnotation] != "0" {
 		t.Errorf("the unrouted Service has %v %v", admin.Spec.Selector, admin.Annotations)
 	}
 }

@@ -5,17 +5,17 @@ package act
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"strconv"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/servicespec"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -36,20 +36,38 @@ func epoch(n int64) map[string]string {
 
 // marks returns the labels and annotations of an active Service. It removes the label that lets people
 // delete the Service: somebody may have written it while no Release owned the Service.
-func marks(release string, n int64) change {
-	return change{
+// For the same reason, it replaces the records of such a Service.
+//
+//guard:i6
+func marks(release string, n int64, seen world.Seen) change {
+	c := change{
 		labels:      map[string]string{v1alpha1.ReleaseLabel: release, v1alpha1.RoleLabel: v1alpha1.RoleActive, v1alpha1.DeletableLabel: ""},
 		annotations: epoch(n),
 	}
+	if seen.ResourceVersion != "" {
+		maps.Copy(c.annotations, noRecords())
+		if own, _ := servicespec.Split(seen.Selector); own != nil {
+			c.annotations[v1alpha1.SelectorAnnotation] = servicespec.EncodeSelector(own)
+		}
+	}
+	return c
+}
+
+// noRecords removes the annotations that record the manifest of a Service.
+func noRecords() map[string]string {
+	return map[string]string{v1alpha1.SelectorAnnotation: "", v1alpha1.PortsAnnotation: "", v1alpha1.ConfigAuthorsAnnotation: ""}
 }
 
 // patchService patches a Service if it is still as the operator last read it.
 func (a *Actor) patchService(ctx context.Context, namespace string, seen world.Seen, c change) error {
-	var patch client.Patch = c.tested(seen)
+	return a.patch(ctx, &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: seen.Service}}, c.patch(seen))
+}
+
+func (c change) patch(seen world.Seen) client.Patch {
 	if seen.ResourceVersion != "" {
-		patch = c.merged(seen)
+		return c.merged(seen)
 	}
-	return a.patch(ctx, &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: seen.Service}}, patch)
+	return c.tested(seen)
 }
 
 // tested patches a Service that the Release owns. It tests the epoch and the selector, because
@@ -87,7 +105,10 @@ func (c change) merged(seen world.Seen) client.Patch {
 	if c.selector == nil {
 		return merge{"metadata": metadata}
 	}
-	selector := orNull(c.selector)
+	selector := map[string]any{}
+	for key, value := range c.selector {
+		selector[key] = value // it can be empty
+	}
 	for key := range seen.Selector {
 		if _, stays := c.selector[key]; !stays {
 			selector[key] = nil
@@ -112,9 +133,8 @@ func orNull(values map[string]string) map[string]any {
 }
 
 func (a *Actor) narrowSelector(ctx context.Context, rel *v1alpha1.Release, n effect.NarrowSelector) error {
-	selector := selectorOf(rel.Name, string(n.Color))
-	selector[v1alpha1.RevisionLabel] = n.RevisionHash
-	c := change{selector: selector}
+	c := change{selector: servicespec.Join(n.Selector, selectorOf(rel.Name, string(n.Color)))}
+	c.selector[v1alpha1.RevisionLabel] = n.RevisionHash
 	if n.Epoch > 0 {
 		c.annotations = epoch(n.Epoch)
 	}
@@ -122,52 +142,19 @@ func (a *Actor) narrowSelector(ctx context.Context, rel *v1alpha1.Release, n eff
 }
 
 func (a *Actor) takeOwnership(ctx context.Context, rel *v1alpha1.Release, c effect.TakeOwnership) error {
-	to := marks(rel.Name, c.Epoch)
+	to := marks(rel.Name, c.Epoch, c.Seen)
 	if to.selector = c.Restore; c.Unroute {
-		to.selector = selectorOf(rel.Name, v1alpha1.ColorNone)
-	}
-	if c.ResourceVersion != "" {
-		var err error
-		if c.ResourceVersion, err = a.forgetSelector(ctx, rel.Namespace, c.Seen); err != nil {
-			return err
-		}
+		own, _ := servicespec.Split(c.Selector)
+		to.selector = servicespec.Join(own, selectorOf(rel.Name, v1alpha1.ColorNone))
 	}
 	return a.patchService(ctx, rel.Namespace, c.Seen, to)
 }
 
-// forgetSelector removes the selector from what kubectl apply remembers of a Service. Otherwise kubectl
-// would try to remove the old selector when people apply a manifest without one. It returns the new
-// resourceVersion.
-//
-// It writes in the name of kubectl's field manager. When people change to server-side apply, kubectl moves
-// all fields of the manager of this annotation to theirs. These must not include the selector.
-func (a *Actor) forgetSelector(ctx context.Context, namespace string, seen world.Seen) (string, error) {
-	svc := &corev1.Service{}
-	key := client.ObjectKey{Namespace: namespace, Name: seen.Service}
-	if err := a.Client.Get(ctx, key, svc); err != nil {
-		return "", fmt.Errorf("get Service %s: %w", key, err)
-	}
-	before := svc.Annotations[corev1.LastAppliedConfigAnnotation]
-	var applied map[string]any
-	if err := json.Unmarshal([]byte(before), &applied); err != nil || applied == nil {
-		return seen.ResourceVersion, nil // nobody used kubectl apply
-	}
-	if _, has, _ := unstructured.NestedFieldNoCopy(applied, "spec", "selector"); !has {
-		return seen.ResourceVersion, nil
-	}
-	unstructured.RemoveNestedField(applied, "spec", "selector")
-	text, err := json.Marshal(applied)
-	if err != nil {
-		return "", fmt.Errorf("write what kubectl apply remembers of Service %s: %w", key, err)
-	}
-	if len(text) > len(before) {
-		return seen.ResourceVersion, nil // escaped characters could make it too long for the API server
-	}
-	patch := merge{"metadata": map[string]any{
-		"resourceVersion": seen.ResourceVersion, "annotations": map[string]any{corev1.LastAppliedConfigAnnotation: string(text) + "\n"},
-	}}
-	err = a.patch(ctx, svc, patch, client.FieldOwner("kubectl-client-side-apply"))
-	return svc.ResourceVersion, err
+// disownFields needs a request of its own, because the API server adds the entry to each request that changes a field.
+func (a *Actor) disownFields(ctx context.Context, namespace string, d effect.DisownFields) error {
+	entry := []string{"metadata", "managedFields", strconv.Itoa(d.Entry - 1)}
+	p := append(Patch{}.Test(v1alpha1.FieldManager, append(entry, "manager")...), operation{"remove", pointer(entry), nil})
+	return client.IgnoreNotFound(a.patch(ctx, &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: d.Service}}, p))
 }
 
 //guard:i14
@@ -185,11 +172,12 @@ func (a *Actor) shiftTraffic(ctx context.Context, rel *v1alpha1.Release, s effec
 	}
 	var failed []error
 	for _, svc := range s.Services {
-		to := marks(rel.Name, s.Epoch)
+		to := marks(rel.Name, s.Epoch, svc)
 		to.selector, to.ports = selectorOf(rel.Name, string(s.To)), s.Ports[svc.Service]
 		if s.Overlap && svc.Selector[v1alpha1.ColorLabel] == string(s.To.Other()) {
 			to.selector = world.SelectorOfBoth(rel.Name)
 		}
+		to.selector = servicespec.Join(s.Keys[svc.Service], to.selector)
 		err := a.patchService(ctx, rel.Namespace, svc, to)
 		if err != nil && s.Policies != nil {
 			return err // the promotion may be canceled
@@ -210,17 +198,29 @@ func (a *Actor) fence(ctx context.Context, rel *v1alpha1.Release, f effect.Fence
 
 func (a *Actor) routePreview(ctx context.Context, rel *v1alpha1.Release, pv effect.RoutePreview) error {
 	svc := ours(rel, pv.Preview, v1alpha1.RolePreview)
-	selector, ports := selectorOf(rel.Name, string(pv.Color)), previewPorts(pv.Ports)
+	selector, ports := servicespec.Join(pv.Keys, selectorOf(rel.Name, string(pv.Color))), previewPorts(pv.Ports)
+	if pv.TakeOver != "" {
+		seen := world.Seen{Service: pv.Preview, Selector: pv.Selector, ResourceVersion: pv.TakeOver}
+		own, _ := servicespec.Split(pv.Selector)
+		to := marks(rel.Name, 0, seen)
+		to.labels[v1alpha1.RoleLabel], to.annotations[v1alpha1.SelectorAnnotation], to.selector = v1alpha1.RolePreview, servicespec.EncodeSelector(own), selector
+		return a.patchService(ctx, rel.Namespace, seen, to)
+	}
 	if pv.Exists {
-		return a.patch(ctx, svc, Patch{}.Test(v1alpha1.RolePreview, "metadata", "labels", v1alpha1.RoleLabel).
-			Test(pv.Selector, "spec", "selector").Set(selector, "spec", "selector").Set(ports, "spec", "ports"))
+		p := Patch{}.Test(v1alpha1.RolePreview, "metadata", "labels", v1alpha1.RoleLabel).Test(pv.Selector, "spec", "selector").Set(selector, "spec", "selector")
+		if pv.Ports != nil {
+			p = p.Set(ports, "spec", "ports")
+		}
+		return a.patch(ctx, svc, p)
+	}
+	if svc.Spec = (corev1.ServiceSpec{Selector: selector, Ports: ports}); pv.Headless {
+		svc.Spec.ClusterIP = corev1.ClusterIPNone
 	}
 	original, err := a.labelsOf(ctx, rel.Namespace, pv.Service)
 	if err != nil {
 		return err
 	}
 	svc.Labels = inherit(rel, original, map[string]string{v1alpha1.ReleaseLabel: rel.Name, v1alpha1.RoleLabel: v1alpha1.RolePreview})
-	svc.Spec = corev1.ServiceSpec{Selector: selector, Ports: ports}
 	if err := a.Client.Create(ctx, svc); err != nil {
 		return fmt.Errorf("create preview Service %s/%s: %w", rel.Namespace, pv.Preview, err)
 	}
@@ -274,8 +274,14 @@ func (a *Actor) markService(ctx context.Context, rel *v1alpha1.Release, m effect
 }
 
 func (a *Actor) orphanService(ctx context.Context, rel *v1alpha1.Release, s effect.OrphanService) error {
-	return client.IgnoreNotFound(a.patchService(ctx, rel.Namespace, s.Seen, change{
+	to := change{
 		labels:      map[string]string{v1alpha1.ReleaseLabel: "", v1alpha1.RoleLabel: "", v1alpha1.DeletableLabel: ""},
-		annotations: map[string]string{v1alpha1.EpochAnnotation: ""},
-	}))
+		annotations: noRecords(), selector: s.Restore,
+	}
+	to.annotations[v1alpha1.EpochAnnotation] = ""
+	svc := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: s.Service}}
+	if err := a.patch(ctx, svc, to.patch(s.Seen)); err != nil || servicespec.OperatorEntry(svc) == 0 {
+		return client.IgnoreNotFound(err)
+	}
+	return a.disownFields(ctx, rel.Namespace, effect.DisownFields{Service: s.Service, Entry: servicespec.OperatorEntry(svc)})
 }

@@ -68,7 +68,7 @@ func Options() (cache.Options, error) {
 			&batchv1.Job{}:                  {Label: selector, Transform: transform(trimJob)},
 			&appsv1.ControllerRevision{}:    {Label: selector, Transform: transform(trimRevision)},
 			&discoveryv1.EndpointSlice{}:    {Label: selector, Transform: transform(trimSlice)},
-			&corev1.Service{}:               {Transform: transform(trimService)},
+			&corev1.Service{}:               {Transform: transformService},
 			&corev1.Namespace{}:             {Transform: transform(trimNamespace)},
 			&corev1.Node{}:                  {Transform: transform(trimNode)},
 			&policyv1.PodDisruptionBudget{}: {Transform: transform(trimBudget)},
@@ -129,7 +129,7 @@ const selectorBytes = 1 << 10
 // trimService keeps only the selector of a Service that no Release owns. The operator reads such a
 // Service from the API server before it takes ownership.
 func trimService(s *corev1.Service) {
-	owners, annotations := s.OwnerReferences, pick(s.Annotations, v1alpha1.EpochAnnotation)
+	owners, annotations := s.OwnerReferences, pick(s.Annotations, v1alpha1.EpochAnnotation, v1alpha1.SelectorAnnotation, v1alpha1.PortsAnnotation, v1alpha1.ConfigAuthorsAnnotation)
 	identity(s)
 	outline := corev1.Service{ObjectMeta: s.ObjectMeta}
 	if footprint.Of(s.Spec.Selector) <= selectorBytes {

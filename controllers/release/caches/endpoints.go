@@ -20,6 +20,9 @@ import (
 // of Services.
 const SliceManager = "endpointslice-controller.k8s.io"
 
+// EndpointsManagerLabel is on the Endpoints that Kubernetes creates from a selector, and on its copies of them.
+const EndpointsManagerLabel = "endpoints.kubernetes.io/managed-by"
+
 // IsForeign reports whether the endpoints in an EndpointSlice can differ from the selector of its Service.
 // Anybody can write the label of SliceManager, so a promotion waits until Kubernetes has labeled or deleted such a
 // slice. A finalizer prevents the deletion: nodes still use a terminating slice, and Kubernetes no longer updates it.
@@ -57,7 +60,7 @@ func (c indexedCache) List(ctx context.Context, list client.ObjectList, options 
 func trimForeignSlice(m *metav1.PartialObjectMetadata) {
 	var labels map[string]string
 	if IsForeign(m) || m.Labels[v1alpha1.ReleaseLabel] == "" {
-		labels = pick(m.Labels, discoveryv1.LabelServiceName, discoveryv1.LabelManagedBy)
+		labels = pick(m.Labels, discoveryv1.LabelServiceName, discoveryv1.LabelManagedBy, EndpointsManagerLabel)
 	}
 	finalizers := make([]string, min(1, len(m.Finalizers)))
 	identity(m)

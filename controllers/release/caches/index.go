@@ -35,7 +35,7 @@ func Index(ctx context.Context, cache client.FieldIndexer) error {
 		}
 	}
 	return errors.Join(
-		cache.IndexField(ctx, &corev1.Service{}, concernsIndex, Concerned),
+		cache.IndexField(ctx, &corev1.Service{}, concernsIndex, serviceKeys),
 		cache.IndexField(ctx, &policyv1.PodDisruptionBudget{}, concernsIndex, Concerned),
 	)
 }

@@ -27,8 +27,11 @@ import (
 // their metadata. So the operator reads the data of each version once from the API server, and
 // remembers only its hash.
 func (o *Observer) config(ctx context.Context, w *world.World) error {
-	var err error
-	if w.RevisionHash, w.Config.Wanted, w.Config.Missing, err = o.resolve(ctx, w, w.Release.Spec, w.SpecHash); err != nil {
+	of, err := o.withPorts(ctx, &w.Release, w.SpecHash)
+	if err != nil {
+		return err
+	}
+	if w.RevisionHash, w.Config.Wanted, w.Config.Missing, err = o.resolve(ctx, w, w.Release.Spec, of); err != nil {
 		return err
 	}
 	_, w.Config.Live = configcopy.Split(w.Release.Spec)

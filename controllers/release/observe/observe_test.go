@@ -299,7 +299,7 @@ func TestServices(t *testing.T) {
 		}},
 		"unrouted": {func(s *corev1.Service) { s.Spec.Selector[v1alpha1.ColorLabel] = v1alpha1.ColorNone },
 			func(s world.Service) bool { return s.Unrouted && s.Color == "" }},
-		"another label in the selector": {func(s *corev1.Service) { s.Spec.Selector["app"] = "x" }, func(s world.Service) bool { return s.Color == "" && !s.Unrouted }},
+		"another label in the selector": {func(s *corev1.Service) { s.Spec.Selector["app"] = "x" }, func(s world.Service) bool { return s.Color == "blue" && s.Manifest.Selector["app"] == "x" }},
 		"a key less":                    {func(s *corev1.Service) { delete(s.Spec.Selector, v1alpha1.ReleaseLabel) }, func(s world.Service) bool { return s.Color == "" }},
 		"another Release's selector": {func(s *corev1.Service) { s.Spec.Selector[v1alpha1.ReleaseLabel] = "x" },
 			func(s world.Service) bool { return s.Color == "" }},
@@ -319,11 +319,11 @@ func TestServices(t *testing.T) {
 			func(s world.Service) bool { return s.Epoch == 0 }},
 		"an epoch below zero": {func(s *corev1.Service) { s.Annotations = map[string]string{v1alpha1.EpochAnnotation: "-7"} },
 			func(s world.Service) bool { return s.Epoch == 0 }},
-		"headless":     {func(s *corev1.Service) { s.Spec.ClusterIP = corev1.ClusterIPNone }, func(s world.Service) bool { return strings.Contains(s.Unsupported, "headless") }},
+		"headless":     {func(s *corev1.Service) { s.Spec.ClusterIP = corev1.ClusterIPNone }, func(s world.Service) bool { return s.Headless && s.Unsupported == "" }},
 		"ExternalName": {func(s *corev1.Service) { s.Spec.Type = corev1.ServiceTypeExternalName }, func(s world.Service) bool { return strings.Contains(s.Unsupported, "ExternalName") }},
 		"no ports":     {func(s *corev1.Service) { s.Spec.Ports = nil }, func(s world.Service) bool { return strings.Contains(s.Unsupported, "no ports") }},
-		"sec/67 Pods that are not ready": {func(s *corev1.Service) { s.Spec.PublishNotReadyAddresses = true },
-			func(s world.Service) bool { return strings.Contains(s.Unsupported, "publishNotReadyAddresses") }},
+		"Pods that are not ready": {func(s *corev1.Service) { s.Spec.PublishNotReadyAddresses = true },
+			func(s world.Service) bool { return s.Unsupported == "" }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if s := see(t, service("shop", tc.change)).Services[0]; !s.Exists || !tc.right(s) {

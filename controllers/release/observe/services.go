@@ -4,6 +4,7 @@
 package observe
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -14,6 +15,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/servicespec"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -29,7 +31,11 @@ func (o *Observer) services(ctx context.Context, w *world.World) error {
 			return err
 		}
 		svc.Listed = o.index.Lists(w.Release.Name, ref)
+		svc.Preview.Available = svc.Preview.Available && cmp.Or(o.index.Services[svc.Preview.Name], w.Release.Name) == w.Release.Name
 		w.Services = append(w.Services, svc)
+	}
+	if err := o.otherServices(ctx, w); err != nil {
+		return err
 	}
 	return o.unlistedServices(ctx, w)
 }
@@ -85,10 +91,10 @@ func (o *Observer) service(ctx context.Context, w *world.World, ref v1alpha1.Ser
 	if err != nil {
 		return out, err
 	}
-	if out.ForeignEndpoints, out.Unguarded, err = o.foreignEndpoints(ctx, rel.Namespace, ref.Name); err != nil {
+	if out.ForeignEndpoints, out.Unguarded, err = o.foreignEndpoints(ctx, rel.Namespace, ref.Name, awaitsSelector(rel.Name, active)); err != nil {
 		return out, err
 	}
-	if out.Preview.ForeignEndpoints, _, err = o.foreignEndpoints(ctx, rel.Namespace, out.Preview.Name); err != nil {
+	if out.Preview.ForeignEndpoints, _, err = o.foreignEndpoints(ctx, rel.Namespace, out.Preview.Name, false); err != nil {
 		return out, err
 	}
 	if active != nil {
@@ -99,10 +105,14 @@ func (o *Observer) service(ctx context.Context, w *world.World, ref v1alpha1.Ser
 		out.UID, out.ResourceVersion = string(active.UID), active.ResourceVersion
 		out.Selector = active.Spec.Selector
 		out.Color, out.Unrouted = selectedColor(rel.Name, active.Spec.Selector)
-		out.Both = maps.Equal(active.Spec.Selector, world.SelectorOfBoth(rel.Name))
-		if original := rel.Status.Adopted.Selector(ref.Name); len(original) > 0 && maps.Equal(original, active.Spec.Selector) {
+		_, ours := servicespec.Split(active.Spec.Selector)
+		out.Both = maps.Equal(ours, world.SelectorOfBoth(rel.Name))
+		unnarrowed := maps.Clone(active.Spec.Selector)
+		delete(unnarrowed, servicespec.HashLabel)
+		if original := rel.Status.Adopted.Selector(ref.Name); len(original) > 0 && maps.Equal(original, unnarrowed) {
 			out.Color = v1alpha1.Adopted
 		}
+		out.Headless, out.Manifest = active.Spec.ClusterIP == corev1.ClusterIPNone, o.manifest(w, active)
 		out.Epoch = epochOf(active, rel.Status.Epoch)
 		out.Marked = out.Owner != "" && active.Annotations[v1alpha1.EpochAnnotation] == strconv.FormatInt(out.Epoch, 10)
 		out.Ports = active.Spec.Ports
@@ -120,6 +130,9 @@ func (o *Observer) preview(ctx context.Context, w *world.World, pv *world.Previe
 	}
 	pv.Exists = true
 	pv.Foreign = svc.Labels[v1alpha1.ReleaseLabel] != w.Release.Name || svc.Labels[v1alpha1.RoleLabel] != v1alpha1.RolePreview
+	pv.Available = svc.Labels[v1alpha1.ReleaseLabel] == "" && unsupported(svc) == ""
+	pv.OfPeople = pv.Foreign || svc.Annotations[v1alpha1.SelectorAnnotation] != ""
+	pv.Manifest = world.Manifest{Selector: servicespec.Selector(svc), OperatorEntry: servicespec.OperatorEntry(svc)}
 	pv.ResourceVersion = svc.ResourceVersion
 	pv.Selector = svc.Spec.Selector
 	pv.Color, _ = selectedColor(w.Release.Name, svc.Spec.Selector)
@@ -157,9 +170,9 @@ func get(ctx context.Context, reader client.Reader, namespace, name string) (*co
 }
 
 // selectedColor returns the color that a selector selects. unrouted is true if the operator made the
-// Service select no Pods. For a selector from another user, it returns neither.
+// Service select no Pods. For a selector without the keys of the operator, it returns neither.
 func selectedColor(release string, selector map[string]string) (color v1alpha1.Color, unrouted bool) {
-	if len(selector) != 2 || selector[v1alpha1.ReleaseLabel] != release {
+	if _, ours := servicespec.Split(selector); len(ours) != 2 || selector[v1alpha1.ReleaseLabel] != release {
 		return "", false
 	}
 	switch c := selector[v1alpha1.ColorLabel]; c {
@@ -215,12 +228,8 @@ func unsupported(svc *corev1.Service) string {
 		return "is too large. Remove labels and annotations"
 	case svc.Spec.Type == corev1.ServiceTypeExternalName:
 		return "is of type ExternalName, which has no selector to switch" + use
-	case svc.Spec.ClusterIP == corev1.ClusterIPNone:
-		return "is headless, so its clients connect to Pods directly" + use
-	case len(svc.Spec.Ports) == 0:
+	case len(svc.Spec.Ports) == 0 && svc.Spec.ClusterIP != corev1.ClusterIPNone:
 		return "has no ports" + use
-	case svc.Spec.PublishNotReadyAddresses:
-		return "sends traffic to Pods that are not ready. Remove spec.publishNotReadyAddresses from the Service"
 	case svc.Labels[v1alpha1.ReleaseLabel] != "":
 		return "" // service-guard protects its metadata since the Release took ownership
 	case hidden(svc) != "":
@@ -272,12 +281,18 @@ func (o *Observer) endpoints(ctx context.Context, w *world.World, svc *world.Ser
 // foreignEndpoints names an object that adds endpoints to a Service without its selector: an
 // EndpointSlice, or the Endpoints object that Kubernetes copied to one. It is empty if there is
 // none. unguarded is true if a slice lacks the label that keeps people from writing it.
-func (o *Observer) foreignEndpoints(ctx context.Context, namespace, service string) (first string, unguarded bool, err error) {
+//
+// If somebody removes a selector, Kubernetes leaves the Endpoints behind and copies them. It deletes that copy when
+// the Service has a selector again. While the Service awaits one, such a copy is only unguarded.
+func (o *Observer) foreignEndpoints(ctx context.Context, namespace, service string, awaits bool) (first string, unguarded bool, err error) {
 	list := &metav1.PartialObjectMetadataList{}
 	list.SetGroupVersionKind(discoveryv1.SchemeGroupVersion.WithKind("EndpointSliceList"))
 	if err := o.Slices.List(ctx, list, client.InNamespace(namespace), client.MatchingLabels{discoveryv1.LabelServiceName: service}); err != nil {
 		return "", false, fmt.Errorf("list foreign EndpointSlices of Service %s/%s: %w", namespace, service, err)
 	}
+	leftBehind := awaits && slices.ContainsFunc(list.Items, func(slice metav1.PartialObjectMetadata) bool {
+		return !caches.IsForeign(&slice) || slice.Labels[caches.EndpointsManagerLabel] == "endpoint-controller"
+	})
 	for i := range list.Items {
 		name := "endpointslice/" + list.Items[i].Name
 		switch slice := &list.Items[i]; {
@@ -285,13 +300,25 @@ func (o *Observer) foreignEndpoints(ctx context.Context, namespace, service stri
 			unguarded = unguarded || slice.Labels[v1alpha1.ReleaseLabel] == ""
 			continue
 		case slice.Labels[discoveryv1.LabelManagedBy] == "endpointslicemirroring-controller.k8s.io" && len(slice.Finalizers) == 0:
-			name = "endpoints/" + service
+			if name = "endpoints/" + service; leftBehind {
+				unguarded = true
+				continue
+			}
 		}
 		if first == "" || name < first {
 			first = name
 		}
 	}
 	return first, unguarded, nil
+}
+
+// awaitsSelector reports whether a Service has no selector, or one that selects no Pods yet.
+func awaitsSelector(release string, svc *corev1.Service) bool {
+	if svc == nil {
+		return false
+	}
+	_, unrouted := selectedColor(release, svc.Spec.Selector)
+	return unrouted || len(svc.Spec.Selector) == 0
 }
 
 func slicesOf(ctx context.Context, reader client.Reader, w *world.World, service string, options ...client.ListOption) (list discoveryv1.EndpointSliceList, err error) {

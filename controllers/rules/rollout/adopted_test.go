@@ -96,7 +96,7 @@ func TestTakeOver(t *testing.T) {
 			w.step()
 			w.adopted.missing = 0
 			w.run()
-			w.wantsStalled(v1alpha1.ReasonSelectorConflict, "Change spec.template.metadata.labels")
+			w.wantsStalled(v1alpha1.ReasonSelectorConflict, "give the Pod template other labels")
 			w.wantsActions("AddFinalizer")
 			w.unlisted = false
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Template.Labels = map[string]string{"app": "shop"} })

@@ -127,7 +127,7 @@ func TestFirstRelease(t *testing.T) {
 			w.services["shop"].selector = map[string]string{"app": "shop"}
 			w.services["shop"].others = 2
 			w.run()
-			w.wantsStalled(v1alpha1.ReasonSelectorConflict, "Change spec.template.metadata.labels")
+			w.wantsStalled(v1alpha1.ReasonSelectorConflict, "give the Pod template other labels")
 			w.wantsActions("AddFinalizer")
 		},
 		"a selector with the operator's labels that matches other Pods is a fault": func(t *testing.T) {

@@ -52,6 +52,10 @@ func (i *inspection) findFaults() {
 			i.findServiceFaults(svc)
 		}
 	}
+	for _, name := range i.OtherServices {
+		i.Warn(fault.ServiceSelectsBoth{Name: name})
+		i.WakeBy(i.Now.Add(world.PollInterval)) // no watch reports its changes
+	}
 	if n := len(i.ServicesWithActive(i.active, i.Spec().Services)); n > serviceLimit {
 		i.Block(fault.TooManyServices{Count: n, Limit: serviceLimit})
 	}
@@ -104,6 +108,10 @@ func (i *inspection) findConfigFaults() {
 //guard:i1
 func (i *inspection) findServiceFaults(svc *world.Service) {
 	name := svc.Name
+	manifest := world.Service{Name: name, Exists: svc.Manifest.Ports != nil, Ports: v1alpha1.ServiceRef{Ports: svc.Manifest.Ports}.ServedPorts()}
+	if world.PortsDiffer(i.Spec().Services, &manifest) {
+		i.Warn(fault.PortsIgnored{Name: name})
+	}
 	switch {
 	case i.previewTaken(svc):
 		i.Block(fault.PreviewInUse{Service: name, Preview: svc.Preview.Name})
@@ -121,9 +129,9 @@ func (i *inspection) findServiceFaults(svc *world.Service) {
 		i.Block(fault.NamespaceFull{Service: name})
 	case svc.Unsupported != "":
 		i.Block(fault.ServiceUnsupported{Service: name, Why: svc.Unsupported})
-	case world.PortsDiffer(i.Spec().Services, svc) && len(svc.Ports) > v1alpha1.MaxServicePorts:
+	case world.PortsDiffer(i.ServiceRefs(), svc) && len(svc.Ports) > v1alpha1.MaxServicePorts:
 		i.Block(fault.TooManyPorts{Service: name})
-	case svc.Preview.Foreign:
+	case svc.Preview.Foreign && !svc.Preview.Available:
 		i.Block(fault.PreviewForeign{Service: name, Preview: svc.Preview.Name})
 	}
 }

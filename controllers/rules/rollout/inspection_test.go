@@ -26,7 +26,7 @@ func TestFaultsOfAService(t *testing.T) {
 		{"not listed yet", func(p *Case) { p.Services[0].Listed = false }, NoEffect},
 		{"listed in a full index", func(p *Case) { p.IndexFull = true }, NoEffect},
 		{"no room in the index", func(p *Case) { p.Services[0].Listed, p.IndexFull = false, true }, "block NamespaceFull"},
-		{"unsupported", func(p *Case) { p.Services[0].Unsupported = "is headless" }, "block ServiceUnsupported"},
+		{"unsupported", func(p *Case) { p.Services[0].Unsupported = "has no ports" }, "block ServiceUnsupported"},
 		{"other ports than the spec", PortsInSpec, NoEffect},
 		{"too many other ports", All(PortsInSpec, func(p *Case) { p.Services[0].Ports = make([]corev1.ServicePort, 17) }), "block ServicePortsDiffer"},
 		{"the same ports as the spec", All(PortsInSpec, func(p *Case) { p.Services[0].Ports = p.Release.Spec.Services[0].ServedPorts() }), NoEffect},

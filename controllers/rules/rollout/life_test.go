@@ -189,7 +189,7 @@ func (l *life) mischief() map[string]func() {
 		},
 		"foreign": func() { l.service().owner = rapid.SampledFrom([]string{"", "other", "shop"}).Draw(l.T, "owner") },
 		"headless": func() {
-			l.service().unsupported = rapid.SampledFrom([]string{"", "is headless"}).Draw(l.T, "unsupported")
+			l.service().unsupported = rapid.SampledFrom([]string{"", "has no ports"}).Draw(l.T, "unsupported")
 		},
 		"problem": func() {
 			w.problems = rapid.SampledFrom([][]string{nil, {"spec.x is wrong. Fix it"}}).Draw(l.T, "problem")

@@ -219,7 +219,7 @@ func TestServiceIsCreatedAgain(t *testing.T) {
 			w.deleteShop()
 			w.run()
 			w.wantsActions()
-			w.wantsStalled(v1alpha1.ReasonServiceMissing, "the active revision has no services[].ports for it. Create it in namespace prod")
+			w.wantsStalled(v1alpha1.ReasonServiceMissing, "no approved services[].ports describe it. Create it in namespace prod")
 		},
 		"not after it was removed from the spec": func(t *testing.T) {
 			w := stable(t, withPorts, withTwoServices)

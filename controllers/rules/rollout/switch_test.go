@@ -271,7 +271,7 @@ func TestRepair(t *testing.T) {
 			w.did = nil
 			revert()
 			w.wantsActions()
-			w.wantsStalled(v1alpha1.ReasonSelectorConflict, "Remove the selector from the manifests")
+			w.wantsStalled(v1alpha1.ReasonSelectorConflict, "Check that the webhook and the admission policies")
 			w.edit("v2")
 			w.run()
 			w.wantsActions()

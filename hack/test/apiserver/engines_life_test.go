@@ -179,13 +179,7 @@ func stations(t *testing.T) []station {
 		between: func(*testing.T) { services() },
 		enter: func(t *testing.T, e *tool) {
 			e.awaitStable(t)
-			switch {
-			case e.mode == "replace":
-				e.git = append(e.git, e.serviceInGit(t))
-				_, err := e.ask(request{Do: "sync", Git: e.inGit(t)})
-				refused(t, "a replaced Service", err, "cannot change the selector of Service shop")
-				e.git = e.git[:1]
-			case e.name == "argocd":
+			if e.mode != "replace" && e.name == "argocd" {
 				e.waves(t, "")
 			}
 		},

@@ -200,10 +200,7 @@ func (e *tool) push(t *testing.T, version string, changes ...func(*unstructured.
 	t.Helper()
 	o := e.manifest(t, version)
 	all(append([]func(*unstructured.Unstructured){withoutReplicas, e.asHandwritten}, changes...)...)(o)
-	e.git = []*unstructured.Unstructured{o}
-	if e.mode != "replace" { // a replacement would remove the selector
-		e.git = append(e.git, e.serviceInGit(t))
-	}
+	e.git = []*unstructured.Unstructured{o, e.serviceInGit(t)}
 	e.sync(t)
 }
 

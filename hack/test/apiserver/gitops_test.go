@@ -151,8 +151,8 @@ func (s *shop) wantsVoteKept(t *testing.T, what, digest string) {
 	}
 }
 
-// TestSelectorInGit checks that a sync with a selector is refused. Without the policies, the
-// operator must stop restoring the selector after some attempts.
+// TestSelectorInGit checks that a sync with a selector keeps the keys of the operator. Without the webhook, it is refused.
+// Without the policies too, the operator must stop restoring the selector after some attempts.
 func TestSelectorInGit(t *testing.T) {
 	s := openShop(t)
 	s.promote(t, "v1")
@@ -163,8 +163,18 @@ func TestSelectorInGit(t *testing.T) {
 		_, err := s.people["bot"].of(git).Apply(within(t), git.GetName(), git, metav1.ApplyOptions{FieldManager: "argocd-controller", Force: true})
 		return err
 	}
-	t.Run("sec/49 D23 a sync with a selector is refused", func(t *testing.T) {
-		refused(t, "a sync", sync(), "cannot change the selector of Service shop", "remove spec.selector from your manifest")
+	t.Run("sec/49 D23 a sync with a selector moves no traffic", func(t *testing.T) {
+		if err := sync(); err != nil || s.selector(t) != "blue" {
+			t.Errorf("Service shop selects %q: %v", s.selector(t), err)
+		}
+	})
+	s.operator.webhook.stop()
+	t.Cleanup(func() {
+		s.operator.webhook.start(t)
+		s.operator.webhook.awaitReady(t)
+	})
+	t.Run("sec/49 D23 it is refused without the webhook", func(t *testing.T) {
+		refused(t, "a sync", sync(), "cannot change the selector of Service shop", "when the webhook of Countersign runs")
 	})
 	s.withoutPolicies(t)
 	t.Run("sec/49 D23 the status names the other writer", func(t *testing.T) {

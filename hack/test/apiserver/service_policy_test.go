@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/countersign/countersign/api/v1alpha1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
@@ -74,7 +75,7 @@ func serviceStage(t *testing.T) *stage {
 			all(set("spec.type", "LoadBalancer"), filled(1000))(o)
 		}
 		if name == "hasty" {
-			all(set("metadata.ownerReferences", owners), set("spec.publishNotReadyAddresses", true),
+			all(set("metadata.ownerReferences", owners), set("spec.externalName", "elsewhere.example.com"),
 				label("service.kubernetes.io/service-proxy-name", "none"))(o)
 		}
 		s.put(t, "operator", o)
@@ -127,27 +128,40 @@ func requesterRules() []rule {
 		says: " cannot change the ports of Service ",
 		refused: []attempt{
 			{what: "another target port", who: "dev", on: "services/shop", change: set("spec.ports", ports(80, 9090))},
+			{what: "the ports of a preview of the operator", who: "dev", on: "services/preview", change: set("spec.ports", ports(81, 8080))},
 			{what: "another port", who: "dev", on: "services/shop", change: set("spec.ports", ports(81, 8080))},
 		},
 		admitted: []attempt{
 			{what: "changed by the operator", who: "operator", on: "services/preview", change: set("spec.ports", ports(80, 9090))},
+			{what: "the ports of a preview that people wrote", who: "dev", on: "services/preview",
+				change: all(annotate(v1alpha1.SelectorAnnotation, "{}"), set("spec.ports", ports(80, 9090)))},
 			{what: "the ports of another Service", who: "dev", on: "services/foreign", change: set("spec.ports", ports(80, 9090))},
 		},
 	}, {
 		row:  "sec/12",
-		says: "create another Service, and add it to spec.services of ",
+		says: " an externalName, because Release ",
 		refused: []attempt{
-			{what: "type", who: "dev", on: "services/shop", change: all(set("spec.type", "LoadBalancer"), set("spec.allocateLoadBalancerNodePorts", false))},
 			{row: "sec/18", what: "externalName", who: "dev", on: "services/shop", change: set("spec.externalName", "elsewhere.example.com")},
-			{what: "externalIPs", who: "dev", on: "services/shop", change: set("spec.externalIPs", []any{"192.0.2.1"})},
-			{what: "publishNotReadyAddresses", who: "dev", on: "services/shop", change: set("spec.publishNotReadyAddresses", true)},
-			{row: "sec/84", what: "only Pods on the same node", who: "dev", on: "services/shop", change: set("spec.internalTrafficPolicy", "Local")},
+			{what: "type ExternalName, with a name from before", who: "dev", on: "services/hasty", change: set("spec.type", "ExternalName")},
 		},
 		admitted: []attempt{
 			{what: "session affinity", who: "dev", on: "services/shop", change: set("spec.sessionAffinity", "ClientIP")},
-			{what: "only ready Pods", who: "dev", on: "services/hasty", change: drop("spec.publishNotReadyAddresses")},
-			{what: "changed by the operator", who: "operator", on: "services/shop", change: set("spec.publishNotReadyAddresses", true)},
+			{what: "another type", who: "dev", on: "services/shop", change: all(set("spec.type", "LoadBalancer"), set("spec.loadBalancerClass", "example.com/lb"))},
+			{what: "the address of a load balancer", who: "dev", on: "services/shop", change: all(set("spec.type", "LoadBalancer"), set("spec.loadBalancerIP", "192.0.2.1"))},
+			{what: "Pods that are not ready", who: "dev", on: "services/shop", change: set("spec.publishNotReadyAddresses", true)},
+			{what: "only Pods on the same node", who: "dev", on: "services/shop", change: set("spec.internalTrafficPolicy", "Local")},
+			{what: "a name from before", who: "dev", on: "services/hasty", change: label("team", "till")},
+			{what: "changed by the operator", who: "operator", on: "services/shop", change: set("spec.externalName", "elsewhere.example.com")},
 		},
+	}, {
+		row:  "sec/12",
+		says: " cannot write who changed the ports of Service ",
+		refused: []attempt{
+			{what: "the receipt of another person", who: "dev", on: "services/shop", change: annotate(v1alpha1.ConfigAuthorsAnnotation, "v1 "+email("alice")+" x")},
+			{what: "an own receipt before that of another person", who: "dev", on: "services/shop",
+				change: annotate(v1alpha1.ConfigAuthorsAnnotation, "v1 "+email("dev")+" x,v1 "+email("alice")+" x")},
+		},
+		admitted: []attempt{{what: "an own receipt", who: "dev", on: "services/shop", change: annotate(v1alpha1.ConfigAuthorsAnnotation, "v1 "+email("dev")+" x")}},
 	}, {
 		row:  "sec/13",
 		says: " cannot change the labels countersign.dev/* and service.kubernetes.io/* or the ",
@@ -233,6 +247,8 @@ func ports(port, target int64) []any {
 // epochRules are rules for the operator itself, in case a replica has lost its lease.
 func epochRules() []rule {
 	own := all(label("countersign.dev/release", "shop"), label("countersign.dev/role", "active"))
+	orphan := all(label("countersign.dev/release", ""), label("countersign.dev/role", ""), epoch(""))
+	ownSelector := set("spec.selector", map[string]any{"app": "shop"})
 	return []rule{{
 		row:  "sec/63",
 		says: "The selector of Service ",
@@ -245,12 +261,16 @@ func epochRules() []rule {
 			{what: "the same epoch while the Release label is removed", who: "operator", on: "services/shop",
 				change: all(routeTo("green"), label("countersign.dev/release", ""), label("countersign.dev/role", ""), epoch(""))},
 			{what: "the first switch without a new epoch", who: "operator", on: "services/unrouted", change: routeTo("blue")},
+			{what: "a routed Service orphaned with its own selector", who: "operator", on: "services/shop", change: all(orphan, ownSelector)},
+			{what: "its own selector while it is owned", who: "operator", on: "services/unrouted", change: ownSelector},
 			{what: "no color without a new epoch", who: "operator", on: "services/shop", change: routeTo("none")},
 		},
 		admitted: []attempt{
 			{what: "a larger epoch", who: "operator", on: "services/shop", change: all(routeTo("green"), epoch("4"))},
 			{what: "an epoch after one that is not of the operator", row: "sec/186", who: "operator", on: "services/largest", change: all(routeTo("green"), epoch("4"))},
 			{what: "a preview Service", who: "operator", on: "services/preview", change: routeTo("blue")},
+			{what: "a key of the manifest", who: "operator", on: "services/shop", change: set("spec.selector.app", "shop")},
+			{what: "an unrouted Service orphaned with its own selector", who: "operator", on: "services/unrouted", change: all(orphan, ownSelector)},
 			{what: "the first switch", who: "operator", on: "services/unrouted", change: all(routeTo("blue"), epoch("1"))},
 		},
 	}, {
@@ -263,6 +283,9 @@ func epochRules() []rule {
 			change: all(own, epoch("0"), routeTo("blue"))}},
 		admitted: []attempt{
 			{what: "added to a Release without a color", who: "operator", on: "services/foreign", change: all(own, epoch("0"), routeTo("none"))},
+			{what: "added to a Release and narrowed", who: "operator", on: "services/foreign", change: all(own, epoch("0"), set("spec.selector.pod-template-hash", "x"))},
+			{what: "added to a Release as a preview", who: "operator", on: "services/foreign",
+				change: all(own, label("countersign.dev/role", "preview"), epoch("0"), routeTo("blue"))},
 			{what: "added to a Release and switched", who: "operator", on: "services/foreign", change: all(own, epoch("1"), routeTo("blue"))},
 		},
 	}, {

@@ -108,7 +108,7 @@ func TestServiceIsMissing(t *testing.T) {
 	s.deleteService(t)
 	s.mustApply(t, "dev", s.manifest(t, "v1"))
 	says := standing(s.awaitStalled(t, v1alpha1.ReasonServiceMissing))
-	for _, want := range []string{"Create it in namespace " + s.namespace + " without a selector", "set services[].ports and the operator creates it: kubectl edit release shop -n " + s.namespace} {
+	for _, want := range []string{"Create it in namespace " + s.namespace, "set services[].ports and the operator creates it: kubectl edit release shop -n " + s.namespace} {
 		if !strings.Contains(says, want) {
 			t.Errorf("%s; want %q in it", says, want)
 		}

@@ -235,7 +235,7 @@ func Deployed(c *v1alpha1.CandidateStatus, w world.Workload) bool {
 //guard:i2
 func (c *State) Workable() bool {
 	return c.MayContinue() && !c.traffic.Busy() && c.traffic.Fenced() && !c.serving.KeepsPrevious() &&
-		!c.traffic.LateSwitch() && c.serving.Restoring == nil && !c.serving.Reverting && !c.traffic.Reachable(c.Status.Color)
+		!c.traffic.Narrows() && !c.traffic.LateSwitch() && c.serving.Restoring == nil && !c.serving.Reverting && !c.traffic.Reachable(c.Status.Color)
 }
 
 // Reverts reports whether the candidate is the rollback target, and nobody has stopped that rollback.
@@ -455,14 +455,9 @@ func (c *State) narrow(color v1alpha1.Color) {
 func (c *State) routePreviews(color v1alpha1.Color) {
 	for i := range c.Services {
 		svc := &c.Services[i]
-		pv, ports := svc.Preview, world.PortsWith(c.Spec().Services, svc)
-		if !c.Usable(svc) || !c.Named(c.serving.Active, svc.Name) || pv.Foreign || pv.Exists && pv.Color == color && world.SamePorts(pv.Ports, ports) {
-			continue
+		if c.Usable(svc) && c.Named(c.serving.Active, svc.Name) {
+			c.routePreview(svc, color)
 		}
-		c.Do(effect.RoutePreview{
-			Service: svc.Name, Preview: pv.Name, Exists: pv.Exists,
-			Selector: pv.Selector, Color: color, Ports: ports,
-		})
 	}
 }
 

@@ -64,7 +64,7 @@ func (c *State) MayBeVetoed() bool {
 //guard:i1
 func (c *State) computeDigest(revisionNumber int64, w world.Workload, policies []approval.Policy, adopted string) (string, error) {
 	services := make([]digest.Service, 0, len(c.Services))
-	for _, ref := range c.Release.Spec.Services {
+	for _, ref := range c.ServiceRefs() {
 		if svc := c.Service(ref.Name); svc != nil {
 			services = append(services, digest.Service{Name: ref.Name, Preview: ref.PreviewServiceName(), Ports: ref.ApprovedPorts(svc.Ports)})
 		}

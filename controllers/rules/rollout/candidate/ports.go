@@ -5,6 +5,7 @@ package candidate
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -12,6 +13,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/fault"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/servicespec"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
@@ -29,7 +31,7 @@ func (c *State) testConnections(w world.Workload) {
 		c.Runs = append(c.Runs, run)
 		return c.Result(run)
 	}
-	for _, ref := range c.Spec().Services {
+	for _, ref := range c.ServiceRefs() {
 		for _, p := range c.ApprovedPorts(ref) {
 			check := v1alpha1.Check{
 				Name: fmt.Sprintf("%s:%d", ref.Name, p.Port), TCP: &v1alpha1.TCPCheck{Port: p.TargetPort}, PeriodSeconds: 5, TimeoutSeconds: 1, FailureThreshold: 3,
@@ -79,5 +81,34 @@ func probes(pod corev1.PodSpec, number int32) bool {
 			port = intstr.FromInt32(p.GRPC.Port)
 		}
 		return checklist.PortOf(v1alpha1.Check{TCP: &v1alpha1.TCPCheck{Port: port}}, pod) == number
+	})
+}
+
+// routePreview makes one preview Service select a color. One that the operator created also gets the ports of the candidate.
+func (c *State) routePreview(svc *world.Service, color v1alpha1.Color) {
+	pv := svc.Preview
+	a := effect.RoutePreview{
+		Service: svc.Name, Preview: pv.Name, Exists: pv.Exists, Selector: pv.Selector, Color: color, Headless: svc.Headless, Keys: c.KeysFor(pv.Manifest.Selector, color),
+	}
+	if !pv.OfPeople {
+		a.Ports = world.PortsWith(c.ServiceRefs(), svc)
+	}
+	keys, _ := servicespec.Split(pv.Selector)
+	switch {
+	case pv.Foreign && pv.Available && v1alpha1.HasService(c.Spec().Services, svc.Name):
+		a.TakeOver = pv.ResourceVersion
+	case pv.Foreign, pv.Exists && pv.Color == color && maps.Equal(keys, a.Keys) && (pv.OfPeople || world.SamePorts(pv.Ports, a.Ports)):
+		return
+	}
+	c.Do(a)
+}
+
+// UndoesWithOtherPorts reports whether an undo would give a Service ports that the rolled-back revision did not have.
+// The digest of an undo is not computed again.
+//
+//guard:i1
+func (c *State) UndoesWithOtherPorts() bool {
+	return c.Undoing() && slices.ContainsFunc(c.Services, func(svc world.Service) bool {
+		return c.AwaitsPorts(&svc) && c.PortHashes(c.ServiceRefs())[svc.Name] != c.RolledBack.PortHashes[svc.Name]
 	})
 }

@@ -77,7 +77,7 @@ func (c *State) undo() {
 //guard:i1
 func (c *State) undoObstacle() fault.UndoCause {
 	back := c.RolledBack
-	now := c.PortHashes(c.Spec().Services)
+	now := c.PortHashes(c.ServiceRefs())
 	switch {
 	case c.Status == nil || c.Status.RevisionHash != back.RevisionHash || c.RevisionHash != back.RevisionHash:
 		return fault.SpecChanged

@@ -30,7 +30,7 @@ type TakeOwnership struct {
 	world.Seen
 	// Unroute also makes the Service select nothing.
 	Unroute bool
-	// Restore, if not nil, is the selector for the adopted Deployment.
+	// Restore, if not nil, is the selector for the old Pods of the adopted Deployment.
 	Restore map[string]string
 	Epoch   int64
 }
@@ -185,7 +185,13 @@ type RoutePreview struct {
 	Exists           bool
 	Selector         map[string]string
 	Color            v1alpha1.Color
-	Ports            []corev1.ServicePort
+	// Ports is nil for a preview that people wrote.
+	Ports    []corev1.ServicePort
+	Headless bool
+	// Keys are those of its manifest that the selector keeps.
+	Keys map[string]string
+	// TakeOver, if not empty, is the resourceVersion of a preview that the Release does not own yet.
+	TakeOver string
 }
 
 // ShiftTraffic makes Services select a color. Each write compares the Service with what was read,
@@ -212,6 +218,8 @@ type ShiftTraffic struct {
 	Services []world.Seen
 	// Ports are the new ports of those Services whose ports change, by their names.
 	Ports map[string][]corev1.ServicePort
+	// Keys are the keys of their manifests that the selectors keep, by the names of the Services.
+	Keys map[string]map[string]string
 }
 
 // Fence raises the epoch of Services but keeps their selectors. So a slow process cannot carry out a
@@ -240,7 +248,11 @@ type RemoveAnnotations struct {
 // OrphanService and OrphanDeployment remove the labels and annotations of the operator. The object
 // keeps working, and belongs to people from then on.
 type (
-	OrphanService    struct{ world.Seen }
+	OrphanService struct {
+		world.Seen
+		// Restore, if not nil, is the selector of its manifest.
+		Restore map[string]string
+	}
 	OrphanDeployment struct {
 		Color v1alpha1.Color
 		// Owners are Services. Kubernetes deletes the Deployment with the last of them.

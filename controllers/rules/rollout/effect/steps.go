@@ -71,7 +71,7 @@ func (s *Stage) ResolveTags(spec corev1.PodSpec, w world.Workload, m ApplyDeploy
 func (s *Stage) DeleteUnusedPreviews() {
 	for _, pv := range s.UnusedPreviews {
 		if pv.Exists && !pv.Foreign {
-			s.Do(DeletePreview{Name: pv.Name, ResourceVersion: pv.ResourceVersion})
+			s.Do(EndPreview(pv))
 		}
 	}
 }

@@ -48,6 +48,8 @@ type (
 	OutdatedPodServes struct{ Pod string }
 	// SelectsCandidate is a Service with traffic whose selector matches the Pods of the candidate.
 	SelectsCandidate struct{ Service string }
+	// SelectorMissing is a Service without a selector that still has the old Pods as endpoints.
+	SelectorMissing struct{ Service string }
 	// RepairsUndone is a Service that something keeps changing or, if Deleted, deleting.
 	RepairsUndone struct {
 		Service string
@@ -186,6 +188,7 @@ func (PreviewForeign) Reason() string       { return v1alpha1.ReasonServiceForei
 func (ForeignEndpoints) Reason() string     { return v1alpha1.ReasonForeignEndpoints }
 func (OutdatedPodServes) Reason() string    { return v1alpha1.ReasonForeignEndpoints }
 func (SelectsCandidate) Reason() string     { return v1alpha1.ReasonSelectorConflict }
+func (SelectorMissing) Reason() string      { return v1alpha1.ReasonSelectorConflict }
 func (RepairsUndone) Reason() string        { return v1alpha1.ReasonSelectorConflict }
 func (DeploymentForeign) Reason() string    { return v1alpha1.ReasonWorkloadForeign }
 func (Drifted) Reason() string              { return v1alpha1.ReasonDrifted }

@@ -48,3 +48,14 @@ type (
 
 func (SecretOutdated) isWarning()        {}
 func (RotationNeedsApproval) isWarning() {}
+
+// Warnings about Services.
+type (
+	// ServiceSelectsBoth is a Service that selects the Pods of both colors, because the Release does not switch it.
+	ServiceSelectsBoth struct{ Name string }
+	// PortsIgnored is a Service whose manifest has other ports than spec.services.
+	PortsIgnored struct{ Name string }
+)
+
+func (ServiceSelectsBoth) isWarning() {}
+func (PortsIgnored) isWarning()       {}

@@ -44,7 +44,7 @@ func (g *Ruling) promotion() *effect.Move {
 	c := g.candidate.Status
 	approvers, rules := approversOf(g.Verdict)
 	spec, reason := g.Spec(), g.Method()
-	services := g.ServicesWithActive(g.serving.Active, spec.Services)
+	services := g.ServicesWithActive(g.serving.Active, g.ServiceRefs())
 	var removed []string
 	for _, ref := range services {
 		if !v1alpha1.HasService(spec.Services, ref.Name) {
@@ -56,7 +56,7 @@ func (g *Ruling) promotion() *effect.Move {
 		SpecHash: c.SpecHash, Config: slices.Clone(c.Config), Images: slices.Clone(c.Images),
 		Authors: slices.Clone(c.Authors), Services: services, RemovedServices: removed, PortHashes: g.PortHashes(services), AfterSwitch: checklist.AfterSwitch(spec),
 		Irreversible: spec.Irreversible, Approvers: approvers, CheckHashes: digest.Checks(checklist.BeforeSwitch(spec)),
-		RuleHashes: digest.Rules(spec.AdditionalApprovalRules), ReplacedPorts: g.portsReplacedBy(spec.Services),
+		RuleHashes: digest.Rules(spec.AdditionalApprovalRules), ReplacedPorts: g.portsReplacedBy(g.ServiceRefs()),
 	})}
 	if back := g.candidate.RolledBack; reason == v1alpha1.SwitchUndo {
 		m.Rules, m.AskedBy, m.Message = nil, back.AskedBy, back.AskedBy+" undid the rollback"
@@ -108,7 +108,7 @@ func (g *Ruling) Obstacle() Obstacle {
 	c := g.candidate.Status
 	w := g.Workload(c.Color)
 	switch {
-	case c.Digest == "" || c.RevisionHash != g.RevisionHash || !candidate.Deployed(c, w):
+	case c.Digest == "" || c.RevisionHash != g.RevisionHash || !candidate.Deployed(c, w) || g.candidate.UndoesWithOtherPorts():
 		return NotPrepared
 	case !g.Copied(c.Config):
 		return CopiesMissing

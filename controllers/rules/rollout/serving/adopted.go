@@ -12,6 +12,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/fault"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/servicespec"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 )
 
@@ -82,8 +83,9 @@ func (s *State) selectorBefore(svc *world.Service, before *v1alpha1.AdoptedStatu
 	if svc.Color != "" && svc.Color != v1alpha1.Adopted || svc.Unrouted {
 		return before.Selector(svc.Name)
 	}
-	if world.Matches(svc.Selector, s.AdoptedDeployment.Template.Labels) {
-		return svc.Selector
+	selector := maps.Clone(svc.Selector)
+	if delete(selector, servicespec.HashLabel); world.Matches(selector, s.AdoptedDeployment.Template.Labels) {
+		return selector
 	}
 	return nil
 }

@@ -78,7 +78,7 @@ func (s *State) revisionInBackup() (to v1alpha1.Revision, err error) {
 	}
 	uid := string(s.Release.UID)
 	if origin.SpecHash != "" && s.Restore.Missing.Name == "" { // its spec then makes no candidate
-		if to.RevisionHash, err = digest.RevisionHash(uid, origin.SpecHash+origin.SourceHash, to.Config); err != nil {
+		if to.RevisionHash, err = digest.RevisionHash(uid, s.WithServedPorts(origin.SpecHash+origin.SourceHash), to.Config); err != nil {
 			return to, err
 		}
 	}

@@ -491,7 +491,7 @@ func (s *State) misrouted() (services []*world.Service) {
 // changed reports whether somebody changed what the last switch wrote to a Service.
 func (s *State) changed(svc *world.Service) bool {
 	return s.Usable(svc) && (svc.Color != s.Active.Color && !s.traffic.Overlaps(svc) || svc.Owner == "" || svc.Epoch < s.Active.Epoch ||
-		world.PortsDiffer(s.Active.Services, svc))
+		world.PortsDiffer(s.Active.Services, svc) || s.Misses(svc.Selector, s.Active.Color))
 }
 
 // recentRepairs counts the repairs in the window, and says when the oldest leaves it.

@@ -65,16 +65,16 @@ func (r *report) explain(of fault.Fault) explanation {
 	case fault.ServiceUnsupported:
 		return explanation{problem: say("Service %s in spec.services %s", f.Service, f.Why)}
 	case fault.ServiceMissing:
-		create := say("Create it in namespace %s without a selector", namespace)
+		create := say("Create it in namespace %s", namespace)
 		if f.Active {
-			return explanation{say("Service %s in spec.services does not exist, and the active revision has no services[].ports for it", f.Service), create}
+			return explanation{say("Service %s in spec.services does not exist, and no approved services[].ports describe it", f.Service), create}
 		}
 		return explanation{say("Service %s in spec.services does not exist", f.Service),
 			say("%s, or set services[].ports and the operator creates it: kubectl edit release %s -n %s", create, r.Release.Name, namespace)}
 	case fault.PreviewInUse:
 		return explanation{say("Service %s cannot be the preview of Service %s, because the active revision or another Service uses it", f.Preview, f.Service), otherPreview}
 	case fault.PreviewForeign:
-		return explanation{say("Service %s exists and is not the preview of Service %s", f.Preview, f.Service), otherPreview}
+		return explanation{say("Service %s cannot be the preview of Service %s, because it has another owner or cannot select Pods", f.Preview, f.Service), otherPreview}
 	case fault.ForeignEndpoints:
 		return explanation{say("%s sends traffic of Service %s to addresses that nobody approved", f.Object, f.Service),
 			say("Ask who created it, then delete it and remove any finalizers: kubectl delete %s -n %s", f.Object, namespace)}
@@ -82,12 +82,14 @@ func (r *report) explain(of fault.Fault) explanation {
 		return explanation{say("Pod %s gets traffic, but it does not run the active revision", f.Pod), "The operator deletes it"}
 	case fault.SelectsCandidate:
 		return explanation{say("The selector of Service %s matches the Pods of the candidate, which is not approved yet", f.Service), r.selectorAdvice(r.Service(f.Service))}
+	case fault.SelectorMissing:
+		return explanation{say("Service %s has no selector, so the operator cannot keep its traffic on the old Pods", f.Service), "Add the selector to its manifest again"}
 	case fault.RepairsUndone:
 		if f.Deleted {
 			return explanation{say("Something keeps deleting the active Service %s, or the API server refuses to create it", f.Service),
 				"Exclude the Service from pruning, and check the quota: kubectl get resourcequota -n " + namespace}
 		}
-		return explanation{"Something keeps changing the selector or the ports of Service " + f.Service, "Remove the selector from the manifests of the Service"}
+		return explanation{"Something keeps changing the selector or the ports of Service " + f.Service, "Check that the webhook and the admission policies of Countersign are installed"}
 
 	case fault.DeploymentForeign:
 		return explanation{say("Deployment %s exists and does not belong to this Release", f.Name),
@@ -176,12 +178,7 @@ func (r *report) selectorAdvice(svc *world.Service) string {
 		return fmt.Sprintf("Remove the labels of the operator from the selector, and use labels of the current Pods: kubectl edit service %s -n %s",
 			svc.Name, r.Release.Namespace)
 	}
-	for key, value := range svc.Selector {
-		if len(svc.Selector) == 1 && r.Spec().Template.Labels[key] == value {
-			return fmt.Sprintf("Change spec.template.metadata.labels so that the selector does not match, for example to %s: %s-release", key, value)
-		}
-	}
-	return "Change spec.template.metadata.labels so that the selector does not match"
+	return "Name the Deployment of its current Pods in spec.workloadRef, or give the Pod template other labels"
 }
 
 func (r *report) explainAdoption(f fault.AdoptedUnusable) explanation {

@@ -51,6 +51,11 @@ func (r *report) explainWarning(of fault.Warning) explanation {
 	case fault.AutoscalerCountsBoth:
 		return explanation{say("HorizontalPodAutoscaler %s measures the Pods of both colors, so it can choose a wrong size while both run", w.Name),
 			say("Set spec.replicas in the Release, and make Release %s its scaleTargetRef", r.Release.Name)}
+	case fault.ServiceSelectsBoth:
+		return explanation{say("Service %s selects the Pods of both colors, so it also reaches candidates that nobody approved", w.Name),
+			"Add it to spec.services, unless only monitoring uses it"}
+	case fault.PortsIgnored:
+		return explanation{say("Service %s does not get the ports of its manifest, because spec.services lists others", w.Name), "Remove services[].ports from the Release"}
 	case fault.IdleScaledDown:
 		return explanation{say("Pods of Deployment %s wait for quota, nodes or a volume, so the operator scales Deployment %s down for a few minutes", w.Active, w.Idle),
 			"Make room for both colors, or set spec.previewReplicas"}

@@ -25,6 +25,7 @@ func Own(t Flow, routes effect.Routes, request *effect.Move) Flow {
 		t.orphanServices()
 	}
 	t.allowDeletion()
+	t.followManifests()
 	t.WakeBy(t.lateUntil()) // it depends on the epoch
 	return t
 }
@@ -40,13 +41,18 @@ func (t *Flow) takeOwnership(adopted *v1alpha1.AdoptedStatus) {
 		if !t.Usable(svc) || !v1alpha1.HasService(t.Spec().Services, svc.Name) || t.active.Routes(svc.Name) || svc.Unrouted && svc.Owner != "" {
 			continue
 		}
+		if t.narrow(adopted, svc) {
+			continue
+		}
 		rightly, caught := svc.Color != "" && t.MayServe(t.active, svc.Color), t.selectsCandidate(svc.Selector)
-		serves := t.hasOtherEndpoints(svc) || maps.Equal(svc.Selector, adopted.Selector(svc.Name))
+		serves := t.hasOtherEndpoints(svc) || maps.Equal(svc.Selector, oldPods(adopted, svc))
 		switch {
 		case !rightly && caught && serves:
 			t.WakeBy(t.Now.Add(world.PollInterval))
 			t.Block(fault.SelectsCandidate{Service: svc.Name})
 		case svc.Owner == "" && (!svc.Listed || svc.ForeignEndpoints != ""): // later
+		case svc.Owner == "" && len(svc.Selector) == 0 && svc.Endpoints.Other > 0 && t.AdoptedDeployment.Ready > 0:
+			t.Block(fault.SelectorMissing{Service: svc.Name}) // the old Pods still serve, by endpoints that Kubernetes left behind
 		case rightly, !caught && len(svc.Selector) > 0:
 			if svc.Owner == "" {
 				t.take(effect.TakeOwnership{Seen: svc.Seen(), Epoch: svc.Epoch})
@@ -54,7 +60,7 @@ func (t *Flow) takeOwnership(adopted *v1alpha1.AdoptedStatus) {
 		case svc.Color != "" && svc.Color != v1alpha1.Adopted && adopted.Selector(svc.Name) != nil:
 			// Somebody made it select an unapproved revision instead of the adopted Deployment.
 			t.epoch = t.nextEpoch()
-			t.take(effect.TakeOwnership{Seen: svc.Seen(), Restore: adopted.Selector(svc.Name), Epoch: t.epoch})
+			t.take(effect.TakeOwnership{Seen: svc.Seen(), Restore: oldPods(adopted, svc), Epoch: t.epoch})
 		case svc.Color != "" || svc.Owner != "":
 			t.unroute(svc)
 		default:
@@ -100,9 +106,9 @@ func (t *Flow) orphanServices() {
 			t.unroute(svc)
 		default:
 			if svc.Preview.Exists && !svc.Preview.Foreign {
-				t.DoLater(effect.DeletePreview{Name: svc.Preview.Name, ResourceVersion: svc.Preview.ResourceVersion})
+				t.DoLater(effect.EndPreview(svc.Preview))
 			}
-			t.DoLater(effect.OrphanService{Seen: svc.Seen()})
+			t.orphan(svc)
 		}
 	}
 	t.DeleteUnusedPreviews()

@@ -42,6 +42,8 @@ type Flow struct {
 	requested bool
 	// takingOwnership is true when this decision takes ownership of a Service.
 	takingOwnership bool
+	// narrows is the value of Narrows.
+	narrows bool
 }
 
 // historyLimit is the number of switches in status.history.
@@ -209,6 +211,12 @@ func (t *Flow) shift(sw *v1alpha1.SwitchStatus, validUntil time.Time) {
 		svc := &t.Services[i]
 		if t.moves(sw, svc) && !arrived(svc, sw) {
 			a.Services = append(a.Services, svc.Seen())
+			if keys := t.keysAfter(sw, svc); keys != nil {
+				if a.Keys == nil {
+					a.Keys = map[string]map[string]string{}
+				}
+				a.Keys[svc.Name] = keys
+			}
 			if world.PortsDiffer(sw.To.Services, svc) {
 				if a.Ports == nil {
 					a.Ports = map[string][]corev1.ServicePort{}

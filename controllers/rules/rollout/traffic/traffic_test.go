@@ -75,8 +75,8 @@ func TestTakingOwnership(t *testing.T) {
 		{"it selects the idle color", selectsColor(Green), "TakeOwnership(shop Unroute), epoch=2"},
 		{"it left the adopted Deployment for a color", All(Adopting, selectsColor(Green), func(p *Case) { p.Services[0].Endpoints.Other = 0 }),
 			"TakeOwnership(shop Restore), epoch=2"},
-		{"it left the adopted Deployment for no color", All(Adopting, func(p *Case) { p.Services[0].Color, p.Services[0].Selector = "", nil }),
-			"TakeOwnership(shop Unroute)"},
+		{"it lost its selector, and still has the old Pods", All(Adopting, func(p *Case) { p.Services[0].Color, p.Services[0].Selector = "", nil }),
+			"block SelectorConflict"},
 		{"it selects a Deployment that was adopted earlier", All(Adopting, selectsApp("shop"), func(p *Case) { p.Services[0].Endpoints.Other = 0 }),
 			"TakeOwnership(shop Unroute), epoch=2"},
 	})

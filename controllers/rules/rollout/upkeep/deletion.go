@@ -39,13 +39,14 @@ func (u *Result) cleanUp() {
 		u.WakeBy(until)
 		return
 	}
+	waits := false
 	for i := range u.Services {
 		svc := &u.Services[i]
 		if svc.Preview.Exists && !svc.Preview.Foreign {
-			u.Do(effect.DeletePreview{Name: svc.Preview.Name, ResourceVersion: svc.Preview.ResourceVersion})
+			u.Do(effect.EndPreview(svc.Preview))
 		}
-		if svc.Owner == u.Release.Name {
-			u.Do(effect.OrphanService{Seen: svc.Seen()})
+		if svc.Owner == u.Release.Name && !u.orphanService(svc) {
+			waits = true
 		}
 	}
 	u.DeleteUnusedPreviews()
@@ -70,7 +71,9 @@ func (u *Result) cleanUp() {
 	u.deleteConfig(staying)
 	u.deleteJobs()
 	u.deleteRecords()
-	u.Do(effect.RemoveFinalizer{})
+	if !waits {
+		u.Do(effect.RemoveFinalizer{})
+	}
 }
 
 // servicesOf returns the Services that keep a color running: those that reach it, and those of its active revision.

@@ -58,7 +58,7 @@ func (w *World) ChangedConfig(active *v1alpha1.ActiveStatus) (changed []ConfigCh
 		}
 		changed = append(changed, ConfigChange{ref, before.Hash, c.Absent})
 	}
-	return changed
+	return append(changed, w.changedPorts()...)
 }
 
 // Copy is a copy, or a foreign object with its name.

@@ -12,8 +12,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// The ports in spec.services belong to the revision. The operator writes them in the same patch as the selector, so
-// that a Service never sends traffic to the port of another revision.
+// The ports in spec.services, or else in the manifest of a Service, belong to the revision. The operator writes them in
+// the same patch as the selector, so that a Service never sends traffic to the port of another revision.
 
 // ApprovedPorts are the ports that a Service has with a revision.
 func (w *World) ApprovedPorts(ref v1alpha1.ServiceRef) []corev1.ServicePort {
@@ -98,11 +98,11 @@ func (w *World) PortHashes(refs []v1alpha1.ServiceRef) map[string]string {
 }
 
 // PortsToCreate are the ports with which the operator creates a Service of the spec. A Service of
-// the active revision gets the approved ports. Without ports, people create the Service.
+// the active revision gets the approved ports. Without ports in the spec, people create the Service.
 //
 //guard:i1
 func (w *World) PortsToCreate(active *v1alpha1.ActiveStatus, name string) []corev1.ServicePort {
-	if !v1alpha1.HasService(w.Spec().Services, name) {
+	if portsIn(w.Spec().Services, name) == nil {
 		return nil
 	}
 	refs := w.Spec().Services

@@ -46,7 +46,10 @@ type Service struct {
 	// Unguarded is true until Kubernetes has copied the label of the Release to all its EndpointSlices.
 	// People can still write the others.
 	Unguarded bool
-	Preview   Preview
+	// Headless is true when it has no cluster IP.
+	Headless bool
+	Manifest Manifest
+	Preview  Preview
 }
 
 // Seen is a Service as it was read. Each write compares it with the current one, so that a decision
@@ -77,7 +80,12 @@ type Preview struct {
 	Name   string
 	Exists bool
 	// Foreign is true when it exists and is not the Release's preview.
-	Foreign         bool
+	Foreign bool
+	// Available is true when it is Foreign, but the Release may take ownership of it.
+	Available bool
+	// OfPeople is true when it has a manifest. The operator then changes only its selector.
+	OfPeople        bool
+	Manifest        Manifest
 	ResourceVersion string
 	Selector        map[string]string
 	Color           v1alpha1.Color
@@ -216,7 +224,7 @@ func (w *World) ServicesExist() bool {
 func (w *World) PreviewsComplete(services []v1alpha1.ServiceRef, c v1alpha1.Color, n int32) bool {
 	for _, ref := range services {
 		svc := w.Service(ref.Name)
-		if svc == nil || svc.Preview.Color != c || !svc.Preview.Endpoints.Only(c, int(n)) {
+		if svc == nil || svc.Preview.Foreign || svc.Preview.Color != c || !svc.Preview.Endpoints.Only(c, int(n)) {
 			return false
 		}
 	}

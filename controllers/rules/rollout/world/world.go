@@ -67,6 +67,8 @@ type World struct {
 	Ungoverned bool
 	Planted    string
 	Spent      []string
+	// OtherServices are the names of Services that select the Pods of the template, but that the Release does not switch.
+	OtherServices []string
 	// IndexFull is true when the ReleaseIndex has no room for another Service.
 	IndexFull bool
 	// UnusedPreviews are preview Services that the Release no longer needs.

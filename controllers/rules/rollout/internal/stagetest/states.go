@@ -264,7 +264,9 @@ func WithAdminService(p *Case) {
 
 func PortsInSpec(p *Case) { p.Release.Spec.Services[0].Ports = []v1alpha1.ServicePort{{Port: 80}} }
 
-func ApprovedPorts(p *Case) { p.Status.Active.Services[0].Ports = []v1alpha1.ServicePort{{Port: 81}} }
+func ApprovedPorts(p *Case) {
+	p.Status.Active.Services[0].Ports, p.Release.Spec.Services[0].Ports = []v1alpha1.ServicePort{{Port: 81}}, []v1alpha1.ServicePort{{Port: 82}}
+}
 
 func SwitchRequested(p *Case) {
 	p.Move = &effect.Move{Reason: v1alpha1.SwitchRepair, To: RevisionIn(Blue, "1")}

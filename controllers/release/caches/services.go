@@ -1,0 +1,47 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package caches
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/servicespec"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// Selecting limits a list of Services to those whose selector begins with a label. A Service that matches
+// a Pod is in the list for one of its labels.
+func Selecting(key, value string) Concerning { return Concerning(key + "=" + value) }
+
+// serviceKeys are the keys of a Service in the index for Concerning and Selecting.
+func serviceKeys(o client.Object) []string {
+	selector := o.(*corev1.Service).Spec.Selector
+	if len(selector) == 0 || selector[v1alpha1.ReleaseLabel] != "" {
+		return Concerned(o)
+	}
+	first := slices.Min(slices.Collect(maps.Keys(selector)))
+	return append(Concerned(o), string(Selecting(first, selector[first])))
+}
+
+// transformService trims a Service. Of metadata.managedFields, it keeps where the operator's entry is.
+func transformService(o any) (any, error) {
+	svc, is := o.(*corev1.Service)
+	entry := 0
+	if is {
+		entry = servicespec.OperatorEntry(svc)
+	}
+	trimmed, err := transform(trimService)(o)
+	if entry > 0 && entry <= maxManagers && !isOutline(svc) {
+		svc.ManagedFields = make([]metav1.ManagedFieldsEntry, max(2, entry))
+		svc.ManagedFields[entry-1].Manager = v1alpha1.FieldManager
+	}
+	return trimmed, err
+}
+
+// maxManagers limits the memory for these entries.
+const maxManagers = 32

@@ -1,0 +1,34 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package effect
+
+import (
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/servicespec"
+)
+
+// AlignSelector changes only those keys of a selector that come from the manifest, so it needs no epoch.
+type AlignSelector struct {
+	world.Seen
+	With map[string]string
+}
+
+// DisownFields removes the operator's entry from metadata.managedFields of a Service. Otherwise a server-side
+// apply of its manifest would report a conflict. Entry is its position, from 1.
+type DisownFields struct {
+	Service string
+	Entry   int
+}
+
+func (AlignSelector) isAction() {}
+func (DisownFields) isAction()  {}
+
+// EndPreview deletes a preview Service that the operator created. One that people wrote gets its own selector back.
+func EndPreview(pv world.Preview) Action {
+	if !pv.OfPeople {
+		return DeletePreview{Name: pv.Name, ResourceVersion: pv.ResourceVersion}
+	}
+	seen := world.Seen{Service: pv.Name, Selector: pv.Selector, ResourceVersion: pv.ResourceVersion}
+	return OrphanService{Seen: seen, Restore: servicespec.Join(pv.Manifest.Selector, nil)}
+}

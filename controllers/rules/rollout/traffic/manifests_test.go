@@ -1,0 +1,36 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package traffic
+
+import (
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	. "github.com/countersign/countersign/controllers/rules/rollout/internal/stagetest"
+	"github.com/countersign/countersign/controllers/rules/servicespec"
+)
+
+func TestNarrowingToTheOldPods(t *testing.T) {
+	step := func(p *Case, s *Flow) {
+		if s.takeOwnership(p.Status.Adopted); s.Narrows() {
+			s.Note(false, "Waits", "")
+		}
+	}
+	narrowed := func(hash string) func(*Case) {
+		return func(p *Case) {
+			p.Services[0].Selector = servicespec.Join(p.Services[0].Selector, map[string]string{servicespec.HashLabel: hash})
+		}
+	}
+	unowned := func(p *Case) { p.Services[0].Owner = "" }
+	tables.Step(t, All(Adopting, owned, func(p *Case) {
+		p.Status.Adopted.PodTemplateHash, p.Release.Spec.Template.Labels = "old", p.Services[0].Selector
+	}), step, []Row{
+		{"a new Service", unowned, "TakeOwnership(shop Restore), event Waits"},
+		{"not listed yet", All(unowned, func(p *Case) { p.Services[0].Listed = false }), "event Waits"},
+		{"an owned Service", AsIs, "TakeOwnership(shop Restore), event Waits, epoch=2"},
+		{"narrowed", narrowed("old"), NoEffect},
+		{"narrowed to other Pods", narrowed("older"), "TakeOwnership(shop Restore), event Waits, epoch=2"},
+		{"unrouted", All(selectsColor(v1alpha1.ColorNone), func(p *Case) { p.Services[0].Color, p.Services[0].Unrouted = "", true }), NoEffect},
+	})
+}

@@ -1,0 +1,88 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package world
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/servicespec"
+)
+
+// Manifest is what people wrote for a Service. Package servicespec says how it is recorded.
+type Manifest struct {
+	// Selector has none of the operator's keys.
+	Selector map[string]string
+	// Ports is nil unless the Service has others.
+	Ports []v1alpha1.ServicePort
+	// Served is what the ports that the Service has add to the hash of a revision.
+	Served string
+	// OperatorEntry is the position of the operator's entry in metadata.managedFields, from 1, or 0.
+	OperatorEntry int
+}
+
+// ServiceRefs are the Services of the spec, each with the ports that its manifest waits for.
+func (w *World) ServiceRefs() []v1alpha1.ServiceRef {
+	refs := slices.Clone(w.Spec().Services)
+	for i, ref := range refs {
+		if svc := w.Service(ref.Name); svc != nil {
+			refs[i] = servicespec.WithPorts(ref, svc.Manifest.Ports)
+		}
+	}
+	return refs
+}
+
+// WithServedPorts adds the ports that the Services have to the hash of a spec.
+func (w *World) WithServedPorts(of string) string {
+	ports := map[string]string{}
+	for _, svc := range w.Services {
+		ports[svc.Name] = svc.Manifest.Served
+	}
+	return servicespec.AddPorts(of, w.Spec().Services, ports)
+}
+
+// AwaitsPorts reports whether the next promotion gives a Service the ports of its manifest.
+func (w *World) AwaitsPorts(svc *Service) bool {
+	return svc.Manifest.Ports != nil && v1alpha1.HasService(w.Spec().Services, svc.Name) && portsIn(w.Spec().Services, svc.Name) == nil
+}
+
+// changedPorts returns the Services that await ports. The same rules find their authors as for a ConfigMap.
+//
+//guard:i6
+func (w *World) changedPorts() (changed []ConfigChange) {
+	for i := range w.Services {
+		if svc := &w.Services[i]; w.AwaitsPorts(svc) {
+			changed = append(changed, ConfigChange{ConfigRef: v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}, Was: servicespec.Hash(svc.Ports)})
+		}
+	}
+	return changed
+}
+
+// KeysFor returns the keys of a selector that the Pods of a color have, or nil. Labels can differ between
+// revisions, and any other key would leave the Service without Pods.
+//
+//guard:i2
+func (w *World) KeysFor(selector map[string]string, c v1alpha1.Color) map[string]string {
+	keys, _ := servicespec.Split(selector)
+	maps.DeleteFunc(keys, func(key, value string) bool {
+		has, is := w.Workload(c).Template.Labels[key]
+		return !is || has != value
+	})
+	if len(keys) == 0 {
+		return nil
+	}
+	return keys
+}
+
+// Misses reports whether a selector has a key of people that the Pods of a color lack.
+func (w *World) Misses(selector map[string]string, c v1alpha1.Color) bool {
+	own, _ := servicespec.Split(selector)
+	return w.Workload(c).Exists && len(own) > len(w.KeysFor(own, c))
+}
+
+// HeldBack reports whether the operator has changed the selector of the manifest, but has not routed the Service to a color.
+func (s *Service) HeldBack() bool {
+	return len(s.Manifest.Selector) > 0 && (s.Unrouted || s.Selector[servicespec.HashLabel] != "")
+}

@@ -1,0 +1,208 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package servicespec says how people and the operator share a Service. The manifest stays as it is, and two
+// annotations remember the parts of it that cannot apply at once:
+//
+//	manifest                 stored Service
+//	selector: {app: shop}    selector: {app: shop, countersign.dev/release: shop, countersign.dev/color: blue}
+//	ports: [{port: 81}]      ports: [{port: 80}], and 81 in countersign.dev/ports until the next promotion
+//
+// The operator's keys alone decide which Pods get traffic, so the other keys need no approval. Ports need one.
+// The webhook writes the annotations (Admit), and the operator and the plugin read them.
+package servicespec
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/validate/content"
+	"k8s.io/apimachinery/pkg/util/intstr"
+	"k8s.io/apimachinery/pkg/util/validation"
+)
+
+// Kind is the kind of a Service in the receipts for its ports.
+const Kind v1alpha1.ConfigKind = "Service"
+
+// HashLabel is the label by which a Service selects only the old Pods, before the first promotion.
+const HashLabel = appsv1.DefaultDeploymentUniqueLabelKey
+
+const prefix = "countersign.dev/"
+
+func isOurs(key string) bool { return strings.HasPrefix(key, prefix) || key == HashLabel }
+
+// Split returns the keys of a selector that people wrote, and those of the operator. Each is nil if it is empty.
+func Split(selector map[string]string) (own, ours map[string]string) {
+	for key, value := range selector {
+		part := &own
+		if isOurs(key) {
+			part = &ours
+		}
+		if *part == nil {
+			*part = map[string]string{}
+		}
+		(*part)[key] = value
+	}
+	return own, ours
+}
+
+// Join returns a selector with the keys of both.
+func Join(own, ours map[string]string) map[string]string {
+	selector := map[string]string{}
+	maps.Copy(selector, own)
+	maps.Copy(selector, ours)
+	return selector
+}
+
+// annotation returns an annotation of a Service that belongs to a Release. Anybody can write those of other Services.
+func annotation(svc *corev1.Service, key string) []byte {
+	if svc.Labels[v1alpha1.ReleaseLabel] == "" {
+		return nil
+	}
+	return []byte(svc.Annotations[key])
+}
+
+// Selector returns the selector of the manifest, or nil if it has none.
+func Selector(svc *corev1.Service) map[string]string {
+	var recorded map[string]string
+	if json.Unmarshal(annotation(svc, v1alpha1.SelectorAnnotation), &recorded) != nil || !validSelector(recorded) {
+		recorded = svc.Spec.Selector
+	}
+	own, _ := Split(recorded)
+	return own
+}
+
+// EncodeSelector returns the value of the annotation for a selector.
+func EncodeSelector(own map[string]string) string {
+	text, _ := json.Marshal(Join(own, nil)) // strings always have an encoding
+	return string(text)
+}
+
+func validSelector(selector map[string]string) bool {
+	for key, value := range selector {
+		if len(content.IsLabelKey(key))+len(content.IsLabelValue(value)) > 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// record is the value of the annotation for ports.
+type record struct {
+	Ports []v1alpha1.ServicePort `json:"ports"`
+	// First is the hash of the ports before the first change.
+	First string `json:"first"`
+}
+
+func (r record) served() []corev1.ServicePort {
+	return v1alpha1.ServiceRef{Ports: r.Ports}.ServedPorts()
+}
+
+// recordOf returns the recorded ports. Without a valid record, they are those that the Service has.
+func recordOf(svc *corev1.Service) (r record) {
+	if json.Unmarshal(annotation(svc, v1alpha1.PortsAnnotation), &r) != nil || !validPorts(r.served()) {
+		return record{Ports: v1alpha1.PortsOf(svc.Spec.Ports), First: Hash(svc.Spec.Ports)}
+	}
+	return r
+}
+
+// validPorts reports whether the API server would accept these ports, and whether a status has room for them.
+func validPorts(ports []corev1.ServicePort) bool {
+	for i, p := range ports {
+		target := validation.IsValidPortNum(p.TargetPort.IntValue())
+		if p.TargetPort.Type == intstr.String {
+			target = validation.IsValidPortName(p.TargetPort.StrVal)
+		}
+		switch {
+		case len(target)+len(validation.IsValidPortNum(int(p.Port))) > 0,
+			(p.Name != "" || len(ports) > 1) && len(validation.IsDNS1123Label(p.Name)) > 0,
+			p.AppProtocol != nil && len(content.IsLabelKey(*p.AppProtocol)) > 0,
+			!slices.Contains([]corev1.Protocol{corev1.ProtocolTCP, corev1.ProtocolUDP, corev1.ProtocolSCTP}, p.Protocol),
+			i >= v1alpha1.MaxServicePorts || has(ports[:i], p) || hasName(ports[:i], p):
+			return false
+		}
+	}
+	return len(ports) > 0
+}
+
+// index finds the port with the same number and protocol, which is how Kubernetes identifies it.
+func index(ports []corev1.ServicePort, p corev1.ServicePort) int {
+	return slices.IndexFunc(ports, func(o corev1.ServicePort) bool { return o.Port == p.Port && o.Protocol == p.Protocol })
+}
+
+func has(ports []corev1.ServicePort, p corev1.ServicePort) bool { return index(ports, p) >= 0 }
+
+func hasName(ports []corev1.ServicePort, p corev1.ServicePort) bool {
+	return slices.ContainsFunc(ports, func(o corev1.ServicePort) bool { return o.Name == p.Name })
+}
+
+// Hash identifies ports in any order, without their node ports.
+func Hash(ports []corev1.ServicePort) string {
+	return digest.Ports(slices.SortedFunc(slices.Values(ports), func(a, b corev1.ServicePort) int {
+		return cmp.Or(cmp.Compare(a.Port, b.Port), cmp.Compare(a.Protocol, b.Protocol))
+	}))
+}
+
+// Waiting returns the ports of the manifest if the Service has others, or nil.
+func Waiting(svc *corev1.Service) []v1alpha1.ServicePort {
+	if len(annotation(svc, v1alpha1.PortsAnnotation)) == 0 {
+		return nil
+	}
+	if r := recordOf(svc); Hash(r.served()) != Hash(svc.Spec.Ports) {
+		return r.Ports
+	}
+	return nil
+}
+
+// Revision returns what the ports of the manifest add to the hash of a revision, and what those of the Service add.
+// It is empty for the ports that the Service began with. So an earlier manifest gives the earlier hash, and a
+// switch changes no hash.
+func Revision(svc *corev1.Service) (wanted, served string) {
+	if len(annotation(svc, v1alpha1.PortsAnnotation)) == 0 {
+		return "", ""
+	}
+	r := recordOf(svc)
+	unlessFirst := func(ports []corev1.ServicePort) string {
+		if hash := Hash(ports); hash != r.First {
+			return hash
+		}
+		return ""
+	}
+	return unlessFirst(r.served()), unlessFirst(svc.Spec.Ports)
+}
+
+// AddPorts adds values of Revision to the hash of a spec. ports has them by the names of the Services.
+func AddPorts(of string, refs []v1alpha1.ServiceRef, ports map[string]string) string {
+	for _, ref := range refs {
+		if ports[ref.Name] != "" && len(ref.Ports) == 0 {
+			of += " " + ref.Name + "=" + ports[ref.Name]
+		}
+	}
+	return of
+}
+
+// WithPorts returns a Service of the spec with the waiting ports, unless the spec lists its own.
+func WithPorts(ref v1alpha1.ServiceRef, waiting []v1alpha1.ServicePort) v1alpha1.ServiceRef {
+	if len(ref.Ports) == 0 {
+		ref.Ports = waiting
+	}
+	return ref
+}
+
+// OperatorEntry returns the position of the operator's entry in metadata.managedFields, from 1. It is 0 if there is
+// none, or no other one: the API server does not remove the last entry.
+func OperatorEntry(svc *corev1.Service) int {
+	for i, entry := range svc.ManagedFields {
+		if entry.Manager == v1alpha1.FieldManager && len(svc.ManagedFields) > 1 {
+			return i + 1
+		}
+	}
+	return 0
+}
