@@ -208,10 +208,11 @@ const (
 	//   changing the Service.
 	// Run: kubectl get service SERVICE -n NAMESPACE -o yaml --show-managed-fields
 	ReasonSelectorConflict = "SelectorConflict"
-	// ReasonAdoptedUnusable: the operator cannot adopt the Deployment in spec.adoptedDeploymentRef.
+	// ReasonAdoptedUnusable: the operator cannot copy the old Pods of the Deployment in spec.workloadRef
+	// for a rollback.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
-	// Next: fix what the message names, or remove spec.adoptedDeploymentRef.
+	// Next: fix what the message names. Or restore the template that these Pods run, and promote that first.
 	// Run: kubectl get deployment DEPLOYMENT -n NAMESPACE -o yaml
 	ReasonAdoptedUnusable = "AdoptedUnusable"
 	// ReasonWorkloadForeign: the Release needs a Deployment name that is already taken.

@@ -13,6 +13,9 @@ const (
 	Secret    ConfigKind = "Secret"
 )
 
+// Deployment stands for the Deployment in spec.workloadRef in records of authors. No spec can name this kind.
+const Deployment ConfigKind = "Deployment"
+
 // ConfigSpec defines how approvals cover ConfigMaps and Secrets.
 type ConfigSpec struct {
 	// snapshot makes the data of ConfigMaps and Secrets part of each revision, so that

@@ -16,6 +16,9 @@ const (
 	// Deployments, their Pods and the Services, and in every selector. It is also on
 	// the copies of ConfigMaps and Secrets, and on the Jobs of checks and their Pods.
 	ReleaseLabel = "countersign.dev/release"
+	// TemplateOfLabel, on the Deployment in spec.workloadRef, is the name of the Release. The
+	// Deployment stays paused while it has the label.
+	TemplateOfLabel = "countersign.dev/template-of"
 	// ColorLabel is the color of a Deployment or Pod. A Service with ColorNone
 	// selects no Pods, for example before the first promotion.
 	ColorLabel = "countersign.dev/color"
@@ -82,7 +85,7 @@ const (
 	// its objects, and the webhook record who changes them. Anybody may add it, and only the
 	// operator removes it.
 	GovernedLabel = "countersign.dev/governed"
-	// ConfigAuthorsAnnotation, on a ConfigMap or Secret, is the signed receipt of its
+	// ConfigAuthorsAnnotation, on a ConfigMap, Secret or Deployment, is the signed receipt of its
 	// changes.
 	ConfigAuthorsAnnotation = "receipts.countersign.dev/config-authors"
 
@@ -161,7 +164,7 @@ const (
 	Green Color = "green"
 )
 
-// Adopted stands for the adopted Deployment (spec.adoptedDeploymentRef) where the code expects a
+// Adopted stands for the old Pods of the Deployment in spec.workloadRef where the code expects a
 // color. It never appears in a status.
 const Adopted Color = "adopted"
 

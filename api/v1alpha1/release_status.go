@@ -18,6 +18,11 @@ type ReleaseStatus struct {
 	// observedGeneration is the generation of the spec that this status describes.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
+
+	// workloadObservedGeneration is the generation of the Deployment in spec.workloadRef that this
+	// status describes. Unset without such a Deployment.
+	// +optional
+	WorkloadObservedGeneration int64 `json:"workloadObservedGeneration,omitempty"`
 	// writes is the number of times that the operator changed this status. Each change
 	// tests the number, so that only one of two concurrent changes succeeds.
 	// +optional
@@ -91,8 +96,8 @@ type ReleaseStatus struct {
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +kubebuilder:validation:Type=object
 	RolledBack *RolledBackStatus `json:"rolledBack,omitempty"`
-	// adopted is the adopted Deployment, which served before the first promotion
-	// (spec.adoptedDeploymentRef).
+	// adopted describes the Pods that the Deployment in spec.workloadRef ran before the
+	// Release adopted it. Unset once the operator has deleted them.
 	// +optional
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
@@ -207,6 +212,9 @@ type Revision struct {
 	// specHash identifies the spec without the configuration.
 	// +optional
 	SpecHash string `json:"specHash,omitempty"`
+	// source is the Deployment that the Pod template comes from. Unset for spec.template.
+	// +optional
+	Source TemplateSource `json:"source,omitzero"`
 	// config lists the ConfigMaps and Secrets of the revision.
 	// +optional
 	Config []ConfigCopy `json:"config,omitempty"`
@@ -381,26 +389,26 @@ type RolledBackStatus struct {
 	AskedBy string `json:"askedBy,omitempty"`
 }
 
-// AdoptedStatus is the adopted Deployment, which served before the first promotion.
+// TemplateSource is a version of the Pod template of the Deployment in spec.workloadRef.
+type TemplateSource struct {
+	// name is the name of the Deployment.
+	Name string `json:"name"`
+	// hash is the hash of its Pod template.
+	Hash string `json:"hash"`
+}
+
+// AdoptedStatus describes the old Pods of the Deployment in spec.workloadRef, which serve until the first promotion.
 type AdoptedStatus struct {
 	// name is the name of the Deployment.
 	Name string `json:"name"`
 	// podTemplateHash is the label pod-template-hash of the Pods that serve. Unset if there are none.
 	// +optional
 	PodTemplateHash string `json:"podTemplateHash,omitempty"`
-	// uid is the UID of the Deployment. After the first promotion, the operator never
-	// changes another Deployment with the same name.
+	// revisionHash identifies the Pod template of these Pods, and the ConfigMaps and Secrets that
+	// it uses. Approvals of the first promotion cover it, because a rollback restores a copy of
+	// these Pods. Unset if the candidate has the same template, so that no copy is needed.
 	// +optional
-	UID string `json:"uid,omitempty"`
-	// revisionHash identifies the Pod template of the Deployment, and the ConfigMaps and
-	// Secrets that it uses. Approvals of the first promotion cover it, because a
-	// rollback restores it.
-	RevisionHash string `json:"revisionHash"`
-	// changed is true if the Deployment, or a ConfigMap or Secret that it uses, changed
-	// after the Release adopted it. It is unknown who changed it, so the first promotion
-	// needs one more approval.
-	// +optional
-	Changed bool `json:"changed,omitempty"`
+	RevisionHash string `json:"revisionHash,omitempty"`
 	// images lists the images of the copy that a rollback restores, as in
 	// status.candidate.
 	// +optional
@@ -411,19 +419,6 @@ type AdoptedStatus struct {
 	CopyTemplateHash string `json:"copyTemplateHash,omitempty"`
 	// services lists the Services that selected the Pods of the Deployment.
 	Services []AdoptedService `json:"services"`
-	// scaleDownTime is when the operator scales the Deployment to zero. Unset while it
-	// observes the first revision.
-	// +optional
-	ScaleDownTime *metav1.Time `json:"scaleDownTime,omitempty"`
-	// usedBy is another Service that still selects the Pods of the Deployment. The
-	// operator does not scale the Deployment to zero while there is one.
-	// +optional
-	UsedBy string `json:"usedBy,omitempty"`
-	// drainTime is when the operator saw that the Deployment was scaled to zero or
-	// deleted. From then on, the operator never changes it, even if someone scales it
-	// up again.
-	// +optional
-	DrainTime *metav1.Time `json:"drainTime,omitempty"`
 }
 
 // AdoptedService is a Service that selected the Pods of the adopted Deployment.
@@ -449,9 +444,9 @@ func (o *AdoptedStatus) Selector(service string) map[string]string {
 }
 
 // AdoptedRevision identifies what a rollback of the first promotion restores. It is
-// empty if no Deployment was adopted, and after that promotion.
+// empty if that needs no copy of old Pods, and after that promotion.
 func (s *ReleaseStatus) AdoptedRevision() string {
-	if s.Active != nil || s.Adopted == nil {
+	if s.Active != nil || s.Adopted == nil || s.Adopted.RevisionHash == "" {
 		return ""
 	}
 	return strings.Join(append([]string{s.Adopted.RevisionHash}, s.Adopted.Images...), " ")
@@ -471,6 +466,9 @@ type CandidateStatus struct {
 	// specHash identifies the spec without the configuration.
 	// +optional
 	SpecHash string `json:"specHash,omitempty"`
+	// source is the Deployment that the Pod template comes from. Unset for spec.template.
+	// +optional
+	Source TemplateSource `json:"source,omitzero"`
 	// config lists the ConfigMaps and Secrets of the candidate.
 	// +optional
 	Config []ConfigCopy `json:"config,omitempty"`
@@ -558,7 +556,7 @@ type CandidateStatus struct {
 type UnknownAuthor struct {
 	// cause is Changed, NotCopied, Missing, Reverted, AdoptedChanged, TooManyAuthors or Program.
 	Cause UnknownAuthorCause `json:"cause"`
-	// kind is ConfigMap or Secret. Unset for other changes.
+	// kind is ConfigMap, Secret or Deployment. Unset for other changes.
 	// +optional
 	Kind ConfigKind `json:"kind,omitempty"`
 	// name is the name of the object, or the username of the program.
@@ -571,7 +569,8 @@ type UnknownAuthorCause string
 
 // Values of UnknownAuthorCause.
 const (
-	// CauseChanged: the webhook did not record who changed the data of a ConfigMap or Secret.
+	// CauseChanged: the webhook did not record who changed the data of a ConfigMap or Secret, or the
+	// template of a Deployment.
 	CauseChanged UnknownAuthorCause = "Changed"
 	// CauseNotCopied: the Pods use a ConfigMap or Secret without a copy, so anybody can change it.
 	CauseNotCopied UnknownAuthorCause = "NotCopied"
@@ -579,7 +578,7 @@ const (
 	CauseMissing UnknownAuthorCause = "Missing"
 	// CauseReverted: somebody changed a ConfigMap or Secret of an earlier candidate back to the active data.
 	CauseReverted UnknownAuthorCause = "Reverted"
-	// CauseAdoptedChanged: the adopted Deployment changed after the Release adopted it.
+	// CauseAdoptedChanged: a rollback would restore old Pods with a template whose author the webhook did not record.
 	CauseAdoptedChanged UnknownAuthorCause = "AdoptedChanged"
 	// CauseTooManyAuthors: the status cannot hold all authors of the ConfigMaps and Secrets.
 	CauseTooManyAuthors UnknownAuthorCause = "TooManyAuthors"
@@ -601,7 +600,7 @@ func (u *UnknownAuthor) String() string {
 	case CauseReverted:
 		return object + " back to the active data"
 	case CauseAdoptedChanged:
-		return "Deployment " + u.Name
+		return "the running Pods of Deployment " + u.Name
 	case CauseTooManyAuthors:
 		return "the ConfigMaps and Secrets"
 	case CauseProgram:

@@ -26,6 +26,7 @@ import (
 // +kubebuilder:printcolumn:name="Digest",type=string,priority=1,JSONPath=`.status.candidate.digest`
 // +kubebuilder:printcolumn:name="Irreversible",type=boolean,priority=1,JSONPath=`.spec.irreversible`
 // +kubebuilder:printcolumn:name="URL",type=string,priority=1,JSONPath=`.status.url`
+// +kubebuilder:selectablefield:JSONPath=`.spec.workloadRef.name`
 // +kubebuilder:selectablefield:JSONPath=`.status.phase`
 // +kubebuilder:selectablefield:JSONPath=`.status.waitingFor`
 // +kubebuilder:validation:XValidation:rule="self.metadata.name.size() <= 40",message="the name of a Release can have at most 40 characters: choose a shorter name"
@@ -59,12 +60,13 @@ type ReleaseList struct {
 // +kubebuilder:validation:XValidation:rule="self.services.all(s, !has(s.previewName) || !self.services.exists(t, t.name == s.previewName))",message="services[].previewName is the name of an active Service: choose another name, or remove it to get <name>-preview"
 // +kubebuilder:validation:XValidation:rule="self.services.all(s, has(s.previewName) || !self.services.exists(t, t.name == s.name + '-preview'))",message="the default preview name <name>-preview is the name of an active Service: set services[].previewName to another name"
 // +kubebuilder:validation:XValidation:rule="self.services.all(s, self.services.exists_one(t, (has(t.previewName) ? t.previewName : t.name + '-preview') == (has(s.previewName) ? s.previewName : s.name + '-preview')))",message="two Services have the same preview Service: give each its own services[].previewName"
+// +kubebuilder:validation:XValidation:rule="has(self.template) != has(self.workloadRef)",message="set either spec.workloadRef, which names your Deployment, or spec.template"
 type ReleaseSpec struct {
 	// replicas is the number of Pods of the active color, and of the candidate before
 	// it is promoted (see previewReplicas). Autoscalers can set it through the scale
-	// subresource. Changes need no approval. Defaults to 1.
+	// subresource. Changes need no approval. Defaults to the replicas of the Deployment
+	// in workloadRef, or else to 1.
 	// +optional
-	// +kubebuilder:default=1
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=10000
 	Replicas *int32 `json:"replicas,omitempty"`
@@ -79,14 +81,20 @@ type ReleaseSpec struct {
 	// +kubebuilder:validation:Maximum=10000
 	PreviewReplicas *int32 `json:"previewReplicas,omitempty"`
 
+	// workloadRef names the Deployment whose Pod template the Release runs. The operator pauses
+	// that Deployment, so a change of its template starts no Pod and only makes a candidate. Its
+	// Pods serve until the first promotion. If unset, set template.
+	// +optional
+	WorkloadRef *WorkloadRef `json:"workloadRef,omitempty"`
+
 	// template is the Pod template of the application, with the same fields as in a Deployment.
 	// To list them, run kubectl explain deployment.spec.template. The webhook refuses unknown fields.
-	// The labels and annotations countersign.dev/* are reserved for the operator.
-	// +required
+	// The labels and annotations countersign.dev/* are reserved for the operator. If unset, set workloadRef.
+	// +optional
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +kubebuilder:validation:Type=object
-	Template corev1.PodTemplateSpec `json:"template"`
+	Template corev1.PodTemplateSpec `json:"template,omitzero"`
 	// TemplateError says why the stored template is not a Pod template. Template is then empty.
 	TemplateError string `json:"-"`
 
@@ -199,16 +207,6 @@ type ReleaseSpec struct {
 	// +kubebuilder:validation:MaxItems=16
 	AdditionalApprovalRules []ApprovalRule `json:"additionalApprovalRules,omitempty"`
 
-	// adoptedDeploymentRef names an existing Deployment to adopt. The Deployment serves until
-	// the first promotion and must exist until then. At least one of the Services must
-	// select its Pods. If that promotion is rolled back, traffic goes to a copy of the
-	// Deployment, which the operator runs in the other color. After the observation and
-	// scaleDownDelaySeconds, the operator scales the Deployment to zero, once, unless another
-	// Service still selects its Pods. The field has no effect afterwards. By default,
-	// no Deployment is adopted.
-	// +optional
-	AdoptedDeploymentRef *AdoptedDeploymentRef `json:"adoptedDeploymentRef,omitempty"`
-
 	// irreversible marks a revision that is unsafe to roll back, for example because it
 	// migrates a database. Approvers see the mark before they vote. Once all Services
 	// route to the revision, the operator never rolls it back automatically. If it
@@ -222,8 +220,8 @@ type ReleaseSpec struct {
 	Paused bool `json:"paused,omitempty"`
 }
 
-// AdoptedDeploymentRef names the Deployment to adopt.
-type AdoptedDeploymentRef struct {
+// WorkloadRef names the Deployment that has the Pod template of a Release.
+type WorkloadRef struct {
 	// name is the name of the Deployment in the Release's namespace.
 	// +required
 	// +kubebuilder:validation:MinLength=1

@@ -33,6 +33,7 @@ resources:
 - endpointslice-guard.yaml
 - foreign-endpoints.yaml
 - workload-guard.yaml
+- template-guard.yaml
 - pod-guard.yaml
 - resize-guard.yaml
 - binding-guard.yaml

@@ -106,7 +106,7 @@ spec:
       || object.spec.?readinessGraceSeconds != oldObject.spec.?readinessGraceSeconds
       || object.spec.?additionalApprovalRules != oldObject.spec.?additionalApprovalRules
       || object.spec.?irreversible != oldObject.spec.?irreversible
-      || object.spec.?adoptedDeploymentRef != oldObject.spec.?adoptedDeploymentRef
+      || object.spec.?workloadRef != oldObject.spec.?workloadRef
   # Voting requires the verb patch. People with only this verb can annotate and pause a Release, but
   # not change other fields.
   - name: specChanged

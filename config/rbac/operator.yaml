@@ -28,6 +28,10 @@ rules:
 - apiGroups: [apps]
   resources: [deployments/scale]
   verbs: [patch]
+# The old Pods of the Deployment in spec.workloadRef.
+- apiGroups: [apps]
+  resources: [replicasets]
+  verbs: [list, delete]
 # The revision history.
 - apiGroups: [apps]
   resources: [controllerrevisions]

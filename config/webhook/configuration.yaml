@@ -223,3 +223,30 @@ webhooks:
     operations: [UPDATE]
     resources: [services]
     scope: Namespaced
+# This webhook records who changes the Pod templates of Deployments, and keeps the Deployment of a
+# Release paused. If it does not answer, the author is unknown, and template-guard keeps the pause.
+- name: deployments.countersign.dev
+  admissionReviewVersions: [v1]
+  clientConfig:
+    service:
+      namespace: countersign-system
+      name: countersign-webhook
+      path: /mutate-apps-v1-deployment
+      port: 443
+  failurePolicy: Ignore
+  matchPolicy: Equivalent
+  reinvocationPolicy: IfNeeded
+  sideEffects: None
+  timeoutSeconds: 2
+  namespaceSelector:
+    matchLabels:
+      countersign.dev/governed: "true"
+  objectSelector:
+    matchExpressions:
+    - {key: countersign.dev/release, operator: DoesNotExist}
+  rules:
+  - apiGroups: [apps]
+    apiVersions: ["*"]
+    operations: [CREATE, UPDATE]
+    resources: [deployments]
+    scope: Namespaced

@@ -69,7 +69,9 @@ type Reconciler struct {
 	Live client.Reader
 	// Slices reads the EndpointSlices that Kubernetes does not create from selectors.
 	Slices client.Reader
-	Checks checks.Runner
+	// Sources reads the Deployments that Releases name in spec.workloadRef. Defaults to Client.
+	Sources client.Reader
+	Checks  checks.Runner
 	// Verifier verifies receipts.
 	Verifier *receipt.Verifier
 	// Gate is tested before each promotion. If it is nil, the operator promotes nothing.
@@ -135,7 +137,7 @@ func (r *Reconciler) read(ctx context.Context, rel *v1alpha1.Release) (world.Wor
 		gate = r.Gate.State()
 	}
 	observer := observe.Observer{
-		Client: r.Client, Live: r.Live, Slices: r.Slices, Verifier: r.Verifier, Hasher: r.Hasher, Memory: r.Memory,
+		Client: r.Client, Live: r.Live, Slices: r.Slices, Sources: r.Sources, Verifier: r.Verifier, Hasher: r.Hasher, Memory: r.Memory,
 		Cluster: r.Cluster, People: r.People, Written: r.memory.of(rel).written,
 	}
 	watched := r.Checks.Since()
@@ -159,6 +161,7 @@ func (r *Reconciler) apply(ctx context.Context, rel *v1alpha1.Release, w *world.
 	}
 	r.memory.committed(w, postponed)
 	r.Checks.Sync(client.ObjectKeyFromObject(rel), decision.Checks)
+	rel.Spec.Template = w.Spec().Template // it can come from spec.workloadRef
 	actor := &act.Actor{Client: r.Client, Live: r.Live, Hasher: r.Hasher, Origin: w.Origin, Now: r.Now}
 	err := actor.Do(ctx, rel, decision.Actions)
 	r.memory.wrote(rel, actor)

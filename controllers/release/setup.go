@@ -4,6 +4,7 @@
 package release
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -91,8 +92,12 @@ func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	if err != nil {
 		return err
 	}
+	sourceCache, sources, err := caches.Sources(ctx, mgr, live)
+	if err != nil {
+		return err
+	}
 	r := &Reconciler{
-		Client: caches.NewClient(mgr.GetClient(), live), Live: live, Slices: foreign, Checks: runner,
+		Client: caches.NewClient(mgr.GetClient(), live), Live: live, Slices: foreign, Sources: sources, Checks: runner,
 		Verifier: o.Verifier, Hasher: configcopy.NewHasher(o.ConfigKey), Memory: &observe.Memory{}, Gate: o.Gate,
 		Cluster: o.Cluster, Now: time.Now, Reporter: o.Reporter,
 		Authorizer: authorizer, WebURL: o.WebURL, People: o.People,
@@ -127,6 +132,7 @@ func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		Watches(&v1alpha1.CheckTemplate{}, handler.EnqueueRequestsFromMapFunc(r.all)).
 		Watches(&v1alpha1.ReleaseIndex{}, listed).
 		WatchesRawSource(source.Kind[client.Object](foreign, caches.Slice(), handler.EnqueueRequestsFromMapFunc(r.byEndpoints))).
+		WatchesRawSource(source.Kind[client.Object](sourceCache, &appsv1.Deployment{}, handler.EnqueueRequestsFromMapFunc(byLabel), caches.Changed)).
 		WatchesRawSource(source.Channel(changed, prioritized(itself, checkPriority(runner)))).
 		WithOptions(controller.Options{
 			EnableWarmup:            new(true), // a new leader does not have to list all objects before a rollback
@@ -178,7 +184,7 @@ func itself(_ context.Context, release client.Object) []reconcile.Request {
 }
 
 func byLabel(_ context.Context, o client.Object) []reconcile.Request {
-	name := o.GetLabels()[v1alpha1.ReleaseLabel]
+	name := cmp.Or(o.GetLabels()[v1alpha1.ReleaseLabel], o.GetLabels()[v1alpha1.TemplateOfLabel])
 	if name == "" {
 		return nil
 	}

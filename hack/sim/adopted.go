@@ -46,7 +46,6 @@ func (s *sim) routeToLegacy() {
 // takeOver makes the Release adopt the Deployment, in most cases.
 func (s *sim) takeOver(rel *v1alpha1.Release) {
 	if s.server.get(legacyKey) != nil && s.rng.IntN(8) > 0 {
-		rel.Spec.AdoptedDeploymentRef = &v1alpha1.AdoptedDeploymentRef{Name: legacyName}
 		rel.Spec.Replicas = ptr(max(*rel.Spec.Replicas, 2))
 	}
 }
@@ -90,9 +89,6 @@ func (o *oracle) legacyKept(r record) {
 	rel := o.sim.release()
 	if rel == nil || rel.Status.Adopted == nil || rel.Status.Active == nil || rel.Status.Active.CompletionTime == nil {
 		o.sim.violate("I3", "Deployment %s is scaled down while the first revision is observed", r.key.Name)
-	}
-	if rel.Status.Adopted.DrainTime != nil {
-		o.sim.violate("I12", "Deployment %s is scaled down again after somebody scaled it up", r.key.Name)
 	}
 	o.sim.seen.add("adopted Deployments scaled down")
 }

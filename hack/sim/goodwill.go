@@ -165,10 +165,6 @@ func (s *sim) followAdvice() {
 		s.reapplyIrreversible(rel)
 		return
 	}
-	if stalled != nil && stalled.Reason == v1alpha1.ReasonAdoptedUnusable {
-		s.mustEdit(func(rel *v1alpha1.Release) { rel.Spec.AdoptedDeploymentRef = nil })
-		return
-	}
 	if stalled == nil {
 		return
 	}

@@ -4,6 +4,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -59,6 +60,12 @@ func (s *Session) World(ctx context.Context, name string) (*view.World, error) {
 		} else if ok {
 			w.Deployments[c] = d
 		}
+	}
+	if ref, d := rel.Spec.WorkloadRef, (&appsv1.Deployment{}); ref != nil {
+		if _, err := s.optional(ctx, w, ref.Name, d, "deployments"); err != nil {
+			return nil, err
+		}
+		w.Release.Spec.Template, w.Release.Spec.Replicas = d.Spec.Template, cmp.Or(rel.Spec.Replicas, d.Spec.Replicas)
 	}
 	for service := range serviceNames(rel) {
 		svc := &corev1.Service{}

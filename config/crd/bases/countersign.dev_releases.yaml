@@ -162,26 +162,6 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
-              adoptedDeploymentRef:
-                description: |-
-                  adoptedDeploymentRef names an existing Deployment to adopt. The Deployment serves until
-                  the first promotion and must exist until then. At least one of the Services must
-                  select its Pods. If that promotion is rolled back, traffic goes to a copy of the
-                  Deployment, which the operator runs in the other color. After the observation and
-                  scaleDownDelaySeconds, the operator scales the Deployment to zero, once, unless another
-                  Service still selects its Pods. The field has no effect afterwards. By default,
-                  no Deployment is adopted.
-                properties:
-                  name:
-                    description: name is the name of the Deployment in the Release's
-                      namespace.
-                    maxLength: 253
-                    minLength: 1
-                    pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
-                    type: string
-                required:
-                - name
-                type: object
               checks:
                 description: |-
                   checks test the candidate before it receives traffic, and the active revision
@@ -1461,11 +1441,11 @@ spec:
                 minimum: 0
                 type: integer
               replicas:
-                default: 1
                 description: |-
                   replicas is the number of Pods of the active color, and of the candidate before
                   it is promoted (see previewReplicas). Autoscalers can set it through the scale
-                  subresource. Changes need no approval. Defaults to 1.
+                  subresource. Changes need no approval. Defaults to the replicas of the Deployment
+                  in workloadRef, or else to 1.
                 format: int32
                 maximum: 10000
                 minimum: 0
@@ -1605,12 +1585,27 @@ spec:
                 description: |-
                   template is the Pod template of the application, with the same fields as in a Deployment.
                   To list them, run kubectl explain deployment.spec.template. The webhook refuses unknown fields.
-                  The labels and annotations countersign.dev/* are reserved for the operator.
+                  The labels and annotations countersign.dev/* are reserved for the operator. If unset, set workloadRef.
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
+              workloadRef:
+                description: |-
+                  workloadRef names the Deployment whose Pod template the Release runs. The operator pauses
+                  that Deployment, so a change of its template starts no Pod and only makes a candidate. Its
+                  Pods serve until the first promotion. If unset, set template.
+                properties:
+                  name:
+                    description: name is the name of the Deployment in the Release's
+                      namespace.
+                    maxLength: 253
+                    minLength: 1
+                    pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                    type: string
+                required:
+                - name
+                type: object
             required:
             - services
-            - template
             type: object
             x-kubernetes-validations:
             - message: 'services[].previewName is the name of an active Service: choose
@@ -1626,6 +1621,9 @@ spec:
               rule: 'self.services.all(s, self.services.exists_one(t, (has(t.previewName)
                 ? t.previewName : t.name + ''-preview'') == (has(s.previewName) ?
                 s.previewName : s.name + ''-preview'')))'
+            - message: set either spec.workloadRef, which names your Deployment, or
+                spec.template
+              rule: has(self.template) != has(self.workloadRef)
           status:
             default:
               observedGeneration: -1
@@ -1641,8 +1639,8 @@ spec:
                 x-kubernetes-preserve-unknown-fields: true
               adopted:
                 description: |-
-                  adopted is the adopted Deployment, which served before the first promotion
-                  (spec.adoptedDeploymentRef).
+                  adopted describes the Pods that the Deployment in spec.workloadRef ran before the
+                  Release adopted it. Unset once the operator has deleted them.
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
               approvals:
@@ -1844,6 +1842,12 @@ spec:
                 maxItems: 8
                 type: array
                 x-kubernetes-list-type: atomic
+              workloadObservedGeneration:
+                description: |-
+                  workloadObservedGeneration is the generation of the Deployment in spec.workloadRef that this
+                  status describes. Unset without such a Deployment.
+                format: int64
+                type: integer
               writes:
                 description: |-
                   writes is the number of times that the operator changed this status. Each change
@@ -1860,6 +1864,7 @@ spec:
             shorter name'
           rule: self.metadata.name.size() <= 40
     selectableFields:
+    - jsonPath: .spec.workloadRef.name
     - jsonPath: .status.phase
     - jsonPath: .status.waitingFor
     served: true

@@ -42,8 +42,8 @@ func (w *Webhook) checkNamed(ctx context.Context, r *request) error {
 			return err
 		}
 	}
-	ref := r.new.Spec.AdoptedDeploymentRef
-	if ref == nil || r.old != nil && r.old.Spec.AdoptedDeploymentRef != nil && *r.old.Spec.AdoptedDeploymentRef == *ref {
+	ref := r.new.Spec.WorkloadRef
+	if ref == nil || r.old != nil && r.old.Spec.WorkloadRef != nil && *r.old.Spec.WorkloadRef == *ref {
 		return nil
 	}
 	return w.checkUpdate(ctx, r, "apps", "deployments", ref.Name)

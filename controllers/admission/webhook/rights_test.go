@@ -29,7 +29,7 @@ func TestNamedObjects(t *testing.T) {
 	preview := func(rel *v1alpha1.Release) { rel.Spec.Services[0].PreviewName = "foreign" }
 	adopts := func(name string) func(*v1alpha1.Release) {
 		return func(rel *v1alpha1.Release) {
-			rel.Spec.AdoptedDeploymentRef = &v1alpha1.AdoptedDeploymentRef{Name: name}
+			rel.Spec.WorkloadRef = &v1alpha1.WorkloadRef{Name: name}
 		}
 	}
 	cases(t, map[string]write{

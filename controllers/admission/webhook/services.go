@@ -86,7 +86,7 @@ func (w ServiceWebhook) sign(ctx context.Context, req admission.Request, now ser
 // GitOps tools delete that Deployment next, and nothing would serve until people approve. Without an answer from the
 // API server, it allows the Release.
 func (w *Webhook) checkReplacement(ctx context.Context, r *request) error {
-	if !r.creating() || r.new.Spec.AdoptedDeploymentRef != nil || w.Live == nil {
+	if !r.creating() || r.new.Spec.WorkloadRef != nil || w.Live == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, templateWait)

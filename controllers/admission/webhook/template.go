@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"gomodules.xyz/jsonpatch/v2"
 	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -24,12 +25,21 @@ const (
 	templateWait  = time.Second
 )
 
+// defaultReplicas sets spec.replicas, because the scale subresource needs it. The schema cannot do that: with a
+// workloadRef, the Deployment sizes a Release that has no replicas of its own.
+func defaultReplicas(r *request) []jsonpatch.Operation {
+	if spec := r.new.Spec; spec.Replicas != nil || spec.WorkloadRef != nil || r.old != nil && r.old.Spec.Replicas == nil && !r.revisionChanged {
+		return nil
+	}
+	return []jsonpatch.Operation{jsonpatch.NewOperation("add", "/spec/replicas", 1)}
+}
+
 // checkTemplate refuses a template that no Deployment can have. Only the API server knows all the rules, so
 // the webhook sends it a dry run. Without a clear answer, it allows the template, and the status shows any
 // problem later.
 func (w *Webhook) checkTemplate(ctx context.Context, r *request) error {
 	template := r.new.Spec.Template
-	if w.DryRun == nil || r.user == w.OperatorUser || template.Size() > templateBytes ||
+	if w.DryRun == nil || r.new.Spec.WorkloadRef != nil || r.user == w.OperatorUser || template.Size() > templateBytes ||
 		r.old != nil && reflect.DeepEqual(r.old.Spec.Template, template) {
 		return nil
 	}

@@ -27,6 +27,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -91,6 +92,8 @@ func Register(mgr manager.Manager, w Webhook) error {
 	mgr.GetWebhookServer().Register(RestartPath, newLimiter(2, 1).limit(&admission.Webhook{Handler: &RestartWebhook{Reader: w.Reader, People: w.People, Now: w.Now}}))
 	mgr.GetWebhookServer().Register(BackupPath, newLimiter(2, 1).limit(&admission.Webhook{Handler: admission.HandlerFunc(w.handleBackup)}))
 	mgr.GetWebhookServer().Register(ServicePath, newLimiter(4, 1).limit(&admission.Webhook{Handler: ServiceWebhook{config}}))
+	deployments := &DeploymentWebhook{Live: w.Live, Reader: w.Reader, Signer: w.Signer, Logins: w.Logins, Cluster: w.Cluster, OperatorUser: w.OperatorUser}
+	mgr.GetWebhookServer().Register(DeploymentPath, newLimiter(2, 1).limit(&admission.Webhook{Handler: deployments}))
 	releases := newLimiter(maxSmallRequests, maxLargeRequests)
 	mgr.GetWebhookServer().Register(Path, releases.limit(&admission.Webhook{Handler: &w}))
 	mgr.GetWebhookServer().Register(PolicyPath, releases.limit(&admission.Webhook{Handler: &PolicyWebhook{Reader: w.Reader, Now: w.Now}}))
@@ -152,7 +155,7 @@ func (w *Webhook) handle(ctx context.Context, req admission.Request) (admission.
 			return admission.Errored(http.StatusInternalServerError, err), "Error"
 		}
 	}
-	operations := append(r.patch(), w.ensureFinalizer(r)...)
+	operations := slices.Concat(r.patch(), w.ensureFinalizer(r), defaultReplicas(r))
 	return admission.Patched("", operations...).WithWarnings(r.warnings...), ""
 }
 

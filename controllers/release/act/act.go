@@ -154,8 +154,12 @@ func (a *Actor) do(ctx context.Context, rel *v1alpha1.Release, action effect.Act
 		return a.shiftTraffic(ctx, rel, action)
 	case effect.Fence:
 		return a.fence(ctx, rel, action)
-	case effect.ScaleDownAdopted:
-		return a.scaleDownAdopted(ctx, rel, action)
+	case effect.PauseSource:
+		return a.pauseSource(ctx, rel, action)
+	case effect.OrphanSource:
+		return a.orphanSource(ctx, rel, action)
+	case effect.DeleteReplicaSet:
+		return a.deleteReplicaSet(ctx, rel, action)
 	case effect.RemoveAnnotations:
 		return a.removeAnnotations(ctx, rel, action)
 	case effect.OrphanService:

@@ -216,13 +216,6 @@ func annotate(template *corev1.PodTemplateSpec, key string, number int64) {
 	template.Annotations[key] = strconv.FormatInt(number, 10)
 }
 
-// scaleDownAdopted scales the adopted Deployment to zero. It can belong to other people, so any
-// change since the decision is a conflict.
-func (a *Actor) scaleDownAdopted(ctx context.Context, rel *v1alpha1.Release, o effect.ScaleDownAdopted) error {
-	return a.patch(ctx, &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: o.Name}},
-		Patch{}.Test(o.ResourceVersion, "metadata", "resourceVersion").Set(0, "spec", "replicas"))
-}
-
 // orphanDeployment makes Services the owners of a Deployment. Kubernetes then deletes it with the last of them, also
 // without the operator.
 //

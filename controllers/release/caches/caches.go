@@ -247,6 +247,17 @@ func Config(rel *v1alpha1.Release) []string {
 	for _, s := range copied {
 		names = append(names, Key(s.Kind, s.Name))
 	}
+	var recorded []v1alpha1.ConfigCopy // the spec does not say what the template in spec.workloadRef uses
+	switch st := rel.Status; {
+	case rel.Spec.WorkloadRef == nil:
+	case st.Candidate != nil:
+		recorded = st.Candidate.Config
+	case st.Active != nil:
+		recorded = st.Active.Config
+	}
+	for _, c := range recorded {
+		names = append(names, Key(c.Kind, c.Name))
+	}
 	for _, c := range promotedConfig(&rel.Status) { // their Secrets still rotate, or become outdated
 		if key := Key(c.Kind, c.Name); c.Kind == v1alpha1.Secret && !slices.Contains(names, key) {
 			names = append(names, key)

@@ -117,7 +117,7 @@ func TestLargeObjects(t *testing.T) {
 	}
 	small := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: "web"}, Spec: corev1.ServiceSpec{Selector: map[string]string{"app": "web"}}}
 	if trimService(small); small.Spec.Selector["app"] != "web" {
-		t.Error("the selector of a Service without a Release is missing: the operator would scale down an adopted Deployment that it uses")
+		t.Error("the selector of a Service without a Release is missing: the operator would not see which Pods it selects")
 	}
 	if config := Config(rel); !slices.Equal(config, []string{"ConfigMap/settings"}) || rel.Spec.Services[0].Name != "web" {
 		t.Errorf("a change of %v wakes it, and one of its Services %v", config, rel.Spec.Services)

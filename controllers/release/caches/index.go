@@ -90,7 +90,7 @@ func indexed(options []client.ListOption) []client.ListOption {
 	if asked.LabelSelector == nil || asked.FieldSelector != nil {
 		return options
 	}
-	for _, label := range []string{v1alpha1.ReleaseLabel, discoveryv1.LabelServiceName} {
+	for _, label := range []string{v1alpha1.ReleaseLabel, v1alpha1.TemplateOfLabel, discoveryv1.LabelServiceName} {
 		if value, exact := asked.LabelSelector.RequiresExactMatch(label); exact {
 			return append(options, client.MatchingFields{label: value})
 		}

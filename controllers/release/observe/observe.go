@@ -45,6 +45,8 @@ type Observer struct {
 	// Slices reads the metadata of the EndpointSlices that Kubernetes does not create from
 	// selectors. It can return others as well.
 	Slices client.Reader
+	// Sources reads the Deployments with v1alpha1.TemplateOfLabel from a cache. Defaults to Client.
+	Sources client.Reader
 	// Verifier verifies receipts.
 	Verifier *receipt.Verifier
 	// Hasher hashes the data of ConfigMaps and Secrets.
@@ -75,10 +77,16 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 	if err != nil {
 		return w, err
 	}
-	w.Problems = append(speccheck.Problems(w.Release.Spec), missing...)
 	if w.SpecHash, err = o.Memory.hash("Release", rel, func() (string, error) { return digest.SpecHash(rel.Spec) }); err != nil {
-		w.Problems = append(w.Problems, err.Error())
+		missing = append(missing, err.Error())
 	}
+	w.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{}
+	if problem, err := o.source(ctx, &w); err != nil {
+		return w, err
+	} else if problem != "" {
+		missing = append(missing, problem)
+	}
+	w.Problems = append(speccheck.Problems(w.Release.Spec), missing...)
 	var policies v1alpha1.ApprovalPolicyList
 	if err := o.Client.List(ctx, &policies, client.UnsafeDisableDeepCopy); err != nil {
 		return w, fmt.Errorf("list ApprovalPolicies: %w", err)
@@ -91,11 +99,13 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 	if err := o.records(ctx, &w); err != nil {
 		return w, err
 	}
-	w.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{}
 	if err := o.rotatingCopies(ctx, &w); err != nil {
 		return w, err
 	}
 	if err := o.adopted(ctx, &w); err != nil {
+		return w, err
+	}
+	if err := o.formerSources(ctx, &w); err != nil {
 		return w, err
 	}
 	if err := o.config(ctx, &w); err != nil {
@@ -104,10 +114,11 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 	if err := o.workloads(ctx, &w); err != nil {
 		return w, err
 	}
+	keepSize(&w)
 	if err := o.budgets(ctx, &w); err != nil {
 		return w, err
 	}
-	w.Origin = digest.NewOrigin(string(rel.UID), w.SpecHash, "")
+	w.Origin = digest.NewOrigin(string(rel.UID), w.SpecHash, w.Source.Hash)
 	if err := o.services(ctx, &w); err != nil {
 		return w, err
 	}

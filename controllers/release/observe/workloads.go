@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/process/footprint"
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/restart"
@@ -87,7 +86,7 @@ func (o *Observer) workload(ctx context.Context, rel *v1alpha1.Release, color v1
 	_, own := o.Written[color]
 	orphaned := err == nil && !own && rel.Status.Active == nil && !expected(&rel.Status, color)
 	if hidden || orphaned {
-		d, _, err = o.deployment(ctx, key, w)
+		d, err = o.deployment(ctx, key, w)
 	} else if err == nil {
 		fill(w, d)
 		// An empty hash matches no approved revision.
@@ -103,34 +102,26 @@ func (o *Observer) workload(ctx context.Context, rel *v1alpha1.Release, color v1
 	return nil
 }
 
-// maxTemplate is how many bytes of memory the template of an adopted Deployment can take. To hash a template,
+// maxTemplate is how many bytes of memory the template of a Deployment that people wrote can take. To hash a template,
 // the operator needs 20 times as much.
 const maxTemplate = 512 << 10
 
-// deployment reads a Deployment from the API server into w. People can write it, so it can be very large. Of a
-// large template, the operator keeps only the labels. problem then says why no Release can have this template.
+// deployment reads a Deployment from the API server into w. People can write it, so it can be very large. A
+// large template gets no hash, and so matches no revision.
 //
 //guard:i18
-func (o *Observer) deployment(ctx context.Context, key client.ObjectKey, w *world.Workload) (d *appsv1.Deployment, problem string, err error) {
-	d = &appsv1.Deployment{}
-	err = o.Live.Get(ctx, key, d)
-	if apierrors.IsRequestEntityTooLargeError(err) {
-		problem = err.Error()
-	} else if err != nil {
-		return nil, "", err
+func (o *Observer) deployment(ctx context.Context, key client.ObjectKey, w *world.Workload) (*appsv1.Deployment, error) {
+	d := &appsv1.Deployment{}
+	if err := o.Live.Get(ctx, key, d); err != nil && !apierrors.IsRequestEntityTooLargeError(err) {
+		return nil, err
 	}
-	if n := footprint.Of(d.Spec.Template); n > maxTemplate {
-		problem = fmt.Sprintf("its template takes %d KiB of memory, and the limit is %d KiB", n>>10, maxTemplate>>10)
-		labels := d.Spec.Template.Labels
-		if d.Spec.Template = (corev1.PodTemplateSpec{}); footprint.Of(labels) <= maxTemplate/32 {
-			d.Spec.Template.Labels = labels // Services select the Pods by them
-		}
+	hash, err := boundedHash(d.Spec.Template)
+	if err != nil {
+		d.Spec.Template = corev1.PodTemplateSpec{}
 	}
 	fill(w, d)
-	if w.TemplateHash, err = digest.TemplateHash(w.Template); err != nil {
-		problem = err.Error()
-	}
-	return d, problem, nil
+	w.TemplateHash = hash
+	return d, nil
 }
 
 // fill copies the fields that all Deployments have.

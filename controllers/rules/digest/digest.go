@@ -141,7 +141,7 @@ func Rejectable(rel *v1alpha1.Release) string {
 }
 
 // RevisionHash returns a hash of a revision, which is a spec with the data of its ConfigMaps and
-// Secrets. It includes the UID of the Release. After a Release is deleted, its Pods may still run,
+// Secrets. With a workloadRef, the hash of that template follows specHash. It includes the UID of the Release. After a Release is deleted, its Pods may still run,
 // and anybody can change them. A new Release with the same name must not use them.
 //
 //guard:i1
@@ -189,6 +189,9 @@ func RecordHash(content v1alpha1.Revision, template corev1.PodTemplateSpec) (str
 func approvedSpec(spec v1alpha1.ReleaseSpec) v1alpha1.ReleaseSpec {
 	spec.Replicas, spec.PreviewReplicas, spec.DisruptionBudget, spec.RevisionHistoryLimit = nil, nil, nil, nil
 	spec.AbortScaleDownDelaySeconds, spec.Paused = nil, false
+	if spec.WorkloadRef != nil { // readers put the template of that Deployment here
+		spec.Template = corev1.PodTemplateSpec{}
+	}
 	return spec
 }
 

@@ -4,6 +4,7 @@
 package rollout_test
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"strings"
@@ -11,6 +12,8 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -23,14 +26,66 @@ func withAdopted(w *model) {
 	t := corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: legacy}, Spec: template("v0").Spec}
 	w.adopted = &color{exists: true, version: 1, template: t, replicas: 2}
 	w.services["shop"].selector = legacy
-	w.rel.Spec.AdoptedDeploymentRef = &v1alpha1.AdoptedDeploymentRef{Name: "legacy"}
+	w.rel.Spec.WorkloadRef, w.source = &v1alpha1.WorkloadRef{Name: "legacy"}, &source{}
+}
+
+// source is the Deployment in spec.workloadRef. The spec of the model has its template, as in package observe.
+type source struct {
+	held, rollsOut bool
+	// changes are the templates that it has had, with their authors.
+	changes []configcopy.Change
+	// author makes the next changes. Empty means dana, and "?" that the webhook did not record them.
+	author string
+}
+
+func (w *model) hashOf(t corev1.PodTemplateSpec) string {
+	hash, err := digest.TemplateHash(t)
+	if err != nil {
+		w.t.Fatalf("hash: %v", err)
+	}
+	return hash
 }
 
 func (w *model) readAdopted(s *world.World) {
-	if w.adopted != nil {
-		s.AdoptedDeployment.Workload, s.AdoptedDeployment.UsedBy = w.asRead(w.adopted, "legacy"), w.usedBy
-		s.AdoptedDeployment.RevisionHash, s.AdoptedDeployment.Config, s.AdoptedDeployment.Missing = w.resolve(v1alpha1.ReleaseSpec{Template: w.adopted.template}, "copy-of-"+tagOf(w.adopted.template))
+	if w.source == nil {
+		return
 	}
+	record := func(t corev1.PodTemplateSpec) {
+		change := configcopy.Change{Hash: w.hashOf(t), Authors: []string{cmp.Or(w.source.author, "dana")}}
+		if w.source.author == "?" {
+			change.Authors = nil
+		}
+		if n := len(w.source.changes); n == 0 || w.source.changes[n-1].Hash != change.Hash {
+			w.source.changes = append(w.source.changes, change)
+		}
+	}
+	if len(w.source.changes) == 0 {
+		record(w.adopted.template)
+	}
+	record(w.rel.Spec.Template)
+	s.Source = world.Source{
+		TemplateSource: v1alpha1.TemplateSource{Name: "legacy", Hash: w.hashOf(w.rel.Spec.Template)},
+		Labeled:        w.source.held, Paused: w.source.held, Settled: true, RollsOut: w.source.rollsOut,
+	}
+	if a := &s.AdoptedDeployment; w.adopted.exists {
+		s.Source.ReplicaSets = []world.ReplicaSet{{Name: "legacy-1", Replicas: w.adopted.replicas, TemplateHash: w.hashOf(w.adopted.template)}}
+		if w.rel.Status.Active == nil {
+			a.Workload, a.PodTemplateHash = w.asRead(w.adopted, "legacy"), "1"
+		}
+		if spec := w.rel.Spec; a.Exists && a.TemplateHash != s.Source.Hash {
+			spec.Template = w.adopted.template
+			a.RevisionHash, a.Config, a.Missing = w.resolve(spec, s.SpecHash+a.TemplateHash)
+		}
+	}
+	if w.rel.DeletionTimestamp != nil && w.source.held {
+		s.FormerSources = []world.Source{s.Source}
+	}
+}
+
+// withSameTemplate has old Pods that run the template of the Deployment.
+func withSameTemplate(w *model) {
+	w.adopted.template.Spec, w.rel.Spec.Template.Labels = w.rel.Spec.Template.Spec, legacy
+	w.services["shop"].selector = nil
 }
 
 // isCopy reports whether a rollback routes to a copy of the adopted Deployment, by
@@ -90,50 +145,64 @@ func TestTakeOver(t *testing.T) {
 				t.Errorf("the copy runs %s, want v0", got)
 			}
 		},
-		"a Service that would also select the copy blocks it, even before the Service is listed": func(t *testing.T) {
-			w := newModel(t, withAdopted, func(w *model) { w.unlisted, w.adopted.missing = true, w.adopted.replicas })
-			w.rel.Spec.Template.Labels = legacy
-			w.step()
-			w.adopted.missing = 0
-			w.run()
-			w.wantsStalled(v1alpha1.ReasonSelectorConflict, "give the Pod template other labels")
-			w.wantsActions("AddFinalizer")
-			w.unlisted = false
-			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Template.Labels = map[string]string{"app": "shop"} })
-			w.run()
-			w.wants(v1alpha1.PhaseAwaitingApproval)
-			w.wantsAdopted("shop")
-		},
 		"D04 the adopted Deployment is unchanged until approval": func(t *testing.T) {
 			w := newModel(t, withAdopted)
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
-			w.wantsActions("AddFinalizer", "ApplyDeployment green 3", "TakeOwnership shop", "ApplyDeployment blue 3", "RoutePreview shop-preview blue")
+			w.wantsActions("AddFinalizer", "PauseSource", "ApplyDeployment green 3", "TakeOwnership shop", "ApplyDeployment blue 3", "RoutePreview shop-preview blue")
 			w.wantsAdopted("shop")
-			if labels := w.colors[green].template.Labels; labels["app"] != "shop" {
-				t.Errorf("the Service sends traffic to the copy, which has the labels %v", labels)
-			}
 			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionTrue, v1alpha1.ReasonAdoptedServing)
 			w.pass(time.Hour)
 			w.wantsActions()
 			w.wantsAdopted("shop")
 		},
-		"the adopted Deployment runs through the observation and the delay, then is scaled to zero once": func(t *testing.T) {
+		"the old Pods run through the observation, and are deleted then": func(t *testing.T) {
 			w := observing(t, withAdopted)
 			w.wantsTraffic(blue)
-			w.pass(600 * time.Second)
-			w.wants(v1alpha1.PhaseStable)
-			w.pass(3599 * time.Second)
+			w.pass(599 * time.Second)
 			w.wantsActions()
 			w.pass(time.Second)
-			w.wantsActions("Scale green 0", "ScaleDownAdopted")
+			w.wants(v1alpha1.PhaseStable)
+			w.wantsActions("DeleteReplicaSet")
 			w.wantsNotice("AdoptedScaledDown")
-			w.adopted.replicas = 2 // somebody wants it after all
-			w.pass(time.Hour)
-			w.wantsActions()
-			if w.adopted.replicas != 2 {
-				t.Errorf("it has %d Pods, and somebody wants 2", w.adopted.replicas)
+		},
+		"old Pods with the template of the candidate need no copy": func(t *testing.T) {
+			w := observing(t, withAdopted, withSameTemplate)
+			w.wantsTraffic(blue)
+			if w.colors[green].exists {
+				t.Error("there is a copy")
 			}
+		},
+		"whoever changes the Deployment is an author": func(t *testing.T) {
+			w := stable(t, withAdopted)
+			w.source.author, w.rel.Spec.Template = "bob", template("v2")
+			w.run()
+			w.approve("bob")
+			w.run()
+			w.wants(v1alpha1.PhaseAwaitingApproval)
+			w.approve("carol")
+			w.run()
+			w.wantsTraffic(green)
+		},
+		"a change that the webhook did not record needs one more approver": func(t *testing.T) {
+			w := stable(t, withAdopted)
+			w.source.author, w.rel.Spec.Template = "?", template("v2")
+			w.run()
+			w.approve("bob")
+			w.run()
+			w.wantsWaiting("1 more, because an author is unknown")
+		},
+		"whoever resets the Deployment while other changes wait is an author": func(t *testing.T) {
+			w := stable(t, withAdopted)
+			active := w.rel.Spec.Template
+			w.rel.Spec.Template = template("v2")
+			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Irreversible = true })
+			w.run()
+			w.source.author, w.rel.Spec.Template = "bob", active
+			w.run()
+			w.approve("bob")
+			w.run()
+			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
 		"sec/72 when the first revision fails, a copy of the adopted Deployment receives the traffic": func(t *testing.T) {
 			w := observing(t, withAdopted)
@@ -145,7 +214,7 @@ func TestTakeOver(t *testing.T) {
 			w.wantsStalled(v1alpha1.ReasonRolledBack, "No Pod of blue is ready")
 			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionTrue, v1alpha1.ReasonActiveServing)
 			w.pass(2 * time.Hour)
-			w.wantsActions("Scale blue 0", "ScaleDownAdopted")
+			w.wantsActions("Scale blue 0", "DeleteReplicaSet")
 			w.colors[blue].missing = 0
 			w.release("v2")
 			w.wantsTraffic(blue)
@@ -242,43 +311,16 @@ func TestTakeOver(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"sec/192 nobody can make the operator forget the change": func(t *testing.T) {
+		"sec/195 a rollout ends before the operator adopts the Deployment": func(t *testing.T) {
 			w := newModel(t, withAdopted)
+			w.source.rollsOut = true
 			w.run()
-			w.adopted.template.Spec.Containers = []corev1.Container{{Name: "app", Image: "evil"}}
-			w.run()
-			ref := w.rel.Spec.AdoptedDeploymentRef
-			for _, next := range []*v1alpha1.AdoptedDeploymentRef{nil, ref} {
-				w.respec(func(s *v1alpha1.ReleaseSpec) { s.AdoptedDeploymentRef = next })
-				w.run()
-			}
-			w.approve("bob")
-			w.run()
-			w.wantsAdopted("shop")
-			w.wantsWaiting("1 more, because an author is unknown")
-		},
-		"sec/195 the copy runs what the adopted Deployment ran": func(t *testing.T) {
-			for _, change := range []func(*color){func(c *color) { c.paused = true }, func(c *color) { c.older = 1 }} {
-				w := newModel(t, withAdopted, func(w *model) { change(w.adopted) })
-				w.run()
-				w.approve("bob")
-				w.run()
-				w.wantsAdopted("shop")
-				w.wantsStalled(v1alpha1.ReasonAdoptedUnusable, "kubectl rollout resume deployment/legacy -n prod")
-				w.adopted.paused, w.adopted.older = false, 0
-				w.run()
-				w.approve("bob")
-				w.run()
-				w.wantsTraffic(blue)
-				w = newModel(t, withAdopted, func(w *model) { change(w.adopted) })
-				w.run()
-				w.adopted.template.Spec.Containers = []corev1.Container{{Name: "app", Image: "evil"}}
-				w.adopted.paused, w.adopted.older = false, 0
-				w.run()
-				w.approve("bob")
-				w.run()
-				w.wantsWaiting("1 more, because an author is unknown")
-			}
+			w.wantsActions("AddFinalizer")
+			w.wants(v1alpha1.PhasePreparing)
+			w.wantsWaiting("Deployment legacy to finish its rollout")
+			w.source.rollsOut = false
+			w.pass(2 * time.Second)
+			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
 		"a Deployment without ready Pods delays no promotion": func(t *testing.T) {
 			w := newModel(t, withAdopted)
@@ -325,23 +367,6 @@ func TestTakeOver(t *testing.T) {
 			w.pass(time.Minute)
 			w.wantsTraffic(blue)
 		},
-		"sec/132 a Deployment that now belongs to another Release is left alone": func(t *testing.T) {
-			w := stable(t, withAdopted)
-			w.adopted.foreign = true
-			w.pass(2 * time.Hour)
-			w.wantsActions("Scale green 0")
-		},
-		"the Deployment stays while another Service selects its Pods, and this is reported once": func(t *testing.T) {
-			w := stable(t, withAdopted)
-			w.usedBy = []string{"internal"}
-			w.pass(2 * time.Hour)
-			w.wantsActions("Scale green 0")
-			w.wantsNotice("AdoptedInUse")
-			w.reported, w.usedBy = nil, nil
-			w.pass(time.Minute)
-			w.wantsActions("ScaleDownAdopted")
-			w.wantsNoNotice("AdoptedInUse")
-		},
 		"a Service that selects the candidate before approval is repaired": func(t *testing.T) {
 			w := newModel(t, withAdopted)
 			w.run()
@@ -349,13 +374,11 @@ func TestTakeOver(t *testing.T) {
 			w.run()
 			w.wantsAdopted("shop")
 		},
-		"sec/126 a Deployment that is missing, is unrouted, belongs to another Release or has more Pods": func(t *testing.T) {
+		"sec/126 old Pods that the operator cannot copy": func(t *testing.T) {
 			for name, c := range map[string]struct {
 				change func(*model)
 				says   string
 			}{
-				"missing": {func(w *model) { w.adopted.exists = false }, "does not exist in namespace prod"},
-				"foreign": {func(w *model) { w.adopted.foreign = true }, "belongs to a Release"},
 				"sec/126": {func(w *model) {
 					w.adopted.template.Spec.Volumes = []corev1.Volume{{Name: "code", VolumeSource: corev1.VolumeSource{Image: &corev1.ImageVolumeSource{Reference: "code:v1"}}}}
 				}, "mounts image code:v1"},
@@ -368,28 +391,24 @@ func TestTakeOver(t *testing.T) {
 						w.config[v1alpha1.ConfigRef{Kind: v1alpha1.ConfigMap, Name: fmt.Sprintf("many-%d", i)}] = "sha256:x"
 					}
 				}, "uses 65 ConfigMaps and Secrets"},
-				"no Pods":  {func(w *model) { w.services["shop"].selector = map[string]string{"app": "else"} }, "No Service in spec.services selects the Pods"},
-				"too many": {func(w *model) { w.adopted.replicas = 5 }, "--replicas=5"},
 			} {
 				t.Run(name, func(t *testing.T) {
 					w := newModel(t, withAdopted)
 					c.change(w)
 					w.run()
 					w.wantsStalled(v1alpha1.ReasonAdoptedUnusable, c.says)
-					if w.colors[blue].exists && name != "too many" && !strings.HasPrefix(name, "sec/") {
-						t.Error("a candidate is prepared")
-					}
 				})
 			}
 		},
-		"the adopted Deployment is orphaned when the Release is deleted": func(t *testing.T) {
-			w := newModel(t, withAdopted)
-			w.run()
-			w.rel.DeletionTimestamp = new(metav1.NewTime(w.now))
-			w.run()
-			w.wantsAdopted("shop")
-			if w.services["shop"].owner != "" || w.adopted.replicas != 2 {
-				t.Errorf("the Deployment was not orphaned: %+v, %+v", w.services["shop"], w.adopted)
+		"deleting the Release resumes the Deployment only if that starts no other template": func(t *testing.T) {
+			for resumed, options := range map[bool][]func(*model){false: {withAdopted}, true: {withAdopted, withSameTemplate}} {
+				w := newModel(t, options...)
+				w.run()
+				w.rel.DeletionTimestamp = new(metav1.NewTime(w.now))
+				w.run()
+				if w.services["shop"].owner != "" || w.source.held || !w.adopted.exists || w.adopted.paused == resumed {
+					t.Errorf("the Service is %+v and the Deployment %+v, want it resumed: %t", w.services["shop"], w.adopted, resumed)
+				}
 			}
 		},
 	})

@@ -55,9 +55,9 @@ type model struct {
 	reviews            []approval.BreakGlassReview
 	authors            world.Authors
 	colors             map[v1alpha1.Color]*color
-	// adopted is the adopted Deployment. usedBy are other Services that select its Pods.
+	// adopted is the ReplicaSet of the source.
 	adopted *color
-	usedBy  []string
+	source  *source
 	// config is the data of ConfigMaps and Secrets. copies are their copies.
 	config   map[v1alpha1.ConfigRef]string
 	copies   map[v1alpha1.ConfigRef]*world.Copy
@@ -338,6 +338,10 @@ func (w *model) observe() world.World {
 	s.SharedBudget = w.sharedBudget
 	w.readAdopted(&s)
 	w.readConfig(&s)
+	if w.source != nil {
+		s.Config.Changes = maps.Collect(maps.All(s.Config.Changes))
+		s.Config.Changes[v1alpha1.ConfigRef{Kind: v1alpha1.Deployment, Name: "legacy"}] = w.source.changes
+	}
 	for _, name := range slices.Sorted(maps.Keys(w.jobs)) {
 		s.Jobs = append(s.Jobs, *w.jobs[name])
 	}

@@ -5,6 +5,7 @@ package rollout
 
 import (
 	"slices"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
@@ -16,6 +17,9 @@ import (
 
 // serviceLimit is the largest number of Services that one Release can switch.
 const serviceLimit = 16
+
+// sourcePoll is how often the operator looks for a missing object that the Deployment in spec.workloadRef uses.
+const sourcePoll = 5 * time.Second
 
 // inspection lists what people have to fix before a candidate can continue.
 // These faults never stop the active revision, its repair or a rollback.
@@ -95,6 +99,9 @@ func (i *inspection) findSecurityFaults() {
 // findConfigFaults reports missing originals and foreign objects with the name of a copy.
 func (i *inspection) findConfigFaults() {
 	for _, problem := range i.Config.Missing {
+		if i.Source.Name != "" { // only the status says what such a Release uses, so no watch reports the object
+			i.WakeBy(i.Now.Add(sourcePoll))
+		}
 		i.Block(fault.ConfigMissing{Problem: problem})
 	}
 	for _, c := range i.Config.Wanted {

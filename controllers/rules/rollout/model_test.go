@@ -197,8 +197,12 @@ func (w *model) carry(a effect.Action) bool {
 		})
 	case effect.Fence:
 		return w.write(a.Services, a.Epoch, nil)
-	case effect.ScaleDownAdopted:
-		return w.fresh(w.adopted.version, a.ResourceVersion) && w.touch(&w.adopted.version, func() { w.adopted.replicas = 0 })
+	case effect.PauseSource:
+		w.source.held, w.adopted.paused = true, true
+	case effect.OrphanSource:
+		w.source.held, w.adopted.paused = false, !a.Resume
+	case effect.DeleteReplicaSet:
+		w.adopted.exists, w.adopted.replicas, w.adopted.missing = false, 0, 0
 	case effect.RemoveAnnotations:
 		for _, key := range a.Annotations {
 			delete(w.rel.Annotations, key)

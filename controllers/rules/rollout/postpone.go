@@ -93,6 +93,7 @@ func foundAgain(was, next v1alpha1.ReleaseStatus) bool {
 func onlyCandidateDiffers(was, next v1alpha1.ReleaseStatus) bool {
 	same := next
 	same.Conditions, same.Phase, same.WaitingFor, same.URL, same.ObservedGeneration = was.Conditions, was.Phase, was.WaitingFor, was.URL, was.ObservedGeneration
+	same.WorkloadObservedGeneration = was.WorkloadObservedGeneration
 	same.Candidate, same.RevisionNumber, same.Checks = was.Candidate, was.RevisionNumber, was.Checks
 	same.Votes, same.Approvals, same.Budgets = was.Votes, was.Approvals, was.Budgets
 	return equality.Semantic.DeepEqual(was, same) && !equality.Semantic.DeepEqual(was, next)
@@ -112,7 +113,7 @@ func needsRecord(action effect.Action) bool {
 	switch a := action.(type) {
 	case effect.ApplyDeployment:
 		return a.RevisionNumber == 0
-	case effect.AddFinalizer, effect.TakeOwnership, effect.CreateService, effect.CopyConfig, effect.ApplyBudget, effect.RoutePreview:
+	case effect.AddFinalizer, effect.PauseSource, effect.TakeOwnership, effect.CreateService, effect.CopyConfig, effect.ApplyBudget, effect.RoutePreview:
 		return false
 	}
 	return true

@@ -63,7 +63,7 @@ func transitions() map[string]transition {
 		"additionalApprovalRules": {func(s *v1alpha1.ReleaseSpec) {
 			s.AdditionalApprovalRules = []v1alpha1.ApprovalRule{{Name: "lead", RequiredApprovals: 1, Users: []string{"carol"}}}
 		}, true, released},
-		"adoptedDeploymentRef": {func(s *v1alpha1.ReleaseSpec) { s.AdoptedDeploymentRef = &v1alpha1.AdoptedDeploymentRef{Name: "legacy"} }, true, released},
+		"workloadRef":          {func(s *v1alpha1.ReleaseSpec) { s.WorkloadRef = &v1alpha1.WorkloadRef{Name: "legacy"} }, true, released},
 		"irreversible":         {func(s *v1alpha1.ReleaseSpec) { s.Irreversible = true }, true, active(func(a *v1alpha1.ActiveStatus) bool { return a.Irreversible })},
 		"revisionHistoryLimit": {func(s *v1alpha1.ReleaseSpec) { s.RevisionHistoryLimit = ptr(int32(0)) }, false, func(w *model) bool { return !w.wouldRecord() }},
 		"abortScaleDownDelaySeconds": {func(s *v1alpha1.ReleaseSpec) { s.AbortScaleDownDelaySeconds = ptr(int32(60)) }, false, func(w *model) bool {

@@ -92,7 +92,7 @@ func portProblems(field string, c v1alpha1.Check, pod corev1.PodSpec) []string {
 		return nil
 	case port.Type == intstr.Int && (port.IntVal < 1 || port.IntVal > 65535):
 		return []string{fmt.Sprintf("%s.%s is %d; use a number from 1 to 65535, or the name of a container port", field, name, port.IntVal)}
-	case port.Type == intstr.String && PortNumber(pod, port.StrVal) == 0:
+	case port.Type == intstr.String && len(pod.Containers) > 0 && PortNumber(pod, port.StrVal) == 0:
 		return []string{fmt.Sprintf("%s.%s is %q, but no container in spec.template has a TCP port with that name; use %s",
 			field, name, port.StrVal, oneOf(portNames(pod)))}
 	}

@@ -32,7 +32,7 @@ func configProblems(spec v1alpha1.ReleaseSpec) (problems []string) {
 				"spec.template or the template of a check uses %s %q, which is not a valid name; write lowercase letters, digits, - and .", ref.Kind, ref.Name))
 		}
 	}
-	if spec.Config == nil {
+	if spec.Config == nil || lacksTemplate(spec) {
 		return problems
 	}
 	for _, ref := range spec.Config.Live {

@@ -29,7 +29,10 @@ func Problems(spec v1alpha1.ReleaseSpec) []string {
 	if spec.TemplateError != "" { // the other rules would only find an empty template
 		return []string{fmt.Sprintf("spec.template is not a valid Pod template (%s); fix it", spec.TemplateError)}
 	}
-	problems := templateProblems(spec.Template)
+	var problems []string
+	if !lacksTemplate(spec) {
+		problems = templateProblems(spec.Template)
+	}
 	if spec.ProgressDeadlineSeconds > 0 && spec.MinReadySeconds >= spec.ProgressDeadlineSeconds {
 		problems = append(problems, fmt.Sprintf(
 			"spec.minReadySeconds is %d, but spec.progressDeadlineSeconds is only %d; decrease spec.minReadySeconds, or increase spec.progressDeadlineSeconds",
@@ -37,6 +40,12 @@ func Problems(spec v1alpha1.ReleaseSpec) []string {
 	}
 	problems = append(problems, configProblems(spec)...)
 	return append(problems, checksProblems(spec)...)
+}
+
+// lacksTemplate reports whether the template is in a Deployment that the caller has not read. The
+// operator then finds its mistakes.
+func lacksTemplate(spec v1alpha1.ReleaseSpec) bool {
+	return spec.WorkloadRef != nil && len(spec.Template.Spec.Containers) == 0
 }
 
 // maxContainers limits the memory that the operator needs for the state of each container.

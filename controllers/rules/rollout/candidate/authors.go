@@ -10,10 +10,11 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// addConfigAuthors adds the people who changed the ConfigMaps and Secrets, and says if it is unknown who
-// changed them or the adopted Deployment. If the status cannot hold
+// addConfigAuthors adds the people who changed the ConfigMaps, the Secrets and the Deployment in
+// spec.workloadRef, and says if it is unknown who did. If the status cannot hold
 // all of them, the author counts as unknown, so that nobody can stop the candidate with many accounts.
 // earlier has the objects of a candidate that this decision replaces.
 //
@@ -25,13 +26,12 @@ func (c *State) addConfigAuthors(earlier ...v1alpha1.ConfigCopy) {
 		unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseTooManyAuthors}
 	}
 	if active := c.serving.Active; active != nil {
-		unknown = cmp.Or(c.addResetAuthors(active.Config, earlier), unknown)
+		unknown = cmp.Or(c.addResetAuthors(withSource(active.Config, active.Source), earlier), unknown)
 	}
-	switch adopted, first := c.serving.Adopted, c.serving.Active == nil; {
-	case first && adopted != nil && adopted.Changed:
+	switch adopted := c.serving.Adopted; {
+	case c.serving.Active == nil && adopted != nil && adopted.RevisionHash != "" && !c.recordedTemplate(c.AdoptedDeployment.TemplateHash):
 		unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseAdoptedChanged, Name: adopted.Name}
-	case first && recorded.Is(v1alpha1.CauseAdoptedChanged), // somebody may remove the reference and add it again
-		recorded.Is(v1alpha1.CauseReverted): // only the status remembers this change
+	case recorded.Is(v1alpha1.CauseReverted): // only the status remembers this change
 		unknown = recorded
 	}
 	c.Status.UnknownAuthor = cmp.Or(unknown, approval.ChangedByProgram(c.People, c.Status.Authors))
@@ -46,7 +46,7 @@ func (c *State) configAuthors(active *v1alpha1.ActiveStatus) (authors []string, 
 	if live := c.Config.Live; len(live) > 0 {
 		unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseNotCopied, Kind: live[0].Kind, Name: live[0].Name}
 	}
-	for _, check := range c.ChangedConfig(active) {
+	for _, check := range append(c.ChangedConfig(active), c.changedSource(active)...) {
 		names, known := configcopy.AuthorsSince(c.Config.Changes[check.ConfigRef], check.Was)
 		authors = append(authors, names...)
 		if !known && unknown == nil {
@@ -59,6 +59,34 @@ func (c *State) configAuthors(active *v1alpha1.ActiveStatus) (authors []string, 
 	return authors, unknown
 }
 
+// changedSource returns the Deployment in spec.workloadRef, unless the active revision has its template.
+//
+//guard:i6
+func (c *State) changedSource(active *v1alpha1.ActiveStatus) []world.ConfigChange {
+	now, was := c.Source.TemplateSource, v1alpha1.TemplateSource{}
+	if active != nil && active.Source.Name == now.Name {
+		was = active.Source
+	}
+	if now == was {
+		return nil
+	}
+	return []world.ConfigChange{{ConfigRef: v1alpha1.ConfigRef{Kind: v1alpha1.Deployment, Name: now.Name}, Was: was.Hash}}
+}
+
+// recordedTemplate reports whether the Deployment in spec.workloadRef once had a template. Nobody records who changes
+// the template of a ReplicaSet.
+//
+//guard:i6
+func (c *State) recordedTemplate(hash string) bool {
+	changes := c.Config.Changes[v1alpha1.ConfigRef{Kind: v1alpha1.Deployment, Name: c.Source.Name}]
+	return slices.ContainsFunc(changes, func(change configcopy.Change) bool { return change.Hash == hash })
+}
+
+// withSource adds the source of a template to its ConfigMaps and Secrets, because the same rules find their authors.
+func withSource(config []v1alpha1.ConfigCopy, source v1alpha1.TemplateSource) []v1alpha1.ConfigCopy {
+	return append(slices.Clone(config), v1alpha1.ConfigCopy{Kind: v1alpha1.Deployment, Name: source.Name, Hash: source.Hash})
+}
+
 // addResetAuthors adds the people who reset ConfigMaps and Secrets of an earlier candidate to the data of the active
 // revision. That changes the candidate and ends its vetoes, although configAuthors sees no difference.
 // It names an object whose author is unknown, or does not fit into the status.
@@ -69,7 +97,7 @@ func (c *State) addResetAuthors(active, earlier []v1alpha1.ConfigCopy) (unknown 
 		reset := func(now v1alpha1.ConfigCopy) bool {
 			return now.Kind == was.Kind && now.Name == was.Name && now != was && slices.Contains(active, now)
 		}
-		if slices.ContainsFunc(c.Config.Wanted, reset) {
+		if slices.ContainsFunc(withSource(c.Config.Wanted, c.Source.TemplateSource), reset) {
 			names, known := configcopy.AuthorsSince(c.Config.Changes[v1alpha1.ConfigRef{Kind: was.Kind, Name: was.Name}], c.Config.Secrets.Synced(was))
 			if fits := c.addAuthors(names); !fits || !known {
 				unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseReverted, Kind: was.Kind, Name: was.Name}

@@ -122,7 +122,7 @@ func (c *State) haltFailed(failed *v1alpha1.ActiveStatus, why string) {
 	if c.Status == nil && failed.RevisionHash == c.RevisionHash {
 		c.Status = &v1alpha1.CandidateStatus{
 			Color: failed.Color, Digest: failed.Digest, RevisionHash: failed.RevisionHash, TemplateHash: failed.TemplateHash,
-			SpecHash: failed.SpecHash, Config: failed.Config, Images: failed.Images,
+			SpecHash: failed.SpecHash, Source: failed.Source, Config: failed.Config, Images: failed.Images,
 			RevisionNumber: failed.RevisionNumber, ObservedGeneration: c.Release.Generation, Authors: failed.Authors, StartTime: failed.StartTime,
 		}
 		next := tryAgain
@@ -183,8 +183,8 @@ func (c *State) pick() {
 	c.refreshDigest()
 }
 
-// Collecting reports whether the candidate still waits for more changes, because so far only ConfigMaps or Secrets
-// have changed. One kubectl apply writes them and then the Release, and that should make one revision.
+// Collecting reports whether the candidate still waits for more changes, because the Release itself is unchanged.
+// One kubectl apply writes ConfigMaps, Secrets, the Deployment and then the Release, and that should make one revision.
 //
 //guard:i1
 func (c *State) Collecting() bool {
@@ -198,7 +198,7 @@ func (c *State) Idle() v1alpha1.Color { return c.IdleColor(c.serving.Active, c.S
 func (c *State) fresh(color v1alpha1.Color) *v1alpha1.CandidateStatus {
 	c.revisionNumber++
 	next := &v1alpha1.CandidateStatus{
-		Color: color, RevisionHash: c.RevisionHash, SpecHash: c.SpecHash, RevisionNumber: c.revisionNumber,
+		Color: color, RevisionHash: c.RevisionHash, SpecHash: c.SpecHash, Source: c.Source.TemplateSource, RevisionNumber: c.revisionNumber,
 		Config:             slices.Clone(c.Config.Wanted),
 		ObservedGeneration: c.Release.Generation, StartTime: c.Time(),
 	}
@@ -215,7 +215,7 @@ func (c *State) supersede() {
 	var earlier []v1alpha1.ConfigCopy
 	if c.Status != nil {
 		next.Authors = allAuthors(next.Authors, c.Status.Authors)
-		next.UnknownAuthor, earlier = c.Status.UnknownAuthor, c.Status.Config
+		next.UnknownAuthor, earlier = c.Status.UnknownAuthor, withSource(c.Status.Config, c.Status.Source)
 	}
 	c.Status = next
 	c.addConfigAuthors(earlier...)
@@ -338,7 +338,7 @@ func (c *State) stoppedSince() time.Time {
 //guard:i1
 func (c *State) prepare() {
 	st := c.Status
-	if !c.Workable() || c.serving.Undetermined() || c.Collecting() || c.Yields() {
+	if !c.Workable() || c.AwaitsAdoption() || c.serving.Undetermined() || c.Collecting() || c.Yields() {
 		if st != nil {
 			st.ProgressTime = nil
 		}

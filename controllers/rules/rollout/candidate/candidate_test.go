@@ -52,13 +52,12 @@ func TestUnknownAuthorOfTheCandidate(t *testing.T) {
 		}),
 			"candidate.authors=[dev eve]"},
 		{"too many authors", manyAuthors, "+candidate.unknownAuthor"},
-		{"the adopted Deployment is unchanged", Adopting, NoEffect},
-		{"the adopted Deployment changed", All(Adopting, func(p *Case) { p.Status.Adopted.Changed = true }),
-			"+candidate.unknownAuthor"},
-		{"it changed before an earlier promotion", func(p *Case) { p.Status.Adopted = &v1alpha1.AdoptedStatus{Changed: true} }, NoEffect},
-		{"its reference was removed", All(NoActive, func(p *Case) {
-			p.Status.Candidate.UnknownAuthor = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseAdoptedChanged}
-		}), NoEffect},
+		{"known people wrote both templates of the Deployment", Adopting, "candidate.authors=[dana dev]"},
+		{"the old Pods have a template that the Deployment never had", All(Adopting, func(p *Case) { p.AdoptedDeployment.TemplateHash = "h9" }),
+			"candidate.authors=[dana dev], +candidate.unknownAuthor"},
+		{"it had old Pods before an earlier promotion", func(p *Case) { p.Status.Adopted = &v1alpha1.AdoptedStatus{RevisionHash: "r0"} }, NoEffect},
+		{"nobody recorded who wrote the Deployment", Referencing, "+candidate.unknownAuthor"},
+		{"the active revision has its template", All(Referencing, func(p *Case) { p.Status.Active.Source = p.Source.TemplateSource }), NoEffect},
 		{"a ConfigMap is no longer used", All(NoActive, func(p *Case) {
 			p.Status.Candidate.UnknownAuthor = &v1alpha1.UnknownAuthor{Kind: v1alpha1.ConfigMap, Name: "settings"}
 		}),

@@ -229,9 +229,30 @@ type Fence struct {
 	Services []world.Seen
 }
 
-// ScaleDownAdopted scales the adopted Deployment to zero.
-type ScaleDownAdopted struct {
-	Name, ResourceVersion string
+// PauseSource pauses the Deployment in spec.workloadRef, and gives it the label of the Release.
+type PauseSource struct {
+	Name       string
+	Generation int64
+}
+
+// OrphanSource removes that label. Resume also resumes the Deployment.
+type OrphanSource struct {
+	Name       string
+	Generation int64
+	Resume     bool
+}
+
+// Orphan returns the action for a Deployment that a Release no longer uses. It stays paused if it would
+// otherwise start a template that people may not have approved.
+//
+//guard:i17
+func Orphan(s world.Source) OrphanSource {
+	return OrphanSource{Name: s.Name, Generation: s.Generation, Resume: s.RunsItsTemplate()}
+}
+
+// DeleteReplicaSet deletes old Pods of the Deployment in spec.workloadRef.
+type DeleteReplicaSet struct {
+	Name, UID string
 }
 
 // AddFinalizer and RemoveFinalizer change the finalizer of the Release.
@@ -278,7 +299,9 @@ func (Restart) isAction()           {}
 func (RoutePreview) isAction()      {}
 func (ShiftTraffic) isAction()      {}
 func (Fence) isAction()             {}
-func (ScaleDownAdopted) isAction()  {}
+func (PauseSource) isAction()       {}
+func (OrphanSource) isAction()      {}
+func (DeleteReplicaSet) isAction()  {}
 func (AddFinalizer) isAction()      {}
 func (RemoveFinalizer) isAction()   {}
 func (RemoveAnnotations) isAction() {}

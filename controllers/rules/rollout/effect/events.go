@@ -46,7 +46,6 @@ const (
 	NoticeBackupRestored     = "BackupRestored"
 	NoticeSelectorRepaired   = "SelectorRepaired"
 	NoticeAdoptedScaledDown  = "AdoptedScaledDown"
-	NoticeAdoptedInUse       = "AdoptedInUse"
 	NoticeColorRetired       = "ColorRetired"
 	NoticeRestartStarted     = "RestartStarted"
 	NoticeRestarted          = "Restarted"
@@ -120,8 +119,7 @@ func Events() []Explanation {
 		{NoticeUndoStarted, "A person undoes the last rollback. The operator starts that revision again and tests it. It needs no new votes.", nothing},
 		{NoticeBackupRestored, "A cluster administrator or a trusted program confirmed a revision from a backup. It becomes the active revision without votes.", "If nobody has restored a backup, ask the user in the message."},
 		{NoticeSelectorRepaired, "Somebody changed the selector or the ports of a Service, or deleted the Service. The operator restored it.", "Find the writer in the audit log of the API server, and stop it from changing the Service."},
-		{NoticeAdoptedScaledDown, "The adopted Deployment is scaled to zero.", "Delete the Deployment when you no longer need it."},
-		{NoticeAdoptedInUse, "The adopted Deployment keeps running, because another Service selects its Pods.", "Add that Service to spec.services, or delete it."},
+		{NoticeAdoptedScaledDown, "The operator has deleted the old Pods of the Deployment in spec.workloadRef.", "Nothing. Keep the Deployment, because it has the Pod template."},
 		{NoticeColorRetired, "The operator scales the previous revision to zero, because its time as a rollback target is over (scaleDownDelaySeconds).", nothing},
 		{NoticeRestartStarted, "Somebody requested a restart of the active Pods.", nothing},
 		{NoticeRestarted, "All active Pods were restarted.", nothing},

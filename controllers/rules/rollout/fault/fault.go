@@ -83,12 +83,7 @@ type AdoptedCause int
 
 // Values of AdoptedCause.
 const (
-	AdoptedMissing AdoptedCause = iota
-	AdoptedByOther
-	AdoptedRollsOut
-	AdoptedNotSelected
-	AdoptedSelectorTooLong
-	AdoptedTooLarge
+	AdoptedSelectorTooLong AdoptedCause = iota
 	AdoptedNameTaken
 	AdoptedNotCopyable
 	AdoptedTooManyCopies

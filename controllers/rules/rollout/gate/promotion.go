@@ -53,7 +53,7 @@ func (g *Ruling) promotion() *effect.Move {
 	}
 	m := &effect.Move{Reason: reason, NewPods: true, Rules: rules, BreakGlass: g.BreakGlass, To: serving.WithSettings(spec, v1alpha1.Revision{
 		Color: c.Color, Digest: c.Digest, RevisionHash: c.RevisionHash, TemplateHash: c.TemplateHash, RevisionNumber: c.RevisionNumber,
-		SpecHash: c.SpecHash, Config: slices.Clone(c.Config), Images: slices.Clone(c.Images),
+		SpecHash: c.SpecHash, Source: c.Source, Config: slices.Clone(c.Config), Images: slices.Clone(c.Images),
 		Authors: slices.Clone(c.Authors), Services: services, RemovedServices: removed, PortHashes: g.PortHashes(services), AfterSwitch: checklist.AfterSwitch(spec),
 		Irreversible: spec.Irreversible, Approvers: approvers, CheckHashes: digest.Checks(checklist.BeforeSwitch(spec)),
 		RuleHashes: digest.Rules(spec.AdditionalApprovalRules), ReplacedPorts: g.portsReplacedBy(g.ServiceRefs()),

@@ -4,9 +4,11 @@
 package serving
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
@@ -19,44 +21,63 @@ import (
 // SelectorLimit is how many labels of a selector the status can hold.
 const SelectorLimit = 64
 
-// adopt records the adopted Deployment in the status until the first promotion.
+// rolloutPoll is how often the operator reads a Deployment that it cannot adopt yet. No watch reports its changes.
+const rolloutPoll = 2 * time.Second
+
+// holdSource pauses the Deployment in spec.workloadRef. Before the first promotion, it waits for a rollout to end,
+// because the Services can keep only the Pods of one template.
+//
+//guard:i1
+func (s *State) holdSource() {
+	for _, former := range s.FormerSources {
+		s.DoLater(effect.Orphan(former))
+	}
+	switch source := s.Source; {
+	case s.Spec().WorkloadRef == nil || source.Held():
+	case source.Name == "":
+		s.WakeBy(s.Now.Add(world.PollInterval))
+	case s.Active == nil && !source.Paused && (!source.Settled || source.RollsOut):
+		s.WakeBy(s.Now.Add(rolloutPoll))
+	default:
+		s.DoLater(effect.PauseSource{Name: source.Name, Generation: source.Generation})
+	}
+}
+
+// adopt records that the Deployment in spec.workloadRef may have old Pods and, until the first promotion, which of them serve.
 //
 //guard:i1
 func (s *State) adopt() {
-	ref := s.Spec().AdoptedDeploymentRef
-	if s.Active != nil || s.busy() {
-		return
-	}
-	if ref == nil {
-		s.Adopted = nil
-		return
-	}
-	w, before := s.AdoptedDeployment, s.Adopted
-	if before != nil && before.Name != ref.Name {
+	source, before := s.Source, s.Adopted
+	if before != nil && before.Name != source.Name {
 		before = nil
 	}
-	// The first reading counts, even if the Deployment does not exist or cannot be copied yet.
-	adopted := &v1alpha1.AdoptedStatus{Name: ref.Name, UID: w.UID, RevisionHash: w.RevisionHash, Services: []v1alpha1.AdoptedService{}}
+	switch {
+	case s.busy():
+		return
+	case s.Spec().WorkloadRef == nil:
+		s.Adopted = nil
+		return
+	case source.Name == "" || s.AwaitsAdoption():
+		return
+	case s.Active != nil:
+		if s.Adopted = before; before == nil && (!source.Held() || len(source.ReplicaSets) > 0) {
+			s.Adopted = &v1alpha1.AdoptedStatus{Name: source.Name, Services: []v1alpha1.AdoptedService{}}
+		}
+		return
+	}
+	w := s.AdoptedDeployment
+	adopted := &v1alpha1.AdoptedStatus{Name: source.Name, PodTemplateHash: w.PodTemplateHash, Services: []v1alpha1.AdoptedService{}}
+	if w.Exists && w.TemplateHash != source.Hash {
+		adopted.RevisionHash = cmp.Or(w.RevisionHash, "unreadable")
+		s.WakeBy(s.Now.Add(world.PollInterval)) // no watch reports changes of the ConfigMaps and Secrets of the copy
+	}
 	if before != nil {
-		adopted.Services, adopted.Changed = before.Services, before.Changed || before.RevisionHash != w.RevisionHash
-		if before.RevisionHash == w.RevisionHash {
+		adopted.Services = before.Services
+		if before.RevisionHash == adopted.RevisionHash {
 			adopted.Images, adopted.CopyTemplateHash = before.Images, before.CopyTemplateHash
 		}
 	}
 	s.Adopted = adopted
-	s.WakeBy(s.Now.Add(world.PollInterval)) // no watch reports its changes
-	if !w.Exists {
-		s.Block(fault.AdoptedUnusable{Cause: fault.AdoptedMissing})
-		return
-	}
-	if w.Foreign {
-		s.Block(fault.AdoptedUnusable{Cause: fault.AdoptedByOther})
-		return
-	}
-	if w.Paused || !w.Settled || w.Updated != w.Total {
-		s.Block(fault.AdoptedUnusable{Cause: fault.AdoptedRollsOut})
-		return
-	}
 	if i := slices.IndexFunc(s.Services, func(svc world.Service) bool { return len(svc.Selector) > SelectorLimit }); i >= 0 {
 		s.Block(fault.AdoptedUnusable{Cause: fault.AdoptedSelectorTooLong, Detail: s.Services[i].Name})
 		return
@@ -68,12 +89,6 @@ func (s *State) adopt() {
 				adopted.Services = append(adopted.Services, v1alpha1.AdoptedService{Name: svc.Name, Selector: selector})
 			}
 		}
-	}
-	switch {
-	case len(adopted.Services) == 0:
-		s.Block(fault.AdoptedUnusable{Cause: fault.AdoptedNotSelected})
-	case w.Ready > s.Replicas():
-		s.Block(fault.AdoptedUnusable{Cause: fault.AdoptedTooLarge})
 	}
 }
 
@@ -95,16 +110,24 @@ func (s *State) AdoptedServes() bool {
 	return s.Active == nil && s.Adopted != nil && s.AdoptedDeployment.Ready > 0
 }
 
-// CopyAdopted runs a copy of the adopted Deployment in the color that the candidate does
+// needsCopy reports whether the old Pods serve, and run another template than the candidate.
+func (s *State) needsCopy() bool { return s.AdoptedServes() && s.Adopted.RevisionHash != "" }
+
+// CopyAdopted runs a copy of the old Pods in the color that the candidate does
 // not use. The first promotion is rolled back to this copy, and not to the Deployment.
 // Anybody can start a Pod with the labels that the Services selected before, but only the
 // operator writes the labels of a color.
 //
 //guard:i1
 func CopyAdopted(s State, slot effect.Slot) State {
-	if color := slot.Candidate.Other(); s.AdoptedServes() && slot.Workable && !s.traffic.Reachable(color) {
+	color := slot.Candidate.Other()
+	switch w := s.Workload(color); {
+	case s.Active != nil || s.Adopted == nil || !slot.Workable || s.AwaitsAdoption() || s.traffic.Reachable(color):
+	case s.needsCopy():
 		s.unshare()
 		s.deployCopy(color)
+	case s.Adopted.RevisionHash == "" && w.Exists && !w.Foreign && w.Replicas > 0:
+		s.Scale(color, 0)
 	}
 	return s
 }
@@ -116,7 +139,6 @@ func (s *State) deployCopy(color v1alpha1.Color) {
 	o := s.AdoptedDeployment
 	w := s.Workload(color)
 	template := o.Template.DeepCopy()
-	template.Labels = maps.Clone(s.Spec().Template.Labels) // the Services select its own labels, so the copy must not have them
 	withoutMarks(template)
 	tagged, problems := speccheck.TaggedVolumes(template.Spec), speccheck.CommonProblems("its template", *template)
 	switch {
@@ -157,22 +179,21 @@ func (s *State) deployCopy(color v1alpha1.Color) {
 // Undetermined reports whether a copy of the adopted Deployment has yet to show which images
 // its tags stand for. Approvals cover them, so the candidate waits.
 func (s *State) Undetermined() bool {
-	return s.AdoptedServes() && len(s.Adopted.Images) == 0 && len(speccheck.Tagged(s.AdoptedDeployment.Template.Spec)) > 0
+	return s.needsCopy() && len(s.Adopted.Images) == 0 && len(speccheck.Tagged(s.AdoptedDeployment.Template.Spec)) > 0
 }
 
 // WaitsForCopy reports whether the copy of the adopted Deployment in a color cannot take traffic yet. It is
 // false when that Deployment has no ready Pod: then a promotion loses nothing that a rollback could restore.
-func (s *State) WaitsForCopy(c v1alpha1.Color) bool { return s.AdoptedServes() && !s.copyReady(c) }
+func (s *State) WaitsForCopy(c v1alpha1.Color) bool { return s.needsCopy() && !s.copyReady(c) }
 
 //guard:i1
 func (s *State) copyReady(c v1alpha1.Color) bool {
 	w := s.Workload(c)
-	return s.Adopted != nil && w.RevisionHash == s.Adopted.RevisionHash && w.TemplateHash == s.Adopted.CopyTemplateHash &&
+	return s.Adopted != nil && s.Adopted.RevisionHash != "" && w.RevisionHash == s.Adopted.RevisionHash && w.TemplateHash == s.Adopted.CopyTemplateHash &&
 		w.Complete(s.Replicas()) && w.Leftover() == nil
 }
 
-// copyOfAdopted is what the first promotion can be rolled back to. It is nil when nothing was
-// adopted.
+// copyOfAdopted is what the first promotion can be rolled back to. It is nil without a copy.
 func (s *State) copyOfAdopted(c v1alpha1.Color) *v1alpha1.PreviousStatus {
 	w, spec := s.Workload(c), s.Spec()
 	if !s.copyReady(c) {
@@ -181,40 +202,29 @@ func (s *State) copyOfAdopted(c v1alpha1.Color) *v1alpha1.PreviousStatus {
 	services := slices.DeleteFunc(slices.Clone(spec.Services), func(ref v1alpha1.ServiceRef) bool { return s.Adopted.Selector(ref.Name) == nil })
 	return &v1alpha1.PreviousStatus{Revision: WithSettings(spec, v1alpha1.Revision{
 		Color: c, Digest: w.TemplateHash, TemplateHash: w.TemplateHash, RevisionHash: w.RevisionHash, Config: slices.Clone(s.AdoptedDeployment.Config),
-		Services: services, PortHashes: s.PortHashes(services),
+		SpecHash: s.SpecHash, Source: v1alpha1.TemplateSource{Name: s.Adopted.Name, Hash: s.AdoptedDeployment.TemplateHash},
+		Images: s.Adopted.Images, Services: services, PortHashes: s.PortHashes(services),
 	})}
 }
 
-// scaleDownAdopted scales the adopted Deployment to zero after scaleDownDelaySeconds. It does so once:
-// people may scale it up again.
+// scaleDownAdopted deletes the ReplicaSets of the Deployment in spec.workloadRef, once a revision from that
+// Deployment has passed its observation. So a wrong name in the spec stops no Pod without an approval.
 //
-//guard:i1
+//guard:i2
 func (s *State) scaleDownAdopted() {
-	adopted := s.Adopted
-	if adopted == nil || adopted.DrainTime != nil || s.Active == nil || !s.settled() || s.Observing() {
-		return
-	}
-	if adopted.ScaleDownTime == nil {
-		adopted.ScaleDownTime = s.scaleDownTime()
-	}
-	if !s.Passed(adopted.ScaleDownTime.Time) {
-		s.WakeBy(adopted.ScaleDownTime.Time)
-		return
-	}
-	w := s.AdoptedDeployment
+	source := s.Source
 	switch {
-	case !w.Exists || w.Foreign || w.Replicas == 0: // another Release may own it now
-		adopted.DrainTime, adopted.UsedBy = s.TimePtr(), ""
-		s.Note(false, effect.NoticeAdoptedScaledDown, fmt.Sprintf("The adopted Deployment %s is scaled to zero, and the operator no longer manages it. Delete it when you no longer need it", adopted.Name))
-	case len(w.UsedBy) > 0:
-		if adopted.UsedBy != w.UsedBy[0] {
-			adopted.UsedBy = w.UsedBy[0]
-			s.Note(true, effect.NoticeAdoptedInUse, fmt.Sprintf("The operator does not scale the adopted Deployment %s to zero, because Service %s selects its Pods. Add the Service to spec.services, or delete it", adopted.Name, adopted.UsedBy))
-		}
-		s.WakeBy(s.Now.Add(world.PollInterval))
+	case s.Adopted == nil || s.Active == nil || s.Active.Source.Name != s.Adopted.Name || !s.settled() || s.Observing():
+	case !source.Held() || !source.Settled: // Kubernetes may still create one
+	case len(source.ReplicaSets) == 0:
+		s.Adopted = nil
+		s.Note(false, effect.NoticeAdoptedScaledDown, fmt.Sprintf("Deployment %s runs no Pods any more. It stays paused, and only has the template of the Release", source.Name))
 	case s.InUse(v1alpha1.Adopted): // the endpoints follow a selector later
 		s.WakeBy(s.Now.Add(world.PollInterval))
 	default:
-		s.Do(effect.ScaleDownAdopted{Name: adopted.Name, ResourceVersion: w.ResourceVersion})
+		for _, set := range source.ReplicaSets { // empty ones first, or Kubernetes would scale one of them up
+			s.DoLater(effect.DeleteReplicaSet{Name: set.Name, UID: set.UID})
+		}
+		s.WakeBy(s.Now.Add(rolloutPoll))
 	}
 }

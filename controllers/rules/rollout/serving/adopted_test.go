@@ -15,36 +15,53 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
+func TestPausingTheDeployment(t *testing.T) {
+	step := func(p *Case, s *State) { s.holdSource() }
+	resumed := func(p *Case) { p.Source.Labeled, p.Source.Paused = false, false }
+	rollsOut := All(resumed, func(p *Case) { p.Source.RollsOut = true })
+	tables.Step(t, Adopting, step, []Row{
+		{"it is paused", AsIs, NoEffect},
+		{"it runs", resumed, "PauseSource"},
+		{"it has lost only the label", func(p *Case) { p.Source.Labeled = false }, "PauseSource"},
+		{"it rolls out", rollsOut, "wake 2s"},
+		{"Kubernetes has not seen its spec", All(resumed, func(p *Case) { p.Source.Settled = false }), "wake 2s"},
+		{"somebody paused its rollout", All(rollsOut, func(p *Case) { p.Source.Paused = true }), "PauseSource"},
+		{"it rolls out after the first promotion", All(rollsOut, func(p *Case) { p.Status.Active = &v1alpha1.ActiveStatus{} }), "PauseSource"},
+		{"it is missing", func(p *Case) { p.Source = world.Source{} }, "wake 30s"},
+		{"the Release names another one now", func(p *Case) { p.FormerSources = []world.Source{{}} }, "OrphanSource"},
+	})
+}
+
 func TestRecordingTheAdoptedDeployment(t *testing.T) {
 	step := func(p *Case, s *State) { s.adopt() }
+	promoted := func(p *Case) { p.Status.Active, p.Status.Adopted = &v1alpha1.ActiveStatus{}, nil }
 	tables.Step(t, Adopting, step, []Row{
 		{"it is read again regularly", AsIs, "wake 30s"},
 		{"first reading", func(p *Case) { p.Status.Adopted = nil }, "wake 30s, +adopted"},
-		{"the reference is removed", func(p *Case) { p.Release.Spec.AdoptedDeploymentRef = nil }, "-adopted"},
-		{"the reference is removed during a switch", All(Promoting, func(p *Case) { p.Release.Spec.AdoptedDeploymentRef = nil }), NoEffect},
+		{"Kubernetes has not seen the pause", func(p *Case) { p.Status.Adopted, p.Source.Settled = nil, false }, NoEffect},
+		{"Kubernetes has not seen a later change", func(p *Case) { p.Source.Settled = false }, "wake 30s"},
+		{"it is not paused", func(p *Case) { p.Status.Adopted, p.Source.Paused = nil, false }, NoEffect},
+		{"it is missing", func(p *Case) { p.Source = world.Source{} }, NoEffect},
+		{"the reference is removed", func(p *Case) { p.Release.Spec.WorkloadRef = nil }, "-adopted"},
+		{"the reference is removed during a switch", All(Promoting, func(p *Case) { p.Release.Spec.WorkloadRef = nil }), NoEffect},
 		{"after the first promotion", func(p *Case) { p.Status.Active = &v1alpha1.ActiveStatus{} }, NoEffect},
-		{"another Deployment starts a new record", func(p *Case) {
-			p.Release.Spec.AdoptedDeploymentRef.Name, p.AdoptedDeployment.RevisionHash = "other", "r5"
-		},
+		{"after its Pods are gone", promoted, NoEffect},
+		{"somebody created it again", All(promoted, func(p *Case) { p.Source.Paused = false }), "+adopted"},
+		{"it has a ReplicaSet again", All(promoted, func(p *Case) { p.Source.ReplicaSets = []world.ReplicaSet{{}} }), "+adopted"},
+		{"another Deployment starts a new record", func(p *Case) { p.Source.Name, p.AdoptedDeployment.RevisionHash = "other", "r5" },
 			"wake 30s, -adopted.copyTemplateHash, adopted.name=other, adopted.revisionHash=r5"},
 		{"a change invalidates the copy", func(p *Case) { p.AdoptedDeployment.RevisionHash = "r5" },
-			"wake 30s, adopted.changed=true, -adopted.copyTemplateHash, adopted.revisionHash=r5"},
-		{"an earlier change stays recorded", func(p *Case) { p.Status.Adopted.Changed = true }, "wake 30s"},
-		{"terminating", func(p *Case) { p.AdoptedDeployment.Exists = false }, "block AdoptedUnusable, wake 30s"},
-		{"it belongs to a Release", func(p *Case) { p.AdoptedDeployment.Foreign = true }, "block AdoptedUnusable, wake 30s"},
-		{"paused", func(p *Case) { p.AdoptedDeployment.Paused = true }, "block AdoptedUnusable, wake 30s"},
-		{"its status is stale", func(p *Case) { p.AdoptedDeployment.Settled = false }, "block AdoptedUnusable, wake 30s"},
-		{"it has old Pods", func(p *Case) { p.AdoptedDeployment.Total = 4 }, "block AdoptedUnusable, wake 30s"},
-		{"more Pods than the spec", func(p *Case) { p.AdoptedDeployment.Ready = 4 }, "block AdoptedUnusable, wake 30s"},
+			"wake 30s, -adopted.copyTemplateHash, adopted.revisionHash=r5"},
+		{"the same template needs no copy", func(p *Case) { p.Source.Hash = "h1" }, "-adopted.copyTemplateHash, -adopted.revisionHash"},
 		{"a selector is too large for the status", func(p *Case) {
 			p.Services[0].Selector = map[string]string{}
 			for i := range SelectorLimit + 1 {
 				p.Services[0].Selector[string(rune('A'+i))] = ""
 			}
 		}, "block AdoptedUnusable, wake 30s"},
-		{"the Service was not read", ServiceNotRead, "block AdoptedUnusable, wake 30s, adopted.services=[]"},
-		{"the Service belongs to another Release", OtherOwner, "block AdoptedUnusable, wake 30s, adopted.services=[]"},
-		{"the Service selects other Pods", func(p *Case) { p.Services[0].Selector = nil }, "block AdoptedUnusable, wake 30s, adopted.services=[]"},
+		{"the Service was not read", ServiceNotRead, "wake 30s, adopted.services=[]"},
+		{"the Service belongs to another Release", OtherOwner, "wake 30s, adopted.services=[]"},
+		{"the Service selects other Pods", func(p *Case) { p.Services[0].Selector = nil }, "wake 30s, adopted.services=[]"},
 	})
 }
 
@@ -52,11 +69,10 @@ func TestCopyingTheAdoptedDeployment(t *testing.T) {
 	step := func(p *Case, s *State) { *s = CopyAdopted(*s, slotOf(p)) }
 	tables.Step(t, All(Adopting, WithCandidate), step, []Row{
 		{"the copy is complete", AsIs, NoEffect},
+		{"the candidate has the same template now", func(p *Case) { p.Status.Adopted.RevisionHash = "" }, "Scale(blue 0)"},
 		{"its hash is recorded", func(p *Case) { p.Status.Adopted.CopyTemplateHash = "" }, "adopted.copyTemplateHash=h1"},
 		{"it follows spec.replicas", ScaledUp, "Scale(blue 5)"},
 		{"it is missing", BlueGone, "ApplyDeployment(blue r1 3 Template), -adopted.copyTemplateHash"},
-		{"it is missing and no revision is known", All(BlueGone, func(p *Case) { p.AdoptedDeployment.RevisionHash, p.Status.Adopted.CopyTemplateHash = "", "" }),
-			"ApplyDeployment(blue 3 Template)"},
 		{"somebody changed it", BlueChanged, "ApplyDeployment(blue r1 3 Template), -adopted.copyTemplateHash"},
 		{"it has another revision", func(p *Case) { p.Blue.RevisionHash = "r0" }, "ApplyDeployment(blue r1 3 Template), -adopted.copyTemplateHash"},
 		{"it is terminating", BlueTerminating, NoEffect},
@@ -92,30 +108,26 @@ func TestCopyHasNoRestartOfTheAdoptedDeployment(t *testing.T) {
 	All(Adopting, WithCandidate, BlueGone)(p)
 	p.AdoptedDeployment.Template.Annotations = map[string]string{v1alpha1.RestartsAnnotation: "1"}
 	s := CopyAdopted(*tables(p.Commit()), slotOf(p))
-	if got := s.Actions[0].(effect.ApplyDeployment).Template; len(got.Annotations) > 0 || got.Labels["app"] != "shop" {
-		t.Errorf("the copy has annotations %v and labels %v, want only the labels of the spec", got.Annotations, got.Labels)
+	if got := s.Actions[0].(effect.ApplyDeployment).Template; len(got.Annotations) > 0 || got.Labels["app"] != "old" {
+		t.Errorf("the copy has annotations %v and labels %v, want only the labels of the old Pods", got.Annotations, got.Labels)
 	}
 }
 
 func TestScalingDownTheAdoptedDeployment(t *testing.T) {
 	step := func(p *Case, s *State) { s.scaleDownAdopted() }
 	tables.Step(t, func(p *Case) {
-		p.AdoptedDeployment.Workload, p.Status.Adopted = Running("0"), &v1alpha1.AdoptedStatus{ScaleDownTime: Ago(1)}
+		Referencing(p)
+		p.Status.Adopted, p.Status.Active.Source, p.Source.ReplicaSets = &v1alpha1.AdoptedStatus{Name: "old"}, p.Source.TemplateSource, []world.ReplicaSet{{}}
 	}, step, []Row{
-		{"the delay is over", AsIs, "ScaleDownAdopted"},
-		{"the delay starts", func(p *Case) { p.Status.Adopted.ScaleDownTime, p.Status.Active.ScaleDownDelaySeconds = nil, 90 },
-			"wake 30s, adopted.scaleDownTime=now+30s"},
-		{"only once", func(p *Case) { p.Status.Adopted.DrainTime = Ago(1) }, NoEffect},
+		{"the observation is over", AsIs, "DeleteReplicaSet, wake 2s"},
 		{"nothing was adopted", func(p *Case) { p.Status.Adopted = nil }, NoEffect},
 		{"before the first promotion", NoActive, NoEffect},
+		{"the active revision is from another Deployment", func(p *Case) { p.Status.Active.Source.Name = "other" }, NoEffect},
 		{"during a switch", EndpointsLag, NoEffect},
 		{"during the observation", Observed, NoEffect},
-		{"terminating", func(p *Case) { p.AdoptedDeployment.Exists = false }, "event AdoptedScaledDown, adopted.drainTime=now"},
-		{"it belongs to a Release", func(p *Case) { p.AdoptedDeployment.Foreign = true }, "event AdoptedScaledDown, adopted.drainTime=now"},
-		{"it has no Pods", func(p *Case) { p.AdoptedDeployment.Replicas = 0 }, "event AdoptedScaledDown, adopted.drainTime=now"},
-		{"another Service selects it", func(p *Case) { p.AdoptedDeployment.UsedBy = []string{"admin"} },
-			"event AdoptedInUse, wake 30s, adopted.usedBy=admin"},
-		{"that Service is reported once", func(p *Case) { p.AdoptedDeployment.UsedBy, p.Status.Adopted.UsedBy = []string{"admin"}, "admin" }, "wake 30s"},
+		{"it is not paused", func(p *Case) { p.Source.Paused = false }, NoEffect},
+		{"Kubernetes has not seen the pause", func(p *Case) { p.Source.Settled = false }, NoEffect},
+		{"it has no ReplicaSets", func(p *Case) { p.Source.ReplicaSets = nil }, "event AdoptedScaledDown, -adopted"},
 		{"it still has endpoints", func(p *Case) { p.Services[0].Endpoints.Other = 1 }, "wake 30s"},
 	})
 }

@@ -90,6 +90,7 @@ func Watch(flow traffic.Flow) State {
 		s.recordSwitch(sw)
 	}
 	s.acceptAdmission()
+	s.holdSource()
 	s.adopt()
 	s.watchRevert()
 	s.observe()

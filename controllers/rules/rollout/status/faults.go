@@ -182,24 +182,10 @@ func (r *report) selectorAdvice(svc *world.Service) string {
 }
 
 func (r *report) explainAdoption(f fault.AdoptedUnusable) explanation {
-	const orRemove = ", or remove spec.adoptedDeploymentRef"
 	say, name, namespace := fmt.Sprintf, r.st.Adopted.Name, r.Release.Namespace
 	switch f.Cause {
-	case fault.AdoptedMissing:
-		return explanation{say("Deployment %s in spec.adoptedDeploymentRef does not exist in namespace %s", name, namespace), "Name the Deployment that the Services select" + orRemove}
-	case fault.AdoptedByOther:
-		return explanation{say("Deployment %s in spec.adoptedDeploymentRef belongs to a Release", name), "Name another Deployment" + orRemove}
-	case fault.AdoptedRollsOut:
-		return explanation{say("Some Pods of Deployment %s in spec.adoptedDeploymentRef do not run its template, so a copy for a rollback would run something else", name),
-			say("Wait until it has replaced them: kubectl rollout resume deployment/%s -n %s; kubectl rollout status deployment/%[1]s -n %[2]s", name, namespace)}
-	case fault.AdoptedNotSelected:
-		return explanation{say("No Service in spec.services selects the Pods of Deployment %s in spec.adoptedDeploymentRef", name), "Add a Service that does" + orRemove}
 	case fault.AdoptedSelectorTooLong:
 		return explanation{say("The selector of Service %s has more than %d labels, which the status cannot record", f.Detail, serving.SelectorLimit), "Remove some"}
-	case fault.AdoptedTooLarge:
-		ready := r.AdoptedDeployment.Ready
-		return explanation{say("Deployment %s has %d ready Pods, but spec.replicas is only %d", name, ready, r.Replicas()),
-			say("Increase it: kubectl scale release %s -n %s --replicas=%d", r.Release.Name, namespace, ready)}
 	case fault.AdoptedNameTaken:
 		return explanation{say("Deployment %s blocks the copy of the adopted Deployment %s, because it does not belong to this Release", f.Detail, name), "Give the Release another name"}
 	case fault.AdoptedTooManyCopies:

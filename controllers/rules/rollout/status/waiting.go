@@ -130,6 +130,9 @@ func (r *report) nextStep() string {
 		if r.candidate.Collecting() {
 			return "more changes of the same apply"
 		}
+		if r.AwaitsAdoption() {
+			return fmt.Sprintf("Deployment %s to finish its rollout (or adopt it as it is: kubectl rollout pause deployment/%[1]s -n %s)", r.Source.Name, r.Release.Namespace)
+		}
 		if r.serving.Undetermined() {
 			return "the first Pod of the copy of Deployment " + r.st.Adopted.Name
 		}
@@ -327,7 +330,7 @@ func (r *report) marked() string {
 	case r.Spec().Irreversible:
 		return " (irreversible)"
 	case r.st.Active == nil && r.st.Adopted == nil && slices.ContainsFunc(r.Services, func(svc world.Service) bool { return svc.Endpoints.Other > 0 }):
-		return " (no rollback is possible: name the Deployment that serves now in spec.adoptedDeploymentRef)"
+		return " (no rollback is possible: name the Deployment that serves now in spec.workloadRef)"
 	}
 	return ""
 }

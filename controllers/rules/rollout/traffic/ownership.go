@@ -19,7 +19,7 @@ func Own(t Flow, routes effect.Routes, request *effect.Move) Flow {
 	if t.active, t.requested = routes.Active, request != nil; t.Busy() {
 		return t
 	}
-	if len(t.Problems) == 0 {
+	if len(t.Problems) == 0 && !t.AwaitsAdoption() {
 		t.takeOwnership(routes.Adopted)
 		t.createServices()
 		t.orphanServices()

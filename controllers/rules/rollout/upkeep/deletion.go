@@ -69,6 +69,9 @@ func (u *Result) cleanUp() {
 		u.deleteBudget(c)
 	}
 	u.deleteConfig(staying)
+	for _, source := range u.FormerSources {
+		u.Do(effect.Orphan(source))
+	}
 	u.deleteJobs()
 	u.deleteRecords()
 	if !waits {

@@ -19,8 +19,7 @@ import (
 type Workload struct {
 	// Exists is false as soon as its deletion starts. It has a ResourceVersion until it is gone.
 	Exists bool
-	// Foreign is true when the Deployment does not have the labels of the Release. For an adopted
-	// Deployment, it is true when it has the labels of any Release.
+	// Foreign is true when the Deployment does not have the labels of the Release.
 	Foreign         bool
 	Name            string
 	ResourceVersion string
@@ -55,17 +54,15 @@ type Workload struct {
 // WorkloadName is the name of a color's Deployment.
 func WorkloadName(release string, c v1alpha1.Color) string { return release + "-" + string(c) }
 
-// AdoptedDeployment is the adopted Deployment, which serves traffic before the first promotion.
+// AdoptedDeployment is the ReplicaSet of the Source that serves traffic before the first promotion.
 type AdoptedDeployment struct {
 	Workload
-	UID string
-	// Config are the copies of ConfigMaps and Secrets for a copy of the Deployment. Missing says
+	// PodTemplateHash is the label pod-template-hash of its Pods. Template does not have that label.
+	PodTemplateHash string
+	// Config are the copies of ConfigMaps and Secrets for a copy of these Pods. Missing says
 	// which cannot be copied.
 	Config  []v1alpha1.ConfigCopy
 	Missing []string
-	// UsedBy are other Services that select its Pods. They are read when the operator wants to
-	// scale the Deployment to zero.
-	UsedBy []string
 }
 
 // Budget is the PodDisruptionBudget of a color.

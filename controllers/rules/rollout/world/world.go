@@ -55,7 +55,11 @@ type World struct {
 	Authors Authors
 	// Blue and Green are the two workloads.
 	Blue, Green Workload
-	// AdoptedDeployment is the adopted Deployment, while the Release needs it.
+	// Source is the Deployment in spec.workloadRef. Release.Spec has its template and, by default, its replicas.
+	Source Source
+	// FormerSources are the Deployments that the Release has paused, and no longer names.
+	FormerSources []Source
+	// AdoptedDeployment describes the old Pods of the Source, until the first promotion.
 	AdoptedDeployment AdoptedDeployment
 	// Services in the order of spec.services, then other ones of the active revision or of a switch
 	// in progress.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
@@ -22,11 +23,21 @@ import (
 func Adopting(p *Case) {
 	NoActive(p)
 	labels := map[string]string{"app": "old"}
-	p.Release.Spec.AdoptedDeploymentRef = &v1alpha1.AdoptedDeploymentRef{Name: "old"}
+	Referencing(p)
+	p.AdoptedDeployment.PodTemplateHash = "p1"
+	p.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{
+		{Kind: v1alpha1.Deployment, Name: "old"}: {{Hash: "h1", Authors: []string{"dana"}}, {Hash: "h2", Authors: []string{"dana"}}},
+	}
 	p.AdoptedDeployment.Workload = Running("1")
 	p.AdoptedDeployment.Template.Labels = labels
 	p.Services[0].Color, p.Services[0].Selector, p.Services[0].Endpoints = v1alpha1.Adopted, labels, world.Endpoints{Other: 3}
-	p.Status.Adopted = &v1alpha1.AdoptedStatus{Name: "old", RevisionHash: "r1", CopyTemplateHash: "h1", Services: []v1alpha1.AdoptedService{{Name: "shop", Selector: labels}}}
+	p.Status.Adopted = &v1alpha1.AdoptedStatus{Name: "old", PodTemplateHash: "p1", RevisionHash: "r1", CopyTemplateHash: "h1", Services: []v1alpha1.AdoptedService{{Name: "shop", Selector: labels}}}
+}
+
+// Referencing is a Release with a workloadRef, whose Deployment the operator has paused.
+func Referencing(p *Case) {
+	p.Release.Spec.WorkloadRef = &v1alpha1.WorkloadRef{Name: "old"}
+	p.Source = world.Source{TemplateSource: v1alpha1.TemplateSource{Name: "old", Hash: "h2"}, Labeled: true, Paused: true, Settled: true}
 }
 
 func AdoptedByTag(p *Case) { p.AdoptedDeployment.Template.Spec.Containers[0].Image = "app:1" }

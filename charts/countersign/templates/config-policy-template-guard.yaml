@@ -1,0 +1,62 @@
+{{- /* Generated from config/policy/template-guard.yaml. To change it, edit that file and run: make generate */}}
+---
+# Copyright The Countersign Authors.
+# SPDX-License-Identifier: Apache-2.0
+
+# The Deployment in spec.workloadRef of a Release stays paused, so that a change of its template starts
+# no Pod. The webhook restores the pause in each write. This policy holds without the webhook.
+#
+# The webhook also records who changes the template. Everybody who can connect to it can get signed
+# entries. So people can add only one entry, which has to have their own name.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: template-guard.countersign.dev
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    matchPolicy: Equivalent
+    objectSelector:
+      matchExpressions:
+      - {key: countersign.dev/release, operator: DoesNotExist}
+    resourceRules:
+    - apiGroups: [apps]
+      apiVersions: ["*"]
+      operations: [CREATE, UPDATE]
+      resources: [deployments, deployments/status]
+      scope: Namespaced
+  variables:
+  - name: operator
+    expression: "'system:serviceaccount:{{ .Release.Namespace }}:countersign-operator'"
+  - name: release
+    expression: "oldObject == null ? '' : oldObject.metadata.?labels[?'countersign.dev/template-of'].orValue('')"
+  - name: newReceipts
+    expression: object.metadata.?annotations[?'receipts.countersign.dev/config-authors'].orValue('')
+  - name: oldReceipts
+    expression: "oldObject == null ? '' : oldObject.metadata.?annotations[?'receipts.countersign.dev/config-authors'].orValue('')"
+  validations:
+  - expression: >-
+      variables.release == '' || request.userInfo.username == variables.operator ||
+      object.metadata.?labels[?'countersign.dev/template-of'].orValue('') == variables.release &&
+      (object.spec.?paused.orValue(false) || !oldObject.spec.?paused.orValue(false))
+    messageExpression: >-
+      'You cannot resume Deployment ' + request.name + ', because Release ' + variables.release + ' runs its template ' +
+      'after approval: keep spec.paused and the label countersign.dev/template-of'
+  - expression: >-
+      variables.newReceipts in ['', variables.oldReceipts] ||
+      variables.newReceipts.startsWith('v1 ' + request.userInfo.username + ' ') &&
+      variables.oldReceipts.startsWith(variables.newReceipts.contains(',') ? variables.newReceipts.substring(variables.newReceipts.indexOf(',') + 1) : '')
+    messageExpression: >-
+      'You cannot write who changed Deployment ' + request.name + ': remove the annotation ' +
+      'receipts.countersign.dev/config-authors from your manifest'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: template-guard.countersign.dev
+spec:
+  policyName: template-guard.countersign.dev
+  validationActions: [Deny]
+  matchResources:
+    namespaceSelector:
+      matchLabels: {countersign.dev/governed: "true"}

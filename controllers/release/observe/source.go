@@ -1,0 +1,201 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package observe
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/process/footprint"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// source reads the Deployment in spec.workloadRef, and puts its template and replicas into the spec of the World.
+// problem says why the Release cannot use it.
+//
+//guard:i1
+func (o *Observer) source(ctx context.Context, w *world.World) (problem string, err error) {
+	rel, ref := &w.Release, w.Release.Spec.WorkloadRef
+	if ref == nil {
+		return "", nil
+	}
+	d, key := &appsv1.Deployment{}, client.ObjectKey{Namespace: rel.Namespace, Name: ref.Name}
+	if err = o.sources().Get(ctx, key, d); apierrors.IsNotFound(err) { // the cache has it once it has the label
+		err = o.Live.Get(ctx, key, d)
+	}
+	switch owner := cmp.Or(d.Labels[v1alpha1.ReleaseLabel], d.Labels[v1alpha1.TemplateOfLabel]); {
+	case apierrors.IsNotFound(err), err == nil && d.DeletionTimestamp != nil:
+		return fmt.Sprintf("Deployment %s in spec.workloadRef does not exist. Create it in namespace %s, or name another one", ref.Name, rel.Namespace), nil
+	case unreadable(err):
+		return fmt.Sprintf("The operator cannot read Deployment %s in spec.workloadRef: %v", ref.Name, err), nil
+	case err != nil:
+		return "", fmt.Errorf("get Deployment %s: %w", key, err)
+	case d.Labels[v1alpha1.ReleaseLabel] != "" || owner != "" && owner != rel.Name:
+		return fmt.Sprintf("Deployment %s in spec.workloadRef belongs to Release %s. Name another one", ref.Name, owner), nil
+	}
+	contents, known := o.Memory.get(d, v1alpha1.ConfigRef{Kind: sourceKind, Name: d.Name}, nil)
+	if !known {
+		if contents.hash, err = boundedHash(d.Spec.Template); err != nil {
+			return fmt.Sprintf("The operator cannot use Deployment %s in spec.workloadRef: %v", ref.Name, err), nil
+		}
+		// Without changes, the author is unknown. The keys may not be loaded yet, so the next reading tries again.
+		if contents.changes = o.Verifier.ConfigChanges(o.scope, v1alpha1.Deployment, d, contents.hash); len(contents.changes) > 0 {
+			o.Memory.put(d, v1alpha1.ConfigRef{Kind: sourceKind, Name: d.Name}, contents)
+		}
+	}
+	w.Source = sourceOf(d, rel, contents.hash)
+	w.Config.Changes[v1alpha1.ConfigRef{Kind: v1alpha1.Deployment, Name: d.Name}] = contents.changes
+	rel.Spec.Template, rel.Spec.Replicas = d.Spec.Template, cmp.Or(rel.Spec.Replicas, d.Spec.Replicas)
+	if st := rel.Status; st.Active != nil && st.Adopted == nil && w.Source.Held() && d.Status.Replicas == 0 {
+		return "", nil
+	}
+	serving, err := o.replicaSets(ctx, d, &w.Source, rel.Status.Adopted)
+	if err != nil || serving == nil || rel.Status.Active != nil {
+		return "", err
+	}
+	a := &w.AdoptedDeployment
+	a.Name, a.Exists, a.PodTemplateHash = d.Name, true, serving.Labels[appsv1.DefaultDeploymentUniqueLabelKey]
+	a.Replicas, a.Total, a.Ready = ptr.Deref(serving.Spec.Replicas, 1), serving.Status.Replicas, serving.Status.ReadyReplicas
+	if a.TemplateHash, err = boundedHash(serving.Spec.Template); err != nil {
+		a.Missing = []string{err.Error()}
+	} else {
+		a.Template = serving.Spec.Template
+	}
+	return "", nil
+}
+
+// sourceKind keeps a source apart from the Deployment of a color in Memory.
+const sourceKind = "Source"
+
+// sources returns the reader of the Deployments with v1alpha1.TemplateOfLabel.
+func (o *Observer) sources() client.Reader { return cmp.Or(o.Sources, o.Client) }
+
+func sourceOf(d *appsv1.Deployment, rel *v1alpha1.Release, hash string) world.Source {
+	return world.Source{
+		TemplateSource: v1alpha1.TemplateSource{Name: d.Name, Hash: hash}, Generation: d.Generation,
+		Labeled: d.Labels[v1alpha1.TemplateOfLabel] == rel.Name, Paused: d.Spec.Paused,
+		Settled: d.Status.ObservedGeneration >= d.Generation, RollsOut: d.Status.UpdatedReplicas != d.Status.Replicas,
+	}
+}
+
+// boundedHash returns the hash of a template that people wrote, unless it is too large.
+//
+//guard:i18
+func boundedHash(template corev1.PodTemplateSpec) (string, error) {
+	if n := footprint.Of(template); n > maxTemplate {
+		return "", fmt.Errorf("its template takes %d KiB of memory, and the limit is %d KiB", n>>10, maxTemplate>>10)
+	}
+	return digest.TemplateHash(template)
+}
+
+// replicaSetsAtOnce is how many ReplicaSets the operator reads with one request. People can make each of them large.
+const replicaSetsAtOnce = 16
+
+// replicaSets reads the ReplicaSets of a Deployment into source, from the API server. It returns the one whose Pods serve: the
+// recorded one while it has Pods, or else the one with the most ready Pods. It returns nil if there is none.
+func (o *Observer) replicaSets(ctx context.Context, d *appsv1.Deployment, source *world.Source, recorded *v1alpha1.AdoptedStatus) (serving *appsv1.ReplicaSet, err error) {
+	selector, err := metav1.LabelSelectorAsSelector(d.Spec.Selector)
+	if err != nil {
+		return nil, fmt.Errorf("selector of Deployment %s/%s: %w", d.Namespace, d.Name, err)
+	}
+	rank := func(set *appsv1.ReplicaSet) []int64 {
+		is := int64(0)
+		if recorded != nil && recorded.PodTemplateHash == set.Labels[appsv1.DefaultDeploymentUniqueLabelKey] {
+			is = 1
+		}
+		runs := int64(min(1, ptr.Deref(set.Spec.Replicas, 1)))
+		return []int64{runs, is, int64(set.Status.ReadyReplicas), set.CreationTimestamp.Unix()}
+	}
+	for next, more := "", true; more; more = next != "" {
+		var list appsv1.ReplicaSetList
+		err := o.Live.List(ctx, &list, client.InNamespace(d.Namespace), client.MatchingLabelsSelector{Selector: selector}, client.Limit(replicaSetsAtOnce), client.Continue(next))
+		if err != nil {
+			return nil, fmt.Errorf("list the ReplicaSets of Deployment %s/%s: %w", d.Namespace, d.Name, err)
+		}
+		for _, set := range list.Items {
+			if !metav1.IsControlledBy(&set, d) || set.DeletionTimestamp != nil {
+				continue
+			}
+			delete(set.Spec.Template.Labels, appsv1.DefaultDeploymentUniqueLabelKey)
+			found := world.ReplicaSet{Name: set.Name, UID: string(set.UID), Replicas: ptr.Deref(set.Spec.Replicas, 1)}
+			if found.Replicas > 0 {
+				found.TemplateHash, _ = boundedHash(set.Spec.Template) // an empty hash matches no template
+			}
+			source.ReplicaSets = append(source.ReplicaSets, found)
+			if serving == nil || slices.Compare(rank(&set), rank(serving)) > 0 {
+				serving = &set
+			}
+		}
+		next = list.Continue
+	}
+	slices.SortStableFunc(source.ReplicaSets, func(a, b world.ReplicaSet) int { return cmp.Compare(a.Replicas, b.Replicas) })
+	return serving, nil
+}
+
+// adopted reads what a copy of the old Pods needs. It gets the RevisionHash that its template has as a candidate.
+func (o *Observer) adopted(ctx context.Context, w *world.World) (err error) {
+	a := &w.AdoptedDeployment
+	if a.TemplateHash == "" || a.TemplateHash == w.Source.Hash {
+		return nil
+	}
+	spec := w.Release.Spec
+	spec.Template = a.Template
+	a.RevisionHash, a.Config, a.Missing, err = o.resolve(ctx, w, spec, w.SpecHash+a.TemplateHash)
+	return err
+}
+
+// formerSources reads the Deployments that have the label of the Release, although it no longer needs them.
+func (o *Observer) formerSources(ctx context.Context, w *world.World) error {
+	rel := &w.Release
+	var list appsv1.DeploymentList
+	if err := o.sources().List(ctx, &list, client.InNamespace(rel.Namespace), client.MatchingLabels{v1alpha1.TemplateOfLabel: rel.Name}); err != nil {
+		return fmt.Errorf("list the Deployments that Release %s/%s has paused: %w", rel.Namespace, rel.Name, err)
+	}
+	names := []string{}
+	for _, d := range list.Items {
+		if ref := rel.Spec.WorkloadRef; ref == nil || ref.Name != d.Name {
+			names = append(names, d.Name)
+		}
+	}
+	if ref := rel.Spec.WorkloadRef; ref != nil && w.Deleting() { // the cache may not have it yet
+		names = append(names, ref.Name)
+	}
+	for _, name := range names {
+		d := &appsv1.Deployment{}
+		if err := o.Live.Get(ctx, client.ObjectKey{Namespace: rel.Namespace, Name: name}, d); apierrors.IsNotFound(err) || unreadable(err) {
+			continue
+		} else if err != nil {
+			return fmt.Errorf("get Deployment %s/%s: %w", rel.Namespace, name, err)
+		}
+		hash, _ := boundedHash(d.Spec.Template)
+		former := sourceOf(d, rel, cmp.Or(hash, "unreadable"))
+		if !former.Labeled {
+			continue
+		}
+		if _, err := o.replicaSets(ctx, d, &former, nil); err != nil {
+			return err
+		}
+		w.FormerSources = append(w.FormerSources, former)
+	}
+	return nil
+}
+
+// keepSize keeps the size of the active color while the Deployment that sizes it is missing.
+//
+//guard:i2
+func keepSize(w *world.World) {
+	if active := w.Release.Status.Active; active != nil && w.Spec().WorkloadRef != nil && w.Spec().Replicas == nil && w.Workload(active.Color).Exists {
+		w.Spec().Replicas = new(w.Workload(active.Color).Replicas)
+	}
+}

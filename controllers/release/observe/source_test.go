@@ -1,0 +1,103 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package observe_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// referencing is a Release that takes its template from Deployment old.
+func referencing() *v1alpha1.Release {
+	rel := release()
+	rel.Spec.Template, rel.Spec.Replicas, rel.Spec.WorkloadRef = corev1.PodTemplateSpec{}, nil, &v1alpha1.WorkloadRef{Name: "old"}
+	return rel
+}
+
+func withImage(image string) corev1.PodTemplateSpec {
+	return corev1.PodTemplateSpec{
+		ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"app": "shop"}},
+		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: image}}},
+	}
+}
+
+func referenced(image string, labels map[string]string) *appsv1.Deployment {
+	d := &appsv1.Deployment{ObjectMeta: meta("old"), Spec: appsv1.DeploymentSpec{
+		Replicas: new(int32(4)), Template: withImage(image), Selector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": "shop"}},
+	}}
+	d.UID, d.Labels = "of-old", labels
+	return d
+}
+
+func replicaSet(image string, replicas int32, owner *appsv1.Deployment) *appsv1.ReplicaSet {
+	set := &appsv1.ReplicaSet{ObjectMeta: meta("old-" + image), Spec: appsv1.ReplicaSetSpec{Replicas: &replicas, Template: withImage(image)}}
+	set.Spec.Template.Labels[appsv1.DefaultDeploymentUniqueLabelKey] = image
+	set.Labels, set.Status.ReadyReplicas = set.Spec.Template.Labels, replicas
+	set.OwnerReferences = []metav1.OwnerReference{{UID: owner.UID, Controller: new(true)}}
+	return set
+}
+
+func TestWorkloadRef(t *testing.T) {
+	t.Run("the Deployment gives its template, and its replicas unless the Release has its own", func(t *testing.T) {
+		r, rel := newReader(t, referenced("v1", nil)), referencing()
+		if s := look(t, observer(r, r, nil, key), rel); s.Replicas() != 4 || s.Spec().Template.Spec.Containers[0].Image != "v1" || len(s.Problems) > 0 {
+			t.Errorf("the spec is %+v, with problems %q", s.Spec(), s.Problems)
+		}
+		rel.Spec.Replicas = new(int32(2))
+		if s := look(t, observer(r, r, nil, key), rel); s.Replicas() != 2 {
+			t.Errorf("it has %d replicas, want those of the Release", s.Replicas())
+		}
+	})
+	t.Run("the active color keeps its size while the Deployment is missing", func(t *testing.T) {
+		blue := &appsv1.Deployment{ObjectMeta: meta("shop-blue"), Spec: appsv1.DeploymentSpec{Replicas: new(int32(7))}}
+		r, rel := newReader(t, blue), referencing()
+		rel.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Color: v1alpha1.Blue}}
+		if s := look(t, observer(r, r, nil, key), rel); s.Replicas() != 7 || len(s.Problems) != 1 || !strings.Contains(s.Problems[0], "does not exist") {
+			t.Errorf("it has %d replicas, and says %q", s.Replicas(), s.Problems)
+		}
+	})
+	t.Run("sec/132 a Deployment of another Release is no source", func(t *testing.T) {
+		for _, label := range []string{v1alpha1.ReleaseLabel, v1alpha1.TemplateOfLabel} {
+			r := newReader(t, referenced("v1", map[string]string{label: "other"}))
+			if s := look(t, observer(r, r, nil, key), referencing()); s.Source.Name != "" || len(s.Problems) != 1 {
+				t.Errorf("with %s, the source is %+v, and it says %q", label, s.Source, s.Problems)
+			}
+		}
+	})
+	t.Run("sec/166 the old Pods are those of its own fullest ReplicaSet, with the hash that they had as a candidate", func(t *testing.T) {
+		d, other := referenced("v1", nil), &appsv1.Deployment{}
+		sets := []client.Object{replicaSet("v1", 3, d), replicaSet("v2", 1, d), replicaSet("v3", 0, d), replicaSet("v4", 9, other)}
+		r := newReader(t, append(sets, d)...)
+		before := look(t, observer(r, r, nil, key), referencing())
+		r = newReader(t, append(sets, referenced("v2", nil))...)
+		s := look(t, observer(r, r, nil, key), referencing())
+		if a := s.AdoptedDeployment; a.PodTemplateHash != "v1" || a.RevisionHash != before.RevisionHash || s.RevisionHash == before.RevisionHash {
+			t.Errorf("the old Pods are %+v, want v1 with revision %s", a, before.RevisionHash)
+		}
+		if found := s.Source.ReplicaSets; len(found) != 3 || found[0].Replicas != 0 {
+			t.Errorf("it has the ReplicaSets %+v, want its own three, the empty one first", found)
+		}
+		rel := referencing()
+		rel.Status.Adopted = &v1alpha1.AdoptedStatus{PodTemplateHash: "v2"}
+		if got := look(t, observer(r, r, nil, key), rel).AdoptedDeployment.PodTemplateHash; got != "v2" {
+			t.Errorf("the old Pods changed to %s", got)
+		}
+	})
+	t.Run("a Deployment that the Release no longer names is found by its label", func(t *testing.T) {
+		d := referenced("v1", map[string]string{v1alpha1.TemplateOfLabel: "shop"})
+		r := newReader(t, d, replicaSet("v1", 2, d))
+		if former := look(t, observer(r, r, nil, key), release()).FormerSources; len(former) != 1 || !former[0].RunsItsTemplate() {
+			t.Errorf("it finds %+v", former)
+		}
+		if former := look(t, observer(r, r, nil, key), referencing()).FormerSources; len(former) > 0 {
+			t.Errorf("it finds %+v, which it still names", former)
+		}
+	})
+}

@@ -1,0 +1,50 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package world
+
+import "github.com/countersign/countersign/api/v1alpha1"
+
+// Source is a Deployment from which a Release takes its Pod template. The operator pauses it. Kubernetes creates no
+// ReplicaSet for a paused Deployment, so it runs nothing once the operator has deleted the old ones.
+type Source struct {
+	// TemplateSource is the zero value if the Deployment is missing or unusable. World.Problems then says why.
+	v1alpha1.TemplateSource
+	Generation int64
+	// Labeled is true when it has v1alpha1.TemplateOfLabel with the name of the Release.
+	Labeled, Paused bool
+	// Settled is true when Kubernetes has seen its newest spec.
+	Settled bool
+	// RollsOut is true while it has Pods of another template.
+	RollsOut bool
+	// ReplicaSets are read while it may have some. Those without Pods come first.
+	ReplicaSets []ReplicaSet
+}
+
+// ReplicaSet is a ReplicaSet of a Source.
+type ReplicaSet struct {
+	Name, UID, TemplateHash string
+	Replicas                int32
+}
+
+// Held reports whether the operator has paused the Deployment.
+func (s Source) Held() bool { return s.Labeled && s.Paused }
+
+// RunsItsTemplate reports whether the Deployment has Pods, and would start no others if somebody resumed it.
+//
+//guard:i17
+func (s Source) RunsItsTemplate() (runs bool) {
+	for _, set := range s.ReplicaSets {
+		if set.Replicas > 0 && set.TemplateHash != s.Hash {
+			return false
+		}
+		runs = runs || set.Replicas > 0
+	}
+	return runs
+}
+
+// AwaitsAdoption reports whether the Source can still start Pods. Until then, it is not known which of them serve.
+func (w *World) AwaitsAdoption() bool {
+	st := &w.Release.Status
+	return w.Source.Name != "" && st.Active == nil && (!w.Source.Held() || !w.Source.Settled && (st.Adopted == nil || st.Adopted.Name != w.Source.Name))
+}
