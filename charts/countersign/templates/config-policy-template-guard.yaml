@@ -49,6 +49,14 @@ spec:
     messageExpression: >-
       'You cannot write who changed Deployment ' + request.name + ': remove the annotation ' +
       'receipts.countersign.dev/config-authors from your manifest'
+  # The operator restarts Pods if this annotation names a person or a trusted program.
+  - expression: >-
+      oldObject == null || object.metadata.?annotations[?'countersign.dev/restart-request'].optMap(r,
+      r.startsWith(request.userInfo.username + ' ') ||
+      r == oldObject.metadata.?annotations[?'countersign.dev/restart-request'].orValue('')).orValue(true)
+    messageExpression: >-
+      'You cannot request a restart of Deployment ' + request.name + ' for another user: remove the annotation ' +
+      'countersign.dev/restart-request from your manifest'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

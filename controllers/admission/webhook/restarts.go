@@ -68,7 +68,7 @@ func (w *RestartWebhook) Handle(ctx context.Context, req admission.Request) admi
 
 //guard:i2
 func (w *RestartWebhook) mayRestart(ctx context.Context, req admission.Request, d *appsv1.Deployment) (bool, error) {
-	user, referenced := req.UserInfo.Username, d.Labels["countersign.dev/template-of"] != ""
+	user, referenced := req.UserInfo.Username, d.Labels[v1alpha1.TemplateOfLabel] != ""
 	if !referenced && d.Labels[v1alpha1.ReleaseLabel] == "" || !receipt.SafeUser(user) {
 		return false, nil
 	}

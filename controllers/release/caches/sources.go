@@ -42,7 +42,7 @@ func Sources(ctx context.Context, mgr ctrl.Manager, live client.Reader) (cache.C
 
 // trimSource keeps the template and the record of its authors.
 func trimSource(d *appsv1.Deployment) {
-	kept, annotations := pick(d.Labels, v1alpha1.TemplateOfLabel, v1alpha1.ReleaseLabel), pick(d.Annotations, v1alpha1.ConfigAuthorsAnnotation)
+	kept, annotations := pick(d.Labels, v1alpha1.TemplateOfLabel, v1alpha1.ReleaseLabel), pick(d.Annotations, v1alpha1.ConfigAuthorsAnnotation, v1alpha1.RestartRequestAnnotation)
 	identity(d)
 	d.Labels, d.Annotations, d.Status.Conditions = kept, annotations, nil
 	if footprint.Of(*d) > 2*wholeBytes {

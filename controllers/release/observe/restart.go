@@ -22,7 +22,7 @@ const clockSkew = time.Minute
 //guard:i2
 func restartRequest(w *world.World, color *world.Workload) (newest restart.Request) {
 	written := v1alpha1.ParseNumber(color.Template.Annotations[v1alpha1.WrittenAnnotation])
-	for i, r := range []restart.Request{color.RestartRequest} {
+	for i, r := range []restart.Request{color.RestartRequest, w.Source.RestartRequest} {
 		if !color.Exists || r.Time <= max(written, newest.Time) || r.Time > w.Now.Add(clockSkew).UnixMicro() {
 			continue
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/process/footprint"
 	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/restart"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -86,6 +87,7 @@ func sourceOf(d *appsv1.Deployment, rel *v1alpha1.Release, hash string) world.So
 		TemplateSource: v1alpha1.TemplateSource{Name: d.Name, Hash: hash}, Generation: d.Generation,
 		Labeled: d.Labels[v1alpha1.TemplateOfLabel] == rel.Name, Paused: d.Spec.Paused,
 		Settled: d.Status.ObservedGeneration >= d.Generation, RollsOut: d.Status.UpdatedReplicas != d.Status.Replicas,
+		RestartRequest: restart.Parse(d.Annotations),
 	}
 }
 

@@ -302,3 +302,45 @@ func TestReloaderAndVPA(t *testing.T) {
 		t.Errorf("the rollback target is %+v, and the active Pods have the restart %+v", st.Previous, st.Active.Restart)
 	}
 }
+
+// TestRestartOfAReferencedDeployment checks that a restart of the Deployment in spec.workloadRef makes no candidate.
+func TestRestartOfAReferencedDeployment(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	s.allow(t, s.namespace, "edit", "group:developers")
+	s.addThirdApprover(t) // the Deployment may be older than the record of authors
+	s.trust(t, v1alpha1.RestartPods)
+	release := s.manifest(t, "v1")
+	template, _, _ := unstructured.NestedMap(release.Object, "spec", "template")
+	deployment := object(t, "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: shop, namespace: "+s.namespace+"}\nspec: {selector: {matchLabels: {app: shop}}}")
+	set("spec.template", template)(deployment)
+	all(drop("spec.template"), set("spec.workloadRef", fieldsOf{"name": "shop"}))(release)
+	s.mustApply(t, "dev", deployment)
+	s.mustApply(t, "dev", release)
+	digest := s.awaitTested(t)
+	s.pause(t, true) // so that a third vote is not too late
+	s.voteConfigured(t, digest)
+	s.pause(t, false)
+	color := string(s.awaitActive(t, digest).Status.Active.Color)
+	s.awaitStable(t)
+	for i, r := range []struct{ who, user, patch string }{
+		{"bot", s.people["bot"].name, reloadByVariable},
+		{"bot", s.people["bot"].name, reloadByAnnotation},
+		{"dev", email("dev"), `{"spec":{"template":{"metadata":{"annotations":{"kubectl.kubernetes.io/restartedAt":"2026-11-28T12:00:00Z"}}}}}`},
+	} {
+		s.restartsBy(t, r.who, "shop", r.patch, color)
+		if rel := s.awaitRestart(t, int64(i+1), r.user); rel.Status.Candidate != nil {
+			t.Fatalf("a restart makes a candidate: %s", standing(rel))
+		}
+	}
+	s.trust(t, v1alpha1.RotateSecrets)
+	eventually(t, "the patch of another program makes a candidate", func() string {
+		if err := s.patchDeployment(t, "bot", "shop", reloadByVariable); err != nil {
+			return err.Error()
+		}
+		if rel := s.release(t); rel.Status.Candidate == nil {
+			return standing(rel)
+		}
+		return ""
+	})
+}

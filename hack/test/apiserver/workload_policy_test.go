@@ -393,6 +393,15 @@ func podRules() []rule {
 			{what: "in one's own name", who: "dev", on: "deployments/shop-blue", change: annotate("countersign.dev/restart-request", email("dev")+" 1 x")},
 		},
 	}, {
+		policy: "template-guard.countersign.dev", row: "sec/293",
+		says: " cannot request a restart of ",
+		refused: []attempt{
+			{what: "in the name of a person", who: "robot", on: "deployments/foreign", change: annotate("countersign.dev/restart-request", email("dev")+" 1 x")},
+		},
+		admitted: []attempt{
+			{what: "in one's own name", who: "dev", on: "deployments/foreign", change: annotate("countersign.dev/restart-request", email("dev")+" 1 x")},
+		},
+	}, {
 		policy: "resize-guard.countersign.dev", row: "sec/14",
 		says: " cannot resize Pod ", newer: true,
 		refused: []attempt{

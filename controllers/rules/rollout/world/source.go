@@ -3,7 +3,10 @@
 
 package world
 
-import "github.com/countersign/countersign/api/v1alpha1"
+import (
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/restart"
+)
 
 // Source is a Deployment from which a Release takes its Pod template. The operator pauses it. Kubernetes creates no
 // ReplicaSet for a paused Deployment, so it runs nothing once the operator has deleted the old ones.
@@ -17,6 +20,8 @@ type Source struct {
 	Settled bool
 	// RollsOut is true while it has Pods of another template.
 	RollsOut bool
+	// RestartRequest is the last request to restart its Pods.
+	RestartRequest restart.Request
 	// ReplicaSets are read while it may have some. Those without Pods come first.
 	ReplicaSets []ReplicaSet
 }
