@@ -42,5 +42,5 @@ func (a *Actor) orphanSource(ctx context.Context, rel *v1alpha1.Release, o effec
 
 func (a *Actor) deleteReplicaSet(ctx context.Context, rel *v1alpha1.Release, d effect.DeleteReplicaSet) error {
 	return a.remove(ctx, &appsv1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: d.Name}},
-		client.Preconditions{UID: (*types.UID)(&d.UID)}, client.PropagationPolicy(metav1.DeletePropagationBackground))
+		client.Preconditions{UID: (*types.UID)(&d.UID)}, client.PropagationPolicy(metav1.DeletePropagationBackground), direct)
 }
