@@ -74,7 +74,7 @@ func (a *Actor) labelsOf(ctx context.Context, namespace, service string) (map[st
 //guard:i17
 func (a *Actor) owners(ctx context.Context, rel *v1alpha1.Release) ([]metav1.OwnerReference, error) {
 	namespace := &corev1.Namespace{}
-	if err := a.Live.Get(ctx, client.ObjectKey{Name: rel.Namespace}, namespace); client.IgnoreNotFound(err) != nil {
+	if err := a.Client.Get(ctx, client.ObjectKey{Name: rel.Namespace}, namespace); client.IgnoreNotFound(err) != nil {
 		return nil, fmt.Errorf("get namespace %s: %w", rel.Namespace, err)
 	}
 	if namespace.UID == "" {
@@ -84,4 +84,20 @@ func (a *Actor) owners(ctx context.Context, rel *v1alpha1.Release) ([]metav1.Own
 		{APIVersion: v1alpha1.GroupVersion.String(), Kind: "Release", Name: rel.Name, UID: rel.UID, Controller: new(true)},
 		{APIVersion: "v1", Kind: "Namespace", Name: namespace.Name, UID: namespace.UID},
 	}, nil
+}
+
+// withMetadata adds the current labels and owners to the patch of a candidate's Deployment. One from a backup has no owners.
+// Other writes leave the labels alone, because these can make admission controllers change an approved template.
+//
+//guard:i1
+func (a *Actor) withMetadata(ctx context.Context, rel *v1alpha1.Release, p Patch) (Patch, error) {
+	labels := inherit(rel, nil, nil)
+	for _, key := range slices.Sorted(maps.Keys(labels)) {
+		p = p.Set(labels[key], "metadata", "labels", key)
+	}
+	owners, err := a.owners(ctx, rel)
+	if len(owners) > 0 {
+		p = p.Set(owners, "metadata", "ownerReferences")
+	}
+	return p, err
 }

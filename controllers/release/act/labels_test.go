@@ -56,4 +56,12 @@ func TestADeploymentOutlivesItsController(t *testing.T) {
 	if o := d.OwnerReferences; !metav1.IsControlledBy(d, rel) || len(o) != 2 || o[1].Kind != "Namespace" || o[1].UID != "n" {
 		t.Errorf("I17: the owners are %+v", o)
 	}
+	d.Generation, d.OwnerReferences = 1, nil // as a backup restores it
+	if err := c.Update(t.Context(), d); err != nil {
+		t.Fatal(err)
+	}
+	c.must(rel, effect.ApplyDeployment{Color: v1alpha1.Blue, Generation: 1, RevisionHash: "r2", RevisionNumber: 2})
+	if o := get[appsv1.Deployment](c, "shop-blue").OwnerReferences; len(o) != 2 {
+		t.Errorf("with the next candidate, the owners are %+v", o)
+	}
 }

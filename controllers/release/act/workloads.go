@@ -7,7 +7,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"slices"
 	"strconv"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -186,10 +185,10 @@ func (a *Actor) respec(ctx context.Context, rel *v1alpha1.Release, c v1alpha1.Co
 	change(&d.Spec)
 	sent := d.Spec.DeepCopy()
 	patch := unchangedSpec(rel, generation).Set(sent, "spec")
-	if revisionNumber > 0 { // only for a candidate, because labels can make other admission controllers change the template
-		labels := inherit(rel, nil, nil)
-		for _, key := range slices.Sorted(maps.Keys(labels)) {
-			patch = patch.Set(labels[key], "metadata", "labels", key)
+	if revisionNumber > 0 {
+		var err error
+		if patch, err = a.withMetadata(ctx, rel, patch); err != nil {
+			return err
 		}
 	}
 	if err := a.patch(ctx, d, patch); err != nil {
