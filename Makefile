@@ -17,18 +17,18 @@ export GOFLAGS     := $(filter-out -trimpath -buildvcs=false,$(shell go env GOFL
 
 # These take Kubernetes from conda-forge if micromamba or conda is on the PATH. All others compile
 # the newest release, and COUNTERSIGN_KUBERNETES=newest makes these do the same.
-demo demo-adopt cluster: export COUNTERSIGN_KUBERNETES ?= packaged
+demo demo-helm cluster: export COUNTERSIGN_KUBERNETES ?= packaged
 
 .DEFAULT_GOAL := help
-.PHONY: demo demo-adopt cluster build check test verify generate sim mutants test-gitops docs-test soak outage flood bench publish help
+.PHONY: demo demo-helm cluster build check test verify generate sim mutants test-gitops docs-test soak outage flood bench publish help
 
 ##@ Try it
 
 demo: ## Play three releases on a real cluster (root on Linux). FLAGS=--keep leaves it running. STORY=install, loadbalancer or restore plays another story.
 	hack/run test/e2e demo$(STORY:%=-%) $(FLAGS)
 
-demo-adopt: ## Adopt a Deployment under load, promote a revision, and delete the Release again.
-	hack/run test/e2e demo-adopt $(FLAGS)
+demo-helm: ## Add a Release to the output of helm create. Upgrade, roll back and uninstall with Helm 3 and 4, under load (root on Linux).
+	hack/run test/e2e demo-helm $(FLAGS)
 
 cluster: ## Start a real cluster with Countersign. "hack/run cluster down" deletes it.
 	hack/run cluster up

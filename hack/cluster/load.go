@@ -52,6 +52,7 @@ command also prints it as JSON.`,
 	f.IntVar(&o.Count, "count", 0, "maximum number of requests; 0 means no limit")
 	f.DurationVar(&o.Timeout, "timeout", 5*time.Second, "timeout of each request")
 	f.IntVar(&o.Connections, "connections", 0, "number of open connections to reuse; 0 means a new connection for each request")
+	f.Uint16Var(&o.OtherPort, "other-port", 0, "port to follow to when a new connection is refused, and back")
 	f.StringVar(&trace, "trace", "", "file for a trace with one line of JSON for each request")
 	_ = cmd.MarkFlagRequired("url") // fails only if the flag does not exist
 	return cmd

@@ -25,3 +25,12 @@ spec:
       status.?conditions.orValue([]).exists(c, c.type == 'Ready' && c.reason in ['RollingBack', 'Unavailable'])
     current: >-
       status.?phase.orValue('') in ['AwaitingApproval', 'Paused', 'Observing', 'Stable']
+  # The Deployment of a workloadRef runs no Pods, so Flux would wait for it forever. Omit this without one.
+  - apiVersion: apps/v1
+    kind: Deployment
+    failed: >-
+      !('countersign.dev/template-of' in metadata.?labels.orValue({})) &&
+      status.?conditions.orValue([]).exists(c, c.?reason.orValue('') == 'ProgressDeadlineExceeded')
+    current: >-
+      'countersign.dev/template-of' in metadata.?labels.orValue({}) ||
+      [status.?replicas, status.?updatedReplicas, status.?availableReplicas].all(n, n.orValue(0) == spec.replicas)

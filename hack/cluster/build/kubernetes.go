@@ -36,7 +36,7 @@ const KubernetesVariable = "COUNTERSIGN_KUBERNETES"
 
 var controlPlaneNames = []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler"}
 
-// condaRelease is a release of Kubernetes in conda-forge.
+// condaRelease is a release of Kubernetes or Helm in conda-forge.
 type condaRelease struct {
 	version  string
 	packages []string
@@ -95,7 +95,7 @@ func (r condaRelease) install(ctx context.Context, out io.Writer) (string, error
 		return "", err
 	}
 	defer os.RemoveAll(aside)
-	fmt.Fprintf(out, "installing Kubernetes v%s from conda-forge\n", r.version)
+	fmt.Fprintf(out, "installing %s v%s from conda-forge\n", strings.Join(r.packages, ", "), r.version)
 	prefix := filepath.Join(aside, "env")
 	args := []string{"create", "--yes", "--quiet", "--prefix", prefix, "--override-channels", "--channel", "conda-forge"}
 	for _, name := range r.packages {

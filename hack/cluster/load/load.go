@@ -11,7 +11,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"sync"
 	"time"
@@ -41,6 +40,7 @@ type Options struct {
 	Count       int           // maximum number of requests; 0 means no limit
 	Timeout     time.Duration // of each request; 0 means 5 seconds
 	Connections int           // number of open connections to reuse; 0 means a new one for each request
+	OtherPort   uint16        // port to follow to when a new connection is refused, and back; 0 means none
 	Trace       *Trace        // gets a record of each request; may be nil
 }
 
@@ -185,10 +185,7 @@ func newClient(o Options) *http.Client {
 	return &http.Client{
 		Transport: &http.Transport{
 			DisableKeepAlives: true,
-			DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
-				var d net.Dialer
-				return d.DialContext(ctx, network, o.Target.Address.String())
-			},
+			DialContext:       following(o.Target.Address, o.OtherPort),
 		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}

@@ -86,6 +86,8 @@ func buildImages(ctx context.Context, sources, dir string) error {
 	for _, v := range demoVersions {
 		demo = append(demo, image.Image{Ref: DemoImage(v), Env: []string{"VERSION=" + v}})
 	}
+	// The output of helm create cannot set variables, so another port needs another image.
+	demo = append(demo, image.Image{Ref: DemoImage("v3-9090"), Env: []string{"VERSION=v3", "ADDRESS=:9090"}})
 	return BuildImage(ctx, sources, "./images/demoapp", filepath.Join(dir, "demoapp.tar"), demo...)
 }
 

@@ -65,6 +65,7 @@ func TestEngines(t *testing.T) {
 		for _, e := range tools {
 			e.gone(t)
 		}
+		count += withWorkloadRef(t, tools, &lost)
 	}
 	verdict := "ok"
 	if t.Failed() {

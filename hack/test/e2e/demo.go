@@ -30,12 +30,11 @@ func demoCommand(use, short string, run func(context.Context, *local.Cluster) er
 				return onFakeNodes(cmd.Context(), name, run)
 			}
 			return onCluster(cmd.Context(), name, keep, func(ctx context.Context, c *local.Cluster) error {
-				if err := run(ctx, c); err != nil {
-					return err
-				}
 				if !keep {
 					fmt.Println("To keep the cluster and open this story in your browser, add FLAGS=--keep to the command.")
-					return nil
+				}
+				if err := run(ctx, c); err != nil || !keep {
+					return err
 				}
 				fmt.Printf("To delete the cluster: hack/run cluster --name %s down\n", name)
 				return leavePages(c)

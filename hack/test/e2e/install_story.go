@@ -362,3 +362,19 @@ func (i *installation) conclude(sum load.Summary, switches []string) error {
 	}
 	return nil
 }
+
+// pods returns the sorted names of the Pods with an app label, without those that are terminating.
+func (d *demo) pods(ctx context.Context, app string) (names []string) {
+	var pods corev1.PodList
+	if err := d.Client.List(ctx, &pods, client.InNamespace("shop"), client.MatchingLabels{"app": app}); err != nil {
+		d.Fail("list the Pods: %w", err)
+		return nil
+	}
+	for i := range pods.Items {
+		if pods.Items[i].DeletionTimestamp == nil {
+			names = append(names, pods.Items[i].Name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}

@@ -27,7 +27,7 @@ func main() {
 	root.AddCommand(
 		installCommand(), pagesCommand(),
 		demoCommand("demo", "Show three releases and a rollback on a separate cluster", runDemo),
-		demoCommand("demo-adopt", "Adopt a running Deployment, then delete the Release, on a separate cluster", runAdoptDemo),
+		demoCommand("demo-helm", "Add a Release to an unedited chart, and use Helm 3 and Helm 4, on a separate cluster", runHelmDemo),
 		demoCommand("demo-loadbalancer", "Switch traffic behind a load balancer that uses new Pods late, on a separate cluster", runBalancerDemo),
 		demoInstallCommand(), demoRestoreCommand(),
 		soakCommand(), outageCommand(),

@@ -29,7 +29,7 @@ func TestExamplesAgree(t *testing.T) {
 	}
 }
 
-// expressions returns the health checks of an example.
+// expressions returns the health check of Releases in an example, which is the first one.
 func expressions(t *testing.T, text string) any {
 	t.Helper()
 	var example struct {
@@ -40,8 +40,8 @@ func expressions(t *testing.T, text string) any {
 	if err := yaml.Unmarshal([]byte(text), &example); err != nil {
 		t.Fatal(err)
 	}
-	if len(example.Spec.HealthCheckExprs) != 1 {
-		t.Fatalf("%d health checks, want 1", len(example.Spec.HealthCheckExprs))
+	if len(example.Spec.HealthCheckExprs) == 0 {
+		t.Fatal("there is no health check")
 	}
 	return example.Spec.HealthCheckExprs[0]
 }

@@ -12,6 +12,7 @@ import (
 
 const (
 	scripts       = "config/gitops/argocd/countersign.dev/Release"
+	deployment    = "config/gitops/argocd/apps/Deployment/health.lua"
 	configMapFile = "config/gitops/argocd/argocd-cm.yaml"
 )
 
@@ -19,13 +20,17 @@ const configMapHead = `# Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
 # Generated from the Lua files in this directory. To change it, edit those files and run: make generate
-# Adds two keys to the ConfigMap of Argo CD:
+# Adds three keys to the ConfigMap of Argo CD:
 #   kubectl patch configmap argocd-cm -n argocd --type=merge --patch-file argocd-cm.yaml
 `
 
 // configMap returns the manifest of the ConfigMap with the Lua scripts.
 func configMap(root string) ([]byte, error) {
 	health, err := os.ReadFile(filepath.Join(root, scripts, "health.lua"))
+	if err != nil {
+		return nil, err
+	}
+	ofDeployment, err := os.ReadFile(filepath.Join(root, deployment))
 	if err != nil {
 		return nil, err
 	}
@@ -37,6 +42,7 @@ func configMap(root string) ([]byte, error) {
 		"apiVersion": "v1", "kind": "ConfigMap", "metadata": map[string]string{"name": "argocd-cm"},
 		"data": map[string]string{
 			"resource.customizations.health.countersign.dev_Release":  string(health),
+			"resource.customizations.health.apps_Deployment":          string(ofDeployment),
 			"resource.customizations.actions.countersign.dev_Release": string(actions),
 		},
 	})

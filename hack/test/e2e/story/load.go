@@ -38,6 +38,8 @@ type Traffic struct {
 	// Connections is the number of connections to keep open. With zero, each request opens a new
 	// one.
 	Connections int
+	// OtherPort is a port to which the Service moves, and from which it returns. The client follows it.
+	OtherPort int
 	// Timeout is the timeout of each request. Defaults to 5 seconds.
 	Timeout time.Duration
 	// Limit ends a client that the caller does not stop.
@@ -56,7 +58,8 @@ func StartLoad(c *local.Cluster, dir, url string, rate int) (*Load, error) {
 func Send(c *local.Cluster, dir string, r Traffic) (*Load, error) {
 	l := &Load{report: filepath.Join(dir, r.Name+".json")}
 	l.cmd = exec.Command(c.Program(), "--name", c.Name(), "load", "--url", r.URL, "--rate", strconv.Itoa(r.Rate),
-		"--connections", strconv.Itoa(r.Connections), "--duration", r.Limit.String(), "--report", l.report, "--trace", r.Trace)
+		"--connections", strconv.Itoa(r.Connections), "--duration", r.Limit.String(), "--report", l.report, "--trace", r.Trace,
+		"--other-port", strconv.Itoa(r.OtherPort))
 	if r.Timeout > 0 {
 		l.cmd.Args = append(l.cmd.Args, "--timeout", r.Timeout.String())
 	}

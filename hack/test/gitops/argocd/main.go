@@ -17,6 +17,7 @@ import (
 	"slices"
 
 	"github.com/argoproj/argo-cd/gitops-engine/pkg/diff"
+	enginehealth "github.com/argoproj/argo-cd/gitops-engine/pkg/health"
 	"github.com/argoproj/argo-cd/gitops-engine/pkg/sync"
 	synccommon "github.com/argoproj/argo-cd/gitops-engine/pkg/sync/common"
 	"github.com/argoproj/argo-cd/gitops-engine/pkg/utils/kube"
@@ -278,6 +279,13 @@ func (a *argo) judge(live *unstructured.Unstructured) (engine.Answer, error) {
 	}
 	if health == nil {
 		return engine.Answer{}, errors.New("there is no health check for this object")
+	}
+	if live.GetKind() == "Deployment" { // the script must agree with the check that it replaces
+		builtIn, err := enginehealth.GetResourceHealth(live, nil)
+		if err != nil {
+			return engine.Answer{}, err
+		}
+		return engine.Answer{Verdicts: map[string]string{"health": string(health.Status), "built-in": string(builtIn.Status)}}, nil
 	}
 	machine := lua.VM{ResourceOverrides: a.overrides}
 	discovery, err := machine.GetResourceActionDiscovery(live)

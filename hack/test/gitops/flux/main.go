@@ -51,8 +51,8 @@ func main() {
 
 type flux struct {
 	manager *ssa.ResourceManager
-	// checks are the health checks by the name of their example.
-	checks map[string]*cel.StatusEvaluator
+	// checks are the health checks by the name of their example, and their kind.
+	checks map[[2]string]*cel.StatusEvaluator
 }
 
 func newFlux(kubeconfig, examples string) (*flux, error) {
@@ -70,12 +70,12 @@ func newFlux(kubeconfig, examples string) (*flux, error) {
 	return f, err
 }
 
-func checksIn(directory string) (map[string]*cel.StatusEvaluator, error) {
+func checksIn(directory string) (map[[2]string]*cel.StatusEvaluator, error) {
 	files, err := filepath.Glob(filepath.Join(directory, "*.yaml"))
 	if err != nil {
 		return nil, err
 	}
-	checks := map[string]*cel.StatusEvaluator{}
+	checks := map[[2]string]*cel.StatusEvaluator{}
 	for _, file := range files {
 		raw, err := os.ReadFile(file)
 		if err != nil {
@@ -93,12 +93,11 @@ func checksIn(directory string) (map[string]*cel.StatusEvaluator, error) {
 		if example.Kind != "Kustomization" {
 			continue
 		}
-		if n := len(example.Spec.HealthCheckExprs); n != 1 {
-			return nil, fmt.Errorf("%s has %d health checks, want 1", file, n)
-		}
 		name := strings.TrimSuffix(filepath.Base(file), ".yaml")
-		if checks[name], err = cel.NewStatusEvaluator(&example.Spec.HealthCheckExprs[0].HealthCheckExpressions); err != nil {
-			return nil, fmt.Errorf("read %s: %w", file, err)
+		for _, check := range example.Spec.HealthCheckExprs {
+			if checks[[2]string{name, check.Kind}], err = cel.NewStatusEvaluator(&check.HealthCheckExpressions); err != nil {
+				return nil, fmt.Errorf("read %s: %w", file, err)
+			}
 		}
 	}
 	return checks, nil
@@ -205,7 +204,11 @@ func (f *flux) judge(ctx context.Context, raw json.RawMessage) (engine.Answer, e
 		return engine.Answer{}, err
 	}
 	answer := engine.Answer{Verdicts: map[string]string{"kstatus": string(generic.Status)}, Message: generic.Message}
-	for name, check := range f.checks {
+	for key, check := range f.checks {
+		name := key[0]
+		if key[1] != live.GetKind() {
+			continue
+		}
 		result, err := check.Evaluate(ctx, live)
 		if err != nil {
 			return answer, fmt.Errorf("%s: %w", name, err)

@@ -1,0 +1,84 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package command
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/client/session"
+	"github.com/countersign/countersign/cmd/client/view"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/spf13/cobra"
+	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/util/wait"
+)
+
+// waitCommand waits where Helm and kubectl cannot. Helm 3 waits for no Release, and no Helm waits for a paused
+// Deployment. kubectl wait does not know whether the status describes the newest template of a Deployment.
+func (p *plugin) waitCommand() *cobra.Command {
+	var state string
+	var timeout time.Duration
+	cmd := p.about("wait", "Wait until the newest revision is tested, released or stable", func(cmd *cobra.Command, s *session.Session, name string) error {
+		if state != "tested" && state != "released" && state != "stable" {
+			return fmt.Errorf("unknown state %q: use tested, released or stable", state)
+		}
+		ctx, last := cmd.Context(), ""
+		if timeout > 0 {
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(ctx, timeout)
+			defer cancel()
+		}
+		err := wait.PollUntilContextCancel(ctx, time.Second, true, func(context.Context) (bool, error) {
+			missing, err := missingFor(cmd.Context(), s, name, state)
+			if missing != "" && missing != last {
+				p.say("Waiting for %s", missing)
+			}
+			last = missing
+			return missing == "", err
+		})
+		if wait.Interrupted(err) {
+			return fmt.Errorf("the newest revision is not %s yet\nRelease %s waits for %s", state, name, last)
+		}
+		if err == nil {
+			p.say("The newest revision of Release %s is %s.", name, state)
+		}
+		return err
+	})
+	cmd.Flags().StringVar(&state, "for", "released", "tested: it only waits for people. released: it has the traffic. stable: its observation has ended")
+	cmd.Flags().DurationVar(&timeout, "timeout", 0, "Fail after this time. By default, wait without a limit")
+	return cmd
+}
+
+// missingFor says what a Release waits for until it is in a state, or in a later one. It fails if people have to fix something.
+func missingFor(ctx context.Context, s *session.Session, name, state string) (string, error) {
+	rel, err := s.Release(ctx, name)
+	if err != nil {
+		return "", err
+	}
+	st := &rel.Status
+	seen := st.ObservedGeneration == rel.Generation
+	if ref := rel.Spec.WorkloadRef; ref != nil {
+		var d appsv1.Deployment
+		if err := s.Client.Get(ctx, s.Key(ref.Name), &d); err != nil {
+			return "", s.Explain(err, "get", "deployments")
+		}
+		seen = seen && st.WorkloadObservedGeneration == d.Generation
+	}
+	if !seen {
+		return "the operator to see the newest change", nil
+	}
+	if c := meta.FindStatusCondition(st.Conditions, v1alpha1.ConditionStalled); c != nil {
+		return "", fmt.Errorf("the Release is stalled (%s): %s\nDetails: %s", c.Reason, approval.OneLine(c.Message), view.Line(rel, "status"))
+	}
+	released := meta.IsStatusConditionTrue(st.Conditions, v1alpha1.ConditionReleased) && meta.IsStatusConditionTrue(st.Conditions, v1alpha1.ConditionReady)
+	if released && (state != "stable" || st.Phase == v1alpha1.PhaseStable) || state == "tested" && st.Phase == v1alpha1.PhaseAwaitingApproval {
+		return "", nil
+	}
+	return approval.OneLine(cmp.Or(st.WaitingFor, "the operator")), nil
+}

@@ -1,0 +1,37 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+func TestWait(t *testing.T) {
+	const briefly = " --timeout 1ms"
+	sit(t, scene(t, "waiting")).wants(t, nil, "wait shop --for tested", true, "is tested")
+	sit(t, scene(t, "waiting")).wants(t, nil, "wait shop"+briefly, false, "is not released yet", "security")
+	sit(t, scene(t, "waiting")).wants(t, nil, "wait shop --for ready", false, "use tested, released or stable")
+	sit(t, scene(t, "rolled-back")).wants(t, nil, "wait shop", false, "stalled (RolledBack)")
+
+	for name, change := range map[string]func(*v1alpha1.Release){
+		"a changed Release": func(rel *v1alpha1.Release) { rel.Status.ObservedGeneration-- },
+		"a changed Deployment": func(rel *v1alpha1.Release) {
+			rel.Spec.WorkloadRef, rel.Status.WorkloadObservedGeneration = &v1alpha1.WorkloadRef{Name: "shop"}, 1
+		},
+	} {
+		t.Run("the operator has not seen "+name, func(t *testing.T) {
+			objects := append(scene(t, "waiting"), &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "shop", Generation: 2}})
+			for _, o := range objects {
+				if rel, is := o.(*v1alpha1.Release); is {
+					change(rel)
+				}
+			}
+			sit(t, objects).wants(t, nil, "wait shop --for tested"+briefly, false, "the operator to see the newest change")
+		})
+	}
+}
