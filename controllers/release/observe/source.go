@@ -37,6 +37,7 @@ func (o *Observer) source(ctx context.Context, w *world.World) (problem string, 
 	}
 	switch owner := cmp.Or(d.Labels[v1alpha1.ReleaseLabel], d.Labels[v1alpha1.TemplateOfLabel]); {
 	case apierrors.IsNotFound(err), err == nil && d.DeletionTimestamp != nil:
+		w.Source.Gone = true
 		return fmt.Sprintf("Deployment %s in spec.workloadRef does not exist. Create it in namespace %s, or name another one", ref.Name, rel.Namespace), nil
 	case unreadable(err):
 		return fmt.Sprintf("The operator cannot read Deployment %s in spec.workloadRef: %v", ref.Name, err), nil

@@ -76,3 +76,32 @@ func TestApplicationEndsWithItsServices(t *testing.T) {
 		},
 	})
 }
+
+func TestUninstallBesideTheRelease(t *testing.T) {
+	for name, tc := range map[string]struct {
+		deployment, service bool
+		want                string
+	}{
+		"the Deployment and the Service are gone": {false, false, "[blue green]"},
+		"the Service still exists":                {false, true, "[]"},
+		"the Deployment still exists":             {true, false, "[]"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := secondObserved(t)
+			if !tc.service {
+				w.deleteShop()
+			}
+			seen := w.observe()
+			seen.Source.Gone = !tc.deployment
+			var stopped []string
+			for _, a := range rollout.Decide(seen).Actions {
+				if scale, is := a.(effect.Scale); is && scale.Replicas == 0 {
+					stopped = append(stopped, string(scale.Color))
+				}
+			}
+			if got := fmt.Sprint(stopped); got != tc.want {
+				t.Errorf("the operator stops %s, want %s", got, tc.want)
+			}
+		})
+	}
+}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/hack/test/harness"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/rest"
@@ -163,4 +164,30 @@ func TestApplicationEndsWithItsLastService(t *testing.T) {
 	}
 	s.deleteService(t)
 	s.awaitNothing(t, "deployments", "pods")
+}
+
+// TestHelmWithAReleaseBesideTheChart upgrades before the first promotion, so that the rollback goes to the old Pods' template.
+func TestHelmWithAReleaseBesideTheChart(t *testing.T) {
+	together(t)
+	chart, _, _ := strings.Cut(ordinaryApp, "---\napiVersion: countersign.dev")
+	s := openHelmShop(t, strings.NewReplacer("NAMESPACE", "'{{ .Release.Namespace }}'", "VERSION", "{{ .Values.tag }}").Replace(chart))
+	s.helm.run(t, "install", "shop", s.chart, "--set", "tag=v1", "--wait", "--timeout", patience.String())
+	s.mustApply(t, "dev", documents(t, []byte(strings.ReplaceAll(ordinaryApp, "NAMESPACE", s.namespace)))[2])
+	adopted := s.awaitTested(t)
+	s.helm.run(t, "upgrade", "shop", s.chart, "--set", "tag=v2")
+	s.await(t, "the upgrade is the candidate", func(r *v1alpha1.Release) bool { return r.Status.Candidate.Digest != adopted })
+	digest := s.awaitTested(t)
+	s.mustVote(t, "alice", digest)
+	s.mustVote(t, "bob", digest)
+	target := s.awaitActive(t, digest).Status.Previous.Digest
+	s.helm.run(t, "rollback", "shop")
+	s.awaitActive(t, target)
+	s.awaitStable(t)
+
+	s.helm.run(t, "uninstall", "shop")
+	s.awaitNothing(t, "pods")
+	s.helm.run(t, "install", "shop", s.chart, "--set", "tag=v1")
+	s.await(t, "the active revision serves again", func(r *v1alpha1.Release) bool {
+		return stable(r) && meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionAvailable) && r.Status.Active.Digest == target
+	})
 }

@@ -314,12 +314,25 @@ func Keep(s State, slot effect.Slot, promotion *effect.Move) State {
 	if s.promoting = promotion != nil; s.promoting && s.Active == nil {
 		s.Previous = s.copyOfAdopted(slot.Candidate.Other()) // now: somebody may change the Deployment while traffic moves
 	}
+	if s.Uninstalled() {
+		s.stop()
+		return s
+	}
 	s.retire()
 	s.scaleDownIdle(slot)
 	s.scaleDownAdopted()
 	s.restart()
 	s.keepActive()
 	return s
+}
+
+// stop scales both colors to zero. The revisions stay, so that the application returns with its Deployment and Services.
+func (s *State) stop() {
+	for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
+		if w := s.Workload(c); w.Exists && !w.Foreign && w.Replicas > 0 {
+			s.Scale(c, 0)
+		}
+	}
 }
 
 // retire forgets the previous revision after scaleDownDelaySeconds.

@@ -4,6 +4,8 @@
 package world
 
 import (
+	"slices"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/restart"
 )
@@ -14,6 +16,8 @@ type Source struct {
 	// TemplateSource is the zero value if the Deployment is missing or unusable. World.Problems then says why.
 	v1alpha1.TemplateSource
 	Generation int64
+	// Gone is true if the Deployment does not exist.
+	Gone bool
 	// Labeled is true when it has v1alpha1.TemplateOfLabel with the name of the Release.
 	Labeled, Paused bool
 	// Settled is true when Kubernetes has seen its newest spec.
@@ -52,4 +56,13 @@ func (s Source) RunsItsTemplate() (runs bool) {
 func (w *World) AwaitsAdoption() bool {
 	st := &w.Release.Status
 	return w.Source.Name != "" && st.Active == nil && (!w.Source.Held() || !w.Source.Settled && (st.Adopted == nil || st.Adopted.Name != w.Source.Name))
+}
+
+// Uninstalled reports whether the Source and all Services are gone, as after the uninstall of a chart that does not
+// contain the Release. No request can then reach a Pod.
+//
+//guard:i2
+func (w *World) Uninstalled() bool {
+	stays := func(svc Service) bool { return svc.Exists || w.NeedsCreation(w.Release.Status.Active, &svc) }
+	return w.Source.Gone && len(w.Orphaned) == 0 && !slices.ContainsFunc(w.Services, stays)
 }

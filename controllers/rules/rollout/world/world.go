@@ -141,6 +141,9 @@ func (w *World) Spec() *v1alpha1.ReleaseSpec { return &w.Release.Spec }
 
 // Replicas is the number of Pods that a color with traffic should have.
 func (w *World) Replicas() int32 {
+	if w.Uninstalled() {
+		return 0
+	}
 	if r := w.Spec().Replicas; r != nil && *r >= 0 {
 		return *r
 	}
