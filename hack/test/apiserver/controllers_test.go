@@ -109,6 +109,7 @@ func TestOtherControllers(t *testing.T) {
 		{"AWS adds a finalizer", "services/shop", `{"metadata":{"finalizers":["service.k8s.aws/resources"]}}`},
 		{"AWS reports an address", "services/shop/status", `{"status":{"loadBalancer":{"ingress":[{"hostname":"a.elb.example"}]}}}`},
 		{"GKE and MetalLB annotate the Service", "services/shop/status", annotations(`"cloud.google.com/neg-status":"{}","metallb.io/ip-allocated-from-pool":"a"`)},
+		{"kube-vip sets an address", "services/shop", `{"spec":{"loadBalancerIP":"192.0.2.1"}}`},
 	} {
 		if err := writes(w[1], w[2]); err != nil {
 			t.Errorf("%s: %v", w[0], err)
