@@ -28,7 +28,7 @@ rules:
 - apiGroups: [apps]
   resources: [deployments/scale]
   verbs: [patch]
-# The old Pods of the Deployment in spec.workloadRef.
+# The old Pods of the Deployment in spec.workloadRef, and ReplicaSets that are older than the label of a namespace.
 - apiGroups: [apps]
   resources: [replicasets]
   verbs: [list, delete]
@@ -76,10 +76,6 @@ rules:
 - apiGroups: [""]
   resources: [namespaces]
   verbs: [get, list, watch, patch]
-# To find ReplicaSets that are older than this label.
-- apiGroups: [apps]
-  resources: [replicasets]
-  verbs: [list]
 # To write caBundle.
 - apiGroups: [admissionregistration.k8s.io]
   resources: [mutatingwebhookconfigurations]
