@@ -161,7 +161,7 @@ func (r *Reconciler) apply(ctx context.Context, rel *v1alpha1.Release, w *world.
 	}
 	r.memory.committed(w, postponed)
 	r.Checks.Sync(client.ObjectKeyFromObject(rel), decision.Checks)
-	rel.Spec.Template = w.Spec().Template // it can come from spec.workloadRef
+	rel.Spec.Template, rel.Labels = w.Spec().Template, w.Release.Labels // they can come from spec.workloadRef
 	actor := &act.Actor{Client: r.Client, Live: r.Live, Hasher: r.Hasher, Origin: w.Origin, Now: r.Now}
 	err := actor.Do(ctx, rel, decision.Actions)
 	r.memory.wrote(rel, actor)

@@ -10,6 +10,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	autoscalingv1 "k8s.io/api/autoscaling/v1"
+	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -70,6 +71,9 @@ func (c *modelClient) Get(_ context.Context, name client.ObjectKey, into client.
 
 // List implements client.Reader.
 func (c *modelClient) List(_ context.Context, into client.ObjectList, opts ...client.ListOption) error {
+	if _, is := into.(*autoscalingv2.HorizontalPodAutoscalerList); is {
+		return nil // the model's autoscaler is no object
+	}
 	var o client.ListOptions
 	o.ApplyOptions(opts)
 	if o.FieldSelector != nil {

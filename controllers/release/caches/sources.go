@@ -43,10 +43,11 @@ func Sources(ctx context.Context, mgr ctrl.Manager, live client.Reader) (cache.C
 // trimSource keeps the template and the record of its authors.
 func trimSource(d *appsv1.Deployment) {
 	kept, annotations := pick(d.Labels, v1alpha1.TemplateOfLabel, v1alpha1.ReleaseLabel), pick(d.Annotations, v1alpha1.ConfigAuthorsAnnotation, v1alpha1.RestartRequestAnnotation)
+	inherited := d.Labels // the colors inherit them
 	identity(d)
-	d.Labels, d.Annotations, d.Status.Conditions = kept, annotations, nil
+	d.Labels, d.Annotations, d.Status.Conditions = inherited, annotations, nil
 	if footprint.Of(*d) > 2*wholeBytes {
 		*d = appsv1.Deployment{ObjectMeta: d.ObjectMeta}
-		d.Annotations = map[string]string{outlined: ""}
+		d.Labels, d.Annotations = kept, map[string]string{outlined: ""}
 	}
 }

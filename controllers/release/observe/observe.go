@@ -115,6 +115,7 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 		return w, err
 	}
 	keepSize(&w)
+	o.autoscaler(ctx, rel, &w)
 	if err := o.budgets(ctx, &w); err != nil {
 		return w, err
 	}

@@ -18,11 +18,12 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// source reads the Deployment in spec.workloadRef, and puts its template and replicas into the spec of the World.
+// source reads the Deployment in spec.workloadRef, and puts its template, replicas and labels into the Release of the World.
 // problem says why the Release cannot use it.
 //
 //guard:i1
@@ -58,6 +59,7 @@ func (o *Observer) source(ctx context.Context, w *world.World) (problem string, 
 	}
 	w.Source = sourceOf(d, rel, contents.hash)
 	w.Config.Changes[v1alpha1.ConfigRef{Kind: v1alpha1.Deployment, Name: d.Name}] = contents.changes
+	rel.Labels = labels.Merge(d.Labels, rel.Labels)
 	rel.Spec.Template, rel.Spec.Replicas = d.Spec.Template, cmp.Or(rel.Spec.Replicas, d.Spec.Replicas)
 	if st := rel.Status; st.Active != nil && st.Adopted == nil && w.Source.Held() && d.Status.Replicas == 0 {
 		return "", nil

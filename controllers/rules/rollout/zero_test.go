@@ -103,6 +103,19 @@ func TestScaleToZero(t *testing.T) {
 				w.wantsReplicas(blue, 2)
 			}
 		},
+		"the copy of the old Pods stops too, and stays a rollback target": func(t *testing.T) {
+			w := newModel(t, withAdopted)
+			w.run()
+			w.wantsReplicas(green, 3)
+			w.adopted.replicas = 0
+			w.scaleTo(0)
+			w.wantsReplicas(green, 0)
+			w.approve("bob")
+			w.run()
+			w.wantsTraffic(blue)
+			w.requestRollbackAsOlga()
+			w.wantsTraffic(green)
+		},
 		"I11 a revision that fails after the scale up is rolled back": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
 			w.scaleTo(0)

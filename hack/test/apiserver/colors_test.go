@@ -216,3 +216,44 @@ func TestActivePodsSurviveTheirOwner(t *testing.T) {
 		t.Errorf("I17: the Pods are %v, want %v", now, pods)
 	}
 }
+
+// TestRulesOfAReferencedDeployment adopts a chart that has one Pod on each node, and an autoscaler.
+func TestRulesOfAReferencedDeployment(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	s.allow(t, s.namespace, "edit", email("dev"))
+	s.add(t, "v1", "Service", shopName, "spec: {selector: {app: shop}, ports: [{name: http, port: 80, targetPort: 8080}]}")
+	s.add(t, "autoscaling/v2", "HorizontalPodAutoscaler", "chart", "spec: {maxReplicas: 2, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: shop}}")
+	rel := s.manifest(t, "v1", onePerNode)
+	d := object(t, "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: shop, namespace: "+s.namespace+", labels: {team: shop}}\n"+
+		"spec: {replicas: 2, selector: {matchLabels: {app: shop}}}")
+	template, _, _ := unstructured.NestedMap(rel.Object, "spec", "template")
+	set("spec.template", template)(d)
+	eventually(t, "dev applies the Deployment", func() string { return text(s.apply(t, "dev", d)) })
+	all(drop("spec.template"), drop("spec.replicas"), set("spec.workloadRef.name", shopName))(rel)
+	eventually(t, "its Pods are ready", func() string {
+		if n, _, _ := unstructured.NestedInt64(s.list(t, "deployments")[0].Object, "status", "readyReplicas"); n != 2 {
+			return fmt.Sprint(n, " are ready")
+		}
+		return ""
+	})
+	s.mustApply(t, "dev", rel)
+	s.awaitWarning(t, "HorizontalPodAutoscaler chart", "scaleTargetRef")
+	s.await(t, "the candidate finds no node", func(r *v1alpha1.Release) bool { return strings.Contains(r.Status.WaitingFor, "cannot be scheduled") })
+	s.awaitWarning(t, "podAntiAffinity of Deployment shop ", "until the first promotion")
+
+	scale := func(n int64) {
+		set("spec.replicas", n)(d)
+		s.mustApply(t, "dev", d)
+	}
+	scale(0)
+	s.mustVoteAll(t)
+	s.awaitPods(t, "blue", 0)
+	scale(1)
+	s.awaitPods(t, "blue", 1)
+	for _, o := range s.list(t, "deployments") {
+		if o.GetLabels()["team"] != "shop" || o.GetName() != shopName && o.GetLabels()[v1alpha1.TemplateOfLabel] != "" {
+			t.Errorf("Deployment %s has the labels %v", o.GetName(), o.GetLabels())
+		}
+	}
+}

@@ -60,6 +60,7 @@ var rights = map[string][]string{
 		"cluster: get,list,watch countersign.dev/checktemplates",
 		"cluster: get,list,watch discovery.k8s.io/endpointslices",
 		"cluster: get,patch admissionregistration.k8s.io/mutatingwebhookconfigurations [countersign]",
+		"cluster: list autoscaling/horizontalpodautoscalers",
 		"cluster: list,watch /nodes",
 		"cluster: patch apps/deployments/scale",
 		"cluster: patch,update countersign.dev/releases/status",

@@ -123,7 +123,9 @@ func (s *shop) list(t *testing.T, resource string) []unstructured.Unstructured {
 func TestNoRightToAutoscalers(t *testing.T) {
 	for account, may := range rights {
 		t.Run("D29 "+account, func(t *testing.T) {
-			if i := slices.IndexFunc(may, func(r string) bool { return strings.Contains(r, "autoscaling") || strings.Contains(r, "*") }); i >= 0 {
+			if i := slices.IndexFunc(may, func(r string) bool {
+				return strings.Contains(r, "autoscaling") && !strings.HasPrefix(r, "cluster: list autoscaling/") || strings.Contains(r, "*")
+			}); i >= 0 {
 				t.Errorf("it may %s", may[i])
 			}
 		})

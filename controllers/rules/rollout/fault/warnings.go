@@ -12,6 +12,8 @@ type (
 	BudgetCountsBoth struct{ Name string }
 	// AutoscalerCountsBoth is a HorizontalPodAutoscaler that measures the Pods of both colors.
 	AutoscalerCountsBoth struct{ Name string }
+	// AutoscalerIgnored is a HorizontalPodAutoscaler whose target does not size the Release.
+	AutoscalerIgnored struct{ Name string }
 	// IdleScaledDown is an idle color that makes room for the active one.
 	IdleScaledDown struct{ Active, Idle string }
 	// VolumeInUse is a PersistentVolumeClaim that a waiting candidate shares with the serving Deployment.
@@ -27,6 +29,7 @@ type (
 
 func (BudgetCountsBoth) isWarning()     {}
 func (AutoscalerCountsBoth) isWarning() {}
+func (AutoscalerIgnored) isWarning()    {}
 func (IdleScaledDown) isWarning()       {}
 func (VolumeInUse) isWarning()          {}
 func (HostPortInUse) isWarning()        {}

@@ -126,7 +126,7 @@ func CopyAdopted(s State, slot effect.Slot) State {
 	case s.needsCopy():
 		s.unshare()
 		s.deployCopy(color)
-	case s.Adopted.RevisionHash == "" && w.Exists && !w.Foreign && w.Replicas > 0:
+	case (s.Adopted.RevisionHash == "" || s.ScaledToZero()) && w.Exists && !w.Foreign && w.Replicas > 0:
 		s.Scale(color, 0)
 	}
 	return s

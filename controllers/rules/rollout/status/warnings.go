@@ -56,6 +56,9 @@ func (r *report) explainWarning(of fault.Warning) explanation {
 			"Add it to spec.services, unless only monitoring uses it"}
 	case fault.PortsIgnored:
 		return explanation{say("Service %s does not get the ports of its manifest, because spec.services lists others", w.Name), "Remove services[].ports from the Release"}
+	case fault.AutoscalerIgnored:
+		return explanation{say("HorizontalPodAutoscaler %s has no effect, because the Release has its own spec.replicas", w.Name),
+			say("Remove that field, or make Release %s its scaleTargetRef", r.Release.Name)}
 	case fault.IdleScaledDown:
 		return explanation{say("Pods of Deployment %s wait for quota, nodes or a volume, so the operator scales Deployment %s down for a few minutes", w.Active, w.Idle),
 			"Make room for both colors, or set spec.previewReplicas"}

@@ -35,10 +35,15 @@ func (u *Result) warnOfSelectors() {
 	if u.SharedBudget != "" {
 		u.Warn(fault.BudgetCountsBoth{Name: u.SharedBudget})
 	}
-	if u.SharedAutoscaler != "" {
-		u.WakeBy(u.Now.Add(world.AutoscalerInterval))
-		u.Warn(fault.AutoscalerCountsBoth{Name: u.SharedAutoscaler})
+	switch a := u.Autoscaler; {
+	case a.Name == "":
+		return
+	case a.Ignored:
+		u.Warn(fault.AutoscalerIgnored{Name: a.Name})
+	default:
+		u.Warn(fault.AutoscalerCountsBoth{Name: a.Name})
 	}
+	u.WakeBy(u.Now.Add(world.AutoscalerInterval)) // no watch reports its fix
 }
 
 //guard:i12

@@ -77,9 +77,9 @@ type World struct {
 	IndexFull bool
 	// UnusedPreviews are preview Services that the Release no longer needs.
 	UnusedPreviews []Preview
-	// SharedBudget is a PodDisruptionBudget, and SharedAutoscaler a HorizontalPodAutoscaler, that counts idle Pods as
-	// active ones. Each is empty if there is none.
-	SharedBudget, SharedAutoscaler string
+	// SharedBudget is a PodDisruptionBudget that counts idle Pods as active ones, or empty.
+	SharedBudget string
+	Autoscaler   Autoscaler
 	// Results of the checks.
 	Results []CheckResult
 	// Records are the records of promoted revisions.
@@ -93,6 +93,13 @@ type World struct {
 	Written map[v1alpha1.Color]Written
 	// Gate is the result of the self-test. With the zero value, nothing is promoted.
 	Gate Gate
+}
+
+// Autoscaler is a HorizontalPodAutoscaler of the Source that measures both colors. Its Name is empty if there is none.
+type Autoscaler struct {
+	Name string
+	// Ignored is true if it has no effect at all, because the Release has its own replicas.
+	Ignored bool
 }
 
 // Written is a write of a Pod template. Other admission controllers can change it.
