@@ -4,7 +4,7 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # Only Services of a Release can select its Pods by the labels countersign.dev/*. Another Service
-# could send traffic to an unapproved revision. The Service of a deleted Release keeps these keys.
+# could send traffic to an unapproved revision. The Service of a deleted Release keeps its selector.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -23,8 +23,7 @@ spec:
   - name: newly-selects-our-labels
     expression: >-
       object.spec.?selector.orValue({}).exists(k, k.startsWith('countersign.dev/')) &&
-      (oldObject == null || [[object, oldObject], [oldObject, object]].exists(o, o[0].spec.?selector.orValue({}).exists(k,
-      k.startsWith('countersign.dev/') && o[1].spec.?selector[?k] != o[0].spec.?selector[?k])))
+      (oldObject == null || object.spec.?selector.orValue({}) != oldObject.spec.?selector.orValue({}))
   # service-guard checks the Services of a Release.
   - name: belongs-to-no-release
     expression: >-

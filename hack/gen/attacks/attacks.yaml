@@ -576,9 +576,9 @@ rules:
   attacks:
   - id: sec/12
     attacker: developer
-    attack: changes selector, ports, type or addresses of a Service
-    outcome: only the operator changes them, each time with a higher epoch
-    defense: policy service-guard
+    attack: changes the selector, the ports or the external name of a Service
+    outcome: only the operator changes them, each time with a higher epoch. New ports need a promotion, and their writer is an author
+    defense: policy service-guard; controllers/rules/servicespec
     residual: status.loadBalancer, which tenants normally cannot change
   - id: sec/43
     attacker: root of a node
@@ -590,7 +590,7 @@ rules:
   - id: sec/49
     attacker: GitOps bot
     attack: changes the selector or the replicas again and again
-    outcome: the API server refuses changes of the selector, and the operator repairs and reports others
+    outcome: the webhook restores the selector, or the API server refuses the change, and the operator repairs and reports others
     defense: policy service-guard; controllers/rules/rollout
     residual: without the policy, the Release stalls and reports the conflict
   - id: sec/63
@@ -601,7 +601,7 @@ rules:
   - id: sec/84
     attacker: developer
     attack: hides a Service from kube-proxy with a label, so that its traffic stops
-    outcome: people can only change a few fields of a Release's Service, and the operator does not take over a Service with this label
+    outcome: people cannot add such a label to a Release's Service, and the operator does not take over a Service with this label
     defense: policy service-guard; controllers/release/observe
   - id: sec/89
     attacker: developer

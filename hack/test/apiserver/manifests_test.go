@@ -12,6 +12,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/servicespec"
+	"github.com/countersign/countersign/hack/test/e2e/story"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -234,4 +235,98 @@ spec:
 		}
 		return ""
 	})
+}
+
+// plainChart knows nothing of Countersign. With step=3, it leaves the selector out.
+const plainChart = `
+apiVersion: v1
+kind: Service
+metadata: {name: shop}
+spec:
+  {{- if ne (int .Values.step) 3 }}
+  selector: {app: shop}
+  {{- end }}
+  ports: [{name: http, port: 80, targetPort: {{ .Values.target }}}]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: shop}
+spec:
+  selector: {matchLabels: {app: shop}}
+  template:
+    metadata: {labels: {app: shop}}
+    spec:
+      containers:
+      - name: app
+        image: countersign.local/demoapp:v1
+        ports: [{name: http, containerPort: {{ .Values.target }}}]
+        readinessProbe: {tcpSocket: {port: http}}
+`
+
+// TestServiceOfAnAdoptedChart adds a Release beside a chart, deletes it before the first promotion, and adds it again.
+func TestServiceOfAnAdoptedChart(t *testing.T) {
+	together(t)
+	for _, mode := range []string{"--server-side=true", "--server-side=false"} {
+		t.Run(mode, func(t *testing.T) {
+			together(t)
+			s := openHelmShop(t, plainChart)
+			upgrade := func(step, target int, more ...string) {
+				t.Helper()
+				s.helm.run(t, append([]string{"upgrade", "--install", "shop", s.chart, mode, "--set", fmt.Sprintf("step=%d,target=%d", step, target)}, more...)...)
+			}
+			adopt := func() {
+				t.Helper()
+				s.mustApply(t, "dev", object(t, "{apiVersion: countersign.dev/v1alpha1, kind: Release, metadata: {name: shop, namespace: "+s.namespace+
+					"}, spec: {workloadRef: {name: shop}, services: [{name: shop}], observationSeconds: 1}}"))
+				s.awaitTested(t)
+			}
+			upgrade(1, 8080, "--wait")
+			old := s.list(t, "pods")[0].GetLabels()[servicespec.HashLabel]
+			adopt()
+			s.wantsNarrowedFirst(t)
+			upgrade(2, 8080)
+			if got := s.readService(t).Spec.Selector; !maps.Equal(got, map[string]string{"app": "shop", servicespec.HashLabel: old}) {
+				t.Errorf("before the first promotion, the Service selects %v", got)
+			}
+			s.endRelease(t)
+			if got := s.readService(t).Spec.Selector; !maps.Equal(got, map[string]string{"app": "shop"}) {
+				t.Errorf("without the Release, the Service selects %v", got)
+			}
+			for _, pod := range s.list(t, "pods") {
+				if pod.GetLabels()[v1alpha1.ReleaseLabel] != "" && pod.GetDeletionTimestamp() == nil {
+					t.Errorf("the Service reaches the unapproved Pod %s", pod.GetName())
+				}
+			}
+
+			adopt()
+			upgrade(2, 9090)
+			s.awaitService(t, "shop-preview", "blue 80:9090 map[]")
+			s.approve(t)
+			s.awaitService(t, shopName, "blue 80:9090 map[app:shop]") // so a NetworkPolicy selects these Pods too
+			s.awaitStable(t)
+			s.helm.run(t, "rollback", "shop", mode)
+			s.awaitService(t, shopName, "green 80:8080 map[app:shop]")
+			upgrade(3, 8080)
+			if got := s.selector(t); got != "green" {
+				t.Errorf("without a selector in its manifest, the Service selects %q", got)
+			}
+		})
+	}
+}
+
+// wantsNarrowedFirst checks that the operator wrote the Service before it created a Deployment.
+func (s *shop) wantsNarrowedFirst(t *testing.T) {
+	t.Helper()
+	requests, err := story.Requests(s.plane.AuditLog())
+	if err != nil {
+		t.Fatal(err)
+	}
+	first := func(verb, resource string) int {
+		return slices.IndexFunc(requests, func(r story.Request) bool {
+			return r.User == operatorUser && r.Namespace == s.namespace && r.Verb == verb && r.Resource == resource && r.Code < 300
+		})
+	}
+	if narrowed, created := first("patch", "services"), first("create", "deployments"); narrowed < 0 || created < narrowed {
+		t.Errorf("request %d narrows the Service, and request %d creates a Deployment", narrowed, created)
+	}
 }

@@ -105,7 +105,7 @@ func (s *soaker) switches() (out []soak.Switch, err error) {
 }
 
 func (s *soaker) writesService(r story.Request) bool {
-	return r.User == harness.User && r.Verb == "patch" && r.Resource == "services" && r.Subresource == "" &&
+	return r.User == harness.User && r.Verb == "patch" && r.Resource == "services" && r.Subresource == "" && !r.Disowns &&
 		r.Namespace == s.Release.Namespace && r.Name == s.Release.Name && r.Code == http.StatusOK
 }
 

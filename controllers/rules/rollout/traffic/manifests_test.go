@@ -4,6 +4,7 @@
 package traffic
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -32,5 +33,20 @@ func TestNarrowingToTheOldPods(t *testing.T) {
 		{"narrowed", narrowed("old"), NoEffect},
 		{"narrowed to other Pods", narrowed("older"), "TakeOwnership(shop Restore), event Waits, epoch=2"},
 		{"unrouted", All(selectsColor(v1alpha1.ColorNone), func(p *Case) { p.Services[0].Color, p.Services[0].Unrouted = "", true }), NoEffect},
+	})
+}
+
+func TestKeysOfTheManifest(t *testing.T) {
+	ask := func(p *Case, s *Flow) any {
+		own, _ := servicespec.Split(s.withOwnKeys(&p.Services[0]))
+		return fmt.Sprint(own, s.keysAfter(&v1alpha1.SwitchStatus{To: v1alpha1.Revision{Color: v1alpha1.Green}}, &p.Services[0]),
+			s.keysAfter(&v1alpha1.SwitchStatus{To: v1alpha1.Revision{Color: v1alpha1.Green}, OverlapSeconds: 5}, &p.Services[0]))
+	}
+	tables.Answer(t, func(p *Case) {
+		p.Blue.Template.Labels, p.Green.Template.Labels = map[string]string{"app": "shop", "v": "1"}, map[string]string{"app": "shop", "v": "2"}
+		p.Services[0].Marked, p.Services[0].Manifest.Selector = true, p.Green.Template.Labels
+	}, ask, []Row{
+		{"a label that only the candidate has", AsIs, "map[app:shop] map[app:shop v:2] map[app:shop]"},
+		{"ports wait", func(p *Case) { p.Services[0].Manifest.Ports = []v1alpha1.ServicePort{{Port: 81}} }, "map[] map[app:shop v:2] map[app:shop]"},
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -16,6 +17,8 @@ import (
 type Request struct {
 	User, Verb, Resource, Subresource, Namespace, Name string
 
+	// Disowns is true if the request only removes the operator from metadata.managedFields.
+	Disowns        bool
 	Code           int
 	Received, Done time.Time
 }
@@ -34,7 +37,9 @@ func Requests(file string) ([]Request, error) {
 		var e struct {
 			Stage string
 			Verb  string
-			User  struct{ Username string }
+			// RequestURI has the field manager.
+			RequestURI string
+			User       struct{ Username string }
 			// ImpersonatedUser is the user of --as.
 			ImpersonatedUser struct{ Username string }
 
@@ -55,7 +60,7 @@ func Requests(file string) ([]Request, error) {
 		all = append(all, Request{
 			User: e.User.Username, Verb: e.Verb, Resource: e.ObjectRef.Resource, Subresource: e.ObjectRef.Subresource,
 			Namespace: e.ObjectRef.Namespace, Name: e.ObjectRef.Name, Code: e.ResponseStatus.Code,
-			Received: e.RequestReceivedTimestamp, Done: e.StageTimestamp,
+			Received: e.RequestReceivedTimestamp, Done: e.StageTimestamp, Disowns: strings.Contains(e.RequestURI, "fieldManager=countersign-disown"),
 		})
 	}
 	return all, lines.Err()
@@ -76,7 +81,7 @@ func Between(all []Request, user string, from, to time.Time) []Request {
 func Switches(all []Request, operator, namespace, service string) []time.Time {
 	var out []time.Time
 	for _, r := range all {
-		if r.User == operator && r.Verb == "patch" && r.Resource == "services" && r.Namespace == namespace && r.Name == service && r.Code == 200 {
+		if r.User == operator && r.Verb == "patch" && r.Resource == "services" && r.Namespace == namespace && r.Name == service && r.Code == 200 && !r.Disowns {
 			out = append(out, r.Done)
 		}
 	}
