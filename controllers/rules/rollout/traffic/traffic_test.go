@@ -70,14 +70,14 @@ func TestTakingOwnership(t *testing.T) {
 		{"the adopted selector would select the candidate", All(Adopting, func(p *Case) {
 			p.Release.Spec.Template.Labels, p.Services[0].Endpoints = p.Services[0].Selector, world.Endpoints{}
 		}),
-			"block SelectorConflict, wake 30s"},
+			"TakeOwnership(shop Restore)"},
 		{"it selects the active color", All(selectsColor(Blue), func(p *Case) { p.Services[0].Endpoints.Blue = 3 }), "TakeOwnership(shop)"},
 		{"it selects the idle color", selectsColor(Green), "TakeOwnership(shop Unroute), epoch=2"},
 		{"it left the adopted Deployment for a color", All(Adopting, selectsColor(Green), func(p *Case) { p.Services[0].Endpoints.Other = 0 }),
 			"TakeOwnership(shop Restore), epoch=2"},
-		{"it lost its selector, and still has the old Pods", All(Adopting, func(p *Case) { p.Services[0].Color, p.Services[0].Selector = "", nil }),
+		{"it lost its selector, and still has the old Pods", All(Adopting, func(p *Case) { p.Services[0].Color, p.Services[0].Selector, p.Status.Adopted.Services = "", nil, nil }),
 			"block SelectorConflict"},
-		{"it selects a Deployment that was adopted earlier", All(Adopting, selectsApp("shop"), func(p *Case) { p.Services[0].Endpoints.Other = 0 }),
+		{"it selects a Deployment that was adopted earlier", All(Adopting, selectsApp("shop"), func(p *Case) { p.Services[0].Endpoints.Other, p.Status.Adopted.Services = 0, nil }),
 			"TakeOwnership(shop Unroute), epoch=2"},
 	})
 }
