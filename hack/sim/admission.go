@@ -103,8 +103,10 @@ func (s *sim) edit(u user, change func(*v1alpha1.Release)) error {
 	_, err = s.server.update(u.name, admitted)
 	if err != nil {
 		s.logf("the change of %s is refused: %v", u.name, err)
+		return err
 	}
-	return err
+	s.applyLegacy(u)
+	return nil
 }
 
 // create creates the Release through admission.
@@ -113,7 +115,9 @@ func (s *sim) create(u user, rel *v1alpha1.Release) error {
 	if err != nil {
 		return err
 	}
-	_, err = s.server.create(u.name, admitted)
+	if _, err = s.server.create(u.name, admitted); err == nil {
+		s.applyLegacy(u)
+	}
 	return err
 }
 

@@ -4,50 +4,123 @@
 package sim
 
 import (
+	"context"
+	"encoding/json"
 	"maps"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/admission/webhook"
+	admissionv1 "k8s.io/api/admission/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	ctrladmission "sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 )
 
 // legacyName is the Deployment that a Release may adopt.
 const legacyName = "earlier"
 
-var legacyLabels = map[string]string{"app": legacyName}
-
 var legacyKey = key{kindDeployment, types.NamespacedName{Namespace: namespace, Name: legacyName}}
 
-// createLegacy creates a Deployment that receives traffic before there is a Release, in some
-// simulations.
+var oldPodsKey = key{kindReplicaSet, legacyKey.NamespacedName}
+
+// createLegacy creates a Deployment that receives traffic before there is a Release, in some simulations. In most of
+// these, it has the labels of the Release's Pods, and the Release names it in spec.workloadRef.
 func (s *sim) createLegacy() {
 	if s.rng.IntN(3) > 0 || s.parts.ports.on {
 		return // the Service does not exist yet
 	}
 	t := template(s.newImage(good))
-	t.Labels = maps.Clone(legacyLabels)
-	_, err := s.server.create("platform", &appsv1.Deployment{
+	if s.rng.IntN(8) == 0 {
+		t.Labels = map[string]string{"app": legacyName}
+	}
+	d := &appsv1.Deployment{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: legacyName},
 		Spec: appsv1.DeploymentSpec{
-			Replicas: ptr(int32(1 + s.rng.IntN(2))), Template: t, Selector: &metav1.LabelSelector{MatchLabels: maps.Clone(legacyLabels)},
+			Replicas: ptr(int32(1 + s.rng.IntN(2))), Template: t, Selector: &metav1.LabelSelector{MatchLabels: maps.Clone(t.Labels)},
 		},
-	})
-	s.must(err)
-	s.routeToLegacy()
-	s.seen.add("simulations with a Deployment to adopt")
-}
-
-func (s *sim) routeToLegacy() {
-	inStorage(s, serviceKey("shop"), func(svc *corev1.Service) { svc.Spec.Selector = maps.Clone(legacyLabels) })
-}
-
-// takeOver makes the Release adopt the Deployment, in most cases.
-func (s *sim) takeOver(rel *v1alpha1.Release) {
-	if s.server.get(legacyKey) != nil && s.rng.IntN(8) > 0 {
-		rel.Spec.Replicas = ptr(max(*rel.Spec.Replicas, 2))
 	}
+	created, err := s.server.create(dave.name, d) // it is older than Countersign
+	s.must(err)
+	s.deploymentController(created.(*appsv1.Deployment))
+	inStorage(s, serviceKey("shop"), func(svc *corev1.Service) { svc.Spec.Selector = maps.Clone(t.Labels) })
+}
+
+// takeOver makes the Release name the Deployment. The model also keeps the template in the Release, where the
+// operator ignores it, so that people and judges find it there.
+func (s *sim) takeOver(rel *v1alpha1.Release) {
+	if d, _ := s.server.get(legacyKey).(*appsv1.Deployment); d != nil && d.Spec.Template.Labels["app"] != legacyName {
+		rel.Spec.WorkloadRef = &v1alpha1.WorkloadRef{Name: legacyName}
+		if !d.Spec.Paused {
+			rel.Spec.Template = *d.Spec.Template.DeepCopy()
+		}
+		s.seen.add("simulations with a workloadRef")
+	}
+}
+
+// applyLegacy writes the template that a user wants to the Deployment in spec.workloadRef.
+func (s *sim) applyLegacy(u user) {
+	rel := s.release()
+	if rel == nil || rel.Spec.WorkloadRef == nil {
+		return
+	}
+	have := s.server.get(legacyKey).(*appsv1.Deployment)
+	next := have.DeepCopy()
+	next.Spec.Template = *rel.Spec.Template.DeepCopy()
+	setDefaults(next)
+	_, err := s.server.update(u.name, s.admitLegacy(u, have, next))
+	s.must(err)
+}
+
+// admitLegacy returns the Deployment as the real webhook changed it.
+func (s *sim) admitLegacy(u user, before, after *appsv1.Deployment) client.Object {
+	raw, err := json.Marshal(after)
+	s.must(err)
+	req := ctrladmission.Request{AdmissionRequest: admissionv1.AdmissionRequest{
+		Namespace: namespace, Name: legacyName, Operation: admissionv1.Update, UserInfo: u.info(), Object: runtime.RawExtension{Raw: raw},
+	}}
+	req.OldObject.Raw, err = json.Marshal(before)
+	s.must(err)
+	handler := webhook.DeploymentWebhook{Reader: s.handler.Reader, Signer: s.signer, Logins: s.handler.Logins, Cluster: clusterID}
+	if s.server.get(indexKey) == nil {
+		return after // the webhook records nothing yet
+	}
+	admitted, err := decodeAs(kindDeployment, s.patched(raw, handler.Handle(context.Background(), req)))
+	s.must(err)
+	return admitted
+}
+
+// runLegacy runs the Pods of the Deployment. The model gives it one ReplicaSet, which follows its template
+// unless it is paused.
+func (s *sim) runLegacy(d *appsv1.Deployment) {
+	set, _ := s.server.get(oldPodsKey).(*appsv1.ReplicaSet)
+	if !d.Spec.Paused && (set == nil || set.Labels[templateHashLabel] != s.hashOf(d)) {
+		if set != nil {
+			s.must(s.server.remove("deployment-controller", oldPodsKey, nil))
+		}
+		set = &appsv1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{
+			Namespace: namespace, Name: legacyName, Labels: maps.Clone(d.Spec.Template.Labels), OwnerReferences: []metav1.OwnerReference{{UID: d.UID, Controller: ptr(true)}},
+		}}
+		set.Labels[templateHashLabel], set.Spec.Template = s.hashOf(d), *d.Spec.Template.DeepCopy()
+		created, err := s.server.create("deployment-controller", set)
+		s.must(err)
+		set = created.(*appsv1.ReplicaSet)
+	}
+	if set == nil {
+		s.trimPods(s.podsOf(d), 0)
+		return
+	}
+	running := d.DeepCopy()
+	running.Spec.Template, s.hashes[running] = set.Spec.Template, set.Labels[templateHashLabel]
+	s.rollPods(running)
+	delete(s.hashes, running)
+	next := set.DeepCopy()
+	next.Spec.Replicas, next.Status.ReadyReplicas = d.Spec.Replicas, d.Status.ReadyReplicas
+	_, err := s.server.put("deployment-controller", verbUpdate, set, next)
+	s.must(err)
 }
 
 // routedToLegacy checks a Service that the operator switches to the adopted Deployment. That is only
@@ -68,13 +141,12 @@ func (o *oracle) adopted(actor string, c *commitment, now *v1alpha1.ReleaseStatu
 		return
 	}
 	to := now.Previous.Revision
-	was, copied := o.sim.server.get(legacyKey).(*appsv1.Deployment), o.sim.deployment(to.Color)
+	was, copied := o.sim.server.get(oldPodsKey).(*appsv1.ReplicaSet), o.sim.deployment(to.Color)
 	image := ""
 	if copied != nil {
 		image = copied.Spec.Template.Spec.Containers[0].Image
 	}
-	if !o.excused(actor, o.tampered[legacyName], kindDeployment) && !o.excused(actor, o.tampered[releaseName+"-"+string(to.Color)], kindDeployment) &&
-		named(image) != held(was) {
+	if !o.excused(actor, o.tampered[releaseName+"-"+string(to.Color)], kindDeployment) && named(image) != named(was.Spec.Template.Spec.Containers[0].Image) {
 		o.sim.violate("I1", "the rollback target of epoch %d is %s, which is not a copy of the adopted Deployment", c.epoch, image)
 	}
 	c.active = to.Digest
@@ -83,12 +155,22 @@ func (o *oracle) adopted(actor string, c *commitment, now *v1alpha1.ReleaseStatu
 	o.sim.seen.add("copies of the adopted Deployment")
 }
 
-// legacyKept checks I3 and I12: the operator scales the adopted Deployment to zero only once, after
-// the first observation.
+// legacyKept checks I17: the operator resumes the Deployment only if that starts no other template.
 func (o *oracle) legacyKept(r record) {
-	rel := o.sim.release()
-	if rel == nil || rel.Status.Adopted == nil || rel.Status.Active == nil || rel.Status.Active.CompletionTime == nil {
-		o.sim.violate("I3", "Deployment %s is scaled down while the first revision is observed", r.key.Name)
+	was, now := r.before.(*appsv1.Deployment), r.after.(*appsv1.Deployment)
+	set, _ := o.sim.server.get(oldPodsKey).(*appsv1.ReplicaSet)
+	if was.Spec.Paused && !now.Spec.Paused && (set == nil || set.Labels[templateHashLabel] != o.sim.hashOf(now)) {
+		o.sim.violate("I17", "Deployment %s is resumed, and starts %s", now.Name, held(now))
 	}
-	o.sim.seen.add("adopted Deployments scaled down")
+}
+
+// oldPodsKept checks I2 and I3: the operator deletes the old Pods only after an observation.
+func (o *oracle) oldPodsKept(r record) {
+	if !isOperator(r.actor) {
+		return
+	}
+	if rel := o.sim.release(); len(o.promoted) == 0 && (rel == nil || rel.Status.Active == nil) {
+		o.sim.violate("I2", "the old Pods are deleted before the first promotion")
+	}
+	o.sim.seen.add("old Pods deleted")
 }

@@ -43,6 +43,8 @@ func configKind(k v1alpha1.ConfigKind) kind {
 		return kindSecret
 	case "EndpointSlice": // the operator reads only their metadata
 		return kindSlice
+	case "ReleaseIndex":
+		return kindIndex
 	case "Release": // the webhook counts them
 		return kindRelease
 	}

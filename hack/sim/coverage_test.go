@@ -18,7 +18,7 @@ var reached = []string{
 	"configurations changed", "copies changed by others", "requested rollbacks", "releases deleted with their workloads", "candidates aborted", "candidates retried", "requests refused", "budgets changed by others",
 	"services made deletable", "rollbacks from the revision history at the end", "revision records changed by others", "restarts",
 	"candidates scaled to full size", "promotions with a checked number of Pods",
-	"Pods that terminate slowly", "foreign endpoints",
+	"copies of the adopted Deployment", "old Pods deleted", "Pods that terminate slowly", "foreign endpoints",
 	"tags moved", "tags of active images moved", "images that no registry has",
 	"services created", "services created again", "repeated deletions of a service", "ports switched by Promote", "ports switched by Rollback", "stalled by PortNotServed", "selectors from Git", "repeated changes of a selector", "syncs", "syncs that revert edits",
 	"scaled while Preparing", "scaled while Testing", "scaled while AwaitingApproval", "scaled while Switching", "scaled while Observing", "scaled while Stable",

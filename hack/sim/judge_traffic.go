@@ -86,7 +86,7 @@ func (o *oracle) moved(r record) {
 	if isOurs(r.before) && len(route(after)) > 0 && maps.Equal(route(r.before.(*corev1.Service)), route(after)) && epochText(r.before.(*corev1.Service)) == epochText(after) {
 		return // only keys of the manifest change
 	}
-	if maps.Equal(selector, legacyLabels) {
+	if selector[templateHashLabel] != "" {
 		o.routedToLegacy(r)
 		return
 	}

@@ -32,6 +32,10 @@ func (o *oracle) observeDeployment(r record) {
 		return
 	}
 	was := r.before.(*appsv1.Deployment)
+	if was.Name == legacyName {
+		o.legacyKept(r)
+		return
+	}
 	harm := harmOf(was, r)
 	if harm == changeOfTemplate && o.restartOnly(was, r.after.(*appsv1.Deployment)) {
 		return
@@ -47,9 +51,6 @@ func (o *oracle) observeDeployment(r record) {
 	}
 	if by, version := o.use(was, r); by != "" && !o.excused(r.actor, version, kindService) && !o.excused(r.actor, version, kindSlice) {
 		o.sim.violate("I2", "%s of Deployment %s, although %s", harm, was.Name, by)
-	}
-	if was.Name == legacyName {
-		o.legacyKept(r)
 	}
 	o.rollbackTargetKept(was, harm)
 }

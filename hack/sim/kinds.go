@@ -37,10 +37,11 @@ const (
 	kindJob
 	kindRecord
 	kindIndex
+	kindReplicaSet
 	kindCount
 )
 
-var kindNames = [kindCount]string{"Release", "ApprovalPolicy", "Deployment", "Pod", "Service", "EndpointSlice", "ConfigMap", "Secret", "PodDisruptionBudget", "Job", "ControllerRevision", "ReleaseIndex"}
+var kindNames = [kindCount]string{"Release", "ApprovalPolicy", "Deployment", "Pod", "Service", "EndpointSlice", "ConfigMap", "Secret", "PodDisruptionBudget", "Job", "ControllerRevision", "ReleaseIndex", "ReplicaSet"}
 
 func (k kind) String() string { return kindNames[k] }
 
@@ -92,6 +93,8 @@ func kindOf(o client.Object) kind {
 		return kindRecord
 	case *v1alpha1.ReleaseIndex:
 		return kindIndex
+	case *appsv1.ReplicaSet:
+		return kindReplicaSet
 	case *metav1.PartialObjectMetadata:
 		return configKind(v1alpha1.ConfigKind(o.GetObjectKind().GroupVersionKind().Kind))
 	}
@@ -124,6 +127,8 @@ func blank(k kind) client.Object {
 		return &appsv1.ControllerRevision{}
 	case kindIndex:
 		return &v1alpha1.ReleaseIndex{}
+	case kindReplicaSet:
+		return &appsv1.ReplicaSet{}
 	}
 	panic("no such kind")
 }
@@ -162,6 +167,8 @@ func copyInto(from, to client.Object) {
 		from.DeepCopyInto(to.(*appsv1.ControllerRevision))
 	case *v1alpha1.ReleaseIndex:
 		from.DeepCopyInto(to.(*v1alpha1.ReleaseIndex))
+	case *appsv1.ReplicaSet:
+		from.DeepCopyInto(to.(*appsv1.ReplicaSet))
 	}
 }
 
@@ -186,6 +193,8 @@ func listKind(l client.ObjectList) kind {
 		return kindJob
 	case *appsv1.ControllerRevisionList:
 		return kindRecord
+	case *appsv1.ReplicaSetList:
+		return kindReplicaSet
 	case *metav1.PartialObjectMetadataList:
 		return configKind(v1alpha1.ConfigKind(strings.TrimSuffix(l.GetObjectKind().GroupVersionKind().Kind, "List")))
 	}
@@ -213,6 +222,8 @@ func fill(l client.ObjectList, found []client.Object) {
 		l.Items = copies[batchv1.Job](found)
 	case *appsv1.ControllerRevisionList:
 		l.Items = copies[appsv1.ControllerRevision](found)
+	case *appsv1.ReplicaSetList:
+		l.Items = copies[appsv1.ReplicaSet](found)
 	case *metav1.PartialObjectMetadataList:
 		l.Items = copies[metav1.PartialObjectMetadata](found)
 	}

@@ -188,7 +188,7 @@ func (s *sim) tamperWithDeployment() {
 		return
 	}
 	n, target := s.rng.IntN(3), pick(s, all)
-	if n != 1 && s.undigested(target) {
+	if n != 1 && (s.undigested(target) || target.Name == legacyName) {
 		return
 	}
 	inStorage(s, keyOf(target), func(d *appsv1.Deployment) {
@@ -213,6 +213,8 @@ func (s *sim) undigested(d *appsv1.Deployment) bool {
 
 func (s *sim) deleteDeployment() {
 	if all := s.deployments(); len(all) > 0 {
-		s.must(s.server.remove(intruder, keyOf(pick(s, all)), nil))
+		if d := pick(s, all); d.Name != legacyName {
+			s.must(s.server.remove(intruder, keyOf(d), nil))
+		}
 	}
 }

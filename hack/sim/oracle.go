@@ -171,6 +171,8 @@ func (o *oracle) observe(r record) {
 		o.observeService(r)
 	case kindDeployment:
 		o.observeDeployment(r)
+	case kindReplicaSet:
+		o.oldPodsKept(r)
 	case kindPod:
 		o.observePod(r)
 	case kindJob:

@@ -15,6 +15,7 @@ func (o *operator) catchUp() {
 		switch {
 		case (k == kindConfigMap || k == kindSecret) && !o.sim.configured():
 		case k == kindJob && !o.sim.tested(), k == kindRecord && !o.sim.recorded():
+		case k == kindReplicaSet: // the operator has no cache of them
 		case k == kindIndex: // keepIndex already delays it
 			o.cache.advance(k, -1)
 		case o.sim.calm || !o.sim.chance(o.sim.weather.lag):
@@ -36,7 +37,7 @@ func (o *operator) concerns(obj client.Object) bool {
 	if obj == nil {
 		return false
 	}
-	ours := obj.GetLabels()[v1alpha1.ReleaseLabel] == releaseName
+	ours := obj.GetLabels()[v1alpha1.ReleaseLabel] == releaseName || obj.GetLabels()[v1alpha1.TemplateOfLabel] == releaseName
 	switch kindOf(obj) {
 	case kindRelease, kindPolicy, kindBudget, kindIndex:
 		return true

@@ -75,7 +75,8 @@ func matches(selector, labels map[string]string) bool {
 
 func (s *sim) podsOf(d *appsv1.Deployment) []*corev1.Pod {
 	return live(s, kindPod, func(p *corev1.Pod) bool {
-		return p.Namespace == d.Namespace && p.DeletionTimestamp == nil && matches(d.Spec.Selector.MatchLabels, p.Labels)
+		return p.Namespace == d.Namespace && p.DeletionTimestamp == nil && matches(d.Spec.Selector.MatchLabels, p.Labels) &&
+			(d.Name != legacyName || !labelled(p))
 	})
 }
 
@@ -111,7 +112,11 @@ func (s *sim) deploymentController(d *appsv1.Deployment) {
 	if d.DeletionTimestamp != nil {
 		return
 	}
-	s.rollPods(d)
+	if d.Name == legacyName {
+		s.runLegacy(d)
+	} else {
+		s.rollPods(d)
+	}
 	if s.calm || s.rng.IntN(10) < 8 {
 		s.deploymentStatus(d)
 	}

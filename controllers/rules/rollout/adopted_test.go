@@ -85,7 +85,6 @@ func (w *model) readAdopted(s *world.World) {
 // withSameTemplate has old Pods that run the template of the Deployment.
 func withSameTemplate(w *model) {
 	w.adopted.template.Spec, w.rel.Spec.Template.Labels = w.rel.Spec.Template.Spec, legacy
-	w.services["shop"].selector = nil
 }
 
 // isCopy reports whether a rollback routes to a copy of the adopted Deployment, by
@@ -101,7 +100,7 @@ func tagOf(template corev1.PodTemplateSpec) string {
 
 func (w *model) wantsAdopted(service string) {
 	w.t.Helper()
-	if svc := w.services[service]; !maps.Equal(svc.selector, legacy) {
+	if svc := w.services[service]; !maps.Equal(svc.selector, map[string]string{"app": "legacy", "pod-template-hash": "1"}) {
 		w.t.Errorf("Service %s selects %v, want the adopted Deployment", service, svc.selector)
 	}
 }
@@ -149,7 +148,7 @@ func TestTakeOver(t *testing.T) {
 			w := newModel(t, withAdopted)
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
-			w.wantsActions("AddFinalizer", "PauseSource", "ApplyDeployment green 3", "TakeOwnership shop", "ApplyDeployment blue 3", "RoutePreview shop-preview blue")
+			w.wantsActions("AddFinalizer", "PauseSource", "LeadBack shop", "ApplyDeployment green 3", "ApplyDeployment blue 3", "RoutePreview shop-preview blue")
 			w.wantsAdopted("shop")
 			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionTrue, v1alpha1.ReasonAdoptedServing)
 			w.pass(time.Hour)

@@ -20,6 +20,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
 )
 
 // run decides and acts until there is nothing left to do. It has to come to an
@@ -330,7 +331,7 @@ func (w *model) follow() {
 	}
 	for _, svc := range w.services {
 		svc.endpoints = world.Endpoints{Other: svc.others}
-		if w.adopted != nil && selects(svc.selector, w.adopted.template.Labels) {
+		if w.adopted != nil && selects(svc.selector, labels.Merge(w.adopted.template.Labels, map[string]string{"pod-template-hash": "1"})) {
 			svc.endpoints.Other += int(w.adopted.ready())
 		}
 		for c, m := range w.colors {

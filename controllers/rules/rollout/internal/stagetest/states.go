@@ -24,14 +24,13 @@ func Adopting(p *Case) {
 	NoActive(p)
 	labels := map[string]string{"app": "old"}
 	Referencing(p)
-	p.AdoptedDeployment.PodTemplateHash = "p1"
 	p.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{
 		{Kind: v1alpha1.Deployment, Name: "old"}: {{Hash: "h1", Authors: []string{"dana"}}, {Hash: "h2", Authors: []string{"dana"}}},
 	}
 	p.AdoptedDeployment.Workload = Running("1")
 	p.AdoptedDeployment.Template.Labels = labels
 	p.Services[0].Color, p.Services[0].Selector, p.Services[0].Endpoints = v1alpha1.Adopted, labels, world.Endpoints{Other: 3}
-	p.Status.Adopted = &v1alpha1.AdoptedStatus{Name: "old", PodTemplateHash: "p1", RevisionHash: "r1", CopyTemplateHash: "h1", Services: []v1alpha1.AdoptedService{{Name: "shop", Selector: labels}}}
+	p.Status.Adopted = &v1alpha1.AdoptedStatus{Name: "old", RevisionHash: "r1", CopyTemplateHash: "h1", Services: []v1alpha1.AdoptedService{{Name: "shop", Selector: labels}}}
 }
 
 // Referencing is a Release with a workloadRef, whose Deployment the operator has paused.
