@@ -92,11 +92,6 @@ func replacing(missing string) appsv1.DeploymentStrategy {
 
 func (a *Actor) applyDeployment(ctx context.Context, rel *v1alpha1.Release, m effect.ApplyDeployment) error {
 	want := deployment(rel, m)
-	original, err := a.sourceLabels(ctx, rel)
-	if err != nil {
-		return err
-	}
-	want.Labels = inherit(rel, original, want.Spec.Selector.MatchLabels)
 	origin := a.Origin
 	if m.Template != nil { // it does not come from the current spec
 		origin = digest.OriginOf(*m.Template)
@@ -106,6 +101,11 @@ func (a *Actor) applyDeployment(ctx context.Context, rel *v1alpha1.Release, m ef
 	annotate(&want.Spec.Template, v1alpha1.WrittenAnnotation, a.Now().UnixMicro())
 	listApprovedKeys(&want.Spec.Template)
 	if m.Generation == 0 {
+		original, err := a.sourceLabels(ctx, rel)
+		if err != nil {
+			return err
+		}
+		want.Labels = inherit(rel, original, want.Labels)
 		if want.OwnerReferences, err = a.owners(ctx, rel); err != nil {
 			return err
 		}

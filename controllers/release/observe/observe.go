@@ -105,13 +105,13 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 	if err := o.adopted(ctx, &w); err != nil {
 		return w, err
 	}
-	if err := o.formerSources(ctx, &w); err != nil {
-		return w, err
-	}
 	if err := o.config(ctx, &w); err != nil {
 		return w, err
 	}
 	if err := o.workloads(ctx, &w); err != nil {
+		return w, err
+	}
+	if err := o.formerSources(ctx, &w); err != nil {
 		return w, err
 	}
 	keepSize(&w)

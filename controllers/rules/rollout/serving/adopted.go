@@ -90,6 +90,9 @@ func (s *State) adopt() {
 			}
 		}
 	}
+	if len(adopted.Services) == 0 { // the old Pods get no traffic, so a rollback needs no copy of them
+		adopted.RevisionHash, adopted.Images, adopted.CopyTemplateHash = "", nil, ""
+	}
 }
 
 // selectorBefore is the selector with which a Service selects the adopted Deployment, or did so
@@ -107,7 +110,7 @@ func (s *State) selectorBefore(svc *world.Service, before *v1alpha1.AdoptedStatu
 
 // AdoptedServes reports whether the adopted Deployment still serves traffic.
 func (s *State) AdoptedServes() bool {
-	return s.Active == nil && s.Adopted != nil && s.AdoptedDeployment.Ready > 0
+	return s.Active == nil && s.Adopted != nil && len(s.Adopted.Services) > 0 && s.AdoptedDeployment.Ready > 0
 }
 
 // needsCopy reports whether the old Pods serve, and run another template than the candidate.

@@ -59,9 +59,9 @@ func TestRecordingTheAdoptedDeployment(t *testing.T) {
 				p.Services[0].Selector[string(rune('A'+i))] = ""
 			}
 		}, "block AdoptedUnusable, wake 30s"},
-		{"the Service was not read", ServiceNotRead, "wake 30s, adopted.services=[]"},
-		{"the Service belongs to another Release", OtherOwner, "wake 30s, adopted.services=[]"},
-		{"the Service selects other Pods", func(p *Case) { p.Services[0].Selector = nil }, "wake 30s, adopted.services=[]"},
+		{"the Service was not read", ServiceNotRead, "wake 30s, -adopted.copyTemplateHash, -adopted.revisionHash, adopted.services=[]"},
+		{"the Service belongs to another Release", OtherOwner, "wake 30s, -adopted.copyTemplateHash, -adopted.revisionHash, adopted.services=[]"},
+		{"the Service selects other Pods", func(p *Case) { p.Services[0].Selector = nil }, "wake 30s, -adopted.copyTemplateHash, -adopted.revisionHash, adopted.services=[]"},
 	})
 }
 
