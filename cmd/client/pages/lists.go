@@ -121,8 +121,13 @@ func (v *visit) row(rel *v1alpha1.Release) row {
 		Link: v.link(rel), Namespace: rel.Namespace, Name: rel.Name, WaitingFor: st.WaitingFor, Approvals: st.Approvals, Phase: st.Phase,
 		Wrong: view.StatusOf(&view.World{Release: *rel}).Wrong,
 	}
-	if c, containers := st.Candidate, rel.Spec.Template.Spec.Containers; c != nil && len(containers) > 0 {
-		r.To, r.Authors, r.Since, r.Tested = containers[0].Image, c.Authors, c.StartTime.Time, c.TestTime != nil
+	if c := st.Candidate; c != nil {
+		r.To, r.Authors, r.Since, r.Tested = "Deployment "+c.Source.Name, c.Authors, c.StartTime.Time, c.TestTime != nil
+		if containers := rel.Spec.Template.Spec.Containers; len(containers) > 0 {
+			r.To = containers[0].Image
+		} else if len(c.Images) > 0 { // a list does not read the Deployment in spec.workloadRef
+			r.To, _, _ = strings.Cut(c.Images[len(c.Images)-1], "@")
+		}
 		if len(st.History) > 0 {
 			r.From = st.History[0].Image
 		}

@@ -50,7 +50,7 @@ func PlanOf(was *v1alpha1.Release, would *World, config []string) Plan {
 	p.Changes = changes("spec", was.Spec, rel.Spec)
 	before, err := digest.SpecHash(was.Spec)
 	after, also := digest.SpecHash(rel.Spec)
-	p.Content = err != nil || also != nil || before != after || len(config) > 0
+	p.Content = err != nil || also != nil || before != after || len(config) > 0 || len(changes("", was.Spec.Template, rel.Spec.Template)) > 0
 	if c := was.Status.Candidate; c != nil && p.Content {
 		p.Discards = c.Digest
 	}
@@ -75,9 +75,6 @@ func (pl Plan) Text(style Style) string {
 	}
 	if len(pl.Config) > 0 {
 		p.line(text("  The file also changes %s, which people approve together with the Release.", strings.Join(pl.Config, ", ")))
-		if !pl.WithoutApproval {
-			p.line(cell{"  If the namespace does not record who changes them, each policy requires one more person than its rules (docs/config.md).", doubtful})
-		}
 	}
 	if pl.Discards != "" {
 		p.line(cell{fmt.Sprintf("  The new revision replaces candidate %s, whose votes no longer count.", p.Digest(pl.Discards)), doubtful})

@@ -18,6 +18,7 @@ import (
 	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/spf13/cobra"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -81,7 +82,7 @@ func (p *plugin) plan(ctx context.Context, s *session.Session, raw []byte) error
 		switch o.GroupVersionKind() {
 		case v1alpha1.GroupVersion.WithKind("Release"):
 			releases = append(releases, o)
-		case corev1.SchemeGroupVersion.WithKind("ConfigMap"), corev1.SchemeGroupVersion.WithKind("Secret"):
+		case corev1.SchemeGroupVersion.WithKind("ConfigMap"), corev1.SchemeGroupVersion.WithKind("Secret"), appsv1.SchemeGroupVersion.WithKind("Deployment"):
 			config = append(config, o)
 		}
 	}
@@ -119,11 +120,41 @@ func (p *plugin) tryOut(ctx context.Context, s *session.Session, o *unstructured
 	if err := there.People(ctx, w); err != nil {
 		return err
 	}
-	changed, err := changedConfig(ctx, there, would, config)
+	if ref := would.Spec.WorkloadRef; ref != nil {
+		if err := withTemplates(ctx, there, ref.Name, was, &w.Release, config); err != nil {
+			return err
+		}
+	}
+	changed, err := changedConfig(ctx, there, &w.Release, config)
 	if err != nil {
 		return err
 	}
 	return p.print(view.PlanOf(was, w, changed))
+}
+
+// withTemplates gives both Releases the template of the Deployment in spec.workloadRef: as it is, and as the file would leave it.
+func withTemplates(ctx context.Context, s *session.Session, name string, was, would *v1alpha1.Release, objects []*unstructured.Unstructured) error {
+	d := &appsv1.Deployment{}
+	if err := s.Client.Get(ctx, s.Key(name), d); client.IgnoreNotFound(err) != nil {
+		return s.Explain(err, "get", "deployments")
+	}
+	if was != nil && was.Spec.WorkloadRef != nil {
+		was.Spec.Template = d.Spec.Template
+	}
+	for _, o := range objects {
+		if o.GetKind() != "Deployment" || client.ObjectKeyFromObject(o) != s.Key(name) {
+			continue
+		}
+		if err := s.Client.Apply(ctx, client.ApplyConfigurationFromUnstructured(o), client.DryRunAll, client.ForceOwnership, client.FieldOwner("kubectl")); err != nil {
+			return fmt.Errorf("the API server would refuse Deployment %s: %w", name, err)
+		}
+		d = &appsv1.Deployment{}
+		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, d); err != nil {
+			return fmt.Errorf("read the result of the dry run of Deployment %s: %w", name, err)
+		}
+	}
+	would.Spec.Template = d.Spec.Template
+	return nil
 }
 
 // changedConfig returns the ConfigMaps and Secrets of the file that the revision includes, and that

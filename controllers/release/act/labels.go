@@ -91,7 +91,11 @@ func (a *Actor) owners(ctx context.Context, rel *v1alpha1.Release) ([]metav1.Own
 //
 //guard:i1
 func (a *Actor) withMetadata(ctx context.Context, rel *v1alpha1.Release, p Patch) (Patch, error) {
-	labels := inherit(rel, nil, nil)
+	original, err := a.sourceLabels(ctx, rel)
+	if err != nil {
+		return nil, err
+	}
+	labels := inherit(rel, original, nil)
 	for _, key := range slices.Sorted(maps.Keys(labels)) {
 		p = p.Set(labels[key], "metadata", "labels", key)
 	}

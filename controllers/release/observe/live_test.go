@@ -15,6 +15,7 @@ import (
 	"github.com/countersign/countersign/controllers/release/observe"
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -30,8 +31,10 @@ func TestUnownedServicesAreReadLive(t *testing.T) {
 	if err != nil || s.Services[0].Endpoints.Other != 1 {
 		t.Errorf("it sees %+v, %v", s.Services[0], err)
 	}
-	cache, live = newReader(t, service("shop", nil), endpoints("shop", "e", "foreign-pod")), newReader(t)
-	if _, err := readWorld(t, release(), cache, live); err != nil || len(live.read) > 0 {
+	promoted, blue := release(), &appsv1.Deployment{ObjectMeta: meta("shop-blue")}
+	promoted.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Color: v1alpha1.Blue}}
+	cache, live = newReader(t, blue, service("shop", nil), endpoints("shop", "e", "foreign-pod")), newReader(t)
+	if _, err := readWorld(t, promoted, cache, live); err != nil || len(live.read) > 0 {
 		t.Errorf("what the cache has is read live: %v, %v", live.read, err)
 	}
 }

@@ -72,10 +72,20 @@ rules:
     residual: while the webhook does not answer, people can change the data and restore the last recorded data without becoming authors
   - id: sec/192
     attacker: approver
-    attack: changes the adopted Deployment and approves the first promotion, so that a rollback restores the change
+    attack: changes the ReplicaSet of an adopted Deployment and approves the first promotion, so that a rollback restores the change
     outcome: the author of the change is unknown, so one more approval is required
     defense: controllers/rules/rollout
-    residual: changes from before the Release was created
+  - id: sec/260
+    attacker: approver
+    attack: changes the Deployment in `spec.workloadRef` instead of the Release, and approves the change
+    outcome: the webhook signs who changed its template, and nobody can write that record for another person
+    defense: webhook; policy template-guard
+  - id: sec/261
+    attacker: developer
+    attack: resumes the Deployment in `spec.workloadRef`, or creates it again, so that it starts an unapproved template
+    outcome: it stays paused
+    defense: webhook; policy template-guard
+    residual: while the webhook is down, a new Deployment runs until the operator deletes its Pods, but gets no traffic
   - id: sec/196
     attacker: approver
     attack: deletes an optional ConfigMap that the candidate uses, and approves the candidate without it
@@ -819,7 +829,7 @@ rules:
     attack: adds the labels of an adopted Deployment to another Pod and requests a rollback
     outcome: a rollback restores an approved copy of the Deployment, and only the operator can use its labels
     defense: controllers/rules/rollout; policy pod-guard
-    residual: until the first promotion, its namespace can change the Deployment and the labels of its Pods, and does not count as an author
+    residual: until the first promotion, its namespace can change the old Pods and their labels, and does not count as an author
   - id: sec/92
     attacker: author
     attack: names a Service that does not exist during a rollback to an older revision
@@ -848,7 +858,7 @@ rules:
   - id: sec/195
     attacker: developer
     attack: pauses a Deployment, sets another image, and waits until a Release adopts it, so that a rollback runs this image
-    outcome: a Release adopts no Deployment that has not replaced its Pods
+    outcome: the copy has the template of the ReplicaSet that serves
     defense: controllers/rules/rollout
     residual: the image of a single Pod can differ from its Deployment; approvers see the image that a rollback would run
   - id: sec/202
@@ -1000,7 +1010,7 @@ rules:
   - id: sec/141
     attacker: developer
     attack: writes a number into the adopted Deployment that has no digest, so that the operator cannot read the Release
-    outcome: the Deployment then cannot be copied, and everything else continues
+    outcome: the Release then makes no candidate, and everything else continues
     defense: controllers/release/observe
   - id: sec/157
     attacker: developer
@@ -1166,8 +1176,8 @@ rules:
   - id: sec/132
     attacker: author
     attack: adopts a Deployment under the name that another Release will use, so that the operator scales it to zero
-    outcome: the operator does not scale an adopted Deployment that belongs to a Release
-    defense: controllers/rules/rollout
+    outcome: the operator does not adopt a Deployment that belongs to a Release
+    defense: controllers/release/observe
   - id: sec/146
     attacker: author
     attack: names the Service of another team in a Release, so that the operator takes it over
@@ -1180,8 +1190,8 @@ rules:
     defense: webhook
   - id: sec/166
     attacker: developer
-    attack: replaces an adopted Deployment by another one with the same name, which the operator then scales to zero
-    outcome: the operator recognizes the adopted Deployment by its UID
+    attack: gives the ReplicaSet of another Deployment the labels of an adopted one, so that the operator deletes it
+    outcome: the operator deletes only the ReplicaSets that the adopted Deployment owns
     defense: controllers/release/observe
   - id: sec/183
     attacker: tenant
@@ -1244,7 +1254,7 @@ rules:
   - id: sec/176
     attacker: developer
     attack: lets many Releases adopt a Deployment with thousands of containers or environment variables, so that all operators run out of memory
-    outcome: the operator decodes only four objects at a time, and keeps only the labels of a large template
+    outcome: the operator decodes only four objects at a time, and keeps no large template
     defense: controllers/release/caches
   - id: sec/178
     attacker: developer

@@ -31,6 +31,7 @@ var stages = []struct {
 	{"endpoints", endpointsStage, endpointsRules},
 	{"keys", keysStage, keysRules},
 	{"config", configStage, configRules},
+	{"template", templateStage, templateRules},
 	{"jobs", jobStage, jobRules},
 	{"writes", writesStage, writesRules},
 }

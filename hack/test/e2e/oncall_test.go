@@ -95,17 +95,28 @@ spec:
         readinessProbe: {httpGet: {path: /readyz, port: http}, periodSeconds: 1}
 `
 
+const adopting = `
+apiVersion: countersign.dev/v1alpha1
+kind: Release
+metadata: {namespace: NAMESPACE, name: shop}
+spec: {workloadRef: {name: legacy}, services: [{name: shop}], observationSeconds: 1}
+`
+
 // TestKilledDuringRollback kills the operator after it recorded a rollback to the copy of an
 // adopted Deployment, and before it writes the Service.
 func TestKilledDuringRollback(t *testing.T) {
 	g := newStage(t, "e2e-wayback")
 	namespace := g.Release.Namespace
-	g.Apply(identity.Admin, "an ordinary Deployment", strings.ReplaceAll(legacy, "NAMESPACE", namespace))
+	g.Apply("dev", "an ordinary Deployment", strings.ReplaceAll(legacy, "NAMESPACE", namespace))
 	g.Do(identity.Admin, "patch", "service", "shop", "-n", namespace, "--type=merge", "-p", `{"spec":{"selector":{"app":"legacy"}}}`)
 	g.Do(identity.Admin, "rollout", "status", "deployment/legacy", "-n", namespace, "--timeout=60s")
 	g.check()
-	g.Apply("dev", "the Release that adopts it", strings.NewReplacer(
-		"NAMESPACE", namespace, "VERSION", "v2", "REPLICAS", "2", "  observationSeconds: 1\n", "  observationSeconds: 1\n  adoptedDeploymentRef: {name: legacy}\n").Replace(releaseManifest))
+	g.Apply("dev", "the Release that adopts it", strings.ReplaceAll(adopting, "NAMESPACE", namespace))
+	g.Await("the Deployment is paused", func(r *v1alpha1.Release) bool { return r.Status.Adopted != nil })
+	g.Do("dev", "set", "image", "deployment/legacy", "-n", namespace, "app=countersign.local/demoapp:v2")
+	g.Await("the candidate has another template", func(r *v1alpha1.Release) bool {
+		return r.Status.Adopted != nil && r.Status.Adopted.CopyTemplateHash != "" && r.Status.Phase == v1alpha1.PhaseAwaitingApproval
+	})
 	first := g.AwaitCandidate(0)
 	g.check()
 	g.wantsAnswer("the Service, before any approval", "services/shop:80", "v1")
