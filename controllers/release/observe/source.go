@@ -134,6 +134,7 @@ func (o *Observer) replicaSets(ctx context.Context, d *appsv1.Deployment, source
 			}
 			delete(set.Spec.Template.Labels, appsv1.DefaultDeploymentUniqueLabelKey)
 			found := world.ReplicaSet{Name: set.Name, UID: string(set.UID), Replicas: ptr.Deref(set.Spec.Replicas, 1)}
+			found.OfColor = set.Labels[v1alpha1.ReleaseLabel] != ""
 			if found.Replicas > 0 {
 				found.TemplateHash, _ = boundedHash(set.Spec.Template) // an empty hash matches no template
 			}

@@ -207,6 +207,54 @@ func restoreWithCountersign(t *testing.T, backup harness.Backup) {
 	})
 }
 
+// TestRestoreWithWorkloadRef restores a chart whose Deployment has the unapproved v2, and whose Service has a selector.
+func TestRestoreWithWorkloadRef(t *testing.T) {
+	together(t)
+	old := openShop(t)
+	old.addThirdApprover(t)
+	old.runOldPods(t)
+	release := old.manifest(t, "v1", set("spec.workloadRef", fieldsOf{"name": shopName}))
+	unstructured.RemoveNestedField(release.Object, "spec", "template")
+	old.allow(t, old.namespace, "edit", "group:developers")
+	old.mustApply(t, "dev", release)
+	digest := old.awaitTested(t)
+	old.voteConfigured(t, digest)
+	old.awaitActive(t, digest)
+	old.await(t, "the old Pods are gone", func(r *v1alpha1.Release) bool { return r.Status.Adopted == nil })
+	patch := `[{"op":"add","path":"/spec/template/spec/containers/0/image","value":"countersign.local/demoapp:v2"}]`
+	if _, err := old.people["dev"].resource("deployments", old.namespace).Patch(within(t), shopName, types.JSONPatchType, []byte(patch), metav1.PatchOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	old.awaitNewDigest(t, digest)
+
+	s := emptyShop(t)
+	s.addThirdApprover(t)
+	s.restore(t, old.backUp(t), false)
+	restored := s.confirm(t, "admin")
+	digest = s.awaitTested(t)
+	source, err := s.admin.resource("deployments", s.namespace).Get(within(t), shopName, metav1.GetOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if paused, _, _ := unstructured.NestedBool(source.Object, "spec", "paused"); !paused || source.GetLabels()[v1alpha1.TemplateOfLabel] != shopName {
+		t.Errorf("the Deployment of the chart is paused: %t, and has the labels %v", paused, source.GetLabels())
+	}
+	for _, set := range s.list(t, "replicasets") {
+		if owner := metav1.GetControllerOf(&set); owner == nil || owner.Name == shopName {
+			t.Errorf("ReplicaSet %s belongs to %v", set.GetName(), owner)
+		}
+	}
+	if service := fmt.Sprint(s.list(t, "services")[0].Object["spec"]); !strings.Contains(service, "selector:map[app:shop countersign.dev/color:blue") {
+		t.Errorf("the Service lacks the selector of the chart, or ours: %s", service)
+	}
+	s.voteConfigured(t, digest) // the author of the waiting template is unknown
+	s.awaitActive(t, digest)
+	if err := s.annotate(t, "dev", v1alpha1.RollbackAnnotation, digest); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitActive(t, restored.Status.Active.Digest)
+}
+
 // restoreStage has a Release that waits for the confirmation of a restore, and one with an active revision.
 func restoreStage(t *testing.T) *stage {
 	s := newStage(t)

@@ -32,7 +32,11 @@ func Restore(flow traffic.Flow) State {
 		return s
 	}
 	confirmed := s.Restore.Confirmed == to.Digest
-	if by := s.Restore.ConfirmedBy; confirmed && s.Gate.Intact && !s.Ungoverned {
+	if source := s.Source; source.Paused && !source.Labeled { // the webhook removes the label while there is no Release
+		s.DoLater(effect.PauseSource{Name: source.Name, Generation: source.Generation})
+	}
+	misadopted := confirmed && s.Gate.Intact && s.deleteMisadopted()
+	if by := s.Restore.ConfirmedBy; confirmed && s.Gate.Intact && !s.Ungoverned && !misadopted {
 		s.ask(effect.Move{Reason: v1alpha1.SwitchRestore, To: to, AskedBy: by, Message: by + " confirmed the restore of a backup"})
 		s.Note(true, effect.NoticeBackupRestored, fmt.Sprintf("%s confirmed that %s comes from a backup. It becomes the active revision without votes", by, text.Describe(to)))
 		return s
@@ -41,12 +45,32 @@ func Restore(flow traffic.Flow) State {
 	if containers := s.Workload(to.Color).Template.Spec.Containers; len(containers) > 0 {
 		s.Unconfirmed.Image = text.Clip(containers[0].Image, 256)
 	}
-	if confirmed && s.Ungoverned {
+	if confirmed && s.Ungoverned && !misadopted {
 		s.WakeBy(s.Now.Add(world.PollInterval))
 		s.Block(fault.Ungoverned{Planted: s.Planted})
 	}
-	s.Block(fault.RestorePending{Confirmed: confirmed})
+	s.Block(fault.RestorePending{Confirmed: confirmed, Misadopted: misadopted})
 	return s
+}
+
+// deleteMisadopted reports whether the Deployment in spec.workloadRef owns ReplicaSets of the colors. A backup has no owners,
+// and its selector matches them. They serve until the restored color has as many Pods of its own.
+//
+//guard:i2
+func (s *State) deleteMisadopted() (found bool) {
+	w := s.Workload(s.Restore.Color)
+	serving := slices.DeleteFunc(slices.Clone(w.Pods), func(pod world.Pod) bool { return !pod.Serves() })
+	for _, set := range s.Source.ReplicaSets {
+		if !set.OfColor {
+			continue
+		}
+		found = true
+		s.WakeBy(s.Now.Add(rolloutPoll))
+		if w.Complete(w.Replicas) || 2*int(w.Available) >= len(serving) {
+			s.DoLater(effect.DeleteReplicaSet{Name: set.Name, UID: set.UID})
+		}
+	}
+	return found
 }
 
 // settingsOfBackup replace those of a spec that nobody approved.
@@ -66,6 +90,9 @@ func (s *State) revisionInBackup() (to v1alpha1.Revision, err error) {
 		Color: s.Restore.Color, RevisionHash: w.RevisionHash, SpecHash: origin.SpecHash, TemplateHash: w.TemplateHash, Config: slices.Clone(s.Restore.Config),
 		AfterSwitch: checklist.AfterSwitch(spec), CheckHashes: digest.Checks(checklist.BeforeSwitch(spec)), RuleHashes: digest.Rules(spec.AdditionalApprovalRules),
 	})
+	if ref := spec.WorkloadRef; ref != nil {
+		to.Source = v1alpha1.TemplateSource{Name: ref.Name, Hash: origin.SourceHash}
+	}
 	to.Services, to.RemovedServices = s.servicesInBackup(spec.Services)
 	to.PortHashes = s.PortHashes(to.Services)
 	for _, c := range slices.Concat(w.Template.Spec.InitContainers, w.Template.Spec.Containers) {

@@ -15,6 +15,10 @@ import (
 
 // explainRestore says how to confirm a restore.
 func (r *report) explainRestore(f fault.RestorePending) explanation {
+	if color := r.Restore.Color; f.Misadopted {
+		return explanation{fmt.Sprintf("The restore is confirmed, and waits until Deployment %s has its own Pods%s", r.Workload(color).Name, r.Cause(color)),
+			fmt.Sprintf("The operator then deletes the restored ReplicaSets that Deployment %s has adopted", r.Source.Name)}
+	}
 	if f.Confirmed {
 		return explanation{"The restore is confirmed, but the approval gate is not verified", r.Gate.Why}
 	}

@@ -34,6 +34,8 @@ type Source struct {
 type ReplicaSet struct {
 	Name, UID, TemplateHash string
 	Replicas                int32
+	// OfColor is true if it has the label of a Release. That happens only after a restore.
+	OfColor bool
 }
 
 // Held reports whether the operator has paused the Deployment.
