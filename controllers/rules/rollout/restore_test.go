@@ -10,6 +10,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/rollout"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -101,6 +102,22 @@ func TestRestore(t *testing.T) {
 			w.wantsActions("Shift blue epoch 2")
 			if a := w.rel.Status.Active; len(a.AfterSwitch) != 1 || a.Restart.Last() != 7 {
 				t.Errorf("the active revision is %+v", a)
+			}
+		},
+		"ReplicaSets that the referenced Deployment has adopted serve until the color has its own Pods": func(t *testing.T) {
+			w := waitingInBackup(t)
+			decide := func(confirmed string, own int32) []effect.Action {
+				s := w.observe()
+				s.Restore.Confirmed, s.Blue.Available = confirmed, own
+				s.Source.ReplicaSets = []world.ReplicaSet{{Name: "old"}, {Name: "shop-blue-1", OfColor: true}}
+				return rollout.Decide(s).Actions
+			}
+			found := w.rel.Status.Restore.Digest
+			if early := append(decide("", 3), decide(found, 1)...); len(early) > 0 {
+				t.Errorf("the operator does %v too early", early)
+			}
+			if got := decide(found, 3); len(got) != 1 || got[0] != (effect.DeleteReplicaSet{Name: "shop-blue-1"}) {
+				t.Errorf("the operator does %v", got)
 			}
 		},
 		"the operator finishes a switch that the backup interrupted": func(t *testing.T) {
