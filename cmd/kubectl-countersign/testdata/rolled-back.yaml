@@ -2,13 +2,12 @@
 apiVersion: v1
 kind: Namespace
 metadata:
-  creationTimestamp: "2026-11-28T22:58:10Z"
+  creationTimestamp: "2026-12-26T14:48:08Z"
   labels:
-    countersign.dev/governed: "true"
     kubernetes.io/metadata.name: kube-system
   name: kube-system
-  resourceVersion: "5"
-  uid: a69398f8-15b3-49b3-8937-dc04c55836c5
+  resourceVersion: "11"
+  uid: 02a1147d-1651-46fc-8d69-54e1f37f9040
 spec:
   finalizers:
   - kubernetes
@@ -18,24 +17,24 @@ status:
 apiVersion: countersign.dev/v1alpha1
 kind: ApprovalPolicy
 metadata:
-  creationTimestamp: "2026-11-28T22:58:22Z"
+  creationTimestamp: "2026-12-26T14:48:48Z"
   generation: 1
   name: shop
-  resourceVersion: "395"
-  uid: d9506cbc-353c-4a9f-8257-16bf3d5e085f
+  resourceVersion: "438"
+  uid: a2b7f6fc-f203-4bae-9a99-d123686cee9f
 spec:
   namespaces:
   - shop
   rules:
-  - requiredApprovals: 1
-    groups:
+  - groups:
     - qa
     name: qa
-  - canVeto: true
     requiredApprovals: 1
+  - canVeto: true
     groups:
     - security
     name: security
+    requiredApprovals: 1
   unknownAuthorPolicy: RequireExtraApproval
   validFor: 24h
 ---
@@ -43,29 +42,28 @@ apiVersion: countersign.dev/v1alpha1
 kind: Release
 metadata:
   annotations:
-    approvals.countersign.dev/alice: sha256:fd5f464e046a016729b14407d67bdd034eec1983d6465329cc6886fbd5ba5619
-    approvals.countersign.dev/bob: sha256:fd5f464e046a016729b14407d67bdd034eec1983d6465329cc6886fbd5ba5619
+    approvals.countersign.dev/alice: sha256:7112ce96cdb9ee9194eb469e1cc3755d2706e634927a3c7b782e7c3145e0eaab
+    approvals.countersign.dev/bob: sha256:7112ce96cdb9ee9194eb469e1cc3755d2706e634927a3c7b782e7c3145e0eaab
     comments.approvals.countersign.dev/alice: CHG-481, tested on stage
     comments.approvals.countersign.dev/bob: the base image is fixed, ours is not affected
     countersign.dev/authors: '["dev@example.com"]'
-    countersign.dev/rollback: sha256:fd5f464e046a016729b14407d67bdd034eec1983d6465329cc6886fbd5ba5619
+    countersign.dev/rollback: sha256:7112ce96cdb9ee9194eb469e1cc3755d2706e634927a3c7b782e7c3145e0eaab
     countersign.dev/rollback-by: dev@example.com
     example.com/team: shop
-    receipts.approvals.countersign.dev/alice: v1 alice@example.com sha256:fd5f464e046a016729b14407d67bdd034eec1983d6465329cc6886fbd5ba5619
-      eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi52b3RlLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaVlUWTVNems0WmpndE1UVmlNeTAwT1dJekxUZzVNemN0WkdNd05HTTFOVGd6Tm1NMUlpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pTXpoaFpUQTJZVFl0WTJaaVppMDBaVGhpTFdKaVpESXRNVEE0T0RWbU1EWXpOVGRrSWl3aWMyeHZkQ0k2SW1Gc2FXTmxJaXdpWkdsblpYTjBJam9pYzJoaE1qVTJPbVF4TXprMFlUSTJOR0ZsWWpnelpXVXhZVFUwWW1WaFlUSTVNRFl6TldObU5qaGxaR1l3T0dGbU1XTTBPVEkyWXpKaE9Ea3pZbVU1WVROaE56VmlPRE1pTENKa1pXTnBjMmx2YmlJNkltRndjSEp2ZG1VaUxDSjFjMlZ5SWpvaVlXeHBZMlZBWlhoaGJYQnNaUzVqYjIwaUxDSm5jbTkxY0hNaU9sc2ljV0VpWFN3aVlYUWlPaUl5TURJMkxURXhMVEk0VkRJeU9qVTRPak0xV2lJc0ltNXZibU5sSWpvaVl6Z3hOR014WlRVdFkyTTVZaTAwTlRrNUxXRmhNR010WXpOaE9HTXhZak5pWXpBekluMD0iLCJzaWduYXR1cmVzIjpbeyJrZXlpZCI6ImUyMzVhMDY1ZDkxNTYzNTUiLCJzaWciOiJIMTRaTUcvVjFHbS83K3pJSlVuUEFRczJoVzBsN1FwcWsvRHhkVkJ4Q2xVbVIvVmhOSGhWSjZQcmM3QjhPM0dvTVc0b0s2a0JPZFcweHBCSGJrMC9DUT09In1dfQ
-    receipts.approvals.countersign.dev/bob: v1 bob@example.com sha256:fd5f464e046a016729b14407d67bdd034eec1983d6465329cc6886fbd5ba5619
-      eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi52b3RlLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaVlUWTVNems0WmpndE1UVmlNeTAwT1dJekxUZzVNemN0WkdNd05HTTFOVGd6Tm1NMUlpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pTXpoaFpUQTJZVFl0WTJaaVppMDBaVGhpTFdKaVpESXRNVEE0T0RWbU1EWXpOVGRrSWl3aWMyeHZkQ0k2SW1KdllpSXNJbVJwWjJWemRDSTZJbk5vWVRJMU5qcGtNVE01TkdFeU5qUmhaV0k0TTJWbE1XRTFOR0psWVdFeU9UQTJNelZqWmpZNFpXUm1NRGhoWmpGak5Ea3lObU15WVRnNU0ySmxPV0V6WVRjMVlqZ3pJaXdpWkdWamFYTnBiMjRpT2lKaGNIQnliM1psSWl3aWRYTmxjaUk2SW1KdllrQmxlR0Z0Y0d4bExtTnZiU0lzSW1keWIzVndjeUk2V3lKelpXTjFjbWwwZVNKZExDSmhkQ0k2SWpJd01qWXRNVEV0TWpoVU1qSTZOVGc2TXpWYUlpd2libTl1WTJVaU9pSTRaR0kzWm1SbFppMHpZVE13TFRReE56Y3RPV0ppTlMwellUY3hOVEU0WmpCa09HRWlmUT09Iiwic2lnbmF0dXJlcyI6W3sia2V5aWQiOiJlMjM1YTA2NWQ5MTU2MzU1Iiwic2lnIjoiTlJDMUljMDEzRDc1K1hMbGF1STU3S3hndysyelJPVFd2RnMrK3hlZml4TzhJMFRoUUUvQWhJK3k5NmdramcyejladUlObEdwT3lrSk9Ma2txcGgrREE9PSJ9XX0
-    receipts.countersign.dev/authors: v1 eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi5hdXRob3JzLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaVlUWTVNems0WmpndE1UVmlNeTAwT1dJekxUZzVNemN0WkdNd05HTTFOVGd6Tm1NMUlpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pTXpoaFpUQTJZVFl0WTJaaVppMDBaVGhpTFdKaVpESXRNVEE0T0RWbU1EWXpOVGRrSWl3aWNtVjJhWE5wYjI0aU9pSm1PR1UxTmpobU9EbGtOalZqTUdFeVkyUTFOekZtTTJaaU5UZ3dPV0V5WkNJc0ltRjFkR2h2Y25NaU9sc2laR1YyUUdWNFlXMXdiR1V1WTI5dElsMHNJbUYwSWpvaU1qQXlOaTB4TVMweU9GUXlNam8xT0Rvek1sb2lMQ0p1YjI1alpTSTZJalUzWmpjeE1XVTBMVEU1TTJFdE5ETXdNaTFoTVRVNExUaGxOVEZpTmpReFlqZGpNU0o5Iiwic2lnbmF0dXJlcyI6W3sia2V5aWQiOiJlMjM1YTA2NWQ5MTU2MzU1Iiwic2lnIjoiVXMvYWtHSHU3VUw0OGhOMUUvUzk4bkNzeWVsZWJaTHBvTUF1ZmRnZUszL1pEWldkb2hldXZYMzdVcXVwMFo5ZCtTNk0xaTZ5YnZlcVFjZzlBOGdSQkE9PSJ9XX0
-  creationTimestamp: "2026-11-28T22:58:31Z"
+    receipts.approvals.countersign.dev/alice: v1 alice@example.com sha256:7112ce96cdb9ee9194eb469e1cc3755d2706e634927a3c7b782e7c3145e0eaab
+      eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi52b3RlLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaU1ESmhNVEUwTjJRdE1UWTFNUzAwTm1aakxUaGtOamt0TlRSbE1XWXpOMlk1TURRd0lpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pWW1ZNE1UYzFOall0TWpZellpMDBaRE5oTFRoa1ptSXROakU1WXpZM01XRmhNbVE1SWl3aWMyeHZkQ0k2SW1Gc2FXTmxJaXdpWkdsblpYTjBJam9pYzJoaE1qVTJPamN4TVRKalpUazJZMlJpT1dWbE9URTVOR1ZpTkRZNVpURmpZek0zTlRWa01qY3dObVUyTXpRNU1qZGhNMk0zWWpjNE1tVTNZek14TkRWbE1HVmhZV0lpTENKa1pXTnBjMmx2YmlJNkltRndjSEp2ZG1VaUxDSjFjMlZ5SWpvaVlXeHBZMlZBWlhoaGJYQnNaUzVqYjIwaUxDSm5jbTkxY0hNaU9sc2ljV0VpWFN3aVlYUWlPaUl5TURJMkxURXlMVEkyVkRFME9qUTVPakEwV2lJc0ltNXZibU5sSWpvaU5XWmtabUV3TUdVdFpqTXlaQzAwTkRjMUxUZ3laREl0TWpGbFpHTmpObVEwTjJFNUluMD0iLCJzaWduYXR1cmVzIjpbeyJrZXlpZCI6IjRlYzMwZTc1NDBkYzdmYjIiLCJzaWciOiJuSTlIeWNUYWVwZm50U2xqd1lLUWs5V1NxNFRJNUpjTmx0Ri9INmFyY3ppSTYwY0RHN2JadG40VU13emljd2U4WElHckg0b20yVlo5TGVmMVZLdVlBZz09In1dfQ
+    receipts.approvals.countersign.dev/bob: v1 bob@example.com sha256:7112ce96cdb9ee9194eb469e1cc3755d2706e634927a3c7b782e7c3145e0eaab
+      eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi52b3RlLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaU1ESmhNVEUwTjJRdE1UWTFNUzAwTm1aakxUaGtOamt0TlRSbE1XWXpOMlk1TURRd0lpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pWW1ZNE1UYzFOall0TWpZellpMDBaRE5oTFRoa1ptSXROakU1WXpZM01XRmhNbVE1SWl3aWMyeHZkQ0k2SW1KdllpSXNJbVJwWjJWemRDSTZJbk5vWVRJMU5qbzNNVEV5WTJVNU5tTmtZamxsWlRreE9UUmxZalEyT1dVeFkyTXpOelUxWkRJM01EWmxOak0wT1RJM1lUTmpOMkkzT0RKbE4yTXpNVFExWlRCbFlXRmlJaXdpWkdWamFYTnBiMjRpT2lKaGNIQnliM1psSWl3aWRYTmxjaUk2SW1KdllrQmxlR0Z0Y0d4bExtTnZiU0lzSW1keWIzVndjeUk2V3lKelpXTjFjbWwwZVNKZExDSmhkQ0k2SWpJd01qWXRNVEl0TWpaVU1UUTZORGs2TURaYUlpd2libTl1WTJVaU9pSTFaak0xWWpKaVpTMHpPV1poTFRSa1pXTXRZakU0WWkwell6QXdNekF5Tm1Fek1qWWlmUT09Iiwic2lnbmF0dXJlcyI6W3sia2V5aWQiOiI0ZWMzMGU3NTQwZGM3ZmIyIiwic2lnIjoiWThmREJqUEZKMjNkeDY2Q1oyRzY3TUpCL09LcmpqdWx5bzVEMVQ4S0EzUCtkNUZ5RmlENXVOREhyaC81WlhQSXpUWTZUZlBjMDVZVFFabzA0K0doRGc9PSJ9XX0
+    receipts.countersign.dev/authors: v1 eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi5hdXRob3JzLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaU1ESmhNVEUwTjJRdE1UWTFNUzAwTm1aakxUaGtOamt0TlRSbE1XWXpOMlk1TURRd0lpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pWW1ZNE1UYzFOall0TWpZellpMDBaRE5oTFRoa1ptSXROakU1WXpZM01XRmhNbVE1SWl3aWNtVjJhWE5wYjI0aU9pSmhaRFk0TmpZMFpUazBZVEJqTkRSbE16a3dOVEkwWmpGaU5UWTJNell6TmlJc0ltRjFkR2h2Y25NaU9sc2laR1YyUUdWNFlXMXdiR1V1WTI5dElsMHNJbUYwSWpvaU1qQXlOaTB4TWkweU5sUXhORG8wT1Rvd01Gb2lMQ0p1YjI1alpTSTZJalUzTURabFl6UXhMVFUyWkdVdE5EYzBaUzA1WlRVNUxXVXhaVE0xTkdOa09UUmpOU0o5Iiwic2lnbmF0dXJlcyI6W3sia2V5aWQiOiI0ZWMzMGU3NTQwZGM3ZmIyIiwic2lnIjoiUnRhZW1TeEFKQ1FpZGZMSUZObWdaQThSQlgxMGI3VzB0WlNuQjVWbzNhRUhqcld1d1crdXozKzFSNE1ySklQRXN0K2cxYjZlb2tPVHkrNWoxc0RoRHc9PSJ9XX0
+  creationTimestamp: "2026-12-26T14:48:57Z"
   finalizers:
   - countersign.dev/release
   generation: 4
   name: shop
   namespace: shop
-  resourceVersion: "559"
-  uid: 38ae06a6-cfbf-4e8b-bbd2-10885f06357d
+  resourceVersion: "633"
+  uid: bf817566-263b-4d3a-8dfb-619c671aa2d9
 spec:
-  scaleDownDelaySeconds: 3600
   minReadySeconds: 1
   observationSeconds: 300
   paused: false
@@ -73,6 +71,7 @@ spec:
   readinessGraceSeconds: 15
   replicas: 1
   revisionHistoryLimit: 5
+  scaleDownDelaySeconds: 3600
   services:
   - name: shop
   template:
@@ -83,192 +82,249 @@ spec:
       containers:
       - image: countersign.local/demoapp:v2
         name: app
+        ports:
+        - containerPort: 8080
+          name: http
+        readinessProbe:
+          tcpSocket:
+            port: http
 status:
   active:
+    approvers:
+    - alice@example.com
+    - bob@example.com
     authors:
     - dev@example.com
     color: blue
-    digest: sha256:10f5a9cea56ebe651b06d751fe94c56034c36f64329b900dac4b4f2560b6a3b4
-    epoch: 4
-    completionTime: "2026-11-28T22:58:38Z"
-    scaleDownDelaySeconds: 3600
+    digest: sha256:4b68332ecae556541a79f1ee531339f3a677d82992387c121e840ed5309ac50f
+    epoch: 3
+    images:
+    - countersign.local/demoapp:v1@sha256:2651fdc220a8b073afcdf424a471513f5ba28656db7002557e5b0ed8f6d4d99a
     observationSeconds: 1
-    minReadySeconds: 1
+    observedTime: "2026-12-26T14:49:09.749395Z"
+    portHashes:
+      shop: 5e89480357011975
     progressDeadlineSeconds: 600
     readinessGraceSeconds: 15
-    revisionHash: 0c8dae77758df5bedc319930b82216b1
+    revisionHash: 3b5e48c6b59ac658525d7dd5704a9174
     revisionNumber: 1
+    scaleDownDelaySeconds: 3600
     services:
     - name: shop
-    startTime: "2026-11-28T22:58:38Z"
-    templateHash: sha256:ebb674a52d0785f754d8ca350858049932e563bfffec8e9587a3b37a86fa3080
+    specHash: d071381fdb024853eefaaa32e3932d28
+    startTime: "2026-12-26T14:49:09Z"
+    templateHash: sha256:15b0f46936013fc936f446c408606e884bc1bfc089e619fe59ad5163fca872cd
   approvals: 2/2
-  budgets:
-  - color: blue
-    maxUnavailable: 25%
-  - color: green
-    maxUnavailable: 25%
   candidate:
     authors:
     - dev@example.com
     color: green
-    digest: sha256:fd5f464e046a016729b14407d67bdd034eec1983d6465329cc6886fbd5ba5619
+    digest: sha256:7112ce96cdb9ee9194eb469e1cc3755d2706e634927a3c7b782e7c3145e0eaab
     halted:
-      time: "2026-11-28T22:58:38Z"
-      message: dev@example.com requested a rollback. To try again, apply a fixed template, or add an annotation to spec.template
+      message: 'dev@example.com requested a rollback. To try again, apply a fixed
+        template, or add an annotation to spec.template. If the rollback was a mistake,
+        a person can undo it within 24 hours: kubectl annotate release shop -n shop
+        --overwrite countersign.dev/undo=sha256:7112ce96cdb9ee9194eb469e1cc3755d2706e634927a3c7b782e7c3145e0eaab'
       reason: RolledBack
+      time: "2026-12-26T14:49:09Z"
+    images:
+    - countersign.local/demoapp:v2@sha256:777545c885ed48354a7efd9921232917d4f5e67d11c860950e4075fd8c73b306
     observedGeneration: 4
     policies: '[{"name":"shop","rules":[{"name":"qa","requiredApprovals":1,"groups":["qa"],"canVeto":false},{"name":"security","requiredApprovals":1,"groups":["security"],"canVeto":true}],"minDistinctApprovers":0,"validFor":"86400000000000"}]'
-    revisionHash: f8e568f89d65c0a2cd571f3fb5809a2d
+    revisionHash: 268d85d1307b11c8721c1c543d273533
     revisionNumber: 2
-    startTime: "2026-11-28T22:58:38Z"
-    templateHash: sha256:98a4599b964c1c6ebc293ef1895e110b87dc9731e8f1322302c9178c0df87d48
+    specHash: ad68664e94a0c44e390524f1b5663636
+    startTime: "2026-12-26T14:49:09Z"
+    templateHash: sha256:cb3787fccc63792b3eab451804bb938e8266e6179bb924f93ed5e5fb8ed991f7
   conditions:
-  - lastTransitionTime: "2026-11-28T22:58:38Z"
-    message: dev@example.com requested a rollback. To try again, apply a fixed template, or add an annotation to spec.template
+  - lastTransitionTime: "2026-12-26T14:49:09Z"
+    message: 'dev@example.com requested a rollback. To try again, apply a fixed template,
+      or add an annotation to spec.template. If the rollback was a mistake, a person
+      can undo it within 24 hours: kubectl annotate release shop -n shop --overwrite
+      countersign.dev/undo=sha256:7112ce96cdb9ee9194eb469e1cc3755d2706e634927a3c7b782e7c3145e0eaab'
     observedGeneration: 4
     reason: RolledBack
     status: "False"
     type: Ready
-  - lastTransitionTime: "2026-11-28T22:58:38Z"
-    message: dev@example.com requested a rollback. To try again, apply a fixed template, or add an annotation to spec.template
+  - lastTransitionTime: "2026-12-26T14:49:09Z"
+    message: 'dev@example.com requested a rollback. To try again, apply a fixed template,
+      or add an annotation to spec.template. If the rollback was a mistake, a person
+      can undo it within 24 hours: kubectl annotate release shop -n shop --overwrite
+      countersign.dev/undo=sha256:7112ce96cdb9ee9194eb469e1cc3755d2706e634927a3c7b782e7c3145e0eaab'
     observedGeneration: 4
     reason: RolledBack
     status: "False"
     type: Released
-  - lastTransitionTime: "2026-11-28T22:58:38Z"
-    message: Revision sha256:10f5a9cea56e in blue serves traffic
+  - lastTransitionTime: "2026-12-26T14:49:09Z"
+    message: Revision sha256:4b68332ecae5 in blue serves traffic
     observedGeneration: 4
     reason: ActiveServing
     status: "True"
     type: Available
-  - lastTransitionTime: "2026-11-28T22:58:38Z"
-    message: dev@example.com requested a rollback. To try again, apply a fixed template, or add an annotation to spec.template
-    observedGeneration: 4
-    reason: RolledBack
-    status: "False"
-    type: CandidateReady
-  - lastTransitionTime: "2026-11-28T22:58:38Z"
-    message: Some checks before the switch have not passed yet
-    observedGeneration: 4
-    reason: ChecksRunning
-    status: "False"
-    type: Tested
-  - lastTransitionTime: "2026-11-28T22:58:38Z"
+  - lastTransitionTime: "2026-12-26T14:49:09Z"
     message: All required approvals are there
     observedGeneration: 4
     reason: QuorumMet
     status: "True"
     type: Approved
-  - lastTransitionTime: "2026-11-28T22:58:38Z"
-    message: All endpoints belong to the active revision
-    observedGeneration: 4
-    reason: EndpointsMatch
-    status: "True"
-    type: TrafficSettled
-  - lastTransitionTime: "2026-11-28T22:58:38Z"
-    message: The active revision passed its observation
-    observedGeneration: 4
-    reason: ChecksPassed
-    status: "True"
-    type: Verified
-  - lastTransitionTime: "2026-11-28T22:58:38Z"
-    message: dev@example.com requested a rollback. To try again, apply a fixed template, or add an annotation to spec.template
+  - lastTransitionTime: "2026-12-26T14:49:09Z"
+    message: 'dev@example.com requested a rollback. To try again, apply a fixed template,
+      or add an annotation to spec.template. If the rollback was a mistake, a person
+      can undo it within 24 hours: kubectl annotate release shop -n shop --overwrite
+      countersign.dev/undo=sha256:7112ce96cdb9ee9194eb469e1cc3755d2706e634927a3c7b782e7c3145e0eaab'
     observedGeneration: 4
     reason: RolledBack
     status: "True"
     type: Stalled
-  epoch: 4
+  epoch: 3
   history:
   - askedBy: dev@example.com
-    time: "2026-11-28T22:58:38Z"
     color: blue
-    digest: sha256:10f5a9cea56ebe651b06d751fe94c56034c36f64329b900dac4b4f2560b6a3b4
-    epoch: 4
-    image: countersign.local/demoapp:v1
-    reason: Rollback
-  - approvers:
-    - alice@example.com
-    - bob@example.com
-    time: "2026-11-28T22:58:38Z"
-    color: green
-    digest: sha256:fd5f464e046a016729b14407d67bdd034eec1983d6465329cc6886fbd5ba5619
+    digest: sha256:4b68332ecae556541a79f1ee531339f3a677d82992387c121e840ed5309ac50f
     epoch: 3
-    image: countersign.local/demoapp:v2
-    reason: Promote
+    image: countersign.local/demoapp:v1@sha256:2651fdc220a8b073afcdf424a471513f5ba28656db7002557e5b0ed8f6d4d99a
+    message: dev@example.com requested a rollback
+    reason: Rollback
+    time: "2026-12-26T14:49:09Z"
   - approvers:
     - alice@example.com
     - bob@example.com
-    time: "2026-11-28T22:58:31Z"
-    color: blue
-    digest: sha256:10f5a9cea56ebe651b06d751fe94c56034c36f64329b900dac4b4f2560b6a3b4
-    epoch: 1
-    image: countersign.local/demoapp:v1
+    authors:
+    - dev@example.com
+    color: green
+    digest: sha256:7112ce96cdb9ee9194eb469e1cc3755d2706e634927a3c7b782e7c3145e0eaab
+    epoch: 2
+    image: countersign.local/demoapp:v2@sha256:777545c885ed48354a7efd9921232917d4f5e67d11c860950e4075fd8c73b306
     reason: Promote
-  revisions:
-  - digest: sha256:10f5a9cea56ebe651b06d751fe94c56034c36f64329b900dac4b4f2560b6a3b4
+    rules:
+    - shop/qa
+    - shop/security
+    time: "2026-12-26T14:49:09Z"
+  - approvers:
+    - alice@example.com
+    - bob@example.com
+    authors:
+    - dev@example.com
+    color: blue
+    digest: sha256:4b68332ecae556541a79f1ee531339f3a677d82992387c121e840ed5309ac50f
     epoch: 1
-    hash: sha256:895989432f0e86d335f929a653704147df877e1e4b51884cd5ee1fbba44194dc
-    controllerRevisionName: shop-895989432f0e86d3
-    startTime: "2026-11-28T22:58:31Z"
+    image: countersign.local/demoapp:v1@sha256:2651fdc220a8b073afcdf424a471513f5ba28656db7002557e5b0ed8f6d4d99a
+    reason: Promote
+    rules:
+    - shop/qa
+    - shop/security
+    time: "2026-12-26T14:48:59Z"
   observedGeneration: 4
   phase: Halted
   replicas: 1
-  selector: countersign.dev/release=shop,countersign.dev/color=blue
   revisionNumber: 2
+  revisions:
+  - controllerRevisionName: shop-8d7d90fec495f4ca
+    digest: sha256:4b68332ecae556541a79f1ee531339f3a677d82992387c121e840ed5309ac50f
+    epoch: 1
+    hash: sha256:8d7d90fec495f4ca69605116a82b7f40751199057bbb54f2d7ef7392bd32bbe7
+    startTime: "2026-12-26T14:48:59Z"
+  rolledBack:
+    approvers:
+    - alice@example.com
+    - bob@example.com
+    authors:
+    - dev@example.com
+    color: green
+    digest: sha256:7112ce96cdb9ee9194eb469e1cc3755d2706e634927a3c7b782e7c3145e0eaab
+    images:
+    - countersign.local/demoapp:v2@sha256:777545c885ed48354a7efd9921232917d4f5e67d11c860950e4075fd8c73b306
+    minReadySeconds: 1
+    observationSeconds: 300
+    portHashes:
+      shop: 5e89480357011975
+    progressDeadlineSeconds: 600
+    readinessGraceSeconds: 15
+    revisionHash: 268d85d1307b11c8721c1c543d273533
+    revisionNumber: 2
+    scaleDownDelaySeconds: 3600
+    services:
+    - name: shop
+    specHash: ad68664e94a0c44e390524f1b5663636
+    templateHash: sha256:cb3787fccc63792b3eab451804bb938e8266e6179bb924f93ed5e5fb8ed991f7
+    time: "2026-12-26T14:49:09Z"
+    undoDeadline: "2026-12-27T14:49:09Z"
+  selector: countersign.dev/release=shop,countersign.dev/color=blue
   switch:
     askedBy: dev@example.com
-    epoch: 4
+    epoch: 3
     from: green
-    startTime: "2026-11-28T22:58:38.805279Z"
     message: dev@example.com requested a rollback
-    patchTime: "2026-11-28T22:58:38.839226Z"
+    patchTime: "2026-12-26T14:49:09.667216Z"
     reason: Rollback
-    settleTime: "2026-11-28T22:58:38.839226Z"
+    settleTime: "2026-12-26T14:49:09.749395Z"
+    startTime: "2026-12-26T14:49:09.612878Z"
     to:
+      approvers:
+      - alice@example.com
+      - bob@example.com
       authors:
       - dev@example.com
       color: blue
-      digest: sha256:10f5a9cea56ebe651b06d751fe94c56034c36f64329b900dac4b4f2560b6a3b4
-      scaleDownDelaySeconds: 3600
+      digest: sha256:4b68332ecae556541a79f1ee531339f3a677d82992387c121e840ed5309ac50f
+      images:
+      - countersign.local/demoapp:v1@sha256:2651fdc220a8b073afcdf424a471513f5ba28656db7002557e5b0ed8f6d4d99a
       observationSeconds: 1
+      portHashes:
+        shop: 5e89480357011975
+      progressDeadlineSeconds: 600
       readinessGraceSeconds: 15
-      revisionHash: 0c8dae77758df5bedc319930b82216b1
+      revisionHash: 3b5e48c6b59ac658525d7dd5704a9174
       revisionNumber: 1
+      scaleDownDelaySeconds: 3600
       services:
       - name: shop
-      templateHash: sha256:ebb674a52d0785f754d8ca350858049932e563bfffec8e9587a3b37a86fa3080
+      specHash: d071381fdb024853eefaaa32e3932d28
+      templateHash: sha256:15b0f46936013fc936f446c408606e884bc1bfc089e619fe59ad5163fca872cd
+  uid: bf817566-263b-4d3a-8dfb-619c671aa2d9
   votes:
-  - time: "2026-11-28T22:58:35Z"
-    counted: true
+  - counted: true
     decision: approve
     rule: shop/qa
     slot: alice
+    time: "2026-12-26T14:49:04Z"
     user: alice@example.com
     why: it fills a seat of shop/qa
-  - time: "2026-11-28T22:58:35Z"
-    counted: true
+  - counted: true
     decision: approve
     rule: shop/security
     slot: bob
+    time: "2026-12-26T14:49:06Z"
     user: bob@example.com
     why: it fills a seat of shop/security
-  waitingFor: a new version (rolled back)
+  waitingFor: 'a new version (rolled back); the failed Pods of green to end, which
+    open connections still reach (abortScaleDownDelaySeconds: 10)'
+  writes: 25
 ---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   annotations:
-    deployment.kubernetes.io/revision: "1"
-  creationTimestamp: "2026-11-28T22:58:31Z"
-  generation: 1
+    deployment.kubernetes.io/revision: "2"
+  creationTimestamp: "2026-12-26T14:48:57Z"
+  generation: 2
   labels:
     countersign.dev/color: blue
     countersign.dev/release: shop
   name: shop-blue
   namespace: shop
-  resourceVersion: "449"
-  uid: 767208ef-7211-44ee-b324-b12176157f9d
+  ownerReferences:
+  - apiVersion: countersign.dev/v1alpha1
+    controller: true
+    kind: Release
+    name: shop
+    uid: bf817566-263b-4d3a-8dfb-619c671aa2d9
+  - apiVersion: v1
+    kind: Namespace
+    name: shop
+    uid: b300793a-342e-4ae4-a17a-633dc5e00c2f
+  resourceVersion: "509"
+  uid: 113008fd-a288-418a-be9d-50b0fd947a81
 spec:
   progressDeadlineSeconds: 600
   replicas: 1
@@ -280,20 +336,39 @@ spec:
   strategy:
     rollingUpdate:
       maxSurge: 100%
-      maxUnavailable: 0
+      maxUnavailable: 100%
     type: RollingUpdate
   template:
     metadata:
+      annotations:
+        countersign.dev/approved-keys: app countersign.dev/color countersign.dev/deployment
+          countersign.dev/origin countersign.dev/release countersign.dev/revision
+          countersign.dev/routable countersign.dev/written
+        countersign.dev/origin: 04b3523891c10506271f600232eac53f.d071381fdb024853eefaaa32e3932d28.
+        countersign.dev/written: "1798296537944062"
       labels:
         app: shop
         countersign.dev/color: blue
+        countersign.dev/deployment: shop-blue
         countersign.dev/release: shop
-        countersign.dev/revision: 0c8dae77758df5bedc319930b82216b1
+        countersign.dev/revision: 3b5e48c6b59ac658525d7dd5704a9174
+        countersign.dev/routable: "true"
     spec:
       containers:
-      - image: countersign.local/demoapp:v1
+      - image: countersign.local/demoapp:v1@sha256:2651fdc220a8b073afcdf424a471513f5ba28656db7002557e5b0ed8f6d4d99a
         imagePullPolicy: IfNotPresent
         name: app
+        ports:
+        - containerPort: 8080
+          name: http
+          protocol: TCP
+        readinessProbe:
+          failureThreshold: 3
+          periodSeconds: 10
+          successThreshold: 1
+          tcpSocket:
+            port: http
+          timeoutSeconds: 1
         resources: {}
         terminationMessagePath: /dev/termination-log
         terminationMessagePolicy: File
@@ -305,19 +380,19 @@ spec:
 status:
   availableReplicas: 1
   conditions:
-  - lastTransitionTime: "2026-11-28T22:58:31Z"
-    lastUpdateTime: "2026-11-28T22:58:31Z"
+  - lastTransitionTime: "2026-12-26T14:48:57Z"
+    lastUpdateTime: "2026-12-26T14:48:57Z"
     message: Deployment has minimum availability.
     reason: MinimumReplicasAvailable
     status: "True"
     type: Available
-  - lastTransitionTime: "2026-11-28T22:58:31Z"
-    lastUpdateTime: "2026-11-28T22:58:31Z"
-    message: ReplicaSet "shop-blue-76d4b95d4c" has successfully progressed.
+  - lastTransitionTime: "2026-12-26T14:48:57Z"
+    lastUpdateTime: "2026-12-26T14:48:58Z"
+    message: ReplicaSet "shop-blue-677874899f" has successfully progressed.
     reason: NewReplicaSetAvailable
     status: "True"
     type: Progressing
-  observedGeneration: 1
+  observedGeneration: 2
   readyReplicas: 1
   replicas: 1
   terminatingReplicas: 0
@@ -327,16 +402,26 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   annotations:
-    deployment.kubernetes.io/revision: "1"
-  creationTimestamp: "2026-11-28T22:58:33Z"
-  generation: 1
+    deployment.kubernetes.io/revision: "2"
+  creationTimestamp: "2026-12-26T14:49:00Z"
+  generation: 2
   labels:
     countersign.dev/color: green
     countersign.dev/release: shop
   name: shop-green
   namespace: shop
-  resourceVersion: "501"
-  uid: 3e6d0d17-f2e8-4601-a156-514dfa4145a0
+  ownerReferences:
+  - apiVersion: countersign.dev/v1alpha1
+    controller: true
+    kind: Release
+    name: shop
+    uid: bf817566-263b-4d3a-8dfb-619c671aa2d9
+  - apiVersion: v1
+    kind: Namespace
+    name: shop
+    uid: b300793a-342e-4ae4-a17a-633dc5e00c2f
+  resourceVersion: "573"
+  uid: dd5b391a-fb19-470e-a98d-8fe8911fc2a2
 spec:
   minReadySeconds: 1
   progressDeadlineSeconds: 600
@@ -349,20 +434,39 @@ spec:
   strategy:
     rollingUpdate:
       maxSurge: 100%
-      maxUnavailable: 0
+      maxUnavailable: 100%
     type: RollingUpdate
   template:
     metadata:
+      annotations:
+        countersign.dev/approved-keys: app countersign.dev/color countersign.dev/deployment
+          countersign.dev/origin countersign.dev/release countersign.dev/revision
+          countersign.dev/routable countersign.dev/written
+        countersign.dev/origin: 04b3523891c10506271f600232eac53f.ad68664e94a0c44e390524f1b5663636.
+        countersign.dev/written: "1798296541178673"
       labels:
         app: shop
         countersign.dev/color: green
+        countersign.dev/deployment: shop-green
         countersign.dev/release: shop
-        countersign.dev/revision: f8e568f89d65c0a2cd571f3fb5809a2d
+        countersign.dev/revision: 268d85d1307b11c8721c1c543d273533
+        countersign.dev/routable: "true"
     spec:
       containers:
-      - image: countersign.local/demoapp:v2
+      - image: countersign.local/demoapp:v2@sha256:777545c885ed48354a7efd9921232917d4f5e67d11c860950e4075fd8c73b306
         imagePullPolicy: IfNotPresent
         name: app
+        ports:
+        - containerPort: 8080
+          name: http
+          protocol: TCP
+        readinessProbe:
+          failureThreshold: 3
+          periodSeconds: 10
+          successThreshold: 1
+          tcpSocket:
+            port: http
+          timeoutSeconds: 1
         resources: {}
         terminationMessagePath: /dev/termination-log
         terminationMessagePolicy: File
@@ -374,19 +478,19 @@ spec:
 status:
   availableReplicas: 1
   conditions:
-  - lastTransitionTime: "2026-11-28T22:58:34Z"
-    lastUpdateTime: "2026-11-28T22:58:34Z"
+  - lastTransitionTime: "2026-12-26T14:49:01Z"
+    lastUpdateTime: "2026-12-26T14:49:01Z"
     message: Deployment has minimum availability.
     reason: MinimumReplicasAvailable
     status: "True"
     type: Available
-  - lastTransitionTime: "2026-11-28T22:58:33Z"
-    lastUpdateTime: "2026-11-28T22:58:34Z"
-    message: ReplicaSet "shop-green-69485b7d6d" has successfully progressed.
+  - lastTransitionTime: "2026-12-26T14:49:01Z"
+    lastUpdateTime: "2026-12-26T14:49:02Z"
+    message: ReplicaSet "shop-green-7b85cd4b98" has successfully progressed.
     reason: NewReplicaSetAvailable
     status: "True"
     type: Progressing
-  observedGeneration: 1
+  observedGeneration: 2
   readyReplicas: 1
   replicas: 1
   terminatingReplicas: 0
@@ -396,19 +500,19 @@ apiVersion: v1
 kind: Service
 metadata:
   annotations:
-    countersign.dev/epoch: "4"
-  creationTimestamp: "2026-11-28T22:58:22Z"
+    countersign.dev/epoch: "3"
+  creationTimestamp: "2026-12-26T14:48:48Z"
   labels:
     countersign.dev/release: shop
     countersign.dev/role: active
   name: shop
   namespace: shop
-  resourceVersion: "555"
-  uid: 216abee7-6d7c-4fb5-a846-ee91121ffdf8
+  resourceVersion: "629"
+  uid: 9dfb044c-0d34-4929-9a31-eeda56cd800d
 spec:
-  clusterIP: 10.96.93.197
+  clusterIP: 10.96.175.238
   clusterIPs:
-  - 10.96.93.197
+  - 10.96.175.238
   internalTrafficPolicy: Cluster
   ipFamilies:
   - IPv4
@@ -429,18 +533,18 @@ status:
 apiVersion: v1
 kind: Service
 metadata:
-  creationTimestamp: "2026-11-28T22:58:31Z"
+  creationTimestamp: "2026-12-26T14:48:58Z"
   labels:
     countersign.dev/release: shop
     countersign.dev/role: preview
   name: shop-preview
   namespace: shop
-  resourceVersion: "503"
-  uid: fb46c606-2e27-4290-a061-9405107935d2
+  resourceVersion: "575"
+  uid: 6c7fff48-9ea4-4922-84c8-cfb5eb941a67
 spec:
-  clusterIP: 10.96.96.198
+  clusterIP: 10.96.49.175
   clusterIPs:
-  - 10.96.96.198
+  - 10.96.49.175
   internalTrafficPolicy: Cluster
   ipFamilies:
   - IPv4

@@ -57,7 +57,7 @@ func TestWorkloadRef(t *testing.T) {
 	})
 	t.Run("the active color keeps its size while the Deployment is missing", func(t *testing.T) {
 		blue := &appsv1.Deployment{ObjectMeta: meta("shop-blue"), Spec: appsv1.DeploymentSpec{Replicas: new(int32(7))}}
-		r, rel := newReader(t, blue), referencing()
+		r, rel := newReader(t, blue, service("shop", nil)), referencing()
 		rel.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Color: v1alpha1.Blue}}
 		if s := look(t, observer(r, r, nil, key), rel); s.Replicas() != 7 || len(s.Problems) != 1 || !strings.Contains(s.Problems[0], "does not exist") {
 			t.Errorf("it has %d replicas, and says %q", s.Replicas(), s.Problems)
