@@ -2,13 +2,12 @@
 apiVersion: v1
 kind: Namespace
 metadata:
-  creationTimestamp: "2026-11-28T22:58:10Z"
+  creationTimestamp: "2026-12-26T14:52:20Z"
   labels:
-    countersign.dev/governed: "true"
     kubernetes.io/metadata.name: kube-system
   name: kube-system
-  resourceVersion: "5"
-  uid: a69398f8-15b3-49b3-8937-dc04c55836c5
+  resourceVersion: "4"
+  uid: b6db30a8-961a-410b-841e-e35b247e28ef
 spec:
   finalizers:
   - kubernetes
@@ -18,24 +17,24 @@ status:
 apiVersion: countersign.dev/v1alpha1
 kind: ApprovalPolicy
 metadata:
-  creationTimestamp: "2026-11-28T22:58:22Z"
+  creationTimestamp: "2026-12-26T14:53:05Z"
   generation: 1
   name: shop
-  resourceVersion: "395"
-  uid: d9506cbc-353c-4a9f-8257-16bf3d5e085f
+  resourceVersion: "439"
+  uid: f99d8e2b-c550-4708-b8b7-3ae60cd9ca9a
 spec:
   namespaces:
   - shop
   rules:
-  - requiredApprovals: 1
-    groups:
+  - groups:
     - qa
     name: qa
-  - canVeto: true
     requiredApprovals: 1
+  - canVeto: true
     groups:
     - security
     name: security
+    requiredApprovals: 1
   unknownAuthorPolicy: RequireExtraApproval
   validFor: 24h
 ---
@@ -43,27 +42,26 @@ apiVersion: countersign.dev/v1alpha1
 kind: Release
 metadata:
   annotations:
-    approvals.countersign.dev/alice: sha256:fd5f464e046a016729b14407d67bdd034eec1983d6465329cc6886fbd5ba5619
-    approvals.countersign.dev/bob: sha256:fd5f464e046a016729b14407d67bdd034eec1983d6465329cc6886fbd5ba5619
+    approvals.countersign.dev/alice: sha256:ef9133fe2075208410fd533de3443271303cc956766e497e6fb5d4ac80f3d7c9
+    approvals.countersign.dev/bob: sha256:ef9133fe2075208410fd533de3443271303cc956766e497e6fb5d4ac80f3d7c9
     comments.approvals.countersign.dev/alice: CHG-481, tested on stage
     comments.approvals.countersign.dev/bob: the base image is fixed, ours is not affected
     countersign.dev/authors: '["dev@example.com"]'
     example.com/team: shop
-    receipts.approvals.countersign.dev/alice: v1 alice@example.com sha256:fd5f464e046a016729b14407d67bdd034eec1983d6465329cc6886fbd5ba5619
-      eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi52b3RlLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaVlUWTVNems0WmpndE1UVmlNeTAwT1dJekxUZzVNemN0WkdNd05HTTFOVGd6Tm1NMUlpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pTXpoaFpUQTJZVFl0WTJaaVppMDBaVGhpTFdKaVpESXRNVEE0T0RWbU1EWXpOVGRrSWl3aWMyeHZkQ0k2SW1Gc2FXTmxJaXdpWkdsblpYTjBJam9pYzJoaE1qVTJPbVF4TXprMFlUSTJOR0ZsWWpnelpXVXhZVFUwWW1WaFlUSTVNRFl6TldObU5qaGxaR1l3T0dGbU1XTTBPVEkyWXpKaE9Ea3pZbVU1WVROaE56VmlPRE1pTENKa1pXTnBjMmx2YmlJNkltRndjSEp2ZG1VaUxDSjFjMlZ5SWpvaVlXeHBZMlZBWlhoaGJYQnNaUzVqYjIwaUxDSm5jbTkxY0hNaU9sc2ljV0VpWFN3aVlYUWlPaUl5TURJMkxURXhMVEk0VkRJeU9qVTRPak0xV2lJc0ltNXZibU5sSWpvaVl6Z3hOR014WlRVdFkyTTVZaTAwTlRrNUxXRmhNR010WXpOaE9HTXhZak5pWXpBekluMD0iLCJzaWduYXR1cmVzIjpbeyJrZXlpZCI6ImUyMzVhMDY1ZDkxNTYzNTUiLCJzaWciOiJIMTRaTUcvVjFHbS83K3pJSlVuUEFRczJoVzBsN1FwcWsvRHhkVkJ4Q2xVbVIvVmhOSGhWSjZQcmM3QjhPM0dvTVc0b0s2a0JPZFcweHBCSGJrMC9DUT09In1dfQ
-    receipts.approvals.countersign.dev/bob: v1 bob@example.com sha256:fd5f464e046a016729b14407d67bdd034eec1983d6465329cc6886fbd5ba5619
-      eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi52b3RlLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaVlUWTVNems0WmpndE1UVmlNeTAwT1dJekxUZzVNemN0WkdNd05HTTFOVGd6Tm1NMUlpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pTXpoaFpUQTJZVFl0WTJaaVppMDBaVGhpTFdKaVpESXRNVEE0T0RWbU1EWXpOVGRrSWl3aWMyeHZkQ0k2SW1KdllpSXNJbVJwWjJWemRDSTZJbk5vWVRJMU5qcGtNVE01TkdFeU5qUmhaV0k0TTJWbE1XRTFOR0psWVdFeU9UQTJNelZqWmpZNFpXUm1NRGhoWmpGak5Ea3lObU15WVRnNU0ySmxPV0V6WVRjMVlqZ3pJaXdpWkdWamFYTnBiMjRpT2lKaGNIQnliM1psSWl3aWRYTmxjaUk2SW1KdllrQmxlR0Z0Y0d4bExtTnZiU0lzSW1keWIzVndjeUk2V3lKelpXTjFjbWwwZVNKZExDSmhkQ0k2SWpJd01qWXRNVEV0TWpoVU1qSTZOVGc2TXpWYUlpd2libTl1WTJVaU9pSTRaR0kzWm1SbFppMHpZVE13TFRReE56Y3RPV0ppTlMwellUY3hOVEU0WmpCa09HRWlmUT09Iiwic2lnbmF0dXJlcyI6W3sia2V5aWQiOiJlMjM1YTA2NWQ5MTU2MzU1Iiwic2lnIjoiTlJDMUljMDEzRDc1K1hMbGF1STU3S3hndysyelJPVFd2RnMrK3hlZml4TzhJMFRoUUUvQWhJK3k5NmdramcyejladUlObEdwT3lrSk9Ma2txcGgrREE9PSJ9XX0
-    receipts.countersign.dev/authors: v1 eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi5hdXRob3JzLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaVlUWTVNems0WmpndE1UVmlNeTAwT1dJekxUZzVNemN0WkdNd05HTTFOVGd6Tm1NMUlpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pTXpoaFpUQTJZVFl0WTJaaVppMDBaVGhpTFdKaVpESXRNVEE0T0RWbU1EWXpOVGRrSWl3aWNtVjJhWE5wYjI0aU9pSm1PR1UxTmpobU9EbGtOalZqTUdFeVkyUTFOekZtTTJaaU5UZ3dPV0V5WkNJc0ltRjFkR2h2Y25NaU9sc2laR1YyUUdWNFlXMXdiR1V1WTI5dElsMHNJbUYwSWpvaU1qQXlOaTB4TVMweU9GUXlNam8xT0Rvek1sb2lMQ0p1YjI1alpTSTZJalUzWmpjeE1XVTBMVEU1TTJFdE5ETXdNaTFoTVRVNExUaGxOVEZpTmpReFlqZGpNU0o5Iiwic2lnbmF0dXJlcyI6W3sia2V5aWQiOiJlMjM1YTA2NWQ5MTU2MzU1Iiwic2lnIjoiVXMvYWtHSHU3VUw0OGhOMUUvUzk4bkNzeWVsZWJaTHBvTUF1ZmRnZUszL1pEWldkb2hldXZYMzdVcXVwMFo5ZCtTNk0xaTZ5YnZlcVFjZzlBOGdSQkE9PSJ9XX0
-  creationTimestamp: "2026-11-28T22:58:31Z"
+    receipts.approvals.countersign.dev/alice: v1 alice@example.com sha256:ef9133fe2075208410fd533de3443271303cc956766e497e6fb5d4ac80f3d7c9
+      eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi52b3RlLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaVlqWmtZak13WVRndE9UWXhZUzAwTVRCaUxUZzBNV1V0WlRNMVlqSTBOMlV5T0dWbUlpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pTURBeU9XSmlPVGN0T1RReU5TMDBNall6TFdJek1qY3RPVFprWTJNM09UZzFPREJoSWl3aWMyeHZkQ0k2SW1Gc2FXTmxJaXdpWkdsblpYTjBJam9pYzJoaE1qVTJPbVZtT1RFek0yWmxNakEzTlRJd09EUXhNR1prTlRNelpHVXpORFF6TWpjeE16QXpZMk01TlRZM05qWmxORGszWlRabVlqVmtOR0ZqT0RCbU0yUTNZemtpTENKa1pXTnBjMmx2YmlJNkltRndjSEp2ZG1VaUxDSjFjMlZ5SWpvaVlXeHBZMlZBWlhoaGJYQnNaUzVqYjIwaUxDSm5jbTkxY0hNaU9sc2ljV0VpWFN3aVlYUWlPaUl5TURJMkxURXlMVEkyVkRFME9qVXpPalF3V2lJc0ltNXZibU5sSWpvaU5UUTJNakpoTVRZdFpXUmxOQzAwWmpNNExUa3lNakV0WmpWa01EUTRZalUxWTJJM0luMD0iLCJzaWduYXR1cmVzIjpbeyJrZXlpZCI6IjdlMTEwMjAzZDQ0NjkxMTIiLCJzaWciOiJLcnUxZVJ4RTQxK2ZqOWdSbG9TOGdEeGtCMG9CekJiemgrTUpwMFdDOEVkQlYvOVVKSFYyQmZvLzlLOW9Kd3lhUW1JbklFL3RpNnNmbGJaK1NvSEREdz09In1dfQ
+    receipts.approvals.countersign.dev/bob: v1 bob@example.com sha256:ef9133fe2075208410fd533de3443271303cc956766e497e6fb5d4ac80f3d7c9
+      eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi52b3RlLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaVlqWmtZak13WVRndE9UWXhZUzAwTVRCaUxUZzBNV1V0WlRNMVlqSTBOMlV5T0dWbUlpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pTURBeU9XSmlPVGN0T1RReU5TMDBNall6TFdJek1qY3RPVFprWTJNM09UZzFPREJoSWl3aWMyeHZkQ0k2SW1KdllpSXNJbVJwWjJWemRDSTZJbk5vWVRJMU5qcGxaamt4TXpObVpUSXdOelV5TURnME1UQm1aRFV6TTJSbE16UTBNekkzTVRNd00yTmpPVFUyTnpZMlpUUTVOMlUyWm1JMVpEUmhZemd3WmpOa04yTTVJaXdpWkdWamFYTnBiMjRpT2lKaGNIQnliM1psSWl3aWRYTmxjaUk2SW1KdllrQmxlR0Z0Y0d4bExtTnZiU0lzSW1keWIzVndjeUk2V3lKelpXTjFjbWwwZVNKZExDSmhkQ0k2SWpJd01qWXRNVEl0TWpaVU1UUTZOVE02TkRSYUlpd2libTl1WTJVaU9pSTRNR0ZqTVRNeU9DMDFORGxrTFRReVltWXRZbVEzT0MxaVlXVXpOalF3TkdNek5tWWlmUT09Iiwic2lnbmF0dXJlcyI6W3sia2V5aWQiOiI3ZTExMDIwM2Q0NDY5MTEyIiwic2lnIjoiM08rWTRlOGo5L0YwR1hnR3RSckdaYXBhcHRiQm9yQzVkMEdUcFpOWkJjQmlUb0Q3VXMvajZGUkxvQmRRQlk2TmpkKy9ubzI0VngzTm1teXh1dWgxREE9PSJ9XX0
+    receipts.countersign.dev/authors: v1 eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi5hdXRob3JzLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaVlqWmtZak13WVRndE9UWXhZUzAwTVRCaUxUZzBNV1V0WlRNMVlqSTBOMlV5T0dWbUlpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pTURBeU9XSmlPVGN0T1RReU5TMDBNall6TFdJek1qY3RPVFprWTJNM09UZzFPREJoSWl3aWNtVjJhWE5wYjI0aU9pSmhaRFk0TmpZMFpUazBZVEJqTkRSbE16a3dOVEkwWmpGaU5UWTJNell6TmlJc0ltRjFkR2h2Y25NaU9sc2laR1YyUUdWNFlXMXdiR1V1WTI5dElsMHNJbUYwSWpvaU1qQXlOaTB4TWkweU5sUXhORG8xTXpvek5Wb2lMQ0p1YjI1alpTSTZJbUZoTnpCbVltSXpMVGc1TkdFdE5HSmpPQzA1TXpWaUxXVXhNemxqT1RrNE16RmtaQ0o5Iiwic2lnbmF0dXJlcyI6W3sia2V5aWQiOiI3ZTExMDIwM2Q0NDY5MTEyIiwic2lnIjoiWWg4cUNiRGdrS2szdHhPZWtnbEt1dE5BalUrNlR4ZWoyUUc2QVdVenc0cllsUVRwZXVDUkduV3NVUFQ1K0ErajgzMnA1aE00N2dNbGFMRm9jYnMyQXc9PSJ9XX0
+  creationTimestamp: "2026-12-26T14:53:27Z"
   finalizers:
   - countersign.dev/release
   generation: 4
   name: shop
   namespace: shop
-  resourceVersion: "537"
-  uid: 38ae06a6-cfbf-4e8b-bbd2-10885f06357d
+  resourceVersion: "626"
+  uid: 0029bb97-9425-4263-b327-96dcc798580a
 spec:
-  scaleDownDelaySeconds: 3600
   minReadySeconds: 1
   observationSeconds: 300
   paused: false
@@ -71,6 +69,7 @@ spec:
   readinessGraceSeconds: 15
   replicas: 1
   revisionHistoryLimit: 5
+  scaleDownDelaySeconds: 3600
   services:
   - name: shop
   template:
@@ -81,183 +80,199 @@ spec:
       containers:
       - image: countersign.local/demoapp:v2
         name: app
+        ports:
+        - containerPort: 8080
+          name: http
+        readinessProbe:
+          tcpSocket:
+            port: http
 status:
   active:
+    approvers:
+    - alice@example.com
+    - bob@example.com
     authors:
     - dev@example.com
     color: blue
-    digest: sha256:10f5a9cea56ebe651b06d751fe94c56034c36f64329b900dac4b4f2560b6a3b4
+    completionTime: "2026-12-26T14:53:34Z"
+    digest: sha256:bbe99425297a89a3eaa5c1e66b1edaeddb42e60a2f1f404f93fca4d0c11e070a
     epoch: 1
-    completionTime: "2026-11-28T22:58:32Z"
-    scaleDownDelaySeconds: 3600
+    images:
+    - countersign.local/demoapp:v1@sha256:2651fdc220a8b073afcdf424a471513f5ba28656db7002557e5b0ed8f6d4d99a
     observationSeconds: 1
-    minReadySeconds: 1
+    observedSeconds: 1
+    observedTime: "2026-12-26T14:53:34.762862Z"
+    portHashes:
+      shop: 5e89480357011975
     progressDeadlineSeconds: 600
     readinessGraceSeconds: 15
-    readyPeak: 1
-    revisionHash: 0c8dae77758df5bedc319930b82216b1
+    revisionHash: f3b620629b078c6013eeb7aa9c26f6c8
     revisionNumber: 1
+    scaleDownDelaySeconds: 3600
     services:
     - name: shop
-    startTime: "2026-11-28T22:58:31Z"
-    templateHash: sha256:ebb674a52d0785f754d8ca350858049932e563bfffec8e9587a3b37a86fa3080
+    specHash: d071381fdb024853eefaaa32e3932d28
+    startTime: "2026-12-26T14:53:33Z"
+    templateHash: sha256:15b0f46936013fc936f446c408606e884bc1bfc089e619fe59ad5163fca872cd
   approvals: 2/2
-  budgets:
-  - color: blue
-    maxUnavailable: 25%
-  - color: green
-    maxUnavailable: 25%
   candidate:
     authors:
     - dev@example.com
     color: green
-    digest: sha256:fd5f464e046a016729b14407d67bdd034eec1983d6465329cc6886fbd5ba5619
+    digest: sha256:ef9133fe2075208410fd533de3443271303cc956766e497e6fb5d4ac80f3d7c9
+    images:
+    - countersign.local/demoapp:v2@sha256:777545c885ed48354a7efd9921232917d4f5e67d11c860950e4075fd8c73b306
     observedGeneration: 4
     policies: '[{"name":"shop","rules":[{"name":"qa","requiredApprovals":1,"groups":["qa"],"canVeto":false},{"name":"security","requiredApprovals":1,"groups":["security"],"canVeto":true}],"minDistinctApprovers":0,"validFor":"86400000000000"}]'
-    readyTime: "2026-11-28T22:58:34Z"
-    revisionHash: f8e568f89d65c0a2cd571f3fb5809a2d
+    readyTime: "2026-12-26T14:53:37Z"
+    revisionHash: 6693caac099e52ac58d17f160f05b4da
     revisionNumber: 2
-    startTime: "2026-11-28T22:58:33Z"
     size: Full
-    templateHash: sha256:98a4599b964c1c6ebc293ef1895e110b87dc9731e8f1322302c9178c0df87d48
-    testTime: "2026-11-28T22:58:34Z"
+    specHash: ad68664e94a0c44e390524f1b5663636
+    startTime: "2026-12-26T14:53:35Z"
+    templateHash: sha256:cb3787fccc63792b3eab451804bb938e8266e6179bb924f93ed5e5fb8ed991f7
+    testTime: "2026-12-26T14:53:37Z"
     testedReplicas: 1
   conditions:
-  - lastTransitionTime: "2026-11-28T22:58:36Z"
-    message: 'The approval gate is broken, so the operator promotes nothing: configuration: ValidatingAdmissionPolicyBinding
-      release-votes.countersign.dev is missing. Install this version of Countersign again (docs/recovery.md)'
+  - lastTransitionTime: "2026-12-26T14:53:44Z"
+    message: 'The approval gate is broken, so the operator promotes nothing: configuration:
+      ValidatingAdmissionPolicyBinding release-votes.countersign.dev is missing. Install
+      this version of Countersign again (docs/recovery.md)'
     observedGeneration: 4
-    reason: AwaitingApproval
-    status: "True"
+    reason: GateBroken
+    status: "False"
     type: Ready
-  - lastTransitionTime: "2026-11-28T22:58:33Z"
-    message: 'The approval gate is broken, so the operator promotes nothing: configuration: ValidatingAdmissionPolicyBinding
-      release-votes.countersign.dev is missing. Install this version of Countersign again (docs/recovery.md)'
+  - lastTransitionTime: "2026-12-26T14:53:35Z"
+    message: 'The approval gate is broken, so the operator promotes nothing: configuration:
+      ValidatingAdmissionPolicyBinding release-votes.countersign.dev is missing. Install
+      this version of Countersign again (docs/recovery.md)'
     observedGeneration: 4
-    reason: AwaitingApproval
+    reason: GateBroken
     status: "False"
     type: Released
-  - lastTransitionTime: "2026-11-28T22:58:31Z"
-    message: Revision sha256:10f5a9cea56e in blue serves traffic
+  - lastTransitionTime: "2026-12-26T14:53:33Z"
+    message: Revision sha256:bbe99425297a in blue serves traffic
     observedGeneration: 4
     reason: ActiveServing
     status: "True"
     type: Available
-  - lastTransitionTime: "2026-11-28T22:58:34Z"
-    message: All Pods of green are available
-    observedGeneration: 4
-    reason: PodsAvailable
-    status: "True"
-    type: CandidateReady
-  - lastTransitionTime: "2026-11-28T22:58:34Z"
-    message: There are no checks before the switch
-    observedGeneration: 4
-    reason: ChecksPassed
-    status: "True"
-    type: Tested
-  - lastTransitionTime: "2026-11-28T22:58:36Z"
-    message: 'The approval gate is broken, so the operator promotes nothing: configuration: ValidatingAdmissionPolicyBinding
-      release-votes.countersign.dev is missing. Install this version of Countersign again (docs/recovery.md)'
+  - lastTransitionTime: "2026-12-26T14:53:44Z"
+    message: 'The approval gate is broken, so the operator promotes nothing: configuration:
+      ValidatingAdmissionPolicyBinding release-votes.countersign.dev is missing. Install
+      this version of Countersign again (docs/recovery.md)'
     observedGeneration: 4
     reason: GateBroken
     status: "False"
     type: Approved
-  - lastTransitionTime: "2026-11-28T22:58:36Z"
-    message: All endpoints belong to the active revision
-    observedGeneration: 4
-    reason: EndpointsMatch
-    status: "True"
-    type: TrafficSettled
-  - lastTransitionTime: "2026-11-28T22:58:32Z"
-    message: The active revision passed its observation
-    observedGeneration: 4
-    reason: ChecksPassed
-    status: "True"
-    type: Verified
-  - lastTransitionTime: "2026-11-28T22:58:36Z"
-    message: 'The approval gate is broken, so the operator promotes nothing: configuration: ValidatingAdmissionPolicyBinding
-      release-votes.countersign.dev is missing. Install this version of Countersign again (docs/recovery.md)'
+  - lastTransitionTime: "2026-12-26T14:53:44Z"
+    message: 'The approval gate is broken, so the operator promotes nothing: configuration:
+      ValidatingAdmissionPolicyBinding release-votes.countersign.dev is missing. Install
+      this version of Countersign again (docs/recovery.md)'
     observedGeneration: 4
     reason: GateBroken
     status: "True"
     type: Stalled
-  epoch: 2
+  epoch: 1
   history:
   - approvers:
     - alice@example.com
     - bob@example.com
-    time: "2026-11-28T22:58:31Z"
+    authors:
+    - dev@example.com
     color: blue
-    digest: sha256:10f5a9cea56ebe651b06d751fe94c56034c36f64329b900dac4b4f2560b6a3b4
+    digest: sha256:bbe99425297a89a3eaa5c1e66b1edaeddb42e60a2f1f404f93fca4d0c11e070a
     epoch: 1
-    image: countersign.local/demoapp:v1
+    image: countersign.local/demoapp:v1@sha256:2651fdc220a8b073afcdf424a471513f5ba28656db7002557e5b0ed8f6d4d99a
     reason: Promote
-  revisions:
-  - digest: sha256:10f5a9cea56ebe651b06d751fe94c56034c36f64329b900dac4b4f2560b6a3b4
-    epoch: 1
-    hash: sha256:895989432f0e86d335f929a653704147df877e1e4b51884cd5ee1fbba44194dc
-    controllerRevisionName: shop-895989432f0e86d3
-    startTime: "2026-11-28T22:58:31Z"
+    rules:
+    - shop/qa
+    - shop/security
+    time: "2026-12-26T14:53:33Z"
   observedGeneration: 4
   phase: AwaitingApproval
   replicas: 1
-  selector: countersign.dev/release=shop,countersign.dev/color=blue
   revisionNumber: 2
+  revisions:
+  - controllerRevisionName: shop-d48845f8d78b2b23
+    digest: sha256:bbe99425297a89a3eaa5c1e66b1edaeddb42e60a2f1f404f93fca4d0c11e070a
+    epoch: 1
+    hash: sha256:d48845f8d78b2b230d6aa55aa72d8a44839df78f4711d5b152c990bc4a134402
+    startTime: "2026-12-26T14:53:33Z"
+  selector: countersign.dev/release=shop,countersign.dev/color=blue
   switch:
-    approvers:
-    - alice@example.com
-    - bob@example.com
-    cancelTime: "2026-11-28T22:58:36.017987Z"
-    epoch: 2
-    from: blue
-    startTime: "2026-11-28T22:58:35.975545Z"
-    message: 'The operator canceled the switch before any traffic moved: the approval gate is broken: configuration:
-      ValidatingAdmissionPolicyBinding release-votes.countersign.dev is missing. Install this version of Countersign again (docs/recovery.md)'
+    epoch: 1
+    patchTime: "2026-12-26T14:53:33.634171Z"
     reason: Promote
+    rules:
+    - shop/qa
+    - shop/security
+    settleTime: "2026-12-26T14:53:33.762862Z"
+    startTime: "2026-12-26T14:53:33.469078Z"
     to:
+      approvers:
+      - alice@example.com
+      - bob@example.com
       authors:
       - dev@example.com
-      color: green
-      digest: sha256:fd5f464e046a016729b14407d67bdd034eec1983d6465329cc6886fbd5ba5619
-      scaleDownDelaySeconds: 3600
-      observationSeconds: 300
+      color: blue
+      digest: sha256:bbe99425297a89a3eaa5c1e66b1edaeddb42e60a2f1f404f93fca4d0c11e070a
+      images:
+      - countersign.local/demoapp:v1@sha256:2651fdc220a8b073afcdf424a471513f5ba28656db7002557e5b0ed8f6d4d99a
+      observationSeconds: 1
+      portHashes:
+        shop: 5e89480357011975
+      progressDeadlineSeconds: 600
       readinessGraceSeconds: 15
-      revisionHash: f8e568f89d65c0a2cd571f3fb5809a2d
-      revisionNumber: 2
+      revisionHash: f3b620629b078c6013eeb7aa9c26f6c8
+      revisionNumber: 1
+      scaleDownDelaySeconds: 3600
       services:
       - name: shop
-      templateHash: sha256:98a4599b964c1c6ebc293ef1895e110b87dc9731e8f1322302c9178c0df87d48
+      specHash: d071381fdb024853eefaaa32e3932d28
+      templateHash: sha256:15b0f46936013fc936f446c408606e884bc1bfc089e619fe59ad5163fca872cd
+  uid: 0029bb97-9425-4263-b327-96dcc798580a
   votes:
-  - time: "2026-11-28T22:58:35Z"
-    counted: true
+  - counted: true
     decision: approve
     rule: shop/qa
     slot: alice
+    time: "2026-12-26T14:53:40Z"
     user: alice@example.com
     why: it fills a seat of shop/qa
-  - time: "2026-11-28T22:58:35Z"
-    counted: true
+  - counted: true
     decision: approve
     rule: shop/security
     slot: bob
+    time: "2026-12-26T14:53:44Z"
     user: bob@example.com
     why: it fills a seat of shop/security
   waitingFor: the gate to be fixed (GateBroken)
+  writes: 19
 ---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   annotations:
-    deployment.kubernetes.io/revision: "1"
-  creationTimestamp: "2026-11-28T22:58:31Z"
-  generation: 1
+    deployment.kubernetes.io/revision: "2"
+  creationTimestamp: "2026-12-26T14:53:28Z"
+  generation: 2
   labels:
     countersign.dev/color: blue
     countersign.dev/release: shop
   name: shop-blue
   namespace: shop
-  resourceVersion: "449"
-  uid: 767208ef-7211-44ee-b324-b12176157f9d
+  ownerReferences:
+  - apiVersion: countersign.dev/v1alpha1
+    controller: true
+    kind: Release
+    name: shop
+    uid: 0029bb97-9425-4263-b327-96dcc798580a
+  - apiVersion: v1
+    kind: Namespace
+    name: shop
+    uid: 9f9efb58-205f-4cf5-b519-73fbda0bd2d3
+  resourceVersion: "523"
+  uid: ee151ddb-01aa-4e60-b2a7-e3605f0524b5
 spec:
   progressDeadlineSeconds: 600
   replicas: 1
@@ -269,20 +284,39 @@ spec:
   strategy:
     rollingUpdate:
       maxSurge: 100%
-      maxUnavailable: 0
+      maxUnavailable: 100%
     type: RollingUpdate
   template:
     metadata:
+      annotations:
+        countersign.dev/approved-keys: app countersign.dev/color countersign.dev/deployment
+          countersign.dev/origin countersign.dev/release countersign.dev/revision
+          countersign.dev/routable countersign.dev/written
+        countersign.dev/origin: 7868b7dce311e337efe118f552b1a6b9.d071381fdb024853eefaaa32e3932d28.
+        countersign.dev/written: "1798296809353886"
       labels:
         app: shop
         countersign.dev/color: blue
+        countersign.dev/deployment: shop-blue
         countersign.dev/release: shop
-        countersign.dev/revision: 0c8dae77758df5bedc319930b82216b1
+        countersign.dev/revision: f3b620629b078c6013eeb7aa9c26f6c8
+        countersign.dev/routable: "true"
     spec:
       containers:
-      - image: countersign.local/demoapp:v1
+      - image: countersign.local/demoapp:v1@sha256:2651fdc220a8b073afcdf424a471513f5ba28656db7002557e5b0ed8f6d4d99a
         imagePullPolicy: IfNotPresent
         name: app
+        ports:
+        - containerPort: 8080
+          name: http
+          protocol: TCP
+        readinessProbe:
+          failureThreshold: 3
+          periodSeconds: 10
+          successThreshold: 1
+          tcpSocket:
+            port: http
+          timeoutSeconds: 1
         resources: {}
         terminationMessagePath: /dev/termination-log
         terminationMessagePolicy: File
@@ -294,19 +328,19 @@ spec:
 status:
   availableReplicas: 1
   conditions:
-  - lastTransitionTime: "2026-11-28T22:58:31Z"
-    lastUpdateTime: "2026-11-28T22:58:31Z"
+  - lastTransitionTime: "2026-12-26T14:53:28Z"
+    lastUpdateTime: "2026-12-26T14:53:28Z"
     message: Deployment has minimum availability.
     reason: MinimumReplicasAvailable
     status: "True"
     type: Available
-  - lastTransitionTime: "2026-11-28T22:58:31Z"
-    lastUpdateTime: "2026-11-28T22:58:31Z"
-    message: ReplicaSet "shop-blue-76d4b95d4c" has successfully progressed.
+  - lastTransitionTime: "2026-12-26T14:53:28Z"
+    lastUpdateTime: "2026-12-26T14:53:30Z"
+    message: ReplicaSet "shop-blue-7bb464d867" has successfully progressed.
     reason: NewReplicaSetAvailable
     status: "True"
     type: Progressing
-  observedGeneration: 1
+  observedGeneration: 2
   readyReplicas: 1
   replicas: 1
   terminatingReplicas: 0
@@ -316,16 +350,26 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   annotations:
-    deployment.kubernetes.io/revision: "1"
-  creationTimestamp: "2026-11-28T22:58:33Z"
-  generation: 1
+    deployment.kubernetes.io/revision: "2"
+  creationTimestamp: "2026-12-26T14:53:35Z"
+  generation: 2
   labels:
     countersign.dev/color: green
     countersign.dev/release: shop
   name: shop-green
   namespace: shop
-  resourceVersion: "501"
-  uid: 3e6d0d17-f2e8-4601-a156-514dfa4145a0
+  ownerReferences:
+  - apiVersion: countersign.dev/v1alpha1
+    controller: true
+    kind: Release
+    name: shop
+    uid: 0029bb97-9425-4263-b327-96dcc798580a
+  - apiVersion: v1
+    kind: Namespace
+    name: shop
+    uid: 9f9efb58-205f-4cf5-b519-73fbda0bd2d3
+  resourceVersion: "591"
+  uid: 2d79bbbf-2c63-4086-8b4f-41cdfc5ecdb7
 spec:
   minReadySeconds: 1
   progressDeadlineSeconds: 600
@@ -338,20 +382,39 @@ spec:
   strategy:
     rollingUpdate:
       maxSurge: 100%
-      maxUnavailable: 0
+      maxUnavailable: 100%
     type: RollingUpdate
   template:
     metadata:
+      annotations:
+        countersign.dev/approved-keys: app countersign.dev/color countersign.dev/deployment
+          countersign.dev/origin countersign.dev/release countersign.dev/revision
+          countersign.dev/routable countersign.dev/written
+        countersign.dev/origin: 7868b7dce311e337efe118f552b1a6b9.ad68664e94a0c44e390524f1b5663636.
+        countersign.dev/written: "1798296816141976"
       labels:
         app: shop
         countersign.dev/color: green
+        countersign.dev/deployment: shop-green
         countersign.dev/release: shop
-        countersign.dev/revision: f8e568f89d65c0a2cd571f3fb5809a2d
+        countersign.dev/revision: 6693caac099e52ac58d17f160f05b4da
+        countersign.dev/routable: "true"
     spec:
       containers:
-      - image: countersign.local/demoapp:v2
+      - image: countersign.local/demoapp:v2@sha256:777545c885ed48354a7efd9921232917d4f5e67d11c860950e4075fd8c73b306
         imagePullPolicy: IfNotPresent
         name: app
+        ports:
+        - containerPort: 8080
+          name: http
+          protocol: TCP
+        readinessProbe:
+          failureThreshold: 3
+          periodSeconds: 10
+          successThreshold: 1
+          tcpSocket:
+            port: http
+          timeoutSeconds: 1
         resources: {}
         terminationMessagePath: /dev/termination-log
         terminationMessagePolicy: File
@@ -363,19 +426,19 @@ spec:
 status:
   availableReplicas: 1
   conditions:
-  - lastTransitionTime: "2026-11-28T22:58:34Z"
-    lastUpdateTime: "2026-11-28T22:58:34Z"
+  - lastTransitionTime: "2026-12-26T14:53:35Z"
+    lastUpdateTime: "2026-12-26T14:53:35Z"
     message: Deployment has minimum availability.
     reason: MinimumReplicasAvailable
     status: "True"
     type: Available
-  - lastTransitionTime: "2026-11-28T22:58:33Z"
-    lastUpdateTime: "2026-11-28T22:58:34Z"
-    message: ReplicaSet "shop-green-69485b7d6d" has successfully progressed.
+  - lastTransitionTime: "2026-12-26T14:53:35Z"
+    lastUpdateTime: "2026-12-26T14:53:37Z"
+    message: ReplicaSet "shop-green-f57bc4546" has successfully progressed.
     reason: NewReplicaSetAvailable
     status: "True"
     type: Progressing
-  observedGeneration: 1
+  observedGeneration: 2
   readyReplicas: 1
   replicas: 1
   terminatingReplicas: 0
@@ -385,19 +448,19 @@ apiVersion: v1
 kind: Service
 metadata:
   annotations:
-    countersign.dev/epoch: "2"
-  creationTimestamp: "2026-11-28T22:58:22Z"
+    countersign.dev/epoch: "1"
+  creationTimestamp: "2026-12-26T14:53:05Z"
   labels:
     countersign.dev/release: shop
     countersign.dev/role: active
   name: shop
   namespace: shop
-  resourceVersion: "534"
-  uid: 216abee7-6d7c-4fb5-a846-ee91121ffdf8
+  resourceVersion: "543"
+  uid: e0f2da37-21db-42f6-a245-6b5a8795a21e
 spec:
-  clusterIP: 10.96.93.197
+  clusterIP: 10.96.47.202
   clusterIPs:
-  - 10.96.93.197
+  - 10.96.47.202
   internalTrafficPolicy: Cluster
   ipFamilies:
   - IPv4
@@ -418,18 +481,18 @@ status:
 apiVersion: v1
 kind: Service
 metadata:
-  creationTimestamp: "2026-11-28T22:58:31Z"
+  creationTimestamp: "2026-12-26T14:53:31Z"
   labels:
     countersign.dev/release: shop
     countersign.dev/role: preview
   name: shop-preview
   namespace: shop
-  resourceVersion: "503"
-  uid: fb46c606-2e27-4290-a061-9405107935d2
+  resourceVersion: "593"
+  uid: 9a33fe41-94ac-4de2-ba90-4d46767562a0
 spec:
-  clusterIP: 10.96.96.198
+  clusterIP: 10.96.27.216
   clusterIPs:
-  - 10.96.96.198
+  - 10.96.27.216
   internalTrafficPolicy: Cluster
   ipFamilies:
   - IPv4

@@ -2,12 +2,12 @@
 apiVersion: v1
 kind: Namespace
 metadata:
-  creationTimestamp: "2026-12-26T14:48:08Z"
+  creationTimestamp: "2026-12-26T14:52:20Z"
   labels:
     kubernetes.io/metadata.name: kube-system
   name: kube-system
-  resourceVersion: "11"
-  uid: 02a1147d-1651-46fc-8d69-54e1f37f9040
+  resourceVersion: "4"
+  uid: b6db30a8-961a-410b-841e-e35b247e28ef
 spec:
   finalizers:
   - kubernetes
@@ -17,11 +17,11 @@ status:
 apiVersion: countersign.dev/v1alpha1
 kind: ApprovalPolicy
 metadata:
-  creationTimestamp: "2026-12-26T14:48:48Z"
+  creationTimestamp: "2026-12-26T14:53:05Z"
   generation: 1
   name: shop
-  resourceVersion: "438"
-  uid: a2b7f6fc-f203-4bae-9a99-d123686cee9f
+  resourceVersion: "439"
+  uid: f99d8e2b-c550-4708-b8b7-3ae60cd9ca9a
 spec:
   namespaces:
   - shop
@@ -42,27 +42,27 @@ apiVersion: countersign.dev/v1alpha1
 kind: Release
 metadata:
   annotations:
-    approvals.countersign.dev/alice: sha256:7112ce96cdb9ee9194eb469e1cc3755d2706e634927a3c7b782e7c3145e0eaab
-    approvals.countersign.dev/bob: sha256:7112ce96cdb9ee9194eb469e1cc3755d2706e634927a3c7b782e7c3145e0eaab
+    approvals.countersign.dev/alice: sha256:ef9133fe2075208410fd533de3443271303cc956766e497e6fb5d4ac80f3d7c9
+    approvals.countersign.dev/bob: sha256:ef9133fe2075208410fd533de3443271303cc956766e497e6fb5d4ac80f3d7c9
     comments.approvals.countersign.dev/alice: CHG-481, tested on stage
     comments.approvals.countersign.dev/bob: the base image is fixed, ours is not affected
     countersign.dev/authors: '["dev@example.com"]'
-    countersign.dev/rollback: sha256:7112ce96cdb9ee9194eb469e1cc3755d2706e634927a3c7b782e7c3145e0eaab
+    countersign.dev/rollback: sha256:ef9133fe2075208410fd533de3443271303cc956766e497e6fb5d4ac80f3d7c9
     countersign.dev/rollback-by: dev@example.com
     example.com/team: shop
-    receipts.approvals.countersign.dev/alice: v1 alice@example.com sha256:7112ce96cdb9ee9194eb469e1cc3755d2706e634927a3c7b782e7c3145e0eaab
-      eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi52b3RlLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaU1ESmhNVEUwTjJRdE1UWTFNUzAwTm1aakxUaGtOamt0TlRSbE1XWXpOMlk1TURRd0lpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pWW1ZNE1UYzFOall0TWpZellpMDBaRE5oTFRoa1ptSXROakU1WXpZM01XRmhNbVE1SWl3aWMyeHZkQ0k2SW1Gc2FXTmxJaXdpWkdsblpYTjBJam9pYzJoaE1qVTJPamN4TVRKalpUazJZMlJpT1dWbE9URTVOR1ZpTkRZNVpURmpZek0zTlRWa01qY3dObVUyTXpRNU1qZGhNMk0zWWpjNE1tVTNZek14TkRWbE1HVmhZV0lpTENKa1pXTnBjMmx2YmlJNkltRndjSEp2ZG1VaUxDSjFjMlZ5SWpvaVlXeHBZMlZBWlhoaGJYQnNaUzVqYjIwaUxDSm5jbTkxY0hNaU9sc2ljV0VpWFN3aVlYUWlPaUl5TURJMkxURXlMVEkyVkRFME9qUTVPakEwV2lJc0ltNXZibU5sSWpvaU5XWmtabUV3TUdVdFpqTXlaQzAwTkRjMUxUZ3laREl0TWpGbFpHTmpObVEwTjJFNUluMD0iLCJzaWduYXR1cmVzIjpbeyJrZXlpZCI6IjRlYzMwZTc1NDBkYzdmYjIiLCJzaWciOiJuSTlIeWNUYWVwZm50U2xqd1lLUWs5V1NxNFRJNUpjTmx0Ri9INmFyY3ppSTYwY0RHN2JadG40VU13emljd2U4WElHckg0b20yVlo5TGVmMVZLdVlBZz09In1dfQ
-    receipts.approvals.countersign.dev/bob: v1 bob@example.com sha256:7112ce96cdb9ee9194eb469e1cc3755d2706e634927a3c7b782e7c3145e0eaab
-      eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi52b3RlLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaU1ESmhNVEUwTjJRdE1UWTFNUzAwTm1aakxUaGtOamt0TlRSbE1XWXpOMlk1TURRd0lpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pWW1ZNE1UYzFOall0TWpZellpMDBaRE5oTFRoa1ptSXROakU1WXpZM01XRmhNbVE1SWl3aWMyeHZkQ0k2SW1KdllpSXNJbVJwWjJWemRDSTZJbk5vWVRJMU5qbzNNVEV5WTJVNU5tTmtZamxsWlRreE9UUmxZalEyT1dVeFkyTXpOelUxWkRJM01EWmxOak0wT1RJM1lUTmpOMkkzT0RKbE4yTXpNVFExWlRCbFlXRmlJaXdpWkdWamFYTnBiMjRpT2lKaGNIQnliM1psSWl3aWRYTmxjaUk2SW1KdllrQmxlR0Z0Y0d4bExtTnZiU0lzSW1keWIzVndjeUk2V3lKelpXTjFjbWwwZVNKZExDSmhkQ0k2SWpJd01qWXRNVEl0TWpaVU1UUTZORGs2TURaYUlpd2libTl1WTJVaU9pSTFaak0xWWpKaVpTMHpPV1poTFRSa1pXTXRZakU0WWkwell6QXdNekF5Tm1Fek1qWWlmUT09Iiwic2lnbmF0dXJlcyI6W3sia2V5aWQiOiI0ZWMzMGU3NTQwZGM3ZmIyIiwic2lnIjoiWThmREJqUEZKMjNkeDY2Q1oyRzY3TUpCL09LcmpqdWx5bzVEMVQ4S0EzUCtkNUZ5RmlENXVOREhyaC81WlhQSXpUWTZUZlBjMDVZVFFabzA0K0doRGc9PSJ9XX0
-    receipts.countersign.dev/authors: v1 eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi5hdXRob3JzLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaU1ESmhNVEUwTjJRdE1UWTFNUzAwTm1aakxUaGtOamt0TlRSbE1XWXpOMlk1TURRd0lpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pWW1ZNE1UYzFOall0TWpZellpMDBaRE5oTFRoa1ptSXROakU1WXpZM01XRmhNbVE1SWl3aWNtVjJhWE5wYjI0aU9pSmhaRFk0TmpZMFpUazBZVEJqTkRSbE16a3dOVEkwWmpGaU5UWTJNell6TmlJc0ltRjFkR2h2Y25NaU9sc2laR1YyUUdWNFlXMXdiR1V1WTI5dElsMHNJbUYwSWpvaU1qQXlOaTB4TWkweU5sUXhORG8wT1Rvd01Gb2lMQ0p1YjI1alpTSTZJalUzTURabFl6UXhMVFUyWkdVdE5EYzBaUzA1WlRVNUxXVXhaVE0xTkdOa09UUmpOU0o5Iiwic2lnbmF0dXJlcyI6W3sia2V5aWQiOiI0ZWMzMGU3NTQwZGM3ZmIyIiwic2lnIjoiUnRhZW1TeEFKQ1FpZGZMSUZObWdaQThSQlgxMGI3VzB0WlNuQjVWbzNhRUhqcld1d1crdXozKzFSNE1ySklQRXN0K2cxYjZlb2tPVHkrNWoxc0RoRHc9PSJ9XX0
-  creationTimestamp: "2026-12-26T14:48:57Z"
+    receipts.approvals.countersign.dev/alice: v1 alice@example.com sha256:ef9133fe2075208410fd533de3443271303cc956766e497e6fb5d4ac80f3d7c9
+      eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi52b3RlLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaVlqWmtZak13WVRndE9UWXhZUzAwTVRCaUxUZzBNV1V0WlRNMVlqSTBOMlV5T0dWbUlpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pTURBeU9XSmlPVGN0T1RReU5TMDBNall6TFdJek1qY3RPVFprWTJNM09UZzFPREJoSWl3aWMyeHZkQ0k2SW1Gc2FXTmxJaXdpWkdsblpYTjBJam9pYzJoaE1qVTJPbVZtT1RFek0yWmxNakEzTlRJd09EUXhNR1prTlRNelpHVXpORFF6TWpjeE16QXpZMk01TlRZM05qWmxORGszWlRabVlqVmtOR0ZqT0RCbU0yUTNZemtpTENKa1pXTnBjMmx2YmlJNkltRndjSEp2ZG1VaUxDSjFjMlZ5SWpvaVlXeHBZMlZBWlhoaGJYQnNaUzVqYjIwaUxDSm5jbTkxY0hNaU9sc2ljV0VpWFN3aVlYUWlPaUl5TURJMkxURXlMVEkyVkRFME9qVXpPalF3V2lJc0ltNXZibU5sSWpvaU5UUTJNakpoTVRZdFpXUmxOQzAwWmpNNExUa3lNakV0WmpWa01EUTRZalUxWTJJM0luMD0iLCJzaWduYXR1cmVzIjpbeyJrZXlpZCI6IjdlMTEwMjAzZDQ0NjkxMTIiLCJzaWciOiJLcnUxZVJ4RTQxK2ZqOWdSbG9TOGdEeGtCMG9CekJiemgrTUpwMFdDOEVkQlYvOVVKSFYyQmZvLzlLOW9Kd3lhUW1JbklFL3RpNnNmbGJaK1NvSEREdz09In1dfQ
+    receipts.approvals.countersign.dev/bob: v1 bob@example.com sha256:ef9133fe2075208410fd533de3443271303cc956766e497e6fb5d4ac80f3d7c9
+      eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi52b3RlLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaVlqWmtZak13WVRndE9UWXhZUzAwTVRCaUxUZzBNV1V0WlRNMVlqSTBOMlV5T0dWbUlpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pTURBeU9XSmlPVGN0T1RReU5TMDBNall6TFdJek1qY3RPVFprWTJNM09UZzFPREJoSWl3aWMyeHZkQ0k2SW1KdllpSXNJbVJwWjJWemRDSTZJbk5vWVRJMU5qcGxaamt4TXpObVpUSXdOelV5TURnME1UQm1aRFV6TTJSbE16UTBNekkzTVRNd00yTmpPVFUyTnpZMlpUUTVOMlUyWm1JMVpEUmhZemd3WmpOa04yTTVJaXdpWkdWamFYTnBiMjRpT2lKaGNIQnliM1psSWl3aWRYTmxjaUk2SW1KdllrQmxlR0Z0Y0d4bExtTnZiU0lzSW1keWIzVndjeUk2V3lKelpXTjFjbWwwZVNKZExDSmhkQ0k2SWpJd01qWXRNVEl0TWpaVU1UUTZOVE02TkRSYUlpd2libTl1WTJVaU9pSTRNR0ZqTVRNeU9DMDFORGxrTFRReVltWXRZbVEzT0MxaVlXVXpOalF3TkdNek5tWWlmUT09Iiwic2lnbmF0dXJlcyI6W3sia2V5aWQiOiI3ZTExMDIwM2Q0NDY5MTEyIiwic2lnIjoiM08rWTRlOGo5L0YwR1hnR3RSckdaYXBhcHRiQm9yQzVkMEdUcFpOWkJjQmlUb0Q3VXMvajZGUkxvQmRRQlk2TmpkKy9ubzI0VngzTm1teXh1dWgxREE9PSJ9XX0
+    receipts.countersign.dev/authors: v1 eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi5hdXRob3JzLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaVlqWmtZak13WVRndE9UWXhZUzAwTVRCaUxUZzBNV1V0WlRNMVlqSTBOMlV5T0dWbUlpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pTURBeU9XSmlPVGN0T1RReU5TMDBNall6TFdJek1qY3RPVFprWTJNM09UZzFPREJoSWl3aWNtVjJhWE5wYjI0aU9pSmhaRFk0TmpZMFpUazBZVEJqTkRSbE16a3dOVEkwWmpGaU5UWTJNell6TmlJc0ltRjFkR2h2Y25NaU9sc2laR1YyUUdWNFlXMXdiR1V1WTI5dElsMHNJbUYwSWpvaU1qQXlOaTB4TWkweU5sUXhORG8xTXpvek5Wb2lMQ0p1YjI1alpTSTZJbUZoTnpCbVltSXpMVGc1TkdFdE5HSmpPQzA1TXpWaUxXVXhNemxqT1RrNE16RmtaQ0o5Iiwic2lnbmF0dXJlcyI6W3sia2V5aWQiOiI3ZTExMDIwM2Q0NDY5MTEyIiwic2lnIjoiWWg4cUNiRGdrS2szdHhPZWtnbEt1dE5BalUrNlR4ZWoyUUc2QVdVenc0cllsUVRwZXVDUkduV3NVUFQ1K0ErajgzMnA1aE00N2dNbGFMRm9jYnMyQXc9PSJ9XX0
+  creationTimestamp: "2026-12-26T14:53:27Z"
   finalizers:
   - countersign.dev/release
   generation: 4
   name: shop
   namespace: shop
-  resourceVersion: "633"
-  uid: bf817566-263b-4d3a-8dfb-619c671aa2d9
+  resourceVersion: "657"
+  uid: 0029bb97-9425-4263-b327-96dcc798580a
 spec:
   minReadySeconds: 1
   observationSeconds: 300
@@ -96,82 +96,82 @@ status:
     authors:
     - dev@example.com
     color: blue
-    digest: sha256:4b68332ecae556541a79f1ee531339f3a677d82992387c121e840ed5309ac50f
+    digest: sha256:bbe99425297a89a3eaa5c1e66b1edaeddb42e60a2f1f404f93fca4d0c11e070a
     epoch: 3
     images:
     - countersign.local/demoapp:v1@sha256:2651fdc220a8b073afcdf424a471513f5ba28656db7002557e5b0ed8f6d4d99a
     observationSeconds: 1
-    observedTime: "2026-12-26T14:49:09.749395Z"
+    observedTime: "2026-12-26T14:53:50.304436Z"
     portHashes:
       shop: 5e89480357011975
     progressDeadlineSeconds: 600
     readinessGraceSeconds: 15
-    revisionHash: 3b5e48c6b59ac658525d7dd5704a9174
+    revisionHash: f3b620629b078c6013eeb7aa9c26f6c8
     revisionNumber: 1
     scaleDownDelaySeconds: 3600
     services:
     - name: shop
     specHash: d071381fdb024853eefaaa32e3932d28
-    startTime: "2026-12-26T14:49:09Z"
+    startTime: "2026-12-26T14:53:50Z"
     templateHash: sha256:15b0f46936013fc936f446c408606e884bc1bfc089e619fe59ad5163fca872cd
   approvals: 2/2
   candidate:
     authors:
     - dev@example.com
     color: green
-    digest: sha256:7112ce96cdb9ee9194eb469e1cc3755d2706e634927a3c7b782e7c3145e0eaab
+    digest: sha256:ef9133fe2075208410fd533de3443271303cc956766e497e6fb5d4ac80f3d7c9
     halted:
       message: 'dev@example.com requested a rollback. To try again, apply a fixed
         template, or add an annotation to spec.template. If the rollback was a mistake,
         a person can undo it within 24 hours: kubectl annotate release shop -n shop
-        --overwrite countersign.dev/undo=sha256:7112ce96cdb9ee9194eb469e1cc3755d2706e634927a3c7b782e7c3145e0eaab'
+        --overwrite countersign.dev/undo=sha256:ef9133fe2075208410fd533de3443271303cc956766e497e6fb5d4ac80f3d7c9'
       reason: RolledBack
-      time: "2026-12-26T14:49:09Z"
+      time: "2026-12-26T14:53:50Z"
     images:
     - countersign.local/demoapp:v2@sha256:777545c885ed48354a7efd9921232917d4f5e67d11c860950e4075fd8c73b306
     observedGeneration: 4
     policies: '[{"name":"shop","rules":[{"name":"qa","requiredApprovals":1,"groups":["qa"],"canVeto":false},{"name":"security","requiredApprovals":1,"groups":["security"],"canVeto":true}],"minDistinctApprovers":0,"validFor":"86400000000000"}]'
-    revisionHash: 268d85d1307b11c8721c1c543d273533
+    revisionHash: 6693caac099e52ac58d17f160f05b4da
     revisionNumber: 2
     specHash: ad68664e94a0c44e390524f1b5663636
-    startTime: "2026-12-26T14:49:09Z"
+    startTime: "2026-12-26T14:53:48Z"
     templateHash: sha256:cb3787fccc63792b3eab451804bb938e8266e6179bb924f93ed5e5fb8ed991f7
   conditions:
-  - lastTransitionTime: "2026-12-26T14:49:09Z"
+  - lastTransitionTime: "2026-12-26T14:53:49Z"
     message: 'dev@example.com requested a rollback. To try again, apply a fixed template,
       or add an annotation to spec.template. If the rollback was a mistake, a person
       can undo it within 24 hours: kubectl annotate release shop -n shop --overwrite
-      countersign.dev/undo=sha256:7112ce96cdb9ee9194eb469e1cc3755d2706e634927a3c7b782e7c3145e0eaab'
+      countersign.dev/undo=sha256:ef9133fe2075208410fd533de3443271303cc956766e497e6fb5d4ac80f3d7c9'
     observedGeneration: 4
     reason: RolledBack
     status: "False"
     type: Ready
-  - lastTransitionTime: "2026-12-26T14:49:09Z"
+  - lastTransitionTime: "2026-12-26T14:53:50Z"
     message: 'dev@example.com requested a rollback. To try again, apply a fixed template,
       or add an annotation to spec.template. If the rollback was a mistake, a person
       can undo it within 24 hours: kubectl annotate release shop -n shop --overwrite
-      countersign.dev/undo=sha256:7112ce96cdb9ee9194eb469e1cc3755d2706e634927a3c7b782e7c3145e0eaab'
+      countersign.dev/undo=sha256:ef9133fe2075208410fd533de3443271303cc956766e497e6fb5d4ac80f3d7c9'
     observedGeneration: 4
     reason: RolledBack
     status: "False"
     type: Released
-  - lastTransitionTime: "2026-12-26T14:49:09Z"
-    message: Revision sha256:4b68332ecae5 in blue serves traffic
+  - lastTransitionTime: "2026-12-26T14:53:50Z"
+    message: Revision sha256:bbe99425297a in blue serves traffic
     observedGeneration: 4
     reason: ActiveServing
     status: "True"
     type: Available
-  - lastTransitionTime: "2026-12-26T14:49:09Z"
+  - lastTransitionTime: "2026-12-26T14:53:50Z"
     message: All required approvals are there
     observedGeneration: 4
     reason: QuorumMet
     status: "True"
     type: Approved
-  - lastTransitionTime: "2026-12-26T14:49:09Z"
+  - lastTransitionTime: "2026-12-26T14:53:50Z"
     message: 'dev@example.com requested a rollback. To try again, apply a fixed template,
       or add an annotation to spec.template. If the rollback was a mistake, a person
       can undo it within 24 hours: kubectl annotate release shop -n shop --overwrite
-      countersign.dev/undo=sha256:7112ce96cdb9ee9194eb469e1cc3755d2706e634927a3c7b782e7c3145e0eaab'
+      countersign.dev/undo=sha256:ef9133fe2075208410fd533de3443271303cc956766e497e6fb5d4ac80f3d7c9'
     observedGeneration: 4
     reason: RolledBack
     status: "True"
@@ -180,50 +180,50 @@ status:
   history:
   - askedBy: dev@example.com
     color: blue
-    digest: sha256:4b68332ecae556541a79f1ee531339f3a677d82992387c121e840ed5309ac50f
+    digest: sha256:bbe99425297a89a3eaa5c1e66b1edaeddb42e60a2f1f404f93fca4d0c11e070a
     epoch: 3
     image: countersign.local/demoapp:v1@sha256:2651fdc220a8b073afcdf424a471513f5ba28656db7002557e5b0ed8f6d4d99a
     message: dev@example.com requested a rollback
     reason: Rollback
-    time: "2026-12-26T14:49:09Z"
+    time: "2026-12-26T14:53:50Z"
   - approvers:
     - alice@example.com
     - bob@example.com
     authors:
     - dev@example.com
     color: green
-    digest: sha256:7112ce96cdb9ee9194eb469e1cc3755d2706e634927a3c7b782e7c3145e0eaab
+    digest: sha256:ef9133fe2075208410fd533de3443271303cc956766e497e6fb5d4ac80f3d7c9
     epoch: 2
     image: countersign.local/demoapp:v2@sha256:777545c885ed48354a7efd9921232917d4f5e67d11c860950e4075fd8c73b306
     reason: Promote
     rules:
     - shop/qa
     - shop/security
-    time: "2026-12-26T14:49:09Z"
+    time: "2026-12-26T14:53:48Z"
   - approvers:
     - alice@example.com
     - bob@example.com
     authors:
     - dev@example.com
     color: blue
-    digest: sha256:4b68332ecae556541a79f1ee531339f3a677d82992387c121e840ed5309ac50f
+    digest: sha256:bbe99425297a89a3eaa5c1e66b1edaeddb42e60a2f1f404f93fca4d0c11e070a
     epoch: 1
     image: countersign.local/demoapp:v1@sha256:2651fdc220a8b073afcdf424a471513f5ba28656db7002557e5b0ed8f6d4d99a
     reason: Promote
     rules:
     - shop/qa
     - shop/security
-    time: "2026-12-26T14:48:59Z"
+    time: "2026-12-26T14:53:33Z"
   observedGeneration: 4
   phase: Halted
   replicas: 1
   revisionNumber: 2
   revisions:
-  - controllerRevisionName: shop-8d7d90fec495f4ca
-    digest: sha256:4b68332ecae556541a79f1ee531339f3a677d82992387c121e840ed5309ac50f
+  - controllerRevisionName: shop-d48845f8d78b2b23
+    digest: sha256:bbe99425297a89a3eaa5c1e66b1edaeddb42e60a2f1f404f93fca4d0c11e070a
     epoch: 1
-    hash: sha256:8d7d90fec495f4ca69605116a82b7f40751199057bbb54f2d7ef7392bd32bbe7
-    startTime: "2026-12-26T14:48:59Z"
+    hash: sha256:d48845f8d78b2b230d6aa55aa72d8a44839df78f4711d5b152c990bc4a134402
+    startTime: "2026-12-26T14:53:33Z"
   rolledBack:
     approvers:
     - alice@example.com
@@ -231,7 +231,7 @@ status:
     authors:
     - dev@example.com
     color: green
-    digest: sha256:7112ce96cdb9ee9194eb469e1cc3755d2706e634927a3c7b782e7c3145e0eaab
+    digest: sha256:ef9133fe2075208410fd533de3443271303cc956766e497e6fb5d4ac80f3d7c9
     images:
     - countersign.local/demoapp:v2@sha256:777545c885ed48354a7efd9921232917d4f5e67d11c860950e4075fd8c73b306
     minReadySeconds: 1
@@ -240,25 +240,25 @@ status:
       shop: 5e89480357011975
     progressDeadlineSeconds: 600
     readinessGraceSeconds: 15
-    revisionHash: 268d85d1307b11c8721c1c543d273533
+    revisionHash: 6693caac099e52ac58d17f160f05b4da
     revisionNumber: 2
     scaleDownDelaySeconds: 3600
     services:
     - name: shop
     specHash: ad68664e94a0c44e390524f1b5663636
     templateHash: sha256:cb3787fccc63792b3eab451804bb938e8266e6179bb924f93ed5e5fb8ed991f7
-    time: "2026-12-26T14:49:09Z"
-    undoDeadline: "2026-12-27T14:49:09Z"
+    time: "2026-12-26T14:53:50Z"
+    undoDeadline: "2026-12-27T14:53:50Z"
   selector: countersign.dev/release=shop,countersign.dev/color=blue
   switch:
     askedBy: dev@example.com
     epoch: 3
     from: green
     message: dev@example.com requested a rollback
-    patchTime: "2026-12-26T14:49:09.667216Z"
+    patchTime: "2026-12-26T14:53:50.097744Z"
     reason: Rollback
-    settleTime: "2026-12-26T14:49:09.749395Z"
-    startTime: "2026-12-26T14:49:09.612878Z"
+    settleTime: "2026-12-26T14:53:50.304436Z"
+    startTime: "2026-12-26T14:53:49.991385Z"
     to:
       approvers:
       - alice@example.com
@@ -266,7 +266,7 @@ status:
       authors:
       - dev@example.com
       color: blue
-      digest: sha256:4b68332ecae556541a79f1ee531339f3a677d82992387c121e840ed5309ac50f
+      digest: sha256:bbe99425297a89a3eaa5c1e66b1edaeddb42e60a2f1f404f93fca4d0c11e070a
       images:
       - countersign.local/demoapp:v1@sha256:2651fdc220a8b073afcdf424a471513f5ba28656db7002557e5b0ed8f6d4d99a
       observationSeconds: 1
@@ -274,39 +274,39 @@ status:
         shop: 5e89480357011975
       progressDeadlineSeconds: 600
       readinessGraceSeconds: 15
-      revisionHash: 3b5e48c6b59ac658525d7dd5704a9174
+      revisionHash: f3b620629b078c6013eeb7aa9c26f6c8
       revisionNumber: 1
       scaleDownDelaySeconds: 3600
       services:
       - name: shop
       specHash: d071381fdb024853eefaaa32e3932d28
       templateHash: sha256:15b0f46936013fc936f446c408606e884bc1bfc089e619fe59ad5163fca872cd
-  uid: bf817566-263b-4d3a-8dfb-619c671aa2d9
+  uid: 0029bb97-9425-4263-b327-96dcc798580a
   votes:
   - counted: true
     decision: approve
     rule: shop/qa
     slot: alice
-    time: "2026-12-26T14:49:04Z"
+    time: "2026-12-26T14:53:40Z"
     user: alice@example.com
     why: it fills a seat of shop/qa
   - counted: true
     decision: approve
     rule: shop/security
     slot: bob
-    time: "2026-12-26T14:49:06Z"
+    time: "2026-12-26T14:53:44Z"
     user: bob@example.com
     why: it fills a seat of shop/security
   waitingFor: 'a new version (rolled back); the failed Pods of green to end, which
     open connections still reach (abortScaleDownDelaySeconds: 10)'
-  writes: 25
+  writes: 26
 ---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   annotations:
     deployment.kubernetes.io/revision: "2"
-  creationTimestamp: "2026-12-26T14:48:57Z"
+  creationTimestamp: "2026-12-26T14:53:28Z"
   generation: 2
   labels:
     countersign.dev/color: blue
@@ -318,13 +318,13 @@ metadata:
     controller: true
     kind: Release
     name: shop
-    uid: bf817566-263b-4d3a-8dfb-619c671aa2d9
+    uid: 0029bb97-9425-4263-b327-96dcc798580a
   - apiVersion: v1
     kind: Namespace
     name: shop
-    uid: b300793a-342e-4ae4-a17a-633dc5e00c2f
-  resourceVersion: "509"
-  uid: 113008fd-a288-418a-be9d-50b0fd947a81
+    uid: 9f9efb58-205f-4cf5-b519-73fbda0bd2d3
+  resourceVersion: "523"
+  uid: ee151ddb-01aa-4e60-b2a7-e3605f0524b5
 spec:
   progressDeadlineSeconds: 600
   replicas: 1
@@ -344,14 +344,14 @@ spec:
         countersign.dev/approved-keys: app countersign.dev/color countersign.dev/deployment
           countersign.dev/origin countersign.dev/release countersign.dev/revision
           countersign.dev/routable countersign.dev/written
-        countersign.dev/origin: 04b3523891c10506271f600232eac53f.d071381fdb024853eefaaa32e3932d28.
-        countersign.dev/written: "1798296537944062"
+        countersign.dev/origin: 7868b7dce311e337efe118f552b1a6b9.d071381fdb024853eefaaa32e3932d28.
+        countersign.dev/written: "1798296809353886"
       labels:
         app: shop
         countersign.dev/color: blue
         countersign.dev/deployment: shop-blue
         countersign.dev/release: shop
-        countersign.dev/revision: 3b5e48c6b59ac658525d7dd5704a9174
+        countersign.dev/revision: f3b620629b078c6013eeb7aa9c26f6c8
         countersign.dev/routable: "true"
     spec:
       containers:
@@ -380,15 +380,15 @@ spec:
 status:
   availableReplicas: 1
   conditions:
-  - lastTransitionTime: "2026-12-26T14:48:57Z"
-    lastUpdateTime: "2026-12-26T14:48:57Z"
+  - lastTransitionTime: "2026-12-26T14:53:28Z"
+    lastUpdateTime: "2026-12-26T14:53:28Z"
     message: Deployment has minimum availability.
     reason: MinimumReplicasAvailable
     status: "True"
     type: Available
-  - lastTransitionTime: "2026-12-26T14:48:57Z"
-    lastUpdateTime: "2026-12-26T14:48:58Z"
-    message: ReplicaSet "shop-blue-677874899f" has successfully progressed.
+  - lastTransitionTime: "2026-12-26T14:53:28Z"
+    lastUpdateTime: "2026-12-26T14:53:30Z"
+    message: ReplicaSet "shop-blue-7bb464d867" has successfully progressed.
     reason: NewReplicaSetAvailable
     status: "True"
     type: Progressing
@@ -403,7 +403,7 @@ kind: Deployment
 metadata:
   annotations:
     deployment.kubernetes.io/revision: "2"
-  creationTimestamp: "2026-12-26T14:49:00Z"
+  creationTimestamp: "2026-12-26T14:53:35Z"
   generation: 2
   labels:
     countersign.dev/color: green
@@ -415,13 +415,13 @@ metadata:
     controller: true
     kind: Release
     name: shop
-    uid: bf817566-263b-4d3a-8dfb-619c671aa2d9
+    uid: 0029bb97-9425-4263-b327-96dcc798580a
   - apiVersion: v1
     kind: Namespace
     name: shop
-    uid: b300793a-342e-4ae4-a17a-633dc5e00c2f
-  resourceVersion: "573"
-  uid: dd5b391a-fb19-470e-a98d-8fe8911fc2a2
+    uid: 9f9efb58-205f-4cf5-b519-73fbda0bd2d3
+  resourceVersion: "591"
+  uid: 2d79bbbf-2c63-4086-8b4f-41cdfc5ecdb7
 spec:
   minReadySeconds: 1
   progressDeadlineSeconds: 600
@@ -442,14 +442,14 @@ spec:
         countersign.dev/approved-keys: app countersign.dev/color countersign.dev/deployment
           countersign.dev/origin countersign.dev/release countersign.dev/revision
           countersign.dev/routable countersign.dev/written
-        countersign.dev/origin: 04b3523891c10506271f600232eac53f.ad68664e94a0c44e390524f1b5663636.
-        countersign.dev/written: "1798296541178673"
+        countersign.dev/origin: 7868b7dce311e337efe118f552b1a6b9.ad68664e94a0c44e390524f1b5663636.
+        countersign.dev/written: "1798296816141976"
       labels:
         app: shop
         countersign.dev/color: green
         countersign.dev/deployment: shop-green
         countersign.dev/release: shop
-        countersign.dev/revision: 268d85d1307b11c8721c1c543d273533
+        countersign.dev/revision: 6693caac099e52ac58d17f160f05b4da
         countersign.dev/routable: "true"
     spec:
       containers:
@@ -478,15 +478,15 @@ spec:
 status:
   availableReplicas: 1
   conditions:
-  - lastTransitionTime: "2026-12-26T14:49:01Z"
-    lastUpdateTime: "2026-12-26T14:49:01Z"
+  - lastTransitionTime: "2026-12-26T14:53:35Z"
+    lastUpdateTime: "2026-12-26T14:53:35Z"
     message: Deployment has minimum availability.
     reason: MinimumReplicasAvailable
     status: "True"
     type: Available
-  - lastTransitionTime: "2026-12-26T14:49:01Z"
-    lastUpdateTime: "2026-12-26T14:49:02Z"
-    message: ReplicaSet "shop-green-7b85cd4b98" has successfully progressed.
+  - lastTransitionTime: "2026-12-26T14:53:35Z"
+    lastUpdateTime: "2026-12-26T14:53:37Z"
+    message: ReplicaSet "shop-green-f57bc4546" has successfully progressed.
     reason: NewReplicaSetAvailable
     status: "True"
     type: Progressing
@@ -501,18 +501,18 @@ kind: Service
 metadata:
   annotations:
     countersign.dev/epoch: "3"
-  creationTimestamp: "2026-12-26T14:48:48Z"
+  creationTimestamp: "2026-12-26T14:53:05Z"
   labels:
     countersign.dev/release: shop
     countersign.dev/role: active
   name: shop
   namespace: shop
-  resourceVersion: "629"
-  uid: 9dfb044c-0d34-4929-9a31-eeda56cd800d
+  resourceVersion: "653"
+  uid: e0f2da37-21db-42f6-a245-6b5a8795a21e
 spec:
-  clusterIP: 10.96.175.238
+  clusterIP: 10.96.47.202
   clusterIPs:
-  - 10.96.175.238
+  - 10.96.47.202
   internalTrafficPolicy: Cluster
   ipFamilies:
   - IPv4
@@ -533,18 +533,18 @@ status:
 apiVersion: v1
 kind: Service
 metadata:
-  creationTimestamp: "2026-12-26T14:48:58Z"
+  creationTimestamp: "2026-12-26T14:53:31Z"
   labels:
     countersign.dev/release: shop
     countersign.dev/role: preview
   name: shop-preview
   namespace: shop
-  resourceVersion: "575"
-  uid: 6c7fff48-9ea4-4922-84c8-cfb5eb941a67
+  resourceVersion: "593"
+  uid: 9a33fe41-94ac-4de2-ba90-4d46767562a0
 spec:
-  clusterIP: 10.96.49.175
+  clusterIP: 10.96.27.216
   clusterIPs:
-  - 10.96.49.175
+  - 10.96.27.216
   internalTrafficPolicy: Cluster
   ipFamilies:
   - IPv4

@@ -1,23 +1,23 @@
 approvals: 1/2
 because: 'shop/security needs 1 more approval, from a member of security. To approve:
-  kubectl annotate release shop -n shop --overwrite approvals.countersign.dev/YOUR-NAME=sha256:7112ce96cdb9ee9194eb469e1cc3755d2706e634927a3c7b782e7c3145e0eaab'
+  kubectl annotate release shop -n shop --overwrite approvals.countersign.dev/YOUR-NAME=sha256:ef9133fe2075208410fd533de3443271303cc956766e497e6fb5d4ac80f3d7c9'
 colors:
-- about: epoch 1, since 2026-12-26 14:48:59 UTC
+- about: epoch 1, since 2026-12-26 14:53:33 UTC
   authors:
   - dev@example.com
   color: blue
-  digest: sha256:4b68332ecae556541a79f1ee531339f3a677d82992387c121e840ed5309ac50f
+  digest: sha256:bbe99425297a89a3eaa5c1e66b1edaeddb42e60a2f1f404f93fca4d0c11e070a
   ready: 1
   replicas: 1
   revisionNumber: 1
   role: active
   services:
   - shop
-- about: since 2026-12-26 14:49:00 UTC
+- about: since 2026-12-26 14:53:35 UTC
   authors:
   - dev@example.com
   color: green
-  digest: sha256:7112ce96cdb9ee9194eb469e1cc3755d2706e634927a3c7b782e7c3145e0eaab
+  digest: sha256:ef9133fe2075208410fd533de3443271303cc956766e497e6fb5d4ac80f3d7c9
   ready: 1
   replicas: 1
   revisionNumber: 2
@@ -41,13 +41,13 @@ votes:
   decision: approve
   rule: shop/qa
   slot: alice
-  time: "2026-12-26T14:49:02Z"
+  time: "2026-12-26T14:53:37Z"
   user: alice@example.com
   why: it fills a seat of shop/qa
 - counted: false
   decision: approve
   slot: bob
-  time: "2026-12-26T14:48:59Z"
+  time: "2026-12-26T14:53:33Z"
   user: bob@example.com
   why: The vote helped to promote the active revision (epoch 1). The current candidate
     needs new votes

@@ -91,11 +91,7 @@ func (a *Actor) owners(ctx context.Context, rel *v1alpha1.Release) ([]metav1.Own
 //
 //guard:i1
 func (a *Actor) withMetadata(ctx context.Context, rel *v1alpha1.Release, p Patch) (Patch, error) {
-	original, err := a.sourceLabels(ctx, rel)
-	if err != nil {
-		return nil, err
-	}
-	labels := inherit(rel, original, nil)
+	labels := inherit(rel, nil, nil)
 	for _, key := range slices.Sorted(maps.Keys(labels)) {
 		p = p.Set(labels[key], "metadata", "labels", key)
 	}

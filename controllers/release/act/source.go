@@ -44,14 +44,3 @@ func (a *Actor) deleteReplicaSet(ctx context.Context, rel *v1alpha1.Release, d e
 	return a.remove(ctx, &appsv1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: d.Name}},
 		client.Preconditions{UID: (*types.UID)(&d.UID)}, client.PropagationPolicy(metav1.DeletePropagationBackground), direct)
 }
-
-// sourceLabels returns the labels of the Deployment in spec.workloadRef, if there is one. The cache has only ours.
-func (a *Actor) sourceLabels(ctx context.Context, rel *v1alpha1.Release) (map[string]string, error) {
-	d := &appsv1.Deployment{}
-	if ref := rel.Spec.WorkloadRef; ref != nil {
-		if err := a.Live.Get(ctx, client.ObjectKey{Namespace: rel.Namespace, Name: ref.Name}, d); client.IgnoreNotFound(err) != nil && !IsRefused(err) {
-			return nil, err
-		}
-	}
-	return d.Labels, nil
-}

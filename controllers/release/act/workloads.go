@@ -101,11 +101,7 @@ func (a *Actor) applyDeployment(ctx context.Context, rel *v1alpha1.Release, m ef
 	annotate(&want.Spec.Template, v1alpha1.WrittenAnnotation, a.Now().UnixMicro())
 	listApprovedKeys(&want.Spec.Template)
 	if m.Generation == 0 {
-		original, err := a.sourceLabels(ctx, rel)
-		if err != nil {
-			return err
-		}
-		want.Labels = inherit(rel, original, want.Labels)
+		var err error
 		if want.OwnerReferences, err = a.owners(ctx, rel); err != nil {
 			return err
 		}

@@ -230,7 +230,7 @@ func (p *pluginCommand) gateNotVerified(t *testing.T, digest string) {
 		p.awaitApproved(t, v1alpha1.ReasonGateBroken, "release-votes")
 		p.says(t, "admin", false, words("doctor shop"), "ValidatingAdmissionPolicyBinding release-votes.countersign.dev is missing", "the approval gate is not intact")
 		p.says(t, "alice", false, words("doctor shop"), "unknown", "You are not allowed to read")
-		p.scene(t, "frozen")
+		p.scene(t, "gate-broken")
 	})
 	p.awaitActive(t, digest)
 }

@@ -115,7 +115,9 @@ func TestWorkloadRef(t *testing.T) {
 		return ""
 	})
 	s.mustApply(t, "dev", deployment("v1", 2))
-	s.mustApply(t, "dev", s.manifest(t, "v1", drop("spec.template"), drop("spec.replicas"), set("spec.workloadRef", fieldsOf{"name": "shop"})))
+	release := s.manifest(t, "v1")
+	all(drop("spec.template"), drop("spec.replicas"), set("spec.workloadRef", fieldsOf{"name": "shop"}))(release)
+	s.mustApply(t, "dev", release)
 	first := s.awaitTested(t)
 	s.mustVote(t, "alice", first)
 	s.mustVote(t, "bob", first)
