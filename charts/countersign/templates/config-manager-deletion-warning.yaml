@@ -23,7 +23,7 @@ spec:
   - expression: "!dyn(oldObject).?status.?active.hasValue()"
     messageExpression: >-
       'Deployment ' + oldObject.metadata.name + '-' + string(dyn(oldObject).?status.?active.?color.orValue('')) +
-      ' keeps serving until these Services are deleted too: ' + oldObject.spec.services.map(s, s.name).join(', ')
+      ' ends only when these Services are gone too: ' + oldObject.spec.services.map(s, s.name).join(', ')
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

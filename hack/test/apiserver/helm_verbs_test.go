@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 )
 
@@ -150,7 +151,7 @@ func TestApplicationEndsWithItsLastService(t *testing.T) {
 	admin.hear(t, rest.NewWarningWriter(&heard, rest.WarningWriterOptions{}))
 	eventually(t, "the deletion warns", func() string {
 		err := admin.resource("releases", s.namespace).Delete(within(t), shopName, metav1.DeleteOptions{DryRun: dryRun})
-		if strings.Contains(heard.String(), "Deployment shop-blue keeps serving until these Services are deleted too: shop") {
+		if strings.Contains(heard.String(), "Deployment shop-blue ends only when these Services are gone too: shop") {
 			return ""
 		}
 		return fmt.Sprint("it says ", heard.String(), err)
@@ -189,5 +190,46 @@ func TestHelmWithAReleaseBesideTheChart(t *testing.T) {
 	s.helm.run(t, "install", "shop", s.chart, "--set", "tag=v1")
 	s.await(t, "the active revision serves again", func(r *v1alpha1.Release) bool {
 		return stable(r) && meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionAvailable) && r.Status.Active.Digest == target
+	})
+}
+
+// TestReturnToAPlainDeployment takes the steps of docs/adoption.md.
+func TestReturnToAPlainDeployment(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	s.deleteService(t)
+	s.allow(t, s.namespace, "edit", email("dev"))
+	for _, o := range documents(t, []byte(strings.NewReplacer("NAMESPACE", s.namespace, "VERSION", "v1").Replace(ordinaryApp))) {
+		s.mustApply(t, "dev", o)
+	}
+	digest := s.awaitTested(t)
+	s.mustVote(t, "alice", digest)
+	s.mustVote(t, "bob", digest)
+	s.awaitActive(t, digest)
+	s.awaitStable(t)
+	if err := deleteForGood(t, s.admin.resource("releases", s.namespace), shopName); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitNothing(t, "releases")
+	for _, step := range [][2]string{
+		{"deployments", `{"spec":{"paused":false}}`},
+		{"services", `{"spec":{"selector":{"countersign.dev/release":null,"countersign.dev/color":null}}}`},
+	} {
+		if _, err := s.people["dev"].resource(step[0], s.namespace).Patch(within(t), shopName, types.StrategicMergePatchType, []byte(step[1]), metav1.PatchOptions{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := deleteForGood(t, s.people["dev"].resource("deployments", s.namespace), "shop-blue"); err != nil {
+		t.Fatal(err)
+	}
+	if got := fmt.Sprint(s.readService(t).Spec.Selector); got != "map[app:shop]" {
+		t.Errorf("the selector is %s", got)
+	}
+	eventually(t, "only the Pods of the Deployment run", func() string {
+		pods := s.list(t, "pods")
+		if len(pods) != 2 || slices.ContainsFunc(pods, func(p unstructured.Unstructured) bool { return p.GetLabels()[v1alpha1.ColorLabel] != "" }) {
+			return fmt.Sprint(len(pods), " Pods")
+		}
+		return ""
 	})
 }
