@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # Generated from the Lua files in this directory. To change it, edit those files and run: make generate
-# Adds three keys to the ConfigMap of Argo CD:
+# Adds four keys to the ConfigMap of Argo CD:
 #   kubectl patch configmap argocd-cm -n argocd --type=merge --patch-file argocd-cm.yaml
 apiVersion: v1
 data:
@@ -206,6 +206,13 @@ data:
       return health("Healthy", ready.message)
     end
     return health("Progressing", message)
+  resource.customizations.ignoreDifferences.Service: |
+    jsonPointers:
+    - /spec/selector/countersign.dev~1release
+    - /spec/selector/countersign.dev~1color
+    - /spec/selector/countersign.dev~1routable
+    jqPathExpressions:
+    - select(.metadata.labels["countersign.dev/release"]) | .spec.selector["pod-template-hash"]
 kind: ConfigMap
 metadata:
   name: argocd-cm

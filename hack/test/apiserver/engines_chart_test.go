@@ -129,7 +129,7 @@ func (e *tool) promoteNewest(t *testing.T) {
 func (e *tool) diffsOfAll(t *testing.T) (diffs int) {
 	t.Helper()
 	specs := func() string {
-		return fmt.Sprint(e.release(t).Generation, e.deployment(t).GetGeneration(), e.readService(t).Spec.String())
+		return fmt.Sprint(e.release(t).Generation, e.deployment(t).Object["spec"], e.readService(t).Spec.String())
 	}
 	e.sync(t)
 	before := specs()

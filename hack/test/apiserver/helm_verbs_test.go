@@ -57,8 +57,7 @@ type helmShop struct {
 func openHelmShop(t *testing.T, template string) *helmShop {
 	t.Helper()
 	s := &helmShop{shop: openShop(t), chart: t.TempDir()}
-	s.deleteService(t)
-	s.allow(t, s.namespace, "edit", email("dev"))
+	s.forAChart(t)
 	s.allow(t, s.namespace, "release-owner", email("dev"))
 	s.helm = &helm{world: s.world, home: t.TempDir(), flags: []string{"--namespace", s.namespace, "--kube-context", "dev"}}
 	root, err := harness.Root()
@@ -72,6 +71,17 @@ func openHelmShop(t *testing.T, template string) *helmShop {
 		t.Fatal(err)
 	}
 	return s
+}
+
+// forAChart lets the developer create the Service, and waits until the webhook records the authors of Deployments.
+func (s *shop) forAChart(t *testing.T) {
+	t.Helper()
+	s.deleteService(t)
+	s.allow(t, s.namespace, "edit", email("dev"))
+	eventually(t, "the namespace has its ReleaseIndex", func() string {
+		_, err := s.admin.resource("releaseindexes", s.namespace).Get(within(t), v1alpha1.IndexName, metav1.GetOptions{})
+		return text(err)
+	})
 }
 
 // upgrade installs or upgrades the chart, and gets the revision approved.
@@ -197,8 +207,7 @@ func TestHelmWithAReleaseBesideTheChart(t *testing.T) {
 func TestReturnToAPlainDeployment(t *testing.T) {
 	together(t)
 	s := openShop(t)
-	s.deleteService(t)
-	s.allow(t, s.namespace, "edit", email("dev"))
+	s.forAChart(t)
 	for _, o := range documents(t, []byte(strings.NewReplacer("NAMESPACE", s.namespace, "VERSION", "v1").Replace(ordinaryApp))) {
 		s.mustApply(t, "dev", o)
 	}

@@ -20,8 +20,18 @@ const configMapHead = `# Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
 # Generated from the Lua files in this directory. To change it, edit those files and run: make generate
-# Adds three keys to the ConfigMap of Argo CD:
+# Adds four keys to the ConfigMap of Argo CD:
 #   kubectl patch configmap argocd-cm -n argocd --type=merge --patch-file argocd-cm.yaml
+`
+
+// operatorsKeys are the keys that the operator adds to a selector. With ServerSideApply=true alone, Argo CD predicts
+// that a sync removes them.
+const operatorsKeys = `jsonPointers:
+- /spec/selector/countersign.dev~1release
+- /spec/selector/countersign.dev~1color
+- /spec/selector/countersign.dev~1routable
+jqPathExpressions:
+- select(.metadata.labels["countersign.dev/release"]) | .spec.selector["pod-template-hash"]
 `
 
 // configMap returns the manifest of the ConfigMap with the Lua scripts.
@@ -43,6 +53,7 @@ func configMap(root string) ([]byte, error) {
 		"data": map[string]string{
 			"resource.customizations.health.countersign.dev_Release":  string(health),
 			"resource.customizations.health.apps_Deployment":          string(ofDeployment),
+			"resource.customizations.ignoreDifferences.Service":       operatorsKeys,
 			"resource.customizations.actions.countersign.dev_Release": string(actions),
 		},
 	})
