@@ -47,5 +47,5 @@ func scope(ctx context.Context, cache client.Reader, cluster, namespace string) 
 	if err != nil {
 		return "", fmt.Errorf("get ReleaseIndex %s: %w", key, err)
 	}
-	return receipt.Scope(cluster, index.UID), nil
+	return receipt.Scope(cluster, string(index.UID)), nil
 }

@@ -22,7 +22,7 @@ func (o *Observer) namespace(ctx context.Context, w *world.World) error {
 	if err := o.Client.Get(ctx, key, o.index, client.UnsafeDisableDeepCopy); client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("get ReleaseIndex %s: %w", key, err)
 	}
-	o.scope = receipt.Scope(o.Cluster, o.index.UID)
+	o.scope = receipt.Scope(o.Cluster, string(o.index.UID))
 	w.Ungoverned, w.Planted, w.Spent, w.IndexFull = !o.index.Inspected, o.index.Planted, o.index.Spent, o.index.Full()
 	return nil
 }

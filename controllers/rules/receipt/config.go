@@ -13,7 +13,6 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 )
 
 // ConfigPayloadType is the payload type of the receipts of ConfigMaps and Secrets.
@@ -35,7 +34,7 @@ type ConfigAuthors struct {
 // Without the label, no admission policy keeps people from writing receipts in the names of others.
 //
 //guard:i6
-func Scope(cluster string, index types.UID) string { return cluster + string(index) }
+func Scope(cluster, index string) string { return cluster + index }
 
 // maxChanges is how many changes an annotation has. Only those since the last promotion matter.
 const maxChanges = 16
