@@ -28,7 +28,9 @@ func TestEverythingIsCovered(t *testing.T) {
 			".Policies.Windows", ".Policies.ChangeFreeze", ".Policies.BreakGlass", ".Policies.Programs")
 	})
 	t.Run("sec/09 Revision", func(t *testing.T) {
-		covers(t, v1alpha1.ReleaseSpec{}, digest.SpecHash, ".Replicas", ".PreviewReplicas", ".AbortScaleDownDelaySeconds", ".DisruptionBudget", ".RevisionHistoryLimit", ".Paused")
+		// JSON omits a template without any field, and no Release has one.
+		spec := v1alpha1.ReleaseSpec{Template: corev1.PodTemplateSpec{Spec: corev1.PodSpec{RestartPolicy: corev1.RestartPolicyAlways}}}
+		covers(t, spec, digest.SpecHash, ".Replicas", ".PreviewReplicas", ".AbortScaleDownDelaySeconds", ".DisruptionBudget", ".RevisionHistoryLimit", ".Paused")
 	})
 	t.Run("sec/11 ContentRevision", func(t *testing.T) {
 		type revision struct{ Config []v1alpha1.ConfigCopy }
@@ -74,7 +76,7 @@ func TestGolden(t *testing.T) {
 		}
 	})
 	for what, tc := range map[string]struct{ got, want string }{
-		"digest":        {of(t, shop()), "sha256:6f5413760a05caa6616dd3c9303ef31106909b3beb43686266202febc3242043"},
+		"digest":        {of(t, shop()), "sha256:7e52cfe6eec115f8df6832e9230e4d0d0485b3f435de445debcd6c542ec202f6"},
 		"revision":      {must(t)(digest.SpecHash(shop().Spec)), "cf0a41ab4bf43f1aabb36a1d0d1f2cd9"},
 		"template hash": {must(t)(digest.TemplateHash(shop().Template)), "sha256:3ed527da9ffdbaff0cabd6435cb70372384031e467b807af2635c509cc15db89"},
 	} {

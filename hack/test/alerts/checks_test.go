@@ -14,7 +14,7 @@ import (
 
 // TestDataQueries runs the queries by which a check finds out whether Prometheus has data about the tested Pods.
 func TestDataQueries(t *testing.T) {
-	script, err := os.ReadFile(filepath.Join(root, "controllers/release/checks/testdata/scraped.test"))
+	script, err := os.ReadFile(filepath.Join(root, "controllers/release/checks/testdata/scraped.promql"))
 	if err != nil {
 		t.Fatal(err)
 	}
