@@ -59,7 +59,7 @@ func TestPortsOfACreatedService(t *testing.T) {
 	}
 	tables.Answer(t, All(PortsInSpec, ApprovedPorts), ask, []Row{
 		{"a Service of the active revision", AsIs, "81"},
-		{"a new Service", NewService, "80"},
+		{"a new Service", NewService, "82"},
 		{"not in the spec", func(p *Case) { p.Release.Spec.Services = nil }, "none"},
 	})
 }
