@@ -82,6 +82,7 @@ spec:
       request.operation != 'CREATE' || (variables.replicaSetControllers.exists(m, m == request.userInfo.username) &&
       object.metadata.?ownerReferences.orValue([]).exists(r, r.kind == 'ReplicaSet' && r.?controller.orValue(false))) ||
       (variables.jobControllers.exists(m, m == request.userInfo.username) && !('countersign.dev/color' in variables.newLabels) &&
+      !('countersign.dev/routable' in variables.newLabels) &&
       object.metadata.?ownerReferences.orValue([]).exists(r, r.kind == 'Job' && r.?controller.orValue(false)))
     messageExpression: >-
       'You cannot create a Pod with the labels countersign.dev/*, because they select the Pods of a Release: remove ' +

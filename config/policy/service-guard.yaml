@@ -105,6 +105,14 @@ spec:
     messageExpression: >-
       'You cannot change the ports of Service ' + variables.name + ' at once, because people approved them for Release ' +
       variables.release + ': write at most 16 ports, and try again when the webhook of Countersign runs'
+  # Another Service could take a free node port, and so the traffic of a load balancer.
+  - expression: >-
+      request.operation != 'UPDATE' || variables.isOperator || variables.isPreview || object.spec.?ports == oldObject.spec.?ports ||
+      oldObject.spec.?ports.orValue([]).all(p, !has(p.nodePort) ||
+      object.spec.?ports.orValue([]).exists(q, q.port == p.port && q.?nodePort == p.?nodePort))
+    messageExpression: >-
+      'You cannot free a node port of Service ' + variables.name + ', because it receives the traffic of Release ' +
+      variables.release + ': add another Service to spec.services, and remove this one'
   - expression: >-
       request.operation != 'UPDATE' || object.spec.?externalName.orValue('') in ['', string(oldObject.spec.?externalName.orValue(''))] &&
       (object.spec.?type.orValue('') != 'ExternalName' || oldObject.spec.?type.orValue('') == 'ExternalName') || variables.isOperator
@@ -120,6 +128,8 @@ spec:
       'receipts.countersign.dev/config-authors from your manifest'
   - expression: >-
       request.operation != 'UPDATE' || variables.isOperator || (variables.newEpoch == variables.oldEpoch &&
+      (request.?subResource.orValue('') == '' ||
+      object.metadata.?annotations[?'countersign.dev/ports'] == oldObject.metadata.?annotations[?'countersign.dev/ports']) &&
       (variables.newLabels == variables.oldLabels || variables.newLabels.size() > 256 ||
       variables.newLabels.filter(k, k.startsWith('countersign.dev/') || k.startsWith('service.kubernetes.io/')).all(k,
       variables.oldLabels[?k] == variables.newLabels[?k]) &&

@@ -16,9 +16,6 @@ spec:
   failurePolicy: Fail
   matchConstraints:
     matchPolicy: Equivalent
-    objectSelector:
-      matchExpressions:
-      - {key: countersign.dev/release, operator: DoesNotExist}
     resourceRules:
     - apiGroups: [apps]
       apiVersions: ["*"]
@@ -51,9 +48,9 @@ spec:
       'receipts.countersign.dev/config-authors from your manifest'
   # The operator restarts Pods if this annotation names a person or a trusted program.
   - expression: >-
-      oldObject == null || object.metadata.?annotations[?'countersign.dev/restart-request'].optMap(r,
+      object.metadata.?annotations[?'countersign.dev/restart-request'].optMap(r,
       r.startsWith(request.userInfo.username + ' ') ||
-      r == oldObject.metadata.?annotations[?'countersign.dev/restart-request'].orValue('')).orValue(true)
+      oldObject != null && r == oldObject.metadata.?annotations[?'countersign.dev/restart-request'].orValue('')).orValue(true)
     messageExpression: >-
       'You cannot request a restart of Deployment ' + request.name + ' for another user: remove the annotation ' +
       'countersign.dev/restart-request from your manifest'
@@ -68,3 +65,6 @@ spec:
   matchResources:
     namespaceSelector:
       matchLabels: {countersign.dev/governed: "true"}
+    objectSelector:
+      matchExpressions:
+      - {key: countersign.dev/release, operator: DoesNotExist}

@@ -217,8 +217,11 @@ webhooks:
     matchExpressions:
     - {key: countersign.dev/release, operator: Exists}
   matchConditions:
+  # Tenants can give an account this name, but not this right.
   - name: not-the-operator
-    expression: "!request.userInfo.username.endsWith(':countersign-operator')"
+    expression: >-
+      !request.userInfo.username.endsWith(':countersign-operator') ||
+      !authorizer.group('countersign.dev').resource('releaseindexes').check('update').allowed()
   rules:
   - apiGroups: [""]
     apiVersions: ["*"]

@@ -66,6 +66,7 @@ func (w *DeploymentWebhook) Handle(ctx context.Context, req admission.Request) a
 	}
 	release := was.Labels[v1alpha1.TemplateOfLabel]
 	if len(req.OldObject.Raw) == 0 {
+		delete(r.annotations, v1alpha1.RestartRequestAnnotation) // a backup has the request of another user
 		var lookup error
 		release, lookup = w.releaseOf(ctx, req.Namespace, req.Name)
 		err = errors.Join(err, lookup)

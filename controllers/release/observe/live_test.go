@@ -224,3 +224,18 @@ func TestOwnDeploymentIsReadFromTheCache(t *testing.T) {
 		}
 	}
 }
+
+// People can fill the annotations of a ReplicaSet, so that Kubernetes cannot scale it down.
+func TestReplicaSetThatStillWantsPods(t *testing.T) {
+	t.Run("sec/262", func(t *testing.T) {
+		for unavailable, complete := range map[int32]bool{0: true, 1: false} {
+			d := &appsv1.Deployment{
+				ObjectMeta: meta("shop-blue", v1alpha1.ReleaseLabel, "shop", v1alpha1.ColorLabel, "blue"), Spec: appsv1.DeploymentSpec{Replicas: new(int32(2))},
+				Status: appsv1.DeploymentStatus{Replicas: 2, UpdatedReplicas: 2, AvailableReplicas: 2, UnavailableReplicas: unavailable},
+			}
+			if got := see(t, d).Blue.Complete(2); got != complete {
+				t.Errorf("with %d more wanted Pods, the color is complete: %t", unavailable, got)
+			}
+		}
+	})
+}

@@ -48,21 +48,16 @@ func (h Hasher) ChangedKeys(was, now *corev1.Secret) (keys []string, other bool)
 
 // AuthorsSince returns the users who changed the data since it had a hash, or all users if hash is
 // empty. known is false if one of them is unknown. That is also the case if the changes lack the hash:
-// then the webhook missed a change, and somebody may have restored older data since.
+// then the webhook missed a change, and somebody may have restored older data since. All recorded users count then.
 //
 //guard:i6
 func AuthorsSince(changes []Change, hash string) (authors []string, known bool) {
-	if hash != "" {
-		last := len(changes) - 1
-		for last >= 0 && changes[last].Hash != hash {
-			last--
-		}
-		if last < 0 {
-			return nil, false
-		}
-		changes = changes[last+1:]
+	last := len(changes) - 1
+	for last >= 0 && (hash == "" || changes[last].Hash != hash) {
+		last--
 	}
-	known = len(changes) > 0
+	changes = changes[last+1:]
+	known = len(changes) > 0 && (hash == "" || last >= 0)
 	for _, c := range changes {
 		if c.Rotation {
 			continue

@@ -19,7 +19,7 @@ func TestAuthorsSince(t *testing.T) {
 		"all":                          {changes, "", []string{"dana", "bob", "dev", "erin", "bob"}, true},
 		"since the last time":          {changes, "1", []string{"erin", "bob"}, true},
 		"since an earlier change":      {changes, "2", []string{"dev", "erin", "bob"}, true},
-		"sec/184 since unknown data":   {changes, "4", nil, false},
+		"sec/184 since unknown data":   {changes, "4", []string{"dana", "bob", "dev", "erin", "bob"}, false},
 		"none since":                   {changes, "3", nil, false},
 		"no record":                    {nil, "", nil, false},
 		"one author is unknown":        {append([]Change{{Hash: "0"}}, changes...), "", []string{"dana", "bob", "dev", "erin", "bob"}, false},

@@ -86,6 +86,21 @@ rules:
     outcome: it stays paused
     defense: webhook; policy template-guard
     residual: while the webhook is down, a new Deployment runs until the operator deletes its Pods, but gets no traffic
+  - id: sec/262
+    attacker: developer
+    attack: fills the annotations of a candidate's ReplicaSet, so that Kubernetes cannot scale it down, and lets it start Pods after the next promotion
+    outcome: a color is not promoted or restored while one of its ReplicaSets wants more Pods than it has
+    defense: controllers/release/observe
+  - id: sec/263
+    attacker: developer
+    attack: frees the node port of a Release's Service, and gives it to another Service
+    outcome: the Service keeps its node ports
+    defense: policy service-guard
+  - id: sec/264
+    attacker: developer
+    attack: creates a Job before the namespace has its label, whose Pods start later and get traffic during an overlap
+    outcome: the Pods of a Job cannot have the labels that a Service selects
+    defense: policy pod-guard
   - id: sec/196
     attacker: approver
     attack: deletes an optional ConfigMap that the candidate uses, and approves the candidate without it
@@ -1500,9 +1515,6 @@ attempts:
 - attacker: developer
   attack: leaves an unapproved Pod of a deleted Release terminating, for the next Release
   outcome: the promotion waits for it
-- attacker: author
-  attack: changes a new Service to type NodePort after approvers have read the diff
-  outcome: refused
 - attacker: on call
   attack: copies the record of a ConfigMap's authors from another namespace
   outcome: recorded as an author

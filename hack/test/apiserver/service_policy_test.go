@@ -61,6 +61,7 @@ func serviceStage(t *testing.T) *stage {
 		"shop":     serviceText("shop", "active", "3", "blue"),
 		"preview":  serviceText("preview", "preview", "", "green"),
 		"unrouted": serviceText("unrouted", "active", "0", "none"),
+		"exposed":  serviceText("exposed", "active", "3", "blue"),
 		"hasty":    serviceText("hasty", "active", "3", "blue"),
 		"large":    serviceText("large", "active", "3", "blue"),
 		"largest":  serviceText("largest", "active", "999999999999999999", "blue"),
@@ -73,6 +74,9 @@ func serviceStage(t *testing.T) *stage {
 		}
 		if name == "large" {
 			all(set("spec.type", "LoadBalancer"), filled(1000))(o)
+		}
+		if name == "exposed" {
+			set("spec.type", "NodePort")(o)
 		}
 		if name == "hasty" {
 			all(set("metadata.ownerReferences", owners), set("spec.externalName", "elsewhere.example.com"),
@@ -138,6 +142,16 @@ func requesterRules() []rule {
 			{what: "the ports of another Service", who: "dev", on: "services/foreign", change: set("spec.ports", ports(80, 9090))},
 		},
 	}, {
+		row:  "sec/263",
+		says: "You cannot free a node port",
+		refused: []attempt{
+			{what: "type ClusterIP", who: "dev", on: "services/exposed", change: set("spec.type", "ClusterIP")},
+		},
+		admitted: []attempt{
+			{what: "type LoadBalancer", who: "dev", on: "services/exposed", change: set("spec.type", "LoadBalancer")},
+			{what: "a first node port", who: "dev", on: "services/shop", change: set("spec.type", "NodePort")},
+		},
+	}, {
 		row:  "sec/12",
 		says: " an externalName, because Release ",
 		refused: []attempt{
@@ -167,6 +181,7 @@ func requesterRules() []rule {
 		says: " cannot change the labels countersign.dev/* and service.kubernetes.io/* or the ",
 		refused: []attempt{
 			{what: "the Release label removed", who: "dev", on: "services/shop", change: label("countersign.dev/release", "")},
+			{what: "the waiting ports changed through the status", who: "dev", on: "services/shop/status", change: annotate(v1alpha1.PortsAnnotation, "{}"), not: []string{"server-side apply"}},
 			{what: "the Release label removed through the status", who: "dev", on: "services/shop/status", change: label("countersign.dev/release", ""), not: []string{"server-side apply"}},
 			{what: "another Release", who: "dev", on: "services/shop", change: label("countersign.dev/release", "other")},
 			{what: "another role", who: "dev", on: "services/shop", change: label("countersign.dev/role", "preview")},

@@ -255,6 +255,8 @@ func podRules() []rule {
 			{what: "created by a person, with a ReplicaSet as its owner", who: "dev", create: podText("made", ourLabels, "ReplicaSet")},
 			{what: "created by an admin", who: "admin", create: podText("made", "{countersign.dev/release: shop}", "ReplicaSet")},
 			{what: "created by a StatefulSet", who: "statefulset-controller", create: podText("made", ourLabels, "StatefulSet")},
+			{row: "sec/264", what: "created by a Job, with the label of an overlap", who: "job-controller",
+				create: podText("made", `{countersign.dev/release: shop, countersign.dev/routable: "true"}`, "Job")},
 			{what: "created by a Job, with a color", who: "job-controller", create: podText("made", ourLabels, "Job")},
 			{what: "created by a Job, with a ReplicaSet as its owner", who: "job-controller", create: podText("made", testLabels, "ReplicaSet")},
 			{what: "created by a person, with a Job as its owner", who: "dev", create: podText("made", testLabels, "Job")},
@@ -396,6 +398,8 @@ func podRules() []rule {
 		policy: "template-guard.countersign.dev", row: "sec/293",
 		says: " cannot request a restart of ",
 		refused: []attempt{
+			{what: "a new Deployment with such a request", who: "robot",
+				create: transform(strings.ReplaceAll(referencedText, "NAME", "made"), annotate("countersign.dev/restart-request", email("dev")+" 1 x"))},
 			{what: "in the name of a person", who: "robot", on: "deployments/foreign", change: annotate("countersign.dev/restart-request", email("dev")+" 1 x")},
 		},
 		admitted: []attempt{

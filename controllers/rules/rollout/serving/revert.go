@@ -66,5 +66,8 @@ func (s *State) whyRequested(by string) string {
 	if authors := slices.DeleteFunc(slices.Clone(s.Release.Status.Candidate.Authors), func(name string) bool { return name == "" }); len(authors) > 0 {
 		why += " (changes by " + text.Clip(text.List(authors), 512) + ")"
 	}
+	if unknown := s.Release.Status.Candidate.UnknownAuthor; unknown != nil {
+		why += ". It is unknown who changed " + unknown.String()
+	}
 	return why
 }

@@ -43,7 +43,9 @@ type Workload struct {
 	Settled bool
 	// Total, Updated, Ready and Available Pods as the Deployment counts them.
 	Total, Updated, Ready, Available int32
-	Pods                             []Pod
+	// Lacks is true when its ReplicaSets want more Pods than they have. One of another template could start them later.
+	Lacks bool
+	Pods  []Pod
 	// Trouble is why Kubernetes cannot create its Pods, for example a full quota. Empty if it can.
 	Trouble string
 	// OverQuota is true if a ResourceQuota is that trouble.
@@ -142,8 +144,10 @@ func (w *World) Workload(c v1alpha1.Color) Workload {
 }
 
 // Complete reports whether at least n Pods are available, and all Pods have the newest template.
+//
+//guard:i1
 func (w Workload) Complete(n int32) bool {
-	return w.Exists && !w.Foreign && w.Settled &&
+	return w.Exists && !w.Foreign && w.Settled && !w.Lacks &&
 		w.Replicas >= n && w.Total == w.Updated && w.Updated >= n && w.Available >= n
 }
 
