@@ -174,7 +174,7 @@ func TestConfigAuthors(t *testing.T) {
 		data("2")(w.secret)
 		between := w.hash()
 		data("1")(w.secret)
-		w.wants(between, false)
+		w.wants(between, false, "alice")
 	})
 	t.Run("sec/184 a change that does not fit removes the record", func(t *testing.T) {
 		w := newConfigWrites(t)
