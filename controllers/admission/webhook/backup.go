@@ -80,10 +80,16 @@ func (w *Webhook) handleBackup(ctx context.Context, req admission.Request) admis
 
 //guard:i1
 func (w *Webhook) checkBackup(ctx context.Context, req admission.Request) error {
-	var object struct {
+	type labeled struct {
 		Metadata struct {
 			Labels map[string]string `json:"labels"`
 		} `json:"metadata"`
+	}
+	var object struct {
+		labeled
+		Spec struct {
+			Template labeled `json:"template"`
+		} `json:"spec"`
 	}
 	if err := json.Unmarshal(req.Object.Raw, &object); err != nil {
 		return fmt.Errorf("decode the %s: %w", req.Kind.Kind, err)
@@ -92,6 +98,9 @@ func (w *Webhook) checkBackup(ctx context.Context, req admission.Request) error 
 	r.new.Namespace, r.new.Name = req.Namespace, object.Metadata.Labels[v1alpha1.ReleaseLabel]
 	if _, err := w.checkRestorer(ctx, r); err != nil {
 		return err
+	}
+	if other, has := object.Spec.Template.Metadata.Labels[v1alpha1.ReleaseLabel]; has && other != r.new.Name {
+		return refuse("Active", "You cannot restore an object of Release %s whose Pods belong to Release %s.\nRestore it as the backup has it.", r.new.Name, other)
 	}
 	var found v1alpha1.ReleaseList
 	if err := w.Live.List(ctx, &found, client.InNamespace(r.new.Namespace), client.MatchingFields{"metadata.name": r.new.Name}); err != nil {

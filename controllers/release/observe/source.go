@@ -90,6 +90,7 @@ func sourceOf(d *appsv1.Deployment, rel *v1alpha1.Release, hash string) world.So
 		TemplateSource: v1alpha1.TemplateSource{Name: d.Name, Hash: hash}, Generation: d.Generation,
 		Labeled: d.Labels[v1alpha1.TemplateOfLabel] == rel.Name, Paused: d.Spec.Paused,
 		Settled: d.Status.ObservedGeneration >= d.Generation, RollsOut: d.Status.UpdatedReplicas != d.Status.Replicas,
+		Recreates:      d.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType,
 		RestartRequest: restart.Parse(d.Annotations),
 	}
 }

@@ -138,7 +138,7 @@ func fill(w *world.Workload, d *appsv1.Deployment) {
 	w.Settled = d.Status.ObservedGeneration >= d.Generation
 	w.Total, w.Updated = d.Status.Replicas, d.Status.UpdatedReplicas
 	w.Ready, w.Available = d.Status.ReadyReplicas, d.Status.AvailableReplicas
-	w.Lacks = d.Status.AvailableReplicas+d.Status.UnavailableReplicas > d.Status.Replicas // the sum is what all ReplicaSets want
+	w.Surplus = d.Status.AvailableReplicas+d.Status.UnavailableReplicas > w.Replicas // the sum is what all ReplicaSets want
 	for _, c := range d.Status.Conditions {
 		if c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue {
 			w.Trouble, w.OverQuota = c.Message, strings.Contains(c.Message, "exceeded quota")

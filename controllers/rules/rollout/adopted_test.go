@@ -31,7 +31,7 @@ func withAdopted(w *model) {
 
 // source is the Deployment in spec.workloadRef. The spec of the model has its template, as in package observe.
 type source struct {
-	held, rollsOut bool
+	held, rollsOut, recreates bool
 	// changes are the templates that it has had, with their authors.
 	changes []configcopy.Change
 	// author makes the next changes. Empty means dana, and "?" that the webhook did not record them.
@@ -65,7 +65,7 @@ func (w *model) readAdopted(s *world.World) {
 	record(w.rel.Spec.Template)
 	s.Source = world.Source{
 		TemplateSource: v1alpha1.TemplateSource{Name: "legacy", Hash: w.hashOf(w.rel.Spec.Template)},
-		Labeled:        w.source.held, Paused: w.source.held, Settled: true, RollsOut: w.source.rollsOut,
+		Labeled:        w.source.held, Paused: w.source.held, Settled: true, RollsOut: w.source.rollsOut, Recreates: w.source.recreates,
 	}
 	if a := &s.AdoptedDeployment; w.adopted.exists {
 		s.Source.ReplicaSets = []world.ReplicaSet{{Name: "legacy-1", Replicas: w.adopted.replicas, TemplateHash: w.hashOf(w.adopted.template)}}
@@ -170,6 +170,14 @@ func TestTakeOver(t *testing.T) {
 			w.wantsTraffic(blue)
 			if w.colors[green].exists {
 				t.Error("there is a copy")
+			}
+		},
+		"a Deployment that allows only one version at a time gets a warning": func(t *testing.T) {
+			w := newModel(t, withAdopted)
+			w.source.recreates = true
+			w.run()
+			if got := strings.Join(w.rel.Status.Warnings, "\n"); !strings.Contains(got, "Deployment legacy has the strategy Recreate") {
+				t.Errorf("the warnings are %q", got)
 			}
 		},
 		"whoever changes the Deployment is an author": func(t *testing.T) {

@@ -89,7 +89,7 @@ rules:
   - id: sec/262
     attacker: developer
     attack: fills the annotations of a candidate's ReplicaSet, so that Kubernetes cannot scale it down, and lets it start Pods after the next promotion
-    outcome: a color is not promoted or restored while one of its ReplicaSets wants more Pods than it has
+    outcome: a color is not promoted or restored while its ReplicaSets want more Pods than its Deployment
     defense: controllers/release/observe
   - id: sec/263
     attacker: developer

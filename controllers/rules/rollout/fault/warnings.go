@@ -23,6 +23,8 @@ type (
 		Port       int32
 		Deployment string
 	}
+	// RunsTwice is a Deployment in spec.workloadRef whose strategy allows only one version at a time.
+	RunsTwice struct{ Deployment string }
 	// NodesInUse is a serving Deployment whose required anti-affinity keeps a waiting candidate away.
 	NodesInUse struct{ Deployment string }
 )
@@ -34,6 +36,7 @@ func (IdleScaledDown) isWarning()       {}
 func (VolumeInUse) isWarning()          {}
 func (HostPortInUse) isWarning()        {}
 func (NodesInUse) isWarning()           {}
+func (RunsTwice) isWarning()            {}
 
 // Warnings about Secrets.
 type (

@@ -29,6 +29,9 @@ const rolloutPoll = 2 * time.Second
 //
 //guard:i1
 func (s *State) holdSource() {
+	if s.Source.Recreates {
+		s.Warn(fault.RunsTwice{Deployment: s.Source.Name})
+	}
 	for _, former := range s.FormerSources {
 		s.DoLater(effect.Orphan(former))
 	}

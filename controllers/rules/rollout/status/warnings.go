@@ -68,6 +68,9 @@ func (r *report) explainWarning(of fault.Warning) explanation {
 	case fault.HostPortInUse:
 		return explanation{say("The Pods of the candidate do not start, and Deployment %s uses their hostPort %d", w.Deployment, w.Port),
 			"Add a node for each Pod of the candidate, or remove hostPort and hostNetwork"}
+	case fault.RunsTwice:
+		return explanation{say("Deployment %s has the strategy Recreate, but a candidate runs beside the active Pods, with the same volumes and before its approval", w.Deployment),
+			"If two versions must not share their data, delete the Release. Otherwise, set the strategy RollingUpdate"}
 	case fault.NodesInUse:
 		return explanation{say("The Pods of the candidate do not start, and the required podAntiAffinity of Deployment %s keeps them away from its Pods", w.Deployment),
 			"Add nodes or reduce the replicas until the first promotion. Afterwards, the rule applies to each color on its own"}

@@ -26,6 +26,8 @@ type Source struct {
 	RollsOut bool
 	// RestartRequest is the last request to restart its Pods.
 	RestartRequest restart.Request
+	// Recreates is true if its strategy is Recreate.
+	Recreates bool
 	// ReplicaSets are read while it may have some. Those without Pods come first.
 	ReplicaSets []ReplicaSet
 }

@@ -43,8 +43,8 @@ type Workload struct {
 	Settled bool
 	// Total, Updated, Ready and Available Pods as the Deployment counts them.
 	Total, Updated, Ready, Available int32
-	// Lacks is true when its ReplicaSets want more Pods than they have. One of another template could start them later.
-	Lacks bool
+	// Surplus is true when its ReplicaSets together want more than Replicas. One of another template could start Pods later.
+	Surplus bool
 	Pods  []Pod
 	// Trouble is why Kubernetes cannot create its Pods, for example a full quota. Empty if it can.
 	Trouble string
@@ -147,7 +147,7 @@ func (w *World) Workload(c v1alpha1.Color) Workload {
 //
 //guard:i1
 func (w Workload) Complete(n int32) bool {
-	return w.Exists && !w.Foreign && w.Settled && !w.Lacks &&
+	return w.Exists && !w.Foreign && w.Settled && !w.Surplus &&
 		w.Replicas >= n && w.Total == w.Updated && w.Updated >= n && w.Available >= n
 }
 
