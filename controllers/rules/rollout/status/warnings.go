@@ -55,7 +55,7 @@ func (r *report) explainWarning(of fault.Warning) explanation {
 		return explanation{say("Service %s selects the Pods of both colors, so it also reaches candidates that nobody approved", w.Name),
 			"Add it to spec.services, unless only monitoring uses it"}
 	case fault.PortsIgnored:
-		return explanation{say("Service %s does not get the ports of its manifest, because spec.services lists others", w.Name), "Remove services[].ports from the Release"}
+		return explanation{say("Service %s does not get the ports of its manifest, because spec.services lists others", w.Name), "Unless you want that, remove services[].ports from the Release"}
 	case fault.AutoscalerIgnored:
 		return explanation{say("HorizontalPodAutoscaler %s has no effect, because the Release has its own spec.replicas", w.Name),
 			say("Remove that field, or make Release %s its scaleTargetRef", r.Release.Name)}
