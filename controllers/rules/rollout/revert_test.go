@@ -98,6 +98,28 @@ func TestApplyOfTheRollbackTarget(t *testing.T) {
 				t.Errorf("the copies are %+v, want %+v", got, target.Config)
 			}
 		},
+		"a slow helm rollback, whose ConfigMap comes first, keeps the previous Pods": func(t *testing.T) {
+			w := stable(t, withConfig, withAdopted, withSameTemplate)
+			first, target := w.rel.Spec.Template, w.rel.Status.Active.Digest
+			w.config[settings], w.rel.Spec.Template = "sha256:s2", configured("v2")
+			w.run()
+			w.approveBoth()
+			w.run()
+			w.pass(600 * time.Second)
+			w.wantsTraffic(green)
+			w.config[settings] = "sha256:s1"
+			w.step()
+			w.now = w.now.Add(20 * time.Second)
+			w.step()
+			if w.rel.Status.Previous == nil {
+				t.Fatal("the candidate has replaced the previous revision")
+			}
+			w.rel.Spec.Template = first
+			w.step()
+			w.now = w.now.Add(3 * time.Second)
+			w.run()
+			w.wantsReverted(target)
+		},
 		"an apply that only passes through the target is no rollback": func(t *testing.T) {
 			w, _ := reconfigured(t)
 			w.config[settings] = "sha256:s1"

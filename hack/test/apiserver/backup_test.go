@@ -198,6 +198,10 @@ func restoreWithCountersign(t *testing.T, backup harness.Backup) {
 	restored := s.confirm(t, "admin")
 	t.Run("sec/370 nobody can restore a Release with an active revision", func(t *testing.T) {
 		refused(t, "a Pod", s.restorePod(t, "velero"), "has an active revision")
+		set := object(t, "apiVersion: apps/v1\nkind: ReplicaSet\nmetadata: {name: planted, labels: {countersign.dev/release: other, velero.io/restore-name: r}}\n"+
+			"spec: {selector: {matchLabels: {app: shop}}, template: {metadata: {labels: {app: shop, countersign.dev/release: shop}}, spec: {containers: [{name: app, image: a}]}}}")
+		_, err := s.people["velero"].resource("replicasets", s.namespace).Create(within(t), set, metav1.CreateOptions{DryRun: dryRun})
+		refused(t, "a ReplicaSet in the name of another Release", err, "whose Pods belong to Release shop")
 		refused(t, "a confirmation", s.annotate(t, "admin", v1alpha1.RestoreAnnotation, digestOne), "waits for no restore")
 	})
 	s.releaseAndRollBack(t, restored)

@@ -91,7 +91,7 @@ func Advance(faults []fault.Fault, flow traffic.Flow, active serving.State) Stat
 	c.prepare()
 	c.warnOfContention()
 	if c.Collecting() {
-		c.WakeBy(c.Status.StartTime.Add(serving.CollectFor))
+		c.WakeBy(c.Status.StartTime.Add(c.collectFor()))
 	}
 	return c
 }
@@ -189,7 +189,22 @@ func (c *State) pick() {
 //guard:i1
 func (c *State) Collecting() bool {
 	st, a := c.Status, c.serving.Active
-	return st != nil && st.Digest == "" && st.Halted == nil && a != nil && st.SpecHash == a.SpecHash && !c.Passed(st.StartTime.Add(serving.CollectFor))
+	return st != nil && st.Digest == "" && st.Halted == nil && a != nil && st.SpecHash == a.SpecHash && !c.Passed(st.StartTime.Add(c.collectFor()))
+}
+
+// revertFor is how long a slow helm rollback may take from its ConfigMaps and Secrets to its template.
+const revertFor = 30 * time.Second
+
+// collectFor is how long the candidate waits for more changes. If its configuration has returned to that of the previous
+// revision, a rollback may follow, and the candidate would replace the Pods that this needs.
+//
+//guard:i3
+func (c *State) collectFor() time.Duration {
+	active, previous := c.serving.Active, c.serving.Previous
+	if active != nil && previous != nil && slices.Equal(c.Status.Config, previous.Config) && !slices.Equal(c.Status.Config, active.Config) {
+		return revertFor
+	}
+	return serving.CollectFor
 }
 
 // Idle is the color for the next candidate.
