@@ -129,6 +129,7 @@ func policyCases() []schemaCase {
 		{"rules left out", drop("spec.rules"), requiresNothing},
 		{"no rules and an empty change freeze", all(drop("spec.rules"), set("spec.changeFreeze.reason", "")), "spec.changeFreeze.reason"},
 		{"rules without an effect", set("spec.withoutApproval", true), "withoutApproval is true, so rules has no effect: remove one of them"},
+		{"a trusted program with a star", set("spec.trustedPrograms", []any{map[string]any{"user": "system:*", "may": []any{"RestartPods"}}}), "write one exact user"},
 		{"a change freeze with a line break", set("spec.changeFreeze.reason", "a\nb"), "spec.changeFreeze.reason"},
 		{"a change freeze with a control character", set("spec.changeFreeze.reason", "a\x1b[2J"), "spec.changeFreeze.reason"},
 		{"an unknown stage", set("spec.requirements.checks", []any{"Sometimes"}), "spec.requirements.checks[0]: Unsupported value"},
