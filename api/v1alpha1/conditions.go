@@ -253,7 +253,7 @@ const (
 	//   out who made the change.
 	// Run: kubectl get deployment RELEASE-COLOR -n NAMESPACE -o yaml --show-managed-fields
 	ReasonDrifted = "Drifted"
-	// ReasonRestorePending: the Release comes from a backup, and nobody has confirmed that yet. Its
+	// ReasonRestorePending: the Release comes from a backup, and waits for a confirmation. Its
 	// Pods keep serving, and the operator changes nothing.
 	//
 	// On: Ready=False, Released=False, Stalled=True, Available=True, Available=False.

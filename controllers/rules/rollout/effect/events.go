@@ -117,7 +117,7 @@ func Events() []Explanation {
 		{NoticeRolledBack, "The earlier revision serves traffic again.", "Find the cause in the message and in the logs of the failed Pods: kubectl logs -n NAMESPACE -l countersign.dev/release=NAME --prefix. Then apply a fixed template."},
 		{NoticePreviousUnhealthy, "The previous revision fails its checks or lacks Pods. Until it recovers, the operator does not roll back to it automatically. If it has failed since the switch, the operator restarts its Pods once.", "Look at its Pods. If both revisions fail, look at what they depend on. " + look},
 		{NoticeUndoStarted, "A person undoes the last rollback. The operator starts that revision again and tests it. It needs no new votes.", nothing},
-		{NoticeBackupRestored, "A cluster administrator or a trusted program confirmed a revision from a backup. It becomes the active revision without votes.", "If nobody has restored a backup, ask the user in the message."},
+		{NoticeBackupRestored, "A cluster administrator or a trusted program confirmed a revision from a backup. It becomes the active revision without votes.", "If you expected no restore, ask the user in the message."},
 		{NoticeSelectorRepaired, "Somebody changed the selector or the ports of a Service, or deleted the Service. The operator restored it.", "Find the writer in the audit log of the API server, and stop it from changing the Service."},
 		{NoticeAdoptedScaledDown, "The operator has deleted the old Pods of the Deployment in spec.workloadRef.", "Nothing. Keep the Deployment, because it has the Pod template."},
 		{NoticeColorRetired, "The operator scales the previous revision to zero, because its time as a rollback target is over (scaleDownDelaySeconds).", nothing},
