@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// The list of autoscalers only leads to a warning, so it gets little memory and time.
+// The list of autoscalers is only for a warning, so it gets little memory and time.
 const (
 	maxAutoscalers  = 50
 	autoscalersWait = time.Second

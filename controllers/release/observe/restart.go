@@ -16,7 +16,7 @@ import (
 // clockSkew is how far the clock of the webhook may be ahead. A request from the future would hide all others until then.
 const clockSkew = time.Minute
 
-// restartRequest returns the newest request for a color, from its Deployment or from that in spec.workloadRef. Each write of
+// restartRequest returns the newest request for a color, from its own or the referenced Deployment. Each write of
 // the color's template replaces its Pods, and so fulfills all earlier requests.
 //
 //guard:i2

@@ -253,7 +253,7 @@ func (c *State) Workable() bool {
 		!c.traffic.Narrows() && !c.traffic.LateSwitch() && c.serving.Restoring == nil && !c.serving.Reverting && !c.traffic.Reachable(c.Status.Color)
 }
 
-// Reverts reports whether the candidate is the rollback target, and nobody has stopped that rollback.
+// Reverts reports whether the candidate is the rollback target, and that rollback is not aborted.
 func (c *State) Reverts() bool {
 	return c.serving.Reverting && c.Status != nil && c.Status.Halted == nil
 }

@@ -84,7 +84,7 @@ func probes(pod corev1.PodSpec, number int32) bool {
 	})
 }
 
-// routePreview makes one preview Service select a color. One that the operator created also gets the ports of the candidate.
+// routePreview makes one preview Service select a color. If the operator created it, it also gets the ports of the candidate.
 func (c *State) routePreview(svc *world.Service, color v1alpha1.Color) {
 	pv := svc.Preview
 	a := effect.RoutePreview{

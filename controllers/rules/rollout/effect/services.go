@@ -24,7 +24,7 @@ type DisownFields struct {
 func (AlignSelector) isAction() {}
 func (DisownFields) isAction()  {}
 
-// EndPreview deletes a preview Service that the operator created. One that people wrote gets its own selector back.
+// EndPreview deletes a preview Service that the operator created. If people wrote it, it gets its own selector back.
 func EndPreview(pv world.Preview) Action {
 	if !pv.OfPeople {
 		return DeletePreview{Name: pv.Name, ResourceVersion: pv.ResourceVersion}
