@@ -45,7 +45,7 @@ type Workload struct {
 	Total, Updated, Ready, Available int32
 	// Surplus is true when its ReplicaSets together want more than Replicas. One of another template could start Pods later.
 	Surplus bool
-	Pods  []Pod
+	Pods    []Pod
 	// Trouble is why Kubernetes cannot create its Pods, for example a full quota. Empty if it can.
 	Trouble string
 	// OverQuota is true if a ResourceQuota is that trouble.
