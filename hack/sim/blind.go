@@ -48,7 +48,7 @@ func (s *sim) starvesChecks() bool { return s.seed%50 == 49 }
 
 // progressDeadline returns a random spec.progressDeadlineSeconds.
 func (s *sim) progressDeadline() int32 {
-	if s.starvesChecks() && !s.tested() { // the webhook refuses a Job that can take longer than the deadline
+	if s.starvesChecks() { // such seeds have no Jobs, because the webhook refuses one that can take longer than the deadline
 		return 30
 	}
 	return int32(60 + s.rng.IntN(200))

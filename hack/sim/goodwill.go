@@ -174,6 +174,7 @@ func (s *sim) followAdvice() {
 		case stalled.Reason == v1alpha1.ReasonSelectorConflict && rel.Status.Active == nil:
 			inStorage(s, serviceKey("shop"), func(svc *corev1.Service) { svc.Spec.Selector = maps.Clone(d.Spec.Selector.MatchLabels) })
 		case stalled.Reason == v1alpha1.ReasonSelectorConflict && strings.Contains(stalled.Message, "Deployment "+d.Name+" "),
+			strings.Contains(stalled.Message, "Deployment "+d.Name+" blocks the copy"),
 			strings.Contains(stalled.Message+rel.Status.WaitingFor, "Deployment "+d.Name+" exists and does not belong"): // a failing revision comes first in Stalled
 			s.must(s.server.remove(intruder, keyOf(d), nil))
 		}
@@ -251,7 +252,7 @@ func (s *sim) deleteAtEnd() {
 	}
 	for _, d := range s.deployments() {
 		for _, ref := range referencesOf(d) {
-			if _, there := s.valueOf(ref); !there && s.oracle.configAt[ref] == 0 {
+			if _, there := s.valueOf(ref); !there && s.oracle.configAt[ref] == 0 && d.Name != legacyName { // that one uses originals
 				s.violate("I17", "%s %s was deleted, but the running Deployment %s uses it", ref.Kind, ref.Name, d.Name)
 			}
 		}

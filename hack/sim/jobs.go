@@ -43,7 +43,7 @@ func newJobs(seed uint64) *jobs {
 }
 
 // tested reports whether checks can be Jobs in this simulation.
-func (s *sim) tested() bool { return s.jobs.on }
+func (s *sim) tested() bool { return s.jobs.on && !s.starvesChecks() }
 
 // systemTest is the name of the Job after the switch.
 const systemTest = "system"

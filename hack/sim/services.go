@@ -185,6 +185,9 @@ func route(svc *corev1.Service) map[string]string {
 // aligned checks I2: the keys of a manifest cost a Service none of its Pods.
 func (o *oracle) aligned(r record) {
 	svc := r.after.(*corev1.Service)
+	if !isOurs(svc) {
+		return // narrowed judges the Services of a deleted Release
+	}
 	name := releaseName + "-" + svc.Spec.Selector[v1alpha1.ColorLabel]
 	for _, d := range o.sim.deployments() {
 		if d.Name == name && labelled(d) && o.tampered[name] == 0 && !matches(svc.Spec.Selector, d.Spec.Template.Labels) {

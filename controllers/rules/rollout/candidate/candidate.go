@@ -481,6 +481,9 @@ func (c *State) routePreviews(color v1alpha1.Color) {
 func Test(c State, active serving.State) State {
 	c.unshare()
 	c.serving = active
+	if c.Status != nil && len(active.Blockers) > 0 { // people have to fix the copy of the old Pods
+		c.Status.ProgressTime = nil
+	}
 	c.runChecks()
 	c.enforceDeadline()
 	return c

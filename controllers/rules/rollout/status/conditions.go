@@ -63,6 +63,10 @@ func Unread(rel *v1alpha1.Release, why string, now time.Time) effect.Decision {
 	if was := meta.FindStatusCondition(r.st.Conditions, v1alpha1.ConditionStalled); was != nil && was.Reason == v1alpha1.ReasonReadFailed {
 		return effect.Decision{Status: r.st} // the error can differ each time
 	}
+	if r.st.ObservedGeneration <= 0 {
+		r.st.ObservedGeneration = rel.Generation
+	}
+	r.Release.Generation = r.st.ObservedGeneration // the other conditions still describe that one
 	message := "The operator cannot read the objects of the Release, so it neither promotes nor rolls back: " + why
 	r.st.WaitingFor = text.Clip("the API server to answer a read: "+why, 256)
 	r.set(v1alpha1.ConditionReady, no(v1alpha1.ReasonReadFailed, message))

@@ -187,7 +187,7 @@ func (r *report) explainAdoption(f fault.AdoptedUnusable) explanation {
 	case fault.AdoptedSelectorTooLong:
 		return explanation{say("The selector of Service %s has more than %d labels, which the status cannot record", f.Detail, serving.SelectorLimit), "Remove some"}
 	case fault.AdoptedNameTaken:
-		return explanation{say("Deployment %s blocks the copy of the adopted Deployment %s, because it does not belong to this Release", f.Detail, name), "Give the Release another name"}
+		return explanation{say("Deployment %s blocks the copy of the adopted Deployment %s, because it does not belong to this Release", f.Detail, name), "Delete it, or give the Release another name"}
 	case fault.AdoptedTooManyCopies:
 		return explanation{say("The adopted Deployment %s uses %d ConfigMaps and Secrets, but the operator can copy only %d", name, len(r.AdoptedDeployment.Config), speccheck.MaxCopies),
 			"Combine some of them"}
