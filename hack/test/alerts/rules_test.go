@@ -230,7 +230,7 @@ func play(t *testing.T, file, series string) func(alert string, minute int) []*r
 		t.Fatal(errs)
 	}
 	fired := map[string][]*rules.Alert{}
-	for minute := range 60 {
+	for minute := range 66 {
 		at := time.Unix(0, 0).UTC().Add(time.Duration(minute) * time.Minute)
 		loader.WithSamplesTill(at, func(err error) {
 			if err != nil {
