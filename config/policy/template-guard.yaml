@@ -14,6 +14,9 @@ spec:
   failurePolicy: Fail
   matchConstraints:
     matchPolicy: Equivalent
+    objectSelector:
+      matchExpressions:
+      - {key: countersign.dev/release, operator: DoesNotExist}
     resourceRules:
     - apiGroups: [apps]
       apiVersions: ["*"]
@@ -63,6 +66,3 @@ spec:
   matchResources:
     namespaceSelector:
       matchLabels: {countersign.dev/governed: "true"}
-    objectSelector:
-      matchExpressions:
-      - {key: countersign.dev/release, operator: DoesNotExist}

@@ -16,6 +16,9 @@ spec:
   failurePolicy: Fail
   matchConstraints:
     matchPolicy: Equivalent
+    objectSelector:
+      matchExpressions:
+      - {key: countersign.dev/release, operator: DoesNotExist}
     resourceRules:
     - apiGroups: [apps]
       apiVersions: ["*"]
@@ -65,6 +68,3 @@ spec:
   matchResources:
     namespaceSelector:
       matchLabels: {countersign.dev/governed: "true"}
-    objectSelector:
-      matchExpressions:
-      - {key: countersign.dev/release, operator: DoesNotExist}
