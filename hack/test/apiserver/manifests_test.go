@@ -151,7 +151,11 @@ func TestPortsNeedApproval(t *testing.T) {
 	}
 	refused(t, "sec/12 the author of the ports votes", s.vote(t, "alice", "alice", digest), "You changed this release")
 
-	if _, err := services.Update(within(t), s.serviceInGit(t), metav1.UpdateOptions{}); err != nil {
+	inGit := s.serviceInGit(t)
+	_, err := services.Update(within(t), inGit, metav1.UpdateOptions{})
+	refused(t, "sec/263 a manifest without the node port", err, "cannot free a node port")
+	set("spec.type", "NodePort")(inGit)
+	if _, err := services.Update(within(t), inGit, metav1.UpdateOptions{}); err != nil {
 		t.Fatalf("replace: %v", err)
 	}
 	s.await(t, "the candidate is withdrawn", func(r *v1alpha1.Release) bool { return r.Status.Candidate == nil })
