@@ -5,6 +5,7 @@ package approval_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -48,6 +49,9 @@ func TestAttestationsDecideWhoCounts(t *testing.T) {
 		"an author with a prefix":       {attesting(func(p *approval.Policy) { p.Persons[1].Users = []string{"oidc:Bob@x"} }), writtenBy(fine, "bob@x"), []string{"oidc:Bob@x"}, v1alpha1.ReasonAwaitingApproval},
 		"both are not in people":        {attesting(), writtenBy(fine, "github:dana"), []string{"carol"}, v1alpha1.ReasonAwaitingApproval},
 		"only the author is not listed": {attesting(), writtenBy(fine, "github:dana"), []string{"bob"}, v1alpha1.ReasonQuorumMet},
+		"the listed people wrote it":    {attesting(), writtenBy(fine, "github:dana", "github:alice", "bob"), nil, v1alpha1.ReasonUnsatisfiable},
+		"too few are listed":            {attesting(), writtenBy(uncut, "github:dana", "github:alice"), []string{"bob"}, v1alpha1.ReasonUnsatisfiable},
+		"just enough are listed":        {attesting(), writtenBy(uncut, "github:dana"), []string{"bob"}, v1alpha1.ReasonAwaitingApproval},
 		"no substitute":                 {attesting(), writtenBy(missing), []string{"alice", "bob", "carol"}, v1alpha1.ReasonAttestationMissing},
 		"nothing was read":              {attesting(), approval.Subject{Digest: candidate, Authors: []string{"dev"}, AuthorsKnown: true}, []string{"bob"}, v1alpha1.ReasonAttestationMissing},
 		"a policy without approvals":    {attesting(func(p *approval.Policy) { p.Rules, p.WithoutApproval = nil, true }), writtenBy(missing), nil, v1alpha1.ReasonAttestationMissing},
@@ -65,6 +69,9 @@ func TestAttestationsDecideWhoCounts(t *testing.T) {
 		if v := approval.Evaluate(c.policies, c.subject, votes, noon()); v.Reason != c.want || (v.Outcome == approval.Approved) != (c.want == v1alpha1.ReasonQuorumMet) {
 			t.Errorf("%s: %s (%s), want %s", name, v.Reason, v.Message, c.want)
 		}
+	}
+	if v := approval.Evaluate(attesting(), writtenBy(fine, "github:dana", "github:alice", "bob"), nil, noon()); !strings.Contains(v.Message, "ask the owners of policy p to add people") {
+		t.Errorf("all listed people are authors, and the message is %q", v.Message)
 	}
 	veto := yes("bob", "qa")
 	veto.Decision = approval.Reject

@@ -5,6 +5,7 @@ package approval
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -37,7 +38,11 @@ func (b *ballot) unsatisfiable() []string {
 	}
 	all := b.everybody()
 	all.classify()
-	return sentences(all.fill(time.Time{}).missing())
+	missing := all.fill(time.Time{}).missing()
+	for i := range missing { // all members have approved already
+		missing[i].Groups, missing[i].ByRBAC = nil, nil
+	}
+	return sentences(missing)
 }
 
 // needed returns how many people have to approve at least.
@@ -81,8 +86,21 @@ func (e *electorate) everybody() *ballot {
 			approve(user)
 		}
 	}
-	for i := range 2 * MaxVotes {
-		approve(fmt.Sprintf("member %d", i), member)
+	for _, user := range e.members() {
+		approve(user, member)
 	}
 	return all
+}
+
+// members returns the users who may be in any group. They are invented, unless only a few listed people can approve.
+//
+//guard:i18
+func (e *electorate) members() (users []string) {
+	if e.attested.unlisted != "" && len(e.persons.key) <= 2*MaxVotes {
+		return slices.DeleteFunc(slices.Sorted(maps.Keys(e.persons.key)), func(user string) bool { return e.excluded(user).Reason != "" })
+	}
+	for i := range 2 * MaxVotes {
+		users = append(users, fmt.Sprintf("member %d", i))
+	}
+	return users
 }
