@@ -31,11 +31,17 @@ type history struct {
 	announced map[string]bool     // by public key
 	// unannounced are the keys that a later archive uses before its first announcement, each with its first record.
 	unannounced map[string]int64
-	hasKeys     bool                   // the archive has had a record of the kind Keys
-	excluded    map[emergency][]string // the users who cannot review it
+	hasKeys     bool // the archive has had a record of the kind Keys
+	unreviewed  map[emergency][]use
 }
 
 type emergency struct{ uid, digest string }
+
+// use is a use of break-glass, with the users who cannot review it.
+type use struct {
+	switched bool // otherwise it has only started steps
+	excluded []string
+}
 
 // release is the state of a Release according to the records.
 type release struct {
@@ -61,7 +67,7 @@ type sighting struct {
 
 func newHistory(result *Verification) history {
 	return history{
-		result: result, releases: map[string]*release{}, announced: map[string]bool{}, unannounced: map[string]int64{}, excluded: map[emergency][]string{},
+		result: result, releases: map[string]*release{}, announced: map[string]bool{}, unannounced: map[string]int64{}, unreviewed: map[emergency][]use{},
 	}
 }
 
@@ -104,17 +110,13 @@ func (h *history) follow(r *record.Record) error {
 	switch {
 	case r.Switch != nil:
 		if e := r.Switch.Evidence; e != nil && e.BreakGlass != nil {
-			h.excluded[emergency{r.Release.UID, r.Switch.To}] = append([]string{e.BreakGlass.User}, e.Authors...)
+			h.followUse(emergency{r.Release.UID, r.Switch.To}, use{r.Type == record.TypeSwitch, append([]string{e.BreakGlass.User}, e.Authors...)})
 		}
 		if r.Type == record.TypeSwitch {
 			return h.followSwitch(r)
 		}
 	case r.Review != nil:
-		if slices.Contains(h.excluded[emergency{r.Release.UID, r.Review.Digest}], r.Review.User) {
-			return fmt.Errorf("the reviewer %s used the break-glass, or is an author", r.Review.User)
-		}
-		// Another use can start this digest without a record, and exclude other people.
-		delete(h.excluded, emergency{r.Release.UID, r.Review.Digest})
+		return h.followReview(emergency{r.Release.UID, r.Review.Digest}, r.Review.User)
 	case r.Control != nil:
 		if c := r.Control; c.Kind == record.ControlDropped && h.result.First > 1 && c.Through == h.result.First-1 {
 			h.result.note("Record %d says that the cluster dropped its records up to %d, because it had no bucket.", r.Number, c.Through)
@@ -130,6 +132,25 @@ func (h *history) follow(r *record.Record) error {
 		}
 		return first
 	}
+	return nil
+}
+
+// followUse remembers a use of break-glass. One review covers a switch and its steps.
+func (h *history) followUse(of emergency, u use) {
+	if u.switched {
+		h.unreviewed[of] = slices.DeleteFunc(h.unreviewed[of], func(earlier use) bool { return !earlier.switched })
+	}
+	h.unreviewed[of] = append(h.unreviewed[of], u)
+}
+
+// followReview refuses a reviewer who can review none of the waiting uses. A review names only their digest.
+func (h *history) followReview(of emergency, user string) error {
+	uses := h.unreviewed[of]
+	if len(uses) > 0 && !slices.ContainsFunc(uses, func(u use) bool { return !slices.Contains(u.excluded, user) }) {
+		return fmt.Errorf("the reviewer %s used the break-glass, or is an author", user)
+	}
+	// Another use can start this digest without a record, and exclude other people.
+	delete(h.unreviewed, of)
 	return nil
 }
 
