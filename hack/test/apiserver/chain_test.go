@@ -118,6 +118,32 @@ func linkedRecords(t *testing.T, lines [][]byte) (all []*auditrecord.Record) {
 	return all
 }
 
+// awaitRecord returns the record of a switch to a digest in the namespace of a shop.
+func (s *shop) awaitRecord(t *testing.T, digest string) (found *auditrecord.Switch) {
+	t.Helper()
+	eventually(t, "the switch has a record", func() string {
+		list, err := s.admin.resource("auditrecords", "").List(within(t), metav1.ListOptions{LabelSelector: v1alpha1.RecordNamespaceLabel + "=" + s.namespace})
+		if err != nil {
+			return err.Error()
+		}
+		for _, item := range list.Items {
+			var stored v1alpha1.AuditRecord
+			err := runtime.DefaultUnstructuredConverter.FromUnstructured(item.Object, &stored)
+			line, unpacked := auditrecord.Unpack(stored.Data)
+			r, parsed := auditrecord.Parse(line)
+			if err := errors.Join(err, unpacked, parsed); err != nil {
+				return err.Error()
+			}
+			if r.Type == auditrecord.TypeSwitch && r.Switch.To == digest {
+				found = r.Switch
+				return ""
+			}
+		}
+		return fmt.Sprintf("none of %d records has the digest", len(list.Items))
+	})
+	return found
+}
+
 func someRecord(id any) *auditrecord.Record {
 	return &auditrecord.Record{Type: auditrecord.TypeDeletion, ID: fmt.Sprint(id), Deletion: &auditrecord.Deletion{}}
 }
