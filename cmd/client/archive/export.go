@@ -20,6 +20,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/process/bucket"
 	"github.com/countersign/countersign/controllers/rules/record"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -83,7 +84,10 @@ func ExportCluster(ctx context.Context, c client.Reader, dir string) (int64, err
 	for next := ""; ; {
 		var list v1alpha1.AuditRecordList
 		if err := c.List(ctx, &list, client.Limit(pageSize), client.Continue(next)); err != nil {
-			return 0, errors.Join(w.flush(), fmt.Errorf("list the AuditRecords: %w\nThe ClusterRole release-auditor allows this", err))
+			if apierrors.IsForbidden(err) {
+				err = fmt.Errorf("%w\nThe ClusterRole release-auditor allows this", err)
+			}
+			return 0, errors.Join(w.flush(), fmt.Errorf("list the AuditRecords: %w", err))
 		}
 		for i := range list.Items {
 			if newest, err = w.add(&list.Items[i]); err != nil {

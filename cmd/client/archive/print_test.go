@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/records"
 )
 
@@ -72,6 +73,25 @@ func TestListsAnswerTheRequestsOfAnAuditor(t *testing.T) {
 	}
 	has(t, listed(t, filed(lines), Query{Kind: "changes"}, ""), "Promote (canceled)", "reviewed by bob@example.com")
 	has(t, listed(t, filed(lines, 1, emergencyAt), Query{Kind: "emergencies"}, ""), "not reviewed, due at 2027-03-07", "(1 not reviewed)")
+}
+
+func TestAListMarksPromotionsWithoutAttestations(t *testing.T) {
+	for name, c := range map[string]struct {
+		provenance []v1alpha1.Provenance
+		marks      int
+	}{
+		"an attestation and a vendor image": {[]v1alpha1.Provenance{{Commit: "9f2c"}, {Vendor: true}}, 0},
+		"the policy requires none":          {nil, 1},
+		"only vendor images":                {[]v1alpha1.Provenance{{Vendor: true}}, 1},
+		"one of two is missing":             {[]v1alpha1.Provenance{{Commit: "9f2c"}, {Problem: "there is none"}}, 1},
+	} {
+		all := story()
+		all[emergencyAt].Switch.Evidence.Provenance = c.provenance
+		lines, _ := linked(all)
+		if out := listed(t, filed(lines), Query{Kind: "all"}, ""); strings.Count(out, "no attestation") != c.marks {
+			t.Errorf("%s: want %d marks in\n%s", name, c.marks, out)
+		}
+	}
 }
 
 func TestASampleShowsWhoWroteTestedAndApproved(t *testing.T) {

@@ -39,6 +39,8 @@ type Row struct {
 	Authors   []string `json:"authors,omitempty"`
 	Approvers []string `json:"approvers,omitempty"`
 	Tickets   []string `json:"tickets,omitempty"`
+	// Unattested is true for a promotion that lacks an attestation. Then Authors can lack people who wrote the code.
+	Unattested bool `json:"unattested,omitempty"`
 	// WaitSeconds is the time from the opening of the vote to the last approval. It is nil without approvals.
 	WaitSeconds *int64 `json:"waitSeconds,omitempty"`
 	// By is the user who requested a switch, used break-glass or reviewed it.
@@ -90,6 +92,8 @@ func (row *Row) describeSwitch(s *record.Switch) {
 		return
 	}
 	row.Authors = e.Authors
+	row.Unattested = slices.ContainsFunc(e.Provenance, func(p v1alpha1.Provenance) bool { return p.Problem != "" }) ||
+		!slices.ContainsFunc(e.Provenance, func(p v1alpha1.Provenance) bool { return !p.Vendor })
 	var last time.Time
 	for _, seat := range e.Seats {
 		row.Approvers = append(row.Approvers, seat.User)
