@@ -35,8 +35,9 @@ func newGitLab(server, name, token string) *gitLab {
 
 type gitLabUser struct{ Username string }
 
+// account is empty for a deleted user. GitLab moves their work to the user ghost, whose name on gitlab.com is ghost1.
 func (u gitLabUser) account() string {
-	if u.Username == "" || u.Username == "ghost" {
+	if u.Username == "" || u.Username == "ghost" || u.Username == "ghost1" {
 		return ""
 	}
 	return "gitlab:" + strings.ToLower(u.Username)

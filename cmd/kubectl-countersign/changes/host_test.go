@@ -152,3 +152,11 @@ func TestGitLabNamesTheAccounts(t *testing.T) {
 		t.Errorf("%d requests", got)
 	}
 }
+
+func TestGitLabHasNoAccountForDeletedUsers(t *testing.T) {
+	for username, want := range map[string]string{"ghost": "", "ghost1": "", "ghostwriter": "gitlab:ghostwriter"} {
+		if got := (gitLabUser{Username: username}).account(); got != want {
+			t.Errorf("%s has the account %q, want %q", username, got, want)
+		}
+	}
+}
