@@ -76,7 +76,7 @@ func TestRollbackByHand(t *testing.T) {
 			w.askRollback("")
 			w.run()
 			w.wantsTraffic(blue)
-			w.wantsStalled(v1alpha1.ReasonRolledBack, "somebody without a record")
+			w.wantsStalled(v1alpha1.ReasonRolledBack, "an unknown user")
 		},
 		"a request for another revision is ignored": func(t *testing.T) {
 			w := finished(t)

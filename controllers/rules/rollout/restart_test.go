@@ -126,7 +126,7 @@ func TestRestart(t *testing.T) {
 			w := stable(t)
 			w.askRestart(1, "")
 			w.run()
-			if by := w.rel.Status.Active.Restart.AskedBy; by != "somebody without a record" {
+			if by := w.rel.Status.Active.Restart.AskedBy; by != "an unknown user" {
 				t.Errorf("asked has %q", by)
 			}
 		},

@@ -21,7 +21,7 @@ func (w *World) Requester(key, value string) string {
 	if strings.TrimPrefix(value, v1alpha1.IrreversiblePrefix) == "" || annotations[key] != value {
 		return ""
 	}
-	return text.Clip(cmp.Or(annotations[key+v1alpha1.RequesterSuffix], "somebody without a record"), 253)
+	return text.Clip(cmp.Or(annotations[key+v1alpha1.RequesterSuffix], "an unknown user"), 253)
 }
 
 // RequesterOf is the user who requests something for a candidate. The request may name the
