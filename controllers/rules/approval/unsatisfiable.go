@@ -99,7 +99,7 @@ func (e *electorate) members() (users []string) {
 	if e.attested.unlisted != "" && len(e.persons.key) <= 2*MaxVotes {
 		return slices.DeleteFunc(slices.Sorted(maps.Keys(e.persons.key)), func(user string) bool { return e.excluded(user).Reason != "" })
 	}
-	for i := range 2 * MaxVotes {
+	for i := range 2 * e.needed() { // an unknown author adds approvers
 		users = append(users, fmt.Sprintf("member %d", i))
 	}
 	return users

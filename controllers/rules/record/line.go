@@ -11,6 +11,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"sync"
 )
 
 // MaxLine is the largest size of a line, in bytes.
@@ -46,11 +47,19 @@ func Hash(line []byte) string {
 // SegmentName returns the name of the file that has the records from first to last.
 func SegmentName(first, last int64) string { return fmt.Sprintf("%012d-%012d.jsonl", first, last) }
 
+// packers has gzip writers, because a new one allocates over 1 MiB.
+var packers = sync.Pool{New: func() any {
+	w, _ := gzip.NewWriterLevel(nil, gzip.BestSpeed) // the level is valid
+	return w
+}}
+
 // Pack returns the field data of an AuditRecord.
 func Pack(line []byte) []byte {
 	var packed bytes.Buffer
-	w, _ := gzip.NewWriterLevel(&packed, gzip.BestSpeed) // the level is valid, and a buffer takes every write
-	_, _ = w.Write(line)
+	w := packers.Get().(*gzip.Writer)
+	defer packers.Put(w)
+	w.Reset(&packed)
+	_, _ = w.Write(line) // a buffer takes every write
 	_ = w.Close()
 	return packed.Bytes()
 }
