@@ -38,3 +38,26 @@ func TestTheReviewOfAnAuthorDoesNotCount(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEmergencyCountsOnceEvenIfItOnlyStartedSteps(t *testing.T) {
+	steps := Row{Type: record.TypeSteps, To: "d", Emergency: true}
+	reviewed := Row{Type: record.TypeSteps, To: "e", Emergency: true, Reviewer: "bob"}
+	switched := Row{Type: record.TypeSwitch, Event: string(v1alpha1.SwitchBreakGlass), To: "d", Emergency: true}
+	for name, tc := range map[string]struct {
+		rows []Row
+		want Summary
+	}{
+		"only steps":         {[]Row{steps, reviewed}, Summary{Emergencies: 2, Unreviewed: 1}},
+		"steps and a switch": {[]Row{steps, switched}, Summary{Releases: 1, Emergencies: 1, Unreviewed: 1}},
+		"the newest first":   {[]Row{switched, steps}, Summary{Releases: 1, Emergencies: 1, Unreviewed: 1}},
+		"approved steps":     {[]Row{{Type: record.TypeSteps, To: "d"}}, Summary{}},
+	} {
+		var totals Totals
+		for _, row := range tc.rows {
+			totals.Add(row)
+		}
+		if got := totals.Summary(); got != tc.want {
+			t.Errorf("%s: got %+v, want %+v", name, got, tc.want)
+		}
+	}
+}

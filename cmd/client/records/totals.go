@@ -12,15 +12,17 @@ import (
 	"github.com/countersign/countersign/controllers/rules/record"
 )
 
-// Totals counts the switches that moved traffic. The zero value is ready.
+// Totals counts the switches that moved traffic, and the emergencies that only started steps. The zero value is ready.
 type Totals struct {
 	counts Summary
 	waits  []int64
+	// started says whether the steps of an emergency are reviewed. switched has the emergencies with a switch.
+	started, switched map[target]bool
 }
 
 // Summary is the result of Totals.
 type Summary struct {
-	// Releases is the number of promotions, including Emergencies. Unreviewed is a part of these.
+	// Releases is the number of promotions, also by break-glass. Unreviewed is a part of the Emergencies.
 	Releases    int `json:"releases"`
 	Emergencies int `json:"emergencies"`
 	Unreviewed  int `json:"unreviewed"`
@@ -33,6 +35,13 @@ type Summary struct {
 
 // Add counts a row that Links has completed.
 func (t *Totals) Add(row Row) {
+	if t.started == nil {
+		t.started, t.switched = map[target]bool{}, map[target]bool{}
+	}
+	revision := target{uid: row.UID, digest: row.To}
+	if row.Type == record.TypeSteps && row.Emergency {
+		t.started[revision] = row.Reviewer != ""
+	}
 	if row.Type != record.TypeSwitch || row.Canceled {
 		return
 	}
@@ -42,6 +51,7 @@ func (t *Totals) Add(row Row) {
 	case v1alpha1.SwitchBreakGlass:
 		t.counts.Releases++
 		t.counts.Emergencies++
+		t.switched[revision] = true
 		if row.Reviewer == "" {
 			t.counts.Unreviewed++
 		}
@@ -56,6 +66,14 @@ func (t *Totals) Add(row Row) {
 // Summary returns the counts so far.
 func (t *Totals) Summary() Summary {
 	s := t.counts
+	for revision, reviewed := range t.started {
+		if t.switched[revision] {
+			continue
+		}
+		if s.Emergencies++; !reviewed {
+			s.Unreviewed++
+		}
+	}
 	if n := len(t.waits); n > 0 {
 		slices.Sort(t.waits)
 		s.Waited, s.MedianWaitSeconds, s.LongestWaitSeconds = n, (t.waits[(n-1)/2]+t.waits[n/2])/2, t.waits[n-1]
