@@ -187,7 +187,7 @@ func TestBreakGlass(t *testing.T) {
 	s.wants(t, nil, "status release/shop", true, "erin@example.com promoted", "The next release waits for that review")
 	s.wants(t, nil, "status -A", true, "shop/shop")
 	s.wants(t, nil, "review shop", false, `("INC-1": "down")`, "review shop -n shop --digest DIGEST")
-	s.wants(t, nil, "review shop --digest "+other, false, "has no use of break-glass")
+	s.wants(t, nil, "review shop --digest "+other, false, "bob@example.com used this break-glass or is an author")
 	s.wants(t, nil, "review shop --digest "+digest, true, "by erin@example.com (INC-1: down)")
 	if got := s.release(t).Annotations[v1alpha1.ReviewPrefix+"bob"]; got != digest {
 		t.Errorf("the review is %q", got)

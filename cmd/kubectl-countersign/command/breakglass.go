@@ -55,6 +55,9 @@ func (p *plugin) reviewCommand() *cobra.Command {
 		i := slices.IndexFunc(rel.Status.Reviews, func(r v1alpha1.PendingReview) bool {
 			return r.By != person.User && !slices.Contains(r.Authors, person.User) && (digest == "" || digest == r.Digest)
 		})
+		if i < 0 && slices.ContainsFunc(rel.Status.Reviews, func(r v1alpha1.PendingReview) bool { return digest == "" || digest == r.Digest }) {
+			return fmt.Errorf("%s used this break-glass or is an author, so they cannot review it\nAsk another person to run: %s", person.User, view.Line(rel, "review"))
+		}
 		if i < 0 {
 			return fmt.Errorf("Release %s has no use of break-glass that %s can review\nSee its state: %s", name, person.User, view.Line(rel, "status"))
 		}
