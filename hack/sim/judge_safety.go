@@ -160,6 +160,9 @@ func (o *oracle) verdicts(actor string, was, now *v1alpha1.ReleaseStatus) {
 		o.blamed(actor, a.Color, a.Digest, "its observation starts again: "+now.WaitingFor)
 	}
 	superseded := o.readZero(actor) && (now.Candidate != nil || conditionOf(now, v1alpha1.ConditionStalled) != nil)
+	for _, p := range now.Parts { // a newer revision also ends an observation that waits for a worker
+		superseded = superseded || now.Candidate != nil && p.AvailableReplicas < p.Replicas
+	}
 	if had.CompletionTime == nil && a.CompletionTime != nil && a.Failed == "" && !superseded && !checkIs(now, a.Digest, v1alpha1.CheckInconclusive) {
 		o.verified(actor, a)
 	}
