@@ -24,8 +24,11 @@ const maxInteger = 1<<53 - 1
 // their last digits, and invalid UTF-8 becomes U+FFFD. It also refuses values without JSON, such as
 // NaN, and duplicate members.
 func Canonical(v any) ([]byte, error) {
-	raw, err := losslessJSON(v)
+	raw, err := json.Marshal(v)
 	if err != nil {
+		return nil, fmt.Errorf("encode as JSON: %w", err)
+	}
+	if err := lossless(raw); err != nil {
 		return nil, err
 	}
 	canonical, err := jcs.Transform(raw)
@@ -36,14 +39,6 @@ func Canonical(v any) ([]byte, error) {
 		return nil, err
 	}
 	return canonical, nil
-}
-
-func losslessJSON(v any) ([]byte, error) {
-	raw, err := json.Marshal(v)
-	if err != nil {
-		return nil, fmt.Errorf("encode as JSON: %w", err)
-	}
-	return raw, lossless(raw)
 }
 
 // lossless refuses JSON that several different values would have. Canonical calls it twice. The

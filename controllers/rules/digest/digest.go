@@ -278,12 +278,12 @@ func hash(v any) ([]byte, error) {
 
 // pruned returns the canonical JSON, without empty lists.
 func pruned(v any) ([]byte, error) {
-	raw, err := losslessJSON(v)
+	canonical, err := Canonical(v)
 	if err != nil {
 		return nil, err
 	}
 	var tree any
-	if err := json.Unmarshal(raw, &tree); err != nil {
+	if err := json.Unmarshal(canonical, &tree); err != nil {
 		return nil, fmt.Errorf("read JSON: %w", err)
 	}
 	return Canonical(prune(tree))
