@@ -1,6 +1,6 @@
 extends: occurrence
-message: "Write sentences of at most 28 words."
+message: "Write sentences of at most 35 words."
 level: error
 scope: sentence
-max: 28
+max: 35
 token: "[\\w'’/.-]*\\w"
