@@ -12,6 +12,7 @@ linters:
             - &api github.com/countersign/countersign/api
             - &rules github.com/countersign/countersign/controllers/rules
             - $gostd
+            - github.com/distribution/reference
             - github.com/gowebpki/jcs
             - github.com/robfig/cron
             - github.com/secure-systems-lab/go-securesystemslib/dsse
@@ -20,6 +21,7 @@ linters:
             - k8s.io/apimachinery/pkg/labels
             - k8s.io/apimachinery/pkg/util/intstr
             - k8s.io/apimachinery/pkg/util/json
+            - k8s.io/apimachinery/pkg/util/sets
             - k8s.io/apimachinery/pkg/util/validation
             - k8s.io/apimachinery/pkg/util/yaml
             - k8s.io/pod-security-admission

@@ -307,8 +307,8 @@ const (
 // JobCheck is a Job that tests a revision. The check passes if the containers of its template
 // succeed, and fails if one of them fails. Injected sidecars do not count.
 type JobCheck struct {
-	// template is the PodTemplateSpec of the Job, with at most 32 KiB. restartPolicy
-	// can be Never (the default) or OnFailure. The operator describes the revision in
+	// template is the PodTemplateSpec of the Job, with at most 32 KiB. Its Pods always
+	// get the restartPolicy Never, and backoffLimit decides about retries. The operator describes the revision in
 	// the environment variables COUNTERSIGN_RELEASE, COUNTERSIGN_NAMESPACE,
 	// COUNTERSIGN_COLOR, COUNTERSIGN_DIGEST, COUNTERSIGN_ADDRESSES, COUNTERSIGN_SERVICES and
 	// COUNTERSIGN_PREVIEWS. Approvals also cover the ConfigMaps and Secrets that the
@@ -316,16 +316,14 @@ type JobCheck struct {
 	// +required
 	// +kubebuilder:pruning:PreserveUnknownFields
 	Template runtime.RawExtension `json:"template"`
-	// timeoutSeconds is the number of seconds in which the Job must complete, including
-	// all retries. After that, the Job is stopped and the check fails. After the switch, the
-	// seconds count for each try, from the start of its containers. Defaults to 300.
+	// timeoutSeconds is the number of seconds in which each try must complete, counted from the
+	// start of its containers. After that, the operator stops the Job and the try fails. Defaults to 300.
 	// +optional
 	// +kubebuilder:default=300
 	// +kubebuilder:validation:Minimum=5
 	// +kubebuilder:validation:Maximum=86400
 	TimeoutSeconds int32 `json:"timeoutSeconds,omitempty"`
-	// backoffLimit is the number of retries after a Pod of the Job failed. Defaults to
-	// 0.
+	// backoffLimit is the number of retries after the test failed. Defaults to 0.
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=10

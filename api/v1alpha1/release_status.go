@@ -833,19 +833,21 @@ type CheckStatus struct {
 	// job is the Job that runs the check. Unset for other kinds of checks, and before
 	// the first run.
 	// +optional
-	Job *CheckJob `json:"job,omitempty"`
+	Job *JobStatus `json:"job,omitempty"`
 }
 
-// CheckJob is the Job that runs a check.
-type CheckJob struct {
+// JobStatus is the Job that runs a check or step.
+type JobStatus struct {
 	// name is the name of the Job in the Release's namespace.
 	Name string `json:"name"`
-	// uid is the UID of the Job. Unset until the operator has seen the Job.
+	// uid is the UID of the Job. The operator creates each Job suspended, and writes the UID here
+	// before it starts the Job. So the Job has never run while uid is unset.
 	// +optional
 	UID string `json:"uid,omitempty"`
-	// run is the number of this run, from 1. The operator starts another run if the
-	// last one proved nothing.
-	Run int32 `json:"run"`
+	// run is the number of this run, from 1. The operator runs a check again if the
+	// last run proved nothing. Unset for a step, which runs only once.
+	// +optional
+	Run int32 `json:"run,omitempty"`
 	// trouble is the last problem that kept the Pods of the Job from working. Unset if
 	// there was none.
 	// +optional

@@ -6,7 +6,9 @@ package v1alpha1
 import (
 	"iter"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 )
 
 // Step is a task that runs once for each revision, after the approval and before the switch. An example is
@@ -18,10 +20,45 @@ type Step struct {
 	// +kubebuilder:validation:MaxLength=40
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`
 	Name string `json:"name"`
-	// job is the Job of the step, with the same fields as in a check.
+	// job is the Job of the step.
 	// +required
-	Job JobCheck `json:"job"`
+	Job StepJob `json:"job"`
 }
+
+// StepJob is the Job of a step. The step succeeds if the containers of its template succeed. Injected
+// sidecars do not count.
+type StepJob struct {
+	// template is the PodTemplateSpec of the Job, with at most 32 KiB. restartPolicy can be Never (the
+	// default) or OnFailure. Its containers get the same environment variables as those of a check.
+	// Approvals also cover the ConfigMaps and Secrets that the template refers to. Unknown fields are rejected.
+	// +required
+	// +kubebuilder:pruning:PreserveUnknownFields
+	Template runtime.RawExtension `json:"template"`
+	// timeoutSeconds is the number of seconds in which the Job must complete, including all retries.
+	// After that, Kubernetes stops the Job and the step fails. If unset, the step has no deadline.
+	// +optional
+	// +kubebuilder:validation:Minimum=5
+	TimeoutSeconds int32 `json:"timeoutSeconds,omitempty"`
+	// backoffLimit is the number of retries after a Pod of the Job failed or was evicted. Defaults to 0.
+	// +optional
+	// +kubebuilder:validation:Minimum=0
+	// +kubebuilder:validation:Maximum=10
+	BackoffLimit int32 `json:"backoffLimit,omitempty"`
+	// ttlSecondsAfterFinished is the number of seconds to keep the finished Job and the
+	// logs of its Pods. Defaults to 3600.
+	// +optional
+	// +kubebuilder:default=3600
+	// +kubebuilder:validation:Minimum=60
+	// +kubebuilder:validation:Maximum=604800
+	TTLSecondsAfterFinished int32 `json:"ttlSecondsAfterFinished,omitempty"`
+}
+
+// Fields returns the same memory as a JobCheck, for code that treats the Jobs of checks and steps alike. The two
+// types differ only in their defaults and limits.
+func (j *StepJob) Fields() *JobCheck { return (*JobCheck)(j) }
+
+// PodTemplate decodes the template of the Job.
+func (j *StepJob) PodTemplate() (corev1.PodTemplateSpec, error) { return j.Fields().PodTemplate() }
 
 // StepState is the result of a step.
 type StepState string
@@ -40,7 +77,7 @@ const (
 	StepUnknown StepState = "Unknown"
 )
 
-// StepStatus is a step that the operator has begun. It creates the Job suspended, records its UID, and then starts it.
+// StepStatus is a step that the operator has begun.
 type StepStatus struct {
 	// name is the name of the step.
 	Name string `json:"name"`
@@ -48,11 +85,8 @@ type StepStatus struct {
 	Digest string `json:"digest"`
 	// state is Pending, Running, Succeeded, Failed or Unknown.
 	State StepState `json:"state"`
-	// jobName is the name of the Job in the Release's namespace.
-	JobName string `json:"jobName"`
-	// jobUID is the UID of the Job. Unset until the operator starts the Job.
-	// +optional
-	JobUID string `json:"jobUID,omitempty"`
+	// job is the Job that runs the step.
+	Job JobStatus `json:"job"`
 	// irreversible is the approved value of spec.irreversible.
 	// +optional
 	Irreversible bool `json:"irreversible,omitempty"`
@@ -70,7 +104,7 @@ type StepStatus struct {
 func (s *ReleaseSpec) Jobs() iter.Seq2[string, *JobCheck] {
 	return func(yield func(string, *JobCheck) bool) {
 		for i := range s.Steps {
-			if step := &s.Steps[i]; !yield("spec.steps[name="+step.Name+"].job", &step.Job) {
+			if step := &s.Steps[i]; !yield("spec.steps[name="+step.Name+"].job", step.Job.Fields()) {
 				return
 			}
 		}

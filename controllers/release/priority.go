@@ -35,8 +35,10 @@ const (
 //guard:i14
 func priorityOf(rel *v1alpha1.Release, st *v1alpha1.ReleaseStatus) int {
 	sw, active := st.Switch, st.Active
+	// The annotation of a finished rollback stays, but it then names a revision that is no longer active.
+	from, _, _ := strings.Cut(strings.TrimPrefix(rel.Annotations[v1alpha1.RollbackAnnotation], v1alpha1.IrreversiblePrefix), "/")
 	switch {
-	case rel.Annotations[v1alpha1.RollbackAnnotation] != "",
+	case active != nil && from != "" && from == active.Digest,
 		sw.InFlight() && (sw.Reason == v1alpha1.SwitchRollback || sw.Reason == v1alpha1.SwitchRepair),
 		active != nil && (active.UnreadyTime != nil || active.FailureTime != nil):
 		return rollbackPriority

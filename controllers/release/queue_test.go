@@ -215,6 +215,11 @@ func TestPriorityOfEvents(t *testing.T) {
 		rel.Status.Switch, rel.Status.Active = sw, active
 		return rel
 	}
+	requested := func(request string) *v1alpha1.Release {
+		rel := with(nil, &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Digest: "sha256:new"}})
+		rel.Annotations[v1alpha1.RollbackAnnotation] = request
+		return rel
+	}
 	checked, now := v1alpha1.Revision{AfterSwitch: []v1alpha1.Check{{}}}, &metav1.MicroTime{}
 	ready, unready := pod(corev1.ConditionTrue, nil), pod(corev1.ConditionFalse, nil)
 	for name, tc := range map[string]struct {
@@ -222,29 +227,31 @@ func TestPriorityOfEvents(t *testing.T) {
 		check         v1alpha1.CheckState
 		want          int
 	}{
-		"a Pod fails":                    {before: ready, after: unready, want: rollbackPriority},
-		"a Pod terminates":               {before: ready, after: pod(corev1.ConditionTrue, &metav1.Time{}), want: rollbackPriority},
-		"a ready Pod is gone":            {before: ready, want: rollbackPriority},
-		"an unready Pod is gone":         {before: unready},
-		"a Pod becomes ready":            {before: unready, after: ready},
-		"a Pod stays ready":              {before: ready, after: ready},
-		"a rollback is requested":        {before: plain, after: release(v1alpha1.RollbackAnnotation), want: rollbackPriority},
-		"a new leader finds a rollback":  {after: with(&v1alpha1.SwitchStatus{Reason: v1alpha1.SwitchRollback}, nil), want: rollbackPriority},
-		"a repair":                       {after: with(&v1alpha1.SwitchStatus{Reason: v1alpha1.SwitchRepair}, nil), want: rollbackPriority},
-		"a finished rollback":            {after: with(&v1alpha1.SwitchStatus{Reason: v1alpha1.SwitchRollback, SettleTime: now}, nil)},
-		"active Pods are unready":        {after: with(nil, &v1alpha1.ActiveStatus{UnreadyTime: &metav1.Time{}}), want: rollbackPriority},
-		"the active revision has failed": {after: with(nil, &v1alpha1.ActiveStatus{FailureTime: &metav1.Time{}}), want: rollbackPriority},
-		"the active revision is healthy": {after: with(nil, &v1alpha1.ActiveStatus{})},
-		"a new vote":                     {before: plain, after: voted, want: votePriority},
-		"an earlier vote":                {before: voted, after: voted},
-		"a new leader finds a vote":      {after: voted},
-		"another annotation":             {before: voted, after: plain},
-		"a Release is deleted":           {before: voted},
-		"checks have to start":           {after: with(&v1alpha1.SwitchStatus{To: checked}, nil), want: uncheckedPriority},
-		"checks have started":            {after: with(&v1alpha1.SwitchStatus{To: checked, PatchTime: now}, nil)},
-		"a switch without checks":        {after: with(&v1alpha1.SwitchStatus{}, nil)},
-		"a check fails":                  {check: v1alpha1.CheckFailed, want: rollbackPriority},
-		"a check passes":                 {check: v1alpha1.CheckPassed},
+		"a Pod fails":                        {before: ready, after: unready, want: rollbackPriority},
+		"a Pod terminates":                   {before: ready, after: pod(corev1.ConditionTrue, &metav1.Time{}), want: rollbackPriority},
+		"a ready Pod is gone":                {before: ready, want: rollbackPriority},
+		"an unready Pod is gone":             {before: unready},
+		"a Pod becomes ready":                {before: unready, after: ready},
+		"a Pod stays ready":                  {before: ready, after: ready},
+		"a rollback is requested":            {before: plain, after: requested("sha256:new"), want: rollbackPriority},
+		"a confirmed rollback with a target": {before: plain, after: requested(v1alpha1.IrreversiblePrefix + "sha256:new/sha256:old"), want: rollbackPriority},
+		"the request of a finished rollback": {before: plain, after: requested("sha256:failed/sha256:new")},
+		"a new leader finds a rollback":      {after: with(&v1alpha1.SwitchStatus{Reason: v1alpha1.SwitchRollback}, nil), want: rollbackPriority},
+		"a repair":                           {after: with(&v1alpha1.SwitchStatus{Reason: v1alpha1.SwitchRepair}, nil), want: rollbackPriority},
+		"a finished rollback":                {after: with(&v1alpha1.SwitchStatus{Reason: v1alpha1.SwitchRollback, SettleTime: now}, nil)},
+		"active Pods are unready":            {after: with(nil, &v1alpha1.ActiveStatus{UnreadyTime: &metav1.Time{}}), want: rollbackPriority},
+		"the active revision has failed":     {after: with(nil, &v1alpha1.ActiveStatus{FailureTime: &metav1.Time{}}), want: rollbackPriority},
+		"the active revision is healthy":     {after: with(nil, &v1alpha1.ActiveStatus{})},
+		"a new vote":                         {before: plain, after: voted, want: votePriority},
+		"an earlier vote":                    {before: voted, after: voted},
+		"a new leader finds a vote":          {after: voted},
+		"another annotation":                 {before: voted, after: plain},
+		"a Release is deleted":               {before: voted},
+		"checks have to start":               {after: with(&v1alpha1.SwitchStatus{To: checked}, nil), want: uncheckedPriority},
+		"checks have started":                {after: with(&v1alpha1.SwitchStatus{To: checked, PatchTime: now}, nil)},
+		"a switch without checks":            {after: with(&v1alpha1.SwitchStatus{}, nil)},
+		"a check fails":                      {check: v1alpha1.CheckFailed, want: rollbackPriority},
+		"a check passes":                     {check: v1alpha1.CheckPassed},
 	} {
 		q := priorityqueue.New[reconcile.Request]("")
 		h := prioritized(itself, releasePriority)

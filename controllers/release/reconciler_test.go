@@ -80,9 +80,7 @@ func (r *rig) funcs() interceptor.Funcs {
 			if err := r.done("create " + o.GetName()); err != nil {
 				return err
 			}
-			if o.GetLabels()[v1alpha1.PartLabel] != "" { // the operator finds a part by its UID
-				o.SetUID("part")
-			}
+			o.SetUID(types.UID("uid-" + o.GetName())) // the fake client sets none
 			return w.Create(ctx, o, opts...)
 		},
 		Patch: func(ctx context.Context, w client.WithWatch, o client.Object, p client.Patch, opts ...client.PatchOption) error {

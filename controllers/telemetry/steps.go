@@ -12,7 +12,7 @@ import (
 // stepStages returns a stage for each step that has just ended.
 func stepStages(before, now *v1alpha1.ReleaseStatus) (stages []stage) {
 	for _, step := range now.Steps {
-		known := slices.ContainsFunc(before.Steps, func(s v1alpha1.StepStatus) bool { return s.JobName == step.JobName && s.CompletionTime != nil })
+		known := slices.ContainsFunc(before.Steps, func(s v1alpha1.StepStatus) bool { return s.Job.Name == step.Job.Name && s.CompletionTime != nil })
 		if step.CompletionTime == nil || known {
 			continue
 		}

@@ -16,7 +16,7 @@ func TestStepsAreNoWaitForPeople(t *testing.T) {
 		c.Digest, c.Size = "sha256:1", size
 		return &v1alpha1.ReleaseStatus{Candidate: c, Steps: steps}
 	}
-	running := v1alpha1.StepStatus{Digest: "sha256:1", JobName: "migrate", State: v1alpha1.StepRunning, StartTime: *second(10)}
+	running := v1alpha1.StepStatus{Digest: "sha256:1", Job: v1alpha1.JobStatus{Name: "migrate"}, State: v1alpha1.StepRunning, StartTime: *second(10)}
 	done := running
 	done.State, done.CompletionTime = v1alpha1.StepSucceeded, second(70)
 	all := []*v1alpha1.ReleaseStatus{status(v1alpha1.NoSize), status(v1alpha1.NoSize, running), status(v1alpha1.NoSize, done), status(v1alpha1.FullSize, done)}

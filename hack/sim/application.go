@@ -105,7 +105,7 @@ func (s *sim) cronJob(name string) v1alpha1.CronJob {
 
 func (s *sim) stepsNamed(names ...string) (steps []v1alpha1.Step) {
 	for _, name := range names {
-		steps = append(steps, v1alpha1.Step{Name: name, Job: v1alpha1.JobCheck{
+		steps = append(steps, v1alpha1.Step{Name: name, Job: v1alpha1.StepJob{
 			Template:       runtime.RawExtension{Raw: []byte(`{"spec":{"containers":[{"name":"step","image":"` + s.newImage(good) + `"}]}}`)},
 			TimeoutSeconds: int32(s.parts.app.stepTakes/time.Second) + int32(10+s.parts.app.rng.IntN(30)),
 		}})

@@ -75,6 +75,7 @@ func (s *sim) jobController() {
 			s.runStep(j)
 		case !s.calm && s.weather.mischief+s.weather.intrusion > 0 && s.jobs.rng.IntN(300) == 0:
 			s.meddle(j)
+		case suspended(j):
 		case facts == nil:
 			s.jobs.facts[j.UID] = s.newFacts(j)
 		case len(j.Status.Conditions) > 0:
@@ -128,12 +129,12 @@ func (s *sim) endJob(j *batchv1.Job, facts *jobFacts) {
 	case after:
 		s.jobs.passed[digest] = true
 	case facts.fails || slices.ContainsFunc(addresses, func(ip string) bool { return s.answer(ip) != 0 }):
-		end.Type, end.Reason = batchv1.JobFailed, "BackoffLimitExceeded"
+		end.Type, end.Reason = batchv1.JobFailed, batchv1.JobReasonPodFailurePolicy
 	default:
 		s.oracle.jobPassed(j, addresses)
 	}
-	// The test is a part of the revision. After the switch, Kubernetes' deadline means that it never started.
-	if facts.hangs && !after || facts.fails && !facts.hangs {
+	// The test is a part of the revision. Kubernetes' deadline means that it never started.
+	if facts.fails && !facts.hangs {
 		s.oracle.healthOf(image).failed = true
 	}
 	s.seen.add(fmt.Sprintf("jobs that ended as %s", end.Type))

@@ -86,7 +86,7 @@ func (o *oracle) onRecord(r record) {
 		}
 	case *batchv1.Job:
 		before, _ := r.before.(*batchv1.Job)
-		if digest := after.Annotations[v1alpha1.DigestAnnotation]; isOperator(r.actor) && before != nil && suspended(before) && !suspended(after) && !o.archive.stepped[digest] {
+		if digest := after.Annotations[v1alpha1.DigestAnnotation]; isOperator(r.actor) && isStep(after) && before != nil && suspended(before) && !suspended(after) && !o.archive.stepped[digest] {
 			o.sim.violate("I22", "step %s starts without a record", after.Name)
 		}
 	case *v1alpha1.Release:

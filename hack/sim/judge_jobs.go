@@ -31,6 +31,12 @@ func (o *oracle) observeJob(r record) {
 	if r.before == nil && !isStep(j) && !isScheduled(j) {
 		o.createdAt[j.UID] = r.version
 		o.checkStarts(r.actor, j)
+		if !suspended(j) {
+			o.sim.violate("I10", "Job %s can run before the status has its UID", j.Name)
+		}
+	}
+	if was, is := r.before.(*batchv1.Job); is && !isStep(j) && suspended(was) && !suspended(j) {
+		o.checkStarts(r.actor, j)
 	}
 	switch {
 	case isScheduled(j):

@@ -4,6 +4,7 @@
 package sim
 
 import (
+	"slices"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -159,13 +160,24 @@ func (o *oracle) verdicts(actor string, was, now *v1alpha1.ReleaseStatus) {
 	if a.FailureTime != nil && had.FailureTime == nil || a.ObservedSeconds < had.ObservedSeconds && a.Restart.Last() == had.Restart.Last() {
 		o.blamed(actor, a.Color, a.Digest, "its observation starts again: "+now.WaitingFor)
 	}
-	superseded := o.readZero(actor) && (now.Candidate != nil || conditionOf(now, v1alpha1.ConditionStalled) != nil)
-	for _, p := range now.Parts { // a newer revision also ends an observation that waits for a worker
-		superseded = superseded || now.Candidate != nil && p.AvailableReplicas < p.Replicas
-	}
-	if had.CompletionTime == nil && a.CompletionTime != nil && a.Failed == "" && !superseded && !checkIs(now, a.Digest, v1alpha1.CheckInconclusive) {
+	if had.CompletionTime == nil && a.CompletionTime != nil && a.Failed == "" && !o.givesUp(actor, was, now) {
 		o.verified(actor, a)
 	}
+}
+
+// givesUp reports whether I3 lets an observation end without a result. A newer revision must wait for the color of the
+// previous revision, the whole time of the observation must be over, and the observation must be unable to get a result.
+func (o *oracle) givesUp(actor string, was, now *v1alpha1.ReleaseStatus) bool {
+	a := now.Active
+	// A spec with a fault is a newer revision too, but it has no candidate.
+	newer := now.Candidate != nil || conditionOf(now, v1alpha1.ConditionStalled) != nil
+	if !newer || was.Previous == nil || o.sim.clock.Before(a.StartTime.Add(seconds(a.ObservationSeconds))) {
+		return false
+	}
+	// A part with an unreadyTime can still fail the revision, so the observation can get a result.
+	lacksPods := slices.ContainsFunc(now.Parts, func(p v1alpha1.PartStatus) bool { return p.AvailableReplicas < p.Replicas })
+	undecided := slices.ContainsFunc(now.Parts, func(p v1alpha1.PartStatus) bool { return p.UnreadyTime != nil })
+	return o.readZero(actor) || checkIs(now, a.Digest, v1alpha1.CheckInconclusive) || lacksPods && !undecided
 }
 
 // sinceDecision returns how long ago an operator read the state on which it decided.

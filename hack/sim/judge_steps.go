@@ -127,7 +127,7 @@ func (o *oracle) stepsDone(rel *v1alpha1.Release, c *commitment) {
 
 // stepAtRest checks I13 and I20: a step has ended or has not started, and the status has its Job and its result.
 func (s *sim) stepAtRest(rel *v1alpha1.Release, j *batchv1.Job) {
-	i := slices.IndexFunc(rel.Status.Steps, func(st v1alpha1.StepStatus) bool { return st.JobName == j.Name })
+	i := slices.IndexFunc(rel.Status.Steps, func(st v1alpha1.StepStatus) bool { return st.Job.Name == j.Name })
 	switch {
 	case !finished(j) && !suspended(j):
 		s.violate("I13", "Job %s does not end", j.Name)

@@ -323,17 +323,16 @@ spec:
                   a check.
                 properties:
                   backoffLimit:
-                    description: |-
-                      backoffLimit is the number of retries after a Pod of the Job failed. Defaults to
-                      0.
+                    description: backoffLimit is the number of retries after the test
+                      failed. Defaults to 0.
                     format: int32
                     maximum: 10
                     minimum: 0
                     type: integer
                   template:
                     description: |-
-                      template is the PodTemplateSpec of the Job, with at most 32 KiB. restartPolicy
-                      can be Never (the default) or OnFailure. The operator describes the revision in
+                      template is the PodTemplateSpec of the Job, with at most 32 KiB. Its Pods always
+                      get the restartPolicy Never, and backoffLimit decides about retries. The operator describes the revision in
                       the environment variables COUNTERSIGN_RELEASE, COUNTERSIGN_NAMESPACE,
                       COUNTERSIGN_COLOR, COUNTERSIGN_DIGEST, COUNTERSIGN_ADDRESSES, COUNTERSIGN_SERVICES and
                       COUNTERSIGN_PREVIEWS. Approvals also cover the ConfigMaps and Secrets that the
@@ -343,9 +342,8 @@ spec:
                   timeoutSeconds:
                     default: 300
                     description: |-
-                      timeoutSeconds is the number of seconds in which the Job must complete, including
-                      all retries. After that, the Job is stopped and the check fails. After the switch, the
-                      seconds count for each try, from the start of its containers. Defaults to 300.
+                      timeoutSeconds is the number of seconds in which each try must complete, counted from the
+                      start of its containers. After that, the operator stops the Job and the try fails. Defaults to 300.
                     format: int32
                     maximum: 86400
                     minimum: 5

@@ -451,17 +451,16 @@ spec:
                             timeoutSeconds, successThreshold and failureThreshold do not apply to it.
                           properties:
                             backoffLimit:
-                              description: |-
-                                backoffLimit is the number of retries after a Pod of the Job failed. Defaults to
-                                0.
+                              description: backoffLimit is the number of retries after
+                                the test failed. Defaults to 0.
                               format: int32
                               maximum: 10
                               minimum: 0
                               type: integer
                             template:
                               description: |-
-                                template is the PodTemplateSpec of the Job, with at most 32 KiB. restartPolicy
-                                can be Never (the default) or OnFailure. The operator describes the revision in
+                                template is the PodTemplateSpec of the Job, with at most 32 KiB. Its Pods always
+                                get the restartPolicy Never, and backoffLimit decides about retries. The operator describes the revision in
                                 the environment variables COUNTERSIGN_RELEASE, COUNTERSIGN_NAMESPACE,
                                 COUNTERSIGN_COLOR, COUNTERSIGN_DIGEST, COUNTERSIGN_ADDRESSES, COUNTERSIGN_SERVICES and
                                 COUNTERSIGN_PREVIEWS. Approvals also cover the ConfigMaps and Secrets that the
@@ -471,9 +470,8 @@ spec:
                             timeoutSeconds:
                               default: 300
                               description: |-
-                                timeoutSeconds is the number of seconds in which the Job must complete, including
-                                all retries. After that, the Job is stopped and the check fails. After the switch, the
-                                seconds count for each try, from the start of its containers. Defaults to 300.
+                                timeoutSeconds is the number of seconds in which each try must complete, counted from the
+                                start of its containers. After that, the operator stops the Job and the try fails. Defaults to 300.
                               format: int32
                               maximum: 86400
                               minimum: 5
@@ -1015,17 +1013,16 @@ spec:
                             timeoutSeconds, successThreshold and failureThreshold do not apply to it.
                           properties:
                             backoffLimit:
-                              description: |-
-                                backoffLimit is the number of retries after a Pod of the Job failed. Defaults to
-                                0.
+                              description: backoffLimit is the number of retries after
+                                the test failed. Defaults to 0.
                               format: int32
                               maximum: 10
                               minimum: 0
                               type: integer
                             template:
                               description: |-
-                                template is the PodTemplateSpec of the Job, with at most 32 KiB. restartPolicy
-                                can be Never (the default) or OnFailure. The operator describes the revision in
+                                template is the PodTemplateSpec of the Job, with at most 32 KiB. Its Pods always
+                                get the restartPolicy Never, and backoffLimit decides about retries. The operator describes the revision in
                                 the environment variables COUNTERSIGN_RELEASE, COUNTERSIGN_NAMESPACE,
                                 COUNTERSIGN_COLOR, COUNTERSIGN_DIGEST, COUNTERSIGN_ADDRESSES, COUNTERSIGN_SERVICES and
                                 COUNTERSIGN_PREVIEWS. Approvals also cover the ConfigMaps and Secrets that the
@@ -1035,9 +1032,8 @@ spec:
                             timeoutSeconds:
                               default: 300
                               description: |-
-                                timeoutSeconds is the number of seconds in which the Job must complete, including
-                                all retries. After that, the Job is stopped and the check fails. After the switch, the
-                                seconds count for each try, from the start of its containers. Defaults to 300.
+                                timeoutSeconds is the number of seconds in which each try must complete, counted from the
+                                start of its containers. After that, the operator stops the Job and the try fails. Defaults to 300.
                               format: int32
                               maximum: 86400
                               minimum: 5
@@ -1645,35 +1641,27 @@ spec:
                     the migration of a database. It must be safe to repeat, because Kubernetes can start a Pod twice.
                   properties:
                     job:
-                      description: job is the Job of the step, with the same fields
-                        as in a check.
+                      description: job is the Job of the step.
                       properties:
                         backoffLimit:
-                          description: |-
-                            backoffLimit is the number of retries after a Pod of the Job failed. Defaults to
-                            0.
+                          description: backoffLimit is the number of retries after
+                            a Pod of the Job failed or was evicted. Defaults to 0.
                           format: int32
                           maximum: 10
                           minimum: 0
                           type: integer
                         template:
                           description: |-
-                            template is the PodTemplateSpec of the Job, with at most 32 KiB. restartPolicy
-                            can be Never (the default) or OnFailure. The operator describes the revision in
-                            the environment variables COUNTERSIGN_RELEASE, COUNTERSIGN_NAMESPACE,
-                            COUNTERSIGN_COLOR, COUNTERSIGN_DIGEST, COUNTERSIGN_ADDRESSES, COUNTERSIGN_SERVICES and
-                            COUNTERSIGN_PREVIEWS. Approvals also cover the ConfigMaps and Secrets that the
-                            template refers to. Unknown fields are rejected.
+                            template is the PodTemplateSpec of the Job, with at most 32 KiB. restartPolicy can be Never (the
+                            default) or OnFailure. Its containers get the same environment variables as those of a check.
+                            Approvals also cover the ConfigMaps and Secrets that the template refers to. Unknown fields are rejected.
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
                         timeoutSeconds:
-                          default: 300
                           description: |-
-                            timeoutSeconds is the number of seconds in which the Job must complete, including
-                            all retries. After that, the Job is stopped and the check fails. After the switch, the
-                            seconds count for each try, from the start of its containers. Defaults to 300.
+                            timeoutSeconds is the number of seconds in which the Job must complete, including all retries.
+                            After that, Kubernetes stops the Job and the step fails. If unset, the step has no deadline.
                           format: int32
-                          maximum: 86400
                           minimum: 5
                           type: integer
                         ttlSecondsAfterFinished:

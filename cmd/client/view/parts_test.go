@@ -29,7 +29,7 @@ func cronJobOf(schedule string) v1alpha1.PartContent {
 }
 
 func stepOf(name, image string) v1alpha1.Step {
-	return v1alpha1.Step{Name: name, Job: v1alpha1.JobCheck{Template: runtime.RawExtension{Raw: []byte(`{"spec":{"containers":[{"name":"app","image":"` + image + `"}]}}`)}}}
+	return v1alpha1.Step{Name: name, Job: v1alpha1.StepJob{Template: runtime.RawExtension{Raw: []byte(`{"spec":{"containers":[{"name":"app","image":"` + image + `"}]}}`)}}}
 }
 
 func must[T any](v T, err error) T {
@@ -146,7 +146,7 @@ func TestStatusShowsPartsAndSteps(t *testing.T) {
 	contains(t, ExplanationOf(w).Text(Style{}), "Steps migrate, seed will run")
 	contains(t, OverviewOf("prod", []v1alpha1.Release{w.Release}).Text(Style{}), "1 of qa, then step migrate, seed")
 
-	st.Steps = []v1alpha1.StepStatus{{Name: "migrate", Digest: st.Candidate.Digest, State: v1alpha1.StepRunning, JobName: "shop-migrate-1"}}
+	st.Steps = []v1alpha1.StepStatus{{Name: "migrate", Digest: st.Candidate.Digest, State: v1alpha1.StepRunning, Job: v1alpha1.JobStatus{Name: "shop-migrate-1"}}}
 	text = StatusOf(w).Text(Style{})
 	contains(t, text, "Running     migrate", "Job shop-migrate-1", "Step seed will run", "Its steps have begun")
 	lacks(t, text, "has no Pods and")

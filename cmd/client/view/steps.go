@@ -40,7 +40,7 @@ func (s StepState) Level() Level {
 
 func (w *World) stepStates() (all []StepState) {
 	for _, s := range w.status().Steps {
-		all = append(all, StepState{s.Name, s.State, s.Digest, s.JobName, s.Message})
+		all = append(all, StepState{s.Name, s.State, s.Digest, s.Job.Name, s.Message})
 	}
 	for _, name := range StepsAhead(&w.Release) {
 		all = append(all, StepState{Name: name, State: stepNotStarted, Digest: w.status().Candidate.Digest})

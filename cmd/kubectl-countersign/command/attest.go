@@ -13,13 +13,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"regexp"
 	"strings"
 
 	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/changes"
 	"github.com/countersign/countersign/controllers/rules/attestation"
 	"github.com/countersign/countersign/controllers/rules/manifests"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
@@ -119,11 +119,11 @@ func (p *plugin) statements(o *attestOptions) (statements []attestation.Statemen
 	if o.manifests == "" {
 		var s attestation.Statement
 		for _, image := range o.images {
-			m := pinnedImage.FindStringSubmatch(image)
-			if m == nil {
+			parsed := speccheck.ParseImage(image)
+			if parsed.Digest == "" {
 				return nil, fmt.Errorf("--image %s has no digest, and a tag can move. Write IMAGE@sha256:DIGEST with the digest that your build printed", image)
 			}
-			s.Subject = append(s.Subject, attestation.Subject{Name: m[1], Digest: map[string]string{"sha256": m[2]}})
+			s.Subject = append(s.Subject, attestation.Subject{Name: parsed.Name, Digest: map[string]string{"sha256": strings.TrimPrefix(parsed.Digest, "sha256:")}})
 		}
 		return append(statements, s), nil
 	}
@@ -137,8 +137,6 @@ func (p *plugin) statements(o *attestOptions) (statements []attestation.Statemen
 	}
 	return statements, err
 }
-
-var pinnedImage = regexp.MustCompile(`^([^@\s]+?)(?::[^:/@]+)?@sha256:([0-9a-f]{64})$`)
 
 // privateKey never repeats its argument in an error, because people paste the key itself there.
 func privateKey(source string) (crypto.Signer, error) {

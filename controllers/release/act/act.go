@@ -89,8 +89,10 @@ func (a *Actor) Do(ctx context.Context, rel *v1alpha1.Release, actions []effect.
 
 // independent reports whether no later action of a decision relies on this one.
 func independent(action effect.Action) bool {
-	switch action.(type) {
-	case effect.AlignSelector, effect.DisownFields, effect.ApplyBudget, effect.CreateRecord, effect.Scale, effect.Restart, effect.DeletePod, effect.RotateSecret:
+	switch action := action.(type) {
+	case effect.Delete:
+		return action.Kind == effect.Pod
+	case effect.AlignSelector, effect.DisownFields, effect.ApplyBudget, effect.CreateRecord, effect.Scale, effect.Restart, effect.RotateSecret:
 		return true
 	case effect.ApplyPart, effect.CreatePartRecord:
 		return true
@@ -126,10 +128,6 @@ func (a *Actor) do(ctx context.Context, rel *v1alpha1.Release, action effect.Act
 		return a.applyDeployment(ctx, rel, action)
 	case effect.ApplyPart:
 		return a.applyPart(ctx, rel, action)
-	case effect.DeletePart:
-		return a.deletePart(ctx, rel, action)
-	case effect.OrphanPart:
-		return a.orphanPart(ctx, rel, action)
 	case effect.CreatePartRecord:
 		return a.createPartRecord(ctx, rel, action)
 	case effect.CopyConfig:
@@ -138,24 +136,12 @@ func (a *Actor) do(ctx context.Context, rel *v1alpha1.Release, action effect.Act
 		return a.rotateSecret(ctx, rel, action)
 	case effect.MarkConfig:
 		return a.markConfig(ctx, rel, action)
-	case effect.OrphanConfig:
-		return a.orphanConfig(ctx, rel, action)
-	case effect.DeleteConfig:
-		return a.deleteConfig(ctx, rel, action)
 	case effect.CreateRecord:
 		return a.createRecord(ctx, rel, action)
-	case effect.DeleteRecord:
-		return a.deleteRecord(ctx, rel, action)
 	case effect.StartJob:
 		return a.startJob(ctx, rel, action)
-	case effect.CreateStep:
-		return a.createStep(ctx, rel, action)
-	case effect.StartStep:
-		return a.startStep(ctx, rel, action)
-	case effect.DeleteJob:
-		return a.deleteJob(ctx, rel, action)
-	case effect.DeletePod:
-		return a.deletePod(ctx, rel, action)
+	case effect.CreateJob:
+		return a.createJob(ctx, rel, action)
 	case effect.Scale:
 		return a.scale(ctx, rel, action)
 	case effect.Restart:
@@ -180,18 +166,14 @@ func (a *Actor) do(ctx context.Context, rel *v1alpha1.Release, action effect.Act
 		return a.pauseSource(ctx, rel, action)
 	case effect.OrphanSource:
 		return a.orphanSource(ctx, rel, action)
-	case effect.DeleteReplicaSet:
-		return a.deleteReplicaSet(ctx, rel, action)
 	case effect.RemoveAnnotations:
 		return a.removeAnnotations(ctx, rel, action)
 	case effect.OrphanService:
 		return a.orphanService(ctx, rel, action)
-	case effect.OrphanDeployment:
-		return a.orphanDeployment(ctx, rel, action)
-	case effect.DeletePreview:
-		return a.deletePreview(ctx, rel, action)
-	case effect.DeleteDeployment:
-		return a.deleteDeployment(ctx, rel, action)
+	case effect.Orphan:
+		return a.orphan(ctx, rel, action)
+	case effect.Delete:
+		return a.delete(ctx, rel, action)
 	}
 	return fmt.Errorf("unknown action %T", action)
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -107,62 +106,11 @@ func (a *Actor) verifyConfig(ctx context.Context, namespace string, config []v1a
 	return nil
 }
 
-//guard:i1
-func (a *Actor) deleteConfig(ctx context.Context, rel *v1alpha1.Release, d effect.DeleteConfig) error {
-	uid, version := types.UID(d.UID), d.ResourceVersion
-	pre := client.Preconditions{UID: &uid, ResourceVersion: &version}
-	err := a.Client.Delete(ctx, caches.BlankConfig(rel.Namespace, d.ConfigRef), pre, direct)
-	if client.IgnoreNotFound(err) != nil {
-		return fmt.Errorf("delete %s %s/%s: %w", d.Kind, rel.Namespace, d.Name, err)
-	}
-	return nil
-}
-
 func (a *Actor) markConfig(ctx context.Context, rel *v1alpha1.Release, m effect.MarkConfig) error {
-	value := "null"
+	labels := map[string]any{v1alpha1.UnusedLabel: nil}
 	if m.Unused {
-		value = `"true"`
+		labels[v1alpha1.UnusedLabel] = "true"
 	}
-	return a.labelConfig(ctx, rel, m.ConfigRef, m.ResourceVersion, v1alpha1.UnusedLabel, value)
-}
-
-func (a *Actor) orphanConfig(ctx context.Context, rel *v1alpha1.Release, l effect.OrphanConfig) error {
-	var owners []metav1.OwnerReference
-	for _, c := range l.Colors {
-		d := workload(rel, c)
-		err := a.Live.Get(ctx, client.ObjectKeyFromObject(d), d) // it has just lost the label by which the cache finds it
-		if client.IgnoreNotFound(err) != nil {
-			return fmt.Errorf("get Deployment %s/%s: %w", rel.Namespace, d.Name, err)
-		}
-		if err == nil {
-			owners = append(owners, metav1.OwnerReference{APIVersion: "apps/v1", Kind: "Deployment", Name: d.Name, UID: d.UID})
-		}
-	}
-	for _, id := range l.Parts {
-		switch owner, err := a.partOwner(ctx, rel, id, v1alpha1.PartName(rel.Name, id.Name)); {
-		case err == nil:
-			owners = append(owners, owner)
-		case client.IgnoreNotFound(err) != nil:
-			return err
-		}
-	}
-	patch := merge{"metadata": map[string]any{
-		"resourceVersion": l.ResourceVersion, "ownerReferences": owners, "labels": map[string]any{v1alpha1.ReleaseLabel: ""},
-	}}
-	err := a.Client.Patch(ctx, caches.BlankConfig(rel.Namespace, l.ConfigRef), patch, direct)
-	if client.IgnoreNotFound(err) != nil {
-		return fmt.Errorf("leave %s %s/%s to its Deployments: %w", l.Kind, rel.Namespace, l.Name, err)
-	}
-	return nil
-}
-
-// labelConfig sets a label of a ConfigMap or Secret. The value is JSON: a string, or null to
-// remove the label.
-func (a *Actor) labelConfig(ctx context.Context, rel *v1alpha1.Release, ref v1alpha1.ConfigRef, version, label, value string) error {
-	patch := fmt.Appendf(nil, `{"metadata":{"resourceVersion":%q,"labels":{%q:%s}}}`, version, label, value)
-	err := a.Client.Patch(ctx, caches.BlankConfig(rel.Namespace, ref), client.RawPatch(types.MergePatchType, patch), direct)
-	if err != nil {
-		return fmt.Errorf("label %s %s/%s: %w", ref.Kind, rel.Namespace, ref.Name, err)
-	}
-	return nil
+	patch := merge{"metadata": map[string]any{"resourceVersion": m.ResourceVersion, "labels": labels}}
+	return a.patch(ctx, caches.BlankConfig(rel.Namespace, m.ConfigRef), patch, direct)
 }

@@ -176,7 +176,7 @@ func TestMarkAndDeleteConfig(t *testing.T) {
 	if marked.Labels[v1alpha1.UnusedLabel] != "true" {
 		t.Fatalf("the labels are %v", marked.Labels)
 	}
-	late := effect.DeleteConfig{ConfigRef: ref, UID: string(marked.UID), ResourceVersion: "7"}
+	late := effect.Delete{Ref: effect.Ref{Kind: string(ref.Kind), Name: ref.Name, UID: string(marked.UID), ResourceVersion: "7"}}
 	if err := c.carry(release(), late); !apierrors.IsConflict(err) {
 		t.Errorf("one that changed since is dropped: %v", err)
 	}
@@ -188,21 +188,21 @@ func TestMarkAndDeleteConfig(t *testing.T) {
 	if _, has := now.Labels[v1alpha1.UnusedLabel]; has {
 		t.Errorf("the labels are %v", now.Labels)
 	}
-	c.must(release(), effect.DeleteConfig{ConfigRef: ref, UID: string(now.UID), ResourceVersion: now.ResourceVersion})
+	c.must(release(), effect.Delete{Ref: effect.Ref{Kind: string(ref.Kind), Name: ref.Name, UID: string(now.UID), ResourceVersion: now.ResourceVersion}})
 	if err := c.Get(t.Context(), client.ObjectKeyFromObject(now), now); !apierrors.IsNotFound(err) {
 		t.Errorf("it is there: %v", err)
 	}
-	c.must(release(), effect.DeleteConfig{ConfigRef: ref, UID: "x", ResourceVersion: "1"}) // already deleted
+	c.must(release(), effect.Delete{Ref: effect.Ref{Kind: string(ref.Kind), Name: ref.Name, UID: "x", ResourceVersion: "1"}}) // already deleted
 }
 
 // I17: The Deployments that use a copy own it. The policies protect the copy until then.
 func TestOrphanConfig(t *testing.T) {
-	copied := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "copy", Labels: map[string]string{v1alpha1.ReleaseLabel: "shop"}}}
+	copied := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "copy", UID: "c", Labels: map[string]string{v1alpha1.ReleaseLabel: "shop"}}}
 	c := newCluster(t, copied)
 	c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3})
-	leave := effect.OrphanConfig{
-		ConfigRef: v1alpha1.ConfigRef{Kind: v1alpha1.ConfigMap, Name: "copy"}, ResourceVersion: get[corev1.ConfigMap](c, "copy").ResourceVersion,
-		Colors: []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green},
+	leave := effect.Orphan{
+		Ref:    effect.Ref{Kind: effect.ConfigMap, Name: "copy", UID: "c", ResourceVersion: get[corev1.ConfigMap](c, "copy").ResourceVersion},
+		Owners: []effect.Ref{{Kind: effect.Deployment, Name: "shop-blue", UID: string(get[appsv1.Deployment](c, "shop-blue").UID)}},
 	}
 	c.must(release(), leave)
 	d, next := get[appsv1.Deployment](c, "shop-blue"), get[corev1.ConfigMap](c, "copy")

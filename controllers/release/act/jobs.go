@@ -7,7 +7,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -17,8 +16,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
+	"k8s.io/apimachinery/pkg/labels"
 )
 
 // These are the defaults of the CRD schema, in seconds.
@@ -27,8 +25,11 @@ const (
 	jobTTL     = 3600
 )
 
-// jobStart is how many more seconds a Job after the switch has, so that a slow start does not shorten its test.
+// jobStart is how many more seconds the Job of a check has, so that a slow start does not shorten its test.
 const jobStart = 300
+
+// stepEnd is how many seconds the kubelet has to report the timeout of a step, after the grace period of its Pod.
+const stepEnd = 10
 
 // maxFailureRules is Kubernetes' limit for a podFailurePolicy.
 const maxFailureRules = 20
@@ -36,76 +37,108 @@ const maxFailureRules = 20
 // Istio starts its sidecar together with the test, whose first requests would then fail. This annotation makes it wait.
 const istioConfig, istioWaits = "proxy.istio.io/config", `{"holdApplicationUntilProxyStarts":true}`
 
-// jobOf returns the Job of a check. The Release owns it, so Kubernetes deletes both together.
-func jobOf(rel *v1alpha1.Release, s effect.StartJob) (*batchv1.Job, error) {
-	return labeledJob(rel, s, v1alpha1.CheckLabel)
+// createJob creates the suspended Job of a check or step.
+//
+//guard:i20
+func (a *Actor) createJob(ctx context.Context, rel *v1alpha1.Release, c effect.CreateJob) error {
+	job, err := jobOf(rel, c)
+	if err != nil {
+		return err
+	}
+	if c.Step == "" {
+		asCheck(&job.Spec, c.Spec)
+	} else {
+		asStep(&job.Spec, c.Spec)
+		if job.OwnerReferences, err = a.owners(ctx, rel); err != nil { // a foreground deletion of the Release must not stop a step
+			return err
+		}
+	}
+	if err := a.Client.Create(ctx, job); err != nil {
+		return fmt.Errorf("create Job %s/%s: %w", job.Namespace, job.Name, err)
+	}
+	return nil
 }
 
-// labeledJob returns a Job whose label is CheckLabel or StepLabel.
+//guard:i20
+func (a *Actor) startJob(ctx context.Context, rel *v1alpha1.Release, s effect.StartJob) error {
+	job := blank(rel, effect.Ref{Kind: effect.Job, Name: s.Name})
+	return a.patch(ctx, job, Patch{}.Test(s.UID, "metadata", "uid").Test(true, "spec", "suspend").Set(false, "spec", "suspend"))
+}
+
+// jobOf returns what the Jobs of checks and steps have in common.
 //
 //guard:i8
-func labeledJob(rel *v1alpha1.Release, s effect.StartJob, label string) (*batchv1.Job, error) {
-	template, err := s.Check.Job.PodTemplate()
+func jobOf(rel *v1alpha1.Release, c effect.CreateJob) (*batchv1.Job, error) {
+	template, err := c.Spec.PodTemplate()
 	if err != nil {
-		return nil, fmt.Errorf("template of Job %s: %w", s.Name, err)
+		return nil, fmt.Errorf("template of Job %s: %w", c.Name, err)
 	}
-	configcopy.Rewrite(&template, s.Config)
-	labels := map[string]string{v1alpha1.ReleaseLabel: rel.Name, label: s.Check.Name}
-	if template.Labels == nil {
-		template.Labels = map[string]string{}
-	}
-	maps.Copy(template.Labels, labels)
-	own := map[string]string{v1alpha1.JobLabel: s.Name}
-	maps.Copy(template.Labels, own)
-	if template.Spec.RestartPolicy == "" || s.Stage == v1alpha1.StageAfterSwitch {
-		template.Spec.RestartPolicy = corev1.RestartPolicyNever
-	}
+	configcopy.Rewrite(&template, c.Config)
+	speccheck.UsePinned(&template, c.Images)
+	label, task := c.Label()
+	ours, own := map[string]string{v1alpha1.ReleaseLabel: rel.Name, label: task}, map[string]string{v1alpha1.JobLabel: c.Name}
+	template.Labels = labels.Merge(template.Labels, labels.Merge(ours, own))
 	if !metav1.HasAnnotation(template.ObjectMeta, istioConfig) {
 		metav1.SetMetaDataAnnotation(&template.ObjectMeta, istioConfig, istioWaits)
 	}
-	omitServiceLinks(&template.Spec)
-	environment := speccheck.JobEnvironment(rel, s.Stage, s.Services, s.Color, s.Digest, s.Targets)
+	// Otherwise, anybody who creates a Service adds environment variables to these Pods.
+	template.Spec.EnableServiceLinks = cmp.Or(template.Spec.EnableServiceLinks, new(false))
+	targets := speccheck.FormatTargets(c.Targets)
+	environment := speccheck.JobEnvironment(rel, c.Stage, c.Services, c.Color, c.Digest, targets)
 	for _, containers := range [][]corev1.Container{template.Spec.InitContainers, template.Spec.Containers} {
 		for i := range containers {
 			containers[i].Env = slices.Concat(environment, containers[i].Env)
+			if c.Step != "" { // the Pod then reports its last log lines, so the operator needs no right to read logs
+				containers[i].TerminationMessagePolicy = cmp.Or(containers[i].TerminationMessagePolicy, corev1.TerminationMessageFallbackToLogsOnError)
+			}
 		}
 	}
-	timeout, ttl := int64(cmp.Or(s.Check.Job.TimeoutSeconds, jobTimeout)), cmp.Or(s.Check.Job.TTLSecondsAfterFinished, jobTTL)
-	retries, policy := s.Check.Job.BackoffLimit, ignoreDisruptions(template.Spec)
-	if s.Stage == v1alpha1.StageAfterSwitch { // the operator counts the seconds and the retries of the test itself
-		timeout, retries, policy.Rules = timeout+jobStart, 0, append(policy.Rules, testFailures(template.Spec)...)
-	}
+	listApprovedKeys(&template)
 	return &batchv1.Job{
 		ObjectMeta: metav1.ObjectMeta{
-			Namespace: rel.Namespace, Name: s.Name, Labels: inherit(rel, template.Labels, labels),
-			Annotations:     map[string]string{v1alpha1.DigestAnnotation: s.Digest, v1alpha1.TargetsAnnotation: s.Targets},
+			Namespace: rel.Namespace, Name: c.Name, Labels: inherit(rel, template.Labels, ours),
+			Annotations:     map[string]string{v1alpha1.DigestAnnotation: c.Digest, v1alpha1.TargetsAnnotation: targets},
 			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(rel, v1alpha1.GroupVersion.WithKind("Release"))},
 		},
 		Spec: batchv1.JobSpec{
-			ManualSelector: new(true), Selector: &metav1.LabelSelector{MatchLabels: own},
-			PodFailurePolicy: policy,
-			Template:         template, BackoffLimit: &retries, ActiveDeadlineSeconds: &timeout, TTLSecondsAfterFinished: &ttl,
+			Suspend: new(true), ManualSelector: new(true), Selector: &metav1.LabelSelector{MatchLabels: own},
+			Template: template, TTLSecondsAfterFinished: new(cmp.Or(c.Spec.TTLSecondsAfterFinished, jobTTL)),
 		},
 	}, nil
 }
 
-// ignoreDisruptions makes a Job replace a Pod that Kubernetes evicts or preempts, instead of failing. Kubernetes
-// allows that only with restartPolicy Never.
-func ignoreDisruptions(pod corev1.PodSpec) *batchv1.PodFailurePolicy {
-	if pod.RestartPolicy != corev1.RestartPolicyNever {
-		return nil
+// asStep lets Kubernetes count the retries and the seconds of a step. An evicted Pod counts against backoffLimit, so only
+// the spec allows another try.
+//
+//guard:i20
+func asStep(job *batchv1.JobSpec, step *v1alpha1.JobCheck) {
+	pod := &job.Template.Spec
+	job.BackoffLimit, pod.RestartPolicy = new(step.BackoffLimit), cmp.Or(pod.RestartPolicy, corev1.RestartPolicyNever)
+	if step.TimeoutSeconds == 0 {
+		return
 	}
-	return &batchv1.PodFailurePolicy{Rules: []batchv1.PodFailurePolicyRule{{
-		Action:          batchv1.PodFailurePolicyActionIgnore,
-		OnPodConditions: []batchv1.PodFailurePolicyOnPodConditionsPattern{{Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue}},
-	}}}
+	job.ActiveDeadlineSeconds = new(int64(step.TimeoutSeconds))
+	// At its deadline, a Job deletes its Pod with the logs. The deadline of the Pod keeps both, so it comes first.
+	if step.BackoffLimit == 0 {
+		grace := cmp.Or(pod.TerminationGracePeriodSeconds, new(int64(corev1.DefaultTerminationGracePeriodSeconds)))
+		pod.ActiveDeadlineSeconds = job.ActiveDeadlineSeconds
+		job.ActiveDeadlineSeconds = new(*pod.ActiveDeadlineSeconds + *grace + stepEnd)
+	}
 }
 
-// testFailures makes a Job fail with the reason PodFailurePolicy if the test itself fails. That record outlasts the Pod,
-// and distinguishes the failure from a Job that could not run.
+// asCheck gives the Job of a check one try, because the operator counts the seconds and the retries of the test itself.
+// The Job fails with the reason PodFailurePolicy if the test fails. That reason outlasts the Pod, and distinguishes the
+// failure from a Job that could not run.
 //
 //guard:i11
-func testFailures(pod corev1.PodSpec) (rules []batchv1.PodFailurePolicyRule) {
+func asCheck(job *batchv1.JobSpec, check *v1alpha1.JobCheck) {
+	pod := &job.Template.Spec
+	pod.RestartPolicy = corev1.RestartPolicyNever
+	job.BackoffLimit, job.ActiveDeadlineSeconds = new(int32(0)), new(int64(cmp.Or(check.TimeoutSeconds, jobTimeout))+jobStart)
+	rules := []batchv1.PodFailurePolicyRule{{
+		Action:          batchv1.PodFailurePolicyActionIgnore,
+		OnPodConditions: []batchv1.PodFailurePolicyOnPodConditionsPattern{{Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue}},
+	}}
 	for _, c := range pod.Containers[:min(len(pod.Containers), maxFailureRules-1)] {
 		rules = append(rules, batchv1.PodFailurePolicyRule{
 			Action: batchv1.PodFailurePolicyActionFailJob,
@@ -114,33 +147,5 @@ func testFailures(pod corev1.PodSpec) (rules []batchv1.PodFailurePolicyRule) {
 			},
 		})
 	}
-	return rules
-}
-
-func (a *Actor) startJob(ctx context.Context, rel *v1alpha1.Release, s effect.StartJob) error {
-	job, err := jobOf(rel, s)
-	if err != nil {
-		return err
-	}
-	return a.createJob(ctx, job)
-}
-
-func (a *Actor) createJob(ctx context.Context, job *batchv1.Job) error {
-	listApprovedKeys(&job.Spec.Template)
-	if err := a.Client.Create(ctx, job); err != nil {
-		return fmt.Errorf("create Job %s/%s: %w", job.Namespace, job.Name, err)
-	}
-	return nil
-}
-
-// deleteJob deletes a Job and its Pods, but not a newer Job with the same name.
-//
-//guard:i8
-func (a *Actor) deleteJob(ctx context.Context, rel *v1alpha1.Release, d effect.DeleteJob) error {
-	job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: d.Name}}
-	same := client.Preconditions{UID: (*types.UID)(&d.UID)}
-	if d.ResourceVersion != "" {
-		same.ResourceVersion = &d.ResourceVersion
-	}
-	return a.remove(ctx, job, same, client.PropagationPolicy(metav1.DeletePropagationBackground))
+	job.PodFailurePolicy = &batchv1.PodFailurePolicy{Rules: rules}
 }

@@ -8,6 +8,8 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -15,22 +17,22 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-func startJob() effect.StartJob {
-	return effect.StartJob{
-		Name: "shop-e2e-1", Color: v1alpha1.Green, Digest: "sha256:0", Targets: "shop-green-1=10.0.0.1",
+func createJob() effect.CreateJob {
+	return effect.CreateJob{
+		Name: "shop-e2e-1", Color: v1alpha1.Green, Task: world.Task{Check: "e2e", Digest: "sha256:0"}, Targets: []speccheck.JobTarget{{Pod: "shop-green-1", IP: "10.0.0.1"}},
 		Config: []v1alpha1.ConfigCopy{{Kind: v1alpha1.Secret, Name: "password", Copy: "copy-of-password"}},
-		Check: v1alpha1.Check{Name: "e2e", Job: &v1alpha1.JobCheck{BackoffLimit: 2, Template: runtime.RawExtension{Raw: []byte(`{
+		Spec: &v1alpha1.JobCheck{BackoffLimit: 2, Template: runtime.RawExtension{Raw: []byte(`{
 			"metadata":{"labels":{"app":"test"}},
 			"spec":{"initContainers":[{"name":"first","image":"i"}],"containers":[{"name":"test","image":"test:1",
-			"env":[{"name":"A","value":"b"}],"envFrom":[{"secretRef":{"name":"password"}}]}]}}`)}}},
+			"env":[{"name":"A","value":"b"}],"envFrom":[{"secretRef":{"name":"password"}}]}]}}`)}},
 	}
 }
 
-func TestStartJob(t *testing.T) {
+func TestJobOfACheck(t *testing.T) {
 	c := newCluster(t)
 	rel := release()
 	rel.UID = "u"
-	c.must(rel, startJob())
+	c.must(rel, createJob())
 	j := get[batchv1.Job](c, "shop-e2e-1")
 	if j.Labels[v1alpha1.ReleaseLabel] != "shop" || j.Labels[v1alpha1.CheckLabel] != "e2e" || j.Annotations[v1alpha1.DigestAnnotation] != "sha256:0" ||
 		j.Annotations[v1alpha1.TargetsAnnotation] != "shop-green-1=10.0.0.1" || !metav1.IsControlledBy(j, rel) {
@@ -39,7 +41,7 @@ func TestStartJob(t *testing.T) {
 	if p := j.Spec.PodFailurePolicy; p == nil || p.Rules[0].Action != batchv1.PodFailurePolicyActionIgnore {
 		t.Errorf("an eviction fails the check: the policy is %+v", p)
 	}
-	if *j.Spec.BackoffLimit != 2 || *j.Spec.ActiveDeadlineSeconds != 300 || *j.Spec.TTLSecondsAfterFinished != 3600 {
+	if !*j.Spec.Suspend || *j.Spec.ActiveDeadlineSeconds != 600 || *j.Spec.TTLSecondsAfterFinished != 3600 {
 		t.Errorf("it is %+v", j.Spec)
 	}
 	pod := j.Spec.Template
@@ -67,32 +69,31 @@ func TestStartJob(t *testing.T) {
 	if env[v1alpha1.EnvAddresses] != "10.0.0.1" || env[v1alpha1.EnvColor] != "green" || env["A"] != "b" || len(pod.Spec.InitContainers[0].Env) != len(env)-1 {
 		t.Errorf("its environment is %v, %v", env, pod.Spec.InitContainers[0].Env)
 	}
-	if err := c.actor.Do(t.Context(), rel, []effect.Action{startJob()}); !apierrors.IsAlreadyExists(err) {
+	if err := c.actor.Do(t.Context(), rel, []effect.Action{createJob()}); !apierrors.IsAlreadyExists(err) {
 		t.Errorf("again: %v", err)
 	}
 }
 
-func TestStartJobSaysMore(t *testing.T) {
+func TestJobOfACheckHasTheLimitsOfItsSpec(t *testing.T) {
 	c := newCluster(t)
-	s := startJob()
-	s.Check.Job.TimeoutSeconds, s.Check.Job.TTLSecondsAfterFinished = 20, 60
-	s.Check.Job.Template.Raw = []byte(`{"spec":{"restartPolicy":"OnFailure","containers":[{"name":"test","image":"test:1"}]}}`)
+	s := createJob()
+	s.Spec.TimeoutSeconds, s.Spec.TTLSecondsAfterFinished = 20, 60
+	s.Spec.Template.Raw = []byte(`{"spec":{"restartPolicy":"OnFailure","containers":[{"name":"test","image":"test:1"}]}}`)
 	c.must(release(), s)
 	j := get[batchv1.Job](c, "shop-e2e-1")
-	if *j.Spec.ActiveDeadlineSeconds != 20 || *j.Spec.TTLSecondsAfterFinished != 60 || j.Spec.Template.Spec.RestartPolicy != corev1.RestartPolicyOnFailure {
+	if *j.Spec.ActiveDeadlineSeconds != 320 || *j.Spec.TTLSecondsAfterFinished != 60 {
 		t.Errorf("it is %+v", j.Spec)
 	}
-	s.Check.Job.Template.Raw = []byte(`{"spec":1}`)
+	s.Spec.Template.Raw = []byte(`{"spec":1}`)
 	if err := c.actor.Do(t.Context(), release(), []effect.Action{s}); err == nil {
 		t.Error("it is started from no template")
 	}
 }
 
-func TestStartJobAfterTheSwitch(t *testing.T) {
+func TestTheOperatorCountsTheTriesOfACheck(t *testing.T) {
 	c := newCluster(t)
-	s := startJob()
-	s.Stage = v1alpha1.StageAfterSwitch
-	s.Check.Job.Template.Raw = []byte(`{"spec":{"restartPolicy":"OnFailure","containers":[{"name":"test","image":"test:1"}]}}`)
+	s := createJob()
+	s.Spec.Template.Raw = []byte(`{"spec":{"restartPolicy":"OnFailure","containers":[{"name":"test","image":"test:1"}]}}`)
 	c.must(release(), s)
 	j := get[batchv1.Job](c, "shop-e2e-1").Spec
 	if *j.BackoffLimit != 0 || *j.ActiveDeadlineSeconds != 600 || j.Template.Spec.RestartPolicy != corev1.RestartPolicyNever {
@@ -109,16 +110,16 @@ func TestStartJobAfterTheSwitch(t *testing.T) {
 // The operator does not delete a newer Job with the same name.
 func TestDeleteJob(t *testing.T) {
 	c := newCluster(t, &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "j", UID: "new"}})
-	if err := c.actor.Do(t.Context(), release(), []effect.Action{effect.DeleteJob{Name: "j", UID: "other"}}); !apierrors.IsConflict(err) {
+	if err := c.actor.Do(t.Context(), release(), []effect.Action{effect.Delete{Ref: effect.Ref{Kind: effect.Job, Name: "j", UID: "other"}}}); !apierrors.IsConflict(err) {
 		t.Errorf("another is dropped: %v", err)
 	}
-	c.must(release(), effect.DeleteJob{Name: "j", UID: "new"}, effect.DeleteJob{Name: "gone", UID: "x"})
+	c.must(release(), effect.Delete{Ref: effect.Ref{Kind: effect.Job, Name: "j", UID: "new"}}, effect.Delete{Ref: effect.Ref{Kind: effect.Job, Name: "gone", UID: "x"}})
 }
 
 func TestJobOfAStep(t *testing.T) {
-	c, rel, check := newCluster(t), release(), startJob()
-	check.Check.Job.BackoffLimit = 0
-	c.must(rel, effect.CreateStep{Name: "migrate", Step: v1alpha1.Step{Name: "migrate", Job: *check.Check.Job}, Images: []string{"test:1@sha256:0"}})
+	c, rel, check := newCluster(t), release(), createJob()
+	check.Spec.BackoffLimit, check.Spec.TimeoutSeconds = 0, 300
+	c.must(rel, effect.CreateJob{Name: "migrate", Task: world.Task{Step: "migrate"}, Spec: check.Spec, Images: []string{"test:1@sha256:0"}})
 	j := get[batchv1.Job](c, "migrate")
 	pod := j.Spec.Template.Spec
 	if !*j.Spec.Suspend || j.Spec.PodFailurePolicy != nil || *pod.ActiveDeadlineSeconds != 300 || *j.Spec.ActiveDeadlineSeconds <= 330 {
@@ -126,5 +127,26 @@ func TestJobOfAStep(t *testing.T) {
 	}
 	if k := pod.Containers[0]; k.Image != "test:1@sha256:0" || k.TerminationMessagePolicy != corev1.TerminationMessageFallbackToLogsOnError {
 		t.Errorf("its container is %+v", k)
+	}
+}
+
+func TestAStepWithoutATimeoutHasNoDeadline(t *testing.T) {
+	for _, retries := range []int32{0, 2} {
+		c, spec := newCluster(t), createJob().Spec
+		spec.BackoffLimit = retries
+		c.must(release(), effect.CreateJob{Name: "migrate", Task: world.Task{Step: "migrate"}, Spec: spec})
+		if j := get[batchv1.Job](c, "migrate").Spec; j.ActiveDeadlineSeconds != nil || j.Template.Spec.ActiveDeadlineSeconds != nil || *j.BackoffLimit != retries {
+			t.Errorf("it is %+v", j)
+		}
+	}
+}
+
+func TestStartJobResumesOnlyTheJobInTheStatus(t *testing.T) {
+	c := newCluster(t, &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "j", UID: "new"}, Spec: batchv1.JobSpec{Suspend: new(true)}})
+	if err := c.carry(release(), effect.StartJob{Name: "j", UID: "other"}); err == nil || !*get[batchv1.Job](c, "j").Spec.Suspend {
+		t.Errorf("the operator starts another Job with the same name: %v", err)
+	}
+	if c.must(release(), effect.StartJob{Name: "j", UID: "new"}); *get[batchv1.Job](c, "j").Spec.Suspend {
+		t.Error("the Job is still suspended")
 	}
 }

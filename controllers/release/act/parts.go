@@ -17,7 +17,6 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -114,50 +113,6 @@ func partPatch(rel *v1alpha1.Release, p effect.ApplyPart, owners []metav1.OwnerR
 		return patch.Set(*p.Replicas, "spec", "replicas")
 	}
 	return patch
-}
-
-//guard:i19
-func (a *Actor) deletePart(ctx context.Context, rel *v1alpha1.Release, d effect.DeletePart) error {
-	return a.remove(ctx, caches.BlankPart(rel, d.PartID), client.Preconditions{UID: (*types.UID)(&d.UID), ResourceVersion: &d.ResourceVersion},
-		client.PropagationPolicy(metav1.DeletePropagationBackground))
-}
-
-// orphanPart gives the object of a part to people. The Jobs of a CronJob lose the labels of the operator too, because
-// only the operator may write a CronJob that has them.
-//
-//guard:i17
-func (a *Actor) orphanPart(ctx context.Context, rel *v1alpha1.Release, o effect.OrphanPart) error {
-	owners := []metav1.OwnerReference{}
-	for _, svc := range o.Services {
-		owners = append(owners, metav1.OwnerReference{APIVersion: "v1", Kind: "Service", Name: svc.Service, UID: types.UID(svc.UID)})
-	}
-	if o.Source != "" {
-		source, err := a.partOwner(ctx, rel, o.PartID, o.Source)
-		if err != nil {
-			return err
-		}
-		owners = append(owners, source)
-	}
-	patch := Patch{}.Test(o.UID, "metadata", "uid").Drop("metadata", "labels", v1alpha1.ReleaseLabel).
-		Set("orphaned", "metadata", "annotations", v1alpha1.EpochAnnotation).Set(owners, "metadata", "ownerReferences")
-	if o.Kind == v1alpha1.PartCronJob {
-		for _, label := range []string{v1alpha1.ReleaseLabel, v1alpha1.PartLabel} {
-			patch = patch.Drop("spec", "jobTemplate", "metadata", "labels", label).Drop("spec", "jobTemplate", "spec", "template", "metadata", "labels", label)
-		}
-	}
-	return client.IgnoreNotFound(a.patch(ctx, caches.BlankPart(rel, o.PartID), patch))
-}
-
-// partOwner returns a reference to an object with the kind of a part. The cache does not have it.
-func (a *Actor) partOwner(ctx context.Context, rel *v1alpha1.Release, id world.PartID, name string) (metav1.OwnerReference, error) {
-	object, owner := caches.BlankPart(rel, id), metav1.OwnerReference{APIVersion: "apps/v1", Kind: id.ObjectKind(), Name: name}
-	if err := a.Live.Get(ctx, client.ObjectKey{Namespace: rel.Namespace, Name: name}, object); err != nil {
-		return owner, fmt.Errorf("get %s %s/%s: %w", owner.Kind, rel.Namespace, name, err)
-	}
-	if owner.UID = object.GetUID(); id.Kind == v1alpha1.PartCronJob {
-		owner.APIVersion = "batch/v1"
-	}
-	return owner, nil
 }
 
 // createPartRecord stores the content of a part. Package observe verifies an object that already has this name.

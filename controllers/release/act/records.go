@@ -14,8 +14,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // createRecord stores a promoted revision in a ControllerRevision, for later rollbacks. The
@@ -38,9 +36,4 @@ func (a *Actor) createRecord(ctx context.Context, rel *v1alpha1.Release, k effec
 		return fmt.Errorf("create ControllerRevision %s/%s: %w", rel.Namespace, k.Name, err)
 	}
 	return nil
-}
-
-func (a *Actor) deleteRecord(ctx context.Context, rel *v1alpha1.Release, d effect.DeleteRecord) error {
-	record := &appsv1.ControllerRevision{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: d.Name}}
-	return a.remove(ctx, record, client.Preconditions{UID: (*types.UID)(&d.UID)})
 }

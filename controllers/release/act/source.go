@@ -8,21 +8,15 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	appsv1 "k8s.io/api/apps/v1"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	batchv1 "k8s.io/api/batch/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // sourceNamed returns a Deployment or CronJob that has only its name.
 func sourceNamed(rel *v1alpha1.Release, name string, cronJob bool) client.Object {
-	meta := metav1.ObjectMeta{Namespace: rel.Namespace, Name: name}
-	if cronJob {
-		return &batchv1.CronJob{ObjectMeta: meta}
-	}
-	return &appsv1.Deployment{ObjectMeta: meta}
+	return blank(rel, effect.Ref{Kind: string(world.Source{CronJob: cronJob}.Kind()), Name: name})
 }
 
 // pauseSource reads the object first, because a JSON patch cannot add a label where there may be none.
@@ -59,13 +53,4 @@ func (a *Actor) orphanSource(ctx context.Context, rel *v1alpha1.Release, o effec
 		p = p.Test(o.Generation, "metadata", "generation").Drop("spec", "paused")
 	}
 	return client.IgnoreNotFound(a.patch(ctx, sourceNamed(rel, o.Name, o.CronJob), p))
-}
-
-func (a *Actor) deleteReplicaSet(ctx context.Context, rel *v1alpha1.Release, d effect.DeleteReplicaSet) error {
-	propagation := metav1.DeletePropagationBackground
-	if d.Foreground {
-		propagation = metav1.DeletePropagationForeground
-	}
-	return a.remove(ctx, &appsv1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: d.Name}},
-		client.Preconditions{UID: (*types.UID)(&d.UID)}, client.PropagationPolicy(propagation), direct)
 }

@@ -257,11 +257,6 @@ func previewPorts(ports []corev1.ServicePort) []corev1.ServicePort {
 	return out
 }
 
-func (a *Actor) deletePreview(ctx context.Context, rel *v1alpha1.Release, d effect.DeletePreview) error {
-	preview := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: d.Name}}
-	return a.remove(ctx, preview, client.Preconditions{ResourceVersion: &d.ResourceVersion})
-}
-
 // markService sets or removes the label that allows people to delete a Service.
 func (a *Actor) markService(ctx context.Context, rel *v1alpha1.Release, m effect.MarkService) error {
 	deletable := ""

@@ -20,7 +20,6 @@ import (
 	autoscalingv1 "k8s.io/api/autoscaling/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
@@ -70,14 +69,6 @@ func deployment(rel *v1alpha1.Release, m effect.ApplyDeployment) *appsv1.Deploym
 		d.Spec.ProgressDeadlineSeconds = &deadline
 	}
 	return d
-}
-
-// omitServiceLinks changes a default of Kubernetes. Otherwise, anybody who creates a Service adds environment
-// variables to the Pods of checks.
-func omitServiceLinks(pod *corev1.PodSpec) {
-	if pod.EnableServiceLinks == nil {
-		pod.EnableServiceLinks = new(false)
-	}
 }
 
 // replacing returns the strategy that starts all new Pods at once. Until they are ready, the given part of
@@ -215,24 +206,6 @@ func annotate(template *corev1.PodTemplateSpec, key string, number int64) {
 	template.Annotations[key] = strconv.FormatInt(number, 10)
 }
 
-// orphanDeployment makes Services the owners of a Deployment. Kubernetes then deletes it with the last of them, also
-// without the operator.
-//
-//guard:i17
-func (a *Actor) orphanDeployment(ctx context.Context, rel *v1alpha1.Release, o effect.OrphanDeployment) error {
-	owners := []metav1.OwnerReference{}
-	for _, svc := range o.Owners {
-		owners = append(owners, metav1.OwnerReference{APIVersion: "v1", Kind: "Service", Name: svc.Service, UID: types.UID(svc.UID)})
-	}
-	return client.IgnoreNotFound(a.patch(ctx, workload(rel, o.Color), Patch{}.Test(rel.Name, "metadata", "labels", v1alpha1.ReleaseLabel).
-		Drop("metadata", "labels", v1alpha1.ReleaseLabel).Drop("metadata", "labels", v1alpha1.ColorLabel).Set(owners, "metadata", "ownerReferences")))
-}
-
-func (a *Actor) deleteDeployment(ctx context.Context, rel *v1alpha1.Release, d effect.DeleteDeployment) error {
-	return a.remove(ctx, workload(rel, d.Color), client.Preconditions{ResourceVersion: &d.ResourceVersion},
-		client.PropagationPolicy(metav1.DeletePropagationBackground))
-}
-
 func (a *Actor) setFinalizer(ctx context.Context, rel *v1alpha1.Release, present bool) error {
 	next := rel.DeepCopy()
 	p := sameRelease(rel).Test(rel.Finalizers, "metadata", "finalizers")
@@ -243,13 +216,4 @@ func (a *Actor) setFinalizer(ctx context.Context, rel *v1alpha1.Release, present
 		controllerutil.RemoveFinalizer(next, v1alpha1.Finalizer)
 	}
 	return a.patchRelease(ctx, rel, p.Set(next.Finalizers, "metadata", "finalizers"))
-}
-
-func (a *Actor) deletePod(ctx context.Context, rel *v1alpha1.Release, d effect.DeletePod) error {
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: d.Name}}
-	options := []client.DeleteOption{client.Preconditions{UID: (*types.UID)(&d.UID)}}
-	if d.Now {
-		options = append(options, client.GracePeriodSeconds(0))
-	}
-	return a.remove(ctx, pod, options...)
 }

@@ -61,8 +61,9 @@ func TestOrphan(t *testing.T) {
 	c.must(release(),
 		effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3},
 		effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Blue, Services: writes("shop")},
-		effect.OrphanService{Seen: world.Seen{Service: "shop", UID: "u", Selector: ours("blue"), At: 4}},
-		effect.OrphanDeployment{Color: v1alpha1.Blue, Owners: []world.Seen{{Service: "shop", UID: "u"}}})
+		effect.OrphanService{Seen: world.Seen{Service: "shop", UID: "u", Selector: ours("blue"), At: 4}})
+	blue := effect.Ref{Kind: effect.Deployment, Name: "shop-blue", UID: string(get[appsv1.Deployment](c, "shop-blue").UID)}
+	c.must(release(), effect.Orphan{Ref: blue, Owners: []effect.Ref{{Kind: effect.Service, Name: "shop", UID: "u"}}})
 	svc, d := get[corev1.Service](c, "shop"), get[appsv1.Deployment](c, "shop-blue")
 	if len(svc.Labels) > 0 || len(svc.Annotations) > 0 || !reflect.DeepEqual(svc.Spec.Selector, ours("blue")) {
 		t.Errorf("the Service is %v %v %v", svc.Labels, svc.Annotations, svc.Spec.Selector)
@@ -91,7 +92,7 @@ func TestRestart(t *testing.T) {
 	if err := c.carry(release(), effect.Restart{Color: v1alpha1.Blue, Generation: 3, Number: 8}); !apierrors.IsConflict(err) {
 		t.Errorf("of another generation: %v", err)
 	}
-	c.must(release(), effect.DeleteDeployment{Color: v1alpha1.Blue, ResourceVersion: get[appsv1.Deployment](c, "shop-blue").ResourceVersion}, effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3, Restarts: 7})
+	c.must(release(), effect.Delete{Ref: effect.Ref{Kind: effect.Deployment, Name: "shop-blue", ResourceVersion: get[appsv1.Deployment](c, "shop-blue").ResourceVersion}}, effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3, Restarts: 7})
 	if n := get[appsv1.Deployment](c, "shop-blue").Spec.Template.Annotations[v1alpha1.RestartsAnnotation]; n != "7" {
 		t.Errorf("made again, the number is %q, want 7", n)
 	}
@@ -141,8 +142,8 @@ func TestRemove(t *testing.T) {
 	c := newCluster(t, service("shop-preview"))
 	c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Green, RevisionHash: "r1", Replicas: 3})
 	c.must(release(),
-		effect.DeletePreview{Name: "shop-preview", ResourceVersion: get[corev1.Service](c, "shop-preview").ResourceVersion},
-		effect.DeleteDeployment{Color: v1alpha1.Green, ResourceVersion: get[appsv1.Deployment](c, "shop-green").ResourceVersion})
+		effect.Delete{Ref: effect.Ref{Kind: effect.Service, Name: "shop-preview", ResourceVersion: get[corev1.Service](c, "shop-preview").ResourceVersion}},
+		effect.Delete{Ref: effect.Ref{Kind: effect.Deployment, Name: "shop-green", ResourceVersion: get[appsv1.Deployment](c, "shop-green").ResourceVersion}})
 	for _, o := range []client.Object{&corev1.Service{}, &appsv1.Deployment{}} {
 		name := map[bool]string{true: "shop-preview", false: "shop-green"}[reflect.TypeOf(o) == reflect.TypeFor[*corev1.Service]()]
 		if err := c.Get(t.Context(), client.ObjectKey{Namespace: "prod", Name: name}, o); !apierrors.IsNotFound(err) {
@@ -150,14 +151,14 @@ func TestRemove(t *testing.T) {
 		}
 	}
 	// Deleting a missing object is not an error.
-	c.must(release(), effect.DeletePreview{Name: "shop-preview"}, effect.DeleteDeployment{Color: v1alpha1.Green},
-		effect.OrphanService{Seen: world.Seen{Service: "gone"}}, effect.OrphanDeployment{Color: v1alpha1.Blue})
+	c.must(release(), effect.Delete{Ref: effect.Ref{Kind: effect.Service, Name: "shop-preview"}}, effect.Delete{Ref: effect.Ref{Kind: effect.Deployment, Name: "shop-green"}},
+		effect.OrphanService{Seen: world.Seen{Service: "gone"}}, effect.Orphan{Ref: effect.Ref{Kind: effect.Deployment, Name: "shop-blue"}})
 }
 
 // The operator does not delete an object that has changed since the decision.
 func TestDeleteTestsThePreconditions(t *testing.T) {
 	c := newCluster(t, service("shop-preview"))
-	err := c.carry(release(), effect.DeletePreview{Name: "shop-preview", ResourceVersion: "1"})
+	err := c.carry(release(), effect.Delete{Ref: effect.Ref{Kind: effect.Service, Name: "shop-preview", ResourceVersion: "1"}})
 	if !apierrors.IsConflict(err) {
 		t.Errorf("got %v, want a conflict", err)
 	}
@@ -200,8 +201,8 @@ func TestErrors(t *testing.T) {
 		"patch Service prod/shop: no":           effect.Fence{Epoch: 1, Services: []world.Seen{seen("shop")}},
 		"patch Service prod/shop: no answer":    effect.OrphanService{Seen: seen("shop")},
 		"patch Deployment prod/shop-blue: no a": effect.Restart{Color: v1alpha1.Blue, Number: 1},
-		"patch Deployment prod/shop-blue: no":   effect.OrphanDeployment{Color: v1alpha1.Blue},
-		"prod/p: no answer":                     effect.DeletePreview{Name: "p"},
+		"patch Deployment prod/shop-blue: no":   effect.Orphan{Ref: effect.Ref{Kind: effect.Deployment, Name: "shop-blue"}},
+		"prod/p: no answer":                     effect.Delete{Ref: effect.Ref{Kind: effect.Service, Name: "p"}},
 		"patch Release prod/shop":               effect.AddFinalizer{},
 	} {
 		t.Run(want, func(t *testing.T) {

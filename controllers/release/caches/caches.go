@@ -161,7 +161,9 @@ func trimJob(j *batchv1.Job) {
 	}
 	identity(j)
 	j.OwnerReferences, j.Annotations = owners, annotations
-	j.Spec, j.Status = batchv1.JobSpec{Suspend: j.Spec.Suspend}, batchv1.JobStatus{Conditions: j.Status.Conditions}
+	j.Spec, j.Status = batchv1.JobSpec{Suspend: j.Spec.Suspend}, batchv1.JobStatus{
+		Conditions: j.Status.Conditions, StartTime: j.Status.StartTime, Active: j.Status.Active, Failed: j.Status.Failed, Succeeded: j.Status.Succeeded,
+	}
 	for i := range j.Status.Conditions {
 		j.Status.Conditions[i].Message = ""
 	}

@@ -82,7 +82,7 @@ func Images(p *corev1.Pod) map[string]string {
 		images[s.Name] = plain(s.ImageID, imageBytes)
 	}
 	for _, c := range slices.Concat(p.Spec.InitContainers, p.Spec.Containers) {
-		if speccheck.ImageDigest(c.Image) != "" {
+		if speccheck.ParseImage(c.Image).Digest != "" {
 			images[c.Name] = plain(c.Image, imageBytes)
 		}
 	}

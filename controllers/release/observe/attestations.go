@@ -114,7 +114,7 @@ func (o *Observer) attestationReader(w *world.World) *attestationReader {
 		pinned = c.Images
 	}
 	for _, image := range speccheck.Images(w.Release.Spec, pinned) {
-		r.images = append(r.images, speccheck.ImageDigest(image))
+		r.images = append(r.images, speccheck.ParseImage(image).Digest)
 	}
 	return r
 }

@@ -16,6 +16,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -29,7 +30,10 @@ func (o *Observer) jobs(ctx context.Context, w *world.World, pods []corev1.Pod) 
 	if err := o.Client.List(ctx, &jobs, client.InNamespace(rel.Namespace), client.MatchingLabels{v1alpha1.ReleaseLabel: rel.Name}); err != nil {
 		return fmt.Errorf("list Jobs of Release %s/%s: %w", rel.Namespace, rel.Name, err)
 	}
-	for _, name := range append(missing(rel.Status.Checks, jobs.Items), missingSteps(rel.Status.Steps, jobs.Items)...) {
+	for _, name := range unfinished(&rel.Status) {
+		if slices.ContainsFunc(jobs.Items, func(j batchv1.Job) bool { return j.Name == name }) {
+			continue
+		}
 		var job batchv1.Job
 		err := o.Live.Get(ctx, client.ObjectKey{Namespace: rel.Namespace, Name: name}, &job)
 		if apierrors.IsNotFound(err) || apierrors.IsRequestEntityTooLargeError(err) {
@@ -47,25 +51,18 @@ func (o *Observer) jobs(ctx context.Context, w *world.World, pods []corev1.Pod) 
 	return nil
 }
 
-// missing returns the Jobs of unfinished checks that the cache does not have.
-func missing(checks []v1alpha1.CheckStatus, jobs []batchv1.Job) (names []string) {
-	for _, c := range checks {
-		known := c.Job == nil || c.State == v1alpha1.CheckPassed || c.State == v1alpha1.CheckFailed ||
-			slices.ContainsFunc(jobs, func(j batchv1.Job) bool { return j.Name == c.Job.Name })
-		if !known {
+// unfinished returns the names of the Jobs of checks and steps that have no result yet.
+//
+//guard:i20
+func unfinished(st *v1alpha1.ReleaseStatus) (names []string) {
+	for _, c := range st.Checks {
+		if c.Job != nil && c.State != v1alpha1.CheckPassed && c.State != v1alpha1.CheckFailed {
 			names = append(names, c.Job.Name)
 		}
 	}
-	return names
-}
-
-// missingSteps returns the Jobs of unfinished steps that the cache does not have.
-//
-//guard:i20
-func missingSteps(steps []v1alpha1.StepStatus, jobs []batchv1.Job) (names []string) {
-	for _, step := range steps {
-		if step.CompletionTime == nil && !slices.ContainsFunc(jobs, func(j batchv1.Job) bool { return j.Name == step.JobName }) {
-			names = append(names, step.JobName)
+	for _, step := range st.Steps {
+		if step.CompletionTime == nil {
+			names = append(names, step.Job.Name)
 		}
 	}
 	return names
@@ -74,14 +71,11 @@ func missingSteps(steps []v1alpha1.StepStatus, jobs []batchv1.Job) (names []stri
 //guard:i8
 func jobOf(rel *v1alpha1.Release, j *batchv1.Job, pods []corev1.Pod) world.Job {
 	job := world.Job{
-		Name: j.Name, UID: string(j.UID), Leaving: j.DeletionTimestamp != nil, CreationTime: j.CreationTimestamp.Time,
-		Foreign: j.Labels[v1alpha1.ReleaseLabel] != rel.Name || !metav1.IsControlledBy(j, rel),
-		Check:   j.Labels[v1alpha1.CheckLabel], Digest: j.Annotations[v1alpha1.DigestAnnotation], Targets: j.Annotations[v1alpha1.TargetsAnnotation],
+		Name: j.Name, UID: string(j.UID), ResourceVersion: j.ResourceVersion, Leaving: j.DeletionTimestamp != nil, CreationTime: j.CreationTimestamp.Time,
+		Task:    world.Task{Check: j.Labels[v1alpha1.CheckLabel], Step: j.Labels[v1alpha1.StepLabel], Digest: j.Annotations[v1alpha1.DigestAnnotation]},
+		Targets: j.Annotations[v1alpha1.TargetsAnnotation], Suspended: ptr.Deref(j.Spec.Suspend, false),
 	}
-	if job.Step = j.Labels[v1alpha1.StepLabel]; job.Step != "" {
-		job.Foreign = j.Labels[v1alpha1.ReleaseLabel] != rel.Name // a step outlives its owner
-		job.Suspended, job.ResourceVersion = j.Spec.Suspend != nil && *j.Spec.Suspend, j.ResourceVersion
-	}
+	job.Foreign = j.Labels[v1alpha1.ReleaseLabel] != rel.Name || job.Step == "" && !metav1.IsControlledBy(j, rel) // a step outlives its owner
 	for _, c := range j.Status.Conditions {
 		if c.Status == corev1.ConditionTrue && (c.Type == batchv1.JobComplete || c.Type == batchv1.JobFailed) {
 			job.Done, job.Succeeded, job.Reason = true, c.Type == batchv1.JobComplete, c.Reason
@@ -94,6 +88,8 @@ func jobOf(rel *v1alpha1.Release, j *batchv1.Job, pods []corev1.Pod) world.Job {
 			own = append(own, &pods[i])
 		}
 	}
+	// Kubernetes writes the start time together with the number of the Pods that it has created.
+	job.Podless = len(own) == 0 && j.Status.StartTime != nil && j.Status.Active+j.Status.Failed+j.Status.Succeeded == 0
 	slices.SortStableFunc(own, func(a, b *corev1.Pod) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
 	for _, pod := range own { // the last try explains a failure
 		readTest(&job, pod)

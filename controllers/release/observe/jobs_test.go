@@ -40,16 +40,18 @@ func ended(kind batchv1.JobConditionType, status corev1.ConditionStatus, reason 
 }
 
 func TestJobs(t *testing.T) {
-	is := world.Job{Name: "j", UID: "job-1", Check: "e2e", Digest: "sha256:0", Targets: "a=10.0.0.1"}
+	is := world.Job{Name: "j", UID: "job-1", ResourceVersion: "999", Task: world.Task{Check: "e2e", Digest: "sha256:0"}, Targets: "a=10.0.0.1"}
 	with := func(change func(*world.Job)) world.Job { want := is; change(&want); return want }
 	foreign := with(func(j *world.Job) { j.Foreign = true })
 	for name, tc := range map[string]struct {
 		job  *batchv1.Job
 		want world.Job
 	}{
-		"Running":  {job(nil), is},
-		"Complete": {job(ended(batchv1.JobComplete, corev1.ConditionTrue, "")), with(func(j *world.Job) { j.Done, j.Succeeded = true, true })},
-		"Failed":   {job(ended(batchv1.JobFailed, corev1.ConditionTrue, "DeadlineExceeded")), with(func(j *world.Job) { j.Done, j.Reason = true, "DeadlineExceeded" })},
+		"Running":                          {job(nil), is},
+		"its Pod is not in the cache yet":  {job(func(j *batchv1.Job) { j.Status.StartTime, j.Status.Active = new(metav1.Now()), 1 }), is},
+		"Kubernetes cannot create its Pod": {job(func(j *batchv1.Job) { j.Status.StartTime = new(metav1.Now()) }), with(func(j *world.Job) { j.Podless = true })},
+		"Complete":                         {job(ended(batchv1.JobComplete, corev1.ConditionTrue, "")), with(func(j *world.Job) { j.Done, j.Succeeded = true, true })},
+		"Failed":                           {job(ended(batchv1.JobFailed, corev1.ConditionTrue, "DeadlineExceeded")), with(func(j *world.Job) { j.Done, j.Reason = true, "DeadlineExceeded" })},
 		"TestFailed": {job(ended(batchv1.JobFailed, corev1.ConditionTrue, "PodFailurePolicy")),
 			with(func(j *world.Job) { j.Done, j.TestFailed, j.Reason = true, true, "PodFailurePolicy" })},
 		"NotYetComplete":   {job(ended(batchv1.JobComplete, corev1.ConditionFalse, "")), is},
@@ -75,7 +77,7 @@ func TestJobs(t *testing.T) {
 func TestJobsOnRecordAreReadLive(t *testing.T) {
 	rel := release()
 	rel.UID = "u"
-	rel.Status.Checks = []v1alpha1.CheckStatus{{Name: "e2e", State: v1alpha1.CheckRunning, Job: &v1alpha1.CheckJob{Name: "j"}}}
+	rel.Status.Checks = []v1alpha1.CheckStatus{{Name: "e2e", State: v1alpha1.CheckRunning, Job: &v1alpha1.JobStatus{Name: "j"}}}
 	foreign := job(func(j *batchv1.Job) { j.Labels = nil })
 	for what, tc := range map[string]struct {
 		live    *batchv1.Job

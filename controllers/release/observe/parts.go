@@ -128,14 +128,14 @@ func (o *Observer) part(ctx context.Context, w *world.World, id world.PartID, po
 		return err
 	}
 	owner, notes := object.GetLabels()[v1alpha1.ReleaseLabel], object.GetAnnotations()
-	p := world.Part{ID: id, UID: string(object.GetUID()), Epoch: notes[v1alpha1.EpochAnnotation], Hash: notes[v1alpha1.PartHashAnnotation]}
+	p := world.Part{ID: id, Epoch: notes[v1alpha1.EpochAnnotation], Hash: notes[v1alpha1.PartHashAnnotation]}
 	p.Foreign = object.GetLabels()[v1alpha1.PartLabel] != id.Name || owner != "" && owner != release || footprint.Of(object) > 2*maxTemplate
 	if d, is := object.(*appsv1.Deployment); is { // nobody can change a selector
 		selector := d.Spec.Selector
 		p.Foreign = p.Foreign || selector == nil || len(selector.MatchExpressions) > 0 ||
 			!maps.Equal(selector.MatchLabels, map[string]string{v1alpha1.ReleaseLabel: release, v1alpha1.PartLabel: id.Name})
 	}
-	if p.Name = object.GetName(); p.Foreign {
+	if p.Name, p.UID = object.GetName(), string(object.GetUID()); p.Foreign {
 		w.Parts = append(w.Parts, p)
 		return nil
 	}

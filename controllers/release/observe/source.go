@@ -118,7 +118,7 @@ func (o *Observer) sources() client.Reader { return cmp.Or(o.Sources, o.Client) 
 
 func sourceOf(object client.Object, rel *v1alpha1.Release, hash string) world.Source {
 	s := world.Source{
-		TemplateSource: v1alpha1.TemplateSource{Name: object.GetName(), Hash: hash}, Generation: object.GetGeneration(),
+		TemplateSource: v1alpha1.TemplateSource{Name: object.GetName(), Hash: hash}, UID: string(object.GetUID()), Generation: object.GetGeneration(),
 		Labeled: object.GetLabels()[v1alpha1.TemplateOfLabel] == rel.Name,
 	}
 	switch o := object.(type) {

@@ -132,6 +132,7 @@ func (o *Observer) deployment(ctx context.Context, key client.ObjectKey, w *worl
 
 // fill copies the fields that all Deployments have.
 func fill(w *world.Workload, d *appsv1.Deployment) {
+	w.UID = string(d.UID)
 	w.Name, w.Exists, w.ResourceVersion = d.Name, d.DeletionTimestamp == nil, d.ResourceVersion
 	w.Generation, w.Paused = d.Generation, d.Spec.Paused
 	w.RevisionHash = d.Spec.Template.Labels[v1alpha1.RevisionLabel]

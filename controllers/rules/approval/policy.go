@@ -6,12 +6,14 @@ package approval
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"k8s.io/apimachinery/pkg/util/sets"
 )
 
 // AddedName is the name of the policy that has the additionalApprovalRules of a Release. It is not
@@ -198,15 +200,7 @@ func normal(p Policy) Policy {
 }
 
 // set returns the names sorted, without duplicates and empty ones. It returns nil if none is left.
-func set(members []string) (sorted []string) {
-	for _, m := range members {
-		if m != "" {
-			sorted = append(sorted, m)
-		}
-	}
-	slices.Sort(sorted)
-	return slices.Compact(sorted)
-}
+func set(members []string) []string { return slices.Sorted(maps.Keys(sets.New(members...).Delete(""))) }
 
 // Applicable returns the policies that cover a namespace, sorted by name. All of them have to be
 // satisfied.

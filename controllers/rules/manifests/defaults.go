@@ -7,9 +7,9 @@ import (
 	"cmp"
 	"reflect"
 	"slices"
-	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -28,7 +28,10 @@ func addSpecDefaults(spec *v1alpha1.ReleaseSpec) {
 		}
 	}
 	for _, job := range spec.Jobs() {
-		job.TimeoutSeconds, job.TTLSecondsAfterFinished = cmp.Or(job.TimeoutSeconds, 300), cmp.Or(job.TTLSecondsAfterFinished, 3600)
+		job.TTLSecondsAfterFinished = cmp.Or(job.TTLSecondsAfterFinished, 3600)
+	}
+	for _, job := range spec.Checks.Jobs() {
+		job.TimeoutSeconds = cmp.Or(job.TimeoutSeconds, 300)
 	}
 	if spec.Checks == nil {
 		return
@@ -182,7 +185,7 @@ func removeVolumeDefaults(value any) {
 
 // pullPolicy is the default for an image with a digest. Attested manifests have no other images.
 func pullPolicy(image string) corev1.PullPolicy {
-	if strings.Contains(image, ":latest@") {
+	if speccheck.ParseImage(image).Tag == "latest" {
 		return corev1.PullAlways
 	}
 	return corev1.PullIfNotPresent

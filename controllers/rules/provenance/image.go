@@ -11,24 +11,27 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/attestation"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
+	"github.com/distribution/reference"
 )
 
 // Image returns the subject for an image of a Pod.
 //
 //guard:i6
 func Image(image string) Subject {
-	written, repository := repositoryOf(image)
-	digest := speccheck.ImageDigest(image)
+	parsed := speccheck.ParseImage(image)
+	written, digest := strings.ToLower(parsed.Name), parsed.Digest
 	s := Subject{Name: written + "@" + digest, Repository: written, Immutable: true}
 	s.Flag = "--image " + s.Name
-	s.Required = func(a *v1alpha1.Attestations) bool { return approval.AttestsImage(a, written, repository) }
+	s.Required = func(a *v1alpha1.Attestations) bool {
+		return written == "" || approval.AttestsImage(a, spellings(written)...)
+	}
 	s.Matches = func(statement *attestation.Statement) (about bool, difference string) {
 		for _, subject := range statement.Subject {
 			if "sha256:"+subject.Digest["sha256"] != digest {
 				continue
 			}
 			// A mirror keeps the end of the name. The list of another image must not be cut at the commit of this one.
-			if name, _ := repositoryOf(subject.Name); path.Base(name) == path.Base(written) {
+			if path.Base(speccheck.ParseImage(subject.Name).Name) == path.Base(written) {
 				return true, ""
 			}
 			about, difference = true, "it is for the image "+line(subject.Name, 256)
@@ -41,22 +44,18 @@ func Image(image string) Subject {
 	return s
 }
 
-// repositoryOf removes the tag and the digest. full also lacks the default port and a last dot of the host, so that they avoid no policy.
+// spellings returns the names of one repository, so that a policy applies however somebody writes the image. A container
+// runtime adds the default registry, and ignores the default port.
 //
 //guard:i6
-func repositoryOf(image string) (written, full string) {
-	written, _, _ = strings.Cut(strings.ToLower(image), "@")
-	if i := strings.LastIndex(written, ":"); i > strings.LastIndex(written, "/") {
-		written = written[:i]
+func spellings(name string) []string {
+	full, err := reference.ParseNormalizedNamed(name)
+	if err != nil {
+		return []string{name}
 	}
-	host, rest, has := strings.Cut(written, "/")
-	if !has {
-		return written, written
-	}
-	host, port, _ := strings.Cut(host, ":")
-	host = strings.TrimSuffix(host, ".")
+	host, port, _ := strings.Cut(reference.Domain(full), ":")
 	if port = strings.TrimLeft(port, "0"); port != "" && port != "443" {
 		host += ":" + port
 	}
-	return written, host + "/" + rest
+	return []string{name, reference.FamiliarName(full), host + "/" + reference.Path(full)}
 }

@@ -89,21 +89,19 @@ func (w *model) writeConfig(a effect.Action) bool {
 		}
 		w.version++
 		c.Unused, c.ResourceVersion = a.Unused, fmt.Sprint(w.version)
-	case effect.DeleteConfig:
-		c := w.copies[a.ConfigRef]
+	case effect.Delete:
+		c := w.copies[configOf(a.Ref)]
 		if c != nil && (c.UID != a.UID || c.ResourceVersion != a.ResourceVersion) {
 			return false
 		}
-		delete(w.copies, a.ConfigRef)
-	case effect.OrphanConfig:
-		delete(w.copies, a.ConfigRef) // it belongs to no Release now
+		delete(w.copies, configOf(a.Ref))
 	}
 	return true
 }
 
 // mayDrop checks that the active and previous revisions keep the copies that their Pods need,
 // unless a copy was changed.
-func (w *model) mayDrop(s world.World, d effect.Decision, a effect.DeleteConfig) {
+func (w *model) mayDrop(s world.World, d effect.Decision, a effect.Delete) {
 	w.t.Helper()
 	var revisions []v1alpha1.ConfigCopy
 	if d.Status.Active != nil && s.Release.DeletionTimestamp == nil {
@@ -113,7 +111,7 @@ func (w *model) mayDrop(s world.World, d effect.Decision, a effect.DeleteConfig)
 		revisions = append(revisions, d.Status.Previous.Config...)
 	}
 	for _, c := range revisions {
-		if a.Kind == c.Kind && a.Name == c.Copy && w.copies[a.ConfigRef].Hash == c.Hash {
+		if a.Kind == string(c.Kind) && a.Name == c.Copy && w.copies[configOf(a.Ref)].Hash == c.Hash {
 			w.t.Errorf("I2: %s %s is deleted, but a recorded revision uses it", a.Kind, a.Name)
 		}
 	}

@@ -150,7 +150,7 @@ func TestConfig(t *testing.T) {
 			s := w.observe()
 			s.Release.DeletionTimestamp, s.Blue.Foreign = new(metav1.NewTime(w.now)), true
 			for _, a := range rollout.Decide(s).Actions {
-				if _, is := a.(effect.DeleteConfig); is {
+				if d, is := a.(effect.Delete); is && (d.Kind == effect.ConfigMap || d.Kind == effect.Secret) {
 					t.Errorf("%s, but the orphaned Deployment uses it", spell(a))
 				}
 			}

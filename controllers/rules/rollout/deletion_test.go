@@ -19,9 +19,9 @@ func TestApplicationEndsWithItsServices(t *testing.T) {
 		w.did, w.rel.DeletionTimestamp = nil, &metav1.Time{Time: w.now}
 		var kept []string
 		for _, a := range rollout.Decide(w.observe()).Actions {
-			if o, is := a.(effect.OrphanDeployment); is {
+			if o, is := a.(effect.Orphan); is && colorOf(o.Ref) != "" {
 				for _, owner := range o.Owners {
-					kept = append(kept, string(o.Color)+":"+owner.Service)
+					kept = append(kept, string(colorOf(o.Ref))+":"+owner.Name)
 				}
 			}
 		}

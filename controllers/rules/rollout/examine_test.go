@@ -135,9 +135,10 @@ func (w *model) permitted(s world.World, d effect.Decision, a effect.Action) {
 		if sw := st.Switch; sw.SettleTime == nil && sw.CancelTime == nil {
 			w.t.Errorf("I2: %s while traffic moves: %+v", spell(a), sw)
 		}
-	case effect.DeleteDeployment:
-		idle(a.Color)
-	case effect.DeleteConfig:
+	case effect.Delete:
+		if c := colorOf(a.Ref); c != "" {
+			idle(c)
+		}
 		w.mayDrop(s, d, a)
 	case effect.ShiftTraffic:
 		w.mayShift(s, d, a)

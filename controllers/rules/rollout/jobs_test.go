@@ -5,6 +5,7 @@ package rollout_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 )
@@ -26,23 +28,42 @@ func withJob(w *model) {
 	}}}
 }
 
-// writeJob creates and deletes Jobs as the API server does, and reports whether to continue.
-func (w *model) writeJob(a effect.Action) bool {
-	switch a := a.(type) {
-	case effect.StartJob:
-		if w.jobs[a.Name] != nil {
-			return false
-		}
-		w.version++
-		w.jobs[a.Name] = &world.Job{Name: a.Name, UID: fmt.Sprint("job-", w.version), Check: a.Check.Name, Digest: a.Digest, Targets: a.Targets, CreationTime: w.now}
-	case effect.DeleteJob:
-		if job := w.jobs[a.Name]; job == nil || job.UID != a.UID || a.ResourceVersion != "" && a.ResourceVersion != job.ResourceVersion {
-			return false
-		} else if job.Step != "" && !job.Done && !job.Suspended {
-			w.t.Errorf("I20: the operator stops step %s", job.Step)
-		}
-		delete(w.jobs, a.Name)
+// createJob creates a suspended Job as the API server does, and reports whether to continue.
+func (w *model) createJob(a effect.CreateJob) bool {
+	if a.Step != "" && !w.last.Starts() {
+		w.t.Errorf("I20: nothing verifies the gate before the Job of step %s is created", a.Step)
 	}
+	if w.jobs[a.Name] != nil {
+		return false
+	}
+	w.version++
+	w.jobs[a.Name] = &world.Job{
+		Name: a.Name, UID: fmt.Sprint("job-", w.version), ResourceVersion: "1", Task: a.Task, Targets: speccheck.FormatTargets(a.Targets), CreationTime: w.now, Suspended: true,
+	}
+	return true
+}
+
+// startJob resumes a Job. The status must have its UID, and a step needs the open gate and runs alone (I20).
+func (w *model) startJob(a effect.StartJob) {
+	steps, job := w.rel.Status.Steps, w.jobs[a.Name]
+	if a.Step != "" && (!w.last.Starts() || len(steps) == 0 || steps[len(steps)-1].Job.UID != a.UID || w.runningStep() != nil) {
+		w.t.Errorf("I20: %s with the status %+v, beside %+v", spell(a), steps, w.runningStep())
+	}
+	if a.Step == "" && !slices.ContainsFunc(w.rel.Status.Checks, func(c v1alpha1.CheckStatus) bool { return c.Job != nil && c.Job.UID == a.UID }) {
+		w.t.Errorf("I9: %s with the status %+v", spell(a), w.rel.Status.Checks)
+	}
+	job.Suspended, job.ResourceVersion = false, "2"
+}
+
+func (w *model) deleteJob(a effect.Delete) bool {
+	job := w.jobs[a.Name]
+	if job == nil || job.UID != a.UID || a.ResourceVersion != "" && a.ResourceVersion != job.ResourceVersion {
+		return false
+	}
+	if job.Step != "" && !job.Done && !job.Suspended && !job.Podless {
+		w.t.Errorf("I20: the operator stops step %s", job.Step)
+	}
+	delete(w.jobs, a.Name)
 	return true
 }
 
@@ -127,7 +148,7 @@ func TestJobs(t *testing.T) {
 			w := jobbed(t)
 			first := w.theJob().Name
 			w.theJob().Trouble = `its container test ended with exit code 1 and says "no answer"`
-			w.fail("BackoffLimitExceeded")
+			w.failTest()
 			w.run()
 			w.wants(v1alpha1.PhaseHalted)
 			w.wantsStalled(v1alpha1.ReasonCheckFailed, "Check e2e failed: Job "+first+` failed: its container test ended with exit code 1 and says "no answer" (kubectl logs job/`+first+" -n prod). Apply a fixed template, or retry")
@@ -144,15 +165,36 @@ func TestJobs(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"a Job that hangs reports what it waited for": func(t *testing.T) {
+		"a Job that cannot start says why, and halts the candidate at its deadline": func(t *testing.T) {
+			const why = "cannot run its test: its container test cannot start with image nope:1 (ImagePullBackOff)"
 			w := jobbed(t)
 			w.theJob().Trouble = "its container test cannot start with image nope:1 (ImagePullBackOff)"
 			w.run()
-			w.wantsCheck(v1alpha1.CheckRunning, " is running: its container test cannot start with image nope:1 (ImagePullBackOff)")
-			w.theJob().Trouble = "" // its Pods are gone by then
-			w.fail("DeadlineExceeded")
+			w.wantsCheck(v1alpha1.CheckInconclusive, why)
+			w.approve("bob")
+			w.pass(600 * time.Second)
+			w.wantsStalled(v1alpha1.ReasonProgressDeadlineExceeded, why)
+			w.wantsTraffic(blue)
+		},
+		"a test that hangs halts the candidate": func(t *testing.T) {
+			w := jobbed(t)
+			w.startTest()
+			w.pass(299 * time.Second)
+			w.wants(v1alpha1.PhaseTesting)
+			w.pass(time.Second)
+			w.wantsStalled(v1alpha1.ReasonCheckFailed, "did not finish within 300 seconds. Fix the cause, or increase job.timeoutSeconds")
+			if len(w.jobs) > 0 {
+				t.Errorf("it still runs: %v", w.jobs)
+			}
+		},
+		"a test that somebody stops does not pass, even with exit code 0": func(t *testing.T) {
+			w := jobbed(t)
+			w.passTest()
+			w.theJob().Interrupted = true
+			w.approve("bob")
 			w.run()
-			w.wantsStalled(v1alpha1.ReasonCheckFailed, "did not finish within 300 seconds: its container test cannot start with image nope:1 (ImagePullBackOff). Fix the cause, or increase job.timeoutSeconds")
+			w.wantsTraffic(blue)
+			w.wantsCheck(v1alpha1.CheckRunning, " is running")
 		},
 		"the operator retries a test whose sidecar keeps the Job running": func(t *testing.T) {
 			w := jobbed(t)
@@ -210,7 +252,7 @@ func TestJobs(t *testing.T) {
 			s := w.observe()
 			s.Green.Pods[1].IP = ""
 			d := rollout.Decide(s)
-			if c := d.Status.Checks[0]; c.State != v1alpha1.CheckRunning || !strings.Contains(c.Message, "waits to confirm that the Job tested the current Pods") || len(d.Actions) > 0 {
+			if c := d.Status.Checks[0]; c.State != v1alpha1.CheckRunning || !strings.Contains(c.Message, "waits to confirm that Job ") || len(d.Actions) > 0 {
 				t.Errorf("it is %+v, %v", c, d.Actions)
 			}
 		},
@@ -228,6 +270,7 @@ func TestJobs(t *testing.T) {
 			w.theJob().Digest = "sha256:" + strings.Repeat("0", 64)
 			w.succeed()
 			s := w.observe()
+			s.Release.Status.Checks[0].Job.UID = ""
 			if d := rollout.Decide(s); d.Status.Candidate.TestTime != nil || d.Status.Checks[0].State != v1alpha1.CheckInconclusive {
 				t.Errorf("it counts: %+v", d.Status.Checks)
 			}
@@ -251,10 +294,10 @@ func TestJobs(t *testing.T) {
 		},
 		"a foreign Job with the same name is reported": func(t *testing.T) {
 			w := jobbed(t)
-			w.theJob().Foreign = true
+			w.theJob().Foreign, w.rel.Status.Checks[0].Job.UID = true, ""
 			w.succeed()
 			w.run()
-			w.wantsCheck(v1alpha1.CheckInconclusive, "does not belong to it. Delete the Job: kubectl delete job "+w.theJob().Name+" -n prod")
+			w.wantsCheck(v1alpha1.CheckInconclusive, "Another Job has the name that the operator needs. Delete it: kubectl delete job "+w.theJob().Name+" -n prod")
 			w.wantsReady(metav1.ConditionFalse, v1alpha1.ReasonChecksInconclusive)
 		},
 		"a foreign Job is left alone": func(t *testing.T) {
@@ -353,7 +396,9 @@ func TestJobs(t *testing.T) {
 		},
 		"an unfinished Job is named after the deadline": func(t *testing.T) {
 			w := jobbed(t)
-			w.pass(600 * time.Second)
+			w.pass(400 * time.Second)
+			w.startTest()
+			w.pass(200 * time.Second)
 			w.wantsStalled(v1alpha1.ReasonProgressDeadlineExceeded, "Check e2e has no result: Job ")
 			if len(w.jobs) > 0 {
 				t.Errorf("it still runs: %v", w.jobs)

@@ -134,10 +134,14 @@ func (w *model) carry(a effect.Action) bool {
 	switch a := a.(type) {
 	case effect.ApplyBudget, effect.DeleteBudget, effect.OrphanBudget:
 		return w.writeBudget(a)
-	case effect.ApplyPart, effect.DeletePart, effect.OrphanPart, effect.CreatePartRecord:
+	case effect.ApplyPart, effect.CreatePartRecord:
 		return w.writePart(a)
-	case effect.CreateRecord, effect.DeleteRecord:
+	case effect.CreateRecord:
 		return w.writeRecord(a)
+	case effect.Delete:
+		return w.delete(a)
+	case effect.Orphan:
+		return w.orphan(a)
 	}
 	w.did = append(w.did, spell(a))
 	switch a := a.(type) {
@@ -147,21 +151,12 @@ func (w *model) carry(a effect.Action) bool {
 		w.rel.Finalizers = nil
 	case effect.ApplyDeployment:
 		return w.applyDeployment(a)
-	case effect.CopyConfig, effect.MarkConfig, effect.DeleteConfig, effect.OrphanConfig:
+	case effect.CopyConfig, effect.MarkConfig:
 		return w.writeConfig(a)
-	case effect.CreateStep, effect.StartStep:
-		return w.writeStep(a)
-	case effect.StartJob, effect.DeleteJob:
-		return w.writeJob(a)
-	case effect.DeletePod:
-		for _, m := range w.colors {
-			m.leftovers = slices.DeleteFunc(m.leftovers, func(pod world.Pod) bool { return a.Now && pod.Name == a.Name })
-			for i := range m.leftovers {
-				if m.leftovers[i].Name == a.Name {
-					m.leftovers[i].Terminating, m.leftovers[i].DeletionTime = true, w.now
-				}
-			}
-		}
+	case effect.CreateJob:
+		return w.createJob(a)
+	case effect.StartJob:
+		w.startJob(a)
 	case effect.Scale:
 		m := w.colors[a.Color]
 		return m.generation() == a.Generation && w.touch(&m.version, func() { m.replicas, m.paused = a.Replicas, false; m.missing = min(m.missing, a.Replicas) })
@@ -206,8 +201,6 @@ func (w *model) carry(a effect.Action) bool {
 		w.source.held, w.adopted.paused = true, true
 	case effect.OrphanSource:
 		w.source.held, w.adopted.paused = false, !a.Resume
-	case effect.DeleteReplicaSet:
-		w.adopted.exists, w.adopted.replicas, w.adopted.missing = false, 0, 0
 	case effect.RemoveAnnotations:
 		for _, key := range a.Annotations {
 			delete(w.rel.Annotations, key)
@@ -216,12 +209,76 @@ func (w *model) carry(a effect.Action) bool {
 		w.returned = nil
 	case effect.OrphanService:
 		w.services[a.Service].owner, w.services[a.Service].epoch = "", 0
-	case effect.OrphanDeployment:
-		w.colors[a.Color].foreign = true
-	case effect.DeletePreview:
+	}
+	return true
+}
+
+// colorOf returns the color of a Deployment. It is empty for other objects.
+func colorOf(ref effect.Ref) v1alpha1.Color {
+	for _, c := range []v1alpha1.Color{blue, green} {
+		if ref.Kind == effect.Deployment && ref.Name == world.WorkloadName("shop", c) {
+			return c
+		}
+	}
+	return ""
+}
+
+func configOf(ref effect.Ref) v1alpha1.ConfigRef {
+	return v1alpha1.ConfigRef{Kind: v1alpha1.ConfigKind(ref.Kind), Name: ref.Name}
+}
+
+// partOf returns the worker or CronJob that an object runs, or nil.
+func (w *model) partOf(ref effect.Ref) *world.Part {
+	for id, p := range w.parts.objects {
+		if id.ObjectKind() == ref.Kind && p.Name == ref.Name {
+			return p
+		}
+	}
+	return nil
+}
+
+// delete deletes an object as the API server does, and reports whether to continue.
+func (w *model) delete(a effect.Delete) bool {
+	if p := w.partOf(a.Ref); p != nil {
+		delete(w.parts.objects, p.ID)
+		return true
+	}
+	if a.Kind == effect.ControllerRevision {
+		return w.writeRecord(a)
+	}
+	switch w.did = append(w.did, spell(a)); a.Kind {
+	case effect.ConfigMap, effect.Secret:
+		return w.writeConfig(a)
+	case effect.Job:
+		return w.deleteJob(a)
+	case effect.Pod:
+		for _, m := range w.colors {
+			m.leftovers = slices.DeleteFunc(m.leftovers, func(pod world.Pod) bool { return a.Now && pod.Name == a.Name })
+			for i := range m.leftovers {
+				if m.leftovers[i].Name == a.Name {
+					m.leftovers[i].Terminating, m.leftovers[i].DeletionTime = true, w.now
+				}
+			}
+		}
+	case effect.ReplicaSet:
+		w.adopted.exists, w.adopted.replicas, w.adopted.missing = false, 0, 0
+	case effect.Service:
 		delete(w.services, a.Name)
-	case effect.DeleteDeployment:
-		w.colors[a.Color] = &color{}
+	case effect.Deployment:
+		w.colors[colorOf(a.Ref)] = &color{}
+	}
+	return true
+}
+
+func (w *model) orphan(a effect.Orphan) bool {
+	if a.Part {
+		w.partOf(a.Ref).Labeled = false
+		return true
+	}
+	if w.did = append(w.did, spell(a)); a.Kind == effect.Deployment {
+		w.colors[colorOf(a.Ref)].foreign = true
+	} else {
+		delete(w.copies, configOf(a.Ref)) // it belongs to no Release now
 	}
 	return true
 }
@@ -413,13 +470,27 @@ func spell(a effect.Action) string {
 	case effect.ApplyDeployment:
 		return fmt.Sprintf("ApplyDeployment %s %d", a.Color, a.Replicas)
 	case effect.StartJob:
-		return "StartJob " + a.Check.Name
-	case effect.StartStep:
-		return "StartStep " + a.Name
-	case effect.DeleteJob:
-		return "DeleteJob"
-	case effect.DeletePod:
-		return "DeletePod " + a.Name
+		if a.Step != "" {
+			return "StartStep " + a.Step
+		}
+		return "StartJob " + a.Check
+	case effect.Orphan:
+		if a.Kind == effect.Deployment {
+			return "Orphan " + string(colorOf(a.Ref))
+		}
+		return "OrphanConfig " + a.Name
+	case effect.Delete:
+		switch a.Kind {
+		case effect.Deployment:
+			return "Delete " + string(colorOf(a.Ref))
+		case effect.Service:
+			return "Delete " + a.Name
+		case effect.ConfigMap, effect.Secret:
+			return "DeleteConfig " + a.Name
+		case effect.Pod:
+			return "DeletePod " + a.Name
+		}
+		return kind + a.Kind
 	case effect.Scale:
 		return fmt.Sprintf("Scale %s %d", a.Color, a.Replicas)
 	case effect.Restart:
@@ -439,20 +510,10 @@ func spell(a effect.Action) string {
 		return "NarrowSelector " + a.Service
 	case effect.OrphanService:
 		return "Orphan " + a.Service
-	case effect.OrphanDeployment:
-		return "Orphan " + string(a.Color)
 	case effect.CopyConfig:
 		return "CopyConfig " + a.Name
 	case effect.MarkConfig:
 		return fmt.Sprintf("MarkConfig %s %t", a.Name, a.Unused)
-	case effect.DeleteConfig:
-		return "DeleteConfig " + a.Name
-	case effect.OrphanConfig:
-		return "OrphanConfig " + a.Name
-	case effect.DeletePreview:
-		return "Delete " + a.Name
-	case effect.DeleteDeployment:
-		return "Delete " + string(a.Color)
 	}
 	return kind
 }

@@ -134,7 +134,7 @@ func TestJobAfterTheSwitch(t *testing.T) {
 			w.wantsTraffic(green)
 			w.pass(time.Second)
 			w.wantsTraffic(blue)
-			w.wantsStalled(v1alpha1.ReasonRolledBack, "did not finish within 900 seconds. "+effect.AllowChecks)
+			w.wantsStalled(v1alpha1.ReasonRolledBack, "did not finish within 900 seconds. Fix the cause, or increase job.timeoutSeconds. "+effect.AllowChecks)
 			if len(w.jobs) > 0 {
 				t.Errorf("it still runs: %v", w.jobs)
 			}
@@ -195,7 +195,7 @@ func TestJobAfterTheSwitch(t *testing.T) {
 			w.refused = "exceeded quota"
 			w.scale(4)
 			d := rollout.Decide(w.observe())
-			at := slices.IndexFunc(d.Actions, func(a effect.Action) bool { _, is := a.(effect.StartJob); return is })
+			at := slices.IndexFunc(d.Actions, func(a effect.Action) bool { _, is := a.(effect.CreateJob); return is })
 			if c := d.Status.Checks[0]; c.State != v1alpha1.CheckInconclusive || !strings.Contains(c.Message, "exceeded quota") || at < 1 || at != len(d.Actions)-1 {
 				t.Errorf("the check is %+v, and the actions are %v", c, d.Actions)
 			}

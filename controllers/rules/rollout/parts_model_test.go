@@ -76,17 +76,13 @@ func (w *model) writePart(action effect.Action) bool {
 	case effect.CreatePartRecord:
 		name := v1alpha1.PartRecordName("shop", a.Hash)
 		w.parts.records[name] = world.PartRecord{Name: name, Hash: a.Hash, Content: a.Content}
-	case effect.DeletePart:
-		delete(w.parts.objects, a.PartID)
-	case effect.OrphanPart:
-		w.parts.objects[a.PartID].Labeled = false
 	case effect.ApplyPart:
 		id, active := a.Seen.PartID, w.rel.Status.Active
 		if a.Content != nil && !slices.ContainsFunc(active.Parts, func(p v1alpha1.Part) bool { return p.Hash == a.Hash }) {
 			w.t.Errorf("I19: %s gets content that is not active", id)
 		}
 		if w.parts.objects[id] == nil {
-			w.parts.objects[id] = &world.Part{ID: id, UID: "uid", Workload: world.Workload{Exists: true, Name: v1alpha1.PartName("shop", id.Name)}}
+			w.parts.objects[id] = &world.Part{ID: id, Workload: world.Workload{UID: "uid", Exists: true, Name: v1alpha1.PartName("shop", id.Name)}}
 			if id.Kind == v1alpha1.PartWorker {
 				w.parts.objects[id].Replicas = 1
 			}

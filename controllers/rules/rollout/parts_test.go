@@ -301,3 +301,17 @@ func TestPartsStayWithTheServicesOfADeletedRelease(t *testing.T) {
 		}
 	}
 }
+
+func TestANewerRevisionWaitsWhileAWorkerCanStillFail(t *testing.T) {
+	w := stableWithParts(t, func(w *model) { w.rel.Spec.ObservationSeconds = 60 })
+	w.parts.ails["v2"] = func(pod *world.Pod) { pod.Ready, pod.Trouble = false, "it cannot pull" }
+	w.releaseParts("v2")
+	w.edit("v3")
+	w.pass(599 * time.Second)
+	if a := w.rel.Status.Active; a.CompletionTime != nil || w.image(blue) != "v1" {
+		t.Fatalf("the observation ended at %v, and blue runs %s", a.CompletionTime, w.image(blue))
+	}
+	w.pass(time.Second)
+	w.wantsTraffic(blue)
+	w.wantsStarts("mail v2, invoices v2, mail v1, invoices v1")
+}

@@ -116,7 +116,7 @@ func TestRestore(t *testing.T) {
 			if early := append(decide("", 3), decide(found, 1)...); len(early) > 0 {
 				t.Errorf("the operator does %v too early", early)
 			}
-			if got := decide(found, 3); len(got) != 1 || got[0] != (effect.DeleteReplicaSet{Name: "shop-blue-1"}) {
+			if got := decide(found, 3); len(got) != 1 || got[0] != (effect.Delete{Ref: effect.Ref{Kind: effect.ReplicaSet, Name: "shop-blue-1"}}) {
 				t.Errorf("the operator does %v", got)
 			}
 		},

@@ -32,7 +32,7 @@ func (w *model) writeRecord(a effect.Action) bool {
 			w.version++
 			w.records[a.Name] = &world.StoredRecord{Name: a.Name, UID: fmt.Sprint(w.version), Hash: hash, RevisionRecord: a.RevisionRecord}
 		}
-	case effect.DeleteRecord:
+	case effect.Delete:
 		if _, has := w.parts.records[a.Name]; has {
 			delete(w.parts.records, a.Name)
 			break

@@ -62,7 +62,7 @@ func TestApprovalBeforeStart(t *testing.T) {
 			w.wantsNoNotice(effect.NoticeApprovalRequested)
 			w.approve("bob")
 			w.run()
-			w.wantsActions("VerifyGate", "Scale green 3", "RoutePreview shop-preview green", "StartJob e2e")
+			w.wantsActions("VerifyGate", "Scale green 3", "RoutePreview shop-preview green", "CreateJob", "StartJob e2e")
 			w.wants(v1alpha1.PhaseTesting)
 			w.succeed()
 			w.run()

@@ -22,31 +22,9 @@ import (
 func stepsNamed(names ...string) (steps []v1alpha1.Step) {
 	raw := `{"spec":{"containers":[{"name":"step","image":"` + template("tool").Spec.Containers[0].Image + `"}]}}`
 	for _, name := range names {
-		steps = append(steps, v1alpha1.Step{Name: name, Job: v1alpha1.JobCheck{Template: runtime.RawExtension{Raw: []byte(raw)}, TimeoutSeconds: 7200}})
+		steps = append(steps, v1alpha1.Step{Name: name, Job: v1alpha1.StepJob{Template: runtime.RawExtension{Raw: []byte(raw)}, TimeoutSeconds: 7200}})
 	}
 	return steps
-}
-
-// writeStep creates and resumes the Job of a step, and checks I20.
-func (w *model) writeStep(a effect.Action) bool {
-	if !w.last.Starts() {
-		w.t.Errorf("I20: nothing verifies the gate before %s", spell(a))
-	}
-	w.version++
-	switch a := a.(type) {
-	case effect.CreateStep:
-		if w.jobs[a.Name] != nil {
-			return false
-		}
-		w.jobs[a.Name] = &world.Job{Name: a.Name, UID: fmt.Sprint("job-", w.version), ResourceVersion: "1", Step: a.Step.Name, Digest: a.Digest, Suspended: true}
-	case effect.StartStep:
-		if steps := w.rel.Status.Steps; len(steps) == 0 || steps[len(steps)-1].JobUID != a.UID || w.runningStep() != nil {
-			w.t.Errorf("I20: %s with the record %+v, beside %+v", spell(a), steps, w.runningStep())
-		}
-		job := w.jobs[a.Name]
-		job.Suspended, job.ResourceVersion = false, "2"
-	}
-	return true
 }
 
 func (w *model) runningStep() *world.Job {
@@ -313,6 +291,27 @@ func TestStepsAndOtherChanges(t *testing.T) {
 			w.run()
 			if w.wantsSteps("", 0); len(w.jobs) > 0 {
 				t.Errorf("there are the Jobs %v", w.jobs)
+			}
+		},
+		"a step whose Pod cannot start tells people how to end it, also when a fix waits": func(t *testing.T) {
+			w := migrating(t)
+			job := w.runningStep()
+			job.Trouble = "its container step cannot start with image nope:1 (ImagePullBackOff)"
+			w.pass(time.Hour)
+			w.wantsWaiting("kubectl delete pod -n prod -l countersign.dev/job=" + job.Name)
+			w.release("v3")
+			w.wantsWaiting("kubectl delete pod -n prod -l countersign.dev/job=" + job.Name)
+		},
+		"a step for which Kubernetes creates no Pod does not keep a fix waiting": func(t *testing.T) {
+			w := migrating(t)
+			job := w.runningStep()
+			job.Podless = true
+			w.pass(time.Hour)
+			w.wantsWaiting("Kubernetes cannot create its Pod")
+			w.wantsSteps("migrate=Running", 1)
+			w.release("v3")
+			if w.wantsSteps("migrate=Running", 2); w.jobs[job.Name] != nil || slices.Contains(w.reported, effect.NoticeStepFailed) {
+				t.Errorf("there are the Jobs %v and the events %v", w.jobs, w.reported)
 			}
 		},
 		"the deletion of the Release waits for the step": func(t *testing.T) {

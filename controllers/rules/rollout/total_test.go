@@ -128,7 +128,7 @@ func anyStatus(t *rapid.T) v1alpha1.ReleaseStatus {
 		Checks: anyOf(t, "results", nil, []v1alpha1.CheckStatus{
 			{Stage: v1alpha1.StageAfterSwitch, Name: "live", Digest: "x", State: v1alpha1.CheckFailed},
 			{Stage: v1alpha1.StageBeforeSwitch, Name: "smoke", Digest: "x", State: v1alpha1.CheckPassed},
-			{Stage: v1alpha1.StageBeforeSwitch, Name: "e2e", Digest: "x", State: v1alpha1.CheckRunning, Job: &v1alpha1.CheckJob{
+			{Stage: v1alpha1.StageBeforeSwitch, Name: "e2e", Digest: "x", State: v1alpha1.CheckRunning, Job: &v1alpha1.JobStatus{
 				Name: "j", UID: anyText(t), Run: int32(anyInt(t)), Trouble: anyText(t),
 			}},
 		}),
@@ -193,8 +193,8 @@ func anyWorld(t *rapid.T) world.World {
 	}
 	return world.World{
 		Jobs: anyOf(t, "jobs", nil, []world.Job{{
-			Name: "j", UID: anyText(t), Check: anyOf(t, "check", "e2e", "x"), Digest: anyText(t), Targets: anyOf(t, "targets", "", "p=10.0.0.1", "=,"),
-			Foreign: rapid.Bool().Draw(t, "foreign"), Leaving: rapid.Bool().Draw(t, "leaving"), Done: rapid.Bool().Draw(t, "done"), Succeeded: rapid.Bool().Draw(t, "succeeded"),
+			Name: "j", UID: anyText(t), Task: world.Task{Check: anyOf(t, "check", "e2e", "x"), Digest: anyText(t)}, Targets: anyOf(t, "targets", "", "p=10.0.0.1", "=,"),
+			Suspended: rapid.Bool().Draw(t, "suspended"), Foreign: rapid.Bool().Draw(t, "foreign"), Leaving: rapid.Bool().Draw(t, "leaving"), Done: rapid.Bool().Draw(t, "done"), Succeeded: rapid.Bool().Draw(t, "succeeded"),
 		}}),
 		Now: start, Release: rel, RevisionHash: anyText(t), Cluster: anyOf(t, "cluster", "", "c1"),
 		Problems: anyOf(t, "problems", nil, nil, []string{"x"}), Policies: anyOf(t, "policies", nil, []approval.Policy{{}}, w.policies),

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/distribution/reference"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -37,7 +38,7 @@ func UnresolvedTags(spec v1alpha1.ReleaseSpec) []string {
 //guard:i6
 func unpinnedImages(at string, pod corev1.PodSpec) (problems []string) {
 	problem := func(field, name, image string) {
-		if ImageDigest(image) == "" {
+		if ParseImage(image).Digest == "" {
 			problems = append(problems, fmt.Sprintf(
 				"%s.spec.%s[name=%s].image is %q; add the digest, as in NAME@sha256:<64 hex digits>", at, field, name, image))
 		}
@@ -62,7 +63,7 @@ func unpinnedImages(at string, pod corev1.PodSpec) (problems []string) {
 
 // Tagged returns the containers whose image has no digest.
 func Tagged(pod corev1.PodSpec) []corev1.Container {
-	return slices.DeleteFunc(slices.Concat(pod.InitContainers, pod.Containers), func(c corev1.Container) bool { return strings.Contains(c.Image, "@") })
+	return slices.DeleteFunc(slices.Concat(pod.InitContainers, pod.Containers), func(c corev1.Container) bool { return ParseImage(c.Image).HasDigest })
 }
 
 // TaggedVolumes returns the image volumes without a digest. The operator cannot add one, because
@@ -71,7 +72,7 @@ func Tagged(pod corev1.PodSpec) []corev1.Container {
 //guard:i1
 func TaggedVolumes(pod corev1.PodSpec) (tagged []corev1.Volume) {
 	for _, v := range pod.Volumes {
-		if v.Image != nil && ImageDigest(v.Image.Reference) == "" {
+		if v.Image != nil && ParseImage(v.Image.Reference).Digest == "" {
 			tagged = append(tagged, v)
 		}
 	}
@@ -81,11 +82,11 @@ func TaggedVolumes(pod corev1.PodSpec) (tagged []corev1.Volume) {
 // Pin adds the digest to an image. imageID is the image that a Pod reports. An image that was
 // imported into the node stays the same, because no registry knows its digest.
 func Pin(image, imageID string) string {
-	digest := ImageDigest(imageID)
-	if digest == "" || strings.HasPrefix(imageID, "docker.io/library/import-") { // the name that kind load gives it
+	runs := ParseImage(strings.TrimPrefix(imageID, "docker-pullable://"))
+	if runs.Digest == "" || strings.HasPrefix(runs.Name, "docker.io/library/import-") { // the name that kind load gives it
 		return image
 	}
-	return image + "@" + digest
+	return image + "@" + runs.Digest
 }
 
 // UsePinned adds the digests to the images of a template.
@@ -107,25 +108,41 @@ func UsePinned(template *corev1.PodTemplateSpec, pinned []string) {
 func LostDigest(sent, stored corev1.PodSpec) string {
 	kept := slices.Concat(stored.InitContainers, stored.Containers)
 	for _, c := range slices.Concat(sent.InitContainers, sent.Containers) {
-		digest := ImageDigest(c.Image)
-		if digest != "" && !slices.ContainsFunc(kept, func(k corev1.Container) bool { return k.Name == c.Name && ImageDigest(k.Image) == digest }) {
+		digest := ParseImage(c.Image).Digest
+		if digest != "" && !slices.ContainsFunc(kept, func(k corev1.Container) bool { return k.Name == c.Name && ParseImage(k.Image).Digest == digest }) {
 			return c.Name
 		}
 	}
 	return ""
 }
 
-// ImageDigest returns the digest in an image's name, as sha256:<64 hex digits>, or an empty
-// string.
+// Image is the reference to an image, as the kubelet parses it. For example.com/shop:v2@sha256:…, Name is example.com/shop.
+type Image struct {
+	// Name and Tag are as written. Tag can be empty.
+	Name, Tag string
+	// Digest is sha256:<64 hex digits>, or empty. HasDigest is also true for another algorithm.
+	Digest    string
+	HasDigest bool
+}
+
+// ParseImage returns the zero value for a reference that is invalid. No Pod can start with such an image.
 //
 //guard:i6
-func ImageDigest(image string) string {
-	name, digest, _ := strings.Cut(image, "@")
-	hex, sha := strings.CutPrefix(digest, "sha256:")
-	if name == "" || !sha || len(hex) != 64 || strings.Trim(hex, "0123456789abcdef") != "" {
-		return ""
+func ParseImage(image string) (parsed Image) {
+	ref, err := reference.Parse(image)
+	named, is := ref.(reference.Named)
+	if err != nil || !is {
+		return Image{}
 	}
-	return digest
+	parsed.Name = named.Name()
+	if tagged, is := ref.(reference.Tagged); is {
+		parsed.Tag = tagged.Tag()
+	}
+	digested, is := ref.(reference.Digested)
+	if parsed.HasDigest = is; is && digested.Digest().Algorithm() == "sha256" {
+		parsed.Digest = digested.Digest().String()
+	}
+	return parsed
 }
 
 // Images returns all images of a spec, sorted: those of the template, the parts, the steps and the checks. pinned are

@@ -31,7 +31,7 @@ func jobProblems(field string, c v1alpha1.Check) (problems []string) {
 // stepsProblems returns the mistakes in the Jobs of steps.
 func stepsProblems(spec v1alpha1.ReleaseSpec) (problems []string) {
 	for i, step := range spec.Steps {
-		problems = append(problems, jobPodProblems(fmt.Sprintf("spec.steps[name=%s]", step.Name), &spec.Steps[i].Job)...)
+		problems = append(problems, jobPodProblems(fmt.Sprintf("spec.steps[name=%s]", step.Name), spec.Steps[i].Job.Fields())...)
 	}
 	return problems
 }

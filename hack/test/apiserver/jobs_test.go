@@ -32,7 +32,7 @@ func TestJobChecks(t *testing.T) {
 	s := openShop(t)
 	t.Run("it runs once and passes", s.passesOnce)
 	t.Run("the NetworkPolicies allow it", s.networkAllowsChecks)
-	t.Run("it hangs", s.hangs)
+	t.Run("it cannot start", s.cannotStart)
 	t.Run("deleted, aborted and retried", s.jobIsRetried)
 	t.Run("an invalid template is refused", s.badTemplates)
 	t.Run("deleted with its Release", s.jobsAreDeleted)
@@ -62,13 +62,14 @@ func (s *shop) passesOnce(t *testing.T) {
 	s.awaitStable(t)
 }
 
-func (s *shop) hangs(t *testing.T) {
-	s.mustApply(t, "dev", s.manifest(t, "v2", tested(fieldsOf{"template": nowhere, "timeoutSeconds": int64(5)})))
-	rel := s.await(t, "it is halted", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseHalted })
-	c := s.check(t)
-	if c.State != v1alpha1.CheckFailed || !strings.Contains(c.Message, "did not finish within 5 seconds: its Pod ") ||
-		!strings.Contains(c.Message, "cannot be scheduled") || s.selector(t) != "blue" {
-		t.Errorf("it is %+v; %s", c, standing(rel))
+func (s *shop) cannotStart(t *testing.T) {
+	s.mustApply(t, "dev", s.manifest(t, "v2", tested(fieldsOf{"template": nowhere})))
+	rel := s.await(t, "the check says that its Pod cannot be scheduled", func(r *v1alpha1.Release) bool {
+		c := checkOf(r)
+		return c != nil && c.State == v1alpha1.CheckInconclusive && strings.Contains(c.Message, "cannot be scheduled")
+	})
+	if rel.Status.Candidate.TestTime != nil || s.selector(t) != "blue" {
+		t.Errorf("the candidate counts as tested: %s", standing(rel))
 	}
 }
 

@@ -40,7 +40,7 @@ func (s *shop) awaitStep(t testing.TB, digest, name string, state v1alpha1.StepS
 func (s *shop) podOfStep(t testing.TB, step v1alpha1.StepStatus) (pod *unstructured.Unstructured) {
 	t.Helper()
 	eventually(t, "the step has a Pod", func() string {
-		list, err := s.admin.resource("pods", s.namespace).List(within(t), metav1.ListOptions{LabelSelector: v1alpha1.JobLabel + "=" + step.JobName})
+		list, err := s.admin.resource("pods", s.namespace).List(within(t), metav1.ListOptions{LabelSelector: v1alpha1.JobLabel + "=" + step.Job.Name})
 		if err != nil || len(list.Items) != 1 {
 			return "it has not exactly one"
 		}
@@ -102,11 +102,11 @@ func TestSteps(t *testing.T) {
 		} else if text, _ := pod.MarshalJSON(); !strings.Contains(string(text), rel.Status.Candidate.Config[0].Copy) {
 			t.Errorf("the Pod does not use the approved copy: %s", text)
 		}
-		_, err := jobs.Patch(within(t), step.JobName, types.MergePatchType, []byte(`{"spec":{"suspend":true}}`), metav1.PatchOptions{})
+		_, err := jobs.Patch(within(t), step.Job.Name, types.MergePatchType, []byte(`{"spec":{"suspend":true}}`), metav1.PatchOptions{})
 		refused(t, "suspending it", err, jobPolicy)
-		_, err = jobs.Patch(within(t), step.JobName, types.MergePatchType, []byte(`{"status":{"succeeded":1}}`), metav1.PatchOptions{}, "status")
+		_, err = jobs.Patch(within(t), step.Job.Name, types.MergePatchType, []byte(`{"status":{"succeeded":1}}`), metav1.PatchOptions{}, "status")
 		refused(t, "writing its result", err, jobPolicy)
-		refused(t, "deleting it", jobs.Delete(within(t), step.JobName, metav1.DeleteOptions{}), jobPolicy)
+		refused(t, "deleting it", jobs.Delete(within(t), step.Job.Name, metav1.DeleteOptions{}), jobPolicy)
 		_, err = s.admin.resource("pods", s.namespace).Patch(within(t), pod.GetName(), types.MergePatchType, []byte(`{"status":{"phase":"Succeeded"}}`), metav1.PatchOptions{}, "status")
 		refused(t, "writing the result of its Pod", err, "only Kubernetes may")
 		s.letRun(t, step)
@@ -127,12 +127,32 @@ func TestSteps(t *testing.T) {
 	t.Run("after a retry, a Job that disappears has an unknown result", func(t *testing.T) {
 		step := s.awaitStep(t, approve(t), "migrate", v1alpha1.StepRunning)
 		s.podOfStep(t, step)
-		if err := collector.resource("jobs", s.namespace).Delete(within(t), step.JobName, metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationBackground)}); err != nil {
+		if err := collector.resource("jobs", s.namespace).Delete(within(t), step.Job.Name, metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationBackground)}); err != nil {
 			t.Fatal(err)
 		}
-		if halted(t, "result unknown"); hasJob(s.jobs(t), step.JobName) {
+		if halted(t, "result unknown"); hasJob(s.jobs(t), step.Job.Name) {
 			t.Error("the operator has created the Job again")
 		}
+	})
+	t.Run("a step has no deadline, and an abort deletes it if Kubernetes cannot create its Pod", func(t *testing.T) {
+		podless := fieldsOf{"name": "migrate", "job": fieldsOf{"template": fieldsOf{"spec": fieldsOf{
+			"priorityClassName": "missing", "containers": []any{fieldsOf{"name": "step", "image": "registry/tool:v1"}},
+		}}}}
+		s.mustApply(t, "dev", s.manifest(t, "v4", set("spec.steps", []any{podless})))
+		digest := approve(t)
+		step := s.awaitStep(t, digest, "migrate", v1alpha1.StepRunning)
+		s.await(t, "the status says why it waits", func(r *v1alpha1.Release) bool { return strings.Contains(r.Status.WaitingFor, "cannot create its Pod") })
+		job, err := s.admin.resource("jobs", s.namespace).Get(within(t), step.Job.Name, metav1.GetOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if text, _ := job.MarshalJSON(); strings.Contains(string(text), "activeDeadlineSeconds") {
+			t.Errorf("the Job has a deadline: %s", text)
+		}
+		if err := s.annotate(t, "dev", v1alpha1.AbortAnnotation, digest); err != nil {
+			t.Fatal(err)
+		}
+		s.awaitJobs(t, func(jobs []unstructured.Unstructured) bool { return !hasJob(jobs, step.Job.Name) })
 	})
 	t.Run("an invalid template is refused", func(t *testing.T) {
 		bad := fieldsOf{"name": "migrate", "job": fieldsOf{"template": fieldsOf{"spec": fieldsOf{"container": "x"}}}}

@@ -50,7 +50,7 @@ func TestKilledWhileAJobRuns(t *testing.T) {
 	g := newStage(t, "e2e-jobkill")
 	g.Apply("dev", "the Release, checked by a slow Job",
 		strings.NewReplacer("NAMESPACE", g.Release.Namespace, "IMAGE", "countersign.local/demoapp:v1", "PATH", `"/slow?for=4s"`).Replace(testedByJob))
-	job := func(r *v1alpha1.Release) *v1alpha1.CheckJob {
+	job := func(r *v1alpha1.Release) *v1alpha1.JobStatus {
 		for _, c := range r.Status.Checks {
 			if c.Job != nil && c.Job.UID != "" {
 				return c.Job

@@ -5,11 +5,13 @@ package candidate
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"k8s.io/apimachinery/pkg/util/sets"
 )
 
 // addConfigAuthors adds the people who changed the ConfigMaps, the Secrets and the objects in
@@ -155,13 +157,5 @@ func allAuthors(a, b []string) []string {
 	return all
 }
 
-// union returns the names of both, sorted and without duplicates.
-func union(a, b []string) []string {
-	out := slices.Concat(a, b)
-	slices.Sort(out)
-	out = slices.Compact(out)
-	if len(out) == 0 {
-		return nil
-	}
-	return out
-}
+// union returns the names of both, sorted and without duplicates. It returns nil if there are none.
+func union(a, b []string) []string { return slices.Sorted(maps.Keys(sets.New(a...).Insert(b...))) }

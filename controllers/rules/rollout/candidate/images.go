@@ -30,7 +30,7 @@ func (c *State) WrongImage() *ImageMismatch {
 		}
 		seen++
 		for _, k := range containers {
-			if id := pod.Images[k.Name]; !strings.HasSuffix(id, speccheck.ImageDigest(k.Image)) {
+			if id := pod.Images[k.Name]; !strings.HasSuffix(id, speccheck.ParseImage(k.Image).Digest) {
 				return &ImageMismatch{Pod: pod.Name, Container: k.Name, Image: id}
 			}
 		}

@@ -12,16 +12,8 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
+	batchv1 "k8s.io/api/batch/v1"
 )
-
-// A step begins with two decisions, and each needs the open gate:
-//
-//	record the name of its Job (Pending), and create that Job suspended
-//	record the UID of the Job (Running), and resume it
-//
-// So a Job without a recorded UID has never run, and the operator can create it again after a crash. It never
-// creates a Job again whose UID it has recorded.
 
 // followSteps records the results of steps, also of those whose candidate is gone. It halts the candidate if one of
 // its steps fails.
@@ -29,7 +21,7 @@ import (
 //guard:i20
 func (c *State) followSteps() {
 	c.Steps = slices.DeleteFunc(c.Steps, func(step v1alpha1.StepStatus) bool {
-		return step.State == v1alpha1.StepPending && c.jobOf(&step) == nil && !c.Awaits(&step)
+		return step.State == v1alpha1.StepPending && c.JobOf(world.TaskOf(&step), step.Job) == nil && !c.Awaits(&step)
 	})
 	if len(c.Steps) == 0 {
 		c.Steps = nil
@@ -39,31 +31,44 @@ func (c *State) followSteps() {
 	if step.CompletionTime != nil {
 		return
 	}
-	switch job := c.jobOf(step); {
-	case job == nil && step.JobUID == "":
+	switch job := c.JobOf(world.TaskOf(step), step.Job); {
+	case job == nil && step.Job.UID == "":
 	case job == nil:
-		c.failStep(step, v1alpha1.StepUnknown, fmt.Sprintf("Step %s: result unknown, because Job %s disappeared", step.Name, step.JobName), "")
+		c.failStep(step, v1alpha1.StepUnknown, fmt.Sprintf("Step %s: result unknown, because Job %s disappeared", step.Name, step.Job.Name), "")
 	case job.Done && job.Succeeded:
-		step.State, step.JobUID, step.Message, step.CompletionTime, c.stepEnded = v1alpha1.StepSucceeded, job.UID, "", c.TimePtr(), true
+		step.State, step.Job.UID, step.Message, step.CompletionTime, c.stepEnded = v1alpha1.StepSucceeded, job.UID, "", c.TimePtr(), true
 		c.Note(false, effect.NoticeStepSucceeded, fmt.Sprintf("Step %s of %s succeeded", step.Name, text.Short(step.Digest)))
 	case job.Done:
-		step.JobUID = job.UID
+		step.Job.UID = job.UID
 		c.failStep(step, v1alpha1.StepFailed, whyFailed(step, job), job.Logs)
-	case job.Suspended:
+	case job.Suspended, job.Podless && !c.Awaits(step):
 		step.State = v1alpha1.StepPending
 	default:
-		step.State, step.JobUID, step.Message = v1alpha1.StepRunning, job.UID, text.Clip(job.Trouble, 384)
+		step.State, step.Job.UID, step.Job.Trouble = v1alpha1.StepRunning, job.UID, text.Clip(job.Trouble, 384)
+		step.Message = c.StepTrouble(job)
 	}
 }
 
+// StepTrouble says why a started step does not run, and how to end it. A step needs no deadline, so it could otherwise
+// keep the next revision waiting forever.
+func (c *State) StepTrouble(job *world.Job) string {
+	switch {
+	case job.Podless:
+		return fmt.Sprintf("Kubernetes cannot create its Pod. To see why: kubectl describe job %s -n %s", job.Name, c.Release.Namespace)
+	case job.Trouble != "" && !job.Started:
+		return fmt.Sprintf("%s. To let it fail: kubectl delete pod -n %s -l %s=%s", text.Clip(job.Trouble, 384), c.Release.Namespace, v1alpha1.JobLabel, job.Name)
+	}
+	return text.Clip(job.Trouble, 384)
+}
+
 // whyFailed describes the failure of a step, without its logs. Kubernetes deletes the Pods of a Job at its deadline,
-// so only the record may still know what was wrong with them.
+// so only the status may still know what was wrong with them.
 func whyFailed(step *v1alpha1.StepStatus, job *world.Job) string {
 	why := fmt.Sprintf("Step %s failed", step.Name)
-	if job.Reason == reasonDeadline {
+	if job.Reason == batchv1.JobReasonDeadlineExceeded {
 		why = fmt.Sprintf("Step %s did not finish within job.timeoutSeconds", step.Name)
 	}
-	if cause := cmp.Or(job.Trouble, step.Message); cause != "" {
+	if cause := cmp.Or(job.Trouble, step.Job.Trouble); cause != "" {
 		why += ": " + text.Clip(cause, 256)
 	}
 	return why
@@ -88,18 +93,6 @@ func (c *State) failStep(step *v1alpha1.StepStatus, state v1alpha1.StepState, wh
 // Awaits reports whether a step belongs to a candidate that can still be promoted.
 func (c *State) Awaits(step *v1alpha1.StepStatus) bool {
 	return c.Status != nil && c.Status.Digest == step.Digest && c.Status.Halted == nil && !c.Deleting()
-}
-
-// jobOf returns the Job of a step, or nil.
-//
-//guard:i20
-func (c *State) jobOf(step *v1alpha1.StepStatus) *world.Job {
-	for i := range c.Jobs {
-		if job := &c.Jobs[i]; job.Runs(step) {
-			return job
-		}
-	}
-	return nil
 }
 
 // OwnSteps returns the recorded steps if they are those of the candidate.
@@ -169,8 +162,11 @@ func RunSteps(c State, verify effect.Action) State {
 //guard:i20
 func (c *State) runStep(step *v1alpha1.Step, verify effect.Action) {
 	st := c.Status
-	name := speccheck.JobRun{Release: c.Release.Name, UID: string(c.Release.UID), Check: step.Name, Digest: st.Digest}.Name()
-	if c.UnfinishedStep(name) != nil {
+	plan := effect.JobPlan{CreateJob: effect.CreateJob{
+		Task: world.Task{Step: step.Name, Digest: st.Digest}, Spec: step.Job.Fields(), Color: st.Color, Services: c.Spec().Services, Config: st.Config, Images: st.Images,
+	}}
+	run := c.NewJob(plan, 0)
+	if c.UnfinishedStep(run.Name) != nil {
 		return
 	}
 	if c.OwnSteps() == nil {
@@ -181,37 +177,24 @@ func (c *State) runStep(step *v1alpha1.Step, verify effect.Action) {
 	}
 	if n := len(c.Steps); n == 0 || c.Steps[n-1].Name != step.Name {
 		c.Steps = append(c.Steps, v1alpha1.StepStatus{
-			Name: step.Name, Digest: st.Digest, State: v1alpha1.StepPending, JobName: name, Irreversible: c.Spec().Irreversible, StartTime: c.Time(),
+			Name: step.Name, Digest: st.Digest, State: v1alpha1.StepPending, Job: run, Irreversible: c.Spec().Irreversible, StartTime: c.Time(),
 		})
 	}
-	record := &c.Steps[len(c.Steps)-1]
-	if record.State != v1alpha1.StepPending {
+	now := &c.Steps[len(c.Steps)-1]
+	if now.State != v1alpha1.StepPending {
 		return
 	}
-	job := c.jobOf(record)
-	switch record.Message = c.stepWaits(step, name); {
-	case record.Message != "":
-		c.WakeBy(c.Now.Add(world.PollInterval))
-	case job == nil:
-		c.Do(verify)
-		c.Do(effect.CreateStep{Name: name, Step: *step, Color: st.Color, Digest: st.Digest, Services: c.Spec().Services, Config: st.Config, Images: st.Images})
-	default:
-		if record.JobUID == "" {
-			record.StartTime = c.Time()
-			c.Note(false, effect.NoticeStepStarted, fmt.Sprintf("The operator starts step %s of %s as Job %s", step.Name, text.Short(st.Digest), name))
-		}
-		record.State, record.JobUID, c.Irrevocable = v1alpha1.StepRunning, job.UID, record.Irreversible
-		c.Do(verify)
-		c.Do(effect.StartStep{Name: name, UID: job.UID})
+	var write effect.Action
+	first := now.Job.UID == ""
+	if write, now.Message = c.Launch(plan, &now.Job); write == nil {
+		return
 	}
-}
-
-// stepWaits says what people have to fix before the Job of a step can start, or is empty.
-func (c *State) stepWaits(step *v1alpha1.Step, name string) string {
-	if slices.ContainsFunc(c.Jobs, func(job world.Job) bool {
-		return job.Name == name && (job.Foreign || job.Step != step.Name || job.Digest != c.Status.Digest)
-	}) {
-		return fmt.Sprintf("Another Job has its name. Delete it: kubectl delete job %s -n %s", name, c.Release.Namespace)
+	c.Do(verify)
+	if c.Do(write); now.Job.UID == "" {
+		return
 	}
-	return c.ServiceForJobPods(&step.Job, v1alpha1.StepLabel, step.Name)
+	if now.State, c.Irrevocable = v1alpha1.StepRunning, now.Irreversible; first {
+		now.StartTime = c.Time()
+		c.Note(false, effect.NoticeStepStarted, fmt.Sprintf("The operator starts step %s of %s as Job %s", step.Name, text.Short(st.Digest), run.Name))
+	}
 }

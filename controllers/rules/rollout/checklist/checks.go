@@ -125,7 +125,7 @@ func (l List) Find(digest, name string) *v1alpha1.CheckStatus {
 // OfJob returns the result of the check that records a Job, or nil.
 func (l List) OfJob(job world.Job) *v1alpha1.CheckStatus {
 	for i, c := range l {
-		if c.Digest == job.Digest && c.Job != nil && c.Job.Name == job.Name && (c.Job.UID == "" || c.Job.UID == job.UID) {
+		if c.Job != nil && job.Runs(world.Task{Check: c.Name, Digest: c.Digest}, *c.Job) {
 			return &l[i]
 		}
 	}

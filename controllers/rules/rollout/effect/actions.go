@@ -78,9 +78,6 @@ type CreateRecord struct {
 	world.RevisionRecord
 }
 
-// DeleteRecord deletes the record of a revision that left the history.
-type DeleteRecord struct{ Name, UID string }
-
 // CopyConfig copies a ConfigMap or Secret, if it still has the expected data.
 type CopyConfig struct{ v1alpha1.ConfigCopy }
 
@@ -97,62 +94,6 @@ type MarkConfig struct {
 	v1alpha1.ConfigRef
 	ResourceVersion string
 	Unused          bool
-}
-
-// DeleteConfig deletes a copy as it was read.
-type DeleteConfig struct {
-	v1alpha1.ConfigRef
-	UID, ResourceVersion string
-}
-
-// OrphanConfig makes Deployments the owners of a copy, so that it is deleted with them. The
-// copy keeps an empty label of a Release: it belongs to none, and nobody can replace it.
-type OrphanConfig struct {
-	v1alpha1.ConfigRef
-	ResourceVersion string
-	Colors          []v1alpha1.Color
-	Parts           []world.PartID
-}
-
-// StartJob creates the Job of a check. Its Pods use the copies in Config.
-type StartJob struct {
-	Name   string
-	Stage  v1alpha1.CheckStage
-	Check  v1alpha1.Check
-	Color  v1alpha1.Color
-	Digest string
-	// Services are those of the tested revision.
-	Services []v1alpha1.ServiceRef
-	// Targets are the Pods to test, in the format of the annotation.
-	Targets string
-	Config  []v1alpha1.ConfigCopy
-}
-
-// CreateStep creates the Job of a step, suspended. Its Pods use the copies in Config and the digests in Images.
-type CreateStep struct {
-	Name     string
-	Step     v1alpha1.Step
-	Color    v1alpha1.Color
-	Digest   string
-	Services []v1alpha1.ServiceRef
-	Config   []v1alpha1.ConfigCopy
-	Images   []string
-}
-
-// StartStep resumes the suspended Job of a step.
-type StartStep struct{ Name, UID string }
-
-func (CreateStep) isAction() {}
-func (StartStep) isAction()  {}
-
-// DeleteJob deletes the Job of a check or step, and its Pods. With a ResourceVersion, it fails if the Job has changed.
-type DeleteJob struct{ Name, UID, ResourceVersion string }
-
-// DeletePod deletes a Pod that does not run what its Deployment says.
-type DeletePod struct {
-	Name, UID string
-	// Now is true if the operator does not wait for the node.
-	Now bool
 }
 
 // Scale sets the replicas of a color's Deployment, unless that has changed since it was read.
@@ -262,19 +203,12 @@ type OrphanSource struct {
 	Resume     bool
 }
 
-// Orphan returns the action for a Deployment or CronJob that a Release no longer uses. It stays paused if it would
+// EndSource returns the action for a Deployment or CronJob that a Release no longer uses. It stays paused if it would
 // otherwise start a template that people may not have approved.
 //
 //guard:i17
-func Orphan(s world.Source) OrphanSource {
+func EndSource(s world.Source) OrphanSource {
 	return OrphanSource{Name: s.Name, CronJob: s.CronJob, Generation: s.Generation, Resume: s.RunsItsTemplate()}
-}
-
-// DeleteReplicaSet deletes old Pods of the Deployment in a workloadRef.
-type DeleteReplicaSet struct {
-	Name, UID string
-	// Foreground keeps the ReplicaSet until its Pods have ended.
-	Foreground bool
 }
 
 // AddFinalizer and RemoveFinalizer change the finalizer of the Release.
@@ -288,29 +222,13 @@ type RemoveAnnotations struct {
 	Annotations []string
 }
 
-// OrphanService and OrphanDeployment remove the labels and annotations of the operator. The object
-// keeps working, and belongs to people from then on.
-type (
-	OrphanService struct {
-		world.Seen
-		// Restore, if not nil, is the selector of its manifest.
-		Restore map[string]string
-	}
-	OrphanDeployment struct {
-		Color v1alpha1.Color
-		// Owners are Services. Kubernetes deletes the Deployment with the last of them.
-		Owners []world.Seen
-	}
-)
-
-// DeletePreview and DeleteDeployment delete nothing that has changed since it was read.
-type (
-	DeletePreview    struct{ Name, ResourceVersion string }
-	DeleteDeployment struct {
-		Color           v1alpha1.Color
-		ResourceVersion string
-	}
-)
+// OrphanService removes the labels and annotations of the operator. The Service keeps working, and belongs
+// to people from then on.
+type OrphanService struct {
+	world.Seen
+	// Restore, if not nil, is the selector of its manifest.
+	Restore map[string]string
+}
 
 func (TakeOwnership) isAction()     {}
 func (MarkService) isAction()       {}
@@ -323,25 +241,15 @@ func (ShiftTraffic) isAction()      {}
 func (Fence) isAction()             {}
 func (PauseSource) isAction()       {}
 func (OrphanSource) isAction()      {}
-func (DeleteReplicaSet) isAction()  {}
 func (AddFinalizer) isAction()      {}
 func (RemoveFinalizer) isAction()   {}
 func (RemoveAnnotations) isAction() {}
 func (NarrowSelector) isAction()    {}
 func (OrphanService) isAction()     {}
-func (OrphanDeployment) isAction()  {}
-func (DeletePreview) isAction()     {}
-func (DeleteDeployment) isAction()  {}
 func (CopyConfig) isAction()        {}
 func (RotateSecret) isAction()      {}
 func (MarkConfig) isAction()        {}
-func (DeleteConfig) isAction()      {}
-func (OrphanConfig) isAction()      {}
 func (ApplyBudget) isAction()       {}
 func (DeleteBudget) isAction()      {}
 func (OrphanBudget) isAction()      {}
 func (CreateRecord) isAction()      {}
-func (DeleteRecord) isAction()      {}
-func (StartJob) isAction()          {}
-func (DeleteJob) isAction()         {}
-func (DeletePod) isAction()         {}

@@ -4,7 +4,7 @@
 // Package effect is the output of a decision: writes, checks, events and the time of the next decision. Each
 // stage collects its own in a Stage, and package status joins them to a Decision:
 //
-//	s.Do(effect.DeletePod{Name: pod.Name, UID: pod.UID})
+//	s.Delete(effect.Pod, pod.Name, pod.UID)
 //	s.WakeBy(deadline)
 //
 // A stage that comes earlier learns about a later one only through the plain values Move, Routes and Slot.
@@ -52,7 +52,7 @@ func (d *Decision) WakeBy(at time.Time) { d.WakeAt = approval.Earliest(d.WakeAt,
 func (d *Decision) Add(s Stage) {
 	for _, a := range s.Actions {
 		switch a.(type) {
-		case CopyConfig, MarkConfig, DeleteConfig:
+		case CopyConfig, MarkConfig, Delete:
 			if slices.Contains(d.Actions, a) {
 				continue
 			}

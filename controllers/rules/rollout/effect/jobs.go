@@ -9,128 +9,112 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 )
 
-// MaxJobRuns is how often the operator runs a Job that gives no valid result.
+// Each Job, of a check or of a step, starts with two decisions:
+//
+//	write its name to the status, and create it suspended
+//	write its UID to the status, and resume it
+//
+// So a Job whose UID is not in the status has never run, and the operator can create it again after a crash. The
+// operator never creates a Job again once the status has its UID.
+
+// MaxJobRuns is how often the operator runs the Job of a check that gives no valid result.
 const MaxJobRuns = 5
+
+// jobStartsWithin is how long the containers of a Job may take to start before its check is inconclusive.
+const jobStartsWithin = time.Minute
 
 // AllowChecks is the advice for a check that a NetworkPolicy may block.
 const AllowChecks = "If the namespace denies traffic by default, apply Countersign's config/network/allow-checks.yaml"
 
-// JobPlan says how to start the Job of a check, before or after the switch.
+// CreateJob creates the Job of a check or step, suspended. Its Pods use the copies in Config and the digests in Images.
+type CreateJob struct {
+	Name string
+	world.Task
+	Spec *v1alpha1.JobCheck
+	// Stage is empty for a step.
+	Stage v1alpha1.CheckStage
+	// Color and Services are those of the revision.
+	Color    v1alpha1.Color
+	Services []v1alpha1.ServiceRef
+	// Targets are the Pods that a check tests.
+	Targets []speccheck.JobTarget
+	Config  []v1alpha1.ConfigCopy
+	Images  []string
+}
+
+// Label returns the label that says which check or step a Job and its Pods run.
+func (c CreateJob) Label() (key, value string) {
+	if c.Step != "" {
+		return v1alpha1.StepLabel, c.Step
+	}
+	return v1alpha1.CheckLabel, c.Check
+}
+
+// StartJob resumes a suspended Job, but not another Job with the same name.
+type StartJob struct {
+	Name, UID string
+	world.Task
+}
+
+func (CreateJob) isAction() {}
+func (StartJob) isAction()  {}
+
+// JobPlan says how to run a check or step.
 type JobPlan struct {
-	// StartJob has no name yet.
-	StartJob
+	// CreateJob has no name yet.
+	CreateJob
 	// Attempt is that of the candidate, and Epoch is that of the switch. They distinguish the Jobs of one digest.
 	Attempt int32
 	Epoch   int64
-	// Waits says what the operator waits for before it starts a Job, or is empty.
+	// Waits says what the operator waits for before it starts the Job, or is empty.
 	Waits string
 }
 
-// FollowJob returns the Job of a check if there is one to read. Otherwise it starts one if possible, and says so in
-// now. The status records a Job before it is created, so that a crash of the operator cannot create it twice.
-//
-//guard:i8
-func (s *Stage) FollowJob(plan JobPlan, now *v1alpha1.CheckStatus) *world.Job {
-	if now.Job == nil {
-		s.RepeatJob(plan, now, "")
-		return nil
+// NewJob returns the status of a Job that does not exist yet. number is 0 for a step.
+func (s *Stage) NewJob(plan JobPlan, number int32) v1alpha1.JobStatus {
+	run := speccheck.JobRun{
+		Release: s.Release.Name, UID: string(s.Release.UID), Check: cmp.Or(plan.Step, plan.Check), Digest: plan.Digest, Attempt: plan.Attempt, Epoch: plan.Epoch, Number: number,
 	}
-	var job *world.Job
-	if i := slices.IndexFunc(s.Jobs, func(j world.Job) bool { return j.Name == now.Job.Name }); i >= 0 {
-		job = &s.Jobs[i]
+	return v1alpha1.JobStatus{Name: run.Name(), Run: number}
+}
+
+// Launch returns the next write that starts the Job in run, and puts its UID there before the Job can run. Instead of a
+// write, it returns a problem if people have to fix something first.
+//
+//guard:i20
+func (s *Stage) Launch(plan JobPlan, run *v1alpha1.JobStatus) (write Action, problem string) {
+	job := s.JobNamed(run.Name)
+	if problem = s.serviceForJobPods(plan.CreateJob); job != nil && !job.Runs(plan.Task, *run) {
+		problem = fmt.Sprintf("Another Job has the name that the operator needs. Delete it: kubectl delete job %s -n %s", job.Name, s.Release.Namespace)
 	}
 	switch {
-	case job == nil && now.Job.UID == "":
-		s.createJob(plan, now)
-	case job == nil || now.Job.UID != "" && job.UID != now.Job.UID:
-		s.RepeatJob(plan, now, "was deleted before it had a result")
-	case job.Foreign || job.Check != plan.Check.Name || job.Digest != plan.Digest:
+	case problem != "":
 		s.WakeBy(s.Now.Add(world.PollInterval))
-		now.State = v1alpha1.CheckInconclusive
-		now.Message = fmt.Sprintf("Job %s has the name that the check needs, but does not belong to it. Delete the Job: kubectl delete job %s -n %s", job.Name, job.Name, s.Release.Namespace)
-	case job.Leaving:
-		now.Message = fmt.Sprintf("Kubernetes is deleting Job %s", job.Name)
-	default:
-		return job
+		return nil, problem
+	case job == nil:
+		plan.Name = run.Name
+		return plan.CreateJob, ""
 	}
-	return nil
+	run.UID = job.UID
+	return StartJob{Name: job.Name, UID: job.UID, Task: plan.Task}, ""
 }
 
-// RepeatJob starts another run of a check if possible. why says what was wrong with the run before,
-// and is empty for the first.
-//
-//guard:i8
-func (s *Stage) RepeatJob(plan JobPlan, now *v1alpha1.CheckStatus, why string) {
-	run := speccheck.JobRun{
-		Release: s.Release.Name, UID: string(s.Release.UID), Check: plan.Check.Name, Digest: plan.Digest, Attempt: plan.Attempt, Epoch: plan.Epoch, Number: 1,
-	}
-	if now.Job != nil {
-		run.Number = now.Job.Run + 1
-	}
-	if run.Number > MaxJobRuns+now.Failures {
-		now.State = v1alpha1.CheckInconclusive
-		now.Message = fmt.Sprintf("Job %s %s. After %d runs without a valid result, the operator gives up. Find out what stops the Pods or deletes the Jobs (kubectl get events -n %s)",
-			now.Job.Name, why, MaxJobRuns, s.Release.Namespace)
-		return
-	}
-	if now.Message = s.ServiceForJobPods(plan.Check.Job, v1alpha1.CheckLabel, plan.Check.Name); now.Message != "" {
-		now.State = v1alpha1.CheckInconclusive
-		return
-	}
-	if now.Message = plan.Waits; now.Message != "" {
-		return
-	}
-	now.Job = &v1alpha1.CheckJob{Name: run.Name(), Run: run.Number}
-	s.createJob(plan, now)
-	if why != "" {
-		now.Message += fmt.Sprintf(" (run %d, because run %d %s)", run.Number, run.Number-1, why)
-	}
-}
-
-// RetryJob repeats a failed test where Kubernetes does not, and reports whether backoffLimit allows that.
-//
-//guard:i8
-func (s *Stage) RetryJob(plan JobPlan, now *v1alpha1.CheckStatus) bool {
-	if now.Failures >= plan.Check.Job.BackoffLimit {
-		return false
-	}
-	failed := now.Job.Run
-	now.Failures++
-	if s.RepeatJob(plan, now, "failed"); now.Job.Run == failed {
-		now.Failures-- // the next decision finds the same failure
-	}
-	return true
-}
-
-// createJob creates the recorded Job.
-func (s *Stage) createJob(plan JobPlan, now *v1alpha1.CheckStatus) {
-	if now.Message = cmp.Or(s.ServiceForJobPods(plan.Check.Job, v1alpha1.CheckLabel, plan.Check.Name), plan.Waits); now.Message != "" {
-		return
-	}
-	plan.Name, now.Message = now.Job.Name, fmt.Sprintf("The operator starts Job %s", now.Job.Name)
-	if plan.Stage != v1alpha1.StageAfterSwitch {
-		s.Do(plan.StartJob)
-		return
-	}
-	s.Last = append(s.Last, plan.StartJob) // if the API server refuses it, a revision with a fix must still start
-	if s.Refused != "" {
-		now.State, now.Message = v1alpha1.CheckInconclusive, fmt.Sprintf("The operator cannot create Job %s: %s", plan.Name, s.Refused)
-	}
-}
-
-// ServiceForJobPods says which Service would send traffic to the Pods of a Job, or is empty. A Service that
-// the operator does not own yet can have any selector. label is CheckLabel or StepLabel, and name is its value.
-func (s *Stage) ServiceForJobPods(job *v1alpha1.JobCheck, label, name string) string {
-	template, err := job.PodTemplate()
+// serviceForJobPods says which Service would send traffic to the Pods of a Job, or is empty. A Service that
+// the operator does not own yet can have any selector.
+func (s *Stage) serviceForJobPods(job CreateJob) string {
+	template, err := job.Spec.PodTemplate()
 	if err != nil {
 		return "job.template is not a valid Pod template"
 	}
+	label, name := job.Label()
 	labels := map[string]string{v1alpha1.ReleaseLabel: s.Release.Name, label: name}
 	maps.Copy(labels, template.Labels)
 	for _, svc := range s.Services {
@@ -139,4 +123,116 @@ func (s *Stage) ServiceForJobPods(job *v1alpha1.JobCheck, label, name string) st
 		}
 	}
 	return ""
+}
+
+// RunCheck takes the next step of a check that is a Job, before or after the switch, and writes its result to now.
+//
+//guard:i8
+func (s *Stage) RunCheck(plan JobPlan, now *v1alpha1.CheckStatus) {
+	if now.State, now.Message = v1alpha1.CheckRunning, plan.Waits; now.Job == nil {
+		if plan.Waits == "" {
+			s.RepeatCheck(plan, now, "")
+		}
+		return
+	}
+	switch job := s.JobOf(plan.Task, *now.Job); {
+	case job == nil && now.Job.UID != "":
+		s.RepeatCheck(plan, now, "was deleted before it had a result")
+	case job != nil && job.Leaving:
+		now.Message = fmt.Sprintf("Kubernetes is deleting Job %s", job.Name)
+	case job == nil || job.Suspended:
+		s.launchCheck(plan, now)
+	default:
+		s.readCheck(plan, job, now)
+	}
+}
+
+// RepeatCheck begins another run of a check if possible. why says what was wrong with the run before, and is empty
+// for the first run.
+//
+//guard:i8
+func (s *Stage) RepeatCheck(plan JobPlan, now *v1alpha1.CheckStatus, why string) {
+	number := int32(1)
+	if now.Job != nil {
+		number = now.Job.Run + 1
+	}
+	if number > MaxJobRuns+now.Failures {
+		now.State = v1alpha1.CheckInconclusive
+		now.Message = fmt.Sprintf("Job %s %s. After %d runs without a valid result, the operator gives up. Find out what stops the Pods or deletes the Jobs (kubectl get events -n %s)",
+			now.Job.Name, why, MaxJobRuns, s.Release.Namespace)
+		return
+	}
+	now.Job = new(s.NewJob(plan, number))
+	if s.launchCheck(plan, now); why != "" {
+		now.Message += fmt.Sprintf(" (run %d, because run %d %s)", number, number-1, why)
+	}
+}
+
+// launchCheck creates or resumes the Job of a check. That write comes last, because a revision with a fix must still
+// start if the API server refuses the Job.
+//
+//guard:i8
+func (s *Stage) launchCheck(plan JobPlan, now *v1alpha1.CheckStatus) {
+	if now.State, now.Message = v1alpha1.CheckRunning, plan.Waits; plan.Waits != "" {
+		return
+	}
+	write, problem := s.Launch(plan, now.Job)
+	if write != nil {
+		s.Last, now.Message = append(s.Last, write), fmt.Sprintf("The operator starts Job %s", now.Job.Name)
+		if s.Refused != "" {
+			problem = fmt.Sprintf("The operator cannot start Job %s: %s", now.Job.Name, s.Refused)
+		}
+	}
+	if problem != "" {
+		now.State, now.Message = v1alpha1.CheckInconclusive, problem
+	}
+}
+
+// readCheck writes the result of a Job to now. Only the test itself can fail: its container ends with an error, or runs
+// for too long. The operator repeats a Job that could not start, or that Kubernetes disturbed. Before the switch, a
+// result counts only while all tested Pods still exist.
+//
+//guard:i11
+func (s *Stage) readCheck(plan JobPlan, job *world.Job, now *v1alpha1.CheckStatus) {
+	now.Job.UID, now.Job.Trouble = job.UID, cmp.Or(text.Clip(job.Trouble, 384), now.Job.Trouble)
+	because, limit := "", plan.Spec.TimeoutSeconds
+	if now.Job.Trouble != "" {
+		because = ": " + now.Job.Trouble
+	}
+	logs := fmt.Sprintf("kubectl logs job/%s -n %s", job.Name, s.Release.Namespace)
+	running, end, late := !job.Done && !job.RunningSince.IsZero(), job.RunningSince.Add(world.Seconds(limit)), job.CreationTime.Add(jobStartsWithin)
+	stopped := func(pod string) bool { return s.Stopped(world.CheckResult{Pod: pod}) }
+	outdated := plan.Stage == v1alpha1.StageBeforeSwitch && !speccheck.TargetsExist(job.Targets, plan.Targets)
+	switch failed := job.TestFailed || running && s.Passed(end); {
+	case outdated && len(plan.Targets) == 0:
+		now.Message = fmt.Sprintf("Some Pods are not ready. The operator waits to confirm that Job %s tests the current Pods", job.Name)
+	case outdated:
+		s.RepeatCheck(plan, now, "tested Pods that have changed")
+	case job.Interrupted:
+		s.RepeatCheck(plan, now, "lost its Pod before it had a result"+because)
+	case job.Succeeded:
+		now.State, now.Message = v1alpha1.CheckPassed, fmt.Sprintf("Job %s succeeded", job.Name)
+	case failed && slices.ContainsFunc(speccheck.TargetPods(job.Targets), stopped):
+		s.RepeatCheck(plan, now, "failed while Kubernetes stopped a tested Pod")
+	case failed && now.Failures < plan.Spec.BackoffLimit:
+		now.Failures++
+		s.RepeatCheck(plan, now, "failed")
+	case job.TestFailed:
+		now.State, now.Message = v1alpha1.CheckFailed, fmt.Sprintf("Job %s failed%s (%s)", job.Name, because, logs)
+	case failed:
+		now.State = v1alpha1.CheckFailed
+		now.Message = fmt.Sprintf("Job %s did not finish within %d seconds. Fix the cause, or increase job.timeoutSeconds. %s", job.Name, limit, AllowChecks)
+	case job.Done:
+		s.RepeatCheck(plan, now, "could not run its test"+because)
+	case !job.Started && (job.Trouble != "" || s.Passed(late)):
+		now.State = v1alpha1.CheckInconclusive
+		now.Message = fmt.Sprintf("Job %s cannot run its test%s (kubectl describe job %[1]s -n %[3]s)", job.Name, because, s.Release.Namespace)
+	default:
+		now.Message = fmt.Sprintf("Job %s is running (%s -f)", job.Name, logs)
+		if running {
+			s.WakeBy(end)
+		} else if !job.Started {
+			s.WakeBy(late)
+		}
+	}
 }

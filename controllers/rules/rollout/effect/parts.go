@@ -39,14 +39,10 @@ func See(id world.PartID, p world.Part) SeenPart {
 }
 
 // DeletePart deletes the object of a part as it was read, with its Jobs and Pods.
-type DeletePart struct{ SeenPart }
-
-// OrphanPart leaves the object of a part to Services or, without any, to its Source. Kubernetes deletes it with
-// the last of them.
-type OrphanPart struct {
-	SeenPart
-	Services []world.Seen
-	Source   string
+//
+//guard:i19
+func DeletePart(p world.Part) Delete {
+	return Delete{Ref: Ref{Kind: p.ID.ObjectKind(), Name: p.Name, UID: p.UID, ResourceVersion: p.ResourceVersion}}
 }
 
 // CreatePartRecord stores the content of a part in a ControllerRevision.
@@ -56,6 +52,4 @@ type CreatePartRecord struct {
 }
 
 func (ApplyPart) isAction()        {}
-func (DeletePart) isAction()       {}
-func (OrphanPart) isAction()       {}
 func (CreatePartRecord) isAction() {}

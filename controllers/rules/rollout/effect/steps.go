@@ -31,7 +31,7 @@ func (s *Stage) CopyConfig(config []v1alpha1.ConfigCopy) bool {
 			s.Do(MarkConfig{ConfigRef: have.ConfigRef, ResourceVersion: have.ResourceVersion})
 		case !have.Foreign && !have.Unread:
 			free = false
-			s.Do(DeleteConfig{ConfigRef: have.ConfigRef, UID: have.UID, ResourceVersion: have.ResourceVersion})
+			s.Do(Delete{Ref: CopyRef(*have)})
 		default:
 			free = false
 		}

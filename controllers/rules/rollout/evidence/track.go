@@ -99,7 +99,7 @@ func Track(w *world.World, d effect.Decision, verifier *receipt.Verifier) effect
 	case begins && sw.Reason.Promotes():
 		at, first = max(0, indexOf[effect.ShiftTraffic](d.Actions)), t.switched(sw)
 		first.Switch.Evidence, err = t.evidence(sw.Reason)
-	case len(t.now.Steps) == 1 && indexOf[effect.StartStep](d.Actions) >= 0:
+	case len(t.now.Steps) == 1 && slices.ContainsFunc(d.Actions, startsStep):
 		at = indexOf[effect.VerifyGate](d.Actions)
 		first, err = t.steps(effect.StartIn(d.Actions).Reason)
 	case w.Deleting() && t.now.Active != nil:
@@ -224,4 +224,9 @@ func (t *tracker) reviews() (records []record.Record) {
 
 func (t *tracker) receipt(kind receipt.Kind, slot string) string {
 	return t.Release.Annotations[kind.ReceiptPrefix+slot]
+}
+
+func startsStep(a effect.Action) bool {
+	start, is := a.(effect.StartJob)
+	return is && start.Step != ""
 }

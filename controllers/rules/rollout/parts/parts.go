@@ -223,7 +223,7 @@ func (s *State) remove(have world.Part) {
 	case have.HasJob:
 		st.Message += ", and the operator deletes it when its Jobs have finished"
 	default:
-		s.Do(effect.DeletePart{SeenPart: seen})
+		s.Do(effect.DeletePart(have))
 	}
 	s.Status = append(s.Status, st)
 }

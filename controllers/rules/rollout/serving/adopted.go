@@ -33,7 +33,7 @@ func (s *State) holdSource() {
 		s.Warn(fault.RunsTwice{Deployment: s.Source.Name})
 	}
 	for _, former := range s.FormerSources {
-		s.DoLater(effect.Orphan(former))
+		s.DoLater(effect.EndSource(former))
 	}
 	switch source := s.Source; {
 	case s.Spec().WorkloadRef == nil || source.Held():
@@ -261,7 +261,7 @@ func (s *State) scaleDownAdopted() {
 		s.WakeBy(s.Now.Add(world.PollInterval))
 	default:
 		for _, set := range source.ReplicaSets { // empty ones first, or Kubernetes would scale one of them up
-			s.DoLater(effect.DeleteReplicaSet{Name: set.Name, UID: set.UID})
+			s.DoLater(effect.Delete{Ref: effect.Ref{Kind: effect.ReplicaSet, Name: set.Name, UID: set.UID}})
 		}
 		s.WakeBy(s.Now.Add(rolloutPoll))
 	}

@@ -4,21 +4,15 @@
 package serving
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
 )
-
-// jobStartsWithin is how long the containers of a Job may take to start before its check is inconclusive.
-const jobStartsWithin = time.Minute
 
 const noPodToTest = "The Job starts when a Pod to test is ready"
 
@@ -71,14 +65,10 @@ func (s *State) runJobs(previous health) {
 		// A fault of both revisions can have failed the test, and can be over now.
 		recovered := now.Job != nil && now.Job.PreviousUnhealthy && previous.why == "" && !previous.pending
 		if !failed {
-			now.State = v1alpha1.CheckRunning
-			if job := s.FollowJob(plan, now); job != nil {
-				s.readJob(plan, job, now)
-			}
+			s.RunCheck(plan, now)
 		}
 		if now.State == v1alpha1.CheckFailed && recovered {
-			now.State = v1alpha1.CheckRunning
-			s.RepeatJob(plan, now, "failed while the previous revision was unhealthy too")
+			s.RepeatCheck(plan, now, "failed while the previous revision was unhealthy too")
 		}
 		now.Message, now.Time = text.Clip(now.Message, 512), s.Time()
 		s.Checks.Set(*now)
@@ -92,8 +82,9 @@ func (s *State) planJob(d v1alpha1.Check) effect.JobPlan {
 	active := s.Active
 	pods, start := checklist.JobTargets(s.Workload(active.Color), 1), active.StartTime.Add(world.Seconds(d.InitialDelaySeconds))
 	services := slices.DeleteFunc(slices.Clone(active.Services), func(ref v1alpha1.ServiceRef) bool { return slices.Contains(active.RemovedServices, ref.Name) })
-	plan := effect.JobPlan{Epoch: active.Epoch, StartJob: effect.StartJob{
-		Stage: v1alpha1.StageAfterSwitch, Check: d, Color: active.Color, Digest: active.Digest, Services: services, Targets: speccheck.FormatTargets(pods), Config: active.Config,
+	plan := effect.JobPlan{Epoch: active.Epoch, CreateJob: effect.CreateJob{
+		Task: world.Task{Check: d.Name, Digest: active.Digest}, Spec: d.Job, Stage: v1alpha1.StageAfterSwitch,
+		Color: active.Color, Services: services, Targets: pods, Config: active.Config,
 	}}
 	switch s.WakeBy(start); {
 	case !s.Passed(start):
@@ -104,46 +95,6 @@ func (s *State) planJob(d v1alpha1.Check) effect.JobPlan {
 		plan.Waits = "The Job starts when the Services select only " + string(active.Color)
 	}
 	return plan
-}
-
-// readJob writes the result of a Job to now. Only the test itself can fail: its container ends with an error, or runs
-// for too long. The operator repeats a Job that could not start, or that Kubernetes disturbed.
-//
-//guard:i11
-func (s *State) readJob(plan effect.JobPlan, job *world.Job, now *v1alpha1.CheckStatus) {
-	now.Job.UID, now.Job.Trouble = job.UID, cmp.Or(text.Clip(job.Trouble, 384), now.Job.Trouble)
-	because, limit := "", plan.Check.Job.TimeoutSeconds
-	if now.Job.Trouble != "" {
-		because = ": " + now.Job.Trouble
-	}
-	logs := fmt.Sprintf("kubectl logs job/%s -n %s", job.Name, s.Release.Namespace)
-	running, end, late := !job.Done && !job.RunningSince.IsZero(), job.RunningSince.Add(world.Seconds(limit)), job.CreationTime.Add(jobStartsWithin)
-	stopped := func(pod string) bool { return s.Stopped(world.CheckResult{Pod: pod}) }
-	switch failed := job.TestFailed || running && s.Passed(end); {
-	case job.Interrupted:
-		s.RepeatJob(plan, now, "lost its Pod before it had a result"+because)
-	case job.Succeeded:
-		now.State, now.Message = v1alpha1.CheckPassed, fmt.Sprintf("Job %s succeeded", job.Name)
-	case failed && slices.ContainsFunc(speccheck.TargetPods(job.Targets), stopped):
-		s.RepeatJob(plan, now, "failed while Kubernetes stopped a tested Pod")
-	case failed && s.RetryJob(plan, now):
-	case job.TestFailed:
-		now.State, now.Message = v1alpha1.CheckFailed, fmt.Sprintf("Job %s failed%s (%s)", job.Name, because, logs)
-	case failed:
-		now.State, now.Message = v1alpha1.CheckFailed, fmt.Sprintf("Job %s did not finish within %d seconds. %s", job.Name, limit, effect.AllowChecks)
-	case job.Done:
-		s.RepeatJob(plan, now, "could not run its test"+because)
-	case !job.Started && (job.Trouble != "" || s.Passed(late)):
-		now.State = v1alpha1.CheckInconclusive
-		now.Message = fmt.Sprintf("Job %s cannot run its test%s (kubectl describe job %[1]s -n %[3]s)", job.Name, because, s.Release.Namespace)
-	default:
-		now.Message = fmt.Sprintf("Job %s is running (%s -f)", job.Name, logs)
-		if running {
-			s.WakeBy(end)
-		} else if !job.Started {
-			s.WakeBy(late)
-		}
-	}
 }
 
 // awaitsPrevious reports whether a Job has just failed, and the checks of the previous revision have yet to run again.

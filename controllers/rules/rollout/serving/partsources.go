@@ -54,7 +54,7 @@ func (s *State) endOldWorkers() {
 			continue
 		}
 		for _, set := range source.ReplicaSets { // empty ones first, or Kubernetes would scale one of them up
-			s.DoLater(effect.DeleteReplicaSet{Name: set.Name, UID: set.UID, Foreground: true})
+			s.DoLater(effect.Delete{Ref: effect.Ref{Kind: effect.ReplicaSet, Name: set.Name, UID: set.UID}, Foreground: true})
 		}
 		s.WakeBy(s.Now.Add(rolloutPoll)) // no watch reports ReplicaSets
 	}

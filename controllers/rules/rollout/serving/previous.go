@@ -93,7 +93,7 @@ func (s *State) restartBroken(h health) {
 	to.RestartTime = s.TimePtr()
 	for _, pod := range s.Workload(to.Color).Pods {
 		if !pod.Terminating && !pod.Ended {
-			s.Do(effect.DeletePod{Name: pod.Name, UID: pod.UID})
+			s.Delete(effect.Pod, pod.Name, pod.UID)
 		}
 	}
 	s.Note(true, effect.NoticePreviousUnhealthy, fmt.Sprintf("The operator restarts the failing Pods in %s, so that their clients connect to the active revision", to.Color))

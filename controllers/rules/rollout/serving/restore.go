@@ -67,7 +67,7 @@ func (s *State) deleteMisadopted() (found bool) {
 		found = true
 		s.WakeBy(s.Now.Add(rolloutPoll))
 		if w.Complete(w.Replicas) || 2*int(w.Available) >= len(serving) {
-			s.DoLater(effect.DeleteReplicaSet{Name: set.Name, UID: set.UID})
+			s.DoLater(effect.Delete{Ref: effect.Ref{Kind: effect.ReplicaSet, Name: set.Name, UID: set.UID}})
 		}
 	}
 	return found
@@ -96,7 +96,7 @@ func (s *State) revisionInBackup() (to v1alpha1.Revision, err error) {
 	to.Services, to.RemovedServices = s.servicesInBackup(spec.Services)
 	to.PortHashes, to.Parts = s.PortHashes(to.Services), slices.Clone(s.Restore.Parts)
 	for _, c := range slices.Concat(w.Template.Spec.InitContainers, w.Template.Spec.Containers) {
-		if speccheck.ImageDigest(c.Image) != "" && !slices.Contains(to.Images, c.Image) {
+		if speccheck.ParseImage(c.Image).Digest != "" && !slices.Contains(to.Images, c.Image) {
 			to.Images = append(to.Images, c.Image)
 		}
 	}

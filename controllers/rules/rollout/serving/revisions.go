@@ -208,7 +208,7 @@ func (s *State) endOutdatedPods(w world.Workload, enough int32) (wait bool) {
 		s.WakeBy(pod.DeletionTime.Add(terminationTimeout))
 		late := pod.Terminating && s.Passed(pod.DeletionTime.Add(terminationTimeout))
 		if late || !pod.Terminating && w.Complete(enough) {
-			s.Do(effect.DeletePod{Name: pod.Name, UID: pod.UID, Now: late})
+			s.Do(effect.Delete{Ref: effect.Ref{Kind: effect.Pod, Name: pod.Name, UID: pod.UID}, Now: late})
 		}
 	}
 	return wait

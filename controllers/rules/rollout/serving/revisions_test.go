@@ -114,7 +114,7 @@ func TestRestoringCopies(t *testing.T) {
 		{"not readable", func(p *Case) { p.Config.Copies[0].Unread, p.Config.Copies[0].Hash = true, "" }, "true"},
 		{"marked as unused", func(p *Case) { p.Config.Copies[0].Unused = true }, "true, MarkConfig"},
 		{"marked as unused and changed", func(p *Case) { p.Config.Copies[0].Unused, p.Config.Copies[0].Hash = true, "changed" }, "false"},
-		{"changed while the original is intact", All(SettingsWanted, func(p *Case) { p.Config.Copies[0].Hash = "changed" }), "true, DeleteConfig"},
+		{"changed while the original is intact", All(SettingsWanted, func(p *Case) { p.Config.Copies[0].Hash = "changed" }), "true, DeleteConfigMap"},
 		{"foreign", All(SettingsWanted, ForeignCopy), "false"},
 	})
 }

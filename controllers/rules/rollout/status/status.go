@@ -54,7 +54,7 @@ func Report(inspection effect.Stage, flow traffic.Flow, active serving.State, ca
 	// or the active revision. Only the finalizer of a new Release comes first.
 	d := effect.Decision{Status: r.st, Enters: flow.Enters, Reverts: cand.Reverts()}
 	later := effect.Stage{Actions: slices.Concat(active.Later, flow.Later)}
-	for _, s := range []effect.Stage{inspection, flow.Stage, active.Stage, rest.Stage, later, cand.Stage, ruling.Stage, r.Stage, {Actions: active.Last}} {
+	for _, s := range []effect.Stage{inspection, flow.Stage, active.Stage, rest.Stage, later, cand.Stage, ruling.Stage, r.Stage, {Actions: slices.Concat(active.Last, cand.Last)}} {
 		d.Add(s)
 	}
 	return d

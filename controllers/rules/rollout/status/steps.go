@@ -31,7 +31,11 @@ func (r *report) stepPhrase() string {
 		}
 	}
 	if job := r.candidate.UnfinishedStep(""); job != nil && (!job.Suspended || r.candidate.StepsOpen) {
-		return fmt.Sprintf("step %s of %s to finish", job.Step, text.Short(job.Digest))
+		phrase := fmt.Sprintf("step %s of %s to finish", job.Step, text.Short(job.Digest))
+		if trouble := r.candidate.StepTrouble(job); trouble != "" {
+			phrase += " (" + trouble + ")"
+		}
+		return phrase
 	}
 	return ""
 }

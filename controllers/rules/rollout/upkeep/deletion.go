@@ -64,17 +64,17 @@ func (u *Result) cleanUp() {
 		case len(services) > 0:
 			staying = append(staying, c)
 			u.orphanBudget(c)
-			u.Do(effect.OrphanDeployment{Color: c, Owners: services})
-			u.Note(true, effect.NoticeApplicationKept, fmt.Sprintf("Deployment %s keeps running without approvals, because Service %s still exists", w.Name, services[0].Service))
+			u.Do(effect.Orphan{Ref: effect.Ref{Kind: effect.Deployment, Name: w.Name, UID: w.UID}, Owners: services})
+			u.Note(true, effect.NoticeApplicationKept, fmt.Sprintf("Deployment %s keeps running without approvals, because Service %s still exists", w.Name, services[0].Name))
 			continue
 		default:
-			u.Do(effect.DeleteDeployment{Color: c, ResourceVersion: w.ResourceVersion})
+			u.Do(effect.Delete{Ref: effect.Ref{Kind: effect.Deployment, Name: w.Name, ResourceVersion: w.ResourceVersion}})
 		}
 		u.deleteBudget(c)
 	}
 	u.deleteConfig(staying, u.leaveParts())
 	for _, source := range u.FormerSources {
-		u.Do(effect.Orphan(source))
+		u.Do(effect.EndSource(source))
 	}
 	u.deleteJobs()
 	u.deleteRecords()
@@ -86,17 +86,17 @@ func (u *Result) cleanUp() {
 // servicesOf returns the Services that keep a color running: those that reach it, and those of its active revision.
 //
 //guard:i17
-func (u *Result) servicesOf(c v1alpha1.Color) (services []world.Seen) {
+func (u *Result) servicesOf(c v1alpha1.Color) (services []effect.Ref) {
 	a := u.serving.Active
 	active := a != nil && a.Color == c
 	for i := range u.Services {
 		if svc := &u.Services[i]; u.Reaches(svc, c) || active && svc.Exists && a.Routes(svc.Name) {
-			services = append(services, svc.Seen())
+			services = append(services, effect.Ref{Kind: effect.Service, Name: svc.Name, UID: svc.UID})
 		}
 	}
 	for i := range u.Orphaned {
 		if svc := &u.Orphaned[i]; active && svc.Color == c {
-			services = append(services, svc.Seen())
+			services = append(services, effect.Ref{Kind: effect.Service, Name: svc.Name, UID: svc.UID})
 		}
 	}
 	return services
@@ -106,13 +106,18 @@ func (u *Result) servicesOf(c v1alpha1.Color) (services []world.Seen) {
 // others.
 func (u *Result) deleteConfig(staying []v1alpha1.Color, parts []world.Part) {
 	for _, have := range u.Config.Copies {
-		users := slices.DeleteFunc(slices.Clone(staying), func(c v1alpha1.Color) bool { return !slices.Contains(u.References(c), have.ConfigRef) })
-		switch workers := u.partsUsing(have.ConfigRef, parts); {
+		users := u.partsUsing(have.ConfigRef, parts)
+		for _, c := range staying {
+			if w := u.Workload(c); slices.Contains(u.References(c), have.ConfigRef) {
+				users = append(users, effect.Ref{Kind: effect.Deployment, Name: w.Name, UID: w.UID})
+			}
+		}
+		switch {
 		case have.Foreign:
-		case len(users)+len(workers) > 0:
-			u.Do(effect.OrphanConfig{ConfigRef: have.ConfigRef, ResourceVersion: have.ResourceVersion, Colors: users, Parts: workers})
+		case len(users) > 0:
+			u.Do(effect.Orphan{Ref: effect.CopyRef(have), Owners: users})
 		default:
-			u.Do(effect.DeleteConfig{ConfigRef: have.ConfigRef, UID: have.UID, ResourceVersion: have.ResourceVersion})
+			u.Do(effect.Delete{Ref: effect.CopyRef(have)})
 		}
 	}
 }

@@ -36,13 +36,13 @@ func (u *Result) keepPartRecords() {
 		}
 		if forged := u.PartRecord(p); forged != nil {
 			u.WakeBy(u.Now.Add(world.PollInterval))
-			u.Do(effect.DeleteRecord{Name: forged.Name, UID: forged.UID})
+			u.Delete(effect.ControllerRevision, forged.Name, forged.UID)
 		}
 		u.Do(effect.CreatePartRecord{Hash: p.Hash, Content: content})
 	}
 	for _, r := range u.PartRecords {
 		if !slices.ContainsFunc(known, func(hash string) bool { return r.Name == v1alpha1.PartRecordName(u.Release.Name, hash) }) {
-			u.Do(effect.DeleteRecord{Name: r.Name, UID: r.UID})
+			u.Delete(effect.ControllerRevision, r.Name, r.UID)
 		}
 	}
 }
@@ -82,39 +82,44 @@ func (u *Result) knownParts() (hashes []string) {
 //guard:i17
 func (u *Result) leaveParts() (staying []world.Part) {
 	for _, have := range u.Parts {
-		orphan := effect.OrphanPart{SeenPart: effect.See(have.ID, have)}
+		orphan := effect.Orphan{Ref: refOf(have), Part: true}
 		if a := u.serving.Active; a != nil && have.Hash != "" {
-			if orphan.Services = u.servicesOf(a.Color); u.Colorless() {
-				orphan.Source = u.SourceOfPart(have.ID.Name).Name
+			orphan.Owners = u.servicesOf(a.Color)
+			if source := u.SourceOfPart(have.ID.Name); u.Colorless() && source.Name != "" {
+				orphan.Owners = append(orphan.Owners, effect.Ref{Kind: string(source.Kind()), Name: source.Name, UID: source.UID})
 			}
 		}
 		switch {
 		case have.Foreign || !have.Exists:
 		case !have.Labeled:
 			staying = append(staying, have) // orphaned before
-		case len(orphan.Services) > 0 || orphan.Source != "":
+		case len(orphan.Owners) > 0:
 			staying = append(staying, have)
 			u.Do(orphan)
 		default:
-			u.Do(effect.DeletePart{SeenPart: orphan.SeenPart})
+			u.Do(effect.DeletePart(have))
 		}
 	}
 	for _, r := range u.PartRecords {
-		u.Do(effect.DeleteRecord{Name: r.Name, UID: r.UID})
+		u.Delete(effect.ControllerRevision, r.Name, r.UID)
 	}
 	return staying
 }
 
 // partsUsing returns the parts that become the owners of a copy. If only older Pods or Jobs use it, it stays with all of them.
-func (u *Result) partsUsing(ref v1alpha1.ConfigRef, staying []world.Part) []world.PartID {
-	var users, all []world.PartID
+func (u *Result) partsUsing(ref v1alpha1.ConfigRef, staying []world.Part) []effect.Ref {
+	var users, all []effect.Ref
 	for _, have := range staying {
-		if all = append(all, have.ID); slices.ContainsFunc(configcopy.Sources(have.Template), func(s configcopy.Source) bool { return s.ConfigRef == ref }) {
-			users = append(users, have.ID)
+		if all = append(all, refOf(have)); slices.ContainsFunc(configcopy.Sources(have.Template), func(s configcopy.Source) bool { return s.ConfigRef == ref }) {
+			users = append(users, refOf(have))
 		}
 	}
 	if len(users) == 0 && slices.Contains(u.PartCopies, ref) {
 		return all
 	}
 	return users
+}
+
+func refOf(p world.Part) effect.Ref {
+	return effect.Ref{Kind: p.ID.ObjectKind(), Name: p.Name, UID: p.UID}
 }

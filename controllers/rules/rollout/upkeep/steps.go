@@ -11,17 +11,17 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// deleteStep deletes the Job of a step if nothing needs it. It never deletes one that runs. A finished Job stays for
+// deleteStep deletes the Job of a step if nothing needs it. It never deletes one that has a Pod and has not finished. A finished Job stays for
 // its logs while the status lists it, unless a sidecar keeps its Pod alive.
 //
 //guard:i20
 func (u *Result) deleteStep(job *world.Job) {
 	steps := u.candidate.Steps
-	i := slices.IndexFunc(steps, func(step v1alpha1.StepStatus) bool { return job.Runs(&step) })
+	i := slices.IndexFunc(steps, func(step v1alpha1.StepStatus) bool { return job.Runs(world.TaskOf(&step), step.Job) })
 	switch {
 	case job.Done && (i < 0 || job.Lingers || u.Deleting()):
-		u.Do(effect.DeleteJob{Name: job.Name, UID: job.UID})
-	case !job.Done && job.Suspended && (i < 0 || !u.candidate.Awaits(&steps[i])):
-		u.Do(effect.DeleteJob{Name: job.Name, UID: job.UID, ResourceVersion: job.ResourceVersion}) // the cache can miss its start
+		u.Delete(effect.Job, job.Name, job.UID)
+	case !job.Done && (job.Suspended || job.Podless) && (i < 0 || steps[i].State == v1alpha1.StepPending && !u.candidate.Awaits(&steps[i])):
+		u.Do(effect.Delete{Ref: effect.Ref{Kind: effect.Job, Name: job.Name, UID: job.UID, ResourceVersion: job.ResourceVersion}}) // the cache can miss its start
 	}
 }

@@ -103,7 +103,7 @@ func (u *Result) deleteOutdatedPod(content v1alpha1.Revision) {
 	if pod == nil {
 		return
 	}
-	u.Do(effect.DeletePod{Name: pod.Name, UID: pod.UID})
+	u.Delete(effect.Pod, pod.Name, pod.UID)
 	u.Note(true, effect.NoticePodDeleted, fmt.Sprintf("Pod %s did not run the revision and the images of Deployment %s. The operator deletes it", pod.Name, w.Name))
 }
 
@@ -169,7 +169,7 @@ func (u *Result) collect() {
 		switch {
 		case have.Foreign || slices.Contains(used, have.ConfigRef):
 		case have.Unused:
-			u.Do(effect.DeleteConfig{ConfigRef: have.ConfigRef, UID: have.UID, ResourceVersion: have.ResourceVersion})
+			u.Do(effect.Delete{Ref: effect.CopyRef(have)})
 		default:
 			u.Do(effect.MarkConfig{ConfigRef: have.ConfigRef, ResourceVersion: have.ResourceVersion, Unused: true})
 		}
@@ -187,7 +187,7 @@ func (u *Result) deleteJobs() {
 		case job.Step != "":
 			u.deleteStep(&job)
 		case !u.keepsJob(job):
-			u.Do(effect.DeleteJob{Name: job.Name, UID: job.UID})
+			u.Delete(effect.Job, job.Name, job.UID)
 		}
 	}
 }
@@ -221,7 +221,7 @@ func (u *Result) deleteRecords() {
 	for _, r := range u.Records {
 		listed := slices.ContainsFunc(u.serving.Revisions, func(k v1alpha1.PastRevision) bool { return k.ControllerRevisionName == r.Name })
 		if !listed || u.Deleting() {
-			u.Do(effect.DeleteRecord{Name: r.Name, UID: r.UID})
+			u.Delete(effect.ControllerRevision, r.Name, r.UID)
 		}
 	}
 }

@@ -50,20 +50,20 @@ func TestCleaningUpARelease(t *testing.T) {
 	step := func(p *Case, s *Result) { s.cleanUp() }
 	tables.Step(t, ReleaseDeleted, step, []Row{
 		{"the active color keeps its budget and copies", All(withBudget, blueUsesCopy),
-			"OrphanService(shop), OrphanBudget(blue), OrphanDeployment(blue), OrphanConfig([blue]), RemoveFinalizer, event ApplicationKept"},
+			"OrphanService(shop), OrphanBudget(blue), OrphanDeployment(blue), OrphanConfigMap(blue), RemoveFinalizer, event ApplicationKept"},
 		{"a color that is already orphaned keeps its copies", All(BlueForeign, blueUsesCopy),
-			"OrphanService(shop), OrphanConfig([blue]), RemoveFinalizer"},
+			"OrphanService(shop), OrphanConfigMap(blue), RemoveFinalizer"},
 		{"the candidate and the history are deleted", All(WithJob, InHistory(1)),
-			"DeletePreview, OrphanService(shop), OrphanDeployment(blue), DeleteDeployment(green), DeleteJob, DeleteRecord, RemoveFinalizer, event ApplicationKept"},
+			"DeleteService, OrphanService(shop), OrphanDeployment(blue), DeleteDeployment(green), DeleteJob, DeleteControllerRevision, RemoveFinalizer, event ApplicationKept"},
 		{"the Services are gone, so the application goes too", All(ServiceGone, withBudget), "DeleteDeployment(blue), DeleteBudget(blue), RemoveFinalizer"},
 		{"a Service of another Release selects the active color", All(ServiceGone, func(p *Case) { p.Orphaned = []world.Service{{Exists: true, Color: Blue}} }),
 			"OrphanDeployment(blue), RemoveFinalizer, event ApplicationKept"},
 		{"a color has traffic before the first promotion", All(WithCandidate, NoActive),
-			"DeletePreview, OrphanService(shop), OrphanDeployment(blue), DeleteDeployment(green), RemoveFinalizer, event ApplicationKept"},
+			"DeleteService, OrphanService(shop), OrphanDeployment(blue), DeleteDeployment(green), RemoveFinalizer, event ApplicationKept"},
 		{"foreign Services", All(OtherOwner, func(p *Case) { p.Services[0].Preview = world.Preview{Exists: true, Foreign: true} }),
 			"OrphanDeployment(blue), RemoveFinalizer, event ApplicationKept"},
 		{"an unused preview", func(p *Case) { p.UnusedPreviews = []world.Preview{{Exists: true}} },
-			"OrphanService(shop), DeletePreview, OrphanDeployment(blue), RemoveFinalizer, event ApplicationKept"},
+			"OrphanService(shop), DeleteService, OrphanDeployment(blue), RemoveFinalizer, event ApplicationKept"},
 		{"no finalizer", func(p *Case) { p.Release.Finalizers = nil }, NoEffect},
 		{"traffic just left green", JustLeftGreen, "wake 2s"},
 		{"traffic just left blue", All(JustLeftGreen, func(p *Case) { p.Status.Switch.From, p.Status.Switch.To.Color = new(Blue), Green }), "wake 2s"},
@@ -97,7 +97,7 @@ func TestCollectingCopies(t *testing.T) {
 	step := func(p *Case, s *Result) { s.collect() }
 	tables.Step(t, WithCopy, step, []Row{
 		{"unused", NoActive, "MarkConfig(Unused)"},
-		{"already marked", func(p *Case) { p.Config.Copies[0].Unused = true }, "DeleteConfig"},
+		{"already marked", func(p *Case) { p.Config.Copies[0].Unused = true }, "DeleteConfigMap"},
 		{"foreign", ForeignCopy, NoEffect},
 		{"of the active revision", func(p *Case) { p.Status.Active.Config = SettingsOnly }, NoEffect},
 		{"of the previous revision", All(WithPrevious, func(p *Case) { p.Status.Previous.Config = SettingsOnly }), NoEffect},
@@ -112,7 +112,7 @@ func TestDeletingRecords(t *testing.T) {
 	step := func(p *Case, s *Result) { s.deleteRecords() }
 	tables.Step(t, InHistory(0), step, []Row{
 		{"in the history", AsIs, NoEffect},
-		{"not in the history", func(p *Case) { p.Status.Revisions = nil }, "DeleteRecord"},
+		{"not in the history", func(p *Case) { p.Status.Revisions = nil }, "DeleteControllerRevision"},
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
 )
 
 // Service is an active Service and its preview.
@@ -246,15 +247,7 @@ func (w *World) MatchesCandidate(selector, by map[string]string) bool {
 	return false
 }
 
-// Matches reports whether a selector matches these labels. An empty one matches nothing.
-func Matches(selector, labels map[string]string) bool {
-	if len(selector) == 0 {
-		return false
-	}
-	for k, v := range selector {
-		if labels[k] != v {
-			return false
-		}
-	}
-	return true
+// Matches reports whether the selector of a Service matches these labels. An empty selector matches nothing.
+func Matches(selector, of map[string]string) bool {
+	return len(selector) > 0 && labels.SelectorFromValidatedSet(selector).Matches(labels.Set(of))
 }

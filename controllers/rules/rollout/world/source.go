@@ -17,6 +17,7 @@ type Source struct {
 	v1alpha1.TemplateSource
 	// CronJob is true if the object is a CronJob. Paused then means that it is suspended.
 	CronJob    bool
+	UID        string
 	Generation int64
 	// Gone is true if the Deployment does not exist.
 	Gone bool

@@ -24,7 +24,7 @@ type Workload struct {
 	Exists bool
 	// Foreign is true when the Deployment does not have the labels of the Release.
 	Foreign         bool
-	Name            string
+	Name, UID       string
 	ResourceVersion string
 	// Generation grows with each change of its spec.
 	Generation int64
@@ -112,48 +112,6 @@ type Pod struct {
 
 // Serves reports whether the Pod gets the traffic of its color.
 func (p Pod) Serves() bool { return p.Ready && !p.Terminating }
-
-// Job is the Job of a check.
-type Job struct {
-	Name, UID string
-	// Foreign is true when the Release does not own it.
-	Foreign bool
-	// Leaving is true while it is being deleted.
-	Leaving bool
-	// Check and Digest that it tests, and the Pods that it tests.
-	Check, Digest, Targets string
-	// Done is true when it has finished. If it has not Succeeded, Reason says why.
-	Done, Succeeded bool
-	Reason          string
-	// Trouble is why its Pods cannot run, or why they failed.
-	Trouble string
-	// CreationTime is when the operator created it.
-	CreationTime time.Time
-	// Started is true when the containers of its template run or have a result. RunningSince is since when they
-	// run, and zero after they have ended.
-	Started      bool
-	RunningSince time.Time
-	// TestFailed is true if such a container is known to have failed by itself.
-	TestFailed bool
-	// Interrupted is true if Kubernetes or a person stopped one of its Pods.
-	Interrupted bool
-	// Lingers is true if it is Done, but an injected sidecar keeps its Pod running.
-	Lingers bool
-	// Step is the name of the step that it runs. It is empty for the Job of a check, and so are the following fields.
-	Step string
-	// Suspended is true until the operator starts it. ResourceVersion is the version in which it was read.
-	Suspended       bool
-	ResourceVersion string
-	// Logs are the last lines that a failed container wrote.
-	Logs string
-}
-
-// Runs reports whether this is the Job of a recorded step.
-//
-//guard:i20
-func (j *Job) Runs(step *v1alpha1.StepStatus) bool {
-	return j.Name == step.JobName && j.Step == step.Name && j.Digest == step.Digest && !j.Foreign && (step.JobUID == "" || step.JobUID == j.UID)
-}
 
 // Colorless reports whether the Release has only workers and CronJobs. A switch then only changes the status.
 func (w *World) Colorless() bool { return w.Spec().Colorless() }
@@ -304,7 +262,7 @@ func (w Workload) OutdatedPods() (strangers []Pod) {
 // NamedByDigest are the containers whose images the template names by their digest.
 func (w Workload) NamedByDigest() []corev1.Container {
 	containers := slices.Concat(w.Template.Spec.InitContainers, w.Template.Spec.Containers)
-	return slices.DeleteFunc(containers, func(c corev1.Container) bool { return speccheck.ImageDigest(c.Image) == "" })
+	return slices.DeleteFunc(containers, func(c corev1.Container) bool { return speccheck.ParseImage(c.Image).Digest == "" })
 }
 
 // runsOther reports whether a Pod runs another image than the digests of its template.
@@ -312,6 +270,6 @@ func (w Workload) NamedByDigest() []corev1.Container {
 func runsOther(pod Pod, pinned []corev1.Container) bool {
 	return slices.ContainsFunc(pinned, func(c corev1.Container) bool {
 		id := pod.Images[c.Name]
-		return id != "" && !strings.HasSuffix(id, speccheck.ImageDigest(c.Image))
+		return id != "" && !strings.HasSuffix(id, speccheck.ParseImage(c.Image).Digest)
 	})
 }

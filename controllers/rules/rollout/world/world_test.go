@@ -98,3 +98,10 @@ func TestFailuresOfRunningPodsCountInBothColors(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEmptyValueDoesNotMatchAMissingLabel(t *testing.T) {
+	selector := map[string]string{"app": "shop", "canary": ""}
+	if world.Matches(selector, map[string]string{"app": "shop"}) || !world.Matches(selector, selector) || world.Matches(nil, selector) {
+		t.Error("a selector matches other Pods than in Kubernetes")
+	}
+}

@@ -158,17 +158,29 @@ func effects(stage any) (found []string) {
 
 func describeAction(a effect.Action) string {
 	v := reflect.ValueOf(a)
-	var parts []string
-	for _, name := range strings.Fields("Service Color Colors To RevisionHash Replicas Images Config Template Restore Unroute Deletable Unused Now Begun Policies") {
+	verb, parts := v.Type().Name(), []string(nil)
+	if f := v.FieldByName("Ref"); f.IsValid() { // the kind, and the colors of the object and of its owners
+		refs := []effect.Ref{f.Interface().(effect.Ref)}
+		if orphan, is := a.(effect.Orphan); is {
+			refs = append(refs, orphan.Owners...)
+		}
+		verb += refs[0].Kind
+		for _, ref := range refs {
+			if ref.Kind == effect.Deployment {
+				parts = append(parts, strings.TrimPrefix(ref.Name, "shop-"))
+			}
+		}
+	}
+	for _, name := range strings.Fields("Service Color To RevisionHash Replicas Images Config Template Restore Unroute Deletable Unused Now Begun Policies") {
 		switch f := v.FieldByName(name); {
 		case !f.IsValid() || f.IsZero() && name != "Replicas":
-		case f.Kind() == reflect.String || f.CanInt() || name == "Colors":
+		case f.Kind() == reflect.String || f.CanInt():
 			parts = append(parts, fmt.Sprint(f))
 		default:
 			parts = append(parts, name)
 		}
 	}
-	return strings.TrimSuffix(v.Type().Name()+"("+strings.Join(parts, " ")+")", "()")
+	return strings.TrimSuffix(verb+"("+strings.Join(parts, " ")+")", "()")
 }
 
 func asJSON(t *testing.T, v any) (tree any) {

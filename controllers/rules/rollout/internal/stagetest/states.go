@@ -57,10 +57,10 @@ func WithJob(p *Case) {
 	check := v1alpha1.Check{Name: "e2e", Job: &v1alpha1.JobCheck{}}
 	check.Job.Template.Raw = []byte(`{"spec":{"containers":[{"name":"test","image":"test"}]}}`)
 	p.Release.Spec.Checks = &v1alpha1.Checks{BeforeSwitch: []v1alpha1.Check{check}}
-	p.Jobs = []world.Job{{Name: "job", UID: "u1", Check: "e2e", Digest: "d2", Targets: speccheck.FormatTargets([]speccheck.JobTarget{
+	p.Jobs = []world.Job{{Name: "job", UID: "u1", Task: world.Task{Check: "e2e", Digest: "d2"}, CreationTime: p.Now, Targets: speccheck.FormatTargets([]speccheck.JobTarget{
 		{Pod: "1", IP: "10.0.0.1"}, {Pod: "2", IP: "10.0.0.2"}, {Pod: "3", IP: "10.0.0.3"},
 	})}}
-	p.BeforeSwitch = checklist.List{{Name: "e2e", Digest: "d2", State: v1alpha1.CheckRunning, Job: &v1alpha1.CheckJob{Name: "job", UID: "u1", Run: 1}}}
+	p.BeforeSwitch = checklist.List{{Name: "e2e", Digest: "d2", State: v1alpha1.CheckRunning, Job: &v1alpha1.JobStatus{Name: "job", UID: "u1", Run: 1}}}
 }
 
 func JobDone(p *Case) { p.Jobs[0].Done = true }
@@ -130,6 +130,7 @@ func RevisionIn(c v1alpha1.Color, n string) v1alpha1.Revision {
 // Running is a Deployment with three ready Pods of revision n.
 func Running(n string) world.Workload {
 	w := world.Workload{
+		Name:   map[bool]string{true: "shop-blue", false: "shop-green"}[n == "1"],
 		Exists: true, ResourceVersion: "1", RevisionHash: "r" + n, TemplateHash: "h" + n, Settled: true,
 		Replicas: 3, Total: 3, Updated: 3, Ready: 3, Available: 3,
 	}

@@ -1,0 +1,100 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package act
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// kinds has an empty object for each kind of an effect.Ref. Writes are direct if the operator does not cache
+// whole objects of that kind.
+var kinds = map[string]struct {
+	empty      client.Object
+	apiVersion string
+	direct     bool
+}{
+	effect.ConfigMap:          {&corev1.ConfigMap{}, "v1", true},
+	effect.ControllerRevision: {&appsv1.ControllerRevision{}, "apps/v1", false},
+	effect.CronJob:            {&batchv1.CronJob{}, "batch/v1", false},
+	effect.Deployment:         {&appsv1.Deployment{}, "apps/v1", false},
+	effect.Job:                {&batchv1.Job{}, "batch/v1", false},
+	effect.Pod:                {&corev1.Pod{}, "v1", false},
+	effect.ReplicaSet:         {&appsv1.ReplicaSet{}, "apps/v1", true},
+	effect.Secret:             {&corev1.Secret{}, "v1", true},
+	effect.Service:            {&corev1.Service{}, "v1", false},
+}
+
+// blank returns an object that has only its name.
+func blank(rel *v1alpha1.Release, ref effect.Ref) client.Object {
+	o := kinds[ref.Kind].empty.DeepCopyObject().(client.Object)
+	o.SetNamespace(rel.Namespace)
+	o.SetName(ref.Name)
+	return o
+}
+
+// delete deletes an object as the decision read it. A Ref without a UID and a ResourceVersion matches no object.
+//
+//guard:i2
+func (a *Actor) delete(ctx context.Context, rel *v1alpha1.Release, d effect.Delete) error {
+	same, propagation := client.Preconditions{}, metav1.DeletePropagationBackground
+	if d.UID != "" {
+		same.UID = new(types.UID(d.UID))
+	}
+	if d.ResourceVersion != "" || d.UID == "" {
+		same.ResourceVersion = &d.ResourceVersion
+	}
+	if d.Foreground {
+		propagation = metav1.DeletePropagationForeground
+	}
+	options := []client.DeleteOption{same, client.PropagationPolicy(propagation)}
+	if d.Now {
+		options = append(options, client.GracePeriodSeconds(0))
+	}
+	if kinds[d.Kind].direct {
+		options = append(options, direct)
+	}
+	if err := a.Client.Delete(ctx, blank(rel, d.Ref), options...); client.IgnoreNotFound(err) != nil {
+		return fmt.Errorf("delete %s %s/%s: %w", d.Kind, rel.Namespace, d.Name, err)
+	}
+	return nil
+}
+
+// orphan replaces the owners of an object, and removes the labels by which the Release finds it.
+//
+//guard:i17
+func (a *Actor) orphan(ctx context.Context, rel *v1alpha1.Release, o effect.Orphan) error {
+	var owners []metav1.OwnerReference
+	for _, ref := range o.Owners {
+		owners = append(owners, metav1.OwnerReference{APIVersion: kinds[ref.Kind].apiVersion, Kind: ref.Kind, Name: ref.Name, UID: types.UID(ref.UID)})
+	}
+	p := Patch{}.Set(owners, "metadata", "ownerReferences")
+	if o.UID != "" {
+		p = p.Test(o.UID, "metadata", "uid")
+	}
+	if o.Kind == effect.ConfigMap || o.Kind == effect.Secret {
+		// With an empty label, the copy belongs to no Release, but the admission policies still keep people from replacing it.
+		p = p.Test(o.ResourceVersion, "metadata", "resourceVersion").Set("", "metadata", "labels", v1alpha1.ReleaseLabel)
+		return client.IgnoreNotFound(a.patch(ctx, blank(rel, o.Ref), p, direct))
+	}
+	p = p.Test(rel.Name, "metadata", "labels", v1alpha1.ReleaseLabel).Drop("metadata", "labels", v1alpha1.ReleaseLabel).Drop("metadata", "labels", v1alpha1.ColorLabel)
+	if o.Part { // a late write of the operator tests the epoch
+		p = p.Set("orphaned", "metadata", "annotations", v1alpha1.EpochAnnotation)
+	}
+	if o.Kind == effect.CronJob { // only the operator may write a CronJob whose Jobs have its labels
+		for _, label := range []string{v1alpha1.ReleaseLabel, v1alpha1.PartLabel} {
+			p = p.Drop("spec", "jobTemplate", "metadata", "labels", label).Drop("spec", "jobTemplate", "spec", "template", "metadata", "labels", label)
+		}
+	}
+	return client.IgnoreNotFound(a.patch(ctx, blank(rel, o.Ref), p))
+}

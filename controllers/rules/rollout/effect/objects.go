@@ -1,0 +1,54 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package effect
+
+import "github.com/countersign/countersign/controllers/rules/rollout/world"
+
+// Kinds of the objects that the operator deletes or orphans.
+const (
+	ConfigMap          = "ConfigMap"
+	ControllerRevision = "ControllerRevision"
+	CronJob            = "CronJob"
+	Deployment         = "Deployment"
+	Job                = "Job"
+	Pod                = "Pod"
+	ReplicaSet         = "ReplicaSet"
+	Secret             = "Secret"
+	Service            = "Service"
+)
+
+// Ref is an object in the namespace of the Release, as a decision read it. A write fails if the object now has another
+// UID or ResourceVersion. Leave the ResourceVersion empty if other changes of the object must not delay the write.
+type Ref struct{ Kind, Name, UID, ResourceVersion string }
+
+// Delete deletes an object with everything that it owns. It succeeds if the object is already gone.
+type Delete struct {
+	Ref
+	// Foreground keeps the object until its Pods have ended.
+	Foreground bool
+	// Now deletes a Pod without waiting for its node.
+	Now bool
+}
+
+// Orphan gives a Deployment, a CronJob or a copy to people. The object keeps working without the Release, and
+// Kubernetes deletes it with the last of its Owners, also if the operator no longer runs.
+type Orphan struct {
+	Ref
+	Owners []Ref
+	// Part is true if the object runs a worker or CronJob.
+	Part bool
+}
+
+func (Delete) isAction() {}
+func (Orphan) isAction() {}
+
+// CopyRef refers to the copy of a ConfigMap or Secret, unless somebody has changed it.
+func CopyRef(c world.Copy) Ref {
+	return Ref{Kind: string(c.Kind), Name: c.Name, UID: c.UID, ResourceVersion: c.ResourceVersion}
+}
+
+// Delete deletes an object, but not a newer one with the same name.
+func (s *Stage) Delete(kind, name, uid string) {
+	s.Do(Delete{Ref: Ref{Kind: kind, Name: name, UID: uid}})
+}

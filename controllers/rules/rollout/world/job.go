@@ -1,0 +1,75 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package world
+
+import (
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+)
+
+// Task says what a Job is for: a check or a step of one digest. Exactly one of Check and Step has a name.
+type Task struct{ Check, Step, Digest string }
+
+// TaskOf returns the Task of a step in the status.
+func TaskOf(step *v1alpha1.StepStatus) Task { return Task{Step: step.Name, Digest: step.Digest} }
+
+// Job is the Job of a check or step, or a foreign Job with the name of one.
+type Job struct {
+	Name, UID, ResourceVersion string
+	Task
+	// Foreign is true when the Release does not own it.
+	Foreign bool
+	// Leaving is true while it is being deleted.
+	Leaving bool
+	// Targets are the Pods that a check tests.
+	Targets string
+	// CreationTime is when the operator created it.
+	CreationTime time.Time
+	// Suspended is true until the operator starts it.
+	Suspended bool
+	// Podless is true if Kubernetes has tried to create its first Pod, and could not.
+	Podless bool
+	// Started is true when the containers of its template run or have a result. RunningSince is since when they
+	// run, and zero after they have ended.
+	Started      bool
+	RunningSince time.Time
+	// Done is true when it has finished. If it has not Succeeded, Reason says why.
+	Done, Succeeded bool
+	Reason          string
+	// TestFailed is true if a container of its template is known to have failed by itself.
+	TestFailed bool
+	// Interrupted is true if Kubernetes or a person stopped one of its Pods.
+	Interrupted bool
+	// Lingers is true if it is Done, but an injected sidecar keeps its Pod running.
+	Lingers bool
+	// Trouble is why its Pods cannot run, or why they failed.
+	Trouble string
+	// Logs are the last lines that a failed container of a step wrote.
+	Logs string
+}
+
+// Runs reports whether this is the Job that the status names for a Task, and not another Job with the same name.
+//
+//guard:i20
+func (j *Job) Runs(t Task, run v1alpha1.JobStatus) bool {
+	return j.Name == run.Name && j.Task == t && !j.Foreign && (run.UID == "" || run.UID == j.UID)
+}
+
+// JobNamed returns the Job with a name, or nil.
+func (w *World) JobNamed(name string) *Job {
+	if i := slices.IndexFunc(w.Jobs, func(j Job) bool { return j.Name == name }); i >= 0 {
+		return &w.Jobs[i]
+	}
+	return nil
+}
+
+// JobOf returns the Job that the status names for a Task, or nil.
+func (w *World) JobOf(t Task, run v1alpha1.JobStatus) *Job {
+	if job := w.JobNamed(run.Name); job != nil && job.Runs(t, run) {
+		return job
+	}
+	return nil
+}
