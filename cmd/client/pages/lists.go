@@ -78,29 +78,6 @@ func (s *scope) releases(ctx context.Context, selector fields.Selector) iter.Seq
 	}
 }
 
-// paged calls add for the Releases of the requested page.
-func (v *visit) paged(ctx context.Context, add func(*v1alpha1.Release)) (*scope, error) {
-	s, err := v.scope(ctx)
-	if err != nil {
-		return nil, err
-	}
-	skip, _ := strconv.Atoi(v.r.FormValue("skip")) // anything else is the first page
-	seen := 0
-	for rel, err := range s.releases(ctx, nil) {
-		if err != nil {
-			return nil, err
-		}
-		if seen >= skip+rowsInList {
-			s.Next = "?" + url.Values{"namespace": {s.Filter}, "skip": {strconv.Itoa(seen)}}.Encode()
-			break
-		}
-		if seen++; seen > skip {
-			add(rel)
-		}
-	}
-	return s, nil
-}
-
 // row is a Release in a list.
 type row struct {
 	Link, Namespace, Name, WaitingFor, Approvals string
@@ -235,8 +212,22 @@ func (v *visit) all(ctx context.Context) (err error) {
 		Scope *scope
 		All   []row
 	}
-	if page.Scope, err = v.paged(ctx, func(rel *v1alpha1.Release) { page.All = append(page.All, v.row(rel)) }); err != nil {
+	if page.Scope, err = v.scope(ctx); err != nil {
 		return err
+	}
+	skip, _ := strconv.Atoi(v.r.FormValue("skip")) // anything else is the first page
+	seen := 0
+	for rel, err := range page.Scope.releases(ctx, nil) {
+		if err != nil {
+			return err
+		}
+		if seen >= skip+rowsInList {
+			page.Scope.Next = "?" + url.Values{"namespace": {page.Scope.Filter}, "skip": {strconv.Itoa(seen)}}.Encode()
+			break
+		}
+		if seen++; seen > skip {
+			page.All = append(page.All, v.row(rel))
+		}
 	}
 	return v.render(http.StatusOK, "releases", frame{Title: "All releases", Page: page})
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/controllers/process/footprint"
-	"k8s.io/apimachinery/pkg/util/duration"
 )
 
 // frame is the data of templates/frame.html, which surrounds each page.
@@ -35,7 +34,6 @@ var functions = template.FuncMap{
 	"digest":    view.Style{}.Digest,
 	"image":     view.Style{}.Image,
 	"host":      view.LinkHost,
-	"seconds":   func(n int64) string { return duration.HumanDuration(time.Duration(n) * time.Second) },
 	"details":   view.Details,
 	"unchanged": view.Unchanged,
 	"ago":       ago,

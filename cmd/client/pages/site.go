@@ -49,7 +49,7 @@ type Options struct {
 	Cluster string
 	// Namespaces are searched for people who may not list the Releases of the whole cluster.
 	Namespaces []string
-	// SystemNamespace has the keys that verify receipts.
+	// SystemNamespace is the namespace of the operator.
 	SystemNamespace string
 	// Logins are the logins that can vote, or nil if they are unknown.
 	Logins identity.Logins
@@ -97,17 +97,13 @@ var files embed.FS
 func (s *Site) Routes() *http.ServeMux {
 	mux := http.NewServeMux()
 	for pattern, page := range map[string]func(*visit, context.Context) error{
-		"GET /{$}":                        (*visit).inbox,
-		"GET /releases":                   (*visit).all,
-		"GET /calendar":                   (*visit).calendar,
-		"GET /audit":                      (*visit).audit,
-		"GET /record":                     (*visit).oneRecord,
-		"GET /me":                         (*visit).me,
-		"GET /several":                    (*visit).several,
-		"POST /several":                   (*visit).voteOnSeveral,
-		"GET /{namespace}/{name}":         (*visit).release,
-		"POST /{namespace}/{name}":        (*visit).vote,
-		"GET /{namespace}/{name}/{epoch}": (*visit).pastSwitch,
+		"GET /{$}":                 (*visit).inbox,
+		"GET /releases":            (*visit).all,
+		"GET /me":                  (*visit).me,
+		"GET /several":             (*visit).several,
+		"POST /several":            (*visit).voteOnSeveral,
+		"GET /{namespace}/{name}":  (*visit).release,
+		"POST /{namespace}/{name}": (*visit).vote,
 	} {
 		mux.Handle(pattern, s.handler(func(v *visit, ctx context.Context) error { return v.signedIn(ctx, page) }))
 	}

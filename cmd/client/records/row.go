@@ -1,8 +1,8 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package records turns the records of a chain into the rows of a list, and counts them. The plugin and the web pages
-// both use it. It reads nothing and verifies nothing:
+// Package records turns the records of a chain into the rows of a list, and counts them. It reads nothing and
+// verifies nothing:
 //
 //	for _, r := range chain { if links.Add(r) { rows = append(rows, RowOf(r)) } }
 //	for _, row := range rows { links.Complete(&row); totals.Add(row) }

@@ -5,15 +5,12 @@ package session
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"iter"
-	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/controllers/process/footprint"
-	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/identity"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
@@ -164,36 +161,6 @@ func (s *Session) Contents(ctx context.Context, w *view.World) error {
 		}
 	}
 	return s.configMaps(ctx, w, copies)
-}
-
-// Records reads the revisions with these digests from the revision history. It leaves out data that does not
-// match the hash in the status, because people can write ControllerRevisions.
-func (s *Session) Records(ctx context.Context, w *view.World, digests ...string) error {
-	w.Records = map[string]world.RevisionRecord{}
-	for _, past := range w.Release.Status.Revisions {
-		if !slices.Contains(digests, past.Digest) {
-			continue
-		}
-		stored := &appsv1.ControllerRevision{}
-		if _, err := s.optional(ctx, w, past.ControllerRevisionName, stored, "controllerrevisions"); err != nil {
-			return err
-		}
-		var record world.RevisionRecord
-		if !world.Readable(stored.Data.Raw) || json.Unmarshal(stored.Data.Raw, &record) != nil {
-			continue
-		}
-		if hash, err := digest.RecordHash(record.Revision, record.Template); err != nil || hash != past.Hash {
-			continue
-		}
-		w.Records[past.Digest] = record
-		if err := s.partRecords(ctx, w, record.Revision.Parts); err != nil {
-			return err
-		}
-		if err := s.configMaps(ctx, w, record.Revision.Config); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 func (s *Session) configMaps(ctx context.Context, w *view.World, copies []v1alpha1.ConfigCopy) error {

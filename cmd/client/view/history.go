@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/receipt"
 )
 
 // History is the report of kubectl countersign history: past switches, and the revision
@@ -127,59 +126,4 @@ func (s Style) Image(name string) string {
 	}
 	name, _, _ = strings.Cut(name, "@")
 	return name[strings.LastIndex(name, "/")+1:]
-}
-
-// Between compares two revisions of World.Records. It returns nil if one is missing. An empty from means the first revision.
-func Between(w *World, from, to string) []Part {
-	a, hasFrom := w.Records[from]
-	b, hasTo := w.Records[to]
-	if !hasTo || !hasFrom && from != "" {
-		return nil
-	}
-	var template, settings any
-	if hasFrom {
-		template, settings = original(unpinned(a.Template, a.Revision.Images, b.Revision.Images), a.Revision.Config), parametersOf(a.Revision)
-	}
-	parts := w.partChanges(a.Revision, b.Revision)
-	if len(a.Revision.StepHashes)+len(b.Revision.StepHashes) > 0 {
-		parts = append(parts, Part{Name: "Steps", Changes: changes("hash of steps", a.Revision.StepHashes, b.Revision.StepHashes)})
-	}
-	if !w.Release.Spec.Colorless() {
-		parts = slices.Concat([]Part{
-			{Name: "Pod template", Changes: changes("", template, original(unpinned(b.Template, b.Revision.Images, a.Revision.Images), b.Revision.Config))},
-		}, parts, []Part{
-			{Name: "Services", Changes: append(changes("services", a.Revision.Services, b.Revision.Services),
-				changes("hash of ports", a.Revision.PortHashes, b.Revision.PortHashes)...)},
-			{Name: "Checks", Changes: append(changes("hash of beforeSwitch", a.Revision.CheckHashes, b.Revision.CheckHashes),
-				changes("afterSwitch", a.Revision.AfterSwitch, b.Revision.AfterSwitch)...)},
-		})
-	}
-	return append(parts, w.configChanges(a.Revision.Config, b.Revision.Config), Part{Name: "Parameters", Changes: changes("", settings, parametersOf(b.Revision))})
-}
-
-// Approver is a person whose approval counted for a switch.
-type Approver struct {
-	User string
-	// Verified is true if the receipt is valid, and Invalid says why it is not. Neither is set if the Release no longer has it.
-	Verified bool
-	Invalid  string
-}
-
-// Approvers returns the approvers of a switch. With a verifier, it verifies their receipts again.
-func Approvers(rel *v1alpha1.Release, e v1alpha1.HistoryEntry, verifier *receipt.Verifier) (all []Approver) {
-	var votes []receipt.Checked
-	if verifier != nil {
-		votes = receipt.Read(rel, receipt.Vote, unverifiedCluster(rel), verifier)
-	}
-	for _, user := range e.Approvers {
-		a := Approver{User: user}
-		slot, _ := receipt.Vote.SlotOf(rel, user)
-		for _, v := range votes {
-			if v.Slot == slot && v.Digest == e.Digest && v.Decision == receipt.Approve {
-				a.Verified, a.Invalid = v.User == user, v.Problem()
-			}
-		}
-		all = append(all, a)
-	}
-	return all
 }

@@ -36,7 +36,7 @@ func (o *Others) State() string {
 	return StateIntact
 }
 
-// Says is the line of doctor and of the audit page.
+// Says is the line of doctor.
 func (o *Others) Says() string {
 	names := strings.Join(o.Names[:min(len(o.Names), othersShown)], ", ")
 	if more := len(o.Names) - othersShown; more > 0 {

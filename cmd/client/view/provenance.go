@@ -57,8 +57,8 @@ func commitOf(change v1alpha1.Change) Commit {
 	return c
 }
 
-// ProvenanceParts shows the content of attestations. Problems come first.
-func ProvenanceParts(all []v1alpha1.Provenance) []Part {
+// provenanceParts shows the content of attestations. Problems come first.
+func provenanceParts(all []v1alpha1.Provenance) []Part {
 	missing, uncut, vendor := Part{Name: "Missing attestations", Level: LevelBad}, Part{Name: "Unknown authors", Level: LevelWarn}, Part{Name: "Vendor images"}
 	var lists []Part
 	for _, p := range all {
@@ -132,7 +132,7 @@ func (w *World) provenance() []Part {
 			accounts = append(accounts, cmp.Or(who.Account, "others that the status cannot hold"))
 		}
 	}
-	parts := ProvenanceParts(c.Provenance)
+	parts := provenanceParts(c.Provenance)
 	if len(accounts) > 0 {
 		parts = append(parts, Part{Name: "Authors of commits", Says: []string{"These people cannot approve: " + strings.Join(accounts, ", ")}})
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/identity"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -37,8 +36,6 @@ type World struct {
 	PoliciesHidden bool
 	// TooLarge is true if ConfigMaps, sources or records are missing because of their size.
 	TooLarge bool
-	// Records are earlier revisions by digest.
-	Records map[string]world.RevisionRecord
 	// Cluster is the ID of the cluster, or empty if it is unknown.
 	Cluster string
 	// Person is the user, or nil if the command did not ask the API server.

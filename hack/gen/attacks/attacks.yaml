@@ -1512,11 +1512,11 @@ attempts:
   attack: changes the ports of an active Service, so that the web page shows no change
   outcome: refused
 - attacker: author
-  attack: replaces the copy of a ConfigMap of an earlier revision, so that the audit page shows other changes
+  attack: replaces the copy of a ConfigMap of an earlier revision
   outcome: refused
 - attacker: approver
   attack: withdraws a vote after the promotion
-  outcome: the audit page still names the approver
+  outcome: the history still names the approver
 - attacker: developer
   attack: asks Kubernetes to roll back the Deployment of a color, with the deprecated annotation
   outcome: refused

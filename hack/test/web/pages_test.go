@@ -59,9 +59,7 @@ func TestBobApproves(t *testing.T) {
 
 	s.phase(v1alpha1.PhaseStable)
 	for _, page := range [][]string{
-		{"switch", s.path + "/2", "demoapp:v1", "demoapp:v2", "Secrets, Parameters"},
-		{"first-switch", s.path + "/1", "kubectl countersign rollback shop -n prod"},
-		{"audit", "/audit", "last switches", "ClusterRole release-auditor", "alice@example.com receipt verified", "bob@example.com\n"},
+		{"history", s.path, "Promote: demoapp:v1", "Promote: demoapp:v2", "approved by alice@example.com, bob@example.com"},
 		{"me", "/me", "You signed in personally", "prod/security", "!prod/qa"},
 		{"releases", "/releases", "Stable"},
 		{"gone", "/prod/gone", "This release does not exist"},
@@ -190,14 +188,21 @@ func TestCommentSurvivesTheLogin(t *testing.T) {
 	s.wantVote("")
 }
 
-func TestCalendar(t *testing.T) {
-	b, s := newBrowser(t), newShop(t, "payments")
-	kubectl(t, "patch", "approvalpolicy", "payments", "--type=merge", "-p", `{"spec": {"changeFreeze": {"reason": "INC-4711: database restore"},
-		"windows": {"timeZone": "Europe/Berlin", "allow": [{"schedule": "0 9 * * 1-4", "duration": "8h"}]}}}`)
+func TestChangeFreezeAndNextWindow(t *testing.T) {
+	s, bob := newShop(t, "payments"), newAgent(t, front.URL)
+	patch := func(spec string) {
+		kubectl(t, "patch", "approvalpolicy", "payments", "--type=merge", "-p", `{"spec": `+spec+`}`)
+	}
+	patch(`{"changeFreeze": {"reason": "INC-4711: database restore"}}`)
 	s.await(func(r *v1alpha1.Release) bool { return strings.Contains(r.Status.WaitingFor, "freeze") })
-	b.signIn("carol", "/calendar").shows("Closed now payments", "INC-4711", "Europe/Berlin", "09:00–17:00", "Blocked by a closed")
-	b.inspect("calendar")
-	newAgent(t, front.URL).signIn("bob", s.path).has("will not switch yet", "INC-4711")
+	bob.signIn("bob", s.path).has("will not switch yet", "INC-4711")
+
+	hour := time.Now().UTC().Add(6 * time.Hour).Hour()
+	patch(fmt.Sprintf(`{"changeFreeze": null, "windows": {"timeZone": "UTC", "allow": [{"schedule": "0 %d * * *", "duration": "1h"}]}}`, hour))
+	s.approve("alice", "fine")
+	s.approve("bob", "fine")
+	s.await(func(r *v1alpha1.Release) bool { return strings.Contains(r.Status.WaitingFor, "window") })
+	bob.get(s.path).has("the next change window at", fmt.Sprintf("%02d:00", hour))
 }
 
 // TestPlugin starts the plugin with a browser program that only reports its argument.

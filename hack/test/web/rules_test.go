@@ -7,7 +7,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"html"
 	"io"
@@ -266,27 +265,21 @@ func TestLoopback(t *testing.T) {
 	})
 }
 
-// Admission prevents most of these changes, so this test makes them on the way to the page.
+// Admission prevents this change, so this test makes it on the way to the page.
 func TestPagesVerifyWhatTheyRead(t *testing.T) {
 	s, bob := newShop(t, "tampered"), check(session.New(config("bob"), ""))
 	active := s.promote().Status.Active.Digest
 	bob.Client = interceptor.NewClient(bob.Client, interceptor.Funcs{
 		Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, _ ...client.GetOption) error {
 			err := c.Get(ctx, key, o)
-			switch o := o.(type) {
-			case *appsv1.Deployment:
-				o.Spec.Template.Spec.HostPID = true
-			case *appsv1.ControllerRevision:
-				o.Data.Raw = bytes.ReplaceAll(o.Data.Raw, []byte("demoapp"), []byte("harmless"))
-			case *v1alpha1.Release:
-				o.Annotations[v1alpha1.ReceiptPrefix+"alice"] = strings.Replace(o.Annotations[v1alpha1.ReceiptPrefix+"bob"], "bob@", "alice@", 1)
+			if d, is := o.(*appsv1.Deployment); is {
+				d.Spec.Template.Spec.HostPID = true
 			}
 			return err
 		},
 	})
 	a := newAgent(t, serveLocally(t, bob))
 	a.send("POST", s.path, "do=approve&digest="+active).has("You approved revision 1", "!not recorded") // sent twice
-	a.get(s.path+"/1").has("!harmless", `alice@example.com <span class="tag bad">not verified`, `bob@example.com <span class="tag good">`)
 	s.update("v2")
 	a.send("POST", s.path, "do=approve&active="+active+"&digest="+s.candidate()).has("not recorded", "do not match the digest", `!id="approve"`)
 	s.wantVote(active)
@@ -305,12 +298,7 @@ func TestApproverOfOneNamespace(t *testing.T) {
 	issue(front.URL, func(c *identity.Claims) { c.Groups = []string{"reviewers"} })
 	a := newAgent(t, front.URL)
 	a.signIn("carol", "/").has("1 release waits for you", "only these namespaces: narrow.")
-	a.get(s.path).has("narrow/qa</b> needs 1 more", "Digest verified", "<del>countersign.local/demoapp:v1</del>")
-	a.get(s.path + "/1").has("<ins>countersign.local/demoapp:v1</ins>")
-	a.get(s.path + "/9").has("This page does not exist")
-	a.get("/calendar").has("you cannot see their windows", "!Open now")
-	a.get("/audit").has("cannot verify them again", "!receipt verified", "You cannot read the records", "alice@example.com")
-	a.get("/record?number=1").has("ClusterRole release-auditor")
+	a.get(s.path).has("narrow/qa</b> needs 1 more", "Digest verified", "<del>countersign.local/demoapp:v1</del>", "approved by alice@example.com")
 	a.get("/default/shop").has("You do not have access")
 	a.send("POST", s.path, form).has("You approved this candidate")
 	s.await(func(r *v1alpha1.Release) bool { return r.Status.Approvals == "1/2" })
@@ -350,21 +338,4 @@ func TestVetoOfAnAdditionalRule(t *testing.T) {
 		patch(rule, "null")
 		s.phase(v1alpha1.PhaseHalted)
 	})
-}
-
-func TestAuditShowsOtherWorkloads(t *testing.T) {
-	kubectl(t, "create", "namespace", "workloads")
-	kubectl(t, "create", "rolebinding", "auditors", "-n", "workloads", "--clusterrole=auditor", "--group=security")
-	must(as("admin").Create(t.Context(), &v1alpha1.ApprovalPolicy{ObjectMeta: metav1.ObjectMeta{Name: "workloads"}, Spec: v1alpha1.ApprovalPolicySpec{
-		Namespaces: []string{"workloads"}, ValidFor: metav1.Duration{Duration: time.Hour}, WithoutApproval: true,
-	}}))
-	kubectl(t, "create", "deployment", "redis", "-n", "workloads", "--image=registry/redis:7")
-	eventually(t, func() error {
-		var pods corev1.PodList
-		if err := as("admin").List(t.Context(), &pods, client.InNamespace("workloads")); err != nil || len(pods.Items) == 0 {
-			return errors.Join(err, errors.New("Deployment redis has no Pod"))
-		}
-		return nil
-	})
-	newAgent(t, front.URL).signIn("bob", "/audit?namespace=workloads").has("Namespace workloads has Pods that no Release runs: deployment/redis", "No releases found")
 }
