@@ -17,11 +17,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// Sources reads the Deployments and CronJobs that the workloadRefs of a Release name.
-func (s *Session) Sources(ctx context.Context, w *view.World) error {
+// sources reads the Deployments and CronJobs that the workloadRefs of a Release name.
+func (s *Session) sources(ctx context.Context, w *view.World) error {
 	w.Sources = view.Sources{}
 	for _, ref := range w.Release.Spec.References() {
-		object := Blank(ref)
+		object := blank(ref)
 		if ok, err := s.optional(ctx, w, ref.Name, object, ref.Resource()); err != nil {
 			return err
 		} else if content := digest.SourceContent(object); ok && s.fits(w, content) {
@@ -31,8 +31,8 @@ func (s *Session) Sources(ctx context.Context, w *view.World) error {
 	return nil
 }
 
-// Blank returns an empty object of the kind that a workloadRef names.
-func Blank(ref v1alpha1.Reference) client.Object {
+// blank returns an empty object of the kind that a workloadRef names.
+func blank(ref v1alpha1.Reference) client.Object {
 	if ref.Kind == v1alpha1.CronJobKind {
 		return &batchv1.CronJob{}
 	}

@@ -57,7 +57,7 @@ func (s *Session) World(ctx context.Context, name string) (*view.World, error) {
 			w.Deployments[c] = d
 		}
 	}
-	if err := s.Sources(ctx, w); err != nil {
+	if err := s.sources(ctx, w); err != nil {
 		return nil, err
 	}
 	if ref := rel.Spec.WorkloadRef; ref != nil {

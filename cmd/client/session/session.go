@@ -71,7 +71,7 @@ func mapper() meta.RESTMapper {
 			v1alpha1.GroupVersion.WithKind("Release"), appsv1.SchemeGroupVersion.WithKind("Deployment"),
 			corev1.SchemeGroupVersion.WithKind("Pod"), batchv1.SchemeGroupVersion.WithKind("CronJob"),
 			corev1.SchemeGroupVersion.WithKind("Service"), corev1.SchemeGroupVersion.WithKind("ConfigMap"),
-			corev1.SchemeGroupVersion.WithKind("Secret"), appsv1.SchemeGroupVersion.WithKind("ControllerRevision"),
+			appsv1.SchemeGroupVersion.WithKind("ControllerRevision"),
 		},
 		meta.RESTScopeRoot: {
 			v1alpha1.GroupVersion.WithKind("ApprovalPolicy"), v1alpha1.GroupVersion.WithKind("CheckTemplate"), corev1.SchemeGroupVersion.WithKind("Namespace"),

@@ -15,7 +15,7 @@ import (
 // installed.
 func TestMapper(t *testing.T) {
 	for _, kind := range []schema.GroupVersionKind{
-		v1alpha1.GroupVersion.WithKind("Release"), v1alpha1.GroupVersion.WithKind("ApprovalPolicy"), v1alpha1.GroupVersion.WithKind("CheckTemplate"), corev1.SchemeGroupVersion.WithKind("ConfigMap"), corev1.SchemeGroupVersion.WithKind("Secret"),
+		v1alpha1.GroupVersion.WithKind("Release"), v1alpha1.GroupVersion.WithKind("ApprovalPolicy"), v1alpha1.GroupVersion.WithKind("CheckTemplate"), corev1.SchemeGroupVersion.WithKind("ConfigMap"),
 	} {
 		if _, err := mapper().RESTMapping(kind.GroupKind(), kind.Version); err != nil {
 			t.Error(err)

@@ -151,16 +151,3 @@ func TestStatusShowsPartsAndSteps(t *testing.T) {
 	contains(t, text, "Running     migrate", "Job shop-migrate-1", "Step seed will run", "Its steps have begun")
 	lacks(t, text, "has no Pods and")
 }
-
-func TestPlanSeesChangesOfSources(t *testing.T) {
-	w := application()
-	was := w.Release.DeepCopy()
-	was.Spec = w.spec()
-	w.Release.Spec = w.spec()
-	w.Release.Spec.Workers[0].Replicas = new(int32(5))
-	text := PlanOf(was, w, nil).Text(Style{})
-	contains(t, text, "takes effect at once")
-	lacks(t, text, "will run")
-	w.Release.Spec.CronJobs[0].Spec.Schedule = "@yearly"
-	contains(t, PlanOf(was, w, nil).Text(Style{}), "creates a new revision", "@hourly -> @yearly", "Steps migrate, seed will run", "Nothing of the revision runs")
-}

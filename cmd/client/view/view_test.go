@@ -410,13 +410,10 @@ func TestDiffShowsPortsOfTheSpec(t *testing.T) {
 	w.Release.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{
 		Services: []v1alpha1.ServiceRef{{Name: "shop"}}, PortHashes: map[string]string{"shop": digest.Ports(live)},
 	}}
-	was := w.Release.DeepCopy()
-	was.Spec.Services = w.Release.Status.Active.Services
 	if err := json.Unmarshal([]byte(`[{"name":"shop","ports":[{"port":80,"targetPort":9090}]}]`), &w.Release.Spec.Services); err != nil {
 		t.Fatal(err)
 	}
 	contains(t, DiffOf(w).Text(Style{}), "targetPort: 8080 -> 9090")
-	contains(t, PlanOf(was, w, nil).Text(Style{}), "targetPort: 9090")
 }
 
 func contains(t *testing.T, text string, parts ...string) {

@@ -12,6 +12,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"strings"
 
@@ -168,4 +169,17 @@ type configMap corev1.ConfigMap
 func (c *configMap) Text(view.Style) string {
 	raw, _ := yaml.Marshal(c) // it has only strings and bytes
 	return string(raw)
+}
+
+// read returns the content of a file, or the standard input for the name "-".
+func (p *plugin) read(file string) (raw []byte, err error) {
+	if file == "-" {
+		raw, err = io.ReadAll(p.In)
+	} else {
+		raw, err = os.ReadFile(file)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", file, err)
+	}
+	return raw, nil
 }

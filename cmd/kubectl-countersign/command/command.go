@@ -62,7 +62,7 @@ func New(streams genericiooptions.IOStreams, terminal Terminal, connect session.
 	root.SetOut(streams.Out)
 	root.SetErr(streams.ErrOut)
 	root.AddCommand(
-		p.statusCommand(), p.explainCommand(), p.diffCommand(), p.historyCommand(), p.policiesCommand(), p.doctorCommand(), p.planCommand(), p.waitCommand(),
+		p.statusCommand(), p.explainCommand(), p.diffCommand(), p.historyCommand(), p.policiesCommand(), p.doctorCommand(), p.waitCommand(),
 		p.voteCommand(approve), p.voteCommand(reject), p.withdrawCommand(), p.commentCommand(),
 		p.breakGlassCommand(), p.reviewCommand(), p.webCommand(), p.auditCommand(), p.attestCommand(),
 		p.rollbackCommand(), p.undoCommand(), p.restartCommand(), p.abortCommand(), p.retryCommand(), p.restoreCommand(),

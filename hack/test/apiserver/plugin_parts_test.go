@@ -4,8 +4,6 @@
 package apiserver
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -59,13 +57,7 @@ func TestPluginShowsParts(t *testing.T) {
 	p.says(t, "alice", true, words("status shop"), "shop-main-active", "shop-invoices-active", "scheduled")
 
 	const migrate = `[{name: migrate, job: {template: {spec: {containers: [{name: app, image: "countersign.local/demoapp:v2"}]}}}}]`
-	second, file := strings.NewReplacer("VERSION", "v2", "SCHEDULE", "0 0 2 1 *", "STEPS", migrate).Replace(partsForPlugin), filepath.Join(p.directory, "shop.yaml")
-	if err := os.WriteFile(file, []byte(second), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	changes := []string{"demoapp:v1 -> countersign.local/demoapp:v2", "schedule: 0 0 1 1 * -> 0 0 2 1 *", "Step migrate will run"}
-	p.says(t, "dev", true, []string{"plan", "-f", file}, changes...)
-	apply(second)
+	apply(strings.NewReplacer("VERSION", "v2", "SCHEDULE", "0 0 2 1 *", "STEPS", migrate).Replace(partsForPlugin))
 	p.says(t, "alice", true, words("wait shop --for tested --timeout 2m"))
-	p.says(t, "alice", true, words("diff shop"), append(changes, "matches: the plugin")...)
+	p.says(t, "alice", true, words("diff shop"), "demoapp:v1 -> countersign.local/demoapp:v2", "schedule: 0 0 1 1 * -> 0 0 2 1 *", "Step migrate will run", "matches: the plugin")
 }

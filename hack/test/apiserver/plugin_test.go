@@ -179,33 +179,7 @@ func (p *pluginCommand) waiting(t *testing.T) string {
 	p.says(t, "alice", false, words("withdraw shop"), "has no vote")
 	p.await(t, "alice's vote is gone", func(r *v1alpha1.Release) bool { return r.Status.Approvals == "0/2" })
 	p.says(t, "alice", true, append(words("approve shop --digest "+digest), "-m", "CHG-481, tested on stage"), "approved")
-	p.plans(t)
 	return digest
-}
-
-// plans checks that the plan command changes nothing.
-func (p *pluginCommand) plans(t *testing.T) {
-	before := p.release(t).Generation
-	file := filepath.Join(p.directory, "shop.yaml")
-	for _, row := range []struct {
-		changes []func(*unstructured.Unstructured)
-		says    string
-	}{
-		{[]func(*unstructured.Unstructured){set("spec.minReadySeconds", int64(2))}, "creates a new revision"},
-		{[]func(*unstructured.Unstructured){set("spec.replicas", int64(4)), set("spec.observationSeconds", int64(300)), set("spec.minReadySeconds", int64(1))}, "takes effect at once"},
-	} {
-		raw, err := yaml.Marshal(p.manifest(t, "v2", row.changes...).Object)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(file, raw, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		p.says(t, "dana", true, []string{"plan", "-f", file}, row.says)
-	}
-	if after := p.release(t).Generation; after != before {
-		t.Errorf("a dry run changed the spec: generation %d, was %d", after, before)
-	}
 }
 
 func (p *pluginCommand) vetoed(t *testing.T, digest string) {
