@@ -17,6 +17,17 @@ const (
 	ProbeService   = "gate"
 )
 
+// The operator writes the result of the self-test into annotations of the ReleaseIndex in
+// ProbeNamespace, where kubectl countersign doctor reads it.
+const (
+	// SelfTestAnnotation is SelfTestPassed, ReasonGateBroken or ReasonGateNotVerified.
+	SelfTestAnnotation = "countersign.dev/self-test"
+	// SelfTestMessageAnnotation describes the result, and names the part that failed.
+	SelfTestMessageAnnotation = "countersign.dev/self-test-message"
+	// SelfTestPassed means that all parts of the approval gate work.
+	SelfTestPassed = "GateIntact"
+)
+
 // IndexLimit is the maximum number of names in each list of a ReleaseIndex.
 const IndexLimit = 2048
 

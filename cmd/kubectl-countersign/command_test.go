@@ -6,6 +6,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"strconv"
 	"strings"
@@ -14,7 +15,6 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/view"
-	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -481,14 +481,15 @@ func TestDoctorWithoutOperator(t *testing.T) {
 	}
 }
 
-func TestDoctorFindsANarrowedBinding(t *testing.T) {
+// No Release waits for the gate, so only the stored result shows the failure.
+func TestDoctorReportsAFailedSelfTest(t *testing.T) {
 	s := sit(t, scene(t, "waiting"))
-	binding := &admissionregistrationv1.ValidatingAdmissionPolicyBinding{ObjectMeta: metav1.ObjectMeta{Name: "release-votes.countersign.dev"}}
-	narrow := client.RawPatch(types.MergePatchType, []byte(`{"spec":{"matchResources":{"objectSelector":{"matchLabels":{"a":"b"}}}}}`))
-	if err := s.client.Patch(t.Context(), binding, narrow); err != nil {
+	failure := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q,%q:"a binding was changed"}}}`,
+		v1alpha1.SelfTestAnnotation, v1alpha1.ReasonGateBroken, v1alpha1.SelfTestMessageAnnotation)
+	if err := s.client.Patch(t.Context(), passedSelfTest(), client.RawPatch(types.MergePatchType, failure)); err != nil {
 		t.Fatal(err)
 	}
-	s.wants(t, nil, "doctor", false, "release-votes.countersign.dev was changed")
+	s.wants(t, nil, "doctor", false, "a binding was changed")
 }
 
 // TestRestore confirms the Releases that wait for it, but only after the user has agreed.

@@ -20,13 +20,10 @@ import (
 	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/command"
 	"github.com/countersign/countersign/config/policy"
-	"github.com/countersign/countersign/config/webhook"
 	"github.com/countersign/countersign/controllers/rules/identity"
-	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer"
@@ -47,27 +44,24 @@ func scene(t *testing.T, name string) []client.Object {
 	if err != nil {
 		t.Fatal(err)
 	}
-	objects := append(decode(t, raw), gate(t)...)
-	if name != "gate-broken" {
-		return objects
-	}
-	var left []client.Object
-	for _, o := range objects {
-		if _, is := o.(*admissionregistrationv1.ValidatingAdmissionPolicyBinding); !is || o.GetName() != "release-votes.countersign.dev" {
-			left = append(left, o)
-		}
-	}
-	return left
+	return append(decode(t, raw), gate(t)...)
 }
 
-// gate returns the manifests of this version, and the Deployments of the operator.
+// passedSelfTest returns the ReleaseIndex in which the operator stores the result of the self-test.
+func passedSelfTest() *v1alpha1.ReleaseIndex {
+	return &v1alpha1.ReleaseIndex{ObjectMeta: metav1.ObjectMeta{Namespace: v1alpha1.ProbeNamespace, Name: v1alpha1.IndexName, Annotations: map[string]string{
+		v1alpha1.SelfTestAnnotation: v1alpha1.SelfTestPassed, v1alpha1.SelfTestMessageAnnotation: "all parts of the approval gate passed the self-test",
+	}}}
+}
+
+// gate returns the admission policies of this version, the result of the self-test, and the Deployments of the operator.
 func gate(t *testing.T) (objects []client.Object) {
 	t.Helper()
 	entries, err := policy.Files.ReadDir(".")
 	if err != nil {
 		t.Fatal(err)
 	}
-	manifests := [][]byte{webhook.Configuration}
+	var manifests [][]byte
 	for _, e := range entries {
 		raw, err := policy.Files.ReadFile(e.Name())
 		if err != nil {
@@ -83,7 +77,7 @@ func gate(t *testing.T) (objects []client.Object) {
 	system := func(name string) metav1.ObjectMeta {
 		return metav1.ObjectMeta{Namespace: "countersign-system", Name: name}
 	}
-	objects = append(objects, &corev1.ConfigMap{ObjectMeta: system("countersign-trusted-keys"), Data: map[string]string{"keys.json": "{}"}})
+	objects = append(objects, passedSelfTest())
 	for _, name := range []string{"countersign-operator", "countersign-webhook"} {
 		objects = append(objects, &appsv1.Deployment{ObjectMeta: system(name), Status: appsv1.DeploymentStatus{AvailableReplicas: 1}})
 	}

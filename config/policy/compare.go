@@ -113,22 +113,14 @@ func compareBinding(get Getter, want *admissionregistrationv1.ValidatingAdmissio
 	if err := get.read(kind, want.Name, &have); err != nil {
 		return err
 	}
-	return SameBinding(&have, want)
-}
-
-// SameBinding returns an error if a binding differs from its manifest.
-//
-//guard:i1
-func SameBinding(have, want *admissionregistrationv1.ValidatingAdmissionPolicyBinding) error {
-	const kind = "ValidatingAdmissionPolicyBinding"
 	a, b := have.Spec.DeepCopy(), want.Spec.DeepCopy()
 	a.MatchResources, b.MatchResources = normalMatch(a.MatchResources), normalMatch(b.MatchResources)
 	if !slices.Contains(a.ValidationActions, admissionregistrationv1.Deny) {
-		return differs(kind, have, "spec.validationActions")
+		return differs(kind, &have, "spec.validationActions")
 	}
 	a.ValidationActions = b.ValidationActions // additional actions do not weaken Deny
 	if !equality.Semantic.DeepEqual(a, b) {
-		return differs(kind, have, "spec")
+		return differs(kind, &have, "spec")
 	}
 	return nil
 }

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package policy embeds the manifests of the admission policies. It also compares them with the
-// policies in a cluster, for the operator's self-test and for kubectl countersign doctor:
+// policies in a cluster, for the operator's self-test:
 //
 //	manifests, err := policy.Read(operatorUser, variables)
 //	err = manifests.Compare(get) // ValidatingAdmissionPolicy pod-guard.countersign.dev is missing. ...

@@ -96,10 +96,9 @@ rules:
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [get, list, watch]
-# The keys that verify the signatures of votes.
-- apiGroups: [""]
-  resources: [configmaps]
-  resourceNames: [countersign-trusted-keys]
+# The result of the self-test, for kubectl countersign doctor.
+- apiGroups: [countersign.dev]
+  resources: [releaseindexes]
   verbs: [get]
 # The admission policies and RBAC roles.
 - apiGroups: [admissionregistration.k8s.io]

@@ -68,7 +68,7 @@ func mapper() meta.RESTMapper {
 	m := meta.NewDefaultRESTMapper(nil)
 	for scope, kinds := range map[meta.RESTScope][]schema.GroupVersionKind{
 		meta.RESTScopeNamespace: {
-			v1alpha1.GroupVersion.WithKind("Release"), appsv1.SchemeGroupVersion.WithKind("Deployment"),
+			v1alpha1.GroupVersion.WithKind("Release"), v1alpha1.GroupVersion.WithKind("ReleaseIndex"), appsv1.SchemeGroupVersion.WithKind("Deployment"),
 			corev1.SchemeGroupVersion.WithKind("Pod"), batchv1.SchemeGroupVersion.WithKind("CronJob"),
 			corev1.SchemeGroupVersion.WithKind("Service"), corev1.SchemeGroupVersion.WithKind("ConfigMap"),
 			appsv1.SchemeGroupVersion.WithKind("ControllerRevision"),
@@ -77,8 +77,6 @@ func mapper() meta.RESTMapper {
 			v1alpha1.GroupVersion.WithKind("ApprovalPolicy"), v1alpha1.GroupVersion.WithKind("CheckTemplate"), corev1.SchemeGroupVersion.WithKind("Namespace"),
 			v1alpha1.GroupVersion.WithKind("AuditRecord"),
 			admissionregistrationv1.SchemeGroupVersion.WithKind("ValidatingAdmissionPolicy"),
-			admissionregistrationv1.SchemeGroupVersion.WithKind("ValidatingAdmissionPolicyBinding"),
-			admissionregistrationv1.SchemeGroupVersion.WithKind("MutatingWebhookConfiguration"),
 			authenticationv1.SchemeGroupVersion.WithKind("SelfSubjectReview"),
 			authorizationv1.SchemeGroupVersion.WithKind("SelfSubjectAccessReview"),
 		},

@@ -11,11 +11,11 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// TestMapper checks the kinds that the plugin reads by name or from a file. An unknown kind looks as if Countersign were not
-// installed.
+// TestMapper checks the kinds that the plugin reads. An unknown kind looks as if Countersign were not installed.
 func TestMapper(t *testing.T) {
 	for _, kind := range []schema.GroupVersionKind{
 		v1alpha1.GroupVersion.WithKind("Release"), v1alpha1.GroupVersion.WithKind("ApprovalPolicy"), v1alpha1.GroupVersion.WithKind("CheckTemplate"), corev1.SchemeGroupVersion.WithKind("ConfigMap"),
+		v1alpha1.GroupVersion.WithKind("ReleaseIndex"),
 	} {
 		if _, err := mapper().RESTMapping(kind.GroupKind(), kind.Version); err != nil {
 			t.Error(err)

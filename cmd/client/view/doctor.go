@@ -8,27 +8,16 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/config/policy"
 	"github.com/countersign/countersign/controllers/rules/identity"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 )
 
-// Gate holds the objects that protect promotions. A nil object does not exist, unless Unread
-// has an entry for it.
+// Gate holds what the user can read about the approval gate.
 type Gate struct {
-	// WantedPolicies, WantedBindings and WantedWebhook are the manifests of this version.
-	WantedPolicies []admissionregistrationv1.ValidatingAdmissionPolicy
-	WantedBindings []admissionregistrationv1.ValidatingAdmissionPolicyBinding
-
-	Policies      map[string]*admissionregistrationv1.ValidatingAdmissionPolicy
-	Bindings      map[string]*admissionregistrationv1.ValidatingAdmissionPolicyBinding
-	WantedWebhook *admissionregistrationv1.MutatingWebhookConfiguration
-	Webhook       *admissionregistrationv1.MutatingWebhookConfiguration
-	// Keys is the ConfigMap with the trusted keys.
-	Keys *corev1.ConfigMap
+	// SelfTest has the annotations in which the operator stores the result of its self-test.
+	SelfTest map[string]string
 	// Processes are the Deployments of the operator and its webhook.
 	Processes []appsv1.Deployment
 	// PodSecurity is the level of the Pod Security Standards that Namespace enforces, or
@@ -36,7 +25,7 @@ type Gate struct {
 	Namespace, PodSecurity string
 	// Unlabeled is true if Namespace lacks the label by which the admission policies select it.
 	Unlabeled bool
-	// Releases have the result of the self-test in their conditions.
+	// Releases are those of Namespace, or the one that the user named.
 	Releases []v1alpha1.Release
 	// Others is nil if no policy covers Namespace.
 	Others *Others
@@ -44,16 +33,15 @@ type Gate struct {
 	Records RecordStore
 	// Person is the user of the plugin.
 	Person *Person
+	// Logins and People say who can vote. Logins is nil if the user cannot read them.
+	Logins identity.Logins
+	People identity.Rule
 	// Unread has the reason for each guard that the user is not allowed to read.
 	Unread map[string]string
 }
 
 // Guards are the parts of the approval gate.
 const (
-	GuardPolicies    = "admission policies"
-	GuardBindings    = "bindings"
-	GuardWebhook     = "webhook"
-	GuardKeys        = "trusted keys"
 	GuardProcesses   = "operator"
 	GuardSelfTest    = "self-test"
 	GuardPodSecurity = "pod security"
@@ -95,13 +83,8 @@ func (c Checkup) Intact() bool {
 	return !slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.State == StateBroken })
 }
 
-// CheckupOf finds guards that are missing or turned off. Only the self-test of the operator
-// compares each policy in full and tries it.
+// CheckupOf reports the result of the operator's self-test, and the risks that the self-test does not cover.
 func CheckupOf(g *Gate) (c Checkup) {
-	c.policies(g)
-	c.bindings(g)
-	c.webhook(g)
-	c.keys(g)
 	c.processes(g)
 	c.selfTest(g)
 	c.namespace(g)
@@ -125,98 +108,6 @@ func (c *Checkup) unread(g *Gate, guard string) bool {
 	return is
 }
 
-func (c *Checkup) policies(g *Gate) {
-	if c.unread(g, GuardPolicies) {
-		return
-	}
-	broken := 0
-	for i := range g.WantedPolicies {
-		want := &g.WantedPolicies[i]
-		switch p := g.Policies[want.Name]; {
-		case p == nil:
-			c.find(GuardPolicies, StateBroken, "ValidatingAdmissionPolicy %s is missing. %s", want.Name, policy.Install)
-		case failure(p.Spec.FailurePolicy) != failure(want.Spec.FailurePolicy):
-			c.find(GuardPolicies, StateBroken, "ValidatingAdmissionPolicy %s has failurePolicy %s instead of %s. %s",
-				want.Name, failure(p.Spec.FailurePolicy), failure(want.Spec.FailurePolicy), policy.Replace("ValidatingAdmissionPolicy", want.Name))
-		default:
-			continue
-		}
-		broken++
-	}
-	if broken == 0 {
-		c.find(GuardPolicies, StateIntact, "all %d are installed", len(g.WantedPolicies))
-	}
-}
-
-func (c *Checkup) bindings(g *Gate) {
-	if c.unread(g, GuardBindings) {
-		return
-	}
-	broken := 0
-	for i := range g.WantedBindings {
-		name := g.WantedBindings[i].Name
-		switch b := g.Bindings[name]; {
-		case b == nil:
-			c.find(GuardBindings, StateBroken, "ValidatingAdmissionPolicyBinding %s is missing, so its policy refuses nothing. %s", name, policy.Install)
-		case !slices.Contains(b.Spec.ValidationActions, admissionregistrationv1.Deny):
-			c.find(GuardBindings, StateBroken, "ValidatingAdmissionPolicyBinding %s does not deny requests (validationActions %v). %s", name, b.Spec.ValidationActions, policy.Replace("ValidatingAdmissionPolicyBinding", name))
-		default:
-			err := policy.SameBinding(b, &g.WantedBindings[i])
-			if err == nil {
-				continue
-			}
-			c.find(GuardBindings, StateBroken, "%v", err)
-		}
-		broken++
-	}
-	if broken == 0 {
-		c.find(GuardBindings, StateIntact, "all %d deny forbidden requests", len(g.WantedBindings))
-	}
-}
-
-func (c *Checkup) webhook(g *Gate) {
-	restore := policy.Replace("MutatingWebhookConfiguration", "countersign")
-	if c.unread(g, GuardWebhook) {
-		return
-	}
-	if g.Webhook == nil {
-		c.find(GuardWebhook, StateBroken, "MutatingWebhookConfiguration countersign is missing, so votes are not signed. %s", policy.Install)
-		return
-	}
-	for i := range g.WantedWebhook.Webhooks {
-		want := &g.WantedWebhook.Webhooks[i]
-		k := slices.IndexFunc(g.Webhook.Webhooks, func(h admissionregistrationv1.MutatingWebhook) bool { return h.Name == want.Name })
-		if k < 0 {
-			c.find(GuardWebhook, StateBroken, "MutatingWebhookConfiguration countersign lacks webhook %s. %s", want.Name, restore)
-			return
-		}
-		if wanted, is := failure(want.FailurePolicy), failure(g.Webhook.Webhooks[k].FailurePolicy); wanted != is {
-			c.find(GuardWebhook, StateBroken, "Webhook %s has failurePolicy %s instead of %s. %s", want.Name, is, wanted, restore)
-			return
-		}
-	}
-	c.find(GuardWebhook, StateIntact, "%s configured", plural(len(g.WantedWebhook.Webhooks), "webhook"))
-}
-
-// failure returns the failure policy with the default of the API server.
-func failure(p *admissionregistrationv1.FailurePolicyType) admissionregistrationv1.FailurePolicyType {
-	if p == nil {
-		return admissionregistrationv1.Fail
-	}
-	return *p
-}
-
-func (c *Checkup) keys(g *Gate) {
-	if c.unread(g, GuardKeys) {
-		return
-	}
-	if g.Keys == nil || len(g.Keys.Data)+len(g.Keys.BinaryData) == 0 {
-		c.find(GuardKeys, StateBroken, "ConfigMap countersign-trusted-keys is missing or empty. The operator creates it, so check that the operator is running: kubectl get deployments -n countersign-system")
-		return
-	}
-	c.find(GuardKeys, StateIntact, "ConfigMap %s exists", g.Keys.Name)
-}
-
 func (c *Checkup) processes(g *Gate) {
 	if c.unread(g, GuardProcesses) {
 		return
@@ -238,34 +129,24 @@ func (c *Checkup) processes(g *Gate) {
 	}
 }
 
-// selfTest reads the result from the Releases. The operator reports a broken gate only on a
-// Release that could be promoted otherwise.
+// selfTest looks at the Releases first. Their authors can read them, and they also show a failure that
+// keeps the operator from storing its result.
 func (c *Checkup) selfTest(g *Gate) {
-	if c.unread(g, GuardSelfTest) {
-		return
-	}
-	stopped, promotable := 0, 0
+	states := map[string]string{v1alpha1.ReasonGateBroken: StateBroken, v1alpha1.ReasonGateNotVerified: StateUnknown}
 	for i := range g.Releases {
 		rel := &g.Releases[i]
-		approved := meta.FindStatusCondition(rel.Status.Conditions, v1alpha1.ConditionApproved)
-		switch {
-		case approved == nil:
-		case approved.Reason == v1alpha1.ReasonGateBroken:
-			stopped++
-			c.find(GuardSelfTest, StateBroken, "Release %s: %s", rel.Name, approved.Message)
-		case approved.Reason == v1alpha1.ReasonGateNotVerified:
-			stopped++
-			c.find(GuardSelfTest, StateUnknown, "Release %s: %s", rel.Name, approved.Message)
-		case approved.Reason == v1alpha1.ReasonQuorumMet:
-			promotable++
+		if approved := meta.FindStatusCondition(rel.Status.Conditions, v1alpha1.ConditionApproved); approved != nil && states[approved.Reason] != "" {
+			c.find(GuardSelfTest, states[approved.Reason], "Release %s: %s", rel.Name, approved.Message)
+			return
 		}
 	}
-	switch {
-	case stopped > 0:
-	case promotable > 0:
-		c.find(GuardSelfTest, StateIntact, "it does not block approved Releases")
+	states[v1alpha1.SelfTestPassed] = StateIntact
+	switch state := states[g.SelfTest[v1alpha1.SelfTestAnnotation]]; {
+	case c.unread(g, GuardSelfTest):
+	case c.stopped || state == "":
+		c.find(GuardSelfTest, StateUnknown, "The operator has no current result. See its events: kubectl get events -n %s", v1alpha1.ProbeNamespace)
 	default:
-		c.find(GuardSelfTest, StateUnknown, "No approved Release in this namespace shows the result. See its events: kubectl get events -n countersign-probe")
+		c.find(GuardSelfTest, state, "%s", g.SelfTest[v1alpha1.SelfTestMessageAnnotation])
 	}
 }
 
@@ -292,19 +173,14 @@ func (c *Checkup) podSecurity(g *Gate) {
 // login reports whether the user could vote, if a policy names them. The accepted logins are in the
 // policy, where only administrators and auditors can read them.
 func (c *Checkup) login(g *Gate) {
-	votes := g.Policies[VotesPolicy]
-	if g.Person == nil || votes == nil {
-		return
-	}
-	switch accepted := AcceptedLogins(votes); {
-	case accepted == nil:
-		c.find(GuardLogin, StateUnknown, "Policy %s has an unknown list of logins", votes.Name)
-	case !PeopleOf(votes).IsPerson(g.Person.User):
+	switch {
+	case g.Logins == nil:
+	case !g.People.IsPerson(g.Person.User):
 		c.find(GuardLogin, StateOpen, "%s cannot vote, because this cluster counts the name as a program. See docs/identity.md", g.Person.User)
-	case accepted.Prove(g.Person.Extra):
+	case g.Logins.Prove(g.Person.Extra):
 		c.find(GuardLogin, StateIntact, "%s signed in personally and can vote, if a policy allows it", g.Person.User)
 	default:
-		c.find(GuardLogin, StateOpen, "%s cannot vote with this login, because it lacks %s. See docs/identity.md", g.Person.User, accepted.Wanted())
+		c.find(GuardLogin, StateOpen, "%s cannot vote with this login, because it lacks %s. See docs/identity.md", g.Person.User, g.Logins.Wanted())
 	}
 }
 

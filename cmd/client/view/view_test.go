@@ -10,6 +10,7 @@ import (
 	"go/token"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -158,14 +159,36 @@ func TestHistoryOfBreakGlass(t *testing.T) {
 	}
 }
 
-func TestGuardsOfTheGate(t *testing.T) {
-	for guard, why := range map[string]string{GuardPolicies: "you may not read them", GuardKeys: "you may not read it"} {
-		g := &Gate{Unread: map[string]string{GuardPolicies: "x", GuardBindings: "x", GuardWebhook: "x", GuardKeys: "x", GuardProcesses: "x", GuardSelfTest: "x", GuardPodSecurity: "x"}}
-		g.Unread[guard] = why
-		c := CheckupOf(g)
-		if text := c.Text(Style{}); !c.Intact() || strings.Contains(text, "The approval gate is intact") || !strings.Contains(text, why) {
-			t.Errorf("an unreadable guard must be unknown:\n%s", text)
+func TestDoctorPrintsTheResultOfTheSelfTest(t *testing.T) {
+	result := func(reason string) map[string]string {
+		return map[string]string{v1alpha1.SelfTestAnnotation: reason, v1alpha1.SelfTestMessageAnnotation: "the message"}
+	}
+	passed := result(v1alpha1.SelfTestPassed)
+	blocked := v1alpha1.Release{Status: v1alpha1.ReleaseStatus{Conditions: []metav1.Condition{{Type: v1alpha1.ConditionApproved, Reason: v1alpha1.ReasonGateBroken, Message: "no keys"}}}}
+	for name, row := range map[string]struct {
+		gate        Gate
+		state, says string
+	}{
+		"passed":                  {Gate{SelfTest: passed}, StateIntact, "the message"},
+		"failed":                  {Gate{SelfTest: result(v1alpha1.ReasonGateBroken)}, StateBroken, "the message"},
+		"no answer":               {Gate{SelfTest: result(v1alpha1.ReasonGateNotVerified)}, StateUnknown, "the message"},
+		"no result":               {Gate{}, StateUnknown, "no current result"},
+		"no right to read it":     {Gate{Unread: map[string]string{GuardSelfTest: "you may not read it"}}, StateUnknown, "you may not read it"},
+		"the operator is stopped": {Gate{SelfTest: passed, Processes: []appsv1.Deployment{{ObjectMeta: metav1.ObjectMeta{Name: OperatorName}}}}, StateUnknown, "no current result"},
+		"a Release knows better":  {Gate{SelfTest: passed, Releases: []v1alpha1.Release{blocked}}, StateBroken, "no keys"},
+	} {
+		c := CheckupOf(&row.gate)
+		got := c.Findings[slices.IndexFunc(c.Findings, func(f Finding) bool { return f.Guard == GuardSelfTest })]
+		if got.State != row.state || !strings.Contains(got.Says, row.says) {
+			t.Errorf("%s: got %+v; want %s, saying %q", name, got, row.state, row.says)
 		}
+	}
+}
+
+func TestUnreadableGuardIsUnknown(t *testing.T) {
+	c := CheckupOf(&Gate{Unread: map[string]string{GuardProcesses: "you may not read them", GuardSelfTest: "x", GuardPodSecurity: "x"}})
+	if text := c.Text(Style{}); !c.Intact() || strings.Contains(text, "The approval gate is intact") || !strings.Contains(text, "you may not read them") {
+		t.Errorf("an unreadable guard must be unknown:\n%s", text)
 	}
 }
 

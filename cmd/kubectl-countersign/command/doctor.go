@@ -11,11 +11,8 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/cmd/client/view"
-	"github.com/countersign/countersign/config/policy"
-	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/rules/record"
 	"github.com/spf13/cobra"
-	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -69,32 +66,17 @@ func (p *plugin) doctorCommand() *cobra.Command {
 
 // readGate reads the parts of the approval gate that the user is allowed to read.
 func readGate(ctx context.Context, s *session.Session, system string, args []string) (*view.Gate, error) {
-	g := &view.Gate{
-		Policies: map[string]*admissionregistrationv1.ValidatingAdmissionPolicy{},
-		Bindings: map[string]*admissionregistrationv1.ValidatingAdmissionPolicyBinding{}, Unread: map[string]string{},
-	}
+	g := &view.Gate{Unread: map[string]string{}}
 	var err error
 	if g.Releases, err = selected(ctx, s, args); err != nil {
 		return nil, err
 	}
-	// Only the operator compares the logins in the policies, so they can be empty.
-	shipped, err := policy.Read("system:serviceaccount:"+system+":"+view.OperatorName, nil)
-	if err != nil {
-		return nil, fmt.Errorf("read the manifests of this version: %w", err)
-	}
-	g.WantedPolicies, g.WantedBindings, g.WantedWebhook = shipped.Policies, shipped.Bindings, &shipped.Webhook
-	var policies admissionregistrationv1.ValidatingAdmissionPolicyList
-	var bindings admissionregistrationv1.ValidatingAdmissionPolicyBindingList
-	called, trusted, processes := &admissionregistrationv1.MutatingWebhookConfiguration{}, &corev1.ConfigMap{}, &appsv1.DeploymentList{}
-	namespace := &corev1.Namespace{}
+	index, processes, namespace := &v1alpha1.ReleaseIndex{}, &appsv1.DeploymentList{}, &corev1.Namespace{}
 	for _, part := range []struct {
 		guard, resource string
 		read            error
 	}{
-		{view.GuardPolicies, "validatingadmissionpolicies", s.Client.List(ctx, &policies)},
-		{view.GuardBindings, "validatingadmissionpolicybindings", s.Client.List(ctx, &bindings)},
-		{view.GuardWebhook, "mutatingwebhookconfigurations", s.Client.Get(ctx, client.ObjectKey{Name: "countersign"}, called)},
-		{view.GuardKeys, "configmaps of namespace " + system, s.Client.Get(ctx, client.ObjectKey{Namespace: system, Name: receipt.KeysConfigMap}, trusted)},
+		{view.GuardSelfTest, "the result of the self-test", s.Client.Get(ctx, client.ObjectKey{Namespace: v1alpha1.ProbeNamespace, Name: v1alpha1.IndexName}, index)},
 		{view.GuardProcesses, "deployments of namespace " + system, s.Client.List(ctx, processes, client.InNamespace(system))},
 		{view.GuardPodSecurity, "namespace " + s.Namespace, s.Client.Get(ctx, client.ObjectKey{Name: s.Namespace}, namespace)},
 	} {
@@ -105,18 +87,6 @@ func readGate(ctx context.Context, s *session.Session, system string, args []str
 		default:
 			return nil, s.Explain(part.read, "get", part.resource)
 		}
-	}
-	for i := range policies.Items {
-		g.Policies[policies.Items[i].Name] = &policies.Items[i]
-	}
-	for i := range bindings.Items {
-		g.Bindings[bindings.Items[i].Name] = &bindings.Items[i]
-	}
-	if called.Name != "" {
-		g.Webhook = called
-	}
-	if trusted.Name != "" {
-		g.Keys = trusted
 	}
 	w := &view.World{}
 	if err := s.Policies(ctx, w); err != nil {
@@ -131,7 +101,8 @@ func readGate(ctx context.Context, s *session.Session, system string, args []str
 	if g.Person, err = s.WhoAmI(ctx); err != nil {
 		return nil, err
 	}
-	g.Processes, g.Namespace, g.PodSecurity = processes.Items, s.Namespace, namespace.Labels[api.EnforceLevelLabel]
+	g.Logins, g.People = s.Voters(ctx)
+	g.SelfTest, g.Processes, g.Namespace, g.PodSecurity = index.Annotations, processes.Items, s.Namespace, namespace.Labels[api.EnforceLevelLabel]
 	g.Unlabeled = namespace.Name != "" && namespace.Labels[v1alpha1.GovernedLabel] != "true"
 	return g, nil
 }

@@ -3,13 +3,16 @@
 
 package selftest
 
-import "github.com/countersign/countersign/controllers/rules/rollout/effect"
+import (
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+)
 
 // Reasons of the events about the approval gate.
 const (
-	eventIntact     = "GateIntact"
-	eventBroken     = "GateBroken"
-	eventUnverified = "GateNotVerified"
+	eventIntact     = v1alpha1.SelfTestPassed
+	eventBroken     = v1alpha1.ReasonGateBroken
+	eventUnverified = v1alpha1.ReasonGateNotVerified
 )
 
 // Events explains these events. They belong to the ServiceAccount of the probe.

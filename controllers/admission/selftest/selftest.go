@@ -40,6 +40,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
@@ -155,7 +156,7 @@ func (t *Tester) Start(ctx context.Context) error {
 	t.init()
 	for {
 		pause := Period
-		if !t.test(ctx) {
+		if passed := t.test(ctx); t.publish(ctx) != nil || !passed {
 			pause = retryDelay
 		}
 		select {
@@ -254,16 +255,38 @@ func (t *Tester) record(ctx context.Context, findings []finding) (passed bool) {
 	return passed
 }
 
-func (t *Tester) report(ctx context.Context, gate world.Gate) {
-	kind, reason, note := corev1.EventTypeNormal, eventIntact, "all parts of the approval gate passed the self-test"
+// describe returns the type, the reason and the message of the event about a state.
+func describe(gate world.Gate) (kind, reason, note string) {
 	switch {
 	case gate.Untested:
-		kind, reason, note = corev1.EventTypeWarning, eventUnverified, "promotions are stopped: "+gate.Why
+		return corev1.EventTypeWarning, eventUnverified, "promotions are stopped: " + gate.Why
 	case !gate.Intact:
-		kind, reason, note = corev1.EventTypeWarning, eventBroken, "promotions are stopped: "+gate.Why
+		return corev1.EventTypeWarning, eventBroken, "promotions are stopped: " + gate.Why
 	}
+	return corev1.EventTypeNormal, eventIntact, "all parts of the approval gate passed the self-test"
+}
+
+func (t *Tester) report(ctx context.Context, gate world.Gate) {
+	kind, reason, note := describe(gate)
 	log.FromContext(ctx).WithName("gate").Info(note, "reason", reason)
 	if t.Recorder != nil {
 		t.Recorder.Eventf(named(&corev1.ServiceAccount{}, v1alpha1.ProbeAccount), nil, kind, reason, "Test", "%s", note[:min(len(note), 1024)])
 	}
+}
+
+// publish stores a changed result for kubectl countersign doctor. The event is not enough, because it expires after an hour.
+func (t *Tester) publish(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	index := named(&v1alpha1.ReleaseIndex{}, v1alpha1.IndexName)
+	if err := t.Cache.Get(ctx, client.ObjectKeyFromObject(index), index); err != nil {
+		return err
+	}
+	_, reason, note := describe(t.State())
+	if index.Annotations[v1alpha1.SelfTestAnnotation] == reason && index.Annotations[v1alpha1.SelfTestMessageAnnotation] == note {
+		return nil
+	}
+	metav1.SetMetaDataAnnotation(&index.ObjectMeta, v1alpha1.SelfTestAnnotation, reason)
+	metav1.SetMetaDataAnnotation(&index.ObjectMeta, v1alpha1.SelfTestMessageAnnotation, note)
+	return t.Operator.Update(ctx, index)
 }

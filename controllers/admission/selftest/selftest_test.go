@@ -160,6 +160,29 @@ func (w *fixture) wants(t *testing.T, intact bool, says string) {
 	}
 }
 
+func TestResultIsStoredOnlyWhenItChanges(t *testing.T) {
+	w := newFixture(t)
+	stored := func(reason, says string) (version string) {
+		t.Helper()
+		w.test(t.Context())
+		index := named(&v1alpha1.ReleaseIndex{}, v1alpha1.IndexName)
+		if err := errors.Join(w.publish(t.Context()), w.cluster.Get(t.Context(), client.ObjectKeyFromObject(index), index)); err != nil {
+			t.Fatal(err)
+		}
+		if got := index.Annotations; got[v1alpha1.SelfTestAnnotation] != reason || !strings.Contains(got[v1alpha1.SelfTestMessageAnnotation], says) {
+			t.Errorf("the ReleaseIndex has %q; want %s, saying %q", got, reason, says)
+		}
+		return index.ResourceVersion
+	}
+	if first, second := stored(v1alpha1.SelfTestPassed, "passed"), stored(v1alpha1.SelfTestPassed, "passed"); first != second {
+		t.Error("the operator wrote the same result again")
+	}
+	w.keys = keys.ErrForeign
+	stored(v1alpha1.ReasonGateBroken, "keys: ")
+	w.keys = nil
+	stored(v1alpha1.SelfTestPassed, "passed")
+}
+
 // Each missing guard stops all promotions.
 func TestMissingGuardsBreakTheGate(t *testing.T) {
 	rows := map[string]struct {

@@ -197,7 +197,7 @@ func (p *pluginCommand) gateNotVerified(t *testing.T, digest string) {
 	p.awaitCandidate(t)
 	p.says(t, "bob", true, append(words("approve shop --digest "+digest), "-m", "the base image is fixed, ours is not affected"), "approved")
 	p.awaitApproved(t, v1alpha1.ReasonQuorumMet)
-	p.says(t, "admin", true, words("doctor shop"), "intact", "of their bound of 100 MiB")
+	p.says(t, "admin", true, words("doctor shop"), "passed the self-test", "of their bound of 100 MiB")
 	t.Run("gate", func(t *testing.T) {
 		p.withoutObject(t, "validatingadmissionpolicybindings", "release-votes.countersign.dev")
 		p.says(t, "dev", true, words("resume shop"), "spec.paused of Release "+shopName+" is now false")

@@ -6,6 +6,7 @@ package apiserver
 import (
 	"testing"
 
+	"github.com/countersign/countersign/api/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
@@ -94,8 +95,8 @@ func TestAuditor(t *testing.T) {
 			t.Errorf("it cannot read %s: %v", resource, err)
 		}
 	}
-	if _, err := auditor.resource("configmaps", systemNamespace).Get(within(t), "countersign-trusted-keys", metav1.GetOptions{}); err != nil {
-		t.Errorf("it cannot read the keys that verify signatures: %v", err)
+	if _, err := auditor.resource("releaseindexes", v1alpha1.ProbeNamespace).Get(within(t), v1alpha1.IndexName, metav1.GetOptions{}); err != nil {
+		t.Errorf("it cannot read the result of the self-test: %v", err)
 	}
 	_, err := auditor.resource("secrets", systemNamespace).List(within(t), metav1.ListOptions{})
 	refused(t, "the auditor reads Secrets", err, "cannot list resource \"secrets\"")
