@@ -97,7 +97,7 @@ outage: ## Cause outages under traffic, and print how long users saw errors (roo
 flood: ## Flood the cluster in each known way while a Release turns unhealthy (root on Linux).
 	hack/run bench flood $(FLAGS)
 
-bench: ## Create, update and promote N Releases (default 300) in NAMESPACES, beside Argo Rollouts. FLAGS=--help lists options.
+bench: ## Measure one version of N Releases (default 300) in NAMESPACES, beside Argo Rollouts. FLAGS=--help lists options.
 	hack/run bench speed --n $(N) --namespaces $(NAMESPACES) $(FLAGS)
 
 help:

@@ -38,13 +38,13 @@ func Command() *cobra.Command {
 	var o options
 	var memory int64
 	cmd := &cobra.Command{
-		Use: "speed", Short: "Measure how long it takes to create, update and promote many Releases", Args: cobra.NoArgs,
+		Use: "speed", Short: "Measure what an update, a promotion and an observation cost, for many Releases at once", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if o.n < 1 || o.n > 10000 || o.namespaces < 0 || o.namespaces > o.n || o.runs < 1 || o.rounds < 1 {
 				return errors.New("use 1 to 10000 applications, no more namespaces than applications, and at least one run and round")
 			}
-			if o.n > max(1, o.namespaces)*webhook.MaxReleases {
-				return fmt.Errorf("a namespace can have %d Releases; use more --namespaces", webhook.MaxReleases)
+			if o.n+oneByOne > max(1, o.namespaces)*webhook.MaxReleases {
+				return fmt.Errorf("a namespace can have %d Releases, and the single votes need %d more; use more --namespaces", webhook.MaxReleases, oneByOne)
 			}
 			o.stand.Progress, o.stand.Memory = os.Stderr, memory<<20
 			return o.run(cmd.Context(), os.Stdout)
@@ -58,7 +58,7 @@ func Command() *cobra.Command {
 	flags.BoolVar(&o.ungoverned, "ungoverned", false, "measure only writes in a namespace without a policy or a Release; takes about two minutes")
 	flags.IntVar(&o.rounds, "rounds", 25, "number of rounds of these writes; more rounds narrow the interval of the result")
 	flags.BoolVar(&o.tags, "tags", false, "name images by tags instead of digests; Countersign then starts a first Pod to resolve them")
-	flags.DurationVar(&o.idle, "idle", 0, "how long to count the requests of Countersign after all work is done, such as 2m")
+	flags.BoolVar(&o.observe, "observe", true, "measure the observation in the first run, which takes about two minutes for each tool")
 	flags.BoolVar(&o.realistic, "realistic", false, "give each application three Pods, the template of a real chart, a ConfigMap and two checks; needs root on Linux")
 	flags.Int64Var(&memory, "memory", 0, "memory limit of the operator in MiB; 0 uses that of config/manager")
 	flags.StringVar(&o.stand.Program, "program", "", "path of another build of the operator; empty builds this checkout")
@@ -95,20 +95,22 @@ func (o options) run(ctx context.Context, out io.Writer) error {
 		defer pods.Close()
 	}
 	all := results{}
-	for range o.runs { // the contenders alternate, because the speed of a machine changes
+	for i := range o.runs { // the contenders alternate, because the speed of a machine changes
 		for _, t := range trials {
+			t.observe = t.observe && i == 0
 			run, err := t.measure(ctx)
 			if err != nil {
 				return fmt.Errorf("%s: %w", t.name, err)
 			}
 			all[t.name] = append(all[t.name], run)
+			run.sum(all[t.name][0])
 		}
 	}
-	fmt.Fprintf(out, "\n%d applications in %d namespaces, realistic=%t, Kubernetes %s, %d CPUs\n\n",
-		o.n, trials[0].namespaces, o.realistic, build.KubernetesVersion, runtime.NumCPU())
+	fmt.Fprintf(out, "\n%d applications in %d namespaces, realistic=%t, observe=%t, Kubernetes %s, %d CPUs\n\n",
+		o.n, trials[0].namespaces, o.realistic, o.observe, build.KubernetesVersion, runtime.NumCPU())
 	all.print(out)
 	all.printGoals(out)
-	return errors.Join(o.measureUngoverned(ctx, out), all.judge(out))
+	return all.judge(out)
 }
 
 // trials builds Argo Rollouts, and returns a trial for each column.
@@ -120,7 +122,6 @@ func (o options) trials(ctx context.Context) (all []trial, err error) {
 	}
 	namespaces := cmp.Or(o.namespaces, min(many, o.n))
 	add(ours, &countersign{workload: v}, namespaces)
-	t.idle = 0
 	if o.namespaces == 0 {
 		add(oneNamespace, &countersign{workload: v}, 1)
 	}
@@ -139,7 +140,7 @@ func (o options) trials(ctx context.Context) (all []trial, err error) {
 func (r results) judge(out io.Writer) error {
 	crowded, line, met := ours, "", true
 	if r[oneNamespace] != nil {
-		ratio := r.median(oneNamespace, row{whole, duration}) / r.median(ours, row{whole, duration})
+		ratio := r.median(oneNamespace, row{version, duration}) / r.median(ours, row{version, duration})
 		crowded, line, met = oneNamespace, fmt.Sprintf("time=%.2f (goal %.1f) ", ratio, timeGoal), ratio <= timeGoal
 	}
 	endpoints := r.median(crowded, row{whole, endpointsBeside}) / r.median(crowded, row{whole, endpointsElsewhere})

@@ -6,6 +6,7 @@ package speed
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/countersign/countersign/hack/bench/stand"
 	"k8s.io/apimachinery/pkg/types"
@@ -17,7 +18,7 @@ import (
 type contender interface {
 	// start connects to a stand. It calls saw each time an application reaches an event.
 	start(ctx context.Context, s *stand.Stand, objects cache.Cache, saw func(app, event)) (controller, error)
-	// create writes the first version of an application, as a developer. update writes the second.
+	// create writes the Services and the first version of an application, as a developer. update writes the second version.
 	create(ctx context.Context, a app) error
 	update(ctx context.Context, a app) error
 	// promote approves the waiting version, as an approver.
@@ -31,6 +32,9 @@ type controller struct {
 	accounts []string
 	// gatesFirst is true if the first version needs a promotion too.
 	gatesFirst bool
+	// observed adds up the seconds of observation that the statuses of all applications report. It is nil
+	// if the contender reports no such time.
+	observed *atomic.Int64
 }
 
 // app is an application, with a Service of the same name.
@@ -42,7 +46,8 @@ type event string
 const (
 	ready    event = "ready"    // the Pods of the newest version are ready
 	switched event = "switched" // the Service has a new selector
-	finished event = "finished"
+	finished event = "finished" // the observation has ended
+	counted  event = "counted"  // the status reports more seconds of observation
 )
 
 func merge(format string, args ...any) client.Patch {

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/hack/bench/stand"
@@ -31,10 +32,11 @@ func (c *countersign) start(ctx context.Context, s *stand.Stand, objects cache.C
 	if c.alice, err = s.Client("alice"); err != nil {
 		return controller{}, err
 	}
+	observed := &atomic.Int64{}
 	return controller{
-		pids: []int{s.Operator.Pid(), s.Webhook.Pid()}, gatesFirst: true,
+		pids: []int{s.Operator.Pid(), s.Webhook.Pid()}, gatesFirst: true, observed: observed,
 		accounts: []string{harness.User, "system:serviceaccount:" + harness.Namespace + ":" + harness.Webhook, v1alpha1.ProbeUser},
-	}, c.watch(ctx, objects, saw)
+	}, c.watch(ctx, objects, observed, saw)
 }
 
 func (c *countersign) create(ctx context.Context, a app) error {
@@ -57,7 +59,9 @@ func (c *countersign) release(a app, version string) *v1alpha1.Release {
 }
 
 func (c *countersign) update(ctx context.Context, a app) error {
-	return c.dev.Patch(ctx, c.release(a, c.second), client.MergeFrom(c.release(a, c.first)))
+	second := c.release(a, c.second)
+	second.Spec.ObservationSeconds = int32(observation.Seconds()) // the first version has one second, to shorten the setup
+	return c.dev.Patch(ctx, second, client.MergeFrom(c.release(a, c.first)))
 }
 
 func (c *countersign) promote(ctx context.Context, a app) error {
@@ -69,9 +73,13 @@ func (c *countersign) promote(ctx context.Context, a app) error {
 	return c.alice.Patch(ctx, stand.Release(a.namespace, a.name, ""), vote)
 }
 
-func (c *countersign) watch(ctx context.Context, objects cache.Cache, saw func(app, event)) error {
-	return follow(ctx, objects, &v1alpha1.Release{}, func(_, rel *v1alpha1.Release) {
+func (c *countersign) watch(ctx context.Context, objects cache.Cache, observed *atomic.Int64, saw func(app, event)) error {
+	return follow(ctx, objects, &v1alpha1.Release{}, func(before, rel *v1alpha1.Release) {
 		a := app{rel.Namespace, rel.Name}
+		if more := observedSeconds(rel) - observedSeconds(before); more > 0 {
+			observed.Add(more)
+			saw(a, counted)
+		}
 		candidate := rel.Status.Candidate
 		switch {
 		case rel.Status.ObservedGeneration != rel.Generation:
@@ -82,4 +90,11 @@ func (c *countersign) watch(ctx context.Context, objects cache.Cache, saw func(a
 			saw(a, ready)
 		}
 	})
+}
+
+func observedSeconds(rel *v1alpha1.Release) int64 {
+	if rel == nil || rel.Status.Active == nil {
+		return 0
+	}
+	return int64(rel.Status.Active.ObservedSeconds)
 }

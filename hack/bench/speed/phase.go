@@ -38,8 +38,6 @@ type step struct {
 	apps  []app
 	ask   func(context.Context, app) error
 	event event
-	// singly is true if each application waits for the one before it.
-	singly bool
 }
 
 // limit is the time limit of a step, which is about ten times the expected duration.

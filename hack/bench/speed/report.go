@@ -6,16 +6,19 @@ package speed
 import (
 	"fmt"
 	"io"
+	"maps"
+	"path"
 	"slices"
 	"strings"
 	"text/tabwriter"
+
+	"github.com/countersign/countersign/hack/test/e2e/story"
 )
 
 // What a run measures. CPU and requests are divided by the number of applications.
 const (
 	duration           = "time, s"
-	p50                = "p50, ms"
-	p99                = "p99, ms"
+	oneVote            = "one vote → Service changed, p50, ms"
 	othersP50          = "unrelated request, p50, ms"
 	othersP90          = "unrelated request, p90, ms"
 	ownCPU             = "CPU of controller and webhook, ms each"
@@ -30,6 +33,8 @@ const (
 	endpointsElsewhere = "endpoint update elsewhere, ms"
 	requests           = "API requests, each"
 	idleRequests       = "API requests in a minute"
+	idleOwnCPU         = "CPU of controller and webhook, ms in a minute"
+	idleServerCPU      = "CPU of the API server, ms in a minute"
 	// ofKind begins the rows for one verb and resource.
 	ofKind = "  "
 )
@@ -39,10 +44,24 @@ type row struct{ Phase, What string }
 // figures are the results of one run.
 type figures map[row]float64
 
-// add adds a value to a phase, and to the sum of all phases.
-func (f figures) add(phase, what string, value float64) {
-	f[row{phase, what}] += value
-	f[row{whole, what}] += value
+// count adds a request to the rows of a phase.
+func (f figures) count(phase string, r story.Request, weight float64) {
+	f[row{phase, requests}] += weight
+	f[row{phase, ofKind + r.Verb + " " + path.Join(r.Resource, r.Subresource)}] += weight
+}
+
+// sum fills the rows of version. Only the first run waits for the observation, so the other runs take its figures.
+func (f figures) sum(first figures) {
+	for at, value := range maps.Clone(first) {
+		if at.Phase == observed || at.Phase == idle {
+			f[at] = value
+		}
+	}
+	for at, value := range maps.Clone(f) {
+		if slices.Contains([]string{updated, promoted, observed}, at.Phase) && at.What != othersP50 && at.What != othersP90 {
+			f[row{version, at.What}] += value
+		}
+	}
 }
 
 // The columns of the table.
@@ -61,7 +80,7 @@ func (r results) values(column string, at row) (values []float64) {
 	for i, run := range r[column] {
 		if value, has := run[at]; has {
 			values = append(values, value)
-		} else if server := (row{whole, serverCPU}); at == (row{whole, aboveFloor}) && column != byHand && r[byHand] != nil {
+		} else if server := (row{version, serverCPU}); at == (row{version, aboveFloor}) && column != byHand && r[byHand] != nil {
 			values = append(values, run[server]-r[byHand][i][server])
 		}
 	}
@@ -109,8 +128,8 @@ func (r results) rows(phase string) []string {
 	}
 	slices.Sort(kinds)
 	return append([]string{
-		duration, p50, p99, othersP50, othersP90, ownCPU, serverCPU, aboveFloor, ownMemory, webhookMemory, bothMemory, sharedOnce, serverMemory,
-		endpointsBeside, endpointsElsewhere, requests, idleRequests,
+		duration, oneVote, othersP50, othersP90, ownCPU, serverCPU, aboveFloor, ownMemory, webhookMemory, bothMemory, sharedOnce, serverMemory,
+		endpointsBeside, endpointsElsewhere, idleOwnCPU, idleServerCPU, requests, idleRequests,
 	}, slices.Compact(kinds)...)
 }
 
@@ -119,9 +138,9 @@ var goals = []struct {
 	row
 	ratio float64
 }{
-	{row{created, duration}, 0.95}, {row{updated, duration}, 0.95}, {row{whole, requests}, 0.75}, {row{whole, aboveFloor}, 1.25},
-	{row{promotedAtOnce, duration}, 1.2}, {row{whole, ownCPU}, 1.2}, {row{whole, bothMemory}, 1.2}, {row{whole, sharedOnce}, 1.2},
-	{row{promotedSingly, p50}, 1.5},
+	{row{updated, duration}, 0.95}, {row{promoted, duration}, 1.2}, {row{version, oneVote}, 1.5},
+	{row{version, requests}, 0.75}, {row{version, aboveFloor}, 1.25}, {row{version, ownCPU}, 1.2},
+	{row{whole, bothMemory}, 1.2}, {row{whole, sharedOnce}, 1.2},
 }
 
 // printGoals prints each ratio beside its goal. A missed goal is no error, because the ratios depend on the machine.
@@ -148,7 +167,7 @@ func (r results) print(out io.Writer) {
 	table := tabwriter.NewWriter(out, 0, 0, 3, ' ', 0)
 	defer table.Flush()
 	columns := slices.DeleteFunc([]string{byHand, neighbor, ours, oneNamespace}, func(c string) bool { return r[c] == nil })
-	for _, phase := range []string{created, firstPromoted, updated, promotedSingly, promotedAtOnce, whole, idle} {
+	for _, phase := range []string{version, updated, promoted, observed, idle, whole} {
 		heading := phase + "\t" + strings.Join(columns, "\t") + "\tratio\n"
 		for _, what := range r.rows(phase) {
 			at := row{phase, what}

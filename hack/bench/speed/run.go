@@ -1,9 +1,12 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package speed measures how long many applications need from their first version to the promotion
-// of their second one, and how many resources that uses. It does the same with Argo Rollouts and
-// with plain Deployments, each on a new API server.
+// Package speed measures what one version of a running application costs: its update, its promotion
+// and its observation. It does the same with Argo Rollouts and with plain Deployments, each on a
+// new API server.
+//
+// The Services and the first version are only the setup. Countersign needs a promotion of the first
+// version and Argo Rollouts does not, so their costs would not be comparable.
 package speed
 
 import (
@@ -11,7 +14,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path"
+	"slices"
 	"time"
 
 	"github.com/countersign/countersign/hack/bench/stand"
@@ -20,21 +23,25 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 )
 
-// oneByOne is the highest number of applications that are promoted one after another.
-const oneByOne = 30
+// oneByOne is the highest number of additional applications, which are promoted one after another.
+const oneByOne = 10
 
-// aftermath is how long the work for an application can pause. A Release writes its status again after a second of observation.
-const aftermath = 1500 * time.Millisecond
+// aftermath is how long the work for an application can pause. After a switch, the operator postpones its status by up to two seconds.
+const aftermath = 2500 * time.Millisecond
 
-// The phases of a run.
+// The phases of a run. version is the sum of the other three.
 const (
-	created        = "created → first revision ready"
-	firstPromoted  = "first revision promoted → finished"
-	updated        = "second version → all at the gate"
-	promotedSingly = "vote → Service changed, one at a time"
-	promotedAtOnce = "votes at once → all switched"
-	idle           = "idle"
-	whole          = "all phases"
+	version  = "one version: update, promotion and observation"
+	updated  = "update → all at the gate"
+	promoted = "votes at once → all switched"
+	observed = "observation, scaled to 600 s"
+)
+
+// These do not count for a version.
+const (
+	setup = "setup"
+	idle  = "idle, during the observation"
+	whole = "whole run"
 )
 
 // trial describes one run of a contender.
@@ -43,8 +50,8 @@ type trial struct {
 	contender     contender
 	stand         stand.Options
 	n, namespaces int
-	// idle is how long to count the requests after all work is done.
-	idle time.Duration
+	// observe is true if the run waits for a part of the observation.
+	observe bool
 }
 
 // meter measures one run.
@@ -67,7 +74,7 @@ func (t trial) measure(ctx context.Context) (_ figures, err error) {
 	defer func() { err = errors.Join(err, s.Stop()) }()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	apps, err := spread(ctx, s, t.n, t.namespaces)
+	apps, err := spread(ctx, s, t.n+min(oneByOne, t.n), t.namespaces)
 	if err != nil {
 		return nil, err
 	}
@@ -85,7 +92,7 @@ func (t trial) measure(ctx context.Context) (_ figures, err error) {
 	if err := errors.Join(m.board.watchServices(ctx, objects), m.calm(ctx, time.Second)); err != nil {
 		return nil, err
 	}
-	if err := m.phases(ctx, apps); err != nil {
+	if err := m.phases(ctx, apps[:t.n], apps[t.n:]); err != nil {
 		return nil, err
 	}
 	beside, elsewhere, err := m.others.compare(ctx, apps[0])
@@ -122,48 +129,61 @@ func startCache(ctx context.Context, s *stand.Stand) (cache.Cache, error) {
 	return objects, nil
 }
 
-func (m *meter) phases(ctx context.Context, apps []app) error {
-	c, some := m.contender, min(oneByOne, (len(apps)+9)/10)
-	for _, s := range []step{
-		{name: created, apps: apps, ask: c.create, event: ready},
-		{name: firstPromoted, apps: apps, ask: c.promote, event: finished},
-		{name: updated, apps: apps, ask: c.update, event: ready},
-		{name: promotedSingly, apps: apps[:some], ask: c.promote, event: switched, singly: true},
-		{name: promotedAtOnce, apps: apps[some:], ask: c.promote, event: switched},
-	} {
-		if s.name == firstPromoted && !m.gatesFirst {
-			continue
-		}
-		if err := m.phase(ctx, s); err != nil {
+// phases measures the costs with apps, and the time of a single vote with singles. So the pauses between
+// the single votes add nothing to the costs.
+func (m *meter) phases(ctx context.Context, apps, singles []app) error {
+	c := m.contender
+	if err := m.setUp(ctx, slices.Concat(apps, singles), singles); err != nil {
+		return err
+	}
+	if err := m.phase(ctx, step{name: updated, apps: apps, ask: c.update, event: ready}); err != nil {
+		return err
+	}
+	promotion := time.Now()
+	if err := m.phase(ctx, step{name: promoted, apps: apps, ask: c.promote, event: switched}); err != nil {
+		return err
+	}
+	single := step{name: oneVote, apps: singles, ask: c.promote, event: switched}
+	p, err := single.runEach(ctx, m.board, func() error { return m.calm(ctx, time.Second) })
+	m.figures[row{version, oneVote}] = ms(p.at(50))
+	if err != nil || !m.observe || len(m.pids) == 0 {
+		return err
+	}
+	return m.observation(ctx, apps, promotion)
+}
+
+// setUp gives all applications an active first version, and leaves the second version of singles at the gate.
+func (m *meter) setUp(ctx context.Context, all, singles []app) error {
+	steps := []step{{name: setup, apps: all, ask: m.contender.create, event: ready}}
+	if m.gatesFirst {
+		steps = append(steps, step{name: setup, apps: all, ask: m.contender.promote, event: finished})
+	}
+	began := time.Now()
+	for _, s := range append(steps, step{name: setup, apps: singles, ask: m.contender.update, event: ready}) {
+		if _, err := s.run(ctx, m.board, m.stand.Progress); err != nil {
 			return err
 		}
 	}
-	if m.idle == 0 {
-		return nil
-	}
-	fmt.Fprintf(m.stand.Progress, "  idle for %s\n", m.idle)
-	began := time.Now()
-	if err := pause(ctx, m.idle); err != nil {
-		return err
-	}
-	return m.eachRequest(began, func(kind string) {
-		m.figures[row{idle, idleRequests}] += 1 / m.idle.Minutes()
-		m.figures[row{idle, kind}] += 1 / m.idle.Minutes()
-	})
+	fmt.Fprintf(m.stand.Progress, "  %s: %s\n", setup, time.Since(began).Round(10*time.Millisecond))
+	return m.calm(ctx, aftermath)
 }
 
-// phase runs a step. Its costs include the work that follows the last event.
+// phase runs a step for all applications at once, and measures the bystander meanwhile. Its costs include the work that
+// follows the last event.
 func (m *meter) phase(ctx context.Context, s step) error {
 	began := time.Now()
 	before, err := m.usage()
 	if err != nil {
 		return err
 	}
-	p, err := m.time(ctx, s)
-	if err != nil {
+	var p phase
+	others, failed := m.others.during(ctx, func() { p, err = s.run(ctx, m.board, m.stand.Progress) })
+	if err := cmp.Or(err, failed); err != nil {
 		return err
 	}
 	fmt.Fprintf(m.stand.Progress, "  %s: %s\n", s.name, p.total.Round(10*time.Millisecond))
+	m.figures[row{s.name, duration}] = p.total.Seconds()
+	m.figures[row{s.name, othersP50}], m.figures[row{s.name, othersP90}] = ms(others.at(50)), ms(others.at(90))
 	if err := errors.Join(m.samplePss(), m.calm(ctx, aftermath), m.samplePss()); err != nil {
 		return err
 	}
@@ -171,18 +191,19 @@ func (m *meter) phase(ctx context.Context, s step) error {
 	if err != nil {
 		return err
 	}
-	m.figures[row{s.name, p50}], m.figures[row{s.name, p99}] = ms(p.at(50)), ms(p.at(99))
-	for i, what := range []struct{ cpu, memory string }{{serverCPU, serverMemory}, {ownCPU, ownMemory}, {ownCPU, webhookMemory}}[:len(after)] {
-		m.charge(s, what.cpu, ms(after[i].CPU-before[i].CPU))
-		m.figures[row{whole, what.memory}] = max(m.figures[row{whole, what.memory}], float64(after[i].Peak>>20))
+	each := 1 / float64(len(s.apps))
+	for i, used := range after {
+		m.figures[row{s.name, cpuRows[i]}] += each * ms(used.CPU-before[i].CPU)
+		m.figures[row{whole, memoryRows[i]}] = float64(used.Peak >> 20)
 	}
 	if len(m.pids) > 0 {
 		m.figures[row{whole, bothMemory}] = m.figures[row{whole, ownMemory}] + m.figures[row{whole, webhookMemory}]
 	}
-	return m.eachRequest(began, func(kind string) {
-		m.charge(s, requests, 1)
-		m.charge(s, kind, 1)
-	})
+	sent, err := m.requests(began)
+	for _, r := range sent {
+		m.figures.count(s.name, r, each)
+	}
+	return err
 }
 
 // samplePss keeps the highest memory of the contender. Linux has no peak of this figure.
@@ -199,22 +220,11 @@ func (m *meter) samplePss() error {
 	return nil
 }
 
-// time runs a step, and measures the bystander while all applications work at once.
-func (m *meter) time(ctx context.Context, s step) (p phase, err error) {
-	if s.singly {
-		return s.runEach(ctx, m.board, func() error { return m.calm(ctx, aftermath) })
-	}
-	others, failed := m.others.during(ctx, func() { p, err = s.run(ctx, m.board, m.stand.Progress) })
-	m.figures.add(s.name, duration, p.total.Seconds())
-	m.figures[row{s.name, othersP50}], m.figures[row{s.name, othersP90}] = ms(others.at(50)), ms(others.at(90))
-	return p, cmp.Or(err, failed)
-}
-
-// charge divides a cost among the applications of a phase and, for the sum, among all of them.
-func (m *meter) charge(s step, what string, cost float64) {
-	m.figures[row{s.name, what}] += cost / float64(max(1, len(s.apps)))
-	m.figures[row{whole, what}] += cost / float64(m.n)
-}
+// The rows for the results of usage.
+var (
+	cpuRows    = []string{serverCPU, ownCPU, ownCPU}
+	memoryRows = []string{serverMemory, ownMemory, webhookMemory}
+)
 
 // usage returns the usage of the API server, and then that of each process of the contender.
 func (m *meter) usage() (all []stand.Usage, err error) {
@@ -249,16 +259,14 @@ func (m *meter) calm(ctx context.Context, period time.Duration) error {
 	return errors.New("the processes stay busy although all work is done")
 }
 
-// eachRequest calls count for each request that the contender has sent since a time, according to the audit log.
-func (m *meter) eachRequest(since time.Time, count func(kind string)) error {
+// requests returns the requests that the contender has sent since a time, according to the audit log.
+func (m *meter) requests(since time.Time) (sent []story.Request, err error) {
 	until := time.Now()
 	all, err := story.Requests(m.s.Plane.AuditLog())
 	for _, account := range m.accounts {
-		for _, r := range story.Between(all, account, since, until) {
-			count(ofKind + r.Verb + " " + path.Join(r.Resource, r.Subresource))
-		}
+		sent = append(sent, story.Between(all, account, since, until)...)
 	}
-	return err
+	return sent, err
 }
 
 func pause(ctx context.Context, d time.Duration) error {

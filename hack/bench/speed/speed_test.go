@@ -4,8 +4,13 @@
 package speed
 
 import (
+	"math"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/countersign/countersign/hack/bench/stand"
+	"github.com/countersign/countersign/hack/test/e2e/story"
 )
 
 func TestRealisticTemplate(t *testing.T) {
@@ -17,11 +22,11 @@ func TestRealisticTemplate(t *testing.T) {
 
 func TestGoals(t *testing.T) {
 	run := func(seconds, sent float64) []figures {
-		return []figures{{{created, duration}: seconds, {whole, requests}: sent}}
+		return []figures{{{updated, duration}: seconds, {version, requests}: sent}}
 	}
 	var out strings.Builder
 	results{neighbor: run(10, 10), ours: run(9, 8)}.printGoals(&out)
-	want := "goals ratio goal " + created + " " + duration + " 0.90 0.95 met " + whole + " " + requests + " 0.80 0.75 MISSED"
+	want := "goals ratio goal " + updated + " " + duration + " 0.90 0.95 met " + version + " " + requests + " 0.80 0.75 MISSED"
 	if got := strings.Join(strings.Fields(out.String()), " "); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
@@ -30,22 +35,61 @@ func TestGoals(t *testing.T) {
 func TestTable(t *testing.T) {
 	runs := func(values ...float64) (all []figures) {
 		for _, v := range values {
-			all = append(all, figures{{whole, serverCPU}: v})
+			all = append(all, figures{{version, serverCPU}: v})
 		}
 		return all
 	}
 	var out strings.Builder
 	results{byHand: runs(10, 10, 10), neighbor: runs(50, 30, 20), ours: runs(60, 60, 60)}.print(&out)
-	want := "all phases floor Argo Rollouts Countersign ratio " + serverCPU + " 10.0 30.0 (20.0–50.0) 60.0 2.00 " +
+	want := version + " floor Argo Rollouts Countersign ratio " + serverCPU + " 10.0 30.0 (20.0–50.0) 60.0 2.00 " +
 		aboveFloor + " - 20.0 (10.0–40.0) 50.0 2.50"
 	if got := strings.Join(strings.Fields(out.String()), " "); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }
 
+func TestVersionIsTheSumOfItsPhases(t *testing.T) {
+	first := figures{{updated, requests}: 10, {promoted, requests}: 5, {observed, requests}: 4, {updated, othersP50}: 7, {idle, idleRequests}: 30}
+	second := figures{{updated, requests}: 12, {promoted, requests}: 5}
+	first.sum(first)
+	second.sum(first)
+	if a, b := first[row{version, requests}], second[row{version, requests}]; a != 19 || b != 21 {
+		t.Errorf("a version has %v and %v requests, want 19 and 21", a, b)
+	}
+	if len(first) != 6 {
+		t.Errorf("other rows are added up: %v", first)
+	}
+}
+
+// Two applications have a checkpoint in the same second. The API server always uses 10 ms in a second, and 60 ms more for them.
+func TestObservationCountsOnlyTheWorkForApplications(t *testing.T) {
+	at := func(seconds float64) time.Time {
+		return time.Unix(0, 0).Add(time.Duration(seconds * float64(time.Second)))
+	}
+	var samples []sample
+	for second := range 61 {
+		cpu := time.Duration(second) * 10 * time.Millisecond
+		if second > 30 {
+			cpu += 60 * time.Millisecond
+		}
+		samples = append(samples, sample{at(float64(second)), []stand.Usage{{CPU: cpu}}})
+	}
+	checkpoint := story.Request{Verb: "patch", Resource: "releases", Subresource: "status", Namespace: stand.Namespaces + "0", Received: at(30.4), Done: at(30.5)}
+	lease := story.Request{Verb: "update", Resource: "leases", Namespace: "system", Received: at(10), Done: at(10)}
+	f := figures{}
+	f.observe(samples, []story.Request{checkpoint, checkpoint, lease}, 600.0/(2*150))
+	for at, want := range (figures{
+		{observed, requests}: 4, {observed, ofKind + "patch releases/status"}: 4, {observed, serverCPU}: 120, {idle, idleRequests}: 1, {idle, idleServerCPU}: 600,
+	}) {
+		if math.Abs(f[at]-want) > 0.001 {
+			t.Errorf("%v is %v, want %v", at, f[at], want)
+		}
+	}
+}
+
 func TestJudge(t *testing.T) {
 	run := func(seconds, beside float64) []figures {
-		return []figures{{{whole, duration}: seconds, {whole, endpointsBeside}: beside, {whole, endpointsElsewhere}: 1}}
+		return []figures{{{version, duration}: seconds, {whole, endpointsBeside}: beside, {whole, endpointsElsewhere}: 1}}
 	}
 	for name, c := range map[string]struct {
 		runs results
