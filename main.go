@@ -28,6 +28,7 @@ import (
 	"github.com/countersign/countersign/config/policy"
 	"github.com/countersign/countersign/controllers/admission/index"
 	"github.com/countersign/countersign/controllers/admission/keys"
+	"github.com/countersign/countersign/controllers/admission/policystatus"
 	"github.com/countersign/countersign/controllers/admission/selftest"
 	"github.com/countersign/countersign/controllers/admission/webhook"
 	"github.com/countersign/countersign/controllers/audit"
@@ -333,7 +334,7 @@ func (p *process) setUpOperator(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(p.mgr.Add(ring), p.mgr.Add(tester), index.Setup(p.mgr, caches.NewClient(p.mgr.GetClient(), p.direct), caches.Live{Reader: p.direct})); err != nil {
+	if err := errors.Join(p.mgr.Add(ring), p.mgr.Add(tester), policystatus.Setup(p.mgr), index.Setup(p.mgr, caches.NewClient(p.mgr.GetClient(), p.direct), caches.Live{Reader: p.direct})); err != nil {
 		return fmt.Errorf("set up the operator: %w", err)
 	}
 	p.ready["trusted-keys"], p.ready["caches"] = ring.Check, synced

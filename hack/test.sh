@@ -27,7 +27,7 @@ if [ $# -gt 0 ]; then
   platforms) oldest -v && api_server -run Platform -v ;;
   attacks) hack/run gen/attacks -test ;;
   properties) go test ./controllers/rules/approval -count=1 -timeout=4h -v -rapid.checks="${CHECKS:-1000000}" \
-    -run '^(TestEvaluateEqualsBruteForce|TestSeatsAreHeldByDistinctGoodVoters|TestTightensNeverApproves)$' ;;
+    -run '^(TestEvaluateEqualsBruteForce|TestSeatsAreHeldByDistinctGoodVoters)$' ;;
   fuzz) hack/fuzz.sh "${FUZZTIME:-10m}" ;;
   benchmarks) go test -run=NONE -bench=. -benchmem ./controllers/... ./cmd/... && api_server -run=NONE -bench=. -benchmem ;;
   *) echo "there are no tests named $1; see: make help" >&2 && exit 2 ;;

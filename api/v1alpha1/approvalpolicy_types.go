@@ -7,11 +7,13 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // ApprovalPolicy defines who must approve the Releases of some namespaces, and when
 // they may be promoted. If several policies cover a namespace, a promotion must satisfy
-// all of them. Releases cannot be promoted in a namespace that no policy with rules
-// covers, unless another one sets withoutApproval.
+// all of them. A policy without rules only restricts what other policies allow, for example with
+// requirements or windows.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:scope=Cluster,shortName=apol
+// +kubebuilder:subresource:status
+// +kubebuilder:printcolumn:name="Valid",type=string,JSONPath=`.status.conditions[?(@.type=="Valid")].status`
 // +kubebuilder:printcolumn:name="Namespaces",type=string,JSONPath=`.spec.namespaces`
 // +kubebuilder:printcolumn:name="Valid-For",type=string,JSONPath=`.spec.validFor`
 // +kubebuilder:printcolumn:name="Change-Freeze",type=string,JSONPath=`.spec.changeFreeze.reason`
@@ -24,6 +26,24 @@ type ApprovalPolicy struct {
 	// spec defines the required approvals, the change windows and the change freeze.
 	// +required
 	Spec ApprovalPolicySpec `json:"spec"`
+	// status says whether the policy is valid. The operator writes it.
+	// +optional
+	Status ApprovalPolicyStatus `json:"status,omitzero"`
+}
+
+// ConditionValid is the condition of an ApprovalPolicy, and also its reason while it is True.
+const ConditionValid = "Valid"
+
+// ApprovalPolicyStatus says whether a policy is valid. A policy applies as soon as it exists, so
+// GitOps tools have nothing to wait for, and only the condition has an observedGeneration.
+type ApprovalPolicyStatus struct {
+	// conditions has the condition Valid. It is False if a mistake in the policy blocks promotions,
+	// and its message then names the mistake. Unset until the operator has seen the policy.
+	// +optional
+	// +listType=map
+	// +listMapKey=type
+	// +kubebuilder:validation:MaxItems=8
+	Conditions []metav1.Condition `json:"conditions,omitempty"`
 }
 
 // ApprovalPolicyList is a list of ApprovalPolicies.
@@ -37,8 +57,8 @@ type ApprovalPolicyList struct {
 // ApprovalPolicySpec defines the required approvals, the change windows and the change freeze.
 // +kubebuilder:validation:XValidation:rule="self.?otherWorkloads.?action.orValue('Report') != 'Refuse' || self.?requirements.?approvalBeforeStart.orValue(false)",message="otherWorkloads.action is Refuse, but candidates would start without approval: set requirements.approvalBeforeStart to true"
 // +kubebuilder:validation:XValidation:rule="!has(self.breakGlass) || !has(self.breakGlass.reviewWithin) || (duration(self.breakGlass.reviewWithin) >= duration('1m') && duration(self.breakGlass.reviewWithin) <= duration('720h'))",message="breakGlass.reviewWithin must be from 1m to 720h, for example 48h"
-// +kubebuilder:validation:XValidation:rule="(has(self.rules) && self.rules.size() > 0) || has(self.changeFreeze) || has(self.windows) || (has(self.withoutApproval) && self.withoutApproval)",message="the policy requires nothing: add rules, windows or changeFreeze, or set withoutApproval"
-// +kubebuilder:validation:XValidation:rule="!has(self.withoutApproval) || !self.withoutApproval || !has(self.rules) || self.rules.size() == 0",message="withoutApproval is true, so rules has no effect: remove one of them"
+// +kubebuilder:validation:XValidation:rule="self.?rules.orValue([]).size() > 0 || self.?withoutApproval.orValue(false) || has(self.requirements) || has(self.windows) || has(self.changeFreeze) || has(self.people) || has(self.breakGlass) || has(self.trustedPrograms) || has(self.otherWorkloads) || self.?unknownAuthorPolicy.orValue(”) == 'Refuse'",message="the policy requires nothing: add rules, or a restriction such as requirements, windows or changeFreeze"
+// +kubebuilder:validation:XValidation:rule="!has(self.withoutApproval) || !self.withoutApproval || !has(self.rules) || self.rules.size() == 0",message="a policy with rules always requires their approvals: remove withoutApproval"
 // +kubebuilder:validation:XValidation:rule="!has(self.validFor) || (duration(self.validFor) >= duration('1m') && duration(self.validFor) <= duration('720h'))",message="validFor must be from 1m to 720h, for example 24h"
 type ApprovalPolicySpec struct {
 	// namespaces lists the namespaces that the policy covers, by name. A star matches
@@ -54,8 +74,8 @@ type ApprovalPolicySpec struct {
 	Namespaces []string `json:"namespaces"`
 
 	// rules lists the required approvals. Each approval must come from a different
-	// person, across all rules and policies. A policy with windows or a changeFreeze can omit
-	// rules, but promotions need at least one policy with rules.
+	// person, across all rules and policies. Without rules, the policy only restricts
+	// what other policies allow, and allows no promotion by itself.
 	// +optional
 	// +listType=map
 	// +listMapKey=name
@@ -68,16 +88,8 @@ type ApprovalPolicySpec struct {
 	// +optional
 	WithoutApproval bool `json:"withoutApproval,omitempty"`
 
-	// minDistinctApprovers is the minimum number of different people who must approve
-	// under this policy. Defaults to the number of approvals that the rules require. A
-	// smaller number has no effect.
-	// +optional
-	// +kubebuilder:validation:Minimum=1
-	// +kubebuilder:validation:Maximum=64
-	MinDistinctApprovers int32 `json:"minDistinctApprovers,omitempty"`
-
-	// validFor is how long an approval counts after the vote, from 1m to 720h. Defaults
-	// to 24h.
+	// validFor is how long an approval counts for the rules of this policy, from 1m to
+	// 720h after the vote. Defaults to 24h.
 	// +optional
 	// +kubebuilder:default="24h"
 	ValidFor metav1.Duration `json:"validFor,omitempty"`
@@ -92,8 +104,9 @@ type ApprovalPolicySpec struct {
 	People []Person `json:"people,omitempty"`
 
 	// breakGlass allows people on call to promote a candidate in an emergency, without
-	// the missing approvals. Every policy that covers the namespace must set it and
-	// allow the person. By default, break-glass is disabled.
+	// the missing approvals. Every policy with rules or windows must set it and allow
+	// the person. A policy that only restricts can set it to allow fewer people. By
+	// default, break-glass is disabled.
 	// +optional
 	BreakGlass *BreakGlass `json:"breakGlass,omitempty"`
 
@@ -119,7 +132,8 @@ type ApprovalPolicySpec struct {
 
 	// trustedPrograms lists programs that may change a running revision in certain ways,
 	// without an approval. Every policy with rules that covers the namespace must list the
-	// program. By default, no program is trusted.
+	// program. A policy that only restricts can set the list to trust fewer programs. By
+	// default, no program is trusted.
 	// +optional
 	// +listType=map
 	// +listMapKey=user
@@ -160,13 +174,6 @@ type Requirements struct {
 	// +optional
 	// +kubebuilder:validation:Enum=baseline;restricted
 	PodSecurity string `json:"podSecurity,omitempty"`
-
-	// checks requires at least one check in each of these stages: BeforeSwitch, AfterSwitch.
-	// By default, a revision needs no checks.
-	// +optional
-	// +listType=set
-	// +kubebuilder:validation:MaxItems=2
-	Checks []CheckStage `json:"checks,omitempty"`
 
 	// checkTemplates lists the CheckTemplates that each revision with Services must name in its
 	// checks. By default, the team chooses its checks.

@@ -336,7 +336,7 @@ const (
 	//   revision.
 	// Run: kubectl edit release RELEASE -n NAMESPACE
 	ReasonPodSecurity = "PodSecurity"
-	// ReasonChecksRequired: a policy requires checks, or a longer observation than the revision has.
+	// ReasonChecksRequired: a policy requires a CheckTemplate, or a longer observation than the revision has.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
 	// Next: add what the message names.

@@ -283,10 +283,6 @@ type Revision struct {
 	// the next candidate changes.
 	// +optional
 	StepHashes map[string]string `json:"stepHashes,omitempty"`
-	// ruleHashes has a hash of each additional approval rule. The plugin uses them to
-	// show approvers which rules the next candidate changes or removes.
-	// +optional
-	RuleHashes map[string]string `json:"ruleHashes,omitempty"`
 	// afterSwitch lists the approved checks for the observation.
 	// +optional
 	AfterSwitch []Check `json:"afterSwitch,omitempty"`
@@ -541,17 +537,6 @@ type CandidateStatus struct {
 	// then needs one more approval. Unset if all authors are known.
 	// +optional
 	UnknownAuthor *UnknownAuthor `json:"unknownAuthor,omitempty"`
-	// policies is the part of the ApprovalPolicies that the digest covers, as JSON. A
-	// change that only adds requirements keeps the digest and its votes. Any other
-	// change to this part makes the votes invalid. Empty before there is a digest, and
-	// if the JSON is too long to store. In that case, every change makes the votes
-	// invalid.
-	// +optional
-	Policies string `json:"policies,omitempty"`
-	// votesEndedBy is what changed when the candidate last got a new digest without a new
-	// spec or configuration, for example "policy store". Unset if this never happened.
-	// +optional
-	VotesEndedBy string `json:"votesEndedBy,omitempty"`
 	// startTime is when the operator first saw this revision.
 	StartTime metav1.Time `json:"startTime"`
 	// size is the number of Pods that the candidate should have: None (it starts after its

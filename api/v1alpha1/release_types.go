@@ -225,14 +225,6 @@ type ReleaseSpec struct {
 	// +optional
 	DisruptionBudget *DisruptionBudget `json:"disruptionBudget,omitempty"`
 
-	// additionalApprovalRules adds required approvals to those of the ApprovalPolicies. It cannot
-	// remove any. Defaults to none.
-	// +optional
-	// +listType=map
-	// +listMapKey=name
-	// +kubebuilder:validation:MaxItems=16
-	AdditionalApprovalRules []ApprovalRule `json:"additionalApprovalRules,omitempty"`
-
 	// irreversible marks a revision that is unsafe to roll back, for example because it
 	// migrates a database. Approvers see the mark before they vote. Once all Services
 	// route to the revision, the operator never rolls it back automatically. If it

@@ -17,7 +17,6 @@ definitions:
             items: {type: object}
             x-kubernetes-patch-merge-key: name
             x-kubernetes-patch-strategy: merge
-          additionalApprovalRules: *byName
           checks:
             type: object
             properties:

@@ -131,6 +131,9 @@ func TestPromotionHasItsEvidence(t *testing.T) {
 	if got := fmt.Sprint(e.Policies, e.Authors, e.Required, len(e.Seats), len(sw.Images)); got != "[prod] [dev] 1 1 1" {
 		t.Fatalf("the policies, authors, required seats, seats and images are %s", got)
 	}
+	if kept := e.PolicyContents; len(kept) != 1 || len(kept[0].Rules) != 1 || kept[0].Rules[0].Name != "qa" || kept[0].ValidFor != time.Hour {
+		t.Errorf("the record has the policies %+v", kept)
+	}
 	signed, err := receipt.Parse(e.Seats[0].Receipt)
 	r.must(err)
 	keys := receipt.NewVerifier(receipt.KeySet{Keys: e.Keys}.At(r.now).Trusted...)

@@ -38,7 +38,7 @@ func approvedByRBAC(t *testing.T, user string, changes ...func(*world.World)) *w
 			ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop", UID: "u1", Generation: 1, Finalizers: []string{v1alpha1.Finalizer}},
 			Spec:       v1alpha1.ReleaseSpec{Template: template, Services: []v1alpha1.ServiceRef{{Name: "shop"}}, ProgressDeadlineSeconds: 600},
 		},
-		Policies: []approval.Policy{{Name: "p", ValidFor: time.Hour, MinDistinctApprovers: 1, Rules: []approval.Rule{{Name: "owner", RequiredApprovals: 1, RBAC: true}}}},
+		Policies: []approval.Policy{{Name: "p", ValidFor: time.Hour, Rules: []approval.Rule{{Name: "owner", RequiredApprovals: 1, RBAC: true}}}},
 		Authors:  world.Authors{Names: []string{"dev"}, Known: true},
 		Blue: world.Workload{
 			Exists: true, Name: "shop-blue", ResourceVersion: "1", RevisionHash: "r1", Template: template, TemplateHash: "h1",

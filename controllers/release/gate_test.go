@@ -74,7 +74,7 @@ func prodPolicy() *v1alpha1.ApprovalPolicy {
 	return &v1alpha1.ApprovalPolicy{
 		ObjectMeta: metav1.ObjectMeta{Name: "prod"},
 		Spec: v1alpha1.ApprovalPolicySpec{
-			Namespaces: []string{"prod"}, ValidFor: metav1.Duration{Duration: time.Hour}, MinDistinctApprovers: 1,
+			Namespaces: []string{"prod"}, ValidFor: metav1.Duration{Duration: time.Hour},
 			Rules: []v1alpha1.ApprovalRule{{Name: "qa", RequiredApprovals: 1, Users: []string{"bob"}}},
 		},
 	}

@@ -27,7 +27,7 @@ func reviewedByRBAC(user string) *world.World {
 				{Epoch: 1, Digest: "d", By: "erin", Authors: []string{"dev"}, DueTime: metav1.NewTime(now.Add(time.Hour))},
 			}},
 		},
-		Policies: []approval.Policy{{Name: "p", ValidFor: time.Hour, MinDistinctApprovers: 1, Rules: []approval.Rule{{Name: "owner", RequiredApprovals: 1, RBAC: true}}}},
+		Policies: []approval.Policy{{Name: "p", ValidFor: time.Hour, Rules: []approval.Rule{{Name: "owner", RequiredApprovals: 1, RBAC: true}}}},
 		Reviews:  []approval.BreakGlassReview{{Slot: "bob", Digest: "d", User: user, Groups: []string{"team"}, At: now, Permitted: []string{"p.owner"}}},
 	}
 }

@@ -139,7 +139,7 @@ func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		WatchesMetadata(&corev1.ConfigMap{}, handler.EnqueueRequestsFromMapFunc(r.byConfig(v1alpha1.ConfigMap))).
 		WatchesMetadata(&corev1.ConfigMap{}, handler.EnqueueRequestsFromMapFunc(r.byAttestation)).
 		WatchesMetadata(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(r.byConfig(v1alpha1.Secret))).
-		Watches(&v1alpha1.ApprovalPolicy{}, handler.EnqueueRequestsFromMapFunc(r.byPolicy)).
+		Watches(&v1alpha1.ApprovalPolicy{}, handler.EnqueueRequestsFromMapFunc(r.byPolicy), builder.WithPredicates(predicate.Funcs{UpdateFunc: policyChanged})).
 		Watches(&v1alpha1.CheckTemplate{}, handler.EnqueueRequestsFromMapFunc(r.all)).
 		Watches(&v1alpha1.ReleaseIndex{}, listed).
 		WatchesRawSource(source.Kind[client.Object](foreign, caches.Slice(), handler.EnqueueRequestsFromMapFunc(r.byEndpoints))).
@@ -255,6 +255,12 @@ func (r *Reconciler) byBudget(ctx context.Context, o client.Object) (requests []
 		requests = append(requests, reconcile.Request{NamespacedName: types.NamespacedName{Namespace: o.GetNamespace(), Name: name}})
 	}
 	return requests
+}
+
+// policyChanged ignores a write of the status. After a break in the watch, a policy that somebody has
+// created again arrives as an update, and can have the same generation.
+func policyChanged(e event.UpdateEvent) bool {
+	return e.ObjectOld.GetGeneration() != e.ObjectNew.GetGeneration() || e.ObjectOld.GetUID() != e.ObjectNew.GetUID()
 }
 
 // byPolicy finds the Releases in the namespaces of an ApprovalPolicy.

@@ -143,14 +143,12 @@ func (s *sim) develop() {
 			rel.Spec.Replicas = ptr(1 + small%4)
 		case n == 16:
 			rel.Spec.Paused = true
-		case n == 17:
-			rel.Spec.AdditionalApprovalRules = []v1alpha1.ApprovalRule{{Name: "lead", RequiredApprovals: 1, Users: []string{"erin", "bob"}}}
 		case n == 18 && len(rel.Spec.Services) == 1:
 			rel.Spec.Services = append(rel.Spec.Services, s.ref("shop-api"))
 		case n == 18 && len(rel.Spec.Services) == 2:
 			rel.Spec.Services = rel.Spec.Services[:1]
 		default:
-			rel.Spec.Paused, rel.Spec.AdditionalApprovalRules = false, nil
+			rel.Spec.Paused = false
 		}
 		if small%7 == 0 {
 			rel.Spec.RevisionHistoryLimit = s.keep()

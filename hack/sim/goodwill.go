@@ -136,7 +136,7 @@ func (s *sim) whyNot() string {
 // are invalid, dave deletes the Release and creates it again, as the message says.
 func (s *sim) apply(image string, observe int32) {
 	change := func(rel *v1alpha1.Release) {
-		rel.Spec.Template, rel.Spec.Paused, rel.Spec.AdditionalApprovalRules, rel.Spec.MinReadySeconds = s.template(image), false, nil, 0
+		rel.Spec.Template, rel.Spec.Paused, rel.Spec.MinReadySeconds = s.template(image), false, 0
 		rel.Spec.Checks, rel.Spec.ProgressDeadlineSeconds, rel.Spec.Irreversible = s.checks(), 300, false
 		rel.Spec.Services = s.services()
 		s.newVersion(&rel.Spec)

@@ -76,7 +76,7 @@ func recordLine(o *v1alpha1.AuditRecord) string {
 func (o *oracle) onRecord(r record) {
 	switch after := r.after.(type) {
 	case *v1alpha1.AuditRecord:
-		o.appended(after)
+		o.appended(r.actor, after)
 	case *corev1.Service:
 		before, _ := r.before.(*corev1.Service)
 		epoch, _ := number(epochText(after))
@@ -118,7 +118,7 @@ func (o *oracle) recordOf(c *commitment) *audited.Record {
 }
 
 // appended checks that the chain has no gap, and that the evidence is true.
-func (o *oracle) appended(stored *v1alpha1.AuditRecord) {
+func (o *oracle) appended(actor string, stored *v1alpha1.AuditRecord) {
 	a := &o.archive
 	line, r, err := parseRecord(stored)
 	o.sim.must(err)
@@ -156,7 +156,27 @@ func (o *oracle) appended(stored *v1alpha1.AuditRecord) {
 		o.sim.violate("I22", "record %d lacks the people who opened the gate", r.Number)
 	case slices.ContainsFunc(e.Seats, func(seat audited.Seat) bool { return seat.Receipt == "" || slices.Contains(e.Authors, seat.User) }):
 		o.sim.violate("I22", "record %d has a seat of an author, or one without a receipt", r.Number)
+	case !keepsPolicies(e, o.policiesSeen(actor)):
+		o.sim.violate("I22", "record %d has the policies %+v, but other ones judged the votes", r.Number, e.PolicyContents)
 	}
+}
+
+// keepsPolicies reports whether the evidence has exactly these policies, with their rules.
+func keepsPolicies(e *audited.Evidence, policies []*v1alpha1.ApprovalPolicy) bool {
+	kept, want := map[string]int64{}, map[string]int64{}
+	for _, p := range e.PolicyContents {
+		kept[p.Name] = int64(p.ValidFor)
+		for _, rule := range p.Rules {
+			kept[p.Name+"/"+rule.Name] = int64(rule.RequiredApprovals)
+		}
+	}
+	for _, p := range policies {
+		want[p.Name] = int64(p.Spec.ValidFor.Duration)
+		for _, rule := range p.Spec.Rules {
+			want[p.Name+"/"+rule.Name] = int64(rule.RequiredApprovals)
+		}
+	}
+	return maps.Equal(kept, want)
 }
 
 // allRecorded checks I22 when nothing changes any more. Each switch has a record, and begins where the previous one ended.

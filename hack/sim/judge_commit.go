@@ -39,7 +39,9 @@ func (o *oracle) committed(actor string, rel *v1alpha1.Release, now *v1alpha1.Re
 		if why := o.ask(c, o.policiesSeen(actor)).unmet(); why != "" {
 			o.sim.violate("I1", "epoch %d is committed, and %s", c.epoch, why)
 		}
-		o.votesSurvived(c, o.policiesSeen(actor))
+		if !reflect.DeepEqual(specs(o.shownUnder[c.to.Digest]), specs(timeless(o.policiesSeen(actor)))) {
+			o.sim.seen.add("promotions under changed policies")
+		}
 		o.nothingOwed(c, &rel.Status)
 		o.approvers(sw, c)
 		o.sim.plot(actor)
@@ -132,19 +134,6 @@ func (o *oracle) promotion(actor string, rel *v1alpha1.Release, c *commitment) {
 	}
 }
 
-// votesSurvived checks I1: if policies changed after the votes, the votes must also satisfy the
-// policies that people saw when they voted.
-func (o *oracle) votesSurvived(c *commitment, policies []*v1alpha1.ApprovalPolicy) {
-	then, now := o.shownUnder[c.to.Digest], timeless(policies)
-	if reflect.DeepEqual(specs(then), specs(now)) {
-		return
-	}
-	o.sim.seen.add("votes kept under stricter policies")
-	if why := o.ask(c, then).unmet(); why != "" {
-		o.sim.violate("I1", "epoch %d is committed with invalid votes: under the policies at the time of the votes, %s", c.epoch, why)
-	}
-}
-
 func specs(policies []*v1alpha1.ApprovalPolicy) map[string]v1alpha1.ApprovalPolicySpec {
 	out := map[string]v1alpha1.ApprovalPolicySpec{}
 	for _, p := range policies {
@@ -154,7 +143,7 @@ func specs(policies []*v1alpha1.ApprovalPolicy) map[string]v1alpha1.ApprovalPoli
 }
 
 func (o *oracle) ask(c *commitment, policies []*v1alpha1.ApprovalPolicy) question {
-	return question{policies: policies, added: c.added, votes: c.votes, authors: c.authors, digest: c.to.Digest, at: c.at, unknownAuthor: o.unknownAuthor(c)}
+	return question{policies: policies, votes: c.votes, authors: c.authors, digest: c.to.Digest, at: c.at, unknownAuthor: o.unknownAuthor(c)}
 }
 
 // approvers checks I7: each recorded approver has a valid vote.

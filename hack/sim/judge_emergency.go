@@ -90,6 +90,8 @@ func (q question) breakGlassRefused(by string, breakGlassRequests map[string]bal
 		said = said || g.user == by && g.digest == q.digest && q.at.Before(g.at.Add(time.Hour))
 	}
 	switch {
+	case len(q.demanding()) == 0:
+		return "no policy with rules applies"
 	case !said:
 		return "the request is missing or expired"
 	case len(q.authors) == 0 || q.isAuthor(by):
@@ -104,6 +106,7 @@ func (q question) breakGlassRefused(by string, breakGlassRequests map[string]bal
 		switch {
 		case p.Spec.ChangeFreeze != nil:
 			return "policy " + p.Name + " has a change freeze"
+		case len(p.Spec.Rules) == 0 && p.Spec.Windows == nil && p.Spec.BreakGlass == nil:
 		case !admitted:
 			return "policy " + p.Name + " does not allow break-glass for this user"
 		}

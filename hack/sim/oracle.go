@@ -126,7 +126,6 @@ type commitment struct {
 	by string
 	// config is the configuration of the revision.
 	config   map[string]string
-	added    []v1alpha1.ApprovalRule
 	at       time.Time
 	moved    bool
 	landed   bool
@@ -311,7 +310,7 @@ func (s *sim) operatorNamed(name string) *operator {
 func (o *oracle) commitment(before *v1alpha1.Release, sw *v1alpha1.SwitchStatus) *commitment {
 	c := &commitment{
 		epoch: sw.Epoch, reason: sw.Reason, to: sw.To, image: o.offered[sw.To.Digest].image,
-		votes: maps.Clone(o.votes), breakGlassRequests: maps.Clone(o.breakGlassRequests), authors: o.writers(), added: before.Spec.AdditionalApprovalRules, at: sw.StartTime.Time,
+		votes: maps.Clone(o.votes), breakGlassRequests: maps.Clone(o.breakGlassRequests), authors: o.writers(), at: sw.StartTime.Time,
 		overlap: sw.OverlapSeconds, version: o.sim.server.version,
 	}
 	c.config = o.configOf(sw.To.Color)

@@ -53,8 +53,6 @@ func (s *sim) vary(spec *v1alpha1.ApprovalPolicySpec) {
 		spec.ValidFor.Duration = pick(s, []time.Duration{time.Minute, 2 * time.Minute, 10 * time.Minute, longest})
 	case 2:
 		spec.People = []v1alpha1.Person{{Name: "alice", Users: []string{"alice", "alice-admin"}}}
-	case 4:
-		spec.MinDistinctApprovers = int32(s.rng.IntN(4))
 	case 5:
 		if spec.ChangeFreeze = nil; s.rng.IntN(2) == 0 {
 			spec.ChangeFreeze = &v1alpha1.ChangeFreeze{Reason: "an incident"}
@@ -127,9 +125,13 @@ func (s *sim) extraPolicy() {
 	p := s.basePolicy()
 	p.Name = k.Name
 	p.Spec.Rules = []v1alpha1.ApprovalRule{{Name: "lead", RequiredApprovals: 1, Users: []string{"carol", "erin"}, CanVeto: true}}
-	if s.rng.IntN(3) == 0 {
+	switch s.rng.IntN(3) {
+	case 0:
 		p.Spec.Rules, p.Spec.ChangeFreeze = nil, &v1alpha1.ChangeFreeze{Reason: "stop the line"}
 		s.seen.add("change freezes")
+	case 1: // it only restricts
+		p.Spec.Rules, p.Spec.BreakGlass, p.Spec.ValidFor.Duration = nil, nil, time.Hour
+		p.Spec.People = []v1alpha1.Person{{Name: "alice", Users: []string{"alice", "alice-admin"}}}
 	}
 	_, err := s.server.create(policyOwner, p)
 	s.must(err)

@@ -16,7 +16,6 @@ import (
 // approval rules.
 type question struct {
 	policies []*v1alpha1.ApprovalPolicy
-	added    []v1alpha1.ApprovalRule
 	votes    map[string]ballot
 	authors  map[string]bool
 	digest   string
@@ -37,7 +36,7 @@ func (q question) unmet() string {
 	if why := q.barred(); why != "" {
 		return why
 	}
-	if q.policies = q.demanding(); len(q.policies) == 0 {
+	if len(q.demanding()) == 0 {
 		return "no policy with rules applies"
 	}
 	if len(q.authors) == 0 {
@@ -47,45 +46,23 @@ func (q question) unmet() string {
 		return veto
 	}
 	var seats [][]string
-	for _, rule := range q.rules() {
-		who := q.persons(rule)
-		for range rule.RequiredApprovals {
-			seats = append(seats, who)
-		}
-	}
-	more := q.suspicious()
-	if more > 0 {
+	for _, p := range q.demanding() {
 		var anyone []string
-		for _, who := range seats {
+		for _, rule := range p.Spec.Rules {
+			who := q.persons(seatRule{rule, p.Spec.ValidFor.Duration})
 			anyone = append(anyone, who...)
+			for range rule.RequiredApprovals {
+				seats = append(seats, who)
+			}
 		}
-		seats = append(seats, anyone)
+		for range q.suspicious() {
+			seats = append(seats, anyone)
+		}
 	}
 	if !seatable(seats, map[string]bool{}) {
 		return fmt.Sprintf("the votes %[2]v do not satisfy %[1]d required approvals", len(seats), q.votes)
 	}
-	for _, p := range q.policies {
-		var who []string
-		for _, rule := range p.Spec.Rules {
-			who = append(who, q.persons(seatRule{rule, p.Spec.ValidFor.Duration})...)
-		}
-		slices.Sort(who)
-		wants := int(p.Spec.MinDistinctApprovers)
-		if more > 0 {
-			wants = max(wants, seatsOf(p)) + more
-		}
-		if n := len(slices.Compact(who)); n < wants {
-			return fmt.Sprintf("policy %s requires %d different approvers, but there are %d", p.Name, wants, n)
-		}
-	}
 	return ""
-}
-
-func seatsOf(p *v1alpha1.ApprovalPolicy) (n int) {
-	for _, rule := range p.Spec.Rules {
-		n += int(rule.RequiredApprovals)
-	}
-	return n
 }
 
 // barred returns which policy has a change freeze or a closed window.
@@ -111,7 +88,7 @@ func (q question) demanding() (out []*v1alpha1.ApprovalPolicy) {
 	return out
 }
 
-// suspicious returns the number of extra approvals: one if a program changed the spec, or if the
+// suspicious returns the number of extra approvals of each policy: one if a program changed the spec, or if the
 // author of the configuration is unknown.
 func (q question) suspicious() int {
 	if q.unknownAuthor {
@@ -126,15 +103,10 @@ func (q question) suspicious() int {
 }
 
 func (q question) rules() (out []seatRule) {
-	shortest := 1000 * time.Hour
 	for _, p := range q.policies {
-		shortest = min(shortest, p.Spec.ValidFor.Duration)
 		for _, rule := range p.Spec.Rules {
 			out = append(out, seatRule{rule, p.Spec.ValidFor.Duration})
 		}
-	}
-	for _, rule := range q.added {
-		out = append(out, seatRule{rule, shortest})
 	}
 	return out
 }

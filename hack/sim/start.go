@@ -73,12 +73,12 @@ func (o *oracle) opinion() opinion {
 
 // refuses returns why neither votes, break-glass nor an undo allow a digest, or an empty string.
 func (p opinion) refuses(rel *v1alpha1.Release, q question) string {
-	q.added, q.votes, q.authors = rel.Spec.AdditionalApprovalRules, p.votes, p.authors
+	q.votes, q.authors = p.votes, p.authors
 	if back := rel.Status.RolledBack; back != nil && back.Digest == q.digest && rel.Annotations[v1alpha1.UndoAnnotation] == q.digest {
 		return q.veto()
 	}
 	for _, request := range p.breakGlassRequests {
-		if len(q.policies) > 0 && q.breakGlassRefused(request.user, p.breakGlassRequests) == "" {
+		if q.breakGlassRefused(request.user, p.breakGlassRequests) == "" {
 			return ""
 		}
 	}

@@ -84,8 +84,8 @@ func digestOf(o client.Object) string {
 	case *v1alpha1.Release:
 		return releaseLine(o)
 	case *v1alpha1.ApprovalPolicy:
-		return fmt.Sprintf("rules %v valid %s persons %d least %d freeze %t windows %t breakGlass %t", o.Spec.Rules,
-			o.Spec.ValidFor.Duration, len(o.Spec.People), o.Spec.MinDistinctApprovers, o.Spec.ChangeFreeze != nil, o.Spec.Windows != nil, o.Spec.BreakGlass != nil)
+		return fmt.Sprintf("rules %v valid %s persons %d freeze %t windows %t breakGlass %t", o.Spec.Rules,
+			o.Spec.ValidFor.Duration, len(o.Spec.People), o.Spec.ChangeFreeze != nil, o.Spec.Windows != nil, o.Spec.BreakGlass != nil)
 	case *appsv1.Deployment:
 		return fmt.Sprintf("%s x%d ready %d/%d available %d labels %v", o.Spec.Template.Spec.Containers[0].Image, *o.Spec.Replicas,
 			o.Status.ReadyReplicas, o.Status.Replicas, o.Status.AvailableReplicas, labelled(o))

@@ -23,17 +23,11 @@ const clockSkew = time.Minute
 
 // content has the fields of the text behind a digest that the verification needs. The approvers signed them.
 type content struct {
-	Cluster   string `json:"cluster"`
-	Namespace string `json:"namespace"`
-	Name      string `json:"name"`
-	UID       string `json:"uid"`
-	Policies  []struct {
-		Persons []v1alpha1.Person `json:"persons"`
-		Rules   []struct {
-			RequiredApprovals int `json:"requiredApprovals"`
-		} `json:"rules"`
-	} `json:"policies"`
-	Parts []v1alpha1.Part `json:"parts"`
+	Cluster   string          `json:"cluster"`
+	Namespace string          `json:"namespace"`
+	Name      string          `json:"name"`
+	UID       string          `json:"uid"`
+	Parts     []v1alpha1.Part `json:"parts"`
 }
 
 // witness verifies the receipts of one record, and remembers their keys.
@@ -101,8 +95,7 @@ func (w *witness) checkEvidence(s *record.Switch) error {
 	}
 	persons, seats := people{}, 0
 	persons.add(e.People)
-	for _, policy := range c.Policies {
-		persons.add(policy.Persons)
+	for _, policy := range e.PolicyContents {
 		for _, rule := range policy.Rules {
 			seats += rule.RequiredApprovals
 		}

@@ -97,9 +97,9 @@ func TestAListMarksPromotionsWithoutAttestations(t *testing.T) {
 func TestASampleShowsWhoWroteTestedAndApproved(t *testing.T) {
 	lines, _ := linked(story())
 	for _, format := range append([]string{""}, Formats...) {
-		has(t, shown(t, filed(lines), Selector{Release: "shop/api", Epoch: 2}, format), "github:alice", "Add invoices", "SHOP-42", "smoke", "carol@example.com", "SETTING_3", "mailer")
+		has(t, shown(t, filed(lines), Selector{Release: "shop/api", Epoch: 2}, format), "github:alice", "Add invoices", "SHOP-42", "smoke", "carol@example.com", "SETTING_3", "mailer", "requiredApprovals")
 		has(t, shown(t, filed(lines), Selector{Release: "shop/api", Epoch: 5}, format), "oncall@example.com", "INC-7", "bob@example.com")
-		has(t, shown(t, filed(lines), Selector{Record: policyAt}, format), "minDistinctApprovers")
+		has(t, shown(t, filed(lines), Selector{Record: policyAt}, format), "unknownAuthorPolicy")
 		has(t, shown(t, filed(lines), Selector{Record: inventoryAt}, format), "postgres:18")
 	}
 }

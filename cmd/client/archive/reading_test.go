@@ -25,7 +25,7 @@ func TestAPolicyRecordShowsWhatChanged(t *testing.T) {
 		`{` + rule + `}`: "requirements.attestations removed",
 		`{"rules":[{"name":"qa","requiredApprovals":1,"users":["bob"]}]}`:       `rules["qa"].requiredApprovals from 2 to 1`,
 		`{"rules":[{"name":"qa","requiredApprovals":2,"users":["eve","bob"]}]}`: `rules["qa"].users["eve"] added`,
-		`{"minDistinctApprovers":3,` + rule + `}`:                               "minDistinctApprovers added: 3",
+		`{"withoutApproval":true,` + rule + `}`:                                 "withoutApproval added: true",
 	} {
 		// Neither another policy nor a deletion in between hides the change.
 		lines, _ := linked([]*record.Record{

@@ -179,6 +179,9 @@ func (d *document) describeEvidence(e *record.Evidence) {
 		d.facts("Break-glass", "User", g.User, "Time", clock(g.Time), "Ticket", g.Ticket, "Reason", g.Reason, "Review due", clock(g.DueTime))
 	}
 	d.keys(e.Keys)
+	for _, policy := range e.PolicyContents {
+		d.object("Policy "+policy.Name+" at the switch", policy)
+	}
 	d.object("Content of the revision", json.RawMessage(e.Content))
 	for _, part := range e.Parts {
 		d.object(fmt.Sprintf("Content of %s %s", part.Kind, part.Name), part)

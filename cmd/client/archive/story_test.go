@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	rules "github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/rules/record"
@@ -77,7 +78,6 @@ func (w webhook) promotion(rel record.Release, epoch int64, from string, at time
 	text := must(digest.Canonical(map[string]any{
 		"kind": "countersign.dev/digest/v1", "cluster": cluster, "namespace": rel.Namespace, "name": rel.Name, "uid": rel.UID, "sequence": fmt.Sprint(epoch),
 		"template": map[string]any{"spec": map[string]any{"containers": []any{map[string]any{"name": "api", "image": image, "env": env}}}},
-		"policies": []any{map[string]any{"name": "production", "rules": []any{map[string]any{"name": "qa", "requiredApprovals": 2}}}},
 		"parts":    []v1alpha1.Part{{Kind: worker.Kind, Name: worker.Name, Hash: must(digest.PartHash(worker))}},
 	}))
 	to, commit := record.Hash(text), strings.Repeat("9f2c", 10)
@@ -86,7 +86,8 @@ func (w webhook) promotion(rel record.Release, epoch int64, from string, at time
 		Evidence: &record.Evidence{
 			RevisionNumber: epoch, Content: string(text), Parts: []v1alpha1.PartContent{worker}, RequestTime: at.Add(-time.Hour), GateTime: at.Add(-11 * time.Minute),
 			Policies: []string{"production"}, Required: 2, Authors: []string{"github:alice"}, Keys: w.keys(),
-			People: []v1alpha1.Person{{Name: "alice", Users: []string{"alice@example.com", "github:alice"}}},
+			PolicyContents: []rules.Policy{{Name: "production", Rules: []rules.Rule{{Name: "qa", RequiredApprovals: 2}}}},
+			People:         []v1alpha1.Person{{Name: "alice", Users: []string{"alice@example.com", "github:alice"}}},
 			Seats: []record.Seat{
 				w.seat(rel, approval("bob@example.com", to, at.Add(-5*time.Minute))), w.seat(rel, approval("carol@example.com", to, at.Add(-time.Minute))),
 			},
@@ -141,7 +142,7 @@ func story() []*record.Record {
 	return []*record.Record{
 		keysAt: operator.announcement(),
 		policyAt: {Time: start, Type: record.TypeControl, Control: &record.Control{
-			Kind: record.ControlPolicy, Name: "production", Policy: &v1alpha1.ApprovalPolicySpec{MinDistinctApprovers: 2},
+			Kind: record.ControlPolicy, Name: "production", Policy: &v1alpha1.ApprovalPolicySpec{UnknownAuthorPolicy: v1alpha1.RefuseUnknown},
 		}},
 		firstAt: first, secondAt: second, repeatedAt: new(*second),
 		rollbackAt: {Time: day(2), Type: record.TypeSwitch, ID: api.UID + "/switch/3", Release: api, Switch: &record.Switch{

@@ -92,14 +92,14 @@ func TestForgedContentNamesTheFirstBadRecord(t *testing.T) {
 		"two accounts": {evidence(func(e *record.Evidence) {
 			e.People = []v1alpha1.Person{{Users: []string{"bob@example.com", "x"}}, {Users: []string{"carol@example.com", "x"}}}
 		}), firstAt, "counts twice"},
-		"fewer seats than the signed policy has": {evidence(func(e *record.Evidence) { e.Seats, e.Required = e.Seats[:1], 1 }), firstAt, "1 of 2 required"},
-		"no extra approval":                      {evidence(func(e *record.Evidence) { e.Required = 3 }), firstAt, "2 of 3 required"},
-		"an author's other account":              {vote(func(s *receipt.Statement) { s.User = "alice@example.com" }), firstAt, "is an author"},
-		"a rejection":                            {vote(func(s *receipt.Statement) { s.Decision = receipt.Reject }), firstAt, "not an approval"},
-		"a dry run":                              {vote(func(s *receipt.Statement) { s.DryRun = true }), firstAt, "dry run"},
-		"a vote after the switch":                {vote(func(s *receipt.Statement) { s.At = start.Add(time.Hour) }), firstAt, "signed after the event"},
-		"a vote in another cluster":              {vote(func(s *receipt.Statement) { s.Cluster = "staging" }), firstAt, "another cluster or Release"},
-		"a vote on another digest":               {vote(func(s *receipt.Statement) { s.Digest = record.Hash(nil) }), firstAt, "another digest"},
+		"fewer seats than the recorded policy has": {evidence(func(e *record.Evidence) { e.Seats, e.Required = e.Seats[:1], 1 }), firstAt, "1 of 2 required"},
+		"no extra approval":                        {evidence(func(e *record.Evidence) { e.Required = 3 }), firstAt, "2 of 3 required"},
+		"an author's other account":                {vote(func(s *receipt.Statement) { s.User = "alice@example.com" }), firstAt, "is an author"},
+		"a rejection":                              {vote(func(s *receipt.Statement) { s.Decision = receipt.Reject }), firstAt, "not an approval"},
+		"a dry run":                                {vote(func(s *receipt.Statement) { s.DryRun = true }), firstAt, "dry run"},
+		"a vote after the switch":                  {vote(func(s *receipt.Statement) { s.At = start.Add(time.Hour) }), firstAt, "signed after the event"},
+		"a vote in another cluster":                {vote(func(s *receipt.Statement) { s.Cluster = "staging" }), firstAt, "another cluster or Release"},
+		"a vote on another digest":                 {vote(func(s *receipt.Statement) { s.Digest = record.Hash(nil) }), firstAt, "another digest"},
 		"a vote on another Release": {func(all chain) {
 			all[firstAt].Switch.Evidence.Seats[0] = operator.seat(other, approval("bob@example.com", all[firstAt].Switch.To, start))
 		}, firstAt, "another cluster or Release"},

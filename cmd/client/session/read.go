@@ -107,8 +107,8 @@ func (s *Session) Policies(ctx context.Context, w *view.World) error {
 	var policies v1alpha1.ApprovalPolicyList
 	err := s.Client.List(ctx, &policies)
 	if w.Policies, w.PoliciesHidden = policies.Items, apierrors.IsForbidden(err); w.PoliciesHidden {
-		w.NotRead("You are not allowed to list ApprovalPolicies, so you see those that the digest covers. " +
-			"For the current ones, ask an administrator for a ClusterRoleBinding to ClusterRole release-viewer")
+		w.NotRead("You are not allowed to list ApprovalPolicies, so you cannot see whose approvals count. " +
+			"Ask an administrator for a ClusterRoleBinding to ClusterRole release-viewer")
 		return nil
 	}
 	return s.Explain(err, "list", "approvalpolicies")

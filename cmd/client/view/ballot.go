@@ -33,6 +33,8 @@ type Ballot struct {
 	Expires time.Time
 	// MayReject is true if the user can reject the candidate. Veto is true if that would stop it now.
 	MayReject, Veto bool
+	// Unsure is true if the user may not read the policies. Admission then decides whether the user can vote.
+	Unsure bool
 	// Own is the vote of the user on this candidate, or nil.
 	Own *Vote
 }
@@ -66,7 +68,7 @@ func BallotOf(w *World, accepted identity.Logins) (b Ballot) {
 	if now.ExpireEarly() {
 		b.Expires = now.ValidUntil
 	}
-	b.MayReject, b.Veto = you.MayReject && !who.ReadOnly && !b.Rejected(), rejection.Counted
+	b.MayReject, b.Veto, b.Unsure = you.MayReject && !who.ReadOnly && !b.Rejected(), rejection.Counted, w.PoliciesHidden
 	switch {
 	case b.Rejected():
 		b.Why = "You rejected this candidate. Withdraw your vote before you approve it"
@@ -79,6 +81,10 @@ func BallotOf(w *World, accepted identity.Logins) (b Ballot) {
 	case len(now.Vetoes) > 0:
 		b.Why = strings.Join(now.Vetoes, ", ") + " rejected this candidate, so no approval can promote it"
 	case you.Approved || b.Own != nil && b.Own.Why == "":
+	case b.Unsure && c.VetoTime != nil:
+		b.Why = "Somebody rejected this candidate, so no approval can promote it"
+	case b.Unsure && !condition(&w.Release, v1alpha1.ConditionApproved, v1alpha1.ReasonQuorumMet) && !condition(&w.Release, v1alpha1.ConditionApproved, v1alpha1.ReasonOutsideWindow):
+		b.Seat, b.ValidFor, b.Effect = "a missing approval", "the time that the policy allows", "Your approval counts if a policy names you"
 	case approved.Filled <= now.Filled:
 		b.Why = "Your approval is not needed, because others have filled the seats that you can fill"
 	default:
@@ -112,7 +118,7 @@ func (w *World) effect(policies []approval.Policy, v approval.Verdict, validFor 
 		return last + " after the review of an earlier break-glass"
 	case closed.Reason != "":
 		return last + " in the next change window"
-	case w.PoliciesHidden || w.Release.Spec.Paused:
+	case w.Release.Spec.Paused:
 		return last + " unless a pause, a change freeze or a closed window delays it"
 	}
 	return "Yours is the last approval. " + next + " can " + verb + " as soon as you approve"
@@ -123,7 +129,7 @@ func (w *World) reviewable(policies []approval.Policy, accepted identity.Logins)
 	who := w.Person
 	return slices.DeleteFunc(slices.Clone(w.status().Reviews), func(r v1alpha1.PendingReview) bool {
 		may, _ := approval.MayReview(policies, approval.Subject{Authors: r.Authors, People: w.People}, r.By, who.User, who.Groups, who.Permitted...)
-		if w.PoliciesHidden && len(policies) == 0 {
+		if w.PoliciesHidden {
 			may = r.By != who.User && !slices.Contains(r.Authors, who.User)
 		}
 		return !may || who.ReadOnly || who.LoginProblem(accepted, w.People) != ""

@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/servicespec"
@@ -88,7 +87,7 @@ func DiffOf(w *World) Diff {
 	if !w.Release.Spec.Colorless() {
 		parts = slices.Concat([]Part{w.templates()}, parts, []Part{w.services(), w.checks()})
 	}
-	d.Parts = slices.Concat(d.Parts, w.provenance(), parts, []Part{w.config(), w.parameters(), w.policyChanges()})
+	d.Parts = slices.Concat(d.Parts, w.provenance(), parts, []Part{w.config(), w.parameters()})
 	d.Digest = recompute(w)
 	return d
 }
@@ -228,22 +227,16 @@ func (w *World) checks() Part {
 	}
 	// The active revision has only hashes of these checks.
 	had, has := w.status().Active.CheckHashes, digest.Checks(now.BeforeSwitch)
-	part.Says = hashChanges("Check", "runs before the switch", had, has)
+	for _, name := range slices.Sorted(maps.Keys(had)) {
+		if has[name] == "" {
+			part.Says = append(part.Says, fmt.Sprintf("Check %s no longer runs before the switch", name))
+		} else if has[name] != had[name] {
+			part.Says = append(part.Says, fmt.Sprintf("Check %s has changed. You see its new definition", name))
+		}
+	}
 	changed := slices.DeleteFunc(slices.Clone(now.BeforeSwitch), func(c v1alpha1.Check) bool { return has[c.Name] == had[c.Name] })
 	part.Changes = append(part.Changes, changes("beforeSwitch", nil, changed)...)
 	return part
-}
-
-// hashChanges names the checks or rules of the active revision that the candidate removes or changes.
-func hashChanges(kind, does string, had, has map[string]string) (says []string) {
-	for _, name := range slices.Sorted(maps.Keys(had)) {
-		if has[name] == "" {
-			says = append(says, fmt.Sprintf("%s %s no longer %s", kind, name, does))
-		} else if has[name] != had[name] {
-			says = append(says, fmt.Sprintf("%s %s has changed. You see its new definition", kind, name))
-		}
-	}
-	return says
 }
 
 func (w *World) config() Part {
@@ -328,54 +321,11 @@ func parametersOf(c v1alpha1.Revision) parameters {
 func (w *World) parameters() Part {
 	part, spec := Part{Name: "Parameters"}, &w.Release.Spec
 	var before any
-	var had map[string]string
 	if a := w.status().Active; a != nil {
-		before, had = parametersOf(a.Revision), a.RuleHashes
+		before = parametersOf(a.Revision)
 	}
 	part.Changes = changes("", before, parameters{spec.Irreversible, spec.ObservationSeconds, spec.OverlapSeconds, spec.ScaleDownDelaySeconds, spec.ReadinessGraceSeconds, spec.MinReadySeconds, spec.ProgressDeadlineSeconds})
-	has := digest.Rules(spec.AdditionalApprovalRules)
-	changed := slices.DeleteFunc(slices.Clone(spec.AdditionalApprovalRules), func(r v1alpha1.ApprovalRule) bool { return has[r.Name] == had[r.Name] })
-	part.Changes = append(part.Changes, changes("additionalApprovalRules", nil, changed)...)
-	part.Says = hashChanges("Approval rule", "applies", had, has)
 	return part
-}
-
-// policyChanges compares the policies that the digest covers with the current ones.
-func (w *World) policyChanges() Part {
-	part := Part{Name: "Policies"}
-	covered, inForce, err := w.covered()
-	switch {
-	case err != nil:
-		part.Says = []string{err.Error()}
-	case w.PoliciesHidden:
-		part.Says = []string{"You cannot read the current policies"}
-	default:
-		part.Changes = changes("", byName(covered), byName(inForce))
-		part.Says = []string{"The digest covers the current policies"}
-		if len(part.Changes) > 0 {
-			part.Says = []string{"The digest covers the old values. Approvals must also satisfy the current ones"}
-		}
-	}
-	return part
-}
-
-func byName(policies []approval.Policy) map[string]approval.Policy {
-	all := map[string]approval.Policy{}
-	for _, p := range policies {
-		all[p.Name] = p
-	}
-	return all
-}
-
-// covered returns the policies that the candidate's digest covers, and the current ones.
-func (w *World) covered() (covered, inForce []approval.Policy, err error) {
-	inForce = approval.Requirements(approval.Applicable(w.Policies, w.Release.Namespace, w.Release.Spec.AdditionalApprovalRules))
-	text := w.status().Candidate.Policies
-	if text == "" {
-		return inForce, inForce, nil
-	}
-	covered, err = approval.DecodePolicies(text)
-	return covered, inForce, err
 }
 
 // Text prints the report.

@@ -93,7 +93,7 @@ func ExplanationOf(w *World) Explanation {
 		e.Halted = c.Halted.Reason
 	}
 	policies := w.Applicable()
-	e.Policies = summaries(policies, w.Now)
+	e.Policies = summaries(w.Policies, w.Release.Namespace, w.Now)
 	if len(policies) == 0 && len(w.Unread) > 0 {
 		return e
 	}
@@ -153,6 +153,9 @@ func (w *World) you(policies []approval.Policy) *You {
 	})
 	you.MayBreakGlass, _ = approval.MayBreakGlass(policies, subject, who.User, who.Groups)
 	you.MayReject, _ = approval.MayReject(policies, subject, who.User, who.Groups, who.Permitted...)
+	if w.PoliciesHidden { // only admission knows the rules
+		you.MayApprove, you.MayReject = true, true
+	}
 	if who.ReadOnly && you.MayApprove {
 		return &You{User: who.User, Approved: you.Approved, Why: fmt.Sprintf("%s may not write Releases in namespace %s; ask an administrator to run: "+
 			"kubectl create rolebinding approvers -n %s --clusterrole=release-approver --user=%s", who.User, w.Release.Namespace, w.Release.Namespace, who.User)}

@@ -5,6 +5,7 @@ package view
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"time"
 
@@ -12,7 +13,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 )
 
-// PolicySummary lists the requirements of a policy in words.
+// PolicySummary has a line for each rule and each other field of a policy.
 type PolicySummary struct {
 	Name         string   `json:"name"`
 	Requirements []string `json:"requirements"`
@@ -20,8 +21,8 @@ type PolicySummary struct {
 
 func PoliciesOf(policies []v1alpha1.ApprovalPolicy, namespace string, now time.Time) Policies {
 	p := Policies{Namespace: namespace}
-	applicable := approval.Applicable(policies, namespace, nil)
-	p.Policies = summaries(applicable, now)
+	applicable := approval.Applicable(policies, namespace)
+	p.Policies = summaries(policies, namespace, now)
 	closed, _ := approval.Closed(applicable, now)
 	p.ChangeFreeze, p.Closed = approval.ChangeFreeze(applicable).String(), closed.String()
 	return p
@@ -77,44 +78,35 @@ func (p *page) requirements(policies []PolicySummary) {
 	p.table(rows)
 }
 
-func summaries(policies []approval.Policy, now time.Time) (all []PolicySummary) {
-	for _, policy := range policies {
-		s := PolicySummary{Name: policy.Name}
-		windows := "traffic switches only during change windows"
-		if at := approval.NextWindow([]approval.Policy{policy}, now); at != "" {
-			windows += ", and the next one opens at " + at
+// position ends the path of an item in a list of names.
+var position = regexp.MustCompile(`\[\d+\]$`)
+
+// summaries describes the policies of a namespace. Only the rules get sentences. All other lines come from
+// the JSON of the spec, so that a new field needs no code here.
+func summaries(policies []v1alpha1.ApprovalPolicy, namespace string, now time.Time) (all []PolicySummary) {
+	for _, p := range policies {
+		if !approval.Covers(&p, namespace) {
+			continue
 		}
+		policy, last := approval.FromSpec(p.Name, p.Spec), ""
+		var lines []string
 		for _, r := range policy.Rules {
-			s.Requirements = append(s.Requirements, ruleText(policy.Name, r))
+			lines = append(lines, ruleText(p.Name, r))
 		}
-		if policy.MinDistinctApprovers > 0 {
-			s.Requirements = append(s.Requirements, fmt.Sprintf("different approvers in total: %d", policy.MinDistinctApprovers))
-		}
-		if len(policy.Rules) > 0 {
-			s.Requirements = append(s.Requirements, "approvals expire after "+hours(policy.ValidFor))
-		}
-		for _, requirement := range []struct {
-			is   bool
-			says string
-		}{
-			{policy.WithoutApproval, "no approval is required"},
-			{policy.RefuseUnknownAuthor, "all authors must be known"},
-			{policy.RequireImageDigests, "images must be referenced by digest"},
-			{policy.Attestations != nil, "attestations must name the authors"},
-			{policy.PodSecurity != "", "Pods must meet Pod Security level " + policy.PodSecurity},
-			{len(policy.RequiredChecks) > 0, "checks are required: " + strings.Join(policy.RequiredChecks, ", ")},
-			{policy.MinObservationSeconds > 0, fmt.Sprintf("the observation takes at least %d seconds", policy.MinObservationSeconds)},
-			{policy.Windows.Restrict(), windows},
-			{policy.ChangeFreeze != "", "change freeze: " + policy.ChangeFreeze},
-		} {
-			if requirement.is {
-				s.Requirements = append(s.Requirements, requirement.says)
+		p.Spec.Rules = nil
+		for _, field := range changes("", nil, p.Spec) {
+			switch path, value := position.ReplaceAllString(field.Path, ""), *field.After; {
+			case strings.HasSuffix(path, "["+value+"].name"): // the paths of the other fields have this name
+			case path == last:
+				lines[len(lines)-1] += ", " + value
+			default:
+				lines, last = append(lines, path+": "+value), path
 			}
 		}
-		if policy.BreakGlass != nil {
-			s.Requirements = append(s.Requirements, "members of "+strings.Join(policy.BreakGlass.Groups, ", ")+" can use break-glass in an emergency")
+		if at := approval.NextWindow([]approval.Policy{policy}, now); at != "" {
+			lines = append(lines, "the next change window opens at "+at)
 		}
-		all = append(all, s)
+		all = append(all, PolicySummary{Name: p.Name, Requirements: lines})
 	}
 	return all
 }

@@ -63,16 +63,12 @@ func recompute(w *World) (r Recomputed) {
 	for _, name := range unread {
 		because(fmt.Sprintf("The source of %s is missing, or you cannot read it. Check your access: kubectl get deployments,cronjobs -n %s", name, w.Release.Namespace))
 	}
-	covered, _, err := w.covered()
-	if err != nil {
-		because(err.Error())
-	}
 	if len(r.Why) > 0 {
 		return r
 	}
 	computed, err := digest.Of(digest.Input{
 		Cluster: cluster, Namespace: w.Release.Namespace, Name: w.Release.Name, UID: string(w.Release.UID), RevisionNumber: c.RevisionNumber,
-		Template: template, Parts: parts, Services: services, Config: c.Config, Spec: spec, Policies: covered,
+		Template: template, Parts: parts, Services: services, Config: c.Config, Spec: spec,
 		Adopted: w.status().AdoptedRevision(),
 	})
 	if err != nil {

@@ -253,7 +253,7 @@ func TestDiff(t *testing.T) {
 	for _, want := range []string{
 		"marked irreversible", "halted (Aborted), so nobody can approve it", "~ irreversible: false -> true",
 		"~ afterSwitch[live].periodSeconds: 5 -> 9", "Check smoke has changed", "+ beforeSwitch[smoke].periodSeconds: 7", "Check e2e no longer runs",
-		"cannot read the active revision", "The green Deployment does not run the candidate yet", "The digest covers the current policies",
+		"cannot read the active revision", "The green Deployment does not run the candidate yet",
 		"not verified", "The ID of the cluster is unknown", "cannot read the green Deployment",
 	} {
 		if !strings.Contains(strings.ReplaceAll(text, "\n  ", "; "), want) && !strings.Contains(text, want) {
@@ -381,18 +381,15 @@ func TestDiffHidesNothing(t *testing.T) {
 	t.Run("sec/236", func(t *testing.T) {
 		w := &World{Services: map[string]*corev1.Service{"public": {Spec: corev1.ServiceSpec{Type: corev1.ServiceTypeNodePort, ExternalIPs: []string{"192.0.2.1"}}}}}
 		w.Release.Spec.Services = []v1alpha1.ServiceRef{{Name: "public"}}
-		w.Release.Spec.AdditionalApprovalRules = []v1alpha1.ApprovalRule{{Name: "legal", RequiredApprovals: 1}, {Name: "steady"}}
 		w.Release.Spec.Template.Annotations = map[string]string{"real": "a\nb", "false": `a\nb`}
-		w.Release.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{
-			RuleHashes: digest.Rules([]v1alpha1.ApprovalRule{{Name: "product"}, {Name: "legal", RequiredApprovals: 2}, {Name: "steady"}}),
-		}}
+		w.Release.Status.Active = &v1alpha1.ActiveStatus{}
 		w.Release.Status.Candidate = &v1alpha1.CandidateStatus{}
 		text := DiffOf(w).Text(Style{})
 		for _, want := range []string{
-			"rule product no longer applies", "rule legal has changed", "[legal].requiredApprovals: 1", "NodePort", "192.0.2.1", `real: a\nb`, `false: a\\nb`,
+			"NodePort", "192.0.2.1", `real: a\nb`, `false: a\\nb`,
 		} {
-			if !strings.Contains(text, want) || strings.Contains(text, "steady") {
-				t.Errorf("it prints\n%s\nwant %q, and no unchanged rule", text, want)
+			if !strings.Contains(text, want) {
+				t.Errorf("it prints\n%s\nwant %q", text, want)
 			}
 		}
 	})

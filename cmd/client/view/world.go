@@ -78,14 +78,9 @@ func (w *World) NotRead(note string) {
 	}
 }
 
-// Applicable returns the policies of the Release. A user who may not list them gets those that the digest covers. So does
-// everybody while a newer spec may have other rules.
+// Applicable returns the policies of the Release. It is empty if the user may not list them.
 func (w *World) Applicable() []approval.Policy {
-	if c := w.status().Candidate; c != nil && (w.PoliciesHidden || c.Policies != "" && w.SpecIsNewer()) {
-		covered, _ := approval.DecodePolicies(c.Policies) // the diff reports an error
-		return covered
-	}
-	return approval.Applicable(w.Policies, w.Release.Namespace, w.Release.Spec.AdditionalApprovalRules)
+	return approval.Applicable(w.Policies, w.Release.Namespace)
 }
 
 // SpecIsNewer reports whether the digest of the candidate belongs to an earlier spec.

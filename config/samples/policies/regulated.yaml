@@ -26,7 +26,6 @@ spec:
     approvalBeforeStart: true
     imageDigests: true
     podSecurity: restricted
-    checks: [BeforeSwitch, AfterSwitch]
     checkTemplates: [healthy]
     minObservationSeconds: 60
     # Keeps the people who wrote the code from approving it. It needs a step in your pipeline, and

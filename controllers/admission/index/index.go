@@ -157,7 +157,7 @@ func Write(ctx context.Context, c client.Client, namespace string, inspect func(
 	if err := c.List(ctx, &policies, client.UnsafeDisableDeepCopy); err != nil {
 		return nil, err
 	}
-	next.Resizers = approval.TrustedTo(approval.Applicable(policies.Items, namespace, nil), v1alpha1.ResizePods)
+	next.Resizers = approval.TrustedTo(approval.Applicable(policies.Items, namespace), v1alpha1.ResizePods)
 	next.Resizers = next.Resizers[:min(len(next.Resizers), v1alpha1.IndexLimit)]
 	next.Refusals = otherworkloads.RulesOf(policies.Items, namespace).Refusals
 	next = next.DeepCopy() // the exceptions belong to the cache, and Update overwrites its argument

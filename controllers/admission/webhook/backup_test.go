@@ -16,7 +16,7 @@ import (
 // expire. If the Release was created again, it has another UID and the votes do not count.
 func TestRestoredBackup(t *testing.T) {
 	policies := []approval.Policy{{
-		Name: "prod", ValidFor: 2 * time.Hour, MinDistinctApprovers: 1, Rules: []approval.Rule{{Name: "qa", RequiredApprovals: 1, Users: []string{qa}}},
+		Name: "prod", ValidFor: 2 * time.Hour, Rules: []approval.Rule{{Name: "qa", RequiredApprovals: 1, Users: []string{qa}}},
 	}}
 	subject := approval.Subject{Digest: candidate, Authors: []string{dev}, AuthorsKnown: true}
 	for name, tc := range map[string]struct {

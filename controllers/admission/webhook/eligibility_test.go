@@ -49,12 +49,7 @@ func TestEligibility(t *testing.T) {
 			}), check: counts("a=ann@corp approve", "x="+qa+" approve")},
 		"OthersComplete": {reason: "the message names no approvers if none is missing", by: person(dev), was: stored(t, voted(t, "a", "ann@corp", candidate), voted(t, "c", carol, candidate)), change: cast,
 			refused: "Ineligible", says: []string{"(signed in as " + dev + ").\nDetails: kubectl describe"}},
-		"OtherPolicy": {reason: "a rule of one policy is enough to vote", by: person("erin@corp"), policies: []client.Object{prod(), strict}, change: cast, check: counts("x=erin@corp approve")},
-		"AddedRule": {reason: "a rule that the Release adds is enough to vote", by: person("zoe@corp"), was: stored(t, func(rel *v1alpha1.Release) {
-			rel.Spec.AdditionalApprovalRules = []v1alpha1.ApprovalRule{{Name: "po", RequiredApprovals: 1, Users: []string{"zoe@corp"}}}
-			wroteBy(t, dev)(rel)
-			rel.Status.Candidate.SpecHash = revision(t, rel.Spec)
-		}), change: cast, check: counts("x=zoe@corp approve")},
+		"OtherPolicy":     {reason: "a rule of one policy is enough to vote", by: person("erin@corp"), policies: []client.Object{prod(), strict}, change: cast, check: counts("x=erin@corp approve")},
 		"NoPolicy":        {reason: "sec/62: without a policy no vote counts", policies: []client.Object{}, change: cast, refused: "NoPolicy", says: []string{"namespace shop", "kubectl get approvalpolicies"}},
 		"PolicyElsewhere": {reason: "a policy for another namespace does not apply", policies: []client.Object{elsewhere}, change: rejects, refused: "NoPolicy"},
 		"AuthorsUnknown": {reason: "while the authors are unknown, nobody can approve", was: noReceipt, change: cast, refused: "AuthorsUnknown",

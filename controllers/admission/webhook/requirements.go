@@ -45,7 +45,7 @@ func (w *Webhook) checkRequirements(ctx context.Context, r *request) error {
 			return refuse("Image", "You cannot use image tags in Release %s, because policy %s requires digests:%s", r.new.Name, policy, items(problems))
 		}
 	}
-	if policy, problems := approval.LacksChecks(policies, r.new.Spec); len(problems) > 0 {
+	if policy, problems := approval.LacksObservation(policies, r.new.Spec); len(problems) > 0 {
 		return refuse("Checks", "Policy %s requires more tests of Release %s:%s", policy, r.new.Name, items(problems))
 	}
 	if err := w.checkRequiredTemplates(ctx, r, policies); err != nil {

@@ -45,11 +45,11 @@ func TestRequirementsOfPolicies(t *testing.T) {
 		"HostPathWarned": {reason: "sec/85: a hostPath causes a warning if no policy requires a level", change: atHome, warns: "These Pods start before people approve them"},
 		"Tag": {reason: "sec/10: an image tag is refused if a policy requires digests", policies: digests, change: image("shop:2"), refused: "Image",
 			says: []string{"You cannot use image tags in Release shop, because policy prod requires digests", `image is "shop:2"`}},
-		"NoChecks": {reason: "a policy can require checks and an observation", change: image("shop:2"), refused: "Checks",
+		"NoObservation": {reason: "a policy can require an observation", change: image("shop:2"), refused: "Checks",
 			policies: policyWith(func(s *v1alpha1.ApprovalPolicySpec) {
-				s.Requirements.Checks, s.Requirements.MinObservationSeconds = []v1alpha1.CheckStage{v1alpha1.StageBeforeSwitch}, 60
+				s.Requirements.MinObservationSeconds = 60
 			}),
-			says: []string{"Policy prod requires more tests of Release shop", "spec.checks.beforeSwitch has no check", "write at least 60"}},
+			says: []string{"Policy prod requires more tests of Release shop", "write at least 60"}},
 		"TagWithoutPreview": {reason: "previewReplicas 0 needs digests, although it is no part of the revision", refused: "Image",
 			change: func(r *v1alpha1.Release) { r.Spec.PreviewReplicas = new(int32(0)) }, says: []string{"previewReplicas is 0", "add the digest"}},
 		"PreviewOverridden": {reason: "a policy overrides previewReplicas", warns: "spec.previewReplicas has no effect",

@@ -79,5 +79,5 @@ func (w *RestartWebhook) mayRestart(ctx context.Context, req admission.Request, 
 	if err := w.Reader.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
 		return false, fmt.Errorf("list ApprovalPolicies: %w", err)
 	}
-	return slices.Contains(approval.TrustedTo(approval.Applicable(list.Items, req.Namespace, nil), v1alpha1.RestartPods), user), nil
+	return slices.Contains(approval.TrustedTo(approval.Applicable(list.Items, req.Namespace), v1alpha1.RestartPods), user), nil
 }

@@ -52,7 +52,7 @@ func TestOperatorSendsOnlyTheSelfTest(t *testing.T) {
 		"another namespace": {"shop", true, false},
 	} {
 		strict := prod()
-		strict.Spec.Namespaces, strict.Spec.Requirements.Checks = []string{"*"}, []v1alpha1.CheckStage{v1alpha1.StageAfterSwitch}
+		strict.Spec.Namespaces, strict.Spec.Requirements.MinObservationSeconds = []string{"*"}, 86400
 		t.Run("sec/169 "+name, func(t *testing.T) {
 			rel := manifest()
 			rel.Namespace = tc.namespace

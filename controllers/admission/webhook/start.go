@@ -54,7 +54,7 @@ func (w *DeploymentWebhook) warnOfTags(ctx context.Context, r *request, release 
 	if err := w.Reader.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
 		return fmt.Errorf("list ApprovalPolicies: %w", err)
 	}
-	if policy := approval.RequiresImageDigests(approval.Applicable(list.Items, r.req.Namespace, nil)); policy != "" {
+	if policy := approval.RequiresImageDigests(approval.Applicable(list.Items, r.req.Namespace)); policy != "" {
 		r.warn("Release %s cannot run image %q, because policy %s requires digests: write NAME@sha256:<64 hex digits>", release, tagged[0].Image, policy)
 	}
 	return nil

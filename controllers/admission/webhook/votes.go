@@ -22,7 +22,6 @@ import (
 //guard:i6
 func (w *Webhook) admitVote(ctx context.Context, r *request, s *receipt.Statement) error {
 	current := digest.OfCandidate(r.old)
-	specIsNewer := current == ""
 	if s.Decision == receipt.Reject {
 		current = digest.Rejectable(r.old)
 	}
@@ -33,12 +32,11 @@ func (w *Webhook) admitVote(ctx context.Context, r *request, s *receipt.Statemen
 	if err != nil {
 		return err
 	}
-	if specIsNewer { // it can lack the rule that gives the voter a veto
-		covered, _ := approval.DecodePolicies(r.old.Status.Candidate.Policies)
-		policies = append(policies, covered...)
-	}
 	if s.Permitted, s.Groups, err = w.permitted(ctx, r, policies); err != nil {
 		return err
+	}
+	if s.Decision == receipt.Reject && recordable(r.req.UserInfo.Groups) { // a policy can give one of these groups a veto later
+		s.Groups = slices.Clone(r.req.UserInfo.Groups)
 	}
 	return w.checkEligible(ctx, r, policies, approval.Vote{
 		Slot: s.Slot, Decision: approval.Decision(s.Decision), Digest: s.Digest, User: r.user, At: w.Now(), Groups: s.Groups, Permitted: s.Permitted,

@@ -5,11 +5,11 @@ package webhook
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -173,20 +173,20 @@ func TestReceipts(t *testing.T) {
 	})
 }
 
-// The rules that the digest covers apply only while the spec is newer than the candidate.
-func TestRulesOfTheCandidate(t *testing.T) {
-	rules, err := approval.EncodePolicies(approval.Applicable(
-		[]v1alpha1.ApprovalPolicy{{Spec: v1alpha1.ApprovalPolicySpec{Namespaces: []string{"shop"}, Rules: []v1alpha1.ApprovalRule{
-			{Name: "legal", RequiredApprovals: 1, Groups: []string{"legal"}, CanVeto: true},
-		}}}}, "shop", nil))
-	if err != nil {
-		t.Fatal(err)
+// A policy can give a group a veto after one of its members has rejected the candidate.
+func TestRejectionRecordsAllGroups(t *testing.T) {
+	recorded := func(want ...string) func(*testing.T, *v1alpha1.Release) {
+		return func(t *testing.T, rel *v1alpha1.Release) {
+			if got := receiptOf(t, rel, "lea").Groups; !slices.Equal(got, want) {
+				t.Errorf("the receipt has the groups %v, want %v", got, want)
+			}
+		}
 	}
-	covered, lea := func(rel *v1alpha1.Release) { rel.Status.Candidate.Policies = rules }, person("lea", "legal")
 	cases(t, map[string]write{
-		"NewerSpec": {reason: "sec/233: a newer spec does not remove a veto", by: lea, was: stored(t, covered, image("shop:2")),
-			change: set(vote+"lea", reject), check: counts("lea=lea reject"), warns: "Your vote is recorded"},
-		"SameSpec": {reason: "a policy no longer names the voter", by: lea, was: stored(t, covered), change: set(vote+"lea", reject), refused: "Ineligible"},
+		"All": {reason: "sec/54: the receipt proves a later veto", by: person("lea", "legal", "oidc:qa"),
+			change: set(vote+"lea", reject), check: recorded("legal", "oidc:qa"), warns: "Your vote is recorded"},
+		"TooMany": {reason: "too many groups prevent no rejection", by: person("lea", strings.Repeat("g", maxGroupsLength), "oidc:qa"),
+			change: set(vote+"lea", reject), check: recorded("oidc:qa"), warns: "Your vote is recorded"},
 	})
 }
 

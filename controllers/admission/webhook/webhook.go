@@ -184,7 +184,7 @@ func (w *Webhook) policies(ctx context.Context, r *request) ([]approval.Policy, 
 	if err := w.Reader.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("list ApprovalPolicies: %w", err)
 	}
-	return approval.Applicable(list.Items, r.new.Namespace, r.new.Spec.AdditionalApprovalRules), nil
+	return approval.Applicable(list.Items, r.new.Namespace), nil
 }
 
 // refusal is an error with a message for the user.

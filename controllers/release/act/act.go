@@ -185,7 +185,7 @@ func (a *Actor) verifyGate(ctx context.Context, namespace string, v effect.Verif
 	if err := a.verifyConfig(ctx, namespace, v.Config); err != nil {
 		return err
 	}
-	if err := a.verifyPolicies(ctx, namespace, v.Policies, v.Added); err != nil {
+	if err := a.verifyPolicies(ctx, namespace, v.Policies); err != nil {
 		return err
 	}
 	if !v.ValidUntil.IsZero() && !a.Now().Before(v.ValidUntil) {
@@ -198,12 +198,12 @@ func (a *Actor) verifyGate(ctx context.Context, namespace string, v effect.Verif
 // of the decision.
 //
 //guard:i14
-func (a *Actor) verifyPolicies(ctx context.Context, namespace string, judged []approval.Policy, added []v1alpha1.ApprovalRule) error {
+func (a *Actor) verifyPolicies(ctx context.Context, namespace string, judged []approval.Policy) error {
 	var policies v1alpha1.ApprovalPolicyList
 	if err := a.Live.List(ctx, &policies); err != nil {
 		return fmt.Errorf("read the ApprovalPolicies before the switch: %w", err)
 	}
-	live := approval.Applicable(policies.Items, namespace, added)
+	live := approval.Applicable(policies.Items, namespace)
 	if len(live) != len(judged) || len(live) > 0 && !reflect.DeepEqual(live, judged) {
 		return ErrPoliciesChanged
 	}

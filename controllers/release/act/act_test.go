@@ -326,22 +326,21 @@ func policy() *v1alpha1.ApprovalPolicy {
 // I1: A promotion stops if the policies in the API server differ from those of the decision. A
 // rollback does not read them.
 func TestPoliciesAreReadAgain(t *testing.T) {
-	judged := approval.Applicable([]v1alpha1.ApprovalPolicy{*policy()}, "prod", nil)
-	stricter, second := policy(), policy()
+	judged := approval.Applicable([]v1alpha1.ApprovalPolicy{*policy()}, "prod")
+	stricter, second, withStatus := policy(), policy(), policy()
+	withStatus.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionValid}}
 	stricter.Spec.Rules[0].RequiredApprovals, second.Name = 2, "another"
-	added := []v1alpha1.ApprovalRule{{Name: "lead", RequiredApprovals: 1, Users: []string{"erin"}}}
 	for name, tc := range map[string]struct {
 		live   []client.Object
 		judged []approval.Policy
-		added  []v1alpha1.ApprovalRule
 		read   error
 		holds  bool
 	}{
 		"the same":                              {live: []client.Object{policy()}, judged: judged},
+		"the policy has a new status":           {live: []client.Object{withStatus}, judged: judged},
 		"a policy is stricter":                  {live: []client.Object{stricter}, judged: judged, holds: true},
 		"a policy is added":                     {live: []client.Object{policy(), second}, judged: judged, holds: true},
 		"the policy is deleted":                 {judged: judged, holds: true},
-		"the Release adds a rule":               {live: []client.Object{policy()}, judged: judged, added: added, holds: true},
 		"the decision had no policy":            {live: []client.Object{policy()}, judged: []approval.Policy{}, holds: true},
 		"they cannot be read":                   {live: []client.Object{policy()}, judged: judged, read: errors.New("no answer"), holds: true},
 		"a rollback ignores changed policies":   {live: []client.Object{stricter}},
@@ -350,7 +349,7 @@ func TestPoliciesAreReadAgain(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, append(tc.live, service("shop"))...)
 			c.read = tc.read
-			err := c.carry(release(), effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Policies: tc.judged, Added: tc.added, Services: writes("shop")})
+			err := c.carry(release(), effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Policies: tc.judged, Services: writes("shop")})
 			if (err != nil) != tc.holds || len(c.writes) > 0 == tc.holds {
 				t.Errorf("got %v and writes %v, want held %v", err, c.writes, tc.holds)
 			}
@@ -363,7 +362,7 @@ func TestPoliciesAreReadAgain(t *testing.T) {
 
 // I1: A promotion that comes too late does not start. A promotion that has started continues.
 func TestPromotionComesTooLate(t *testing.T) {
-	judged := approval.Applicable([]v1alpha1.ApprovalPolicy{*policy()}, "prod", nil)
+	judged := approval.Applicable([]v1alpha1.ApprovalPolicy{*policy()}, "prod")
 	until := time.Date(2026, 3, 2, 9, 0, 0, 0, time.UTC)
 	for name, tc := range map[string]struct {
 		until, now time.Time

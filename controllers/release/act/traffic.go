@@ -164,7 +164,7 @@ func (a *Actor) disownFields(ctx context.Context, namespace string, d effect.Dis
 //guard:i14
 func (a *Actor) shiftTraffic(ctx context.Context, rel *v1alpha1.Release, s effect.ShiftTraffic) error {
 	if s.Policies != nil {
-		if err := a.verifyGate(ctx, rel.Namespace, effect.VerifyGate{Policies: s.Policies, Added: s.Added, Config: s.Config, ValidUntil: s.ValidUntil}); err != nil {
+		if err := a.verifyGate(ctx, rel.Namespace, effect.VerifyGate{Policies: s.Policies, Config: s.Config, ValidUntil: s.ValidUntil}); err != nil {
 			return err
 		}
 	}

@@ -98,7 +98,7 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 	if err := o.Client.List(ctx, &policies, client.UnsafeDisableDeepCopy); err != nil {
 		return w, fmt.Errorf("list ApprovalPolicies: %w", err)
 	}
-	w.Policies = approval.Applicable(policies.Items, rel.Namespace, rel.Spec.AdditionalApprovalRules)
+	w.Policies = approval.Applicable(policies.Items, rel.Namespace)
 	w.Votes = receipt.Votes(rel, o.Cluster, o.Verifier)
 	w.BreakGlassRequests = receipt.BreakGlassRequests(rel, o.Cluster, o.Verifier)
 	w.Reviews = receipt.Reviews(rel, o.Cluster, o.Verifier)

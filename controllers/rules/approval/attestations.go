@@ -70,26 +70,6 @@ func attestationProblems(a *v1alpha1.Attestations) (problems []string) {
 	return problems
 }
 
-// attestationsTighten reports whether now requires all attestations of was, and lets no other people approve.
-// Attested manifests save an approver, and a new account in people can be that of a new approver.
-//
-//guard:i14
-func attestationsTighten(was, now []Policy) bool {
-	for _, p := range now {
-		var before v1alpha1.Attestations
-		if i := slices.IndexFunc(was, func(q Policy) bool { return q.Name == p.Name }); i >= 0 && was[i].Attestations != nil {
-			before = *was[i].Attestations
-		}
-		after := cmp.Or(p.Attestations, &v1alpha1.Attestations{})
-		if after.Manifests != before.Manifests || !subset(before.Images, after.Images) ||
-			len(before.PublicKeys) > 0 && !subset(after.PublicKeys, before.PublicKeys) ||
-			before.TicketPattern != "" && after.TicketPattern != before.TicketPattern {
-			return false
-		}
-	}
-	return !RequiresAttestations(was) || len(merge(now).key) == len(merge(was).key)
-}
-
 // contributors are the authors that attestations name.
 type contributors struct {
 	byAccount, byPerson map[string]v1alpha1.Contributor

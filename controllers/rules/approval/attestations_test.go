@@ -4,7 +4,6 @@
 package approval_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -82,33 +81,5 @@ func TestAttestationsDecideWhoCounts(t *testing.T) {
 		if may, why := approval.MayBreakGlass(attesting(), writtenBy(uncut, "github:alice", "unknown"), user, []string{"sre"}); may != want {
 			t.Errorf("%s may use break-glass: %t (%s)", user, may, why)
 		}
-	}
-}
-
-func TestWhichChangesOfAttestationsKeepVotes(t *testing.T) {
-	none := func(p *approval.Policy) { p.Attestations = nil }
-	for name, c := range map[string]struct {
-		change func(*approval.Policy)
-		keeps  bool
-	}{
-		"fewer keys":      {func(p *approval.Policy) { p.Attestations.PublicKeys = []string{"k"} }, true},
-		"more images":     {func(p *approval.Policy) { p.Attestations.Images = []string{"shop/*", "web"} }, true},
-		"a new key":       {func(p *approval.Policy) { p.Attestations.PublicKeys = []string{"k", "m"} }, false},
-		"other images":    {func(p *approval.Policy) { p.Attestations.Images = []string{"web"} }, false},
-		"no tickets":      {func(p *approval.Policy) { p.Attestations.TicketPattern = "" }, false},
-		"manifests":       {func(p *approval.Policy) { p.Attestations.Manifests = true }, false},
-		"a new person":    {func(p *approval.Policy) { p.Persons = append(p.Persons, approval.Person{Users: []string{"carol"}}) }, false},
-		"no attestations": {none, false},
-	} {
-		if got := approval.Tightens(attesting(), attesting(c.change), writtenBy(v1alpha1.Provenance{})); got != c.keeps {
-			t.Errorf("%s keeps the votes: %t", name, got)
-		}
-	}
-	if !approval.Tightens(attesting(none), attesting(), writtenBy(v1alpha1.Provenance{})) {
-		t.Error("the first requirement ends the votes")
-	}
-	only := attesting(func(p *approval.Policy) { p.Name, p.Rules, p.Persons, p.WithoutApproval = "q", nil, nil, true })
-	if approval.Tightens(slices.Concat(attesting(none), only), attesting(none), writtenBy(v1alpha1.Provenance{})) {
-		t.Error("the removal of a policy with only attestations keeps the votes")
 	}
 }

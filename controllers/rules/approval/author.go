@@ -48,40 +48,25 @@ func (s Subject) explainRefusal(refusal Explanation) string {
 }
 
 // requireExtraApproval handles changes by an unknown author. Any voter could be that author, so
-// each policy requires one more person than usual.
-//
-// There is also one more seat over all policies together. Otherwise the same person could be the
-// extra approver of several policies. The rules that a Release adds do not count here: its authors
-// choose them, and could name people who fill this seat.
+// each policy gets one more seat, which the people of all its rules can fill.
 //
 //guard:i6
 func (e *electorate) requireExtraApproval() {
-	first := slices.IndexFunc(e.policies, func(p Policy) bool { return !p.added() })
-	if e.unknown == "" || first < 0 {
+	if e.unknown == "" {
 		return
 	}
-	extra := place{policy: first, seats: 1, extra: true, rule: Rule{Name: RuleUnknownAuthor}, broken: "nobody can satisfy any rule of the policies"}
 	for i := range e.policies {
-		p := &e.policies[i]
-		if p.added() {
-			continue
-		}
-		seats := 0
+		extra := place{policy: i, seats: 1, rule: Rule{Name: RuleUnknownAuthor}, broken: "nobody can satisfy any rule of the policy"}
 		for _, where := range e.places {
-			if where.policy != i {
-				continue
-			}
-			seats += where.seats
-			if where.broken == "" {
+			if where.policy == i && where.broken == "" {
 				extra.broken = ""
 				extra.among = append(extra.among, where.among...)
 				extra.rule.Users = append(extra.rule.Users, where.rule.Users...)
 				extra.rule.Groups = append(extra.rule.Groups, where.rule.Groups...)
 			}
 		}
-		p.MinDistinctApprovers = max(p.MinDistinctApprovers, seats) + 1
+		e.places = append(e.places, extra)
 	}
-	e.places = append(e.places, extra)
 }
 
 // ChangedByProgram returns an unknown author if only the cluster's rule shows that an author is

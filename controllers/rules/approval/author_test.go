@@ -34,17 +34,14 @@ func TestUnknownAuthors(t *testing.T) {
 			outcome: approval.Approved, because: v1alpha1.ReasonQuorumMet, filled: "2/2", seats: []string{"a/qa=quinn", "a/unknownAuthorPolicy=alice"}},
 		"sec/51 of every policy": {reason: "each policy needs its own extra approver", policies: []approval.Policy{qa, ops}, subject: of(),
 			votes: []approval.Vote{people[0], people[1], people[2]}, because: v1alpha1.ReasonAwaitingApproval, filled: "3/4",
-			seats: []string{"a/qa=quinn", "a/unknownAuthorPolicy=alice", "b/ops=olga"}, missing: []string{"b/minDistinctApprovers:1"}},
+			seats: []string{"a/qa=quinn", "a/unknownAuthorPolicy=alice", "b/ops=olga"}, missing: []string{"b/unknownAuthorPolicy:1"}},
 		"sec/51 of every policy, the first too": {reason: "a person who matches no rule of a policy is not its extra approver", policies: []approval.Policy{qa, ops}, subject: of(),
 			votes: []approval.Vote{people[0], people[2], people[3]}, because: v1alpha1.ReasonAwaitingApproval, filled: "3/4",
-			seats: []string{"a/qa=alice", "a/unknownAuthorPolicy=olga", "b/ops=oscar"}, missing: []string{"a/minDistinctApprovers:1"}},
-		"sec/51 of every policy, all": {reason: "one person can be the extra approver of both policies", policies: []approval.Policy{qa, ops}, subject: of(), votes: people,
-			outcome: approval.Approved, because: v1alpha1.ReasonQuorumMet, filled: "4/4", seats: []string{"a/qa=alice", "a/unknownAuthorPolicy=olga", "b/ops=oscar"}},
-		"sec/51 and one in total": {reason: "two policies with the same approvers still need one extra seat together", policies: []approval.Policy{qa, again}, subject: of(), votes: people[:2],
-			because: v1alpha1.ReasonAwaitingApproval, filled: "3/4", seats: []string{"a/qa=quinn", "c/qa=alice"}, missing: []string{"a/unknownAuthorPolicy:1"}},
-		"sec/200 nor by people whom the Release names": {reason: "the author of a change cannot choose the extra approver", policies: []approval.Policy{qa, again, policy(approval.AddedName, users("x", 1, "carol", "dana"))},
-			subject: of(), votes: append([]approval.Vote{yes("carol"), yes("dana")}, people[:2]...),
-			because: v1alpha1.ReasonAwaitingApproval, filled: "4/5", seats: []string{"Release/x=carol", "a/qa=quinn", "c/qa=alice"}, missing: []string{"a/unknownAuthorPolicy:1"}},
+			seats: []string{"a/qa=alice", "b/ops=oscar", "b/unknownAuthorPolicy=olga"}, missing: []string{"a/unknownAuthorPolicy:1"}},
+		"sec/51 of every policy, all": {reason: "each policy has its extra approver", policies: []approval.Policy{qa, ops}, subject: of(), votes: people,
+			outcome: approval.Approved, because: v1alpha1.ReasonQuorumMet, filled: "4/4", seats: []string{"a/qa=quinn", "a/unknownAuthorPolicy=alice", "b/ops=oscar", "b/unknownAuthorPolicy=olga"}},
+		"sec/51 with the same people": {reason: "a person with a seat of one policy is not the extra approver of another", policies: []approval.Policy{qa, again}, subject: of(), votes: people[:2],
+			because: v1alpha1.ReasonAwaitingApproval, filled: "2/4", seats: []string{"a/qa=quinn", "c/qa=alice"}, missing: []string{"a/unknownAuthorPolicy:1", "c/unknownAuthorPolicy:1"}},
 		"sec/51 refused": {reason: "a policy can refuse unknown authors", policies: []approval.Policy{qa, refusing}, subject: of(), votes: people,
 			outcome: approval.Blocked, because: v1alpha1.ReasonAuthorsUnknown, message: "policy d refuses unknown authors; a person has to apply the change"},
 		"Expired": {reason: "an approval for the extra seat expires as under the rule that its voter matches", policies: []approval.Policy{ops, with(again, validFor(10*time.Hour))}, subject: of(),
@@ -78,48 +75,21 @@ func TestExtraApprovers(t *testing.T) {
 	t.Errorf("no extra approval is missing: %+v", got)
 }
 
-// A Release cannot bring its own policy, so its rules alone have no extra seat.
-func TestNoExtraSeatWithoutPolicies(t *testing.T) {
-	subject := approval.Subject{Digest: candidate, Authors: []string{bot}, AuthorsKnown: true}
-	if ok, why := approval.Eligibility([]approval.Policy{policy(approval.AddedName, users("x", 1, "dana"))}, subject, "carol", nil); ok || strings.Contains(why.String(), approval.RuleUnknownAuthor) {
-		t.Errorf("carol is eligible: %v (%s)", ok, why)
-	}
-}
-
-// TestSeatlessPolicies checks policies that have only windows or a change freeze. They require no
-// approvals and change nothing for other policies.
-func TestSeatlessPolicies(t *testing.T) {
-	freeze := v1alpha1.ApprovalPolicy{Spec: v1alpha1.ApprovalPolicySpec{Namespaces: []string{"*"}, ChangeFreeze: &v1alpha1.ChangeFreeze{Reason: "x"}}}
-	freeze.Name = "freeze"
-	added := []v1alpha1.ApprovalRule{{Name: "docs", RequiredApprovals: 1, Users: []string{"dan"}}}
-	t.Run("sec/08 a change freeze and what a Release adds are no policy", func(t *testing.T) {
-		got := approval.Applicable([]v1alpha1.ApprovalPolicy{freeze}, "prod", added)
-		if len(got) != 1 || got[0].Name != "freeze" {
-			t.Errorf("got %+v", got)
-		}
-	})
-	t.Run("they shorten no approval that a Release adds", func(t *testing.T) {
-		got := approval.Applicable([]v1alpha1.ApprovalPolicy{freeze, policyFor("a", 2, "*")}, "prod", added)
-		if len(got) != 3 || got[0].Name != approval.AddedName || got[0].ValidFor.Hours() != 2 {
-			t.Errorf("got %+v", got)
-		}
-	})
+// A policy without rules gets the defaults of validFor and unknownAuthorPolicy. They must not affect other policies.
+func TestDefaultsOfAPolicyWithoutRules(t *testing.T) {
+	evaluation{
+		reason:   "the policy shortens no approval, and needs no extra approver",
+		policies: []approval.Policy{with(policy("a", group("qa", 1, "qa")), validFor(72*time.Hour)), policy("company")},
+		subject:  approval.Subject{Digest: candidate, Authors: []string{bot}, AuthorsKnown: true},
+		votes:    []approval.Vote{aged(48*time.Hour, yes("alice", "qa")), yes("quinn", "qa")},
+		outcome:  approval.Approved, because: v1alpha1.ReasonQuorumMet, filled: "2/2", seats: []string{"a/qa=quinn", "a/unknownAuthorPolicy=alice"},
+	}.run(t)
 }
 
 func TestUnknownAuthorsByDefault(t *testing.T) {
 	if approval.FromSpec("p", v1alpha1.ApprovalPolicySpec{}).RefuseUnknownAuthor {
 		t.Error("a policy without unknownAuthorPolicy refuses unknown authors")
 	}
-}
-
-func TestUnknownAuthorWithOnlyAddedRules(t *testing.T) {
-	evaluation{
-		reason:   "if no policy has rules, an unknown author adds no seat",
-		policies: []approval.Policy{{Name: "test", WithoutApproval: true}, policy(approval.AddedName, users("qa", 1, "bob"))},
-		subject:  approval.Subject{Digest: candidate, Authors: []string{bot}, AuthorsKnown: true},
-		votes:    []approval.Vote{yes("bob")},
-		outcome:  approval.Approved, because: v1alpha1.ReasonQuorumMet, filled: "1/1", seats: []string{approval.AddedName + "/qa=bob"},
-	}.run(t)
 }
 
 // The operator judges by the names of people itself, so a changed rule also applies to earlier votes and changes.

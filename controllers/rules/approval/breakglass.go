@@ -95,12 +95,12 @@ func OneLine(s string) string {
 }
 
 // MayBreakGlass reports whether a user with these groups may promote the subject with break-glass.
-// Every policy has to allow it.
+// Every policy has to allow it, unless it has no rules, no windows and no breakGlass.
 //
 //guard:i6
 func MayBreakGlass(policies []Policy, subject Subject, user string, groups []string) (ok bool, why Explanation) {
 	switch {
-	case !slices.ContainsFunc(policies, func(p Policy) bool { return !p.added() }):
+	case !slices.ContainsFunc(policies, Policy.enables):
 		return false, noPolicy
 	case !subject.authorsKnown():
 		return false, noAuthors
@@ -121,7 +121,7 @@ func MayBreakGlass(policies []Policy, subject Subject, user string, groups []str
 	for i := range policies {
 		p := &policies[i]
 		switch {
-		case p.added(): // rules that a Release adds are about votes only
+		case !p.enables() && !p.Windows.Restrict() && p.BreakGlass == nil:
 		case p.BreakGlass == nil || len(set(p.BreakGlass.Groups)) == 0:
 			return false, Explanation{Reason: "policy " + p.Name + " has no breakGlass, so the release needs all approvals and an open change window"}
 		case !slices.ContainsFunc(set(p.BreakGlass.Groups), func(g string) bool { return slices.Contains(groups, g) }):
@@ -217,14 +217,12 @@ type BreakGlassReview struct {
 }
 
 // MayReview reports whether a user may review a break-glass promotion by another user. The reviewer
-// has to match a rule of the ApprovalPolicies, because an author chooses the additional rules of a
-// Release. They can be neither the person who used break-glass nor an author. If the policies have no
-// rules, any other person can review.
+// has to match a rule, and can be neither the person who used break-glass nor an author. If the policies
+// need no approval, any other person can review.
 //
 //guard:i6
 func MayReview(policies []Policy, subject Subject, by, user string, groups []string, permitted ...string) (ok bool, why Explanation) {
-	policies = slices.DeleteFunc(slices.Clone(policies), Policy.added)
-	if len(policies) == 0 {
+	if !slices.ContainsFunc(policies, Policy.enables) {
 		return false, noPolicy
 	}
 	if why := notAPerson(subject.People, user); why.Reason != "" {

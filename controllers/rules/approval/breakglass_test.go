@@ -37,11 +37,14 @@ func TestInvalidBreakGlass(t *testing.T) {
 		policies   []approval.Policy // nil: only withBreakGlass("a")
 		says       string            // empty: the request is valid
 	}{
-		"Stands":          {},
-		"OtherGroup":      {breakGlass: func(g *approval.BreakGlassRequest) { g.Groups = []string{"x", "lead"} }},
-		"TwoPolicies":     {policies: []approval.Policy{withBreakGlass("a"), withBreakGlass("b")}},
-		"AddedPolicy":     {policies: []approval.Policy{withBreakGlass("a"), policy(approval.AddedName, users("po", 1, "zoe"))}},
-		"OnlyAdded":       {policies: []approval.Policy{with(withBreakGlass("a"), func(p *approval.Policy) { p.Name = approval.AddedName })}, says: "no ApprovalPolicy with rules covers"},
+		"Stands":           {},
+		"OtherGroup":       {breakGlass: func(g *approval.BreakGlassRequest) { g.Groups = []string{"x", "lead"} }},
+		"TwoPolicies":      {policies: []approval.Policy{withBreakGlass("a"), withBreakGlass("b")}},
+		"OnlyRequirements": {policies: []approval.Policy{withBreakGlass("a"), with(policy("b"), func(p *approval.Policy) { p.RequireImageDigests = true })}},
+		"OnlyWindows":      {policies: []approval.Policy{withBreakGlass("a"), with(policy("b"), func(p *approval.Policy) { p.Windows = nightly() })}, says: "policy b has no breakGlass"},
+		"FewerPeople": {policies: []approval.Policy{withBreakGlass("a"), with(policy("b"), func(p *approval.Policy) { p.BreakGlass = &approval.BreakGlass{Groups: []string{"lead"}} })},
+			says: "only members of lead can use break-glass under policy b"},
+		"NoRules":         {policies: []approval.Policy{with(withBreakGlass("a"), func(p *approval.Policy) { p.Rules = nil })}, says: "no ApprovalPolicy with rules covers"},
 		"NoPolicy":        {policies: []approval.Policy{}, says: "no ApprovalPolicy with rules covers"},
 		"Unsigned":        {breakGlass: func(g *approval.BreakGlassRequest) { g.Invalid = "it has no receipt" }, says: "it has no receipt"},
 		"Nobody":          {breakGlass: func(g *approval.BreakGlassRequest) { g.User = "" }, says: "names no user"},
@@ -136,25 +139,24 @@ func TestMayReview(t *testing.T) {
 		policies  []approval.Policy
 		says      string
 	}{
-		"Permitted":                 {user: "quinn", permitted: []string{"b.owner"}, policies: []approval.Policy{withBreakGlass("a"), byRBAC}},
-		"PermittedNot":              {user: "quinn", permitted: []string{"b.other"}, policies: []approval.Policy{withBreakGlass("a"), byRBAC}, says: "quinn"},
-		"NotByRBAC":                 {user: "quinn", permitted: []string{"a.qa"}, says: "no rule names quinn"},
-		"RequesterByRBAC":           {user: "erin", permitted: []string{"b.owner"}, policies: []approval.Policy{byRBAC}, says: "erin used break-glass"},
-		"Eligible":                  {user: "quinn", groups: []string{"qa"}},
-		"Unnamed":                   {user: "quinn", groups: []string{"sre"}, says: "no rule names quinn"},
-		"Requester":                 {user: "erin", groups: []string{"qa"}, says: "erin used break-glass; ask another person to review it"},
-		"RequesterToo":              {user: "erin-admin", groups: []string{"qa"}, says: "erin-admin used break-glass as erin"},
-		"Author":                    {user: "dev", groups: []string{"qa"}, says: "dev changed this release; ask another person to review it"},
-		"AuthorToo":                 {user: "dev2", groups: []string{"qa"}, says: "dev2 changed this release as dev"},
-		"Program":                   {user: "system:node:x", groups: []string{"qa"}, says: "is not a person"},
-		"Nobody":                    {groups: []string{"qa"}, says: "has no name"},
-		"NoPolicy":                  {user: "quinn", groups: []string{"qa"}, policies: []approval.Policy{}, says: "no ApprovalPolicy"},
-		"BrokenRule":                {user: "quinn", groups: []string{"qa"}, policies: []approval.Policy{policy("a", group("qa", 0, "qa"))}, says: "nobody can satisfy any rule"},
-		"NoRules":                   {user: "quinn", policies: []approval.Policy{{Name: "staging", WithoutApproval: true}}},
-		"NoRulesSame":               {user: "erin", policies: []approval.Policy{{Name: "staging", WithoutApproval: true}}, says: "erin used break-glass"},
-		"SecondPolicy":              {user: "quinn", groups: []string{"po"}, policies: []approval.Policy{withBreakGlass("a"), policy("b", group("po", 1, "po"))}},
-		"sec/198 NamedByTheRelease": {user: "mallory", policies: []approval.Policy{withBreakGlass("a"), policy(approval.AddedName, users("x", 1, "mallory"))}, says: "no rule names mallory"},
-		"OnlyNamedByTheRelease":     {user: "mallory", policies: []approval.Policy{policy(approval.AddedName, users("x", 1, "mallory"))}, says: "no ApprovalPolicy"},
+		"Permitted":        {user: "quinn", permitted: []string{"b.owner"}, policies: []approval.Policy{withBreakGlass("a"), byRBAC}},
+		"PermittedNot":     {user: "quinn", permitted: []string{"b.other"}, policies: []approval.Policy{withBreakGlass("a"), byRBAC}, says: "quinn"},
+		"NotByRBAC":        {user: "quinn", permitted: []string{"a.qa"}, says: "no rule names quinn"},
+		"RequesterByRBAC":  {user: "erin", permitted: []string{"b.owner"}, policies: []approval.Policy{byRBAC}, says: "erin used break-glass"},
+		"Eligible":         {user: "quinn", groups: []string{"qa"}},
+		"Unnamed":          {user: "quinn", groups: []string{"sre"}, says: "no rule names quinn"},
+		"Requester":        {user: "erin", groups: []string{"qa"}, says: "erin used break-glass; ask another person to review it"},
+		"RequesterToo":     {user: "erin-admin", groups: []string{"qa"}, says: "erin-admin used break-glass as erin"},
+		"Author":           {user: "dev", groups: []string{"qa"}, says: "dev changed this release; ask another person to review it"},
+		"AuthorToo":        {user: "dev2", groups: []string{"qa"}, says: "dev2 changed this release as dev"},
+		"Program":          {user: "system:node:x", groups: []string{"qa"}, says: "is not a person"},
+		"Nobody":           {groups: []string{"qa"}, says: "has no name"},
+		"NoPolicy":         {user: "quinn", groups: []string{"qa"}, policies: []approval.Policy{}, says: "no ApprovalPolicy"},
+		"BrokenRule":       {user: "quinn", groups: []string{"qa"}, policies: []approval.Policy{policy("a", group("qa", 0, "qa"))}, says: "nobody can satisfy any rule"},
+		"NoRules":          {user: "quinn", policies: []approval.Policy{{Name: "staging", WithoutApproval: true}}},
+		"OnlyRestrictions": {user: "quinn", policies: []approval.Policy{policy("a")}, says: "no ApprovalPolicy"},
+		"NoRulesSame":      {user: "erin", policies: []approval.Policy{{Name: "staging", WithoutApproval: true}}, says: "erin used break-glass"},
+		"SecondPolicy":     {user: "quinn", groups: []string{"po"}, policies: []approval.Policy{withBreakGlass("a"), policy("b", group("po", 1, "po"))}},
 	} {
 		t.Run("sec/61 "+name, func(t *testing.T) {
 			policies := tc.policies
@@ -207,7 +209,7 @@ func FuzzParseBreakGlass(f *testing.F) {
 func TestReviewWithin(t *testing.T) {
 	short := with(withBreakGlass("b"), func(p *approval.Policy) { p.BreakGlass.ReviewWithin = time.Hour })
 	for want, policies := range map[time.Duration][]approval.Policy{
-		48 * time.Hour: {withBreakGlass("a"), policy(approval.AddedName)}, time.Hour: {short, withBreakGlass("a")}, 720 * time.Hour: nil,
+		48 * time.Hour: {withBreakGlass("a"), policy("b")}, time.Hour: {short, withBreakGlass("a")}, 720 * time.Hour: nil,
 		0: {with(withBreakGlass("a"), func(p *approval.Policy) { p.BreakGlass = &approval.BreakGlass{ReviewWithin: -1} })},
 	} {
 		if got := approval.ReviewWithin(policies); got != want {

@@ -162,8 +162,8 @@ func with(p approval.Policy, changes ...func(*approval.Policy)) approval.Policy 
 	return p
 }
 
-func distinct(n int) func(*approval.Policy) {
-	return func(p *approval.Policy) { p.MinDistinctApprovers = n }
+func nightly() approval.Windows {
+	return approval.Windows{Exclude: []approval.Window{{Schedule: "0 22 * * *", Duration: 8 * time.Hour}}}
 }
 
 func validFor(d time.Duration) func(*approval.Policy) {

@@ -6,6 +6,7 @@ package approval
 import (
 	"cmp"
 	"fmt"
+	"reflect"
 	"slices"
 	"time"
 )
@@ -20,7 +21,7 @@ func ChangeFreeze(policies []Policy) Explanation {
 			continue
 		}
 		end := "kubectl patch approvalpolicy " + p.Name + ` --type=merge -p '{"spec":{"changeFreeze":null}}'`
-		if p.seatless() && !p.WithoutApproval && !p.Windows.Restrict() {
+		if reflect.DeepEqual(p, Policy{Name: p.Name, ValidFor: p.ValidFor, ChangeFreeze: p.ChangeFreeze}) {
 			end = "kubectl delete approvalpolicy " + p.Name
 		}
 		return Explanation{Reason: "policy " + p.Name + " has a change freeze: " + p.ChangeFreeze, Advice: "its owners end it with", Command: end}

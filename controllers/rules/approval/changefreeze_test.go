@@ -44,6 +44,8 @@ func TestEndOfChangeFreeze(t *testing.T) {
 		{"only the freeze", "kubectl delete approvalpolicy a", policy("a")},
 		{"rules", "kubectl patch approvalpolicy a ", policy("a", users("qa", 1, "bob"))},
 		{"a promotion without approval", "kubectl patch approvalpolicy a ", approval.Policy{Name: "a", WithoutApproval: true}},
+		{"requirements", "kubectl patch approvalpolicy a ", approval.Policy{Name: "a", PodSecurity: "baseline"}},
+		{"other workloads", "kubectl patch approvalpolicy a ", approval.FromSpec("a", v1alpha1.ApprovalPolicySpec{OtherWorkloads: v1alpha1.OtherWorkloads{Action: v1alpha1.ReportOthers}})},
 		{"windows", "kubectl patch approvalpolicy a ", approval.Policy{Name: "a", Windows: nightly()}},
 	} {
 		tc.policy.ChangeFreeze = "INC-1"

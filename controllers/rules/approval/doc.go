@@ -14,8 +14,11 @@
 // rule and is not an author. Each person fills one seat only. The quorum is met when every seat is
 // filled.
 //
-// Policies add up. One with only windows or a change freeze has no seats and approves nothing, so a
-// freeze of all namespaces needs no approvers.
+// Policies add up. A policy without rules has no seats and approves nothing, so a freeze or a
+// requirement for all namespaces needs no approvers.
+//
+// The digest does not cover the policies, because their owners are trusted. Each call judges the
+// votes by the policies that it gets, also if people voted under other ones.
 //
 // No program can name the author of a change, because the API server authenticates only the program.
 // People could otherwise make it name another person, and approve their own change. So a change by a

@@ -33,9 +33,7 @@ type ballot struct {
 //     authors are known.
 //   - Each seat of each policy is filled by a different person. A maximum
 //     matching over all policies assigns the seats.
-//   - Each policy has the approvals of at least MinDistinctApprovers people.
-//   - If an author is unknown, each policy has one more approver, and there is
-//     one more approver over all policies together.
+//   - If an author is unknown, each policy has one more seat.
 //   - Each approver is a person, not a program. They match the rule, and no
 //     account of theirs is an author or rejects the candidate.
 //   - Each approval has a valid receipt for this digest and has not expired.

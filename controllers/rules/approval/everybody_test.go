@@ -15,7 +15,7 @@ func TestEverybody(t *testing.T) { t.Run("sec/181", fewVote) }
 func fewVote(t *testing.T) {
 	var policies []Policy
 	for i := range MaxVotes {
-		p := Policy{Name: fmt.Sprint("p", i), MinDistinctApprovers: MaxVotes, ValidFor: 1}
+		p := Policy{Name: fmt.Sprint("p", i), ValidFor: 1}
 		groups := make([]string, 64)
 		for j := range groups {
 			groups[j] = fmt.Sprintf("group %d of policy %d", j, i)

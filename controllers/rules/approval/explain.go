@@ -66,11 +66,7 @@ func (b *ballot) whyInvalid(v Vote) string {
 	case v.Decision != Approve && v.Decision != Reject:
 		return "it does not approve or reject; write the digest of the candidate, with reject: before it to reject"
 	case !b.subject.Concerns(v):
-		because := ""
-		if b.subject.VotesEndedBy != "" {
-			because = " since " + b.subject.VotesEndedBy + " changed"
-		}
-		return fmt.Sprintf("it is for %s, and the candidate is %s%s; review the candidate and vote on it", short(v.Digest), short(b.subject.Digest), because)
+		return fmt.Sprintf("it is for %s, and the candidate is %s; review the candidate and vote on it", short(v.Digest), short(b.subject.Digest))
 	}
 	return notAPerson(b.people, v.User).String()
 }
@@ -91,7 +87,7 @@ func (b *ballot) whyIneligible(i int) string {
 			return ""
 		}
 	}
-	return b.unnamed(v.User).String()
+	return b.unnamed(v.User).String() + "; if a policy has added this voter since the vote, withdraw it and cast it again"
 }
 
 // excluded says why the user cannot approve this revision. Authors cannot.
@@ -137,7 +133,6 @@ func (b *ballot) explainApprovals(f *filling) {
 		}
 	}
 	b.explainSeats(f)
-	b.explainDistinct(f)
 	for _, who := range f.voters {
 		counts := who.votes[0]
 		for _, vote := range who.votes {
@@ -161,31 +156,6 @@ func (b *ballot) explainSeats(f *filling) {
 			v := &b.votes[f.approvalFor(who, at)]
 			v.Counted, v.Rule = true, b.label(b.places[at])
 			v.Why = "it fills a seat of " + v.Rule
-		}
-	}
-}
-
-// explainDistinct marks the approvers without a seat who count toward MinDistinctApprovers.
-func (b *ballot) explainDistinct(f *filling) {
-	sits, marked := f.seated(), make([]bool, len(f.voters))
-	for p := range b.policies {
-		required := b.policies[p].MinDistinctApprovers
-		need := required
-		for _, who := range f.approvers[p] {
-			if sits[who] {
-				need--
-			}
-		}
-		for _, who := range f.approvers[p] {
-			if sits[who] || need <= 0 {
-				continue
-			}
-			need--
-			if v := &b.votes[f.approvalUnder(who, p)]; !marked[who] {
-				marked[who] = true
-				v.Counted, v.Rule = true, b.policies[p].Name+"/"+RuleDistinctPersons
-				v.Why = fmt.Sprintf("it is one of the %d people that policy %s requires", required, b.policies[p].Name)
-			}
 		}
 	}
 }

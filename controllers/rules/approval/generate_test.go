@@ -34,7 +34,7 @@ func someRule(t *rapid.T, i int) approval.Rule {
 
 func somePolicy(t *rapid.T, i int) approval.Policy {
 	p := approval.Policy{
-		Name: fmt.Sprintf("p%d", i), MinDistinctApprovers: rapid.SampledFrom([]int{0, 0, 0, 1, 2, 3}).Draw(t, "distinct"),
+		Name:     fmt.Sprintf("p%d", i),
 		ValidFor: rapid.SampledFrom([]time.Duration{time.Hour, time.Hour, time.Hour, 3 * time.Hour, 90 * time.Minute}).Draw(t, "validFor"),
 	}
 	if rarely(t, "no validFor") {

@@ -23,7 +23,7 @@ type oracle struct {
 // requiringApproval returns the policies that require approvals.
 func (o oracle) requiringApproval() []approval.Policy {
 	return slices.DeleteFunc(slices.Clone(o.policies), func(p approval.Policy) bool {
-		return len(p.Rules) == 0 && (p.ChangeFreeze != "" || len(p.Windows.Allow)+len(p.Windows.Exclude) > 0)
+		return len(p.Rules) == 0
 	})
 }
 
@@ -142,9 +142,11 @@ func (o oracle) seated() (filled, seats int) {
 				sit(func(person string) bool { return o.may(person, p, r) })
 			}
 		}
-	}
-	if o.needsExtra() {
-		sit(o.oneMore)
+		if o.needsExtra() {
+			sit(func(person string) bool {
+				return slices.ContainsFunc(p.Rules, func(r approval.Rule) bool { return o.may(person, p, r) })
+			})
+		}
 	}
 	for _, n := range best {
 		filled = max(filled, n)
@@ -175,44 +177,6 @@ func (o oracle) refused() string {
 	return ""
 }
 
-// oneMore reports whether a person can fill the extra seat for an unknown author. Their approval
-// has to be valid under any rule.
-func (o oracle) oneMore(person string) bool {
-	return slices.ContainsFunc(o.requiringApproval(), func(p approval.Policy) bool {
-		return slices.ContainsFunc(p.Rules, func(r approval.Rule) bool { return o.may(person, p, r) })
-	})
-}
-
-// persons returns how many people have to approve under a policy.
-func (o oracle) persons(p approval.Policy) int {
-	if !o.needsExtra() {
-		return p.MinDistinctApprovers
-	}
-	seats := 0
-	for _, r := range p.Rules {
-		if r.RequiredApprovals < 1 || r.RequiredApprovals > 64 {
-			r.RequiredApprovals = 1
-		}
-		seats += r.RequiredApprovals
-	}
-	return max(seats, p.MinDistinctApprovers) + 1
-}
-
-func (o oracle) enoughPersons() bool {
-	for _, p := range o.requiringApproval() {
-		n := 0
-		for _, person := range o.people() {
-			if slices.ContainsFunc(p.Rules, func(r approval.Rule) bool { return o.may(person, p, r) }) {
-				n++
-			}
-		}
-		if n < o.persons(p) || len(p.Rules) == 0 {
-			return false
-		}
-	}
-	return true
-}
-
 func (o oracle) outcome() approval.Outcome {
 	filled, seats := o.seated()
 	switch {
@@ -226,7 +190,7 @@ func (o oracle) outcome() approval.Outcome {
 		return approval.Blocked
 	case o.vetoed():
 		return approval.Rejected
-	case filled == seats && seats > 0 && o.enoughPersons() && !o.frozen():
+	case filled == seats && seats > 0 && !o.frozen():
 		return approval.Approved
 	}
 	return approval.Pending

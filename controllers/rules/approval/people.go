@@ -80,15 +80,13 @@ func (p persons) nameOf(user string) string {
 	return user
 }
 
-// place is a rule with its seats. A policy without rules also has one, which nobody can fill.
+// place is a rule with its seats. The policy ExcessName has one that nobody can fill.
 type place struct {
 	policy int
 	rule   Rule
 	seats  int
 	broken string // why nobody can ever fill a seat here
-	// extra is true for the additional seat that an unknown author causes. Voters who match any
-	// rule in among can fill it.
-	extra bool
+	// among are the rules whose people can fill a seat. The extra seat for an unknown author has several.
 	among []namedRule
 }
 
@@ -158,11 +156,8 @@ func placesOf(index int, p Policy) (places []place) {
 		}
 		places = append(places, at)
 	}
-	if len(places) == 0 {
-		broken := "the policy has no rules"
-		if p.Name == ExcessName {
-			broken = fmt.Sprintf("the policies of this namespace together have more than %d rules, %d names or %d windows", MaxVotes, maxNames, maxWindows)
-		}
+	if p.Name == ExcessName {
+		broken := fmt.Sprintf("the policies of this namespace together have more than %d rules, %d names or %d windows", MaxVotes, maxNames, maxWindows)
 		places = append(places, place{policy: index, seats: 1, broken: broken})
 	}
 	return places

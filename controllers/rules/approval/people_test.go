@@ -11,7 +11,6 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // TestWithoutApproval checks that only a policy that says so allows promotions without approval.
@@ -32,11 +31,6 @@ func TestWithoutApproval(t *testing.T) {
 	})
 	if v := approval.Evaluate([]approval.Policy{staging}, approval.Subject{Digest: candidate, Authors: []string{"dev"}, AuthorsKnown: true}, nil, noon()); !v.ValidUntil.IsZero() {
 		t.Errorf("it ends at %s", v.ValidUntil)
-	}
-	specs := []v1alpha1.ApprovalPolicy{{Spec: v1alpha1.ApprovalPolicySpec{Namespaces: []string{"staging"}, WithoutApproval: true, ValidFor: metav1.Duration{Duration: time.Hour}}}}
-	got := approval.Applicable(specs, "staging", []v1alpha1.ApprovalRule{{Name: "lead", RequiredApprovals: 1, Users: []string{"bob"}}})
-	if len(got) != 2 || got[1].Name != approval.AddedName && got[0].Name != approval.AddedName {
-		t.Errorf("the rules of the Release are ignored: %+v", got)
 	}
 }
 

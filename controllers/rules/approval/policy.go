@@ -5,9 +5,7 @@ package approval
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -15,13 +13,6 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"k8s.io/apimachinery/pkg/util/sets"
 )
-
-// AddedName is the name of the policy that has the additionalApprovalRules of a Release. It is not
-// in lower case, so no ApprovalPolicy can have the same name.
-const AddedName = "Release"
-
-// added reports whether the policy has the rules that a Release adds. Its authors choose them.
-func (p Policy) added() bool { return p.Name == AddedName }
 
 // Person is a human with several accounts.
 type Person struct {
@@ -49,26 +40,20 @@ type Rule struct {
 func RuleID(policy, rule string) string { return policy + "." + rule }
 
 // Policy has the requirements of an ApprovalPolicy in a normal form, so that two policies with the
-// same meaning are equal. The fields that JSON includes are a part of each digest.
+// same meaning are equal. The AuditRecord of a promotion has it as JSON.
 type Policy struct {
 	Name string `json:"name"`
-	// Rules are the rules that all have to be satisfied. Without rules, nobody can satisfy the
-	// policy. A policy with only Windows or a ChangeFreeze is an exception, and is not enough for a
-	// promotion.
-	Rules []Rule `json:"rules"`
+	// Rules are the rules that all have to be satisfied. Without rules, the policy only restricts.
+	Rules []Rule `json:"rules,omitempty"`
 	// WithoutApproval allows promotions without any approval, unless another policy has rules.
 	WithoutApproval bool `json:"withoutApproval,omitempty"`
-	// MinDistinctApprovers is how many people have to approve under the rules of the policy. It has
-	// an effect only if it is larger than the number of seats.
-	MinDistinctApprovers int `json:"minDistinctApprovers"`
 	// ValidFor is how long an approval is valid. If it is not positive, no approval counts. JSON
 	// has it as a string of nanoseconds, because a JSON number is not exact enough.
 	ValidFor time.Duration `json:"validFor,string"`
 	// Persons are people with several accounts.
 	Persons []Person `json:"persons,omitempty"`
-	// BreakGlass says who can promote a candidate in an emergency. If it is nil, nobody can. The
-	// digest does not include it, because it is checked only when traffic moves.
-	BreakGlass *BreakGlass `json:"-"`
+	// BreakGlass says who can promote a candidate in an emergency. If it is nil, nobody can.
+	BreakGlass *BreakGlass `json:"breakGlass,omitempty"`
 	// RefuseUnknownAuthor blocks changes by an unknown author. Otherwise they need one more
 	// approval.
 	RefuseUnknownAuthor bool `json:"refuseUnknownAuthor,omitempty"`
@@ -77,8 +62,6 @@ type Policy struct {
 	// PodSecurity is the Pod Security level that Pods have to meet: baseline or restricted. If it
 	// is empty, there is none.
 	PodSecurity string `json:"podSecurity,omitempty"`
-	// RequiredChecks are the stages that need at least one check.
-	RequiredChecks []string `json:"requiredChecks,omitempty"`
 	// CheckTemplates are the names of the CheckTemplates that the checks have to use.
 	CheckTemplates []string `json:"checkTemplates,omitempty"`
 	// ApprovalBeforeStart keeps a candidate from starting until it is approved.
@@ -88,40 +71,34 @@ type Policy struct {
 	// MinObservationSeconds is the shortest observation.
 	MinObservationSeconds int32 `json:"minObservationSeconds,omitempty"`
 	// Windows are the times at which traffic can move.
-	Windows Windows `json:"-"`
+	Windows Windows `json:"windows,omitzero"`
 	// ChangeFreeze is the reason of a change freeze, or empty if there is none.
-	ChangeFreeze string `json:"-"`
-	// Programs are the trusted programs. The digest does not include them, because the trust counts
-	// when a program acts.
-	Programs []v1alpha1.TrustedProgram `json:"-"`
+	ChangeFreeze string `json:"changeFreeze,omitempty"`
+	// Programs are the trusted programs.
+	Programs []v1alpha1.TrustedProgram `json:"trustedPrograms,omitempty"`
+	// OtherWorkloads is about Pods that belong to no Release, so no switch depends on it.
+	OtherWorkloads v1alpha1.OtherWorkloads `json:"-"`
 }
 
-// seatless reports whether the policy has no rules on purpose: it requires no approval, or has only
-// windows or a change freeze.
-func (p Policy) seatless() bool {
-	return len(p.Rules) == 0 && (p.WithoutApproval || p.ChangeFreeze != "" || p.Windows.Restrict())
-}
+// seatless reports whether the policy requires no approval itself.
+//
+//guard:i8
+func (p Policy) seatless() bool { return len(p.Rules) == 0 && p.Name != ExcessName }
 
-// enables reports whether the policy is enough for a promotion if it is the only one.
+// enables reports whether the policy is enough for a promotion if it is the only one. Other policies only restrict.
+//
+//guard:i8
 func (p Policy) enables() bool { return !p.seatless() || p.WithoutApproval }
 
 // NeedNone reports whether the policies allow promotions without any approval.
 func NeedNone(policies []Policy) bool {
-	return len(requiringApproval(policies)) == 0 && slices.ContainsFunc(policies, Policy.enables)
-}
-
-// requiringApproval returns the policies that require approvals.
-func requiringApproval(policies []Policy) (some []Policy) {
-	for _, p := range policies {
-		if !p.seatless() {
-			some = append(some, p)
-		}
-	}
-	return some
+	return !AcceptsVotes(policies) && slices.ContainsFunc(policies, Policy.enables)
 }
 
 // AcceptsVotes reports whether any policy requires approvals.
-func AcceptsVotes(policies []Policy) bool { return len(requiringApproval(policies)) > 0 }
+func AcceptsVotes(policies []Policy) bool {
+	return slices.ContainsFunc(policies, func(p Policy) bool { return !p.seatless() })
+}
 
 // FromSpec converts the spec of an ApprovalPolicy. Lists are sorted and have neither duplicates nor
 // empty entries.
@@ -129,25 +106,24 @@ func AcceptsVotes(policies []Policy) bool { return len(requiringApproval(policie
 //guard:i6
 func FromSpec(name string, spec v1alpha1.ApprovalPolicySpec) Policy {
 	p := Policy{
-		Name:                 name,
-		Rules:                rulesOf(spec.Rules),
-		WithoutApproval:      spec.WithoutApproval,
-		MinDistinctApprovers: int(spec.MinDistinctApprovers),
-		ValidFor:             spec.ValidFor.Duration,
+		Name:            name,
+		WithoutApproval: spec.WithoutApproval,
+		ValidFor:        spec.ValidFor.Duration,
 		// An unknown value counts as the strictest one.
 		RefuseUnknownAuthor: spec.UnknownAuthorPolicy != "" && spec.UnknownAuthorPolicy != v1alpha1.RequireExtraApproval,
 		RequireImageDigests: spec.Requirements.ImageDigests,
 		PodSecurity:         podSecurityOf(spec.Requirements.PodSecurity),
 		Windows:             windowsOf(spec.Windows),
 		Programs:            spec.TrustedPrograms,
+		OtherWorkloads:      spec.OtherWorkloads,
 
 		Attestations:          spec.Requirements.Attestations,
 		CheckTemplates:        spec.Requirements.CheckTemplates,
 		ApprovalBeforeStart:   spec.Requirements.ApprovalBeforeStart,
 		MinObservationSeconds: spec.Requirements.MinObservationSeconds,
 	}
-	for _, stage := range spec.Requirements.Checks {
-		p.RequiredChecks = append(p.RequiredChecks, string(stage))
+	for _, r := range spec.Rules {
+		p.Rules = append(p.Rules, Rule{Name: r.Name, RequiredApprovals: int(r.RequiredApprovals), Users: r.Users, Groups: r.Groups, RBAC: r.RBAC, CanVeto: r.CanVeto})
 	}
 	if spec.ChangeFreeze != nil {
 		p.ChangeFreeze = spec.ChangeFreeze.Reason
@@ -159,13 +135,6 @@ func FromSpec(name string, spec v1alpha1.ApprovalPolicySpec) Policy {
 		p.BreakGlass = &BreakGlass{Groups: breakGlass.Groups, ReviewWithin: breakGlass.ReviewWithin.Duration}
 	}
 	return normal(p)
-}
-
-func rulesOf(specs []v1alpha1.ApprovalRule) (rules []Rule) {
-	for _, r := range specs {
-		rules = append(rules, Rule{Name: r.Name, RequiredApprovals: int(r.RequiredApprovals), Users: r.Users, Groups: r.Groups, RBAC: r.RBAC, CanVeto: r.CanVeto})
-	}
-	return rules
 }
 
 // normal sorts all lists. The result shares no memory with the argument.
@@ -181,7 +150,7 @@ func normal(p Policy) Policy {
 		p.Persons[i].Users = set(p.Persons[i].Users)
 	}
 	slices.SortStableFunc(p.Persons, func(a, b Person) int { return cmp.Compare(a.Name, b.Name) })
-	p.RequiredChecks, p.CheckTemplates = set(p.RequiredChecks), set(p.CheckTemplates)
+	p.CheckTemplates, p.OtherWorkloads = set(p.CheckTemplates), *p.OtherWorkloads.DeepCopy()
 	p.Attestations = normalAttestations(p.Attestations)
 	p.Programs = slices.Clone(p.Programs)
 	for i := range p.Programs {
@@ -205,15 +174,10 @@ func set(members []string) []string { return slices.Sorted(maps.Keys(sets.New(me
 // Applicable returns the policies that cover a namespace, sorted by name. All of them have to be
 // satisfied.
 //
-// The rules that a Release adds become one more policy, with the name AddedName. It can only add
-// requirements, because its approvals expire as early as in the strictest other policy. A Release
-// cannot replace the ApprovalPolicies. If none with rules covers the namespace, the added rules are
-// ignored.
-//
 //guard:i6
-func Applicable(policies []v1alpha1.ApprovalPolicy, namespace string, added []v1alpha1.ApprovalRule) []Policy {
+func Applicable(policies []v1alpha1.ApprovalPolicy, namespace string) []Policy {
 	var covering []*v1alpha1.ApprovalPolicy
-	total := amount{rules: len(added)}
+	var total amount
 	for i := range policies {
 		if Covers(&policies[i], namespace) {
 			covering = append(covering, &policies[i])
@@ -227,11 +191,7 @@ func Applicable(policies []v1alpha1.ApprovalPolicy, namespace string, added []v1
 	for _, p := range covering {
 		applicable = append(applicable, FromSpec(p.Name, p.Spec))
 	}
-	if len(added) > 0 && slices.ContainsFunc(applicable, Policy.enables) {
-		applicable = append(applicable, release(applicable, added))
-	}
-	slices.SortStableFunc(applicable, func(a, b Policy) int { return cmp.Compare(a.Name, b.Name) })
-	return applicable
+	return byName(applicable)
 }
 
 // Covers reports whether a policy applies to a namespace.
@@ -255,7 +215,7 @@ func excess(policies []*v1alpha1.ApprovalPolicy) []Policy {
 
 // ExcessName is the name of a policy that nobody can satisfy. It replaces the rules of the policies of a
 // namespace that are together too large. Each decision reads all of them, and the owner of a policy must not be
-// able to slow down the operator. It is not in lower case, like AddedName.
+// able to slow down the operator. It is not in lower case, so no ApprovalPolicy can have the same name.
 const ExcessName = "ALL"
 
 // maxNames and maxWindows are limits for all policies of a namespace together. There can be at most
@@ -284,17 +244,6 @@ func (a *amount) add(spec *v1alpha1.ApprovalPolicySpec) {
 //guard:i18
 func (a *amount) excessive() bool {
 	return a.rules > MaxVotes || a.names > maxNames || a.windows > maxWindows
-}
-
-//guard:i6
-func release(others []Policy, rules []v1alpha1.ApprovalRule) Policy {
-	p := Policy{Name: AddedName, Rules: rulesOf(rules), ValidFor: math.MaxInt64}
-	for i := range others {
-		if others[i].enables() {
-			p.ValidFor = min(p.ValidFor, others[i].ValidFor)
-		}
-	}
-	return normal(p)
 }
 
 // matches reports whether a namespace matches a pattern. A star stands for any characters or none.
@@ -361,36 +310,6 @@ func RequiresImageDigests(policies []Policy) string {
 		}
 	}
 	return ""
-}
-
-// LacksChecks returns the first policy whose checks or observation a spec lacks, with what to write.
-// Both are empty if the spec has enough.
-//
-//guard:i6
-func LacksChecks(policies []Policy, spec v1alpha1.ReleaseSpec) (policy string, problems []string) {
-	var checks v1alpha1.Checks
-	if spec.Checks != nil {
-		checks = *spec.Checks
-	}
-	for i := range policies {
-		p := &policies[i]
-		for _, stage := range p.RequiredChecks {
-			switch {
-			case spec.Colorless(): // it cannot have checks
-			case stage == string(v1alpha1.StageAfterSwitch) && len(checks.AfterSwitch) == 0:
-				problems = append(problems, "spec.checks.afterSwitch has no check; add one")
-			case stage != string(v1alpha1.StageAfterSwitch) && len(checks.BeforeSwitch) == 0:
-				problems = append(problems, "spec.checks.beforeSwitch has no check; add one")
-			}
-		}
-		if spec.ObservationSeconds < p.MinObservationSeconds {
-			problems = append(problems, fmt.Sprintf("spec.observationSeconds is %d; write at least %d", spec.ObservationSeconds, p.MinObservationSeconds))
-		}
-		if len(problems) > 0 {
-			return p.Name, problems
-		}
-	}
-	return "", nil
 }
 
 const baseline, restricted = "baseline", "restricted"

@@ -56,7 +56,7 @@ func TestApplicableNamespaces(t *testing.T) {
 		"EmptyNamespace":    {"no pattern matches an empty namespace", "*", "", false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got := approval.Applicable([]v1alpha1.ApprovalPolicy{policyFor("p", 24, "never", tc.pattern)}, tc.namespace, nil)
+			got := approval.Applicable([]v1alpha1.ApprovalPolicy{policyFor("p", 24, "never", tc.pattern)}, tc.namespace)
 			if (len(got) == 1) != tc.want {
 				t.Errorf("%s: %q covers %q: %v", tc.reason, tc.pattern, tc.namespace, len(got) == 1)
 			}
@@ -64,62 +64,27 @@ func TestApplicableNamespaces(t *testing.T) {
 	}
 }
 
-func TestApplicableAdded(t *testing.T) {
-	added := []v1alpha1.ApprovalRule{{Name: "docs", RequiredApprovals: 1, Users: []string{"dan"}, CanVeto: true}}
-	for name, tc := range map[string]struct {
-		reason   string
-		policies []v1alpha1.ApprovalPolicy
-		names    []string
-		validFor time.Duration
-	}{
-		"sec/08 a Release brings no policy": {"a Release cannot bring its own policy", nil, nil, 0},
-		"sec/08 a policy of elsewhere":      {"a policy for other namespaces does not apply", []v1alpha1.ApprovalPolicy{policyFor("a", 1, "elsewhere")}, nil, 0},
-		"Strictest":                         {"the added rules have the shortest validFor of all policies", []v1alpha1.ApprovalPolicy{policyFor("b", 4, "*"), policyFor("a", 2, "*")}, []string{"Release", "a", "b"}, 2 * time.Hour},
-		"StrictestReverse":                  {"the order of the policies does not matter", []v1alpha1.ApprovalPolicy{policyFor("a", 2, "*"), policyFor("b", 4, "*")}, []string{"Release", "a", "b"}, 2 * time.Hour},
-		"ElsewhereIgnored":                  {"only policies that cover the namespace apply", []v1alpha1.ApprovalPolicy{policyFor("a", 2, "*"), policyFor("b", 1, "x")}, []string{"Release", "a"}, 2 * time.Hour},
-	} {
-		t.Run(name, func(t *testing.T) {
-			got := approval.Applicable(tc.policies, "prod", added)
-			var names []string
-			for _, p := range got {
-				names = append(names, p.Name)
-			}
-			if !slices.Equal(names, tc.names) {
-				t.Fatalf("%s: got %v, want %v", tc.reason, names, tc.names)
-			}
-			if len(got) == 0 {
-				return
-			}
-			want := approval.Policy{Name: "Release", ValidFor: tc.validFor,
-				Rules: []approval.Rule{{Name: "docs", RequiredApprovals: 1, Users: []string{"dan"}, CanVeto: true}}}
-			if !reflect.DeepEqual(got[0], want) {
-				t.Errorf("%s: got %+v, want %+v", tc.reason, got[0], want)
-			}
-		})
-	}
-}
-
 func TestFromSpecIsCanonical(t *testing.T) {
 	spec := v1alpha1.ApprovalPolicySpec{
-		Namespaces: []string{"b", "a"}, MinDistinctApprovers: 2, ValidFor: metav1.Duration{Duration: time.Hour},
+		Namespaces: []string{"b", "a"}, ValidFor: metav1.Duration{Duration: time.Hour},
 		Rules: []v1alpha1.ApprovalRule{
 			{Name: "sec", RequiredApprovals: 2, Users: []string{"c", "", "a", "c"}, Groups: []string{}, CanVeto: true},
 			{Name: "qa", RequiredApprovals: 1, Groups: []string{"y", "x"}},
 		},
 		People:              []v1alpha1.Person{{Name: "z", Users: []string{"z2", "z1"}}, {Name: "a", Users: []string{"a1"}}},
 		UnknownAuthorPolicy: v1alpha1.RequireExtraApproval,
-		Requirements:        v1alpha1.Requirements{Checks: []v1alpha1.CheckStage{v1alpha1.StageAfterSwitch}},
+		Requirements:        v1alpha1.Requirements{CheckTemplates: []string{"b", "a"}},
 	}
 	before := spec.DeepCopy()
 	got := approval.FromSpec("prod", spec)
 	want := approval.Policy{
-		Name: "prod", MinDistinctApprovers: 2, ValidFor: time.Hour,
+		Name: "prod", ValidFor: time.Hour,
 		Rules: []approval.Rule{
 			{Name: "qa", RequiredApprovals: 1, Groups: []string{"x", "y"}},
 			{Name: "sec", RequiredApprovals: 2, Users: []string{"a", "c"}, CanVeto: true},
 		},
 		Persons:        []approval.Person{{Name: "a", Users: []string{"a1"}}, {Name: "z", Users: []string{"z1", "z2"}}},
-		RequiredChecks: []string{string(v1alpha1.StageAfterSwitch)},
+		CheckTemplates: []string{"a", "b"},
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
@@ -141,9 +106,8 @@ func TestFromSpecIsCanonical(t *testing.T) {
 func TestApplicableDoesNotDependOnOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		policies := []v1alpha1.ApprovalPolicy{policyFor("a", 1, "*"), policyFor("b", 2, "*"), policyFor("c", 3, "p*"), policyFor("d", 3, "x")}
-		added := rapid.SampledFrom([][]v1alpha1.ApprovalRule{nil, {}, policies[0].Spec.Rules}).Draw(t, "added")
-		want := approval.Applicable(policies, "prod", added)
-		got := approval.Applicable(rapid.Permutation(policies).Draw(t, "order"), "prod", added)
+		want := approval.Applicable(policies, "prod")
+		got := approval.Applicable(rapid.Permutation(policies).Draw(t, "order"), "prod")
 		if !reflect.DeepEqual(got, want) {
 			t.Fatalf("got %+v, want %+v", got, want)
 		}
@@ -209,21 +173,22 @@ func TestExcessivePolicies(t *testing.T) {
 	}
 	for name, tc := range map[string]struct {
 		policies []v1alpha1.ApprovalPolicy
-		added    int
 		excess   bool
 	}{
-		"as many rules as votes":      {many(32, rules), 0, false},
-		"sec/148 sec/172 more rules":  {many(33, rules), 0, true},
-		"sec/148 one more by Release": {many(32, rules), 1, true},
-		"as many names":               {many(8, names), 0, false},
-		"sec/148 more names":          {many(9, names), 0, true},
-		"as many windows":             {many(8, windows), 0, false},
-		"sec/148 more windows":        {many(9, windows), 0, true},
+		"as many rules as votes":     {many(32, rules), false},
+		"sec/148 sec/172 more rules": {many(33, rules), true},
+		"as many names":              {many(8, names), false},
+		"sec/148 more names":         {many(9, names), true},
+		"as many windows":            {many(8, windows), false},
+		"sec/148 more windows":       {many(9, windows), true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got := approval.Applicable(tc.policies, "prod", make([]v1alpha1.ApprovalRule, tc.added))
+			got := approval.Applicable(tc.policies, "prod")
 			if excess := got[0].Name == approval.ExcessName; excess != tc.excess {
 				t.Fatalf("got %d policies, the first is %s", len(got), got[0].Name)
+			}
+			if tc.excess && approval.NeedNone(got) {
+				t.Error("the policies need no approval")
 			}
 			if level, _ := approval.RequiresPodSecurity(got); level != "baseline" {
 				t.Errorf("Pods need level %q, want baseline", level)
@@ -231,50 +196,18 @@ func TestExcessivePolicies(t *testing.T) {
 			if says := approval.Unsatisfiable(got, approval.Subject{}); tc.excess && (len(says) != 1 || !strings.Contains(says[0], "together have more than 32 rules, 4096 names or 128 windows")) {
 				t.Errorf("it says %q", says)
 			}
-			if others := approval.Applicable(tc.policies, "test", nil); len(others) != 0 {
+			if others := approval.Applicable(tc.policies, "test"); len(others) != 0 {
 				t.Errorf("another namespace has %d policies", len(others))
 			}
 		})
 	}
 }
 
-// A policy that requires checks after the switch does not require others.
-func TestLacksOneStage(t *testing.T) {
-	after := with(policy("after", group("qa", 1, "qa")), func(p *approval.Policy) { p.RequiredChecks = []string{"AfterSwitch"} })
-	spec := v1alpha1.ReleaseSpec{Services: []v1alpha1.ServiceRef{{Name: "shop"}}, Checks: &v1alpha1.Checks{AfterSwitch: []v1alpha1.Check{{Name: "smoke"}}}}
-	if _, got := approval.LacksChecks([]approval.Policy{after}, spec); len(got) > 0 {
-		t.Errorf("got %q", got)
-	}
-}
-
-func TestLacksChecks(t *testing.T) {
-	one := []v1alpha1.Check{{Name: "smoke"}}
-	strict := with(policy("strict", group("qa", 1, "qa")), func(p *approval.Policy) {
-		p.RequiredChecks, p.MinObservationSeconds = []string{"AfterSwitch", "BeforeSwitch"}, 60
-	})
-	for name, tc := range map[string]struct {
-		spec v1alpha1.ReleaseSpec
-		want []string
-	}{
-		"enough":      {v1alpha1.ReleaseSpec{ObservationSeconds: 60, Checks: &v1alpha1.Checks{BeforeSwitch: one, AfterSwitch: one}}, nil},
-		"nothing":     {v1alpha1.ReleaseSpec{}, []string{"spec.checks.afterSwitch has no check", "spec.checks.beforeSwitch has no check", "spec.observationSeconds is 0; write at least 60"}},
-		"too short":   {v1alpha1.ReleaseSpec{ObservationSeconds: 59, Checks: &v1alpha1.Checks{BeforeSwitch: one, AfterSwitch: one}}, []string{"is 59; write at least 60"}},
-		"no Services": {v1alpha1.ReleaseSpec{ObservationSeconds: 59}, []string{"is 59; write at least 60"}},
-		"only one":    {v1alpha1.ReleaseSpec{ObservationSeconds: 60, Checks: &v1alpha1.Checks{BeforeSwitch: one}}, []string{"spec.checks.afterSwitch"}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			if name != "no Services" {
-				tc.spec.Services = []v1alpha1.ServiceRef{{Name: "shop"}}
-			}
-			who, got := approval.LacksChecks([]approval.Policy{policy("lax", group("qa", 1, "qa")), strict}, tc.spec)
-			if len(got) != len(tc.want) || (who == "strict") != (len(got) > 0) {
-				t.Fatalf("policy %q says %q", who, got)
-			}
-			for i, want := range tc.want {
-				if !strings.Contains(got[i], want) {
-					t.Errorf("got %q, want %q", got[i], want)
-				}
-			}
-		})
+func TestLacksObservation(t *testing.T) {
+	policies := []approval.Policy{policy("lax", group("qa", 1, "qa")), {Name: "strict", MinObservationSeconds: 60}}
+	for seconds, want := range map[int32]string{60: " []", 59: "strict [spec.observationSeconds is 59; write at least 60]"} {
+		if who, got := approval.LacksObservation(policies, v1alpha1.ReleaseSpec{ObservationSeconds: seconds}); fmt.Sprint(who, " ", got) != want {
+			t.Errorf("%d seconds: policy %q says %q", seconds, who, got)
+		}
 	}
 }

@@ -17,14 +17,9 @@ import (
 //guard:i1
 func Problems(p Policy, now time.Time) (problems []string) {
 	problems = attestationProblems(p.Attestations)
-	if !p.seatless() {
-		for _, at := range placesOf(0, normal(p)) {
-			switch {
-			case at.broken != "" && at.rule.Name == "":
-				problems = append(problems, at.broken+"; add rules, windows or a change freeze")
-			case at.broken != "":
-				problems = append(problems, fmt.Sprintf("rule %s cannot be satisfied, because %s", at.rule.Name, at.broken))
-			}
+	for _, at := range placesOf(0, normal(p)) {
+		if at.broken != "" {
+			problems = append(problems, fmt.Sprintf("rule %s cannot be satisfied, because %s", at.rule.Name, at.broken))
 		}
 	}
 	if !p.Windows.Restrict() {

@@ -10,16 +10,19 @@ import (
 )
 
 // TrustedTo returns the users that the policies of a namespace trust with an action, sorted. Each policy
-// with rules has to name a user, so that another policy cannot weaken it.
+// with rules has to name a user, so that another policy cannot weaken it. A policy that only restricts
+// adds no user, and removes users only if it has a list of its own.
 //
 //guard:i1
 func TrustedTo(policies []Policy, action v1alpha1.ProgramAction) []string {
 	var users []string
-	for i := range policies {
-		users = append(users, policies[i].trustedTo(action)...)
+	for _, p := range policies {
+		if p.enables() {
+			users = append(users, p.trustedTo(action)...)
+		}
 	}
-	for _, p := range requiringApproval(policies) {
-		if named := p.trustedTo(action); !p.added() {
+	for _, p := range policies {
+		if named := p.trustedTo(action); !p.seatless() || !p.enables() && len(p.Programs) > 0 {
 			users = slices.DeleteFunc(users, func(user string) bool { return !slices.Contains(named, user) })
 		}
 	}

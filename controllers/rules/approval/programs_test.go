@@ -20,19 +20,28 @@ func TestTrustedPrograms(t *testing.T) {
 		}
 		return p
 	}
+	restricting := func(users ...string) v1alpha1.ApprovalPolicy {
+		p := trusting(nil, users...)
+		p.Spec.WithoutApproval = false
+		return p
+	}
 	type policies = []v1alpha1.ApprovalPolicy
 	for name, c := range map[string]struct {
 		policies policies
 		want     []string
 	}{
-		"no policy trusts nobody":                 {nil, nil},
+		"no policy trusts nobody":                  {nil, nil},
+		"a restriction alone trusts nobody":        {policies{restricting("a")}, nil},
+		"a restriction adds nobody":                {policies{trusting(nil), restricting("a")}, nil},
+		"a restriction without a list keeps all":   {policies{trusting(rules, "a"), restricting()}, []string{"a"}},
+		"a restriction with a list removes others": {policies{trusting(rules, "a", "b"), restricting("b", "c")}, []string{"b"}},
 		"one policy":                              {policies{trusting(rules, "b", "a")}, []string{"a", "b"}},
 		"each policy with rules has to agree":     {policies{trusting(rules, "a", "b"), trusting(rules, "b", "c")}, []string{"b"}},
 		"a policy without rules cannot add":       {policies{trusting(rules), trusting(nil, "a")}, nil},
 		"a policy without rules need not agree":   {policies{trusting(rules, "a"), trusting(nil)}, []string{"a"}},
 		"without any rules, one policy is enough": {policies{trusting(nil, "a"), trusting(nil)}, []string{"a"}},
 	} {
-		applicable := approval.Applicable(c.policies, "shop", rules)
+		applicable := approval.Applicable(c.policies, "shop")
 		if got := approval.TrustedTo(applicable, v1alpha1.RotateSecrets); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}

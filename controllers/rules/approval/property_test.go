@@ -4,7 +4,6 @@
 package approval_test
 
 import (
-	"math"
 	"reflect"
 	"slices"
 	"testing"
@@ -65,13 +64,13 @@ func TestSeatsHaveDistinctEligibleVoters(t *testing.T) {
 		o := someCase(t)
 		v := o.evaluate()
 		for i, s := range v.Seats {
+			p := o.policies[slices.IndexFunc(o.policies, func(p approval.Policy) bool { return p.Name == s.Policy })]
 			if s.Rule == approval.RuleUnknownAuthor {
-				if !o.needsExtra() || !o.oneMore(s.User) {
+				if !o.needsExtra() || !slices.ContainsFunc(p.Rules, func(r approval.Rule) bool { return o.may(s.User, p, r) }) {
 					t.Fatalf("%+v is filled", s)
 				}
 				continue
 			}
-			p := o.policies[slices.IndexFunc(o.policies, func(p approval.Policy) bool { return p.Name == s.Policy })]
 			r := p.Rules[slices.IndexFunc(p.Rules, func(r approval.Rule) bool { return r.Name == s.Rule })]
 			vote := o.votes[slices.IndexFunc(o.votes, func(v approval.Vote) bool { return v.Slot == s.Slot })]
 			if vote.User != s.User || !o.good(p, r, vote) {
@@ -225,9 +224,8 @@ func totality(t *rapid.T) {
 	policy := rapid.Custom(func(t *rapid.T) approval.Policy {
 		return approval.Policy{
 			Name: text.Draw(t, "name"), Rules: rapid.SliceOfN(rule, 0, 3).Draw(t, "rules"),
-			MinDistinctApprovers: rapid.IntRange(math.MinInt32, math.MaxInt32).Draw(t, "distinct"),
-			ValidFor:             time.Duration(rapid.Int64().Draw(t, "validFor")),
-			Windows:              windows.Draw(t, "windows"), ChangeFreeze: text.Draw(t, "change freeze"), RefuseUnknownAuthor: rapid.Bool().Draw(t, "refuse"),
+			ValidFor: time.Duration(rapid.Int64().Draw(t, "validFor")),
+			Windows:  windows.Draw(t, "windows"), ChangeFreeze: text.Draw(t, "change freeze"), RefuseUnknownAuthor: rapid.Bool().Draw(t, "refuse"),
 			Persons: rapid.SliceOfN(person, 0, 3).Draw(t, "persons"),
 		}
 	})
@@ -251,7 +249,6 @@ func totality(t *rapid.T) {
 	for _, p := range o.policies {
 		approval.Problems(p, o.now)
 	}
-	approval.Tightens(o.policies, always.policies, o.subject)
 	_, _ = approval.Eligibility(o.policies, o.subject, text.Draw(t, "user"), texts.Draw(t, "groups"))
 }
 

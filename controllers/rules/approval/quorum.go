@@ -18,27 +18,17 @@ type voter struct {
 
 // filling assigns voters to seats at one point in time.
 type filling struct {
-	ballot    *ballot
-	at        time.Time
-	voters    []voter // sorted by earliest approval
-	holders   [][]int // the voters with a seat, by place
-	approvers [][]int // the voters who approve under any rule, by policy
+	ballot  *ballot
+	at      time.Time
+	voters  []voter // sorted by earliest approval
+	holders [][]int // the voters with a seat, by place
 }
 
-// valid reports whether an approval is valid for a place. For the extra seat, it has to be valid for
-// any other place of an ApprovalPolicy.
+// valid reports whether an approval is valid for a place.
 //
 //guard:i6
 func (b *ballot) valid(vote, at int, now time.Time) bool {
 	v, where := &b.votes[vote], &b.places[at]
-	if where.extra {
-		for other := range b.places {
-			if at := b.places[other]; !at.extra && !b.policies[at.policy].added() && b.valid(vote, other, now) {
-				return true
-			}
-		}
-		return false
-	}
 	return b.admitted[vote][at] &&
 		!v.At.After(now.Add(ClockSkew)) &&
 		now.Before(v.At.Add(b.policies[where.policy].ValidFor))
@@ -48,16 +38,10 @@ func (b *ballot) valid(vote, at int, now time.Time) bool {
 // helps most. This is a maximum bipartite matching of people and seats over all policies. People
 // who approved earlier get their seats first.
 func (b *ballot) fill(now time.Time) *filling {
-	f := &filling{ballot: b, at: now,
-		holders: make([][]int, len(b.places)), approvers: make([][]int, len(b.policies))}
+	f := &filling{ballot: b, at: now, holders: make([][]int, len(b.places))}
 	f.gather()
 	for i := range f.voters {
 		f.seat(i, make([]bool, len(b.places)))
-		for p := range b.policies {
-			if f.approvalUnder(i, p) >= 0 {
-				f.approvers[p] = append(f.approvers[p], i)
-			}
-		}
 	}
 	return f
 }
@@ -125,54 +109,12 @@ func (f *filling) approvalFor(who, at int) int {
 	return -1
 }
 
-// approvalUnder returns the voter's earliest approval that is valid under any rule of a policy, or -1.
-//
-//guard:i6
-func (f *filling) approvalUnder(who, policy int) int {
-	for at := range f.ballot.places {
-		if where := f.ballot.places[at]; where.policy == policy && !where.extra {
-			if vote := f.approvalFor(who, at); vote >= 0 {
-				return vote
-			}
-		}
-	}
-	return -1
-}
-
-// lacking returns how many seats of a policy are free, and how many more people it needs even after
-// these seats are filled.
-//
-//guard:i6
-func (f *filling) lacking(policy int) (seats, more int) {
-	for at, where := range f.ballot.places {
-		if where.policy == policy {
-			seats += where.seats - len(f.holders[at])
-		}
-	}
-	return seats, max(0, f.ballot.policies[policy].MinDistinctApprovers-len(f.approvers[policy])-seats)
-}
-
 // complete reports whether every policy is satisfied and there is at least one.
 //
 //guard:i6
 func (f *filling) complete() bool {
-	for p := range f.ballot.policies {
-		if seats, more := f.lacking(p); seats > 0 || more > 0 {
-			return false
-		}
-	}
-	return len(f.ballot.places) > 0
-}
-
-// seated reports which voters have a seat.
-func (f *filling) seated() []bool {
-	sits := make([]bool, len(f.voters))
-	for _, holders := range f.holders {
-		for _, who := range holders {
-			sits[who] = true
-		}
-	}
-	return sits
+	filled, total := f.count()
+	return filled == total && total > 0
 }
 
 // until returns when the quorum will be lost because approvals expire. Not every expiry has this

@@ -33,35 +33,6 @@ func TestSeats(t *testing.T) {
 	})
 }
 
-// TestDistinctPersons checks MinDistinctApprovers, which can require more people than there are
-// seats.
-func TestDistinctPersons(t *testing.T) {
-	qa := with(policy("prod", group("qa", 1, "qa")), distinct(2))
-	alone := with(policy("prod", users("qa", 1, "bob", "carol")), distinct(2))
-	cases(t, map[string]evaluation{
-		"TooFew": {reason: "the seat is filled, but the policy requires two people", policies: []approval.Policy{qa}, votes: []approval.Vote{yes("bob", "qa")},
-			because: v1alpha1.ReasonAwaitingApproval, filled: "1/2", seats: []string{"prod/qa=bob"}, missing: []string{"prod/minDistinctApprovers:1"}, message: "policy prod needs 1 more person in total, from a member of qa"},
-		"WhoIsLeft": {reason: "the message does not name people who already count", policies: []approval.Policy{alone}, votes: []approval.Vote{yes("bob")},
-			because: v1alpha1.ReasonAwaitingApproval, filled: "1/2", seats: []string{"prod/qa=bob"}, message: "in total, from carol"},
-		"Enough": {reason: "the second person counts without a seat", policies: []approval.Policy{qa}, votes: []approval.Vote{yes("bob", "qa"), yes("carol", "qa"), yes("dora", "qa")},
-			outcome: approval.Approved, because: v1alpha1.ReasonQuorumMet, filled: "2/2", seats: []string{"prod/qa=bob"},
-			why: map[string]string{"carol": "+one of the 2 people that policy prod requires", "dora": "reserve"}},
-		"SamePerson": {reason: "two accounts of one person count once", policies: []approval.Policy{with(qa, same("bob", "bob", "bob2"))}, votes: []approval.Vote{yes("bob", "qa"), yes("bob2", "qa")},
-			because: v1alpha1.ReasonAwaitingApproval, filled: "1/2", seats: []string{"prod/qa=bob"}},
-		"UnderItsOwnRules": {reason: "people who match only another policy do not count here", policies: []approval.Policy{qa, policy("z", users("r", 1, "zoe"))}, votes: []approval.Vote{yes("bob", "qa"), yes("zoe")},
-			because: v1alpha1.ReasonAwaitingApproval, filled: "2/3", seats: []string{"prod/qa=bob", "z/r=zoe"}},
-		"SeatedElsewhere": {reason: "a person with a seat of another policy can count here, too", policies: []approval.Policy{qa, policy("z", users("r", 1, "zoe"))}, votes: []approval.Vote{yes("bob", "qa"), yes("zoe", "qa")},
-			outcome: approval.Approved, because: v1alpha1.ReasonQuorumMet, filled: "3/3", seats: []string{"prod/qa=bob", "z/r=zoe"}},
-		"Author": {reason: "authors do not count", policies: []approval.Policy{qa}, votes: []approval.Vote{yes("bob", "qa"), yes("dev", "qa")}, because: v1alpha1.ReasonAwaitingApproval, filled: "1/2", seats: []string{"prod/qa=bob"}},
-		"SeatsFirst": {reason: "people who will fill free seats are not required twice", policies: []approval.Policy{with(policy("prod", group("qa", 2, "qa")), distinct(3))}, votes: []approval.Vote{yes("bob", "qa")},
-			because: v1alpha1.ReasonAwaitingApproval, filled: "1/3", seats: []string{"prod/qa=bob"}, missing: []string{"prod/qa:1", "prod/minDistinctApprovers:1"}},
-		"CountedOnce": {reason: "only one vote of a person without a seat counts, even for several policies", policies: []approval.Policy{with(policy("a", users("r", 1, "x", "bob")), distinct(2)), with(policy("b", users("r", 1, "y", "bob2")), distinct(2)), with(policy("c"), same("bob", "bob", "bob2"))},
-			votes:   []approval.Vote{aged(2*time.Hour, yes("x")), aged(2*time.Hour, yes("y")), yes("bob"), yes("bob2")},
-			because: v1alpha1.ReasonUnsatisfiable, filled: "4/5", seats: []string{"a/r=x", "b/r=y"},
-			why: map[string]string{"bob": "+policy a requires", "bob2": "the same person also votes as bob"}},
-	})
-}
-
 func TestVetoes(t *testing.T) {
 	prod := policy("prod", group("qa", 1, "qa"), veto(users("sec", 1, "carol", "dora")))
 	bob, carol := yes("bob", "qa"), yes("carol")
@@ -103,16 +74,6 @@ func TestValidUntil(t *testing.T) {
 		if got := approval.Evaluate(tc.policies, subject, tc.votes, noon()).ValidUntil; !got.Equal(noon().Add(tc.want)) {
 			t.Errorf("%s: got %s", name, got)
 		}
-	}
-}
-
-// Approvers beyond the seats count for minDistinctApprovers, whichever rule they match.
-func TestEveryRuleCountsForDistinctApprovers(t *testing.T) {
-	p := with(policy("a", group("qa", 1, "qa"), group("ops", 1, "ops")), distinct(3))
-	got := approval.Evaluate([]approval.Policy{p}, approval.Subject{Digest: candidate, Authors: []string{"dev"}, AuthorsKnown: true},
-		[]approval.Vote{yes("alice", "qa"), yes("olga", "ops"), yes("oscar", "ops")}, noon())
-	if got.Outcome != approval.Approved {
-		t.Errorf("got %+v", got.Missing)
 	}
 }
 

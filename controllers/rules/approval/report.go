@@ -29,46 +29,28 @@ func (f *filling) seats() (seats []Seat) {
 	return seats
 }
 
-// missing returns what the policies still need.
+// missing returns what the policies still need, sorted by policy.
 func (f *filling) missing() (missing []Missing) {
-	for p := range f.ballot.policies {
-		name := f.ballot.policies[p].Name
-		var everyone Rule
-		for at, where := range f.ballot.places {
-			if where.policy != p {
-				continue
-			}
-			if where.broken == "" && !where.extra {
-				everyone.Users = append(everyone.Users, where.rule.Users...)
-				everyone.Groups = append(everyone.Groups, where.rule.Groups...)
-			}
-			if free := where.seats - len(f.holders[at]); free > 0 {
-				missing = append(missing, f.lack(Missing{Policy: name, Rule: where.rule.Name, Count: free, Broken: where.broken, ByRBAC: where.byRBAC()}, where.rule, f.seated()))
-			}
-		}
-		if _, more := f.lacking(p); more > 0 {
-			counts := make([]bool, len(f.voters))
-			for _, who := range f.approvers[p] {
-				counts[who] = true
-			}
-			missing = append(missing, f.lack(Missing{Policy: name, Rule: RuleDistinctPersons, Count: more, ByRBAC: RulesByRBAC(f.ballot.policies[p : p+1])}, everyone, counts))
+	for at, where := range f.ballot.places {
+		if free := where.seats - len(f.holders[at]); free > 0 {
+			m := Missing{Policy: f.ballot.policies[where.policy].Name, Rule: where.rule.Name, Count: free, Broken: where.broken, ByRBAC: where.byRBAC()}
+			missing = append(missing, f.lack(m, where.rule))
 		}
 	}
+	slices.SortStableFunc(missing, func(a, b Missing) int { return strings.Compare(a.Policy, b.Policy) })
 	return missing
 }
 
-// lack adds the people who could still approve. Authors cannot, and people in used already count.
-func (f *filling) lack(m Missing, rule Rule, used []bool) Missing {
+// lack adds the people who could still approve. Authors cannot, and people with a seat already count.
+func (f *filling) lack(m Missing, rule Rule) Missing {
 	if m.Broken != "" {
 		m.ByRBAC = nil
 		return m
 	}
 	b := f.ballot
 	taken := map[string]bool{}
-	for i, who := range f.voters {
-		if used[i] {
-			taken[b.persons.of(b.votes[who.votes[0]].User)] = true
-		}
+	for _, who := range slices.Concat(f.holders...) {
+		taken[b.persons.of(b.votes[f.voters[who].votes[0]].User)] = true
 	}
 	m.Groups = set(rule.Groups)
 	for _, user := range set(rule.Users) {
@@ -89,19 +71,12 @@ func (p place) byRBAC() (ids []string) {
 	return set(ids)
 }
 
-// count returns how many approvers there are, and how many the policies require.
+// count returns how many seats are filled, and how many there are.
+//
+//guard:i6
 func (f *filling) count() (filled, total int) {
-	for p := range f.ballot.policies {
-		required := 0
-		for _, where := range f.ballot.places {
-			if where.policy == p {
-				required += where.seats
-			}
-		}
-		required = max(required, f.ballot.policies[p].MinDistinctApprovers)
-		seats, more := f.lacking(p)
-		total += required
-		filled += required - seats - more
+	for at, where := range f.ballot.places {
+		filled, total = filled+len(f.holders[at]), total+where.seats
 	}
 	return filled, total
 }
@@ -130,19 +105,17 @@ func (m Missing) sentence() string {
 		return fmt.Sprintf("nobody can satisfy policy %s, because %s: ask its owners to fix it", m.Policy, m.Broken)
 	case m.Broken != "":
 		return fmt.Sprintf("nobody can satisfy rule %s/%s, because %s: ask the owners of the policy to fix it", m.Policy, m.Rule, m.Broken)
-	case m.Rule == RuleDistinctPersons:
-		return fmt.Sprintf("policy %s needs %s in total, %s", m.Policy, more(m.Count, "person"), m.who())
 	case m.Rule == RuleUnknownAuthor:
-		return fmt.Sprintf("a change has an unknown author, so policy %s needs %s, %s", m.Policy, more(m.Count, "approval"), m.who())
+		return fmt.Sprintf("a change has an unknown author, so policy %s needs %s, %s", m.Policy, more(m.Count), m.who())
 	}
-	return fmt.Sprintf("%s/%s needs %s, %s", m.Policy, m.Rule, more(m.Count, "approval"), m.who())
+	return fmt.Sprintf("%s/%s needs %s, %s", m.Policy, m.Rule, more(m.Count), m.who())
 }
 
-func more(n int, what string) string {
+func more(n int) string {
 	if n == 1 {
-		return "1 more " + what
+		return "1 more approval"
 	}
-	return fmt.Sprintf("%d more %ss", n, what)
+	return fmt.Sprintf("%d more approvals", n)
 }
 
 // maxSentences limits how many rules a message lists.
@@ -151,7 +124,7 @@ const maxSentences = 3
 // Needs returns one sentence for each approval that the candidate still needs.
 func (v Verdict) Needs() (needs []string) {
 	for _, m := range v.Missing {
-		if m.Broken != "" || m.Rule == RuleDistinctPersons || m.Rule == RuleUnknownAuthor || len(m.Users)+len(m.Groups)+len(m.ByRBAC) == 0 {
+		if m.Broken != "" || m.Rule == RuleUnknownAuthor || len(m.Users)+len(m.Groups)+len(m.ByRBAC) == 0 {
 			needs = append(needs, m.sentence())
 			continue
 		}

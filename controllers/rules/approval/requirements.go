@@ -51,6 +51,18 @@ func LacksTemplates(policies []Policy, spec v1alpha1.ReleaseSpec, templates map[
 	return "", nil
 }
 
+// LacksObservation returns the first policy that requires a longer observation than a spec has, with what to write.
+//
+//guard:i6
+func LacksObservation(policies []Policy, spec v1alpha1.ReleaseSpec) (policy string, problems []string) {
+	for i := range policies {
+		if least := policies[i].MinObservationSeconds; spec.ObservationSeconds < least {
+			return policies[i].Name, []string{fmt.Sprintf("spec.observationSeconds is %d; write at least %d", spec.ObservationSeconds, least)}
+		}
+	}
+	return "", nil
+}
+
 //guard:i6
 func templateProblems(spec v1alpha1.ReleaseSpec, name string, t *v1alpha1.CheckTemplate) []string {
 	checks := cmp.Or(spec.Checks, &v1alpha1.Checks{})

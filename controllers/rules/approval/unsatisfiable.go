@@ -46,15 +46,11 @@ func (b *ballot) unsatisfiable() []string {
 }
 
 // needed returns how many people have to approve at least.
-func (e *electorate) needed() int {
-	seats, distinct := 0, 0
+func (e *electorate) needed() (seats int) {
 	for _, where := range e.places {
 		seats += where.seats
 	}
-	for i := range e.policies {
-		distinct = max(distinct, e.policies[i].MinDistinctApprovers)
-	}
-	return max(seats, distinct)
+	return seats
 }
 
 // everybody returns a ballot in which everybody approves. Rules with groups, RBAC or many users are
@@ -99,7 +95,7 @@ func (e *electorate) members() (users []string) {
 	if e.attested.unlisted != "" && len(e.persons.key) <= 2*MaxVotes {
 		return slices.DeleteFunc(slices.Sorted(maps.Keys(e.persons.key)), func(user string) bool { return e.excluded(user).Reason != "" })
 	}
-	for i := range 2 * e.needed() { // an unknown author adds approvers
+	for i := range e.needed() {
 		users = append(users, fmt.Sprintf("member %d", i))
 	}
 	return users

@@ -29,14 +29,10 @@ func TestUnsatisfiable(t *testing.T) {
 		"Conflict":      {"two policies need the same person", []approval.Policy{policy("a", users("qa", 1, "bob")), policy("b", users("qa", 1, "bob"))}, nil, []string{"b/qa needs 1 more"}},
 		"Group":         {"a group may have enough members", []approval.Policy{policy("prod", group("qa", 5, "qa"))}, nil, nil},
 		"RBAC":          {"RBAC may allow enough people", []approval.Policy{policy("prod", rbac)}, nil, nil},
-		"Persons":       {"the policy requires more people than it names", []approval.Policy{with(policy("prod", users("qa", 1, "bob", "carol")), distinct(3))}, nil, []string{"policy prod needs 1 more person in total"}},
-		"PersonsGroup":  {"a group may have more members", []approval.Policy{with(policy("prod", group("qa", 1, "qa")), distinct(9))}, nil, nil},
 		"Broken":        {"nobody can satisfy a broken rule", []approval.Policy{policy("prod", users("qa", 0, "bob"))}, nil, []string{"nobody can satisfy rule prod/qa"}},
 		"UnknownAuthor": {"nobody is left for the extra approval", []approval.Policy{policy("prod", users("qa", 1, "bob"))}, []string{"system:serviceaccount:a:b"}, []string{"a change has an unknown author"}},
 		"TooMany":       {"sec/148: more seats than a Release can have votes", []approval.Policy{policy("a", group("qa", 20, "qa")), policy("b", group("qa", 13, "qa"))}, nil, []string{"the policies require 33 approvals in total, and a Release can have only 32 votes"}},
-		"TooManyPeople": {"sec/148: more people than a Release can have votes", []approval.Policy{with(policy("a", group("qa", 1, "qa")), distinct(33))}, nil, []string{"the policies require 33 approvals"}},
 		"AsManyAsVotes": {"as many seats as votes", []approval.Policy{policy("a", group("qa", 32, "qa"))}, nil, nil},
-		"OnlyAdded":     {"the rules of a Release get no extra seat for an unknown author", []approval.Policy{policy(approval.AddedName, group("qa", 32, "qa"))}, []string{bot}, nil},
 		"HoldOnly":      {"a change freeze has no seats", []approval.Policy{policy("prod", group("qa", 1, "qa")), {Name: "stop", ChangeFreeze: "x"}}, nil, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -62,7 +58,7 @@ func TestUnsatisfiableEqualsEverybodyVoting(t *testing.T) {
 			o.policies[i].ChangeFreeze, o.policies[i].Windows = "", approval.Windows{}
 		}
 		o.subject.Digest, o.subject.AuthorsKnown, o.votes = candidate, true, nil
-		if len(o.subject.Authors) == 0 || slices.Contains(o.subject.Authors, "") || o.refused() != "" || len(o.policies) == 0 {
+		if len(o.subject.Authors) == 0 || slices.Contains(o.subject.Authors, "") || o.refused() != "" || len(o.requiringApproval()) == 0 {
 			return
 		}
 		// These users are in no group. Each group has enough other members.
@@ -96,9 +92,9 @@ func TestUnsatisfiableEqualsEverybodyVoting(t *testing.T) {
 	})
 }
 
-// wants returns a function that reports whether a policy requires n or more people.
+// wants returns a function that reports whether a policy has a rule with n or more seats.
 func wants(n int) func(approval.Policy) bool {
 	return func(p approval.Policy) bool {
-		return p.MinDistinctApprovers >= n || slices.ContainsFunc(p.Rules, func(r approval.Rule) bool { return r.RequiredApprovals >= n })
+		return slices.ContainsFunc(p.Rules, func(r approval.Rule) bool { return r.RequiredApprovals >= n })
 	}
 }

@@ -26,9 +26,6 @@ type Subject struct {
 	AuthorsKnown bool
 	// UnknownAuthor is a change of the revision whose author is unknown, or nil.
 	UnknownAuthor *v1alpha1.UnknownAuthor
-	// VotesEndedBy is what changed since people voted on an earlier digest of the same spec and
-	// configuration. It is empty if nothing did.
-	VotesEndedBy string
 	// People says which authors and voters are people.
 	People identity.Rule
 }
@@ -37,7 +34,7 @@ type Subject struct {
 //
 //guard:i6
 func SubjectOf(st *v1alpha1.ReleaseStatus, c *v1alpha1.CandidateStatus) Subject {
-	s := Subject{Digest: c.Digest, Authors: slices.Clone(c.Authors), UnknownAuthor: c.UnknownAuthor, VotesEndedBy: c.VotesEndedBy}
+	s := Subject{Digest: c.Digest, Authors: slices.Clone(c.Authors), UnknownAuthor: c.UnknownAuthor}
 	s.Contributors, s.Provenance = c.Contributors, c.Provenance
 	for digest, revision := range st.Rejected {
 		if revision == c.RevisionHash {
@@ -84,8 +81,7 @@ type Seat struct {
 // ExplainedVote is a vote and its effect.
 type ExplainedVote struct {
 	Vote
-	// Counted is true if the vote has an effect. It fills a seat, counts toward
-	// minDistinctApprovers or is a veto.
+	// Counted is true if the vote has an effect. It fills a seat or is a veto.
 	Counted bool
 	// Rule is the rule under which the vote counts, as policy/rule, or empty.
 	Rule string
@@ -96,8 +92,7 @@ type ExplainedVote struct {
 
 // Missing is what a rule still needs.
 type Missing struct {
-	// Policy and Rule are the names of the rule. Rule is empty for a policy without rules. It is
-	// RuleDistinctPersons if the seats are filled by too few people.
+	// Policy and Rule are the names of the rule. Rule is empty for the policy ExcessName.
 	Policy, Rule string
 	// Count is how many more people have to approve.
 	Count int
@@ -110,14 +105,9 @@ type Missing struct {
 	Broken string
 }
 
-// These names replace the name of a rule for requirements that are not rules. They are not in lower
+// RuleUnknownAuthor names the extra approval that unknownAuthorPolicy requires. It is not in lower
 // case, so no rule can have the same name.
-const (
-	// RuleDistinctPersons is the requirement of minDistinctApprovers.
-	RuleDistinctPersons = "minDistinctApprovers"
-	// RuleUnknownAuthor is the extra approval that unknownAuthorPolicy requires.
-	RuleUnknownAuthor = "unknownAuthorPolicy"
-)
+const RuleUnknownAuthor = "unknownAuthorPolicy"
 
 // Verdict is the result of Evaluate.
 type Verdict struct {

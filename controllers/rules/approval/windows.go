@@ -15,17 +15,19 @@ import (
 // Windows are the times at which traffic can move. It can move during any window in Allow, or at
 // any time if Allow is empty, but never during a window in Exclude.
 type Windows struct {
-	Allow, Exclude []Window
+	Allow   []Window `json:"allow,omitempty"`
+	Exclude []Window `json:"exclude,omitempty"`
 	// TimeZone is an IANA name such as Europe/Berlin. Defaults to UTC.
-	TimeZone string
+	TimeZone string `json:"timeZone,omitempty"`
 }
 
 // Window is a period of time. It either repeats, with Schedule and Duration, or occurs once, with
 // From and To.
 type Window struct {
-	Schedule string
-	Duration time.Duration
-	From, To time.Time
+	Schedule string        `json:"schedule,omitempty"`
+	Duration time.Duration `json:"duration,omitempty,string"`
+	From     time.Time     `json:"from,omitzero"`
+	To       time.Time     `json:"to,omitzero"`
 }
 
 // Restrict reports whether there are any windows.

@@ -238,7 +238,7 @@ func TestProblemsOfRules(t *testing.T) {
 		"sound":                 {policy("prod", users("qa", 1, "bob")), ""},
 		"nobody":                {policy("prod", users("qa", 1)), "rule qa cannot be satisfied, because "},
 		"the second":            {policy("prod", users("qa", 1, "bob"), users("lead", 0, "erin")), "rule lead cannot be satisfied, because "},
-		"nothing at all":        {policy("prod"), "add rules, windows or a change freeze"},
+		"no rules":              {policy("prod"), ""},
 		"without a name":        {policy("prod", users("", 1, "bob")), ""},
 		"unused time zone":      {approval.Policy{WithoutApproval: true, Windows: approval.Windows{TimeZone: "Local"}}, ""},
 		"closed for years":      {approval.Policy{Windows: approval.Windows{Exclude: []approval.Window{{From: noon(), To: noon().AddDate(10, 0, 0)}}}}, "windows never open"},

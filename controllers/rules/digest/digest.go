@@ -12,7 +12,6 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/placement"
 	corev1 "k8s.io/api/core/v1"
 )
@@ -60,8 +59,6 @@ type Input struct {
 	// Spec is the spec of the Release. The digest ignores some fields, which the package comment
 	// lists.
 	Spec v1alpha1.ReleaseSpec
-	// Policies are the requirements that the approval covers, from approval.Requirements.
-	Policies []approval.Policy
 	// Adopted is the revision of the adopted Deployment, which the first promotion can be rolled
 	// back to. It is empty for later promotions and if no Deployment was adopted.
 	Adopted string
@@ -108,12 +105,11 @@ func Content(in Input) (string, error) {
 		Services  []Service              `json:"services"`
 		Config    []v1alpha1.ConfigCopy  `json:"config"`
 		Spec      v1alpha1.ReleaseSpec   `json:"spec"`
-		Policies  []approval.Policy      `json:"policies"`
 		Adopted   string                 `json:"adopted,omitempty"`
 		Parts     []v1alpha1.Part        `json:"parts,omitempty"`
 	}{
 		kindDigest, in.Cluster, in.Namespace, in.Name, in.UID, in.RevisionNumber,
-		ApprovedTemplate(in.Template), withoutNodePorts(in.Services), in.Config, spec, in.Policies, in.Adopted, in.Parts,
+		ApprovedTemplate(in.Template), withoutNodePorts(in.Services), in.Config, spec, in.Adopted, in.Parts,
 	})
 	if err != nil {
 		return "", fmt.Errorf("digest: %w", err)

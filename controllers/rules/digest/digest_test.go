@@ -10,7 +10,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
@@ -25,7 +24,7 @@ func TestEverythingIsCovered(t *testing.T) {
 	t.Run("sec/09 Of", func(t *testing.T) {
 		in := digest.Input{Cluster: "c", Namespace: "n", Name: "r", UID: "u", RevisionNumber: 1}
 		covers(t, in, digest.Of, ".Spec.Template", ".Spec.Replicas", ".Spec.PreviewReplicas", ".Spec.AbortScaleDownDelaySeconds", ".Spec.DisruptionBudget", ".Spec.RevisionHistoryLimit", ".Spec.Paused", ".Services.Ports.NodePort",
-			".Policies.Windows", ".Policies.ChangeFreeze", ".Policies.BreakGlass", ".Policies.Programs", ".Spec.Workers.Replicas", ".Spec.CronJobs.Suspend")
+			".Spec.Workers.Replicas", ".Spec.CronJobs.Suspend")
 	})
 	t.Run("sec/09 Revision", func(t *testing.T) {
 		// JSON omits a template without any field, and no Release has one.
@@ -253,7 +252,6 @@ func shop() digest.Input {
 			Replicas: new(int32(3)), Template: template, Services: []v1alpha1.ServiceRef{{Name: "shop"}}, ObservationSeconds: 600, ScaleDownDelaySeconds: new(int32(0)),
 			Checks: &v1alpha1.Checks{BeforeSwitch: []v1alpha1.Check{{Name: "smoke", HTTP: &v1alpha1.HTTPCheck{Path: "/healthz", Port: intstr.FromString("http")}, PeriodSeconds: 5}}},
 		},
-		Policies: []approval.Policy{{Name: "prod", ValidFor: 24 * time.Hour, Rules: []approval.Rule{{Name: "qa", RequiredApprovals: 1, Groups: []string{"oidc:qa"}}}}},
 	}
 }
 

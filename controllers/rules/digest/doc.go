@@ -6,7 +6,7 @@
 //	kubectl annotate release shop approvals.countersign.dev/alice="sha256:..."
 //
 // The digest is the SHA-256 of everything that the approval covers, as canonical JSON (RFC 8785).
-// It covers the spec, the Pod template, the Services, the ConfigMaps and Secrets, and the policies.
+// It covers the spec, the Pod template, the Services, and the ConfigMaps and Secrets, but no policy.
 // It also covers the UID of the Release and the revision number, so a vote is valid for one
 // candidate only. If anything changes, the digest changes and people have to vote again. Only these
 // values are ignored:

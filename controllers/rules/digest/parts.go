@@ -64,11 +64,6 @@ func Steps(steps []v1alpha1.Step) map[string]string {
 	return byName(steps, func(s v1alpha1.Step) string { return s.Name })
 }
 
-// Rules returns a short hash of each rule, by its name.
-func Rules(rules []v1alpha1.ApprovalRule) map[string]string {
-	return byName(rules, func(r v1alpha1.ApprovalRule) string { return r.Name })
-}
-
 func byName[T any](items []T, name func(T) string) (hashes map[string]string) {
 	for _, item := range items {
 		if hashes == nil {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/receipt"
 )
 
@@ -95,6 +96,8 @@ type Evidence struct {
 	// Policies are the names of the ApprovalPolicies that applied. Required is the number of seats that they demanded.
 	Policies []string `json:"policies,omitempty"`
 	Required int      `json:"required"`
+	// PolicyContents are these policies as they were at the switch, except for their people. The digest does not cover them.
+	PolicyContents []approval.Policy `json:"policyContents,omitempty"`
 	// People are the people with several accounts.
 	People []v1alpha1.Person `json:"people,omitempty"`
 	// Authors are usernames and accounts of Git hosts. UnknownAuthor completes "It is unknown who changed", or is empty.

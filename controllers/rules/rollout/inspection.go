@@ -44,7 +44,7 @@ func (i *inspection) findFaults() {
 	if i.active == nil || i.active.RevisionHash != i.RevisionHash { // a policy can be newer than the active revision
 		i.findImageFaults()
 		i.findSecurityFaults()
-		policy, problems := approval.LacksChecks(i.Policies, *i.Spec())
+		policy, problems := approval.LacksObservation(i.Policies, *i.Spec())
 		if policy == "" {
 			policy, problems = approval.LacksTemplates(i.Policies, *i.Spec(), i.CheckTemplates)
 		}

@@ -4,7 +4,6 @@
 package rollout_test
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -14,7 +13,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/rollout"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -49,57 +47,89 @@ func (w *model) settle() {
 	w.run()
 }
 
-// Added requirements keep the votes valid, and must also be met. Any
-// other change makes the votes void.
+// No change of a policy makes a new digest. The policy at the switch judges the votes.
 func TestPolicyChanges(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change func(*approval.Policy)
-		keeps  bool
-		opens  bool // with bob's vote alone
+		needs  string // the approver whom the candidate needs beside bob
 	}{
-		"sec/54 nothing": {func(*approval.Policy) {}, true, true},
-		"sec/54 fewer approvers": {func(p *approval.Policy) {
-			p.Rules = []approval.Rule{{Name: "qa", RequiredApprovals: 1, Users: []string{"bob", "carol"}, CanVeto: true}, rule("security", "bob", "erin")}
-		}, true, false},
-		"sec/54 another rule":           {func(p *approval.Policy) { p.Rules = append(p.Rules, rule("security", "erin")) }, true, false},
-		"sec/54 a shorter time":         {func(p *approval.Policy) { p.ValidFor = time.Hour }, true, true},
-		"sec/54 an approver is added":   {func(p *approval.Policy) { p.Rules[0].Users = []string{"bob", "carol", "mallory"} }, false, false},
-		"sec/54 another list of people": {func(p *approval.Policy) { p.Rules[0].Users = []string{"bob"}; p.Persons = nil }, false, false},
-		"sec/54 fewer seats":            {func(p *approval.Policy) { p.Rules[0].CanVeto = false }, false, false},
-		"sec/54 a longer time":          {func(p *approval.Policy) { p.ValidFor = 25 * time.Hour }, false, false},
-		"sec/54 the policy is renamed":  {func(p *approval.Policy) { p.Name = "other" }, false, false},
+		"nothing":                 {func(*approval.Policy) {}, ""},
+		"a shorter time":          {func(p *approval.Policy) { p.ValidFor = time.Hour }, ""},
+		"a longer time":           {func(p *approval.Policy) { p.ValidFor = 25 * time.Hour }, ""},
+		"an approver is added":    {func(p *approval.Policy) { p.Rules[0].Users = []string{"bob", "carol", "mallory"} }, ""},
+		"a veto is removed":       {func(p *approval.Policy) { p.Rules[0].CanVeto = false }, ""},
+		"the policy is renamed":   {func(p *approval.Policy) { p.Name = "other" }, ""},
+		"another rule":            {func(p *approval.Policy) { p.Rules = append(p.Rules, rule("security", "bob", "erin")) }, "erin"},
+		"more approvals":          {func(p *approval.Policy) { p.Rules[0].RequiredApprovals = 2 }, "carol"},
+		"the approver is removed": {func(p *approval.Policy) { p.Rules[0].Users = []string{"carol"} }, "carol"},
+		"the approver is another account of the author": {func(p *approval.Policy) {
+			p.Persons = []approval.Person{{Name: "bob", Users: []string{"bob", "dev"}}}
+		}, "carol"},
 	} {
-		t.Run(name, func(t *testing.T) {
+		t.Run("sec/54 "+name, func(t *testing.T) {
 			w := waiting(t)
-			before := *w.rel.Status.Candidate
+			before := w.rel.Status.Candidate.Digest
 			w.policy(tc.change)
 			w.settle()
-			if w.rel.Status.Active.Digest == before.Digest != tc.opens {
-				t.Errorf("the candidate was promoted: %v", !tc.opens)
+			if tc.needs != "" {
+				w.wantsTraffic(blue)
+				w.approve(tc.needs)
+				w.run()
 			}
-			c := w.rel.Status.Candidate
-			if tc.opens {
-				return
-			}
-			if kept := c.Digest == before.Digest && c.RevisionNumber == before.RevisionNumber; kept != tc.keeps {
-				t.Errorf("the digest is kept: %v; %+v", kept, c)
-			}
-			if tc.keeps {
-				w.approve("erin")
-			} else {
-				w.wantsNotice("CandidateDetected")
-				w.wantsNotice("ApprovalIgnored")
-				w.approve("bob")
-			}
-			w.run()
 			w.wantsTraffic(green)
+			if w.rel.Status.Active.Digest != before {
+				t.Error("the digest changed")
+			}
 		})
 	}
 }
 
-// The current policy judges the remaining votes. Changes are compared
-// with the initial policy.
-func TestPolicyTightenedAndBack(t *testing.T) {
+// A requirement also stops a candidate that people approved before it existed. Without the requirement, their votes count again.
+func TestRequirementsAfterTheVotes(t *testing.T) {
+	for name, tc := range map[string]struct {
+		policy            approval.Policy
+		condition, reason string
+	}{
+		"approvalBeforeStart":   {approval.Policy{ApprovalBeforeStart: true}, v1alpha1.ConditionStalled, v1alpha1.ReasonImageNotPinned},
+		"imageDigests":          {approval.Policy{RequireImageDigests: true}, v1alpha1.ConditionStalled, v1alpha1.ReasonImageNotPinned},
+		"podSecurity":           {approval.Policy{PodSecurity: "restricted"}, v1alpha1.ConditionStalled, v1alpha1.ReasonPodSecurity},
+		"checkTemplates":        {approval.Policy{CheckTemplates: []string{"healthy"}}, v1alpha1.ConditionStalled, v1alpha1.ReasonChecksRequired},
+		"minObservationSeconds": {approval.Policy{MinObservationSeconds: 86400}, v1alpha1.ConditionStalled, v1alpha1.ReasonChecksRequired},
+		"attestations":          {approval.Policy{Attestations: &v1alpha1.Attestations{Images: []string{"*"}}}, v1alpha1.ConditionApproved, v1alpha1.ReasonAttestationMissing},
+		"people":                {approval.Policy{Persons: []approval.Person{{Users: []string{"bob", "dev"}}}}, v1alpha1.ConditionApproved, v1alpha1.ReasonAwaitingApproval},
+	} {
+		for when, committed := range map[string]bool{"before the commit": false, "between the commit and the switch": true} {
+			t.Run(name+" "+when, func(t *testing.T) {
+				w := waiting(t, func(w *model) { w.named = tagged })
+				before := w.rel.Status.Candidate.Digest
+				if committed {
+					w.writes, w.lag = 0, false
+					w.step()
+					w.writes = 1 << 30
+				}
+				tc.policy.Name = "company"
+				w.policies = append(w.policies, tc.policy)
+				w.settle()
+				w.wantsTraffic(blue)
+				if committed {
+					w.wantsNotice("SwitchCanceled")
+				}
+				if got := w.condition(tc.condition); got.Reason != tc.reason {
+					t.Errorf("got %+v, want the reason %s", got, tc.reason)
+				}
+				w.policies = w.policies[:1]
+				w.pass(time.Minute)
+				w.wantsTraffic(green)
+				if w.rel.Status.Active.Digest != before {
+					t.Error("the digest changed")
+				}
+			})
+		}
+	}
+}
+
+// Votes count again when a rule is removed again.
+func TestRuleAddedAndRemoved(t *testing.T) {
 	w := waiting(t)
 	before := w.rel.Status.Candidate.Digest
 	w.policy(func(p *approval.Policy) { p.Rules = append(p.Rules, rule("security", "erin")) })
@@ -123,91 +153,16 @@ func TestNobodyVotesOnAnEarlierSpec(t *testing.T) {
 	w.wantsCondition(v1alpha1.ConditionApproved, metav1.ConditionFalse, v1alpha1.ReasonProgressing)
 }
 
-// Voters learn what ended their votes, because the application is the same.
-func TestVotesEndedBy(t *testing.T) {
-	for want, change := range map[string]func(*model){
-		"policy prod": func(w *model) {
-			w.policy(func(p *approval.Policy) { p.Rules[0].Users = append(slices.Clone(p.Rules[0].Users), "dana") })
-		},
-		"a CheckTemplate, a Service or a Deployment": func(w *model) { w.services["shop"].ports = []corev1.ServicePort{{Name: "other", Port: 81}} },
-	} {
-		t.Run(want, func(t *testing.T) {
-			w := waiting(t)
-			w.approve("bob")
-			change(w)
-			w.run()
-			if got := w.rel.Status.Candidate.VotesEndedBy; got != want {
-				t.Errorf("votes are ended by %q", got)
-			}
-			if why := w.rel.Status.Votes[0].Why; !strings.Contains(why, "since "+want+" changed") {
-				t.Errorf("the vote says: %s", why)
-			}
-		})
-	}
-}
-
-// An earlier rejection does not bypass an added veto rule. The receipt
-// does not say whether the voter belongs to that rule.
+// A rejection becomes a veto when a policy gives its voter that right.
 func TestVetoAddedAfterRejection(t *testing.T) {
-	for user, kept := range map[string]bool{"": true, "zoe": false} {
-		t.Run("sec/54 rejected by "+user, func(t *testing.T) {
-			w := waiting(t)
-			if user != "" {
-				w.reject(user)
-			}
-			w.run()
-			before := w.rel.Status.Candidate.Digest
-			w.policy(func(p *approval.Policy) {
-				p.Rules = append(p.Rules, approval.Rule{Name: "security", RequiredApprovals: 1, Groups: []string{"security"}, CanVeto: true})
-			})
-			w.run()
-			if got := w.rel.Status.Candidate.Digest == before; got != kept {
-				t.Errorf("the votes are kept: %v", got)
-			}
-		})
-	}
-}
-
-// A policy that is too large to store voids the votes whenever it changes.
-func TestPolicyTooLargeToStore(t *testing.T) {
-	w := waiting(t, func(w *model) {
-		w.policy(func(p *approval.Policy) {
-			for i := range 900 {
-				p.Persons = append(p.Persons, approval.Person{Name: fmt.Sprint(i), Users: []string{fmt.Sprintf("somebody-with-a-long-name-%d@example.com", i)}})
-			}
-		})
-	})
-	if got := w.rel.Status.Candidate.Policies; got != "" {
-		t.Errorf("%d bytes are kept", len(got))
-	}
-	before := w.rel.Status.Candidate.Digest
+	w := waiting(t)
+	w.reject("zoe")
 	w.run()
-	if w.rel.Status.Candidate.Digest != before {
-		t.Error("a policy that does not change voids votes")
-	}
-	w.policy(func(p *approval.Policy) { p.ValidFor = time.Hour })
-	w.run()
-	if w.rel.Status.Candidate.Digest == before {
-		t.Error("the votes stand")
-	}
-}
-
-// A stored policy that was tampered with does not match the digest.
-func TestStoredPoliciesAreBoundToTheDigest(t *testing.T) {
-	for name, text := range map[string]string{"Garbage": "{", "Weaker": `[{"name":"prod","rules":[{"name":"qa","requiredApprovals":1,"users":["bob","carol","mallory"],"canVeto":false}],"minDistinctApprovers":0,"validFor":"86400000000000"}]`} {
-		t.Run(name, func(t *testing.T) {
-			w := waiting(t)
-			before := w.rel.Status.Candidate.Digest
-			w.rel.Status.Candidate.Policies = text
-			w.run()
-			if same := w.rel.Status.Candidate.Digest == before; same != (name == "Garbage") {
-				t.Errorf("the digest is the same: %v", same)
-			}
-			if !strings.Contains(w.rel.Status.Candidate.Policies, `"users":["bob","carol"]`) {
-				t.Errorf("it keeps %s", w.rel.Status.Candidate.Policies)
-			}
-		})
-	}
+	w.wantsCondition(v1alpha1.ConditionApproved, metav1.ConditionTrue, v1alpha1.ReasonQuorumMet)
+	w.policy(func(p *approval.Policy) { p.Rules[0].Users, p.Rules[0].CanVeto = []string{"bob", "zoe"}, true })
+	w.settle()
+	w.wantsTraffic(blue)
+	w.wantsCondition(v1alpha1.ConditionApproved, metav1.ConditionFalse, v1alpha1.ReasonRejected)
 }
 
 func changeFreeze(p *approval.Policy) { p.ChangeFreeze = "the database is being moved" }
@@ -263,7 +218,7 @@ func TestChangeFreeze(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"a veto stays valid when a policy changes, and later everybody votes again": func(t *testing.T) {
+		"a veto stays valid when a policy changes": func(t *testing.T) {
 			w := stable(t)
 			w.policy(func(p *approval.Policy) { p.Rules[0].CanVeto = true })
 			w.edit("v2")
@@ -279,9 +234,9 @@ func TestChangeFreeze(t *testing.T) {
 			w.wantsCondition(v1alpha1.ConditionApproved, metav1.ConditionFalse, v1alpha1.ReasonRejected)
 			w.withdraw("bob")
 			w.run()
-			w.wantsTraffic(blue)
-			if w.rel.Status.Candidate.Digest == before {
-				t.Error("the old approvals count under the new policy")
+			w.wantsTraffic(green)
+			if w.rel.Status.Active.Digest != before {
+				t.Error("the digest changed")
 			}
 		},
 		"a policy with only a change freeze allows no promotion": func(t *testing.T) {
@@ -311,9 +266,8 @@ func TestWindowsAtTheSwitch(t *testing.T) {
 			if !w.last.WakeAt.Equal(opens) {
 				t.Errorf("it wakes at %s, want %s", w.last.WakeAt, opens)
 			}
-			w.policy(func(p *approval.Policy) { p.ValidFor = 72 * time.Hour }) // shorter was not asked for
+			w.policy(func(p *approval.Policy) { p.ValidFor = 72 * time.Hour }) // the approval would expire at noon
 			w.run()
-			w.approve("bob")
 			w.pass(22 * time.Hour)
 			w.wantsTraffic(green)
 		},
@@ -450,11 +404,11 @@ func TestPodSecurity(t *testing.T) {
 // A policy that is newer than the spec keeps a revision without checks from starting.
 func TestRequiredChecks(t *testing.T) {
 	w := stable(t)
-	w.policy(func(p *approval.Policy) { p.RequiredChecks = []string{"AfterSwitch"} })
+	w.policy(func(p *approval.Policy) { p.CheckTemplates = []string{"healthy"} })
 	w.run()
 	w.wants(v1alpha1.PhaseStable)
 	w.release("v2")
-	w.wantsStalled(v1alpha1.ReasonChecksRequired, "Policy prod requires more tests: spec.checks.afterSwitch has no check")
+	w.wantsStalled(v1alpha1.ReasonChecksRequired, "Policy prod requires more tests: spec.checks does not use CheckTemplate healthy")
 	w.wantsTraffic(blue)
 }
 

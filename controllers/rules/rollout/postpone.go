@@ -101,7 +101,7 @@ func onlyCandidateDiffers(was, next v1alpha1.ReleaseStatus) bool {
 
 // withoutProgress removes what each decision can find out again.
 func withoutProgress(c v1alpha1.CandidateStatus) v1alpha1.CandidateStatus {
-	c.Digest, c.TemplateHash, c.Policies, c.ObservedGeneration = "", "", "", 0
+	c.Digest, c.TemplateHash, c.ObservedGeneration = "", "", 0
 	c.Provenance = nil
 	c.Size, c.ProgressTime, c.ReadyTime, c.TestedReplicas = "", nil, nil, 0
 	return c

@@ -32,7 +32,7 @@ type node struct {
 // longest has the limits of inner fields of the status, which only Decide enforces. They keep the status
 // small enough for etcd. Other texts have at most 320 bytes, and other lists 64 items.
 var longest = map[string]int{
-	"policies": 32768, "message": 1024, "failed": 1024, "ignored[]": 1024, "unhealthy": 640,
+	"message": 1024, "failed": 1024, "ignored[]": 1024, "unhealthy": 640,
 	"why": 512, "reason": 512, "image": 512, "images[]": 512, "trouble": 384,
 	"votes": 32, "checks": 32, "services": 16, "removedServices": 16, "revisions": 11, "history": 8,
 	"ignored": 8, "replacedPorts": 8, "reviews": 4, "repairTimes": 3, "budgets": 2,

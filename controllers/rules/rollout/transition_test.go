@@ -62,14 +62,11 @@ func transitions() map[string]transition {
 		"scaleDownDelaySeconds":   {func(s *v1alpha1.ReleaseSpec) { s.ScaleDownDelaySeconds = ptr(int32(7)) }, true, active(func(a *v1alpha1.ActiveStatus) bool { return a.ScaleDownDelaySeconds == 7 })},
 		"progressDeadlineSeconds": {func(s *v1alpha1.ReleaseSpec) { s.ProgressDeadlineSeconds = 70 }, true, released},
 		"readinessGraceSeconds":   {func(s *v1alpha1.ReleaseSpec) { s.ReadinessGraceSeconds = ptr(int32(7)) }, true, active(func(a *v1alpha1.ActiveStatus) bool { return a.ReadinessGraceSeconds == 7 })},
-		"additionalApprovalRules": {func(s *v1alpha1.ReleaseSpec) {
-			s.AdditionalApprovalRules = []v1alpha1.ApprovalRule{{Name: "lead", RequiredApprovals: 1, Users: []string{"carol"}}}
-		}, true, released},
-		"workloadRef":          {func(s *v1alpha1.ReleaseSpec) { s.WorkloadRef = &v1alpha1.WorkloadRef{Name: "legacy"} }, true, released},
-		"workers":              {func(s *v1alpha1.ReleaseSpec) { s.Workers = workers("v1") }, true, func(w *model) bool { return w.parts.objects[mail] != nil }},
-		"cronJobs":             {func(s *v1alpha1.ReleaseSpec) { s.CronJobs = cronJobs("v1") }, true, func(w *model) bool { return w.parts.objects[invoices] != nil }},
-		"irreversible":         {func(s *v1alpha1.ReleaseSpec) { s.Irreversible = true }, true, active(func(a *v1alpha1.ActiveStatus) bool { return a.Irreversible })},
-		"revisionHistoryLimit": {func(s *v1alpha1.ReleaseSpec) { s.RevisionHistoryLimit = ptr(int32(0)) }, false, func(w *model) bool { return !w.wouldRecord() }},
+		"workloadRef":             {func(s *v1alpha1.ReleaseSpec) { s.WorkloadRef = &v1alpha1.WorkloadRef{Name: "legacy"} }, true, released},
+		"workers":                 {func(s *v1alpha1.ReleaseSpec) { s.Workers = workers("v1") }, true, func(w *model) bool { return w.parts.objects[mail] != nil }},
+		"cronJobs":                {func(s *v1alpha1.ReleaseSpec) { s.CronJobs = cronJobs("v1") }, true, func(w *model) bool { return w.parts.objects[invoices] != nil }},
+		"irreversible":            {func(s *v1alpha1.ReleaseSpec) { s.Irreversible = true }, true, active(func(a *v1alpha1.ActiveStatus) bool { return a.Irreversible })},
+		"revisionHistoryLimit":    {func(s *v1alpha1.ReleaseSpec) { s.RevisionHistoryLimit = ptr(int32(0)) }, false, func(w *model) bool { return !w.wouldRecord() }},
 		"abortScaleDownDelaySeconds": {func(s *v1alpha1.ReleaseSpec) { s.AbortScaleDownDelaySeconds = ptr(int32(60)) }, false, func(w *model) bool {
 			s := w.observe() // with an aborted candidate that still runs
 			idle := s.Release.Status.Active.Color.Other()

@@ -111,11 +111,6 @@ rules:
     attack: deletes an optional ConfigMap that the candidate uses, and approves the candidate without it
     outcome: it is unknown who deleted it, so one more approval is required
     defense: controllers/rules/rollout
-  - id: sec/200
-    attacker: GitOps
-    attack: adds a rule with other people to the Release, who give the extra approval for a change by an unknown author
-    outcome: only people whom the ApprovalPolicies name can give it
-    defense: controllers/rules/approval
 
 - rule: Only people vote, each with a personal login.
   attacks:
@@ -182,7 +177,7 @@ rules:
     attacker: two people
     attack: approve a bad change together
     outcome: policies can require more people
-    defense: minDistinctApprovers, several rules
+    defense: requiredApprovals, several rules
     residual: enough people can always agree
     accepted: true
   - id: sec/60
@@ -365,8 +360,8 @@ rules:
     defense: cmd/client/view
   - id: sec/236
     attacker: author
-    attack: removes an additional approval rule, adds a public Service, or disguises a line break, and the diff does not show it
-    outcome: the diff shows all three
+    attack: adds a public Service, or disguises a line break, and the diff does not show it
+    outcome: the diff shows both
     defense: cmd/client/view
     residual: the digest covers the ports of a Service, but not its type or its addresses
   - id: sec/240
@@ -410,7 +405,7 @@ rules:
   - id: sec/54
     attacker: cluster-admin
     attack: makes an ApprovalPolicy less strict
-    outcome: the digest covers the policies, so all votes become invalid; with config/static, only policy owners can change them
+    outcome: the policies at the switch judge the votes, and the AuditRecord keeps these policies; with config/static, only policy owners can change them
     defense: controllers/rules/approval; role policy-owner; config/static
     residual: policy owners
   - id: sec/85
@@ -444,11 +439,6 @@ rules:
     attack: changes a ConfigMap, or the spec with a GitOps tool, and then promotes it alone with break-glass
     outcome: break-glass is refused if an author is unknown
     defense: controllers/rules/approval, at the request and at the switch
-  - id: sec/198
-    attacker: developer
-    attack: adds a rule with their own name to the Release, to review a use of break-glass
-    outcome: only rules of ApprovalPolicies say who can review
-    defense: controllers/rules/approval
 
 - rule: Nobody can forge the result of a check, or shorten an observation.
   attacks:

@@ -73,8 +73,7 @@ func TestPolicyIsNotChosen(t *testing.T) {
 		})
 	}
 	t.Run("sec/08 a Release selects a policy", func(t *testing.T) {
-		s.mustApply(t, "dev", s.manifest(t, "v1", label("countersign.dev/policy", "own"),
-			set("spec.additionalApprovalRules", []any{map[string]any{"name": "qa", "requiredApprovals": int64(1), "groups": []any{"qa", "developers"}}})))
+		s.mustApply(t, "dev", s.manifest(t, "v1", label("countersign.dev/policy", "own")))
 		digest := s.awaitTested(t)
 		refused(t, "the author", s.vote(t, "dev", "dev", digest), "")
 		s.mustVote(t, "alice", digest)

@@ -43,8 +43,6 @@ func recordRules() []rule {
 			{what: "a ServiceAccount lists a person", row: "sec/51", who: "robot", on: "releases/shop", change: byRobot(alice)},
 			{what: "a new Release without a list of authors", who: "dev", create: releaseText("brought")},
 			{what: "other Services", who: "dana", on: "releases/shop", change: set("spec.services", []any{map[string]any{"name": "other"}})},
-			{what: "other additionalApprovalRules", who: "dana", on: "releases/shop", change: set("spec.additionalApprovalRules", []any{
-				map[string]any{"name": "x", "requiredApprovals": int64(1), "users": []any{"x"}}})},
 			{what: "other checks", who: "dana", on: "releases/shop", change: set("spec.checks", map[string]any{
 				"afterSwitch": []any{map[string]any{"name": "live", "http": map[string]any{"port": int64(80)}}}})},
 			{what: "other minReadySeconds", who: "dana", on: "releases/shop", change: set("spec.minReadySeconds", int64(5))},

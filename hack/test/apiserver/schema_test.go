@@ -89,7 +89,12 @@ func TestApprovalPolicySchema(t *testing.T) {
 		"no approval":                      all(drop("spec.rules"), set("spec.withoutApproval", true)),
 		"an unknown author refused":        set("spec.unknownAuthorPolicy", "Refuse"),
 		"images by digest":                 set("spec.requirements.imageDigests", true),
-		"checks and an observation":        all(set("spec.requirements.checks", []any{"BeforeSwitch", "AfterSwitch"}), set("spec.requirements.minObservationSeconds", int64(300))),
+		"only requirements":                all(drop("spec.rules"), set("spec.requirements.minObservationSeconds", int64(300))),
+		"only people":                      all(drop("spec.rules"), set("spec.people", []any{fieldsOf{"name": "alice", "users": []any{"a", "b"}}})),
+		"only trusted programs":            all(drop("spec.rules"), set("spec.trustedPrograms", []any{fieldsOf{"user": "a", "may": []any{"RestartPods"}}})),
+		"only other workloads":             all(drop("spec.rules"), set("spec.otherWorkloads.action", "Report")),
+		"only break-glass":                 all(drop("spec.rules"), set("spec.breakGlass.groups", []any{"sre"})),
+		"only known authors":               all(drop("spec.rules"), set("spec.unknownAuthorPolicy", "Refuse")),
 		"a level for Pods":                 set("spec.requirements.podSecurity", "restricted"),
 		"a person with two accounts":       set("spec.people", []any{map[string]any{"name": "alice", "users": []any{"a", "b"}}}),
 	})
@@ -98,7 +103,7 @@ func TestApprovalPolicySchema(t *testing.T) {
 
 const (
 	namesNobody     = "the rule names no approvers: add users or groups, or set rbac to true"
-	requiresNothing = "the policy requires nothing: add rules, windows or changeFreeze, or set withoutApproval"
+	requiresNothing = "the policy requires nothing: add rules, or a restriction such as requirements, windows or changeFreeze"
 	either          = "an exclusion needs either schedule and duration, or from and to"
 )
 
@@ -128,11 +133,10 @@ func policyCases() []schemaCase {
 		{"no rules", set("spec.rules", []any{}), requiresNothing},
 		{"rules left out", drop("spec.rules"), requiresNothing},
 		{"no rules and an empty change freeze", all(drop("spec.rules"), set("spec.changeFreeze.reason", "")), "spec.changeFreeze.reason"},
-		{"rules without an effect", set("spec.withoutApproval", true), "withoutApproval is true, so rules has no effect: remove one of them"},
+		{"rules without an effect", set("spec.withoutApproval", true), "a policy with rules always requires their approvals: remove withoutApproval"},
 		{"a trusted program with a star", set("spec.trustedPrograms", []any{map[string]any{"user": "system:*", "may": []any{"RestartPods"}}}), "write one exact user"},
 		{"a change freeze with a line break", set("spec.changeFreeze.reason", "a\nb"), "spec.changeFreeze.reason"},
 		{"a change freeze with a control character", set("spec.changeFreeze.reason", "a\x1b[2J"), "spec.changeFreeze.reason"},
-		{"an unknown stage", set("spec.requirements.checks", []any{"Sometimes"}), "spec.requirements.checks[0]: Unsupported value"},
 		{"attestations of nothing", set("spec.requirements.attestations", fieldsOf{"publicKeys": []any{"key"}}), "attestations requires nothing"},
 		{"an unknown level for Pods", set("spec.requirements.podSecurity", "privileged"), "spec.requirements.podSecurity: Unsupported value"},
 		{"a change freeze that is too long", set("spec.changeFreeze.reason", strings.Repeat("x", 257)), "spec.changeFreeze.reason"},
@@ -177,8 +181,6 @@ func policyCases() []schemaCase {
 		{"too long a group", rule("groups", []any{long}), "spec.rules[0].groups[0]"},
 		{"too many groups", rule("groups", names(65)), "must have at most 64 items"},
 		{"too many users", rule("users", names(65)), "must have at most 64 items"},
-		{"negative minDistinctApprovers", set("spec.minDistinctApprovers", int64(-1)), "spec.minDistinctApprovers"},
-		{"too many distinct approvers", set("spec.minDistinctApprovers", int64(65)), "spec.minDistinctApprovers"},
 		{"Refuse without approvalBeforeStart", set("spec.otherWorkloads.action", "Refuse"), "set requirements.approvalBeforeStart to true"},
 		{"an exception for a tag", set("spec.otherWorkloads.except", []any{fieldsOf{"name": "db", "images": []any{"postgres:17"}}}), "write IMAGE@sha256:DIGEST"},
 		{"validFor too short", set("spec.validFor", "59s"), "validFor must be from 1m to 720h, for example 24h"},
@@ -191,7 +193,7 @@ func policyCases() []schemaCase {
 		{"break-glass for an empty group", set("spec.breakGlass", map[string]any{"groups": []any{""}}), "spec.breakGlass.groups[0]"},
 		{"reviewWithin too short", set("spec.breakGlass", map[string]any{"groups": []any{"sre"}, "reviewWithin": "59s"}), "breakGlass.reviewWithin must be from 1m to 720h, for example 48h"},
 		{"reviewWithin too long", set("spec.breakGlass", map[string]any{"groups": []any{"sre"}, "reviewWithin": "721h"}), "breakGlass.reviewWithin must be from 1m to 720h, for example 48h"},
-		{"an unknown field", set("spec.minDistinctPerson", int64(2)), `unknown field "spec.minDistinctPerson"`},
+		{"an unknown field", set("spec.approvers", int64(2)), `unknown field "spec.approvers"`},
 		{"an unknown field of a rule", rule("veto", true), `unknown field "spec.rules[0].veto"`},
 	}
 }
@@ -219,10 +221,6 @@ func service(name, preview string) map[string]any {
 
 func servicesAre(list ...any) func(*unstructured.Unstructured) { return set("spec.services", list) }
 
-func added(rules ...any) func(*unstructured.Unstructured) {
-	return set("spec.additionalApprovalRules", rules)
-}
-
 func TestReleaseSchema(t *testing.T) {
 	w := policies.start(t)
 	o := object(t, releaseText("checked"))
@@ -241,7 +239,6 @@ func TestReleaseSchema(t *testing.T) {
 		"timeout as long as period":                  checks("beforeSwitch", check(map[string]any{"periodSeconds": int64(3), "timeoutSeconds": int64(3)})),
 		"timeout as long as period after the switch": checks("afterSwitch", check(map[string]any{"periodSeconds": int64(3), "timeoutSeconds": int64(3)})),
 		"a named port":                               checks("beforeSwitch", check(map[string]any{"http": map[string]any{"port": "http", "path": "/a?b=c"}})),
-		"an additional rule":                         added(map[string]any{"name": "boss", "requiredApprovals": int64(1), "users": []any{"boss@corp"}}),
 		"replicas at their bounds":                   set("spec.replicas", int64(10000)),
 		"one preview Pod":                            set("spec.previewReplicas", int64(1)),
 		"more previews than replicas":                set("spec.previewReplicas", int64(10000)),
@@ -310,10 +307,8 @@ func releaseCases() []schemaCase {
 		{"too many successes", oneCheck("successThreshold", int64(101)), "successThreshold"},
 		{"too many checks", checks("beforeSwitch", objects(17, map[string]any{"http": map[string]any{"port": int64(80)}})...), "must have at most 16 items"},
 		{"a check twice", checks("afterSwitch", check(nil), check(nil)), "Duplicate value"},
-		{"an additional rule without approvers", added(map[string]any{"name": "x", "requiredApprovals": int64(1)}), namesNobody},
 		{"an unknown field", set("spec.observeSecond", int64(5)), `unknown field "spec.observeSecond"`},
 		{"a template that is no object", set("spec.template", "x"), "spec.template in body must be of type object"},
-		{"an additional rule with validFor", added(map[string]any{"name": "x", "requiredApprovals": int64(1), "groups": []any{"x"}, "validFor": "720h"}), `unknown field "spec.additionalApprovalRules[0].validFor"`},
 	}...)
 }
 

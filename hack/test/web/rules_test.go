@@ -298,7 +298,7 @@ func TestApproverOfOneNamespace(t *testing.T) {
 	issue(front.URL, func(c *identity.Claims) { c.Groups = []string{"reviewers"} })
 	a := newAgent(t, front.URL)
 	a.signIn("carol", "/").has("1 release waits for you", "only these namespaces: narrow.")
-	a.get(s.path).has("narrow/qa</b> needs 1 more", "Digest verified", "<del>countersign.local/demoapp:v1</del>", "approved by alice@example.com")
+	a.get(s.path).has("Your approval counts if a policy names you", `id="approve"`, "!You have no veto", "Digest verified", "<del>countersign.local/demoapp:v1</del>", "approved by alice@example.com")
 	a.get("/default/shop").has("You do not have access")
 	a.send("POST", s.path, form).has("You approved this candidate")
 	s.await(func(r *v1alpha1.Release) bool { return r.Status.Approvals == "1/2" })
@@ -318,24 +318,5 @@ func TestLinks(t *testing.T) {
 		var list corev1.EventList
 		must(as("admin").List(t.Context(), &list, client.InNamespace(s.namespace), client.MatchingFields{"reason": "ChecksPassed"}))
 		return contains(list.String(), want)
-	})
-}
-
-func TestVetoOfAnAdditionalRule(t *testing.T) {
-	t.Run("sec/233", func(t *testing.T) {
-		s, carol := newShop(t, "additional"), newAgent(t, front.URL)
-		kubectl(t, "create", "rolebinding", "product", "-n", s.namespace, "--clusterrole=release-approver", "--group=product")
-		patch := func(rules, volumes string) {
-			kubectl(t, "--context=dev", "patch", "release", "shop", "-n", s.namespace, "--type=merge", "-p",
-				`{"spec": {"additionalApprovalRules": `+rules+`, "template": {"spec": {"volumes": `+volumes+`}}}}`)
-		}
-		const rule = `[{"name": "product", "requiredApprovals": 1, "groups": ["product"], "canVeto": true}]`
-		patch(rule, "null")
-		digest := s.candidate()
-		patch("null", `[{"name": "a", "configMap": {"name": "missing"}}]`)
-		carol.signIn("carol", s.path).has(`id="reject"`, "keep any rejection")
-		carol.send("POST", s.path, "do=reject&digest="+digest).has("You rejected")
-		patch(rule, "null")
-		s.phase(v1alpha1.PhaseHalted)
 	})
 }

@@ -5,7 +5,6 @@ package candidate
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -25,7 +24,7 @@ func TestPickingTheCandidate(t *testing.T) {
 	tables.Step(t, All(WithCandidate, GreenGone), step, []Row{
 		{"the same revision", AsIs, NoEffect},
 		{"a new revision", NoCandidate, "event CandidateDetected, +candidate, revisionNumber=3"},
-		{"its Deployment exists", All(WithCandidate, NoDigest), "candidate.digest=..., candidate.policies=..."},
+		{"its Deployment exists", All(WithCandidate, NoDigest), "candidate.digest=..."},
 		{"a newer revision", func(p *Case) { p.RevisionHash = "r3" },
 			"event CandidateDetected, -candidate.digest, -candidate.readyTime, candidate.revisionHash=r3, candidate.revisionNumber=3, " +
 				"-candidate.size, candidate.startTime=now, -candidate.templateHash, -candidate.testTime, -candidate.testedReplicas, " +
@@ -131,22 +130,17 @@ func refreshed(p *Case) {
 
 func digestComputed(p *Case) { NoDigest(p); refreshed(p) }
 
-func stricterPolicy(p *Case) { p.Policies[0].ValidFor = time.Minute }
-
 func TestRefreshingTheDigest(t *testing.T) {
 	step := func(p *Case, s *State) { s.refreshDigest() }
 	tables.Step(t, All(WithCandidate, digestComputed), step, []Row{
 		{"nothing changed", AsIs, NoEffect},
 		{"the first digest", NoDigest, "candidate.digest=..."},
 		{"a port changed", PortChanged,
-			"event CandidateDetected, candidate.digest=..., -candidate.readyTime, candidate.revisionNumber=3, -candidate.testTime, " +
-				"candidate.votesEndedBy=..., revisionNumber=3"},
+			"event CandidateDetected, candidate.digest=..., -candidate.readyTime, candidate.revisionNumber=3, -candidate.testTime, revisionNumber=3"},
 		{"the new digest is stable", All(PortChanged, refreshed), NoEffect},
-		{"a stricter policy", stricterPolicy, NoEffect},
-		{"a new digest covers the stricter policy", All(stricterPolicy, PortChanged),
-			"event CandidateDetected, candidate.digest=..., candidate.policies=..., -candidate.readyTime, candidate.revisionNumber=3, " +
-				"-candidate.testTime, candidate.votesEndedBy=..., revisionNumber=3"},
-		{"the first digest covers the stricter policy", All(stricterPolicy, NoDigest), "candidate.digest=..., candidate.policies=..."},
+		{"a stricter policy", func(p *Case) { p.Policies[0].ValidFor = time.Minute }, NoEffect},
+		{"a less strict policy", func(p *Case) { p.Policies[0].ValidFor = 2 * time.Hour }, NoEffect},
+		{"no policy", func(p *Case) { p.Policies = nil }, NoEffect},
 		{"a veto keeps the digest", All(PortChanged, Vetoed, func(p *Case) { p.Release.Generation = 2 }), "candidate.observedGeneration=2"},
 		{"a changed Deployment", All(NoDigest, GreenChanged), NoEffect},
 		{"a missing Service", All(NoDigest, ServiceGone), NoEffect},
@@ -164,27 +158,6 @@ func TestVetoesThatKeepTheDigest(t *testing.T) {
 		{"the authors are unknown", func(p *Case) { p.Authors.Known = false }, "true"},
 		{"an approval without a policy", All(noPolicy, func(p *Case) { p.Votes[0].Decision = approval.Approve }), "false"},
 		{"an old rejection without a policy", All(noPolicy, func(p *Case) { p.Votes[0].Digest = "other" }), "false"},
-	})
-}
-
-func TestPoliciesThatTheDigestCovers(t *testing.T) {
-	ask := func(p *Case, s *State) any { return s.covered(p.Status.Candidate)[0].ValidFor }
-	tables.Answer(t, All(WithCandidate, digestComputed, stricterPolicy), ask, []Row{
-		{"the recorded ones if the current ones are stricter", AsIs, "1h0m0s"},
-		{"the current ones if they are less strict", func(p *Case) { p.Policies[0].ValidFor = 2 * time.Hour }, "2h0m0s"},
-		{"the current ones if none are recorded", func(p *Case) { p.Status.Candidate.Policies = "" }, "1m0s"},
-		{"the current ones if a rejection may have become a veto", All(Vetoed, func(p *Case) {
-			p.Votes[0].User = "eve"
-			p.Policies[0].Rules = append(p.Policies[0].Rules, approval.Rule{Name: "security", RequiredApprovals: 1, Groups: []string{"security"}, CanVeto: true})
-		}), "1m0s"},
-	})
-}
-
-func TestPoliciesFitInTheStatus(t *testing.T) {
-	ask := func(p *Case, s *State) any { return policyJSON(p.Policies) != "" }
-	tables.Answer(t, AsIs, ask, []Row{
-		{"short", AsIs, "true"},
-		{"too long", func(p *Case) { p.Policies[0].Name = strings.Repeat("a", policyJSONLimit) }, "false"},
 	})
 }
 
@@ -347,9 +320,9 @@ func TestReportingIgnoredBreakGlass(t *testing.T) {
 func TestDigestOfAServiceThatWasNotRead(t *testing.T) {
 	p := Stable()
 	s := tables(p)
-	with, _ := s.computeDigest(1, p.Blue, p.Policies, "")
+	with, _ := s.computeDigest(1, p.Blue, "")
 	ServiceNotRead(p)
-	if without, _ := s.computeDigest(1, p.Blue, p.Policies, ""); with == without {
+	if without, _ := s.computeDigest(1, p.Blue, ""); with == without {
 		t.Errorf("the digest is %q with and without the Service", with)
 	}
 }

@@ -163,8 +163,6 @@ type ShiftTraffic struct {
 	// Policies are those that approved the promotion. If not nil, the operator reads the policies
 	// again from the API server, and writes nothing if they differ.
 	Policies []approval.Policy
-	// Added are the additional rules of the Release, for the same comparison.
-	Added []v1alpha1.ApprovalRule
 	// ValidUntil is when an approval expires or a window closes. Afterwards nothing is written,
 	// unless the switch has Begun. Zero means never.
 	ValidUntil time.Time

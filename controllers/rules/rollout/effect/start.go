@@ -16,9 +16,8 @@ type VerifyGate struct {
 	// Reason is how people open the gate. BreakGlass is the request if they use break-glass.
 	Reason     v1alpha1.SwitchReason
 	BreakGlass *approval.BreakGlassRequest
-	// Policies, Added, Config and ValidUntil are as in ShiftTraffic.
+	// Policies, Config and ValidUntil are as in ShiftTraffic.
 	Policies   []approval.Policy
-	Added      []v1alpha1.ApprovalRule
 	Config     []v1alpha1.ConfigCopy
 	ValidUntil time.Time
 }

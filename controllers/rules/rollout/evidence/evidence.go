@@ -62,9 +62,6 @@ func (t *tracker) evidence(reason v1alpha1.SwitchReason) (*record.Evidence, erro
 			e.Seats = append(e.Seats, record.Seat{Rule: v.Rule, User: v.User, Time: v.At, Receipt: t.receipt(receipt.Vote, v.Slot)})
 		}
 	}
-	if verdict.QuorumMet { // Total counts a person twice who has a seat in one policy, and meets minDistinctApprovers of another
-		e.Required = min(e.Required, len(e.Seats))
-	}
 	if reason == v1alpha1.SwitchBreakGlass {
 		e.BreakGlass = t.breakGlass()
 	}
@@ -95,6 +92,8 @@ func (t *tracker) addPolicies(e *record.Evidence) {
 		for _, person := range policy.Persons {
 			e.People = append(e.People, v1alpha1.Person{Name: person.Name, Users: person.Users})
 		}
+		policy.Persons = nil
+		e.PolicyContents = append(e.PolicyContents, policy)
 	}
 }
 

@@ -80,7 +80,7 @@ func TestPromotionRecordsApproversAndRemovedServices(t *testing.T) {
 	p := Stable()
 	All(WithCandidate, WithAdminService, Approved)(p)
 	p.Verdict.Votes = []approval.ExplainedVote{
-		{Vote: approval.Vote{User: "carol"}, Counted: true, Rule: "prod/minDistinctApprovers"}, // fills no seat
+		{Vote: approval.Vote{User: "carol"}, Counted: true, Rule: "prod/unknownAuthorPolicy"},
 		{Vote: approval.Vote{User: "bob"}, Counted: true, Rule: "prod/qa"},
 		{Vote: approval.Vote{User: "dana"}},
 	}

@@ -63,7 +63,7 @@ func (g *Ruling) promotion() *effect.Move {
 		Authors: slices.Clone(c.Authors), Services: services, RemovedServices: removed, PortHashes: g.PortHashes(services), AfterSwitch: checklist.AfterSwitch(spec),
 		Irreversible: spec.Irreversible, Approvers: approversOf(g.Verdict), CheckHashes: digest.Checks(checklist.BeforeSwitch(spec)),
 		StepHashes: digest.Steps(spec.Steps), Commits: g.Trace(c, g.serving.Active).Commits,
-		RuleHashes: digest.Rules(spec.AdditionalApprovalRules), ReplacedPorts: g.portsReplacedBy(g.ServiceRefs()),
+		ReplacedPorts: g.portsReplacedBy(g.ServiceRefs()),
 	})}
 	if back := g.candidate.RolledBack; reason == v1alpha1.SwitchUndo {
 		m.AskedBy, m.Message = back.AskedBy, back.AskedBy+" undid the rollback"

@@ -37,9 +37,7 @@ func (g *Ruling) MayStart() bool {
 //
 //guard:i21
 func (g *Ruling) Verification() effect.VerifyGate {
-	v := effect.VerifyGate{
-		Reason: g.Method(), Policies: g.Policies, Added: g.Spec().AdditionalApprovalRules, Config: g.candidate.Status.Config,
-	}
+	v := effect.VerifyGate{Reason: g.Method(), Policies: g.Policies, Config: g.candidate.Status.Config}
 	switch v.Reason {
 	case v1alpha1.SwitchBreakGlass:
 		v.BreakGlass, v.ValidUntil = g.BreakGlass, approval.BreakGlassExpiry(g.Policies, *g.BreakGlass)

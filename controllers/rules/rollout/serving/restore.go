@@ -88,7 +88,7 @@ func (s *State) revisionInBackup() (to v1alpha1.Revision, err error) {
 	}
 	to = WithSettings(spec, v1alpha1.Revision{
 		Color: s.Restore.Color, RevisionHash: w.RevisionHash, SpecHash: origin.SpecHash, TemplateHash: w.TemplateHash, Config: slices.Clone(s.Restore.Config),
-		AfterSwitch: checklist.AfterSwitch(spec), CheckHashes: digest.Checks(checklist.BeforeSwitch(spec)), RuleHashes: digest.Rules(spec.AdditionalApprovalRules),
+		AfterSwitch: checklist.AfterSwitch(spec), CheckHashes: digest.Checks(checklist.BeforeSwitch(spec)),
 	})
 	if ref := spec.WorkloadRef; ref != nil {
 		to.Source = v1alpha1.TemplateSource{Name: ref.Name, Hash: origin.SourceHash}

@@ -238,11 +238,8 @@ func (r *report) seats() string {
 	seats := make([]string, 0, len(r.gate.Verdict.Missing))
 	for _, m := range r.gate.Verdict.Missing {
 		seat := fmt.Sprintf("%d of %s", m.Count, cmp.Or(m.Rule, m.Policy))
-		switch m.Rule {
-		case approval.RuleUnknownAuthor:
+		if m.Rule == approval.RuleUnknownAuthor {
 			seat = fmt.Sprintf("%d more, because an author is unknown", m.Count)
-		case approval.RuleDistinctPersons:
-			seat = fmt.Sprintf("%d more for policy %s", m.Count, m.Policy)
 		}
 		if who := slices.Concat(m.Groups, m.Users); len(who) > 0 {
 			seat += " (" + text.List(who) + ")"

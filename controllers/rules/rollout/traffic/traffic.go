@@ -207,7 +207,7 @@ func (t *Flow) shift(sw *v1alpha1.SwitchStatus, validUntil time.Time) {
 	_, moved := t.progress(sw)
 	a.Begun = moved && !t.Colorless()
 	if sw.Reason.Promotes() {
-		a.Policies, a.Added = t.Policies, t.Spec().AdditionalApprovalRules
+		a.Policies = t.Policies
 		if !a.Begun {
 			a.Config, a.ValidUntil = sw.To.Config, validUntil
 		}

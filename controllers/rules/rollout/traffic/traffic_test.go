@@ -158,11 +158,10 @@ func TestShiftingTraffic(t *testing.T) {
 func TestPromotionCarriesItsPolicies(t *testing.T) {
 	p := Stable()
 	Promoting(p)
-	p.Release.Spec.AdditionalApprovalRules = []v1alpha1.ApprovalRule{{Name: "team"}}
 	s := tables(p.Commit())
 	s.shift(p.Status.Switch, Noon)
-	if got := s.Actions[0].(effect.ShiftTraffic); len(got.Policies) != 1 || len(got.Added) != 1 {
-		t.Errorf("the switch has policies %v and additional rules %v, want one of each", got.Policies, got.Added)
+	if got := s.Actions[0].(effect.ShiftTraffic); len(got.Policies) != 1 {
+		t.Errorf("the switch has policies %v, want one", got.Policies)
 	}
 }
 

@@ -43,7 +43,7 @@ type World struct {
 	URL string
 	// Problems of the spec. Each message names the field and the remedy.
 	Problems []string
-	// Policies that apply to the Release, the Release's additional rules included.
+	// Policies that apply to the Release.
 	Policies []approval.Policy
 	// CheckTemplates that the spec uses, by name. Release.Spec already has their content.
 	CheckTemplates map[string]*v1alpha1.CheckTemplate

@@ -1,0 +1,54 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package policystatus writes the condition Valid of each ApprovalPolicy. The webhook refuses most
+// mistakes, but the API server accepts any policy while the webhook does not answer, so that a change
+// freeze is always possible. The condition is only for people: no decision reads it.
+package policystatus
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+)
+
+// Setup adds the controller to a manager.
+func Setup(mgr ctrl.Manager) error {
+	c := mgr.GetClient()
+	return ctrl.NewControllerManagedBy(mgr).For(&v1alpha1.ApprovalPolicy{}).Complete(reconcile.AsReconciler(c, reconciler{c}))
+}
+
+type reconciler struct{ client.Client }
+
+// Reconcile writes the status only if the condition changes.
+//
+//guard:i13
+func (r reconciler) Reconcile(ctx context.Context, p *v1alpha1.ApprovalPolicy) (reconcile.Result, error) {
+	was := p.DeepCopy()
+	if !meta.SetStatusCondition(&p.Status.Conditions, validity(p)) {
+		return reconcile.Result{}, nil
+	}
+	return reconcile.Result{}, client.IgnoreNotFound(r.Status().Patch(ctx, p, client.MergeFrom(was)))
+}
+
+// validity finds the mistakes that the webhook refuses, and then those that it warns about.
+func validity(p *v1alpha1.ApprovalPolicy) metav1.Condition {
+	policy := approval.FromSpec(p.Name, p.Spec)
+	problems := approval.Problems(policy, time.Now())
+	if len(problems) == 0 {
+		problems = approval.Unsatisfiable([]approval.Policy{policy}, approval.Subject{})
+	}
+	c := metav1.Condition{Type: v1alpha1.ConditionValid, Status: metav1.ConditionTrue, Reason: v1alpha1.ConditionValid, ObservedGeneration: p.Generation}
+	if len(problems) > 0 {
+		c.Status, c.Reason, c.Message = metav1.ConditionFalse, v1alpha1.ReasonUnsatisfiable, "This policy blocks all promotions: "+strings.Join(problems, "; ")
+	}
+	return c
+}
