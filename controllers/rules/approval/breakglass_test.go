@@ -246,7 +246,7 @@ func TestOneLine(t *testing.T) {
 
 func TestARefusedReviewNamesTheCommit(t *testing.T) {
 	subject := approval.Subject{Authors: []string{"dev", "alice"}, Contributors: []v1alpha1.Contributor{{Account: "alice", Commit: "9f2c41d077ab"}}}
-	ok, why := approval.MayReview([]approval.Policy{{Name: "shop"}}, subject, "erin", "alice", nil)
+	ok, why := approval.MayReview([]approval.Policy{withBreakGlass("shop")}, subject, "erin", "alice", nil)
 	if ok || why.Reason != "alice wrote commit 9f2c41d077ab" {
 		t.Errorf("got %t, %+v", ok, why)
 	}

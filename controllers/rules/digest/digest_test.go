@@ -81,7 +81,7 @@ func TestGolden(t *testing.T) {
 		}
 	})
 	for what, tc := range map[string]struct{ got, want string }{
-		"digest":        {of(t, shop()), "sha256:7e52cfe6eec115f8df6832e9230e4d0d0485b3f435de445debcd6c542ec202f6"},
+		"digest":        {of(t, shop()), "sha256:89913be2bb02589cc3cbccccf9d9cdb73b336f5dd8e55fd79bcd98c909893c6f"},
 		"revision":      {must(t)(digest.SpecHash(shop().Spec)), "cf0a41ab4bf43f1aabb36a1d0d1f2cd9"},
 		"template hash": {must(t)(digest.TemplateHash(shop().Template)), "sha256:3ed527da9ffdbaff0cabd6435cb70372384031e467b807af2635c509cc15db89"},
 	} {

@@ -116,7 +116,7 @@ func TestBreakGlassIsBlocked(t *testing.T) {
 		"the gate is not verified": {after: func(w *model) { w.frozen = "the policy release-votes is not enforced" }, reason: "GateBroken", waiting: "the gate to be fixed"},
 		"a change freeze":          {after: func(w *model) { w.policies[0].ChangeFreeze = "an audit" }, reason: "ChangeFreeze", says: "an audit"},
 		"a change freeze in another policy": {before: func(w *model) {
-			w.policies = append(w.policies, approval.Policy{Name: "stop", ChangeFreeze: "an audit", BreakGlass: w.policies[0].BreakGlass, ValidFor: time.Hour})
+			w.policies = append(w.policies, approval.Policy{Name: "stop", ChangeFreeze: "an audit", ValidFor: time.Hour})
 		}, reason: "ChangeFreeze", says: "kubectl delete approvalpolicy stop"},
 		"an image that is not pinned": {before: func(w *model) {
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Template = tagged("v2") })

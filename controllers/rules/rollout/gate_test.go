@@ -125,11 +125,11 @@ func TestVotes(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"a policy change runs the checks again": func(t *testing.T) {
+		"a new digest runs the checks again": func(t *testing.T) {
 			w := stable(t, withChecks)
 			w.edit("v2")
 			w.run()
-			w.policies[0].ValidFor *= 2
+			w.services["shop"].ports[0].Port = 81
 			w.outcomes["smoke"] = v1alpha1.CheckRunning
 			w.run()
 			w.wants(v1alpha1.PhaseTesting)

@@ -156,7 +156,7 @@ func TestRollback(t *testing.T) {
 		"the same revision is not promoted again": func(t *testing.T) {
 			w := rolledBack(t)
 			w.pass(time.Hour)
-			w.policies[0].ValidFor *= 2 // another digest
+			w.services["shop"].ports[0].Port = 81 // another digest
 			w.run()
 			w.wants(v1alpha1.PhaseHalted)
 			w.approve("bob")

@@ -191,15 +191,15 @@ func TestApprovalBeforeStart(t *testing.T) {
 // I21: The author can neither delay that with abortScaleDownDelaySeconds, nor prevent it with a pause or a faulty spec.
 func TestCandidateLosesItsPodsWithItsApproval(t *testing.T) {
 	for name, closes := range map[string]func(*model){
-		"a withdrawal":                 func(w *model) { w.withdraw("bob") },
-		"a veto":                       func(w *model) { w.reject("carol") },
-		"an expiry":                    func(w *model) { w.now = w.now.Add(25 * time.Hour) },
-		"a change freeze":              func(w *model) { w.policy(changeFreeze) },
-		"a closed window":              func(w *model) { w.policy(noonToOne); w.now = w.now.Add(time.Hour) },
-		"a withdrawal during a pause":  func(w *model) { w.rel.Spec.Paused = true; w.withdraw("bob") },
-		"a withdrawal during a fault":  func(w *model) { w.problems = []string{"a fault"}; w.withdraw("bob") },
-		"a withdrawal after an abort":  func(w *model) { w.askOf(v1alpha1.AbortAnnotation, "dev"); w.run(); w.withdraw("bob") },
-		"a policy that is less strict": func(w *model) { w.policy(func(p *approval.Policy) { p.ValidFor *= 2 }) },
+		"a withdrawal":                func(w *model) { w.withdraw("bob") },
+		"a veto":                      func(w *model) { w.reject("carol") },
+		"an expiry":                   func(w *model) { w.now = w.now.Add(25 * time.Hour) },
+		"a change freeze":             func(w *model) { w.policy(changeFreeze) },
+		"a closed window":             func(w *model) { w.policy(noonToOne); w.now = w.now.Add(time.Hour) },
+		"a withdrawal during a pause": func(w *model) { w.rel.Spec.Paused = true; w.withdraw("bob") },
+		"a withdrawal during a fault": func(w *model) { w.problems = []string{"a fault"}; w.withdraw("bob") },
+		"a withdrawal after an abort": func(w *model) { w.askOf(v1alpha1.AbortAnnotation, "dev"); w.run(); w.withdraw("bob") },
+		"one more required approval":  func(w *model) { w.policy(func(p *approval.Policy) { p.Rules[0].RequiredApprovals++ }) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := startedLate(t, func(w *model) { w.rel.Spec.AbortScaleDownDelaySeconds = ptr(int32(3600)) })

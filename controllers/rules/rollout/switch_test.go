@@ -28,7 +28,8 @@ func TestCanceledPromotion(t *testing.T) {
 		again  bool
 	}{
 		"nothing changed":                  {func(*model) {}, true},
-		"a policy changed":                 {func(w *model) { w.policies[0].ValidFor *= 2 }, false},
+		"a policy became less strict":      {func(w *model) { w.policies[0].ValidFor *= 2 }, true},
+		"a policy became stricter":         {func(w *model) { w.policies[0].Rules[0].RequiredApprovals++ }, false},
 		"all policies were deleted":        {func(w *model) { w.policies = nil }, false},
 		"the ports changed":                {func(w *model) { w.services["shop"].ports[0].Port = 81 }, false},
 		"the spec changed":                 {func(w *model) { w.edit("v3") }, false},
@@ -93,7 +94,7 @@ func TestCanceledPromotion(t *testing.T) {
 			w.colors[green].missing = 3
 			w.writes = 1
 			w.step()
-			w.policies[0].ValidFor *= 2
+			w.services["shop"].ports[0].Port = 81
 			w.colors[green].missing = 0
 			w.writes = 0
 			w.step()
