@@ -19,6 +19,9 @@ spec:
   scope: Cluster
   versions:
   - additionalPrinterColumns:
+    - jsonPath: .status.conditions[?(@.type=="Valid")].status
+      name: Valid
+      type: string
     - jsonPath: .spec.namespaces
       name: Namespaces
       type: string
@@ -37,8 +40,8 @@ spec:
         description: |-
           ApprovalPolicy defines who must approve the Releases of some namespaces, and when
           they may be promoted. If several policies cover a namespace, a promotion must satisfy
-          all of them. Releases cannot be promoted in a namespace that no policy with rules
-          covers, unless another one sets withoutApproval.
+          all of them. A policy without rules only restricts what other policies allow, for example with
+          requirements or windows.
         properties:
           apiVersion:
             description: |-
@@ -64,8 +67,9 @@ spec:
               breakGlass:
                 description: |-
                   breakGlass allows people on call to promote a candidate in an emergency, without
-                  the missing approvals. Every policy that covers the namespace must set it and
-                  allow the person. By default, break-glass is disabled.
+                  the missing approvals. Every policy with rules or windows must set it and allow
+                  the person. A policy that only restricts can set it to allow fewer people. By
+                  default, break-glass is disabled.
                 properties:
                   groups:
                     description: |-
@@ -105,15 +109,6 @@ spec:
                 required:
                 - reason
                 type: object
-              minDistinctApprovers:
-                description: |-
-                  minDistinctApprovers is the minimum number of different people who must approve
-                  under this policy. Defaults to the number of approvals that the rules require. A
-                  smaller number has no effect.
-                format: int32
-                maximum: 64
-                minimum: 1
-                type: integer
               namespaces:
                 description: |-
                   namespaces lists the namespaces that the policy covers, by name. A star matches
@@ -306,20 +301,6 @@ spec:
                     maxItems: 16
                     type: array
                     x-kubernetes-list-type: set
-                  checks:
-                    description: |-
-                      checks requires at least one check in each of these stages: BeforeSwitch, AfterSwitch.
-                      By default, a revision needs no checks.
-                    items:
-                      description: 'CheckStage is when a check runs: before or after
-                        the switch.'
-                      enum:
-                      - BeforeSwitch
-                      - AfterSwitch
-                      type: string
-                    maxItems: 2
-                    type: array
-                    x-kubernetes-list-type: set
                   imageDigests:
                     description: |-
                       imageDigests blocks revisions with images that are not named by digest
@@ -348,8 +329,8 @@ spec:
               rules:
                 description: |-
                   rules lists the required approvals. Each approval must come from a different
-                  person, across all rules and policies. A policy with windows or a changeFreeze can omit
-                  rules, but promotions need at least one policy with rules.
+                  person, across all rules and policies. Without rules, the policy only restricts
+                  what other policies allow, and allows no promotion by itself.
                 items:
                   description: |-
                     ApprovalRule requires a number of approvals from the people that users, groups and
@@ -423,7 +404,8 @@ spec:
                 description: |-
                   trustedPrograms lists programs that may change a running revision in certain ways,
                   without an approval. Every policy with rules that covers the namespace must list the
-                  program. By default, no program is trusted.
+                  program. A policy that only restricts can set the list to trust fewer programs. By
+                  default, no program is trusted.
                 items:
                   description: TrustedProgram is a program that may do certain things
                     without an approval.
@@ -481,8 +463,8 @@ spec:
               validFor:
                 default: 24h
                 description: |-
-                  validFor is how long an approval counts after the vote, from 1m to 720h. Defaults
-                  to 24h.
+                  validFor is how long an approval counts for the rules of this policy, from 1m to
+                  720h after the vote. Defaults to 24h.
                 type: string
               windows:
                 description: |-
@@ -600,20 +582,92 @@ spec:
               rule: '!has(self.breakGlass) || !has(self.breakGlass.reviewWithin) ||
                 (duration(self.breakGlass.reviewWithin) >= duration(''1m'') && duration(self.breakGlass.reviewWithin)
                 <= duration(''720h''))'
-            - message: 'the policy requires nothing: add rules, windows or changeFreeze,
-                or set withoutApproval'
-              rule: (has(self.rules) && self.rules.size() > 0) || has(self.changeFreeze)
-                || has(self.windows) || (has(self.withoutApproval) && self.withoutApproval)
-            - message: 'withoutApproval is true, so rules has no effect: remove one
-                of them'
+            - message: 'the policy requires nothing: add rules, or a restriction such
+                as requirements, windows or changeFreeze'
+              rule: self.?rules.orValue([]).size() > 0 || self.?withoutApproval.orValue(false)
+                || has(self.requirements) || has(self.windows) || has(self.changeFreeze)
+                || has(self.people) || has(self.breakGlass) || has(self.trustedPrograms)
+                || has(self.otherWorkloads) || self.?unknownAuthorPolicy.orValue(”)
+                == 'Refuse'
+            - message: 'a policy with rules always requires their approvals: remove
+                withoutApproval'
               rule: '!has(self.withoutApproval) || !self.withoutApproval || !has(self.rules)
                 || self.rules.size() == 0'
             - message: validFor must be from 1m to 720h, for example 24h
               rule: '!has(self.validFor) || (duration(self.validFor) >= duration(''1m'')
                 && duration(self.validFor) <= duration(''720h''))'
+          status:
+            description: status says whether the policy is valid. The operator writes
+              it.
+            properties:
+              conditions:
+                description: |-
+                  conditions has the condition Valid. It is False if a mistake in the policy blocks promotions,
+                  and its message then names the mistake. Unset until the operator has seen the policy.
+                items:
+                  description: Condition contains details for one aspect of the current
+                    state of this API Resource.
+                  properties:
+                    lastTransitionTime:
+                      description: |-
+                        lastTransitionTime is the last time the condition transitioned from one status to another.
+                        This should be when the underlying condition changed.  If that is not known, then using the time when the API field changed is acceptable.
+                      format: date-time
+                      type: string
+                    message:
+                      description: |-
+                        message is a human readable message indicating details about the transition.
+                        This may be an empty string.
+                      maxLength: 32768
+                      type: string
+                    observedGeneration:
+                      description: |-
+                        observedGeneration represents the .metadata.generation that the condition was set based upon.
+                        For instance, if .metadata.generation is currently 12, but the .status.conditions[x].observedGeneration is 9, the condition is out of date
+                        with respect to the current state of the instance.
+                      format: int64
+                      minimum: 0
+                      type: integer
+                    reason:
+                      description: |-
+                        reason contains a programmatic identifier indicating the reason for the condition's last transition.
+                        Producers of specific condition types may define expected values and meanings for this field,
+                        and whether the values are considered a guaranteed API.
+                        The value should be a CamelCase string.
+                        This field may not be empty.
+                      maxLength: 1024
+                      minLength: 1
+                      pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
+                      type: string
+                    status:
+                      description: status of the condition, one of True, False, Unknown.
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
+                      type: string
+                    type:
+                      description: type of condition in CamelCase or in foo.example.com/CamelCase.
+                      maxLength: 316
+                      pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
+                      type: string
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
+                  type: object
+                maxItems: 8
+                type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
+            type: object
         required:
         - spec
         type: object
     served: true
     storage: true
-    subresources: {}
+    subresources:
+      status: {}

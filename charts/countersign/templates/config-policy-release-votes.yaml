@@ -112,7 +112,6 @@ spec:
       || object.spec.?scaleDownDelaySeconds != oldObject.spec.?scaleDownDelaySeconds
       || object.spec.?progressDeadlineSeconds != oldObject.spec.?progressDeadlineSeconds
       || object.spec.?readinessGraceSeconds != oldObject.spec.?readinessGraceSeconds
-      || object.spec.?additionalApprovalRules != oldObject.spec.?additionalApprovalRules
       || object.spec.?irreversible != oldObject.spec.?irreversible
       || object.spec.?workloadRef != oldObject.spec.?workloadRef
       || object.spec.?steps != oldObject.spec.?steps
