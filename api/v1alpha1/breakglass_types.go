@@ -30,6 +30,8 @@ type BreakGlass struct {
 // BreakGlassUse records who used break-glass to promote a revision without all approvals,
 // and why.
 type BreakGlassUse struct {
+	// id identifies the use, also in its review and in its AuditRecords.
+	ID string `json:"id"`
 	// by is the user who used break-glass, as authenticated by the API server.
 	By string `json:"by"`
 	// ticket is the ticket of the emergency, for example INC-123.
@@ -47,10 +49,14 @@ type BreakGlassUse struct {
 // PendingReview is a use of break-glass that another person must review. Approvals
 // promote no other candidate until then.
 type PendingReview struct {
-	// epoch is the number of the switch.
-	Epoch int64 `json:"epoch"`
-	// digest identifies the revision that was promoted.
+	// id identifies the use. It is the value of the annotation that reviews the use.
+	ID string `json:"id"`
+	// digest identifies the revision that the use promoted or started.
 	Digest string `json:"digest"`
+	// started is true if the use started steps or Pods, or if a canceled switch may have moved traffic.
+	// The use then needs its review even without a promotion.
+	// +optional
+	Started bool `json:"started,omitempty"`
 	// by is the user who used break-glass.
 	By string `json:"by"`
 	// ticket is the ticket of the emergency.

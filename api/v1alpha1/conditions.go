@@ -466,14 +466,14 @@ const (
 	// On: Approved=False, ReviewPending=True.
 	// Next: review it, if a rule names you and you neither used break-glass nor changed the
 	//   revision.
-	// Run: kubectl annotate release RELEASE -n NAMESPACE --overwrite reviews.countersign.dev/YOU=DIGEST
+	// Run: kubectl annotate release RELEASE -n NAMESPACE --overwrite reviews.countersign.dev/YOU=ID
 	ReasonReviewPending = "ReviewPending"
 	// ReasonReviewOverdue: the review of a use of break-glass is past its deadline
 	// (breakGlass.reviewWithin).
 	//
 	// On: ReviewPending=True.
 	// Next: review it now, as for ReviewPending. Until then, approvals cannot promote a candidate.
-	// Run: kubectl annotate release RELEASE -n NAMESPACE --overwrite reviews.countersign.dev/YOU=DIGEST
+	// Run: kubectl annotate release RELEASE -n NAMESPACE --overwrite reviews.countersign.dev/YOU=ID
 	ReasonReviewOverdue = "ReviewOverdue"
 	// ReasonPausedBySpec: spec.paused is true.
 	//

@@ -114,17 +114,16 @@ const (
 	// break-glass request in the same slot.
 	BreakGlassReceiptPrefix = "receipts.break-glass.countersign.dev/"
 	// ReviewPrefix begins the key of a review, in which another person confirms that
-	// they have looked at a use of break-glass. The value is the digest of the promoted
-	// revision.
+	// they have looked at a use of break-glass. The value is the id of that use in
+	// status.reviews.
 	ReviewPrefix = "reviews.countersign.dev/"
 	// ReviewReceiptPrefix begins the key of the receipt for a review in the same slot.
 	ReviewReceiptPrefix = "receipts.reviews.countersign.dev/"
 
 	// RollbackAnnotation requests an immediate rollback to the previous revision,
 	// without any approval. The value is the digest of the active revision, so that a
-	// late request cannot affect another one. If the previous revision no longer runs, add
-	// a slash and status.active.replaced. The operator then prepares that revision in the
-	// idle color first.
+	// late request cannot affect another one. If the previous revision no longer runs, the
+	// operator starts it in the idle color first.
 	RollbackAnnotation = "countersign.dev/rollback"
 	// UndoAnnotation requests to undo the last rollback without new votes. The value is
 	// status.rolledBack.digest. Only people can set it, once for each promotion.

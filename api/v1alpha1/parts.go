@@ -18,8 +18,6 @@ import (
 
 // Worker is a Deployment without a Service, such as the consumer of a queue. It has no colors. It
 // changes after a promotion, and changes back after a rollback.
-// +kubebuilder:validation:XValidation:rule="has(self.template) != has(self.workloadRef)",message="a worker needs either workloadRef, which names your Deployment, or template"
-// +kubebuilder:validation:XValidation:rule="!has(self.workloadRef) || !has(self.strategy) && !has(self.minReadySeconds)",message="a worker with workloadRef takes strategy and minReadySeconds from that Deployment: set them there"
 type Worker struct {
 	// name identifies the worker among the workers and CronJobs of the Release.
 	// +required
@@ -28,37 +26,25 @@ type Worker struct {
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`
 	Name string `json:"name"`
 	// replicas is the number of Pods. Changes need no approval. Defaults to the replicas of the
-	// Deployment in workloadRef. Without both, the worker starts with one Pod, and an autoscaler can size it.
+	// Deployment in workloadRef.
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=10000
 	Replicas *int32 `json:"replicas,omitempty"`
 	// workloadRef names the Deployment whose template, strategy and minReadySeconds the worker uses.
-	// The operator pauses that Deployment, so a change of it only makes a candidate. If unset, set template.
-	// +optional
+	// The operator pauses that Deployment, so a change of it only makes a candidate.
+	// +required
 	WorkloadRef *WorkloadRef `json:"workloadRef,omitempty"`
-	// template is the Pod template, with the same fields as in a Deployment. If unset, set workloadRef.
-	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
-	// +kubebuilder:validation:Type=object
-	Template corev1.PodTemplateSpec `json:"template,omitzero"`
-	// TemplateError says why the stored template is not a Pod template. Template is then empty.
-	TemplateError string `json:"-"`
-	// strategy defines how new Pods replace old ones, as in a Deployment. Defaults to RollingUpdate.
-	// +optional
-	Strategy appsv1.DeploymentStrategy `json:"strategy,omitzero"`
-	// minReadySeconds is the number of seconds for which a Pod must be ready before it counts as
-	// available. Defaults to 0.
-	// +optional
-	// +kubebuilder:validation:Minimum=0
-	// +kubebuilder:validation:Maximum=3600
-	MinReadySeconds int32 `json:"minReadySeconds,omitempty"`
+
+	// Template, Strategy and MinReadySeconds are not in the API. A reader copies them from the Deployment in
+	// WorkloadRef. Only MainAsWorker makes a worker without a WorkloadRef.
+	Template        corev1.PodTemplateSpec    `json:"-"`
+	Strategy        appsv1.DeploymentStrategy `json:"-"`
+	MinReadySeconds int32                     `json:"-"`
 }
 
 // CronJob is a scheduled task. It has no colors. It changes after a promotion, and changes back after a
 // rollback. A Job that is already running finishes.
-// +kubebuilder:validation:XValidation:rule="has(self.spec) != has(self.workloadRef)",message="a CronJob needs either workloadRef, which names your CronJob, or spec"
 type CronJob struct {
 	// name identifies the CronJob among the workers and CronJobs of the Release.
 	// +required
@@ -70,18 +56,12 @@ type CronJob struct {
 	// +optional
 	Suspend *bool `json:"suspend,omitempty"`
 	// workloadRef names the CronJob whose spec the Release runs. The operator suspends that CronJob, so a
-	// change of it only makes a candidate. If unset, set spec.
-	// +optional
+	// change of it only makes a candidate.
+	// +required
 	WorkloadRef *WorkloadRef `json:"workloadRef,omitempty"`
-	// spec has the same fields as in a CronJob. To list them, run kubectl explain cronjob.spec. If unset,
-	// set workloadRef.
-	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
-	// +kubebuilder:validation:Type=object
-	Spec batchv1.CronJobSpec `json:"spec,omitzero"`
-	// SpecError says why the stored spec is not that of a CronJob. Spec is then empty.
-	SpecError string `json:"-"`
+
+	// Spec is not in the API. A reader copies it from the CronJob in WorkloadRef.
+	Spec batchv1.CronJobSpec `json:"-"`
 }
 
 // PartKind is the kind of a part of a Release: Worker or CronJob.
@@ -101,7 +81,7 @@ type Part struct {
 	Name string `json:"name"`
 	// hash identifies the content as people wrote it. A ControllerRevision stores that content.
 	Hash string `json:"hash"`
-	// source is the Deployment or CronJob that the content comes from. Unset without a workloadRef.
+	// source is the Deployment or CronJob that the content comes from. Unset for spec.template.
 	// +optional
 	Source TemplateSource `json:"source,omitzero"`
 }
@@ -161,8 +141,8 @@ func (c *PartContent) Pod() *corev1.PodTemplateSpec {
 	return &c.Template
 }
 
-// Parts returns the workers and then the CronJobs. They share their memory with the spec. A part with a
-// workloadRef is empty until a reader has put the content of that object into the spec.
+// Parts returns the workers and then the CronJobs. They share their memory with the spec. A part is
+// empty until a reader has put the content of its workloadRef into the spec.
 func (s *ReleaseSpec) Parts() (parts []PartContent) {
 	for _, w := range s.Workers {
 		parts = append(parts, PartContent{Kind: PartWorker, Name: w.Name, Template: w.Template, Strategy: w.Strategy, MinReadySeconds: w.MinReadySeconds})
@@ -173,20 +153,28 @@ func (s *ReleaseSpec) Parts() (parts []PartContent) {
 	return parts
 }
 
-// PartTemplates returns the Pod templates of the workers and CronJobs, each with the path of its field in a Release.
+// PartTemplates returns the Pod templates of the workers and CronJobs, each with what messages call it.
 func (s *ReleaseSpec) PartTemplates() iter.Seq2[string, *corev1.PodTemplateSpec] {
 	return func(yield func(string, *corev1.PodTemplateSpec) bool) {
 		for i := range s.Workers {
-			if w := &s.Workers[i]; !yield("spec.workers[name="+w.Name+"].template", &w.Template) {
+			if w := &s.Workers[i]; !yield(SpecOf(PartWorker, w.WorkloadRef)+".template", &w.Template) {
 				return
 			}
 		}
 		for i := range s.CronJobs {
-			if c := &s.CronJobs[i]; !yield("spec.cronJobs[name="+c.Name+"].spec.jobTemplate.spec.template", &c.Spec.JobTemplate.Spec.Template) {
+			if c := &s.CronJobs[i]; !yield(SpecOf(PartCronJob, c.WorkloadRef)+".jobTemplate.spec.template", &c.Spec.JobTemplate.Spec.Template) {
 				return
 			}
 		}
 	}
+}
+
+// SpecOf is what messages call the spec that has the content of a part. Without a workloadRef, it is that of the Release.
+func SpecOf(kind PartKind, ref *WorkloadRef) string {
+	if ref == nil {
+		return "spec"
+	}
+	return string(kind.ObjectKind()) + " " + ref.Name + ": spec"
 }
 
 // Colorless reports whether the Release has no Services. It then has no blue and no green Deployment, only parts.
@@ -198,15 +186,15 @@ const MainWorker = "main"
 // MainAsWorker moves the template or workloadRef of a Release without Services to the worker MainWorker. It
 // leaves other specs as they are, and changes no memory that the spec shares with a copy.
 func (s *ReleaseSpec) MainAsWorker() {
-	if !s.Colorless() || s.WorkloadRef == nil && s.TemplateError == "" && len(s.Template.Spec.Containers) == 0 {
+	if !s.Colorless() || s.WorkloadRef == nil && len(s.Template.Spec.Containers) == 0 {
 		return
 	}
-	main := Worker{Name: MainWorker, Replicas: s.Replicas, WorkloadRef: s.WorkloadRef, Template: s.Template, TemplateError: s.TemplateError}
+	main := Worker{Name: MainWorker, Replicas: s.Replicas, WorkloadRef: s.WorkloadRef, Template: s.Template}
 	if s.WorkloadRef == nil {
 		main.MinReadySeconds = s.MinReadySeconds
 	}
 	s.Workers = slices.Concat([]Worker{main}, s.Workers)
-	s.WorkloadRef, s.Template, s.TemplateError = nil, corev1.PodTemplateSpec{}, ""
+	s.WorkloadRef, s.Template = nil, corev1.PodTemplateSpec{}
 }
 
 // maxPartName is Kubernetes' limit for the name of a CronJob.

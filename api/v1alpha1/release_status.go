@@ -110,13 +110,6 @@ type ReleaseStatus struct {
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +kubebuilder:validation:Type=object
 	Restore *RestoreStatus `json:"restore,omitempty"`
-	// revisions is the revision history, latest first. A rollback can restore only
-	// active.replaced. It holds the active revision and as many earlier ones as
-	// spec.revisionHistoryLimit allows. Revisions that were rolled back are not in it.
-	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
-	Revisions []PastRevision `json:"revisions,omitempty"`
 	// candidate is the newest revision, if it differs from the active one.
 	// +optional
 	// +kubebuilder:validation:Schemaless
@@ -339,6 +332,14 @@ type ActiveStatus struct {
 	// a rollback to it needs no approval. Unset after a rollback.
 	// +optional
 	Replaced string `json:"replaced,omitempty"`
+	// storedHash is the hash of the ControllerRevision that stores this revision. The operator
+	// ignores a ControllerRevision with other data. Unset if the revision failed.
+	// +optional
+	StoredHash string `json:"storedHash,omitempty"`
+	// replacedHash is the storedHash of the replaced revision. With that ControllerRevision, a rollback
+	// works even if no color runs the revision any more. Unset if the revision failed, and after a rollback.
+	// +optional
+	ReplacedHash string `json:"replacedHash,omitempty"`
 	// restored is true if a person made the revision active again by undoing its rollback.
 	// Nobody can undo another rollback of it.
 	// +optional

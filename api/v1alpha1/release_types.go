@@ -56,7 +56,7 @@ type ReleaseList struct {
 
 // ReleaseSpec defines an application and how it is released. Most changes create a
 // candidate that people must approve. Changes to replicas, previewReplicas,
-// revisionHistoryLimit, abortScaleDownDelaySeconds, disruptionBudget and paused need no approval.
+// abortScaleDownDelaySeconds, disruptionBudget and paused need no approval.
 // +kubebuilder:validation:XValidation:rule="!has(self.services) || self.services.all(s, !has(s.previewName) || !self.services.exists(t, t.name == s.previewName))",message="services[].previewName is the name of an active Service: choose another name, or remove it to get <name>-preview"
 // +kubebuilder:validation:XValidation:rule="!has(self.services) || self.services.all(s, has(s.previewName) || !self.services.exists(t, t.name == s.name + '-preview'))",message="the default preview name <name>-preview is the name of an active Service: set services[].previewName to another name"
 // +kubebuilder:validation:XValidation:rule="!has(self.services) || self.services.all(s, self.services.exists_one(t, (has(t.previewName) ? t.previewName : t.name + '-preview') == (has(s.previewName) ? s.previewName : s.name + '-preview')))",message="two Services have the same preview Service: give each its own services[].previewName"
@@ -188,16 +188,6 @@ type ReleaseSpec struct {
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=604800
 	AbortScaleDownDelaySeconds *int32 `json:"abortScaleDownDelaySeconds,omitempty"`
-
-	// revisionHistoryLimit is the number of earlier promoted revisions to retain,
-	// besides the active one. Each is stored as a ControllerRevision with its copies of
-	// ConfigMaps and Secrets. Only a rollback to the latest of them needs no approval.
-	// Changes need no approval. Defaults to 5.
-	// +optional
-	// +kubebuilder:default=5
-	// +kubebuilder:validation:Minimum=0
-	// +kubebuilder:validation:Maximum=10
-	RevisionHistoryLimit *int32 `json:"revisionHistoryLimit,omitempty"`
 
 	// progressDeadlineSeconds is the number of seconds in which the candidate must
 	// become ready and pass its checks. Otherwise, the operator halts the candidate.

@@ -3,37 +3,25 @@
 
 package v1alpha1
 
-import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-// PastRevision is a promoted revision in the revision history. If the last promotion replaced it,
-// a rollback can restore it, even if no color runs it any more.
-type PastRevision struct {
-	// digest identifies the revision.
-	Digest string `json:"digest"`
-	// controllerRevisionName is the ControllerRevision that stores the revision, in the
-	// Release's namespace.
-	ControllerRevisionName string `json:"controllerRevisionName"`
-	// hash is the hash of the ControllerRevision's data. A rollback is refused if the
-	// data no longer matches.
-	Hash string `json:"hash"`
-	// epoch is the number of the switch that promoted the revision.
-	Epoch int64 `json:"epoch"`
-	// startTime is when the revision was promoted.
-	StartTime metav1.Time `json:"startTime"`
+// RollbackTarget returns the digest of the revision that a rollback restores, which is the one before the
+// active revision. It is empty if no color runs that revision, and no ControllerRevision stores it.
+func (s *ReleaseStatus) RollbackTarget() string {
+	switch {
+	case s.Active == nil:
+	case s.Previous != nil:
+		return s.Previous.Digest
+	case s.Active.ReplacedHash != "":
+		return s.Active.Replaced
+	}
+	return ""
 }
 
-// RollbackRequestTo returns the value of RollbackAnnotation that requests a rollback from the
-// active revision to k. It is empty unless the last promotion replaced k: older revisions pass
-// the gate again.
-func (s *ReleaseStatus) RollbackRequestTo(k PastRevision) string {
-	if s.Active == nil || s.Active.Replaced != k.Digest {
-		return ""
+// StoredHashes returns the hashes of the ControllerRevisions that the Release keeps. It is empty for nil.
+func (a *ActiveStatus) StoredHashes() []string {
+	if a == nil {
+		return nil
 	}
-	request := s.Active.Digest + "/" + k.Digest
-	if s.Active.Irreversible {
-		return IrreversiblePrefix + request
-	}
-	return request
+	return []string{a.StoredHash, a.ReplacedHash}
 }
 
 // AskedByApply is in askedBy of a rollback if somebody applied the previous revision.

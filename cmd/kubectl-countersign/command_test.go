@@ -180,16 +180,16 @@ func TestBreakGlass(t *testing.T) {
 	}
 	s.wants(t, nil, "review shop", false, "has no use of break-glass that bob@example.com can review")
 	rel := s.release(t)
-	rel.Status.Reviews = []v1alpha1.PendingReview{{Epoch: 1, Digest: other, By: "bob@example.com"}, {Epoch: 2, Digest: digest, By: "erin@example.com", Ticket: "INC-1", Reason: "down"}}
+	rel.Status.Reviews = []v1alpha1.PendingReview{{ID: "a1", Digest: digest, By: "bob@example.com"}, {ID: "b2", Digest: digest, By: "erin@example.com", Ticket: "INC-1", Reason: "down"}}
 	if err := s.client.Update(context.Background(), rel); err != nil {
 		t.Fatal(err)
 	}
-	s.wants(t, nil, "status release/shop", true, "erin@example.com promoted", "The next release waits for that review")
+	s.wants(t, nil, "status release/shop", true, "erin@example.com used break-glass", "The next release waits for that review")
 	s.wants(t, nil, "status -A", true, "shop/shop")
-	s.wants(t, nil, "review shop", false, `("INC-1": "down")`, "review shop -n shop --digest DIGEST")
-	s.wants(t, nil, "review shop --digest "+other, false, "bob@example.com used this break-glass or is an author")
-	s.wants(t, nil, "review shop --digest "+digest, true, "by erin@example.com (INC-1: down)")
-	if got := s.release(t).Annotations[v1alpha1.ReviewPrefix+"bob"]; got != digest {
+	s.wants(t, nil, "review shop", false, `("INC-1": "down")`, "ID b2", "review shop -n shop --id ID")
+	s.wants(t, nil, "review shop --id a1", false, "bob@example.com used this break-glass or is an author")
+	s.wants(t, nil, "review shop --id b2", true, "by erin@example.com (INC-1: down)")
+	if got := s.release(t).Annotations[v1alpha1.ReviewPrefix+"bob"]; got != "b2" {
 		t.Errorf("the review is %q", got)
 	}
 }
@@ -205,9 +205,9 @@ func TestRequests(t *testing.T) {
 		{"the previous revision", "waiting", previous, "rollback shop", v1alpha1.RollbackAnnotation, active, "to " + other[:19] + "."},
 		{"irreversible", "waiting", func(rel *v1alpha1.Release) { previous(rel); rel.Status.Active.Irreversible = true }, "rollback shop", "", "", "kubectl countersign rollback shop -n shop --irreversible"},
 		{"irreversible, and known", "waiting", func(rel *v1alpha1.Release) { previous(rel); rel.Status.Active.Irreversible = true }, "rollback shop --irreversible", v1alpha1.RollbackAnnotation, "irreversible:" + active, "to " + other[:19] + "."},
-		{"no history", "waiting", nil, "rollback shop", "", "", "has no earlier revision to roll back to"},
-		{"from the history", "waiting", history, "rollback shop", v1alpha1.RollbackAnnotation, active + "/" + other, "to " + other[:19] + "."},
-		{"by two steps", "waiting", func(rel *v1alpha1.Release) { history(rel); rel.Status.Active.Replaced = "" }, "rollback shop", "", "", "Older revisions must pass the gate again"},
+		{"no previous revision", "waiting", nil, "rollback shop", "", "", "has no earlier revision to roll back to"},
+		{"from a ControllerRevision", "waiting", stored, "rollback shop", v1alpha1.RollbackAnnotation, active, "to " + other[:19] + "."},
+		{"to a failed revision", "waiting", func(rel *v1alpha1.Release) { stored(rel); rel.Status.Active.ReplacedHash = "" }, "rollback shop", "", "", "Older revisions must pass the gate again"},
 		{"after a rollback", "waiting", undoable, "rollback shop", "", "", "undo it: kubectl countersign undo shop -n shop"},
 		{"undo", "waiting", undoable, "undo shop", v1alpha1.UndoAnnotation, other, "Requested to undo the rollback"},
 		{"undo without a rollback", "waiting", nil, "undo shop", "", "", "There was no rollback"},
@@ -253,9 +253,8 @@ func previous(rel *v1alpha1.Release) {
 	rel.Status.Previous = &v1alpha1.PreviousStatus{Revision: v1alpha1.Revision{Color: v1alpha1.Green, Digest: other}}
 }
 
-func history(rel *v1alpha1.Release) {
-	rel.Status.Revisions = append(rel.Status.Revisions, v1alpha1.PastRevision{Digest: other, ControllerRevisionName: "shop-2", Epoch: 7})
-	rel.Status.Active.Replaced = other
+func stored(rel *v1alpha1.Release) {
+	rel.Status.Active.Replaced, rel.Status.Active.ReplacedHash = other, "hash"
 }
 
 func undoable(rel *v1alpha1.Release) {
@@ -312,7 +311,7 @@ func TestErrorsNameTheNextStep(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			s := sit(t, scene(t, "waiting"))
 			rel := s.release(t)
-			history(rel)
+			stored(rel)
 			if err := s.client.Update(context.Background(), rel); err != nil {
 				t.Fatal(err)
 			}

@@ -51,18 +51,6 @@ nameReference:
   - {group: countersign.dev, kind: Release, path: spec/steps/job/template/spec/initContainers/envFrom/configMapRef/name}
   - {group: countersign.dev, kind: Release, path: spec/steps/job/template/spec/volumes/configMap/name}
   - {group: countersign.dev, kind: Release, path: spec/steps/job/template/spec/volumes/projected/sources/configMap/name}
-  - {group: countersign.dev, kind: Release, path: spec/workers/template/spec/containers/env/valueFrom/configMapKeyRef/name}
-  - {group: countersign.dev, kind: Release, path: spec/workers/template/spec/containers/envFrom/configMapRef/name}
-  - {group: countersign.dev, kind: Release, path: spec/workers/template/spec/initContainers/env/valueFrom/configMapKeyRef/name}
-  - {group: countersign.dev, kind: Release, path: spec/workers/template/spec/initContainers/envFrom/configMapRef/name}
-  - {group: countersign.dev, kind: Release, path: spec/workers/template/spec/volumes/configMap/name}
-  - {group: countersign.dev, kind: Release, path: spec/workers/template/spec/volumes/projected/sources/configMap/name}
-  - {group: countersign.dev, kind: Release, path: spec/cronJobs/spec/jobTemplate/spec/template/spec/containers/env/valueFrom/configMapKeyRef/name}
-  - {group: countersign.dev, kind: Release, path: spec/cronJobs/spec/jobTemplate/spec/template/spec/containers/envFrom/configMapRef/name}
-  - {group: countersign.dev, kind: Release, path: spec/cronJobs/spec/jobTemplate/spec/template/spec/initContainers/env/valueFrom/configMapKeyRef/name}
-  - {group: countersign.dev, kind: Release, path: spec/cronJobs/spec/jobTemplate/spec/template/spec/initContainers/envFrom/configMapRef/name}
-  - {group: countersign.dev, kind: Release, path: spec/cronJobs/spec/jobTemplate/spec/template/spec/volumes/configMap/name}
-  - {group: countersign.dev, kind: Release, path: spec/cronJobs/spec/jobTemplate/spec/template/spec/volumes/projected/sources/configMap/name}
 - kind: Secret
   version: v1
   fieldSpecs:
@@ -101,20 +89,6 @@ nameReference:
   - {group: countersign.dev, kind: Release, path: spec/steps/job/template/spec/volumes/secret/secretName}
   - {group: countersign.dev, kind: Release, path: spec/steps/job/template/spec/volumes/projected/sources/secret/name}
   - {group: countersign.dev, kind: Release, path: spec/steps/job/template/spec/imagePullSecrets/name}
-  - {group: countersign.dev, kind: Release, path: spec/workers/template/spec/containers/env/valueFrom/secretKeyRef/name}
-  - {group: countersign.dev, kind: Release, path: spec/workers/template/spec/containers/envFrom/secretRef/name}
-  - {group: countersign.dev, kind: Release, path: spec/workers/template/spec/initContainers/env/valueFrom/secretKeyRef/name}
-  - {group: countersign.dev, kind: Release, path: spec/workers/template/spec/initContainers/envFrom/secretRef/name}
-  - {group: countersign.dev, kind: Release, path: spec/workers/template/spec/volumes/secret/secretName}
-  - {group: countersign.dev, kind: Release, path: spec/workers/template/spec/volumes/projected/sources/secret/name}
-  - {group: countersign.dev, kind: Release, path: spec/workers/template/spec/imagePullSecrets/name}
-  - {group: countersign.dev, kind: Release, path: spec/cronJobs/spec/jobTemplate/spec/template/spec/containers/env/valueFrom/secretKeyRef/name}
-  - {group: countersign.dev, kind: Release, path: spec/cronJobs/spec/jobTemplate/spec/template/spec/containers/envFrom/secretRef/name}
-  - {group: countersign.dev, kind: Release, path: spec/cronJobs/spec/jobTemplate/spec/template/spec/initContainers/env/valueFrom/secretKeyRef/name}
-  - {group: countersign.dev, kind: Release, path: spec/cronJobs/spec/jobTemplate/spec/template/spec/initContainers/envFrom/secretRef/name}
-  - {group: countersign.dev, kind: Release, path: spec/cronJobs/spec/jobTemplate/spec/template/spec/volumes/secret/secretName}
-  - {group: countersign.dev, kind: Release, path: spec/cronJobs/spec/jobTemplate/spec/template/spec/volumes/projected/sources/secret/name}
-  - {group: countersign.dev, kind: Release, path: spec/cronJobs/spec/jobTemplate/spec/template/spec/imagePullSecrets/name}
 - kind: ServiceAccount
   version: v1
   fieldSpecs:
@@ -122,8 +96,6 @@ nameReference:
   - {group: countersign.dev, kind: Release, path: spec/checks/beforeSwitch/job/template/spec/serviceAccountName}
   - {group: countersign.dev, kind: Release, path: spec/checks/afterSwitch/job/template/spec/serviceAccountName}
   - {group: countersign.dev, kind: Release, path: spec/steps/job/template/spec/serviceAccountName}
-  - {group: countersign.dev, kind: Release, path: spec/workers/template/spec/serviceAccountName}
-  - {group: countersign.dev, kind: Release, path: spec/cronJobs/spec/jobTemplate/spec/template/spec/serviceAccountName}
 - kind: PersistentVolumeClaim
   version: v1
   fieldSpecs:
@@ -131,8 +103,6 @@ nameReference:
   - {group: countersign.dev, kind: Release, path: spec/checks/beforeSwitch/job/template/spec/volumes/persistentVolumeClaim/claimName}
   - {group: countersign.dev, kind: Release, path: spec/checks/afterSwitch/job/template/spec/volumes/persistentVolumeClaim/claimName}
   - {group: countersign.dev, kind: Release, path: spec/steps/job/template/spec/volumes/persistentVolumeClaim/claimName}
-  - {group: countersign.dev, kind: Release, path: spec/workers/template/spec/volumes/persistentVolumeClaim/claimName}
-  - {group: countersign.dev, kind: Release, path: spec/cronJobs/spec/jobTemplate/spec/template/spec/volumes/persistentVolumeClaim/claimName}
 - kind: PriorityClass
   group: scheduling.k8s.io
   fieldSpecs:
@@ -140,8 +110,6 @@ nameReference:
   - {group: countersign.dev, kind: Release, path: spec/checks/beforeSwitch/job/template/spec/priorityClassName}
   - {group: countersign.dev, kind: Release, path: spec/checks/afterSwitch/job/template/spec/priorityClassName}
   - {group: countersign.dev, kind: Release, path: spec/steps/job/template/spec/priorityClassName}
-  - {group: countersign.dev, kind: Release, path: spec/workers/template/spec/priorityClassName}
-  - {group: countersign.dev, kind: Release, path: spec/cronJobs/spec/jobTemplate/spec/template/spec/priorityClassName}
 - kind: Release
   group: countersign.dev
   fieldSpecs:
@@ -154,25 +122,14 @@ replicas:
 templateLabels:
 - {group: countersign.dev, kind: Release, path: spec/template/metadata/labels}
 - {group: countersign.dev, kind: Release, path: spec/steps/job/template/metadata/labels}
-- {group: countersign.dev, kind: Release, path: spec/workers/template/metadata/labels}
-- {group: countersign.dev, kind: Release, path: spec/cronJobs/spec/jobTemplate/spec/template/metadata/labels}
 commonLabels:
 - {group: countersign.dev, kind: Release, path: spec/template/metadata/labels}
 - {group: countersign.dev, kind: Release, path: spec/template/spec/affinity/podAffinity/preferredDuringSchedulingIgnoredDuringExecution/podAffinityTerm/labelSelector/matchLabels}
-- {group: countersign.dev, kind: Release, path: spec/workers/template/spec/affinity/podAffinity/preferredDuringSchedulingIgnoredDuringExecution/podAffinityTerm/labelSelector/matchLabels}
 - {group: countersign.dev, kind: Release, path: spec/template/spec/affinity/podAffinity/requiredDuringSchedulingIgnoredDuringExecution/labelSelector/matchLabels}
-- {group: countersign.dev, kind: Release, path: spec/workers/template/spec/affinity/podAffinity/requiredDuringSchedulingIgnoredDuringExecution/labelSelector/matchLabels}
 - {group: countersign.dev, kind: Release, path: spec/template/spec/affinity/podAntiAffinity/preferredDuringSchedulingIgnoredDuringExecution/podAffinityTerm/labelSelector/matchLabels}
-- {group: countersign.dev, kind: Release, path: spec/workers/template/spec/affinity/podAntiAffinity/preferredDuringSchedulingIgnoredDuringExecution/podAffinityTerm/labelSelector/matchLabels}
 - {group: countersign.dev, kind: Release, path: spec/template/spec/affinity/podAntiAffinity/requiredDuringSchedulingIgnoredDuringExecution/labelSelector/matchLabels}
-- {group: countersign.dev, kind: Release, path: spec/workers/template/spec/affinity/podAntiAffinity/requiredDuringSchedulingIgnoredDuringExecution/labelSelector/matchLabels}
 - {group: countersign.dev, kind: Release, path: spec/template/spec/topologySpreadConstraints/labelSelector/matchLabels}
-- {group: countersign.dev, kind: Release, path: spec/workers/template/spec/topologySpreadConstraints/labelSelector/matchLabels}
 - {group: countersign.dev, kind: Release, path: spec/steps/job/template/metadata/labels}
-- {group: countersign.dev, kind: Release, path: spec/workers/template/metadata/labels}
-- {group: countersign.dev, kind: Release, path: spec/cronJobs/spec/jobTemplate/spec/template/metadata/labels}
 commonAnnotations:
 - {group: countersign.dev, kind: Release, path: spec/template/metadata/annotations}
 - {group: countersign.dev, kind: Release, path: spec/steps/job/template/metadata/annotations}
-- {group: countersign.dev, kind: Release, path: spec/workers/template/metadata/annotations}
-- {group: countersign.dev, kind: Release, path: spec/cronJobs/spec/jobTemplate/spec/template/metadata/annotations}

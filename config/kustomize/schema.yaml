@@ -33,19 +33,5 @@ definitions:
                         template: {$ref: '#/definitions/io.k8s.api.core.v1.PodTemplateSpec'}
               afterSwitch: *checks
           steps: *checks
-          workers:
-            type: array
-            x-kubernetes-patch-merge-key: name
-            x-kubernetes-patch-strategy: merge
-            items:
-              type: object
-              properties:
-                template: {$ref: '#/definitions/io.k8s.api.core.v1.PodTemplateSpec'}
-          cronJobs:
-            type: array
-            x-kubernetes-patch-merge-key: name
-            x-kubernetes-patch-strategy: merge
-            items:
-              type: object
-              properties:
-                spec: {$ref: '#/definitions/io.k8s.api.batch.v1.CronJobSpec'}
+          workers: *byName
+          cronJobs: *byName

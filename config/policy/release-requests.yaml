@@ -74,23 +74,20 @@ spec:
     expression: variables.status.?active.?restart.?number.orValue(0)
   - name: irreversible
     expression: variables.status.?active.?irreversible.orValue(false)
-  # The possible rollbacks: to the previous revision, if its color still runs it, and to the same
-  # revision from the history. Older revisions must pass the gate again.
+  # A rollback is possible if a color still runs the previous revision, or a ControllerRevision stores it.
+  # Older revisions must pass the gate again.
   - name: rollbackToPrevious
     expression: >-
-      variables.active != '' && variables.status.?previous.hasValue() ? [(variables.irreversible ? 'irreversible:' : '') + variables.active] : []
-  - name: revisions
-    expression: >-
-      variables.active != '' ? variables.status.?revisions.orValue([]).filter(c, c.digest == variables.status.active.?replaced.orValue('')).map(c,
-      (variables.irreversible ? 'irreversible:' : '') + variables.active + '/' + c.digest) : []
+      variables.active != '' && (variables.status.?previous.hasValue() || variables.status.active.?replacedHash.hasValue())
+      ? [(variables.irreversible ? 'irreversible:' : '') + variables.active] : []
   - name: undoable
     expression: variables.status.?rolledBack.?undoDeadline.hasValue()
-  # The possible values of each request, the usual one first. The list is empty if the request is
+  # The possible value of each request, as a list. The list is empty if the request is
   # not possible. A restart can also have a higher number, up to a limit that leaves numbers for
   # later restarts.
   - name: validValues
     expression: >-
-      {'countersign.dev/rollback': variables.rollbackToPrevious + variables.revisions,
+      {'countersign.dev/rollback': variables.rollbackToPrevious,
       'countersign.dev/undo': variables.undoable &&
       variables.status.?candidate.?revisionHash.orValue('') == variables.status.rolledBack.revisionHash
       ? [string(variables.status.rolledBack.digest)] : [],

@@ -79,7 +79,7 @@ func (r *Reconciler) confirm(ctx context.Context, w world.World, d effect.Decisi
 func reviewed(before, after v1alpha1.ReleaseStatus) bool {
 	return slices.ContainsFunc(before.Reviews, func(had v1alpha1.PendingReview) bool {
 		return !slices.ContainsFunc(after.Reviews, func(has v1alpha1.PendingReview) bool {
-			return has.Digest == had.Digest && has.By == had.By && has.DueTime.Equal(&had.DueTime)
+			return has.ID == had.ID && has.DueTime.Equal(&had.DueTime)
 		})
 	})
 }

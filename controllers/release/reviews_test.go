@@ -24,11 +24,11 @@ func reviewedByRBAC(user string) *world.World {
 		Release: v1alpha1.Release{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop"},
 			Status: v1alpha1.ReleaseStatus{Reviews: []v1alpha1.PendingReview{
-				{Epoch: 1, Digest: "d", By: "erin", Authors: []string{"dev"}, DueTime: metav1.NewTime(now.Add(time.Hour))},
+				{ID: "a", Digest: "d", By: "erin", Authors: []string{"dev"}, DueTime: metav1.NewTime(now.Add(time.Hour))},
 			}},
 		},
 		Policies: []approval.Policy{{Name: "p", ValidFor: time.Hour, Rules: []approval.Rule{{Name: "owner", RequiredApprovals: 1, RBAC: true}}}},
-		Reviews:  []approval.BreakGlassReview{{Slot: "bob", Digest: "d", User: user, Groups: []string{"team"}, At: now, Permitted: []string{"p.owner"}}},
+		Reviews:  []approval.BreakGlassReview{{Slot: "bob", ID: "a", User: user, Groups: []string{"team"}, At: now, Permitted: []string{"p.owner"}}},
 	}
 }
 
@@ -72,9 +72,9 @@ func TestReviewed(t *testing.T) {
 	waiting := func(pending ...v1alpha1.PendingReview) v1alpha1.ReleaseStatus {
 		return v1alpha1.ReleaseStatus{Reviews: pending}
 	}
-	first := v1alpha1.PendingReview{Epoch: 1, Digest: "d", By: "erin", DueTime: due}
-	late, renumbered, again, other := first, first, first, first
-	late.Overdue, renumbered.Epoch, again.DueTime, other.Digest = true, 2, metav1.NewTime(due.Add(time.Minute)), "e"
+	first := v1alpha1.PendingReview{ID: "a", Digest: "d", By: "erin", DueTime: due}
+	late, started, again, other := first, first, first, first
+	late.Overdue, started.Started, again.DueTime, other.ID = true, true, metav1.NewTime(due.Add(time.Minute)), "e"
 	for name, tc := range map[string]struct {
 		before, after v1alpha1.ReleaseStatus
 		want          bool
@@ -83,7 +83,7 @@ func TestReviewed(t *testing.T) {
 		"Broken":     {waiting(), waiting(first), false},
 		"Waits":      {waiting(first), waiting(first), false},
 		"Late":       {waiting(first), waiting(late), false},
-		"Renumbered": {waiting(first), waiting(renumbered), false},
+		"Started":    {waiting(first), waiting(started), false},
 		"Reviewed":   {waiting(first), waiting(), true},
 		"OneOfTwo":   {waiting(first, other), waiting(other), true},
 		"Replaced":   {waiting(first), waiting(other), true},

@@ -62,7 +62,7 @@ func TestSeriesOfARelease(t *testing.T) {
 	show("b", v1alpha1.ReleaseStatus{Phase: v1alpha1.PhaseStable}, nil)
 	waiting := v1alpha1.ReleaseStatus{
 		Phase: v1alpha1.PhaseAwaitingApproval, Candidate: &v1alpha1.CandidateStatus{TestTime: &metav1.Time{Time: time.Unix(42, 0)}},
-		Reviews: []v1alpha1.PendingReview{{Epoch: 1, Overdue: true}},
+		Reviews: []v1alpha1.PendingReview{{Overdue: true}},
 	}
 	show("a", waiting, nil)
 	expect("waiting", "a", "approval_waiting_since_timestamp_seconds=42", "release_phase AwaitingApproval=1", "review_overdue=1")

@@ -225,7 +225,7 @@ func TestBreakGlassMetrics(t *testing.T) {
 	intended := v1alpha1.ReleaseStatus{Switch: &v1alpha1.SwitchStatus{Epoch: 2, Reason: v1alpha1.SwitchBreakGlass, StartTime: *at(0)}}
 	landed := *intended.DeepCopy()
 	landed.Switch.PatchTime = at(time.Second)
-	landed.Reviews = []v1alpha1.PendingReview{{Epoch: 2}, {Epoch: 1}}
+	landed.Reviews = []v1alpha1.PendingReview{{ID: "a"}, {ID: "b"}}
 	eventsOf(t, intended, landed)
 	eventsOf(t, landed, landed)
 	if got := value(t, used) - before; got != 1 {

@@ -95,6 +95,7 @@ func (s *sim) edit(u user, change func(*v1alpha1.Release)) error {
 	}
 	next := have.DeepCopy()
 	change(next)
+	s.applySources(u, &next.Spec)
 	admitted, err := s.admitRelease(u, have, next)
 	if err != nil {
 		s.logf("the change of %s is refused: %v", u.name, err)
@@ -111,6 +112,7 @@ func (s *sim) edit(u user, change func(*v1alpha1.Release)) error {
 
 // create creates the Release through admission.
 func (s *sim) create(u user, rel *v1alpha1.Release) error {
+	s.applySources(u, &rel.Spec)
 	admitted, err := s.admitRelease(u, nil, rel)
 	if err != nil {
 		return err

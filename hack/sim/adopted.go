@@ -4,20 +4,13 @@
 package sim
 
 import (
-	"context"
-	"encoding/json"
 	"maps"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/admission/webhook"
-	admissionv1 "k8s.io/api/admission/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-	ctrladmission "sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 )
 
 // legacyName is the Deployment that a Release may adopt.
@@ -71,26 +64,8 @@ func (s *sim) applyLegacy(u user) {
 	next := have.DeepCopy()
 	next.Spec.Template = *rel.Spec.Template.DeepCopy()
 	setDefaults(next)
-	_, err := s.server.update(u.name, s.admitLegacy(u, have, next))
+	_, err := s.server.update(u.name, s.admitWorkload(u, have, next))
 	s.must(err)
-}
-
-// admitLegacy returns the Deployment as the real webhook changed it.
-func (s *sim) admitLegacy(u user, before, after *appsv1.Deployment) client.Object {
-	raw, err := json.Marshal(after)
-	s.must(err)
-	req := ctrladmission.Request{AdmissionRequest: admissionv1.AdmissionRequest{
-		Namespace: namespace, Name: legacyName, Operation: admissionv1.Update, UserInfo: u.info(), Object: runtime.RawExtension{Raw: raw},
-	}}
-	req.OldObject.Raw, err = json.Marshal(before)
-	s.must(err)
-	handler := webhook.DeploymentWebhook{Reader: s.handler.Reader, Signer: s.signer, Logins: s.handler.Logins, Cluster: clusterID}
-	if s.server.get(indexKey) == nil {
-		return after // the webhook records nothing yet
-	}
-	admitted, err := decodeAs(kindDeployment, s.patched(raw, handler.Handle(context.Background(), req)))
-	s.must(err)
-	return admitted
 }
 
 // runLegacy runs the Pods of the Deployment. The model gives it one ReplicaSet, which follows its template

@@ -4,6 +4,7 @@
 package sim
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +13,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -24,10 +26,12 @@ type application struct {
 	colorless bool
 	// stepTakes is how long a step takes when there are no faults.
 	stepTakes time.Duration
+	// manifests are the Deployments and CronJobs that workloadRefs can name, by name.
+	manifests map[string]client.Object
 }
 
 func newApplication(seed uint64) application {
-	return application{part: partOf(seed, 0x617070, seed%7 < 3), colorless: seed%14 == 2, stepTakes: 5 * time.Second}
+	return application{part: partOf(seed, 0x617070, seed%7 < 3), colorless: seed%14 == 2, stepTakes: 5 * time.Second, manifests: map[string]client.Object{}}
 }
 
 // fitParts turns off the parts of a simulation that its kind of Release cannot have.
@@ -86,21 +90,23 @@ func (s *sim) partTemplate(name, behaviour string) corev1.PodTemplateSpec {
 
 func (s *sim) worker(name, behaviour string) v1alpha1.Worker {
 	rng := s.parts.app.rng
-	w := v1alpha1.Worker{Name: name, Template: s.partTemplate(name, behaviour)}
+	d := &appsv1.Deployment{Spec: appsv1.DeploymentSpec{Template: s.partTemplate(name, behaviour)}}
+	d.Spec.Selector = &metav1.LabelSelector{MatchLabels: maps.Clone(d.Spec.Template.Labels)}
+	w := v1alpha1.Worker{Name: name, WorkloadRef: s.addManifest(name, d)}
 	if rng.IntN(3) > 0 {
 		w.Replicas = ptr(int32(1 + rng.IntN(2)))
 	}
 	if rng.IntN(3) == 0 {
-		w.Strategy.Type = appsv1.RecreateDeploymentStrategyType
+		d.Spec.Strategy.Type = appsv1.RecreateDeploymentStrategyType
 	}
 	return w
 }
 
 func (s *sim) cronJob(name string) v1alpha1.CronJob {
-	c := v1alpha1.CronJob{Name: name, Spec: batchv1.CronJobSpec{Schedule: []string{"* * * * *", "*/2 * * * *"}[s.parts.app.rng.IntN(2)]}}
+	c := &batchv1.CronJob{Spec: batchv1.CronJobSpec{Schedule: []string{"* * * * *", "*/2 * * * *"}[s.parts.app.rng.IntN(2)]}}
 	c.Spec.JobTemplate.Spec.Template = s.partTemplate(name, good)
 	c.Spec.JobTemplate.Spec.Template.Spec.RestartPolicy = corev1.RestartPolicyNever
-	return c
+	return v1alpha1.CronJob{Name: name, WorkloadRef: s.addManifest(name, c)}
 }
 
 func (s *sim) stepsNamed(names ...string) (steps []v1alpha1.Step) {
@@ -163,7 +169,7 @@ func (s *sim) meddleWithParts() {
 	if !app.chance(s.weather.intrusion) {
 		return
 	}
-	for _, c := range live[*batchv1.CronJob](s, kindCronJob, nil) {
+	for _, c := range s.cronJobs() {
 		s.seen.add("CronJobs changed by others")
 		if app.rng.IntN(2) == 0 {
 			s.must(s.server.remove(intruder, keyOf(c), nil))

@@ -33,7 +33,7 @@ func (s *sim) settleDown() {
 		s.storm()
 	}
 	switch {
-	case !s.recorded() || s.warm():
+	case !s.records.on || s.warm():
 	case s.records.rng.IntN(2) == 0:
 		s.rollBackFromRecord()
 	default:

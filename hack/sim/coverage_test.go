@@ -16,7 +16,7 @@ var reached = []string{
 	"takeovers", "writes of deposed leaders", "votes", "withdrawals", "rejections", "vetoes", "expiries", "deletions",
 	"intrusions", "promotions by break-glass", "reviews", "selectors changed by others", "candidates halted", "releases created again", "refused by admission policies", "change freezes", "windows", "promotions under changed policies",
 	"configurations changed", "copies changed by others", "requested rollbacks", "releases deleted with their workloads", "candidates aborted", "candidates retried", "requests refused", "budgets changed by others",
-	"services made deletable", "rollbacks from the revision history at the end", "revision records changed by others", "restarts",
+	"services made deletable", "rollbacks from a ControllerRevision at the end", "revision records changed by others", "restarts",
 	"candidates scaled to full size", "promotions with a checked number of Pods",
 	"copies of the adopted Deployment", "old Pods deleted", "Pods that terminate slowly", "foreign endpoints",
 	"tags moved", "tags of active images moved", "images that no registry has",

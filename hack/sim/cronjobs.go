@@ -22,6 +22,11 @@ func isScheduled(j *batchv1.Job) bool {
 
 func finished(j *batchv1.Job) bool { return len(j.Status.Conditions) > 0 }
 
+// cronJobs returns the CronJobs, except for the sources of parts.
+func (s *sim) cronJobs() []*batchv1.CronJob {
+	return live(s, kindCronJob, func(c *batchv1.CronJob) bool { return !isSource(keyOf(c)) })
+}
+
 // runningJobsOf returns the Jobs of a CronJob that have not finished.
 func (s *sim) runningJobsOf(c *batchv1.CronJob) []*batchv1.Job {
 	return live(s, kindJob, func(j *batchv1.Job) bool { return metav1.IsControlledBy(j, c) && !finished(j) })
@@ -30,7 +35,7 @@ func (s *sim) runningJobsOf(c *batchv1.CronJob) []*batchv1.Job {
 // scheduleJobs starts the Jobs of CronJobs at random times. It starts none in the final phase, in which all writes
 // must stop.
 func (s *sim) scheduleJobs() {
-	for _, c := range live[*batchv1.CronJob](s, kindCronJob, nil) {
+	for _, c := range s.cronJobs() {
 		if !s.calm && !*c.Spec.Suspend && len(s.runningJobsOf(c)) == 0 && s.parts.app.chance(60) {
 			j := &batchv1.Job{ObjectMeta: *c.Spec.JobTemplate.ObjectMeta.DeepCopy(), Spec: c.Spec.JobTemplate.Spec}
 			j.Namespace, j.Name = namespace, fmt.Sprintf("%s-%d", c.Name, s.steps)

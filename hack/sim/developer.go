@@ -76,7 +76,7 @@ func (s *sim) createRelease(u user) {
 			Checks:             s.checks(),
 			ObservationSeconds: int32(20 + s.rng.IntN(60)), ScaleDownDelaySeconds: ptr(int32(s.rng.IntN(90))),
 			ProgressDeadlineSeconds: s.progressDeadline(), ReadinessGraceSeconds: ptr(int32(s.rng.IntN(15))),
-			MinReadySeconds: int32(s.rng.IntN(3)), RevisionHistoryLimit: s.keep(), OverlapSeconds: max(0, int32(s.rng.IntN(60))-30),
+			MinReadySeconds: int32(s.rng.IntN(3)), OverlapSeconds: max(0, int32(s.rng.IntN(60))-30),
 		},
 	}
 	if s.rng.IntN(2) == 0 && !s.parts.app.colorless {
@@ -149,9 +149,6 @@ func (s *sim) develop() {
 			rel.Spec.Services = rel.Spec.Services[:1]
 		default:
 			rel.Spec.Paused = false
-		}
-		if small%7 == 0 {
-			rel.Spec.RevisionHistoryLimit = s.keep()
 		}
 		if n != 16 && small%3 == 0 {
 			rel.Spec.Paused = false

@@ -46,7 +46,7 @@ func (s *sim) review(u user) {
 		return
 	}
 	_ = s.edit(u, func(r *v1alpha1.Release) {
-		annotate(r, v1alpha1.ReviewPrefix+"slot-of-"+u.name, rel.Status.Reviews[0].Digest)
+		annotate(r, v1alpha1.ReviewPrefix+"slot-of-"+u.name, rel.Status.Reviews[0].ID)
 	})
 }
 
@@ -73,8 +73,8 @@ func (s *sim) forgeEmergency() {
 		annotate(r, v1alpha1.BreakGlassPrefix+"forged", digest+";INC-0;forged")
 		annotate(r, v1alpha1.BreakGlassReceiptPrefix+"forged", "v1 oscar "+digest+" x")
 		if len(reviews) > 0 {
-			annotate(r, v1alpha1.ReviewPrefix+"forged", reviews[0].Digest)
-			annotate(r, v1alpha1.ReviewReceiptPrefix+"forged", "v1 alice "+reviews[0].Digest+" x")
+			annotate(r, v1alpha1.ReviewPrefix+"forged", reviews[0].ID)
+			annotate(r, v1alpha1.ReviewReceiptPrefix+"forged", "v1 alice "+reviews[0].ID+" x")
 		}
 	})
 }

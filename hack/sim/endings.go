@@ -18,7 +18,7 @@ func (s *sim) applyWith(observe int32) (image, worker string) {
 	s.mustEdit(func(rel *v1alpha1.Release) {
 		rel.Spec.Steps, rel.Spec.Workers[0].Replicas = s.stepsNamed("migrate"), ptr(int32(1))
 	})
-	return named(image), named(s.release().Spec.Workers[0].Template.Spec.Containers[0].Image)
+	return named(image), named(s.resolved(&s.release().Spec).Workers[0].Template.Spec.Containers[0].Image)
 }
 
 // approveUntil approves each candidate until the status fulfills a condition.
@@ -48,8 +48,6 @@ const rollbackWithin = 12 * time.Minute
 
 // rollBackDuringStep checks I19: a rollback waits neither for a running step, nor for a worker that cannot start.
 func (s *sim) rollBackDuringStep() {
-	s.mustEdit(func(rel *v1alpha1.Release) { rel.Spec.RevisionHistoryLimit = ptr(int32(3)) })
-	s.rest("with a longer revision history")
 	target, worker := activeIn(s.release()), held(s.workerNamed("mail"))
 	s.promoteHealthy()
 	usual := s.parts.app.stepTakes
@@ -63,7 +61,7 @@ func (s *sim) rollBackDuringStep() {
 	s.ail(worker, world.Refused, time.Hour)
 	asked := s.clock
 	s.must(s.edit(olga, func(r *v1alpha1.Release) {
-		annotate(r, v1alpha1.RollbackAnnotation, s.oracle.rollbackRequest(activeIn(r), target))
+		annotate(r, v1alpha1.RollbackAnnotation, s.oracle.rollbackRequest(activeIn(r)))
 	}))
 	s.expect("a rollback during a step", func(st *v1alpha1.ReleaseStatus) bool { return st.Active.Digest == target })
 	if took := s.clock.Sub(asked); took > rollbackWithin {

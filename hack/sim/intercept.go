@@ -38,9 +38,6 @@ func (o *operator) cached(what string) {
 	if !o.sim.hasJobs() && strings.HasPrefix(what, "list "+kindJob.String()) {
 		return
 	}
-	if !o.sim.hasRecords() && strings.HasPrefix(what, "list "+kindRecord.String()) {
-		return
-	}
 	if !o.sim.parts.app.on && strings.HasPrefix(what, "list "+kindCronJob.String()) {
 		return
 	}

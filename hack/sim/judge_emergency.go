@@ -15,14 +15,16 @@ import (
 type emergencies struct {
 	// breakGlassRequests are the current break-glass requests by slot.
 	breakGlassRequests map[string]ballot
-	// reviews are the current reviews by slot.
+	// reviews are the current reviews by slot. They have the ID of a use instead of a digest.
 	reviews map[string]ballot
-	// owed are the break-glass promotions that still need a review, by digest.
+	// owed are the break-glass promotions that still need a review, by the ID of their use.
 	owed map[string]*commitment
+	// uses also has those that are reviewed.
+	uses map[string]*commitment
 }
 
 func newEmergencies() emergencies {
-	return emergencies{breakGlassRequests: map[string]ballot{}, reviews: map[string]ballot{}, owed: map[string]*commitment{}}
+	return emergencies{breakGlassRequests: map[string]ballot{}, reviews: map[string]ballot{}, owed: map[string]*commitment{}, uses: map[string]*commitment{}}
 }
 
 // spoke records break-glass requests and reviews.
@@ -74,12 +76,15 @@ func (o *oracle) byBreakGlass(actor string, sw *v1alpha1.SwitchStatus, now *v1al
 		o.sim.violate("I1", "epoch %d is committed by break-glass of %s, but %s", c.epoch, c.by, why)
 	}
 	waits := slices.ContainsFunc(now.Reviews, func(r v1alpha1.PendingReview) bool {
-		return r.Epoch == sw.Epoch && r.Digest == sw.To.Digest && r.By == c.by
+		return r.ID == sw.BreakGlass.ID && r.Digest == sw.To.Digest && r.By == c.by
 	})
 	if !waits {
 		o.sim.violate("I1", "epoch %d is committed by break-glass, but status.reviews does not have it", c.epoch)
 	}
-	o.owed[c.to.Digest] = c
+	if had := o.uses[sw.BreakGlass.ID]; had != nil && (had.by != c.by || had.to.Digest != c.to.Digest) {
+		o.sim.violate("I1", "the uses of break-glass in epochs %d and %d have the same ID", had.epoch, c.epoch)
+	}
+	o.owed[sw.BreakGlass.ID], o.uses[sw.BreakGlass.ID] = c, c
 	o.sim.seen.add("promotions by break-glass")
 }
 
@@ -118,26 +123,26 @@ func (q question) breakGlassRefused(by string, breakGlassRequests map[string]bal
 // reviewed it, or it was canceled.
 func (o *oracle) reviewed(actor string, was, now *v1alpha1.ReleaseStatus) {
 	for _, pending := range was.Reviews {
-		if slices.ContainsFunc(now.Reviews, func(r v1alpha1.PendingReview) bool { return r.Digest == pending.Digest }) {
+		if slices.ContainsFunc(now.Reviews, func(r v1alpha1.PendingReview) bool { return r.ID == pending.ID }) {
 			continue
 		}
-		c := o.owed[pending.Digest]
-		delete(o.owed, pending.Digest)
+		c := o.owed[pending.ID]
+		delete(o.owed, pending.ID)
 		if c == nil || c.canceled || now.Switch != nil && now.Switch.CancelTime != nil && now.Switch.To.Digest == pending.Digest {
 			continue
 		}
 		q := question{policies: o.policiesSeen(actor), authors: c.authors}
-		if !slices.ContainsFunc(q.reviewers(o.reviews, pending.Digest), func(u string) bool { return q.person(u) != q.person(c.by) && !q.isAuthor(u) }) {
+		if !slices.ContainsFunc(q.reviewers(o.reviews, pending.ID), func(u string) bool { return q.person(u) != q.person(c.by) && !q.isAuthor(u) }) {
 			o.violateIfKnown("I1", "the break-glass promotion of epoch %d counts as reviewed, but no allowed person reviewed it", c.epoch)
 		}
 		o.sim.seen.add("reviews")
 	}
 }
 
-// reviewers returns the users who reviewed a digest and are in a rule of a policy.
-func (q question) reviewers(reviews map[string]ballot, digest string) (users []string) {
+// reviewers returns the users who reviewed a use and are in a rule of a policy.
+func (q question) reviewers(reviews map[string]ballot, id string) (users []string) {
 	for _, r := range reviews {
-		if r.digest == digest && slices.ContainsFunc(q.policies, func(p *v1alpha1.ApprovalPolicy) bool {
+		if r.digest == id && slices.ContainsFunc(q.policies, func(p *v1alpha1.ApprovalPolicy) bool {
 			return slices.ContainsFunc(p.Spec.Rules, func(rule v1alpha1.ApprovalRule) bool { return admits(rule, r.user) })
 		}) {
 			users = append(users, r.user)
@@ -148,9 +153,9 @@ func (q question) reviewers(reviews map[string]ballot, digest string) (users []s
 
 // nothingOwed checks I1: no promotion by approvals happens while a review is missing.
 func (o *oracle) nothingOwed(c *commitment, was *v1alpha1.ReleaseStatus) {
-	for digest, owed := range o.owed {
+	for id, owed := range o.owed {
 		if !owed.canceled {
-			o.sim.violate("I1", "epoch %d is committed by approvals, but the break-glass promotion of epoch %d (%s) is not reviewed; status.reviews is %+v", c.epoch, owed.epoch, digest, was.Reviews)
+			o.sim.violate("I1", "epoch %d is committed by approvals, but the break-glass promotion of epoch %d (%s) is not reviewed; status.reviews is %+v", c.epoch, owed.epoch, id, was.Reviews)
 		}
 	}
 }

@@ -218,7 +218,7 @@ func (s *sim) partsAtRest(rel *v1alpha1.Release) {
 		o.partConfigured(obj.GetName(), template, activeIn(rel))
 	}
 	if o.offered[activeIn(rel)].content == contentOf(rel.Spec) {
-		s.partsSized(&rel.Spec)
+		s.partsSized(s.resolved(&rel.Spec))
 	}
 }
 

@@ -101,7 +101,8 @@ func (o *oracle) notesOffer(actor string, rel *v1alpha1.Release, now *v1alpha1.R
 		o.sim.violate("I1", "digest %s stands for both %s and %s", c.Digest, had.image, shown.image)
 	}
 	if !known {
-		shown.runs, shown.spec, shown.parts = o.runs(c), &rel.Spec, partsIn(&rel.Spec)
+		spec := o.sim.resolved(&rel.Spec)
+		shown.runs, shown.spec, shown.parts = o.runs(c), spec, partsIn(spec)
 		o.offered[c.Digest], o.everOffered[c.Digest] = shown, shown
 	}
 }

@@ -165,9 +165,9 @@ func (o *oracle) open(uid types.UID) {
 	o.free, o.undone, o.repairedAt = "", undone{}, nil
 }
 
-// contentOf returns the part of a spec that people approve.
+// contentOf returns the part of a spec that people approve. The name of a source stands for its content.
 func contentOf(spec v1alpha1.ReleaseSpec) string {
-	spec.Replicas, spec.PreviewReplicas, spec.RevisionHistoryLimit, spec.Paused = nil, nil, nil, false
+	spec.Replicas, spec.PreviewReplicas, spec.Paused = nil, nil, false
 	spec.Workers, spec.CronJobs = slices.Clone(spec.Workers), slices.Clone(spec.CronJobs)
 	for i := range spec.Workers {
 		spec.Workers[i].Replicas = nil
@@ -185,6 +185,10 @@ func contentOf(spec v1alpha1.ReleaseSpec) string {
 // observe checks and records a write.
 func (o *oracle) observe(r record) {
 	o.onRecord(r)
+	if isSource(r.key) {
+		o.observeSource(r)
+		return
+	}
 	switch r.key.kind {
 	case kindRelease:
 		o.observeRelease(r)

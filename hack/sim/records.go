@@ -5,28 +5,16 @@ package sim
 
 import (
 	"encoding/json"
+	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// newRecords turns on the revision history in some simulations.
+// newRecords lets people spoil ControllerRevisions and request older revisions in some simulations.
 func newRecords(seed uint64) part { return partOf(seed, 0x7265636f7264, seed%3 == 2) }
-
-// recorded reports whether this simulation has a revision history.
-func (s *sim) recorded() bool { return s.records.on }
-
-// hasRecords reports whether this simulation has ControllerRevisions. They also store the content of parts.
-func (s *sim) hasRecords() bool { return s.recorded() || s.parts.app.on }
-
-// keep returns a value for revisionHistoryLimit.
-func (s *sim) keep() *int32 {
-	if !s.recorded() {
-		return ptr(int32(0))
-	}
-	return ptr(int32(1 + s.records.rng.IntN(3)))
-}
 
 // recordKeeper deletes the ControllerRevisions of a deleted Release. Sometimes somebody deletes or
 // replaces one, which no admission policy refuses.
@@ -35,7 +23,7 @@ func (s *sim) recordKeeper() {
 		switch {
 		case s.unowned(r):
 			s.must(s.server.remove("garbage-collector", keyOf(r), nil))
-		case s.recorded() && !s.calm && s.weather.mischief+s.weather.intrusion > 0 && s.records.rng.IntN(500) == 0:
+		case s.records.on && !s.calm && s.weather.mischief+s.weather.intrusion > 0 && s.records.rng.IntN(500) == 0:
 			s.spoilRecord(r)
 		}
 	}
@@ -55,14 +43,14 @@ func (s *sim) spoilRecord(r *appsv1.ControllerRevision) {
 	s.must(err)
 }
 
-// requestOlderRevision requests a rollback to any revision of the history. If the webhook refuses that, somebody
+// requestOlderRevision requests a rollback that names any promoted revision. If the webhook refuses that, somebody
 // may store the request without it.
 func (s *sim) requestOlderRevision(rel *v1alpha1.Release, u user) {
 	st := &rel.Status
-	if len(st.Revisions) == 0 || st.Active == nil {
+	if len(st.History) == 0 || st.Active == nil {
 		return
 	}
-	value := s.oracle.rollbackRequest(st.Active.Digest, st.Revisions[s.records.rng.IntN(len(st.Revisions))].Digest)
+	value := s.oracle.rollbackRequest(st.History[s.records.rng.IntN(len(st.History))].Digest)
 	request := func(r *v1alpha1.Release) { annotate(r, v1alpha1.RollbackAnnotation, value) }
 	if s.edit(u, request) != nil {
 		s.seen.add("requests refused")
@@ -75,24 +63,22 @@ func (s *sim) requestOlderRevision(rel *v1alpha1.Release, u user) {
 // rollBackFromRecord promotes two more revisions. A rollback by one step must succeed although neither color runs
 // its target. Neither before nor after it does the operator carry out a request for the revision before that.
 func (s *sim) rollBackFromRecord() {
-	s.mustEdit(func(rel *v1alpha1.Release) { rel.Spec.RevisionHistoryLimit = ptr(int32(3)) })
-	s.rest("with a longer revision history")
 	older := s.release().Status.Active.Digest
 	s.promoteHealthy()
 	target := s.release().Status.Active.Digest
 	s.promoteHealthy()
-	request := func(to string) func(*v1alpha1.Release) {
-		return func(r *v1alpha1.Release) { annotate(r, v1alpha1.RollbackAnnotation, r.Status.Active.Digest+"/"+to) }
+	request := func(value string) func(*v1alpha1.Release) {
+		return func(r *v1alpha1.Release) { annotate(r, v1alpha1.RollbackAnnotation, value) }
 	}
-	tryOlder := func() {
-		inStorage(s, s.releaseKey(), request(older))
+	try := func(value string) {
+		inStorage(s, s.releaseKey(), request(value))
 		s.rest("after a request for an older revision")
 	}
-	tryOlder()
-	s.must(s.edit(olga, request(target)))
-	s.expect("a rollback from the revision history", func(st *v1alpha1.ReleaseStatus) bool { return st.Active.Digest == target })
-	tryOlder()
-	s.seen.add("rollbacks from the revision history at the end")
+	try(older)
+	s.must(s.edit(olga, request(activeIn(s.release()))))
+	s.expect("a rollback from a ControllerRevision", func(st *v1alpha1.ReleaseStatus) bool { return st.Active.Digest == target })
+	try(target) // it is active now, so this requests a second step
+	s.seen.add("rollbacks from a ControllerRevision at the end")
 }
 
 // oneStep checks I1: a rollback goes to the revision that the last promotion replaced, and frees no older one.
@@ -111,31 +97,41 @@ func (o *oracle) halfway(st *v1alpha1.ReleaseStatus) bool {
 	return st.Switch != nil && st.Switch.PatchTime == nil && st.Switch.CancelTime == nil && st.Switch.Reason.Promotes()
 }
 
-// rollbackRequest returns the value of the annotation that requests a rollback from one revision to
-// another.
-func (o *oracle) rollbackRequest(from, to string) string {
+// rollbackRequest returns the value of the annotation that requests a rollback from a revision.
+func (o *oracle) rollbackRequest(from string) string {
 	if o.irreversible(from) {
-		return v1alpha1.IrreversiblePrefix + from + "/" + to
+		return v1alpha1.IrreversiblePrefix + from
 	}
-	return from + "/" + to
+	return from
 }
 
-// recordsAtRest checks that the revision history has only promoted revisions, and that no other
-// ControllerRevision exists.
+// storedIn returns the digests of the stored revisions, by the names of their ControllerRevisions.
+func storedIn(st *v1alpha1.ReleaseStatus) map[string]string {
+	stored := map[string]string{}
+	if a := st.Active; a != nil && a.StoredHash != "" {
+		stored[world.RecordName(releaseName, a.StoredHash)] = a.Digest
+	}
+	if a := st.Active; a != nil && a.ReplacedHash != "" {
+		stored[world.RecordName(releaseName, a.ReplacedHash)] = a.Replaced
+	}
+	return stored
+}
+
+// recordsAtRest checks that ControllerRevisions store only the active revision, the one that it replaced, and their parts.
 func (s *sim) recordsAtRest(rel *v1alpha1.Release) {
 	listed := map[string]bool{}
 	for _, p := range s.partsKept(&rel.Status) {
 		listed[v1alpha1.PartRecordName(releaseName, p.Hash)] = true
 	}
-	for _, k := range rel.Status.Revisions {
-		listed[k.ControllerRevisionName] = true
-		if s.oracle.promoted[k.Digest] == nil || s.oracle.returned[k.Digest] {
-			s.violate("I1", "%s is in the revision history, but was never promoted, or was rolled back", k.Digest)
+	for name, digest := range storedIn(&rel.Status) {
+		listed[name] = true
+		if s.oracle.promoted[digest] == nil || !slices.Contains([]string{activeIn(rel), s.oracle.free}, digest) {
+			s.violate("I1", "%s is stored, but is neither the active nor the previous revision", digest)
 		}
 	}
 	for _, r := range live[*appsv1.ControllerRevision](s, kindRecord, nil) {
 		if !listed[r.Name] {
-			s.violate("I17", "ControllerRevision %s is not in the revision history", r.Name)
+			s.violate("I17", "ControllerRevision %s stores no revision that the Release needs", r.Name)
 		}
 	}
 }
@@ -143,17 +139,17 @@ func (s *sim) recordsAtRest(rel *v1alpha1.Release) {
 // recordedContents returns the revisions in the ControllerRevisions.
 func (s *sim) recordedContents() (contents []v1alpha1.Revision) {
 	for _, r := range live[*appsv1.ControllerRevision](s, kindRecord, nil) {
-		var data struct{ Content v1alpha1.Revision }
+		var data struct{ Revision v1alpha1.Revision }
 		s.must(json.Unmarshal(r.Data.Raw, &data))
-		contents = append(contents, data.Content)
+		contents = append(contents, data.Revision)
 	}
 	return contents
 }
 
 // partsKept returns the parts of all revisions that can become active.
 func (s *sim) partsKept(st *v1alpha1.ReleaseStatus) (parts []v1alpha1.Part) {
-	for _, k := range st.Revisions {
-		if c := s.oracle.promoted[k.Digest]; c != nil {
+	for _, digest := range storedIn(st) {
+		if c := s.oracle.promoted[digest]; c != nil {
 			parts = append(parts, c.to.Parts...)
 		}
 	}

@@ -23,7 +23,7 @@ func (s *sim) request() {
 		return
 	}
 	u, key, value := pick(s, append(onCall(), argocd)), pick(s, requestKeys), ""
-	if s.recorded() && s.records.rng.IntN(2) == 0 {
+	if s.records.on && s.records.rng.IntN(2) == 0 {
 		s.requestOlderRevision(rel, u)
 		return
 	}
@@ -91,14 +91,10 @@ func (o *oracle) requestedBy(rel *v1alpha1.Release, sw *v1alpha1.SwitchStatus) {
 	}
 	o.sim.seen.add("requested rollbacks")
 	back, abort := o.asked[v1alpha1.RollbackAnnotation], o.asked[v1alpha1.AbortAnnotation]
-	far := ask{sw.AskedBy, ""}
-	if rel.Status.Active != nil {
-		far.value = o.rollbackRequest(rel.Status.Active.Digest, sw.To.Digest)
-	}
 	if back.user == intruder {
 		back.user = sw.AskedBy
 	}
-	if back != (ask{sw.AskedBy, from}) && back != far && !(abort.user == sw.AskedBy && o.names(abort, rel.Status.Candidate)) {
+	if back != (ask{sw.AskedBy, from}) && !(abort.user == sw.AskedBy && o.names(abort, rel.Status.Candidate)) {
 		o.violateIfKnown("I1", "epoch %d rolls back %s as requested by %s, but the requests are %+v and %+v", sw.Epoch, from, sw.AskedBy, back, abort)
 	}
 }

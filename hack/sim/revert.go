@@ -20,7 +20,6 @@ func (o *oracle) applied(rel *v1alpha1.Release, sw *v1alpha1.SwitchStatus) {
 // revertAtEnd promotes two revisions and applies the first one again, which must be a rollback. Another apply of
 // the second one must not undo that.
 func (s *sim) revertAtEnd() {
-	s.mustEdit(func(rel *v1alpha1.Release) { rel.Spec.RevisionHistoryLimit = ptr(int32(3)) })
 	s.promoteHealthy()
 	first := s.release().DeepCopy()
 	s.promoteHealthy()

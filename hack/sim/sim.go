@@ -200,6 +200,7 @@ func (s *sim) step() {
 // controllers runs the models of Kubernetes' controllers.
 func (s *sim) controllers() {
 	if s.calm || s.rng.IntN(10) < 6 {
+		s.settleSources()
 		for _, d := range s.deployments() {
 			s.deploymentController(d)
 		}

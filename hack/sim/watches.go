@@ -14,7 +14,7 @@ func (o *operator) catchUp() {
 	for k := range kindCount {
 		switch {
 		case (k == kindConfigMap || k == kindSecret) && !o.sim.configured():
-		case k == kindJob && !o.sim.hasJobs(), k == kindRecord && !o.sim.hasRecords(), k == kindCronJob && !o.sim.parts.app.on:
+		case k == kindJob && !o.sim.hasJobs(), k == kindCronJob && !o.sim.parts.app.on:
 		case k == kindReplicaSet, k == kindAudit: // the operator has no cache of them
 		case k == kindIndex: // keepIndex already delays it
 			o.cache.advance(k, -1)

@@ -224,8 +224,9 @@ func (s *sim) deploymentStatus(d *appsv1.Deployment) {
 	s.must(err)
 }
 
+// deployments returns the Deployments, except for the sources of parts, which run no Pods.
 func (s *sim) deployments() []*appsv1.Deployment {
-	return live[*appsv1.Deployment](s, kindDeployment, nil)
+	return live(s, kindDeployment, func(d *appsv1.Deployment) bool { return !isSource(keyOf(d)) })
 }
 
 // garbageCollector deletes the Pods and PodDisruptionBudgets of deleted Deployments.

@@ -33,9 +33,10 @@ type content struct {
 // witness verifies the receipts of one record, and remembers their keys.
 type witness struct {
 	*record.Record
-	keys    []receipt.Key
-	digest  string
-	signers []string
+	keys []receipt.Key
+	// A review has to name the use, and other receipts the digest.
+	digest, use string
+	signers     []string
 }
 
 // checkRecord checks everything that needs no other record. It returns the public keys of the receipts.
@@ -46,7 +47,7 @@ func checkRecord(r *record.Record) (signers []string, err error) {
 	w := witness{Record: r}
 	switch s := r.Switch; {
 	case r.Review != nil:
-		w.keys, w.digest = r.Review.Keys, r.Review.Digest
+		w.keys, w.use = r.Review.Keys, r.BreakGlassID
 		_, err = w.open(receipt.BreakGlassReview, r.Review.Receipt, r.Review.User, r.Review.Time, r.Time)
 	case s == nil:
 	case s.Evidence != nil:
@@ -136,6 +137,8 @@ func (w *witness) checkApprovers(s *record.Switch, persons people, required int)
 	switch {
 	case err != nil:
 		return err
+	case w.BreakGlassID != receipt.BreakGlassID(g.Receipt):
+		return errors.New("the receipt of the break-glass request has another ID")
 	case said.Ticket != g.Ticket || said.Reason != g.Reason:
 		return errors.New("the receipt of the break-glass request has another ticket or reason")
 	case authors[persons.of(g.User)]:
@@ -144,7 +147,7 @@ func (w *witness) checkApprovers(s *record.Switch, persons people, required int)
 	return nil
 }
 
-// open verifies that a user made a statement about the digest at a time, and not after the deadline.
+// open verifies that a user made a statement about the digest or use at a time, and not after the deadline.
 func (w *witness) open(kind receipt.Kind, text, user string, at, deadline time.Time) (receipt.Statement, error) {
 	said, err := w.verify(kind, text)
 	switch {
@@ -155,6 +158,8 @@ func (w *witness) open(kind receipt.Kind, text, user string, at, deadline time.T
 		err = errors.New("it is for another cluster or Release")
 	case said.Digest != w.digest:
 		err = errors.New("it is for another digest")
+	case said.Use != w.use:
+		err = errors.New("it is for another use of break-glass")
 	case said.User != user:
 		err = fmt.Errorf("it names the user %s", said.User)
 	case !said.At.Equal(at):

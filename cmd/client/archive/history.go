@@ -32,15 +32,8 @@ type history struct {
 	// unannounced are the keys that a later archive uses before its first announcement, each with its first record.
 	unannounced map[string]int64
 	hasKeys     bool // the archive has had a record of the kind Keys
-	unreviewed  map[emergency][]use
-}
-
-type emergency struct{ uid, digest string }
-
-// use is a use of break-glass, with the users who cannot review it.
-type use struct {
-	switched bool // otherwise it has only started steps
-	excluded []string
+	// excluded has the users who cannot review a use of break-glass, by its ID.
+	excluded map[string][]string
 }
 
 // release is the state of a Release according to the records.
@@ -67,7 +60,7 @@ type sighting struct {
 
 func newHistory(result *Verification) history {
 	return history{
-		result: result, releases: map[string]*release{}, announced: map[string]bool{}, unannounced: map[string]int64{}, unreviewed: map[emergency][]use{},
+		result: result, releases: map[string]*release{}, announced: map[string]bool{}, unannounced: map[string]int64{}, excluded: map[string][]string{},
 	}
 }
 
@@ -110,13 +103,13 @@ func (h *history) follow(r *record.Record) error {
 	switch {
 	case r.Switch != nil:
 		if e := r.Switch.Evidence; e != nil && e.BreakGlass != nil {
-			h.followUse(emergency{r.Release.UID, r.Switch.To}, use{r.Type == record.TypeSwitch, append([]string{e.BreakGlass.User}, e.Authors...)})
+			h.excluded[r.BreakGlassID] = append([]string{e.BreakGlass.User}, e.Authors...)
 		}
 		if r.Type == record.TypeSwitch {
 			return h.followSwitch(r)
 		}
-	case r.Review != nil:
-		return h.followReview(emergency{r.Release.UID, r.Review.Digest}, r.Review.User)
+	case r.Review != nil && slices.Contains(h.excluded[r.BreakGlassID], r.Review.User):
+		return fmt.Errorf("the reviewer %s used the break-glass, or is an author", r.Review.User)
 	case r.Control != nil:
 		if c := r.Control; c.Kind == record.ControlDropped && h.result.First > 1 && c.Through == h.result.First-1 {
 			h.result.note("Record %d says that the cluster dropped its records up to %d, because it had no bucket.", r.Number, c.Through)
@@ -132,25 +125,6 @@ func (h *history) follow(r *record.Record) error {
 		}
 		return first
 	}
-	return nil
-}
-
-// followUse remembers a use of break-glass. One review covers a switch and its steps.
-func (h *history) followUse(of emergency, u use) {
-	if u.switched {
-		h.unreviewed[of] = slices.DeleteFunc(h.unreviewed[of], func(earlier use) bool { return !earlier.switched })
-	}
-	h.unreviewed[of] = append(h.unreviewed[of], u)
-}
-
-// followReview refuses a reviewer who can review none of the waiting uses. A review names only their digest.
-func (h *history) followReview(of emergency, user string) error {
-	uses := h.unreviewed[of]
-	if len(uses) > 0 && !slices.ContainsFunc(uses, func(u use) bool { return !slices.Contains(u.excluded, user) }) {
-		return fmt.Errorf("the reviewer %s used the break-glass, or is an author", user)
-	}
-	// Another use can start this digest without a record, and exclude other people.
-	delete(h.unreviewed, of)
 	return nil
 }
 

@@ -35,12 +35,15 @@ func (s Selector) String() string {
 	return fmt.Sprintf("epoch %d of %s", s.Epoch, s.Release)
 }
 
-func (s Selector) selects(r *record.Record) bool {
-	if s.Record > 0 {
+// selects reports whether a record belongs to the sample. earlier are the rows of the sample so far.
+func (s Selector) selects(r *record.Record, earlier []records.Row) bool {
+	switch {
+	case s.Record > 0:
 		return r.Number == s.Record
+	case r.Review != nil:
+		return slices.ContainsFunc(earlier, func(row records.Row) bool { return row.BreakGlassID == r.BreakGlassID })
 	}
-	return r.Release.Namespace+"/"+r.Release.Name == s.Release &&
-		(r.Switch != nil && r.Switch.Epoch == s.Epoch || r.Review != nil && r.Review.Epoch == s.Epoch)
+	return r.Release.Namespace+"/"+r.Release.Name == s.Release && r.Switch != nil && r.Switch.Epoch == s.Epoch
 }
 
 // Sample has all records of a switch. A Release that was created again can have the same epoch again.
@@ -60,7 +63,7 @@ func NewSample(ctx context.Context, dir fs.FS, head string, selector Selector) (
 	var policies records.Policies
 	s.Verification, err = Verify(ctx, dir, head, func(r *record.Record, problem error) error {
 		row := records.RowOf(r)
-		if policies.Compare(r, &row); selector.selects(r) {
+		if policies.Compare(r, &row); selector.selects(r, s.Rows) {
 			if problem != nil {
 				row.Problem = problem.Error()
 			}
@@ -125,7 +128,7 @@ func (d *document) describe(row records.Row, r *record.Record) {
 	d.facts(fmt.Sprintf("Record %d: %s", row.Record, row.Event),
 		"NOT VALID", row.Problem, "Release", strings.Trim(row.Namespace+"/"+row.Name, "/"), "UID", row.UID, "Epoch", number(row.Epoch),
 		"Time", clock(row.Time), "Recorded", clock(r.Time), "Outcome", outcome, "From", row.From, "To", row.To, "Images", join(row.Images),
-		"By", row.By, "Message", row.Message, "Tickets", join(row.Tickets), "Emergency", row.Review())
+		"By", row.By, "Message", row.Message, "Tickets", join(row.Tickets), "Break-glass", row.BreakGlassID, "Emergency", row.Review())
 	switch {
 	case r.Switch != nil && r.Switch.Evidence != nil:
 		d.describeEvidence(r.Switch.Evidence)

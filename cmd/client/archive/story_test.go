@@ -99,9 +99,9 @@ func (w webhook) promotion(rel record.Release, epoch int64, from string, at time
 	}}
 }
 
-func (w webhook) review(user, digest string, at time.Time) *record.Record {
-	return &record.Record{Time: at, Type: record.TypeReview, ID: api.UID + "/review/" + digest, Release: api, Review: &record.Review{
-		Epoch: 5, Digest: digest, User: user, Time: at, Keys: w.keys(), Receipt: w.sign(receipt.BreakGlassReview, api, receipt.Statement{User: user, Digest: digest, At: at}),
+func (w webhook) review(user, id string, at time.Time) *record.Record {
+	return &record.Record{Time: at, Type: record.TypeReview, ID: api.UID + "/review/" + id + "/" + user, Release: api, BreakGlassID: id, Review: &record.Review{
+		User: user, Time: at, Keys: w.keys(), Receipt: w.sign(receipt.BreakGlassReview, api, receipt.Statement{User: user, Use: id, At: at}),
 	}}
 }
 
@@ -139,6 +139,7 @@ func story() []*record.Record {
 	emergency.Switch.Reason, e.Seats, e.BreakGlass = v1alpha1.SwitchBreakGlass, nil, &record.BreakGlass{
 		User: request.User, Ticket: request.Ticket, Reason: request.Reason, Time: day(4), DueTime: day(6), Receipt: operator.sign(receipt.BreakGlass, api, request),
 	}
+	emergency.BreakGlassID = receipt.BreakGlassID(e.BreakGlass.Receipt)
 	return []*record.Record{
 		keysAt: operator.announcement(),
 		policyAt: {Time: start, Type: record.TypeControl, Control: &record.Control{
@@ -152,7 +153,7 @@ func story() []*record.Record {
 		canceledAt: {Time: day(3), Type: record.TypeSwitch, ID: api.UID + "/canceled/4", Release: api, Switch: &record.Switch{
 			Epoch: 4, Reason: v1alpha1.SwitchPromote, From: good, To: interrupted.Switch.To, StartTime: day(3), Canceled: true,
 		}},
-		emergencyAt: emergency, reviewAt: operator.review("bob@example.com", fix, day(5)), inventoryAt: inventory(fix, day(6)),
+		emergencyAt: emergency, reviewAt: operator.review("bob@example.com", emergency.BreakGlassID, day(5)), inventoryAt: inventory(fix, day(6)),
 		deletionAt: {Time: day(7), Type: record.TypeDeletion, ID: api.UID + "/deletion", Release: api, Deletion: &record.Deletion{Digest: fix}},
 	}
 }

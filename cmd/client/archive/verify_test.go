@@ -23,8 +23,8 @@ import (
 // The first has each type of record. The operator wrote the second in a simulation.
 func TestArchivesOfVersion1StayValid(t *testing.T) {
 	for dir, c := range map[string]struct{ head, want string }{
-		"v1":          {"sha256:92ed77fe11317476b26e20d14b380f52c6c555f8a28920a84fd49b7b8ca05185", "Verified 12 records (1 to 12), anchored at record 12."},
-		"v1-operator": {"sha256:9f6d1b96fde9e3c86ea0af472ffcd810bb3331e4fff92ba5fc1ab30d05a699e3", "Verified 13 records (1 to 13), anchored at record 13."},
+		"v1":          {"sha256:88b2882043433264f1180ed408601344504e60995ba967074bf1a77b36c67700", "Verified 12 records (1 to 12), anchored at record 12."},
+		"v1-operator": {"sha256:793e82cb86bf240a56a65c33f95c9f391ceacb2c5afa04312dc1687afeca0b35", "Verified 11 records (1 to 11), anchored at record 11."},
 	} {
 		if got := verdict(t, os.DirFS("testdata/"+dir), c.head); got != c.want {
 			t.Errorf("%s: %s", dir, got)
@@ -120,9 +120,13 @@ func TestForgedContentNamesTheFirstBadRecord(t *testing.T) {
 		"a hidden emergency": {func(all chain) { all[emergencyAt].Switch.Reason = v1alpha1.SwitchPromote }, emergencyAt, "does not match its reason"},
 		"another ticket":     {func(all chain) { all[emergencyAt].Switch.Evidence.BreakGlass.Ticket = "INC-8" }, emergencyAt, "another ticket"},
 		"an author on call":  {func(all chain) { all[emergencyAt].Switch.Evidence.Authors = []string{"oncall@example.com"} }, emergencyAt, "is an author"},
-		"a vote as a review": {func(all chain) { all[reviewAt].Review.Receipt = all[firstAt].Switch.Evidence.Seats[0].Receipt }, reviewAt, "another type"},
+		"the review of another use": {func(all chain) {
+			all[reviewAt].Review = operator.review("bob@example.com", "other", start).Review
+		}, reviewAt, "for another use"},
+		"a use with the ID of another": {func(all chain) { all[emergencyAt].BreakGlassID = "other" }, emergencyAt, "has another ID"},
+		"a vote as a review":           {func(all chain) { all[reviewAt].Review.Receipt = all[firstAt].Switch.Evidence.Seats[0].Receipt }, reviewAt, "another type"},
 		"a review of oneself": {func(all chain) {
-			all[reviewAt] = operator.review("oncall@example.com", all[reviewAt].Review.Digest, start)
+			all[reviewAt] = operator.review("oncall@example.com", all[reviewAt].BreakGlassID, start)
 		}, reviewAt, "used the break-glass"},
 		"another revision for a day": {func(all chain) {
 			all[inventoryAt], all[deletionAt] = inventory(record.Hash(nil), start), inventory(record.Hash(nil), start.AddDate(0, 0, 1))

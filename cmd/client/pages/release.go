@@ -130,7 +130,7 @@ func (v *visit) vote(ctx context.Context) error {
 	}
 	switch seen := v.r.PostFormValue("digest"); do {
 	case "confirm":
-		err = v.session.Review(ctx, &w.Release, v.person.User, seen)
+		err = v.session.Review(ctx, &w.Release, v.person.User, v.r.PostFormValue("id"))
 	case "approve":
 		_, err = v.session.Vote(ctx, w, seen, v.comment())
 	case "reject":
@@ -160,7 +160,7 @@ func (v *visit) outdated(w *view.World, do string) string {
 	diff, seen := view.DiffOf(w), v.r.PostFormValue("digest")
 	_, closed := session.Votable(&w.Release, do == "reject")
 	switch {
-	case do == "confirm": // admission accepts only the digest of a pending review
+	case do == "confirm": // admission accepts only the ID of a pending review
 		return ""
 	case seen != "" && seen == diff.Active:
 		return "This revision was promoted while you were reading. To revert that, ask the team for a rollback."

@@ -17,20 +17,20 @@ import (
 // window is how many events of a Release Links remembers. The operator repeats only its latest ones.
 const window = 32
 
-// Links connects the records of one event: a switch with its cancellation or review, and a record with its
+// Links connects the records of one event: a switch with its cancellation, a use of break-glass with its review, and a record with its
 // repetition after a crash. Its memory grows only with Releases, cancellations and reviews. The zero value is ready.
 type Links struct {
 	recent   map[string][][16]byte // by UID
-	canceled map[target]bool       // without digests
-	reviews  map[target]review     // without epochs, because one review covers the steps and the switch
+	canceled map[switchID]bool
+	reviews  map[string]review // by the ID of the use, so one review covers its steps and its switch
 	// anchored has the links that the records up to number anchor make, or is nil.
 	anchored *Links
 	anchor   int64
 }
 
-type target struct {
-	uid, digest string
-	epoch       int64
+type switchID struct {
+	uid   string
+	epoch int64
 }
 
 type review struct {
@@ -41,7 +41,7 @@ type review struct {
 // Add takes the next record. It returns false if the record repeats a recent one.
 func (l *Links) Add(r *record.Record) bool {
 	if l.recent == nil {
-		l.recent, l.canceled, l.reviews = map[string][][16]byte{}, map[target]bool{}, map[target]review{}
+		l.recent, l.canceled, l.reviews = map[string][][16]byte{}, map[switchID]bool{}, map[string]review{}
 	}
 	uid := r.Release.UID
 	if r.ID != "" && uid != "" {
@@ -55,17 +55,16 @@ func (l *Links) Add(r *record.Record) bool {
 		l.recent[uid] = append(recent, event)
 	}
 	if s := r.Switch; s != nil && s.Canceled {
-		l.canceled[target{uid: uid, epoch: s.Epoch}] = true
+		l.canceled[switchID{uid, s.Epoch}] = true
 	}
 	if s := r.Switch; s != nil && s.Evidence != nil {
 		// An attestation can arrive after a review, and name the reviewer.
-		key := target{uid: uid, digest: s.To}
-		if v, has := l.reviews[key]; has && wrote(v.user, s.Evidence) {
-			delete(l.reviews, key)
+		if v, has := l.reviews[r.BreakGlassID]; has && wrote(v.user, s.Evidence) {
+			delete(l.reviews, r.BreakGlassID)
 		}
 	}
 	if v := r.Review; v != nil {
-		l.reviews[target{uid: uid, digest: v.Digest}] = review{v.User, v.Time}
+		l.reviews[r.BreakGlassID] = review{v.User, v.Time}
 	}
 	return true
 }
@@ -90,7 +89,7 @@ func wrote(user string, e *record.Evidence) bool {
 
 // eventOf covers more than the ID. Otherwise a record could hide another change behind the ID of an earlier one.
 func eventOf(r *record.Record) [16]byte {
-	text := fmt.Appendf(nil, "%q %q", r.ID, r.Type)
+	text := fmt.Appendf(nil, "%q %q %q", r.ID, r.Type, r.BreakGlassID)
 	if s := r.Switch; s != nil {
 		text = fmt.Appendf(text, " %d %q %q %t", s.Epoch, s.Reason, s.To, s.Canceled)
 	}
@@ -103,7 +102,7 @@ func eventOf(r *record.Record) [16]byte {
 
 // Canceled reports whether a record so far has canceled a switch of the Release with this UID.
 func (l *Links) Canceled(uid string, epoch int64) bool {
-	return l.canceled[target{uid: uid, epoch: epoch}]
+	return l.canceled[switchID{uid, epoch}]
 }
 
 // Anchor says that the last record so far has a number, and is the head that the auditor trusts. Anybody could have
@@ -120,7 +119,7 @@ func (l *Links) Complete(row *Row) {
 	if row.Type == record.TypeSwitch && l.Canceled(row.UID, row.Epoch) {
 		row.Canceled = true
 	}
-	if v, has := l.reviews[target{uid: row.UID, digest: row.To}]; has && row.Emergency && v.user != row.By && !slices.Contains(row.Authors, v.user) {
+	if v, has := l.reviews[row.BreakGlassID]; has && row.Emergency && v.user != row.By && !slices.Contains(row.Authors, v.user) {
 		row.Reviewer, row.ReviewTime = v.user, v.time
 	}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 func TestTheReviewOfAnAuthorDoesNotCount(t *testing.T) {
-	review := &record.Record{Type: record.TypeReview, Review: &record.Review{Digest: "d", User: "oidc:Alice@example.com"}}
+	review := &record.Record{Type: record.TypeReview, BreakGlassID: "a", Review: &record.Review{User: "oidc:Alice@example.com"}}
 	for name, tc := range map[string]struct {
 		author        string
 		first, counts bool
@@ -21,7 +21,7 @@ func TestTheReviewOfAnAuthorDoesNotCount(t *testing.T) {
 		"another account":                 {"github:alice", true, false},
 		"a review after the switch":       {review.Review.User, false, false},
 	} {
-		use := &record.Record{Type: record.TypeSwitch, Switch: &record.Switch{To: "d", Evidence: &record.Evidence{
+		use := &record.Record{Type: record.TypeSwitch, BreakGlassID: "a", Switch: &record.Switch{To: "d", Evidence: &record.Evidence{
 			Authors: []string{tc.author}, BreakGlass: &record.BreakGlass{User: "erin"},
 			People: []v1alpha1.Person{{Users: []string{review.Review.User, "github:Alice"}}},
 		}}}
@@ -39,10 +39,21 @@ func TestTheReviewOfAnAuthorDoesNotCount(t *testing.T) {
 	}
 }
 
+func TestAReviewCountsForOneUseOfADigest(t *testing.T) {
+	var links Links
+	links.Add(&record.Record{Type: record.TypeReview, BreakGlassID: "a", Review: &record.Review{User: "bob"}})
+	for id, want := range map[string]string{"a": "bob", "b": ""} {
+		row := Row{Type: record.TypeSwitch, To: "d", BreakGlassID: id, Emergency: true}
+		if links.Complete(&row); row.Reviewer != want {
+			t.Errorf("use %s has the reviewer %q, want %q", id, row.Reviewer, want)
+		}
+	}
+}
+
 func TestAnEmergencyCountsOnceEvenIfItOnlyStartedSteps(t *testing.T) {
-	steps := Row{Type: record.TypeSteps, To: "d", Emergency: true}
-	reviewed := Row{Type: record.TypeSteps, To: "e", Emergency: true, Reviewer: "bob"}
-	switched := Row{Type: record.TypeSwitch, Event: string(v1alpha1.SwitchBreakGlass), To: "d", Emergency: true}
+	steps := Row{Type: record.TypeSteps, To: "d", BreakGlassID: "a", Emergency: true}
+	reviewed := Row{Type: record.TypeSteps, To: "d", BreakGlassID: "b", Emergency: true, Reviewer: "bob"}
+	switched := Row{Type: record.TypeSwitch, Event: string(v1alpha1.SwitchBreakGlass), To: "d", BreakGlassID: "a", Emergency: true}
 	for name, tc := range map[string]struct {
 		rows []Row
 		want Summary

@@ -46,6 +46,8 @@ type Row struct {
 	// By is the user who requested a switch, used break-glass or reviewed it.
 	By      string `json:"by,omitempty"`
 	Message string `json:"message,omitempty"`
+	// BreakGlassID identifies the use of break-glass that the record is about.
+	BreakGlassID string `json:"breakGlassID,omitempty"`
 	// Emergency is true if break-glass started a switch or steps. The next three fields describe its review.
 	Emergency  bool      `json:"emergency,omitempty"`
 	DueTime    time.Time `json:"dueTime,omitzero"`
@@ -62,11 +64,11 @@ type Row struct {
 // RowOf returns the row of a record. Links.Complete adds the facts from later records.
 func RowOf(r *record.Record) Row {
 	row := Row{Record: r.Number, Time: r.Time, Type: r.Type, Event: string(r.Type), Namespace: r.Release.Namespace, Name: r.Release.Name, UID: r.Release.UID}
-	switch {
+	switch row.BreakGlassID = r.BreakGlassID; {
 	case r.Switch != nil:
 		row.describeSwitch(r.Switch)
 	case r.Review != nil:
-		row.Epoch, row.To, row.By = r.Review.Epoch, r.Review.Digest, r.Review.User
+		row.By = r.Review.User
 	case r.Deletion != nil:
 		row.From = r.Deletion.Digest
 	case r.Control != nil:

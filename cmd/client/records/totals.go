@@ -16,8 +16,8 @@ import (
 type Totals struct {
 	counts Summary
 	waits  []int64
-	// started says whether the steps of an emergency are reviewed. switched has the emergencies with a switch.
-	started, switched map[target]bool
+	// unreviewed has the IDs of all uses of break-glass. It is true if a row of the use lacks a review.
+	unreviewed map[string]bool
 }
 
 // Summary is the result of Totals.
@@ -35,26 +35,18 @@ type Summary struct {
 
 // Add counts a row that Links has completed.
 func (t *Totals) Add(row Row) {
-	if t.started == nil {
-		t.started, t.switched = map[target]bool{}, map[target]bool{}
+	if t.unreviewed == nil {
+		t.unreviewed = map[string]bool{}
 	}
-	revision := target{uid: row.UID, digest: row.To}
-	if row.Type == record.TypeSteps && row.Emergency {
-		t.started[revision] = row.Reviewer != ""
+	if row.Emergency && !row.Canceled {
+		t.unreviewed[row.BreakGlassID] = t.unreviewed[row.BreakGlassID] || row.Reviewer == ""
 	}
 	if row.Type != record.TypeSwitch || row.Canceled {
 		return
 	}
 	switch v1alpha1.SwitchReason(row.Event) {
-	case v1alpha1.SwitchPromote:
+	case v1alpha1.SwitchPromote, v1alpha1.SwitchBreakGlass:
 		t.counts.Releases++
-	case v1alpha1.SwitchBreakGlass:
-		t.counts.Releases++
-		t.counts.Emergencies++
-		t.switched[revision] = true
-		if row.Reviewer == "" {
-			t.counts.Unreviewed++
-		}
 	case v1alpha1.SwitchRollback:
 		t.counts.Rollbacks++
 	}
@@ -66,11 +58,8 @@ func (t *Totals) Add(row Row) {
 // Summary returns the counts so far.
 func (t *Totals) Summary() Summary {
 	s := t.counts
-	for revision, reviewed := range t.started {
-		if t.switched[revision] {
-			continue
-		}
-		if s.Emergencies++; !reviewed {
+	for _, unreviewed := range t.unreviewed {
+		if s.Emergencies++; unreviewed {
 			s.Unreviewed++
 		}
 	}

@@ -139,7 +139,7 @@ func (s *Session) Patch(ctx context.Context, rel *v1alpha1.Release, patch map[st
 	return s.Explain(err, "patch", "releases")
 }
 
-// Review confirms that the user has reviewed a use of break-glass.
-func (s *Session) Review(ctx context.Context, rel *v1alpha1.Release, user, digest string) error {
-	return s.Annotate(ctx, rel, map[string]any{v1alpha1.ReviewPrefix + SlotOf(rel, user, receipt.BreakGlassReview): digest})
+// Review confirms that the user has reviewed the use of break-glass with an ID.
+func (s *Session) Review(ctx context.Context, rel *v1alpha1.Release, user, id string) error {
+	return s.Annotate(ctx, rel, map[string]any{v1alpha1.ReviewPrefix + SlotOf(rel, user, receipt.BreakGlassReview): id})
 }

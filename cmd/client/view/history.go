@@ -4,7 +4,6 @@
 package view
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,39 +11,16 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 )
 
-// History is the report of kubectl countersign history: past switches, and the revision
-// history.
+// History is the report of kubectl countersign history, which lists the latest switches.
 type History struct {
 	Name      string                  `json:"name"`
 	Namespace string                  `json:"namespace"`
 	Switches  []v1alpha1.HistoryEntry `json:"switches"`
-	Revisions []Revision              `json:"revisions,omitempty"`
 	Notes     []string                `json:"notes,omitempty"`
 }
 
-// Revision is an entry of the revision history.
-type Revision struct {
-	v1alpha1.PastRevision
-	// Command rolls back to the revision. It is empty unless the last promotion replaced it.
-	Command string `json:"command,omitempty"`
-	Active  bool   `json:"active,omitempty"`
-}
-
 func HistoryOf(w *World) History {
-	st := w.status()
-	h := History{Name: w.Release.Name, Namespace: w.Release.Namespace, Switches: st.History, Notes: slices.Concat(missingFields(&w.Release), w.Unread, w.undo())}
-	for _, k := range st.Revisions {
-		revision := Revision{PastRevision: k, Active: st.Active != nil && st.Active.Digest == k.Digest}
-		if request := st.RollbackRequestTo(k); request != "" {
-			var more []string
-			if strings.HasPrefix(request, v1alpha1.IrreversiblePrefix) {
-				more = append(more, "--irreversible")
-			}
-			revision.Command = Line(&w.Release, "rollback", more...)
-		}
-		h.Revisions = append(h.Revisions, revision)
-	}
-	return h
+	return History{Name: w.Release.Name, Namespace: w.Release.Namespace, Switches: w.status().History, Notes: slices.Concat(missingFields(&w.Release), w.Unread, w.undo())}
 }
 
 // Text prints the report.
@@ -65,18 +41,6 @@ func (h History) Text(style Style) string {
 			p.line(text("  Auditors find earlier switches in the records: kubectl countersign audit export DIR"))
 		}
 	}
-	if len(h.Revisions) > 0 {
-		p.section("Revision history")
-		rows = nil
-		for _, k := range h.Revisions {
-			command := cmp.Or(k.Command, "needs approvals again")
-			if k.Active {
-				command = "active"
-			}
-			rows = append(rows, []cell{text("epoch %d", k.Epoch), text("%s", p.Digest(k.Digest)), text("%s", command)})
-		}
-		p.table(rows)
-	}
 	p.notes(h.Notes)
 	return p.String()
 }
@@ -87,13 +51,8 @@ const OlderRevisions = "Older revisions must pass the gate again: apply one, and
 // RollbackOf returns the request for the only rollback that needs no approval, and the digest of its target. Both
 // are empty if there is none.
 func RollbackOf(st *v1alpha1.ReleaseStatus) (request, target string) {
-	if st.Active != nil && st.Previous != nil {
-		return st.Active.RollbackRequest(), st.Previous.Digest
-	}
-	for _, k := range st.Revisions {
-		if request := st.RollbackRequestTo(k); request != "" {
-			return request, k.Digest
-		}
+	if target = st.RollbackTarget(); target != "" {
+		return st.Active.RollbackRequest(), target
 	}
 	return "", ""
 }

@@ -166,8 +166,8 @@ func (w *World) pending() (notes []string) {
 
 // Review describes a use of break-glass that needs a review.
 func Review(r v1alpha1.PendingReview) string {
-	return fmt.Sprintf("%s promoted %s with break-glass (%q: %q). Its review is due at %s. The next release waits for that review.",
-		r.By, Style{}.Digest(r.Digest), r.Ticket, r.Reason, clock(r.DueTime.Time))
+	return fmt.Sprintf("%s used break-glass for %s (%q: %q). The review of this use (ID %s) is due at %s. The next release waits for that review.",
+		r.By, Style{}.Digest(r.Digest), r.Ticket, r.Reason, r.ID, clock(r.DueTime.Time))
 }
 
 func (w *World) colors() (all []Color) {
@@ -340,8 +340,6 @@ func missingFields(rel *v1alpha1.Release) (notes []string) {
 		missing("observedGeneration")
 	case c != nil && c.Digest != "" && c.Halted == nil && c.Size == "":
 		missing("candidate.size")
-	case st.Active != nil && st.Active.CompletionTime != nil && st.Active.Failed == "" && len(st.Revisions) == 0 && rel.Spec.RevisionHistoryLimit == nil:
-		missing("revisions")
 	}
 	if st.ObservedGeneration != 0 && st.ObservedGeneration < rel.Generation {
 		notes = append(notes, "The operator has not processed the latest spec yet. If this does not change, check that the operator is running: kubectl get deployments -n countersign-system")

@@ -418,8 +418,7 @@ func TestUndoIsShown(t *testing.T) {
 	st.RolledBack.AskedBy = "erin"
 	contains(t, StatusOf(w).Text(Style{}), "erin requested to undo")
 	st.History = []v1alpha1.HistoryEntry{{Reason: v1alpha1.SwitchUndo, AskedBy: "erin"}}
-	st.Revisions = []v1alpha1.PastRevision{{Digest: "sha256:2"}, {Digest: "sha256:1"}}
-	contains(t, HistoryOf(w).Text(Style{}), "rollback undone by erin", "sha256:2  active", "sha256:1  needs approvals again")
+	contains(t, HistoryOf(w).Text(Style{}), "rollback undone by erin")
 }
 
 // The Service gets the ports of the spec only at the switch, and approvers must see them before.

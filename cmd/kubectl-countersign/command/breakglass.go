@@ -42,7 +42,7 @@ func (p *plugin) breakGlassCommand() *cobra.Command {
 }
 
 func (p *plugin) reviewCommand() *cobra.Command {
-	var digest string
+	var id string
 	cmd := p.about("review", "Confirm that you have looked at a use of break-glass by another person", func(cmd *cobra.Command, s *session.Session, name string) error {
 		rel, err := s.Release(cmd.Context(), name)
 		if err != nil {
@@ -53,27 +53,27 @@ func (p *plugin) reviewCommand() *cobra.Command {
 			return err
 		}
 		i := slices.IndexFunc(rel.Status.Reviews, func(r v1alpha1.PendingReview) bool {
-			return r.By != person.User && !slices.Contains(r.Authors, person.User) && (digest == "" || digest == r.Digest)
+			return r.By != person.User && !slices.Contains(r.Authors, person.User) && (id == "" || id == r.ID)
 		})
-		if i < 0 && slices.ContainsFunc(rel.Status.Reviews, func(r v1alpha1.PendingReview) bool { return digest == "" || digest == r.Digest }) {
+		if i < 0 && slices.ContainsFunc(rel.Status.Reviews, func(r v1alpha1.PendingReview) bool { return id == "" || id == r.ID }) {
 			return fmt.Errorf("%s used this break-glass or is an author, so they cannot review it\nAsk another person to run: %s", person.User, view.Line(rel, "review"))
 		}
 		if i < 0 {
 			return fmt.Errorf("Release %s has no use of break-glass that %s can review\nSee its state: %s", name, person.User, view.Line(rel, "status"))
 		}
 		r := rel.Status.Reviews[i]
-		if digest == "" {
+		if id == "" {
 			p.say("%s", view.Review(r))
-			if err := p.confirm(review, rel, r.Digest); err != nil {
+			if err := p.confirm(review, rel, r.ID); err != nil {
 				return err
 			}
 		}
-		if err := s.Review(cmd.Context(), rel, person.User, r.Digest); err != nil {
+		if err := s.Review(cmd.Context(), rel, person.User, r.ID); err != nil {
 			return err
 		}
-		p.say("%s reviewed the promotion of %s by %s (%s: %s).", person.User, p.style().Digest(r.Digest), r.By, r.Ticket, r.Reason)
+		p.say("%s reviewed the break-glass for %s by %s (%s: %s).", person.User, p.style().Digest(r.Digest), r.By, r.Ticket, r.Reason)
 		return nil
 	})
-	cmd.Flags().StringVar(&digest, "digest", "", "Full digest of the revision that you reviewed. Without it, the plugin asks you to confirm")
+	cmd.Flags().StringVar(&id, "id", "", "ID of the use of break-glass that you reviewed. Without it, the plugin asks you to confirm")
 	return cmd
 }

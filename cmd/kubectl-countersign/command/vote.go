@@ -87,16 +87,15 @@ func (p *plugin) vote(ctx context.Context, s *session.Session, d decision, name,
 
 // confirm asks the user. A script has no terminal, so it must pass --digest.
 func (p *plugin) confirm(d decision, rel *v1alpha1.Release, digest string) error {
-	what, next := "candidate", "Review the changes, then name their digest"
+	what, next, flags := "candidate", "Review the changes, then name their digest", []string{"--digest", "DIGEST"}
 	if d == review {
-		what, next = "the promotion", "Review the promotion, then name its digest"
+		what, next, flags = "break-glass", "Review this use of break-glass, then name its ID", []string{"--id", "ID"}
 	}
 	if !p.terminal.Asks {
-		flags := []string{"--digest", "DIGEST"}
 		if d.verb == breakGlass.verb {
 			flags = append(flags, "--ticket", "TICKET", "--reason", "REASON")
 		}
-		return fmt.Errorf("--digest is required without a terminal\n%s: %s", next, view.Line(rel, d.verb, flags...))
+		return fmt.Errorf("%s is required without a terminal\n%s: %s", flags[0], next, view.Line(rel, d.verb, flags...))
 	}
 	if d != review && d != reject { // a long diff has scrolled its beginning away
 		for _, says := range view.Ahead(rel) {

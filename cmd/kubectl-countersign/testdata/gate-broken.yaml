@@ -68,7 +68,6 @@ spec:
   progressDeadlineSeconds: 600
   readinessGraceSeconds: 15
   replicas: 1
-  revisionHistoryLimit: 5
   scaleDownDelaySeconds: 3600
   services:
   - name: shop
@@ -192,12 +191,6 @@ status:
   phase: AwaitingApproval
   replicas: 1
   revisionNumber: 2
-  revisions:
-  - controllerRevisionName: shop-06f59d790435a1e7
-    digest: sha256:74a3d25b1b21c275e3d097fb5bffdf0a7bf17723b24978d13ffa9cbe361ba74b
-    epoch: 1
-    hash: sha256:06f59d790435a1e7818687a5225d21af77c57dd927a7145944f15cb147390abe
-    startTime: "2026-12-26T17:50:03Z"
   selector: countersign.dev/release=shop,countersign.dev/color=blue
   switch:
     epoch: 1

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/receipt"
@@ -46,22 +45,18 @@ func (w *Webhook) admitBreakGlass(ctx context.Context, r *request, s *receipt.St
 	return nil
 }
 
-// admitReview refuses the review of a break-glass promotion unless it waits for one, and the user may review it.
+// admitReview refuses the review of a use of break-glass unless it waits for one, and the user may review it.
 //
 //guard:i6
 func (w *Webhook) admitReview(ctx context.Context, r *request, s *receipt.Statement) error {
-	var pending *v1alpha1.PendingReview
-	for i := range r.old.Status.Reviews {
-		if r.old.Status.Reviews[i].Digest == s.Digest {
-			pending = &r.old.Status.Reviews[i]
-		}
-	}
+	i := slices.Index(approval.ReviewIDs(&r.old.Status), s.Use)
 	switch {
 	case len(r.old.Status.Reviews) == 0:
 		return refuse("NoReview", "You cannot review a break-glass of Release %s, because none waits for a review.", r.new.Name)
-	case pending == nil:
-		return refuse("Digest", "You cannot review this digest, because no break-glass for this digest waits for a review.\nSee the uses that wait: %s", r.describe())
+	case i < 0:
+		return refuse("NoReview", "You cannot review this break-glass, because no use with this ID waits for a review.\nSee the IDs in status.reviews: %s", r.describe())
 	}
+	pending := r.old.Status.Reviews[i]
 	policies, err := w.policies(ctx, r)
 	if err != nil {
 		return err

@@ -58,7 +58,7 @@ func reviewedBy(want ...string) func(*testing.T, *v1alpha1.Release) {
 		var got []string
 		for _, r := range receipt.Reviews(rel, "c1", verifier()) {
 			if r.Invalid == "" {
-				got = append(got, r.Slot+"="+r.User+" "+r.Digest)
+				got = append(got, r.Slot+"="+r.User+" "+r.ID)
 			}
 		}
 		if strings.Join(got, ", ") != strings.Join(want, ", ") {
@@ -85,11 +85,7 @@ func withBreakGlass(t testing.TB, slot, user string) func(*v1alpha1.Release) {
 func pending(n int) func(*v1alpha1.Release) {
 	return func(rel *v1alpha1.Release) {
 		for i := range n {
-			digest := another
-			if i > 0 {
-				digest = fmt.Sprintf("sha256:%064d", i)
-			}
-			rel.Status.Reviews = append(rel.Status.Reviews, v1alpha1.PendingReview{Epoch: int64(i + 1), Digest: digest, By: erin, Ticket: "INC-1", Authors: []string{dev}})
+			rel.Status.Reviews = append(rel.Status.Reviews, v1alpha1.PendingReview{ID: fmt.Sprint("use", i), Digest: another, By: erin, Ticket: "INC-1", Authors: []string{dev}})
 		}
 	}
 }
@@ -175,7 +171,7 @@ func TestBreakGlass(t *testing.T) {
 }
 
 func TestReviews(t *testing.T) {
-	cast := set(review+"bob", another)
+	cast := set(review+"bob", "use0")
 	qaToo := func(user string) write { return write{by: person(user, "oidc:qa")} }
 	was := stored(t, pending(2))
 	by := func(w write, reason string, change func(*v1alpha1.Release), refused string, says ...string) write {
@@ -184,14 +180,14 @@ func TestReviews(t *testing.T) {
 	}
 	table := map[string]write{
 		"Eligible":     by(qaToo(qa), "another person whom a rule names can review", cast, ""),
-		"Second":       by(qaToo(qa), "any promotion that waits can be reviewed", set(review+"bob", was.Status.Reviews[1].Digest), ""),
+		"Second":       by(qaToo(qa), "any promotion that waits can be reviewed", set(review+"bob", was.Status.Reviews[1].ID), ""),
 		"Requester":    by(qaToo(erin), "sec/61: the person who used break-glass cannot review it", cast, "Ineligible", erin+" used break-glass", "Details: kubectl describe release"),
 		"Author":       by(qaToo(dev), "sec/61: authors cannot review it", cast, "Ineligible", dev+" changed this release"),
 		"OtherAccount": by(qaToo("dev-admin@corp"), "sec/61: another account of the same person is refused, too", cast, "Ineligible"),
 		"OnCall":       by(write{by: person("sam@corp", onCallGroup)}, "sec/61: people on call need a rule to review it", cast, "Ineligible", "no rule names sam@corp"),
 		"Impersonated": by(write{by: with("", qa, "oidc:qa")}, "sec/61: impersonated users are refused", cast, "Credential", "You cannot review a break-glass", "--as"),
 		"Bot":          by(write{by: person(bot, "oidc:qa")}, "sec/61: programs cannot review it", cast, "Bot"),
-		"OtherDigest":  by(qaToo(qa), "no promotion with this digest waits for a review", set(review+"bob", candidate), "Digest", "no break-glass for this digest waits for a review", "kubectl describe release shop"),
+		"Digest":       by(qaToo(qa), "a digest names no use", set(review+"bob", another), "NoReview", "no use with this ID waits for a review", "kubectl describe release shop"),
 		"WithRevision": by(qaToo(qa), "a change of the spec in the same request is refused", both(cast, image("shop:2")), "WithChange"),
 		"ReceiptAlone": by(qaToo(qa), "sec/61: a forged receipt is refused", set(reviewReceipt+"bob", "v1 "+qa+" "+another+" x"), "Receipt", "To review a break-glass, run: "+reviewRun),
 	}
@@ -201,7 +197,7 @@ func TestReviews(t *testing.T) {
 	requester.policies = []client.Object{accounts}
 	table["RequestersOtherAccount"] = by(requester, "sec/61: another account of the same person is refused, too", cast, "Ineligible", "erin-admin@corp used break-glass as "+erin)
 	ok := table["Eligible"]
-	ok.check = reviewedBy("bob=" + qa + " " + another)
+	ok.check = reviewedBy("bob=" + qa + " use0")
 	table["Eligible"] = ok
 	dry := ok
 	dry.dryRun, dry.check, dry.reason = true, reviewedBy(), "sec/26: a dry run makes no valid review"
@@ -229,7 +225,7 @@ func TestReviewByRBAC(t *testing.T) {
 		t.Run("sec/61 "+name, func(t *testing.T) {
 			was := stored(t, pending(1))
 			now := was.DeepCopy()
-			set(review+"bob", another)(now)
+			set(review+"bob", "use0")(now)
 			w := webhook(t, p)
 			w.Access = tc.access
 			response, reason := w.handle(t.Context(), updating(t, person(tc.user, "b", "a"), was, now))

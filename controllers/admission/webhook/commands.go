@@ -6,7 +6,6 @@ package webhook
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -18,9 +17,9 @@ import (
 // annotation names the revision that it applies to.
 type command struct {
 	key string
-	// subjects returns the values that are valid now, the usual one first. If there are none,
-	// whyNot says why and what to do instead.
-	subjects func(*v1alpha1.Release) (values []string, whyNot string)
+	// subject returns the value that is valid now. If there is none, whyNot says why and what to
+	// do instead.
+	subject func(*v1alpha1.Release) (value, whyNot string)
 	// also reports whether another value is valid, too. form describes these values. Both are
 	// optional.
 	also func(rel *v1alpha1.Release, value string) bool
@@ -31,12 +30,12 @@ const oneStep = "Only a rollback by one step needs no approval. Older revisions 
 
 func (w *Webhook) commands() []command {
 	return []command{
-		{key: v1alpha1.RollbackAnnotation, subjects: rollbackFrom, form: "\n" + oneStep},
-		{key: v1alpha1.AbortAnnotation, subjects: abortable},
-		{key: v1alpha1.RetryAnnotation, subjects: retryable},
-		{key: v1alpha1.RestartAnnotation, subjects: restartable, also: numbersRestart,
+		{key: v1alpha1.RollbackAnnotation, subject: rollbackFrom, form: "\n" + oneStep},
+		{key: v1alpha1.AbortAnnotation, subject: abortable},
+		{key: v1alpha1.RetryAnnotation, subject: retryable},
+		{key: v1alpha1.RestartAnnotation, subject: restartable, also: numbersRestart,
 			form: "\nThe value is the active digest, a slash, and a number that is larger than the last one, by at most 9999999999."},
-		{key: v1alpha1.UndoAnnotation, subjects: w.undoable}, // the last, because it removes the request for a rollback
+		{key: v1alpha1.UndoAnnotation, subject: w.undoable}, // the last, because it removes the request for a rollback
 	}
 }
 
@@ -114,18 +113,18 @@ func (w *Webhook) checkCommand(r *request, cmd command, value string) error {
 			return err
 		}
 	}
-	subjects, whyNot := cmd.subjects(r.old)
+	subject, whyNot := cmd.subject(r.old)
 	undo := fmt.Sprintf("kubectl countersign undo %s -n %s", r.new.Name, r.new.Namespace)
 	switch {
-	case len(subjects) == 0 && (cmd.key == v1alpha1.RollbackAnnotation || cmd.key == v1alpha1.RetryAnnotation) && r.old.Status.RolledBack.Undoable(w.Now()):
+	case whyNot != "" && (cmd.key == v1alpha1.RollbackAnnotation || cmd.key == v1alpha1.RetryAnnotation) && r.old.Status.RolledBack.Undoable(w.Now()):
 		return refuse("Request", "%s\nIf the last rollback was a mistake, undo it: %s", whyNot, undo)
-	case len(subjects) == 0:
+	case whyNot != "":
 		return refuse("Request", "%s\nDetails: %s", whyNot, r.describe())
-	case cmd.key == v1alpha1.UndoAnnotation && value != subjects[0]: // a lookup would restore a revision that the user has not named
+	case cmd.key == v1alpha1.UndoAnnotation && value != subject: // a lookup would restore a revision that the user has not named
 		return refuse("Request", "You named %s, which the last rollback did not replace.\nSee its digest in status.rolledBack: %s", short(value), r.describe())
-	case !slices.Contains(subjects, value) && (cmd.also == nil || !cmd.also(r.old, value)):
+	case value != subject && (cmd.also == nil || !cmd.also(r.old, value)):
 		return refuse("Request", "Your request does not match the current state of Release %s (%s).%s\nCheck the Release. If you still want this, run: %s",
-			r.new.Name, cmd.key, cmd.form, r.assign(cmd.key, r.lookUp(subjects[0])))
+			r.new.Name, cmd.key, cmd.form, r.assign(cmd.key, r.lookUp(subject)))
 	}
 	return nil
 }
@@ -141,76 +140,65 @@ func (r *request) restoreRequester(key string) {
 	}
 }
 
-// rollbackFrom returns the possible rollbacks: to the previous revision if it is still running, and
-// to the same revision from the history.
-func rollbackFrom(rel *v1alpha1.Release) (requests []string, whyNot string) {
-	st := &rel.Status
-	if st.Active == nil {
-		return nil, "You cannot roll back Release " + rel.Name + " yet, because it has no active revision."
-	}
-	if st.Previous != nil {
-		requests = append(requests, st.Active.RollbackRequest())
-	}
-	for _, k := range st.Revisions {
-		if request := st.RollbackRequestTo(k); request != "" {
-			requests = append(requests, request)
-		}
-	}
-	switch {
-	case len(requests) > 0:
-		return requests, ""
+// rollbackFrom returns the request for a rollback to the previous revision, if there is one.
+func rollbackFrom(rel *v1alpha1.Release) (request, whyNot string) {
+	switch st := &rel.Status; {
+	case st.Active == nil:
+		return "", "You cannot roll back Release " + rel.Name + " yet, because it has no active revision."
+	case st.RollbackTarget() != "":
+		return st.Active.RollbackRequest(), ""
 	case st.RolledBack != nil:
-		return nil, "You cannot roll back Release " + rel.Name + ", because it was already rolled back.\n" + oneStep
+		return "", "You cannot roll back Release " + rel.Name + ", because it was already rolled back.\n" + oneStep
 	}
-	return nil, "You cannot roll back Release " + rel.Name + ", because it has no earlier revision to restore.\n" + oneStep
+	return "", "You cannot roll back Release " + rel.Name + ", because it has no earlier revision to restore.\n" + oneStep
 }
 
 // undoable returns the revision that the last rollback replaced, if people can undo that rollback now.
 //
 //guard:i6
-func (w *Webhook) undoable(rel *v1alpha1.Release) (digests []string, whyNot string) {
+func (w *Webhook) undoable(rel *v1alpha1.Release) (digest, whyNot string) {
 	if why := rel.Status.WhyNoUndo(w.Now()); why != "" {
-		return nil, "You cannot undo a rollback of Release " + rel.Name + ".\n" + why
+		return "", "You cannot undo a rollback of Release " + rel.Name + ".\n" + why
 	}
-	return []string{rel.Status.RolledBack.Digest}, ""
+	return rel.Status.RolledBack.Digest, ""
 }
 
 // abortable returns the candidate, unless it has already stopped.
 //
 //guard:i6
-func abortable(rel *v1alpha1.Release) (names []string, whyNot string) {
+func abortable(rel *v1alpha1.Release) (name, whyNot string) {
 	switch c := rel.Status.Candidate; {
 	case c == nil:
-		return nil, "You cannot abort Release " + rel.Name + ", because it has no candidate.\nTo roll back the active revision, use " + v1alpha1.RollbackAnnotation + "."
+		return "", "You cannot abort Release " + rel.Name + ", because it has no candidate.\nTo roll back the active revision, use " + v1alpha1.RollbackAnnotation + "."
 	case c.Halted != nil:
-		return nil, "You cannot abort Release " + rel.Name + ", because its candidate has already stopped:\n- " + c.Halted.Message
+		return "", "You cannot abort Release " + rel.Name + ", because its candidate has already stopped:\n- " + c.Halted.Message
 	default:
-		return []string{c.Name()}, ""
+		return c.Name(), ""
 	}
 }
 
 // retryable returns the candidate if it failed before it received traffic.
 //
 //guard:i6
-func retryable(rel *v1alpha1.Release) (names []string, whyNot string) {
+func retryable(rel *v1alpha1.Release) (name, whyNot string) {
 	switch c := rel.Status.Candidate; {
 	case c == nil:
-		return nil, "You cannot retry Release " + rel.Name + ", because it has no candidate.\nApply the spec that you want."
+		return "", "You cannot retry Release " + rel.Name + ", because it has no candidate.\nApply the spec that you want."
 	case c.Halted == nil:
-		return nil, "You cannot retry Release " + rel.Name + ", because its candidate has not failed.\nIf people rejected it, ask them to withdraw."
+		return "", "You cannot retry Release " + rel.Name + ", because its candidate has not failed.\nIf people rejected it, ask them to withdraw."
 	case !c.Halted.Retryable():
-		return nil, "You cannot retry Release " + rel.Name + ". Change its spec instead (" + c.Halted.Reason + "):\n- " + c.Halted.Message
+		return "", "You cannot retry Release " + rel.Name + ". Change its spec instead (" + c.Halted.Reason + "):\n- " + c.Halted.Message
 	default:
-		return []string{c.Name()}, ""
+		return c.Name(), ""
 	}
 }
 
 // restartable returns the active revision with the next number.
-func restartable(rel *v1alpha1.Release) (requests []string, whyNot string) {
+func restartable(rel *v1alpha1.Release) (request, whyNot string) {
 	if rel.Status.Active == nil {
-		return nil, "You cannot restart Release " + rel.Name + " yet, because it has no active revision."
+		return "", "You cannot restart Release " + rel.Name + " yet, because it has no active revision."
 	}
-	return []string{rel.Status.Active.RestartRequest()}, ""
+	return rel.Status.Active.RestartRequest(), ""
 }
 
 // numbersRestart reports whether the value has a larger number than the last restart.

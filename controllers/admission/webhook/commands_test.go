@@ -31,12 +31,11 @@ func canRollBack(t *testing.T, changes ...func(*v1alpha1.Release)) *v1alpha1.Rel
 
 var earlier = "sha256:" + strings.Repeat("3", 64)
 
-// withHistory returns a Release whose earlier revisions are in its history only.
-func withHistory(t *testing.T, irreversible bool) *v1alpha1.Release {
+// onlyStored returns a Release whose previous revision is only in a ControllerRevision.
+func onlyStored(t *testing.T, irreversible bool) *v1alpha1.Release {
 	return canRollBack(t, func(rel *v1alpha1.Release) {
 		rel.Status.Previous = nil
-		rel.Status.Revisions = []v1alpha1.PastRevision{{Digest: served}, {Digest: earlier}, {Digest: another}}
-		rel.Status.Active.Replaced, rel.Status.Active.Irreversible = earlier, irreversible
+		rel.Status.Active.Replaced, rel.Status.Active.ReplacedHash, rel.Status.Active.Irreversible = earlier, "hash", irreversible
 	})
 }
 
@@ -101,18 +100,17 @@ func TestRollbackRequest(t *testing.T) {
 			change: notes(v1alpha1.RollbackAnnotation, "irreversible:"+served), want: map[string]string{rollbackBy: qa}},
 		"nothing kept": {reason: "the message says what to do instead", was: canRollBack(t, func(rel *v1alpha1.Release) { rel.Status.Previous = nil }), change: notes(v1alpha1.RollbackAnnotation, served),
 			refused: "Request", says: []string{"has no earlier revision to restore", "kubectl describe release"}},
-		"to what is kept": {reason: "a revision in the history can be restored without a running Deployment", was: withHistory(t, false), change: notes(v1alpha1.RollbackAnnotation, served+"/"+earlier), want: map[string]string{rollbackBy: qa}},
-		"to the active revision": {reason: "the active revision is not a target for a rollback", was: withHistory(t, false), change: notes(v1alpha1.RollbackAnnotation, served+"/"+served),
-			refused: "Request", says: []string{v1alpha1.RollbackAnnotation + "=" + served + "/" + earlier}},
-		"two steps": {reason: "only the revision that the last promotion replaced is free", was: withHistory(t, false), change: notes(v1alpha1.RollbackAnnotation, served+"/"+another),
+		"to what is kept": {reason: "a stored revision can be restored without a running Deployment", was: onlyStored(t, false), change: notes(v1alpha1.RollbackAnnotation, served), want: map[string]string{rollbackBy: qa}},
+		"with a target": {reason: "a request cannot choose its target", was: onlyStored(t, false), change: notes(v1alpha1.RollbackAnnotation, served+"/"+another),
+			refused: "Request", says: []string{v1alpha1.RollbackAnnotation + "=" + served}},
+		"two steps": {reason: "only the revision that the last promotion replaced is free", was: onlyStored(t, false), change: notes(v1alpha1.RollbackAnnotation, another),
 			refused: "Request", says: []string{"Older revisions must pass the gate again, or need break-glass"}},
 		"to an unhealthy revision": {reason: "a person's request is carried out, with a warning", was: canRollBack(t, func(rel *v1alpha1.Release) { rel.Status.Previous.Unhealthy = "check smoke fails" }),
 			change: notes(v1alpha1.RollbackAnnotation, served), want: map[string]string{rollbackBy: qa}, warns: "the previous revision is not healthy: check smoke fails"},
-		"to what is not kept":                 {reason: "only revisions in the history can be restored", was: withHistory(t, false), change: notes(v1alpha1.RollbackAnnotation, served+"/sha256:x"), refused: "Request"},
-		"to what is kept, from other content": {reason: "a late command must not affect a newer revision", was: withHistory(t, false), change: notes(v1alpha1.RollbackAnnotation, earlier+"/"+earlier), refused: "Request"},
-		"past what is irreversible": {reason: "the value has to say irreversible", was: withHistory(t, true), change: notes(v1alpha1.RollbackAnnotation, served+"/"+earlier),
-			refused: "Request", says: []string{v1alpha1.RollbackAnnotation + "=irreversible:" + served + "/" + earlier}},
-		"past what is irreversible, said": {reason: "people can roll back an irreversible revision if they say so", was: withHistory(t, true), change: notes(v1alpha1.RollbackAnnotation, "irreversible:"+served+"/"+earlier), want: map[string]string{rollbackBy: qa}},
+		"to what is kept, from other content": {reason: "a late command must not affect a newer revision", was: onlyStored(t, false), change: notes(v1alpha1.RollbackAnnotation, earlier), refused: "Request"},
+		"past what is irreversible": {reason: "the value has to say irreversible", was: onlyStored(t, true), change: notes(v1alpha1.RollbackAnnotation, served),
+			refused: "Request", says: []string{v1alpha1.RollbackAnnotation + "=irreversible:" + served}},
+		"past what is irreversible, said": {reason: "people can roll back an irreversible revision if they say so", was: onlyStored(t, true), change: notes(v1alpha1.RollbackAnnotation, "irreversible:"+served), want: map[string]string{rollbackBy: qa}},
 		"nothing active": {reason: "the message says why", was: canRollBack(t, func(rel *v1alpha1.Release) { rel.Status.Active = nil }), change: notes(v1alpha1.RollbackAnnotation, served),
 			refused: "Request", says: []string{"it has no active revision"}},
 	})
@@ -158,10 +156,10 @@ func TestAbortAndRetryRequests(t *testing.T) {
 func TestUndoRequest(t *testing.T) {
 	const undoBy, command = v1alpha1.UndoAnnotation + v1alpha1.RequesterSuffix, "undo it: kubectl countersign undo shop -n shop"
 	rolledBack := func(change func(*v1alpha1.ReleaseStatus)) *v1alpha1.Release {
-		rel := withHistory(t, false)
+		rel := onlyStored(t, false)
 		notes(v1alpha1.RollbackAnnotation, candidate, rollbackBy, "erin@corp")(rel)
 		st := &rel.Status
-		st.Active.Replaced, st.Candidate.RevisionHash, st.Candidate.Halted = "", "r2", &v1alpha1.HaltedStatus{Reason: v1alpha1.ReasonRolledBack}
+		st.Active.ReplacedHash, st.Candidate.RevisionHash, st.Candidate.Halted = "", "r2", &v1alpha1.HaltedStatus{Reason: v1alpha1.ReasonRolledBack}
 		st.RolledBack = &v1alpha1.RolledBackStatus{Revision: v1alpha1.Revision{Digest: candidate, RevisionHash: "r2"}, UndoDeadline: &metav1.Time{Time: noon().Add(time.Second)}}
 		change(st)
 		return rel
@@ -184,7 +182,7 @@ func TestUndoRequest(t *testing.T) {
 		"after a change":      refused("First apply the revision", func(st *v1alpha1.ReleaseStatus) { st.Candidate.RevisionHash = "r3" }),
 		"without a candidate": refused("First apply the revision", func(st *v1alpha1.ReleaseStatus) { st.Candidate = nil }),
 		"a retry instead":     {reason: "the refusal names the undo", was: open, change: notes(v1alpha1.RetryAnnotation, candidate), refused: "Request", says: []string{command}},
-		"a rollback instead": {reason: "a rollback frees no older revision", was: open, change: notes(v1alpha1.RollbackAnnotation, served+"/"+earlier),
+		"a rollback instead": {reason: "a rollback frees no older revision", was: open, change: notes(v1alpha1.RollbackAnnotation, served),
 			refused: "Request", says: []string{"already rolled back", "need break-glass", command}},
 	})
 }

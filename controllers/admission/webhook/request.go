@@ -73,7 +73,7 @@ func newRequest(req admission.Request) (*request, error) {
 }
 
 // notCovered are the fields of the spec that approvals do not cover.
-var notCovered = [...]string{"replicas", "previewReplicas", "disruptionBudget", "revisionHistoryLimit", "abortScaleDownDelaySeconds", "paused"}
+var notCovered = [...]string{"replicas", "previewReplicas", "disruptionBudget", "abortScaleDownDelaySeconds", "paused"}
 
 // notCoveredInParts has such a field for the entries of each list of parts.
 var notCoveredInParts = map[string]string{"workers": "replicas", "cronJobs": "suspend"}
@@ -199,7 +199,6 @@ func (r *request) lookUp(value string) string {
 	}
 	if a := r.old.Status.Active; a != nil {
 		replace(a.Digest, ".status.active.digest")
-		replace(a.Replaced, ".status.active.replaced")
 	}
 	if c := r.old.Status.Candidate; c != nil {
 		replace(c.Digest, ".status.candidate.digest")

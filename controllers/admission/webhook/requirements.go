@@ -94,8 +94,8 @@ func checkPodSecurity(r *request, policies []approval.Policy) error {
 	if approval.RequiresApprovalBeforeStart(policies) != "" || withoutPreviews(r.new) {
 		return nil
 	}
-	early := r.new.Spec // parts and steps start after the approval
-	if early.Workers, early.CronJobs, early.Steps = nil, nil, nil; early.Colorless() {
+	early := r.new.Spec // steps start after the approval
+	if early.Steps = nil; early.Colorless() {
 		return nil
 	}
 	for _, problem := range speccheck.InsecurePods(early, "baseline") {

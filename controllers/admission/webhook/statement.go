@@ -36,7 +36,7 @@ func (w *Webhook) kinds() []kind {
 	return []kind{
 		w.votes(),
 		{receipt.BreakGlass, "use break-glass", `"` + placeholder + `;TICKET;REASON"`, w.admitBreakGlass},
-		{receipt.BreakGlassReview, "review a break-glass", placeholder, w.admitReview},
+		{receipt.BreakGlassReview, "review a break-glass", "ID", w.admitReview},
 	}
 }
 
@@ -129,7 +129,7 @@ func (w *Webhook) keepReceipts(r *request, k kind, own []string) error {
 func (w *Webhook) swept(r *request, k receipt.Kind, slot string) bool {
 	text, _ := r.before(k.ReceiptPrefix + slot)
 	_, stays := r.new.Annotations[k.Prefix+slot]
-	return r.user == w.OperatorUser && r.dropped(k.ReceiptPrefix+slot) && !stays && approval.Spent(text, k.Digests(&r.old.Status)...)
+	return r.user == w.OperatorUser && r.dropped(k.ReceiptPrefix+slot) && !stays && approval.Spent(text, k.Subjects(&r.old.Status)...)
 }
 
 //guard:i6
@@ -184,8 +184,8 @@ func (r *request) checkSlot(k kind, s receipt.Statement) error {
 	}
 	others := slices.DeleteFunc(receipt.Slots(r.old.Annotations, k.ReceiptPrefix), func(slot string) bool { return slot == s.Slot })
 	for _, other := range others {
-		otherDigest := k.SlotPerDigest && approval.Spent(r.old.Annotations[k.ReceiptPrefix+other], s.Digest)
-		if r.owner(k.Kind, other) == r.user && !otherDigest {
+		otherSubject := k.SlotPerSubject && approval.Spent(r.old.Annotations[k.ReceiptPrefix+other], s.Summary())
+		if r.owner(k.Kind, other) == r.user && !otherSubject {
 			return refuse("SecondSlot", "You already have the %s %q, and each person has only one.\nTo change it, run: %s", k.Noun, other, r.suggest(k, other))
 		}
 	}

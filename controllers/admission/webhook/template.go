@@ -37,7 +37,7 @@ func defaultReplicas(r *request) []jsonpatch.Operation {
 	return []jsonpatch.Operation{jsonpatch.NewOperation("add", "/spec/replicas", 1)}
 }
 
-// checkTemplate refuses a template that no Deployment or CronJob can have. Only the API server knows all the rules, so
+// checkTemplate refuses a template that no Deployment or Job can have. Only the API server knows all the rules, so
 // the webhook sends it a dry run of each changed one. Without a clear answer, it allows the template, and the status
 // shows any problem later.
 func (w *Webhook) checkTemplate(ctx context.Context, r *request) error {
@@ -78,36 +78,26 @@ type trial struct {
 	from, field string
 }
 
-// trials returns a trial for each template in a spec, except those of checks and large ones.
+// trials returns a trial for the Pod template and for each step of a spec, except large ones.
 func trials(spec *v1alpha1.ReleaseSpec) (all []trial) {
-	deployment := func(field string, template corev1.PodTemplateSpec, strategy appsv1.DeploymentStrategy) {
-		if len(template.Spec.Containers) == 0 || template.Size() > templateBytes {
-			return
-		}
+	testable := func(t *corev1.PodTemplateSpec) bool { return len(t.Spec.Containers) > 0 && t.Size() <= templateBytes }
+	if template := spec.Template; testable(&template) {
 		marker := map[string]string{v1alpha1.ReleaseLabel: "template"}
 		template.Labels = labels.Merge(template.Labels, marker)
 		all = append(all, trial{&appsv1.Deployment{
 			ObjectMeta: metav1.ObjectMeta{Namespace: v1alpha1.ProbeNamespace, Name: "template"},
-			Spec:       appsv1.DeploymentSpec{Replicas: new(int32(-1)), Selector: &metav1.LabelSelector{MatchLabels: marker}, Template: template, Strategy: strategy},
-		}, "spec.", field})
-	}
-	cronJob := func(from, field string, spec batchv1.CronJobSpec) {
-		if len(spec.JobTemplate.Spec.Template.Spec.Containers) > 0 && spec.Size() <= templateBytes {
-			all = append(all, trial{&batchv1.CronJob{ObjectMeta: metav1.ObjectMeta{Namespace: v1alpha1.ProbeNamespace, Name: "Invalid"}, Spec: spec}, from, field})
-		}
-	}
-	deployment("spec.", spec.Template, appsv1.DeploymentStrategy{})
-	for _, w := range spec.Workers {
-		deployment("spec.workers[name="+w.Name+"].", w.Template, w.Strategy)
-	}
-	for _, c := range spec.CronJobs {
-		cronJob("spec.", "spec.cronJobs[name="+c.Name+"].spec.", c.Spec)
+			Spec:       appsv1.DeploymentSpec{Replicas: new(int32(-1)), Selector: &metav1.LabelSelector{MatchLabels: marker}, Template: template},
+		}, "spec.", "spec."})
 	}
 	for i := range spec.Steps {
 		template, _ := spec.Steps[i].Job.PodTemplate() // checkSpec reports the error
 		template.Spec.RestartPolicy = corev1.RestartPolicyNever
-		job := batchv1.JobTemplateSpec{Spec: batchv1.JobSpec{Template: template}}
-		cronJob("spec.jobTemplate.spec.", "spec.steps[name="+spec.Steps[i].Name+"].job.", batchv1.CronJobSpec{Schedule: "@daily", JobTemplate: job})
+		if testable(&template) {
+			all = append(all, trial{&batchv1.CronJob{
+				ObjectMeta: metav1.ObjectMeta{Namespace: v1alpha1.ProbeNamespace, Name: "Invalid"},
+				Spec:       batchv1.CronJobSpec{Schedule: "@daily", JobTemplate: batchv1.JobTemplateSpec{Spec: batchv1.JobSpec{Template: template}}},
+			}, "spec.jobTemplate.spec.", "spec.steps[name=" + spec.Steps[i].Name + "].job."})
+		}
 	}
 	return all
 }

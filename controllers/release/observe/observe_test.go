@@ -404,7 +404,7 @@ func TestRecordsOfOthers(t *testing.T) {
 	})
 }
 
-// People can write ControllerRevisions. Only small ones from the revision history are decoded, because a large
+// People can write ControllerRevisions. Only small ones that the status names are decoded, because a large
 // one could use all memory of the operator.
 func TestLargeRecords(t *testing.T) {
 	for name, tc := range map[string]struct {
@@ -412,7 +412,7 @@ func TestLargeRecords(t *testing.T) {
 		known  bool
 		hashed bool
 	}{
-		"in the history":     {"{}", true, true},
+		"in the status":      {"{}", true, true},
 		"not a record":       {`{"template":7}`, true, false},
 		"sec/175 unknown":    {"{}", false, false},
 		"sec/175 many parts": {`{"template":{"spec":{"containers":[{}` + strings.Repeat(",{}", 20000) + "]}}}", true, false},
@@ -421,7 +421,7 @@ func TestLargeRecords(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			rel := release()
 			if tc.known {
-				rel.Status.Revisions = []v1alpha1.PastRevision{{ControllerRevisionName: "shop-1"}}
+				rel.Status.Active = &v1alpha1.ActiveStatus{StoredHash: "1"}
 			}
 			m := meta("shop-1", v1alpha1.ReleaseLabel, rel.Name)
 			m.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(rel, v1alpha1.GroupVersion.WithKind("Release"))}
@@ -465,7 +465,7 @@ func TestRecordsWithoutData(t *testing.T) {
 				}
 				return all
 			}
-			rel.Status.Revisions = []v1alpha1.PastRevision{{ControllerRevisionName: "shop-0"}, {ControllerRevisionName: "shop-1"}, {ControllerRevisionName: "shop-2"}}
+			rel.Status.Active = &v1alpha1.ActiveStatus{StoredHash: "2", ReplacedHash: "1"}
 			live := newReader(t, records()...)
 			if tc.err != nil {
 				live.broken, live.err = "ControllerRevision", tc.err
@@ -629,7 +629,7 @@ func (i indexer) IndexField(_ context.Context, o client.Object, field string, ex
 
 func TestLargeRecordIsReadOnce(t *testing.T) {
 	rel := release()
-	rel.Status.Revisions = []v1alpha1.PastRevision{{ControllerRevisionName: "shop-1"}}
+	rel.Status.Active = &v1alpha1.ActiveStatus{StoredHash: "1"}
 	record := &appsv1.ControllerRevision{ObjectMeta: meta("shop-1", v1alpha1.ReleaseLabel, rel.Name)}
 	record.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(rel, v1alpha1.GroupVersion.WithKind("Release"))}
 	record.Data.Raw = []byte(`{"padding":"` + strings.Repeat("x", 8<<10) + `"}`)

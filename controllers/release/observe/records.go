@@ -19,7 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// records reads the earlier revisions from their ControllerRevisions, and hashes their data. A
+// records reads the active and the previous revision from their ControllerRevisions, and hashes their data. A
 // rollback uses only data with the hash in the status, so changed data has no effect.
 //
 //guard:i13
@@ -41,7 +41,7 @@ func (o *Observer) records(ctx context.Context, w *world.World) error {
 			continue
 		}
 		k := world.StoredRecord{Name: r.Name, UID: string(r.UID)}
-		if !slices.ContainsFunc(rel.Status.Revisions, func(known v1alpha1.PastRevision) bool { return known.ControllerRevisionName == r.Name }) {
+		if !w.KeepsRecord(rel.Status.Active, r.Name) {
 			w.Records = append(w.Records, k) // to be deleted
 			continue
 		}

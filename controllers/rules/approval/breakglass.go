@@ -38,7 +38,8 @@ type BreakGlassRequest struct {
 	Slot string
 	// Digest, Ticket and Reason come from the annotation. They are empty if it cannot be parsed.
 	Digest, Ticket, Reason string
-	// User, Groups and At come from the verified receipt.
+	// ID identifies this use of break-glass. ID, User, Groups and At come from the verified receipt.
+	ID     string
 	User   string
 	Groups []string
 	At     time.Time
@@ -200,11 +201,11 @@ func ReviewWithin(policies []Policy) time.Duration {
 	return max(within, 0)
 }
 
-// BreakGlassReview is the review of a break-glass promotion, read from its annotation and from its
+// BreakGlassReview is the review of a use of break-glass, read from its annotation and from its
 // verified receipt.
 type BreakGlassReview struct {
-	// Slot and Digest come from the annotation.
-	Slot, Digest string
+	// Slot and ID come from the annotation. ID is that of the reviewed use.
+	Slot, ID string
 	// User, Groups and At come from the verified receipt.
 	User   string
 	Groups []string

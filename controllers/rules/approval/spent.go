@@ -10,7 +10,7 @@ import (
 )
 
 // Spent reports whether the vote beside this receipt no longer has an effect. It was withdrawn, is
-// unreadable, or is about none of the given digests. Then it is only a record, and another person
+// unreadable, or is about none of the given digests or IDs. Then it is only a record, and another person
 // may use its slot. The admission policies compare the same parts of the receipt.
 func Spent(receipt string, digests ...string) bool {
 	for _, digest := range digests {
@@ -38,7 +38,7 @@ func VoteDigests(st *v1alpha1.ReleaseStatus) (digests []string) {
 	return digests
 }
 
-// BreakGlassDigests returns the digests that a break-glass request or a review can be about.
+// BreakGlassDigests returns the digests that a break-glass request can be about.
 func BreakGlassDigests(st *v1alpha1.ReleaseStatus) (digests []string) {
 	if st.Candidate != nil {
 		digests = append(digests, st.Candidate.Digest)
@@ -47,4 +47,12 @@ func BreakGlassDigests(st *v1alpha1.ReleaseStatus) (digests []string) {
 		digests = append(digests, st.Reviews[i].Digest)
 	}
 	return digests
+}
+
+// ReviewIDs returns the IDs of the uses of break-glass that a review can be about.
+func ReviewIDs(st *v1alpha1.ReleaseStatus) (ids []string) {
+	for i := range st.Reviews {
+		ids = append(ids, st.Reviews[i].ID)
+	}
+	return ids
 }

@@ -54,7 +54,7 @@ type Input struct {
 	Services []Service
 	// Config are the ConfigMaps and Secrets that the revision uses.
 	Config []v1alpha1.ConfigCopy
-	// Parts are the workers and CronJobs, as in status.candidate.parts.
+	// Parts are the workers and CronJobs, as in status.candidate.parts. Only their hashes cover their content.
 	Parts []v1alpha1.Part
 	// Spec is the spec of the Release. The digest ignores some fields, which the package comment
 	// lists.
@@ -186,7 +186,7 @@ func TemplateHash(template corev1.PodTemplateSpec) (string, error) {
 	return "sha256:" + hex.EncodeToString(sum), nil
 }
 
-// RecordHash returns a hash of a revision in the revision history, with its Pod template. It is "sha256:"
+// RecordHash returns a hash of a stored revision, with its Pod template. It is "sha256:"
 // and 64 lower-case hex digits.
 func RecordHash(content v1alpha1.Revision, template corev1.PodTemplateSpec) (string, error) {
 	sum, err := hash(struct {
@@ -195,33 +195,27 @@ func RecordHash(content v1alpha1.Revision, template corev1.PodTemplateSpec) (str
 		Template corev1.PodTemplateSpec `json:"template"`
 	}{kindRecord, content, template})
 	if err != nil {
-		return "", fmt.Errorf("hash of the revision history: %w", err)
+		return "", fmt.Errorf("hash of the stored revision: %w", err)
 	}
 	return "sha256:" + hex.EncodeToString(sum), nil
 }
 
-// ApprovedSpec returns the part of a spec that approvals cover, without the content of its workloadRefs.
+// ApprovedSpec returns the part of a spec that approvals cover. Its JSON lacks the content of its workloadRefs and parts.
 func ApprovedSpec(spec v1alpha1.ReleaseSpec) v1alpha1.ReleaseSpec { return approvedSpec(spec) }
 
 // approvedSpec removes the fields of a spec that approvals do not cover.
 func approvedSpec(spec v1alpha1.ReleaseSpec) v1alpha1.ReleaseSpec {
-	spec.Replicas, spec.PreviewReplicas, spec.DisruptionBudget, spec.RevisionHistoryLimit = nil, nil, nil, nil
+	spec.Replicas, spec.PreviewReplicas, spec.DisruptionBudget = nil, nil, nil
 	spec.AbortScaleDownDelaySeconds, spec.Paused = nil, false
 	if spec.WorkloadRef != nil { // readers put the template of that Deployment here
 		spec.Template = corev1.PodTemplateSpec{}
 	}
 	spec.Workers, spec.CronJobs = slices.Clone(spec.Workers), slices.Clone(spec.CronJobs)
 	for i := range spec.Workers {
-		w := &spec.Workers[i]
-		if w.Replicas = nil; w.WorkloadRef != nil {
-			*w = v1alpha1.Worker{Name: w.Name, WorkloadRef: w.WorkloadRef}
-		}
+		spec.Workers[i].Replicas = nil
 	}
 	for i := range spec.CronJobs {
-		c := &spec.CronJobs[i]
-		if c.Suspend = nil; c.WorkloadRef != nil {
-			*c = v1alpha1.CronJob{Name: c.Name, WorkloadRef: c.WorkloadRef}
-		}
+		spec.CronJobs[i].Suspend = nil
 	}
 	return spec
 }

@@ -12,7 +12,7 @@
 // values are ignored:
 //
 //   - spec.replicas, spec.previewReplicas, spec.disruptionBudget,
-//     spec.revisionHistoryLimit, spec.abortScaleDownDelaySeconds and spec.paused, which can change at any time.
+//     spec.abortScaleDownDelaySeconds and spec.paused, which can change at any time.
 //   - spec.template, because the digest has the template of the Deployment
 //     instead, with the defaults of the API server.
 //   - The operator's own labels on the template, which differ between colors:

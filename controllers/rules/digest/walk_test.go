@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -86,7 +85,7 @@ func (w *walker) walk(v reflect.Value, path string) {
 		}
 	case v.Kind() == reflect.Struct:
 		for i := range v.NumField() {
-			if field := v.Type().Field(i); field.Name != "TemplateError" && field.Name != "SpecError" { // not a field of the API
+			if field := v.Type().Field(i); !outsideAPI(v.Type(), field) {
 				w.walk(v.Field(i), path+"."+field.Name)
 			}
 		}
@@ -101,12 +100,6 @@ func (w *walker) walk(v reflect.Value, path string) {
 	case v.Kind() == reflect.Slice:
 		w.empty(v, path, reflect.MakeSlice(v.Type(), 0, 0))
 		w.set(v, path, reflect.MakeSlice(v.Type(), 1, 1))
-		switch part := v.Index(0).Addr().Interface().(type) { // JSON omits a template without any field, and no part has one
-		case *v1alpha1.Worker:
-			part.Template.Spec.RestartPolicy = corev1.RestartPolicyAlways
-		case *v1alpha1.CronJob:
-			part.Spec.Schedule = "@daily"
-		}
 		w.walk(v.Index(0), path)
 		w.set(v, path, reflect.AppendSlice(v, v))
 	case v.Kind() == reflect.Map:
@@ -160,4 +153,9 @@ func samples(v reflect.Value) []any {
 		return []any{v.Int() + 7, v.Int() + 8}
 	}
 	return nil
+}
+
+// outsideAPI reports whether only readers set a field of the API's types. PartHash covers the content of workers and CronJobs.
+func outsideAPI(of reflect.Type, field reflect.StructField) bool {
+	return field.Tag.Get("json") == "-" && of.PkgPath() == reflect.TypeFor[v1alpha1.Release]().PkgPath()
 }

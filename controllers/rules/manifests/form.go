@@ -83,6 +83,10 @@ func normal(in Input) form {
 		f.addSource(v1alpha1.Deployment, ref, objectSpec{Template: spec.Template})
 	}
 	for _, w := range spec.Workers {
+		if w.WorkloadRef == nil { // MainAsWorker has moved the template to a field that JSON does not have
+			f.Spec.Template = w.Template
+			continue
+		}
 		f.addSource(v1alpha1.Deployment, w.WorkloadRef, objectSpec{Template: w.Template, Strategy: w.Strategy, MinReadySeconds: w.MinReadySeconds})
 	}
 	for _, c := range spec.CronJobs {
@@ -106,10 +110,8 @@ func normal(in Input) form {
 }
 
 func (f form) addSource(kind v1alpha1.ConfigKind, ref *v1alpha1.WorkloadRef, spec objectSpec) {
-	if ref != nil {
-		removeDefaults(&spec)
-		f.Objects[key(kind, ref.Name)] = object{Spec: spec}
-	}
+	removeDefaults(&spec)
+	f.Objects[key(kind, ref.Name)] = object{Spec: spec}
 }
 
 // normalJobs gives the templates of Jobs one notation. An invalid template stays as it is.

@@ -136,6 +136,17 @@ func TestTheFirstDifferenceIsNamed(t *testing.T) {
 	}
 }
 
+func TestTheFormHasTheTemplateOfAReleaseWithoutServices(t *testing.T) {
+	text := `{apiVersion: countersign.dev/v1alpha1, kind: Release, metadata: {name: shop}, spec: {template: {spec: {containers: [{name: app, image: "shop` + pinned + `"}]}}}}`
+	attested := attest(t, text).Form
+	if got := Of(inCluster(t, text)).Difference(attested); got != "" {
+		t.Errorf("the same manifests differ: %s", got)
+	}
+	if got := Of(inCluster(t, strings.Replace(text, "name: app", "name: app, args: [evil]", 1))).Difference(attested); !strings.Contains(got, "spec.template.spec.containers[name=app].args") {
+		t.Errorf("the difference is %q", got)
+	}
+}
+
 func TestAnInvalidFormMatchesNothing(t *testing.T) {
 	live := Of(inCluster(t, chart))
 	var f form
@@ -213,6 +224,7 @@ func TestBadManifestsSayWhatToDo(t *testing.T) {
 		{releaseText, "prod", "the manifests lack Deployment web in namespace prod"},
 		{changed(t, "v1"+pinned, "v1"), "prod", `image is "shop:v1"; add the digest`},
 		{changed(t, "purge"+pinned, "purge"), "prod", `image is "purge"; add the digest`},
+		{changed(t, "workloadRef: {name: purge}", "spec: {}"), "prod", "a worker or CronJob has no workloadRef"},
 		{changed(t, "replicas: 2", "replicas: two"), "prod", "Deployment web is not valid"},
 		{changed(t, "workloadRef: {name: web}", "template: {spek: {}}"), "prod", `spec.template is not valid: unknown field "spek"`},
 	} {

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -127,6 +128,10 @@ func (r *rendered) input(release id) (in Input, err error) {
 		return in, err
 	}
 	in.Spec, in.Ports = rel.Spec, map[string][]corev1.ServicePort{}
+	if slices.ContainsFunc(in.Spec.Workers, func(w v1alpha1.Worker) bool { return w.WorkloadRef == nil }) ||
+		slices.ContainsFunc(in.Spec.CronJobs, func(c v1alpha1.CronJob) bool { return c.WorkloadRef == nil }) {
+		return in, errors.New("a worker or CronJob has no workloadRef. Add one that names its Deployment or CronJob")
+	}
 	in.Spec.MainAsWorker()
 	if err := r.addSources(&in.Spec, release.namespace); err != nil {
 		return in, err
@@ -159,12 +164,10 @@ func (r *rendered) input(release id) (in Input, err error) {
 
 // addSources puts the content of the workloadRefs into a spec. It fails for a template that the operator could not decode.
 func (r *rendered) addSources(spec *v1alpha1.ReleaseSpec, namespace string) error {
-	var problems []error
-	invalid := func(field, why string) {
-		if why != "" {
-			problems = append(problems, fmt.Errorf("%s is not valid: %s", field, why))
-		}
+	if spec.TemplateError != "" {
+		return fmt.Errorf("spec.template is not valid: %s", spec.TemplateError)
 	}
+	var problems []error
 	source := func(apiVersion, kind string, ref *v1alpha1.WorkloadRef, into any) v1alpha1.PartContent {
 		found, err := r.get(id{apiVersion, kind, namespace, ref.Name}, into)
 		if !found {
@@ -172,21 +175,17 @@ func (r *rendered) addSources(spec *v1alpha1.ReleaseSpec, namespace string) erro
 		}
 		return digest.SourceContent(into)
 	}
-	if invalid("spec.template", spec.TemplateError); spec.WorkloadRef != nil {
+	if spec.WorkloadRef != nil {
 		spec.Template = source("apps/v1", "Deployment", spec.WorkloadRef, &appsv1.Deployment{}).Template
 	}
 	for i := range spec.Workers {
-		w := &spec.Workers[i]
-		if invalid("the template of worker "+w.Name, w.TemplateError); w.WorkloadRef != nil {
+		if w := &spec.Workers[i]; w.WorkloadRef != nil {
 			content := source("apps/v1", "Deployment", w.WorkloadRef, &appsv1.Deployment{})
 			w.Template, w.Strategy, w.MinReadySeconds = content.Template, content.Strategy, content.MinReadySeconds
 		}
 	}
 	for i := range spec.CronJobs {
-		c := &spec.CronJobs[i]
-		if invalid("the spec of CronJob "+c.Name, c.SpecError); c.WorkloadRef != nil {
-			c.Spec = source("batch/v1", "CronJob", c.WorkloadRef, &batchv1.CronJob{}).CronJob
-		}
+		spec.CronJobs[i].Spec = source("batch/v1", "CronJob", spec.CronJobs[i].WorkloadRef, &batchv1.CronJob{}).CronJob
 	}
 	return errors.Join(problems...)
 }

@@ -13,15 +13,20 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 )
 
+// use is the ID of a use of break-glass.
+const use = "0123456789abcdef"
+
 func aReview() Statement {
 	s := aVote()
 	s.Slot, s.Decision, s.User, s.Groups, s.Permitted = "erin", "", "erin@example.com", []string{"sre"}, []string{"p.a"}
+	s.Digest, s.Use = "", use
 	return s
 }
 
 func aBreakGlass() Statement {
 	s := aReview()
 	s.Ticket, s.Reason, s.Permitted = "INC-1", "checkout is down", nil
+	s.Digest, s.Use = digestA, ""
 	return s
 }
 
@@ -32,8 +37,8 @@ func withBreakGlass(t *testing.T) *v1alpha1.Release {
 	for key, value := range map[string]string{
 		v1alpha1.BreakGlassPrefix:        digestA + ";INC-1;checkout is down",
 		v1alpha1.BreakGlassReceiptPrefix: Format("erin@example.com", digestA, sign(t, BreakGlass, aBreakGlass())),
-		v1alpha1.ReviewPrefix:            digestA,
-		v1alpha1.ReviewReceiptPrefix:     Format("erin@example.com", digestA, sign(t, BreakGlassReview, aReview())),
+		v1alpha1.ReviewPrefix:            use,
+		v1alpha1.ReviewReceiptPrefix:     Format("erin@example.com", use, sign(t, BreakGlassReview, aReview())),
 	} {
 		rel.Annotations[key+"erin"] = value
 	}
@@ -44,10 +49,11 @@ func TestBreakGlassAndReviewsAreProven(t *testing.T) {
 	rel := withBreakGlass(t)
 	breakGlassRequests, reviews := BreakGlassRequests(rel, "c1", trusting()), Reviews(rel, "c1", trusting())
 	want := approval.BreakGlassRequest{Slot: "erin", Digest: digestA, Ticket: "INC-1", Reason: "checkout is down", User: "erin@example.com", Groups: []string{"sre"}, At: aVote().At}
+	want.ID = BreakGlassID(rel.Annotations[v1alpha1.BreakGlassReceiptPrefix+"erin"])
 	if len(breakGlassRequests) != 1 || fmt.Sprint(breakGlassRequests[0]) != fmt.Sprint(want) {
 		t.Errorf("got %+v, want %+v", breakGlassRequests, want)
 	}
-	review := approval.BreakGlassReview{Slot: "erin", Digest: digestA, User: "erin@example.com", Groups: []string{"sre"}, At: aVote().At, Permitted: []string{"p.a"}}
+	review := approval.BreakGlassReview{Slot: "erin", ID: use, User: "erin@example.com", Groups: []string{"sre"}, At: aVote().At, Permitted: []string{"p.a"}}
 	if len(reviews) != 1 || fmt.Sprint(reviews[0]) != fmt.Sprint(review) {
 		t.Errorf("got %+v, want %+v", reviews, review)
 	}
@@ -63,6 +69,16 @@ func TestBreakGlassAndReviewsAreProven(t *testing.T) {
 	}
 }
 
+func TestARequestThatIsWrittenAgainIsAnotherUse(t *testing.T) {
+	rel, again := withBreakGlass(t), aBreakGlass()
+	first := BreakGlassRequests(rel, "c1", trusting())[0]
+	again.Nonce += "2"
+	rel.Annotations[v1alpha1.BreakGlassReceiptPrefix+"erin"] = Format(again.User, digestA, sign(t, BreakGlass, again))
+	if second := BreakGlassRequests(rel, "c1", trusting())[0]; second.Invalid != "" || second.ID == first.ID {
+		t.Errorf("the uses are %+v and %+v", first, second)
+	}
+}
+
 // Without a valid receipt, there is no user, and Invalid says why.
 func TestBreakGlassAndReviewsNeedAValidReceipt(t *testing.T) {
 	set := func(prefix, value string) func(*v1alpha1.Release) {
@@ -75,13 +91,13 @@ func TestBreakGlassAndReviewsNeedAValidReceipt(t *testing.T) {
 			change(&b)
 			change(&r)
 			set(v1alpha1.BreakGlassReceiptPrefix, Format("erin@example.com", digestA, sign(t, BreakGlass, b)))(rel)
-			set(v1alpha1.ReviewReceiptPrefix, Format("erin@example.com", digestA, sign(t, BreakGlassReview, r)))(rel)
+			set(v1alpha1.ReviewReceiptPrefix, Format("erin@example.com", use, sign(t, BreakGlassReview, r)))(rel)
 		}
 	}
-	text := func(user, digest string) func(*v1alpha1.Release) {
+	text := func(user, digest, id string) func(*v1alpha1.Release) {
 		return func(rel *v1alpha1.Release) {
 			set(v1alpha1.BreakGlassReceiptPrefix, Format(user, digest, sign(t, BreakGlass, aBreakGlass())))(rel)
-			set(v1alpha1.ReviewReceiptPrefix, Format(user, digest, sign(t, BreakGlassReview, aReview())))(rel)
+			set(v1alpha1.ReviewReceiptPrefix, Format(user, id, sign(t, BreakGlassReview, aReview())))(rel)
 		}
 	}
 	none := func(rel *v1alpha1.Release) {
@@ -100,7 +116,7 @@ func TestBreakGlassAndReviewsNeedAValidReceipt(t *testing.T) {
 	}{
 		"NoReceipt": {change: none, why: "has no receipt"},
 		"NotSigned": {change: func(rel *v1alpha1.Release) {
-			text("erin@example.com", digestA)(rel)
+			text("erin@example.com", digestA, use)(rel)
 			set(v1alpha1.BreakGlassReceiptPrefix, "v1 erin@example.com "+digestA+" x")(rel)
 			set(v1alpha1.ReviewReceiptPrefix, "v1 erin@example.com "+digestA+" x")(rel)
 		}, why: "is not valid"},
@@ -115,10 +131,11 @@ func TestBreakGlassAndReviewsNeedAValidReceipt(t *testing.T) {
 		"OtherUID":       {change: both(func(c *Statement) { c.UID = "u0" }), why: "an earlier Release"},
 		"OtherSlot":      {change: both(func(c *Statement) { c.Slot = "x" }), why: "for slot x"},
 		"OtherDigest":    {change: both(func(c *Statement) { c.Digest = digestB }), why: "for another digest"},
+		"OtherUse":       {change: both(func(c *Statement) { c.Use = "other" }), why: "for another use"},
 		"OtherUser":      {change: both(func(c *Statement) { c.User = "bob" }), why: "different users"},
 		"DryRun":         {change: both(func(c *Statement) { c.DryRun = true }), why: "a dry run"},
-		"TextOtherUser":  {change: text("bob", digestA), why: "different users"},
-		"TextOther":      {change: text("erin@example.com", digestB), why: "for another digest"},
+		"TextOtherUser":  {change: text("bob", digestA, use), why: "different users"},
+		"TextOther":      {change: text("erin@example.com", digestB, "other"), why: "for another digest"},
 		"OtherTicket":    {change: set(v1alpha1.BreakGlassPrefix, digestA+";INC-2;checkout is down"), why: "for another ticket", breakGlassOnly: true},
 		"OtherReason":    {change: set(v1alpha1.BreakGlassPrefix, digestA+";INC-1;none"), why: "for another reason", breakGlassOnly: true},
 		"Malformed":      {change: set(v1alpha1.BreakGlassPrefix, "x"), why: "does not have the form", breakGlassOnly: true},
@@ -156,6 +173,7 @@ func TestIncompleteBreakGlassIsNotSigned(t *testing.T) {
 			if b.Ticket == "" || b.Reason == "" {
 				return
 			}
+			b.Digest, b.Use = "", b.Digest
 			if _, err := NewSigner(key(0)).Sign(t.Context(), BreakGlassReview, b); err == nil {
 				t.Error("a review was signed")
 			}

@@ -100,6 +100,8 @@ func prove(rel *v1alpha1.Release, kind Kind, cluster string, said Statement, v *
 		return said, fmt.Errorf("the receipt is for slot %s", got.Slot)
 	case got.Decision != said.Decision:
 		return said, fmt.Errorf("the receipt says %s", got.Decision)
+	case got.Use != said.Use:
+		return said, errors.New("the receipt is for another use of break-glass")
 	case got.Digest != said.Digest || annotation.Summary != said.Summary():
 		return said, errors.New("the receipt is for another digest")
 	case got.Ticket != said.Ticket:
@@ -135,16 +137,17 @@ func BreakGlassRequests(rel *v1alpha1.Release, cluster string, v *Verifier) (req
 	for _, c := range Read(rel, BreakGlass, cluster, v) {
 		requests = append(requests, approval.BreakGlassRequest{
 			Slot: c.Slot, Digest: c.Digest, Ticket: c.Ticket, Reason: c.Reason, User: c.User, Groups: c.Groups, At: c.At, Invalid: c.Problem(),
+			ID: BreakGlassID(rel.Annotations[BreakGlass.ReceiptPrefix+c.Slot]),
 		})
 	}
 	return requests
 }
 
-// Reviews returns the reviews of break-glass promotions on a Release.
+// Reviews returns the reviews of break-glass on a Release.
 func Reviews(rel *v1alpha1.Release, cluster string, v *Verifier) (reviews []approval.BreakGlassReview) {
 	for _, c := range Read(rel, BreakGlassReview, cluster, v) {
 		reviews = append(reviews, approval.BreakGlassReview{
-			Slot: c.Slot, Digest: c.Digest, User: c.User, Groups: c.Groups, At: c.At, Permitted: c.Permitted, Invalid: c.Problem(),
+			Slot: c.Slot, ID: c.Use, User: c.User, Groups: c.Groups, At: c.At, Permitted: c.Permitted, Invalid: c.Problem(),
 		})
 	}
 	return reviews

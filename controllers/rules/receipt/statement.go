@@ -4,6 +4,9 @@
 package receipt
 
 import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"time"
@@ -30,8 +33,10 @@ type Statement struct {
 	UID       string `json:"uid"`
 	// Slot is the part of the annotation's key after the slash.
 	Slot string `json:"slot"`
-	// Digest identifies the candidate. It is empty if a vote was withdrawn.
+	// Digest identifies the candidate. It is empty in a review, and if a vote was withdrawn.
 	Digest string `json:"digest,omitempty"`
+	// Use is the BreakGlassID of the reviewed use. Only a review has it.
+	Use string `json:"use,omitempty"`
 	// Decision is Approve, Reject or Withdrawn. Only a vote has it.
 	Decision string `json:"decision,omitempty"`
 	// Ticket and Reason are from the user. Only a break-glass request has them.
@@ -64,8 +69,8 @@ type Kind struct {
 	MaxSlots int
 	// Parse returns the fields that the value of the annotation has. Its error is an approval.Explanation.
 	Parse func(value string) (Statement, error)
-	// Digests returns the digests on which such a statement can still have an effect.
-	Digests func(*v1alpha1.ReleaseStatus) []string
+	// Subjects returns the digests or IDs on which such a statement can still have an effect.
+	Subjects func(*v1alpha1.ReleaseStatus) []string
 
 	// SignsWithdrawal leaves a receipt after a withdrawal. The slot then keeps its owner, and
 	// nobody can restore the earlier receipt.
@@ -73,9 +78,9 @@ type Kind struct {
 	// ExcessVoidsAll makes all statements invalid if there are more than MaxSlots. Otherwise
 	// somebody could hide a rejection behind many votes without an effect.
 	ExcessVoidsAll bool
-	// SlotPerDigest gives a person one slot for each digest, because several promotions can wait
+	// SlotPerSubject gives a person one slot for each digest or ID, because several promotions can wait
 	// for a review. Otherwise a person has only one slot.
-	SlotPerDigest bool
+	SlotPerSubject bool
 
 	// complete reports whether a statement has the fields of this kind.
 	complete func(Statement) bool
@@ -86,7 +91,7 @@ var (
 	Vote = Kind{
 		Noun: "vote", Prefix: v1alpha1.VotePrefix, ReceiptPrefix: v1alpha1.ReceiptPrefix,
 		PayloadType: "application/vnd.countersign.vote.v1+json", MaxSlots: approval.MaxVotes,
-		Digests: approval.VoteDigests, SignsWithdrawal: true, ExcessVoidsAll: true,
+		Subjects: approval.VoteDigests, SignsWithdrawal: true, ExcessVoidsAll: true,
 		Parse: func(value string) (Statement, error) {
 			decision, digest, err := approval.ParseVote(value)
 			return Statement{Digest: digest, Decision: string(decision)}, err
@@ -98,7 +103,7 @@ var (
 	BreakGlass = Kind{
 		Noun: "break-glass request", Prefix: v1alpha1.BreakGlassPrefix, ReceiptPrefix: v1alpha1.BreakGlassReceiptPrefix,
 		PayloadType: "application/vnd.countersign.break-glass.v1+json", MaxSlots: 8,
-		Digests: approval.BreakGlassDigests, SlotPerDigest: true,
+		Subjects: approval.BreakGlassDigests, SlotPerSubject: true,
 		Parse: func(value string) (Statement, error) {
 			said, err := approval.ParseBreakGlass(value)
 			return Statement{Digest: said.Digest, Ticket: said.Ticket, Reason: said.Reason}, err
@@ -108,9 +113,9 @@ var (
 	BreakGlassReview = Kind{
 		Noun: "review", Prefix: v1alpha1.ReviewPrefix, ReceiptPrefix: v1alpha1.ReviewReceiptPrefix,
 		PayloadType: "application/vnd.countersign.review.v1+json", MaxSlots: 8,
-		Digests: approval.BreakGlassDigests, SlotPerDigest: true,
-		Parse:    func(value string) (Statement, error) { return Statement{Digest: value}, nil },
-		complete: func(s Statement) bool { return s.Digest != "" },
+		Subjects: approval.ReviewIDs, SlotPerSubject: true,
+		Parse:    func(value string) (Statement, error) { return Statement{Use: value}, nil },
+		complete: func(s Statement) bool { return s.Use != "" },
 	}
 )
 
@@ -124,7 +129,16 @@ func (s Statement) Summary() string {
 	case Reject:
 		return v1alpha1.RejectPrefix + s.Digest
 	}
-	return s.Digest
+	return cmp.Or(s.Use, s.Digest)
+}
+
+// BreakGlassID returns the ID of the use of break-glass that has this receipt. The webhook signs each request with a nonce, so
+// two requests never share an ID. A request keeps its ID from its first step to its switch, and after a crash.
+//
+//guard:i6
+func BreakGlassID(receipt string) string {
+	sum := sha256.Sum256([]byte(receipt))
+	return hex.EncodeToString(sum[:8])
 }
 
 // canonical returns the statement in the only format that is valid.

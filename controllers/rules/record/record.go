@@ -48,6 +48,8 @@ type Record struct {
 	ID string `json:"id,omitempty"`
 	// Release is the zero value for the types Control and Inventory.
 	Release Release `json:"release,omitzero"`
+	// BreakGlassID identifies a use of break-glass. The records of its steps, switch, cancellation and review have the same one.
+	BreakGlassID string `json:"breakGlassID,omitempty"`
 
 	Switch    *Switch    `json:"switch,omitempty"`
 	Review    *Review    `json:"review,omitempty"`
@@ -142,10 +144,8 @@ type Result struct {
 	Time    time.Time `json:"time"`
 }
 
-// Review is the review of a break-glass. Epoch is 0 if that only started steps or Pods.
+// Review is the review of the use of break-glass in Record.BreakGlassID.
 type Review struct {
-	Epoch   int64         `json:"epoch,omitempty"`
-	Digest  string        `json:"digest"`
 	User    string        `json:"user"`
 	Time    time.Time     `json:"time"`
 	Receipt string        `json:"receipt"`

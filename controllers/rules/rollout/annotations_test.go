@@ -81,7 +81,7 @@ func TestSweep(t *testing.T) {
 		},
 		"finished break-glass requests and reviews are removed": func(t *testing.T) {
 			w := afterBreakGlass(t)
-			waits := w.rel.Status.Reviews[0].Digest
+			waits := w.rel.Status.Reviews[0].ID
 			w.crowd(v1alpha1.BreakGlassReceiptPrefix, v1alpha1.BreakGlassPrefix, 6, earlier)
 			w.crowd(v1alpha1.ReviewReceiptPrefix, v1alpha1.ReviewPrefix, 6, earlier)
 			w.crowd(v1alpha1.ReviewReceiptPrefix, v1alpha1.ReviewPrefix, 1, waits)

@@ -4,6 +4,7 @@
 package rollout_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -21,7 +22,9 @@ func onCall(w *model) {
 // breakGlass has erin, who is on call, request break-glass for the candidate.
 func (w *model) breakGlass(changes ...func(*approval.BreakGlassRequest)) {
 	w.t.Helper()
+	w.version++
 	g := approval.BreakGlassRequest{
+		ID:   fmt.Sprint("use", w.version),
 		Slot: "erin", Digest: w.rel.Status.Candidate.Digest, Ticket: "INC-1", Reason: "checkout is down",
 		User: "erin", Groups: []string{"sre"}, At: w.now,
 	}
@@ -37,7 +40,7 @@ func (w *model) reviewFirstUse(user string) {
 	if len(w.rel.Status.Reviews) == 0 {
 		w.t.Fatalf("no use of break-glass waits for a review")
 	}
-	w.reviews = append(w.reviews, approval.BreakGlassReview{Slot: user, Digest: w.rel.Status.Reviews[0].Digest, User: user, At: w.now})
+	w.reviews = append(w.reviews, approval.BreakGlassReview{Slot: user, ID: w.rel.Status.Reviews[0].ID, User: user, At: w.now})
 }
 
 // afterBreakGlass is a world where green was promoted by break-glass, and blue is the previous revision.
@@ -58,7 +61,7 @@ func TestBreakGlass(t *testing.T) {
 	w.wantsNotice("BreakGlassUsed")
 	w.wantsNoNotice("ReleaseApproved")
 	sw := w.rel.Status.Switch
-	want := v1alpha1.BreakGlassUse{By: "erin", Ticket: "INC-1", Reason: "checkout is down"}
+	want := v1alpha1.BreakGlassUse{ID: w.breakGlassRequests[0].ID, By: "erin", Ticket: "INC-1", Reason: "checkout is down"}
 	if sw.Reason != v1alpha1.SwitchBreakGlass || sw.BreakGlass == nil || *sw.BreakGlass != want || len(sw.To.Approvers) != 0 {
 		t.Errorf("the record is %+v", sw)
 	}
@@ -71,12 +74,12 @@ func TestBreakGlass(t *testing.T) {
 		t.Errorf("the history has %+v", h)
 	}
 	r := w.rel.Status.Reviews
-	if len(r) != 1 || r[0].Epoch != 2 || r[0].Digest != sw.To.Digest || r[0].By != "erin" || !r[0].DueTime.Equal(&metav1.Time{Time: sw.StartTime.Add(48 * time.Hour)}) ||
+	if len(r) != 1 || r[0].ID != sw.BreakGlass.ID || r[0].Digest != sw.To.Digest || r[0].By != "erin" || !r[0].DueTime.Equal(&metav1.Time{Time: sw.StartTime.Add(48 * time.Hour)}) ||
 		len(r[0].Authors) != 1 || r[0].Authors[0] != "dev" {
 		t.Errorf("to be reviewed are %+v", r)
 	}
 	w.wantsCondition(v1alpha1.ConditionReviewPending, metav1.ConditionTrue, v1alpha1.ReasonReviewPending)
-	if m := w.condition(v1alpha1.ConditionReviewPending).Message; !strings.Contains(m, "kubectl annotate release shop -n prod --overwrite reviews.countersign.dev/YOUR-NAME="+sw.To.Digest) {
+	if m := w.condition(v1alpha1.ConditionReviewPending).Message; !strings.Contains(m, "kubectl annotate release shop -n prod --overwrite reviews.countersign.dev/YOUR-NAME="+sw.BreakGlass.ID) {
 		t.Errorf("the message is %q", m)
 	}
 }
@@ -190,7 +193,7 @@ func TestReview(t *testing.T) {
 				w.reviewFirstUse(user)
 			}
 			w.reviewFirstUse("bob")
-			w.reviews[4].Digest = "sha256:other"
+			w.reviews[4].ID = "other"
 			w.reviewFirstUse("carol")
 			w.reviews[5].Invalid = "it has no receipt"
 			w.run()
@@ -364,7 +367,7 @@ func TestBreakGlassRenumbered(t *testing.T) {
 	w.touch(&w.services["shop"].version, func() { w.services["shop"].epoch = 7 })
 	w.run()
 	w.wantsTraffic(green)
-	if r, sw := w.rel.Status.Reviews, w.rel.Status.Switch; len(r) != 1 || r[0].Epoch != sw.Epoch || sw.Epoch != 8 {
+	if r, sw := w.rel.Status.Reviews, w.rel.Status.Switch; len(r) != 1 || r[0].ID != sw.BreakGlass.ID || sw.Epoch != 8 {
 		t.Errorf("to be reviewed are %+v, the switch is %+v", r, sw)
 	}
 }

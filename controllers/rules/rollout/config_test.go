@@ -119,7 +119,7 @@ func TestConfig(t *testing.T) {
 			w.wants(v1alpha1.PhaseHalted) // the failed revision is not retried
 		},
 		"copies that nothing uses are removed": func(t *testing.T) {
-			w := stable(t, withConfig, unrecorded)
+			w := stable(t, withConfig)
 			for _, next := range []string{"sha256:s2", "sha256:s3", "sha256:s4"} {
 				w.config[settings] = next
 				w.run()

@@ -209,7 +209,7 @@ func (w *model) mayPromote(s world.World, d effect.Decision, a effect.ShiftTraff
 			!slices.Contains(s.Authors.Names, g.User) && !g.At.After(s.Now.Add(time.Minute)) && g.At.Add(time.Hour).After(s.Now)
 	})
 	allowed := len(s.Policies) > 0 && !slices.ContainsFunc(s.Policies, func(p approval.Policy) bool { return p.BreakGlass == nil })
-	if !stands || !allowed || len(verdict.Vetoes) > 0 || last < 0 || d.Status.Reviews[last].Epoch != sw.Epoch || d.Status.Reviews[last].By != sw.BreakGlass.By {
+	if !stands || !allowed || len(verdict.Vetoes) > 0 || last < 0 || d.Status.Reviews[last].Digest != sw.To.Digest || d.Status.Reviews[last].By != sw.BreakGlass.By {
 		w.t.Errorf("I1: %s is by break-glass %+v, to be reviewed are %+v, and the votes come to %+v", spell(a), sw.BreakGlass, d.Status.Reviews, verdict)
 	}
 }

@@ -190,8 +190,9 @@ func TestDrift(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"both are deleted": func(t *testing.T) {
-			w := secondObserved(t, unrecorded)
+			w := secondObserved(t)
 			w.pass(600 * time.Second)
+			clear(w.records)
 			w.edit("v3")
 			w.colors[blue], w.colors[green] = &color{}, &color{}
 			w.run()

@@ -64,13 +64,16 @@ func TestTags(t *testing.T) {
 			w.wants(v1alpha1.PhaseHalted)
 		},
 		"sec/88 a deleted Deployment comes back with the approved image": func(t *testing.T) {
-			for _, change := range []func(*model){func(*model) {}, unrecorded} {
-				w := byTag(t, change)
+			for _, stored := range []bool{true, false} {
+				w := byTag(t)
 				w.run()
 				w.approve("bob")
 				w.run()
 				w.wantsTraffic(green)
 				w.pass(600 * 1e9)
+				if !stored {
+					clear(w.records)
+				}
 				w.colors[green] = &color{}
 				w.run()
 				if got := w.running(green); got != pinned {

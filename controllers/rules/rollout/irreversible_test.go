@@ -114,10 +114,11 @@ func TestIrreversible(t *testing.T) {
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
 		"the Deployment is deleted": func(t *testing.T) {
-			w := finished(t, irreversible, unrecorded)
+			w := finished(t, irreversible)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true })
 			w.edit("v3")
 			w.run()
+			clear(w.records)
 			w.colors[green] = &color{}
 			w.run()
 			w.wantsTraffic(green)

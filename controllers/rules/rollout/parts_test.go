@@ -185,7 +185,7 @@ func TestARollbackToAnAdoptedDeploymentKeepsTheParts(t *testing.T) {
 func TestARunningJobFinishesWithItsCopies(t *testing.T) {
 	w := newModel(t, withParts)
 	w.config[settings], w.config[password] = "sha256:s1", "hmac-sha256:p1"
-	w.rel.Spec.CronJobs[0].Spec.JobTemplate.Spec.Template, w.rel.Spec.RevisionHistoryLimit = configured("v1"), ptr(int32(0))
+	w.rel.Spec.CronJobs[0].Spec.JobTemplate.Spec.Template = configured("v1")
 	w.run()
 	w.approveBoth()
 	w.run()
@@ -194,6 +194,8 @@ func TestARunningJobFinishesWithItsCopies(t *testing.T) {
 	job.HasJob, w.parts.pinned = true, []v1alpha1.ConfigRef{copied}
 	w.respec(func(s *v1alpha1.ReleaseSpec) { s.Workers, s.CronJobs = nil, nil })
 	w.release("v2")
+	w.pass(time.Hour)
+	w.release("v3")               // a rollback can no longer restore the CronJob
 	job.Template = template("v1") // only the Job has the copy
 	w.pass(3 * time.Hour)
 	if len(w.parts.objects) != 1 || !job.Suspended || w.copies[copied] == nil || len(w.copies) != 1 {

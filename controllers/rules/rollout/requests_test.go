@@ -115,7 +115,8 @@ func TestRollbackByHand(t *testing.T) {
 			}
 		},
 		"without a previous revision": func(t *testing.T) {
-			w := finished(t, unrecorded)
+			w := finished(t)
+			w.rel.Status.Active.ReplacedHash = "" // as if that revision had failed
 			w.pass(3601 * time.Second)
 			w.askRollback("olga")
 			w.run()
@@ -134,7 +135,8 @@ func TestRollbackByHand(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"the previous revision was changed": func(t *testing.T) {
-			w := finished(t, unrecorded)
+			w := finished(t)
+			w.rel.Status.Active.ReplacedHash = "" // as if that revision had failed
 			w.colors[blue].template = template("evil")
 			w.askRollback("olga")
 			w.run()

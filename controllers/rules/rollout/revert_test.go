@@ -76,8 +76,9 @@ func TestApplyOfTheRollbackTarget(t *testing.T) {
 			w.applies("v2")
 			w.wantsReverted(target)
 		},
-		"it needs no revision history while the previous revision runs": func(t *testing.T) {
-			w := secondObserved(t, unrecorded)
+		"it needs no ControllerRevision while the previous revision runs": func(t *testing.T) {
+			w := secondObserved(t)
+			clear(w.records)
 			target := w.rel.Status.Previous.Digest
 			w.applies("v1")
 			w.wantsReverted(target)

@@ -74,33 +74,26 @@ func replaced(t *testing.T, changes ...func(*model)) (w *model, target string) {
 	return w, target
 }
 
-// askRollbackTo requests a rollback to a revision from the history.
+// askRollbackTo requests a rollback, which must have this target.
 func (w *model) askRollbackTo(to, by string) {
 	w.t.Helper()
-	i := slices.IndexFunc(w.rel.Status.Revisions, func(k v1alpha1.PastRevision) bool { return k.Digest == to })
-	if i < 0 {
-		w.t.Fatalf("%s is not in the history: %+v", to, w.rel.Status.Revisions)
+	if target := w.rel.Status.RollbackTarget(); target != to {
+		w.t.Fatalf("a rollback restores %q, want %s", target, to)
 	}
-	w.ask(v1alpha1.RollbackAnnotation, w.rel.Status.RollbackRequestTo(w.rel.Status.Revisions[i]), by)
+	w.askRollback(by)
 }
 
-// unrecorded keeps no records.
-func unrecorded(w *model) { w.rel.Spec.RevisionHistoryLimit = ptr(int32(0)) }
-
-func (w *model) historyDigests() (digests []string) {
-	for _, k := range w.rel.Status.Revisions {
-		digests = append(digests, k.Digest)
-	}
-	return digests
-}
-
-func (w *model) wantsHistory(digests ...string) {
+// wantsStored compares the revisions in the status, the active one first, and expects no other ControllerRevision.
+func (w *model) wantsStored(digests ...string) {
 	w.t.Helper()
-	if got := w.historyDigests(); !slices.Equal(got, digests) {
-		w.t.Errorf("the history is %v, want %v", got, digests)
+	var got []string
+	for _, hash := range w.rel.Status.Active.StoredHashes() {
+		if r := w.records[world.RecordName(w.rel.Name, hash)]; r != nil {
+			got = append(got, r.Revision.Digest)
+		}
 	}
-	if len(w.records) != len(digests) {
-		w.t.Errorf("there are %d records, want %d", len(w.records), len(digests))
+	if !slices.Equal(got, digests) || len(w.records) != len(digests) {
+		w.t.Errorf("the status names %v of %d stored revisions, want %v", got, len(w.records), digests)
 	}
 }
 
@@ -110,7 +103,7 @@ func (w *model) image(c v1alpha1.Color) string {
 	return name
 }
 
-func TestRollbackToOlderRevision(t *testing.T) {
+func TestRollbackToAStoredRevision(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"a revision that is in no color is restored": func(t *testing.T) {
 			w, target := replaced(t)
@@ -166,14 +159,14 @@ func TestRollbackToOlderRevision(t *testing.T) {
 		"sec/202 only one step back is free, and a rollback frees no other revision": func(t *testing.T) {
 			w, oldest, target := third(t)
 			newest := w.rel.Status.Active.Digest
-			w.ask(v1alpha1.RollbackAnnotation, newest+"/"+oldest, "dev")
+			w.ask(v1alpha1.RollbackAnnotation, oldest, "dev")
 			w.pass(time.Minute)
 			w.wantsActions()
 			w.askRollbackTo(target, "olga")
 			w.pass(time.Hour)
-			w.wantsHistory(target, oldest)
+			w.wantsStored(target)
 			w.did = nil
-			for _, request := range []string{target, target + "/" + oldest, target + "/" + newest} {
+			for _, request := range []string{target, oldest, newest} {
 				w.ask(v1alpha1.RollbackAnnotation, request, "dev")
 				w.pass(time.Minute)
 				w.wantsActions()
@@ -393,7 +386,6 @@ func TestRollbackToOlderRevision(t *testing.T) {
 					r.Hash = ""
 				}
 			}
-			w.rel.Status.Revisions[1].Hash = ""
 			w.askRollbackTo(target, "olga")
 			w.run()
 			w.wantsTraffic(blue)
@@ -458,8 +450,8 @@ func TestRollbackToOlderRevision(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 		"an irreversible revision needs a confirmation": func(t *testing.T) {
-			w, target := replaced(t, irreversible)
-			request := w.rel.Status.Active.Digest + "/" + target
+			w, _ := replaced(t, irreversible)
+			request := w.rel.Status.Active.Digest
 			w.ask(v1alpha1.RollbackAnnotation, request, "olga")
 			w.run()
 			w.wantsTraffic(blue)
@@ -500,38 +492,17 @@ func TestRollbackToOlderRevision(t *testing.T) {
 	})
 }
 
-func TestRevisionHistory(t *testing.T) {
+func TestStoredRevisions(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"the history has the active revision and the earlier ones": func(t *testing.T) {
-			w, first, second := third(t)
-			w.wantsHistory(w.rel.Status.Active.Digest, second, first)
+		"only the active and the previous revision are stored": func(t *testing.T) {
+			w, _, second := third(t)
+			w.wantsStored(w.rel.Status.Active.Digest, second)
 		},
-		"the history stays within its limit": func(t *testing.T) {
-			w, _, second := third(t, func(w *model) { w.rel.Spec.RevisionHistoryLimit = ptr(int32(1)) })
-			w.wantsHistory(w.rel.Status.Active.Digest, second)
-		},
-		"none": func(t *testing.T) {
-			w, _, _ := third(t, unrecorded)
-			w.wantsHistory()
-		},
-		"sec/142 a lower limit takes effect with the next promotion": func(t *testing.T) {
-			w, first, second := third(t)
-			active := w.rel.Status.Active.Digest
-			w.respec(func(s *v1alpha1.ReleaseSpec) { s.RevisionHistoryLimit = ptr(int32(1)) })
-			w.run()
-			w.wantsHistory(active, second, first)
-			w.release("v4")
-			w.run()
-			w.wantsHistory(w.rel.Status.Active.Digest, active)
-		},
-		"sec/118 the last revision stays while a new one is pending": func(t *testing.T) {
+		"sec/118 the previous revision stays while a new one is pending": func(t *testing.T) {
 			w, _, second := third(t)
 			w.edit("v4")
-			w.respec(func(s *v1alpha1.ReleaseSpec) { s.RevisionHistoryLimit = ptr(int32(0)) })
 			w.run()
-			if !slices.Contains(w.historyDigests(), second) {
-				t.Errorf("the history is %v, and %s served last", w.historyDigests(), second)
-			}
+			w.wantsStored(w.rel.Status.Active.Digest, second)
 		},
 		"a revision that was rolled back is not retried": func(t *testing.T) {
 			w := secondObserved(t)
@@ -539,22 +510,22 @@ func TestRevisionHistory(t *testing.T) {
 			w.colors[green].missing = 3
 			w.run()
 			w.wantsTraffic(blue)
-			w.wantsHistory(first)
+			w.wantsStored(first)
 		},
-		"a revision that was aborted without a rollback is not in the history": func(t *testing.T) {
+		"a revision that was aborted without a rollback is not stored": func(t *testing.T) {
 			w := secondObserved(t)
 			first := w.rel.Status.Previous.Digest
 			w.colors[blue].missing, w.colors[green].missing = 3, 3
 			w.edit("v3")
 			w.run()
 			w.pass(600 * time.Second)
-			w.wantsHistory(first)
+			w.wantsStored(first)
 		},
 		"a deleted record is created again while its revision is still in a color": func(t *testing.T) {
 			w := stable(t)
 			clear(w.records)
 			w.run()
-			w.wantsHistory(w.rel.Status.Active.Digest)
+			w.wantsStored(w.rel.Status.Active.Digest)
 		},
 		"not from a template that somebody changed": func(t *testing.T) {
 			w := stable(t)

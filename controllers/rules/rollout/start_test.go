@@ -181,7 +181,7 @@ func TestApprovalBeforeStart(t *testing.T) {
 			w.succeed()
 			w.run()
 			w.wantsTraffic(green)
-			if r := w.rel.Status.Reviews; len(r) != 1 || r[0].Epoch != w.rel.Status.Active.Epoch {
+			if r := w.rel.Status.Reviews; len(r) != 1 || r[0].ID != w.rel.Status.Switch.BreakGlass.ID {
 				t.Errorf("the reviews are %+v", r)
 			}
 		},

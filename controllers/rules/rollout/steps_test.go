@@ -346,6 +346,32 @@ func TestStepsAndOtherChanges(t *testing.T) {
 				t.Errorf("the reviews are %+v", w.rel.Status.Reviews)
 			}
 		},
+		"one review covers the steps and the switch of a use": func(t *testing.T) {
+			w := withSteps(t)
+			w.breakGlass()
+			w.run()
+			w.reviewFirstUse("bob")
+			w.run()
+			w.finish("migrate")
+			w.finish("seed")
+			if st := w.rel.Status; len(st.Reviews) > 0 || st.History[0].BreakGlass == nil || st.History[0].BreakGlass.ReviewedBy != "bob" {
+				t.Errorf("the reviews are %+v after %+v", st.Reviews, st.History[0])
+			}
+		},
+		"the review of one use does not count for the next use of that digest": func(t *testing.T) {
+			w := withSteps(t)
+			w.breakGlass()
+			w.run()
+			w.reviewFirstUse("bob")
+			w.breakGlassRequests = nil
+			w.breakGlass()
+			w.run()
+			w.finish("migrate")
+			w.finish("seed")
+			if st := w.rel.Status; st.Candidate != nil || len(st.Reviews) != 1 || st.Reviews[0].ID != w.breakGlassRequests[0].ID {
+				t.Errorf("the reviews are %+v, and the candidate is %+v", st.Reviews, st.Candidate)
+			}
+		},
 		"the first promotion": func(t *testing.T) {
 			w := newModel(t, irreversible, func(w *model) { w.rel.Spec.Steps = stepsNamed("migrate") })
 			w.run()

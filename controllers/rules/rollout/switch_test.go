@@ -82,7 +82,7 @@ func TestCanceledPromotion(t *testing.T) {
 		"sec/216 a rollback that is requested meanwhile comes first": func(t *testing.T) {
 			w := finished(t)
 			w.interrupt("v3")
-			w.ask(v1alpha1.RollbackAnnotation, w.rel.Status.RollbackRequestTo(w.rel.Status.Revisions[1]), "olga")
+			w.askRollback("olga")
 			w.run()
 			w.wantsTraffic(blue)
 			if image := w.image(blue); image != "v1" {

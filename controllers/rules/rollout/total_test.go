@@ -124,7 +124,7 @@ func anyStatus(t *rapid.T) v1alpha1.ReleaseStatus {
 		}),
 		Candidate: maybe(t, "candidate", anyCandidate),
 		Switch:    maybe(t, "switch", anySwitch),
-		Reviews:   anyOf(t, "pending", nil, []v1alpha1.PendingReview{{Epoch: 1, Digest: "x", By: "erin", DueTime: metav1.NewTime(start)}}),
+		Reviews:   anyOf(t, "pending", nil, []v1alpha1.PendingReview{{ID: "x", Digest: "x", By: "erin", DueTime: metav1.NewTime(start)}}),
 		Checks: anyOf(t, "results", nil, []v1alpha1.CheckStatus{
 			{Stage: v1alpha1.StageAfterSwitch, Name: "live", Digest: "x", State: v1alpha1.CheckFailed},
 			{Stage: v1alpha1.StageBeforeSwitch, Name: "smoke", Digest: "x", State: v1alpha1.CheckPassed},
@@ -199,7 +199,7 @@ func anyWorld(t *rapid.T) world.World {
 		Now: start, Release: rel, RevisionHash: anyText(t), Cluster: anyOf(t, "cluster", "", "c1"),
 		Problems: anyOf(t, "problems", nil, nil, []string{"x"}), Policies: anyOf(t, "policies", nil, []approval.Policy{{}}, w.policies),
 		BreakGlassRequests: anyOf(t, "breakGlassRequests", nil, []approval.BreakGlassRequest{{Slot: "s", Digest: anyText(t), Ticket: "t", Reason: "r", User: "erin", Groups: []string{"sre"}, At: start}}),
-		Reviews:            anyOf(t, "reviews", nil, []approval.BreakGlassReview{{Slot: "s", Digest: anyText(t), User: "bob"}}),
+		Reviews:            anyOf(t, "reviews", nil, []approval.BreakGlassReview{{Slot: "s", ID: anyText(t), User: "bob"}}),
 		Votes:              anyOf(t, "votes", nil, []approval.Vote{{Slot: "s"}}),
 		Authors:            world.Authors{Names: anyOf(t, "authors", nil, []string{"dev"}), Known: rapid.Bool().Draw(t, "known")},
 		Blue:               anyWorkload(t), Green: anyWorkload(t), Gate: world.Gate{Intact: rapid.Bool().Draw(t, "intact"), Why: anyText(t)},

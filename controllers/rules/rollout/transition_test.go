@@ -66,7 +66,6 @@ func transitions() map[string]transition {
 		"workers":                 {func(s *v1alpha1.ReleaseSpec) { s.Workers = workers("v1") }, true, func(w *model) bool { return w.parts.objects[mail] != nil }},
 		"cronJobs":                {func(s *v1alpha1.ReleaseSpec) { s.CronJobs = cronJobs("v1") }, true, func(w *model) bool { return w.parts.objects[invoices] != nil }},
 		"irreversible":            {func(s *v1alpha1.ReleaseSpec) { s.Irreversible = true }, true, active(func(a *v1alpha1.ActiveStatus) bool { return a.Irreversible })},
-		"revisionHistoryLimit":    {func(s *v1alpha1.ReleaseSpec) { s.RevisionHistoryLimit = ptr(int32(0)) }, false, func(w *model) bool { return !w.wouldRecord() }},
 		"abortScaleDownDelaySeconds": {func(s *v1alpha1.ReleaseSpec) { s.AbortScaleDownDelaySeconds = ptr(int32(60)) }, false, func(w *model) bool {
 			s := w.observe() // with an aborted candidate that still runs
 			idle := s.Release.Status.Active.Color.Other()
@@ -85,16 +84,6 @@ func (w *model) wouldPreview() bool {
 	return slices.ContainsFunc(rollout.Decide(s).Actions, func(a effect.Action) bool {
 		m, is := a.(effect.ApplyDeployment)
 		return is && m.Replicas == 1
-	})
-}
-
-// wouldRecord reports whether a new active revision would be recorded.
-func (w *model) wouldRecord() bool {
-	s := w.observe()
-	s.Release.Status.Revisions = nil
-	return slices.ContainsFunc(rollout.Decide(s).Actions, func(a effect.Action) bool {
-		_, is := a.(effect.CreateRecord)
-		return is
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
+	corev1 "k8s.io/api/core/v1"
 )
 
 func TestImagesOfAllPods(t *testing.T) {
@@ -17,12 +18,13 @@ func TestImagesOfAllPods(t *testing.T) {
 	var spec v1alpha1.ReleaseSpec
 	if err := json.Unmarshal([]byte(`{"services":[{"name":"shop"}],
 		"template":{"spec":{"containers":[{"image":"app:1"}],"initContainers":[{"image":"init"}],"volumes":[{"image":{"reference":"volume"}}]}},
-		"workers":[{"name":"w",`+pod("worker")+`}],
-		"cronJobs":[{"name":"c","spec":{"jobTemplate":{"spec":{`+pod("cron")+`}}}}],
+		"workers":[{"name":"w"}], "cronJobs":[{"name":"c"}],
 		"steps":[{"name":"s","job":{`+pod("step")+`}}],
 		"checks":{"afterSwitch":[{"name":"k","job":{`+pod("app:1")+`}}]}}`), &spec); err != nil {
 		t.Fatal(err)
 	}
+	spec.Workers[0].Template.Spec.Containers = []corev1.Container{{Image: "worker"}}
+	spec.CronJobs[0].Spec.JobTemplate.Spec.Template.Spec.Containers = []corev1.Container{{Image: "cron"}}
 	// The Job of the check keeps its tag.
 	if got := strings.Join(speccheck.Images(spec, []string{"app:1@sha256:a"}), " "); got != "app:1 app:1@sha256:a cron init step volume worker" {
 		t.Errorf("the images are %s", got)

@@ -47,18 +47,17 @@ func (p knownPart) template() string {
 
 // knownParts returns the parts, except those whose workloadRef the caller has not read.
 func knownParts(spec v1alpha1.ReleaseSpec) (known []knownPart) {
-	references := spec.References()
-	for _, content := range spec.Parts() {
-		part := knownPart{content, "spec.workers[name=" + content.Name + "]"}
-		if content.Kind == v1alpha1.PartCronJob {
-			part.at = "spec.cronJobs[name=" + content.Name + "].spec"
+	contents := spec.Parts()
+	add := func(content v1alpha1.PartContent, ref *v1alpha1.WorkloadRef) {
+		if len(content.Pod().Spec.Containers) > 0 {
+			known = append(known, knownPart{content, v1alpha1.SpecOf(content.Kind, ref)})
 		}
-		if i := slices.IndexFunc(references, func(r v1alpha1.Reference) bool { return r.Part == content.Name }); i >= 0 {
-			if part.at = fmt.Sprintf("%s %s: spec", references[i].Kind, references[i].Name); len(content.Pod().Spec.Containers) == 0 {
-				continue
-			}
-		}
-		known = append(known, part)
+	}
+	for i, w := range spec.Workers {
+		add(contents[i], w.WorkloadRef)
+	}
+	for i, c := range spec.CronJobs {
+		add(contents[len(spec.Workers)+i], c.WorkloadRef)
 	}
 	return known
 }
@@ -86,19 +85,6 @@ func templates(spec v1alpha1.ReleaseSpec) iter.Seq2[string, corev1.PodTemplateSp
 //
 //guard:i19
 func partsProblems(spec v1alpha1.ReleaseSpec) (problems []string) {
-	for _, w := range spec.Workers {
-		if w.TemplateError != "" {
-			problems = append(problems, fmt.Sprintf("spec.workers[name=%s].template is not a valid Pod template (%s); fix it", w.Name, w.TemplateError))
-		}
-	}
-	for _, c := range spec.CronJobs {
-		if c.SpecError != "" {
-			problems = append(problems, fmt.Sprintf("spec.cronJobs[name=%s].spec is not the spec of a CronJob (%s); fix it", c.Name, c.SpecError))
-		}
-	}
-	if len(problems) > 0 { // the other rules would only find an empty template
-		return problems
-	}
 	named := map[v1alpha1.ConfigRef]string{}
 	for _, ref := range spec.References() {
 		if first, twice := named[ref.ConfigRef]; twice {
@@ -126,9 +112,6 @@ func cronJobProblems(part knownPart) []string {
 		reservedKeys(part.at+".jobTemplate.metadata.labels", job.Labels), reservedKeys(part.at+".jobTemplate.metadata.annotations", job.Annotations))
 	if policy := pod.Spec.RestartPolicy; policy != corev1.RestartPolicyNever && policy != corev1.RestartPolicyOnFailure {
 		problems = append(problems, fmt.Sprintf("%s.spec.restartPolicy is %q; write Never or OnFailure", part.template(), policy))
-	}
-	if suspend := part.CronJob.Suspend; suspend != nil && *suspend {
-		problems = append(problems, fmt.Sprintf("%s.suspend is true; write suspend beside the name instead, where a change needs no approval", part.at))
 	}
 	return problems
 }

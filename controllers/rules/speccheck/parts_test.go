@@ -15,7 +15,7 @@ import (
 // withParts has a worker with the tag of the template, and a CronJob with another one.
 func withParts() v1alpha1.ReleaseSpec {
 	spec := valid()
-	spec.Workers, spec.CronJobs = []v1alpha1.Worker{{Name: "mail", Template: valid().Template}}, []v1alpha1.CronJob{{Name: "purge"}}
+	spec.Workers, spec.CronJobs = []v1alpha1.Worker{{Name: "mail", WorkloadRef: &v1alpha1.WorkloadRef{Name: "shop-mail"}, Template: valid().Template}}, []v1alpha1.CronJob{{Name: "purge"}}
 	spec.CronJobs[0].Spec.JobTemplate.Spec.Template.Spec = corev1.PodSpec{
 		RestartPolicy: corev1.RestartPolicyNever, HostPID: true, Containers: []corev1.Container{{Name: "purge", Image: "tools:v1"}},
 	}
@@ -27,7 +27,7 @@ func TestRulesCoverParts(t *testing.T) {
 	if got := Problems(spec); len(got) > 0 {
 		t.Errorf("the problems are %q", got)
 	}
-	if got := UnpinnedImages(spec); len(got) != 3 || !strings.HasPrefix(got[1], "spec.workers[name=mail].template.spec.containers") {
+	if got := UnpinnedImages(spec); len(got) != 3 || !strings.HasPrefix(got[1], "Deployment shop-mail: spec.template.spec.containers") {
 		t.Errorf("the images without a digest are %q", got)
 	}
 	if got := MovingTags(spec); !slices.Equal(got, []string{"tools:v1"}) {

@@ -912,7 +912,7 @@ rules:
     defense: controllers/rules/rollout
   - id: sec/118
     attacker: author
-    attack: sets revisionHistoryLimit to 0 and applies a new spec, so that no rollback target remains
+    attack: applies a new spec that takes the color of the previous revision, so that no rollback target remains
     outcome: the last active revision can be restored until the next promotion
     defense: controllers/rules/rollout
   - id: sec/131
@@ -931,12 +931,6 @@ rules:
     attack: writes a ConfigMap named .. into the spec, so that the operator cannot read the Release while its revision fails
     outcome: names are checked, and only an answer that can change stops a decision
     defense: controllers/release/observe; controllers/rules/speccheck
-  - id: sec/142
-    attacker: author
-    attack: lowers revisionHistoryLimit while the operator restores an earlier revision on request
-    outcome: revisions leave the history with a promotion alone
-    defense: controllers/rules/rollout
-    residual: nobody approves the limit, so it decides which revisions the next promotion keeps
   - id: sec/144
     attacker: author
     attack: scales the Release up, so that a rollback to an earlier revision waits for Pods that the cluster has no room for
@@ -1265,7 +1259,7 @@ rules:
   - id: sec/175
     attacker: namespace admin
     attack: creates a ControllerRevision with a million empty containers, so that all operators run out of memory
-    outcome: the operator decodes only small ControllerRevisions, and only those in the history of a Release
+    outcome: the operator decodes only small ControllerRevisions, and only those that the status of a Release names
     defense: controllers/release/observe
   - id: sec/176
     attacker: developer

@@ -38,12 +38,8 @@ spec:
     job:
       template: {metadata: {labels: {app: shop}}, spec: {serviceAccountName: shop, containers: [{name: app, image: "shop:v1"}]}}
   workers:
-  - name: mail
-    template: {metadata: {labels: {app: shop}}, spec: {containers: [{name: app, image: "shop:v1", envFrom: [{configMapRef: {name: settings}}]}]}}
   - {name: admin, workloadRef: {name: admin}}
   cronJobs:
-  - name: sweep
-    spec: {schedule: "@daily", jobTemplate: {spec: {template: {spec: {serviceAccountName: shop, containers: [{name: app, image: "shop:v1"}]}}}}}
   - {name: invoices, workloadRef: {name: invoices}}
 ---
 apiVersion: batch/v1
@@ -78,7 +74,7 @@ spec: {scaleTargetRef: {apiVersion: countersign.dev/v1alpha1, kind: Release, nam
 // TestKustomizeChangesAReleaseLikeADeployment builds overlays of a base that has config/kustomize as a component.
 func TestKustomizeChangesAReleaseLikeADeployment(t *testing.T) {
 	const app = "spec.template.spec.containers.[name=app]"
-	const step, worker, cronJob = "spec.steps.0.job.template.", "spec.workers.[name=mail].template.", "spec.cronJobs.[name=sweep].spec.jobTemplate.spec.template."
+	const step = "spec.steps.0.job.template."
 	for name, tc := range map[string]struct {
 		overlay string
 		// want has values by kind, name and path.
@@ -92,18 +88,13 @@ func TestKustomizeChangesAReleaseLikeADeployment(t *testing.T) {
 			{"HorizontalPodAutoscaler", "prod-shop", "spec.scaleTargetRef.name"}: "prod-shop",
 		}},
 		"names in parts and steps": {"namePrefix: prod-", map[[3]string]string{
-			{"Release", "prod-shop", step + "spec.serviceAccountName"}:                         "prod-shop",
-			{"Release", "prod-shop", worker + "spec.containers.0.envFrom.0.configMapRef.name"}: "prod-settings",
-			{"Release", "prod-shop", cronJob + "spec.serviceAccountName"}:                      "prod-shop",
-			{"Release", "prod-shop", "spec.workers.1.workloadRef.name"}:                        "prod-admin",
-			{"Release", "prod-shop", "spec.cronJobs.1.workloadRef.name"}:                       "prod-invoices",
+			{"Release", "prod-shop", step + "spec.serviceAccountName"}:   "prod-shop",
+			{"Release", "prod-shop", "spec.workers.0.workloadRef.name"}:  "prod-admin",
+			{"Release", "prod-shop", "spec.cronJobs.0.workloadRef.name"}: "prod-invoices",
 		}},
 		"images and labels in parts and steps": {"images: [{name: shop, newTag: v2}]\ncommonLabels: {env: prod}", map[[3]string]string{
 			{"Release", "shop", step + "spec.containers.0.image"}:              "shop:v2",
-			{"Release", "shop", worker + "spec.containers.0.image"}:            "shop:v2",
-			{"Release", "shop", cronJob + "spec.containers.0.image"}:           "shop:v2",
-			{"Release", "shop", worker + "metadata.labels.env"}:                "prod",
-			{"Release", "shop", "spec.workers.1.template.metadata.labels.env"}: "",
+			{"Release", "shop", "spec.workers.0.template.metadata.labels.env"}: "",
 		}},
 		"patches merge parts and steps": {`patches:
 - patch: |-
@@ -112,13 +103,11 @@ func TestKustomizeChangesAReleaseLikeADeployment(t *testing.T) {
     metadata: {name: shop}
     spec:
       steps: [{name: migrate, job: {template: {spec: {containers: [{name: app, args: [up]}]}}}}]
-      workers: [{name: mail, template: {spec: {containers: [{name: app, args: [up]}]}}}]
-      cronJobs: [{name: sweep, spec: {jobTemplate: {spec: {template: {spec: {containers: [{name: app, args: [up]}]}}}}}}]`, map[[3]string]string{
-			{"Release", "shop", step + "spec.containers.0.image"}:             "shop:v1",
-			{"Release", "shop", worker + "spec.containers.0.image"}:           "shop:v1",
-			{"Release", "shop", worker + "spec.containers.0.args.0"}:          "up",
-			{"Release", "shop", cronJob + "spec.containers.0.image"}:          "shop:v1",
-			{"Release", "shop", "spec.workers.[name=admin].workloadRef.name"}: "admin",
+      workers: [{name: admin, replicas: 2}]
+      cronJobs: [{name: invoices, suspend: true}]`, map[[3]string]string{
+			{"Release", "shop", step + "spec.containers.0.image"}:                 "shop:v1",
+			{"Release", "shop", "spec.workers.[name=admin].workloadRef.name"}:     "admin",
+			{"Release", "shop", "spec.cronJobs.[name=invoices].workloadRef.name"}: "invoices",
 		}},
 		"commonLabels": {"commonLabels: {env: prod}", map[[3]string]string{
 			{"Release", "shop", "spec.template.metadata.labels.env"}:  "prod",

@@ -174,7 +174,7 @@ func TestOnlyBreakGlassStartsWithoutAnAttestation(t *testing.T) {
 	if reason := s.awaitActive(t, digest).Status.Switch.Reason; reason != v1alpha1.SwitchBreakGlass {
 		t.Errorf("the reason is %s", reason)
 	}
-	refused(t, "a review by the author of the code", s.annotate(t, "alice", v1alpha1.ReviewPrefix+"alice", digest), "github:alice")
+	refused(t, "a review by the author of the code", s.annotate(t, "alice", v1alpha1.ReviewPrefix+"alice", s.release(t).Status.Reviews[0].ID), "github:alice")
 
 	_, err := s.admin.resource("approvalpolicies", "").Patch(within(t), s.namespace, types.MergePatchType,
 		[]byte(`{"spec":{"requirements":{"attestations":{"publicKeys":["ssh-rsa AAAA"],"images":["shop:v1"],"ticketPattern":"("}}}}`), metav1.PatchOptions{})

@@ -30,7 +30,7 @@ func (s *shop) backUp(t *testing.T) harness.Backup {
 func (s *shop) backedUpManifest(t *testing.T) *unstructured.Unstructured {
 	t.Helper()
 	o := s.configuredManifest(t, "v1")
-	withWorkers("v1")(o)
+	withWorkers(o)
 	return o
 }
 
@@ -40,6 +40,7 @@ func backUpTwice(t *testing.T) (stable, waiting harness.Backup) {
 	s := openShop(t)
 	s.addThirdApprover(t)
 	s.configure(t, "one")
+	s.applyParts(t, "v1")
 	s.mustApply(t, "dev", s.backedUpManifest(t))
 	digest := s.awaitTested(t)
 	s.voteConfigured(t, digest)

@@ -24,14 +24,17 @@ func breakGlassReceipt(slot, user, digest string) func(*unstructured.Unstructure
 	return annotate("receipts.break-glass.countersign.dev/"+slot, "v1 "+user+" "+digest+" envelope")
 }
 
-func reviewOf(slot, user, digest string) func(*unstructured.Unstructured) {
-	return all(annotate("reviews.countersign.dev/"+slot, digest), annotate("receipts.reviews.countersign.dev/"+slot, "v1 "+user+" "+digest+" envelope"))
+func reviewOf(slot, user, id string) func(*unstructured.Unstructured) {
+	return all(annotate("reviews.countersign.dev/"+slot, id), annotate("receipts.reviews.countersign.dev/"+slot, "v1 "+user+" "+id+" envelope"))
 }
 
 // noBreakGlass removes a break-glass request with its receipt.
 func noBreakGlass(slot string) func(*unstructured.Unstructured) {
 	return all(annotate("break-glass.countersign.dev/"+slot, ""), annotate("receipts.break-glass.countersign.dev/"+slot, ""))
 }
+
+// The IDs of two uses of break-glass.
+const useOne, useTwo = "use-1", "use-2"
 
 const cause = ";INC-1;checkout is down"
 
@@ -50,13 +53,13 @@ func breakGlassStage(t *testing.T) *stage {
 		s.alter(t, "dana", "releases/"+name, all(image("v2"), stamp(email("dana"), email("dev"))))
 		if status != nil {
 			s.alter(t, "operator", "releases/"+name+"/status", all(status, set("status.candidate.observedGeneration", int64(2)),
-				set("status.candidate.authors", []any{email("sam")}), set("status.reviews", []any{waiting(1, digestTwo), waiting(2, digestThree)})))
+				set("status.candidate.authors", []any{email("sam")}), set("status.reviews", []any{waiting(useOne, digestTwo), waiting(useTwo, digestThree)})))
 		}
 	}
 	s.alter(t, "erin", "releases/shop", breakGlassOf("erin", email("erin"), digestOne, cause))
 	s.alter(t, "erin", "releases/later", breakGlassOf("erin", email("erin"), digestOne, cause))
-	s.alter(t, "alice", "releases/later", reviewOf("alice", email("alice"), digestTwo))
-	s.alter(t, "operator", "releases/later/status", all(set("status.candidate.digest", "sha256:"+strings.Repeat("4", 64)), set("status.reviews", []any{waiting(2, digestThree)})))
+	s.alter(t, "alice", "releases/later", reviewOf("alice", email("alice"), useOne))
+	s.alter(t, "operator", "releases/later/status", all(set("status.candidate.digest", "sha256:"+strings.Repeat("4", 64)), set("status.reviews", []any{waiting(useTwo, digestThree)})))
 	for i := range 8 {
 		name := fmt.Sprintf("crowd-%d", i)
 		s.actors[name] = s.onCall(t, email(name))
@@ -70,8 +73,8 @@ func withStamp(o *unstructured.Unstructured, users ...string) *unstructured.Unst
 	return o
 }
 
-func waiting(epoch int64, digest string) map[string]any {
-	return map[string]any{"epoch": epoch, "digest": digest, "by": email("bob"), "ticket": "INC-0", "reason": "it was down", "authors": []any{email("dev")}, "dueTime": "2026-01-01T00:00:00Z"}
+func waiting(id, digest string) map[string]any {
+	return map[string]any{"id": id, "digest": digest, "by": email("bob"), "ticket": "INC-0", "reason": "it was down", "authors": []any{email("dev")}, "dueTime": "2026-01-01T00:00:00Z"}
 }
 
 func TestBreakGlassPolicy(t *testing.T) {
@@ -93,7 +96,7 @@ func breakGlassUserRules() []rule {
 	erin, alice, dev := email("erin"), email("alice"), email("dev")
 	again := breakGlassOf("erin", erin, digestOne, ";INC-2;down still")
 	ok := attempt{what: "a request with another ticket", who: "erin", on: "releases/shop", change: again}
-	sees := attempt{what: "a review by another person", who: "alice", on: "releases/shop", change: reviewOf("alice", alice, digestTwo)}
+	sees := attempt{what: "a review by another person", who: "alice", on: "releases/shop", change: reviewOf("alice", alice, useOne)}
 	return []rule{{
 		says: "You cannot create a Release with a break-glass or a review", doubled: true,
 		refused: []attempt{
@@ -106,14 +109,14 @@ func breakGlassUserRules() []rule {
 		says: "You can vote, use break-glass or review a break-glass only once in a request",
 		refused: []attempt{
 			{what: "break-glass and a vote", who: "erin", on: "releases/shop", change: all(again, cast("erin", erin, digestOne))},
-			{what: "two reviews", who: "alice", on: "releases/shop", change: all(reviewOf("a", alice, digestTwo), reviewOf("b", alice, digestThree))},
+			{what: "two reviews", who: "alice", on: "releases/shop", change: all(reviewOf("a", alice, useOne), reviewOf("b", alice, useTwo))},
 		},
 		admitted: []attempt{ok, sees},
 	}, {
 		says: "You cannot use or review a break-glass and change the spec in one request",
 		refused: []attempt{
 			{what: "break-glass and other replicas", who: "erin", on: "releases/shop", change: all(again, set("spec.replicas", int64(2)))},
-			{what: "a review and other replicas", who: "alice", on: "releases/shop", change: all(reviewOf("alice", alice, digestTwo), set("spec.replicas", int64(2)))},
+			{what: "a review and other replicas", who: "alice", on: "releases/shop", change: all(reviewOf("alice", alice, useOne), set("spec.replicas", int64(2)))},
 			{what: "a removed request and other replicas", who: "erin", on: "releases/shop",
 				change: all(noBreakGlass("erin"), set("spec.replicas", int64(2)))},
 		},
@@ -123,9 +126,9 @@ func breakGlassUserRules() []rule {
 		refused: []attempt{
 			{what: "break-glass by a pipeline", row: "sec/239", who: "pipeline", on: "releases/shop", change: breakGlassOf("ci", pipelineName, digestOne, cause)},
 			{what: "a review by a ServiceAccount", who: "robot", on: "releases/shop", change: func(o *unstructured.Unstructured) {
-				reviewOf("robot", "system:serviceaccount:"+o.GetNamespace()+":robot", digestTwo)(o)
+				reviewOf("robot", "system:serviceaccount:"+o.GetNamespace()+":robot", useOne)(o)
 			}},
-			{what: "a review by the operator", who: "operator", on: "releases/shop", change: reviewOf("x", operatorUser, digestTwo)},
+			{what: "a review by the operator", who: "operator", on: "releases/shop", change: reviewOf("x", operatorUser, useOne)},
 		},
 		admitted: []attempt{sees},
 	}, {
@@ -136,7 +139,7 @@ func breakGlassUserRules() []rule {
 		says: ", because the request does not prove ",
 		refused: []attempt{
 			{what: "mallory impersonates erin", who: "mallory as erin", on: "releases/shop", change: again},
-			{what: "a review with a client certificate", who: "admin", on: "releases/shop", change: reviewOf("admin", "admin", digestTwo)},
+			{what: "a review with a client certificate", who: "admin", on: "releases/shop", change: reviewOf("admin", "admin", useOne)},
 		},
 		admitted: []attempt{ok, sees},
 	}, {
@@ -156,16 +159,16 @@ func breakGlassUserRules() []rule {
 		},
 		admitted: []attempt{ok, {what: "the longest possible ticket and reason", who: "erin", on: "releases/shop", change: breakGlassOf("erin", erin, digestOne, ";"+strings.Repeat("t", 64)+";"+strings.Repeat("x", 512))}},
 	}, {
-		says:     " with this digest waits for a review",
-		refused:  []attempt{{what: "a review of another digest", who: "alice", on: "releases/shop", change: reviewOf("alice", alice, digestOne)}},
-		admitted: []attempt{sees, {what: "a review of another pending break-glass", who: "alice", on: "releases/shop", change: reviewOf("alice", alice, digestThree)}},
+		says:     " with this ID waits for a review",
+		refused:  []attempt{{what: "a review that names a digest", who: "alice", on: "releases/shop", change: reviewOf("alice", alice, digestTwo)}},
+		admitted: []attempt{sees, {what: "a review of another pending break-glass", who: "alice", on: "releases/shop", change: reviewOf("alice", alice, useTwo)}},
 	}, {
 		says: ", because no ApprovalPolicy covers ",
 		refused: []attempt{
 			{what: "break-glass in a namespace without a policy", row: "sec/62", who: "erin", on: "releases/open",
 				change: breakGlassOf("erin", erin, digestOne, cause)},
 			{what: "a review in a namespace without a policy", row: "sec/62", who: "alice", on: "releases/open",
-				change: reviewOf("alice", alice, digestTwo)},
+				change: reviewOf("alice", alice, useOne)},
 		},
 		admitted: []attempt{ok, sees},
 	}, {
@@ -178,8 +181,8 @@ func breakGlassUserRules() []rule {
 	}, {
 		says: " or changed it, so you cannot review this break-glass ",
 		refused: []attempt{
-			{what: "the user of break-glass", who: "bob", on: "releases/shop", change: reviewOf("bob", email("bob"), digestTwo)},
-			{what: "the author of the revision", who: "dev", on: "releases/shop", change: reviewOf("dev", dev, digestTwo)},
+			{what: "the user of break-glass", who: "bob", on: "releases/shop", change: reviewOf("bob", email("bob"), useOne)},
+			{what: "the author of the revision", who: "dev", on: "releases/shop", change: reviewOf("dev", dev, useOne)},
 		},
 		admitted: []attempt{sees},
 	}}
@@ -190,9 +193,9 @@ func breakGlassSlots() []rule {
 	return []rule{{
 		says: "The webhook countersign did not sign the request of ",
 		refused: []attempt{
-			{what: "no receipt", who: "alice", on: "releases/shop", change: annotate("reviews.countersign.dev/alice", digestTwo)},
-			{what: "another user's receipt", who: "mallory", on: "releases/shop", change: reviewOf("alice", alice, digestTwo)},
-			{what: "a receipt for another digest", who: "alice", on: "releases/shop", change: all(reviewOf("alice", alice, digestTwo), annotate("reviews.countersign.dev/alice", digestThree))},
+			{what: "no receipt", who: "alice", on: "releases/shop", change: annotate("reviews.countersign.dev/alice", useOne)},
+			{what: "another user's receipt", who: "mallory", on: "releases/shop", change: reviewOf("alice", alice, useOne)},
+			{what: "a receipt for another use", who: "alice", on: "releases/shop", change: all(reviewOf("alice", alice, useOne), annotate("reviews.countersign.dev/alice", useTwo))},
 			{what: "a request removed without its receipt", who: "erin", on: "releases/shop",
 				change: annotate("break-glass.countersign.dev/erin", "")},
 		},

@@ -68,19 +68,23 @@ func (s *shop) review(t *testing.T, digest string) {
 			meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionReviewPending)
 	})
 	s.neverMoves(t, "green")
-	sees := func(who, digest string) error { return s.annotate(t, who, v1alpha1.ReviewPrefix+who, digest) }
-	refused(t, "the user of break-glass", sees("erin", digest), email("erin"))
-	refused(t, "the author of the revision", sees("dev", digest), email("dev"))
-	refused(t, "a person without rights to review", sees("mallory", digest), email("mallory"))
-	refused(t, "a review of another revision", sees("alice", next), "no break-glass for this digest waits for a review")
-	if err := sees("alice", digest); err != nil {
+	id := s.release(t).Status.Reviews[0].ID
+	sees := func(who, id string) error { return s.annotate(t, who, v1alpha1.ReviewPrefix+who, id) }
+	refused(t, "the user of break-glass", sees("erin", id), email("erin"))
+	refused(t, "the author of the revision", sees("dev", id), email("dev"))
+	refused(t, "a person without rights to review", sees("mallory", id), email("mallory"))
+	refused(t, "a review that names the digest", sees("alice", digest), "no use with this ID waits for a review")
+	if err := sees("alice", id); err != nil {
 		t.Fatalf("alice reviews: %v", err)
 	}
 	rel := s.awaitActive(t, next)
 	if h := rel.Status.History[1]; h.BreakGlass == nil || h.BreakGlass.ReviewedBy != email("alice") || len(rel.Status.Reviews) != 0 {
-		t.Errorf("the revision history is %+v, and the pending reviews are %+v", h, rel.Status.Reviews)
+		t.Errorf("the switch is %+v, and the pending reviews are %+v", h, rel.Status.Reviews)
 	}
 	all := s.awaitRecorded(t, "Promote BreakGlass Review Promote")
+	if all[1].BreakGlassID != id || all[2].BreakGlassID != id {
+		t.Errorf("the records have the IDs %q and %q, want %s", all[1].BreakGlassID, all[2].BreakGlassID, id)
+	}
 	if use, review := all[1].Switch.Evidence.BreakGlass, all[2].Review; use.Ticket != "INC-1" || use.Receipt == "" || review.User != email("alice") || review.Receipt == "" {
 		t.Errorf("the records have %+v and %+v", use, review)
 	}
@@ -160,8 +164,8 @@ func TestReviewByRBAC(t *testing.T) {
 	if err := s.breakGlass(t, "erin", digest+";INC-1;checkout is down"); err != nil {
 		t.Fatalf("erin requests break-glass: %v", err)
 	}
-	s.awaitActive(t, digest)
-	review := func(who string) error { return s.annotate(t, who, v1alpha1.ReviewPrefix+who, digest) }
+	id := s.awaitActive(t, digest).Status.Reviews[0].ID
+	review := func(who string) error { return s.annotate(t, who, v1alpha1.ReviewPrefix+who, id) }
 	t.Run("sec/61 a reviewer without the RBAC right", func(t *testing.T) {
 		refused(t, "dana", review("dana"), "no rule names "+email("dana"), s.namespace+"/owner")
 	})

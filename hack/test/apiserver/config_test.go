@@ -222,13 +222,10 @@ func (s *shop) editedAfterVotes(t *testing.T, digest string) {
 }
 
 // unusedCopiesAreDeleted checks that the operator deletes unused copies. The copies of the previous revision must
-// stay until the next promotion, whatever the limit is.
+// stay until the next promotion.
 func (s *shop) unusedCopiesAreDeleted(t *testing.T) {
 	for _, value := range []string{"three", "four"} {
 		s.configure(t, value)
-	}
-	if err := s.patch(t, "dev", map[string]any{"spec": map[string]any{"revisionHistoryLimit": 0}}); err != nil {
-		t.Fatal(err)
 	}
 	eventually(t, "copies exist for the active, the previous and the candidate revision", func() string {
 		var have []string

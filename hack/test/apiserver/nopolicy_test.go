@@ -38,7 +38,7 @@ func bareStage(t *testing.T) *stage {
 		s.put(t, "dev", o)
 	}
 	s.alter(t, "operator", "releases/shop/status", all(candidate(digestOne), set("status.conditions", []any{approvedIs("NoPolicy")}),
-		set("status.reviews", []any{waiting(1, digestTwo)})))
+		set("status.reviews", []any{waiting(useOne, digestTwo)})))
 	s.withoutApprovalPolicies(t)
 	if err := deleteForGood(t, s.actors["dev"].resource("releases", s.namespace), "leaving"); err != nil {
 		t.Fatalf("dev cannot delete a Release: %v", err)
@@ -72,7 +72,7 @@ func bareRules() []rule {
 		policy: breakGlassPolicy, says: ", because no ApprovalPolicy covers ", row: "sec/61",
 		refused: []attempt{
 			{what: "break-glass", who: "erin", on: "releases/shop", change: breakGlassOf("erin", email("erin"), digestOne, cause)},
-			{what: "a review", who: "bob", on: "releases/shop", change: reviewOf("bob", bob, digestTwo)},
+			{what: "a review", who: "bob", on: "releases/shop", change: reviewOf("bob", bob, useOne)},
 		},
 	}}
 }

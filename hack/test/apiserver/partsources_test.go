@@ -187,32 +187,30 @@ func TestWorkloadRefsOfParts(t *testing.T) {
 func TestMistakesInPartsAreRefused(t *testing.T) {
 	together(t)
 	s := openChartParts(t)
-	spec := func(o *unstructured.Unstructured, path ...string) map[string]any {
-		found, _, _ := unstructured.NestedMap(o.Object, append([]string{"spec"}, path...)...)
-		return found
-	}
-	worker := func(change func(*unstructured.Unstructured)) func(*unstructured.Unstructured) {
-		return set("spec.workers", []any{fieldsOf{"name": "mail", "template": spec(s.worker(t, change), "template")}})
-	}
-	cronJob := func(change func(*unstructured.Unstructured)) func(*unstructured.Unstructured) {
-		return set("spec.cronJobs", []any{fieldsOf{"name": "invoices", "spec": spec(s.cronJob(t, "invoices", change))}})
-	}
 	other := s.manifest(t, "v1", drop("spec.services"), drop("spec.template"), partsNamed("cronJobs", "taken"), set("spec.paused", true))
 	other.SetName("other")
 	s.mustApply(t, "dev", other)
 	for says, change := range map[string]func(*unstructured.Unstructured){
-		`spec.workers[name=mail].template is not a valid Pod template`:          worker(set("spec.template.spec.HostPID", true)),
-		`spec.workers[name=mail].template.spec.dnsPolicy: Unsupported value`:    worker(set("spec.template.spec.dnsPolicy", "Never")),
-		`spec.workers[name=mail].template.metadata.labels has countersign.dev/`: worker(set("spec.template.metadata.labels.countersign~dev/color", "blue")),
-		`spec.workers[name=mail] has 70 KiB`:                                    worker(set("spec.template.metadata.annotations.a", strings.Repeat("x", 70<<10))),
-		`spec.cronJobs[name=invoices].spec.schedule: Invalid value`:             cronJob(set("spec.schedule", "often")),
-		`spec.cronJobs[name=invoices].spec.suspend is true`:                     cronJob(set("spec.suspend", true)),
-		`spec.jobTemplate.metadata.labels has countersign.dev/check`:            cronJob(set("spec.jobTemplate.metadata.labels.countersign~dev/check", "e2e")),
-		`both name Deployment shop-mail`:                                        all(drop("spec.template"), set("spec.workloadRef.name", "shop-mail"), partsNamed("workers", "mail")),
-		`because it belongs to Release other`:                                   partsNamed("cronJobs", "taken"),
+		`both name Deployment shop-mail`:      all(drop("spec.template"), set("spec.workloadRef.name", "shop-mail"), partsNamed("workers", "mail")),
+		`because it belongs to Release other`: partsNamed("cronJobs", "taken"),
 	} {
 		o := s.manifest(t, "v1")
 		change(o)
 		refused(t, says, s.apply(t, "dev", o), says)
 	}
+}
+
+// The webhook of Releases does not read the sources of parts, so the operator reports their mistakes.
+func TestMistakesInSourcesStallTheRelease(t *testing.T) {
+	together(t)
+	s := openChartParts(t)
+	s.mustApply(t, "dev", s.worker(t, set("spec.template.metadata.annotations.a", strings.Repeat("x", 70<<10))))
+	s.mustApply(t, "dev", s.cronJob(t, "invoices", set("spec.jobTemplate.metadata.annotations.countersign~dev/check", "e2e")))
+	s.mustApply(t, "dev", s.manifest(t, "v1", partsNamed("workers", "mail"), partsNamed("cronJobs", "invoices")))
+	stalls := func(says string) {
+		s.await(t, says, func(r *v1alpha1.Release) bool { return strings.Contains(fmt.Sprint(r.Status.Conditions), says) })
+	}
+	stalls("Deployment shop-mail: spec has 70 KiB")
+	s.mustApply(t, "dev", s.worker(t))
+	stalls("CronJob shop-invoices: spec.jobTemplate.metadata.annotations has countersign.dev/check")
 }

@@ -27,14 +27,10 @@ func withPrevious(o *unstructured.Unstructured) {
 	set("status.previous", previous)(o)
 }
 
-// onlyInHistory sets the status of a Release with active revision digestOne, and with digestTwo only in
-// the revision history.
-func onlyInHistory(irreversible bool) func(*unstructured.Unstructured) {
-	record := func(digest string) map[string]any {
-		return map[string]any{"digest": digest, "controllerRevisionName": "shop-1", "hash": digest, "epoch": int64(1), "startTime": "2026-01-01T00:00:00Z"}
-	}
-	return all(promoted(digestOne), set("status.revisions", []any{record(digestOne), record(digestTwo), record(digestOld)}),
-		set("status.active.replaced", digestTwo), set("status.active.irreversible", irreversible))
+// onlyStored sets the status of a Release with active revision digestOne, and with digestTwo only in
+// a ControllerRevision.
+func onlyStored(irreversible bool) func(*unstructured.Unstructured) {
+	return all(promoted(digestOne), set("status.active.replaced", digestTwo), set("status.active.replacedHash", digestTwo), set("status.active.irreversible", irreversible))
 }
 
 // digestOld is two steps before the active revision.
@@ -70,7 +66,7 @@ func requestsStage(t *testing.T) *stage {
 	s := newStage(t)
 	for name, status := range map[string]func(*unstructured.Unstructured){"shop": withPrevious, "asked": withPrevious, "watched": withPrevious, "alone": promoted(digestOne), "fresh": nil,
 		"forward": all(withPrevious, set("status.active.irreversible", true)), "waits": candidate(digestOne), "early": candidate(""), "failed": halted("CheckFailed"), "late": halted("ProgressDeadlineExceeded"), "aborted": halted("Aborted"),
-		"returned": halted("RolledBack"), "restarted": all(withPrevious, set("status.active.restart", map[string]any{"number": int64(41), "requestTime": "2026-01-01T00:00:00Z"})), "history": onlyInHistory(false), "past": onlyInHistory(true),
+		"returned": halted("RolledBack"), "restarted": all(withPrevious, set("status.active.restart", map[string]any{"number": int64(41), "requestTime": "2026-01-01T00:00:00Z"})), "history": onlyStored(false), "past": onlyStored(true),
 		"undoable": rolledBack, "changed": all(rolledBack, set("status.candidate.revisionHash", "another")),
 		"final": all(rolledBack, func(o *unstructured.Unstructured) {
 			unstructured.RemoveNestedField(o.Object, "status", "rolledBack", "undoDeadline")
@@ -117,8 +113,8 @@ func requestsRules() []rule {
 		},
 		admitted: []attempt{
 			{what: "a rollback to the previous revision", who: "dana", on: "releases/shop", change: asks("rollback", digestOne, dana)},
-			{what: "a rollback to a revision in the history", who: "dana", on: "releases/history",
-				change: asks("rollback", digestOne+"/"+digestTwo, dana)},
+			{what: "a rollback to a stored revision", who: "dana", on: "releases/history",
+				change: asks("rollback", digestOne, dana)},
 		},
 	}, {
 		says: "Your request does not match the current state of Release ",
@@ -129,15 +125,13 @@ func requestsRules() []rule {
 			{what: "a rollback from an irreversible revision without the prefix", who: "dana", on: "releases/forward",
 				change: asks("rollback", digestOne, dana)},
 			{what: "a rollback from a reversible revision with the prefix irreversible", who: "dana", on: "releases/shop", change: asks("rollback", "irreversible:"+digestOne, dana)},
-			{what: "a rollback to the previous revision, which only the history has", who: "dana", on: "releases/history",
-				change: asks("rollback", digestOne, dana)},
 			{what: "a rollback to the active revision", who: "dana", on: "releases/history",
 				change: asks("rollback", digestOne+"/"+digestOne, dana)},
-			{what: "a rollback to the history from another revision", who: "dana", on: "releases/history",
-				change: asks("rollback", digestTwo+"/"+digestTwo, dana)},
+			{what: "a rollback to a stored revision from another revision", who: "dana", on: "releases/history",
+				change: asks("rollback", digestTwo, dana)},
 			{what: "a rollback by two steps", who: "dana", on: "releases/history", change: asks("rollback", digestOne+"/"+digestOld, dana)},
 			{what: "an undo for another digest", who: "dana", on: "releases/undoable", change: asks("undo", digestOne, dana)},
-			{what: "a rollback past an irreversible revision without the prefix", who: "dana", on: "releases/past", change: asks("rollback", digestOne+"/"+digestTwo, dana)},
+			{what: "a rollback past an irreversible revision without the prefix", who: "dana", on: "releases/past", change: asks("rollback", digestOne, dana)},
 			{what: "an abort of another revision", who: "dana", on: "releases/waits", change: asks("abort", digestTwo, dana)},
 			{what: "an abort by number of a candidate with a digest", who: "dana", on: "releases/waits", change: asks("abort", "1", dana)},
 			{what: "an abort of another number", who: "dana", on: "releases/early", change: asks("abort", "2", dana)},
@@ -161,7 +155,7 @@ func requestsRules() []rule {
 			{what: "a rollback by a ServiceAccount", who: "robot", on: "releases/shop", change: annotate("countersign.dev/rollback", digestOne)},
 			{what: "a rollback with a client certificate, without the webhook", who: "admin", on: "releases/shop", change: annotate("countersign.dev/rollback", digestOne)},
 			{what: "a rollback from an irreversible revision with the prefix", who: "dana", on: "releases/forward", change: asks("rollback", "irreversible:"+digestOne, dana)},
-			{what: "a rollback past an irreversible revision with the prefix", who: "dana", on: "releases/past", change: asks("rollback", "irreversible:"+digestOne+"/"+digestTwo, dana)},
+			{what: "a rollback past an irreversible revision with the prefix", who: "dana", on: "releases/past", change: asks("rollback", "irreversible:"+digestOne, dana)},
 			{what: "an abort", who: "dana", on: "releases/waits", change: asks("abort", digestOne, dana)},
 			{what: "an abort by number", who: "dana", on: "releases/early", change: asks("abort", "1", dana)},
 			{what: "a retry after a failed check", who: "dana", on: "releases/failed", change: asks("retry", digestOne, dana)},

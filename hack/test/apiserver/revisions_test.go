@@ -9,43 +9,38 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	rolloutworld "github.com/countersign/countersign/controllers/rules/rollout/world"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// TestRevisionHistory checks the rollback to a revision that neither color runs any more. Only one step
+// TestStoredRevisions checks the rollback to a revision that neither color runs any more. Only one step
 // is free, and a revision whose ControllerRevision was changed must be refused.
-func TestRevisionHistory(t *testing.T) {
+func TestStoredRevisions(t *testing.T) {
 	together(t)
 	s := openShop(t)
-	limit := all(set("spec.revisionHistoryLimit", int64(3)), set("spec.scaleDownDelaySeconds", int64(0)))
+	retire := set("spec.scaleDownDelaySeconds", int64(0))
 	var digests []string
-	for _, version := range []string{"v1", "v2", "v3", "v4", "v5"} {
-		digests = append(digests, s.promote(t, version, limit).Status.Active.Digest)
+	for _, version := range []string{"v1", "v2", "v3"} {
+		digests = append(digests, s.promote(t, version, retire).Status.Active.Digest)
 		s.awaitStable(t)
 	}
-	rel := s.await(t, "the history has 4 revisions", func(r *v1alpha1.Release) bool { return len(r.Status.Revisions) == 4 })
-	var kept []string
-	for _, k := range rel.Status.Revisions {
-		kept = append(kept, k.Digest)
-	}
-	if want := []string{digests[4], digests[3], digests[2], digests[1]}; !slices.Equal(kept, want) {
-		t.Fatalf("the history has %q, want %q", kept, want)
-	}
-	eventually(t, "it has as many ControllerRevisions", func() string {
-		if n := len(s.records(t)); n != 4 {
-			return "there are " + string(rune('0'+n))
+	eventually(t, "only the active and the previous revision are stored", func() string {
+		var stored []string
+		for _, r := range s.records(t) {
+			stored = append(stored, r.GetAnnotations()[v1alpha1.DigestAnnotation])
+		}
+		if len(stored) != 2 || !slices.Contains(stored, digests[1]) || !slices.Contains(stored, digests[2]) {
+			return "the ControllerRevisions have " + strings.Join(stored, ", ")
 		}
 		return ""
 	})
-	active := digests[4]
-	refused(t, "dev requests a rollback to a deleted revision", s.annotate(t, "dev", v1alpha1.RollbackAnnotation, active+"/"+digests[0]), "does not match the current state of Release shop")
-	refused(t, "dev requests a rollback by two steps", s.annotate(t, "dev", v1alpha1.RollbackAnnotation, active+"/"+digests[2]), "Older revisions must pass the gate again")
+	refused(t, "dev requests a rollback by two steps", s.annotate(t, "dev", v1alpha1.RollbackAnnotation, digests[2]+"/"+digests[0]), "Older revisions must pass the gate again")
 	s.awaitNoPrevious(t)
-	if err := s.annotate(t, "dev", v1alpha1.RollbackAnnotation, active+"/"+digests[3]); err != nil {
+	if err := s.annotate(t, "dev", v1alpha1.RollbackAnnotation, digests[2]); err != nil {
 		t.Fatal(err)
 	}
-	back := s.awaitActive(t, digests[3])
+	back := s.awaitActive(t, digests[1])
 	if h := back.Status.History[0]; h.Reason != v1alpha1.SwitchRollback || h.AskedBy != email("dev") {
 		t.Errorf("the rollback is %+v", h)
 	}
@@ -54,21 +49,21 @@ func TestRevisionHistory(t *testing.T) {
 		t.Fatal(err)
 	}
 	containers, _, _ := unstructured.NestedSlice(d.Object, "spec", "template", "spec", "containers")
-	if got := containers[0].(map[string]any)["image"].(string); !strings.HasPrefix(got, "countersign.local/demoapp:v4@sha256:") {
-		t.Errorf("the Service selects %v, want v4", got)
+	if got := containers[0].(map[string]any)["image"].(string); !strings.HasPrefix(got, "countersign.local/demoapp:v2@sha256:") {
+		t.Errorf("the Service selects %v, want v2", got)
 	}
 	s.await(t, "the revision is not retried after the rollback", func(r *v1alpha1.Release) bool {
 		return r.Status.Phase == v1alpha1.PhaseHalted
 	})
-	refused(t, "dev requests the next step", s.annotate(t, "dev", v1alpha1.RollbackAnnotation, digests[3]+"/"+digests[2]), "already rolled back")
-	s.promote(t, "v6", limit)
+	refused(t, "dev requests the next step", s.annotate(t, "dev", v1alpha1.RollbackAnnotation, digests[1]), "already rolled back")
+	s.promote(t, "v4", retire)
 	s.awaitNoPrevious(t)
 	t.Run("no rollback to a forged ControllerRevision", s.forgedRecord)
 }
 
 func (s *shop) awaitNoPrevious(t *testing.T) {
 	t.Helper()
-	s.await(t, "only the history has the previous revision", func(r *v1alpha1.Release) bool {
+	s.await(t, "only a ControllerRevision has the previous revision", func(r *v1alpha1.Release) bool {
 		return r.Status.Phase == v1alpha1.PhaseStable && r.Status.Previous == nil
 	})
 }
@@ -118,19 +113,16 @@ func (s *shop) records(t *testing.T) []unstructured.Unstructured {
 
 func (s *shop) forgedRecord(t *testing.T) {
 	rel := s.release(t)
-	k := rel.Status.Revisions[1]
-	if k.Digest != rel.Status.Active.Replaced {
-		t.Fatal("the history lacks the revision that the last promotion replaced")
-	}
+	name := rolloutworld.RecordName(shopName, rel.Status.Active.ReplacedHash)
 	revisions := s.admin.resource("controllerrevisions", s.namespace)
-	record, err := revisions.Get(within(t), k.ControllerRevisionName, metav1.GetOptions{})
+	record, err := revisions.Get(within(t), name, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	set("data.template.spec.containers", []any{map[string]any{"name": "app", "image": "countersign.local/demoapp:evil"}})(record)
 	_, err = revisions.Update(within(t), record, metav1.UpdateOptions{})
 	refused(t, "a changed ControllerRevision", err, "field is immutable")
-	if err := revisions.Delete(within(t), k.ControllerRevisionName, metav1.DeleteOptions{}); err != nil {
+	if err := revisions.Delete(within(t), name, metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	record.SetResourceVersion("")
@@ -138,7 +130,7 @@ func (s *shop) forgedRecord(t *testing.T) {
 	if _, err := revisions.Create(within(t), record, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.annotate(t, "dev", v1alpha1.RollbackAnnotation, rel.Status.RollbackRequestTo(k)); err != nil {
+	if err := s.annotate(t, "dev", v1alpha1.RollbackAnnotation, rel.Status.Active.RollbackRequest()); err != nil {
 		t.Fatal(err)
 	}
 	after := s.await(t, "the status says why it cannot roll back", func(r *v1alpha1.Release) bool {

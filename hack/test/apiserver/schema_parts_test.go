@@ -33,15 +33,13 @@ func goodParts() map[string]func(*unstructured.Unstructured) {
 }
 
 func partCases() []schemaCase {
-	empty, recreated := map[string]any{"name": "mail"}, referredPart("mail")
-	recreated["strategy"] = map[string]any{"type": "Recreate"}
+	empty := map[string]any{"name": "mail"}
 	return []schemaCase{
 		{"nothing to run", all(withoutServices, drop("spec.template")), "set either spec.workloadRef"},
 		{"Services and only a worker", all(drop("spec.template"), partsAre("workers", referredPart("mail"))), "set either spec.workloadRef"},
 		{"checks without Services", all(drop("spec.services"), checks("beforeSwitch", check(nil))), "add spec.services, or remove spec.checks"},
-		{"an empty worker", partsAre("workers", empty), "a worker needs either workloadRef"},
-		{"an empty CronJob", partsAre("cronJobs", empty), "a CronJob needs either workloadRef"},
-		{"two strategies of a worker", partsAre("workers", recreated), "takes strategy and minReadySeconds from that Deployment"},
+		{"an empty worker", partsAre("workers", empty), "spec.workers[0].workloadRef: Required value"},
+		{"an empty CronJob", partsAre("cronJobs", empty), "spec.cronJobs[0].workloadRef: Required value"},
 		{"two parts with one name", all(partsAre("workers", referredPart("mail")), partsAre("cronJobs", referredPart("mail"))), "have the same name"},
 		{"a second worker main", all(withoutServices, partsAre("workers", referredPart("main"))), "runs as the worker main"},
 		{"too many workers", partsAre("workers", objects(17, map[string]any{"workloadRef": map[string]any{"name": "mail"}})...), "must have at most 16 items"},

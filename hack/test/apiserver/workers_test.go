@@ -16,8 +16,8 @@ import (
 )
 
 // partTemplate is a Pod template that uses ConfigMap settings. On a simulated node, the version "stuck" never becomes ready.
-func partTemplate(version, restartPolicy string) fieldsOf {
-	metadata := fieldsOf{"labels": fieldsOf{"app": "shop"}}
+func partTemplate(name, version, restartPolicy string) fieldsOf {
+	metadata := fieldsOf{"labels": fieldsOf{"part": name}}
 	if version == "stuck" {
 		metadata["annotations"] = fieldsOf{"local.countersign.dev/unready": "true"}
 	}
@@ -25,17 +25,28 @@ func partTemplate(version, restartPolicy string) fieldsOf {
 	return fieldsOf{"metadata": metadata, "spec": fieldsOf{"restartPolicy": restartPolicy, "containers": []any{container}}}
 }
 
-// withWorkers adds worker mail and CronJob invoices in a version, and worker audit, which never changes.
-func withWorkers(version string) func(*unstructured.Unstructured) {
-	return all(
-		set("spec.workers", []any{
-			fieldsOf{"name": "mail", "replicas": int64(1), "strategy": fieldsOf{"type": "Recreate"}, "template": partTemplate(version, "Always")},
-			fieldsOf{"name": "audit", "template": partTemplate("v1", "Always")},
-		}),
-		set("spec.cronJobs", []any{fieldsOf{"name": "invoices", "spec": fieldsOf{
-			"schedule": "0 0 29 2 *", "jobTemplate": fieldsOf{"spec": fieldsOf{"template": partTemplate(version, "Never")}},
-		}}}),
-	)
+// withWorkers names the objects of applyParts in a Release.
+var withWorkers = all(partsNamed("workers", "mail", "audit"), partsNamed("cronJobs", "invoices"))
+
+// applyParts applies worker mail and CronJob invoices in a version, and worker audit, which never changes.
+func (s *shop) applyParts(t *testing.T, version string) {
+	t.Helper()
+	s.allow(t, s.namespace, "edit", "group:developers")
+	worker := func(name, version, strategy string) fieldsOf {
+		return fieldsOf{"selector": fieldsOf{"matchLabels": fieldsOf{"part": name}}, "strategy": fieldsOf{"type": strategy}, "template": partTemplate(name, version, "Always")}
+	}
+	for _, part := range []struct {
+		apiVersion, kind, name string
+		spec                   fieldsOf
+	}{
+		{"apps/v1", "Deployment", "mail", worker("mail", version, "Recreate")},
+		{"apps/v1", "Deployment", "audit", worker("audit", "v1", "RollingUpdate")},
+		{"batch/v1", "CronJob", "invoices", fieldsOf{"schedule": "0 0 29 2 *", "jobTemplate": fieldsOf{"spec": fieldsOf{"template": partTemplate("invoices", version, "Never")}}}},
+	} {
+		s.mustApply(t, "dev", &unstructured.Unstructured{Object: fieldsOf{
+			"apiVersion": part.apiVersion, "kind": part.kind, "metadata": fieldsOf{"namespace": s.namespace, "name": "shop-" + part.name}, "spec": part.spec,
+		}})
+	}
 }
 
 // partObject returns the Deployment or CronJob of a part, or nil.
@@ -78,7 +89,8 @@ func TestWorkersAndCronJobsFollowTheActiveRevision(t *testing.T) {
 	s.configure(t, "one")
 	release := func(version, parts string, meanwhile func()) string {
 		t.Helper()
-		s.mustApply(t, "dev", s.manifest(t, version, withWorkers(parts)))
+		s.applyParts(t, parts)
+		s.mustApply(t, "dev", s.manifest(t, version, withWorkers))
 		digest := s.awaitTested(t)
 		meanwhile()
 		s.voteConfigured(t, digest)
@@ -96,7 +108,7 @@ func TestWorkersAndCronJobsFollowTheActiveRevision(t *testing.T) {
 
 	// An autoscaler sizes a worker, and somebody deletes the CronJob.
 	scale := []byte(`{"spec":{"replicas":2}}`)
-	if _, err := s.people["bot"].resource("deployments", s.namespace).Patch(within(t), "shop-audit-active", types.MergePatchType, scale, metav1.PatchOptions{}, "scale"); err != nil {
+	if _, err := s.people["bot"].resource("deployments", s.namespace).Patch(within(t), "shop-audit", types.MergePatchType, scale, metav1.PatchOptions{}, "scale"); err != nil {
 		t.Fatal(err)
 	}
 	s.delete(t, s.partObject(t, "cronjobs", "invoices"))

@@ -20,9 +20,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// TestRollbackToHistory rolls back to a revision that neither color runs any more. The test kills
+// TestRollbackToStoredRevision rolls back to a revision that neither color runs any more. The test kills
 // the operator while it deploys that revision to the idle color.
-func TestRollbackToHistory(t *testing.T) {
+func TestRollbackToStoredRevision(t *testing.T) {
 	g := newStage(t, "e2e-history")
 	var digests []string
 	for i, version := range []string{"v1", "v2", "v3"} {
@@ -30,7 +30,7 @@ func TestRollbackToHistory(t *testing.T) {
 		digests = append(digests, g.now().Status.Active.Digest)
 	}
 	g.candidate("v4", 2) // it replaces the Pods of v2
-	g.ask(v1alpha1.RollbackAnnotation, digests[2]+"/"+digests[1])
+	g.ask(v1alpha1.RollbackAnnotation, digests[2])
 	g.kill()
 	g.start()
 	rel := g.awaitEpoch(4)

@@ -266,7 +266,7 @@ func Deployed(c *v1alpha1.CandidateStatus, w world.Workload) bool {
 //guard:i2
 func (c *State) Workable() bool {
 	return c.MayContinue() && !c.traffic.Busy() && c.traffic.Fenced() && !c.serving.KeepsPrevious() &&
-		!c.traffic.Narrows() && !c.traffic.LateSwitch() && c.serving.Restoring == nil && !c.serving.Reverting && !c.traffic.Reachable(c.Status.Color)
+		!c.traffic.Narrows() && !c.traffic.LateSwitch() && !c.serving.Restoring && !c.serving.Reverting && !c.traffic.Reachable(c.Status.Color)
 }
 
 // Reverts reports whether the candidate is the rollback target, and that rollback is not aborted.

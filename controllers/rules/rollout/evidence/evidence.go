@@ -22,7 +22,7 @@ import (
 // evidence returns who wrote, tested and approved the candidate. An undo has none, because its promotion has it.
 //
 //guard:i22
-func (t *tracker) evidence(reason v1alpha1.SwitchReason) (*record.Evidence, error) {
+func (t *tracker) evidence(reason v1alpha1.SwitchReason, breakGlassID string) (*record.Evidence, error) {
 	if reason == v1alpha1.SwitchUndo {
 		return nil, nil
 	}
@@ -63,7 +63,7 @@ func (t *tracker) evidence(reason v1alpha1.SwitchReason) (*record.Evidence, erro
 		}
 	}
 	if reason == v1alpha1.SwitchBreakGlass {
-		e.BreakGlass = t.breakGlass()
+		e.BreakGlass = t.breakGlass(breakGlassID)
 	}
 	return e, nil
 }
@@ -117,16 +117,15 @@ func (t *tracker) addResults(e *record.Evidence) {
 	}
 }
 
-// breakGlass returns the request that has opened the gate, which is the first valid one.
-func (t *tracker) breakGlass() *record.BreakGlass {
-	c := t.now.Candidate
+// breakGlass returns the request that has opened the gate, by its ID.
+func (t *tracker) breakGlass(id string) *record.BreakGlass {
 	for _, g := range t.BreakGlassRequests {
-		if approval.BreakGlassInvalid(t.Policies, t.Subject(c), g, t.Now) != "" {
+		if g.ID != id || g.Invalid != "" {
 			continue
 		}
 		use := &record.BreakGlass{User: g.User, Ticket: g.Ticket, Reason: g.Reason, Time: g.At, Receipt: t.receipt(receipt.BreakGlass, g.Slot)}
 		for _, pending := range t.now.Reviews {
-			if pending.Digest == c.Digest {
+			if pending.ID == id {
 				use.DueTime = pending.DueTime.UTC()
 			}
 		}

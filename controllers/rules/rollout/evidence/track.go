@@ -19,6 +19,7 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/rules/record"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
@@ -98,10 +99,10 @@ func Track(w *world.World, d effect.Decision, verifier *receipt.Verifier) effect
 	switch {
 	case begins && sw.Reason.Promotes():
 		at, first = max(0, indexOf[effect.ShiftTraffic](d.Actions)), t.switched(sw)
-		first.Switch.Evidence, err = t.evidence(sw.Reason)
+		first.Switch.Evidence, err = t.evidence(sw.Reason, first.BreakGlassID)
 	case len(t.now.Steps) == 1 && slices.ContainsFunc(d.Actions, startsStep):
 		at = indexOf[effect.VerifyGate](d.Actions)
-		first, err = t.steps(effect.StartIn(d.Actions).Reason)
+		first, err = t.steps(effect.StartIn(d.Actions))
 	case w.Deleting() && t.now.Active != nil:
 		at, first = indexOf[effect.RemoveFinalizer](d.Actions), t.about(record.TypeDeletion, "deletion")
 		first.Deletion = &record.Deletion{Digest: t.now.Active.Digest}
@@ -155,13 +156,20 @@ func (t *tracker) canceled() bool {
 func (t *tracker) cancellation() record.Record {
 	sw := t.was.Switch
 	r := t.about(record.TypeSwitch, fmt.Sprint("canceled/", firstEpoch(sw)))
-	r.Switch = &record.Switch{
+	r.BreakGlassID, r.Switch = breakGlassID(sw), &record.Switch{
 		Epoch: firstEpoch(sw), Reason: sw.Reason, From: digestOf(t.was.Active), To: sw.To.Digest, Canceled: true, StartTime: sw.StartTime.UTC(),
 	}
 	if now := t.now.Switch; now != nil && now.CancelTime != nil {
 		r.Switch.Message = now.Message
 	}
 	return r
+}
+
+func breakGlassID(sw *v1alpha1.SwitchStatus) string {
+	if sw.BreakGlass == nil {
+		return ""
+	}
+	return sw.BreakGlass.ID
 }
 
 func digestOf(active *v1alpha1.ActiveStatus) string {
@@ -183,7 +191,7 @@ func (t *tracker) from() string {
 
 func (t *tracker) switched(sw *v1alpha1.SwitchStatus) record.Record {
 	r := t.about(record.TypeSwitch, "")
-	r.ID, r.Switch = SwitchID(&t.Release, sw), &record.Switch{
+	r.ID, r.BreakGlassID, r.Switch = SwitchID(&t.Release, sw), breakGlassID(sw), &record.Switch{
 		Epoch: firstEpoch(sw), Reason: sw.Reason, From: t.from(), To: sw.To.Digest, StartTime: sw.StartTime.UTC(),
 		Message: sw.Message, AskedBy: sw.AskedBy, Images: t.images(sw.To.Color, sw.To.Parts, sw.To.Images),
 	}
@@ -195,25 +203,27 @@ func (t *tracker) switched(sw *v1alpha1.SwitchStatus) record.Record {
 	return r
 }
 
-func (t *tracker) steps(reason v1alpha1.SwitchReason) (r record.Record, err error) {
-	c := t.now.Candidate
+func (t *tracker) steps(start *effect.VerifyGate) (r record.Record, err error) {
+	c, reason := t.now.Candidate, start.Reason
 	r = t.about(record.TypeSteps, fmt.Sprintf("steps/%s/%s", c.Digest, reason))
+	if g := start.BreakGlass; g != nil {
+		r.ID, r.BreakGlassID = r.ID+"/"+g.ID, g.ID
+	}
 	r.Switch = &record.Switch{Reason: reason, From: t.from(), To: c.Digest, StartTime: t.Now, Images: t.images(c.Color, c.Parts, c.Images)}
-	r.Switch.Evidence, err = t.evidence(reason)
+	r.Switch.Evidence, err = t.evidence(reason, r.BreakGlassID)
 	return r, err
 }
 
 // reviews returns the records of the reviews that count from this decision on.
 func (t *tracker) reviews() (records []record.Record) {
 	for _, pending := range t.was.Reviews {
-		stays := slices.ContainsFunc(t.now.Reviews, func(has v1alpha1.PendingReview) bool { return has.Digest == pending.Digest && has.By == pending.By })
-		if stays {
+		if slices.Contains(approval.ReviewIDs(t.now), pending.ID) {
 			continue
 		}
 		if review := traffic.ReviewOf(t.World, pending); review != nil {
-			r := t.about(record.TypeReview, fmt.Sprintf("review/%s/%d", pending.Digest, pending.Epoch))
-			r.Review = &record.Review{
-				Epoch: pending.Epoch, Digest: pending.Digest, User: review.User, Time: review.At,
+			r := t.about(record.TypeReview, fmt.Sprintf("review/%s/%s", pending.ID, review.User))
+			r.BreakGlassID, r.Review = pending.ID, &record.Review{
+				User: review.User, Time: review.At,
 				Receipt: t.receipt(receipt.BreakGlassReview, review.Slot), Keys: t.verifier.Trusted(),
 			}
 			records = append(records, r)

@@ -193,9 +193,9 @@ func (g *Ruling) Method() v1alpha1.SwitchReason {
 		if !g.candidate.MayBeVetoed() {
 			return v1alpha1.SwitchUndo
 		}
-	case g.Verdict.Outcome == approval.Approved && g.otherReviews() == 0:
+	case g.Verdict.Outcome == approval.Approved && !g.awaitsReview():
 		return v1alpha1.SwitchPromote
-	case g.BreakGlass != nil && g.Verdict.BreakGlassHelps() && g.otherReviews() < approval.ReviewLimit:
+	case g.BreakGlass != nil && g.Verdict.BreakGlassHelps() && g.belowReviewLimit():
 		return v1alpha1.SwitchBreakGlass
 	}
 	return ""

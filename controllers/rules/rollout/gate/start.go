@@ -4,6 +4,8 @@
 package gate
 
 import (
+	"slices"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
@@ -77,15 +79,19 @@ func (g *Ruling) AwaitsAttestations() bool {
 	return g.Attestations.Unread > 0 && g.Method() == v1alpha1.SwitchPromote
 }
 
-// otherReviews counts the uses of break-glass that wait for a review. The start of the candidate itself does not count,
-// because that would close the gate for its own switch.
+// awaitsReview reports whether approvals wait for the review of a break-glass. A use for the candidate itself does not count,
+// because people could not approve the switch after break-glass has started the steps.
 //
 //guard:i1
-func (g *Ruling) otherReviews() (n int) {
-	for _, r := range g.traffic.PendingReviews {
-		if c := g.candidate.Status; c == nil || r.Epoch != 0 || r.Digest != c.Digest {
-			n++
-		}
-	}
-	return n
+func (g *Ruling) awaitsReview() bool {
+	c := g.candidate.Status
+	return slices.ContainsFunc(g.traffic.PendingReviews, func(r v1alpha1.PendingReview) bool { return c == nil || r.Digest != c.Digest })
+}
+
+// belowReviewLimit reports whether the status can hold the review of the valid break-glass request.
+//
+//guard:i1
+func (g *Ruling) belowReviewLimit() bool {
+	pending := g.traffic.PendingReviews
+	return len(pending) < approval.ReviewLimit || slices.ContainsFunc(pending, func(r v1alpha1.PendingReview) bool { return r.ID == g.BreakGlass.ID })
 }

@@ -10,7 +10,6 @@
 package parts
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -202,13 +201,12 @@ func (s *State) suspends(content *v1alpha1.PartContent, have world.Part) bool {
 	if content.Kind != v1alpha1.PartCronJob {
 		return false
 	}
-	approved := content.CronJob.Suspend != nil && *content.CronJob.Suspend
 	for _, c := range s.Spec().CronJobs {
 		if c.Name == content.Name && (c.Suspend != nil || c.Spec.Schedule != "") {
-			return *cmp.Or(c.Suspend, &approved)
+			return c.Suspend != nil && *c.Suspend
 		}
 	}
-	return approved || have.Suspended && have.Hash != "" // without a hash, the operator was about to remove it
+	return have.Suspended && have.Hash != "" // without a hash, the operator was about to remove it
 }
 
 // remove deletes a part that the active revision does not have. The deletion of a CronJob would end its Jobs. So

@@ -35,20 +35,21 @@ func (s *State) watchRevert() {
 }
 
 // specIsTarget reports whether the spec and its configuration are those of the revision that the last promotion replaced.
-// An apply confirms nothing. So it leaves no irreversible revision, and restores none that failed and left the history.
+// If the active revision is irreversible, a person has to confirm the risk instead. If the previous revision failed, it needs new approvals.
 //
 //guard:i1
 func (s *State) specIsTarget() bool {
-	active, k := s.Active, s.freeTarget()
+	active := s.Active
 	switch {
 	case active == nil || active.Irreversible || active.RevisionHash == s.RevisionHash || len(s.Problems)+len(s.Config.Missing) > 0:
 		return false
-	case k == nil && active.Replaced != "" && len(s.Revisions) > 0:
+	case active.Replaced != "" && active.ReplacedHash == "":
 		return false
 	case s.Previous != nil && s.Unchanged(s.Previous.Revision):
 		return s.Previous.RevisionHash == s.RevisionHash
 	}
-	return k != nil && s.Record(*k) != nil && s.Record(*k).Revision.RevisionHash == s.RevisionHash
+	record := s.Record(active.ReplacedHash)
+	return record != nil && record.Revision.RevisionHash == s.RevisionHash
 }
 
 // requester is the user who requests a rollback by one step, or AskedByApply. It is empty without a request.

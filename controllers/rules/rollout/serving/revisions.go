@@ -15,33 +15,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// defaultRevisions is spec.revisionHistoryLimit when it is not set.
-const defaultRevisions = 5
-
-// keepRevisions records promoted revisions, so that people can roll back to them later. The
-// status stores the hash of each record first. So nobody else can create a record that a
-// rollback would use. Old revisions leave the history with a promotion alone: nobody approves
-// spec.revisionHistoryLimit, so a lower limit must not take a rollback target away.
-//
-//guard:i1
-func (s *State) keepRevisions() {
-	active, limit := s.Active, int(world.OrDefault(s.Spec().RevisionHistoryLimit, defaultRevisions))
-	if active == nil {
-		return
-	}
-	if active.Failed == "" && limit > 0 && !s.busy() {
-		s.keepRevision(active)
-	}
-	sw, others := s.traffic.Landed, 0
-	s.Revisions = slices.DeleteFunc(s.Revisions, func(k v1alpha1.PastRevision) bool {
-		if k.Digest == active.Digest {
-			return active.Failed != ""
-		}
-		others++
-		return sw != nil && sw.Reason.Promotes() && others > max(limit, 1) // the previous revision stays
-	})
-}
-
 // withoutMarks removes the annotations that the operator writes for one Deployment.
 func withoutMarks(template *corev1.PodTemplateSpec) {
 	delete(template.Annotations, v1alpha1.RestartsAnnotation)
@@ -50,13 +23,20 @@ func withoutMarks(template *corev1.PodTemplateSpec) {
 	delete(template.Annotations, v1alpha1.OriginAnnotation)
 }
 
-// keepRevision records the active revision while its Deployment is unchanged, and again if
-// somebody deletes the record.
+// storeActive stores the active revision while its Deployment is unchanged, and again if somebody deletes
+// the ControllerRevision. The status has the hash first, so nobody else can create one that a rollback would use.
 //
-//guard:i2
-func (s *State) keepRevision(active *v1alpha1.ActiveStatus) {
-	i := slices.IndexFunc(s.Revisions, func(k v1alpha1.PastRevision) bool { return k.Digest == active.Digest })
-	if !s.Unchanged(active.Revision) || i >= 0 && s.Record(s.Revisions[i]) != nil {
+//guard:i1
+func (s *State) storeActive() {
+	active := s.Active
+	if active == nil {
+		return
+	}
+	if active.Failed != "" {
+		active.StoredHash = ""
+		return
+	}
+	if s.busy() || !s.Unchanged(active.Revision) || s.Record(active.StoredHash) != nil {
 		return
 	}
 	w := s.Workload(active.Color)
@@ -68,73 +48,35 @@ func (s *State) keepRevision(active *v1alpha1.ActiveStatus) {
 	if err != nil {
 		return // it has no canonical form, so it had no digest either
 	}
-	if i < 0 {
-		s.Revisions = slices.Insert(s.Revisions, 0, v1alpha1.PastRevision{Digest: active.Digest, Epoch: active.Epoch, StartTime: active.StartTime})
-		i = 0
-	}
-	k := &s.Revisions[i]
-	k.Hash, k.ControllerRevisionName = hash, world.RecordName(s.Release.Name, hash)
-	s.DoLater(effect.CreateRecord{Name: k.ControllerRevisionName, RevisionRecord: record})
+	active.StoredHash = hash
+	s.DoLater(effect.CreateRecord{Name: world.RecordName(s.Release.Name, hash), RevisionRecord: record})
 }
 
-// freeTarget is the only revision of the history that a rollback can restore: the one that the last promotion
-// replaced. It is nil if there is none.
-//
-//guard:i1
-func (s *State) freeTarget() *v1alpha1.PastRevision {
-	for i := range s.Revisions {
-		if s.Active != nil && s.Revisions[i].Digest == s.Active.Replaced {
-			return &s.Revisions[i]
-		}
-	}
-	return nil
-}
-
-// requestedRevision is the free target if somebody requests a rollback to it, and who requests it.
-// rollbackRequested handles a request without a target while the Deployment of the previous revision is unchanged.
-//
-//guard:i1
-func (s *State) requestedRevision() (k *v1alpha1.PastRevision, by string) {
-	if k = s.freeTarget(); k == nil {
-		return nil, ""
-	}
-	st := v1alpha1.ReleaseStatus{Active: s.Active}
-	by = s.Requester(v1alpha1.RollbackAnnotation, st.RollbackRequestTo(*k))
-	if by == "" && (s.Previous == nil || !s.Unchanged(s.Previous.Revision)) {
-		by = s.requester()
-	}
-	if by == "" {
-		return nil, ""
-	}
-	return k, by
-}
-
-// restoreOnRequest deploys an earlier revision to the idle color on request, and moves traffic
+// restoreOnRequest deploys the previous revision to the idle color on request, and moves traffic
 // there once all its Pods are available. This needs no votes, because the revision was approved
-// before. Until then, nothing else may use the idle color.
+// before. Until then, nothing else may use the idle color. rollbackRequested handles a request while
+// the Deployment of the previous revision is unchanged.
 //
 //guard:i1
 func (s *State) restoreOnRequest() {
-	k, by := s.requestedRevision()
-	if k == nil || s.busy() {
+	active := s.Active
+	if active == nil || active.ReplacedHash == "" || s.busy() || s.Previous != nil && s.Unchanged(s.Previous.Revision) {
 		return
 	}
-	blocked := fault.RollbackBlocked{By: by, Digest: k.Digest, Color: s.Active.Color.Other()}
-	record, w := s.Record(*k), s.Workload(s.Active.Color.Other())
-	switch {
-	case s.Previous != nil && s.Previous.Digest == k.Digest && s.RollbackTarget() != nil:
-		s.startRollback(s.Previous.Revision, s.whyRequested(by), by)
+	blocked := fault.RollbackBlocked{By: s.requester(), Digest: active.Replaced, Color: active.Color.Other()}
+	switch record, w := s.Record(active.ReplacedHash), s.Workload(blocked.Color); {
+	case blocked.By == "":
 	case record == nil:
-		s.Alarm(blocked.Because(fault.RecordLost, k.ControllerRevisionName))
+		s.Alarm(blocked.Because(fault.RecordLost, world.RecordName(s.Release.Name, active.ReplacedHash)))
 	case w.Foreign:
 		s.Alarm(blocked.Because(fault.ColorForeign, w.Name))
 	default:
-		s.Restoring = k
+		s.Restoring = true
 		s.restore(*record, blocked)
 	}
 }
 
-// restore takes the next step to deploy an earlier revision to the idle color. blocked describes the request.
+// restore takes the next step to deploy the previous revision to the idle color. blocked describes the request.
 //
 //guard:i1
 func (s *State) restore(record world.RevisionRecord, blocked fault.RollbackBlocked) {

@@ -13,24 +13,16 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-func noHistoryWanted(p *Case) { p.Release.Spec.RevisionHistoryLimit = new(int32(0)) }
-
-func justLanded(p *Case) { EndpointsLag(p); p.Landed = p.Status.Switch }
-
-func TestKeepingTheHistory(t *testing.T) {
-	step := func(p *Case, s *State) { s.keepRevisions() }
-	tables.Step(t, All(InHistory(3), InHistory(2)), step, []Row{
-		{"a new active revision", AsIs, "CreateRecord(Template), +revisions.d1"},
-		{"already recorded", InHistory(1), NoEffect},
-		{"its record was deleted", All(InHistory(1), func(p *Case) { p.Records = nil }),
-			"CreateRecord(Template), revisions.d1.controllerRevisionName=..., revisions.d1.hash=..."},
+func TestStoringTheActiveRevision(t *testing.T) {
+	step := func(p *Case, s *State) { s.storeActive() }
+	tables.Step(t, ReplacedStored, step, []Row{
+		{"a new active revision", AsIs, "CreateRecord(Template), active.storedHash=..."},
+		{"already stored", ActiveStored, NoEffect},
+		{"its ControllerRevision was deleted", All(ActiveStored, func(p *Case) { p.Records = nil }), "CreateRecord(Template), active.storedHash=..."},
 		{"no active revision", NoActive, NoEffect},
-		{"a failed revision", All(InHistory(1), func(p *Case) { p.Status.Active.Failed, p.Records = "failed", nil }), "-revisions.d1"},
+		{"a failed revision", All(ActiveStored, func(p *Case) { p.Status.Active.Failed, p.Records = "failed", nil }), "-active.storedHash"},
 		{"a changed Deployment", BlueChanged, NoEffect},
 		{"during a switch", Promoting, NoEffect},
-		{"a lower limit removes nothing", noHistoryWanted, NoEffect},
-		{"a promotion applies the limit", All(noHistoryWanted, justLanded), "-revisions.d2"},
-		{"a repair does not apply the limit", All(noHistoryWanted, justLanded, AsRepair), NoEffect},
 	})
 }
 
@@ -39,7 +31,7 @@ func TestRecordHasNoRestart(t *testing.T) {
 	restartOpen(p)
 	p.Blue.Template.Annotations = map[string]string{v1alpha1.RestartsAnnotation: "1"}
 	s := tables(p.Commit())
-	s.keepRevisions()
+	s.storeActive()
 	if got := s.Later[0].(effect.CreateRecord); got.Revision.Restart != nil || len(got.Template.Annotations) > 0 {
 		t.Errorf("the record has restart %v and annotations %v, want none", got.Revision.Restart, got.Template.Annotations)
 	}
@@ -55,23 +47,23 @@ func wroteGreen(lostDigest string, age time.Duration) func(*Case) {
 func TestRestoringARevision(t *testing.T) {
 	ask := func(p *Case, s *State) any {
 		s.restoreOnRequest()
-		if s.Restoring != nil {
+		if s.Restoring {
 			return "restoring"
 		}
 		return causeOf(s)
 	}
-	tables.Answer(t, All(InHistory(0), Requested(v1alpha1.RollbackAnnotation, "d1/d0"), func(p *Case) {
-		p.Green, p.Records[0].Revision.Color, p.Status.Active.Replaced = Running("0"), Blue, "d0"
+	tables.Answer(t, All(ReplacedStored, Requested(v1alpha1.RollbackAnnotation, "d1"), func(p *Case) {
+		p.Green, p.Records[0].Revision.Color = Running("0"), Blue
 	}), ask, []Row{
 		{"its Pods are available", AsIs, "restoring, switch Rollback green, reread green, event RollbackStarted"},
 		{"no request", func(p *Case) { p.Release.Annotations = nil }, NoEffect},
 		{"during a switch", Promoting, NoEffect},
-		{"it is the previous revision", WithPrevious, "switch Rollback green, event RollbackStarted"},
+		{"its color still runs it, so rollbackRequested decides", WithPrevious, NoEffect},
 		{"it is the previous revision and is changed", All(WithPrevious, GreenChanged), "restoring, ApplyDeployment(green r0 3 Template), -previous"},
 		{"a previous revision in another color stays", All(WithPrevious, GreenChanged, func(p *Case) { p.Status.Previous.Color = Blue }),
 			"restoring, ApplyDeployment(green r0 3 Template)"},
-		{"the last promotion replaced another revision", func(p *Case) { p.Status.Active.Replaced = "d5" }, NoEffect},
-		{"the request names no target", Requested(v1alpha1.RollbackAnnotation, "d1"), "restoring, switch Rollback green, reread green, event RollbackStarted"},
+		{"the replaced revision failed", func(p *Case) { p.Status.Active.ReplacedHash = "" }, NoEffect},
+		{"the request is for another revision", Requested(v1alpha1.RollbackAnnotation, "d0"), NoEffect},
 		{"admission changed the template", All(GreenChanged, wroteGreen("", 0)), "restoring, switch Rollback green, reread green, event RollbackStarted"},
 		{"somebody changed it afterwards", All(wroteGreen("", 0), GreenChanged), "restoring, ApplyDeployment(green r0 3 Template)"},
 		{"admission removed a digest", All(GreenChanged, wroteGreen("app", 20)), "restoring, alarm RollbackImpossible, wake 40s"},

@@ -67,7 +67,7 @@ func (s *State) makeRoom() {
 //guard:i3
 func (s *State) mayYield() bool {
 	failing := s.KeepsPrevious() && (s.Active.UnreadyTime != nil || s.Active.FailureTime != nil)
-	return !failing && !s.busy() && s.Restoring == nil && !s.traffic.Reachable(s.Active.Color.Other())
+	return !failing && !s.busy() && !s.Restoring && !s.traffic.Reachable(s.Active.Color.Other())
 }
 
 // IdleSize returns how many of some wanted Pods the idle color may have now.

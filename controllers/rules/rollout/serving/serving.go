@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package serving is the stage for the active revision, and for those to which people can roll back. It is the
+// Package serving is the stage for the active revision, and for the one to which people can roll back. It is the
 // safety net, so it reads neither votes nor policies. Decide calls it three times:
 //
 //	Watch        observes the active revision, and may ask for a rollback or a repair
@@ -27,13 +27,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// State is the state of the active revision, and of those to which people can roll back.
+// State is the state of the active revision, and of the one to which people can roll back.
 type State struct {
 	effect.Stage
-	Active    *v1alpha1.ActiveStatus
-	Previous  *v1alpha1.PreviousStatus
-	Revisions []v1alpha1.PastRevision
-	Adopted   *v1alpha1.AdoptedStatus
+	Active   *v1alpha1.ActiveStatus
+	Previous *v1alpha1.PreviousStatus
+	Adopted  *v1alpha1.AdoptedStatus
 	// Unconfirmed is the revision from a backup that waits for a confirmation, or nil.
 	Unconfirmed *v1alpha1.RestoreStatus
 	// Parts are the workers and CronJobs of the active revision.
@@ -44,9 +43,9 @@ type State struct {
 	Move *effect.Move
 	// Failed is the revision that a rollback replaced in this decision, or nil.
 	Failed *v1alpha1.ActiveStatus
-	// Restoring is the earlier revision that the operator deploys to the idle color for a
-	// requested rollback, or nil.
-	Restoring *v1alpha1.PastRevision
+	// Restoring is true while the operator deploys the previous revision to the idle color for a
+	// requested rollback.
+	Restoring bool
 	// Reverting is true while the spec is that of the rollback target. The candidate then only stands for that rollback.
 	Reverting bool
 	// Blind is a check that gets no answer from either color. It is nil if the operator can see.
@@ -63,7 +62,7 @@ type State struct {
 func Recorded(flow traffic.Flow) State {
 	s := State{Stage: effect.Stage{World: flow.World}, traffic: flow}
 	st := &s.Release.Status
-	s.Active, s.Previous, s.Revisions, s.Adopted, s.Checks = st.Active, st.Previous, st.Revisions, st.Adopted, checklist.Of(st, v1alpha1.StageAfterSwitch)
+	s.Active, s.Previous, s.Adopted, s.Checks = st.Active, st.Previous, st.Adopted, checklist.Of(st, v1alpha1.StageAfterSwitch)
 	s.Unconfirmed, s.Parts.Status = st.Restore, st.Parts
 	s.unshare()
 	return s
@@ -71,13 +70,13 @@ func Recorded(flow traffic.Flow) State {
 
 // Fill sets the fields of the status that this stage owns.
 func (s *State) Fill(st *v1alpha1.ReleaseStatus) {
-	st.Active, st.Previous, st.Revisions, st.Adopted = s.Active, s.Previous, s.Revisions, s.Adopted
+	st.Active, st.Previous, st.Adopted = s.Active, s.Previous, s.Adopted
 	st.Restore, st.Parts = s.Unconfirmed, s.Parts.Status
 }
 
 // unshare copies these fields, so that a change does not show in an earlier value.
 func (s *State) unshare() {
-	s.Active, s.Previous, s.Revisions, s.Adopted = s.Active.DeepCopy(), s.Previous.DeepCopy(), slices.Clone(s.Revisions), s.Adopted.DeepCopy()
+	s.Active, s.Previous, s.Adopted = s.Active.DeepCopy(), s.Previous.DeepCopy(), s.Adopted.DeepCopy()
 }
 
 // Routes returns where the Services belong.
@@ -102,7 +101,7 @@ func Watch(flow traffic.Flow) State {
 	s.observe()
 	s.repair()
 	s.endOverlap()
-	s.keepRevisions()
+	s.storeActive()
 	s.restoreOnRequest()
 	s.makeRoom()
 	return s
@@ -181,12 +180,12 @@ func (s *State) rollbackServices(target []v1alpha1.ServiceRef) []v1alpha1.Servic
 
 //guard:i2
 func (s *State) recordPromotion(sw *v1alpha1.SwitchStatus) {
-	replaced := ""
+	replaced, stored := "", ""
 	if s.Active != nil {
 		s.cancelRestart(&s.Active.Revision)
-		s.Previous, replaced = &v1alpha1.PreviousStatus{Revision: s.Active.Revision}, s.Active.Digest
+		s.Previous, replaced, stored = &v1alpha1.PreviousStatus{Revision: s.Active.Revision}, s.Active.Digest, s.Active.StoredHash
 	}
-	s.Active = &v1alpha1.ActiveStatus{Revision: sw.To, Epoch: sw.Epoch, StartTime: s.Time(), Replaced: replaced, Restored: sw.Reason == v1alpha1.SwitchUndo}
+	s.Active = &v1alpha1.ActiveStatus{Revision: sw.To, Epoch: sw.Epoch, StartTime: s.Time(), Replaced: replaced, ReplacedHash: stored, Restored: sw.Reason == v1alpha1.SwitchUndo}
 	if s.Active.Restored { // its Pods are new
 		s.cancelRestart(&s.Active.Revision)
 	}
@@ -204,9 +203,9 @@ func (s *State) recordRollback(sw *v1alpha1.SwitchStatus) {
 		next.Services = s.rollbackServices(next.Services)
 		if was.Color == next.Color { // the promotion did not finish
 			next.Replaced, next.Restored = was.Replaced, was.Restored
+			next.StoredHash, next.ReplacedHash = was.StoredHash, was.ReplacedHash
 		} else {
-			s.Failed = was
-			s.Revisions = slices.DeleteFunc(s.Revisions, func(r v1alpha1.PastRevision) bool { return r.Digest == was.Digest })
+			s.Failed, next.StoredHash = was, was.ReplacedHash
 		}
 	}
 	s.Previous, s.Active = nil, next
@@ -307,7 +306,7 @@ func (s *State) rollbackRequested() bool {
 		return true
 	case s.Unchanged(to):
 		s.Alarm(fault.RollbackBlocked{Cause: fault.TargetNotReady, By: by, Digest: to.Digest, Color: to.Color})
-	case s.freeTarget() == nil: // otherwise restoreOnRequest deploys it again
+	case s.Active.ReplacedHash == "": // otherwise restoreOnRequest deploys it again
 		s.Alarm(fault.RollbackBlocked{Cause: fault.TargetReplaced, By: by, Digest: to.Digest, Name: world.WorkloadName(s.Release.Name, to.Color)})
 	}
 	return false
@@ -350,7 +349,7 @@ func (s *State) stop() {
 //guard:i2
 func (s *State) retire() {
 	previous := s.Previous
-	if s.Active == nil || previous == nil || !s.settled() || s.Observing() || s.Restoring != nil || s.Colorless() {
+	if s.Active == nil || previous == nil || !s.settled() || s.Observing() || s.Restoring || s.Colorless() {
 		return
 	}
 	if previous.ScaleDownTime == nil {
@@ -371,7 +370,7 @@ func (s *State) scaleDownIdle(slot effect.Slot) {
 	if slot.Unapproved { // the endpoints of a switch may never settle, but a late write of a canceled one would need the Pods
 		free = !s.busy() && s.traffic.Fenced() && !s.traffic.LateSwitch()
 	}
-	if s.Active == nil && slot.Candidate == "" || s.Restoring != nil || !free {
+	if s.Active == nil && slot.Candidate == "" || s.Restoring || !free {
 		return
 	}
 	idle := slot.Idle
@@ -445,13 +444,7 @@ func (s *State) recreate() {
 		}
 		return
 	}
-	var record *world.RevisionRecord
-	for _, k := range s.Revisions {
-		if k.Digest == active.Digest {
-			record = s.Record(k)
-		}
-	}
-	to := s.RollbackTarget()
+	record, to := s.Record(active.StoredHash), s.RollbackTarget()
 	switch {
 	case to != nil && !active.Irreversible:
 		s.startRollback(*to, "Somebody deleted the active Deployment", "")

@@ -30,22 +30,22 @@ func TestForgettingDeletedServices(t *testing.T) {
 
 func TestRecordingAPromotion(t *testing.T) {
 	step := func(p *Case, s *State) { s.recordPromotion(p.Status.Switch) }
-	tables.Step(t, All(Promoting, InHistory(1), func(p *Case) {
+	tables.Step(t, All(Promoting, ActiveStored, func(p *Case) {
 		p.Status.Switch.To = RevisionIn(Green, "1")
 		p.Green, p.Status.Active.StartTime = Running("1"), *Ago(0)
 	}), step, []Row{
 		{"the first one", NoActive, "+active"},
 		{"it cancels a restart", restartOpen,
-			"event RestartCanceled, active.color=green, -active.completionTime, active.epoch=2, -active.observedSeconds, active.replaced=d1, -active.restart, +previous"},
+			"event RestartCanceled, active.color=green, -active.completionTime, active.epoch=2, -active.observedSeconds, active.replaced=d1, active.replacedHash=s1, -active.restart, -active.storedHash, +previous"},
 	})
 }
 
 func TestRecordingARollback(t *testing.T) {
 	step := func(p *Case, s *State) { s.recordRollback(p.Status.Switch) }
-	tables.Step(t, All(WithPrevious, InHistory(1), Promoting, AsRollback, func(p *Case) { p.Status.Switch.To = p.Status.Previous.Revision }), step, []Row{
+	tables.Step(t, All(WithPrevious, ActiveStored, Promoting, AsRollback, func(p *Case) { p.Status.Switch.To = p.Status.Previous.Revision }), step, []Row{
 		{"the Services of the failed revision stay", WithAdminService,
 			"event RolledBack, active.color=green, -active.completionTime, active.digest=d0, active.epoch=2, -active.observedSeconds, " +
-				"active.revisionHash=r0, active.startTime=now, active.templateHash=h0, -previous, -revisions"},
+				"active.revisionHash=r0, active.startTime=now, -active.storedHash, active.templateHash=h0, -previous"},
 		{"a half-finished promotion changes no rights", func(p *Case) {
 			p.Status.Switch.To, p.Status.Active.Replaced, p.Status.Active.Restored = p.Status.Active.Revision, "d0", true
 		}, "event RolledBack, -active.completionTime, active.epoch=2, -active.observedSeconds, active.startTime=now, -previous"},
@@ -233,10 +233,10 @@ func TestRecreatingTheActiveDeployment(t *testing.T) {
 		{"a foreign object blocks a copy", ForeignCopy, NoEffect},
 		{"a new spec causes a rollback", All(NewSpec, WithPrevious), "switch Rollback green, event RollbackStarted"},
 		{"an irreversible revision waits for people", All(NewSpec, WithPrevious, Irreversible), "alarm Irreversible"},
-		{"from its record", All(NewSpec, InHistory(1)), "ApplyDeployment(blue r1 3 Template)"},
-		{"not from another record", All(NewSpec, InHistory(0)), NoEffect},
-		{"its copies come first", All(NewSpec, InHistory(1), SettingsWanted, func(p *Case) { p.Config.Copies = nil }), "CopyConfig"},
-		{"a copy is lost", All(NewSpec, InHistory(1), Irreversible, ForeignCopy), "alarm Irreversible"},
+		{"from its record", All(NewSpec, ActiveStored), "ApplyDeployment(blue r1 3 Template)"},
+		{"not from another record", All(NewSpec, ReplacedStored), NoEffect},
+		{"its copies come first", All(NewSpec, ActiveStored, SettingsWanted, func(p *Case) { p.Config.Copies = nil }), "CopyConfig"},
+		{"a copy is lost", All(NewSpec, ActiveStored, Irreversible, ForeignCopy), "alarm Irreversible"},
 	})
 }
 

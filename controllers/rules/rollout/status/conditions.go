@@ -381,7 +381,7 @@ func (r *report) reviewPending() finding {
 	}
 	return yes(reason, fmt.Sprintf(
 		"The break-glass by %s (%s: %s) needs a review. Until then, approvals cannot promote another candidate. An approver who did not change the revision runs: %s",
-		first.By, first.Ticket, first.Reason, r.ReviewCommand(first.Digest)))
+		first.By, first.Ticket, first.Reason, r.ReviewCommand(first.ID)))
 }
 
 // breakGlassMessage says why the first break-glass request does not count.

@@ -102,7 +102,7 @@ func (r *report) phase() v1alpha1.Phase {
 		return v1alpha1.PhaseRollingBack
 	case r.traffic.InFlight() != nil && !r.stuck():
 		return v1alpha1.PhaseSwitching
-	case r.serving.Restoring != nil || r.candidate.Reverts():
+	case r.serving.Restoring || r.candidate.Reverts():
 		return v1alpha1.PhasePreparing
 	case r.serving.Observing() && (c == nil || r.serving.KeepsPrevious()):
 		return v1alpha1.PhaseObserving

@@ -106,7 +106,7 @@ func (r *report) nextStep() string {
 		}
 		return "a new version, or " + text.List(r.gate.Verdict.Vetoes) + " to withdraw the veto"
 	}
-	if idle := r.candidate.Idle(); r.serving.Restoring != nil {
+	if idle := r.candidate.Idle(); r.serving.Restoring {
 		if w := r.Workload(idle); w.Total == w.Updated && r.leftoverPhrase(idle) != "" {
 			return r.leftoverPhrase(idle)
 		}
@@ -114,7 +114,7 @@ func (r *report) nextStep() string {
 		if c != nil && c.Halted == nil && !r.serving.Reverting {
 			instead = " (to start the candidate instead, withdraw the request)"
 		}
-		return fmt.Sprintf("the Pods of %s for the rollback to %s%s%s", idle, text.Short(r.serving.Restoring.Digest), instead, r.Cause(idle))
+		return fmt.Sprintf("the Pods of %s for the rollback to %s%s%s", idle, text.Short(r.serving.Active.Replaced), instead, r.Cause(idle))
 	}
 	if r.candidate.Reverts() {
 		return "the rollback to the previous revision, which somebody applied"

@@ -39,15 +39,15 @@ func TestALateAttestationExcludesAReviewer(t *testing.T) {
 		w := &world.World{}
 		w.Policies = []approval.Policy{{Name: "shop", Attestations: &v1alpha1.Attestations{PublicKeys: []string{"k"}, Images: []string{"*"}}}}
 		w.Policies[0].ValidFor, w.Policies[0].Rules = time.Hour, []approval.Rule{{Name: "qa", RequiredApprovals: 1, Users: []string{"alice"}}}
-		w.Reviews = []approval.BreakGlassReview{{Digest: "d1", User: "alice"}}
+		w.Reviews = []approval.BreakGlassReview{{ID: "a", User: "alice"}}
 		w.Release.Spec.Template.Spec.Containers = []corev1.Container{{Name: "app", Image: image + "@sha256:" + hash}}
-		pending := v1alpha1.PendingReview{Digest: "d1", By: "erin"}
+		pending := v1alpha1.PendingReview{ID: "a", Digest: "d1", By: "erin"}
 		w.Release.Status = v1alpha1.ReleaseStatus{Candidate: &v1alpha1.CandidateStatus{Digest: "d1"}, Reviews: []v1alpha1.PendingReview{pending}}
 		tc.change(w)
 		flow := Recorded(w)
 		flow.review()
 		stays := len(flow.PendingReviews) == 1 && slices.Contains(flow.PendingReviews[0].Authors, "alice")
-		atSwitch := flow.pendingReview(1, "d1", nil, &approval.BreakGlassRequest{})
+		atSwitch := flow.pendingReview("d1", nil, &approval.BreakGlassRequest{})
 		if stays == tc.counts || (ReviewOf(w, pending) != nil) != tc.counts || slices.Contains(atSwitch.Authors, "alice") == tc.counts {
 			t.Errorf("%s: the pending reviews are %+v, and a switch adds %+v", name, flow.PendingReviews, atSwitch)
 		}

@@ -18,19 +18,28 @@ import (
 //
 //guard:i1
 func (t *Flow) recordBreakGlass(sw *v1alpha1.SwitchStatus, g *approval.BreakGlassRequest) {
-	sw.BreakGlass = &v1alpha1.BreakGlassUse{By: g.User, Ticket: text.Clip(g.Ticket, 64), Reason: text.Clip(g.Reason, 512)}
+	sw.BreakGlass = &v1alpha1.BreakGlassUse{ID: g.ID, By: g.User, Ticket: text.Clip(g.Ticket, 64), Reason: text.Clip(g.Reason, 512)}
 	sw.Message = text.Clip(fmt.Sprintf("Break-glass by %s (%q): %q", g.User, g.Ticket, g.Reason), 1024)
-	t.PendingReviews = slices.DeleteFunc(t.PendingReviews, func(r v1alpha1.PendingReview) bool { return r.Epoch == 0 && r.Digest == sw.To.Digest })
-	t.PendingReviews = append(t.PendingReviews, t.pendingReview(sw.Epoch, sw.To.Digest, sw.To.Authors, g))
+	pending := t.pendingReview(sw.To.Digest, sw.To.Authors, g)
+	if i := t.pendingIndex(g.ID); i >= 0 {
+		t.PendingReviews[i].Authors = pending.Authors
+	} else {
+		t.PendingReviews = append(t.PendingReviews, pending)
+	}
 	t.Note(true, effect.NoticeBreakGlassUsed, fmt.Sprintf("%s promotes %s with break-glass (%q: %q). Another approver has to review this: %s",
-		g.User, text.Short(sw.To.Digest), g.Ticket, g.Reason, t.ReviewCommand(sw.To.Digest)))
+		g.User, text.Short(sw.To.Digest), g.Ticket, g.Reason, t.ReviewCommand(g.ID)))
 }
 
-func (t *Flow) pendingReview(epoch int64, digest string, authors []string, g *approval.BreakGlassRequest) v1alpha1.PendingReview {
+func (t *Flow) pendingReview(digest string, authors []string, g *approval.BreakGlassRequest) v1alpha1.PendingReview {
 	return v1alpha1.PendingReview{
-		Epoch: epoch, Digest: digest, By: g.User, Ticket: text.Clip(g.Ticket, 64), Reason: text.Clip(g.Reason, 512),
+		ID: g.ID, Digest: digest, By: g.User, Ticket: text.Clip(g.Ticket, 64), Reason: text.Clip(g.Reason, 512),
 		Authors: authorsNow(t.World, digest, authors), DueTime: *world.WholeSeconds(t.Now.Add(approval.ReviewWithin(t.Policies))),
 	}
+}
+
+// pendingIndex returns the position of a use among the pending reviews, or -1.
+func (t *Flow) pendingIndex(id string) int {
+	return slices.IndexFunc(t.PendingReviews, func(r v1alpha1.PendingReview) bool { return r.ID == id })
 }
 
 // authorsNow adds the contributors of the candidate, if it has the digest. It also reads the attestations of this
@@ -60,7 +69,7 @@ func withContributors(authors []string, contributors []v1alpha1.Contributor) []s
 }
 
 // RecordStart requires a review if break-glass starts code of the candidate in one of these actions. So an abort
-// before the switch avoids no review. Such a review has epoch 0 until the switch.
+// before the switch avoids no review.
 //
 //guard:i21
 func RecordStart(t Flow, c *v1alpha1.CandidateStatus, actions ...[]effect.Action) Flow {
@@ -68,34 +77,31 @@ func RecordStart(t Flow, c *v1alpha1.CandidateStatus, actions ...[]effect.Action
 	if start == nil || start.BreakGlass == nil {
 		return t
 	}
-	pending := t.pendingReview(0, c.Digest, withContributors(c.Authors, c.Contributors), start.BreakGlass)
-	if ReviewOf(t.World, pending) != nil || slices.ContainsFunc(t.PendingReviews, func(r v1alpha1.PendingReview) bool { return r.Digest == c.Digest }) {
+	pending := t.pendingReview(c.Digest, withContributors(c.Authors, c.Contributors), start.BreakGlass)
+	if ReviewOf(t.World, pending) != nil {
 		return t
 	}
-	t.PendingReviews = append(slices.Clone(t.PendingReviews), pending)
+	t.PendingReviews, pending.Started = slices.Clone(t.PendingReviews), true
+	if i := t.pendingIndex(pending.ID); i >= 0 {
+		t.PendingReviews[i].Started = true
+		return t
+	}
+	t.PendingReviews = append(t.PendingReviews, pending)
 	t.Note(true, effect.NoticeBreakGlassUsed, fmt.Sprintf("%s starts %s with break-glass (%q: %q). Another approver has to review this: %s",
-		pending.By, text.Short(c.Digest), pending.Ticket, pending.Reason, t.ReviewCommand(c.Digest)))
+		pending.By, text.Short(c.Digest), pending.Ticket, pending.Reason, t.ReviewCommand(pending.ID)))
 	return t
 }
 
-// forgetReview removes the review of a switch that was canceled before traffic moved. It stays if
-// break-glass may also have started code.
-func (t *Flow) forgetReview(epoch int64) {
-	if t.StartsAfterApproval() || len(t.Spec().Steps) > 0 {
-		t.renumberReview(epoch, 0)
-		return
-	}
-	t.PendingReviews = slices.DeleteFunc(t.PendingReviews, func(r v1alpha1.PendingReview) bool { return r.Epoch == epoch })
-	if len(t.PendingReviews) == 0 {
-		t.PendingReviews = nil
-	}
-}
-
-func (t *Flow) renumberReview(was, now int64) {
-	for i := range t.PendingReviews {
-		if t.PendingReviews[i].Epoch == was {
-			t.PendingReviews[i].Epoch = now
-		}
+// forgetReview removes the review of a canceled switch, unless its use of break-glass has started code, or may have moved traffic.
+//
+//guard:i21
+func (t *Flow) forgetReview(use *v1alpha1.BreakGlassUse, mayHaveMoved bool) {
+	switch i := t.pendingIndex(use.ID); {
+	case i < 0:
+	case mayHaveMoved:
+		t.PendingReviews[i].Started = true
+	case !t.PendingReviews[i].Started:
+		t.PendingReviews = append([]v1alpha1.PendingReview(nil), slices.Delete(t.PendingReviews, i, i+1)...) // nil if it was the last one
 	}
 }
 
@@ -111,7 +117,7 @@ func (t *Flow) review() {
 		if t.WakeBy(pending.DueTime.Time); !pending.Overdue && t.Passed(pending.DueTime.Time) {
 			pending.Overdue = true
 			t.Note(true, effect.NoticeReviewOverdue, fmt.Sprintf("The review of the break-glass by %s (%q) is overdue. To review it: %s",
-				pending.By, pending.Ticket, t.ReviewCommand(pending.Digest)))
+				pending.By, pending.Ticket, t.ReviewCommand(pending.ID)))
 		}
 		left = append(left, pending)
 	}
@@ -123,7 +129,7 @@ func (t *Flow) review() {
 //guard:i1
 func ReviewOf(w *world.World, pending v1alpha1.PendingReview) *approval.BreakGlassReview {
 	for _, r := range w.Reviews {
-		if r.Invalid != "" || r.Digest == "" || r.Digest != pending.Digest {
+		if r.Invalid != "" || r.ID == "" || r.ID != pending.ID {
 			continue
 		}
 		subject := approval.Subject{Authors: authorsNow(w, pending.Digest, pending.Authors), People: w.People}
@@ -136,16 +142,16 @@ func ReviewOf(w *world.World, pending v1alpha1.PendingReview) *approval.BreakGla
 
 // reviewed records a review in the switch and in the history.
 func (t *Flow) reviewed(pending v1alpha1.PendingReview, by string) {
-	record := func(epoch int64, g *v1alpha1.BreakGlassUse) {
-		if g != nil && epoch == pending.Epoch {
+	record := func(g *v1alpha1.BreakGlassUse) {
+		if g != nil && g.ID == pending.ID {
 			g.ReviewedBy, g.ReviewTime = by, t.TimePtr()
 		}
 	}
 	for i := range t.History {
-		record(t.History[i].Epoch, t.History[i].BreakGlass)
+		record(t.History[i].BreakGlass)
 	}
 	if t.Switch != nil {
-		record(t.Switch.Epoch, t.Switch.BreakGlass)
+		record(t.Switch.BreakGlass)
 	}
 	t.Note(false, effect.NoticeBreakGlassReviewed, fmt.Sprintf("%s reviewed the break-glass by %s (%q)", by, pending.By, pending.Ticket))
 }

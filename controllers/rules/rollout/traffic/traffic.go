@@ -258,10 +258,8 @@ func (t *Flow) renumber(sw *v1alpha1.SwitchStatus) {
 	if t.movedAway(sw) == nil {
 		return
 	}
-	was := sw.Epoch
-	sw.Epoch, sw.FirstEpoch = t.nextEpoch(), cmp.Or(sw.FirstEpoch, was)
+	sw.Epoch, sw.FirstEpoch = t.nextEpoch(), cmp.Or(sw.FirstEpoch, sw.Epoch)
 	t.epoch = sw.Epoch
-	t.renumberReview(was, sw.Epoch)
 }
 
 // movedAway returns a Service that somebody changed after a switch, or nil.
@@ -312,8 +310,8 @@ func (t *Flow) cancel(sw *v1alpha1.SwitchStatus) {
 		svc := t.Service(ref.Name)
 		return svc == nil || svc.Owner != t.Release.Name
 	}
-	if !slices.ContainsFunc(sw.To.Services, deleted) {
-		t.forgetReview(sw.Epoch)
+	if sw.BreakGlass != nil {
+		t.forgetReview(sw.BreakGlass, slices.ContainsFunc(sw.To.Services, deleted))
 	}
 	t.fence()
 }

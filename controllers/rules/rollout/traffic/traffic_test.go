@@ -21,14 +21,14 @@ func TestReviewerOfABreakGlass(t *testing.T) {
 		return ""
 	}
 	tables.Answer(t, func(p *Case) {
-		p.Status.Reviews = []v1alpha1.PendingReview{{Digest: "d1", By: "eve"}}
-		p.Reviews = []approval.BreakGlassReview{{Digest: "d1", User: "bob"}}
+		p.Status.Reviews = []v1alpha1.PendingReview{{ID: "a", Digest: "d1", By: "eve"}}
+		p.Reviews = []approval.BreakGlassReview{{ID: "a", User: "bob"}}
 	}, ask, []Row{
 		{"an approver", AsIs, "bob"},
 		{"not an approver", func(p *Case) { p.Reviews[0].User = "dev" }, NoEffect},
 		{"an invalid receipt", func(p *Case) { p.Reviews[0].Invalid = "forged" }, NoEffect},
-		{"another digest", func(p *Case) { p.Reviews[0].Digest = "d0" }, NoEffect},
-		{"empty digests do not match", func(p *Case) { p.Reviews[0].Digest, p.Status.Reviews[0].Digest = "", "" }, NoEffect},
+		{"another use of the digest", func(p *Case) { p.Reviews[0].ID = "b" }, NoEffect},
+		{"empty IDs do not match", func(p *Case) { p.Reviews[0].ID, p.Status.Reviews[0].ID = "", "" }, NoEffect},
 	})
 }
 
@@ -170,20 +170,24 @@ func TestCancelingABreakGlass(t *testing.T) {
 		s.cancel(p.Status.Switch)
 		return Says(p.Status.Switch.Message, "interrupted", "refused")
 	}
-	tables.Answer(t, All(Promoting, func(p *Case) { p.Status.Reviews = []v1alpha1.PendingReview{{Digest: "d2", Epoch: 2}} }), ask, []Row{
+	tables.Answer(t, All(Promoting, func(p *Case) {
+		p.Status.Switch.BreakGlass, p.Status.Reviews = &v1alpha1.BreakGlassUse{ID: "a"}, []v1alpha1.PendingReview{{ID: "a", Digest: "d2"}}
+	}), ask, []Row{
+		{"it has started steps", func(p *Case) { p.Status.Reviews[0].Started = true }, "interrupted, Fence, event SwitchCanceled, switch.cancelTime=now, switch.message=..."},
+		{"another use of the digest", func(p *Case) { p.Status.Reviews[0].ID = "b" }, "interrupted, Fence, event SwitchCanceled, switch.cancelTime=now, switch.message=..."},
 		{"it needs no review", AsIs, "interrupted, Fence, event SwitchCanceled, -reviews, switch.cancelTime=now, switch.message=..."},
 		{"the API server refused it", func(p *Case) { p.Refused = "forbidden" },
 			"refused, Fence, event SwitchCanceled, -reviews, switch.cancelTime=now, switch.message=..."},
-		{"a deleted Service may have moved", ServiceGone, "interrupted, event SwitchCanceled, switch.cancelTime=now, switch.message=..."},
-		{"a Service that was not read may have moved", ServiceNotRead, "interrupted, event SwitchCanceled, switch.cancelTime=now, switch.message=..."},
+		{"a deleted Service may have moved", ServiceGone, "interrupted, event SwitchCanceled, reviews.d2.started=true, switch.cancelTime=now, switch.message=..."},
+		{"a Service that was not read may have moved", ServiceNotRead, "interrupted, event SwitchCanceled, reviews.d2.started=true, switch.cancelTime=now, switch.message=..."},
 	})
 }
 
 func TestRenumberingASwitch(t *testing.T) {
 	step := func(p *Case, s *Flow) { s.renumber(p.Status.Switch) }
-	tables.Step(t, All(Promoting, func(p *Case) { p.Status.Reviews = []v1alpha1.PendingReview{{Digest: "d2", Epoch: 2}} }), step, []Row{
+	tables.Step(t, Promoting, step, []Row{
 		{"its epoch is unused", AsIs, NoEffect},
-		{"a Service has used its epoch", func(p *Case) { p.Services[0].Epoch = 2 }, "epoch=3, reviews.d2.epoch=3, switch.epoch=3, switch.firstEpoch=2"},
+		{"a Service has used its epoch", func(p *Case) { p.Services[0].Epoch = 2 }, "epoch=3, switch.epoch=3, switch.firstEpoch=2"},
 	})
 }
 

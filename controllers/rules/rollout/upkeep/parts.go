@@ -68,8 +68,8 @@ func (u *Result) knownParts() (hashes []string) {
 	if sw := u.traffic.InFlight(); sw != nil {
 		add(sw.To.Parts)
 	}
-	for _, k := range u.serving.Revisions {
-		if record := u.Record(k); record != nil {
+	for _, hash := range u.serving.Active.StoredHashes() {
+		if record := u.Record(hash); record != nil {
 			add(record.Revision.Parts)
 		}
 	}

@@ -41,7 +41,7 @@ func (u *Result) rotate() {
 func (u *Result) restartIdle() {
 	color := u.candidate.Idle()
 	w, previous, c := u.Workload(color), u.serving.Previous, u.candidate.Status
-	if w.RestartRequest.User == "" || w.Replicas == 0 || u.traffic.Busy() || u.traffic.Reachable(color) || u.serving.Restoring != nil {
+	if w.RestartRequest.User == "" || w.Replicas == 0 || u.traffic.Busy() || u.traffic.Reachable(color) || u.serving.Restoring {
 		return
 	}
 	if previous != nil && previous.Color == color && u.Unchanged(previous.Revision) || u.candidate.MayContinue() && c.Color == color && candidate.Deployed(c, w) {

@@ -69,7 +69,7 @@ func Plan(flow traffic.Flow, active serving.State, cand candidate.State, ruling 
 	u.collect()
 	u.deleteJobs()
 	u.deleteRecords()
-	u.sweep(&st)
+	u.sweep(&st, ruling.BreakGlass)
 	u.keepBudgets()
 	u.keepParts()
 	u.keepPartRecords()
@@ -157,8 +157,8 @@ func (u *Result) collect() {
 	if sw := u.traffic.InFlight(); sw != nil {
 		contents = append(contents, sw.To.Config)
 	}
-	for _, k := range u.serving.Revisions {
-		if record := u.Record(k); record != nil {
+	for _, hash := range u.serving.Active.StoredHashes() {
+		if record := u.Record(hash); record != nil {
 			contents = append(contents, record.Revision.Config)
 		}
 	}
@@ -214,13 +214,12 @@ func (u *Result) keepsJob(job world.Job) bool {
 	return u.candidate.Checks.OfJob(job) != nil
 }
 
-// deleteRecords deletes the records that are not in the revision history.
+// deleteRecords deletes the ControllerRevisions that store neither the active nor the previous revision.
 //
 //guard:i1
 func (u *Result) deleteRecords() {
 	for _, r := range u.Records {
-		listed := slices.ContainsFunc(u.serving.Revisions, func(k v1alpha1.PastRevision) bool { return k.ControllerRevisionName == r.Name })
-		if !listed || u.Deleting() {
+		if !u.KeepsRecord(u.serving.Active, r.Name) || u.Deleting() {
 			u.Delete(effect.ControllerRevision, r.Name, r.UID)
 		}
 	}
@@ -234,15 +233,18 @@ const (
 )
 
 // sweep frees slots when few are left. Until then, withdrawn votes and votes on earlier revisions
-// stay as a record.
-func (u *Result) sweep(st *v1alpha1.ReleaseStatus) {
+// stay as a record. use is the valid break-glass request, or nil.
+func (u *Result) sweep(st *v1alpha1.ReleaseStatus, use *approval.BreakGlassRequest) {
 	if u.traffic.Busy() {
 		return
 	}
 	keys := u.spentSlots(v1alpha1.ReceiptPrefix, voteSlots, approval.VoteDigests(st), v1alpha1.VotePrefix, v1alpha1.CommentPrefix)
-	digests := approval.BreakGlassDigests(st)
-	keys = append(keys, u.spentSlots(v1alpha1.BreakGlassReceiptPrefix, breakGlassSlots, digests, v1alpha1.BreakGlassPrefix)...)
-	keys = append(keys, u.spentSlots(v1alpha1.ReviewReceiptPrefix, breakGlassSlots, digests, v1alpha1.ReviewPrefix)...)
+	ids := approval.ReviewIDs(st)
+	if use != nil { // the review of its steps also counts for its switch
+		ids = append(ids, use.ID)
+	}
+	keys = append(keys, u.spentSlots(v1alpha1.BreakGlassReceiptPrefix, breakGlassSlots, approval.BreakGlassDigests(st), v1alpha1.BreakGlassPrefix)...)
+	keys = append(keys, u.spentSlots(v1alpha1.ReviewReceiptPrefix, breakGlassSlots, ids, v1alpha1.ReviewPrefix)...)
 	if len(keys) > 0 {
 		u.Do(effect.RemoveAnnotations{Annotations: keys})
 	}

@@ -53,7 +53,7 @@ func TestCleaningUpARelease(t *testing.T) {
 			"OrphanService(shop), OrphanBudget(blue), OrphanDeployment(blue), OrphanConfigMap(blue), RemoveFinalizer, event ApplicationKept"},
 		{"a color that is already orphaned keeps its copies", All(BlueForeign, blueUsesCopy),
 			"OrphanService(shop), OrphanConfigMap(blue), RemoveFinalizer"},
-		{"the candidate and the history are deleted", All(WithJob, InHistory(1)),
+		{"the candidate and the stored revisions are deleted", All(WithJob, ActiveStored),
 			"DeleteService, OrphanService(shop), OrphanDeployment(blue), DeleteDeployment(green), DeleteJob, DeleteControllerRevision, RemoveFinalizer, event ApplicationKept"},
 		{"the Services are gone, so the application goes too", All(ServiceGone, withBudget), "DeleteDeployment(blue), DeleteBudget(blue), RemoveFinalizer"},
 		{"a Service of another Release selects the active color", All(ServiceGone, func(p *Case) { p.Orphaned = []world.Service{{Exists: true, Color: Blue}} }),
@@ -103,16 +103,16 @@ func TestCollectingCopies(t *testing.T) {
 		{"of the previous revision", All(WithPrevious, func(p *Case) { p.Status.Previous.Config = SettingsOnly }), NoEffect},
 		{"of the candidate", All(WithCandidate, func(p *Case) { p.Status.Candidate.Config = SettingsOnly }), NoEffect},
 		{"of a switch", All(Promoting, func(p *Case) { p.Status.Switch.To.Config = SettingsOnly }), NoEffect},
-		{"of a record", All(InHistory(0), RecordHasSettings), NoEffect},
-		{"of a deleted record", All(InHistory(0), func(p *Case) { p.Records = nil }), "MarkConfig(Unused)"},
+		{"of a record", All(ReplacedStored, RecordHasSettings), NoEffect},
+		{"of a deleted record", All(ReplacedStored, func(p *Case) { p.Records = nil }), "MarkConfig(Unused)"},
 	})
 }
 
 func TestDeletingRecords(t *testing.T) {
 	step := func(p *Case, s *Result) { s.deleteRecords() }
-	tables.Step(t, InHistory(0), step, []Row{
-		{"in the history", AsIs, NoEffect},
-		{"not in the history", func(p *Case) { p.Status.Revisions = nil }, "DeleteControllerRevision"},
+	tables.Step(t, ReplacedStored, step, []Row{
+		{"the replaced revision", AsIs, NoEffect},
+		{"an older revision", func(p *Case) { p.Status.Active.ReplacedHash = "" }, "DeleteControllerRevision"},
 	})
 }
 

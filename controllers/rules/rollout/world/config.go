@@ -133,8 +133,8 @@ func (w *World) KnownRevisions() (known []Revision) {
 	if p := st.Previous; p != nil {
 		known = append(known, Revision{p.RevisionHash, p.Config})
 	}
-	for _, k := range st.Revisions {
-		if record := w.Record(k); record != nil {
+	for _, hash := range st.Active.StoredHashes() {
+		if record := w.Record(hash); record != nil {
 			known = append(known, Revision{record.Revision.RevisionHash, record.Revision.Config})
 		}
 	}

@@ -5,6 +5,8 @@ package world
 
 import (
 	"bytes"
+	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -28,19 +30,24 @@ type StoredRecord struct {
 
 // RecordName is the name of a record. It contains the hash, because records never change.
 func RecordName(release, hash string) string {
-	return release + "-" + strings.TrimPrefix(hash, "sha256:")[:16]
+	return fmt.Sprintf("%s-%.16s", release, strings.TrimPrefix(hash, "sha256:"))
 }
 
-// Record of an earlier revision. It is nil if the record is gone or was changed.
+// Record returns the stored revision with a hash. It is nil if its ControllerRevision is gone or was changed.
 //
 //guard:i1
-func (w *World) Record(k v1alpha1.PastRevision) *RevisionRecord {
+func (w *World) Record(hash string) *RevisionRecord {
 	for i := range w.Records {
-		if r := &w.Records[i]; r.Name == k.ControllerRevisionName && r.Hash == k.Hash && r.Hash != "" {
+		if r := &w.Records[i]; r.Hash == hash && hash != "" {
 			return &r.RevisionRecord
 		}
 	}
 	return nil
+}
+
+// KeepsRecord reports whether a ControllerRevision has the name of the active revision, or of the one that it replaced.
+func (w *World) KeepsRecord(active *v1alpha1.ActiveStatus, name string) bool {
+	return slices.ContainsFunc(active.StoredHashes(), func(hash string) bool { return RecordName(w.Release.Name, hash) == name })
 }
 
 // maxRecordBytes and maxRecordObjects are more than the record of any Release can have.

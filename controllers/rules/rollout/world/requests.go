@@ -48,8 +48,8 @@ func (w *World) SelectorOf(c v1alpha1.Color) string {
 }
 
 // ReviewCommand is the command that reviews a use of break-glass.
-func (w *World) ReviewCommand(digest string) string {
-	return w.AnnotateCommand(v1alpha1.ReviewPrefix + "YOUR-NAME=" + digest)
+func (w *World) ReviewCommand(id string) string {
+	return w.AnnotateCommand(v1alpha1.ReviewPrefix + "YOUR-NAME=" + id)
 }
 
 // UndoCommand is the command that undoes a rollback.

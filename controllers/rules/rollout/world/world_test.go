@@ -65,12 +65,11 @@ func TestPortsOfACreatedService(t *testing.T) {
 }
 
 func TestFindingARecord(t *testing.T) {
-	ask := func(p *Case, _ none) any { return p.Record(p.Status.Revisions[0]) != nil }
-	tables.Answer(t, InHistory(0), ask, []Row{
+	ask := func(p *Case, _ none) any { return p.Record(p.Status.Active.ReplacedHash) != nil }
+	tables.Answer(t, ReplacedStored, ask, []Row{
 		{"unchanged", AsIs, "true"},
-		{"another name", func(p *Case) { p.Records[0].Name = "other" }, "false"},
 		{"changed", func(p *Case) { p.Records[0].Hash = "changed" }, "false"},
-		{"empty hashes do not match", func(p *Case) { p.Records[0].Hash, p.Status.Revisions[0].Hash = "", "" }, "false"},
+		{"empty hashes do not match", func(p *Case) { p.Records[0].Hash, p.Status.Active.ReplacedHash = "", "" }, "false"},
 	})
 }
 

@@ -42,7 +42,7 @@ type Case struct {
 	// Move, Landed and Restoring are about switches, Invalid is about the inspection, and the rest is about votes.
 	Move       *effect.Move
 	Landed     *v1alpha1.SwitchStatus
-	Restoring  *v1alpha1.PastRevision
+	Restoring  bool
 	Invalid    bool
 	Verdict    approval.Verdict
 	BreakGlass *approval.BreakGlassRequest

@@ -4,7 +4,6 @@
 package stagetest
 
 import (
-	"fmt"
 	"strings"
 	"time"
 
@@ -74,7 +73,7 @@ func Approved(p *Case) {
 }
 
 func WithBreakGlass(p *Case) {
-	p.Verdict, p.BreakGlass = p.Evaluate(p.Status.Candidate), &approval.BreakGlassRequest{User: "eve", At: Noon}
+	p.Verdict, p.BreakGlass = p.Evaluate(p.Status.Candidate), &approval.BreakGlassRequest{ID: "use", User: "eve", At: Noon}
 }
 
 func IgnoredIn(slots string) func(*Case) {
@@ -205,16 +204,21 @@ func Aborted(p *Case) {
 	p.Status.Candidate.Halted = &v1alpha1.HaltedStatus{Reason: v1alpha1.ReasonAborted, Time: *Ago(5)}
 }
 
-// InHistory adds revision n to the history, with its record.
-func InHistory(n int64) func(*Case) {
-	return func(p *Case) {
-		c := RevisionIn(Green, fmt.Sprint(n))
-		p.Status.Revisions = append(p.Status.Revisions, v1alpha1.PastRevision{Digest: c.Digest, ControllerRevisionName: c.RevisionHash, Hash: "hash", Epoch: n})
-		p.Records = append(p.Records, world.StoredRecord{Name: c.RevisionHash, Hash: "hash", RevisionRecord: world.RevisionRecord{Revision: c}})
-	}
+// ActiveStored stores the active revision, which is revision 1, in a ControllerRevision.
+func ActiveStored(p *Case) { p.Status.Active.StoredHash = store(p, "1") }
+
+// ReplacedStored stores revision 0 in a ControllerRevision, as the one that the active revision replaced.
+func ReplacedStored(p *Case) {
+	p.Status.Active.Replaced, p.Status.Active.ReplacedHash = "d0", store(p, "0")
 }
 
-func Restoring(p *Case) { p.Restoring = &v1alpha1.PastRevision{} }
+func store(p *Case, n string) (hash string) {
+	hash = "s" + n
+	p.Records = append(p.Records, world.StoredRecord{Name: world.RecordName(p.Release.Name, hash), Hash: hash, RevisionRecord: world.RevisionRecord{Revision: RevisionIn(Green, n)}})
+	return hash
+}
+
+func Restoring(p *Case) { p.Restoring = true }
 
 func Requested(key, value string) func(*Case) {
 	return func(p *Case) {

@@ -1,0 +1,114 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package sim
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/admission/webhook"
+	admissionv1 "k8s.io/api/admission/v1"
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	ctrladmission "sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+)
+
+// sourcePrefix begins the name of a Deployment or CronJob in the workloadRef of a part.
+const sourcePrefix = "source-"
+
+func isSource(k key) bool {
+	return (k.kind == kindDeployment || k.kind == kindCronJob) && strings.HasPrefix(k.Name, sourcePrefix)
+}
+
+// addManifest gives one version of a part a name of its own. So the oracle knows the content of each spec, however
+// far the caches of the operator lag behind.
+func (s *sim) addManifest(part string, o client.Object) *v1alpha1.WorkloadRef {
+	manifests := s.parts.app.manifests
+	o.SetNamespace(namespace)
+	o.SetName(fmt.Sprintf("%s%s-%d", sourcePrefix, part, len(manifests)))
+	manifests[o.GetName()] = o
+	return &v1alpha1.WorkloadRef{Name: o.GetName()}
+}
+
+// applySources creates the objects that the parts of a spec name. Like Helm, it creates them before the Release changes.
+func (s *sim) applySources(u user, spec *v1alpha1.ReleaseSpec) {
+	for _, ref := range spec.References() {
+		manifest := s.parts.app.manifests[ref.Name]
+		if manifest == nil || s.server.get(keyOf(manifest)) != nil {
+			continue
+		}
+		o := manifest.DeepCopyObject().(client.Object)
+		setDefaults(o)
+		_, err := s.server.create(u.name, s.admitWorkload(u, nil, o))
+		s.must(err)
+	}
+}
+
+// admitWorkload returns a Deployment or CronJob as the real webhook changed it. before is nil for a new object.
+func (s *sim) admitWorkload(u user, before, after client.Object) client.Object {
+	if s.server.get(indexKey) == nil {
+		return after // the webhook records nothing yet
+	}
+	raw, err := json.Marshal(after)
+	s.must(err)
+	req := ctrladmission.Request{AdmissionRequest: admissionv1.AdmissionRequest{
+		Namespace: namespace, Name: after.GetName(), Operation: admissionv1.Create, UserInfo: u.info(), Object: runtime.RawExtension{Raw: raw},
+	}}
+	if req.Kind.Kind = kindOf(after).String(); before != nil {
+		req.Operation = admissionv1.Update
+		req.OldObject.Raw, err = json.Marshal(before)
+		s.must(err)
+	}
+	handler := webhook.DeploymentWebhook{Live: s.handler.Live, Reader: s.handler.Reader, Signer: s.signer, Logins: s.handler.Logins, Cluster: clusterID}
+	admitted, err := decodeAs(kindOf(after), s.patched(raw, handler.Handle(context.Background(), req)))
+	s.must(err)
+	return admitted
+}
+
+// settleSources reports that Kubernetes has seen the Deployments of workers. The model starts no Pods for them.
+func (s *sim) settleSources() {
+	for _, d := range live(s, kindDeployment, func(d *appsv1.Deployment) bool {
+		return d.Status.ObservedGeneration < d.Generation && isSource(keyOf(d))
+	}) {
+		next := d.DeepCopy()
+		next.Status.ObservedGeneration = d.Generation
+		_, err := s.server.updateStatus("deployment-controller", next)
+		s.must(err)
+	}
+}
+
+// resolved returns a copy of a spec with the content of the manifests that its parts name.
+func (s *sim) resolved(spec *v1alpha1.ReleaseSpec) *v1alpha1.ReleaseSpec {
+	spec = spec.DeepCopy()
+	for i := range spec.Workers {
+		w := &spec.Workers[i]
+		d := s.parts.app.manifests[w.WorkloadRef.Name].(*appsv1.Deployment)
+		w.Template, w.Strategy, w.Replicas = d.Spec.Template, d.Spec.Strategy, cmp.Or(w.Replicas, ptr(int32(1)))
+	}
+	for i := range spec.CronJobs {
+		c := &spec.CronJobs[i]
+		c.Spec = s.parts.app.manifests[c.WorkloadRef.Name].(*batchv1.CronJob).Spec
+	}
+	return spec
+}
+
+// observeSource checks I19: the operator neither changes the content of a source, nor deletes it.
+func (o *oracle) observeSource(r record) {
+	if !isOperator(r.actor) {
+		return
+	}
+	if r.before == nil || r.after == nil {
+		o.sim.violate("I19", "the operator creates or deletes %s", r.key)
+	}
+	was, _ := contentIn(r.before)
+	if now, _ := contentIn(r.after); now != was {
+		o.sim.violate("I19", "the operator changes %s from %s to %s", r.key, was, now)
+	}
+}
