@@ -122,23 +122,14 @@ const (
 	// ReasonServiceMissing: a Service in spec.services does not exist.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
-	// Next: create the Service. Or set its ports in spec.services, and the
-	//   operator creates it.
+	// Next: apply the manifest of the Service, or write one.
 	// Run: kubectl create service clusterip SERVICE -n NAMESPACE --tcp=80:8080 --dry-run=client -o yaml
 	ReasonServiceMissing = "ServiceMissing"
-	// ReasonServicePortsDiffer: a Service has other ports than spec.services, and too many to
-	// restore them at a rollback.
-	//
-	// On: Ready=False, Released=False, Stalled=True.
-	// Next: remove the ports from spec.services to keep those of the Service. Or name a Service
-	//   that does not exist yet.
-	// Run: kubectl get service SERVICE -n NAMESPACE -o jsonpath='{.spec.ports}'
-	ReasonServicePortsDiffer = "ServicePortsDiffer"
 	// ReasonPortNotServed: a Service would send traffic to a port that the candidate does not serve.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
-	// Next: make the application listen on that port, or set the right ports in spec.services. They
-	//   switch together with the traffic.
+	// Next: make the application listen on that port, or correct the targetPort in the Service. If the
+	//   application does not need that port, list the other ports in spec.services[].ports.
 	// Run: kubectl edit release RELEASE -n NAMESPACE
 	ReasonPortNotServed = "PortNotServed"
 	// ReasonChecksUnreachable: the checks get no answer from the Pods, so the operator does not know
@@ -209,7 +200,7 @@ const (
 	// Run: kubectl get endpointslices -n NAMESPACE -l kubernetes.io/service-name=SERVICE --show-labels
 	ReasonForeignEndpoints = "ForeignEndpoints"
 	// ReasonSelectorConflict: the selector of a Service matches unapproved Pods, or something keeps
-	// changing or deleting the Service.
+	// changing the Service.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
 	// Next: follow the message. Either change the labels that match, or stop the tool that keeps
@@ -277,14 +268,6 @@ const (
 	//   restart with a larger number.
 	// Run: kubectl get pods -n NAMESPACE -l countersign.dev/release=RELEASE
 	ReasonRestartStuck = "RestartStuck"
-	// ReasonBudgetConflict: something keeps changing or deleting a PodDisruptionBudget of the
-	// operator.
-	//
-	// On: Ready=False, Released=False, Stalled=True.
-	// Next: find the tool that writes the PodDisruptionBudget, and remove the object from what it
-	//   syncs.
-	// Run: kubectl get poddisruptionbudgets -n NAMESPACE -o yaml --show-managed-fields
-	ReasonBudgetConflict = "BudgetConflict"
 	// ReasonNoPolicy: no ApprovalPolicy with rules covers the namespace.
 	//
 	// On: Approved=False, Ready=False, Released=False, Stalled=True.

@@ -19,20 +19,13 @@ const Deployment ConfigKind = "Deployment"
 // CronJobKind stands for the CronJob in a workloadRef in the same way.
 const CronJobKind ConfigKind = "CronJob"
 
-// ConfigSpec defines how approvals cover ConfigMaps and Secrets.
+// ConfigSpec defines how approvals cover ConfigMaps and Secrets. The operator copies the objects
+// that the template refers to, and the Pods use the copies. So approvals cover their data, and a
+// rollback restores it.
 type ConfigSpec struct {
-	// snapshot makes the data of ConfigMaps and Secrets part of each revision, so that
-	// approvals cover it. The operator copies the objects that the template refers to,
-	// and the Pods use the copies. Only rotations change a copy, and a rollback restores
-	// the copies of its revision. If false, the Pods use the live objects and approvals
-	// cover only their names. Each promotion then needs one more approver, because the
-	// author of the data is unknown. Defaults to true.
-	// +optional
-	Snapshot *bool `json:"snapshot,omitempty"`
-	// live lists objects that the Pods use directly although snapshot is true, for
-	// example feature flags. Approvals cover only their names, so each promotion needs
-	// one more approver. A Secret that a trusted program rotates needs no entry.
-	// Defaults to none.
+	// live lists objects that the Pods use directly instead of a copy, for example feature
+	// flags. Approvals cover only their names, so each promotion needs one more approver.
+	// A Secret that a trusted program rotates needs no entry. Defaults to none.
 	// +optional
 	// +listType=map
 	// +listMapKey=kind
@@ -94,9 +87,4 @@ type SecretChange struct {
 	// more is the number of keys that the lists omit.
 	// +optional
 	More int32 `json:"more,omitempty"`
-}
-
-// SnapshotsConfig reports whether the operator copies ConfigMaps and Secrets.
-func (s *ReleaseSpec) SnapshotsConfig() bool {
-	return s.Config == nil || s.Config.Snapshot == nil || *s.Config.Snapshot
 }

@@ -153,11 +153,6 @@ type ReleaseStatus struct {
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	Parts []PartStatus `json:"parts,omitempty"`
-	// budgets describes the PodDisruptionBudget of each color.
-	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
-	Budgets []BudgetStatus `json:"budgets,omitempty"`
 	// outdatedSecrets lists the Secrets whose values differ from those that the active
 	// revision uses.
 	// +optional
@@ -254,7 +249,7 @@ type Revision struct {
 	// +optional
 	Approvers []string `json:"approvers,omitempty"`
 	// services lists the Services that route to the revision.
-	Services []ServiceRef `json:"services,omitempty"`
+	Services []RoutedService `json:"services,omitempty"`
 	// removedServices lists those of these Services that the approved spec no longer
 	// names. They route to the active revision until somebody deletes them.
 	// +optional
@@ -267,7 +262,7 @@ type Revision struct {
 	// replacedPorts lists the ports that Services had before the switch to the revision
 	// changed them. A rollback restores them.
 	// +optional
-	ReplacedPorts []ServiceRef `json:"replacedPorts,omitempty"`
+	ReplacedPorts []RoutedService `json:"replacedPorts,omitempty"`
 	// checkHashes has a hash of each check that ran before the switch. The plugin uses
 	// them to show approvers which checks the next candidate changes.
 	// +optional

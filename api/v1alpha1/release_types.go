@@ -56,7 +56,7 @@ type ReleaseList struct {
 
 // ReleaseSpec defines an application and how it is released. Most changes create a
 // candidate that people must approve. Changes to replicas, previewReplicas,
-// abortScaleDownDelaySeconds, disruptionBudget and paused need no approval.
+// abortScaleDownDelaySeconds and paused need no approval.
 // +kubebuilder:validation:XValidation:rule="!has(self.services) || self.services.all(s, !has(s.previewName) || !self.services.exists(t, t.name == s.previewName))",message="services[].previewName is the name of an active Service: choose another name, or remove it to get <name>-preview"
 // +kubebuilder:validation:XValidation:rule="!has(self.services) || self.services.all(s, has(s.previewName) || !self.services.exists(t, t.name == s.name + '-preview'))",message="the default preview name <name>-preview is the name of an active Service: set services[].previewName to another name"
 // +kubebuilder:validation:XValidation:rule="!has(self.services) || self.services.all(s, self.services.exists_one(t, (has(t.previewName) ? t.previewName : t.name + '-preview') == (has(s.previewName) ? s.previewName : s.name + '-preview')))",message="two Services have the same preview Service: give each its own services[].previewName"
@@ -102,9 +102,8 @@ type ReleaseSpec struct {
 	// TemplateError says why the stored template is not a Pod template. Template is then empty.
 	TemplateError string `json:"-"`
 
-	// services lists the Services that route traffic to the active color. They must be
-	// in the Release's namespace and cannot belong to another Release. The operator
-	// creates a missing Service if its ports are set. All Services are switched
+	// services lists the Services that route traffic to the active color. You create them
+	// in the Release's namespace, and they cannot belong to another Release. All Services are switched
 	// together. If unset, the Release has no colors, and its template runs as the worker main.
 	// +optional
 	// +listType=map
@@ -208,12 +207,6 @@ type ReleaseSpec struct {
 	// +kubebuilder:validation:Maximum=3600
 	ReadinessGraceSeconds *int32 `json:"readinessGraceSeconds,omitempty"`
 
-	// disruptionBudget limits how many Pods of a color can be evicted at the same time.
-	// The operator creates a PodDisruptionBudget for each color that has Pods, unless
-	// another one already covers them. Changes need no approval. Defaults to a
-	// maxUnavailable of 25%.
-	// +optional
-	DisruptionBudget *DisruptionBudget `json:"disruptionBudget,omitempty"`
 
 	// irreversible marks a revision that is unsafe to roll back, for example because it
 	// migrates a database. Approvers see the mark before they vote. Once all Services

@@ -12,7 +12,6 @@ import (
 
 // ServiceRef names a Service that routes traffic to the active color.
 // +kubebuilder:validation:XValidation:rule="!has(self.previewName) || self.previewName != self.name",message="services[].previewName must differ from services[].name"
-// +kubebuilder:validation:XValidation:rule="!has(self.ports) || self.ports.size() < 2 || self.ports.all(p, has(p.name) && self.ports.exists_one(q, has(q.name) && q.name == p.name))",message="several ports need unique names: set services[].ports[].name"
 type ServiceRef struct {
 	// name is the name of the Service in the Release's namespace.
 	// +required
@@ -28,18 +27,47 @@ type ServiceRef struct {
 	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:Pattern=`^[a-z]([-a-z0-9]*[a-z0-9])?$`
 	PreviewName string `json:"previewName,omitempty"`
-	// ports lists the ports of the Service. If the Service does not exist, the operator
-	// creates it with these ports and type ClusterIP. It has no endpoints until the
-	// first promotion. If the Service has other ports, they change together with its
-	// selector, at the promotion and at a rollback. If unset,
-	// create the Service yourself. The ports of its manifest then switch in the same way.
+	// ports lists the ports of the Service that the candidate must serve, each by the number in
+	// spec.ports[].port of the Service. Set it if the Service also has a port on which the
+	// application does not listen. It changes no port of the Service. If unset, the candidate
+	// must serve all ports.
 	// +optional
-	// +listType=map
-	// +listMapKey=port
-	// +listMapKey=protocol
+	// +listType=set
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=16
-	Ports []ServicePort `json:"ports,omitempty"`
+	// +kubebuilder:validation:items:Minimum=1
+	// +kubebuilder:validation:items:Maximum=65535
+	Ports []int32 `json:"ports,omitempty"`
+}
+
+// RoutedService is a Service of a revision.
+type RoutedService struct {
+	ServiceRef `json:",inline"`
+	// switchedPorts lists the ports that the Service gets when traffic switches to the revision.
+	// Unset if the Service keeps the ports that it has.
+	// +optional
+	SwitchedPorts ServicePorts `json:"switchedPorts,omitempty"`
+}
+
+// Routed returns Services of a spec as those of a revision that changes no ports.
+func Routed(refs []ServiceRef) (services []RoutedService) {
+	for _, ref := range refs {
+		services = append(services, RoutedService{ServiceRef: ref})
+	}
+	return services
+}
+
+// ServiceRefs returns the Services of the revision as its spec named them.
+func (c *Revision) ServiceRefs() (refs []ServiceRef) {
+	for _, s := range c.Services {
+		refs = append(refs, s.ServiceRef)
+	}
+	return refs
+}
+
+// Serves reports whether the application must listen on a port of the Service.
+func (s ServiceRef) Serves(port corev1.ServicePort) bool {
+	return len(s.Ports) == 0 || slices.Contains(s.Ports, port.Port)
 }
 
 // PreviewServiceName returns the name of the preview Service.
@@ -50,9 +78,11 @@ func (s ServiceRef) PreviewServiceName() string {
 	return s.Name + "-preview"
 }
 
-// HasService reports whether a list has a Service with this name.
-func HasService(refs []ServiceRef, name string) bool {
-	return slices.ContainsFunc(refs, func(s ServiceRef) bool { return s.Name == name })
+func (s ServiceRef) named(name string) bool { return s.Name == name }
+
+// HasService reports whether the Services of a spec or a revision have one with this name.
+func HasService[S interface{ named(string) bool }](services []S, name string) bool {
+	return slices.ContainsFunc(services, func(s S) bool { return s.named(name) })
 }
 
 // Routes reports whether the active revision has a Service. Without an active revision,
@@ -65,10 +95,10 @@ func (a *ActiveStatus) Routes(service string) bool {
 // revision or a switch in progress routes.
 func (r *Release) RoutedServices() []ServiceRef {
 	refs := slices.Clone(r.Spec.Services)
-	add := func(more []ServiceRef) {
+	add := func(more []RoutedService) {
 		for _, s := range more {
 			if !HasService(refs, s.Name) {
-				refs = append(refs, s)
+				refs = append(refs, s.ServiceRef)
 			}
 		}
 	}
@@ -81,40 +111,25 @@ func (r *Release) RoutedServices() []ServiceRef {
 	return refs
 }
 
-// ServicePort is a port of a Service that the operator creates.
-// +kubebuilder:validation:XValidation:rule="!has(self.targetPort) || type(self.targetPort) == string || (self.targetPort >= 1 && self.targetPort <= 65535)",message="services[].ports[].targetPort must be a number from 1 to 65535, or the name of a container port"
+// ServicePorts are the ports of one Service.
+type ServicePorts []ServicePort
+
+// ServicePort is a port of a Service, without its node port.
 type ServicePort struct {
-	// name is the name of the port. Required if the Service has several ports.
+	// name is the name of the port.
 	// +optional
-	// +kubebuilder:validation:MinLength=1
-	// +kubebuilder:validation:MaxLength=63
-	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`
 	Name string `json:"name,omitempty"`
 	// port is the port that clients connect to.
-	// +required
-	// +kubebuilder:validation:Minimum=1
-	// +kubebuilder:validation:Maximum=65535
 	Port int32 `json:"port"`
-	// targetPort is the port of the Pods: a number, or the name of a container port in
-	// the template. Defaults to the number in port.
+	// targetPort is the port of the Pods: a number, or the name of a container port. If unset,
+	// it is the number in port.
 	// +optional
-	// +kubebuilder:validation:XIntOrString
-	// +kubebuilder:validation:MaxLength=15
-	// +kubebuilder:validation:Pattern=`^([a-z0-9]+-)*[a-z0-9]*[a-z][a-z0-9]*(-[a-z0-9]+)*$`
 	TargetPort *intstr.IntOrString `json:"targetPort,omitempty"`
-	// protocol is the transport protocol: TCP, UDP or SCTP. Defaults to TCP.
+	// protocol is the transport protocol: TCP, UDP or SCTP. If unset, it is TCP.
 	// +optional
-	// +default="TCP"
-	// +kubebuilder:default=TCP
-	// +kubebuilder:validation:Enum=TCP;UDP;SCTP
 	Protocol corev1.Protocol `json:"protocol,omitempty"`
-	// appProtocol is the application protocol, as in a Service. It is a name that IANA
-	// lists, such as https, or a name with a prefix, such as kubernetes.io/h2c.
-	// Defaults to none.
+	// appProtocol is the application protocol, as in a Service.
 	// +optional
-	// +kubebuilder:validation:MinLength=1
-	// +kubebuilder:validation:MaxLength=128
-	// +kubebuilder:validation:Pattern=`^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-_.A-Za-z0-9]{0,61}[A-Za-z0-9])?$`
 	AppProtocol string `json:"appProtocol,omitempty"`
 }
 
@@ -133,29 +148,28 @@ func (p ServicePort) asServed() corev1.ServicePort {
 	return out
 }
 
-// ServedPorts returns the ports with the defaults that the API server fills in. It
-// returns nil if the spec lists none.
-func (s ServiceRef) ServedPorts() (ports []corev1.ServicePort) {
-	for _, p := range s.Ports {
-		ports = append(ports, p.asServed())
+// Served returns the ports with the defaults that the API server fills in, or nil if there are none.
+func (ports ServicePorts) Served() (served []corev1.ServicePort) {
+	for _, p := range ports {
+		served = append(served, p.asServed())
 	}
-	return ports
+	return served
 }
 
-// ApprovedPorts returns the ports that an approval covers: those of the spec or, if it lists
-// none, the given ones of the Service.
-func (s ServiceRef) ApprovedPorts(ofService []corev1.ServicePort) []corev1.ServicePort {
-	if len(s.Ports) > 0 {
-		return s.ServedPorts()
+// ApprovedPorts returns the ports that an approval covers: those that the switch gives the Service,
+// or else the given ones that the Service has.
+func (s RoutedService) ApprovedPorts(ofService []corev1.ServicePort) []corev1.ServicePort {
+	if len(s.SwitchedPorts) > 0 {
+		return s.SwitchedPorts.Served()
 	}
 	return ofService
 }
 
-// MaxServicePorts is the largest number of ports in a ServiceRef.
+// MaxServicePorts is the largest number of ports in a RoutedService.
 const MaxServicePorts = 16
 
-// PortsOf converts the ports of a Service to those of a ServiceRef. It omits their node ports.
-func PortsOf(served []corev1.ServicePort) (ports []ServicePort) {
+// PortsOf converts the ports of a Service to those of a revision. It omits their node ports.
+func PortsOf(served []corev1.ServicePort) (ports ServicePorts) {
 	for _, p := range served {
 		port := ServicePort{Name: p.Name, Port: p.Port, Protocol: p.Protocol}
 		if p.TargetPort != (intstr.IntOrString{}) {

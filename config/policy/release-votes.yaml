@@ -95,7 +95,7 @@ spec:
       [dyn(object), dyn(oldObject)].map(o, o == null ? [] : [
       o.spec.?workers.orValue([]).map(w, [w.?name, w.?workloadRef]),
       o.spec.?cronJobs.orValue([]).map(c, [c.?name, c.?workloadRef])])
-  # Every field of the spec except replicas, previewReplicas, disruptionBudget,
+  # Every field of the spec except replicas, previewReplicas,
   # abortScaleDownDelaySeconds and paused.
   - name: revisionChanged
     expression: >-
@@ -123,7 +123,6 @@ spec:
       || object.spec.?workers != oldObject.spec.?workers
       || object.spec.?cronJobs != oldObject.spec.?cronJobs
       || object.spec.?previewReplicas != oldObject.spec.?previewReplicas
-      || object.spec.?disruptionBudget != oldObject.spec.?disruptionBudget
       || object.spec.?abortScaleDownDelaySeconds != oldObject.spec.?abortScaleDownDelaySeconds)
   # Other tools act on labels, finalizers and the annotations of others. For example, kubectl apply
   # deletes the fields that only last-applied-configuration has.

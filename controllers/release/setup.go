@@ -246,7 +246,7 @@ func (r *Reconciler) byAttestation(ctx context.Context, o client.Object) []recon
 	return r.releases(ctx, client.InNamespace(o.GetNamespace()))
 }
 
-// byBudget finds the Releases whose Pods a PodDisruptionBudget can cover, or whose budget has its name.
+// byBudget finds the Releases whose Pods a PodDisruptionBudget can cover.
 func (r *Reconciler) byBudget(ctx context.Context, o client.Object) (requests []reconcile.Request) {
 	for _, name := range caches.Concerned(o) {
 		if name == caches.AnyRelease {

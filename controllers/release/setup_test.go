@@ -31,7 +31,7 @@ func TestConfigIndex(t *testing.T) {
 	if got := configNames(rel); !slices.Equal(got, []string{"ConfigMap/settings", "Secret/password"}) {
 		t.Errorf("got %v", got)
 	}
-	rel.Spec.Config = &v1alpha1.ConfigSpec{Snapshot: new(false)}
+	rel.Spec.Config = &v1alpha1.ConfigSpec{Live: []v1alpha1.ConfigRef{{Kind: v1alpha1.ConfigMap, Name: "settings"}, {Kind: v1alpha1.Secret, Name: "password"}}}
 	if got := configNames(rel); len(got) > 0 {
 		t.Errorf("it waits for objects that it does not copy: %v", got)
 	}
@@ -85,8 +85,8 @@ func TestEndpointsWakeTheRelease(t *testing.T) {
 	}
 }
 
-// A budget wakes the Releases whose Pods it may cover. The operator creates two for each
-// Release, which must not wake all Releases of a namespace.
+// A budget wakes the Releases whose Pods it may cover. A budget for one color
+// must not wake all Releases of a namespace.
 func TestBudgetsWakeTheRelease(t *testing.T) {
 	scheme := runtime.NewScheme()
 	if err := v1alpha1.AddToScheme(scheme); err != nil {

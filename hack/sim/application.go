@@ -66,7 +66,7 @@ func (s *sim) services() []v1alpha1.ServiceRef {
 	if s.parts.app.colorless {
 		return nil
 	}
-	return []v1alpha1.ServiceRef{s.ref("shop")}
+	return []v1alpha1.ServiceRef{{Name: "shop"}}
 }
 
 // isPart reports whether the operator has made a Deployment or CronJob for a part.

@@ -16,7 +16,6 @@ func (s *sim) settleDown() {
 	s.rest("after people fixed everything")
 	s.promoteHealthy()
 	s.insistOnSelector()
-	s.insistOnDeleting()
 	s.spoilAtEnd()
 	switch n, app := s.rng.IntN(5), s.parts.app; {
 	case s.parts.start.chance(300):

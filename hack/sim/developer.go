@@ -4,6 +4,7 @@
 package sim
 
 import (
+	"cmp"
 	"github.com/countersign/countersign/api/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -21,7 +22,7 @@ func serviceKey(name string) key {
 func (s *sim) begin() {
 	s.beginGit()
 	for _, name := range activeServices {
-		if !s.parts.ports.on || s.parts.ports.rng.IntN(4) == 0 {
+		if !s.parts.ports.chance(250) {
 			s.createService(name)
 		}
 	}
@@ -35,7 +36,7 @@ func (s *sim) begin() {
 // createService creates a Service as people do. Its selector is empty, selects an older
 // application, or would also match the Release's Pods.
 func (s *sim) createService(name string) {
-	svc := plainService(name)
+	svc := s.plainService(name)
 	switch s.rng.IntN(6) {
 	case 0:
 		svc.Spec.Selector = map[string]string{"app": "earlier"}
@@ -46,10 +47,13 @@ func (s *sim) createService(name string) {
 	s.must(err)
 }
 
-func plainService(name string) *corev1.Service {
+// plainService returns a Service without a selector. If somebody deleted it, it gets the ports that it had, as the
+// operator's message says.
+func (s *sim) plainService(name string) *corev1.Service {
+	port := cmp.Or(s.oracle.deletedPorts[name], corev1.ServicePort{Name: "http", Port: 80, TargetPort: intstr.FromInt32(8080)})
 	return &corev1.Service{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name},
-		Spec:       corev1.ServiceSpec{ClusterIP: "10.1.0.1", Ports: []corev1.ServicePort{{Name: "http", Port: 80, TargetPort: intstr.FromInt32(8080)}}},
+		Spec:       corev1.ServiceSpec{ClusterIP: "10.1.0.1", Ports: []corev1.ServicePort{port}},
 	}
 }
 
@@ -80,7 +84,7 @@ func (s *sim) createRelease(u user) {
 		},
 	}
 	if s.rng.IntN(2) == 0 && !s.parts.app.colorless {
-		rel.Spec.Services = append(rel.Spec.Services, s.ref("shop-api"))
+		rel.Spec.Services = append(rel.Spec.Services, v1alpha1.ServiceRef{Name: "shop-api"})
 	}
 	s.newVersion(&rel.Spec)
 	s.deferStart(&rel.Spec)
@@ -144,7 +148,7 @@ func (s *sim) develop() {
 		case n == 16:
 			rel.Spec.Paused = true
 		case n == 18 && len(rel.Spec.Services) == 1:
-			rel.Spec.Services = append(rel.Spec.Services, s.ref("shop-api"))
+			rel.Spec.Services = append(rel.Spec.Services, v1alpha1.ServiceRef{Name: "shop-api"})
 		case n == 18 && len(rel.Spec.Services) == 2:
 			rel.Spec.Services = rel.Spec.Services[:1]
 		default:

@@ -39,7 +39,7 @@ func (s *sim) beginGit() {
 	}
 }
 
-// syncFromGit applies the Release, and the Service unless the operator creates it. Usually Git has
+// syncFromGit applies the Release and the Service. Usually Git has
 // the newest spec. Sometimes a change was not committed, and the sync reverts it.
 func (s *sim) syncFromGit() {
 	g := &s.parts.gitops
@@ -52,9 +52,7 @@ func (s *sim) syncFromGit() {
 		}
 		s.applyRelease(g.content)
 	}
-	if !s.operatorMakes("shop") {
-		s.applyService()
-	}
+	s.applyService()
 }
 
 // applyRelease applies the spec of the Release, but keeps replicas, votes and the annotations of
@@ -83,7 +81,7 @@ func (s *sim) applyRelease(content *v1alpha1.ReleaseSpec) {
 func (s *sim) applyService() {
 	have, _ := s.server.get(serviceKey("shop")).(*corev1.Service)
 	if have == nil {
-		svc := plainService("shop")
+		svc := s.plainService("shop")
 		if s.parts.gitops.selects {
 			svc.Spec.Selector = maps.Clone(inGit)
 		}
@@ -128,7 +126,7 @@ func (o *oracle) repaired(at time.Time) {
 // insistOnSelector syncs a manifest with a selector all the time, in the final phase. No traffic is
 // lost, because both selectors match active Pods.
 func (s *sim) insistOnSelector() {
-	if !s.parts.gitops.selects || s.operatorMakes("shop") {
+	if !s.parts.gitops.selects {
 		return
 	}
 	s.insist(func() bool {

@@ -27,11 +27,9 @@ func (s *sim) atRest() {
 	s.oracle.votesExplained(rel, &rel.Status)
 	stalled := conditionOf(&rel.Status, v1alpha1.ConditionStalled)
 	s.configAtRest(rel, stalled != nil)
-	s.budgetsAtRest(rel)
 	s.jobsAtRest(rel)
 	s.recordsAtRest(rel)
 	s.restartsAtRest(rel, stalled != nil)
-	s.servicesAtRest(rel)
 	s.sizesAtRest(rel)
 	s.partsAtRest(rel)
 	a := rel.Status.Active
@@ -65,7 +63,7 @@ func (s *sim) deployment(c v1alpha1.Color) *appsv1.Deployment {
 // fixEverything fixes everything that the operator's messages ask people to fix.
 func (s *sim) fixEverything() {
 	for _, name := range activeServices {
-		if s.server.get(serviceKey(name)) == nil && !s.operatorMakes(name) {
+		if s.server.get(serviceKey(name)) == nil {
 			s.createService(name)
 		}
 	}
@@ -145,6 +143,7 @@ func (s *sim) apply(image string, observe int32) {
 			rel.Spec.ObservationSeconds = observe
 		}
 	}
+	defer s.retarget(8080)
 	err := s.edit(dave, change)
 	if err == nil {
 		return
@@ -266,7 +265,6 @@ func (s *sim) deleteAtEnd() {
 			s.violate("I17", "Deployment %s still has the operator's labels", d.Name)
 		}
 	}
-	s.budgetsReleased()
 }
 
 // workloadsDeleted checks that the operator deleted all of its Deployments.
@@ -277,5 +275,4 @@ func (s *sim) workloadsDeleted(active string) {
 			s.violate("I17", "Deployment %s still exists, want it deleted", d.Name)
 		}
 	}
-	s.budgetsReleased()
 }

@@ -95,14 +95,14 @@ func (o *oracle) notesOffer(actor string, rel *v1alpha1.Release, now *v1alpha1.R
 	if c.ObservedGeneration != rel.Generation { // the spec has changed since the decision
 		return
 	}
-	shown := offer{content: contentOf(rel.Spec), services: rel.Spec.Services, image: named(rel.Spec.Template.Spec.Containers[0].Image)}
+	shown := offer{content: contentOf(rel.Spec), image: named(rel.Spec.Template.Spec.Containers[0].Image)}
 	had, known := o.offered[c.Digest]
 	if known && (had.content != shown.content || had.image != shown.image) {
 		o.sim.violate("I1", "digest %s stands for both %s and %s", c.Digest, had.image, shown.image)
 	}
 	if !known {
 		spec := o.sim.resolved(&rel.Spec)
-		shown.runs, shown.spec, shown.parts = o.runs(c), spec, partsIn(spec)
+		shown.runs, shown.spec, shown.parts, shown.ports = o.runs(c), spec, partsIn(spec), o.offeredPorts(actor, &rel.Spec)
 		o.offered[c.Digest], o.everOffered[c.Digest] = shown, shown
 	}
 }

@@ -30,13 +30,16 @@ func (o *oracle) observeService(r record) {
 	changed := !maps.Equal(selectorIn(r.before), selectorIn(r.after))
 	switch {
 	case !isOperator(r.actor):
+		if o.writtenAt[r.key.Name] = r.version; r.after == nil {
+			o.deletedPorts[r.key.Name] = r.before.(*corev1.Service).Spec.Ports[0]
+		}
 		if changed {
 			o.foreign[r.key.Name] = r.version
 		}
 	case r.after == nil:
 		o.sim.violate("I2", "the operator deletes Service %s, which carries traffic", r.key.Name)
 	case r.before == nil:
-		o.made(r)
+		o.sim.violate("I12", "the operator creates Service %s, which people have to write", r.key.Name)
 	case changed:
 		o.moved(r)
 	case deletable(r.after) && !deletable(r.before):
@@ -132,6 +135,9 @@ func (o *oracle) moved(r record) {
 	}
 	o.listed(c, after.Name)
 	o.portsSwitched(after, c)
+	if c.reason == v1alpha1.SwitchRepair && !isOurs(r.before) {
+		o.sim.seen.add("services routed after people created them again")
+	}
 	if c.reason.Promotes() && !c.moved {
 		o.gate(r.actor, c)
 		if name := o.foreignKnown(r.actor, after.Name); name != "" {
@@ -229,7 +235,7 @@ func (o *oracle) parked(r record) {
 	rel := o.sim.release()
 	if rel != nil && rel.Status.Active != nil {
 		a := rel.Status.Active
-		led := slices.ContainsFunc(a.Services, func(s v1alpha1.ServiceRef) bool { return s.Name == before.Name })
+		led := slices.ContainsFunc(a.Services, func(s v1alpha1.RoutedService) bool { return s.Name == before.Name })
 		if led || before.Spec.Selector[v1alpha1.ColorLabel] == string(a.Color) {
 			o.sim.violate("I2", "Service %s loses its Pods, but %s is active", r.key.Name, a.Color)
 		}

@@ -78,7 +78,7 @@ func (s *sim) intrude() {
 		s.spoilCopies()
 		return
 	}
-	switch s.rng.IntN(12) {
+	switch s.rng.IntN(11) {
 	case 0, 1, 2:
 		s.forgeVotes()
 	case 3, 4, 5:
@@ -93,8 +93,6 @@ func (s *sim) intrude() {
 		s.forgeAuthors()
 	case 10:
 		s.forgeEmergency()
-	case 11:
-		s.spoilBudgets()
 	}
 }
 
@@ -170,9 +168,6 @@ func (s *sim) deleteService() {
 		return
 	}
 	s.must(s.server.remove(intruder, k, nil))
-	if s.operatorMakes(k.Name) && s.parts.ports.rng.IntN(3) > 0 {
-		return
-	}
 	if isActive(k.Name) && s.rng.IntN(3) > 0 {
 		s.createService(k.Name)
 	}

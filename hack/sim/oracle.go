@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 )
 
@@ -51,6 +52,9 @@ type oracle struct {
 	moves map[move]int64
 	// foreign is the version at which another writer last changed a Service's selector.
 	foreign map[string]int64
+	// writtenAt is the version at which another writer last wrote a Service. deletedPorts are the ports of deleted Services.
+	writtenAt    map[string]int64
+	deletedPorts map[string]corev1.ServicePort
 	// asked are the current requests by annotation.
 	asked map[string]ask
 	// returned are the digests of revisions that were rolled back.
@@ -100,7 +104,8 @@ type ballot struct {
 // offer is what people could see when they voted on a digest.
 type offer struct {
 	content, image string
-	services       []v1alpha1.ServiceRef
+	// ports has the port in the manifest of each Service.
+	ports map[string]corev1.ServicePort
 	// runs is the image with its digest.
 	runs string
 	spec *v1alpha1.ReleaseSpec
@@ -142,7 +147,7 @@ type move struct {
 }
 
 func newOracle(s *sim) *oracle {
-	o := &oracle{sim: s, foreign: map[string]int64{}, tampered: map[string]int64{}}
+	o := &oracle{sim: s, foreign: map[string]int64{}, writtenAt: map[string]int64{}, deletedPorts: map[string]corev1.ServicePort{}, tampered: map[string]int64{}}
 	o.configAt, o.held, o.copies = map[v1alpha1.ConfigRef]int64{}, map[v1alpha1.ConfigRef]map[string]bool{}, map[v1alpha1.ConfigRef]copied{}
 	o.truth = truth{clock: s.clock, health: map[string]*health{}}
 	o.everOffered, o.createdAt, o.stepLog = map[string]offer{}, map[types.UID]int64{}, newStepLog()

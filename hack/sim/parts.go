@@ -27,7 +27,7 @@ func (p part) chance(n int) bool { return p.on && p.rng.IntN(1000) < n }
 
 // parts are all optional parts.
 type parts struct {
-	// ports lets the operator create the Services.
+	// ports changes the ports of the Services, and deletes Services.
 	ports part
 	// autoscaler scales the Release.
 	autoscaler part

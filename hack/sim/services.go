@@ -4,47 +4,28 @@
 package sim
 
 import (
+	"context"
+	"encoding/json"
 	"maps"
-	"reflect"
-	"slices"
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/admission/webhook"
+	admissionv1 "k8s.io/api/admission/v1"
 	corev1 "k8s.io/api/core/v1"
-	discoveryv1 "k8s.io/api/discovery/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/intstr"
+	ctrladmission "sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 )
 
-// ref returns a Service for a spec. It has ports in simulations in which the operator creates
-// missing Services.
-func (s *sim) ref(name string) v1alpha1.ServiceRef {
-	r := v1alpha1.ServiceRef{Name: name}
-	if s.parts.ports.on {
-		target := intstr.FromInt32(8080)
-		r.Ports = []v1alpha1.ServicePort{{Name: "http", Port: 80, TargetPort: &target, Protocol: corev1.ProtocolTCP}}
-	}
-	return r
-}
-
-// operatorMakes reports whether the operator creates a missing Service. It does so if the active
-// revision has the Service's ports, or the spec has them before the first promotion.
-func (s *sim) operatorMakes(name string) bool {
-	rel := s.release()
-	if rel == nil || rel.DeletionTimestamp != nil || !names(rel, name) {
-		return false
-	}
-	refs := rel.Spec.Services
-	if a := rel.Status.Active; a != nil && slices.ContainsFunc(a.Services, func(r v1alpha1.ServiceRef) bool { return r.Name == name }) {
-		refs = a.Services
-	}
-	return slices.ContainsFunc(refs, func(r v1alpha1.ServiceRef) bool { return r.Name == name && len(r.Ports) > 0 })
-}
-
-// deleteActiveService deletes an active Service without admission.
+// deleteActiveService deletes an active Service without admission. Soon afterward, people create it again.
 func (s *sim) deleteActiveService() {
 	name := activeServices[0]
-	if s.parts.ports.chance(12) && s.server.get(serviceKey(name)) != nil {
+	switch exists := s.server.get(serviceKey(name)) != nil; {
+	case exists && s.parts.ports.chance(12):
 		s.must(s.server.remove(intruder, serviceKey(name), nil))
+	case !exists && s.parts.ports.chance(200):
+		s.createService(name)
 	}
 }
 
@@ -57,7 +38,7 @@ func (s *sim) tidyUp() {
 	}
 }
 
-// changePorts changes the port of a Service in the spec, or moves the application to another port. Sometimes the
+// changePorts changes the port of a Service in its manifest, or moves the application to another port. Sometimes the
 // developer forgets to move the target ports, too.
 func (s *sim) changePorts() {
 	p := s.parts.ports
@@ -65,87 +46,95 @@ func (s *sim) changePorts() {
 		return
 	}
 	n := p.rng.IntN(4)
-	_ = s.edit(dave, func(rel *v1alpha1.Release) {
-		if n == 0 {
-			rel.Spec.Services[0].Ports[0].Port = 161 - rel.Spec.Services[0].Ports[0].Port
-			return
-		}
-		listens := &rel.Spec.Template.Spec.Containers[0].Ports[0].ContainerPort
-		*listens = 8080 + 9090 - *listens
-		for _, ref := range rel.Spec.Services {
-			if n > 1 {
-				ref.Ports[0].TargetPort = ptr(intstr.FromInt32(*listens))
-			}
-		}
+	if n == 0 {
+		s.editPort(activeServices[0], func(port *corev1.ServicePort) { port.Port = 161 - port.Port })
+		return
+	}
+	var listens int32
+	err := s.edit(dave, func(rel *v1alpha1.Release) {
+		port := &rel.Spec.Template.Spec.Containers[0].Ports[0]
+		port.ContainerPort = 8080 + 9090 - port.ContainerPort
+		listens = port.ContainerPort
 	})
+	if err == nil && n > 1 {
+		s.retarget(listens)
+	}
+}
+
+// retarget writes a target port into the manifests of all Services.
+func (s *sim) retarget(listens int32) {
+	for _, name := range activeServices {
+		s.editPort(name, func(port *corev1.ServicePort) { port.TargetPort = intstr.FromInt32(listens) })
+	}
+}
+
+// editPort changes the port in the manifest of a Service as dave, and sends it through the real webhook as Helm does.
+func (s *sim) editPort(name string, change func(*corev1.ServicePort)) {
+	have, _ := s.server.get(serviceKey(name)).(*corev1.Service)
+	if have == nil || s.down {
+		return
+	}
+	port := manifestPort(have)
+	if change(&port); port == manifestPort(have) {
+		return
+	}
+	next := have.DeepCopy()
+	next.Spec.Ports = []corev1.ServicePort{port}
+	raw, err := json.Marshal(next)
+	s.must(err)
+	req := ctrladmission.Request{AdmissionRequest: admissionv1.AdmissionRequest{
+		Namespace: namespace, Name: name, Operation: admissionv1.Update, UserInfo: dave.info(),
+		Object: runtime.RawExtension{Raw: raw}, Options: runtime.RawExtension{Raw: []byte(`{"fieldManager":"helm"}`)},
+	}}
+	req.OldObject.Raw, err = json.Marshal(have)
+	s.must(err)
+	handler := webhook.ServiceWebhook{ConfigWebhook: &webhook.ConfigWebhook{Reader: s.handler.Reader, Signer: s.signer, Logins: s.handler.Logins, Cluster: clusterID}}
+	admitted, err := decodeAs(kindService, s.patched(raw, handler.Handle(context.Background(), req)))
+	s.must(err)
+	_, err = s.server.update(dave.name, admitted)
+	s.must(err)
+}
+
+// manifestPort returns the port that people last wrote for a Service.
+func manifestPort(svc *corev1.Service) corev1.ServicePort {
+	var recorded corev1.ServiceSpec
+	if labelled(svc) && json.Unmarshal([]byte(svc.Annotations[v1alpha1.PortsAnnotation]), &recorded) == nil {
+		return recorded.Ports[0]
+	}
+	return svc.Spec.Ports[0]
+}
+
+// offeredPorts returns the ports in the manifests of the Services of a spec. It leaves out a Service that people have
+// written since the decision of the operator began, because the digest may cover its earlier port.
+func (o *oracle) offeredPorts(actor string, spec *v1alpha1.ReleaseSpec) map[string]corev1.ServicePort {
+	ports := map[string]corev1.ServicePort{}
+	for _, ref := range spec.Services {
+		if svc, exists := o.sim.server.get(serviceKey(ref.Name)).(*corev1.Service); exists && !o.excused(actor, o.writtenAt[ref.Name], kindService) {
+			ports[ref.Name] = manifestPort(svc)
+		}
+	}
+	return ports
 }
 
 // portsSwitched checks I1: the write of a selector also gives a Service the approved ports of its revision, and the
 // selected Pods listen on them.
 func (o *oracle) portsSwitched(svc *corev1.Service, c *commitment) {
-	for _, ref := range o.offered[c.to.Digest].services {
-		if ref.Name != svc.Name || len(ref.Ports) == 0 {
-			continue
-		}
-		has, want := svc.Spec.Ports[0], ref.Ports[0]
-		if has.Port != want.Port || has.TargetPort != *want.TargetPort {
-			o.sim.violate("I1", "epoch %d switches Service %s with port %d to %s, want %d to %s", c.epoch, svc.Name, has.Port, &has.TargetPort, want.Port, want.TargetPort)
-		}
-		for _, p := range live(o.sim, kindPod, func(p *corev1.Pod) bool { return matches(svc.Spec.Selector, p.Labels) && imageOf(p) == c.image }) {
-			if listens := o.sim.pods[p.Name].port; p.DeletionTimestamp == nil && listens != has.TargetPort.IntVal {
-				o.sim.violate("I1", "epoch %d switches Service %s to port %s, but Pod %s listens on %d", c.epoch, svc.Name, &has.TargetPort, p.Name, listens)
-			}
-		}
-		if from := o.offered[c.active].services; len(from) > 0 && !reflect.DeepEqual(from[0].Ports, o.offered[c.to.Digest].services[0].Ports) {
-			o.sim.seen.add("ports switched by " + string(c.reason))
-		}
-	}
-}
-
-// made checks a Service that the operator creates. It selects no Pods, also if a former leader
-// creates it, and the spec has its ports.
-func (o *oracle) made(r record) {
-	svc := r.after.(*corev1.Service)
-	if svc.Spec.Selector[v1alpha1.ColorLabel] != v1alpha1.ColorNone || !labelled(svc) || epochText(svc) != "0" {
-		o.sim.violate("I1", "the new Service %s selects %v in epoch %s", svc.Name, svc.Spec.Selector, epochText(svc))
-	}
-	if !o.asleep(r.actor) && !o.sim.operatorMakes(svc.Name) && !o.excused(r.actor, o.editedAt, kindRelease) {
-		o.sim.violate("I12", "the operator creates Service %s, but the spec does not have its ports", svc.Name)
-	}
-	o.sim.seen.add("services created")
-	if rel := o.sim.release(); rel != nil && rel.Status.Active != nil {
-		o.sim.seen.add("services created again")
-	}
-}
-
-// servicesAtRest checks I12: all Services that the operator creates exist. It does not create one for
-// which somebody has already added endpoints.
-func (s *sim) servicesAtRest(rel *v1alpha1.Release) {
-	for _, ref := range rel.Spec.Services {
-		early := live(s, kindSlice, func(o *discoveryv1.EndpointSlice) bool {
-			return isForeign(o) && o.Labels[discoveryv1.LabelServiceName] == ref.Name
-		})
-		if len(early) == 0 && s.operatorMakes(ref.Name) && s.server.get(serviceKey(ref.Name)) == nil {
-			s.violate("I12", "the operator has not created Service %s: %s", ref.Name, s.whyNot())
-		}
-	}
-}
-
-// insistOnDeleting deletes an active Service repeatedly, in the final phase. The operator must
-// create it again a few times, and then report the conflict.
-func (s *sim) insistOnDeleting() {
-	if !s.parts.ports.on || !s.operatorMakes("shop") {
+	want, offered := o.offered[c.to.Digest].ports[svc.Name]
+	if !offered {
 		return
 	}
-	s.insist(func() bool {
-		if s.server.get(serviceKey("shop")) == nil {
-			return false
+	has := svc.Spec.Ports[0]
+	if has.Port != want.Port || has.TargetPort != want.TargetPort {
+		o.sim.violate("I1", "epoch %d switches Service %s with port %d to %s, want %d to %s", c.epoch, svc.Name, has.Port, &has.TargetPort, want.Port, &want.TargetPort)
+	}
+	for _, p := range live(o.sim, kindPod, func(p *corev1.Pod) bool { return matches(svc.Spec.Selector, p.Labels) && imageOf(p) == c.image }) {
+		if listens := o.sim.pods[p.Name].port; p.DeletionTimestamp == nil && listens != has.TargetPort.IntVal {
+			o.sim.violate("I1", "epoch %d switches Service %s to port %s, but Pod %s listens on %d", c.epoch, svc.Name, &has.TargetPort, p.Name, listens)
 		}
-		s.must(s.server.remove(intruder, serviceKey("shop"), nil))
-		return true
-	})
-	s.rest("after somebody kept deleting Service shop")
-	s.seen.add("repeated deletions of a service")
+	}
+	if from, had := o.offered[c.active].ports[svc.Name]; had && from != want {
+		o.sim.seen.add("ports switched by " + string(c.reason))
+	}
 }
 
 // insist undoes the operator's repairs again and again. After a few repairs, the operator must

@@ -8,7 +8,6 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
 // expect lets time pass until the status fulfills a condition, and fails if it never does.
@@ -27,17 +26,20 @@ func stalledBy(reason string) func(*v1alpha1.ReleaseStatus) bool {
 }
 
 // promoteChecked promotes an image with a check after the switch, and returns when it is active.
-// If the spec has the ports of its Services, the application moves to another one.
+// In simulations that change ports, the application moves to another port.
 func (s *sim) promoteChecked(image string, observe int32) {
 	s.apply(image, observe)
 	s.mustEdit(func(rel *v1alpha1.Release) {
 		for rel.Spec.Checks == nil || len(rel.Spec.Checks.AfterSwitch) == 0 {
 			rel.Spec.Checks = s.checks()
 		}
-		if ports := rel.Spec.Services[0].Ports; len(ports) > 0 {
-			rel.Spec.Template.Spec.Containers[0].Ports[0].ContainerPort, ports[0].TargetPort = 9090, ptr(intstr.FromInt32(9090))
+		if s.parts.ports.on {
+			rel.Spec.Template.Spec.Containers[0].Ports[0].ContainerPort = 9090
 		}
 	})
+	if s.parts.ports.on {
+		s.retarget(9090)
+	}
 	s.expect("a promotion", func(st *v1alpha1.ReleaseStatus) bool {
 		s.approveAll()
 		return st.Active != nil && s.oracle.offered[st.Active.Digest].image == named(image)

@@ -39,7 +39,7 @@ func (o *operator) concerns(obj client.Object) bool {
 	}
 	ours := obj.GetLabels()[v1alpha1.ReleaseLabel] == releaseName || obj.GetLabels()[v1alpha1.TemplateOfLabel] == releaseName
 	switch kindOf(obj) {
-	case kindRelease, kindPolicy, kindBudget, kindIndex:
+	case kindRelease, kindPolicy, kindIndex:
 		return true
 	case kindConfigMap, kindSecret:
 		return ours || obj.GetName() == settings.Name || obj.GetName() == password.Name

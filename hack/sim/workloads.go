@@ -16,7 +16,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/intstr"
@@ -229,7 +228,7 @@ func (s *sim) deployments() []*appsv1.Deployment {
 	return live(s, kindDeployment, func(d *appsv1.Deployment) bool { return !isSource(keyOf(d)) })
 }
 
-// garbageCollector deletes the Pods and PodDisruptionBudgets of deleted Deployments.
+// garbageCollector deletes the Pods of deleted Deployments.
 func (s *sim) garbageCollector() {
 	owners := map[types.UID]bool{}
 	for _, d := range s.deployments() {
@@ -238,11 +237,6 @@ func (s *sim) garbageCollector() {
 	for _, p := range live(s, kindPod, func(p *corev1.Pod) bool { return p.DeletionTimestamp == nil }) {
 		if !owners[s.pods[p.Name].owner] {
 			s.must(s.server.remove("garbage-collector", keyOf(p), nil))
-		}
-	}
-	for _, b := range live(s, kindBudget, func(b *policyv1.PodDisruptionBudget) bool { return len(b.OwnerReferences) > 0 }) {
-		if !owners[b.OwnerReferences[0].UID] {
-			s.must(s.server.remove("garbage-collector", keyOf(b), nil))
 		}
 	}
 }

@@ -80,7 +80,7 @@ func serviceNames(rel *v1alpha1.Release) map[string]bool {
 	names := map[string]bool{}
 	refs := rel.Spec.Services
 	if a := rel.Status.Active; a != nil {
-		refs = append(refs[:len(refs):len(refs)], a.Services...)
+		refs = append(refs[:len(refs):len(refs)], a.ServiceRefs()...)
 	}
 	for _, ref := range refs {
 		names[ref.Name], names[ref.PreviewServiceName()] = true, true

@@ -171,6 +171,8 @@ type approvedService struct {
 	Name    string               `json:"name"`
 	Preview string               `json:"preview"`
 	Ports   []corev1.ServicePort `json:"ports,omitempty"`
+	// TestedPorts is services[].ports of the spec.
+	TestedPorts []int32 `json:"testedPorts,omitempty"`
 	// Type and ExternalIPs show that a new Service is public. The digest does not cover them.
 	Type        corev1.ServiceType `json:"type,omitempty"`
 	ExternalIPs []string           `json:"externalIPs,omitempty"`
@@ -178,9 +180,9 @@ type approvedService struct {
 
 func (w *World) services() Part {
 	part := Part{Name: "Services"}
-	approved := func(refs []v1alpha1.ServiceRef) (all []approvedService) {
+	approved := func(refs []v1alpha1.RoutedService) (all []approvedService) {
 		for _, ref := range refs {
-			s := approvedService{Name: ref.Name, Preview: ref.PreviewServiceName(), Ports: digest.ApprovedPorts(ref.ServedPorts())}
+			s := approvedService{Name: ref.Name, Preview: ref.PreviewServiceName(), Ports: digest.ApprovedPorts(ref.SwitchedPorts.Served()), TestedPorts: ref.Ports}
 			if svc := w.Services[ref.Name]; svc != nil {
 				s.Ports, s.ExternalIPs = digest.ApprovedPorts(ref.ApprovedPorts(svc.Spec.Ports)), svc.Spec.ExternalIPs
 				if svc.Spec.Type != corev1.ServiceTypeClusterIP {
@@ -194,16 +196,16 @@ func (w *World) services() Part {
 	var before []approvedService
 	if a := w.status().Active; a != nil {
 		before = approved(a.Services)
-		for i, s := range before { // of ports that its spec did not list, the active revision has only a hash
+		for i, s := range before { // of ports that its switch did not change, the active revision has only a hash
 			if hash := a.PortHashes[s.Name]; hash != "" && hash != digest.Ports(s.Ports) {
 				before[i].Ports = nil
 			}
 		}
 	}
-	refs := slices.Clone(w.Release.Spec.Services)
+	refs := v1alpha1.Routed(w.Release.Spec.Services)
 	for i, ref := range refs {
 		if svc := w.Services[ref.Name]; svc != nil {
-			refs[i] = servicespec.WithPorts(ref, servicespec.Waiting(svc))
+			refs[i].SwitchedPorts = servicespec.Waiting(svc)
 		}
 	}
 	part.Changes = changes("services", before, approved(refs))

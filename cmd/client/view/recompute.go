@@ -53,7 +53,8 @@ func recompute(w *World) (r Recomputed) {
 			because(fmt.Sprintf("You cannot read Service %s. Ask an administrator for ClusterRole view in namespace %s", ref.Name, w.Release.Namespace))
 			continue
 		}
-		services = append(services, digest.Service{Name: ref.Name, Preview: ref.PreviewServiceName(), Ports: servicespec.WithPorts(ref, servicespec.Waiting(svc)).ApprovedPorts(svc.Spec.Ports)})
+		routed := v1alpha1.RoutedService{SwitchedPorts: servicespec.Waiting(svc)}
+		services = append(services, digest.Service{Name: ref.Name, Preview: ref.PreviewServiceName(), Ports: routed.ApprovedPorts(svc.Spec.Ports)})
 	}
 	spec := w.spec()
 	for _, name := range spec.Checks.Templates() {

@@ -421,18 +421,19 @@ func TestUndoIsShown(t *testing.T) {
 	contains(t, HistoryOf(w).Text(Style{}), "rollback undone by erin")
 }
 
-// The Service gets the ports of the spec only at the switch, and approvers must see them before.
-func TestDiffShowsPortsOfTheSpec(t *testing.T) {
+// The Service gets the ports of its manifest only at the switch, and approvers must see them before.
+func TestDiffShowsPorts(t *testing.T) {
 	live := []corev1.ServicePort{{Port: 80, Protocol: corev1.ProtocolTCP, TargetPort: intstr.FromInt32(8080)}}
-	w := &World{Services: map[string]*corev1.Service{"shop": {Spec: corev1.ServiceSpec{Ports: live}}}}
+	svc := &corev1.Service{Spec: corev1.ServiceSpec{Ports: live}}
+	svc.Labels = map[string]string{v1alpha1.ReleaseLabel: "shop"}
+	svc.Annotations = map[string]string{v1alpha1.PortsAnnotation: `{"ports":[{"port":80,"targetPort":9090}]}`}
+	w := &World{Services: map[string]*corev1.Service{"shop": svc}}
 	w.Release.Status.Candidate = &v1alpha1.CandidateStatus{}
 	w.Release.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{
-		Services: []v1alpha1.ServiceRef{{Name: "shop"}}, PortHashes: map[string]string{"shop": digest.Ports(live)},
+		Services: v1alpha1.Routed([]v1alpha1.ServiceRef{{Name: "shop"}}), PortHashes: map[string]string{"shop": digest.Ports(live)},
 	}}
-	if err := json.Unmarshal([]byte(`[{"name":"shop","ports":[{"port":80,"targetPort":9090}]}]`), &w.Release.Spec.Services); err != nil {
-		t.Fatal(err)
-	}
-	contains(t, DiffOf(w).Text(Style{}), "targetPort: 8080 -> 9090")
+	w.Release.Spec.Services = []v1alpha1.ServiceRef{{Name: "shop", Ports: []int32{80}}}
+	contains(t, DiffOf(w).Text(Style{}), "targetPort: 8080 -> 9090", "testedPorts")
 }
 
 func contains(t *testing.T, text string, parts ...string) {

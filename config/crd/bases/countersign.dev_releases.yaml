@@ -1227,10 +1227,9 @@ spec:
                 properties:
                   live:
                     description: |-
-                      live lists objects that the Pods use directly although snapshot is true, for
-                      example feature flags. Approvals cover only their names, so each promotion needs
-                      one more approver. A Secret that a trusted program rotates needs no entry.
-                      Defaults to none.
+                      live lists objects that the Pods use directly instead of a copy, for example feature
+                      flags. Approvals cover only their names, so each promotion needs one more approver.
+                      A Secret that a trusted program rotates needs no entry. Defaults to none.
                     items:
                       description: ConfigRef refers to a ConfigMap or Secret in the
                         Release's namespace.
@@ -1257,15 +1256,6 @@ spec:
                     - kind
                     - name
                     x-kubernetes-list-type: map
-                  snapshot:
-                    description: |-
-                      snapshot makes the data of ConfigMaps and Secrets part of each revision, so that
-                      approvals cover it. The operator copies the objects that the template refers to,
-                      and the Pods use the copies. Only rotations change a copy, and a rollback restores
-                      the copies of its revision. If false, the Pods use the live objects and approvals
-                      cover only their names. Each promotion then needs one more approver, because the
-                      author of the data is unknown. Defaults to true.
-                    type: boolean
                 type: object
               cronJobs:
                 description: cronJobs lists scheduled tasks. They run the active revision.
@@ -1310,29 +1300,6 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
-              disruptionBudget:
-                description: |-
-                  disruptionBudget limits how many Pods of a color can be evicted at the same time.
-                  The operator creates a PodDisruptionBudget for each color that has Pods, unless
-                  another one already covers them. Changes need no approval. Defaults to a
-                  maxUnavailable of 25%.
-                properties:
-                  maxUnavailable:
-                    anyOf:
-                    - type: integer
-                    - type: string
-                    description: |-
-                      maxUnavailable is the maximum number of Pods of a color that can be unavailable
-                      because of evictions. It is a number or a percentage, which is rounded up. It is
-                      at least 1, so that nodes can always be drained, one Pod at a time. Defaults to
-                      25%.
-                    x-kubernetes-int-or-string: true
-                type: object
-                x-kubernetes-validations:
-                - message: disruptionBudget.maxUnavailable must be at least 1, or
-                    from 1% to 100%, so that nodes can be drained
-                  rule: '!has(self.maxUnavailable) || (type(self.maxUnavailable) ==
-                    int ? self.maxUnavailable >= 1 : self.maxUnavailable.matches(''^([1-9][0-9]?|100)%$''))'
               irreversible:
                 description: |-
                   irreversible marks a revision that is unsafe to roll back, for example because it
@@ -1428,9 +1395,8 @@ spec:
                 type: integer
               services:
                 description: |-
-                  services lists the Services that route traffic to the active color. They must be
-                  in the Release's namespace and cannot belong to another Release. The operator
-                  creates a missing Service if its ports are set. All Services are switched
+                  services lists the Services that route traffic to the active color. You create them
+                  in the Release's namespace, and they cannot belong to another Release. All Services are switched
                   together. If unset, the Release has no colors, and its template runs as the worker main.
                 items:
                   description: ServiceRef names a Service that routes traffic to the
@@ -1445,72 +1411,19 @@ spec:
                       type: string
                     ports:
                       description: |-
-                        ports lists the ports of the Service. If the Service does not exist, the operator
-                        creates it with these ports and type ClusterIP. It has no endpoints until the
-                        first promotion. If the Service has other ports, they change together with its
-                        selector, at the promotion and at a rollback. If unset,
-                        create the Service yourself. The ports of its manifest then switch in the same way.
+                        ports lists the ports of the Service that the candidate must serve, each by the number in
+                        spec.ports[].port of the Service. Set it if the Service also has a port on which the
+                        application does not listen. It changes no port of the Service. If unset, the candidate
+                        must serve all ports.
                       items:
-                        description: ServicePort is a port of a Service that the operator
-                          creates.
-                        properties:
-                          appProtocol:
-                            description: |-
-                              appProtocol is the application protocol, as in a Service. It is a name that IANA
-                              lists, such as https, or a name with a prefix, such as kubernetes.io/h2c.
-                              Defaults to none.
-                            maxLength: 128
-                            minLength: 1
-                            pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-_.A-Za-z0-9]{0,61}[A-Za-z0-9])?$
-                            type: string
-                          name:
-                            description: name is the name of the port. Required if
-                              the Service has several ports.
-                            maxLength: 63
-                            minLength: 1
-                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
-                            type: string
-                          port:
-                            description: port is the port that clients connect to.
-                            format: int32
-                            maximum: 65535
-                            minimum: 1
-                            type: integer
-                          protocol:
-                            default: TCP
-                            description: 'protocol is the transport protocol: TCP,
-                              UDP or SCTP. Defaults to TCP.'
-                            enum:
-                            - TCP
-                            - UDP
-                            - SCTP
-                            type: string
-                          targetPort:
-                            anyOf:
-                            - type: integer
-                            - type: string
-                            description: |-
-                              targetPort is the port of the Pods: a number, or the name of a container port in
-                              the template. Defaults to the number in port.
-                            maxLength: 15
-                            pattern: ^([a-z0-9]+-)*[a-z0-9]*[a-z][a-z0-9]*(-[a-z0-9]+)*$
-                            x-kubernetes-int-or-string: true
-                        required:
-                        - port
-                        type: object
-                        x-kubernetes-validations:
-                        - message: services[].ports[].targetPort must be a number
-                            from 1 to 65535, or the name of a container port
-                          rule: '!has(self.targetPort) || type(self.targetPort) ==
-                            string || (self.targetPort >= 1 && self.targetPort <=
-                            65535)'
+                        format: int32
+                        maximum: 65535
+                        minimum: 1
+                        type: integer
                       maxItems: 16
                       minItems: 1
                       type: array
-                      x-kubernetes-list-map-keys:
-                      - port
-                      - protocol
-                      x-kubernetes-list-type: map
+                      x-kubernetes-list-type: set
                     previewName:
                       description: |-
                         previewName is the name of the Service that routes to the candidate. If it does not exist,
@@ -1526,10 +1439,6 @@ spec:
                   x-kubernetes-validations:
                   - message: services[].previewName must differ from services[].name
                     rule: '!has(self.previewName) || self.previewName != self.name'
-                  - message: 'several ports need unique names: set services[].ports[].name'
-                    rule: '!has(self.ports) || self.ports.size() < 2 || self.ports.all(p,
-                      has(p.name) && self.ports.exists_one(q, has(q.name) && q.name
-                      == p.name))'
                 maxItems: 8
                 minItems: 1
                 type: array
@@ -1724,9 +1633,6 @@ spec:
                   1/2.
                 maxLength: 16
                 type: string
-              budgets:
-                description: budgets describes the PodDisruptionBudget of each color.
-                x-kubernetes-preserve-unknown-fields: true
               candidate:
                 description: candidate is the newest revision, if it differs from
                   the active one.

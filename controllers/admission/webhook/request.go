@@ -73,7 +73,7 @@ func newRequest(req admission.Request) (*request, error) {
 }
 
 // notCovered are the fields of the spec that approvals do not cover.
-var notCovered = [...]string{"replicas", "previewReplicas", "disruptionBudget", "abortScaleDownDelaySeconds", "paused"}
+var notCovered = [...]string{"replicas", "previewReplicas", "abortScaleDownDelaySeconds", "paused"}
 
 // notCoveredInParts has such a field for the entries of each list of parts.
 var notCoveredInParts = map[string]string{"workers": "replicas", "cronJobs": "suspend"}

@@ -92,7 +92,7 @@ func independent(action effect.Action) bool {
 	switch action := action.(type) {
 	case effect.Delete:
 		return action.Kind == effect.Pod
-	case effect.AlignSelector, effect.DisownFields, effect.ApplyBudget, effect.CreateRecord, effect.Scale, effect.Restart, effect.RotateSecret:
+	case effect.AlignSelector, effect.DisownFields, effect.CreateRecord, effect.Scale, effect.Restart, effect.RotateSecret:
 		return true
 	case effect.ApplyPart, effect.CreatePartRecord:
 		return true
@@ -122,8 +122,6 @@ func (a *Actor) do(ctx context.Context, rel *v1alpha1.Release, action effect.Act
 		return a.disownFields(ctx, rel.Namespace, action)
 	case effect.MarkService:
 		return a.markService(ctx, rel, action)
-	case effect.CreateService:
-		return a.createService(ctx, rel, action)
 	case effect.ApplyDeployment:
 		return a.applyDeployment(ctx, rel, action)
 	case effect.ApplyPart:
@@ -146,12 +144,6 @@ func (a *Actor) do(ctx context.Context, rel *v1alpha1.Release, action effect.Act
 		return a.scale(ctx, rel, action)
 	case effect.Restart:
 		return a.restart(ctx, rel, action)
-	case effect.ApplyBudget:
-		return a.applyBudget(ctx, rel, action)
-	case effect.DeleteBudget:
-		return a.deleteBudget(ctx, rel, action)
-	case effect.OrphanBudget:
-		return a.orphanBudget(ctx, rel, action)
 	case effect.RoutePreview:
 		return a.routePreview(ctx, rel, action)
 	case effect.Append:

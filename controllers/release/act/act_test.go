@@ -473,11 +473,11 @@ func TestScale(t *testing.T) {
 	}
 }
 
-func TestRefusedBudgetDoesNotStopTheDeployment(t *testing.T) {
+func TestRefusedControllerRevisionDoesNotStopTheDeployment(t *testing.T) {
 	c := newCluster(t)
 	c.refuse = apierrors.NewForbidden(schema.GroupResource{}, "", errors.New("another policy"))
-	err := c.carry(release(), effect.ApplyBudget{Color: v1alpha1.Blue}, effect.ApplyDeployment{Color: v1alpha1.Green}, effect.CreateService{Service: "late"})
-	if !act.IsRefused(err) || !slices.Equal(c.writes, []string{"create shop-blue", "create shop-green"}) {
+	err := c.carry(release(), effect.CreateRecord{Name: "shop-1"}, effect.ApplyDeployment{Color: v1alpha1.Green}, effect.RoutePreview{Service: "shop", Preview: "late"})
+	if !act.IsRefused(err) || !slices.Equal(c.writes, []string{"create shop-1", "create shop-green"}) {
 		t.Errorf("it wrote %v, and returned %v", c.writes, err)
 	}
 }

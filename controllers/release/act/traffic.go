@@ -195,7 +195,7 @@ func (a *Actor) fence(ctx context.Context, rel *v1alpha1.Release, f effect.Fence
 }
 
 func (a *Actor) routePreview(ctx context.Context, rel *v1alpha1.Release, pv effect.RoutePreview) error {
-	svc := ours(rel, pv.Preview, v1alpha1.RolePreview)
+	svc := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: pv.Preview}}
 	selector, ports := servicespec.Join(pv.Keys, selectorOf(rel.Name, string(pv.Color))), previewPorts(pv.Ports)
 	if pv.TakeOver != "" {
 		seen := world.Seen{Service: pv.Preview, Selector: pv.Selector, ResourceVersion: pv.TakeOver}
@@ -221,27 +221,6 @@ func (a *Actor) routePreview(ctx context.Context, rel *v1alpha1.Release, pv effe
 	svc.Labels = inherit(rel, original, map[string]string{v1alpha1.ReleaseLabel: rel.Name, v1alpha1.RoleLabel: v1alpha1.RolePreview})
 	if err := a.Client.Create(ctx, svc); err != nil {
 		return fmt.Errorf("create preview Service %s/%s: %w", rel.Namespace, pv.Preview, err)
-	}
-	return nil
-}
-
-// ours returns a Service with the operator's labels.
-func ours(rel *v1alpha1.Release, name, role string) *corev1.Service {
-	return &corev1.Service{ObjectMeta: metav1.ObjectMeta{
-		Namespace: rel.Namespace, Name: name,
-		Labels: inherit(rel, nil, map[string]string{v1alpha1.ReleaseLabel: rel.Name, v1alpha1.RoleLabel: role}),
-	}}
-}
-
-// createService creates a Service that selects no Pods until the first promotion.
-//
-//guard:i1
-func (a *Actor) createService(ctx context.Context, rel *v1alpha1.Release, m effect.CreateService) error {
-	svc := ours(rel, m.Service, v1alpha1.RoleActive)
-	svc.Annotations = map[string]string{v1alpha1.EpochAnnotation: "0"}
-	svc.Spec = corev1.ServiceSpec{Type: corev1.ServiceTypeClusterIP, Selector: selectorOf(rel.Name, v1alpha1.ColorNone), Ports: m.Ports}
-	if err := a.Client.Create(ctx, svc); err != nil {
-		return fmt.Errorf("create Service %s/%s: %w", rel.Namespace, m.Service, err)
 	}
 	return nil
 }

@@ -38,23 +38,6 @@ func TestRoutePreview(t *testing.T) {
 	}
 }
 
-// A new Service selects no Pods.
-func TestCreateService(t *testing.T) {
-	c := newCluster(t)
-	m := effect.CreateService{Service: "shop", Ports: service("shop").Spec.Ports}
-	c.must(release(), m)
-	made := get[corev1.Service](c, "shop")
-	if !reflect.DeepEqual(made.Labels, map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.RoleLabel: v1alpha1.RoleActive}) || made.Annotations[v1alpha1.EpochAnnotation] != "0" {
-		t.Errorf("its marks are %v %v", made.Labels, made.Annotations)
-	}
-	if made.Spec.Type != corev1.ServiceTypeClusterIP || !reflect.DeepEqual(made.Spec.Selector, ours("none")) || !reflect.DeepEqual(made.Spec.Ports, m.Ports) {
-		t.Errorf("it is %+v", made.Spec)
-	}
-	if err := c.carry(release(), m); !apierrors.IsAlreadyExists(err) {
-		t.Errorf("made twice: %v", err)
-	}
-}
-
 // I17: Orphaned objects keep working, but without the operator's labels and annotations.
 func TestOrphan(t *testing.T) {
 	c := newCluster(t, service("shop"))
@@ -195,7 +178,6 @@ func TestErrors(t *testing.T) {
 		"patch Service prod/shop":               effect.TakeOwnership{Seen: seen("shop")},
 		"create Deployment prod/shop-green":     effect.ApplyDeployment{Color: v1alpha1.Green},
 		"scale Deployment prod/shop-blue":       effect.Scale{Color: v1alpha1.Blue, Replicas: 9},
-		"create Service prod/made":              effect.CreateService{Service: "made"},
 		"create preview Service prod/p":         effect.RoutePreview{Preview: "p"},
 		"patch Service prod/shop: ":             effect.ShiftTraffic{Epoch: 1, To: v1alpha1.Blue, Services: writes("shop")},
 		"patch Service prod/shop: no":           effect.Fence{Epoch: 1, Services: []world.Seen{seen("shop")}},

@@ -86,7 +86,7 @@ func TestLargeObjects(t *testing.T) {
 	unowned := &corev1.Service{ObjectMeta: meta(), Spec: corev1.ServiceSpec{Selector: many}}
 	delete(unowned.Labels, v1alpha1.ReleaseLabel)
 	rel := &v1alpha1.Release{ObjectMeta: meta(), Spec: v1alpha1.ReleaseSpec{Template: template, Services: []v1alpha1.ServiceRef{{Name: "web"}}}}
-	rel.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Services: []v1alpha1.ServiceRef{{Name: "dropped"}}}}
+	rel.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Services: v1alpha1.Routed([]v1alpha1.ServiceRef{{Name: "dropped"}})}}
 	options, err := Options()
 	if err != nil {
 		t.Fatal(err)

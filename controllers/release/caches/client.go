@@ -10,7 +10,6 @@ import (
 
 	"github.com/countersign/countersign/controllers/process/footprint"
 	appsv1 "k8s.io/api/apps/v1"
-	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/utils/lru"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -61,14 +60,13 @@ func (c Client) Get(ctx context.Context, key client.ObjectKey, o client.Object, 
 // createWait is how long Create waits for the cache.
 const createWait = 500 * time.Millisecond
 
-// Create implements client.Writer. The operator finds its budgets and records with List, so Create waits
+// Create implements client.Writer. The operator finds its ControllerRevisions with List, so Create waits
 // briefly until the cache has them. Otherwise, the next decision would often try to create them again.
 func (c Client) Create(ctx context.Context, o client.Object, options ...client.CreateOption) error {
 	if err := c.Client.Create(ctx, o, options...); err != nil {
 		return err
 	}
-	switch o.(type) {
-	case *policyv1.PodDisruptionBudget, *appsv1.ControllerRevision:
+	if _, is := o.(*appsv1.ControllerRevision); is {
 		ctx, cancel := context.WithTimeout(ctx, createWait)
 		defer cancel()
 		_ = c.Client.Get(ctx, client.ObjectKeyFromObject(o), o.DeepCopyObject().(client.Object)) // only the wait matters

@@ -57,7 +57,7 @@ const AnyRelease = "*"
 // ApplyToList implements client.ListOption.
 func (Concerning) ApplyToList(*client.ListOptions) {}
 
-// Concerned returns the Releases that own a Service or a PodDisruptionBudget, or whose Pods it can select.
+// Concerned returns the Releases that own a Service, or whose Pods a Service or a PodDisruptionBudget can select.
 //
 //guard:i12
 func Concerned(o client.Object) []string {
@@ -69,7 +69,6 @@ func Concerned(o client.Object) []string {
 		if selected = AnyRelease; o.Spec.Selector != nil {
 			selected = cmp.Or(o.Spec.Selector.MatchLabels[v1alpha1.ReleaseLabel], AnyRelease)
 		}
-		owner = o.Name[:max(0, strings.LastIndex(o.Name, "-"))] // the budget of a color has the name RELEASE-COLOR
 	}
 	return slices.DeleteFunc(slices.Compact([]string{selected, owner}), func(name string) bool { return name == "" })
 }

@@ -106,9 +106,9 @@ func TestConcerned(t *testing.T) {
 		service("", ""):                        "",
 		service("shop", "shop"):                "shop",
 		service("new", "old"):                  "old new",
-		budget("a-b-blue", nil):                "* a-b",
+		budget("a-b-blue", nil):                AnyRelease,
 		budget("all", &metav1.LabelSelector{}): AnyRelease,
-		budget("web-green", &metav1.LabelSelector{MatchLabels: of("shop")}): "shop web",
+		budget("web-green", &metav1.LabelSelector{MatchLabels: of("shop")}): "shop",
 	} {
 		if got := strings.Join(Concerned(o), " "); got != want {
 			t.Errorf("%v concerns %q, want %q", o, got, want)

@@ -6,7 +6,6 @@ package observe
 import (
 	"context"
 	"fmt"
-	"maps"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
@@ -18,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
+// budgets finds a PodDisruptionBudget that does not protect the active Pods while both colors run.
 func (o *Observer) budgets(ctx context.Context, w *world.World) error {
 	rel := &w.Release
 	for _, concerning := range []caches.Concerning{caches.Concerning(rel.Name), caches.AnyRelease} {
@@ -26,34 +26,12 @@ func (o *Observer) budgets(ctx context.Context, w *world.World) error {
 			return fmt.Errorf("list PodDisruptionBudgets in namespace %s: %w", rel.Namespace, err)
 		}
 		for i := range list.Items {
-			readBudget(rel.Name, v1alpha1.Blue, &list.Items[i], &w.Blue)
-			readBudget(rel.Name, v1alpha1.Green, &list.Items[i], &w.Green)
 			if b := &list.Items[i]; countsBoth(b, w) && (w.SharedBudget == "" || b.Name < w.SharedBudget) {
 				w.SharedBudget = b.Name
 			}
 		}
 	}
 	return nil
-}
-
-//guard:i12
-func readBudget(release string, color v1alpha1.Color, b *policyv1.PodDisruptionBudget, w *world.Workload) {
-	ours := map[string]string{v1alpha1.ReleaseLabel: release, v1alpha1.ColorLabel: string(color)}
-	switch {
-	case b.DeletionTimestamp != nil:
-	case b.Name == w.Name && b.Labels[v1alpha1.ReleaseLabel] == release && b.Labels[v1alpha1.ColorLabel] == string(color):
-		w.Budget.Exists, w.Budget.ResourceVersion = true, b.ResourceVersion
-		if b.Spec.MaxUnavailable != nil {
-			w.Budget.MaxUnavailable = b.Spec.MaxUnavailable.String()
-		}
-		policy := b.Spec.UnhealthyPodEvictionPolicy
-		w.Budget.Intact = b.Spec.MinAvailable == nil && policy != nil && *policy == policyv1.AlwaysAllow &&
-			b.Spec.Selector != nil && len(b.Spec.Selector.MatchExpressions) == 0 && maps.Equal(b.Spec.Selector.MatchLabels, ours)
-	case b.Name == w.Name || covers(b, w.Template.Labels):
-		if w.Budget.Other == "" || b.Name < w.Budget.Other { // the cache has no order
-			w.Budget.Other = b.Name
-		}
-	}
 }
 
 // countsBoth reports whether idle Pods can satisfy a budget in place of active ones. With a number in
@@ -64,8 +42,7 @@ func countsBoth(b *policyv1.PodDisruptionBudget, w *world.World) bool {
 		return false
 	}
 	for color, workload := range map[v1alpha1.Color]*world.Workload{v1alpha1.Blue: &w.Blue, v1alpha1.Green: &w.Green} {
-		if own := workload.Template.Labels; covers(b, own) && b.Name != workload.Name &&
-			covers(b, labels.Merge(own, labels.Set{v1alpha1.ColorLabel: string(color.Other())})) {
+		if own := workload.Template.Labels; covers(b, own) && covers(b, labels.Merge(own, labels.Set{v1alpha1.ColorLabel: string(color.Other())})) {
 			return true
 		}
 	}

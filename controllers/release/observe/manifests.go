@@ -21,7 +21,7 @@ import (
 func (o *Observer) manifest(w *world.World, svc *corev1.Service) world.Manifest {
 	m := world.Manifest{Selector: servicespec.Selector(svc), Ports: servicespec.Waiting(svc), OperatorEntry: servicespec.OperatorEntry(svc)}
 	if _, m.Served = servicespec.Revision(svc); m.Ports != nil {
-		hash := servicespec.Hash(v1alpha1.ServiceRef{Ports: m.Ports}.ServedPorts())
+		hash := servicespec.Hash(m.Ports.Served())
 		w.Config.Changes[v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}] = o.Verifier.ConfigChanges(o.scope, servicespec.Kind, svc, hash)
 	}
 	return m
@@ -32,9 +32,6 @@ func (o *Observer) manifest(w *world.World, svc *corev1.Service) world.Manifest 
 func (o *Observer) withPorts(ctx context.Context, rel *v1alpha1.Release, of string) (string, error) {
 	ports := map[string]string{}
 	for _, ref := range rel.Spec.Services {
-		if len(ref.Ports) > 0 {
-			continue
-		}
 		svc, err := get(ctx, o.Client, rel.Namespace, ref.Name)
 		if err != nil {
 			return "", err

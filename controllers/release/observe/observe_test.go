@@ -545,7 +545,7 @@ func TestServicesBesidesTheSpec(t *testing.T) {
 	r := newReader(t)
 	rel := release()
 	content := func(name string) v1alpha1.Revision {
-		return v1alpha1.Revision{Services: []v1alpha1.ServiceRef{{Name: "shop"}, {Name: name}}}
+		return v1alpha1.Revision{Services: v1alpha1.Routed([]v1alpha1.ServiceRef{{Name: "shop"}, {Name: name}})}
 	}
 	rel.Status.Active = &v1alpha1.ActiveStatus{Revision: content("admin")}
 	rel.Status.Switch = &v1alpha1.SwitchStatus{To: content("api")}

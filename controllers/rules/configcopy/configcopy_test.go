@@ -229,8 +229,7 @@ func TestSplit(t *testing.T) {
 	}{
 		"Unset":    {nil, 2, 0},
 		"Empty":    {&v1alpha1.ConfigSpec{}, 2, 0},
-		"True":     {&v1alpha1.ConfigSpec{Snapshot: new(true)}, 2, 0},
-		"False":    {&v1alpha1.ConfigSpec{Snapshot: new(false)}, 0, 2},
+		"AllLive":  {&v1alpha1.ConfigSpec{Live: []v1alpha1.ConfigRef{{Kind: v1alpha1.ConfigMap, Name: "a"}, {Kind: v1alpha1.Secret, Name: "a"}}}, 0, 2},
 		"OneLive":  {&v1alpha1.ConfigSpec{Live: []v1alpha1.ConfigRef{{Kind: v1alpha1.Secret, Name: "a"}}}, 1, 1},
 		"Elsewise": {&v1alpha1.ConfigSpec{Live: []v1alpha1.ConfigRef{{Kind: v1alpha1.Secret, Name: "b"}}}, 2, 0},
 	}

@@ -95,7 +95,7 @@ func compare(a, b v1alpha1.ConfigRef) int {
 // use the others directly.
 func Split(spec v1alpha1.ReleaseSpec) (copied []Source, live []v1alpha1.ConfigRef) {
 	for _, s := range sources(spec) {
-		if spec.SnapshotsConfig() && !slices.Contains(liveRefs(spec), s.ConfigRef) {
+		if !slices.Contains(liveRefs(spec), s.ConfigRef) {
 			copied = append(copied, s)
 		} else {
 			live = append(live, s.ConfigRef)

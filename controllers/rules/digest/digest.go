@@ -205,7 +205,7 @@ func ApprovedSpec(spec v1alpha1.ReleaseSpec) v1alpha1.ReleaseSpec { return appro
 
 // approvedSpec removes the fields of a spec that approvals do not cover.
 func approvedSpec(spec v1alpha1.ReleaseSpec) v1alpha1.ReleaseSpec {
-	spec.Replicas, spec.PreviewReplicas, spec.DisruptionBudget = nil, nil, nil
+	spec.Replicas, spec.PreviewReplicas = nil, nil
 	spec.AbortScaleDownDelaySeconds, spec.Paused = nil, false
 	if spec.WorkloadRef != nil { // readers put the template of that Deployment here
 		spec.Template = corev1.PodTemplateSpec{}

@@ -23,13 +23,13 @@ import (
 func TestEverythingIsCovered(t *testing.T) {
 	t.Run("sec/09 Of", func(t *testing.T) {
 		in := digest.Input{Cluster: "c", Namespace: "n", Name: "r", UID: "u", RevisionNumber: 1}
-		covers(t, in, digest.Of, ".Spec.Template", ".Spec.Replicas", ".Spec.PreviewReplicas", ".Spec.AbortScaleDownDelaySeconds", ".Spec.DisruptionBudget", ".Spec.Paused", ".Services.Ports.NodePort",
+		covers(t, in, digest.Of, ".Spec.Template", ".Spec.Replicas", ".Spec.PreviewReplicas", ".Spec.AbortScaleDownDelaySeconds", ".Spec.Paused", ".Services.Ports.NodePort",
 			".Spec.Workers.Replicas", ".Spec.CronJobs.Suspend")
 	})
 	t.Run("sec/09 Revision", func(t *testing.T) {
 		// JSON omits a template without any field, and no Release has one.
 		spec := v1alpha1.ReleaseSpec{Template: corev1.PodTemplateSpec{Spec: corev1.PodSpec{RestartPolicy: corev1.RestartPolicyAlways}}}
-		covers(t, spec, digest.SpecHash, ".Replicas", ".PreviewReplicas", ".AbortScaleDownDelaySeconds", ".DisruptionBudget", ".Paused",
+		covers(t, spec, digest.SpecHash, ".Replicas", ".PreviewReplicas", ".AbortScaleDownDelaySeconds", ".Paused",
 			".Workers.Replicas", ".CronJobs.Suspend")
 	})
 	t.Run("sec/11 ContentRevision", func(t *testing.T) {

@@ -11,7 +11,7 @@
 // candidate only. If anything changes, the digest changes and people have to vote again. Only these
 // values are ignored:
 //
-//   - spec.replicas, spec.previewReplicas, spec.disruptionBudget,
+//   - spec.replicas, spec.previewReplicas,
 //     spec.abortScaleDownDelaySeconds and spec.paused, which can change at any time.
 //   - spec.template, because the digest has the template of the Deployment
 //     instead, with the defaults of the API server.

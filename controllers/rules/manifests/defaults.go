@@ -22,11 +22,6 @@ func addSpecDefaults(spec *v1alpha1.ReleaseSpec) {
 	spec.ObservationSeconds, spec.ProgressDeadlineSeconds = cmp.Or(spec.ObservationSeconds, 600), cmp.Or(spec.ProgressDeadlineSeconds, 600)
 	spec.ScaleDownDelaySeconds = cmp.Or(spec.ScaleDownDelaySeconds, new(int32(3600)))
 	spec.ReadinessGraceSeconds = cmp.Or(spec.ReadinessGraceSeconds, new(int32(15)))
-	for _, ref := range spec.Services {
-		for i := range ref.Ports {
-			ref.Ports[i].Protocol = cmp.Or(ref.Ports[i].Protocol, corev1.ProtocolTCP)
-		}
-	}
 	for _, job := range spec.Jobs() {
 		job.TTLSecondsAfterFinished = cmp.Or(job.TTLSecondsAfterFinished, 3600)
 	}

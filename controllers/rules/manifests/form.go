@@ -98,8 +98,8 @@ func normal(in Input) form {
 		}
 	}
 	for _, ref := range spec.Services {
-		if ports, has := in.Ports[ref.Name]; has && len(ref.Ports) == 0 {
-			ports = v1alpha1.ServiceRef{Ports: v1alpha1.PortsOf(ports)}.ServedPorts()
+		if ports, has := in.Ports[ref.Name]; has {
+			ports = v1alpha1.PortsOf(ports).Served()
 			slices.SortFunc(ports, func(a, b corev1.ServicePort) int {
 				return cmp.Or(cmp.Compare(a.Port, b.Port), cmp.Compare(a.Protocol, b.Protocol))
 			})

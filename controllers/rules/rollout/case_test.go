@@ -13,9 +13,11 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/servicespec"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
@@ -73,11 +75,6 @@ type model struct {
 	foreign map[string]string
 	// returned are the Services that the operator orphaned.
 	returned []world.Service
-	// unwanted are Services that somebody deletes as soon as they exist.
-	unwanted map[string]bool
-	budgets  map[v1alpha1.Color]*budget
-	// budgeted lists the writes to budgets. They are not in did, because few scenarios need them.
-	budgeted []string
 	// outcomes are the results of checks, by name. The default is Passed.
 	outcomes map[string]v1alpha1.CheckState
 	results  []world.CheckResult
@@ -155,6 +152,9 @@ type service struct {
 	version            int
 	endpoints          world.Endpoints
 	others             int
+	// record has the ports of its manifest, as the webhook writes them. changes says who wrote them.
+	record  string
+	changes []configcopy.Change
 }
 
 // newModel has a Release of three Pods with one existing Service, a
@@ -169,7 +169,7 @@ func newModel(t tester, changes ...func(*model)) *model {
 		parts:    newPartsModel(),
 		authors:  world.Authors{Names: []string{"dev"}, Known: true},
 		colors:   map[v1alpha1.Color]*color{blue: {}, green: {}},
-		services: map[string]*service{}, foreign: map[string]string{}, budgets: map[v1alpha1.Color]*budget{blue: {}, green: {}}, votes: map[string]approval.Vote{},
+		services: map[string]*service{}, foreign: map[string]string{}, votes: map[string]approval.Vote{},
 		outcomes: map[string]v1alpha1.CheckState{}, promoted: map[string]bool{},
 		sick: map[v1alpha1.Color]world.CheckFault{}, written: map[v1alpha1.Color]world.Written{},
 		records: map[string]*world.StoredRecord{}, jobs: map[string]*world.Job{}, config: map[v1alpha1.ConfigRef]string{}, copies: map[v1alpha1.ConfigRef]*world.Copy{},
@@ -341,8 +341,11 @@ func (w *model) observe() world.World {
 	w.readParts(&s)
 	w.readAdopted(&s)
 	w.readConfig(&s)
+	s.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{}
+	for name, svc := range w.services {
+		s.Config.Changes[v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: name}] = svc.changes
+	}
 	if w.source != nil {
-		s.Config.Changes = maps.Collect(maps.All(s.Config.Changes))
 		s.Config.Changes[v1alpha1.ConfigRef{Kind: v1alpha1.Deployment, Name: "legacy"}] = w.source.changes
 	}
 	for _, name := range slices.Sorted(maps.Keys(w.jobs)) {
@@ -370,10 +373,10 @@ func (w *model) refs() []v1alpha1.ServiceRef {
 	st, refs := w.rel.Status, slices.Clone(w.rel.Spec.Services)
 	var more []v1alpha1.ServiceRef
 	if st.Active != nil {
-		more = append(more, st.Active.Services...)
+		more = append(more, st.Active.ServiceRefs()...)
 	}
 	if sw := st.Switch; sw != nil && sw.SettleTime == nil && sw.CancelTime == nil {
-		more = append(more, sw.To.Services...)
+		more = append(more, sw.To.ServiceRefs()...)
 	}
 	for _, r := range more {
 		if !slices.ContainsFunc(refs, func(x v1alpha1.ServiceRef) bool { return x.Name == r.Name }) {
@@ -384,9 +387,7 @@ func (w *model) refs() []v1alpha1.ServiceRef {
 }
 
 func (w *model) workload(c v1alpha1.Color) world.Workload {
-	out := w.asRead(w.colors[c], world.WorkloadName("shop", c))
-	out.Budget = w.budgets[c].read()
-	return out
+	return w.asRead(w.colors[c], world.WorkloadName("shop", c))
 }
 
 func (w *model) asRead(m *color, name string) world.Workload {

@@ -48,7 +48,7 @@ func configured(image string) corev1.PodTemplateSpec {
 
 // readConfig reads ConfigMaps and Secrets as package observe does.
 func (w *model) readConfig(s *world.World) {
-	s.RevisionHash, s.Config.Wanted, s.Config.Missing = w.resolve(w.rel.Spec, s.SpecHash+s.Source.Hash+digest.Parts(s.SpecParts))
+	s.RevisionHash, s.Config.Wanted, s.Config.Missing = w.resolve(w.rel.Spec, w.withManifestPorts(s.SpecHash+s.Source.Hash+digest.Parts(s.SpecParts)))
 	_, s.Config.Live = configcopy.Split(w.rel.Spec)
 	for _, ref := range slices.SortedFunc(maps.Keys(w.copies), func(a, b v1alpha1.ConfigRef) int { return cmp.Compare(a.Name, b.Name) }) {
 		s.Config.Copies = append(s.Config.Copies, *w.copies[ref])

@@ -241,8 +241,10 @@ func TestConfig(t *testing.T) {
 				t.Errorf("it did %v", w.did)
 			}
 		},
-		"the spec can turn copying off": func(t *testing.T) {
-			w := newModel(t, withConfig, func(w *model) { w.rel.Spec.Config = &v1alpha1.ConfigSpec{Snapshot: new(false)} })
+		"objects in config.live get no copy": func(t *testing.T) {
+			w := newModel(t, withConfig, func(w *model) {
+				w.rel.Spec.Config = &v1alpha1.ConfigSpec{Live: []v1alpha1.ConfigRef{settings, password}}
+			})
 			w.run()
 			if len(w.copies) > 0 || !slices.Contains(w.copiesOf(blue), settings) {
 				t.Errorf("blue uses %v, and the copies are %v", w.copiesOf(blue), w.copies)

@@ -4,7 +4,7 @@
 package rollout_test
 
 import (
-	"slices"
+	"fmt"
 	"testing"
 	"time"
 
@@ -22,13 +22,12 @@ func TestFaults(t *testing.T) {
 	}{
 		"a Service is missing": {v1alpha1.ReasonServiceMissing, "Create it",
 			func(w *model) { delete(w.services, "admin") }, func(w *model) { w.addService("admin") }},
-		"a Service is missing, and can be created": {v1alpha1.ReasonServiceMissing, "or set services[].ports and the operator creates it: kubectl edit release shop -n prod",
-			func(w *model) { delete(w.services, "admin") }, func(w *model) { w.setPorts("admin", 80) }},
-		"a Service has too many other ports": {v1alpha1.ReasonServicePortsDiffer, `kubectl patch release shop -n prod --type=json -p '[{"op":"remove","path":"/spec/services/1/ports"}]'`,
+		"a Service has too many ports to change them": {v1alpha1.ReasonServiceUnsupported, "has more than 16 ports, so a rollback could not restore them after a change. Apply its earlier manifest again",
 			func(w *model) {
-				w.setPorts("admin", 81)
-				w.services["admin"].ports = slices.Repeat(w.services["admin"].ports, 17)
-			}, func(w *model) { w.setPorts("admin") }},
+				w.run()
+				w.services["admin"].ports = manyPorts(17).Served()
+				w.applyPorts("admin", manyPorts(16)...)
+			}, func(w *model) { w.applyPorts("admin", manyPorts(17)...) }},
 		"sec/86 a Service belongs to another Release": {v1alpha1.ReasonServiceForeign, "belongs to Release other. Use another Service",
 			func(w *model) { w.services["admin"].owner = "other" }, func(w *model) { w.services["admin"].owner = "" }},
 		"a Service has no selector to switch": {v1alpha1.ReasonServiceUnsupported, "has no ports",
@@ -351,4 +350,12 @@ func TestDeletion(t *testing.T) {
 			w.wantsActions("Delete shop-preview", "Orphan blue", "RemoveFinalizer")
 		},
 	})
+}
+
+// manyPorts returns ports with different names and numbers.
+func manyPorts(n int32) (ports v1alpha1.ServicePorts) {
+	for i := range n {
+		ports = append(ports, v1alpha1.ServicePort{Name: fmt.Sprint("p", i), Port: 80 + i})
+	}
+	return ports
 }

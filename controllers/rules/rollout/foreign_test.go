@@ -28,14 +28,8 @@ func TestForeignEndpoints(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"sec/69 such a Service is not created either, and the same applies to a preview": func(t *testing.T) {
-			w := newModel(t, withPorts)
-			w.foreign["shop"] = "endpoints/shop"
-			w.run()
-			if w.services["shop"] != nil {
-				t.Error("Service shop was created")
-			}
-			w = stable(t)
+		"sec/69 the same applies to a preview": func(t *testing.T) {
+			w := stable(t)
 			w.foreign["shop-preview"] = "endpointslice/early"
 			w.release("v2")
 			w.wantsTraffic(blue)

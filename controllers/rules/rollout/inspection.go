@@ -13,6 +13,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/fault"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
+	corev1 "k8s.io/api/core/v1"
 )
 
 // serviceLimit is the largest number of Services that one Release can switch.
@@ -58,16 +59,17 @@ func (i *inspection) findFaults() {
 	i.findNamespaceFaults()
 	i.findConfigFaults()
 	i.findPartFaults()
-	for _, ref := range i.Spec().Services {
+	for _, ref := range i.SpecServices() {
 		if svc := i.Service(ref.Name); svc != nil {
 			i.findServiceFaults(svc)
+			i.findPortFaults(ref, svc)
 		}
 	}
 	for _, name := range i.OtherServices {
 		i.Warn(fault.ServiceSelectsBoth{Name: name})
 		i.WakeBy(i.Now.Add(world.PollInterval)) // no watch reports its changes
 	}
-	if n := len(i.ServicesWithActive(i.active, i.Spec().Services)); n > serviceLimit {
+	if n := len(i.ServicesWithActive(i.active, i.SpecServices())); n > serviceLimit {
 		i.Block(fault.TooManyServices{Count: n, Limit: serviceLimit})
 	}
 	if w := i.Workload(i.IdleColor(i.active, i.Release.Status.Candidate)); w.Foreign {
@@ -135,10 +137,6 @@ func (i *inspection) findConfigFaults() {
 //guard:i1
 func (i *inspection) findServiceFaults(svc *world.Service) {
 	name := svc.Name
-	manifest := world.Service{Name: name, Exists: svc.Manifest.Ports != nil, Ports: v1alpha1.ServiceRef{Ports: svc.Manifest.Ports}.ServedPorts()}
-	if world.PortsDiffer(i.Spec().Services, &manifest) {
-		i.Warn(fault.PortsIgnored{Name: name})
-	}
 	switch {
 	case i.previewTaken(svc):
 		i.Block(fault.PreviewInUse{Service: name, Preview: svc.Preview.Name})
@@ -147,19 +145,29 @@ func (i *inspection) findServiceFaults(svc *world.Service) {
 	case svc.Preview.ForeignEndpoints != "":
 		i.Block(fault.ForeignEndpoints{Service: svc.Preview.Name, Object: svc.Preview.ForeignEndpoints})
 	case !svc.Exists:
-		if !i.NeedsCreation(i.active, svc) {
-			i.Block(fault.ServiceMissing{Service: name, Active: i.active.Routes(name)})
-		}
+		i.Block(fault.ServiceMissing{Service: name, Active: i.active.Routes(name)})
 	case svc.Owner != "" && svc.Owner != i.Release.Name:
 		i.Block(fault.ServiceForeign{Service: name, Owner: svc.Owner})
 	case !svc.Listed && i.IndexFull:
 		i.Block(fault.NamespaceFull{Service: name})
 	case svc.Unsupported != "":
 		i.Block(fault.ServiceUnsupported{Service: name, Why: svc.Unsupported})
-	case world.PortsDiffer(i.ServiceRefs(), svc) && len(svc.Ports) > v1alpha1.MaxServicePorts:
+	case world.PortsDiffer(i.SpecServices(), svc) && len(svc.Ports) > v1alpha1.MaxServicePorts:
 		i.Block(fault.TooManyPorts{Service: name})
 	case svc.Preview.Foreign && !svc.Preview.Available:
 		i.Block(fault.PreviewForeign{Service: name, Preview: svc.Preview.Name})
+	}
+}
+
+// findPortFaults reports a number in services[].ports that the manifest of the Service lacks. Otherwise, a
+// mistyped number would turn off the test of the port that people meant.
+//
+//guard:i8
+func (i *inspection) findPortFaults(ref v1alpha1.RoutedService, svc *world.Service) {
+	for _, number := range ref.Ports {
+		if svc.Exists && !slices.ContainsFunc(ref.ApprovedPorts(svc.Ports), func(p corev1.ServicePort) bool { return p.Port == number }) {
+			i.Block(fault.PortMissing{Service: svc.Name, Port: number})
+		}
 	}
 }
 

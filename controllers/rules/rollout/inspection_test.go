@@ -27,10 +27,20 @@ func TestFaultsOfAService(t *testing.T) {
 		{"listed in a full index", func(p *Case) { p.IndexFull = true }, NoEffect},
 		{"no room in the index", func(p *Case) { p.Services[0].Listed, p.IndexFull = false, true }, "block NamespaceFull"},
 		{"unsupported", func(p *Case) { p.Services[0].Unsupported = "has no ports" }, "block ServiceUnsupported"},
-		{"other ports than the spec", PortsInSpec, NoEffect},
-		{"too many other ports", All(PortsInSpec, func(p *Case) { p.Services[0].Ports = make([]corev1.ServicePort, 17) }), "block ServicePortsDiffer"},
-		{"the same ports as the spec", All(PortsInSpec, func(p *Case) { p.Services[0].Ports = p.Release.Spec.Services[0].ServedPorts() }), NoEffect},
-		{"the spec has no ports", PortChanged, NoEffect},
+		{"other ports than its manifest", PortsInManifest, NoEffect},
+		{"too many other ports", All(PortsInManifest, func(p *Case) { p.Services[0].Ports = make([]corev1.ServicePort, 17) }), "block ServiceUnsupported"},
+		{"many ports that stay", func(p *Case) { p.Services[0].Ports = make([]corev1.ServicePort, 17) }, NoEffect},
+		{"its manifest has the same ports", PortChanged, NoEffect},
+	})
+}
+
+func TestFaultsOfListedPorts(t *testing.T) {
+	step := func(p *Case, s *inspection) { s.findPortFaults(p.SpecServices()[0], &p.Services[0]) }
+	tables.Step(t, func(p *Case) { p.Release.Spec.Services[0].Ports = []int32{81} }, step, []Row{
+		{"the Service has the port", PortChanged, NoEffect},
+		{"the Service lacks the port", AsIs, "block InvalidSpec"},
+		{"its manifest removes the port", All(PortChanged, PortsInManifest), "block InvalidSpec"},
+		{"the Service is missing", ServiceGone, NoEffect},
 	})
 }
 

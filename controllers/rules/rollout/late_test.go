@@ -84,7 +84,7 @@ func TestBlindOperatorDoesNotSwitchToAnUndeclaredPort(t *testing.T) {
 	w.sick[green] = world.NoAnswer
 	w.edit("v2")
 	w.rel.Spec.Template.Spec.Containers[0].Ports = []corev1.ContainerPort{{Name: "other", ContainerPort: 7}}
-	w.rel.Spec.Services[0].Ports = []v1alpha1.ServicePort{{Port: 80, TargetPort: new(intstr.FromInt32(9090))}}
+	w.applyPorts("shop", v1alpha1.ServicePort{Port: 80, TargetPort: new(intstr.FromInt32(9090))})
 	w.run()
 	w.wantsStalled(v1alpha1.ReasonPortNotServed, "no container declares this port")
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/servicespec"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -132,8 +133,6 @@ func (w *model) admitted(c v1alpha1.Color, revisionNumber int64) {
 // carry does what package act does, and reports whether to continue.
 func (w *model) carry(a effect.Action) bool {
 	switch a := a.(type) {
-	case effect.ApplyBudget, effect.DeleteBudget, effect.OrphanBudget:
-		return w.writeBudget(a)
 	case effect.ApplyPart, effect.CreatePartRecord:
 		return w.writePart(a)
 	case effect.CreateRecord:
@@ -174,8 +173,6 @@ func (w *model) carry(a effect.Action) bool {
 				svc.selector = a.Restore
 			}
 		})
-	case effect.CreateService:
-		return w.createService(a)
 	case effect.MarkService:
 		svc := w.services[a.Service]
 		return w.fresh(svc.version, a.ResourceVersion) && w.touch(&svc.version, func() { svc.deletable = a.Deletable })
@@ -351,18 +348,6 @@ func (w *model) pointPreview(a effect.RoutePreview) bool {
 	return w.touch(&svc.version, func() { svc.selector, svc.ports = ours(string(a.Color)), a.Ports })
 }
 
-func (w *model) createService(a effect.CreateService) bool {
-	if w.services[a.Service] != nil {
-		return false
-	}
-	svc := w.addService(a.Service)
-	svc.owner, svc.selector, svc.ports = "shop", ours(v1alpha1.ColorNone), a.Ports
-	if w.unwanted[a.Service] {
-		delete(w.services, a.Service)
-	}
-	return true
-}
-
 // write is one write for each Service, each refused when the Service changed or
 // its epoch does not grow, as the admission policy has it.
 func (w *model) write(writes []world.Seen, epoch int64, selector func(had map[string]string) map[string]string) bool {
@@ -432,6 +417,8 @@ func (w *model) read(ref v1alpha1.ServiceRef) world.Service {
 			out.Color = v1alpha1.Adopted
 		}
 		out.Ports, out.Endpoints = svc.ports, svc.endpoints
+		out.Manifest.Ports = servicespec.Waiting(svc.stored())
+		_, out.Manifest.Served = servicespec.Revision(svc.stored())
 	}
 	if pv := w.services[ref.PreviewServiceName()]; pv != nil {
 		out.Preview.Exists, out.Preview.Foreign = true, !pv.preview
@@ -465,8 +452,6 @@ func spell(a effect.Action) string {
 			return fmt.Sprintf("LeadBack %s", a.Service)
 		}
 		return fmt.Sprintf("TakeOwnership %s", a.Service)
-	case effect.CreateService:
-		return "CreateService " + a.Service
 	case effect.ApplyDeployment:
 		return fmt.Sprintf("ApplyDeployment %s %d", a.Color, a.Replicas)
 	case effect.StartJob:

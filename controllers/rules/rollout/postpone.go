@@ -95,7 +95,7 @@ func onlyCandidateDiffers(was, next v1alpha1.ReleaseStatus) bool {
 	same.Conditions, same.Phase, same.WaitingFor, same.URL, same.ObservedGeneration = was.Conditions, was.Phase, was.WaitingFor, was.URL, was.ObservedGeneration
 	same.WorkloadObservedGeneration = was.WorkloadObservedGeneration
 	same.Candidate, same.RevisionNumber, same.Checks = was.Candidate, was.RevisionNumber, was.Checks
-	same.Votes, same.Approvals, same.Budgets = was.Votes, was.Approvals, was.Budgets
+	same.Votes, same.Approvals = was.Votes, was.Approvals
 	return equality.Semantic.DeepEqual(was, same) && !equality.Semantic.DeepEqual(was, next)
 }
 
@@ -114,7 +114,7 @@ func needsRecord(action effect.Action) bool {
 	switch a := action.(type) {
 	case effect.ApplyDeployment:
 		return a.RevisionNumber == 0
-	case effect.AddFinalizer, effect.PauseSource, effect.TakeOwnership, effect.CreateService, effect.CopyConfig, effect.CreatePartRecord, effect.ApplyBudget, effect.RoutePreview:
+	case effect.AddFinalizer, effect.PauseSource, effect.TakeOwnership, effect.CopyConfig, effect.CreatePartRecord, effect.RoutePreview:
 		return false
 	}
 	return true

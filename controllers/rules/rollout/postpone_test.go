@@ -122,7 +122,7 @@ func TestWritesThatCannotWait(t *testing.T) {
 		"an outage":                             func(w *model) { w.colors[blue].missing = 3 },
 		"a pause":                               func(w *model) { w.rel.Spec.Paused = true },
 		"the active color is scaled":            func(w *model) { w.scale(5) },
-		"a warning":                             func(w *model) { w.budgets[blue].exists = false },
+		"a warning":                             func(w *model) { w.sharedBudget = "team" },
 		"it replaces a candidate with a digest": func(w *model) { w.run(); w.edit("v3") },
 		"it replaces the rollback target": func(w *model) {
 			w.release("v2")

@@ -128,7 +128,7 @@ func TestWarnings(t *testing.T) {
 			w := stable(t)
 			w.sharedBudget = "team"
 			w.run()
-			w.wantsWarning("PodDisruptionBudget team", "spec.disruptionBudget")
+			w.wantsWarning("PodDisruptionBudget team", "a whole number in maxUnavailable")
 			w.wantsNotice(effect.NoticeRiskDetected)
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
 			w.reported = nil

@@ -453,7 +453,7 @@ func on8080(w *model) {
 
 func (w *model) moveTo(port intstr.IntOrString) {
 	w.edit("v2")
-	w.rel.Spec.Services[0].Ports = []v1alpha1.ServicePort{{Name: "http", Port: 80, TargetPort: &port}}
+	w.applyPorts("shop", v1alpha1.ServicePort{Name: "http", Port: 80, TargetPort: &port})
 }
 
 func (w *model) wantsTargetPort(service string, want int32) {
@@ -491,7 +491,9 @@ func TestPortsBelongToTheRevision(t *testing.T) {
 			w.wantsTargetPort("shop", 8080)
 		},
 		"the operator restores approved ports": func(t *testing.T) {
-			w := stable(t, on8080, func(w *model) { w.moveTo(intstr.FromInt32(9090)) })
+			w := stable(t, on8080)
+			w.moveTo(intstr.FromInt32(9090))
+			w.release("v2")
 			w.services["shop"].ports[0].TargetPort = intstr.FromInt32(1)
 			w.run()
 			w.wantsTargetPort("shop", 9090)

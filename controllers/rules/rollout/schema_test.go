@@ -35,13 +35,13 @@ var longest = map[string]int{
 	"message": 1024, "failed": 1024, "ignored[]": 1024, "unhealthy": 640,
 	"why": 512, "reason": 512, "image": 512, "images[]": 512, "trouble": 384,
 	"votes": 32, "checks": 32, "services": 16, "removedServices": 16, "history": 8,
-	"ignored": 8, "replacedPorts": 8, "reviews": 4, "repairTimes": 3, "budgets": 2,
+	"ignored": 8, "replacedPorts": 8, "reviews": 4,
 }
 
 // keys has the fields that identify an entry of a list.
 var listKeys = map[string][]string{
 	"conditions": {"type"}, "votes": {"slot"}, "reviews": {"id"}, "checks": {"stage", "name"},
-	"budgets": {"color"}, "history": {"epoch"}, "config": {"kind", "name"}, "services": {"name"}, "replacedPorts": {"name"},
+	"history": {"epoch"}, "config": {"kind", "name"}, "services": {"name"}, "replacedPorts": {"name"},
 }
 
 func fieldOf(path string) string { return path[strings.LastIndex(path, ".")+1:] }

@@ -4,35 +4,57 @@
 package rollout_test
 
 import (
+	"fmt"
 	"reflect"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/rollout"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/servicespec"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
-// setPorts writes the ports of a Service into the spec. Without ports,
-// people create the Service.
-func (w *model) setPorts(name string, ports ...int32) {
-	w.respec(func(s *v1alpha1.ReleaseSpec) {
-		i := slices.IndexFunc(s.Services, func(r v1alpha1.ServiceRef) bool { return r.Name == name })
-		s.Services[i].Ports = nil
-		for _, port := range ports {
-			s.Services[i].Ports = append(s.Services[i].Ports, v1alpha1.ServicePort{Name: "http", Port: port, TargetPort: ptr(intstr.IntOrString{})})
+// stored returns the parts of a Service that package servicespec reads.
+func (svc *service) stored() *corev1.Service {
+	return &corev1.Service{
+		ObjectMeta: metav1.ObjectMeta{
+			Labels:      map[string]string{v1alpha1.ReleaseLabel: svc.owner, v1alpha1.RoleLabel: v1alpha1.RoleActive},
+			Annotations: map[string]string{v1alpha1.EpochAnnotation: fmt.Sprint(svc.epoch), v1alpha1.PortsAnnotation: svc.record},
+		},
+		Spec: corev1.ServiceSpec{Ports: svc.ports},
+	}
+}
+
+// applyPorts replaces the manifest of a Service as dev. If the Release owns the Service, the webhook only records the ports.
+func (w *model) applyPorts(name string, ports ...v1alpha1.ServicePort) {
+	svc, served := w.services[name], v1alpha1.ServicePorts(ports).Served()
+	w.touch(&svc.version, func() {
+		if svc.owner == "" {
+			svc.ports = served
+			return
 		}
+		admitted := servicespec.Admit(svc.stored(), &corev1.Service{Spec: corev1.ServiceSpec{Ports: served}}, "")
+		if len(svc.changes) == 0 {
+			svc.changes = []configcopy.Change{{Hash: admitted.Was}}
+		}
+		svc.record, svc.changes = admitted.Annotations[v1alpha1.PortsAnnotation], append(svc.changes, configcopy.Change{Hash: admitted.Now, Authors: []string{"dev"}})
 	})
 }
 
-// withPorts lets the operator create the missing Service shop.
-func withPorts(w *model) {
-	delete(w.services, "shop")
-	w.setPorts("shop", 80)
+// withManifestPorts adds the ports of the manifests to the hash of a spec, as package observe does.
+func (w *model) withManifestPorts(of string) string {
+	ports := map[string]string{}
+	for name, svc := range w.services {
+		ports[name], _ = servicespec.Revision(svc.stored())
+	}
+	return servicespec.AddPorts(of, w.rel.Spec.Services, ports)
 }
 
 // deleteShop deletes Service shop outside the operator.
@@ -41,76 +63,36 @@ func (w *model) deleteShop() {
 	delete(w.services, "shop")
 }
 
-// insist deletes Service shop each time that the operator
-// creates it again.
-func (w *model) insist() {
-	w.t.Helper()
-	w.did = nil
-	for range 3 {
-		w.step()
-		w.step()
-		w.now = w.now.Add(5 * time.Second)
-		w.wantsActions("CreateService shop", "CreateService shop")
-	}
-}
-
-func TestServiceIsCreated(t *testing.T) {
+func TestServicesOfTheTeam(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"before the first revision, the Service is unrouted": func(t *testing.T) {
-			w := newModel(t, withPorts)
+		"the first revision waits for a missing Service": func(t *testing.T) {
+			w := newModel(t, (*model).deleteShop)
 			w.run()
-			w.wantsActions("AddFinalizer", "CreateService shop", "ApplyDeployment blue 3", "RoutePreview shop-preview blue")
-			w.wants(v1alpha1.PhaseAwaitingApproval)
+			w.wantsActions("AddFinalizer")
+			w.wantsStalled(v1alpha1.ReasonServiceMissing, "Service shop in spec.services does not exist. Create it in namespace prod")
+			w.addService("shop")
+			w.run()
+			w.wantsActions("Unroute shop", "ApplyDeployment blue 3", "RoutePreview shop-preview blue")
 			w.wantsTraffic("")
-			if svc := w.services["shop"]; svc.owner != "shop" || svc.epoch != 0 || len(svc.ports) != 1 || svc.ports[0].Protocol != corev1.ProtocolTCP {
-				t.Errorf("it is %+v", svc)
-			}
-			digest := w.rel.Status.Candidate.Digest
 			w.approve("bob")
 			w.run()
-			w.wantsActions("Shift blue epoch 1")
 			w.wantsTraffic(blue)
-			if w.rel.Status.Active.Digest != digest || w.rel.Status.RevisionNumber != 1 {
-				t.Errorf("creating the Service caused a new revision: %d", w.rel.Status.RevisionNumber)
+			if n := w.rel.Status.RevisionNumber; n != 1 {
+				t.Errorf("creating the Service caused a new revision: %d", n)
 			}
 		},
-		"the Service has the ports of the spec, with the API server's defaults": func(t *testing.T) {
-			w := newModel(t, withPorts, func(w *model) {
-				w.rel.Spec.Services[0].Ports = []v1alpha1.ServicePort{{Port: 81}, {Name: "https", Port: 443, TargetPort: ptr(intstr.FromString("http")), Protocol: "UDP", AppProtocol: "https"}}
-			})
-			w.run()
-			want := []corev1.ServicePort{
-				{Port: 81, TargetPort: intstr.FromInt32(81), Protocol: "TCP"},
-				{Name: "https", Port: 443, TargetPort: intstr.FromString("http"), Protocol: "UDP", AppProtocol: ptr("https")},
-			}
-			if got := w.services["shop"].ports; !reflect.DeepEqual(got, want) {
-				t.Errorf("they are %+v, want %+v", got, want)
-			}
-			w.wantsCondition(v1alpha1.ConditionStalled, "", "")
-		},
-		"a Service with these ports is adopted, in any order and with any node port": func(t *testing.T) {
-			w := newModel(t, func(w *model) {
-				w.rel.Spec.Services[0].Ports = []v1alpha1.ServicePort{{Name: "a", Port: 80}, {Name: "b", Port: 80, Protocol: "UDP"}, {Name: "c", Port: 79}}
-				ports := w.rel.Spec.Services[0].ServedPorts()
-				slices.Reverse(ports)
-				ports[0].NodePort = 30080
-				w.services["shop"].ports = ports
-			})
-			w.run()
-			w.wantsActions("AddFinalizer", "Unroute shop", "ApplyDeployment blue 3", "RoutePreview shop-preview blue")
-			w.wants(v1alpha1.PhaseAwaitingApproval)
-		},
-		"a Service with other ports gets these ports with the promotion": func(t *testing.T) {
-			for what, change := range map[string]func(*corev1.ServicePort){
-				"name": func(p *corev1.ServicePort) { p.Name = "x" }, "port": func(p *corev1.ServicePort) { p.Port = 81 },
-				"target": func(p *corev1.ServicePort) { p.TargetPort.IntVal = 81 }, "protocol": func(p *corev1.ServicePort) { p.Protocol = "UDP" },
-				"appProtocol": func(p *corev1.ServicePort) { p.AppProtocol = ptr("https") },
+		"a Service gets other ports of its manifest with the promotion": func(t *testing.T) {
+			for what, change := range map[string]func(*v1alpha1.ServicePort){
+				"name": func(p *v1alpha1.ServicePort) { p.Name = "x" }, "port": func(p *v1alpha1.ServicePort) { p.Port = 81 },
+				"target": func(p *v1alpha1.ServicePort) { p.TargetPort.IntVal = 81 }, "protocol": func(p *v1alpha1.ServicePort) { p.Protocol = "UDP" },
+				"appProtocol": func(p *v1alpha1.ServicePort) { p.AppProtocol = "https" },
 			} {
-				w := newModel(t)
-				w.setPorts("shop", 80)
-				change(&w.services["shop"].ports[0])
+				port := v1alpha1.ServicePort{Name: "http", Port: 80, TargetPort: new(intstr.FromInt32(8080))}
+				w := stable(t, func(w *model) { w.applyPorts("shop", port) })
+				change(&port)
+				w.applyPorts("shop", port)
 				w.run()
-				want := w.rel.Spec.Services[0].ServedPorts()
+				want := v1alpha1.ServicePorts{port}.Served()
 				if reflect.DeepEqual(w.services["shop"].ports, want) {
 					t.Errorf("%s: the ports changed before the approval", what)
 				}
@@ -124,7 +106,7 @@ func TestServiceIsCreated(t *testing.T) {
 		"an added Service is unrouted until a revision with it is promoted": func(t *testing.T) {
 			w := stable(t)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Services = append(s.Services, v1alpha1.ServiceRef{Name: "admin"}) })
-			w.setPorts("admin", 80)
+			w.addService("admin")
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 			if _, unrouted := routesTo(w.services["admin"].selector); !unrouted {
@@ -134,20 +116,20 @@ func TestServiceIsCreated(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"not while the spec contradicts itself": func(t *testing.T) {
-			w := newModel(t, withPorts, func(w *model) { w.problems = []string{"spec.x is wrong. Fix it"} })
+		"the operator takes no Service while the spec contradicts itself": func(t *testing.T) {
+			w := newModel(t, func(w *model) { w.problems = []string{"spec.x is wrong. Fix it"} })
 			w.run()
 			w.wantsActions("AddFinalizer")
 		},
-		"not while traffic moves": func(t *testing.T) {
+		"the operator takes no Service while traffic moves": func(t *testing.T) {
 			w := halfSwitched(t)
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Services = append(s.Services, v1alpha1.ServiceRef{Name: "more"}) })
-			w.setPorts("more", 80)
+			w.addService("more")
 			w.step()
 			w.wantsActions("Shift green epoch 2")
 		},
 		"a candidate whose Service is gone has to wait, and keeps its votes": func(t *testing.T) {
-			w := newModel(t, withPorts)
+			w := newModel(t)
 			w.run()
 			digest := w.rel.Status.Candidate.Digest
 			w.deleteShop()
@@ -156,6 +138,7 @@ func TestServiceIsCreated(t *testing.T) {
 			if w.rel.Status.Switch != nil || w.rel.Status.Candidate.Digest != digest {
 				t.Errorf("without a Service it decides %+v", w.rel.Status)
 			}
+			w.addService("shop")
 			w.run()
 			w.wantsTraffic(blue)
 			if w.rel.Status.Active.Digest != digest {
@@ -163,37 +146,75 @@ func TestServiceIsCreated(t *testing.T) {
 			}
 		},
 		"it stays when the Release is deleted": func(t *testing.T) {
-			w := stable(t, withPorts)
+			w := stable(t)
 			w.rel.DeletionTimestamp = &metav1.Time{Time: w.now}
 			w.run()
 			if svc := w.services["shop"]; svc == nil || svc.owner != "" {
 				t.Errorf("it is %+v", svc)
 			}
 		},
-		"a Release that is being deleted creates no Service": func(t *testing.T) {
-			w := stable(t, withPorts)
-			w.deleteShop()
-			w.rel.DeletionTimestamp = &metav1.Time{Time: w.now}
+	})
+}
+
+func TestChoosingAmongThePortsOfAService(t *testing.T) {
+	http := v1alpha1.ServicePort{Name: "http", Port: 80, TargetPort: new(intstr.FromInt32(8080))}
+	unused := v1alpha1.ServicePort{Name: "tls", Port: 443, TargetPort: new(intstr.FromString("tls"))}
+	withUnusedPort := func(w *model) { w.applyPorts("shop", http, unused) }
+	listing := func(ports ...int32) func(*model) {
+		return func(w *model) { w.respec(func(s *v1alpha1.ReleaseSpec) { s.Services[0].Ports = ports }) }
+	}
+	scenarios(t, map[string]func(*testing.T){
+		"without a list, the candidate must serve all ports": func(t *testing.T) {
+			w := newModel(t, withUnusedPort)
 			w.run()
-			if w.services["shop"] != nil {
-				t.Error("the Service was created")
+			w.wantsStalled(v1alpha1.ReasonPortNotServed, "list the other ports in spec.services[].ports")
+		},
+		"the Service keeps a port that the list leaves out": func(t *testing.T) {
+			w := stable(t, withUnusedPort, listing(80))
+			w.wantsTraffic(blue)
+			if got := w.services["shop"].ports; len(got) != 2 {
+				t.Errorf("the ports are %+v", got)
 			}
 		},
+		"the candidate must serve a port in the list": func(t *testing.T) {
+			w := stable(t, withUnusedPort, listing(80))
+			w.sick[green] = world.Refused
+			w.release("v2")
+			w.wantsTraffic(blue)
+			w.wantsStalled(v1alpha1.ReasonPortNotServed, "target port 8080 of Service shop")
+		},
+		"the list must name ports of the newest manifest": func(t *testing.T) {
+			w := stable(t, withUnusedPort, listing(80))
+			listing(81)(w)
+			w.run()
+			w.wantsStalled(v1alpha1.ReasonInvalidSpec, "spec.services[].ports lists port 81, but Service shop has no such port")
+			moved := http
+			moved.Port = 81
+			w.applyPorts("shop", moved, unused)
+			w.run()
+			w.approve("bob")
+			w.run()
+			w.wantsTraffic(green)
+		},
 	})
+}
+
+// createShopAgain creates Service shop again, as people do, and lets the operator react.
+func (w *model) createShopAgain() {
+	w.t.Helper()
+	w.addService("shop")
+	w.run()
 }
 
 func TestServiceIsCreatedAgain(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"the new Service selects the active revision": func(t *testing.T) {
-			w := stable(t, withPorts)
+			w := stable(t)
 			w.deleteShop()
-			w.step()
-			w.wantsActions("CreateService shop")
-			w.wantsTraffic("") // a stale operator that creates it late leaves it unrouted
-			if sw := w.rel.Status.Switch; sw.Reason != v1alpha1.SwitchRepair || sw.Epoch != 2 || sw.PatchTime != nil {
-				t.Errorf("it is on record as %+v", sw)
-			}
 			w.run()
+			w.wantsActions()
+			w.wantsStalled(v1alpha1.ReasonServiceMissing, "Create it in namespace prod with the ports that it had")
+			w.createShopAgain()
 			w.wantsActions("Shift blue epoch 2")
 			w.wantsTraffic(blue)
 			w.wantsNotice("SelectorRepaired")
@@ -202,70 +223,30 @@ func TestServiceIsCreatedAgain(t *testing.T) {
 				t.Errorf("the history is %+v", h)
 			}
 		},
-		"with the promoted ports": func(t *testing.T) {
-			w := stable(t, withPorts)
-			w.setPorts("shop", 81)
-			w.deleteShop()
-			w.run()
-			w.wantsTraffic(blue)
-			if p := w.services["shop"].ports[0].Port; p != 80 {
-				t.Errorf("its port is %d", p)
-			}
-			w.wants(v1alpha1.PhaseAwaitingApproval)
-		},
-		"not with ports that were never promoted": func(t *testing.T) {
-			w := stable(t)
-			w.setPorts("shop", 80)
-			w.deleteShop()
-			w.run()
-			w.wantsActions()
-			w.wantsStalled(v1alpha1.ReasonServiceMissing, "no approved services[].ports describe it. Create it in namespace prod")
-		},
-		"not after it was removed from the spec": func(t *testing.T) {
-			w := stable(t, withPorts, withTwoServices)
-			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Services = s.Services[1:] })
-			w.run()
-			w.deleteShop()
-			w.did = nil
-			w.run()
-			w.wantsActions()
-		},
-		"while another active Service is misrouted, which is repaired first": func(t *testing.T) {
-			w := stable(t, withPorts, withTwoServices)
+		"another active Service is repaired while one is missing": func(t *testing.T) {
+			w := stable(t, withTwoServices)
 			w.deleteShop()
 			w.services["admin"].selector = nil
-			w.step()
-			w.wantsActions("Shift blue epoch 2", "CreateService shop")
 			w.run()
-			w.wantsTraffic(blue)
-		},
-		"while another active Service cannot be repaired": func(t *testing.T) {
-			w := stable(t, withPorts, withTwoServices)
-			w.unwanted, w.writes = map[string]bool{"shop": true}, 0
-			w.deleteShop()
-			w.services["admin"].selector = nil
-			for range 5 {
-				w.step()
-				w.now = w.now.Add(5 * time.Second)
-			}
-			w.unwanted, w.writes = nil, 9
-			w.run()
+			w.wantsActions("Shift blue epoch 2")
+			w.createShopAgain()
 			w.wantsTraffic(blue)
 		},
 		"during a rollback that has no other Service to switch": func(t *testing.T) {
-			w := secondObserved(t, withPorts)
+			w := secondObserved(t)
 			w.askRollback("olga")
 			w.writes = 0
 			w.step()
 			w.deleteShop()
 			w.writes, w.did = 9, nil
 			w.run()
-			w.wantsActions("CreateService shop", "Shift blue epoch 3")
+			w.createShopAgain()
+			w.wantsActions("Shift blue epoch 3")
 			w.wantsTraffic(blue)
 			w.wants(v1alpha1.PhaseHalted)
 		},
 		"when it is deleted while the endpoints follow": func(t *testing.T) {
-			w := stable(t, withPorts)
+			w := stable(t)
 			w.edit("v2")
 			w.run()
 			w.approve("bob")
@@ -274,91 +255,35 @@ func TestServiceIsCreatedAgain(t *testing.T) {
 			w.deleteShop()
 			w.lag = false
 			w.run()
+			w.createShopAgain()
 			w.wantsTraffic(green)
 			w.wants(v1alpha1.PhaseObserving)
 		},
-		"when the observation ends without it": func(t *testing.T) {
-			w := observing(t, withPorts)
-			w.unwanted = map[string]bool{"shop": true}
-			w.deleteShop()
-			w.insist()
-			w.now = w.now.Add(585 * time.Second)
-			w.step()
-			if w.rel.Status.Active.CompletionTime != nil {
-				t.Error("the observation finished, but no Service selects the revision")
-			}
-		},
 		"once it is gone": func(t *testing.T) {
-			w := stable(t, withPorts)
+			w := stable(t)
 			w.services["shop"].unsupported = "is being deleted"
 			w.run()
 			w.wantsActions()
 			w.wantsStalled(v1alpha1.ReasonServiceUnsupported, "Service shop in spec.services is being deleted")
 			w.deleteShop()
-			w.run()
-			w.wantsTraffic(blue)
-			w.wantsCondition(v1alpha1.ConditionStalled, "", "")
-		},
-		"repeated deletions are reported, and the operator stops creating the Service": func(t *testing.T) {
-			w := stable(t, withPorts)
-			for range 3 {
-				w.deleteShop()
-				w.run()
-				w.wantsTraffic(blue)
-			}
-			w.deleteShop()
-			w.did = nil
-			w.run()
-			w.wantsActions()
-			w.wantsStalled(v1alpha1.ReasonSelectorConflict, "Something keeps deleting the active Service shop, or the API server refuses to create it. Exclude the Service from pruning, and check the quota: kubectl get resourcequota -n prod")
-			w.pass(10 * time.Minute)
-			w.wantsTraffic(blue)
-			w.wantsCondition(v1alpha1.ConditionStalled, "", "")
-		},
-		"the operator also stops if the Service is deleted at once": func(t *testing.T) {
-			w := stable(t, withPorts)
-			w.unwanted = map[string]bool{"shop": true}
-			w.deleteShop()
-			w.insist()
-			w.run()
-			w.wantsActions()
-			w.wantsStalled(v1alpha1.ReasonSelectorConflict, "Something keeps deleting the active Service shop")
-			w.unwanted = nil
-			w.pass(10 * time.Minute)
+			w.createShopAgain()
 			w.wantsTraffic(blue)
 			w.wantsCondition(v1alpha1.ConditionStalled, "", "")
 		},
 		"a missing Service never blocks the rollback of a failed revision": func(t *testing.T) {
-			w := secondObserved(t, withTwoServices, withPorts)
-			w.unwanted = map[string]bool{"shop": true}
+			w := secondObserved(t, withTwoServices)
 			w.deleteShop()
 			w.step()
 			w.colors[green].missing = 3
 			w.did = nil
 			w.step()
-			w.wantsActions("Shift blue epoch 4")
-			w.unwanted = nil
+			w.wantsActions("Shift blue epoch 3")
 			w.run()
+			w.createShopAgain()
 			w.wantsTraffic(blue)
 			w.wants(v1alpha1.PhaseHalted)
 		},
 	})
-}
-
-// Only the current status decides where a Service that was created late routes to.
-func TestServiceIsCreatedLate(t *testing.T) {
-	w := stable(t, withPorts)
-	w.deleteShop()
-	d := rollout.Decide(w.observe())
-	w.rel.Status = d.Status
-	w.addService("shop") // somebody was faster
-	for _, a := range d.Actions {
-		if w.carry(a) {
-			t.Errorf("%s, and it is there", spell(a))
-		}
-	}
-	w.run()
-	w.wantsTraffic(blue)
 }
 
 // TestUnapprovedSpecComesLast checks the order of writes. The operator stops at the first error, and an
@@ -406,7 +331,7 @@ func TestPreviewsOfActiveServices(t *testing.T) {
 }
 
 // TestServiceIsListedFirst: as long as the API server does not guard its endpoints, a
-// Service is neither taken over nor created, and no traffic moves.
+// Service is not taken over, and no traffic moves.
 func TestServiceIsListedFirst(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"sec/69 it is not taken over": func(t *testing.T) {
@@ -420,13 +345,6 @@ func TestServiceIsListedFirst(t *testing.T) {
 			w.unlisted = false
 			w.run()
 			w.wants(v1alpha1.PhaseObserving)
-		},
-		"the Service is not created": func(t *testing.T) {
-			w := newModel(t, withPorts, func(w *model) { w.unlisted = true })
-			w.run()
-			if w.services["shop"] != nil {
-				t.Error("Service shop was created")
-			}
 		},
 		"sec/69 the next revision waits": func(t *testing.T) {
 			w := stable(t)

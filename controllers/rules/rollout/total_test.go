@@ -98,14 +98,22 @@ func anyInt(t *rapid.T) int64 { return anyOf(t, "number", int64(-1), 0, 1, 2, 1<
 
 func anyText(t *rapid.T) string { return anyOf(t, "text", "", "x", "y") }
 
+func anyServices(t *rapid.T) []v1alpha1.RoutedService {
+	services := v1alpha1.Routed(anyRefs(t))
+	for i := range services {
+		services[i].SwitchedPorts = anyOf(t, "ports", nil, v1alpha1.ServicePorts{{Port: 80}})
+	}
+	return services
+}
+
 func anyRefs(t *rapid.T) []v1alpha1.ServiceRef {
-	return anyOf(t, "refs", nil, []v1alpha1.ServiceRef{{Name: "shop"}}, []v1alpha1.ServiceRef{{Name: "shop", Ports: []v1alpha1.ServicePort{{Port: 80}}}, {Name: "admin", PreviewName: "x"}})
+	return anyOf(t, "refs", nil, []v1alpha1.ServiceRef{{Name: "shop"}}, []v1alpha1.ServiceRef{{Name: "shop", Ports: []int32{80}}, {Name: "admin", PreviewName: "x"}})
 }
 
 func anyRevision(t *rapid.T) v1alpha1.Revision {
 	return v1alpha1.Revision{
 		Color: anyColor(t), Digest: anyText(t), RevisionHash: anyText(t), TemplateHash: anyText(t), RevisionNumber: anyInt(t),
-		Services: anyRefs(t), ObservationSeconds: int32(anyInt(t)), ScaleDownDelaySeconds: int32(anyInt(t)), ReadinessGraceSeconds: int32(anyInt(t)),
+		Services: anyServices(t), ObservationSeconds: int32(anyInt(t)), ScaleDownDelaySeconds: int32(anyInt(t)), ReadinessGraceSeconds: int32(anyInt(t)),
 		AfterSwitch: anyOf(t, "checks", nil, []v1alpha1.Check{check("live")}),
 	}
 }

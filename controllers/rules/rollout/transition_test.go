@@ -17,7 +17,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
 // transition is a change of one field of the spec.
@@ -43,17 +42,14 @@ func transitions() map[string]transition {
 			return w.image(w.rel.Status.Active.Color) == "v2"
 		}},
 		"services": {func(s *v1alpha1.ReleaseSpec) {
-			s.Services = []v1alpha1.ServiceRef{{Name: "shop", PreviewName: "next", Ports: []v1alpha1.ServicePort{{Name: "http", Port: 80, TargetPort: &intstr.IntOrString{}}}}}
+			s.Services = []v1alpha1.ServiceRef{{Name: "shop", PreviewName: "next", Ports: []int32{80}}}
 		}, true, func(w *model) bool {
 			return w.services["next"] != nil && len(w.rel.Status.Active.Services[0].Ports) == 1
 		}},
-		"config": {func(s *v1alpha1.ReleaseSpec) { s.Config = &v1alpha1.ConfigSpec{Snapshot: ptr(false)} }, true, released},
+		"config": {func(s *v1alpha1.ReleaseSpec) { s.Config = &v1alpha1.ConfigSpec{Live: []v1alpha1.ConfigRef{settings}} }, true, released},
 		"checks": {func(s *v1alpha1.ReleaseSpec) {
 			s.Checks = &v1alpha1.Checks{AfterSwitch: []v1alpha1.Check{check("live")}}
 		}, true, active(func(a *v1alpha1.ActiveStatus) bool { return len(a.AfterSwitch) == 1 })},
-		"disruptionBudget": {func(s *v1alpha1.ReleaseSpec) {
-			s.DisruptionBudget = &v1alpha1.DisruptionBudget{MaxUnavailable: ptr(intstr.FromInt32(2))}
-		}, false, func(w *model) bool { return w.budgetOfActive() == "2" }},
 		"steps": {func(s *v1alpha1.ReleaseSpec) { s.Steps = stepsNamed("migrate") }, true, active(func(a *v1alpha1.ActiveStatus) bool { return a.StepHashes["migrate"] != "" })},
 
 		"minReadySeconds":         {func(s *v1alpha1.ReleaseSpec) { s.MinReadySeconds = 7 }, true, released},
@@ -89,10 +85,6 @@ func (w *model) wouldPreview() bool {
 
 // serves returns the active color.
 func (w *model) serves() *color { return w.colors[w.rel.Status.Active.Color] }
-
-func (w *model) budgetOfActive() string {
-	return w.workload(w.rel.Status.Active.Color).Budget.MaxUnavailable
-}
 
 // fields of the spec as people write them.
 func fields() (names []string) {
@@ -170,7 +162,7 @@ func (w *model) picture() string {
 		m := w.colors[c]
 		fmt.Fprintf(out, "active=%t: %d Pods", c == a.Color, m.replicas)
 		if c == a.Color {
-			fmt.Fprintf(out, " of %+v, budget %+v", m.template, w.workload(c).Budget.MaxUnavailable)
+			fmt.Fprintf(out, " of %+v", m.template)
 		}
 		fmt.Fprintln(out)
 	}

@@ -69,8 +69,8 @@ func (a *Admitted) keepSelector(was *corev1.Service) {
 // keepPorts keeps the ports, except for their node ports.
 func (a *Admitted) keepPorts(was *corev1.Service, wanted []corev1.ServicePort) {
 	r := recordOf(was)
-	if before, now := Hash(r.served()), Hash(wanted); before != now {
-		if !validPorts(wanted) {
+	if before, now := Hash(r.Ports.Served()), Hash(wanted); before != now {
+		if !validPorts(wanted) && now != Hash(was.Spec.Ports) { // a return to the stored ports is possible with any number of them
 			return
 		}
 		r.Ports = v1alpha1.PortsOf(wanted)
@@ -95,7 +95,7 @@ type write struct {
 // ports returns the ports of the manifest. The merged Service can also have stored ports that the manifest lost
 // earlier, because each tool deletes only what its last apply had.
 func (w write) ports() []corev1.ServicePort {
-	ports, recorded := slices.Clone(w.sent.Spec.Ports), recordOf(w.was).served()
+	ports, recorded := slices.Clone(w.sent.Spec.Ports), recordOf(w.was).Ports.Served()
 	if w.drops(v1alpha1.EpochAnnotation) || w.drops(v1alpha1.PortsAnnotation) {
 		return ports // the request replaces the Service, or discards the record
 	}
@@ -160,12 +160,12 @@ func (w write) serverSide() (ports []corev1.ServicePort, is bool) {
 // lastApplied returns the ports of a client-side apply with a new manifest.
 func (w write) lastApplied() (ports []corev1.ServicePort, is bool) {
 	var applied struct {
-		Spec struct{ Ports []v1alpha1.ServicePort }
+		Spec struct{ Ports v1alpha1.ServicePorts }
 	}
 	text := w.sent.Annotations[corev1.LastAppliedConfigAnnotation]
 	if text == w.was.Annotations[corev1.LastAppliedConfigAnnotation] || json.Unmarshal([]byte(text), &applied) != nil {
 		return nil, false
 	}
-	ports = record{Ports: applied.Spec.Ports}.served()
+	ports = applied.Spec.Ports.Served()
 	return ports, len(ports) > 0
 }

@@ -96,18 +96,14 @@ func validSelector(selector map[string]string) bool {
 
 // record is the value of the annotation for ports.
 type record struct {
-	Ports []v1alpha1.ServicePort `json:"ports"`
+	Ports v1alpha1.ServicePorts `json:"ports"`
 	// First is the hash of the ports before the first change.
 	First string `json:"first"`
 }
 
-func (r record) served() []corev1.ServicePort {
-	return v1alpha1.ServiceRef{Ports: r.Ports}.ServedPorts()
-}
-
 // recordOf returns the recorded ports. Without a valid record, they are those that the Service has.
 func recordOf(svc *corev1.Service) (r record) {
-	if json.Unmarshal(annotation(svc, v1alpha1.PortsAnnotation), &r) != nil || !validPorts(r.served()) {
+	if json.Unmarshal(annotation(svc, v1alpha1.PortsAnnotation), &r) != nil || !validPorts(r.Ports.Served()) {
 		return record{Ports: v1alpha1.PortsOf(svc.Spec.Ports), First: Hash(svc.Spec.Ports)}
 	}
 	return r
@@ -151,11 +147,11 @@ func Hash(ports []corev1.ServicePort) string {
 }
 
 // Waiting returns the ports of the manifest if the Service has others, or nil.
-func Waiting(svc *corev1.Service) []v1alpha1.ServicePort {
+func Waiting(svc *corev1.Service) v1alpha1.ServicePorts {
 	if len(annotation(svc, v1alpha1.PortsAnnotation)) == 0 {
 		return nil
 	}
-	if r := recordOf(svc); Hash(r.served()) != Hash(svc.Spec.Ports) {
+	if r := recordOf(svc); Hash(r.Ports.Served()) != Hash(svc.Spec.Ports) {
 		return r.Ports
 	}
 	return nil
@@ -175,25 +171,17 @@ func Revision(svc *corev1.Service) (wanted, served string) {
 		}
 		return ""
 	}
-	return unlessFirst(r.served()), unlessFirst(svc.Spec.Ports)
+	return unlessFirst(r.Ports.Served()), unlessFirst(svc.Spec.Ports)
 }
 
 // AddPorts adds values of Revision to the hash of a spec. ports has them by the names of the Services.
 func AddPorts(of string, refs []v1alpha1.ServiceRef, ports map[string]string) string {
 	for _, ref := range refs {
-		if ports[ref.Name] != "" && len(ref.Ports) == 0 {
+		if ports[ref.Name] != "" {
 			of += " " + ref.Name + "=" + ports[ref.Name]
 		}
 	}
 	return of
-}
-
-// WithPorts returns a Service of the spec with the waiting ports, unless the spec lists its own.
-func WithPorts(ref v1alpha1.ServiceRef, waiting []v1alpha1.ServicePort) v1alpha1.ServiceRef {
-	if len(ref.Ports) == 0 {
-		ref.Ports = waiting
-	}
-	return ref
 }
 
 // OperatorEntry returns the position of the operator's entry in metadata.managedFields, from 1. It is 0 if there is

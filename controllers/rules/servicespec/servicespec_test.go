@@ -74,7 +74,7 @@ func TestPortsOfTheManifest(t *testing.T) {
 			sent.Spec.Ports = ports(tc.sent)
 			tc.how(sent)
 			got := Admit(was, sent, "tool")
-			if waiting := (record{Ports: Waiting(got.Service)}).served(); Hash(waiting) != Hash(ports(tc.want)) {
+			if waiting := Waiting(got.Service).Served(); Hash(waiting) != Hash(ports(tc.want)) {
 				t.Errorf("it waits for %v, want %q", waiting, tc.want)
 			}
 			if fmt.Sprint(got.Spec) != fmt.Sprint(was.Spec) || !maps.Equal(got.Labels, was.Labels) {

@@ -86,7 +86,7 @@ func TestProblems(t *testing.T) {
 			[]string{"use 65 ConfigMaps and Secrets", "can copy only 64", "spec.config.live"}},
 		"MaximumOfCopies": {change: func(s *v1alpha1.ReleaseSpec) { s.Template.Spec.Containers[0].EnvFrom = configMaps(64) }},
 		"ManyConfigsNotCopied": {change: func(s *v1alpha1.ReleaseSpec) {
-			s.Template.Spec.Containers[0].EnvFrom, s.Config = configMaps(65), &v1alpha1.ConfigSpec{Snapshot: new(false)}
+			s.Template.Spec.Containers[0].EnvFrom, s.Config = configMaps(65), &v1alpha1.ConfigSpec{Live: []v1alpha1.ConfigRef{{Kind: v1alpha1.ConfigMap, Name: "c0"}}}
 		}},
 		"LiveUnused": {func(s *v1alpha1.ReleaseSpec) {
 			s.Config = &v1alpha1.ConfigSpec{Live: []v1alpha1.ConfigRef{{Kind: v1alpha1.Secret, Name: "tls"}}}

@@ -99,11 +99,14 @@ func (t *tenant) scale(ctx context.Context, i int, o client.Object, replicas int
 		client.WithSubResourceBody(&autoscalingv1.Scale{}))
 }
 
-// release returns a Release of the tenant. The operator creates its Service.
+// release returns a Release of the tenant.
 func (t *tenant) release(i int) *v1alpha1.Release {
-	rel := stand.Release(t.namespace, fmt.Sprintf("flood-%d", i), "v1")
-	rel.Spec.Services[0].Ports = []v1alpha1.ServicePort{{Name: "http", Port: 80}}
-	return rel
+	return stand.Release(t.namespace, fmt.Sprintf("flood-%d", i), "v1")
+}
+
+// createService creates the Service of a Release. Without it, the operator would start no Pods for that Release.
+func (t *tenant) createService(ctx context.Context, i int) {
+	t.count(t.client(i).Create(ctx, stand.Service(t.namespace, t.release(i).Name)))
 }
 
 // createLargeRelease creates large Releases in the first round, and then changes them all the time.
@@ -112,6 +115,7 @@ func createLargeRelease(ctx context.Context, t *tenant, i int) {
 		t.count(t.annotate(ctx, i, t.release(i%250), "flood.example.com/write", fmt.Sprint(i)))
 		return
 	}
+	t.createService(ctx, i)
 	t.shrinking(ctx, largest, func(size int) error {
 		return t.client(i).Create(ctx, t.largeRelease(i%250, size))
 	})
@@ -139,6 +143,7 @@ func dryRun(ctx context.Context, t *tenant, i int) {
 // policies the most.
 func pester(ctx context.Context, t *tenant, i int) {
 	if i < crowd {
+		t.createService(ctx, i)
 		t.count(t.client(i).Create(ctx, t.release(i)))
 		return
 	}

@@ -1628,7 +1628,7 @@ defects:
 - id: D27
   defect: scaling down removed more Pods than a PodDisruptionBudget allowed
   source: AR#4270
-  outcome: each color has its own PodDisruptionBudget as long as it has Pods
+  outcome: the team's PodDisruptionBudget protects the active color, also after the other color is scaled down
 - id: D28
   defect: users who could write EndpointSlices bypassed the selector
   source: CVE-2021-25740

@@ -80,7 +80,7 @@ func TestRulesOfOneDeployment(t *testing.T) {
 	for _, limit := range []string{"minAvailable: 1", "maxUnavailable: 50%"} {
 		t.Run("a budget of the team with "+limit+" gets a warning", func(t *testing.T) {
 			budget := s.add(t, "policy/v1", "PodDisruptionBudget", "team", "spec: {"+limit+", selector: {matchLabels: {app: shop}}}")
-			s.awaitWarning(t, "PodDisruptionBudget team", "spec.disruptionBudget")
+			s.awaitWarning(t, "PodDisruptionBudget team", "a whole number in maxUnavailable")
 			s.delete(t, budget)
 			s.await(t, "the warning is gone", func(r *v1alpha1.Release) bool { return len(r.Status.Warnings) == 0 })
 		})
@@ -173,7 +173,7 @@ func TestObjectsInheritLabels(t *testing.T) {
 	s.mustVoteAll(t)
 	s.awaitStable(t)
 	for resource, hasOriginal := range map[string]bool{
-		"deployments": false, "poddisruptionbudgets": false, "jobs": false, "controllerrevisions": false, "secrets": true, "services": true,
+		"deployments": false, "jobs": false, "controllerrevisions": false, "secrets": true, "services": true,
 	} {
 		ours := slices.DeleteFunc(s.list(t, resource), func(o unstructured.Unstructured) bool { return o.GetName() == "shop" || o.GetName() == "settings" })
 		if len(ours) != 1 {

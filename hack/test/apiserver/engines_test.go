@@ -245,7 +245,7 @@ func (e *tool) asHandwritten(o *unstructured.Unstructured) {
 	})
 	set("spec.template.spec.containers", containers)(o)
 	set("spec.template.spec.volumes", []any{fieldsOf{"name": "scratch", "emptyDir": fieldsOf{}}})(o)
-	set("spec.services", []any{fieldsOf{"name": shopName, "ports": []any{port(fieldsOf{"name": "http", "port": int64(80), "targetPort": int64(8080)})}}})(o)
+	set("spec.services", []any{fieldsOf{"name": shopName, "ports": []any{int64(80)}}})(o)
 	tested(nil)(o)
 }
 

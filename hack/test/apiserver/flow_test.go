@@ -171,7 +171,6 @@ func (s *shop) promoteAgain(t *testing.T) {
 		}
 		return ""
 	})
-	s.awaitNoBudget(t, "blue")
 	s.await(t, "the operator has seen it", func(r *v1alpha1.Release) bool { return r.Status.Previous == nil })
 }
 

@@ -84,7 +84,6 @@ func recordRules() []rule {
 				change: set("spec.replicas", int64(7)), not: []string{"update"}},
 			{what: "an approver changes previewReplicas", who: "approver", on: "releases/shop", change: set("spec.previewReplicas", int64(1)), not: []string{"update"}},
 			{what: "an approver changes abortScaleDownDelaySeconds", who: "approver", on: "releases/shop", change: set("spec.abortScaleDownDelaySeconds", int64(7)), not: []string{"update"}},
-			{what: "an approver changes disruptionBudget", who: "approver", on: "releases/shop", change: set("spec.disruptionBudget", map[string]any{"maxUnavailable": int64(1)}), not: []string{"update"}},
 			{what: "an approver changes what kubectl apply acts on", row: "sec/145", who: "approver", on: "releases/shop",
 				change: annotate("kubectl.kubernetes.io/last-applied-configuration", "{}"), not: []string{"update"}},
 			{what: "an approver adds a label", row: "sec/145", who: "approver", on: "releases/shop", change: label("tier", "front"), not: []string{"update"}},

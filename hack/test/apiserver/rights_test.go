@@ -49,7 +49,7 @@ var rights = map[string][]string{
 		"cluster: create,delete,get,list,patch,watch apps/deployments",
 		"cluster: create,delete,get,list,patch,watch batch/cronjobs",
 		"cluster: create,delete,get,list,watch apps/controllerrevisions",
-		"cluster: create,delete,get,list,patch,watch policy/poddisruptionbudgets",
+		"cluster: list,watch policy/poddisruptionbudgets",
 		"cluster: create,delete,get,list,patch,watch batch/jobs",
 		"cluster: create,patch events.k8s.io/events",
 		"cluster: delete,get,list,watch /pods",

@@ -27,7 +27,7 @@ func TestApproversChangeNothing(t *testing.T) {
 		"template": map[string]any{"metadata": map[string]any{"annotations": map[string]any{"by": "alice"}}},
 		"services": []any{map[string]any{"name": "other"}}, "checks": map[string]any{}, "config": map[string]any{"configMaps": []any{map[string]any{"name": "a"}}},
 		"observationSeconds": 7, "minReadySeconds": 7, "scaleDownDelaySeconds": 7, "progressDeadlineSeconds": 77, "irreversible": true,
-		"replicas": 7, "previewReplicas": 1, "disruptionBudget": map[string]any{"maxUnavailable": 1},
+		"replicas": 7, "previewReplicas": 1,
 	} {
 		t.Run("refused: "+field, func(t *testing.T) {
 			refused(t, "an approver changes "+field, s.patch(t, "alice", spec(field, value)),

@@ -246,18 +246,9 @@ func TestReleaseSchema(t *testing.T) {
 		"the maximum number of Services":             servicesAre(objects(8, nil)...),
 		"an adopted Deployment":                      all(drop("spec.template"), set("spec.workloadRef", map[string]any{"name": "legacy.shop"})),
 		"no grace at all":                            set("spec.readinessGraceSeconds", int64(0)),
-		"one Pod evicted at once":                    set("spec.disruptionBudget", map[string]any{"maxUnavailable": int64(1)}),
-		"all evicted at once":                        set("spec.disruptionBudget", map[string]any{"maxUnavailable": "100%"}),
-		"the default budget":                         set("spec.disruptionBudget", map[string]any{}),
 	})
 	refusals := tryCases(t, w, o, slices.Concat(releaseCases(), portCases(), partCases()), admitted)
 	wantsEveryRuleTested(t, "releases", slices.Concat(refusals, tryStatus(t, w, o), tryLosingServices(t, w, o)))
-}
-
-const drainable = "disruptionBudget.maxUnavailable must be at least 1, or from 1% to 100%, so that nodes can be drained"
-
-func budget(max any) func(*unstructured.Unstructured) {
-	return set("spec.disruptionBudget", map[string]any{"maxUnavailable": max})
 }
 
 func releaseCases() []schemaCase {
@@ -294,10 +285,6 @@ func releaseCases() []schemaCase {
 		{"an adopted StatefulSet", set("spec.workloadRef", map[string]any{"kind": "StatefulSet", "name": "shop"}), "spec.workloadRef.kind"},
 		{"an invalid name of an adopted Deployment", set("spec.workloadRef", map[string]any{"name": "A_b"}), "spec.workloadRef.name"},
 		{"negative grace", set("spec.readinessGraceSeconds", int64(-1)), "spec.readinessGraceSeconds"},
-		{"a budget of 0", budget(int64(0)), drainable},
-		{"a budget of 0%", budget("0%"), drainable},
-		{"a budget above 100%", budget("101%"), drainable},
-		{"a budget in words", budget("some"), drainable},
 		{"a check without a port", oneCheck("http", map[string]any{"path": "/"}), "port: Required value"},
 		{"a check's name with a space", oneCheck("name", "a b"), "spec.checks.beforeSwitch[0].name"},
 		{"a path that is relative", http("healthz"), "spec.checks.beforeSwitch[0].http.path"},

@@ -4,6 +4,7 @@
 package apiserver
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -16,28 +17,31 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// TestOperatorCreatesTheService tests a Release whose Service the operator creates, until its deletion.
-func TestOperatorCreatesTheService(t *testing.T) {
+// applyService applies the manifest of Service shop. The application does not listen on its second port.
+func (s *shop) applyService(t *testing.T, port int) {
+	t.Helper()
+	s.mustApply(t, "admin", object(t, fmt.Sprintf("apiVersion: v1\nkind: Service\nmetadata: {name: shop, namespace: %s}\n"+
+		"spec: {ports: [{name: http, port: %d, targetPort: http, appProtocol: http}, {name: tls, port: 443, targetPort: tls}]}", s.namespace, port)))
+}
+
+// TestServiceWithAnUnusedPort follows a Release that lists the ports to serve, until its deletion.
+func TestServiceWithAnUnusedPort(t *testing.T) {
 	s := openShop(t)
 	s.deleteService(t)
-	ports := portsAre(port(80, fieldsOf{"name": "http", "targetPort": "http", "appProtocol": "http"}), port(8443, fieldsOf{"name": "tls", "targetPort": int64(8080)}))
-	s.mustApply(t, "dev", s.manifest(t, "v1", ports))
+	s.applyService(t, 80)
+	s.mustApply(t, "dev", s.manifest(t, "v1"))
+	s.awaitStalled(t, v1alpha1.ReasonPortNotServed)
+	s.mustApply(t, "dev", s.manifest(t, "v1", portsAre(8080)))
+	if says := standing(s.awaitStalled(t, v1alpha1.ReasonInvalidSpec)); !strings.Contains(says, "lists port 8080, but Service shop has no such port") {
+		t.Error(says)
+	}
+	s.mustApply(t, "dev", s.manifest(t, "v1", portsAre(80)))
 	digest := s.awaitTested(t)
-	made := s.readService(t)
-	if made.Spec.Type != corev1.ServiceTypeClusterIP || made.Spec.ClusterIP == "" || len(made.Spec.Ports) != 2 || made.Spec.Ports[0].TargetPort.StrVal != "http" || *made.Spec.Ports[0].AppProtocol != "http" {
-		t.Errorf("it is %+v", made.Spec)
-	}
-	if got := s.selector(t); got != v1alpha1.ColorNone || made.Labels[v1alpha1.RoleLabel] != v1alpha1.RoleActive || made.Annotations[v1alpha1.EpochAnnotation] != "0" {
-		t.Errorf("before the first promotion, it selects %q, with labels %v and annotations %v", got, made.Labels, made.Annotations)
-	}
 	s.mustVote(t, "alice", digest)
 	s.mustVote(t, "bob", digest)
-	first := s.awaitActive(t, digest)
-	if first.Status.RevisionNumber != 1 {
-		t.Errorf("the new Service changed the revision: %d", first.Status.RevisionNumber)
-	}
+	s.awaitActive(t, digest)
 	s.awaitStable(t)
-	t.Run("only the operator deletes it", func(t *testing.T) {
+	t.Run("a developer cannot delete it", func(t *testing.T) {
 		refused(t, "a deletion", s.people["dev"].resource("services", s.namespace).Delete(within(t), shopName, metav1.DeleteOptions{}), "You cannot delete Service shop")
 	})
 	t.Run("other ports", s.otherPorts)
@@ -49,12 +53,13 @@ func TestOperatorCreatesTheService(t *testing.T) {
 func (s *shop) otherPorts(t *testing.T) {
 	wants := func(color string, port int32) {
 		t.Helper()
-		if ports := s.readService(t).Spec.Ports; s.selector(t) != color || ports[0].Port != port {
+		if ports := s.readService(t).Spec.Ports; s.selector(t) != color || len(ports) != 2 || ports[0].Port != port {
 			t.Errorf("Service shop selects %q with the ports %+v, want %s with port %d", s.selector(t), ports, color, port)
 		}
 	}
 	first := s.release(t).Status.Active.Digest
-	s.mustApply(t, "dev", s.manifest(t, "v2", portsAre(port(81, fieldsOf{"targetPort": "http"}))))
+	s.applyService(t, 81)
+	s.mustApply(t, "dev", s.manifest(t, "v2", portsAre(81)))
 	second := s.awaitTested(t)
 	wants("blue", 80)
 	s.mustVote(t, "alice", second)
@@ -66,16 +71,18 @@ func (s *shop) otherPorts(t *testing.T) {
 	}
 	s.awaitActive(t, first)
 	wants("blue", 80)
-	s.mustApply(t, "dev", s.manifest(t, "v1", portsAre(port(80, fieldsOf{"name": "http", "targetPort": "http", "appProtocol": "http"}), port(8443, fieldsOf{"name": "tls", "targetPort": int64(8080)}))))
+	s.applyService(t, 80)
+	s.mustApply(t, "dev", s.manifest(t, "v1", portsAre(80)))
 	s.awaitStable(t)
 }
 
-// serviceIsCreatedAgain deletes the active Service without the policies, so that the operator creates it again.
+// serviceIsCreatedAgain deletes the active Service, and applies its manifest again.
 func (s *shop) serviceIsCreatedAgain(t *testing.T) {
 	before := s.release(t)
-	s.withoutPolicies(t)
 	s.deleteService(t)
-	rel := s.await(t, "it is created again and selects the active revision", func(r *v1alpha1.Release) bool {
+	s.awaitStalled(t, v1alpha1.ReasonServiceMissing)
+	s.applyService(t, 80)
+	rel := s.await(t, "the new Service selects the active revision", func(r *v1alpha1.Release) bool {
 		return r.Status.Epoch > before.Status.Epoch && r.Status.Switch.SettleTime != nil
 	})
 	if got := s.selector(t); got != string(rel.Status.Active.Color) || rel.Status.Switch.Reason != v1alpha1.SwitchRepair || rel.Status.Active.Digest != before.Status.Active.Digest {
@@ -101,19 +108,17 @@ func (s *shop) serviceStays(t *testing.T) {
 	}
 }
 
-// TestServiceIsMissing checks that the message names both solutions.
 func TestServiceIsMissing(t *testing.T) {
 	together(t)
 	s := openShop(t)
 	s.deleteService(t)
 	s.mustApply(t, "dev", s.manifest(t, "v1"))
 	says := standing(s.awaitStalled(t, v1alpha1.ReasonServiceMissing))
-	for _, want := range []string{"Create it in namespace " + s.namespace, "set services[].ports and the operator creates it: kubectl edit release shop -n " + s.namespace} {
-		if !strings.Contains(says, want) {
-			t.Errorf("%s; want %q in it", says, want)
-		}
+	if want := "Create it in namespace " + s.namespace; !strings.Contains(says, want) {
+		t.Errorf("%s; want %q in it", says, want)
 	}
-	s.promote(t, "v1", portsAre(port(80, nil)))
+	s.mustApply(t, "admin", s.serviceInGit(t))
+	s.mustVoteAll(t)
 }
 
 func (s *shop) awaitStalled(t *testing.T, reason string) *v1alpha1.Release {

@@ -232,3 +232,27 @@ func (s *shop) promote(t testing.TB, version string, changes ...func(*unstructur
 	s.mustVote(t, "bob", digest)
 	return s.awaitActive(t, digest)
 }
+
+// mustVoteAll approves the newest candidate and waits for its promotion.
+func (s *shop) mustVoteAll(t *testing.T) {
+	t.Helper()
+	digest := s.awaitTested(t)
+	s.mustVote(t, "alice", digest)
+	s.mustVote(t, "bob", digest)
+	s.awaitActive(t, digest)
+}
+
+// pods returns the Pods of a color that are not terminating.
+func (s *shop) pods(t *testing.T, color string) (names []string) {
+	t.Helper()
+	list, err := s.admin.resource("pods", s.namespace).List(within(t), metav1.ListOptions{LabelSelector: v1alpha1.ColorLabel + "=" + color})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range list.Items {
+		if list.Items[i].GetDeletionTimestamp() == nil {
+			names = append(names, list.Items[i].GetName())
+		}
+	}
+	return names
+}

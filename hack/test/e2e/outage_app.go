@@ -180,6 +180,15 @@ func (a *app) submit(version string, changes ...change) {
 	})
 }
 
+// retarget changes the target port in the manifest of the Service as a developer.
+func (a *app) retarget(port int) {
+	patch := fmt.Appendf(nil, `{"spec":{"ports":[{"name":"http","port":80,"targetPort":%d}]}}`, port)
+	a.as("dev", fmt.Sprint("moves the Service to port ", port), func(c client.Client) error {
+		svc := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: a.Release.Namespace, Name: a.Release.Name}}
+		return c.Patch(a.ctx, svc, client.RawPatch(types.MergePatchType, patch))
+	})
+}
+
 // release applies a version, and waits until people can vote on it.
 func (a *app) release(version string, changes ...change) {
 	a.submit(version, changes...)

@@ -85,9 +85,7 @@ func (a *app) portMoves() {
 	}
 	a.submit("v2", moved)
 	a.says(v1alpha1.ConditionStalled, v1alpha1.ReasonPortNotServed)
-	a.release("v2", moved, func(spec *v1alpha1.ReleaseSpec) {
-		spec.Services[0].Ports = []v1alpha1.ServicePort{{Name: "http", Port: 80, TargetPort: new(intstr.FromInt32(9090))}}
-	})
+	a.retarget(9090)
 	a.promote()
 	a.rollBack()
 	a.rolledBack()
@@ -125,9 +123,9 @@ func (a *app) strictMTLS() {
 	meshed := func(spec *v1alpha1.ReleaseSpec) {
 		c := &spec.Template.Spec.Containers[0]
 		c.Env, c.Ports[0].ContainerPort = []corev1.EnvVar{{Name: "ADDRESS", Value: ":8443"}}, 8443
-		spec.Services[0].Ports = []v1alpha1.ServicePort{{Name: "http", Port: 80, TargetPort: new(intstr.FromInt32(8443))}}
 	}
 	a.blinded(strict, func() {
+		a.retarget(8443)
 		a.submit("v2", meshed)
 		a.says(v1alpha1.ConditionStalled, v1alpha1.ReasonChecksUnreachable)
 		a.submit("v2", meshed, observeFor(1), func(spec *v1alpha1.ReleaseSpec) { spec.Checks.BeforeSwitch = nil })

@@ -70,7 +70,7 @@ func Content(w *world.World, st *v1alpha1.ReleaseStatus) (string, error) {
 //guard:i1
 func (c *State) digestInput(revisionNumber int64, w world.Workload, adopted string) digest.Input {
 	services := make([]digest.Service, 0, len(c.Services))
-	for _, ref := range c.ServiceRefs() {
+	for _, ref := range c.SpecServices() {
 		if svc := c.Service(ref.Name); svc != nil {
 			services = append(services, digest.Service{Name: ref.Name, Preview: ref.PreviewServiceName(), Ports: ref.ApprovedPorts(svc.Ports)})
 		}

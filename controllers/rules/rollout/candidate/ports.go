@@ -31,13 +31,15 @@ func (c *State) testConnections(w world.Workload) {
 		c.Runs = append(c.Runs, run)
 		return c.Result(run)
 	}
-	for _, ref := range c.ServiceRefs() {
+	for _, ref := range c.SpecServices() {
 		for _, p := range c.ApprovedPorts(ref) {
 			check := v1alpha1.Check{
 				Name: fmt.Sprintf("%s:%d", ref.Name, p.Port), TCP: &v1alpha1.TCPCheck{Port: p.TargetPort}, PeriodSeconds: 5, TimeoutSeconds: 1, FailureThreshold: 3,
 			}
 			number, missing := checklist.PortOf(check, pod), fault.PortNotServed{Service: ref.Name, Port: p.TargetPort.String()}
 			switch {
+			case !ref.Serves(p):
+				continue
 			case p.TargetPort.Type == intstr.String && !checklist.HasPort(pod, func(k corev1.ContainerPort) bool { return k.Name == p.TargetPort.StrVal }):
 				c.Alarm(missing)
 				continue
@@ -91,7 +93,7 @@ func (c *State) routePreview(svc *world.Service, color v1alpha1.Color) {
 		Service: svc.Name, Preview: pv.Name, Exists: pv.Exists, Selector: pv.Selector, Color: color, Headless: svc.Headless, Keys: c.KeysFor(pv.Manifest.Selector, color),
 	}
 	if !pv.OfPeople {
-		a.Ports = world.PortsWith(c.ServiceRefs(), svc)
+		a.Ports = world.PortsWith(c.SpecServices(), svc)
 	}
 	keys, _ := servicespec.Split(pv.Selector)
 	switch {
@@ -109,6 +111,6 @@ func (c *State) routePreview(svc *world.Service, color v1alpha1.Color) {
 //guard:i1
 func (c *State) UndoesWithOtherPorts() bool {
 	return c.Undoing() && slices.ContainsFunc(c.Services, func(svc world.Service) bool {
-		return c.AwaitsPorts(&svc) && c.PortHashes(c.ServiceRefs())[svc.Name] != c.RolledBack.PortHashes[svc.Name]
+		return c.AwaitsPorts(&svc) && c.PortHashes(c.SpecServices())[svc.Name] != c.RolledBack.PortHashes[svc.Name]
 	})
 }

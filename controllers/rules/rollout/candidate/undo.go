@@ -82,7 +82,7 @@ func (c *State) undo() {
 //guard:i1
 func (c *State) undoObstacle() fault.UndoCause {
 	back := c.RolledBack
-	now := c.PortHashes(c.ServiceRefs())
+	now := c.PortHashes(c.SpecServices())
 	switch {
 	case c.Status == nil || c.Status.RevisionHash != back.RevisionHash || c.RevisionHash != back.RevisionHash:
 		return fault.SpecChanged
@@ -90,9 +90,7 @@ func (c *State) undoObstacle() fault.UndoCause {
 		return fault.Vetoed
 	case c.Requester(v1alpha1.RollbackAnnotation, back.RollbackRequest()) != "":
 		return fault.RollbackStillRequested
-	case slices.ContainsFunc(c.Spec().Services, func(ref v1alpha1.ServiceRef) bool {
-		return len(ref.Ports) == 0 && now[ref.Name] != back.PortHashes[ref.Name]
-	}):
+	case slices.ContainsFunc(c.Spec().Services, func(ref v1alpha1.ServiceRef) bool { return now[ref.Name] != back.PortHashes[ref.Name] }):
 		return fault.PortsChanged
 	}
 	return 0

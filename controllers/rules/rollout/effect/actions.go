@@ -10,7 +10,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
 // Action is one write to the API server. Only this package has implementations.
@@ -39,13 +38,6 @@ type TakeOwnership struct {
 type MarkService struct {
 	world.Seen
 	Deletable bool
-}
-
-// CreateService creates a missing Service that selects nothing. So a slow process that does this late
-// moves no traffic.
-type CreateService struct {
-	Service string
-	Ports   []corev1.ServicePort
 }
 
 // ApplyDeployment deploys the revision of the spec to a color or, if Template is not nil, an earlier
@@ -114,27 +106,6 @@ type Restart struct {
 	Number     int64
 	// Requested is the time of the request that it fulfills, in microseconds since 1970, or 0.
 	Requested int64
-}
-
-// ApplyBudget creates or restores the PodDisruptionBudget of a color. An empty ResourceVersion means
-// that it does not exist.
-type ApplyBudget struct {
-	Color           v1alpha1.Color
-	ResourceVersion string
-	MaxUnavailable  intstr.IntOrString
-}
-
-// DeleteBudget deletes the PodDisruptionBudget of a color as it was read.
-type DeleteBudget struct {
-	Color           v1alpha1.Color
-	ResourceVersion string
-}
-
-// OrphanBudget orphans the PodDisruptionBudget of a color. The Deployment becomes its owner, so
-// that Kubernetes deletes both together.
-type OrphanBudget struct {
-	Color           v1alpha1.Color
-	ResourceVersion string
 }
 
 // RoutePreview makes a preview Service select a color, and creates it with Ports if it does not
@@ -230,7 +201,6 @@ type OrphanService struct {
 
 func (TakeOwnership) isAction()     {}
 func (MarkService) isAction()       {}
-func (CreateService) isAction()     {}
 func (ApplyDeployment) isAction()   {}
 func (Scale) isAction()             {}
 func (Restart) isAction()           {}
@@ -247,7 +217,4 @@ func (OrphanService) isAction()     {}
 func (CopyConfig) isAction()        {}
 func (RotateSecret) isAction()      {}
 func (MarkConfig) isAction()        {}
-func (ApplyBudget) isAction()       {}
-func (DeleteBudget) isAction()      {}
-func (OrphanBudget) isAction()      {}
 func (CreateRecord) isAction()      {}

@@ -59,8 +59,6 @@ const (
 	NoticeSecretRotated      = "SecretRotated"
 	NoticePodDeleted         = "PodDeleted"
 	NoticePartRestored       = "PartRestored"
-	NoticeBudgetRestored     = "BudgetRestored"
-	NoticeBudgetLeftToOthers = "BudgetLeftToOthers"
 	NoticeApplicationKept    = "ApplicationKept"
 	NoticeRiskDetected       = "RiskDetected"
 	NoticeStalled            = "Stalled"
@@ -129,7 +127,7 @@ func Events() []Explanation {
 		{NoticePreviousUnhealthy, "The previous revision fails its checks or lacks Pods. Until it recovers, the operator does not roll back to it automatically. If it has failed since the switch, the operator restarts its Pods once.", "Look at its Pods. If both revisions fail, look at what they depend on. " + look},
 		{NoticeUndoStarted, "A person undoes the last rollback. The operator starts that revision again and tests it. It needs no new votes.", nothing},
 		{NoticeBackupRestored, "A cluster administrator or a trusted program confirmed a revision from a backup. It becomes the active revision without votes.", "If you expected no restore, ask the user in the message."},
-		{NoticeSelectorRepaired, "Somebody changed the selector or the ports of a Service, or deleted the Service. The operator restored it.", "Find the writer in the audit log of the API server, and stop it from changing the Service."},
+		{NoticeSelectorRepaired, "Somebody changed the selector or the ports of a Service, or deleted the Service and created it again. The operator routes it to the active color again.", "Find the writer in the audit log of the API server, and stop it from changing the Service."},
 		{NoticeAdoptedScaledDown, "The operator has deleted the old Pods of the Deployment in spec.workloadRef.", "Nothing. Keep the Deployment, because it has the Pod template."},
 		{NoticeColorRetired, "The operator scales the previous revision to zero, because its time as a rollback target is over (scaleDownDelaySeconds).", nothing},
 		{NoticeRestartStarted, "Somebody requested a restart of the active Pods.", nothing},
@@ -139,8 +137,6 @@ func Events() []Explanation {
 		{NoticeSecretRotated, "A trusted program changed values of a Secret that people approved as rotating. The operator passes them to the active Pods.", nothing},
 		{NoticeConfigRestored, "Somebody changed or deleted a copy of a ConfigMap or Secret. The operator restored the approved copy.", "Find the writer in the audit log of the API server, and stop it from changing the copy."},
 		{NoticePartRestored, "Somebody changed or deleted the Deployment of a worker, or a CronJob of the Release. The operator restores the content of the active revision.", "Find the writer in the audit log of the API server. To change the part, change the Release or the object in its workloadRef."},
-		{NoticeBudgetRestored, "Somebody changed or deleted a PodDisruptionBudget of the operator. The operator restored it.", "To change the budget, set spec.disruptionBudget in the Release."},
-		{NoticeBudgetLeftToOthers, "The operator creates no PodDisruptionBudget, because an existing one covers the same Pods or has the same name.", nothing},
 		{NoticeApplicationKept, "Somebody deleted the Release, but not all of its Services. The active Deployment keeps serving, and people can change it without approval.", "To end the application, delete its Services. To find them: kubectl get services -n NAMESPACE -o wide"},
 		{NoticeRiskDetected, "The field status.warnings has a new entry. The Release continues, but another object does not work as its owner expects.", "Follow the message. " + look},
 		{NoticeStalled, "The Release cannot continue until somebody acts. The message says what to do.", "Follow the message. " + look},

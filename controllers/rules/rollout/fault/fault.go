@@ -39,6 +39,11 @@ type (
 		Service string
 		Active  bool
 	}
+	// PortMissing is a number in services[].ports that the Service lacks.
+	PortMissing struct {
+		Service string
+		Port    int32
+	}
 	// PreviewInUse is a preview that is also an active Service or another preview.
 	PreviewInUse   struct{ Service, Preview string }
 	PreviewForeign struct{ Service, Preview string }
@@ -50,18 +55,14 @@ type (
 	SelectsCandidate struct{ Service string }
 	// SelectorMissing is a Service without a selector that still has the old Pods as endpoints.
 	SelectorMissing struct{ Service string }
-	// RepairsUndone is a Service that something keeps changing or, if Deleted, deleting.
-	RepairsUndone struct {
-		Service string
-		Deleted bool
-	}
+	// RepairsUndone is a Service that something keeps changing.
+	RepairsUndone struct{ Service string }
 )
 
 // Faults of other objects.
 type (
 	DeploymentForeign struct{ Name string }
 	Drifted           struct{ Deployment string }
-	BudgetConflict    struct{ Name string }
 	WriteRefused      struct{ Error string }
 	// PartForeign is an object of others with the name that a worker or CronJob needs.
 	PartForeign struct{ Kind, Name string }
@@ -175,7 +176,8 @@ func (ImageNotPinned) Reason() string       { return v1alpha1.ReasonImageNotPinn
 func (PodSecurity) Reason() string          { return v1alpha1.ReasonPodSecurity }
 func (NoDigest) Reason() string             { return v1alpha1.ReasonInvalidSpec }
 func (TooManyServices) Reason() string      { return v1alpha1.ReasonInvalidSpec }
-func (TooManyPorts) Reason() string         { return v1alpha1.ReasonServicePortsDiffer }
+func (TooManyPorts) Reason() string         { return v1alpha1.ReasonServiceUnsupported }
+func (PortMissing) Reason() string          { return v1alpha1.ReasonInvalidSpec }
 func (NamespaceFull) Reason() string        { return v1alpha1.ReasonNamespaceFull }
 func (Ungoverned) Reason() string           { return v1alpha1.ReasonNamespaceNotGoverned }
 func (RevisionSpent) Reason() string        { return v1alpha1.ReasonNamespaceNotGoverned }
@@ -193,7 +195,6 @@ func (DeploymentForeign) Reason() string    { return v1alpha1.ReasonWorkloadFore
 func (PartForeign) Reason() string          { return v1alpha1.ReasonWorkloadForeign }
 func (PartLost) Reason() string             { return v1alpha1.ReasonDrifted }
 func (Drifted) Reason() string              { return v1alpha1.ReasonDrifted }
-func (BudgetConflict) Reason() string       { return v1alpha1.ReasonBudgetConflict }
 func (WriteRefused) Reason() string         { return v1alpha1.ReasonWriteRefused }
 func (CopyForeign) Reason() string          { return v1alpha1.ReasonConfigForeign }
 func (CopyLost) Reason() string             { return v1alpha1.ReasonConfigLost }

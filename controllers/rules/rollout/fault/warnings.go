@@ -8,7 +8,7 @@ type Warning interface{ isWarning() }
 
 // Warnings about what both colors share.
 type (
-	// BudgetCountsBoth is a PodDisruptionBudget of others for which idle Pods can stand in for active ones.
+	// BudgetCountsBoth is a PodDisruptionBudget for which idle Pods can stand in for active ones.
 	BudgetCountsBoth struct{ Name string }
 	// AutoscalerCountsBoth is a HorizontalPodAutoscaler that measures the Pods of both colors.
 	AutoscalerCountsBoth struct{ Name string }
@@ -59,12 +59,9 @@ func (RotationNeedsApproval) isWarning() {}
 type (
 	// ServiceSelectsBoth is a Service that selects the Pods of both colors, because the Release does not switch it.
 	ServiceSelectsBoth struct{ Name string }
-	// PortsIgnored is a Service whose manifest has other ports than spec.services.
-	PortsIgnored struct{ Name string }
 )
 
 func (ServiceSelectsBoth) isWarning() {}
-func (PortsIgnored) isWarning()       {}
 
 // Warnings about workers, CronJobs and steps.
 type (

@@ -50,7 +50,7 @@ func (g *Ruling) awaitsRecords() bool {
 func (g *Ruling) promotion() *effect.Move {
 	c := g.candidate.Status
 	spec, reason := g.Spec(), g.Method()
-	services := g.ServicesWithActive(g.serving.Active, g.ServiceRefs())
+	services := g.ServicesWithActive(g.serving.Active, g.SpecServices())
 	var removed []string
 	for _, ref := range services {
 		if !v1alpha1.HasService(spec.Services, ref.Name) {
@@ -63,7 +63,7 @@ func (g *Ruling) promotion() *effect.Move {
 		Authors: slices.Clone(c.Authors), Services: services, RemovedServices: removed, PortHashes: g.PortHashes(services), AfterSwitch: checklist.AfterSwitch(spec),
 		Irreversible: spec.Irreversible, Approvers: approversOf(g.Verdict), CheckHashes: digest.Checks(checklist.BeforeSwitch(spec)),
 		StepHashes: digest.Steps(spec.Steps), Commits: g.Trace(c, g.serving.Active).Commits,
-		ReplacedPorts: g.portsReplacedBy(g.ServiceRefs()),
+		ReplacedPorts: g.portsReplacedBy(g.SpecServices()),
 	})}
 	if back := g.candidate.RolledBack; reason == v1alpha1.SwitchUndo {
 		m.AskedBy, m.Message = back.AskedBy, back.AskedBy+" undid the rollback"
@@ -155,10 +155,10 @@ func (g *Ruling) Obstacle() Obstacle {
 }
 
 // portsReplacedBy lists the current ports of the Services whose ports a revision changes.
-func (g *Ruling) portsReplacedBy(refs []v1alpha1.ServiceRef) (replaced []v1alpha1.ServiceRef) {
+func (g *Ruling) portsReplacedBy(refs []v1alpha1.RoutedService) (replaced []v1alpha1.RoutedService) {
 	for i := range g.Services {
 		if svc := &g.Services[i]; world.PortsDiffer(refs, svc) {
-			replaced = append(replaced, v1alpha1.ServiceRef{Name: svc.Name, Ports: v1alpha1.PortsOf(svc.Ports)})
+			replaced = append(replaced, v1alpha1.RoutedService{ServiceRef: v1alpha1.ServiceRef{Name: svc.Name}, SwitchedPorts: v1alpha1.PortsOf(svc.Ports)})
 		}
 	}
 	return replaced

@@ -215,7 +215,7 @@ func (s *State) copyOfAdopted(c v1alpha1.Color) *v1alpha1.PreviousStatus {
 	if !s.copyReady(c) {
 		return nil
 	}
-	services := slices.DeleteFunc(slices.Clone(spec.Services), func(ref v1alpha1.ServiceRef) bool { return s.Adopted.Selector(ref.Name) == nil })
+	services := slices.DeleteFunc(v1alpha1.Routed(spec.Services), func(ref v1alpha1.RoutedService) bool { return s.Adopted.Selector(ref.Name) == nil })
 	return &v1alpha1.PreviousStatus{Revision: WithSettings(spec, v1alpha1.Revision{
 		Color: c, Digest: w.TemplateHash, TemplateHash: w.TemplateHash, RevisionHash: w.RevisionHash, Config: slices.Clone(s.AdoptedDeployment.Config),
 		SpecHash: s.SpecHash, Source: v1alpha1.TemplateSource{Name: s.Adopted.Name, Hash: s.AdoptedDeployment.TemplateHash},

@@ -81,7 +81,7 @@ func (s *State) runJobs(previous health) {
 func (s *State) planJob(d v1alpha1.Check) effect.JobPlan {
 	active := s.Active
 	pods, start := checklist.JobTargets(s.Workload(active.Color), 1), active.StartTime.Add(world.Seconds(d.InitialDelaySeconds))
-	services := slices.DeleteFunc(slices.Clone(active.Services), func(ref v1alpha1.ServiceRef) bool { return slices.Contains(active.RemovedServices, ref.Name) })
+	services := slices.DeleteFunc(active.ServiceRefs(), func(ref v1alpha1.ServiceRef) bool { return slices.Contains(active.RemovedServices, ref.Name) })
 	plan := effect.JobPlan{Epoch: active.Epoch, CreateJob: effect.CreateJob{
 		Task: world.Task{Check: d.Name, Digest: active.Digest}, Spec: d.Job, Stage: v1alpha1.StageAfterSwitch,
 		Color: active.Color, Services: services, Targets: pods, Config: active.Config,

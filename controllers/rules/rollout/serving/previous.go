@@ -106,7 +106,7 @@ const noServerError = "100-499"
 const watchPeriod = 5
 
 // lacksPods says why the previous revision cannot carry the traffic. It may have a quarter fewer ready Pods than the
-// active one, as the default disruption budget allows.
+// active one, as a Deployment may have during a rolling update.
 //
 //guard:i11
 func (s *State) lacksPods(w world.Workload) string {
@@ -173,10 +173,10 @@ func asCheck(p *corev1.Probe) v1alpha1.Check {
 }
 
 // tcpTargets are the TCP ports of Pods to which some Services send traffic.
-func (s *State) tcpTargets(refs []v1alpha1.ServiceRef) (ports []intstr.IntOrString) {
+func (s *State) tcpTargets(refs []v1alpha1.RoutedService) (ports []intstr.IntOrString) {
 	for _, ref := range refs {
 		for _, p := range s.ApprovedPorts(ref) {
-			if p.Protocol == corev1.ProtocolTCP && !slices.Contains(ports, p.TargetPort) {
+			if ref.Serves(p) && p.Protocol == corev1.ProtocolTCP && !slices.Contains(ports, p.TargetPort) {
 				ports = append(ports, p.TargetPort)
 			}
 		}
@@ -185,8 +185,8 @@ func (s *State) tcpTargets(refs []v1alpha1.ServiceRef) (ports []intstr.IntOrStri
 }
 
 // withReplacedPorts returns Services with the ports that they had before the last promotion.
-func (s *State) withReplacedPorts(refs []v1alpha1.ServiceRef) []v1alpha1.ServiceRef {
-	var replaced []v1alpha1.ServiceRef
+func (s *State) withReplacedPorts(refs []v1alpha1.RoutedService) []v1alpha1.RoutedService {
+	var replaced []v1alpha1.RoutedService
 	if sw := s.traffic.Moving(); sw != nil && sw.Reason.Promotes() {
 		replaced = sw.To.ReplacedPorts
 	} else if s.Active != nil {
@@ -194,8 +194,8 @@ func (s *State) withReplacedPorts(refs []v1alpha1.ServiceRef) []v1alpha1.Service
 	}
 	refs = slices.Clone(refs)
 	for _, was := range replaced {
-		if i := slices.IndexFunc(refs, func(r v1alpha1.ServiceRef) bool { return r.Name == was.Name }); i >= 0 {
-			refs[i].Ports = was.Ports
+		if i := slices.IndexFunc(refs, func(r v1alpha1.RoutedService) bool { return r.Name == was.Name }); i >= 0 {
+			refs[i].SwitchedPorts = was.SwitchedPorts
 		}
 	}
 	return refs

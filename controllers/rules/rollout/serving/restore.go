@@ -123,8 +123,8 @@ func (s *State) revisionInBackup() (to v1alpha1.Revision, err error) {
 // servicesInBackup adds the Services that select a color to the approved ones. removed are those that people may delete.
 //
 //guard:i1
-func (s *State) servicesInBackup(approved []v1alpha1.ServiceRef) (refs []v1alpha1.ServiceRef, removed []string) {
-	refs = slices.Clone(approved)
+func (s *State) servicesInBackup(approved []v1alpha1.ServiceRef) (services []v1alpha1.RoutedService, removed []string) {
+	refs := slices.Clone(approved)
 	for i := range s.Services {
 		svc := &s.Services[i]
 		if svc.Owner != s.Release.Name || svc.Color != v1alpha1.Blue && svc.Color != v1alpha1.Green && !svc.Both || v1alpha1.HasService(refs, svc.Name) {
@@ -136,7 +136,7 @@ func (s *State) servicesInBackup(approved []v1alpha1.ServiceRef) (refs []v1alpha
 	}
 	slices.SortFunc(refs, func(a, b v1alpha1.ServiceRef) int { return cmp.Compare(a.Name, b.Name) }) // the cache has no order
 	slices.Sort(removed)
-	return refs, removed
+	return v1alpha1.Routed(refs), removed
 }
 
 // recordRestore makes the revision from a backup active. It needs no observation, because the traffic has not moved.

@@ -166,7 +166,7 @@ func (s *State) forgetDeleted() {
 		}
 		return !s.MayRoute(s.Active, svc)
 	}
-	s.Active.Services = slices.DeleteFunc(slices.Clone(s.Active.Services), func(ref v1alpha1.ServiceRef) bool { return gone(ref.Name) })
+	s.Active.Services = slices.DeleteFunc(slices.Clone(s.Active.Services), func(ref v1alpha1.RoutedService) bool { return gone(ref.Name) })
 	s.Active.RemovedServices = slices.DeleteFunc(slices.Clone(s.Active.RemovedServices), func(name string) bool { return !s.Active.Routes(name) })
 }
 
@@ -174,8 +174,8 @@ func (s *State) forgetDeleted() {
 // the target was deleted since, and may belong to another user now.
 //
 //guard:i1
-func (s *State) rollbackServices(target []v1alpha1.ServiceRef) []v1alpha1.ServiceRef {
-	return slices.DeleteFunc(s.ServicesWithActive(s.Active, target), func(ref v1alpha1.ServiceRef) bool { return !s.Active.Routes(ref.Name) })
+func (s *State) rollbackServices(target []v1alpha1.RoutedService) []v1alpha1.RoutedService {
+	return slices.DeleteFunc(s.ServicesWithActive(s.Active, target), func(ref v1alpha1.RoutedService) bool { return !s.Active.Routes(ref.Name) })
 }
 
 //guard:i2
@@ -458,14 +458,11 @@ func (s *State) recreate() {
 	}
 }
 
-// RepairLimit is how many repairs there are within RepairWindow before the operator stops and
+// repairLimit is how many repairs there are within traffic.RepairWindow before the operator stops and
 // reports the Service. Otherwise it would fight another controller forever.
-const (
-	RepairLimit  = 3
-	RepairWindow = traffic.RepairWindow
-)
+const repairLimit = 3
 
-// repair restores selectors that somebody changed, and Services that somebody deleted.
+// repair restores selectors that somebody changed, and routes Services that somebody created again.
 func (s *State) repair() {
 	if s.Active == nil || !s.settled() || !s.traffic.Fenced() {
 		return
@@ -474,9 +471,9 @@ func (s *State) repair() {
 	if len(moved) == 0 {
 		return
 	}
-	if n, until := s.recentRepairs(); n >= RepairLimit {
+	if n, until := s.recentRepairs(); n >= repairLimit {
 		s.WakeBy(until)
-		s.Block(fault.RepairsUndone{Service: moved[0].Name, Deleted: s.NeedsCreation(s.Active, moved[0])})
+		s.Block(fault.RepairsUndone{Service: moved[0].Name})
 		return
 	}
 	s.ask(effect.Move{Reason: v1alpha1.SwitchRepair, To: s.Active.Revision, Message: s.whyRepair(moved[0])})
@@ -485,9 +482,6 @@ func (s *State) repair() {
 // whyRepair says what a repair restores. Either somebody changed the selector, or a slow process
 // of the operator that still carried out a canceled switch.
 func (s *State) whyRepair(svc *world.Service) string {
-	if s.NeedsCreation(s.Active, svc) {
-		return fmt.Sprintf("Somebody deleted Service %s. The operator creates it again for %s", svc.Name, s.Active.Color)
-	}
 	if svc.Color == s.Active.Color && world.PortsDiffer(s.Active.Services, svc) {
 		return fmt.Sprintf("Somebody changed the ports of Service %s. The operator restores the approved ports", svc.Name)
 	}
@@ -498,11 +492,11 @@ func (s *State) whyRepair(svc *world.Service) string {
 	return fmt.Sprintf("%s changed the selector of Service %s. The operator restores it to %s", who, svc.Name, s.Active.Color)
 }
 
-// misrouted are the Services of the active revision that somebody changed or deleted.
+// misrouted are the Services of the active revision that somebody changed, or deleted and created again.
 func (s *State) misrouted() (services []*world.Service) {
 	for i := range s.Services {
 		svc := &s.Services[i]
-		if s.Active.Routes(svc.Name) && (s.changed(svc) || s.NeedsCreation(s.Active, svc)) {
+		if s.Active.Routes(svc.Name) && s.changed(svc) {
 			services = append(services, svc)
 		}
 	}
@@ -518,7 +512,7 @@ func (s *State) changed(svc *world.Service) bool {
 // recentRepairs counts the repairs in the window, and says when the oldest leaves it.
 func (s *State) recentRepairs() (n int, until time.Time) {
 	for _, h := range s.traffic.History {
-		if end := h.Time.Add(RepairWindow); h.Reason == v1alpha1.SwitchRepair && end.After(s.Now) {
+		if end := h.Time.Add(traffic.RepairWindow); h.Reason == v1alpha1.SwitchRepair && end.After(s.Now) {
 			n, until = n+1, end
 		}
 	}

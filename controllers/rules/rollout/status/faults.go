@@ -6,7 +6,6 @@ package status
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -47,9 +46,11 @@ func (r *report) explain(of fault.Fault) explanation {
 		return explanation{say("The Release switches %d Services, but %d are allowed", f.Count, f.Limit),
 			"This includes Services that were removed from spec.services. Delete those that you no longer need"}
 	case fault.TooManyPorts:
-		at := slices.IndexFunc(r.Spec().Services, func(ref v1alpha1.ServiceRef) bool { return ref.Name == f.Service })
-		return explanation{say("Service %s has other ports than services[].ports, and too many to restore them at a rollback", f.Service),
-			say(`Use a new Service, or accept these ports: kubectl patch release %s -n %s --type=json -p '[{"op":"remove","path":"/spec/services/%d/ports"}]'`, r.Release.Name, namespace, at)}
+		return explanation{say("Service %s has more than %d ports, so a rollback could not restore them after a change", f.Service, v1alpha1.MaxServicePorts),
+			"Apply its earlier manifest again. To change the ports, use a new Service"}
+	case fault.PortMissing:
+		return explanation{say("spec.services[].ports lists port %d, but Service %s has no such port", f.Port, f.Service),
+			"List numbers from spec.ports[].port of the Service, or remove the list"}
 	case fault.Ungoverned:
 		if f.Planted == "" {
 			return explanation{say("The operator could not label and inspect namespace %s", namespace),
@@ -70,10 +71,9 @@ func (r *report) explain(of fault.Fault) explanation {
 	case fault.ServiceMissing:
 		create := say("Create it in namespace %s", namespace)
 		if f.Active {
-			return explanation{say("Service %s in spec.services does not exist, and no approved services[].ports describe it", f.Service), create}
+			create += " with the ports that it had. With other ports, it gets no traffic until the next promotion"
 		}
-		return explanation{say("Service %s in spec.services does not exist", f.Service),
-			say("%s, or set services[].ports and the operator creates it: kubectl edit release %s -n %s", create, r.Release.Name, namespace)}
+		return explanation{say("Service %s in spec.services does not exist", f.Service), create}
 	case fault.PreviewInUse:
 		return explanation{say("Service %s cannot be the preview of Service %s, because the active revision or another Service uses it", f.Preview, f.Service), otherPreview}
 	case fault.PreviewForeign:
@@ -88,10 +88,6 @@ func (r *report) explain(of fault.Fault) explanation {
 	case fault.SelectorMissing:
 		return explanation{say("Service %s has no selector, so the operator cannot keep its traffic on the old Pods", f.Service), "Add the selector to its manifest again"}
 	case fault.RepairsUndone:
-		if f.Deleted {
-			return explanation{say("Something keeps deleting the active Service %s, or the API server refuses to create it", f.Service),
-				"Exclude the Service from pruning, and check the quota: kubectl get resourcequota -n " + namespace}
-		}
 		return explanation{"Something keeps changing the selector or the ports of Service " + f.Service, "Check that the webhook and the admission policies of Countersign are installed"}
 
 	case fault.DeploymentForeign:
@@ -105,8 +101,6 @@ func (r *report) explain(of fault.Fault) explanation {
 	case fault.PartLost:
 		return explanation{say("Somebody deleted or changed ControllerRevision %s, so the operator cannot give %s the active content", f.Record, f.Part),
 			"Apply the manifests of the active revision again, or promote a new revision"}
-	case fault.BudgetConflict:
-		return explanation{"Somebody keeps changing or deleting PodDisruptionBudget " + f.Name, "Set spec.disruptionBudget instead, or create a budget for the Pods with another name"}
 	case fault.WriteRefused:
 		return explanation{"The API server refuses a write of the operator", f.Error}
 	case fault.CopyForeign:
@@ -133,7 +127,7 @@ func (r *report) explain(of fault.Fault) explanation {
 			why += ", and no container declares this port"
 		}
 		return explanation{say("The candidate does not serve target port %s of Service %s: %s", f.Port, f.Service, why),
-			"Make the application listen on this port, or set the right ports in spec.services[].ports. They switch together with the traffic"}
+			"Make the application listen on this port, or correct the targetPort in the Service. If nothing uses this port, list the other ports in spec.services[].ports"}
 	case fault.CandidateUnreachable:
 		if f.Refused {
 			return explanation{say("Check %s cannot connect to the candidate: %s", f.Check, f.Error), "Fix the port of the check"}

@@ -47,15 +47,13 @@ func (r *report) explainWarning(of fault.Warning) explanation {
 			"Ask the platform team to add the program to spec.trustedPrograms of each ApprovalPolicy with rules"}
 	case fault.BudgetCountsBoth:
 		return explanation{say("PodDisruptionBudget %s counts the Pods of both colors, so a drain can evict too many active Pods", w.Name),
-			"Remove it and set spec.disruptionBudget in the Release, or give it a maxUnavailable that is a number"}
+			"Give it a whole number in maxUnavailable instead, such as 1"}
 	case fault.AutoscalerCountsBoth:
 		return explanation{say("HorizontalPodAutoscaler %s measures the Pods of both colors, so it can choose a wrong size while both run", w.Name),
 			say("Set spec.replicas in the Release, and make Release %s its scaleTargetRef", r.Release.Name)}
 	case fault.ServiceSelectsBoth:
 		return explanation{say("Service %s selects the Pods of both colors, so it also reaches candidates that nobody approved", w.Name),
 			"Add it to spec.services, unless only monitoring uses it"}
-	case fault.PortsIgnored:
-		return explanation{say("Service %s does not get the ports of its manifest, because spec.services lists others", w.Name), "Unless you want that, remove services[].ports from the Release"}
 	case fault.AutoscalerIgnored:
 		return explanation{say("HorizontalPodAutoscaler %s has no effect, because the Release has its own spec.replicas", w.Name),
 			say("Remove that field, or make Release %s its scaleTargetRef", r.Release.Name)}

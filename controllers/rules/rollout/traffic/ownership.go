@@ -13,7 +13,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// Own takes ownership of the Services in the spec, creates missing ones, and orphans those that
+// Own takes ownership of the Services in the spec, and orphans those that
 // the Release no longer needs. It waits while a switch is in progress or requested.
 func Own(t Flow, routes effect.Routes, request *effect.Move) Flow {
 	if t.active, t.requested = routes.Active, request != nil; t.Busy() {
@@ -21,7 +21,6 @@ func Own(t Flow, routes effect.Routes, request *effect.Move) Flow {
 	}
 	if len(t.Problems) == 0 && !t.AwaitsAdoption() {
 		t.takeOwnership(routes.Adopted)
-		t.createServices()
 		t.orphanServices()
 	}
 	t.allowDeletion()
@@ -143,31 +142,4 @@ func (t *Flow) OwnsServices() bool {
 		}
 	}
 	return true
-}
-
-// createServices creates missing Services that the active revision does not have.
-//
-//guard:i1
-func (t *Flow) createServices() {
-	for i := range t.Services {
-		if svc := &t.Services[i]; svc.Listed && svc.ForeignEndpoints == "" && !t.active.Routes(svc.Name) && t.NeedsCreation(t.active, svc) {
-			t.DoLater(effect.CreateService{Service: svc.Name, Ports: t.PortsToCreate(t.active, svc.Name)})
-		}
-	}
-}
-
-// createActiveServices creates missing Services of the active revision. A new Service selects nothing.
-// The next decision repairs its selector, because the operator only writes selectors of
-// Services that it has read.
-func (t *Flow) createActiveServices() {
-	for i := range t.Services {
-		if svc := &t.Services[i]; t.active.Routes(svc.Name) && t.NeedsCreation(t.active, svc) {
-			t.DoLater(effect.CreateService{Service: svc.Name, Ports: t.PortsToCreate(t.active, svc.Name)})
-		}
-	}
-}
-
-// missesService reports whether the operator has to create a Service of the active revision.
-func (t *Flow) missesService() bool {
-	return slices.ContainsFunc(t.Services, func(svc world.Service) bool { return t.active.Routes(svc.Name) && t.NeedsCreation(t.active, &svc) })
 }

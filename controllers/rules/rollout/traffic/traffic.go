@@ -139,13 +139,11 @@ func (t *Flow) updateSwitch() {
 	all, some := t.progress(sw)
 	switch {
 	case sw.PatchTime != nil:
-		if !all || t.missesService() {
-			sw.SettleTime = t.MicroTime() // somebody changed or deleted a Service: a new switch repairs it
+		if !all {
+			sw.SettleTime = t.MicroTime() // somebody changed a Service: a new switch repairs it
 			return
 		}
 		t.settle(sw)
-	case sw.Reason == v1alpha1.SwitchRepair && t.missesService():
-		t.endRepair(sw, all)
 	case all && some:
 		t.land(sw)
 	case !some && sw.Reason.Promotes():
@@ -236,9 +234,6 @@ func (t *Flow) shift(sw *v1alpha1.SwitchStatus, validUntil time.Time) {
 	if len(a.Services) > 0 || t.Colorless() && sw.Reason.Promotes() { // this action makes the operator confirm a promotion
 		t.Do(a)
 	}
-	if sw.Reason == v1alpha1.SwitchRepair || !sw.Reason.Promotes() && len(a.Services) == 0 {
-		t.createActiveServices() // last: a Service that cannot be created must not delay the others
-	}
 }
 
 func arrived(svc *world.Service, sw *v1alpha1.SwitchStatus) bool {
@@ -306,7 +301,7 @@ func (t *Flow) cancel(sw *v1alpha1.SwitchStatus) {
 		sw.Message = text.Clip("No traffic moved. The API server last refused this write: "+t.Refused, 1024)
 	}
 	t.Note(true, effect.NoticeSwitchCanceled, sw.Message)
-	deleted := func(ref v1alpha1.ServiceRef) bool {
+	deleted := func(ref v1alpha1.RoutedService) bool {
 		svc := t.Service(ref.Name)
 		return svc == nil || svc.Owner != t.Release.Name
 	}
@@ -529,23 +524,5 @@ func (t *Flow) settle(sw *v1alpha1.SwitchStatus) {
 		if sw.OverlapSeconds == 0 && !t.Colorless() {
 			t.Note(false, effect.NoticeTrafficSettled, fmt.Sprintf("All endpoints belong to %s (epoch %d)", sw.To.Color, sw.Epoch))
 		}
-	}
-}
-
-// repairTimeout is how long one repair tries to create a deleted Service. Then it counts as one of
-// the repairs that somebody undid.
-const repairTimeout = 5 * time.Second
-
-// endRepair ends a repair whose Services cannot all be created, once the others have
-// arrived and some time has passed. So somebody who keeps deleting a Service is counted
-// like somebody who keeps changing a selector.
-//
-//guard:i12
-func (t *Flow) endRepair(sw *v1alpha1.SwitchStatus, arrived bool) {
-	end := sw.StartTime.Add(repairTimeout)
-	if t.WakeBy(end); arrived && t.Passed(end) {
-		t.remember(sw)
-		t.Landed = sw
-		sw.PatchTime, sw.SettleTime = t.MicroTime(), t.MicroTime()
 	}
 }

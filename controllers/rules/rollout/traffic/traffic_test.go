@@ -58,7 +58,7 @@ func TestTakingOwnership(t *testing.T) {
 		{"somebody removed the selector", owned, "TakeOwnership(shop Unroute), epoch=2"},
 		{"another owner", OtherOwner, NoEffect},
 		{"not in the spec", func(p *Case) { p.Release.Spec.Services = nil }, NoEffect},
-		{"a Service of the active revision", func(p *Case) { p.Status.Active.Services = ServiceRefs("shop") }, NoEffect},
+		{"a Service of the active revision", func(p *Case) { p.Status.Active.Services = Routed("shop") }, NoEffect},
 		{"already unrouted", All(owned, func(p *Case) { p.Services[0].Unrouted = true }), NoEffect},
 		{"unrouted without an owner", func(p *Case) { p.Services[0].Unrouted = true }, "TakeOwnership(shop Unroute)"},
 		{"not listed yet", func(p *Case) { p.Services[0].Listed = false }, NoEffect},
@@ -98,17 +98,6 @@ func TestAllowingTheDeletionOfAService(t *testing.T) {
 	})
 }
 
-func TestCreatingNewServices(t *testing.T) {
-	step := func(p *Case, s *Flow) { s.createServices() }
-	tables.Step(t, All(NewService, ServiceGone, PortsInSpec), step, []Row{
-		{"missing", AsIs, "CreateService(shop)"},
-		{"it exists", NewService, NoEffect},
-		{"not listed yet", func(p *Case) { p.Services[0].Listed = false }, NoEffect},
-		{"foreign endpoints", func(p *Case) { p.Services[0].ForeignEndpoints = "endpointslice/x" }, NoEffect},
-		{"a Service of the active revision", func(p *Case) { p.Status.Active.Services = p.Release.Spec.Services }, NoEffect},
-	})
-}
-
 func patched(p *Case) { p.Status.Switch.PatchTime = MicroAgo(1) }
 
 func TestResumingASwitch(t *testing.T) {
@@ -128,30 +117,24 @@ func TestResumingASwitch(t *testing.T) {
 		{"all Services have switched", ShopSwitched, "landed, event TrafficSwitched, +history, switch.patchTime=now"},
 		{"a repair has switched all Services", All(ShopSwitched, AsRepair),
 			"landed, event TrafficSwitched, event SelectorRepaired, +history, switch.patchTime=now"},
-		{"no Service is left", All(AsRollback, ApprovedPorts, ServiceGone), NoEffect},
+		{"no Service is left", All(AsRollback, ServiceGone), NoEffect},
 		{"the endpoints lag", All(ShopSwitched, patched), NoEffect},
 		{"the endpoints follow", All(ShopSwitched, patched, func(p *Case) { p.Services[0].Endpoints = world.Endpoints{Green: 3} }),
 			"event TrafficSettled, switch.settleTime=now"},
 		{"somebody changed a Service afterward", patched, "switch.settleTime=now"},
-		{"somebody deleted a Service afterward", All(patched, ApprovedPorts, ServiceGone), "switch.settleTime=now"},
-		{"a repair waits for a deleted Service", All(AsRepair, ApprovedPorts, ServiceGone), "wake 4s"},
-		{"that repair times out", All(AsRepair, ApprovedPorts, ServiceGone, func(p *Case) { p.Status.Switch.StartTime = *MicroAgo(5) }),
-			"landed, +history, switch.patchTime=now, switch.settleTime=now"},
-		{"it switches the other Services first", All(AsRepair, WithAdminService, ApprovedPorts, ServiceGone, func(p *Case) { p.Status.Switch.StartTime = *MicroAgo(5) }), NoEffect},
+		{"a repair waits for a deleted Service", All(AsRepair, ServiceGone), NoEffect},
 	})
 }
 
 func TestShiftingTraffic(t *testing.T) {
 	step := func(p *Case, s *Flow) { s.shift(p.Status.Switch, Noon) }
-	tables.Step(t, All(WithAdminService, ApprovedPorts, Promoting, func(p *Case) { p.Status.Switch.To.Config = SettingsOnly }), step, []Row{
+	tables.Step(t, All(WithAdminService, Promoting, func(p *Case) { p.Status.Switch.To.Config = SettingsOnly }), step, []Row{
 		{"a promotion", AsIs, "ShiftTraffic(green Config Policies)"},
 		{"a promotion without policies", func(p *Case) { p.Policies = nil }, "ShiftTraffic(green Config Policies)"},
 		{"a promotion that has begun", ShopSwitched, "ShiftTraffic(green Begun Policies)"},
 		{"all Services have switched", All(ShopSwitched, func(p *Case) { p.Services = p.Services[:1] }), NoEffect},
-		{"a repair creates a Service at once", All(AsRepair, ServiceGone), "ShiftTraffic(green), CreateService(shop)"},
-		{"a rollback switches the other Services first", All(AsRollback, ServiceGone), "ShiftTraffic(green)"},
-		{"a rollback creates the last Service", All(AsRollback, ServiceGone, func(p *Case) { p.Services = p.Services[:1] }), "CreateService(shop)"},
-		{"a promotion creates none", All(ServiceGone, func(p *Case) { p.Services = p.Services[:1] }), NoEffect},
+		{"a repair switches the Services that exist", All(AsRepair, ServiceGone), "ShiftTraffic(green)"},
+		{"a rollback switches the Services that exist", All(AsRollback, ServiceGone), "ShiftTraffic(green)"},
 	})
 }
 

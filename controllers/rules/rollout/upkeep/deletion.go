@@ -63,14 +63,11 @@ func (u *Result) cleanUp() {
 		case !w.Exists:
 		case len(services) > 0:
 			staying = append(staying, c)
-			u.orphanBudget(c)
 			u.Do(effect.Orphan{Ref: effect.Ref{Kind: effect.Deployment, Name: w.Name, UID: w.UID}, Owners: services})
 			u.Note(true, effect.NoticeApplicationKept, fmt.Sprintf("Deployment %s keeps running without approvals, because Service %s still exists", w.Name, services[0].Name))
-			continue
 		default:
 			u.Do(effect.Delete{Ref: effect.Ref{Kind: effect.Deployment, Name: w.Name, ResourceVersion: w.ResourceVersion}})
 		}
-		u.deleteBudget(c)
 	}
 	u.deleteConfig(staying, u.leaveParts())
 	for _, source := range u.FormerSources {

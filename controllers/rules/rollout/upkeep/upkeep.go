@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package upkeep is the stage for the objects around the revisions: copies of ConfigMaps and Secrets, records,
-// Jobs, disruption budgets and old votes.
+// Jobs and old votes.
 //
 //	Plan    restores what the recorded revisions need, and deletes the rest
 //	Remove  cleans up after a deleted Release, and leaves the application to its Services
@@ -29,7 +29,6 @@ import (
 // Result has the writes that neither move traffic nor change the template of a Deployment.
 type Result struct {
 	effect.Stage
-	budgets []v1alpha1.BudgetStatus
 	// outdated are the Secrets with other values than the active revision uses.
 	outdated []string
 	// Move is the switch that a deletion waits for, or nil.
@@ -41,13 +40,12 @@ type Result struct {
 }
 
 func recorded(flow traffic.Flow, active serving.State, cand candidate.State) Result {
-	return Result{Stage: effect.Stage{World: flow.World}, traffic: flow, serving: active, candidate: cand, budgets: slices.Clone(flow.Release.Status.Budgets),
-		outdated: flow.Release.Status.OutdatedSecrets}
+	return Result{Stage: effect.Stage{World: flow.World}, traffic: flow, serving: active, candidate: cand, outdated: flow.Release.Status.OutdatedSecrets}
 }
 
 // Fill sets the fields of the status that this stage owns.
 func (u *Result) Fill(st *v1alpha1.ReleaseStatus) {
-	st.Budgets, st.OutdatedSecrets = u.budgets, u.outdated
+	st.OutdatedSecrets = u.outdated
 }
 
 // Plan restores what the recorded revisions need, and deletes what none of them needs.
@@ -70,11 +68,26 @@ func Plan(flow traffic.Flow, active serving.State, cand candidate.State, ruling 
 	u.deleteJobs()
 	u.deleteRecords()
 	u.sweep(&st, ruling.BreakGlass)
-	u.keepBudgets()
 	u.keepParts()
 	u.keepPartRecords()
 	u.warnOfSelectors()
 	return u
+}
+
+// warnOfSelectors names objects that a team wrote for one Deployment, and that now select both colors.
+func (u *Result) warnOfSelectors() {
+	if u.SharedBudget != "" {
+		u.Warn(fault.BudgetCountsBoth{Name: u.SharedBudget})
+	}
+	switch a := u.Autoscaler; {
+	case a.Name == "":
+		return
+	case a.Ignored:
+		u.Warn(fault.AutoscalerIgnored{Name: a.Name})
+	default:
+		u.Warn(fault.AutoscalerCountsBoth{Name: a.Name})
+	}
+	u.WakeBy(u.Now.Add(world.AutoscalerInterval)) // no watch reports its fix
 }
 
 // deleteOutdatedPods deletes Pods of the active and the previous revision that run something else. The

@@ -14,8 +14,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
 func TestDeletingJobs(t *testing.T) {
@@ -49,13 +47,13 @@ func blueUsesCopy(p *Case) {
 func TestCleaningUpARelease(t *testing.T) {
 	step := func(p *Case, s *Result) { s.cleanUp() }
 	tables.Step(t, ReleaseDeleted, step, []Row{
-		{"the active color keeps its budget and copies", All(withBudget, blueUsesCopy),
-			"OrphanService(shop), OrphanBudget(blue), OrphanDeployment(blue), OrphanConfigMap(blue), RemoveFinalizer, event ApplicationKept"},
+		{"the active color keeps its copies", blueUsesCopy,
+			"OrphanService(shop), OrphanDeployment(blue), OrphanConfigMap(blue), RemoveFinalizer, event ApplicationKept"},
 		{"a color that is already orphaned keeps its copies", All(BlueForeign, blueUsesCopy),
 			"OrphanService(shop), OrphanConfigMap(blue), RemoveFinalizer"},
 		{"the candidate and the stored revisions are deleted", All(WithJob, ActiveStored),
 			"DeleteService, OrphanService(shop), OrphanDeployment(blue), DeleteDeployment(green), DeleteJob, DeleteControllerRevision, RemoveFinalizer, event ApplicationKept"},
-		{"the Services are gone, so the application goes too", All(ServiceGone, withBudget), "DeleteDeployment(blue), DeleteBudget(blue), RemoveFinalizer"},
+		{"the Services are gone, so the application goes too", ServiceGone, "DeleteDeployment(blue), RemoveFinalizer"},
 		{"a Service of another Release selects the active color", All(ServiceGone, func(p *Case) { p.Orphaned = []world.Service{{Exists: true, Color: Blue}} }),
 			"OrphanDeployment(blue), RemoveFinalizer, event ApplicationKept"},
 		{"a color has traffic before the first promotion", All(WithCandidate, NoActive),
@@ -113,48 +111,6 @@ func TestDeletingRecords(t *testing.T) {
 	tables.Step(t, ReplacedStored, step, []Row{
 		{"the replaced revision", AsIs, NoEffect},
 		{"an older revision", func(p *Case) { p.Status.Active.ReplacedHash = "" }, "DeleteControllerRevision"},
-	})
-}
-
-func withBudget(p *Case) {
-	p.Blue.Budget = world.Budget{Exists: true, Intact: true, MaxUnavailable: "25%"}
-	p.Status.Budgets = []v1alpha1.BudgetStatus{{Color: Blue, MaxUnavailable: "25%"}}
-}
-
-func otherBudgetRecorded(p *Case) {
-	p.Status.Budgets[0] = v1alpha1.BudgetStatus{Color: Blue, Other: "other"}
-}
-
-func budgetChanged(p *Case) { p.Blue.Budget.Intact = false }
-
-func TestKeepingABudget(t *testing.T) {
-	step := func(p *Case, s *Result) { s.applyBudget(Blue) }
-	tables.Step(t, withBudget, step, []Row{
-		{"intact", AsIs, NoEffect},
-		{"read for the first time", func(p *Case) { p.Status.Budgets = nil }, "+budgets"},
-		{"deleted", func(p *Case) { p.Blue.Budget.Exists = false },
-			"ApplyBudget(blue), event BudgetRestored, -budgets.blue.maxUnavailable, budgets.blue.repairTimes=[now]"},
-		{"changed", budgetChanged, "ApplyBudget(blue), event BudgetRestored, -budgets.blue.maxUnavailable, budgets.blue.repairTimes=[now]"},
-		{"another value", func(p *Case) { p.Blue.Budget.MaxUnavailable = "3" },
-			"ApplyBudget(blue), event BudgetRestored, -budgets.blue.maxUnavailable, budgets.blue.repairTimes=[now]"},
-		{"changed too often", All(budgetChanged, func(p *Case) { p.Status.Budgets[0].RepairTimes = []metav1.Time{*Ago(1), *Ago(2), *Ago(60)} }),
-			"alarm BudgetConflict, wake 9m0s"},
-		{"changed often long ago", All(budgetChanged, func(p *Case) { p.Status.Budgets[0].RepairTimes = []metav1.Time{*Ago(1), *Ago(2), *Ago(600)} }),
-			"ApplyBudget(blue), event BudgetRestored, -budgets.blue.maxUnavailable, budgets.blue.repairTimes=[now now-1s now-2s]"},
-		{"another budget covers the Pods", func(p *Case) { p.Blue.Budget.Other = "other" },
-			"DeleteBudget(blue), event BudgetLeftToOthers, -budgets.blue.maxUnavailable, budgets.blue.other=other"},
-		{"that budget is reported once", All(otherBudgetRecorded, func(p *Case) { p.Blue.Budget = world.Budget{Other: "other"} }), NoEffect},
-		{"that budget is gone", All(otherBudgetRecorded, func(p *Case) { p.Blue.Budget = world.Budget{} }), "ApplyBudget(blue), -budgets"},
-		{"a terminating Deployment", BlueTerminating, "DeleteBudget(blue), -budgets"},
-		{"a foreign Deployment", BlueForeign, "DeleteBudget(blue), -budgets"},
-		{"Pods are about to start", func(p *Case) { p.Blue.Total = 0 }, NoEffect},
-		{"Pods are about to end", func(p *Case) { p.Blue.Replicas = 0 }, NoEffect},
-		{"one Pod may be evicted anyway", func(p *Case) { p.Blue.Replicas = 1 }, "DeleteBudget(blue), -budgets"},
-		{"two Pods", func(p *Case) { p.Blue.Replicas = 2 }, NoEffect},
-		{"one Pod that may not be evicted", func(p *Case) {
-			p.Blue.Replicas, p.Release.Spec.DisruptionBudget = 1, &v1alpha1.DisruptionBudget{MaxUnavailable: new(intstr.FromInt32(0))}
-		}, "ApplyBudget(blue), -budgets"},
-		{"no Pods", func(p *Case) { p.Blue.Replicas, p.Blue.Total = 0, 0 }, "DeleteBudget(blue), -budgets"},
 	})
 }
 

@@ -5,7 +5,6 @@ package world
 
 import (
 	"maps"
-	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/servicespec"
@@ -16,22 +15,22 @@ type Manifest struct {
 	// Selector has none of the operator's keys.
 	Selector map[string]string
 	// Ports is nil unless the Service has others.
-	Ports []v1alpha1.ServicePort
+	Ports v1alpha1.ServicePorts
 	// Served is what the ports that the Service has add to the hash of a revision.
 	Served string
 	// OperatorEntry is the position of the operator's entry in metadata.managedFields, from 1, or 0.
 	OperatorEntry int
 }
 
-// ServiceRefs are the Services of the spec, each with the ports that its manifest waits for.
-func (w *World) ServiceRefs() []v1alpha1.ServiceRef {
-	refs := slices.Clone(w.Spec().Services)
-	for i, ref := range refs {
+// SpecServices are the Services of the spec, each with the ports that its manifest waits for.
+func (w *World) SpecServices() []v1alpha1.RoutedService {
+	services := v1alpha1.Routed(w.Spec().Services)
+	for i, ref := range services {
 		if svc := w.Service(ref.Name); svc != nil {
-			refs[i] = servicespec.WithPorts(ref, svc.Manifest.Ports)
+			services[i].SwitchedPorts = svc.Manifest.Ports
 		}
 	}
-	return refs
+	return services
 }
 
 // WithServedPorts adds the ports that the Services have to the hash of a spec.
@@ -45,7 +44,7 @@ func (w *World) WithServedPorts(of string) string {
 
 // AwaitsPorts reports whether the next promotion gives a Service the ports of its manifest.
 func (w *World) AwaitsPorts(svc *Service) bool {
-	return svc.Manifest.Ports != nil && v1alpha1.HasService(w.Spec().Services, svc.Name) && portsIn(w.Spec().Services, svc.Name) == nil
+	return svc.Manifest.Ports != nil && v1alpha1.HasService(w.Spec().Services, svc.Name)
 }
 
 // changedPorts returns the Services that await ports. The same rules find their authors as for a ConfigMap.

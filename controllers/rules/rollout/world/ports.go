@@ -12,22 +12,22 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// The ports in spec.services, or else in the manifest of a Service, belong to the revision. The operator writes them in
+// The ports in the manifest of a Service belong to the revision. The operator writes them in
 // the same patch as the selector, so that a Service never sends traffic to the port of another revision.
 
 // ApprovedPorts are the ports that a Service has with a revision.
-func (w *World) ApprovedPorts(ref v1alpha1.ServiceRef) []corev1.ServicePort {
+func (w *World) ApprovedPorts(ref v1alpha1.RoutedService) []corev1.ServicePort {
 	if svc := w.Service(ref.Name); svc != nil {
 		return ref.ApprovedPorts(svc.Ports)
 	}
-	return ref.ServedPorts()
+	return ref.SwitchedPorts.Served()
 }
 
 // portsIn returns the ports that a revision lists for a Service, or nil.
-func portsIn(refs []v1alpha1.ServiceRef, name string) []corev1.ServicePort {
+func portsIn(refs []v1alpha1.RoutedService, name string) []corev1.ServicePort {
 	for _, r := range refs {
 		if r.Name == name {
-			return r.ServedPorts()
+			return r.SwitchedPorts.Served()
 		}
 	}
 	return nil
@@ -37,7 +37,7 @@ func portsIn(refs []v1alpha1.ServiceRef, name string) []corev1.ServicePort {
 // server chooses.
 //
 //guard:i1
-func PortsDiffer(refs []v1alpha1.ServiceRef, svc *Service) bool {
+func PortsDiffer(refs []v1alpha1.RoutedService, svc *Service) bool {
 	want := portsIn(refs, svc.Name)
 	return svc.Exists && len(want) > 0 && !SamePorts(byPort(want), byPort(svc.Ports))
 }
@@ -67,7 +67,7 @@ func byPort(ports []corev1.ServicePort) []corev1.ServicePort {
 }
 
 // PortsWith returns the ports that a Service gets with a revision. They keep their node ports, because clients use those.
-func PortsWith(refs []v1alpha1.ServiceRef, svc *Service) []corev1.ServicePort {
+func PortsWith(refs []v1alpha1.RoutedService, svc *Service) []corev1.ServicePort {
 	if !PortsDiffer(refs, svc) {
 		return svc.Ports
 	}
@@ -87,7 +87,7 @@ func PortsWith(refs []v1alpha1.ServiceRef, svc *Service) []corev1.ServicePort {
 }
 
 // PortHashes identifies the ports that Services have with a revision.
-func (w *World) PortHashes(refs []v1alpha1.ServiceRef) map[string]string {
+func (w *World) PortHashes(refs []v1alpha1.RoutedService) map[string]string {
 	hashes := map[string]string{}
 	for _, ref := range refs {
 		if svc := w.Service(ref.Name); svc != nil {
@@ -95,24 +95,4 @@ func (w *World) PortHashes(refs []v1alpha1.ServiceRef) map[string]string {
 		}
 	}
 	return hashes
-}
-
-// PortsToCreate are the ports with which the operator creates a Service of the spec. A Service of
-// the active revision gets the approved ports. Without ports in the spec, people create the Service.
-//
-//guard:i1
-func (w *World) PortsToCreate(active *v1alpha1.ActiveStatus, name string) []corev1.ServicePort {
-	if portsIn(w.Spec().Services, name) == nil {
-		return nil
-	}
-	refs := w.Spec().Services
-	if active.Routes(name) {
-		refs = active.Services
-	}
-	return portsIn(refs, name)
-}
-
-// NeedsCreation reports whether the operator has to create a missing Service.
-func (w *World) NeedsCreation(active *v1alpha1.ActiveStatus, svc *Service) bool {
-	return !svc.Exists && len(w.PortsToCreate(active, svc.Name)) > 0
 }

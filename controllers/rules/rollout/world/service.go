@@ -193,8 +193,8 @@ func (w *World) Named(active *v1alpha1.ActiveStatus, service string) bool {
 // ServicesWithActive are the given Services and all others that select the active revision. A Service
 // that was removed from the spec follows every switch until it is deleted. Otherwise it
 // would lose its Pods. Deleted ones are left out, because the status has a limit.
-func (w *World) ServicesWithActive(active *v1alpha1.ActiveStatus, services []v1alpha1.ServiceRef) []v1alpha1.ServiceRef {
-	refs := slices.DeleteFunc(slices.Clone(services), func(r v1alpha1.ServiceRef) bool {
+func (w *World) ServicesWithActive(active *v1alpha1.ActiveStatus, services []v1alpha1.RoutedService) []v1alpha1.RoutedService {
+	refs := slices.DeleteFunc(slices.Clone(services), func(r v1alpha1.RoutedService) bool {
 		svc := w.Service(r.Name)
 		return !v1alpha1.HasService(w.Spec().Services, r.Name) && (svc == nil || !svc.Exists)
 	})

@@ -104,8 +104,7 @@ func (w *World) AwaitsAdoption() bool {
 //
 //guard:i2
 func (w *World) Uninstalled() bool {
-	stays := func(svc Service) bool { return svc.Exists || w.NeedsCreation(w.Release.Status.Active, &svc) }
-	return w.Source.Gone && len(w.Orphaned) == 0 && !slices.ContainsFunc(w.Services, stays)
+	return w.Source.Gone && len(w.Orphaned) == 0 && !slices.ContainsFunc(w.Services, func(svc Service) bool { return svc.Exists })
 }
 
 // Kind is the kind of the object.

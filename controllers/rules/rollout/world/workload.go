@@ -53,7 +53,6 @@ type Workload struct {
 	Trouble string
 	// OverQuota is true if a ResourceQuota is that trouble.
 	OverQuota bool
-	Budget    Budget
 }
 
 // WorkloadName is the name of a color's Deployment.
@@ -71,19 +70,6 @@ type AdoptedDeployment struct {
 	// Images are the tags of Template with the digests that its Pods run. The operator reads them only if it may start no Pod
 	// to find that out.
 	Images []string
-}
-
-// Budget is the PodDisruptionBudget of a color.
-type Budget struct {
-	// Exists is true when it has the expected name and the labels of the operator.
-	Exists          bool
-	ResourceVersion string
-	// MaxUnavailable in its spec.
-	MaxUnavailable string
-	// Intact is true when nobody changed the rest of its spec.
-	Intact bool
-	// Other is a foreign budget that covers the same Pods or has the same name.
-	Other string
 }
 
 // Pod is one Pod of a color.

@@ -50,20 +50,6 @@ func TestRoutingARecreatedService(t *testing.T) {
 	})
 }
 
-func TestPortsOfACreatedService(t *testing.T) {
-	ask := func(p *Case, _ none) any {
-		for _, port := range p.PortsToCreate(p.Status.Active, "shop") {
-			return port.Port
-		}
-		return "none"
-	}
-	tables.Answer(t, All(PortsInSpec, ApprovedPorts), ask, []Row{
-		{"a Service of the active revision", AsIs, "81"},
-		{"a new Service", NewService, "82"},
-		{"not in the spec", func(p *Case) { p.Release.Spec.Services = nil }, "none"},
-	})
-}
-
 func TestFindingARecord(t *testing.T) {
 	ask := func(p *Case, _ none) any { return p.Record(p.Status.Active.ReplacedHash) != nil }
 	tables.Answer(t, ReplacedStored, ask, []Row{

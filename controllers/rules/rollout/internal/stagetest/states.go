@@ -111,6 +111,8 @@ func MicroAgo(seconds time.Duration) *metav1.MicroTime {
 	return &metav1.MicroTime{Time: Ago(seconds).Time}
 }
 
+func Routed(names ...string) []v1alpha1.RoutedService { return v1alpha1.Routed(ServiceRefs(names...)) }
+
 func ServiceRefs(names ...string) (refs []v1alpha1.ServiceRef) {
 	for _, name := range names {
 		refs = append(refs, v1alpha1.ServiceRef{Name: name})
@@ -121,7 +123,7 @@ func ServiceRefs(names ...string) (refs []v1alpha1.ServiceRef) {
 // RevisionIn is revision n. Revision 1 has the name r1, the digest d1 and the template hash h1.
 func RevisionIn(c v1alpha1.Color, n string) v1alpha1.Revision {
 	return v1alpha1.Revision{
-		Color: c, RevisionHash: "r" + n, Digest: "d" + n, TemplateHash: "h" + n, Services: ServiceRefs("shop"),
+		Color: c, RevisionHash: "r" + n, Digest: "d" + n, TemplateHash: "h" + n, Services: Routed("shop"),
 		ObservationSeconds: 60, ProgressDeadlineSeconds: 300, ReadinessGraceSeconds: 15,
 	}
 }
@@ -274,14 +276,10 @@ func GreenInUse(p *Case) { p.Services[0].Endpoints.Green = 1 }
 func SelectsBoth(p *Case) { p.Services[0].Color, p.Services[0].Both = "", true }
 
 func WithAdminService(p *Case) {
-	p.Services, p.Status.Active.Services = append(p.Services, BlueService("admin")), ServiceRefs("shop", "admin")
+	p.Services, p.Status.Active.Services = append(p.Services, BlueService("admin")), Routed("shop", "admin")
 }
 
-func PortsInSpec(p *Case) { p.Release.Spec.Services[0].Ports = []v1alpha1.ServicePort{{Port: 80}} }
-
-func ApprovedPorts(p *Case) {
-	p.Status.Active.Services[0].Ports, p.Release.Spec.Services[0].Ports = []v1alpha1.ServicePort{{Port: 81}}, []v1alpha1.ServicePort{{Port: 82}}
-}
+func PortsInManifest(p *Case) { p.Services[0].Manifest.Ports = v1alpha1.ServicePorts{{Port: 80}} }
 
 func SwitchRequested(p *Case) {
 	p.Move = &effect.Move{Reason: v1alpha1.SwitchRepair, To: RevisionIn(Blue, "1")}
