@@ -89,6 +89,14 @@ type ReleaseIndex struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16384
 	PodNetworks []string `json:"podNetworks,omitempty"`
+	// serviceNetworks lists the address ranges of cluster IPs, from the ServiceCIDRs of the
+	// cluster. An admission policy rejects Services that claim the cluster IP of another
+	// Service. Only the index in namespace countersign-probe has this list. It is empty
+	// before Kubernetes 1.33.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=16384
+	ServiceNetworks []string `json:"serviceNetworks,omitempty"`
 }
 
 // ReleaseIndexList is a list of ReleaseIndexes.

@@ -22,7 +22,7 @@ var partsOfKubernetes = regexp.MustCompile(
 	`^\['system:(serviceaccount:kube-system:[a-z0-9-]+|kube-controller-manager)'(, *\s*'system:(serviceaccount:kube-system:[a-z0-9-]+|kube-controller-manager)')*\]$`)
 
 // adjustable are the names of these variables.
-var adjustable = []string{"controllers", "replicaSetControllers", "jobControllers", "namespaceControllers"}
+var adjustable = []string{"controllers", "replicaSetControllers", "jobControllers", "cronJobControllers", "namespaceControllers"}
 
 // Getter reads the object with a name from the cluster.
 type Getter func(name string, into Object) error

@@ -70,7 +70,7 @@ func (s stored) get(name string, into Object) error {
 // Each change that weakens the gate's configuration is found. The message names the object and
 // the remedy.
 func TestWeakenedPoliciesAreFound(t *testing.T) {
-	const votes, pods = "release-votes.countersign.dev", "pod-guard.countersign.dev"
+	const votes, pods = "votes-are-personal.countersign.dev", "pods-run-as-approved.countersign.dev"
 	nothing := &admissionregistrationv1.MatchResources{NamespaceSelector: &metav1.LabelSelector{MatchLabels: map[string]string{"a": "b"}}}
 	controllers := admissionregistrationv1.Variable{Name: "replicaSetControllers", Expression: "['system:kube-controller-manager']"}
 	never := []admissionregistrationv1.MatchCondition{{Name: "never", Expression: "false"}}
@@ -91,10 +91,10 @@ func TestWeakenedPoliciesAreFound(t *testing.T) {
 		"binding narrowed":   {func(s stored) { s.bindings[votes].Spec.MatchResources = nothing }, "Binding " + votes + " was changed"},
 		"binding of another": {func(s stored) { s.bindings[votes].Spec.PolicyName = pods }, "Binding " + votes + " was changed"},
 		"fewer parameters": {func(s stored) {
-			s.bindings["foreign-endpoints.countersign.dev"].Spec.ParamRef.Selector = nothing.NamespaceSelector
-		}, "foreign-endpoints"},
+			s.bindings["no-foreign-endpoints.countersign.dev"].Spec.ParamRef.Selector = nothing.NamespaceSelector
+		}, "no-foreign-endpoints"},
 		"other parameters": {func(s stored) {
-			s.policies["foreign-endpoints.countersign.dev"].Spec.ParamKind.Kind = "Release"
+			s.policies["no-foreign-endpoints.countersign.dev"].Spec.ParamKind.Kind = "Release"
 		}, "spec.paramKind"},
 		"errors are ignored": {func(s stored) { s.policies[votes].Spec.FailurePolicy = new(admissionregistrationv1.Ignore) }, "spec.failurePolicy"},
 		"never matches":      {func(s stored) { s.policies[votes].Spec.MatchConditions = never }, "spec.matchConditions"},
@@ -106,13 +106,13 @@ func TestWeakenedPoliciesAreFound(t *testing.T) {
 		"validation true":     {func(s stored) { s.policies[votes].Spec.Validations[3].Expression = "true" }, "spec.validations"},
 		"validation left out": {func(s stored) { s.policies[votes].Spec.Validations = s.policies[votes].Spec.Validations[:5] }, "spec.validations"},
 		"another operator": {func(s stored) {
-			s.set("workload-guard.countersign.dev", "operator", "'system:serviceaccount:shop:bot'")
+			s.set("workloads-run-as-approved.countersign.dev", "operator", "'system:serviceaccount:shop:bot'")
 		}, "spec.variables"},
 		"other controllers": {func(s stored) {
-			s.set("workload-guard.countersign.dev", "controllers", "['system:kube-controller-manager']")
+			s.set("workloads-run-as-approved.countersign.dev", "controllers", "['system:kube-controller-manager']")
 		}, ""},
 		"a controller as the operator": {func(s stored) {
-			s.set("workload-guard.countersign.dev", "operator", "['system:kube-controller-manager']")
+			s.set("workloads-run-as-approved.countersign.dev", "operator", "['system:kube-controller-manager']")
 		}, "spec.variables"},
 		"an added variable": {func(s stored) {
 			s.policies[votes].Spec.Variables = append(s.policies[votes].Spec.Variables, controllers)
@@ -122,12 +122,14 @@ func TestWeakenedPoliciesAreFound(t *testing.T) {
 		"binding with defaults": {func(s stored) {
 			s.bindings[votes].Spec.MatchResources = normalMatch(s.bindings[votes].Spec.MatchResources)
 		}, ""},
-		"a person as one": {func(s stored) { s.set("workload-guard.countersign.dev", "controllers", "['mallory@example.com']") }, "spec.variables"},
+		"a person as one": {func(s stored) {
+			s.set("workloads-run-as-approved.countersign.dev", "controllers", "['mallory@example.com']")
+		}, "spec.variables"},
 		"a tenant as one": {func(s stored) {
-			s.set("workload-guard.countersign.dev", "controllers", "['system:serviceaccount:shop:bot']")
+			s.set("workloads-run-as-approved.countersign.dev", "controllers", "['system:serviceaccount:shop:bot']")
 		}, "spec.variables"},
 		"everybody as one": {func(s stored) {
-			s.set("workload-guard.countersign.dev", "controllers", "['system:kube-controller-manager'] + [request.userInfo.username]")
+			s.set("workloads-run-as-approved.countersign.dev", "controllers", "['system:kube-controller-manager'] + [request.userInfo.username]")
 		}, "spec.variables"},
 		"sec/239 other people":   {func(s stored) { s.set(votes, "people", "r'.*'") }, "spec.variables"},
 		"the people of the flag": {func(s stored) { s.set(votes, "people", "r'sso:.+'") }, ""},

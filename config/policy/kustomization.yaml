@@ -6,7 +6,7 @@
 # position:
 #
 #   patches:
-#   - target: {kind: ValidatingAdmissionPolicy, name: workload-guard.countersign.dev}
+#   - target: {kind: ValidatingAdmissionPolicy, name: workloads-run-as-approved.countersign.dev}
 #     patch: |
 #       - op: test
 #         path: /spec/variables/0/name
@@ -14,34 +14,20 @@
 #       - op: replace
 #         path: /spec/variables/0/expression
 #         value: "'system:serviceaccount:release-tools:countersign-operator'"
-#
-# The binding of keys-guard also names the operator's namespace.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
-- release-votes.yaml
-- release-breakglass.yaml
-- release-requests.yaml
-- release-status.yaml
-- release-deletion.yaml
-- release-size.yaml
-- namespace-guard.yaml
-- service-guard.yaml
-- selector-guard.yaml
-- address-guard.yaml
-- pod-address-guard.yaml
-- endpointslice-guard.yaml
-- foreign-endpoints.yaml
-- workload-guard.yaml
-- template-guard.yaml
-- pod-guard.yaml
-- resize-guard.yaml
-- other-workloads.yaml
-- binding-guard.yaml
-- job-guard.yaml
-- cronjob-guard.yaml
-- scale-guard.yaml
-- config-guard.yaml
-- keys-guard.yaml
-- definition-guard.yaml
-- probe-guard.yaml
+- votes-are-personal.yaml
+- requests-name-their-sender.yaml
+- releases-and-policies-stay-usable.yaml
+- only-the-operator-writes.yaml
+- only-releases-route-traffic.yaml
+- only-kubernetes-writes-endpoints.yaml
+- no-foreign-endpoints.yaml
+- no-internal-addresses.yaml
+- workloads-run-as-approved.yaml
+- jobs-run-as-approved.yaml
+- pods-run-as-approved.yaml
+- config-stays-as-approved.yaml
+- no-unapproved-pods.yaml
+- uninstall-before-deleting-crd.yaml

@@ -5,7 +5,7 @@
 // policies in a cluster, for the operator's self-test:
 //
 //	manifests, err := policy.Read(operatorUser, variables)
-//	err = manifests.Compare(get) // ValidatingAdmissionPolicy pod-guard.countersign.dev is missing. ...
+//	err = manifests.Compare(get) // ValidatingAdmissionPolicy pods-run-as-approved.countersign.dev is missing. ...
 package policy
 
 import (

@@ -13,12 +13,9 @@ import (
 
 var parameter = regexp.MustCompile(`(?m)^  paramKind:\n    apiVersion: (\S+)\n    kind: (\S+)$`)
 
-// few are the parameter kinds that tenants cannot multiply. A namespace has one ReleaseIndex, a
-// cluster has a few ServiceCIDRs, and only administrators create policies.
-var few = []string{
-	"countersign.dev/v1alpha1 ReleaseIndex", "networking.k8s.io/v1 ServiceCIDR",
-	"admissionregistration.k8s.io/v1 ValidatingAdmissionPolicy",
-}
+// few are the parameter kinds that tenants cannot multiply. A namespace has one ReleaseIndex,
+// and only administrators create policies.
+var few = []string{"countersign.dev/v1alpha1 ReleaseIndex", "admissionregistration.k8s.io/v1 ValidatingAdmissionPolicy"}
 
 // TestParametersCannotBeMultiplied checks the parameter kinds of all policies. The API server runs
 // a policy once for each parameter, so a tenant with many of them could slow it down.
@@ -42,19 +39,27 @@ func TestParametersCannotBeMultiplied(t *testing.T) {
 	}
 }
 
-// TestOtherNamespacesPayNothing checks that only the guards of Countersign's own kinds, of the label and of addresses
+// TestOtherNamespacesPayNothing checks that only the guards of Countersign's own objects, of the label and of addresses
 // apply everywhere. A policy with a parameter selects namespaces itself, because without the parameter's
 // definition it refuses each request that it matches. The others leave that to their bindings, which
 // the API server looks at only for their resources.
 func TestOtherNamespacesPayNothing(t *testing.T) {
-	everywhere := []string{"namespace-guard", "address-guard", "pod-address-guard", "definition-guard"}
+	everywhere := []string{
+		"votes-are-personal", "requests-name-their-sender", "releases-and-policies-stay-usable",
+		"only-the-operator-writes", "no-internal-addresses", "uninstall-before-deleting-crd",
+	}
+	// The API server parses the selectors of a policy for each write of the cluster.
+	selecting := []string{"no-foreign-endpoints", "no-unapproved-pods"}
 	m, err := Read(shippedUser, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, p := range m.Policies {
-		name := strings.TrimSuffix(p.Name, ".countersign.dev")
-		if strings.HasPrefix(name, "release-") || slices.Contains(everywhere, name) || p.Spec.MatchConstraints.NamespaceSelector != nil {
+		name, match := strings.TrimSuffix(p.Name, ".countersign.dev"), p.Spec.MatchConstraints
+		if (match.NamespaceSelector != nil || match.ObjectSelector != nil) && !slices.Contains(selecting, name) {
+			t.Errorf("policy %s has a selector, which slows down all writes: move it to the binding", p.Name)
+		}
+		if slices.Contains(everywhere, name) || match.NamespaceSelector != nil {
 			continue
 		}
 		for _, b := range m.Bindings {

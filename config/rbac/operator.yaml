@@ -66,9 +66,12 @@ rules:
 - apiGroups: [discovery.k8s.io]
   resources: [endpointslices]
   verbs: [get, list, watch]
-# To find the address ranges of Pods, which no Service may use.
+# To find the address ranges of Pods and of cluster IPs, which no Service may use as an external address.
 - apiGroups: [""]
   resources: [nodes]
+  verbs: [list, watch]
+- apiGroups: [networking.k8s.io]
+  resources: [servicecidrs]
   verbs: [list, watch]
 # The operator reads the ConfigMaps and Secrets that Releases use, and those in tls.ca of checks. It
 # watches only the metadata of the others. It writes only copies.

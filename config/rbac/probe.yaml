@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # The self-test sends requests that the admission policies must refuse. It uses this account, which
-# has the RBAC rights for them, in a separate namespace. Policy probe-guard allows the account only
+# has the RBAC rights for them, in a separate namespace. Policy only-the-operator-writes allows the account only
 # dry-run requests.
 apiVersion: v1
 kind: Namespace
@@ -75,7 +75,7 @@ subjects:
   namespace: countersign-system
   name: countersign-operator
 ---
-# The webhook asks the API server whether a template is valid. probe-guard allows it only dry runs.
+# The webhook asks the API server whether a template is valid. The same policy allows it only dry runs.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

@@ -194,7 +194,7 @@ webhooks:
     resources: [configmaps, secrets, pods, services, endpoints, deployments, replicasets, cronjobs, endpointslices]
     scope: Namespaced
 # This webhook restores what the operator wrote to a Service, so that people can apply its manifest. If
-# it does not answer, the policy service-guard refuses such a write. The operator never waits for it.
+# it does not answer, the policy only-releases-route-traffic refuses such a write. The operator never waits for it.
 - name: services.countersign.dev
   admissionReviewVersions: [v1]
   clientConfig:
@@ -227,7 +227,7 @@ webhooks:
     resources: [services]
     scope: Namespaced
 # This webhook records who changes Deployments and CronJobs, and keeps those in a workloadRef
-# paused. If it does not answer, the author is unknown, and template-guard keeps the pause.
+# paused. If it does not answer, the author is unknown, and workloads-run-as-approved keeps the pause.
 - name: deployments.countersign.dev
   admissionReviewVersions: [v1]
   clientConfig:
@@ -259,7 +259,7 @@ webhooks:
     resources: [cronjobs]
     scope: Namespaced
 # This webhook warns about workloads that belong to no Release. It comes last, so that it sees the label
-# countersign.dev/template-of. It refuses nothing: the policy other-workloads does that.
+# countersign.dev/template-of. It refuses nothing: the policy no-unapproved-pods does that.
 - name: other-workloads.countersign.dev
   admissionReviewVersions: [v1]
   clientConfig:

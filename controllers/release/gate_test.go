@@ -224,7 +224,7 @@ func TestPromotionsAreConfirmed(t *testing.T) {
 	}
 }
 
-// While the policy service-guard is missing, people can give a Service the selector and the epoch of a promotion.
+// While the policy only-releases-route-traffic is missing, people can give a Service the selector and the epoch of a promotion.
 // The operator has recorded none, so it unroutes the Service.
 func TestMovedServiceDoesNotFinishABlockedPromotion(t *testing.T) {
 	t.Run("sec/237", func(t *testing.T) {

@@ -173,7 +173,7 @@ func referencesOf(d *appsv1.Deployment) (refs []v1alpha1.ConfigRef) {
 	return refs
 }
 
-// guardConfig is a model of the policy in config-guard.yaml.
+// guardConfig is a model of the policy in config-stays-as-approved.yaml.
 func guardConfig(actor string, before, after client.Object) string {
 	ours := isOurs(before) || isOurs(after)
 	switch {

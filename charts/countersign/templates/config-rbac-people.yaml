@@ -4,7 +4,7 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # Roles for people. A vote is an annotation, which needs the verb patch. RBAC cannot distinguish
-# votes from changes of the spec. Policy release-votes therefore also requires the verb update for
+# votes from changes of the spec. Policy votes-are-personal therefore also requires the verb update for
 # changes of the spec, except for paused.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

@@ -208,7 +208,7 @@ func (c Checkup) Text(style Style) string {
 }
 
 // VotesPolicy is the admission policy for votes.
-const VotesPolicy = "release-votes.countersign.dev"
+const VotesPolicy = "votes-are-personal.countersign.dev"
 
 // AcceptedLogins returns the logins in VotesPolicy, or nil if it has no valid list.
 func AcceptedLogins(votes *admissionregistrationv1.ValidatingAdmissionPolicy) (accepted identity.Logins) {

@@ -135,7 +135,7 @@ status:
   conditions:
   - lastTransitionTime: "2026-12-26T17:50:06Z"
     message: 'The approval gate is broken, so the operator promotes nothing: configuration:
-      ValidatingAdmissionPolicyBinding release-votes.countersign.dev is missing. Install
+      ValidatingAdmissionPolicyBinding votes-are-personal.countersign.dev is missing. Install
       this version of Countersign again (docs/recovery.md)'
     observedGeneration: 4
     reason: GateBroken
@@ -143,7 +143,7 @@ status:
     type: Ready
   - lastTransitionTime: "2026-12-26T17:50:04Z"
     message: 'The approval gate is broken, so the operator promotes nothing: configuration:
-      ValidatingAdmissionPolicyBinding release-votes.countersign.dev is missing. Install
+      ValidatingAdmissionPolicyBinding votes-are-personal.countersign.dev is missing. Install
       this version of Countersign again (docs/recovery.md)'
     observedGeneration: 4
     reason: GateBroken
@@ -157,7 +157,7 @@ status:
     type: Available
   - lastTransitionTime: "2026-12-26T17:50:06Z"
     message: 'The approval gate is broken, so the operator promotes nothing: configuration:
-      ValidatingAdmissionPolicyBinding release-votes.countersign.dev is missing. Install
+      ValidatingAdmissionPolicyBinding votes-are-personal.countersign.dev is missing. Install
       this version of Countersign again (docs/recovery.md)'
     observedGeneration: 4
     reason: GateBroken
@@ -165,7 +165,7 @@ status:
     type: Approved
   - lastTransitionTime: "2026-12-26T17:50:06Z"
     message: 'The approval gate is broken, so the operator promotes nothing: configuration:
-      ValidatingAdmissionPolicyBinding release-votes.countersign.dev is missing. Install
+      ValidatingAdmissionPolicyBinding votes-are-personal.countersign.dev is missing. Install
       this version of Countersign again (docs/recovery.md)'
     observedGeneration: 4
     reason: GateBroken

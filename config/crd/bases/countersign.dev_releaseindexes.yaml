@@ -158,6 +158,17 @@ spec:
             maxItems: 2048
             type: array
             x-kubernetes-list-type: atomic
+          serviceNetworks:
+            description: |-
+              serviceNetworks lists the address ranges of cluster IPs, from the ServiceCIDRs of the
+              cluster. An admission policy rejects Services that claim the cluster IP of another
+              Service. Only the index in namespace countersign-probe has this list. It is empty
+              before Kubernetes 1.33.
+            items:
+              type: string
+            maxItems: 16384
+            type: array
+            x-kubernetes-list-type: atomic
           services:
             additionalProperties:
               type: string

@@ -19,7 +19,7 @@
 //
 // The API server refuses the index until its own cache has the label.
 //
-// The index in the namespace of the self-test is permanent. It has the Pod networks of the cluster,
+// The index in the namespace of the self-test is permanent. It has the Pod and Service networks of the cluster,
 // and one Service that the self-test tries to add endpoints to.
 package index
 
@@ -37,8 +37,10 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/otherworkloads"
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
@@ -60,7 +62,7 @@ const workers = 4
 func Setup(mgr ctrl.Manager, c client.Client, live client.Reader) error {
 	type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 	later := func(o client.Object, q queue) {
-		q.AddAfter(request(cmp.Or(o.GetNamespace(), v1alpha1.ProbeNamespace)), batchDelay) // a Node has no namespace
+		q.AddAfter(request(cmp.Or(o.GetNamespace(), v1alpha1.ProbeNamespace)), batchDelay) // Nodes and ServiceCIDRs have no namespace
 	}
 	changed := handler.Funcs{
 		CreateFunc: func(_ context.Context, e event.CreateEvent, q queue) { later(e.Object, q) },
@@ -74,8 +76,14 @@ func Setup(mgr ctrl.Manager, c client.Client, live client.Reader) error {
 	if err := r.setUpCount(mgr); err != nil {
 		return err
 	}
-	return ctrl.NewControllerManagedBy(mgr).
-		Named("releaseindex").
+	b := ctrl.NewControllerManagedBy(mgr)
+	switch _, err := c.IsObjectNamespaced(&networkingv1.ServiceCIDR{}); { // Kubernetes before 1.33 does not know the kind
+	case err == nil:
+		b.Watches(&networkingv1.ServiceCIDR{}, changed)
+	case !meta.IsNoMatchError(err):
+		return fmt.Errorf("look up the kind ServiceCIDR: %w", err)
+	}
+	return b.Named("releaseindex").
 		Watches(&v1alpha1.Release{}, changed, builder.WithPredicates(predicate.Funcs{UpdateFunc: servicesChanged})).
 		Watches(&v1alpha1.ReleaseIndex{}, changed).
 		Watches(&corev1.Node{}, changed, builder.WithPredicates(predicate.Funcs{UpdateFunc: podRangesChanged})).
@@ -117,7 +125,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	switch {
 	case apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) || apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
 		return reconcile.Result{RequeueAfter: batchDelay}, nil
-	case err != nil && strings.Contains(err.Error(), "does not see the label"): // policy release-status says so
+	case err != nil && strings.Contains(err.Error(), "does not see the label"): // policy only-the-operator-writes says so
 		return reconcile.Result{RequeueAfter: batchDelay}, nil
 	case err != nil:
 		return reconcile.Result{}, fmt.Errorf("govern namespace %s: %w", req.Namespace, err)
@@ -165,6 +173,9 @@ func Write(ctx context.Context, c client.Client, namespace string, inspect func(
 		next.Services[v1alpha1.ProbeService] = v1alpha1.ProbeService
 		if next.PodNetworks, err = podNetworks(ctx, c); err != nil {
 			return nil, fmt.Errorf("list the ranges of Nodes: %w", err)
+		}
+		if next.ServiceNetworks, err = serviceNetworks(ctx, c); err != nil {
+			return nil, fmt.Errorf("list ServiceCIDRs: %w", err)
 		}
 	}
 	if equality.Semantic.DeepEqual(have, next) {

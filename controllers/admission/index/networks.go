@@ -10,6 +10,8 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 )
@@ -32,6 +34,19 @@ func podNetworks(ctx context.Context, c client.Reader) ([]string, error) {
 	for _, p := range mergeRanges(ranges) {
 		networks = append(networks, p.String())
 	}
+	return networks, nil
+}
+
+// serviceNetworks returns the IP ranges of all Services. Kubernetes before 1.33 does not publish them.
+func serviceNetworks(ctx context.Context, c client.Reader) (networks []string, err error) {
+	var list networkingv1.ServiceCIDRList
+	if err := c.List(ctx, &list); err != nil && !meta.IsNoMatchError(err) {
+		return nil, err
+	}
+	for i := range list.Items {
+		networks = append(networks, list.Items[i].Spec.CIDRs...)
+	}
+	slices.Sort(networks)
 	return networks, nil
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 )
@@ -40,6 +41,16 @@ func TestPodNetworks(t *testing.T) {
 	}
 	if got := reconciledAs(t, c, v1alpha1.ProbeNamespace); got == nil || len(got.PodNetworks) > 0 || got.Services[v1alpha1.ProbeService] == "" {
 		t.Errorf("without any range, the index is %v, want only the Service of the self-test", got)
+	}
+}
+
+func TestServiceNetworks(t *testing.T) {
+	ranges := func(name string, cidrs ...string) *networkingv1.ServiceCIDR {
+		return &networkingv1.ServiceCIDR{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: networkingv1.ServiceCIDRSpec{CIDRs: cidrs}}
+	}
+	index := reconciledAs(t, cluster(t, ranges("kubernetes", "10.96.0.0/16", "fd00:2::/108"), ranges("more", "10.97.0.0/24")), v1alpha1.ProbeNamespace)
+	if want := []string{"10.96.0.0/16", "10.97.0.0/24", "fd00:2::/108"}; index == nil || !slices.Equal(index.ServiceNetworks, want) {
+		t.Errorf("sec/68: the index is %v, want the ranges %v", index, want)
 	}
 }
 

@@ -5,11 +5,11 @@
 // policies, the webhook and its keys. Every 25 seconds, and after each change of a policy, it tests
 // five guards:
 //
-//	configuration       all policies and the webhook equal the manifests of this version
-//	keys                nobody has replaced the trusted keys
-//	webhook             the webhook signs a Release with a trusted key
-//	release-votes       the API server refuses a forged vote
-//	foreign-endpoints   the API server finds the parameter of a policy, and refuses an endpoint
+//	configuration          all policies and the webhook equal the manifests of this version
+//	keys                   nobody has replaced the trusted keys
+//	webhook                the webhook signs a Release with a trusted key
+//	votes-are-personal     the API server refuses a forged vote
+//	no-foreign-endpoints   the API server finds the parameter of a policy, and refuses an endpoint
 //
 // Each test of a guard has one of three results:
 //
@@ -65,8 +65,8 @@ const (
 	guardConfiguration = "configuration"
 	guardKeys          = "keys"
 	guardWebhook       = "webhook"
-	guardVotes         = "release-votes.countersign.dev"
-	guardEndpoints     = "foreign-endpoints.countersign.dev"
+	guardVotes         = "votes-are-personal.countersign.dev"
+	guardEndpoints     = "no-foreign-endpoints.countersign.dev"
 )
 
 // Tester tests the gate. Add it to the manager as a Runnable. Before the first test, the gate

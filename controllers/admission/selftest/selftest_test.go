@@ -143,7 +143,7 @@ func (w *fixture) admit(ctx context.Context, c client.WithWatch, o client.Object
 	case w.gone[name]:
 		return nil
 	case w.replaced[name]:
-		name = "probe-guard.countersign.dev"
+		name = "only-the-operator-writes.countersign.dev"
 	}
 	return apierrors.NewForbidden(schema.GroupResource{}, o.GetName(),
 		fmt.Errorf("ValidatingAdmissionPolicy '%s' with binding '%s' denied request: no", name, name))

@@ -23,7 +23,7 @@ import (
 const PolicyPath = "/validate-countersign-dev-v1alpha1-approvalpolicy"
 
 // MaxPolicies is how many ApprovalPolicies a cluster can have. The webhook keeps all of them in
-// memory. The admission policy release-size limits the size of each.
+// memory. The admission policy releases-and-policies-stay-usable limits the size of each.
 const MaxPolicies = 300
 
 // PolicyWebhook refuses an ApprovalPolicy with mistakes, so that its owners learn about them early.

@@ -28,7 +28,7 @@ const RestartPath = "/mutate-apps-v1-restart"
 
 // RestartWebhook turns a change that only restarts Pods into a request to the operator, and leaves the template as it was.
 // It does that for trusted programs and, in the Deployment in spec.workloadRef, for people. It refuses nothing:
-// workload-guard refuses other changes of a color, and other changes of the referenced Deployment make a candidate.
+// workloads-run-as-approved refuses other changes of a color, and other changes of the referenced Deployment make a candidate.
 type RestartWebhook struct {
 	// Reader lists the ApprovalPolicies.
 	Reader client.Reader

@@ -32,7 +32,7 @@ func TestPoliciesKnowTheWholeRevision(t *testing.T) {
 			want = append(want, field)
 		}
 	}
-	policy, err := os.ReadFile("../../../config/policy/release-votes.yaml")
+	policy, err := os.ReadFile("../../../config/policy/votes-are-personal.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,20 +49,20 @@ func TestPoliciesKnowTheWholeRevision(t *testing.T) {
 		return got
 	}
 	if got := compared("revisionChanged"); len(want) < 9 || !slices.Equal(got, want) {
-		t.Errorf("config/policy/release-votes.yaml has the approved fields %v, the spec has %v", got, want)
+		t.Errorf("config/policy/votes-are-personal.yaml has the approved fields %v, the spec has %v", got, want)
 	}
 	for list, free := range notCoveredInParts {
 		_, line, _ := strings.Cut(string(policy), "o.spec.?"+list+".orValue([])")
 		line, _, _ = strings.Cut(line, "\n")
 		for field := range crd.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties["spec"].Properties[list].Items.Schema.Properties {
 			if has := strings.Contains(line, ".?"+field); has == (field == free) {
-				t.Errorf("config/policy/release-votes.yaml compares %s[].%s: %t", list, field, has)
+				t.Errorf("config/policy/votes-are-personal.yaml compares %s[].%s: %t", list, field, has)
 			}
 		}
 	}
 	// Users who can only annotate may also pause a Release.
 	others := slices.DeleteFunc(slices.Sorted(slices.Values(slices.AppendSeq(notCovered[:], maps.Keys(notCoveredInParts)))), func(field string) bool { return field == "paused" })
 	if got := compared("specChanged"); !slices.Equal(got, others) {
-		t.Errorf("config/policy/release-votes.yaml has the other fields %v, the spec has %v", got, others)
+		t.Errorf("config/policy/votes-are-personal.yaml has the other fields %v, the spec has %v", got, others)
 	}
 }

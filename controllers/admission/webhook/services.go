@@ -26,7 +26,7 @@ import (
 const ServicePath = "/mutate-v1-service"
 
 // ServiceWebhook lets people apply the manifest of a Service that the operator routes. It restores what the operator
-// wrote, and records who asks for other ports. It refuses nothing: the policy service-guard checks the result.
+// wrote, and records who asks for other ports. It refuses nothing: the policy only-releases-route-traffic checks the result.
 type ServiceWebhook struct{ *ConfigWebhook }
 
 // Handle reviews one request.

@@ -18,7 +18,7 @@ import (
 // readByName matches a path of the downward API that names one label or annotation.
 var readByName = regexp.MustCompile(`"fieldPath":"metadata\.(?:labels|annotations)\['([\w./-]+)'\]"`)
 
-// listApprovedKeys tells the policy pod-guard which labels and annotations people approved. The policy sees only
+// listApprovedKeys tells the policy pods-run-as-approved which labels and annotations people approved. The policy sees only
 // the Pod, which also has those of sidecar injectors and network plugins.
 //
 //guard:i1

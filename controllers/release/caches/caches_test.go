@@ -173,7 +173,7 @@ func TestNamespace(t *testing.T) {
 // The maximum number of ApprovalPolicies fits into the memory of the webhook (128 MiB), with its
 // requests. Many short names take the most memory for their length.
 func TestPolicies(t *testing.T) {
-	const allowed, most = 32 << 10, 40 << 20 // the policy release-size limits the spec
+	const allowed, most = 32 << 10, 40 << 20 // the policy releases-and-policies-stay-usable limits the spec
 	p := &v1alpha1.ApprovalPolicy{ObjectMeta: metav1.ObjectMeta{Name: "p", Annotations: map[string]string{"a": strings.Repeat("x", 200<<10)}}}
 	for size := 0; size < allowed; {
 		person := v1alpha1.Person{Name: fmt.Sprint(len(p.Spec.People))}

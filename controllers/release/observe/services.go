@@ -190,7 +190,7 @@ const maxAhead = 1_000_000_000
 
 // epochOf returns the epoch of a Service, or 0 if the annotation is missing or invalid. It
 // ignores the annotation while no Release owns the Service, because then anybody can write it.
-// The policy service-guard protects it afterwards. If the policy was missing, somebody may have
+// The policy only-releases-route-traffic protects it afterwards. If the policy was missing, somebody may have
 // written the largest possible number, after which no switch would be possible. last is the epoch of
 // the status.
 //
@@ -207,13 +207,13 @@ func epochOf(svc *corev1.Service, last int64) int64 {
 }
 
 // maxLabels is the maximum number of labels of a Service that a Release owns, because
-// service-guard checks each label.
+// The policy only-releases-route-traffic checks each label.
 const maxLabels = 256
 
 // tooLarge is the type of a Service that the operator could not read because of its size.
 const tooLarge corev1.ServiceType = "TooLarge"
 
-// maxBytes is the maximum size of a Service that a Release owns. service-guard enforces it.
+// maxBytes is the maximum size of a Service that a Release owns. The policy only-releases-route-traffic enforces it.
 const maxBytes = 64 << 10
 
 // unsupported says why the operator cannot switch a Service, and how to fix that.
@@ -231,7 +231,7 @@ func unsupported(svc *corev1.Service) string {
 	case len(svc.Spec.Ports) == 0 && svc.Spec.ClusterIP != corev1.ClusterIPNone:
 		return "has no ports" + use
 	case svc.Labels[v1alpha1.ReleaseLabel] != "":
-		return "" // service-guard protects its metadata since the Release took ownership
+		return "" // an admission policy protects its metadata since the Release took ownership
 	case hidden(svc) != "":
 		return fmt.Sprintf("has the label %s, so kube-proxy can ignore it. Remove the label", hidden(svc))
 	case len(svc.Labels) > maxLabels:

@@ -133,7 +133,7 @@ func IsCopyName(release, name string) bool {
 	return false
 }
 
-// copySuffix ends the name of every copy. The policy config-guard lets nobody else use such a name.
+// copySuffix ends the name of every copy. The policy config-stays-as-approved lets nobody else use such a name.
 // A kubelet never reads an immutable object again while a Pod on the node uses an object with its name.
 const copySuffix = ".countersign-copy"
 

@@ -86,7 +86,7 @@ func TestLoginsOfPlatforms(t *testing.T) {
 
 // The admission policies have the default, where the installation replaces it.
 func TestDefaultLogins(t *testing.T) {
-	for _, name := range []string{"release-votes.yaml", "release-breakglass.yaml", "release-requests.yaml"} {
+	for _, name := range []string{"votes-are-personal.yaml", "requests-name-their-sender.yaml"} {
 		raw, err := policy.Files.ReadFile(name)
 		if err != nil {
 			t.Fatal(err)

@@ -92,7 +92,7 @@ func TestChartAndPoliciesHaveTheDefaults(t *testing.T) {
 			t.Errorf("the chart lacks %s", want)
 		}
 	}
-	for _, file := range []string{"release-votes.yaml", "release-breakglass.yaml", "release-requests.yaml"} {
+	for _, file := range []string{"votes-are-personal.yaml", "requests-name-their-sender.yaml"} {
 		raw, err := policy.Files.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

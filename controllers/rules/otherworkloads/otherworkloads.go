@@ -7,7 +7,7 @@
 //	rules := otherworkloads.RulesOf(policies, "shop")
 //	found := rules.List(releases, pods) // cronjob/backup, deployment/redis
 //
-// The admission policy other-workloads repeats Judge, so that a refusal holds without the webhook.
+// The admission policy no-unapproved-pods repeats Judge, so that a refusal holds without the webhook.
 package otherworkloads
 
 import (

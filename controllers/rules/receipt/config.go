@@ -60,7 +60,7 @@ func (s *Signer) AddConfigAuthors(ctx context.Context, annotation, user string, 
 // first. The author of the first one is unknown, unless it created the object.
 //
 // Everybody who can connect to the webhook can get a signed entry. So the admission policy
-// config-guard lets people add only entries with their own name, and that user has to be an author.
+// config-stays-as-approved lets people add only entries with their own name, and that user has to be an author.
 //
 //guard:i6
 func (v *Verifier) ConfigChanges(cluster string, kind v1alpha1.ConfigKind, object metav1.Object, hash string) (changes []configcopy.Change) {

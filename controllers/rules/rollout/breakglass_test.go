@@ -116,7 +116,7 @@ func TestBreakGlassIsBlocked(t *testing.T) {
 		"no policy":                {after: func(w *model) { w.policies = nil }, reason: "NoPolicy"},
 		"the authors are unknown":  {after: func(w *model) { w.authors.Known = false }, reason: "AuthorsUnknown"},
 		"a pause":                  {after: func(w *model) { w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true }) }, reason: "BreakGlass", waiting: "spec.paused"},
-		"the gate is not verified": {after: func(w *model) { w.frozen = "the policy release-votes is not enforced" }, reason: "GateBroken", waiting: "the gate to be fixed"},
+		"the gate is not verified": {after: func(w *model) { w.frozen = "the policy votes-are-personal is not enforced" }, reason: "GateBroken", waiting: "the gate to be fixed"},
 		"a change freeze":          {after: func(w *model) { w.policies[0].ChangeFreeze = "an audit" }, reason: "ChangeFreeze", says: "an audit"},
 		"a change freeze in another policy": {before: func(w *model) {
 			w.policies = append(w.policies, approval.Policy{Name: "stop", ChangeFreeze: "an audit", ValidFor: time.Hour})

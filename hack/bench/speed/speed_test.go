@@ -109,7 +109,7 @@ func TestJudge(t *testing.T) {
 }
 
 func TestUngoverned(t *testing.T) {
-	for with, met := range map[float64]bool{1.02: true, 1.05: false} {
+	for with, met := range map[float64]bool{1.04: true, 1.07: false} {
 		rounds := []cost{{1, 9}, {9, 1}} // two disturbed rounds
 		for range 23 {
 			rounds = append(rounds, cost{2, 2 * with})

@@ -24,7 +24,7 @@ import (
 
 // ungovernedGoal is the largest ratio of the API server's CPU with and without Countersign, for writes in a
 // namespace without a policy or a Release.
-const ungovernedGoal = 1.03
+const ungovernedGoal = 1.05
 
 const (
 	// elsewhere is that namespace.

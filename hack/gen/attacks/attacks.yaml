@@ -14,18 +14,18 @@ rules:
     attacker: author
     attack: approves their own change
     outcome: the API server and the webhook refuse it, and the operator does not count it
-    defense: policy release-votes; webhook; controllers/rules/approval
+    defense: policy votes-are-personal; webhook; controllers/rules/approval
     residual: "a second account that no policy lists: sec/31"
   - id: sec/07
     attacker: approver
     attack: votes and changes the spec in one request
     outcome: the API server refuses such a request
-    defense: policy release-votes; webhook
+    defense: policy votes-are-personal; webhook
   - id: sec/25
     attacker: author
     attack: removes their own name from the list of authors, or adds another one
     outcome: the webhook writes and signs the list, which only grows
-    defense: webhook; policy release-votes; controllers/rules/receipt
+    defense: webhook; policy votes-are-personal; controllers/rules/receipt
   - id: sec/35
     attacker: approver
     attack: changes the spec after others have approved, to use their votes
@@ -40,12 +40,12 @@ rules:
     attacker: approver
     attack: asks the webhook for a signed record in another person's name, and writes it to a changed ConfigMap
     outcome: a new record has to name the user of the request
-    defense: policy config-guard; controllers/rules/receipt
+    defense: policy config-stays-as-approved; controllers/rules/receipt
   - id: sec/188
     attacker: author
     attack: gets signed records of ConfigMap changes in other names from the webhook, so that these people cannot approve
     outcome: people can add only one entry to the record, with their own name
-    defense: policy config-guard; controllers/rules/receipt
+    defense: policy config-stays-as-approved; controllers/rules/receipt
 
 - rule: A change with an unknown author needs one more approval.
   attacks:
@@ -53,12 +53,12 @@ rules:
     attacker: developer
     attack: makes a program change the spec in another person's name, and approves it
     outcome: programs cannot name an author. The author is unknown, so one more approval is required
-    defense: controllers/rules/approval; policy release-votes
+    defense: controllers/rules/approval; policy votes-are-personal
   - id: sec/149
     attacker: certificate approver
     attack: changes a Release with a certificate in another person's name, and approves it
     outcome: the author of a change with a client certificate is unknown, so one more approval is required
-    defense: webhook; policy release-votes; controllers/rules/approval
+    defense: webhook; policy votes-are-personal; controllers/rules/approval
   - id: sec/702
     attacker: approver
     attack: writes a signed record in another person's name to a ConfigMap while its namespace has no label
@@ -79,18 +79,18 @@ rules:
     attacker: approver
     attack: changes the Deployment in `spec.workloadRef` instead of the Release, and approves the change
     outcome: the webhook signs who changed its template, and nobody can write that record for another person
-    defense: webhook; policy template-guard
+    defense: webhook; policy workloads-run-as-approved
   - id: sec/261
     attacker: developer
     attack: resumes the Deployment in `spec.workloadRef`, or creates it again, so that it starts an unapproved template
     outcome: it stays paused
-    defense: webhook; policy template-guard
+    defense: webhook; policy workloads-run-as-approved
     residual: while the webhook is down, a new Deployment runs until the operator deletes its Pods, but gets no traffic
   - id: sec/350
     attacker: developer
     attack: changes the Deployment or CronJob of a part, scales up an old ReplicaSet, or creates a Job with the labels of a part
     outcome: the request is refused
-    defense: policies workload-guard, scale-guard, cronjob-guard and job-guard
+    defense: policies workloads-run-as-approved, no-unapproved-pods, jobs-run-as-approved
   - id: sec/262
     attacker: developer
     attack: fills the annotations of a candidate's ReplicaSet, so that Kubernetes cannot scale it down, and lets it start Pods after the next promotion
@@ -100,12 +100,12 @@ rules:
     attacker: developer
     attack: frees the node port of a Release's Service, and gives it to another Service
     outcome: the Service keeps its node ports
-    defense: policy service-guard
+    defense: policy only-releases-route-traffic
   - id: sec/264
     attacker: developer
     attack: creates a Job before the namespace has its label, whose Pods start later and get traffic during an overlap
     outcome: the Pods of a Job cannot have the labels that a Service selects
-    defense: policy pod-guard
+    defense: policy pods-run-as-approved
   - id: sec/196
     attacker: approver
     attack: deletes an optional ConfigMap that the candidate uses, and approves the candidate without it
@@ -118,40 +118,40 @@ rules:
     attacker: bot
     attack: votes with a ServiceAccount or from a pipeline
     outcome: "only people can vote, and a name that begins with system: is never that of a person"
-    defense: policy release-votes; webhook; controllers/rules/approval
+    defense: policy votes-are-personal; webhook; controllers/rules/approval
     residual: a person's token in a pipeline
   - id: sec/42
     attacker: certificate approver
     attack: creates a certificate in another person's name
     outcome: a vote needs a token with a credential ID
-    defense: policy release-votes; webhook
+    defense: policy votes-are-personal; webhook
     residual: "a certificate for group system:nodes has the rights of a node: SECURITY.md, Nodes"
   - id: sec/48
     attacker: GitOps bot
     attack: applies a vote that was committed to Git
     outcome: a bot cannot vote
-    defense: policy release-votes; webhook
+    defense: policy votes-are-personal; webhook
   - id: sec/50
     attacker: GitOps tool
     attack: approves with its ServiceAccount for a person who pressed a button
     outcome: a ServiceAccount cannot vote
-    defense: policy release-votes; webhook
+    defense: policy votes-are-personal; webhook
   - id: sec/55
     attacker: cluster-admin
     attack: votes or changes a Release as another user, with impersonation
     outcome: both need a credential ID, which impersonated requests do not have
-    defense: policy release-votes; webhook
+    defense: policy votes-are-personal; webhook
     residual: people who can also impersonate userextras, which the audit log shows
   - id: sec/150
     attacker: administrator
     attack: requests a rollback with kubectl --as, so that the record names another person
     outcome: the record has no name for an impersonated request
-    defense: webhook; policy release-requests
+    defense: webhook; policy requests-name-their-sender
   - id: sec/239
     attacker: developer
     attack: lets a pipeline with an ordinary login apply a change, then approves it alone or lets the pipeline vote
     outcome: only usernames that the platform team names are people, by default email addresses. Other users cannot vote, and their changes have an unknown author
-    defense: controllers/rules/identity; policies release-votes and release-breakglass; webhook; controllers/rules/approval
+    defense: controllers/rules/identity; policies votes-are-personal, requests-name-their-sender; webhook; controllers/rules/approval
     residual: a program whose name looks like that of a person counts as one, until the platform team adds it to the value programs
 
 - rule: Each approver counts once, and only while the policy allows them to approve.
@@ -204,17 +204,17 @@ rules:
     attacker: author
     attack: votes in a colleague's slot, or forges a receipt in their name
     outcome: a receipt must name the requester, and a slot belongs to its first user
-    defense: policy release-votes; the webhook, which replaces the receipt
+    defense: policy votes-are-personal; the webhook, which replaces the receipt
   - id: sec/03
     attacker: author
     attack: creates a Release that already has votes and receipts
     outcome: the API server refuses a new Release with votes
-    defense: policy release-votes
+    defense: policy votes-are-personal
   - id: sec/06
     attacker: author
     attack: deletes the Release and creates it again with its old annotations
     outcome: receipts and digests contain the UID of the Release
-    defense: controllers/rules/receipt; policy release-votes
+    defense: controllers/rules/receipt; policy votes-are-personal
   - id: sec/26
     attacker: any
     attack: collects signed receipts with dry-run requests
@@ -224,7 +224,7 @@ rules:
     attacker: any
     attack: uses a withdrawn receipt, or one for an earlier revision
     outcome: a receipt is valid for one digest, and the slot keeps the withdrawal
-    defense: controllers/rules/receipt; policy release-votes
+    defense: controllers/rules/receipt; policy votes-are-personal
   - id: sec/28
     attacker: any
     attack: copies a receipt to another Release, namespace or cluster
@@ -234,8 +234,8 @@ rules:
     attacker: Pod
     attack: calls the webhook directly to get a signed receipt
     outcome: the API server accepts a vote only if its receipt names the requester
-    defense: policy release-votes; NetworkPolicy; --webhook-client-ca; the webhook's account, which cannot write
-    residual: "if release-votes is deleted too, a signed receipt counts, but the self-test then stops all promotions until you install it again: replace the keys first (docs/recovery.md)"
+    defense: policy votes-are-personal; NetworkPolicy; --webhook-client-ca; the webhook's account, which cannot write
+    residual: "if votes-are-personal is deleted too, a signed receipt counts, but the self-test then stops all promotions until you install it again: replace the keys first (docs/recovery.md)"
   - id: sec/57
     attacker: root of etcd
     attack: restores a backup with old approvals
@@ -255,18 +255,18 @@ rules:
     attacker: GitOps
     attack: replaces the whole object and removes votes and authors
     outcome: the webhook restores them; only the voter can withdraw a vote
-    defense: webhook; policy release-votes
+    defense: webhook; policy votes-are-personal
   - id: sec/29
     attacker: any
     attack: adds annotations until there is no space for votes
     outcome: slots and comments have size limits
-    defense: policy release-votes; webhook
+    defense: policy votes-are-personal; webhook
     residual: people who can change a Release can delay it
   - id: sec/36
     attacker: any
     attack: removes another person's rejection
     outcome: only the voter can withdraw a vote
-    defense: policy release-votes; webhook
+    defense: policy votes-are-personal; webhook
   - id: sec/37
     attacker: approver
     attack: withdraws an approval at the moment of the switch
@@ -301,7 +301,7 @@ rules:
     attacker: author
     attack: changes the Release after its approval
     outcome: the digest changes, so the votes no longer count
-    defense: controllers/rules/digest; policy release-votes; controllers/rules/receipt
+    defense: controllers/rules/digest; policy votes-are-personal; controllers/rules/receipt
   - id: sec/05
     attacker: author
     attack: changes the Release and reverts it, to use earlier approvals again
@@ -317,7 +317,7 @@ rules:
     attacker: author
     attack: changes the spec again and again, or during a vote
     outcome: a vote for an outdated candidate is refused, and the message has the current digest
-    defense: webhook; policy release-votes
+    defense: webhook; policy votes-are-personal
     residual: approvers lose time
   - id: sec/52
     attacker: GitOps
@@ -328,7 +328,7 @@ rules:
     attacker: any
     attack: votes on many objects at once
     outcome: each vote needs the digest of its own Release
-    defense: policy release-votes; webhook
+    defense: policy votes-are-personal; webhook
 
 - rule: Approvers see exactly the change that they approve.
   attacks:
@@ -368,7 +368,7 @@ rules:
     attacker: author
     attack: replaces the candidate during a review, so that the approver pastes a command from the refusal and approves the new one
     outcome: no refusal or warning has a command that approves a revision, or the digest of the new candidate
-    defense: webhook; policy release-votes; plugin
+    defense: webhook; policy votes-are-personal; plugin
 
 - rule: Another site or account cannot vote through an approver's browser.
   attacks:
@@ -401,7 +401,7 @@ rules:
     attacker: tenant
     attack: changes the labels of the namespace, so that no policy matches
     outcome: ApprovalPolicies select namespaces by name, and only the operator removes the label by which the guards select them
-    defense: policy namespace-guard
+    defense: policy only-the-operator-writes
   - id: sec/54
     attacker: cluster-admin
     attack: makes an ApprovalPolicy less strict
@@ -418,7 +418,7 @@ rules:
     attacker: approver
     attack: changes an annotation or a field manager, so that the next kubectl apply of a developer removes an approval rule
     outcome: people who may only vote can write only votes, requests and spec.paused
-    defense: policy release-votes; webhook
+    defense: policy votes-are-personal; webhook
     residual: approvers who may also change the Release or its ConfigMaps (SECURITY.md, People who agree)
   - id: sec/172
     attacker: author
@@ -446,7 +446,7 @@ rules:
     attacker: developer
     attack: forges the status of the Release or the result of a check's Job
     outcome: only the operator writes the status and its Jobs, and only Kubernetes writes their results
-    defense: policies release-status, job-guard, pod-guard
+    defense: policies only-the-operator-writes, jobs-run-as-approved, pods-run-as-approved
     residual: "a stolen token of the operator: sec/43"
   - id: sec/44
     attacker: Pod
@@ -469,7 +469,7 @@ rules:
     attacker: developer
     attack: labels a Pod that succeeded like the Pods of a check's Job, so that the check passes
     outcome: such a Job selects its Pods only by a label that people cannot set
-    defense: controllers/release/act; policy pod-guard
+    defense: controllers/release/act; policy pods-run-as-approved
   - id: sec/160
     attacker: approver
     attack: restarts the Pods during the observation again and again, so that a revision that fails after a while passes
@@ -480,7 +480,7 @@ rules:
     attacker: approver
     attack: removes the finalizer of a check's Pod, so that the Job repeats a failed test until it succeeds
     outcome: only Kubernetes can change this finalizer
-    defense: policy pod-guard
+    defense: policy pods-run-as-approved
 
 - rule: Pods run the images and the configuration that people approved.
   attacks:
@@ -494,7 +494,7 @@ rules:
     attacker: author
     attack: changes a ConfigMap or Secret after the approval
     outcome: the candidate uses immutable copies, which the digest covers
-    defense: controllers/rules/configcopy; policy config-guard
+    defense: controllers/rules/configcopy; policy config-stays-as-approved
     residual: configuration that the application reads from other places
   - id: sec/88
     attacker: registry
@@ -506,7 +506,7 @@ rules:
     attacker: developer
     attack: changes an annotation or label that an active Pod reads through the downward API
     outcome: the keys that the template has, or reads by name, cannot be changed
-    defense: policy pod-guard
+    defense: policy pods-run-as-approved
     residual: a Pod that reads all its labels or annotations also sees those of others
   - id: sec/110
     attacker: author
@@ -523,7 +523,7 @@ rules:
     attacker: developer
     attack: changes labels and annotations that an approved Pod reads about itself, through a Binding
     outcome: only a scheduler can add labels and annotations to Pods with a Binding
-    defense: policy binding-guard
+    defense: policy pods-run-as-approved
     residual: users who can bind Pods in all namespaces, such as cluster administrators
   - id: sec/126
     attacker: registry
@@ -534,12 +534,12 @@ rules:
     attacker: developer
     attack: replaces a ConfigMap that active Pods still use, after the Release was deleted and created again
     outcome: copies of ConfigMaps and Secrets stay protected while a Deployment uses them
-    defense: policy config-guard; controllers/rules/rollout
+    defense: policy config-stays-as-approved; controllers/rules/rollout
   - id: sec/190
     attacker: author
     attack: creates an immutable ConfigMap with the name of a deleted copy, and a Pod that uses it, so that the kubelet gives its data to approved Pods
     outcome: only the operator can create objects with the name of a copy
-    defense: policy config-guard; controllers/rules/configcopy
+    defense: policy config-stays-as-approved; controllers/rules/configcopy
 
 - rule: Only the operator and Kubernetes change the Deployments and Pods of a Release.
   attacks:
@@ -547,35 +547,35 @@ rules:
     attacker: developer
     attack: changes, rolls back or pauses a Deployment or ReplicaSet of a color, or deletes the Deployment
     outcome: only the operator and the controllers of Kubernetes write their spec
-    defense: policy workload-guard; the operator, which repairs them
+    defense: policy workloads-run-as-approved; the operator, which repairs them
   - id: sec/15
     attacker: developer
     attack: creates a Pod that a Service selects, changes a Pod's image, or detaches a Pod from its ReplicaSet
     outcome: only ReplicaSets create such Pods, and their labels, images and owners cannot change
-    defense: policy pod-guard
+    defense: policy pods-run-as-approved
   - id: sec/16
     attacker: developer
     attack: adds a container to an active Pod, or runs a command in it
     outcome: new containers are refused, and commands need the verb debug if a policy refuses other workloads
-    defense: policies pod-guard, other-workloads
+    defense: policies pods-run-as-approved, no-unapproved-pods
     residual: without such a policy, people with access to pods/exec can run commands
   - id: sec/340
     attacker: developer
     attack: runs code beside a Release, also by imitating an exception or by changing what a deleted Release left
     outcome: if a policy refuses other workloads, only the Pods of existing Releases and the listed contents start
-    defense: policy other-workloads
+    defense: policy no-unapproved-pods
     residual: authors choose the values of the variables and the volumes that an exception lists
   - id: sec/17
     attacker: developer
     attack: scales a color to zero, or evicts its Pods
     outcome: only the operator scales them
-    defense: policies scale-guard, workload-guard
+    defense: policies no-unapproved-pods, workloads-run-as-approved
     residual: Pods can be deleted and evicted, and Kubernetes replaces them with the same revision
   - id: sec/291
     attacker: author
     attack: changes one key of a rotating Secret, and waits until a trusted program rotates another one
     outcome: the copy takes only the values whose last recorded writer is a trusted program
-    defense: controllers/rules/configcopy; policy config-guard
+    defense: controllers/rules/configcopy; policy config-stays-as-approved
     residual: anybody who controls the source of a rotating Secret controls its values
   - id: sec/292
     attacker: author
@@ -586,12 +586,12 @@ rules:
     attacker: developer
     attack: hides another change in the restart of a trusted program, or requests a restart in its name
     outcome: the template stays as it was, and a request has the name of its writer
-    defense: controllers/rules/restart; policies workload-guard, template-guard
+    defense: controllers/rules/restart; policy workloads-run-as-approved
   - id: sec/134
     attacker: developer
     attack: resizes a Pod or its sidecar to almost no CPU
     outcome: only programs that the policy names can change the resources of a Pod
-    defense: policy resize-guard
+    defense: policy no-unapproved-pods
   - id: sec/193
     attacker: developer
     attack: pauses a Deployment and changes its ReplicaSet while the policies are not installed, so that new Pods run another image
@@ -604,7 +604,7 @@ rules:
     attacker: developer
     attack: changes the selector, the ports or the external name of a Service
     outcome: only the operator changes them, each time with a higher epoch. New ports need a promotion, and their writer is an author
-    defense: policy service-guard; controllers/rules/servicespec
+    defense: policy only-releases-route-traffic; controllers/rules/servicespec
     residual: status.loadBalancer, which tenants normally cannot change
   - id: sec/43
     attacker: root of a node
@@ -617,23 +617,23 @@ rules:
     attacker: GitOps bot
     attack: changes the selector or the replicas again and again
     outcome: the webhook restores the selector, or the API server refuses the change, and the operator repairs and reports others
-    defense: policy service-guard; controllers/rules/rollout
+    defense: policy only-releases-route-traffic; controllers/rules/rollout
     residual: without the policy, the Release stalls and reports the conflict
   - id: sec/63
     attacker: former leader
     attack: resumes after a pause and switches late
     outcome: a selector changes only with a higher epoch
-    defense: policy service-guard; each patch, which compares the selector and the epoch first
+    defense: policy only-releases-route-traffic; each patch, which compares the selector and the epoch first
   - id: sec/84
     attacker: developer
     attack: hides a Service from kube-proxy with a label, so that its traffic stops
     outcome: people cannot add such a label to a Release's Service, and the operator does not take over a Service with this label
-    defense: policy service-guard; controllers/release/observe
+    defense: policy only-releases-route-traffic; controllers/release/observe
   - id: sec/89
     attacker: developer
     attack: names a Service in the spec whose epoch annotation is the largest possible number
     outcome: an epoch counts only on a Service that a Release owns, where only the operator writes it
-    defense: controllers/release/observe; policy service-guard
+    defense: controllers/release/observe; policy only-releases-route-traffic
   - id: sec/97
     attacker: developer
     attack: keeps a deleted Service alive with a finalizer, so that it selects the next candidate
@@ -643,22 +643,22 @@ rules:
     attacker: developer
     attack: adds hundreds of labels to a Service before a Release owns it, to hide a label from the policies
     outcome: the operator does not take over a Service with more than 256 labels, and later ones are refused
-    defense: policy service-guard; controllers/release/observe
+    defense: policy only-releases-route-traffic; controllers/release/observe
   - id: sec/128
     attacker: developer
     attack: marks a Service as deletable before a Release owns it, and later replaces it with one with the same address
     outcome: the operator removes the label when it takes over the Service
-    defense: controllers/release/act; policy service-guard
+    defense: controllers/release/act; policy only-releases-route-traffic
   - id: sec/186
     attacker: developer
     attack: writes the largest epoch to a Service while the policies are not installed, so that no later switch is possible
     outcome: the operator ignores an epoch that is far ahead of the status, and replaces it at the next switch
-    defense: controllers/release/observe; policy service-guard
+    defense: controllers/release/observe; policy only-releases-route-traffic
   - id: sec/189
     attacker: developer
     attack: removes a Service from the spec after a rollback, or adds a fault to the spec, so that people can delete and replace a Service with traffic
     outcome: a Service can be deleted only after a promotion that left it out
-    defense: controllers/rules/rollout; policy service-guard
+    defense: controllers/rules/rollout; policy only-releases-route-traffic
   - id: sec/209
     attacker: developer
     attack: deletes a Service that the active revision no longer uses, creates it again with the port of a debugger, and waits for a rollback
@@ -686,40 +686,40 @@ rules:
     attacker: developer
     attack: sends traffic to other Pods through another Service, an EndpointSlice, Endpoints, an ExternalName
     outcome: no other Service can select the operator's labels, and only Kubernetes writes endpoints for a Release's Service
-    defense: policies selector-guard, endpointslice-guard, foreign-endpoints, service-guard
+    defense: policies only-releases-route-traffic, only-kubernetes-writes-endpoints, no-foreign-endpoints
     residual: "an Ingress or a route to another Service, and other labels: SECURITY.md, Routes"
   - id: sec/68
     attacker: tenant
     attack: uses the cluster IP of another Service as an external address, to receive its traffic (CVE-2020-8554)
     outcome: external addresses cannot be in the cluster's Service range
-    defense: policy address-guard
+    defense: policy no-internal-addresses
     residual: "clusters before Kubernetes 1.33: SECURITY.md, Addresses"
   - id: sec/69
     attacker: developer
     attack: creates an EndpointSlice for a Service before a Release names the Service, and keeps a part of its traffic
     outcome: the operator neither takes over nor switches a Service with endpoints that its selector does not explain. People with the right to delete EndpointSlices can delete them
-    defense: controllers/release/observe, which reads EndpointSlices by the name of the Service; controllers/rules/rollout; policy foreign-endpoints, which refuses new ones
+    defense: controllers/release/observe, which reads EndpointSlices by the name of the Service; controllers/rules/rollout; policy no-foreign-endpoints, which refuses new ones
   - id: sec/70
     attacker: developer
     attack: adds the labels of a Release to a Pod through a Binding
     outcome: a Binding cannot have these labels
-    defense: policy binding-guard
+    defense: policy pods-run-as-approved
   - id: sec/93
     attacker: developer
     attack: sets externalIPs of a Service to the address of a Pod, so that health checks reach another Pod
     outcome: a Service cannot use addresses of Pods
-    defense: policy pod-address-guard; controllers/admission/index, which collects the Pod ranges of all Nodes
+    defense: policy no-internal-addresses; controllers/admission/index, which collects the Pod ranges of all Nodes
     residual: "Pods whose address is not from spec.podCIDRs of a Node, without the Kubernetes admission plugin DenyServiceExternalIPs: SECURITY.md, Addresses"
   - id: sec/104
     attacker: tenant
     attack: uses the cluster IP of their own Service as its external address, and then releases the IP. The next Service with that IP loses its traffic
     outcome: a Service cannot keep an external address in the Service range after it releases the IP
-    defense: policy address-guard
+    defense: policy no-internal-addresses
   - id: sec/122
     attacker: developer
     attack: adds the label of managed Endpoints to an EndpointSlice, and then moves it to the Service of a Release
     outcome: the exemption needs the label of the object's own kind
-    defense: policy foreign-endpoints
+    defense: policy no-foreign-endpoints
   - id: sec/187
     attacker: developer
     attack: creates a Pod with the labels of the active revision while the policies are not installed
@@ -736,7 +736,7 @@ rules:
     attacker: developer
     attack: creates such an object after the label, while the cache of the API server does not have the label yet
     outcome: the inspection begins only when the API server accepts the ReleaseIndex, which needs the label in that cache
-    defense: policy release-status; controllers/admission/index
+    defense: policy only-the-operator-writes; controllers/admission/index
     residual: another API server whose cache is later still
   - id: sec/704
     attacker: author
@@ -758,17 +758,17 @@ rules:
     attacker: developer
     attack: moves an EndpointSlice away from a Service and deletes it, so that nodes keep its addresses
     outcome: people cannot change the Service of any EndpointSlice
-    defense: policy endpointslice-guard
+    defense: policy only-kubernetes-writes-endpoints
   - id: sec/224
     attacker: developer
     attack: hides one EndpointSlice from Kubernetes, which then stops updating the others of its Service
     outcome: people cannot take a slice from Kubernetes, and a promotion waits until all slices have the label of the Release
-    defense: policy endpointslice-guard; controllers/rules/rollout
+    defense: policy only-kubernetes-writes-endpoints; controllers/rules/rollout
   - id: sec/226
     attacker: developer
     attack: fills the metadata of Endpoints before a Release names their Service, so that Kubernetes cannot replace their addresses
     outcome: people can write at most 384 KiB of metadata to Endpoints and EndpointSlices
-    defense: policy endpointslice-guard
+    defense: policy only-kubernetes-writes-endpoints
 
 - rule: Deleting a Release needs its own permission, and never avoids an approval.
   attacks:
@@ -776,40 +776,40 @@ rules:
     attacker: developer
     attack: adds an owner to an active object and deletes the owner
     outcome: tenants cannot change the ownerReferences of these objects
-    defense: policies service-guard, workload-guard, pod-guard, endpointslice-guard
+    defense: policies only-releases-route-traffic, workloads-run-as-approved, pods-run-as-approved, only-kubernetes-writes-endpoints
   - id: sec/20
     attacker: developer
     attack: removes the finalizer
     outcome: only the operator can remove it
-    defense: policy release-deletion
+    defense: policy releases-and-policies-stay-usable
     residual: unsafe deletion of an object that cannot be decoded
   - id: sec/21
     attacker: developer
     attack: deletes the Release or its objects, to avoid approvals
     outcome: deleting a Release needs a role that edit does not include, and its objects stay protected until the deletion is complete
-    defense: role release-owner; policies service-guard, workload-guard
+    defense: role release-owner; policies only-releases-route-traffic, workloads-run-as-approved
     residual: people who can delete namespaces
   - id: sec/66
     attacker: developer, approver, bot
     attack: adds a missing owner to a Release, so that the garbage collector deletes the Release
     outcome: changing an object's owners needs the right to delete it
-    defense: policy release-deletion
+    defense: policy releases-and-policies-stay-usable
   - id: sec/90
     attacker: developer
     attack: creates a deleted Release again and changes its Deployment, which is still active
     outcome: Pods are protected as soon as a Release owns the Service that selects them
-    defense: policy scale-guard, which recognizes the old Deployment by its selector
+    defense: policy no-unapproved-pods, which recognizes the old Deployment by its selector
     residual: until the first promotion, the old Deployment can be deleted, and its team can change it if the new Release has another name or adopts it (docs/adoption.md)
   - id: sec/115
     attacker: developer
     attack: applies a new spec while the Service of a deleted Release still selects the candidate's color
     outcome: after a deletion, the Service selects only the active revision
-    defense: controllers/rules/rollout; policy selector-guard
+    defense: controllers/rules/rollout; policy only-releases-route-traffic
   - id: sec/129
     attacker: developer
     attack: adds an empty Release label to the Deployment of a deleted Release, so that no policy protects it later
     outcome: the API server refuses the label with any value
-    defense: policies workload-guard, config-guard
+    defense: policies workloads-run-as-approved, config-stays-as-approved
   - id: sec/136
     attacker: developer
     attack: deletes a Release and changes its remaining Pods, so that they count as approved in a new Release of the same name
@@ -819,7 +819,7 @@ rules:
     attacker: developer
     attack: gives a Release the label by which a pipeline prunes objects, so that the pipeline deletes it
     outcome: changing such a label or annotation needs the verb delete
-    defense: policy release-deletion
+    defense: policy releases-and-policies-stay-usable
     residual: labels of other tools, and values that a new Release has from the start
   - id: sec/210
     attacker: developer
@@ -830,7 +830,7 @@ rules:
     attacker: developer
     attack: orphans the ReplicaSets of a deleted Release, and adopts them with another Deployment that runs unapproved Pods for the next Release
     outcome: ReplicaSets with the labels of a Release end with their Deployment
-    defense: policy workload-guard
+    defense: policy workloads-run-as-approved
 
 - rule: A rollback restores only approved Pods, and needs approvals for more than one step.
   attacks:
@@ -844,7 +844,7 @@ rules:
     attacker: developer
     attack: adds the labels of an adopted Deployment to another Pod and requests a rollback
     outcome: a rollback restores an approved copy of the Deployment, and only the operator can use its labels
-    defense: controllers/rules/rollout; policy pod-guard
+    defense: controllers/rules/rollout; policy pods-run-as-approved
     residual: until the first promotion, its namespace can change the old Pods and their labels, and does not count as an author
   - id: sec/92
     attacker: author
@@ -889,13 +889,13 @@ rules:
     attacker: namespace administrator, or an author through a GitOps controller with cluster-admin
     attack: creates Pods, Deployments or a Release with the label of a restored object
     outcome: only administrators and programs that the policies name can, and only while the Release has no active revision
-    defense: policies pod-guard, workload-guard, service-guard and config-guard; webhook
+    defense: policies pods-run-as-approved, workloads-run-as-approved, only-releases-route-traffic, config-stays-as-approved; webhook
     residual: while no policy covers the namespace, each program with cluster-admin can create such objects, but cannot confirm them
   - id: sec/371
     attacker: namespace administrator, or an author through a GitOps controller with cluster-admin
     attack: plants objects that look like a backup, and confirms the restore or commits the confirmation
     outcome: the webhook signs only the confirmation of an administrator or a trusted program, for one digest, and never one from a manifest
-    defense: webhook; policy release-votes; controllers/rules/rollout/serving
+    defense: webhook; policy votes-are-personal; controllers/rules/rollout/serving
     residual: an administrator who confirms objects that a tenant wrote before Countersign was installed
 - rule: An unapproved change of a Release cannot prevent a rollback.
   attacks:
@@ -903,7 +903,7 @@ rules:
     attacker: developer
     attack: requests a restart with the largest possible number, so that no later request can be larger
     outcome: a later request is always possible
-    defense: "policy release-requests; api/v1alpha1: a number exceeds the last one by at most 9999999999"
+    defense: "policy requests-name-their-sender; api/v1alpha1: a number exceeds the last one by at most 9999999999"
     residual: a large number makes the Unix time too small; the refusal names the next number
   - id: sec/111
     attacker: author
@@ -989,13 +989,13 @@ rules:
     attacker: developer
     attack: fills a Release or its Pods until their status cannot be stored, to prevent rollbacks
     outcome: their size is limited, and objects above the limit can only become smaller
-    defense: webhook; policy pod-guard
+    defense: webhook; policy pods-run-as-approved
     residual: admission does not see the field managers of releases/scale; the API server drops them when a status would not fit
   - id: sec/75
     attacker: developer
     attack: fills a Service with labels until its selector cannot be changed
     outcome: a Release's Service can have at most 64 KiB, and the operator does not take over larger ones
-    defense: policy service-guard; controllers/release/observe
+    defense: policy only-releases-route-traffic; controllers/release/observe
   - id: sec/76
     attacker: developer
     attack: changes a Service or the scale of the Release all the time, so that the operator's patches fail
@@ -1006,7 +1006,7 @@ rules:
     attacker: approver
     attack: adds hundreds of annotations to a Release, so that policies exceed their cost limit and refuse requests for a rollback
     outcome: a Release can have at most 256 annotations that Countersign does not know
-    defense: policies release-size, release-votes
+    defense: policies releases-and-policies-stay-usable, votes-are-personal
   - id: sec/116
     attacker: developer
     attack: creates a Service with the name of a preview Service, to prevent rollbacks to older revisions
@@ -1051,7 +1051,7 @@ rules:
     attacker: developer
     attack: adds thousands of `imagePullSecrets` to a ServiceAccount, so that its Pods are too large for the kubelet to report that they are not ready
     outcome: a Pod of a Release can have at most 256 KiB
-    defense: policy pod-guard
+    defense: policy pods-run-as-approved
 
 - rule: The status and the events of the operator are true.
   attacks:
@@ -1059,13 +1059,13 @@ rules:
     attacker: any
     attack: puts line breaks, escapes or JSON into usernames and comments
     outcome: users with other characters in their name cannot vote, and comments cannot have control characters
-    defense: policy release-votes; controllers/rules/receipt
+    defense: policy votes-are-personal; controllers/rules/receipt
     residual: people with other usernames cannot vote
   - id: sec/58
     attacker: admin
     attack: changes or deletes the history of releases
     outcome: only the operator writes the history, which is in the status
-    defense: policy release-status
+    defense: policy only-the-operator-writes
     residual: people who can change etcd or the files of the audit log
     accepted: true
   - id: sec/82
@@ -1110,7 +1110,7 @@ rules:
     attacker: developer
     attack: removes the operator's labels, so that no policy matches
     outcome: policies check both the old and the new object
-    defense: policies service-guard, workload-guard, pod-guard, endpointslice-guard
+    defense: policies only-releases-route-traffic, workloads-run-as-approved, pods-run-as-approved, only-kubernetes-writes-endpoints
   - id: sec/23
     attacker: any
     attack: tries each attack with another verb or patch type
@@ -1126,7 +1126,7 @@ rules:
     attacker: other webhook
     attack: changes annotations or the spec after Countersign's webhook has signed them
     outcome: policies check the final object
-    defense: policy release-votes; webhook, reinvocationPolicy
+    defense: policy votes-are-personal; webhook, reinvocationPolicy
 
 - rule: Removing a part of the gate can only stop promotions.
   attacks:
@@ -1152,13 +1152,13 @@ rules:
     attacker: outage
     attack: the webhook, a key, a policy or its parameter is missing
     outcome: promotions stop, and rollbacks still work
-    defense: failurePolicy Fail; policies release-votes, release-breakglass; controllers/rules/rollout
+    defense: failurePolicy Fail; policies votes-are-personal, requests-name-their-sender; controllers/rules/rollout
     residual: Releases wait, and only the audit log records who requests a rollback while the webhook does not answer
   - id: sec/98
     attacker: administrator by mistake
     attack: deletes the CustomResourceDefinition of a policy's parameter, so that no Service in the cluster gets new endpoints
     outcome: it cannot be deleted while a policy uses it
-    defense: policy definition-guard
+    defense: policy uninstall-before-deleting-crd
   - id: sec/216
     attacker: approver
     attack: loses the permission to approve, or the candidate fails its checks, after a promotion was recorded and while the webhook does not answer
@@ -1166,7 +1166,7 @@ rules:
     defense: controllers/release; controllers/rules/rollout
   - id: sec/237
     attacker: cluster-admin
-    attack: removes service-guard, and moves a Service for a promotion that the self-test has just stopped, so that the operator finishes it
+    attack: removes only-releases-route-traffic, and moves a Service for a promotion that the self-test has just stopped, so that the operator finishes it
     outcome: the operator tests the gate before it records a promotion, so there is none to finish. It restores the Service
     defense: controllers/release; controllers/rules/rollout
     residual: if a crash, a changed policy or an expired approval interrupts a recorded promotion, an administrator can finish it this way
@@ -1177,7 +1177,7 @@ rules:
     attacker: tenant
     attack: uses tokens, Secrets or Leases of their own namespace
     outcome: keys, Leases and accounts are only in countersign-system, and ServiceAccounts never vote
-    defense: roles in config/rbac; policy release-votes
+    defense: roles in config/rbac; policy votes-are-personal
   - id: sec/94
     attacker: developer
     attack: adds the operator's label to DaemonSets, so that the operator keeps deleting their ControllerRevisions
@@ -1249,7 +1249,7 @@ rules:
     attacker: policy owner
     attack: writes hundreds of ApprovalPolicies of 1 MB, so that the webhooks run out of memory and no Release can be changed
     outcome: a cluster can have 300 ApprovalPolicies with 32 KiB each
-    defense: policy release-size; webhook; controllers/release/caches
+    defense: policy releases-and-policies-stay-usable; webhook; controllers/release/caches
     residual: there is no limit while the webhook does not answer
   - id: sec/143
     attacker: author

@@ -44,9 +44,8 @@ var edits = map[string][]edit{
       dnsPolicy: ClusterFirstWithHostNet
       {{- end }}
 `, times: 1}),
-	"policy/release-votes.yaml":      {acceptedLogins, namesOfPeople},
-	"policy/release-breakglass.yaml": {acceptedLogins, namesOfPeople},
-	"policy/release-requests.yaml":   {acceptedLogins, namesOfPeople},
+	"policy/votes-are-personal.yaml":         {acceptedLogins, namesOfPeople},
+	"policy/requests-name-their-sender.yaml": {acceptedLogins, namesOfPeople},
 	"manager/network.yaml": {{
 		from: "    - port: webhook\n      protocol: TCP\n",
 		to: `    - port: webhook

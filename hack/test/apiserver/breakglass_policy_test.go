@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-const breakGlassPolicy = "release-breakglass.countersign.dev"
+const breakGlassPolicy = "requests-name-their-sender.countersign.dev"
 
 var digestThree = "sha256:" + strings.Repeat("3", 64)
 

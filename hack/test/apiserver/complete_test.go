@@ -77,7 +77,7 @@ func TestEveryExpressionHasCases(t *testing.T) {
 	}
 	found := expressions(t)
 	for _, e := range found {
-		if e.policy.GetName() == probePolicy {
+		if strings.Contains(e.says, "may send only dry-run requests") {
 			continue // it only refuses requests that are not dry runs, and all cases are dry runs: see TestProbeChangesNothing
 		}
 		if !slices.ContainsFunc(rules, func(r rule) bool { return r.of(e) && len(r.refused) > 0 && len(r.admitted) > 0 }) {

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	configPolicy = "config-guard.countersign.dev"
+	configPolicy = "config-stays-as-approved.countersign.dev"
 	copyName     = "shop-settings-0123456789abcdef0123456789abcdef"
 )
 

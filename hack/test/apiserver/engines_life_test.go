@@ -399,7 +399,7 @@ func held(t *testing.T, do func(*testing.T) func()) (undo func()) {
 // withoutBinding deletes the binding of a policy, so that the self-test stops all promotions.
 func (w *world) withoutBinding(t *testing.T) func() {
 	t.Helper()
-	o, err := w.admin.resource("validatingadmissionpolicybindings", "").Get(within(t), "pod-guard.countersign.dev", metav1.GetOptions{})
+	o, err := w.admin.resource("validatingadmissionpolicybindings", "").Get(within(t), "pods-run-as-approved.countersign.dev", metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}

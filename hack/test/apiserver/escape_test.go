@@ -5,6 +5,7 @@ package apiserver
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -19,8 +20,14 @@ import (
 func TestNoRequestAvoidsAGuard(t *testing.T) {
 	for _, part := range []string{"policy", "webhook"} {
 		for _, o := range manifests(t, part) {
-			if strings.HasPrefix(o.GetName(), "foreign-endpoints") {
-				continue // endpointslice-guard protects the labels in its selector: see TestEndpointsPolicy
+			if strings.HasPrefix(o.GetName(), "no-foreign-endpoints") {
+				continue // only-kubernetes-writes-endpoints protects the labels in its selector: see TestEndpointsPolicy
+			}
+			if o.GetKind() == "ValidatingAdmissionPolicyBinding" && o.GetName() == "no-unapproved-resize.countersign.dev" {
+				continue // the first binding of its policy takes all requests
+			}
+			if o.GetKind() == "ValidatingAdmissionPolicyBinding" && (o.GetName() == statusPolicy || o.GetName() == "only-dry-runs.countersign.dev") {
+				continue // see TestDryRunBindingTakesWhatTheOtherExcludes
 			}
 			what := o.GetKind() + " " + o.GetName()
 			for _, matching := range matchings(t, o) {
@@ -37,11 +44,25 @@ func TestNoRequestAvoidsAGuard(t *testing.T) {
 	}
 }
 
+// The two bindings of one policy divide its requests by their resource, so that no request is left out.
+func TestDryRunBindingTakesWhatTheOtherExcludes(t *testing.T) {
+	matches := map[string]map[string]any{}
+	for _, o := range manifests(t, "policy") {
+		if m, found, _ := unstructured.NestedMap(o.Object, "spec", "matchResources"); found {
+			matches[o.GetName()] = m
+		}
+	}
+	everywhere, dryRuns := matches[statusPolicy], matches["only-dry-runs.countersign.dev"]
+	if len(everywhere) != 1 || len(dryRuns) != 2 || !unavoidable(dryRuns["namespaceSelector"]) ||
+		!reflect.DeepEqual(everywhere["excludeResourceRules"], dryRuns["resourceRules"]) {
+		t.Errorf("sec/45: one binding matches %v, and the other %v", everywhere, dryRuns)
+	}
+}
+
 // unavoidable reports whether a selector uses only labels that a guard or Kubernetes protects.
 func unavoidable(selector any) bool {
 	return slices.Contains([]string{
 		"map[matchLabels:map[countersign.dev/governed:true]]",
-		"map[matchLabels:map[kubernetes.io/metadata.name:countersign-system]]",
 		"map[matchLabels:map[kubernetes.io/metadata.name:countersign-probe]]",
 		"map[matchExpressions:[map[key:countersign.dev/release operator:Exists]]]",
 		"map[matchExpressions:[map[key:countersign.dev/release operator:DoesNotExist]]]",

@@ -300,5 +300,5 @@ func TestInvalidTemplate(t *testing.T) {
 	d := object(t, "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: mine, namespace: "+v1alpha1.ProbeNamespace+"}\n"+
 		"spec: {selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}, spec: {containers: [{name: app, image: app}]}}}")
 	_, err := s.asAccount(t, systemNamespace, "countersign-webhook").of(d).Create(within(t), d, metav1.CreateOptions{})
-	refused(t, "the webhook creates a Deployment", err, "probe-guard.countersign.dev")
+	refused(t, "the webhook creates a Deployment", err, "only-the-operator-writes.countersign.dev")
 }

@@ -153,7 +153,7 @@ func TestHelm(t *testing.T) {
 		}
 	}
 
-	const guard = "service-guard.countersign.dev"
+	const guard = "only-releases-route-traffic.countersign.dev"
 	h.patch(t, "validatingadmissionpolicies", "", guard, `{"spec":{"failurePolicy":"Ignore"}}`)
 	if out, err := h.try(t, "upgrade", "countersign", chart); err == nil || !strings.Contains(out, "failurePolicy") {
 		t.Errorf("an upgrade fails after a change of an admission policy: %v\n%s", err, out)

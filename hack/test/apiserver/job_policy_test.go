@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-const jobPolicy = "job-guard.countersign.dev"
+const jobPolicy = "jobs-run-as-approved.countersign.dev"
 
 // jobText returns a Job like those of the operator.
 func jobText(name, labels, template string) string {

@@ -5,10 +5,7 @@ package apiserver
 
 import "testing"
 
-const (
-	keysPolicy  = "keys-guard.countersign.dev"
-	probePolicy = "probe-guard.countersign.dev"
-)
+const keysPolicy = "only-the-operator-writes.countersign.dev"
 
 const (
 	trustedKeysText = `
@@ -67,4 +64,9 @@ func TestKeysPolicy(t *testing.T) {
 	for _, r := range keysRules() {
 		t.Run(r.says, func(t *testing.T) { s.run(t, r) })
 	}
+	t.Run("the same names in another namespace", func(t *testing.T) {
+		newStage(t).run(t, rule{admitted: []attempt{
+			{what: "a ConfigMap", who: "dev", create: trustedKeysText}, {what: "a Secret", who: "dev", create: signingKeyText},
+		}})
+	})
 }

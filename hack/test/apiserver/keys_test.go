@@ -50,9 +50,9 @@ func TestForeignKey(t *testing.T) {
 	digest := s.approveWhilePaused(t)
 	t.Run("sec/53 an attacker adds a trusted key", func(t *testing.T) {
 		refused(t, "the webhook changes the keys", s.writeKeys(t, s.asAccount(t, systemNamespace, webhookAccount)), "forbidden")
-		refused(t, "admin changes the keys", s.writeKeys(t, s.admin), "keys-guard.countersign.dev")
+		refused(t, "admin changes the keys", s.writeKeys(t, s.admin), "only-the-operator-writes.countersign.dev")
 		t.Run("without the policy", func(t *testing.T) {
-			s.withoutObject(t, "validatingadmissionpolicybindings", "keys-guard.countersign.dev")
+			s.withoutObject(t, "validatingadmissionpolicybindings", "only-the-operator-writes.countersign.dev")
 			eventually(t, "admin writes the keys", func() string { return text(s.writeKeys(t, s.admin)) })
 		})
 		s.awaitApproved(t, v1alpha1.ReasonGateBroken, "does not have the keys that the operator trusts")

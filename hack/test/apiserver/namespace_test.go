@@ -18,7 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-const namespacePolicy = "namespace-guard.countersign.dev"
+const namespacePolicy = "only-the-operator-writes.countersign.dev"
 
 // labelStage has the namespaces labeled and plain. Its own namespace has no label either.
 func labelStage(t *testing.T) *stage {

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	othersPolicy = "other-workloads.countersign.dev"
+	othersPolicy = "no-unapproved-pods.countersign.dev"
 
 	dbImage   = "registry/db@sha256:1111111111111111111111111111111111111111111111111111111111111111"
 	toolImage = "registry/tool@sha256:2222222222222222222222222222222222222222222222222222222222222222"
@@ -162,8 +162,12 @@ func othersRules() []rule {
 		},
 	}, {
 		policy: scalePolicy, row: "sec/340", says: " cannot scale ",
-		refused:  []attempt{{what: "more Pods of a deleted Release", who: "dev", on: "deployments/gone-blue/scale", change: set("spec.replicas", int64(9))}},
-		admitted: []attempt{{what: "fewer Pods of a deleted Release", who: "dev", on: "deployments/gone-blue/scale", change: set("spec.replicas", int64(0))}},
+		refused: []attempt{{what: "more Pods of a deleted Release", who: "dev", on: "deployments/gone-blue/scale", change: set("spec.replicas", int64(9))}},
+		admitted: []attempt{
+			{what: "fewer Pods of a deleted Release", who: "dev", on: "deployments/gone-blue/scale", change: set("spec.replicas", int64(0))},
+			{what: "more Pods of another Deployment", who: "dev", on: "deployments/own/scale", change: set("spec.replicas", int64(9))},
+			{what: "more replicas in another Deployment", who: "dev", on: "deployments/own", change: set("spec.replicas", int64(9))},
+		},
 	}}
 }
 

@@ -48,6 +48,7 @@ func partGuardStage(t *testing.T) *stage {
 	s.put(t, "operator", object(t, cronJobManifest("shop-invoices-active", ofCronJob, ofCronJob, ofCronJob)))
 	s.put(t, "cronjob-controller", object(t, jobText("shop-invoices-active-1", ofCronJob, ofCronJob)))
 	s.put(t, "dev", object(t, cronJobManifest("own", "{team: shop}", "{}", "{}")))
+	s.put(t, "dev", object(t, workloadText("Deployment", "own", "{}", "{app: own}")))
 	s.put(t, "dev", object(t, cronJobManifest("shop-invoices", "{team: shop}", "{}", "{}")))
 	s.alter(t, "operator", "cronjobs/shop-invoices", all(label(v1alpha1.TemplateOfLabel, "shop"), set("spec.suspend", true)))
 	s.saysSoon(t, attempt{what: "scaled", who: "dev", on: "replicasets/shop-mail-active-1/scale", change: set("spec.replicas", int64(3))}, " cannot scale ")
@@ -63,7 +64,7 @@ func TestPartPolicies(t *testing.T) {
 
 func partGuardRules() []rule {
 	more, other := set("spec.replicas", int64(3)), set("spec.jobTemplate.spec.template.spec.serviceAccountName", "other")
-	noApply := []string{"server-side apply"}
+	noApply, restored := []string{"server-side apply"}, label("velero.io/restore-name", "monday")
 	return []rule{{
 		policy: workloadPolicy, row: "sec/350", says: ", because it belongs to Release ",
 		refused: []attempt{
@@ -76,7 +77,7 @@ func partGuardRules() []rule {
 		refused:  []attempt{{what: "an old ReplicaSet of a worker", who: "dev", on: "replicasets/shop-mail-active-1/scale", change: more}},
 		admitted: []attempt{{what: "a worker, by an autoscaler", who: "horizontal-pod-autoscaler", on: "deployments/shop-mail-active/scale", change: more}},
 	}, {
-		policy: "cronjob-guard.countersign.dev", row: "sec/350", says: "change spec.cronJobs of the Release",
+		policy: jobPolicy, row: "sec/350", says: "change spec.cronJobs of the Release",
 		refused: []attempt{
 			{what: "another template", who: "dev", on: "cronjobs/shop-invoices-active", change: other},
 			{what: "another schedule", who: "admin", on: "cronjobs/shop-invoices-active", change: set("spec.schedule", "* * * * *")},
@@ -93,11 +94,13 @@ func partGuardRules() []rule {
 			{what: "metadata of another controller", who: "robot", on: "cronjobs/shop-invoices-active", change: ofAnotherController},
 			{what: "deleted", who: "dev", on: "cronjobs/shop-invoices-active"},
 			{what: "another CronJob", who: "dev", on: "cronjobs/own", change: other},
+			{what: "restored from a backup", who: "admin", create: transform(cronJobManifest("made", ofCronJob, ofCronJob, ofCronJob), restored)},
 		},
 	}, {
 		policy: jobPolicy, row: "sec/350", says: ", because only the schedule of Release ",
 		refused: []attempt{
 			{what: "kubectl create job --from, with any template", who: "dev", create: jobText("made", ofCronJob, ofCronJob)},
+			{what: "a Job that claims to come from a backup", who: "admin", create: transform(jobText("made", ofCronJob, ofCronJob), restored)},
 			{what: "a scheduled Job whose Pods pass for a check", who: "cronjob-controller", create: jobText("made", ofCronJob, testLabels)},
 			{what: "more Pods for a run", who: "dev", on: "jobs/shop-invoices-active-1", change: set("spec.parallelism", int64(5))},
 		},
@@ -117,6 +120,9 @@ func partGuardRules() []rule {
 		policy: templatePolicy, row: "sec/260", says: "You cannot write who changed ",
 		refused: []attempt{
 			{what: "a CronJob's record of another person", who: "dev", on: "cronjobs/own", change: annotate(v1alpha1.ConfigAuthorsAnnotation, "v1 alice@example.com x")},
+			{what: "another person's name, which the Deployment controller copies from a ReplicaSet", who: "deployment-controller", on: "deployments/own",
+				change: annotate(v1alpha1.ConfigAuthorsAnnotation, "v1 alice@example.com x"),
+				not:    []string{"json patch", "merge patch", "strategic merge patch", "server-side apply"}},
 		},
 		admitted: []attempt{
 			{what: "a CronJob's record of one's own", who: "dev", on: "cronjobs/own", change: annotate(v1alpha1.ConfigAuthorsAnnotation, "v1 "+email("dev")+" x")},

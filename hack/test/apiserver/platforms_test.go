@@ -39,7 +39,7 @@ func TestPlatformLogins(t *testing.T) {
 	} {
 		t.Run("platform "+platform, func(t *testing.T) {
 			accepted := identity.PlatformLogins(platform).String()
-			for _, policy := range []string{votesPolicy, "release-breakglass.countersign.dev", "release-requests.countersign.dev"} {
+			for _, policy := range []string{votesPolicy, requestsPolicy} {
 				s.tampered(t, "validatingadmissionpolicies", "", policy, func(o *unstructured.Unstructured) {
 					variables, _, _ := unstructured.NestedSlice(o.Object, "spec", "variables")
 					for _, v := range variables {

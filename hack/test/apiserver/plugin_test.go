@@ -199,10 +199,10 @@ func (p *pluginCommand) gateNotVerified(t *testing.T, digest string) {
 	p.awaitApproved(t, v1alpha1.ReasonQuorumMet)
 	p.says(t, "admin", true, words("doctor shop"), "passed the self-test", "of their bound of 100 MiB")
 	t.Run("gate", func(t *testing.T) {
-		p.withoutObject(t, "validatingadmissionpolicybindings", "release-votes.countersign.dev")
+		p.withoutObject(t, "validatingadmissionpolicybindings", "votes-are-personal.countersign.dev")
 		p.says(t, "dev", true, words("resume shop"), "spec.paused of Release "+shopName+" is now false")
-		p.awaitApproved(t, v1alpha1.ReasonGateBroken, "release-votes")
-		p.says(t, "admin", false, words("doctor shop"), "ValidatingAdmissionPolicyBinding release-votes.countersign.dev is missing", "the approval gate is not intact")
+		p.awaitApproved(t, v1alpha1.ReasonGateBroken, "votes-are-personal")
+		p.says(t, "admin", false, words("doctor shop"), "ValidatingAdmissionPolicyBinding votes-are-personal.countersign.dev is missing", "the approval gate is not intact")
 		p.says(t, "alice", false, words("doctor shop"), "unknown", "You are not allowed to read")
 		p.scene(t, "gate-broken")
 	})

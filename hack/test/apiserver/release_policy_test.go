@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	statusPolicy   = "release-status.countersign.dev"
-	deletionPolicy = "release-deletion.countersign.dev"
+	statusPolicy   = "only-the-operator-writes.countersign.dev"
+	deletionPolicy = "releases-and-policies-stay-usable.countersign.dev"
 )
 
 // authorsStage has Release shop, which dev and dana have changed. mallory is also an author, but

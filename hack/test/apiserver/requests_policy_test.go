@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-const requestsPolicy = "release-requests.countersign.dev"
+const requestsPolicy = "requests-name-their-sender.countersign.dev"
 
 // withPrevious sets the status of a Release with active revision digestOne and a rollback target.
 func withPrevious(o *unstructured.Unstructured) {

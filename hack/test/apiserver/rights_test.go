@@ -67,6 +67,7 @@ var rights = map[string][]string{
 		"cluster: get,patch admissionregistration.k8s.io/mutatingwebhookconfigurations [countersign]",
 		"cluster: list autoscaling/horizontalpodautoscalers",
 		"cluster: list,watch /nodes",
+		"cluster: list,watch networking.k8s.io/servicecidrs",
 		"cluster: patch apps/deployments/scale",
 		"cluster: patch,update countersign.dev/releases/status",
 		"cluster: update countersign.dev/releases/finalizers",
@@ -183,7 +184,7 @@ func TestNobodyReachesTheKeys(t *testing.T) {
 		{webhook, s.namespace, "patch", "", "services", "", shopName, false},
 		{operatorUser, s.namespace, "impersonate", "", "serviceaccounts", "", "bot", false},
 		{operatorUser, "", "impersonate", "", "users", "", email("alice"), false},
-		{operatorUser, "", "update", "admissionregistration.k8s.io", "validatingadmissionpolicies", "", "release-votes.countersign.dev", false},
+		{operatorUser, "", "update", "admissionregistration.k8s.io", "validatingadmissionpolicies", "", "votes-are-personal.countersign.dev", false},
 	} {
 		name := fmt.Sprintf("sec/41 %s %s %s/%s %s in %s", row.user, row.verb, row.resource, row.subresource, row.name, row.namespace)
 		t.Run(name, func(t *testing.T) {

@@ -4,9 +4,7 @@
 package apiserver
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 
@@ -96,9 +94,6 @@ func TestPoliciesTypeCheck(t *testing.T) {
 			continue
 		}
 		for _, warning := range found {
-			if oldest && o.GetName() == addressPolicy && strings.Contains(fmt.Sprint(warning), "undeclared reference to 'params'") {
-				continue // its parameter is a ServiceCIDR, which the oldest Kubernetes lacks: see docs/install.md
-			}
 			t.Errorf("%s: %v", o.GetName(), warning)
 		}
 	}
@@ -119,6 +114,8 @@ func nameVersions(t *testing.T, policy *unstructured.Unstructured) {
 	for _, r := range rules {
 		rule := r.(map[string]any)
 		rule["apiVersions"] = []any{"v1"}
+		// The expressions for a Binding read only its metadata, so the type of a Pod checks them too.
+		rule["resources"] = slices.DeleteFunc(rule["resources"].([]any), func(r any) bool { return r == "bindings" })
 		if rule["apiGroups"].([]any)[0] == "countersign.dev" {
 			rule["apiVersions"] = []any{"v1alpha1"}
 		}

@@ -36,21 +36,21 @@ func TestIncompleteGateStopsPromotions(t *testing.T) {
 		says   string
 		tamper func(*testing.T)
 	}{
-		{"sec/53 a binding is deleted", "release-votes", func(t *testing.T) {
-			s.withoutObject(t, "validatingadmissionpolicybindings", "release-votes.countersign.dev")
+		{"sec/53 a binding is deleted", "votes-are-personal", func(t *testing.T) {
+			s.withoutObject(t, "validatingadmissionpolicybindings", "votes-are-personal.countersign.dev")
 		}},
-		{"sec/53 a policy is deleted", "pod-guard", func(t *testing.T) {
-			s.withoutObject(t, "validatingadmissionpolicies", "pod-guard.countersign.dev")
+		{"sec/53 a policy is deleted", "pods-run-as-approved", func(t *testing.T) {
+			s.withoutObject(t, "validatingadmissionpolicies", "pods-run-as-approved.countersign.dev")
 		}},
 		{"sec/53 a binding warns only", "validationActions", func(t *testing.T) {
-			s.tampered(t, "validatingadmissionpolicybindings", "", "release-votes.countersign.dev", set("spec.validationActions", []any{"Warn", "Audit"}))
+			s.tampered(t, "validatingadmissionpolicybindings", "", "votes-are-personal.countersign.dev", set("spec.validationActions", []any{"Warn", "Audit"}))
 		}},
 		{"sec/53 a policy ignores errors", "failurePolicy", func(t *testing.T) {
-			s.tampered(t, "validatingadmissionpolicies", "", "workload-guard.countersign.dev", set("spec.failurePolicy", "Ignore"))
+			s.tampered(t, "validatingadmissionpolicies", "", "workloads-run-as-approved.countersign.dev", set("spec.failurePolicy", "Ignore"))
 		}},
 		{"sec/53 a policy never matches", "matchConditions", func(t *testing.T) {
 			never := map[string]any{"name": "never", "expression": "false"}
-			s.tampered(t, "validatingadmissionpolicies", "", "service-guard.countersign.dev", set("spec.matchConditions", []any{never}))
+			s.tampered(t, "validatingadmissionpolicies", "", "only-releases-route-traffic.countersign.dev", set("spec.matchConditions", []any{never}))
 		}},
 		{"sec/53 the webhook may fail", "MutatingWebhookConfiguration", func(t *testing.T) {
 			s.tampered(t, "mutatingwebhookconfigurations", "", webhookName, func(o *unstructured.Unstructured) {
@@ -95,7 +95,9 @@ func TestOtherRulesKeepTheGateOpen(t *testing.T) {
 			s.awaitPolicies(t)
 			// Only a new self-test clears this fault, so one has passed under the rule before the promotion.
 			t.Run("sec/53 a missing policy is still found", func(t *testing.T) {
-				s.stopsPromotion(t, "pod-guard", func(t *testing.T) { s.withoutObject(t, "validatingadmissionpolicies", "pod-guard.countersign.dev") })
+				s.stopsPromotion(t, "pods-run-as-approved", func(t *testing.T) {
+					s.withoutObject(t, "validatingadmissionpolicies", "pods-run-as-approved.countersign.dev")
+				})
 			})
 			s.pause(t, false)
 			s.awaitActive(t, digest)
@@ -265,7 +267,7 @@ func (s *shop) triggerSelfTest(t *testing.T) {
 	t.Helper()
 	patch := fmt.Sprintf(`{"metadata":{"annotations":{"touched":"%d"}}}`, time.Now().UnixNano())
 	_, err := s.admin.resource("validatingadmissionpolicybindings", "").
-		Patch(within(t), "release-votes.countersign.dev", types.MergePatchType, []byte(patch), metav1.PatchOptions{})
+		Patch(within(t), "votes-are-personal.countersign.dev", types.MergePatchType, []byte(patch), metav1.PatchOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -316,7 +318,7 @@ func TestProbeChangesNothing(t *testing.T) {
 	probe := w.asAccount(t, v1alpha1.ProbeNamespace, v1alpha1.ProbeAccount)
 	slice := object(t, "apiVersion: discovery.k8s.io/v1\nkind: EndpointSlice\naddressType: IPv4\nmetadata: {name: mine, namespace: "+v1alpha1.ProbeNamespace+"}")
 	_, err := probe.of(slice).Create(within(t), slice, metav1.CreateOptions{})
-	refused(t, "the self-test's account creates an EndpointSlice", err, "probe-guard.countersign.dev")
+	refused(t, "the self-test's account creates an EndpointSlice", err, "only-the-operator-writes.countersign.dev")
 	if _, err := probe.of(slice).Create(within(t), slice, metav1.CreateOptions{DryRun: dryRun}); err != nil {
 		t.Errorf("a dry run: %v; RBAC refuses it, so this test proves nothing about the policy", err)
 	}

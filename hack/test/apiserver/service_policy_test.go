@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	servicePolicy  = "service-guard.countersign.dev"
-	selectorPolicy = "selector-guard.countersign.dev"
-	slicePolicy    = "endpointslice-guard.countersign.dev"
-	foreignPolicy  = "foreign-endpoints.countersign.dev"
+	servicePolicy  = "only-releases-route-traffic.countersign.dev"
+	selectorPolicy = "only-releases-route-traffic.countersign.dev"
+	slicePolicy    = "only-kubernetes-writes-endpoints.countersign.dev"
+	foreignPolicy  = "no-foreign-endpoints.countersign.dev"
 )
 
 func serviceText(name, role, epoch, selector string) string {

@@ -11,7 +11,7 @@ import (
 
 // gateRules allow only installers to change policies, webhooks and schemas.
 func gateRules() []rule {
-	const votes, binding = "validatingadmissionpolicies/release-votes.countersign.dev", "validatingadmissionpolicybindings/release-votes.countersign.dev"
+	const votes, binding = "validatingadmissionpolicies/votes-are-personal.countersign.dev", "validatingadmissionpolicybindings/votes-are-personal.countersign.dev"
 	const webhook, schema = "mutatingwebhookconfigurations/countersign", "customresourcedefinitions/releases.countersign.dev"
 	never := set("spec.matchConditions", []any{map[string]any{"name": "never", "expression": "false"}})
 	ca := webhookField("clientConfig.caBundle", "LS0tLS1CRUdJTiBDRVJUSUZJQ0FURS0tLS0tCk1JSQotLS0tLUVORCBDRVJUSUZJQ0FURS0tLS0tCg==")

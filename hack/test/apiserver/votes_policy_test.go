@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-const votesPolicy = "release-votes.countersign.dev"
+const votesPolicy = "votes-are-personal.countersign.dev"
 
 var (
 	digestOne = "sha256:" + strings.Repeat("1", 64)

@@ -16,10 +16,10 @@ import (
 )
 
 const (
-	workloadPolicy = "workload-guard.countersign.dev"
-	scalePolicy    = "scale-guard.countersign.dev"
-	podPolicy      = "pod-guard.countersign.dev"
-	bindingPolicy  = "binding-guard.countersign.dev"
+	workloadPolicy = "workloads-run-as-approved.countersign.dev"
+	scalePolicy    = "no-unapproved-pods.countersign.dev"
+	podPolicy      = "pods-run-as-approved.countersign.dev"
+	bindingPolicy  = "pods-run-as-approved.countersign.dev"
 )
 
 const ourLabels = "{countersign.dev/release: shop, countersign.dev/color: blue, tier: front}"
@@ -129,6 +129,7 @@ func orphanRule() rule {
 		admitted: []attempt{
 			{what: "deleted after its ReplicaSets", who: "dev", on: "deployments/orphan", deletion: cascade(metav1.DeletePropagationForeground)},
 			{what: "another Deployment", who: "dev", on: "deployments/foreign", deletion: cascade(metav1.DeletePropagationOrphan)},
+			{what: "another Deployment with the finalizer", who: "dev", on: "deployments/foreign", change: set("metadata.finalizers", []any{"orphan"})},
 		},
 	}
 }
@@ -275,6 +276,8 @@ func podRules() []rule {
 		refused: []attempt{
 			{what: "a Binding that adds the labels to a Pod", who: "admin", on: "pods/foreign/binding", create: bindingText(ourLabels)},
 			{what: "a Binding that separates a Pod from its ReplicaSet", who: "admin", on: "pods/shop-blue-1-x/binding", create: bindingText("{pod-template-hash: other}")},
+			{what: "a Binding that claims to come from a backup", who: "admin", on: "pods/foreign/binding",
+				create: bindingText("{countersign.dev/release: shop, velero.io/restore-name: monday}")},
 			{what: "a Binding through the older API", who: "admin", create: bindingText(ourLabels), not: []string{"create by server-side apply", "create by update"}},
 		},
 		admitted: []attempt{{what: "other labels", who: "dev", on: "pods/foreign/binding", create: bindingText("{topology.kubernetes.io/zone: a}")}},
@@ -397,7 +400,7 @@ func podRules() []rule {
 			{what: "in one's own name", who: "dev", on: "deployments/shop-blue", change: annotate("countersign.dev/restart-request", email("dev")+" 1 x")},
 		},
 	}, {
-		policy: "template-guard.countersign.dev", row: "sec/293",
+		policy: workloadPolicy, row: "sec/293",
 		says: " cannot request a restart of ",
 		refused: []attempt{
 			{what: "a new Deployment with such a request", who: "robot",
@@ -408,7 +411,7 @@ func podRules() []rule {
 			{what: "in one's own name", who: "dev", on: "deployments/foreign", change: annotate("countersign.dev/restart-request", email("dev")+" 1 x")},
 		},
 	}, {
-		policy: "resize-guard.countersign.dev", row: "sec/14",
+		policy: othersPolicy, row: "sec/14",
 		says: " cannot resize Pod ", newer: true,
 		refused: []attempt{
 			{what: "the CPU of a container", who: "dev", on: "pods/shop-blue-1-x/resize", change: podCPU("2"), not: []string{"server-side apply"}},
@@ -416,6 +419,20 @@ func podRules() []rule {
 		},
 		admitted: []attempt{{what: "the CPU of another Pod", who: "dev", on: "pods/foreign/resize", change: podCPU("2"), not: []string{"server-side apply"}}},
 	}}
+}
+
+// Without a ReleaseIndex, no program is trusted. Other Pods need no index.
+func TestResizePolicyWithoutIndex(t *testing.T) {
+	s := newStage(t)
+	if s.options.Oldest {
+		t.Skip("the oldest Kubernetes cannot resize Pods")
+	}
+	s.actors["replicaset-controller"] = s.account(t, "system:serviceaccount:kube-system:replicaset-controller")
+	s.put(t, "admin", object(t, "apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: default}"))
+	s.put(t, "replicaset-controller", object(t, podText("ours", ourLabels, "ReplicaSet")))
+	s.put(t, "dev", object(t, podText("foreign", "{}", "")))
+	s.saysSoon(t, attempt{who: "dev", on: "pods/ours/resize", change: podCPU("2")}, "no-unapproved-resize")
+	s.saysSoon(t, attempt{who: "dev", on: "pods/foreign/resize", change: podCPU("2")}, "")
 }
 
 var podReady = podCondition("Ready")

@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-const templatePolicy = "template-guard.countersign.dev"
+const templatePolicy = "workloads-run-as-approved.countersign.dev"
 
 const referencedText = `
 apiVersion: apps/v1

@@ -9,15 +9,15 @@ import (
 	"strings"
 	"testing"
 
+	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
 const (
-	sizePolicy       = "release-size.countersign.dev"
-	addressPolicy    = "address-guard.countersign.dev"
-	podAddressPolicy = "pod-address-guard.countersign.dev"
-	definitionPolicy = "definition-guard.countersign.dev"
+	sizePolicy       = "releases-and-policies-stay-usable.countersign.dev"
+	addressPolicy    = "no-internal-addresses.countersign.dev"
+	definitionPolicy = "uninstall-before-deleting-crd.countersign.dev"
 )
 
 func filler(i int) string { return fmt.Sprintf("example.com/%060d", i) }
@@ -104,7 +104,7 @@ func writesStage(t *testing.T) *stage {
 		addresses(ip)(o)
 	})
 	s.install(t, []*unstructured.Unstructured{object(t, policyNamed("staffed"))})
-	networks := object(t, "apiVersion: countersign.dev/v1alpha1\nkind: ReleaseIndex\nmetadata: {name: releases, namespace: countersign-probe}\npodNetworks: [203.0.113.0/25, 'fd00:1::/48']")
+	networks := object(t, "apiVersion: countersign.dev/v1alpha1\nkind: ReleaseIndex\nmetadata: {name: releases, namespace: countersign-probe}\npodNetworks: [203.0.113.0/25, 'fd00:1::/48']\nserviceNetworks: [10.96.0.0/16]")
 	s.allow(t, networks.GetNamespace(), "cluster-admin", "system:serviceaccount:"+systemNamespace+":"+operatorAccount)
 	eventually(t, "the webhook knows the address ranges of Nodes", func() string {
 		_, err := s.actors["operator"].of(networks).Apply(within(t), networks.GetName(), networks, metav1.ApplyOptions{FieldManager: fixtureManager, Force: true})
@@ -136,11 +136,11 @@ func writesRules() []rule {
 		admitted: []attempt{{what: "an annotation of another project", who: "dev", on: "releases/shop",
 			change: annotate("example.com/rolback", "x")}},
 	}, {
-		policy: podAddressPolicy, says: " addresses, and the limit ", row: "sec/79",
+		policy: addressPolicy, says: " addresses, and the limit ", row: "sec/79",
 		refused:  []attempt{{what: "too many addresses", who: "dev", on: "services/web", change: addresses(manyAddresses(65)...)}},
 		admitted: []attempt{{what: "some addresses", who: "dev", on: "services/web", change: addresses(manyAddresses(64)...)}},
 	}, {
-		policy: addressPolicy, says: " cannot receive the traffic of ", row: "sec/68", newer: true,
+		policy: addressPolicy, says: ", because the cluster IPs ", row: "sec/68",
 		refused: []attempt{
 			{what: "the cluster IP of another Service", who: "dev", on: "services/web", change: addresses("192.0.2.1", "10.96.0.1")},
 			{what: "the cluster IP of another Service as the address of a load balancer", who: "dev", on: "services/web/status",
@@ -154,7 +154,7 @@ func writesRules() []rule {
 			{what: "no address", who: "dev", create: service},
 		},
 	}, {
-		policy: podAddressPolicy, says: "give this address to Pods", row: "sec/93",
+		policy: addressPolicy, says: "give this address to Pods", row: "sec/93",
 		refused: []attempt{
 			{what: "the address of a Pod", who: "dev", on: "services/web", change: addresses("192.0.2.1", "203.0.113.7")},
 			{what: "the address of a Pod by an admin", who: "admin", on: "services/web", change: addresses("fd00:1::7")},
@@ -198,5 +198,36 @@ func TestPodAddresses(t *testing.T) {
 			}
 			return "the answer is " + strconv.Quote(text(err))
 		})
+	})
+}
+
+// TestClusterIPs checks that the operator finds the address ranges of Services in the ServiceCIDRs, also in a new one.
+func TestClusterIPs(t *testing.T) {
+	s := openShop(t)
+	if oldest {
+		t.Skip("the oldest Kubernetes has no ServiceCIDRs")
+	}
+	refusedSoon := func(t *testing.T, ip string) {
+		service := object(t, "apiVersion: v1\nkind: Service\nmetadata: {name: thief, namespace: "+s.namespace+"}\nspec: {clusterIP: None, externalIPs: ["+ip+"]}")
+		eventually(t, ip+" is refused", func() string {
+			_, err := s.admin.of(service).Create(within(t), service, metav1.CreateOptions{DryRun: dryRun})
+			if strings.Contains(text(err), "because the cluster IPs of Services are in") {
+				return ""
+			}
+			return "the answer is " + strconv.Quote(text(err))
+		})
+	}
+	t.Run("sec/68 the cluster IP of the API server", func(t *testing.T) { refusedSoon(t, "10.96.0.1") })
+	t.Run("sec/68 an address of a new ServiceCIDR", func(t *testing.T) {
+		// Its family differs from that of the cluster, so no Service of another test gets an address from it.
+		more := object(t, "apiVersion: networking.k8s.io/v1\nkind: ServiceCIDR\nmetadata: {name: more}\nspec: {cidrs: ['fd00:2::/112']}")
+		ranges := s.admin.client.Resource(networkingv1.SchemeGroupVersion.WithResource("servicecidrs"))
+		if _, err := ranges.Create(within(t), more, metav1.CreateOptions{}); err != nil {
+			t.Fatal(err)
+		}
+		refusedSoon(t, "'fd00:2::7'")
+		if err := deleteForGood(t, ranges, more.GetName()); err != nil {
+			t.Error(err)
+		}
 	})
 }

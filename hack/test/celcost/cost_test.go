@@ -16,7 +16,7 @@ const share = 5
 // number of votes, and with receipts that use all space for annotations.
 func TestWithinBudget(t *testing.T) {
 	for _, r := range requests() {
-		for _, p := range policies(t, "policy/release-*.yaml") {
+		for _, p := range policies(t, "policy/*-*.yaml") {
 			if !p.asks(r) {
 				continue
 			}

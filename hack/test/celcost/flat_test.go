@@ -44,9 +44,6 @@ func (p policy) parameters(binding v1.ValidatingAdmissionPolicyBinding, objects 
 	if p.object.Spec.ParamKind == nil {
 		return []map[string]any{nil}
 	}
-	if p.object.Spec.ParamKind.Kind == "ServiceCIDR" { // a cluster has a few, and tenants cannot create them
-		return []map[string]any{{"metadata": map[string]any{"name": "kubernetes"}, "spec": map[string]any{"cidrs": []any{"10.96.0.0/16"}}}}
-	}
 	kind, known, services := p.object.Spec.ParamKind.Kind, map[string]any{}, map[string]any{}
 	var all []map[string]any
 	for i := range objects {

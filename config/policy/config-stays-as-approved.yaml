@@ -1,0 +1,122 @@
+# Copyright The Countersign Authors.
+# SPDX-License-Identifier: Apache-2.0
+
+# Rule: the configuration of a Release stays as people approved it, and nobody can hide who changed it.
+#
+# Pods of a Release use copies of ConfigMaps and Secrets, which people approved. Only the operator
+# creates and deletes these copies. This policy refuses to change their data, and to add their label
+# to other objects. Others can write their own labels, annotations and finalizers.
+#
+# A kubelet reads an immutable object only once, and finds it by its name. So only the operator can
+# create objects with .countersign-copy in their name, as the names of copies have.
+#
+# The webhook records who changes other ConfigMaps and Secrets, with one signed entry for each change.
+# Everybody who can connect to it can get such entries. So people can add only one entry, which has to
+# have their own name.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: config-stays-as-approved.countersign.dev
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    matchPolicy: Equivalent
+    resourceRules:
+    - apiGroups: [""]
+      apiVersions: ["*"]
+      operations: [CREATE, UPDATE, DELETE]
+      resources: [configmaps, secrets]
+      scope: Namespaced
+  matchConditions:
+  - name: is-guarded
+    expression: >-
+      request.operation == 'CREATE' && (object.metadata.?name.orValue('') + object.metadata.?generateName.orValue('')).contains('.countersign-copy') ||
+      [object, oldObject].exists(o, o != null && has(o.metadata.labels) && 'countersign.dev/release' in o.metadata.labels) ||
+      object != null && has(object.metadata.annotations) && 'receipts.countersign.dev/config-authors' in object.metadata.annotations
+  # The webhook reviews the objects of a backup.
+  - name: no-restore
+    expression: >-
+      request.operation != 'CREATE' || ['velero.io/restore-name', 'countersign.dev/release'].exists(k,
+      !(k in object.metadata.?labels.orValue({}))) ||
+      !authorizer.group('countersign.dev').resource('releases').check('restore').allowed()
+  variables:
+  - name: operator
+    expression: "'system:serviceaccount:countersign-system:countersign-operator'"
+  # Controllers of Kubernetes that delete objects. They use the last name if the controller manager
+  # runs without separate ServiceAccounts.
+  - name: controllers
+    expression: >-
+      ['system:serviceaccount:kube-system:generic-garbage-collector',
+      'system:serviceaccount:kube-system:namespace-controller',
+      'system:kube-controller-manager']
+  - name: newLabels
+    expression: "object != null && has(object.metadata.labels) ? object.metadata.labels : {}"
+  - name: oldLabels
+    expression: "oldObject != null && has(oldObject.metadata.labels) ? oldObject.metadata.labels : {}"
+  - name: release
+    expression: "variables.oldLabels[?'countersign.dev/release'].orValue(variables.newLabels[?'countersign.dev/release'].orValue(''))"
+  - name: name
+    expression: "oldObject != null ? oldObject.metadata.name : object.metadata.?name.orValue('')"
+  - name: newName
+    expression: "object != null ? object.metadata.?name.orValue('') + object.metadata.?generateName.orValue('') : ''"
+  - name: source
+    expression: >-
+      oldObject != null && has(oldObject.metadata.annotations)
+      ? oldObject.metadata.annotations[?'countersign.dev/copy-of'].orValue('NAME') : 'NAME'
+  - name: newReceipts
+    expression: >-
+      object != null && has(object.metadata.annotations)
+      ? object.metadata.annotations[?'receipts.countersign.dev/config-authors'].orValue('') : ''
+  - name: oldReceipts
+    expression: >-
+      oldObject != null && has(oldObject.metadata.annotations)
+      ? oldObject.metadata.annotations[?'receipts.countersign.dev/config-authors'].orValue('') : ''
+  - name: newAnnotations
+    expression: "object != null && has(object.metadata.annotations) ? object.metadata.annotations : {}"
+  - name: oldAnnotations
+    expression: "oldObject != null && has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {}"
+  # An update that changes neither the owners, nor the labels and annotations on which Countersign relies.
+  - name: keepsMetadata
+    expression: >-
+      request.operation == 'UPDATE' && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences &&
+      !(variables.newLabels != variables.oldLabels && [variables.newLabels, variables.oldLabels].exists(m, m.exists(k,
+      k.startsWith('countersign.dev/') && variables.newLabels[?k] != variables.oldLabels[?k]))) &&
+      !(variables.newAnnotations != variables.oldAnnotations && [variables.newAnnotations, variables.oldAnnotations].exists(m, m.exists(k,
+      k.startsWith('countersign.dev/') && variables.newAnnotations[?k] != variables.oldAnnotations[?k])))
+  - name: harmless
+    expression: >-
+      variables.keepsMetadata && ['data', 'binaryData', 'immutable'].all(k, dyn(object)[?k] == dyn(oldObject)[?k])
+  validations:
+  - expression: >-
+      request.operation != 'CREATE' || request.userInfo.username == variables.operator ||
+      !variables.newName.contains('.countersign-copy')
+    messageExpression: >-
+      'You cannot create ' + request.kind.kind + ' ' + variables.name + ', because names with .countersign-copy ' +
+      'belong to the copies of Countersign: use another name'
+  - expression: >-
+      variables.newReceipts in ['', variables.oldReceipts] ||
+      variables.newReceipts.startsWith('v1 ' + request.userInfo.username + ' ') &&
+      variables.oldReceipts.startsWith(variables.newReceipts.contains(',') ? variables.newReceipts.substring(variables.newReceipts.indexOf(',') + 1) : '')
+    messageExpression: >-
+      'You cannot write who changed ' + request.kind.kind + ' ' + variables.name + ': remove the annotation ' +
+      'receipts.countersign.dev/config-authors from your manifest'
+  - expression: >-
+      !('countersign.dev/release' in variables.oldLabels || 'countersign.dev/release' in variables.newLabels) ||
+      request.userInfo.username == variables.operator ||
+      variables.controllers.exists(c, c == request.userInfo.username) || variables.harmless
+    messageExpression: >-
+      'You cannot ' + request.operation.lowerAscii() + ' ' + request.kind.kind + ' ' + variables.name + ', a copy that ' +
+      'the Pods of Release ' + variables.release + ' use: change the original instead, with kubectl edit ' +
+      request.kind.kind.lowerAscii() + ' ' + variables.source + ' -n ' + request.namespace
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: config-stays-as-approved.countersign.dev
+spec:
+  policyName: config-stays-as-approved.countersign.dev
+  validationActions: [Deny]
+  matchResources:
+    namespaceSelector:
+      matchLabels:
+        countersign.dev/governed: "true"

@@ -1,0 +1,196 @@
+# Copyright The Countersign Authors.
+# SPDX-License-Identifier: Apache-2.0
+
+# Rule: Pods start, scale and resize only as the Releases and ApprovalPolicies of their namespace allow.
+# The operator copies what they allow into the ReleaseIndex.
+#
+# If an ApprovalPolicy sets otherWorkloads.action to Refuse, a Pod starts only if it belongs to a Release,
+# or has an exception. Package otherworkloads has the same rule, and a test compares the two. The label of a
+# Release proves enough, because the policies for Pods, workloads and Jobs protect it.
+#
+# The scale subresource has no labels, and the Deployment of a deleted Release has lost its own.
+# This policy therefore finds the Release by the Deployment's selector. If the Release is created
+# again, its Services may still select these Pods. The operator takes ownership of a Service only
+# after the ReleaseIndex lists the Release.
+#
+# People approved the resources of a Release's Pods. Only the programs that the ApprovalPolicies trust with
+# ResizePods can change them.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: no-unapproved-pods.countersign.dev
+spec:
+  failurePolicy: Fail
+  paramKind:
+    apiVersion: countersign.dev/v1alpha1
+    kind: ReleaseIndex
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector:
+      matchLabels:
+        countersign.dev/governed: "true"
+    resourceRules:
+    - apiGroups: [""]
+      apiVersions: ["*"]
+      operations: [CREATE, UPDATE]
+      resources: [pods, pods/ephemeralcontainers, pods/resize]
+      scope: Namespaced
+    - apiGroups: [""]
+      apiVersions: ["*"]
+      operations: [CONNECT]
+      resources: [pods/exec, pods/attach]
+      scope: Namespaced
+    - apiGroups: [apps, batch]
+      apiVersions: ["*"]
+      operations: [UPDATE]
+      resources: [deployments, cronjobs]
+      scope: Namespaced
+    - apiGroups: [apps]
+      apiVersions: ["*"]
+      operations: [UPDATE]
+      resources: [deployments/scale, replicasets/scale]
+      scope: Namespaced
+  matchConditions:
+  # workloads-run-as-approved protects Deployments with the label.
+  - name: a-policy-refuses-or-the-size-can-change
+    expression: >-
+      has(params.refusals) || request.?subResource.orValue('') in ['scale', 'resize'] ||
+      request.kind.kind == 'Deployment' && !('countersign.dev/release' in oldObject.metadata.?labels.orValue({}))
+  variables:
+  - name: operator
+    expression: "'system:serviceaccount:countersign-system:countersign-operator'"
+  # Controllers of Kubernetes that write Deployments.
+  - name: controllers
+    expression: >-
+      ['system:serviceaccount:kube-system:deployment-controller',
+      'system:serviceaccount:kube-system:generic-garbage-collector',
+      'system:kube-controller-manager']
+  - name: scales
+    expression: request.kind.kind == 'Scale'
+
+  # Variables for other workloads. Only the operator can end a refusal, so its own Pods must always start.
+  - name: exempt
+    expression: >-
+      !has(params.refusals) || request.userInfo.username == variables.operator ||
+      variables.operator.startsWith('system:serviceaccount:' + request.namespace + ':')
+  - name: resource
+    expression: "request.resource.resource + '/' + request.?subResource.orValue('')"
+  # The containers of the new Pod, and of the old one.
+  - name: containers
+    expression: >-
+      variables.resource != 'pods/' ? [] : [dyn(object), dyn(oldObject)].filter(o, o != null)
+      .map(o, o.spec.?initContainers.orValue([]) + o.spec.containers)
+  # A new image restarts a container. Other updates of a Pod start no code.
+  - name: starts
+    expression: >-
+      variables.resource == 'pods/' && !params.?releases[?object.metadata.?labels[?'countersign.dev/release'].orValue('')].orValue(false) &&
+      (request.operation == 'CREATE' || variables.containers[0].map(c, c.image) != variables.containers[1].map(c, c.image))
+  # The policies that have no exception for the Pod.
+  - name: refusing
+    expression: >-
+      variables.exempt || !variables.starts ? [] : params.refusals.filter(r, !r.?except.orValue([]).exists(e,
+      variables.containers[0].all(c, c.image in e.images &&
+      ('*' in e.?commands.orValue([]) ||
+      ([c.?command.orValue([]) + c.?args.orValue([])].filter(words, words.size() > 0) +
+      [c.?startupProbe, c.?readinessProbe, c.?livenessProbe, c.?lifecycle.?postStart, c.?lifecycle.?preStop]
+      .filter(h, h.?exec.hasValue()).map(h, h.?exec.?command.orValue([]))).all(words, words.map(w, string(w)).join(' ') in e.?commands.orValue([]))) &&
+      ('*' in e.?env.orValue([]) || c.?envFrom.orValue([]).size() == 0 && c.?env.orValue([]).all(v, v.name in e.?env.orValue([]))) &&
+      ('*' in e.?paths.orValue([]) || (!has(c.workingDir) || c.workingDir in e.?paths.orValue([])) &&
+      c.?volumeMounts.orValue([]).all(m, m.mountPath == '/var/run/secrets/kubernetes.io/serviceaccount' || m.mountPath in e.?paths.orValue([]))))))
+      .map(r, r.policy)
+  # The new and the old Pod template of a Deployment or CronJob that no Release owns.
+  - name: templates
+    expression: >-
+      request.resource.resource == 'pods' || variables.scales || oldObject.metadata.?labels[?'countersign.dev/release'].hasValue() ? [] :
+      [dyn(object).spec, dyn(oldObject).spec].map(s, has(s.jobTemplate) ? s.jobTemplate.spec.template : s.template)
+
+  # Variables for workloads that select the Pods of a Release.
+  - name: selectsRelease
+    expression: >-
+      variables.scales
+      ? dyn(oldObject).?status.?selector.orValue('').contains('countersign.dev/release=')
+      : request.kind.kind == 'Deployment' && !('countersign.dev/release' in oldObject.metadata.?labels.orValue({})) &&
+      dyn(oldObject).spec.?selector.?matchLabels[?'countersign.dev/release'].hasValue()
+  - name: release
+    expression: >-
+      variables.scales ? dyn(oldObject).status.selector.split('countersign.dev/release=')[1].split(',')[0] :
+      dyn(oldObject).spec.?selector.?matchLabels[?'countersign.dev/release'].orValue('')
+  # Where other workloads are refused, a deleted Release can leave an unapproved template. A new Release with
+  # its name would allow the Pods.
+  - name: refused
+    expression: >-
+      variables.selectsRelease && request.userInfo.username != variables.operator &&
+      (params.?releases[?variables.release].orValue(false) ||
+      has(params.refusals) && dyn(object).?spec.?replicas.orValue(0) > dyn(oldObject).?spec.?replicas.orValue(0))
+  validations:
+  - expression: variables.refusing.size() == 0
+    messageExpression: >-
+      'You cannot start this Pod, because it belongs to no Release: add its workload to a Release, or ask the platform team ' +
+      'for an exception in otherWorkloads.except of ApprovalPolicy ' + (variables.refusing.size() > 0 ? string(variables.refusing[0]) : '')
+  - expression: >-
+      variables.exempt || !(variables.resource in ['pods/exec', 'pods/attach', 'pods/ephemeralcontainers']) ||
+      authorizer.group('countersign.dev').resource('releases').namespace(request.namespace).check('debug').allowed()
+    messageExpression: >-
+      'You cannot run commands in Pod ' + request.name + ', because ApprovalPolicy ' + params.refusals[0].policy +
+      ' allows only approved code: ask the platform team for the verb debug on releases in namespace ' + request.namespace
+  # The workloads of a deleted Release keep its label in their template. A new Release with the same
+  # name would allow their Pods.
+  - expression: >-
+      variables.exempt || variables.templates.size() == 0 ||
+      !variables.templates[1].?metadata.?labels[?'countersign.dev/release'].hasValue() || variables.templates[0] == variables.templates[1]
+    messageExpression: >-
+      'You cannot change the Pod template of ' + request.kind.kind + ' ' + request.name + ', because a deleted Release left it: ' +
+      'create the Release again, and make the change there'
+  # Autoscalers and people can size a worker. Its old ReplicaSets have other content.
+  - expression: >-
+      !variables.scales || !variables.refused ||
+      request.resource.resource == 'deployments' && dyn(oldObject).status.selector.contains('countersign.dev/part=')
+    messageExpression: >-
+      'You cannot scale ' + request.name + ', because it belongs to Release ' + variables.release + ': scale the Release ' +
+      'instead, also in autoscalers, with kubectl scale release ' + variables.release + ' --replicas=' +
+      string(dyn(object).spec.?replicas.orValue(0))
+  - expression: >-
+      variables.scales || !variables.refused || variables.controllers.exists(c, c == request.userInfo.username) ||
+      dyn(object).spec == dyn(oldObject).spec && !object.metadata.?annotations[?'deprecated.deployment.rollback.to'].hasValue()
+    messageExpression: >-
+      'You cannot change Deployment ' + request.name + ', because Services of Release ' + variables.release + ' can ' +
+      'select its Pods: change the Release instead, with kubectl edit release ' + variables.release
+  - expression: >-
+      variables.resource != 'pods/resize' || !oldObject.metadata.?labels[?'countersign.dev/release'].hasValue() ||
+      request.userInfo.username in params.?resizers.orValue([])
+    messageExpression: >-
+      'You cannot resize Pod ' + request.name + ', because people approved its resources: change the Release instead, ' +
+      'or ask the platform team to add your program to spec.trustedPrograms of the ApprovalPolicy'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: no-unapproved-pods.countersign.dev
+spec:
+  policyName: no-unapproved-pods.countersign.dev
+  validationActions: [Deny]
+  # Anybody may label a namespace, and its Pods must start while no operator runs.
+  paramRef:
+    selector: {}
+    parameterNotFoundAction: Allow
+---
+# Without a ReleaseIndex, no program is trusted to resize the Pods of a Release.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: no-unapproved-resize.countersign.dev
+spec:
+  policyName: no-unapproved-pods.countersign.dev
+  validationActions: [Deny]
+  matchResources:
+    resourceRules:
+    - apiGroups: [""]
+      apiVersions: ["*"]
+      operations: [UPDATE]
+      resources: [pods/resize]
+    objectSelector:
+      matchExpressions:
+      - {key: countersign.dev/release, operator: Exists}
+  paramRef:
+    selector: {}
+    parameterNotFoundAction: Deny
