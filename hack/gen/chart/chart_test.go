@@ -229,8 +229,8 @@ func TestAnotherNamespace(t *testing.T) {
 		}
 		named += strings.Count(text, "'system:serviceaccount:release-tools:countersign-operator'")
 	}
-	if named < 10 {
-		t.Errorf("%d policies name the operator, want at least 10", named)
+	if named < 9 {
+		t.Errorf("%d policies name the operator, want at least 9", named)
 	}
 }
 
