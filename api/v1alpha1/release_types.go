@@ -207,7 +207,6 @@ type ReleaseSpec struct {
 	// +kubebuilder:validation:Maximum=3600
 	ReadinessGraceSeconds *int32 `json:"readinessGraceSeconds,omitempty"`
 
-
 	// irreversible marks a revision that is unsafe to roll back, for example because it
 	// migrates a database. Approvers see the mark before they vote. Once all Services
 	// route to the revision, the operator never rolls it back automatically. If it
