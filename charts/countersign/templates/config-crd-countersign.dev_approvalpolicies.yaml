@@ -584,11 +584,11 @@ spec:
                 <= duration(''720h''))'
             - message: 'the policy requires nothing: add rules, or a restriction such
                 as requirements, windows or changeFreeze'
-              rule: self.?rules.orValue([]).size() > 0 || self.?withoutApproval.orValue(false)
-                || has(self.requirements) || has(self.windows) || has(self.changeFreeze)
-                || has(self.people) || has(self.breakGlass) || has(self.trustedPrograms)
-                || has(self.otherWorkloads) || self.?unknownAuthorPolicy.orValue(”)
-                == 'Refuse'
+              rule: (has(self.rules) && self.rules.size() > 0) || (has(self.withoutApproval)
+                && self.withoutApproval) || has(self.requirements) || has(self.windows)
+                || has(self.changeFreeze) || has(self.people) || has(self.breakGlass)
+                || has(self.trustedPrograms) || has(self.otherWorkloads) || (has(self.unknownAuthorPolicy)
+                && self.unknownAuthorPolicy == 'Refuse')
             - message: 'a policy with rules always requires their approvals: remove
                 withoutApproval'
               rule: '!has(self.withoutApproval) || !self.withoutApproval || !has(self.rules)

@@ -1274,12 +1274,6 @@ spec:
                       minLength: 1
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                       type: string
-                    spec:
-                      description: |-
-                        spec has the same fields as in a CronJob. To list them, run kubectl explain cronjob.spec. If unset,
-                        set workloadRef.
-                      type: object
-                      x-kubernetes-preserve-unknown-fields: true
                     suspend:
                       description: suspend stops new Jobs from starting. Changes need
                         no approval. Defaults to false.
@@ -1287,7 +1281,7 @@ spec:
                     workloadRef:
                       description: |-
                         workloadRef names the CronJob whose spec the Release runs. The operator suspends that CronJob, so a
-                        change of it only makes a candidate. If unset, set spec.
+                        change of it only makes a candidate.
                       properties:
                         name:
                           description: name is the name of the object in the Release's
@@ -1301,11 +1295,8 @@ spec:
                       type: object
                   required:
                   - name
+                  - workloadRef
                   type: object
-                  x-kubernetes-validations:
-                  - message: a CronJob needs either workloadRef, which names your
-                      CronJob, or spec
-                    rule: has(self.spec) != has(self.workloadRef)
                 maxItems: 16
                 type: array
                 x-kubernetes-list-map-keys:
@@ -1392,17 +1383,6 @@ spec:
                   in workloadRef, or else to 1.
                 format: int32
                 maximum: 10000
-                minimum: 0
-                type: integer
-              revisionHistoryLimit:
-                default: 5
-                description: |-
-                  revisionHistoryLimit is the number of earlier promoted revisions to retain,
-                  besides the active one. Each is stored as a ControllerRevision with its copies of
-                  ConfigMaps and Secrets. Only a rollback to the latest of them needs no approval.
-                  Changes need no approval. Defaults to 5.
-                format: int32
-                maximum: 10
                 minimum: 0
                 type: integer
               scaleDownDelaySeconds:
@@ -1542,14 +1522,6 @@ spec:
                     Worker is a Deployment without a Service, such as the consumer of a queue. It has no colors. It
                     changes after a promotion, and changes back after a rollback.
                   properties:
-                    minReadySeconds:
-                      description: |-
-                        minReadySeconds is the number of seconds for which a Pod must be ready before it counts as
-                        available. Defaults to 0.
-                      format: int32
-                      maximum: 3600
-                      minimum: 0
-                      type: integer
                     name:
                       description: name identifies the worker among the workers and
                         CronJobs of the Release.
@@ -1560,68 +1532,15 @@ spec:
                     replicas:
                       description: |-
                         replicas is the number of Pods. Changes need no approval. Defaults to the replicas of the
-                        Deployment in workloadRef. Without both, the worker starts with one Pod, and an autoscaler can size it.
+                        Deployment in workloadRef.
                       format: int32
                       maximum: 10000
                       minimum: 0
                       type: integer
-                    strategy:
-                      description: strategy defines how new Pods replace old ones,
-                        as in a Deployment. Defaults to RollingUpdate.
-                      properties:
-                        rollingUpdate:
-                          description: |-
-                            Rolling update config params. Present only if DeploymentStrategyType =
-                            RollingUpdate.
-                          properties:
-                            maxSurge:
-                              anyOf:
-                              - type: integer
-                              - type: string
-                              description: |-
-                                The maximum number of pods that can be scheduled above the desired number of
-                                pods.
-                                Value can be an absolute number (ex: 5) or a percentage of desired pods (ex: 10%).
-                                This can not be 0 if MaxUnavailable is 0.
-                                Absolute number is calculated from percentage by rounding up.
-                                Defaults to 25%.
-                                Example: when this is set to 30%, the new ReplicaSet can be scaled up immediately when
-                                the rolling update starts, such that the total number of old and new pods do not exceed
-                                130% of desired pods. Once old pods have been killed,
-                                new ReplicaSet can be scaled up further, ensuring that total number of pods running
-                                at any time during the update is at most 130% of desired pods.
-                              x-kubernetes-int-or-string: true
-                            maxUnavailable:
-                              anyOf:
-                              - type: integer
-                              - type: string
-                              description: |-
-                                The maximum number of pods that can be unavailable during the update.
-                                Value can be an absolute number (ex: 5) or a percentage of desired pods (ex: 10%).
-                                Absolute number is calculated from percentage by rounding down.
-                                This can not be 0 if MaxSurge is 0.
-                                Defaults to 25%.
-                                Example: when this is set to 30%, the old ReplicaSet can be scaled down to 70% of desired pods
-                                immediately when the rolling update starts. Once new pods are ready, old ReplicaSet
-                                can be scaled down further, followed by scaling up the new ReplicaSet, ensuring
-                                that the total number of pods available at all times during the update is at
-                                least 70% of desired pods.
-                              x-kubernetes-int-or-string: true
-                          type: object
-                        type:
-                          description: Type of deployment. Can be "Recreate" or "RollingUpdate".
-                            Default is RollingUpdate.
-                          type: string
-                      type: object
-                    template:
-                      description: template is the Pod template, with the same fields
-                        as in a Deployment. If unset, set workloadRef.
-                      type: object
-                      x-kubernetes-preserve-unknown-fields: true
                     workloadRef:
                       description: |-
                         workloadRef names the Deployment whose template, strategy and minReadySeconds the worker uses.
-                        The operator pauses that Deployment, so a change of it only makes a candidate. If unset, set template.
+                        The operator pauses that Deployment, so a change of it only makes a candidate.
                       properties:
                         name:
                           description: name is the name of the object in the Release's
@@ -1635,14 +1554,8 @@ spec:
                       type: object
                   required:
                   - name
+                  - workloadRef
                   type: object
-                  x-kubernetes-validations:
-                  - message: a worker needs either workloadRef, which names your Deployment,
-                      or template
-                    rule: has(self.template) != has(self.workloadRef)
-                  - message: 'a worker with workloadRef takes strategy and minReadySeconds
-                      from that Deployment: set them there'
-                    rule: '!has(self.workloadRef) || !has(self.strategy) && !has(self.minReadySeconds)'
                 maxItems: 16
                 type: array
                 x-kubernetes-list-map-keys:
@@ -1870,12 +1783,6 @@ spec:
                 description: revisionNumber is the last number that a candidate got.
                 format: int64
                 type: integer
-              revisions:
-                description: |-
-                  revisions is the revision history, latest first. A rollback can restore only
-                  active.replaced. It holds the active revision and as many earlier ones as
-                  spec.revisionHistoryLimit allows. Revisions that were rolled back are not in it.
-                x-kubernetes-preserve-unknown-fields: true
               rolledBack:
                 description: |-
                   rolledBack is the revision that the last rollback replaced. Unset after the next

@@ -84,17 +84,17 @@ spec:
   # The digest for which break-glass is possible.
   - name: digest
     expression: variables.status.?candidate.?digest.orValue('')
-  # Promotions by break-glass that wait for a review.
+  # Uses of break-glass that wait for a review.
   - name: pending
     expression: variables.status.?reviews.orValue([])
-  # Receipts for other digests, which the operator deletes.
+  # Receipts for other digests or uses, which the operator deletes.
   - name: swept
     expression: >-
       variables.user != variables.operator ? [] : variables.changed.filter(k,
       (k.startsWith('receipts.break-glass.countersign.dev/') || k.startsWith('receipts.reviews.countersign.dev/')) &&
       !(k in variables.newAnnotations) && !(k.substring(9) in variables.newAnnotations) &&
       !variables.oldAnnotations[k].contains(' ' + variables.status.?candidate.?digest.orValue('none') + ' ') &&
-      variables.pending.all(r, !variables.oldAnnotations[k].contains(' ' + r.digest + ' ')))
+      variables.pending.all(r, !variables.oldAnnotations[k].contains(' ' + (k.startsWith('receipts.reviews.') ? r.id : r.digest) + ' ')))
   # Changed break-glass requests and reviews. Without a receipt they have no effect, so everybody
   # can remove them.
   - name: statements
@@ -134,23 +134,20 @@ spec:
     expression: variables.status.?active.?restart.?number.orValue(0)
   - name: irreversible
     expression: variables.status.?active.?irreversible.orValue(false)
-  # The possible rollbacks: to the previous revision, if its color still runs it, and to the same
-  # revision from the history. Older revisions must pass the gate again.
+  # A rollback is possible if a color still runs the previous revision, or a ControllerRevision stores it.
+  # Older revisions must pass the gate again.
   - name: rollbackToPrevious
     expression: >-
-      variables.active != '' && variables.status.?previous.hasValue() ? [(variables.irreversible ? 'irreversible:' : '') + variables.active] : []
-  - name: revisions
-    expression: >-
-      variables.active != '' ? variables.status.?revisions.orValue([]).filter(c, c.digest == variables.status.active.?replaced.orValue('')).map(c,
-      (variables.irreversible ? 'irreversible:' : '') + variables.active + '/' + c.digest) : []
+      variables.active != '' && (variables.status.?previous.hasValue() || variables.status.active.?replacedHash.hasValue())
+      ? [(variables.irreversible ? 'irreversible:' : '') + variables.active] : []
   - name: undoable
     expression: variables.status.?rolledBack.?undoDeadline.hasValue()
-  # The possible values of each request, the usual one first. The list is empty if the request is
+  # The possible value of each request, as a list. The list is empty if the request is
   # not possible. A restart can also have a higher number, up to a limit that leaves numbers for
   # later restarts.
   - name: validValues
     expression: >-
-      {'countersign.dev/rollback': variables.rollbackToPrevious + variables.revisions,
+      {'countersign.dev/rollback': variables.rollbackToPrevious,
       'countersign.dev/undo': variables.undoable &&
       variables.status.?candidate.?revisionHash.orValue('') == variables.status.rolledBack.revisionHash
       ? [string(variables.status.rolledBack.digest)] : [],
@@ -213,9 +210,9 @@ spec:
     messageExpression: >-
       'Your break-glass for Release ' + variables.name + ' needs the digest of the current candidate, a ticket of at ' +
       'most 64 bytes and a reason of at most 512 bytes, all in one line: run ' + variables.usage
-  - expression: variables.reviews.all(k, variables.pending.exists(r, r.digest == variables.newAnnotations[k]))
+  - expression: variables.reviews.all(k, variables.pending.exists(r, r.id == variables.newAnnotations[k]))
     messageExpression: >-
-      'No break-glass of Release ' + variables.name + ' with this digest waits for a review' +
+      'No break-glass of Release ' + variables.name + ' with this ID waits for a review' +
       (variables.pending.size() > 0 ? ': check it with kubectl describe release ' + variables.name : '')
   - expression: >-
       variables.breakGlass.size() + variables.reviews.size() == 0 || variables.status.?conditions.orValue([]).exists(c,
@@ -253,7 +250,7 @@ spec:
       'You changed Release ' + variables.name + ', so you cannot use break-glass for it (signed in as ' + variables.user +
       ')'
   - expression: >-
-      variables.reviews.all(k, !variables.pending.exists(r, r.digest == variables.newAnnotations[k] &&
+      variables.reviews.all(k, !variables.pending.exists(r, r.id == variables.newAnnotations[k] &&
       (variables.user == r.by || r.?authors.orValue([]).exists(a, a == variables.user))))
     messageExpression: >-
       'You used break-glass for Release ' + variables.name + ' or changed it, so you cannot review this break-glass ' +

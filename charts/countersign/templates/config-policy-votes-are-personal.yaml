@@ -97,9 +97,9 @@ spec:
   - name: parts
     expression: >-
       [dyn(object), dyn(oldObject)].map(o, o == null ? [] : [
-      o.spec.?workers.orValue([]).map(w, [w.?name, w.?workloadRef, w.?template, w.?strategy, w.?minReadySeconds]),
-      o.spec.?cronJobs.orValue([]).map(c, [c.?name, c.?workloadRef, c.?spec])])
-  # Every field of the spec except replicas, previewReplicas, revisionHistoryLimit,
+      o.spec.?workers.orValue([]).map(w, [w.?name, w.?workloadRef]),
+      o.spec.?cronJobs.orValue([]).map(c, [c.?name, c.?workloadRef])])
+  # Every field of the spec except replicas, previewReplicas,
   # abortScaleDownDelaySeconds and paused.
   - name: revisionChanged
     expression: >-
@@ -127,7 +127,6 @@ spec:
       || object.spec.?workers != oldObject.spec.?workers
       || object.spec.?cronJobs != oldObject.spec.?cronJobs
       || object.spec.?previewReplicas != oldObject.spec.?previewReplicas
-      || object.spec.?revisionHistoryLimit != oldObject.spec.?revisionHistoryLimit
       || object.spec.?abortScaleDownDelaySeconds != oldObject.spec.?abortScaleDownDelaySeconds)
   # Other tools act on labels, finalizers and the annotations of others. For example, kubectl apply
   # deletes the fields that only last-applied-configuration has.

@@ -40,7 +40,7 @@ rules:
 - apiGroups: [apps]
   resources: [replicasets]
   verbs: [list, delete]
-# The revision history.
+# The active and the previous revision, and the content of their workers and CronJobs.
 - apiGroups: [apps]
   resources: [controllerrevisions]
   verbs: [get, list, watch, create, delete]

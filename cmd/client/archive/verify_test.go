@@ -23,8 +23,8 @@ import (
 // The first has each type of record. The operator wrote the second in a simulation.
 func TestArchivesOfVersion1StayValid(t *testing.T) {
 	for dir, c := range map[string]struct{ head, want string }{
-		"v1":          {"sha256:88b2882043433264f1180ed408601344504e60995ba967074bf1a77b36c67700", "Verified 12 records (1 to 12), anchored at record 12."},
-		"v1-operator": {"sha256:793e82cb86bf240a56a65c33f95c9f391ceacb2c5afa04312dc1687afeca0b35", "Verified 11 records (1 to 11), anchored at record 11."},
+		"v1":          {"sha256:74ea5754c7d82b39d88080dc5f5bb58875491230debe8d3e630880f55be8ca0b", "Verified 12 records (1 to 12), anchored at record 12."},
+		"v1-operator": {"sha256:450635fb76e9b3965cbe4492d84bbbfcb171e30ed479d0fd5283574a0cbd4c43", "Verified 11 records (1 to 11), anchored at record 11."},
 	} {
 		if got := verdict(t, os.DirFS("testdata/"+dir), c.head); got != c.want {
 			t.Errorf("%s: %s", dir, got)

@@ -68,7 +68,7 @@ func mapper() meta.RESTMapper {
 	m := meta.NewDefaultRESTMapper(nil)
 	for scope, kinds := range map[meta.RESTScope][]schema.GroupVersionKind{
 		meta.RESTScopeNamespace: {
-			v1alpha1.GroupVersion.WithKind("Release"), v1alpha1.GroupVersion.WithKind("ReleaseIndex"), appsv1.SchemeGroupVersion.WithKind("Deployment"),
+			v1alpha1.GroupVersion.WithKind("Release"), appsv1.SchemeGroupVersion.WithKind("Deployment"),
 			corev1.SchemeGroupVersion.WithKind("Pod"), batchv1.SchemeGroupVersion.WithKind("CronJob"),
 			corev1.SchemeGroupVersion.WithKind("Service"), corev1.SchemeGroupVersion.WithKind("ConfigMap"),
 			appsv1.SchemeGroupVersion.WithKind("ControllerRevision"),
@@ -85,6 +85,9 @@ func mapper() meta.RESTMapper {
 			m.Add(kind, scope)
 		}
 	}
+	// Add would guess the plural "releaseindexs".
+	group := v1alpha1.GroupVersion
+	m.AddSpecific(group.WithKind("ReleaseIndex"), group.WithResource("releaseindexes"), group.WithResource("releaseindex"), meta.RESTScopeNamespace)
 	return m
 }
 

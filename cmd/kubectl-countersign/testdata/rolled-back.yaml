@@ -42,17 +42,17 @@ apiVersion: countersign.dev/v1alpha1
 kind: Release
 metadata:
   annotations:
-    approvals.countersign.dev/alice: sha256:489af638a469434eda4b9906bbd94884da58d868ca2e3d4498f8d479544528d9
-    approvals.countersign.dev/bob: sha256:489af638a469434eda4b9906bbd94884da58d868ca2e3d4498f8d479544528d9
+    approvals.countersign.dev/alice: sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c
+    approvals.countersign.dev/bob: sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c
     comments.approvals.countersign.dev/alice: CHG-481, tested on stage
     comments.approvals.countersign.dev/bob: the base image is fixed, ours is not affected
     countersign.dev/authors: '["dev@example.com"]'
-    countersign.dev/rollback: sha256:489af638a469434eda4b9906bbd94884da58d868ca2e3d4498f8d479544528d9
+    countersign.dev/rollback: sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c
     countersign.dev/rollback-by: dev@example.com
     example.com/team: shop
-    receipts.approvals.countersign.dev/alice: v1 alice@example.com sha256:489af638a469434eda4b9906bbd94884da58d868ca2e3d4498f8d479544528d9
+    receipts.approvals.countersign.dev/alice: v1 alice@example.com sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c
       eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi52b3RlLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaU1tSmpZek16WTJRdE5EWmpNeTAwTWpnNUxUZ3lNRFF0TW1RNU9HUTVNakUyTkRBMUlpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pWVRjM1pETXlZV0l0WWpObU1DMDBNbU5sTFdGa1pXWXRaR0l5TkRJek5tSTVNemd3SWl3aWMyeHZkQ0k2SW1Gc2FXTmxJaXdpWkdsblpYTjBJam9pYzJoaE1qVTJPalE0T1dGbU5qTTRZVFEyT1RRek5HVmtZVFJpT1Rrd05tSmlaRGswT0RnMFpHRTFPR1E0TmpoallUSmxNMlEwTkRrNFpqaGtORGM1TlRRME5USTRaRGtpTENKa1pXTnBjMmx2YmlJNkltRndjSEp2ZG1VaUxDSjFjMlZ5SWpvaVlXeHBZMlZBWlhoaGJYQnNaUzVqYjIwaUxDSm5jbTkxY0hNaU9sc2ljV0VpWFN3aVlYUWlPaUl5TURJMkxURXlMVEkyVkRFM09qVXdPakExV2lJc0ltNXZibU5sSWpvaU1ESmhaamcxTW1NdE5HTXpOeTAwWXpKaUxXRmtPV010TlRnek4yUmhaR1JqT0dKakluMD0iLCJzaWduYXR1cmVzIjpbeyJrZXlpZCI6ImU2M2VlODI2ZjczOTIyZjMiLCJzaWciOiJjMStxRk1nc0FZeWRKdFBESkJNOSsxZ2xobWpwdjhsODQrMWZONWtPL0pubXMvS1hBbGl1NklKTkVmTzBYa0NiV1VuYm5Ga25mUU0vaUFyQkZwTGlDZz09In1dfQ
-    receipts.approvals.countersign.dev/bob: v1 bob@example.com sha256:489af638a469434eda4b9906bbd94884da58d868ca2e3d4498f8d479544528d9
+    receipts.approvals.countersign.dev/bob: v1 bob@example.com sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c
       eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi52b3RlLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaU1tSmpZek16WTJRdE5EWmpNeTAwTWpnNUxUZ3lNRFF0TW1RNU9HUTVNakUyTkRBMUlpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pWVRjM1pETXlZV0l0WWpObU1DMDBNbU5sTFdGa1pXWXRaR0l5TkRJek5tSTVNemd3SWl3aWMyeHZkQ0k2SW1KdllpSXNJbVJwWjJWemRDSTZJbk5vWVRJMU5qbzBPRGxoWmpZek9HRTBOamswTXpSbFpHRTBZams1TURaaVltUTVORGc0TkdSaE5UaGtPRFk0WTJFeVpUTmtORFE1T0dZNFpEUTNPVFUwTkRVeU9HUTVJaXdpWkdWamFYTnBiMjRpT2lKaGNIQnliM1psSWl3aWRYTmxjaUk2SW1KdllrQmxlR0Z0Y0d4bExtTnZiU0lzSW1keWIzVndjeUk2V3lKelpXTjFjbWwwZVNKZExDSmhkQ0k2SWpJd01qWXRNVEl0TWpaVU1UYzZOVEE2TURaYUlpd2libTl1WTJVaU9pSmlNakJrWlRFM1l5MDRNamsxTFRRME9UVXRPV1UzWVMxaFl6QmlNREZrWXpnNFlUZ2lmUT09Iiwic2lnbmF0dXJlcyI6W3sia2V5aWQiOiJlNjNlZTgyNmY3MzkyMmYzIiwic2lnIjoia3FSNE9WcTFpc3k4aEZybXk2RGRXdXJCN1AyNmVpaWt0ZjZOa1dBZklwQXJaS045dVk5YjUyV3ZWQnpDQllNV2t3aWdaTlZWaEJmWUdjNXpZa1M2Qnc9PSJ9XX0
     receipts.countersign.dev/authors: v1 eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi5hdXRob3JzLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaU1tSmpZek16WTJRdE5EWmpNeTAwTWpnNUxUZ3lNRFF0TW1RNU9HUTVNakUyTkRBMUlpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pWVRjM1pETXlZV0l0WWpObU1DMDBNbU5sTFdGa1pXWXRaR0l5TkRJek5tSTVNemd3SWl3aWNtVjJhWE5wYjI0aU9pSmhaRFk0TmpZMFpUazBZVEJqTkRSbE16a3dOVEkwWmpGaU5UWTJNell6TmlJc0ltRjFkR2h2Y25NaU9sc2laR1YyUUdWNFlXMXdiR1V1WTI5dElsMHNJbUYwSWpvaU1qQXlOaTB4TWkweU5sUXhOem8xTURvd05Gb2lMQ0p1YjI1alpTSTZJbVl5WlROa09HTTBMVGM1TVRRdE5EVmhOQzFoWW1OaExXRTFZbUV6WVRjeFlUTTRaQ0o5Iiwic2lnbmF0dXJlcyI6W3sia2V5aWQiOiJlNjNlZTgyNmY3MzkyMmYzIiwic2lnIjoiMkpPcUhMQTl1d2pIUElPaksxUkE3QWpkcC92dytNd0paWnBpNEc2UmJpd29JV003ODc4ejRRdXNjZWZheXh5NWFLcytZQ2lFU1BaSXlBclIyb1VGQ0E9PSJ9XX0
   creationTimestamp: "2026-12-26T17:50:02Z"
@@ -118,18 +118,17 @@ status:
     authors:
     - dev@example.com
     color: green
-    digest: sha256:489af638a469434eda4b9906bbd94884da58d868ca2e3d4498f8d479544528d9
+    digest: sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c
     halted:
       message: 'dev@example.com requested a rollback. To try again, apply a fixed
         template, or add an annotation to spec.template. If the rollback was a mistake,
         a person can undo it within 24 hours: kubectl annotate release shop -n shop
-        --overwrite countersign.dev/undo=sha256:489af638a469434eda4b9906bbd94884da58d868ca2e3d4498f8d479544528d9'
+        --overwrite countersign.dev/undo=sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c'
       reason: RolledBack
       time: "2026-12-26T17:50:07Z"
     images:
     - countersign.local/demoapp:v2@sha256:777545c885ed48354a7efd9921232917d4f5e67d11c860950e4075fd8c73b306
     observedGeneration: 4
-    policies: '[{"name":"shop","rules":[{"name":"qa","requiredApprovals":1,"groups":["qa"],"canVeto":false},{"name":"security","requiredApprovals":1,"groups":["security"],"canVeto":true}],"minDistinctApprovers":0,"validFor":"86400000000000"}]'
     revisionHash: 268e9f6be0e71ef14a06e083d88d938d
     revisionNumber: 2
     specHash: ad68664e94a0c44e390524f1b5663636
@@ -140,7 +139,7 @@ status:
     message: 'dev@example.com requested a rollback. To try again, apply a fixed template,
       or add an annotation to spec.template. If the rollback was a mistake, a person
       can undo it within 24 hours: kubectl annotate release shop -n shop --overwrite
-      countersign.dev/undo=sha256:489af638a469434eda4b9906bbd94884da58d868ca2e3d4498f8d479544528d9'
+      countersign.dev/undo=sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c'
     observedGeneration: 4
     reason: RolledBack
     status: "False"
@@ -149,7 +148,7 @@ status:
     message: 'dev@example.com requested a rollback. To try again, apply a fixed template,
       or add an annotation to spec.template. If the rollback was a mistake, a person
       can undo it within 24 hours: kubectl annotate release shop -n shop --overwrite
-      countersign.dev/undo=sha256:489af638a469434eda4b9906bbd94884da58d868ca2e3d4498f8d479544528d9'
+      countersign.dev/undo=sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c'
     observedGeneration: 4
     reason: RolledBack
     status: "False"
@@ -170,7 +169,7 @@ status:
     message: 'dev@example.com requested a rollback. To try again, apply a fixed template,
       or add an annotation to spec.template. If the rollback was a mistake, a person
       can undo it within 24 hours: kubectl annotate release shop -n shop --overwrite
-      countersign.dev/undo=sha256:489af638a469434eda4b9906bbd94884da58d868ca2e3d4498f8d479544528d9'
+      countersign.dev/undo=sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c'
     observedGeneration: 4
     reason: RolledBack
     status: "True"
@@ -191,7 +190,7 @@ status:
     authors:
     - dev@example.com
     color: green
-    digest: sha256:489af638a469434eda4b9906bbd94884da58d868ca2e3d4498f8d479544528d9
+    digest: sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c
     epoch: 2
     image: countersign.local/demoapp:v2@sha256:777545c885ed48354a7efd9921232917d4f5e67d11c860950e4075fd8c73b306
     reason: Promote
@@ -224,7 +223,7 @@ status:
     authors:
     - dev@example.com
     color: green
-    digest: sha256:489af638a469434eda4b9906bbd94884da58d868ca2e3d4498f8d479544528d9
+    digest: sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c
     images:
     - countersign.local/demoapp:v2@sha256:777545c885ed48354a7efd9921232917d4f5e67d11c860950e4075fd8c73b306
     minReadySeconds: 1

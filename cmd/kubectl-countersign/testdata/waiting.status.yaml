@@ -1,6 +1,6 @@
 approvals: 1/2
 because: 'shop/security needs 1 more approval, from a member of security. To approve:
-  kubectl annotate release shop -n shop --overwrite approvals.countersign.dev/YOUR-NAME=sha256:489af638a469434eda4b9906bbd94884da58d868ca2e3d4498f8d479544528d9'
+  kubectl annotate release shop -n shop --overwrite approvals.countersign.dev/YOUR-NAME=sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c'
 colors:
 - about: epoch 1, since 2026-12-26 17:50:03 UTC
   authors:
@@ -17,7 +17,7 @@ colors:
   authors:
   - dev@example.com
   color: green
-  digest: sha256:489af638a469434eda4b9906bbd94884da58d868ca2e3d4498f8d479544528d9
+  digest: sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c
   ready: 1
   replicas: 1
   revisionNumber: 2

@@ -42,12 +42,12 @@ apiVersion: countersign.dev/v1alpha1
 kind: Release
 metadata:
   annotations:
-    approvals.countersign.dev/alice: sha256:489af638a469434eda4b9906bbd94884da58d868ca2e3d4498f8d479544528d9
+    approvals.countersign.dev/alice: sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c
     approvals.countersign.dev/bob: sha256:74a3d25b1b21c275e3d097fb5bffdf0a7bf17723b24978d13ffa9cbe361ba74b
     comments.approvals.countersign.dev/alice: CHG-481, tested on stage
     countersign.dev/authors: '["dev@example.com"]'
     example.com/team: shop
-    receipts.approvals.countersign.dev/alice: v1 alice@example.com sha256:489af638a469434eda4b9906bbd94884da58d868ca2e3d4498f8d479544528d9
+    receipts.approvals.countersign.dev/alice: v1 alice@example.com sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c
       eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi52b3RlLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaU1tSmpZek16WTJRdE5EWmpNeTAwTWpnNUxUZ3lNRFF0TW1RNU9HUTVNakUyTkRBMUlpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pWVRjM1pETXlZV0l0WWpObU1DMDBNbU5sTFdGa1pXWXRaR0l5TkRJek5tSTVNemd3SWl3aWMyeHZkQ0k2SW1Gc2FXTmxJaXdpWkdsblpYTjBJam9pYzJoaE1qVTJPalE0T1dGbU5qTTRZVFEyT1RRek5HVmtZVFJpT1Rrd05tSmlaRGswT0RnMFpHRTFPR1E0TmpoallUSmxNMlEwTkRrNFpqaGtORGM1TlRRME5USTRaRGtpTENKa1pXTnBjMmx2YmlJNkltRndjSEp2ZG1VaUxDSjFjMlZ5SWpvaVlXeHBZMlZBWlhoaGJYQnNaUzVqYjIwaUxDSm5jbTkxY0hNaU9sc2ljV0VpWFN3aVlYUWlPaUl5TURJMkxURXlMVEkyVkRFM09qVXdPakExV2lJc0ltNXZibU5sSWpvaU9EVXlNekV6TWpndE5tTmxOeTAwTTJObExUa3hZVGN0TXpJMlptTTNNMlk0WmpGaUluMD0iLCJzaWduYXR1cmVzIjpbeyJrZXlpZCI6ImU2M2VlODI2ZjczOTIyZjMiLCJzaWciOiJXcU14TXp4UjRzR0dLb2pIN0FHRzUvU3JlOVlVdFB4S2FkbHk3UlQ1bkg5MFNQMXdQWFcxdHRMSnh3L08wa0NKSGpTS1BWVFBNQVVZOTg0WUUxOWNCdz09In1dfQ
     receipts.approvals.countersign.dev/bob: v1 bob@example.com sha256:74a3d25b1b21c275e3d097fb5bffdf0a7bf17723b24978d13ffa9cbe361ba74b
       eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi52b3RlLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaU1tSmpZek16WTJRdE5EWmpNeTAwTWpnNUxUZ3lNRFF0TW1RNU9HUTVNakUyTkRBMUlpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pWVRjM1pETXlZV0l0WWpObU1DMDBNbU5sTFdGa1pXWXRaR0l5TkRJek5tSTVNemd3SWl3aWMyeHZkQ0k2SW1KdllpSXNJbVJwWjJWemRDSTZJbk5vWVRJMU5qbzNOR0V6WkRJMVlqRmlNakZqTWpjMVpUTmtNRGszWm1JMVltWm1aR1l3WVRkaVpqRTNOekl6WWpJME9UYzRaREV6Wm1aaE9XTmlaVE0yTVdKaE56UmlJaXdpWkdWamFYTnBiMjRpT2lKaGNIQnliM1psSWl3aWRYTmxjaUk2SW1KdllrQmxlR0Z0Y0d4bExtTnZiU0lzSW1keWIzVndjeUk2V3lKelpXTjFjbWwwZVNKZExDSmhkQ0k2SWpJd01qWXRNVEl0TWpaVU1UYzZOVEE2TUROYUlpd2libTl1WTJVaU9pSTVOR1ZsTmpFd015MHhNakU0TFRRME1UQXRZVEU1TmkxaFlXVmlPVE01WXpZeVpEZ2lmUT09Iiwic2lnbmF0dXJlcyI6W3sia2V5aWQiOiJlNjNlZTgyNmY3MzkyMmYzIiwic2lnIjoiWllWTWcyRTlES1FjTXZPbERCMzZwcEUyNnBxaVpoOXFRZnI0MWxrSldHQjBRSkJ2MGs2cUlIcTYvSnp0cWc5T2crVXZzMW02RUlYNEZQMkNjNHVuRFE9PSJ9XX0
@@ -116,11 +116,10 @@ status:
     authors:
     - dev@example.com
     color: green
-    digest: sha256:489af638a469434eda4b9906bbd94884da58d868ca2e3d4498f8d479544528d9
+    digest: sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c
     images:
     - countersign.local/demoapp:v2@sha256:777545c885ed48354a7efd9921232917d4f5e67d11c860950e4075fd8c73b306
     observedGeneration: 2
-    policies: '[{"name":"shop","rules":[{"name":"qa","requiredApprovals":1,"groups":["qa"],"canVeto":false},{"name":"security","requiredApprovals":1,"groups":["security"],"canVeto":true}],"minDistinctApprovers":0,"validFor":"86400000000000"}]'
     readyTime: "2026-12-26T17:50:05Z"
     revisionHash: 268e9f6be0e71ef14a06e083d88d938d
     revisionNumber: 2
@@ -133,14 +132,14 @@ status:
   conditions:
   - lastTransitionTime: "2026-12-26T17:50:05Z"
     message: 'shop/security needs 1 more approval, from a member of security. To approve:
-      kubectl annotate release shop -n shop --overwrite approvals.countersign.dev/YOUR-NAME=sha256:489af638a469434eda4b9906bbd94884da58d868ca2e3d4498f8d479544528d9'
+      kubectl annotate release shop -n shop --overwrite approvals.countersign.dev/YOUR-NAME=sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c'
     observedGeneration: 2
     reason: AwaitingApproval
     status: "True"
     type: Ready
   - lastTransitionTime: "2026-12-26T17:50:04Z"
     message: 'shop/security needs 1 more approval, from a member of security. To approve:
-      kubectl annotate release shop -n shop --overwrite approvals.countersign.dev/YOUR-NAME=sha256:489af638a469434eda4b9906bbd94884da58d868ca2e3d4498f8d479544528d9'
+      kubectl annotate release shop -n shop --overwrite approvals.countersign.dev/YOUR-NAME=sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c'
     observedGeneration: 2
     reason: AwaitingApproval
     status: "False"
@@ -153,7 +152,7 @@ status:
     type: Available
   - lastTransitionTime: "2026-12-26T17:50:04Z"
     message: 'shop/security needs 1 more approval, from a member of security. To approve:
-      kubectl annotate release shop -n shop --overwrite approvals.countersign.dev/YOUR-NAME=sha256:489af638a469434eda4b9906bbd94884da58d868ca2e3d4498f8d479544528d9'
+      kubectl annotate release shop -n shop --overwrite approvals.countersign.dev/YOUR-NAME=sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c'
     observedGeneration: 2
     reason: AwaitingApproval
     status: "False"

@@ -120,6 +120,23 @@ func TestRestore(t *testing.T) {
 				t.Errorf("the operator does %v", got)
 			}
 		},
+		"so do those that the Deployment of a worker has adopted": func(t *testing.T) {
+			w := waitingInBackup(t)
+			decide := func(own int32) []effect.Action {
+				s := w.observe()
+				s.Restore.Confirmed = w.rel.Status.Restore.Digest
+				s.Parts = []world.Part{{ID: mail, Workload: s.Blue}}
+				s.Parts[0].Available = own
+				s.PartSources = []world.PartSource{{Part: "mail", Source: world.Source{ReplicaSets: []world.ReplicaSet{{Name: "shop-mail-active-1", OfColor: true}}}}}
+				return rollout.Decide(s).Actions
+			}
+			if early := decide(1); len(early) > 0 {
+				t.Errorf("the operator does %v too early", early)
+			}
+			if got := decide(3); len(got) != 1 || got[0] != (effect.Delete{Ref: effect.Ref{Kind: effect.ReplicaSet, Name: "shop-mail-active-1"}}) {
+				t.Errorf("the operator does %v", got)
+			}
+		},
 		"the operator finishes a switch that the backup interrupted": func(t *testing.T) {
 			w := secondObserved(t, withTwoServices)
 			digest.NewOrigin("lost", "", "").Mark(&w.colors[blue].template)

@@ -48,6 +48,9 @@ func backUpTwice(t *testing.T) (stable, waiting harness.Backup) {
 	s.awaitStable(t)
 	stable = s.backUp(t)
 	s.mustApply(t, "dev", s.configuredManifest(t, "v2"))
+	for _, name := range []string{"shop-mail", "shop-audit"} { // v2 has no workers, so Helm would delete them
+		s.delete(t, object(t, "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: "+name+", namespace: "+s.namespace+"}"))
+	}
 	s.mustVote(t, "alice", s.awaitTested(t))
 	return stable, s.backUp(t)
 }
@@ -219,6 +222,7 @@ func restoreWithCountersign(t *testing.T, backup harness.Backup) {
 		refused(t, "a confirmation", s.annotate(t, "admin", v1alpha1.RestoreAnnotation, digestOne), "waits for no restore")
 	})
 	s.releaseAndRollBack(t, restored)
+	s.applyParts(t, "v1")
 	s.mustApply(t, "dev", s.backedUpManifest(t))
 	s.await(t, "the operator recognizes the spec of the restored revision", func(r *v1alpha1.Release) bool {
 		return r.Status.Candidate == nil && strings.Contains(standing(r), "Released=True")

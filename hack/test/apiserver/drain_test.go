@@ -25,9 +25,9 @@ func TestDrainWithOneBudget(t *testing.T) {
 	together(t)
 	s := openShop(t)
 	s.addBudget(t, "shop", "{app: shop}")
-	s.drainsDuringRelease(t, func(t *testing.T, active string, scaleDownIdle func()) {
+	s.drainsDuringRelease(t, func(t *testing.T, active string, unready int64, scaleDownIdle func()) {
 		// The unready Pods of the idle color use up the budget, so the drain waits until they are gone.
-		s.awaitBudget(t, "shop", 2*drainedReplicas, drainedReplicas)
+		s.awaitBudget(t, "shop", drainedReplicas+unready, drainedReplicas)
 		if err := s.evict(t, s.pods(t, active)[0]); !apierrors.IsTooManyRequests(err) {
 			t.Errorf("the eviction of an active Pod gets the answer %v; want a refusal, as docs/releases.md says", err)
 		}
@@ -43,9 +43,9 @@ func TestDrainWithABudgetForEachColor(t *testing.T) {
 	for _, color := range []string{"blue", "green"} {
 		s.addBudget(t, "team-"+color, fmt.Sprintf("{%s: shop, %s: %s}", v1alpha1.ReleaseLabel, v1alpha1.ColorLabel, color))
 	}
-	s.drainsDuringRelease(t, func(t *testing.T, active string, scaleDownIdle func()) {
+	s.drainsDuringRelease(t, func(t *testing.T, active string, unready int64, scaleDownIdle func()) {
 		idle := string(v1alpha1.Color(active).Other())
-		s.awaitBudget(t, "team-"+idle, drainedReplicas, 0)
+		s.awaitBudget(t, "team-"+idle, unready, 0)
 		s.drain(t, active, s.pods(t, active))
 		s.drain(t, active, s.pods(t, idle))
 		scaleDownIdle()
@@ -54,7 +54,7 @@ func TestDrainWithABudgetForEachColor(t *testing.T) {
 
 // drainsDuringRelease drains a node in each situation in which both colors run. Kubernetes' own controller calculates
 // how many evictions a budget allows. The function withUnreadyIdle drains while no Pod of the idle color is ready.
-func (s *shop) drainsDuringRelease(t *testing.T, withUnreadyIdle func(t *testing.T, active string, scaleDownIdle func())) {
+func (s *shop) drainsDuringRelease(t *testing.T, withUnreadyIdle func(t *testing.T, active string, unready int64, scaleDownIdle func())) {
 	sized := all(set("spec.replicas", int64(drainedReplicas)), set("spec.abortScaleDownDelaySeconds", int64(0)))
 	everything := func() []string { return slices.Concat(s.pods(t, "blue"), s.pods(t, "green")) }
 	abort := func(t *testing.T) {
@@ -73,12 +73,12 @@ func (s *shop) drainsDuringRelease(t *testing.T, withUnreadyIdle func(t *testing
 	t.Run("the Pods of a waiting candidate lose their readiness", func(t *testing.T) {
 		s.awaitReadyPods(t, "green", drainedReplicas)
 		s.loseReadiness(t, "green")
-		withUnreadyIdle(t, "blue", func() { abort(t) })
+		withUnreadyIdle(t, "blue", drainedReplicas, func() { abort(t) })
 	})
 	t.Run("a candidate never becomes ready", func(t *testing.T) {
 		s.mustApply(t, "dev", s.manifest(t, "v3", sized, set("spec.template.metadata.annotations", fieldsOf{"local.countersign.dev/unready": "true"})))
-		s.awaitPods(t, "green", drainedReplicas)
-		withUnreadyIdle(t, "blue", func() { abort(t) })
+		s.awaitPods(t, "green", 1) // the others start when this Pod shows which image the tag means
+		withUnreadyIdle(t, "blue", 1, func() { abort(t) })
 	})
 	t.Run("a candidate waits with previewReplicas", func(t *testing.T) {
 		s.mustApply(t, "dev", s.manifest(t, "v4", sized, set("spec.previewReplicas", int64(1))))
@@ -94,7 +94,7 @@ func (s *shop) drainsDuringRelease(t *testing.T, withUnreadyIdle func(t *testing
 	t.Run("the Pods of the previous revision lose their readiness", func(t *testing.T) {
 		s.awaitReadyPods(t, "blue", drainedReplicas)
 		s.loseReadiness(t, "blue")
-		withUnreadyIdle(t, "green", func() {
+		withUnreadyIdle(t, "green", drainedReplicas, func() {
 			s.promote(t, "v5", sized, set("spec.scaleDownDelaySeconds", int64(0)))
 			s.awaitPods(t, "green", 0)
 			s.promote(t, "v6", sized, set("spec.scaleDownDelaySeconds", int64(0)))

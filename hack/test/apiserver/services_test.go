@@ -20,7 +20,7 @@ import (
 // applyService applies the manifest of Service shop. The application does not listen on its second port.
 func (s *shop) applyService(t *testing.T, port int) {
 	t.Helper()
-	s.mustApply(t, "admin", object(t, fmt.Sprintf("apiVersion: v1\nkind: Service\nmetadata: {name: shop, namespace: %s}\n"+
+	s.mustApply(t, "dev", object(t, fmt.Sprintf("apiVersion: v1\nkind: Service\nmetadata: {name: shop, namespace: %s}\n"+
 		"spec: {ports: [{name: http, port: %d, targetPort: http, appProtocol: http}, {name: tls, port: 443, targetPort: tls}]}", s.namespace, port)))
 }
 

@@ -53,22 +53,27 @@ func Restore(flow traffic.Flow) State {
 	return s
 }
 
-// deleteMisadopted reports whether the Deployment in spec.workloadRef owns ReplicaSets of the colors. A backup has no owners,
-// and its selector matches them. They serve until the restored color has as many Pods of its own.
+// deleteMisadopted reports whether the Deployment in a workloadRef owns ReplicaSets of a color or worker. A backup has no owners,
+// and its selector matches them. They serve until the restored Deployment has as many Pods of its own.
 //
 //guard:i2
 func (s *State) deleteMisadopted() (found bool) {
-	w := s.Workload(s.Restore.Color)
-	serving := slices.DeleteFunc(slices.Clone(w.Pods), func(pod world.Pod) bool { return !pod.Serves() })
-	for _, set := range s.Source.ReplicaSets {
-		if !set.OfColor {
-			continue
+	free := func(sets []world.ReplicaSet, w world.Workload) {
+		serving := slices.DeleteFunc(slices.Clone(w.Pods), func(pod world.Pod) bool { return !pod.Serves() })
+		for _, set := range sets {
+			if !set.OfColor {
+				continue
+			}
+			found = true
+			s.WakeBy(s.Now.Add(rolloutPoll))
+			if w.Complete(w.Replicas) || 2*int(w.Available) >= len(serving) {
+				s.DoLater(effect.Delete{Ref: effect.Ref{Kind: effect.ReplicaSet, Name: set.Name, UID: set.UID}})
+			}
 		}
-		found = true
-		s.WakeBy(s.Now.Add(rolloutPoll))
-		if w.Complete(w.Replicas) || 2*int(w.Available) >= len(serving) {
-			s.DoLater(effect.Delete{Ref: effect.Ref{Kind: effect.ReplicaSet, Name: set.Name, UID: set.UID}})
-		}
+	}
+	free(s.Source.ReplicaSets, s.Workload(s.Restore.Color))
+	for _, source := range s.PartSources {
+		free(source.ReplicaSets, s.Part(world.PartID{Kind: v1alpha1.PartWorker, Name: source.Part}).Workload)
 	}
 	return found
 }

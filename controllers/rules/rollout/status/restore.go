@@ -16,8 +16,8 @@ import (
 // explainRestore says how to confirm a restore.
 func (r *report) explainRestore(f fault.RestorePending) explanation {
 	if color := r.Restore.Color; f.Misadopted {
-		return explanation{fmt.Sprintf("The restore is confirmed, and waits until Deployment %s has its own Pods%s", r.Workload(color).Name, r.Cause(color)),
-			fmt.Sprintf("The operator then deletes the restored ReplicaSets that Deployment %s has adopted", r.Source.Name)}
+		return explanation{fmt.Sprintf("The restore is confirmed, and waits until Deployment %s and each worker have their own Pods%s", r.Workload(color).Name, r.Cause(color)),
+			"The operator then deletes the restored ReplicaSets that the Deployment in a workloadRef has adopted"}
 	}
 	if f.Confirmed {
 		return explanation{"The restore is confirmed, but the approval gate is not verified", r.Gate.Why}
