@@ -359,7 +359,7 @@ func inFlight() []client.Object {
 	rel.Spec.Services = append(rel.Spec.Services, v1alpha1.ServiceRef{Name: "admin"})
 	rel.Status = v1alpha1.ReleaseStatus{Epoch: 1, Switch: &v1alpha1.SwitchStatus{
 		Epoch: 1, Reason: v1alpha1.SwitchPromote, StartTime: metav1.NewMicroTime(time.Unix(0, 0)),
-		To: v1alpha1.Revision{Color: v1alpha1.Blue, Digest: "sha256:x", Services: rel.Spec.Services},
+		To: v1alpha1.Revision{Color: v1alpha1.Blue, Digest: "sha256:x", Services: v1alpha1.Routed(rel.Spec.Services)},
 	}}
 	shop := all[1].(*corev1.Service)
 	shop.Labels = map[string]string{v1alpha1.ReleaseLabel: "shop"}

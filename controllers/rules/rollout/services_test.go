@@ -388,3 +388,17 @@ func TestServiceIsListedFirst(t *testing.T) {
 		},
 	})
 }
+
+func TestNoTimeCountsWhileAServiceIsMissing(t *testing.T) {
+	w := secondObserved(t)
+	delete(w.services, "shop")
+	w.run()
+	if w.pass(time.Hour); w.rel.Status.Active.CompletionTime != nil {
+		t.Fatal("the observation finished, but no Service selects the revision")
+	}
+	w.addService("shop")
+	w.run()
+	w.pass(600 * time.Second)
+	w.wants(v1alpha1.PhaseStable)
+	w.wantsTraffic(green)
+}

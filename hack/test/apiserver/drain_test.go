@@ -58,7 +58,7 @@ func (s *shop) drainsDuringRelease(t *testing.T, withUnreadyIdle func(t *testing
 	sized := all(set("spec.replicas", int64(drainedReplicas)), set("spec.abortScaleDownDelaySeconds", int64(0)))
 	everything := func() []string { return slices.Concat(s.pods(t, "blue"), s.pods(t, "green")) }
 	abort := func(t *testing.T) {
-		if err := s.annotate(t, "dev", v1alpha1.AbortAnnotation, s.awaitCandidate(t)); err != nil {
+		if err := s.annotate(t, "dev", v1alpha1.AbortAnnotation, s.release(t).Status.Candidate.Name()); err != nil {
 			t.Fatal(err)
 		}
 		s.awaitPods(t, "green", 0)
