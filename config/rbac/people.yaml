@@ -60,6 +60,17 @@ rules:
   resources: [releases, approvalpolicies, checktemplates]
   verbs: [get, list, watch]
 ---
+# Policies belong to no namespace, so a RoleBinding cannot let approvers read them. Bind this role to
+# approvers with a ClusterRoleBinding. They then see whose approvals count, but no Releases of other teams.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: policy-viewer
+rules:
+- apiGroups: [countersign.dev]
+  resources: [approvalpolicies, checktemplates]
+  verbs: [get, list, watch]
+---
 # Reads the records of all namespaces. Bind it with a ClusterRoleBinding.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

@@ -1,5 +1,19 @@
-{{- /* Lets the groups of the first policy vote. */}}
+{{- /* Lets the groups of the first policy vote, and read the policies. */}}
 {{- if and .Values.firstPolicy.create .Values.firstPolicy.groups }}
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: countersign-approvers
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: policy-viewer
+subjects:
+{{- range .Values.firstPolicy.groups }}
+- apiGroup: rbac.authorization.k8s.io
+  kind: Group
+  name: {{ toJson . }}
+{{- end }}
 {{- range .Values.firstPolicy.namespaces }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -108,7 +108,7 @@ func (s *Session) Policies(ctx context.Context, w *view.World) error {
 	err := s.Client.List(ctx, &policies)
 	if w.Policies, w.PoliciesHidden = policies.Items, apierrors.IsForbidden(err); w.PoliciesHidden {
 		w.NotRead("You are not allowed to list ApprovalPolicies, so you cannot see whose approvals count. " +
-			"Ask an administrator for a ClusterRoleBinding to ClusterRole release-viewer")
+			"Ask an administrator for a ClusterRoleBinding to ClusterRole policy-viewer")
 		return nil
 	}
 	return s.Explain(err, "list", "approvalpolicies")

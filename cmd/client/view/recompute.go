@@ -58,7 +58,7 @@ func recompute(w *World) (r Recomputed) {
 	}
 	spec := w.spec()
 	for _, name := range spec.Checks.Templates() {
-		because(fmt.Sprintf("You cannot read CheckTemplate %s. Ask an administrator for a ClusterRoleBinding to ClusterRole release-viewer", name))
+		because(fmt.Sprintf("You cannot read CheckTemplate %s. Ask an administrator for a ClusterRoleBinding to ClusterRole policy-viewer", name))
 	}
 	parts, unread := w.coveredParts(&spec)
 	for _, name := range unread {

@@ -162,7 +162,7 @@ func (p *plugin) policiesCommand() *cobra.Command {
 			var policies v1alpha1.ApprovalPolicyList
 			err = s.Client.List(cmd.Context(), &policies)
 			if apierrors.IsForbidden(err) {
-				return fmt.Errorf("you are not allowed to list ApprovalPolicies\nAsk an administrator for a ClusterRoleBinding to ClusterRole release-viewer\nDetails: %w", err)
+				return fmt.Errorf("you are not allowed to list ApprovalPolicies\nAsk an administrator for a ClusterRoleBinding to ClusterRole policy-viewer\nDetails: %w", err)
 			}
 			if err != nil {
 				return s.Explain(err, "list", "approvalpolicies")

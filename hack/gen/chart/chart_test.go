@@ -339,7 +339,7 @@ func TestValues(t *testing.T) {
 		{"firstPolicy.namespaces", "firstPolicy: {namespaces: [shop, till]}", []string{"ApprovalPolicy <nil>/default"}, "spec.namespaces", `["shop","till"]`},
 		{"firstPolicy.approvals", "firstPolicy: {approvals: 2}", []string{"ApprovalPolicy <nil>/default"}, "spec.rules.0.requiredApprovals", `2`},
 		{"firstPolicy.groups", "firstPolicy: {groups: [qa]}", []string{"ApprovalPolicy <nil>/default"}, "spec.rules.0", `{"canVeto":true,"groups":["qa"],"name":"approver","requiredApprovals":1}`},
-		{"firstPolicy.groups", "firstPolicy: {namespaces: [shop], groups: ['team:qa']}", []string{"RoleBinding shop/countersign-approvers"}, "subjects.0.name", `"team:qa"`},
+		{"firstPolicy.groups", "firstPolicy: {namespaces: [shop], groups: ['team:qa']}", []string{"RoleBinding shop/countersign-approvers", "ClusterRoleBinding <nil>/countersign-approvers"}, "subjects.0.name", `"team:qa"`},
 		{"serviceMonitor.create", "serviceMonitor: {create: true}", []string{"ServiceMonitor " + namespace + "/countersign"}, "spec.endpoints.0.tlsConfig.serverName", `"countersign-webhook.countersign-system.svc"`},
 		{"serviceMonitor.labels", "serviceMonitor: {create: true, labels: {a: b}}", []string{"ServiceMonitor " + namespace + "/countersign"}, "metadata.labels", `{"a":"b"}`},
 		{"serviceMonitor.interval", "serviceMonitor: {create: true, interval: 30s}", []string{"ServiceMonitor " + namespace + "/countersign"}, "spec.endpoints.0.interval", `"30s"`},
