@@ -4,12 +4,14 @@
 package main
 
 import (
+	"cmp"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/admission/keys"
 	"github.com/countersign/countersign/controllers/admission/selftest"
 	"github.com/countersign/countersign/controllers/admission/webhook"
@@ -60,6 +62,9 @@ func TestMetricsAreInOrder(t *testing.T) {
 
 // TestEventsAreExplained checks that the pages explain all events of the self-test and of the keys.
 func TestEventsAreExplained(t *testing.T) {
+	ofAPI := map[string]string{
+		"v1alpha1.SelfTestPassed": v1alpha1.SelfTestPassed, "v1alpha1.ReasonGateBroken": v1alpha1.ReasonGateBroken, "v1alpha1.ReasonGateNotVerified": v1alpha1.ReasonGateNotVerified,
+	}
 	for file, events := range map[string][]effect.Explanation{
 		"../../../controllers/admission/selftest/events.go": selftest.Events(), "../../../controllers/admission/keys/events.go": keys.Events(),
 	} {
@@ -68,8 +73,8 @@ func TestEventsAreExplained(t *testing.T) {
 			t.Fatal(err)
 		}
 		var declared, explained []string
-		for _, found := range regexp.MustCompile(`(?m)^\tevent\w+ += "(\w+)"$`).FindAllSubmatch(source, -1) {
-			declared = append(declared, string(found[1]))
+		for _, found := range regexp.MustCompile(`(?m)^\tevent\w+ += "?([\w.]+)"?$`).FindAllSubmatch(source, -1) {
+			declared = append(declared, cmp.Or(ofAPI[string(found[1])], string(found[1])))
 		}
 		for _, e := range events {
 			explained = append(explained, e.Reason)
