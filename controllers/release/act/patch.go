@@ -74,14 +74,6 @@ func (m merge) Type() types.PatchType { return types.MergePatchType }
 // Data implements client.Patch.
 func (m merge) Data(client.Object) ([]byte, error) { return json.Marshal(m) }
 
-// remove deletes an object, unless it is already gone. Its error names the object.
-func (a *Actor) remove(ctx context.Context, o client.Object, options ...client.DeleteOption) error {
-	if err := a.Client.Delete(ctx, o, options...); client.IgnoreNotFound(err) != nil {
-		return fmt.Errorf("delete %s %s: %w", reflect.TypeOf(o).Elem().Name(), client.ObjectKeyFromObject(o), err)
-	}
-	return nil
-}
-
 // patch applies a patch. Its error names the object.
 func (a *Actor) patch(ctx context.Context, o client.Object, p client.Patch, options ...client.PatchOption) error {
 	name := client.ObjectKeyFromObject(o)

@@ -142,7 +142,7 @@ func TestRotatingSecret(t *testing.T) {
 			t.Errorf("the authors are %v, with %s approvals; want dev, and one more approval for the program's new key", st.Candidate.Authors, st.Approvals)
 		}
 		s.addThirdApprover(t)
-		s.voteConfigured(t, s.awaitNewDigest(t, third))
+		s.voteConfigured(t, third)
 		s.await(t, "nothing is outdated", func(r *v1alpha1.Release) bool { return r.Status.Candidate == nil && len(r.Status.OutdatedSecrets) == 0 })
 		s.writeKey(t, "bot", "token", "6")
 		s.awaitSecret(t, "blue", "extra=1 token=6 url=new")

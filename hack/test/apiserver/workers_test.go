@@ -44,7 +44,7 @@ func (s *shop) applyParts(t *testing.T, version string) {
 		{"batch/v1", "CronJob", "invoices", fieldsOf{"schedule": "0 0 29 2 *", "jobTemplate": fieldsOf{"spec": fieldsOf{"template": partTemplate("invoices", version, "Never")}}}},
 	} {
 		s.mustApply(t, "dev", &unstructured.Unstructured{Object: fieldsOf{
-			"apiVersion": part.apiVersion, "kind": part.kind, "metadata": fieldsOf{"namespace": s.namespace, "name": "shop-" + part.name}, "spec": part.spec,
+			"apiVersion": part.apiVersion, "kind": part.kind, "metadata": fieldsOf{"namespace": s.namespace, "name": "shop-" + part.name, "labels": fieldsOf{"part": part.name}}, "spec": part.spec,
 		}})
 	}
 }
