@@ -302,6 +302,8 @@ func TestApproverOfOneNamespace(t *testing.T) {
 	a.get("/default/shop").has("You do not have access")
 	a.send("POST", s.path, form).has("You approved this candidate")
 	s.await(func(r *v1alpha1.Release) bool { return r.Status.Approvals == "1/2" })
+	kubectl(t, "create", "clusterrolebinding", "narrow-policies", "--clusterrole=policy-viewer", "--group=policy-readers")
+	issue(front.URL, func(c *identity.Claims) { c.Groups = []string{"reviewers", "policy-readers"} })
 	newAgent(t, front.URL).signIn("erin", s.path).has("Your approval is not needed", `!id="approve"`, `id="reject"`)
 }
 
