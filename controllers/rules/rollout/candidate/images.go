@@ -19,8 +19,8 @@ type ImageMismatch struct{ Pod, Container, Image string }
 //guard:i1
 func (c *State) WrongImage() *ImageMismatch {
 	w := c.Workload(c.Status.Color)
-	containers := w.NamedByDigest()
-	if len(containers) == 0 {
+	pinned := w.NamedByDigest()
+	if len(pinned) == 0 {
 		return nil
 	}
 	seen := int32(0)
@@ -29,9 +29,9 @@ func (c *State) WrongImage() *ImageMismatch {
 			continue
 		}
 		seen++
-		for _, k := range containers {
-			if id := pod.Images[k.Name]; !strings.HasSuffix(id, speccheck.ParseImage(k.Image).Digest) {
-				return &ImageMismatch{Pod: pod.Name, Container: k.Name, Image: id}
+		for _, image := range pinned {
+			if id := pod.Images[image.Container]; !strings.HasSuffix(id, image.Digest) {
+				return &ImageMismatch{Pod: pod.Name, Container: image.Container, Image: id}
 			}
 		}
 	}

@@ -245,17 +245,24 @@ func (w Workload) OutdatedPods() (strangers []Pod) {
 	return strangers
 }
 
-// NamedByDigest are the containers whose images the template names by their digest.
-func (w Workload) NamedByDigest() []corev1.Container {
-	containers := slices.Concat(w.Template.Spec.InitContainers, w.Template.Spec.Containers)
-	return slices.DeleteFunc(containers, func(c corev1.Container) bool { return speccheck.ParseImage(c.Image).Digest == "" })
+// PinnedImage is the digest by which a template names the image of a container.
+type PinnedImage struct{ Container, Digest string }
+
+// NamedByDigest returns the images that the template names by their digest, in the order of its containers.
+func (w Workload) NamedByDigest() (pinned []PinnedImage) {
+	for _, c := range slices.Concat(w.Template.Spec.InitContainers, w.Template.Spec.Containers) {
+		if digest := speccheck.ParseImage(c.Image).Digest; digest != "" {
+			pinned = append(pinned, PinnedImage{Container: c.Name, Digest: digest})
+		}
+	}
+	return pinned
 }
 
 // runsOther reports whether a Pod runs another image than the digests of its template.
 // A tag can stand for another image when the same template is made again.
-func runsOther(pod Pod, pinned []corev1.Container) bool {
-	return slices.ContainsFunc(pinned, func(c corev1.Container) bool {
-		id := pod.Images[c.Name]
-		return id != "" && !strings.HasSuffix(id, speccheck.ParseImage(c.Image).Digest)
+func runsOther(pod Pod, pinned []PinnedImage) bool {
+	return slices.ContainsFunc(pinned, func(image PinnedImage) bool {
+		id := pod.Images[image.Container]
+		return id != "" && !strings.HasSuffix(id, image.Digest)
 	})
 }
