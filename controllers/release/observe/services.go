@@ -207,7 +207,7 @@ func epochOf(svc *corev1.Service, last int64) int64 {
 }
 
 // maxLabels is the maximum number of labels of a Service that a Release owns, because
-// The policy only-releases-route-traffic checks each label.
+// the policy only-releases-route-traffic checks each label.
 const maxLabels = 256
 
 // tooLarge is the type of a Service that the operator could not read because of its size.

@@ -68,10 +68,8 @@ func (u *Result) knownParts() (hashes []string) {
 	if sw := u.traffic.InFlight(); sw != nil {
 		add(sw.To.Parts)
 	}
-	for _, hash := range u.serving.Active.StoredHashes() {
-		if record := u.Record(hash); record != nil {
-			add(record.Revision.Parts)
-		}
+	for _, stored := range u.StoredRevisions(u.serving.Active) {
+		add(stored.Parts)
 	}
 	return hashes
 }

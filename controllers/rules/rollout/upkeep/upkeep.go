@@ -170,10 +170,8 @@ func (u *Result) collect() {
 	if sw := u.traffic.InFlight(); sw != nil {
 		contents = append(contents, sw.To.Config)
 	}
-	for _, hash := range u.serving.Active.StoredHashes() {
-		if record := u.Record(hash); record != nil {
-			contents = append(contents, record.Revision.Config)
-		}
+	for _, stored := range u.StoredRevisions(u.serving.Active) {
+		contents = append(contents, stored.Config)
 	}
 	for _, c := range slices.Concat(contents...) {
 		used = append(used, v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Copy})

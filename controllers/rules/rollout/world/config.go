@@ -133,10 +133,8 @@ func (w *World) KnownRevisions() (known []Revision) {
 	if p := st.Previous; p != nil {
 		known = append(known, Revision{p.RevisionHash, p.Config})
 	}
-	for _, hash := range st.Active.StoredHashes() {
-		if record := w.Record(hash); record != nil {
-			known = append(known, Revision{record.Revision.RevisionHash, record.Revision.Config})
-		}
+	for _, stored := range w.StoredRevisions(st.Active) {
+		known = append(known, Revision{stored.RevisionHash, stored.Config})
 	}
 	return known
 }

@@ -45,6 +45,16 @@ func (w *World) Record(hash string) *RevisionRecord {
 	return nil
 }
 
+// StoredRevisions returns the active revision and the one that it replaced, if their ControllerRevisions are intact.
+func (w *World) StoredRevisions(active *v1alpha1.ActiveStatus) (stored []*v1alpha1.Revision) {
+	for _, hash := range active.StoredHashes() {
+		if record := w.Record(hash); record != nil {
+			stored = append(stored, &record.Revision)
+		}
+	}
+	return stored
+}
+
 // KeepsRecord reports whether a ControllerRevision has the name of the active revision, or of the one that it replaced.
 func (w *World) KeepsRecord(active *v1alpha1.ActiveStatus, name string) bool {
 	return slices.ContainsFunc(active.StoredHashes(), func(hash string) bool { return RecordName(w.Release.Name, hash) == name })
