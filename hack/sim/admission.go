@@ -128,23 +128,32 @@ func (s *sim) admitRelease(u user, before, after *v1alpha1.Release) (client.Obje
 	if s.down {
 		return nil, apierrors.NewInternalError(fmt.Errorf("failed calling webhook"))
 	}
-	raw, err := json.Marshal(after)
-	s.must(err)
 	s.requests++
-	req := ctrladmission.Request{AdmissionRequest: admissionv1.AdmissionRequest{
-		UID: types.UID(fmt.Sprintf("request-%d", s.requests)), Namespace: namespace, Name: releaseName,
-		Operation: admissionv1.Create, UserInfo: u.info(), Object: runtime.RawExtension{Raw: raw},
-	}}
-	if before != nil {
-		req.Operation = admissionv1.Update
-		req.OldObject.Raw, err = json.Marshal(before)
-		s.must(err)
-	}
+	req := admissionRequest(s, u, before, after)
+	req.UID = types.UID(fmt.Sprintf("request-%d", s.requests))
 	response := s.handler.Handle(context.Background(), req)
 	if !response.Allowed {
 		return nil, apierrors.NewForbidden(kindRelease.resource(), releaseName, fmt.Errorf("%s", response.Result.Message))
 	}
-	return decodeAs(kindRelease, s.patched(raw, response))
+	return decodeAs(kindRelease, s.patched(req.Object.Raw, response))
+}
+
+// admissionRequest returns what a webhook receives for a write of a user. before is nil for a new object.
+func admissionRequest[T interface {
+	client.Object
+	comparable
+}](s *sim, u user, before, after T) ctrladmission.Request {
+	raw, err := json.Marshal(after)
+	s.must(err)
+	req := ctrladmission.Request{AdmissionRequest: admissionv1.AdmissionRequest{
+		Namespace: namespace, Name: after.GetName(), Operation: admissionv1.Create, UserInfo: u.info(), Object: runtime.RawExtension{Raw: raw},
+	}}
+	if none := *new(T); before != none {
+		req.Operation = admissionv1.Update
+		req.OldObject.Raw, err = json.Marshal(before)
+		s.must(err)
+	}
+	return req
 }
 
 func (s *sim) patched(raw []byte, response ctrladmission.Response) []byte {

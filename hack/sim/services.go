@@ -11,11 +11,8 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/admission/webhook"
-	admissionv1 "k8s.io/api/admission/v1"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/intstr"
-	ctrladmission "sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 )
 
 // deleteActiveService deletes an active Service without admission. Soon afterward, people create it again.
@@ -80,16 +77,10 @@ func (s *sim) editPort(name string, change func(*corev1.ServicePort)) {
 	}
 	next := have.DeepCopy()
 	next.Spec.Ports = []corev1.ServicePort{port}
-	raw, err := json.Marshal(next)
-	s.must(err)
-	req := ctrladmission.Request{AdmissionRequest: admissionv1.AdmissionRequest{
-		Namespace: namespace, Name: name, Operation: admissionv1.Update, UserInfo: dave.info(),
-		Object: runtime.RawExtension{Raw: raw}, Options: runtime.RawExtension{Raw: []byte(`{"fieldManager":"helm"}`)},
-	}}
-	req.OldObject.Raw, err = json.Marshal(have)
-	s.must(err)
+	req := admissionRequest(s, dave, have, next)
+	req.Options.Raw = []byte(`{"fieldManager":"helm"}`)
 	handler := webhook.ServiceWebhook{ConfigWebhook: &webhook.ConfigWebhook{Reader: s.handler.Reader, Signer: s.signer, Logins: s.handler.Logins, Cluster: clusterID}}
-	admitted, err := decodeAs(kindService, s.patched(raw, handler.Handle(context.Background(), req)))
+	admitted, err := decodeAs(kindService, s.patched(req.Object.Raw, handler.Handle(context.Background(), req)))
 	s.must(err)
 	_, err = s.server.update(dave.name, admitted)
 	s.must(err)

@@ -6,18 +6,14 @@ package sim
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/admission/webhook"
-	admissionv1 "k8s.io/api/admission/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	ctrladmission "sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 )
 
 // sourcePrefix begins the name of a Deployment or CronJob in the workloadRef of a part.
@@ -56,18 +52,10 @@ func (s *sim) admitWorkload(u user, before, after client.Object) client.Object {
 	if s.server.get(indexKey) == nil {
 		return after // the webhook records nothing yet
 	}
-	raw, err := json.Marshal(after)
-	s.must(err)
-	req := ctrladmission.Request{AdmissionRequest: admissionv1.AdmissionRequest{
-		Namespace: namespace, Name: after.GetName(), Operation: admissionv1.Create, UserInfo: u.info(), Object: runtime.RawExtension{Raw: raw},
-	}}
-	if req.Kind.Kind = kindOf(after).String(); before != nil {
-		req.Operation = admissionv1.Update
-		req.OldObject.Raw, err = json.Marshal(before)
-		s.must(err)
-	}
+	req := admissionRequest(s, u, before, after)
+	req.Kind.Kind = kindOf(after).String()
 	handler := webhook.DeploymentWebhook{Live: s.handler.Live, Reader: s.handler.Reader, Signer: s.signer, Logins: s.handler.Logins, Cluster: clusterID}
-	admitted, err := decodeAs(kindOf(after), s.patched(raw, handler.Handle(context.Background(), req)))
+	admitted, err := decodeAs(kindOf(after), s.patched(req.Object.Raw, handler.Handle(context.Background(), req)))
 	s.must(err)
 	return admitted
 }
