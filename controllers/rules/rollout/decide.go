@@ -34,7 +34,7 @@ func Decide(w world.World) effect.Decision {
 	flow := traffic.Resume(&w)    // how far did the recorded switch get?
 	active := serving.Watch(flow) // healthy? It may ask for a rollback or a repair
 	flow = traffic.Own(flow, active.Routes(), active.Move)
-	cand := candidate.Advance(faults.Blockers, flow, active)
+	cand := candidate.Advance(faults.First(effect.Blocker), flow, active)
 	cand = candidate.Hold(cand, gate.Closed(flow, active, cand))
 	active = serving.CopyAdopted(active, cand.Slot())
 	cand = candidate.Test(cand, active)

@@ -5,12 +5,12 @@ package rollout
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/fault"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 	corev1 "k8s.io/api/core/v1"
@@ -40,7 +40,7 @@ func (i *inspection) findFaults() {
 		i.Do(effect.AddFinalizer{}) // before anything exists that a deletion has to clean up
 	}
 	for _, problem := range i.Problems {
-		i.Block(fault.InvalidSpec{Problem: problem})
+		i.Block(v1alpha1.ReasonInvalidSpec, "%s", problem)
 	}
 	if i.active == nil || i.active.RevisionHash != i.RevisionHash { // a policy can be newer than the active revision
 		i.findImageFaults()
@@ -50,11 +50,12 @@ func (i *inspection) findFaults() {
 			policy, problems = approval.LacksTemplates(i.Policies, *i.Spec(), i.CheckTemplates)
 		}
 		for _, problem := range problems {
-			i.Block(fault.ChecksRequired{Policy: policy, Problem: problem})
+			i.Block(v1alpha1.ReasonChecksRequired, "Policy %s requires more tests: %s", policy, problem)
 		}
 	}
 	if images := speccheck.MovingTags(*i.Spec()); len(images) > 0 && approval.RequiresImageDigests(i.Policies) == "" {
-		i.Warn(fault.TagMoves{Image: images[0]})
+		i.Warn("Approvals do not cover what the tag of image %s means, because no Pod of the candidate resolves it", images[0]).
+			Advise("Add the digest, as in NAME@sha256:<64 hex digits>")
 	}
 	i.findNamespaceFaults()
 	i.findConfigFaults()
@@ -66,15 +67,18 @@ func (i *inspection) findFaults() {
 		}
 	}
 	for _, name := range i.OtherServices {
-		i.Warn(fault.ServiceSelectsBoth{Name: name})
+		i.Warn("Service %s selects the Pods of both colors, so it also reaches candidates that nobody approved", name).
+			Advise("Add it to spec.services, unless only monitoring uses it")
 		i.WakeBy(i.Now.Add(world.PollInterval)) // no watch reports its changes
 	}
 	if n := len(i.ServicesWithActive(i.active, i.SpecServices())); n > serviceLimit {
-		i.Block(fault.TooManyServices{Count: n, Limit: serviceLimit})
+		i.Block(v1alpha1.ReasonInvalidSpec, "The Release switches %d Services, but %d are allowed", n, serviceLimit).
+			Advise("This includes Services that were removed from spec.services. Delete those that you no longer need")
 	}
 	if w := i.Workload(i.IdleColor(i.active, i.Release.Status.Candidate)); w.Foreign {
 		i.WakeBy(i.Now.Add(world.PollInterval))
-		i.Block(fault.DeploymentForeign{Name: w.Name})
+		i.Block(v1alpha1.ReasonWorkloadForeign, "Deployment %s exists and does not belong to this Release", w.Name).
+			Advise("Give the Release another name, or delete the Deployment if nobody uses it: kubectl delete deployment %s -n %s", w.Name, i.Release.Namespace)
 	}
 }
 
@@ -85,12 +89,12 @@ func (i *inspection) findImageFaults() {
 	policy := approval.RequiresImageDigests(i.Policies)
 	if policy == "" {
 		for _, problem := range speccheck.UnresolvedTags(*i.Spec()) {
-			i.Block(fault.ImageNotPinned{Problem: problem})
+			i.Block(v1alpha1.ReasonImageNotPinned, "With previewReplicas 0, images need digests: %s", problem)
 		}
 		return
 	}
 	for _, problem := range speccheck.UnpinnedImages(*i.Spec()) {
-		i.Block(fault.ImageNotPinned{Policy: policy, Problem: problem})
+		i.Block(v1alpha1.ReasonImageNotPinned, "Policy %s requires image digests: %s", policy, problem)
 	}
 }
 
@@ -104,7 +108,7 @@ func (i *inspection) findSecurityFaults() {
 		return
 	}
 	for _, problem := range speccheck.InsecurePods(*i.Spec(), level) {
-		i.Block(fault.PodSecurity{Policy: policy, Problem: problem})
+		i.Block(v1alpha1.ReasonPodSecurity, "Policy %s does not allow these Pods: %s", policy, problem)
 	}
 }
 
@@ -113,7 +117,7 @@ func (i *inspection) findPartFaults() {
 	for _, p := range i.SpecParts {
 		if have := i.Part(world.IDOf(p)); have.Foreign {
 			i.WakeBy(i.Now.Add(world.PollInterval))
-			i.Block(fault.PartForeign{Kind: have.ID.ObjectKind(), Name: have.Name})
+			i.Report(effect.Blocker, i.ForeignPart(have.ID.ObjectKind(), have.Name))
 		}
 	}
 }
@@ -124,38 +128,46 @@ func (i *inspection) findConfigFaults() {
 		if i.Source.Name != "" || len(i.PartSources)+len(i.CheckTemplates) > 0 { // only the status says what such a Release uses, so no watch reports the object
 			i.WakeBy(i.Now.Add(sourcePoll))
 		}
-		i.Block(fault.ConfigMissing{Problem: problem})
+		i.Block(v1alpha1.ReasonConfigMissing, "%s", problem)
 	}
 	for _, c := range i.Config.Wanted {
 		if have := i.CopyOf(c); have != nil && have.Foreign {
 			i.WakeBy(i.Now.Add(world.PollInterval))
-			i.Block(fault.CopyForeign{Copy: c})
+			i.Block(v1alpha1.ReasonConfigForeign, "%s %s does not belong to this Release, but has the name of the copy of %s", c.Kind, c.Copy, c.Name).
+				Advise("Delete it: kubectl delete %s %s -n %s", strings.ToLower(string(c.Kind)), c.Copy, i.Release.Namespace)
 		}
 	}
 }
 
 //guard:i1
 func (i *inspection) findServiceFaults(svc *world.Service) {
-	name := svc.Name
+	const otherPreview = "Set services[].previewName to another name"
+	name, preview := svc.Name, svc.Preview.Name
 	switch {
 	case i.previewTaken(svc):
-		i.Block(fault.PreviewInUse{Service: name, Preview: svc.Preview.Name})
+		i.Block(v1alpha1.ReasonInvalidSpec, "Service %s cannot be the preview of Service %s, because the active revision or another Service uses it", preview, name).Advise(otherPreview)
 	case svc.ForeignEndpoints != "":
-		i.Block(fault.ForeignEndpoints{Service: name, Object: svc.ForeignEndpoints})
+		i.Report(effect.Blocker, i.ForeignEndpoints(name, svc.ForeignEndpoints))
 	case svc.Preview.ForeignEndpoints != "":
-		i.Block(fault.ForeignEndpoints{Service: svc.Preview.Name, Object: svc.Preview.ForeignEndpoints})
+		i.Report(effect.Blocker, i.ForeignEndpoints(preview, svc.Preview.ForeignEndpoints))
 	case !svc.Exists:
-		i.Block(fault.ServiceMissing{Service: name, Active: i.active.Routes(name)})
+		missing := i.Block(v1alpha1.ReasonServiceMissing, "Service %s in spec.services does not exist", name).Advise("Create it in namespace %s", i.Release.Namespace)
+		if i.active.Routes(name) {
+			missing.Advice += " with the ports that it had. With other ports, it gets no traffic until the next promotion"
+		}
 	case svc.Owner != "" && svc.Owner != i.Release.Name:
-		i.Block(fault.ServiceForeign{Service: name, Owner: svc.Owner})
+		i.Block(v1alpha1.ReasonServiceForeign, "Service %s in spec.services belongs to Release %s", name, svc.Owner).
+			Advise("Use another Service, or ask the owner of that Release")
 	case !svc.Listed && i.IndexFull:
-		i.Block(fault.NamespaceFull{Service: name})
+		i.Block(v1alpha1.ReasonNamespaceFull, "Namespace %s has too many Releases, so the operator cannot protect the endpoints of Service %s", i.Release.Namespace, name).
+			Advise("Create the Release in another namespace")
 	case svc.Unsupported != "":
-		i.Block(fault.ServiceUnsupported{Service: name, Why: svc.Unsupported})
+		i.Block(v1alpha1.ReasonServiceUnsupported, "Service %s in spec.services %s", name, svc.Unsupported)
 	case world.PortsDiffer(i.SpecServices(), svc) && len(svc.Ports) > v1alpha1.MaxServicePorts:
-		i.Block(fault.TooManyPorts{Service: name})
+		i.Block(v1alpha1.ReasonServiceUnsupported, "Service %s has more than %d ports, so a rollback could not restore them after a change", name, v1alpha1.MaxServicePorts).
+			Advise("Apply its earlier manifest again. To change the ports, use a new Service")
 	case svc.Preview.Foreign && !svc.Preview.Available:
-		i.Block(fault.PreviewForeign{Service: name, Preview: svc.Preview.Name})
+		i.Block(v1alpha1.ReasonServiceForeign, "Service %s cannot be the preview of Service %s, because it has another owner or cannot select Pods", preview, name).Advise(otherPreview)
 	}
 }
 
@@ -166,7 +178,8 @@ func (i *inspection) findServiceFaults(svc *world.Service) {
 func (i *inspection) findPortFaults(ref v1alpha1.RoutedService, svc *world.Service) {
 	for _, number := range ref.Ports {
 		if svc.Exists && !slices.ContainsFunc(ref.ApprovedPorts(svc.Ports), func(p corev1.ServicePort) bool { return p.Port == number }) {
-			i.Block(fault.PortMissing{Service: svc.Name, Port: number})
+			i.Block(v1alpha1.ReasonInvalidSpec, "spec.services[].ports lists port %d, but Service %s has no such port", number, svc.Name).
+				Advise("List numbers from spec.ports[].port of the Service, or remove the list")
 		}
 	}
 }

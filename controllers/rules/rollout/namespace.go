@@ -10,7 +10,6 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/fault"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
@@ -47,10 +46,10 @@ func (i *inspection) findNamespaceFaults() {
 	}
 	switch {
 	case i.Ungoverned:
-		i.WakeBy(i.Now.Add(world.PollInterval))
-		i.Block(fault.Ungoverned{Planted: i.Planted})
+		i.BlockUngoverned()
 	case i.active != nil && i.active.RevisionHash == i.RevisionHash:
 	case slices.Contains(i.Spent, i.RevisionHash) || slices.ContainsFunc(i.Config.Wanted, spent):
-		i.Block(fault.RevisionSpent{})
+		i.Block(v1alpha1.ReasonNamespaceNotGoverned, "Objects claimed to belong to this revision before Countersign protected namespace %s", i.Release.Namespace).
+			Advise("Delete the Release and create it again")
 	}
 }

@@ -5,12 +5,6 @@ package rollout_test
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
-	"go/ast"
-	"go/parser"
-	"go/token"
-	"os"
 	"reflect"
 	"strings"
 	"testing"
@@ -102,20 +96,5 @@ func (w *model) keepsArguments(s world.World) {
 	upkeep.Plan(traffic.Move(flow, last.Routes(), cmp.Or(last.Move, ruling.Move), ruling.ValidUntil()), last, cand, ruling)
 	for _, check := range checks {
 		check()
-	}
-}
-
-func TestEachFaultHasASentence(t *testing.T) {
-	file, err := parser.ParseFile(token.NewFileSet(), "fault/fault.go", nil, 0)
-	sentences, unread := os.ReadFile("status/faults.go")
-	if err := errors.Join(err, unread); err != nil {
-		t.Fatal(err)
-	}
-	for _, decl := range file.Decls {
-		if f, is := decl.(*ast.FuncDecl); is && f.Name.Name == "Reason" {
-			if name := fmt.Sprint(f.Recv.List[0].Type); !strings.Contains(string(sentences), "case fault."+name+":") {
-				t.Errorf("package status does not explain %s", name)
-			}
-		}
 	}
 }

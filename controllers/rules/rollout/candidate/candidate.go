@@ -18,7 +18,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/fault"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/serving"
 	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
@@ -39,8 +38,6 @@ type State struct {
 	StepsOpen bool
 	// Irrevocable is true if this decision starts a step of an irreversible candidate.
 	Irrevocable bool
-	// BlockedRequests are the requests of people that the operator cannot carry out. Unlike alarms, they do not stop the candidate.
-	BlockedRequests []fault.Fault
 
 	traffic traffic.Flow
 	serving serving.State
@@ -93,10 +90,10 @@ func Follow(flow traffic.Flow, active serving.State) State {
 	return c
 }
 
-// Advance takes the next step for the newest revision of the spec. faults are those of the inspection.
-func Advance(faults []fault.Fault, flow traffic.Flow, active serving.State) State {
+// Advance takes the next step for the newest revision of the spec. invalid is the first fault of the inspection, or nil.
+func Advance(invalid *effect.Wait, flow traffic.Flow, active serving.State) State {
 	c := Follow(flow, active)
-	c.invalid = len(faults) > 0
+	c.invalid = invalid != nil
 	c.pick()
 	c.nameKeys()
 	c.abort()
@@ -283,7 +280,7 @@ func (c *State) MayContinue() bool {
 
 // blocked reports whether people have to fix something before the candidate can continue.
 func (c *State) blocked() bool {
-	return c.invalid || len(c.serving.Blockers)+len(c.traffic.Blockers)+len(c.Blockers) > 0
+	return c.invalid || cmp.Or(c.serving.First(effect.Blocker), c.traffic.First(effect.Blocker), c.First(effect.Blocker)) != nil
 }
 
 // abort halts the candidate on request. It does not touch the active revision: a switch that has
@@ -504,7 +501,7 @@ func (c *State) routePreviews(color v1alpha1.Color) {
 func Test(c State, active serving.State) State {
 	c.unshare()
 	c.serving = active
-	if c.Status != nil && len(active.Blockers) > 0 { // people have to fix the copy of the old Pods
+	if c.Status != nil && active.First(effect.Blocker) != nil { // people have to fix the copy of the old Pods
 		c.Status.ProgressTime = nil
 	}
 	if c.Status != nil && c.Stepping() { // steps have their own timeouts, and only later checks count
@@ -539,7 +536,7 @@ func (c *State) runChecks() {
 		c.halt(v1alpha1.ReasonCheckFailed, text.Sentences(f, c.howToRetry()))
 		return
 	}
-	if len(c.Alarms) > 0 {
+	if c.First(effect.Alarm) != nil {
 		st.ProgressTime = nil // people have to fix the ports or the network
 	}
 	if st.TestTime == nil && c.Passes() {
@@ -553,7 +550,7 @@ func (c *State) runChecks() {
 //
 //guard:i8
 func (c *State) Passes() bool {
-	return len(c.Alarms) == 0 && c.PassNow(effect.StageConnect) && c.Checks.Passed(c.Status.Digest, checklist.BeforeSwitch(c.Spec()))
+	return c.First(effect.Alarm) == nil && c.PassNow(effect.StageConnect) && c.Checks.Passed(c.Status.Digest, checklist.BeforeSwitch(c.Spec()))
 }
 
 func (c *State) enforceDeadline() {

@@ -10,7 +10,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/fault"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
@@ -22,7 +21,7 @@ import (
 //guard:i1
 func (c *State) refreshDigest() {
 	st, w := c.Status, c.Workload(c.Status.Color)
-	if !Deployed(st, w) || w.None && c.Collecting() || c.Undoing() || c.lostDigest(w) != "" || c.invalid || len(c.serving.Blockers) > 0 || !c.ServicesExist() {
+	if !Deployed(st, w) || w.None && c.Collecting() || c.Undoing() || c.lostDigest(w) != "" || c.invalid || c.serving.First(effect.Blocker) != nil || !c.ServicesExist() {
 		return
 	}
 	adopted := (&v1alpha1.ReleaseStatus{Active: c.serving.Active, Adopted: c.serving.Adopted}).AdoptedRevision()
@@ -38,7 +37,7 @@ func (c *State) refreshDigest() {
 		d, err = c.computeDigest(st.RevisionNumber, w, adopted)
 	}
 	if err != nil {
-		c.Block(fault.NoDigest{Error: err.Error()})
+		c.Block(v1alpha1.ReasonInvalidSpec, "The operator cannot compute a digest of this revision: %v", err)
 		return
 	}
 	st.Digest, st.TemplateHash, st.ObservedGeneration = d, w.TemplateHash, c.Release.Generation

@@ -11,7 +11,6 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/fault"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/servicespec"
 	corev1 "k8s.io/api/core/v1"
@@ -36,25 +35,28 @@ func (c *State) testConnections(w world.Workload) {
 			check := v1alpha1.Check{
 				Name: fmt.Sprintf("%s:%d", ref.Name, p.Port), TCP: &v1alpha1.TCPCheck{Port: p.TargetPort}, PeriodSeconds: 5, TimeoutSeconds: 1, FailureThreshold: 3,
 			}
-			number, missing := checklist.PortOf(check, pod), fault.PortNotServed{Service: ref.Name, Port: p.TargetPort.String()}
+			number := checklist.PortOf(check, pod)
+			notServed := func(why string) {
+				c.Alarm(v1alpha1.ReasonPortNotServed, "The candidate does not serve target port %s of Service %s: %s", p.TargetPort.String(), ref.Name, why).
+					Advise("Make the application listen on this port, or correct the targetPort in the Service. If nothing uses this port, list the other ports in spec.services[].ports")
+			}
 			switch {
 			case !ref.Serves(p):
 				continue
 			case p.TargetPort.Type == intstr.String && !checklist.HasPort(pod, func(k corev1.ContainerPort) bool { return k.Name == p.TargetPort.StrVal }):
-				c.Alarm(missing)
+				notServed("no container has a port with this name")
 				continue
 			case p.Protocol != corev1.ProtocolTCP || number == 0 || probes(pod, number):
 				continue
 			}
 			// A NetworkPolicy may keep the operator away from the port, so only a refusal counts. But if the template
 			// names only other ports, the Pods have to answer.
-			ignores := world.WrongAnswer | world.NoAnswer
-			if missing.Undeclared = !checklist.Declares(pod, number) && checklist.HasPort(pod, func(corev1.ContainerPort) bool { return true }); missing.Undeclared {
-				ignores = world.WrongAnswer
+			ignores, undeclared := world.WrongAnswer|world.NoAnswer, ""
+			if !checklist.Declares(pod, number) && checklist.HasPort(pod, func(corev1.ContainerPort) bool { return true }) {
+				ignores, undeclared = world.WrongAnswer, ", and no container declares this port"
 			}
 			if r := connect(check, ignores); r.Unreachable != 0 {
-				missing.Error = r.Message
-				c.Alarm(missing)
+				notServed(r.Message + undeclared)
 			}
 		}
 	}
@@ -63,8 +65,12 @@ func (c *State) testConnections(w world.Workload) {
 		connect(check, world.WrongAnswer)
 	}
 	for _, run := range c.Runs {
-		if r := c.Result(run); r.Unreachable != 0 && run.Ignores&world.NoAnswer == 0 {
-			c.Alarm(fault.CandidateUnreachable{Check: r.Name, Error: r.Message, Refused: r.Unreachable == world.Refused})
+		switch r := c.Result(run); {
+		case r.Unreachable == 0 || run.Ignores&world.NoAnswer != 0:
+		case r.Unreachable == world.Refused:
+			c.Alarm(v1alpha1.ReasonChecksUnreachable, "Check %s cannot connect to the candidate: %s", r.Name, r.Message).Advise("Fix the port of the check")
+		default:
+			c.Alarm(v1alpha1.ReasonChecksUnreachable, "Check %s gets no answer from the candidate: %s", r.Name, r.Message).Advise(effect.UnreachableAdvice)
 		}
 	}
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/placement"
-	"github.com/countersign/countersign/controllers/rules/rollout/fault"
 )
 
 // Yields reports whether the candidate waits, because the active Pods need its room.
@@ -41,12 +40,15 @@ func (c *State) warnOfContention() {
 		name = c.serving.Adopted.Name
 	}
 	if claim := placement.SharedClaim(serves.Template.Spec, w.Template.Spec); claim != "" {
-		c.Warn(fault.VolumeInUse{Claim: claim, Deployment: name})
+		c.Warn("The Pods of the candidate do not start, and Deployment %s uses their PersistentVolumeClaim %s", name, claim).
+			Advise("Both colors need it at the same time, so use the access mode ReadWriteMany, or an ephemeral volume")
 	}
 	if port := placement.SharedHostPort(serves.Template.Spec, w.Template.Spec); port != 0 {
-		c.Warn(fault.HostPortInUse{Port: port, Deployment: name})
+		c.Warn("The Pods of the candidate do not start, and Deployment %s uses their hostPort %d", name, port).
+			Advise("Add a node for each Pod of the candidate, or remove hostPort and hostNetwork")
 	}
 	if c.serving.Active == nil && placement.Repels(serves.Template.Spec, w.Template.Labels) {
-		c.Warn(fault.NodesInUse{Deployment: name})
+		c.Warn("The Pods of the candidate do not start, and the required podAntiAffinity of Deployment %s keeps them away from its Pods", name).
+			Advise("Add nodes or reduce the replicas until the first promotion. Afterwards, the rule applies to each color on its own")
 	}
 }

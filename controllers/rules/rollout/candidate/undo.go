@@ -10,7 +10,6 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/fault"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
@@ -57,15 +56,16 @@ func (c *State) undo() {
 	if by != "" && back.Undoable(c.Now) {
 		c.WakeBy(back.UndoDeadline.Time)
 	}
-	switch obstacle := c.undoObstacle(); {
+	switch obstacle, advice := c.undoObstacle(); {
 	case by == "" || !back.Undoable(c.Now):
 		if c.Undoing() {
 			c.halt(v1alpha1.ReasonRolledBack, text.Sentences("The request to undo the rollback was withdrawn or has expired", tryAgain))
 		}
 		back.AskedBy = ""
 	case back.AskedBy != "": // one request is one try
-	case obstacle != 0:
-		c.BlockedRequests = append(c.BlockedRequests, fault.UndoBlocked{Cause: obstacle, By: by})
+	case obstacle != "":
+		c.Report(effect.Refusal, effect.NewWait(v1alpha1.ReasonRollbackImpossible, "The operator cannot undo the rollback, as %s requested, because %s", by, obstacle)).
+			Advise("%s", advice).Advise("To withdraw the request: %s", c.AnnotateCommand(v1alpha1.UndoAnnotation+"-"))
 	default:
 		st := c.Status
 		back.AskedBy = by
@@ -77,21 +77,21 @@ func (c *State) undo() {
 	}
 }
 
-// undoObstacle returns what people have to change before the operator can undo the rollback, or 0.
+// undoObstacle says why the operator cannot undo the rollback. It is empty if the operator can.
 //
 //guard:i1
-func (c *State) undoObstacle() fault.UndoCause {
+func (c *State) undoObstacle() (obstacle, advice string) {
 	back := c.RolledBack
 	now := c.PortHashes(c.SpecServices())
 	switch {
 	case c.Status == nil || c.Status.RevisionHash != back.RevisionHash || c.RevisionHash != back.RevisionHash:
-		return fault.SpecChanged
+		return "the spec or its configuration has changed since", "Apply those of the revision that was rolled back"
 	case c.MayBeVetoed():
-		return fault.Vetoed
+		return "somebody has vetoed the revision", ""
 	case c.Requester(v1alpha1.RollbackAnnotation, back.RollbackRequest()) != "":
-		return fault.RollbackStillRequested
+		return "the annotation " + v1alpha1.RollbackAnnotation + " still requests the rollback", "Remove it"
 	case slices.ContainsFunc(c.Spec().Services, func(ref v1alpha1.ServiceRef) bool { return now[ref.Name] != back.PortHashes[ref.Name] }):
-		return fault.PortsChanged
+		return "a Service no longer has the approved ports", ""
 	}
-	return 0
+	return "", ""
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/rollout/fault"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
@@ -22,11 +21,8 @@ type Stage struct {
 	Notices []Notice
 	Runs    []CheckRun
 	WakeAt  time.Time
-	// Blockers are faults that prevent a promotion, the most important first. Alarms do not,
-	// because a promotion may fix them.
-	Blockers, Alarms []fault.Fault
-	// Warnings are risks that change neither the candidate nor the conditions.
-	Warnings []fault.Warning
+	// Reported are the faults and risks that the stage has found.
+	Reported []*Wait
 }
 
 // Do adds a write.
@@ -39,15 +35,6 @@ func (s *Stage) DoLater(a Action) { s.Later = append(s.Later, a) }
 func (s *Stage) Note(warning bool, reason, message string) {
 	s.Notices = append(s.Notices, Notice{Warning: warning, Reason: reason, Message: approval.OneLine(message)})
 }
-
-// Block adds a fault that stops the candidate.
-func (s *Stage) Block(f fault.Fault) { s.Blockers = append(s.Blockers, f) }
-
-// Alarm adds a fault that does not stop the candidate.
-func (s *Stage) Alarm(f fault.Fault) { s.Alarms = append(s.Alarms, f) }
-
-// Warn adds a risk that stops nothing.
-func (s *Stage) Warn(w fault.Warning) { s.Warnings = append(s.Warnings, w) }
 
 // WakeBy schedules another decision at t, if that is in the future.
 func (s *Stage) WakeBy(t time.Time) {

@@ -20,7 +20,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/fault"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
@@ -94,10 +93,11 @@ func (s *State) follow(p v1alpha1.Part) v1alpha1.PartStatus {
 	switch {
 	case have.Foreign:
 		s.WakeBy(s.Now.Add(world.PollInterval))
-		s.Alarm(fault.PartForeign{Kind: id.ObjectKind(), Name: have.Name})
+		s.Report(effect.Alarm, s.ForeignPart(id.ObjectKind(), have.Name))
 		st.Message = "another object has its name"
 	case content == nil:
-		s.Alarm(fault.PartLost{Part: id.String(), Record: v1alpha1.PartRecordName(s.Release.Name, p.Hash)})
+		s.Alarm(v1alpha1.ReasonDrifted, "Somebody deleted or changed ControllerRevision %s, so the operator cannot give %s the active content", v1alpha1.PartRecordName(s.Release.Name, p.Hash), id).
+			Advise("Apply the manifests of the active revision again, or promote a new revision")
 		st.Message = "its record is gone"
 	default:
 		s.apply(p, content, have, &st)

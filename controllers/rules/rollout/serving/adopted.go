@@ -12,7 +12,6 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/fault"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/servicespec"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
@@ -30,7 +29,8 @@ const rolloutPoll = 2 * time.Second
 //guard:i1
 func (s *State) holdSource() {
 	if s.Source.Recreates {
-		s.Warn(fault.RunsTwice{Deployment: s.Source.Name})
+		s.Warn("Deployment %s has the strategy Recreate, but a candidate runs beside the active Pods, with the same volumes and before its approval", s.Source.Name).
+			Advise("If two versions must not share their data, delete the Release. Otherwise, set the strategy RollingUpdate")
 	}
 	for _, former := range s.FormerSources {
 		s.DoLater(effect.EndSource(former))
@@ -82,7 +82,7 @@ func (s *State) adopt() {
 	}
 	s.Adopted = adopted
 	if i := slices.IndexFunc(s.Services, func(svc world.Service) bool { return len(svc.Selector) > SelectorLimit }); i >= 0 {
-		s.Block(fault.AdoptedUnusable{Cause: fault.AdoptedSelectorTooLong, Detail: s.Services[i].Name})
+		s.Block(v1alpha1.ReasonAdoptedUnusable, "The selector of Service %s has more than %d labels, which the status cannot record", s.Services[i].Name, SelectorLimit).Advise("Remove some")
 		return
 	}
 	adopted.Services = []v1alpha1.AdoptedService{}
@@ -155,17 +155,20 @@ func (s *State) deployCopy(color v1alpha1.Color, held bool) {
 		replicas = 0
 	}
 	tagged, problems := speccheck.TaggedVolumes(template.Spec), speccheck.CommonProblems("its template", *template)
-	switch {
+	switch name := s.Adopted.Name; {
 	case w.Foreign:
-		s.Block(fault.AdoptedUnusable{Cause: fault.AdoptedNameTaken, Detail: w.Name})
+		s.Block(v1alpha1.ReasonAdoptedUnusable, "Deployment %s blocks the copy of the adopted Deployment %s, because it does not belong to this Release", w.Name, name).
+			Advise("Delete it, or give the Release another name")
 	case len(o.Missing) > 0:
-		s.Block(fault.AdoptedUnusable{Cause: fault.AdoptedNotCopyable, Detail: o.Missing[0]})
+		s.Block(v1alpha1.ReasonAdoptedUnusable, "The operator cannot copy the adopted Deployment %s for a rollback: %s", name, o.Missing[0])
 	case len(o.Config) > speccheck.MaxCopies:
-		s.Block(fault.AdoptedUnusable{Cause: fault.AdoptedTooManyCopies})
+		s.Block(v1alpha1.ReasonAdoptedUnusable, "The adopted Deployment %s uses %d ConfigMaps and Secrets, but the operator can copy only %d", name, len(o.Config), speccheck.MaxCopies).
+			Advise("Combine some of them")
 	case len(problems) > 0:
-		s.Block(fault.AdoptedUnusable{Cause: fault.AdoptedNotCopyable, Detail: problems[0]})
+		s.Block(v1alpha1.ReasonAdoptedUnusable, "The operator cannot copy the adopted Deployment %s for a rollback: %s", name, problems[0])
 	case len(tagged) > 0:
-		s.Block(fault.AdoptedUnusable{Cause: fault.AdoptedTaggedVolume, Detail: tagged[0].Image.Reference})
+		s.Block(v1alpha1.ReasonAdoptedUnusable, "The adopted Deployment %s mounts image %s by a tag, which can change", name, tagged[0].Image.Reference).
+			Advise("Use a digest instead: kubectl edit deployment %s -n %s", name, s.Release.Namespace)
 	case (held || s.StartsAfterApproval()) && s.Undetermined(): // the images change the digest
 		s.Adopted.Images = o.Images
 	case w.Leaving() || !s.CopyConfig(o.Config):

@@ -13,7 +13,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/fault"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -131,8 +130,13 @@ func (s *State) watchParts() failure {
 func (s *State) reportOutage() {
 	active := s.Active
 	if s.Workload(active.Color).Ready == 0 && s.Cause(active.Color) != "" && s.RollbackTarget() != nil {
-		s.Alarm(fault.NoPodStarts{})
+		s.Alarm(v1alpha1.ReasonUnavailable, "No Pod of %s is ready%s", active.Color, s.Cause(active.Color)).
+			Advise("The revision has not failed, so the operator waits for up to %d seconds. To roll back now: %s", active.ProgressDeadlineSeconds, s.rollbackCommand())
 	}
+}
+
+func (s *State) rollbackCommand() string {
+	return s.AnnotateCommand(v1alpha1.RollbackAnnotation + "=" + s.Active.RollbackRequest())
 }
 
 // judgeChecks says which check of the active revision fails. A check without an answer fails only if the previous
@@ -146,11 +150,15 @@ func (s *State) judgeChecks(previous health) string {
 		if run.Stage == v1alpha1.StageAfterSwitch && r.State == v1alpha1.CheckFailed && blind {
 			r.State = v1alpha1.CheckInconclusive
 			s.Checks.SetResult(r)
-			s.Blind = fault.ActiveUnreachable{Check: r.Name, Error: r.Message, Both: previous.watched}
+			s.Blind = effect.NewWait(v1alpha1.ReasonChecksUnreachable, "Check %s gets no answer: %s", r.Name, r.Message)
 		}
 	}
 	if s.Blind != nil {
-		s.Alarm(s.Blind)
+		s.Blind.Advice = "The operator cannot see whether the active revision is healthy"
+		if previous.watched {
+			s.Blind.Advice = "The previous revision does not answer either, so the traffic stays"
+		}
+		s.Report(effect.Alarm, s.Blind).Advise(effect.UnreachableAdvice)
 	}
 	return s.Checks.Failed(s.Active.Digest)
 }
@@ -174,9 +182,12 @@ func (s *State) rollBack(f failure, previous health) {
 		active.FailureTime = s.TimePtr()
 	}
 	if to == nil {
-		s.Alarm(fault.NoRollbackTarget{Failure: f.why})
+		stuck := s.Alarm(v1alpha1.ReasonRollbackImpossible, "%s", f.why)
 		if back := s.Release.Status.RolledBack; back.Undoable(s.Now) {
 			s.WakeBy(back.UndoDeadline.Time) // the advice changes
+			stuck.Advise("The operator never undoes a rollback by itself. If the other revision was better, undo the rollback: %s", s.UndoCommand(back))
+		} else {
+			stuck.Advise("The operator cannot roll back, because there is no previous revision. Check the active Pods: %s", s.PodsCommand(active.Color))
 		}
 		return
 	}
@@ -190,7 +201,8 @@ func (s *State) rollBack(f failure, previous health) {
 		active.Failed = text.Clip(f.why, 1024)
 		s.endObservation()
 	case previous.why != "":
-		s.Alarm(fault.PreviousNoBetter{Failure: f.why, Why: previous.why, Color: to.Color})
+		s.Alarm(v1alpha1.ReasonRollbackImpossible, "%s", f.why).
+			Advise("The traffic stays, because the previous revision in %s %s. The operator rolls back as soon as that helps. Check its Pods: %s", to.Color, previous.why, s.PodsCommand(to.Color))
 	}
 }
 
@@ -209,7 +221,17 @@ func (s *State) reportIrreversible(why string) {
 		s.endObservation()
 		return
 	}
-	s.Alarm(fault.Irreversible{Failure: why})
+	s.alarmIrreversible(why)
+}
+
+// alarmIrreversible reports a failure for which the operator would roll back, if the revision were not irreversible.
+func (s *State) alarmIrreversible(why string) {
+	alarm := s.Alarm(v1alpha1.ReasonIrreversible, "%s", why)
+	if s.Previous == nil {
+		alarm.Advise("There is no previous revision for a rollback. Apply a fixed template")
+		return
+	}
+	alarm.Advise("The revision is marked irreversible, so the operator does not roll back automatically. Apply a fixed template, or roll back: %s", s.rollbackCommand())
 }
 
 // An observation has about this many checkpoints, with at least a minute between them. A restart of the

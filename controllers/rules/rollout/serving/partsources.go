@@ -8,7 +8,6 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/fault"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
@@ -27,7 +26,8 @@ func (s *State) holdPartSources() {
 		if source.HasRun && !s.runsPart(source.Part) && slices.ContainsFunc(s.Spec().CronJobs, func(c v1alpha1.CronJob) bool {
 			return c.Name == source.Part && (c.Suspend == nil || !*c.Suspend)
 		}) {
-			s.Warn(fault.RunsMissed{CronJob: source.Name})
+			s.Warn("CronJob %s is suspended, and misses its runs until its first promotion", source.Name).
+				Advise("Approve the candidate soon, or run it once: kubectl create job %s-once --from=cronjob/%[1]s -n %s", source.Name, s.Release.Namespace)
 		}
 	}
 }

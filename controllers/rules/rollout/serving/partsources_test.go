@@ -28,7 +28,7 @@ func TestPausingTheSourcesOfParts(t *testing.T) {
 		{"it runs", func(p *Case) { p.PartSources[0].Paused = false }, "PauseSource"},
 		{"it has no label", func(p *Case) { p.PartSources[0].Labeled = false }, "PauseSource"},
 		{"it is missing", func(p *Case) { p.PartSources[0].Source = world.Source{} }, "wake 30s"},
-		{"a CronJob misses its runs", All(ran, unpromoted), "warn RunsMissed"},
+		{"a CronJob misses its runs", All(ran, unpromoted), "warn CronJob shop-mail is suspended, and misses its runs until its first promotion"},
 		{"the active revision runs it", ran, NoEffect},
 		{"people suspended it", All(ran, unpromoted, func(p *Case) { p.Release.Spec.CronJobs[0].Suspend = new(true) }), NoEffect},
 	})

@@ -9,7 +9,6 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/fault"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
@@ -43,7 +42,8 @@ func (s *State) restart() {
 	}
 	deadline := active.Restart.RequestTime.Add(world.Seconds(active.ProgressDeadlineSeconds))
 	if s.WakeBy(deadline); active.ProgressDeadlineSeconds > 0 && s.Passed(deadline) {
-		s.Alarm(fault.RestartStuck{Restart: *active.Restart})
+		s.Alarm(v1alpha1.ReasonRestartStuck, "The restart that %s requested is not finished after %d seconds", active.Restart.AskedBy, active.ProgressDeadlineSeconds).
+			Advise("Old Pods in %s serve until the new ones are ready. Check the Pods: %s", active.Color, s.PodsCommand(active.Color))
 	}
 }
 

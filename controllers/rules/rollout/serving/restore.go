@@ -12,7 +12,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/fault"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
@@ -28,7 +27,7 @@ func Restore(flow traffic.Flow) State {
 	s.Unconfirmed = nil
 	to, err := s.revisionInBackup()
 	if err != nil {
-		s.Block(fault.NoDigest{Error: err.Error()})
+		s.Block(v1alpha1.ReasonInvalidSpec, "The operator cannot compute a digest of this revision: %v", err)
 		return s
 	}
 	confirmed := s.Restore.Confirmed == to.Digest
@@ -46,10 +45,22 @@ func Restore(flow traffic.Flow) State {
 		s.Unconfirmed.Image = text.Clip(containers[0].Image, 256)
 	}
 	if confirmed && s.Ungoverned && !misadopted {
-		s.WakeBy(s.Now.Add(world.PollInterval))
-		s.Block(fault.Ungoverned{Planted: s.Planted})
+		s.BlockUngoverned()
 	}
-	s.Block(fault.RestorePending{Confirmed: confirmed, Misadopted: misadopted})
+	switch name := s.Workload(to.Color).Name; {
+	case misadopted:
+		s.Block(v1alpha1.ReasonRestorePending, "The restore is confirmed, and waits until Deployment %s and each worker have their own Pods%s", name, s.Cause(to.Color)).
+			Advise("The operator then deletes the restored ReplicaSets that the Deployment in a workloadRef has adopted")
+	case confirmed:
+		s.Block(v1alpha1.ReasonRestorePending, "The restore is confirmed, but the approval gate is not verified").Advise("%s", s.Gate.Why)
+	default:
+		pending := s.Block(v1alpha1.ReasonRestorePending, "A cluster administrator has to confirm the restore").
+			Advise("The Services select Deployment %s with image %s, and the operator changes nothing", name, s.Unconfirmed.Image)
+		if ref := s.Restore.Missing; ref.Name != "" {
+			pending.Advise("%s %s is missing, so new Pods cannot start", ref.Kind, ref.Name)
+		}
+		pending.Advise("If these objects come from your backup, run: %s", s.AnnotateCommand(v1alpha1.RestoreAnnotation+"="+to.Digest))
+	}
 	return s
 }
 

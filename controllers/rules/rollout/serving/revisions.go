@@ -10,7 +10,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/fault"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 )
@@ -63,23 +63,37 @@ func (s *State) restoreOnRequest() {
 	if active == nil || active.ReplacedHash == "" || s.busy() || s.Previous != nil && s.Unchanged(s.Previous.Revision) {
 		return
 	}
-	blocked := fault.RollbackBlocked{By: s.requester(), Digest: active.Replaced, Color: active.Color.Other()}
-	switch record, w := s.Record(active.ReplacedHash), s.Workload(blocked.Color); {
-	case blocked.By == "":
+	by := s.requester()
+	switch record, w := s.Record(active.ReplacedHash), s.Workload(active.Color.Other()); {
+	case by == "":
 	case record == nil:
-		s.Alarm(blocked.Because(fault.RecordLost, world.RecordName(s.Release.Name, active.ReplacedHash)))
+		s.cannotRollBack(by, active.Replaced, "somebody deleted or changed ControllerRevision "+world.RecordName(s.Release.Name, active.ReplacedHash)).
+			Advise("To withdraw the request: %s", s.withdrawal(by))
 	case w.Foreign:
-		s.Alarm(blocked.Because(fault.ColorForeign, w.Name))
+		s.cannotRollBack(by, active.Replaced, "Deployment "+w.Name+" does not belong to this Release").Advise("To withdraw the request: %s", s.withdrawal(by))
 	default:
 		s.Restoring = true
-		s.restore(*record, blocked)
+		s.restore(*record, by)
 	}
 }
 
-// restore takes the next step to deploy the previous revision to the idle color. blocked describes the request.
+// cannotRollBack reports why the operator cannot carry out the rollback to a digest that somebody requested.
+func (s *State) cannotRollBack(by, digest, because string) *effect.Wait {
+	return s.Alarm(v1alpha1.ReasonRollbackImpossible, "The operator cannot roll back to %s, as %s requested, because %s", text.Short(digest), by, because)
+}
+
+// withdrawal says how to withdraw the request for a rollback.
+func (s *State) withdrawal(by string) string {
+	if by == v1alpha1.AskedByApply {
+		return "apply another revision"
+	}
+	return s.AnnotateCommand(v1alpha1.RollbackAnnotation + "-")
+}
+
+// restore takes the next step to deploy the previous revision to the idle color, as somebody requested.
 //
 //guard:i1
-func (s *State) restore(record world.RevisionRecord, blocked fault.RollbackBlocked) {
+func (s *State) restore(record world.RevisionRecord, by string) {
 	to := record.Revision
 	to.Color = s.Active.Color.Other()
 	w, own := s.Workload(to.Color), s.OwnWrite(to.Color)
@@ -91,16 +105,18 @@ func (s *State) restore(record world.RevisionRecord, blocked fault.RollbackBlock
 	case !s.traffic.Fenced() || s.traffic.LateSwitch() || s.traffic.JustLeft(to.Color) || s.serves(to.Color) || w.Leaving():
 		return
 	case !s.restoreConfig(to.Config):
-		s.Alarm(blocked.Because(fault.ConfigLost, ""))
+		s.cannotRollBack(by, s.Active.Replaced, "a copy of a ConfigMap or Secret is gone, and the original has changed").
+			Advise("Restore the original, or withdraw the request: %s", s.withdrawal(by))
 		return
 	case !s.Copied(to.Config):
 		return
 	case w.None:
-		s.startRollback(to, s.whyRequested(blocked.By), blocked.By)
+		s.startRollback(to, s.whyRequested(by), by)
 		return
 	case written && own.LostDigest != "" && !s.Passed(own.Time.Add(rewriteDelay)):
 		s.WakeBy(own.Time.Add(rewriteDelay))
-		s.Alarm(blocked.Because(fault.DigestLost, own.LostDigest))
+		s.cannotRollBack(by, s.Active.Replaced, "another admission controller removes the digest from the image of container "+own.LostDigest).
+			Advise("Ask the platform team to fix that rule")
 		return
 	case !w.Exists || w.RevisionHash != to.RevisionHash || w.TemplateHash != to.TemplateHash || w.Restarts != 0:
 		if previous := s.Previous; previous != nil && previous.Color == to.Color {
@@ -121,11 +137,11 @@ func (s *State) restore(record world.RevisionRecord, blocked fault.RollbackBlock
 	}
 	if s.endOutdatedPods(w, enough) || !w.Complete(enough) {
 		if s.Cause(to.Color) != "" {
-			s.Alarm(blocked.Because(fault.PodsDoNotStart, ""))
+			s.cannotRollBack(by, s.Active.Replaced, "its Pods do not start"+s.Cause(to.Color))
 		}
 		return
 	}
-	s.startRollback(to, s.whyRequested(blocked.By), blocked.By)
+	s.startRollback(to, s.whyRequested(by), by)
 	s.Move.NewPods = true
 }
 

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout/fault"
 )
 
 // The steps of a shortage, since its start. It usually ends by itself before the first one. The others leave time
@@ -58,7 +57,8 @@ func (s *State) makeRoom() {
 	s.WakeBy(all)
 	s.WakeBy(end)
 	if c := s.Release.Status.Candidate; short.IdleReplicas != nil && (s.Previous != nil || c != nil && c.Halted == nil) {
-		s.Warn(fault.IdleScaledDown{Active: w.Name, Idle: idle.Name})
+		s.Warn("Pods of Deployment %s wait for quota, nodes or a volume, so the operator scales Deployment %s down for a few minutes", w.Name, idle.Name).
+			Advise("Make room for both colors, or set spec.previewReplicas")
 	}
 }
 

@@ -19,7 +19,6 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/fault"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/parts"
 	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
@@ -49,7 +48,7 @@ type State struct {
 	// Reverting is true while the spec is that of the rollback target. The candidate then only stands for that rollback.
 	Reverting bool
 	// Blind is a check that gets no answer from either color. It is nil if the operator can see.
-	Blind fault.Fault
+	Blind *effect.Wait
 
 	traffic traffic.Flow
 	// promoting is true if a promotion starts at the end of this decision.
@@ -305,9 +304,11 @@ func (s *State) rollbackRequested() bool {
 		s.startRollback(to, s.whyRequested(by), by)
 		return true
 	case s.Unchanged(to):
-		s.Alarm(fault.RollbackBlocked{Cause: fault.TargetNotReady, By: by, Digest: to.Digest, Color: to.Color})
+		s.cannotRollBack(by, to.Digest, fmt.Sprintf("the previous revision in %s %s", to.Color, s.Workload(to.Color).WhyNotReady())).
+			Advise("Check its Pods: %s", s.PodsCommand(to.Color))
 	case s.Active.ReplacedHash == "": // otherwise restoreOnRequest deploys it again
-		s.Alarm(fault.RollbackBlocked{Cause: fault.TargetReplaced, By: by, Digest: to.Digest, Name: world.WorkloadName(s.Release.Name, to.Color)})
+		s.cannotRollBack(by, to.Digest, "Deployment "+world.WorkloadName(s.Release.Name, to.Color)+" no longer has the previous revision").
+			Advise("Apply the template that you need. To withdraw the request: %s", s.withdrawal(by))
 	}
 	return false
 }
@@ -414,7 +415,7 @@ func (s *State) keepActive() {
 	}
 	w := s.Workload(active.Color)
 	if w.Exists && w.TemplateHash != active.TemplateHash {
-		s.Alarm(fault.Drifted{Deployment: w.Name})
+		s.Alarm(v1alpha1.ReasonDrifted, "Somebody changed the active Deployment %s, so it runs a template that nobody approved", w.Name).Advise("Promote a new revision, or roll back")
 	}
 	switch {
 	case w.Exists && (w.Paused || w.Replicas != s.Replicas()):
@@ -454,7 +455,7 @@ func (s *State) recreate() {
 			s.Do(m)
 		}
 	case active.Irreversible:
-		s.Alarm(fault.Irreversible{Failure: "Somebody deleted the active Deployment"})
+		s.alarmIrreversible("Somebody deleted the active Deployment")
 	}
 }
 
@@ -473,7 +474,8 @@ func (s *State) repair() {
 	}
 	if n, until := s.recentRepairs(); n >= repairLimit {
 		s.WakeBy(until)
-		s.Block(fault.RepairsUndone{Service: moved[0].Name})
+		s.Block(v1alpha1.ReasonSelectorConflict, "Something keeps changing the selector or the ports of Service %s", moved[0].Name).
+			Advise("Check that the webhook and the admission policies of Countersign are installed")
 		return
 	}
 	s.ask(effect.Move{Reason: v1alpha1.SwitchRepair, To: s.Active.Revision, Message: s.whyRepair(moved[0])})

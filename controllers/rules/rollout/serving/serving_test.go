@@ -5,13 +5,13 @@ package serving
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/fault"
 	. "github.com/countersign/countersign/controllers/rules/rollout/internal/stagetest"
 	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
 )
@@ -120,9 +120,9 @@ func TestFailureWithoutARollbackTarget(t *testing.T) {
 	}
 	tables.Answer(t, All(WithPrevious, Observed, GreenDown, BlueDown, func(p *Case) { p.Status.Active.FailureTime = Ago(60) }), ask, []Row{
 		{"the failure starts", func(p *Case) { p.Status.Active.FailureTime = nil },
-			"fault.PreviousNoBetter, alarm RollbackImpossible, wake 10m0s, active.failureTime=now"},
-		{"no previous revision", NoPrevious, "fault.NoRollbackTarget, alarm RollbackImpossible"},
-		{"a new spec waits for the target", NewSpec, "fault.PreviousNoBetter, alarm RollbackImpossible, wake 9m0s"},
+			"no better, alarm RollbackImpossible, wake 10m0s, active.failureTime=now"},
+		{"no previous revision", NoPrevious, "no target, alarm RollbackImpossible"},
+		{"a new spec waits for the target", NewSpec, "no better, alarm RollbackImpossible, wake 9m0s"},
 		{"it waits for a limited time", All(NewSpec, func(p *Case) { p.Status.Active.FailureTime = Ago(600) }),
 			"active.completionTime=now, active.failed=failed"},
 		{"it does not wait for a changed target", All(NewSpec, GreenChanged), "active.completionTime=now, active.failed=failed"},
@@ -306,13 +306,20 @@ func slotOf(p *Case) effect.Slot {
 	return slot
 }
 
-// causeOf names the first alarm, or the cause if it has one.
+// causeOf returns the words of the first alarm that tell its cause from the other causes with the same reason.
 func causeOf(s *State) string {
-	if len(s.Alarms) == 0 {
+	alarm := s.First(effect.Alarm)
+	if alarm == nil {
 		return ""
 	}
-	if blocked, is := s.Alarms[0].(fault.RollbackBlocked); is {
-		return []string{fault.TargetNotReady: "not ready", fault.TargetReplaced: "replaced", fault.RecordLost: "record lost", fault.ColorForeign: "foreign", fault.PodsDoNotStart: ""}[blocked.Cause]
+	for _, cause := range [][2]string{
+		{"requested, because the previous revision in", "not ready"}, {"no longer has the previous revision", "replaced"},
+		{"deleted or changed ControllerRevision", "record lost"}, {"does not belong", "foreign"}, {"its Pods do not start", ""},
+		{"The traffic stays", "no better"}, {"there is no previous revision", "no target"},
+	} {
+		if strings.Contains(alarm.String(), cause[0]) {
+			return cause[1]
+		}
 	}
-	return fmt.Sprintf("%T", s.Alarms[0])
+	return alarm.String()
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/fault"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -98,7 +97,7 @@ func (r *report) ready() finding {
 	case r.st.Phase == v1alpha1.PhaseRollingBack:
 		return no(v1alpha1.ReasonRollingBack, r.st.Switch.Message)
 	case r.firstFault() != nil:
-		return no(r.firstFault().Reason(), r.explain(r.firstFault()).String())
+		return no(r.firstFault().Reason, r.firstFault().String())
 	case r.unavailable() && r.Colorless():
 		return r.partsAvailable()
 	case r.unavailable():
@@ -185,7 +184,7 @@ func (r *report) stalled() finding {
 		return yes(v1alpha1.ReasonWriteRefused, "The API server refuses a write of the rollback. Fix the cause, and the rollback continues: "+r.rollbackRefused())
 	case r.st.Phase == v1alpha1.PhaseRollingBack: // it continues whatever else is wrong
 	case r.firstFault() != nil:
-		return yes(r.firstFault().Reason(), r.explain(r.firstFault()).String())
+		return yes(r.firstFault().Reason, r.firstFault().String())
 	case r.st.Active != nil && r.st.Active.Failed != "":
 		return yes(v1alpha1.ReasonRollbackImpossible, r.failedMessage())
 	case c != nil && c.Halted != nil:
@@ -292,7 +291,7 @@ func (r *report) available() finding {
 		return no(v1alpha1.ReasonCheckFailed, why)
 	}
 	if doubt := cmp.Or(r.foreignTraffic(), r.serving.Blind); doubt != nil {
-		return unknown(doubt.Reason(), r.explain(doubt).String())
+		return unknown(doubt.Reason, doubt.String())
 	}
 	if why := r.serving.Checks.Inconclusive(a.Digest); why != "" && a.CompletionTime != nil {
 		return yes(v1alpha1.ReasonChecksInconclusive, why+". The observation ended without a result, because a newer revision waited")
@@ -356,15 +355,15 @@ func (r *report) votesHelp() bool {
 }
 
 // foreignTraffic returns what takes traffic from a Service of the active revision, or nil.
-func (r *report) foreignTraffic() fault.Fault {
+func (r *report) foreignTraffic() *effect.Wait {
 	for i := range r.Services {
 		if svc := &r.Services[i]; r.st.Active.Routes(svc.Name) && svc.ForeignEndpoints != "" {
-			return fault.ForeignEndpoints{Service: svc.Name, Object: svc.ForeignEndpoints}
+			return r.ForeignEndpoints(svc.Name, svc.ForeignEndpoints)
 		}
 	}
 	if a := r.st.Active; a != nil && r.traffic.InFlight() == nil {
 		if pod := r.Workload(a.Color).OutdatedPod(world.Pod.Serves); pod != nil {
-			return fault.OutdatedPodServes{Pod: pod.Name}
+			return effect.NewWait(v1alpha1.ReasonForeignEndpoints, "Pod %s gets traffic, but it does not run the active revision", pod.Name).Advise("The operator deletes it")
 		}
 	}
 	return nil
@@ -413,4 +412,13 @@ func (r *report) configNote() string {
 		return fmt.Sprintf("%s %s is new or has changed since the last promotion", changed[0].Kind, changed[0].Name)
 	}
 	return ""
+}
+
+// restoredAvailable says whether the revision from a backup serves traffic.
+func (r *report) restoredAvailable() finding {
+	color := r.Restore.Color
+	if slices.ContainsFunc(r.Services, func(svc world.Service) bool { return svc.Endpoints.Of(color) > svc.Endpoints.Leaving }) {
+		return yes(v1alpha1.ReasonRestorePending, fmt.Sprintf("The restored Pods in %s serve traffic", color))
+	}
+	return no(v1alpha1.ReasonRestorePending, fmt.Sprintf("No restored Pod in %s is ready%s", color, r.Cause(color)))
 }

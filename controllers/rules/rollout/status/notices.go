@@ -5,9 +5,11 @@ package status
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"k8s.io/apimachinery/pkg/api/meta"
 )
 
@@ -53,4 +55,21 @@ func voteIn(votes []v1alpha1.VoteStatus, slot string) *v1alpha1.VoteStatus {
 		}
 	}
 	return nil
+}
+
+// maxWarnings is the limit of the status.
+const maxWarnings = 8
+
+// warn lists the warnings of all stages in the status, and sends an event for each new one.
+func (r *report) warn() {
+	for _, w := range slices.Concat(r.inspection.Reported, r.traffic.Reported, r.serving.Reported, r.candidate.Reported, r.gate.Reported, r.upkeep.Reported) {
+		message := text.Clip(w.String(), 512)
+		if w.Severity != effect.Warning || slices.Contains(r.st.Warnings, message) || len(r.st.Warnings) == maxWarnings {
+			continue
+		}
+		r.st.Warnings = append(r.st.Warnings, message)
+		if !slices.Contains(r.Release.Status.Warnings, message) {
+			r.Note(true, effect.NoticeRiskDetected, message)
+		}
+	}
 }

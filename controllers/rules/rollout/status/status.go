@@ -2,10 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package status is the last stage. Report joins the results of the others, and adds what people and tools read:
-// the phase, the conditions and the column WAITING-FOR. It has the sentences of all faults and obstacles:
-//
-//	fault.ServiceForeign{Service: "shop", Owner: "other"} -> "Service shop in spec.services belongs to Release other"
-//
+// the phase, the conditions and the column WAITING-FOR.
 // Decide never reads these fields. Only rollout.Postpone does, to time their write.
 package status
 
@@ -17,7 +14,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/fault"
 	"github.com/countersign/countersign/controllers/rules/rollout/gate"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/serving"
@@ -79,15 +75,14 @@ func (r *report) fill() {
 	r.conditions()
 }
 
-// allBlockers are the faults that prevent a promotion, the most important first.
-func (r *report) allBlockers() []fault.Fault {
-	return slices.Concat(r.inspection.Blockers, r.serving.Blockers, r.traffic.Blockers, r.candidate.Blockers)
+// blocker is the most important fault that prevents a promotion, or nil.
+func (r *report) blocker() *effect.Wait {
+	return cmp.Or(r.inspection.First(effect.Blocker), r.serving.First(effect.Blocker), r.traffic.First(effect.Blocker), r.candidate.First(effect.Blocker))
 }
 
-// firstFault is the most important blocker or alarm, or nil. Those about the active revision come first, because users
-// notice them.
-func (r *report) firstFault() fault.Fault {
-	return cmp.Or(slices.Concat(r.serving.Alarms, r.allBlockers(), r.upkeep.Alarms, r.candidate.BlockedRequests, r.candidate.Alarms)...)
+// firstFault is the most important fault, or nil. Those about the active revision come first, because users notice them.
+func (r *report) firstFault() *effect.Wait {
+	return cmp.Or(r.serving.First(effect.Alarm), r.blocker(), r.upkeep.First(effect.Alarm), r.candidate.First(effect.Refusal), r.candidate.First(effect.Alarm))
 }
 
 func (r *report) phase() v1alpha1.Phase {
@@ -118,11 +113,11 @@ func (r *report) phase() v1alpha1.Phase {
 		return v1alpha1.PhaseRunningSteps
 	case r.candidate.Stepping():
 		return v1alpha1.PhaseAwaitingApproval // the gate has closed between two steps
-	case r.candidate.Held() && c.Digest != "" && !r.gate.MayStart() && len(r.allBlockers()) == 0:
+	case r.candidate.Held() && c.Digest != "" && !r.gate.MayStart() && r.blocker() == nil:
 		return v1alpha1.PhaseAwaitingApproval
 	case c == nil || c.Digest == "" || r.candidate.Held() || !w.Complete(r.candidate.Size()) || w.Leftover() != nil:
 		return v1alpha1.PhasePreparing // AwaitingApproval means that only approvals are missing
-	case c.TestTime == nil || len(r.candidate.Alarms) > 0 || r.candidate.Undoing():
+	case c.TestTime == nil || r.candidate.First(effect.Alarm) != nil || r.candidate.Undoing():
 		return v1alpha1.PhaseTesting
 	}
 	return v1alpha1.PhaseAwaitingApproval

@@ -11,6 +11,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/gate"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
@@ -122,8 +123,8 @@ func (r *report) nextStep() string {
 	if r.Refused != "" {
 		return "the API server to accept a write: " + r.Refused
 	}
-	if blockers := r.allBlockers(); len(blockers) > 0 {
-		return r.explain(blockers[0]).problem
+	if blocker := r.blocker(); blocker != nil {
+		return blocker.Problem
 	}
 	switch r.st.Phase {
 	case v1alpha1.PhasePaused:
@@ -154,8 +155,8 @@ func (r *report) nextStep() string {
 			return "the Pods of " + string(c.Color) + r.Cause(c.Color)
 		}
 	case v1alpha1.PhaseTesting:
-		if alarms := r.candidate.Alarms; len(alarms) > 0 {
-			return r.explain(alarms[0]).problem
+		if alarm := r.candidate.First(effect.Alarm); alarm != nil {
+			return alarm.Problem
 		}
 		if c.TestTime != nil {
 			return r.missing() // a rollback is being undone
@@ -174,7 +175,7 @@ func (r *report) nextStep() string {
 		case len(r.st.Reviews) > 0:
 			return r.unapproved()
 		case r.firstFault() != nil:
-			return r.explain(r.firstFault()).problem
+			return r.firstFault().Problem
 		case r.serving.Parts.Down != "" && !r.unavailable():
 			return r.serving.Parts.Waits
 		}

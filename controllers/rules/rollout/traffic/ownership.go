@@ -4,12 +4,12 @@
 package traffic
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/fault"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
@@ -48,10 +48,12 @@ func (t *Flow) takeOwnership(adopted *v1alpha1.AdoptedStatus) {
 		switch {
 		case !rightly && caught && serves:
 			t.WakeBy(t.Now.Add(world.PollInterval))
-			t.Block(fault.SelectsCandidate{Service: svc.Name})
+			t.Block(v1alpha1.ReasonSelectorConflict, "The selector of Service %s matches the Pods of the candidate, which is not approved yet", svc.Name).Advise("%s", t.selectorAdvice(svc))
 		case svc.Owner == "" && (!svc.Listed || svc.ForeignEndpoints != ""): // later
 		case svc.Owner == "" && len(svc.Selector) == 0 && svc.Endpoints.Other > 0 && t.AdoptedDeployment.Ready > 0:
-			t.Block(fault.SelectorMissing{Service: svc.Name}) // the old Pods still serve, by endpoints that Kubernetes left behind
+			// The old Pods still serve, by endpoints that Kubernetes left behind.
+			t.Block(v1alpha1.ReasonSelectorConflict, "Service %s has no selector, so the operator cannot keep its traffic on the old Pods", svc.Name).
+				Advise("Add the selector to its manifest again")
 		case rightly, !caught && len(svc.Selector) > 0:
 			if svc.Owner == "" {
 				t.take(effect.TakeOwnership{Seen: svc.Seen(), Epoch: svc.Epoch})
@@ -142,4 +144,13 @@ func (t *Flow) OwnsServices() bool {
 		}
 	}
 	return true
+}
+
+// selectorAdvice says how to keep a selector from matching the candidate.
+func (t *Flow) selectorAdvice(svc *world.Service) string {
+	if t.MatchesCandidate(svc.Selector, nil) {
+		return fmt.Sprintf("Remove the labels of the operator from the selector, and use labels of the current Pods: kubectl edit service %s -n %s",
+			svc.Name, t.Release.Namespace)
+	}
+	return "Name the Deployment of its current Pods in spec.workloadRef, or give the Pod template other labels"
 }

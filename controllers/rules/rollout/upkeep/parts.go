@@ -20,7 +20,7 @@ func (u *Result) keepParts() {
 	if u.traffic.Moving() == nil {
 		u.Actions = append(u.Actions, parts.Actions...)
 	}
-	u.Notices, u.Alarms = append(u.Notices, parts.Notices...), append(u.Alarms, parts.Alarms...)
+	u.Notices, u.Reported = append(u.Notices, parts.Notices...), append(u.Reported, parts.Reported...)
 	u.WakeBy(parts.WakeAt)
 }
 

@@ -4,6 +4,7 @@
 package upkeep
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,7 +12,6 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/fault"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 )
 
@@ -58,14 +58,21 @@ func (u *Result) reportSecrets() {
 			if secrets.Outdated(c) {
 				d, _ := secrets.Difference(c)
 				u.outdated = append(u.outdated, c.Name)
-				u.Warn(fault.SecretOutdated{Name: c.Name, Keys: d.Changed})
+				u.Warn("The active Pods use outdated values of Secret %s (%s), because the new ones need an approval", c.Name, cmp.Or(text.Clip(text.List(d.Changed), 128), "unknown keys")).
+					Advise("Approve the candidate before the old values expire, or restore them")
 			}
 		}
 	}
 	trusted := len(secrets.Rotators) > 0
 	for _, c := range u.Config.Wanted {
-		if c.Kind == v1alpha1.Secret && (c.Rotates && !trusted || !c.Rotates && secrets.Originals[c.Name].Managed) {
-			u.Warn(fault.RotationNeedsApproval{Name: c.Name, Trusted: trusted})
+		switch {
+		case c.Kind != v1alpha1.Secret || !c.Rotates && !secrets.Originals[c.Name].Managed:
+		case !trusted:
+			u.Warn("A program rotates Secret %s, and each rotation needs an approval before the Pods get it", c.Name).
+				Advise("Ask the platform team to add the program to spec.trustedPrograms of each ApprovalPolicy with rules")
+		case !c.Rotates:
+			u.Warn("A program rotates Secret %s, but this revision has fixed values, so a rotation needs an approval", c.Name).
+				Advise("Promote the next revision before the values expire. To get one now, add an annotation to the Pod template")
 		}
 	}
 }

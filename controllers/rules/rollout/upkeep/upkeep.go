@@ -19,7 +19,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/fault"
 	"github.com/countersign/countersign/controllers/rules/rollout/gate"
 	"github.com/countersign/countersign/controllers/rules/rollout/serving"
 	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
@@ -57,7 +56,7 @@ func Plan(flow traffic.Flow, active serving.State, cand candidate.State, ruling 
 	cand.Fill(&st)
 	ruling.Fill(&st)
 	if u.Refused != "" {
-		u.Alarm(fault.WriteRefused{Error: u.Refused})
+		u.Alarm(v1alpha1.ReasonWriteRefused, "The API server refuses a write of the operator").Advise("%s", u.Refused)
 	}
 	u.keepConfig()
 	u.rotate()
@@ -77,15 +76,18 @@ func Plan(flow traffic.Flow, active serving.State, cand candidate.State, ruling 
 // warnOfSelectors names objects that a team wrote for one Deployment, and that now select both colors.
 func (u *Result) warnOfSelectors() {
 	if u.SharedBudget != "" {
-		u.Warn(fault.BudgetCountsBoth{Name: u.SharedBudget})
+		u.Warn("PodDisruptionBudget %s counts the Pods of both colors, so a drain can evict too many active Pods", u.SharedBudget).
+			Advise("Give it a whole number in maxUnavailable instead, such as 1")
 	}
 	switch a := u.Autoscaler; {
 	case a.Name == "":
 		return
 	case a.Ignored:
-		u.Warn(fault.AutoscalerIgnored{Name: a.Name})
+		u.Warn("HorizontalPodAutoscaler %s has no effect, because the Release has its own spec.replicas", a.Name).
+			Advise("Remove that field, or make Release %s its scaleTargetRef", u.Release.Name)
 	default:
-		u.Warn(fault.AutoscalerCountsBoth{Name: a.Name})
+		u.Warn("HorizontalPodAutoscaler %s measures the Pods of both colors, so it can choose a wrong size while both run", a.Name).
+			Advise("Set spec.replicas in the Release, and make Release %s its scaleTargetRef", u.Release.Name)
 	}
 	u.WakeBy(u.Now.Add(world.AutoscalerInterval)) // no watch reports its fix
 }
@@ -143,7 +145,12 @@ func (u *Result) keepCopies(content *v1alpha1.Revision) {
 			u.Note(true, effect.NoticeConfigRestored, fmt.Sprintf(
 				"Somebody changed or deleted %s %s, the copy of %s for %s. The operator restores it", c.Kind, c.Copy, c.Name, content.Color))
 		default:
-			u.Alarm(fault.CopyLost{Copy: c, Color: content.Color})
+			harm := "a rollback to it can fail. Restore the original"
+			if a := u.serving.Active; a != nil && a.Color == content.Color {
+				harm = "new Pods cannot start. Promote a new revision, or restore the original"
+			}
+			u.Alarm(v1alpha1.ReasonConfigLost, "Somebody changed or deleted %s %s, the copy of %s for %s", c.Kind, c.Copy, c.Name, content.Color).
+				Advise("The original has changed too, so %s", harm)
 		}
 	}
 }

@@ -141,14 +141,8 @@ func effects(stage any) (found []string) {
 	for _, n := range s.Notices {
 		found = append(found, "event "+n.Reason)
 	}
-	for _, f := range s.Blockers {
-		found = append(found, "block "+f.Reason())
-	}
-	for _, f := range s.Alarms {
-		found = append(found, "alarm "+f.Reason())
-	}
-	for _, w := range s.Warnings {
-		found = append(found, "warn "+reflect.TypeOf(w).Name())
+	for _, w := range s.Reported {
+		found = append(found, [...]string{effect.Warning: "warn " + w.Problem, effect.Refusal: "refuse ", effect.Alarm: "alarm ", effect.Blocker: "block "}[w.Severity]+w.Reason)
 	}
 	if !s.WakeAt.IsZero() {
 		found = append(found, "wake "+s.WakeAt.Sub(Noon).String())
