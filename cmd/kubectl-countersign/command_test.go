@@ -85,24 +85,28 @@ func TestVote(t *testing.T) {
 		vote string
 		says []string
 	}{
-		{name: "named", args: "approve shop --digest " + digest, vote: digest, says: []string{"bob@example.com approved candidate " + digest[:19], "kubectl countersign withdraw shop -n shop"}},
+		{name: "named", args: "approve shop --digest " + digest, vote: digest, says: []string{"bob@example.com approved candidate " + digest[:19], "kubectl countersign explain shop -n shop"}},
 		{name: "rejected", args: "reject shop --digest " + digest, vote: "reject:" + digest},
-		{name: "sec/240 no terminal", args: "approve shop", says: []string{"--digest is required without a terminal", "kubectl countersign approve shop -n shop --digest DIGEST"},
+		{name: "sec/240 no terminal", args: "approve shop", says: []string{"--digest is required without a terminal", "--digest DIGEST"},
 			prepare: func(*terminal) io.Reader { return answer("y\n") }},
 		{name: "asked", asks: true, args: "approve shop", vote: digest, says: []string{"demoapp:v2", "Approve candidate " + digest},
 			prepare: func(*terminal) io.Reader { return answer("y\n") }},
-		{name: "the question names what starts", asks: true, args: "approve shop", vote: digest, says: []string{"run after the approval.\nApprove candidate"},
+		{name: "the question names what starts", asks: true, args: "approve shop", vote: digest, says: []string{"ready  shop/shop  The candidate has no Pods and is not tested", "\nApprove candidate"},
 			prepare: func(s *terminal) io.Reader {
 				change(s, func(rel *v1alpha1.Release) { rel.Status.Candidate.Size = v1alpha1.NoSize })
 				return answer("y\n")
 			}},
-		{name: "no", asks: true, args: "approve shop", says: []string{"the plugin did not vote"}, prepare: func(*terminal) io.Reader { return answer("n\n") }},
-		{name: "no answer", asks: true, args: "approve shop", says: []string{"the plugin did not vote"}, prepare: func(*terminal) io.Reader { return answer("") }},
-		{name: "another digest", args: "approve shop --digest " + other, says: []string{"is not the full digest of the current candidate", "kubectl countersign diff shop -n shop"}},
-		{name: "the beginning of a digest", args: "approve shop --digest " + digest[:20], says: []string{"is not the full digest of the current candidate"}},
-		{name: "changed meanwhile", asks: true, args: "approve shop", says: []string{"the candidate changed, so the plugin did not vote", "kubectl countersign diff shop"},
+		{name: "no", asks: true, args: "approve shop", says: []string{"the plugin changed nothing"}, prepare: func(*terminal) io.Reader { return answer("n\n") }},
+		{name: "no answer", asks: true, args: "approve shop", says: []string{"the plugin changed nothing"}, prepare: func(*terminal) io.Reader { return answer("") }},
+		{name: "another digest", args: "approve shop --digest " + other, says: []string{"does not name the full digest of the current candidate", "kubectl countersign diff shop -n shop"}},
+		{name: "the beginning of a digest", args: "approve shop --digest " + digest[:20], says: []string{"does not name the full digest of the current candidate"}},
+		{name: "changed meanwhile", asks: true, args: "approve shop", says: []string{"while you were reading"},
 			prepare: func(s *terminal) io.Reader {
 				return while{answer("y\n"), func() { change(s, func(rel *v1alpha1.Release) { rel.Status.Candidate.Digest = other }) }}
+			}},
+		{name: "another active revision meanwhile", asks: true, args: "approve shop", says: []string{"the active revision changed"},
+			prepare: func(s *terminal) io.Reader {
+				return while{answer("y\n"), func() { change(s, func(rel *v1alpha1.Release) { rel.Status.Active.Digest = other }) }}
 			}},
 		{name: "a spec that the operator has not seen", args: "approve shop --digest " + digest, says: []string{"has no digest yet", "--watch"},
 			prepare: func(s *terminal) io.Reader {
@@ -347,14 +351,14 @@ func TestRights(t *testing.T) {
 		says   []string
 	}{
 		{"no right to write", v1alpha1.ApprovalRule{Users: []string{"bob@example.com"}}, func(authorizationv1.ResourceAttributes) bool { return false },
-			[]string{"bob@example.com cannot vote on this candidate", "Reason: bob@example.com may not write Releases in namespace shop"}},
+			[]string{"You (bob@example.com)\n  You may not write Releases in namespace shop"}},
 		{"a role", v1alpha1.ApprovalRule{RBAC: true}, func(what authorizationv1.ResourceAttributes) bool {
 			return what.Resource == "approvalrules" || what.Verb == "patch"
 		},
-			[]string{"bob@example.com can approve this candidate", "carol@example.com"}},
-		{"no role", v1alpha1.ApprovalRule{RBAC: true}, func(authorizationv1.ResourceAttributes) bool { return false }, []string{"bob@example.com cannot vote on this candidate", "Reason: no rule names bob@example.com"}},
+			[]string{"You can approve this candidate", "carol@example.com"}},
+		{"no role", v1alpha1.ApprovalRule{RBAC: true}, func(authorizationv1.ResourceAttributes) bool { return false }, []string{"You cannot approve it: no rule names bob@example.com"}},
 		{"sec/73 everything", v1alpha1.ApprovalRule{RBAC: true}, func(what authorizationv1.ResourceAttributes) bool { return what.Namespace == "shop" },
-			[]string{"bob@example.com cannot vote on this candidate", "Reason: bob@example.com may do everything in namespace shop", "--clusterrole=release-approver"}},
+			[]string{"You cannot approve it: bob@example.com may do everything in namespace shop", "--clusterrole=release-approver"}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			row.rule.Name, row.rule.RequiredApprovals = "owner", 1
@@ -446,7 +450,12 @@ func TestVoteAgain(t *testing.T) {
 	s := sit(t, scene(t, "waiting"))
 	digest := s.release(t).Status.Candidate.Digest
 	s.wants(t, nil, "approve shop --digest "+digest+" -m first", true)
+	s.wants(t, nil, "approve shop --digest "+digest, true, "It already has your vote")
 	before := s.release(t)
+	before.Status.Votes = []v1alpha1.VoteStatus{{Slot: "bob", User: bob.User, Decision: "approve", Why: "it has expired", Time: &metav1.Time{Time: s.now}}}
+	if err := s.client.Update(t.Context(), before); err != nil {
+		t.Fatal(err)
+	}
 	s.wants(t, nil, "approve shop --digest "+digest, true)
 	after := s.release(t)
 	if _, stays := after.Annotations[v1alpha1.CommentPrefix+"bob"]; stays || before.Annotations[v1alpha1.CommentPrefix+"bob"] != "first" {

@@ -22,10 +22,10 @@ func TestAPolicyRecordShowsWhatChanged(t *testing.T) {
 	}
 	const rule = `"rules":[{"name":"qa","requiredApprovals":2,"users":["bob"]}]`
 	for spec, want := range map[string]string{
-		`{` + rule + `}`: "requirements.attestations removed",
-		`{"rules":[{"name":"qa","requiredApprovals":1,"users":["bob"]}]}`:       `rules["qa"].requiredApprovals from 2 to 1`,
-		`{"rules":[{"name":"qa","requiredApprovals":2,"users":["eve","bob"]}]}`: `rules["qa"].users["eve"] added`,
-		`{"withoutApproval":true,` + rule + `}`:                                 "withoutApproval added: true",
+		`{` + rule + `}`: `- requirements.attestations.publicKeys: ["key"]`,
+		`{"rules":[{"name":"qa","requiredApprovals":1,"users":["bob"]}]}`:       "~ rules[qa].requiredApprovals: 2 -> 1",
+		`{"rules":[{"name":"qa","requiredApprovals":2,"users":["eve","bob"]}]}`: `~ rules[qa].users: ["bob"] -> ["eve","bob"]`,
+		`{"withoutApproval":true,` + rule + `}`:                                 "+ withoutApproval: true",
 	} {
 		// Neither another policy nor a deletion in between hides the change.
 		lines, _ := linked([]*record.Record{

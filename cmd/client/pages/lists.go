@@ -10,13 +10,10 @@ import (
 	"iter"
 	"net/http"
 	"net/url"
-	"path"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/session"
@@ -80,60 +77,16 @@ func (s *scope) releases(ctx context.Context, selector fields.Selector) iter.Seq
 
 // row is a Release in a list.
 type row struct {
-	Link, Namespace, Name, WaitingFor, Approvals string
-	Phase                                        v1alpha1.Phase
-	Wrong                                        bool
+	view.Summary
+	Link string
 	// Seat is the rule for which the approval of the person is needed, or empty.
 	Seat string
 	// Approvable is true if the candidate needs that approval. A review of a break-glass also has a Seat.
 	Approvable bool
-	// The other fields describe the candidate. From and To are the images of the first container.
-	From, To string
-	Authors  []string
-	Since    time.Time
-	Tested   bool
-	// Unstarted is true if its Pods start after the approval. Steps have yet to run, and Parts says which parts change.
-	Unstarted bool
-	Steps     []string
-	Parts     string
-	Commits   view.ProvenanceSummary
 }
 
 func (v *visit) row(rel *v1alpha1.Release) row {
-	st := &rel.Status
-	r := row{
-		Link: v.link(rel), Namespace: rel.Namespace, Name: rel.Name, WaitingFor: st.WaitingFor, Approvals: st.Approvals, Phase: st.Phase,
-		Wrong: view.StatusOf(&view.World{Release: *rel}).Wrong,
-	}
-	if c := st.Candidate; c != nil {
-		r.To, r.Authors, r.Since, r.Tested = "Deployment "+c.Source.Name, c.Authors, c.StartTime.Time, c.TestTime != nil
-		if containers := rel.Spec.Template.Spec.Containers; len(containers) > 0 {
-			r.To = containers[0].Image
-		} else if len(c.Images) > 0 { // a list does not read the Deployment in spec.workloadRef
-			r.To, _, _ = strings.Cut(c.Images[len(c.Images)-1], "@")
-		}
-		if len(st.History) > 0 {
-			r.From = st.History[0].Image
-		}
-		if r.Unstarted, r.Parts = view.Unstarted(rel), view.PartSummary(rel); c.Halted == nil {
-			r.Steps = view.StepsAhead(rel)
-		}
-		if r.Tested = r.Tested && !r.Unstarted; rel.Spec.Colorless() {
-			r.From, r.To = "", fmt.Sprintf("Revision %d", c.RevisionNumber)
-		}
-		r.From, r.To = shorten(r.From, r.To)
-		r.Commits = view.SummaryOf(c.Provenance)
-	}
-	return r
-}
-
-// shorten removes the registry of two images if it is the same, and the digest if a tag shows the change.
-func shorten(from, to string) (string, string) {
-	short := view.Style{}.Image
-	if from == "" || path.Dir(from) == path.Dir(to) && (short(from) != short(to) || strings.HasPrefix(from, to)) {
-		from, to = short(from), short(to)
-	}
-	return fmt.Sprintf("%.160s", from), fmt.Sprintf("%.160s", to)
+	return row{Summary: view.SummaryOf(rel), Link: v.link(rel)}
 }
 
 type inboxPage struct {
@@ -163,7 +116,7 @@ func (v *visit) inbox(ctx context.Context) (err error) {
 	if err := requests.Wait(); err != nil {
 		return err
 	}
-	slices.SortStableFunc(page.Yours, func(a, b row) int { return a.Since.Compare(b.Since) })
+	slices.SortStableFunc(page.Yours, func(a, b row) int { return a.Candidate.Since.Compare(b.Candidate.Since) })
 	page.Several = slices.DeleteFunc(slices.Clone(page.Yours), func(r row) bool { return !r.Approvable })
 	page.Several = page.Several[:min(len(page.Several), mostTogether)]
 	page.Rest = max(0, int(total.Load())-len(page.Yours)-len(page.Stuck)-len(page.Moving))
@@ -172,7 +125,7 @@ func (v *visit) inbox(ctx context.Context) (err error) {
 
 // sortWaiting adds each Release that waits for something to its group.
 func (v *visit) sortWaiting(ctx context.Context, page *inboxPage) error {
-	w := &view.World{Now: v.session.Now(), People: v.People}
+	w := &view.World{Now: v.session.Now(), People: v.People, Logins: v.Logins}
 	policies := sync.OnceValue(func() error { return v.session.Policies(ctx, w) })
 	go func() { _ = policies() }() // the loop waits for it before it uses w
 	rights := map[string]*view.Person{}
@@ -190,8 +143,8 @@ func (v *visit) sortWaiting(ctx context.Context, page *inboxPage) error {
 					return err
 				}
 			}
-			ballot := view.BallotOf(w, v.Logins)
-			if r.Seat, r.Approvable = ballot.Seat, ballot.Seat != ""; len(ballot.Reviews) > 0 {
+			you := view.YouOf(w)
+			if r.Seat, r.Approvable = you.Seat, you.MayApprove; len(you.Reviews) > 0 {
 				r.Seat = "review of a break-glass"
 			}
 		}

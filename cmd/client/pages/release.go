@@ -23,14 +23,10 @@ import (
 const countWait = 2 * time.Second
 
 type releasePage struct {
-	Row     row
+	view.Report
+	Link    string
 	Release *v1alpha1.Release
-	Status  view.Status
-	Votes   view.Explanation
 	Diff    view.Diff
-	Ballot  view.Ballot
-	// Checks are the results for the candidate, or else for the active revision.
-	Checks []v1alpha1.CheckStatus
 	// Promoted is true if the newest revision was promoted with an approval of the person.
 	Promoted bool
 	// Preview is where people can try the candidate, or nil.
@@ -39,41 +35,37 @@ type releasePage struct {
 	Refusal, Comment string
 }
 
-// read reads everything that the page shows and that the digest covers.
-func (v *visit) read(ctx context.Context) (*view.World, error) {
-	w, err := v.session.World(ctx, v.r.PathValue("name"))
-	if err != nil {
-		return nil, err
-	}
-	w.Person, w.People = new(*v.person), v.People
-	return w, v.session.Contents(ctx, w)
-}
-
 func (v *visit) release(ctx context.Context) error {
-	w, err := v.read(ctx)
-	if err != nil {
-		return err
-	}
 	comment := ""
 	if v.Host != nil {
 		comment = v.Host.TakeDraft(v.w, v.r)
 	}
-	return v.showRelease(w, "", comment)
+	return v.readRelease(ctx, "", comment)
+}
+
+// readRelease reads everything that the page shows, and shows it.
+func (v *visit) readRelease(ctx context.Context, refusal, comment string) error {
+	w, err := v.session.World(ctx, v.r.PathValue("name"))
+	if err != nil {
+		return err
+	}
+	w.Person, w.People, w.Logins = new(*v.person), v.People, v.Logins
+	if err := v.session.Contents(ctx, w); err != nil {
+		return err
+	}
+	return v.showRelease(w, refusal, comment)
 }
 
 func (v *visit) showRelease(w *view.World, refusal, comment string) error {
 	rel := &w.Release
-	page := releasePage{
-		Row: v.row(rel), Release: rel, Status: view.StatusOf(w), Votes: view.ExplanationOf(w), Diff: view.DiffOf(w),
-		Ballot: view.BallotOf(w, v.Logins), Refusal: refusal, Comment: comment,
+	page := releasePage{Report: view.ReportOf(w), Link: v.link(rel), Release: rel, Diff: view.DiffOf(w), Refusal: refusal, Comment: comment}
+	if why := unreviewable(w, &page.Diff); why != "" && page.You.MayApprove {
+		page.You.MayApprove, page.You.Why = false, why
 	}
-	if why := unreviewable(w, &page.Diff); why != "" && page.Ballot.Seat != "" {
-		page.Ballot.Seat, page.Ballot.Why = "", why
-	}
-	page.Votes.Next = slices.DeleteFunc(page.Votes.Next, func(c view.Command) bool { return !slices.Contains(onlyWithKubectl, c.Verb) })
-	shown := rel.Status.NewestDigest()
-	page.Checks = slices.DeleteFunc(slices.Clone(rel.Status.Checks), func(c v1alpha1.CheckStatus) bool { return c.Digest != shown })
-	page.Votes.Votes = view.CandidateVotes(rel)
+	// The page has less room than a terminal. It leaves out the checks and the votes of earlier revisions.
+	page.Next = slices.DeleteFunc(page.Next, func(c view.Command) bool { return !slices.Contains(onlyWithKubectl, c.Verb) })
+	page.Checks = slices.DeleteFunc(slices.Clone(page.Checks), func(c v1alpha1.CheckStatus) bool { return c.Digest != rel.Status.NewestDigest() })
+	page.Votes = view.CandidateVotes(rel)
 	if a := rel.Status.Active; a != nil && rel.Status.Candidate == nil {
 		page.Promoted = slices.Contains(a.Approvers, v.person.User)
 	}
@@ -114,74 +106,56 @@ func (v *visit) comment() string {
 
 // vote handles the form. It reads everything again, and votes only if the person has seen exactly that.
 func (v *visit) vote(ctx context.Context) error {
-	w, err := v.read(ctx)
-	if err != nil {
-		return err
+	form, b := v.r.PostFormValue, v.batch()
+	if form("do") == "review" { // the button on the page of a problem
+		return v.readRelease(ctx, "", v.comment())
 	}
-	do := v.r.PostFormValue("do")
-	if do == "review" { // the button on the page of a problem
-		return v.showRelease(w, "", v.comment())
-	}
-	if a := w.Release.Status.Active; do == "approve" && a != nil && a.Digest == v.r.PostFormValue("digest") && slices.Contains(a.Approvers, v.person.User) {
-		return v.showRelease(w, "", "") // the browser has sent the form twice
-	}
-	if why := v.outdated(w, do); why != "" {
-		return v.showRelease(w, why, v.comment())
-	}
-	switch seen := v.r.PostFormValue("digest"); do {
-	case "confirm":
-		err = v.session.Review(ctx, &w.Release, v.person.User, v.r.PostFormValue("id"))
-	case "approve":
-		_, err = v.session.Vote(ctx, w, seen, v.comment())
-	case "reject":
-		_, err = v.session.Vote(ctx, w, v1alpha1.RejectPrefix+seen, v.comment())
-	case "withdraw":
-		if own := view.BallotOf(w, v.Logins).Own; own != nil {
-			err = v.session.Withdraw(ctx, &w.Release, own.Slot)
+	if form("do") == "confirm" { // admission accepts only the ID of a pending review
+		rel, err := v.session.Release(ctx, v.r.PathValue("name"))
+		if err != nil {
+			return err
 		}
-	default:
+		return v.answer(ctx, rel, v.session.Review(ctx, rel, v.person.User, form("id")))
+	}
+	if b == nil {
 		return errForm
 	}
+	it := b.AddVote(ctx, v.session, "", v.r.PathValue("name"))
+	if b.Expect(it, view.Member{Digest: form("digest"), Active: form("active"), Rejected: form("own") == string(approval.Reject)}); it.State == view.StateReady {
+		b.Send(ctx)
+		return v.answer(ctx, it.Release, it.Err)
+	}
+	// A browser can send the form twice, and the first vote can have promoted the candidate.
+	if it.Err == nil && (it.Voted || b.Verb == session.VerbWithdraw || slices.Contains(it.Approvers, v.person.User)) {
+		return v.readRelease(ctx, "", "")
+	}
+	return v.readRelease(ctx, strings.ToUpper(it.Says[:1])+it.Says[1:], v.comment())
+}
+
+// batch returns the decision in the form, or nil if the form has none.
+func (v *visit) batch() *session.Batch {
+	verb := session.Verb(v.r.PostFormValue("do"))
+	if !slices.Contains([]session.Verb{session.VerbApprove, session.VerbReject, session.VerbWithdraw}, verb) {
+		return nil
+	}
+	return &session.Batch{Verb: verb, Comment: v.comment(), Partial: v.r.PostFormValue("partial") != "", Unreviewable: unreviewable}
+}
+
+// answer shows the result of a write to a Release.
+func (v *visit) answer(ctx context.Context, before *v1alpha1.Release, err error) error {
 	if apierrors.IsForbidden(err) || apierrors.IsInvalid(err) {
-		return v.showRelease(w, session.AdmissionPrefix.ReplaceAllString(err.Error(), ""), v.comment())
+		return v.readRelease(ctx, session.AdmissionPrefix.ReplaceAllString(err.Error(), ""), v.comment())
 	}
 	if err != nil {
 		p := v.problemOf(err)
 		p.Unsure = p.Status == http.StatusBadGateway
 		return p
 	}
-	v.awaitCount(ctx, &w.Release)
-	http.Redirect(v.w, v.r, v.link(&w.Release), http.StatusSeeOther)
-	return nil
-}
-
-// outdated says how the Release differs from the page with the form. It is empty if both are the same.
-func (v *visit) outdated(w *view.World, do string) string {
-	diff, seen := view.DiffOf(w), v.r.PostFormValue("digest")
-	_, closed := session.Votable(&w.Release, do == "reject")
-	switch {
-	case do == "confirm": // admission accepts only the ID of a pending review
-		return ""
-	case seen != "" && seen == diff.Active:
-		return "This revision was promoted while you were reading. To revert that, ask the team for a rollback."
-	case diff.Halted != "" && do != "withdraw":
-		return "The candidate was halted while you were reading."
-	case seen == "" || seen != diff.Candidate || closed != nil && do != "withdraw":
-		return "The candidate changed while you were reading. Review it again."
-	case do != "reject" && view.BallotOf(w, v.Logins).Rejected() && v.r.PostFormValue("own") != string(approval.Reject):
-		return "You have rejected this candidate meanwhile."
-	case do != "approve":
-		return ""
-	case v.r.PostFormValue("active") != diff.Active:
-		return "The active revision changed while you were reading. Review the changes again."
-	}
-	return unreviewable(w, &diff)
-}
-
-// awaitCount waits briefly, so that the next page shows the result of the vote.
-func (v *visit) awaitCount(ctx context.Context, before *v1alpha1.Release) {
+	// A short wait lets the next page show the result. Without an operator, it says that the vote is not counted yet.
 	_ = wait.PollUntilContextTimeout(ctx, 50*time.Millisecond, countWait, false, func(ctx context.Context) (bool, error) {
 		now, err := v.session.Release(ctx, before.Name)
 		return err == nil && now.Status.Writes != before.Status.Writes && !now.Status.Switch.InFlight(), err
-	}) // without an operator, the page says that the vote is not counted yet
+	})
+	http.Redirect(v.w, v.r, v.link(before), http.StatusSeeOther)
+	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/jsondiff"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -105,5 +106,13 @@ func TestPagesShowCommits(t *testing.T) {
 	}
 	if strings.Contains(release.Body.String(), "evil") {
 		t.Errorf("the page links to an address without https:\n%s", release.Body)
+	}
+}
+
+func TestExcerpt(t *testing.T) {
+	same := strings.Repeat("x\n", 10)
+	c := excerpt(view.Change{Path: "file", Before: jsondiff.ValueOf(same + "a\n" + same), After: jsondiff.ValueOf(same + "b\nc\n" + same)})
+	if c.Path != "file, from line 8 (unchanged lines that only kubectl countersign diff shows: 15)" || c.Before.String() != "x\nx\nx\na\nx\nx\nx" || c.After.String() != "x\nx\nx\nb\nc\nx\nx\nx" {
+		t.Errorf("got %s", c)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/controllers/process/footprint"
+	"github.com/countersign/countersign/controllers/rules/jsondiff"
 )
 
 // frame is the data of templates/frame.html, which surrounds each page.
@@ -36,6 +37,7 @@ var functions = template.FuncMap{
 	"host":      view.LinkHost,
 	"details":   view.Details,
 	"unchanged": view.Unchanged,
+	"checked":   view.CheckLevel,
 	"ago":       ago,
 	"clock":     func(t time.Time) string { return t.UTC().Format("2 Jan 2006, 15:04 UTC") },
 	"phase":     func(p v1alpha1.Phase) string { return cmp.Or(wordStart.ReplaceAllString(string(p), " $0"), "New") },
@@ -84,11 +86,31 @@ func fits(w *view.World, parts []view.Part) bool {
 	size := 0
 	for _, part := range parts {
 		for i, c := range part.Changes {
-			part.Changes[i] = c.Excerpt()
+			part.Changes[i] = excerpt(c)
 		}
 		size += footprint.Of(part)
 	}
 	return size <= changeBytes && !w.TooLarge
+}
+
+// excerpt leaves out the equal lines at the beginning and the end of a long text, except for three on each side.
+func excerpt(c view.Change) view.Change {
+	const context = 3
+	was, is := strings.Split(c.Before.String(), "\n"), strings.Split(c.After.String(), "\n")
+	head, tail, shorter := 0, 0, min(len(was), len(is))
+	for head < shorter && was[head] == is[head] {
+		head++
+	}
+	for head+tail < shorter && was[len(was)-1-tail] == is[len(is)-1-tail] {
+		tail++
+	}
+	if head, tail = max(0, head-context), max(0, tail-context); head+tail == 0 {
+		return c
+	}
+	return view.Change{
+		Path:   fmt.Sprintf("%s, from line %d (unchanged lines that only kubectl countersign diff shows: %d)", c.Path, head+1, head+tail),
+		Before: jsondiff.ValueOf(strings.Join(was[head:len(was)-tail], "\n")), After: jsondiff.ValueOf(strings.Join(is[head:len(is)-tail], "\n")),
+	}
 }
 
 // link returns the path of a Release's page.

@@ -104,16 +104,14 @@ func (v *visit) showSeveral(ctx context.Context, page severalPage) error {
 
 // voteOnSeveral handles the form. It votes only on the digests in the form, and only if the Releases are still as the page showed them.
 func (v *visit) voteOnSeveral(ctx context.Context) error {
-	verb := session.Verb(v.r.PostFormValue("do"))
-	if verb == "review" { // the button on the page of a problem
+	b := v.batch()
+	if v.r.PostFormValue("do") == "review" { // the button on the page of a problem
 		return v.showSeveral(ctx, severalPage{Comment: v.comment()})
 	}
 	shown, err := members(v.r.PostForm["seen"], 5)
-	if _, invalid := members(v.r.URL.Query()["release"], 2); err != nil || invalid != nil ||
-		!slices.Contains([]session.Verb{session.VerbApprove, session.VerbReject, session.VerbWithdraw}, verb) {
+	if _, invalid := members(v.r.URL.Query()["release"], 2); err != nil || invalid != nil || b == nil {
 		return errForm
 	}
-	b := &session.Batch{Verb: verb, Comment: v.comment(), Partial: v.r.PostFormValue("partial") != "", Unreviewable: unreviewable}
 	for _, m := range shown {
 		it := b.AddVote(ctx, v.session.In(m.Namespace), "", m.Name)
 		b.Expect(it, m)

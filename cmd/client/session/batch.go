@@ -14,11 +14,12 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/view"
-	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/receipt"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Verb is a decision that a person can make for several Releases at once.
+// Verb is a decision that a person can make.
 type Verb string
 
 // The verbs of a Batch. They are also the names of the commands, and the values of the buttons.
@@ -27,10 +28,13 @@ const (
 	VerbReject   Verb = "reject"
 	VerbWithdraw Verb = "withdraw"
 	VerbRollback Verb = "rollback"
+	// VerbBreakGlass takes TICKET;REASON as its comment.
+	VerbBreakGlass Verb = "break-glass"
 )
 
-// Batch is one decision for several Releases, which can be in several clusters. Each Release gets an
-// ordinary vote or request, and no cluster learns about the others.
+// Batch is one decision for one or more Releases, which can be in several clusters. The plugin and the pages cast
+// every vote through a Batch. Each Release gets an ordinary vote or request, and no cluster learns about the
+// others, because a withdrawal would not reach the copies of a portable approval.
 type Batch struct {
 	Verb    Verb
 	Comment string
@@ -44,19 +48,29 @@ type Batch struct {
 // Item is one Release of a Batch.
 type Item struct {
 	view.Member
+	// Approvers have approved the active revision.
+	Approvers []string
+	// Err says why the state is failed.
+	Err error
+	// Release has only what the write needs, because authors decide how large a Release is.
+	Release *v1alpha1.Release
 	session *Session
+	// done says what the write did.
+	done string
 	// write sends the vote or the request. It is set if the state is ready.
 	write func(context.Context) error
 }
 
-func (it *Item) ready(says string, write func(context.Context) error) {
-	it.State, it.Says, it.write = view.StateReady, says, write
+func (it *Item) ready(says, done string, write func(context.Context) error) {
+	it.State, it.Says, it.done, it.write = view.StateReady, says, done, write
 }
 
-func (it *Item) skip(says string) { it.State, it.Says = view.StateSkipped, says }
+func (it *Item) skip(says string) { it.State, it.Says, it.Err = view.StateSkipped, says, nil }
 
 // Fail leaves the Release out of the decision, and says why.
-func (it *Item) Fail(err error) { it.State, it.Says = view.StateFailed, OneLine(err, it.Context) }
+func (it *Item) Fail(err error) {
+	it.State, it.Says, it.Err = view.StateFailed, OneLine(err, it.Context), err
+}
 
 var (
 	// AdmissionPrefix is the text that the API server puts before a refusal.
@@ -104,15 +118,22 @@ func (b *Batch) prepare(ctx context.Context, it *Item) error {
 	if err != nil {
 		return err
 	}
-	rel := &w.Release
-	if a := rel.Status.Active; a != nil {
-		it.Active = a.Digest
+	rel, st := &w.Release, &w.Release.Status
+	if st.Active != nil {
+		it.Active, it.Approvers = st.Active.Digest, st.Active.Approvers
+	}
+	it.Release = &v1alpha1.Release{
+		ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: rel.Name, Annotations: rel.Annotations},
+		Status:     v1alpha1.ReleaseStatus{Votes: st.Votes, Writes: st.Writes},
 	}
 	switch {
-	case rel.Status.Candidate != nil:
-		it.Digest = rel.Status.Candidate.Digest
-	case b.Verb != VerbWithdraw && rel.Status.ObservedGeneration < rel.Generation:
+	case st.Candidate != nil:
+		it.Digest = st.Candidate.Digest
+	case b.Verb != VerbWithdraw && st.ObservedGeneration < rel.Generation:
 		return fmt.Errorf("the operator has not processed the latest spec yet\nWait for it: %s", view.Line(rel, "status", "--watch"))
+	case b.Verb == VerbReject && st.RollbackTarget() != "":
+		it.skip("Its newest revision is already promoted. To roll it back: " + view.Line(rel, "rollback"))
+		return nil
 	default:
 		it.skip("It has no candidate that waits for votes")
 		return nil
@@ -120,16 +141,11 @@ func (b *Batch) prepare(ctx context.Context, it *Item) error {
 	if err := s.Contents(ctx, w); err != nil {
 		return err
 	}
-	ballot := view.BallotOf(w, nil)
-	it.Voted, it.Rejected = ballot.Own != nil, ballot.Rejected()
-	// A batch keeps only what its writes need, because authors decide how large a Release is.
-	kept := &view.World{Person: w.Person, Release: v1alpha1.Release{
-		ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: rel.Name, Annotations: rel.Annotations},
-		Status:     v1alpha1.ReleaseStatus{Votes: rel.Status.Votes},
-	}}
-	switch own := ballot.Own; {
+	you := view.YouOf(w)
+	it.Voted, it.Rejected = you.Own != nil, you.Rejected()
+	switch own := you.Own; {
 	case b.Verb != VerbWithdraw:
-		return b.prepareVote(it, w, kept, ballot)
+		return b.prepareVote(it, w, you)
 	case own == nil:
 		it.skip("You have no vote on its candidate")
 	default:
@@ -137,15 +153,25 @@ func (b *Batch) prepare(ctx context.Context, it *Item) error {
 		if it.Rejected {
 			says = "Withdraws your rejection, which can allow the promotion of "
 		}
-		it.ready(says+it.Digest, func(ctx context.Context) error { return s.Withdraw(ctx, &kept.Release, own.Slot) })
+		it.ready(says+it.Digest, "Your vote is withdrawn", func(ctx context.Context) error { return s.Withdraw(ctx, it.Release, own.Slot) })
 	}
 	return nil
 }
 
-func (b *Batch) prepareVote(it *Item, w, kept *view.World, ballot view.Ballot) error {
-	rel, approves := &w.Release, b.Verb == VerbApprove
-	value, err := Votable(rel, !approves)
-	if err != nil {
+// closed says why nobody can vote on the candidate now, or is nil.
+func closed(rel *v1alpha1.Release, rejects bool) error {
+	switch c := rel.Status.Candidate; {
+	case c.Halted != nil:
+		return fmt.Errorf("the candidate of Release %s is halted (%s), so nobody can vote on it\nSee the next steps: %s", rel.Name, c.Halted.Reason, view.Line(rel, "status"))
+	case digest.Rejectable(rel) == "" || !rejects && digest.OfCandidate(rel) == "":
+		return fmt.Errorf("the candidate of Release %s has no digest yet\nWait for the digest: %s", rel.Name, view.Line(rel, "status", "--watch"))
+	}
+	return nil
+}
+
+func (b *Batch) prepareVote(it *Item, w *view.World, you *view.You) error {
+	rel, value, did, rejects := &w.Release, it.Digest, "approved", b.Verb == VerbReject
+	if err := closed(rel, rejects); err != nil {
 		return err
 	}
 	it.Diff = new(view.DiffOf(w))
@@ -153,68 +179,71 @@ func (b *Batch) prepareVote(it *Item, w, kept *view.World, ballot view.Ballot) e
 	if b.Unreviewable != nil {
 		unreviewable = b.Unreviewable(w, it.Diff)
 	}
-	// The list repeats what an approval starts, because a long diff can bury it. A ballot has an Effect or a Why.
-	says := strings.TrimSuffix(strings.Join(append(view.Ahead(rel), ballot.Effect+ballot.Why), ". "), ". ")
+	// The list repeats what an approval starts, because a long diff can bury it.
+	says := strings.TrimSuffix(strings.Join(append(view.Ahead(rel), you.Effect+you.Why), ". "), ". ")
+	candidate, slot := "candidate "+view.Style{}.Digest(it.Digest), SlotOf(rel, you.User, receipt.Vote)
 	switch {
-	case !approves && ballot.Veto:
-		value, says = v1alpha1.RejectPrefix+value, "You have a veto, so your rejection stops the candidate"
-	case !approves:
-		value, says = v1alpha1.RejectPrefix+value, "You have no veto, so others can still approve"
+	case rejects && you.Veto:
+		value, did, says = v1alpha1.RejectPrefix+value, "rejected", "You have a veto, so your rejection stops the candidate"
+	case rejects:
+		value, did, says = v1alpha1.RejectPrefix+value, "rejected", "You have no veto, so others can still approve"
 	case unreviewable != "":
 		return errors.New(unreviewable)
 	case it.Diff.Digest.Differs():
 		return fmt.Errorf("the digest does not match the candidate in the cluster\nSee the details: %s", view.Line(rel, "diff"))
-	case it.Rejected: // one answer for many Releases must not end a veto
-		return fmt.Errorf("you rejected this candidate\nFirst withdraw your vote: %s", view.Line(rel, "withdraw"))
+	case b.Verb == VerbBreakGlass:
+		request := map[string]any{v1alpha1.BreakGlassPrefix + SlotOf(rel, you.User, receipt.BreakGlass): value + ";" + b.Comment}
+		it.ready(strings.Join(append(view.Ahead(rel), "Another person has to review this use of break-glass"), ". "), you.User+" uses break-glass for "+candidate,
+			func(ctx context.Context) error { return it.session.Annotate(ctx, it.Release, request) })
+		return nil
+	case it.Rejected: // an old page, or one answer for many Releases, must not end a veto
+		return fmt.Errorf("you have rejected this candidate\nFirst withdraw your vote: %s", view.Line(rel, "withdraw"))
 	}
-	if own := ballot.Own; own != nil && rel.Annotations[v1alpha1.VotePrefix+own.Slot] == value {
+	if own := you.Own; own != nil && rel.Annotations[v1alpha1.VotePrefix+own.Slot] == value {
 		// Until the operator has seen the vote, the status describes an earlier one.
-		switch again, you := own.Why != "" && expired(rel, own.Slot, value), view.ExplanationOf(w).You; {
+		switch again := own.Why != "" && expired(rel, own.Slot, value); {
 		case !again && (b.Comment == "" || b.Comment == own.Comment):
 			it.skip("It already has your vote")
 			return nil
-		case again && own.Decision == string(approval.Approve) && you != nil && !you.MayApprove:
+		case again && !rejects && you.Ineligible:
 			return errors.New(you.Why) // a dry run of the same value changes nothing, so admission would accept it
 		}
 	}
-	it.ready(says, func(ctx context.Context) error {
-		_, err := it.session.Vote(ctx, kept, value, b.Comment)
-		return err
-	})
+	it.ready(says, fmt.Sprintf("%s %s %s (slot %s)", you.User, did, candidate, slot),
+		func(ctx context.Context) error { return it.session.vote(ctx, it.Release, slot, value, b.Comment) })
 	return nil
 }
 
 // AddRollback prepares the rollback of a Release. The request names the active revision, so it cannot end a later one.
 func (b *Batch) AddRollback(s *Session, kubeContext string, rel *v1alpha1.Release, irreversible bool) {
-	it, st := &Item{Member: view.Member{Context: kubeContext, Namespace: rel.Namespace, Name: rel.Name}}, &rel.Status
+	it, active, short := &Item{Member: view.Member{Context: kubeContext, Namespace: rel.Namespace, Name: rel.Name}}, rel.Status.Active, view.Style{}.Digest
 	b.Items = append(b.Items, it)
-	switch request, target := view.RollbackOf(st); {
-	case request == "" && (st.RolledBack != nil || len(st.History) > 0 && st.History[0].Reason == v1alpha1.SwitchRollback):
+	switch request, target, err := RollbackOf(rel, irreversible, s.Now()); {
+	case errors.Is(err, ErrRolledBack):
 		it.skip("It was already rolled back")
-	case request == "":
-		it.Fail(errors.New("it has no earlier revision to roll back to"))
-	case strings.HasPrefix(request, v1alpha1.IrreversiblePrefix) && !irreversible:
-		it.Fail(fmt.Errorf("its active revision is marked irreversible, so a rollback can cause damage\nRoll back anyway: %s", view.Line(rel, "rollback", "--irreversible")))
+	case err != nil:
+		it.Fail(err)
 	default:
-		short := view.Style{}.Digest
-		it.ready(fmt.Sprintf("From %s, active since %s UTC, to %s", short(st.Active.Digest), st.Active.StartTime.UTC().Format(time.DateTime), short(target)),
-			func(ctx context.Context) error { return s.Request(ctx, rel, v1alpha1.RollbackAnnotation, request) })
+		says := fmt.Sprintf("From %s, active since %s UTC, to %s", short(active.Digest), active.StartTime.UTC().Format(time.DateTime), short(target))
+		it.ready(says, says, func(ctx context.Context) error { return s.Request(ctx, rel, v1alpha1.RollbackAnnotation, request) })
 	}
 }
 
 // Expect leaves out the Release unless it is still as the person saw it.
 func (b *Batch) Expect(it *Item, seen view.Member) {
-	promoted := seen.Digest != "" && seen.Digest == it.Active
+	promoted, promotes := seen.Digest != "" && seen.Digest == it.Active, b.Verb == VerbApprove || b.Verb == VerbBreakGlass
 	switch {
-	case promoted && b.Verb == VerbApprove:
+	case promoted && promotes:
 		it.skip("The candidate that you saw is already promoted")
 	case promoted:
 		it.Fail(errors.New("the candidate was promoted while you were reading\nTo revert that, roll it back"))
-	case it.State == view.StateFailed:
-	case seen.Digest != it.Digest,
-		b.Verb == VerbApprove && seen.Active != it.Active, // the changes are relative to the active revision
-		b.Verb == VerbWithdraw && it.Rejected && !seen.Rejected:
-		it.Fail(errors.New("the Release changed while you were reading\nReview it again"))
+	case it.State == view.StateFailed && (it.Digest == "" || it.Digest == seen.Digest):
+	case seen.Digest != it.Digest:
+		it.Fail(errors.New("the candidate changed while you were reading\nReview it again"))
+	case promotes && seen.Active != it.Active: // the changes are relative to the active revision
+		it.Fail(errors.New("the active revision changed while you were reading\nReview the changes again"))
+	case b.Verb == VerbWithdraw && it.Rejected && !seen.Rejected:
+		it.Fail(errors.New("you have rejected this candidate meanwhile"))
 	}
 }
 
@@ -252,12 +281,9 @@ func (b *Batch) Send(ctx context.Context) {
 	defer rollbacks.Wait()
 	for _, it := range b.Items {
 		send := func() {
+			it.State, it.Says = view.StateDone, it.done
 			if err := it.write(ctx); err != nil {
 				it.Fail(err)
-				return
-			}
-			if it.State = view.StateDone; b.Verb != VerbRollback {
-				it.Says = "Candidate " + view.Style{}.Digest(it.Digest)
 			}
 		}
 		switch {

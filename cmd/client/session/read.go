@@ -123,7 +123,7 @@ func (s *Session) People(ctx context.Context, w *view.World) (err error) {
 		if w.Person, err = s.WhoAmI(ctx); err != nil {
 			return err
 		}
-		_, w.People = s.Voters(ctx)
+		w.Logins, w.People = s.Voters(ctx)
 	}
 	return s.Rights(ctx, w)
 }

@@ -6,7 +6,7 @@
 //
 //	s, err := session.New(config, "shop")
 //	world, err := s.World(ctx, "shop")
-//	report := view.StatusOf(world)
+//	report := view.ReportOf(world)
 package session
 
 import (

@@ -6,16 +6,16 @@ package session
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/receipt"
-	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -24,26 +24,22 @@ import (
 // GitOps tools that revert manual changes treat them like those of kubectl.
 const fieldManager = "kubectl-countersign"
 
-// Vote writes a vote and its comment, and returns the slot. value is a digest, with RejectPrefix for a rejection.
-func (s *Session) Vote(ctx context.Context, w *view.World, value, comment string) (string, error) {
-	slot := SlotOf(&w.Release, w.Person.User, receipt.Vote)
+// vote writes a vote and its comment. value is a digest, with RejectPrefix for a rejection.
+func (s *Session) vote(ctx context.Context, rel *v1alpha1.Release, slot, value, comment string) error {
 	annotations := map[string]any{v1alpha1.VotePrefix + slot: value}
-	if _, old := w.Release.Annotations[v1alpha1.CommentPrefix+slot]; old {
+	if _, old := rel.Annotations[v1alpha1.CommentPrefix+slot]; old {
 		annotations[v1alpha1.CommentPrefix+slot] = nil // it was about an earlier vote
 	}
 	if comment != "" {
 		annotations[v1alpha1.CommentPrefix+slot] = comment
 	}
-	if expired(&w.Release, slot, value) {
+	if expired(rel, slot, value) {
 		// The API server ignores a change to the same value, so nobody would sign the new vote.
-		if err := s.Withdraw(ctx, &w.Release, slot); err != nil {
-			return "", err
+		if err := s.Withdraw(ctx, rel, slot); err != nil {
+			return err
 		}
 	}
-	if err := s.Annotate(ctx, &w.Release, annotations); err != nil {
-		return "", err
-	}
-	return slot, nil
+	return s.Annotate(ctx, rel, annotations)
 }
 
 // Withdraw removes the vote in a slot.
@@ -60,22 +56,27 @@ func expired(rel *v1alpha1.Release, slot, value string) bool {
 	})
 }
 
-// Votable returns the digest of the candidate, or an error if nobody can vote on it now.
-func Votable(rel *v1alpha1.Release, rejects bool) (string, error) {
-	c := rel.Status.Candidate
-	switch {
-	case c == nil && rel.Status.Previous != nil && rel.Status.ObservedGeneration == rel.Generation &&
-		meta.IsStatusConditionTrue(rel.Status.Conditions, v1alpha1.ConditionReleased):
-		return "", fmt.Errorf("Release %s has no candidate to vote on, because its newest revision is already promoted\nTo roll it back: %s",
-			rel.Name, view.Line(rel, "rollback"))
-	case c == nil:
-		return "", fmt.Errorf("Release %s has no candidate to vote on\nSee its state: %s", rel.Name, view.Line(rel, "status"))
-	case c.Halted != nil:
-		return "", fmt.Errorf("the candidate of Release %s is halted (%s), so nobody can vote on it\nSee the next steps: %s", rel.Name, c.Halted.Reason, view.Line(rel, "status"))
-	case digest.Rejectable(rel) == "" || !rejects && digest.OfCandidate(rel) == "":
-		return "", fmt.Errorf("the candidate of Release %s has no digest yet\nWait for the digest: %s", rel.Name, view.Line(rel, "status", "--watch"))
+// ErrRolledBack is the error for a second rollback.
+var ErrRolledBack = errors.New("already rolled back")
+
+// RollbackOf returns the request for the only rollback that needs no approval, and the digest of its target.
+func RollbackOf(rel *v1alpha1.Release, irreversible bool, now time.Time) (request, target string, err error) {
+	const older = "Older revisions must pass the gate again: apply one, and get it approved or use break-glass"
+	switch st := &rel.Status; {
+	case st.Active == nil:
+		err = fmt.Errorf("Release %s has no active revision, so there is nothing to roll back\nSee its state: %s", rel.Name, view.Line(rel, "status"))
+	case st.RollbackTarget() != "" && strings.HasPrefix(st.Active.RollbackRequest(), v1alpha1.IrreversiblePrefix) && !irreversible:
+		err = fmt.Errorf("the active revision is marked irreversible, so a rollback can cause damage\nRoll back anyway: %s", view.Line(rel, "rollback", "--irreversible"))
+	case st.RollbackTarget() != "":
+		return st.Active.RollbackRequest(), st.RollbackTarget(), nil
+	case st.RolledBack.Undoable(now):
+		err = fmt.Errorf("Release %s was %w\n%s\nIf that rollback was a mistake, undo it: %s", rel.Name, ErrRolledBack, older, view.Line(rel, "undo"))
+	case st.RolledBack != nil || len(st.History) > 0 && st.History[0].Reason == v1alpha1.SwitchRollback:
+		err = fmt.Errorf("Release %s was %w\n%s", rel.Name, ErrRolledBack, older)
+	default:
+		err = fmt.Errorf("Release %s has no earlier revision to roll back to\n%s", rel.Name, older)
 	}
-	return c.Digest, nil
+	return "", "", err
 }
 
 // SlotOf returns the slot that the user had before, or a free one with the user's name.

@@ -13,6 +13,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/jsondiff"
 	"github.com/countersign/countersign/controllers/rules/servicespec"
 	corev1 "k8s.io/api/core/v1"
 )
@@ -52,17 +53,10 @@ type Part struct {
 
 func (p Part) empty() bool { return len(p.Changes)+len(p.Commits)+len(p.Says) == 0 }
 
-// Level is the weight of a text. It is also a class in the style sheet of the web pages.
-type Level string
+// Change is a field that differs.
+type Change = jsondiff.Change
 
-// Values of Level.
-const (
-	LevelGood Level = "good"
-	LevelWarn Level = "warn"
-	LevelBad  Level = "bad"
-)
-
-var levels = map[Level]tone{LevelGood: good, LevelWarn: doubtful, LevelBad: bad}
+var changes = jsondiff.Compare
 
 func DiffOf(w *World) Diff {
 	st := w.status()
@@ -270,7 +264,7 @@ func (w *World) configChanges(before, after []v1alpha1.ConfigCopy) Part {
 		part.Changes = append(part.Changes, w.contents(key, c, was)...)
 	}
 	for _, key := range slices.Sorted(maps.Keys(had)) {
-		part.Changes = append(part.Changes, Change{Path: key, Before: new(had[key].Hash)})
+		part.Changes = append(part.Changes, Change{Path: key, Before: jsondiff.ValueOf(had[key].Hash)})
 	}
 	return part
 }
@@ -278,14 +272,14 @@ func (w *World) configChanges(before, after []v1alpha1.ConfigCopy) Part {
 // contents compares the data of two ConfigMaps. For Secrets it compares only the hashes, so
 // the output never contains their data.
 func (w *World) contents(key string, c, was v1alpha1.ConfigCopy) []Change {
-	state := func(c v1alpha1.ConfigCopy) *string {
+	state := func(c v1alpha1.ConfigCopy) jsondiff.Value {
 		if c.Absent {
-			return new("does not exist")
+			return jsondiff.ValueOf("does not exist")
 		}
 		if c.Rotates {
-			return new(c.Hash + " (rotates)")
+			return jsondiff.ValueOf(c.Hash + " (rotates)")
 		}
-		return &c.Hash
+		return jsondiff.ValueOf(c.Hash)
 	}
 	all := []Change{{Path: key, After: state(c)}}
 	if was.Hash != "" {
@@ -349,11 +343,7 @@ func (d Diff) Text(style Style) string {
 	if d.Halted != "" {
 		p.line(cell{fmt.Sprintf("  The candidate is halted (%s), so nobody can approve it.", d.Halted), doubtful})
 	}
-	for _, part := range d.Parts {
-		if !part.empty() {
-			p.part(part)
-		}
-	}
+	p.parts(d.Parts)
 	if same := Unchanged(d.Parts); len(same) > 0 && d.Active != "" {
 		p.section("Unchanged")
 		p.line(text("  %s", strings.Join(same, ", ")))
@@ -378,27 +368,6 @@ func orNone(digest string) string {
 		return "none"
 	}
 	return digest
-}
-
-func (p *page) part(part Part) {
-	p.section(part.Name)
-	for _, c := range part.Commits {
-		p.commit(c)
-	}
-	value := func(s *string) string { return strings.ReplaceAll(*s, `\`, `\\`) } // the page prints a line break as \n
-	for _, c := range part.Changes {
-		switch {
-		case c.Before == nil:
-			p.line(cell{fmt.Sprintf("  + %s: %s", c.Path, value(c.After)), good})
-		case c.After == nil:
-			p.line(cell{fmt.Sprintf("  - %s: %s", c.Path, value(c.Before)), bad})
-		default:
-			p.line(cell{fmt.Sprintf("  ~ %s: %s -> %s", c.Path, value(c.Before), value(c.After)), doubtful})
-		}
-	}
-	for _, says := range part.Says {
-		p.message(says, levels[part.Level])
-	}
 }
 
 func (p *page) recomputed(r Recomputed) {

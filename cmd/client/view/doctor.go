@@ -197,13 +197,9 @@ func (c Checkup) Text(style Style) string {
 	default:
 		p.line(cell{"The approval gate is intact.", good})
 	}
-	p.text.WriteByte('\n')
-	tones := map[string]tone{StateIntact: good, StateBroken: bad, StateUnknown: doubtful, StateOpen: doubtful}
-	var rows [][]cell
-	for _, f := range c.Findings {
-		rows = append(rows, []cell{{f.State, tones[f.State]}, text("%s", f.Guard), text("%s", f.Says)})
-	}
-	p.table(rows)
+	p.line()
+	levels := map[string]Level{StateIntact: good, StateBroken: bad, StateUnknown: doubtful, StateOpen: doubtful}
+	list(p, "", c.Findings, func(f Finding) []cell { return cells(cell{f.State, levels[f.State]}, f.Guard, f.Says) })
 	return p.String()
 }
 

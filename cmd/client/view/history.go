@@ -30,31 +30,16 @@ func (h History) Text(style Style) string {
 		p.line(cell{fmt.Sprintf("No revision of Release %s in namespace %s was promoted yet.", h.Name, h.Namespace), strong})
 	} else {
 		p.line(cell{fmt.Sprintf("Switches of Release %s in namespace %s, latest first", h.Name, h.Namespace), strong})
-	}
-	rows := [][]cell{{text("EPOCH"), text("TIME"), text("REASON"), text("COLOR"), text("IMAGE"), text("DIGEST"), text("DETAILS")}}
-	for _, e := range h.Switches {
-		rows = append(rows, []cell{text("%d", e.Epoch), text("%s", clock(e.Time.Time)), text("%s", e.Reason), text("%s", e.Color), text("%s", p.Image(e.Image)), text("%s", p.Digest(e.Digest)), text("%s", Details(e))})
-	}
-	if len(h.Switches) > 0 {
-		p.table(rows)
-		if h.Switches[len(h.Switches)-1].Epoch > 1 {
+		rows := [][]cell{cells("EPOCH", "TIME", "REASON", "COLOR", "IMAGE", "DIGEST", "DETAILS")}
+		for _, e := range h.Switches {
+			rows = append(rows, cells(e.Epoch, clock(e.Time.Time), e.Reason, e.Color, p.Image(e.Image), p.Digest(e.Digest), Details(e)))
+		}
+		if p.table(rows); h.Switches[len(h.Switches)-1].Epoch > 1 {
 			p.line(text("  Auditors find earlier switches in the records: kubectl countersign audit export DIR"))
 		}
 	}
 	p.notes(h.Notes)
 	return p.String()
-}
-
-// OlderRevisions says what to do if a rollback cannot restore a revision.
-const OlderRevisions = "Older revisions must pass the gate again: apply one, and get it approved or use break-glass"
-
-// RollbackOf returns the request for the only rollback that needs no approval, and the digest of its target. Both
-// are empty if there is none.
-func RollbackOf(st *v1alpha1.ReleaseStatus) (request, target string) {
-	if target = st.RollbackTarget(); target != "" {
-		return st.Active.RollbackRequest(), target
-	}
-	return "", ""
 }
 
 // Details says who caused a switch.

@@ -70,7 +70,7 @@ func title(p v1alpha1.Part) string { return string(p.Kind) + " " + p.Name }
 
 // hidden names the parts of the candidate that the diff cannot show.
 func (w *World) hidden() Part {
-	part := Part{Name: "NOT SHOWN", Level: LevelBad}
+	part := Part{Name: "NOT SHOWN", Level: bad}
 	for _, p := range w.Unknown(w.status().Candidate.Parts) {
 		part.Says = append(part.Says, fmt.Sprintf("An approval also covers %s, which you cannot see here. Its source has changed, is missing, or you cannot read it. Do not approve it unseen", title(p)))
 	}
@@ -96,7 +96,7 @@ func (w *World) partChanges(before, after v1alpha1.Revision) (all []Part) {
 			section.Says = append(section.Says, "The record of its earlier content is missing or unreadable, so you see all fields")
 		}
 		if now == nil {
-			section.Level, section.Says = LevelBad, []string{"You cannot see the content of " + title(p)}
+			section.Level, section.Says = bad, []string{"You cannot see the content of " + title(p)}
 		} else {
 			section.Changes = changes("", was, approvedPart(*now, after.Images, before.Images))
 			section.Says = append(section.Says, movableTags(now.Pod().Spec, after.Images)...)
@@ -176,6 +176,9 @@ type PartState struct {
 	Healthy bool `json:"healthy"`
 }
 
+// Level is the weight of the state.
+func (s PartState) Level() Level { return map[bool]Level{true: good, false: doubtful}[s.Healthy] }
+
 func (w *World) partStates() (all []PartState) {
 	for _, p := range w.status().Parts {
 		state := fmt.Sprintf("%d/%d Pods available", p.AvailableReplicas, p.Replicas)
@@ -193,7 +196,8 @@ func (w *World) partStates() (all []PartState) {
 }
 
 // partSummary says which workers and CronJobs the candidate adds, changes or removes. It needs only the status.
-func partSummary(st *v1alpha1.ReleaseStatus) (all []string) {
+func partSummary(st *v1alpha1.ReleaseStatus) string {
+	var all []string
 	var before []v1alpha1.Part
 	if st.Active != nil {
 		before = st.Active.Parts
@@ -211,7 +215,7 @@ func partSummary(st *v1alpha1.ReleaseStatus) (all []string) {
 			all = append(all, "removes "+title(p))
 		}
 	}
-	return all
+	return strings.Join(all, ", ")
 }
 
 func hashes(parts []v1alpha1.Part) map[string]string {
@@ -220,20 +224,4 @@ func hashes(parts []v1alpha1.Part) map[string]string {
 		all[title(p)] = p.Hash
 	}
 	return all
-}
-
-func (p *page) partStates(parts []PartState) {
-	if len(parts) == 0 {
-		return
-	}
-	p.section("Workers and CronJobs of the active revision")
-	var rows [][]cell
-	for _, part := range parts {
-		state := cell{part.State, doubtful}
-		if part.Healthy {
-			state.tone = good
-		}
-		rows = append(rows, []cell{text("%s", part.Kind), text("%s", part.Name), text("%s", part.Object), state, text("%s", part.Message)})
-	}
-	p.table(rows)
 }

@@ -125,7 +125,7 @@ func TestDiffShowsOnlyWhatTheDigestCovers(t *testing.T) {
 		w := application()
 		parts := w.status().Candidate.Parts[2:3]
 		got := w.partChanges(v1alpha1.Revision{Parts: parts, Images: []string{"tool:latest@sha256:1"}}, v1alpha1.Revision{Parts: parts, Images: []string{"tool:latest@sha256:2"}})
-		if len(got[0].Changes) != 1 || *got[0].Changes[0].After != "tool:latest@sha256:2" || len(got[0].Says) > 0 {
+		if len(got[0].Changes) != 1 || got[0].Changes[0].After.String() != "tool:latest@sha256:2" || len(got[0].Says) > 0 {
 			t.Errorf("got %+v", got)
 		}
 	})
@@ -139,15 +139,15 @@ func TestStatusShowsPartsAndSteps(t *testing.T) {
 		{Kind: v1alpha1.PartWorker, Name: "mail", Replicas: 2, AvailableReplicas: 1, Message: "a Pod crashes"},
 		{Kind: v1alpha1.PartCronJob, Name: "invoices", UpToDate: true, Suspended: true},
 	}
-	text := StatusOf(w).Text(Style{})
+	text := ReportOf(w).Text(Style{})
 	contains(t, text, "Steps migrate, seed will run", "changes Worker mail, adds Worker fresh, changes CronJob invoices, removes Worker old",
 		"NotStarted  migrate", "shop-mail-active", "1/2 Pods available, not updated yet  a Pod crashes", "suspended")
 	lacks(t, text, "blue", "green", "[]")
-	contains(t, ExplanationOf(w).Text(Style{}), "Steps migrate, seed will run")
+	contains(t, ReportOf(w).Text(Style{}), "Steps migrate, seed will run")
 	contains(t, OverviewOf("prod", []v1alpha1.Release{w.Release}).Text(Style{}), "1 of qa, then step migrate, seed")
 
 	st.Steps = []v1alpha1.StepStatus{{Name: "migrate", Digest: st.Candidate.Digest, State: v1alpha1.StepRunning, Job: v1alpha1.JobStatus{Name: "shop-migrate-1"}}}
-	text = StatusOf(w).Text(Style{})
+	text = ReportOf(w).Text(Style{})
 	contains(t, text, "Running     migrate", "Job shop-migrate-1", "Step seed will run", "Its steps have begun")
 	lacks(t, text, "has no Pods and")
 }

@@ -4,8 +4,8 @@
 package view
 
 import (
+	"encoding/json"
 	"fmt"
-	"regexp"
 	"strings"
 	"time"
 
@@ -46,40 +46,20 @@ func (ps Policies) Text(style Style) string {
 		return p.String()
 	}
 	p.line(cell{"Releases in namespace " + ps.Namespace + " must satisfy all of these policies", strong})
-	p.requirements(ps.Policies)
-	for _, why := range []string{ps.ChangeFreeze, ps.Closed} {
-		if why != "" {
-			p.section("Promotions are blocked")
-			p.message(why, bad)
-		}
-	}
+	p.requirements("", ps.Policies)
+	p.parts([]Part{{Name: "Promotions are blocked", Says: nonEmpty(ps.ChangeFreeze, ps.Closed), Level: bad}})
 	return p.String()
 }
 
-func (p *page) policies(policies []PolicySummary) {
-	if len(policies) == 0 {
-		return
-	}
-	p.section("Policies")
-	p.requirements(policies)
-}
-
-func (p *page) requirements(policies []PolicySummary) {
+func (p *page) requirements(title string, policies []PolicySummary) {
 	var rows [][]cell
 	for _, policy := range policies {
-		for i, requirement := range policy.Requirements {
-			name := ""
-			if i == 0 {
-				name = policy.Name
-			}
-			rows = append(rows, []cell{text("%s", name), text("%s", requirement)})
+		for _, requirement := range policy.Requirements {
+			rows, policy.Name = append(rows, cells(policy.Name, requirement)), ""
 		}
 	}
-	p.table(rows)
+	list(p, title, rows, func(row []cell) []cell { return row })
 }
-
-// position ends the path of an item in a list of names.
-var position = regexp.MustCompile(`\[\d+\]$`)
 
 // summaries describes the policies of a namespace. Only the rules get sentences. All other lines come from
 // the JSON of the spec, so that a new field needs no code here.
@@ -88,19 +68,19 @@ func summaries(policies []v1alpha1.ApprovalPolicy, namespace string, now time.Ti
 		if !approval.Covers(&p, namespace) {
 			continue
 		}
-		policy, last := approval.FromSpec(p.Name, p.Spec), ""
+		policy := approval.FromSpec(p.Name, p.Spec)
 		var lines []string
 		for _, r := range policy.Rules {
 			lines = append(lines, ruleText(p.Name, r))
 		}
 		p.Spec.Rules = nil
 		for _, field := range changes("", nil, p.Spec) {
-			switch path, value := position.ReplaceAllString(field.Path, ""), *field.After; {
-			case strings.HasSuffix(path, "["+value+"].name"): // the paths of the other fields have this name
-			case path == last:
-				lines[len(lines)-1] += ", " + value
-			default:
-				lines, last = append(lines, path+": "+value), path
+			values := []string{field.After.String()}
+			if field.After[0] == '[' {
+				_ = json.Unmarshal([]byte(field.After), &values) // it is a list of texts
+			}
+			if !strings.HasSuffix(field.Path, "["+values[0]+"].name") { // the paths of the other fields have this name
+				lines = append(lines, field.Path+": "+strings.Join(values, ", "))
 			}
 		}
 		if at := approval.NextWindow([]approval.Policy{policy}, now); at != "" {
@@ -112,15 +92,11 @@ func summaries(policies []v1alpha1.ApprovalPolicy, namespace string, now time.Ti
 }
 
 func ruleText(policy string, r approval.Rule) string {
-	var who []string
-	who = append(who, r.Users...)
-	for _, g := range r.Groups {
-		who = append(who, "members of "+g)
-	}
+	var byRBAC []string
 	if r.RBAC {
-		who = append(who, "users with RBAC verb approve on approvalrules/"+approval.RuleID(policy, r.Name))
+		byRBAC = []string{approval.RuleID(policy, r.Name)}
 	}
-	says := fmt.Sprintf("%s: %s from %s", r.Name, plural(r.RequiredApprovals, "approval"), strings.Join(who, ", "))
+	says := fmt.Sprintf("%s: %s from %s", r.Name, plural(r.RequiredApprovals, "approval"), people(r.Users, r.Groups, byRBAC))
 	if r.CanVeto {
 		says += " (each can veto)"
 	}

@@ -39,7 +39,7 @@ func eachField(path string, v reflect.Value, visit func(path string, set func())
 }
 
 func underPolicy(spec v1alpha1.ApprovalPolicySpec) *World {
-	w := &World{Policies: []v1alpha1.ApprovalPolicy{{ObjectMeta: metav1.ObjectMeta{Name: "strict"}, Spec: spec}}}
+	w := &World{Person: &Person{}, Policies: []v1alpha1.ApprovalPolicy{{ObjectMeta: metav1.ObjectMeta{Name: "strict"}, Spec: spec}}}
 	w.Release.Namespace, w.Release.Status.Candidate = "shop", &v1alpha1.CandidateStatus{}
 	return w
 }
@@ -47,9 +47,9 @@ func underPolicy(spec v1alpha1.ApprovalPolicySpec) *World {
 func TestPoliciesShowEachField(t *testing.T) {
 	w := underPolicy(v1alpha1.ApprovalPolicySpec{Namespaces: []string{"shop"}})
 	eachField("spec", reflect.ValueOf(&w.Policies[0].Spec).Elem(), func(path string, set func()) {
-		listed, explained := PoliciesOf(w.Policies, "shop", w.Now).Policies, ExplanationOf(w).Policies
+		listed, explained := PoliciesOf(w.Policies, "shop", w.Now).Policies, ReportOf(w).Policies
 		set()
-		if reflect.DeepEqual(listed, PoliciesOf(w.Policies, "shop", w.Now).Policies) || reflect.DeepEqual(explained, ExplanationOf(w).Policies) {
+		if reflect.DeepEqual(listed, PoliciesOf(w.Policies, "shop", w.Now).Policies) || reflect.DeepEqual(explained, ReportOf(w).Policies) {
 			t.Errorf("policies or explain has no line for %s", path)
 		}
 	})
@@ -63,11 +63,13 @@ func TestLinesOfAStrictPolicy(t *testing.T) {
 		Requirements:   v1alpha1.Requirements{ApprovalBeforeStart: true, CheckTemplates: []string{"healthy", "errors"}},
 		OtherWorkloads: v1alpha1.OtherWorkloads{Action: v1alpha1.RefuseOthers},
 	})
-	for _, text := range []string{PoliciesOf(w.Policies, "shop", w.Now).Text(Style{}), ExplanationOf(w).Text(Style{})} {
+	for _, text := range []string{PoliciesOf(w.Policies, "shop", w.Now).Text(Style{}), ReportOf(w).Text(Style{})} {
 		contains(t, text, "qa: 1 approval from members of qa", "requirements.approvalBeforeStart: true", "requirements.checkTemplates: healthy, errors",
 			"otherWorkloads.action: Refuse", "people[alice].users: a, b")
 	}
 }
+
+var personal = map[string]authenticationv1.ExtraValue{"login": {"personal"}}
 
 // A RoleBinding does not let an approver read the policies, because they are cluster-scoped.
 func TestBallotWithoutThePolicies(t *testing.T) {
@@ -86,14 +88,14 @@ func TestBallotWithoutThePolicies(t *testing.T) {
 		"a veto":                 {func(w *World) { w.Release.Status.Candidate.VetoTime = &metav1.Time{} }, false, true},
 		"the user may only read": {func(w *World) { w.Person.ReadOnly = true }, false, false},
 	} {
-		w := &World{PoliciesHidden: true, Person: &Person{User: "bob", Extra: map[string]authenticationv1.ExtraValue{"login": {"personal"}}}}
+		w := &World{PoliciesHidden: true, Person: &Person{User: "bob", Extra: personal}}
 		hash, err := digest.SpecHash(w.Release.Spec)
 		if err != nil {
 			t.Fatal(err)
 		}
 		w.Release.Status.Candidate = &v1alpha1.CandidateStatus{Digest: "d", SpecHash: hash, Authors: []string{"dev"}}
 		tc.change(w)
-		if b := BallotOf(w, nil); (b.Seat != "") != tc.approve || b.MayReject != tc.reject || !b.Unsure {
+		if b := YouOf(w); b.MayApprove != tc.approve || b.MayReject != tc.reject || !b.Unsure {
 			t.Errorf("%s: got %+v", name, b)
 		}
 	}

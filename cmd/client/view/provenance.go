@@ -59,7 +59,7 @@ func commitOf(change v1alpha1.Change) Commit {
 
 // provenanceParts shows the content of attestations. Problems come first.
 func provenanceParts(all []v1alpha1.Provenance) []Part {
-	missing, uncut, vendor := Part{Name: "Missing attestations", Level: LevelBad}, Part{Name: "Unknown authors", Level: LevelWarn}, Part{Name: "Vendor images"}
+	missing, uncut, vendor := Part{Name: "Missing attestations", Level: bad}, Part{Name: "Unknown authors", Level: doubtful}, Part{Name: "Vendor images"}
 	var lists []Part
 	for _, p := range all {
 		subject := approval.ShortSubject(p.Subject)
@@ -105,8 +105,8 @@ type ProvenanceSummary struct {
 	Missing bool
 }
 
-// SummaryOf shortens the provenance of a candidate.
-func SummaryOf(all []v1alpha1.Provenance) (s ProvenanceSummary) {
+// summarize shortens the provenance of a candidate.
+func summarize(all []v1alpha1.Provenance) (s ProvenanceSummary) {
 	latest := ""
 	for _, p := range all {
 		s.Missing, s.More = s.Missing || p.Problem != "", s.More || p.Omitted > 0
@@ -142,13 +142,12 @@ func (w *World) provenance() []Part {
 // commitsInStatus is the number of commits that the command status shows for each subject.
 const commitsInStatus = 3
 
-// latestProvenance has only the latest commits.
-func (w *World) latestProvenance() []Part {
-	parts := w.provenance()
+// latest keeps only the latest commits.
+func latest(rel *v1alpha1.Release, parts []Part) []Part {
 	for i, part := range parts {
 		if more := len(part.Commits) - commitsInStatus; more > 0 {
 			parts[i].Commits = part.Commits[:commitsInStatus]
-			parts[i].Says = slices.Insert(part.Says, 0, "To see "+plural(more, "more commit")+": "+Line(&w.Release, "diff"))
+			parts[i].Says = slices.Insert(part.Says, 0, "To see "+plural(more, "more commit")+": "+Line(rel, "diff"))
 		}
 	}
 	return parts
@@ -158,9 +157,7 @@ func (w *World) latestProvenance() []Part {
 func (p *page) commit(c Commit) {
 	p.line(cell{"  " + c.ID(), doubtful}, text("%q", c.Title))
 	p.line(text("    %s", c.People()))
-	if c.URL != "" {
-		p.line(text("    %s", c.URL))
-	}
+	p.lineIf(c.URL, "    %s")
 	for _, t := range c.Tickets {
 		p.line(text("    ticket %s", strings.TrimSpace(t.ID+" "+t.URL)))
 	}

@@ -37,7 +37,7 @@ func TestReportsShowProvenance(t *testing.T) {
 	w := attestedWorld(image, v1alpha1.Provenance{Subject: "redis:7", Vendor: true}, v1alpha1.Provenance{Subject: v1alpha1.ManifestsSubject, Problem: "it is not signed"})
 	diff := DiffOf(w)
 	for name, report := range map[string]interface{ Text(Style) string }{
-		"diff": diff, "status": StatusOf(w), "explain": ExplanationOf(w),
+		"diff": diff, "status": ReportOf(w), "explain": ReportOf(w),
 		"several": TogetherOf([]Member{{Name: "a", Diff: &diff}, {Name: "b", Diff: &diff}}),
 	} {
 		got := report.Text(Style{})
@@ -54,7 +54,7 @@ func TestReportsShowProvenance(t *testing.T) {
 
 func TestStatusCountsTheCommitsThatItOmits(t *testing.T) {
 	w := attestedWorld(attestedImage(make([]v1alpha1.Change, commitsInStatus+2)...))
-	if got := StatusOf(w).Text(Style{}); !strings.Contains(got, "To see 2 more commits: kubectl countersign diff shop -n prod") {
+	if got := ReportOf(w).Text(Style{}); !strings.Contains(got, "To see 2 more commits: kubectl countersign diff shop -n prod") {
 		t.Error(got)
 	}
 }
@@ -92,7 +92,7 @@ func TestOnlyHTTPSIsALink(t *testing.T) {
 func TestBallotKnowsAttestations(t *testing.T) {
 	public, _ := x509.MarshalPKIXPublicKey(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)).Public())
 	key := string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: public}))
-	ballot := func(user string, change func(*v1alpha1.CandidateStatus)) Ballot {
+	ballot := func(user string, change func(*v1alpha1.CandidateStatus)) *You {
 		w := attestedWorld(attestedImage())
 		w.Person = &Person{User: user, Groups: []string{"qa"}, Extra: map[string]authenticationv1.ExtraValue{"id": {"1"}}}
 		w.Policies = []v1alpha1.ApprovalPolicy{{ObjectMeta: metav1.ObjectMeta{Name: "prod"}, Spec: v1alpha1.ApprovalPolicySpec{
@@ -106,7 +106,7 @@ func TestBallotKnowsAttestations(t *testing.T) {
 		c.Contributors = []v1alpha1.Contributor{{Account: "github:alice", Commit: "c1", Title: "Fix the cart"}}
 		c.SpecHash, _ = digest.SpecHash(w.Release.Spec)
 		change(c)
-		return BallotOf(w, nil)
+		return YouOf(w)
 	}
 	same := func(*v1alpha1.CandidateStatus) {}
 	if b := ballot("alice@example.com", same); b.Seat != "" || !strings.Contains(b.Why, "Fix the cart") {

@@ -4,6 +4,7 @@
 package view
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -28,28 +29,21 @@ const stepNotStarted v1alpha1.StepState = "NotStarted"
 
 // Level is the weight of the state.
 func (s StepState) Level() Level {
-	switch s.State {
-	case v1alpha1.StepSucceeded:
-		return LevelGood
-	case v1alpha1.StepFailed, v1alpha1.StepUnknown:
-		return LevelBad
-	default:
-		return LevelWarn
-	}
+	return cmp.Or(map[v1alpha1.StepState]Level{v1alpha1.StepSucceeded: good, v1alpha1.StepFailed: bad, v1alpha1.StepUnknown: bad}[s.State], doubtful)
 }
 
 func (w *World) stepStates() (all []StepState) {
 	for _, s := range w.status().Steps {
 		all = append(all, StepState{s.Name, s.State, s.Digest, s.Job.Name, s.Message})
 	}
-	for _, name := range StepsAhead(&w.Release) {
+	for _, name := range stepsAhead(&w.Release) {
 		all = append(all, StepState{Name: name, State: stepNotStarted, Digest: w.status().Candidate.Digest})
 	}
 	return all
 }
 
-// StepsAhead returns the names of the steps that have yet to start for the candidate.
-func StepsAhead(rel *v1alpha1.Release) (names []string) {
+// stepsAhead returns the names of the steps that have yet to start for the candidate.
+func stepsAhead(rel *v1alpha1.Release) (names []string) {
 	c := rel.Status.Candidate
 	if c == nil || undoing(&rel.Status) {
 		return nil
@@ -68,14 +62,6 @@ func Unstarted(rel *v1alpha1.Release) bool {
 	return c != nil && (c.Size == v1alpha1.NoSize || rel.Spec.Colorless())
 }
 
-// PartSummary says which workers and CronJobs the candidate adds, changes or removes. It is empty if there are none.
-func PartSummary(rel *v1alpha1.Release) string {
-	if rel.Status.Candidate == nil {
-		return ""
-	}
-	return strings.Join(partSummary(&rel.Status), ", ")
-}
-
 // Ahead says what an approval of the candidate starts. It needs only the Release.
 func Ahead(rel *v1alpha1.Release) (says []string) {
 	st := &rel.Status
@@ -83,10 +69,10 @@ func Ahead(rel *v1alpha1.Release) (says []string) {
 	if c == nil || c.Halted != nil || undoing(st) || st.Switch.InFlight() {
 		return nil
 	}
-	if names := StepsAhead(rel); len(names) > 0 {
+	if names := stepsAhead(rel); len(names) > 0 {
 		says = append(says, willRun(names))
 	}
-	if summary := PartSummary(rel); summary != "" {
+	if summary := partSummary(st); summary != "" {
 		says = append(says, "The promotion "+summary)
 	}
 	switch {
@@ -109,7 +95,7 @@ func willRun(steps []string) string {
 }
 
 // ahead is the section that approvers read first.
-func ahead(says []string) Part { return Part{Name: "After the approval", Level: LevelWarn, Says: says} }
+func ahead(says []string) Part { return Part{Name: "After the approval", Level: doubtful, Says: says} }
 
 // stepChanges has a section for each step. A step runs for each revision, so an unchanged one has a section too.
 func (w *World) stepChanges() (all []Part) {
@@ -137,26 +123,4 @@ func (w *World) stepChanges() (all []Part) {
 		}
 	}
 	return all
-}
-
-func (p *page) stepStates(steps []StepState) {
-	if len(steps) == 0 {
-		return
-	}
-	p.section("Steps")
-	var rows [][]cell
-	for _, s := range steps {
-		job := ""
-		if s.JobName != "" {
-			job = "Job " + s.JobName
-		}
-		rows = append(rows, []cell{{string(s.State), levels[s.Level()]}, text("%s", s.Name), text("%s", p.Digest(s.Digest)), text("%s", job), text("%s", s.Message)})
-	}
-	p.table(rows)
-}
-
-func (p *page) ahead(says []string) {
-	if len(says) > 0 {
-		p.part(ahead(says))
-	}
 }

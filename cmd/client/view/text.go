@@ -6,6 +6,7 @@ package view
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -20,27 +21,45 @@ type Style struct {
 	Wide bool
 }
 
-// tone is the meaning of a text, which decides its color.
-type tone int
+// Level is the weight of a text. It decides the color in a terminal, and is a class in the style sheet of the web pages.
+type Level string
 
-const (
-	plain tone = iota
-	strong
-	good
-	bad
-	doubtful
-)
+const plain, strong, good, doubtful, bad Level = "", "strong", "good", "warn", "bad"
 
-var escapes = map[tone]string{strong: "\x1b[1m", good: "\x1b[32m", bad: "\x1b[31m", doubtful: "\x1b[33m"}
+var escapes = map[Level]string{strong: "\x1b[1m", good: "\x1b[32m", bad: "\x1b[31m", doubtful: "\x1b[33m"}
 
 const reset = "\x1b[0m"
 
 type cell struct {
-	text string
-	tone tone
+	text  string
+	level Level
 }
 
 func text(format string, args ...any) cell { return cell{text: fmt.Sprintf(format, args...)} }
+
+// cells makes a row of cells, and of other values in their usual format.
+func cells(values ...any) (row []cell) {
+	for _, v := range values {
+		c, is := v.(cell)
+		if !is {
+			c.text = fmt.Sprint(v)
+		}
+		row = append(row, c)
+	}
+	return row
+}
+
+// unlessEmpty formats a value. It returns an empty string for the zero value.
+func unlessEmpty[T comparable](value T, format string) string {
+	if value == *new(T) {
+		return ""
+	}
+	return fmt.Sprintf(format, value)
+}
+
+func nonEmpty(all ...string) []string {
+	return slices.DeleteFunc(all, func(s string) bool { return s == "" })
+}
 
 // page collects the lines of a report.
 type page struct {
@@ -50,7 +69,7 @@ type page struct {
 
 func (p *page) paint(c cell) string {
 	s := printable(c.text)
-	if escape := escapes[c.tone]; p.Color && escape != "" && s != "" {
+	if escape := escapes[c.level]; p.Color && escape != "" && s != "" {
 		return escape + s + reset
 	}
 	return s
@@ -64,6 +83,24 @@ func (p *page) line(cells ...cell) {
 		p.text.WriteString(p.paint(c))
 	}
 	p.text.WriteByte('\n')
+}
+
+func (p *page) lineIf(value, format string) {
+	if value != "" {
+		p.line(text(format, value))
+	}
+}
+
+// list prints a table with a row for each item, below an optional title. It prints nothing without items.
+func list[T any](p *page, title string, items []T, row func(T) []cell) {
+	var rows [][]cell
+	for _, item := range items {
+		rows = append(rows, row(item))
+	}
+	if title != "" && len(rows) > 0 {
+		p.section(title)
+	}
+	p.table(rows)
 }
 
 func (p *page) section(title string) {
@@ -99,7 +136,7 @@ func (p *page) table(rows [][]cell) {
 
 // message prints a message of the operator or of the plugin. It stays in one line, so that text of
 // others inside it cannot look like a message of its own.
-func (p *page) message(message string, tone tone) { p.line(cell{"  " + message, tone}) }
+func (p *page) message(message string, level Level) { p.line(cell{"  " + message, level}) }
 
 func (p *page) String() string { return p.text.String() }
 

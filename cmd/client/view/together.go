@@ -5,7 +5,6 @@ package view
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -43,7 +42,7 @@ const (
 
 // Label names the Release, for example prod/shop/web. A Member for a whole cluster has only a context.
 func (m Member) Label() string {
-	return cmp.Or(strings.Join(slices.DeleteFunc([]string{m.Context, m.Namespace, m.Name}, func(s string) bool { return s == "" }), "/"), "-")
+	return cmp.Or(strings.Join(nonEmpty(m.Context, m.Namespace, m.Name), "/"), "-")
 }
 
 // Members lists what a decision does to each Release.
@@ -52,12 +51,10 @@ type Members []Member
 // Text prints the list.
 func (all Members) Text(style Style) string {
 	p := &page{Style: style}
-	tones := map[State]tone{StateReady: doubtful, StateFailed: bad, StateDone: good}
-	var rows [][]cell
-	for _, m := range all {
-		rows = append(rows, []cell{{string(m.State), tones[m.State]}, {m.Label(), strong}, text("%s", m.Says)})
-	}
-	p.table(rows)
+	levels := map[State]Level{StateReady: doubtful, StateFailed: bad, StateDone: good}
+	list(p, "", all, func(m Member) []cell {
+		return cells(cell{string(m.State), levels[m.State]}, cell{m.Label(), strong}, m.Says)
+	})
 	return p.String()
 }
 
@@ -76,45 +73,35 @@ type Group struct {
 	Parts    []Part
 }
 
-const irreversiblePart = "Irreversible"
-
-// fact is a change or a note in a part of a diff. Equal facts are shown once.
-type fact struct {
-	part, says, path, before, after string
-	hadValue, hasValue              bool
-	// commit is a Commit as JSON, so that Go can compare facts.
-	commit string
-}
-
 // TogetherOf groups the changes of the members.
 func TogetherOf(members []Member) (t Together) {
 	members = slices.DeleteFunc(slices.Clone(members), func(m Member) bool { return m.Name == "" })
-	var facts []fact
-	owners, headings := map[fact][]int{}, map[fact]Part{}
+	// A fact is a part with one commit, change or note. Equal facts are shown once.
+	var facts []Part
+	owners := map[string][]int{}
+	key := func(fact Part) string { return fmt.Sprintf("%#v", fact) }
 	for i, m := range members {
 		if m.Diff == nil {
 			continue
 		}
 		t.reviewed = append(t.reviewed, m)
-		for _, f := range factsOf(m.Diff) {
-			if owners[f] == nil {
-				facts, headings[f] = append(facts, f), headingOf(m.Diff, f.part)
-			}
-			if !slices.Contains(owners[f], i) {
-				owners[f] = append(owners[f], i)
+		for _, fact := range factsOf(m.Diff) {
+			if k := key(fact); owners[k] == nil {
+				facts, owners[k] = append(facts, fact), []int{i}
+			} else if !slices.Contains(owners[k], i) {
+				owners[k] = append(owners[k], i)
 			}
 		}
 	}
-	var twins [][]int
+	var twins, sets [][]int
 	twins, t.Absent = twinsOf(members)
-	var sets [][]int
 	parts := map[string][]Part{}
-	for _, f := range facts {
-		key := fmt.Sprint(owners[f])
-		if parts[key] == nil {
-			sets = append(sets, owners[f])
+	for _, fact := range facts {
+		set := owners[key(fact)]
+		if parts[fmt.Sprint(set)] == nil {
+			sets = append(sets, set)
 		}
-		parts[key] = f.addTo(parts[key], headings[f])
+		parts[fmt.Sprint(set)] = merge(parts[fmt.Sprint(set)], fact)
 	}
 	slices.SortStableFunc(sets, func(a, b []int) int { return len(b) - len(a) })
 	for _, set := range sets {
@@ -133,84 +120,38 @@ func TogetherOf(members []Member) (t Together) {
 }
 
 // factsOf returns everything that a diff tells an approver.
-func factsOf(d *Diff) (all []fact) {
-	say := func(part string, says ...string) {
-		for _, s := range says {
-			all = append(all, fact{part: part, says: s})
-		}
+func factsOf(d *Diff) (all []Part) {
+	verdict := Part{Name: "Digest", Says: append([]string{"The digest is not verified, so the list of changes may be incomplete"}, d.Digest.Why...)}
+	if d.Digest.Matches {
+		verdict.Says[0] = "The digest matches the objects in the cluster"
+	} else if d.Digest.Differs() {
+		verdict.Says[0] = "The digest DOES NOT MATCH the objects in the cluster"
 	}
 	if d.Irreversible {
-		say(irreversiblePart, "The candidate is marked irreversible, so Countersign will not roll it back automatically")
+		all = []Part{{Name: "Irreversible", Level: bad, Says: []string{"The candidate is marked irreversible, so Countersign will not roll it back automatically"}}}
 	}
-	say("Authors", d.Authors...)
-	for _, part := range d.Parts {
-		for _, c := range part.Commits {
-			raw, _ := json.Marshal(c) // it has only strings
-			all = append(all, fact{part: part.Name, commit: string(raw)})
+	for _, p := range slices.Concat([]Part{{Name: "Authors", Says: d.Authors}}, d.Parts, []Part{verdict, {Name: "Notes", Says: d.Notes}}) {
+		for _, c := range p.Commits {
+			all = append(all, Part{Name: p.Name, Level: p.Level, Commits: []Commit{c}})
 		}
-		for _, c := range part.Changes {
-			f := fact{part: part.Name, path: c.Path, hadValue: c.Before != nil, hasValue: c.After != nil}
-			if f.hadValue {
-				f.before = *c.Before
-			}
-			if f.hasValue {
-				f.after = *c.After
-			}
-			all = append(all, f)
+		for _, c := range p.Changes {
+			all = append(all, Part{Name: p.Name, Level: p.Level, Changes: []Change{c}})
 		}
-		say(part.Name, part.Says...)
+		for _, says := range p.Says {
+			all = append(all, Part{Name: p.Name, Level: p.Level, Says: []string{says}})
+		}
 	}
-	switch {
-	case d.Digest.Matches:
-		say("Digest", "The digest matches the objects in the cluster")
-	case d.Digest.Differs():
-		say("Digest", "The digest DOES NOT MATCH the objects in the cluster")
-	default:
-		say("Digest", "The digest is not verified, so the list of changes may be incomplete")
-	}
-	say("Digest", d.Digest.Why...)
-	say("Notes", d.Notes...)
 	return all
 }
 
-// headingOf returns a part of a diff without its content.
-func headingOf(d *Diff, name string) Part {
-	for _, part := range d.Parts {
-		if part.Name == name {
-			part.Changes, part.Commits, part.Says = nil, nil, nil
-			return part
-		}
-	}
-	if name == irreversiblePart {
-		return Part{Name: name, Level: LevelBad}
-	}
-	return Part{Name: name}
-}
-
-// addTo adds the fact to its part, which begins as the heading.
-func (f fact) addTo(parts []Part, heading Part) []Part {
-	i := slices.IndexFunc(parts, func(p Part) bool { return p.Name == f.part })
+// merge adds the content of a part to the one with the same name.
+func merge(parts []Part, more Part) []Part {
+	i := slices.IndexFunc(parts, func(p Part) bool { return p.Name == more.Name })
 	if i < 0 {
-		i, parts = len(parts), append(parts, heading)
+		return append(parts, more)
 	}
-	if f.commit != "" {
-		var c Commit
-		_ = json.Unmarshal([]byte(f.commit), &c) // factsOf wrote it
-		parts[i].Commits = append(parts[i].Commits, c)
-		return parts
-	}
-	if !f.hadValue && !f.hasValue {
-		parts[i].Says = append(parts[i].Says, f.says)
-		return parts
-	}
-	c := Change{Path: f.path}
-	if f.hadValue {
-		c.Before = &f.before
-	}
-	if f.hasValue {
-		c.After = &f.after
-	}
-	parts[i].Changes = append(parts[i].Changes, c)
+	p := &parts[i]
+	p.Commits, p.Changes, p.Says = append(p.Commits, more.Commits...), append(p.Changes, more.Changes...), append(p.Says, more.Says...)
 	return parts
 }
 
@@ -250,9 +191,7 @@ func (t Together) Text(style Style) string {
 	groups := func(title string, all []Group) {
 		for _, g := range all {
 			p.section("== " + title + " " + strings.Join(g.Releases, ", "))
-			for _, part := range g.Parts {
-				p.part(part)
-			}
+			p.parts(g.Parts)
 		}
 	}
 	if len(t.Absent)+len(t.Differences) > 0 {
@@ -263,12 +202,7 @@ func (t Together) Text(style Style) string {
 	}
 	groups("Only in", t.Differences)
 	groups("Changes of", t.Changes)
-	p.section("== Candidates")
-	var rows [][]cell
-	for _, m := range t.reviewed {
-		rows = append(rows, []cell{text("%s", m.Label()), text("%s", m.Digest)})
-	}
-	p.table(rows)
+	list(p, "== Candidates", t.reviewed, func(m Member) []cell { return cells(m.Label(), m.Digest) })
 	return p.String() + "\n"
 }
 

@@ -6,6 +6,8 @@ package view
 import (
 	"strings"
 	"testing"
+
+	"github.com/countersign/countersign/controllers/rules/jsondiff"
 )
 
 func TestTogether(t *testing.T) {
@@ -13,7 +15,8 @@ func TestTogether(t *testing.T) {
 		f := strings.Split(label, "/")
 		return Member{Context: f[0], Namespace: f[1], Name: f[2], Digest: "digest of " + label, Diff: &Diff{Parts: []Part{{Name: "Pod template", Changes: changes}}}}
 	}
-	image, debug := Change{Path: "image", Before: new("v1"), After: new("v2")}, Change{Path: "DEBUG", After: new("on")}
+	value := jsondiff.ValueOf
+	image, debug := Change{Path: "image", Before: value("v1"), After: value("v2")}, Change{Path: "DEBUG", After: value("on")}
 	for _, row := range []struct {
 		name    string
 		members []Member
@@ -31,9 +34,9 @@ func TestTogether(t *testing.T) {
 			[]string{"Only in prod/a/shop", "image: v1 -> v2"}, "Changes of"},
 		{"one cluster lacks a Release", []Member{member("prod/a/shop", image), member("prod/b/shop", image), member("dr/a/shop", image)},
 			[]string{"prod/b/shop has no counterpart in dr", "image: v1 -> v2"}, "Only in"},
-		{"an empty value is not a missing one", []Member{member("/a/shop", Change{Path: "A", Before: new("1"), After: new("")}), member("/a/mail", Change{Path: "A", Before: new("1")})},
-			[]string{"~ A: 1 -> ", "- A: 1"}, "Differences"},
-		{"hidden characters", []Member{member("/a/shop", Change{Path: "A", After: new("\x1b[2J\n== Candidates")})}, []string{`\u001b[2J\n== Candidates`}, "\x1b"},
+		{"an empty value is not a missing one", []Member{member("/a/shop", Change{Path: "A", Before: value("1"), After: value("")}), member("/a/mail", Change{Path: "A", Before: value("1")})},
+			[]string{`~ A: "1" -> ""`, `- A: "1"`}, "Differences"},
+		{"hidden characters", []Member{member("/a/shop", Change{Path: "A", After: value("\x1b[2J\n== Candidates")})}, []string{`\u001b[2J\n== Candidates`}, "\x1b"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			got := TogetherOf(row.members).Text(Style{})

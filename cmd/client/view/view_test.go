@@ -45,6 +45,7 @@ func TestPrintable(t *testing.T) {
 		"two\nlines":                             `two\nlines`,
 		"right \u202e to left":                   `right \u202e to left`,
 		"nothing\u200bto see":                    `nothing\u200bto see`,
+		"ok\u00a0# x\u2800":                      `ok\u00a0# x\u2800`,
 		"a\rb":                                   `a\u000db`,
 		"a" + strings.Repeat(" ", 99) + "Digest": "a(99 spaces)Digest",
 		"next line\u2028of text":                 `next line\u2028of text`,
@@ -54,61 +55,19 @@ func TestPrintable(t *testing.T) {
 		}
 	}
 	p := &page{}
-	p.part(Part{Name: "x", Changes: changes("", map[string]string{"a": "1"}, map[string]string{"a": "\x1b[8m2"})})
+	p.parts([]Part{{Name: "x", Changes: changes("", map[string]string{"a": "1"}, map[string]string{"a": "\x1b[8m2"})}})
 	if strings.Contains(p.String(), "\x1b") {
 		t.Errorf("%q has an escape sequence that its author wrote", p)
 	}
 }
 
 func TestColor(t *testing.T) {
-	page := func(s Style) string { return Status{Name: "shop", Phase: v1alpha1.PhaseStable}.Text(s) }
+	page := func(s Style) string {
+		return Report{Summary: Summary{Name: "shop", Phase: v1alpha1.PhaseStable}}.Text(s)
+	}
 	if strings.Contains(page(Style{}), "\x1b") || !strings.Contains(page(Style{Color: true}), "\x1b[32mStable\x1b[0m") {
 		t.Error("colors do not follow the style")
 	}
-}
-
-func TestChanges(t *testing.T) {
-	type m = map[string]any
-	for _, row := range []struct {
-		name          string
-		before, after any
-		want          string
-	}{
-		{"nothing", m{"a": 1}, m{"a": 1}, ""},
-		{"a value", m{"a": 1}, m{"a": 2}, "~a 1 2"},
-		{"added and removed", m{"a": 1}, m{"b": true}, "-a 1 +b true"},
-		{"by names", m{"l": []any{m{"name": "x", "v": 1}, m{"name": "y", "v": 2}}}, m{"l": []any{m{"name": "y", "v": 3}, m{"name": "x", "v": 1}}}, "~l in this order x, y y, x ~l[y].v 2 3"},
-		{"by position if names are not unique", m{"l": []any{m{"name": "x", "v": 1}, m{"name": "x", "v": 2}}}, m{"l": []any{m{"name": "x", "v": 1}, m{"name": "x", "v": 3}}}, "~l[1].v 2 3"},
-		{"a key with dots", m{"a": m{"x.y/z": "1"}}, m{"a": m{"x.y/z": "2"}}, `~a["x.y/z"] 1 2`},
-		{"large numbers", m{"a": int64(9007199254740993)}, m{"a": int64(9007199254740992)}, "~a 9007199254740993 9007199254740992"},
-		{"from nothing", nil, m{"a": m{}}, "+a {}"},
-	} {
-		var got []string
-		for _, c := range changes("", row.before, row.after) {
-			switch {
-			case c.Before == nil:
-				got = append(got, "+"+c.Path+" "+*c.After)
-			case c.After == nil:
-				got = append(got, "-"+c.Path+" "+*c.Before)
-			default:
-				got = append(got, "~"+c.Path+" "+*c.Before+" "+*c.After)
-			}
-		}
-		if strings.Join(got, " ") != row.want {
-			t.Errorf("%s: %q, want %q", row.name, got, row.want)
-		}
-	}
-}
-
-// TestHiddenChanges checks changes that a comparison by names would not notice.
-func TestHiddenChanges(t *testing.T) {
-	t.Run("sec/173 the order of init containers", func(t *testing.T) {
-		fetch, verify := corev1.Container{Name: "fetch"}, corev1.Container{Name: "verify"}
-		got := changes("", corev1.PodSpec{InitContainers: []corev1.Container{fetch, verify}}, corev1.PodSpec{InitContainers: []corev1.Container{verify, fetch}})
-		if len(got) != 1 || *got[0].Before != "fetch, verify" || *got[0].After != "verify, fetch" {
-			t.Errorf("got %+v", got)
-		}
-	})
 }
 
 // TestConfig checks that the diff shows the data of ConfigMaps, but only hashes of Secrets.
@@ -133,7 +92,7 @@ func TestConfig(t *testing.T) {
 	}}
 	w.Release.Status.Candidate = c
 	p := &page{}
-	p.part(w.config())
+	p.parts([]Part{w.config()})
 	for _, want := range []string{"~ ConfigMap log data.level: info -> debug", `+ ConfigMap log binaryData["evil.conf"]: eA==`, "does not cover the data of Secret live", "~ Secret key: hmac-sha256:1 -> hmac-sha256:2", "- Secret gone: hmac-sha256:3"} {
 		if !strings.Contains(p.String(), want) {
 			t.Errorf("it prints\n%s\nwant %q", p, want)
@@ -300,7 +259,7 @@ func TestDiffOfTags(t *testing.T) {
 		before, after := []string{row.before}, []string{row.after}
 		got := ""
 		for _, c := range changes("", original(unpinned(template(row.before), before, after), nil), original(unpinned(template(row.after), after, before), nil)) {
-			got += *c.Before + " -> " + *c.After
+			got += c.Before.String() + " -> " + c.After.String()
 		}
 		if got != row.want {
 			t.Errorf("from %s to %s it shows %q, want %q", row.before, row.after, got, row.want)
@@ -313,7 +272,7 @@ func TestExplainAfterRoleWasRemoved(t *testing.T) {
 	digest := "sha256:" + strings.Repeat("c", 64)
 	envelope := envelopeOf(t, receipt.Statement{User: "bob", Permitted: []string{"prod.owner"}})
 	at := metav1.Now()
-	w := World{Now: at.Time, Policies: []v1alpha1.ApprovalPolicy{{ObjectMeta: metav1.ObjectMeta{Name: "prod"}, Spec: v1alpha1.ApprovalPolicySpec{
+	w := World{Now: at.Time, Person: &Person{}, Policies: []v1alpha1.ApprovalPolicy{{ObjectMeta: metav1.ObjectMeta{Name: "prod"}, Spec: v1alpha1.ApprovalPolicySpec{
 		Namespaces: []string{"shop"}, ValidFor: metav1.Duration{Duration: time.Hour},
 		Rules: []v1alpha1.ApprovalRule{{Name: "owner", RequiredApprovals: 1, RBAC: true}},
 	}}}}
@@ -321,11 +280,11 @@ func TestExplainAfterRoleWasRemoved(t *testing.T) {
 	w.Release.Annotations = map[string]string{v1alpha1.VotePrefix + "bob": digest, v1alpha1.ReceiptPrefix + "bob": receipt.Format("bob", digest, envelope)}
 	w.Release.Status.Candidate = &v1alpha1.CandidateStatus{Digest: digest, Authors: []string{"dev"}}
 	w.Release.Status.Votes = []v1alpha1.VoteStatus{{Slot: "bob", User: "bob", Decision: "approve", Why: "no rule names bob", Time: &at}}
-	if e := ExplanationOf(&w); len(e.Missing) != 1 {
+	if e := ReportOf(&w); len(e.Missing) != 1 {
 		t.Errorf("it lacks %+v, want the seat of prod/owner", e.Missing)
 	}
 	w.Release.Status.Votes[0].Counted = true
-	if e := ExplanationOf(&w); len(e.Missing) != 0 {
+	if e := ReportOf(&w); len(e.Missing) != 0 {
 		t.Errorf("it lacks %+v, want nothing", e.Missing)
 	}
 }
@@ -354,8 +313,8 @@ func TestExplainOffersBreakGlass(t *testing.T) {
 	w.Release.Namespace, w.Release.Name = "prod", "shop"
 	w.Release.Status.Candidate = &v1alpha1.CandidateStatus{Digest: "sha256:1", Authors: []string{"dev"}}
 	for user, want := range map[string]bool{"erin": true, "dev": false} {
-		w.Person = &Person{User: user, Groups: []string{"on-call"}}
-		if text := ExplanationOf(&w).Text(Style{}); strings.Contains(text, "kubectl countersign break-glass shop -n prod --ticket") != want {
+		w.Person = &Person{User: user, Groups: []string{"on-call"}, Extra: personal}
+		if text := ReportOf(&w).Text(Style{}); strings.Contains(text, "kubectl countersign break-glass shop -n prod --ticket") != want {
 			t.Errorf("%s reads %s", user, text)
 		}
 	}
@@ -371,7 +330,7 @@ func TestQueuedCandidate(t *testing.T) {
 	st.Previous = &v1alpha1.PreviousStatus{Revision: v1alpha1.Revision{Color: v1alpha1.Green}}
 	st.Candidate = &v1alpha1.CandidateStatus{Color: v1alpha1.Green}
 	w.Release.Annotations = map[string]string{v1alpha1.RollbackAnnotation: st.Active.RollbackRequest()}
-	text := StatusOf(w).Text(Style{})
+	text := ReportOf(w).Text(Style{})
 	if strings.Count(text, "Pods ready") != 1 || !strings.Contains(text, "12:10:00") || !strings.Contains(text, "requested a rollback") {
 		t.Errorf("it prints\n%s", text)
 	}
@@ -401,9 +360,9 @@ func TestHealthHasAnAge(t *testing.T) {
 	st.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{ObservationSeconds: 600}, ObservedSeconds: 150, ObservedTime: &metav1.MicroTime{Time: w.Now.Add(-40 * time.Second)}}
 	st.Previous = &v1alpha1.PreviousStatus{Unhealthy: "check smoke fails"}
 	st.Checks = []v1alpha1.CheckStatus{{Name: "errors", State: v1alpha1.CheckPassed, Time: metav1.NewTime(w.Now.Add(-3 * time.Minute))}}
-	contains(t, StatusOf(w).Text(Style{}), "observed 150 of 600 seconds, as of 40s ago", "3m ago", "is not healthy: check smoke fails")
+	contains(t, ReportOf(w).Text(Style{}), "observed 150 of 600 seconds, as of 40s ago", "3m ago", "is not healthy: check smoke fails")
 	st.Active.ObservedTime = nil
-	contains(t, StatusOf(w).Text(Style{}), "The time does not count at the moment")
+	contains(t, ReportOf(w).Text(Style{}), "The time does not count at the moment")
 }
 
 func TestUndoIsShown(t *testing.T) {
@@ -411,12 +370,12 @@ func TestUndoIsShown(t *testing.T) {
 	st := &w.Release.Status
 	st.Active, st.Candidate = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Digest: "sha256:2"}}, &v1alpha1.CandidateStatus{}
 	st.RolledBack = &v1alpha1.RolledBackStatus{UndoDeadline: &metav1.Time{Time: w.Now.Add(time.Hour)}}
-	contains(t, StatusOf(w).Text(Style{}), "Until 2026-01-02 13:00:00 UTC, a person can undo", "kubectl countersign undo")
-	if w.Now = w.Now.Add(time.Hour); strings.Contains(StatusOf(w).Text(Style{}), "undo") {
+	contains(t, ReportOf(w).Text(Style{}), "Until 2026-01-02 13:00:00 UTC, a person can undo", "kubectl countersign undo")
+	if w.Now = w.Now.Add(time.Hour); strings.Contains(ReportOf(w).Text(Style{}), "undo") {
 		t.Error("the status offers an undo after its deadline")
 	}
 	st.RolledBack.AskedBy = "erin"
-	contains(t, StatusOf(w).Text(Style{}), "erin requested to undo")
+	contains(t, ReportOf(w).Text(Style{}), "erin requested to undo")
 	st.History = []v1alpha1.HistoryEntry{{Reason: v1alpha1.SwitchUndo, AskedBy: "erin"}}
 	contains(t, HistoryOf(w).Text(Style{}), "rollback undone by erin")
 }

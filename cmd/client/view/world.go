@@ -42,6 +42,8 @@ type World struct {
 	Person *Person
 	// People says which users are people. It is the zero value if the user may not read the admission policies.
 	People identity.Rule
+	// Logins are the logins that can vote, or nil if they are unknown.
+	Logins identity.Logins
 	// Unread has a note for each kind of object that the user is not allowed to read.
 	Unread []string
 	Now    time.Time

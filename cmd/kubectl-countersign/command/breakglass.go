@@ -10,32 +10,21 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/cmd/client/view"
-	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/spf13/cobra"
 )
 
-var breakGlass, review = decision{verb: "break-glass"}, decision{verb: "review"}
-
 func (p *plugin) breakGlassCommand() *cobra.Command {
-	var digest, ticket, reason string
-	cmd := p.about("break-glass", "Promote the candidate in an emergency, without the missing approvals", func(cmd *cobra.Command, s *session.Session, name string) error {
+	var ticket, reason string
+	o := &several{batch: session.Batch{Verb: session.VerbBreakGlass}}
+	cmd := p.about("break-glass", "Promote the candidate in an emergency, without the missing approvals", nil)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if ticket == "" || reason == "" {
-			return fmt.Errorf("a ticket and a reason are required\nUsage: kubectl countersign break-glass %s -n %s --ticket INC-1 --reason \"...\"", name, s.Namespace)
+			return fmt.Errorf("a ticket and a reason are required\nUsage: kubectl countersign break-glass %s --ticket INC-1 --reason \"...\"", args[0])
 		}
-		w, current, err := p.examine(cmd.Context(), s, breakGlass, name, digest)
-		if err != nil {
-			return err
-		}
-		slot := session.SlotOf(&w.Release, w.Person.User, receipt.BreakGlass)
-		if err := s.Annotate(cmd.Context(), &w.Release, map[string]any{v1alpha1.BreakGlassPrefix + slot: current + ";" + ticket + ";" + reason}); err != nil {
-			return err
-		}
-		p.say("%s uses break-glass for candidate %s of Release %s.", w.Person.User, p.style().Digest(current), name)
-		p.say("Watch the progress: %s", view.Line(&w.Release, "status", "--watch"))
-		p.say("Ask another person to review it: %s", view.Line(&w.Release, "review"))
-		return nil
-	})
-	cmd.Flags().StringVar(&digest, "digest", "", "Full digest of the candidate that you reviewed. Without it, the plugin shows the changes and asks you to confirm")
+		o.batch.Comment = ticket + ";" + reason
+		return p.decide(cmd, o, args)
+	}
+	cmd.Flags().StringSliceVar(&o.digests, "digest", nil, "Full digest of the candidate that you reviewed. Without it, the plugin shows the changes and asks you to confirm")
 	cmd.Flags().StringVar(&ticket, "ticket", "", "Ticket of the emergency")
 	cmd.Flags().StringVar(&reason, "reason", "", "Reason, in one line")
 	return cmd
@@ -64,7 +53,7 @@ func (p *plugin) reviewCommand() *cobra.Command {
 		r := rel.Status.Reviews[i]
 		if id == "" {
 			p.say("%s", view.Review(r))
-			if err := p.confirm(review, rel, r.ID); err != nil {
+			if err := p.confirm("Confirm your review?", "--id", "Review this use of break-glass, then name its ID: "+view.Line(rel, "review", "--id", "ID")); err != nil {
 				return err
 			}
 		}

@@ -63,7 +63,8 @@ func New(streams genericiooptions.IOStreams, terminal Terminal, connect session.
 	root.SetErr(streams.ErrOut)
 	root.AddCommand(
 		p.statusCommand(), p.explainCommand(), p.diffCommand(), p.historyCommand(), p.policiesCommand(), p.doctorCommand(), p.waitCommand(),
-		p.voteCommand(approve), p.voteCommand(reject), p.withdrawCommand(), p.commentCommand(),
+		p.voteCommand(session.VerbApprove, "Approve the candidate"),
+		p.voteCommand(session.VerbReject, "Reject the candidate (blocks it if you have a veto)"), p.withdrawCommand(), p.commentCommand(),
 		p.breakGlassCommand(), p.reviewCommand(), p.webCommand(), p.auditCommand(), p.attestCommand(),
 		p.rollbackCommand(), p.undoCommand(), p.restartCommand(), p.abortCommand(), p.retryCommand(), p.restoreCommand(),
 		p.pauseCommand("pause", "Pause a Release (rollbacks still work)", true),

@@ -52,7 +52,7 @@ func (p *plugin) status(ctx context.Context, s *session.Session, name string) er
 	if err != nil {
 		return err
 	}
-	return p.print(view.StatusOf(w))
+	return p.print(view.ReportOf(w))
 }
 
 // watch prints the status after each change until the context ends. The API server ends
@@ -101,7 +101,7 @@ func (p *plugin) again(ctx context.Context, s *session.Session, name, last strin
 	if err != nil {
 		return last, err
 	}
-	status := view.StatusOf(w)
+	status := view.ReportOf(w)
 	raw, err := json.Marshal(status)
 	if err != nil || string(raw) == last {
 		return last, err
@@ -124,7 +124,7 @@ func (p *plugin) explainCommand() *cobra.Command {
 		if err := s.People(cmd.Context(), w); err != nil {
 			return err
 		}
-		return p.print(view.ExplanationOf(w))
+		return p.print(view.ReportOf(w))
 	})
 }
 

@@ -6,7 +6,6 @@ package command
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -33,16 +32,9 @@ func (p *plugin) rollbackCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		request, target := view.RollbackOf(&rel.Status)
-		switch {
-		case rel.Status.Active == nil:
-			return fmt.Errorf("Release %s has no active revision, so there is nothing to roll back\nSee its state: %s", name, view.Line(rel, "status"))
-		case request == "" && rel.Status.RolledBack.Undoable(s.Now()):
-			return fmt.Errorf("Release %s was already rolled back\n%s\nIf that rollback was a mistake, undo it: %s", name, view.OlderRevisions, view.Line(rel, "undo"))
-		case request == "":
-			return fmt.Errorf("Release %s has no earlier revision to roll back to\n%s", name, view.OlderRevisions)
-		case strings.HasPrefix(request, v1alpha1.IrreversiblePrefix) && !irreversible:
-			return fmt.Errorf("the active revision is marked irreversible, so a rollback can cause damage\nRoll back anyway: %s", view.Line(rel, "rollback", "--irreversible"))
+		request, target, err := session.RollbackOf(rel, irreversible, s.Now())
+		if err != nil {
+			return err
 		}
 		return p.ask(cmd.Context(), s, rel, v1alpha1.RollbackAnnotation, request,
 			fmt.Sprintf("Requested a rollback from %s to %s.", p.style().Digest(rel.Status.Active.Digest), p.style().Digest(target)))

@@ -4,11 +4,9 @@
 package command
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"text/tabwriter"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -78,13 +76,5 @@ func (p *plugin) confirmRestore(yes bool) error {
 	if yes {
 		return nil
 	}
-	if !p.terminal.Asks {
-		return errors.New("--yes is required without a terminal\nCheck that these revisions come from your backup, then add --yes")
-	}
-	_, _ = fmt.Fprint(p.Out, "These revisions become active without votes. Do they come from your backup? [y/N] ")
-	answer, _ := bufio.NewReader(p.In).ReadString('\n') // no answer is no
-	if answer = strings.ToLower(strings.TrimSpace(answer)); answer != "y" && answer != "yes" {
-		return errors.New("canceled: the plugin confirmed nothing")
-	}
-	return nil
+	return p.confirm("These revisions become active without votes. Do they come from your backup?", "--yes", "Check that these revisions come from your backup, then add --yes")
 }

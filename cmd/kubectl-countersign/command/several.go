@@ -4,19 +4,17 @@
 package command
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/spf13/cobra"
 )
 
-// several has the flags of one decision for several Releases.
+// several has the flags of one decision for one or more Releases.
 type several struct {
 	selection
 	batch session.Batch
@@ -27,7 +25,8 @@ type several struct {
 	irreversible *bool
 }
 
-// forSeveral extends a command for one Release to several names, a selector and several clusters.
+// forSeveral lets a command take several names, a selector and several clusters. If the command can run already,
+// it keeps handling a single name without a digest.
 func (p *plugin) forSeveral(cmd *cobra.Command, o *several) *cobra.Command {
 	verb, one := o.batch.Verb, cmd.RunE
 	cmd.Use, cmd.Args, cmd.ValidArgsFunction = cmd.Use+"...", nil, p.moreNames
@@ -38,7 +37,7 @@ func (p *plugin) forSeveral(cmd *cobra.Command, o *several) *cobra.Command {
 		if _, err := o.check(cmd, args); err != nil {
 			return err
 		}
-		if o.isOne(args) && (len(o.digests) == 0 || len(o.digests) == 1 && verb != session.VerbWithdraw) {
+		if one != nil && o.isOne(args) && len(o.digests) == 0 {
 			return one(cmd, args)
 		}
 		return p.decide(cmd, o, args)
@@ -69,14 +68,16 @@ func (p *plugin) decide(cmd *cobra.Command, o *several, args []string) error {
 	if named {
 		o.expectDigests()
 	}
+	if !named && o.isOne(args) && b.Items[0].Diff != nil {
+		p.say("%s", b.Items[0].Diff.Text(p.style()))
+	} else if !named {
+		_, _ = fmt.Fprint(p.Out, view.TogetherOf(b.Members()).Text(p.style()))
+	}
 	if votes {
 		b.DryRun(ctx)
 	}
-	if !named {
-		_, _ = fmt.Fprint(p.Out, view.TogetherOf(b.Members()).Text(p.style()))
-	}
 	if !named && !o.yes && !b.Blocked() && b.Count(view.StateReady) > 0 {
-		if err := p.confirmSeveral(b); err != nil {
+		if err := p.confirmBatch(b); err != nil {
 			return err
 		}
 		if votes {
@@ -84,7 +85,9 @@ func (p *plugin) decide(cmd *cobra.Command, o *several, args []string) error {
 			b.DryRun(ctx)
 		}
 	}
-	b.Send(ctx)
+	if b.Send(ctx); o.isOne(args) && b.Items[0].Err != nil {
+		return b.Items[0].Err
+	}
 	_, _ = fmt.Fprint(p.Out, b.Members().Text(p.style()))
 	return p.conclude(b)
 }
@@ -113,7 +116,7 @@ func (o *several) expectDigests() {
 	b := &o.batch
 	for _, it := range b.Items {
 		if it.State == view.StateReady && (it.Digest == "" || !slices.Contains(o.digests, it.Digest)) {
-			it.Fail(fmt.Errorf("--digest does not name its candidate\nReview it: kubectl countersign diff %s -n %s", it.Name, it.Namespace))
+			it.Fail(fmt.Errorf("--digest does not name the full digest of the current candidate\nReview it: kubectl countersign diff %s -n %s", it.Name, it.Namespace))
 		}
 	}
 	if b.Count(view.StateFailed) > 0 {
@@ -122,7 +125,7 @@ func (o *several) expectDigests() {
 	for _, digest := range o.digests {
 		promoted := slices.ContainsFunc(b.Items, func(it *session.Item) bool { return it.Active == digest })
 		switch waits := slices.ContainsFunc(b.Items, func(it *session.Item) bool { return it.Digest == digest }); {
-		case waits || promoted && b.Verb == session.VerbApprove:
+		case waits || promoted && (b.Verb == session.VerbApprove || b.Verb == session.VerbBreakGlass):
 		case promoted:
 			b.AddFailure("", fmt.Errorf("%s is already promoted\nTo revert that, roll it back", digest))
 		default:
@@ -131,34 +134,33 @@ func (o *several) expectDigests() {
 	}
 }
 
-// confirmSeveral lists the Releases, and asks the only question.
-func (p *plugin) confirmSeveral(b *session.Batch) error {
+// wording has the question about a decision, the sentence that reports it, and the command that follows for one Release.
+var wording = map[session.Verb]struct{ ask, did, next, verb string }{
+	session.VerbApprove:    {"Approve", "Approved", "See the result", "explain"},
+	session.VerbReject:     {"Reject", "Rejected", "To take that back", "withdraw"},
+	session.VerbWithdraw:   {"Withdraw your vote on", "Withdrew your vote on", "See the result", "explain"},
+	session.VerbRollback:   {"Roll back", "Requested a rollback of", "See the result", "status"},
+	session.VerbBreakGlass: {"Use break-glass for", "Used break-glass for", "Ask another person to review it", "review"},
+}
+
+// confirmBatch lists the Releases, and asks the only question.
+func (p *plugin) confirmBatch(b *session.Batch) error {
 	_, _ = fmt.Fprint(p.Out, b.Members().Text(p.style()))
-	if !p.terminal.Asks && b.Verb == session.VerbRollback {
-		return errors.New("--yes is required without a terminal\nCheck the list, then add --yes")
+	what := releases(b.Count(view.StateReady))
+	if b.Verb == session.VerbRollback {
+		return p.confirm("Roll back "+what+"?", "--yes", "Check the list, then add --yes")
 	}
-	if !p.terminal.Asks {
-		return errors.New("--digest is required without a terminal\nReview the candidates, then name each of them: --digest DIGEST,DIGEST")
+	if it := b.Items[0]; len(b.Items) == 1 {
+		what = fmt.Sprintf("candidate %s of Release %s in namespace %s", it.Digest, it.Name, it.Namespace)
 	}
-	question := map[session.Verb]string{
-		session.VerbApprove: "Approve", session.VerbReject: "Reject", session.VerbWithdraw: "Withdraw your vote on", session.VerbRollback: "Roll back",
-	}
-	_, _ = fmt.Fprintf(p.Out, "%s %s? [y/N] ", question[b.Verb], releases(b.Count(view.StateReady)))
-	answer, _ := bufio.NewReader(p.In).ReadString('\n') // no answer is no
-	if answer = strings.ToLower(strings.TrimSpace(answer)); answer != "y" && answer != "yes" {
-		return errors.New("canceled: the plugin changed nothing")
-	}
-	return nil
+	return p.confirm(wording[b.Verb].ask+" "+what+"?", "--digest", "Review the changes, then add the full digest of each candidate: --digest DIGEST")
 }
 
 // conclude says what the plugin did. It returns an error unless the decision has reached every Release.
 func (p *plugin) conclude(b *session.Batch) error {
-	did := map[session.Verb]string{
-		session.VerbApprove: "Approved", session.VerbReject: "Rejected", session.VerbWithdraw: "Withdrew your vote on", session.VerbRollback: "Requested a rollback of",
-	}
-	done, failed := b.Count(view.StateDone), b.Count(view.StateFailed)
+	words, done, failed := wording[b.Verb], b.Count(view.StateDone), b.Count(view.StateFailed)
 	if done > 0 {
-		p.say("%s %s.", did[b.Verb], releases(done))
+		p.say("%s %s.", words.did, releases(done))
 	}
 	switch {
 	case failed > 0 && done > 0:
@@ -169,6 +171,8 @@ func (p *plugin) conclude(b *session.Batch) error {
 		return errors.New("the plugin changed nothing\nFix the failures in the list, then repeat the command")
 	case done == 0:
 		p.say("There is nothing to do.")
+	case len(b.Items) == 1 && b.Items[0].Context == "":
+		p.say("%s: kubectl countersign %s %s -n %s", words.next, words.verb, b.Items[0].Name, b.Items[0].Namespace)
 	}
 	return nil
 }

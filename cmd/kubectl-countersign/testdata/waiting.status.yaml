@@ -1,6 +1,11 @@
 approvals: 1/2
 because: 'shop/security needs 1 more approval, from a member of security. To approve:
   kubectl annotate release shop -n shop --overwrite approvals.countersign.dev/YOUR-NAME=sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c'
+candidate:
+  authors:
+  - dev@example.com
+  digest: sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c
+  tested: true
 colors:
 - about: epoch 1, since 2026-12-26 17:50:03 UTC
   authors:
@@ -37,7 +42,8 @@ next:
   line: kubectl countersign reject shop -n shop
 phase: AwaitingApproval
 votes:
-- counted: true
+- comment: CHG-481, tested on stage
+  counted: true
   decision: approve
   rule: shop/qa
   slot: alice

@@ -4,7 +4,7 @@
 package manifests
 
 import (
-	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/jsondiff"
 )
 
 // Live is the normal form of a Release in the cluster.
@@ -35,7 +36,7 @@ func (l Live) Difference(attested json.RawMessage) string {
 	want.Spec.Checks = want.Spec.Checks.Resolve(l.templates) // they belong to the platform team
 	addSpecDefaults(&want.Spec)
 	normalJobs(&want.Spec)
-	if d := difference("spec", tree(l.form.Spec), tree(want.Spec)); d != "" {
+	if d := difference(l.form.Spec, want.Spec); d != "" {
 		return "in the Release, " + d
 	}
 	for _, ref := range l.form.Spec.References() {
@@ -45,7 +46,7 @@ func (l Live) Difference(attested json.RawMessage) string {
 	}
 	for _, name := range slices.Sorted(maps.Keys(want.Objects)) {
 		have, exists := l.form.Objects[name]
-		switch d := difference("spec", tree(have.Spec), tree(want.Objects[name].Spec)); {
+		switch d := difference(have.Spec, want.Objects[name].Spec); {
 		case !exists:
 			return fmt.Sprintf("%.270s of the attested manifests does not exist", name)
 		case have.Data != want.Objects[name].Data:
@@ -57,75 +58,18 @@ func (l Live) Difference(attested json.RawMessage) string {
 	return ""
 }
 
-// tree returns the JSON of a value as maps and lists.
-func tree(value any) (t any) {
-	raw, err := json.Marshal(value)
-	decoder := json.NewDecoder(bytes.NewReader(raw))
-	if decoder.UseNumber(); err != nil || decoder.Decode(&t) != nil {
-		return new(int) // it equals nothing else
+// difference names the first field in which two specs differ, or is empty.
+func difference(have, want any) string {
+	for _, c := range jsondiff.Compare("spec", have, want) {
+		return fmt.Sprintf("%.300s is %s, but %s in the attested manifests", c.Path, show(c.Before), show(c.After))
 	}
-	return t
-}
-
-// difference compares two trees. An empty list is the same as none, but an empty object has a meaning.
-//
-//guard:i6
-func difference(path string, have, want any) string {
-	haveMap, isMap := have.(map[string]any)
-	wantMap, alsoMap := want.(map[string]any)
-	haveList, isList := have.([]any)
-	wantList, alsoList := want.([]any)
-	switch {
-	case (isMap || have == nil) && (alsoMap || want == nil):
-		names := slices.AppendSeq(slices.Collect(maps.Keys(haveMap)), maps.Keys(wantMap))
-		slices.Sort(names)
-		for _, name := range slices.Compact(names) {
-			if d := difference(path+"."+name, haveMap[name], wantMap[name]); d != "" {
-				return d
-			}
-		}
-		if isMap == alsoMap {
-			return ""
-		}
-	case (isList || have == nil) && (alsoList || want == nil):
-		for i := range max(len(haveList), len(wantList)) {
-			a, b := item(haveList, i), item(wantList, i)
-			if d := difference(path+index(i, a, b), a, b); d != "" {
-				return d
-			}
-		}
-		return ""
-	case !isMap && !isList && have == want:
-		return ""
-	}
-	return fmt.Sprintf("%.300s is %s, but %s in the attested manifests", path, show(have), show(want))
-}
-
-func item(list []any, i int) any {
-	if i < len(list) {
-		return list[i]
-	}
-	return nil
-}
-
-// index names an item of a list, by its name if both items have the same one.
-func index(i int, a, b any) string {
-	first, _ := a.(map[string]any)
-	second, _ := b.(map[string]any)
-	if name, is := first["name"].(string); is && second["name"] == name {
-		return "[name=" + name + "]"
-	}
-	return fmt.Sprintf("[%d]", i)
+	return ""
 }
 
 var longDigest = regexp.MustCompile(`(sha256:[0-9a-f]{12})[0-9a-f]{52}`)
 
-func show(value any) string {
-	if value == nil {
-		return "unset"
-	}
-	raw, _ := json.Marshal(value) // it was JSON before
-	text := []rune(longDigest.ReplaceAllString(string(raw), "${1}..."))
+func show(value jsondiff.Value) string {
+	text := []rune(longDigest.ReplaceAllString(cmp.Or(string(value), "unset"), "${1}..."))
 	if limit := 160; len(text) > limit {
 		return string(text[:limit]) + "..."
 	}

@@ -114,18 +114,18 @@ func TestTheFirstDifferenceIsNamed(t *testing.T) {
 		{"the order of ports, and a node port", "{name: b, port: 81}, {name: a, port: 80}", "{name: a, port: 80, nodePort: 30080}, {name: b, port: 81}", ""},
 		{"a field of the Release", "replicas: 3", "observationSeconds: 1", "in the Release, spec.observationSeconds is 1, but 600 in the attested manifests"},
 		{"zero instead of a default", "replicas: 3", "scaleDownDelaySeconds: 0", "spec.scaleDownDelaySeconds is 0, but 3600"},
-		{"a removed check", "[{name: errors, templateRef: {name: errors}}]", "[]", "spec.checks.afterSwitch[0].failureThreshold is unset"},
+		{"a removed check", "[{name: errors, templateRef: {name: errors}}]", "[]", "spec.checks.afterSwitch[errors].failureThreshold is unset"},
 		{"a moved tag", "v1@sha256:1", "v1@sha256:2",
-			`in Deployment web, spec.template.spec.containers[name=app].image is "shop:v1@sha256:211111111111...", but "shop:v1@sha256:111111111111..." in`},
-		{"an added field", "name: app", "name: app\n        args: [--debug]", `containers[name=app].args[0] is "--debug", but unset`},
+			`in Deployment web, spec.template.spec.containers[app].image is "shop:v1@sha256:211111111111...", but "shop:v1@sha256:111111111111..." in`},
+		{"an added field", "name: app", "name: app\n        args: [--debug]", `containers[app].args is ["--debug"], but unset`},
 		{"a value that is not the default", "name: app", "name: app\n        imagePullPolicy: Always", `imagePullPolicy is "Always", but unset`},
 		{"a missing empty object", "affinity: {}", "", "spec.template.spec.affinity is unset, but {}"},
-		{"text in a checksum", secretSum, "rm -rf", `annotations.checksum/secret is "rm -rf"`},
+		{"text in a checksum", secretSum, "rm -rf", `annotations["checksum/secret"] is "rm -rf"`},
 		{"a worker", "{name: mail}, spec: {", "{name: mail}, spec: {strategy: {type: Recreate}, ", `in Deployment mail, spec.strategy.type is "Recreate"`},
 		{"a schedule", "@daily", "@hourly", `in CronJob purge, spec.schedule is "@hourly"`},
 		{"data", `tax: "19"`, `tax: "0"`, "ConfigMap settings has other data"},
 		{"a missing ConfigMap", "metadata: {name: settings}", "metadata: {name: gone}", "ConfigMap settings of the attested manifests does not exist"},
-		{"a port", "port: 81}", "port: 81, targetPort: 22}", "in Service shop, spec.ports[name=b].targetPort is 22, but 81"},
+		{"a port", "port: 81}", "port: 81, targetPort: 22}", "in Service shop, spec.ports[b].targetPort is 22, but 81"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got := Of(inCluster(t, changed(t, c.from, c.to))).Difference(attested)
@@ -142,7 +142,7 @@ func TestTheFormHasTheTemplateOfAReleaseWithoutServices(t *testing.T) {
 	if got := Of(inCluster(t, text)).Difference(attested); got != "" {
 		t.Errorf("the same manifests differ: %s", got)
 	}
-	if got := Of(inCluster(t, strings.Replace(text, "name: app", "name: app, args: [evil]", 1))).Difference(attested); !strings.Contains(got, "spec.template.spec.containers[name=app].args") {
+	if got := Of(inCluster(t, strings.Replace(text, "name: app", "name: app, args: [evil]", 1))).Difference(attested); !strings.Contains(got, "spec.template.spec.containers[app].args") {
 		t.Errorf("the difference is %q", got)
 	}
 }
@@ -246,7 +246,7 @@ func TestTheFormKnowsEachDefaultOfTheCRD(t *testing.T) {
 		if raw, _ := json.Marshal(value); json.Unmarshal(raw, &spec) != nil {
 			t.Fatalf("%s is no spec", raw)
 		}
-		return tree(normal(Input{Spec: spec}))
+		return normal(Input{Spec: spec})
 	}
 	defaults := 0
 	var visit func(schema apiextensionsv1.JSONSchemaProps, wrap func(any) any)
@@ -260,7 +260,7 @@ func TestTheFormKnowsEachDefaultOfTheCRD(t *testing.T) {
 				continue
 			}
 			defaults++
-			if d := difference("", formOf(with(field.Default)), formOf(wrap(map[string]any{}))); d != "" {
+			if d := difference(formOf(with(field.Default)), formOf(wrap(map[string]any{}))); d != "" {
 				t.Errorf("add the default to addSpecDefaults: %s", d)
 			}
 		}

@@ -357,7 +357,7 @@ rules:
     attacker: author
     attack: hides a new order of variables from the diff with a variable named 0, or a command with a no-break space
     outcome: only plain names identify the items of a list, and the diff reveals unusual spaces
-    defense: cmd/client/view
+    defense: controllers/rules/jsondiff, cmd/client/view
   - id: sec/236
     attacker: author
     attack: adds a public Service, or disguises a line break, and the diff does not show it

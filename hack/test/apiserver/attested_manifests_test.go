@@ -159,7 +159,7 @@ func TestAttestedManifests(t *testing.T) {
 		r.commit("dev")
 		r.attest(t, v3, r.namespace, r.changes)
 		r.applyAll(t, "bot", strings.Replace(v3, "failureThreshold: 30", "failureThreshold: 31", 1))
-		r.awaitVerdict(t, v1alpha1.ReasonAuthorsUnknown, "in Deployment shop, spec.template.spec.containers[name=app].startupProbe.failureThreshold is 31, but 30")
+		r.awaitVerdict(t, v1alpha1.ReasonAuthorsUnknown, "in Deployment shop, spec.template.spec.containers[app].startupProbe.failureThreshold is 31, but 30")
 	})
 	step("a person who applies the attested manifests by hand is an author", func(t *testing.T) {
 		r.allow(t, r.namespace, "release-author", email("alice"))

@@ -313,7 +313,7 @@ func TestLinks(t *testing.T) {
 	if got := rel.Annotations["link.argocd.argoproj.io/external-link"]; got != want {
 		t.Errorf("Argo CD links to %q", got)
 	}
-	if err := contains(view.StatusOf(&view.World{Release: *rel}).Text(view.Style{}), want); err != nil {
+	if err := contains(view.ReportOf(&view.World{Release: *rel}).Text(view.Style{}), want); err != nil {
 		t.Error(err)
 	}
 	eventually(t, func() error {

@@ -10,7 +10,7 @@ const say = (text) => { if (notice.textContent !== text) notice.textContent = te
 const subjects = (page) => Object.entries({
   changes: page.querySelector("#changes")?.innerHTML,
   digest: page.querySelector("#vote [name=digest]")?.value,
-  review: page.querySelector("[value=confirm]")?.form.digest.value,
+  review: page.querySelector("[value=confirm]")?.form.elements.id.value,
 }).filter(([, value]) => value);
 
 async function refresh() {

@@ -5,6 +5,7 @@ package view
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -17,88 +18,117 @@ import (
 	"github.com/countersign/countersign/controllers/rules/receipt"
 )
 
-// Ballot says what a vote of the user would do.
-type Ballot struct {
+// You says what the user can do, and what their vote would cause. It is advice: admission decides about each vote.
+type You struct {
+	User string `json:"user"`
 	// Open is true if people can vote on a candidate.
-	Open bool
-	// Seat is the rule for which the approval of the user is needed. If it is empty, Why has the reason.
-	Seat, Why string
-	// ValidFor is how long the approval would count, for example 24h.
-	ValidFor string
-	// Effect says what would happen after the approval.
-	Effect string
-	// Reviews are the uses of break-glass that the user can review.
-	Reviews []v1alpha1.PendingReview
-	// Expires is when the approvals expire, if that is before the next change window.
-	Expires time.Time
+	Open bool `json:"-"`
+	// MayApprove is true if the candidate needs an approval that the user can give. Otherwise, Why has the reason.
+	MayApprove bool   `json:"mayApprove"`
+	Why        string `json:"why,omitempty"`
+	// Seat is the rule that needs the approval. ValidFor is how long the approval would count, and Effect what would follow.
+	Seat     string `json:"seat,omitempty"`
+	ValidFor string `json:"validFor,omitempty"`
+	Effect   string `json:"effect,omitempty"`
 	// MayReject is true if the user can reject the candidate. Veto is true if that would stop it now.
-	MayReject, Veto bool
-	// Unsure is true if the user may not read the policies. Admission then decides whether the user can vote.
-	Unsure bool
+	MayReject bool `json:"mayReject"`
+	Veto      bool `json:"veto,omitempty"`
+	// MayBreakGlass is true if the user can promote the candidate in an emergency.
+	MayBreakGlass bool `json:"mayBreakGlass,omitempty"`
 	// Own is the vote of the user on this candidate, or nil.
-	Own *Vote
+	Own *Vote `json:"own,omitempty"`
+	// Reviews are the uses of break-glass that the user can review.
+	Reviews []v1alpha1.PendingReview `json:"reviews,omitempty"`
+	// Expires is when the approvals expire, if that is before the next change window.
+	Expires time.Time `json:"expires,omitzero"`
+	// Unsure is true if the user may not read the policies.
+	Unsure bool `json:"unsure,omitempty"`
+	// Ineligible is true if the policies would not count any approval of the user.
+	Ineligible bool `json:"-"`
 }
 
 // Rejected reports whether the user has rejected the candidate.
-func (b Ballot) Rejected() bool { return b.Own != nil && b.Own.Decision == string(approval.Reject) }
+func (y *You) Rejected() bool { return y.Own != nil && y.Own.Decision == string(approval.Reject) }
 
-// BallotOf evaluates the votes again, with one of the user added. accepted are the logins that can vote, or nil if they are unknown.
-func BallotOf(w *World, accepted identity.Logins) (b Ballot) {
-	c, who, policies := w.status().Candidate, w.Person, w.Applicable()
-	if b.Reviews = w.reviewable(policies, accepted); c == nil {
-		return b
-	}
-	for _, v := range CandidateVotes(&w.Release) {
+// YouOf evaluates the votes again, with one of the user added. The World needs its Person and its policies.
+func YouOf(w *World) *You {
+	rel, c, who, policies := &w.Release, w.status().Candidate, w.Person, w.Applicable()
+	y := &You{User: who.User, Reviews: w.reviewable(policies), Unsure: w.PoliciesHidden}
+	for _, v := range CandidateVotes(rel) {
 		if v.User == who.User {
-			b.Own = &v
+			y.Own = &v
 		}
 	}
-	if b.Open = c.Halted == nil && digest.Rejectable(&w.Release) != ""; !b.Open {
-		if b.Why = "You can vote when the candidate has started"; c.Halted != nil {
-			b.Why = "The candidate is halted, so nobody can vote on it"
+	switch {
+	case c == nil:
+	case c.Halted != nil:
+		y.Why = "The candidate is halted, so nobody can vote on it"
+	case c.Digest == "":
+		y.Why = "You can vote when the candidate has started"
+	default:
+		if y.Open, y.Why = true, who.LoginProblem(w.Logins, w.People); y.Why == "" {
+			w.weigh(y, policies)
 		}
-		return b
 	}
-	if b.Why = who.LoginProblem(accepted, w.People); b.Why != "" {
-		return b
+	return y
+}
+
+// weigh finds out what a vote on an open candidate would do.
+func (w *World) weigh(y *You, policies []approval.Policy) {
+	rel, c, who, subject := &w.Release, w.status().Candidate, w.Person, w.subject()
+	eligible, why := approval.Eligibility(policies, subject, who.User, who.Groups, who.Permitted...)
+	if !eligible && who.Unrestricted && approval.LacksRole(policies, subject, who.User, who.Groups) {
+		why = approval.Unrestricted(who.User, rel.Namespace)
 	}
-	you, now := w.you(policies), approval.Evaluate(policies, w.subject(), verifiedVotes(&w.Release), w.Now)
+	mayReject, _ := approval.MayReject(policies, subject, who.User, who.Groups, who.Permitted...)
+	mayBreakGlass, _ := approval.MayBreakGlass(policies, subject, who.User, who.Groups)
+	now := approval.Evaluate(policies, subject, verifiedVotes(rel), w.Now)
 	approved, vote := w.withOwnVote(policies, approval.Approve)
 	_, rejection := w.withOwnVote(policies, approval.Reject)
-	if now.ExpireEarly() {
-		b.Expires = now.ValidUntil
+	y.MayReject, y.Veto, y.MayBreakGlass = (mayReject || y.Unsure) && !who.ReadOnly && !y.Rejected(), rejection.Counted, mayBreakGlass && !who.ReadOnly
+	if y.Ineligible = !eligible && !y.Unsure; now.ExpireEarly() {
+		y.Expires = now.ValidUntil
 	}
-	b.MayReject, b.Veto, b.Unsure = you.MayReject && !who.ReadOnly && !b.Rejected(), rejection.Counted, w.PoliciesHidden
 	switch {
-	case b.Rejected():
-		b.Why = "You rejected this candidate. Withdraw your vote before you approve it"
+	case y.Rejected():
+		y.Why = "You rejected this candidate. Withdraw your vote before you approve it"
 	case slices.Contains(c.Authors, who.User):
-		b.Why = "You changed this release, so you cannot approve it"
-	case digest.OfCandidate(&w.Release) == "":
-		b.Why = "The author has changed the release again, so nobody can approve this candidate at the moment"
-	case !you.MayApprove:
-		b.Why = "You cannot approve it: " + you.Why
+		y.Why = "You changed this release, so you cannot approve it"
+	case digest.OfCandidate(rel) == "":
+		y.Why = "The author has changed the release again, so nobody can approve this candidate at the moment"
+	case y.Ineligible:
+		y.Why = "You cannot approve it: " + why.String()
+	case who.ReadOnly:
+		y.Why = fmt.Sprintf("You may not write Releases in namespace %s. Ask an administrator to run: "+
+			"kubectl create rolebinding approvers -n %[1]s --clusterrole=release-approver --user=%s", rel.Namespace, who.User)
 	case len(now.Vetoes) > 0:
-		b.Why = strings.Join(now.Vetoes, ", ") + " rejected this candidate, so no approval can promote it"
-	case you.Approved || b.Own != nil && b.Own.Why == "":
-	case b.Unsure && c.VetoTime != nil:
-		b.Why = "Somebody rejected this candidate, so no approval can promote it"
-	case b.Unsure && !condition(&w.Release, v1alpha1.ConditionApproved, v1alpha1.ReasonQuorumMet) && !condition(&w.Release, v1alpha1.ConditionApproved, v1alpha1.ReasonOutsideWindow):
-		b.Seat, b.ValidFor, b.Effect = "a missing approval", "the time that the policy allows", "Your approval counts if a policy names you"
+		y.Why = strings.Join(now.Vetoes, ", ") + " rejected this candidate, so no approval can promote it"
+	case y.Own != nil && (y.Own.Counted || y.Own.Why == ""):
+	case y.Unsure && c.VetoTime != nil:
+		y.Why = "Somebody rejected this candidate, so no approval can promote it"
+	case y.Unsure && !approvedIs(rel, v1alpha1.ReasonQuorumMet, v1alpha1.ReasonOutsideWindow):
+		y.Seat, y.ValidFor, y.Effect = "a missing approval", "the time that the policy allows", "Your approval counts if a policy names you"
 	case approved.Filled <= now.Filled:
-		b.Why = "Your approval is not needed, because others have filled the seats that you can fill"
+		y.Why = "Your approval is not needed, because others have filled the seats that you can fill"
 	default:
 		validFor := shortestValidity(policies)
-		b.Seat, b.ValidFor, b.Effect = cmp.Or(vote.Rule, "an additional approver"), hours(validFor), w.effect(policies, approved, validFor)
+		y.Seat, y.ValidFor, y.Effect = cmp.Or(vote.Rule, "an additional approver"), hours(validFor), w.effect(policies, approved, validFor)
 	}
-	return b
+	y.MayApprove = y.Seat != ""
+}
+
+// subject returns the candidate as the operator recorded it.
+func (w *World) subject() approval.Subject {
+	subject := approval.SubjectOf(w.status(), w.status().Candidate)
+	subject.People, subject.AuthorsKnown = w.People, !approvedIs(&w.Release, v1alpha1.ReasonAuthorsUnknown)
+	return subject
 }
 
 // effect describes the verdict that an approval would cause.
 func (w *World) effect(policies []approval.Policy, v approval.Verdict, validFor time.Duration) string {
 	closed, opens := approval.Closed(policies, w.Now)
 	next, verb := "The traffic", "switch"
-	switch steps := StepsAhead(&w.Release); {
+	switch steps := stepsAhead(&w.Release); {
 	case len(steps) > 0:
 		next, verb = "Step "+steps[0], "start"
 	case Unstarted(&w.Release):
@@ -125,14 +155,14 @@ func (w *World) effect(policies []approval.Policy, v approval.Verdict, validFor 
 }
 
 // reviewable returns the pending reviews that the user can confirm. Without the policies, only admission knows the rules.
-func (w *World) reviewable(policies []approval.Policy, accepted identity.Logins) []v1alpha1.PendingReview {
+func (w *World) reviewable(policies []approval.Policy) []v1alpha1.PendingReview {
 	who := w.Person
 	return slices.DeleteFunc(slices.Clone(w.status().Reviews), func(r v1alpha1.PendingReview) bool {
 		may, _ := approval.MayReview(policies, approval.Subject{Authors: r.Authors, People: w.People}, r.By, who.User, who.Groups, who.Permitted...)
 		if w.PoliciesHidden {
 			may = r.By != who.User && !slices.Contains(r.Authors, who.User)
 		}
-		return !may || who.ReadOnly || who.LoginProblem(accepted, w.People) != ""
+		return !may || who.ReadOnly || who.LoginProblem(w.Logins, w.People) != ""
 	})
 }
 
