@@ -9,6 +9,10 @@ import "strings"
 // the annotation, its manifest suspends it, and the Release does not run it either.
 const ScheduledAnnotation = "countersign.dev/scheduled"
 
+// SuspendedAtAnnotation is the generation that a running CronJob had after the operator suspended it. If the Release leaves
+// before its first promotion, the operator resumes the CronJob, unless somebody has changed it since.
+const SuspendedAtAnnotation = "countersign.dev/suspended-at-generation"
+
 // Reference is a Deployment or CronJob in a workloadRef.
 // +kubebuilder:object:generate=false
 type Reference struct {

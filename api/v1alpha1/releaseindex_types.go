@@ -55,6 +55,12 @@ type ReleaseIndex struct {
 	// +mapType=atomic
 	// +kubebuilder:validation:MaxProperties=2048
 	Services map[string]string `json:"services,omitempty"`
+	// promoted maps the name of each Service that a promotion has routed to the name of its
+	// Release. A new Service with such a name selects nothing until the operator routes it.
+	// +optional
+	// +mapType=atomic
+	// +kubebuilder:validation:MaxProperties=2048
+	Promoted map[string]string `json:"promoted,omitempty"`
 	// resizers lists the programs that the ApprovalPolicies trust to resize Pods.
 	// +optional
 	// +listType=atomic

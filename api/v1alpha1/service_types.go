@@ -4,6 +4,7 @@
 package v1alpha1
 
 import (
+	"maps"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -89,6 +90,17 @@ func HasService[S interface{ named(string) bool }](services []S, name string) bo
 // it has none.
 func (a *ActiveStatus) Routes(service string) bool {
 	return a != nil && HasService(a.Services, service)
+}
+
+// PromotedPorts maps each Service that people approved with the active revision to the hash of its ports. A name stays
+// until a promotion removes it, also if somebody deletes the Service, or creates it again with other ports.
+func (a *ActiveStatus) PromotedPorts() map[string]string {
+	if a == nil {
+		return nil
+	}
+	ports := maps.Clone(a.PortHashes)
+	maps.DeleteFunc(ports, func(name, _ string) bool { return slices.Contains(a.RemovedServices, name) })
+	return ports
 }
 
 // RoutedServices returns the Services of the spec, followed by others that the active

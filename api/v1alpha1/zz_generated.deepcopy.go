@@ -1284,6 +1284,13 @@ func (in *ReleaseIndex) DeepCopyInto(out *ReleaseIndex) {
 			(*out)[key] = val
 		}
 	}
+	if in.Promoted != nil {
+		in, out := &in.Promoted, &out.Promoted
+		*out = make(map[string]string, len(*in))
+		for key, val := range *in {
+			(*out)[key] = val
+		}
+	}
 	if in.Resizers != nil {
 		in, out := &in.Resizers, &out.Resizers
 		*out = make([]string, len(*in))

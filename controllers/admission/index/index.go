@@ -13,6 +13,11 @@
 // for the one that routes a Service. Without the index, the API server would have to evaluate a
 // policy once for each Release.
 //
+// From its first promotion on, the Services of a Release are also in the list promoted. Whoever creates a Service with
+// such a name, it gets no selector from them: the webhook removes it, and policy no-foreign-endpoints refuses it. The
+// operator then routes the Service, if it has the approved ports. The index does not have the active color, because that
+// would cost a write for each switch, and an outdated color could be that of the next candidate.
+//
 // Each step depends on the one before it, and a Release starts after the last one:
 //
 //	label the namespace -> create the index -> inspect older objects -> list the Releases
@@ -104,7 +109,8 @@ func request(namespace string) reconcile.Request {
 // the status.
 func servicesChanged(e event.UpdateEvent) bool {
 	before, after := e.ObjectOld.(*v1alpha1.Release), e.ObjectNew.(*v1alpha1.Release)
-	return !equality.Semantic.DeepEqual(before.RoutedServices(), after.RoutedServices())
+	return !equality.Semantic.DeepEqual(before.RoutedServices(), after.RoutedServices()) ||
+		!maps.Equal(before.Status.Active.PromotedPorts(), after.Status.Active.PromotedPorts())
 }
 
 // Reconciler writes the label and the index of a namespace.
@@ -159,8 +165,9 @@ func Write(ctx context.Context, c client.Client, namespace string, inspect func(
 	if !next.Inspected {
 		releases.Items = nil
 	}
-	next.Releases, next.Services = names(releases.Items)
-	next.Releases, next.Services = fit(next.Releases, have.Releases), fit(next.Services, have.Services)
+	next.Releases, next.Services, next.Promoted = names(releases.Items)
+	maps.Copy(next.Services, next.Promoted)
+	next.Releases, next.Services, next.Promoted = fit(next.Releases, have.Releases), fit(next.Services, have.Services), fit(next.Promoted, have.Promoted)
 	var policies v1alpha1.ApprovalPolicyList
 	if err := c.List(ctx, &policies, client.UnsafeDisableDeepCopy); err != nil {
 		return nil, err
@@ -191,13 +198,16 @@ func blank(namespace string) *v1alpha1.ReleaseIndex {
 	return index
 }
 
-// names returns the names of the Releases, and a map from each Service to its Release. If several
+// names returns the names of the Releases, and two maps from Services to their Releases. If several
 // Releases name the same Service, the first one by name gets it.
-func names(releases []v1alpha1.Release) (map[string]bool, map[string]string) {
-	known, services := map[string]bool{}, map[string]string{}
+func names(releases []v1alpha1.Release) (known map[string]bool, services, promoted map[string]string) {
+	known, services, promoted = map[string]bool{}, map[string]string{}, map[string]string{}
 	for i := range releases {
 		release := releases[i].Name
 		known[release] = true
+		for name := range releases[i].Status.Active.PromotedPorts() {
+			promoted[name] = max(promoted[name], release)
+		}
 		for _, s := range releases[i].RoutedServices() {
 			for _, name := range []string{s.Name, s.PreviewServiceName()} {
 				if other, taken := services[name]; !taken || release < other {
@@ -206,7 +216,7 @@ func names(releases []v1alpha1.Release) (map[string]bool, map[string]string) {
 			}
 		}
 	}
-	return known, services
+	return known, services, promoted
 }
 
 // fit reduces want to the size of an index. Entries that are already in the index stay. Otherwise a

@@ -26,16 +26,28 @@ import (
 const ServicePath = "/mutate-v1-service"
 
 // ServiceWebhook lets people apply the manifest of a Service that the operator routes. It restores what the operator
-// wrote, and records who asks for other ports. It refuses nothing: the policy only-releases-route-traffic checks the result.
-type ServiceWebhook struct{ *ConfigWebhook }
+// wrote, and records who asks for other ports. It refuses nothing: the policies only-releases-route-traffic
+// and no-foreign-endpoints check the result.
+type ServiceWebhook struct {
+	*ConfigWebhook
+	// Live reads the ReleaseIndex. The cache has only its metadata.
+	Live client.Reader
+}
 
 // Handle reviews one request.
 func (w ServiceWebhook) Handle(ctx context.Context, req admission.Request) admission.Response {
 	var was, sent corev1.Service
 	var options metav1.UpdateOptions
-	err := errors.Join(json.Unmarshal(req.OldObject.Raw, &was), json.Unmarshal(req.Object.Raw, &sent))
-	if err != nil || was.Labels[v1alpha1.ReleaseLabel] == "" {
+	err := json.Unmarshal(req.Object.Raw, &sent)
+	if len(req.OldObject.Raw) > 0 {
+		err = errors.Join(err, json.Unmarshal(req.OldObject.Raw, &was))
+	}
+	if err != nil {
 		return allowConfig(ctx, req, admission.Allowed(""), err)
+	}
+	if was.Labels[v1alpha1.ReleaseLabel] == "" {
+		response, err := w.holdBack(ctx, req.Namespace, &sent)
+		return allowConfig(ctx, req, response, err)
 	}
 	_ = json.Unmarshal(req.Options.Raw, &options) // a request needs no field manager
 	now := servicespec.Admit(&was, &sent, options.FieldManager)
@@ -55,6 +67,24 @@ func (w ServiceWebhook) Handle(ctx context.Context, req admission.Request) admis
 		response = response.WithWarnings("Service " + req.Name + " gets its new ports with the next promotion of Release " + was.Labels[v1alpha1.ReleaseLabel])
 	}
 	return allowConfig(ctx, req, response, err)
+}
+
+// holdBack moves the selector of a Service into an annotation, if somebody has deleted a promoted Service with this
+// name. Its labels could match any Pod. The operator then routes the Service to the active color.
+//
+//guard:i1
+func (w ServiceWebhook) holdBack(ctx context.Context, namespace string, svc *corev1.Service) (admission.Response, error) {
+	var indexes v1alpha1.ReleaseIndexList
+	if len(svc.Spec.Selector) == 0 || svc.Labels[v1alpha1.ReleaseLabel] != "" { // only a backup may have the label
+		return admission.Allowed(""), nil
+	}
+	if err := w.Live.List(ctx, &indexes, client.InNamespace(namespace)); err != nil || len(indexes.Items) == 0 || indexes.Items[0].Promoted[svc.Name] == "" {
+		return admission.Allowed(""), err
+	}
+	own, _ := servicespec.Split(svc.Spec.Selector)
+	metav1.SetMetaDataAnnotation(&svc.ObjectMeta, v1alpha1.SelectorAnnotation, servicespec.EncodeSelector(own))
+	response := admission.Patched("", jsonpatch.NewOperation("add", "/metadata/annotations", svc.Annotations), jsonpatch.NewOperation("remove", "/spec/selector", nil))
+	return response.WithWarnings("Service " + svc.Name + " selects no Pods until Release " + indexes.Items[0].Promoted[svc.Name] + " routes it to its active revision"), nil
 }
 
 // signPorts records who changed the ports. If it cannot, it removes the earlier records, so that the author is unknown.

@@ -5,6 +5,7 @@ package act
 
 import (
 	"context"
+	"strconv"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
@@ -35,6 +36,9 @@ func (a *Actor) pauseSource(ctx context.Context, rel *v1alpha1.Release, p effect
 	if !is {
 		return a.patch(ctx, o, merge{"metadata": labeled, "spec": map[string]any{"paused": true}})
 	}
+	if !ptr.Deref(cronJob.Spec.Suspend, false) {
+		labeled["annotations"] = map[string]any{v1alpha1.SuspendedAtAnnotation: strconv.FormatInt(p.Generation+1, 10)}
+	}
 	// The webhook suspends a CronJob with the label. If the operator owned the field, a manifest with suspend: false
 	// would have a conflict in server-side apply. So the second patch is only for a webhook that does not answer.
 	if err := a.patch(ctx, cronJob, merge{"metadata": labeled}); err != nil || ptr.Deref(cronJob.Spec.Suspend, false) {
@@ -49,8 +53,12 @@ func (a *Actor) pauseSource(ctx context.Context, rel *v1alpha1.Release, p effect
 //guard:i17
 func (a *Actor) orphanSource(ctx context.Context, rel *v1alpha1.Release, o effect.OrphanSource) error {
 	p := Patch{}.Test(rel.Name, "metadata", "labels", v1alpha1.TemplateOfLabel).Drop("metadata", "labels", v1alpha1.TemplateOfLabel)
+	pause := "paused"
+	if o.Unchanged {
+		p, pause = p.Drop("metadata", "annotations", v1alpha1.SuspendedAtAnnotation), "suspend"
+	}
 	if o.Resume {
-		p = p.Test(o.Generation, "metadata", "generation").Drop("spec", "paused")
+		p = p.Test(o.Generation, "metadata", "generation").Drop("spec", pause)
 	}
 	return client.IgnoreNotFound(a.patch(ctx, sourceNamed(rel, o.Name, o.CronJob), p))
 }

@@ -48,6 +48,8 @@ func marks(release string, n int64, seen world.Seen) change {
 		maps.Copy(c.annotations, noRecords())
 		if own, _ := servicespec.Split(seen.Selector); own != nil {
 			c.annotations[v1alpha1.SelectorAnnotation] = servicespec.EncodeSelector(own)
+		} else if len(seen.Selector) == 0 { // the webhook may have moved it there
+			delete(c.annotations, v1alpha1.SelectorAnnotation)
 		}
 	}
 	return c

@@ -25,9 +25,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 )
 
-// keptReplicaSets is the revisionHistoryLimit of a Deployment. Rollbacks use the other color, so
-// a Deployment needs few old ReplicaSets.
-const keptReplicaSets = 2
+// keptReplicaSets is the revisionHistoryLimit of a Deployment. An old ReplicaSet can be that of a candidate which nobody
+// approved, and Kubernetes scales it up if a paused Deployment loses its newest one. Rollbacks need none, because they
+// use the other color. Kubernetes deletes them when a rollout is complete, and a promotion waits for that too.
+const keptReplicaSets = 0
 
 // deployment returns the Deployment of a color, for the template of the spec or of an earlier
 // revision.

@@ -106,6 +106,9 @@ func trimRelease(r *v1alpha1.Release) {
 	for _, s := range r.RoutedServices() { // the ReleaseIndex lists these Services
 		outline.Spec.Services = append(outline.Spec.Services, v1alpha1.ServiceRef{Name: s.Name, PreviewName: s.PreviewName})
 	}
+	if a := r.Status.Active; a != nil {
+		outline.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{PortHashes: a.PromotedPorts()}}
+	}
 	identity(&outline)
 	outline.Annotations = map[string]string{outlined: strings.Join(Config(r), " ")}
 	*r = outline

@@ -30,8 +30,11 @@ func (o *Observer) services(ctx context.Context, w *world.World) error {
 		if err != nil {
 			return err
 		}
+		if other := o.index.Promoted[ref.Name]; svc.Exists && other != w.Release.Name { // it may be new, and wait for that Release
+			svc.Owner = cmp.Or(svc.Owner, other)
+		}
 		svc.Listed = o.index.Lists(w.Release.Name, ref)
-		svc.Preview.Available = svc.Preview.Available && cmp.Or(o.index.Services[svc.Preview.Name], w.Release.Name) == w.Release.Name
+		svc.Preview.Available = svc.Preview.Available && cmp.Or(o.index.Services[svc.Preview.Name], w.Release.Name) == w.Release.Name && o.index.Promoted[svc.Preview.Name] == ""
 		w.Services = append(w.Services, svc)
 	}
 	if err := o.otherServices(ctx, w); err != nil {

@@ -127,6 +127,7 @@ func sourceOf(object client.Object, rel *v1alpha1.Release, hash string) world.So
 		s.Recreates, s.RestartRequest = o.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType, restart.Parse(o.Annotations)
 	case *batchv1.CronJob:
 		s.CronJob, s.Paused, s.Settled, s.HasRun = true, ptr.Deref(o.Spec.Suspend, false), true, o.Status.LastScheduleTime != nil
+		s.Unchanged = o.Annotations[v1alpha1.ScheduledAnnotation] != "" && v1alpha1.ParseNumber(o.Annotations[v1alpha1.SuspendedAtAnnotation]) == o.Generation
 	}
 	return s
 }
@@ -183,7 +184,7 @@ func (o *Observer) replicaSets(ctx context.Context, d *appsv1.Deployment, source
 			delete(set.Spec.Template.Labels, appsv1.DefaultDeploymentUniqueLabelKey)
 			found := world.ReplicaSet{Name: set.Name, UID: string(set.UID), Replicas: ptr.Deref(set.Spec.Replicas, 1)}
 			found.OfColor = set.Labels[v1alpha1.ReleaseLabel] != ""
-			if found.Replicas > 0 {
+			if found.Replicas > 0 || ptr.Deref(d.Spec.Replicas, 1) == 0 {
 				found.TemplateHash, _ = boundedHash(set.Spec.Template) // an empty hash matches no template
 			}
 			source.ReplicaSets = append(source.ReplicaSets, found)

@@ -69,10 +69,12 @@ func annotation(svc *corev1.Service, key string) []byte {
 	return []byte(svc.Annotations[key])
 }
 
-// Selector returns the selector of the manifest, or nil if it has none.
+// Selector returns the selector of the manifest, or nil if it has none. A Service that somebody has created again
+// has the annotation before a Release owns it.
 func Selector(svc *corev1.Service) map[string]string {
 	var recorded map[string]string
-	if json.Unmarshal(annotation(svc, v1alpha1.SelectorAnnotation), &recorded) != nil || !validSelector(recorded) {
+	if svc.Labels[v1alpha1.ReleaseLabel] == "" && len(svc.Spec.Selector) > 0 ||
+		json.Unmarshal([]byte(svc.Annotations[v1alpha1.SelectorAnnotation]), &recorded) != nil || !validSelector(recorded) {
 		recorded = svc.Spec.Selector
 	}
 	own, _ := Split(recorded)

@@ -831,6 +831,17 @@ rules:
     attack: orphans the ReplicaSets of a deleted Release, and adopts them with another Deployment that runs unapproved Pods for the next Release
     outcome: ReplicaSets with the labels of a Release end with their Deployment
     defense: policy workloads-run-as-approved
+  - id: sec/820
+    attacker: pipeline that may delete the Release
+    attack: deletes a Service, and creates it again with another selector, an owner, other ports or an externalName
+    outcome: from the first promotion on, a new Service with that name selects nothing until the operator routes it to the active color
+    defense: webhook; policy no-foreign-endpoints; controllers/admission/index
+    residual: the index lists the name a moment after the first promotion
+  - id: sec/821
+    attacker: pipeline that may delete the Release
+    attack: deletes the Release, and makes Kubernetes scale up the ReplicaSet of a candidate that nobody approved
+    outcome: the Deployments of a Release keep no old ReplicaSets, and an idle color ends with its Release
+    defense: controllers/release/act; controllers/rules/rollout
 
 - rule: A rollback restores only approved Pods, and needs approvals for more than one step.
   attacks:

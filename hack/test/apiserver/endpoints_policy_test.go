@@ -35,6 +35,11 @@ subsets: [{addresses: [{ip: 10.0.0.1}], ports: [{name: http, port: 8080, protoco
 `, name)
 }
 
+// ownService returns a Service as people write it, with more fields in its spec.
+func ownService(name, more string) string {
+	return "apiVersion: v1\nkind: Service\nmetadata: {name: " + name + "}\nspec: {ports: [{name: http, port: 80}], " + more + "}"
+}
+
 // byController returns an EndpointSlice as Kubernetes writes it, with the labels of the Service.
 func byController(name, service, release string) string {
 	return transform(sliceText(name, service), all(label("endpointslice.kubernetes.io/managed-by", "endpointslice-controller.k8s.io"), label("countersign.dev/release", release)))
@@ -54,7 +59,9 @@ func endpointsStage(t *testing.T) *stage {
 	all(stamp(email("dev")), set("spec.services", []any{
 		map[string]any{"name": "shop"}, map[string]any{"name": "admin", "previewName": "admin-next"}}))(o)
 	s.put(t, "dev", o)
-	s.put(t, "operator", object(t, indexText("shop", "shop", "shop-preview", "admin", "admin-next", "dropped", "dropped-preview")))
+	s.put(t, "dev", object(t, ownService("again", "")))
+	s.put(t, "operator", object(t, transform(indexText("shop", "shop", "shop-preview", "admin", "admin-next", "dropped", "dropped-preview", "again", "gone", "early"),
+		set("promoted", fieldsOf{"again": "shop", "gone": "shop"}))))
 	for name, service := range map[string]string{"shop-1": "shop", "shop-preview-1": "shop-preview"} {
 		s.put(t, "endpointslice-controller", object(t, byController(name, service, "shop")))
 	}
@@ -162,6 +169,22 @@ func endpointsRules() []rule {
 			{what: "Endpoints of a Service without a Release", who: "dev", on: "endpoints/foreign", change: subsets},
 			{what: "an EndpointSlice for a Service that only looks like a preview Service", who: "dev", create: sliceText("made", "admin-preview")},
 			{what: "an EndpointSlice of a Service without a Release changed", who: "dev", on: "endpointslices/own-1", change: elsewhere},
+		},
+	}, {
+		policy: foreignPolicy, row: "sec/820",
+		says: " cannot choose where Service ",
+		refused: []attempt{
+			{what: "created again with a selector", who: "dev", create: ownService("gone", "selector: {app: side}"), not: []string{"create with generateName"}},
+			{what: "created again as an ExternalName", who: "dev", create: ownService("gone", "type: ExternalName, externalName: side.example"), not: []string{"create with generateName"}},
+			{what: "created again with an owner", who: "dev", create: transform(ownService("gone", ""), set("metadata.ownerReferences", owners)), not: []string{"create with generateName"}},
+			{what: "a selector, before the operator has routed the new Service", who: "dev", on: "services/again", change: set("spec.selector", fieldsOf{"app": "side"})},
+		},
+		admitted: []attempt{
+			{what: "created again without a selector", who: "dev", create: ownService("gone", "")},
+			{what: "created before the first promotion", who: "dev", create: ownService("early", "selector: {app: shop}")},
+			{what: "another port for the new Service", who: "dev", on: "services/again", change: first("spec.ports", "name", "web")},
+			{what: "routed by the operator", who: "operator", on: "services/again",
+				change: all(label("countersign.dev/release", "shop"), annotate("countersign.dev/epoch", "2"), routeTo("blue"))},
 		},
 	}, {
 		policy: selectorPolicy, row: "sec/18",

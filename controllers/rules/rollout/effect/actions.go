@@ -164,20 +164,22 @@ type PauseSource struct {
 	Generation int64
 }
 
-// OrphanSource removes that label. Resume also resumes the Deployment.
+// OrphanSource removes that label. Resume also resumes the Deployment or CronJob.
 type OrphanSource struct {
 	Name       string
 	CronJob    bool
 	Generation int64
 	Resume     bool
+	// Unchanged is that of the world.Source.
+	Unchanged bool
 }
 
 // EndSource returns the action for a Deployment or CronJob that a Release no longer uses. It stays paused if it would
-// otherwise start a template that people may not have approved.
+// otherwise start a template that people may not have approved, or run beside the CronJob that the Release has promoted.
 //
 //guard:i17
-func EndSource(s world.Source) OrphanSource {
-	return OrphanSource{Name: s.Name, CronJob: s.CronJob, Generation: s.Generation, Resume: s.RunsItsTemplate()}
+func EndSource(s world.Source, active *v1alpha1.ActiveStatus) OrphanSource {
+	return OrphanSource{Name: s.Name, CronJob: s.CronJob, Generation: s.Generation, Resume: s.RunsItsTemplate() || s.Unchanged && active == nil, Unchanged: s.Unchanged}
 }
 
 // AddFinalizer and RemoveFinalizer change the finalizer of the Release.

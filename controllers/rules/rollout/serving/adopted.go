@@ -33,7 +33,7 @@ func (s *State) holdSource() {
 			Advise("If two versions must not share their data, delete the Release. Otherwise, set the strategy RollingUpdate")
 	}
 	for _, former := range s.FormerSources {
-		s.DoLater(effect.EndSource(former))
+		s.DoLater(effect.EndSource(former, s.Active))
 	}
 	switch source := s.Source; {
 	case s.Spec().WorkloadRef == nil || source.Held():

@@ -151,7 +151,7 @@ func (s *State) acceptAdmission() {
 }
 
 // forgetDeleted removes Services from the active revision that people deleted with approval, or created again
-// with other ports. They belong to those people.
+// with other ports. Only the approval frees the name: the others keep their port hashes, and select nothing.
 //
 //guard:i1
 func (s *State) forgetDeleted() {
@@ -166,6 +166,9 @@ func (s *State) forgetDeleted() {
 		return !s.MayRoute(s.Active, svc)
 	}
 	s.Active.Services = slices.DeleteFunc(slices.Clone(s.Active.Services), func(ref v1alpha1.RoutedService) bool { return gone(ref.Name) })
+	maps.DeleteFunc(s.Active.PortHashes, func(name, _ string) bool {
+		return !s.Active.Routes(name) && slices.Contains(s.Active.RemovedServices, name)
+	})
 	s.Active.RemovedServices = slices.DeleteFunc(slices.Clone(s.Active.RemovedServices), func(name string) bool { return !s.Active.Routes(name) })
 }
 

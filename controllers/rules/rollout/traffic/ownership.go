@@ -102,7 +102,7 @@ func (t *Flow) orphanServices() {
 	for i := range t.Services {
 		svc := &t.Services[i]
 		switch {
-		case svc.Owner != t.Release.Name || t.Named(t.active, svc.Name):
+		case svc.Owner != t.Release.Name || t.Named(t.active, svc.Name) || t.active.PromotedPorts()[svc.Name] != "":
 		case svc.Both, svc.Color != "" && svc.Color != v1alpha1.Adopted && !t.MayServe(t.active, svc.Color):
 			t.unroute(svc)
 		default:

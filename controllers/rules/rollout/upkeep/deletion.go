@@ -61,7 +61,7 @@ func (u *Result) cleanUp() {
 		case w.Foreign:
 			staying = append(staying, c) // orphaned before
 		case !w.Exists:
-		case len(services) > 0:
+		case len(services) > 0 && (w.Replicas > 0 || u.serving.Active != nil && u.serving.Active.Color == c): // an idle color may have an unapproved template
 			staying = append(staying, c)
 			u.Do(effect.Orphan{Ref: effect.Ref{Kind: effect.Deployment, Name: w.Name, UID: w.UID}, Owners: services})
 			u.Note(true, effect.NoticeApplicationKept, fmt.Sprintf("Deployment %s keeps running without approvals, because Service %s still exists", w.Name, services[0].Name))
@@ -71,7 +71,7 @@ func (u *Result) cleanUp() {
 	}
 	u.deleteConfig(staying, u.leaveParts())
 	for _, source := range u.FormerSources {
-		u.Do(effect.EndSource(source))
+		u.Do(effect.EndSource(source, u.serving.Active))
 	}
 	u.deleteJobs()
 	u.deleteRecords()

@@ -37,6 +37,8 @@ type Source struct {
 	Ending bool
 	// HasRun is true if a CronJob has ever started a Job.
 	HasRun bool
+	// Unchanged is true if a CronJob ran until the operator suspended it, and nobody has changed its spec since.
+	Unchanged bool
 }
 
 // PartSource is the object from which a worker or CronJob takes its content.
@@ -71,8 +73,10 @@ func (w *World) SourceGenerations() int64 {
 
 // ReplicaSet is a ReplicaSet of a Source.
 type ReplicaSet struct {
-	Name, UID, TemplateHash string
-	Replicas                int32
+	Name, UID string
+	// TemplateHash is empty for an old ReplicaSet without Pods.
+	TemplateHash string
+	Replicas     int32
 	// OfColor is true if it has the label of a Release. That happens only after a restore.
 	OfColor bool
 }
@@ -80,17 +84,12 @@ type ReplicaSet struct {
 // Held reports whether the operator has paused the Deployment.
 func (s Source) Held() bool { return s.Labeled && s.Paused }
 
-// RunsItsTemplate reports whether the Deployment has Pods, and would start no others if somebody resumed it.
+// RunsItsTemplate reports whether the Deployment would start no new template if somebody resumed it. Its template has
+// Pods already or, if the Deployment is scaled to zero, a ReplicaSet.
 //
 //guard:i17
-func (s Source) RunsItsTemplate() (runs bool) {
-	for _, set := range s.ReplicaSets {
-		if set.Replicas > 0 && set.TemplateHash != s.Hash {
-			return false
-		}
-		runs = runs || set.Replicas > 0
-	}
-	return runs
+func (s Source) RunsItsTemplate() bool {
+	return slices.ContainsFunc(s.ReplicaSets, func(set ReplicaSet) bool { return set.TemplateHash == s.Hash && s.Hash != "" })
 }
 
 // AwaitsAdoption reports whether the Source can still start Pods. Until then, it is not known which of them serve.
