@@ -64,6 +64,15 @@ spec:
             maxItems: 16384
             type: array
             x-kubernetes-list-type: atomic
+          promoted:
+            additionalProperties:
+              type: string
+            description: |-
+              promoted maps the name of each Service that a promotion has routed to the name of its
+              Release. A new Service with such a name selects nothing until the operator routes it.
+            maxProperties: 2048
+            type: object
+            x-kubernetes-map-type: atomic
           refusals:
             description: |-
               refusals lists the ApprovalPolicies that refuse other workloads. A Pod without a Release needs

@@ -5,6 +5,9 @@
 
 # Rule: nobody can add endpoints of their own to a Service of a Release. People can still delete such endpoints.
 #
+# People who may delete a promoted Service can create it again, and the new one does not have the label of its Release.
+# Until the operator routes it, it must lead nowhere. The webhook removes the selector of a manifest for that.
+#
 # The API server loads the policy's parameters for each matching request. Selectors exclude the frequent
 # updates of Kubernetes' own controllers, and only-kubernetes-writes-endpoints protects the labels that they use.
 #
@@ -33,7 +36,7 @@ spec:
     - apiGroups: [""]
       apiVersions: ["*"]
       operations: [CREATE, UPDATE]
-      resources: [endpoints]
+      resources: [endpoints, services]
       scope: Namespaced
     objectSelector:
       matchExpressions:
@@ -44,10 +47,12 @@ spec:
       ['system:serviceaccount:kube-system:endpointslice-controller',
       'system:serviceaccount:kube-system:endpoint-controller',
       'system:kube-controller-manager']
+  - name: isService
+    expression: request.resource.resource == 'services'
   # An EndpointSlice belongs to a Service by its label, and Endpoints by their name. Neither can change.
   - name: service
     expression: >-
-      request.resource.resource == 'endpoints' ? object.metadata.name :
+      request.resource.resource != 'endpointslices' ? object.metadata.name :
       (oldObject == null ? object : oldObject).metadata.?labels[?'kubernetes.io/service-name'].orValue('')
   - name: release
     expression: params.?services[?variables.service].orValue('')
@@ -57,10 +62,20 @@ spec:
       request.operation == 'UPDATE' && has(oldObject.metadata.deletionTimestamp) &&
       object.metadata.?finalizers.orValue([]).size() == 0
   validations:
-  - expression: variables.release == '' || variables.isDeleted || variables.controllers.exists(c, c == request.userInfo.username)
+  - expression: >-
+      variables.isService || variables.release == '' || variables.isDeleted || variables.controllers.exists(c, c == request.userInfo.username)
     messageExpression: >-
       'You cannot add endpoints to Service ' + variables.service + ', because it belongs to Release ' + variables.release +
       ': create your own Service for them'
+  # only-releases-route-traffic judges each write that has the label before or after it. The operator does not route a Service with owners.
+  - expression: >-
+      !variables.isService || !params.?promoted[?variables.service].hasValue() ||
+      [object, oldObject].exists(o, o != null && o.metadata.?labels[?'countersign.dev/release'].hasValue()) ||
+      oldObject != null && dyn(object).spec == dyn(oldObject).spec ||
+      !has(dyn(object).spec.selector) && !has(dyn(object).spec.externalName) && !has(object.metadata.ownerReferences)
+    messageExpression: >-
+      'You cannot choose where Service ' + variables.service + ' leads, because Release ' + variables.release + ' routes it to ' +
+      'approved Pods: write it without spec.selector, spec.externalName and metadata.ownerReferences'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -75,6 +90,10 @@ spec:
       apiVersions: ["*"]
       operations: [CREATE]
       resources: [endpointslices, endpoints]
+    - apiGroups: [""]
+      apiVersions: ["*"]
+      operations: [CREATE, UPDATE]
+      resources: [services]
   paramRef:
     selector: {}
     parameterNotFoundAction: Allow

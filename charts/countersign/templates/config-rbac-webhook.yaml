@@ -17,7 +17,7 @@ rules:
 - apiGroups: [countersign.dev]
   resources: [releases]
   verbs: [list]
-# A receipt for a ConfigMap or Secret names the ReleaseIndex of its namespace.
+# A receipt for a ConfigMap or Secret names the ReleaseIndex of its namespace, and a new Service can be listed there.
 - apiGroups: [countersign.dev]
   resources: [releaseindexes]
   verbs: [list, watch]

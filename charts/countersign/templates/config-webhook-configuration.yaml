@@ -195,8 +195,9 @@ webhooks:
     operations: [CREATE]
     resources: [configmaps, secrets, pods, services, endpoints, deployments, replicasets, cronjobs, endpointslices]
     scope: Namespaced
-# This webhook restores what the operator wrote to a Service, so that people can apply its manifest. If
-# it does not answer, the policy only-releases-route-traffic refuses such a write. The operator never waits for it.
+# This webhook restores what the operator wrote to a Service, so that people can apply its manifest. It also holds back the
+# selector of a Service that somebody creates again. If it does not answer, the policies only-releases-route-traffic and
+# no-foreign-endpoints refuse such a write. The operator never waits for it.
 - name: services.countersign.dev
   admissionReviewVersions: [v1]
   clientConfig:
@@ -213,10 +214,10 @@ webhooks:
   namespaceSelector:
     matchLabels:
       countersign.dev/governed: "true"
-  objectSelector:
-    matchExpressions:
-    - {key: countersign.dev/release, operator: Exists}
   matchConditions:
+  - name: may-belong-to-a-release
+    expression: >-
+      oldObject == null || !has(oldObject.spec.selector) || oldObject.metadata.?labels[?'countersign.dev/release'].hasValue()
   # Tenants can give an account this name, but not this right.
   - name: not-the-operator
     expression: >-
@@ -225,7 +226,7 @@ webhooks:
   rules:
   - apiGroups: [""]
     apiVersions: ["*"]
-    operations: [UPDATE]
+    operations: [CREATE, UPDATE]
     resources: [services]
     scope: Namespaced
 # This webhook records who changes Deployments and CronJobs, and keeps those in a workloadRef
