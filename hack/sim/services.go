@@ -79,7 +79,7 @@ func (s *sim) editPort(name string, change func(*corev1.ServicePort)) {
 	next.Spec.Ports = []corev1.ServicePort{port}
 	req := admissionRequest(s, dave, have, next)
 	req.Options.Raw = []byte(`{"fieldManager":"helm"}`)
-	handler := webhook.ServiceWebhook{ConfigWebhook: &webhook.ConfigWebhook{Reader: s.handler.Reader, Signer: s.signer, Logins: s.handler.Logins, Cluster: clusterID}}
+	handler := webhook.ServiceWebhook{ConfigWebhook: &webhook.ConfigWebhook{Reader: s.handler.Reader, Signer: s.signer, Logins: s.handler.Logins, Cluster: clusterID}, Live: s.handler.Live}
 	admitted, err := decodeAs(kindService, s.patched(req.Object.Raw, handler.Handle(context.Background(), req)))
 	s.must(err)
 	_, err = s.server.update(dave.name, admitted)

@@ -42,10 +42,11 @@ func (w ServiceWebhook) Handle(ctx context.Context, req admission.Request) admis
 	if len(req.OldObject.Raw) > 0 {
 		err = errors.Join(err, json.Unmarshal(req.OldObject.Raw, &was))
 	}
-	if err != nil {
+	owned := was.Labels[v1alpha1.ReleaseLabel] != ""
+	if err != nil || !owned && len(was.Spec.Selector) > 0 { // never take the Pods from a Service
 		return allowConfig(ctx, req, admission.Allowed(""), err)
 	}
-	if was.Labels[v1alpha1.ReleaseLabel] == "" {
+	if !owned {
 		response, err := w.holdBack(ctx, req.Namespace, &sent)
 		return allowConfig(ctx, req, response, err)
 	}
