@@ -128,6 +128,10 @@ const (
 	// UndoAnnotation requests to undo the last rollback without new votes. The value is
 	// status.rolledBack.digest. Only people can set it, once for each promotion.
 	UndoAnnotation = "countersign.dev/undo"
+	// LeaveAnnotation, with the value "true", makes the deletion of the Release give the
+	// application to its team, without any protection. Only a person who may delete the
+	// Release can set it.
+	LeaveAnnotation = "countersign.dev/leave"
 	// AbortAnnotation requests to abort the candidate, and RetryAnnotation to retry one
 	// that was halted. The value is the digest of the candidate or, before it has one,
 	// its revision number.

@@ -683,7 +683,7 @@ const (
 	SwitchBreakGlass SwitchReason = "BreakGlass"
 	// SwitchUndo: a person undid the rollback of an approved revision.
 	SwitchUndo SwitchReason = "Undo"
-	// SwitchRestore: a cluster administrator confirmed a revision from a backup. Its color keeps the traffic.
+	// SwitchRestore: a cluster administrator confirmed a revision from a backup, or a deleted Release returned. Its color keeps the traffic.
 	SwitchRestore SwitchReason = "Restore"
 	// SwitchRollback: the active revision failed, or someone requested a rollback.
 	SwitchRollback SwitchReason = "Rollback"

@@ -61,6 +61,13 @@ type ReleaseIndex struct {
 	// +mapType=atomic
 	// +kubebuilder:validation:MaxProperties=2048
 	Promoted map[string]string `json:"promoted,omitempty"`
+	// left maps the name of each deleted Release whose application still serves to its last
+	// active revision. The application stays protected until its last Service is deleted, and
+	// a new Release with this name continues with that revision.
+	// +optional
+	// +mapType=atomic
+	// +kubebuilder:validation:MaxProperties=2048
+	Left map[string]LeftRevision `json:"left,omitempty"`
 	// resizers lists the programs that the ApprovalPolicies trust to resize Pods.
 	// +optional
 	// +listType=atomic
@@ -103,6 +110,19 @@ type ReleaseIndex struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16384
 	ServiceNetworks []string `json:"serviceNetworks,omitempty"`
+}
+
+// LeftRevision is the revision that was active when somebody deleted its Release.
+type LeftRevision struct {
+	// digest is the digest that the revision had in that Release.
+	Digest string `json:"digest"`
+	// color is the color that runs the revision.
+	Color Color `json:"color"`
+	// templateHash is the hash of the Pod template of that color.
+	TemplateHash string `json:"templateHash"`
+	// portHashes has a hash of the approved ports of each Service.
+	// +optional
+	PortHashes map[string]string `json:"portHashes,omitempty"`
 }
 
 // ReleaseIndexList is a list of ReleaseIndexes.

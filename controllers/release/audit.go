@@ -34,6 +34,7 @@ const (
 	// appendDelay is the delay after a record has failed.
 	appendDelay = 2 * time.Second
 	// A deletion continues without its record after that many tries and that much time. Otherwise nobody could uninstall.
+	// A deletion that ends the protection waits for as long as it takes.
 	deletionTries = 4
 	deletionTime  = 20 * time.Second
 	// storedLimit is more than the records of one decision.
@@ -75,7 +76,7 @@ func (r *Reconciler) appendNow(ctx context.Context, rel *v1alpha1.Release, a eff
 	if err == nil {
 		return nil
 	}
-	if rel.DeletionTimestamp != nil && l.hopeless() {
+	if rel.DeletionTimestamp != nil && l.hopeless() && rel.Annotations[v1alpha1.LeaveAnnotation] == "" {
 		log.FromContext(ctx).Error(err, "The deletion of the Release continues without its audit record")
 		return nil
 	}

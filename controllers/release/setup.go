@@ -288,6 +288,11 @@ func addListed(queue requestQueue, before, after client.Object) {
 			queue.Add(reconcile.Request{NamespacedName: types.NamespacedName{Namespace: after.GetNamespace(), Name: release}})
 		}
 	}
+	for release, left := range after.(*v1alpha1.ReleaseIndex).Left { // its deletion waits for this
+		if before.(*v1alpha1.ReleaseIndex).Left[release].Digest != left.Digest {
+			queue.Add(reconcile.Request{NamespacedName: types.NamespacedName{Namespace: after.GetNamespace(), Name: release}})
+		}
+	}
 	known := before.(*v1alpha1.ReleaseIndex).Services
 	for service, release := range after.(*v1alpha1.ReleaseIndex).Services {
 		if known[service] != release {

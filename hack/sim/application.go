@@ -182,7 +182,7 @@ func (s *sim) meddleWithParts() {
 // unowned reports whether the garbage collector deletes a Job or a ControllerRevision, because all its owners are gone.
 func (s *sim) unowned(o client.Object) bool {
 	owners := []types.UID{"namespace"}
-	for _, k := range []kind{kindRelease, kindCronJob} {
+	for _, k := range []kind{kindRelease, kindCronJob, kindDeployment} {
 		for _, owner := range s.server.shelves[k] {
 			owners = append(owners, owner.GetUID())
 		}

@@ -37,6 +37,7 @@ var reached = []string{
 	"CronJobs of parts written after Promote", "CronJobs of parts written after Rollback", "CronJobs of parts deleted", "Jobs of CronJobs", "CronJobs changed by others",
 	"rollbacks of crashing workers at the end", "rollbacks during a step at the end", "promotions without Services",
 	"candidates started after their approval", "approvals withdrawn after the start at the end",
+	"returns", "returns with workers",
 }
 
 // rare are events that only a few of a thousand seeds reach. `make sim` runs 2,000 seeds.

@@ -17,6 +17,9 @@
 // In some simulations, the Release has steps, workers and CronJobs, or no Services, or its candidates start only after
 // their approval. Each version of a worker or CronJob has its own object, which a workloadRef names.
 //
+// People delete the Release at any time, and make it leave for good. At the end, a pipeline may delete it too. What serves
+// must then stay protected, and the Release must return to it.
+//
 // The oracle records what users did and which writes are therefore allowed. It shares no code with
 // the operator. In the final phase of each simulation, all faults stop. Then writes must stop too, a
 // healthy revision with all approvals must be promoted, and an unhealthy one must be rolled back. A person must be

@@ -150,7 +150,7 @@ func (s *sim) apply(image string, observe int32) {
 	}
 	s.logf("the recorded authors are invalid: dave creates the Release again")
 	s.seen.add("releases created again")
-	s.must(s.server.remove(dana.name, s.releaseKey(), nil))
+	s.leaveForGood()
 	s.rest("after a deletion")
 	s.createRelease(dave)
 	s.must(s.edit(dave, change))
@@ -244,7 +244,15 @@ func (s *sim) deleteAtEnd() {
 			s.must(s.server.remove(intruder, serviceKey(name), nil))
 		}
 	}
-	s.must(s.server.remove(dana.name, s.releaseKey(), nil))
+	switch {
+	case s.parts.app.colorless || !uninstall && s.seed%3 == 0:
+		s.leaveForGood()
+	case uninstall:
+		s.must(s.server.remove(dana.name, s.releaseKey(), nil))
+	default:
+		s.deleteAndReturn()
+		return
+	}
 	s.rest("after a deletion")
 	s.clock = s.clock.Add(time.Minute)
 	s.rest("after a deletion")

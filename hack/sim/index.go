@@ -19,10 +19,11 @@ func (s *sim) keepIndex() {
 		s.seen.add("steps without a new index")
 		return
 	}
-	if s.indexedAt == s.oracle.editedAt {
+	changedAt := max(s.oracle.editedAt, s.oracle.lostAt)
+	if s.indexedAt == changedAt {
 		return
 	}
-	s.indexedAt = s.oracle.editedAt
+	s.indexedAt = changedAt
 	c := &modelClient{actor: "index", server: s.server, faults: faultless{}}
 	_, err := index.Write(context.Background(), c, namespace, func(i *v1alpha1.ReleaseIndex) error {
 		i.Inspected = true // the namespace of the model always had its label

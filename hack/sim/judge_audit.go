@@ -190,7 +190,7 @@ func (o *oracle) allRecorded() {
 	}
 	for _, epoch := range slices.Sorted(maps.Keys(o.commits)) {
 		c := o.commits[epoch]
-		if (c.landed && c.reason.Promotes() || c.reason == v1alpha1.SwitchRollback) && o.recordOf(c) == nil {
+		if (c.landed && c.reason.Promotes() || c.reason == v1alpha1.SwitchRollback || c.reason == v1alpha1.SwitchRestore) && o.recordOf(c) == nil {
 			o.sim.violate("I22", "the switch of epoch %d has no record", epoch)
 		}
 	}

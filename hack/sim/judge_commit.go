@@ -27,6 +27,9 @@ func (o *oracle) committed(actor string, rel *v1alpha1.Release, now *v1alpha1.Re
 		o.commits[sw.Epoch] = &c
 		return
 	}
+	if sw.Reason == v1alpha1.SwitchRestore {
+		o.returns(sw)
+	}
 	c := o.commitment(rel, sw)
 	if sw.Reason.Promotes() && now.Active != nil { // without Services, the write that ends a rollback can begin a promotion
 		c.active = now.Active.Digest

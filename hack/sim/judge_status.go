@@ -4,6 +4,7 @@
 package sim
 
 import (
+	"cmp"
 	"maps"
 	"strings"
 	"time"
@@ -73,7 +74,7 @@ func conditionOf(st *v1alpha1.ReleaseStatus, kind string) *metav1.Condition {
 
 // epochs checks I5.
 func (o *oracle) epochs(was, now *v1alpha1.ReleaseStatus) {
-	grown := now.Epoch - was.Epoch
+	grown := now.Epoch - cmp.Or(was.Epoch, min(now.Epoch, o.leftEpoch()))
 	parking := was.Active == nil && now.Active == nil && (now.Switch == nil || was.Switch != nil && was.Switch.Epoch == now.Switch.Epoch)
 	if grown < 0 || grown > 1 && !parking {
 		o.sim.violate("I5", "the epoch changes from %d to %d in one write", was.Epoch, now.Epoch)
@@ -233,6 +234,9 @@ func (o *oracle) happened(c *commitment, was *v1alpha1.ReleaseStatus, at time.Ti
 			o.free, o.undone = "", undone{o.promoted[c.active], at}
 			maps.DeleteFunc(o.passed, func(check string, _ int32) bool { return strings.HasPrefix(check, c.active+"/") })
 		}
+	case v1alpha1.SwitchRestore:
+		o.promoted[c.to.Digest], o.left = c, nil
+		o.sim.seen.add("returns")
 	case v1alpha1.SwitchEndOverlap:
 		o.sim.seen.add("overlaps")
 	case v1alpha1.SwitchRepair:

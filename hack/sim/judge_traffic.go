@@ -27,6 +27,9 @@ func (o *oracle) observeService(r record) {
 	if !isActive(r.key.Name) {
 		return
 	}
+	if isOurs(r.before) && !isOurs(r.after) {
+		o.lostAt = r.version
+	}
 	changed := !maps.Equal(selectorIn(r.before), selectorIn(r.after))
 	switch {
 	case !isOperator(r.actor):

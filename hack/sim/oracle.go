@@ -67,6 +67,10 @@ type oracle struct {
 	tampered map[string]int64
 	// editedAt is the version of the last change of the Release.
 	editedAt int64
+	// lostAt is the version at which the Release last lost a Service.
+	lostAt int64
+	// left is the promotion of the revision that a deleted Release has left protected, or nil.
+	left *commitment
 	// outdated is true if the operator did not know the newest annotations when it decided on the
 	// status that is checked.
 	outdated bool
@@ -218,6 +222,7 @@ func (o *oracle) observeRelease(r record) {
 	o.editedAt = r.version
 	switch {
 	case r.after == nil:
+		o.deleted(r.before.(*v1alpha1.Release))
 	case r.before == nil:
 		o.open(r.after.GetUID())
 		o.authors[r.actor] = true

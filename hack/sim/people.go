@@ -167,7 +167,7 @@ func (s *sim) deleteRelease() {
 	}
 	s.logf("the Release is deleted")
 	s.seen.add("deletions")
-	s.must(s.server.remove(dana.name, s.releaseKey(), nil))
+	s.leaveForGood()
 }
 
 // slotsOf returns the slots with a vote, in order.

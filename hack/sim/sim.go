@@ -67,7 +67,7 @@ type sim struct {
 	slowUntil time.Time
 	// votedAt is the resourceVersion of the Release after everybody last voted in the final phase.
 	votedAt string
-	// indexedAt is the version of the last change of the Release that the ReleaseIndex has seen.
+	// indexedAt is the version of the last change that the ReleaseIndex has seen.
 	indexedAt int64
 	// hashes has the hash of the template of each version of a Deployment.
 	hashes map[*appsv1.Deployment]string

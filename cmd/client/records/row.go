@@ -70,7 +70,7 @@ func RowOf(r *record.Record) Row {
 	case r.Review != nil:
 		row.By = r.Review.User
 	case r.Deletion != nil:
-		row.From = r.Deletion.Digest
+		row.From, row.By = r.Deletion.Digest, r.Deletion.LeftBy
 	case r.Control != nil:
 		row.Event, row.Message, row.Keys = string(r.Control.Kind), describeControl(r.Control), ids(r.Control.Keys)
 	case r.Inventory != nil:

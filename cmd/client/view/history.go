@@ -51,7 +51,7 @@ func Details(e v1alpha1.HistoryEntry) string {
 		return fmt.Sprintf("break-glass by %s (%q: %q), not reviewed yet", e.BreakGlass.By, e.BreakGlass.Ticket, e.BreakGlass.Reason)
 	case e.Reason == v1alpha1.SwitchUndo:
 		return "rollback undone by " + e.AskedBy
-	case e.Reason == v1alpha1.SwitchRestore:
+	case e.Reason == v1alpha1.SwitchRestore && e.AskedBy != "":
 		return "restored from a backup by " + e.AskedBy
 	case e.AskedBy != "":
 		return "requested by " + e.AskedBy

@@ -18,6 +18,9 @@
 // operator then routes the Service, if it has the approved ports. The index does not have the active color, because that
 // would cost a write for each switch, and an outdated color could be that of the next candidate.
 //
+// Deleting a Release does not end that protection, because a pipeline may delete Releases. The index keeps the names
+// and the last active revision for as long as one of the Services still selects a color (keepLeft).
+//
 // Each step depends on the one before it, and a Release starts after the last one:
 //
 //	label the namespace -> create the index -> inspect older objects -> list the Releases
@@ -91,6 +94,7 @@ func Setup(mgr ctrl.Manager, c client.Client, live client.Reader) error {
 	return b.Named("releaseindex").
 		Watches(&v1alpha1.Release{}, changed, builder.WithPredicates(predicate.Funcs{UpdateFunc: servicesChanged})).
 		Watches(&v1alpha1.ReleaseIndex{}, changed).
+		Watches(&corev1.Service{}, changed, builder.WithPredicates(lost)).
 		Watches(&corev1.Node{}, changed, builder.WithPredicates(predicate.Funcs{UpdateFunc: podRangesChanged})).
 		Watches(&corev1.Namespace{}, handler.EnqueueRequestsFromMapFunc(itself)).
 		Watches(&v1alpha1.ApprovalPolicy{}, handler.EnqueueRequestsFromMapFunc(r.byPolicy)).
@@ -109,7 +113,7 @@ func request(namespace string) reconcile.Request {
 // the status.
 func servicesChanged(e event.UpdateEvent) bool {
 	before, after := e.ObjectOld.(*v1alpha1.Release), e.ObjectNew.(*v1alpha1.Release)
-	return !equality.Semantic.DeepEqual(before.RoutedServices(), after.RoutedServices()) ||
+	return after.DeletionTimestamp != nil || !equality.Semantic.DeepEqual(before.RoutedServices(), after.RoutedServices()) ||
 		!maps.Equal(before.Status.Active.PromotedPorts(), after.Status.Active.PromotedPorts())
 }
 
@@ -166,6 +170,9 @@ func Write(ctx context.Context, c client.Client, namespace string, inspect func(
 		releases.Items = nil
 	}
 	next.Releases, next.Services, next.Promoted = names(releases.Items)
+	if err := keepLeft(ctx, c, have, next, releases.Items); err != nil {
+		return nil, err
+	}
 	maps.Copy(next.Services, next.Promoted)
 	next.Releases, next.Services, next.Promoted = fit(next.Releases, have.Releases), fit(next.Services, have.Services), fit(next.Promoted, have.Promoted)
 	var policies v1alpha1.ApprovalPolicyList
@@ -206,7 +213,9 @@ func names(releases []v1alpha1.Release) (known map[string]bool, services, promot
 		release := releases[i].Name
 		known[release] = true
 		for name := range releases[i].Status.Active.PromotedPorts() {
-			promoted[name] = max(promoted[name], release)
+			if releases[i].DeletionTimestamp == nil { // otherwise keepLeft decides
+				promoted[name] = max(promoted[name], release)
+			}
 		}
 		for _, s := range releases[i].RoutedServices() {
 			for _, name := range []string{s.Name, s.PreviewServiceName()} {

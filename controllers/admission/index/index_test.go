@@ -155,3 +155,42 @@ func TestNewServicesUpdateTheIndex(t *testing.T) {
 		t.Error("another Service does not update the index")
 	}
 }
+
+// TestIndexKeepsWhatADeletedReleaseLeaves follows an application with two Services through a deletion, a return and its end.
+func TestIndexKeepsWhatADeletedReleaseLeaves(t *testing.T) {
+	promoted := func() *v1alpha1.Release {
+		rel := release("shop", "shop", "admin")
+		rel.Finalizers = []string{v1alpha1.Finalizer}
+		rel.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{
+			Digest: "d1", Color: v1alpha1.Blue, RemovedServices: []string{"old"}, PortHashes: map[string]string{"shop": "p", "admin": "p", "old": "p"},
+		}}
+		return rel
+	}
+	routed := &corev1.Service{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop", Labels: map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.RoleLabel: v1alpha1.RoleActive}},
+		Spec:       corev1.ServiceSpec{Selector: map[string]string{v1alpha1.ColorLabel: "blue"}},
+	}
+	shop := promoted()
+	c := cluster(t, shop, routed)
+	wants := func(when string, err error, want string) {
+		t.Helper()
+		index := reconciled(t, c)
+		if got := fmt.Sprint(index.Promoted, " ", index.Services["admin"], " ", index.Left["shop"].Digest); got != want || err != nil {
+			t.Errorf("%s, the index has %q, want %q: %v", when, got, want, err)
+		}
+	}
+	vanish := func() error {
+		err := errors.Join(c.Delete(t.Context(), shop), c.Get(t.Context(), client.ObjectKeyFromObject(shop), shop))
+		wants("during the deletion", err, "map[admin:shop shop:shop] shop d1")
+		shop.Finalizers = nil
+		return c.Update(t.Context(), shop)
+	}
+	wants("after the promotion", nil, "map[admin:shop shop:shop] shop ")
+	wants("after the deletion", vanish(), "map[admin:shop shop:shop] shop d1")
+	shop = release("shop")
+	wants("while the Release returns", c.Create(t.Context(), shop), "map[admin:shop shop:shop] shop d1")
+	err := c.Delete(t.Context(), shop)
+	shop = promoted()
+	wants("after the return", errors.Join(err, c.Create(t.Context(), shop)), "map[admin:shop shop:shop] shop ")
+	wants("after the end of the application", errors.Join(vanish(), c.Delete(t.Context(), routed)), "map[]  ")
+}

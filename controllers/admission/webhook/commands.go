@@ -26,6 +26,10 @@ type command struct {
 	form string
 }
 
+// personalCommands says what the commands do that only people can give. Policy requests-name-their-sender also
+// requires the right to delete the Release for the second one.
+var personalCommands = map[string]string{v1alpha1.UndoAnnotation: "undo a rollback", v1alpha1.LeaveAnnotation: "end the protection of an application"}
+
 const oneStep = "Only a rollback by one step needs no approval. Older revisions must pass the gate again, or need break-glass."
 
 func (w *Webhook) commands() []command {
@@ -35,13 +39,14 @@ func (w *Webhook) commands() []command {
 		{key: v1alpha1.RetryAnnotation, subject: retryable},
 		{key: v1alpha1.RestartAnnotation, subject: restartable, also: numbersRestart,
 			form: "\nThe value is the active digest, a slash, and a number that is larger than the last one, by at most 9999999999."},
+		{key: v1alpha1.LeaveAnnotation, subject: func(*v1alpha1.Release) (string, string) { return "true", "" }},
 		{key: v1alpha1.UndoAnnotation, subject: w.undoable}, // the last, because it removes the request for a rollback
 	}
 }
 
 // recordCommands records who gives a command. It refuses a command for another revision than the
 // current one, because a late command must not affect a newer revision. Everybody who can write the
-// Release can give commands, but only people can undo a rollback.
+// Release can give commands, except for the personalCommands.
 //
 // Removing the annotation cancels the command, but does not undo its effects. If a program removes
 // the annotation of another user, recordCommands restores it. A GitOps sync removes everything that
@@ -108,8 +113,8 @@ func (w *Webhook) checkCommand(r *request, cmd command, value string) error {
 	if r.creating() {
 		return refuse("AtCreation", "You cannot create a Release with the annotation %s.\nRemove it from the manifest.", cmd.key)
 	}
-	if cmd.key == v1alpha1.UndoAnnotation {
-		if err := r.checkPerson("undo a rollback"); err != nil {
+	if do, personal := personalCommands[cmd.key]; personal {
+		if err := r.checkPerson(do); err != nil {
 			return err
 		}
 	}

@@ -70,7 +70,7 @@ func (a *Actor) delete(ctx context.Context, rel *v1alpha1.Release, d effect.Dele
 	return nil
 }
 
-// orphan replaces the owners of an object, and removes the labels by which the Release finds it.
+// orphan replaces the owners of an object. Unless it stays guarded, it loses the labels by which the Release finds it.
 //
 //guard:i17
 func (a *Actor) orphan(ctx context.Context, rel *v1alpha1.Release, o effect.Orphan) error {
@@ -83,9 +83,13 @@ func (a *Actor) orphan(ctx context.Context, rel *v1alpha1.Release, o effect.Orph
 		p = p.Test(o.UID, "metadata", "uid")
 	}
 	if o.Kind == effect.ConfigMap || o.Kind == effect.Secret {
-		// With an empty label, the copy belongs to no Release, but the admission policies still keep people from replacing it.
-		p = p.Test(o.ResourceVersion, "metadata", "resourceVersion").Set("", "metadata", "labels", v1alpha1.ReleaseLabel)
+		if !o.Guarded { // with an empty label, the copy belongs to no Release, but the admission policies still keep people from replacing it
+			p = p.Test(o.ResourceVersion, "metadata", "resourceVersion").Set("", "metadata", "labels", v1alpha1.ReleaseLabel)
+		}
 		return client.IgnoreNotFound(a.patch(ctx, blank(rel, o.Ref), p, direct))
+	}
+	if o.Guarded {
+		return client.IgnoreNotFound(a.patch(ctx, blank(rel, o.Ref), p))
 	}
 	p = p.Test(rel.Name, "metadata", "labels", v1alpha1.ReleaseLabel).Drop("metadata", "labels", v1alpha1.ReleaseLabel).Drop("metadata", "labels", v1alpha1.ColorLabel)
 	if o.Part { // a late write of the operator tests the epoch

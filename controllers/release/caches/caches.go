@@ -107,7 +107,7 @@ func trimRelease(r *v1alpha1.Release) {
 		outline.Spec.Services = append(outline.Spec.Services, v1alpha1.ServiceRef{Name: s.Name, PreviewName: s.PreviewName})
 	}
 	if a := r.Status.Active; a != nil {
-		outline.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{PortHashes: a.PromotedPorts()}}
+		outline.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Digest: a.Digest, Color: a.Color, TemplateHash: a.TemplateHash, PortHashes: a.PromotedPorts()}}
 	}
 	identity(&outline)
 	outline.Annotations = map[string]string{outlined: strings.Join(Config(r), " ")}
@@ -116,13 +116,21 @@ func trimRelease(r *v1alpha1.Release) {
 
 func trimDeployment(d *appsv1.Deployment) {
 	annotations := pick(d.Annotations, v1alpha1.RestartRequestAnnotation, v1alpha1.EpochAnnotation, v1alpha1.PartHashAnnotation)
+	left := LeftToServices(d)
 	identity(d)
-	d.Annotations = annotations
+	if d.Annotations = annotations; left {
+		d.OwnerReferences = []metav1.OwnerReference{{Kind: "Service"}}
+	}
 	d.Status.Conditions = slices.DeleteFunc(d.Status.Conditions, func(c appsv1.DeploymentCondition) bool { return c.Type != appsv1.DeploymentReplicaFailure })
 	if footprint.Of(*d) > wholeBytes {
 		*d = appsv1.Deployment{ObjectMeta: d.ObjectMeta}
 		d.Annotations = map[string]string{outlined: ""}
 	}
+}
+
+// LeftToServices reports whether a deleted Release has made its Services the owners of a Deployment.
+func LeftToServices(d *appsv1.Deployment) bool {
+	return len(d.OwnerReferences) > 0 && d.OwnerReferences[0].Kind == "Service"
 }
 
 // selectorBytes is the maximum size of a cached selector of an object that no Release owns. That is enough

@@ -24,6 +24,6 @@ func (o *Observer) namespace(ctx context.Context, w *world.World) error {
 	}
 	o.scope = receipt.Scope(o.Cluster, string(o.index.UID))
 	w.Ungoverned, w.Planted, w.Spent, w.IndexFull = !o.index.Inspected, o.index.Planted, o.index.Spent, o.index.Full()
-	w.Unlisted = !o.index.Releases[w.Release.Name]
+	w.Unlisted, w.Left = !o.index.Releases[w.Release.Name], o.index.Left[w.Release.Name]
 	return nil
 }

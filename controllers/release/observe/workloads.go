@@ -134,7 +134,7 @@ func (o *Observer) deployment(ctx context.Context, key client.ObjectKey, w *worl
 func fill(w *world.Workload, d *appsv1.Deployment) {
 	w.UID = string(d.UID)
 	w.Name, w.Exists, w.ResourceVersion = d.Name, d.DeletionTimestamp == nil, d.ResourceVersion
-	w.Generation, w.Paused = d.Generation, d.Spec.Paused
+	w.Generation, w.Paused, w.Left = d.Generation, d.Spec.Paused, caches.LeftToServices(d)
 	w.RevisionHash = d.Spec.Template.Labels[v1alpha1.RevisionLabel]
 	w.Template = d.Spec.Template
 	w.Restarts = v1alpha1.ParseNumber(d.Spec.Template.Annotations[v1alpha1.RestartsAnnotation])

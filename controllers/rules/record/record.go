@@ -155,6 +155,8 @@ type Review struct {
 // Deletion is the end of a Release that had an active revision.
 type Deletion struct {
 	Digest string `json:"digest"`
+	// LeftBy is the person who ended the protection of the application. If it is empty, what still serves stays protected.
+	LeftBy string `json:"leftBy,omitempty"`
 }
 
 // ControlKind says what changed about the control itself.

@@ -338,6 +338,9 @@ func (w *model) observe() world.World {
 		BreakGlassRequests: slices.Clone(w.breakGlassRequests), Reviews: slices.Clone(w.reviews),
 	}
 	s.SharedBudget, s.Unlisted = w.sharedBudget, w.unlisted
+	if a := w.rel.Status.Active; a != nil && s.Deleting() {
+		s.Left = v1alpha1.LeftRevision{Digest: a.Digest, Color: a.Color}
+	}
 	w.readParts(&s)
 	w.readAdopted(&s)
 	w.readConfig(&s)

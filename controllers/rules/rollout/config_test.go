@@ -139,7 +139,7 @@ func TestConfig(t *testing.T) {
 			w.did = nil
 			w.rel.DeletionTimestamp = new(metav1.NewTime(w.now))
 			w.step()
-			for _, want := range []string{"OrphanConfig " + serves[0].Name, "OrphanConfig " + serves[1].Name, "DeleteConfig " + other[0].Name} {
+			for _, want := range []string{"KeepConfig " + serves[0].Name, "KeepConfig " + serves[1].Name, "DeleteConfig " + other[0].Name} {
 				if !slices.Contains(w.did, want) {
 					t.Errorf("it did %v, want %s", w.did, want)
 				}

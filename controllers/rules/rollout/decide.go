@@ -64,8 +64,12 @@ func remove(w *world.World) effect.Decision {
 	return status.Report(effect.Stage{World: w}, flow, active, cand, gate.Recorded(flow, active, cand), rest)
 }
 
-// restore decides for a Release from a backup. It writes nothing until an administrator has confirmed the revision.
+// restore decides for a Release from a backup, or one that returns after its deletion. It changes no Pod and no Service
+// until an administrator or the ReleaseIndex has confirmed the revision.
 func restore(w *world.World) effect.Decision {
+	if actions := upkeep.Reclaim(w); len(actions) > 0 {
+		return effect.Decision{Status: w.Release.Status, Actions: actions, WakeAt: w.Now.Add(world.PollInterval)}
+	}
 	flow := traffic.Recorded(w)
 	active := serving.Restore(flow)
 	cand := candidate.Recorded(flow, active)

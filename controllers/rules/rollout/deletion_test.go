@@ -7,10 +7,17 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
+
+// leave asks that the deletion of the Release ends the protection of its application.
+func (w *model) leave() {
+	metav1.SetMetaDataAnnotation(&w.rel.ObjectMeta, v1alpha1.LeaveAnnotation, "true")
+	metav1.SetMetaDataAnnotation(&w.rel.ObjectMeta, v1alpha1.LeaveAnnotation+v1alpha1.RequesterSuffix, "dana")
+}
 
 func TestApplicationEndsWithItsServices(t *testing.T) {
 	// gone deletes the Release, and returns the Deployments that stay, with their owners.

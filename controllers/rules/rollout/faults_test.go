@@ -316,7 +316,7 @@ func TestDeletion(t *testing.T) {
 			w.wantsActions()
 			w.wants(v1alpha1.PhaseDeleting)
 			w.pass(3 * time.Second)
-			w.wantsActions("Delete shop-preview", "Orphan shop", "Orphan blue", "Delete green", "RemoveFinalizer")
+			w.wantsActions("Delete shop-preview", "Keep blue", "Delete green", "RemoveFinalizer")
 		},
 		"D14 I17 the active revision keeps serving": func(t *testing.T) {
 			w := stable(t)
@@ -324,7 +324,7 @@ func TestDeletion(t *testing.T) {
 			w.run()
 			w.did = nil
 			deleted(w)
-			w.wantsActions("Delete shop-preview", "Orphan shop", "Orphan blue", "Delete green", "RemoveFinalizer")
+			w.wantsActions("Delete shop-preview", "Keep blue", "Delete green", "RemoveFinalizer")
 			w.wantsTraffic(blue)
 			w.wantsReplicas(blue, 3)
 		},

@@ -95,6 +95,7 @@ func TestFirstRelease(t *testing.T) {
 		},
 		"sec/83 a Release that is created again reports which Pods receive the traffic": func(t *testing.T) {
 			w := stable(t)
+			w.leave()
 			w.rel.DeletionTimestamp = &metav1.Time{Time: w.now}
 			w.run()
 			w.rel.ObjectMeta = metav1.ObjectMeta{Namespace: "prod", Name: "shop", UID: "uid-2", Generation: 1}

@@ -269,12 +269,15 @@ func (w *model) delete(a effect.Delete) bool {
 
 func (w *model) orphan(a effect.Orphan) bool {
 	if a.Part {
-		w.partOf(a.Ref).Labeled = false
+		w.partOf(a.Ref).Labeled = a.Guarded
+		return true
+	}
+	if a.Kind == effect.ControllerRevision {
 		return true
 	}
 	if w.did = append(w.did, spell(a)); a.Kind == effect.Deployment {
-		w.colors[colorOf(a.Ref)].foreign = true
-	} else {
+		w.colors[colorOf(a.Ref)].foreign = !a.Guarded
+	} else if !a.Guarded {
 		delete(w.copies, configOf(a.Ref)) // it belongs to no Release now
 	}
 	return true
@@ -460,10 +463,11 @@ func spell(a effect.Action) string {
 		}
 		return "StartJob " + a.Check
 	case effect.Orphan:
+		verb := map[bool]string{false: "Orphan", true: "Keep"}[a.Guarded]
 		if a.Kind == effect.Deployment {
-			return "Orphan " + string(colorOf(a.Ref))
+			return verb + " " + string(colorOf(a.Ref))
 		}
-		return "OrphanConfig " + a.Name
+		return verb + "Config " + a.Name
 	case effect.Delete:
 		switch a.Kind {
 		case effect.Deployment:

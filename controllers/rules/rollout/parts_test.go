@@ -298,8 +298,8 @@ func TestPartsStayWithTheServicesOfADeletedRelease(t *testing.T) {
 			clear(w.services)
 		}
 		w.rel.DeletionTimestamp = &metav1.Time{Time: w.now}
-		if w.run(); len(w.parts.objects) != left || left > 0 && w.parts.objects[mail].Labeled || len(w.parts.records)+len(w.rel.Finalizers) > 0 {
-			t.Errorf("want %d orphaned parts and no record: %+v", left, w.parts)
+		if w.run(); len(w.parts.objects) != left || left > 0 && !w.parts.objects[mail].Labeled || len(w.parts.records) != left || len(w.rel.Finalizers) > 0 {
+			t.Errorf("want %d protected parts with their records: %+v", left, w.parts)
 		}
 	}
 }

@@ -102,7 +102,7 @@ func TestPostponedWrites(t *testing.T) {
 			w.lag = false
 			w.run()
 			w.pass(3 * time.Second)
-			w.wantsActions("Delete shop-preview", "Orphan shop", "Delete blue", "Orphan green", "RemoveFinalizer")
+			w.wantsActions("Delete shop-preview", "Delete blue", "Keep green", "RemoveFinalizer")
 		},
 		"a Job is recorded before it starts": func(t *testing.T) {
 			w := jobbed(t)

@@ -536,9 +536,10 @@ func TestStoredRevisions(t *testing.T) {
 				t.Errorf("records are %v, want none", w.records)
 			}
 		},
-		"the records are deleted with the Release": func(t *testing.T) {
+		"the records are deleted with a Release that leaves for good": func(t *testing.T) {
 			w, _, _ := third(t)
 			now := metav1.NewTime(w.now)
+			w.leave()
 			w.rel.DeletionTimestamp = &now
 			w.run()
 			if len(w.records) != 0 {

@@ -147,6 +147,7 @@ func TestServicesOfTheTeam(t *testing.T) {
 		},
 		"it stays when the Release is deleted": func(t *testing.T) {
 			w := stable(t)
+			w.leave()
 			w.rel.DeletionTimestamp = &metav1.Time{Time: w.now}
 			w.run()
 			if svc := w.services["shop"]; svc == nil || svc.owner != "" {

@@ -842,6 +842,17 @@ rules:
     attack: deletes the Release, and makes Kubernetes scale up the ReplicaSet of a candidate that nobody approved
     outcome: the Deployments of a Release keep no old ReplicaSets, and an idle color ends with its Release
     defense: controllers/release/act; controllers/rules/rollout
+  - id: sec/822
+    attacker: pipeline that may delete the Release
+    attack: deletes the Release, also right after it has returned, and changes the Deployment or the selector that stays
+    outcome: what serves keeps its labels and its protection until its last Service is deleted
+    defense: controllers/rules/rollout; controllers/admission/index; the policies for the objects of a Release
+    residual: the pipeline can end the application, and then use the names of its Services for anything
+  - id: sec/823
+    attacker: pipeline that may delete the Release
+    attack: asks that the deletion ends the protection
+    outcome: only a person who may delete the Release can ask for that, and the AuditRecord names the person
+    defense: policy requests-name-their-sender; webhook
 
 - rule: A rollback restores only approved Pods, and needs approvals for more than one step.
   attacks:

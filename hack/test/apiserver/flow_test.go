@@ -107,10 +107,10 @@ func (s *shop) deletedAndServing(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got.GetLabels()[v1alpha1.ReleaseLabel] != "" {
-			t.Errorf("%s %s still has the labels %v", o.resource, o.name, got.GetLabels())
+		if got.GetLabels()[v1alpha1.ReleaseLabel] != shopName {
+			t.Errorf("%s %s has lost the label that protects it: %v", o.resource, o.name, got.GetLabels())
 		}
-		eventually(t, "dev changes the Deployment, after the ReleaseIndex no longer lists the Release", func() string {
+		eventually(t, "dev can still add a label", func() string {
 			got, err := dev.resource(o.resource, s.namespace).Get(within(t), o.name, metav1.GetOptions{})
 			if err != nil {
 				return text(err)

@@ -216,10 +216,20 @@ func TestReturnToAPlainDeployment(t *testing.T) {
 	s.mustVote(t, "bob", digest)
 	s.awaitActive(t, digest)
 	s.awaitStable(t)
-	if err := deleteForGood(t, s.admin.resource("releases", s.namespace), shopName); err != nil {
+	s.askToLeave(t)
+	if err := deleteForGood(t, s.people["dev"].resource("releases", s.namespace), shopName); err != nil {
 		t.Fatal(err)
 	}
 	s.awaitNothing(t, "releases")
+	if got := s.awaitRecorded(t, "Promote Deletion")[1].Deletion; got.LeftBy != email("dev") || got.Digest != digest {
+		t.Errorf("the AuditRecord has %+v", got)
+	}
+	eventually(t, "the ReleaseIndex has forgotten the application", func() string {
+		if index := s.list(t, "releaseindexes")[0].Object; index["left"] != nil || index["promoted"] != nil {
+			return fmt.Sprint(index)
+		}
+		return ""
+	})
 	for _, step := range [][2]string{
 		{"deployments", `{"spec":{"paused":false}}`},
 		{"services", `{"spec":{"selector":{"countersign.dev/release":null,"countersign.dev/color":null}}}`},

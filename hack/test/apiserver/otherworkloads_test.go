@@ -111,7 +111,8 @@ rules: [{apiGroups: [""], resources: [pods, pods/exec, pods/attach, pods/ephemer
 	s.put(t, "dev", object(t, podText("old", "{app: old}", "")))
 	s.put(t, "dev", object(t, otherWorkload("Deployment", "own", "{app: own}", "registry/app:v1")))
 	s.put(t, "operator", object(t, otherWorkload("Deployment", "gone-blue", "{countersign.dev/release: gone}", "registry/app:v1")))
-	s.put(t, "operator", object(t, indexText("shop")+"refusals:"+refusalsText))
+	s.put(t, "operator", object(t, otherWorkload("Deployment", "left-blue", "{countersign.dev/release: left}", "registry/app:v1")))
+	s.put(t, "operator", object(t, indexText("shop")+"left: {left: {digest: d, color: blue, templateHash: h}}\nrefusals:"+refusalsText))
 	s.saysSoon(t, attempt{who: "dev", create: otherPod("registry/evil", "", "", "")}, "belongs to no Release")
 	return s
 }
@@ -135,6 +136,7 @@ func othersRules() []rule {
 		},
 		admitted: []attempt{
 			{what: "a Pod of a color", who: "replicaset-controller", create: podOf("ReplicaSet", "{countersign.dev/release: shop, countersign.dev/color: blue}")},
+			{what: "a Pod of an application that stays protected", who: "replicaset-controller", create: podOf("ReplicaSet", "{countersign.dev/release: left, countersign.dev/color: blue}")},
 			{what: "a Pod of a check", who: "job-controller", create: podOf("Job", "{countersign.dev/release: shop, countersign.dev/check: e2e}")},
 			{what: "a label on a running Pod", who: "dev", on: "pods/old", change: label("team", "till")},
 			{what: "a running Pod deleted", who: "dev", on: "pods/old"},
@@ -165,6 +167,7 @@ func othersRules() []rule {
 		refused: []attempt{{what: "more Pods of a deleted Release", who: "dev", on: "deployments/gone-blue/scale", change: set("spec.replicas", int64(9))}},
 		admitted: []attempt{
 			{what: "fewer Pods of a deleted Release", who: "dev", on: "deployments/gone-blue/scale", change: set("spec.replicas", int64(0))},
+			{what: "more Pods of an application that stays protected", who: "dev", on: "deployments/left-blue/scale", change: set("spec.replicas", int64(9))},
 			{what: "more Pods of another Deployment", who: "dev", on: "deployments/own/scale", change: set("spec.replicas", int64(9))},
 			{what: "more replicas in another Deployment", who: "dev", on: "deployments/own", change: set("spec.replicas", int64(9))},
 		},

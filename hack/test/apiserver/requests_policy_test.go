@@ -99,6 +99,7 @@ func requestsRules() []rule {
 			{what: "a rollback to an adopted Deployment without a copy", who: "dana", on: "releases/adopted",
 				change: asks("rollback", digestOne, dana)},
 			{what: "a rollback in a new Release", who: "dev", create: withAnnotations(releaseText("brought"), all(stamp(email("dev")), asks("rollback", digestOne, email("dev"))))},
+			{what: "a new Release that asks to leave", who: "dev", create: withAnnotations(releaseText("brought"), all(stamp(email("dev")), asks("leave", "true", email("dev"))))},
 			{what: "an undo without a rollback", who: "dana", on: "releases/shop", change: asks("undo", digestTwo, dana)},
 			{what: "an undo of a final rollback", who: "dana", on: "releases/final", change: asks("undo", digestTwo, dana)},
 			{what: "an undo after a change of the spec", who: "dana", on: "releases/changed", change: asks("undo", digestTwo, dana)},
@@ -175,6 +176,17 @@ func requestsRules() []rule {
 			{what: "an undo without a name", who: "dana", on: "releases/undoable", change: annotate("countersign.dev/undo", digestTwo)},
 		},
 		admitted: []attempt{{what: "an undo by a person", who: "dana", on: "releases/undoable", change: asks("undo", digestTwo, dana)}},
+	}, {
+		says: "You cannot end the protection of Release ", row: "sec/823",
+		refused: []attempt{
+			{what: "by a pipeline", who: "pipeline", on: "releases/shop", change: asks("leave", "true", pipelineName)},
+			{what: "by a ServiceAccount", who: "robot", on: "releases/shop", change: annotate("countersign.dev/leave", "true")},
+			{what: "with a client certificate", who: "admin", on: "releases/shop", change: asks("leave", "true", email("admin"))},
+			{what: "without a name", who: "dana", on: "releases/shop", change: annotate("countersign.dev/leave", "true")},
+			{what: "by a person who may not delete the Release", who: "approver", on: "releases/shop", change: asks("leave", "true", email("approver")),
+				not: []string{"update", "server-side apply"}},
+		},
+		admitted: []attempt{{what: "by a person who may delete the Release", who: "dana", on: "releases/shop", change: asks("leave", "true", dana)}},
 	}, {
 		says:    "Only people and the requester can withdraw the rollback of Release ",
 		refused: []attempt{{what: "a sync removes a person's request", who: "pipeline", on: "releases/asked", change: asks("rollback", "", "")}},

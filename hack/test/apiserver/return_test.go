@@ -6,12 +6,15 @@ package apiserver
 import (
 	"fmt"
 	"maps"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 )
 
 // trustPipeline gives the bot the roles that a GitOps tool needs.
@@ -146,4 +149,143 @@ func TestReleaseLeavesBeforeItsFirstPromotion(t *testing.T) {
 	s.awaitField(t, "cronjobs", "shop-invoices", "spec.suspend", false)
 	s.awaitField(t, "cronjobs", "shop-changed", "spec.suspend", true)
 	s.awaitField(t, "cronjobs", "shop-purge", "spec.suspend", true)
+}
+
+// askToLeave makes dev the person who ends the protection of the application with the deletion of its Release.
+func (s *shop) askToLeave(t *testing.T) {
+	t.Helper()
+	s.allow(t, s.namespace, "release-owner", email("dev"))
+	eventually(t, "dev asks to leave, after the API server has seen the new role", func() string {
+		return text(s.annotate(t, "dev", v1alpha1.LeaveAnnotation, "true"))
+	})
+}
+
+// awaitReturn waits until the Release has an active revision again, and nothing left to do.
+func (s *shop) awaitReturn(t *testing.T) *v1alpha1.Release {
+	t.Helper()
+	return s.await(t, "the Release has found its revision", func(r *v1alpha1.Release) bool {
+		return r.Status.Active != nil && r.Status.Candidate == nil && strings.Contains(standing(r), "Ready=True")
+	})
+}
+
+func (s *shop) podNames(t *testing.T) (names []string) {
+	for _, pod := range s.list(t, "pods") {
+		if pod.GetDeletionTimestamp() == nil && pod.GetLabels()[v1alpha1.ColorLabel] != "green" {
+			names = append(names, pod.GetName())
+		}
+	}
+	return names
+}
+
+// TestReleaseLeavesGitAndReturns replays the writes of Flux, whose account may delete Releases. The Release leaves Git by
+// mistake, Flux goes on applying the other objects, and somebody reverts the commit.
+func TestReleaseLeavesGitAndReturns(t *testing.T) {
+	together(t)
+	s := chartParts{openShop(t)}
+	s.addThirdApprover(t)
+	s.configure(t, "one")
+	s.applyParts(t, "v1")
+	release := s.backedUpManifest(t)
+	set("spec.template.metadata.labels", fieldsOf{"app": "shop"})(release)
+	git := []*unstructured.Unstructured{s.serviceWith(t, "shop"), release}
+	sync := func(objects []*unstructured.Unstructured) { s.sync(t, "kustomize-controller", objects) }
+	sync(git)
+	digest := s.awaitTested(t)
+	s.voteConfigured(t, digest)
+	s.awaitActive(t, digest)
+	s.awaitStable(t)
+	s.awaitParts(t, "v1")
+	s.awaitPods(t, "!"+v1alpha1.ReleaseLabel, 0)
+	s.trustPipeline(t)
+	pods, bot := s.podNames(t), s.people["bot"]
+	patch := func(on, text string) error {
+		parts := strings.Split(on, "/")
+		_, err := bot.resource(parts[0], s.namespace).Patch(within(t), parts[1], types.MergePatchType, []byte(text), metav1.PatchOptions{}, parts[2:]...)
+		return err
+	}
+	protected := func(t *testing.T) {
+		for _, on := range []string{"deployments/shop-blue", "deployments/shop-mail-active"} {
+			refused(t, "a pause of "+on, patch(on, `{"spec":{"paused":true}}`), "belongs to Release shop")
+		}
+		refused(t, "a new schedule", patch("cronjobs/shop-invoices-active", `{"spec":{"schedule":"* * * * *"}}`), "belong to a Release")
+		sync([]*unstructured.Unstructured{s.serviceWith(t, "side")})
+		sync(git[:1])
+		s.awaitSelector(t, routedTo("blue"))
+	}
+	t.Run("sec/823 the pipeline cannot end the protection", func(t *testing.T) {
+		refused(t, "the annotation", s.annotate(t, "bot", v1alpha1.LeaveAnnotation, "true"), "Only people can end the protection")
+	})
+	s.remove(t, "bot", "releases", shopName)
+	t.Run("sec/821 sec/822 what serves stays protected", protected)
+	t.Run("people can scale it", func(t *testing.T) {
+		eventually(t, "the index no longer lists the Release", func() string { return text(patch("deployments/shop-blue/scale", `{"spec":{"replicas":2}}`)) })
+	})
+	t.Run("sec/822 a Release that returns and leaves at once frees nothing", func(t *testing.T) {
+		sync(git[1:])
+		s.remove(t, "bot", "releases", shopName)
+		protected(t)
+	})
+	sync(git)
+	rel := s.awaitReturn(t)
+	t.Run("it continues without votes and without new Pods", func(t *testing.T) {
+		s.awaitParts(t, "v1")
+		if now := s.podNames(t); slices.ContainsFunc(pods, func(pod string) bool { return strings.Contains(pod, "-active-") && !slices.Contains(now, pod) }) ||
+			!slices.ContainsFunc(pods, func(pod string) bool { return strings.HasPrefix(pod, "shop-blue-") && slices.Contains(now, pod) }) {
+			t.Errorf("the Pods are %v, want %v", now, pods)
+		}
+		if sw := s.awaitRecord(t, rel.Status.Active.Digest); sw.Reason != v1alpha1.SwitchRestore || !strings.Contains(sw.Message, "The Release returned to revision sha256:") {
+			t.Errorf("the AuditRecord has %+v", sw)
+		}
+	})
+	t.Run("no Service owns an object any more", func(t *testing.T) {
+		for _, resource := range []string{"deployments", "cronjobs", "configmaps", "secrets"} {
+			for _, o := range s.list(t, resource) {
+				if slices.ContainsFunc(o.GetOwnerReferences(), func(owner metav1.OwnerReference) bool { return owner.Kind != "Release" && owner.Kind != "Namespace" }) {
+					t.Errorf("%s/%s has the owners %v", resource, o.GetName(), o.GetOwnerReferences())
+				}
+			}
+		}
+	})
+	t.Run("the next revision needs approvals", func(t *testing.T) {
+		first("spec.template.spec.containers", "image", "countersign.local/demoapp:v2")(release)
+		sync(git)
+		next := s.awaitTested(t)
+		s.awaitSelector(t, routedTo("blue"))
+		s.voteConfigured(t, next)
+		s.awaitActive(t, next)
+	})
+	t.Run("the application ends with its Service, and frees the name", func(t *testing.T) {
+		s.remove(t, "bot", "releases", shopName)
+		s.remove(t, "bot", "services", shopName)
+		s.awaitPods(t, v1alpha1.ReleaseLabel, 0)
+		s.awaitNothing(t, "controllerrevisions")
+		sync([]*unstructured.Unstructured{s.serviceWith(t, "side")})
+		s.awaitSelector(t, map[string]string{"app": "side"})
+	})
+}
+
+// TestServiceIsReplacedWithoutItsRelease deletes the Release, and replaces one of its two Services.
+func TestServiceIsReplacedWithoutItsRelease(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	other := s.serviceInGit(t)
+	other.SetName("other")
+	s.mustApply(t, "bot", other)
+	both := set("spec.services", []any{fieldsOf{"name": "shop"}, fieldsOf{"name": "other"}})
+	s.promote(t, "v1", both)
+	s.awaitStable(t)
+	s.trustPipeline(t)
+	s.remove(t, "bot", "releases", shopName)
+	s.remove(t, "bot", "services", shopName)
+	t.Run("sec/820 the new Service selects nothing", func(t *testing.T) {
+		for range 2 {
+			s.mustApply(t, "bot", s.serviceWith(t, "side", first("spec.ports", "targetPort", int64(9090))))
+			s.awaitSelector(t, nil)
+		}
+	})
+	t.Run("sec/820 the return approves no other ports", func(t *testing.T) {
+		s.mustApply(t, "dev", s.manifest(t, "v1", both))
+		s.await(t, "the status names the Service", func(r *v1alpha1.Release) bool { return strings.Contains(standing(r), "ports that are not approved") })
+		s.awaitSelector(t, map[string]string{v1alpha1.ReleaseLabel: shopName, v1alpha1.ColorLabel: v1alpha1.ColorNone})
+	})
 }

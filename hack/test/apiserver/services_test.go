@@ -90,9 +90,10 @@ func (s *shop) serviceIsCreatedAgain(t *testing.T) {
 	}
 }
 
-// serviceStays checks that the Service remains without the operator's labels when its Release is
-// deleted.
+// serviceStays checks that the Service remains without the operator's labels when its Release
+// leaves for good.
 func (s *shop) serviceStays(t *testing.T) {
+	s.askToLeave(t)
 	if err := s.people["admin"].resource("releases", s.namespace).Delete(within(t), shopName, metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}

@@ -133,7 +133,8 @@ func TestWorkersAndCronJobsFollowTheActiveRevision(t *testing.T) {
 		t.Errorf("the unchanged worker has %d replicas, want 2. Its first Pod: %v", replicas, err)
 	}
 
-	// The parts outlive the Release, and the next one takes them over.
+	// The parts outlive a Release that leaves for good, and the next one takes them over.
+	s.askToLeave(t)
 	uid := s.partObject(t, "deployments", "mail").GetUID()
 	s.delete(t, s.manifest(t, "v1"))
 	eventually(t, "the Release is gone", func() string {

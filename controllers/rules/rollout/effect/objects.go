@@ -31,13 +31,15 @@ type Delete struct {
 	Now bool
 }
 
-// Orphan gives a Deployment, a CronJob or a copy to people. The object keeps working without the Release, and
-// Kubernetes deletes it with the last of its Owners, also if the operator no longer runs.
+// Orphan replaces the owners of a Deployment, a CronJob, a copy or a stored revision. The object keeps working without the
+// Release, and Kubernetes deletes it with the last of its Owners, also if the operator no longer runs.
 type Orphan struct {
 	Ref
 	Owners []Ref
 	// Part is true if the object runs a worker or CronJob.
 	Part bool
+	// Guarded keeps the labels by which the admission policies protect the object. Otherwise it belongs to people from then on.
+	Guarded bool
 }
 
 func (Delete) isAction() {}

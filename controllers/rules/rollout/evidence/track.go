@@ -103,9 +103,12 @@ func Track(w *world.World, d effect.Decision, verifier *receipt.Verifier) effect
 	case len(t.now.Steps) == 1 && slices.ContainsFunc(d.Actions, startsStep):
 		at = indexOf[effect.VerifyGate](d.Actions)
 		first, err = t.steps(effect.StartIn(d.Actions))
-	case w.Deleting() && t.now.Active != nil:
+	case w.Deleting() && (t.now.Active != nil || t.LeavesBy() != ""):
 		at, first = indexOf[effect.RemoveFinalizer](d.Actions), t.about(record.TypeDeletion, "deletion")
-		first.Deletion = &record.Deletion{Digest: t.now.Active.Digest}
+		first.Deletion = &record.Deletion{Digest: cmp.Or(digestOf(t.now.Active), w.Left.Digest), LeftBy: t.LeavesBy()}
+		if t.LeavesBy() != "" && len(d.Actions) > 0 { // each action can end a part of the protection
+			at = 0
+		}
 	}
 	if at >= 0 {
 		d.Actions = slices.Insert(slices.Clone(d.Actions), at, effect.Action(effect.Append{Records: append(later, first), Err: err}))

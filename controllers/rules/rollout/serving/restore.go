@@ -6,6 +6,7 @@ package serving
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -21,6 +22,9 @@ import (
 // Restore waits for the confirmation of a revision from a backup, and then asks for a switch to it. The objects alone
 // prove nothing, because tenants could write them before Countersign was installed.
 //
+// A Release that returns after its deletion needs no administrator. Only the operator writes the ReleaseIndex, and its entry
+// proves that people approved the revision, and that the admission policies have protected it since.
+//
 //guard:i1
 func Restore(flow traffic.Flow) State {
 	s := Recorded(flow)
@@ -30,12 +34,20 @@ func Restore(flow traffic.Flow) State {
 		s.Block(v1alpha1.ReasonInvalidSpec, "The operator cannot compute a digest of this revision: %v", err)
 		return s
 	}
-	confirmed := s.Restore.Confirmed == to.Digest
+	returns := s.Left.Color == to.Color && s.Left.TemplateHash == to.TemplateHash
+	confirmed := returns || s.Restore.Confirmed == to.Digest
+	if returns { // a Service that somebody has created again needs the ports that people approved
+		maps.Copy(to.PortHashes, s.Left.PortHashes)
+	}
 	if source := s.Source; source.Paused && !source.Labeled { // the webhook removes the label while there is no Release
 		s.DoLater(effect.PauseSource{Name: source.Name, Generation: source.Generation})
 	}
 	misadopted := confirmed && s.Gate.Intact && s.deleteMisadopted()
 	if by := s.Restore.ConfirmedBy; confirmed && s.Gate.Intact && !s.Ungoverned && !misadopted {
+		if returns {
+			s.ask(effect.Move{Reason: v1alpha1.SwitchRestore, To: to, Message: "The Release returned to revision " + s.Left.Digest + ", which was active when somebody deleted it"})
+			return s
+		}
 		s.ask(effect.Move{Reason: v1alpha1.SwitchRestore, To: to, AskedBy: by, Message: by + " confirmed the restore of a backup"})
 		s.Note(true, effect.NoticeBackupRestored, fmt.Sprintf("%s confirmed that %s comes from a backup. It becomes the active revision without votes", by, text.Describe(to)))
 		return s

@@ -19,6 +19,9 @@ import (
 // running until the last of them is deleted, whether before the Release or after it. It deletes the other
 // Deployment and the preview Services, but never an active Service.
 //
+// A pipeline may delete Releases, so what stays keeps the labels by which the admission policies protect it, and only
+// its owners change. It loses these labels only if a person has set v1alpha1.LeaveAnnotation, or before the first promotion.
+//
 //guard:i17
 func Remove(flow traffic.Flow, active serving.State, cand candidate.State) Result {
 	u := recorded(flow, active, cand)
@@ -43,41 +46,109 @@ func (u *Result) cleanUp() {
 		u.deleteJobs()
 		return
 	}
-	waits := false
+	guarded, waits := u.staysGuarded(), false
 	for i := range u.Services {
 		svc := &u.Services[i]
 		if svc.Preview.Exists && !svc.Preview.Foreign {
 			u.Do(effect.EndPreview(svc.Preview))
 		}
-		if svc.Owner == u.Release.Name && !u.orphanService(svc) {
+		switch a := u.serving.Active; {
+		case svc.Owner != u.Release.Name:
+		case guarded && (u.routed(*svc) || a.PromotedPorts()[svc.Name]+u.Left.PortHashes[svc.Name] != ""):
+			if u.routed(*svc) && a.Routes(svc.Name) && u.Left.Digest != a.Digest && !u.Ungoverned { // the ReleaseIndex needs the status
+				u.WakeBy(u.Now.Add(world.PollInterval))
+				return
+			}
+		case !u.orphanService(svc):
 			waits = true
 		}
 	}
 	u.DeleteUnusedPreviews()
 	var staying []v1alpha1.Color
+	var owners []effect.Ref
 	for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
 		w, services := u.Workload(c), u.servicesOf(c)
+		active := u.serving.Active != nil && u.serving.Active.Color == c || u.Restore != nil && u.Restore.Color == c || u.Left.Color == c
 		switch {
 		case w.Foreign:
 			staying = append(staying, c) // orphaned before
 		case !w.Exists:
-		case len(services) > 0 && (w.Replicas > 0 || u.serving.Active != nil && u.serving.Active.Color == c): // an idle color may have an unapproved template
-			staying = append(staying, c)
-			u.Do(effect.Orphan{Ref: effect.Ref{Kind: effect.Deployment, Name: w.Name, UID: w.UID}, Owners: services})
-			u.Note(true, effect.NoticeApplicationKept, fmt.Sprintf("Deployment %s keeps running without approvals, because Service %s still exists", w.Name, services[0].Name))
+		case len(services) > 0 && (w.Replicas > 0 || active): // an idle color may have an unapproved template
+			ref, how := effect.Ref{Kind: effect.Deployment, Name: w.Name, UID: w.UID}, "without approvals"
+			if staying = append(staying, c); guarded {
+				owners, how = append(owners, ref), "and stays protected"
+			}
+			u.Do(effect.Orphan{Ref: ref, Owners: services, Guarded: guarded})
+			u.Note(true, effect.NoticeApplicationKept, fmt.Sprintf("Deployment %s keeps running %s, because Service %s still exists", w.Name, how, services[0].Name))
 		default:
 			u.Do(effect.Delete{Ref: effect.Ref{Kind: effect.Deployment, Name: w.Name, ResourceVersion: w.ResourceVersion}})
 		}
 	}
-	u.deleteConfig(staying, u.leaveParts())
+	u.deleteConfig(staying, u.leaveParts(guarded), owners, guarded)
 	for _, source := range u.FormerSources {
 		u.Do(effect.EndSource(source, u.serving.Active))
 	}
 	u.deleteJobs()
-	u.deleteRecords()
+	u.leaveRecords(owners)
 	if !waits {
 		u.Do(effect.RemoveFinalizer{})
 	}
+}
+
+// staysGuarded reports whether the application stays protected without its Release. It does from the first promotion
+// until it has no routed Service any more, or a person makes it leave. A Release that has only just returned has no
+// active revision yet, and must not free what the earlier one has left.
+//
+//guard:i17
+func (u *Result) staysGuarded() bool {
+	promoted := u.serving.Active != nil || u.Restore != nil || u.Left.Digest != ""
+	return u.LeavesBy() == "" && (u.Colorless() || promoted && slices.ContainsFunc(u.Services, u.routed))
+}
+
+// routed reports whether a Service of the Release selects a color.
+func (u *Result) routed(svc world.Service) bool {
+	return svc.Owner == u.Release.Name && (svc.Color == v1alpha1.Blue || svc.Color == v1alpha1.Green || svc.Both)
+}
+
+// leaveRecords gives the ControllerRevisions of the active revision to its Deployments, so that a Release that returns
+// finds them. It deletes the others.
+func (u *Result) leaveRecords(owners []effect.Ref) {
+	a := u.serving.Active
+	leave := func(name, uid string, needed bool) {
+		if ref := (effect.Ref{Kind: effect.ControllerRevision, Name: name, UID: uid}); needed && len(owners) > 0 {
+			u.Do(effect.Orphan{Ref: ref, Owners: owners, Guarded: true})
+		} else {
+			u.Do(effect.Delete{Ref: ref})
+		}
+	}
+	for _, r := range u.PartRecords {
+		leave(r.Name, r.UID, a == nil || slices.ContainsFunc(a.Parts, func(p v1alpha1.Part) bool { return r.Name == v1alpha1.PartRecordName(u.Release.Name, p.Hash) }))
+	}
+	for _, r := range u.Records {
+		leave(r.Name, r.UID, a != nil && r.Name == world.RecordName(u.Release.Name, a.StoredHash))
+	}
+}
+
+// Reclaim returns the writes with which a Release that returns takes its objects from their Services. Otherwise Kubernetes
+// would delete the active Pods with a Service. The objects then have no owners, like those of a backup. The restored
+// color comes last, so that a crash repeats all writes. Workers and CronJobs get new owners when they follow the revision.
+//
+//guard:i17
+func Reclaim(w *world.World) (actions []effect.Action) {
+	if !w.Workload(w.Restore.Color).Left {
+		return nil
+	}
+	for _, have := range w.Config.Copies {
+		if !have.Foreign {
+			actions = append(actions, effect.Orphan{Ref: effect.CopyRef(have), Guarded: true})
+		}
+	}
+	for _, c := range []v1alpha1.Color{w.Restore.Color.Other(), w.Restore.Color} {
+		if d := w.Workload(c); d.Left && !d.Foreign {
+			actions = append(actions, effect.Orphan{Ref: effect.Ref{Kind: effect.Deployment, Name: d.Name, UID: d.UID}, Guarded: true})
+		}
+	}
+	return actions
 }
 
 // servicesOf returns the Services that keep a color running: those that reach it, and those of its active revision.
@@ -99,9 +170,9 @@ func (u *Result) servicesOf(c v1alpha1.Color) (services []effect.Ref) {
 	return services
 }
 
-// deleteConfig leaves the copies that remaining Deployments use to these, and deletes the
-// others.
-func (u *Result) deleteConfig(staying []v1alpha1.Color, parts []world.Part) {
+// deleteConfig leaves the copies that remaining Deployments use to these. The active revision can have more copies, for
+// example for its checks, and those go to owners. It deletes the others.
+func (u *Result) deleteConfig(staying []v1alpha1.Color, parts []world.Part, owners []effect.Ref, guarded bool) {
 	for _, have := range u.Config.Copies {
 		users := u.partsUsing(have.ConfigRef, parts)
 		for _, c := range staying {
@@ -109,10 +180,13 @@ func (u *Result) deleteConfig(staying []v1alpha1.Color, parts []world.Part) {
 				users = append(users, effect.Ref{Kind: effect.Deployment, Name: w.Name, UID: w.UID})
 			}
 		}
+		if a := u.serving.Active; len(users) == 0 && (a == nil || slices.ContainsFunc(a.Config, func(c v1alpha1.ConfigCopy) bool { return c.Copy == have.Name })) {
+			users = owners
+		}
 		switch {
 		case have.Foreign:
 		case len(users) > 0:
-			u.Do(effect.Orphan{Ref: effect.CopyRef(have), Owners: users})
+			u.Do(effect.Orphan{Ref: effect.CopyRef(have), Owners: users, Guarded: guarded})
 		default:
 			u.Do(effect.Delete{Ref: effect.CopyRef(have)})
 		}

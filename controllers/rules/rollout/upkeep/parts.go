@@ -78,28 +78,31 @@ func (u *Result) knownParts() (hashes []string) {
 // while it has a Service or, if it never had one, while the part has its source. It returns the parts that stay.
 //
 //guard:i17
-func (u *Result) leaveParts() (staying []world.Part) {
+func (u *Result) leaveParts(guarded bool) (staying []world.Part) {
+	a, color := u.serving.Active, u.Left.Color
+	if a != nil {
+		color = a.Color
+	} else if u.Restore != nil {
+		color = u.Restore.Color
+	}
 	for _, have := range u.Parts {
-		orphan := effect.Orphan{Ref: refOf(have), Part: true}
-		if a := u.serving.Active; a != nil && have.Hash != "" {
-			orphan.Owners = u.servicesOf(a.Color)
+		orphan := effect.Orphan{Ref: refOf(have), Part: true, Guarded: guarded}
+		if color != "" && have.Hash != "" {
+			orphan.Owners = u.servicesOf(color)
 			if source := u.SourceOfPart(have.ID.Name); u.Colorless() && source.Name != "" {
 				orphan.Owners = append(orphan.Owners, effect.Ref{Kind: string(source.Kind()), Name: source.Name, UID: source.UID})
 			}
 		}
 		switch {
 		case have.Foreign || !have.Exists:
-		case !have.Labeled:
-			staying = append(staying, have) // orphaned before
+		case !have.Labeled, a == nil && u.Colorless():
+			staying = append(staying, have) // an earlier Release has left it
 		case len(orphan.Owners) > 0:
 			staying = append(staying, have)
 			u.Do(orphan)
 		default:
 			u.Do(effect.DeletePart(have))
 		}
-	}
-	for _, r := range u.PartRecords {
-		u.Delete(effect.ControllerRevision, r.Name, r.UID)
 	}
 	return staying
 }

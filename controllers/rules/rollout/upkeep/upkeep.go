@@ -6,6 +6,7 @@
 //
 //	Plan    restores what the recorded revisions need, and deletes the rest
 //	Remove  cleans up after a deleted Release, and leaves the application to its Services
+//	Reclaim takes the application from its Services again, when the Release returns
 package upkeep
 
 import (
@@ -237,7 +238,7 @@ func (u *Result) keepsJob(job world.Job) bool {
 //guard:i1
 func (u *Result) deleteRecords() {
 	for _, r := range u.Records {
-		if !u.KeepsRecord(u.serving.Active, r.Name) || u.Deleting() {
+		if !u.KeepsRecord(u.serving.Active, r.Name) {
 			u.Delete(effect.ControllerRevision, r.Name, r.UID)
 		}
 	}

@@ -44,9 +44,41 @@ func blueUsesCopy(p *Case) {
 	p.Blue.Template.Spec.Containers[0].EnvFrom = []corev1.EnvFromSource{{ConfigMapRef: source}}
 }
 
-func TestCleaningUpARelease(t *testing.T) {
+func leaves(p *Case) {
+	p.Release.Annotations = map[string]string{v1alpha1.LeaveAnnotation: "true", v1alpha1.LeaveAnnotation + v1alpha1.RequesterSuffix: "dana"}
+}
+
+func TestDeletedReleaseLeavesItsApplicationProtected(t *testing.T) {
 	step := func(p *Case, s *Result) { s.cleanUp() }
-	tables.Step(t, ReleaseDeleted, step, []Row{
+	const kept = "OrphanDeployment(blue Guarded), RemoveFinalizer, event ApplicationKept"
+	listed := func(p *Case) { p.Left = v1alpha1.LeftRevision{Digest: "d1", Color: Blue} }
+	unlisted := func(p *Case) { p.Left = v1alpha1.LeftRevision{} }
+	tables.Step(t, All(ReleaseDeleted, listed), step, []Row{
+		{"only the owners change", AsIs, kept},
+		{"the copies and the stored revision stay", All(blueUsesCopy, ActiveStored),
+			"OrphanDeployment(blue Guarded), OrphanConfigMap(blue Guarded), OrphanControllerRevision(blue Guarded), RemoveFinalizer, event ApplicationKept"},
+		{"a copy that only a check uses stays", All(WithCopy, func(p *Case) { p.Status.Active.Config = SettingsOnly }),
+			"OrphanDeployment(blue Guarded), OrphanConfigMap(blue Guarded), RemoveFinalizer, event ApplicationKept"},
+		{"the index does not have the revision yet", unlisted, "wake 30s"},
+		{"the namespace has no index any more", All(unlisted, func(p *Case) { p.Ungoverned = true }), kept},
+		{"a request to leave has no person", func(p *Case) { p.Release.Annotations = map[string]string{v1alpha1.LeaveAnnotation: "true"} }, kept},
+		{"sec/822 it has returned, and has no active revision yet", NoActive, kept},
+		{"it comes from a backup that nobody has confirmed", All(NoActive, unlisted, func(p *Case) { p.Restore = &world.Restore{Color: Blue} }), kept},
+		{"the Services are gone, so the application goes too", All(unlisted, ServiceGone, ActiveStored), "DeleteDeployment(blue), DeleteControllerRevision, RemoveFinalizer"},
+	})
+}
+
+func TestReclaimingAnApplication(t *testing.T) {
+	step := func(p *Case, s *Result) { s.Actions = Reclaim(p.World) }
+	tables.Step(t, All(WithCopy, func(p *Case) { p.Restore, p.Blue.Left = &world.Restore{Color: Blue}, true }), step, []Row{
+		{"the restored color comes last", func(p *Case) { p.Green.Left, p.Green.Name = true, "shop-green" }, "OrphanConfigMap(Guarded), OrphanDeployment(green Guarded), OrphanDeployment(blue Guarded)"},
+		{"no Service owns it", func(p *Case) { p.Blue.Left = false }, NoEffect},
+	})
+}
+
+func TestCleaningUpAReleaseThatLeavesForGood(t *testing.T) {
+	step := func(p *Case, s *Result) { s.cleanUp() }
+	tables.Step(t, All(ReleaseDeleted, leaves), step, []Row{
 		{"the active color keeps its copies", blueUsesCopy,
 			"OrphanService(shop), OrphanDeployment(blue), OrphanConfigMap(blue), RemoveFinalizer, event ApplicationKept"},
 		{"a color that is already orphaned keeps its copies", All(BlueForeign, blueUsesCopy),

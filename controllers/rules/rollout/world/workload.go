@@ -26,6 +26,8 @@ type Workload struct {
 	Foreign         bool
 	Name, UID       string
 	ResourceVersion string
+	// Left is true while Services own the Deployment, because a deleted Release has left it to them.
+	Left bool
 	// Generation grows with each change of its spec.
 	Generation int64
 	// RevisionHash is that of the spec that its template was made from.

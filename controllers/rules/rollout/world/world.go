@@ -35,6 +35,8 @@ type World struct {
 	Origin digest.Origin
 	// Restore is nil unless the Release comes from a backup, and has no active revision yet.
 	Restore *Restore
+	// Left is what the ReleaseIndex keeps of a deleted Release with this name, or the zero value.
+	Left v1alpha1.LeftRevision
 	// Cluster is the id of the cluster, part of every digest.
 	Cluster string
 	// People says which users are people.
@@ -194,6 +196,16 @@ func (w *World) AbortDelay() int32 { return OrDefault(w.Spec().AbortScaleDownDel
 
 // Deleting reports whether somebody has deleted the Release.
 func (w *World) Deleting() bool { return w.Release.DeletionTimestamp != nil }
+
+// LeavesBy returns the person who has asked that the deletion of the Release ends its protection, or is empty.
+//
+//guard:i17
+func (w *World) LeavesBy() string {
+	if w.Release.Annotations[v1alpha1.LeaveAnnotation] != "true" {
+		return ""
+	}
+	return w.Release.Annotations[v1alpha1.LeaveAnnotation+v1alpha1.RequesterSuffix]
+}
 
 // OrDefault returns the value of an optional field.
 func OrDefault(v *int32, d int32) int32 {
