@@ -45,6 +45,40 @@ spec:
               In CamelCase.
               More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds
             type: string
+          left:
+            additionalProperties:
+              description: LeftRevision is the revision that was active when somebody
+                deleted its Release.
+              properties:
+                color:
+                  description: color is the color that runs the revision.
+                  type: string
+                digest:
+                  description: digest is the digest that the revision had in that
+                    Release.
+                  type: string
+                portHashes:
+                  additionalProperties:
+                    type: string
+                  description: portHashes has a hash of the approved ports of each
+                    Service.
+                  type: object
+                templateHash:
+                  description: templateHash is the hash of the Pod template of that
+                    color.
+                  type: string
+              required:
+              - color
+              - digest
+              - templateHash
+              type: object
+            description: |-
+              left maps the name of each deleted Release whose application still serves to its last
+              active revision. The application stays protected until its last Service is deleted, and
+              a new Release with this name continues with that revision.
+            maxProperties: 2048
+            type: object
+            x-kubernetes-map-type: atomic
           metadata:
             type: object
           planted:

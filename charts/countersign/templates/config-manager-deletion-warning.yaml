@@ -24,6 +24,10 @@ spec:
     messageExpression: >-
       'Deployment ' + oldObject.metadata.name + '-' + string(dyn(oldObject).?status.?active.?color.orValue('')) +
       ' ends only when these Services are gone too: ' + oldObject.spec.services.map(s, s.name).join(', ')
+  - expression: "!dyn(oldObject).?status.?active.hasValue() || oldObject.metadata.?annotations[?'countersign.dev/leave'].hasValue()"
+    message: >-
+      What keeps running stays protected, and only a new Release with this name can change it: to return to a plain
+      Deployment, see docs/adoption.md
   - expression: "!dyn(oldObject).?status.?active.?parts.hasValue()"
     messageExpression: >-
       'The workers and CronJobs ' + oldObject.metadata.name + '-*-active keep running as long as the ' +

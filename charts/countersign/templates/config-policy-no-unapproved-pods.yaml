@@ -10,7 +10,9 @@
 # or has an exception. Package otherworkloads has the same rule, and a test compares the two. The label of a
 # Release proves enough, because the policies for Pods, workloads and Jobs protect it.
 #
-# The scale subresource has no labels, and the Deployment of a deleted Release has lost its own.
+# What a deleted Release has left stays protected, so it can replace its Pods, and people can scale its Deployments.
+#
+# The scale subresource has no labels, and the Deployment of a Release that has left for good has lost its own.
 # This policy therefore finds the Release by the Deployment's selector. If the Release is created
 # again, its Services may still select these Pods. The operator takes ownership of a Service only
 # after the ReleaseIndex lists the Release.
@@ -82,10 +84,12 @@ spec:
     expression: >-
       variables.resource != 'pods/' ? [] : [dyn(object), dyn(oldObject)].filter(o, o != null)
       .map(o, o.spec.?initContainers.orValue([]) + o.spec.containers)
+  - name: podOf
+    expression: "variables.resource == 'pods/' ? object.metadata.?labels[?'countersign.dev/release'].orValue('') : ''"
   # A new image restarts a container. Other updates of a Pod start no code.
   - name: starts
     expression: >-
-      variables.resource == 'pods/' && !params.?releases[?object.metadata.?labels[?'countersign.dev/release'].orValue('')].orValue(false) &&
+      variables.resource == 'pods/' && !params.?releases[?variables.podOf].orValue(false) && !params.?left[?variables.podOf].hasValue() &&
       (request.operation == 'CREATE' || variables.containers[0].map(c, c.image) != variables.containers[1].map(c, c.image))
   # The policies that have no exception for the Pod.
   - name: refusing
@@ -123,7 +127,8 @@ spec:
     expression: >-
       variables.selectsRelease && request.userInfo.username != variables.operator &&
       (params.?releases[?variables.release].orValue(false) ||
-      has(params.refusals) && dyn(object).?spec.?replicas.orValue(0) > dyn(oldObject).?spec.?replicas.orValue(0))
+      (params.?left[?variables.release].hasValue() ? !variables.scales || request.resource.resource != 'deployments' :
+      has(params.refusals) && dyn(object).?spec.?replicas.orValue(0) > dyn(oldObject).?spec.?replicas.orValue(0)))
   validations:
   - expression: variables.refusing.size() == 0
     messageExpression: >-

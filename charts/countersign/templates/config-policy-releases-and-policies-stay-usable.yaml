@@ -10,8 +10,8 @@
 # metadata.ownerReferences therefore requires the same verb. So does changing the labels and
 # annotations by which tools find the objects that they prune.
 #
-# The operator removes its labels from Services and Deployments before a Release is deleted. Without
-# the finalizer, these labels would remain, and nobody could remove them.
+# Before a Release is deleted, the operator records that, and leaves the application to its Services. Without
+# the finalizer, the ReleaseIndex would forget their names, and nobody could delete the Deployments.
 #
 # Other policies check each annotation of a Release, so this policy limits their number. The webhook
 # limits the size of a Release. It keeps the specs of all ApprovalPolicies in memory, so this policy

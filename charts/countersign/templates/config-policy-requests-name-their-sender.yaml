@@ -15,7 +15,8 @@
 # It is always missing if the user is impersonated.
 #
 # Only a person can undo a rollback, and always under their name. A policy has no clock, so the
-# webhook and the operator check the deadline.
+# webhook and the operator check the deadline. Only a person who may delete the Release can ask that its
+# deletion ends the protection of the application.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -40,7 +41,7 @@ spec:
       (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))) ||
       ['countersign.dev/rollback', 'countersign.dev/rollback-by', 'countersign.dev/abort', 'countersign.dev/abort-by',
       'countersign.dev/retry', 'countersign.dev/retry-by', 'countersign.dev/restart', 'countersign.dev/restart-by',
-      'countersign.dev/undo', 'countersign.dev/undo-by'].exists(k,
+      'countersign.dev/undo', 'countersign.dev/undo-by', 'countersign.dev/leave', 'countersign.dev/leave-by'].exists(k,
       object.metadata.?annotations[?k] != (oldObject == null ? optional.none() : oldObject.metadata.?annotations[?k]))
   variables:
   - name: operator
@@ -118,7 +119,7 @@ spec:
 
   # Variables for the other requests.
   - name: requests
-    expression: "['rollback', 'undo', 'abort', 'retry', 'restart'].map(r, 'countersign.dev/' + r)"
+    expression: "['rollback', 'undo', 'abort', 'retry', 'restart', 'leave'].map(r, 'countersign.dev/' + r)"
   # The candidate's digest or, before it has one, its revision number.
   - name: candidate
     expression: >-
@@ -151,6 +152,7 @@ spec:
       'countersign.dev/undo': variables.undoable &&
       variables.status.?candidate.?revisionHash.orValue('') == variables.status.rolledBack.revisionHash
       ? [string(variables.status.rolledBack.digest)] : [],
+      'countersign.dev/leave': oldObject == null ? [] : ['true'],
       'countersign.dev/abort': variables.halted == '' && string(variables.candidate) != '' ? [string(variables.candidate)] : [],
       'countersign.dev/retry': variables.halted in ['CheckFailed', 'ProgressDeadlineExceeded', 'Aborted', 'ImageDigestLost', 'StepFailed'] ? [string(variables.candidate)] : [],
       'countersign.dev/restart': variables.active != '' ? [string(variables.active) + '/' + string(int(variables.restarts) + 1)] : []}
@@ -271,6 +273,13 @@ spec:
     messageExpression: >-
       'Only people can undo a rollback of Release ' + variables.name + ', with a personal login that the webhook records ' +
       '(signed in as ' + variables.user + ')'
+  - expression: >-
+      !variables.requested.exists(k, k == 'countersign.dev/leave') ||
+      variables.person && variables.personal && 'countersign.dev/leave-by' in variables.newAnnotations &&
+      authorizer.group('countersign.dev').resource('releases').namespace(request.namespace).name(variables.name).check('delete').allowed()
+    messageExpression: >-
+      'You cannot end the protection of Release ' + variables.name + ' (signed in as ' + variables.user + '): ask a person ' +
+      'with ClusterRole release-owner to set countersign.dev/leave with a personal login'
   - expression: >-
       variables.requests.all(k, variables.requested.exists(a, a == k)
       ? !((k + '-by') in variables.newAnnotations) || variables.identified &&

@@ -43,7 +43,7 @@ rules:
 # The active and the previous revision, and the content of their workers and CronJobs.
 - apiGroups: [apps]
   resources: [controllerrevisions]
-  verbs: [get, list, watch, create, delete]
+  verbs: [get, list, watch, create, patch, delete]
 # To warn about autoscalers that measure both colors.
 - apiGroups: [autoscaling]
   resources: [horizontalpodautoscalers]

@@ -14,7 +14,7 @@ rules:
   resources: [approvalpolicies, checktemplates]
   verbs: [get, list, watch, create, update, patch, delete]
 ---
-# After a Release is deleted, people can change its Deployments without approval. Deleting a Release
+# This role can end an application, and a person with it can end its protection. Deleting a Release
 # therefore needs this separate role. A GitOps tool that prunes Releases needs it too.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
