@@ -63,8 +63,8 @@ const (
 	PartLabel = "countersign.dev/part"
 	// ContentLabel, on the Pods of a worker, is a hash of their template. It shows which Pods are new.
 	ContentLabel = "countersign.dev/content"
-	// PartHashAnnotation, on the object that runs a part, is the hash of its content. A backup has it
-	// even without the status.
+	// PartHashAnnotation, on the object that runs a part, is the hash of the content that the operator
+	// wrote. It is empty while the operator removes the part.
 	PartHashAnnotation = "countersign.dev/part-hash"
 	// JobLabel, on the Pods of a check or step, is the name of the Job. The Job selects its Pods
 	// only by this label: anybody can set the labels by which Kubernetes would select them.

@@ -64,27 +64,15 @@ type CronJob struct {
 	Spec batchv1.CronJobSpec `json:"-"`
 }
 
-// PartKind is the kind of a part of a Release: Worker or CronJob.
+// PartKind says how a workload changes: Worker (in place), CronJob (for its next Job) or BlueGreen (by a switch of traffic).
 type PartKind string
 
 // Values of PartKind.
 const (
 	PartWorker  PartKind = "Worker"
 	PartCronJob PartKind = "CronJob"
+	BlueGreen   PartKind = "BlueGreen"
 )
-
-// Part identifies the content of a worker or CronJob in one revision.
-type Part struct {
-	// kind is Worker or CronJob.
-	Kind PartKind `json:"kind"`
-	// name is the name of the part in the spec.
-	Name string `json:"name"`
-	// hash identifies the content as people wrote it. A ControllerRevision stores that content.
-	Hash string `json:"hash"`
-	// source is the Deployment or CronJob that the content comes from. Unset for spec.template.
-	// +optional
-	Source TemplateSource `json:"source,omitzero"`
-}
 
 // PartStatus is the state of the Deployment or CronJob that runs a part.
 type PartStatus struct {
@@ -121,12 +109,15 @@ type PartStatus struct {
 	FailedBefore bool `json:"failedBefore,omitempty"`
 }
 
-// PartContent is everything that approvals cover of a worker or CronJob. A worker has Template, Strategy and
-// MinReadySeconds, and a CronJob has only CronJob.
+// Workload is what a revision runs in one place: in its color, in a worker or in a CronJob. A color has only Template,
+// a worker also has Strategy and MinReadySeconds, and a CronJob has only CronJob.
 // +kubebuilder:object:generate=true
-type PartContent struct {
-	Kind            PartKind                  `json:"kind"`
-	Name            string                    `json:"name"`
+type Workload struct {
+	Kind PartKind `json:"kind"`
+	// Name is empty for the kind BlueGreen, of which a revision has one at most.
+	Name string `json:"name"`
+	// Source is the name of the object in its workloadRef. It is empty for spec.template.
+	Source          string                    `json:"source,omitempty"`
 	Template        corev1.PodTemplateSpec    `json:"template,omitzero"`
 	Strategy        appsv1.DeploymentStrategy `json:"strategy,omitzero"`
 	MinReadySeconds int32                     `json:"minReadySeconds,omitempty"`
@@ -134,7 +125,7 @@ type PartContent struct {
 }
 
 // Pod returns the Pod template of the part.
-func (c *PartContent) Pod() *corev1.PodTemplateSpec {
+func (c *Workload) Pod() *corev1.PodTemplateSpec {
 	if c.Kind == PartCronJob {
 		return &c.CronJob.JobTemplate.Spec.Template
 	}
@@ -143,14 +134,43 @@ func (c *PartContent) Pod() *corev1.PodTemplateSpec {
 
 // Parts returns the workers and then the CronJobs. They share their memory with the spec. A part is
 // empty until a reader has put the content of its workloadRef into the spec.
-func (s *ReleaseSpec) Parts() (parts []PartContent) {
+func (s *ReleaseSpec) Parts() (parts []Workload) {
 	for _, w := range s.Workers {
-		parts = append(parts, PartContent{Kind: PartWorker, Name: w.Name, Template: w.Template, Strategy: w.Strategy, MinReadySeconds: w.MinReadySeconds})
+		parts = append(parts, Workload{Kind: PartWorker, Name: w.Name, Source: w.WorkloadRef.name(), Template: w.Template, Strategy: w.Strategy, MinReadySeconds: w.MinReadySeconds})
 	}
 	for _, c := range s.CronJobs {
-		parts = append(parts, PartContent{Kind: PartCronJob, Name: c.Name, CronJob: c.Spec})
+		parts = append(parts, Workload{Kind: PartCronJob, Name: c.Name, Source: c.WorkloadRef.name(), CronJob: c.Spec})
 	}
 	return parts
+}
+
+// SetPart puts the content of its workloadRef into the worker or CronJob with a name.
+func (s *ReleaseSpec) SetPart(name string, content Workload) {
+	for i := range s.Workers {
+		if w := &s.Workers[i]; w.Name == name {
+			w.Template, w.Strategy, w.MinReadySeconds = content.Template, content.Strategy, content.MinReadySeconds
+		}
+	}
+	for i := range s.CronJobs {
+		if c := &s.CronJobs[i]; c.Name == name {
+			c.Spec = content.CronJob
+		}
+	}
+}
+
+// Workloads returns the blue/green workload, if the Release has Services, and then its parts.
+func (s *ReleaseSpec) Workloads() []Workload {
+	if s.Colorless() {
+		return s.Parts()
+	}
+	return append([]Workload{{Kind: BlueGreen, Source: s.WorkloadRef.name(), Template: s.Template}}, s.Parts()...)
+}
+
+func (r *WorkloadRef) name() string {
+	if r == nil {
+		return ""
+	}
+	return r.Name
 }
 
 // PartTemplates returns the Pod templates of the workers and CronJobs, each with what messages call it.
@@ -211,6 +231,3 @@ func PartName(release, part string) string {
 	}
 	return name + suffix
 }
-
-// PartRecordName returns the name of the ControllerRevision that stores the PartContent with a hash.
-func PartRecordName(release, hash string) string { return release + "-part-" + hash }

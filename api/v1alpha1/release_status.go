@@ -5,7 +5,6 @@ package v1alpha1
 
 import (
 	"strconv"
-	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
@@ -96,6 +95,12 @@ type ReleaseStatus struct {
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +kubebuilder:validation:Type=object
 	RolledBack *RolledBackStatus `json:"rolledBack,omitempty"`
+	// arrived is the digest of the revision that the objects in the workloadRefs ran when the Release
+	// arrived. Unset if they ran nothing, and after the first promotion.
+	// +optional
+	// +kubebuilder:validation:MaxLength=71
+	Arrived string `json:"arrived,omitempty"`
+
 	// adopted describes the Pods that the Deployment in spec.workloadRef ran before the
 	// Release adopted it. Unset once the operator has deleted them.
 	// +optional
@@ -205,8 +210,8 @@ const (
 	PhaseDeleting Phase = "Deleting"
 )
 
-// Revision is a promoted revision of a Release. It has all that the operator needs to
-// observe the revision and to roll back to it, because the spec may have changed since.
+// Revision is a promoted revision of a Release. A ControllerRevision stores its content. The status has only
+// what the operator needs to observe the revision, and to roll back to its running Pods.
 type Revision struct {
 	// color is the color that runs the revision.
 	Color Color `json:"color"`
@@ -218,12 +223,9 @@ type Revision struct {
 	// specHash identifies the spec without the configuration.
 	// +optional
 	SpecHash string `json:"specHash,omitempty"`
-	// source is the Deployment that the Pod template comes from. Unset for spec.template.
+	// sources lists the Deployments and CronJobs in the workloadRefs, each with a hash of its content.
 	// +optional
-	Source TemplateSource `json:"source,omitzero"`
-	// parts lists the workers and CronJobs of the revision.
-	// +optional
-	Parts []Part `json:"parts,omitempty"`
+	Sources []Source `json:"sources,omitempty"`
 	// config lists the ConfigMaps and Secrets of the revision.
 	// +optional
 	Config []ConfigCopy `json:"config,omitempty"`
@@ -263,14 +265,6 @@ type Revision struct {
 	// changed them. A rollback restores them.
 	// +optional
 	ReplacedPorts []RoutedService `json:"replacedPorts,omitempty"`
-	// checkHashes has a hash of each check that ran before the switch. The plugin uses
-	// them to show approvers which checks the next candidate changes.
-	// +optional
-	CheckHashes map[string]string `json:"checkHashes,omitempty"`
-	// stepHashes has a hash of each step. The plugin uses them to show approvers which steps
-	// the next candidate changes.
-	// +optional
-	StepHashes map[string]string `json:"stepHashes,omitempty"`
 	// afterSwitch lists the approved checks for the observation.
 	// +optional
 	AfterSwitch []Check `json:"afterSwitch,omitempty"`
@@ -327,14 +321,10 @@ type ActiveStatus struct {
 	// a rollback to it needs no approval. Unset after a rollback.
 	// +optional
 	Replaced string `json:"replaced,omitempty"`
-	// storedHash is the hash of the ControllerRevision that stores this revision. The operator
-	// ignores a ControllerRevision with other data. Unset if the revision failed.
+	// retired is the replaced revision, once no color runs it any more. A rollback then starts its
+	// Pods again. Unset if that revision failed, and after a rollback.
 	// +optional
-	StoredHash string `json:"storedHash,omitempty"`
-	// replacedHash is the storedHash of the replaced revision. With that ControllerRevision, a rollback
-	// works even if no color runs the revision any more. Unset if the revision failed, and after a rollback.
-	// +optional
-	ReplacedHash string `json:"replacedHash,omitempty"`
+	Retired *Revision `json:"retired,omitempty"`
 	// restored is true if a person made the revision active again by undoing its rollback.
 	// Nobody can undo another rollback of it.
 	// +optional
@@ -385,6 +375,11 @@ type PreviousStatus struct {
 	// it observes the active revision.
 	// +optional
 	ScaleDownTime *metav1.Time `json:"scaleDownTime,omitempty"`
+	// failed is true if the revision failed while it was active. Only a request rolls back to it, and only
+	// while its Pods run.
+	// +optional
+	Failed bool `json:"failed,omitempty"`
+
 	// unhealthy says why the operator would not roll back to the revision automatically. Unset
 	// if it would, and after the observation.
 	// +optional
@@ -410,11 +405,11 @@ type RolledBackStatus struct {
 	AskedBy string `json:"askedBy,omitempty"`
 }
 
-// TemplateSource is a version of the Pod template of the Deployment in spec.workloadRef.
-type TemplateSource struct {
-	// name is the name of the Deployment.
-	Name string `json:"name"`
-	// hash is the hash of its Pod template.
+// Source is a version of the Deployment or CronJob in a workloadRef.
+type Source struct {
+	ConfigRef `json:",inline"`
+
+	// hash is the hash of what the revision takes from the object.
 	Hash string `json:"hash"`
 }
 
@@ -425,15 +420,10 @@ type AdoptedStatus struct {
 	// podTemplateHash is the label pod-template-hash of the Pods that serve. Unset if there are none.
 	// +optional
 	PodTemplateHash string `json:"podTemplateHash,omitempty"`
-	// revisionHash identifies the Pod template of these Pods, and the ConfigMaps and Secrets that
-	// it uses. Approvals of the first promotion cover it, because a rollback restores a copy of
-	// these Pods. Unset if the candidate has the same template, so that no copy is needed.
+	// revisionHash identifies the revision in status.arrived. Approvals of the first promotion cover that
+	// revision, because a rollback restores a copy of its Pods. Unset if the operator needs no copy.
 	// +optional
 	RevisionHash string `json:"revisionHash,omitempty"`
-	// images lists the images of the copy that a rollback restores, as in
-	// status.candidate.
-	// +optional
-	Images []string `json:"images,omitempty"`
 	// copyTemplateHash identifies the Pod template of that copy. If it changes, the
 	// operator writes the copy again.
 	// +optional
@@ -464,15 +454,6 @@ func (o *AdoptedStatus) Selector(service string) map[string]string {
 	return nil
 }
 
-// AdoptedRevision identifies what a rollback of the first promotion restores. It is
-// empty if that needs no copy of old Pods, and after that promotion.
-func (s *ReleaseStatus) AdoptedRevision() string {
-	if s.Active != nil || s.Adopted == nil || s.Adopted.RevisionHash == "" {
-		return ""
-	}
-	return strings.Join(append([]string{s.Adopted.RevisionHash}, s.Adopted.Images...), " ")
-}
-
 // CandidateStatus is the newest revision, if it differs from the active one.
 type CandidateStatus struct {
 	// color is the color that runs the candidate.
@@ -487,12 +468,9 @@ type CandidateStatus struct {
 	// specHash identifies the spec without the configuration.
 	// +optional
 	SpecHash string `json:"specHash,omitempty"`
-	// source is the Deployment that the Pod template comes from. Unset for spec.template.
+	// sources lists the Deployments and CronJobs in the workloadRefs, each with a hash of its content.
 	// +optional
-	Source TemplateSource `json:"source,omitzero"`
-	// parts lists the workers and CronJobs of the candidate.
-	// +optional
-	Parts []Part `json:"parts,omitempty"`
+	Sources []Source `json:"sources,omitempty"`
 	// config lists the ConfigMaps and Secrets of the candidate.
 	// +optional
 	Config []ConfigCopy `json:"config,omitempty"`

@@ -5,8 +5,8 @@ package v1alpha1
 
 // Labels and annotations for the restore of a backup.
 const (
-	// OriginAnnotation, on the Pod template of a Deployment, identifies the Release and the spec that the operator
-	// made it from. A backup has it even without the status. It is not part of the revision.
+	// OriginAnnotation, on the Pod template of a Deployment, is a hash of the UID of the Release that the operator
+	// made it for. A backup has it even without the status. It is not part of the revision.
 	OriginAnnotation = "countersign.dev/origin"
 	// RestoreAnnotation confirms that the objects of a Release come from a backup. The value is status.restore.digest.
 	RestoreAnnotation = "countersign.dev/restore"

@@ -3,25 +3,54 @@
 
 package v1alpha1
 
+import "k8s.io/apimachinery/pkg/util/sets"
+
 // RollbackTarget returns the digest of the revision that a rollback restores, which is the one before the
-// active revision. It is empty if no color runs that revision, and no ControllerRevision stores it.
+// active revision. It is empty if there is none.
 func (s *ReleaseStatus) RollbackTarget() string {
 	switch {
 	case s.Active == nil:
 	case s.Previous != nil:
 		return s.Previous.Digest
-	case s.Active.ReplacedHash != "":
-		return s.Active.Replaced
+	case s.Active.Retired != nil:
+		return s.Active.Retired.Digest
 	}
 	return ""
 }
 
-// StoredHashes returns the hashes of the ControllerRevisions that the Release keeps. It is empty for nil.
-func (a *ActiveStatus) StoredHashes() []string {
-	if a == nil {
-		return nil
+// Promoted returns the revisions that have the traffic, or can get it without another approval. The active revision is first.
+func (s *ReleaseStatus) Promoted() (revisions []*Revision) {
+	if s.Active != nil {
+		revisions = append(revisions, &s.Active.Revision)
 	}
-	return []string{a.StoredHash, a.ReplacedHash}
+	if s.Switch.InFlight() {
+		revisions = append(revisions, &s.Switch.To)
+	}
+	if s.Previous != nil {
+		revisions = append(revisions, &s.Previous.Revision)
+	}
+	if s.Active != nil && s.Active.Retired != nil {
+		revisions = append(revisions, s.Active.Retired)
+	}
+	return revisions
+}
+
+// Digests returns the digests of all revisions that the Release keeps in ControllerRevisions, sorted.
+func (s *ReleaseStatus) Digests() []string {
+	digests := sets.New(s.Arrived)
+	for _, r := range s.Promoted() {
+		digests.Insert(r.Digest)
+	}
+	for _, r := range s.Reviews {
+		digests.Insert(r.Digest)
+	}
+	if s.Candidate != nil {
+		digests.Insert(s.Candidate.Digest)
+	}
+	if s.RolledBack != nil {
+		digests.Insert(s.RolledBack.Digest)
+	}
+	return sets.List(digests.Delete(""))
 }
 
 // AskedByApply is in askedBy of a rollback if somebody applied the previous revision.

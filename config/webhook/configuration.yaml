@@ -191,7 +191,7 @@ webhooks:
   - apiGroups: ["", apps, batch, discovery.k8s.io]
     apiVersions: ["*"]
     operations: [CREATE]
-    resources: [configmaps, secrets, pods, services, endpoints, deployments, replicasets, cronjobs, endpointslices]
+    resources: [configmaps, secrets, pods, services, endpoints, deployments, replicasets, controllerrevisions, cronjobs, endpointslices]
     scope: Namespaced
 # This webhook restores what the operator wrote to a Service, so that people can apply its manifest. If
 # it does not answer, the policy only-releases-route-traffic refuses such a write. The operator never waits for it.

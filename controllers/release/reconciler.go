@@ -167,8 +167,8 @@ func (r *Reconciler) apply(ctx context.Context, rel *v1alpha1.Release, w *world.
 	}
 	r.memory.committed(w, postponed)
 	r.Checks.Sync(client.ObjectKeyFromObject(rel), decision.Checks)
-	rel.Spec.Template, rel.Labels = w.Spec().Template, w.Release.Labels // they can come from spec.workloadRef
-	actor := &act.Actor{Client: r.Client, Live: r.Live, Hasher: r.Hasher, Origin: w.Origin, Now: r.Now}
+	rel.Labels = w.Release.Labels // they can come from spec.workloadRef
+	actor := &act.Actor{Client: r.Client, Live: r.Live, Hasher: r.Hasher, Now: r.Now}
 	actor.Append = func(ctx context.Context, a effect.Append) error { return r.appendNow(ctx, rel, a) }
 	err := actor.Do(ctx, rel, decision.Actions)
 	r.followUp(ctx, rel, &decision, err)

@@ -23,11 +23,10 @@ const clockSkew = time.Minute
 
 // content has the fields of the text behind a digest that the verification needs. The approvers signed them.
 type content struct {
-	Cluster   string          `json:"cluster"`
-	Namespace string          `json:"namespace"`
-	Name      string          `json:"name"`
-	UID       string          `json:"uid"`
-	Parts     []v1alpha1.Part `json:"parts"`
+	Cluster   string `json:"cluster"`
+	Namespace string `json:"namespace"`
+	Name      string `json:"name"`
+	UID       string `json:"uid"`
 }
 
 // witness verifies the receipts of one record, and remembers their keys.
@@ -87,12 +86,6 @@ func (w *witness) checkEvidence(s *record.Switch) error {
 	}
 	if c.Cluster != w.Cluster || (record.Release{Namespace: c.Namespace, Name: c.Name, UID: c.UID}) != w.Release {
 		return errors.New("the stored content is for another cluster or Release")
-	}
-	for _, part := range e.Parts {
-		hash, err := digest.PartHash(part)
-		if err != nil || !slices.ContainsFunc(c.Parts, func(p v1alpha1.Part) bool { return p.Hash == hash }) {
-			return fmt.Errorf("the digest does not cover the stored %s %s", part.Kind, part.Name)
-		}
 	}
 	persons, seats := people{}, 0
 	persons.add(e.People)

@@ -186,9 +186,7 @@ func (d *document) describeEvidence(e *record.Evidence) {
 		d.object("Policy "+policy.Name+" at the switch", policy)
 	}
 	d.object("Content of the revision", json.RawMessage(e.Content))
-	for _, part := range e.Parts {
-		d.object(fmt.Sprintf("Content of %s %s", part.Kind, part.Name), part)
-	}
+
 }
 
 // commits returns one row for each commit, with everything that any attestation says about it.

@@ -74,7 +74,7 @@ func (w webhook) promotion(rel record.Release, epoch int64, from string, at time
 	for i := range 16 {
 		env = append(env, map[string]string{"name": fmt.Sprint("SETTING_", i), "value": "some value"})
 	}
-	worker := v1alpha1.PartContent{Kind: v1alpha1.PartWorker, Name: "mailer"}
+	worker := v1alpha1.Workload{Kind: v1alpha1.PartWorker, Name: "mailer"}
 	text := must(digest.Canonical(map[string]any{
 		"kind": "countersign.dev/digest/v1", "cluster": cluster, "namespace": rel.Namespace, "name": rel.Name, "uid": rel.UID, "sequence": fmt.Sprint(epoch),
 		"template": map[string]any{"spec": map[string]any{"containers": []any{map[string]any{"name": "api", "image": image, "env": env}}}},
@@ -84,7 +84,7 @@ func (w webhook) promotion(rel record.Release, epoch int64, from string, at time
 	return &record.Record{Time: at, Type: record.TypeSwitch, ID: fmt.Sprint(rel.UID, "/switch/", epoch), Release: rel, Switch: &record.Switch{
 		Epoch: epoch, Reason: v1alpha1.SwitchPromote, From: from, To: to, StartTime: at, Images: []string{image},
 		Evidence: &record.Evidence{
-			RevisionNumber: epoch, Content: string(text), Parts: []v1alpha1.PartContent{worker}, RequestTime: at.Add(-time.Hour), GateTime: at.Add(-11 * time.Minute),
+			RevisionNumber: epoch, Content: string(text), Parts: []v1alpha1.Workload{worker}, RequestTime: at.Add(-time.Hour), GateTime: at.Add(-11 * time.Minute),
 			Policies: []string{"production"}, Required: 2, Authors: []string{"github:alice"}, Keys: w.keys(),
 			PolicyContents: []rules.Policy{{Name: "production", Rules: []rules.Rule{{Name: "qa", RequiredApprovals: 2}}}},
 			People:         []v1alpha1.Person{{Name: "alice", Users: []string{"alice@example.com", "github:alice"}}},

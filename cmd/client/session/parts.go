@@ -42,14 +42,14 @@ func blank(ref v1alpha1.Reference) client.Object {
 // partRecords reads the records of those parts whose content is not known yet.
 func (s *Session) partRecords(ctx context.Context, w *view.World, parts []v1alpha1.Part) error {
 	if w.PartRecords == nil {
-		w.PartRecords = map[string]v1alpha1.PartContent{}
+		w.PartRecords = map[string]v1alpha1.Workload{}
 	}
 	for _, part := range w.Unknown(parts) {
 		stored := &appsv1.ControllerRevision{}
 		if _, err := s.optional(ctx, w, v1alpha1.PartRecordName(w.Release.Name, part.Hash), stored, "controllerrevisions"); err != nil {
 			return err
 		}
-		var content v1alpha1.PartContent
+		var content v1alpha1.Workload
 		if world.Readable(stored.Data.Raw) && json.Unmarshal(stored.Data.Raw, &content) == nil && s.fits(w, content) {
 			w.PartRecords[part.Hash] = content
 		}
@@ -60,7 +60,7 @@ func (s *Session) partRecords(ctx context.Context, w *view.World, parts []v1alph
 // fits reports whether the sources and records stay within ConfigBytes with one more part.
 //
 //guard:i18
-func (s *Session) fits(w *view.World, content v1alpha1.PartContent) bool {
+func (s *Session) fits(w *view.World, content v1alpha1.Workload) bool {
 	w.TooLarge = w.TooLarge || s.ConfigBytes > 0 && footprint.Of(w.Sources)+footprint.Of(w.PartRecords)+footprint.Of(content) > s.ConfigBytes
 	return !w.TooLarge
 }

@@ -15,11 +15,11 @@ import (
 )
 
 // Sources has the content of the objects in the workloadRefs of a Release, from digest.SourceContent.
-type Sources map[v1alpha1.ConfigRef]v1alpha1.PartContent
+type Sources map[v1alpha1.ConfigRef]v1alpha1.Workload
 
 // Fill returns a spec as the operator reads it, with the content of the sources. It changes no memory of its argument.
 func (s Sources) Fill(spec v1alpha1.ReleaseSpec) v1alpha1.ReleaseSpec {
-	of := func(kind v1alpha1.ConfigKind, ref *v1alpha1.WorkloadRef) (content v1alpha1.PartContent, found bool) {
+	of := func(kind v1alpha1.ConfigKind, ref *v1alpha1.WorkloadRef) (content v1alpha1.Workload, found bool) {
 		if ref != nil {
 			content, found = s[v1alpha1.ConfigRef{Kind: kind, Name: ref.Name}]
 		}
@@ -47,7 +47,7 @@ func (s Sources) Fill(spec v1alpha1.ReleaseSpec) v1alpha1.ReleaseSpec {
 // content returns the content of a part. It is nil unless the spec, a source or a record has exactly its hash.
 //
 //guard:i1
-func (w *World) content(part v1alpha1.Part) *v1alpha1.PartContent {
+func (w *World) content(part v1alpha1.Part) *v1alpha1.Workload {
 	spec := w.Sources.Fill(w.Release.Spec)
 	for _, c := range append(spec.Parts(), w.PartRecords[part.Hash]) {
 		if c.Name != part.Name || c.Kind != part.Kind {
@@ -116,7 +116,7 @@ func (w *World) partChanges(before, after v1alpha1.Revision) (all []Part) {
 
 // approvedPart returns the fields of a part as in the spec of its Deployment or CronJob. An image gets its
 // digest only if the tag has moved between the revisions.
-func approvedPart(c v1alpha1.PartContent, pinned, others []string) any {
+func approvedPart(c v1alpha1.Workload, pinned, others []string) any {
 	c = *c.DeepCopy()
 	for _, containers := range [][]corev1.Container{c.Pod().Spec.InitContainers, c.Pod().Spec.Containers} {
 		for i := range containers {

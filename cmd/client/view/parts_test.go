@@ -22,8 +22,8 @@ func podOf(image string) corev1.PodTemplateSpec {
 
 var invoices = v1alpha1.ConfigRef{Kind: v1alpha1.CronJobKind, Name: "shop-invoices"}
 
-func cronJobOf(schedule string) v1alpha1.PartContent {
-	c := v1alpha1.PartContent{Kind: v1alpha1.PartCronJob, Name: "invoices", CronJob: batchv1.CronJobSpec{Schedule: schedule}}
+func cronJobOf(schedule string) v1alpha1.Workload {
+	c := v1alpha1.Workload{Kind: v1alpha1.PartCronJob, Name: "invoices", CronJob: batchv1.CronJobSpec{Schedule: schedule}}
 	*c.Pod() = podOf("app@sha256:1")
 	return c
 }
@@ -42,7 +42,7 @@ func must[T any](v T, err error) T {
 // application is a Release without Services. Its candidate changes worker mail and CronJob invoices, and replaces
 // worker old by worker fresh. Worker steady and step migrate stay the same.
 func application() *World {
-	w := &World{Cluster: "cluster", Now: time.Now(), PartRecords: map[string]v1alpha1.PartContent{}}
+	w := &World{Cluster: "cluster", Now: time.Now(), PartRecords: map[string]v1alpha1.Workload{}}
 	rel := &w.Release
 	rel.ObjectMeta = metav1.ObjectMeta{Namespace: "prod", Name: "shop", UID: "uid"}
 	parts := func() (all []v1alpha1.Part) {

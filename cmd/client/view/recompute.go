@@ -96,7 +96,7 @@ func (w *World) coveredParts(spec *v1alpha1.ReleaseSpec) (parts []v1alpha1.Part,
 			continue
 		}
 		all := spec.Parts()
-		if k := slices.IndexFunc(all, func(c v1alpha1.PartContent) bool { return c.Name == p.Name && len(c.Pod().Spec.Containers) > 0 }); k >= 0 {
+		if k := slices.IndexFunc(all, func(c v1alpha1.Workload) bool { return c.Name == p.Name && len(c.Pod().Spec.Containers) > 0 }); k >= 0 {
 			parts[i].Hash, _ = digest.PartHash(all[k]) // an empty hash matches no digest either
 		} else {
 			unread = append(unread, title(p))

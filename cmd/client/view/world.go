@@ -25,7 +25,7 @@ type World struct {
 	// Sources are missing if the user cannot read them.
 	Sources Sources
 	// PartRecords are the stored workers and CronJobs by hash. People can write them, so readers verify the hash.
-	PartRecords map[string]v1alpha1.PartContent
+	PartRecords map[string]v1alpha1.Workload
 	// Services of the Release by name, with the preview Services.
 	Services map[string]*corev1.Service
 	// ConfigMaps by name. They are the copies that the operator made.

@@ -102,12 +102,12 @@ func (w *Webhook) checkParts(ctx context.Context, r *request) error {
 			return err
 		}
 	}
-	var before []v1alpha1.PartContent
+	var before []v1alpha1.Workload
 	if r.old != nil {
 		before = partsOf(r.old.Spec)
 	}
 	for _, part := range partsOf(r.new.Spec) {
-		if slices.ContainsFunc(before, func(was v1alpha1.PartContent) bool { return was.Kind == part.Kind && was.Name == part.Name }) {
+		if slices.ContainsFunc(before, func(was v1alpha1.Workload) bool { return was.Kind == part.Kind && was.Name == part.Name }) {
 			continue
 		}
 		kind, name := part.Kind.ObjectKind(), v1alpha1.PartName(r.new.Name, part.Name)
@@ -123,7 +123,7 @@ func (w *Webhook) checkParts(ctx context.Context, r *request) error {
 }
 
 // partsOf returns the parts of a spec, with the main worker of a Release without Services.
-func partsOf(spec v1alpha1.ReleaseSpec) []v1alpha1.PartContent {
+func partsOf(spec v1alpha1.ReleaseSpec) []v1alpha1.Workload {
 	spec.MainAsWorker()
 	return spec.Parts()
 }

@@ -26,7 +26,6 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
-	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
@@ -60,8 +59,6 @@ type Actor struct {
 	Now    func() time.Time
 	// Append stores records for auditors.
 	Append func(context.Context, effect.Append) error
-	// Origin marks the Pod templates that Do makes from the spec.
-	Origin digest.Origin
 	// Written gets the Pod templates that Do writes.
 	Written map[v1alpha1.Color]world.Written
 	// PartsWritten gets the world.Fingerprint of each part that Do writes.
@@ -92,9 +89,9 @@ func independent(action effect.Action) bool {
 	switch action := action.(type) {
 	case effect.Delete:
 		return action.Kind == effect.Pod
-	case effect.AlignSelector, effect.DisownFields, effect.CreateRecord, effect.Scale, effect.Restart, effect.RotateSecret:
+	case effect.AlignSelector, effect.DisownFields, effect.StoreRevision, effect.RestoreOriginal, effect.Scale, effect.Restart, effect.RotateSecret:
 		return true
-	case effect.ApplyPart, effect.CreatePartRecord:
+	case effect.ApplyPart:
 		return true
 	}
 	return false
@@ -126,16 +123,16 @@ func (a *Actor) do(ctx context.Context, rel *v1alpha1.Release, action effect.Act
 		return a.applyDeployment(ctx, rel, action)
 	case effect.ApplyPart:
 		return a.applyPart(ctx, rel, action)
-	case effect.CreatePartRecord:
-		return a.createPartRecord(ctx, rel, action)
+	case effect.RestoreOriginal:
+		return a.restoreOriginal(ctx, rel, action)
 	case effect.CopyConfig:
 		return a.copyConfig(ctx, rel, action.ConfigCopy)
 	case effect.RotateSecret:
 		return a.rotateSecret(ctx, rel, action)
 	case effect.MarkConfig:
 		return a.markConfig(ctx, rel, action)
-	case effect.CreateRecord:
-		return a.createRecord(ctx, rel, action)
+	case effect.StoreRevision:
+		return a.storeRevision(ctx, rel, action)
 	case effect.StartJob:
 		return a.startJob(ctx, rel, action)
 	case effect.CreateJob:

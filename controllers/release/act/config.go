@@ -49,6 +49,25 @@ func (a *Actor) copyConfig(ctx context.Context, rel *v1alpha1.Release, c v1alpha
 	return nil
 }
 
+// restoreOriginal creates a ConfigMap or Secret with the data of its copy. It is an ordinary object, which people can change.
+func (a *Actor) restoreOriginal(ctx context.Context, rel *v1alpha1.Release, r effect.RestoreOriginal) error {
+	copied, key := caches.BlankConfig(rel.Namespace, v1alpha1.ConfigRef{Kind: r.Kind, Name: r.Copy}), client.ObjectKey{Namespace: rel.Namespace, Name: r.Copy}
+	if err := a.Live.Get(ctx, key, copied); err != nil {
+		return fmt.Errorf("get %s %s: %w", r.Kind, key, err)
+	}
+	meta := metav1.ObjectMeta{Namespace: rel.Namespace, Name: r.Name, Labels: inherit(rel, copied.GetLabels(), nil), OwnerReferences: ownerReferences(r.Owners)}
+	switch o := copied.(type) {
+	case *corev1.Secret:
+		o.ObjectMeta, o.Immutable = meta, nil
+	case *corev1.ConfigMap:
+		o.ObjectMeta, o.Immutable = meta, nil
+	}
+	if err := a.Client.Create(ctx, copied, direct); client.IgnoreAlreadyExists(err) != nil {
+		return fmt.Errorf("create %s %s/%s: %w", r.Kind, rel.Namespace, r.Name, err)
+	}
+	return nil
+}
+
 // copyOf returns the copy of a ConfigMap or Secret. It has no owner, because active Pods still
 // need it after somebody deletes the Release. A copied Secret has the type Opaque, so that
 // controllers for other types ignore it.

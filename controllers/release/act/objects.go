@@ -74,11 +74,7 @@ func (a *Actor) delete(ctx context.Context, rel *v1alpha1.Release, d effect.Dele
 //
 //guard:i17
 func (a *Actor) orphan(ctx context.Context, rel *v1alpha1.Release, o effect.Orphan) error {
-	var owners []metav1.OwnerReference
-	for _, ref := range o.Owners {
-		owners = append(owners, metav1.OwnerReference{APIVersion: kinds[ref.Kind].apiVersion, Kind: ref.Kind, Name: ref.Name, UID: types.UID(ref.UID)})
-	}
-	p := Patch{}.Set(owners, "metadata", "ownerReferences")
+	p := Patch{}.Set(ownerReferences(o.Owners), "metadata", "ownerReferences")
 	if o.UID != "" {
 		p = p.Test(o.UID, "metadata", "uid")
 	}
@@ -97,4 +93,11 @@ func (a *Actor) orphan(ctx context.Context, rel *v1alpha1.Release, o effect.Orph
 		}
 	}
 	return client.IgnoreNotFound(a.patch(ctx, blank(rel, o.Ref), p))
+}
+
+func ownerReferences(refs []effect.Ref) (owners []metav1.OwnerReference) {
+	for _, ref := range refs {
+		owners = append(owners, metav1.OwnerReference{APIVersion: kinds[ref.Kind].apiVersion, Kind: ref.Kind, Name: ref.Name, UID: types.UID(ref.UID)})
+	}
+	return owners
 }

@@ -5,7 +5,6 @@ package act
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"strconv"
 
@@ -16,7 +15,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -54,7 +52,7 @@ func partLabels(rel *v1alpha1.Release, part string) map[string]string {
 }
 
 func partAnnotations(p effect.ApplyPart) map[string]string {
-	return map[string]string{v1alpha1.EpochAnnotation: strconv.FormatInt(p.Epoch, 10), v1alpha1.PartHashAnnotation: p.Hash}
+	return map[string]string{v1alpha1.EpochAnnotation: strconv.FormatInt(p.Epoch, 10), v1alpha1.PartHashAnnotation: p.Sent}
 }
 
 // newPart fills the blank object of a part.
@@ -113,24 +111,4 @@ func partPatch(rel *v1alpha1.Release, p effect.ApplyPart, owners []metav1.OwnerR
 		return patch.Set(*p.Replicas, "spec", "replicas")
 	}
 	return patch
-}
-
-// createPartRecord stores the content of a part. Package observe verifies an object that already has this name.
-func (a *Actor) createPartRecord(ctx context.Context, rel *v1alpha1.Release, c effect.CreatePartRecord) error {
-	name := v1alpha1.PartRecordName(rel.Name, c.Hash)
-	data, err := json.Marshal(c.Content)
-	if err != nil {
-		return fmt.Errorf("encode the data of ControllerRevision %s/%s: %w", rel.Namespace, name, err)
-	}
-	record := &appsv1.ControllerRevision{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: rel.Namespace, Name: name, Labels: inherit(rel, nil, partLabels(rel, c.Content.Name)),
-			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(rel, v1alpha1.GroupVersion.WithKind("Release"))},
-		},
-		Data: runtime.RawExtension{Raw: data},
-	}
-	if err := a.Client.Create(ctx, record); client.IgnoreAlreadyExists(err) != nil {
-		return fmt.Errorf("create ControllerRevision %s/%s: %w", rel.Namespace, name, err)
-	}
-	return nil
 }

@@ -21,7 +21,7 @@ func TestALateWriteOfAPartFails(t *testing.T) {
 	for _, kind := range []v1alpha1.PartKind{v1alpha1.PartWorker, v1alpha1.PartCronJob} {
 		seen := effect.SeenPart{PartID: world.PartID{Kind: kind, Name: "mail"}, UID: "uid", Epoch: "1", Generation: 1}
 		write := func(epoch int64, image string) effect.ApplyPart {
-			content := &v1alpha1.PartContent{Kind: kind}
+			content := &v1alpha1.Workload{Kind: kind}
 			content.Pod().Spec.Containers = []corev1.Container{{Name: "app", Image: image}}
 			return effect.ApplyPart{Seen: seen, Epoch: epoch, Content: content}
 		}

@@ -10,7 +10,6 @@ import (
 	"strconv"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/placement"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
@@ -29,21 +28,16 @@ import (
 // a Deployment needs few old ReplicaSets.
 const keptReplicaSets = 2
 
-// deployment returns the Deployment of a color, for the template of the spec or of an earlier
-// revision.
+// deployment returns the Deployment of a color.
 //
 //guard:i9
 func deployment(rel *v1alpha1.Release, m effect.ApplyDeployment) *appsv1.Deployment {
 	labels := selectorOf(rel.Name, string(m.Color))
-	template := rel.Spec.Template.DeepCopy()
-	if m.Template != nil {
-		template = m.Template.DeepCopy()
-	}
+	template := m.Template.DeepCopy()
 	if template.Labels == nil {
 		template.Labels = map[string]string{}
 	}
-	configcopy.Rewrite(template, m.Config)
-	speccheck.UsePinned(template, m.Images)
+
 	maps.Copy(template.Labels, labels)
 	template.Labels[v1alpha1.RevisionLabel], template.Labels[v1alpha1.RoutableLabel] = m.RevisionHash, "true"
 	placement.Separate(template, world.WorkloadName(rel.Name, m.Color), world.WorkloadName(rel.Name, m.Color.Other()))
@@ -83,12 +77,7 @@ func replacing(missing string) appsv1.DeploymentStrategy {
 
 func (a *Actor) applyDeployment(ctx context.Context, rel *v1alpha1.Release, m effect.ApplyDeployment) error {
 	want := deployment(rel, m)
-	origin := a.Origin
-	if m.Template != nil { // it does not come from the current spec
-		origin = digest.OriginOf(*m.Template)
-		origin.Release = a.Origin.Release
-	}
-	origin.Mark(&want.Spec.Template)
+	metav1.SetMetaDataAnnotation(&want.Spec.Template.ObjectMeta, v1alpha1.OriginAnnotation, digest.Origin(string(rel.UID)))
 	annotate(&want.Spec.Template, v1alpha1.WrittenAnnotation, a.Now().UnixMicro())
 	listApprovedKeys(&want.Spec.Template)
 	if m.Generation == 0 {
@@ -100,16 +89,16 @@ func (a *Actor) applyDeployment(ctx context.Context, rel *v1alpha1.Release, m ef
 		if err := a.Client.Create(ctx, want); err != nil {
 			return fmt.Errorf("create Deployment %s/%s: %w", want.Namespace, want.Name, err)
 		}
-		return a.wrote(m.Color, m.RevisionNumber, sent, &want.Spec.Template)
+		return a.wrote(m, sent, &want.Spec.Template)
 	}
-	return a.respec(ctx, rel, m.Color, m.Generation, m.RevisionNumber, func(spec *appsv1.DeploymentSpec) {
+	return a.respec(ctx, rel, m, func(spec *appsv1.DeploymentSpec) {
 		want.Spec.Selector = spec.Selector
 		*spec = want.Spec
 	})
 }
 
 // wrote records what admission made of a template.
-func (a *Actor) wrote(c v1alpha1.Color, revisionNumber int64, sent, stored *corev1.PodTemplateSpec) error {
+func (a *Actor) wrote(m effect.ApplyDeployment, sent, stored *corev1.PodTemplateSpec) error {
 	before, err := digest.TemplateHash(*sent)
 	if err != nil {
 		return err
@@ -121,8 +110,8 @@ func (a *Actor) wrote(c v1alpha1.Color, revisionNumber int64, sent, stored *core
 	if a.Written == nil {
 		a.Written = map[v1alpha1.Color]world.Written{}
 	}
-	a.Written[c] = world.Written{
-		Sent: before, Stored: after, LostDigest: speccheck.LostDigest(sent.Spec, stored.Spec), RevisionNumber: revisionNumber, Time: a.Now(),
+	a.Written[m.Color] = world.Written{
+		Sent: before, Stored: after, LostDigest: speccheck.LostDigest(sent.Spec, stored.Spec), Digest: m.Digest, RevisionNumber: m.RevisionNumber, Time: a.Now(),
 	}
 	return nil
 }
@@ -150,7 +139,7 @@ func (a *Actor) scale(ctx context.Context, rel *v1alpha1.Release, s effect.Scale
 
 // restart changes an annotation of the template. The Deployment then replaces its Pods.
 func (a *Actor) restart(ctx context.Context, rel *v1alpha1.Release, r effect.Restart) error {
-	return a.respec(ctx, rel, r.Color, r.Generation, 0, func(spec *appsv1.DeploymentSpec) {
+	return a.respec(ctx, rel, effect.ApplyDeployment{Color: r.Color, Generation: r.Generation}, func(spec *appsv1.DeploymentSpec) {
 		spec.Strategy = replacing("0%")
 		if r.Number > 0 {
 			annotate(&spec.Template, v1alpha1.RestartsAnnotation, r.Number)
@@ -165,18 +154,18 @@ func (a *Actor) restart(ctx context.Context, rel *v1alpha1.Release, r effect.Res
 // changed since the decision.
 //
 //guard:i9
-func (a *Actor) respec(ctx context.Context, rel *v1alpha1.Release, c v1alpha1.Color, generation, revisionNumber int64, change func(*appsv1.DeploymentSpec)) error {
-	d := workload(rel, c)
+func (a *Actor) respec(ctx context.Context, rel *v1alpha1.Release, m effect.ApplyDeployment, change func(*appsv1.DeploymentSpec)) error {
+	d := workload(rel, m.Color)
 	if err := a.Client.Get(ctx, client.ObjectKeyFromObject(d), d); err != nil {
 		return fmt.Errorf("get Deployment %s/%s: %w", d.Namespace, d.Name, err)
 	}
-	if d.Generation != generation {
+	if d.Generation != m.Generation {
 		return Changed("Deployment " + d.Name)
 	}
 	change(&d.Spec)
 	sent := d.Spec.DeepCopy()
-	patch := unchangedSpec(rel, generation).Set(sent, "spec")
-	if revisionNumber > 0 {
+	patch := unchangedSpec(rel, m.Generation).Set(sent, "spec")
+	if m.RevisionNumber > 0 {
 		var err error
 		if patch, err = a.withMetadata(ctx, rel, patch); err != nil {
 			return err
@@ -185,7 +174,7 @@ func (a *Actor) respec(ctx context.Context, rel *v1alpha1.Release, c v1alpha1.Co
 	if err := a.patch(ctx, d, patch); err != nil {
 		return err
 	}
-	return a.wrote(c, revisionNumber, &sent.Template, &d.Spec.Template)
+	return a.wrote(m, &sent.Template, &d.Spec.Template)
 }
 
 // unchangedSpec returns a patch that fails if the Deployment no longer belongs to the Release, or if

@@ -12,6 +12,7 @@ import (
 	"github.com/countersign/countersign/controllers/process/footprint"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
@@ -61,7 +62,7 @@ func trimSource(o client.Object) {
 		}
 		*o = appsv1.Deployment{ObjectMeta: o.ObjectMeta}
 	case *batchv1.CronJob:
-		if o.Status.Active = nil; footprint.Of(*o) <= 2*wholeBytes {
+		if o.Status.Active = make([]corev1.ObjectReference, min(len(o.Status.Active), 1)); footprint.Of(*o) <= 2*wholeBytes {
 			return
 		}
 		*o = batchv1.CronJob{ObjectMeta: o.ObjectMeta}

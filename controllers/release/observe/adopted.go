@@ -4,50 +4,136 @@
 package observe
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/controllers/rules/otherworkloads"
+	"github.com/countersign/countersign/controllers/rules/revision"
+	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/servicespec"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// adoptedImages reads which images the old Pods run for their tags, if no copy of them may start before the approval.
+// arrived resolves the revision that the sources ran when the Release arrived. It keeps the copies that the operator has
+// made for that revision, so neither a later change nor the deletion of an original reaches it.
 //
-//guard:i21
-func (o *Observer) adoptedImages(ctx context.Context, w *world.World) error {
-	a, recorded := &w.AdoptedDeployment, w.Release.Status.Adopted
-	tagged := speccheck.Tagged(a.Template.Spec)
-	if !w.StartsAfterApproval() || len(tagged) == 0 || recorded != nil && recorded.RevisionHash == a.RevisionHash && len(recorded.Images) > 0 {
+//guard:i1
+func (o *Observer) arrived(ctx context.Context, w *world.World) error {
+	if w.Release.Status.Active != nil || len(w.Problems) > 0 {
 		return nil
 	}
-	var pods corev1.PodList
-	selector := labels.Merge(a.Template.Labels, labels.Set{appsv1.DefaultDeploymentUniqueLabelKey: a.PodTemplateHash})
-	if err := o.Live.List(ctx, &pods, client.InNamespace(w.Release.Namespace), client.MatchingLabels(selector), client.Limit(podsAtOnce)); err != nil {
-		return fmt.Errorf("list the Pods of Deployment %s/%s: %w", w.Release.Namespace, a.Name, err)
+	spec, sources, ran := w.ArrivedSpec()
+	if !ran {
+		return nil
 	}
-	for i := range pods.Items {
-		if pod := &pods.Items[i]; IsReady(pod) && a.Images == nil {
-			a.Images = pinnedBy(tagged, caches.Images(pod))
+
+	was, objects := cmp.Or(w.Stored(w.Release.Status.Arrived), &revision.Stored{}), revision.Objects{Sources: sources, Services: w.ServedPorts(spec.Services)}
+	for _, c := range was.Config {
+		m, err := o.metadata(ctx, w.Release.Namespace, v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Copy})
+		if err != nil {
+			return err
+		}
+		if m != nil {
+			objects.Config = append(objects.Config, c)
+		}
+	}
+	a := &world.Arrived{Revision: revision.Resolve(w.Owner(), spec, w.SpecHash, objects)}
+	spec.Steps, spec.Checks = w.Spec().Steps, w.Spec().Checks // an apply of this revision has their ConfigMaps and Secrets
+	var err error
+	if a.Missing, a.Pruned, err = o.resolve(ctx, w, spec, &a.Revision); err != nil {
+		return err
+	}
+	a.Pruned = slices.DeleteFunc(a.Pruned, func(c v1alpha1.ConfigCopy) bool {
+		return slices.ContainsFunc(w.Config.Wanted, func(wanted v1alpha1.ConfigCopy) bool { return wanted.Kind == c.Kind && wanted.Name == c.Name })
+	})
+	if w.Arrived = a; len(was.Images) > 0 && slices.Contains(was.Sources, sources[0]) {
+		a.Images = was.Images
+	}
+	if err := o.arrivedImages(ctx, w); err != nil {
+		return err
+	}
+	return o.strangers(ctx, w)
+}
+
+// arrivedImages reads which images the old Pods run for their tags. A part that has not run yet has the content of the
+// candidate, and so gets the images of the candidate.
+//
+//guard:i21
+func (o *Observer) arrivedImages(ctx context.Context, w *world.World) error {
+	old, r := &w.AdoptedDeployment, &w.Arrived.Revision
+	if tagged := speccheck.Tagged(old.Template.Spec); len(tagged) > 0 && len(r.Images) == 0 {
+		pods, err := o.somePods(ctx, w, labels.SelectorFromSet(labels.Merge(old.Template.Labels, labels.Set{servicespec.HashLabel: old.PodTemplateHash})))
+		for i := range pods {
+			if pod := &pods[i]; IsReady(pod) && r.Images == nil {
+				r.Images = speccheck.PinAll(tagged, caches.Images(pod))
+			}
+		}
+		if r.Images == nil {
+			return err
+		}
+	}
+	for _, part := range r.Parts() {
+		for _, c := range speccheck.Tagged(r.Render(&part).Pod().Spec) {
+			pinned := cmp.Or(w.Release.Status.Candidate, &v1alpha1.CandidateStatus{}).Images
+			if i := slices.IndexFunc(pinned, func(image string) bool { return strings.HasPrefix(image, c.Image+"@") }); i >= 0 {
+				r.Images = append(slices.Clip(r.Images), pinned[i])
+			}
 		}
 	}
 	return nil
 }
 
-// pinnedBy returns the images of some containers with the digests that a Pod reports. It is nil if one is unknown.
-func pinnedBy(tagged []corev1.Container, runs map[string]string) (images []string) {
-	for _, c := range tagged {
-		if runs[c.Name] == "" {
-			return nil
+// strangers finds a workload that would lose its traffic if a Service selected only the old Pods. It looks only until the
+// operator has narrowed that selector.
+func (o *Observer) strangers(ctx context.Context, w *world.World) error {
+	old := &w.AdoptedDeployment
+	for _, svc := range w.Services {
+		if svc.Owner != "" || !world.Matches(svc.Selector, old.Template.Labels) {
+			continue
 		}
-		if image := speccheck.Pin(c.Image, runs[c.Name]); !slices.Contains(images, image) {
-			images = append(images, image)
+		others, err := labels.Parse(fmt.Sprintf("%s,%s!=%s,!%s", labels.Set(svc.Selector), servicespec.HashLabel, old.PodTemplateHash, v1alpha1.ReleaseLabel))
+		if err != nil {
+			continue // the API server has validated these labels
+		}
+		pods, err := o.somePods(ctx, w, others)
+		if err != nil {
+			return err
+		}
+		for i := range pods {
+			pod := &pods[i]
+			owner := cmp.Or(metav1.GetControllerOfNoCopy(pod), &metav1.OwnerReference{Kind: "Pod", Name: pod.Name})
+			ofSource := slices.ContainsFunc(w.Source.ReplicaSets, func(set world.ReplicaSet) bool { return set.UID == string(owner.UID) })
+			if !ofSource && owner.Kind != "Job" && IsReady(pod) && pod.DeletionTimestamp == nil && (declares(pod.Spec, svc.Ports) || !declares(old.Template.Spec, svc.Ports)) {
+				old.Stranger = otherworkloads.Name(pod)
+			}
 		}
 	}
-	return images
+	return nil
+}
+
+// declares reports whether a Pod declares a target port of a Service. Charts often give a worker the labels of their web
+// Pods, but not their port. Such a worker loses no traffic that it could answer.
+func declares(pod corev1.PodSpec, ports []corev1.ServicePort) bool {
+	return slices.ContainsFunc(ports, func(p corev1.ServicePort) bool {
+		return checklist.Declares(pod, checklist.PortOf(v1alpha1.Check{TCP: &v1alpha1.TCPCheck{Port: p.TargetPort}}, pod))
+	})
+}
+
+// somePods reads the first Pods that a selector matches from the API server, because the cache has only those of Releases.
+func (o *Observer) somePods(ctx context.Context, w *world.World, selector labels.Selector) ([]corev1.Pod, error) {
+	var pods corev1.PodList
+	if err := o.Live.List(ctx, &pods, client.InNamespace(w.Release.Namespace), client.MatchingLabelsSelector{Selector: selector}, client.Limit(podsAtOnce)); err != nil {
+		return nil, fmt.Errorf("list the Pods %s in namespace %s: %w", selector, w.Release.Namespace, err)
+	}
+	return pods.Items, nil
 }

@@ -39,7 +39,7 @@ const (
 	maxOfRelease = 16
 	// readFor is how long one decision begins new reads. The next decision continues.
 	readFor = 500 * time.Millisecond
-	// cacheBytes is the size of each of the two caches.
+	// cacheBytes is the size of each cache.
 	cacheBytes = 24 << 20
 )
 

@@ -14,7 +14,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
-	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -27,47 +27,45 @@ import (
 // their metadata. So the operator reads the data of each version once from the API server, and
 // remembers only its hash.
 func (o *Observer) config(ctx context.Context, w *world.World) error {
-	of, err := o.withPorts(ctx, &w.Release, w.SpecHash+w.Source.Hash+digest.Parts(w.SpecParts))
-	if err != nil {
-		return err
-	}
-	if w.RevisionHash, w.Config.Wanted, w.Config.Missing, err = o.resolve(ctx, w, w.Release.Spec, of); err != nil {
-		return err
-	}
+	r := w.Newest()
+	missing, _, err := o.resolve(ctx, w, w.Release.Spec, &r)
+	w.RevisionHash, w.Config.Wanted, w.Config.Missing = r.Hash(), r.Config, missing
 	_, w.Config.Live = configcopy.Split(w.Release.Spec)
-	if err := o.earlierSecrets(ctx, w); err != nil {
-		return err
-	}
-	return o.copies(ctx, w)
+	return err
 }
 
-// resolve finds the ConfigMaps and Secrets that a spec uses. It returns their copies, the
-// missing ones, and the revision of the spec with this data. It adds the recorded changes of each
-// object to the World.
-func (o *Observer) resolve(ctx context.Context, w *world.World, spec v1alpha1.ReleaseSpec, of string) (revision string, wanted []v1alpha1.ConfigCopy, missing []string, err error) {
-	rel := &w.Release
-	sources, _ := configcopy.Split(spec)
-	found := map[v1alpha1.ConfigRef]configcopy.Found{}
-	for _, source := range sources {
+// resolve gives a revision the copies of the ConfigMaps and Secrets that its spec uses. It keeps the copies that the revision
+// already has, and returns those of them whose original is gone. It adds the recorded changes of each object to the World.
+func (o *Observer) resolve(ctx context.Context, w *world.World, spec v1alpha1.ReleaseSpec, r *revision.Revision) (missing []string, gone []v1alpha1.ConfigCopy, err error) {
+	all, _ := configcopy.Split(spec)
+	found, kept := map[v1alpha1.ConfigRef]configcopy.Found{}, []v1alpha1.ConfigCopy(nil)
+	var sources []configcopy.Source
+	for _, source := range all {
 		if found[source.ConfigRef], err = o.found(ctx, w, source); err != nil {
-			return "", nil, nil, err
+			return nil, nil, err
+		}
+		i := slices.IndexFunc(r.Config, func(c v1alpha1.ConfigCopy) bool { return c.Kind == source.Kind && c.Name == source.Name })
+		if i < 0 {
+			sources = append(sources, source)
+		} else if kept = append(kept, r.Config[i]); !found[source.ConfigRef].Exists && !r.Config[i].Absent {
+			gone = append(gone, r.Config[i])
 		}
 	}
-	owner := configcopy.Owner{Namespace: rel.Namespace, Name: rel.Name, UID: string(rel.UID)}
-	wanted, missing = configcopy.Resolve(owner, sources, found)
-	keepNames(w, wanted)
-	wanted = withRotations(w, owner, of, wanted)
-	markRotations(w, wanted)
-	if revision, err = digest.RevisionHash(owner.UID, of, wanted); err != nil {
-		return "", nil, nil, fmt.Errorf("revision of Release %s/%s: %w", rel.Namespace, rel.Name, err)
-	}
-	return revision, wanted, missing, nil
+	owner := configcopy.Owner{Namespace: r.Namespace, Name: r.Name, UID: r.UID}
+	r.Config, missing = configcopy.Resolve(owner, sources, found)
+	keepNames(w, r.Config)
+	r.Config = append(withRotations(w, owner, *r), kept...)
+	slices.SortFunc(r.Config, func(a, b v1alpha1.ConfigCopy) int {
+		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
+	})
+	markRotations(w, r.Config)
+	return missing, gone, nil
 }
 
 // withHashes replaces what receipts contain by the hashes of the data that the known revisions use.
 func (o *Observer) withHashes(changes []configcopy.Change, w *world.World, ref v1alpha1.ConfigRef) []configcopy.Change {
 	changes = slices.Clone(changes)
-	for _, revision := range w.KnownRevisions() {
+	for _, revision := range w.KnownRevisions(&w.Release.Status) {
 		k := slices.IndexFunc(revision.Config, func(c v1alpha1.ConfigCopy) bool { return c.Kind == ref.Kind && c.Name == ref.Name })
 		if k < 0 || len(changes) == 0 {
 			continue

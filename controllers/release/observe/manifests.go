@@ -20,27 +20,11 @@ import (
 // manifest reads what people wrote for a Service, and who changed its ports.
 func (o *Observer) manifest(w *world.World, svc *corev1.Service) world.Manifest {
 	m := world.Manifest{Selector: servicespec.Selector(svc), Ports: servicespec.Waiting(svc), OperatorEntry: servicespec.OperatorEntry(svc)}
-	if _, m.Served = servicespec.Revision(svc); m.Ports != nil {
+	if m.Wanted, m.Served = servicespec.Revision(svc); m.Ports != nil {
 		hash := servicespec.Hash(m.Ports.Served())
 		w.Config.Changes[v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}] = o.Verifier.ConfigChanges(o.scope, servicespec.Kind, svc, hash)
 	}
 	return m
-}
-
-// withPorts adds the ports in the manifests of the Services to the hash of a spec. So new ports make a candidate, as
-// new data in a ConfigMap does.
-func (o *Observer) withPorts(ctx context.Context, rel *v1alpha1.Release, of string) (string, error) {
-	ports := map[string]string{}
-	for _, ref := range rel.Spec.Services {
-		svc, err := get(ctx, o.Client, rel.Namespace, ref.Name)
-		if err != nil {
-			return "", err
-		}
-		if svc != nil {
-			ports[ref.Name], _ = servicespec.Revision(svc)
-		}
-	}
-	return servicespec.AddPorts(of, rel.Spec.Services, ports), nil
 }
 
 // otherServices finds the Services that select the Pods of the template, although the Release does not switch them.

@@ -14,8 +14,10 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/attestation"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -43,6 +45,8 @@ type Memory struct {
 	mu    sync.Mutex
 	known map[objectKey]entry
 
+	// revisions has the data of ControllerRevisions, by their UIDs.
+	revisions recent[types.UID, *revision.Stored]
 	// verified has each version of a ConfigMap with attestations. statements has only those that a Release has needed.
 	verified   recent[string, verified]
 	statements recent[[sha256.Size]byte, *attestation.Statement]
@@ -113,11 +117,11 @@ func (m *Memory) put(o client.Object, ref v1alpha1.ConfigRef, contents Contents)
 // neededCopies returns the copies that the spec and all revisions in the status use.
 func neededCopies(w *world.World) map[v1alpha1.ConfigRef]bool {
 	needed := map[v1alpha1.ConfigRef]bool{}
-	contents := [][]v1alpha1.ConfigCopy{w.Config.Wanted, w.AdoptedDeployment.Config}
-	for _, revision := range w.KnownRevisions() {
-		contents = append(contents, revision.Config)
+	config := w.NewConfig()
+	for _, known := range w.KnownRevisions(&w.Release.Status) {
+		config = slices.Concat(config, known.Config)
 	}
-	for _, c := range slices.Concat(contents...) {
+	for _, c := range config {
 		needed[v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Copy}] = true
 	}
 	return needed

@@ -31,6 +31,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/otherworkloads"
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
@@ -93,7 +94,7 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 		return w, err
 	}
 	w.Problems = slices.Concat(speccheck.Problems(w.Release.Spec), missing, unusable)
-	specParts(&w)
+
 	var policies v1alpha1.ApprovalPolicyList
 	if err := o.Client.List(ctx, &policies, client.UnsafeDisableDeepCopy); err != nil {
 		return w, fmt.Errorf("list ApprovalPolicies: %w", err)
@@ -103,35 +104,16 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 	w.BreakGlassRequests = receipt.BreakGlassRequests(rel, o.Cluster, o.Verifier)
 	w.Reviews = receipt.Reviews(rel, o.Cluster, o.Verifier)
 	w.Authors = world.Authors(receipt.KnownAuthors(rel, w.SpecHash, o.Cluster, o.Verifier))
-	if err := o.records(ctx, &w); err != nil {
-		return w, err
-	}
-	if err := o.rotatingCopies(ctx, &w); err != nil {
-		return w, err
-	}
-	if err := o.adopted(ctx, &w); err != nil {
-		return w, err
-	}
-	if err := o.config(ctx, &w); err != nil {
-		return w, err
-	}
-	if err := o.attestations(ctx, &w); err != nil {
-		return w, err
-	}
-	if err := o.workloads(ctx, &w); err != nil {
-		return w, err
-	}
-	if err := o.formerSources(ctx, &w); err != nil {
-		return w, err
+	w.OtherWorkloads = otherworkloads.RulesOf(policies.Items, rel.Namespace)
+	// Each read needs what the earlier ones have found.
+	for _, read := range []func(context.Context, *world.World) error{
+		o.revisions, o.workloads, o.services, o.rotatingCopies, o.config, o.arrived, o.earlierSecrets, o.copies, o.attestations, o.formerSources, o.budgets, o.restore,
+	} {
+		if err := read(ctx, &w); err != nil {
+			return w, err
+		}
 	}
 	keepSize(&w)
 	o.autoscaler(ctx, rel, &w)
-	if err := o.budgets(ctx, &w); err != nil {
-		return w, err
-	}
-	w.Origin = digest.NewOrigin(string(rel.UID), w.SpecHash, w.Source.Hash)
-	if err := o.services(ctx, &w); err != nil {
-		return w, err
-	}
-	return w, o.restore(ctx, &w)
+	return w, nil
 }

@@ -6,11 +6,9 @@ package observe
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/process/footprint"
@@ -25,38 +23,18 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// specParts hashes the workers and CronJobs of the spec. It comes after the reading of their sources.
-//
-//guard:i19
-func specParts(w *world.World) {
-	for _, content := range w.Spec().Parts() {
-		hash, err := digest.PartHash(content)
-		if err != nil {
-			w.Problems = append(w.Problems, err.Error())
-		}
-		w.SpecParts = append(w.SpecParts, v1alpha1.Part{Kind: content.Kind, Name: content.Name, Hash: hash, Source: w.SourceOfPart(content.Name).TemplateSource})
-	}
-}
-
-// neededParts returns the parts of the spec, and those that are active or can become active in this decision.
-func neededParts(w *world.World) []v1alpha1.Part {
-	needed, st := w.SpecParts, &w.Release.Status
-	if st.Active != nil {
-		needed = slices.Concat(needed, st.Active.Parts)
-	}
-	if st.Switch.Moving() {
-		needed = slices.Concat(needed, st.Switch.To.Parts)
-	}
-	return needed
-}
-
-// parts reads the Deployments and CronJobs of the parts, and the records of their contents.
+// parts reads the Deployments and CronJobs of the parts. These are the parts of the spec, and those that are active or can become active in this decision.
 func (o *Observer) parts(ctx context.Context, w *world.World, pods []corev1.Pod) error {
 	ids, err := o.labeledParts(ctx, &w.Release)
 	if err != nil {
 		return err
 	}
-	needed := neededParts(w)
+	needed := w.Spec().Parts()
+	for _, r := range w.Release.Status.Promoted() {
+		if stored := w.Stored(r.Digest); stored != nil && (r.Digest != w.Release.Status.RollbackTarget() || w.Release.Status.Switch.Moving()) {
+			needed = append(needed, stored.Parts()...)
+		}
+	}
 	for _, p := range needed {
 		ids = append(ids, world.IDOf(p))
 	}
@@ -71,10 +49,7 @@ func (o *Observer) parts(ctx context.Context, w *world.World, pods []corev1.Pod)
 			useCopies(w, p, p.Spec)
 		}
 	}
-	if err := o.partJobs(ctx, w); err != nil {
-		return err
-	}
-	return o.partRecords(ctx, w, needed)
+	return o.partJobs(ctx, w)
 }
 
 // labeledParts finds the parts that have an object, whether or not a revision still has them.
@@ -148,7 +123,7 @@ func (o *Observer) part(ctx context.Context, w *world.World, id world.PartID, po
 		p.Template, p.HasJob = object.Spec.JobTemplate.Spec.Template, len(object.Status.Active) > 0
 		p.Suspended = object.Spec.Suspend != nil && *object.Spec.Suspend
 	}
-	p.Labeled = owner == release
+	p.Labeled, p.Content = owner == release, digest.SourceContent(object)
 	p.TemplateHash, _ = o.Memory.hash(v1alpha1.ConfigKind("Part"+id.Kind), object, func() (string, error) { return world.StoredHash(object), nil })
 	useCopies(w, object, p.Template.Spec)
 	w.Parts = append(w.Parts, p)
@@ -197,67 +172,4 @@ func (o *Observer) partJobs(ctx context.Context, w *world.World) error {
 		}
 	}
 	return nil
-}
-
-// partRecords reads and verifies the records of some parts, and lists the others. The hash proves the content, so it does
-// not matter who wrote a record.
-//
-//guard:i19
-func (o *Observer) partRecords(ctx context.Context, w *world.World, needed []v1alpha1.Part) error {
-	rel := &w.Release
-	for _, p := range needed {
-		if w.PartRecord(p) != nil {
-			continue
-		}
-		r := &appsv1.ControllerRevision{}
-		exists, err := o.getAny(ctx, client.ObjectKey{Namespace: rel.Namespace, Name: v1alpha1.PartRecordName(rel.Name, p.Hash)}, r)
-		if err != nil {
-			return err
-		}
-		if !exists {
-			continue
-		}
-		record := world.PartRecord{Name: r.Name, UID: string(r.UID)}
-		if world.Readable(r.Data.Raw) && json.Unmarshal(r.Data.Raw, &record.Content) == nil {
-			record.Hash, _ = o.Memory.hash("PartRecord", r, func() (string, error) { return digest.PartHash(record.Content) }) // invalid data has no hash
-		}
-		w.PartRecords = append(w.PartRecords, record)
-	}
-	var all appsv1.ControllerRevisionList
-	if err := o.listOwn(ctx, rel, &all); err != nil {
-		return err
-	}
-	for i := range all.Items {
-		r := &all.Items[i]
-		ours := metav1.IsControlledBy(r, rel) || metav1.GetControllerOf(r) == nil && rel.Status.Active != nil // a restore may need it until then
-		if ours && isPartRecord(rel, r) && r.DeletionTimestamp == nil && !slices.ContainsFunc(w.PartRecords, func(have world.PartRecord) bool { return have.Name == r.Name }) {
-			w.PartRecords = append(w.PartRecords, world.PartRecord{Name: r.Name, UID: string(r.UID)})
-		}
-	}
-	slices.SortFunc(w.PartRecords, func(a, b world.PartRecord) int { return cmp.Compare(a.Name, b.Name) })
-	return nil
-}
-
-func isPartRecord(rel *v1alpha1.Release, r *appsv1.ControllerRevision) bool {
-	return strings.HasPrefix(r.Name, v1alpha1.PartRecordName(rel.Name, ""))
-}
-
-// restoredParts adds the workers and CronJobs of a backup to its revision. It returns one Pod template with
-// the references of all templates of that revision.
-//
-//guard:i19
-func restoredParts(w *world.World, main corev1.PodTemplateSpec) corev1.PodTemplateSpec {
-	for _, have := range w.Parts {
-		if !have.Exists || !have.Labeled || have.Hash == "" {
-			continue
-		}
-		p := v1alpha1.Part{Kind: have.ID.Kind, Name: have.ID.Name, Hash: have.Hash}
-		if i := slices.IndexFunc(w.SpecParts, func(now v1alpha1.Part) bool { return now.Hash == p.Hash }); i >= 0 {
-			p.Source = w.SpecParts[i].Source
-		}
-		w.Restore.Parts = append(w.Restore.Parts, p)
-		pod := have.Template.Spec
-		main.Spec.Containers, main.Spec.Volumes = slices.Concat(main.Spec.Containers, pod.InitContainers, pod.Containers), slices.Concat(main.Spec.Volumes, pod.Volumes)
-	}
-	return main
 }

@@ -36,18 +36,20 @@ func (o *Observer) partSources(ctx context.Context, w *world.World) (problems []
 			problems, w.PartSources = append(problems, problem), append(w.PartSources, world.PartSource{Part: ref.Part, Source: source})
 			continue
 		}
-		switch content := digest.SourceContent(object); object := object.(type) {
+		content := digest.SourceContent(object)
+		switch spec.SetPart(ref.Part, content); object := object.(type) {
 		case *appsv1.Deployment:
 			worker := &spec.Workers[slices.IndexFunc(spec.Workers, func(w v1alpha1.Worker) bool { return w.Name == ref.Part })]
-			worker.Template, worker.Strategy, worker.MinReadySeconds = content.Template, content.Strategy, content.MinReadySeconds
 			worker.Replicas = cmp.Or(worker.Replicas, object.Spec.Replicas)
 			if err := o.oldPods(ctx, object, &source); err != nil {
 				return nil, err
 			}
 		case *batchv1.CronJob:
-			cronJob := &spec.CronJobs[slices.IndexFunc(spec.CronJobs, func(c v1alpha1.CronJob) bool { return c.Name == ref.Part })]
-			if cronJob.Spec = content.CronJob; source.Paused && object.Annotations[v1alpha1.ScheduledAnnotation] == "" {
-				cronJob.Suspend = new(true)
+			if object.Status.LastScheduleTime != nil {
+				source.Ran, source.RanHash = &content, source.Hash
+			}
+			if source.Paused && object.Annotations[v1alpha1.ScheduledAnnotation] == "" {
+				spec.CronJobs[slices.IndexFunc(spec.CronJobs, func(c v1alpha1.CronJob) bool { return c.Name == ref.Part })].Suspend = new(true)
 			}
 		}
 		w.Config.Changes[ref.ConfigRef], w.PartSources = changes, append(w.PartSources, world.PartSource{Part: ref.Part, Source: source})
@@ -62,7 +64,13 @@ func (o *Observer) oldPods(ctx context.Context, d *appsv1.Deployment, source *wo
 	if _, known := o.Memory.get(d, empty, nil); known && quiet {
 		return nil
 	}
-	_, err := o.replicaSets(ctx, d, source, nil)
+	serving, err := o.replicaSets(ctx, d, source, nil)
+	if serving != nil && bounded(serving.Spec.Template) == nil {
+		ran := digest.SourceContent(d)
+		ran.Template = serving.Spec.Template
+		source.Ran = &ran
+		source.RanHash, _ = digest.SourceHash(ran) // without a canonical form, the revision gets no digest either
+	}
 	if err == nil && quiet && !source.Ending && len(source.ReplicaSets) == 0 {
 		o.Memory.put(d, empty, Contents{})
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
-	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 	appsv1 "k8s.io/api/apps/v1"
@@ -50,6 +50,9 @@ func (o *Observer) restore(ctx context.Context, w *world.World) error {
 	}
 	confirmation := receipt.Confirmation(&w.Release, o.Cluster, o.Verifier)
 	w.Restore = &world.Restore{Color: color, Confirmed: confirmation.Digest, ConfirmedBy: confirmation.User}
+	if err := o.restoredRevision(ctx, w); err != nil {
+		return err
+	}
 	return o.restoredCopies(ctx, w)
 }
 
@@ -81,53 +84,70 @@ func (o *Observer) awaitBackup(ctx context.Context, w *world.World) error {
 	return nil
 }
 
-// restoredCopies reads the copies that the restored Pods use. The cache has neither their data nor the names of
-// their originals.
+// restoredRevision reads the stored revision whose label the restored Pods have. Retries have the same label, and the
+// last one was promoted.
+//
+//guard:i1
+func (o *Observer) restoredRevision(ctx context.Context, w *world.World) error {
+	all, err := o.revisionObjects(ctx, &w.Release)
+	all = slices.DeleteFunc(all, func(r appsv1.ControllerRevision) bool {
+		return r.Labels[v1alpha1.RevisionLabel] != w.Workload(w.Restore.Color).RevisionHash
+	})
+	if len(all) == 0 {
+		return err
+	}
+	last := slices.MaxFunc(all, func(a, b appsv1.ControllerRevision) int {
+		return cmp.Or(cmp.Compare(a.Revision, b.Revision), cmp.Compare(a.Name, b.Name))
+	})
+	read, err := o.decode(ctx, &last)
+	if s := read.Stored; s != nil && read.Name == revision.ObjectName(w.Release.Name, s.Digest) && s.Workload(v1alpha1.BlueGreen, "") != nil {
+		w.Restore.Stored = s
+	}
+	return err
+}
+
+// restoredCopies reads the copies that the restored revision uses. The hash of a Secret depends on the key of the
+// cluster, so the operator computes each hash again.
 //
 //guard:i1
 func (o *Observer) restoredCopies(ctx context.Context, w *world.World) error {
-	rel, r := &w.Release, w.Restore
-	template := w.Workload(r.Color).Template
-	sources := slices.DeleteFunc(configcopy.Sources(restoredParts(w, template)), func(s configcopy.Source) bool { return !configcopy.IsCopyName(rel.Name, s.Name) })
-	for _, source := range sources[:min(len(sources), speccheck.MaxCopies)] {
-		object := caches.BlankConfig(rel.Namespace, source.ConfigRef)
-		if err := o.Live.Get(ctx, client.ObjectKeyFromObject(object), object); client.IgnoreNotFound(err) != nil {
-			return fmt.Errorf("get %s %s/%s: %w", source.Kind, rel.Namespace, source.Name, err)
+	rel, r := &w.Release, w.Restored()
+	config := slices.Clone(r.Config)
+	for _, workload := range r.Workloads { // without a stored revision, only the templates name the copies
+		for _, s := range configcopy.Sources(*workload.Pod()) {
+			if configcopy.IsCopyName(rel.Name, s.Name) && !slices.ContainsFunc(config, func(c v1alpha1.ConfigCopy) bool { return c.Kind == s.Kind && c.Copy == s.Name }) {
+				config = append(config, v1alpha1.ConfigCopy{Kind: s.Kind, Copy: s.Name})
+			}
 		}
-		if object.GetLabels()[v1alpha1.ReleaseLabel] != rel.Name {
-			r.Missing = source.ConfigRef
-			continue
+	}
+	for _, c := range config[:min(len(config), speccheck.MaxCopies)] {
+		ref := v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Copy}
+		object, hash := caches.BlankConfig(rel.Namespace, ref), ""
+		err := client.IgnoreNotFound(o.Live.Get(ctx, client.ObjectKeyFromObject(object), object))
+		if err == nil {
+			hash, err = o.Hasher.Of(object)
 		}
-		hash, err := o.Hasher.Of(object)
-		if err != nil {
-			return fmt.Errorf("hash %s %s/%s: %w", source.Kind, rel.Namespace, source.Name, err)
-		}
-		c := v1alpha1.ConfigCopy{Kind: source.Kind, Name: object.GetAnnotations()[v1alpha1.ConfigSourceAnnotation], Copy: source.Name, Hash: hash}
-		if secret, is := object.(*corev1.Secret); is && o.Hasher.SealOf(secret).Approved != "" {
+		switch secret, is := object.(*corev1.Secret); {
+		case err != nil:
+			return fmt.Errorf("read %s %s/%s: %w", ref.Kind, rel.Namespace, ref.Name, err)
+		case object.GetLabels()[v1alpha1.ReleaseLabel] != rel.Name:
+			w.Restore.Missing = ref
+		case is && o.Hasher.SealOf(secret).Approved != "":
 			c.Hash, c.Rotates = o.Hasher.SealOf(secret).Approved, true
+		default:
+			c.Hash = hash
 		}
-		r.Config = append(r.Config, c)
-	}
-	origin := digest.OriginOf(template)
-	ofSpec := origin.SpecHash == w.Origin.SpecHash && origin.SourceHash == w.Origin.SourceHash && r.Missing.Name == ""
-	for _, wanted := range w.Config.Wanted {
-		switch i := slices.IndexFunc(r.Config, func(c v1alpha1.ConfigCopy) bool { return c.Kind == wanted.Kind && c.Name == wanted.Name }); {
-		case i >= 0 && r.Config[i].Hash == wanted.Hash:
-			r.Config[i].Absent = wanted.Absent
-		case i < 0 && ofSpec: // only a Job of a check uses it
-			r.Config = append(r.Config, wanted)
+		if c.Name = cmp.Or(c.Name, object.GetAnnotations()[v1alpha1.ConfigSourceAnnotation]); c.Hash != "" {
+			w.Restore.Config = append(w.Restore.Config, c)
 		}
 	}
-	slices.SortFunc(r.Config, func(a, b v1alpha1.ConfigCopy) int {
-		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
-	})
 	return nil
 }
 
 // keepNames gives each wanted copy the name of a recorded one with the same data. The names differ after a
 // restore, because they depend on the UID of the Release.
 func keepNames(w *world.World, wanted []v1alpha1.ConfigCopy) {
-	for _, known := range w.KnownRevisions() {
+	for _, known := range w.KnownRevisions(&w.Release.Status) {
 		for i, c := range wanted {
 			same := func(was v1alpha1.ConfigCopy) bool {
 				return was.Kind == c.Kind && was.Name == c.Name && was.Hash == c.Hash && !was.Rotates

@@ -11,7 +11,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
-	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -78,18 +78,14 @@ func (o *Observer) addSecret(ctx context.Context, to map[string]configcopy.Secre
 // new revision. It shares the rotating copies that are still current, and proposes which other Secrets rotate.
 //
 //guard:i1
-func withRotations(w *world.World, owner configcopy.Owner, spec string, copies []v1alpha1.ConfigCopy) []v1alpha1.ConfigCopy {
-	secrets, rotating := w.Config.Secrets, w.RotatingCopies()
+func withRotations(w *world.World, owner configcopy.Owner, r revision.Revision) []v1alpha1.ConfigCopy {
+	secrets, rotating, copies := w.Config.Secrets, w.RotatingCopies(), r.Config
 	if len(secrets.Rotators)+len(rotating) == 0 {
 		return copies
 	}
-	for _, known := range w.KnownRevisions() {
-		kept := secrets.Keep(copies, known.Config)
-		if !slices.Equal(kept, known.Config) {
-			continue
-		}
-		if hash, err := digest.RevisionHash(owner.UID, spec, kept); err == nil && hash == known.Hash {
-			return kept
+	for _, known := range w.KnownRevisions(&w.Release.Status) {
+		if r.Config = secrets.Keep(copies, known.Config); slices.Equal(r.Config, known.Config) && r.Hash() == known.Hash {
+			return r.Config
 		}
 	}
 	return secrets.Propose(owner, secrets.Keep(copies, rotating))

@@ -54,10 +54,9 @@ func (o *Observer) source(ctx context.Context, w *world.World) (problem string, 
 	a.Name, a.Exists, a.PodTemplateHash = d.Name, true, serving.Labels[appsv1.DefaultDeploymentUniqueLabelKey]
 	a.Replicas, a.Total, a.Ready = ptr.Deref(serving.Spec.Replicas, 1), serving.Status.Replicas, serving.Status.ReadyReplicas
 	if a.TemplateHash, err = boundedHash(serving.Spec.Template); err != nil {
-		a.Missing = []string{err.Error()}
-	} else {
-		a.Template = serving.Spec.Template
+		return fmt.Sprintf("The operator cannot use ReplicaSet %s of Deployment %s: %v", serving.Name, d.Name, err), nil
 	}
+	a.Template = serving.Spec.Template
 	return "", nil
 }
 
@@ -118,7 +117,7 @@ func (o *Observer) sources() client.Reader { return cmp.Or(o.Sources, o.Client) 
 
 func sourceOf(object client.Object, rel *v1alpha1.Release, hash string) world.Source {
 	s := world.Source{
-		TemplateSource: v1alpha1.TemplateSource{Name: object.GetName(), Hash: hash}, UID: string(object.GetUID()), Generation: object.GetGeneration(),
+		Name: object.GetName(), Hash: hash, UID: string(object.GetUID()), Generation: object.GetGeneration(),
 		Labeled: object.GetLabels()[v1alpha1.TemplateOfLabel] == rel.Name,
 	}
 	switch o := object.(type) {
@@ -126,7 +125,7 @@ func sourceOf(object client.Object, rel *v1alpha1.Release, hash string) world.So
 		s.Paused, s.Settled, s.RollsOut = o.Spec.Paused, o.Status.ObservedGeneration >= o.Generation, o.Status.UpdatedReplicas != o.Status.Replicas
 		s.Recreates, s.RestartRequest = o.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType, restart.Parse(o.Annotations)
 	case *batchv1.CronJob:
-		s.CronJob, s.Paused, s.Settled, s.HasRun = true, ptr.Deref(o.Spec.Suspend, false), true, o.Status.LastScheduleTime != nil
+		s.CronJob, s.Paused, s.Settled, s.HasJob = true, ptr.Deref(o.Spec.Suspend, false), true, len(o.Status.Active) > 0
 	}
 	return s
 }
@@ -195,21 +194,6 @@ func (o *Observer) replicaSets(ctx context.Context, d *appsv1.Deployment, source
 	}
 	slices.SortStableFunc(source.ReplicaSets, func(a, b world.ReplicaSet) int { return cmp.Compare(a.Replicas, b.Replicas) })
 	return serving, nil
-}
-
-// adopted reads what a copy of the old Pods needs. It gets the RevisionHash that its template has as a candidate.
-func (o *Observer) adopted(ctx context.Context, w *world.World) (err error) {
-	a := &w.AdoptedDeployment
-	if a.TemplateHash == "" || a.TemplateHash == w.Source.Hash {
-		return nil
-	}
-	spec := w.Release.Spec
-	spec.Template = a.Template
-	a.RevisionHash, a.Config, a.Missing, err = o.resolve(ctx, w, spec, w.SpecHash+a.TemplateHash)
-	if err != nil {
-		return err
-	}
-	return o.adoptedImages(ctx, w)
 }
 
 // formerSources reads the Deployments and CronJobs that have the label of the Release, although it no longer needs them.

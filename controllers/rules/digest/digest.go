@@ -20,106 +20,23 @@ import (
 // specs must be approved again, increase the version. A new field needs no new version if it is
 // optional and has no default.
 const (
-	kindDigest   = "countersign.dev/digest/v1"
-	kindSpec     = "countersign.dev/revision/v1"
-	kindRevision = "countersign.dev/content/v1"
+	kindSpec     = "countersign.dev/spec/v1"
 	kindTemplate = "countersign.dev/template/v1"
 	kindPart     = "countersign.dev/part/v1"
-	kindRecord   = "countersign.dev/kept/v1"
 )
 
 // shortDigits is the length of the hash of a spec or revision. It is short enough for a label, and long enough that
 // nobody can find two specs with the same hash.
 const shortDigits = 32
 
-// Service is a Service with its preview Service.
-type Service struct {
-	Name    string `json:"name"`
-	Preview string `json:"preview"`
-	// Ports are the ports from the API server. The digest ignores nodePort.
-	Ports []corev1.ServicePort `json:"ports"`
-}
-
-// Input is everything that an approval covers.
-type Input struct {
-	// Cluster is the ID of the cluster. Namespace, Name and UID identify the Release. All four are
-	// required, because an approval is valid for one object only.
-	Cluster, Namespace, Name, UID string
-	// RevisionNumber is that of the candidate, at least 1. It increases with each change.
-	// So people have to vote again if somebody restores an earlier spec.
-	RevisionNumber int64
-	// Template is the Pod template of the Deployment, with the defaults of the API server.
-	Template corev1.PodTemplateSpec
-	// Services are in the same order as in the spec.
-	Services []Service
-	// Config are the ConfigMaps and Secrets that the revision uses.
-	Config []v1alpha1.ConfigCopy
-	// Parts are the workers and CronJobs, as in status.candidate.parts. Only their hashes cover their content.
-	Parts []v1alpha1.Part
-	// Spec is the spec of the Release. The digest ignores some fields, which the package comment
-	// lists.
-	Spec v1alpha1.ReleaseSpec
-	// Adopted is the revision of the adopted Deployment, which the first promotion can be rolled
-	// back to. It is empty for later promotions and if no Deployment was adopted.
-	Adopted string
-}
-
-// Of returns the digest that people vote on. It is "sha256:" and 64 lower-case hex digits. It
-// returns an error if a field of the input is missing or has no canonical JSON.
-func Of(in Input) (string, error) {
-	content, err := Content(in)
-	if err != nil {
-		return "", err
-	}
-	return OfContent(content), nil
-}
-
-// OfContent returns the digest of the output of Content.
+// OfContent returns the digest that people vote on, for the output of Content. It is "sha256:" and 64 lower-case hex digits.
 func OfContent(content string) string {
 	sum := sha256.Sum256([]byte(content))
 	return "sha256:" + hex.EncodeToString(sum[:])
 }
 
-// Content returns the text behind a digest. Auditors can read it, and compute its SHA-256.
-func Content(in Input) (string, error) {
-	for _, id := range []struct{ what, value string }{
-		{"cluster id", in.Cluster}, {"namespace", in.Namespace}, {"name", in.Name}, {"uid", in.UID},
-	} {
-		if id.value == "" {
-			return "", fmt.Errorf("digest: the %s is not known", id.what)
-		}
-	}
-	if in.RevisionNumber < 1 {
-		return "", fmt.Errorf("digest: the revision number is %d, but has to be at least 1", in.RevisionNumber)
-	}
-	spec := approvedSpec(in.Spec)
-	spec.Template = corev1.PodTemplateSpec{}
-	content, err := pruned(struct {
-		Kind      string                 `json:"kind"`
-		Cluster   string                 `json:"cluster"`
-		Namespace string                 `json:"namespace"`
-		Name      string                 `json:"name"`
-		UID       string                 `json:"uid"`
-		Sequence  int64                  `json:"sequence,string"`
-		Template  corev1.PodTemplateSpec `json:"template"`
-		Services  []Service              `json:"services"`
-		Config    []v1alpha1.ConfigCopy  `json:"config"`
-		Spec      v1alpha1.ReleaseSpec   `json:"spec"`
-		Adopted   string                 `json:"adopted,omitempty"`
-		Parts     []v1alpha1.Part        `json:"parts,omitempty"`
-	}{
-		kindDigest, in.Cluster, in.Namespace, in.Name, in.UID, in.RevisionNumber,
-		ApprovedTemplate(in.Template), withoutNodePorts(in.Services), in.Config, spec, in.Adopted, in.Parts,
-	})
-	if err != nil {
-		return "", fmt.Errorf("digest: %w", err)
-	}
-	return string(content), nil
-}
-
 // SpecHash returns a hash of a spec, with 32 lower-case hex digits. It ignores the same fields as
-// the digest. It is for names of objects and for detecting changes. Approvals use the digest from
-// Of.
+// the digest. It is for names of objects and for detecting changes. Approvals use the digest of a revision.
 func SpecHash(spec v1alpha1.ReleaseSpec) (string, error) {
 	sum, err := hash(struct {
 		Kind string               `json:"kind"`
@@ -155,24 +72,6 @@ func Rejectable(rel *v1alpha1.Release) string {
 	return ""
 }
 
-// RevisionHash returns a hash of a revision, which is a spec with the data of its ConfigMaps and
-// Secrets. With a workloadRef, the hash of that template follows specHash. It includes the UID of the Release. After a Release is deleted, its Pods may still run,
-// and anybody can change them. A new Release with the same name must not use them.
-//
-//guard:i1
-func RevisionHash(uid, specHash string, config []v1alpha1.ConfigCopy) (string, error) {
-	sum, err := hash(struct {
-		Kind   string                `json:"kind"`
-		UID    string                `json:"uid"`
-		Spec   string                `json:"spec"`
-		Config []v1alpha1.ConfigCopy `json:"config"`
-	}{kindRevision, uid, specHash, config})
-	if err != nil {
-		return "", fmt.Errorf("hash of the revision: %w", err)
-	}
-	return hex.EncodeToString(sum)[:shortDigits], nil
-}
-
 // TemplateHash returns a hash of a Pod template without the operator's own labels. It is "sha256:"
 // and 64 lower-case hex digits, and the same for both colors.
 func TemplateHash(template corev1.PodTemplateSpec) (string, error) {
@@ -182,20 +81,6 @@ func TemplateHash(template corev1.PodTemplateSpec) (string, error) {
 	}{kindTemplate, ApprovedTemplate(template)})
 	if err != nil {
 		return "", fmt.Errorf("template hash: %w", err)
-	}
-	return "sha256:" + hex.EncodeToString(sum), nil
-}
-
-// RecordHash returns a hash of a stored revision, with its Pod template. It is "sha256:"
-// and 64 lower-case hex digits.
-func RecordHash(content v1alpha1.Revision, template corev1.PodTemplateSpec) (string, error) {
-	sum, err := hash(struct {
-		Kind     string                 `json:"kind"`
-		Revision v1alpha1.Revision      `json:"revision"`
-		Template corev1.PodTemplateSpec `json:"template"`
-	}{kindRecord, content, template})
-	if err != nil {
-		return "", fmt.Errorf("hash of the stored revision: %w", err)
 	}
 	return "sha256:" + hex.EncodeToString(sum), nil
 }
@@ -233,7 +118,7 @@ func ApprovedTemplate(template corev1.PodTemplateSpec) corev1.PodTemplateSpec {
 	}
 	template.Annotations = maps.Clone(template.Annotations)
 	delete(template.Annotations, v1alpha1.ApprovedKeysAnnotation) // it follows from the rest
-	if OriginOf(template) != (Origin{}) {
+	if OriginOf(template) != "" {
 		delete(template.Annotations, v1alpha1.OriginAnnotation)
 	}
 	for _, annotation := range []string{v1alpha1.RestartsAnnotation, v1alpha1.WrittenAnnotation} {
@@ -244,21 +129,9 @@ func ApprovedTemplate(template corev1.PodTemplateSpec) corev1.PodTemplateSpec {
 	return template
 }
 
-// withoutNodePorts removes the values that the API server assigns to Services.
-func withoutNodePorts(services []Service) []Service {
-	services = slices.Clone(services)
-	for i := range services {
-		services[i].Ports = slices.Clone(services[i].Ports)
-		for k := range services[i].Ports {
-			services[i].Ports[k].NodePort = 0
-		}
-	}
-	return services
-}
-
-// hash returns the SHA-256 of the output of pruned.
+// hash returns the SHA-256 of the output of Content.
 func hash(v any) ([]byte, error) {
-	canonical, err := pruned(v)
+	canonical, err := Content(v)
 	if err != nil {
 		return nil, err
 	}
@@ -266,8 +139,8 @@ func hash(v any) ([]byte, error) {
 	return sum[:], nil
 }
 
-// pruned returns the canonical JSON, without empty lists.
-func pruned(v any) ([]byte, error) {
+// Content returns the canonical JSON of a value, without null members and empty lists.
+func Content(v any) ([]byte, error) {
 	canonical, err := Canonical(v)
 	if err != nil {
 		return nil, err

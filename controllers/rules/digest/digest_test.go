@@ -43,7 +43,7 @@ func TestEverythingIsCovered(t *testing.T) {
 		}
 	})
 	t.Run("sec/09 PartHash", func(t *testing.T) {
-		part := v1alpha1.PartContent{Template: corev1.PodTemplateSpec{Spec: corev1.PodSpec{RestartPolicy: corev1.RestartPolicyAlways}}}
+		part := v1alpha1.Workload{Template: corev1.PodTemplateSpec{Spec: corev1.PodSpec{RestartPolicy: corev1.RestartPolicyAlways}}}
 		part.CronJob.Schedule = "@daily"
 		covers(t, part, digest.PartHash)
 	})

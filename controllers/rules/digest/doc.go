@@ -1,15 +1,8 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package digest computes the digest of a candidate, which people name in their votes:
-//
-//	kubectl annotate release shop approvals.countersign.dev/alice="sha256:..."
-//
-// The digest is the SHA-256 of everything that the approval covers, as canonical JSON (RFC 8785).
-// It covers the spec, the Pod template, the Services, and the ConfigMaps and Secrets, but no policy.
-// It also covers the UID of the Release and the revision number, so a vote is valid for one
-// candidate only. If anything changes, the digest changes and people have to vote again. Only these
-// values are ignored:
+// Package digest has the canonical JSON (RFC 8785) behind all hashes, and says which parts of a spec, of a Pod
+// template and of a Service an approval covers. Package revision joins these parts. Approvals ignore only these values:
 //
 //   - spec.replicas, spec.previewReplicas,
 //     spec.abortScaleDownDelaySeconds and spec.paused, which can change at any time.
@@ -19,7 +12,7 @@
 //     countersign.dev/release, countersign.dev/color, countersign.dev/revision.
 //   - The annotation countersign.dev/restarts on the template, if it is a number.
 //     A restart increases it and changes nothing else.
-//   - The annotation countersign.dev/origin on the template, if it has only hashes.
+//   - The annotation countersign.dev/origin on the template, if it is a hash.
 //   - The nodePort of a Service, which the API server assigns.
 //
 // The digest covers new fields of the API automatically. A test changes each field and checks that

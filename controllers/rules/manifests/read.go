@@ -168,7 +168,7 @@ func (r *rendered) addSources(spec *v1alpha1.ReleaseSpec, namespace string) erro
 		return fmt.Errorf("spec.template is not valid: %s", spec.TemplateError)
 	}
 	var problems []error
-	source := func(apiVersion, kind string, ref *v1alpha1.WorkloadRef, into any) v1alpha1.PartContent {
+	source := func(apiVersion, kind string, ref *v1alpha1.WorkloadRef, into any) v1alpha1.Workload {
 		found, err := r.get(id{apiVersion, kind, namespace, ref.Name}, into)
 		if !found {
 			problems = append(problems, cmp.Or(err, fmt.Errorf("the manifests lack %s %s in namespace %s. Render it together with the Release", kind, ref.Name, namespace)))

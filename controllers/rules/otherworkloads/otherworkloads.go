@@ -183,7 +183,7 @@ func (r Rules) List(releases []string, pods []corev1.Pod, found ...string) []str
 	found = slices.Clone(found)
 	for i := range pods {
 		if pod := &pods[i]; !slices.Contains(releases, pod.Labels[v1alpha1.ReleaseLabel]) && !r.Judge(&pod.Spec).Allowed {
-			found = append(found, workload(pod))
+			found = append(found, Name(pod))
 		}
 	}
 	slices.Sort(found)
@@ -193,9 +193,9 @@ func (r Rules) List(releases []string, pods []corev1.Pod, found ...string) []str
 // scheduled is the end of the name of a CronJob's Job: its time in minutes.
 var scheduled = regexp.MustCompile(`-[0-9]{8}$`)
 
-// workload returns the name by which people know a Pod, such as deployment/redis. Authors can forge an
+// Name returns the name by which people know a Pod, such as deployment/redis. Authors can forge an
 // owner, but that only changes the name in a report.
-func workload(pod *corev1.Pod) string {
+func Name(pod *corev1.Pod) string {
 	for _, owner := range pod.OwnerReferences {
 		kind := strings.ToLower(owner.Kind)
 		if owner.Controller == nil || !*owner.Controller || !plain.MatchString(kind+"/"+owner.Name) {

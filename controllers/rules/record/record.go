@@ -88,10 +88,8 @@ type Switch struct {
 // Evidence shows who wrote, tested and approved a revision.
 type Evidence struct {
 	RevisionNumber int64 `json:"revisionNumber"`
-	// Content is the text whose SHA-256 is the digest.
+	// Content is the revision, as its ControllerRevision stores it. Its SHA-256 is the digest.
 	Content string `json:"content"`
-	// Parts are the workers and CronJobs, of which Content has only hashes.
-	Parts []v1alpha1.PartContent `json:"parts,omitempty"`
 	// RequestTime is when the operator first saw the revision, and GateTime since when people could vote on it.
 	RequestTime time.Time `json:"requestTime"`
 	GateTime    time.Time `json:"gateTime,omitzero"`

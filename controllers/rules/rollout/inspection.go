@@ -114,7 +114,7 @@ func (i *inspection) findSecurityFaults() {
 
 // findPartFaults reports foreign objects with the name of a part, which could not follow a promotion.
 func (i *inspection) findPartFaults() {
-	for _, p := range i.SpecParts {
+	for _, p := range i.Spec().Parts() {
 		if have := i.Part(world.IDOf(p)); have.Foreign {
 			i.WakeBy(i.Now.Add(world.PollInterval))
 			i.Report(effect.Blocker, i.ForeignPart(have.ID.ObjectKind(), have.Name))

@@ -94,7 +94,7 @@ func (w *model) writePart(action effect.Action) bool {
 				w.admit(&p.Template)
 			}
 			p.RevisionHash, p.Restarts = p.Template.Labels[v1alpha1.ContentLabel], v1alpha1.ParseNumber(p.Template.Annotations[v1alpha1.RestartsAnnotation])
-			p.TemplateHash, _ = digest.PartHash(v1alpha1.PartContent{Template: p.Template})
+			p.TemplateHash, _ = digest.PartHash(v1alpha1.Workload{Template: p.Template})
 			w.parts.starts = append(w.parts.starts, id.Name+" "+imageOf(p.Template))
 		}
 		w.parts.written[id] = world.Fingerprint(a.Sent, p.TemplateHash)

@@ -115,7 +115,7 @@ func TestTheOperatorRestoresParts(t *testing.T) {
 	w.wantsNotice(effect.NoticePartRestored)
 
 	name := v1alpha1.PartRecordName("shop", w.rel.Status.Active.Parts[0].Hash)
-	w.parts.records[name] = world.PartRecord{Name: name, Hash: "forged", Content: v1alpha1.PartContent{Template: template("v9")}}
+	w.parts.records[name] = world.PartRecord{Name: name, Hash: "forged", Content: v1alpha1.Workload{Template: template("v9")}}
 	w.parts.objects[mail].TemplateHash = "changed"
 	w.run()
 	w.wantsStarts("")

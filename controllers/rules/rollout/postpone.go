@@ -58,8 +58,7 @@ func stalled(st v1alpha1.ReleaseStatus) bool {
 func onlyLands(was v1alpha1.ReleaseStatus, d effect.Decision) bool {
 	sw, active := d.Status.Switch, d.Status.Active
 	return was.Switch.Moving() && sw.Epoch == was.Switch.Epoch && sw.Reason.Promotes() && sw.PatchTime != nil && sw.OverlapSeconds == 0 &&
-		active.ObservedTime == nil && active.UnreadyTime == nil &&
-		!slices.ContainsFunc(d.Actions, func(a effect.Action) bool { _, records := a.(effect.CreateRecord); return !records })
+		active.ObservedTime == nil && active.UnreadyTime == nil && len(d.Actions) == 0
 }
 
 // onlyStarts reports whether a decision only prepares or tests a candidate on which nobody can vote yet.
@@ -114,7 +113,7 @@ func needsRecord(action effect.Action) bool {
 	switch a := action.(type) {
 	case effect.ApplyDeployment:
 		return a.RevisionNumber == 0
-	case effect.AddFinalizer, effect.PauseSource, effect.TakeOwnership, effect.CopyConfig, effect.CreatePartRecord, effect.RoutePreview:
+	case effect.AddFinalizer, effect.PauseSource, effect.TakeOwnership, effect.CopyConfig, effect.StoreRevision, effect.RoutePreview:
 		return false
 	}
 	return true

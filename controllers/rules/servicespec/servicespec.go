@@ -174,16 +174,6 @@ func Revision(svc *corev1.Service) (wanted, served string) {
 	return unlessFirst(r.Ports.Served()), unlessFirst(svc.Spec.Ports)
 }
 
-// AddPorts adds values of Revision to the hash of a spec. ports has them by the names of the Services.
-func AddPorts(of string, refs []v1alpha1.ServiceRef, ports map[string]string) string {
-	for _, ref := range refs {
-		if ports[ref.Name] != "" {
-			of += " " + ref.Name + "=" + ports[ref.Name]
-		}
-	}
-	return of
-}
-
 // OperatorEntry returns the position of the operator's entry in metadata.managedFields, from 1. It is 0 if there is
 // none, or no other one: the API server does not remove the last entry.
 func OperatorEntry(svc *corev1.Service) int {

@@ -89,6 +89,20 @@ func Pin(image, imageID string) string {
 	return image + "@" + runs.Digest
 }
 
+// PinAll returns the images of some containers with the digests that a Pod reports by container. It is nil if one of
+// these containers has not started yet.
+func PinAll(tagged []corev1.Container, runs map[string]string) (images []string) {
+	for _, c := range tagged {
+		if runs[c.Name] == "" {
+			return nil
+		}
+		if image := Pin(c.Image, runs[c.Name]); !slices.Contains(images, image) {
+			images = append(images, image)
+		}
+	}
+	return images
+}
+
 // UsePinned adds the digests to the images of a template.
 func UsePinned(template *corev1.PodTemplateSpec, pinned []string) {
 	for _, containers := range [][]corev1.Container{template.Spec.InitContainers, template.Spec.Containers} {

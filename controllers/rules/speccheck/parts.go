@@ -32,7 +32,7 @@ func lacksTemplate(spec v1alpha1.ReleaseSpec) bool {
 
 // knownPart is a worker or CronJob with its content.
 type knownPart struct {
-	v1alpha1.PartContent
+	v1alpha1.Workload
 	// at is what messages call the object that has the fields of its spec.
 	at string
 }
@@ -48,7 +48,7 @@ func (p knownPart) template() string {
 // knownParts returns the parts, except those whose workloadRef the caller has not read.
 func knownParts(spec v1alpha1.ReleaseSpec) (known []knownPart) {
 	contents := spec.Parts()
-	add := func(content v1alpha1.PartContent, ref *v1alpha1.WorkloadRef) {
+	add := func(content v1alpha1.Workload, ref *v1alpha1.WorkloadRef) {
 		if len(content.Pod().Spec.Containers) > 0 {
 			known = append(known, knownPart{content, v1alpha1.SpecOf(content.Kind, ref)})
 		}

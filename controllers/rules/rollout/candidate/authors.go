@@ -10,6 +10,8 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"k8s.io/apimachinery/pkg/util/sets"
 )
@@ -27,11 +29,11 @@ func (c *State) addConfigAuthors(earlier ...v1alpha1.ConfigCopy) {
 		unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseTooManyAuthors}
 	}
 	if active := c.serving.Active; active != nil {
-		unknown = cmp.Or(c.addResetAuthors(withSources(active.Config, active.Source, active.Parts), earlier, git), unknown)
+		unknown = cmp.Or(c.addResetAuthors(withSources(active.Config, active.Sources), earlier, git), unknown)
 	}
-	switch adopted := c.serving.Adopted; {
-	case c.serving.Active == nil && adopted != nil && adopted.RevisionHash != "" && !c.recordedTemplate(c.AdoptedDeployment.TemplateHash):
-		unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseAdoptedChanged, Name: adopted.Name}
+	switch unrecorded := c.unrecordedSource(); {
+	case unrecorded != "":
+		unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseAdoptedChanged, Name: unrecorded}
 	case recorded.Is(v1alpha1.CauseReverted) && !git.Has(recorded.Kind, recorded.Name): // only the status remembers this change
 		unknown = recorded
 	}
@@ -69,45 +71,47 @@ func (c *State) configAuthors(active *v1alpha1.ActiveStatus, git world.FromGit) 
 //
 //guard:i6
 func (c *State) changedSources(active *v1alpha1.ActiveStatus) (changed []world.ConfigChange) {
-	var promoted []v1alpha1.ConfigCopy
+	promoted := map[v1alpha1.ConfigRef]string{}
 	if active != nil {
-		promoted = withSources(nil, active.Source, active.Parts)
-	}
-	for _, now := range c.sources() {
-		change := world.ConfigChange{ConfigRef: v1alpha1.ConfigRef{Kind: now.Kind, Name: now.Name}}
-		if i := slices.IndexFunc(promoted, func(was v1alpha1.ConfigCopy) bool { return was.Kind == now.Kind && was.Name == now.Name }); i >= 0 {
-			change.Was = promoted[i].Hash
+		for _, was := range active.Sources {
+			promoted[was.ConfigRef] = was.Hash
 		}
-		if change.Was != now.Hash {
-			changed = append(changed, change)
+	}
+	for _, now := range c.Sources() {
+		if promoted[now.ConfigRef] != now.Hash {
+			changed = append(changed, world.ConfigChange{ConfigRef: now.ConfigRef, Was: promoted[now.ConfigRef]})
 		}
 	}
 	return changed
 }
 
-// sources returns the objects in the workloadRefs of the spec, in the form of withSources.
-func (c *State) sources() []v1alpha1.ConfigCopy {
-	all := withSources(nil, c.Source.TemplateSource, nil)
-	for _, s := range c.PartSources {
-		all = append(all, v1alpha1.ConfigCopy{Kind: s.Kind(), Name: s.Name, Hash: s.Hash})
-	}
-	return all
+// adoptedSources returns the sources that have other content in the rollback target of the first promotion.
+func (c *State) adoptedSources() []v1alpha1.Source {
+	target := cmp.Or(c.serving.FirstTarget(), &revision.Revision{})
+	return slices.DeleteFunc(slices.Clone(target.Sources), func(s v1alpha1.Source) bool { return slices.Contains(c.Sources(), s) })
 }
 
-// recordedTemplate reports whether the Deployment in spec.workloadRef once had a template. Nobody records who changes
+// unrecordedSource names one of them that never had that Pod template, as far as the webhook saw. Nobody records who changes
 // the template of a ReplicaSet.
 //
 //guard:i6
-func (c *State) recordedTemplate(hash string) bool {
-	changes := c.Config.Changes[v1alpha1.ConfigRef{Kind: v1alpha1.Deployment, Name: c.Source.Name}]
-	return slices.ContainsFunc(changes, func(change configcopy.Change) bool { return change.Hash == hash })
+func (c *State) unrecordedSource() string {
+	for _, s := range c.adoptedSources() {
+		had := func(change configcopy.Change) bool {
+			return digest.TemplateOfSource(change.Hash) == digest.TemplateOfSource(s.Hash)
+		}
+		if !slices.ContainsFunc(c.Config.Changes[s.ConfigRef], had) {
+			return s.Name
+		}
+	}
+	return ""
 }
 
 // withSources adds the sources of a revision to its ConfigMaps and Secrets, because the same rules find their authors.
-func withSources(config []v1alpha1.ConfigCopy, source v1alpha1.TemplateSource, parts []v1alpha1.Part) []v1alpha1.ConfigCopy {
-	all := append(slices.Clone(config), v1alpha1.ConfigCopy{Kind: v1alpha1.Deployment, Name: source.Name, Hash: source.Hash})
-	for _, p := range parts {
-		all = append(all, v1alpha1.ConfigCopy{Kind: p.Kind.ObjectKind(), Name: p.Source.Name, Hash: p.Source.Hash})
+func withSources(config []v1alpha1.ConfigCopy, sources []v1alpha1.Source) []v1alpha1.ConfigCopy {
+	all := slices.Clone(config)
+	for _, s := range sources {
+		all = append(all, v1alpha1.ConfigCopy{Kind: s.Kind, Name: s.Name, Hash: s.Hash})
 	}
 	return all
 }
@@ -122,7 +126,7 @@ func (c *State) addResetAuthors(active, earlier []v1alpha1.ConfigCopy, git world
 		reset := func(now v1alpha1.ConfigCopy) bool {
 			return now.Kind == was.Kind && now.Name == was.Name && now != was && slices.Contains(active, now)
 		}
-		if slices.ContainsFunc(slices.Concat(c.Config.Wanted, c.sources()), reset) {
+		if slices.ContainsFunc(withSources(c.Config.Wanted, c.Sources()), reset) {
 			names, known := configcopy.AuthorsSince(c.Config.Changes[v1alpha1.ConfigRef{Kind: was.Kind, Name: was.Name}], c.Config.Secrets.Synced(was))
 			if fits := c.addAuthors(names); !fits || !known && !git.Has(was.Kind, was.Name) {
 				unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseReverted, Kind: was.Kind, Name: was.Name}

@@ -135,7 +135,7 @@ func (c *State) haltFailed(failed *v1alpha1.ActiveStatus, why string) {
 	if c.Status == nil && failed.RevisionHash == c.RevisionHash {
 		c.Status = &v1alpha1.CandidateStatus{
 			Color: failed.Color, Digest: failed.Digest, RevisionHash: failed.RevisionHash, TemplateHash: failed.TemplateHash,
-			SpecHash: failed.SpecHash, Source: failed.Source, Parts: failed.Parts, Config: failed.Config, Images: failed.Images,
+			SpecHash: failed.SpecHash, Sources: failed.Sources, Config: failed.Config, Images: failed.Images,
 			RevisionNumber: failed.RevisionNumber, ObservedGeneration: c.Release.Generation, Authors: failed.Authors, StartTime: failed.StartTime,
 		}
 		next := tryAgain
@@ -226,8 +226,8 @@ func (c *State) Idle() v1alpha1.Color { return c.IdleColor(c.serving.Active, c.S
 func (c *State) fresh(color v1alpha1.Color) *v1alpha1.CandidateStatus {
 	c.revisionNumber++
 	next := &v1alpha1.CandidateStatus{
-		Color: color, RevisionHash: c.RevisionHash, SpecHash: c.SpecHash, Source: c.Source.TemplateSource, RevisionNumber: c.revisionNumber,
-		Config: slices.Clone(c.Config.Wanted), Parts: slices.Clone(c.SpecParts),
+		Color: color, RevisionHash: c.RevisionHash, SpecHash: c.SpecHash, Sources: c.Sources(), RevisionNumber: c.revisionNumber,
+		Config:             slices.Clone(c.Config.Wanted),
 		ObservedGeneration: c.Release.Generation, StartTime: c.Time(),
 	}
 	if c.Authors.Known {
@@ -243,7 +243,7 @@ func (c *State) supersede() {
 	var earlier []v1alpha1.ConfigCopy
 	if c.Status != nil {
 		next.Authors, next.Contributors = allAuthors(next.Authors, c.Status.Authors), c.Status.Contributors
-		next.UnknownAuthor, earlier = c.Status.UnknownAuthor, withSources(c.Status.Config, c.Status.Source, c.Status.Parts)
+		next.UnknownAuthor, earlier = c.Status.UnknownAuthor, withSources(c.Status.Config, c.Status.Sources)
 	}
 	c.Status = next
 	c.addConfigAuthors(earlier...)
@@ -421,24 +421,20 @@ func (c *State) deploy(w world.Workload) {
 	previous := c.serving.Previous
 	c.replaces = previous != nil && previous.Color == st.Color
 	c.narrow(st.Color)
-	m := effect.ApplyDeployment{
-		Color: st.Color, RevisionHash: st.RevisionHash, RevisionNumber: c.revisionNumber, Config: st.Config, EndOld: true,
-		MinReadySeconds: c.Spec().MinReadySeconds, ProgressDeadlineSeconds: c.Spec().ProgressDeadlineSeconds,
+	if len(st.Images) == 0 && !c.resolveTags(w) {
+		return
 	}
-	if len(st.Images) == 0 {
-		images, known := c.ResolveTags(c.Spec().Template.Spec, w, m)
-		if len(images) > 0 {
-			st.Images, st.ProgressTime = images, c.TimePtr() // all Pods restart
-		}
-		if !known {
-			return
-		}
-	}
-	m.Generation, m.Replicas, m.Images = w.Generation, c.Size(), st.Images
+	m := c.deployment(st.RevisionHash, c.Size())
 	if c.StartsAfterApproval() { // a new template inherits no Pods, and only Start adds some
 		m.Replicas = 0
 	}
 	c.Do(m)
+}
+
+func (c *State) deployment(hash string, replicas int32) effect.ApplyDeployment {
+	m := c.Deployment(c.content(), hash, c.Status.Color, replicas)
+	m.RevisionNumber = c.revisionNumber
+	return m
 }
 
 // changedBeforeDigest detects that somebody changed the Deployment before its digest was computed. Then

@@ -8,7 +8,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
@@ -24,9 +24,8 @@ func (c *State) refreshDigest() {
 	if !Deployed(st, w) || w.None && c.Collecting() || c.Undoing() || c.lostDigest(w) != "" || c.invalid || c.serving.First(effect.Blocker) != nil || !c.ServicesExist() {
 		return
 	}
-	adopted := (&v1alpha1.ReleaseStatus{Active: c.serving.Active, Adopted: c.serving.Adopted}).AdoptedRevision()
-	d, err := c.computeDigest(st.RevisionNumber, w, adopted)
-	if err == nil && st.Digest != "" && d != st.Digest {
+	sealed, err := c.seal(w)
+	if err == nil && st.Digest != "" && sealed.Digest != st.Digest {
 		if c.MayBeVetoed() {
 			st.ObservedGeneration = c.Release.Generation
 			return
@@ -34,13 +33,14 @@ func (c *State) refreshDigest() {
 		c.revisionNumber++
 		st.RevisionNumber, st.ReadyTime, st.TestTime = c.revisionNumber, nil, nil
 		c.Note(true, effect.NoticeCandidateDetected, "The candidate needs new approvals, because a CheckTemplate, a Service or a Deployment changed")
-		d, err = c.computeDigest(st.RevisionNumber, w, adopted)
+		sealed, err = c.seal(w)
 	}
 	if err != nil {
 		c.Block(v1alpha1.ReasonInvalidSpec, "The operator cannot compute a digest of this revision: %v", err)
 		return
 	}
-	st.Digest, st.TemplateHash, st.ObservedGeneration = d, w.TemplateHash, c.Release.Generation
+	st.Digest, st.TemplateHash, st.ObservedGeneration = sealed.Digest, w.TemplateHash, c.Release.Generation
+	c.Store(sealed, st.RevisionHash)
 }
 
 // MayBeVetoed reports whether a new digest could end a veto. Without a policy or without known authors,
@@ -53,30 +53,18 @@ func (c *State) MayBeVetoed() bool {
 	return outcome == approval.Rejected || outcome == approval.Blocked && slices.ContainsFunc(c.Votes, rejects)
 }
 
-// computeDigest computes the digest of the candidate from its Deployment.
+// content returns the candidate as people wrote it, with the images that its tags stand for.
 //
 //guard:i1
-func (c *State) computeDigest(revisionNumber int64, w world.Workload, adopted string) (string, error) {
-	return digest.Of(c.digestInput(revisionNumber, w, adopted))
+func (c *State) content() *revision.Revision {
+	r := c.Newest()
+	r.Number, r.Images, r.Adopted = c.Status.RevisionNumber, c.Status.Images, c.serving.FirstTarget()
+	return &r
 }
 
-// Content returns the text behind the digest of the candidate in a status.
-func Content(w *world.World, st *v1alpha1.ReleaseStatus) (string, error) {
-	c, is := State{Stage: effect.Stage{World: w}}, st.Candidate
-	return digest.Content(c.digestInput(is.RevisionNumber, w.Workload(is.Color), st.AdoptedRevision()))
-}
-
+// seal computes the digest of the candidate from its Deployment.
+//
 //guard:i1
-func (c *State) digestInput(revisionNumber int64, w world.Workload, adopted string) digest.Input {
-	services := make([]digest.Service, 0, len(c.Services))
-	for _, ref := range c.SpecServices() {
-		if svc := c.Service(ref.Name); svc != nil {
-			services = append(services, digest.Service{Name: ref.Name, Preview: ref.PreviewServiceName(), Ports: ref.ApprovedPorts(svc.Ports)})
-		}
-	}
-	return digest.Input{
-		Cluster: c.Cluster, Namespace: c.Release.Namespace, Name: c.Release.Name, UID: string(c.Release.UID),
-		RevisionNumber: revisionNumber, Template: w.Template, Services: services, Config: c.Config.Wanted, Spec: c.Release.Spec,
-		Parts: c.SpecParts, Adopted: adopted,
-	}
+func (c *State) seal(w world.Workload) (*revision.Stored, error) {
+	return c.Seal(c.content().WithTemplate(w.Template), c.Status.Digest)
 }

@@ -17,10 +17,8 @@ import (
 //guard:i6
 func (c *State) fromGit() world.FromGit {
 	git := c.FromGit(c.serving.Active)
-	if adopted := c.serving.Adopted; c.serving.Active == nil && adopted != nil && adopted.RevisionHash != "" {
-		git.Objects = slices.DeleteFunc(git.Objects, func(ref v1alpha1.ConfigRef) bool {
-			return ref == v1alpha1.ConfigRef{Kind: v1alpha1.Deployment, Name: c.Source.Name}
-		})
+	for _, s := range c.adoptedSources() {
+		git.Objects = slices.DeleteFunc(git.Objects, func(ref v1alpha1.ConfigRef) bool { return ref == s.ConfigRef })
 	}
 	return git
 }

@@ -4,6 +4,7 @@
 package candidate
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
@@ -52,4 +53,25 @@ func (c *State) lostDigest(w world.Workload) string {
 	want := c.Spec().Template.DeepCopy()
 	speccheck.UsePinned(want, c.Status.Images)
 	return speccheck.LostDigest(want.Spec, w.Template.Spec)
+}
+
+// resolveTags starts one Pod of the candidate, and records the image digests that its tags stand for. It returns false
+// until that Pod runs. The operator asks no registry, so it needs no credentials.
+func (c *State) resolveTags(w world.Workload) (known bool) {
+	st, tagged := c.Status, speccheck.Tagged(c.Spec().Template.Spec)
+	if len(tagged) == 0 {
+		return true
+	}
+	first := st.RevisionHash + world.FirstPod
+	if w.RevisionHash != first || w.Replicas == 0 {
+		c.Do(c.deployment(first, 1))
+		return false
+	}
+	if i := slices.IndexFunc(w.Pods, func(pod world.Pod) bool { return pod.RevisionHash == first && !pod.Terminating }); i >= 0 {
+		st.Images = speccheck.PinAll(tagged, w.Pods[i].Images)
+	}
+	if len(st.Images) > 0 {
+		st.ProgressTime = c.TimePtr() // all Pods restart
+	}
+	return len(st.Images) > 0
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 )
@@ -40,34 +41,36 @@ type MarkService struct {
 	Deletable bool
 }
 
-// ApplyDeployment deploys the revision of the spec to a color or, if Template is not nil, an earlier
-// revision. Generation 0 means that the Deployment does not exist yet.
+// ApplyDeployment deploys a revision to a color. Generation 0 means that the Deployment does not exist yet.
 type ApplyDeployment struct {
-	Color      v1alpha1.Color
-	Generation int64
-
+	Color        v1alpha1.Color
+	Generation   int64
 	RevisionHash string
 	Replicas     int32
+	// Template already uses the copies and the image digests.
+	Template corev1.PodTemplateSpec
 	// MinReadySeconds and ProgressDeadlineSeconds of the Deployment, as approved with the revision.
 	MinReadySeconds, ProgressDeadlineSeconds int32
-	// RevisionNumber is the revision number of the candidate, or 0 for another revision.
+	// RevisionNumber is that of the candidate. Any other revision has its Digest instead.
 	RevisionNumber int64
+	Digest         string
 	// Restarts is the number of the last restart of the revision, or 0.
 	Restarts int64
-	// Config are the copies that its Pods use.
-	Config []v1alpha1.ConfigCopy
-	// Images with their digests, for those that the spec names by a tag.
-	Images []string
-	// Template of an earlier revision. It already uses the copies.
-	Template *corev1.PodTemplateSpec
 	// EndOld ends the old Pods of the color at once, and not when the new ones are ready.
 	EndOld bool
 }
 
-// CreateRecord records a promoted revision for later rollbacks.
-type CreateRecord struct {
-	Name string
-	world.RevisionRecord
+// StoreRevision creates the ControllerRevision of a revision.
+type StoreRevision struct {
+	*revision.Stored
+	// Label is the value of v1alpha1.RevisionLabel on its Pods, by which a restore finds it.
+	Label string
+}
+
+// RestoreOriginal creates a deleted ConfigMap or Secret from its copy. Kubernetes deletes it with its Owners.
+type RestoreOriginal struct {
+	v1alpha1.ConfigCopy
+	Owners []Ref
 }
 
 // CopyConfig copies a ConfigMap or Secret, if it still has the expected data.
@@ -217,4 +220,5 @@ func (OrphanService) isAction()     {}
 func (CopyConfig) isAction()        {}
 func (RotateSecret) isAction()      {}
 func (MarkConfig) isAction()        {}
-func (CreateRecord) isAction()      {}
+func (StoreRevision) isAction()     {}
+func (RestoreOriginal) isAction()   {}

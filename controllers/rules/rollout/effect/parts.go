@@ -13,12 +13,11 @@ import (
 type ApplyPart struct {
 	// Seen is the object as it was read. It has no UID if it does not exist.
 	Seen SeenPart
-	// Epoch is that of the active revision. Hash is that of the part, and empty if that revision has removed it.
+	// Epoch is that of the active revision, or 0 before the first promotion.
 	Epoch int64
-	Hash  string
 	// Content is what the object runs, with the copies and the pinned images. It is nil if the object already has it.
-	// Sent is the hash of that content in both cases.
-	Content *v1alpha1.PartContent
+	// Sent is the hash of that content in both cases. It is empty if the active revision has removed the part.
+	Content *v1alpha1.Workload
 	Sent    string
 	// Replicas of a worker. Nil keeps the number.
 	Replicas *int32
@@ -45,11 +44,4 @@ func DeletePart(p world.Part) Delete {
 	return Delete{Ref: Ref{Kind: p.ID.ObjectKind(), Name: p.Name, UID: p.UID, ResourceVersion: p.ResourceVersion}}
 }
 
-// CreatePartRecord stores the content of a part in a ControllerRevision.
-type CreatePartRecord struct {
-	Hash    string
-	Content v1alpha1.PartContent
-}
-
-func (ApplyPart) isAction()        {}
-func (CreatePartRecord) isAction() {}
+func (ApplyPart) isAction() {}

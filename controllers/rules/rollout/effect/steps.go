@@ -4,12 +4,9 @@
 package effect
 
 import (
-	"slices"
-
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
-	corev1 "k8s.io/api/core/v1"
 )
 
 // Scale sets the replicas of a color.
@@ -39,32 +36,28 @@ func (s *Stage) CopyConfig(config []v1alpha1.ConfigCopy) bool {
 	return free
 }
 
-// ResolveTags starts one Pod of a Deployment, and returns the image digests that its tags stand for. known is false
-// until that Pod runs.
-func (s *Stage) ResolveTags(spec corev1.PodSpec, w world.Workload, m ApplyDeployment) (images []string, known bool) {
-	tagged := speccheck.Tagged(spec)
-	if len(tagged) == 0 {
-		return nil, true
+// Deployment returns the write that deploys a revision to a color. A candidate, a rollback, a deleted Deployment and the
+// copy of adopted Pods all get their Deployment from here.
+//
+//guard:i1
+func (s *Stage) Deployment(r *revision.Revision, hash string, c v1alpha1.Color, replicas int32) ApplyDeployment {
+	return ApplyDeployment{
+		Color: c, Generation: s.Workload(c).Generation, RevisionHash: hash, Replicas: replicas, Template: r.Render(r.Workload(v1alpha1.BlueGreen, "")).Template,
+		MinReadySeconds: r.Spec.MinReadySeconds, ProgressDeadlineSeconds: r.Spec.ProgressDeadlineSeconds, EndOld: true,
 	}
-	m.RevisionHash, m.Generation, m.Replicas = m.RevisionHash+world.FirstPod, w.Generation, 1
-	if w.RevisionHash != m.RevisionHash || w.Replicas == 0 {
-		s.Do(m)
-		return nil, false
+}
+
+// Store creates the ControllerRevision of a revision if it is missing, and reports whether it exists.
+//
+//guard:i1
+func (s *Stage) Store(r *revision.Stored, label string) (exists bool) {
+	have := s.RevisionObject(r.Digest)
+	if have != nil && have.Invalid {
+		s.WakeBy(s.Now.Add(world.PollInterval)) // stage upkeep deletes it, and it may lack the label for a watch
+	} else if have == nil {
+		s.DoLater(StoreRevision{Stored: r, Label: label})
 	}
-	i := slices.IndexFunc(w.Pods, func(pod world.Pod) bool { return pod.RevisionHash == m.RevisionHash && !pod.Terminating })
-	if i < 0 {
-		return nil, false
-	}
-	for _, container := range tagged {
-		id := w.Pods[i].Images[container.Name]
-		if id == "" {
-			return nil, false // not started yet
-		}
-		if image := speccheck.Pin(container.Image, id); !slices.Contains(images, image) {
-			images = append(images, image)
-		}
-	}
-	return images, true
+	return have != nil && !have.Invalid
 }
 
 // DeleteUnusedPreviews deletes preview Services that the spec no longer names.

@@ -4,19 +4,17 @@
 package evidence
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/attestation"
-	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/rules/record"
-	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
-	corev1 "k8s.io/api/core/v1"
 )
 
 // evidence returns who wrote, tested and approved the candidate. An undo has none, because its promotion has it.
@@ -27,16 +25,13 @@ func (t *tracker) evidence(reason v1alpha1.SwitchReason, breakGlassID string) (*
 		return nil, nil
 	}
 	c := t.now.Candidate
-	content, err := candidate.Content(t.World, t.now)
-	if err != nil {
-		return nil, err
-	}
-	if digest.OfContent(content) != c.Digest {
-		return nil, errors.New("the content of the candidate no longer has its digest")
+	stored := t.Stored(c.Digest)
+	if stored == nil {
+		return nil, errors.New("the ControllerRevision of the candidate is missing")
 	}
 	verdict := t.Evaluate(c)
 	e := &record.Evidence{
-		RevisionNumber: c.RevisionNumber, Content: content, RequestTime: c.StartTime.UTC(), Required: verdict.Total,
+		RevisionNumber: c.RevisionNumber, Content: stored.Content, RequestTime: c.StartTime.UTC(), Required: verdict.Total,
 		Authors: slices.Clone(c.Authors), UnknownAuthor: t.unknownAuthor(c),
 		Keys: t.verifier.Trusted(), Provenance: t.Trace(c, t.now.Active).Provenance,
 	}
@@ -49,11 +44,6 @@ func (t *tracker) evidence(reason v1alpha1.SwitchReason, breakGlassID string) (*
 	e.Authors = slices.Compact(e.Authors)
 	if c.GateTime != nil {
 		e.GateTime = c.GateTime.UTC()
-	}
-	for _, part := range c.Parts {
-		if content := t.PartContent(part); content != nil {
-			e.Parts = append(e.Parts, *content)
-		}
 	}
 	t.addPolicies(e)
 	t.addResults(e)
@@ -137,18 +127,12 @@ func (t *tracker) breakGlass(id string) *record.BreakGlass {
 // maxImages keeps the record of a rollback small enough for the status.
 const maxImages = 32
 
-// images returns the images of a color and of workers and CronJobs, each once.
-func (t *tracker) images(color v1alpha1.Color, parts []v1alpha1.Part, pinned []string) (images []string) {
-	templates := []corev1.PodTemplateSpec{t.Workload(color).Template}
-	for _, part := range parts {
-		if content := t.PartContent(part); content != nil {
-			pod := content.Pod().DeepCopy()
-			speccheck.UsePinned(pod, pinned)
-			templates = append(templates, *pod)
-		}
-	}
-	for _, template := range templates {
-		for _, c := range slices.Concat(template.Spec.Containers, template.Spec.InitContainers) {
+// images returns the images of the workloads of a revision, each once.
+func (t *tracker) images(digest string) (images []string) {
+	stored := cmp.Or(t.Stored(digest), &revision.Stored{})
+	for i := range stored.Workloads {
+		pod := stored.Render(&stored.Workloads[i]).Pod().Spec
+		for _, c := range slices.Concat(pod.Containers, pod.InitContainers) {
 			if image := text.Clip(c.Image, 512); len(images) < maxImages && !slices.Contains(images, image) {
 				images = append(images, image)
 			}

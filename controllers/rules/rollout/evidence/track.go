@@ -193,12 +193,7 @@ func (t *tracker) switched(sw *v1alpha1.SwitchStatus) record.Record {
 	r := t.about(record.TypeSwitch, "")
 	r.ID, r.BreakGlassID, r.Switch = SwitchID(&t.Release, sw), breakGlassID(sw), &record.Switch{
 		Epoch: firstEpoch(sw), Reason: sw.Reason, From: t.from(), To: sw.To.Digest, StartTime: sw.StartTime.UTC(),
-		Message: sw.Message, AskedBy: sw.AskedBy, Images: t.images(sw.To.Color, sw.To.Parts, sw.To.Images),
-	}
-	for _, h := range t.was.History { // the operator reads the workers of a rollback target only later
-		if len(r.Switch.Images) == 0 && h.Digest == sw.To.Digest && h.Image != "" {
-			r.Switch.Images = []string{h.Image}
-		}
+		Message: sw.Message, AskedBy: sw.AskedBy, Images: t.images(sw.To.Digest),
 	}
 	return r
 }
@@ -209,7 +204,7 @@ func (t *tracker) steps(start *effect.VerifyGate) (r record.Record, err error) {
 	if g := start.BreakGlass; g != nil {
 		r.ID, r.BreakGlassID = r.ID+"/"+g.ID, g.ID
 	}
-	r.Switch = &record.Switch{Reason: reason, From: t.from(), To: c.Digest, StartTime: t.Now, Images: t.images(c.Color, c.Parts, c.Images)}
+	r.Switch = &record.Switch{Reason: reason, From: t.from(), To: c.Digest, StartTime: t.Now, Images: t.images(c.Digest)}
 	r.Switch.Evidence, err = t.evidence(reason, r.BreakGlassID)
 	return r, err
 }

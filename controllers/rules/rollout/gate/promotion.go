@@ -9,12 +9,9 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
-	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
-	"github.com/countersign/countersign/controllers/rules/rollout/serving"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
@@ -57,18 +54,13 @@ func (g *Ruling) promotion() *effect.Move {
 			removed = append(removed, ref.Name)
 		}
 	}
-	m := &effect.Move{Reason: reason, NewPods: true, BreakGlass: g.BreakGlass, To: serving.WithSettings(spec, v1alpha1.Revision{
-		Color: c.Color, Digest: c.Digest, RevisionHash: c.RevisionHash, TemplateHash: c.TemplateHash, RevisionNumber: c.RevisionNumber,
-		SpecHash: c.SpecHash, Source: c.Source, Parts: slices.Clone(c.Parts), Config: slices.Clone(c.Config), Images: slices.Clone(c.Images),
-		Authors: slices.Clone(c.Authors), Services: services, RemovedServices: removed, PortHashes: g.PortHashes(services), AfterSwitch: checklist.AfterSwitch(spec),
-		Irreversible: spec.Irreversible, Approvers: approversOf(g.Verdict), CheckHashes: digest.Checks(checklist.BeforeSwitch(spec)),
-		StepHashes: digest.Steps(spec.Steps), Commits: g.Trace(c, g.serving.Active).Commits,
-		ReplacedPorts: g.portsReplacedBy(g.SpecServices()),
-	})}
+	to := g.Stored(c.Digest).Status()
+	to.Color, to.TemplateHash, to.Authors, to.Approvers, to.Commits = c.Color, c.TemplateHash, slices.Clone(c.Authors), approversOf(g.Verdict), g.Trace(c, g.serving.Active).Commits
+	to.Services, to.RemovedServices, to.PortHashes, to.ReplacedPorts = services, removed, g.PortHashes(services), g.portsReplacedBy(g.SpecServices())
+	m := &effect.Move{Reason: reason, NewPods: true, BreakGlass: g.BreakGlass, To: to}
 	if back := g.candidate.RolledBack; reason == v1alpha1.SwitchUndo {
 		m.AskedBy, m.Message = back.AskedBy, back.AskedBy+" undid the rollback"
-		m.To.Approvers, m.To.AfterSwitch = back.Approvers, back.AfterSwitch // a CheckTemplate may have changed since
-		m.To.Commits = back.Commits
+		m.To.Approvers, m.To.Commits = back.Approvers, back.Commits
 		m.To.Restart = back.Restart.DeepCopy() // or its last request would count again
 	}
 	return m
@@ -118,7 +110,7 @@ func (g *Ruling) Obstacle() Obstacle {
 	switch {
 	case !g.prepared():
 		return NotPrepared
-	case !g.Copied(c.Config) || !g.Stored(c.Parts...):
+	case !g.Copied(c.Config) || g.Stored(c.Digest) == nil:
 		return CopiesMissing
 	case g.candidate.Held() && g.Method() == "":
 		return NotApproved

@@ -31,7 +31,8 @@ func Closed(flow traffic.Flow, active serving.State, cand candidate.State) bool 
 //
 //guard:i21
 func (g *Ruling) MayStart() bool {
-	return g.candidate.Workable() && g.prepared() && g.Copied(g.candidate.Status.Config) && g.Method() != "" && g.Gate.Intact &&
+	return g.candidate.Workable() && g.prepared() && g.Copied(g.candidate.Status.Config) && g.Stored(g.candidate.Status.Digest) != nil &&
+		g.Method() != "" && g.Gate.Intact &&
 		!(g.candidate.Held() && g.candidate.OwnSteps() == nil && g.awaitsRecords())
 }
 

@@ -66,9 +66,9 @@ func (s *State) observing() bool { return s.active.CompletionTime == nil }
 // judge says what is wrong with a part, and whether the active revision is the cause.
 //
 //guard:i11
-func (s *State) judge(p v1alpha1.Part, content *v1alpha1.PartContent, have world.Part, st *v1alpha1.PartStatus) {
-	id, h, written := world.IDOf(p), s.healthOf(have), st.Written != ""
-	changing := content != nil && !written && p.Kind == v1alpha1.PartWorker && s.label(content, s.active.Revision) != have.RevisionHash
+func (s *State) judge(p *v1alpha1.Workload, have world.Part, st *v1alpha1.PartStatus) {
+	id, h, written := world.IDOf(*p), s.healthOf(have), st.Written != ""
+	changing := !written && p.Kind == v1alpha1.PartWorker && s.render(s.content, p).Template.Labels[v1alpha1.ContentLabel] != have.RevisionHash
 	if st.FailedBefore = s.recorded(id).FailedBefore; changing {
 		st.FailedBefore = h.loops || h.failing && !h.ready
 	}
@@ -88,7 +88,7 @@ func (s *State) judge(p v1alpha1.Part, content *v1alpha1.PartContent, have world
 		return
 	}
 	s.Waits = cmp.Or(s.Waits, id.String()+" to become available"+because(st.Message))
-	if !s.observing() || st.FailedBefore || !s.changed(p, content) || s.awaitsOldPods(p, content) {
+	if !s.observing() || st.FailedBefore || !s.changed(p) || s.awaitsOldPods(p) {
 		return
 	}
 	if !written {
@@ -144,19 +144,9 @@ func waitsForRoom(have world.Part) bool {
 // changed reports whether a rollback would change a part. Otherwise it could not help.
 //
 //guard:i11
-func (s *State) changed(p v1alpha1.Part, content *v1alpha1.PartContent) bool {
-	if content == nil {
-		return false
-	}
-	if s.previous == nil || !slices.ContainsFunc(s.previous.Parts, func(was v1alpha1.Part) bool { return was.Hash == p.Hash }) {
-		return true
-	}
-	return hash(s.render(content, s.previous.Revision)) != hash(s.render(content, s.active.Revision))
-}
-
-// label returns the ContentLabel of the Pods of a worker in a revision.
-func (s *State) label(content *v1alpha1.PartContent, of v1alpha1.Revision) string {
-	return s.render(content, of).Template.Labels[v1alpha1.ContentLabel]
+func (s *State) changed(p *v1alpha1.Workload) bool {
+	was := s.previous.Workload(p.Kind, p.Name)
+	return was == nil || hash(s.render(s.previous, was)) != hash(s.render(s.content, p))
 }
 
 // because returns a cause after a colon, or nothing.

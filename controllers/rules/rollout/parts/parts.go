@@ -4,7 +4,13 @@
 // Package parts keeps the workers and CronJobs of a Release equal to its active revision. They have no colors, and
 // follow status.active alone. So a promotion, a rollback and a crash of the operator need no protocol:
 //
-//	status.active.parts -> the record with that hash -> copies and pinned images -> Deployment or CronJob
+//	status.active.digest -> the stored revision -> copies and pinned images -> Deployment or CronJob
+//
+// Until the first promotion, the CronJobs follow the revision that ran when the Release arrived, so they miss no run.
+//
+// Each switch writes its epoch to each part, even to an unchanged one. The late write of an old leader tests the earlier
+// epoch, and fails. A worker fails a revision only if a rollback would change it. Otherwise, a broken queue would undo
+// each release of the web Pods.
 //
 // Stage serving calls Watch, and asks whether the workers are healthy. Stage upkeep adds the writes, after those of a switch.
 package parts
@@ -19,11 +25,12 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 )
@@ -45,32 +52,79 @@ type State struct {
 	// Down says which worker does no work, or is empty.
 	Down string
 
-	active   *v1alpha1.ActiveStatus
-	previous *v1alpha1.PreviousStatus
+	active *v1alpha1.ActiveStatus
+	// content is what the active revision runs, and previous is what a rollback would run. Each can be nil.
+	content, previous *revision.Revision
 }
 
-// Watch compares the parts with the active revision. Before the first promotion, it leaves alone what a backup
-// or a deleted Release has left.
+// Watch compares the parts with the active revision.
 //
 //guard:i19
 func Watch(w *world.World, active *v1alpha1.ActiveStatus, previous *v1alpha1.PreviousStatus) State {
-	s := State{Stage: effect.Stage{World: w}, active: active, previous: previous}
+	s := State{Stage: effect.Stage{World: w}, active: active}
 	if active == nil {
+		s.keepSchedules()
 		return s
 	}
-	wanted := active.Parts
-	if w.Uninstalled() {
-		wanted = nil
+	if previous != nil {
+		s.previous = w.Content(&previous.Revision)
 	}
-	for _, p := range wanted {
-		s.Status = append(s.Status, s.follow(p))
+	switch s.content = w.Content(&active.Revision); {
+	case w.Uninstalled():
+		s.converge(nil, w.Parts)
+	case s.content != nil:
+		s.converge(s.content.Parts(), w.Parts)
+	default:
+		s.reportLost()
 	}
-	for _, have := range w.Parts {
-		if have.Exists && have.Labeled && !slices.ContainsFunc(wanted, func(p v1alpha1.Part) bool { return world.IDOf(p) == have.ID }) {
+	return s
+}
+
+// converge makes some objects run the wanted parts, and removes those that run others.
+//
+//guard:i19
+func (s *State) converge(wanted []v1alpha1.Workload, objects []world.Part) {
+	for i := range wanted {
+		s.Status = append(s.Status, s.follow(&wanted[i]))
+	}
+	for _, have := range objects {
+		if have.Exists && have.Labeled && !slices.ContainsFunc(wanted, func(p v1alpha1.Workload) bool { return world.IDOf(p) == have.ID }) {
 			s.remove(have)
 		}
 	}
-	return s
+}
+
+// keepSchedules runs the CronJobs as they ran when the Release arrived, because the operator has suspended their sources. It
+// starts nothing that a policy would refuse without the Release. It leaves alone what a backup or an earlier Release has left.
+//
+//guard:i19
+func (s *State) keepSchedules() {
+	arrived := s.Stored(s.Release.Status.Arrived)
+	if arrived == nil || s.Ungoverned || s.Unlisted {
+		return
+	}
+	s.active, s.content = &v1alpha1.ActiveStatus{CompletionTime: s.TimePtr()}, &arrived.Revision
+	wanted := slices.DeleteFunc(arrived.Parts(), func(p v1alpha1.Workload) bool {
+		source, have := s.SourceOfPart(p.Name), s.Part(world.IDOf(p))
+		return !source.CronJob || source.Ran == nil || !source.Held() || have.UID != "" && have.Epoch != "0" || s.OtherWorkloads.Judge(&p.Pod().Spec).RefusedBy != ""
+	})
+	s.converge(wanted, slices.DeleteFunc(slices.Clone(s.Parts), func(have world.Part) bool { return have.Epoch != "0" }))
+}
+
+// reportLost leaves the parts as they are, because the content of the active revision is unknown.
+//
+//guard:i19
+func (s *State) reportLost() {
+	for _, have := range s.Parts {
+		if have.Exists && have.Labeled {
+			s.Status = append(s.Status, v1alpha1.PartStatus{
+				Kind: have.ID.Kind, Name: have.ID.Name, Replicas: have.Replicas, AvailableReplicas: have.Available, Suspended: have.Suspended, Message: "its active content is unknown",
+			})
+			s.Waits = "the active content of " + have.ID.String()
+		}
+	}
+	s.Alarm(v1alpha1.ReasonDrifted, "Somebody deleted or changed ControllerRevision %s, so the operator cannot deploy the active revision", revision.ObjectName(s.Release.Name, s.active.Digest)).
+		Advise("Apply the manifests of the active revision again, or promote a new revision")
 }
 
 // recorded returns what the status says about a part.
@@ -86,26 +140,21 @@ func (s *State) recorded(id world.PartID) v1alpha1.PartStatus {
 // follow takes the next step for one part of the active revision.
 //
 //guard:i19
-func (s *State) follow(p v1alpha1.Part) v1alpha1.PartStatus {
-	id := world.IDOf(p)
-	have, content := s.Part(id), s.PartContent(p)
+func (s *State) follow(p *v1alpha1.Workload) v1alpha1.PartStatus {
+	id := world.IDOf(*p)
+	have := s.Part(id)
 	st := v1alpha1.PartStatus{Kind: p.Kind, Name: p.Name, Replicas: have.Replicas, AvailableReplicas: have.Available, Suspended: have.Suspended}
-	switch {
-	case have.Foreign:
+	if have.Foreign {
 		s.WakeBy(s.Now.Add(world.PollInterval))
 		s.Report(effect.Alarm, s.ForeignPart(id.ObjectKind(), have.Name))
 		st.Message = "another object has its name"
-	case content == nil:
-		s.Alarm(v1alpha1.ReasonDrifted, "Somebody deleted or changed ControllerRevision %s, so the operator cannot give %s the active content", v1alpha1.PartRecordName(s.Release.Name, p.Hash), id).
-			Advise("Apply the manifests of the active revision again, or promote a new revision")
-		st.Message = "its record is gone"
-	default:
-		s.apply(p, content, have, &st)
+	} else {
+		s.apply(p, have, &st)
 	}
 	if p.Kind == v1alpha1.PartWorker && !have.Exists {
 		st.Replicas = world.OrDefault(s.replicas(id), 1)
 	}
-	s.judge(p, content, have, &st)
+	s.judge(p, have, &st)
 	st.Message = text.Clip(st.Message, 256)
 	return st
 }
@@ -114,19 +163,18 @@ func (s *State) follow(p v1alpha1.Part) v1alpha1.PartStatus {
 // So an object is up to date if it is as the operator's last write of this content has left it.
 //
 //guard:i19
-func (s *State) apply(p v1alpha1.Part, content *v1alpha1.PartContent, have world.Part, st *v1alpha1.PartStatus) {
-	id := world.IDOf(p)
-	want := s.render(content, s.active.Revision)
+func (s *State) apply(p *v1alpha1.Workload, have world.Part, st *v1alpha1.PartStatus) {
+	id, want := world.IDOf(*p), s.render(s.content, p)
 	if restart := s.lastRestart(id, have); restart > 0 {
 		metav1.SetMetaDataAnnotation(&want.Template.ObjectMeta, v1alpha1.RestartsAnnotation, strconv.FormatInt(restart, 10))
 	}
 	a := effect.ApplyPart{
-		Seen: effect.See(id, have), Epoch: s.active.Epoch, Hash: p.Hash, Sent: hash(want), Replicas: s.replicas(id), Suspend: s.suspends(content, have),
+		Seen: effect.See(id, have), Epoch: s.active.Epoch, Sent: hash(want), Replicas: s.replicas(id), Suspend: s.suspends(p, have),
 	}
 	was, now := s.recorded(id).Written, world.Fingerprint(a.Sent, have.TemplateHash)
 	if have.Exists && have.Labeled && !have.Paused && (now == was || now == s.PartsWritten[id]) {
 		st.Written, st.UpToDate = now, p.Kind == v1alpha1.PartCronJob || have.Settled && have.Total == have.Updated
-		if have.Epoch != strconv.FormatInt(a.Epoch, 10) || have.Hash != p.Hash || have.Suspended != a.Suspend || a.Replicas != nil && *a.Replicas != have.Replicas {
+		if have.Epoch != strconv.FormatInt(a.Epoch, 10) || have.Hash != a.Sent || have.Suspended != a.Suspend || a.Replicas != nil && *a.Replicas != have.Replicas {
 			s.Do(a)
 		}
 		return
@@ -137,10 +185,10 @@ func (s *State) apply(p v1alpha1.Part, content *v1alpha1.PartContent, have world
 	switch {
 	case have.Leaving():
 		st.Message = "Kubernetes is deleting its " + id.ObjectKind()
-	case !s.Copied(copiesOf(content, s.active.Config)):
+	case !s.Copied(copiesOf(want, s.content.Config)):
 		st.Message = "a copy of a ConfigMap or Secret is missing"
-	case s.awaitsOldPods(p, content):
-		st.Message = "the old Pods of Deployment " + p.Source.Name + " still run"
+	case s.awaitsOldPods(p):
+		st.Message = "the old Pods of Deployment " + p.Source + " still run"
 	default:
 		a.Content = want
 		if s.Do(a); s.Refused == "" {
@@ -150,39 +198,38 @@ func (s *State) apply(p v1alpha1.Part, content *v1alpha1.PartContent, have world
 }
 
 // awaitsOldPods reports whether a worker must not run beside the Pods that its source had before the Release.
-func (s *State) awaitsOldPods(p v1alpha1.Part, content *v1alpha1.PartContent) bool {
-	return content != nil && content.Strategy.Type == appsv1.RecreateDeploymentStrategyType && s.OldPodsRemain(p)
+func (s *State) awaitsOldPods(p *v1alpha1.Workload) bool {
+	return p.Strategy.Type == appsv1.RecreateDeploymentStrategyType && s.OldPodsRemain(p)
 }
 
 // render returns what a part runs in a revision. Its Pods get no label of the revision, so that an unchanged worker
 // keeps them.
 //
 //guard:i19
-func (s *State) render(content *v1alpha1.PartContent, of v1alpha1.Revision) *v1alpha1.PartContent {
-	want := content.DeepCopy()
+func (s *State) render(of *revision.Revision, content *v1alpha1.Workload) *v1alpha1.Workload {
+	want := of.Render(content)
+	want.Source = "" // another source with the same content changes nothing
 	pod := want.Pod()
-	configcopy.Rewrite(pod, of.Config)
-	speccheck.UsePinned(pod, of.Images)
 	ours := map[string]string{v1alpha1.ReleaseLabel: s.Release.Name, v1alpha1.PartLabel: content.Name}
 	if pod.Labels = labels.Merge(pod.Labels, ours); want.Kind == v1alpha1.PartCronJob {
 		want.CronJob.JobTemplate.Labels, want.CronJob.Suspend = labels.Merge(want.CronJob.JobTemplate.Labels, ours), nil
 	} else {
-		pod.Labels[v1alpha1.ContentLabel] = hash(&v1alpha1.PartContent{Template: *pod})
+		pod.Labels[v1alpha1.ContentLabel] = hash(&v1alpha1.Workload{Template: *pod})
 	}
 	return want
 }
 
-// hash cannot fail, because the content has a hash in the status, and the operator only adds names to it.
-func hash(content *v1alpha1.PartContent) string {
+// hash cannot fail, because the content has a digest, and the operator only adds names to it.
+func hash(content *v1alpha1.Workload) string {
 	sum, _ := digest.PartHash(*content)
 	return sum
 }
 
-// copiesOf returns those copies of a revision that a part uses.
-func copiesOf(content *v1alpha1.PartContent, config []v1alpha1.ConfigCopy) []v1alpha1.ConfigCopy {
+// copiesOf returns those copies of a revision that a rendered part uses.
+func copiesOf(content *v1alpha1.Workload, config []v1alpha1.ConfigCopy) []v1alpha1.ConfigCopy {
 	sources := configcopy.Sources(*content.Pod())
 	return slices.DeleteFunc(slices.Clone(config), func(c v1alpha1.ConfigCopy) bool {
-		return !slices.ContainsFunc(sources, func(s configcopy.Source) bool { return s.Kind == c.Kind && s.Name == c.Name })
+		return !slices.ContainsFunc(sources, func(s configcopy.Source) bool { return s.Kind == c.Kind && s.Name == c.Copy })
 	})
 }
 
@@ -197,9 +244,12 @@ func (s *State) replicas(id world.PartID) *int32 {
 }
 
 // suspends reports whether a CronJob should start no Jobs. If the newest spec does not describe it, it stays as it is.
-func (s *State) suspends(content *v1alpha1.PartContent, have world.Part) bool {
+func (s *State) suspends(content *v1alpha1.Workload, have world.Part) bool {
 	if content.Kind != v1alpha1.PartCronJob {
 		return false
+	}
+	if content.CronJob.ConcurrencyPolicy != batchv1.AllowConcurrent && s.SourceOfPart(content.Name).HasJob {
+		return true // Kubernetes does not count the last Job of the source, and starts a missed run afterwards
 	}
 	for _, c := range s.Spec().CronJobs {
 		if c.Name == content.Name && (c.Suspend != nil || c.Spec.Schedule != "") {

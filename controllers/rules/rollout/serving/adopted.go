@@ -4,7 +4,6 @@
 package serving
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -68,17 +67,9 @@ func (s *State) adopt() {
 		}
 		return
 	}
-	w := s.AdoptedDeployment
-	adopted := &v1alpha1.AdoptedStatus{Name: source.Name, PodTemplateHash: w.PodTemplateHash, Services: []v1alpha1.AdoptedService{}}
-	if w.Exists && w.TemplateHash != source.Hash {
-		adopted.RevisionHash = cmp.Or(w.RevisionHash, "unreadable")
-		s.WakeBy(s.Now.Add(world.PollInterval)) // no watch reports changes of the ConfigMaps and Secrets of the copy
-	}
+	adopted := &v1alpha1.AdoptedStatus{Name: source.Name, PodTemplateHash: s.AdoptedDeployment.PodTemplateHash, Services: []v1alpha1.AdoptedService{}}
 	if before != nil {
-		adopted.Services = before.Services
-		if before.RevisionHash == adopted.RevisionHash {
-			adopted.Images, adopted.CopyTemplateHash = before.Images, before.CopyTemplateHash
-		}
+		adopted.Services, adopted.RevisionHash, adopted.CopyTemplateHash = before.Services, before.RevisionHash, before.CopyTemplateHash
 	}
 	s.Adopted = adopted
 	if i := slices.IndexFunc(s.Services, func(svc world.Service) bool { return len(svc.Selector) > SelectorLimit }); i >= 0 {
@@ -93,8 +84,10 @@ func (s *State) adopt() {
 			}
 		}
 	}
-	if len(adopted.Services) == 0 { // the old Pods get no traffic, so a rollback needs no copy of them
-		adopted.RevisionHash, adopted.Images, adopted.CopyTemplateHash = "", nil, ""
+	if other := s.AdoptedDeployment.Stranger; other != "" {
+		s.WakeBy(s.Now.Add(world.PollInterval))
+		s.Block(v1alpha1.ReasonAdoptedUnusable, "A Service of the Release selects both Deployment %s and %s, which would lose its traffic", source.Name, other).
+			Advise("Give %s a Service of its own, or labels that the Services of the Release do not select", other)
 	}
 }
 
@@ -116,8 +109,8 @@ func (s *State) AdoptedServes() bool {
 	return s.Active == nil && s.Adopted != nil && len(s.Adopted.Services) > 0 && s.AdoptedDeployment.Ready > 0
 }
 
-// needsCopy reports whether the old Pods serve, and run another template than the candidate.
-func (s *State) needsCopy() bool { return s.AdoptedServes() && s.Adopted.RevisionHash != "" }
+// needsCopy reports whether the old Pods serve, and run another revision than the candidate.
+func (s *State) needsCopy() bool { return s.AdoptedServes() && s.firstTarget != nil }
 
 // CopyAdopted runs a copy of the old Pods in the color that the candidate does
 // not use. The first promotion is rolled back to this copy, and not to the Deployment.
@@ -142,110 +135,59 @@ func CopyAdopted(s State, slot effect.Slot) State {
 }
 
 // deployCopy takes the next step for the copy of the adopted Deployment. People have not approved its template and
-// its configuration yet, so it has no Pods while the candidate is held. Approvers read that template from its Deployment.
+// its configuration yet, so it has no Pods while the candidate is held.
 //
 //guard:i1
 func (s *State) deployCopy(color v1alpha1.Color, held bool) {
-	o := s.AdoptedDeployment
-	w := s.Workload(color)
-	template := o.Template.DeepCopy()
-	withoutMarks(template)
-	replicas := s.Replicas()
+	w, target, replicas := s.Workload(color), s.firstTarget, s.Replicas()
 	if held {
 		replicas = 0
 	}
-	tagged, problems := speccheck.TaggedVolumes(template.Spec), speccheck.CommonProblems("its template", *template)
-	switch name := s.Adopted.Name; {
+	switch recorded := s.Adopted; {
 	case w.Foreign:
-		s.Block(v1alpha1.ReasonAdoptedUnusable, "Deployment %s blocks the copy of the adopted Deployment %s, because it does not belong to this Release", w.Name, name).
+		s.Block(v1alpha1.ReasonAdoptedUnusable, "Deployment %s blocks the copy of the adopted Deployment %s, because it does not belong to this Release", w.Name, recorded.Name).
 			Advise("Delete it, or give the Release another name")
-	case len(o.Missing) > 0:
-		s.Block(v1alpha1.ReasonAdoptedUnusable, "The operator cannot copy the adopted Deployment %s for a rollback: %s", name, o.Missing[0])
-	case len(o.Config) > speccheck.MaxCopies:
-		s.Block(v1alpha1.ReasonAdoptedUnusable, "The adopted Deployment %s uses %d ConfigMaps and Secrets, but the operator can copy only %d", name, len(o.Config), speccheck.MaxCopies).
-			Advise("Combine some of them")
-	case len(problems) > 0:
-		s.Block(v1alpha1.ReasonAdoptedUnusable, "The operator cannot copy the adopted Deployment %s for a rollback: %s", name, problems[0])
-	case len(tagged) > 0:
-		s.Block(v1alpha1.ReasonAdoptedUnusable, "The adopted Deployment %s mounts image %s by a tag, which can change", name, tagged[0].Image.Reference).
-			Advise("Use a digest instead: kubectl edit deployment %s -n %s", name, s.Release.Namespace)
-	case (held || s.StartsAfterApproval()) && s.Undetermined(): // the images change the digest
-		s.Adopted.Images = o.Images
-	case w.Leaving() || !s.CopyConfig(o.Config):
-	case !w.Exists || w.RevisionHash != o.RevisionHash || s.Adopted.CopyTemplateHash != "" && s.Adopted.CopyTemplateHash != w.TemplateHash || s.Undetermined():
-		m := effect.ApplyDeployment{
-			Color: color, RevisionHash: o.RevisionHash, Config: o.Config, Template: template, EndOld: true,
-			MinReadySeconds: s.Spec().MinReadySeconds, ProgressDeadlineSeconds: s.Spec().ProgressDeadlineSeconds,
-		}
-		if len(s.Adopted.Images) == 0 {
-			images, known := s.ResolveTags(template.Spec, w, m)
-			if !known {
-				return
-			}
-			s.Adopted.Images = images
-		}
-		m.Generation, m.Replicas, m.Images = w.Generation, replicas, s.Adopted.Images
-		s.Adopted.CopyTemplateHash = ""
-		s.Do(m)
+	case w.Leaving() || s.Undetermined() || !s.Copied(target.Config):
+	case !w.Exists || w.RevisionHash != recorded.RevisionHash || recorded.CopyTemplateHash != "" && recorded.CopyTemplateHash != w.TemplateHash:
+		recorded.CopyTemplateHash = ""
+		s.Do(s.Deployment(&target.Revision, recorded.RevisionHash, color, replicas))
 	default:
-		s.Adopted.CopyTemplateHash = w.TemplateHash
+		recorded.CopyTemplateHash = w.TemplateHash
 		if w.Replicas != replicas {
 			s.Scale(color, replicas)
 		}
 	}
 }
 
-// Undetermined reports whether a copy of the adopted Deployment has yet to show which images
-// its tags stand for. Approvals cover them, so the candidate waits.
+// Undetermined reports whether the old Pods have yet to show which images their tags stand for. Approvals cover these images,
+// so the candidate waits.
 func (s *State) Undetermined() bool {
-	return s.needsCopy() && len(s.Adopted.Images) == 0 && len(speccheck.Tagged(s.AdoptedDeployment.Template.Spec)) > 0
+	return s.needsCopy() && len(s.firstTarget.Images) == 0 && len(speccheck.Tagged(s.AdoptedDeployment.Template.Spec)) > 0
 }
 
 // WaitsForCopy reports whether the copy of the adopted Deployment in a color cannot take traffic yet. It is
 // false when that Deployment has no ready Pod: then a promotion loses nothing that a rollback could restore.
-func (s *State) WaitsForCopy(c v1alpha1.Color) bool { return s.needsCopy() && !s.copyReady(c) }
+func (s *State) WaitsForCopy(c v1alpha1.Color) bool {
+	return (s.needsCopy() || s.Colorless() && s.firstTarget != nil) && !s.copyReady(c)
+}
 
 //guard:i1
 func (s *State) copyReady(c v1alpha1.Color) bool {
 	w := s.Workload(c)
-	return s.Adopted != nil && s.Adopted.RevisionHash != "" && w.RevisionHash == s.Adopted.RevisionHash && w.TemplateHash == s.Adopted.CopyTemplateHash &&
-		w.Complete(s.Replicas()) && w.Leftover() == nil
+	return s.firstTarget != nil && s.arrived == s.firstTarget.Digest && w.Complete(s.Replicas()) && w.Leftover() == nil &&
+		(w.None || w.RevisionHash == s.Adopted.RevisionHash && w.TemplateHash == s.Adopted.CopyTemplateHash)
 }
 
 // copyOfAdopted is what the first promotion can be rolled back to. It is nil without a copy.
 func (s *State) copyOfAdopted(c v1alpha1.Color) *v1alpha1.PreviousStatus {
-	w, spec := s.Workload(c), s.Spec()
 	if !s.copyReady(c) {
 		return nil
 	}
-	services := slices.DeleteFunc(v1alpha1.Routed(spec.Services), func(ref v1alpha1.RoutedService) bool { return s.Adopted.Selector(ref.Name) == nil })
-	return &v1alpha1.PreviousStatus{Revision: WithSettings(spec, v1alpha1.Revision{
-		Color: c, Digest: w.TemplateHash, TemplateHash: w.TemplateHash, RevisionHash: w.RevisionHash, Config: slices.Clone(s.AdoptedDeployment.Config),
-		SpecHash: s.SpecHash, Source: v1alpha1.TemplateSource{Name: s.Adopted.Name, Hash: s.AdoptedDeployment.TemplateHash},
-		Images: s.Adopted.Images, Services: services, PortHashes: s.PortHashes(services),
-	})}
-}
-
-// keepFirstParts gives the copy of the adopted Deployment the parts of the first promotion. They have no earlier content,
-// so a rollback would otherwise stop their work. It does remove a worker whose old Pods can continue that work.
-//
-//guard:i19
-func (s *State) keepFirstParts() {
-	first, copied := s.Active, s.Previous
-	if first == nil || first.Replaced != "" || len(first.Parts) == 0 || copied == nil || copied.Source.Name == "" {
-		return
-	}
-	copied.Parts = nil
-	for _, p := range first.Parts {
-		if !s.OldPodsRemain(p) || s.SourceOfPart(p.Name).Recreates {
-			copied.Parts = append(copied.Parts, p)
-		}
-	}
-	for _, image := range first.Images {
-		if !slices.Contains(copied.Images, image) {
-			copied.Images = append(copied.Images, image)
-		}
-	}
+	to := s.firstTarget.Status()
+	to.Color, to.TemplateHash = c, s.Workload(c).TemplateHash
+	to.Services = slices.DeleteFunc(v1alpha1.Routed(s.Spec().Services), func(ref v1alpha1.RoutedService) bool { return s.Adopted.Selector(ref.Name) == nil })
+	to.PortHashes = s.PortHashes(to.Services)
+	return &v1alpha1.PreviousStatus{Revision: to}
 }
 
 // scaleDownAdopted deletes the ReplicaSets of the Deployment in spec.workloadRef, once a revision from that
@@ -255,7 +197,7 @@ func (s *State) keepFirstParts() {
 func (s *State) scaleDownAdopted() {
 	source := s.Source
 	switch {
-	case s.Adopted == nil || s.Active == nil || s.Active.Source.Name != s.Adopted.Name || !s.settled() || s.Observing():
+	case s.Adopted == nil || s.Active == nil || !s.runsFrom(s.Adopted.Name) || !s.settled() || s.Observing():
 	case !source.Held() || !source.Settled: // Kubernetes may still create one
 	case len(source.ReplicaSets) == 0:
 		s.Adopted = nil
@@ -268,4 +210,11 @@ func (s *State) scaleDownAdopted() {
 		}
 		s.WakeBy(s.Now.Add(rolloutPoll))
 	}
+}
+
+// runsFrom reports whether the active revision takes a workload from a Deployment.
+func (s *State) runsFrom(deployment string) bool {
+	return slices.ContainsFunc(s.Active.Sources, func(source v1alpha1.Source) bool {
+		return source.Kind == v1alpha1.Deployment && source.Name == deployment
+	})
 }

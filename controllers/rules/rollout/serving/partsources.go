@@ -23,7 +23,7 @@ func (s *State) holdPartSources() {
 		case !source.Held():
 			s.DoLater(effect.PauseSource{Name: source.Name, CronJob: source.CronJob, Generation: source.Generation})
 		}
-		if source.HasRun && !s.runsPart(source.Part) && slices.ContainsFunc(s.Spec().CronJobs, func(c v1alpha1.CronJob) bool {
+		if source.Ran != nil && source.Held() && (s.Active != nil || s.Stored(s.arrived) != nil) && !s.runsPart(source.Part) && slices.ContainsFunc(s.Spec().CronJobs, func(c v1alpha1.CronJob) bool {
 			return c.Name == source.Part && (c.Suspend == nil || !*c.Suspend)
 		}) {
 			s.Warn("CronJob %s is suspended, and misses its runs until its first promotion", source.Name).
@@ -32,9 +32,9 @@ func (s *State) holdPartSources() {
 	}
 }
 
-// runsPart reports whether the active revision has a part.
+// runsPart reports whether the operator runs a part.
 func (s *State) runsPart(name string) bool {
-	return s.Active != nil && slices.ContainsFunc(s.Active.Parts, func(p v1alpha1.Part) bool { return p.Name == name })
+	return slices.ContainsFunc(s.Parts.Status, func(p v1alpha1.PartStatus) bool { return p.Name == name })
 }
 
 // endOldWorkers deletes the ReplicaSets of the Deployments that the workers of the active revision come from. So a
@@ -45,12 +45,10 @@ func (s *State) endOldWorkers() {
 	if s.Active == nil || s.busy() {
 		return
 	}
+	content := s.Content(&s.Active.Revision)
 	for _, source := range s.PartSources {
-		i := slices.IndexFunc(s.Active.Parts, func(p v1alpha1.Part) bool { return p.Kind == v1alpha1.PartWorker && p.Source.Name == source.Name })
-		if i < 0 || source.CronJob || !source.Held() || !s.OldPodsRemain(s.Active.Parts[i]) {
-			continue
-		}
-		if !source.Recreates && !s.tookOver(s.Active.Parts[i].Name) {
+		worker := content.Workload(v1alpha1.PartWorker, source.Part)
+		if worker == nil || worker.Source != source.Name || source.CronJob || !source.Held() || !s.OldPodsRemain(worker) || !source.Recreates && !s.tookOver(worker.Name) {
 			continue
 		}
 		for _, set := range source.ReplicaSets { // empty ones first, or Kubernetes would scale one of them up
@@ -64,7 +62,7 @@ func (s *State) endOldWorkers() {
 //
 //guard:i11
 func (s *State) tookOver(worker string) bool {
-	if s.Observing() && s.Previous != nil && !slices.ContainsFunc(s.Previous.Parts, func(p v1alpha1.Part) bool { return p.Name == worker }) {
+	if s.Observing() && s.Previous != nil && s.Content(&s.Previous.Revision).Workload(v1alpha1.PartWorker, worker) == nil {
 		return false
 	}
 	return slices.ContainsFunc(s.Release.Status.Parts, func(p v1alpha1.PartStatus) bool {

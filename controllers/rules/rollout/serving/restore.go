@@ -10,12 +10,11 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/digest"
-	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
 )
 
 // Restore waits for the confirmation of a revision from a backup, and then asks for a switch to it. The objects alone
@@ -25,7 +24,7 @@ import (
 func Restore(flow traffic.Flow) State {
 	s := Recorded(flow)
 	s.Unconfirmed = nil
-	to, err := s.revisionInBackup()
+	restored, to, err := s.revisionInBackup()
 	if err != nil {
 		s.Block(v1alpha1.ReasonInvalidSpec, "The operator cannot compute a digest of this revision: %v", err)
 		return s
@@ -36,6 +35,11 @@ func Restore(flow traffic.Flow) State {
 	}
 	misadopted := confirmed && s.Gate.Intact && s.deleteMisadopted()
 	if by := s.Restore.ConfirmedBy; confirmed && s.Gate.Intact && !s.Ungoverned && !misadopted {
+		if !s.Store(restored, s.Workload(to.Color).RevisionHash) {
+			s.Unconfirmed = s.Release.Status.Restore
+			s.Block(v1alpha1.ReasonRestorePending, "The restore is confirmed, and the operator stores its revision")
+			return s
+		}
 		s.ask(effect.Move{Reason: v1alpha1.SwitchRestore, To: to, AskedBy: by, Message: by + " confirmed the restore of a backup"})
 		s.Note(true, effect.NoticeBackupRestored, fmt.Sprintf("%s confirmed that %s comes from a backup. It becomes the active revision without votes", by, text.Describe(to)))
 		return s
@@ -89,51 +93,28 @@ func (s *State) deleteMisadopted() (found bool) {
 	return found
 }
 
-// settingsOfBackup replace those of a spec that nobody approved.
-var settingsOfBackup = v1alpha1.ReleaseSpec{ObservationSeconds: 600, ProgressDeadlineSeconds: 600}
-
-// revisionInBackup describes what the restored Deployment runs. It takes checks and settings from the spec only if
-// the Deployment was made from that spec.
+// revisionInBackup returns what the restored objects run, as a revision of this Release in this cluster. If the spec is
+// the one that the revision was made from, both get the same hash, and the spec makes no candidate.
 //
 //guard:i1
-func (s *State) revisionInBackup() (to v1alpha1.Revision, err error) {
-	w, spec := s.Workload(s.Restore.Color), &settingsOfBackup
-	origin := digest.OriginOf(w.Template)
-	if origin.SpecHash == s.SpecHash {
-		spec = s.Spec()
-	}
-	to = WithSettings(spec, v1alpha1.Revision{
-		Color: s.Restore.Color, RevisionHash: w.RevisionHash, SpecHash: origin.SpecHash, TemplateHash: w.TemplateHash, Config: slices.Clone(s.Restore.Config),
-		AfterSwitch: checklist.AfterSwitch(spec), CheckHashes: digest.Checks(checklist.BeforeSwitch(spec)),
-	})
-	if ref := spec.WorkloadRef; ref != nil {
-		to.Source = v1alpha1.TemplateSource{Name: ref.Name, Hash: origin.SourceHash}
-	}
-	to.Services, to.RemovedServices = s.servicesInBackup(spec.Services)
-	to.PortHashes, to.Parts = s.PortHashes(to.Services), slices.Clone(s.Restore.Parts)
-	for _, c := range slices.Concat(w.Template.Spec.InitContainers, w.Template.Spec.Containers) {
-		if speccheck.ParseImage(c.Image).Digest != "" && !slices.Contains(to.Images, c.Image) {
-			to.Images = append(to.Images, c.Image)
+func (s *State) revisionInBackup() (restored *revision.Stored, to v1alpha1.Revision, err error) {
+	r, w := s.Restored(), s.Workload(s.Restore.Color)
+	services, removed := s.servicesInBackup(r.Spec.Services)
+	r.Config, r.Services = s.Restore.Config, s.ServedPorts(r.Spec.Services)
+	for _, ref := range services {
+		if !v1alpha1.HasService(r.Spec.Services, ref.Name) {
+			r.Services = append(r.Services, revision.Service{Name: ref.Name, Ports: digest.ApprovedPorts(s.ApprovedPorts(ref))})
 		}
 	}
+	if restored, err = r.Seal(); err != nil {
+		return nil, to, err
+	}
+	to = restored.Status()
+	to.Color, to.TemplateHash, to.Services, to.RemovedServices, to.PortHashes = s.Restore.Color, w.TemplateHash, services, removed, s.PortHashes(services)
 	if w.Restarts > 0 { // the next restart needs a larger number
 		to.Restart = &v1alpha1.RestartStatus{Number: w.Restarts, RequestTime: s.Time(), CompletionTime: s.TimePtr()}
 	}
-	uid := string(s.Release.UID)
-	if origin.SpecHash != "" && s.Restore.Missing.Name == "" { // its spec then makes no candidate
-		if to.RevisionHash, err = digest.RevisionHash(uid, s.WithServedPorts(origin.SpecHash+origin.SourceHash+digest.Parts(to.Parts)), to.Config); err != nil {
-			return to, err
-		}
-	}
-	in := digest.Input{
-		Cluster: s.Cluster, Namespace: s.Release.Namespace, Name: s.Release.Name, UID: uid, RevisionNumber: 1,
-		Template: w.Template, Config: to.Config, Parts: to.Parts, Adopted: "backup " + to.RevisionHash,
-	}
-	for _, ref := range to.Services {
-		in.Services = append(in.Services, digest.Service{Name: ref.Name, Ports: s.ApprovedPorts(ref)})
-	}
-	to.Digest, err = digest.Of(in)
-	return to, err
+	return restored, to, nil
 }
 
 // servicesInBackup adds the Services that select a color to the approved ones. removed are those that people may delete.

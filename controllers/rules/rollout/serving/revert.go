@@ -40,16 +40,11 @@ func (s *State) watchRevert() {
 //guard:i1
 func (s *State) specIsTarget() bool {
 	active := s.Active
-	switch {
-	case active == nil || active.Irreversible || active.RevisionHash == s.RevisionHash || len(s.Problems)+len(s.Config.Missing) > 0:
+	if active == nil || active.Irreversible || active.RevisionHash == s.RevisionHash || len(s.Problems)+len(s.Config.Missing) > 0 {
 		return false
-	case active.Replaced != "" && active.ReplacedHash == "":
-		return false
-	case s.Previous != nil && s.Unchanged(s.Previous.Revision):
-		return s.Previous.RevisionHash == s.RevisionHash
 	}
-	record := s.Record(active.ReplacedHash)
-	return record != nil && record.Revision.RevisionHash == s.RevisionHash
+	to := s.restorable()
+	return to != nil && to.RevisionHash == s.RevisionHash
 }
 
 // requester is the user who requests a rollback by one step, or AskedByApply. It is empty without a request.

@@ -8,48 +8,44 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	corev1 "k8s.io/api/core/v1"
 )
 
-// withoutMarks removes the annotations that the operator writes for one Deployment.
-func withoutMarks(template *corev1.PodTemplateSpec) {
-	delete(template.Annotations, v1alpha1.RestartsAnnotation)
-	delete(template.Annotations, v1alpha1.WrittenAnnotation)
-	delete(template.Annotations, v1alpha1.ApprovedKeysAnnotation)
-	delete(template.Annotations, v1alpha1.OriginAnnotation)
-}
-
-// storeActive stores the active revision while its Deployment is unchanged, and again if somebody deletes
-// the ControllerRevision. The status has the hash first, so nobody else can create one that a rollback would use.
+// storeActive stores the active revision again if its ControllerRevision is lost, and the spec and the Deployment still
+// give the same digest.
 //
 //guard:i1
 func (s *State) storeActive() {
 	active := s.Active
-	if active == nil {
+	if active == nil || s.Stored(active.Digest) != nil || active.RevisionHash != s.RevisionHash {
 		return
 	}
-	if active.Failed != "" {
-		active.StoredHash = ""
-		return
+	if again, err := s.Seal(s.Content(&active.Revision).WithTemplate(s.Workload(active.Color).Template), ""); err == nil && again.Digest == active.Digest {
+		s.Store(again, active.RevisionHash)
 	}
-	if s.busy() || !s.Unchanged(active.Revision) || s.Record(active.StoredHash) != nil {
-		return
+}
+
+// restorable returns the revision that the operator would deploy again for a rollback, or nil.
+//
+//guard:i1
+func (s *State) restorable() *v1alpha1.Revision {
+	if s.Previous == nil || s.Previous.Failed {
+		return s.Active.Retired
 	}
-	w := s.Workload(active.Color)
-	record := world.RevisionRecord{Revision: *active.Revision.DeepCopy(), Template: *w.Template.DeepCopy()}
-	record.Revision.Restart = nil // a restart belongs to the current Pods, not to the revision
-	withoutMarks(&record.Template)
-	digest.OriginOf(w.Template).Mark(&record.Template) // a backup needs it after a rollback, too
-	hash, err := digest.RecordHash(record.Revision, record.Template)
-	if err != nil {
-		return // it has no canonical form, so it had no digest either
+	to := s.Previous.Revision
+	to.Restart = nil // a restart belongs to the current Pods, not to the revision
+	return &to
+}
+
+// dropPrevious gives up the Pods of the previous revision. It stays the rollback target.
+func (s *State) dropPrevious() {
+	if s.Active != nil {
+		s.Active.Retired = s.restorable()
 	}
-	active.StoredHash = hash
-	s.DoLater(effect.CreateRecord{Name: world.RecordName(s.Release.Name, hash), RevisionRecord: record})
+	s.Previous = nil
 }
 
 // restoreOnRequest deploys the previous revision to the idle color on request, and moves traffic
@@ -60,20 +56,20 @@ func (s *State) storeActive() {
 //guard:i1
 func (s *State) restoreOnRequest() {
 	active := s.Active
-	if active == nil || active.ReplacedHash == "" || s.busy() || s.Previous != nil && s.Unchanged(s.Previous.Revision) {
+	if active == nil || s.restorable() == nil || s.busy() || s.Previous != nil && s.Unchanged(s.Previous.Revision) {
 		return
 	}
-	by := s.requester()
-	switch record, w := s.Record(active.ReplacedHash), s.Workload(active.Color.Other()); {
+	by, to := s.requester(), *s.restorable()
+	switch content, w := s.Content(&to), s.Workload(active.Color.Other()); {
 	case by == "":
-	case record == nil:
-		s.cannotRollBack(by, active.Replaced, "somebody deleted or changed ControllerRevision "+world.RecordName(s.Release.Name, active.ReplacedHash)).
+	case content == nil:
+		s.cannotRollBack(by, active.Replaced, "somebody deleted or changed ControllerRevision "+revision.ObjectName(s.Release.Name, to.Digest)).
 			Advise("To withdraw the request: %s", s.withdrawal(by))
 	case w.Foreign:
 		s.cannotRollBack(by, active.Replaced, "Deployment "+w.Name+" does not belong to this Release").Advise("To withdraw the request: %s", s.withdrawal(by))
 	default:
 		s.Restoring = true
-		s.restore(*record, by)
+		s.restore(to, content, by)
 	}
 }
 
@@ -93,11 +89,10 @@ func (s *State) withdrawal(by string) string {
 // restore takes the next step to deploy the previous revision to the idle color, as somebody requested.
 //
 //guard:i1
-func (s *State) restore(record world.RevisionRecord, by string) {
-	to := record.Revision
+func (s *State) restore(to v1alpha1.Revision, content *revision.Revision, by string) {
 	to.Color = s.Active.Color.Other()
 	w, own := s.Workload(to.Color), s.OwnWrite(to.Color)
-	written := own != nil && own.Sent == to.TemplateHash && w.RevisionHash == to.RevisionHash
+	written := own != nil && own.Digest == to.Digest && w.RevisionHash == to.RevisionHash
 	if written && own.LostDigest == "" {
 		to.TemplateHash = own.Stored // other admission controllers may have changed it
 	}
@@ -119,13 +114,10 @@ func (s *State) restore(record world.RevisionRecord, by string) {
 			Advise("Ask the platform team to fix that rule")
 		return
 	case !w.Exists || w.RevisionHash != to.RevisionHash || w.TemplateHash != to.TemplateHash || w.Restarts != 0:
-		if previous := s.Previous; previous != nil && previous.Color == to.Color {
-			s.Previous = nil
-		}
-		s.Do(effect.ApplyDeployment{
-			Color: to.Color, Generation: w.Generation, RevisionHash: to.RevisionHash, Replicas: s.Replicas(), Template: &record.Template, EndOld: true,
-			MinReadySeconds: to.MinReadySeconds, ProgressDeadlineSeconds: to.ProgressDeadlineSeconds,
-		})
+		s.dropPrevious()
+		m := s.Deployment(content, to.RevisionHash, to.Color, s.Replicas())
+		m.Digest = to.Digest
+		s.Do(m)
 		return
 	}
 	if w.Replicas != s.Replicas() {
@@ -205,13 +197,4 @@ func (s *State) restoreConfig(config []v1alpha1.ConfigCopy) bool {
 	}
 	s.CopyConfig(config)
 	return true
-}
-
-// WithSettings adds the durations of a spec to the content that it describes.
-func WithSettings(spec *v1alpha1.ReleaseSpec, c v1alpha1.Revision) v1alpha1.Revision {
-	c.ObservationSeconds, c.OverlapSeconds = spec.ObservationSeconds, spec.OverlapSeconds
-	c.ScaleDownDelaySeconds = world.OrDefault(spec.ScaleDownDelaySeconds, 3600)
-	c.ReadinessGraceSeconds = world.OrDefault(spec.ReadinessGraceSeconds, 15)
-	c.MinReadySeconds, c.ProgressDeadlineSeconds = spec.MinReadySeconds, spec.ProgressDeadlineSeconds
-	return c
 }

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
@@ -32,6 +33,9 @@ type State struct {
 	Active   *v1alpha1.ActiveStatus
 	Previous *v1alpha1.PreviousStatus
 	Adopted  *v1alpha1.AdoptedStatus
+	// arrived is status.arrived. firstTarget is the value of FirstTarget.
+	arrived     string
+	firstTarget *revision.Stored
 	// Unconfirmed is the revision from a backup that waits for a confirmation, or nil.
 	Unconfirmed *v1alpha1.RestoreStatus
 	// Parts are the workers and CronJobs of the active revision.
@@ -62,7 +66,7 @@ func Recorded(flow traffic.Flow) State {
 	s := State{Stage: effect.Stage{World: flow.World}, traffic: flow}
 	st := &s.Release.Status
 	s.Active, s.Previous, s.Adopted, s.Checks = st.Active, st.Previous, st.Adopted, checklist.Of(st, v1alpha1.StageAfterSwitch)
-	s.Unconfirmed, s.Parts.Status = st.Restore, st.Parts
+	s.Unconfirmed, s.Parts.Status, s.arrived = st.Restore, st.Parts, st.Arrived
 	s.unshare()
 	return s
 }
@@ -70,7 +74,7 @@ func Recorded(flow traffic.Flow) State {
 // Fill sets the fields of the status that this stage owns.
 func (s *State) Fill(st *v1alpha1.ReleaseStatus) {
 	st.Active, st.Previous, st.Adopted = s.Active, s.Previous, s.Adopted
-	st.Restore, st.Parts = s.Unconfirmed, s.Parts.Status
+	st.Restore, st.Parts, st.Arrived = s.Unconfirmed, s.Parts.Status, s.arrived
 }
 
 // unshare copies these fields, so that a change does not show in an earlier value.
@@ -91,11 +95,12 @@ func Watch(flow traffic.Flow) State {
 		s.recordSwitch(sw)
 	}
 	s.acceptAdmission()
-	s.keepFirstParts()
+
 	s.Parts = parts.Watch(s.World, s.Active, s.Previous)
 	s.holdSource()
 	s.holdPartSources()
 	s.adopt()
+	s.keepArrived()
 	s.watchRevert()
 	s.observe()
 	s.repair()
@@ -144,7 +149,7 @@ func (s *State) recordSwitch(sw *v1alpha1.SwitchStatus) {
 //guard:i1
 func (s *State) acceptAdmission() {
 	if active := s.Active; active != nil {
-		if own := s.OwnWrite(active.Color); own != nil && own.Sent == active.TemplateHash && own.LostDigest == "" {
+		if own := s.OwnWrite(active.Color); own != nil && (own.Sent == active.TemplateHash || own.Digest == active.Digest) && own.LostDigest == "" {
 			active.TemplateHash = own.Stored
 		}
 	}
@@ -179,12 +184,14 @@ func (s *State) rollbackServices(target []v1alpha1.RoutedService) []v1alpha1.Rou
 
 //guard:i2
 func (s *State) recordPromotion(sw *v1alpha1.SwitchStatus) {
-	replaced, stored := "", ""
-	if s.Active != nil {
-		s.cancelRestart(&s.Active.Revision)
-		s.Previous, replaced, stored = &v1alpha1.PreviousStatus{Revision: s.Active.Revision}, s.Active.Digest, s.Active.StoredHash
+	if was := s.Active; was != nil {
+		s.cancelRestart(&was.Revision)
+		s.Previous = &v1alpha1.PreviousStatus{Revision: was.Revision, Failed: was.Failed != ""}
 	}
-	s.Active = &v1alpha1.ActiveStatus{Revision: sw.To, Epoch: sw.Epoch, StartTime: s.Time(), Replaced: replaced, ReplacedHash: stored, Restored: sw.Reason == v1alpha1.SwitchUndo}
+	s.Active = &v1alpha1.ActiveStatus{Revision: sw.To, Epoch: sw.Epoch, StartTime: s.Time(), Restored: sw.Reason == v1alpha1.SwitchUndo}
+	if s.Previous != nil {
+		s.Active.Replaced = s.Previous.Digest
+	}
 	if s.Active.Restored { // its Pods are new
 		s.cancelRestart(&s.Active.Revision)
 	}
@@ -201,10 +208,9 @@ func (s *State) recordRollback(sw *v1alpha1.SwitchStatus) {
 	if was := s.Active; was != nil {
 		next.Services = s.rollbackServices(next.Services)
 		if was.Color == next.Color { // the promotion did not finish
-			next.Replaced, next.Restored = was.Replaced, was.Restored
-			next.StoredHash, next.ReplacedHash = was.StoredHash, was.ReplacedHash
+			next.Replaced, next.Retired, next.Restored = was.Replaced, s.restorable(), was.Restored
 		} else {
-			s.Failed, next.StoredHash = was, was.ReplacedHash
+			s.Failed = was
 		}
 	}
 	s.Previous, s.Active = nil, next
@@ -306,7 +312,7 @@ func (s *State) rollbackRequested() bool {
 	case s.Unchanged(to):
 		s.cannotRollBack(by, to.Digest, fmt.Sprintf("the previous revision in %s %s", to.Color, s.Workload(to.Color).WhyNotReady())).
 			Advise("Check its Pods: %s", s.PodsCommand(to.Color))
-	case s.Active.ReplacedHash == "": // otherwise restoreOnRequest deploys it again
+	case s.Previous.Failed: // otherwise restoreOnRequest deploys it again
 		s.cannotRollBack(by, to.Digest, "Deployment "+world.WorkloadName(s.Release.Name, to.Color)+" no longer has the previous revision").
 			Advise("Apply the template that you need. To withdraw the request: %s", s.withdrawal(by))
 	}
@@ -318,7 +324,7 @@ func (s *State) rollbackRequested() bool {
 func Keep(s State, slot effect.Slot, promotion *effect.Move) State {
 	s.unshare()
 	if slot.Replaces {
-		s.Previous = nil
+		s.dropPrevious()
 	}
 	if s.promoting = promotion != nil; s.promoting && s.Active == nil {
 		s.Previous = s.copyOfAdopted(slot.Candidate.Other()) // now: somebody may change the Deployment while traffic moves
@@ -357,7 +363,7 @@ func (s *State) retire() {
 		previous.ScaleDownTime = s.scaleDownTime()
 	}
 	if s.WakeBy(previous.ScaleDownTime.Time); s.Passed(previous.ScaleDownTime.Time) {
-		s.Previous = nil
+		s.dropPrevious()
 		s.Note(false, effect.NoticeColorRetired, fmt.Sprintf("The operator scales %s to zero, because its %d seconds as a rollback target are over", previous.Color, s.Active.ScaleDownDelaySeconds))
 	}
 }
@@ -428,30 +434,18 @@ func (s *State) keepActive() {
 	}
 }
 
-// recreate handles a deleted active Deployment. The operator creates it from the spec or, if
-// that has changed, rolls back if possible, and otherwise creates it from its record.
+// recreate creates a deleted active Deployment again. If the spec has moved on, a rollback is faster and comes first.
 //
 //guard:i1
 func (s *State) recreate() {
 	active := s.Active
-	m := effect.ApplyDeployment{
-		Color: active.Color, RevisionHash: active.RevisionHash, Replicas: s.Replicas(), Restarts: active.Restart.Last(),
-		MinReadySeconds: active.MinReadySeconds, ProgressDeadlineSeconds: active.ProgressDeadlineSeconds,
-	}
-	if active.RevisionHash == s.RevisionHash {
-		if s.CopyConfig(active.Config) {
-			m.Config, m.Images = active.Config, active.Images
-			s.Do(m)
-		}
-		return
-	}
-	record, to := s.Record(active.StoredHash), s.RollbackTarget()
-	switch {
-	case to != nil && !active.Irreversible:
+	switch content, to := s.Content(&active.Revision), s.RollbackTarget(); {
+	case to != nil && !active.Irreversible && active.RevisionHash != s.RevisionHash:
 		s.startRollback(*to, "Somebody deleted the active Deployment", "")
-	case record != nil && s.restoreConfig(active.Config):
+	case content != nil && s.restoreConfig(active.Config):
 		if s.Copied(active.Config) {
-			m.Template = &record.Template
+			m := s.Deployment(content, active.RevisionHash, active.Color, s.Replicas())
+			m.Digest, m.Restarts, m.EndOld = active.Digest, active.Restart.Last(), false
 			s.Do(m)
 		}
 	case active.Irreversible:

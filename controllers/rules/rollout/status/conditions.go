@@ -394,7 +394,7 @@ func (r *report) breakGlassMessage() string {
 // rolledBackNote warns approvers if the candidate has the spec of the revision that was rolled back. A changed Secret is
 // enough to make such a candidate.
 func (r *report) rolledBackNote() string {
-	if back, c := r.st.RolledBack, r.st.Candidate; back != nil && c != nil && back.OfSpec(c.SpecHash) && back.Source == c.Source {
+	if back, c := r.st.RolledBack, r.st.Candidate; back != nil && c != nil && back.OfSpec(c.SpecHash) && slices.Equal(back.Sources, c.Sources) {
 		return "A revision with the same spec was rolled back"
 	}
 	return ""

@@ -49,7 +49,7 @@ func Report(inspection effect.Stage, flow traffic.Flow, active serving.State, ca
 	// The operator stops at the first error, so what an unapproved spec needs comes last. It must not delay a rollback,
 	// or the active revision. Only the finalizer of a new Release comes first.
 	d := effect.Decision{Status: r.st, Enters: flow.Enters, Reverts: cand.Reverts()}
-	later := effect.Stage{Actions: slices.Concat(active.Later, flow.Later)}
+	later := effect.Stage{Actions: slices.Concat(active.Later, flow.Later, cand.Later)}
 	for _, s := range []effect.Stage{inspection, flow.Stage, active.Stage, rest.Stage, later, cand.Stage, ruling.Stage, r.Stage, {Actions: slices.Concat(active.Last, cand.Last)}} {
 		d.Add(s)
 	}

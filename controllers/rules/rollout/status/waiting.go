@@ -11,6 +11,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/gate"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
@@ -142,11 +143,8 @@ func (r *report) nextStep() string {
 		if r.AwaitsAdoption() {
 			return fmt.Sprintf("Deployment %s to finish its rollout (or adopt it as it is: kubectl rollout pause deployment/%[1]s -n %s)", r.Source.Name, r.Release.Namespace)
 		}
-		if r.serving.Undetermined() && r.StartsAfterApproval() {
-			return "a ready Pod of Deployment " + r.st.Adopted.Name + " that reports its images"
-		}
 		if r.serving.Undetermined() {
-			return "the first Pod of the copy of Deployment " + r.st.Adopted.Name
+			return "a ready Pod of Deployment " + r.st.Adopted.Name + " that reports its images"
 		}
 		if c != nil && r.Workload(c.Color).Complete(r.candidate.Size()) {
 			return cmp.Or(r.imagePhrase(), r.leftoverPhrase(c.Color), "the Pods of "+string(c.Color))
@@ -287,8 +285,8 @@ func (r *report) waitsFor(o gate.Obstacle) string {
 	case gate.NotPrepared:
 		return "the candidate to be prepared"
 	case gate.CopiesMissing:
-		if r.Copied(c.Config) && !r.Stored(c.Parts...) {
-			return "the ControllerRevisions of the workers and CronJobs"
+		if r.Copied(c.Config) {
+			return "ControllerRevision " + revision.ObjectName(r.Release.Name, c.Digest)
 		}
 		return "the copies of ConfigMaps and Secrets"
 	case gate.PodsMissing:

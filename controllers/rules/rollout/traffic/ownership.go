@@ -19,7 +19,7 @@ func Own(t Flow, routes effect.Routes, request *effect.Move) Flow {
 	if t.active, t.requested = routes.Active, request != nil; t.Busy() {
 		return t
 	}
-	if len(t.Problems) == 0 && !t.AwaitsAdoption() {
+	if len(t.Problems) == 0 && !t.AwaitsAdoption() && t.AdoptedDeployment.Stranger == "" {
 		t.takeOwnership(routes.Adopted)
 		t.orphanServices()
 	}

@@ -498,10 +498,10 @@ func (t *Flow) remember(sw *v1alpha1.SwitchStatus) {
 		Epoch: sw.Epoch, Reason: sw.Reason, Color: sw.To.Color, Digest: sw.To.Digest,
 		BreakGlass: sw.BreakGlass.DeepCopy(), AskedBy: sw.AskedBy, Time: t.Time(),
 	}
-	if containers := t.Workload(sw.To.Color).Template.Spec.Containers; len(containers) > 0 {
-		entry.Image = text.Clip(containers[0].Image, 512)
-	} else if parts := t.Spec().Parts(); t.Colorless() && sw.To.RevisionHash == t.RevisionHash && len(parts) > 0 && len(parts[0].Pod().Spec.Containers) > 0 {
-		entry.Image = text.Clip(parts[0].Pod().Spec.Containers[0].Image, 512)
+	if r := t.Content(&sw.To); r != nil && len(r.Workloads) > 0 {
+		if containers := r.Render(&r.Workloads[0]).Pod().Spec.Containers; len(containers) > 0 {
+			entry.Image = text.Clip(containers[0].Image, 512)
+		}
 	}
 	if sw.Reason.Promotes() {
 		entry.Approvers = sw.To.Approvers

@@ -74,7 +74,7 @@ func (u *Result) cleanUp() {
 		u.Do(effect.EndSource(source))
 	}
 	u.deleteJobs()
-	u.deleteRecords()
+	u.deleteRevisions()
 	if !waits {
 		u.Do(effect.RemoveFinalizer{})
 	}

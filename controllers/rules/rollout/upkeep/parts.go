@@ -24,56 +24,6 @@ func (u *Result) keepParts() {
 	u.WakeBy(parts.WakeAt)
 }
 
-// keepPartRecords stores the contents of the parts before their promotion, and deletes those that no revision has.
-//
-//guard:i19
-func (u *Result) keepPartRecords() {
-	known := u.knownParts()
-	for i, content := range u.Spec().Parts()[:len(u.SpecParts)] {
-		p := u.SpecParts[i]
-		if len(u.Problems) > 0 || !slices.Contains(known, p.Hash) || u.Stored(p) {
-			continue
-		}
-		if forged := u.PartRecord(p); forged != nil {
-			u.WakeBy(u.Now.Add(world.PollInterval))
-			u.Delete(effect.ControllerRevision, forged.Name, forged.UID)
-		}
-		u.Do(effect.CreatePartRecord{Hash: p.Hash, Content: content})
-	}
-	for _, r := range u.PartRecords {
-		if !slices.ContainsFunc(known, func(hash string) bool { return r.Name == v1alpha1.PartRecordName(u.Release.Name, hash) }) {
-			u.Delete(effect.ControllerRevision, r.Name, r.UID)
-		}
-	}
-}
-
-// knownParts returns the hashes of the parts of all recorded revisions.
-//
-//guard:i19
-func (u *Result) knownParts() (hashes []string) {
-	add := func(parts []v1alpha1.Part) {
-		for _, p := range parts {
-			hashes = append(hashes, p.Hash)
-		}
-	}
-	if a := u.serving.Active; a != nil {
-		add(a.Parts)
-	}
-	if previous := u.serving.Previous; previous != nil {
-		add(previous.Parts)
-	}
-	if c := u.candidate.Status; c != nil {
-		add(c.Parts)
-	}
-	if sw := u.traffic.InFlight(); sw != nil {
-		add(sw.To.Parts)
-	}
-	for _, stored := range u.StoredRevisions(u.serving.Active) {
-		add(stored.Parts)
-	}
-	return hashes
-}
-
 // leaveParts keeps the workers and CronJobs of a deleted Release running for as long as the application exists. That is
 // while it has a Service or, if it never had one, while the part has its source. It returns the parts that stay.
 //
@@ -97,9 +47,6 @@ func (u *Result) leaveParts() (staying []world.Part) {
 		default:
 			u.Do(effect.DeletePart(have))
 		}
-	}
-	for _, r := range u.PartRecords {
-		u.Delete(effect.ControllerRevision, r.Name, r.UID)
 	}
 	return staying
 }

@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package upkeep is the stage for the objects around the revisions: copies of ConfigMaps and Secrets, records,
+// Package upkeep is the stage for the objects around the revisions: copies of ConfigMaps and Secrets, ControllerRevisions,
 // Jobs and old votes.
 //
 //	Plan    restores what the recorded revisions need, and deletes the rest
@@ -17,6 +17,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/gate"
@@ -63,12 +64,12 @@ func Plan(flow traffic.Flow, active serving.State, cand candidate.State, ruling 
 	u.reportSecrets()
 	u.restartIdle()
 	u.deleteOutdatedPods()
-	u.collect()
+	u.collect(&st)
 	u.deleteJobs()
-	u.deleteRecords()
+	u.deleteRevisions(st.Digests()...)
 	u.sweep(&st, ruling.BreakGlass)
 	u.keepParts()
-	u.keepPartRecords()
+
 	u.warnOfSelectors()
 	return u
 }
@@ -159,28 +160,16 @@ func (u *Result) keepCopies(content *v1alpha1.Revision) {
 // unused first, so that a slow process cannot delete a copy that is needed again.
 //
 //guard:i2
-func (u *Result) collect() {
+func (u *Result) collect(st *v1alpha1.ReleaseStatus) {
 	if u.candidate.UnfinishedStep("") != nil { // it may use the copies of a candidate that is gone
 		return
 	}
 	used := slices.Concat(u.References(v1alpha1.Blue, v1alpha1.Green), u.PartCopies)
-	contents := [][]v1alpha1.ConfigCopy{u.Config.Wanted, u.AdoptedDeployment.Config}
-	if a := u.serving.Active; a != nil {
-		contents = append(contents, a.Config)
+	config := u.NewConfig()
+	for _, r := range u.KnownRevisions(st) {
+		config = slices.Concat(config, r.Config)
 	}
-	if previous := u.serving.Previous; previous != nil {
-		contents = append(contents, previous.Config)
-	}
-	if c := u.candidate.Status; c != nil {
-		contents = append(contents, c.Config)
-	}
-	if sw := u.traffic.InFlight(); sw != nil {
-		contents = append(contents, sw.To.Config)
-	}
-	for _, stored := range u.StoredRevisions(u.serving.Active) {
-		contents = append(contents, stored.Config)
-	}
-	for _, c := range slices.Concat(contents...) {
+	for _, c := range config {
 		used = append(used, v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Copy})
 	}
 	for _, have := range u.Config.Copies {
@@ -232,13 +221,15 @@ func (u *Result) keepsJob(job world.Job) bool {
 	return u.candidate.Checks.OfJob(job) != nil
 }
 
-// deleteRecords deletes the ControllerRevisions that store neither the active nor the previous revision.
+// deleteRevisions deletes the ControllerRevisions that store none of some digests. Those of a backup stay until the
+// Release has an active revision, because a restore may need one.
 //
 //guard:i1
-func (u *Result) deleteRecords() {
-	for _, r := range u.Records {
-		if !u.KeepsRecord(u.serving.Active, r.Name) || u.Deleting() {
-			u.Delete(effect.ControllerRevision, r.Name, r.UID)
+func (u *Result) deleteRevisions(keep ...string) {
+	for _, o := range u.Revisions {
+		kept := slices.ContainsFunc(keep, func(digest string) bool { return o.Name == revision.ObjectName(u.Release.Name, digest) })
+		if o.Invalid || !kept && (!o.Earlier || u.serving.Active != nil || u.Deleting()) {
+			u.Delete(effect.ControllerRevision, o.Name, o.UID)
 		}
 	}
 }

@@ -47,7 +47,7 @@ func (w *World) ChangedConfig(active *v1alpha1.ActiveStatus) (changed []ConfigCh
 			had[v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Name}] = c
 		}
 	}
-	for _, c := range slices.Concat(w.Config.Wanted, w.AdoptedDeployment.Config) {
+	for _, c := range w.NewConfig() {
 		ref := v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Name}
 		before := had[ref]
 		if before == c { // the revision covers all fields, so each difference has an author
@@ -59,6 +59,14 @@ func (w *World) ChangedConfig(active *v1alpha1.ActiveStatus) (changed []ConfigCh
 		changed = append(changed, ConfigChange{ref, before.Hash, c.Absent})
 	}
 	return append(changed, w.changedPorts()...)
+}
+
+// NewConfig returns the copies that the next approval covers: those of the spec, and those of the revision that arrived.
+func (w *World) NewConfig() []v1alpha1.ConfigCopy {
+	if w.Arrived == nil {
+		return w.Config.Wanted
+	}
+	return slices.Concat(w.Config.Wanted, w.Arrived.Config)
 }
 
 // Copy is a copy, or a foreign object with its name.
@@ -115,33 +123,28 @@ type Revision struct {
 	Config []v1alpha1.ConfigCopy
 }
 
-// KnownRevisions returns the revisions that the status records. Rotations can make several of them equal
-// to the spec, and then the first one counts. A halted candidate is first, so that it stays halted.
-func (w *World) KnownRevisions() (known []Revision) {
-	st := &w.Release.Status
-	if a := st.Active; a != nil {
-		known = append(known, Revision{a.RevisionHash, a.Config})
+// KnownRevisions returns the revisions in a status. Rotations can make several of them equal to the spec, and then
+// the first one counts. A halted candidate is first, so that it stays halted.
+func (w *World) KnownRevisions(st *v1alpha1.ReleaseStatus) (known []Revision) {
+	for _, r := range st.Promoted() {
+		known = append(known, Revision{r.RevisionHash, r.Config})
 	}
 	if c := st.Candidate; c != nil {
-		if known = append(known, Revision{c.RevisionHash, c.Config}); c.Halted != nil {
-			slices.Reverse(known)
+		at := 0
+		if st.Active != nil && c.Halted == nil {
+			at = 1
 		}
+		known = slices.Insert(known, at, Revision{c.RevisionHash, c.Config})
 	}
-	if st.Switch.InFlight() {
-		known = append(known, Revision{st.Switch.To.RevisionHash, st.Switch.To.Config})
-	}
-	if p := st.Previous; p != nil {
-		known = append(known, Revision{p.RevisionHash, p.Config})
-	}
-	for _, stored := range w.StoredRevisions(st.Active) {
-		known = append(known, Revision{stored.RevisionHash, stored.Config})
+	if arrived := w.Stored(st.Arrived); arrived != nil {
+		known = append(known, Revision{arrived.Hash(), arrived.Config})
 	}
 	return known
 }
 
 // RotatingCopies returns the rotating copies of all known revisions, each once.
 func (w *World) RotatingCopies() (copies []v1alpha1.ConfigCopy) {
-	for _, revision := range w.KnownRevisions() {
+	for _, revision := range w.KnownRevisions(&w.Release.Status) {
 		for _, c := range revision.Config {
 			if c.Rotates && !slices.Contains(copies, c) {
 				copies = append(copies, c)

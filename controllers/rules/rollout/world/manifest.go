@@ -16,8 +16,8 @@ type Manifest struct {
 	Selector map[string]string
 	// Ports is nil unless the Service has others.
 	Ports v1alpha1.ServicePorts
-	// Served is what the ports that the Service has add to the hash of a revision.
-	Served string
+	// Wanted and Served are what the ports of the manifest and those of the Service add to the hash of a revision.
+	Wanted, Served string
 	// OperatorEntry is the position of the operator's entry in metadata.managedFields, from 1, or 0.
 	OperatorEntry int
 }
@@ -31,15 +31,6 @@ func (w *World) SpecServices() []v1alpha1.RoutedService {
 		}
 	}
 	return services
-}
-
-// WithServedPorts adds the ports that the Services have to the hash of a spec.
-func (w *World) WithServedPorts(of string) string {
-	ports := map[string]string{}
-	for _, svc := range w.Services {
-		ports[svc.Name] = svc.Manifest.Served
-	}
-	return servicespec.AddPorts(of, w.Spec().Services, ports)
 }
 
 // AwaitsPorts reports whether the next promotion gives a Service the ports of its manifest.

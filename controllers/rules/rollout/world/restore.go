@@ -6,6 +6,8 @@ package world
 import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/revision"
+	corev1 "k8s.io/api/core/v1"
 )
 
 // Restore is the revision from a backup that the Services select.
@@ -13,8 +15,8 @@ type Restore struct {
 	Color v1alpha1.Color
 	// Config are the copies that its Pods use, with the hashes of their data in this cluster.
 	Config []v1alpha1.ConfigCopy
-	// Parts are the workers and CronJobs that run.
-	Parts []v1alpha1.Part
+	// Stored is the revision that the backup has for the Deployment of that color, or nil.
+	Stored *revision.Stored
 	// Missing is a copy that the backup did not have, or the zero value.
 	Missing v1alpha1.ConfigRef
 	// Confirmed is the digest that the user ConfirmedBy has confirmed, verified by its receipt.
@@ -26,8 +28,8 @@ type Restore struct {
 //guard:i1
 func (w *World) FromBackup(c v1alpha1.Color) bool {
 	workload := w.Workload(c)
-	from := digest.OriginOf(workload.Template).Release
-	return workload.Exists && !workload.Foreign && from != "" && from != w.Origin.Release
+	from := digest.OriginOf(workload.Template)
+	return workload.Exists && !workload.Foreign && from != "" && from != digest.Origin(string(w.Release.UID))
 }
 
 // RestoredColor returns the color from a backup that had the traffic last, or is empty. The Services tell, because
@@ -54,4 +56,35 @@ func (w *World) RestoredColor() (color v1alpha1.Color) {
 		}
 	}
 	return color
+}
+
+// Restored returns the revision that the Deployment of a backup runs, without its ConfigMaps, Secrets and Services. If the
+// backup lacks that revision, the objects say what runs. Checks and settings then have their defaults, because nobody
+// may have approved those of the spec.
+//
+//guard:i1
+func (w *World) Restored() revision.Revision {
+	r := revision.Resolve(w.Owner(), v1alpha1.ReleaseSpec{ObservationSeconds: 600, ProgressDeadlineSeconds: 600}, "", revision.Objects{})
+	r.Workloads = []v1alpha1.Workload{{Kind: v1alpha1.BlueGreen}}
+	for _, have := range w.Parts {
+		if have.Exists && have.Labeled && have.Hash != "" {
+			content := have.Content.DeepCopy()
+			content.Name = have.ID.Name
+			WithoutMarks(content.Pod())
+			r.Workloads = append(r.Workloads, *content)
+		}
+	}
+	if stored := w.Restore.Stored; stored != nil {
+		r = stored.Revision
+		r.Owner, r.Number, r.Adopted = w.Owner(), 0, nil
+	}
+	return r.WithTemplate(w.Workload(w.Restore.Color).Template)
+}
+
+// WithoutMarks removes the labels and annotations that the operator writes for one Deployment.
+func WithoutMarks(template *corev1.PodTemplateSpec) {
+	for _, key := range []string{v1alpha1.RestartsAnnotation, v1alpha1.WrittenAnnotation, v1alpha1.ApprovedKeysAnnotation, v1alpha1.OriginAnnotation} {
+		delete(template.Annotations, key)
+	}
+	delete(template.Labels, v1alpha1.ContentLabel)
 }

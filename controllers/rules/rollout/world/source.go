@@ -13,8 +13,8 @@ import (
 // Source is a Deployment from which a Release takes its Pod template. The operator pauses it. Kubernetes creates no
 // ReplicaSet for a paused Deployment, so it runs nothing once the operator has deleted the old ones.
 type Source struct {
-	// TemplateSource is the zero value if the Deployment is missing or unusable. World.Problems then says why.
-	v1alpha1.TemplateSource
+	// Name and Hash are empty if the object is missing or unusable. World.Problems then says why.
+	Name, Hash string
 	// CronJob is true if the object is a CronJob. Paused then means that it is suspended.
 	CronJob    bool
 	UID        string
@@ -35,8 +35,12 @@ type Source struct {
 	ReplicaSets []ReplicaSet
 	// Ending is true while a deleted ReplicaSet waits for its Pods to end.
 	Ending bool
-	// HasRun is true if a CronJob has ever started a Job.
-	HasRun bool
+	// Ran is what the source of a part ran before the Release arrived, and RanHash is its hash. It is nil if a
+	// Deployment has no ReplicaSet, or if a CronJob has never started a Job.
+	Ran     *v1alpha1.Workload
+	RanHash string
+	// HasJob is true while a Job of a CronJob runs.
+	HasJob bool
 }
 
 // PartSource is the object from which a worker or CronJob takes its content.
@@ -54,10 +58,26 @@ func (w *World) SourceOfPart(name string) Source {
 }
 
 // OldPodsRemain reports whether the Deployment that a worker comes from may still run Pods of its own.
-func (w *World) OldPodsRemain(part v1alpha1.Part) bool {
-	return part.Kind == v1alpha1.PartWorker && part.Source.Name != "" && slices.ContainsFunc(w.PartSources, func(s PartSource) bool {
-		return !s.CronJob && s.Name == part.Source.Name && (!s.Held() || s.Ending || len(s.ReplicaSets) > 0)
+func (w *World) OldPodsRemain(part *v1alpha1.Workload) bool {
+	return part.Kind == v1alpha1.PartWorker && part.Source != "" && slices.ContainsFunc(w.PartSources, func(s PartSource) bool {
+		return !s.CronJob && s.Name == part.Source && (!s.Held() || s.Ending || len(s.ReplicaSets) > 0)
 	})
+}
+
+// Ref identifies the object and its content.
+func (s Source) Ref() v1alpha1.Source {
+	return v1alpha1.Source{ConfigRef: v1alpha1.ConfigRef{Kind: s.Kind(), Name: s.Name}, Hash: s.Hash}
+}
+
+// Sources returns the objects in the workloadRefs of the spec. That of the blue/green workload is first.
+func (w *World) Sources() (all []v1alpha1.Source) {
+	if w.Spec().WorkloadRef != nil {
+		all = append(all, w.Source.Ref())
+	}
+	for _, s := range w.PartSources {
+		all = append(all, s.Ref())
+	}
+	return all
 }
 
 // SourceGenerations is the sum of the generations of all sources. It grows with each change of one of them.

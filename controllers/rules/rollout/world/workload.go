@@ -10,6 +10,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/restart"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 	corev1 "k8s.io/api/core/v1"
@@ -63,13 +64,17 @@ type AdoptedDeployment struct {
 	Workload
 	// PodTemplateHash is the label pod-template-hash of its Pods. Template does not have that label.
 	PodTemplateHash string
-	// Config are the copies of ConfigMaps and Secrets for a copy of these Pods. Missing says
-	// which cannot be copied.
-	Config  []v1alpha1.ConfigCopy
+	// Stranger names another workload with Pods that a Service of the Release selects too, or is empty.
+	Stranger string
+}
+
+// Arrived is the revision that ran when the Release arrived. Its Images are those that the old Pods report.
+type Arrived struct {
+	revision.Revision
+	// Missing says which of its ConfigMaps and Secrets the operator cannot copy.
 	Missing []string
-	// Images are the tags of Template with the digests that its Pods run. The operator reads them only if it may start no Pod
-	// to find that out.
-	Images []string
+	// Pruned are the copies whose original somebody has deleted, and that the spec no longer uses.
+	Pruned []v1alpha1.ConfigCopy
 }
 
 // Pod is one Pod of a color.

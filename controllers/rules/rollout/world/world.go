@@ -12,8 +12,8 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/otherworkloads"
 	"github.com/countersign/countersign/controllers/rules/provenance"
 )
 
@@ -31,8 +31,6 @@ type World struct {
 	// RevisionHash identifies the spec of this Release with the data of its ConfigMaps and Secrets.
 	// SpecHash identifies the spec alone.
 	RevisionHash, SpecHash string
-	// Origin is what the operator writes to a template that it makes from the spec.
-	Origin digest.Origin
 	// Restore is nil unless the Release comes from a backup, and has no active revision yet.
 	Restore *Restore
 	// Cluster is the id of the cluster, part of every digest.
@@ -91,13 +89,14 @@ type World struct {
 	Autoscaler   Autoscaler
 	// Results of the checks.
 	Results []CheckResult
-	// Records are the records of promoted revisions.
-	Records []StoredRecord
-	// SpecParts are the workers and CronJobs of the spec, in the order of its Parts.
-	SpecParts []v1alpha1.Part
-	// Parts are the objects that run parts, and PartRecords store their contents.
-	Parts       []Part
-	PartRecords []PartRecord
+	// Revisions are the ControllerRevisions of the Release.
+	Revisions []RevisionObject
+	// Arrived is what the sources ran when the Release arrived. It is nil if they ran nothing, and after the first promotion.
+	Arrived *Arrived
+	// OtherWorkloads says which Pods the policies refuse without a Release.
+	OtherWorkloads otherworkloads.Rules
+	// Parts are the objects that run parts.
+	Parts []Part
 	// PartCopies are the copies of ConfigMaps and Secrets that these objects, their Jobs or their Pods still use.
 	PartCopies []v1alpha1.ConfigRef
 	// PartsWritten has the Fingerprint of the last write of this process to each part.
@@ -128,6 +127,8 @@ type Written struct {
 	Sent, Stored string
 	// LostDigest is the container whose image lost its digest in admission, or empty.
 	LostDigest string
+	// Digest is that of the stored revision that the template comes from, or empty for a candidate.
+	Digest string
 	// RevisionNumber is the revision number of the candidate that the write was for, or 0.
 	RevisionNumber int64
 	Time           time.Time

@@ -43,7 +43,7 @@ func List(names []string) string { return strings.Join(names, ", ") }
 
 // Describe names a revision for people: its color and short digest. Without Services, its number replaces the color.
 func Describe(r v1alpha1.Revision) string {
-	if len(r.Services) == 0 && len(r.Parts) > 0 {
+	if r.TemplateHash == "" {
 		return fmt.Sprintf("revision %d (%s)", r.RevisionNumber, Short(r.Digest))
 	}
 	return fmt.Sprintf("%s (%s)", r.Color, Short(r.Digest))

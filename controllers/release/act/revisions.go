@@ -1,0 +1,37 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package act
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/revision"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// storeRevision creates the ControllerRevision of a revision. If an object with this name exists, it stays as it is:
+// each reader verifies the data.
+func (a *Actor) storeRevision(ctx context.Context, rel *v1alpha1.Release, r effect.StoreRevision) error {
+	owners, err := a.owners(ctx, rel)
+	if err != nil {
+		return err
+	}
+	stored := &appsv1.ControllerRevision{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: rel.Namespace, Name: revision.ObjectName(rel.Name, r.Digest), OwnerReferences: owners,
+			Labels: inherit(rel, nil, map[string]string{v1alpha1.ReleaseLabel: rel.Name, v1alpha1.RevisionLabel: r.Label}),
+		},
+		Data: runtime.RawExtension{Raw: []byte(r.Content)}, Revision: r.Number,
+	}
+	if err := a.Client.Create(ctx, stored); client.IgnoreAlreadyExists(err) != nil {
+		return fmt.Errorf("create ControllerRevision %s/%s: %w", rel.Namespace, stored.Name, err)
+	}
+	return nil
+}

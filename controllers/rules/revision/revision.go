@@ -1,0 +1,157 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package revision has the one value that says what a revision is. Approvers see it, the digest covers it, the
+// operator runs it, and the archive keeps it:
+//
+//	spec, sources, ports, ConfigMaps --Resolve--> Revision --Seal--> Stored --> ControllerRevision, AuditRecord
+//	                                                 |                  |
+//	                                               Hash               Digest
+//
+// A revision has two identities. Hash identifies what people wrote, so the operator can tell at once whether an
+// apply is new, is active, or goes back one step. Digest is what people vote on. It also covers what only becomes
+// known later: the number of the candidate, the images behind the tags, and the Pod template after admission.
+//
+// The digest covers the UID of the Release and the number, so a vote is valid for one candidate only. It does not cover
+// the policies, because their owners are trusted: the policies at the switch judge the votes. It does not cover
+// attestations either, so a late attestation ends no vote.
+//
+// The name of the ControllerRevision follows from the digest, and each reader verifies the content. So it does not matter
+// who wrote that object. An admission policy only keeps people from deleting it.
+package revision
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
+	corev1 "k8s.io/api/core/v1"
+)
+
+// Revision is everything that people approve. Its JSON is the text behind the digest. Nothing may change a Revision
+// that others can see, and its fields share their memory with the objects that it was resolved from.
+type Revision struct {
+	// Kind is the version of this format. If existing revisions must be approved again, increase it.
+	Kind string `json:"kind"`
+	Owner
+	// Number counts the candidates of the Release, so people vote again if somebody restores an earlier spec. It is 0
+	// for what already ran when the Release arrived, or when somebody restored it.
+	Number int64 `json:"number,string"`
+	// Spec has the Services, steps, checks and settings. Its checks have the content of their CheckTemplates.
+	Spec v1alpha1.ReleaseSpec `json:"spec"`
+	// Workloads are as people wrote them. Only the blue/green one of a candidate is as its Deployment has it.
+	Workloads []v1alpha1.Workload `json:"workloads"`
+	Services  []Service           `json:"services"`
+	// Config are the ConfigMaps and Secrets that the operator copies.
+	Config []v1alpha1.ConfigCopy `json:"config"`
+	// Images are the tags whose digest a Pod has shown, each as NAME:TAG@sha256:….
+	Images []string `json:"images"`
+	// SpecHash and Sources identify the Release and the objects in its workloadRefs, as their authors wrote them.
+	SpecHash string            `json:"specHash"`
+	Sources  []v1alpha1.Source `json:"sources"`
+	// Adopted is what ran before the first promotion, if the approval also makes it the rollback target.
+	Adopted *Revision `json:"adopted,omitempty"`
+}
+
+const kind = "countersign.dev/revision/v1"
+
+// Owner is the Release of a revision. All fields are required, because an approval is valid for one object only.
+type Owner struct {
+	Cluster   string `json:"cluster"`
+	Namespace string `json:"namespace"`
+	Name      string `json:"name"`
+	UID       string `json:"uid"`
+}
+
+// Service is a Service of a revision, with the ports that it has while the revision is active.
+type Service struct {
+	Name  string               `json:"name"`
+	Ports []corev1.ServicePort `json:"ports"`
+	// PortsHash is from servicespec.Revision. It is empty for the ports that the Service began with.
+	PortsHash string `json:"portsHash,omitempty"`
+}
+
+// Objects are what a revision takes from other objects than its Release.
+type Objects struct {
+	Sources  []v1alpha1.Source
+	Services []Service
+	Config   []v1alpha1.ConfigCopy
+}
+
+// Resolve returns the revision of a spec, which must have the content of its workloadRefs and CheckTemplates. specHash
+// is that of the spec without this content.
+//
+//guard:i1
+func Resolve(owner Owner, spec v1alpha1.ReleaseSpec, specHash string, objects Objects) Revision {
+	r := Revision{
+		Kind: kind, Owner: owner, Spec: digest.ApprovedSpec(spec), Workloads: spec.Workloads(),
+		Services: slices.Clone(objects.Services), Config: objects.Config, SpecHash: specHash, Sources: objects.Sources,
+	}
+	r.Spec.Template, r.Spec.WorkloadRef, r.Spec.Workers, r.Spec.CronJobs = corev1.PodTemplateSpec{}, nil, nil, nil
+	for i := range r.Services {
+		r.Services[i].Ports = digest.ApprovedPorts(r.Services[i].Ports)
+	}
+	return r
+}
+
+// Hash identifies what people wrote, with 32 lower-case hex digits. A new CheckTemplate does not change it, or each
+// stable Release would get a candidate. It includes the UID, so a Release never takes the Pods of another one for its own.
+//
+//guard:i1
+func (r *Revision) Hash() string {
+	sum := sha256.New()
+	fmt.Fprintf(sum, "%s %q %q %q", kind, r.UID, r.SpecHash, r.Sources)
+	for _, s := range r.Services {
+		if s.PortsHash != "" {
+			fmt.Fprintf(sum, " %q=%q", s.Name, s.PortsHash)
+		}
+	}
+	for _, c := range r.Config {
+		fmt.Fprintf(sum, " %#v", c)
+	}
+	return hex.EncodeToString(sum.Sum(nil)[:16])
+}
+
+// Workload returns a workload, or nil. It is nil for a nil revision, too.
+func (r *Revision) Workload(kind v1alpha1.PartKind, name string) *v1alpha1.Workload {
+	if r == nil {
+		return nil
+	}
+	if i := slices.IndexFunc(r.Workloads, func(w v1alpha1.Workload) bool { return w.Kind == kind && w.Name == name }); i >= 0 {
+		return &r.Workloads[i]
+	}
+	return nil
+}
+
+// Parts returns the workers and CronJobs.
+func (r *Revision) Parts() []v1alpha1.Workload {
+	return slices.DeleteFunc(slices.Clone(r.Workloads), func(w v1alpha1.Workload) bool { return w.Kind == v1alpha1.BlueGreen })
+}
+
+// WithTemplate returns the revision with the Pod template of a color's Deployment. So approvals cover what other
+// admission controllers have added to it.
+//
+//guard:i1
+func (r Revision) WithTemplate(deployed corev1.PodTemplateSpec) Revision {
+	r.Workloads = slices.Clone(r.Workloads)
+	if main := r.Workload(v1alpha1.BlueGreen, ""); main != nil {
+		main.Template = digest.ApprovedTemplate(deployed)
+	}
+	return r
+}
+
+// Render returns a copy of a workload that uses the copies and the image digests of the revision. Each Deployment and
+// CronJob of the operator gets its content from here.
+//
+//guard:i1
+func (r *Revision) Render(w *v1alpha1.Workload) *v1alpha1.Workload {
+	w = w.DeepCopy()
+	configcopy.Rewrite(w.Pod(), r.Config)
+	speccheck.UsePinned(w.Pod(), r.Images)
+	return w
+}

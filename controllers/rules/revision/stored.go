@@ -1,0 +1,93 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package revision
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/gowebpki/jcs"
+	"k8s.io/utils/ptr"
+)
+
+// Stored is a revision with its canonical JSON, and the digest of that text.
+type Stored struct {
+	Revision
+	// Digest is "sha256:" and 64 lower-case hex digits.
+	Content, Digest string
+}
+
+// People can write ControllerRevisions, and an empty container of two bytes takes a kilobyte of memory. So a revision
+// has limits for its size and for the number of its JSON objects.
+const maxBytes, maxObjects = 512 << 10, 1 << 14
+
+//guard:i18
+func bounded(content []byte) error {
+	if len(content) > maxBytes || bytes.Count(content, []byte("{")) > maxObjects {
+		return fmt.Errorf("it has more than %d KiB or %d JSON objects; move large values into ConfigMaps", maxBytes>>10, maxObjects)
+	}
+	return nil
+}
+
+// Seal computes the digest. It returns an error if the revision lacks its owner, is too large, or has no canonical JSON.
+//
+//guard:i1
+func (r *Revision) Seal() (*Stored, error) {
+	if slices.Contains([]string{r.Cluster, r.Namespace, r.Name, r.UID}, "") {
+		return nil, fmt.Errorf("its Release is not known: %+v", r.Owner)
+	}
+	content, err := digest.Content(r)
+	if err = cmp.Or(err, bounded(content)); err != nil {
+		return nil, err
+	}
+	return &Stored{Revision: *r, Content: string(content), Digest: digest.OfContent(string(content))}, nil
+}
+
+// Decode reads the data of a ControllerRevision or the content in an AuditRecord. The data can have any notation, because
+// the API server and backup tools encode it again. Compare the Digest of the result with the one that you expect.
+//
+//guard:i1
+func Decode(data []byte) (*Stored, error) {
+	if err := bounded(data); err != nil {
+		return nil, err
+	}
+	content, err := jcs.Transform(data)
+	if err != nil {
+		return nil, err
+	}
+	s := &Stored{Content: string(content), Digest: digest.OfContent(string(content))}
+	if err := json.Unmarshal(content, &s.Revision); err != nil || s.Kind != kind {
+		return nil, cmp.Or(err, fmt.Errorf("its kind is %.64q, and not %s", s.Kind, kind))
+	}
+	return s, nil
+}
+
+// ObjectName returns the name of the ControllerRevision that stores a digest. With an empty digest, it returns
+// what all these names of a Release begin with.
+func ObjectName(release, digest string) string {
+	return fmt.Sprintf("%s.countersign-revision-%.32s", release, strings.TrimPrefix(digest, "sha256:"))
+}
+
+// Status returns what the status of a Release keeps of a promoted revision. The caller adds the color and the Services.
+//
+//guard:i1
+func (s *Stored) Status() v1alpha1.Revision {
+	spec := &s.Spec
+	st := v1alpha1.Revision{
+		Digest: s.Digest, RevisionHash: s.Hash(), RevisionNumber: s.Number, SpecHash: s.SpecHash, Sources: s.Sources, Config: s.Config, Images: s.Images,
+		Irreversible: spec.Irreversible, ObservationSeconds: spec.ObservationSeconds, OverlapSeconds: spec.OverlapSeconds,
+		ScaleDownDelaySeconds: ptr.Deref(spec.ScaleDownDelaySeconds, 3600), ReadinessGraceSeconds: ptr.Deref(spec.ReadinessGraceSeconds, 15),
+		MinReadySeconds: spec.MinReadySeconds, ProgressDeadlineSeconds: spec.ProgressDeadlineSeconds,
+	}
+	if spec.Checks != nil {
+		st.AfterSwitch = spec.Checks.AfterSwitch
+	}
+	return *st.DeepCopy()
+}

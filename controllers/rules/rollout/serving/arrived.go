@@ -1,0 +1,121 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package serving
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/revision"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
+)
+
+// What runs when a Release arrives is a revision like any other. The operator stores it at once, with copies of its
+// ConfigMaps and Secrets, so later changes of these do not reach it. The digest of the first candidate includes that
+// revision if the two differ. So it becomes the rollback target only through an approval that showed it.
+
+// FirstTarget returns the revision that the approval of the first candidate makes its rollback target, or nil.
+func (s *State) FirstTarget() *revision.Revision {
+	if s.firstTarget == nil {
+		return nil
+	}
+	return &s.firstTarget.Revision
+}
+
+// keepArrived stores the revision that ran when the Release arrived, and decides whether it becomes a rollback target.
+//
+//guard:i1
+func (s *State) keepArrived() {
+	switch {
+	case s.Active != nil:
+		s.arrived = ""
+	case s.busy() || len(s.Problems) > 0 || s.Ungoverned:
+	case s.Arrived == nil:
+		s.arrived = ""
+		s.noteCopy("")
+	default:
+		s.WakeBy(s.Now.Add(world.PollInterval)) // no watch reports its Pods, ConfigMaps and Secrets
+		s.storeArrived()
+		s.restorePruned()
+	}
+}
+
+//guard:i1
+func (s *State) storeArrived() {
+	arrived, err := s.Seal(s.Arrived.Revision, s.arrived)
+	problems := s.arrivedProblems(err)
+	if len(problems) == 0 && s.CopyConfig(arrived.Config) && s.Store(arrived, arrived.Hash()) {
+		s.arrived = arrived.Digest
+	}
+	hash := s.Arrived.Hash()
+	switch serves := s.Colorless() || s.AdoptedDeployment.Exists && s.Adopted != nil && len(s.Adopted.Services) > 0; {
+	case hash == s.RevisionHash || !serves:
+		hash = ""
+	case len(problems) > 0:
+		s.Block(v1alpha1.ReasonAdoptedUnusable, "The operator cannot copy what ran before the Release for a rollback: %s", problems[0])
+	case s.insecure():
+		hash = ""
+	default:
+		s.firstTarget = arrived
+	}
+	s.noteCopy(hash)
+}
+
+// noteCopy records which revision the copy of the old Pods has to run.
+func (s *State) noteCopy(hash string) {
+	if s.Adopted != nil && s.Adopted.RevisionHash != hash {
+		s.Adopted.RevisionHash, s.Adopted.CopyTemplateHash = hash, ""
+	}
+}
+
+// arrivedProblems says why the operator cannot run the revision that arrived. Nobody has validated the template of a ReplicaSet.
+//
+//guard:i1
+func (s *State) arrivedProblems(unsealed error) []string {
+	problems := slices.Clone(s.Arrived.Missing)
+	if unsealed != nil {
+		problems = append(problems, unsealed.Error())
+	}
+	if n := len(s.Arrived.Config); n > speccheck.MaxCopies {
+		problems = append(problems, fmt.Sprintf("it uses %d ConfigMaps and Secrets, but the operator can copy only %d; combine some of them", n, speccheck.MaxCopies))
+	}
+	spec, _, _ := s.ArrivedSpec()
+	spec.Config = nil // it may name what only the candidate uses
+	return append(problems, speccheck.Problems(spec)...)
+}
+
+// insecure reports whether the old Pods violate the Pod Security level of a policy. A block would leave no way to replace them.
+//
+//guard:i1
+func (s *State) insecure() bool {
+	level, policy := approval.RequiresPodSecurity(s.Policies)
+	spec, _, _ := s.ArrivedSpec()
+	if level == "" || len(speccheck.InsecurePods(spec, level)) == 0 {
+		return false
+	}
+	s.Warn("The old Pods do not meet the Pod Security level %s of policy %s, so the first promotion has no rollback", level, policy).
+		Advise("Promote the security settings alone, before other changes")
+	return true
+}
+
+// restorePruned creates a ConfigMap or Secret again that a tool has deleted, because the manifests have moved on. Without it,
+// Kubernetes could not replace an old Pod. It ends with the old ReplicaSets.
+func (s *State) restorePruned() {
+	var owners []effect.Ref
+	for _, source := range append([]world.PartSource{{Source: s.Source}}, s.PartSources...) {
+		for _, set := range source.ReplicaSets {
+			owners = append(owners, effect.Ref{Kind: effect.ReplicaSet, Name: set.Name, UID: set.UID})
+		}
+	}
+	for _, c := range s.Arrived.Pruned {
+		if len(owners) > 0 && s.CopyUsable(c) {
+			s.DoLater(effect.RestoreOriginal{ConfigCopy: c, Owners: owners})
+			s.Note(true, effect.NoticeConfigRestored, fmt.Sprintf("Somebody deleted %s %s, which the old Pods use until the first promotion. The operator restores it from its copy", c.Kind, c.Name))
+		}
+	}
+}

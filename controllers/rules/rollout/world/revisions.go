@@ -1,0 +1,122 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package world
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/revision"
+	"k8s.io/apimachinery/pkg/api/equality"
+)
+
+// RevisionObject is a ControllerRevision with the name of a stored revision.
+type RevisionObject struct {
+	Name, UID string
+	// Stored is nil unless the status has its digest. Invalid is true if its data does not have that digest.
+	Stored  *revision.Stored
+	Invalid bool
+	// Earlier is true if it belongs to another Release with the same name, as in a backup.
+	Earlier bool
+}
+
+// RevisionObject returns the object that has the name for a digest, or nil.
+func (w *World) RevisionObject(digest string) *RevisionObject {
+	name := revision.ObjectName(w.Release.Name, digest)
+	if i := slices.IndexFunc(w.Revisions, func(o RevisionObject) bool { return o.Name == name }); i >= 0 {
+		return &w.Revisions[i]
+	}
+	return nil
+}
+
+// Stored returns the stored revision with a digest, or nil.
+//
+//guard:i1
+func (w *World) Stored(digest string) *revision.Stored {
+	if o := w.RevisionObject(digest); o != nil {
+		return o.Stored
+	}
+	return nil
+}
+
+// Seal computes the digest of a revision, unless it equals the stored one with the digest that it had before.
+//
+//guard:i1
+func (w *World) Seal(r revision.Revision, before string) (*revision.Stored, error) {
+	if s := w.Stored(before); s != nil && equality.Semantic.DeepEqual(&s.Revision, &r) {
+		return s, nil
+	}
+	return r.Seal()
+}
+
+// Owner identifies the Release in its revisions.
+func (w *World) Owner() revision.Owner {
+	return revision.Owner{Cluster: w.Cluster, Namespace: w.Release.Namespace, Name: w.Release.Name, UID: string(w.Release.UID)}
+}
+
+// Newest returns the revision of the current spec, with the ports in the manifests of its Services.
+//
+//guard:i1
+func (w *World) Newest() revision.Revision {
+	objects := revision.Objects{Sources: w.Sources(), Config: w.Config.Wanted}
+	for _, ref := range w.SpecServices() {
+		svc := cmp.Or(w.Service(ref.Name), &Service{})
+		objects.Services = append(objects.Services, revision.Service{Name: ref.Name, Ports: ref.ApprovedPorts(svc.Ports), PortsHash: svc.Manifest.Wanted})
+	}
+	return revision.Resolve(w.Owner(), *w.Spec(), w.SpecHash, objects)
+}
+
+// ServedPorts returns Services with the ports that they have now.
+func (w *World) ServedPorts(refs []v1alpha1.ServiceRef) (services []revision.Service) {
+	for _, ref := range refs {
+		svc := cmp.Or(w.Service(ref.Name), &Service{})
+		services = append(services, revision.Service{Name: ref.Name, Ports: digest.ApprovedPorts(svc.Ports), PortsHash: svc.Manifest.Served})
+	}
+	return services
+}
+
+// Content returns what a promoted revision runs. If its ControllerRevision is lost, the spec can still have the same
+// content. Otherwise the result is nil.
+//
+//guard:i19
+func (w *World) Content(of *v1alpha1.Revision) *revision.Revision {
+	if s := w.Stored(of.Digest); s != nil {
+		return &s.Revision
+	}
+	if of.RevisionHash != w.RevisionHash {
+		return nil
+	}
+	r := w.Newest()
+	r.Number, r.Images = of.RevisionNumber, of.Images
+	return &r
+}
+
+// ArrivedSpec returns the spec with the content that its sources ran when the Release arrived, and with the hashes of that
+// content. ran is false if none of them ran anything. A part keeps the content that the operator first stored for it.
+//
+//guard:i19
+func (w *World) ArrivedSpec() (spec v1alpha1.ReleaseSpec, sources []v1alpha1.Source, ran bool) {
+	spec, sources = *w.Spec(), w.Sources()
+	spec.Workers, spec.CronJobs = slices.Clone(spec.Workers), slices.Clone(spec.CronJobs)
+	spec.Steps, spec.Checks, spec.Irreversible = nil, nil, false // people wrote these for the candidate
+	if old := w.AdoptedDeployment; old.TemplateHash != "" {
+		spec.Template, sources[0].Hash, ran = old.Template, old.TemplateHash, true
+	}
+	was := cmp.Or(w.Stored(w.Release.Status.Arrived), &revision.Stored{})
+	for _, source := range w.PartSources {
+		if source.Ran == nil {
+			continue
+		}
+		same := func(s v1alpha1.Source) bool { return s.ConfigRef == source.Ref().ConfigRef }
+		content, hash := source.Ran, source.RanHash
+		if first := was.Workload(content.Kind, source.Part); first != nil && first.Source == source.Name {
+			content, hash = first, was.Sources[slices.IndexFunc(was.Sources, same)].Hash
+		}
+		spec.SetPart(source.Part, *content)
+		sources[slices.IndexFunc(sources, same)].Hash, ran = hash, true
+	}
+	return spec, sources, ran
+}
