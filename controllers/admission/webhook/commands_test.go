@@ -35,7 +35,7 @@ var earlier = "sha256:" + strings.Repeat("3", 64)
 func onlyStored(t *testing.T, irreversible bool) *v1alpha1.Release {
 	return canRollBack(t, func(rel *v1alpha1.Release) {
 		rel.Status.Previous = nil
-		rel.Status.Active.Replaced, rel.Status.Active.ReplacedHash, rel.Status.Active.Irreversible = earlier, "hash", irreversible
+		rel.Status.Active.Replaced, rel.Status.Active.Retired, rel.Status.Active.Irreversible = earlier, &v1alpha1.Revision{Digest: earlier}, irreversible
 	})
 }
 
@@ -159,7 +159,7 @@ func TestUndoRequest(t *testing.T) {
 		rel := onlyStored(t, false)
 		notes(v1alpha1.RollbackAnnotation, candidate, rollbackBy, "erin@corp")(rel)
 		st := &rel.Status
-		st.Active.ReplacedHash, st.Candidate.RevisionHash, st.Candidate.Halted = "", "r2", &v1alpha1.HaltedStatus{Reason: v1alpha1.ReasonRolledBack}
+		st.Active.Retired, st.Candidate.RevisionHash, st.Candidate.Halted = nil, "r2", &v1alpha1.HaltedStatus{Reason: v1alpha1.ReasonRolledBack}
 		st.RolledBack = &v1alpha1.RolledBackStatus{Revision: v1alpha1.Revision{Digest: candidate, RevisionHash: "r2"}, UndoDeadline: &metav1.Time{Time: noon().Add(time.Second)}}
 		change(st)
 		return rel

@@ -16,6 +16,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/act"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/servicespec"
@@ -395,7 +396,7 @@ func TestFence(t *testing.T) {
 
 func TestApplyingADeployment(t *testing.T) {
 	c := newCluster(t)
-	c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3, MinReadySeconds: 5, ProgressDeadlineSeconds: 600})
+	c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3, Template: release().Spec.Template, MinReadySeconds: 5, ProgressDeadlineSeconds: 600})
 	d := get[appsv1.Deployment](c, "shop-blue")
 	if len(d.OwnerReferences) > 0 {
 		t.Errorf("I17: it goes with the Release: %v", d.OwnerReferences)
@@ -415,7 +416,7 @@ func TestApplyingADeployment(t *testing.T) {
 	if err := c.Update(t.Context(), d); err != nil {
 		t.Fatal(err)
 	}
-	again := effect.ApplyDeployment{Color: v1alpha1.Blue, Generation: 4, RevisionHash: "r2", Replicas: 2}
+	again := effect.ApplyDeployment{Color: v1alpha1.Blue, Generation: 4, RevisionHash: "r2", Replicas: 2, Template: rel.Spec.Template}
 	c.must(rel, again)
 	next := get[appsv1.Deployment](c, "shop-blue")
 	if next.Spec.Template.Spec.Containers[0].Image != "v2" || next.Spec.Template.Labels[v1alpha1.RevisionLabel] != "r2" || *next.Spec.Replicas != 2 {
@@ -476,8 +477,8 @@ func TestScale(t *testing.T) {
 func TestRefusedControllerRevisionDoesNotStopTheDeployment(t *testing.T) {
 	c := newCluster(t)
 	c.refuse = apierrors.NewForbidden(schema.GroupResource{}, "", errors.New("another policy"))
-	err := c.carry(release(), effect.CreateRecord{Name: "shop-1"}, effect.ApplyDeployment{Color: v1alpha1.Green}, effect.RoutePreview{Service: "shop", Preview: "late"})
-	if !act.IsRefused(err) || !slices.Equal(c.writes, []string{"create shop-1", "create shop-green"}) {
+	err := c.carry(release(), effect.StoreRevision{Stored: &revision.Stored{Digest: "1", Content: "{}"}}, effect.ApplyDeployment{Color: v1alpha1.Green}, effect.RoutePreview{Service: "shop", Preview: "late"})
+	if !act.IsRefused(err) || !slices.Equal(c.writes, []string{"create shop.countersign-revision-1", "create shop-green"}) {
 		t.Errorf("it wrote %v, and returned %v", c.writes, err)
 	}
 }

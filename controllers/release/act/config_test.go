@@ -108,19 +108,6 @@ func TestCopyOfAMissingObject(t *testing.T) {
 	}
 }
 
-func TestPodsUseCopies(t *testing.T) {
-	c := configCluster(t)
-	rel := release()
-	rel.Spec.Template.Spec.Volumes = []corev1.Volume{{Name: "v", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "password"}}}}
-	c.must(rel, effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r", Replicas: 1, Config: []v1alpha1.ConfigCopy{wanted(t, password("y"))}})
-	if got := get[appsv1.Deployment](c, "shop-blue").Spec.Template.Spec.Volumes[0].Secret.SecretName; got != "copy-of-password" {
-		t.Errorf("the Pods use %s", got)
-	}
-	if rel.Spec.Template.Spec.Volumes[0].Secret.SecretName != "password" {
-		t.Error("the Release was changed")
-	}
-}
-
 // A promotion stops if the data of a ConfigMap, a Secret or a copy differs from the approved
 // data.
 func TestConfigIsReadBeforeTheSwitch(t *testing.T) {

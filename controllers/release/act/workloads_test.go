@@ -87,7 +87,7 @@ func TestTemplatesAreUnpredictable(t *testing.T) {
 		seen := map[string]bool{}
 		for range 2 {
 			c := newCluster(t)
-			c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3, Template: &release().Spec.Template})
+			c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3, Template: release().Spec.Template})
 			seen[get[appsv1.Deployment](c, "shop-blue").Spec.Template.Annotations[v1alpha1.WrittenAnnotation]] = true
 		}
 		if len(seen) != 2 || seen[""] {
@@ -212,9 +212,9 @@ func TestErrors(t *testing.T) {
 // An earlier revision gets its own template, with the images that people approved.
 func TestDeploymentOfEarlierRevision(t *testing.T) {
 	c := newCluster(t)
-	template := &corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "shop:v1"}}}}
+	template := corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "shop:v1@sha256:1"}}}}
 	m := effect.ApplyDeployment{
-		Color: v1alpha1.Green, RevisionHash: "r0", Replicas: 1, Template: template, Images: []string{"shop:v1@sha256:1"},
+		Color: v1alpha1.Green, RevisionHash: "r0", Replicas: 1, Template: template,
 		MinReadySeconds: 30, ProgressDeadlineSeconds: 30, EndOld: true,
 	}
 	c.must(release(), m)
@@ -228,7 +228,7 @@ func TestDeploymentOfEarlierRevision(t *testing.T) {
 	if d.Spec.ProgressDeadlineSeconds != nil {
 		t.Error("its deadline is not after minReadySeconds, and the API server would refuse that")
 	}
-	if len(template.Labels) > 0 || template.Spec.Containers[0].Image != "shop:v1" {
+	if len(m.Template.Labels) > 0 {
 		t.Errorf("the record of the revision is now %+v", template)
 	}
 	m.Color, m.ProgressDeadlineSeconds = v1alpha1.Blue, 31

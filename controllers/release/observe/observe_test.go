@@ -18,7 +18,9 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/controllers/release/observe"
+	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -386,100 +388,84 @@ func TestServiceThatIsTooLarge(t *testing.T) {
 	}
 }
 
+// storedRevision returns a ControllerRevision with some members in its data, and its digest.
+func storedRevision(members string) (r *appsv1.ControllerRevision, of string) {
+	content := `{"kind":"countersign.dev/revision/v1",` + members + "}"
+	of = digest.OfContent(content)
+	r = &appsv1.ControllerRevision{ObjectMeta: meta(revision.ObjectName("shop", of), v1alpha1.ReleaseLabel, "shop"), Data: runtime.RawExtension{Raw: []byte(content)}}
+	r.UID = types.UID(of)
+	return r, of
+}
+
+func padding(bytes int) string { return `"name":"` + strings.Repeat("x", bytes) + `"` }
+
 // A DaemonSet copies the labels of its template to its ControllerRevisions. The operator must
 // not take these for its own, because it would delete them.
-func TestRecordsOfOthers(t *testing.T) {
-	rel := release()
-	record := func(name string, owner metav1.OwnerReference) client.Object {
-		m := meta(name, v1alpha1.ReleaseLabel, rel.Name)
-		m.OwnerReferences = []metav1.OwnerReference{owner}
-		return &appsv1.ControllerRevision{ObjectMeta: m, Data: runtime.RawExtension{Raw: []byte("{}")}}
-	}
-	daemons := metav1.OwnerReference{APIVersion: "apps/v1", Kind: "DaemonSet", Name: "x", UID: "x", Controller: new(true)}
-	s := see(t, record("ours", *metav1.NewControllerRef(rel, v1alpha1.GroupVersion.WithKind("Release"))), record("theirs", daemons))
+func TestControllerRevisionsOfOthersAreIgnored(t *testing.T) {
+	ours, _ := storedRevision(padding(1))
+	s := see(t, ours, &appsv1.ControllerRevision{ObjectMeta: meta("shop-1", v1alpha1.ReleaseLabel, "shop"), Data: ours.Data})
 	t.Run("sec/94", func(t *testing.T) {
-		if len(s.Records) != 1 || s.Records[0].Name != "ours" {
-			t.Errorf("it sees the records %+v", s.Records)
+		if len(s.Revisions) != 1 || s.Revisions[0].Name != ours.Name {
+			t.Errorf("it sees %+v", s.Revisions)
 		}
 	})
 }
 
-// People can write ControllerRevisions. Only small ones that the status names are decoded, because a large
-// one could use all memory of the operator.
-func TestLargeRecords(t *testing.T) {
+// Only small ControllerRevisions that the status names are decoded, because a large one could use all memory of the operator.
+func TestOnlySmallRevisionsOfTheStatusAreDecoded(t *testing.T) {
 	for name, tc := range map[string]struct {
-		data   string
-		known  bool
-		hashed bool
+		members                string
+		known, forged, decoded bool
 	}{
-		"in the status":      {"{}", true, true},
-		"not a record":       {`{"template":7}`, true, false},
-		"sec/175 unknown":    {"{}", false, false},
-		"sec/175 many parts": {`{"template":{"spec":{"containers":[{}` + strings.Repeat(",{}", 20000) + "]}}}", true, false},
-		"sec/175 large":      {`{"x":"` + strings.Repeat("x", 600<<10) + `"}`, true, false},
+		"in the status":      {members: padding(1), known: true, decoded: true},
+		"other data":         {members: padding(1), known: true, forged: true},
+		"not a revision":     {members: `"workloads":7`, known: true},
+		"sec/175 unknown":    {members: padding(1)},
+		"sec/175 many parts": {members: `"workloads":[{}` + strings.Repeat(",{}", 20000) + "]", known: true},
+		"sec/175 large":      {members: padding(600 << 10), known: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			rel := release()
-			if tc.known {
-				rel.Status.Active = &v1alpha1.ActiveStatus{StoredHash: "1"}
+			stored, of := storedRevision(tc.members)
+			if other, _ := storedRevision(padding(2)); tc.forged {
+				stored.Data = other.Data
 			}
-			m := meta("shop-1", v1alpha1.ReleaseLabel, rel.Name)
-			m.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(rel, v1alpha1.GroupVersion.WithKind("Release"))}
-			r := newReader(t, &appsv1.ControllerRevision{ObjectMeta: m, Data: runtime.RawExtension{Raw: []byte(tc.data)}})
-			if s := look(t, observer(r, r, &observe.Memory{}, key), rel); len(s.Records) != 1 || (s.Records[0].Hash != "") != tc.hashed {
-				t.Errorf("it sees %d records, hashed %v", len(s.Records), !tc.hashed)
+			if tc.known {
+				rel.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Digest: of}}
+			}
+			r := newReader(t, stored)
+			s := look(t, observer(r, r, &observe.Memory{}, key), rel)
+			if len(s.Revisions) != 1 || (s.Stored(of) != nil) != tc.decoded || s.Revisions[0].Invalid != (tc.known && !tc.decoded) {
+				t.Errorf("it sees %+v", s.Revisions)
 			}
 		})
 	}
 }
 
-// The cache does not have the data of large records. The operator then reads them from the API server.
-func TestRecordsWithoutData(t *testing.T) {
-	tooLarge := apierrors.NewRequestEntityTooLargeError("record")
+// The cache does not have the data of large revisions. The operator then reads it from the API server.
+func TestLargeRevisionsComeFromTheAPIServer(t *testing.T) {
 	for name, tc := range map[string]struct {
-		small bool
-		err   error
-		want  []string // the records that have a hash, or not
-		fails bool
+		bytes          int
+		err            error
+		decoded, fails bool
 	}{
-		"in the cache": {small: true, want: []string{"shop-1 hashed", "shop-2 hashed"}},
-		"live":         {want: []string{"shop-1 hashed", "shop-2 hashed"}},
-		"deleted":      {err: apierrors.NewNotFound(schema.GroupResource{}, "shop-1")},
-		"too large":    {err: tooLarge, want: []string{"shop-1", "shop-2"}},
-		"no answer":    {err: errBroken, fails: true},
+		"in the cache": {bytes: 1, err: errBroken, decoded: true},
+		"live":         {bytes: 16 << 10, decoded: true},
+		"deleted":      {bytes: 16 << 10, err: apierrors.NewNotFound(schema.GroupResource{}, "shop-1")},
+		"too large":    {bytes: 16 << 10, err: apierrors.NewRequestEntityTooLargeError("revision")},
+		"no answer":    {bytes: 16 << 10, err: errBroken, fails: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			rel := release()
-			records := func() (all []client.Object) {
-				for _, name := range []string{"shop-0", "shop-1", "shop-2"} {
-					m := meta(name, v1alpha1.ReleaseLabel, rel.Name)
-					m.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(rel, v1alpha1.GroupVersion.WithKind("Release"))}
-					if m.UID = types.UID(name); name == "shop-0" {
-						m.DeletionTimestamp, m.Finalizers = new(metav1.Now()), []string{"a/b"}
-					}
-					r := &appsv1.ControllerRevision{ObjectMeta: m}
-					if r.Data.Raw = []byte(`{"padding":"` + strings.Repeat("x", 8<<10) + `"}`); tc.small {
-						r.Data.Raw = []byte("{}")
-					}
-					all = append(all, r)
-				}
-				return all
-			}
-			rel.Status.Active = &v1alpha1.ActiveStatus{StoredHash: "2", ReplacedHash: "1"}
-			live := newReader(t, records()...)
+			stored, of := storedRevision(padding(tc.bytes))
+			rel.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Digest: of}}
+			live := newReader(t, stored.DeepCopy())
 			if tc.err != nil {
 				live.broken, live.err = "ControllerRevision", tc.err
 			}
-			s, err := readWorld(t, rel, caches.NewClient(newReader(t, inCache(t, records())...), live), live)
-			var got []string
-			for _, r := range s.Records {
-				if r.Hash != "" {
-					r.Name += " hashed"
-				}
-				got = append(got, r.Name)
-			}
-			if (err != nil) != tc.fails || !slices.Equal(got, tc.want) {
-				t.Errorf("it sees %q, %v; want %q", got, err, tc.want)
+			s, err := readWorld(t, rel, caches.NewClient(newReader(t, inCache(t, []client.Object{stored})...), live), live)
+			if (err != nil) != tc.fails || (s.Stored(of) != nil) != tc.decoded {
+				t.Errorf("it sees %+v, %v", s.Revisions, err)
 			}
 		})
 	}
@@ -627,17 +613,15 @@ func (i indexer) IndexField(_ context.Context, o client.Object, field string, ex
 	return nil
 }
 
-func TestLargeRecordIsReadOnce(t *testing.T) {
+func TestALargeRevisionIsReadOnce(t *testing.T) {
 	rel := release()
-	rel.Status.Active = &v1alpha1.ActiveStatus{StoredHash: "1"}
-	record := &appsv1.ControllerRevision{ObjectMeta: meta("shop-1", v1alpha1.ReleaseLabel, rel.Name)}
-	record.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(rel, v1alpha1.GroupVersion.WithKind("Release"))}
-	record.Data.Raw = []byte(`{"padding":"` + strings.Repeat("x", 8<<10) + `"}`)
-	live := newReader(t, record)
-	o := observer(caches.NewClient(newReader(t, inCache(t, []client.Object{record})...), live), live, nil, key)
+	stored, of := storedRevision(padding(16 << 10))
+	rel.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Digest: of}}
+	live := newReader(t, stored.DeepCopy())
+	o := observer(caches.NewClient(newReader(t, inCache(t, []client.Object{stored})...), live), live, &observe.Memory{}, key)
 	for range 2 {
-		if records := look(t, o, rel).Records; len(records) != 1 || records[0].Hash == "" || live.read["ControllerRevision"] != 1 {
-			t.Errorf("it sees %+v after it read %v", records, live.read)
+		if s := look(t, o, rel); s.Stored(of) == nil || live.read["ControllerRevision"] != 1 {
+			t.Errorf("it sees %+v after it read %v", s.Revisions, live.read)
 		}
 	}
 }

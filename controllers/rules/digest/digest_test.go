@@ -14,6 +14,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/util/intstr"
@@ -22,8 +23,9 @@ import (
 // The digest covers every field, except for the list here. The package comment has the same list.
 func TestEverythingIsCovered(t *testing.T) {
 	t.Run("sec/09 Of", func(t *testing.T) {
-		in := digest.Input{Cluster: "c", Namespace: "n", Name: "r", UID: "u", RevisionNumber: 1}
-		covers(t, in, digest.Of, ".Spec.Template", ".Spec.Replicas", ".Spec.PreviewReplicas", ".Spec.AbortScaleDownDelaySeconds", ".Spec.Paused", ".Services.Ports.NodePort",
+		in := input{Cluster: "c", Namespace: "n", Name: "r", UID: "u", Spec: v1alpha1.ReleaseSpec{Services: []v1alpha1.ServiceRef{{Name: "shop"}}}}
+		in.Template.Spec.RestartPolicy = corev1.RestartPolicyAlways // JSON omits a template without any field
+		covers(t, in, digestOf, ".Spec.Template", ".Spec.Replicas", ".Spec.PreviewReplicas", ".Spec.AbortScaleDownDelaySeconds", ".Spec.Paused", ".Services.Ports.NodePort",
 			".Spec.Workers.Replicas", ".Spec.CronJobs.Suspend")
 	})
 	t.Run("sec/09 Revision", func(t *testing.T) {
@@ -33,11 +35,17 @@ func TestEverythingIsCovered(t *testing.T) {
 			".Workers.Replicas", ".CronJobs.Suspend")
 	})
 	t.Run("sec/11 ContentRevision", func(t *testing.T) {
-		type revision struct{ Config []v1alpha1.ConfigCopy }
-		covers(t, revision{}, func(c revision) (string, error) { return digest.RevisionHash("uid", "0123456789abcdef", c.Config) })
+		type inputs struct {
+			SpecHash, PortsHash string
+			Sources             []v1alpha1.Source
+			Config              []v1alpha1.ConfigCopy
+		}
+		covers(t, inputs{}, func(in inputs) (string, error) {
+			return (&revision.Revision{SpecHash: in.SpecHash, Sources: in.Sources, Config: in.Config, Services: []revision.Service{{PortsHash: in.PortsHash}}}).Hash(), nil
+		})
 	})
 	t.Run("sec/136 ContentRevision", func(t *testing.T) {
-		one, other := must(t)(digest.RevisionHash("uid-1", "0123456789abcdef", nil)), must(t)(digest.RevisionHash("uid-2", "0123456789abcdef", nil))
+		one, other := (&revision.Revision{Owner: revision.Owner{UID: "uid-1"}}).Hash(), (&revision.Revision{Owner: revision.Owner{UID: "uid-2"}}).Hash()
 		if one == other {
 			t.Errorf("two Releases with the same spec share revision %s", one)
 		}
@@ -81,8 +89,8 @@ func TestGolden(t *testing.T) {
 		}
 	})
 	for what, tc := range map[string]struct{ got, want string }{
-		"digest":        {of(t, shop()), "sha256:89913be2bb02589cc3cbccccf9d9cdb73b336f5dd8e55fd79bcd98c909893c6f"},
-		"revision":      {must(t)(digest.SpecHash(shop().Spec)), "cf0a41ab4bf43f1aabb36a1d0d1f2cd9"},
+		"digest":        {of(t, shop()), "sha256:d34039e979395aec16b904a9a4527f8b5fb5e8931959d1a21e6853b3b8adc8cb"},
+		"revision":      {must(t)(digest.SpecHash(shop().Spec)), "ef2dc40836ed0a2a470f9cde2d6123b7"},
 		"template hash": {must(t)(digest.TemplateHash(shop().Template)), "sha256:3ed527da9ffdbaff0cabd6435cb70372384031e467b807af2635c509cc15db89"},
 	} {
 		t.Run("sec/38 "+what, func(t *testing.T) {
@@ -128,7 +136,7 @@ func TestForms(t *testing.T) {
 func TestOwnLabels(t *testing.T) {
 	blue, green, bare := shop(), shop(), shop()
 	for _, at := range []struct {
-		in    *digest.Input
+		in    *input
 		color string
 	}{{&blue, "blue"}, {&green, "green"}} {
 		at.in.Template.Labels[v1alpha1.ReleaseLabel] = "shop-" + at.color
@@ -163,7 +171,7 @@ func TestOwnAnnotations(t *testing.T) {
 }
 
 func numbersOnly(t *testing.T, name string) {
-	with := func(value string) digest.Input {
+	with := func(value string) input {
 		in := shop()
 		in.Template.Annotations = map[string]string{name: value}
 		return in
@@ -205,34 +213,34 @@ func TestNodePortIsLeftInPlace(t *testing.T) {
 // Of needs all fields that identify the Release and the candidate.
 func TestOfRefuses(t *testing.T) {
 	for name, tc := range map[string]struct {
-		set func(*digest.Input)
+		set func(*input)
 		err string
 	}{
-		"NoCluster":       {func(in *digest.Input) { in.Cluster = "" }, "the cluster id is not known"},
-		"NoNamespace":     {func(in *digest.Input) { in.Namespace = "" }, "the namespace is not known"},
-		"NoName":          {func(in *digest.Input) { in.Name = "" }, "the name is not known"},
-		"NoUID":           {func(in *digest.Input) { in.UID = "" }, "the uid is not known"},
-		"NoSequence":      {func(in *digest.Input) { in.RevisionNumber = 0 }, "the revision number is 0"},
-		"IntegerTooLarge": {func(in *digest.Input) { in.Template.Spec.TerminationGracePeriodSeconds = new(int64(1<<53 + 1)) }, "too large"},
-		"NotUTF8":         {func(in *digest.Input) { in.Template.Spec.Hostname = "\xff" }, "not UTF-8"},
+		"NoCluster":       {func(in *input) { in.Cluster = "" }, "its Release is not known"},
+		"NoNamespace":     {func(in *input) { in.Namespace = "" }, "its Release is not known"},
+		"NoName":          {func(in *input) { in.Name = "" }, "its Release is not known"},
+		"NoUID":           {func(in *input) { in.UID = "" }, "its Release is not known"},
+		"TooLarge":        {func(in *input) { in.Template.Spec.Hostname = strings.Repeat("x", 600<<10) }, "more than 512 KiB"},
+		"IntegerTooLarge": {func(in *input) { in.Template.Spec.TerminationGracePeriodSeconds = new(int64(1<<53 + 1)) }, "too large"},
+		"NotUTF8":         {func(in *input) { in.Template.Spec.Hostname = "\xff" }, "not UTF-8"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			in := shop()
 			tc.set(&in)
-			if got, err := digest.Of(in); got != "" || err == nil || !strings.Contains(err.Error(), tc.err) {
+			if got, err := digestOf(in); got != "" || err == nil || !strings.Contains(err.Error(), tc.err) {
 				t.Errorf("got %q, %v, want an error that says %q", got, err, tc.err)
 			}
 		})
 	}
 	in := shop()
 	in.RevisionNumber = 1<<62 + 1
-	if of(t, in) == of(t, func() digest.Input { in.RevisionNumber++; return in }()) {
+	if of(t, in) == of(t, func() input { in.RevisionNumber++; return in }()) {
 		t.Error("large revision numbers share a digest")
 	}
 }
 
 // shop returns a Release as a user writes it, with the defaults of the API server.
-func shop() digest.Input {
+func shop() input {
 	template := corev1.PodTemplateSpec{}
 	template.Labels = map[string]string{"app": "shop", "a": "ü <&>"}
 	template.Spec = corev1.PodSpec{
@@ -245,9 +253,9 @@ func shop() digest.Input {
 		}},
 		RestartPolicy: corev1.RestartPolicyAlways, TerminationGracePeriodSeconds: new(int64(30)),
 	}
-	return digest.Input{
+	return input{
 		Cluster: "cluster-1", Namespace: "prod", Name: "shop", UID: "7c1f", RevisionNumber: 3, Template: template,
-		Services: []digest.Service{{Name: "shop", Preview: "shop-preview", Ports: []corev1.ServicePort{{Name: "http", Port: 80, TargetPort: intstr.FromString("http"), Protocol: corev1.ProtocolTCP}}}},
+		Services: []revision.Service{{Name: "shop", Ports: []corev1.ServicePort{{Name: "http", Port: 80, TargetPort: intstr.FromString("http"), Protocol: corev1.ProtocolTCP}}}},
 		Spec: v1alpha1.ReleaseSpec{
 			Replicas: new(int32(3)), Template: template, Services: []v1alpha1.ServiceRef{{Name: "shop"}}, ObservationSeconds: 600, ScaleDownDelaySeconds: new(int32(0)),
 			Checks: &v1alpha1.Checks{BeforeSwitch: []v1alpha1.Check{{Name: "smoke", HTTP: &v1alpha1.HTTPCheck{Path: "/healthz", Port: intstr.FromString("http")}, PeriodSeconds: 5}}},
@@ -265,7 +273,31 @@ func must(t testing.TB) func(string, error) string {
 	}
 }
 
-func of(t testing.TB, in digest.Input) string { return must(t)(digest.Of(in)) }
+// input is what the operator knows about a candidate.
+type input struct {
+	Cluster, Namespace, Name, UID string
+	RevisionNumber                int64
+	// Template is that of the Deployment.
+	Template corev1.PodTemplateSpec
+	Spec     v1alpha1.ReleaseSpec
+	Services []revision.Service
+	Sources  []v1alpha1.Source
+	Config   []v1alpha1.ConfigCopy
+	Images   []string
+}
+
+func digestOf(in input) (string, error) {
+	owner := revision.Owner{Cluster: in.Cluster, Namespace: in.Namespace, Name: in.Name, UID: in.UID}
+	r := revision.Resolve(owner, in.Spec, "0123456789abcdef", revision.Objects{Sources: in.Sources, Services: in.Services, Config: in.Config}).WithTemplate(in.Template)
+	r.Number, r.Images = in.RevisionNumber, in.Images
+	stored, err := r.Seal()
+	if err != nil {
+		return "", err
+	}
+	return stored.Digest, nil
+}
+
+func of(t testing.TB, in input) string { return must(t)(digestOf(in)) }
 
 func BenchmarkOf(b *testing.B) {
 	in := shop()

@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 	corev1 "k8s.io/api/core/v1"
@@ -65,25 +67,41 @@ func (w *model) readAdopted(s *world.World) {
 	}
 	record(w.rel.Spec.Template)
 	s.Source = world.Source{
-		TemplateSource: v1alpha1.TemplateSource{Name: "legacy", Hash: w.hashOf(w.rel.Spec.Template)},
-		Labeled:        w.source.held, Paused: w.source.held, Settled: true, RollsOut: w.source.rollsOut, Recreates: w.source.recreates,
+		Name: "legacy", Hash: w.hashOf(w.rel.Spec.Template),
+		Labeled: w.source.held, Paused: w.source.held, Settled: true, RollsOut: w.source.rollsOut, Recreates: w.source.recreates,
 	}
 	if a := &s.AdoptedDeployment; w.adopted.exists {
 		s.Source.ReplicaSets = []world.ReplicaSet{{Name: "legacy-1", Replicas: w.adopted.replicas, TemplateHash: w.hashOf(w.adopted.template)}}
 		if w.rel.Status.Active == nil {
 			a.Workload, a.PodTemplateHash = w.asRead(w.adopted, "legacy"), "1"
 		}
-		if spec := w.rel.Spec; a.Exists && a.TemplateHash != s.Source.Hash {
-			spec.Template = w.adopted.template
-			a.RevisionHash, a.Config, a.Missing = w.resolve(spec, s.SpecHash+a.TemplateHash)
-			if runs := w.adopted.runs; runs != nil && a.Ready > 0 {
-				a.Images = []string{speccheck.Pin(a.Template.Spec.Containers[0].Image, *runs)}
-			}
-		}
 	}
 	if w.rel.DeletionTimestamp != nil && w.source.held {
 		s.FormerSources = []world.Source{s.Source}
 	}
+}
+
+// readArrived resolves what the old Pods run as package observe does.
+func (w *model) readArrived(s *world.World) {
+	spec, sources, ran := s.ArrivedSpec()
+	if !ran || w.rel.Status.Active != nil {
+		return
+	}
+	a := &world.Arrived{}
+	a.Revision = revision.Resolve(s.Owner(), spec, s.SpecHash, revision.Objects{Sources: sources, Services: s.ServedPorts(spec.Services)})
+	a.Config, a.Missing = w.resolve(spec)
+	for _, was := range cmp.Or(s.Stored(w.rel.Status.Arrived), &revision.Stored{}).Config {
+		ref := v1alpha1.ConfigRef{Kind: was.Kind, Name: was.Name}
+		if i := slices.IndexFunc(a.Config, func(c v1alpha1.ConfigCopy) bool { return c.Kind == was.Kind && c.Name == was.Name }); i >= 0 {
+			if a.Config[i], a.Missing = was, nil; w.config[ref] == "" {
+				a.Pruned = append(a.Pruned, was)
+			}
+		}
+	}
+	if w.adopted.ready() > 0 {
+		a.Images = speccheck.PinAll(speccheck.Tagged(spec.Template.Spec), w.adopted.images())
+	}
+	s.Arrived = a
 }
 
 // withSameTemplate has old Pods that run the template of the Deployment.
@@ -111,17 +129,17 @@ func (w *model) wantsAdopted(service string) {
 
 func TestTakeOver(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"sec/113 the copy runs the image that its tag resolved to at approval": func(t *testing.T) {
+		"sec/113 the copy runs the image that the old Pods run": func(t *testing.T) {
 			w := newModel(t, withAdopted, func(w *model) {
 				w.adopted.template.Spec = tagged("v0").Spec
-				w.colors[green].runs = inRegistry("v0", "a")
+				w.adopted.runs = inRegistry("v0", "a")
 			})
 			w.run()
 			before := w.rel.Status.Candidate.Digest
 			w.approve("bob")
 			w.run()
 			w.wantsTraffic(blue)
-			if got, want := w.running(green), "v0@sha256:"+strings.Repeat("a", 64); got != want || before == "" {
+			if got, want := w.colors[green].template.Spec.Containers[0].Image, "v0@sha256:"+strings.Repeat("a", 64); got != want || before == "" {
 				t.Errorf("the copy runs %s, want %s", got, want)
 			}
 		},
@@ -341,13 +359,13 @@ func TestTakeOver(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"the copy keeps the configuration that the Deployment had": func(t *testing.T) {
+		"the copy keeps the configuration that the Deployment had when the Release arrived": func(t *testing.T) {
 			w := newModel(t, withAdopted, withConfig)
 			w.adopted.template.Spec = configured("v0").Spec
 			w.run()
 			w.config[settings] = "sha256:s2"
 			w.run()
-			w.wantsConfig(green, "sha256:s2", "hmac-sha256:p1")
+			w.wantsConfig(green, "sha256:s1", "hmac-sha256:p1")
 			w.approveBoth()
 			w.run()
 			w.wantsTraffic(blue)
@@ -355,13 +373,34 @@ func TestTakeOver(t *testing.T) {
 			w.colors[blue].missing = 3
 			w.run()
 			w.wantsTraffic(green)
-			w.wantsConfig(green, "sha256:s2", "hmac-sha256:p1")
+			w.wantsConfig(green, "sha256:s1", "hmac-sha256:p1")
 		},
-		"a Deployment whose configuration is missing cannot be copied": func(t *testing.T) {
+		"the old Pods get their ConfigMap back after a tool has pruned it": func(t *testing.T) {
+w := newModel(t, withAdopted)
+w.config[settings], w.config[password] = "sha256:s1", "hmac-sha256:p1"
+w.adopted.template.Spec = configured("v0").Spec
+w.run()
+delete(w.config, settings)
+if w.run(); w.config[settings] != "sha256:s1" {
+t.Errorf("the ConfigMap has %q", w.config[settings])
+}
+w.wants(v1alpha1.PhaseAwaitingApproval)
+},
+"the digest of the first candidate covers the rollback target": func(t *testing.T) {
+w := newModel(t, withAdopted)
+w.run()
+approved := w.records[revision.ObjectName("shop", w.rel.Status.Candidate.Digest)].Stored
+w.approve("bob")
+w.run()
+if target, err := approved.Adopted.Seal(); err != nil || target.Digest != w.rel.Status.RollbackTarget() {
+t.Errorf("people approved %+v, but a rollback restores %s", approved.Adopted, w.rel.Status.RollbackTarget())
+}
+},
+"a Deployment whose configuration is missing cannot be copied": func(t *testing.T) {
 			w := newModel(t, withAdopted)
 			w.adopted.template.Spec.Volumes = volumesOf("gone", false)
 			w.run()
-			w.wantsStalled(v1alpha1.ReasonAdoptedUnusable, "cannot copy the adopted Deployment legacy for a rollback: ConfigMap gone")
+			w.wantsStalled(v1alpha1.ReasonAdoptedUnusable, "cannot copy the old Pods for a rollback: ConfigMap gone")
 		},
 		"no color is free for a copy": func(t *testing.T) {
 			w := newModel(t, withAdopted)
@@ -392,8 +431,8 @@ func TestTakeOver(t *testing.T) {
 			}{
 				"sec/126": {func(w *model) {
 					w.adopted.template.Spec.Volumes = []corev1.Volume{{Name: "code", VolumeSource: corev1.VolumeSource{Image: &corev1.ImageVolumeSource{Reference: "code:v1"}}}}
-				}, "mounts image code:v1"},
-				"sec/143": {func(w *model) { w.adopted.template.Spec.Containers = make([]corev1.Container, 65) }, "its template.spec has 65 containers"},
+				}, `image.reference is "code:v1"`},
+				"sec/143": {func(w *model) { w.adopted.template.Spec.Containers = make([]corev1.Container, 65) }, "template.spec has 65 containers"},
 				"sec/161": {func(w *model) {
 					for i := range 65 {
 						w.adopted.template.Spec.Containers[0].EnvFrom = append(w.adopted.template.Spec.Containers[0].EnvFrom, corev1.EnvFromSource{

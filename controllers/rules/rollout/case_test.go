@@ -15,6 +15,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/servicespec"
@@ -85,7 +86,9 @@ type model struct {
 	written map[v1alpha1.Color]world.Written
 	admit   func(*corev1.PodTemplateSpec)
 	// records are the stored revisions, by name. recorded lists the writes to them.
-	records  map[string]*world.StoredRecord
+	records map[string]*world.RevisionObject
+	// labels has the label of the Pods for each of them.
+	labels   map[string]string
 	recorded []string
 	parts    partsModel
 	// jobs are the Jobs of checks. They run until a test ends them.
@@ -111,6 +114,8 @@ type model struct {
 	did      []string
 	reported []string
 	promoted map[string]bool
+	// offered has the image of each part that the spec had for a digest.
+	offered map[string]map[world.PartID]string
 }
 
 type color struct {
@@ -170,9 +175,9 @@ func newModel(t tester, changes ...func(*model)) *model {
 		authors:  world.Authors{Names: []string{"dev"}, Known: true},
 		colors:   map[v1alpha1.Color]*color{blue: {}, green: {}},
 		services: map[string]*service{}, foreign: map[string]string{}, votes: map[string]approval.Vote{},
-		outcomes: map[string]v1alpha1.CheckState{}, promoted: map[string]bool{},
+		outcomes: map[string]v1alpha1.CheckState{}, promoted: map[string]bool{}, offered: map[string]map[world.PartID]string{},
 		sick: map[v1alpha1.Color]world.CheckFault{}, written: map[v1alpha1.Color]world.Written{},
-		records: map[string]*world.StoredRecord{}, jobs: map[string]*world.Job{}, config: map[v1alpha1.ConfigRef]string{}, copies: map[v1alpha1.ConfigRef]*world.Copy{},
+		records: map[string]*world.RevisionObject{}, labels: map[string]string{}, jobs: map[string]*world.Job{}, config: map[v1alpha1.ConfigRef]string{}, copies: map[v1alpha1.ConfigRef]*world.Copy{},
 	}
 	w.rel = v1alpha1.Release{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop", UID: "uid-1", Generation: 1},
@@ -325,23 +330,23 @@ func (w *model) pass(d time.Duration) {
 func (w *model) observe() world.World {
 	w.place()
 	w.follow()
-	revision, err := digest.SpecHash(w.rel.Spec)
+	specHash, err := digest.SpecHash(w.rel.Spec)
 	if err != nil {
 		w.t.Fatalf("revision: %v", err)
 	}
 	s := world.World{
 		Ungoverned: w.ungoverned, Planted: w.planted, Spent: w.spent,
 		IndexFull: w.full, Orphaned: w.returned, Refused: w.refused, WatchedSince: w.since, PostponedSince: w.postponed, Written: maps.Clone(w.written),
-		Now: w.now, Release: *w.rel.DeepCopy(), SpecHash: revision, Cluster: "c1", Problems: slices.Clone(w.problems),
+		Now: w.now, Release: *w.rel.DeepCopy(), SpecHash: specHash, Cluster: "c1", Problems: slices.Clone(w.problems),
 		Policies: slices.Clone(w.policies), Authors: w.authors, Results: slices.Clone(w.results),
 		Blue: w.workload(blue), Green: w.workload(green), Gate: world.Gate{Intact: w.frozen == "" && !w.untested, Untested: w.untested, Why: w.frozen},
 		BreakGlassRequests: slices.Clone(w.breakGlassRequests), Reviews: slices.Clone(w.reviews),
 	}
 	s.SharedBudget, s.Unlisted = w.sharedBudget, w.unlisted
 	w.readParts(&s)
+
 	w.readAdopted(&s)
-	w.readConfig(&s)
-	s.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{}
+	s.Config.Changes = maps.Clone(w.parts.changes)
 	for name, svc := range w.services {
 		s.Config.Changes[v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: name}] = svc.changes
 	}
@@ -352,7 +357,11 @@ func (w *model) observe() world.World {
 		s.Jobs = append(s.Jobs, *w.jobs[name])
 	}
 	for _, name := range slices.Sorted(maps.Keys(w.records)) {
-		s.Records = append(s.Records, *w.records[name])
+		read := *w.records[name]
+		if !slices.ContainsFunc(w.rel.Status.Digests(), func(digest string) bool { return name == revision.ObjectName("shop", digest) }) {
+			read.Stored, read.Invalid = nil, false
+		}
+		s.Revisions = append(s.Revisions, read)
 	}
 	for _, slot := range slices.Sorted(maps.Keys(w.votes)) {
 		s.Votes = append(s.Votes, w.votes[slot])
@@ -365,6 +374,8 @@ func (w *model) observe() world.World {
 			s.UnusedPreviews = append(s.UnusedPreviews, world.Preview{Name: name, Exists: true, ResourceVersion: fmt.Sprint(w.services[name].version)})
 		}
 	}
+	w.readConfig(&s)
+	w.readArrived(&s)
 	w.readRestore(&s)
 	return s
 }

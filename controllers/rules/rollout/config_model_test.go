@@ -11,7 +11,6 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
-	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
@@ -48,7 +47,8 @@ func configured(image string) corev1.PodTemplateSpec {
 
 // readConfig reads ConfigMaps and Secrets as package observe does.
 func (w *model) readConfig(s *world.World) {
-	s.RevisionHash, s.Config.Wanted, s.Config.Missing = w.resolve(w.rel.Spec, w.withManifestPorts(s.SpecHash+s.Source.Hash+digest.Parts(s.SpecParts)))
+	s.Config.Wanted, s.Config.Missing = w.resolve(w.rel.Spec)
+	s.RevisionHash = new(s.Newest()).Hash()
 	_, s.Config.Live = configcopy.Split(w.rel.Spec)
 	for _, ref := range slices.SortedFunc(maps.Keys(w.copies), func(a, b v1alpha1.ConfigRef) int { return cmp.Compare(a.Name, b.Name) }) {
 		s.Config.Copies = append(s.Config.Copies, *w.copies[ref])
@@ -56,19 +56,14 @@ func (w *model) readConfig(s *world.World) {
 }
 
 // resolve resolves the references of a spec as package observe does.
-func (w *model) resolve(spec v1alpha1.ReleaseSpec, of string) (revision string, wanted []v1alpha1.ConfigCopy, missing []string) {
+func (w *model) resolve(spec v1alpha1.ReleaseSpec) (wanted []v1alpha1.ConfigCopy, missing []string) {
 	sources, _ := configcopy.Split(spec)
 	found := map[v1alpha1.ConfigRef]configcopy.Found{}
 	for _, source := range sources {
 		hash, exists := w.config[source.ConfigRef]
 		found[source.ConfigRef] = configcopy.Found{Exists: exists, Hash: cmp.Or(hash, "sha256:nothing")}
 	}
-	wanted, missing = configcopy.Resolve(configcopy.Owner{Namespace: "prod", Name: "shop", UID: "uid-1"}, sources, found)
-	revision, err := digest.RevisionHash("uid-1", of, wanted)
-	if err != nil {
-		w.t.Fatalf("revision: %v", err)
-	}
-	return revision, wanted, missing
+	return configcopy.Resolve(configcopy.Owner{Namespace: "prod", Name: "shop", UID: "uid-1"}, sources, found)
 }
 
 // writeConfig does what package act does with copies.

@@ -106,7 +106,7 @@ func (w *model) permitted(s world.World, d effect.Decision, a effect.Action) {
 	w.t.Helper()
 	idle := func(c v1alpha1.Color) {
 		counted := s
-		if m, ok := a.(effect.ApplyDeployment); ok && m.Template != nil && s.Release.Status.Active != nil {
+		if m, ok := a.(effect.ApplyDeployment); ok && m.Digest != "" && s.Release.Status.Active != nil {
 			// An earlier revision, which must not wait for Services of a spec that nobody has approved.
 			counted.Services = slices.DeleteFunc(slices.Clone(s.Services), func(svc world.Service) bool { return !s.Release.Status.Active.Routes(svc.Name) })
 		}

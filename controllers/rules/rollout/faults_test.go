@@ -194,8 +194,8 @@ func TestDrift(t *testing.T) {
 			clear(w.records)
 			w.edit("v3")
 			w.colors[blue], w.colors[green] = &color{}, &color{}
-			w.run()
-			w.wantsReady(metav1.ConditionFalse, v1alpha1.ReasonUnavailable)
+w.run()
+w.wantsReady(metav1.ConditionFalse, v1alpha1.ReasonDrifted)
 			w.approve("bob")
 			w.run()
 			w.wantsTraffic(blue)
@@ -225,7 +225,7 @@ func TestDrift(t *testing.T) {
 			w := newModel(t)
 			w.rel.UID = ""
 			w.run()
-			w.wantsStalled(v1alpha1.ReasonInvalidSpec, "the uid is not known")
+			w.wantsStalled(v1alpha1.ReasonInvalidSpec, "its Release is not known")
 		},
 	})
 }

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/rollout"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
@@ -59,6 +58,7 @@ func (w *model) step() bool {
 	}
 	idle := len(d.Actions) == 0 && reflect.DeepEqual(s.Release.Status, d.Status)
 	w.rel.Status = *d.Status.DeepCopy()
+	w.offer()
 	for _, n := range d.Notices {
 		w.reported = append(w.reported, n.Reason)
 		coverage.notice(n.Reason)
@@ -117,7 +117,7 @@ func (w *model) find(r effect.CheckRun) world.CheckResult {
 }
 
 // admitted passes a write of the operator through the other admission controllers.
-func (w *model) admitted(c v1alpha1.Color, revisionNumber int64) {
+func (w *model) admitted(c v1alpha1.Color, revisionNumber int64, of string) {
 	m := w.colors[c]
 	sent := m.template.DeepCopy()
 	if w.admit != nil {
@@ -126,16 +126,16 @@ func (w *model) admitted(c v1alpha1.Color, revisionNumber int64) {
 	before, _ := digest.TemplateHash(*sent)
 	after, _ := digest.TemplateHash(m.template)
 	w.written[c] = world.Written{
-		Sent: before, Stored: after, LostDigest: speccheck.LostDigest(sent.Spec, m.template.Spec), RevisionNumber: revisionNumber, Time: w.now,
+		Sent: before, Stored: after, LostDigest: speccheck.LostDigest(sent.Spec, m.template.Spec), Digest: of, RevisionNumber: revisionNumber, Time: w.now,
 	}
 }
 
 // carry does what package act does, and reports whether to continue.
 func (w *model) carry(a effect.Action) bool {
 	switch a := a.(type) {
-	case effect.ApplyPart, effect.CreatePartRecord:
+	case effect.ApplyPart:
 		return w.writePart(a)
-	case effect.CreateRecord:
+	case effect.StoreRevision:
 		return w.writeRecord(a)
 	case effect.Delete:
 		return w.delete(a)
@@ -152,6 +152,8 @@ func (w *model) carry(a effect.Action) bool {
 		return w.applyDeployment(a)
 	case effect.CopyConfig, effect.MarkConfig:
 		return w.writeConfig(a)
+	case effect.RestoreOriginal:
+		w.config[v1alpha1.ConfigRef{Kind: a.Kind, Name: a.Name}] = a.Hash
 	case effect.CreateJob:
 		return w.createJob(a)
 	case effect.StartJob:
@@ -161,7 +163,7 @@ func (w *model) carry(a effect.Action) bool {
 		return m.generation() == a.Generation && w.touch(&m.version, func() { m.replicas, m.paused = a.Replicas, false; m.missing = min(m.missing, a.Replicas) })
 	case effect.Restart:
 		m := w.colors[a.Color]
-		return m.generation() == a.Generation && w.touch(&m.version, func() { m.numbered(a.Number); w.admitted(a.Color, 0) })
+		return m.generation() == a.Generation && w.touch(&m.version, func() { m.numbered(a.Number); w.admitted(a.Color, 0, "") })
 	case effect.TakeOwnership:
 		svc := w.services[a.Service]
 		return w.fresh(svc.version, a.ResourceVersion) && w.touch(&svc.version, func() {
@@ -306,19 +308,13 @@ func (w *model) applyDeployment(a effect.ApplyDeployment) bool {
 	}
 	return w.touch(&m.version, func() {
 		m.exists, m.revision, m.replicas, m.missing = true, a.RevisionHash, a.Replicas, 0
-		m.template = *w.rel.Spec.Template.DeepCopy()
-		if a.Template != nil {
-			m.template = *a.Template.DeepCopy()
-		}
-		configcopy.Rewrite(&m.template, a.Config)
-		speccheck.UsePinned(&m.template, a.Images)
+		m.template = *a.Template.DeepCopy()
 		m.template.Spec.RestartPolicy = corev1.RestartPolicyAlways
-		m.template.Labels = maps.Clone(m.template.Labels)
-		maps.Copy(m.template.Labels, map[string]string{v1alpha1.RoutableLabel: "true"})
+		m.template.Labels = labels.Merge(m.template.Labels, map[string]string{v1alpha1.RoutableLabel: "true"})
 		if m.older = 0; a.Restarts > 0 {
 			m.template.Annotations = map[string]string{v1alpha1.RestartsAnnotation: fmt.Sprint(a.Restarts)}
 		}
-		w.admitted(a.Color, a.RevisionNumber)
+		w.admitted(a.Color, a.RevisionNumber, a.Digest)
 	})
 }
 
@@ -418,7 +414,7 @@ func (w *model) read(ref v1alpha1.ServiceRef) world.Service {
 		}
 		out.Ports, out.Endpoints = svc.ports, svc.endpoints
 		out.Manifest.Ports = servicespec.Waiting(svc.stored())
-		_, out.Manifest.Served = servicespec.Revision(svc.stored())
+		out.Manifest.Wanted, out.Manifest.Served = servicespec.Revision(svc.stored())
 	}
 	if pv := w.services[ref.PreviewServiceName()]; pv != nil {
 		out.Preview.Exists, out.Preview.Foreign = true, !pv.preview

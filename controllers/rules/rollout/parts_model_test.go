@@ -20,9 +20,10 @@ import (
 // partsModel has the workers and CronJobs of a model.
 type partsModel struct {
 	objects map[world.PartID]*world.Part
-	records map[string]world.PartRecord
 	written map[world.PartID]string
-	// ails changes the Pods of a worker that run an image. They are ready otherwise.
+// changes are the contents that their sources have had.
+changes map[v1alpha1.ConfigRef][]configcopy.Change
+// ails changes the Pods of a worker that run an image. They are ready otherwise.
 	ails map[string]func(*world.Pod)
 	// starts lists each template that the operator wrote, as "mail v1".
 	starts []string
@@ -32,23 +33,22 @@ type partsModel struct {
 
 func newPartsModel() partsModel {
 	return partsModel{
-		objects: map[world.PartID]*world.Part{}, records: map[string]world.PartRecord{}, written: map[world.PartID]string{}, ails: map[string]func(*world.Pod){},
+		changes: map[v1alpha1.ConfigRef][]configcopy.Change{}, objects: map[world.PartID]*world.Part{}, written: map[world.PartID]string{}, ails: map[string]func(*world.Pod){},
 	}
 }
 
 // readParts reads the parts as package observe does.
 func (w *model) readParts(s *world.World) {
 	for _, content := range s.Spec().Parts() {
-		hash, err := digest.PartHash(content)
-		if err != nil {
-			w.t.Fatalf("hash of a part: %v", err)
-		}
-		s.SpecParts = append(s.SpecParts, v1alpha1.Part{Kind: content.Kind, Name: content.Name, Hash: hash})
-	}
-	s.PartsWritten, s.PartCopies = maps.Clone(w.parts.written), slices.Clone(w.parts.pinned)
-	for _, name := range slices.Sorted(maps.Keys(w.parts.records)) {
-		s.PartRecords = append(s.PartRecords, w.parts.records[name])
-	}
+source := world.Source{Name: "shop-" + content.Name, CronJob: content.Kind == v1alpha1.PartCronJob, Labeled: true, Paused: true, Settled: true}
+source.Hash, _ = digest.SourceHash(content)
+ref := source.Ref().ConfigRef
+if changes := w.parts.changes[ref]; len(changes) == 0 || changes[len(changes)-1].Hash != source.Hash {
+w.parts.changes[ref] = append(changes, configcopy.Change{Hash: source.Hash, Authors: []string{"dev"}})
+}
+s.PartSources = append(s.PartSources, world.PartSource{Part: content.Name, Source: source})
+}
+s.PartsWritten, s.PartCopies = maps.Clone(w.parts.written), slices.Clone(w.parts.pinned)
 	for _, id := range slices.SortedFunc(maps.Keys(w.parts.objects), func(a, b world.PartID) int { return cmp.Compare(a.Name, b.Name) }) {
 		p := *w.parts.objects[id]
 		p.Settled, p.Total, p.Updated = true, p.Replicas, p.Replicas
@@ -73,12 +73,9 @@ func imageOf(t corev1.PodTemplateSpec) string { return t.Spec.Containers[0].Imag
 // writePart does what package act does with parts, and checks that only active content runs (I19).
 func (w *model) writePart(action effect.Action) bool {
 	switch a := action.(type) {
-	case effect.CreatePartRecord:
-		name := v1alpha1.PartRecordName("shop", a.Hash)
-		w.parts.records[name] = world.PartRecord{Name: name, Hash: a.Hash, Content: a.Content}
 	case effect.ApplyPart:
-		id, active := a.Seen.PartID, w.rel.Status.Active
-		if a.Content != nil && !slices.ContainsFunc(active.Parts, func(p v1alpha1.Part) bool { return p.Hash == a.Hash }) {
+		id := a.Seen.PartID
+		if a.Content != nil && w.offered[w.rel.Status.Active.Digest][id] != imageOf(*a.Content.Pod()) {
 			w.t.Errorf("I19: %s gets content that is not active", id)
 		}
 		if w.parts.objects[id] == nil {
@@ -88,16 +85,29 @@ func (w *model) writePart(action effect.Action) bool {
 			}
 		}
 		p := w.parts.objects[id]
-		p.Labeled, p.Epoch, p.Hash, p.Suspended, p.Replicas = true, fmt.Sprint(a.Epoch), a.Hash, a.Suspend, world.OrDefault(a.Replicas, p.Replicas)
+		p.Labeled, p.Epoch, p.Hash, p.Suspended, p.Replicas = true, fmt.Sprint(a.Epoch), a.Sent, a.Suspend, world.OrDefault(a.Replicas, p.Replicas)
 		if a.Content != nil {
 			if p.Template = *a.Content.Pod().DeepCopy(); w.admit != nil {
 				w.admit(&p.Template)
 			}
 			p.RevisionHash, p.Restarts = p.Template.Labels[v1alpha1.ContentLabel], v1alpha1.ParseNumber(p.Template.Annotations[v1alpha1.RestartsAnnotation])
+			p.Content = *a.Content
 			p.TemplateHash, _ = digest.PartHash(v1alpha1.Workload{Template: p.Template})
 			w.parts.starts = append(w.parts.starts, id.Name+" "+imageOf(p.Template))
 		}
 		w.parts.written[id] = world.Fingerprint(a.Sent, p.TemplateHash)
 	}
 	return true
+}
+
+// offer remembers the parts of the spec when a new digest appears.
+func (w *model) offer() {
+	for _, digest := range w.rel.Status.Digests() {
+		if w.offered[digest] == nil {
+			w.offered[digest] = map[world.PartID]string{}
+			for _, p := range w.rel.Spec.Parts() {
+				w.offered[digest][world.IDOf(p)] = imageOf(*p.Pod())
+			}
+		}
+	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/restart"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
@@ -70,8 +71,8 @@ func TestPartsFollowTheActiveRevision(t *testing.T) {
 	second := w.rel.Status.Candidate.Digest
 	w.editParts("v3")
 	w.pass(time.Hour)
-	if w.wantsStarts(""); w.rel.Status.Candidate.Digest == second || len(w.parts.records) != 4 {
-		t.Errorf("the candidate is %+v, and there are %d records", w.rel.Status.Candidate, len(w.parts.records))
+	if w.wantsStarts(""); w.rel.Status.Candidate.Digest == second || len(w.records) != 2 {
+		t.Errorf("the candidate is %+v, and there are %d records", w.rel.Status.Candidate, len(w.records))
 	}
 	w.approve("bob")
 	w.run()
@@ -114,16 +115,17 @@ func TestTheOperatorRestoresParts(t *testing.T) {
 	w.wantsStarts("mail v1, invoices v1")
 	w.wantsNotice(effect.NoticePartRestored)
 
-	name := v1alpha1.PartRecordName("shop", w.rel.Status.Active.Parts[0].Hash)
-	w.parts.records[name] = world.PartRecord{Name: name, Hash: "forged", Content: v1alpha1.Workload{Template: template("v9")}}
+	active := w.rel.Status.Active.Digest
+	name := revision.ObjectName("shop", active)
+	w.forge(active)
 	w.parts.objects[mail].TemplateHash = "changed"
 	w.run()
 	w.wantsStarts("")
 	w.wantsStalled(v1alpha1.ReasonDrifted, name)
 	w.editParts("v1")
 	w.run()
-	if w.wantsStarts("mail v1"); w.parts.records[name].Hash == "forged" {
-		t.Error("the forged record stays")
+	if w.wantsStarts("mail v1"); w.records[name].Stored == nil {
+		t.Error("the forged revision stays")
 	}
 }
 
@@ -202,7 +204,7 @@ func TestARunningJobFinishesWithItsCopies(t *testing.T) {
 		t.Errorf("the parts are %+v, and the copies are %v", w.rel.Status.Parts, w.copies)
 	}
 	job.HasJob, w.parts.pinned = false, nil
-	if w.run(); len(w.parts.objects)+len(w.copies)+len(w.parts.records)+len(w.rel.Status.Parts) > 0 {
+	if w.run(); len(w.parts.objects)+len(w.copies)+len(w.records)+len(w.rel.Status.Parts) > 0 {
 		t.Errorf("%+v and the copies %v stay", w.parts, w.copies)
 	}
 }
@@ -280,7 +282,7 @@ func TestARollbackOfTrafficWaitsForNoWorker(t *testing.T) {
 	w := stableWithParts(t)
 	w.releaseParts("v2")
 	w.wantsStarts("mail v2, invoices v2")
-	clear(w.parts.records)
+	clear(w.records)
 	w.parts.objects[mail].Exists, w.parts.objects[mail].ResourceVersion = false, "1" // a finalizer keeps it
 	w.askRollback("olga")
 	w.step()
@@ -298,7 +300,7 @@ func TestPartsStayWithTheServicesOfADeletedRelease(t *testing.T) {
 			clear(w.services)
 		}
 		w.rel.DeletionTimestamp = &metav1.Time{Time: w.now}
-		if w.run(); len(w.parts.objects) != left || left > 0 && w.parts.objects[mail].Labeled || len(w.parts.records)+len(w.rel.Finalizers) > 0 {
+		if w.run(); len(w.parts.objects) != left || left > 0 && w.parts.objects[mail].Labeled || len(w.records)+len(w.rel.Finalizers) > 0 {
 			t.Errorf("want %d orphaned parts and no record: %+v", left, w.parts)
 		}
 	}

@@ -116,7 +116,7 @@ func TestRollbackByHand(t *testing.T) {
 		},
 		"without a previous revision": func(t *testing.T) {
 			w := finished(t)
-			w.rel.Status.Active.ReplacedHash = "" // as if that revision had failed
+			w.rel.Status.Previous.Failed = true
 			w.pass(3601 * time.Second)
 			w.askRollback("olga")
 			w.run()
@@ -136,7 +136,7 @@ func TestRollbackByHand(t *testing.T) {
 		},
 		"the previous revision was changed": func(t *testing.T) {
 			w := finished(t)
-			w.rel.Status.Active.ReplacedHash = "" // as if that revision had failed
+			w.rel.Status.Previous.Failed = true
 			w.colors[blue].template = template("evil")
 			w.askRollback("olga")
 			w.run()

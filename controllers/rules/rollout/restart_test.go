@@ -457,8 +457,8 @@ func TestRestartAndSwitches(t *testing.T) {
 			clear(w.records)
 			w.run()
 			for _, r := range w.records {
-				if r.Revision.Restart != nil || len(r.Template.Annotations) > 0 {
-					t.Errorf("the record has %+v and %v, which are not part of a revision", r.Revision.Restart, r.Template.Annotations)
+				if notes := r.Stored.Workloads[0].Template.Annotations; len(notes) > 0 {
+					t.Errorf("the stored revision has %v, which are not part of it", notes)
 				}
 			}
 			w.release("v2")

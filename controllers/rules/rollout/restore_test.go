@@ -4,6 +4,8 @@
 package rollout_test
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -18,23 +20,27 @@ import (
 
 // readRestore finds a revision from a backup, as package observe does.
 func (w *model) readRestore(s *world.World) {
-	s.Origin = digest.NewOrigin(string(w.rel.UID), s.SpecHash, "")
+
 	if c := s.RestoredColor(); c != "" && w.rel.Status.Active == nil && w.rel.Status.Switch == nil {
 		s.Restore = &world.Restore{Color: c, Confirmed: w.confirmed, ConfirmedBy: "root"}
+		for _, name := range slices.Sorted(maps.Keys(w.records)) {
+			if w.labels[name] == w.colors[c].revision {
+				s.Restore.Stored = w.records[name].Stored
+			}
+		}
 	}
 }
 
 // fromBackup removes what a backup does not have. The Deployments were made for another UID.
 func (w *model) fromBackup() *model {
-	active, candidate := w.rel.Status.Active, w.rel.Status.Candidate
-	digest.NewOrigin("lost", active.SpecHash, "").Mark(&w.colors[active.Color].template)
-	if candidate != nil {
-		digest.NewOrigin("lost", candidate.SpecHash, "").Mark(&w.colors[candidate.Color].template)
-	}
 	for _, m := range w.colors {
+		madeFor("lost", m)
 		m.revision += "-lost"
 	}
-	w.rel.Status, w.did, w.reported, w.records = v1alpha1.ReleaseStatus{}, nil, nil, map[string]*world.StoredRecord{}
+	for name, r := range w.records {
+		r.Earlier, w.labels[name] = true, w.labels[name]+"-lost"
+	}
+	w.rel.Status, w.did, w.reported = v1alpha1.ReleaseStatus{}, nil, nil
 	clear(w.votes)
 	clear(w.written)
 	w.run()
@@ -139,7 +145,7 @@ func TestRestore(t *testing.T) {
 		},
 		"the operator finishes a switch that the backup interrupted": func(t *testing.T) {
 			w := secondObserved(t, withTwoServices)
-			digest.NewOrigin("lost", "", "").Mark(&w.colors[blue].template)
+			madeFor("lost", w.colors[blue])
 			w.services["shop"].selector, w.services["shop"].epoch = ours("blue"), 1
 			w.fromBackup().confirmRestore()
 			w.wantsTraffic(green)
@@ -147,10 +153,14 @@ func TestRestore(t *testing.T) {
 		"sec/371 the Release's own candidate is no backup": func(t *testing.T) {
 			w := newModel(t)
 			w.run()
-			digest.NewOrigin(string(w.rel.UID), "", "").Mark(&w.colors[blue].template)
+			madeFor(string(w.rel.UID), w.colors[blue])
 			w.services["shop"].selector, w.services["shop"].epoch = ours("blue"), 1
 			w.run()
 			w.wantsTraffic("")
 		},
 	})
+}
+
+func madeFor(uid string, m *color) {
+	metav1.SetMetaDataAnnotation(&m.template.ObjectMeta, v1alpha1.OriginAnnotation, digest.Origin(uid))
 }

@@ -4,6 +4,7 @@
 package rollout_test
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,36 +12,38 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// writeRecord writes records as package act does. It logs them separately, because few
+// writeRecord writes ControllerRevisions as package act does. It logs them separately, because few
 // scenarios are about them.
 func (w *model) writeRecord(a effect.Action) bool {
 	switch a := a.(type) {
-	case effect.CreateRecord:
-		w.recorded = append(w.recorded, "Keep "+a.Revision.Digest)
-		hash, err := digest.RecordHash(a.Revision, a.Template)
-		if err != nil {
-			w.t.Fatalf("hash of the stored revision: %v", err)
+	case effect.StoreRevision:
+		w.recorded = append(w.recorded, "Keep "+a.Digest)
+		stored, err := revision.Decode([]byte(a.Content))
+		if err != nil || stored.Digest != a.Digest {
+			w.t.Fatalf("the stored revision does not have its digest: %v", err)
 		}
-		if w.records[a.Name] == nil {
+		if name := revision.ObjectName("shop", a.Digest); w.records[name] == nil {
 			w.version++
-			w.records[a.Name] = &world.StoredRecord{Name: a.Name, UID: fmt.Sprint(w.version), Hash: hash, RevisionRecord: a.RevisionRecord}
+			w.records[name], w.labels[name] = &world.RevisionObject{Name: name, UID: fmt.Sprint(w.version), Stored: stored}, a.Label
 		}
 	case effect.Delete:
-		if _, has := w.parts.records[a.Name]; has {
-			delete(w.parts.records, a.Name)
-			break
-		}
-		w.recorded = append(w.recorded, "Drop "+w.records[a.Name].Revision.Digest)
+		w.recorded = append(w.recorded, "Drop "+cmp.Or(w.records[a.Name].Stored, &revision.Stored{}).Digest)
 		delete(w.records, a.Name)
 	}
 	return true
+}
+
+// forge replaces the ControllerRevision of a digest by one with other data.
+func (w *model) forge(digest string) {
+	name := revision.ObjectName("shop", digest)
+	w.records[name] = &world.RevisionObject{Name: name, UID: "forged", Invalid: true}
 }
 
 // third is a world whose third revision is active and has passed its observation. The first one
@@ -83,17 +86,15 @@ func (w *model) askRollbackTo(to, by string) {
 	w.askRollback(by)
 }
 
-// wantsStored compares the revisions in the status, the active one first, and expects no other ControllerRevision.
+// wantsStored expects the ControllerRevisions of some digests, and no others.
 func (w *model) wantsStored(digests ...string) {
 	w.t.Helper()
 	var got []string
-	for _, hash := range w.rel.Status.Active.StoredHashes() {
-		if r := w.records[world.RecordName(w.rel.Name, hash)]; r != nil {
-			got = append(got, r.Revision.Digest)
-		}
+	for _, r := range w.records {
+		got = append(got, cmp.Or(r.Stored, &revision.Stored{}).Digest)
 	}
-	if !slices.Equal(got, digests) || len(w.records) != len(digests) {
-		w.t.Errorf("the status names %v of %d stored revisions, want %v", got, len(w.records), digests)
+	if !slices.Equal(slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(digests))) {
+		w.t.Errorf("the stored revisions are %v, want %v", got, digests)
 	}
 }
 
@@ -350,12 +351,7 @@ func TestRollbackToAStoredRevision(t *testing.T) {
 		},
 		"a record that was changed": func(t *testing.T) {
 			w, target := replaced(t)
-			for _, r := range w.records {
-				if r.Revision.Digest == target {
-					r.Template.Spec.Containers[0].Image = "evil"
-					r.Hash, _ = digest.RecordHash(r.Revision, r.Template)
-				}
-			}
+			w.forge(target)
 			w.askRollbackTo(target, "olga")
 			w.run()
 			w.wantsTraffic(blue)
@@ -369,26 +365,10 @@ func TestRollbackToAStoredRevision(t *testing.T) {
 			w.ask(v1alpha1.AbortAnnotation, w.rel.Status.Candidate.Digest, "olga")
 			w.run()
 			w.wants(v1alpha1.PhaseHalted)
-			for _, r := range w.records {
-				if r.Revision.Digest == target {
-					r.Hash = ""
-				}
-			}
+			w.forge(target)
 			w.askRollbackTo(target, "olga")
 			w.run()
 			w.wants(v1alpha1.PhaseHalted)
-			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "somebody deleted or changed")
-		},
-		"a record that cannot be read": func(t *testing.T) {
-			w, target := replaced(t)
-			for _, r := range w.records {
-				if r.Revision.Digest == target {
-					r.Hash = ""
-				}
-			}
-			w.askRollbackTo(target, "olga")
-			w.run()
-			w.wantsTraffic(blue)
 			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "somebody deleted or changed")
 		},
 		"a foreign Deployment occupies the color": func(t *testing.T) {
@@ -502,24 +482,31 @@ func TestStoredRevisions(t *testing.T) {
 			w, _, second := third(t)
 			w.edit("v4")
 			w.run()
-			w.wantsStored(w.rel.Status.Active.Digest, second)
+			w.wantsStored(w.rel.Status.Active.Digest, second, w.rel.Status.Candidate.Digest)
 		},
-		"a revision that was rolled back is not retried": func(t *testing.T) {
+		"a revision that was rolled back stays stored for an undo, but is no rollback target": func(t *testing.T) {
 			w := secondObserved(t)
 			first := w.rel.Status.Previous.Digest
 			w.colors[green].missing = 3
 			w.run()
 			w.wantsTraffic(blue)
-			w.wantsStored(first)
+			if w.wantsStored(first, w.rel.Status.RolledBack.Digest); w.rel.Status.RollbackTarget() != "" {
+				t.Errorf("a rollback restores %s", w.rel.Status.RollbackTarget())
+			}
 		},
-		"a revision that was aborted without a rollback is not stored": func(t *testing.T) {
+		"a revision that failed without a rollback is not started again": func(t *testing.T) {
 			w := secondObserved(t)
-			first := w.rel.Status.Previous.Digest
 			w.colors[blue].missing, w.colors[green].missing = 3, 3
 			w.edit("v3")
 			w.run()
 			w.pass(600 * time.Second)
-			w.wantsStored(first)
+			w.approve("bob")
+			w.run()
+			w.pass(600 * time.Second)
+			w.pass(time.Hour)
+			if w.wantsStored(w.rel.Status.Active.Digest); w.image(w.rel.Status.Active.Color) != "v3" || w.rel.Status.RollbackTarget() != "" {
+				t.Errorf("the status is %+v", w.rel.Status.Active)
+			}
 		},
 		"a deleted record is created again while its revision is still in a color": func(t *testing.T) {
 			w := stable(t)
@@ -581,11 +568,4 @@ func TestStoredRevisions(t *testing.T) {
 			w.wantsTraffic(green)
 		},
 	})
-}
-
-func TestRevisionRecordName(t *testing.T) {
-	name := world.RecordName(strings.Repeat("a", 40), "sha256:"+strings.Repeat("b", 64))
-	if len(name) != 57 {
-		t.Errorf("the name is %q", name)
-	}
 }

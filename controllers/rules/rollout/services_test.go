@@ -48,15 +48,6 @@ func (w *model) applyPorts(name string, ports ...v1alpha1.ServicePort) {
 	})
 }
 
-// withManifestPorts adds the ports of the manifests to the hash of a spec, as package observe does.
-func (w *model) withManifestPorts(of string) string {
-	ports := map[string]string{}
-	for name, svc := range w.services {
-		ports[name], _ = servicespec.Revision(svc.stored())
-	}
-	return servicespec.AddPorts(of, w.rel.Spec.Services, ports)
-}
-
 // deleteShop deletes Service shop outside the operator.
 func (w *model) deleteShop() {
 	w.version++
@@ -295,7 +286,7 @@ func TestUnapprovedSpecComesLast(t *testing.T) {
 		w.respec(func(s *v1alpha1.ReleaseSpec) { s.Replicas = ptr(int32(5)) })
 		w.step()
 		scale := slices.IndexFunc(w.last.Actions, func(a effect.Action) bool { _, is := a.(effect.Scale); return is })
-		record := slices.IndexFunc(w.last.Actions, func(a effect.Action) bool { _, is := a.(effect.CreateRecord); return is })
+		record := slices.IndexFunc(w.last.Actions, func(a effect.Action) bool { _, is := a.(effect.StoreRevision); return is })
 		if scale < 0 || record < scale {
 			t.Errorf("it does %+v", w.last.Actions)
 		}

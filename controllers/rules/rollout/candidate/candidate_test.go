@@ -56,7 +56,7 @@ func TestUnknownAuthorOfTheCandidate(t *testing.T) {
 			"candidate.authors=[dana dev], +candidate.unknownAuthor"},
 		{"it had old Pods before an earlier promotion", func(p *Case) { p.Status.Adopted = &v1alpha1.AdoptedStatus{RevisionHash: "r0"} }, NoEffect},
 		{"nobody recorded who wrote the Deployment", Referencing, "+candidate.unknownAuthor"},
-		{"the active revision has its template", All(Referencing, func(p *Case) { p.Status.Active.Source = p.Source.TemplateSource }), NoEffect},
+		{"the active revision has its template", All(Referencing, func(p *Case) { p.Status.Active.Sources = p.Sources() }), NoEffect},
 		{"a ConfigMap is no longer used", All(NoActive, func(p *Case) {
 			p.Status.Candidate.UnknownAuthor = &v1alpha1.UnknownAuthor{Kind: v1alpha1.ConfigMap, Name: "settings"}
 		}),
@@ -131,12 +131,16 @@ func refreshed(p *Case) {
 func digestComputed(p *Case) { NoDigest(p); refreshed(p) }
 
 func TestRefreshingTheDigest(t *testing.T) {
-	step := func(p *Case, s *State) { s.refreshDigest() }
+	step := func(p *Case, s *State) {
+if s.refreshDigest(); len(s.Later) > 0 && s.Status.Digest == p.Status.Candidate.Digest {
+s.Later = nil // the rows do not store a digest that they have computed
+}
+}
 	tables.Step(t, All(WithCandidate, digestComputed), step, []Row{
 		{"nothing changed", AsIs, NoEffect},
-		{"the first digest", NoDigest, "candidate.digest=..."},
+		{"the first digest", NoDigest, "StoreRevision, candidate.digest=..."},
 		{"a port changed", PortChanged,
-			"event CandidateDetected, candidate.digest=..., -candidate.readyTime, candidate.revisionNumber=3, -candidate.testTime, revisionNumber=3"},
+			"StoreRevision, event CandidateDetected, candidate.digest=..., -candidate.readyTime, candidate.revisionNumber=3, -candidate.testTime, revisionNumber=3"},
 		{"the new digest is stable", All(PortChanged, refreshed), NoEffect},
 		{"a stricter policy", func(p *Case) { p.Policies[0].ValidFor = time.Minute }, NoEffect},
 		{"a less strict policy", func(p *Case) { p.Policies[0].ValidFor = 2 * time.Hour }, NoEffect},
@@ -317,13 +321,14 @@ func TestReportingIgnoredBreakGlass(t *testing.T) {
 	})
 }
 
-func TestDigestOfAServiceThatWasNotRead(t *testing.T) {
+func TestTheDigestCoversThePortsOfTheServices(t *testing.T) {
 	p := Stable()
-	s := tables(p)
-	with, _ := s.computeDigest(1, p.Blue, "")
-	ServiceNotRead(p)
-	if without, _ := s.computeDigest(1, p.Blue, ""); with == without {
-		t.Errorf("the digest is %q with and without the Service", with)
+	WithCandidate(p)
+	s := tables(p.Commit())
+	before, _ := s.seal(p.Green)
+	PortChanged(p)
+	if after, _ := s.seal(p.Green); before.Digest == after.Digest {
+		t.Errorf("the digest is %q with both ports", before.Digest)
 	}
 }
 

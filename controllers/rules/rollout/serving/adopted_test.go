@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	. "github.com/countersign/countersign/controllers/rules/rollout/internal/stagetest"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
@@ -33,26 +32,47 @@ func TestPausingTheDeployment(t *testing.T) {
 }
 
 func TestRecordingTheAdoptedDeployment(t *testing.T) {
-	step := func(p *Case, s *State) { s.adopt() }
-	promoted := func(p *Case) { p.Status.Active, p.Status.Adopted = &v1alpha1.ActiveStatus{}, nil }
+	step := func(p *Case, s *State) { s.adopt(); s.keepArrived() }
+	const unusable = "block AdoptedUnusable, wake 30s"
+	promoted := func(p *Case) { p.Status.Active, p.Status.Adopted, p.Status.Arrived = &v1alpha1.ActiveStatus{}, nil, "" }
 	tables.Step(t, Adopting, step, []Row{
 		{"it is read again regularly", AsIs, "wake 30s"},
 		{"first reading", func(p *Case) { p.Status.Adopted = nil }, "wake 30s, +adopted"},
-		{"Kubernetes has not seen the pause", func(p *Case) { p.Status.Adopted, p.Source.Settled = nil, false }, NoEffect},
+		{"Kubernetes has not seen the pause", func(p *Case) { p.Status.Adopted, p.Source.Settled = nil, false }, "wake 30s"},
 		{"Kubernetes has not seen a later change", func(p *Case) { p.Source.Settled = false }, "wake 30s"},
-		{"it is not paused", func(p *Case) { p.Status.Adopted, p.Source.Paused = nil, false }, NoEffect},
-		{"it is missing", func(p *Case) { p.Source = world.Source{} }, NoEffect},
-		{"the reference is removed", func(p *Case) { p.Release.Spec.WorkloadRef = nil }, "-adopted"},
+		{"it is not paused", func(p *Case) { p.Status.Adopted, p.Source.Paused = nil, false }, "wake 30s"},
+		{"it is missing", func(p *Case) { p.Source, p.Problems = world.Source{}, []string{"missing"} }, NoEffect},
+		{"the reference is removed", func(p *Case) { p.Release.Spec.WorkloadRef, p.Arrived = nil, nil }, "-adopted, -arrived"},
 		{"the reference is removed during a switch", All(Promoting, func(p *Case) { p.Release.Spec.WorkloadRef = nil }), NoEffect},
-		{"after the first promotion", func(p *Case) { p.Status.Active = &v1alpha1.ActiveStatus{} }, NoEffect},
+		{"after the first promotion", func(p *Case) { p.Status.Active = &v1alpha1.ActiveStatus{} }, "-arrived"},
 		{"after its Pods are gone", promoted, NoEffect},
 		{"somebody created it again", All(promoted, func(p *Case) { p.Source.Paused = false }), "+adopted"},
 		{"it has a ReplicaSet again", All(promoted, func(p *Case) { p.Source.ReplicaSets = []world.ReplicaSet{{}} }), "+adopted"},
-		{"another Deployment starts a new record", func(p *Case) { p.Source.Name, p.AdoptedDeployment.RevisionHash = "other", "r5" },
-			"wake 30s, -adopted.copyTemplateHash, adopted.name=other, adopted.revisionHash=r5"},
-		{"a change invalidates the copy", func(p *Case) { p.AdoptedDeployment.RevisionHash = "r5" },
-			"wake 30s, -adopted.copyTemplateHash, adopted.revisionHash=r5"},
-		{"the same template needs no copy", func(p *Case) { p.Source.Hash = "h1" }, "-adopted.copyTemplateHash, -adopted.revisionHash"},
+		{"another Deployment starts anew", func(p *Case) { p.Source.Name = "other" }, "wake 30s, -adopted.copyTemplateHash, adopted.name=other"},
+		{"a change invalidates the copy", func(p *Case) { p.Arrived.SpecHash = "other" }, "StoreRevision, wake 30s, -adopted.copyTemplateHash, adopted.revisionHash=..."},
+		{"the same revision needs no copy", func(p *Case) { p.RevisionHash = p.Arrived.Hash() }, "wake 30s, -adopted.copyTemplateHash, -adopted.revisionHash"},
+		{"the status gets the digest after the revision is stored", func(p *Case) { p.Status.Arrived, p.Revisions = "", nil }, "StoreRevision, wake 30s"},
+		{"the revision is stored", func(p *Case) { p.Status.Arrived = "" }, "wake 30s, arrived=..."},
+		{"its copies come first", func(p *Case) { p.Arrived.Config = SettingsOnly }, "CopyConfig, StoreRevision, wake 30s, -adopted.copyTemplateHash, adopted.revisionHash=..."},
+		{"a ConfigMap is missing", func(p *Case) { p.Arrived.Missing = []string{"settings"} }, unusable},
+		{"too many containers", func(p *Case) {
+			p.AdoptedDeployment.Template.Spec.Containers = slices.Repeat(p.AdoptedDeployment.Template.Spec.Containers, 200)
+		}, unusable},
+		{"a volume has an image by a tag", func(p *Case) {
+			image := &corev1.ImageVolumeSource{Reference: "data:1"}
+			p.AdoptedDeployment.Template.Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{Image: image}}}
+		}, unusable},
+		{"the old Pods have an annotation of the operator", func(p *Case) {
+			p.AdoptedDeployment.Template.Annotations = map[string]string{v1alpha1.RestartsAnnotation: "1"}
+		}, unusable},
+		{"too many ConfigMaps", func(p *Case) { p.Arrived.Config = make([]v1alpha1.ConfigCopy, speccheck.MaxCopies+1) },
+			unusable + ", -adopted.copyTemplateHash, adopted.revisionHash=..."},
+		{"a Service also selects another Deployment", func(p *Case) { p.AdoptedDeployment.Stranger = "deployment/canary" }, unusable},
+		{"the old Pods violate the Pod Security level", func(p *Case) { p.Policies[0].PodSecurity = "restricted" },
+			"warn The old Pods do not meet the Pod Security level restricted of policy prod, so the first promotion has no rollback, wake 30s, -adopted.copyTemplateHash, -adopted.revisionHash"},
+		{"a tool has deleted a ConfigMap of the old Pods", All(WithCopy, func(p *Case) {
+			p.Arrived.Pruned, p.Source.ReplicaSets = SettingsOnly, []world.ReplicaSet{{}}
+		}), "RestoreOriginal, event ConfigRestored, wake 30s"},
 		{"a selector is too large for the status", func(p *Case) {
 			p.Services[0].Selector = map[string]string{}
 			for i := range SelectorLimit + 1 {
@@ -67,62 +87,39 @@ func TestRecordingTheAdoptedDeployment(t *testing.T) {
 
 func TestCopyingTheAdoptedDeployment(t *testing.T) {
 	step := func(p *Case, s *State) { *s = CopyAdopted(*s, slotOf(p)) }
+deploys := func(p *Case) string {
+		Adopting(p)
+		return "ApplyDeployment(blue " + p.Blue.RevisionHash + " 3), -adopted.copyTemplateHash"
+	}(Stable())
 	tables.Step(t, All(Adopting, WithCandidate), step, []Row{
 		{"the copy is complete", AsIs, NoEffect},
 		{"the candidate has the same template now", func(p *Case) { p.Status.Adopted.RevisionHash = "" }, "Scale(blue 0)"},
 		{"its hash is recorded", func(p *Case) { p.Status.Adopted.CopyTemplateHash = "" }, "adopted.copyTemplateHash=h1"},
 		{"it follows spec.replicas", ScaledUp, "Scale(blue 5)"},
-		{"it is missing", BlueGone, "ApplyDeployment(blue r1 3 Template), -adopted.copyTemplateHash"},
-		{"somebody changed it", BlueChanged, "ApplyDeployment(blue r1 3 Template), -adopted.copyTemplateHash"},
-		{"it has another revision", func(p *Case) { p.Blue.RevisionHash = "r0" }, "ApplyDeployment(blue r1 3 Template), -adopted.copyTemplateHash"},
+		{"it is missing", BlueGone, deploys},
+		{"somebody changed it", BlueChanged, deploys},
+		{"it has another revision", func(p *Case) { p.Blue.RevisionHash = "r0" }, deploys},
 		{"it is terminating", BlueTerminating, NoEffect},
 		{"it is foreign", BlueForeign, "block AdoptedUnusable"},
 		{"its color has traffic", All(BlueChanged, func(p *Case) { p.Services[0].Endpoints.Blue = 1 }), NoEffect},
 		{"the candidate is halted", All(BlueGone, Aborted), NoEffect},
 		{"the original has no ready Pod", All(BlueGone, func(p *Case) { p.AdoptedDeployment.Ready = 0 }), NoEffect},
-		{"a ConfigMap is missing", func(p *Case) { p.AdoptedDeployment.Missing = []string{"settings"} }, "block AdoptedUnusable"},
-		{"a ConfigMap cannot be copied", All(BlueGone, ForeignCopy, func(p *Case) { p.AdoptedDeployment.Config = SettingsOnly }), NoEffect},
-		{"too many ConfigMaps", func(p *Case) { p.AdoptedDeployment.Config = make([]v1alpha1.ConfigCopy, speccheck.MaxCopies+1) },
-			"block AdoptedUnusable"},
-		{"too many containers", func(p *Case) {
-			p.AdoptedDeployment.Template.Spec.Containers = slices.Repeat(p.AdoptedDeployment.Template.Spec.Containers, 200)
-		},
-			"block AdoptedUnusable"},
-		{"a volume has an image by a tag", func(p *Case) {
-			image := &corev1.ImageVolumeSource{Reference: "data:1"}
-			p.AdoptedDeployment.Template.Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{Image: image}}}
-		},
-			"block AdoptedUnusable"},
-		{"a tag needs a first Pod", AdoptedByTag, "ApplyDeployment(blue r1-first 1 Template)"},
-		{"the first Pod shows the image", All(AdoptedByTag, func(p *Case) {
-			p.Blue.RevisionHash, p.Blue.Pods[0].RevisionHash = "r1"+world.FirstPod, "r1"+world.FirstPod
-		}),
-			"ApplyDeployment(blue r1 3 Images Template), -adopted.copyTemplateHash, adopted.images=[...]"},
-		{"recorded images are used again", All(AdoptedByTag, BlueGone, func(p *Case) { p.Status.Adopted.Images = []string{"app@1"} }),
-			"ApplyDeployment(blue r1 3 Images Template), -adopted.copyTemplateHash"},
+		{"its copies do not exist yet", All(BlueGone, func(p *Case) { p.Stored(p.Status.Arrived).Config = SettingsOnly }), NoEffect},
+		{"no old Pod has shown the image of a tag", All(AdoptedByTag, BlueGone), NoEffect},
+		{"an old Pod has shown it", All(AdoptedByTag, BlueGone, func(p *Case) { p.Stored(p.Status.Arrived).Images = []string{"app:1@sha256:1"} }), deploys},
 	})
-}
-
-func TestCopyHasNoRestartOfTheAdoptedDeployment(t *testing.T) {
-	p := Stable()
-	All(Adopting, WithCandidate, BlueGone)(p)
-	p.AdoptedDeployment.Template.Annotations = map[string]string{v1alpha1.RestartsAnnotation: "1"}
-	s := CopyAdopted(*tables(p.Commit()), slotOf(p))
-	if got := s.Actions[0].(effect.ApplyDeployment).Template; len(got.Annotations) > 0 || got.Labels["app"] != "old" {
-		t.Errorf("the copy has annotations %v and labels %v, want only the labels of the old Pods", got.Annotations, got.Labels)
-	}
 }
 
 func TestScalingDownTheAdoptedDeployment(t *testing.T) {
 	step := func(p *Case, s *State) { s.scaleDownAdopted() }
 	tables.Step(t, func(p *Case) {
 		Referencing(p)
-		p.Status.Adopted, p.Status.Active.Source, p.Source.ReplicaSets = &v1alpha1.AdoptedStatus{Name: "old"}, p.Source.TemplateSource, []world.ReplicaSet{{}}
+		p.Status.Adopted, p.Status.Active.Sources, p.Source.ReplicaSets = &v1alpha1.AdoptedStatus{Name: "old"}, p.Sources(), []world.ReplicaSet{{}}
 	}, step, []Row{
 		{"the observation is over", AsIs, "DeleteReplicaSet, wake 2s"},
 		{"nothing was adopted", func(p *Case) { p.Status.Adopted = nil }, NoEffect},
 		{"before the first promotion", NoActive, NoEffect},
-		{"the active revision is from another Deployment", func(p *Case) { p.Status.Active.Source.Name = "other" }, NoEffect},
+		{"the active revision is from another Deployment", func(p *Case) { p.Status.Active.Sources[0].Name = "other" }, NoEffect},
 		{"during a switch", EndpointsLag, NoEffect},
 		{"during the observation", Observed, NoEffect},
 		{"it is not paused", func(p *Case) { p.Source.Paused = false }, NoEffect},

@@ -33,11 +33,11 @@ func (s *State) FirstTarget() *revision.Revision {
 func (s *State) keepArrived() {
 	switch {
 	case s.Active != nil:
-		s.arrived = ""
-	case s.busy() || len(s.Problems) > 0 || s.Ungoverned:
+		s.arrived, s.firstTarget = "", nil
+case s.busy() || len(s.Problems) > 0 || s.Ungoverned:
 	case s.Arrived == nil:
-		s.arrived = ""
-		s.noteCopy("")
+		s.arrived, s.firstTarget = "", nil
+s.noteCopy("")
 	default:
 		s.WakeBy(s.Now.Add(world.PollInterval)) // no watch reports its Pods, ConfigMaps and Secrets
 		s.storeArrived()
@@ -53,11 +53,12 @@ func (s *State) storeArrived() {
 		s.arrived = arrived.Digest
 	}
 	hash := s.Arrived.Hash()
+s.firstTarget = nil
 	switch serves := s.Colorless() || s.AdoptedDeployment.Exists && s.Adopted != nil && len(s.Adopted.Services) > 0; {
 	case hash == s.RevisionHash || !serves:
 		hash = ""
 	case len(problems) > 0:
-		s.Block(v1alpha1.ReasonAdoptedUnusable, "The operator cannot copy what ran before the Release for a rollback: %s", problems[0])
+		s.Block(v1alpha1.ReasonAdoptedUnusable, "The operator cannot copy the old Pods for a rollback: %s", problems[0])
 	case s.insecure():
 		hash = ""
 	default:

@@ -13,15 +13,16 @@ import (
 
 // withPartSource is a Release whose active part mail comes from an object that the operator has paused.
 func withPartSource(p *Case) {
-	from := v1alpha1.TemplateSource{Name: "shop-mail", Hash: "h"}
-	p.PartSources = []world.PartSource{{Part: "mail", Source: world.Source{TemplateSource: from, Labeled: true, Paused: true, Settled: true}}}
-	p.Status.Active.Parts = []v1alpha1.Part{{Kind: v1alpha1.PartWorker, Name: "mail", Source: from}}
+	p.PartSources = []world.PartSource{{Part: "mail", Source: world.Source{Name: "shop-mail", Hash: "h", Labeled: true, Paused: true, Settled: true}}}
+	ActiveStored(p)
+	p.Revisions[0].Stored.Workloads = []v1alpha1.Workload{{Kind: v1alpha1.PartWorker, Name: "mail", Source: "shop-mail"}}
+	p.Status.Parts = []v1alpha1.PartStatus{{Name: "mail"}}
 }
 
 func TestPausingTheSourcesOfParts(t *testing.T) {
-	unpromoted := func(p *Case) { p.Status.Active.Parts = nil }
+	unpromoted := func(p *Case) { p.Status.Parts = nil }
 	ran := func(p *Case) {
-		p.PartSources[0].CronJob, p.PartSources[0].HasRun, p.Release.Spec.CronJobs = true, true, []v1alpha1.CronJob{{Name: "mail"}}
+		p.PartSources[0].CronJob, p.PartSources[0].Ran, p.Release.Spec.CronJobs = true, &v1alpha1.Workload{}, []v1alpha1.CronJob{{Name: "mail"}}
 	}
 	tables.Step(t, withPartSource, func(_ *Case, s *State) { s.holdPartSources() }, []Row{
 		{"it is paused", AsIs, NoEffect},
@@ -47,7 +48,7 @@ func TestEndingTheOldPodsOfWorkers(t *testing.T) {
 		{"the worker starts", starting, NoEffect},
 		{"with Recreate, they end first", All(starting, recreates), deleted},
 		{"a rollback would remove the worker", All(WithPrevious, Observed), NoEffect},
-		{"nobody approved this Deployment", All(recreates, func(p *Case) { p.Status.Active.Parts[0].Source.Name = "other" }), NoEffect},
+		{"nobody approved this Deployment", All(recreates, func(p *Case) { p.Revisions[0].Stored.Workloads[0].Source = "other" }), NoEffect},
 		{"it is not paused yet", func(p *Case) { p.PartSources[0].Paused = false }, NoEffect},
 		{"their Pods are ending", func(p *Case) { p.PartSources[0].ReplicaSets, p.PartSources[0].Ending = nil, true }, "wake 2s"},
 		{"they are gone", func(p *Case) { p.PartSources[0].ReplicaSets = nil }, NoEffect},

@@ -8,39 +8,14 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	. "github.com/countersign/countersign/controllers/rules/rollout/internal/stagetest"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-func TestStoringTheActiveRevision(t *testing.T) {
-	step := func(p *Case, s *State) { s.storeActive() }
-	tables.Step(t, ReplacedStored, step, []Row{
-		{"a new active revision", AsIs, "CreateRecord(Template), active.storedHash=..."},
-		{"already stored", ActiveStored, NoEffect},
-		{"its ControllerRevision was deleted", All(ActiveStored, func(p *Case) { p.Records = nil }), "CreateRecord(Template), active.storedHash=..."},
-		{"no active revision", NoActive, NoEffect},
-		{"a failed revision", All(ActiveStored, func(p *Case) { p.Status.Active.Failed, p.Records = "failed", nil }), "-active.storedHash"},
-		{"a changed Deployment", BlueChanged, NoEffect},
-		{"during a switch", Promoting, NoEffect},
-	})
-}
-
-func TestRecordHasNoRestart(t *testing.T) {
-	p := Stable()
-	restartOpen(p)
-	p.Blue.Template.Annotations = map[string]string{v1alpha1.RestartsAnnotation: "1"}
-	s := tables(p.Commit())
-	s.storeActive()
-	if got := s.Later[0].(effect.CreateRecord); got.Revision.Restart != nil || len(got.Template.Annotations) > 0 {
-		t.Errorf("the record has restart %v and annotations %v, want none", got.Revision.Restart, got.Template.Annotations)
-	}
-}
-
 // wroteGreen remembers a write of revision 0 that admission turned into the current template.
 func wroteGreen(lostDigest string, age time.Duration) func(*Case) {
 	return func(p *Case) {
-		p.Written = map[v1alpha1.Color]world.Written{Green: {Sent: "h0", Stored: p.Green.TemplateHash, LostDigest: lostDigest, Time: Ago(age).Time}}
+		p.Written = map[v1alpha1.Color]world.Written{Green: {Digest: "d0", Stored: p.Green.TemplateHash, LostDigest: lostDigest, Time: Ago(age).Time}}
 	}
 }
 
@@ -53,35 +28,31 @@ func TestRestoringARevision(t *testing.T) {
 		return causeOf(s)
 	}
 	tables.Answer(t, All(ReplacedStored, Requested(v1alpha1.RollbackAnnotation, "d1"), func(p *Case) {
-		p.Green, p.Records[0].Revision.Color = Running("0"), Blue
+		p.Green, p.Status.Active.Retired.Color = Running("0"), Blue
 	}), ask, []Row{
 		{"its Pods are available", AsIs, "restoring, switch Rollback green, reread green, event RollbackStarted"},
 		{"no request", func(p *Case) { p.Release.Annotations = nil }, NoEffect},
 		{"during a switch", Promoting, NoEffect},
 		{"its color still runs it, so rollbackRequested decides", WithPrevious, NoEffect},
-		{"it is the previous revision and is changed", All(WithPrevious, GreenChanged), "restoring, ApplyDeployment(green r0 3 Template), -previous"},
-		{"a previous revision in another color stays", All(WithPrevious, GreenChanged, func(p *Case) { p.Status.Previous.Color = Blue }),
-			"restoring, ApplyDeployment(green r0 3 Template)"},
-		{"the replaced revision failed", func(p *Case) { p.Status.Active.ReplacedHash = "" }, NoEffect},
+		{"it is the previous revision and is changed", All(WithPrevious, GreenChanged), "restoring, ApplyDeployment(green r0 3), active.retired.color=green, -previous"},
+		{"the replaced revision failed", func(p *Case) { p.Status.Active.Retired = nil }, NoEffect},
 		{"the request is for another revision", Requested(v1alpha1.RollbackAnnotation, "d0"), NoEffect},
 		{"admission changed the template", All(GreenChanged, wroteGreen("", 0)), "restoring, switch Rollback green, reread green, event RollbackStarted"},
-		{"somebody changed it afterwards", All(wroteGreen("", 0), GreenChanged), "restoring, ApplyDeployment(green r0 3 Template)"},
+		{"somebody changed it afterwards", All(wroteGreen("", 0), GreenChanged), "restoring, ApplyDeployment(green r0 3)"},
 		{"admission removed a digest", All(GreenChanged, wroteGreen("app", 20)), "restoring, alarm RollbackImpossible, wake 40s"},
-		{"the rule may be fixed by now", All(GreenChanged, wroteGreen("app", 60)), "restoring, ApplyDeployment(green r0 3 Template)"},
-		{"its record is gone", func(p *Case) { p.Records = nil }, "record lost, alarm RollbackImpossible"},
+		{"the rule may be fixed by now", All(GreenChanged, wroteGreen("app", 60)), "restoring, ApplyDeployment(green r0 3)"},
+		{"its record is gone", func(p *Case) { p.Revisions = nil }, "record lost, alarm RollbackImpossible"},
 		{"a foreign Deployment", GreenForeign, "foreign, alarm RollbackImpossible"},
 		{"a canceled switch can still happen", Canceled, "restoring"},
 		{"a canceled switch just happened", LateSwitchUndone, "restoring"},
 		{"traffic just left the color", JustLeftGreen, "restoring"},
 		{"the color has endpoints", GreenInUse, "restoring"},
 		{"a terminating Deployment", GreenTerminating, "restoring"},
-		{"a copy is lost", RecordHasSettings, "restoring, alarm RollbackImpossible"},
-		{"its copies come first", All(RecordHasSettings, SettingsWanted), "restoring, CopyConfig"},
-		{"no Deployment", GreenGone, "restoring, ApplyDeployment(green r0 3 Template)"},
-		{"no Deployment and an empty record", All(GreenGone, func(p *Case) { p.Records[0].Revision = v1alpha1.Revision{} }),
-			"restoring, ApplyDeployment(green 3 Template)"},
-		{"another revision", func(p *Case) { p.Green.RevisionHash = "r2" }, "restoring, ApplyDeployment(green r0 3 Template)"},
-		{"a restarted Deployment", func(p *Case) { p.Green.Restarts = 1 }, "restoring, ApplyDeployment(green r0 3 Template)"},
+		{"a copy is lost", RetiredHasSettings, "restoring, alarm RollbackImpossible"},
+		{"its copies come first", All(RetiredHasSettings, SettingsWanted), "restoring, CopyConfig"},
+		{"no Deployment", GreenGone, "restoring, ApplyDeployment(green r0 3)"},
+		{"another revision", func(p *Case) { p.Green.RevisionHash = "r2" }, "restoring, ApplyDeployment(green r0 3)"},
+		{"a restarted Deployment", func(p *Case) { p.Green.Restarts = 1 }, "restoring, ApplyDeployment(green r0 3)"},
 		{"scaled to zero", func(p *Case) { p.Green.Replicas = 0 }, "restoring, Scale(green 3)"},
 		{"a Pod of another revision", OtherPodInGreen, "restoring, DeletePod"},
 	})

@@ -67,8 +67,11 @@ func Recorded(flow traffic.Flow) State {
 	st := &s.Release.Status
 	s.Active, s.Previous, s.Adopted, s.Checks = st.Active, st.Previous, st.Adopted, checklist.Of(st, v1alpha1.StageAfterSwitch)
 	s.Unconfirmed, s.Parts.Status, s.arrived = st.Restore, st.Parts, st.Arrived
-	s.unshare()
-	return s
+	if st.Active == nil && st.Adopted != nil && st.Adopted.RevisionHash != "" {
+s.firstTarget = s.Stored(st.Arrived)
+}
+s.unshare()
+return s
 }
 
 // Fill sets the fields of the status that this stage owns.

@@ -36,7 +36,7 @@ func TestRecordingAPromotion(t *testing.T) {
 	}), step, []Row{
 		{"the first one", NoActive, "+active"},
 		{"it cancels a restart", restartOpen,
-			"event RestartCanceled, active.color=green, -active.completionTime, active.epoch=2, -active.observedSeconds, active.replaced=d1, active.replacedHash=s1, -active.restart, -active.storedHash, +previous"},
+			"event RestartCanceled, active.color=green, -active.completionTime, active.epoch=2, -active.observedSeconds, active.replaced=d1, -active.restart, +previous"},
 	})
 }
 
@@ -45,10 +45,10 @@ func TestRecordingARollback(t *testing.T) {
 	tables.Step(t, All(WithPrevious, ActiveStored, Promoting, AsRollback, func(p *Case) { p.Status.Switch.To = p.Status.Previous.Revision }), step, []Row{
 		{"the Services of the failed revision stay", WithAdminService,
 			"event RolledBack, active.color=green, -active.completionTime, active.digest=d0, active.epoch=2, -active.observedSeconds, " +
-				"active.revisionHash=r0, active.startTime=now, -active.storedHash, active.templateHash=h0, -previous"},
+				"active.revisionHash=r0, active.startTime=now, active.templateHash=h0, -previous"},
 		{"a half-finished promotion changes no rights", func(p *Case) {
 			p.Status.Switch.To, p.Status.Active.Replaced, p.Status.Active.Restored = p.Status.Active.Revision, "d0", true
-		}, "event RolledBack, -active.completionTime, active.epoch=2, -active.observedSeconds, active.startTime=now, -previous"},
+		}, "event RolledBack, -active.completionTime, active.epoch=2, -active.observedSeconds, +active.retired, active.startTime=now, -previous"},
 		{"it cancels a restart", All(NoActive, func(p *Case) { p.Status.Switch.To.Restart = &v1alpha1.RestartStatus{Number: 1} }),
 			"event RestartCanceled, event RolledBack, +active, -previous"},
 	})
@@ -99,7 +99,8 @@ func TestRequestingARollback(t *testing.T) {
 		}
 		return causeOf(s)
 	}
-	tables.Answer(t, All(WithPrevious, Requested(v1alpha1.RollbackAnnotation, "d1")), ask, []Row{
+	failed := func(p *Case) { p.Status.Previous.Failed = true } // or restoreOnRequest would deploy it again
+tables.Answer(t, All(WithPrevious, failed, Requested(v1alpha1.RollbackAnnotation, "d1")), ask, []Row{
 		{"the target is healthy", AsIs, "started, switch Rollback green, event RollbackStarted"},
 		{"no active revision", NoActive, NoEffect},
 		{"no previous revision", NoPrevious, NoEffect},
@@ -189,7 +190,7 @@ func TestRetiringTheIdleColor(t *testing.T) {
 		{"the delay starts", All(WithPrevious, func(p *Case) { p.Status.Active.ScaleDownDelaySeconds = 90 }),
 			"wake 30s, previous.scaleDownTime=now+30s"},
 		{"the recorded delay is over", All(WithPrevious, func(p *Case) { p.Status.Active.ScaleDownDelaySeconds, p.Status.Previous.ScaleDownTime = 90, Ago(0) }),
-			"Scale(green 0), event ColorRetired, -previous"},
+			"Scale(green 0), event ColorRetired, +active.retired, -previous"},
 		{"no active revision", NoActive, NoEffect},
 		{"during a switch", EndpointsLag, NoEffect},
 		{"during the observation", All(Observed, WithPrevious), NoEffect},
@@ -229,11 +230,11 @@ func TestKeepingTheDeployments(t *testing.T) {
 func TestRecreatingTheActiveDeployment(t *testing.T) {
 	step := func(p *Case, s *State) { s.recreate() }
 	tables.Step(t, All(BlueGone, WithCopy, func(p *Case) { p.Status.Active.Config = SettingsOnly }), step, []Row{
-		{"from the spec", AsIs, "ApplyDeployment(blue r1 3 Config)"},
+		{"from the spec", AsIs, "ApplyDeployment(blue r1 3)"},
 		{"a foreign object blocks a copy", ForeignCopy, NoEffect},
 		{"a new spec causes a rollback", All(NewSpec, WithPrevious), "switch Rollback green, event RollbackStarted"},
 		{"an irreversible revision waits for people", All(NewSpec, WithPrevious, Irreversible), "alarm Irreversible"},
-		{"from its record", All(NewSpec, ActiveStored), "ApplyDeployment(blue r1 3 Template)"},
+		{"from its record", All(NewSpec, ActiveStored), "ApplyDeployment(blue r1 3)"},
 		{"not from another record", All(NewSpec, ReplacedStored), NoEffect},
 		{"its copies come first", All(NewSpec, ActiveStored, SettingsWanted, func(p *Case) { p.Config.Copies = nil }), "CopyConfig"},
 		{"a copy is lost", All(NewSpec, ActiveStored, Irreversible, ForeignCopy), "alarm Irreversible"},

@@ -52,12 +52,12 @@ func TestCleaningUpARelease(t *testing.T) {
 		{"a color that is already orphaned keeps its copies", All(BlueForeign, blueUsesCopy),
 			"OrphanService(shop), OrphanConfigMap(blue), RemoveFinalizer"},
 		{"the candidate and the stored revisions are deleted", All(WithJob, ActiveStored),
-			"DeleteService, OrphanService(shop), OrphanDeployment(blue), DeleteDeployment(green), DeleteJob, DeleteControllerRevision, RemoveFinalizer, event ApplicationKept"},
+			"DeleteService, OrphanService(shop), OrphanDeployment(blue), DeleteDeployment(green), DeleteJob, DeleteControllerRevision, DeleteControllerRevision, RemoveFinalizer, event ApplicationKept"},
 		{"the Services are gone, so the application goes too", ServiceGone, "DeleteDeployment(blue), RemoveFinalizer"},
 		{"a Service of another Release selects the active color", All(ServiceGone, func(p *Case) { p.Orphaned = []world.Service{{Exists: true, Color: Blue}} }),
 			"OrphanDeployment(blue), RemoveFinalizer, event ApplicationKept"},
 		{"a color has traffic before the first promotion", All(WithCandidate, NoActive),
-			"DeleteService, OrphanService(shop), OrphanDeployment(blue), DeleteDeployment(green), RemoveFinalizer, event ApplicationKept"},
+			"DeleteService, OrphanService(shop), OrphanDeployment(blue), DeleteDeployment(green), DeleteControllerRevision, RemoveFinalizer, event ApplicationKept"},
 		{"foreign Services", All(OtherOwner, func(p *Case) { p.Services[0].Preview = world.Preview{Exists: true, Foreign: true} }),
 			"OrphanDeployment(blue), RemoveFinalizer, event ApplicationKept"},
 		{"an unused preview", func(p *Case) { p.UnusedPreviews = []world.Preview{{Exists: true}} },
@@ -92,7 +92,7 @@ func TestDeletingAPodThatRunsSomethingElse(t *testing.T) {
 }
 
 func TestCollectingCopies(t *testing.T) {
-	step := func(p *Case, s *Result) { s.collect() }
+	step := func(p *Case, s *Result) { s.collect(&p.Status) }
 	tables.Step(t, WithCopy, step, []Row{
 		{"unused", NoActive, "MarkConfig(Unused)"},
 		{"already marked", func(p *Case) { p.Config.Copies[0].Unused = true }, "DeleteConfigMap"},
@@ -101,16 +101,21 @@ func TestCollectingCopies(t *testing.T) {
 		{"of the previous revision", All(WithPrevious, func(p *Case) { p.Status.Previous.Config = SettingsOnly }), NoEffect},
 		{"of the candidate", All(WithCandidate, func(p *Case) { p.Status.Candidate.Config = SettingsOnly }), NoEffect},
 		{"of a switch", All(Promoting, func(p *Case) { p.Status.Switch.To.Config = SettingsOnly }), NoEffect},
-		{"of a record", All(ReplacedStored, RecordHasSettings), NoEffect},
-		{"of a deleted record", All(ReplacedStored, func(p *Case) { p.Records = nil }), "MarkConfig(Unused)"},
+		{"of a retired revision", All(ReplacedStored, RetiredHasSettings), NoEffect},
 	})
 }
 
-func TestDeletingRecords(t *testing.T) {
-	step := func(p *Case, s *Result) { s.deleteRecords() }
+func TestDeletingStoredRevisions(t *testing.T) {
+	step := func(p *Case, s *Result) { s.deleteRevisions(p.Status.Digests()...) }
+	older := func(p *Case) { p.Status.Active.Retired = nil }
+	ofBackup := func(p *Case) { p.Revisions[0].Earlier = true }
 	tables.Step(t, ReplacedStored, step, []Row{
 		{"the replaced revision", AsIs, NoEffect},
-		{"an older revision", func(p *Case) { p.Status.Active.ReplacedHash = "" }, "DeleteControllerRevision"},
+		{"an older revision", older, "DeleteControllerRevision"},
+		{"its break-glass awaits a review", All(older, func(p *Case) { p.Status.Reviews = []v1alpha1.PendingReview{{Digest: "d0"}} }), NoEffect},
+		{"it has other data", func(p *Case) { p.Revisions[0].Invalid = true }, "DeleteControllerRevision"},
+		{"a restore may need it", All(ofBackup, NoActive), NoEffect},
+		{"the restore is over", All(ofBackup, older), "DeleteControllerRevision"},
 	})
 }
 

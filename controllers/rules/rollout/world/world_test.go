@@ -50,12 +50,13 @@ func TestRoutingARecreatedService(t *testing.T) {
 	})
 }
 
-func TestFindingARecord(t *testing.T) {
-	ask := func(p *Case, _ none) any { return p.Record(p.Status.Active.ReplacedHash) != nil }
+func TestFindingTheContentOfARevision(t *testing.T) {
+	ask := func(p *Case, _ none) any { return p.Content(p.Status.Active.Retired) != nil }
 	tables.Answer(t, ReplacedStored, ask, []Row{
-		{"unchanged", AsIs, "true"},
-		{"changed", func(p *Case) { p.Records[0].Hash = "changed" }, "false"},
-		{"empty hashes do not match", func(p *Case) { p.Records[0].Hash, p.Status.Active.ReplacedHash = "", "" }, "false"},
+		{"it is stored", AsIs, "true"},
+		{"its ControllerRevision is gone", NothingStored, "false"},
+		{"somebody replaced its ControllerRevision", func(p *Case) { p.Revisions[0].Stored, p.Revisions[0].Invalid = nil, true }, "false"},
+		{"the spec has the same content", All(NothingStored, func(p *Case) { p.RevisionHash = "r0" }), "true"},
 	})
 }
 

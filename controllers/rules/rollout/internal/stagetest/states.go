@@ -10,6 +10,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
@@ -29,16 +30,32 @@ func Adopting(p *Case) {
 	p.AdoptedDeployment.Workload = Running("1")
 	p.AdoptedDeployment.Template.Labels = labels
 	p.Services[0].Color, p.Services[0].Selector, p.Services[0].Endpoints = v1alpha1.Adopted, labels, world.Endpoints{Other: 3}
-	p.Status.Adopted = &v1alpha1.AdoptedStatus{Name: "old", RevisionHash: "r1", CopyTemplateHash: "h1", Services: []v1alpha1.AdoptedService{{Name: "shop", Selector: labels}}}
+	Arriving(p)
+	p.Status.Adopted = &v1alpha1.AdoptedStatus{Name: "old", RevisionHash: p.Blue.RevisionHash, CopyTemplateHash: "h1", Services: []v1alpha1.AdoptedService{{Name: "shop", Selector: labels}}}
+}
+
+// Arriving resolves and stores what the old Pods run, and gives its hash to blue.
+func Arriving(p *Case) {
+	spec, sources, _ := p.ArrivedSpec()
+	p.Arrived = &world.Arrived{Revision: revision.Resolve(p.Owner(), spec, p.SpecHash, revision.Objects{Sources: sources})}
+	stored, _ := p.Arrived.Seal()
+	p.Revisions = append(p.Revisions, world.RevisionObject{Name: revision.ObjectName("shop", stored.Digest), Stored: stored})
+	p.Status.Arrived, p.Blue.RevisionHash = stored.Digest, stored.Hash()
+	for i := range p.Blue.Pods {
+		p.Blue.Pods[i].RevisionHash = stored.Hash()
+	}
 }
 
 // Referencing is a Release with a workloadRef, whose Deployment the operator has paused.
 func Referencing(p *Case) {
 	p.Release.Spec.WorkloadRef = &v1alpha1.WorkloadRef{Name: "old"}
-	p.Source = world.Source{TemplateSource: v1alpha1.TemplateSource{Name: "old", Hash: "h2"}, Labeled: true, Paused: true, Settled: true}
+	p.Source = world.Source{Name: "old", Hash: "h2", Labeled: true, Paused: true, Settled: true}
 }
 
-func AdoptedByTag(p *Case) { p.AdoptedDeployment.Template.Spec.Containers[0].Image = "app:1" }
+func AdoptedByTag(p *Case) {
+	p.AdoptedDeployment.Template.Spec.Containers[0].Image = "app:1"
+	Arriving(p)
+}
 
 func PortChanged(p *Case) { p.Services[0].Ports = []corev1.ServicePort{{Port: 81}} }
 
@@ -89,7 +106,7 @@ func NewService(p *Case) {
 	p.Status.Active.Services, p.Services[0] = nil, world.Service{Name: "shop", Exists: true, Listed: true}
 }
 
-func RecordHasSettings(p *Case) { p.Records[0].Revision.Config = SettingsOnly }
+func RetiredHasSettings(p *Case) { p.Status.Active.Retired.Config = SettingsOnly }
 
 const (
 	Blue  = v1alpha1.Blue
@@ -193,6 +210,7 @@ func WithCandidate(p *Case) {
 		Color: Green, RevisionHash: "r2", Digest: "d2", TemplateHash: "h2", RevisionNumber: 2, Authors: []string{"dev"}, StartTime: *Ago(30),
 		Size: v1alpha1.FullSize, ReadyTime: Ago(20), TestTime: Ago(10), TestedReplicas: 3,
 	}
+	store(p, "2")
 	p.Services[0].Preview = world.Preview{Name: "shop-preview", Exists: true, Color: Green, Endpoints: world.Endpoints{Green: 3}}
 }
 
@@ -207,18 +225,21 @@ func Aborted(p *Case) {
 }
 
 // ActiveStored stores the active revision, which is revision 1, in a ControllerRevision.
-func ActiveStored(p *Case) { p.Status.Active.StoredHash = store(p, "1") }
+func ActiveStored(p *Case) { store(p, "1") }
 
 // ReplacedStored stores revision 0 in a ControllerRevision, as the one that the active revision replaced.
 func ReplacedStored(p *Case) {
-	p.Status.Active.Replaced, p.Status.Active.ReplacedHash = "d0", store(p, "0")
+	p.Status.Active.Replaced, p.Status.Active.Retired = "d0", new(RevisionIn(Green, "0"))
+	store(p, "0")
 }
 
-func store(p *Case, n string) (hash string) {
-	hash = "s" + n
-	p.Records = append(p.Records, world.StoredRecord{Name: world.RecordName(p.Release.Name, hash), Hash: hash, RevisionRecord: world.RevisionRecord{Revision: RevisionIn(Green, n)}})
-	return hash
+func store(p *Case, n string) {
+	stored := &revision.Stored{Digest: "d" + n}
+	stored.Workloads = []v1alpha1.Workload{{Kind: v1alpha1.BlueGreen, Template: Running(n).Template}}
+	p.Revisions = append(p.Revisions, world.RevisionObject{Name: revision.ObjectName("shop", stored.Digest), Stored: stored})
 }
+
+func NothingStored(p *Case) { p.Revisions = nil }
 
 func Restoring(p *Case) { p.Restoring = true }
 
