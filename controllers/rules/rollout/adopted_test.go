@@ -376,27 +376,27 @@ func TestTakeOver(t *testing.T) {
 			w.wantsConfig(green, "sha256:s1", "hmac-sha256:p1")
 		},
 		"the old Pods get their ConfigMap back after a tool has pruned it": func(t *testing.T) {
-w := newModel(t, withAdopted)
-w.config[settings], w.config[password] = "sha256:s1", "hmac-sha256:p1"
-w.adopted.template.Spec = configured("v0").Spec
-w.run()
-delete(w.config, settings)
-if w.run(); w.config[settings] != "sha256:s1" {
-t.Errorf("the ConfigMap has %q", w.config[settings])
-}
-w.wants(v1alpha1.PhaseAwaitingApproval)
-},
-"the digest of the first candidate covers the rollback target": func(t *testing.T) {
-w := newModel(t, withAdopted)
-w.run()
-approved := w.records[revision.ObjectName("shop", w.rel.Status.Candidate.Digest)].Stored
-w.approve("bob")
-w.run()
-if target, err := approved.Adopted.Seal(); err != nil || target.Digest != w.rel.Status.RollbackTarget() {
-t.Errorf("people approved %+v, but a rollback restores %s", approved.Adopted, w.rel.Status.RollbackTarget())
-}
-},
-"a Deployment whose configuration is missing cannot be copied": func(t *testing.T) {
+			w := newModel(t, withAdopted)
+			w.config[settings], w.config[password] = "sha256:s1", "hmac-sha256:p1"
+			w.adopted.template.Spec = configured("v0").Spec
+			w.run()
+			delete(w.config, settings)
+			if w.run(); w.config[settings] != "sha256:s1" {
+				t.Errorf("the ConfigMap has %q", w.config[settings])
+			}
+			w.wants(v1alpha1.PhaseAwaitingApproval)
+		},
+		"the digest of the first candidate covers the rollback target": func(t *testing.T) {
+			w := newModel(t, withAdopted)
+			w.run()
+			approved := w.records[revision.ObjectName("shop", w.rel.Status.Candidate.Digest)].Stored
+			w.approve("bob")
+			w.run()
+			if target, err := approved.Adopted.Seal(); err != nil || target.Digest != w.rel.Status.RollbackTarget() {
+				t.Errorf("people approved %+v, but a rollback restores %s", approved.Adopted, w.rel.Status.RollbackTarget())
+			}
+		},
+		"a Deployment whose configuration is missing cannot be copied": func(t *testing.T) {
 			w := newModel(t, withAdopted)
 			w.adopted.template.Spec.Volumes = volumesOf("gone", false)
 			w.run()

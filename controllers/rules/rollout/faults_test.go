@@ -194,8 +194,8 @@ func TestDrift(t *testing.T) {
 			clear(w.records)
 			w.edit("v3")
 			w.colors[blue], w.colors[green] = &color{}, &color{}
-w.run()
-w.wantsReady(metav1.ConditionFalse, v1alpha1.ReasonDrifted)
+			w.run()
+			w.wantsReady(metav1.ConditionFalse, v1alpha1.ReasonDrifted)
 			w.approve("bob")
 			w.run()
 			w.wantsTraffic(blue)

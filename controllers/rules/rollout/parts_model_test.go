@@ -21,9 +21,9 @@ import (
 type partsModel struct {
 	objects map[world.PartID]*world.Part
 	written map[world.PartID]string
-// changes are the contents that their sources have had.
-changes map[v1alpha1.ConfigRef][]configcopy.Change
-// ails changes the Pods of a worker that run an image. They are ready otherwise.
+	// changes are the contents that their sources have had.
+	changes map[v1alpha1.ConfigRef][]configcopy.Change
+	// ails changes the Pods of a worker that run an image. They are ready otherwise.
 	ails map[string]func(*world.Pod)
 	// starts lists each template that the operator wrote, as "mail v1".
 	starts []string
@@ -40,15 +40,15 @@ func newPartsModel() partsModel {
 // readParts reads the parts as package observe does.
 func (w *model) readParts(s *world.World) {
 	for _, content := range s.Spec().Parts() {
-source := world.Source{Name: "shop-" + content.Name, CronJob: content.Kind == v1alpha1.PartCronJob, Labeled: true, Paused: true, Settled: true}
-source.Hash, _ = digest.SourceHash(content)
-ref := source.Ref().ConfigRef
-if changes := w.parts.changes[ref]; len(changes) == 0 || changes[len(changes)-1].Hash != source.Hash {
-w.parts.changes[ref] = append(changes, configcopy.Change{Hash: source.Hash, Authors: []string{"dev"}})
-}
-s.PartSources = append(s.PartSources, world.PartSource{Part: content.Name, Source: source})
-}
-s.PartsWritten, s.PartCopies = maps.Clone(w.parts.written), slices.Clone(w.parts.pinned)
+		source := world.Source{Name: "shop-" + content.Name, CronJob: content.Kind == v1alpha1.PartCronJob, Labeled: true, Paused: true, Settled: true}
+		source.Hash, _ = digest.SourceHash(content)
+		ref := source.Ref().ConfigRef
+		if changes := w.parts.changes[ref]; len(changes) == 0 || changes[len(changes)-1].Hash != source.Hash {
+			w.parts.changes[ref] = append(changes, configcopy.Change{Hash: source.Hash, Authors: []string{"dev"}})
+		}
+		s.PartSources = append(s.PartSources, world.PartSource{Part: content.Name, Source: source})
+	}
+	s.PartsWritten, s.PartCopies = maps.Clone(w.parts.written), slices.Clone(w.parts.pinned)
 	for _, id := range slices.SortedFunc(maps.Keys(w.parts.objects), func(a, b world.PartID) int { return cmp.Compare(a.Name, b.Name) }) {
 		p := *w.parts.objects[id]
 		p.Settled, p.Total, p.Updated = true, p.Replicas, p.Replicas

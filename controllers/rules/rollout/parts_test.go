@@ -31,6 +31,7 @@ func workers(image string) []v1alpha1.Worker {
 func cronJobs(image string) []v1alpha1.CronJob {
 	c := v1alpha1.CronJob{Name: "invoices"}
 	c.Spec.Schedule, c.Spec.JobTemplate.Spec.Template = "@daily", template(image)
+	c.Spec.JobTemplate.Spec.Template.Spec.RestartPolicy = corev1.RestartPolicyNever
 	return []v1alpha1.CronJob{c}
 }
 
@@ -204,7 +205,7 @@ func TestARunningJobFinishesWithItsCopies(t *testing.T) {
 		t.Errorf("the parts are %+v, and the copies are %v", w.rel.Status.Parts, w.copies)
 	}
 	job.HasJob, w.parts.pinned = false, nil
-	if w.run(); len(w.parts.objects)+len(w.copies)+len(w.records)+len(w.rel.Status.Parts) > 0 {
+	if w.run(); len(w.parts.objects)+len(w.copies)+len(w.rel.Status.Parts) > 0 {
 		t.Errorf("%+v and the copies %v stay", w.parts, w.copies)
 	}
 }

@@ -53,7 +53,10 @@ func (w *model) confirmRestore() {
 		w.t.Fatalf("no restore waits for a confirmation")
 	}
 	w.confirmed = w.rel.Status.Restore.Digest
-	w.promoted[w.confirmed] = true
+	w.promoted[w.confirmed], w.offered[w.confirmed] = true, map[world.PartID]string{}
+	for id, p := range w.parts.objects {
+		w.offered[w.confirmed][id] = imageOf(p.Template)
+	}
 	w.run()
 }
 
@@ -96,8 +99,18 @@ func TestRestore(t *testing.T) {
 			w.wantsNotice(effect.NoticeBackupRestored)
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 			w.wantsTraffic(blue)
-			if a, h := w.rel.Status.Active, w.rel.Status.History; a.OverlapSeconds != 0 || len(a.AfterSwitch) > 0 || h[0].AskedBy != "root" || !strings.HasPrefix(h[0].Image, "v1") {
+			if a, h := w.rel.Status.Active, w.rel.Status.History; a.OverlapSeconds != 0 || len(a.AfterSwitch) != 1 || h[0].AskedBy != "root" || !strings.HasPrefix(h[0].Image, "v1") {
 				t.Errorf("the active revision is %+v, and the history is %+v", a, h)
+			}
+		},
+		"without its stored revision, a backup gets no checks from the spec, and keeps its workers": func(t *testing.T) {
+			w := stableWithParts(t, withChecks)
+			clear(w.records)
+			w.editParts("v2")
+			w.fromBackup().confirmRestore()
+			w.wants(v1alpha1.PhaseAwaitingApproval)
+			if a := w.rel.Status.Active; len(a.AfterSwitch) > 0 || len(w.parts.objects) != 2 || imageOf(w.parts.objects[mail].Template) != "v1" {
+				t.Errorf("the active revision is %+v, and its parts are %+v", a, w.rel.Status.Parts)
 			}
 		},
 		"the spec of the restored revision makes no candidate, and keeps its checks": func(t *testing.T) {

@@ -165,7 +165,7 @@ func TestRollbackToAStoredRevision(t *testing.T) {
 			w.wantsActions()
 			w.askRollbackTo(target, "olga")
 			w.pass(time.Hour)
-			w.wantsStored(target)
+			w.wantsStored(target, newest) // for an undo
 			w.did = nil
 			for _, request := range []string{target, oldest, newest} {
 				w.ask(v1alpha1.RollbackAnnotation, request, "dev")

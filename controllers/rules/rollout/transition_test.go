@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -50,7 +51,9 @@ func transitions() map[string]transition {
 		"checks": {func(s *v1alpha1.ReleaseSpec) {
 			s.Checks = &v1alpha1.Checks{AfterSwitch: []v1alpha1.Check{check("live")}}
 		}, true, active(func(a *v1alpha1.ActiveStatus) bool { return len(a.AfterSwitch) == 1 })},
-		"steps": {func(s *v1alpha1.ReleaseSpec) { s.Steps = stepsNamed("migrate") }, true, func(w *model) bool { return len(w.rel.Status.Steps) == 1 }},
+		"steps": {func(s *v1alpha1.ReleaseSpec) { s.Steps = stepsNamed("migrate") }, true, func(w *model) bool {
+			return len(w.records[revision.ObjectName("shop", w.rel.Status.Active.Digest)].Stored.Spec.Steps) == 1
+		}},
 
 		"minReadySeconds":         {func(s *v1alpha1.ReleaseSpec) { s.MinReadySeconds = 7 }, true, released},
 		"observationSeconds":      {func(s *v1alpha1.ReleaseSpec) { s.ObservationSeconds = 7 }, true, active(func(a *v1alpha1.ActiveStatus) bool { return a.ObservationSeconds == 7 })},

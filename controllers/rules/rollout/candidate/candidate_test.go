@@ -132,10 +132,10 @@ func digestComputed(p *Case) { NoDigest(p); refreshed(p) }
 
 func TestRefreshingTheDigest(t *testing.T) {
 	step := func(p *Case, s *State) {
-if s.refreshDigest(); len(s.Later) > 0 && s.Status.Digest == p.Status.Candidate.Digest {
-s.Later = nil // the rows do not store a digest that they have computed
-}
-}
+		if s.refreshDigest(); len(s.Later) > 0 && s.Status.Digest == p.Status.Candidate.Digest {
+			s.Later = nil // the rows do not store a digest that they have computed
+		}
+	}
 	tables.Step(t, All(WithCandidate, digestComputed), step, []Row{
 		{"nothing changed", AsIs, NoEffect},
 		{"the first digest", NoDigest, "StoreRevision, candidate.digest=..."},

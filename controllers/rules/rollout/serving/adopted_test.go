@@ -87,7 +87,7 @@ func TestRecordingTheAdoptedDeployment(t *testing.T) {
 
 func TestCopyingTheAdoptedDeployment(t *testing.T) {
 	step := func(p *Case, s *State) { *s = CopyAdopted(*s, slotOf(p)) }
-deploys := func(p *Case) string {
+	deploys := func(p *Case) string {
 		Adopting(p)
 		return "ApplyDeployment(blue " + p.Blue.RevisionHash + " 3), -adopted.copyTemplateHash"
 	}(Stable())

@@ -34,10 +34,10 @@ func (s *State) keepArrived() {
 	switch {
 	case s.Active != nil:
 		s.arrived, s.firstTarget = "", nil
-case s.busy() || len(s.Problems) > 0 || s.Ungoverned:
+	case s.busy() || len(s.Problems) > 0 || s.Ungoverned:
 	case s.Arrived == nil:
 		s.arrived, s.firstTarget = "", nil
-s.noteCopy("")
+		s.noteCopy("")
 	default:
 		s.WakeBy(s.Now.Add(world.PollInterval)) // no watch reports its Pods, ConfigMaps and Secrets
 		s.storeArrived()
@@ -53,7 +53,7 @@ func (s *State) storeArrived() {
 		s.arrived = arrived.Digest
 	}
 	hash := s.Arrived.Hash()
-s.firstTarget = nil
+	s.firstTarget = nil
 	switch serves := s.Colorless() || s.AdoptedDeployment.Exists && s.Adopted != nil && len(s.Adopted.Services) > 0; {
 	case hash == s.RevisionHash || !serves:
 		hash = ""

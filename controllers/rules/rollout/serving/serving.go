@@ -68,10 +68,10 @@ func Recorded(flow traffic.Flow) State {
 	s.Active, s.Previous, s.Adopted, s.Checks = st.Active, st.Previous, st.Adopted, checklist.Of(st, v1alpha1.StageAfterSwitch)
 	s.Unconfirmed, s.Parts.Status, s.arrived = st.Restore, st.Parts, st.Arrived
 	if st.Active == nil && st.Adopted != nil && st.Adopted.RevisionHash != "" {
-s.firstTarget = s.Stored(st.Arrived)
-}
-s.unshare()
-return s
+		s.firstTarget = s.Stored(st.Arrived)
+	}
+	s.unshare()
+	return s
 }
 
 // Fill sets the fields of the status that this stage owns.

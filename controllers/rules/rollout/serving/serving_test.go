@@ -100,7 +100,7 @@ func TestRequestingARollback(t *testing.T) {
 		return causeOf(s)
 	}
 	failed := func(p *Case) { p.Status.Previous.Failed = true } // or restoreOnRequest would deploy it again
-tables.Answer(t, All(WithPrevious, failed, Requested(v1alpha1.RollbackAnnotation, "d1")), ask, []Row{
+	tables.Answer(t, All(WithPrevious, failed, Requested(v1alpha1.RollbackAnnotation, "d1")), ask, []Row{
 		{"the target is healthy", AsIs, "started, switch Rollback green, event RollbackStarted"},
 		{"no active revision", NoActive, NoEffect},
 		{"no previous revision", NoPrevious, NoEffect},
