@@ -15,6 +15,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/view"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	appsv1 "k8s.io/api/apps/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -108,7 +109,7 @@ func TestVote(t *testing.T) {
 			prepare: func(s *terminal) io.Reader {
 				return while{answer("y\n"), func() { change(s, func(rel *v1alpha1.Release) { rel.Status.Active.Digest = other }) }}
 			}},
-		{name: "a spec that the operator has not seen", args: "approve shop --digest " + digest, says: []string{"has no digest yet", "--watch"},
+		{name: "a spec that the operator has not seen", args: "approve shop --digest " + digest, says: []string{"is newer than the digest", "--watch"},
 			prepare: func(s *terminal) io.Reader {
 				change(s, func(rel *v1alpha1.Release) { rel.Spec.MinReadySeconds++ })
 				return nil
@@ -120,7 +121,9 @@ func TestVote(t *testing.T) {
 				})
 				return nil
 			}},
-		{name: "a template that is not the digest's", args: "approve shop --digest " + digest, says: []string{"the digest does not match the candidate in the cluster", "kubectl countersign diff shop"},
+		{name: "a stored revision that is not the digest's", args: "approve shop --digest " + digest, says: []string{"you cannot approve what you cannot see", "has other content"},
+			prepare: func(s *terminal) io.Reader { s.tamper(t); return nil }},
+		{name: "no break-glass either", args: "break-glass shop --ticket INC-1 --reason down --digest " + digest, says: []string{"you cannot approve what you cannot see"},
 			prepare: func(s *terminal) io.Reader { s.tamper(t); return nil }},
 		{name: "rejected all the same", args: "reject shop --digest " + digest, vote: "reject:" + digest, prepare: func(s *terminal) io.Reader { s.tamper(t); return nil }},
 	} {
@@ -146,14 +149,14 @@ func TestVote(t *testing.T) {
 	}
 }
 
-// tamper modifies the candidate's Deployment.
+// tamper modifies the stored revision of the candidate.
 func (s *terminal) tamper(t *testing.T) {
 	t.Helper()
-	d := &appsv1.Deployment{}
-	if err := s.client.Get(context.Background(), client.ObjectKey{Namespace: "shop", Name: "shop-green"}, d); err != nil {
+	d := &appsv1.ControllerRevision{}
+	if err := s.client.Get(context.Background(), client.ObjectKey{Namespace: "shop", Name: revision.ObjectName("shop", s.release(t).Status.Candidate.Digest)}, d); err != nil {
 		t.Fatal(err)
 	}
-	d.Spec.Template.Spec.Containers[0].Image = "evil"
+	d.Data.Raw = []byte(strings.ReplaceAll(string(d.Data.Raw), "demoapp:v2", "harmless"))
 	if err := s.client.Update(context.Background(), d); err != nil {
 		t.Fatal(err)
 	}
@@ -190,7 +193,7 @@ func TestBreakGlass(t *testing.T) {
 	}
 	s.wants(t, nil, "status release/shop", true, "erin@example.com used break-glass", "The next release waits for that review")
 	s.wants(t, nil, "status -A", true, "shop/shop")
-	s.wants(t, nil, "review shop", false, `("INC-1": "down")`, "ID b2", "review shop -n shop --id ID")
+	s.wants(t, nil, "review shop", false, "demoapp:v1 -> countersign.local/demoapp:v2", `("INC-1": "down")`, "ID b2", "review shop -n shop --id ID")
 	s.wants(t, nil, "review shop --id a1", false, "bob@example.com used this break-glass or is an author")
 	s.wants(t, nil, "review shop --id b2", true, "by erin@example.com (INC-1: down)")
 	if got := s.release(t).Annotations[v1alpha1.ReviewPrefix+"bob"]; got != "b2" {
@@ -211,7 +214,7 @@ func TestRequests(t *testing.T) {
 		{"irreversible, and known", "waiting", func(rel *v1alpha1.Release) { previous(rel); rel.Status.Active.Irreversible = true }, "rollback shop --irreversible", v1alpha1.RollbackAnnotation, "irreversible:" + active, "to " + other[:19] + "."},
 		{"no previous revision", "waiting", nil, "rollback shop", "", "", "has no earlier revision to roll back to"},
 		{"from a ControllerRevision", "waiting", stored, "rollback shop", v1alpha1.RollbackAnnotation, active, "to " + other[:19] + "."},
-		{"to a failed revision", "waiting", func(rel *v1alpha1.Release) { stored(rel); rel.Status.Active.ReplacedHash = "" }, "rollback shop", "", "", "Older revisions must pass the gate again"},
+		{"to a failed revision", "waiting", func(rel *v1alpha1.Release) { stored(rel); rel.Status.Active.Retired = nil }, "rollback shop", "", "", "Older revisions must pass the gate again"},
 		{"after a rollback", "waiting", undoable, "rollback shop", "", "", "undo it: kubectl countersign undo shop -n shop"},
 		{"undo", "waiting", undoable, "undo shop", v1alpha1.UndoAnnotation, other, "Requested to undo the rollback"},
 		{"undo without a rollback", "waiting", nil, "undo shop", "", "", "There was no rollback"},
@@ -258,7 +261,7 @@ func previous(rel *v1alpha1.Release) {
 }
 
 func stored(rel *v1alpha1.Release) {
-	rel.Status.Active.Replaced, rel.Status.Active.ReplacedHash = other, "hash"
+	rel.Status.Active.Replaced, rel.Status.Active.Retired = other, &v1alpha1.Revision{Digest: other}
 }
 
 func undoable(rel *v1alpha1.Release) {

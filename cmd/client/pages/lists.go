@@ -86,7 +86,7 @@ type row struct {
 }
 
 func (v *visit) row(rel *v1alpha1.Release) row {
-	return row{Summary: view.SummaryOf(rel), Link: v.link(rel)}
+	return row{Summary: view.SummaryOf(&view.World{Release: *rel}), Link: v.link(rel)}
 }
 
 type inboxPage struct {

@@ -4,6 +4,7 @@
 package pages
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"net/url"
@@ -27,6 +28,8 @@ type releasePage struct {
 	Link    string
 	Release *v1alpha1.Release
 	Diff    view.Diff
+	// Reviewed has the changes of each review of the person.
+	Reviewed [][]view.Part
 	// Promoted is true if the newest revision was promoted with an approval of the person.
 	Promoted bool
 	// Preview is where people can try the candidate, or nil.
@@ -50,8 +53,14 @@ func (v *visit) readRelease(ctx context.Context, refusal, comment string) error 
 		return err
 	}
 	w.Person, w.People, w.Logins = new(*v.person), v.People, v.Logins
-	if err := v.session.Contents(ctx, w); err != nil {
+	if err := cmp.Or(v.session.People(ctx, w), v.session.Contents(ctx, w)); err != nil {
 		return err
+	}
+	// The reviews get only the memory that the candidate leaves.
+	for _, r := range view.YouOf(w).Reviews {
+		if err := v.session.Changes(ctx, w, w.Before(r), r.Digest); err != nil {
+			return err
+		}
 	}
 	return v.showRelease(w, refusal, comment)
 }
@@ -59,8 +68,13 @@ func (v *visit) readRelease(ctx context.Context, refusal, comment string) error 
 func (v *visit) showRelease(w *view.World, refusal, comment string) error {
 	rel := &w.Release
 	page := releasePage{Report: view.ReportOf(w), Link: v.link(rel), Release: rel, Diff: view.DiffOf(w), Refusal: refusal, Comment: comment}
-	if why := unreviewable(w, &page.Diff); why != "" && page.You.MayApprove {
-		page.You.MayApprove, page.You.Why = false, why
+	if shorten(&page.Diff); page.Diff.Unseen != "" && page.You.MayApprove {
+		page.You.MayApprove, page.You.Why = false, "You cannot approve what you cannot see. "+page.Diff.Unseen
+	}
+	for _, r := range page.You.Reviews {
+		changes := view.Diff{Parts: view.ReviewOf(w, r)}
+		shorten(&changes)
+		page.Reviewed = append(page.Reviewed, changes.Parts)
 	}
 	// The page has less room than a terminal. It leaves out the checks and the votes of earlier revisions.
 	page.Next = slices.DeleteFunc(page.Next, func(c view.Command) bool { return !slices.Contains(onlyWithKubectl, c.Verb) })
@@ -69,8 +83,10 @@ func (v *visit) showRelease(w *view.World, refusal, comment string) error {
 	if a := rel.Status.Active; a != nil && rel.Status.Candidate == nil {
 		page.Promoted = slices.Contains(a.Approvers, v.person.User)
 	}
-	if u, err := url.Parse(rel.Spec.Template.Annotations[v1alpha1.PreviewURLAnnotation]); err == nil && u.Host != "" && (u.Scheme == "https" || u.Scheme == "http") {
-		page.Preview = u
+	if main := w.Revision(page.Diff.Candidate).Workload(v1alpha1.BlueGreen, ""); main != nil {
+		if u, err := url.Parse(main.Template.Annotations[v1alpha1.PreviewURLAnnotation]); err == nil && u.Host != "" && (u.Scheme == "https" || u.Scheme == "http") {
+			page.Preview = u
+		}
 	}
 	if refusal != "" {
 		return v.render(http.StatusConflict, "release", frame{Title: rel.Name, Page: page})
@@ -80,23 +96,6 @@ func (v *visit) showRelease(w *view.World, refusal, comment string) error {
 
 // onlyWithKubectl are the commands for which the page has no button.
 var onlyWithKubectl = []string{"rollback", "undo", "history", "retry", "resume", "break-glass", "doctor"}
-
-// unreviewable says why the page cannot show what an approval would cover, or is empty. It removes changes that do not fit.
-func unreviewable(w *view.World, diff *view.Diff) string {
-	switch {
-	case w.SpecIsNewer():
-		why := "The author has changed the spec again, and it has no digest yet. They can still restore this candidate, so keep any rejection"
-		diff.Parts = []view.Part{{Name: "Not shown", Says: []string{why}}}
-		return why
-	case !fits(w, diff.Parts):
-		why := "The changes are too large for this page. Review and approve them with kubectl countersign"
-		diff.Parts = []view.Part{{Name: "Not shown", Says: []string{why}}}
-		return why
-	case diff.Digest.Differs():
-		return "The objects in the cluster do not match the digest, so you cannot approve this candidate"
-	}
-	return ""
-}
 
 // comment returns the comment of the form in one line, and without invisible characters.
 func (v *visit) comment() string {
@@ -138,7 +137,7 @@ func (v *visit) batch() *session.Batch {
 	if !slices.Contains([]session.Verb{session.VerbApprove, session.VerbReject, session.VerbWithdraw}, verb) {
 		return nil
 	}
-	return &session.Batch{Verb: verb, Comment: v.comment(), Partial: v.r.PostFormValue("partial") != "", Unreviewable: unreviewable}
+	return &session.Batch{Verb: verb, Comment: v.comment(), Partial: v.r.PostFormValue("partial") != "", Shorten: shorten}
 }
 
 // answer shows the result of a write to a Release.

@@ -41,7 +41,7 @@ func TestPageShowsStepsAndParts(t *testing.T) {
 	w := &view.World{Now: time.Now(), Person: &view.Person{User: "erin@example.com"}}
 	w.Release.Spec = v1alpha1.ReleaseSpec{Services: []v1alpha1.ServiceRef{{Name: "shop"}}, Steps: []v1alpha1.Step{{Name: "migrate"}}}
 	st := &w.Release.Status
-	st.Candidate = &v1alpha1.CandidateStatus{Color: v1alpha1.Green, Digest: "sha256:2", Size: v1alpha1.NoSize, Parts: []v1alpha1.Part{{Kind: v1alpha1.PartWorker, Name: "mail", Hash: "1"}}}
+	st.Candidate = &v1alpha1.CandidateStatus{Color: v1alpha1.Green, Digest: "sha256:2", Size: v1alpha1.NoSize, Sources: []v1alpha1.Source{{ConfigRef: v1alpha1.ConfigRef{Kind: v1alpha1.Deployment, Name: "mail"}}}}
 	st.Candidate.SpecHash, _ = digest.SpecHash(w.Release.Spec)
 	st.Parts = []v1alpha1.PartStatus{{Kind: v1alpha1.PartCronJob, Name: "invoices", UpToDate: true}}
 	release, inbox := httptest.NewRecorder(), httptest.NewRecorder()
@@ -54,9 +54,9 @@ func TestPageShowsStepsAndParts(t *testing.T) {
 		t.Fatal(err)
 	}
 	for page, texts := range map[*httptest.ResponseRecorder][]string{
-		inbox: {"runs step migrate", "It adds Worker mail", "not started, not tested"},
+		inbox: {"runs step migrate", "It adds Deployment mail", "not started, not tested"},
 		release: {
-			"runs step migrate", `"note warn">Step migrate will run`, "has no Pods and is not tested", `"note bad">An approval also covers Worker mail`,
+			"runs step migrate", `"note warn">Step migrate will run`, "has no Pods and is not tested", `"note bad">The content of the digest is in ControllerRevision`,
 			`CronJob invoices</b> <span class="tag good">scheduled`, `"tag warn">NotStarted`,
 		},
 	} {

@@ -38,6 +38,7 @@ var functions = template.FuncMap{
 	"details":   view.Details,
 	"unchanged": view.Unchanged,
 	"checked":   view.CheckLevel,
+	"verified":  func() string { return view.Verified },
 	"ago":       ago,
 	"clock":     func(t time.Time) string { return t.UTC().Format("2 Jan 2006, 15:04 UTC") },
 	"phase":     func(p v1alpha1.Phase) string { return cmp.Or(wordStart.ReplaceAllString(string(p), " $0"), "New") },
@@ -81,16 +82,16 @@ func (l *limited) Write(p []byte) (int, error) {
 	return l.Builder.Write(p)
 }
 
-// fits shortens long texts to their changed lines. It reports whether a page can show all changes.
-func fits(w *view.World, parts []view.Part) bool {
-	size := 0
-	for _, part := range parts {
+// shorten cuts long texts down to their changed lines. It removes all changes if they still do not fit on a page.
+func shorten(d *view.Diff) {
+	for _, part := range d.Parts {
 		for i, c := range part.Changes {
 			part.Changes[i] = excerpt(c)
 		}
-		size += footprint.Of(part)
 	}
-	return size <= changeBytes && !w.TooLarge
+	if footprint.Of(d.Parts) > changeBytes {
+		d.Unseen, d.Parts = view.TooLarge, []view.Part{{Name: "NOT SHOWN", Says: []string{view.TooLarge}}}
+	}
 }
 
 // excerpt leaves out the equal lines at the beginning and the end of a long text, except for three on each side.

@@ -85,7 +85,7 @@ func (v *visit) showSeveral(ctx context.Context, page severalPage) error {
 	if err != nil {
 		return err
 	}
-	b := &session.Batch{Verb: session.VerbApprove, Unreviewable: unreviewable}
+	b := &session.Batch{Verb: session.VerbApprove, Shorten: shorten}
 	for _, m := range chosen {
 		it := b.AddVote(ctx, v.session.In(m.Namespace), "", m.Name)
 		if it.Digest != "" || it.State == view.StateFailed {

@@ -39,7 +39,7 @@ const (
 	formBytes = 16 << 10
 	// HeaderBytes is the size limit of the headers of a request, which contain the cookies.
 	HeaderBytes = 32 << 10
-	// Authors decide how large a Release is. So these limit the ConfigMaps that a page reads, the changes that it shows, and its HTML.
+	// Authors decide how large a Release is. So these limit the revisions and ConfigMaps that a page reads, the changes that it shows, and its HTML.
 	configBytes, changeBytes, pageBytes = 4 << 20, 256 << 10, 4 << 20
 )
 

@@ -40,9 +40,9 @@ type Batch struct {
 	Comment string
 	// Partial sends the possible votes, even if others fail.
 	Partial bool
-	// Unreviewable is optional. It says why the person cannot review a diff, which prevents an approval.
-	Unreviewable func(*view.World, *view.Diff) string
-	Items        []*Item
+	// Shorten is optional. It fits a diff to the room that the person has to read it.
+	Shorten func(*view.Diff)
+	Items   []*Item
 }
 
 // Item is one Release of a Batch.
@@ -138,14 +138,14 @@ func (b *Batch) prepare(ctx context.Context, it *Item) error {
 		it.skip("It has no candidate that waits for votes")
 		return nil
 	}
-	if err := s.Contents(ctx, w); err != nil {
+	if err := s.People(ctx, w); err != nil {
 		return err
 	}
 	you := view.YouOf(w)
 	it.Voted, it.Rejected = you.Own != nil, you.Rejected()
 	switch own := you.Own; {
 	case b.Verb != VerbWithdraw:
-		return b.prepareVote(it, w, you)
+		return b.prepareVote(ctx, it, w, you)
 	case own == nil:
 		it.skip("You have no vote on its candidate")
 	default:
@@ -163,37 +163,38 @@ func closed(rel *v1alpha1.Release, rejects bool) error {
 	switch c := rel.Status.Candidate; {
 	case c.Halted != nil:
 		return fmt.Errorf("the candidate of Release %s is halted (%s), so nobody can vote on it\nSee the next steps: %s", rel.Name, c.Halted.Reason, view.Line(rel, "status"))
-	case digest.Rejectable(rel) == "" || !rejects && digest.OfCandidate(rel) == "":
+	case !rejects && digest.OfCandidate(rel) != c.Digest:
+		return fmt.Errorf("the spec of Release %s is newer than the digest of its candidate\nWait for the new digest: %s", rel.Name, view.Line(rel, "status", "--watch"))
+	case c.Digest == "":
 		return fmt.Errorf("the candidate of Release %s has no digest yet\nWait for the digest: %s", rel.Name, view.Line(rel, "status", "--watch"))
 	}
 	return nil
 }
 
-func (b *Batch) prepareVote(it *Item, w *view.World, you *view.You) error {
+func (b *Batch) prepareVote(ctx context.Context, it *Item, w *view.World, you *view.You) error {
 	rel, value, did, rejects := &w.Release, it.Digest, "approved", b.Verb == VerbReject
 	if err := closed(rel, rejects); err != nil {
 		return err
 	}
-	it.Diff = new(view.DiffOf(w))
-	unreviewable := ""
-	if b.Unreviewable != nil {
-		unreviewable = b.Unreviewable(w, it.Diff)
+	if err := it.session.Contents(ctx, w); err != nil && !rejects {
+		return err
+	}
+	if it.Diff = new(view.DiffOf(w)); b.Shorten != nil {
+		b.Shorten(it.Diff)
 	}
 	// The list repeats what an approval starts, because a long diff can bury it.
-	says := strings.TrimSuffix(strings.Join(append(view.Ahead(rel), you.Effect+you.Why), ". "), ". ")
+	says := strings.TrimSuffix(strings.Join(append(w.Ahead(), you.Effect+you.Why), ". "), ". ")
 	candidate, slot := "candidate "+view.Style{}.Digest(it.Digest), SlotOf(rel, you.User, receipt.Vote)
 	switch {
 	case rejects && you.Veto:
 		value, did, says = v1alpha1.RejectPrefix+value, "rejected", "You have a veto, so your rejection stops the candidate"
 	case rejects:
 		value, did, says = v1alpha1.RejectPrefix+value, "rejected", "You have no veto, so others can still approve"
-	case unreviewable != "":
-		return errors.New(unreviewable)
-	case it.Diff.Digest.Differs():
-		return fmt.Errorf("the digest does not match the candidate in the cluster\nSee the details: %s", view.Line(rel, "diff"))
+	case it.Diff.Unseen != "":
+		return fmt.Errorf("you cannot approve what you cannot see\n%s", it.Diff.Unseen)
 	case b.Verb == VerbBreakGlass:
 		request := map[string]any{v1alpha1.BreakGlassPrefix + SlotOf(rel, you.User, receipt.BreakGlass): value + ";" + b.Comment}
-		it.ready(strings.Join(append(view.Ahead(rel), "Another person has to review this use of break-glass"), ". "), you.User+" uses break-glass for "+candidate,
+		it.ready(strings.Join(append(w.Ahead(), "Another person has to review this use of break-glass"), ". "), you.User+" uses break-glass for "+candidate,
 			func(ctx context.Context) error { return it.session.Annotate(ctx, it.Release, request) })
 		return nil
 	case it.Rejected: // an old page, or one answer for many Releases, must not end a veto

@@ -4,14 +4,19 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"iter"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/controllers/process/footprint"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
@@ -19,6 +24,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -38,7 +44,7 @@ func (s *Session) Key(name string) client.ObjectKey {
 	return client.ObjectKey{Namespace: s.Namespace, Name: name}
 }
 
-// World reads a Release, its Deployments, its sources and its Services. It notes the objects that the
+// World reads a Release, and the Deployments and Services that show where its traffic goes. It notes the objects that the
 // user is not allowed to read.
 func (s *Session) World(ctx context.Context, name string) (*view.World, error) {
 	rel, err := s.Release(ctx, name)
@@ -47,7 +53,7 @@ func (s *Session) World(ctx context.Context, name string) (*view.World, error) {
 	}
 	w := &view.World{
 		Release: *rel, Deployments: map[v1alpha1.Color]*appsv1.Deployment{}, Services: map[string]*corev1.Service{},
-		ConfigMaps: map[string]*corev1.ConfigMap{}, Now: s.Now(),
+		Revisions: map[string]*revision.Stored{}, ConfigMaps: revision.ConfigMaps{}, Now: s.Now(),
 	}
 	for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
 		d := &appsv1.Deployment{}
@@ -56,12 +62,6 @@ func (s *Session) World(ctx context.Context, name string) (*view.World, error) {
 		} else if ok && !rel.Spec.Colorless() {
 			w.Deployments[c] = d
 		}
-	}
-	if err := s.sources(ctx, w); err != nil {
-		return nil, err
-	}
-	if ref := rel.Spec.WorkloadRef; ref != nil {
-		w.Release.Spec.Template = w.Sources[v1alpha1.ConfigRef{Kind: v1alpha1.Deployment, Name: ref.Name}].Template
 	}
 	for service := range serviceNames(rel) {
 		svc := &corev1.Service{}
@@ -128,57 +128,71 @@ func (s *Session) People(ctx context.Context, w *view.World) (err error) {
 	return s.Rights(ctx, w)
 }
 
-// Contents reads the objects that are necessary to compute the digest.
+// storeWait is how long the stored revision of a candidate can follow its digest.
+const storeWait = 2 * time.Second
+
+// Contents reads what the candidate changes.
 func (s *Session) Contents(ctx context.Context, w *view.World) error {
-	if err := s.People(ctx, w); err != nil {
+	st, candidate := &w.Release.Status, digest.Rejectable(&w.Release)
+	err := wait.PollUntilContextTimeout(ctx, storeWait/10, storeWait, true, func(context.Context) (bool, error) {
+		forbidden := len(w.Unread)
+		found, err := s.revision(ctx, w, candidate)
+		return found || len(w.Unread) > forbidden, err
+	})
+	if err != nil && !wait.Interrupted(err) {
 		return err
 	}
-	system := &corev1.Namespace{}
-	switch err := s.Client.Get(ctx, client.ObjectKey{Name: "kube-system"}, system); {
-	case err == nil:
-		w.Cluster = string(system.UID)
-	case !apierrors.IsForbidden(err): // the authors' receipt also contains the ID
-		return s.Explain(err, "get", "namespaces")
-	}
-	w.CheckTemplates = map[string]*v1alpha1.CheckTemplate{}
-	for _, name := range w.Release.Spec.Checks.Templates() {
-		t := &v1alpha1.CheckTemplate{}
-		if err := s.Client.Get(ctx, client.ObjectKey{Name: name}, t); err == nil {
-			w.CheckTemplates[name] = t
-		} else if !apierrors.IsForbidden(err) && !apierrors.IsNotFound(err) {
-			return s.Explain(err, "get", "checktemplates")
-		}
-	}
-	var copies []v1alpha1.ConfigCopy
-	var parts []v1alpha1.Part
-	if a := w.Release.Status.Active; a != nil {
-		copies, parts = append(copies, a.Config...), append(parts, a.Parts...)
-	}
-	if c := w.Release.Status.Candidate; c != nil {
-		copies = append(copies, c.Config...)
-		if err := s.partRecords(ctx, w, append(parts, c.Parts...)); err != nil {
+	return s.Changes(ctx, w, cmp.Or(st.Active, &v1alpha1.ActiveStatus{}).Digest, candidate)
+}
+
+// Changes reads the stored revisions of two digests, and the ConfigMaps in which they differ.
+//
+//guard:i1
+func (s *Session) Changes(ctx context.Context, w *view.World, from, to string) error {
+	for _, digest := range []string{to, from} {
+		if _, err := s.revision(ctx, w, digest); err != nil || w.Revision(to) == nil {
 			return err
 		}
 	}
-	return s.configMaps(ctx, w, copies)
-}
-
-func (s *Session) configMaps(ctx context.Context, w *view.World, copies []v1alpha1.ConfigCopy) error {
-	for _, c := range copies {
-		if c.Kind != v1alpha1.ConfigMap || w.ConfigMaps[c.Copy] != nil || w.TooLarge {
+	before, after := w.Revision(from), w.Revision(to)
+	if before != nil {
+		before = &revision.Revision{Config: before.Config} // without what it adopted
+	}
+	for _, c := range append(view.ChangedConfigMaps(before, after), view.ChangedConfigMaps(after, before)...) {
+		if w.ConfigMaps[c.Hash] != nil || w.TooLarge {
 			continue
 		}
 		m := &corev1.ConfigMap{}
 		if ok, err := s.optional(ctx, w, c.Copy, m, "configmaps"); err != nil {
 			return err
-		} else if ok {
-			w.ConfigMaps[c.Copy] = m
-		}
-		if w.TooLarge = s.ConfigBytes > 0 && footprint.Of(w.ConfigMaps) > s.ConfigBytes; w.TooLarge {
-			clear(w.ConfigMaps)
+		} else if ok && s.fits(w, m) {
+			w.ConfigMaps[configcopy.NewHasher(nil).ConfigMap(m)] = m
 		}
 	}
 	return nil
+}
+
+// revision reads the stored revision of a digest, unless the World has it. It reports whether its object exists.
+//
+//guard:i1
+func (s *Session) revision(ctx context.Context, w *view.World, digest string) (bool, error) {
+	if digest == "" || w.Revisions[digest] != nil || w.TooLarge {
+		return true, nil
+	}
+	object := &appsv1.ControllerRevision{}
+	found, err := s.optional(ctx, w, revision.ObjectName(w.Release.Name, digest), object, "controllerrevisions")
+	if stored, invalid := revision.Decode(object.Data.Raw); invalid == nil && s.fits(w, stored) {
+		w.Revisions[stored.Digest] = stored
+	}
+	return found, err
+}
+
+// fits reports whether the revisions and ConfigMaps stay within ConfigBytes with one more of them.
+//
+//guard:i18
+func (s *Session) fits(w *view.World, more any) bool {
+	w.TooLarge = w.TooLarge || s.ConfigBytes > 0 && footprint.Of(w.Revisions)+footprint.Of(w.ConfigMaps)+footprint.Of(more) > s.ConfigBytes
+	return !w.TooLarge
 }
 
 // releasesAtOnce limits the memory for one request of Releases.

@@ -43,7 +43,7 @@ type Session struct {
 	Server string
 	// Namespace from the flags or the kubeconfig.
 	Namespace string
-	// ConfigBytes limits the memory for the ConfigMaps of one Release, and likewise for its parts. Zero means no limit.
+	// ConfigBytes limits the memory for the stored revisions and ConfigMaps of one Release. Zero means no limit.
 	ConfigBytes int
 	// WhoAmI returns the user that the API server authenticated.
 	WhoAmI func(context.Context) (*view.Person, error)
@@ -74,7 +74,7 @@ func mapper() meta.RESTMapper {
 			appsv1.SchemeGroupVersion.WithKind("ControllerRevision"),
 		},
 		meta.RESTScopeRoot: {
-			v1alpha1.GroupVersion.WithKind("ApprovalPolicy"), v1alpha1.GroupVersion.WithKind("CheckTemplate"), corev1.SchemeGroupVersion.WithKind("Namespace"),
+			v1alpha1.GroupVersion.WithKind("ApprovalPolicy"), corev1.SchemeGroupVersion.WithKind("Namespace"),
 			v1alpha1.GroupVersion.WithKind("AuditRecord"),
 			admissionregistrationv1.SchemeGroupVersion.WithKind("ValidatingAdmissionPolicy"),
 			authenticationv1.SchemeGroupVersion.WithKind("SelfSubjectReview"),

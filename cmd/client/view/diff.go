@@ -4,22 +4,21 @@
 package view
 
 import (
+	"cmp"
 	"fmt"
-	"maps"
-	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
-	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/jsondiff"
-	"github.com/countersign/countersign/controllers/rules/servicespec"
+	"github.com/countersign/countersign/controllers/rules/revision"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
 	corev1 "k8s.io/api/core/v1"
 )
 
-// Diff is the report of kubectl countersign diff: the changes between the active revision
-// and the candidate.
+// Diff is the output of kubectl countersign diff: the changes between the active revision and the candidate.
+// All its content comes from the stored revisions of these two digests. The spec can belong to another revision.
 type Diff struct {
 	Name      string `json:"name"`
 	Namespace string `json:"namespace"`
@@ -27,16 +26,11 @@ type Diff struct {
 	Active    string `json:"serves,omitempty"`
 	Candidate string `json:"candidate,omitempty"`
 	// Proposed is true if there is a candidate, even without a digest.
-	Proposed bool `json:"proposed"`
-	// Halted is the reason if the candidate is halted.
-	Halted  string   `json:"halted,omitempty"`
-	Authors []string `json:"authors,omitempty"`
-	// Irreversible is true if a rollback from the candidate can cause damage.
-	Irreversible bool   `json:"irreversible,omitempty"`
-	Parts        []Part `json:"parts,omitempty"`
-	// Digest shows whether the plugin computes the same digest as the operator.
-	Digest Recomputed `json:"digest"`
-	Notes  []string   `json:"notes,omitempty"`
+	Proposed bool     `json:"proposed"`
+	Authors  []string `json:"authors,omitempty"`
+	Parts    []Part   `json:"parts,omitempty"`
+	// Unseen says which content of the candidate is missing. The plugin and the pages approve only if it is empty.
+	Unseen string `json:"unseen,omitempty"`
 }
 
 // Part is a section of the diff, for example the Pod template.
@@ -51,305 +45,179 @@ type Part struct {
 	Level Level `json:"level,omitempty"`
 }
 
-func (p Part) empty() bool { return len(p.Changes)+len(p.Commits)+len(p.Says) == 0 }
-
 // Change is a field that differs.
 type Change = jsondiff.Change
 
-var changes = jsondiff.Compare
+func (p Part) empty() bool { return len(p.Changes)+len(p.Commits)+len(p.Says) == 0 }
 
+// DiffOf needs the Revisions and the ConfigMaps of a World.
+//
+//guard:i1
 func DiffOf(w *World) Diff {
-	st := w.status()
-	d := Diff{Name: w.Release.Name, Namespace: w.Release.Namespace, Notes: append(missingFields(&w.Release), w.Unread...)}
-	if st.Active != nil {
-		d.Active = st.Active.Digest
-	}
-	c := st.Candidate
+	rel, c := &w.Release, w.status().Candidate
+	d := Diff{Name: rel.Name, Namespace: rel.Namespace, Active: w.active()}
 	if c == nil {
 		return d
 	}
-	d.Candidate, d.Proposed, d.Authors, d.Irreversible = c.Digest, true, c.Authors, w.Release.Spec.Irreversible
+	d.Candidate, d.Proposed, d.Authors = c.Digest, true, c.Authors
+	changes, unseen := w.Compare(d.Active, c.Digest)
+	warnings, rest := Part{Name: "Warnings", Level: bad}, []Part{{Name: "Notes", Says: append(missingFields(rel), w.Unread...)}}
 	if c.Halted != nil {
-		d.Halted = c.Halted.Reason
+		warnings.Says = []string{fmt.Sprintf("The candidate is halted (%s), so nobody can approve it", c.Halted.Reason)}
 	}
-	d.Parts = slices.DeleteFunc([]Part{w.hidden(), ahead(Ahead(&w.Release))}, func(p Part) bool { return len(p.Says) == 0 })
-	var active v1alpha1.Revision
-	if st.Active != nil {
-		active = st.Active.Revision
+	if w.SpecIsNewer() {
+		warnings.Says = append(warnings.Says, "The spec is newer than this digest, so nobody can approve it at the moment. "+
+			"You see the content of the digest. The author can still restore that content, so keep any rejection")
 	}
-	parts := append(w.partChanges(active, v1alpha1.Revision{Parts: c.Parts, Images: c.Images}), w.stepChanges()...)
-	if !w.Release.Spec.Colorless() {
-		parts = slices.Concat([]Part{w.templates()}, parts, []Part{w.services(), w.checks()})
+	if r := w.Revision(c.Digest); r != nil {
+		if rest = append([]Part{{Name: "Keys of Secrets", Says: w.secretNotes()}, {Name: "Not covered by an approval", Says: w.uncovered(r)}}, rest...); r.Spec.Irreversible {
+			warnings.Says = append(warnings.Says, "The candidate is marked irreversible, so Countersign will not roll it back automatically")
+		}
 	}
-	d.Parts = slices.Concat(d.Parts, w.provenance(), parts, []Part{w.config(), w.parameters()})
-	d.Digest = recompute(w)
+	// Only a part of the revision stays without content, which means that it is unchanged.
+	d.Unseen, d.Parts = unseen, slices.Concat(slices.DeleteFunc([]Part{warnings, ahead(w.Ahead())}, Part.empty), w.provenance(), changes, slices.DeleteFunc(rest, Part.empty))
 	return d
 }
 
-func (w *World) templates() Part {
-	part, st, c := Part{Name: "Pod template"}, w.status(), w.status().Candidate
-	var before, after any
-	var activeImages []string
-	if a := st.Active; a != nil {
-		activeImages = a.Images
-		if d := w.Deployments[a.Color]; d != nil {
-			before = original(unpinned(d.Spec.Template, a.Images, c.Images), a.Config)
-			if hash, err := digest.TemplateHash(d.Spec.Template); err == nil && hash != a.TemplateHash {
-				part.Says = append(part.Says, fmt.Sprintf("Deployment %s of the active revision was modified after its promotion", d.Name))
-			}
-		} else {
-			part.Says = append(part.Says, "You cannot read the active revision, so you see all fields of the candidate")
+// Compare returns the changes from one digest to another. from can be empty. unseen says which content it cannot show.
+//
+//guard:i1
+func (w *World) Compare(from, to string) (parts []Part, unseen string) {
+	before, after, data := w.Revision(from), w.Revision(to), w.ConfigMaps
+	switch {
+	case to == "":
+		unseen = "The candidate has no digest yet, so there is no content to show"
+	case after == nil:
+		unseen = fmt.Sprintf("The content of the digest is in ControllerRevision %s, which is missing, has other content, or is not readable for you", revision.ObjectName(w.Release.Name, to))
+	}
+	for _, c := range ChangedConfigMaps(before, after) {
+		if w.ConfigMaps[c.Hash] == nil { // without any data, so that the old values do not look removed
+			data, unseen = nil, fmt.Sprintf("The data of ConfigMap %s is in its copy %s, which is missing, has other data, or is not readable for you", c.Name, c.Copy)
 		}
 	}
-	if st.AdoptedRevision() != "" {
-		if d := w.Deployments[c.Color.Other()]; d != nil {
-			before = original(unpinned(d.Spec.Template, st.Adopted.Images, c.Images), nil)
-		}
-		part.Says = append(part.Says, fmt.Sprintf("A rollback of this first promotion runs a copy of Deployment %s. An approval covers this copy too", st.Adopted.Name))
+	if unseen != "" && w.TooLarge {
+		unseen = TooLarge
 	}
-	if d := w.Deployments[c.Color]; d != nil && w.holds(c) {
-		after = original(unpinned(d.Spec.Template, c.Images, activeImages), c.Config)
-	} else {
-		after = digest.ApprovedTemplate(w.Release.Spec.Template)
-		part.Says = append(part.Says, fmt.Sprintf("The %s Deployment does not run the candidate yet, or you cannot read it. The template comes from the spec, without the defaults of the API server", c.Color))
+	if unseen != "" {
+		parts = []Part{{Name: "NOT SHOWN", Level: bad, Says: []string{unseen}}}
 	}
-	if part.Changes = changes("", before, after); before != nil && len(part.Changes) == 0 && !reflect.DeepEqual(before, after) {
-		part.Says = append(part.Says, "The templates differ in a way that this comparison cannot show. Compare the Deployments: kubectl get deployments -o yaml")
+	if after == nil {
+		return parts, unseen
 	}
-	return part
+	if from != "" && before == nil {
+		parts = append(parts, Part{Name: "Earlier revision", Says: []string{"Its content is not available, so you see all fields and not only the changes"}})
+	} else if before == nil && after.Adopted != nil {
+		parts = append(parts, Part{Name: "Adoption", Level: doubtful, Says: []string{
+			"An approval also makes what ran before this Release the rollback target. You see the changes from that revision, and then all its fields",
+		}})
+	}
+	for _, s := range revision.Diff(before, after, data) {
+		parts = append(parts, Part{Name: s.Name, Changes: s.Changes})
+	}
+	return parts, unseen
 }
 
-// holds reports whether the candidate's Deployment has the template that the operator
-// recorded.
-func (w *World) holds(c *v1alpha1.CandidateStatus) bool {
-	d := w.Deployments[c.Color]
-	if d == nil || c.TemplateHash == "" {
-		return false
-	}
-	hash, err := digest.TemplateHash(d.Spec.Template)
-	return err == nil && hash == c.TemplateHash
-}
+// TooLarge says why a web page does not show the changes.
+const TooLarge = "The changes are too large for this page. Review and approve them with kubectl countersign"
 
-// unpinned removes the image digests that the operator added, so that people see the tags
-// that they wrote. It leaves the digest if the other revision has the same tag with another
-// digest, because the diff would otherwise hide that the tag moved.
-func unpinned(template corev1.PodTemplateSpec, pinned, others []string) corev1.PodTemplateSpec {
-	template = *template.DeepCopy()
-	for _, containers := range [][]corev1.Container{template.Spec.InitContainers, template.Spec.Containers} {
-		for i := range containers {
-			image := &containers[i].Image
-			written, _, _ := strings.Cut(*image, "@")
-			moved := slices.ContainsFunc(others, func(o string) bool { return strings.HasPrefix(o, written+"@") && o != *image })
-			if slices.Contains(pinned, *image) && !moved {
-				*image = written
-			}
+// ChangedConfigMaps returns the ConfigMaps of one revision whose data the other does not have under the same name. Both can be nil.
+func ChangedConfigMaps(other, r *revision.Revision) (all []v1alpha1.ConfigCopy) {
+	if r == nil {
+		return nil
+	}
+	for _, c := range r.Config {
+		if c.Kind == v1alpha1.ConfigMap && !c.Absent && (other == nil || !slices.Contains(other.Config, c)) {
+			all = append(all, c)
 		}
 	}
-	return template
+	return append(all, ChangedConfigMaps(other, r.Adopted)...)
 }
 
-// original replaces the names of ConfigMap and Secret copies by the names that the author
-// wrote. The diff shows changes of their data separately.
-func original(template corev1.PodTemplateSpec, config []v1alpha1.ConfigCopy) any {
-	template = *template.DeepCopy()
-	back := slices.Clone(config)
-	for i, c := range config {
-		back[i].Name, back[i].Copy = c.Copy, c.Name
+// uncovered names what a revision uses, but can change without a new digest.
+func (w *World) uncovered(r *revision.Revision) (says []string) {
+	spec, pods := r.Spec, []corev1.PodTemplateSpec{}
+	for i := range r.Workloads {
+		pod := r.Render(&r.Workloads[i]).Pod()
+		spec.Workers, pods = append(slices.Clip(spec.Workers), v1alpha1.Worker{Template: *pod}), append(pods, *pod)
 	}
-	configcopy.Rewrite(&template, back) // only references, because another field can contain the same text
-	return digest.ApprovedTemplate(template)
-}
-
-// approvedService has the fields of a Service that people approve.
-type approvedService struct {
-	Name    string               `json:"name"`
-	Preview string               `json:"preview"`
-	Ports   []corev1.ServicePort `json:"ports,omitempty"`
-	// TestedPorts is services[].ports of the spec.
-	TestedPorts []int32 `json:"testedPorts,omitempty"`
-	// Type and ExternalIPs show that a new Service is public. The digest does not cover them.
-	Type        corev1.ServiceType `json:"type,omitempty"`
-	ExternalIPs []string           `json:"externalIPs,omitempty"`
-}
-
-func (w *World) services() Part {
-	part := Part{Name: "Services"}
-	approved := func(refs []v1alpha1.RoutedService) (all []approvedService) {
-		for _, ref := range refs {
-			s := approvedService{Name: ref.Name, Preview: ref.PreviewServiceName(), Ports: digest.ApprovedPorts(ref.SwitchedPorts.Served()), TestedPorts: ref.Ports}
-			if svc := w.Services[ref.Name]; svc != nil {
-				s.Ports, s.ExternalIPs = digest.ApprovedPorts(ref.ApprovedPorts(svc.Spec.Ports)), svc.Spec.ExternalIPs
-				if svc.Spec.Type != corev1.ServiceTypeClusterIP {
-					s.Type = svc.Spec.Type
-				}
-			}
-			all = append(all, s)
-		}
-		return all
+	for _, step := range spec.Steps {
+		pod, _ := step.Job.PodTemplate() // a candidate with an invalid template has no digest
+		speccheck.UsePinned(&pod, r.Images)
+		pods = append(pods, pod)
 	}
-	var before []approvedService
-	if a := w.status().Active; a != nil {
-		before = approved(a.Services)
-		for i, s := range before { // of ports that its switch did not change, the active revision has only a hash
-			if hash := a.PortHashes[s.Name]; hash != "" && hash != digest.Ports(s.Ports) {
-				before[i].Ports = nil
-			}
+	for _, pod := range pods {
+		for _, c := range speccheck.Tagged(pod.Spec) {
+			says = append(says, fmt.Sprintf("The content of image %s, because its tag can move", c.Image))
 		}
 	}
-	refs := v1alpha1.Routed(w.Release.Spec.Services)
-	for i, ref := range refs {
-		if svc := w.Services[ref.Name]; svc != nil {
-			refs[i].SwitchedPorts = servicespec.Waiting(svc)
-		}
-	}
-	part.Changes = changes("services", before, approved(refs))
-	return part
-}
-
-func (w *World) checks() Part {
-	part := Part{Name: "Checks"}
-	var before []v1alpha1.Check
-	if a := w.status().Active; a != nil {
-		before = a.AfterSwitch
-	}
-	now := w.spec().Checks
-	if now == nil {
-		now = &v1alpha1.Checks{}
-	}
-	part.Changes = changes("afterSwitch", before, now.AfterSwitch)
-	if w.status().Active == nil {
-		part.Changes = append(part.Changes, changes("beforeSwitch", nil, now.BeforeSwitch)...)
-		return part
-	}
-	// The active revision has only hashes of these checks.
-	had, has := w.status().Active.CheckHashes, digest.Checks(now.BeforeSwitch)
-	for _, name := range slices.Sorted(maps.Keys(had)) {
-		if has[name] == "" {
-			part.Says = append(part.Says, fmt.Sprintf("Check %s no longer runs before the switch", name))
-		} else if has[name] != had[name] {
-			part.Says = append(part.Says, fmt.Sprintf("Check %s has changed. You see its new definition", name))
-		}
-	}
-	changed := slices.DeleteFunc(slices.Clone(now.BeforeSwitch), func(c v1alpha1.Check) bool { return has[c.Name] == had[c.Name] })
-	part.Changes = append(part.Changes, changes("beforeSwitch", nil, changed)...)
-	return part
-}
-
-func (w *World) config() Part {
-	var before []v1alpha1.ConfigCopy
-	if a := w.status().Active; a != nil {
-		before = a.Config
-	}
-	part := w.configChanges(before, w.status().Candidate.Config)
-	part.Says = append(part.Says, secretNotes(w.status().Candidate)...)
-	_, live := configcopy.Split(w.spec())
+	_, live := configcopy.Split(spec)
 	for _, ref := range live {
-		part.Says = append(part.Says, fmt.Sprintf("An approval does not cover the data of %s %s, which can change at any time", ref.Kind, ref.Name))
+		says = append(says, fmt.Sprintf("The data of %s %s, which can change at any time", ref.Kind, ref.Name))
 	}
-	return part
-}
-
-func (w *World) configChanges(before, after []v1alpha1.ConfigCopy) Part {
-	part, had := Part{Name: "ConfigMaps and Secrets"}, map[string]v1alpha1.ConfigCopy{}
-	for _, c := range before {
-		had[string(c.Kind)+" "+c.Name] = c
-	}
-	for _, c := range after {
-		key := string(c.Kind) + " " + c.Name
-		was, is := had[key]
-		delete(had, key)
-		if is && was.Hash == c.Hash && was.Absent == c.Absent && was.Rotates == c.Rotates {
-			continue
+	for _, s := range r.Services {
+		if svc := w.Services[s.Name]; svc != nil && (cmp.Or(svc.Spec.Type, corev1.ServiceTypeClusterIP) != corev1.ServiceTypeClusterIP || len(svc.Spec.ExternalIPs) > 0) {
+			says = append(says, fmt.Sprintf("The type of Service %s, which is %s%s", s.Name, svc.Spec.Type, unlessEmpty(strings.Join(svc.Spec.ExternalIPs, ", "), ", and its external IPs %s")))
 		}
-		part.Changes = append(part.Changes, w.contents(key, c, was)...)
 	}
-	for _, key := range slices.Sorted(maps.Keys(had)) {
-		part.Changes = append(part.Changes, Change{Path: key, Before: jsondiff.ValueOf(had[key].Hash)})
-	}
-	return part
+	slices.Sort(says)
+	return slices.Compact(says)
 }
 
-// contents compares the data of two ConfigMaps. For Secrets it compares only the hashes, so
-// the output never contains their data.
-func (w *World) contents(key string, c, was v1alpha1.ConfigCopy) []Change {
-	state := func(c v1alpha1.ConfigCopy) jsondiff.Value {
-		if c.Absent {
-			return jsondiff.ValueOf("does not exist")
+// secretNotes names the keys of Secrets that the candidate changes. Only the operator can compare their values.
+func (w *World) secretNotes() (notes []string) {
+	c := w.status().Candidate
+	for _, s := range c.SecretChanges {
+		for i, keys := range [][]string{s.Added, s.Changed, s.Removed} {
+			notes = append(notes, unlessEmpty(strings.Join(keys, ", "), "Secret "+s.Name+[]string{" has new keys", " has other values in", " no longer has"}[i]+": %s"))
 		}
-		if c.Rotates {
-			return jsondiff.ValueOf(c.Hash + " (rotates)")
+		if s.More > 0 {
+			notes = append(notes, fmt.Sprintf("Secret %s also differs in %s. To learn which, ask a person who may read Secrets to compare its copies: %s",
+				s.Name, plural(int(s.More), "other key"), "kubectl get secrets -o yaml -n "+w.Release.Namespace+w.copiesOf(s.Name)))
 		}
-		return jsondiff.ValueOf(c.Hash)
 	}
-	all := []Change{{Path: key, After: state(c)}}
-	if was.Hash != "" {
-		all[0].Before = state(was)
-	}
-	if now := w.ConfigMaps[c.Copy]; c.Kind == v1alpha1.ConfigMap && now != nil {
-		then := w.ConfigMaps[was.Copy]
-		if then == nil {
-			then = &corev1.ConfigMap{}
+	return append(nonEmpty(notes...), rotationNotes(c)...)
+}
+
+// copiesOf lists the copies that the active revision and the candidate have of a Secret, each after a space.
+func (w *World) copiesOf(secret string) (names string) {
+	for _, c := range slices.Concat(cmp.Or(w.status().Active, &v1alpha1.ActiveStatus{}).Config, w.status().Candidate.Config) {
+		if c.Kind == v1alpha1.Secret && c.Name == secret {
+			names += " " + c.Copy
 		}
-		all = append(all, changes(key+" data", then.Data, now.Data)...)
-		all = append(all, changes(key+" binaryData", then.BinaryData, now.BinaryData)...)
 	}
-	return all
+	return names
 }
 
-// parameters are the settings that the status records for the active revision.
-type parameters struct {
-	Irreversible            bool   `json:"irreversible"`
-	ObservationSeconds      int32  `json:"observationSeconds"`
-	OverlapSeconds          int32  `json:"overlapSeconds"`
-	ScaleDownDelaySeconds   *int32 `json:"scaleDownDelaySeconds"`
-	ReadinessGraceSeconds   *int32 `json:"readinessGraceSeconds"`
-	MinReadySeconds         int32  `json:"minReadySeconds"`
-	ProgressDeadlineSeconds int32  `json:"progressDeadlineSeconds"`
-}
-
-func parametersOf(c v1alpha1.Revision) parameters {
-	return parameters{
-		c.Irreversible, c.ObservationSeconds, c.OverlapSeconds,
-		&c.ScaleDownDelaySeconds, &c.ReadinessGraceSeconds, c.MinReadySeconds, c.ProgressDeadlineSeconds,
+// rotationNotes tells approvers what they accept with each Secret that rotates.
+func rotationNotes(c *v1alpha1.CandidateStatus) (notes []string) {
+	for _, copied := range c.Config {
+		if copied.Rotates {
+			notes = append(notes, fmt.Sprintf("Secret %s rotates: trusted programs change its values without an approval. Anybody who controls its source controls its values", copied.Name))
+		}
 	}
+	return notes
 }
 
-func (w *World) parameters() Part {
-	part, spec := Part{Name: "Parameters"}, &w.Release.Spec
-	var before any
-	if a := w.status().Active; a != nil {
-		before = parametersOf(a.Revision)
-	}
-	part.Changes = changes("", before, parameters{spec.Irreversible, spec.ObservationSeconds, spec.OverlapSeconds, spec.ScaleDownDelaySeconds, spec.ReadinessGraceSeconds, spec.MinReadySeconds, spec.ProgressDeadlineSeconds})
-	return part
-}
+// Verified says that a diff is complete.
+const Verified = "Digest verified: the changes come from the stored revision, whose hash is this digest"
 
-// Text prints the report.
+// Text prints the diff.
 func (d Diff) Text(style Style) string {
 	p := &page{Style: style}
 	p.line(cell{fmt.Sprintf("Release %s in namespace %s", d.Name, d.Namespace), strong})
-	rows := [][]cell{{text("active"), text("%s", orNone(d.Active))}}
+	rows := [][]cell{cells("active", cmp.Or(d.Active, "none")), cells("candidate", cmp.Or(d.Candidate, "none")), cells("authors", strings.Join(d.Authors, ", "))}
 	if !d.Proposed {
-		p.table(rows)
+		p.table(rows[:1])
 		p.line(text("There is no candidate to compare with the active revision."))
-		p.notes(d.Notes)
 		return p.String()
 	}
-	rows = append(rows, []cell{text("candidate"), text("%s", orNone(d.Candidate))}, []cell{text("authors"), text("%s", strings.Join(d.Authors, ", "))})
 	p.table(rows)
-	if d.Irreversible {
-		p.line(cell{"  The candidate is marked irreversible, so Countersign will not roll it back automatically.", bad})
+	p.parts(append(slices.Clip(d.Parts), Part{Name: "Unchanged", Says: nonEmpty(strings.Join(Unchanged(d.Parts), ", "))}))
+	if p.line(); d.Unseen == "" {
+		p.line(cell{Verified + ".", good})
+	} else {
+		p.line(cell{"The plugin cannot show all the content of this candidate, so it does not approve it.", bad})
 	}
-	if d.Halted != "" {
-		p.line(cell{fmt.Sprintf("  The candidate is halted (%s), so nobody can approve it.", d.Halted), doubtful})
-	}
-	p.parts(d.Parts)
-	if same := Unchanged(d.Parts); len(same) > 0 && d.Active != "" {
-		p.section("Unchanged")
-		p.line(text("  %s", strings.Join(same, ", ")))
-	}
-	p.recomputed(d.Digest)
-	p.notes(d.Notes)
 	return p.String()
 }
 
@@ -363,24 +231,18 @@ func Unchanged(parts []Part) (names []string) {
 	return names
 }
 
-func orNone(digest string) string {
-	if digest == "" {
-		return "none"
-	}
-	return digest
+// ReviewOf returns the changes that a use of break-glass promoted or started.
+func ReviewOf(w *World, r v1alpha1.PendingReview) Parts {
+	parts, _ := w.Compare(w.Before(r), r.Digest)
+	return parts
 }
 
-func (p *page) recomputed(r Recomputed) {
-	p.section("Digest")
-	switch {
-	case r.Matches:
-		p.line(cell{"  matches: the plugin computed the same digest from the objects in the cluster", good})
-	case r.Computed != "":
-		p.line(cell{"  DOES NOT MATCH: the plugin computed " + r.Computed + " from the objects in the cluster", bad})
-	default:
-		p.line(cell{"  not verified", doubtful})
-	}
-	for _, why := range r.Why {
-		p.message(why, plain)
-	}
+// Parts are changes without a heading.
+type Parts []Part
+
+// Text prints the changes.
+func (all Parts) Text(style Style) string {
+	p := &page{Style: style}
+	p.parts(all)
+	return p.String()
 }

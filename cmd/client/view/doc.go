@@ -6,8 +6,9 @@
 // status.
 //
 // A Report has the state of a Release and what the user can do. The commands status and explain, the page of a
-// Release and the inbox all show the same one, so they cannot disagree. A Diff has the content of the candidate.
+// Release and the inbox all show the same one, so they cannot disagree. A Diff has the content of the candidate. It takes that
+// content only from the stored revision, because the spec and its objects can change while the digest stays.
 //
 // The package reads no cluster, no clock and no terminal, so tests need none. It judges
-// votes with package approval and computes digests with package digest, like the operator.
+// votes with package approval, like the operator, and compares revisions with package revision.
 package view

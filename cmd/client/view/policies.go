@@ -11,6 +11,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/jsondiff"
 )
 
 // PolicySummary has a line for each rule and each other field of a policy.
@@ -74,7 +75,7 @@ func summaries(policies []v1alpha1.ApprovalPolicy, namespace string, now time.Ti
 			lines = append(lines, ruleText(p.Name, r))
 		}
 		p.Spec.Rules = nil
-		for _, field := range changes("", nil, p.Spec) {
+		for _, field := range jsondiff.Compare("", nil, p.Spec) {
 			values := []string{field.After.String()}
 			if field.After[0] == '[' {
 				_ = json.Unmarshal([]byte(field.After), &values) // it is a list of texts

@@ -87,7 +87,7 @@ func commitsOf(p v1alpha1.Provenance) Part {
 	}
 	switch {
 	case p.Omitted > 0:
-		part.Says = []string{"The list omits " + plural(int(p.Omitted), "earlier commit") + ", which an approval also covers"}
+		part.Says = []string{"The list omits " + plural(int(p.Omitted), "earlier commit") + ", which an approval also covers. To see them, run in that repository: git log " + p.Commit}
 	case len(p.Changes) == 0:
 		part.Says = []string{"There are no new commits"}
 	}

@@ -38,20 +38,6 @@ func verifiedVotes(rel *v1alpha1.Release) (votes []approval.Vote) {
 	return votes
 }
 
-// unverifiedCluster returns the cluster ID from the authors' receipt without verifying the
-// signature. This is safe, because a digest with a wrong ID does not match.
-func unverifiedCluster(rel *v1alpha1.Release) string {
-	envelope, err := receipt.ParseAuthorsReceipt(rel.Annotations[v1alpha1.AuthorsReceiptAnnotation])
-	if err != nil {
-		return ""
-	}
-	var signed receipt.Authors
-	if decodeUnverified(envelope, &signed) != nil {
-		return ""
-	}
-	return signed.Cluster
-}
-
 // decodeUnverified decodes an envelope without verifying its signature.
 func decodeUnverified(envelope string, into any) error {
 	raw, err := base64.RawURLEncoding.DecodeString(envelope)

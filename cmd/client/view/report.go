@@ -13,7 +13,6 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/duration"
@@ -84,7 +83,7 @@ type Candidate struct {
 	Tested  bool      `json:"tested"`
 	// Unstarted is true if its Pods start only after the approval.
 	Unstarted bool `json:"unstarted,omitempty"`
-	// Steps have yet to run. Parts says which workers and CronJobs it adds, changes or removes.
+	// Steps have yet to run. Parts says which Deployments and CronJobs it adds, changes or removes.
 	Steps   []string          `json:"steps,omitempty"`
 	Parts   string            `json:"-"`
 	Commits ProvenanceSummary `json:"-"`
@@ -138,7 +137,7 @@ type Missing struct {
 func ReportOf(w *World) Report {
 	rel, st := &w.Release, w.status()
 	r := Report{
-		Summary: SummaryOf(rel), URL: st.URL, Colors: w.colors(), Checks: st.Checks, Observation: w.observation(), Ahead: Ahead(rel),
+		Summary: SummaryOf(w), URL: st.URL, Colors: w.colors(), Checks: st.Checks, Observation: w.observation(), Ahead: w.Ahead(),
 		Steps: w.stepStates(), Parts: w.partStates(), Provenance: w.provenance(), now: w.Now,
 		Notes: slices.Concat(missingFields(rel), w.Unread, st.Warnings, w.pending(), w.undo()),
 	}
@@ -168,8 +167,7 @@ func (w *World) explain(r *Report) {
 		return
 	}
 	r.Policies = summaries(w.Policies, r.Namespace, w.Now)
-	_, live := configcopy.Split(w.spec())
-	if what := c.UnknownAuthor; what != nil && len(live) == 0 && !what.Is(v1alpha1.CauseProgram) {
+	if what := c.UnknownAuthor; what != nil && !what.Is(v1alpha1.CauseNotCopied) && !what.Is(v1alpha1.CauseProgram) {
 		r.Notes = append(r.Notes, fmt.Sprintf("It is unknown who changed %s. Countersign records authors only since a policy covers namespace %s, and it has the label %s",
 			what, r.Namespace, v1alpha1.GovernedLabel))
 	}
@@ -201,35 +199,33 @@ func people(users, groups, byRBAC []string) string {
 }
 
 // SummaryOf describes a Release for a list.
-func SummaryOf(rel *v1alpha1.Release) Summary {
-	st, c := &rel.Status, rel.Status.Candidate
+func SummaryOf(w *World) Summary {
+	rel, st, c := &w.Release, w.status(), w.status().Candidate
 	s := Summary{Name: rel.Name, Namespace: rel.Namespace, Phase: st.Phase, WaitingFor: st.WaitingFor, Approvals: st.Approvals}
 	if _, s.Wrong = mainReason(rel); c == nil {
 		return s
 	}
 	s.Candidate = Candidate{
 		Digest: c.Digest, Halted: ptr.Deref(c.Halted, v1alpha1.HaltedStatus{}).Reason, Authors: c.Authors, Since: c.StartTime.Time,
-		Tested: c.TestTime != nil && !Unstarted(rel), Unstarted: Unstarted(rel), Parts: partSummary(st), Commits: summarize(c.Provenance),
+		Tested: c.TestTime != nil && !w.Unstarted(), Unstarted: w.Unstarted(), Parts: sourceChanges(st), Commits: summarize(c.Provenance),
 	}
 	if c.Halted == nil {
-		s.Candidate.Steps = stepsAhead(rel)
+		s.Candidate.Steps = w.stepsAhead()
 	}
-	s.Candidate.From, s.Candidate.To = imageChange(rel)
+	s.Candidate.From, s.Candidate.To = w.imageChange()
 	return s
 }
 
 // imageChange removes the registry of the two images if it is the same, and the digest if a tag shows the change.
-func imageChange(rel *v1alpha1.Release) (from, to string) {
-	c, containers := rel.Status.Candidate, rel.Spec.Template.Spec.Containers
-	switch {
-	case rel.Spec.Colorless():
-		return "", fmt.Sprintf("Revision %d", c.RevisionNumber)
-	case len(containers) > 0:
+func (w *World) imageChange() (from, to string) {
+	rel, c, spec := &w.Release, w.status().Candidate, w.spec()
+	switch containers := spec.Template.Spec.Containers; {
+	case len(containers) > 0 && !spec.Colorless():
 		to = containers[0].Image
-	case len(c.Images) > 0: // a list does not read the Deployment in spec.workloadRef
+	case len(c.Images) > 0 && !spec.Colorless(): // a list does not read the Deployment in spec.workloadRef
 		to, _, _ = strings.Cut(c.Images[len(c.Images)-1], "@")
 	default:
-		to = "Deployment " + c.Source.Name
+		return "", fmt.Sprintf("Revision %d", c.RevisionNumber)
 	}
 	if len(rel.Status.History) > 0 {
 		from = rel.Status.History[0].Image

@@ -5,12 +5,11 @@ package view
 
 import (
 	"cmp"
-	"maps"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/digest"
 )
 
 // StepState is a step of the newest revision, or one that the operator started for an earlier one.
@@ -36,19 +35,19 @@ func (w *World) stepStates() (all []StepState) {
 	for _, s := range w.status().Steps {
 		all = append(all, StepState{s.Name, s.State, s.Digest, s.Job.Name, s.Message})
 	}
-	for _, name := range stepsAhead(&w.Release) {
+	for _, name := range w.stepsAhead() {
 		all = append(all, StepState{Name: name, State: stepNotStarted, Digest: w.status().Candidate.Digest})
 	}
 	return all
 }
 
 // stepsAhead returns the names of the steps that have yet to start for the candidate.
-func stepsAhead(rel *v1alpha1.Release) (names []string) {
-	c := rel.Status.Candidate
+func (w *World) stepsAhead() (names []string) {
+	rel, c := &w.Release, w.Release.Status.Candidate
 	if c == nil || undoing(&rel.Status) {
 		return nil
 	}
-	for _, step := range rel.Spec.Steps {
+	for _, step := range w.spec().Steps {
 		if !slices.ContainsFunc(rel.Status.Steps, func(s v1alpha1.StepStatus) bool { return s.Name == step.Name && s.Digest == c.Digest }) {
 			names = append(names, step.Name)
 		}
@@ -57,29 +56,29 @@ func stepsAhead(rel *v1alpha1.Release) (names []string) {
 }
 
 // Unstarted reports whether the candidate has no Pods, because they start only after the approval.
-func Unstarted(rel *v1alpha1.Release) bool {
-	c := rel.Status.Candidate
-	return c != nil && (c.Size == v1alpha1.NoSize || rel.Spec.Colorless())
+func (w *World) Unstarted() bool {
+	c := w.status().Candidate
+	return c != nil && (c.Size == v1alpha1.NoSize || w.spec().Colorless())
 }
 
 // Ahead says what an approval of the candidate starts. It needs only the Release.
-func Ahead(rel *v1alpha1.Release) (says []string) {
-	st := &rel.Status
+func (w *World) Ahead() (says []string) {
+	st := w.status()
 	c := st.Candidate
 	if c == nil || c.Halted != nil || undoing(st) || st.Switch.InFlight() {
 		return nil
 	}
-	if names := stepsAhead(rel); len(names) > 0 {
+	if names := w.stepsAhead(); len(names) > 0 {
 		says = append(says, willRun(names))
 	}
-	if summary := partSummary(st); summary != "" {
+	if summary := sourceChanges(st); summary != "" {
 		says = append(says, "The promotion "+summary)
 	}
 	switch {
-	case !Unstarted(rel):
+	case !w.Unstarted():
 	case slices.ContainsFunc(st.Steps, func(s v1alpha1.StepStatus) bool { return s.Digest == c.Digest }):
 		says = append(says, "The candidate is not tested. Its steps have begun, and it has no other Pods")
-	case rel.Spec.Colorless():
+	case w.spec().Colorless():
 		says = append(says, "The candidate has no Pods and is not tested. It starts with the promotion")
 	default:
 		says = append(says, "The candidate has no Pods and is not tested. Its Pods start and its checks run after the approval")
@@ -97,30 +96,52 @@ func willRun(steps []string) string {
 // ahead is the section that approvers read first.
 func ahead(says []string) Part { return Part{Name: "After the approval", Level: doubtful, Says: says} }
 
-// stepChanges has a section for each step. A step runs for each revision, so an unchanged one has a section too.
-func (w *World) stepChanges() (all []Part) {
-	var had map[string]string
-	if a := w.status().Active; a != nil {
-		had = a.StepHashes
-	}
-	has := digest.Steps(w.Release.Spec.Steps)
-	for _, step := range w.Release.Spec.Steps {
-		// The active revision has only hashes, so the section has all fields.
-		section := Part{Name: "Step " + step.Name + " (changed, with all its fields)", Changes: changes("", nil, step.Job)}
-		template, _ := step.Job.PodTemplate() // a candidate with an invalid template has no digest
-		switch had[step.Name] {
-		case "":
-			section.Name = "Step " + step.Name + " (added)"
-		case has[step.Name]:
-			section = Part{Name: "Step " + step.Name + " (unchanged)", Says: []string{"It runs for this revision too, with image " + strings.Join(images(template.Spec), ", ")}}
+// PartState is the state of a worker or CronJob of the active revision.
+type PartState struct {
+	v1alpha1.PartStatus
+	// Object is the name of the Deployment or CronJob that runs the part.
+	Object string `json:"object"`
+	// State says in a few words how the part runs.
+	State string `json:"state"`
+	// Healthy is true if the part is up to date, and has no problem.
+	Healthy bool `json:"healthy"`
+}
+
+// Level is the weight of the state.
+func (s PartState) Level() Level { return map[bool]Level{true: good, false: doubtful}[s.Healthy] }
+
+func (w *World) partStates() (all []PartState) {
+	for _, p := range w.status().Parts {
+		state := fmt.Sprintf("%d/%d Pods available", p.AvailableReplicas, p.Replicas)
+		if p.Suspended {
+			state = "suspended"
+		} else if p.Kind == v1alpha1.PartCronJob {
+			state = "scheduled"
 		}
-		section.Says = append(section.Says, movableTags(template.Spec, w.status().Candidate.Images)...)
-		all = append(all, section)
-	}
-	for _, name := range slices.Sorted(maps.Keys(had)) {
-		if has[name] == "" {
-			all = append(all, Part{Name: "Step " + name + " (removed)", Says: []string{"It no longer runs"}})
+		if !p.UpToDate {
+			state += ", not updated yet"
 		}
+		all = append(all, PartState{p, v1alpha1.PartName(w.Release.Name, p.Name), state, p.UpToDate && p.Message == "" && p.AvailableReplicas >= p.Replicas})
 	}
 	return all
+}
+
+// sourceChanges says which Deployments and CronJobs the candidate adds, changes or removes. It needs only the status.
+func sourceChanges(st *v1alpha1.ReleaseStatus) string {
+	var all []string
+	before, after := cmp.Or(st.Active, &v1alpha1.ActiveStatus{}).Sources, st.Candidate.Sources
+	in := func(sources []v1alpha1.Source, s v1alpha1.Source) bool {
+		return slices.ContainsFunc(sources, func(o v1alpha1.Source) bool { return o.ConfigRef == s.ConfigRef })
+	}
+	for i, s := range slices.Concat(after, before) {
+		switch {
+		case !in(before, s):
+			all = append(all, fmt.Sprintf("adds %s %s", s.Kind, s.Name))
+		case !in(after, s):
+			all = append(all, fmt.Sprintf("removes %s %s", s.Kind, s.Name))
+		case i < len(after) && !slices.Contains(before, s):
+			all = append(all, fmt.Sprintf("changes %s %s", s.Kind, s.Name))
+		}
+	}
+	return strings.Join(all, ", ")
 }

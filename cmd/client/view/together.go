@@ -121,16 +121,7 @@ func TogetherOf(members []Member) (t Together) {
 
 // factsOf returns everything that a diff tells an approver.
 func factsOf(d *Diff) (all []Part) {
-	verdict := Part{Name: "Digest", Says: append([]string{"The digest is not verified, so the list of changes may be incomplete"}, d.Digest.Why...)}
-	if d.Digest.Matches {
-		verdict.Says[0] = "The digest matches the objects in the cluster"
-	} else if d.Digest.Differs() {
-		verdict.Says[0] = "The digest DOES NOT MATCH the objects in the cluster"
-	}
-	if d.Irreversible {
-		all = []Part{{Name: "Irreversible", Level: bad, Says: []string{"The candidate is marked irreversible, so Countersign will not roll it back automatically"}}}
-	}
-	for _, p := range slices.Concat([]Part{{Name: "Authors", Says: d.Authors}}, d.Parts, []Part{verdict, {Name: "Notes", Says: d.Notes}}) {
+	for _, p := range append([]Part{{Name: "Authors", Says: d.Authors}}, d.Parts...) {
 		for _, c := range p.Commits {
 			all = append(all, Part{Name: p.Name, Level: p.Level, Commits: []Commit{c}})
 		}

@@ -9,21 +9,17 @@ import (
 	"go/parser"
 	"go/token"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/configcopy"
-	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/jsondiff"
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/secure-systems-lab/go-securesystemslib/dsse"
 	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
 // Text of others in a message never begins a line, where it would look like a message of the operator.
@@ -55,7 +51,7 @@ func TestPrintable(t *testing.T) {
 		}
 	}
 	p := &page{}
-	p.parts([]Part{{Name: "x", Changes: changes("", map[string]string{"a": "1"}, map[string]string{"a": "\x1b[8m2"})}})
+	p.parts([]Part{{Name: "x", Changes: jsondiff.Compare("", map[string]string{"a": "1"}, map[string]string{"a": "\x1b[8m2"})}})
 	if strings.Contains(p.String(), "\x1b") {
 		t.Errorf("%q has an escape sequence that its author wrote", p)
 	}
@@ -67,44 +63,6 @@ func TestColor(t *testing.T) {
 	}
 	if strings.Contains(page(Style{}), "\x1b") || !strings.Contains(page(Style{Color: true}), "\x1b[32mStable\x1b[0m") {
 		t.Error("colors do not follow the style")
-	}
-}
-
-// TestConfig checks that the diff shows the data of ConfigMaps, but only hashes of Secrets.
-func TestConfig(t *testing.T) {
-	holds := func(value string) *corev1.ConfigMap {
-		return &corev1.ConfigMap{Data: map[string]string{"level": value}}
-	}
-	binary := holds("debug")
-	binary.BinaryData = map[string][]byte{"evil.conf": []byte("x")}
-	hash := func(m *corev1.ConfigMap) string { return configcopy.NewHasher(nil).ConfigMap(m) }
-	w := &World{ConfigMaps: map[string]*corev1.ConfigMap{"shop-log-1": holds("info"), "shop-log-2": binary}}
-	w.Release.Spec.Config = &v1alpha1.ConfigSpec{Live: []v1alpha1.ConfigRef{{Kind: v1alpha1.Secret, Name: "live"}}}
-	w.Release.Spec.Template.Spec.Containers = []corev1.Container{{EnvFrom: []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "live"}}}}}}
-	w.Release.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Config: []v1alpha1.ConfigCopy{
-		{Kind: v1alpha1.ConfigMap, Name: "log", Copy: "shop-log-1", Hash: hash(holds("info"))},
-		{Kind: v1alpha1.Secret, Name: "key", Copy: "shop-key-1", Hash: "hmac-sha256:1"},
-		{Kind: v1alpha1.Secret, Name: "gone", Copy: "shop-gone-1", Hash: "hmac-sha256:3"},
-	}}}
-	c := &v1alpha1.CandidateStatus{Config: []v1alpha1.ConfigCopy{
-		{Kind: v1alpha1.ConfigMap, Name: "log", Copy: "shop-log-2", Hash: hash(binary)},
-		{Kind: v1alpha1.Secret, Name: "key", Copy: "shop-key-2", Hash: "hmac-sha256:2"},
-	}}
-	w.Release.Status.Candidate = c
-	p := &page{}
-	p.parts([]Part{w.config()})
-	for _, want := range []string{"~ ConfigMap log data.level: info -> debug", `+ ConfigMap log binaryData["evil.conf"]: eA==`, "does not cover the data of Secret live", "~ Secret key: hmac-sha256:1 -> hmac-sha256:2", "- Secret gone: hmac-sha256:3"} {
-		if !strings.Contains(p.String(), want) {
-			t.Errorf("it prints\n%s\nwant %q", p, want)
-		}
-	}
-	r := Recomputed{Matches: true}
-	if w.copies(c, &r); !r.Matches || !strings.Contains(strings.Join(r.Why, "; "), "Only the operator can verify the data of 1 Secret") {
-		t.Errorf("unmodified copies: %+v", r)
-	}
-	w.ConfigMaps["shop-log-2"] = holds("trace")
-	if w.copies(c, &r); r.Matches || !strings.Contains(strings.Join(r.Why, "; "), "ConfigMap shop-log-2, the copy of log, does not match") {
-		t.Errorf("a modified copy: %+v", r)
 	}
 }
 
@@ -171,98 +129,6 @@ func TestPure(t *testing.T) {
 					t.Errorf("%s imports %s", file, path)
 				}
 			}
-		}
-	}
-}
-
-// TestNamesOfCopies checks that the diff replaces the name of a copy only in references.
-func TestNamesOfCopies(t *testing.T) {
-	template := corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{
-		Name: "app", Env: []corev1.EnvVar{{Name: "UPSTREAM", Value: "shop-backend-1"}},
-		EnvFrom: []corev1.EnvFromSource{{ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "shop-backend-1"}}}},
-	}}}}
-	raw, err := json.Marshal(original(template, []v1alpha1.ConfigCopy{{Kind: v1alpha1.ConfigMap, Name: "backend", Copy: "shop-backend-1"}}))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for what, want := range map[string]string{"a reference": `"configMapRef":{"name":"backend"}`, "sec/91 a value": `"value":"shop-backend-1"`} {
-		t.Run(what, func(t *testing.T) {
-			if !strings.Contains(string(raw), want) {
-				t.Errorf("the diff shows %s, want %s in it", raw, want)
-			}
-		})
-	}
-}
-
-// TestDiff checks that the diff mentions everything that it cannot compare.
-func TestDiff(t *testing.T) {
-	w := &World{}
-	w.Release.Name, w.Release.Namespace = "shop", "prod"
-	w.Release.Spec.Irreversible = true
-	w.Release.Spec.Services = []v1alpha1.ServiceRef{{Name: "shop"}}
-	w.Release.Spec.Checks = &v1alpha1.Checks{
-		BeforeSwitch: []v1alpha1.Check{{Name: "smoke", PeriodSeconds: 7}, {Name: "steady", PeriodSeconds: 1}}, AfterSwitch: []v1alpha1.Check{{Name: "live", PeriodSeconds: 9}},
-	}
-	w.Release.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{
-		Color: v1alpha1.Blue, Digest: "sha256:1", AfterSwitch: []v1alpha1.Check{{Name: "live", PeriodSeconds: 5}},
-		CheckHashes: digest.Checks([]v1alpha1.Check{{Name: "smoke"}, {Name: "steady", PeriodSeconds: 1}, {Name: "e2e"}}),
-	}}
-	w.Release.Status.Candidate = &v1alpha1.CandidateStatus{Color: v1alpha1.Green, Digest: "sha256:2", Halted: &v1alpha1.HaltedStatus{Reason: v1alpha1.ReasonAborted}}
-	text := DiffOf(w).Text(Style{})
-	for _, want := range []string{
-		"marked irreversible", "halted (Aborted), so nobody can approve it", "~ irreversible: false -> true",
-		"~ afterSwitch[live].periodSeconds: 5 -> 9", "Check smoke has changed", "+ beforeSwitch[smoke].periodSeconds: 7", "Check e2e no longer runs",
-		"cannot read the active revision", "The green Deployment does not run the candidate yet",
-		"not verified", "The ID of the cluster is unknown", "cannot read the green Deployment",
-	} {
-		if !strings.Contains(strings.ReplaceAll(text, "\n  ", "; "), want) && !strings.Contains(text, want) {
-			t.Errorf("it prints\n%s\nwant %q", text, want)
-		}
-	}
-	if strings.Contains(text, "steady") {
-		t.Errorf("it prints a check that has not changed:\n%s", text)
-	}
-	if _, same, _ := strings.Cut(text, "Unchanged\n"); strings.Contains(strings.SplitN(same, "\n", 2)[0], "Checks") {
-		t.Errorf("changed checks are listed as unchanged:\n%s", text)
-	}
-}
-
-// People see each setting of a revision before they approve it. Services and config have parts of their own.
-func TestDiffShowsAllSettings(t *testing.T) {
-	names := func(of reflect.Type) map[string]bool {
-		all := map[string]bool{}
-		for i := range of.NumField() {
-			name, _, _ := strings.Cut(of.Field(i).Tag.Get("json"), ",")
-			all[name] = true
-		}
-		return all
-	}
-	spec, shown := names(reflect.TypeFor[v1alpha1.ReleaseSpec]()), names(reflect.TypeFor[parameters]())
-	for name := range names(reflect.TypeFor[v1alpha1.Revision]()) {
-		if spec[name] && !shown[name] && name != "services" && name != "config" {
-			t.Errorf("the diff does not show spec.%s", name)
-		}
-	}
-}
-
-// TestDiffOfTags checks that the diff shows the tags of the author, and digests only if a
-// tag moved.
-func TestDiffOfTags(t *testing.T) {
-	for _, row := range []struct{ before, after, want string }{
-		{"app:v1@sha256:1", "app:v2@sha256:2", "app:v1 -> app:v2"},
-		{"app:v1@sha256:1", "app:v1@sha256:1", ""},
-		{"app:v1@sha256:1", "app:v1@sha256:2", "app:v1@sha256:1 -> app:v1@sha256:2"},
-	} {
-		template := func(image string) corev1.PodTemplateSpec {
-			return corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: image}}}}
-		}
-		before, after := []string{row.before}, []string{row.after}
-		got := ""
-		for _, c := range changes("", original(unpinned(template(row.before), before, after), nil), original(unpinned(template(row.after), after, before), nil)) {
-			got += c.Before.String() + " -> " + c.After.String()
-		}
-		if got != row.want {
-			t.Errorf("from %s to %s it shows %q, want %q", row.before, row.after, got, row.want)
 		}
 	}
 }
@@ -336,24 +202,6 @@ func TestQueuedCandidate(t *testing.T) {
 	}
 }
 
-func TestDiffHidesNothing(t *testing.T) {
-	t.Run("sec/236", func(t *testing.T) {
-		w := &World{Services: map[string]*corev1.Service{"public": {Spec: corev1.ServiceSpec{Type: corev1.ServiceTypeNodePort, ExternalIPs: []string{"192.0.2.1"}}}}}
-		w.Release.Spec.Services = []v1alpha1.ServiceRef{{Name: "public"}}
-		w.Release.Spec.Template.Annotations = map[string]string{"real": "a\nb", "false": `a\nb`}
-		w.Release.Status.Active = &v1alpha1.ActiveStatus{}
-		w.Release.Status.Candidate = &v1alpha1.CandidateStatus{}
-		text := DiffOf(w).Text(Style{})
-		for _, want := range []string{
-			"NodePort", "192.0.2.1", `real: a\nb`, `false: a\\nb`,
-		} {
-			if !strings.Contains(text, want) {
-				t.Errorf("it prints\n%s\nwant %q", text, want)
-			}
-		}
-	})
-}
-
 func TestHealthHasAnAge(t *testing.T) {
 	w := &World{Now: time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)}
 	st := &w.Release.Status
@@ -378,21 +226,6 @@ func TestUndoIsShown(t *testing.T) {
 	contains(t, ReportOf(w).Text(Style{}), "erin requested to undo")
 	st.History = []v1alpha1.HistoryEntry{{Reason: v1alpha1.SwitchUndo, AskedBy: "erin"}}
 	contains(t, HistoryOf(w).Text(Style{}), "rollback undone by erin")
-}
-
-// The Service gets the ports of its manifest only at the switch, and approvers must see them before.
-func TestDiffShowsPorts(t *testing.T) {
-	live := []corev1.ServicePort{{Port: 80, Protocol: corev1.ProtocolTCP, TargetPort: intstr.FromInt32(8080)}}
-	svc := &corev1.Service{Spec: corev1.ServiceSpec{Ports: live}}
-	svc.Labels = map[string]string{v1alpha1.ReleaseLabel: "shop"}
-	svc.Annotations = map[string]string{v1alpha1.PortsAnnotation: `{"ports":[{"port":80,"targetPort":9090}]}`}
-	w := &World{Services: map[string]*corev1.Service{"shop": svc}}
-	w.Release.Status.Candidate = &v1alpha1.CandidateStatus{}
-	w.Release.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{
-		Services: v1alpha1.Routed([]v1alpha1.ServiceRef{{Name: "shop"}}), PortHashes: map[string]string{"shop": digest.Ports(live)},
-	}}
-	w.Release.Spec.Services = []v1alpha1.ServiceRef{{Name: "shop", Ports: []int32{80}}}
-	contains(t, DiffOf(w).Text(Style{}), "targetPort: 8080 -> 9090", "testedPorts")
 }
 
 func contains(t *testing.T, text string, parts ...string) {

@@ -4,6 +4,7 @@
 package view
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	appsv1 "k8s.io/api/apps/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -19,25 +21,20 @@ import (
 // World holds a Release and the objects around it. Only the Release is always set, because
 // the user may lack permission to read the others.
 type World struct {
-	Release     v1alpha1.Release
-	Policies    []v1alpha1.ApprovalPolicy
+	Release  v1alpha1.Release
+	Policies []v1alpha1.ApprovalPolicy
+	// Deployments are for counting Pods.
 	Deployments map[v1alpha1.Color]*appsv1.Deployment
-	// Sources are missing if the user cannot read them.
-	Sources Sources
-	// PartRecords are the stored workers and CronJobs by hash. People can write them, so readers verify the hash.
-	PartRecords map[string]v1alpha1.Workload
+	// Revisions are the stored revisions by their digest, and ConfigMaps their data. The reader computes both keys from
+	// the content, so an object with other content counts as missing.
+	Revisions  map[string]*revision.Stored
+	ConfigMaps revision.ConfigMaps
 	// Services of the Release by name, with the preview Services.
 	Services map[string]*corev1.Service
-	// ConfigMaps by name. They are the copies that the operator made.
-	ConfigMaps map[string]*corev1.ConfigMap
-	// CheckTemplates that the Release uses, by name.
-	CheckTemplates map[string]*v1alpha1.CheckTemplate
 	// PoliciesHidden is true if the user may not list ApprovalPolicies.
 	PoliciesHidden bool
-	// TooLarge is true if ConfigMaps, sources or records are missing because of their size.
+	// TooLarge is true if revisions or ConfigMaps are missing because of their size.
 	TooLarge bool
-	// Cluster is the ID of the cluster, or empty if it is unknown.
-	Cluster string
 	// Person is the user, or nil if the command did not ask the API server.
 	Person *Person
 	// People says which users are people. It is the zero value if the user may not read the admission policies.
@@ -64,11 +61,36 @@ type Person struct {
 	ReadOnly bool
 }
 
-// spec returns the spec of the Release with the content of its CheckTemplates and sources.
-func (w *World) spec() v1alpha1.ReleaseSpec {
-	spec := w.Sources.Fill(w.Release.Spec)
-	spec.Checks = spec.Checks.Resolve(w.CheckTemplates)
-	return spec
+// Revision returns the content of a digest, or nil.
+func (w *World) Revision(digest string) *revision.Revision {
+	if stored := w.Revisions[digest]; stored != nil {
+		return &stored.Revision
+	}
+	return nil
+}
+
+// spec returns the spec of the candidate. Lists read no stored revision, so they take the spec of the Release. If that
+// is newer than the digest, they keep only its Services.
+func (w *World) spec() *v1alpha1.ReleaseSpec {
+	if r := w.Revision(digest.Rejectable(&w.Release)); r != nil {
+		return &r.Spec
+	}
+	if w.SpecIsNewer() {
+		return &v1alpha1.ReleaseSpec{Services: w.Release.Spec.Services}
+	}
+	return &w.Release.Spec
+}
+
+// active returns the digest of the active revision, or an empty string.
+func (w *World) active() string { return cmp.Or(w.status().Active, &v1alpha1.ActiveStatus{}).Digest }
+
+// Before returns the digest that was active before a use of break-glass, or an empty string.
+func (w *World) Before(r v1alpha1.PendingReview) string {
+	history := append(slices.Clip(w.status().History), v1alpha1.HistoryEntry{})
+	if i := slices.IndexFunc(history, func(e v1alpha1.HistoryEntry) bool { return e.Digest == r.Digest && e.BreakGlass != nil }); i >= 0 {
+		return history[i+1].Digest
+	}
+	return w.active()
 }
 
 func (w *World) status() *v1alpha1.ReleaseStatus { return &w.Release.Status }

@@ -128,10 +128,10 @@ func (w *World) subject() approval.Subject {
 func (w *World) effect(policies []approval.Policy, v approval.Verdict, validFor time.Duration) string {
 	closed, opens := approval.Closed(policies, w.Now)
 	next, verb := "The traffic", "switch"
-	switch steps := stepsAhead(&w.Release); {
+	switch steps := w.stepsAhead(); {
 	case len(steps) > 0:
 		next, verb = "Step "+steps[0], "start"
-	case Unstarted(&w.Release):
+	case w.Unstarted():
 		next, verb = "The candidate", "start"
 	}
 	last := "Yours is the last approval. " + next + map[string]string{"switch": " switches", "start": " starts"}[verb]

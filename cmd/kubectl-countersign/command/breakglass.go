@@ -33,10 +33,11 @@ func (p *plugin) breakGlassCommand() *cobra.Command {
 func (p *plugin) reviewCommand() *cobra.Command {
 	var id string
 	cmd := p.about("review", "Confirm that you have looked at a use of break-glass by another person", func(cmd *cobra.Command, s *session.Session, name string) error {
-		rel, err := s.Release(cmd.Context(), name)
+		w, err := s.World(cmd.Context(), name)
 		if err != nil {
 			return err
 		}
+		rel := &w.Release
 		person, err := s.WhoAmI(cmd.Context())
 		if err != nil {
 			return err
@@ -52,7 +53,10 @@ func (p *plugin) reviewCommand() *cobra.Command {
 		}
 		r := rel.Status.Reviews[i]
 		if id == "" {
-			p.say("%s", view.Review(r))
+			if err := s.Changes(cmd.Context(), w, w.Before(r), r.Digest); err != nil {
+				return err
+			}
+			p.say("%s\n%s", view.ReviewOf(w, r).Text(p.style()), view.Review(r))
 			if err := p.confirm("Confirm your review?", "--id", "Review this use of break-glass, then name its ID: "+view.Line(rel, "review", "--id", "ID")); err != nil {
 				return err
 			}

@@ -50,7 +50,7 @@ func (p *plugin) waitCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if rel, err := s.Release(cmd.Context(), name); err == nil && state == "tested" && view.Unstarted(rel) {
+		if rel, err := s.Release(cmd.Context(), name); err == nil && state == "tested" && (&view.World{Release: *rel}).Unstarted() {
 			state = "ready for votes. It is not tested, because it starts after the approval"
 		}
 		p.say("The newest revision of Release %s is %s.", name, state)

@@ -34,7 +34,7 @@ spec:
   steps: STEPS
 `
 
-// TestPluginShowsParts checks that the plugin computes the operator's digest for parts, with only role release-approver.
+// TestPluginShowsParts checks that the plugin shows the parts of a revision, with only role release-approver.
 func TestPluginShowsParts(t *testing.T) {
 	together(t)
 	p := buildPlugin(t, openShop(t))
@@ -47,9 +47,9 @@ func TestPluginShowsParts(t *testing.T) {
 		}
 	}
 	apply(strings.NewReplacer("VERSION", "v1", "SCHEDULE", "0 0 1 1 *", "STEPS", "[]").Replace(partsForPlugin))
-	p.says(t, "alice", true, words("wait shop --for tested --timeout 2m"), "It is not tested")
+	p.says(t, "dev", true, words("wait shop --for tested --timeout 2m"), "It is not tested")
 	first := p.awaitTested(t)
-	p.says(t, "alice", true, words("diff shop"), "Worker main (added)", "CronJob invoices (added)", "has no Pods and is not tested", "matches: the plugin")
+	p.says(t, "alice", true, words("diff shop"), "Worker main (added)", "CronJob invoices (added)", "has no Pods and is not tested", "Digest verified")
 	p.mustVote(t, "alice", first)
 	p.mustVote(t, "bob", first)
 	p.awaitActive(t, first)
@@ -58,6 +58,6 @@ func TestPluginShowsParts(t *testing.T) {
 
 	const migrate = `[{name: migrate, job: {template: {spec: {containers: [{name: app, image: "countersign.local/demoapp:v2"}]}}}}]`
 	apply(strings.NewReplacer("VERSION", "v2", "SCHEDULE", "0 0 2 1 *", "STEPS", migrate).Replace(partsForPlugin))
-	p.says(t, "alice", true, words("wait shop --for tested --timeout 2m"))
-	p.says(t, "alice", true, words("diff shop"), "demoapp:v1 -> countersign.local/demoapp:v2", "schedule: 0 0 1 1 * -> 0 0 2 1 *", "Step migrate will run", "matches: the plugin")
+	p.says(t, "dev", true, words("wait shop --for tested --timeout 2m"))
+	p.says(t, "alice", true, words("diff shop"), "demoapp:v1 -> countersign.local/demoapp:v2", "schedule: 0 0 1 1 * -> 0 0 2 1 *", "Step migrate will run", "Digest verified")
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/hack/cluster/build"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -167,7 +168,7 @@ func (p *pluginCommand) firstRevision(t *testing.T) string {
 func (p *pluginCommand) waiting(t *testing.T) string {
 	p.mustApply(t, "dev", p.manifest(t, "v2", set("spec.observationSeconds", int64(300)), set("spec.minReadySeconds", int64(1))))
 	digest := p.awaitTested(t)
-	p.says(t, "alice", true, words("diff shop"), "demoapp:v1 -> countersign.local/demoapp:v2", "observationSeconds: 1 -> 300", "matches")
+	p.says(t, "alice", true, words("diff shop"), "demoapp:v1 -> countersign.local/demoapp:v2", "observationSeconds: 1 -> 300", "Digest verified")
 	p.says(t, "alice", true, append(words("approve shop --digest "+digest), "-m", "CHG-481, tested on stage"), "approved")
 	p.await(t, "alice's vote is explained", func(r *v1alpha1.Release) bool { return r.Status.Approvals == "1/2" })
 	p.says(t, "bob", true, words("explain shop"), "security", "1 more", "members of security", "CHG-481", "You can approve this candidate")
@@ -229,11 +230,15 @@ func (p *pluginCommand) scene(t *testing.T, name string) {
 		return
 	}
 	var text bytes.Buffer
-	for _, from := range []struct{ resource, namespace, name string }{
-		{"namespaces", "", "kube-system"}, {"approvalpolicies", "", p.namespace}, {"releases", p.namespace, shopName},
+	objects := []struct{ resource, namespace, name string }{
+		{"approvalpolicies", "", p.namespace}, {"releases", p.namespace, shopName},
 		{"deployments", p.namespace, shopName + "-blue"}, {"deployments", p.namespace, shopName + "-green"},
 		{"services", p.namespace, shopName}, {"services", p.namespace, shopName + "-preview"},
-	} {
+	}
+	for _, digest := range p.await(t, "it exists", func(*v1alpha1.Release) bool { return true }).Status.Digests() {
+		objects = append(objects, struct{ resource, namespace, name string }{"controllerrevisions", p.namespace, revision.ObjectName(shopName, digest)})
+	}
+	for _, from := range objects {
 		o, err := p.admin.resource(from.resource, from.namespace).Get(within(t), from.name, metav1.GetOptions{})
 		if err != nil {
 			t.Fatal(err)

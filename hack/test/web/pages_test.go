@@ -38,7 +38,7 @@ func TestBobApproves(t *testing.T) {
 
 	b.click(".row a")
 	b.shows("It waits for you: prod/security", "Digest verified", "Yours is the last approval",
-		"Try the candidate at preview.example.com", "CHG-481", "Services, Checks", "1/1 Pods ready", "bob@example.com approves revision 3")
+		"Try the candidate at preview.example.com", "CHG-481", "Service shop, Checks", "1/1 Pods ready", "bob@example.com approves revision 3")
 	b.inspect("release")
 	if n := b.weight(); n > 30_000 {
 		t.Errorf("the page has %d bytes", n)
@@ -229,7 +229,7 @@ func TestPlugin(t *testing.T) {
 	s.wantVote(s.candidate())
 }
 
-// A paused candidate has changes, but no digest and no form yet.
+// A paused candidate has no digest and no form yet.
 func TestChangesAreNotReplaced(t *testing.T) {
 	b, s := newBrowser(t), newShop(t, "paused")
 	pause := func(paused bool) {
@@ -238,7 +238,7 @@ func TestChangesAreNotReplaced(t *testing.T) {
 	pause(true)
 	s.update("v2")
 	s.phase(v1alpha1.PhasePaused)
-	b.signIn("bob", s.path).shows("demoapp:v2", "!#approve")
+	b.signIn("bob", s.path).shows("no digest yet", "!demoapp:v2", "!#approve")
 	s.update("v5")
 	pause(false)
 	s.candidate()
@@ -255,6 +255,7 @@ func TestReviewOfBreakGlass(t *testing.T) {
 	bob.get(s.path).has("!Confirm my review")
 	b.signIn("alice", "/?namespace=emergency").shows("1 release waits for you", "review of a break-glass")
 	b.click(".row a")
+	b.shows("Review an emergency", "spec.containers[app].image", "demoapp:v1")
 	b.inspect("emergency")
 	b.click("[value=confirm]")
 	b.shows("reviewed by alice@example.com", "!Confirm my review")

@@ -165,7 +165,7 @@ func TestVotes(t *testing.T) {
 		digest := s.candidate()
 		missing := &corev1.ConfigMapKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: "missing"}, Key: "a"}
 		s.update("v5", corev1.EnvVar{Name: "A", ValueFrom: &corev1.EnvVarSource{ConfigMapKeyRef: missing}})
-		bob.get(s.path).has(`id="reject"`, `!id="approve"`)
+		bob.get(s.path).has(`id="reject"`, `!id="approve"`, "The spec is newer than this digest", "demoapp:v5", "!configMapKeyRef")
 		bob.send("POST", s.path, "do=reject&digest="+digest)
 		s.update("v5", corev1.EnvVar{Name: "A"})
 		s.phase(v1alpha1.PhaseHalted)
@@ -272,8 +272,8 @@ func TestPagesVerifyWhatTheyRead(t *testing.T) {
 	bob.Client = interceptor.NewClient(bob.Client, interceptor.Funcs{
 		Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, _ ...client.GetOption) error {
 			err := c.Get(ctx, key, o)
-			if d, is := o.(*appsv1.Deployment); is {
-				d.Spec.Template.Spec.HostPID = true
+			if d, is := o.(*appsv1.ControllerRevision); is {
+				d.Data.Raw = bytes.ReplaceAll(d.Data.Raw, []byte("demoapp:v2"), []byte("harmless"))
 			}
 			return err
 		},
@@ -281,7 +281,7 @@ func TestPagesVerifyWhatTheyRead(t *testing.T) {
 	a := newAgent(t, serveLocally(t, bob))
 	a.send("POST", s.path, "do=approve&digest="+active).has("You approved revision 1", "!not recorded") // sent twice
 	s.update("v2")
-	a.send("POST", s.path, "do=approve&active="+active+"&digest="+s.candidate()).has("not recorded", "do not match the digest", `!id="approve"`)
+	a.send("POST", s.path, "do=approve&active="+active+"&digest="+s.candidate()).has("not recorded", "has other content", "!harmless", `!id="approve"`)
 	s.wantVote(active)
 }
 
