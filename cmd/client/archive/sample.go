@@ -186,7 +186,6 @@ func (d *document) describeEvidence(e *record.Evidence) {
 		d.object("Policy "+policy.Name+" at the switch", policy)
 	}
 	d.object("Content of the revision", json.RawMessage(e.Content))
-
 }
 
 // commits returns one row for each commit, with everything that any attestation says about it.

@@ -77,14 +77,14 @@ func (w webhook) promotion(rel record.Release, epoch int64, from string, at time
 	worker := v1alpha1.Workload{Kind: v1alpha1.PartWorker, Name: "mailer"}
 	text := must(digest.Canonical(map[string]any{
 		"kind": "countersign.dev/digest/v1", "cluster": cluster, "namespace": rel.Namespace, "name": rel.Name, "uid": rel.UID, "sequence": fmt.Sprint(epoch),
-		"template": map[string]any{"spec": map[string]any{"containers": []any{map[string]any{"name": "api", "image": image, "env": env}}}},
-		"parts":    []v1alpha1.Part{{Kind: worker.Kind, Name: worker.Name, Hash: must(digest.PartHash(worker))}},
+		"template":  map[string]any{"spec": map[string]any{"containers": []any{map[string]any{"name": "api", "image": image, "env": env}}}},
+		"workloads": []v1alpha1.Workload{worker},
 	}))
 	to, commit := record.Hash(text), strings.Repeat("9f2c", 10)
 	return &record.Record{Time: at, Type: record.TypeSwitch, ID: fmt.Sprint(rel.UID, "/switch/", epoch), Release: rel, Switch: &record.Switch{
 		Epoch: epoch, Reason: v1alpha1.SwitchPromote, From: from, To: to, StartTime: at, Images: []string{image},
 		Evidence: &record.Evidence{
-			RevisionNumber: epoch, Content: string(text), Parts: []v1alpha1.Workload{worker}, RequestTime: at.Add(-time.Hour), GateTime: at.Add(-11 * time.Minute),
+			RevisionNumber: epoch, Content: string(text), RequestTime: at.Add(-time.Hour), GateTime: at.Add(-11 * time.Minute),
 			Policies: []string{"production"}, Required: 2, Authors: []string{"github:alice"}, Keys: w.keys(),
 			PolicyContents: []rules.Policy{{Name: "production", Rules: []rules.Rule{{Name: "qa", RequiredApprovals: 2}}}},
 			People:         []v1alpha1.Person{{Name: "alice", Users: []string{"alice@example.com", "github:alice"}}},

@@ -79,8 +79,8 @@ func (r *Revision) sections(data ConfigMaps) (names []string, all map[string]any
 	}
 	add := func(name string, fields map[string]any) { names, all[name] = append(names, name), fields }
 	for _, w := range r.Workloads {
-		switch w := r.written(&w); w.Kind {
-		case v1alpha1.BlueGreen:
+		switch w := r.written(&w); {
+		case w.Kind == v1alpha1.BlueGreen && w.Name == "":
 			add(podTemplate, inline(without(w, "kind", "name"), "template"))
 		default:
 			add(string(w.Kind)+" "+w.Name, inline(without(w, "kind", "name"), "cronJob"))

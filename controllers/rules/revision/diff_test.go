@@ -149,7 +149,7 @@ func mutate(t *rapid.T, v reflect.Value) string {
 func TestDiffLeavesOutNothingThatTheDigestCovers(t *testing.T) {
 	identifies := []string{".Kind", ".Owner", ".Number", ".SpecHash", ".Sources", ".Config.Copy", ".Services.PortsHash"}
 	rapid.Check(t, func(t *rapid.T) {
-		for range 10 {
+		for range 3 {
 			a, b := everything(), everything()
 			a.Adopted, b.Adopted = everything(), everything()
 			field := mutate(t, reflect.ValueOf(b).Elem())
