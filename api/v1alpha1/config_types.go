@@ -69,22 +69,3 @@ type ConfigCopy struct {
 	// +optional
 	Rotates bool `json:"rotates,omitempty"`
 }
-
-// SecretChange names the keys in which a Secret of the candidate differs from the active
-// revision. Each list has at most 16 names.
-type SecretChange struct {
-	// name is the name of the Secret.
-	Name string `json:"name"`
-	// added lists the new keys.
-	// +optional
-	Added []string `json:"added,omitempty"`
-	// changed lists the keys with another value.
-	// +optional
-	Changed []string `json:"changed,omitempty"`
-	// removed lists the keys that no longer exist.
-	// +optional
-	Removed []string `json:"removed,omitempty"`
-	// more is the number of keys that the lists omit.
-	// +optional
-	More int32 `json:"more,omitempty"`
-}

@@ -20,5 +20,6 @@
 // never reads it back.
 //
 // +kubebuilder:object:generate=true
+// +kubebuilder:validation:Optional
 // +groupName=countersign.dev
 package v1alpha1

@@ -10,8 +10,8 @@ import (
 )
 
 // ReleaseStatus is the state of a Release that the operator observed and recorded.
-// Only its top level has a schema, because the API server would check each field at each write.
-// The API reference (docs/api.md) describes the inner fields.
+// The API server checks each field of a schema at each write. So the inner fields of some lists have none,
+// and only the API reference (docs/api.md) describes them.
 // +structType=atomic
 type ReleaseStatus struct {
 	// observedGeneration is the generation of the spec that this status describes.
@@ -78,22 +78,13 @@ type ReleaseStatus struct {
 	// active is the revision to which traffic was last switched. Unset until the first
 	// switch.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
-	// +kubebuilder:validation:Type=object
 	Active *ActiveStatus `json:"active,omitempty"`
 	// previous is the previous revision, while its Pods are kept for a rollback.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
-	// +kubebuilder:validation:Type=object
 	Previous *PreviousStatus `json:"previous,omitempty"`
 	// rolledBack is the revision that the last rollback replaced. Unset after the next
 	// promotion.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
-	// +kubebuilder:validation:Type=object
 	RolledBack *RolledBackStatus `json:"rolledBack,omitempty"`
 	// arrived is the digest of the revision that the objects in the workloadRefs ran when the Release
 	// arrived. Unset if they ran nothing, and after the first promotion.
@@ -104,33 +95,19 @@ type ReleaseStatus struct {
 	// adopted describes the Pods that the Deployment in spec.workloadRef ran before the
 	// Release adopted it. Unset once the operator has deleted them.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
-	// +kubebuilder:validation:Type=object
 	Adopted *AdoptedStatus `json:"adopted,omitempty"`
 	// restore is the revision from a backup that the Services select. Unset once a cluster
 	// administrator has confirmed it, and without a backup.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
-	// +kubebuilder:validation:Type=object
 	Restore *RestoreStatus `json:"restore,omitempty"`
 	// candidate is the newest revision, if it differs from the active one.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
-	// +kubebuilder:validation:Type=object
 	Candidate *CandidateStatus `json:"candidate,omitempty"`
 	// switch is the switch in progress or the last one.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
-	// +kubebuilder:validation:Type=object
 	Switch *SwitchStatus `json:"switch,omitempty"`
 	// votes lists every vote on the Release, and why it counts or not.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
 	Votes []VoteStatus `json:"votes,omitempty"`
 	// rejected maps the digest of each rejected candidate since the last promotion to its
 	// revisionHash. If that revision returns with a new digest, its rejections count again.
@@ -140,23 +117,15 @@ type ReleaseStatus struct {
 	// reviews lists the uses of break-glass that another person must review, earliest
 	// first. Approvals promote no other candidate until then.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
 	Reviews []PendingReview `json:"reviews,omitempty"`
 	// checks lists the latest results of the checks.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
 	Checks []CheckStatus `json:"checks,omitempty"`
 	// steps lists the steps that the operator started for the latest revision that ran any.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
 	Steps []StepStatus `json:"steps,omitempty"`
 	// parts describes the workers and CronJobs of the active revision.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
 	Parts []PartStatus `json:"parts,omitempty"`
 	// outdatedSecrets lists the Secrets whose values differ from those that the active
 	// revision uses.
@@ -172,8 +141,6 @@ type ReleaseStatus struct {
 	// history lists the last five switches and recent repairs, latest first. The AuditRecords
 	// keep earlier switches, and the evidence.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
 	History []HistoryEntry `json:"history,omitempty"`
 }
 
@@ -225,9 +192,13 @@ type Revision struct {
 	SpecHash string `json:"specHash,omitempty"`
 	// sources lists the Deployments and CronJobs in the workloadRefs, each with a hash of its content.
 	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
 	Sources []Source `json:"sources,omitempty"`
 	// config lists the ConfigMaps and Secrets of the revision.
 	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
 	Config []ConfigCopy `json:"config,omitempty"`
 	// templateHash is the hash of the Deployment's Pod template.
 	TemplateHash string `json:"templateHash"`
@@ -251,6 +222,8 @@ type Revision struct {
 	// +optional
 	Approvers []string `json:"approvers,omitempty"`
 	// services lists the Services that route to the revision.
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
 	Services []RoutedService `json:"services,omitempty"`
 	// removedServices lists those of these Services that the approved spec no longer
 	// names. They route to the active revision until somebody deletes them.
@@ -260,13 +233,19 @@ type Revision struct {
 	// deletes a Service and creates it again, the operator routes it only with the same
 	// ports.
 	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
 	PortHashes map[string]string `json:"portHashes,omitempty"`
 	// replacedPorts lists the ports that Services had before the switch to the revision
 	// changed them. A rollback restores them.
 	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
 	ReplacedPorts []RoutedService `json:"replacedPorts,omitempty"`
 	// afterSwitch lists the approved checks for the observation.
 	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
 	AfterSwitch []Check `json:"afterSwitch,omitempty"`
 	// irreversible is the approved value of spec.irreversible.
 	// +optional
@@ -324,6 +303,9 @@ type ActiveStatus struct {
 	// retired is the replaced revision, once no color runs it any more. A rollback then starts its
 	// Pods again. Unset if that revision failed, and after a rollback.
 	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	// +kubebuilder:validation:Type=object
 	Retired *Revision `json:"retired,omitempty"`
 	// restored is true if a person made the revision active again by undoing its rollback.
 	// Nobody can undo another rollback of it.
@@ -429,6 +411,8 @@ type AdoptedStatus struct {
 	// +optional
 	CopyTemplateHash string `json:"copyTemplateHash,omitempty"`
 	// services lists the Services that selected the Pods of the Deployment.
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
 	Services []AdoptedService `json:"services"`
 }
 
@@ -470,14 +454,14 @@ type CandidateStatus struct {
 	SpecHash string `json:"specHash,omitempty"`
 	// sources lists the Deployments and CronJobs in the workloadRefs, each with a hash of its content.
 	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
 	Sources []Source `json:"sources,omitempty"`
 	// config lists the ConfigMaps and Secrets of the candidate.
 	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
 	Config []ConfigCopy `json:"config,omitempty"`
-	// secretChanges names the keys of Secrets that differ from the active revision, for
-	// approvers who cannot read Secrets.
-	// +optional
-	SecretChanges []SecretChange `json:"secretChanges,omitempty"`
 	// templateHash is the hash of the Deployment's Pod template.
 	// +optional
 	TemplateHash string `json:"templateHash,omitempty"`
@@ -506,10 +490,15 @@ type CandidateStatus struct {
 	// provenance has the attested changes of each image and of the manifests. Unset if no policy
 	// requires attestations.
 	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
 	Provenance []Provenance `json:"provenance,omitempty"`
 	// unknownAuthor is a change since the last promotion whose author is unknown. The candidate
 	// then needs one more approval. Unset if all authors are known.
 	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	// +kubebuilder:validation:Type=object
 	UnknownAuthor *UnknownAuthor `json:"unknownAuthor,omitempty"`
 	// startTime is when the operator first saw this revision.
 	StartTime metav1.Time `json:"startTime"`
@@ -687,6 +676,9 @@ type SwitchStatus struct {
 	// +optional
 	From *Color `json:"from,omitempty"`
 	// to is the revision that gets the traffic.
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	// +kubebuilder:validation:Type=object
 	To Revision `json:"to"`
 	// overlapSeconds is the number of seconds for which the Services select both colors.
 	// Afterwards, another switch makes them select only the target. Unset without an

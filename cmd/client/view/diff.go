@@ -70,7 +70,7 @@ func DiffOf(w *World) Diff {
 			"You see the content of the digest. The author can still restore that content, so keep any rejection")
 	}
 	if r := w.Revision(c.Digest); r != nil {
-		if rest = append([]Part{{Name: "Keys of Secrets", Says: w.secretNotes()}, {Name: "Not covered by an approval", Says: w.uncovered(r)}}, rest...); r.Spec.Irreversible {
+		if rest = append([]Part{{Name: "Secrets", Says: secretNotes(r)}, {Name: "Not covered by an approval", Says: w.uncovered(r)}}, rest...); r.Spec.Irreversible {
 			warnings.Says = append(warnings.Says, "The candidate is marked irreversible, so Countersign will not roll it back automatically")
 		}
 	}
@@ -163,36 +163,21 @@ func (w *World) uncovered(r *revision.Revision) (says []string) {
 	return slices.Compact(says)
 }
 
-// secretNotes names the keys of Secrets that the candidate changes. Only the operator can compare their values.
-func (w *World) secretNotes() (notes []string) {
-	c := w.status().Candidate
-	for _, s := range c.SecretChanges {
-		for i, keys := range [][]string{s.Added, s.Changed, s.Removed} {
-			notes = append(notes, unlessEmpty(strings.Join(keys, ", "), "Secret "+s.Name+[]string{" has new keys", " has other values in", " no longer has"}[i]+": %s"))
-		}
-		if s.More > 0 {
-			notes = append(notes, fmt.Sprintf("Secret %s also differs in %s. To learn which, ask a person who may read Secrets to compare its copies: %s",
-				s.Name, plural(int(s.More), "other key"), "kubectl get secrets -o yaml -n "+w.Release.Namespace+w.copiesOf(s.Name)))
+// secretNotes says what the changes cannot show about Secrets.
+func secretNotes(r *revision.Revision) (notes []string) {
+	for _, c := range r.Config {
+		if c.Kind == v1alpha1.Secret && !c.Absent && r.SecretKeys[c.Name] == nil {
+			notes = append(notes, fmt.Sprintf("Secret %s is empty, or has too many keys for this list. A person who may read Secrets can see them: kubectl describe secret %s -n %s", c.Name, c.Copy, r.Namespace))
 		}
 	}
-	return append(nonEmpty(notes...), rotationNotes(c)...)
-}
-
-// copiesOf lists the copies that the active revision and the candidate have of a Secret, each after a space.
-func (w *World) copiesOf(secret string) (names string) {
-	for _, c := range slices.Concat(cmp.Or(w.status().Active, &v1alpha1.ActiveStatus{}).Config, w.status().Candidate.Config) {
-		if c.Kind == v1alpha1.Secret && c.Name == secret {
-			names += " " + c.Copy
-		}
-	}
-	return names
+	return append(notes, rotationNotes(r.Config)...)
 }
 
 // rotationNotes tells approvers what they accept with each Secret that rotates.
-func rotationNotes(c *v1alpha1.CandidateStatus) (notes []string) {
-	for _, copied := range c.Config {
-		if copied.Rotates {
-			notes = append(notes, fmt.Sprintf("Secret %s rotates: trusted programs change its values without an approval. Anybody who controls its source controls its values", copied.Name))
+func rotationNotes(config []v1alpha1.ConfigCopy) (notes []string) {
+	for _, c := range config {
+		if c.Rotates {
+			notes = append(notes, fmt.Sprintf("Secret %s rotates: trusted programs change its values without an approval. Anybody who controls its source controls its values", c.Name))
 		}
 	}
 	return notes

@@ -151,15 +151,16 @@ func TestDiffWarns(t *testing.T) {
 		w := application(func(_ *World, r *revision.Revision) {
 			r.Services, r.Spec.Irreversible = []revision.Service{{Name: "public"}}, true
 			r.Spec.Config = &v1alpha1.ConfigSpec{Live: []v1alpha1.ConfigRef{{Kind: v1alpha1.Secret, Name: "live"}}}
+			r.SecretKeys = map[string]map[string]string{"key": {"url": "hash 01"}}
 			pod := r.Workloads[1].Pod()
 			pod.Annotations = map[string]string{"real": "a\nb", "false": `a\nb`}
 			pod.Spec.Containers[0].EnvFrom = []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "live"}}}}
 		})
 		w.Services = map[string]*corev1.Service{"public": {Spec: corev1.ServiceSpec{Type: corev1.ServiceTypeNodePort, ExternalIPs: []string{"192.0.2.1"}}}}
 		c := w.status().Candidate
-		c.Halted, c.SecretChanges = &v1alpha1.HaltedStatus{Reason: v1alpha1.ReasonAborted}, []v1alpha1.SecretChange{{Name: "key", Changed: []string{"url"}, More: 2}}
+		c.Halted = &v1alpha1.HaltedStatus{Reason: v1alpha1.ReasonAborted}
 		contains(t, DiffOf(w).Text(Style{}), "NodePort", "192.0.2.1", `real: a\nb`, `false: a\\nb`, "marked irreversible", "halted (Aborted), so nobody can approve it",
-			"The data of Secret live, which can change", "Secret key has other values in: url", "2 other keys", "-n prod key-info key-debug")
+			"The data of Secret live, which can change", "keys.url: hash 01")
 	})
 }
 

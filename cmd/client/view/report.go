@@ -171,7 +171,7 @@ func (w *World) explain(r *Report) {
 		r.Notes = append(r.Notes, fmt.Sprintf("It is unknown who changed %s. Countersign records authors only since a policy covers namespace %s, and it has the label %s",
 			what, r.Namespace, v1alpha1.GovernedLabel))
 	}
-	if r.Notes = append(r.Notes, rotationNotes(c)...); c.Halted != nil || w.PoliciesHidden {
+	if r.Notes = append(r.Notes, rotationNotes(c.Config)...); c.Halted != nil || w.PoliciesHidden {
 		return
 	}
 	for _, m := range approval.Evaluate(w.Applicable(), w.subject(), verifiedVotes(&w.Release), w.Now).Missing {

@@ -22,7 +22,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// Cached Pods and Jobs of parts have these annotations instead of their specs.
+// Cached Pods, and the Jobs of parts, have these annotations instead of their specs.
 const (
 	copiesKey  = "copies"
 	crashesKey = "crashes"
@@ -65,7 +65,7 @@ func Crashes(p *corev1.Pod) (n int32, restarted time.Time) {
 	if cached(p) {
 		count, since, _ := strings.Cut(p.Annotations[crashesKey], " ")
 		number, _ := strconv.ParseInt(count, 10, 32)
-		if seconds, err := strconv.ParseInt(since, 10, 64); err == nil {
+		if seconds, err := strconv.ParseInt(since, 10, 64); err == nil && seconds > 0 {
 			restarted = time.Unix(seconds, 0)
 		}
 		return int32(number), restarted
@@ -94,14 +94,7 @@ func partNotes(o metav1.Object, pod corev1.PodSpec) map[string]string {
 	for _, ref := range Copies(o, pod) {
 		keys = append(keys, Key(ref.Kind, ref.Name))
 	}
-	notes := map[string]string{copiesKey: strings.Join(keys, " ")}
-	if p, is := o.(*corev1.Pod); is {
-		n, restarted := Crashes(p)
-		if notes[crashesKey] = strconv.Itoa(int(n)); !restarted.IsZero() {
-			notes[crashesKey] += " " + strconv.FormatInt(restarted.Unix(), 10)
-		}
-	}
-	return notes
+	return map[string]string{copiesKey: strings.Join(keys, " ")}
 }
 
 // BlankPart returns the Deployment or CronJob of a part with only its name.

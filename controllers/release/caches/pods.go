@@ -34,6 +34,7 @@ func trimPod(p *corev1.Pod) {
 	unplaced := Unplaced(p)
 	test, logs := testText(p), Logs(p)
 	notes := partNotes(p, p.Spec)
+	crashes, restarted := Crashes(p)
 	identity(p)
 	lines := make([]string, 0, len(images))
 	for container, image := range images {
@@ -45,6 +46,9 @@ func trimPod(p *corev1.Pod) {
 	maps.Copy(p.Annotations, notes)
 	conditions := p.Status.Conditions
 	p.Status = corev1.PodStatus{Phase: p.Status.Phase, PodIP: p.Status.PodIP, StartTime: started}
+	if crashes > 0 {
+		p.Annotations[crashesKey] = fmt.Sprint(crashes, restarted.Unix())
+	}
 	if failed {
 		p.Annotations[failedKey] = "true"
 	}

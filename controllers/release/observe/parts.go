@@ -136,7 +136,7 @@ func podsOfWorker(pods []corev1.Pod, name string) (out []world.Pod) {
 		if p := &pods[i]; p.Labels[v1alpha1.PartLabel] == name && p.Labels[v1alpha1.ContentLabel] != "" && metav1.GetControllerOf(p) != nil {
 			pod := podOf(p)
 			pod.RevisionHash = p.Labels[v1alpha1.ContentLabel]
-			pod.Crashes, pod.RestartTime = caches.Crashes(p)
+
 			out = append(out, pod)
 		}
 	}

@@ -180,6 +180,7 @@ func podOf(p *corev1.Pod) world.Pod {
 		Ready: IsReady(p), Terminating: p.DeletionTimestamp != nil, Images: caches.Images(p),
 		Ended: p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed,
 	}
+	pod.Crashes, pod.RestartTime = caches.Crashes(p)
 	if pod.Terminating {
 		pod.DeletionTime = p.DeletionTimestamp.Time
 		if grace := p.DeletionGracePeriodSeconds; grace != nil { // the timestamp includes this time

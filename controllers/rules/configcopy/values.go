@@ -67,6 +67,17 @@ func (h Hasher) mac(parts ...string) []byte {
 	return sum.Sum(nil)
 }
 
+// Fingerprints returns a short hash of each value that people may see. It includes the name of the Secret, so nobody can
+// test a guess with a Secret of their own.
+func (v Values) Fingerprints(secret string) map[string]string {
+	hashes := make(map[string]string, len(v))
+	for key, value := range v {
+		sum := sha256.Sum256(append(value.Hash[:], secret...))
+		hashes[key] = "hash " + hex.EncodeToString(sum[:6])
+	}
+	return hashes
+}
+
 // Difference names the keys in which a Secret differs from a copy, sorted.
 type Difference struct {
 	// Rotated are the keys whose values the copy can take without an approval.

@@ -86,7 +86,7 @@ func (r *Revision) sections(data ConfigMaps) (names []string, all map[string]any
 			add(string(w.Kind)+" "+w.Name, inline(without(w, "kind", "name"), "cronJob"))
 		}
 	}
-	rest := without(r, "kind", "cluster", "namespace", "name", "uid", "number", "specHash", "sources", "adopted", "workloads", "images", "services", "config")
+	rest := without(r, "kind", "cluster", "namespace", "name", "uid", "number", "specHash", "sources", "adopted", "workloads", "images", "services", "config", "secretKeys")
 	if rest = inline(rest, "spec"); len(r.Images) > 0 {
 		digests := map[string]any{}
 		for _, image := range r.Images {
@@ -108,6 +108,9 @@ func (r *Revision) sections(data ConfigMaps) (names []string, all map[string]any
 		fields := without(c, "kind", "name", "copy")
 		if m := data[c.Hash]; m != nil {
 			fields["data"], fields["binaryData"] = m.Data, m.BinaryData
+		}
+		if c.Kind == v1alpha1.Secret {
+			fields["keys"] = r.SecretKeys[c.Name]
 		}
 		add(string(c.Kind)+" "+c.Name, fields)
 	}

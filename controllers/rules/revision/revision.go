@@ -49,6 +49,9 @@ type Revision struct {
 	Services  []Service           `json:"services"`
 	// Config are the ConfigMaps and Secrets that the operator copies.
 	Config []v1alpha1.ConfigCopy `json:"config"`
+	// SecretKeys has a keyed hash of each value, by the name of the Secret and the key. So approvers see which keys
+	// change, without the right to read Secrets. It lacks a Secret with more than about 200 keys.
+	SecretKeys map[string]map[string]string `json:"secretKeys,omitempty"`
 	// Images are the tags whose digest a Pod has shown, each as NAME:TAG@sha256:….
 	Images []string `json:"images"`
 	// SpecHash and Sources identify the Release and the objects in its workloadRefs, as their authors wrote them.

@@ -155,7 +155,7 @@ func TestFirstRelease(t *testing.T) {
 			w.wantsWaiting("the Pods of blue")
 			w.colors[blue].quota = "exceeded quota: team"
 			w.run()
-			w.wantsWaiting("the Pods of blue: Kubernetes cannot create them: exceeded quota: team")
+			w.wantsWaiting("the Pods of blue: Kubernetes cannot create its Pods: exceeded quota: team")
 			w.colors[blue].trouble = "its container app cannot start"
 			w.run()
 			w.wantsWaiting("the Pods of blue: its container app cannot start")

@@ -261,7 +261,7 @@ func TestTroubleOfTheActiveRevision(t *testing.T) {
 	w := stable(t)
 	s := w.observe()
 	s.Blue.Trouble = "exceeded quota"
-	if got := rollout.Decide(s).Status.WaitingFor; got != "more Pods of blue: Kubernetes cannot create them: exceeded quota" {
+	if got := rollout.Decide(s).Status.WaitingFor; got != "more Pods of blue: Kubernetes cannot create its Pods: exceeded quota" {
 		t.Errorf("it waits for %q", got)
 	}
 	w.edit("v2")

@@ -8,6 +8,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -18,15 +20,16 @@ import (
 // node is what the schema of the CustomResourceDefinition says of a field, as
 // far as the bounds go that Decide has to keep.
 type node struct {
-	Type       string          `json:"type"`
-	Properties map[string]node `json:"properties"`
-	Items      *node           `json:"items"`
-	Required   []string        `json:"required"`
-	Enum       []any           `json:"enum"`
-	MinLength  *int            `json:"minLength"`
-	MaxLength  *int            `json:"maxLength"`
-	MaxItems   *int            `json:"maxItems"`
-	Schemaless bool            `json:"x-kubernetes-preserve-unknown-fields"`
+	Type        string          `json:"type"`
+	Properties  map[string]node `json:"properties"`
+	Items       *node           `json:"items"`
+	Required    []string        `json:"required"`
+	Enum        []any           `json:"enum"`
+	MinLength   *int            `json:"minLength"`
+	MaxLength   *int            `json:"maxLength"`
+	MaxItems    *int            `json:"maxItems"`
+	Description string          `json:"description"`
+	Schemaless  bool            `json:"x-kubernetes-preserve-unknown-fields"`
 }
 
 // longest has the limits of inner fields of the status, which only Decide enforces. They keep the status
@@ -81,9 +84,9 @@ func (n node) problem(v any) string {
 }
 
 func (n node) at(path string, v any) string {
-	if n.Schemaless {
-		n.MaxLength, n.MaxItems = new(cmp.Or(longest[fieldOf(path)], 320)), new(cmp.Or(longest[fieldOf(path)], 64))
-		n.Items = &node{Schemaless: true}
+	if inner := n.Schemaless || n.Items != nil && n.Items.Type == "object" || strings.Count(path, ".") > 1; inner {
+		n.MaxLength, n.MaxItems = cmp.Or(n.MaxLength, new(cmp.Or(longest[fieldOf(path)], 320))), cmp.Or(n.MaxItems, new(cmp.Or(longest[fieldOf(path)], 64)))
+		n.Items = cmp.Or(n.Items, &node{Schemaless: true})
 	}
 	if len(n.Enum) > 0 && !slices.Contains(n.Enum, v) {
 		return fmt.Sprintf("%s is %v, not one of %v", path, v, n.Enum)
@@ -112,7 +115,10 @@ func (n node) object(path string, v map[string]any) string {
 		if len(n.Properties) > 0 && !ok {
 			return path + "." + name + " is not in the schema; run make generate"
 		}
-		of.Schemaless = of.Schemaless || n.Schemaless && name != "afterSwitch" // a copy of the spec, which has limits
+		if name == "afterSwitch" { // a copy of the spec, which has limits
+			continue
+		}
+		of.Schemaless = of.Schemaless || n.Schemaless
 		if p := of.at(path+"."+name, field); p != "" {
 			return p
 		}
@@ -144,4 +150,27 @@ func (n node) list(path string, v []any) string {
 		}
 	}
 	return ""
+}
+
+// kubectl explain reads the schema, so each field that a page or an integration names must be in it.
+func TestTheSchemaDescribesEachFieldOfTheStatusThatOthersUse(t *testing.T) {
+	pages, _ := filepath.Glob("../../../docs/*.md")
+	tools, _ := filepath.Glob("../../../config/gitops/*/*")
+	ofOtherKinds := []string{"availableReplicas", "updatedReplicas"}
+	field, index, seen := regexp.MustCompile(`\bstatus((?:\.[a-z][a-zA-Z]*|\[[^\]]*\])+)`), regexp.MustCompile(`\[[^\]]*\]`), 0
+	for _, file := range slices.Concat(pages, tools, []string{"../../../README.md"}) {
+		text, _ := os.ReadFile(file)
+		for _, match := range field.FindAllStringSubmatch(string(text), -1) {
+			n, path := schema(), strings.FieldsFunc(index.ReplaceAllString(match[1], ""), func(r rune) bool { return r == '.' })
+			for _, name := range path {
+				n = cmp.Or(n.Items, &n).Properties[name]
+			}
+			if seen++; n.Description == "" && !slices.Contains(ofOtherKinds, path[0]) && path[0] != "conditions" {
+				t.Errorf("%s uses %s, which kubectl explain does not describe", file, match[0])
+			}
+		}
+	}
+	if seen < 20 {
+		t.Errorf("only %d uses were found", seen)
+	}
 }

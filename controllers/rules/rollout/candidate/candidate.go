@@ -95,7 +95,7 @@ func Advance(invalid *effect.Wait, flow traffic.Flow, active serving.State) Stat
 	c := Follow(flow, active)
 	c.invalid = invalid != nil
 	c.pick()
-	c.nameKeys()
+
 	c.abort()
 	c.retry()
 	c.undo()

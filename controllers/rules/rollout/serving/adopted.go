@@ -22,11 +22,11 @@ const SelectorLimit = 64
 // rolloutPoll is how often the operator reads a Deployment that it cannot adopt yet. No watch reports its changes.
 const rolloutPoll = 2 * time.Second
 
-// holdSource pauses the Deployment in spec.workloadRef. Before the first promotion, it waits for a rollout to end,
-// because the Services can keep only the Pods of one template.
+// holdSources pauses the Deployments and suspends the CronJobs in the workloadRefs. Before the first promotion, it waits
+// for a rollout of the blue/green workload to end, because the Services can keep only the Pods of one template.
 //
 //guard:i1
-func (s *State) holdSource() {
+func (s *State) holdSources() {
 	if s.Source.Recreates {
 		s.Warn("Deployment %s has the strategy Recreate, but a candidate runs beside the active Pods, with the same volumes and before its approval", s.Source.Name).
 			Advise("If two versions must not share their data, delete the Release. Otherwise, set the strategy RollingUpdate")
@@ -34,15 +34,27 @@ func (s *State) holdSource() {
 	for _, former := range s.FormerSources {
 		s.DoLater(effect.EndSource(former, s.Active))
 	}
-	switch source := s.Source; {
-	case s.Spec().WorkloadRef == nil || source.Held():
-	case source.Name == "":
-		s.WakeBy(s.Now.Add(world.PollInterval))
-	case s.Active == nil && !source.Paused && (!source.Settled || source.RollsOut):
-		s.WakeBy(s.Now.Add(rolloutPoll))
-	default:
-		s.DoLater(effect.PauseSource{Name: source.Name, Generation: source.Generation})
+	for _, source := range s.AllSources() {
+		switch {
+		case source.Held():
+		case source.Name == "":
+			s.WakeBy(s.Now.Add(world.PollInterval))
+		case source.Part == "" && s.Active == nil && !source.Paused && (!source.Settled || source.RollsOut):
+			s.WakeBy(s.Now.Add(rolloutPoll))
+		default:
+			s.DoLater(effect.PauseSource{Name: source.Name, CronJob: source.CronJob, Generation: source.Generation})
+		}
 	}
+}
+
+// endOldPods deletes the ReplicaSets of a source. Those without Pods are first, or Kubernetes would scale one of them up.
+//
+//guard:i2
+func (s *State) endOldPods(source world.Source, foreground bool) {
+	for _, set := range source.ReplicaSets {
+		s.DoLater(effect.Delete{Ref: effect.Ref{Kind: effect.ReplicaSet, Name: set.Name, UID: set.UID}, Foreground: foreground})
+	}
+	s.WakeBy(s.Now.Add(rolloutPoll)) // no watch reports ReplicaSets
 }
 
 // adopt records that the Deployment in spec.workloadRef may have old Pods and, until the first promotion, which of them serve.
@@ -205,10 +217,7 @@ func (s *State) scaleDownAdopted() {
 	case s.InUse(v1alpha1.Adopted): // the endpoints follow a selector later
 		s.WakeBy(s.Now.Add(world.PollInterval))
 	default:
-		for _, set := range source.ReplicaSets { // empty ones first, or Kubernetes would scale one of them up
-			s.DoLater(effect.Delete{Ref: effect.Ref{Kind: effect.ReplicaSet, Name: set.Name, UID: set.UID}})
-		}
-		s.WakeBy(s.Now.Add(rolloutPoll))
+		s.endOldPods(source, false)
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 )
 
 func TestPausingTheDeployment(t *testing.T) {
-	step := func(p *Case, s *State) { s.holdSource() }
+	step := func(p *Case, s *State) { s.holdSources() }
 	resumed := func(p *Case) { p.Source.Labeled, p.Source.Paused = false, false }
 	rollsOut := All(resumed, func(p *Case) { p.Source.RollsOut = true })
 	tables.Step(t, Adopting, step, []Row{

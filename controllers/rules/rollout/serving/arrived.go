@@ -108,7 +108,7 @@ func (s *State) insecure() bool {
 // Kubernetes could not replace an old Pod. It ends with the old ReplicaSets.
 func (s *State) restorePruned() {
 	var owners []effect.Ref
-	for _, source := range append([]world.PartSource{{Source: s.Source}}, s.PartSources...) {
+	for _, source := range s.AllSources() {
 		for _, set := range source.ReplicaSets {
 			owners = append(owners, effect.Ref{Kind: effect.ReplicaSet, Name: set.Name, UID: set.UID})
 		}

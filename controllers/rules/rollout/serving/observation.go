@@ -88,14 +88,9 @@ func (s *State) watchPods() failure {
 	if w.None {
 		return failure{}
 	}
-	failed := false
-	for _, pod := range w.Pods {
-		if failed = failed || pod.Failed; !pod.StartTime.IsZero() {
-			deadline := s.DeadlineAfter(pod.StartTime, active.ProgressDeadlineSeconds)
-			s.WakeBy(deadline)
-			failed = failed || s.Passed(deadline)
-		}
-	}
+	h := s.activeHealth()
+	s.WakeBy(h.Until)
+	failed := h.Failed || h.Hangs || h.Loops
 	down := !w.Exists || !slices.ContainsFunc(w.Pods, world.Pod.Serves) // the status of the Deployment can be late
 	if !failed && !down {
 		active.UnreadyTime = nil
@@ -307,15 +302,13 @@ func (s *State) healthy() bool {
 		s.Active.UnreadyTime == nil && s.PassNow(v1alpha1.StageAfterSwitch)
 }
 
-// Starting names a Pod of the active revision that has yet to show that it can start. It is empty if there is none.
-func (s *State) Starting() string {
-	for _, pod := range s.Workload(s.Active.Color).Pods {
-		if !pod.StartTime.IsZero() {
-			return pod.Name
-		}
-	}
-	return ""
+// activeHealth judges the Pods of the active color. They ran before the switch, and what they did then does not count.
+func (s *State) activeHealth() world.Health {
+	return s.Health(s.Workload(s.Active.Color), s.Active.ProgressDeadlineSeconds, s.Active.StartTime.Time)
 }
+
+// Starting names a Pod of the active revision that has yet to show that it can start. It is empty if there is none.
+func (s *State) Starting() string { return s.activeHealth().Starting }
 
 // endForNewerRevision ends an observation that cannot get a result, if a newer revision has waited for it long enough.
 //

@@ -7,22 +7,11 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// holdPartSources pauses the Deployments and suspends the CronJobs that parts take their content from. No Service
-// has to choose among their Pods, so it waits for no rollout.
-//
-//guard:i19
-func (s *State) holdPartSources() {
+// warnOfMissedRuns names a CronJob that used to run, and that the operator has suspended but does not run.
+func (s *State) warnOfMissedRuns() {
 	for _, source := range s.PartSources {
-		switch {
-		case source.Name == "":
-			s.WakeBy(s.Now.Add(world.PollInterval))
-		case !source.Held():
-			s.DoLater(effect.PauseSource{Name: source.Name, CronJob: source.CronJob, Generation: source.Generation})
-		}
 		if source.Ran != nil && source.Held() && (s.Active != nil || s.Stored(s.arrived) != nil) && !s.runsPart(source.Part) && slices.ContainsFunc(s.Spec().CronJobs, func(c v1alpha1.CronJob) bool {
 			return c.Name == source.Part && (c.Suspend == nil || !*c.Suspend)
 		}) {
@@ -51,10 +40,7 @@ func (s *State) endOldWorkers() {
 		if worker == nil || worker.Source != source.Name || source.CronJob || !source.Held() || !s.OldPodsRemain(worker) || !source.Recreates && !s.tookOver(worker.Name) {
 			continue
 		}
-		for _, set := range source.ReplicaSets { // empty ones first, or Kubernetes would scale one of them up
-			s.DoLater(effect.Delete{Ref: effect.Ref{Kind: effect.ReplicaSet, Name: set.Name, UID: set.UID}, Foreground: true})
-		}
-		s.WakeBy(s.Now.Add(rolloutPoll)) // no watch reports ReplicaSets
+		s.endOldPods(source.Source, true)
 	}
 }
 

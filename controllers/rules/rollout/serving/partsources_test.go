@@ -24,7 +24,7 @@ func TestPausingTheSourcesOfParts(t *testing.T) {
 	ran := func(p *Case) {
 		p.PartSources[0].CronJob, p.PartSources[0].Ran, p.Release.Spec.CronJobs = true, &v1alpha1.Workload{}, []v1alpha1.CronJob{{Name: "mail"}}
 	}
-	tables.Step(t, withPartSource, func(_ *Case, s *State) { s.holdPartSources() }, []Row{
+	tables.Step(t, withPartSource, func(_ *Case, s *State) { s.holdSources(); s.warnOfMissedRuns() }, []Row{
 		{"it is paused", AsIs, NoEffect},
 		{"it runs", func(p *Case) { p.PartSources[0].Paused = false }, "PauseSource"},
 		{"it has no label", func(p *Case) { p.PartSources[0].Labeled = false }, "PauseSource"},

@@ -106,7 +106,7 @@ func (s *State) revisionInBackup() (restored *revision.Stored, to v1alpha1.Revis
 			r.Services = append(r.Services, revision.Service{Name: ref.Name, Ports: digest.ApprovedPorts(s.ApprovedPorts(ref))})
 		}
 	}
-	if restored, err = r.Seal(); err != nil {
+	if restored, err = s.Seal(r, ""); err != nil {
 		return nil, to, err
 	}
 	to = restored.Status()

@@ -100,8 +100,8 @@ func Watch(flow traffic.Flow) State {
 	s.acceptAdmission()
 
 	s.Parts = parts.Watch(s.World, s.Active, s.Previous)
-	s.holdSource()
-	s.holdPartSources()
+	s.holdSources()
+	s.warnOfMissedRuns()
 	s.adopt()
 	s.keepArrived()
 	s.watchRevert()

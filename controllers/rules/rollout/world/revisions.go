@@ -5,6 +5,7 @@ package world
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -42,14 +43,36 @@ func (w *World) Stored(digest string) *revision.Stored {
 	return nil
 }
 
-// Seal computes the digest of a revision, unless it equals the stored one with the digest that it had before.
+// Seal adds the keys of its Secrets to a revision, and computes its digest, unless it equals the stored one with the digest that it had before.
 //
 //guard:i1
 func (w *World) Seal(r revision.Revision, before string) (*revision.Stored, error) {
+	r.SecretKeys = w.secretKeys(r.Config)
 	if s := w.Stored(before); s != nil && equality.Semantic.DeepEqual(&s.Revision, &r) {
 		return s, nil
 	}
 	return r.Seal()
+}
+
+// secretKeys describes the Secrets among some copies key by key. A copy keeps the description with which it was first
+// stored, so a rotation changes no digest.
+//
+//guard:i1
+func (w *World) secretKeys(config []v1alpha1.ConfigCopy) map[string]map[string]string {
+	keys := map[string]map[string]string{}
+	for _, c := range config {
+		original := w.Config.Secrets.Originals[c.Name]
+		i := slices.IndexFunc(w.Revisions, func(o RevisionObject) bool { return o.Stored != nil && slices.Contains(o.Stored.Config, c) })
+		switch {
+		case c.Kind != v1alpha1.Secret:
+		case i >= 0:
+			keys[c.Name] = w.Revisions[i].Stored.SecretKeys[c.Name]
+		case original.Hash == c.Hash:
+			keys[c.Name] = original.Values.Fingerprints(c.Name)
+		}
+	}
+	maps.DeleteFunc(keys, func(_ string, of map[string]string) bool { return len(of) == 0 })
+	return keys
 }
 
 // Owner identifies the Release in its revisions.

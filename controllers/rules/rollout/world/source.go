@@ -71,12 +71,17 @@ func (s Source) Ref() v1alpha1.Source {
 	return v1alpha1.Source{ConfigRef: v1alpha1.ConfigRef{Kind: s.Kind(), Name: s.Name}, Hash: s.Hash}
 }
 
-// Sources returns the objects in the workloadRefs of the spec. That of the blue/green workload is first.
-func (w *World) Sources() (all []v1alpha1.Source) {
-	if w.Spec().WorkloadRef != nil {
-		all = append(all, w.Source.Ref())
+// AllSources returns the objects in the workloadRefs of the spec. That of the blue/green workload is first, and has no Part.
+func (w *World) AllSources() []PartSource {
+	if w.Spec().WorkloadRef == nil {
+		return w.PartSources
 	}
-	for _, s := range w.PartSources {
+	return append([]PartSource{{Source: w.Source}}, w.PartSources...)
+}
+
+// Sources identifies these objects and their content.
+func (w *World) Sources() (all []v1alpha1.Source) {
+	for _, s := range w.AllSources() {
 		all = append(all, s.Ref())
 	}
 	return all

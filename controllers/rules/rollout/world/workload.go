@@ -91,7 +91,7 @@ type Pod struct {
 	Unplaced bool
 	// StartTime is since when its containers run, if it has not become ready yet. Zero otherwise.
 	StartTime time.Time
-	// Crashes is how often a container of a worker has ended, if it last ended with an error. RestartTime is since when it runs again.
+	// Crashes is how often a container has ended, if it last ended with an error. RestartTime is since when it runs again.
 	Crashes     int32
 	RestartTime time.Time
 	// Trouble is why it is not ready, or empty if unknown.
@@ -173,14 +173,8 @@ func (w *World) IdleColor(active *v1alpha1.ActiveStatus, c *v1alpha1.CandidateSt
 
 // Cause says why Pods of a color are not available, after a colon. It is empty if that is unknown.
 func (w *World) Cause(c v1alpha1.Color) string {
-	workload := w.Workload(c)
-	for _, pod := range workload.Pods {
-		if pod.Trouble != "" && pod.RevisionHash == workload.RevisionHash {
-			return ": " + text.Clip(pod.Trouble, 384)
-		}
-	}
-	if workload.Trouble != "" {
-		return ": Kubernetes cannot create them: " + text.Clip(workload.Trouble, 384)
+	if trouble := w.Health(w.Workload(c), 0, w.Now).Trouble; trouble != "" {
+		return ": " + text.Clip(trouble, 384)
 	}
 	return ""
 }

@@ -91,3 +91,36 @@ func TestAnEmptyValueDoesNotMatchAMissingLabel(t *testing.T) {
 		t.Error("a selector matches other Pods than in Kubernetes")
 	}
 }
+
+func TestACrashLoopCountsAlsoWhileThePodIsReady(t *testing.T) {
+	crashed := func(n int32, seconds time.Duration) func(*Case) {
+		return func(p *Case) { p.Blue.Pods[0].Crashes, p.Blue.Pods[0].RestartTime = n, Ago(seconds).Time }
+	}
+	ask := func(p *Case, _ none) any { return p.Health(p.Blue, 60, Ago(20).Time).Loops }
+	tables.Answer(t, AsIs, ask, []Row{
+		{"it has crashed three times", crashed(3, 5), "true"},
+		{"it has crashed twice", crashed(2, 5), "false"},
+		{"it recovered before the switch", crashed(3, 25), "false"},
+		{"it has another template", All(crashed(3, 5), func(p *Case) { p.Blue.Pods[0].RevisionHash = "r0" }), "false"},
+	})
+}
+
+func TestARevisionKeepsTheKeysOfARotatingSecret(t *testing.T) {
+	p, db := Stable(), v1alpha1.ConfigCopy{Kind: v1alpha1.Secret, Name: "db", Copy: "db-1", Hash: "h1", Rotates: true}
+	write := func(hash string, password byte) *revision.Stored {
+		p.Config.Secrets.Originals = map[string]configcopy.Secret{"db": {Hash: hash, Values: configcopy.Values{"user": {}, "password": {Hash: [16]byte{password}}}}}
+		stored, _ := p.Seal(p.Newest(), "")
+		return stored
+	}
+	p.Config.Wanted = []v1alpha1.ConfigCopy{db}
+	approved := write("h1", 1)
+	p.Revisions = []world.RevisionObject{{Stored: approved}}
+	if rotated := write("h2", 2); rotated.Digest != approved.Digest {
+		t.Errorf("a rotation changes the keys from %v to %v", approved.SecretKeys, rotated.SecretKeys)
+	}
+	p.Config.Wanted = []v1alpha1.ConfigCopy{{Kind: v1alpha1.Secret, Name: "db", Copy: "db-3", Hash: "h3"}}
+	changes := strings.Join(revision.Lines(revision.Diff(&approved.Revision, &write("h3", 3).Revision, nil)), "\n")
+	if !strings.Contains(changes, "keys.password") || strings.Contains(changes, "keys.user") {
+		t.Errorf("after a person has changed the password, approvers see:\n%s", changes)
+	}
+}
