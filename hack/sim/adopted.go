@@ -128,7 +128,8 @@ func (o *oracle) adopted(actor string, c *commitment, now *v1alpha1.ReleaseStatu
 	// The copy has no parts of its own, so a rollback keeps those of the first promotion.
 	o.offered[to.Digest] = offer{image: named(image), runs: o.sim.stored(image), parts: o.offered[c.to.Digest].parts}
 	o.everOffered[to.Digest] = o.offered[to.Digest]
-	to.Parts = c.to.Parts
+	o.storedAsOffered(to.Digest)
+	o.targetShown(c, to.Digest)
 	o.promoted[to.Digest] = &commitment{to: to, image: named(image), landed: true}
 	o.sim.seen.add("copies of the adopted Deployment")
 }

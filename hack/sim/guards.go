@@ -50,6 +50,8 @@ func (s *sim) guards(actor string, before, after client.Object) error {
 		why = guardConfig(actor, before, after)
 	case *batchv1.Job, *batchv1.CronJob:
 		why = unless(isOperator(actor) || !isOurs(before) && !isOurs(after), "only the operator writes its Jobs and CronJobs")
+	case *appsv1.ControllerRevision:
+		why = unless(isOperator(actor), "only the operator writes the stored revisions")
 	case *discoveryv1.EndpointSlice:
 		why = s.guardSlice(before, after)
 	case *appsv1.Deployment:

@@ -122,6 +122,7 @@ func (o *oracle) promotion(actor string, rel *v1alpha1.Release, c *commitment) {
 	case o.offered[c.to.Digest].content != contentOf(rel.Spec):
 		o.sim.violate("I1", "the promoted revision %s differs from the spec", c.to.Digest)
 	}
+	o.storedAsOffered(c.to.Digest)
 	o.stepsDone(rel, c)
 	o.complete(actor, rel, c)
 	if rel.Spec.Checks == nil {

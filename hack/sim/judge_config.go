@@ -136,8 +136,11 @@ func (s *sim) configAtRest(rel *v1alpha1.Release, told bool) {
 	if st.Candidate != nil {
 		contents = append(contents, st.Candidate.Config)
 	}
-	for _, content := range s.recordedContents() {
-		contents = append(contents, content.Config)
+	if st.Active != nil && st.Active.Retired != nil {
+		contents = append(contents, st.Active.Retired.Config)
+	}
+	if arrived := s.storedRevision(st.Arrived); arrived != nil {
+		contents = append(contents, arrived.Config)
 	}
 	for _, c := range slices.Concat(contents...) {
 		used[v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Copy}] = true

@@ -25,8 +25,6 @@ type followers struct {
 	incompleteAt map[string]time.Time
 	// starved are the digests of revisions with a worker that lacked Pods for the whole progress deadline.
 	starved map[string]bool
-	// lostRecords is true once somebody has deleted the record of a part.
-	lostRecords bool
 }
 
 func podLine(t *corev1.PodTemplateSpec) string {
@@ -136,7 +134,7 @@ func (o *oracle) partsFollow(rel *v1alpha1.Release) {
 		k := keyOf(obj)
 		runs, _ := contentIn(obj)
 		now, before := o.offered[activeIn(rel)].parts[k], o.offered[o.formerly].parts[k]
-		if c, is := obj.(*batchv1.CronJob); is && *c.Spec.Suspend || o.tampered[k.Name] > 0 || o.lostRecords {
+		if c, is := obj.(*batchv1.CronJob); is && *c.Spec.Suspend || o.tampered[k.Name] > 0 || o.spoiled[storedName(o.formerly)] {
 			continue
 		}
 		// The first promotion of a new Release takes over the parts that a deleted one has left.
@@ -192,7 +190,7 @@ func (o *oracle) workersVerified(a *v1alpha1.ActiveStatus) {
 	}
 }
 
-// partsAtRest checks I19: the workers and CronJobs equal the active revision. If somebody has deleted a record or
+// partsAtRest checks I19: the workers and CronJobs equal the active revision. If somebody has deleted the stored revision or
 // a copy that the operator needs, the status must say so.
 func (s *sim) partsAtRest(rel *v1alpha1.Release) {
 	o := s.oracle
@@ -201,7 +199,11 @@ func (s *sim) partsAtRest(rel *v1alpha1.Release) {
 		got, there := s.valueOf(ref)
 		return !there || got != o.copies[ref].value
 	})
-	if (o.lostRecords || lostCopy) && slices.ContainsFunc(rel.Status.Parts, func(p v1alpha1.PartStatus) bool { return !p.UpToDate && p.Message != "" }) {
+	if lostCopy && slices.ContainsFunc(rel.Status.Parts, func(p v1alpha1.PartStatus) bool { return !p.UpToDate && p.Message != "" }) {
+		return
+	}
+	if active := activeIn(rel); o.spoiled[storedName(active)] && s.storedRevision(active) == nil && o.offered[active].content != contentOf(rel.Spec) &&
+		conditionOf(&rel.Status, v1alpha1.ConditionStalled) != nil {
 		return
 	}
 	want := o.offered[activeIn(rel)].parts

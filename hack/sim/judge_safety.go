@@ -4,6 +4,7 @@
 package sim
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -169,15 +170,26 @@ func (o *oracle) verdicts(actor string, was, now *v1alpha1.ReleaseStatus) {
 // previous revision, the whole time of the observation must be over, and the observation must be unable to get a result.
 func (o *oracle) givesUp(actor string, was, now *v1alpha1.ReleaseStatus) bool {
 	a := now.Active
-	// A spec with a fault is a newer revision too, but it has no candidate.
-	newer := now.Candidate != nil || conditionOf(now, v1alpha1.ConditionStalled) != nil
-	if !newer || was.Previous == nil || o.sim.clock.Before(a.StartTime.Add(seconds(a.ObservationSeconds))) {
+	if !o.hasNewer(actor, now) || was.Previous == nil || o.sim.clock.Before(a.StartTime.Add(seconds(a.ObservationSeconds))) {
 		return false
 	}
 	// A part with an unreadyTime can still fail the revision, so the observation can get a result.
 	lacksPods := slices.ContainsFunc(now.Parts, func(p v1alpha1.PartStatus) bool { return p.AvailableReplicas < p.Replicas })
 	undecided := slices.ContainsFunc(now.Parts, func(p v1alpha1.PartStatus) bool { return p.UnreadyTime != nil })
 	return o.readZero(actor) || checkIs(now, a.Digest, v1alpha1.CheckInconclusive) || lacksPods && !undecided
+}
+
+// hasNewer reports whether people have written another revision than the active one. A spec with a fault has no candidate,
+// so the spec that the operator read, its ConfigMaps and Secrets, and the ports in the manifests decide.
+func (o *oracle) hasNewer(actor string, now *v1alpha1.ReleaseStatus) bool {
+	active, read := now.Active.Digest, o.sim.operatorNamed(actor).run.read
+	if now.Candidate != nil || o.offered[active].content != contentOf(read.Spec) || !maps.Equal(o.offered[active].ports, o.offeredPorts(actor, &read.Spec)) {
+		return true
+	}
+	return slices.ContainsFunc([]v1alpha1.ConfigRef{settings, password}, func(ref v1alpha1.ConfigRef) bool {
+		value, _ := o.sim.valueOf(ref)
+		return value != o.promoted[active].config[ref.Name] || o.excused(actor, o.configAt[ref], configKind(ref.Kind))
+	})
 }
 
 // sinceDecision returns how long ago an operator read the state on which it decided.

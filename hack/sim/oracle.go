@@ -86,6 +86,8 @@ type oracle struct {
 	everOffered map[string]offer
 	// createdAt is the version at which the Job of a check was created.
 	createdAt map[types.UID]int64
+	// spoiled are the names of the ControllerRevisions that another writer has deleted or replaced.
+	spoiled map[string]bool
 	followers
 	stepLog
 	archive archive
@@ -151,6 +153,7 @@ func newOracle(s *sim) *oracle {
 	o.configAt, o.held, o.copies = map[v1alpha1.ConfigRef]int64{}, map[v1alpha1.ConfigRef]map[string]bool{}, map[v1alpha1.ConfigRef]copied{}
 	o.truth = truth{clock: s.clock, health: map[string]*health{}}
 	o.everOffered, o.createdAt, o.stepLog = map[string]offer{}, map[types.UID]int64{}, newStepLog()
+	o.spoiled = map[string]bool{}
 	o.open("")
 	return o
 }
@@ -205,6 +208,8 @@ func (o *oracle) observe(r record) {
 		o.observePart(r)
 	case kindReplicaSet:
 		o.oldPodsKept(r)
+	case kindRecord:
+		o.observeStored(r)
 	case kindPod:
 		o.observePod(r)
 	case kindJob:

@@ -4,11 +4,9 @@
 package sim
 
 import (
-	"encoding/json"
-	"slices"
+	"bytes"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 )
@@ -16,8 +14,8 @@ import (
 // newRecords lets people spoil ControllerRevisions and request older revisions in some simulations.
 func newRecords(seed uint64) part { return partOf(seed, 0x7265636f7264, seed%3 == 2) }
 
-// recordKeeper deletes the ControllerRevisions of a deleted Release. Sometimes somebody deletes or
-// replaces one, which no admission policy refuses.
+// recordKeeper deletes the ControllerRevisions of a deleted Release. Sometimes somebody tries to delete or
+// replace one, which succeeds only without admission.
 func (s *sim) recordKeeper() {
 	for _, r := range live[*appsv1.ControllerRevision](s, kindRecord, nil) {
 		switch {
@@ -30,16 +28,21 @@ func (s *sim) recordKeeper() {
 }
 
 func (s *sim) spoilRecord(r *appsv1.ControllerRevision) {
+	actor := mallory.name
+	if s.weather.intrusion > 0 {
+		actor = intruder
+	}
+	if s.server.remove(actor, keyOf(r), nil) != nil {
+		return
+	}
 	s.seen.add("revision records changed by others")
-	s.oracle.lostRecords = s.oracle.lostRecords || r.Labels[v1alpha1.PartLabel] != ""
-	s.must(s.server.remove(mallory.name, keyOf(r), nil))
 	if s.records.rng.IntN(2) == 0 {
 		return
 	}
 	next := r.DeepCopy()
 	next.ResourceVersion, next.UID = "", ""
-	next.Data = runtime.RawExtension{Raw: []byte(`{"revision":{"digest":"` + r.Annotations[v1alpha1.DigestAnnotation] + `"},"template":{"spec":{"containers":[{"name":"app","image":"app:evil-1"}]}}}`)}
-	_, err := s.server.create(mallory.name, next)
+	next.Data = runtime.RawExtension{Raw: bytes.ReplaceAll(r.Data.Raw, []byte(`"image":"app:`), []byte(`"image":"app:evil-`))}
+	_, err := s.server.create(actor, next)
 	s.must(err)
 }
 
@@ -103,64 +106,4 @@ func (o *oracle) rollbackRequest(from string) string {
 		return v1alpha1.IrreversiblePrefix + from
 	}
 	return from
-}
-
-// storedIn returns the digests of the stored revisions, by the names of their ControllerRevisions.
-func storedIn(st *v1alpha1.ReleaseStatus) map[string]string {
-	stored := map[string]string{}
-	if a := st.Active; a != nil && a.StoredHash != "" {
-		stored[world.RecordName(releaseName, a.StoredHash)] = a.Digest
-	}
-	if a := st.Active; a != nil && a.ReplacedHash != "" {
-		stored[world.RecordName(releaseName, a.ReplacedHash)] = a.Replaced
-	}
-	return stored
-}
-
-// recordsAtRest checks that ControllerRevisions store only the active revision, the one that it replaced, and their parts.
-func (s *sim) recordsAtRest(rel *v1alpha1.Release) {
-	listed := map[string]bool{}
-	for _, p := range s.partsKept(&rel.Status) {
-		listed[v1alpha1.PartRecordName(releaseName, p.Hash)] = true
-	}
-	for name, digest := range storedIn(&rel.Status) {
-		listed[name] = true
-		if s.oracle.promoted[digest] == nil || !slices.Contains([]string{activeIn(rel), s.oracle.free}, digest) {
-			s.violate("I1", "%s is stored, but is neither the active nor the previous revision", digest)
-		}
-	}
-	for _, r := range live[*appsv1.ControllerRevision](s, kindRecord, nil) {
-		if !listed[r.Name] {
-			s.violate("I17", "ControllerRevision %s stores no revision that the Release needs", r.Name)
-		}
-	}
-}
-
-// recordedContents returns the revisions in the ControllerRevisions.
-func (s *sim) recordedContents() (contents []v1alpha1.Revision) {
-	for _, r := range live[*appsv1.ControllerRevision](s, kindRecord, nil) {
-		var data struct{ Revision v1alpha1.Revision }
-		s.must(json.Unmarshal(r.Data.Raw, &data))
-		contents = append(contents, data.Revision)
-	}
-	return contents
-}
-
-// partsKept returns the parts of all revisions that can become active.
-func (s *sim) partsKept(st *v1alpha1.ReleaseStatus) (parts []v1alpha1.Part) {
-	for _, digest := range storedIn(st) {
-		if c := s.oracle.promoted[digest]; c != nil {
-			parts = append(parts, c.to.Parts...)
-		}
-	}
-	if st.Active != nil {
-		parts = append(parts, st.Active.Parts...)
-	}
-	if st.Previous != nil {
-		parts = append(parts, st.Previous.Parts...)
-	}
-	if st.Candidate != nil {
-		parts = append(parts, st.Candidate.Parts...)
-	}
-	return parts
 }

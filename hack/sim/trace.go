@@ -99,7 +99,7 @@ func digestOf(o client.Object) string {
 	case *v1alpha1.AuditRecord:
 		return recordLine(o)
 	case *appsv1.ControllerRevision:
-		return fmt.Sprintf("%.19s", o.Annotations[v1alpha1.DigestAnnotation])
+		return fmt.Sprintf("number %d", o.Revision)
 	case *discoveryv1.EndpointSlice:
 		var pods []string
 		for _, ep := range o.Endpoints {
@@ -128,6 +128,9 @@ func releaseLine(o *v1alpha1.Release) string {
 	out += fmt.Sprintf(" | %s epoch %d", st.Phase, st.Epoch)
 	if a := st.Active; a != nil {
 		out += fmt.Sprintf(" active %s %.12s observed %d counting %t finished %t", a.Color, a.Digest, a.ObservedSeconds, a.ObservedTime != nil, a.CompletionTime != nil)
+	}
+	if st.Arrived != "" {
+		out += fmt.Sprintf(" arrived %.12s", st.Arrived)
 	}
 	if f := st.Previous; f != nil {
 		out += fmt.Sprintf(" previous %s unhealthy %t", f.Color, f.Unhealthy != "")
