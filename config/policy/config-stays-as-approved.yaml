@@ -95,7 +95,7 @@ spec:
       k.startsWith('countersign.dev/') && variables.newAnnotations[?k] != variables.oldAnnotations[?k])))
   - name: harmless
     expression: >-
-      variables.keepsMetadata && ['data', 'binaryData', 'immutable'].all(k, dyn(object)[?k] == dyn(oldObject)[?k])
+      variables.keepsMetadata && ['data', 'binaryData', 'immutable', 'revision'].all(k, dyn(object)[?k] == dyn(oldObject)[?k])
   validations:
   - expression: >-
       request.resource.resource != 'controllerrevisions' || request.userInfo.username == variables.operator ||

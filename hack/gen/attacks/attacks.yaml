@@ -540,6 +540,21 @@ rules:
     attack: creates an immutable ConfigMap with the name of a deleted copy, and a Pod that uses it, so that the kubelet gives its data to approved Pods
     outcome: only the operator can create objects with the name of a copy
     defense: policy config-stays-as-approved; controllers/rules/configcopy
+  - id: sec/760
+    attacker: author
+    attack: edits a ConfigMap that only the Pods of an adopted Deployment use, and rolls the first promotion back to that value
+    outcome: the operator copies the ConfigMap when the Release arrives, and the approvers of the first promotion see that revision
+    defense: controllers/release/observe; controllers/rules/rollout
+  - id: sec/761
+    attacker: author
+    attack: changes the CronJob in a workloadRef while its adoption waits, or adopts a CronJob that the policy refuses, so that the operator runs it
+    outcome: until the first promotion, the operator runs only the content that it found, and nothing that the policy refuses
+    defense: controllers/rules/rollout
+  - id: sec/762
+    attacker: developer
+    attack: deletes or replaces the ControllerRevision of a revision, so that approvers see other content, or a rollback fails
+    outcome: only the operator can create or delete it, and each reader compares its data with the digest
+    defense: policy config-stays-as-approved; controllers/rules/revision
 
 - rule: Only the operator and Kubernetes change the Deployments and Pods of a Release.
   attacks:
@@ -1181,7 +1196,7 @@ rules:
   - id: sec/94
     attacker: developer
     attack: adds the operator's label to DaemonSets, so that the operator keeps deleting their ControllerRevisions
-    outcome: the operator uses only ControllerRevisions that the Release controls
+    outcome: the operator uses only ControllerRevisions with the names of its stored revisions, and only the operator can create those
     defense: controllers/release/observe
   - id: sec/132
     attacker: author

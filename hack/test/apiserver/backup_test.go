@@ -5,12 +5,14 @@ package apiserver
 
 import (
 	"fmt"
+	"maps"
 	"reflect"
 	"strings"
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/hack/test/harness"
+	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
@@ -227,6 +229,62 @@ func restoreWithCountersign(t *testing.T, backup harness.Backup) {
 	s.await(t, "the operator recognizes the spec of the restored revision", func(r *v1alpha1.Release) bool {
 		return r.Status.Candidate == nil && strings.Contains(standing(r), "Released=True")
 	})
+}
+
+// TestRestoreOfWorkers restores a revision with workers. The sources in the backup have a change that nobody has approved.
+func TestRestoreOfWorkers(t *testing.T) {
+	together(t)
+	old := openShop(t)
+	old.addThirdApprover(t)
+	old.configure(t, "one")
+	old.applyParts(t, "v1")
+	old.mustApply(t, "dev", old.backedUpManifest(t))
+	digest := old.awaitTested(t)
+	old.voteConfigured(t, digest)
+	old.awaitActive(t, digest)
+	old.awaitParts(t, "v1")
+	old.applyParts(t, "v2")
+	old.awaitNewDigest(t, digest)
+	complete := old.backUp(t)
+	without := maps.Clone(complete)
+	delete(without, appsv1.SchemeGroupVersion.WithResource("controllerrevisions"))
+
+	for name, c := range map[string]struct {
+		backup      harness.Backup
+		observation int32
+	}{
+		"the backup has the stored revision, and so its settings":          {complete, 1},
+		"the backup lacks the stored revision, so the defaults are in use": {without, 600},
+	} {
+		t.Run(name, func(t *testing.T) {
+			together(t)
+			s := emptyShop(t)
+			s.addThirdApprover(t)
+			s.restore(t, c.backup, false)
+			worker := s.partObject(t, "deployments", "mail").GetUID()
+			restored := s.confirm(t, "admin").Status.Active
+			s.awaitParts(t, "v1")
+			stored := s.stored(t, restored.Digest)
+			if parts := fmt.Sprint(stored.Parts()); len(stored.Parts()) != 3 || strings.Contains(parts, "worker:v2") || restored.ObservationSeconds != c.observation {
+				t.Errorf("the restored revision is observed for %d seconds, and has the parts %s", restored.ObservationSeconds, parts)
+			}
+			if s.partObject(t, "deployments", "mail").GetUID() != worker {
+				t.Error("the operator has replaced the Deployment of the worker")
+			}
+			s.delete(t, s.partObject(t, "cronjobs", "invoices"))
+			s.awaitParts(t, "v1")
+
+			digest := s.awaitTested(t)
+			s.voteConfigured(t, digest)
+			s.awaitActive(t, digest)
+			s.awaitParts(t, "v2")
+			if err := s.annotate(t, "dev", v1alpha1.RollbackAnnotation, digest); err != nil {
+				t.Fatal(err)
+			}
+			s.awaitActive(t, restored.Digest)
+			s.awaitParts(t, "v1")
+		})
+	}
 }
 
 // TestRestoreWithWorkloadRef restores a chart whose Deployment has the unapproved v2, and whose Service has a selector.

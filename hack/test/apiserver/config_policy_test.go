@@ -27,17 +27,27 @@ immutable: true
 `, kind, name, more)
 }
 
+const storedName = "shop.countersign-revision-0123456789abcdef0123456789abcdef"
+
+// revisionText returns a ControllerRevision with the label of a Release.
+func revisionText(name string) string {
+	return "apiVersion: apps/v1\nkind: ControllerRevision\nmetadata: {name: " + name + ", labels: {countersign.dev/release: shop}}\nrevision: 1\ndata: {a: b}"
+}
+
 // configStage has copies for Release shop, a copy of a deleted Release, and other objects.
 func configStage(t *testing.T) *stage {
 	s := newStage(t)
 	for _, name := range []string{"generic-garbage-collector", "namespace-controller"} {
 		s.actors[name] = s.account(t, "system:serviceaccount:kube-system:"+name)
 	}
+	s.actors["controller-manager"] = s.account(t, "system:kube-controller-manager")
 	s.put(t, "operator", object(t, configText("ConfigMap", copyName, "data: {a: b}")))
 	s.put(t, "operator", object(t, configText("Secret", copyName, "stringData: {a: b}")))
 	s.put(t, "operator", object(t, configText("ConfigMap", "returned", "data: {a: b}")))
 	s.alter(t, "operator", "configmaps/returned", label("countersign.dev/release", ""))
 	s.put(t, "operator", object(t, transform(configText("ConfigMap", "mutable", "data: {a: b}"), drop("immutable"))))
+	s.put(t, "operator", object(t, revisionText(storedName)))
+	s.put(t, "dev", object(t, transform(revisionText("own"), drop("metadata.labels"))))
 	unguarded := all(drop("metadata.labels"), drop("metadata.annotations"), drop("immutable"))
 	for _, kind := range []string{"ConfigMap", "Secret"} {
 		s.put(t, "dev", object(t, transform(configText(kind, "own", ""), unguarded)))
@@ -97,6 +107,27 @@ func configRules() []rule {
 		},
 		admitted: []attempt{
 			{what: "a similar name", who: "dev", create: strings.ReplaceAll(own("ConfigMap"), "made", "shop-countersign")},
+		},
+	}, {
+		policy: configPolicy, row: "sec/762",
+		says: "stores revisions under such names",
+		refused: []attempt{
+			{what: "a stored revision deleted", who: "dev", on: "controllerrevisions/" + storedName},
+			{what: "deleted by a cluster administrator", who: "admin", on: "controllerrevisions/" + storedName},
+			{what: "its label removed", who: "dev", on: "controllerrevisions/" + storedName, change: label(release, "")},
+			{what: "an owner that can be deleted", who: "dev", on: "controllerrevisions/" + storedName, change: set("metadata.ownerReferences", owners)},
+			{what: "another number, which a restore would prefer", who: "dev", on: "controllerrevisions/" + storedName, change: set("revision", int64(9))},
+			{what: "the name of a later revision taken", who: "dev", create: transform(revisionText("shop.countersign-revision-1"), drop("metadata.labels"))},
+			{what: "such a name taken by the controller of DaemonSets", who: "controller-manager", create: revisionText("shop.countersign-revision-1")},
+		},
+		admitted: []attempt{
+			{what: "stored by the operator", who: "operator", create: revisionText("shop.countersign-revision-1")},
+			{what: "deleted by the operator", who: "operator", on: "controllerrevisions/" + storedName},
+			{what: "deleted with its owner", who: "generic-garbage-collector", on: "controllerrevisions/" + storedName},
+			{what: "deleted with its namespace", who: "namespace-controller", on: "controllerrevisions/" + storedName},
+			{what: "metadata of another controller", who: "robot", on: "controllerrevisions/" + storedName, change: ofAnotherController},
+			{what: "the history of a DaemonSet with the label of a Release", who: "robot", create: revisionText("agent-5d8f")},
+			{what: "another ControllerRevision deleted", who: "dev", on: "controllerrevisions/own"},
 		},
 	}, {
 		policy: configPolicy, row: "sec/182",

@@ -117,13 +117,12 @@ func TestWorkloadRefsOfParts(t *testing.T) {
 		}
 	})
 	digest := s.awaitTested(t)
-	t.Run("before the approval, the old Pods keep working, and the status says which CronJob misses its runs", func(t *testing.T) {
+	t.Run("before the approval, the old Pods keep working, and a CronJob that has never run does not start", func(t *testing.T) {
 		s.awaitField(t, "deployments", "shop-mail", "spec.paused", true)
 		s.awaitField(t, "cronjobs", "shop-invoices", "spec.suspend", true)
-		s.ranLongAgo(t, "shop-invoices")
-		s.await(t, "a warning", func(r *v1alpha1.Release) bool {
-			return strings.Contains(strings.Join(r.Status.Warnings, " "), "CronJob shop-invoices is suspended")
-		})
+		if ours := s.partObject(t, "cronjobs", "invoices"); ours != nil {
+			t.Errorf("the operator runs %v", ours)
+		}
 		s.awaitPods(t, oldPods, 1)
 	})
 	t.Run("a manifest with suspend: false has no conflict, and changes nothing", func(t *testing.T) {

@@ -30,7 +30,7 @@ func withPrevious(o *unstructured.Unstructured) {
 // onlyStored sets the status of a Release with active revision digestOne, and with digestTwo only in
 // a ControllerRevision.
 func onlyStored(irreversible bool) func(*unstructured.Unstructured) {
-	return all(promoted(digestOne), set("status.active.replaced", digestTwo), set("status.active.replacedHash", digestTwo), set("status.active.irreversible", irreversible))
+	return all(promoted(digestOne), set("status.active.replaced", digestTwo), set("status.active.retired.digest", digestTwo), set("status.active.irreversible", irreversible))
 }
 
 // digestOld is two steps before the active revision.

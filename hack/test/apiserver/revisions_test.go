@@ -4,12 +4,13 @@
 package apiserver
 
 import (
+	"encoding/json"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	rolloutworld "github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
@@ -28,9 +29,9 @@ func TestStoredRevisions(t *testing.T) {
 	eventually(t, "only the active and the previous revision are stored", func() string {
 		var stored []string
 		for _, r := range s.records(t) {
-			stored = append(stored, r.GetAnnotations()[v1alpha1.DigestAnnotation])
+			stored = append(stored, r.GetName())
 		}
-		if len(stored) != 2 || !slices.Contains(stored, digests[1]) || !slices.Contains(stored, digests[2]) {
+		if len(stored) != 2 || !slices.Contains(stored, revision.ObjectName(shopName, digests[1])) || !slices.Contains(stored, revision.ObjectName(shopName, digests[2])) {
 			return "the ControllerRevisions have " + strings.Join(stored, ", ")
 		}
 		return ""
@@ -111,16 +112,39 @@ func (s *shop) records(t *testing.T) []unstructured.Unstructured {
 	return list.Items
 }
 
+// stored returns the content behind a digest, as approvers read it.
+func (s *shop) stored(t *testing.T, digest string) (stored *revision.Stored) {
+	t.Helper()
+	eventually(t, "the revision is stored", func() string {
+		o, err := s.admin.resource("controllerrevisions", s.namespace).Get(within(t), revision.ObjectName(shopName, digest), metav1.GetOptions{})
+		if err != nil {
+			return err.Error()
+		}
+		data, err := json.Marshal(o.Object["data"])
+		if err == nil {
+			stored, err = revision.Decode(data)
+		}
+		return text(err)
+	})
+	if stored.Digest != digest {
+		t.Fatalf("the content of %s has the digest %s", digest, stored.Digest)
+	}
+	return stored
+}
+
+// forgedRecord replaces the stored rollback target with the account of the operator. Everybody else could do that only
+// while the admission policy is missing.
 func (s *shop) forgedRecord(t *testing.T) {
 	rel := s.release(t)
-	name := rolloutworld.RecordName(shopName, rel.Status.Active.ReplacedHash)
-	revisions := s.admin.resource("controllerrevisions", s.namespace)
+	name := revision.ObjectName(shopName, rel.Status.RollbackTarget())
+	refused(t, "a deletion by an administrator", deleteForGood(t, s.admin.resource("controllerrevisions", s.namespace), name), "Countersign stores revisions under such names")
+	revisions := s.asAccount(t, systemNamespace, operatorAccount).resource("controllerrevisions", s.namespace)
 	record, err := revisions.Get(within(t), name, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	set("data.template.spec.containers", []any{map[string]any{"name": "app", "image": "countersign.local/demoapp:evil"}})(record)
-	_, err = revisions.Update(within(t), record, metav1.UpdateOptions{})
+	first("data.workloads", "template", fieldsOf{"spec": fieldsOf{"containers": []any{fieldsOf{"name": "app", "image": "countersign.local/demoapp:evil"}}}})(record)
+	_, err = s.admin.of(record).Update(within(t), record, metav1.UpdateOptions{})
 	refused(t, "a changed ControllerRevision", err, "field is immutable")
 	if err := revisions.Delete(within(t), name, metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)

@@ -110,8 +110,9 @@ func TestSteps(t *testing.T) {
 		_, err = s.admin.resource("pods", s.namespace).Patch(within(t), pod.GetName(), types.MergePatchType, []byte(`{"status":{"phase":"Succeeded"}}`), metav1.PatchOptions{}, "status")
 		refused(t, "writing the result of its Pod", err, "only Kubernetes may")
 		s.letRun(t, step)
-		if rel := s.awaitActive(t, digest); len(s.jobs(t)) != 1 || rel.Status.Active.StepHashes["migrate"] == "" {
-			t.Errorf("there are %d Jobs, and the hashes are %v", len(s.jobs(t)), rel.Status.Active.StepHashes)
+		s.awaitActive(t, digest)
+		if steps := s.stored(t, digest).Spec.Steps; len(s.jobs(t)) != 1 || len(steps) != 1 || steps[0].Name != "migrate" {
+			t.Errorf("there are %d Jobs, and the stored revision has the steps %v", len(s.jobs(t)), steps)
 		}
 	})
 	t.Run("a failed step halts the candidate with its logs", func(t *testing.T) {
