@@ -15,6 +15,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/view"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	appsv1 "k8s.io/api/apps/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -85,26 +86,30 @@ func TestVote(t *testing.T) {
 		vote string
 		says []string
 	}{
-		{name: "named", args: "approve shop --digest " + digest, vote: digest, says: []string{"bob@example.com approved candidate " + digest[:19], "kubectl countersign withdraw shop -n shop"}},
+		{name: "named", args: "approve shop --digest " + digest, vote: digest, says: []string{"bob@example.com approved candidate " + digest[:19], "kubectl countersign explain shop -n shop"}},
 		{name: "rejected", args: "reject shop --digest " + digest, vote: "reject:" + digest},
-		{name: "sec/240 no terminal", args: "approve shop", says: []string{"--digest is required without a terminal", "kubectl countersign approve shop -n shop --digest DIGEST"},
+		{name: "sec/240 no terminal", args: "approve shop", says: []string{"--digest is required without a terminal", "--digest DIGEST"},
 			prepare: func(*terminal) io.Reader { return answer("y\n") }},
 		{name: "asked", asks: true, args: "approve shop", vote: digest, says: []string{"demoapp:v2", "Approve candidate " + digest},
 			prepare: func(*terminal) io.Reader { return answer("y\n") }},
-		{name: "the question names what starts", asks: true, args: "approve shop", vote: digest, says: []string{"run after the approval.\nApprove candidate"},
+		{name: "the question names what starts", asks: true, args: "approve shop", vote: digest, says: []string{"ready  shop/shop  The candidate has no Pods and is not tested", "\nApprove candidate"},
 			prepare: func(s *terminal) io.Reader {
 				change(s, func(rel *v1alpha1.Release) { rel.Status.Candidate.Size = v1alpha1.NoSize })
 				return answer("y\n")
 			}},
-		{name: "no", asks: true, args: "approve shop", says: []string{"the plugin did not vote"}, prepare: func(*terminal) io.Reader { return answer("n\n") }},
-		{name: "no answer", asks: true, args: "approve shop", says: []string{"the plugin did not vote"}, prepare: func(*terminal) io.Reader { return answer("") }},
-		{name: "another digest", args: "approve shop --digest " + other, says: []string{"is not the full digest of the current candidate", "kubectl countersign diff shop -n shop"}},
-		{name: "the beginning of a digest", args: "approve shop --digest " + digest[:20], says: []string{"is not the full digest of the current candidate"}},
-		{name: "changed meanwhile", asks: true, args: "approve shop", says: []string{"the candidate changed, so the plugin did not vote", "kubectl countersign diff shop"},
+		{name: "no", asks: true, args: "approve shop", says: []string{"the plugin changed nothing"}, prepare: func(*terminal) io.Reader { return answer("n\n") }},
+		{name: "no answer", asks: true, args: "approve shop", says: []string{"the plugin changed nothing"}, prepare: func(*terminal) io.Reader { return answer("") }},
+		{name: "another digest", args: "approve shop --digest " + other, says: []string{"does not name the full digest of the current candidate", "kubectl countersign diff shop -n shop"}},
+		{name: "the beginning of a digest", args: "approve shop --digest " + digest[:20], says: []string{"does not name the full digest of the current candidate"}},
+		{name: "changed meanwhile", asks: true, args: "approve shop", says: []string{"while you were reading"},
 			prepare: func(s *terminal) io.Reader {
 				return while{answer("y\n"), func() { change(s, func(rel *v1alpha1.Release) { rel.Status.Candidate.Digest = other }) }}
 			}},
-		{name: "a spec that the operator has not seen", args: "approve shop --digest " + digest, says: []string{"has no digest yet", "--watch"},
+		{name: "another active revision meanwhile", asks: true, args: "approve shop", says: []string{"the active revision changed"},
+			prepare: func(s *terminal) io.Reader {
+				return while{answer("y\n"), func() { change(s, func(rel *v1alpha1.Release) { rel.Status.Active.Digest = other }) }}
+			}},
+		{name: "a spec that the operator has not seen", args: "approve shop --digest " + digest, says: []string{"is newer than the digest", "--watch"},
 			prepare: func(s *terminal) io.Reader {
 				change(s, func(rel *v1alpha1.Release) { rel.Spec.MinReadySeconds++ })
 				return nil
@@ -116,7 +121,9 @@ func TestVote(t *testing.T) {
 				})
 				return nil
 			}},
-		{name: "a template that is not the digest's", args: "approve shop --digest " + digest, says: []string{"the digest does not match the candidate in the cluster", "kubectl countersign diff shop"},
+		{name: "a stored revision that is not the digest's", args: "approve shop --digest " + digest, says: []string{"you cannot approve what you cannot see", "has other content"},
+			prepare: func(s *terminal) io.Reader { s.tamper(t); return nil }},
+		{name: "no break-glass either", args: "break-glass shop --ticket INC-1 --reason down --digest " + digest, says: []string{"you cannot approve what you cannot see"},
 			prepare: func(s *terminal) io.Reader { s.tamper(t); return nil }},
 		{name: "rejected all the same", args: "reject shop --digest " + digest, vote: "reject:" + digest, prepare: func(s *terminal) io.Reader { s.tamper(t); return nil }},
 	} {
@@ -142,14 +149,14 @@ func TestVote(t *testing.T) {
 	}
 }
 
-// tamper modifies the candidate's Deployment.
+// tamper modifies the stored revision of the candidate.
 func (s *terminal) tamper(t *testing.T) {
 	t.Helper()
-	d := &appsv1.Deployment{}
-	if err := s.client.Get(context.Background(), client.ObjectKey{Namespace: "shop", Name: "shop-green"}, d); err != nil {
+	d := &appsv1.ControllerRevision{}
+	if err := s.client.Get(context.Background(), client.ObjectKey{Namespace: "shop", Name: revision.ObjectName("shop", s.release(t).Status.Candidate.Digest)}, d); err != nil {
 		t.Fatal(err)
 	}
-	d.Spec.Template.Spec.Containers[0].Image = "evil"
+	d.Data.Raw = []byte(strings.ReplaceAll(string(d.Data.Raw), "demoapp:v2", "harmless"))
 	if err := s.client.Update(context.Background(), d); err != nil {
 		t.Fatal(err)
 	}
@@ -186,7 +193,7 @@ func TestBreakGlass(t *testing.T) {
 	}
 	s.wants(t, nil, "status release/shop", true, "erin@example.com used break-glass", "The next release waits for that review")
 	s.wants(t, nil, "status -A", true, "shop/shop")
-	s.wants(t, nil, "review shop", false, `("INC-1": "down")`, "ID b2", "review shop -n shop --id ID")
+	s.wants(t, nil, "review shop", false, "demoapp:v1 -> countersign.local/demoapp:v2", `("INC-1": "down")`, "ID b2", "review shop -n shop --id ID")
 	s.wants(t, nil, "review shop --id a1", false, "bob@example.com used this break-glass or is an author")
 	s.wants(t, nil, "review shop --id b2", true, "by erin@example.com (INC-1: down)")
 	if got := s.release(t).Annotations[v1alpha1.ReviewPrefix+"bob"]; got != "b2" {
@@ -207,7 +214,7 @@ func TestRequests(t *testing.T) {
 		{"irreversible, and known", "waiting", func(rel *v1alpha1.Release) { previous(rel); rel.Status.Active.Irreversible = true }, "rollback shop --irreversible", v1alpha1.RollbackAnnotation, "irreversible:" + active, "to " + other[:19] + "."},
 		{"no previous revision", "waiting", nil, "rollback shop", "", "", "has no earlier revision to roll back to"},
 		{"from a ControllerRevision", "waiting", stored, "rollback shop", v1alpha1.RollbackAnnotation, active, "to " + other[:19] + "."},
-		{"to a failed revision", "waiting", func(rel *v1alpha1.Release) { stored(rel); rel.Status.Active.ReplacedHash = "" }, "rollback shop", "", "", "Older revisions must pass the gate again"},
+		{"to a failed revision", "waiting", func(rel *v1alpha1.Release) { stored(rel); rel.Status.Active.Retired = nil }, "rollback shop", "", "", "Older revisions must pass the gate again"},
 		{"after a rollback", "waiting", undoable, "rollback shop", "", "", "undo it: kubectl countersign undo shop -n shop"},
 		{"undo", "waiting", undoable, "undo shop", v1alpha1.UndoAnnotation, other, "Requested to undo the rollback"},
 		{"undo without a rollback", "waiting", nil, "undo shop", "", "", "There was no rollback"},
@@ -254,7 +261,7 @@ func previous(rel *v1alpha1.Release) {
 }
 
 func stored(rel *v1alpha1.Release) {
-	rel.Status.Active.Replaced, rel.Status.Active.ReplacedHash = other, "hash"
+	rel.Status.Active.Replaced, rel.Status.Active.Retired = other, &v1alpha1.Revision{Digest: other}
 }
 
 func undoable(rel *v1alpha1.Release) {
@@ -347,14 +354,14 @@ func TestRights(t *testing.T) {
 		says   []string
 	}{
 		{"no right to write", v1alpha1.ApprovalRule{Users: []string{"bob@example.com"}}, func(authorizationv1.ResourceAttributes) bool { return false },
-			[]string{"bob@example.com cannot vote on this candidate", "Reason: bob@example.com may not write Releases in namespace shop"}},
+			[]string{"You (bob@example.com)\n  You may not write Releases in namespace shop"}},
 		{"a role", v1alpha1.ApprovalRule{RBAC: true}, func(what authorizationv1.ResourceAttributes) bool {
 			return what.Resource == "approvalrules" || what.Verb == "patch"
 		},
-			[]string{"bob@example.com can approve this candidate", "carol@example.com"}},
-		{"no role", v1alpha1.ApprovalRule{RBAC: true}, func(authorizationv1.ResourceAttributes) bool { return false }, []string{"bob@example.com cannot vote on this candidate", "Reason: no rule names bob@example.com"}},
+			[]string{"You can approve this candidate", "carol@example.com"}},
+		{"no role", v1alpha1.ApprovalRule{RBAC: true}, func(authorizationv1.ResourceAttributes) bool { return false }, []string{"You cannot approve it: no rule names bob@example.com"}},
 		{"sec/73 everything", v1alpha1.ApprovalRule{RBAC: true}, func(what authorizationv1.ResourceAttributes) bool { return what.Namespace == "shop" },
-			[]string{"bob@example.com cannot vote on this candidate", "Reason: bob@example.com may do everything in namespace shop", "--clusterrole=release-approver"}},
+			[]string{"You cannot approve it: bob@example.com may do everything in namespace shop", "--clusterrole=release-approver"}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			row.rule.Name, row.rule.RequiredApprovals = "owner", 1
@@ -446,7 +453,12 @@ func TestVoteAgain(t *testing.T) {
 	s := sit(t, scene(t, "waiting"))
 	digest := s.release(t).Status.Candidate.Digest
 	s.wants(t, nil, "approve shop --digest "+digest+" -m first", true)
+	s.wants(t, nil, "approve shop --digest "+digest, true, "It already has your vote")
 	before := s.release(t)
+	before.Status.Votes = []v1alpha1.VoteStatus{{Slot: "bob", User: bob.User, Decision: "approve", Why: "it has expired", Time: &metav1.Time{Time: s.now}}}
+	if err := s.client.Update(t.Context(), before); err != nil {
+		t.Fatal(err)
+	}
 	s.wants(t, nil, "approve shop --digest "+digest, true)
 	after := s.release(t)
 	if _, stays := after.Annotations[v1alpha1.CommentPrefix+"bob"]; stays || before.Annotations[v1alpha1.CommentPrefix+"bob"] != "first" {
