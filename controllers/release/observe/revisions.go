@@ -27,8 +27,7 @@ func (o *Observer) revisions(ctx context.Context, w *world.World) error {
 		return err
 	}
 	for _, r := range all {
-		owner := metav1.GetControllerOfNoCopy(&r)
-		w.Revisions = append(w.Revisions, world.RevisionObject{Name: r.Name, UID: string(r.UID), Earlier: owner == nil || owner.UID != rel.UID})
+		w.Revisions = append(w.Revisions, world.RevisionObject{Name: r.Name, UID: string(r.UID), Restored: r.Labels[v1alpha1.RestoredLabel] != ""})
 	}
 	for _, digest := range rel.Status.Digests() {
 		r := &appsv1.ControllerRevision{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: revision.ObjectName(rel.Name, digest)}}

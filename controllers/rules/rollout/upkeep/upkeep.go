@@ -226,9 +226,10 @@ func (u *Result) keepsJob(job world.Job) bool {
 //
 //guard:i1
 func (u *Result) deleteRevisions(keep ...string) {
+	fromBackup := u.FromBackup(v1alpha1.Blue) || u.FromBackup(v1alpha1.Green)
 	for _, o := range u.Revisions {
 		kept := slices.ContainsFunc(keep, func(digest string) bool { return o.Name == revision.ObjectName(u.Release.Name, digest) })
-		if o.Invalid || !kept && (!o.Earlier || u.serving.Active != nil || u.Deleting()) {
+		if o.Invalid || !kept && (!o.Restored && !fromBackup || u.serving.Active != nil || u.Deleting()) {
 			u.Delete(effect.ControllerRevision, o.Name, o.UID)
 		}
 	}

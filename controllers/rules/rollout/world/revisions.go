@@ -19,8 +19,8 @@ type RevisionObject struct {
 	// Stored is nil unless the status has its digest. Invalid is true if its data does not have that digest.
 	Stored  *revision.Stored
 	Invalid bool
-	// Earlier is true if it belongs to another Release with the same name, as in a backup.
-	Earlier bool
+	// Restored is true if it has the label of a restored object.
+	Restored bool
 }
 
 // RevisionObject returns the object that has the name for a digest, or nil.
