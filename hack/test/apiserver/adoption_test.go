@@ -314,7 +314,7 @@ func TestSecondDeploymentBehindTheServiceStallsTheAdoption(t *testing.T) {
 	s.arrive(t)
 	s.await(t, "the Release is stalled, and names the Deployment", func(r *v1alpha1.Release) bool {
 		c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionStalled)
-		return c != nil && c.Reason == v1alpha1.ReasonAdoptedUnusable && strings.Contains(c.Message, "Deployment canary")
+		return c != nil && c.Reason == v1alpha1.ReasonAdoptedUnusable && strings.Contains(c.Message, "deployment/canary")
 	})
 	s.mustApply(t, "dev", s.web(t, "v3", "settings-red"))
 	s.await(t, "the operator has decided again", func(r *v1alpha1.Release) bool { return r.Status.WorkloadObservedGeneration > 2 })
