@@ -148,7 +148,7 @@ type ReleaseStatus struct {
 // +kubebuilder:validation:Enum=Preparing;Testing;AwaitingApproval;RunningSteps;Switching;Observing;Stable;Unavailable;RollingBack;Halted;Paused;Deleting
 type Phase string
 
-// Values of Phase. ARCHITECTURE.md shows how they follow one another.
+// Values of Phase. Package rollout shows how they follow one another.
 const (
 	// PhasePreparing: the operator starts the candidate in the idle color.
 	PhasePreparing Phase = "Preparing"

@@ -6,6 +6,16 @@
 //
 //	manifests, err := policy.Read(operatorUser, variables)
 //	err = manifests.Compare(get) // ValidatingAdmissionPolicy pods-run-as-approved.countersign.dev is missing. ...
+//
+// The policies guard only what people approved, and repeat only the rules that must hold without the webhook. A guard that
+// refuses a legitimate write is as much a defect as a hole.
+//
+// The API server compares each write of the cluster with every policy, so there are few of them. Their bindings select
+// namespaces by a label, because a filter in CEL would cost every write. Policies with a parameter stay apart from the others,
+// because they refuse all that they match while the definition of the parameter is missing.
+//
+// A vote is a patch, and RBAC cannot distinguish it from other patches. So votes-are-personal requires the verb update for a
+// change of the spec, and approvers can have a role of their own.
 package policy
 
 import (

@@ -7,6 +7,13 @@
 //
 // The name of an AuditRecord is its number, so the API server accepts only one successor of each record.
 // The leader's Keeper records changes of the control itself, and keeps the records within their bound.
+//
+// So an append is one request, and two leaders cannot fork the chain. The price is that appends cannot overlap. A new leader
+// continues from the metadata of the records, so no process caches their content.
+//
+// The operator repeats the last record of a policy before it deletes that record. Otherwise, it would miss a policy that
+// somebody deletes while it is down. After a restore of etcd, the bucket can have newer records than the cluster. The operator
+// then starts a new folder instead of overwriting them.
 package audit
 
 import (

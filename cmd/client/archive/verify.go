@@ -6,6 +6,9 @@
 //	segments -> lines -> each record alone (in parallel) -> each record after the previous one -> list or sample
 //
 // Its rules never change for version 1, because auditors keep archives for years. So it does not use package approval.
+//
+// A gap inside an archive is always damage, also after the cluster has dropped records. Otherwise, anybody could remove an old
+// record.
 package archive
 
 import (

@@ -7,6 +7,9 @@
 //	s, err := session.New(config, "shop")
 //	world, err := s.World(ctx, "shop")
 //	report := view.ReportOf(world)
+//
+// One decision for several Releases exists only here. Each Release gets an ordinary vote, because a withdrawal would not reach
+// the copies of a shared approval.
 package session
 
 import (

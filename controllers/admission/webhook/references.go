@@ -139,7 +139,7 @@ func (w *Webhook) checkReference(ctx context.Context, r *request, ref v1alpha1.R
 	if missing {
 		r.warn("%s %s in %s does not exist. Release %s waits for it", ref.Kind, ref.Name, ref.Field(), r.new.Name)
 	}
-	if c, is := o.(*batchv1.CronJob); is && c.Status.LastScheduleTime != nil && !ptr.Deref(c.Spec.Suspend, false) {
+	if c, is := o.(*batchv1.CronJob); is && c.Status.LastScheduleTime != nil && r.old != nil && r.old.Status.Active != nil && !ptr.Deref(c.Spec.Suspend, false) {
 		r.warn("The operator suspends CronJob %s now. It misses its runs until its first promotion", ref.Name)
 	}
 	return nil

@@ -19,6 +19,11 @@
 //
 // Webhook.handle lists the steps. Each step reads the request, and either refuses it or changes the
 // annotations that the Release gets. Votes, break-glass requests and reviews share one step (statement.go).
+//
+// The webhook labels a Release with the objects that its parts name, because a field selector cannot look into a list. It also
+// suspends the CronJob of a workloadRef. If the operator owned that field, server-side apply would report a conflict.
+//
+// The webhook decides who may restore a backup. RBAC cannot distinguish Velero from Argo CD, because both have cluster-admin.
 package webhook
 
 import (

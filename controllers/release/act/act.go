@@ -13,6 +13,9 @@
 // The package decides only one thing itself. Before a promotion changes a Service, it reads the policies, ConfigMaps
 // and Secrets from the API server. If they have changed, or the approval has expired, it does not move traffic.
 // It reads them after the commit, so that a slow commit hides no change freeze.
+//
+// Other admission controllers may change a template, except for image digests. The Actor remembers their answer to each write,
+// so the operator can distinguish it from a change by a person.
 package act
 
 import (

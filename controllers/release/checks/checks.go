@@ -12,6 +12,10 @@
 //
 // The rounds of the two colors are not in step. So before a result allows a rollback, the Prober repeats the checks of
 // the other color. Otherwise a fault of both would look like a fault of one.
+//
+// A query first asks whether Prometheus has data about the tested Pods. Otherwise, "or vector(0)" would give a result without
+// an observation. A check reads its address and its login from the current CheckTemplate. So no revision stores a credential,
+// and a new login never goes to an old address.
 package checks
 
 import (

@@ -10,6 +10,8 @@
 //
 // The form has the spec of the Release, the content of its workloadRefs, a hash of each ConfigMap, and the
 // ports of its Services. Defaults make no difference. The form has nothing about the data of Secrets.
+//
+// An attestation has the whole form and not only its hash, so a message can name the first difference.
 package manifests
 
 import (

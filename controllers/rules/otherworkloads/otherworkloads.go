@@ -8,6 +8,8 @@
 //	found := rules.List(releases, pods) // cronjob/backup, deployment/redis
 //
 // The admission policy no-unapproved-pods repeats Judge, so that a refusal holds without the webhook.
+//
+// Reports list the Pods on request, and the metric every five minutes. A watch would keep the Pods of all tenants in memory.
 package otherworkloads
 
 import (

@@ -6,6 +6,8 @@
 //
 //	attested:  9f2c  41d0 | 77ab  c3e1 ...
 //	           new changes  active revision
+//
+// The status collects the authors that attestations name. So a deleted attestation frees no author, and the webhook reads none.
 package provenance
 
 import (

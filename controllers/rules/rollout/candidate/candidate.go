@@ -6,6 +6,11 @@
 //
 //	pick -> deploy -> compute the digest -> test -> (people approve) -> grow to its full size
 //	                                         +-> halt
+//
+// The digest covers the Pod template after admission. So a candidate that starts after its approval gets its Deployment at zero
+// replicas, and runs only while the gate is open.
+//
+// A Release without Services has no colors, because two colors would both consume from a queue. Its template runs as a worker.
 package candidate
 
 import (

@@ -6,6 +6,9 @@
 //
 //	ruling := gate.Promote(gate.Judge(flow, active, cand), cand)
 //	if ruling.Move != nil {
+//
+// The reconciler confirms a start behind the gate like a switch. The action VerifyGate makes it ask RBAC, test the
+// resourceVersion and read the policies again.
 package gate
 
 import (

@@ -7,6 +7,16 @@
 //	Watch        observes the active revision, and may ask for a rollback or a repair
 //	CopyAdopted  runs a copy of the adopted Deployment in the color that the candidate leaves free
 //	Keep         scales, restarts and restores the Deployments of promoted revisions
+//
+// Only one step back needs no approval. Otherwise, one person could roll back past a security fix. An apply of that revision is
+// a rollback too, because helm rollback and git revert can only apply.
+//
+// Before a failure allows a rollback, the previous revision must pass its own checks. A fault that hits both revisions would
+// otherwise look like a fault of one. Time in which the operator saw nothing counts neither as observation nor against a
+// deadline.
+//
+// The Deployment of a workloadRef is paused, and keeps its replicas. Without ReplicaSets it runs nothing. Scaling it to zero
+// would stop the autoscaler of the chart, and GitOps tools would report a difference.
 package serving
 
 import (

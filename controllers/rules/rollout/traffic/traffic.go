@@ -6,6 +6,9 @@
 //
 //	begins (startTime) -> all Services select the target (patchTime) -> the endpoints follow (settleTime)
 //	   +-> interrupted before any Service changed (cancelTime): the operator checks everything again
+//
+// Another Service that selects the candidate causes only a warning. The claim covers the Services of a Release, and monitoring
+// should reach both colors.
 package traffic
 
 import (
