@@ -1621,28 +1621,509 @@ spec:
                 description: |-
                   active is the revision to which traffic was last switched. Unset until the first
                   switch.
+                properties:
+                  afterSwitch:
+                    description: afterSwitch lists the approved checks for the observation.
+                    x-kubernetes-preserve-unknown-fields: true
+                  approvers:
+                    description: |-
+                      approvers lists the people whose approvals counted when the revision was
+                      promoted. The list stays the same while the revision is active, and after a
+                      rollback to it.
+                    items:
+                      type: string
+                    type: array
+                  authors:
+                    description: authors lists the users whose changes were promoted
+                      with the revision.
+                    items:
+                      type: string
+                    type: array
+                  color:
+                    description: color is the color that runs the revision.
+                    type: string
+                  commits:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      commits has the latest attested change of each image (NAME@sha256:...), and of the manifests. The
+                      changes of the next candidate begin there.
+                    type: object
+                  completionTime:
+                    description: |-
+                      completionTime is when the observation ended, successfully or not. Unset during the
+                      observation.
+                    format: date-time
+                    type: string
+                  config:
+                    description: config lists the ConfigMaps and Secrets of the revision.
+                    x-kubernetes-preserve-unknown-fields: true
+                  digest:
+                    description: digest identifies everything that the approvals covered.
+                    type: string
+                  epoch:
+                    description: epoch is the number of the switch that made the revision
+                      active.
+                    format: int64
+                    type: integer
+                  failed:
+                    description: |-
+                      failed says why the observation failed, if the revision stayed active
+                      nevertheless.
+                    type: string
+                  failureTime:
+                    description: |-
+                      failureTime is when the revision began to fail, if automatic rollback is not
+                      possible. Unset otherwise.
+                    format: date-time
+                    type: string
+                  images:
+                    description: |-
+                      images lists the images that the spec names by tag, each with the digest that the
+                      first Pod ran (example.com/app:v2@sha256:...). All Pods run these digests, even
+                      if someone moves the tag. An image that was imported into the node has no digest.
+                    items:
+                      type: string
+                    type: array
+                  irreversible:
+                    description: irreversible is the approved value of spec.irreversible.
+                    type: boolean
+                  minReadySeconds:
+                    description: minReadySeconds is the approved value of spec.minReadySeconds.
+                    format: int32
+                    type: integer
+                  observationSeconds:
+                    description: observationSeconds is the approved value of spec.observationSeconds.
+                    format: int32
+                    type: integer
+                  observedSeconds:
+                    description: |-
+                      observedSeconds is the number of seconds for which the operator saw the revision healthy.
+                      The operator updates it a few times during the observation. A failure resets it to 0.
+                    format: int32
+                    type: integer
+                  observedTime:
+                    description: |-
+                      observedTime is when the operator last updated observedSeconds. Unset while time does not
+                      count, for example because a check has no result.
+                    format: date-time
+                    type: string
+                  overlapSeconds:
+                    description: overlapSeconds is the approved value of spec.overlapSeconds.
+                    format: int32
+                    type: integer
+                  portHashes:
+                    description: |-
+                      portHashes has a hash of the approved ports of each of these Services. If somebody
+                      deletes a Service and creates it again, the operator routes it only with the same
+                      ports.
+                    x-kubernetes-preserve-unknown-fields: true
+                  progressDeadlineSeconds:
+                    description: progressDeadlineSeconds is the approved value of
+                      spec.progressDeadlineSeconds.
+                    format: int32
+                    type: integer
+                  readinessGraceSeconds:
+                    description: readinessGraceSeconds is the approved value of spec.readinessGraceSeconds.
+                    format: int32
+                    type: integer
+                  removedServices:
+                    description: |-
+                      removedServices lists those of these Services that the approved spec no longer
+                      names. They route to the active revision until somebody deletes them.
+                    items:
+                      type: string
+                    type: array
+                  replaced:
+                    description: |-
+                      replaced is the digest of the revision that the promotion of this one replaced. Only
+                      a rollback to it needs no approval. Unset after a rollback.
+                    type: string
+                  replacedPorts:
+                    description: |-
+                      replacedPorts lists the ports that Services had before the switch to the revision
+                      changed them. A rollback restores them.
+                    x-kubernetes-preserve-unknown-fields: true
+                  restart:
+                    description: restart is the last request to restart the Pods.
+                      Unset if there was none.
+                    properties:
+                      askedBy:
+                        description: askedBy is the user who requested the restart.
+                        type: string
+                      cancelTime:
+                        description: |-
+                          cancelTime is when the restart was canceled, because traffic was switched
+                          before all Pods had been replaced. Unset otherwise.
+                        format: date-time
+                        type: string
+                      completionTime:
+                        description: completionTime is when all Pods had been replaced.
+                          Unset until then.
+                        format: date-time
+                        type: string
+                      number:
+                        description: |-
+                          number is the number in the request. The next request needs a larger one, by at
+                          most 9999999999.
+                        format: int64
+                        type: integer
+                      requestTime:
+                        description: requestTime is when the operator recorded the
+                          request, before it replaced any Pod.
+                        format: date-time
+                        type: string
+                    type: object
+                  restored:
+                    description: |-
+                      restored is true if a person made the revision active again by undoing its rollback.
+                      Nobody can undo another rollback of it.
+                    type: boolean
+                  retired:
+                    description: |-
+                      retired is the replaced revision, once no color runs it any more. A rollback then starts its
+                      Pods again. Unset if that revision failed, and after a rollback.
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                  revisionHash:
+                    description: |-
+                      revisionHash identifies the spec and the configuration that the revision was created
+                      from.
+                    type: string
+                  revisionNumber:
+                    description: revisionNumber is the number of the revision, which
+                      the digest covers.
+                    format: int64
+                    type: integer
+                  scaleDownDelaySeconds:
+                    description: scaleDownDelaySeconds is the approved value of spec.scaleDownDelaySeconds.
+                    format: int32
+                    type: integer
+                  services:
+                    description: services lists the Services that route to the revision.
+                    x-kubernetes-preserve-unknown-fields: true
+                  shortage:
+                    description: shortage is set while some Pods of the revision wait
+                      for quota, a node or a volume.
+                    properties:
+                      idleReplicas:
+                        description: |-
+                          idleReplicas is the largest number of Pods that the idle color may have now. Unset
+                          if there is no limit.
+                        format: int32
+                        type: integer
+                      pods:
+                        description: pods is the largest number of active Pods that
+                          have had room since then.
+                        format: int32
+                        type: integer
+                      startTime:
+                        description: startTime is when the shortage began, or last
+                          became worse.
+                        format: date-time
+                        type: string
+                    type: object
+                  sources:
+                    description: sources lists the Deployments and CronJobs in the
+                      workloadRefs, each with a hash of its content.
+                    x-kubernetes-preserve-unknown-fields: true
+                  specHash:
+                    description: specHash identifies the spec without the configuration.
+                    type: string
+                  startTime:
+                    description: startTime is when all Services selected the revision.
+                    format: date-time
+                    type: string
+                  templateHash:
+                    description: templateHash is the hash of the Deployment's Pod
+                      template.
+                    type: string
+                  unreadyTime:
+                    description: |-
+                      unreadyTime is since when a Pod of the revision fails during the observation, or none is
+                      ready. Evicted Pods do not fail, and new ones have progressDeadlineSeconds to start.
+                    format: date-time
+                    type: string
                 type: object
-                x-kubernetes-preserve-unknown-fields: true
               adopted:
                 description: |-
                   adopted describes the Pods that the Deployment in spec.workloadRef ran before the
                   Release adopted it. Unset once the operator has deleted them.
+                properties:
+                  copyTemplateHash:
+                    description: |-
+                      copyTemplateHash identifies the Pod template of that copy. If it changes, the
+                      operator writes the copy again.
+                    type: string
+                  name:
+                    description: name is the name of the Deployment.
+                    type: string
+                  podTemplateHash:
+                    description: podTemplateHash is the label pod-template-hash of
+                      the Pods that serve. Unset if there are none.
+                    type: string
+                  revisionHash:
+                    description: |-
+                      revisionHash identifies the revision in status.arrived. Approvals of the first promotion cover that
+                      revision, because a rollback restores a copy of its Pods. Unset if the operator needs no copy.
+                    type: string
+                  services:
+                    description: services lists the Services that selected the Pods
+                      of the Deployment.
+                    x-kubernetes-preserve-unknown-fields: true
                 type: object
-                x-kubernetes-preserve-unknown-fields: true
               approvals:
                 description: |-
                   approvals is the number of approvals given and the number required, for example
                   1/2.
                 maxLength: 16
                 type: string
+              arrived:
+                description: |-
+                  arrived is the digest of the revision that the objects in the workloadRefs ran when the Release
+                  arrived. Unset if they ran nothing, and after the first promotion.
+                maxLength: 71
+                type: string
               candidate:
                 description: candidate is the newest revision, if it differs from
                   the active one.
+                properties:
+                  attempt:
+                    description: |-
+                      attempt counts how often the beforeSwitch checks began again, from 0. They begin again
+                      when the candidate was scaled up. Results of earlier attempts do not count.
+                    format: int32
+                    type: integer
+                  authors:
+                    description: |-
+                      authors lists the users whose changes since the last promotion need approval. The
+                      people who wrote the code in the images are in contributors.
+                    items:
+                      type: string
+                    type: array
+                  color:
+                    description: color is the color that runs the candidate.
+                    type: string
+                  config:
+                    description: config lists the ConfigMaps and Secrets of the candidate.
+                    x-kubernetes-preserve-unknown-fields: true
+                  contributors:
+                    description: |-
+                      contributors lists the authors that attestations have named since the last promotion. They
+                      cannot approve, even if somebody deletes the attestation.
+                    items:
+                      description: Contributor is an author that an attestation names.
+                      properties:
+                        account:
+                          description: |-
+                            account is an account of a Git host, such as github:alice, or an email address. It is empty
+                            if the status cannot hold all contributors. No approval counts then.
+                          type: string
+                        commit:
+                          description: commit is the start of the ID of a commit by
+                            this account.
+                          type: string
+                        title:
+                          description: title is the title of that commit. Unset if
+                            there are very many contributors.
+                          type: string
+                      type: object
+                    type: array
+                  digest:
+                    description: |-
+                      digest identifies everything that an approval covers. People vote on it. Unset
+                      until the operator has applied the candidate to the idle color.
+                    type: string
+                  gateTime:
+                    description: gateTime is when the digest first waited for people.
+                      Unset until then.
+                    format: date-time
+                    type: string
+                  halted:
+                    description: halted says why the candidate was halted. Unset otherwise.
+                    properties:
+                      message:
+                        description: message explains the cause and says what to do
+                          next.
+                        type: string
+                      reason:
+                        description: reason is the cause in one word, for example
+                          CheckFailed.
+                        type: string
+                      time:
+                        description: time is when the candidate was halted.
+                        format: date-time
+                        type: string
+                    type: object
+                  ignored:
+                    description: |-
+                      ignored lists the break-glass requests for the candidate that do not count, each
+                      with its slot and the reason. The operator reports each of them once, as event
+                      BreakGlassIgnored.
+                    items:
+                      type: string
+                    type: array
+                  images:
+                    description: |-
+                      images lists the images that the spec names by tag, each with the digest that the
+                      first Pod ran (example.com/app:v2@sha256:...). All Pods run these digests, even
+                      if someone moves the tag. An image that was imported into the node has no digest.
+                    items:
+                      type: string
+                    type: array
+                  observedGeneration:
+                    description: observedGeneration is the generation of the spec
+                      that the digest covers.
+                    format: int64
+                    type: integer
+                  overwrittenTemplateHash:
+                    description: |-
+                      overwrittenTemplateHash is the hash of the foreign template that the operator last overwrote
+                      in the candidate's Deployment. Unset while the Deployment has the template of the
+                      candidate.
+                    type: string
+                  progressTime:
+                    description: |-
+                      progressTime is when the time of progressDeadlineSeconds began. Unset while the
+                      release waits for people.
+                    format: date-time
+                    type: string
+                  provenance:
+                    description: |-
+                      provenance has the attested changes of each image and of the manifests. Unset if no policy
+                      requires attestations.
+                    x-kubernetes-preserve-unknown-fields: true
+                  readyTime:
+                    description: |-
+                      readyTime is when all Pods of the candidate first were available. Unset again when
+                      the candidate is scaled up.
+                    format: date-time
+                    type: string
+                  revisionHash:
+                    description: |-
+                      revisionHash identifies the spec and the configuration that the candidate is created
+                      from.
+                    type: string
+                  revisionNumber:
+                    description: revisionNumber grows with each change that needs
+                      approval.
+                    format: int64
+                    type: integer
+                  size:
+                    description: |-
+                      size is the number of Pods that the candidate should have: None (it starts after its
+                      approval), Preview (spec.previewReplicas) or Full (spec.replicas). Unset until the
+                      operator prepares the candidate.
+                    type: string
+                  sources:
+                    description: sources lists the Deployments and CronJobs in the
+                      workloadRefs, each with a hash of its content.
+                    x-kubernetes-preserve-unknown-fields: true
+                  specHash:
+                    description: specHash identifies the spec without the configuration.
+                    type: string
+                  startTime:
+                    description: startTime is when the operator first saw this revision.
+                    format: date-time
+                    type: string
+                  templateHash:
+                    description: templateHash is the hash of the Deployment's Pod
+                      template.
+                    type: string
+                  testTime:
+                    description: |-
+                      testTime is when all beforeSwitch checks had passed. Unset again when the
+                      candidate is scaled up and must pass them on more Pods.
+                    format: date-time
+                    type: string
+                  testedReplicas:
+                    description: |-
+                      testedReplicas is the minimum number of Pods that the checks of this attempt test.
+                      Once testTime is set, that many Pods have passed. Unset before the checks run.
+                    format: int32
+                    type: integer
+                  unknownAuthor:
+                    description: |-
+                      unknownAuthor is a change since the last promotion whose author is unknown. The candidate
+                      then needs one more approval. Unset if all authors are known.
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                  vetoTime:
+                    description: vetoTime is when the operator saw a veto of the candidate.
+                      Unset without one.
+                    format: date-time
+                    type: string
                 type: object
-                x-kubernetes-preserve-unknown-fields: true
               checks:
                 description: checks lists the latest results of the checks.
-                x-kubernetes-preserve-unknown-fields: true
+                items:
+                  description: CheckStatus is the latest result of one check.
+                  properties:
+                    digest:
+                      description: digest identifies the revision that the check tests.
+                      type: string
+                    failures:
+                      description: |-
+                        failures is the number of failed runs since the last successful one, at most
+                        failureThreshold. The count continues after a restart of the operator.
+                      format: int32
+                      type: integer
+                    job:
+                      description: |-
+                        job is the Job that runs the check. Unset for other kinds of checks, and before
+                        the first run.
+                      properties:
+                        name:
+                          description: name is the name of the Job in the Release's
+                            namespace.
+                          type: string
+                        previousUnhealthy:
+                          description: |-
+                            previousUnhealthy is true if the previous revision was unhealthy during or after this run.
+                            A failure then causes no rollback. The operator repeats the Job when that revision recovers.
+                          type: boolean
+                        run:
+                          description: |-
+                            run is the number of this run, from 1. The operator runs a check again if the
+                            last run proved nothing. Unset for a step, which runs only once.
+                          format: int32
+                          type: integer
+                        trouble:
+                          description: |-
+                            trouble is the last problem that kept the Pods of the Job from working. Unset if
+                            there was none.
+                          type: string
+                        uid:
+                          description: |-
+                            uid is the UID of the Job. The operator creates each Job suspended, and writes the UID here
+                            before it starts the Job. So the Job has never run while uid is unset.
+                          type: string
+                      type: object
+                    message:
+                      description: |-
+                        message describes the latest failure, or what passed. Of a response, it contains
+                        only status codes and numbers. Of a job, it can contain the termination message.
+                      type: string
+                    name:
+                      description: name is the name of the check.
+                      type: string
+                    stage:
+                      description: 'stage is when the check runs: BeforeSwitch or
+                        AfterSwitch.'
+                      enum:
+                      - BeforeSwitch
+                      - AfterSwitch
+                      type: string
+                    state:
+                      description: 'state is the result of the check: Running, Passed,
+                        Failed or Inconclusive.'
+                      type: string
+                    time:
+                      description: time is when the state or the message last changed.
+                      format: date-time
+                      type: string
+                  type: object
+                type: array
               conditions:
                 description: conditions describe the state of the Release, for people
                   and tools.
@@ -1713,7 +2194,76 @@ spec:
                 description: |-
                   history lists the last five switches and recent repairs, latest first. The AuditRecords
                   keep earlier switches, and the evidence.
-                x-kubernetes-preserve-unknown-fields: true
+                items:
+                  description: HistoryEntry is a switch that was carried out.
+                  properties:
+                    approvers:
+                      description: approvers lists the people whose approvals counted.
+                      items:
+                        type: string
+                      type: array
+                    askedBy:
+                      description: |-
+                        askedBy is the user who requested a rollback or its undoing, or who confirmed a restore. It
+                        is "an apply" if somebody applied the previous revision. Unset if there was no such request.
+                      type: string
+                    breakGlass:
+                      description: |-
+                        breakGlass records who promoted the candidate without all approvals. Set only if
+                        the reason is BreakGlass.
+                      properties:
+                        by:
+                          description: by is the user who used break-glass, as authenticated
+                            by the API server.
+                          type: string
+                        id:
+                          description: id identifies the use, also in its review and
+                            in its AuditRecords.
+                          type: string
+                        reason:
+                          description: reason is the reason that the user gave.
+                          type: string
+                        reviewTime:
+                          description: reviewTime is when the review happened. Unset
+                            until the review.
+                          format: date-time
+                          type: string
+                        reviewedBy:
+                          description: reviewedBy is the user who reviewed the use
+                            afterwards. Unset until the review.
+                          type: string
+                        ticket:
+                          description: ticket is the ticket of the emergency, for
+                            example INC-123.
+                          type: string
+                      type: object
+                    color:
+                      description: color is the color that got the traffic.
+                      type: string
+                    digest:
+                      description: digest identifies the revision that got the traffic.
+                      type: string
+                    epoch:
+                      description: epoch is the number of the switch.
+                      format: int64
+                      type: integer
+                    image:
+                      description: image is the image of the revision's first container.
+                      type: string
+                    message:
+                      description: message explains the cause of a switch without
+                        approvals.
+                      type: string
+                    reason:
+                      description: 'reason is why traffic moved: Promote, BreakGlass,
+                        Undo, Restore, Rollback or Repair.'
+                      type: string
+                    time:
+                      description: time is when all Services selected the color.
+                      format: date-time
+                      type: string
+                  type: object
+                type: array
               observedGeneration:
                 description: observedGeneration is the generation of the spec that
                   this status describes.
@@ -1731,7 +2281,55 @@ spec:
               parts:
                 description: parts describes the workers and CronJobs of the active
                   revision.
-                x-kubernetes-preserve-unknown-fields: true
+                items:
+                  description: PartStatus is the state of the Deployment or CronJob
+                    that runs a part.
+                  properties:
+                    availableReplicas:
+                      description: availableReplicas is the number of available Pods
+                        of a worker.
+                      format: int32
+                      type: integer
+                    failedBefore:
+                      description: |-
+                        failedBefore is true if the worker already failed with its earlier content. Its failure then
+                        causes no rollback.
+                      type: boolean
+                    kind:
+                      description: kind is Worker or CronJob.
+                      type: string
+                    message:
+                      description: message says what is wrong. Unset if nothing is.
+                      type: string
+                    name:
+                      description: name is the name of the part in the spec.
+                      type: string
+                    replicas:
+                      description: replicas is the number of Pods that a worker should
+                        have.
+                      format: int32
+                      type: integer
+                    suspended:
+                      description: suspended is true if a CronJob starts no Jobs.
+                      type: boolean
+                    unreadyTime:
+                      description: |-
+                        unreadyTime is since when the part fails or has no ready Pod during the observation. Unset
+                        otherwise, and while its Pods wait for quota, a node or a volume.
+                      format: date-time
+                      type: string
+                    upToDate:
+                      description: |-
+                        upToDate is true when the object has the content of the active revision, and a worker has no
+                        older Pods.
+                      type: boolean
+                    written:
+                      description: |-
+                        written identifies what the operator last wrote, and what admission made of it. Unset until the
+                        object has the content of the active revision.
+                      type: string
+                  type: object
+                type: array
               phase:
                 description: |-
                   phase summarizes the progress of the newest revision, for people. Tools should
@@ -1753,8 +2351,171 @@ spec:
               previous:
                 description: previous is the previous revision, while its Pods are
                   kept for a rollback.
+                properties:
+                  afterSwitch:
+                    description: afterSwitch lists the approved checks for the observation.
+                    x-kubernetes-preserve-unknown-fields: true
+                  approvers:
+                    description: |-
+                      approvers lists the people whose approvals counted when the revision was
+                      promoted. The list stays the same while the revision is active, and after a
+                      rollback to it.
+                    items:
+                      type: string
+                    type: array
+                  authors:
+                    description: authors lists the users whose changes were promoted
+                      with the revision.
+                    items:
+                      type: string
+                    type: array
+                  color:
+                    description: color is the color that runs the revision.
+                    type: string
+                  commits:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      commits has the latest attested change of each image (NAME@sha256:...), and of the manifests. The
+                      changes of the next candidate begin there.
+                    type: object
+                  config:
+                    description: config lists the ConfigMaps and Secrets of the revision.
+                    x-kubernetes-preserve-unknown-fields: true
+                  digest:
+                    description: digest identifies everything that the approvals covered.
+                    type: string
+                  failed:
+                    description: |-
+                      failed is true if the revision failed while it was active. Only a request rolls back to it, and only
+                      while its Pods run.
+                    type: boolean
+                  images:
+                    description: |-
+                      images lists the images that the spec names by tag, each with the digest that the
+                      first Pod ran (example.com/app:v2@sha256:...). All Pods run these digests, even
+                      if someone moves the tag. An image that was imported into the node has no digest.
+                    items:
+                      type: string
+                    type: array
+                  irreversible:
+                    description: irreversible is the approved value of spec.irreversible.
+                    type: boolean
+                  minReadySeconds:
+                    description: minReadySeconds is the approved value of spec.minReadySeconds.
+                    format: int32
+                    type: integer
+                  observationSeconds:
+                    description: observationSeconds is the approved value of spec.observationSeconds.
+                    format: int32
+                    type: integer
+                  overlapSeconds:
+                    description: overlapSeconds is the approved value of spec.overlapSeconds.
+                    format: int32
+                    type: integer
+                  portHashes:
+                    description: |-
+                      portHashes has a hash of the approved ports of each of these Services. If somebody
+                      deletes a Service and creates it again, the operator routes it only with the same
+                      ports.
+                    x-kubernetes-preserve-unknown-fields: true
+                  progressDeadlineSeconds:
+                    description: progressDeadlineSeconds is the approved value of
+                      spec.progressDeadlineSeconds.
+                    format: int32
+                    type: integer
+                  readinessGraceSeconds:
+                    description: readinessGraceSeconds is the approved value of spec.readinessGraceSeconds.
+                    format: int32
+                    type: integer
+                  removedServices:
+                    description: |-
+                      removedServices lists those of these Services that the approved spec no longer
+                      names. They route to the active revision until somebody deletes them.
+                    items:
+                      type: string
+                    type: array
+                  replacedPorts:
+                    description: |-
+                      replacedPorts lists the ports that Services had before the switch to the revision
+                      changed them. A rollback restores them.
+                    x-kubernetes-preserve-unknown-fields: true
+                  restart:
+                    description: restart is the last request to restart the Pods.
+                      Unset if there was none.
+                    properties:
+                      askedBy:
+                        description: askedBy is the user who requested the restart.
+                        type: string
+                      cancelTime:
+                        description: |-
+                          cancelTime is when the restart was canceled, because traffic was switched
+                          before all Pods had been replaced. Unset otherwise.
+                        format: date-time
+                        type: string
+                      completionTime:
+                        description: completionTime is when all Pods had been replaced.
+                          Unset until then.
+                        format: date-time
+                        type: string
+                      number:
+                        description: |-
+                          number is the number in the request. The next request needs a larger one, by at
+                          most 9999999999.
+                        format: int64
+                        type: integer
+                      requestTime:
+                        description: requestTime is when the operator recorded the
+                          request, before it replaced any Pod.
+                        format: date-time
+                        type: string
+                    type: object
+                  restartTime:
+                    description: |-
+                      restartTime is when the operator restarted the Pods, because they have failed a check since the
+                      switch. Unset if it did not.
+                    format: date-time
+                    type: string
+                  revisionHash:
+                    description: |-
+                      revisionHash identifies the spec and the configuration that the revision was created
+                      from.
+                    type: string
+                  revisionNumber:
+                    description: revisionNumber is the number of the revision, which
+                      the digest covers.
+                    format: int64
+                    type: integer
+                  scaleDownDelaySeconds:
+                    description: scaleDownDelaySeconds is the approved value of spec.scaleDownDelaySeconds.
+                    format: int32
+                    type: integer
+                  scaleDownTime:
+                    description: |-
+                      scaleDownTime is when the operator scales the previous revision to zero. Unset while
+                      it observes the active revision.
+                    format: date-time
+                    type: string
+                  services:
+                    description: services lists the Services that route to the revision.
+                    x-kubernetes-preserve-unknown-fields: true
+                  sources:
+                    description: sources lists the Deployments and CronJobs in the
+                      workloadRefs, each with a hash of its content.
+                    x-kubernetes-preserve-unknown-fields: true
+                  specHash:
+                    description: specHash identifies the spec without the configuration.
+                    type: string
+                  templateHash:
+                    description: templateHash is the hash of the Deployment's Pod
+                      template.
+                    type: string
+                  unhealthy:
+                    description: |-
+                      unhealthy says why the operator would not roll back to the revision automatically. Unset
+                      if it would, and after the observation.
+                    type: string
                 type: object
-                x-kubernetes-preserve-unknown-fields: true
               rejected:
                 additionalProperties:
                   type: string
@@ -1772,13 +2533,66 @@ spec:
                 description: |-
                   restore is the revision from a backup that the Services select. Unset once a cluster
                   administrator has confirmed it, and without a backup.
+                properties:
+                  color:
+                    description: color is the color that the Services select.
+                    type: string
+                  digest:
+                    description: |-
+                      digest identifies the Deployment, its copies of ConfigMaps and Secrets, and the ports of the Services.
+                      A cluster administrator names it in the annotation countersign.dev/restore.
+                    type: string
+                  image:
+                    description: image is the image of the first container.
+                    type: string
                 type: object
-                x-kubernetes-preserve-unknown-fields: true
               reviews:
                 description: |-
                   reviews lists the uses of break-glass that another person must review, earliest
                   first. Approvals promote no other candidate until then.
-                x-kubernetes-preserve-unknown-fields: true
+                items:
+                  description: |-
+                    PendingReview is a use of break-glass that another person must review. Approvals
+                    promote no other candidate until then.
+                  properties:
+                    authors:
+                      description: authors lists the authors of the revision. They
+                        cannot review it.
+                      items:
+                        type: string
+                      type: array
+                    by:
+                      description: by is the user who used break-glass.
+                      type: string
+                    digest:
+                      description: digest identifies the revision that the use promoted
+                        or started.
+                      type: string
+                    dueTime:
+                      description: dueTime is the review deadline.
+                      format: date-time
+                      type: string
+                    id:
+                      description: id identifies the use. It is the value of the annotation
+                        that reviews the use.
+                      type: string
+                    overdue:
+                      description: overdue is true once the deadline has passed without
+                        a review.
+                      type: boolean
+                    reason:
+                      description: reason is the reason that the user gave.
+                      type: string
+                    started:
+                      description: |-
+                        started is true if the use started steps or Pods, or if a canceled switch may have moved traffic.
+                        The use then needs its review even without a promotion.
+                      type: boolean
+                    ticket:
+                      description: ticket is the ticket of the emergency.
+                      type: string
+                  type: object
+                type: array
               revisionNumber:
                 description: revisionNumber is the last number that a candidate got.
                 format: int64
@@ -1787,8 +2601,164 @@ spec:
                 description: |-
                   rolledBack is the revision that the last rollback replaced. Unset after the next
                   promotion.
+                properties:
+                  afterSwitch:
+                    description: afterSwitch lists the approved checks for the observation.
+                    x-kubernetes-preserve-unknown-fields: true
+                  approvers:
+                    description: |-
+                      approvers lists the people whose approvals counted when the revision was
+                      promoted. The list stays the same while the revision is active, and after a
+                      rollback to it.
+                    items:
+                      type: string
+                    type: array
+                  askedBy:
+                    description: |-
+                      askedBy is the person whose request to undo the rollback is in progress. Unset if
+                      there is none.
+                    type: string
+                  authors:
+                    description: authors lists the users whose changes were promoted
+                      with the revision.
+                    items:
+                      type: string
+                    type: array
+                  color:
+                    description: color is the color that runs the revision.
+                    type: string
+                  commits:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      commits has the latest attested change of each image (NAME@sha256:...), and of the manifests. The
+                      changes of the next candidate begin there.
+                    type: object
+                  config:
+                    description: config lists the ConfigMaps and Secrets of the revision.
+                    x-kubernetes-preserve-unknown-fields: true
+                  digest:
+                    description: digest identifies everything that the approvals covered.
+                    type: string
+                  images:
+                    description: |-
+                      images lists the images that the spec names by tag, each with the digest that the
+                      first Pod ran (example.com/app:v2@sha256:...). All Pods run these digests, even
+                      if someone moves the tag. An image that was imported into the node has no digest.
+                    items:
+                      type: string
+                    type: array
+                  irreversible:
+                    description: irreversible is the approved value of spec.irreversible.
+                    type: boolean
+                  minReadySeconds:
+                    description: minReadySeconds is the approved value of spec.minReadySeconds.
+                    format: int32
+                    type: integer
+                  observationSeconds:
+                    description: observationSeconds is the approved value of spec.observationSeconds.
+                    format: int32
+                    type: integer
+                  overlapSeconds:
+                    description: overlapSeconds is the approved value of spec.overlapSeconds.
+                    format: int32
+                    type: integer
+                  portHashes:
+                    description: |-
+                      portHashes has a hash of the approved ports of each of these Services. If somebody
+                      deletes a Service and creates it again, the operator routes it only with the same
+                      ports.
+                    x-kubernetes-preserve-unknown-fields: true
+                  progressDeadlineSeconds:
+                    description: progressDeadlineSeconds is the approved value of
+                      spec.progressDeadlineSeconds.
+                    format: int32
+                    type: integer
+                  readinessGraceSeconds:
+                    description: readinessGraceSeconds is the approved value of spec.readinessGraceSeconds.
+                    format: int32
+                    type: integer
+                  removedServices:
+                    description: |-
+                      removedServices lists those of these Services that the approved spec no longer
+                      names. They route to the active revision until somebody deletes them.
+                    items:
+                      type: string
+                    type: array
+                  replacedPorts:
+                    description: |-
+                      replacedPorts lists the ports that Services had before the switch to the revision
+                      changed them. A rollback restores them.
+                    x-kubernetes-preserve-unknown-fields: true
+                  restart:
+                    description: restart is the last request to restart the Pods.
+                      Unset if there was none.
+                    properties:
+                      askedBy:
+                        description: askedBy is the user who requested the restart.
+                        type: string
+                      cancelTime:
+                        description: |-
+                          cancelTime is when the restart was canceled, because traffic was switched
+                          before all Pods had been replaced. Unset otherwise.
+                        format: date-time
+                        type: string
+                      completionTime:
+                        description: completionTime is when all Pods had been replaced.
+                          Unset until then.
+                        format: date-time
+                        type: string
+                      number:
+                        description: |-
+                          number is the number in the request. The next request needs a larger one, by at
+                          most 9999999999.
+                        format: int64
+                        type: integer
+                      requestTime:
+                        description: requestTime is when the operator recorded the
+                          request, before it replaced any Pod.
+                        format: date-time
+                        type: string
+                    type: object
+                  revisionHash:
+                    description: |-
+                      revisionHash identifies the spec and the configuration that the revision was created
+                      from.
+                    type: string
+                  revisionNumber:
+                    description: revisionNumber is the number of the revision, which
+                      the digest covers.
+                    format: int64
+                    type: integer
+                  scaleDownDelaySeconds:
+                    description: scaleDownDelaySeconds is the approved value of spec.scaleDownDelaySeconds.
+                    format: int32
+                    type: integer
+                  services:
+                    description: services lists the Services that route to the revision.
+                    x-kubernetes-preserve-unknown-fields: true
+                  sources:
+                    description: sources lists the Deployments and CronJobs in the
+                      workloadRefs, each with a hash of its content.
+                    x-kubernetes-preserve-unknown-fields: true
+                  specHash:
+                    description: specHash identifies the spec without the configuration.
+                    type: string
+                  templateHash:
+                    description: templateHash is the hash of the Deployment's Pod
+                      template.
+                    type: string
+                  time:
+                    description: time is when all Services selected the restored revision.
+                    format: date-time
+                    type: string
+                  undoDeadline:
+                    description: |-
+                      undoDeadline is until when a person can undo the rollback with the annotation
+                      countersign.dev/undo. Unset if nobody can.
+                    format: date-time
+                    type: string
                 type: object
-                x-kubernetes-preserve-unknown-fields: true
               selector:
                 description: selector selects the Pods of the active color, for the
                   scale subresource.
@@ -1797,11 +2767,160 @@ spec:
               steps:
                 description: steps lists the steps that the operator started for the
                   latest revision that ran any.
-                x-kubernetes-preserve-unknown-fields: true
+                items:
+                  description: StepStatus is a step that the operator has begun.
+                  properties:
+                    completionTime:
+                      description: completionTime is when the operator saw the result.
+                        Unset while the step runs.
+                      format: date-time
+                      type: string
+                    digest:
+                      description: digest identifies the revision that the step belongs
+                        to.
+                      type: string
+                    irreversible:
+                      description: irreversible is the approved value of spec.irreversible.
+                      type: boolean
+                    job:
+                      description: job is the Job that runs the step.
+                      properties:
+                        name:
+                          description: name is the name of the Job in the Release's
+                            namespace.
+                          type: string
+                        previousUnhealthy:
+                          description: |-
+                            previousUnhealthy is true if the previous revision was unhealthy during or after this run.
+                            A failure then causes no rollback. The operator repeats the Job when that revision recovers.
+                          type: boolean
+                        run:
+                          description: |-
+                            run is the number of this run, from 1. The operator runs a check again if the
+                            last run proved nothing. Unset for a step, which runs only once.
+                          format: int32
+                          type: integer
+                        trouble:
+                          description: |-
+                            trouble is the last problem that kept the Pods of the Job from working. Unset if
+                            there was none.
+                          type: string
+                        uid:
+                          description: |-
+                            uid is the UID of the Job. The operator creates each Job suspended, and writes the UID here
+                            before it starts the Job. So the Job has never run while uid is unset.
+                          type: string
+                      type: object
+                    message:
+                      description: message says why the step failed, with its last
+                        log lines, or what it waits for.
+                      type: string
+                    name:
+                      description: name is the name of the step.
+                      type: string
+                    startTime:
+                      description: startTime is when the operator recorded the start,
+                        or when the step became Pending.
+                      format: date-time
+                      type: string
+                    state:
+                      description: state is Pending, Running, Succeeded, Failed or
+                        Unknown.
+                      type: string
+                  type: object
+                type: array
               switch:
                 description: switch is the switch in progress or the last one.
+                properties:
+                  askedBy:
+                    description: |-
+                      askedBy is the user who requested a rollback or its undoing, or who confirmed a restore. It
+                      is "an apply" if somebody applied the previous revision. Unset if there was no such request.
+                    type: string
+                  breakGlass:
+                    description: |-
+                      breakGlass records who promoted the candidate without all approvals. Set only if
+                      the reason is BreakGlass.
+                    properties:
+                      by:
+                        description: by is the user who used break-glass, as authenticated
+                          by the API server.
+                        type: string
+                      id:
+                        description: id identifies the use, also in its review and
+                          in its AuditRecords.
+                        type: string
+                      reason:
+                        description: reason is the reason that the user gave.
+                        type: string
+                      reviewTime:
+                        description: reviewTime is when the review happened. Unset
+                          until the review.
+                        format: date-time
+                        type: string
+                      reviewedBy:
+                        description: reviewedBy is the user who reviewed the use afterwards.
+                          Unset until the review.
+                        type: string
+                      ticket:
+                        description: ticket is the ticket of the emergency, for example
+                          INC-123.
+                        type: string
+                    type: object
+                  cancelTime:
+                    description: |-
+                      cancelTime is when the switch was canceled, before any traffic moved. Unset
+                      otherwise.
+                    format: date-time
+                    type: string
+                  epoch:
+                    description: epoch is the number of the switch.
+                    format: int64
+                    type: integer
+                  firstEpoch:
+                    description: |-
+                      firstEpoch is the epoch in the AuditRecord of the switch. Unset unless the switch needed a
+                      new epoch, because somebody changed a Service.
+                    format: int64
+                    type: integer
+                  from:
+                    description: from is the color that had the traffic. Unset for
+                      the first switch.
+                    type: string
+                  message:
+                    description: message explains the cause of the switch.
+                    type: string
+                  overlapSeconds:
+                    description: |-
+                      overlapSeconds is the number of seconds for which the Services select both colors.
+                      Afterwards, another switch makes them select only the target. Unset without an
+                      overlap.
+                    format: int32
+                    type: integer
+                  patchTime:
+                    description: patchTime is when the operator saw that all Services
+                      select the target.
+                    format: date-time
+                    type: string
+                  reason:
+                    description: 'reason is why traffic moves: Promote, BreakGlass,
+                      Undo, Restore, Rollback, Repair or EndOverlap.'
+                    type: string
+                  settleTime:
+                    description: |-
+                      settleTime is when all endpoints of the Services belonged to the target, or when
+                      somebody changed a selector before that.
+                    format: date-time
+                    type: string
+                  startTime:
+                    description: startTime is when the operator recorded the decision.
+                    format: date-time
+                    type: string
+                  to:
+                    description: to is the revision that gets the traffic.
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
                 type: object
-                x-kubernetes-preserve-unknown-fields: true
               uid:
                 description: |-
                   uid is the UID of the Release for which the operator wrote this status. The operator
@@ -1824,7 +2943,38 @@ spec:
               votes:
                 description: votes lists every vote on the Release, and why it counts
                   or not.
-                x-kubernetes-preserve-unknown-fields: true
+                items:
+                  description: VoteStatus explains one vote.
+                  properties:
+                    counted:
+                      description: counted is true if the vote affects the current
+                        candidate.
+                      type: boolean
+                    decision:
+                      description: decision is approve or reject.
+                      type: string
+                    rule:
+                      description: rule is the rule under which the approval counts,
+                        as POLICY/RULE.
+                      type: string
+                    slot:
+                      description: slot is the part of the annotation's key after
+                        the slash.
+                      type: string
+                    time:
+                      description: time is when the user voted.
+                      format: date-time
+                      type: string
+                    user:
+                      description: |-
+                        user is the voter, as authenticated by the API server. Empty if the vote has no
+                        valid receipt.
+                      type: string
+                    why:
+                      description: why explains why the vote counts or not.
+                      type: string
+                  type: object
+                type: array
               waitingFor:
                 description: waitingFor says in a few words what must happen next.
                 maxLength: 256

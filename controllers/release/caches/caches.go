@@ -176,7 +176,7 @@ func trimRevision(r *appsv1.ControllerRevision) {
 	owners, annotations := controller(r), pick(r.Annotations, outlined)
 	identity(r)
 	r.OwnerReferences, r.Annotations = owners, annotations
-	if len(r.Data.Raw) > wholeBytes/2 {
+	if len(r.Data.Raw) > wholeBytes/4 {
 		r.Data.Raw, r.Annotations = nil, map[string]string{outlined: ""}
 	}
 }

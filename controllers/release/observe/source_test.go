@@ -78,7 +78,7 @@ func TestWorkloadRef(t *testing.T) {
 		before := look(t, observer(r, r, nil, key), referencing())
 		r = newReader(t, append(sets, referenced("v2", nil))...)
 		s := look(t, observer(r, r, nil, key), referencing())
-		if a := s.AdoptedDeployment; a.PodTemplateHash != "v1" || a.RevisionHash != before.RevisionHash || s.RevisionHash == before.RevisionHash {
+		if a := s.AdoptedDeployment; a.PodTemplateHash != "v1" || s.Arrived.Hash() != before.RevisionHash || s.RevisionHash == before.RevisionHash {
 			t.Errorf("the old Pods are %+v, want v1 with revision %s", a, before.RevisionHash)
 		}
 		if found := s.Source.ReplicaSets; len(found) != 3 || found[0].Replicas != 0 {

@@ -8,6 +8,7 @@ import (
 	"encoding/hex"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -23,9 +24,13 @@ import (
 // The digest covers every field, except for the list here. The package comment has the same list.
 func TestEverythingIsCovered(t *testing.T) {
 	t.Run("sec/09 Of", func(t *testing.T) {
-		in := input{Cluster: "c", Namespace: "n", Name: "r", UID: "u", Spec: v1alpha1.ReleaseSpec{Services: []v1alpha1.ServiceRef{{Name: "shop"}}}}
+		in := input{Cluster: "c", Namespace: "n", Name: "r", UID: "u"}
 		in.Template.Spec.RestartPolicy = corev1.RestartPolicyAlways // JSON omits a template without any field
-		covers(t, in, digestOf, ".Spec.Template", ".Spec.Replicas", ".Spec.PreviewReplicas", ".Spec.AbortScaleDownDelaySeconds", ".Spec.Paused", ".Services.Ports.NodePort",
+		withService := func(in input) (string, error) {
+			in.Spec.Template, in.Spec.Services = corev1.PodTemplateSpec{}, append(slices.Clip(in.Spec.Services), v1alpha1.ServiceRef{Name: "shop"})
+			return digestWith(in, must(t)(digest.SpecHash(in.Spec)))
+		}
+		covers(t, in, withService, ".Spec.Template", ".Spec.Replicas", ".Spec.PreviewReplicas", ".Spec.AbortScaleDownDelaySeconds", ".Spec.Paused", ".Services.Ports.NodePort",
 			".Spec.Workers.Replicas", ".Spec.CronJobs.Suspend")
 	})
 	t.Run("sec/09 Revision", func(t *testing.T) {
@@ -286,9 +291,11 @@ type input struct {
 	Images   []string
 }
 
-func digestOf(in input) (string, error) {
+func digestOf(in input) (string, error) { return digestWith(in, "0123456789abcdef") }
+
+func digestWith(in input, specHash string) (string, error) {
 	owner := revision.Owner{Cluster: in.Cluster, Namespace: in.Namespace, Name: in.Name, UID: in.UID}
-	r := revision.Resolve(owner, in.Spec, "0123456789abcdef", revision.Objects{Sources: in.Sources, Services: in.Services, Config: in.Config}).WithTemplate(in.Template)
+	r := revision.Resolve(owner, in.Spec, specHash, revision.Objects{Sources: in.Sources, Services: in.Services, Config: in.Config}).WithTemplate(in.Template)
 	r.Number, r.Images = in.RevisionNumber, in.Images
 	stored, err := r.Seal()
 	if err != nil {

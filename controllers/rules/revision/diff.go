@@ -104,6 +104,7 @@ func (r *Revision) sections(data ConfigMaps) (names []string, all map[string]any
 		add("Service "+s.Name, without(s, "name", "portsHash"))
 	}
 	add(checks, inline(map[string]any{checks: rest["checks"]}, checks))
+	others := maps.Clone(r.SecretKeys)
 	for _, c := range r.Config {
 		fields := without(c, "kind", "name", "copy")
 		if m := data[c.Hash]; m != nil {
@@ -111,10 +112,13 @@ func (r *Revision) sections(data ConfigMaps) (names []string, all map[string]any
 		}
 		if c.Kind == v1alpha1.Secret {
 			fields["keys"] = r.SecretKeys[c.Name]
+			delete(others, c.Name)
 		}
 		add(string(c.Kind)+" "+c.Name, fields)
 	}
-	rest["checks"], rest["steps"] = nil, steps
+	if rest["checks"], rest["steps"] = nil, steps; len(others) > 0 {
+		rest["secretKeys"] = others
+	}
 	add(parameters, rest)
 	return names, all
 }

@@ -38,7 +38,7 @@ func (w *model) fromBackup() *model {
 		m.revision += "-lost"
 	}
 	for name, r := range w.records {
-		r.Earlier, w.labels[name] = true, w.labels[name]+"-lost"
+		r.Restored, w.labels[name] = true, w.labels[name]+"-lost"
 	}
 	w.rel.Status, w.did, w.reported = v1alpha1.ReleaseStatus{}, nil, nil
 	clear(w.votes)

@@ -24,7 +24,7 @@ func TestPickingTheCandidate(t *testing.T) {
 	tables.Step(t, All(WithCandidate, GreenGone), step, []Row{
 		{"the same revision", AsIs, NoEffect},
 		{"a new revision", NoCandidate, "event CandidateDetected, +candidate, revisionNumber=3"},
-		{"its Deployment exists", All(WithCandidate, NoDigest), "candidate.digest=..."},
+		{"its Deployment exists", All(WithCandidate, NoDigest), "StoreRevision, candidate.digest=..."},
 		{"a newer revision", func(p *Case) { p.RevisionHash = "r3" },
 			"event CandidateDetected, -candidate.digest, -candidate.readyTime, candidate.revisionHash=r3, candidate.revisionNumber=3, " +
 				"-candidate.size, candidate.startTime=now, -candidate.templateHash, -candidate.testTime, -candidate.testedReplicas, " +
@@ -52,7 +52,7 @@ func TestUnknownAuthorOfTheCandidate(t *testing.T) {
 			"candidate.authors=[dev eve]"},
 		{"too many authors", manyAuthors, "+candidate.unknownAuthor"},
 		{"known people wrote both templates of the Deployment", Adopting, "candidate.authors=[dana dev]"},
-		{"the old Pods have a template that the Deployment never had", All(Adopting, func(p *Case) { p.AdoptedDeployment.TemplateHash = "h9" }),
+		{"the old Pods have a template that the Deployment never had", All(Adopting, func(p *Case) { p.AdoptedDeployment.TemplateHash = "h9" }, Arriving),
 			"candidate.authors=[dana dev], +candidate.unknownAuthor"},
 		{"it had old Pods before an earlier promotion", func(p *Case) { p.Status.Adopted = &v1alpha1.AdoptedStatus{RevisionHash: "r0"} }, NoEffect},
 		{"nobody recorded who wrote the Deployment", Referencing, "+candidate.unknownAuthor"},
@@ -132,8 +132,9 @@ func digestComputed(p *Case) { NoDigest(p); refreshed(p) }
 
 func TestRefreshingTheDigest(t *testing.T) {
 	step := func(p *Case, s *State) {
-		if s.refreshDigest(); len(s.Later) > 0 && s.Status.Digest == p.Status.Candidate.Digest {
-			s.Later = nil // the rows do not store a digest that they have computed
+		before := s.Status.Digest
+		if s.refreshDigest(); s.Status.Digest == before {
+			s.Later = nil // the rows do not store the digest with which they begin
 		}
 	}
 	tables.Step(t, All(WithCandidate, digestComputed), step, []Row{

@@ -53,7 +53,7 @@ func TestRecordingTheAdoptedDeployment(t *testing.T) {
 		{"the same revision needs no copy", func(p *Case) { p.RevisionHash = p.Arrived.Hash() }, "wake 30s, -adopted.copyTemplateHash, -adopted.revisionHash"},
 		{"the status gets the digest after the revision is stored", func(p *Case) { p.Status.Arrived, p.Revisions = "", nil }, "StoreRevision, wake 30s"},
 		{"the revision is stored", func(p *Case) { p.Status.Arrived = "" }, "wake 30s, arrived=..."},
-		{"its copies come first", func(p *Case) { p.Arrived.Config = SettingsOnly }, "CopyConfig, StoreRevision, wake 30s, -adopted.copyTemplateHash, adopted.revisionHash=..."},
+		{"its copies come first", func(p *Case) { p.Arrived.Config = SettingsOnly }, "CopyConfig, StoreRevision(Config), wake 30s, -adopted.copyTemplateHash, adopted.revisionHash=..."},
 		{"a ConfigMap is missing", func(p *Case) { p.Arrived.Missing = []string{"settings"} }, unusable},
 		{"too many containers", func(p *Case) {
 			p.AdoptedDeployment.Template.Spec.Containers = slices.Repeat(p.AdoptedDeployment.Template.Spec.Containers, 200)

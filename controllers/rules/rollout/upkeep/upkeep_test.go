@@ -111,7 +111,7 @@ func TestCollectingCopies(t *testing.T) {
 func TestDeletingStoredRevisions(t *testing.T) {
 	step := func(p *Case, s *Result) { s.deleteRevisions(p.Status.Digests()...) }
 	older := func(p *Case) { p.Status.Active.Retired = nil }
-	ofBackup := func(p *Case) { p.Revisions[0].Earlier = true }
+	ofBackup := func(p *Case) { p.Revisions[0].Restored = true }
 	tables.Step(t, ReplacedStored, step, []Row{
 		{"the replaced revision", AsIs, NoEffect},
 		{"an older revision", older, "DeleteControllerRevision"},
