@@ -170,9 +170,9 @@ func (w *World) secretNotes() (notes []string) {
 		for i, keys := range [][]string{s.Added, s.Changed, s.Removed} {
 			notes = append(notes, unlessEmpty(strings.Join(keys, ", "), "Secret "+s.Name+[]string{" has new keys", " has other values in", " no longer has"}[i]+": %s"))
 		}
-		if s.More > 0 {
-			notes = append(notes, fmt.Sprintf("Secret %s also differs in %s. To learn which, ask a person who may read Secrets to compare its copies: %s",
-				s.Name, plural(int(s.More), "other key"), "kubectl get secrets -o yaml -n "+w.Release.Namespace+w.copiesOf(s.Name)))
+		if s.More > 0 || len(s.Added)+len(s.Changed)+len(s.Removed) == 0 {
+			notes = append(notes, fmt.Sprintf("Secret %s also differs in keys that the status does not name. Ask a person who may read Secrets to compare its copies: "+
+				"kubectl get secrets -o yaml -n %s%s", s.Name, w.Release.Namespace, w.copiesOf(s.Name)))
 		}
 	}
 	return append(nonEmpty(notes...), rotationNotes(c)...)

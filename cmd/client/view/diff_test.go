@@ -99,14 +99,16 @@ func TestDiffShowsEachPartAndStep(t *testing.T) {
 
 // The operator keeps the digest while a newer spec has a problem. Its author can then restore the earlier spec.
 func TestNothingShowsTheStepsOfANewerSpec(t *testing.T) {
-	w := application(nil)
-	w.Release.Spec.Steps, w.Release.Spec.Irreversible = []v1alpha1.Step{stepOf("harmless", "harmless")}, true
-	w.Release.Spec.Services, w.Release.Spec.Template = []v1alpha1.ServiceRef{{Name: "metrics"}}, podOf("harmless")
-	text := DiffOf(w).Text(Style{})
-	contains(t, text, "The spec is newer than this digest", "Steps migrate, seed will run", "Step seed\n  ~ template.spec.containers[app].image: app@"+one+" -> app@"+two)
-	lacks(t, text, "harmless", "metrics", "irreversible")
-	w.Revisions = nil // as in a list
-	lacks(t, ReportOf(w).Text(Style{})+fmt.Sprint(SummaryOf(w)), "harmless")
+	t.Run("sec/780", func(t *testing.T) {
+		w := application(nil)
+		w.Release.Spec.Steps, w.Release.Spec.Irreversible = []v1alpha1.Step{stepOf("harmless", "harmless")}, true
+		w.Release.Spec.Services, w.Release.Spec.Template = []v1alpha1.ServiceRef{{Name: "metrics"}}, podOf("harmless")
+		text := DiffOf(w).Text(Style{})
+		contains(t, text, "The spec is newer than this digest", "Steps migrate, seed will run", "Step seed\n  ~ template.spec.containers[app].image: app@"+one+" -> app@"+two)
+		lacks(t, text, "harmless", "metrics", "irreversible")
+		w.Revisions = nil // as in a list
+		lacks(t, ReportOf(w).Text(Style{})+fmt.Sprint(SummaryOf(w)), "harmless")
+	})
 }
 
 func TestDiffSaysWhatItCannotShow(t *testing.T) {
@@ -136,14 +138,16 @@ func TestDiffSaysWhatItCannotShow(t *testing.T) {
 }
 
 func TestDiffShowsTheConfigMapsOfAnAdoption(t *testing.T) {
-	var legacy v1alpha1.ConfigCopy
-	w := application(func(w *World, r *revision.Revision) {
-		legacy = w.copyOf("legacy", "never-seen")
-		w.status().Active, r.Adopted = nil, &revision.Revision{Config: []v1alpha1.ConfigCopy{legacy}}
+	t.Run("sec/781", func(t *testing.T) {
+		var legacy v1alpha1.ConfigCopy
+		w := application(func(w *World, r *revision.Revision) {
+			legacy = w.copyOf("legacy", "never-seen")
+			w.status().Active, r.Adopted = nil, &revision.Revision{Config: []v1alpha1.ConfigCopy{legacy}}
+		})
+		contains(t, DiffOf(w).Text(Style{}), "the rollback target", "Rollback target: ConfigMap legacy\n  + data.level: never-seen", Verified)
+		delete(w.ConfigMaps, legacy.Hash)
+		contains(t, DiffOf(w).Unseen, "ConfigMap legacy")
 	})
-	contains(t, DiffOf(w).Text(Style{}), "the rollback target", "Rollback target: ConfigMap legacy\n  + data.level: never-seen", Verified)
-	delete(w.ConfigMaps, legacy.Hash)
-	contains(t, DiffOf(w).Unseen, "ConfigMap legacy")
 }
 
 func TestDiffWarns(t *testing.T) {
@@ -159,7 +163,7 @@ func TestDiffWarns(t *testing.T) {
 		c := w.status().Candidate
 		c.Halted, c.SecretChanges = &v1alpha1.HaltedStatus{Reason: v1alpha1.ReasonAborted}, []v1alpha1.SecretChange{{Name: "key", Changed: []string{"url"}, More: 2}}
 		contains(t, DiffOf(w).Text(Style{}), "NodePort", "192.0.2.1", `real: a\nb`, `false: a\\nb`, "marked irreversible", "halted (Aborted), so nobody can approve it",
-			"The data of Secret live, which can change", "Secret key has other values in: url", "2 other keys", "-n prod key-info key-debug")
+			"The data of Secret live, which can change", "Secret key has other values in: url", "keys that the status does not name", "-n prod key-info key-debug")
 	})
 }
 

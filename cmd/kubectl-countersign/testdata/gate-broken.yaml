@@ -1,27 +1,12 @@
 ---
-apiVersion: v1
-kind: Namespace
-metadata:
-  creationTimestamp: "2026-12-26T17:49:36Z"
-  labels:
-    kubernetes.io/metadata.name: kube-system
-  name: kube-system
-  resourceVersion: "4"
-  uid: 2bcc33cd-46c3-4289-8204-2d98d9216405
-spec:
-  finalizers:
-  - kubernetes
-status:
-  phase: Active
----
 apiVersion: countersign.dev/v1alpha1
 kind: ApprovalPolicy
 metadata:
-  creationTimestamp: "2026-12-26T17:49:56Z"
+  creationTimestamp: "2026-12-27T10:39:19Z"
   generation: 1
   name: shop
-  resourceVersion: "436"
-  uid: 964461d7-dd7a-422c-a0a3-ed21fd9f672a
+  resourceVersion: "450"
+  uid: 9ebd9dbc-b268-4e19-91ad-eecd518bd013
 spec:
   namespaces:
   - shop
@@ -37,30 +22,38 @@ spec:
     requiredApprovals: 1
   unknownAuthorPolicy: RequireExtraApproval
   validFor: 24h
+status:
+  conditions:
+  - lastTransitionTime: "2026-12-27T10:39:19Z"
+    message: ""
+    observedGeneration: 1
+    reason: Valid
+    status: "True"
+    type: Valid
 ---
 apiVersion: countersign.dev/v1alpha1
 kind: Release
 metadata:
   annotations:
-    approvals.countersign.dev/alice: sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c
-    approvals.countersign.dev/bob: sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c
+    approvals.countersign.dev/alice: sha256:f8d0aa6a54e7847f55eaf4ef746919dfdbc432c94c87cdb44200023934409721
+    approvals.countersign.dev/bob: sha256:f8d0aa6a54e7847f55eaf4ef746919dfdbc432c94c87cdb44200023934409721
     comments.approvals.countersign.dev/alice: CHG-481, tested on stage
     comments.approvals.countersign.dev/bob: the base image is fixed, ours is not affected
     countersign.dev/authors: '["dev@example.com"]'
     example.com/team: shop
-    receipts.approvals.countersign.dev/alice: v1 alice@example.com sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c
-      eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi52b3RlLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaU1tSmpZek16WTJRdE5EWmpNeTAwTWpnNUxUZ3lNRFF0TW1RNU9HUTVNakUyTkRBMUlpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pWVRjM1pETXlZV0l0WWpObU1DMDBNbU5sTFdGa1pXWXRaR0l5TkRJek5tSTVNemd3SWl3aWMyeHZkQ0k2SW1Gc2FXTmxJaXdpWkdsblpYTjBJam9pYzJoaE1qVTJPalE0T1dGbU5qTTRZVFEyT1RRek5HVmtZVFJpT1Rrd05tSmlaRGswT0RnMFpHRTFPR1E0TmpoallUSmxNMlEwTkRrNFpqaGtORGM1TlRRME5USTRaRGtpTENKa1pXTnBjMmx2YmlJNkltRndjSEp2ZG1VaUxDSjFjMlZ5SWpvaVlXeHBZMlZBWlhoaGJYQnNaUzVqYjIwaUxDSm5jbTkxY0hNaU9sc2ljV0VpWFN3aVlYUWlPaUl5TURJMkxURXlMVEkyVkRFM09qVXdPakExV2lJc0ltNXZibU5sSWpvaU1ESmhaamcxTW1NdE5HTXpOeTAwWXpKaUxXRmtPV010TlRnek4yUmhaR1JqT0dKakluMD0iLCJzaWduYXR1cmVzIjpbeyJrZXlpZCI6ImU2M2VlODI2ZjczOTIyZjMiLCJzaWciOiJjMStxRk1nc0FZeWRKdFBESkJNOSsxZ2xobWpwdjhsODQrMWZONWtPL0pubXMvS1hBbGl1NklKTkVmTzBYa0NiV1VuYm5Ga25mUU0vaUFyQkZwTGlDZz09In1dfQ
-    receipts.approvals.countersign.dev/bob: v1 bob@example.com sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c
-      eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi52b3RlLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaU1tSmpZek16WTJRdE5EWmpNeTAwTWpnNUxUZ3lNRFF0TW1RNU9HUTVNakUyTkRBMUlpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pWVRjM1pETXlZV0l0WWpObU1DMDBNbU5sTFdGa1pXWXRaR0l5TkRJek5tSTVNemd3SWl3aWMyeHZkQ0k2SW1KdllpSXNJbVJwWjJWemRDSTZJbk5vWVRJMU5qbzBPRGxoWmpZek9HRTBOamswTXpSbFpHRTBZams1TURaaVltUTVORGc0TkdSaE5UaGtPRFk0WTJFeVpUTmtORFE1T0dZNFpEUTNPVFUwTkRVeU9HUTVJaXdpWkdWamFYTnBiMjRpT2lKaGNIQnliM1psSWl3aWRYTmxjaUk2SW1KdllrQmxlR0Z0Y0d4bExtTnZiU0lzSW1keWIzVndjeUk2V3lKelpXTjFjbWwwZVNKZExDSmhkQ0k2SWpJd01qWXRNVEl0TWpaVU1UYzZOVEE2TURaYUlpd2libTl1WTJVaU9pSmlNakJrWlRFM1l5MDRNamsxTFRRME9UVXRPV1UzWVMxaFl6QmlNREZrWXpnNFlUZ2lmUT09Iiwic2lnbmF0dXJlcyI6W3sia2V5aWQiOiJlNjNlZTgyNmY3MzkyMmYzIiwic2lnIjoia3FSNE9WcTFpc3k4aEZybXk2RGRXdXJCN1AyNmVpaWt0ZjZOa1dBZklwQXJaS045dVk5YjUyV3ZWQnpDQllNV2t3aWdaTlZWaEJmWUdjNXpZa1M2Qnc9PSJ9XX0
-    receipts.countersign.dev/authors: v1 eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi5hdXRob3JzLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaU1tSmpZek16WTJRdE5EWmpNeTAwTWpnNUxUZ3lNRFF0TW1RNU9HUTVNakUyTkRBMUlpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pWVRjM1pETXlZV0l0WWpObU1DMDBNbU5sTFdGa1pXWXRaR0l5TkRJek5tSTVNemd3SWl3aWNtVjJhWE5wYjI0aU9pSmhaRFk0TmpZMFpUazBZVEJqTkRSbE16a3dOVEkwWmpGaU5UWTJNell6TmlJc0ltRjFkR2h2Y25NaU9sc2laR1YyUUdWNFlXMXdiR1V1WTI5dElsMHNJbUYwSWpvaU1qQXlOaTB4TWkweU5sUXhOem8xTURvd05Gb2lMQ0p1YjI1alpTSTZJbVl5WlROa09HTTBMVGM1TVRRdE5EVmhOQzFoWW1OaExXRTFZbUV6WVRjeFlUTTRaQ0o5Iiwic2lnbmF0dXJlcyI6W3sia2V5aWQiOiJlNjNlZTgyNmY3MzkyMmYzIiwic2lnIjoiMkpPcUhMQTl1d2pIUElPaksxUkE3QWpkcC92dytNd0paWnBpNEc2UmJpd29JV003ODc4ejRRdXNjZWZheXh5NWFLcytZQ2lFU1BaSXlBclIyb1VGQ0E9PSJ9XX0
-  creationTimestamp: "2026-12-26T17:50:02Z"
+    receipts.approvals.countersign.dev/alice: v1 alice@example.com sha256:f8d0aa6a54e7847f55eaf4ef746919dfdbc432c94c87cdb44200023934409721
+      eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi52b3RlLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaU1XRmhPV013TUdJdE1qTTVNUzAwT0RnekxUaGxNV1l0TWprd1kyUXpPVFpoT0dabUlpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pT0Rjd1lUazVOemd0WTJWa1lpMDBaak01TFRrNVlXTXRNV1F5WTJVME9ETm1ZamcwSWl3aWMyeHZkQ0k2SW1Gc2FXTmxJaXdpWkdsblpYTjBJam9pYzJoaE1qVTJPbVk0WkRCaFlUWmhOVFJsTnpnME4yWTFOV1ZoWmpSbFpqYzBOamt4T1dSbVpHSmpORE15WXprMFl6ZzNZMlJpTkRReU1EQXdNak01TXpRME1EazNNakVpTENKa1pXTnBjMmx2YmlJNkltRndjSEp2ZG1VaUxDSjFjMlZ5SWpvaVlXeHBZMlZBWlhoaGJYQnNaUzVqYjIwaUxDSm5jbTkxY0hNaU9sc2ljV0VpWFN3aVlYUWlPaUl5TURJMkxURXlMVEkzVkRFd09qTTVPalF5V2lJc0ltNXZibU5sSWpvaU1XRmhaalkxWVdRdE16QTVPQzAwTWprMUxXRXpOVFl0WkRNeU5tSTVOakZoT1RFeUluMD0iLCJzaWduYXR1cmVzIjpbeyJrZXlpZCI6IjY3MDdhMzQ1MTQ2N2VkOWUiLCJzaWciOiJxMmw5ZDIxMUNZaThIRU1pa0tYcXNBalM1YWwxci80ZFIyejFZMUs1VllsWG1XcGV1U2VNRmxTZU9JVFRPTHFzTDBXbmllRkx4QUF6SEpUMEk3eWdEUT09In1dfQ
+    receipts.approvals.countersign.dev/bob: v1 bob@example.com sha256:f8d0aa6a54e7847f55eaf4ef746919dfdbc432c94c87cdb44200023934409721
+      eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi52b3RlLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaU1XRmhPV013TUdJdE1qTTVNUzAwT0RnekxUaGxNV1l0TWprd1kyUXpPVFpoT0dabUlpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pT0Rjd1lUazVOemd0WTJWa1lpMDBaak01TFRrNVlXTXRNV1F5WTJVME9ETm1ZamcwSWl3aWMyeHZkQ0k2SW1KdllpSXNJbVJwWjJWemRDSTZJbk5vWVRJMU5qcG1PR1F3WVdFMllUVTBaVGM0TkRkbU5UVmxZV1kwWldZM05EWTVNVGxrWm1SaVl6UXpNbU01TkdNNE4yTmtZalEwTWpBd01ESXpPVE0wTkRBNU56SXhJaXdpWkdWamFYTnBiMjRpT2lKaGNIQnliM1psSWl3aWRYTmxjaUk2SW1KdllrQmxlR0Z0Y0d4bExtTnZiU0lzSW1keWIzVndjeUk2V3lKelpXTjFjbWwwZVNKZExDSmhkQ0k2SWpJd01qWXRNVEl0TWpkVU1UQTZNems2TkRSYUlpd2libTl1WTJVaU9pSTFNRFF5TkdFM05TMW1NR013TFRRd1lUY3RZalUxWlMwek1UUmxPREk0TkRCaU5UQWlmUT09Iiwic2lnbmF0dXJlcyI6W3sia2V5aWQiOiI2NzA3YTM0NTE0NjdlZDllIiwic2lnIjoiRlhwMjhZaXNMektoUnUyN2pjUlBXWmdVUm1rTEkxSzR4T3lNR0JVY09vY016TDUwNm9ZUVhIbjV6MkcyUDliTGgwRmVKdDd3bkVhL1lNa3ZicG9UQlE9PSJ9XX0
+    receipts.countersign.dev/authors: v1 eyJwYXlsb2FkVHlwZSI6ImFwcGxpY2F0aW9uL3ZuZC5jb3VudGVyc2lnbi5hdXRob3JzLnYxK2pzb24iLCJwYXlsb2FkIjoiZXlKamJIVnpkR1Z5SWpvaU1XRmhPV013TUdJdE1qTTVNUzAwT0RnekxUaGxNV1l0TWprd1kyUXpPVFpoT0dabUlpd2libUZ0WlhOd1lXTmxJam9pYzJodmNDSXNJbTVoYldVaU9pSnphRzl3SWl3aWRXbGtJam9pT0Rjd1lUazVOemd0WTJWa1lpMDBaak01TFRrNVlXTXRNV1F5WTJVME9ETm1ZamcwSWl3aWNtVjJhWE5wYjI0aU9pSXlNek01TVdReU9XUmlPVEpoTUdFME5UZzNZMk5oTVRka1ltSmpNakEwTVNJc0ltRjFkR2h2Y25NaU9sc2laR1YyUUdWNFlXMXdiR1V1WTI5dElsMHNJbUYwSWpvaU1qQXlOaTB4TWkweU4xUXhNRG96T1Rvek9Gb2lMQ0p1YjI1alpTSTZJak5tWmpjeVlqSTFMVEF3TWprdE5EUmpNUzFpTVdVNUxUTmlNREE0WTJFMU9EWTJPU0o5Iiwic2lnbmF0dXJlcyI6W3sia2V5aWQiOiI2NzA3YTM0NTE0NjdlZDllIiwic2lnIjoieGVhSGRCMUFWQWk5MFdxV2xCQm8vQ1IrTjJDVFZ6N2gxVUYwc0VoeWZ1REIwS2hDZzBxU0lLNlp1MXlrUzY3Q2pRREl1eGRDVHpjb2JmeXRqbDZlQmc9PSJ9XX0
+  creationTimestamp: "2026-12-27T10:39:33Z"
   finalizers:
   - countersign.dev/release
   generation: 4
   name: shop
   namespace: shop
-  resourceVersion: "595"
-  uid: a77d32ab-b3f0-42ce-adef-db24236b9380
+  resourceVersion: "629"
+  uid: 870a9978-cedb-4f39-99ac-1d2ce483fb84
 spec:
   minReadySeconds: 1
   observationSeconds: 300
@@ -93,79 +86,80 @@ status:
     authors:
     - dev@example.com
     color: blue
-    completionTime: "2026-12-26T17:50:04Z"
-    digest: sha256:74a3d25b1b21c275e3d097fb5bffdf0a7bf17723b24978d13ffa9cbe361ba74b
+    completionTime: "2026-12-27T10:39:37Z"
+    digest: sha256:38e560692f347efb39df2e879766c11fa98f460a80420c290c32b65bae551b95
     epoch: 1
     images:
     - countersign.local/demoapp:v1@sha256:2651fdc220a8b073afcdf424a471513f5ba28656db7002557e5b0ed8f6d4d99a
     observationSeconds: 1
     observedSeconds: 1
-    observedTime: "2026-12-26T17:50:04.537386Z"
+    observedTime: "2026-12-27T10:39:37.738361Z"
     portHashes:
       shop: 5e89480357011975
     progressDeadlineSeconds: 600
     readinessGraceSeconds: 15
-    revisionHash: accffeb7a0c74d13286b0237fc6bd363
+    revisionHash: 29a6abda982836417afc98fb231adb77
     revisionNumber: 1
     scaleDownDelaySeconds: 3600
     services:
     - name: shop
-    specHash: d071381fdb024853eefaaa32e3932d28
-    startTime: "2026-12-26T17:50:03Z"
+    specHash: 004c91fede2dc1cf7cbcfa22615afad3
+    startTime: "2026-12-27T10:39:36Z"
     templateHash: sha256:15b0f46936013fc936f446c408606e884bc1bfc089e619fe59ad5163fca872cd
   approvals: 2/2
   candidate:
     authors:
     - dev@example.com
     color: green
-    digest: sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c
+    digest: sha256:f8d0aa6a54e7847f55eaf4ef746919dfdbc432c94c87cdb44200023934409721
+    gateTime: "2026-12-27T10:39:40Z"
     images:
     - countersign.local/demoapp:v2@sha256:777545c885ed48354a7efd9921232917d4f5e67d11c860950e4075fd8c73b306
     observedGeneration: 4
-    readyTime: "2026-12-26T17:50:05Z"
-    revisionHash: 268e9f6be0e71ef14a06e083d88d938d
+    readyTime: "2026-12-27T10:39:40Z"
+    revisionHash: 913fb085b1afbba5b26365e0abcfd030
     revisionNumber: 2
     size: Full
-    specHash: ad68664e94a0c44e390524f1b5663636
-    startTime: "2026-12-26T17:50:04Z"
+    specHash: 23391d29db92a0a4587cca17dbbc2041
+    startTime: "2026-12-27T10:39:38Z"
     templateHash: sha256:cb3787fccc63792b3eab451804bb938e8266e6179bb924f93ed5e5fb8ed991f7
-    testTime: "2026-12-26T17:50:05Z"
+    testTime: "2026-12-27T10:39:40Z"
     testedReplicas: 1
   conditions:
-  - lastTransitionTime: "2026-12-26T17:50:06Z"
+  - lastTransitionTime: "2026-12-27T10:39:45Z"
     message: 'The approval gate is broken, so the operator promotes nothing: configuration:
-      ValidatingAdmissionPolicyBinding votes-are-personal.countersign.dev is missing. Install
-      this version of Countersign again (docs/recovery.md)'
+      ValidatingAdmissionPolicyBinding votes-are-personal.countersign.dev is missing.
+      Install this version of Countersign again (docs/recovery.md)'
     observedGeneration: 4
     reason: GateBroken
     status: "False"
     type: Ready
-  - lastTransitionTime: "2026-12-26T17:50:04Z"
+  - lastTransitionTime: "2026-12-27T10:39:38Z"
     message: 'The approval gate is broken, so the operator promotes nothing: configuration:
-      ValidatingAdmissionPolicyBinding votes-are-personal.countersign.dev is missing. Install
-      this version of Countersign again (docs/recovery.md)'
+      ValidatingAdmissionPolicyBinding votes-are-personal.countersign.dev is missing.
+      Install this version of Countersign again (docs/recovery.md)'
     observedGeneration: 4
     reason: GateBroken
     status: "False"
     type: Released
-  - lastTransitionTime: "2026-12-26T17:50:03Z"
-    message: Revision sha256:74a3d25b1b21 in blue serves traffic
+  - lastTransitionTime: "2026-12-27T10:39:36Z"
+    message: Revision sha256:38e560692f34 in blue serves traffic
     observedGeneration: 4
     reason: ActiveServing
     status: "True"
     type: Available
-  - lastTransitionTime: "2026-12-26T17:50:06Z"
+  - lastTransitionTime: "2026-12-27T10:39:45Z"
     message: 'The approval gate is broken, so the operator promotes nothing: configuration:
-      ValidatingAdmissionPolicyBinding votes-are-personal.countersign.dev is missing. Install
-      this version of Countersign again (docs/recovery.md)'
+      ValidatingAdmissionPolicyBinding votes-are-personal.countersign.dev is missing.
+      Install this version of Countersign again (docs/recovery.md)'
     observedGeneration: 4
     reason: GateBroken
     status: "False"
     type: Approved
-  - lastTransitionTime: "2026-12-26T17:50:06Z"
+  - lastTransitionTime: "2026-12-27T10:39:45Z"
     message: 'The approval gate is broken, so the operator promotes nothing: configuration:
-      ValidatingAdmissionPolicyBinding votes-are-personal.countersign.dev is missing. Install
-      this version of Countersign again (docs/recovery.md)'
+      ValidatingAdmissionPolicyBinding votes-are-personal.countersign.dev is missing.
+      Install this version of Countersign again (docs/recovery.md)'
     observedGeneration: 4
     reason: GateBroken
     status: "True"
@@ -175,17 +169,12 @@ status:
   - approvers:
     - alice@example.com
     - bob@example.com
-    authors:
-    - dev@example.com
     color: blue
-    digest: sha256:74a3d25b1b21c275e3d097fb5bffdf0a7bf17723b24978d13ffa9cbe361ba74b
+    digest: sha256:38e560692f347efb39df2e879766c11fa98f460a80420c290c32b65bae551b95
     epoch: 1
     image: countersign.local/demoapp:v1@sha256:2651fdc220a8b073afcdf424a471513f5ba28656db7002557e5b0ed8f6d4d99a
     reason: Promote
-    rules:
-    - shop/qa
-    - shop/security
-    time: "2026-12-26T17:50:03Z"
+    time: "2026-12-27T10:39:36Z"
   observedGeneration: 4
   phase: AwaitingApproval
   replicas: 1
@@ -193,13 +182,10 @@ status:
   selector: countersign.dev/release=shop,countersign.dev/color=blue
   switch:
     epoch: 1
-    patchTime: "2026-12-26T17:50:03.504705Z"
+    patchTime: "2026-12-27T10:39:36.654569Z"
     reason: Promote
-    rules:
-    - shop/qa
-    - shop/security
-    settleTime: "2026-12-26T17:50:03.537386Z"
-    startTime: "2026-12-26T17:50:03.421619Z"
+    settleTime: "2026-12-27T10:39:36.738361Z"
+    startTime: "2026-12-27T10:39:36.509002Z"
     to:
       approvers:
       - alice@example.com
@@ -207,7 +193,7 @@ status:
       authors:
       - dev@example.com
       color: blue
-      digest: sha256:74a3d25b1b21c275e3d097fb5bffdf0a7bf17723b24978d13ffa9cbe361ba74b
+      digest: sha256:38e560692f347efb39df2e879766c11fa98f460a80420c290c32b65bae551b95
       images:
       - countersign.local/demoapp:v1@sha256:2651fdc220a8b073afcdf424a471513f5ba28656db7002557e5b0ed8f6d4d99a
       observationSeconds: 1
@@ -215,38 +201,38 @@ status:
         shop: 5e89480357011975
       progressDeadlineSeconds: 600
       readinessGraceSeconds: 15
-      revisionHash: accffeb7a0c74d13286b0237fc6bd363
+      revisionHash: 29a6abda982836417afc98fb231adb77
       revisionNumber: 1
       scaleDownDelaySeconds: 3600
       services:
       - name: shop
-      specHash: d071381fdb024853eefaaa32e3932d28
+      specHash: 004c91fede2dc1cf7cbcfa22615afad3
       templateHash: sha256:15b0f46936013fc936f446c408606e884bc1bfc089e619fe59ad5163fca872cd
-  uid: a77d32ab-b3f0-42ce-adef-db24236b9380
+  uid: 870a9978-cedb-4f39-99ac-1d2ce483fb84
   votes:
   - counted: true
     decision: approve
     rule: shop/qa
     slot: alice
-    time: "2026-12-26T17:50:05Z"
+    time: "2026-12-27T10:39:42Z"
     user: alice@example.com
     why: it fills a seat of shop/qa
   - counted: true
     decision: approve
     rule: shop/security
     slot: bob
-    time: "2026-12-26T17:50:06Z"
+    time: "2026-12-27T10:39:44Z"
     user: bob@example.com
     why: it fills a seat of shop/security
   waitingFor: the gate to be fixed (GateBroken)
-  writes: 18
+  writes: 19
 ---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   annotations:
     deployment.kubernetes.io/revision: "2"
-  creationTimestamp: "2026-12-26T17:50:02Z"
+  creationTimestamp: "2026-12-27T10:39:33Z"
   generation: 2
   labels:
     countersign.dev/color: blue
@@ -258,13 +244,13 @@ metadata:
     controller: true
     kind: Release
     name: shop
-    uid: a77d32ab-b3f0-42ce-adef-db24236b9380
+    uid: 870a9978-cedb-4f39-99ac-1d2ce483fb84
   - apiVersion: v1
     kind: Namespace
     name: shop
-    uid: bf67f9c2-3da5-4c7f-ba3b-b62c3717d9f2
-  resourceVersion: "506"
-  uid: 90a71541-8b62-49d4-9f42-287d26d552a4
+    uid: 2bae4adb-2daf-49c9-8fd5-3af552792274
+  resourceVersion: "527"
+  uid: c0c220d5-de0d-4dd8-a4cc-71b6b72cd81e
 spec:
   progressDeadlineSeconds: 600
   replicas: 1
@@ -284,14 +270,14 @@ spec:
         countersign.dev/approved-keys: app countersign.dev/color countersign.dev/deployment
           countersign.dev/origin countersign.dev/release countersign.dev/revision
           countersign.dev/routable countersign.dev/written
-        countersign.dev/origin: 718c3b1ef6c6737f726f059777b9530a.d071381fdb024853eefaaa32e3932d28.
-        countersign.dev/written: "1798307402786898"
+        countersign.dev/origin: b3545a6d95cc10eee44cebf791185372
+        countersign.dev/written: "1798367974299136"
       labels:
         app: shop
         countersign.dev/color: blue
         countersign.dev/deployment: shop-blue
         countersign.dev/release: shop
-        countersign.dev/revision: accffeb7a0c74d13286b0237fc6bd363
+        countersign.dev/revision: 29a6abda982836417afc98fb231adb77
         countersign.dev/routable: "true"
     spec:
       containers:
@@ -320,15 +306,15 @@ spec:
 status:
   availableReplicas: 1
   conditions:
-  - lastTransitionTime: "2026-12-26T17:50:02Z"
-    lastUpdateTime: "2026-12-26T17:50:02Z"
+  - lastTransitionTime: "2026-12-27T10:39:33Z"
+    lastUpdateTime: "2026-12-27T10:39:33Z"
     message: Deployment has minimum availability.
     reason: MinimumReplicasAvailable
     status: "True"
     type: Available
-  - lastTransitionTime: "2026-12-26T17:50:02Z"
-    lastUpdateTime: "2026-12-26T17:50:02Z"
-    message: ReplicaSet "shop-blue-5b8c74d549" has successfully progressed.
+  - lastTransitionTime: "2026-12-27T10:39:33Z"
+    lastUpdateTime: "2026-12-27T10:39:34Z"
+    message: ReplicaSet "shop-blue-5c5f646b97" has successfully progressed.
     reason: NewReplicaSetAvailable
     status: "True"
     type: Progressing
@@ -343,7 +329,7 @@ kind: Deployment
 metadata:
   annotations:
     deployment.kubernetes.io/revision: "2"
-  creationTimestamp: "2026-12-26T17:50:04Z"
+  creationTimestamp: "2026-12-27T10:39:38Z"
   generation: 2
   labels:
     countersign.dev/color: green
@@ -355,13 +341,13 @@ metadata:
     controller: true
     kind: Release
     name: shop
-    uid: a77d32ab-b3f0-42ce-adef-db24236b9380
+    uid: 870a9978-cedb-4f39-99ac-1d2ce483fb84
   - apiVersion: v1
     kind: Namespace
     name: shop
-    uid: bf67f9c2-3da5-4c7f-ba3b-b62c3717d9f2
-  resourceVersion: "569"
-  uid: b3de61be-4e74-47a3-9e21-6e25928837e3
+    uid: 2bae4adb-2daf-49c9-8fd5-3af552792274
+  resourceVersion: "594"
+  uid: fcb63e9a-56d1-4501-a62d-65a20f10683a
 spec:
   minReadySeconds: 1
   progressDeadlineSeconds: 600
@@ -382,14 +368,14 @@ spec:
         countersign.dev/approved-keys: app countersign.dev/color countersign.dev/deployment
           countersign.dev/origin countersign.dev/release countersign.dev/revision
           countersign.dev/routable countersign.dev/written
-        countersign.dev/origin: 718c3b1ef6c6737f726f059777b9530a.ad68664e94a0c44e390524f1b5663636.
-        countersign.dev/written: "1798307404789571"
+        countersign.dev/origin: b3545a6d95cc10eee44cebf791185372
+        countersign.dev/written: "1798367979107583"
       labels:
         app: shop
         countersign.dev/color: green
         countersign.dev/deployment: shop-green
         countersign.dev/release: shop
-        countersign.dev/revision: 268e9f6be0e71ef14a06e083d88d938d
+        countersign.dev/revision: 913fb085b1afbba5b26365e0abcfd030
         countersign.dev/routable: "true"
     spec:
       containers:
@@ -418,15 +404,15 @@ spec:
 status:
   availableReplicas: 1
   conditions:
-  - lastTransitionTime: "2026-12-26T17:50:04Z"
-    lastUpdateTime: "2026-12-26T17:50:04Z"
+  - lastTransitionTime: "2026-12-27T10:39:39Z"
+    lastUpdateTime: "2026-12-27T10:39:39Z"
     message: Deployment has minimum availability.
     reason: MinimumReplicasAvailable
     status: "True"
     type: Available
-  - lastTransitionTime: "2026-12-26T17:50:04Z"
-    lastUpdateTime: "2026-12-26T17:50:05Z"
-    message: ReplicaSet "shop-green-6cb587f67d" has successfully progressed.
+  - lastTransitionTime: "2026-12-27T10:39:38Z"
+    lastUpdateTime: "2026-12-27T10:39:40Z"
+    message: ReplicaSet "shop-green-557fd69565" has successfully progressed.
     reason: NewReplicaSetAvailable
     status: "True"
     type: Progressing
@@ -441,18 +427,18 @@ kind: Service
 metadata:
   annotations:
     countersign.dev/epoch: "1"
-  creationTimestamp: "2026-12-26T17:49:56Z"
+  creationTimestamp: "2026-12-27T10:39:19Z"
   labels:
     countersign.dev/release: shop
     countersign.dev/role: active
   name: shop
   namespace: shop
-  resourceVersion: "522"
-  uid: b1236d60-2a5b-4000-85b2-0221010689e0
+  resourceVersion: "543"
+  uid: 80202698-fe85-4315-8ba9-875b9f11e422
 spec:
-  clusterIP: 10.96.251.75
+  clusterIP: 10.96.116.22
   clusterIPs:
-  - 10.96.251.75
+  - 10.96.116.22
   internalTrafficPolicy: Cluster
   ipFamilies:
   - IPv4
@@ -473,18 +459,18 @@ status:
 apiVersion: v1
 kind: Service
 metadata:
-  creationTimestamp: "2026-12-26T17:50:02Z"
+  creationTimestamp: "2026-12-27T10:39:35Z"
   labels:
     countersign.dev/release: shop
     countersign.dev/role: preview
   name: shop-preview
   namespace: shop
-  resourceVersion: "571"
-  uid: 4c03dde5-6da4-47de-9a65-3bfcd35703ab
+  resourceVersion: "596"
+  uid: 4bf91bc3-fedd-4e16-b04c-d49699b01f53
 spec:
-  clusterIP: 10.96.251.205
+  clusterIP: 10.96.11.115
   clusterIPs:
-  - 10.96.251.205
+  - 10.96.11.115
   internalTrafficPolicy: Cluster
   ipFamilies:
   - IPv4
@@ -501,3 +487,160 @@ spec:
   type: ClusterIP
 status:
   loadBalancer: {}
+---
+apiVersion: apps/v1
+data:
+  cluster: 1aa9c00b-2391-4883-8e1f-290cd396a8ff
+  images:
+  - countersign.local/demoapp:v1@sha256:2651fdc220a8b073afcdf424a471513f5ba28656db7002557e5b0ed8f6d4d99a
+  kind: countersign.dev/revision/v1
+  name: shop
+  namespace: shop
+  number: "1"
+  services:
+  - name: shop
+    ports:
+    - name: http
+      port: 80
+      protocol: TCP
+      targetPort: 8080
+  spec:
+    observationSeconds: 1
+    progressDeadlineSeconds: 600
+    readinessGraceSeconds: 15
+    scaleDownDelaySeconds: 3600
+    services:
+    - name: shop
+  specHash: 004c91fede2dc1cf7cbcfa22615afad3
+  uid: 870a9978-cedb-4f39-99ac-1d2ce483fb84
+  workloads:
+  - kind: BlueGreen
+    name: ""
+    template:
+      metadata:
+        labels:
+          app: shop
+      spec:
+        containers:
+        - image: countersign.local/demoapp:v1@sha256:2651fdc220a8b073afcdf424a471513f5ba28656db7002557e5b0ed8f6d4d99a
+          imagePullPolicy: IfNotPresent
+          name: app
+          ports:
+          - containerPort: 8080
+            name: http
+            protocol: TCP
+          readinessProbe:
+            failureThreshold: 3
+            periodSeconds: 10
+            successThreshold: 1
+            tcpSocket:
+              port: http
+            timeoutSeconds: 1
+          resources: {}
+          terminationMessagePath: /dev/termination-log
+          terminationMessagePolicy: File
+        dnsPolicy: ClusterFirst
+        restartPolicy: Always
+        schedulerName: default-scheduler
+        securityContext: {}
+        terminationGracePeriodSeconds: 30
+kind: ControllerRevision
+metadata:
+  creationTimestamp: "2026-12-27T10:39:34Z"
+  labels:
+    countersign.dev/release: shop
+    countersign.dev/revision: 29a6abda982836417afc98fb231adb77
+  name: shop.countersign-revision-38e560692f347efb39df2e879766c11f
+  namespace: shop
+  ownerReferences:
+  - apiVersion: countersign.dev/v1alpha1
+    controller: true
+    kind: Release
+    name: shop
+    uid: 870a9978-cedb-4f39-99ac-1d2ce483fb84
+  - apiVersion: v1
+    kind: Namespace
+    name: shop
+    uid: 2bae4adb-2daf-49c9-8fd5-3af552792274
+  resourceVersion: "504"
+  uid: c131b984-f1cf-4d3b-99b2-e8a7bd1eb5a1
+revision: 1
+---
+apiVersion: apps/v1
+data:
+  cluster: 1aa9c00b-2391-4883-8e1f-290cd396a8ff
+  images:
+  - countersign.local/demoapp:v2@sha256:777545c885ed48354a7efd9921232917d4f5e67d11c860950e4075fd8c73b306
+  kind: countersign.dev/revision/v1
+  name: shop
+  namespace: shop
+  number: "2"
+  services:
+  - name: shop
+    ports:
+    - name: http
+      port: 80
+      protocol: TCP
+      targetPort: 8080
+  spec:
+    minReadySeconds: 1
+    observationSeconds: 300
+    progressDeadlineSeconds: 600
+    readinessGraceSeconds: 15
+    scaleDownDelaySeconds: 3600
+    services:
+    - name: shop
+  specHash: 23391d29db92a0a4587cca17dbbc2041
+  uid: 870a9978-cedb-4f39-99ac-1d2ce483fb84
+  workloads:
+  - kind: BlueGreen
+    name: ""
+    template:
+      metadata:
+        labels:
+          app: shop
+      spec:
+        containers:
+        - image: countersign.local/demoapp:v2@sha256:777545c885ed48354a7efd9921232917d4f5e67d11c860950e4075fd8c73b306
+          imagePullPolicy: IfNotPresent
+          name: app
+          ports:
+          - containerPort: 8080
+            name: http
+            protocol: TCP
+          readinessProbe:
+            failureThreshold: 3
+            periodSeconds: 10
+            successThreshold: 1
+            tcpSocket:
+              port: http
+            timeoutSeconds: 1
+          resources: {}
+          terminationMessagePath: /dev/termination-log
+          terminationMessagePolicy: File
+        dnsPolicy: ClusterFirst
+        restartPolicy: Always
+        schedulerName: default-scheduler
+        securityContext: {}
+        terminationGracePeriodSeconds: 30
+kind: ControllerRevision
+metadata:
+  creationTimestamp: "2026-12-27T10:39:39Z"
+  labels:
+    countersign.dev/release: shop
+    countersign.dev/revision: 913fb085b1afbba5b26365e0abcfd030
+  name: shop.countersign-revision-f8d0aa6a54e7847f55eaf4ef746919df
+  namespace: shop
+  ownerReferences:
+  - apiVersion: countersign.dev/v1alpha1
+    controller: true
+    kind: Release
+    name: shop
+    uid: 870a9978-cedb-4f39-99ac-1d2ce483fb84
+  - apiVersion: v1
+    kind: Namespace
+    name: shop
+    uid: 2bae4adb-2daf-49c9-8fd5-3af552792274
+  resourceVersion: "569"
+  uid: f14c4257-5828-4c9f-a02f-72f94378f525
+revision: 2

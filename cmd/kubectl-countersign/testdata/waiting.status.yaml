@@ -1,28 +1,28 @@
 approvals: 1/2
 because: 'shop/security needs 1 more approval, from a member of security. To approve:
-  kubectl annotate release shop -n shop --overwrite approvals.countersign.dev/YOUR-NAME=sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c'
+  kubectl annotate release shop -n shop --overwrite approvals.countersign.dev/YOUR-NAME=sha256:f8d0aa6a54e7847f55eaf4ef746919dfdbc432c94c87cdb44200023934409721'
 candidate:
   authors:
   - dev@example.com
-  digest: sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c
+  digest: sha256:f8d0aa6a54e7847f55eaf4ef746919dfdbc432c94c87cdb44200023934409721
   tested: true
 colors:
-- about: epoch 1, since 2026-12-26 17:50:03 UTC
+- about: epoch 1, since 2026-12-27 10:39:36 UTC
   authors:
   - dev@example.com
   color: blue
-  digest: sha256:74a3d25b1b21c275e3d097fb5bffdf0a7bf17723b24978d13ffa9cbe361ba74b
+  digest: sha256:38e560692f347efb39df2e879766c11fa98f460a80420c290c32b65bae551b95
   ready: 1
   replicas: 1
   revisionNumber: 1
   role: active
   services:
   - shop
-- about: since 2026-12-26 17:50:04 UTC
+- about: since 2026-12-27 10:39:38 UTC
   authors:
   - dev@example.com
   color: green
-  digest: sha256:774565bf3b73593877cafeb53704f38ac4412306013cd49c571c132fb601c21c
+  digest: sha256:f8d0aa6a54e7847f55eaf4ef746919dfdbc432c94c87cdb44200023934409721
   ready: 1
   replicas: 1
   revisionNumber: 2
@@ -47,13 +47,13 @@ votes:
   decision: approve
   rule: shop/qa
   slot: alice
-  time: "2026-12-26T17:50:05Z"
+  time: "2026-12-27T10:39:40Z"
   user: alice@example.com
   why: it fills a seat of shop/qa
 - counted: false
   decision: approve
   slot: bob
-  time: "2026-12-26T17:50:03Z"
+  time: "2026-12-27T10:39:36Z"
   user: bob@example.com
   why: The vote helped to promote the active revision (epoch 1). The current candidate
     needs new votes

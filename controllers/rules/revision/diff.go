@@ -103,7 +103,9 @@ func (r *Revision) sections(data ConfigMaps) (names []string, all map[string]any
 	for _, s := range r.Services {
 		add("Service "+s.Name, without(s, "name", "portsHash"))
 	}
-	add(checks, inline(map[string]any{checks: rest["checks"]}, checks))
+	if r.Spec.Checks != nil {
+		add(checks, without(r.Spec.Checks))
+	}
 	for _, c := range r.Config {
 		fields := without(c, "kind", "name", "copy")
 		if m := data[c.Hash]; m != nil {

@@ -335,14 +335,24 @@ rules:
   - id: sec/38
     attacker: operator
     attack: shows approvers another spec than the digest covers
-    outcome: approvers can compute the digest themselves
-    defense: controllers/rules/digest, with golden tests
-    residual: approvers may not check it
+    outcome: the plugin and the pages show only content whose hash is the digest
+    defense: controllers/rules/revision, cmd/client/session
+    residual: approvers may vote with kubectl annotate, without reading the diff
+  - id: sec/780
+    attacker: author
+    attack: applies a harmless spec that cannot get a digest while approvers read the diff, and then restores the earlier spec
+    outcome: the diff shows the stored revision of the digest, and says that the spec is newer
+    defense: cmd/client/view
+  - id: sec/781
+    attacker: author
+    attack: changes a ConfigMap that only the Pods before an adoption use, and rolls back to them after the first promotion
+    outcome: the first diff shows the whole rollback target, with the data of each ConfigMap
+    defense: controllers/rules/revision
   - id: sec/91
     attacker: author
     attack: hides a change from kubectl countersign diff behind the name of a copied ConfigMap
     outcome: the command replaces the name of a copy only where the template refers to a ConfigMap
-    defense: cmd/client/view
+    defense: controllers/rules/revision
   - id: sec/173
     attacker: author
     attack: changes the order of init containers or the binary data of a ConfigMap, which the plugin does not show to approvers

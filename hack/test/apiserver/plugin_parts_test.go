@@ -6,6 +6,9 @@ package apiserver
 import (
 	"strings"
 	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
 // partsForPlugin is a Release without Services, and the Deployment and the CronJob that it names.
@@ -60,4 +63,57 @@ func TestPluginShowsParts(t *testing.T) {
 	apply(strings.NewReplacer("VERSION", "v2", "SCHEDULE", "0 0 2 1 *", "STEPS", migrate).Replace(partsForPlugin))
 	p.says(t, "dev", true, words("wait shop --for tested --timeout 2m"))
 	p.says(t, "alice", true, words("diff shop"), "demoapp:v1 -> countersign.local/demoapp:v2", "schedule: 0 0 1 1 * -> 0 0 2 1 *", "Step migrate will run", "Digest verified")
+}
+
+// reading makes the first container of a Release read a ConfigMap.
+func reading(configMap string, o *unstructured.Unstructured) *unstructured.Unstructured {
+	containers, _, _ := unstructured.NestedSlice(o.Object, "spec", "template", "spec", "containers")
+	containers[0].(fieldsOf)["envFrom"] = []any{fieldsOf{"configMapRef": fieldsOf{"name": configMap}}}
+	set("spec.template.spec.containers", containers)(o)
+	return o
+}
+
+// The operator keeps the digest while a newer spec has a problem. The author can restore the earlier spec after people have read the diff.
+func TestDiffShowsTheStepsOfItsDigest(t *testing.T) {
+	together(t)
+	p := buildPlugin(t, openShop(t))
+	step := func(name string) func(*unstructured.Unstructured) {
+		pod := fieldsOf{"spec": fieldsOf{"containers": []any{fieldsOf{"name": "step", "image": "registry/" + name + ":v1"}}}}
+		return set("spec.steps", []any{fieldsOf{"name": name, "job": fieldsOf{"template": pod}}})
+	}
+	p.mustApply(t, "dev", p.manifest(t, "v1", step("dangerous")))
+	digest := p.awaitTested(t)
+	p.mustApply(t, "dev", reading("missing", p.manifest(t, "v1", step("harmless"), set("spec.services", []any{fieldsOf{"name": "shop"}, fieldsOf{"name": "metrics"}}))))
+	p.await(t, "the operator has seen the spec", func(r *v1alpha1.Release) bool { return r.Status.ObservedGeneration == r.Generation })
+	out := p.says(t, "alice", true, words("diff shop"), digest, "The spec is newer than this digest", "Step dangerous will run", "registry/dangerous:v1")
+	if out += p.says(t, "alice", true, words("status shop")); strings.Contains(out, "harmless") {
+		t.Errorf("the plugin shows a step of the newer spec:\n%s", out)
+	}
+	p.says(t, "alice", false, words("approve shop --digest "+digest), "is newer than the digest")
+	p.says(t, "bob", true, words("reject shop --digest "+digest), "rejected")
+}
+
+// The first approval makes the old Pods the rollback target, also with a ConfigMap that only they use.
+func TestDiffShowsWhatRanBeforeAnAdoption(t *testing.T) {
+	together(t)
+	p := buildPlugin(t, openShop(t))
+	p.allow(t, p.namespace, "edit", email("dev"))
+	deployment := func(like *unstructured.Unstructured) {
+		template, _, _ := unstructured.NestedMap(like.Object, "spec", "template")
+		o := object(t, strings.ReplaceAll(referencedText, "NAME", "shop, namespace: "+p.namespace))
+		set("spec.template", template)(o)
+		p.mustApply(t, "dev", o)
+	}
+	p.install(t, []*unstructured.Unstructured{
+		object(t, "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: legacy, namespace: "+p.namespace+"}\ndata: {VERSION: never-seen}"),
+		object(t, "apiVersion: v1\nkind: Service\nmetadata: {name: shop, namespace: "+p.namespace+"}\nspec: {selector: {app: shop}, ports: [{name: http, port: 80, targetPort: 8080}]}"),
+	})
+	deployment(reading("legacy", p.manifest(t, "v1")))
+	release := p.manifest(t, "v1")
+	all(drop("spec.template"), drop("spec.replicas"), set("spec.workloadRef", fieldsOf{"name": "shop"}))(release)
+	p.mustApply(t, "dev", release)
+	first := p.awaitTested(t)
+	deployment(p.manifest(t, "v2"))
+	p.awaitNewDigest(t, first)
+	p.says(t, "alice", true, words("diff shop"), "demoapp:v1 -> countersign.local/demoapp:v2", "Rollback target: ConfigMap legacy\n  + data.VERSION: never-seen", "Digest verified")
 }

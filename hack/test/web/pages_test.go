@@ -38,7 +38,7 @@ func TestBobApproves(t *testing.T) {
 
 	b.click(".row a")
 	b.shows("It waits for you: prod/security", "Digest verified", "Yours is the last approval",
-		"Try the candidate at preview.example.com", "CHG-481", "Service shop, Checks", "1/1 Pods ready", "bob@example.com approves revision 3")
+		"Try the candidate at preview.example.com", "CHG-481", "Service shop", "1/1 Pods ready", "bob@example.com approves revision 3")
 	b.inspect("release")
 	if n := b.weight(); n > 30_000 {
 		t.Errorf("the page has %d bytes", n)

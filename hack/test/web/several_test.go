@@ -28,7 +28,7 @@ func TestSeveralWithoutJavaScript(t *testing.T) {
 	scripts(false)
 	b.click("#several")
 	b.shows("Decide on 2 releases", "Changes of several/")
-	if n := strings.Count(b.text(), "demoapp:v1"); n != 1 {
+	if n := strings.Count(b.text(), "spec.containers[app].image\n"); n != 1 {
 		t.Errorf("the page shows the image %d times", n)
 	}
 	b.click("#approve")
