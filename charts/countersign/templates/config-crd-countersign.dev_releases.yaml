@@ -1635,6 +1635,12 @@ spec:
                   1/2.
                 maxLength: 16
                 type: string
+              arrived:
+                description: |-
+                  arrived is the digest of the revision that the objects in the workloadRefs ran when the Release
+                  arrived. Unset if they ran nothing, and after the first promotion.
+                maxLength: 71
+                type: string
               candidate:
                 description: candidate is the newest revision, if it differs from
                   the active one.

@@ -12,6 +12,8 @@
 # A kubelet reads an immutable object only once, and finds it by its name. So only the operator can
 # create objects with .countersign-copy in their name, as the names of copies have.
 #
+# The same holds for the ControllerRevisions that store the revisions. Their names have .countersign-revision.
+#
 # The webhook records who changes other ConfigMaps and Secrets, with one signed entry for each change.
 # Everybody who can connect to it can get such entries. So people can add only one entry, which has to
 # have their own name.
@@ -29,9 +31,17 @@ spec:
       operations: [CREATE, UPDATE, DELETE]
       resources: [configmaps, secrets]
       scope: Namespaced
+    - apiGroups: [apps]
+      apiVersions: ["*"]
+      operations: [CREATE, UPDATE, DELETE]
+      resources: [controllerrevisions]
+      scope: Namespaced
   matchConditions:
+  # A DaemonSet copies its labels to its own ControllerRevisions, so only the name counts for these.
   - name: is-guarded
     expression: >-
+      request.resource.resource == 'controllerrevisions' ? [object, oldObject].exists(o, o != null &&
+      (o.metadata.?name.orValue('') + o.metadata.?generateName.orValue('')).contains('.countersign-revision')) :
       request.operation == 'CREATE' && (object.metadata.?name.orValue('') + object.metadata.?generateName.orValue('')).contains('.countersign-copy') ||
       [object, oldObject].exists(o, o != null && has(o.metadata.labels) && 'countersign.dev/release' in o.metadata.labels) ||
       object != null && has(object.metadata.annotations) && 'receipts.countersign.dev/config-authors' in object.metadata.annotations
@@ -89,6 +99,12 @@ spec:
     expression: >-
       variables.keepsMetadata && ['data', 'binaryData', 'immutable'].all(k, dyn(object)[?k] == dyn(oldObject)[?k])
   validations:
+  - expression: >-
+      request.resource.resource != 'controllerrevisions' || request.userInfo.username == variables.operator ||
+      request.operation != 'CREATE' && variables.controllers.exists(c, c == request.userInfo.username) || variables.harmless
+    messageExpression: >-
+      'You cannot ' + request.operation.lowerAscii() + ' ControllerRevision ' + variables.name + ', because Countersign ' +
+      'stores revisions under such names: the operator deletes each one when its Release no longer needs it'
   - expression: >-
       request.operation != 'CREATE' || request.userInfo.username == variables.operator ||
       !variables.newName.contains('.countersign-copy')

@@ -134,11 +134,11 @@ spec:
     expression: variables.status.?active.?restart.?number.orValue(0)
   - name: irreversible
     expression: variables.status.?active.?irreversible.orValue(false)
-  # A rollback is possible if a color still runs the previous revision, or a ControllerRevision stores it.
+  # A rollback is possible if a color still runs the previous revision, or the operator can start it again.
   # Older revisions must pass the gate again.
   - name: rollbackToPrevious
     expression: >-
-      variables.active != '' && (variables.status.?previous.hasValue() || variables.status.active.?replacedHash.hasValue())
+      variables.active != '' && (variables.status.?previous.hasValue() || variables.status.active.?retired.hasValue())
       ? [(variables.irreversible ? 'irreversible:' : '') + variables.active] : []
   - name: undoable
     expression: variables.status.?rolledBack.?undoDeadline.hasValue()

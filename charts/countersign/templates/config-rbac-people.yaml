@@ -37,18 +37,16 @@ rules:
 - apiGroups: [countersign.dev]
   resources: [releases]
   verbs: [get, list, watch, patch]
-# Approvers compare the candidate with the active revision, and compute its digest. They read no Secrets.
+# Approvers read the stored revisions, and the copies of their ConfigMaps. Deployments and Services show them
+# which Pods have the traffic. They read no Secrets.
 - apiGroups: [apps]
   resources: [deployments, controllerrevisions]
-  verbs: [get]
-- apiGroups: [batch]
-  resources: [cronjobs]
   verbs: [get]
 - apiGroups: [""]
   resources: [services, configmaps]
   verbs: [get]
 - apiGroups: [countersign.dev]
-  resources: [approvalpolicies, checktemplates]
+  resources: [approvalpolicies]
   verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
