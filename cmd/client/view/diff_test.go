@@ -99,14 +99,16 @@ func TestDiffShowsEachPartAndStep(t *testing.T) {
 
 // The operator keeps the digest while a newer spec has a problem. Its author can then restore the earlier spec.
 func TestNothingShowsTheStepsOfANewerSpec(t *testing.T) {
-	w := application(nil)
-	w.Release.Spec.Steps, w.Release.Spec.Irreversible = []v1alpha1.Step{stepOf("harmless", "harmless")}, true
-	w.Release.Spec.Services, w.Release.Spec.Template = []v1alpha1.ServiceRef{{Name: "metrics"}}, podOf("harmless")
-	text := DiffOf(w).Text(Style{})
-	contains(t, text, "The spec is newer than this digest", "Steps migrate, seed will run", "Step seed\n  ~ template.spec.containers[app].image: app@"+one+" -> app@"+two)
-	lacks(t, text, "harmless", "metrics", "irreversible")
-	w.Revisions = nil // as in a list
-	lacks(t, ReportOf(w).Text(Style{})+fmt.Sprint(SummaryOf(w)), "harmless")
+	t.Run("sec/780", func(t *testing.T) {
+		w := application(nil)
+		w.Release.Spec.Steps, w.Release.Spec.Irreversible = []v1alpha1.Step{stepOf("harmless", "harmless")}, true
+		w.Release.Spec.Services, w.Release.Spec.Template = []v1alpha1.ServiceRef{{Name: "metrics"}}, podOf("harmless")
+		text := DiffOf(w).Text(Style{})
+		contains(t, text, "The spec is newer than this digest", "Steps migrate, seed will run", "Step seed\n  ~ template.spec.containers[app].image: app@"+one+" -> app@"+two)
+		lacks(t, text, "harmless", "metrics", "irreversible")
+		w.Revisions = nil // as in a list
+		lacks(t, ReportOf(w).Text(Style{})+fmt.Sprint(SummaryOf(w)), "harmless")
+	})
 }
 
 func TestDiffSaysWhatItCannotShow(t *testing.T) {
@@ -136,14 +138,16 @@ func TestDiffSaysWhatItCannotShow(t *testing.T) {
 }
 
 func TestDiffShowsTheConfigMapsOfAnAdoption(t *testing.T) {
-	var legacy v1alpha1.ConfigCopy
-	w := application(func(w *World, r *revision.Revision) {
-		legacy = w.copyOf("legacy", "never-seen")
-		w.status().Active, r.Adopted = nil, &revision.Revision{Config: []v1alpha1.ConfigCopy{legacy}}
+	t.Run("sec/781", func(t *testing.T) {
+		var legacy v1alpha1.ConfigCopy
+		w := application(func(w *World, r *revision.Revision) {
+			legacy = w.copyOf("legacy", "never-seen")
+			w.status().Active, r.Adopted = nil, &revision.Revision{Config: []v1alpha1.ConfigCopy{legacy}}
+		})
+		contains(t, DiffOf(w).Text(Style{}), "the rollback target", "Rollback target: ConfigMap legacy\n  + data.level: never-seen", Verified)
+		delete(w.ConfigMaps, legacy.Hash)
+		contains(t, DiffOf(w).Unseen, "ConfigMap legacy")
 	})
-	contains(t, DiffOf(w).Text(Style{}), "the rollback target", "Rollback target: ConfigMap legacy\n  + data.level: never-seen", Verified)
-	delete(w.ConfigMaps, legacy.Hash)
-	contains(t, DiffOf(w).Unseen, "ConfigMap legacy")
 }
 
 func TestDiffWarns(t *testing.T) {
