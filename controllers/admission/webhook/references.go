@@ -102,12 +102,12 @@ func (w *Webhook) checkParts(ctx context.Context, r *request) error {
 			return err
 		}
 	}
-	var before []v1alpha1.PartContent
+	var before []v1alpha1.Workload
 	if r.old != nil {
 		before = partsOf(r.old.Spec)
 	}
 	for _, part := range partsOf(r.new.Spec) {
-		if slices.ContainsFunc(before, func(was v1alpha1.PartContent) bool { return was.Kind == part.Kind && was.Name == part.Name }) {
+		if slices.ContainsFunc(before, func(was v1alpha1.Workload) bool { return was.Kind == part.Kind && was.Name == part.Name }) {
 			continue
 		}
 		kind, name := part.Kind.ObjectKind(), v1alpha1.PartName(r.new.Name, part.Name)
@@ -123,7 +123,7 @@ func (w *Webhook) checkParts(ctx context.Context, r *request) error {
 }
 
 // partsOf returns the parts of a spec, with the main worker of a Release without Services.
-func partsOf(spec v1alpha1.ReleaseSpec) []v1alpha1.PartContent {
+func partsOf(spec v1alpha1.ReleaseSpec) []v1alpha1.Workload {
 	spec.MainAsWorker()
 	return spec.Parts()
 }
@@ -139,7 +139,7 @@ func (w *Webhook) checkReference(ctx context.Context, r *request, ref v1alpha1.R
 	if missing {
 		r.warn("%s %s in %s does not exist. Release %s waits for it", ref.Kind, ref.Name, ref.Field(), r.new.Name)
 	}
-	if c, is := o.(*batchv1.CronJob); is && c.Status.LastScheduleTime != nil && !ptr.Deref(c.Spec.Suspend, false) {
+	if c, is := o.(*batchv1.CronJob); is && c.Status.LastScheduleTime != nil && r.old != nil && r.old.Status.Active != nil && !ptr.Deref(c.Spec.Suspend, false) {
 		r.warn("The operator suspends CronJob %s now. It misses its runs until its first promotion", ref.Name)
 	}
 	return nil

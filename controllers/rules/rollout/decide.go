@@ -72,6 +72,9 @@ func restore(w *world.World) effect.Decision {
 	}
 	flow := traffic.Recorded(w)
 	active := serving.Restore(flow)
+	if active.Move == nil && active.First(effect.Blocker) == nil { // it stores the revision, and tools would take any report of that for a failure
+		return effect.Decision{Status: w.Release.Status, Actions: active.Later, WakeAt: w.Now.Add(world.PollInterval)}
+	}
 	cand := candidate.Recorded(flow, active)
 	cand.Status, cand.Checks = nil, nil // the operator has seen the Release before its other objects
 	flow = traffic.Move(flow, active.Routes(), active.Move, time.Time{})

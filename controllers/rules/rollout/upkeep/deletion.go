@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/serving"
@@ -89,7 +90,7 @@ func (u *Result) cleanUp() {
 		u.Do(effect.EndSource(source, u.serving.Active))
 	}
 	u.deleteJobs()
-	u.leaveRecords(owners)
+	u.leaveRevisions(owners)
 	if !waits {
 		u.Do(effect.RemoveFinalizer{})
 	}
@@ -110,22 +111,18 @@ func (u *Result) routed(svc world.Service) bool {
 	return svc.Owner == u.Release.Name && (svc.Color == v1alpha1.Blue || svc.Color == v1alpha1.Green || svc.Both)
 }
 
-// leaveRecords gives the ControllerRevisions of the active revision to its Deployments, so that a Release that returns
-// finds them. It deletes the others.
-func (u *Result) leaveRecords(owners []effect.Ref) {
-	a := u.serving.Active
-	leave := func(name, uid string, needed bool) {
-		if ref := (effect.Ref{Kind: effect.ControllerRevision, Name: name, UID: uid}); needed && len(owners) > 0 {
+// leaveRevisions gives the stored revision that runs to its Deployments, so that a Release that returns finds it. It
+// deletes the others. Without an active revision, the Release has only those that an earlier one has left.
+func (u *Result) leaveRevisions(owners []effect.Ref) {
+	a, sw := u.serving.Active, u.traffic.InFlight()
+	for _, o := range u.Revisions {
+		ref := effect.Ref{Kind: effect.ControllerRevision, Name: o.Name, UID: o.UID}
+		stores := func(digest string) bool { return o.Name == revision.ObjectName(u.Release.Name, digest) }
+		if len(owners) > 0 && (a == nil || stores(a.Digest) || sw != nil && stores(sw.To.Digest)) {
 			u.Do(effect.Orphan{Ref: ref, Owners: owners, Guarded: true})
 		} else {
 			u.Do(effect.Delete{Ref: ref})
 		}
-	}
-	for _, r := range u.PartRecords {
-		leave(r.Name, r.UID, a == nil || slices.ContainsFunc(a.Parts, func(p v1alpha1.Part) bool { return r.Name == v1alpha1.PartRecordName(u.Release.Name, p.Hash) }))
-	}
-	for _, r := range u.Records {
-		leave(r.Name, r.UID, a != nil && r.Name == world.RecordName(u.Release.Name, a.StoredHash))
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/restart"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 	corev1 "k8s.io/api/core/v1"
@@ -65,13 +66,17 @@ type AdoptedDeployment struct {
 	Workload
 	// PodTemplateHash is the label pod-template-hash of its Pods. Template does not have that label.
 	PodTemplateHash string
-	// Config are the copies of ConfigMaps and Secrets for a copy of these Pods. Missing says
-	// which cannot be copied.
-	Config  []v1alpha1.ConfigCopy
+	// Stranger names another workload with Pods that a Service of the Release selects too, or is empty.
+	Stranger string
+}
+
+// Arrived is the revision that ran when the Release arrived. Its Images are those that the old Pods report.
+type Arrived struct {
+	revision.Revision
+	// Missing says which of its ConfigMaps and Secrets the operator cannot copy.
 	Missing []string
-	// Images are the tags of Template with the digests that its Pods run. The operator reads them only if it may start no Pod
-	// to find that out.
-	Images []string
+	// Pruned are the copies whose original somebody has deleted, and that the spec no longer uses.
+	Pruned []v1alpha1.ConfigCopy
 }
 
 // Pod is one Pod of a color.
@@ -88,7 +93,7 @@ type Pod struct {
 	Unplaced bool
 	// StartTime is since when its containers run, if it has not become ready yet. Zero otherwise.
 	StartTime time.Time
-	// Crashes is how often a container of a worker has ended, if it last ended with an error. RestartTime is since when it runs again.
+	// Crashes is how often a container has ended, if it last ended with an error. RestartTime is since when it runs again.
 	Crashes     int32
 	RestartTime time.Time
 	// Trouble is why it is not ready, or empty if unknown.
@@ -170,14 +175,8 @@ func (w *World) IdleColor(active *v1alpha1.ActiveStatus, c *v1alpha1.CandidateSt
 
 // Cause says why Pods of a color are not available, after a colon. It is empty if that is unknown.
 func (w *World) Cause(c v1alpha1.Color) string {
-	workload := w.Workload(c)
-	for _, pod := range workload.Pods {
-		if pod.Trouble != "" && pod.RevisionHash == workload.RevisionHash {
-			return ": " + text.Clip(pod.Trouble, 384)
-		}
-	}
-	if workload.Trouble != "" {
-		return ": Kubernetes cannot create them: " + text.Clip(workload.Trouble, 384)
+	if trouble := w.Health(w.Workload(c), 0, w.Now).Trouble; trouble != "" {
+		return ": " + text.Clip(trouble, 384)
 	}
 	return ""
 }
