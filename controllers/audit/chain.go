@@ -292,7 +292,9 @@ func summary(r *record.Record) string {
 	switch {
 	case r.Switch != nil && r.Switch.Canceled:
 		text = "Canceled " + string(r.Switch.Reason)
-	case r.Switch != nil && r.Type == record.TypeSwitch:
+	case r.Type == record.TypeStart:
+		text = "Start"
+	case r.Switch != nil:
 		text = string(r.Switch.Reason)
 	case r.Control != nil:
 		text = strings.TrimSpace(string(r.Control.Kind) + " " + r.Control.Name)

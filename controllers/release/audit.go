@@ -44,6 +44,9 @@ const (
 type ledger struct {
 	mu     sync.Mutex
 	stored evidence.Stored
+	// start is the record of a start that the operator could not store. It tries again in the background, because each try
+	// of a reconcile would keep a rollback waiting.
+	start *record.Record
 	// busy is true while the operator stores records in the background.
 	busy bool
 	// failure is the last error. failures counts those in a row, from firstFailure to lastFailure.
@@ -58,6 +61,12 @@ func (r *Reconciler) readAudit(w *world.World) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	w.Audit = l.stored.Audit(&w.Release)
+	if l.start != nil && slices.Contains(l.stored, l.start.ID) {
+		l.start = nil
+	}
+	if l.start != nil {
+		w.Audit.StartFailed, w.Audit.Behind = true, true
+	}
 	if w.Audit.Failure = l.failure; r.Audit != nil {
 		w.Audit.Full = r.Audit.Full()
 	}
@@ -75,6 +84,9 @@ func (r *Reconciler) appendNow(ctx context.Context, rel *v1alpha1.Release, a eff
 	if err == nil {
 		return nil
 	}
+	if last := a.Records[len(a.Records)-1]; last.Type == record.TypeStart {
+		l.retry(&last)
+	}
 	if rel.DeletionTimestamp != nil && l.hopeless() {
 		log.FromContext(ctx).Error(err, "The deletion of the Release continues without its audit record")
 		return nil
@@ -83,6 +95,12 @@ func (r *Reconciler) appendNow(ctx context.Context, rel *v1alpha1.Release, a eff
 		return err
 	}
 	return errors.New(err.Error()) // it is no conflict, so the operator backs off
+}
+
+func (l *ledger) retry(start *record.Record) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.start = start
 }
 
 func (l *ledger) hopeless() bool {
@@ -124,8 +142,11 @@ func (l *ledger) claim(st *v1alpha1.ReleaseStatus, now time.Time) (missing []rec
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	missing, retry = l.stored.Missing(st), l.lastFailure.Add(appendDelay)
+	if l.start != nil {
+		missing = append(missing, *l.start)
+	}
 	switch {
-	case l.busy || len(st.Unrecorded) == 0:
+	case l.busy || len(st.Unrecorded)+len(missing) == 0:
 		return nil, time.Time{}
 	case len(missing) == 0: // the next decision removes them from the status
 		return nil, now

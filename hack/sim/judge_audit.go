@@ -13,6 +13,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/audit"
 	audited "github.com/countersign/countersign/controllers/rules/record"
+	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 )
@@ -25,8 +26,8 @@ type archive struct {
 	// switches are the first records of switches in their order, and canceled has those that were revoked.
 	switches []*audited.Record
 	canceled map[switchID]bool
-	// stepped has the digests with a record of their steps.
-	stepped map[string]bool
+	// started has the starts that have a record.
+	started map[startID]bool
 	// failures counts the records in a row that an operator could not store.
 	failures int
 }
@@ -34,6 +35,11 @@ type archive struct {
 type switchID struct {
 	uid   string
 	epoch int64
+}
+
+type startID struct {
+	digest string
+	reason v1alpha1.SwitchReason
 }
 
 // countedChain is the real chain on the model's API server.
@@ -86,9 +92,14 @@ func (o *oracle) onRecord(r record) {
 		}
 	case *batchv1.Job:
 		before, _ := r.before.(*batchv1.Job)
-		if digest := after.Annotations[v1alpha1.DigestAnnotation]; isOperator(r.actor) && isStep(after) && before != nil && suspended(before) && !suspended(after) && !o.archive.stepped[digest] {
-			o.sim.violate("I22", "step %s starts without a record", after.Name)
+		if digest := after.Annotations[v1alpha1.DigestAnnotation]; isOperator(r.actor) && isStep(after) && before != nil && suspended(before) && !suspended(after) {
+			if !o.archive.started[startID{digest, v1alpha1.SwitchPromote}] && !o.archive.started[startID{digest, v1alpha1.SwitchBreakGlass}] {
+				o.sim.violate("I22", "step %s starts without a record", after.Name)
+			}
+			o.startRecorded(r.actor, digest, "step "+after.Name)
 		}
+	case *appsv1.Deployment:
+		o.undoRecorded(r, after)
 	case *v1alpha1.Release:
 		if st := after.Status; len(st.Unrecorded) > 8 {
 			o.sim.violate("I22", "%d records wait in the status", len(st.Unrecorded))
@@ -103,6 +114,32 @@ func (o *oracle) onRecord(r record) {
 		if rel != nil && isOperator(r.actor) && rel.Status.Active != nil && !o.archive.seen[string(rel.UID)+"/deletion"] && o.archive.failures < 4 {
 			o.sim.violate("I22", "the Release is deleted without a record")
 		}
+	}
+}
+
+// startRecorded checks I22 for code that starts behind the gate. If the votes do not allow that, break-glass or an undo has a record.
+func (o *oracle) startRecorded(actor, digest, what string) {
+	by := o.sim.operatorNamed(actor)
+	q := question{policies: by.policies, digest: digest, at: by.readAt, votes: by.run.votes, authors: by.run.authors}
+	switch {
+	case q.unmet() == "":
+	case o.archive.started[startID{digest, v1alpha1.SwitchBreakGlass}], o.archive.started[startID{digest, v1alpha1.SwitchUndo}]:
+		o.sim.seen.add("starts without votes recorded")
+	default:
+		o.sim.violate("I22", "%s starts without votes, and without a record", what)
+	}
+}
+
+// undoRecorded checks I22: under each policy, a revision that was rolled back gets Pods only after the record of its undo.
+func (o *oracle) undoRecorded(r record, now *appsv1.Deployment) {
+	was, _ := r.before.(*appsv1.Deployment)
+	if !isOperator(r.actor) || *now.Spec.Replicas == 0 || was != nil && *now.Spec.Replicas <= *was.Spec.Replicas {
+		return
+	}
+	st := &o.sim.operatorNamed(r.actor).run.read.Status
+	if back := st.RolledBack; back != nil && st.Candidate != nil && st.Candidate.Digest == back.Digest && !st.Switch.InFlight() &&
+		now.Spec.Template.Labels[v1alpha1.RevisionLabel] == back.RevisionHash && !o.archive.started[startID{back.Digest, v1alpha1.SwitchUndo}] {
+		o.sim.violate("I22", "%s gets Pods of the revision that was rolled back, without the record of an undo", r.key)
 	}
 }
 
@@ -126,7 +163,7 @@ func (o *oracle) appended(actor string, stored *v1alpha1.AuditRecord) {
 	if n := len(a.lines); n > 0 {
 		previous = fmt.Sprintf("sha256:%x", sha256.Sum256(a.lines[n-1]))
 	} else {
-		a.seen, a.canceled, a.stepped = map[string]bool{}, map[switchID]bool{}, map[string]bool{}
+		a.seen, a.canceled, a.started = map[string]bool{}, map[switchID]bool{}, map[startID]bool{}
 	}
 	if a.lines = append(a.lines, line); r.Number != int64(len(a.lines)) || r.Previous != previous {
 		o.sim.violate("I22", "record %d does not follow record %d", r.Number, len(a.lines)-1)
@@ -139,8 +176,8 @@ func (o *oracle) appended(actor string, stored *v1alpha1.AuditRecord) {
 	case sw.Canceled:
 		a.canceled[switchID{r.Release.UID, sw.Epoch}] = true
 		return
-	case r.Type == audited.TypeSteps:
-		a.stepped[sw.To] = true
+	case r.Type == audited.TypeStart:
+		a.started[startID{sw.To, sw.Reason}] = true
 	default:
 		a.switches = append(a.switches, r)
 	}

@@ -128,6 +128,7 @@ func (o *oracle) podsStart(r record) {
 	if why := o.closedFor(by, digest); why != "" {
 		o.sim.violate("I21", "%s gets %d Pods of %s, but %s", r.key, *now.Spec.Replicas, held(now), why)
 	}
+	o.startRecorded(r.actor, digest, r.key.String())
 }
 
 // approvedBefore reports whether a revision may run without a new approval: it has the traffic, or a rollback restores it.

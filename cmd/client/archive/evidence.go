@@ -62,7 +62,7 @@ func checkRecord(r *record.Record) (signers []string, err error) {
 // checkShape refuses content of another type, which a list could show without a verification.
 func checkShape(r *record.Record) error {
 	kind := r.Type
-	if kind == record.TypeSteps {
+	if kind == record.TypeStart {
 		kind = record.TypeSwitch
 	}
 	for t, has := range map[record.Type]bool{

@@ -125,7 +125,7 @@ func (l *List) Close() {
 func (l *List) shows(row records.Row) bool {
 	switch l.query.Kind {
 	case "changes":
-		return slices.Contains([]record.Type{record.TypeSwitch, record.TypeSteps, record.TypeDeletion}, row.Type)
+		return slices.Contains([]record.Type{record.TypeSwitch, record.TypeStart, record.TypeDeletion}, row.Type)
 	case "emergencies":
 		return row.Emergency || row.Type == record.TypeReview
 	case "control":

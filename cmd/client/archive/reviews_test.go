@@ -22,7 +22,7 @@ func TestAReviewIsJudgedOnlyByTheUseThatItNames(t *testing.T) {
 		record  *record.Record
 		refused bool
 	}{
-		{record: use(record.TypeSteps, "a", "erin")},
+		{record: use(record.TypeStart, "a", "erin")},
 		{record: review("a", "alice")},
 		{record: use(record.TypeSwitch, "a", "erin", "alice")}, // a late attestation names the reviewer
 		{record: use(record.TypeSwitch, "b", "frank")},

@@ -51,8 +51,8 @@ func TestAReviewCountsForOneUseOfADigest(t *testing.T) {
 }
 
 func TestAnEmergencyCountsOnceEvenIfItOnlyStartedSteps(t *testing.T) {
-	steps := Row{Type: record.TypeSteps, To: "d", BreakGlassID: "a", Emergency: true}
-	reviewed := Row{Type: record.TypeSteps, To: "d", BreakGlassID: "b", Emergency: true, Reviewer: "bob"}
+	steps := Row{Type: record.TypeStart, To: "d", BreakGlassID: "a", Emergency: true}
+	reviewed := Row{Type: record.TypeStart, To: "d", BreakGlassID: "b", Emergency: true, Reviewer: "bob"}
 	switched := Row{Type: record.TypeSwitch, Event: string(v1alpha1.SwitchBreakGlass), To: "d", BreakGlassID: "a", Emergency: true}
 	for name, tc := range map[string]struct {
 		rows []Row
@@ -61,7 +61,7 @@ func TestAnEmergencyCountsOnceEvenIfItOnlyStartedSteps(t *testing.T) {
 		"only steps":         {[]Row{steps, reviewed}, Summary{Emergencies: 2, Unreviewed: 1}},
 		"steps and a switch": {[]Row{steps, switched}, Summary{Releases: 1, Emergencies: 1, Unreviewed: 1}},
 		"the newest first":   {[]Row{switched, steps}, Summary{Releases: 1, Emergencies: 1, Unreviewed: 1}},
-		"approved steps":     {[]Row{{Type: record.TypeSteps, To: "d"}}, Summary{}},
+		"approved steps":     {[]Row{{Type: record.TypeStart, To: "d"}}, Summary{}},
 	} {
 		var totals Totals
 		for _, row := range tc.rows {

@@ -48,7 +48,7 @@ type Row struct {
 	Message string `json:"message,omitempty"`
 	// BreakGlassID identifies the use of break-glass that the record is about.
 	BreakGlassID string `json:"breakGlassID,omitempty"`
-	// Emergency is true if break-glass started a switch or steps. The next three fields describe its review.
+	// Emergency is true if break-glass started a switch, Pods or steps. The next three fields describe its review.
 	Emergency  bool      `json:"emergency,omitempty"`
 	DueTime    time.Time `json:"dueTime,omitzero"`
 	Reviewer   string    `json:"reviewer,omitempty"`
@@ -81,8 +81,8 @@ func RowOf(r *record.Record) Row {
 }
 
 func (row *Row) describeSwitch(s *record.Switch) {
-	if row.Type == record.TypeSwitch {
-		row.Event = string(s.Reason)
+	if row.Event = string(s.Reason); row.Type == record.TypeStart {
+		row.Event = "Start"
 	}
 	if !s.StartTime.IsZero() {
 		row.Time = s.StartTime

@@ -12,7 +12,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/record"
 )
 
-// Totals counts the switches that moved traffic, and the emergencies that only started steps. The zero value is ready.
+// Totals counts the switches that moved traffic, and the emergencies that only started code. The zero value is ready.
 type Totals struct {
 	counts Summary
 	waits  []int64

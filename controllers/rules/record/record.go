@@ -27,7 +27,7 @@ type Type string
 // Values of Type, each with the field of the Record that has its content.
 const (
 	TypeSwitch    Type = "Switch"    // Switch
-	TypeSteps     Type = "Steps"     // Switch, without an epoch: the first step of a revision starts
+	TypeStart     Type = "Steps"     // Switch, without an epoch: the first step starts, or code starts without votes
 	TypeReview    Type = "Review"    // Review
 	TypeDeletion  Type = "Deletion"  // Deletion
 	TypeControl   Type = "Control"   // Control
@@ -48,7 +48,7 @@ type Record struct {
 	ID string `json:"id,omitempty"`
 	// Release is the zero value for the types Control and Inventory.
 	Release Release `json:"release,omitzero"`
-	// BreakGlassID identifies a use of break-glass. The records of its steps, switch, cancellation and review have the same one.
+	// BreakGlassID identifies a use of break-glass. The records of its start, switch, cancellation and review have the same one.
 	BreakGlassID string `json:"breakGlassID,omitempty"`
 
 	Switch    *Switch    `json:"switch,omitempty"`

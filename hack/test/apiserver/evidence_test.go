@@ -102,3 +102,82 @@ func TestRefusedRecordsDelayOnlyPromotions(t *testing.T) {
 		t.Errorf("the rollback is %+v, and the evidence of the promotion %+v", all[2].Switch, e)
 	}
 }
+
+// I22: Under a policy that starts nothing before its approval, break-glass runs code that may never reach a switch.
+func TestBreakGlassStartsNoPodWithoutItsRecord(t *testing.T) {
+	together(t)
+	s := onCallShop(t)
+	s.requires(t, fieldsOf{"approvalBeforeStart": true}, s.manifest(t, "v1"), "add the digest, as in NAME@sha256:")
+	s.mustApply(t, "dev", s.manifest(t, "v1"+someDigest, set("spec.template.spec.nodeSelector", fieldsOf{"example.com/none": "yes"})))
+	digest := s.await(t, "it asks for votes", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseAwaitingApproval }).Status.Candidate.Digest
+	binding := s.refuseRecords(t)
+	if err := s.breakGlass(t, "erin", digest+";INC-1;checkout is down"); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitNoStart(t, "blue")
+
+	s.delete(t, binding)
+	eventually(t, "the Pods start", func() string {
+		if s.replicasOf(t, "blue") == 0 {
+			return standing(s.release(t))
+		}
+		return ""
+	})
+	r := s.awaitRecorded(t, "Start")[0]
+	e := r.Switch.Evidence
+	if g := e.BreakGlass; g.User != email("erin") || g.Ticket != "INC-1" || g.Reason != "checkout is down" || audited.Hash([]byte(e.Content)) != digest ||
+		r.BreakGlassID != s.release(t).Status.Reviews[0].ID {
+		t.Errorf("the record is %+v, with %+v", r, g)
+	}
+}
+
+func (s *shop) replicasOf(t *testing.T, color string) int64 {
+	t.Helper()
+	d, err := s.admin.resource("deployments", s.namespace).Get(within(t), "shop-"+color, metav1.GetOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	n, _, _ := unstructured.NestedInt64(d.Object, "spec", "replicas")
+	return n
+}
+
+// awaitNoStart waits until the operator has tried to store the record of a start, and checks that the color has no Pods.
+func (s *shop) awaitNoStart(t *testing.T, color string) {
+	t.Helper()
+	s.await(t, "it waits for the record", func(r *v1alpha1.Release) bool {
+		return strings.Contains(r.Status.WaitingFor, "the audit record of its start")
+	})
+	if n := s.replicasOf(t, color); n != 0 {
+		t.Fatalf("%s has %d replicas without a record", color, n)
+	}
+}
+
+// I22: The policy lets candidates start without votes, and an undo still starts its Pods behind a record.
+func TestUndoStartsNoPodWithoutItsRecord(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	first := s.promote(t, "v1").Status.Active.Digest
+	s.awaitStable(t)
+	second := s.promote(t, "v2", set("spec.abortScaleDownDelaySeconds", int64(0))).Status.Active.Digest
+	if err := s.annotate(t, "bob", v1alpha1.RollbackAnnotation, second); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitActive(t, first)
+	s.awaitRecorded(t, "Promote Promote Rollback")
+	eventually(t, "green has no replicas", func() string {
+		if s.replicasOf(t, "green") > 0 {
+			return standing(s.release(t))
+		}
+		return ""
+	})
+	binding := s.refuseRecords(t)
+	if err := s.annotate(t, "alice", v1alpha1.UndoAnnotation, second); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitNoStart(t, "green")
+	s.delete(t, binding)
+	s.awaitActive(t, second)
+	if sw := s.awaitRecorded(t, "Promote Promote Rollback Start Undo")[3].Switch; sw.Reason != v1alpha1.SwitchUndo || sw.To != second || sw.AskedBy != email("alice") {
+		t.Errorf("the record of the start has %+v", sw)
+	}
+}

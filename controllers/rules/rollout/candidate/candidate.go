@@ -389,7 +389,7 @@ func (c *State) prepare() {
 		return
 	}
 	st.OverwrittenTemplateHash = ""
-	if c.scalable = c.StartsAfterApproval(); w.Replicas != c.Size() && !c.scalable {
+	if c.scalable = c.StartsBehindGate(); w.Replicas != c.Size() && !c.scalable {
 		c.Scale(st.Color, c.Size())
 	}
 	if c.Held() || !w.Complete(c.Size()) {
@@ -435,7 +435,7 @@ func (c *State) deploy(w world.Workload) {
 		}
 	}
 	m.Generation, m.Replicas, m.Images = w.Generation, c.Size(), st.Images
-	if c.StartsAfterApproval() { // a new template inherits no Pods, and only Start adds some
+	if c.StartsBehindGate() { // a new template inherits no Pods, and only Start adds some
 		m.Replicas = 0
 	}
 	c.Do(m)

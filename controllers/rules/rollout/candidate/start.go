@@ -14,6 +14,12 @@ import (
 // Held reports whether the candidate has no Pods and runs no checks, because it starts after its approval.
 func (c *State) Held() bool { return c.Status != nil && c.Status.Size == v1alpha1.NoSize }
 
+// StartsBehindGate reports whether only Start may give the candidate Pods. That holds for an undo under each policy, because
+// its AuditRecord comes before its Pods.
+//
+//guard:i22
+func (c *State) StartsBehindGate() bool { return c.StartsAfterApproval() || c.Undoing() }
+
 // Hold stops a candidate for which the gate is closed, however it got its Pods. Stage serving scales them down, and stage
 // upkeep deletes the Jobs that the checks no longer list.
 //

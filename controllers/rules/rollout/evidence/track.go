@@ -3,11 +3,14 @@
 
 // Package evidence adds the records for auditors to a decision. It compares the status before and after it:
 //
-//	promotion, first step, deletion   commit the status, store the record, act
+//	promotion, start, deletion        commit the status, store the record, act
 //	rollback, restore, cancel, review commit the status with the record in status.unrecorded, act, store the record
 //
 // So nothing is promoted without its record, and a rollback waits for none. A promotion waits until all earlier
 // records of its Release are stored. That keeps their order, and bounds status.unrecorded.
+//
+// A start is the first step of a revision, or any code that passes the gate without votes: the Pods and steps after a
+// break-glass, and the Pods of an undo. Each use has one ID, so its later starts add no record.
 //
 // Repairs and the ends of overlaps make no records. They keep the active revision, and tenants can cause repairs at will.
 package evidence
@@ -96,13 +99,13 @@ func Track(w *world.World, d effect.Decision, verifier *receipt.Verifier) effect
 	var first record.Record
 	var err error
 	at := -1 // the action that waits for the record
-	switch {
+	switch start := effect.StartIn(d.Actions); {
 	case begins && sw.Reason.Promotes():
 		at, first = max(0, indexOf[effect.ShiftTraffic](d.Actions)), t.switched(sw)
 		first.Switch.Evidence, err = t.evidence(sw.Reason, first.BreakGlassID)
-	case len(t.now.Steps) == 1 && slices.ContainsFunc(d.Actions, startsStep):
+	case start != nil && (start.Reason != v1alpha1.SwitchPromote || len(t.now.Steps) == 1 && slices.ContainsFunc(d.Actions, startsStep)):
 		at = indexOf[effect.VerifyGate](d.Actions)
-		first, err = t.steps(effect.StartIn(d.Actions))
+		first, err = t.started(start)
 	case w.Deleting() && t.now.Active != nil:
 		at, first = indexOf[effect.RemoveFinalizer](d.Actions), t.about(record.TypeDeletion, "deletion")
 		first.Deletion = &record.Deletion{Digest: t.now.Active.Digest}
@@ -203,13 +206,15 @@ func (t *tracker) switched(sw *v1alpha1.SwitchStatus) record.Record {
 	return r
 }
 
-func (t *tracker) steps(start *effect.VerifyGate) (r record.Record, err error) {
+func (t *tracker) started(start *effect.VerifyGate) (r record.Record, err error) {
 	c, reason := t.now.Candidate, start.Reason
-	r = t.about(record.TypeSteps, fmt.Sprintf("steps/%s/%s", c.Digest, reason))
+	r = t.about(record.TypeStart, fmt.Sprintf("start/%s/%s", c.Digest, reason))
+	r.Switch = &record.Switch{Reason: reason, From: t.from(), To: c.Digest, StartTime: t.Now, Images: t.images(c.Color, c.Parts, c.Images)}
 	if g := start.BreakGlass; g != nil {
 		r.ID, r.BreakGlassID = r.ID+"/"+g.ID, g.ID
+	} else if back := t.now.RolledBack; reason == v1alpha1.SwitchUndo {
+		r.ID, r.Switch.AskedBy = r.ID+"/"+back.AskedBy, back.AskedBy
 	}
-	r.Switch = &record.Switch{Reason: reason, From: t.from(), To: c.Digest, StartTime: t.Now, Images: t.images(c.Color, c.Parts, c.Images)}
 	r.Switch.Evidence, err = t.evidence(reason, r.BreakGlassID)
 	return r, err
 }

@@ -32,7 +32,7 @@ func Closed(flow traffic.Flow, active serving.State, cand candidate.State) bool 
 //guard:i21
 func (g *Ruling) MayStart() bool {
 	return g.candidate.Workable() && g.prepared() && g.Copied(g.candidate.Status.Config) && g.Method() != "" && g.Gate.Intact &&
-		!(g.candidate.Held() && g.candidate.OwnSteps() == nil && g.awaitsRecords())
+		!g.Audit.StartFailed && !(g.candidate.Held() && g.candidate.OwnSteps() == nil && g.awaitsRecords())
 }
 
 // Verification returns the action that makes the operator confirm a start like a promotion. Call it only if MayStart is true.
@@ -57,7 +57,7 @@ func (g *Ruling) Verification() effect.VerifyGate {
 //
 //guard:i21
 func (g *Ruling) Permit() *effect.VerifyGate {
-	if !g.StartsAfterApproval() || !g.MayStart() || !g.candidate.StepsDone() {
+	if !g.candidate.StartsBehindGate() || !g.MayStart() || !g.candidate.StepsDone() {
 		return nil
 	}
 	return new(g.Verification())

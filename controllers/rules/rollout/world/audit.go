@@ -12,6 +12,8 @@ type Audit struct {
 	// Behind is true until the operator has stored all of status.unrecorded. Failure is its last error.
 	Behind  bool
 	Failure string
+	// StartFailed is true while the operator tries again to store the record of a start. Behind is then true, too.
+	StartFailed bool
 	// Unrecorded is the epoch of a promotion in progress whose record this process has not stored, or 0.
 	Unrecorded int64
 }
