@@ -12,7 +12,6 @@ package audit
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -30,10 +29,9 @@ import (
 )
 
 const (
-	// writeTime limits the requests for one record, because other records wait for them.
+	// writeTime limits the requests for one record, because other records wait for them. It is shorter than the wait of
+	// a promotion, so the promotions behind a record that gets no answer still have time for their own records.
 	writeTime = 3 * time.Second
-	// waitTime limits how long a record waits for others.
-	waitTime = 5 * time.Second
 	// loadTime limits the search for the head.
 	loadTime = time.Minute
 	// pageSize is the number of objects in one answer of the API server.
@@ -62,10 +60,8 @@ type Chain struct {
 	head   int64
 	hash   string
 
-	mu sync.Mutex
-	// timeouts counts the writes that got no answer.
-	timeouts int
-	index    index
+	mu    sync.Mutex
+	index index
 }
 
 // Append sets the version, number, previous hash, time and cluster of r, and stores it. Usually that is one request.
@@ -100,17 +96,11 @@ func (c *Chain) size() int64 {
 // inTurn calls do when the head is known and nobody else in this process appends.
 func (c *Chain) inTurn(ctx context.Context, do func() error) error {
 	c.once.Do(func() { c.turn = make(chan struct{}, 1) })
-	before := c.countTimeouts(0)
 	select {
 	case c.turn <- struct{}{}:
 		defer func() { <-c.turn }()
 	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(waitTime):
-		return errors.New("earlier records are still waiting for the API server")
-	}
-	if c.countTimeouts(0) != before { // the caller's worker may have a rollback to do
-		return errors.New("the API server did not answer for the previous record")
+		return fmt.Errorf("earlier records are still waiting for the API server: %w", ctx.Err())
 	}
 	if !c.loaded {
 		if err := c.load(ctx); err != nil {
@@ -118,13 +108,6 @@ func (c *Chain) inTurn(ctx context.Context, do func() error) error {
 		}
 	}
 	return do()
-}
-
-func (c *Chain) countTimeouts(more int) int {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.timeouts += more
-	return c.timeouts
 }
 
 // load reads the metadata of all records, and the content of the last one.
@@ -175,12 +158,7 @@ func (c *Chain) read(ctx context.Context, number int64) (*v1alpha1.AuditRecord, 
 // write stores r after the head. The caller has the turn.
 func (c *Chain) write(ctx context.Context, r *record.Record) error {
 	ctx, cancel := context.WithTimeout(ctx, writeTime)
-	defer func() {
-		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			c.countTimeouts(1)
-		}
-		cancel()
-	}()
+	defer cancel()
 	for {
 		r.Version, r.Number, r.Previous, r.Time, r.Cluster = record.Version, c.head+1, c.hash, c.Now().UTC(), c.Cluster
 		line, err := r.Line()

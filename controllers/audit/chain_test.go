@@ -1,0 +1,47 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package audit
+
+import (
+	"context"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/record"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// stalling is an API server without records that never answers for those of the Release slow.
+type stalling struct{ client.Client }
+
+func (stalling) List(context.Context, client.ObjectList, ...client.ListOption) error { return nil }
+
+func (stalling) Create(ctx context.Context, o client.Object, _ ...client.CreateOption) error {
+	if o.GetLabels()[v1alpha1.ReleaseLabel] == "slow" {
+		<-ctx.Done()
+	}
+	return ctx.Err()
+}
+
+func TestOneSlowRecordFailsNoOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		chain := &Chain{Client: stalling{}, Now: time.Now}
+		var all sync.WaitGroup
+		for _, name := range []string{"slow", "shop", "api", "mail"} {
+			all.Go(func() {
+				ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second) // as long as a promotion waits
+				defer cancel()
+				err := chain.Append(ctx, &record.Record{Type: record.TypeSwitch, Release: record.Release{Name: name}})
+				if (err != nil) != (name == "slow") {
+					t.Errorf("the record of %s has the error %v", name, err)
+				}
+			})
+			synctest.Wait()
+		}
+		all.Wait()
+	})
+}
