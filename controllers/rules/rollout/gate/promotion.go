@@ -122,7 +122,7 @@ func (g *Ruling) Obstacle() Obstacle {
 		return CopiesMissing
 	case g.candidate.Held() && g.Method() == "":
 		return NotApproved
-	case g.candidate.Held() && g.awaitsRecords(), g.Audit.StartFailed:
+	case g.candidate.Held() && g.awaitsRecords():
 		return RecordsPending
 	case g.candidate.Held() || !w.Complete(g.candidate.Enough()):
 		return PodsMissing

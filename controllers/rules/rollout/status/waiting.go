@@ -120,6 +120,9 @@ func (r *report) nextStep() string {
 	if r.candidate.Reverts() {
 		return "the rollback to the previous revision, which somebody applied"
 	}
+	if r.Audit.StartFailed && r.candidate.MayContinue() {
+		return text.Sentences("the audit record of its start", r.Audit.Failure)
+	}
 	if r.Refused != "" {
 		return "the API server to accept a write: " + r.Refused
 	}
@@ -313,9 +316,6 @@ func (r *report) waitsFor(o gate.Obstacle) string {
 		return "the operator to take ownership of the Services and their EndpointSlices (delete those that do not get the label " +
 			v1alpha1.ReleaseLabel + ")"
 	case gate.RecordsPending:
-		if r.Audit.StartFailed {
-			return text.Sentences("the audit record of its start", r.Audit.Failure)
-		}
 		if r.Audit.Behind {
 			return text.Sentences("the audit record of an earlier change", r.Audit.Failure)
 		}
