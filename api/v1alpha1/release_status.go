@@ -722,8 +722,12 @@ type SwitchStatus struct {
 	// the reason is BreakGlass.
 	// +optional
 	BreakGlass *BreakGlassUse `json:"breakGlass,omitempty"`
-	// askedBy is the user who requested a rollback or its undoing, or who confirmed a restore. It
-	// is "an apply" if somebody applied the previous revision. Unset if there was no such request.
+	// request is how somebody requested a rollback: Rollback, Abort or Apply. Unset for an automatic
+	// rollback, and for other switches.
+	// +optional
+	Request RollbackRequest `json:"request,omitempty"`
+	// askedBy is the user who requested a rollback or its undoing with an annotation, or who confirmed
+	// a restore. Unset without such a request, and if the webhook did not see the user.
 	// +optional
 	AskedBy string `json:"askedBy,omitempty"`
 	// startTime is when the operator recorded the decision.
@@ -862,8 +866,12 @@ type HistoryEntry struct {
 	// the reason is BreakGlass.
 	// +optional
 	BreakGlass *BreakGlassUse `json:"breakGlass,omitempty"`
-	// askedBy is the user who requested a rollback or its undoing, or who confirmed a restore. It
-	// is "an apply" if somebody applied the previous revision. Unset if there was no such request.
+	// request is how somebody requested a rollback: Rollback, Abort or Apply. Unset for an automatic
+	// rollback, and for other switches.
+	// +optional
+	Request RollbackRequest `json:"request,omitempty"`
+	// askedBy is the user who requested a rollback or its undoing with an annotation, or who confirmed
+	// a restore. Unset without such a request, and if the webhook did not see the user.
 	// +optional
 	AskedBy string `json:"askedBy,omitempty"`
 	// time is when all Services selected the color.

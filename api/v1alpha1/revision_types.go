@@ -24,5 +24,15 @@ func (a *ActiveStatus) StoredHashes() []string {
 	return []string{a.StoredHash, a.ReplacedHash}
 }
 
-// AskedByApply is in askedBy of a rollback if somebody applied the previous revision.
-const AskedByApply = "an apply"
+// RollbackRequest is how somebody requested a rollback.
+type RollbackRequest string
+
+// Values of RollbackRequest.
+const (
+	// ByRollback: somebody set the annotation countersign.dev/rollback.
+	ByRollback RollbackRequest = "Rollback"
+	// ByAbort: somebody aborted a promotion that had switched only some of the Services.
+	ByAbort RollbackRequest = "Abort"
+	// ByApply: somebody applied the previous revision.
+	ByApply RollbackRequest = "Apply"
+)

@@ -55,7 +55,7 @@ func (o *oracle) committed(actor string, rel *v1alpha1.Release, now *v1alpha1.Re
 		o.undo(actor, sw, c)
 		o.sim.plot(actor)
 	case v1alpha1.SwitchRollback:
-		if a := rel.Status.Active; sw.AskedBy == "" && a != nil && a.Digest != sw.To.Digest && !o.halfway(&rel.Status) {
+		if a := rel.Status.Active; sw.Request == "" && a != nil && a.Digest != sw.To.Digest && !o.halfway(&rel.Status) {
 			o.automatic(actor, a, sw)
 		}
 		o.rollback(rel, c)

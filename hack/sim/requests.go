@@ -75,14 +75,14 @@ func (o *oracle) requestedBy(rel *v1alpha1.Release, sw *v1alpha1.SwitchStatus) {
 	if rel.Status.Active != nil {
 		from = rel.Status.Active.Digest
 	}
-	if sw.AskedBy == "" {
+	if sw.Request == "" {
 		half := rel.Status.Switch != nil && rel.Status.Switch.PatchTime == nil && rel.Status.Switch.CancelTime == nil && rel.Status.Switch.Reason.Promotes()
 		if o.irreversible(from) && !half {
 			o.sim.violate("I1", "epoch %d rolls back %s, which is irreversible, without a request", sw.Epoch, from)
 		}
 		return
 	}
-	if sw.AskedBy == v1alpha1.AskedByApply {
+	if sw.Request == v1alpha1.ByApply {
 		o.applied(rel, sw)
 		return
 	}

@@ -217,7 +217,7 @@ func columns(format string) ([]string, func(records.Row) []string) {
 				}
 				return []string{
 					number(r.Record), stamp(r.Time), string(r.Type), r.Event, strconv.FormatBool(r.Canceled), r.Namespace, r.Name, r.UID, number(r.Epoch),
-					r.From, r.To, join(r.Images), join(r.Authors), strconv.FormatBool(r.Unattested), join(r.Approvers), join(r.Tickets), wait, r.By, message(r),
+					r.From, r.To, join(r.Images), join(r.Authors), strconv.FormatBool(r.Unattested), join(r.Approvers), join(r.Tickets), wait, r.Actor(), message(r),
 					strconv.FormatBool(r.Emergency), r.BreakGlassID, stamp(r.DueTime), r.Reviewer, stamp(r.ReviewTime), join(r.Keys), r.Problem,
 				}
 			}
@@ -253,7 +253,7 @@ func details(r records.Row) string {
 	if r.Unattested {
 		unattested = "no attestation"
 	}
-	return sentences(labeled("NOT VALID:", r.Problem), unattested, join(tickets), labeled("break-glass", r.BreakGlassID), labeled("by", r.By), text, r.Review(), labeled("keys", join(r.Keys)))
+	return sentences(labeled("NOT VALID:", r.Problem), unattested, join(tickets), labeled("break-glass", r.BreakGlassID), labeled("by", r.Actor()), text, r.Review(), labeled("keys", join(r.Keys)))
 }
 
 // message returns the message of a row, with the changes of a policy.

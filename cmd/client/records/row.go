@@ -43,9 +43,10 @@ type Row struct {
 	Unattested bool `json:"unattested,omitempty"`
 	// WaitSeconds is the time from the opening of the vote to the last approval. It is nil without approvals.
 	WaitSeconds *int64 `json:"waitSeconds,omitempty"`
-	// By is the user who requested a switch, used break-glass or reviewed it.
-	By      string `json:"by,omitempty"`
-	Message string `json:"message,omitempty"`
+	// By has the accounts that caused the event. UnknownPerson is true if a program acted, or nobody saw the write.
+	By            string `json:"by,omitempty"`
+	UnknownPerson bool   `json:"unknownPerson,omitempty"`
+	Message       string `json:"message,omitempty"`
 	// BreakGlassID identifies the use of break-glass that the record is about.
 	BreakGlassID string `json:"breakGlassID,omitempty"`
 	// Emergency is true if break-glass started a switch, Pods or steps. The next three fields describe its review.
@@ -64,6 +65,7 @@ type Row struct {
 // RowOf returns the row of a record. Links.Complete adds the facts from later records.
 func RowOf(r *record.Record) Row {
 	row := Row{Record: r.Number, Time: r.Time, Type: r.Type, Event: string(r.Type), Namespace: r.Release.Namespace, Name: r.Release.Name, UID: r.Release.UID}
+	row.By, row.UnknownPerson = strings.Join(r.By, ", "), r.UnknownPerson
 	switch row.BreakGlassID = r.BreakGlassID; {
 	case r.Switch != nil:
 		row.describeSwitch(r.Switch)
@@ -88,7 +90,7 @@ func (row *Row) describeSwitch(s *record.Switch) {
 		row.Time = s.StartTime
 	}
 	row.Epoch, row.From, row.To, row.Canceled, row.Images = s.Epoch, s.From, s.To, s.Canceled, s.Images
-	row.By, row.Message, row.Emergency = s.AskedBy, s.Message, s.Reason == v1alpha1.SwitchBreakGlass
+	row.Message, row.Emergency = s.Message, s.Reason == v1alpha1.SwitchBreakGlass
 	e := s.Evidence
 	if e == nil {
 		return
@@ -146,6 +148,17 @@ func ids(keys []receipt.Key) (all []string) {
 		all = append(all, k.ID)
 	}
 	return all
+}
+
+// Actor says who caused the event. It is empty if the operator acted by itself.
+func (row Row) Actor() string {
+	switch {
+	case !row.UnknownPerson:
+		return row.By
+	case row.By == "":
+		return "an unknown person"
+	}
+	return "an unknown person through " + row.By
 }
 
 // Review describes the review of an emergency. It is empty for other rows, and for a switch that moved no traffic.

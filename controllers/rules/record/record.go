@@ -11,10 +11,12 @@
 package record
 
 import (
+	"slices"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/identity"
 	"github.com/countersign/countersign/controllers/rules/receipt"
 )
 
@@ -50,12 +52,29 @@ type Record struct {
 	Release Release `json:"release,omitzero"`
 	// BreakGlassID identifies a use of break-glass. The records of its start, switch, cancellation and review have the same one.
 	BreakGlassID string `json:"breakGlassID,omitempty"`
+	// By has the accounts that caused an event for which no evidence or review names people. UnknownPerson is true if one of
+	// them is a program, or if nobody saw a write. Both are unset if the operator acted by itself.
+	By            []string `json:"by,omitempty"`
+	UnknownPerson bool     `json:"unknownPerson,omitempty"`
 
 	Switch    *Switch    `json:"switch,omitempty"`
 	Review    *Review    `json:"review,omitempty"`
 	Deletion  *Deletion  `json:"deletion,omitempty"`
 	Control   *Control   `json:"control,omitempty"`
 	Inventory *Inventory `json:"inventory,omitempty"`
+}
+
+// Attribute says who caused the event. An empty name, or no name at all, stands for a write that nobody saw.
+//
+//guard:i22
+func (r *Record) Attribute(people identity.Rule, users ...string) {
+	r.UnknownPerson = len(users) == 0
+	for _, user := range users {
+		if user != "" && !slices.Contains(r.By, user) {
+			r.By = append(r.By, user)
+		}
+		r.UnknownPerson = r.UnknownPerson || user == "" || !people.IsPerson(user)
+	}
 }
 
 // Release identifies a Release.
@@ -76,9 +95,8 @@ type Switch struct {
 	Canceled bool `json:"canceled,omitempty"`
 	// StartTime is when the operator decided on it.
 	StartTime time.Time `json:"startTime"`
-	// Message is the cause of a switch without approvals. AskedBy is the user who requested it.
+	// Message is the cause of a switch without approvals.
 	Message string `json:"message,omitempty"`
-	AskedBy string `json:"askedBy,omitempty"`
 	// Images are those of the target. A rollback can lack images of workers, which the promotion of its target has.
 	Images []string `json:"images,omitempty"`
 	// Evidence is set for the reasons Promote and BreakGlass.

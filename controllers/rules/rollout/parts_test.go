@@ -88,7 +88,7 @@ func TestPartsFollowTheActiveRevision(t *testing.T) {
 	w.editParts("v1")
 	w.run()
 	w.pass(time.Minute)
-	if w.wantsStarts("mail v1, invoices v1"); w.rel.Status.Switch.AskedBy != v1alpha1.AskedByApply {
+	if w.wantsStarts("mail v1, invoices v1"); w.rel.Status.Switch.Request != v1alpha1.ByApply {
 		t.Errorf("the last switch is %+v, want a rollback by an apply", w.rel.Status.Switch)
 	}
 }

@@ -25,7 +25,7 @@ func (w *model) applies(image string) {
 func (w *model) wantsReverted(digest string) {
 	w.t.Helper()
 	st := w.rel.Status
-	if h := st.History[0]; st.Active.Digest != digest || st.Candidate != nil || h.Reason != v1alpha1.SwitchRollback || h.AskedBy != v1alpha1.AskedByApply {
+	if h := st.History[0]; st.Active.Digest != digest || st.Candidate != nil || h.Reason != v1alpha1.SwitchRollback || h.Request != v1alpha1.ByApply || h.AskedBy != "" {
 		w.t.Fatalf("want a rollback by an apply to %s, but the last switch is %+v, and the candidate is %+v", digest, h, st.Candidate)
 	}
 	w.wantsTraffic(st.Active.Color)

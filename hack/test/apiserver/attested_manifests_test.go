@@ -142,7 +142,7 @@ func TestAttestedManifests(t *testing.T) {
 		r.mustVote(t, "alice", digest)
 		r.mustVote(t, "bob", digest)
 		r.awaitActive(t, digest)
-		e := r.awaitRecord(t, digest).Evidence
+		e := r.awaitRecord(t, digest).Switch.Evidence
 		if !slices.Contains(e.Authors, email("carol")) || e.UnknownAuthor != "" ||
 			!slices.ContainsFunc(e.Provenance, func(p v1alpha1.Provenance) bool { return reflect.DeepEqual(p.Changes, r.changes[:1]) }) {
 			t.Errorf("the record has the authors %v, the unknown author %q, and %+v", e.Authors, e.UnknownAuthor, e.Provenance)

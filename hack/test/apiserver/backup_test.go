@@ -131,8 +131,8 @@ func (s *shop) confirm(t *testing.T, who string) *v1alpha1.Release {
 	if last := rel.Status.History[0]; last.Reason != v1alpha1.SwitchRestore || !strings.Contains(last.AskedBy, who) || len(rel.Status.Active.Approvers) > 0 {
 		t.Errorf("the history has %+v, and the approvers are %v", last, rel.Status.Active.Approvers)
 	}
-	if sw := s.awaitRecord(t, digest); sw.Reason != v1alpha1.SwitchRestore || !strings.Contains(sw.AskedBy, who) || sw.Evidence != nil {
-		t.Errorf("the record has %+v", sw)
+	if r := s.awaitRecord(t, digest); r.Switch.Reason != v1alpha1.SwitchRestore || len(r.By) != 1 || !strings.Contains(r.By[0], who) || r.Switch.Evidence != nil {
+		t.Errorf("the record is %+v, with %+v", r, r.Switch)
 	}
 	if !reflect.DeepEqual(before, template()) || s.selector(t) != "blue" {
 		t.Errorf("the operator changed the restored Deployment, or the Service, which selects %s", s.selector(t))

@@ -119,7 +119,7 @@ func linkedRecords(t *testing.T, lines [][]byte) (all []*auditrecord.Record) {
 }
 
 // awaitRecord returns the record of a switch to a digest in the namespace of a shop.
-func (s *shop) awaitRecord(t *testing.T, digest string) (found *auditrecord.Switch) {
+func (s *shop) awaitRecord(t *testing.T, digest string) (found *auditrecord.Record) {
 	t.Helper()
 	eventually(t, "the switch has a record", func() string {
 		list, err := s.admin.resource("auditrecords", "").List(within(t), metav1.ListOptions{LabelSelector: v1alpha1.RecordNamespaceLabel + "=" + s.namespace})
@@ -135,7 +135,7 @@ func (s *shop) awaitRecord(t *testing.T, digest string) (found *auditrecord.Swit
 				return err.Error()
 			}
 			if r.Type == auditrecord.TypeSwitch && r.Switch.To == digest {
-				found = r.Switch
+				found = r
 				return ""
 			}
 		}

@@ -5,6 +5,7 @@ package apiserver
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -98,7 +99,7 @@ func TestRefusedRecordsDelayOnlyPromotions(t *testing.T) {
 		}
 		at = to
 	}
-	if e := all[3].Switch.Evidence; all[2].Switch.AskedBy != email("bob") || len(e.Seats) != 2 || fmt.Sprint(e.Authors) != "["+email("dev")+"]" {
+	if e := all[3].Switch.Evidence; !slices.Equal(all[2].By, []string{email("bob")}) || all[2].UnknownPerson || len(e.Seats) != 2 || fmt.Sprint(e.Authors) != "["+email("dev")+"]" {
 		t.Errorf("the rollback is %+v, and the evidence of the promotion %+v", all[2].Switch, e)
 	}
 }
@@ -177,7 +178,23 @@ func TestUndoStartsNoPodWithoutItsRecord(t *testing.T) {
 	s.awaitNoStart(t, "green")
 	s.delete(t, binding)
 	s.awaitActive(t, second)
-	if sw := s.awaitRecorded(t, "Promote Promote Rollback Start Undo")[3].Switch; sw.Reason != v1alpha1.SwitchUndo || sw.To != second || sw.AskedBy != email("alice") {
-		t.Errorf("the record of the start has %+v", sw)
+	if r := s.awaitRecorded(t, "Promote Promote Rollback Start Undo")[3]; r.Switch.Reason != v1alpha1.SwitchUndo || r.Switch.To != second || !slices.Equal(r.By, []string{email("alice")}) {
+		t.Errorf("the record of the start is %+v, with %+v", r, r.Switch)
+	}
+}
+
+// A namespace administrator can create an account with any name, and act through it.
+func TestRollbackByAProgramNamesNoPerson(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	first := s.promote(t, "v1").Status.Active.Digest
+	s.awaitStable(t)
+	s.promote(t, "v2")
+	s.mustApply(t, "bot", s.manifest(t, "v1"))
+	if h := s.awaitActive(t, first).Status.History[0]; h.Request != v1alpha1.ByApply || h.AskedBy != "" {
+		t.Errorf("the history has %+v", h)
+	}
+	if r := s.awaitRecorded(t, "Promote Promote Rollback")[2]; !r.UnknownPerson || !slices.Contains(r.By, s.people["bot"].name) {
+		t.Errorf("the record is %+v", r)
 	}
 }

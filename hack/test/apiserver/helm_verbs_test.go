@@ -118,7 +118,7 @@ func TestHelmRollsBackAndUninstalls(t *testing.T) {
 	if st.Active.Digest != first.Digest || !slices.Equal(st.Active.Images, first.Images) || s.selector(t) != string(first.Color) {
 		t.Fatalf("helm rollback has ended, but %+v is active", st.Active)
 	}
-	if h := st.History[0]; h.AskedBy != v1alpha1.AskedByApply || !strings.Contains(h.Message, email("dev")) {
+	if h := st.History[0]; h.Request != v1alpha1.ByApply || !strings.Contains(h.Message, email("dev")) {
 		t.Errorf("the history has %+v", h)
 	}
 

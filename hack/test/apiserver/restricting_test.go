@@ -63,7 +63,7 @@ func TestPolicyWithOnlyRequirements(t *testing.T) {
 	s.changePolicy(t, `{"rules": [{"name": "qa", "requiredApprovals": 1, "users": ["`+email("alice")+`"]}]}`)
 	s.awaitValid(t, "True", "")
 	s.awaitActive(t, digest)
-	if kept := s.awaitRecord(t, digest).Evidence.PolicyContents; len(kept) != 1 || kept[0].Rules[0].RequiredApprovals != 1 || kept[0].MinObservationSeconds != 1 {
+	if kept := s.awaitRecord(t, digest).Switch.Evidence.PolicyContents; len(kept) != 1 || kept[0].Rules[0].RequiredApprovals != 1 || kept[0].MinObservationSeconds != 1 {
 		t.Errorf("the record has the policies %+v, want the one at the switch", kept)
 	}
 

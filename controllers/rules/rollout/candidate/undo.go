@@ -50,8 +50,8 @@ func (c *State) undo() {
 		return
 	}
 	by := "" // only the webhook records people, and only people may undo
-	if annotations := c.Release.Annotations; annotations[v1alpha1.UndoAnnotation] == back.Digest {
-		by = text.Clip(annotations[v1alpha1.UndoAnnotation+v1alpha1.RequesterSuffix], 253)
+	if c.Release.Annotations[v1alpha1.UndoAnnotation] == back.Digest {
+		by = c.Sender(v1alpha1.UndoAnnotation)
 	}
 	if by != "" && back.Undoable(c.Now) {
 		c.WakeBy(back.UndoDeadline.Time)

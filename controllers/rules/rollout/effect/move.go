@@ -18,7 +18,8 @@ type Move struct {
 	Message string
 	// NewPods is true if the target has had no traffic since its Pods were replaced (see Decision.Enters).
 	NewPods bool
-	// AskedBy is the user who requested a rollback, or empty.
+	// Request and AskedBy are as in the status.
+	Request v1alpha1.RollbackRequest
 	AskedBy string
 	// BreakGlass is the break-glass request that allows a promotion, or nil.
 	BreakGlass *approval.BreakGlassRequest

@@ -109,6 +109,7 @@ func Track(w *world.World, d effect.Decision, verifier *receipt.Verifier) effect
 	case w.Deleting() && t.now.Active != nil:
 		at, first = indexOf[effect.RemoveFinalizer](d.Actions), t.about(record.TypeDeletion, "deletion")
 		first.Deletion = &record.Deletion{Digest: t.now.Active.Digest}
+		first.Attribute(t.People) // the webhook does not see deletions
 	}
 	if at >= 0 {
 		d.Actions = slices.Insert(slices.Clone(d.Actions), at, effect.Action(effect.Append{Records: append(later, first), Err: err}))
@@ -196,7 +197,14 @@ func (t *tracker) switched(sw *v1alpha1.SwitchStatus) record.Record {
 	r := t.about(record.TypeSwitch, "")
 	r.ID, r.BreakGlassID, r.Switch = SwitchID(&t.Release, sw), breakGlassID(sw), &record.Switch{
 		Epoch: firstEpoch(sw), Reason: sw.Reason, From: t.from(), To: sw.To.Digest, StartTime: sw.StartTime.UTC(),
-		Message: sw.Message, AskedBy: sw.AskedBy, Images: t.images(sw.To.Color, sw.To.Parts, sw.To.Images),
+		Message: sw.Message, Images: t.images(sw.To.Color, sw.To.Parts, sw.To.Images),
+	}
+	switch c := t.was.Candidate; {
+	case sw.Request == v1alpha1.ByApply:
+		r.Attribute(t.People, c.Authors...)
+		r.UnknownPerson = r.UnknownPerson || c.UnknownAuthor != nil
+	case sw.Request != "" || sw.AskedBy != "":
+		r.Attribute(t.People, sw.AskedBy)
 	}
 	for _, h := range t.was.History { // the operator reads the workers of a rollback target only later
 		if len(r.Switch.Images) == 0 && h.Digest == sw.To.Digest && h.Image != "" {
@@ -213,7 +221,7 @@ func (t *tracker) started(start *effect.VerifyGate) (r record.Record, err error)
 	if g := start.BreakGlass; g != nil {
 		r.ID, r.BreakGlassID = r.ID+"/"+g.ID, g.ID
 	} else if back := t.now.RolledBack; reason == v1alpha1.SwitchUndo {
-		r.ID, r.Switch.AskedBy = r.ID+"/"+back.AskedBy, back.AskedBy
+		r.ID, r.By = r.ID+"/"+back.AskedBy, []string{back.AskedBy}
 	}
 	r.Switch.Evidence, err = t.evidence(reason, r.BreakGlassID)
 	return r, err

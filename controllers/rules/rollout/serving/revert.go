@@ -4,7 +4,6 @@
 package serving
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -28,7 +27,7 @@ func (s *State) watchRevert() {
 		return
 	}
 	if at := c.StartTime.Add(CollectFor); s.Passed(at) {
-		s.reverter = v1alpha1.AskedByApply
+		s.applied = s.Requester(v1alpha1.RollbackAnnotation, s.Active.RollbackRequest()) == ""
 	} else {
 		s.WakeBy(at)
 	}
@@ -52,16 +51,20 @@ func (s *State) specIsTarget() bool {
 	return record != nil && record.Revision.RevisionHash == s.RevisionHash
 }
 
-// requester is the user who requests a rollback by one step, or AskedByApply. It is empty without a request.
+// requester names who requests a rollback by one step, for messages. It is empty without a request.
 func (s *State) requester() string {
-	return cmp.Or(s.Requester(v1alpha1.RollbackAnnotation, s.Active.RollbackRequest()), s.reverter)
+	if s.applied {
+		return "an apply"
+	}
+	return s.Requester(v1alpha1.RollbackAnnotation, s.Active.RollbackRequest())
 }
 
-// whyRequested is the message of a requested rollback. Nobody records who made the last of several changes, so
+// rollBackOnRequest starts the requested rollback. The operator does not know who made the last of several changes, so
 // the message of an apply names all authors.
-func (s *State) whyRequested(by string) string {
-	if s.reverter == "" || by != s.reverter {
-		return by + " requested a rollback"
+func (s *State) rollBackOnRequest(to v1alpha1.Revision) {
+	if !s.applied {
+		s.startRollback(to, s.requester()+" requested a rollback", v1alpha1.ByRollback)
+		return
 	}
 	why := "Somebody applied the previous revision"
 	if authors := slices.DeleteFunc(slices.Clone(s.Release.Status.Candidate.Authors), func(name string) bool { return name == "" }); len(authors) > 0 {
@@ -70,5 +73,5 @@ func (s *State) whyRequested(by string) string {
 	if unknown := s.Release.Status.Candidate.UnknownAuthor; unknown != nil {
 		why += ". It is unknown who changed " + unknown.String()
 	}
-	return why
+	s.startRollback(to, why, v1alpha1.ByApply)
 }

@@ -68,9 +68,9 @@ func (s *State) restoreOnRequest() {
 	case by == "":
 	case record == nil:
 		s.cannotRollBack(by, active.Replaced, "somebody deleted or changed ControllerRevision "+world.RecordName(s.Release.Name, active.ReplacedHash)).
-			Advise("To withdraw the request: %s", s.withdrawal(by))
+			Advise("To withdraw the request: %s", s.withdrawal())
 	case w.Foreign:
-		s.cannotRollBack(by, active.Replaced, "Deployment "+w.Name+" does not belong to this Release").Advise("To withdraw the request: %s", s.withdrawal(by))
+		s.cannotRollBack(by, active.Replaced, "Deployment "+w.Name+" does not belong to this Release").Advise("To withdraw the request: %s", s.withdrawal())
 	default:
 		s.Restoring = true
 		s.restore(*record, by)
@@ -83,8 +83,8 @@ func (s *State) cannotRollBack(by, digest, because string) *effect.Wait {
 }
 
 // withdrawal says how to withdraw the request for a rollback.
-func (s *State) withdrawal(by string) string {
-	if by == v1alpha1.AskedByApply {
+func (s *State) withdrawal() string {
+	if s.applied {
 		return "apply another revision"
 	}
 	return s.AnnotateCommand(v1alpha1.RollbackAnnotation + "-")
@@ -106,12 +106,12 @@ func (s *State) restore(record world.RevisionRecord, by string) {
 		return
 	case !s.restoreConfig(to.Config):
 		s.cannotRollBack(by, s.Active.Replaced, "a copy of a ConfigMap or Secret is gone, and the original has changed").
-			Advise("Restore the original, or withdraw the request: %s", s.withdrawal(by))
+			Advise("Restore the original, or withdraw the request: %s", s.withdrawal())
 		return
 	case !s.Copied(to.Config):
 		return
 	case w.None:
-		s.startRollback(to, s.whyRequested(by), by)
+		s.rollBackOnRequest(to)
 		return
 	case written && own.LostDigest != "" && !s.Passed(own.Time.Add(rewriteDelay)):
 		s.WakeBy(own.Time.Add(rewriteDelay))
@@ -141,7 +141,7 @@ func (s *State) restore(record world.RevisionRecord, by string) {
 		}
 		return
 	}
-	s.startRollback(to, s.whyRequested(by), by)
+	s.rollBackOnRequest(to)
 	s.Move.NewPods = true
 }
 

@@ -53,8 +53,8 @@ type State struct {
 	traffic traffic.Flow
 	// promoting is true if a promotion starts at the end of this decision.
 	promoting bool
-	// reverter is AskedByApply if an apply requests a rollback.
-	reverter string
+	// applied is true if an apply requests a rollback, and no annotation does.
+	applied bool
 }
 
 // Recorded returns the state that the status records.
@@ -240,7 +240,7 @@ func (s *State) watchHalfSwitched(sw *v1alpha1.SwitchStatus) {
 	deadline := sw.StartTime.Add(world.Seconds(limit))
 	switch {
 	case by != "":
-		s.startRollback(*to, by+" aborted the release while the operator was switching the Services", by)
+		s.startRollback(*to, by+" aborted the release while the operator was switching the Services", v1alpha1.ByAbort)
 	case s.Workload(sw.To.Color).Ready == 0:
 		s.startRollback(*to, "The candidate lost all ready Pods while the operator was switching the Services", "")
 	case !s.Passed(deadline):
@@ -275,18 +275,19 @@ func (s *State) RollbackTarget() *v1alpha1.Revision {
 // Services afterwards than before.
 //
 //guard:i14
-func (s *State) startRollback(to v1alpha1.Revision, why, askedBy string) {
+func (s *State) startRollback(to v1alpha1.Revision, why string, request v1alpha1.RollbackRequest) {
 	if active := s.Active; active != nil {
 		to.Services, to.PortHashes = s.rollbackServices(to.Services), maps.Clone(active.PortHashes)
 		to.RemovedServices = slices.DeleteFunc(slices.Clone(to.RemovedServices), func(name string) bool { return !slices.Contains(active.RemovedServices, name) })
 	}
 	s.restorePorts(&to)
 	warning := ""
-	if previous := s.Previous; askedBy != "" && previous != nil && previous.Digest == to.Digest && previous.Unhealthy != "" {
+	if previous := s.Previous; request != "" && previous != nil && previous.Digest == to.Digest && previous.Unhealthy != "" {
 		warning = ", although it " + previous.Unhealthy
 	}
 	s.Note(true, effect.NoticeRollbackStarted, fmt.Sprintf("%s. The operator rolls back to %s%s", why, text.Describe(to), warning))
-	s.ask(effect.Move{Reason: v1alpha1.SwitchRollback, To: to, Message: why, AskedBy: askedBy})
+	key := map[v1alpha1.RollbackRequest]string{v1alpha1.ByRollback: v1alpha1.RollbackAnnotation, v1alpha1.ByAbort: v1alpha1.AbortAnnotation}[request]
+	s.ask(effect.Move{Reason: v1alpha1.SwitchRollback, To: to, Message: why, Request: request, AskedBy: s.Sender(key)})
 }
 
 // rollbackRequested rolls back to the previous revision on request, also after the observation,
@@ -304,14 +305,14 @@ func (s *State) rollbackRequested() bool {
 	case by == "":
 		return false
 	case s.RollbackTarget() != nil:
-		s.startRollback(to, s.whyRequested(by), by)
+		s.rollBackOnRequest(to)
 		return true
 	case s.Unchanged(to):
 		s.cannotRollBack(by, to.Digest, fmt.Sprintf("the previous revision in %s %s", to.Color, s.Workload(to.Color).WhyNotReady())).
 			Advise("Check its Pods: %s", s.PodsCommand(to.Color))
 	case s.Active.ReplacedHash == "": // otherwise restoreOnRequest deploys it again
 		s.cannotRollBack(by, to.Digest, "Deployment "+world.WorkloadName(s.Release.Name, to.Color)+" no longer has the previous revision").
-			Advise("Apply the template that you need. To withdraw the request: %s", s.withdrawal(by))
+			Advise("Apply the template that you need. To withdraw the request: %s", s.withdrawal())
 	}
 	return false
 }

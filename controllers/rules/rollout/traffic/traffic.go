@@ -161,7 +161,7 @@ func (t *Flow) begin(m effect.Move) {
 	}
 	t.epoch = t.nextEpoch()
 	sw := &v1alpha1.SwitchStatus{
-		Epoch: t.epoch, Reason: m.Reason, To: *m.To.DeepCopy(), Message: text.Clip(m.Message, 1024), AskedBy: m.AskedBy, StartTime: *t.MicroTime(),
+		Epoch: t.epoch, Reason: m.Reason, To: *m.To.DeepCopy(), Message: text.Clip(m.Message, 1024), Request: m.Request, AskedBy: m.AskedBy, StartTime: *t.MicroTime(),
 		OverlapSeconds: t.overlap(m),
 	}
 	if t.active != nil {
@@ -496,7 +496,7 @@ func (t *Flow) remember(sw *v1alpha1.SwitchStatus) {
 	}
 	entry := v1alpha1.HistoryEntry{
 		Epoch: sw.Epoch, Reason: sw.Reason, Color: sw.To.Color, Digest: sw.To.Digest,
-		BreakGlass: sw.BreakGlass.DeepCopy(), AskedBy: sw.AskedBy, Time: t.Time(),
+		BreakGlass: sw.BreakGlass.DeepCopy(), Request: sw.Request, AskedBy: sw.AskedBy, Time: t.Time(),
 	}
 	if containers := t.Workload(sw.To.Color).Template.Spec.Containers; len(containers) > 0 {
 		entry.Image = text.Clip(containers[0].Image, 512)

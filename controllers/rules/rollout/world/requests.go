@@ -17,11 +17,15 @@ import (
 //
 //guard:i1
 func (w *World) Requester(key, value string) string {
-	annotations := w.Release.Annotations
-	if strings.TrimPrefix(value, v1alpha1.IrreversiblePrefix) == "" || annotations[key] != value {
+	if strings.TrimPrefix(value, v1alpha1.IrreversiblePrefix) == "" || w.Release.Annotations[key] != value {
 		return ""
 	}
-	return text.Clip(cmp.Or(annotations[key+v1alpha1.RequesterSuffix], "an unknown user"), 253)
+	return cmp.Or(w.Sender(key), "an unknown user")
+}
+
+// Sender is the user who set an annotation. It is empty if the webhook did not see that user.
+func (w *World) Sender(key string) string {
+	return text.Clip(w.Release.Annotations[key+v1alpha1.RequesterSuffix], 253)
 }
 
 // RequesterOf is the user who requests something for a candidate. The request may name the
