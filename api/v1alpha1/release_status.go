@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 )
 
 // ReleaseStatus is the state of a Release that the operator observed and recorded.
@@ -159,11 +160,16 @@ type ReleaseStatus struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=64
 	OutdatedSecrets []string `json:"outdatedSecrets,omitempty"`
-	// unrecorded lists the records that the operator still has to add to the AuditRecords, each as
-	// JSON, earliest first. Promotions wait for them. Usually unset.
+	// unrecorded lists the records that the operator still has to store as AuditRecords, earliest
+	// first. Each has the format of the archive. Promotions wait for them. Usually unset.
 	// +optional
-	// +listType=atomic
-	Unrecorded []string `json:"unrecorded,omitempty"`
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	Unrecorded []runtime.RawExtension `json:"unrecorded,omitempty"`
+	// serviceUIDs has the UID of each Service of the active revision, by its name. If a Service
+	// loses its UID, the operator writes an AuditRecord. Unset without an active revision.
+	// +optional
+	ServiceUIDs map[string]string `json:"serviceUIDs,omitempty"`
 	// history lists the last five switches and recent repairs, latest first. The AuditRecords
 	// keep earlier switches, and the evidence.
 	// +optional

@@ -36,8 +36,8 @@ const (
 	// A deletion continues without its record after that many tries and that much time. Otherwise nobody could uninstall.
 	deletionTries = 4
 	deletionTime  = 20 * time.Second
-	// storedLimit is more than the records of one decision.
-	storedLimit = 16
+	// storedLimit is more than the records that can wait in a status, and than those whose repeats one hour can merge.
+	storedLimit = 4 * evidence.MaxWaiting
 )
 
 // ledger is what this process has stored for a Release. A new process stores status.unrecorded again, with the same IDs.
@@ -141,7 +141,8 @@ func (r *Reconciler) followUp(ctx context.Context, rel *v1alpha1.Release, d *eff
 func (l *ledger) claim(st *v1alpha1.ReleaseStatus, now time.Time) (missing []record.Record, retry time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	missing, retry = l.stored.Missing(st), l.lastFailure.Add(appendDelay)
+	missing, _ = l.stored.Missing(st)
+	retry = l.lastFailure.Add(appendDelay)
 	if l.start != nil {
 		missing = append(missing, *l.start)
 	}

@@ -212,7 +212,7 @@ func TestRollbackWaitsForNoRecord(t *testing.T) {
 	r.tryFor(3)
 	sw := r.wantsRecords("switch/1 switch/2 switch/3")[2].Switch
 	if sw.Reason != v1alpha1.SwitchRollback || sw.From != second || sw.To != first || !strings.HasPrefix(sw.Images[0], "v1@") || len(r.release().Status.Unrecorded) > 0 {
-		t.Errorf("the record has %+v, and the status %q", sw, r.release().Status.Unrecorded)
+		t.Errorf("the record has %+v, and the status %v", sw, r.release().Status.Unrecorded)
 	}
 }
 

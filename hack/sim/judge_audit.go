@@ -6,9 +6,11 @@ package sim
 import (
 	"context"
 	"crypto/sha256"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/audit"
@@ -28,6 +30,9 @@ type archive struct {
 	canceled map[switchID]bool
 	// started has the starts that have a record.
 	started map[startID]bool
+	// owed are the vetoes and lost Services that need a record in the end, and noted has those with a record.
+	owed  []detailID
+	noted map[detailID]bool
 	// failures counts the records in a row that an operator could not store.
 	failures int
 }
@@ -35,6 +40,13 @@ type archive struct {
 type switchID struct {
 	uid   string
 	epoch int64
+}
+
+// detailID has the voter or the Service as its name. Without a digest, it stands for each digest.
+type detailID struct {
+	uid          string
+	kind         audited.Type
+	name, digest string
 }
 
 type startID struct {
@@ -101,19 +113,52 @@ func (o *oracle) onRecord(r record) {
 	case *appsv1.Deployment:
 		o.undoRecorded(r, after)
 	case *v1alpha1.Release:
-		if st := after.Status; len(st.Unrecorded) > 8 {
-			o.sim.violate("I22", "%d records wait in the status", len(st.Unrecorded))
-		}
+		o.waitingRecords(r, after)
 		for _, h := range after.Status.History {
 			if c := o.commits[h.Epoch]; r.verb == verbStatus && c != nil && c.reason.Promotes() && o.recordOf(c) == nil {
 				o.sim.violate("I22", "the promotion of epoch %d is carried out without a record", h.Epoch)
 			}
 		}
 	case nil:
+		if svc, is := r.before.(*corev1.Service); is {
+			o.serviceLost(svc)
+		}
 		rel, _ := r.before.(*v1alpha1.Release)
 		if rel != nil && isOperator(r.actor) && rel.Status.Active != nil && !o.archive.seen[string(rel.UID)+"/deletion"] && o.archive.failures < 4 {
 			o.sim.violate("I22", "the Release is deleted without a record")
 		}
+	}
+}
+
+// waitingRecords checks that the records in the status stay bounded. It also remembers the vetoes that the status reports.
+func (o *oracle) waitingRecords(r record, rel *v1alpha1.Release) {
+	st, others := &rel.Status, 0
+	for _, entry := range st.Unrecorded {
+		var waiting audited.Record
+		if o.sim.must(json.Unmarshal(entry.Raw, &waiting)); waiting.Details == nil {
+			others++
+		}
+	}
+	if others > 8 || len(st.Unrecorded) > 64+8+3 {
+		o.sim.violate("I22", "%d records wait in the status, and %d of them are switches or reviews", len(st.Unrecorded), others)
+	}
+	for _, v := range st.Votes {
+		if r.verb == verbStatus && v.Counted && v.Decision == "reject" {
+			owed := detailID{string(rel.UID), audited.TypeVeto, v.User, st.Candidate.Digest}
+			if v.Rule == "" { // one record stands for several vetoes of an author
+				owed.digest = ""
+			}
+			o.archive.owed = append(o.archive.owed, owed)
+		}
+	}
+}
+
+// serviceLost remembers the deletion of a Service that the status has as one of the active revision.
+func (o *oracle) serviceLost(svc *corev1.Service) {
+	rel := o.sim.release()
+	if rel != nil && rel.Status.ServiceUIDs[svc.Name] == string(svc.UID) && !slices.Contains(rel.Status.Active.RemovedServices, svc.Name) &&
+		!rel.Status.Switch.Moving() {
+		o.archive.owed = append(o.archive.owed, detailID{string(rel.UID), audited.TypeServiceLoss, svc.Name, ""})
 	}
 }
 
@@ -164,9 +209,14 @@ func (o *oracle) appended(actor string, stored *v1alpha1.AuditRecord) {
 		previous = fmt.Sprintf("sha256:%x", sha256.Sum256(a.lines[n-1]))
 	} else {
 		a.seen, a.canceled, a.started = map[string]bool{}, map[switchID]bool{}, map[startID]bool{}
+		a.noted = map[detailID]bool{}
 	}
 	if a.lines = append(a.lines, line); r.Number != int64(len(a.lines)) || r.Previous != previous {
 		o.sim.violate("I22", "record %d does not follow record %d", r.Number, len(a.lines)-1)
+	}
+	if d := r.Details; d != nil {
+		name := d.Name + strings.Join(r.By, "")
+		a.noted[detailID{r.Release.UID, r.Type, name, d.Digest}], a.noted[detailID{r.Release.UID, r.Type, name, ""}] = true, true
 	}
 	repeated, sw := a.seen[r.ID], r.Switch
 	if a.seen[r.ID] = true; repeated || sw == nil {
@@ -223,7 +273,15 @@ func (o *oracle) allRecorded() {
 		return
 	}
 	if len(rel.Status.Unrecorded) > 0 {
-		o.sim.violate("I22", "the status still has records: %s", rel.Status.Unrecorded)
+		o.sim.violate("I22", "the status still has records: %s", rel.Status.Unrecorded[0].Raw)
+	}
+	for _, owed := range o.archive.owed {
+		if owed.uid != string(rel.UID) {
+			continue
+		}
+		if o.sim.seen.add("records of the type " + string(owed.kind)); !o.archive.noted[owed] {
+			o.sim.violate("I22", "there is no record of %+v", owed)
+		}
 	}
 	for _, epoch := range slices.Sorted(maps.Keys(o.commits)) {
 		c := o.commits[epoch]

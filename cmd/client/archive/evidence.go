@@ -62,12 +62,15 @@ func checkRecord(r *record.Record) (signers []string, err error) {
 // checkShape refuses content of another type, which a list could show without a verification.
 func checkShape(r *record.Record) error {
 	kind := r.Type
-	if kind == record.TypeStart {
+	switch kind {
+	case record.TypeStart:
 		kind = record.TypeSwitch
+	case record.TypeRotation, record.TypeServiceLoss:
+		kind = record.TypeVeto
 	}
 	for t, has := range map[record.Type]bool{
 		record.TypeSwitch: r.Switch != nil, record.TypeReview: r.Review != nil, record.TypeDeletion: r.Deletion != nil,
-		record.TypeControl: r.Control != nil, record.TypeInventory: r.Inventory != nil,
+		record.TypeControl: r.Control != nil, record.TypeInventory: r.Inventory != nil, record.TypeVeto: r.Details != nil,
 	} {
 		if has != (t == kind) {
 			return fmt.Errorf("its content does not match its type %s", r.Type)

@@ -125,7 +125,7 @@ func (l *List) Close() {
 func (l *List) shows(row records.Row) bool {
 	switch l.query.Kind {
 	case "changes":
-		return slices.Contains([]record.Type{record.TypeSwitch, record.TypeStart, record.TypeDeletion}, row.Type)
+		return row.Name != "" && row.Type != record.TypeReview
 	case "emergencies":
 		return row.Emergency || row.Type == record.TypeReview
 	case "control":
@@ -208,7 +208,7 @@ func (l *List) printJSON(out io.Writer, totals records.Summary) error {
 // columns returns the header of a format, and the function that makes the cells of a row.
 func columns(format string) ([]string, func(records.Row) []string) {
 	if format == "csv" {
-		return strings.Fields("record time type event canceled namespace release uid epoch from to images authors unattested approvers tickets " +
+		return strings.Fields("record time type event canceled namespace release uid epoch from to object images authors unattested approvers tickets " +
 				"waitSeconds by message emergency breakGlassID dueTime reviewer reviewTime keys problem"),
 			func(r records.Row) []string {
 				wait := ""
@@ -217,7 +217,7 @@ func columns(format string) ([]string, func(records.Row) []string) {
 				}
 				return []string{
 					number(r.Record), stamp(r.Time), string(r.Type), r.Event, strconv.FormatBool(r.Canceled), r.Namespace, r.Name, r.UID, number(r.Epoch),
-					r.From, r.To, join(r.Images), join(r.Authors), strconv.FormatBool(r.Unattested), join(r.Approvers), join(r.Tickets), wait, r.Actor(), message(r),
+					r.From, r.To, r.Object, join(r.Images), join(r.Authors), strconv.FormatBool(r.Unattested), join(r.Approvers), join(r.Tickets), wait, r.Actor(), message(r),
 					strconv.FormatBool(r.Emergency), r.BreakGlassID, stamp(r.DueTime), r.Reviewer, stamp(r.ReviewTime), join(r.Keys), r.Problem,
 				}
 			}
@@ -253,7 +253,7 @@ func details(r records.Row) string {
 	if r.Unattested {
 		unattested = "no attestation"
 	}
-	return sentences(labeled("NOT VALID:", r.Problem), unattested, join(tickets), labeled("break-glass", r.BreakGlassID), labeled("by", r.Actor()), text, r.Review(), labeled("keys", join(r.Keys)))
+	return sentences(labeled("NOT VALID:", r.Problem), r.Object, unattested, join(tickets), labeled("break-glass", r.BreakGlassID), labeled("by", r.Actor()), text, r.Review(), labeled("keys", join(r.Keys)))
 }
 
 // message returns the message of a row, with the changes of a policy.

@@ -127,7 +127,7 @@ func (d *document) describe(row records.Row, r *record.Record) {
 	}
 	d.facts(fmt.Sprintf("Record %d: %s", row.Record, row.Event),
 		"NOT VALID", row.Problem, "Release", strings.Trim(row.Namespace+"/"+row.Name, "/"), "UID", row.UID, "Epoch", number(row.Epoch),
-		"Time", clock(row.Time), "Recorded", clock(r.Time), "Outcome", outcome, "From", row.From, "To", row.To, "Images", join(row.Images),
+		"Time", clock(row.Time), "Recorded", clock(r.Time), "Outcome", outcome, "From", row.From, "To", row.To, "Object", row.Object, "Images", join(row.Images),
 		"By", row.Actor(), "Message", row.Message, "Tickets", join(row.Tickets), "Break-glass", row.BreakGlassID, "Emergency", row.Review())
 	switch {
 	case r.Switch != nil && r.Switch.Evidence != nil:

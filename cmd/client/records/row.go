@@ -22,7 +22,7 @@ import (
 // Row is a record in a list.
 type Row struct {
 	Record int64 `json:"record"`
-	// Time is when a switch started, or else when the operator wrote the record.
+	// Time is when the event of a Release began, or else when the operator wrote the record.
 	Time time.Time   `json:"time"`
 	Type record.Type `json:"type"`
 	// Event is the reason of a switch, the kind of a control record, or else the type.
@@ -33,6 +33,8 @@ type Row struct {
 	Epoch     int64  `json:"epoch,omitempty"`
 	From      string `json:"from,omitempty"`
 	To        string `json:"to,omitempty"`
+	// Object is the name of the Secret that rotated, or of the Service that was lost.
+	Object string `json:"object,omitempty"`
 	// Canceled is true if the switch moved no traffic.
 	Canceled  bool     `json:"canceled,omitempty"`
 	Images    []string `json:"images,omitempty"`
@@ -73,6 +75,11 @@ func RowOf(r *record.Record) Row {
 		row.By = r.Review.User
 	case r.Deletion != nil:
 		row.From = r.Deletion.Digest
+	case r.Details != nil:
+		row.Time, row.To, row.Object = r.Details.Time, r.Details.Digest, r.Details.Name
+		if r.Details.Overflow {
+			row.Message = "Too many records waited for the API server, so this one stands for all further events of its type"
+		}
 	case r.Control != nil:
 		row.Event, row.Message, row.Keys = string(r.Control.Kind), describeControl(r.Control), ids(r.Control.Keys)
 	case r.Inventory != nil:

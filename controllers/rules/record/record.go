@@ -34,6 +34,10 @@ const (
 	TypeDeletion  Type = "Deletion"  // Deletion
 	TypeControl   Type = "Control"   // Control
 	TypeInventory Type = "Inventory" // Inventory
+
+	TypeVeto        Type = "Veto"        // Details
+	TypeRotation    Type = "Rotation"    // Details, with the name of the Secret
+	TypeServiceLoss Type = "ServiceLoss" // Details, with the name of the Service
 )
 
 // Record is one entry of the chain. It holds no data of Secrets.
@@ -60,6 +64,7 @@ type Record struct {
 	Switch    *Switch    `json:"switch,omitempty"`
 	Review    *Review    `json:"review,omitempty"`
 	Deletion  *Deletion  `json:"deletion,omitempty"`
+	Details   *Details   `json:"details,omitempty"`
 	Control   *Control   `json:"control,omitempty"`
 	Inventory *Inventory `json:"inventory,omitempty"`
 }
@@ -173,6 +178,17 @@ type Review struct {
 // Deletion is the end of a Release that had an active revision.
 type Deletion struct {
 	Digest string `json:"digest"`
+}
+
+// Details describe something that took effect at once, and is no switch. The record also stands for the repeats with its ID.
+type Details struct {
+	// Time is when the operator saw it first.
+	Time time.Time `json:"time"`
+	// Digest is the vetoed revision, or else the active one. It is empty for a Secret that the active revision does not use.
+	Digest string `json:"digest,omitempty"`
+	Name   string `json:"name,omitempty"`
+	// Overflow is true if too many records waited for the API server. The record then stands for all further events of its type.
+	Overflow bool `json:"overflow,omitempty"`
 }
 
 // ControlKind says what changed about the control itself.

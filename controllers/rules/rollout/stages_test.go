@@ -40,7 +40,7 @@ func TestEachFieldHasOneOwner(t *testing.T) {
 	active := serving.Recorded(flow)
 	cand := candidate.Recorded(flow, active)
 	ruling, rest := gate.Recorded(flow, active, cand), upkeep.Remove(flow, active, cand)
-	owners := map[string][]string{"Unrecorded": {"evidence"}}
+	owners := map[string][]string{"Unrecorded": {"evidence"}, "ServiceUIDs": {"evidence"}}
 	for _, name := range strings.Fields("Writes UID ObservedGeneration WorkloadObservedGeneration URL Checks Replicas Selector Phase WaitingFor Warnings Conditions") {
 		owners[name] = []string{"status"}
 	}

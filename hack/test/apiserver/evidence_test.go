@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	audited "github.com/countersign/countersign/controllers/rules/record"
@@ -196,5 +197,50 @@ func TestRollbackByAProgramNamesNoPerson(t *testing.T) {
 	}
 	if r := s.awaitRecorded(t, "Promote Promote Rollback")[2]; !r.UnknownPerson || !slices.Contains(r.By, s.people["bot"].name) {
 		t.Errorf("the record is %+v", r)
+	}
+}
+
+// I22: A rotation and a veto take effect while the API server refuses records. Their repeats add no record.
+func TestRotationsAndVetoesAreRecordedAfterwards(t *testing.T) {
+	together(t)
+	s := openRotatingShop(t)
+	s.trust(t, v1alpha1.RotateSecrets)
+	first := s.promoteUntilStable(t, s.configuredManifest(t, "v1"))
+	binding, began := s.refuseRecords(t), time.Now()
+	for _, token := range []string{"2", "3"} {
+		s.writeKey(t, "bot", "token", token)
+		s.awaitSecret(t, "blue", "token="+token+" url=good")
+	}
+	want := "Promote Rotation Veto"
+	if waiting := len(s.release(t).Status.Unrecorded); waiting == 2 && began.UTC().Hour() != time.Now().UTC().Hour() {
+		want = "Promote Rotation Rotation Veto"
+	}
+	s.mustApply(t, "dev", s.configuredManifest(t, "v2"))
+	second := s.awaitTested(t)
+	for _, vote := range []string{v1alpha1.RejectPrefix + second, "", v1alpha1.RejectPrefix + second} {
+		s.mustVote(t, "bob", vote)
+		s.await(t, "the status follows the vote", func(r *v1alpha1.Release) bool { return (r.Status.Candidate.VetoTime != nil) == (vote != "") })
+	}
+
+	s.delete(t, binding)
+	s.await(t, "no record waits", func(r *v1alpha1.Release) bool { return len(r.Status.Unrecorded) == 0 })
+	all := s.awaitRecorded(t, want)
+	if r := all[1]; r.Details.Name != "password" || r.Details.Digest != first || !slices.Equal(r.By, []string{s.people["bot"].name}) || !r.UnknownPerson {
+		t.Errorf("the record of the rotation is %+v, with %+v", r, r.Details)
+	}
+	if r := all[len(all)-1]; r.Details.Digest != second || !slices.Equal(r.By, []string{email("bob")}) || r.UnknownPerson {
+		t.Errorf("the record of the veto is %+v, with %+v", r, r.Details)
+	}
+}
+
+func TestLostServiceIsRecorded(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	active := s.promote(t, "v1").Status.Active.Digest
+	if err := s.admin.resource("services", s.namespace).Delete(within(t), "shop", metav1.DeleteOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	if r := s.awaitRecorded(t, "Promote ServiceLoss")[1]; r.Details.Name != "shop" || r.Details.Digest != active || !r.UnknownPerson {
+		t.Errorf("the record is %+v, with %+v", r, r.Details)
 	}
 }

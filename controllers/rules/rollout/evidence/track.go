@@ -3,11 +3,14 @@
 
 // Package evidence adds the records for auditors to a decision. It compares the status before and after it:
 //
-//	promotion, start, deletion        commit the status, store the record, act
-//	rollback, restore, cancel, review commit the status with the record in status.unrecorded, act, store the record
+//	promotion, start, deletion   commit the status, store the record, act
+//	all others                   commit the status with the record in status.unrecorded, act, store the record
 //
-// So nothing is promoted without its record, and a rollback waits for none. A promotion waits until all earlier
-// records of its Release are stored. That keeps their order, and bounds status.unrecorded.
+// So nothing is promoted without its record, and a rollback or a rotation waits for none. A promotion waits until all earlier
+// records of its Release are stored. That keeps their order, and bounds the switches and reviews in status.unrecorded.
+//
+// Vetoes, rotations and lost Services need no promotion, so their repeats are merged instead: a repeat has the ID of the first
+// event, and the process remembers the IDs that it has stored. A new process can store an ID again, and readers show it once.
 //
 // A start is the first step of a revision, or any code that passes the gate without votes: the Pods and steps after a
 // break-glass, and the Pods of an undo. Each use has one ID, so its later starts add no record.
@@ -28,27 +31,30 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"k8s.io/apimachinery/pkg/runtime"
 )
 
 // Stored has the IDs of the latest records that this process has stored for a Release.
 type Stored []string
 
-// Missing returns the records in status.unrecorded that are not stored yet.
-func (s Stored) Missing(st *v1alpha1.ReleaseStatus) (missing []record.Record) {
+// Missing returns the records in status.unrecorded that are not stored yet, and their entries. The API server sorts the fields
+// of an entry, so a record that is encoded again would look like a change of the status.
+func (s Stored) Missing(st *v1alpha1.ReleaseStatus) (missing []record.Record, entries []runtime.RawExtension) {
 	for _, entry := range st.Unrecorded {
 		var r record.Record
-		if json.Unmarshal([]byte(entry), &r) == nil && !slices.Contains(s, r.ID) {
-			missing = append(missing, r)
+		if json.Unmarshal(entry.Raw, &r) == nil && !slices.Contains(s, r.ID) {
+			missing, entries = append(missing, r), append(entries, entry)
 		}
 	}
-	return missing
+	return missing, entries
 }
 
 // Audit returns the fields of world.Audit that follow from the stored records.
 //
 //guard:i22
 func (s Stored) Audit(rel *v1alpha1.Release) world.Audit {
-	a := world.Audit{Stored: s, Behind: len(s.Missing(&rel.Status)) > 0}
+	missing, _ := s.Missing(&rel.Status)
+	a := world.Audit{Stored: s, Behind: len(missing) > 0}
 	if sw := rel.Status.Switch; sw.Moving() && sw.Reason.Promotes() && !slices.Contains(s, SwitchID(rel, sw)) {
 		a.Unrecorded = sw.Epoch
 	}
@@ -73,6 +79,14 @@ type tracker struct {
 	*world.World
 	was, now *v1alpha1.ReleaseStatus
 	verifier *receipt.Verifier
+	// waiting are the records in now.Unrecorded.
+	waiting []record.Record
+}
+
+// wait adds a record to status.unrecorded.
+func (t *tracker) wait(r record.Record) {
+	entry, _ := json.Marshal(r) // it has only texts, numbers and times from JSON
+	t.waiting, t.now.Unrecorded = append(t.waiting, r), append(t.now.Unrecorded, runtime.RawExtension{Raw: entry})
 }
 
 // Track returns the decision with its records. The verifier is the one that has verified the receipts of the World.
@@ -81,20 +95,19 @@ type tracker struct {
 func Track(w *world.World, d effect.Decision, verifier *receipt.Verifier) effect.Decision {
 	t := tracker{World: w, was: &w.Release.Status, now: &d.Status, verifier: verifier}
 	t.timeGate()
-	later := append(Stored(w.Audit.Stored).Missing(t.was), t.reviews()...)
+	t.waiting, t.now.Unrecorded = Stored(w.Audit.Stored).Missing(t.was)
+	t.reviews()
 	if t.canceled() {
-		later = append(later, t.cancellation())
+		t.wait(t.cancellation())
 	}
 	sw := t.now.Switch
 	begins := sw != nil && firstEpoch(sw) != firstEpoch(t.was.Switch)
 	if begins && (sw.Reason == v1alpha1.SwitchRollback || sw.Reason == v1alpha1.SwitchRestore) {
-		later = append(later, t.switched(sw))
+		t.wait(t.switched(sw))
 	}
-	d.Status.Unrecorded = nil
-	for _, r := range later {
-		entry, _ := json.Marshal(r) // it has only texts, numbers and times from JSON
-		d.Status.Unrecorded = append(d.Status.Unrecorded, string(entry))
-	}
+	t.vetoes()
+	t.rotations(d.Actions)
+	t.lostServices()
 
 	var first record.Record
 	var err error
@@ -112,7 +125,7 @@ func Track(w *world.World, d effect.Decision, verifier *receipt.Verifier) effect
 		first.Attribute(t.People) // the webhook does not see deletions
 	}
 	if at >= 0 {
-		d.Actions = slices.Insert(slices.Clone(d.Actions), at, effect.Action(effect.Append{Records: append(later, first), Err: err}))
+		d.Actions = slices.Insert(slices.Clone(d.Actions), at, effect.Action(effect.Append{Records: append(t.waiting, first), Err: err}))
 	}
 	return d
 }
@@ -227,8 +240,8 @@ func (t *tracker) started(start *effect.VerifyGate) (r record.Record, err error)
 	return r, err
 }
 
-// reviews returns the records of the reviews that count from this decision on.
-func (t *tracker) reviews() (records []record.Record) {
+// reviews adds the records of the reviews that count from this decision on.
+func (t *tracker) reviews() {
 	for _, pending := range t.was.Reviews {
 		if slices.Contains(approval.ReviewIDs(t.now), pending.ID) {
 			continue
@@ -239,10 +252,9 @@ func (t *tracker) reviews() (records []record.Record) {
 				User: review.User, Time: review.At,
 				Receipt: t.receipt(receipt.BreakGlassReview, review.Slot), Keys: t.verifier.Trusted(),
 			}
-			records = append(records, r)
+			t.wait(r)
 		}
 	}
-	return records
 }
 
 func (t *tracker) receipt(kind receipt.Kind, slot string) string {
