@@ -254,6 +254,10 @@ type Revision struct {
 	// rollback to it.
 	// +optional
 	Approvers []string `json:"approvers,omitempty"`
+	// breakGlassID identifies the use of break-glass that promoted the revision. Unset if it had
+	// all approvals.
+	// +optional
+	BreakGlassID string `json:"breakGlassID,omitempty"`
 	// services lists the Services that route to the revision.
 	Services []RoutedService `json:"services,omitempty"`
 	// removedServices lists those of these Services that the approved spec no longer
@@ -406,6 +410,10 @@ type RolledBackStatus struct {
 	Revision `json:",inline"`
 	// time is when all Services selected the restored revision.
 	Time metav1.Time `json:"time"`
+	// requested is true if somebody requested the rollback. The authors of the revision then cannot
+	// undo it. Unset for an automatic rollback.
+	// +optional
+	Requested bool `json:"requested,omitempty"`
 	// undoDeadline is until when a person can undo the rollback with the annotation
 	// countersign.dev/undo. Unset if nobody can.
 	// +optional
@@ -687,7 +695,7 @@ const (
 	SwitchPromote SwitchReason = "Promote"
 	// SwitchBreakGlass: someone on call promoted the candidate with break-glass.
 	SwitchBreakGlass SwitchReason = "BreakGlass"
-	// SwitchUndo: a person undid the rollback of an approved revision.
+	// SwitchUndo: a person undid a rollback.
 	SwitchUndo SwitchReason = "Undo"
 	// SwitchRestore: a cluster administrator confirmed a revision from a backup. Its color keeps the traffic.
 	SwitchRestore SwitchReason = "Restore"

@@ -58,6 +58,7 @@ func (o *oracle) committed(actor string, rel *v1alpha1.Release, now *v1alpha1.Re
 		if a := rel.Status.Active; sw.Request == "" && a != nil && a.Digest != sw.To.Digest && !o.halfway(&rel.Status) {
 			o.automatic(actor, a, sw)
 		}
+		c.requested = sw.Request != ""
 		o.rollback(rel, c)
 		o.requestedBy(rel, sw)
 	case v1alpha1.SwitchRepair, v1alpha1.SwitchEndOverlap:

@@ -230,7 +230,7 @@ func (o *oracle) happened(c *commitment, was *v1alpha1.ReleaseStatus, at time.Ti
 		delete(o.asked, v1alpha1.RestartAnnotation) // a rollback restarts no Pods
 		o.inherit(c, was)
 		if c.active != c.to.Digest {
-			o.free, o.undone = "", undone{o.promoted[c.active], at}
+			o.free, o.undone = "", undone{o.promoted[c.active], at, c.requested}
 			maps.DeleteFunc(o.passed, func(check string, _ int32) bool { return strings.HasPrefix(check, c.active+"/") })
 		}
 	case v1alpha1.SwitchEndOverlap:

@@ -139,6 +139,8 @@ type commitment struct {
 	version int64
 	// goneOn is the version of the operator's first step after it canceled the switch.
 	goneOn int64
+	// requested is true for a rollback that is not automatic.
+	requested bool
 }
 
 type move struct {

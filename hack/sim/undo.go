@@ -4,6 +4,7 @@
 package sim
 
 import (
+	"slices"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -16,6 +17,8 @@ const undoFor = 24 * time.Hour
 type undone struct {
 	of *commitment
 	at time.Time
+	// requested is true unless the rollback was automatic.
+	requested bool
 }
 
 // requestUndo sometimes undoes the last rollback, as a person or a program, or withdraws that request. Some requests
@@ -58,6 +61,9 @@ func (o *oracle) undo(actor string, sw *v1alpha1.SwitchStatus, c *commitment) {
 		o.sim.violate("I1", "epoch %d undoes a rollback after %s", c.epoch, c.at.Sub(back.at))
 	case asked.value != c.to.Digest || asked.user == argocd.name || asked.user != sw.AskedBy && asked.user != intruder:
 		o.sim.violate("I1", "epoch %d undoes a rollback for %q, but the request is %+v", c.epoch, sw.AskedBy, asked)
+	}
+	if back.of != nil && (back.requested || back.of.reason == v1alpha1.SwitchBreakGlass) && slices.Contains(back.of.to.Authors, sw.AskedBy) {
+		o.sim.violate("I1", "epoch %d undoes a rollback for the author %s, but it was no automatic rollback of an approved revision", c.epoch, sw.AskedBy)
 	}
 	if veto := o.ask(c, o.policiesSeen(actor)).veto(); veto != "" {
 		o.sim.violate("I1", "epoch %d undoes a rollback, but %s", c.epoch, veto)

@@ -119,7 +119,7 @@ func (l *Links) Complete(row *Row) {
 	if row.Type == record.TypeSwitch && l.Canceled(row.UID, row.Epoch) {
 		row.Canceled = true
 	}
-	if v, has := l.reviews[row.BreakGlassID]; has && row.Emergency && v.user != row.By && !slices.Contains(row.Authors, v.user) {
+	if v, has := l.reviews[row.BreakGlassID]; has && row.Emergency && (v.user != row.By || row.Undo) && !slices.Contains(row.Authors, v.user) {
 		row.Reviewer, row.ReviewTime = v.user, v.time
 	}
 }

@@ -51,11 +51,13 @@ type Row struct {
 	Message       string `json:"message,omitempty"`
 	// BreakGlassID identifies the use of break-glass that the record is about.
 	BreakGlassID string `json:"breakGlassID,omitempty"`
-	// Emergency is true if break-glass started a switch, Pods or steps. The next three fields describe its review.
+	// Emergency is true if break-glass started a switch, Pods or steps, or promoted the revision of an undo. The next three fields describe its review.
 	Emergency  bool      `json:"emergency,omitempty"`
 	DueTime    time.Time `json:"dueTime,omitzero"`
 	Reviewer   string    `json:"reviewer,omitempty"`
 	ReviewTime time.Time `json:"reviewTime,omitzero"`
+	// Undo is true for the start and the switch of an undo. Its person is not the user of the break-glass, and may also be the reviewer.
+	Undo bool `json:"undo,omitempty"`
 	// Keys are the IDs of the keys that the record announces.
 	Keys []string `json:"keys,omitempty"`
 	// Changes are the differences from the previous record of a policy. Policies.Compare sets them.
@@ -97,7 +99,8 @@ func (row *Row) describeSwitch(s *record.Switch) {
 		row.Time = s.StartTime
 	}
 	row.Epoch, row.From, row.To, row.Canceled, row.Images = s.Epoch, s.From, s.To, s.Canceled, s.Images
-	row.Message, row.Emergency = s.Message, s.Reason == v1alpha1.SwitchBreakGlass
+	row.Message, row.Emergency = s.Message, s.Reason == v1alpha1.SwitchBreakGlass || row.BreakGlassID != ""
+	row.Undo = s.Reason == v1alpha1.SwitchUndo
 	e := s.Evidence
 	if e == nil {
 		return

@@ -63,7 +63,7 @@ func (w *Webhook) recordCommands(ctx context.Context, r *request) error {
 		case !has:
 			delete(r.annotations, by)
 		default:
-			if err := w.checkCommand(r, cmd, now); err != nil {
+			if err := w.checkCommand(ctx, r, cmd, now); err != nil {
 				return err
 			}
 			if r.identified() {
@@ -104,7 +104,7 @@ func (w *Webhook) warnIdle(ctx context.Context, r *request) {
 }
 
 //guard:i6
-func (w *Webhook) checkCommand(r *request, cmd command, value string) error {
+func (w *Webhook) checkCommand(ctx context.Context, r *request, cmd command, value string) error {
 	if r.creating() {
 		return refuse("AtCreation", "You cannot create a Release with the annotation %s.\nRemove it from the manifest.", cmd.key)
 	}
@@ -125,6 +125,22 @@ func (w *Webhook) checkCommand(r *request, cmd command, value string) error {
 	case value != subject && (cmd.also == nil || !cmd.also(r.old, value)):
 		return refuse("Request", "Your request does not match the current state of Release %s (%s).%s\nCheck the Release. If you still want this, run: %s",
 			r.new.Name, cmd.key, cmd.form, r.assign(cmd.key, r.lookUp(subject)))
+	case cmd.key == v1alpha1.UndoAnnotation:
+		return w.checkUndo(ctx, r)
+	}
+	return nil
+}
+
+// checkUndo refuses an author who would overrule a person, or serve a revision without approvals.
+//
+//guard:i6
+func (w *Webhook) checkUndo(ctx context.Context, r *request) error {
+	policies, err := w.policies(ctx, r)
+	if err != nil {
+		return err
+	}
+	if why := approval.WhyNoUndo(policies, r.old.Status.RolledBack, r.old.Status.Candidate, r.user); why.Reason != "" {
+		return refuse("Ineligible", "%s", explained("You cannot undo the rollback of Release "+r.new.Name, why))
 	}
 	return nil
 }

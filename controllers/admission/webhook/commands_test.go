@@ -176,6 +176,20 @@ func TestUndoRequest(t *testing.T) {
 		"with a certificate": {reason: "a certificate is no personal login", by: with("X509SHA256=ab", qa), was: open, change: undo, refused: "Credential"},
 		"of another digest": {reason: "a late command must not affect a newer revision", was: open, change: notes(v1alpha1.UndoAnnotation, another),
 			refused: "Request", says: []string{"which the last rollback did not replace"}},
+		"by an author, after an automatic rollback": {reason: "people approved the revision, and no person decided against it", change: undo,
+			was: rolledBack(func(st *v1alpha1.ReleaseStatus) { st.RolledBack.Authors = []string{qa} }), want: map[string]string{undoBy: qa, v1alpha1.RollbackAnnotation: "-", rollbackBy: "-"}},
+		"by an author, after a requested rollback": {reason: "an author cannot overrule a person", change: undo, refused: "Ineligible",
+			was:  rolledBack(func(st *v1alpha1.ReleaseStatus) { st.RolledBack.Authors, st.RolledBack.Requested = []string{qa}, true }),
+			says: []string{"somebody requested the rollback", "a person who is not an author"}},
+		"by an author, after break-glass": {reason: "no approver has seen the revision", change: undo, refused: "Ineligible",
+			was: rolledBack(func(st *v1alpha1.ReleaseStatus) {
+				st.RolledBack.Authors, st.RolledBack.BreakGlassID = []string{qa}, "a"
+			}),
+			says: []string{"only break-glass promoted it"}},
+		"by the author of a commit": {reason: "an attestation names authors, too", change: undo, refused: "Ineligible",
+			was: rolledBack(func(st *v1alpha1.ReleaseStatus) {
+				st.RolledBack.Requested, st.Candidate.Contributors = true, []v1alpha1.Contributor{{Account: qa}}
+			})},
 		"without a rollback":  refused("no rollback since the last promotion", func(st *v1alpha1.ReleaseStatus) { st.RolledBack = nil }),
 		"a second time":       refused("Only the first rollback", func(st *v1alpha1.ReleaseStatus) { st.RolledBack.UndoDeadline = nil }),
 		"too late":            refused("ended at 2026-11-24T12:00:00Z", func(st *v1alpha1.ReleaseStatus) { st.RolledBack.UndoDeadline.Time = noon() }),

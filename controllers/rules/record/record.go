@@ -54,7 +54,7 @@ type Record struct {
 	ID string `json:"id,omitempty"`
 	// Release is the zero value for the types Control and Inventory.
 	Release Release `json:"release,omitzero"`
-	// BreakGlassID identifies a use of break-glass. The records of its start, switch, cancellation and review have the same one.
+	// BreakGlassID identifies a use of break-glass. The records of its start, switch, cancellation, review and undo have the same one.
 	BreakGlassID string `json:"breakGlassID,omitempty"`
 	// By has the accounts that caused an event for which no evidence or review names people. UnknownPerson is true if one of
 	// them is a program, or if nobody saw a write. Both are unset if the operator acted by itself.

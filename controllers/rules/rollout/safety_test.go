@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/rollout"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/status"
@@ -311,6 +312,31 @@ func TestUndoingARollback(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
+		"an author can undo an automatic rollback": func(t *testing.T) {
+			w := mistaken(t)
+			w.askUndo(w.rel.Status.RolledBack.Authors[0])
+			w.run()
+			w.wantsTraffic(green)
+		},
+		"only other people can undo a requested rollback": func(t *testing.T) {
+			w := secondObserved(t, withChecks)
+			w.ask(v1alpha1.RollbackAnnotation, w.rel.Status.Active.Digest, "olga")
+			w.run()
+			w.ask(v1alpha1.RollbackAnnotation, "", "")
+			w.askUndo(w.rel.Status.RolledBack.Authors[0])
+			w.run()
+			w.pass(time.Minute)
+			w.wantsTraffic(blue)
+			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "is an author of the revision")
+			w.askUndo("olga")
+			w.run()
+			w.wantsTraffic(green)
+		},
+		"not if the person turns out to be an author": refused(func(w *model) {
+			w.rel.Status.RolledBack.Requested = true
+			w.step()
+			w.policies[0].Persons = []approval.Person{{Users: []string{"olga", w.rel.Status.RolledBack.Authors[0]}}}
+		}),
 		"the status names a veto as the obstacle": func(t *testing.T) {
 			w := mistaken(t)
 			w.reject("carol")

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/client/records"
 	audited "github.com/countersign/countersign/controllers/rules/record"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -119,12 +120,7 @@ func TestBreakGlassStartsNoPodWithoutItsRecord(t *testing.T) {
 	s.awaitNoStart(t, "blue")
 
 	s.delete(t, binding)
-	eventually(t, "the Pods start", func() string {
-		if s.replicasOf(t, "blue") == 0 {
-			return standing(s.release(t))
-		}
-		return ""
-	})
+	s.await(t, "the Pods start", func(*v1alpha1.Release) bool { return s.replicasOf(t, "blue") > 0 })
 	r := s.awaitRecorded(t, "Start")[0]
 	e := r.Switch.Evidence
 	if g := e.BreakGlass; g.User != email("erin") || g.Ticket != "INC-1" || g.Reason != "checkout is down" || audited.Hash([]byte(e.Content)) != digest ||
@@ -141,6 +137,11 @@ func (s *shop) replicasOf(t *testing.T, color string) int64 {
 	}
 	n, _, _ := unstructured.NestedInt64(d.Object, "spec", "replicas")
 	return n
+}
+
+func (s *shop) awaitNoReplicas(t *testing.T, color string) {
+	t.Helper()
+	s.await(t, color+" has no replicas", func(*v1alpha1.Release) bool { return s.replicasOf(t, color) == 0 })
 }
 
 // awaitNoStart waits until the operator has tried to store the record of a start, and checks that the color has no Pods.
@@ -166,12 +167,7 @@ func TestUndoStartsNoPodWithoutItsRecord(t *testing.T) {
 	}
 	s.awaitActive(t, first)
 	s.awaitRecorded(t, "Promote Promote Rollback")
-	eventually(t, "green has no replicas", func() string {
-		if s.replicasOf(t, "green") > 0 {
-			return standing(s.release(t))
-		}
-		return ""
-	})
+	s.awaitNoReplicas(t, "green")
 	binding := s.refuseRecords(t)
 	if err := s.annotate(t, "alice", v1alpha1.UndoAnnotation, second); err != nil {
 		t.Fatal(err)
@@ -242,5 +238,33 @@ func TestLostServiceIsRecorded(t *testing.T) {
 	}
 	if r := s.awaitRecorded(t, "Promote ServiceLoss")[1]; r.Details.Name != "shop" || r.Details.Digest != active || !r.UnknownPerson {
 		t.Errorf("the record is %+v, with %+v", r, r.Details)
+	}
+}
+
+// Security rolls back a revision that only break-glass promoted. Its author must not give it the traffic again.
+func TestUndoOfAnEmergency(t *testing.T) {
+	together(t)
+	s := onCallShop(t)
+	first := s.promote(t, "v1").Status.Active.Digest
+	s.awaitStable(t)
+	s.mustApply(t, "dev", s.manifest(t, "v2", set("spec.abortScaleDownDelaySeconds", int64(0))))
+	second := s.awaitTested(t)
+	if err := s.breakGlass(t, "erin", second+";INC-2;checkout is down"); err != nil {
+		t.Fatal(err)
+	}
+	id := s.awaitActive(t, second).Status.Reviews[0].ID
+	if err := s.annotate(t, "bob", v1alpha1.RollbackAnnotation, second); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitActive(t, first)
+	s.awaitNoReplicas(t, "green")
+	refused(t, "the author", s.annotate(t, "dev", v1alpha1.UndoAnnotation, second), "only break-glass promoted it", "a person who is not an author")
+	if err := s.annotate(t, "erin", v1alpha1.UndoAnnotation, second); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitActive(t, second)
+	all := s.awaitRecorded(t, "Promote BreakGlass Rollback Start Undo")
+	if row := records.RowOf(all[4]); row.Event != "Undo" || !row.Emergency || row.BreakGlassID != id || row.By != email("erin") {
+		t.Errorf("the last row is %+v", row)
 	}
 }

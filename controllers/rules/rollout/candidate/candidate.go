@@ -122,7 +122,7 @@ func (c *State) afterSwitch() {
 			c.Status = nil
 		}
 	case failed != nil:
-		c.recordRollback(failed)
+		c.recordRollback(failed, sw)
 		c.haltFailed(failed, sw.Message)
 	case sw.Reason == v1alpha1.SwitchRollback && c.Status != nil:
 		c.halt(v1alpha1.ReasonRolledBack, text.Sentences(sw.Message, tryAgain)) // the promotion did not finish

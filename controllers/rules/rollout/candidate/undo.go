@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
@@ -24,8 +25,8 @@ const undoAttempts = 1000
 // recordRollback remembers the revision that a rollback replaced. People can undo that once for each promotion.
 //
 //guard:i1
-func (c *State) recordRollback(failed *v1alpha1.ActiveStatus) {
-	c.RolledBack = &v1alpha1.RolledBackStatus{Revision: failed.Revision, Time: c.Time()}
+func (c *State) recordRollback(failed *v1alpha1.ActiveStatus, sw *v1alpha1.SwitchStatus) {
+	c.RolledBack = &v1alpha1.RolledBackStatus{Revision: failed.Revision, Time: c.Time(), Requested: sw.Request != ""}
 	if !failed.Restored {
 		c.RolledBack.UndoDeadline = world.WholeSeconds(c.Now.Add(undoFor))
 	}
@@ -56,7 +57,11 @@ func (c *State) undo() {
 	if by != "" && back.Undoable(c.Now) {
 		c.WakeBy(back.UndoDeadline.Time)
 	}
-	switch obstacle, advice := c.undoObstacle(); {
+	// An attestation or a policy can show later that the person is an author.
+	if c.Undoing() && approval.WhyNoUndo(c.Policies, back, c.Status, back.AskedBy).Reason != "" {
+		c.halt(v1alpha1.ReasonRolledBack, text.Sentences(back.AskedBy+" cannot undo the rollback, because they are an author", tryAgain))
+	}
+	switch obstacle, advice := c.undoObstacle(by); {
 	case by == "" || !back.Undoable(c.Now):
 		if c.Undoing() {
 			c.halt(v1alpha1.ReasonRolledBack, text.Sentences("The request to undo the rollback was withdrawn or has expired", tryAgain))
@@ -80,10 +85,12 @@ func (c *State) undo() {
 // undoObstacle says why the operator cannot undo the rollback. It is empty if the operator can.
 //
 //guard:i1
-func (c *State) undoObstacle() (obstacle, advice string) {
+func (c *State) undoObstacle(by string) (obstacle, advice string) {
 	back := c.RolledBack
 	now := c.PortHashes(c.SpecServices())
-	switch {
+	switch why := approval.WhyNoUndo(c.Policies, back, c.Status, by); {
+	case why.Reason != "":
+		return why.Reason, "Ask a person who is not an author to request it again"
 	case c.Status == nil || c.Status.RevisionHash != back.RevisionHash || c.RevisionHash != back.RevisionHash:
 		return "the spec or its configuration has changed since", "Apply those of the revision that was rolled back"
 	case c.MayBeVetoed():

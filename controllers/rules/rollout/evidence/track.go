@@ -182,11 +182,12 @@ func (t *tracker) cancellation() record.Record {
 	return r
 }
 
+// breakGlassID returns the use of break-glass on which a promotion relies. An undo relies on that of the earlier promotion.
 func breakGlassID(sw *v1alpha1.SwitchStatus) string {
-	if sw.BreakGlass == nil {
+	if !sw.Reason.Promotes() {
 		return ""
 	}
-	return sw.BreakGlass.ID
+	return sw.To.BreakGlassID
 }
 
 func digestOf(active *v1alpha1.ActiveStatus) string {
@@ -234,7 +235,7 @@ func (t *tracker) started(start *effect.VerifyGate) (r record.Record, err error)
 	if g := start.BreakGlass; g != nil {
 		r.ID, r.BreakGlassID = r.ID+"/"+g.ID, g.ID
 	} else if back := t.now.RolledBack; reason == v1alpha1.SwitchUndo {
-		r.ID, r.By = r.ID+"/"+back.AskedBy, []string{back.AskedBy}
+		r.ID, r.By, r.BreakGlassID = r.ID+"/"+back.AskedBy, []string{back.AskedBy}, back.BreakGlassID
 	}
 	r.Switch.Evidence, err = t.evidence(reason, r.BreakGlassID)
 	return r, err

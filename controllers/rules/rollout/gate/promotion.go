@@ -68,7 +68,7 @@ func (g *Ruling) promotion() *effect.Move {
 	if back := g.candidate.RolledBack; reason == v1alpha1.SwitchUndo {
 		m.AskedBy, m.Message = back.AskedBy, back.AskedBy+" undid the rollback"
 		m.To.Approvers, m.To.AfterSwitch = back.Approvers, back.AfterSwitch // a CheckTemplate may have changed since
-		m.To.Commits = back.Commits
+		m.To.Commits, m.To.BreakGlassID = back.Commits, back.BreakGlassID
 		m.To.Restart = back.Restart.DeepCopy() // or its last request would count again
 	}
 	return m

@@ -18,6 +18,7 @@ import (
 //
 //guard:i1
 func (t *Flow) recordBreakGlass(sw *v1alpha1.SwitchStatus, g *approval.BreakGlassRequest) {
+	sw.To.BreakGlassID = g.ID
 	sw.BreakGlass = &v1alpha1.BreakGlassUse{ID: g.ID, By: g.User, Ticket: text.Clip(g.Ticket, 64), Reason: text.Clip(g.Reason, 512)}
 	sw.Message = text.Clip(fmt.Sprintf("Break-glass by %s (%q): %q", g.User, g.Ticket, g.Reason), 1024)
 	pending := t.pendingReview(sw.To.Digest, sw.To.Authors, g)
