@@ -348,7 +348,7 @@ func (p *process) chain(ring *keys.Ring, tester *selftest.Tester, changed func()
 		return nil, fmt.Errorf("--audit-max-size is %q; write a size of at least 1Mi, such as 100Mi", p.options.auditSize)
 	}
 	chain := &audit.Chain{Client: p.direct, Cluster: p.cluster, Now: time.Now, Keys: ring.Keys, Limit: size.Value(), HasBucket: p.options.auditBucket != ""}
-	keeper := &audit.Keeper{Chain: chain, Cache: p.mgr.GetCache(), Pods: caches.Live{Reader: p.direct}, Gate: tester.State, Changed: changed}
+	keeper := &audit.Keeper{Chain: chain, Cache: p.mgr.GetCache(), Pods: caches.Live{Reader: p.direct}, Gate: tester.State, Changed: changed, Verifier: ring.Verifier, People: p.people}
 	if chain.HasBucket {
 		if keeper.Bucket, err = bucket.Open(p.options.auditBucket); err != nil {
 			return nil, fmt.Errorf("--audit-bucket: %w", err)

@@ -1585,8 +1585,17 @@ func (in *ReleaseStatus) DeepCopyInto(out *ReleaseStatus) {
 	}
 	if in.Unrecorded != nil {
 		in, out := &in.Unrecorded, &out.Unrecorded
-		*out = make([]string, len(*in))
-		copy(*out, *in)
+		*out = make([]runtime.RawExtension, len(*in))
+		for i := range *in {
+			(*in)[i].DeepCopyInto(&(*out)[i])
+		}
+	}
+	if in.ServiceUIDs != nil {
+		in, out := &in.ServiceUIDs, &out.ServiceUIDs
+		*out = make(map[string]string, len(*in))
+		for key, val := range *in {
+			(*out)[key] = val
+		}
 	}
 	if in.History != nil {
 		in, out := &in.History, &out.History

@@ -4,7 +4,6 @@
 package audit
 
 import (
-	"encoding/json"
 	"strconv"
 	"strings"
 	"time"
@@ -77,8 +76,7 @@ func stateOf(r *record.Record) (subject, state string) {
 	switch c.Kind {
 	case record.ControlPolicy:
 		if c.Policy != nil {
-			spec, _ := json.Marshal(c.Policy) // the API server has encoded it before
-			state = record.Hash(spec)
+			state = record.PolicyHash(c.Policy)
 		}
 		return policyPrefix + c.Name, state
 	case record.ControlKeys:

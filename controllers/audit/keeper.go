@@ -13,6 +13,8 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/process/bucket"
+	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/rules/record"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	toolscache "k8s.io/client-go/tools/cache"
@@ -40,6 +42,9 @@ type Keeper struct {
 	Pods client.Reader
 	// Gate returns the result of the self-test.
 	Gate func() world.Gate
+	// Verifier verifies who changed a policy, and People says which users are people.
+	Verifier *receipt.Verifier
+	People   identity.Rule
 	// Bucket may be nil.
 	Bucket *bucket.Bucket
 	// Changed is called when the result of Chain.Full changes. It may be nil.
@@ -47,7 +52,7 @@ type Keeper struct {
 
 	mu sync.Mutex
 	// policies are the changes that wait for their records, oldest first.
-	policies []record.Control
+	policies []policyChange
 
 	gate gateHistory
 	full string
@@ -56,6 +61,12 @@ type Keeper struct {
 	// folder is empty until the Keeper has compared the bucket with the cluster. The bucket has all records through uploaded.
 	folder   string
 	uploaded int64
+}
+
+// policyChange is a version of a policy. The policy is nil after its deletion.
+type policyChange struct {
+	name   string
+	policy *v1alpha1.ApprovalPolicy
 }
 
 // NeedLeaderElection returns true.
@@ -113,9 +124,9 @@ func (k *Keeper) watchPolicies(ctx context.Context) error {
 		if err != nil {
 			return
 		}
-		change := record.Control{Kind: record.ControlPolicy, Name: name.Name}
-		if policy, is := o.(*v1alpha1.ApprovalPolicy); is && exists {
-			change.Policy = &policy.Spec
+		change := policyChange{name: name.Name}
+		if exists {
+			change.policy, _ = o.(*v1alpha1.ApprovalPolicy)
 		}
 		k.mu.Lock()
 		defer k.mu.Unlock()
@@ -139,7 +150,7 @@ func (k *Keeper) findDeleted(ctx context.Context) error {
 		}
 		err := k.Cache.Get(ctx, client.ObjectKey{Name: name}, &v1alpha1.ApprovalPolicy{})
 		if err != nil && client.IgnoreNotFound(err) == nil {
-			err = k.note(ctx, record.Control{Kind: record.ControlPolicy, Name: name})
+			err = k.notePolicy(ctx, policyChange{name: name})
 		}
 		if err != nil {
 			return err
@@ -149,11 +160,32 @@ func (k *Keeper) findDeleted(ctx context.Context) error {
 }
 
 // note appends a record, unless the chain already has this state.
-func (k *Keeper) note(ctx context.Context, c record.Control) error {
-	if subject, state := stateOf(control(c)); k.Chain.latest(subject).state == state {
+func (k *Keeper) note(ctx context.Context, r *record.Record) error {
+	if subject, state := stateOf(r); k.Chain.latest(subject).state == state {
 		return nil
 	}
-	return k.Chain.Append(ctx, control(c))
+	return k.Chain.Append(ctx, r)
+}
+
+// notePolicy records a policy with the authors of all changes since its last record. There are several if no operator ran in
+// between. The webhook cannot sign a deletion, because no object remains, so that person is always unknown.
+//
+//guard:i22
+func (k *Keeper) notePolicy(ctx context.Context, change policyChange) error {
+	r := control(record.Control{Kind: record.ControlPolicy, Name: change.name})
+	var authors []string
+	if p := change.policy; p != nil {
+		r.Control.Policy = &p.Spec
+		for _, c := range k.Verifier.ConfigChanges(k.Chain.Cluster, receipt.PolicyKind, p, record.PolicyVersion(p)) {
+			if hash, _, _ := strings.Cut(c.Hash, "/"); hash == k.Chain.latest(policyPrefix+change.name).state {
+				authors = nil
+			} else if authors = append(authors, c.Authors...); len(c.Authors) == 0 {
+				authors = append(authors, "")
+			}
+		}
+	}
+	r.Attribute(k.People, authors...)
+	return k.note(ctx, r)
 }
 
 func (k *Keeper) recordControl(ctx context.Context) error {
@@ -171,7 +203,7 @@ func (k *Keeper) recordControl(ctx context.Context) error {
 		if len(waiting) == 0 {
 			break
 		}
-		if err := k.note(ctx, waiting[0]); err != nil {
+		if err := k.notePolicy(ctx, waiting[0]); err != nil {
 			return err
 		}
 		k.mu.Lock()
@@ -180,7 +212,7 @@ func (k *Keeper) recordControl(ctx context.Context) error {
 	}
 	recorded := k.Chain.latest(gateSubject).state != "false"
 	if change := k.gate.observe(k.Gate(), recorded, k.Chain.Now()); change != nil {
-		if err := k.note(ctx, *change); err != nil {
+		if err := k.note(ctx, control(*change)); err != nil {
 			return err
 		}
 	}

@@ -4,11 +4,20 @@
 package audit
 
 import (
+	"context"
+	"crypto/ed25519"
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/countersign/countersign/controllers/rules/record"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 func TestGateRecords(t *testing.T) {
@@ -36,6 +45,60 @@ func TestGateRecords(t *testing.T) {
 			}
 			if !slices.Equal(got, c.want) {
 				t.Errorf("got %v, want %v", got, c.want)
+			}
+		})
+	}
+}
+
+// recorder is an API server that keeps the last record.
+type recorder struct {
+	stalling
+	last *record.Record
+}
+
+func (r *recorder) Create(_ context.Context, o client.Object, _ ...client.CreateOption) error {
+	line, err := record.Unpack(o.(*v1alpha1.AuditRecord).Data)
+	r.last, _ = record.Parse(line)
+	return err
+}
+
+func TestRecordOfAPolicyNamesItsAuthors(t *testing.T) {
+	signer := receipt.NewSigner(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))
+	// A write is a user and a spec, as in "ann:1". Without a user, the webhook is down. At "|", an operator sees the policy.
+	for writes, want := range map[string]string{
+		"ann:1 |":                     "[ann] false",
+		":1 |":                        "[] true",
+		"ann:1 | bob:2 |":             "[bob] false",
+		"ann:1 | bob:2 cat:3 |":       "[bob cat] false",
+		"ann:1 | bob:2 bob:1 cat:3 |": "[cat] false",
+		"ann:1 | :2 cat:3 |":          "[cat] true",
+		":1 | bob:2 |":                "[bob] false",
+		"ann:1 | :2 | :1 |":           "[] true",
+		"ann:1 | system.x:2 |":        "[system:x] true",
+	} {
+		t.Run(writes, func(t *testing.T) {
+			server := &recorder{}
+			k := &Keeper{Chain: &Chain{Client: server, Cluster: "c", Now: time.Now}, Verifier: receipt.NewVerifier(signer.Public())}
+			p := &v1alpha1.ApprovalPolicy{}
+			p.Name, p.UID, p.Annotations = "prod", "u", map[string]string{}
+			for write := range strings.FieldsSeq(writes) {
+				user, spec, isWrite := strings.Cut(write, ":")
+				var err error
+				if was := record.PolicyVersion(p); !isWrite {
+					err = k.notePolicy(t.Context(), policyChange{p.Name, p})
+				} else if p.Generation, p.Spec.Namespaces = p.Generation+1, []string{spec}; user != "" {
+					user = strings.Replace(user, ".", ":", 1)
+					const key = v1alpha1.ConfigAuthorsAnnotation
+					p.Annotations[key], err = signer.AddConfigAuthors(t.Context(), p.Annotations[key], user, receipt.ConfigAuthors{
+						Cluster: "c", Kind: receipt.PolicyKind, Name: p.Name, Was: was, Change: configcopy.Change{Hash: record.PolicyVersion(p), Authors: []string{user}},
+					})
+				}
+				if err != nil {
+					t.Fatal(err)
+				}
+			}
+			if got := fmt.Sprint(server.last.By, server.last.UnknownPerson); got != want {
+				t.Errorf("the users, and whether a person is unknown: %s, want %s", got, want)
 			}
 		})
 	}

@@ -110,7 +110,7 @@ func (k *Keeper) drop(ctx context.Context) error {
 	if err == nil {
 		dropped.Hash = record.Hash(line)
 	}
-	if err := k.note(ctx, dropped); err != nil {
+	if err := k.note(ctx, control(dropped)); err != nil {
 		return err
 	}
 	return k.remove(ctx, through)
@@ -159,7 +159,7 @@ func (c *Chain) repeat(ctx context.Context, subject string, through int64) error
 		return client.IgnoreNotFound(err)
 	}
 	if r, _ := record.Parse(line); r != nil && r.Control != nil {
-		r.Control.Repeated = true
+		r.Control.Repeated, r.By, r.UnknownPerson = true, nil, false
 		return c.write(ctx, r)
 	}
 	return nil
@@ -225,10 +225,10 @@ func (k *Keeper) locate(ctx context.Context) error {
 			k.folder, k.uploaded = name(newest), last
 			return nil
 		}
-		err = k.note(ctx, record.Control{
+		err = k.note(ctx, control(record.Control{
 			Kind: record.ControlRestore, Name: name(newest + 1),
 			Message: "The cluster lacks the last record of folder " + name(newest) + ". It was restored, or its records were deleted",
-		})
+		}))
 		if err != nil {
 			return err
 		}

@@ -80,16 +80,16 @@ webhooks:
     operations: [UPDATE]
     resources: [releases]
     scope: Namespaced
-# This webhook checks ApprovalPolicies and changes nothing. If it does not answer, the API server
-# accepts the policy, so that a change freeze is always possible. With an invalid policy, nothing is
-# promoted.
+# This webhook checks ApprovalPolicies, and signs who changes them. If it does not answer, the API server
+# accepts the policy, so that a change freeze is always possible. The author is then unknown. With an invalid
+# policy, nothing is promoted.
 - name: approvalpolicies.countersign.dev
   admissionReviewVersions: [v1]
   clientConfig:
     service:
       namespace: {{ .Release.Namespace }}
       name: countersign-webhook
-      path: /validate-countersign-dev-v1alpha1-approvalpolicy
+      path: /mutate-countersign-dev-v1alpha1-approvalpolicy
       port: 443
   failurePolicy: Ignore
   matchPolicy: Equivalent

@@ -241,7 +241,7 @@ func columns(format string) ([]string, func(records.Row) []string) {
 // details quotes the text that users wrote, so that it cannot imitate a review.
 func details(r records.Row) string {
 	text, tickets := message(r), slices.Clone(r.Tickets)
-	if text != "" && (r.Emergency || r.By != "") {
+	if text != "" && r.Type != record.TypeControl && (r.Emergency || r.By != "") {
 		text = strconv.Quote(text)
 	}
 	for i, ticket := range tickets {

@@ -1792,6 +1792,13 @@ spec:
                   scale subresource.
                 maxLength: 256
                 type: string
+              serviceUIDs:
+                additionalProperties:
+                  type: string
+                description: |-
+                  serviceUIDs has the UID of each Service of the active revision, by its name. If a Service
+                  loses its UID, the operator writes an AuditRecord. Unset without an active revision.
+                type: object
               steps:
                 description: steps lists the steps that the operator started for the
                   latest revision that ran any.
@@ -1808,12 +1815,9 @@ spec:
                 type: string
               unrecorded:
                 description: |-
-                  unrecorded lists the records that the operator still has to add to the AuditRecords, each as
-                  JSON, earliest first. Promotions wait for them. Usually unset.
-                items:
-                  type: string
-                type: array
-                x-kubernetes-list-type: atomic
+                  unrecorded lists the records that the operator still has to store as AuditRecords, earliest
+                  first. Each has the format of the archive. Promotions wait for them. Usually unset.
+                x-kubernetes-preserve-unknown-fields: true
               url:
                 description: url is the web page of the Release. Unset if the installation
                   has no web pages.

@@ -44,17 +44,23 @@ func (w *ConfigWebhook) Handle(ctx context.Context, req admission.Request) admis
 	if err != nil {
 		return allowConfig(ctx, req, admission.Allowed(""), err)
 	}
-	r := request{annotations: map[string]string{}, new: &v1alpha1.Release{}}
-	r.new.Annotations = now.GetAnnotations()
-	maps.Copy(r.annotations, r.new.Annotations)
 	text, err := w.receipt(ctx, req, now, was)
+	response, err := withAuthors(now.GetAnnotations(), text, err)
+	return allowConfig(ctx, req, response, err)
+}
+
+// withAuthors allows a request, and sets the annotation with the signed changes. After an error, it removes that annotation.
+func withAuthors(annotations map[string]string, text string, err error) (admission.Response, error) {
+	r := request{annotations: map[string]string{}, new: &v1alpha1.Release{}}
+	r.new.Annotations = annotations
+	maps.Copy(r.annotations, annotations)
 	r.annotations[v1alpha1.ConfigAuthorsAnnotation] = text
 	err = errors.Join(err, validation.ValidateAnnotationsSize(r.annotations))
 	//guard:i6
 	if err != nil || text == "" {
 		delete(r.annotations, v1alpha1.ConfigAuthorsAnnotation)
 	}
-	return allowConfig(ctx, req, admission.Patched("", r.patch()...), err)
+	return admission.Patched("", r.patch()...), err
 }
 
 // allowConfig counts a response. err says why the change has no record.

@@ -12,6 +12,10 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/countersign/countersign/controllers/rules/record"
 	admissionv1 "k8s.io/api/admission/v1"
 	"k8s.io/apimachinery/pkg/util/json"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -20,20 +24,23 @@ import (
 )
 
 // PolicyPath is the URL path of the webhook for ApprovalPolicies.
-const PolicyPath = "/validate-countersign-dev-v1alpha1-approvalpolicy"
+const PolicyPath = "/mutate-countersign-dev-v1alpha1-approvalpolicy"
 
 // MaxPolicies is how many ApprovalPolicies a cluster can have. The webhook keeps all of them in
 // memory. The admission policy releases-and-policies-stay-usable limits the size of each.
 const MaxPolicies = 300
 
 // PolicyWebhook refuses an ApprovalPolicy with mistakes, so that its owners learn about them early.
-// It also limits the number of policies. It changes nothing, and the approval gate does not depend
-// on it, because an invalid policy blocks all promotions anyway.
+// It also limits the number of policies. The approval gate does not depend on it, because an invalid
+// policy blocks all promotions anyway. For the AuditRecord of the policy, it signs who changes the spec.
 type PolicyWebhook struct {
 	// Reader lists the other ApprovalPolicies.
 	Reader client.Reader
 	// Now returns the time.
-	Now func() time.Time
+	Now     func() time.Time
+	Signer  *receipt.Signer
+	Logins  identity.Logins
+	Cluster string
 }
 
 // Handle reviews one request.
@@ -88,5 +95,23 @@ func (w *PolicyWebhook) handle(ctx context.Context, req admission.Request) (admi
 	if freeze := approval.ChangeFreeze([]approval.Policy{policy}); freeze.Reason != "" {
 		warnings = append(warnings, freeze.String())
 	}
-	return admission.Allowed("").WithWarnings(warnings...), ""
+	return w.sign(ctx, req, &was, &now).WithWarnings(warnings...), ""
+}
+
+// sign adds the user of a request to the signed changes of a policy, in the same way as for a ConfigMap. It never refuses a write.
+//
+//guard:i22
+func (w *PolicyWebhook) sign(ctx context.Context, req admission.Request, was, now *v1alpha1.ApprovalPolicy) admission.Response {
+	r := request{req: req, user: req.UserInfo.Username, logins: w.Logins}
+	text := was.Annotations[v1alpha1.ConfigAuthorsAnnotation]
+	var err error
+	if (was.Generation == 0 || record.PolicyHash(&was.Spec) != record.PolicyHash(&now.Spec)) && !r.dryRun() {
+		now.UID, now.Generation = was.UID, was.Generation+1 // the API server sets these after admission
+		text, err = w.Signer.AddConfigAuthors(ctx, text, r.user, receipt.ConfigAuthors{
+			Cluster: w.Cluster, Kind: receipt.PolicyKind, Name: now.Name, Was: record.PolicyVersion(was),
+			Change: configcopy.Change{Hash: record.PolicyVersion(now), Authors: r.author()},
+		})
+	}
+	response, _ := withAuthors(now.Annotations, text, err)
+	return response
 }

@@ -97,7 +97,7 @@ func Register(mgr manager.Manager, w Webhook) error {
 	mgr.GetWebhookServer().Register(OtherWorkloadsPath, newLimiter(2, 1).limit(&admission.Webhook{Handler: admission.HandlerFunc(w.warnOfOthers)}))
 	releases := newLimiter(maxSmallRequests, maxLargeRequests)
 	mgr.GetWebhookServer().Register(Path, releases.limit(&admission.Webhook{Handler: &w}))
-	mgr.GetWebhookServer().Register(PolicyPath, releases.limit(&admission.Webhook{Handler: &PolicyWebhook{Reader: w.Reader, Now: w.Now}}))
+	mgr.GetWebhookServer().Register(PolicyPath, releases.limit(&admission.Webhook{Handler: &PolicyWebhook{Reader: w.Reader, Now: w.Now, Signer: w.Signer, Logins: w.Logins, Cluster: w.Cluster}}))
 	return nil
 }
 

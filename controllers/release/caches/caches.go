@@ -61,7 +61,7 @@ func Options() (cache.Options, error) {
 		DefaultTransform: transform(func(client.Object) {}),
 		ByObject: map[client.Object]cache.ByObject{
 			&v1alpha1.Release{}:             {Transform: transform(trimRelease)},
-			&v1alpha1.ApprovalPolicy{}:      {Transform: transform(func(p *v1alpha1.ApprovalPolicy) { identity(p) })},
+			&v1alpha1.ApprovalPolicy{}:      {Transform: transform(trimPolicy)},
 			&v1alpha1.CheckTemplate{}:       {Transform: transform(func(t *v1alpha1.CheckTemplate) { identity(t) })},
 			&appsv1.Deployment{}:            {Label: selector, Transform: transform(trimDeployment)},
 			&corev1.Pod{}:                   {Label: selector, Transform: transform(trimPod)},
@@ -112,6 +112,12 @@ func trimRelease(r *v1alpha1.Release) {
 	identity(&outline)
 	outline.Annotations = map[string]string{outlined: strings.Join(Config(r), " ")}
 	*r = outline
+}
+
+func trimPolicy(p *v1alpha1.ApprovalPolicy) {
+	annotations := pick(p.Annotations, v1alpha1.ConfigAuthorsAnnotation)
+	identity(p)
+	p.Annotations = annotations
 }
 
 func trimDeployment(d *appsv1.Deployment) {

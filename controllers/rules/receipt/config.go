@@ -18,6 +18,9 @@ import (
 // ConfigPayloadType is the payload type of the receipts of ConfigMaps and Secrets.
 const ConfigPayloadType = "application/vnd.countersign.config-authors.v1+json"
 
+// PolicyKind is the kind in the receipts of an ApprovalPolicy, which has no namespace.
+const PolicyKind v1alpha1.ConfigKind = "ApprovalPolicy"
+
 // ConfigAuthors proves who made one change of the data of a ConfigMap or Secret.
 type ConfigAuthors struct {
 	// Cluster is the result of Scope. The next fields identify the object.
@@ -100,5 +103,9 @@ func (v *Verifier) configChange(entry string) (c ConfigAuthors, err error) {
 
 //guard:i6
 func (c ConfigAuthors) check() error {
-	return complete(map[string]string{"cluster": c.Cluster, "namespace": c.Namespace, "kind": string(c.Kind), "name": c.Name, "hash": c.Hash})
+	fields := map[string]string{"cluster": c.Cluster, "kind": string(c.Kind), "name": c.Name, "hash": c.Hash}
+	if c.Kind != PolicyKind {
+		fields["namespace"] = c.Namespace
+	}
+	return complete(fields)
 }

@@ -12,6 +12,8 @@ import (
 	"fmt"
 	"io"
 	"sync"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // MaxLine is the largest size of a line, in bytes.
@@ -42,6 +44,24 @@ func Parse(line []byte) (*Record, error) {
 func Hash(line []byte) string {
 	sum := sha256.Sum256(line)
 	return "sha256:" + hex.EncodeToString(sum[:])
+}
+
+// PolicyHash returns the hash of the spec of a policy.
+func PolicyHash(spec *v1alpha1.ApprovalPolicySpec) string {
+	text, _ := json.Marshal(spec) // it came from JSON
+	return Hash(text)
+}
+
+// PolicyVersion identifies one write of the spec of a policy, and begins with its PolicyHash. So if somebody restores an earlier
+// spec while the webhook is down, the receipt for that spec does not name its first author again. It is empty before the creation.
+func PolicyVersion(p *v1alpha1.ApprovalPolicy) string {
+	switch p.Generation {
+	case 0:
+		return ""
+	case 1: // the webhook sees a new policy before it has a UID
+		return PolicyHash(&p.Spec)
+	}
+	return fmt.Sprintf("%s/%s/%d", PolicyHash(&p.Spec), p.UID, p.Generation)
 }
 
 // SegmentName returns the name of the file that has the records from first to last.

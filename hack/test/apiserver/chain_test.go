@@ -240,7 +240,7 @@ func (s *chainStage) keep(t *testing.T, now func() time.Time) (stop func()) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	keeper := &audit.Keeper{Chain: s.leader(), Cache: objects, Pods: s.client, Gate: func() rolloutworld.Gate { return rolloutworld.Gate{Intact: true} }}
+	keeper := &audit.Keeper{Chain: s.leader(), Verifier: receipts.NewVerifier(), Cache: objects, Pods: s.client, Gate: func() rolloutworld.Gate { return rolloutworld.Gate{Intact: true} }}
 	keeper.Chain.Now = now
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup

@@ -16,32 +16,38 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 )
+
+// auditRecords returns the records with a label, and the first word of each summary.
+func (s *shop) auditRecords(t *testing.T, selector string) (all []*audited.Record, words []string, err error) {
+	list, err := s.admin.resource("auditrecords", "").List(within(t), metav1.ListOptions{LabelSelector: selector})
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, item := range list.Items {
+		var stored v1alpha1.AuditRecord
+		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(item.Object, &stored); err != nil {
+			return nil, nil, err
+		}
+		line, _ := audited.Unpack(stored.Data)
+		r, err := audited.Parse(line)
+		if err != nil {
+			return nil, nil, err
+		}
+		all, words = append(all, r), append(words, strings.Fields(stored.Summary)[0])
+	}
+	return all, words, nil
+}
 
 // awaitRecorded waits until the records of the shop have these summaries, and returns them.
 func (s *shop) awaitRecorded(t *testing.T, want string) (all []*audited.Record) {
 	t.Helper()
 	eventually(t, "the records are "+want, func() string {
-		list, err := s.admin.resource("auditrecords", "").List(within(t), metav1.ListOptions{LabelSelector: v1alpha1.RecordNamespaceLabel + "=" + s.namespace})
-		if err != nil {
-			return err.Error()
-		}
 		var got []string
-		all = nil
-		for _, item := range list.Items {
-			var stored v1alpha1.AuditRecord
-			if err := runtime.DefaultUnstructuredConverter.FromUnstructured(item.Object, &stored); err != nil {
-				return err.Error()
-			}
-			line, _ := audited.Unpack(stored.Data)
-			r, err := audited.Parse(line)
-			if err != nil {
-				return err.Error()
-			}
-			all, got = append(all, r), append(got, strings.Fields(stored.Summary)[0])
-		}
-		if strings.Join(got, " ") != want {
-			return fmt.Sprint(got)
+		var err error
+		if all, got, err = s.auditRecords(t, v1alpha1.RecordNamespaceLabel+"="+s.namespace); strings.Join(got, " ") != want {
+			return fmt.Sprint(got, err)
 		}
 		return ""
 	})
@@ -266,5 +272,36 @@ func TestUndoOfAnEmergency(t *testing.T) {
 	all := s.awaitRecorded(t, "Promote BreakGlass Rollback Start Undo")
 	if row := records.RowOf(all[4]); row.Event != "Undo" || !row.Emergency || row.BreakGlassID != id || row.By != email("erin") {
 		t.Errorf("the last row is %+v", row)
+	}
+}
+
+func TestRecordOfAPolicyNamesWhoChangedIt(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	s.install(t, []*unstructured.Unstructured{object(t, "apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRole\nmetadata: {name: owner-of-"+s.namespace+"}\n"+
+		"rules: [{apiGroups: [countersign.dev], resources: [approvalpolicies], resourceNames: ["+s.namespace+"], verbs: [patch]}]"),
+		object(t, "apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRoleBinding\nmetadata: {name: owner-of-"+s.namespace+"}\n"+
+			"roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: owner-of-"+s.namespace+"}\n"+
+			"subjects: [{kind: User, name: "+email("dana")+"}, {kind: ServiceAccount, name: bot, namespace: "+s.namespace+"}]")})
+	for _, who := range []string{"dana", "bot"} {
+		patch := fmt.Appendf(nil, `{"spec":{"changeFreeze":{"reason":%q}}}`, who)
+		eventually(t, who+" changes the policy", func() string {
+			if _, err := s.people[who].resource("approvalpolicies", "").Patch(within(t), s.namespace, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
+				return err.Error()
+			}
+			return ""
+		})
+		eventually(t, "the record names "+who, func() string {
+			all, _, err := s.auditRecords(t, v1alpha1.RecordTypeLabel+"="+string(audited.TypeControl))
+			for _, r := range all {
+				if c := r.Control; c.Name == s.namespace && c.Policy != nil && c.Policy.ChangeFreeze != nil && c.Policy.ChangeFreeze.Reason == who {
+					if !slices.Equal(r.By, []string{s.people[who].name}) || r.UnknownPerson != (who == "bot") {
+						t.Errorf("the record is %+v", r)
+					}
+					return ""
+				}
+			}
+			return fmt.Sprint("there is no record: ", err)
+		})
 	}
 }
