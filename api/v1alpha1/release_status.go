@@ -163,8 +163,7 @@ type ReleaseStatus struct {
 	// unrecorded lists the records that the operator still has to store as AuditRecords, earliest
 	// first. Each has the format of the archive. Promotions wait for them. Usually unset.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
+	// +listType=atomic
 	Unrecorded []runtime.RawExtension `json:"unrecorded,omitempty"`
 	// serviceUIDs has the UID of each Service of the active revision, by its name. If a Service
 	// loses its UID, the operator writes an AuditRecord. Unset without an active revision.

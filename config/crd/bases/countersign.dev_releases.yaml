@@ -1817,7 +1817,11 @@ spec:
                 description: |-
                   unrecorded lists the records that the operator still has to store as AuditRecords, earliest
                   first. Each has the format of the archive. Promotions wait for them. Usually unset.
-                x-kubernetes-preserve-unknown-fields: true
+                items:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                type: array
+                x-kubernetes-list-type: atomic
               url:
                 description: url is the web page of the Release. Unset if the installation
                   has no web pages.

@@ -35,7 +35,7 @@ func TestReviewerOfABreakGlass(t *testing.T) {
 func TestRecordingABreakGlass(t *testing.T) {
 	step := func(p *Case, s *Flow) { s.recordBreakGlass(p.Status.Switch, p.BreakGlass) }
 	tables.Step(t, All(WithCandidate, WithBreakGlass, Promoting), step, []Row{
-		{"it needs a review", AsIs, "event BreakGlassUsed, +reviews, +switch.breakGlass, switch.message=..."},
+		{"it needs a review", AsIs, "event BreakGlassUsed, +reviews, +switch.breakGlass, switch.message=..., switch.to.breakGlassID=use"},
 	})
 }
 
