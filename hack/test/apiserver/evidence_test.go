@@ -283,7 +283,7 @@ func TestRecordOfAPolicyNamesWhoChangedIt(t *testing.T) {
 		object(t, "apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRoleBinding\nmetadata: {name: owner-of-"+s.namespace+"}\n"+
 			"roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: owner-of-"+s.namespace+"}\n"+
 			"subjects: [{kind: User, name: "+email("dana")+"}, {kind: ServiceAccount, name: bot, namespace: "+s.namespace+"}]")})
-	for _, who := range []string{"dana", "bot"} {
+	for who, user := range map[string]string{"dana": email("dana"), "bot": s.people["bot"].name} {
 		patch := fmt.Appendf(nil, `{"spec":{"changeFreeze":{"reason":%q}}}`, who)
 		eventually(t, who+" changes the policy", func() string {
 			if _, err := s.people[who].resource("approvalpolicies", "").Patch(within(t), s.namespace, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
@@ -295,7 +295,7 @@ func TestRecordOfAPolicyNamesWhoChangedIt(t *testing.T) {
 			all, _, err := s.auditRecords(t, v1alpha1.RecordTypeLabel+"="+string(audited.TypeControl))
 			for _, r := range all {
 				if c := r.Control; c.Name == s.namespace && c.Policy != nil && c.Policy.ChangeFreeze != nil && c.Policy.ChangeFreeze.Reason == who {
-					if !slices.Equal(r.By, []string{s.people[who].name}) || r.UnknownPerson != (who == "bot") {
+					if !slices.Equal(r.By, []string{user}) || r.UnknownPerson != (who == "bot") {
 						t.Errorf("the record is %+v", r)
 					}
 					return ""
