@@ -271,7 +271,7 @@ func (t *Flow) movedAway(sw *v1alpha1.SwitchStatus) *world.Service {
 //
 //guard:i22
 func (t *Flow) progress(sw *v1alpha1.SwitchStatus) (all, some bool) {
-	all, some = true, t.Colorless() && t.Audit.Unrecorded != sw.Epoch // without Services, the record is the whole switch
+	all, some = true, t.withoutServices(sw) && t.Audit.Unrecorded != sw.Epoch // without Services, the record is the whole switch
 	for i := range t.Services {
 		if svc := &t.Services[i]; t.moves(sw, svc) {
 			all = all && arrived(svc, sw)
@@ -279,6 +279,12 @@ func (t *Flow) progress(sw *v1alpha1.SwitchStatus) (all, some bool) {
 		}
 	}
 	return all, some
+}
+
+// withoutServices reports whether a switch has no Service to wait for. That also holds for a rollback after somebody has
+// replaced each Service of the active revision with one that has other ports.
+func (t *Flow) withoutServices(sw *v1alpha1.SwitchStatus) bool {
+	return t.Colorless() || sw.Reason == v1alpha1.SwitchRollback && len(sw.To.Services) == 0
 }
 
 // HasMoved reports whether some Services already select the target of the switch in progress.
@@ -438,7 +444,7 @@ func (t *Flow) forwardsUntil() time.Time {
 // or, during an overlap, to either color.
 // It is false if all Services are missing.
 func (t *Flow) endpointsFollow(sw *v1alpha1.SwitchStatus) bool {
-	followed := t.Colorless()
+	followed := t.withoutServices(sw)
 	for i := range t.Services {
 		svc := &t.Services[i]
 		if !t.moves(sw, svc) {
