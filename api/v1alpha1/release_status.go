@@ -5,15 +5,14 @@ package v1alpha1
 
 import (
 	"strconv"
-	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
 // ReleaseStatus is the state of a Release that the operator observed and recorded.
-// Only its top level has a schema, because the API server would check each field at each write.
-// The API reference (docs/api.md) describes the inner fields.
+// The API server checks each field of a schema at each write. So the inner fields of some lists have none,
+// and only the API reference (docs/api.md) describes them.
 // +structType=atomic
 type ReleaseStatus struct {
 	// observedGeneration is the generation of the spec that this status describes.
@@ -80,53 +79,36 @@ type ReleaseStatus struct {
 	// active is the revision to which traffic was last switched. Unset until the first
 	// switch.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
-	// +kubebuilder:validation:Type=object
 	Active *ActiveStatus `json:"active,omitempty"`
 	// previous is the previous revision, while its Pods are kept for a rollback.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
-	// +kubebuilder:validation:Type=object
 	Previous *PreviousStatus `json:"previous,omitempty"`
 	// rolledBack is the revision that the last rollback replaced. Unset after the next
 	// promotion.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
-	// +kubebuilder:validation:Type=object
 	RolledBack *RolledBackStatus `json:"rolledBack,omitempty"`
+	// arrived is the digest of the revision that the objects in the workloadRefs ran when the Release
+	// arrived. Unset if they ran nothing, and after the first promotion.
+	// +optional
+	// +kubebuilder:validation:MaxLength=71
+	Arrived string `json:"arrived,omitempty"`
+
 	// adopted describes the Pods that the Deployment in spec.workloadRef ran before the
 	// Release adopted it. Unset once the operator has deleted them.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
-	// +kubebuilder:validation:Type=object
 	Adopted *AdoptedStatus `json:"adopted,omitempty"`
 	// restore is the revision from a backup that the Services select. Unset once a cluster
 	// administrator has confirmed it, and without a backup.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
-	// +kubebuilder:validation:Type=object
 	Restore *RestoreStatus `json:"restore,omitempty"`
 	// candidate is the newest revision, if it differs from the active one.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
-	// +kubebuilder:validation:Type=object
 	Candidate *CandidateStatus `json:"candidate,omitempty"`
 	// switch is the switch in progress or the last one.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
-	// +kubebuilder:validation:Type=object
 	Switch *SwitchStatus `json:"switch,omitempty"`
 	// votes lists every vote on the Release, and why it counts or not.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
 	Votes []VoteStatus `json:"votes,omitempty"`
 	// rejected maps the digest of each rejected candidate since the last promotion to its
 	// revisionHash. If that revision returns with a new digest, its rejections count again.
@@ -136,23 +118,15 @@ type ReleaseStatus struct {
 	// reviews lists the uses of break-glass that another person must review, earliest
 	// first. Approvals promote no other candidate until then.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
 	Reviews []PendingReview `json:"reviews,omitempty"`
 	// checks lists the latest results of the checks.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
 	Checks []CheckStatus `json:"checks,omitempty"`
 	// steps lists the steps that the operator started for the latest revision that ran any.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
 	Steps []StepStatus `json:"steps,omitempty"`
 	// parts describes the workers and CronJobs of the active revision.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
 	Parts []PartStatus `json:"parts,omitempty"`
 	// outdatedSecrets lists the Secrets whose values differ from those that the active
 	// revision uses.
@@ -172,8 +146,6 @@ type ReleaseStatus struct {
 	// history lists the last five switches and recent repairs, latest first. The AuditRecords
 	// keep earlier switches, and the evidence.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:pruning:PreserveUnknownFields
 	History []HistoryEntry `json:"history,omitempty"`
 }
 
@@ -181,7 +153,7 @@ type ReleaseStatus struct {
 // +kubebuilder:validation:Enum=Preparing;Testing;AwaitingApproval;RunningSteps;Switching;Observing;Stable;Unavailable;RollingBack;Halted;Paused;Deleting
 type Phase string
 
-// Values of Phase. ARCHITECTURE.md shows how they follow one another.
+// Values of Phase. Package rollout shows how they follow one another.
 const (
 	// PhasePreparing: the operator starts the candidate in the idle color.
 	PhasePreparing Phase = "Preparing"
@@ -210,8 +182,8 @@ const (
 	PhaseDeleting Phase = "Deleting"
 )
 
-// Revision is a promoted revision of a Release. It has all that the operator needs to
-// observe the revision and to roll back to it, because the spec may have changed since.
+// Revision is a promoted revision of a Release. A ControllerRevision stores its content. The status has only
+// what the operator needs to observe the revision, and to roll back to its running Pods.
 type Revision struct {
 	// color is the color that runs the revision.
 	Color Color `json:"color"`
@@ -223,14 +195,15 @@ type Revision struct {
 	// specHash identifies the spec without the configuration.
 	// +optional
 	SpecHash string `json:"specHash,omitempty"`
-	// source is the Deployment that the Pod template comes from. Unset for spec.template.
+	// sources lists the Deployments and CronJobs in the workloadRefs, each with a hash of its content.
 	// +optional
-	Source TemplateSource `json:"source,omitzero"`
-	// parts lists the workers and CronJobs of the revision.
-	// +optional
-	Parts []Part `json:"parts,omitempty"`
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	Sources []Source `json:"sources,omitempty"`
 	// config lists the ConfigMaps and Secrets of the revision.
 	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
 	Config []ConfigCopy `json:"config,omitempty"`
 	// templateHash is the hash of the Deployment's Pod template.
 	TemplateHash string `json:"templateHash"`
@@ -258,6 +231,8 @@ type Revision struct {
 	// +optional
 	BreakGlassID string `json:"breakGlassID,omitempty"`
 	// services lists the Services that route to the revision.
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
 	Services []RoutedService `json:"services,omitempty"`
 	// removedServices lists those of these Services that the approved spec no longer
 	// names. They route to the active revision until somebody deletes them.
@@ -267,21 +242,19 @@ type Revision struct {
 	// deletes a Service and creates it again, the operator routes it only with the same
 	// ports.
 	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
 	PortHashes map[string]string `json:"portHashes,omitempty"`
 	// replacedPorts lists the ports that Services had before the switch to the revision
 	// changed them. A rollback restores them.
 	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
 	ReplacedPorts []RoutedService `json:"replacedPorts,omitempty"`
-	// checkHashes has a hash of each check that ran before the switch. The plugin uses
-	// them to show approvers which checks the next candidate changes.
-	// +optional
-	CheckHashes map[string]string `json:"checkHashes,omitempty"`
-	// stepHashes has a hash of each step. The plugin uses them to show approvers which steps
-	// the next candidate changes.
-	// +optional
-	StepHashes map[string]string `json:"stepHashes,omitempty"`
 	// afterSwitch lists the approved checks for the observation.
 	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
 	AfterSwitch []Check `json:"afterSwitch,omitempty"`
 	// irreversible is the approved value of spec.irreversible.
 	// +optional
@@ -336,14 +309,13 @@ type ActiveStatus struct {
 	// a rollback to it needs no approval. Unset after a rollback.
 	// +optional
 	Replaced string `json:"replaced,omitempty"`
-	// storedHash is the hash of the ControllerRevision that stores this revision. The operator
-	// ignores a ControllerRevision with other data. Unset if the revision failed.
+	// retired is the replaced revision, once no color runs it any more. A rollback then starts its
+	// Pods again. Unset if that revision failed, and after a rollback.
 	// +optional
-	StoredHash string `json:"storedHash,omitempty"`
-	// replacedHash is the storedHash of the replaced revision. With that ControllerRevision, a rollback
-	// works even if no color runs the revision any more. Unset if the revision failed, and after a rollback.
-	// +optional
-	ReplacedHash string `json:"replacedHash,omitempty"`
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	// +kubebuilder:validation:Type=object
+	Retired *Revision `json:"retired,omitempty"`
 	// restored is true if a person made the revision active again by undoing its rollback.
 	// Nobody can undo another rollback of it.
 	// +optional
@@ -394,6 +366,11 @@ type PreviousStatus struct {
 	// it observes the active revision.
 	// +optional
 	ScaleDownTime *metav1.Time `json:"scaleDownTime,omitempty"`
+	// failed is true if the revision failed while it was active. Only a request rolls back to it, and only
+	// while its Pods run.
+	// +optional
+	Failed bool `json:"failed,omitempty"`
+
 	// unhealthy says why the operator would not roll back to the revision automatically. Unset
 	// if it would, and after the observation.
 	// +optional
@@ -423,11 +400,11 @@ type RolledBackStatus struct {
 	AskedBy string `json:"askedBy,omitempty"`
 }
 
-// TemplateSource is a version of the Pod template of the Deployment in spec.workloadRef.
-type TemplateSource struct {
-	// name is the name of the Deployment.
-	Name string `json:"name"`
-	// hash is the hash of its Pod template.
+// Source is a version of the Deployment or CronJob in a workloadRef.
+type Source struct {
+	ConfigRef `json:",inline"`
+
+	// hash is the hash of what the revision takes from the object.
 	Hash string `json:"hash"`
 }
 
@@ -438,20 +415,17 @@ type AdoptedStatus struct {
 	// podTemplateHash is the label pod-template-hash of the Pods that serve. Unset if there are none.
 	// +optional
 	PodTemplateHash string `json:"podTemplateHash,omitempty"`
-	// revisionHash identifies the Pod template of these Pods, and the ConfigMaps and Secrets that
-	// it uses. Approvals of the first promotion cover it, because a rollback restores a copy of
-	// these Pods. Unset if the candidate has the same template, so that no copy is needed.
+	// revisionHash identifies the revision in status.arrived. Approvals of the first promotion cover that
+	// revision, because a rollback restores a copy of its Pods. Unset if the operator needs no copy.
 	// +optional
 	RevisionHash string `json:"revisionHash,omitempty"`
-	// images lists the images of the copy that a rollback restores, as in
-	// status.candidate.
-	// +optional
-	Images []string `json:"images,omitempty"`
 	// copyTemplateHash identifies the Pod template of that copy. If it changes, the
 	// operator writes the copy again.
 	// +optional
 	CopyTemplateHash string `json:"copyTemplateHash,omitempty"`
 	// services lists the Services that selected the Pods of the Deployment.
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
 	Services []AdoptedService `json:"services"`
 }
 
@@ -477,15 +451,6 @@ func (o *AdoptedStatus) Selector(service string) map[string]string {
 	return nil
 }
 
-// AdoptedRevision identifies what a rollback of the first promotion restores. It is
-// empty if that needs no copy of old Pods, and after that promotion.
-func (s *ReleaseStatus) AdoptedRevision() string {
-	if s.Active != nil || s.Adopted == nil || s.Adopted.RevisionHash == "" {
-		return ""
-	}
-	return strings.Join(append([]string{s.Adopted.RevisionHash}, s.Adopted.Images...), " ")
-}
-
 // CandidateStatus is the newest revision, if it differs from the active one.
 type CandidateStatus struct {
 	// color is the color that runs the candidate.
@@ -500,19 +465,16 @@ type CandidateStatus struct {
 	// specHash identifies the spec without the configuration.
 	// +optional
 	SpecHash string `json:"specHash,omitempty"`
-	// source is the Deployment that the Pod template comes from. Unset for spec.template.
+	// sources lists the Deployments and CronJobs in the workloadRefs, each with a hash of its content.
 	// +optional
-	Source TemplateSource `json:"source,omitzero"`
-	// parts lists the workers and CronJobs of the candidate.
-	// +optional
-	Parts []Part `json:"parts,omitempty"`
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	Sources []Source `json:"sources,omitempty"`
 	// config lists the ConfigMaps and Secrets of the candidate.
 	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
 	Config []ConfigCopy `json:"config,omitempty"`
-	// secretChanges names the keys of Secrets that differ from the active revision, for
-	// approvers who cannot read Secrets.
-	// +optional
-	SecretChanges []SecretChange `json:"secretChanges,omitempty"`
 	// templateHash is the hash of the Deployment's Pod template.
 	// +optional
 	TemplateHash string `json:"templateHash,omitempty"`
@@ -541,10 +503,15 @@ type CandidateStatus struct {
 	// provenance has the attested changes of each image and of the manifests. Unset if no policy
 	// requires attestations.
 	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
 	Provenance []Provenance `json:"provenance,omitempty"`
 	// unknownAuthor is a change since the last promotion whose author is unknown. The candidate
 	// then needs one more approval. Unset if all authors are known.
 	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	// +kubebuilder:validation:Type=object
 	UnknownAuthor *UnknownAuthor `json:"unknownAuthor,omitempty"`
 	// startTime is when the operator first saw this revision.
 	StartTime metav1.Time `json:"startTime"`
@@ -722,6 +689,9 @@ type SwitchStatus struct {
 	// +optional
 	From *Color `json:"from,omitempty"`
 	// to is the revision that gets the traffic.
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	// +kubebuilder:validation:Type=object
 	To Revision `json:"to"`
 	// overlapSeconds is the number of seconds for which the Services select both colors.
 	// Afterwards, another switch makes them select only the target. Unset without an

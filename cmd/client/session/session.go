@@ -7,6 +7,9 @@
 //	s, err := session.New(config, "shop")
 //	world, err := s.World(ctx, "shop")
 //	report := view.ReportOf(world)
+//
+// One decision for several Releases exists only here. Each Release gets an ordinary vote, because a withdrawal would not reach
+// the copies of a shared approval.
 package session
 
 import (
@@ -43,7 +46,7 @@ type Session struct {
 	Server string
 	// Namespace from the flags or the kubeconfig.
 	Namespace string
-	// ConfigBytes limits the memory for the ConfigMaps of one Release, and likewise for its parts. Zero means no limit.
+	// ConfigBytes limits the memory for the stored revisions and ConfigMaps of one Release. Zero means no limit.
 	ConfigBytes int
 	// WhoAmI returns the user that the API server authenticated.
 	WhoAmI func(context.Context) (*view.Person, error)
@@ -74,7 +77,7 @@ func mapper() meta.RESTMapper {
 			appsv1.SchemeGroupVersion.WithKind("ControllerRevision"),
 		},
 		meta.RESTScopeRoot: {
-			v1alpha1.GroupVersion.WithKind("ApprovalPolicy"), v1alpha1.GroupVersion.WithKind("CheckTemplate"), corev1.SchemeGroupVersion.WithKind("Namespace"),
+			v1alpha1.GroupVersion.WithKind("ApprovalPolicy"), corev1.SchemeGroupVersion.WithKind("Namespace"),
 			v1alpha1.GroupVersion.WithKind("AuditRecord"),
 			admissionregistrationv1.SchemeGroupVersion.WithKind("ValidatingAdmissionPolicy"),
 			authenticationv1.SchemeGroupVersion.WithKind("SelfSubjectReview"),

@@ -4,6 +4,8 @@
 package rollout_test
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -18,23 +20,27 @@ import (
 
 // readRestore finds a revision from a backup, as package observe does.
 func (w *model) readRestore(s *world.World) {
-	s.Origin = digest.NewOrigin(string(w.rel.UID), s.SpecHash, "")
+
 	if c := s.RestoredColor(); c != "" && w.rel.Status.Active == nil && w.rel.Status.Switch == nil {
 		s.Restore = &world.Restore{Color: c, Confirmed: w.confirmed, ConfirmedBy: "root"}
+		for _, name := range slices.Sorted(maps.Keys(w.records)) {
+			if w.labels[name] == w.colors[c].revision {
+				s.Restore.Stored = w.records[name].Stored
+			}
+		}
 	}
 }
 
 // fromBackup removes what a backup does not have. The Deployments were made for another UID.
 func (w *model) fromBackup() *model {
-	active, candidate := w.rel.Status.Active, w.rel.Status.Candidate
-	digest.NewOrigin("lost", active.SpecHash, "").Mark(&w.colors[active.Color].template)
-	if candidate != nil {
-		digest.NewOrigin("lost", candidate.SpecHash, "").Mark(&w.colors[candidate.Color].template)
-	}
 	for _, m := range w.colors {
+		madeFor("lost", m)
 		m.revision += "-lost"
 	}
-	w.rel.Status, w.did, w.reported, w.records = v1alpha1.ReleaseStatus{}, nil, nil, map[string]*world.StoredRecord{}
+	for name, r := range w.records {
+		r.Restored, w.labels[name] = true, w.labels[name]+"-lost"
+	}
+	w.rel.Status, w.did, w.reported = v1alpha1.ReleaseStatus{}, nil, nil
 	clear(w.votes)
 	clear(w.written)
 	w.run()
@@ -47,7 +53,10 @@ func (w *model) confirmRestore() {
 		w.t.Fatalf("no restore waits for a confirmation")
 	}
 	w.confirmed = w.rel.Status.Restore.Digest
-	w.promoted[w.confirmed] = true
+	w.promoted[w.confirmed], w.offered[w.confirmed] = true, map[world.PartID]string{}
+	for id, p := range w.parts.objects {
+		w.offered[w.confirmed][id] = imageOf(p.Template)
+	}
 	w.run()
 }
 
@@ -90,8 +99,18 @@ func TestRestore(t *testing.T) {
 			w.wantsNotice(effect.NoticeBackupRestored)
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 			w.wantsTraffic(blue)
-			if a, h := w.rel.Status.Active, w.rel.Status.History; a.OverlapSeconds != 0 || len(a.AfterSwitch) > 0 || h[0].AskedBy != "root" || !strings.HasPrefix(h[0].Image, "v1") {
+			if a, h := w.rel.Status.Active, w.rel.Status.History; a.OverlapSeconds != 0 || len(a.AfterSwitch) != 1 || h[0].AskedBy != "root" || !strings.HasPrefix(h[0].Image, "v1") {
 				t.Errorf("the active revision is %+v, and the history is %+v", a, h)
+			}
+		},
+		"without its stored revision, a backup gets no checks from the spec, and keeps its workers": func(t *testing.T) {
+			w := stableWithParts(t, withChecks)
+			clear(w.records)
+			w.editParts("v2")
+			w.fromBackup().confirmRestore()
+			w.wants(v1alpha1.PhaseAwaitingApproval)
+			if a := w.rel.Status.Active; len(a.AfterSwitch) > 0 || len(w.parts.objects) != 2 || imageOf(w.parts.objects[mail].Template) != "v1" {
+				t.Errorf("the active revision is %+v, and its parts are %+v", a, w.rel.Status.Parts)
 			}
 		},
 		"the spec of the restored revision makes no candidate, and keeps its checks": func(t *testing.T) {
@@ -139,7 +158,7 @@ func TestRestore(t *testing.T) {
 		},
 		"the operator finishes a switch that the backup interrupted": func(t *testing.T) {
 			w := secondObserved(t, withTwoServices)
-			digest.NewOrigin("lost", "", "").Mark(&w.colors[blue].template)
+			madeFor("lost", w.colors[blue])
 			w.services["shop"].selector, w.services["shop"].epoch = ours("blue"), 1
 			w.fromBackup().confirmRestore()
 			w.wantsTraffic(green)
@@ -147,10 +166,14 @@ func TestRestore(t *testing.T) {
 		"sec/371 the Release's own candidate is no backup": func(t *testing.T) {
 			w := newModel(t)
 			w.run()
-			digest.NewOrigin(string(w.rel.UID), "", "").Mark(&w.colors[blue].template)
+			madeFor(string(w.rel.UID), w.colors[blue])
 			w.services["shop"].selector, w.services["shop"].epoch = ours("blue"), 1
 			w.run()
 			w.wantsTraffic("")
 		},
 	})
+}
+
+func madeFor(uid string, m *color) {
+	metav1.SetMetaDataAnnotation(&m.template.ObjectMeta, v1alpha1.OriginAnnotation, digest.Origin(uid))
 }

@@ -211,7 +211,7 @@ func (t *tracker) switched(sw *v1alpha1.SwitchStatus) record.Record {
 	r := t.about(record.TypeSwitch, "")
 	r.ID, r.BreakGlassID, r.Switch = SwitchID(&t.Release, sw), breakGlassID(sw), &record.Switch{
 		Epoch: firstEpoch(sw), Reason: sw.Reason, From: t.from(), To: sw.To.Digest, StartTime: sw.StartTime.UTC(),
-		Message: sw.Message, Images: t.images(sw.To.Color, sw.To.Parts, sw.To.Images),
+		Message: sw.Message, Images: t.images(sw.To.Digest),
 	}
 	switch c := t.was.Candidate; {
 	case sw.Request == v1alpha1.ByApply:
@@ -220,18 +220,13 @@ func (t *tracker) switched(sw *v1alpha1.SwitchStatus) record.Record {
 	case sw.Request != "" || sw.AskedBy != "":
 		r.Attribute(t.People, sw.AskedBy)
 	}
-	for _, h := range t.was.History { // the operator reads the workers of a rollback target only later
-		if len(r.Switch.Images) == 0 && h.Digest == sw.To.Digest && h.Image != "" {
-			r.Switch.Images = []string{h.Image}
-		}
-	}
 	return r
 }
 
 func (t *tracker) started(start *effect.VerifyGate) (r record.Record, err error) {
 	c, reason := t.now.Candidate, start.Reason
 	r = t.about(record.TypeStart, fmt.Sprintf("start/%s/%s", c.Digest, reason))
-	r.Switch = &record.Switch{Reason: reason, From: t.from(), To: c.Digest, StartTime: t.Now, Images: t.images(c.Color, c.Parts, c.Images)}
+	r.Switch = &record.Switch{Reason: reason, From: t.from(), To: c.Digest, StartTime: t.Now, Images: t.images(c.Digest)}
 	if g := start.BreakGlass; g != nil {
 		r.ID, r.BreakGlassID = r.ID+"/"+g.ID, g.ID
 	} else if back := t.now.RolledBack; reason == v1alpha1.SwitchUndo {

@@ -31,8 +31,9 @@ func Closed(flow traffic.Flow, active serving.State, cand candidate.State) bool 
 //
 //guard:i21
 func (g *Ruling) MayStart() bool {
-	return g.candidate.Workable() && g.prepared() && g.Copied(g.candidate.Status.Config) && g.Method() != "" && g.Gate.Intact &&
-		!g.Audit.StartFailed && !(g.candidate.Held() && g.candidate.OwnSteps() == nil && g.awaitsRecords())
+	return g.candidate.Workable() && g.prepared() && g.Copied(g.candidate.Status.Config) && g.Stored(g.candidate.Status.Digest) != nil &&
+		g.Method() != "" && g.Gate.Intact && !g.Audit.StartFailed &&
+		!(g.candidate.Held() && g.candidate.OwnSteps() == nil && g.awaitsRecords())
 }
 
 // Verification returns the action that makes the operator confirm a start like a promotion. Call it only if MayStart is true.
