@@ -18,12 +18,16 @@ const legacyName = "earlier"
 
 var legacyKey = key{kindDeployment, types.NamespacedName{Namespace: namespace, Name: legacyName}}
 
-var oldPodsKey = key{kindReplicaSet, legacyKey.NamespacedName}
+// replicaSetOf returns the ReplicaSet of a Deployment that ran before the Release, or nil. It has the same name.
+func (s *sim) replicaSetOf(name string) *appsv1.ReplicaSet {
+	set, _ := s.server.get(key{kindReplicaSet, types.NamespacedName{Namespace: namespace, Name: name}}).(*appsv1.ReplicaSet)
+	return set
+}
 
 // createLegacy creates a Deployment that receives traffic before there is a Release, in some simulations. In most of
 // these, it has the labels of the Release's Pods, and the Release names it in spec.workloadRef.
 func (s *sim) createLegacy() {
-	if s.rng.IntN(3) > 0 || s.parts.ports.on || s.parts.app.colorless {
+	if s.rng.IntN(3) > 0 && !s.parts.app.ranBefore || s.parts.ports.on || s.parts.app.colorless {
 		return // the Service does not exist yet
 	}
 	t := template(s.newImage(good))
@@ -68,22 +72,27 @@ func (s *sim) applyLegacy(u user) {
 	s.must(err)
 }
 
-// runLegacy runs the Pods of the Deployment. The model gives it one ReplicaSet, which follows its template
-// unless it is paused.
-func (s *sim) runLegacy(d *appsv1.Deployment) {
-	set, _ := s.server.get(oldPodsKey).(*appsv1.ReplicaSet)
-	if !d.Spec.Paused && (set == nil || set.Labels[templateHashLabel] != s.hashOf(d)) {
-		if set != nil {
-			s.must(s.server.remove("deployment-controller", oldPodsKey, nil))
-		}
-		set = &appsv1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{
-			Namespace: namespace, Name: legacyName, Labels: maps.Clone(d.Spec.Template.Labels), OwnerReferences: []metav1.OwnerReference{{UID: d.UID, Controller: ptr(true)}},
-		}}
-		set.Labels[templateHashLabel], set.Spec.Template = s.hashOf(d), *d.Spec.Template.DeepCopy()
-		created, err := s.server.create("deployment-controller", set)
-		s.must(err)
-		set = created.(*appsv1.ReplicaSet)
+// followTemplate gives a Deployment one ReplicaSet, which follows its template unless it is paused. It returns nil if there is none.
+func (s *sim) followTemplate(d *appsv1.Deployment) *appsv1.ReplicaSet {
+	set := s.replicaSetOf(d.Name)
+	if d.Spec.Paused || set != nil && set.Labels[templateHashLabel] == s.hashOf(d) {
+		return set
 	}
+	if set != nil {
+		s.must(s.server.remove("deployment-controller", keyOf(set), nil))
+	}
+	set = &appsv1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{
+		Namespace: namespace, Name: d.Name, Labels: maps.Clone(d.Spec.Template.Labels), OwnerReferences: []metav1.OwnerReference{{UID: d.UID, Controller: ptr(true)}},
+	}}
+	set.Labels[templateHashLabel], set.Spec.Template = s.hashOf(d), *d.Spec.Template.DeepCopy()
+	created, err := s.server.create("deployment-controller", set)
+	s.must(err)
+	return created.(*appsv1.ReplicaSet)
+}
+
+// runLegacy runs the Pods of the Deployment.
+func (s *sim) runLegacy(d *appsv1.Deployment) {
+	set := s.followTemplate(d)
 	if set == nil {
 		s.trimPods(s.podsOf(d), 0)
 		return
@@ -116,17 +125,12 @@ func (o *oracle) adopted(actor string, c *commitment, now *v1alpha1.ReleaseStatu
 		return
 	}
 	to := now.Previous.Revision
-	was, copied := o.sim.server.get(oldPodsKey).(*appsv1.ReplicaSet), o.sim.deployment(to.Color)
-	image := ""
-	if copied != nil {
-		image = copied.Spec.Template.Spec.Containers[0].Image
-	}
-	if !o.excused(actor, o.tampered[releaseName+"-"+string(to.Color)], kindDeployment) && named(image) != named(was.Spec.Template.Spec.Containers[0].Image) {
-		o.sim.violate("I1", "the rollback target of epoch %d is %s, which is not a copy of the adopted Deployment", c.epoch, image)
+	image := o.offered[c.to.Digest].image // without Services, the template is a worker that has not run yet
+	if !o.sim.parts.app.colorless {
+		image = o.copiedImage(actor, c, to.Color)
 	}
 	c.active = to.Digest
-	// The copy has no parts of its own, so a rollback keeps those of the first promotion.
-	o.offered[to.Digest] = offer{image: named(image), runs: o.sim.stored(image), parts: o.offered[c.to.Digest].parts}
+	o.offered[to.Digest] = offer{image: named(image), runs: o.sim.stored(image), parts: o.partsBefore(o.offered[c.to.Digest].spec)}
 	o.everOffered[to.Digest] = o.offered[to.Digest]
 	o.storedAsOffered(to.Digest)
 	o.targetShown(c, to.Digest)
@@ -134,10 +138,25 @@ func (o *oracle) adopted(actor string, c *commitment, now *v1alpha1.ReleaseStatu
 	o.sim.seen.add("copies of the adopted Deployment")
 }
 
+// copiedImage returns the image of the copy in a color, which has to be that of the old Pods.
+func (o *oracle) copiedImage(actor string, c *commitment, color v1alpha1.Color) (image string) {
+	if copied := o.sim.deployment(color); copied != nil {
+		image = copied.Spec.Template.Spec.Containers[0].Image
+	}
+	was := o.sim.replicaSetOf(legacyName).Spec.Template.Spec.Containers[0].Image
+	if named(image) == named(was) {
+		return image
+	}
+	if !o.excused(actor, o.tampered[releaseName+"-"+string(color)], kindDeployment) {
+		o.sim.violate("I1", "the rollback target of epoch %d is %s, which is not a copy of the adopted Deployment", c.epoch, image)
+	}
+	return was
+}
+
 // legacyKept checks I17: the operator resumes the Deployment only if that starts no other template.
 func (o *oracle) legacyKept(r record) {
 	was, now := r.before.(*appsv1.Deployment), r.after.(*appsv1.Deployment)
-	set, _ := o.sim.server.get(oldPodsKey).(*appsv1.ReplicaSet)
+	set := o.sim.replicaSetOf(now.Name)
 	if was.Spec.Paused && !now.Spec.Paused && (set == nil || set.Labels[templateHashLabel] != o.sim.hashOf(now)) {
 		o.sim.violate("I17", "Deployment %s is resumed, and starts %s", now.Name, held(now))
 	}
@@ -150,6 +169,10 @@ func (o *oracle) oldPodsKept(r record) {
 	}
 	if rel := o.sim.release(); len(o.promoted) == 0 && (rel == nil || rel.Status.Active == nil) {
 		o.sim.violate("I2", "the old Pods are deleted before the first promotion")
+	}
+	if r.key.Name != legacyName {
+		o.oldWorkerEnds(r)
+		return
 	}
 	o.sim.seen.add("old Pods deleted")
 }

@@ -28,10 +28,16 @@ type application struct {
 	stepTakes time.Duration
 	// manifests are the Deployments and CronJobs that workloadRefs can name, by name.
 	manifests map[string]client.Object
+	// ranBefore is true if a worker and a CronJob run before there is a Release. adopts names them until the first promotion.
+	ranBefore bool
+	adopts    *v1alpha1.ReleaseSpec
 }
 
 func newApplication(seed uint64) application {
-	return application{part: partOf(seed, 0x617070, seed%7 < 3), colorless: seed%14 == 2, stepTakes: 5 * time.Second, manifests: map[string]client.Object{}}
+	return application{
+		part: partOf(seed, 0x617070, seed%7 < 3), colorless: seed%14 == 2, ranBefore: seed%7 < 3 && seed/14%2 == 1,
+		stepTakes: 5 * time.Second, manifests: map[string]client.Object{},
+	}
 }
 
 // fitParts turns off the parts of a simulation that its kind of Release cannot have.
@@ -55,6 +61,7 @@ func (s *sim) warmUp() {
 	s.oneOperator()
 	s.fixEverything()
 	s.promoteHealthy()
+	s.rollBackAdoption()
 	s.calm = false
 }
 
@@ -131,6 +138,10 @@ func (s *sim) newVersion(spec *v1alpha1.ReleaseSpec) {
 	}
 	// The order of the steps is not that of their names.
 	spec.Steps = s.stepsNamed([]string{"migrate", "index"}[:[]int{0, 1, 1, 2}[app.rng.IntN(4)]]...)
+	if app.adopts != nil {
+		spec.Workers, spec.CronJobs = slices.Clone(app.adopts.Workers), slices.Clone(app.adopts.CronJobs)
+		return
+	}
 	spec.Workers, spec.CronJobs = []v1alpha1.Worker{s.worker("mail", behaviour)}, nil
 	if app.rng.IntN(8) == 0 {
 		spec.Workers = append(spec.Workers, s.worker("audit", good))

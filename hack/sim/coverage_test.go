@@ -36,6 +36,7 @@ var reached = []string{
 	"Deployments of parts written after Promote", "Deployments of parts written after Rollback", "Deployments of parts deleted",
 	"CronJobs of parts written after Promote", "CronJobs of parts written after Rollback", "CronJobs of parts deleted", "Jobs of CronJobs", "CronJobs changed by others",
 	"rollbacks of crashing workers at the end", "rollbacks during a step at the end", "promotions without Services",
+	"old workers deleted", "CronJobs that keep their schedule during an adoption", "rollbacks to a worker from before the Release",
 	"candidates started after their approval", "approvals withdrawn after the start at the end",
 }
 

@@ -27,6 +27,7 @@ func (s *sim) begin() {
 		}
 	}
 	s.createLegacy()
+	s.runOldParts()
 	s.createPolicy()
 	s.beginConfig()
 	s.startOperator()

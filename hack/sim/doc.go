@@ -15,7 +15,8 @@
 // each image, and compares each rollback and each observation with it.
 //
 // In some simulations, the Release has steps, workers and CronJobs, or no Services, or its candidates start only after
-// their approval. Each version of a worker or CronJob has its own object, which a workloadRef names.
+// their approval. Each version of a worker or CronJob has its own object, which a workloadRef names. Sometimes a
+// worker and a CronJob already run when the Release arrives.
 //
 // The oracle records what users did and which writes are therefore allowed. It shares no code with
 // the operator. In the final phase of each simulation, all faults stop. Then writes must stop too, a

@@ -102,7 +102,10 @@ func (o *oracle) observePart(r record) {
 		}
 	}
 	active := activeIn(o.sim.release())
-	if o.offered[active].parts[r.key] == now {
+	if o.keepsSchedule(r, now) {
+		return
+	}
+	if o.notBesideOldWorker(r); o.offered[active].parts[r.key] == now {
 		o.sim.seen.add(fmt.Sprintf("%ss of parts written after %s", r.key.kind, o.sim.release().Status.Switch.Reason))
 		return
 	}
@@ -206,6 +209,11 @@ func (s *sim) partsAtRest(rel *v1alpha1.Release) {
 		conditionOf(&rel.Status, v1alpha1.ConditionStalled) != nil {
 		return
 	}
+	if rel.Status.Active == nil {
+		s.schedulesAtRest(rel)
+		return
+	}
+	s.oldWorkersAtRest(rel)
 	want := o.offered[activeIn(rel)].parts
 	for k := range want {
 		if !isOurs(s.server.get(k)) {

@@ -30,7 +30,7 @@ func (o *oracle) status(actor string, before, after *v1alpha1.Release) {
 	o.notesOffer(actor, before, now)
 	o.stepsRecorded(now)
 	if activeIn(before) != activeIn(after) {
-		o.formerly = activeIn(before)
+		o.formerly, o.sim.parts.app.adopts = activeIn(before), nil
 	}
 	o.votesCounted(actor, before, now)
 	o.votesExplained(before, now)

@@ -60,11 +60,15 @@ func (s *sim) admitWorkload(u user, before, after client.Object) client.Object {
 	return admitted
 }
 
-// settleSources reports that Kubernetes has seen the Deployments of workers. The model starts no Pods for them.
+// settleSources reports that Kubernetes has seen the Deployments of workers. The model starts no Pods for them, and
+// only one that ran before the Release has a ReplicaSet.
 func (s *sim) settleSources() {
 	for _, d := range live(s, kindDeployment, func(d *appsv1.Deployment) bool {
 		return d.Status.ObservedGeneration < d.Generation && isSource(keyOf(d))
 	}) {
+		if s.replicaSetOf(d.Name) != nil {
+			s.followTemplate(d)
+		}
 		next := d.DeepCopy()
 		next.Status.ObservedGeneration = d.Generation
 		_, err := s.server.updateStatus("deployment-controller", next)
@@ -94,6 +98,9 @@ func (o *oracle) observeSource(r record) {
 	}
 	if r.before == nil || r.after == nil {
 		o.sim.violate("I19", "the operator creates or deletes %s", r.key)
+	}
+	if o.sim.replicaSetOf(r.key.Name) != nil {
+		o.legacyKept(r)
 	}
 	was, _ := contentIn(r.before)
 	if now, _ := contentIn(r.after); now != was {
