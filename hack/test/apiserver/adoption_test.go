@@ -176,6 +176,7 @@ func TestRollbackTargetOfAnAdoptionKeepsItsConfiguration(t *testing.T) {
 func TestAdoptionOutlivesAPrunedConfigMap(t *testing.T) {
 	together(t)
 	s := openRunningChart(t)
+	s.addThirdApprover(t)
 	s.arrive(t)
 	unchanged := s.awaitTested(t)
 	s.mustApply(t, "dev", s.settings(t, "settings-blue", "blue"))
@@ -188,6 +189,10 @@ func TestAdoptionOutlivesAPrunedConfigMap(t *testing.T) {
 	}
 	s.delete(t, s.settings(t, "settings-red", "red"))
 	s.awaitField(t, "configmaps", "settings-red", "data.value", "red")
+	s.await(t, "the status names the ConfigMap whose record of authors the tool has deleted", func(r *v1alpha1.Release) bool {
+		return strings.Contains(standing(r), "ConfigMap settings-red is new or has changed")
+	})
+	s.mustVote(t, "carol", s.awaitTested(t))
 	s.approveAndRollBack(t, func() { s.wantsServed(t, "v1", "blue") })
 	s.wantsServed(t, "v1", "red")
 }

@@ -409,7 +409,11 @@ func (r *report) configNote() string {
 		return "Somebody changed " + c.UnknownAuthor.String()
 	}
 	if changed := r.ChangedConfig(r.st.Active); len(changed) > 0 {
-		return fmt.Sprintf("%s %s is new or has changed since the last promotion", changed[0].Kind, changed[0].Name)
+		ref := changed[0].ConfigRef
+		if c := r.st.Candidate; c != nil && c.UnknownAuthor.Is(v1alpha1.CauseChanged) { // the sentence before this one speaks of that author
+			ref.Kind, ref.Name = c.UnknownAuthor.Kind, c.UnknownAuthor.Name
+		}
+		return fmt.Sprintf("%s %s is new or has changed since the last promotion", ref.Kind, ref.Name)
 	}
 	return ""
 }
