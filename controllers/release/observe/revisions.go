@@ -27,7 +27,8 @@ func (o *Observer) revisions(ctx context.Context, w *world.World) error {
 		return err
 	}
 	for _, r := range all {
-		w.Revisions = append(w.Revisions, world.RevisionObject{Name: r.Name, UID: string(r.UID), Restored: r.Labels[v1alpha1.RestoredLabel] != ""})
+		restored := r.Labels[v1alpha1.RestoredLabel] != "" && !metav1.IsControlledBy(&r, rel) // its own ones inherit the labels of the Release
+		w.Revisions = append(w.Revisions, world.RevisionObject{Name: r.Name, UID: string(r.UID), Restored: restored})
 	}
 	for _, digest := range rel.Status.Digests() {
 		r := &appsv1.ControllerRevision{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: revision.ObjectName(rel.Name, digest)}}

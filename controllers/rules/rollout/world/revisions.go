@@ -19,7 +19,7 @@ type RevisionObject struct {
 	// Stored is nil unless the status has its digest. Invalid is true if its data does not have that digest.
 	Stored  *revision.Stored
 	Invalid bool
-	// Restored is true if it has the label of a restored object.
+	// Restored is true if a tool has restored it from a backup.
 	Restored bool
 }
 
