@@ -86,7 +86,7 @@ func (r *Revision) sections(data ConfigMaps) (names []string, all map[string]any
 			add(string(w.Kind)+" "+w.Name, inline(without(w, "kind", "name"), "cronJob"))
 		}
 	}
-	rest := without(r, "kind", "cluster", "namespace", "name", "uid", "number", "specHash", "sources", "adopted", "workloads", "images", "services", "config")
+	rest := without(r, "kind", "cluster", "namespace", "name", "uid", "number", "specHash", "sources", "adopted", "workloads", "images", "services", "config", "secretKeys")
 	if rest = inline(rest, "spec"); len(r.Images) > 0 {
 		digests := map[string]any{}
 		for _, image := range r.Images {
@@ -103,6 +103,7 @@ func (r *Revision) sections(data ConfigMaps) (names []string, all map[string]any
 	for _, s := range r.Services {
 		add("Service "+s.Name, without(s, "name", "portsHash"))
 	}
+	others := maps.Clone(r.SecretKeys)
 	if r.Spec.Checks != nil {
 		add(checks, without(r.Spec.Checks))
 	}
@@ -111,9 +112,15 @@ func (r *Revision) sections(data ConfigMaps) (names []string, all map[string]any
 		if m := data[c.Hash]; m != nil {
 			fields["data"], fields["binaryData"] = m.Data, m.BinaryData
 		}
+		if c.Kind == v1alpha1.Secret {
+			fields["keys"] = r.SecretKeys[c.Name]
+			delete(others, c.Name)
+		}
 		add(string(c.Kind)+" "+c.Name, fields)
 	}
-	rest["checks"], rest["steps"] = nil, steps
+	if rest["checks"], rest["steps"] = nil, steps; len(others) > 0 {
+		rest["secretKeys"] = others
+	}
 	add(parameters, rest)
 	return names, all
 }
