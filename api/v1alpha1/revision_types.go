@@ -53,5 +53,15 @@ func (s *ReleaseStatus) Digests() []string {
 	return sets.List(digests.Delete(""))
 }
 
-// AskedByApply is in askedBy of a rollback if somebody applied the previous revision.
-const AskedByApply = "an apply"
+// RollbackRequest is how somebody requested a rollback.
+type RollbackRequest string
+
+// Values of RollbackRequest.
+const (
+	// ByRollback: somebody set the annotation countersign.dev/rollback.
+	ByRollback RollbackRequest = "Rollback"
+	// ByAbort: somebody aborted a promotion that had switched only some of the Services.
+	ByAbort RollbackRequest = "Abort"
+	// ByApply: somebody applied the previous revision.
+	ByApply RollbackRequest = "Apply"
+)

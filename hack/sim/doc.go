@@ -15,7 +15,8 @@
 // each image, and compares each rollback and each observation with it.
 //
 // In some simulations, the Release has steps, workers and CronJobs, or no Services, or its candidates start only after
-// their approval. Each version of a worker or CronJob has its own object, which a workloadRef names.
+// their approval. Each version of a worker or CronJob has its own object, which a workloadRef names. Sometimes a
+// worker and a CronJob already run when the Release arrives.
 //
 // People delete the Release at any time, and make it leave for good. At the end, a pipeline may delete it too. What serves
 // must then stay protected, and the Release must return to it.

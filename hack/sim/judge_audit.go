@@ -6,13 +6,16 @@ package sim
 import (
 	"context"
 	"crypto/sha256"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/audit"
 	audited "github.com/countersign/countersign/controllers/rules/record"
+	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 )
@@ -25,8 +28,11 @@ type archive struct {
 	// switches are the first records of switches in their order, and canceled has those that were revoked.
 	switches []*audited.Record
 	canceled map[switchID]bool
-	// stepped has the digests with a record of their steps.
-	stepped map[string]bool
+	// started has the starts that have a record.
+	started map[startID]bool
+	// owed are the vetoes and lost Services that need a record in the end, and noted has those with a record.
+	owed  []detailID
+	noted map[detailID]bool
 	// failures counts the records in a row that an operator could not store.
 	failures int
 }
@@ -34,6 +40,18 @@ type archive struct {
 type switchID struct {
 	uid   string
 	epoch int64
+}
+
+// detailID has the voter or the Service as its name. Without a digest, it stands for each digest.
+type detailID struct {
+	uid          string
+	kind         audited.Type
+	name, digest string
+}
+
+type startID struct {
+	digest string
+	reason v1alpha1.SwitchReason
 }
 
 // countedChain is the real chain on the model's API server.
@@ -86,23 +104,90 @@ func (o *oracle) onRecord(r record) {
 		}
 	case *batchv1.Job:
 		before, _ := r.before.(*batchv1.Job)
-		if digest := after.Annotations[v1alpha1.DigestAnnotation]; isOperator(r.actor) && isStep(after) && before != nil && suspended(before) && !suspended(after) && !o.archive.stepped[digest] {
-			o.sim.violate("I22", "step %s starts without a record", after.Name)
+		if digest := after.Annotations[v1alpha1.DigestAnnotation]; isOperator(r.actor) && isStep(after) && before != nil && suspended(before) && !suspended(after) {
+			if !o.archive.started[startID{digest, v1alpha1.SwitchPromote}] && !o.archive.started[startID{digest, v1alpha1.SwitchBreakGlass}] {
+				o.sim.violate("I22", "step %s starts without a record", after.Name)
+			}
+			o.startRecorded(r.actor, digest, "step "+after.Name)
 		}
+	case *appsv1.Deployment:
+		o.undoRecorded(r, after)
 	case *v1alpha1.Release:
-		if st := after.Status; len(st.Unrecorded) > 8 {
-			o.sim.violate("I22", "%d records wait in the status", len(st.Unrecorded))
-		}
+		o.waitingRecords(r, after)
 		for _, h := range after.Status.History {
 			if c := o.commits[h.Epoch]; r.verb == verbStatus && c != nil && c.reason.Promotes() && o.recordOf(c) == nil {
 				o.sim.violate("I22", "the promotion of epoch %d is carried out without a record", h.Epoch)
 			}
 		}
 	case nil:
+		if svc, is := r.before.(*corev1.Service); is {
+			o.serviceLost(svc)
+		}
 		rel, _ := r.before.(*v1alpha1.Release)
-		if rel != nil && isOperator(r.actor) && rel.Status.Active != nil && !o.archive.seen[string(rel.UID)+"/deletion"] && o.archive.failures < 4 {
+		if rel != nil && isOperator(r.actor) && rel.Status.Active != nil && !leaves(rel) && !o.archive.seen[string(rel.UID)+"/deletion"] && o.archive.failures < 4 {
 			o.sim.violate("I22", "the Release is deleted without a record")
 		}
+		if rel != nil && isOperator(r.actor) && leaves(rel) && !o.archive.seen[string(rel.UID)+"/deletion/leave"] {
+			o.sim.violate("I22", "the application leaves for good without a record")
+		}
+	}
+}
+
+// waitingRecords checks that the records in the status stay bounded. It also remembers the vetoes that the status reports.
+func (o *oracle) waitingRecords(r record, rel *v1alpha1.Release) {
+	st, others := &rel.Status, 0
+	for _, entry := range st.Unrecorded {
+		var waiting audited.Record
+		if o.sim.must(json.Unmarshal(entry.Raw, &waiting)); waiting.Details == nil {
+			others++
+		}
+	}
+	if others > 8 || len(st.Unrecorded) > 64+8+3 {
+		o.sim.violate("I22", "%d records wait in the status, and %d of them are switches or reviews", len(st.Unrecorded), others)
+	}
+	for _, v := range st.Votes {
+		if r.verb == verbStatus && v.Counted && v.Decision == "reject" {
+			owed := detailID{string(rel.UID), audited.TypeVeto, v.User, st.Candidate.Digest}
+			if v.Rule == "" { // one record stands for several vetoes of an author
+				owed.digest = ""
+			}
+			o.archive.owed = append(o.archive.owed, owed)
+		}
+	}
+}
+
+// serviceLost remembers the deletion of a Service that the status has as one of the active revision.
+func (o *oracle) serviceLost(svc *corev1.Service) {
+	rel := o.sim.release()
+	if rel != nil && rel.Status.ServiceUIDs[svc.Name] == string(svc.UID) && !slices.Contains(rel.Status.Active.RemovedServices, svc.Name) &&
+		!rel.Status.Switch.Moving() {
+		o.archive.owed = append(o.archive.owed, detailID{string(rel.UID), audited.TypeServiceLoss, svc.Name, ""})
+	}
+}
+
+// startRecorded checks I22 for code that starts behind the gate. If the votes do not allow that, break-glass or an undo has a record.
+func (o *oracle) startRecorded(actor, digest, what string) {
+	by := o.sim.operatorNamed(actor)
+	q := question{policies: by.policies, digest: digest, at: by.readAt, votes: by.run.votes, authors: by.run.authors}
+	switch {
+	case q.unmet() == "":
+	case o.archive.started[startID{digest, v1alpha1.SwitchBreakGlass}], o.archive.started[startID{digest, v1alpha1.SwitchUndo}]:
+		o.sim.seen.add("starts without votes recorded")
+	default:
+		o.sim.violate("I22", "%s starts without votes, and without a record", what)
+	}
+}
+
+// undoRecorded checks I22: under each policy, a revision that was rolled back gets Pods only after the record of its undo.
+func (o *oracle) undoRecorded(r record, now *appsv1.Deployment) {
+	was, _ := r.before.(*appsv1.Deployment)
+	if !isOperator(r.actor) || *now.Spec.Replicas == 0 || was != nil && *now.Spec.Replicas <= *was.Spec.Replicas {
+		return
+	}
+	st := &o.sim.operatorNamed(r.actor).run.read.Status
+	if back := st.RolledBack; back != nil && st.Candidate != nil && st.Candidate.Digest == back.Digest && !st.Switch.InFlight() &&
+		now.Spec.Template.Labels[v1alpha1.RevisionLabel] == back.RevisionHash && !o.archive.started[startID{back.Digest, v1alpha1.SwitchUndo}] {
+		o.sim.violate("I22", "%s gets Pods of the revision that was rolled back, without the record of an undo", r.key)
 	}
 }
 
@@ -126,10 +211,15 @@ func (o *oracle) appended(actor string, stored *v1alpha1.AuditRecord) {
 	if n := len(a.lines); n > 0 {
 		previous = fmt.Sprintf("sha256:%x", sha256.Sum256(a.lines[n-1]))
 	} else {
-		a.seen, a.canceled, a.stepped = map[string]bool{}, map[switchID]bool{}, map[string]bool{}
+		a.seen, a.canceled, a.started = map[string]bool{}, map[switchID]bool{}, map[startID]bool{}
+		a.noted = map[detailID]bool{}
 	}
 	if a.lines = append(a.lines, line); r.Number != int64(len(a.lines)) || r.Previous != previous {
 		o.sim.violate("I22", "record %d does not follow record %d", r.Number, len(a.lines)-1)
+	}
+	if d := r.Details; d != nil {
+		name := d.Name + strings.Join(r.By, "")
+		a.noted[detailID{r.Release.UID, r.Type, name, d.Digest}], a.noted[detailID{r.Release.UID, r.Type, name, ""}] = true, true
 	}
 	repeated, sw := a.seen[r.ID], r.Switch
 	if a.seen[r.ID] = true; repeated || sw == nil {
@@ -139,8 +229,8 @@ func (o *oracle) appended(actor string, stored *v1alpha1.AuditRecord) {
 	case sw.Canceled:
 		a.canceled[switchID{r.Release.UID, sw.Epoch}] = true
 		return
-	case r.Type == audited.TypeSteps:
-		a.stepped[sw.To] = true
+	case r.Type == audited.TypeStart:
+		a.started[startID{sw.To, sw.Reason}] = true
 	default:
 		a.switches = append(a.switches, r)
 	}
@@ -186,7 +276,15 @@ func (o *oracle) allRecorded() {
 		return
 	}
 	if len(rel.Status.Unrecorded) > 0 {
-		o.sim.violate("I22", "the status still has records: %s", rel.Status.Unrecorded)
+		o.sim.violate("I22", "the status still has records: %s", rel.Status.Unrecorded[0].Raw)
+	}
+	for _, owed := range o.archive.owed {
+		if owed.uid != string(rel.UID) {
+			continue
+		}
+		if o.sim.seen.add("records of the type " + string(owed.kind)); !o.archive.noted[owed] {
+			o.sim.violate("I22", "there is no record of %+v", owed)
+		}
 	}
 	for _, epoch := range slices.Sorted(maps.Keys(o.commits)) {
 		c := o.commits[epoch]

@@ -31,7 +31,7 @@ func (o *oracle) status(actor string, before, after *v1alpha1.Release) {
 	o.notesOffer(actor, before, now)
 	o.stepsRecorded(now)
 	if activeIn(before) != activeIn(after) {
-		o.formerly = activeIn(before)
+		o.formerly, o.sim.parts.app.adopts = activeIn(before), nil
 	}
 	o.votesCounted(actor, before, now)
 	o.votesExplained(before, now)
@@ -231,7 +231,7 @@ func (o *oracle) happened(c *commitment, was *v1alpha1.ReleaseStatus, at time.Ti
 		delete(o.asked, v1alpha1.RestartAnnotation) // a rollback restarts no Pods
 		o.inherit(c, was)
 		if c.active != c.to.Digest {
-			o.free, o.undone = "", undone{o.promoted[c.active], at}
+			o.free, o.undone = "", undone{o.promoted[c.active], at, c.requested}
 			maps.DeleteFunc(o.passed, func(check string, _ int32) bool { return strings.HasPrefix(check, c.active+"/") })
 		}
 	case v1alpha1.SwitchRestore:

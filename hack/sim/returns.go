@@ -23,6 +23,8 @@ func (s *sim) leaveForGood() {
 	s.must(s.server.remove(dana.name, s.releaseKey(), nil))
 }
 
+func leaves(rel *v1alpha1.Release) bool { return rel.Annotations[v1alpha1.LeaveAnnotation] != "" }
+
 // deleteAndReturn prunes the Release, as a pipeline does after a mistake in Git, and creates it again. In some
 // simulations, the pipeline prunes it once more at some point of its return.
 func (s *sim) deleteAndReturn() {
@@ -95,7 +97,7 @@ func (s *sim) staysProtected(serving []client.Object, active v1alpha1.Color) {
 
 // deleted records which revision a Release leaves protected.
 func (o *oracle) deleted(rel *v1alpha1.Release) {
-	if rel.Annotations[v1alpha1.LeaveAnnotation] != "" {
+	if leaves(rel) {
 		o.left = nil
 	} else if c := o.promoted[activeIn(rel)]; c != nil {
 		o.left = c

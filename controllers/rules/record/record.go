@@ -11,10 +11,12 @@
 package record
 
 import (
+	"slices"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/identity"
 	"github.com/countersign/countersign/controllers/rules/receipt"
 )
 
@@ -27,11 +29,15 @@ type Type string
 // Values of Type, each with the field of the Record that has its content.
 const (
 	TypeSwitch    Type = "Switch"    // Switch
-	TypeSteps     Type = "Steps"     // Switch, without an epoch: the first step of a revision starts
+	TypeStart     Type = "Steps"     // Switch, without an epoch: the first step starts, or code starts without votes
 	TypeReview    Type = "Review"    // Review
 	TypeDeletion  Type = "Deletion"  // Deletion
 	TypeControl   Type = "Control"   // Control
 	TypeInventory Type = "Inventory" // Inventory
+
+	TypeVeto        Type = "Veto"        // Details
+	TypeRotation    Type = "Rotation"    // Details, with the name of the Secret
+	TypeServiceLoss Type = "ServiceLoss" // Details, with the name of the Service
 )
 
 // Record is one entry of the chain. It holds no data of Secrets.
@@ -48,14 +54,32 @@ type Record struct {
 	ID string `json:"id,omitempty"`
 	// Release is the zero value for the types Control and Inventory.
 	Release Release `json:"release,omitzero"`
-	// BreakGlassID identifies a use of break-glass. The records of its steps, switch, cancellation and review have the same one.
+	// BreakGlassID identifies a use of break-glass. The records of its start, switch, cancellation, review and undo have the same one.
 	BreakGlassID string `json:"breakGlassID,omitempty"`
+	// By has the accounts that caused an event for which no evidence or review names people. UnknownPerson is true if one of
+	// them is a program, or if nobody saw a write. Both are unset if the operator acted by itself.
+	By            []string `json:"by,omitempty"`
+	UnknownPerson bool     `json:"unknownPerson,omitempty"`
 
 	Switch    *Switch    `json:"switch,omitempty"`
 	Review    *Review    `json:"review,omitempty"`
 	Deletion  *Deletion  `json:"deletion,omitempty"`
+	Details   *Details   `json:"details,omitempty"`
 	Control   *Control   `json:"control,omitempty"`
 	Inventory *Inventory `json:"inventory,omitempty"`
+}
+
+// Attribute says who caused the event. An empty name, or no name at all, stands for a write that nobody saw.
+//
+//guard:i22
+func (r *Record) Attribute(people identity.Rule, users ...string) {
+	r.UnknownPerson = len(users) == 0
+	for _, user := range users {
+		if user != "" && !slices.Contains(r.By, user) {
+			r.By = append(r.By, user)
+		}
+		r.UnknownPerson = r.UnknownPerson || user == "" || !people.IsPerson(user)
+	}
 }
 
 // Release identifies a Release.
@@ -76,9 +100,8 @@ type Switch struct {
 	Canceled bool `json:"canceled,omitempty"`
 	// StartTime is when the operator decided on it.
 	StartTime time.Time `json:"startTime"`
-	// Message is the cause of a switch without approvals. AskedBy is the user who requested it.
+	// Message is the cause of a switch without approvals.
 	Message string `json:"message,omitempty"`
-	AskedBy string `json:"askedBy,omitempty"`
 	// Images are those of the target. A rollback can lack images of workers, which the promotion of its target has.
 	Images []string `json:"images,omitempty"`
 	// Evidence is set for the reasons Promote and BreakGlass.
@@ -153,8 +176,19 @@ type Review struct {
 // Deletion is the end of a Release that had an active revision.
 type Deletion struct {
 	Digest string `json:"digest"`
-	// LeftBy is the person who ended the protection of the application. If it is empty, what still serves stays protected.
-	LeftBy string `json:"leftBy,omitempty"`
+	// Unprotected is true if the person in Record.By made the application leave for good. Otherwise, what still serves stays protected.
+	Unprotected bool `json:"unprotected,omitempty"`
+}
+
+// Details describe something that took effect at once, and is no switch. The record also stands for the repeats with its ID.
+type Details struct {
+	// Time is when the operator saw it first.
+	Time time.Time `json:"time"`
+	// Digest is the vetoed revision, or else the active one. It is empty for a Secret that the active revision does not use.
+	Digest string `json:"digest,omitempty"`
+	Name   string `json:"name,omitempty"`
+	// Overflow is true if too many records waited for the API server. The record then stands for all further events of its type.
+	Overflow bool `json:"overflow,omitempty"`
 }
 
 // ControlKind says what changed about the control itself.

@@ -146,7 +146,7 @@ func TestApplyOfTheAdoptedVersionRollsBackWithAWorker(t *testing.T) {
 			s.mustVoteAll(t)
 			target := s.release(t).Status.Previous.Digest
 			s.mustApply(t, "dev", s.web(t, "v1", "settings-red"))
-			if last := s.awaitActive(t, target).Status.History[0]; last.Reason != v1alpha1.SwitchRollback || last.AskedBy != v1alpha1.AskedByApply {
+			if last := s.awaitActive(t, target).Status.History[0]; last.Reason != v1alpha1.SwitchRollback || last.Request != v1alpha1.ByApply {
 				t.Errorf("the last switch is %+v, want a rollback by an apply", last)
 			}
 			s.wantsServed(t, "v1", "red")
@@ -176,6 +176,7 @@ func TestRollbackTargetOfAnAdoptionKeepsItsConfiguration(t *testing.T) {
 func TestAdoptionOutlivesAPrunedConfigMap(t *testing.T) {
 	together(t)
 	s := openRunningChart(t)
+	s.addThirdApprover(t)
 	s.arrive(t)
 	unchanged := s.awaitTested(t)
 	s.mustApply(t, "dev", s.settings(t, "settings-blue", "blue"))
@@ -188,6 +189,10 @@ func TestAdoptionOutlivesAPrunedConfigMap(t *testing.T) {
 	}
 	s.delete(t, s.settings(t, "settings-red", "red"))
 	s.awaitField(t, "configmaps", "settings-red", "data.value", "red")
+	s.await(t, "the status names the ConfigMap whose record of authors the tool has deleted", func(r *v1alpha1.Release) bool {
+		return strings.Contains(standing(r), "ConfigMap settings-red is new or has changed")
+	})
+	s.mustVote(t, "carol", s.awaitTested(t))
 	s.approveAndRollBack(t, func() { s.wantsServed(t, "v1", "blue") })
 	s.wantsServed(t, "v1", "red")
 }

@@ -118,7 +118,7 @@ func TestHelmRollsBackAndUninstalls(t *testing.T) {
 	if st.Active.Digest != first.Digest || !slices.Equal(st.Active.Images, first.Images) || s.selector(t) != string(first.Color) {
 		t.Fatalf("helm rollback has ended, but %+v is active", st.Active)
 	}
-	if h := st.History[0]; h.AskedBy != v1alpha1.AskedByApply || !strings.Contains(h.Message, email("dev")) {
+	if h := st.History[0]; h.Request != v1alpha1.ByApply || !strings.Contains(h.Message, email("dev")) {
 		t.Errorf("the history has %+v", h)
 	}
 
@@ -221,8 +221,8 @@ func TestReturnToAPlainDeployment(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.awaitNothing(t, "releases")
-	if got := s.awaitRecorded(t, "Promote Deletion")[1].Deletion; got.LeftBy != email("dev") || got.Digest != digest {
-		t.Errorf("the AuditRecord has %+v", got)
+	if got := s.awaitRecorded(t, "Promote Deletion")[1]; !slices.Equal(got.By, []string{email("dev")}) || !got.Deletion.Unprotected || got.Deletion.Digest != digest {
+		t.Errorf("the AuditRecord names %v, and has %+v", got.By, got.Deletion)
 	}
 	eventually(t, "the ReleaseIndex has forgotten the application", func() string {
 		if index := s.list(t, "releaseindexes")[0].Object; index["left"] != nil || index["promoted"] != nil {

@@ -127,7 +127,7 @@ func (c *State) afterSwitch() {
 			c.Status = nil
 		}
 	case failed != nil:
-		c.recordRollback(failed)
+		c.recordRollback(failed, sw)
 		c.haltFailed(failed, sw.Message)
 	case sw.Reason == v1alpha1.SwitchRollback && c.Status != nil:
 		c.halt(v1alpha1.ReasonRolledBack, text.Sentences(sw.Message, tryAgain)) // the promotion did not finish
@@ -394,7 +394,7 @@ func (c *State) prepare() {
 		return
 	}
 	st.OverwrittenTemplateHash = ""
-	if c.scalable = c.StartsAfterApproval(); w.Replicas != c.Size() && !c.scalable {
+	if c.scalable = c.StartsBehindGate(); w.Replicas != c.Size() && !c.scalable {
 		c.Scale(st.Color, c.Size())
 	}
 	if c.Held() || !w.Complete(c.Size()) {
@@ -430,7 +430,7 @@ func (c *State) deploy(w world.Workload) {
 		return
 	}
 	m := c.deployment(st.RevisionHash, c.Size())
-	if c.StartsAfterApproval() { // a new template inherits no Pods, and only Start adds some
+	if c.StartsBehindGate() { // a new template inherits no Pods, and only Start adds some
 		m.Replicas = 0
 	}
 	c.Do(m)
