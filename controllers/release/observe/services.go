@@ -34,7 +34,7 @@ func (o *Observer) services(ctx context.Context, w *world.World) error {
 			svc.Owner = cmp.Or(svc.Owner, other)
 		}
 		svc.Listed = o.index.Lists(w.Release.Name, ref)
-		svc.Preview.Available = svc.Preview.Available && cmp.Or(o.index.Services[svc.Preview.Name], w.Release.Name) == w.Release.Name && o.index.Promoted[svc.Preview.Name] == ""
+		svc.Preview.Available = svc.Preview.Available && cmp.Or(o.index.Services[svc.Preview.Name], w.Release.Name) == w.Release.Name
 		w.Services = append(w.Services, svc)
 	}
 	if err := o.otherServices(ctx, w); err != nil {
@@ -127,6 +127,9 @@ func (o *Observer) service(ctx context.Context, w *world.World, ref v1alpha1.Ser
 }
 
 func (o *Observer) preview(ctx context.Context, w *world.World, pv *world.Preview) error {
+	if pv.Foreign = o.index.Promoted[pv.Name] != ""; pv.Foreign { // also if somebody has deleted that Service: users would reach the candidate
+		return nil
+	}
 	svc, err := get(ctx, o.Client, w.Release.Namespace, pv.Name)
 	if err != nil || svc == nil {
 		return err

@@ -5,8 +5,10 @@ package rollout
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
+	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/gate"
@@ -21,6 +23,9 @@ import (
 // After all its actions are done, another call returns no actions.
 func Decide(w world.World) effect.Decision {
 	w.Results = w.WithoutStopped()
+	if w.Colorless() && w.Left.Digest != "" {
+		return standAside(&w)
+	}
 	if w.Deleting() {
 		return remove(&w)
 	}
@@ -62,6 +67,23 @@ func remove(w *world.World) effect.Decision {
 		flow = traffic.Move(flow, active.Routes(), rest.Move, time.Time{})
 	}
 	return status.Report(effect.Stage{World: w}, flow, active, cand, gate.Recorded(flow, active, cand), rest)
+}
+
+// standAside decides for a Release without Services that has the name of a deleted one, whose Services still have traffic.
+// It cannot continue with that revision, and would take its objects for its own garbage.
+//
+//guard:i17
+func standAside(w *world.World) effect.Decision {
+	faults, flow := effect.Stage{World: w}, traffic.Recorded(w)
+	faults.WakeBy(w.Now.Add(world.PollInterval))
+	faults.Block(v1alpha1.ReasonInvalidSpec, "A deleted Release with this name has left Services that still have traffic").
+		Advise("Delete this Release. Then create it with these Services, or with another name")
+	if w.Deleting() && slices.Contains(w.Release.Finalizers, v1alpha1.Finalizer) {
+		faults.Do(effect.RemoveFinalizer{})
+	}
+	active := serving.Recorded(flow)
+	cand := candidate.Recorded(flow, active)
+	return status.Report(faults, flow, active, cand, gate.Recorded(flow, active, cand), upkeep.Result{})
 }
 
 // restore decides for a Release from a backup, or one that returns after its deletion. It changes no Pod and no Service

@@ -277,6 +277,30 @@ func TestServiceIsReplacedWithoutItsRelease(t *testing.T) {
 	s.trustPipeline(t)
 	s.remove(t, "bot", "releases", shopName)
 	s.remove(t, "bot", "services", shopName)
+	t.Run("sec/822 a Release with the same name and no Services frees nothing", func(t *testing.T) {
+		s.mustApply(t, "bot", s.manifest(t, "v5", drop("spec.services"), drop("spec.checks")))
+		s.await(t, "it stands aside", func(r *v1alpha1.Release) bool { return strings.Contains(standing(r), "has left Services") })
+		s.remove(t, "bot", "releases", shopName)
+		if svc := s.serviceNamed(t, "other"); svc.Labels[v1alpha1.ReleaseLabel] != shopName || svc.Spec.Selector[v1alpha1.ColorLabel] != "blue" {
+			t.Errorf("Service other has the labels %v, and selects %v", svc.Labels, svc.Spec.Selector)
+		}
+	})
+	t.Run("sec/820 no other Release gets the name for its preview", func(t *testing.T) {
+		third := s.serviceInGit(t)
+		third.SetName("third")
+		s.mustApply(t, "bot", third)
+		side := s.manifest(t, "v5", set("spec.services", []any{fieldsOf{"name": "third", "previewName": shopName}}))
+		side.SetName("side")
+		s.mustApply(t, "bot", side)
+		eventually(t, "that Release stalls", func() string {
+			if all := fmt.Sprint(s.list(t, "releases")); !strings.Contains(all, "Service shop cannot be the preview of Service third") {
+				return all
+			}
+			return ""
+		})
+		s.awaitGone(t, "services", shopName)
+		s.remove(t, "bot", "releases", "side")
+	})
 	t.Run("sec/820 the new Service selects nothing", func(t *testing.T) {
 		for range 2 {
 			s.mustApply(t, "bot", s.serviceWith(t, "side", first("spec.ports", "targetPort", int64(9090))))
