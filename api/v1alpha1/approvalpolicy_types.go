@@ -169,7 +169,8 @@ type Requirements struct {
 
 	// podSecurity is the level of the Kubernetes Pod Security Standards that Pods must
 	// meet: baseline or restricted. The Pods of a candidate start before anyone
-	// approves them. If they do not meet the level, they are not created. If unset,
+	// approves them. If they do not meet the level, they are not created. If a policy
+	// refuses other workloads, the level also applies to the exceptions. If unset,
 	// only the label pod-security.kubernetes.io/enforce of the namespace applies.
 	// +optional
 	// +kubebuilder:validation:Enum=baseline;restricted

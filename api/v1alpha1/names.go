@@ -45,8 +45,8 @@ const (
 	WrittenAnnotation = "countersign.dev/written"
 
 	// ApprovedKeysAnnotation, on a Pod, lists the keys of the labels and annotations that its
-	// template has, or reads by name. If the Pod can read them, nobody may change them. It is
-	// not part of the revision.
+	// template has, or reads by name. If the Pod can read them, nobody may change them. It also says
+	// whether the template mounts all labels or annotations. It is not part of the revision.
 	ApprovedKeysAnnotation = "countersign.dev/approved-keys"
 
 	// DeletableLabel is on a Service that the active revision no longer names. The

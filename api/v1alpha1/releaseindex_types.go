@@ -72,6 +72,11 @@ type ReleaseIndex struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
 	Refusals []WorkloadRule `json:"refusals,omitempty"`
+	// podSecurity is the strictest Pod Security level that the ApprovalPolicies require. Pods with an
+	// exception have to meet it. It is unset if no policy requires a level, or refuses other workloads.
+	// +optional
+	// +kubebuilder:validation:Enum=baseline;restricted
+	PodSecurity string `json:"podSecurity,omitempty"`
 	// inspected is true when the operator has found no planted object in the namespace. It
 	// looks once, for the first Release. Until then, the index lists nothing.
 	// +optional

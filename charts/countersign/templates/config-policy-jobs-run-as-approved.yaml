@@ -63,6 +63,9 @@ spec:
   # Controllers of Kubernetes that remove the owners of CronJobs.
   - name: cronJobControllers
     expression: "['system:serviceaccount:kube-system:generic-garbage-collector', 'system:kube-controller-manager']"
+  # Controllers of Kubernetes that run CronJobs.
+  - name: schedulers
+    expression: "['system:serviceaccount:kube-system:cronjob-controller', 'system:kube-controller-manager']"
   - name: isJob
     expression: request.kind.kind == 'Job'
   - name: newLabels
@@ -110,7 +113,7 @@ spec:
   - name: scheduled
     expression: >-
       request.operation == 'CREATE' &&
-      request.userInfo.username in ['system:serviceaccount:kube-system:cronjob-controller', 'system:kube-controller-manager'] &&
+      request.userInfo.username in variables.schedulers &&
       [variables.newLabels, object.spec.template.?metadata.?labels.orValue({})].all(l, l.all(k,
       !k.startsWith('countersign.dev/') || k in ['countersign.dev/release', 'countersign.dev/part', 'countersign.dev/content']))
   validations:
@@ -130,6 +133,20 @@ spec:
     messageExpression: >-
       'You cannot ' + request.operation.lowerAscii() + ' CronJob ' + request.name + ', because the labels countersign.dev/* ' +
       'belong to a Release: change spec.cronJobs of the Release instead, also to suspend it'
+  # The status tells the CronJob controller which runs are over, and which Jobs it has to wait for or replace.
+  - expression: >-
+      variables.isJob || request.?subResource.orValue('') != 'status' || variables.status[0] == variables.status[1] ||
+      request.userInfo.username in variables.schedulers
+    messageExpression: >-
+      'You cannot change the status of CronJob ' + request.name + ', because only Kubernetes may: to skip runs, suspend it in Release ' +
+      variables.release
+  # The operator cannot write an object that others have filled up to the limits of the API server.
+  - expression: >-
+      variables.isJob || request.operation != 'UPDATE' || request.userInfo.username == variables.operator ||
+      variables.newLabels == variables.oldLabels && variables.newAnnotations == variables.oldAnnotations ||
+      bytes('%s%s'.format([variables.newLabels, variables.newAnnotations])).size() <= 65536
+    messageExpression: >-
+      'The labels and annotations of CronJob ' + request.name + ' would exceed 64 KiB, so the operator might fail to update it: remove some'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

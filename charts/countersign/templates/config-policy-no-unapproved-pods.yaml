@@ -10,6 +10,10 @@
 # or has an exception. Package otherworkloads has the same rule, and a test compares the two. The label of a
 # Release proves enough, because the policies for Pods, workloads and Jobs protect it.
 #
+# A Pod with an exception also has to meet the Pod Security level of the ApprovalPolicies. Kubernetes enforces a level
+# only by a label of the namespace, which its administrators can remove. So this policy repeats the Pod Security
+# Standards, and a test compares it with the code of Kubernetes.
+#
 # The scale subresource has no labels, and the Deployment of a deleted Release has lost its own.
 # This policy therefore finds the Release by the Deployment's selector. If the Release is created
 # again, its Services may still select these Pods. The operator takes ownership of a Service only
@@ -87,6 +91,14 @@ spec:
     expression: >-
       variables.resource == 'pods/' && !params.?releases[?object.metadata.?labels[?'countersign.dev/release'].orValue('')].orValue(false) &&
       (request.operation == 'CREATE' || variables.containers[0].map(c, c.image) != variables.containers[1].map(c, c.image))
+  # The volumes that have only what Kubernetes mounts for a ServiceAccount: its token, CAs and the namespace.
+  - name: tokens
+    expression: >-
+      !variables.starts ? [] : dyn(object).spec.?volumes.orValue([]).filter(v, has(v.projected) && v.projected.?sources.orValue([]).all(s,
+      has(s.serviceAccountToken) ||
+      has(s.downwardAPI) && s.downwardAPI.?items.orValue([]).all(i, i.?fieldRef.?fieldPath.orValue('') == 'metadata.namespace') ||
+      s.?configMap.?items.orValue([]).size() == 1 &&
+      s.configMap.name + '/' + s.configMap.items[0].path in ['kube-root-ca.crt/ca.crt', 'openshift-service-ca.crt/service-ca.crt'])).map(v, v.name)
   # The policies that have no exception for the Pod.
   - name: refusing
     expression: >-
@@ -98,8 +110,60 @@ spec:
       .filter(h, h.?exec.hasValue()).map(h, h.?exec.?command.orValue([]))).all(words, words.map(w, string(w)).join(' ') in e.?commands.orValue([]))) &&
       ('*' in e.?env.orValue([]) || c.?envFrom.orValue([]).size() == 0 && c.?env.orValue([]).all(v, v.name in e.?env.orValue([]))) &&
       ('*' in e.?paths.orValue([]) || (!has(c.workingDir) || c.workingDir in e.?paths.orValue([])) &&
-      c.?volumeMounts.orValue([]).all(m, m.mountPath == '/var/run/secrets/kubernetes.io/serviceaccount' || m.mountPath in e.?paths.orValue([]))))))
+      c.?volumeMounts.orValue([]).all(m, m.mountPath in e.?paths.orValue([]) ||
+      m.mountPath == '/var/run/secrets/kubernetes.io/serviceaccount' && m.name in variables.tokens)))))
       .map(r, r.policy)
+  - name: level
+    expression: "variables.exempt || !variables.starts && variables.resource != 'pods/ephemeralcontainers' ? '' : params.?podSecurity.orValue('')"
+  - name: pod
+    expression: "variables.level == '' ? dyn({'containers': []}) : dyn(object).spec"
+  - name: every
+    expression: variables.pod.?initContainers.orValue([]) + variables.pod.containers + variables.pod.?ephemeralContainers.orValue([])
+  # The securityContext of each container, and then also that of the Pod.
+  - name: own
+    expression: variables.every.map(c, c.?securityContext.orValue({}))
+  - name: contexts
+    expression: variables.own + [variables.pod.?securityContext.orValue({})]
+  # The fields with which the Pod violates the level baseline.
+  - name: belowBaseline
+    expression: >-
+      variables.level == '' ? [] : [
+      ['hostNetwork', 'hostPID', 'hostIPC'].exists(k, variables.pod[?k].orValue(false)) ? 'hostNetwork, hostPID or hostIPC' : '',
+      variables.pod.?volumes.orValue([]).exists(v, has(v.hostPath)) ? 'hostPath' : '',
+      variables.every.exists(c, c.?ports.orValue([]).exists(p, p.?hostPort.orValue(0) != 0)) ? 'hostPort' : '',
+      variables.every.exists(c, [c.?startupProbe, c.?readinessProbe, c.?livenessProbe, c.?lifecycle.?postStart, c.?lifecycle.?preStop]
+      .exists(h, h.?httpGet.?host.orValue('') != '' || h.?tcpSocket.?host.orValue('') != '')) ? 'the host of a probe or hook' : '',
+      variables.own.exists(s, s.?privileged.orValue(false)) ? 'privileged' : '',
+      variables.own.exists(s, s.?capabilities.?add.orValue([]).exists(c, !(c in ['AUDIT_WRITE', 'CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID',
+      'KILL', 'MKNOD', 'NET_BIND_SERVICE', 'SETFCAP', 'SETGID', 'SETPCAP', 'SETUID', 'SYS_CHROOT']))) ? 'capabilities.add' : '',
+      (variables.pod.?hostUsers.orValue(true) || variables.level == 'restricted') &&
+      variables.own.exists(s, s.?procMount.orValue('Default') != 'Default') ? 'procMount' : '',
+      variables.contexts.exists(s, s.?windowsOptions.?hostProcess.orValue(false)) ? 'hostProcess' : '',
+      variables.contexts.exists(s, s.?seccompProfile.?type.orValue('') == 'Unconfined') ? 'seccompProfile' : '',
+      variables.contexts.exists(s, s.?appArmorProfile.?type.orValue('') == 'Unconfined') ||
+      object.metadata.?annotations.orValue({}).exists(k, k.startsWith('container.apparmor.security.beta.kubernetes.io/') &&
+      object.metadata.annotations[k] == 'unconfined') ? 'appArmorProfile' : '',
+      variables.contexts.exists(s, s.?seLinuxOptions.?user.orValue('') != '' || s.?seLinuxOptions.?role.orValue('') != '' ||
+      !(s.?seLinuxOptions.?type.orValue('') in ['', 'container_t', 'container_init_t', 'container_kvm_t', 'container_engine_t'])) ? 'seLinuxOptions' : '',
+      variables.pod.?securityContext.?sysctls.orValue([]).exists(s, !(s.name in ['kernel.shm_rmid_forced', 'net.ipv4.ip_local_port_range',
+      'net.ipv4.ip_local_reserved_ports', 'net.ipv4.ip_unprivileged_port_start', 'net.ipv4.ping_group_range', 'net.ipv4.tcp_fin_timeout',
+      'net.ipv4.tcp_keepalive_intvl', 'net.ipv4.tcp_keepalive_probes', 'net.ipv4.tcp_keepalive_time', 'net.ipv4.tcp_notsent_lowat',
+      'net.ipv4.tcp_rmem', 'net.ipv4.tcp_slow_start_after_idle', 'net.ipv4.tcp_syncookies', 'net.ipv4.tcp_wmem'])) ? 'sysctls' : '']
+  - name: linux
+    expression: variables.pod.?os.?name.orValue('') != 'windows'
+  - name: belowRestricted
+    expression: >-
+      variables.level != 'restricted' ? [] : [
+      variables.pod.?volumes.orValue([]).exists(v, !v.exists(k, k in ['configMap', 'csi', 'downwardAPI', 'emptyDir', 'ephemeral', 'image',
+      'persistentVolumeClaim', 'projected', 'secret'])) ? 'the type of a volume' : '',
+      variables.pod.?hostUsers.orValue(true) && (variables.contexts.exists(s, !s.?runAsNonRoot.orValue(true) || s.?runAsUser.orValue(1) == 0) ||
+      !variables.pod.?securityContext.?runAsNonRoot.hasValue() && variables.own.exists(s, !has(s.runAsNonRoot))) ? 'runAsNonRoot or runAsUser' : '',
+      variables.linux && variables.own.exists(s, s.?allowPrivilegeEscalation.orValue(true)) ? 'allowPrivilegeEscalation' : '',
+      variables.linux && variables.own.exists(s, !('ALL' in s.?capabilities.?drop.orValue([])) ||
+      s.?capabilities.?add.orValue([]).exists(c, c != 'NET_BIND_SERVICE')) ? 'capabilities' : '',
+      variables.linux && !variables.pod.?securityContext.?seccompProfile.hasValue() && variables.own.exists(s, !has(s.seccompProfile)) ? 'seccompProfile' : '']
+  - name: insecure
+    expression: (variables.belowBaseline + variables.belowRestricted).filter(field, field != '')
   # The new and the old Pod template of a Deployment or CronJob that no Release owns.
   - name: templates
     expression: >-
@@ -129,6 +193,10 @@ spec:
     messageExpression: >-
       'You cannot start this Pod, because it belongs to no Release: add its workload to a Release, or ask the platform team ' +
       'for an exception in otherWorkloads.except of ApprovalPolicy ' + (variables.refusing.size() > 0 ? string(variables.refusing[0]) : '')
+  - expression: variables.insecure.size() == 0
+    messageExpression: >-
+      'You cannot start these containers, because an ApprovalPolicy requires the Pod Security level ' + variables.level +
+      ', also for its exceptions. Correct these fields: ' + variables.insecure.map(field, string(field)).join('; ')
   - expression: >-
       variables.exempt || !(variables.resource in ['pods/exec', 'pods/attach', 'pods/ephemeralcontainers']) ||
       authorizer.group('countersign.dev').resource('releases').namespace(request.namespace).check('debug').allowed()
@@ -153,7 +221,7 @@ spec:
       string(dyn(object).spec.?replicas.orValue(0))
   - expression: >-
       variables.scales || !variables.refused || variables.controllers.exists(c, c == request.userInfo.username) ||
-      dyn(object).spec == dyn(oldObject).spec && !object.metadata.?annotations[?'deprecated.deployment.rollback.to'].hasValue()
+      dyn(object).spec == dyn(oldObject).spec
     messageExpression: >-
       'You cannot change Deployment ' + request.name + ', because Services of Release ' + variables.release + ' can ' +
       'select its Pods: change the Release instead, with kubectl edit release ' + variables.release

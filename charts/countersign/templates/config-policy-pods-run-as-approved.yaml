@@ -11,7 +11,7 @@
 #
 # A Pod without its ReplicaSet would keep running after its revision, and get traffic of the next
 # one. The owners of a Pod, and the label by which its ReplicaSet selects it, therefore cannot
-# change.
+# change. The same holds for the labels and annotations by which a Job finds and counts its Pods.
 #
 # A Binding assigns a Pod to a node. Kubernetes copies its labels and annotations to the Pod, which
 # can read them. Only a scheduler can set labels and annotations other than the node's topology.
@@ -86,6 +86,8 @@ spec:
       request.operation != 'UPDATE' || variables.writesStatus || variables.newAnnotations == variables.oldAnnotations &&
       variables.newLabels == variables.oldLabels
       ? '' : '%s'.format([dyn(oldObject.spec)])
+  - name: approvedKeys
+    expression: variables.oldAnnotations[?'countersign.dev/approved-keys'].orValue('').split(' ')
   - name: withinLimits
     expression: variables.newLabels.size() <= 256 && variables.newAnnotations.size() <= 256
   # The approximate size of the Pod in etcd, in bytes. The API server computes all messages for each
@@ -110,17 +112,35 @@ spec:
     messageExpression: >-
       'You cannot change the labels countersign.dev/* and pod-template-hash of Pod ' + variables.name + ', because they ' +
       'select the Pods of a Release: to remove the Pod, run kubectl delete pod ' + variables.name
+  # A Job that has lost a Pod never ends, and its CronJob may then start no Job of the next revision.
+  - expression: >-
+      !variables.withinLimits || variables.specText == '' || !oldObject.metadata.?ownerReferences.orValue([]).exists(r, r.kind == 'Job') ||
+      [[variables.newLabels, variables.oldLabels], [variables.newAnnotations, variables.oldAnnotations]].all(pair,
+      pair.all(m, m.all(k, !k.startsWith('batch.kubernetes.io/') || pair[0][?k] == pair[1][?k])))
+    messageExpression: >-
+      'You cannot change the labels and annotations batch.kubernetes.io/* of Pod ' + variables.name + ', because its Job ' +
+      'relies on them: to remove the Pod, run kubectl delete pod ' + variables.name
   # People approved the labels and annotations that the template has, or reads by name. The operator lists their
   # keys in the Pod. Other keys belong to others, such as network plugins, even if a sidecar mounts all of them.
   - expression: >-
       !variables.withinLimits || variables.specText == '' ||
       variables.newAnnotations[?'countersign.dev/approved-keys'] == variables.oldAnnotations[?'countersign.dev/approved-keys'] &&
-      [variables.oldAnnotations[?'countersign.dev/approved-keys'].orValue('').split(' ')].all(keys,
-      (!variables.specText.contains('metadata.annotations') || keys.all(k, variables.newAnnotations[?k] == variables.oldAnnotations[?k])) &&
-      (!variables.specText.contains('metadata.labels') || keys.all(k, variables.newLabels[?k] == variables.oldLabels[?k])))
+      (!variables.specText.contains('metadata.annotations') ||
+      variables.approvedKeys.all(k, variables.newAnnotations[?k] == variables.oldAnnotations[?k])) &&
+      (!variables.specText.contains('metadata.labels') || variables.approvedKeys.all(k, variables.newLabels[?k] == variables.oldLabels[?k]))
     messageExpression: >-
       'You cannot change the labels and annotations that Pod ' + variables.name + ' reads through the downward API, ' +
       'because people approved them: change the Release instead, with kubectl edit release ' + variables.release
+  # If the template itself mounts all labels or annotations, the application also reads each new key. Network plugins
+  # still have to add theirs. This policy recognizes them by their right to write the status of Pods in all namespaces.
+  - expression: >-
+      variables.specText == '' ||
+      (variables.newLabels == variables.oldLabels || !('metadata.labels/*' in variables.approvedKeys)) &&
+      (variables.newAnnotations == variables.oldAnnotations || !('metadata.annotations/*' in variables.approvedKeys)) ||
+      authorizer.group('').resource('pods').subresource('status').check('patch').allowed()
+    messageExpression: >-
+      'You cannot change a label or annotation of Pod ' + variables.name + ', because its approved template mounts all of ' +
+      'them: change Release ' + variables.release + ' instead, or let its template read only single keys'
   - expression: >-
       request.operation != 'UPDATE' ||
       (object.spec.containers.map(c, c.image) == oldObject.spec.containers.map(c, c.image) &&

@@ -9,6 +9,9 @@
 # ReplicaSets, so that their Pods always run the approved revision. No other Deployment can create Pods
 # with the same labels. Others can write their own labels, annotations, finalizers and conditions.
 #
+# The Deployment controller also obeys annotations. One of them copies the template of an old ReplicaSet into the
+# Deployment, and a wrong number in another one stops each rollout. People cannot write them.
+#
 # The Deployment or CronJob in a workloadRef stays paused or suspended, so that a change of its template
 # starts no Pod. The webhook restores the pause in each write. This policy holds without the webhook.
 #
@@ -90,14 +93,15 @@ spec:
     expression: "object != null && has(object.metadata.annotations) ? object.metadata.annotations : {}"
   - name: oldAnnotations
     expression: "oldObject != null && has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {}"
-  # An update that changes neither the owners, nor the labels and annotations on which Countersign relies.
+  # An update that changes neither the owners, nor the labels and annotations on which Countersign and Kubernetes rely.
   - name: keepsMetadata
     expression: >-
       request.operation == 'UPDATE' && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences &&
       !(variables.newLabels != variables.oldLabels && [variables.newLabels, variables.oldLabels].exists(m, m.exists(k,
       (k.startsWith('countersign.dev/') || k == 'pod-template-hash') && variables.newLabels[?k] != variables.oldLabels[?k]))) &&
       !(variables.newAnnotations != variables.oldAnnotations && [variables.newAnnotations, variables.oldAnnotations].exists(m, m.exists(k,
-      (k.startsWith('countersign.dev/') && k != 'countersign.dev/restart-request' || k == 'deprecated.deployment.rollback.to') && variables.newAnnotations[?k] != variables.oldAnnotations[?k])))
+      (k.startsWith('countersign.dev/') && k != 'countersign.dev/restart-request' || k.startsWith('deployment.kubernetes.io/')) &&
+      variables.newAnnotations[?k] != variables.oldAnnotations[?k])))
   - name: status
     expression: "request.operation == 'UPDATE' ? [dyn(object).?status.orValue({}), dyn(oldObject).?status.orValue({})] : []"
   - name: harmless
@@ -140,6 +144,21 @@ spec:
     messageExpression: >-
       'You cannot ' + request.operation.lowerAscii() + ' ' + variables.what + ', because it belongs to Release ' +
       variables.release + ': change the Release instead, or roll back or restart it with kubectl countersign'
+  # A paused Deployment keeps this request until somebody resumes it, for example the operator when a Release leaves or returns.
+  - expression: >-
+      variables.trusted || request.operation != 'UPDATE' ||
+      variables.newAnnotations[?'deprecated.deployment.rollback.to'].orValue('') in ['', variables.oldAnnotations[?'deprecated.deployment.rollback.to'].orValue('')] ||
+      !variables.owned && variables.templateOf == '' && !('countersign.dev/release' in variables.oldPodLabels)
+    messageExpression: >-
+      'You cannot give ' + variables.what + ' the annotation deprecated.deployment.rollback.to, because it would start ' +
+      'an old template without approval: apply that template instead, or roll back with kubectl countersign'
+  # Kubernetes and the operator cannot write an object that others have filled up to the limits of the API server.
+  - expression: >-
+      variables.trusted || !variables.owned || request.operation != 'UPDATE' ||
+      variables.newLabels == variables.oldLabels && variables.newAnnotations == variables.oldAnnotations ||
+      bytes('%s%s'.format([variables.newLabels, variables.newAnnotations])).size() <= 65536
+    messageExpression: >-
+      'The labels and annotations of ' + variables.what + ' would exceed 64 KiB, so Kubernetes might fail to update it: remove some'
   # The operator restarts Pods if this annotation names a person or a trusted program.
   - expression: >-
       !variables.canBeTemplate && (variables.trusted || request.operation != 'UPDATE') ||

@@ -62,6 +62,14 @@ spec:
             maxItems: 16384
             type: array
             x-kubernetes-list-type: atomic
+          podSecurity:
+            description: |-
+              podSecurity is the strictest Pod Security level that the ApprovalPolicies require. Pods with an
+              exception have to meet it. It is unset if no policy requires a level, or refuses other workloads.
+            enum:
+            - baseline
+            - restricted
+            type: string
           promoted:
             additionalProperties:
               type: string

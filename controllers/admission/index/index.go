@@ -174,7 +174,8 @@ func Write(ctx context.Context, c client.Client, namespace string, inspect func(
 	}
 	next.Resizers = approval.TrustedTo(approval.Applicable(policies.Items, namespace), v1alpha1.ResizePods)
 	next.Resizers = next.Resizers[:min(len(next.Resizers), v1alpha1.IndexLimit)]
-	next.Refusals = otherworkloads.RulesOf(policies.Items, namespace).Refusals
+	others := otherworkloads.RulesOf(policies.Items, namespace)
+	next.Refusals, next.PodSecurity = others.Refusals, others.PodSecurity
 	next = next.DeepCopy() // the exceptions belong to the cache, and Update overwrites its argument
 	if namespace == v1alpha1.ProbeNamespace {
 		next.Services[v1alpha1.ProbeService] = v1alpha1.ProbeService

@@ -73,6 +73,8 @@ func (w *Webhook) warnOfOthers(ctx context.Context, req admission.Request) admis
 	}
 	const ask = "ask the platform team for an exception"
 	switch {
+	case verdict.Insecure != "":
+		return allowed.WithWarnings(fmt.Sprintf("%s has an exception, but starts no Pod, because it does not meet the Pod Security level of the ApprovalPolicies: %.400s", what, verdict.Insecure))
 	case verdict.Exception != "":
 		return allowed.WithWarnings(fmt.Sprintf("%s belongs to no Release, so %s. Exception %s lacks %.100q in %s",
 			what, result, verdict.Exception, verdict.Value, verdict.Field))

@@ -18,6 +18,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -29,6 +30,9 @@ const maxRefusals = 16
 // tokenPath is where Kubernetes mounts the token of a ServiceAccount.
 const tokenPath = "/var/run/secrets/kubernetes.io/serviceaccount"
 
+// authorities are the ConfigMaps that Kubernetes and OpenShift mount beside the token, each with its file.
+var authorities = []string{"kube-root-ca.crt/ca.crt", "openshift-service-ca.crt/service-ca.crt"}
+
 // Rules are the otherWorkloads of all policies that cover a namespace.
 type Rules struct {
 	// Apply is false if no policy covers the namespace, or if it belongs to Kubernetes.
@@ -36,6 +40,8 @@ type Rules struct {
 	// Refusals are the policies with the action Refuse, sorted by name. A Pod needs an exception in
 	// each, so that no policy can weaken another.
 	Refusals []v1alpha1.WorkloadRule
+	// PodSecurity is the level that the exceptions have to meet. It is empty if no policy refuses.
+	PodSecurity string
 	// except has the exceptions of the other policies. They count only if no policy refuses.
 	except []v1alpha1.WorkloadException
 }
@@ -60,6 +66,9 @@ func RulesOf(policies []v1alpha1.ApprovalPolicy, namespace string) (r Rules) {
 		}
 	}
 	slices.SortFunc(r.Refusals, func(a, b v1alpha1.WorkloadRule) int { return cmp.Compare(a.Policy, b.Policy) })
+	if len(r.Refusals) > 0 {
+		r.PodSecurity, _ = approval.RequiresPodSecurity(approval.Applicable(policies, namespace))
+	}
 	if len(r.Refusals) > maxRefusals {
 		r.Refusals = []v1alpha1.WorkloadRule{{Policy: r.Refusals[0].Policy}}
 	}
@@ -74,9 +83,11 @@ type Verdict struct {
 	RefusedBy string
 	// Exception names an exception that has the images of the Pod, but lacks Value in its list Field.
 	Exception, Field, Value string
+	// Insecure says how a Pod that has its exceptions violates the Pod Security level.
+	Insecure string
 }
 
-// Judge looks only at the containers of a Pod, because authors choose its name, labels and owners.
+// Judge looks only at the spec of a Pod, because authors choose its name, labels and owners.
 func (r Rules) Judge(pod *corev1.PodSpec) Verdict {
 	if !r.Apply {
 		return Verdict{Allowed: true}
@@ -90,7 +101,11 @@ func (r Rules) Judge(pod *corev1.PodSpec) Verdict {
 			return v
 		}
 	}
-	return Verdict{Allowed: true}
+	if r.PodSecurity == "" {
+		return Verdict{Allowed: true}
+	}
+	why := speccheck.Insecure(&corev1.PodTemplateSpec{Spec: *pod}, r.PodSecurity)
+	return Verdict{Allowed: why == "", Insecure: why}
 }
 
 func judge(exceptions []v1alpha1.WorkloadException, pod *corev1.PodSpec) (v Verdict) {
@@ -99,7 +114,7 @@ func judge(exceptions []v1alpha1.WorkloadException, pod *corev1.PodSpec) (v Verd
 		if slices.ContainsFunc(containers, func(c corev1.Container) bool { return !slices.Contains(e.Images, c.Image) }) {
 			continue
 		}
-		field, value := lacks(e, containers)
+		field, value := lacks(e, containers, pod.Volumes)
 		if field == "" {
 			return Verdict{Allowed: true}
 		}
@@ -109,13 +124,13 @@ func judge(exceptions []v1alpha1.WorkloadException, pod *corev1.PodSpec) (v Verd
 }
 
 // lacks returns the first value of the containers that an exception does not list, with the name of its list.
-func lacks(e v1alpha1.WorkloadException, containers []corev1.Container) (field, value string) {
+func lacks(e v1alpha1.WorkloadException, containers []corev1.Container, volumes []corev1.Volume) (field, value string) {
 	for i := range containers {
 		c := &containers[i]
 		for _, list := range []struct {
 			field         string
 			allowed, used []string
-		}{{"commands", e.Commands, commands(c)}, {"env", e.Env, env(c)}, {"paths", e.Paths, paths(c)}} {
+		}{{"commands", e.Commands, commands(c)}, {"env", e.Env, env(c)}, {"paths", e.Paths, paths(c, volumes)}} {
 			for _, used := range list.used {
 				if !slices.Contains(list.allowed, used) && !slices.Contains(list.allowed, "*") {
 					return list.field, used
@@ -155,9 +170,24 @@ func env(c *corev1.Container) (names []string) {
 	return names
 }
 
-func paths(c *corev1.Container) (all []string) {
+// isToken reports whether a volume has only what Kubernetes mounts for a ServiceAccount: its token, CAs and the namespace.
+func isToken(v corev1.Volume) bool {
+	return v.Projected != nil && !slices.ContainsFunc(v.Projected.Sources, func(s corev1.VolumeProjection) bool {
+		switch {
+		case s.DownwardAPI != nil:
+			return slices.ContainsFunc(s.DownwardAPI.Items, func(f corev1.DownwardAPIVolumeFile) bool {
+				return f.FieldRef == nil || f.FieldRef.FieldPath != "metadata.namespace"
+			})
+		case s.ConfigMap != nil && len(s.ConfigMap.Items) == 1:
+			return !slices.Contains(authorities, s.ConfigMap.Name+"/"+s.ConfigMap.Items[0].Path)
+		}
+		return s.ServiceAccountToken == nil
+	})
+}
+
+func paths(c *corev1.Container, volumes []corev1.Volume) (all []string) {
 	for _, mount := range c.VolumeMounts {
-		if mount.MountPath != tokenPath {
+		if mount.MountPath != tokenPath || !slices.ContainsFunc(volumes, func(v corev1.Volume) bool { return v.Name == mount.Name && isToken(v) }) {
 			all = append(all, mount.MountPath)
 		}
 	}

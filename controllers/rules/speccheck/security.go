@@ -5,8 +5,10 @@ package speccheck
 
 import (
 	"fmt"
+	"sync"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/pod-security-admission/api"
 	"k8s.io/pod-security-admission/policy"
 )
@@ -16,16 +18,23 @@ import (
 // enforces the level. The operator needs its own check, because the Pods of a candidate and of
 // its Jobs start before anybody approves them.
 func InsecurePods(spec v1alpha1.ReleaseSpec, level string) (problems []string) {
-	standards, err := policy.NewEvaluator(policy.DefaultChecks(), nil)
-	if err != nil {
-		return []string{"the operator cannot evaluate the Pod Security Standards: " + err.Error()}
-	}
 	for at, t := range templates(spec) {
-		required := api.LevelVersion{Level: api.Level(level), Version: api.LatestVersion()}
-		result := policy.AggregateCheckResults(standards.EvaluatePod(required, &t.ObjectMeta, &t.Spec))
-		if !result.Allowed {
-			problems = append(problems, fmt.Sprintf("%s does not meet the Pod Security level %s: %s", at, level, result.ForbiddenDetail()))
+		if why := Insecure(&t, level); why != "" {
+			problems = append(problems, fmt.Sprintf("%s does not meet the Pod Security level %s: %s", at, level, why))
 		}
 	}
 	return problems
+}
+
+var evaluator = sync.OnceValues(func() (policy.Evaluator, error) { return policy.NewEvaluator(policy.DefaultChecks(), nil) })
+
+// Insecure says how a Pod violates a level. It is empty if the Pod meets the level.
+func Insecure(t *corev1.PodTemplateSpec, level string) string {
+	standards, err := evaluator()
+	if err != nil {
+		return "the operator cannot evaluate the Pod Security Standards: " + err.Error()
+	}
+	required := api.LevelVersion{Level: api.Level(level), Version: api.LatestVersion()}
+	result := policy.AggregateCheckResults(standards.EvaluatePod(required, &t.ObjectMeta, &t.Spec))
+	return result.ForbiddenDetail()
 }

@@ -86,6 +86,11 @@ rules:
     outcome: it stays paused
     defense: webhook; policy workloads-run-as-approved
     residual: while the webhook is down, a new Deployment runs until the operator deletes its Pods, but gets no traffic
+  - id: sec/710
+    attacker: developer
+    attack: writes an annotation, a label or a status that Kubernetes' controllers obey, so that an old template starts or a workload keeps its content
+    outcome: the request is refused, and a ReplicaSet of the Deployment in a workloadRef delays no running worker
+    defense: policies workloads-run-as-approved, jobs-run-as-approved, pods-run-as-approved; controllers/rules/rollout
   - id: sec/350
     attacker: developer
     attack: changes the Deployment or CronJob of a part, scales up an old ReplicaSet, or creates a Job with the labels of a part
@@ -505,7 +510,7 @@ rules:
   - id: sec/103
     attacker: developer
     attack: changes an annotation or label that an active Pod reads through the downward API
-    outcome: the keys that the template has, or reads by name, cannot be changed
+    outcome: the keys that the template has, or reads by name in any spelling, cannot be changed. If it mounts all keys, only network plugins can add one
     defense: policy pods-run-as-approved
     residual: a Pod that reads all its labels or annotations also sees those of others
   - id: sec/110
@@ -559,6 +564,11 @@ rules:
     outcome: new containers are refused, and commands need the verb debug if a policy refuses other workloads
     defense: policies pods-run-as-approved, no-unapproved-pods
     residual: without such a policy, people with access to pods/exec can run commands
+  - id: sec/711
+    attacker: developer
+    attack: starts the image of an exception as a privileged Pod, or with a volume of their own at the path of the token
+    outcome: the Pod Security level of the policies also applies to exceptions, and only the token may use its path
+    defense: policy no-unapproved-pods
   - id: sec/340
     attacker: developer
     attack: runs code beside a Release, also by imitating an exception or by changing what a deleted Release left

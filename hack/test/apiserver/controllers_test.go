@@ -137,3 +137,25 @@ func TestOtherControllers(t *testing.T) {
 	}
 	s.awaitActive(t, first.Digest)
 }
+
+// The K of this key is the Kelvin sign. Kubernetes accepts it, because it validates the key of an annotation in lower case.
+func TestPodsReadOnlyApprovedValues(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	s.allow(t, s.namespace, "edit", email("dev"))
+	const key = "example.com/\u212Aey"
+	reads := func(path string) fieldsOf { return fieldsOf{"fieldPath": path} }
+	env := []any{fieldsOf{"name": "MODE", "valueFrom": fieldsOf{"fieldRef": reads("metadata.annotations['" + key + "']")}}}
+	s.promote(t, "v1", set("spec.template.spec.initContainers", []any{fieldsOf{"name": "init", "image": "countersign.local/demoapp:v1", "env": env}}),
+		set("spec.template.spec.volumes", []any{fieldsOf{"name": "self", "downwardAPI": fieldsOf{"items": []any{fieldsOf{"path": "labels", "fieldRef": reads("metadata.labels")}}}}}))
+	pod := strings.TrimPrefix(s.oneOf(t, "pods", ","+v1alpha1.ColorLabel), "pods/")
+	adds := func(field, key string) error {
+		_, err := s.people["dev"].resource("pods", s.namespace).Patch(within(t), pod, types.MergePatchType, fmt.Appendf(nil, `{"metadata":{%q:{%q:"x"}}}`, field, key), metav1.PatchOptions{})
+		return err
+	}
+	refused(t, "sec/103 the annotation that the template reads", adds("annotations", key), "through the downward API")
+	refused(t, "sec/103 a new label", adds("labels", "debug"), "mounts all of them")
+	if err := adds("annotations", "example.com/Key"); err != nil {
+		t.Errorf("an annotation that the template does not read: %v", err)
+	}
+}

@@ -43,6 +43,11 @@ func otherPod(image, container, spec, metadata string) string {
 		metadata, spec, container, image)
 }
 
+// atTokenPath returns a Pod that mounts a volume where Kubernetes would mount the token of its ServiceAccount.
+func atTokenPath(volume string) string {
+	return strings.Replace(otherPod(dbImage, "volumeMounts: [{name: v, mountPath: /var/run/secrets/kubernetes.io/serviceaccount}],", "", ""), "emptyDir: {}", volume, 1)
+}
+
 // otherPods are Pods without a Release, and whether refusalsText allows them.
 var otherPods = []struct {
 	what, text string
@@ -51,7 +56,13 @@ var otherPods = []struct {
 	{"the image of an exception", otherPod(dbImage, "", "", ""), true},
 	{"everything that an exception lists", otherPod(dbImage, `command: [db], args: [--fast], env: [{name: PASSWORD, value: x}], workingDir: /data, `+
 		`volumeMounts: [{name: v, mountPath: /data}], readinessProbe: {exec: {command: [ready]}}, livenessProbe: {tcpSocket: {port: 1}},`, "", ""), true},
-	{"the token of the ServiceAccount", otherPod(dbImage, "volumeMounts: [{name: v, mountPath: /var/run/secrets/kubernetes.io/serviceaccount}],", "", ""), true},
+	{"the token of the ServiceAccount", atTokenPath(`projected: {sources: [{serviceAccountToken: {path: token}}, {configMap: {name: kube-root-ca.crt, items: [{key: ca.crt, path: ca.crt}]}},
+ {downwardAPI: {items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]}}]}`), true},
+	{"a directory of the node at the path of the token", atTokenPath("hostPath: {path: /}"), false},
+	{"a Secret beside the token", atTokenPath("projected: {sources: [{serviceAccountToken: {path: token}}, {secret: {name: x}}]}"), false},
+	{"another CA beside the token", atTokenPath("projected: {sources: [{configMap: {name: mine, items: [{key: ca.crt, path: ca.crt}]}}]}"), false},
+	{"more keys of the CA's ConfigMap", atTokenPath("projected: {sources: [{configMap: {name: kube-root-ca.crt}}]}"), false},
+	{"an annotation as the token", atTokenPath("projected: {sources: [{downwardAPI: {items: [{path: token, fieldRef: {fieldPath: metadata.annotations}}]}}]}"), false},
 	{"anything, with stars", otherPod(toolImage, "command: [sh], envFrom: [{secretRef: {name: x}}], volumeMounts: [{name: v, mountPath: /bin}],", "", ""), true},
 	{"another image", otherPod("registry/evil", "", "", ""), false},
 	{"the name, labels and owner of a database", otherPod("registry/evil", "", "",
@@ -111,7 +122,7 @@ rules: [{apiGroups: [""], resources: [pods, pods/exec, pods/attach, pods/ephemer
 	s.put(t, "dev", object(t, podText("old", "{app: old}", "")))
 	s.put(t, "dev", object(t, otherWorkload("Deployment", "own", "{app: own}", "registry/app:v1")))
 	s.put(t, "operator", object(t, otherWorkload("Deployment", "gone-blue", "{countersign.dev/release: gone}", "registry/app:v1")))
-	s.put(t, "operator", object(t, indexText("shop")+"refusals:"+refusalsText))
+	s.put(t, "operator", object(t, indexText("shop")+"podSecurity: baseline\nrefusals:"+refusalsText))
 	s.saysSoon(t, attempt{who: "dev", create: otherPod("registry/evil", "", "", "")}, "belongs to no Release")
 	return s
 }
@@ -148,7 +159,15 @@ func othersRules() []rule {
 			start.refused = append(start.refused, a)
 		}
 	}
+	privileged := set("spec.ephemeralContainers", []any{fieldsOf{"name": "debug", "image": "busybox", "securityContext": fieldsOf{"capabilities": fieldsOf{"add": []any{"SYS_ADMIN"}}}}})
 	return []rule{start, {
+		policy: othersPolicy, row: "sec/711", says: " requires the Pod Security level ",
+		refused: []attempt{
+			{what: "an exception with the processes of its node", who: "dev", create: otherPod(dbImage, "", "hostPID: true,", "")},
+			{what: "a debug container with a capability", who: "debugger", on: "pods/old/ephemeralcontainers", change: privileged, not: []string{"server-side apply"}},
+		},
+		admitted: []attempt{{what: "an exception that meets the level", who: "dev", create: otherPod(dbImage, "", "", "")}},
+	}, {
 		policy: othersPolicy, row: "sec/16", says: "You cannot run commands in Pod ",
 		refused:  []attempt{{what: "a debug container", who: "tenant", on: "pods/old/ephemeralcontainers", change: debug, not: []string{"server-side apply"}}},
 		admitted: []attempt{{what: "a debug container, with the verb debug", who: "debugger", on: "pods/old/ephemeralcontainers", change: debug, not: []string{"server-side apply"}}},
@@ -250,7 +269,7 @@ func TestOtherWorkloadsAreReportedAndThenRefused(t *testing.T) {
 	doctor("has Pods that no Release runs: deployment/redis. They can change without approval")
 	running := s.list(t, "pods")[0].GetName()
 
-	s.repolicy(t, `[{"op":"add","path":"/spec/requirements","value":{"approvalBeforeStart":true}},
+	s.repolicy(t, `[{"op":"add","path":"/spec/requirements","value":{"approvalBeforeStart":true,"podSecurity":"baseline"}},
 		{"op":"add","path":"/spec/otherWorkloads","value":{"action":"Refuse","except":[{"name":"db","images":["`+dbImage+`"]}]}}]`)
 	eventually(t, "a Pod is refused", func() string {
 		pod := object(t, otherPod("registry/evil", "", "", ""))
@@ -262,6 +281,9 @@ func TestOtherWorkloadsAreReportedAndThenRefused(t *testing.T) {
 	warns(otherWorkload("Deployment", "evil", "{app: evil}", "registry/evil"), "Deployment evil belongs to no Release yet, so it starts no Pod")
 	db := otherWorkload("StatefulSet", "db", "{app: db}", dbImage)
 	warns(transform(db, first("spec.template.spec.containers", "args", []any{"sh"})), `no Release, so it starts no Pod (ApprovalPolicy `+s.namespace+`). Exception db lacks "sh" in commands`, dryRun...)
+	warns(transform(db, set("spec.template.spec.hostPID", true)), "StatefulSet db has an exception, but starts no Pod, because it does not meet the Pod Security level", dryRun...)
+	_, err := s.admin.resource("pods", s.namespace).Create(within(t), object(t, otherPod(dbImage, "", "hostPID: true,", "")), metav1.CreateOptions{DryRun: dryRun})
+	refused(t, "sec/711 an exception with the processes of its node", err, "requires the Pod Security level baseline")
 	warns(strings.Replace(db, "StatefulSet", "Deployment", 1), "")
 
 	pinned := func(digit string) string { return "countersign.local/demoapp@sha256:" + strings.Repeat(digit, 64) }

@@ -64,6 +64,7 @@ func TestPartPolicies(t *testing.T) {
 
 func partGuardRules() []rule {
 	more, other := set("spec.replicas", int64(3)), set("spec.jobTemplate.spec.template.spec.serviceAccountName", "other")
+	future := set("status.lastScheduleTime", "2099-01-01T00:00:00Z")
 	noApply, restored := []string{"server-side apply"}, label("velero.io/restore-name", "monday")
 	return []rule{{
 		policy: workloadPolicy, row: "sec/350", says: ", because it belongs to Release ",
@@ -96,6 +97,14 @@ func partGuardRules() []rule {
 			{what: "another CronJob", who: "dev", on: "cronjobs/own", change: other},
 			{what: "restored from a backup", who: "admin", create: transform(cronJobManifest("made", ofCronJob, ofCronJob, ofCronJob), restored)},
 		},
+	}, {
+		policy: jobPolicy, row: "sec/710", says: "You cannot change the status of CronJob ",
+		refused:  []attempt{{what: "a last run in the future", who: "dev", on: "cronjobs/shop-invoices-active/status", change: future, not: noApply}},
+		admitted: []attempt{{what: "another CronJob", who: "dev", on: "cronjobs/own/status", change: future, not: noApply}},
+	}, {
+		policy: jobPolicy, row: "sec/710", says: " would exceed 64 KiB, ",
+		refused:  []attempt{{what: "an annotation that leaves no room for the epoch", who: "dev", on: "cronjobs/shop-invoices-active", change: large}},
+		admitted: []attempt{{what: "another CronJob", who: "dev", on: "cronjobs/own", change: large}},
 	}, {
 		policy: jobPolicy, row: "sec/350", says: ", because only the schedule of Release ",
 		refused: []attempt{

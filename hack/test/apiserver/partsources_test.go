@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/rest"
 )
 
 // chartParts is a namespace in which a chart has a worker and two CronJobs.
@@ -86,7 +87,8 @@ func (s chartParts) awaitPods(t *testing.T, selector string, want int) {
 func (s chartParts) ranLongAgo(t *testing.T, name string) {
 	t.Helper()
 	patch := fmt.Appendf(nil, `{"status": {"lastScheduleTime": %q}}`, time.Now().AddDate(-2, 0, 0).UTC().Format(time.RFC3339))
-	if _, err := s.admin.resource("cronjobs", s.namespace).Patch(within(t), name, types.MergePatchType, patch, metav1.PatchOptions{}, "status"); err != nil {
+	controller := s.impersonating(t, "admin", rest.ImpersonationConfig{UserName: "system:serviceaccount:kube-system:cronjob-controller", Groups: []string{"system:masters"}})
+	if _, err := controller.resource("cronjobs", s.namespace).Patch(within(t), name, types.MergePatchType, patch, metav1.PatchOptions{}, "status"); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -161,3 +161,26 @@ func TestWorkersAndCronJobsFollowTheActiveRevision(t *testing.T) {
 		return ""
 	})
 }
+
+// Worker mail has the strategy Recreate, so its first Pods wait for the old Pods of its source. Later revisions must not.
+func TestSourceCannotKeepAWorkerAtItsContent(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	s.addThirdApprover(t)
+	s.configure(t, "one")
+	release := func(version string) {
+		t.Helper()
+		s.applyParts(t, version)
+		s.mustApply(t, "dev", s.manifest(t, version, withWorkers))
+		digest := s.awaitTested(t)
+		s.voteConfigured(t, digest)
+		s.awaitActive(t, digest)
+		s.awaitParts(t, version)
+	}
+	release("v1")
+	s.awaitStable(t)
+	// The Deployment in the workloadRef adopts this ReplicaSet, whose Pod never ends.
+	s.mustApply(t, "dev", object(t, transform(workloadText("ReplicaSet", "planted, namespace: "+s.namespace, "{part: mail, planted: x}", "{part: mail, planted: x}"),
+		set("spec.template.metadata.finalizers", []any{"example.com/keep"}))))
+	release("v2")
+}

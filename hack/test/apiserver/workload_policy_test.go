@@ -95,6 +95,11 @@ func workloadStage(t *testing.T) *stage {
 	s.put(t, "operator", object(t, workloadText("Deployment", "returned", "{team: shop}", ourLabels)))
 	s.put(t, "operator", object(t, workloadText("Deployment", "orphan", "{team: shop}", "{countersign.dev/release: gone, countersign.dev/color: blue}")))
 	s.put(t, "dev", object(t, workloadText("Deployment", "foreign", "{team: shop}", "{app: foreign}")))
+	s.put(t, "dev", object(t, workloadText("Deployment", "source", "{team: shop}", "{app: source}")))
+	s.alter(t, "operator", "deployments/source", all(label("countersign.dev/template-of", "shop"), set("spec.paused", true)))
+	s.put(t, "replicaset-controller", object(t, transform(podText("shop-blue-1-all", ourLabels, "ReplicaSet"), annotate("countersign.dev/approved-keys", "metadata.annotations/* metadata.labels/* tier"))))
+	s.put(t, "job-controller", object(t, transform(podText("shop-invoices-x", "{countersign.dev/release: shop, batch.kubernetes.io/controller-uid: x}", "Job"),
+		annotate("batch.kubernetes.io/job-completion-index", "0"))))
 	s.put(t, "dev", object(t, podText("foreign", "{app: foreign}", "")))
 	s.saysSoon(t, attempt{what: "scaled", who: "dev", on: "deployments/shop-blue/scale", change: set("spec.replicas", int64(3))}, " cannot scale ")
 	return s
@@ -138,6 +143,9 @@ func orphanRule() rule {
 var ofAnotherController = all(annotate("field.cattle.io/publicEndpoints", "[]"), label("example.com/cost", "a"),
 	set("metadata.finalizers", []any{"example.com/keep"}))
 
+// large adds an annotation that the API server just accepts.
+var large = annotate("example.com/notes", strings.Repeat("x", 260000))
+
 // restarts sets an annotation of the template, which restarts all Pods.
 func restarts(key, value string) func(*unstructured.Unstructured) {
 	return set("spec.template.metadata.annotations", map[string]any{key: value})
@@ -153,6 +161,7 @@ func pullSecrets(n int) func(*unstructured.Unstructured) {
 
 func deploymentRules() []rule {
 	more := set("spec.replicas", int64(3))
+	rollBack := annotate("deprecated.deployment.rollback.to", "1")
 	ofOther := "{countersign.dev/release: other, countersign.dev/color: blue}"
 	return []rule{{
 		policy: workloadPolicy, row: "sec/14",
@@ -173,7 +182,11 @@ func deploymentRules() []rule {
 			{what: "a ReplicaSet deleted, whose finalizer would keep its Pods", who: "dev", on: "replicasets/shop-blue-kept"},
 			{what: "another image in the ReplicaSet", who: "dev", on: "replicasets/shop-blue-1", change: image("evil")},
 			{what: "another status of the ReplicaSet", who: "dev", on: "replicasets/shop-blue-1/status", change: set("status.replicas", int64(9))},
-			{what: "the request to roll back a Deployment", who: "dev", on: "deployments/shop-blue", change: annotate("deprecated.deployment.rollback.to", "1")},
+			{row: "sec/710", what: "a size that stops each rollout", who: "dev", on: "replicasets/shop-blue-1", change: annotate("deployment.kubernetes.io/desired-replicas", "7")},
+			{row: "sec/710", what: "the same through the status", who: "dev", on: "replicasets/shop-blue-1/status",
+				change: annotate("deployment.kubernetes.io/desired-replicas", "7"), not: []string{"server-side apply"}},
+			{row: "sec/710", what: "a share that scales up old Pods", who: "dev", on: "replicasets/shop-blue-1", change: annotate("deployment.kubernetes.io/max-replicas", "1")},
+			{row: "sec/710", what: "the number of a ReplicaSet", who: "dev", on: "replicasets/shop-blue-1", change: annotate("deployment.kubernetes.io/revision", "x")},
 			{what: "the label by which a Deployment finds its ReplicaSet", who: "dev", on: "replicasets/shop-blue-1", change: label("pod-template-hash", "other")},
 			{what: "a new Deployment", who: "dev", create: workloadText("Deployment", "made", ourLabels, ourLabels)},
 			{what: "a new ReplicaSet", who: "dev", create: workloadText("ReplicaSet", "made", ourLabels, ourLabels)},
@@ -197,6 +210,30 @@ func deploymentRules() []rule {
 			{what: "another Deployment", who: "dev", on: "deployments/foreign", change: image("v2")},
 			{what: "the Deployment of a deleted Release", who: "dev", on: "deployments/orphan", change: all(image("v2"), more)},
 			{what: "the Deployment of a deleted Release is deleted", who: "dev", on: "deployments/returned"},
+		},
+	}, {
+		policy: workloadPolicy, row: "sec/710",
+		says: " the annotation deprecated.deployment.rollback.to, ",
+		refused: []attempt{
+			{row: "sec/14", what: "the Deployment of a color", who: "dev", on: "deployments/shop-blue", change: rollBack},
+			{row: "sec/90", what: "the Deployment of a Release that was created again", who: "dev", on: "deployments/returned", change: rollBack},
+			{what: "the Deployment of a deleted Release", who: "dev", on: "deployments/orphan", change: rollBack},
+			{what: "the Deployment in a workloadRef", who: "dev", on: "deployments/source", change: rollBack},
+		},
+		admitted: []attempt{
+			{what: "another Deployment", who: "dev", on: "deployments/foreign", change: rollBack},
+			{what: "the revision of the Deployment in a workloadRef", who: "dev", on: "deployments/source", change: annotate("deployment.kubernetes.io/revision", "1")},
+		},
+	}, {
+		policy: workloadPolicy, row: "sec/710",
+		says: " would exceed 64 KiB, ",
+		refused: []attempt{
+			{what: "an annotation that leaves no room in a new ReplicaSet", who: "dev", on: "deployments/shop-blue", change: large},
+			{what: "an annotation of a ReplicaSet", who: "dev", on: "replicasets/shop-blue-1", change: large},
+		},
+		admitted: []attempt{
+			{what: "a report of another controller", who: "robot", on: "deployments/shop-blue", change: annotate("example.com/notes", strings.Repeat("x", 60000))},
+			{what: "another Deployment", who: "dev", on: "deployments/foreign", change: large},
 		},
 	}, {
 		policy: workloadPolicy, row: "sec/15",
@@ -236,7 +273,6 @@ func deploymentRules() []rule {
 			{what: "a restart", who: "dev", on: "deployments/returned", change: restarts("kubectl.kubernetes.io/restartedAt", "2026-11-28T12:00:00Z")},
 			{what: "zero replicas", who: "dev", on: "deployments/returned", change: set("spec.replicas", int64(0))},
 			{what: "paused", who: "dev", on: "deployments/returned", change: set("spec.paused", true)},
-			{what: "the request to roll back", who: "dev", on: "deployments/returned", change: annotate("deprecated.deployment.rollback.to", "1")},
 		},
 		admitted: []attempt{
 			{what: "changed by the Deployment controller", who: "deployment-controller", on: "deployments/returned", change: annotate("deployment.kubernetes.io/revision", "2")},
@@ -370,6 +406,27 @@ func podRules() []rule {
 			{what: "changed by the kubelet", who: "kubelet", on: "pods/shop-blue-1-x", change: annotate("account", "other")},
 			{what: "an annotation of another Pod", who: "dev", on: "pods/foreign", change: annotate("account", "other")},
 		},
+	}, {
+		policy: podPolicy, row: "sec/103",
+		says: ", because its approved template mounts all of ",
+		refused: []attempt{
+			{what: "a new annotation", who: "dev", on: "pods/shop-blue-1-all", change: annotate("debug", "true")},
+			{what: "a new label", who: "dev", on: "pods/shop-blue-1-all", change: label("debug", "true")},
+			{what: "through the status", who: "dev", on: "pods/shop-blue-1-all/status", change: annotate("debug", "true"), not: []string{"server-side apply"}},
+		},
+		admitted: []attempt{
+			{what: "by a program with rights in all namespaces", who: "admin", on: "pods/shop-blue-1-all", change: annotate("cni.projectcalico.org/podIP", "10.244.0.9/32")},
+			{what: "a finalizer", who: "dev", on: "pods/shop-blue-1-all", change: set("metadata.finalizers", []any{"example.com/stay"})},
+		},
+	}, {
+		policy: podPolicy, row: "sec/710",
+		says: " batch.kubernetes.io/* of Pod ",
+		refused: []attempt{
+			{what: "separated from its Job", who: "dev", on: "pods/shop-invoices-x", change: label("batch.kubernetes.io/controller-uid", "")},
+			{what: "another index", who: "dev", on: "pods/shop-invoices-x", change: annotate("batch.kubernetes.io/job-completion-index", "1")},
+			{what: "an index that the Pod would read", who: "dev", on: "pods/shop-invoices-x", change: label("batch.kubernetes.io/job-completion-index", "1")},
+		},
+		admitted: []attempt{{what: "another label", who: "dev", on: "pods/shop-invoices-x", change: label("example.com/cost", "a")}},
 	}, {
 		policy: podPolicy, row: "sec/79",
 		says: " annotations, and the limit is 256 of each",

@@ -149,9 +149,12 @@ func (s *State) apply(p v1alpha1.Part, content *v1alpha1.PartContent, have world
 	}
 }
 
-// awaitsOldPods reports whether a worker must not run beside the Pods that its source had before the Release.
+// awaitsOldPods reports whether a worker must not run beside the Pods that its source had before the Release. Only its
+// start waits. Otherwise anybody could keep a running worker at its content, by giving the source a ReplicaSet that never ends.
+//
+//guard:i19
 func (s *State) awaitsOldPods(p v1alpha1.Part, content *v1alpha1.PartContent) bool {
-	return content != nil && content.Strategy.Type == appsv1.RecreateDeploymentStrategyType && s.OldPodsRemain(p)
+	return content != nil && content.Strategy.Type == appsv1.RecreateDeploymentStrategyType && !s.Part(world.IDOf(p)).Exists && s.OldPodsRemain(p)
 }
 
 // render returns what a part runs in a revision. Its Pods get no label of the revision, so that an unchanged worker
