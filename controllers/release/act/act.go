@@ -69,6 +69,9 @@ type Actor struct {
 	// Outdated gets the resourceVersions that Deployments had before Do scaled them. The cache waits for all other
 	// writes of the operator, but not for these.
 	Outdated []string
+
+	// owned are the Services whose fields the current action has taken.
+	owned []effect.DisownFields
 }
 
 // Do carries out the actions in order, and stops at the first error. If the API server refuses a write that no other
@@ -77,7 +80,8 @@ type Actor struct {
 //guard:i14
 func (a *Actor) Do(ctx context.Context, rel *v1alpha1.Release, actions []effect.Action) (refused error) {
 	for _, action := range actions {
-		switch err := a.do(ctx, rel, action); {
+		err := a.do(ctx, rel, action)
+		switch a.disownWritten(ctx, rel.Namespace); {
 		case IsRefused(err) && independent(action):
 			refused = cmp.Or(refused, err)
 		case err != nil:

@@ -17,6 +17,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
 )
 
 // change describes an update of a Service. An empty value removes a label or annotation. A nil
@@ -62,7 +63,27 @@ func noRecords() map[string]string {
 
 // patchService patches a Service if it is still as the operator last read it.
 func (a *Actor) patchService(ctx context.Context, namespace string, seen world.Seen, c change) error {
-	return a.patch(ctx, &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: seen.Service}}, c.patch(seen))
+	return a.writeService(ctx, &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: seen.Service}}, c.patch(seen))
+}
+
+// writeService patches a Service, and remembers that the operator now owns fields of it.
+func (a *Actor) writeService(ctx context.Context, svc *corev1.Service, p client.Patch) error {
+	err := a.patch(ctx, svc, p)
+	if entry := servicespec.OperatorEntry(svc); err == nil && entry > 0 {
+		a.owned = append(a.owned, effect.DisownFields{Service: svc.Name, Entry: entry})
+	}
+	return err
+}
+
+// disownWritten ends each action, because a server-side apply has a conflict while the operator owns a field. So all
+// Services of a switch move first. A failure stops nothing: the next decision sees the entry, as it does after a crash.
+func (a *Actor) disownWritten(ctx context.Context, namespace string) {
+	for _, d := range a.owned {
+		if err := a.disownFields(ctx, namespace, d); err != nil {
+			log.FromContext(ctx).V(1).Info("Cannot give up the fields of a Service", "error", err)
+		}
+	}
+	a.owned = nil
 }
 
 func (c change) patch(seen world.Seen) client.Patch {
@@ -211,7 +232,7 @@ func (a *Actor) routePreview(ctx context.Context, rel *v1alpha1.Release, pv effe
 		if pv.Ports != nil {
 			p = p.Set(ports, "spec", "ports")
 		}
-		return a.patch(ctx, svc, p)
+		return a.writeService(ctx, svc, p)
 	}
 	if svc.Spec = (corev1.ServiceSpec{Selector: selector, Ports: ports}); pv.Headless {
 		svc.Spec.ClusterIP = corev1.ClusterIPNone
@@ -253,9 +274,5 @@ func (a *Actor) orphanService(ctx context.Context, rel *v1alpha1.Release, s effe
 		annotations: noRecords(), selector: s.Restore,
 	}
 	to.annotations[v1alpha1.EpochAnnotation] = ""
-	svc := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: s.Service}}
-	if err := a.patch(ctx, svc, to.patch(s.Seen)); err != nil || servicespec.OperatorEntry(svc) == 0 {
-		return client.IgnoreNotFound(err)
-	}
-	return a.disownFields(ctx, rel.Namespace, effect.DisownFields{Service: s.Service, Entry: servicespec.OperatorEntry(svc)})
+	return client.IgnoreNotFound(a.patchService(ctx, rel.Namespace, s.Seen, to))
 }

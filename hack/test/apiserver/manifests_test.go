@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/servicespec"
@@ -332,5 +333,30 @@ func (s *shop) wantsNarrowedFirst(t *testing.T) {
 	}
 	if narrowed, created := first("patch", "services"), first("create", "deployments"); narrowed < 0 || created < narrowed {
 		t.Errorf("request %d narrows the Service, and request %d creates a Deployment", narrowed, created)
+	}
+}
+
+// The operator gives up the fields of a Service together with the switch. If a later decision did that, it would write
+// the status once more, and a server-side apply could have a conflict until then.
+func TestPromotionWritesTheStatusThreeTimes(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	s.promote(t, "v1")
+	s.awaitStable(t)
+	s.mustApply(t, "dev", s.manifest(t, "v2"))
+	digest := s.awaitTested(t)
+	s.mustVote(t, "alice", digest)
+	s.await(t, "the first vote counts", func(r *v1alpha1.Release) bool { return strings.HasPrefix(r.Status.Approvals, "1/") })
+	before := s.release(t).Status.Writes
+	s.mustVote(t, "bob", digest)
+	s.awaitActive(t, digest)
+	if svc := s.serviceNamed(t, shopName); servicespec.OperatorEntry(svc) > 0 {
+		t.Errorf("the status reports the switch, but the operator still owns fields of the Service: %v", svc.ManagedFields)
+	}
+	s.awaitStable(t)
+	st := s.release(t).Status
+	// The operator waits only two seconds for the endpoints, and then records the switch without them.
+	if writes, slow := st.Writes-before, st.Switch.SettleTime.Sub(st.Switch.StartTime.Time) >= 2*time.Second; writes != 3 && !slow {
+		t.Errorf("the promotion wrote the status %d times, want 3: before the switch, after it, and at the end of the observation", writes)
 	}
 }

@@ -15,7 +15,8 @@ type AlignSelector struct {
 }
 
 // DisownFields removes the operator's entry from metadata.managedFields of a Service. Otherwise a server-side
-// apply of its manifest would report a conflict. Entry is its position, from 1.
+// apply of its manifest would report a conflict. Package act does this with each write of a Service, so a decision
+// needs the action only after a crash or a failed request. Entry is its position, from 1.
 type DisownFields struct {
 	Service string
 	Entry   int
