@@ -22,7 +22,7 @@ import (
 // Row is a record in a list.
 type Row struct {
 	Record int64 `json:"record"`
-	// Time is when a switch started, or else when the operator wrote the record.
+	// Time is when the event of a Release began, or else when the operator wrote the record.
 	Time time.Time   `json:"time"`
 	Type record.Type `json:"type"`
 	// Event is the reason of a switch, the kind of a control record, or else the type.
@@ -33,6 +33,8 @@ type Row struct {
 	Epoch     int64  `json:"epoch,omitempty"`
 	From      string `json:"from,omitempty"`
 	To        string `json:"to,omitempty"`
+	// Object is the name of the Secret that rotated, or of the Service that was lost.
+	Object string `json:"object,omitempty"`
 	// Canceled is true if the switch moved no traffic.
 	Canceled  bool     `json:"canceled,omitempty"`
 	Images    []string `json:"images,omitempty"`
@@ -43,16 +45,19 @@ type Row struct {
 	Unattested bool `json:"unattested,omitempty"`
 	// WaitSeconds is the time from the opening of the vote to the last approval. It is nil without approvals.
 	WaitSeconds *int64 `json:"waitSeconds,omitempty"`
-	// By is the user who requested a switch, used break-glass or reviewed it.
-	By      string `json:"by,omitempty"`
-	Message string `json:"message,omitempty"`
+	// By has the accounts that caused the event. UnknownPerson is true if a program acted, or nobody saw the write.
+	By            string `json:"by,omitempty"`
+	UnknownPerson bool   `json:"unknownPerson,omitempty"`
+	Message       string `json:"message,omitempty"`
 	// BreakGlassID identifies the use of break-glass that the record is about.
 	BreakGlassID string `json:"breakGlassID,omitempty"`
-	// Emergency is true if break-glass started a switch or steps. The next three fields describe its review.
+	// Emergency is true if break-glass started a switch, Pods or steps, or promoted the revision of an undo. The next three fields describe its review.
 	Emergency  bool      `json:"emergency,omitempty"`
 	DueTime    time.Time `json:"dueTime,omitzero"`
 	Reviewer   string    `json:"reviewer,omitempty"`
 	ReviewTime time.Time `json:"reviewTime,omitzero"`
+	// Undo is true for the start and the switch of an undo. Its person is not the user of the break-glass, and may also be the reviewer.
+	Undo bool `json:"undo,omitempty"`
 	// Keys are the IDs of the keys that the record announces.
 	Keys []string `json:"keys,omitempty"`
 	// Changes are the differences from the previous record of a policy. Policies.Compare sets them.
@@ -64,6 +69,7 @@ type Row struct {
 // RowOf returns the row of a record. Links.Complete adds the facts from later records.
 func RowOf(r *record.Record) Row {
 	row := Row{Record: r.Number, Time: r.Time, Type: r.Type, Event: string(r.Type), Namespace: r.Release.Namespace, Name: r.Release.Name, UID: r.Release.UID}
+	row.By, row.UnknownPerson = strings.Join(r.By, ", "), r.UnknownPerson
 	switch row.BreakGlassID = r.BreakGlassID; {
 	case r.Switch != nil:
 		row.describeSwitch(r.Switch)
@@ -71,6 +77,11 @@ func RowOf(r *record.Record) Row {
 		row.By = r.Review.User
 	case r.Deletion != nil:
 		row.From = r.Deletion.Digest
+	case r.Details != nil:
+		row.Time, row.To, row.Object = r.Details.Time, r.Details.Digest, r.Details.Name
+		if r.Details.Overflow {
+			row.Message = "Too many records waited for the API server, so this one stands for all further events of its type"
+		}
 	case r.Control != nil:
 		row.Event, row.Message, row.Keys = string(r.Control.Kind), describeControl(r.Control), ids(r.Control.Keys)
 	case r.Inventory != nil:
@@ -81,14 +92,15 @@ func RowOf(r *record.Record) Row {
 }
 
 func (row *Row) describeSwitch(s *record.Switch) {
-	if row.Type == record.TypeSwitch {
-		row.Event = string(s.Reason)
+	if row.Event = string(s.Reason); row.Type == record.TypeStart {
+		row.Event = "Start"
 	}
 	if !s.StartTime.IsZero() {
 		row.Time = s.StartTime
 	}
 	row.Epoch, row.From, row.To, row.Canceled, row.Images = s.Epoch, s.From, s.To, s.Canceled, s.Images
-	row.By, row.Message, row.Emergency = s.AskedBy, s.Message, s.Reason == v1alpha1.SwitchBreakGlass
+	row.Message, row.Emergency = s.Message, s.Reason == v1alpha1.SwitchBreakGlass || row.BreakGlassID != ""
+	row.Undo = s.Reason == v1alpha1.SwitchUndo
 	e := s.Evidence
 	if e == nil {
 		return
@@ -146,6 +158,17 @@ func ids(keys []receipt.Key) (all []string) {
 		all = append(all, k.ID)
 	}
 	return all
+}
+
+// Actor says who caused the event. It is empty if the operator acted by itself.
+func (row Row) Actor() string {
+	switch {
+	case !row.UnknownPerson:
+		return row.By
+	case row.By == "":
+		return "an unknown person"
+	}
+	return "an unknown person through " + row.By
 }
 
 // Review describes the review of an emergency. It is empty for other rows, and for a switch that moved no traffic.

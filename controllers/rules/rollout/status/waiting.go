@@ -120,6 +120,9 @@ func (r *report) nextStep() string {
 	if r.candidate.Reverts() {
 		return "the rollback to the previous revision, which somebody applied"
 	}
+	if r.Audit.StartFailed && r.candidate.MayContinue() {
+		return text.Sentences("the audit record of its start", r.Audit.Failure)
+	}
 	if r.Refused != "" {
 		return "the API server to accept a write: " + r.Refused
 	}
