@@ -13,6 +13,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
@@ -58,7 +59,13 @@ func approvedByRBAC(t *testing.T, user string, changes ...func(*world.World)) *w
 		change(s)
 	}
 	for range 2 { // the first decision picks the candidate, and the second computes its digest
-		s.Release.Status = rollout.Decide(*s).Status
+		d := rollout.Decide(*s)
+		s.Release.Status = d.Status
+		for _, a := range d.Actions {
+			if store, is := a.(effect.StoreRevision); is {
+				s.Revisions = append(s.Revisions, world.RevisionObject{Name: revision.ObjectName(s.Release.Name, store.Digest), Stored: store.Stored})
+			}
+		}
 	}
 	c := s.Release.Status.Candidate
 	if c == nil || c.Digest == "" || c.TestTime == nil {

@@ -81,7 +81,8 @@ type trial struct {
 // trials returns a trial for the Pod template and for each step of a spec, except large ones.
 func trials(spec *v1alpha1.ReleaseSpec) (all []trial) {
 	testable := func(t *corev1.PodTemplateSpec) bool { return len(t.Spec.Containers) > 0 && t.Size() <= templateBytes }
-	if template := spec.Template; testable(&template) {
+	if template := *spec.Template.DeepCopy(); testable(&template) {
+		anyImages(&template.Spec)
 		marker := map[string]string{v1alpha1.ReleaseLabel: "template"}
 		template.Labels = labels.Merge(template.Labels, marker)
 		all = append(all, trial{&appsv1.Deployment{
@@ -92,6 +93,7 @@ func trials(spec *v1alpha1.ReleaseSpec) (all []trial) {
 	for i := range spec.Steps {
 		template, _ := spec.Steps[i].Job.PodTemplate() // checkSpec reports the error
 		template.Spec.RestartPolicy = corev1.RestartPolicyNever
+		anyImages(&template.Spec)
 		if testable(&template) {
 			all = append(all, trial{&batchv1.CronJob{
 				ObjectMeta: metav1.ObjectMeta{Namespace: v1alpha1.ProbeNamespace, Name: "Invalid"},
@@ -100,4 +102,15 @@ func trials(spec *v1alpha1.ReleaseSpec) (all []trial) {
 		}
 	}
 	return all
+}
+
+// anyImages gives all images one name. The API server only tests that a template has them, so most updates need no dry run.
+func anyImages(pod *corev1.PodSpec) {
+	for _, containers := range [][]corev1.Container{pod.InitContainers, pod.Containers} {
+		for i := range containers {
+			if containers[i].Image != "" {
+				containers[i].Image = "image"
+			}
+		}
+	}
 }

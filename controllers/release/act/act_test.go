@@ -439,7 +439,7 @@ func TestApplyingADeployment(t *testing.T) {
 // fake client does not.
 func standing(c *cluster, generation int64) *appsv1.Deployment {
 	c.Helper()
-	c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3})
+	c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Template: release().Spec.Template, Replicas: 3})
 	d := get[appsv1.Deployment](c, "shop-blue")
 	d.Generation = generation
 	if err := c.Update(c.Context(), d); err != nil {

@@ -42,7 +42,7 @@ func TestRoutePreview(t *testing.T) {
 func TestOrphan(t *testing.T) {
 	c := newCluster(t, service("shop"))
 	c.must(release(),
-		effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3},
+		effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3, Template: release().Spec.Template},
 		effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Blue, Services: writes("shop")},
 		effect.OrphanService{Seen: world.Seen{Service: "shop", UID: "u", Selector: ours("blue"), At: 4}})
 	blue := effect.Ref{Kind: effect.Deployment, Name: "shop-blue", UID: string(get[appsv1.Deployment](c, "shop-blue").UID)}
@@ -190,7 +190,7 @@ func TestErrors(t *testing.T) {
 		t.Run(want, func(t *testing.T) {
 			rel := release()
 			c := newCluster(t, rel, service("shop"))
-			c.must(rel, effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3})
+			c.must(rel, effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3, Template: release().Spec.Template})
 			c.refuse, c.writes = broken, nil
 			err := c.carry(rel, action, effect.Fence{Epoch: 9, Services: []world.Seen{seen("shop")}})
 			if !errors.Is(err, broken) || !strings.Contains(err.Error(), want) {
