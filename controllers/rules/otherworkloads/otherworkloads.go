@@ -89,6 +89,9 @@ type Verdict struct {
 	Insecure string
 }
 
+// Refused reports whether admission refuses the Pod, and does not only report it.
+func (v Verdict) Refused() bool { return v.RefusedBy != "" || v.Insecure != "" }
+
 // Judge looks only at the spec of a Pod, because authors choose its name, labels and owners.
 func (r Rules) Judge(pod *corev1.PodSpec) Verdict {
 	if !r.Apply {

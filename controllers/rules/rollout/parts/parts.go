@@ -106,7 +106,7 @@ func (s *State) keepSchedules() {
 	s.active, s.content = &v1alpha1.ActiveStatus{CompletionTime: s.TimePtr()}, &arrived.Revision
 	wanted := slices.DeleteFunc(arrived.Parts(), func(p v1alpha1.Workload) bool {
 		source, have := s.SourceOfPart(p.Name), s.Part(world.IDOf(p))
-		return !source.CronJob || source.Ran == nil || !source.Held() || have.UID != "" && have.Epoch != "0" || s.OtherWorkloads.Judge(&p.Pod().Spec).RefusedBy != ""
+		return !source.CronJob || source.Ran == nil || !source.Held() || have.UID != "" && have.Epoch != "0" || s.OtherWorkloads.Judge(&p.Pod().Spec).Refused()
 	})
 	s.converge(wanted, slices.DeleteFunc(slices.Clone(s.Parts), func(have world.Part) bool { return have.Epoch != "0" }))
 }
