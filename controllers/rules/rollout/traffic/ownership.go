@@ -45,6 +45,9 @@ func (t *Flow) takeOwnership(adopted *v1alpha1.AdoptedStatus) {
 		}
 		rightly, caught := svc.Color != "" && t.MayServe(t.active, svc.Color), t.selectsCandidate(svc.Selector)
 		serves := t.hasOtherEndpoints(svc) || maps.Equal(svc.Selector, oldPods(adopted, svc))
+		if t.active.PromotedPorts()[svc.Name] != "" { // somebody has created it again with other ports, and no guard took its selector
+			caught, serves = true, false
+		}
 		switch {
 		case !rightly && caught && serves:
 			t.WakeBy(t.Now.Add(world.PollInterval))
