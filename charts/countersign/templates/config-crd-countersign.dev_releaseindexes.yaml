@@ -67,10 +67,6 @@ spec:
                   description: templateHash is the hash of the Pod template of that
                     color.
                   type: string
-              required:
-              - color
-              - digest
-              - templateHash
               type: object
             description: |-
               left maps the name of each deleted Release whose application still serves to its last
