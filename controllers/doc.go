@@ -5,7 +5,7 @@
 // .golangci.yml allows no others.
 //
 //	release    the reconciler: read, decide, commit, act           -> rules, process
-//	admission  everything that makes the API server refuse or sign -> rules, process
+//	admission  everything that makes the API server refuse or sign -> rules, process, config
 //	audit      the chain of records, its bound and its bucket      -> rules, process
 //	telemetry  events, metrics, traces and notifications           -> rules
 //	rules      pure: everything that can allow a switch

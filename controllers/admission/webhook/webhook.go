@@ -1,8 +1,8 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package webhook has the admission webhooks for Releases and ApprovalPolicies. For example, when
-// somebody runs
+// Package webhook has the admission webhooks for Releases, for ApprovalPolicies and for the objects around them.
+// For example, when somebody runs
 //
 //	kubectl annotate release shop approvals.countersign.dev/alice="sha256:..."
 //

@@ -22,7 +22,7 @@
 //
 // No program can name the author of a change, because the API server authenticates only the program.
 // People could otherwise make it name another person, and approve their own change. So a change by a
-// program needs one more approver.
+// program has an unknown author, unless attested manifests name its authors.
 //
 // The reconciler, the admission webhook and the kubectl plugin all call this package, so they
 // always agree. Its functions read no clock and no API object. The order of policies, rules and

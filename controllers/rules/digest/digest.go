@@ -41,7 +41,7 @@ func SpecHash(spec v1alpha1.ReleaseSpec) (string, error) {
 	sum, err := hash(struct {
 		Kind string               `json:"kind"`
 		Spec v1alpha1.ReleaseSpec `json:"spec"`
-	}{kindSpec, approvedSpec(spec)})
+	}{kindSpec, ApprovedSpec(spec)})
 	if err != nil {
 		return "", fmt.Errorf("hash of the spec: %w", err)
 	}
@@ -86,10 +86,7 @@ func TemplateHash(template corev1.PodTemplateSpec) (string, error) {
 }
 
 // ApprovedSpec returns the part of a spec that approvals cover. Its JSON lacks the content of its workloadRefs and parts.
-func ApprovedSpec(spec v1alpha1.ReleaseSpec) v1alpha1.ReleaseSpec { return approvedSpec(spec) }
-
-// approvedSpec removes the fields of a spec that approvals do not cover.
-func approvedSpec(spec v1alpha1.ReleaseSpec) v1alpha1.ReleaseSpec {
+func ApprovedSpec(spec v1alpha1.ReleaseSpec) v1alpha1.ReleaseSpec {
 	spec.Replicas, spec.PreviewReplicas = nil, nil
 	spec.AbortScaleDownDelaySeconds, spec.Paused = nil, false
 	if spec.WorkloadRef != nil { // readers put the template of that Deployment here

@@ -6,12 +6,14 @@
 //
 //   - spec.replicas, spec.previewReplicas,
 //     spec.abortScaleDownDelaySeconds and spec.paused, which can change at any time.
+//     So can replicas of a worker, and suspend of a CronJob.
 //   - spec.template, because the digest has the template of the Deployment
 //     instead, with the defaults of the API server.
 //   - The operator's own labels on the template, which differ between colors:
-//     countersign.dev/release, countersign.dev/color, countersign.dev/revision.
-//   - The annotation countersign.dev/restarts on the template, if it is a number.
-//     A restart increases it and changes nothing else.
+//     countersign.dev/release, countersign.dev/color, countersign.dev/revision, countersign.dev/routable.
+//   - The annotations countersign.dev/restarts and countersign.dev/written on the template, if they are numbers.
+//     A restart increases the first one, and changes nothing else.
+//   - The annotation countersign.dev/approved-keys on the template, which the operator derives from the rest.
 //   - The annotation countersign.dev/origin on the template, if it is a hash.
 //   - The nodePort of a Service, which the API server assigns.
 //

@@ -7,7 +7,8 @@
 //	attested:  9f2c  41d0 | 77ab  c3e1 ...
 //	           new changes  active revision
 //
-// The status collects the authors that attestations name. So a deleted attestation frees no author, and the webhook reads none.
+// The status collects the authors that attestations name. So an author still cannot approve after somebody deletes
+// the attestation. The webhook reads the authors from the status.
 package provenance
 
 import (

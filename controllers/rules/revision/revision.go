@@ -44,7 +44,8 @@ type Revision struct {
 	Number int64 `json:"number,string"`
 	// Spec has the Services, steps, checks and settings. Its checks have the content of their CheckTemplates.
 	Spec v1alpha1.ReleaseSpec `json:"spec"`
-	// Workloads are as people wrote them. Only the blue/green one of a candidate is as its Deployment has it.
+	// Workloads are as people wrote them. The blue/green template of a candidate comes from its Deployment, so it
+	// includes changes by admission controllers.
 	Workloads []v1alpha1.Workload `json:"workloads"`
 	Services  []Service           `json:"services"`
 	// Config are the ConfigMaps and Secrets that the operator copies.

@@ -30,24 +30,24 @@ func Decide(w world.World) effect.Decision {
 	if d, waits := awaitLabel(&w); waits {
 		return d
 	}
-	faults := inspect(&w)         // what do people have to fix?
-	flow := traffic.Resume(&w)    // how far did the recorded switch get?
-	active := serving.Watch(flow) // healthy? It may ask for a rollback or a repair
-	flow = traffic.Own(flow, active.Routes(), active.Move)
+	faults := inspect(&w)                                  // what do people have to fix?
+	flow := traffic.Resume(&w)                             // how far did the recorded switch get?
+	active := serving.Watch(flow)                          // healthy? It may ask for a rollback or a repair
+	flow = traffic.Own(flow, active.Routes(), active.Move) // first, because a candidate waits while the traffic is busy
 	cand := candidate.Advance(faults.First(effect.Blocker), flow, active)
-	cand = candidate.Hold(cand, gate.Closed(flow, active, cand))
+	cand = candidate.Hold(cand, gate.Closed(flow, active, cand)) // before Slot, which tells serving that the candidate is unapproved
 	active = serving.CopyAdopted(active, cand.Slot())
 	cand = candidate.Test(cand, active)
 	ruling := gate.Judge(flow, active, cand)
 	cand = candidate.ReportIgnored(cand, ruling.Ignored)
 	cand = candidate.RunSteps(cand, ruling.StepPermit())
-	active = serving.BeforeStep(active, cand.Irrevocable)
+	active = serving.BeforeStep(active, cand.Irrevocable) // after RunSteps, which sets it
 	cand = candidate.Start(cand, ruling.Permit())
 	cand = candidate.Grow(cand, ruling.OnlyTooSmall())
-	ruling = gate.Promote(ruling, cand) // the one place where the gate opens
+	ruling = gate.Promote(ruling, cand) // the one place that lets a candidate take the traffic
 	active = serving.Keep(active, cand.Slot(), ruling.Move)
 	flow = traffic.Move(flow, active.Routes(), cmp.Or(active.Move, ruling.Move), ruling.ValidUntil())
-	flow = traffic.RecordStart(flow, cand.Status, cand.Actions, ruling.Actions)
+	flow = traffic.RecordStart(flow, cand.Status, cand.Actions, ruling.Actions) // after all calls that can start code
 	rest := upkeep.Plan(flow, active, cand, ruling)
 	return onlyGuardedPods(&w, status.Report(faults, flow, active, cand, ruling, rest))
 }

@@ -49,7 +49,7 @@ func (i *inspection) findNamespaceFaults() {
 		i.BlockUngoverned()
 	case i.active != nil && i.active.RevisionHash == i.RevisionHash:
 	case slices.Contains(i.Spent, i.RevisionHash) || slices.ContainsFunc(i.Config.Wanted, spent):
-		i.Block(v1alpha1.ReasonNamespaceNotGoverned, "Objects claimed to belong to this revision before Countersign protected namespace %s", i.Release.Namespace).
+		i.Block(v1alpha1.ReasonNamespaceNotGoverned, "Before Countersign protected namespace %s, somebody created objects with the labels or names of this revision", i.Release.Namespace).
 			Advise("Delete the Release and create it again")
 	}
 }

@@ -7,7 +7,7 @@
 //	s.Delete(effect.Pod, pod.Name, pod.UID)
 //	s.WakeBy(deadline)
 //
-// A stage that comes earlier learns about a later one only through the plain values Move, Routes and Slot.
+// A stage that comes earlier learns about a later one only through plain values, such as Move, Routes and Slot.
 package effect
 
 import (

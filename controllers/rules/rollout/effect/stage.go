@@ -13,8 +13,8 @@ import (
 // Stage is what all stages have in common. Each one reads the World, and collects its own effects.
 type Stage struct {
 	*world.World
-	// Actions are writes. Neither traffic nor the active revision waits for the later ones, because people can make the
-	// API server refuse them, for example with a quota.
+	// Actions are writes, and the operator stops at the first one that is refused. Put a write into Later if a quota
+	// could refuse it, so that it cannot delay a rollback.
 	Actions, Later []Action
 	// Last are writes that not even the next revision waits for.
 	Last    []Action

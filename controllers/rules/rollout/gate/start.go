@@ -14,8 +14,8 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
 )
 
-// Closed reports whether the candidate starts after its approval, and must not run now. A gate that is only
-// not verified ends no Pods, because each new leader begins that way.
+// Closed reports whether the candidate starts after its approval, and must not run now. It ignores the
+// self-test, because a new leader has not run it yet. Otherwise, each restart would stop approved Pods.
 //
 //guard:i21
 func Closed(flow traffic.Flow, active serving.State, cand candidate.State) bool {

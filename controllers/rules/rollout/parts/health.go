@@ -20,10 +20,12 @@ func (s *State) observing() bool { return s.active.CompletionTime == nil }
 //
 //guard:i11
 func (s *State) judge(p *v1alpha1.Workload, have world.Part, st *v1alpha1.PartStatus) {
-	id, h, written := world.IDOf(*p), s.Health(have.Workload, s.active.ProgressDeadlineSeconds, time.Time{}), st.Written != ""
+	id, written := world.IDOf(*p), st.Written != ""
+	h := s.Health(have.Workload, s.active.ProgressDeadlineSeconds, time.Time{})
 	s.WakeBy(h.Until)
 	changing := !written && p.Kind == v1alpha1.PartWorker && s.render(s.content, p).Template.Labels[v1alpha1.ContentLabel] != have.RevisionHash
-	if st.FailedBefore = s.recorded(id).FailedBefore; changing {
+	st.FailedBefore = s.recorded(id).FailedBefore
+	if changing {
 		st.FailedBefore = h.Loops || h.FailsAgain && !h.Ready
 	}
 	switch {

@@ -90,7 +90,8 @@ func (s *State) arrivedProblems(unsealed error) []string {
 	return append(problems, speccheck.Problems(spec)...)
 }
 
-// insecure reports whether the old Pods violate the Pod Security level of a policy. A block would leave no way to replace them.
+// insecure reports whether the old Pods violate the Pod Security level of a policy. The operator only warns,
+// because blocking the promotion would keep the insecure Pods running.
 //
 //guard:i1
 func (s *State) insecure() bool {

@@ -2,10 +2,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package serving is the stage for the active revision, and for the one to which people can roll back. It is the
-// safety net, so it reads neither votes nor policies. Decide calls it three times:
+// safety net, so no rollback depends on votes or policies. Decide calls it four times:
 //
 //	Watch        observes the active revision, and may ask for a rollback or a repair
 //	CopyAdopted  runs a copy of the adopted Deployment in the color that the candidate leaves free
+//	BeforeStep   notes that a step has begun that makes a rollback unsafe
 //	Keep         scales, restarts and restores the Deployments of promoted revisions
 //
 // Only one step back needs no approval. Otherwise, one person could roll back past a security fix. An apply of that revision is

@@ -3,7 +3,7 @@
 
 // Package status is the last stage. Report joins the results of the others, and adds what people and tools read:
 // the phase, the conditions and the column WAITING-FOR.
-// Decide never reads these fields. Only rollout.Postpone does, to time their write.
+// No stage decides by these fields. They only choose events, and the time of their own write (rollout.Postpone).
 //
 // A risk that stops nothing is a warning in the status. A warning at kubectl apply would miss objects that change later.
 package status

@@ -69,8 +69,8 @@ func withContributors(authors []string, contributors []v1alpha1.Contributor) []s
 	return authors
 }
 
-// RecordStart requires a review if break-glass starts code of the candidate in one of these actions. So an abort
-// before the switch avoids no review.
+// RecordStart requires a review if break-glass starts code of the candidate in one of these actions. The review
+// is required even if somebody aborts the candidate before the switch.
 //
 //guard:i21
 func RecordStart(t Flow, c *v1alpha1.CandidateStatus, actions ...[]effect.Action) Flow {
