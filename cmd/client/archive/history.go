@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -20,9 +19,6 @@ import (
 // recordDelay is how long inventories may disagree with the switches. The record of a promotion comes before its
 // traffic moves, and that of a rollback afterwards. So only the inventory of the next day proves a missing record.
 const recordDelay = 23 * time.Hour
-
-// maxRan is how many earlier revisions of a Release the verification remembers.
-const maxRan = 32
 
 // history checks each record against the earlier ones.
 type history struct {
@@ -41,8 +37,8 @@ type release struct {
 	name string
 	// last is the latest switch that is not canceled, and before is the one that it followed.
 	last, before move
-	// ran has the short digests of its latest switches.
-	ran []string
+	// restored is the digest that an administrator confirmed instead of approvers.
+	restored string
 	// odd is the first inventory that disagrees with the last switch.
 	odd *sighting
 }
@@ -145,12 +141,12 @@ func (h *history) followSwitch(r *record.Record) error {
 	}
 	last := rel.last
 	rel.last, rel.before, rel.odd = move{s.Epoch, s.To}, last, nil
-	if to := short(s.To); !slices.Contains(rel.ran, to) {
-		// Otherwise a promotion could pose as a rollback, which needs no evidence.
-		if s.Evidence == nil && s.Reason != v1alpha1.SwitchRestore && h.result.First == 1 {
-			h.result.note("Record %d switches %s to %s, which no recent record approves. An adopted Deployment can explain that.", r.Number, rel.name, to)
-		}
-		rel.ran = append(rel.ran[max(0, len(rel.ran)-maxRan):], strings.Clone(to))
+	if s.Reason == v1alpha1.SwitchRestore {
+		rel.restored = s.To
+	}
+	// Otherwise a promotion could pose as a rollback, which needs no evidence.
+	if h.result.links.Approval(s.To) == 0 && s.To != rel.restored && h.result.First == 1 {
+		h.result.note("Record %d switches %s to %s, which no record approves.", r.Number, rel.name, short(s.To))
 	}
 	switch {
 	case s.Reason == v1alpha1.SwitchRestore, s.From == last.to:

@@ -14,6 +14,7 @@ import (
 	"io/fs"
 	"iter"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,7 +22,6 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/records"
-	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/controllers/rules/record"
 )
 
@@ -74,13 +74,7 @@ func NewList(ctx context.Context, dir fs.FS, head string, q Query) (*List, error
 		return nil, fmt.Errorf("create a file for the rows: %w", err)
 	}
 	l, buffer := &List{query: q, rows: file, keys: map[string]bool{}}, bufio.NewWriter(file)
-	var policies records.Policies
-	l.Verification, err = Verify(ctx, dir, head, func(r *record.Record, problem error) error {
-		row := records.RowOf(r)
-		policies.Compare(r, &row)
-		if problem != nil {
-			row.Problem = problem.Error()
-		}
+	l.Verification, err = Verify(ctx, dir, head, func(r *record.Record, row records.Row) error {
 		unchanged := !l.announcesKey(r) && len(row.Changes) == 0 && (r.Inventory != nil || r.Control != nil && r.Control.Repeated)
 		revokes := r.Switch != nil && r.Switch.Canceled // the row of the earlier record says so
 		if !q.covers(row) || revokes && q.Kind != "all" || unchanged && q.Kind == "control" {
@@ -208,8 +202,8 @@ func (l *List) printJSON(out io.Writer, totals records.Summary) error {
 // columns returns the header of a format, and the function that makes the cells of a row.
 func columns(format string) ([]string, func(records.Row) []string) {
 	if format == "csv" {
-		return strings.Fields("record time type event canceled namespace release uid epoch from to object images authors unattested approvers tickets " +
-				"waitSeconds by message emergency breakGlassID dueTime reviewer reviewTime keys problem"),
+		return strings.Fields("record time type event canceled namespace release uid epoch from to object approval images authors unknownAuthor unattested tests " +
+				"approvers tickets waitSeconds by message emergency breakGlassID dueTime reviewer reviewTime keys problem"),
 			func(r records.Row) []string {
 				wait := ""
 				if r.WaitSeconds != nil {
@@ -217,26 +211,33 @@ func columns(format string) ([]string, func(records.Row) []string) {
 				}
 				return []string{
 					number(r.Record), stamp(r.Time), string(r.Type), r.Event, strconv.FormatBool(r.Canceled), r.Namespace, r.Name, r.UID, number(r.Epoch),
-					r.From, r.To, r.Object, join(r.Images), join(r.Authors), strconv.FormatBool(r.Unattested), join(r.Approvers), join(r.Tickets), wait, r.Actor(), message(r),
+					r.From, r.To, r.Object, number(r.Approval), join(r.Images), join(r.Authors), r.UnknownAuthor, strconv.FormatBool(r.Unattested), join(r.Tests),
+					join(r.Approvers), join(r.Tickets), wait, r.Actor(), message(r),
 					strconv.FormatBool(r.Emergency), r.BreakGlassID, stamp(r.DueTime), r.Reviewer, stamp(r.ReviewTime), join(r.Keys), r.Problem,
 				}
 			}
 	}
-	style := view.Style{Wide: format == "wide"}
-	return []string{"RECORD", "TIME (UTC)", "EVENT", "RELEASE", "EPOCH", "DIGEST", "AUTHORS", "APPROVERS", "DETAILS"}, func(r records.Row) []string {
-		digest, event := cmp.Or(r.To, r.From), r.Event
-		if digest != "" {
-			digest = style.Digest(digest)
+	header := []string{"RECORD", "TIME (UTC)", "EVENT", "RELEASE", "EPOCH", "DIGEST", "IMAGES", "AUTHORS", "TESTS", "APPROVERS", "DETAILS"}
+	return header, func(r records.Row) []string {
+		digest, images := cmp.Or(r.To, r.From), join(r.Images)
+		if format != "wide" {
+			digest, images = longDigest.ReplaceAllString(digest, "$1"), longDigest.ReplaceAllString(images, "$1")
 		}
 		if r.Canceled {
-			event += " (canceled)"
+			r.Event += " (canceled)"
+		}
+		if r.UnknownAuthor != "" {
+			r.Authors = append(r.Authors, "an unknown author")
 		}
 		return []string{
-			number(r.Record), clock(r.Time), event, strings.Trim(r.Namespace+"/"+r.Name, "/"), number(r.Epoch), digest, join(r.Authors), join(r.Approvers),
-			details(r),
+			number(r.Record), clock(r.Time), r.Event, strings.Trim(r.Namespace+"/"+r.Name, "/"), number(r.Epoch), digest, images, join(r.Authors), join(r.Tests),
+			cmp.Or(join(r.Approvers), labeled("see record", number(r.Approval))), details(r),
 		}
 	}
 }
+
+// longDigest matches a digest. Its group is the short form.
+var longDigest = regexp.MustCompile(`(sha256:[0-9a-f]{12})[0-9a-f]{52}`)
 
 // details quotes the text that users wrote, so that it cannot imitate a review.
 func details(r records.Row) string {

@@ -113,7 +113,9 @@ func TestTextOfAuthorsRunsNowhere(t *testing.T) {
 			func(format string) string { return listed(t, filed(lines), Query{Kind: "all"}, format) },
 			func(format string) string { return shown(t, filed(lines), Selector{Record: rollbackAt}, format) },
 		} {
-			for _, cell := range slices.Concat(must(csv.NewReader(strings.NewReader(print("csv"))).ReadAll())...) {
+			reader := csv.NewReader(strings.NewReader(print("csv")))
+			reader.FieldsPerRecord = -1 // each section of a sample has its own columns
+			for _, cell := range slices.Concat(must(reader.ReadAll())...) {
 				for part := range strings.SplitSeq(cell, ";") {
 					if strings.IndexAny(strings.TrimSpace(part), "=+-@＝") == 0 {
 						t.Errorf("the cell %q is a formula", cell)

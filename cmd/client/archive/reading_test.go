@@ -5,11 +5,17 @@ package archive
 
 import (
 	"encoding/json"
+	"fmt"
+	"io/fs"
+	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/records"
+	"github.com/countersign/countersign/controllers/rules/identity"
 	"github.com/countersign/countersign/controllers/rules/record"
+	"github.com/countersign/countersign/controllers/rules/revision"
 )
 
 func TestAPolicyRecordShowsWhatChanged(t *testing.T) {
@@ -32,7 +38,7 @@ func TestAPolicyRecordShowsWhatChanged(t *testing.T) {
 			policy("shop", `{`+rule+`,"requirements":{"attestations":{"publicKeys":["key"]}}}`), policy("blog", spec), policy("shop", "null"), policy("shop", spec),
 		})
 		has(t, listed(t, filed(lines), Query{Kind: "control"}, ""), "Policy blog was created or changed\n", "Policy shop was changed: ", want)
-		has(t, shown(t, filed(lines), Selector{Record: 4}, ""), "Changes since the previous record", want)
+		has(t, shown(t, filed(lines), Selector{Record: 4}, ""), "What record 4 changed", want)
 	}
 }
 
@@ -68,5 +74,73 @@ func TestASampleListsACommitOnceWithAllItsAuthors(t *testing.T) {
 	out := shown(t, filed(lines), Selector{Record: firstAt}, "")
 	if has(t, out, "github:alice, github:erin"); strings.Count(out, "Add invoices") != 1 {
 		t.Errorf("want the commit once:\n%s", out)
+	}
+}
+
+func TestASampleBeginsWithWhatChanged(t *testing.T) {
+	all := story()
+	lines, _ := linked(all)
+	old, changed := all[firstAt].Switch.Images[0], all[secondAt].Switch.Images[0]
+	for name, c := range map[string]struct {
+		dir    fs.FS
+		record int64
+		// image is the line about the image. all is true if unchanged fields appear, too.
+		image, note string
+		all         bool
+	}{
+		"the first promotion":      {filed(lines), firstAt, `\+ .*` + old, "", true},
+		"a later promotion":        {filed(lines, 1, firstAt, secondAt, deletionAt), secondAt, "~ .*" + old + ".* -> .*" + changed, "", false},
+		"a rollback":               {filed(lines), rollbackAt, "~ .*" + changed + ".* -> .*" + old, "", false},
+		"an archive that is short": {filed(lines, secondAt, deletionAt), secondAt, `\+ .*` + changed, "lacks the earlier revision", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			first, _, _ := strings.Cut(shown(t, c.dir, Selector{Record: c.record}, ""), "\n\n")
+			has(t, first, fmt.Sprintf("What record %d changed\n", c.record), c.note)
+			if !regexp.MustCompile(c.image).MatchString(first) || strings.Contains(first, "SETTING_3") != c.all {
+				t.Errorf("want %s in:\n%s", c.image, first)
+			}
+		})
+	}
+}
+
+func TestAListNamesImagesTestsUnknownPeopleAndApprovals(t *testing.T) {
+	all := story()
+	second := all[secondAt].Switch
+	second.Images, second.Evidence.UnknownAuthor = append(second.Images, "migrate:2"), "ConfigMap settings"
+	all[rollbackAt].Attribute(identity.Rule{}, "system:serviceaccount:shop:oncall-erin")
+	lines, _ := linked(all)
+	const unknown = "an unknown person through system:serviceaccount:shop:oncall-erin"
+	has(t, listed(t, filed(lines), Query{Kind: "changes"}, ""), "registry.example.com/shop/api@", "migrate:2", "smoke passed", "github:alice, an unknown author", "see record 3", unknown)
+	has(t, listed(t, filed(lines), Query{Kind: "changes"}, "csv"), second.Images[0], "smoke passed", "ConfigMap settings", second.From+",,3,", unknown)
+	has(t, shown(t, filed(lines), Selector{Record: rollbackAt}, ""), "record 3", unknown)
+}
+
+// The first promotion after an adoption also approves what ran before.
+func TestARollbackToAdoptedPodsLinksToTheFirstPromotion(t *testing.T) {
+	adopted := revision.Revision{Kind: "countersign.dev/revision/v1", Owner: revision.Owner{Cluster: cluster, Namespace: api.Namespace, Name: api.Name, UID: api.UID}}
+	promoted := adopted
+	adopted.Images, promoted.Number, promoted.Adopted = []string{"old@sha256:1"}, 1, &adopted
+	first, target := must(promoted.Seal()), must(adopted.Seal())
+	lines, _ := linked([]*record.Record{
+		{Type: record.TypeSwitch, Release: api, Switch: &record.Switch{Epoch: 1, Reason: v1alpha1.SwitchPromote, To: first.Digest, Evidence: &record.Evidence{Content: first.Content}}},
+		{Type: record.TypeSwitch, Release: api, Switch: &record.Switch{Epoch: 2, Reason: v1alpha1.SwitchRollback, From: first.Digest, To: target.Digest}},
+	})
+	out := shown(t, filed(lines), Selector{Record: 2}, "")
+	if has(t, out, "record 1", "sha256:1"); strings.Contains(out, "Note:") {
+		t.Errorf("the sample has a note:\n%s", out)
+	}
+}
+
+func TestTheUndoOfAnEmergencyIsAnEmergency(t *testing.T) {
+	all := story()[:reviewAt+1]
+	emergency, id := all[emergencyAt].Switch, all[emergencyAt].BreakGlassID
+	lines, _ := linked(append(all,
+		&record.Record{Type: record.TypeSwitch, Release: api, Switch: &record.Switch{Epoch: 6, Reason: v1alpha1.SwitchRollback, From: emergency.To, To: emergency.From}},
+		&record.Record{Type: record.TypeSwitch, Release: api, BreakGlassID: id, By: []string{"bob@example.com"},
+			Switch: &record.Switch{Epoch: 7, Reason: v1alpha1.SwitchUndo, From: emergency.From, To: emergency.To}},
+	))
+	out := listed(t, filed(lines), Query{Kind: "emergencies"}, "")
+	if has(t, out, "Undo", "see record 9", "Emergencies: 1 (0 not reviewed)"); strings.Contains(out, " Rollback ") {
+		t.Errorf("the rollback is listed:\n%s", out)
 	}
 }

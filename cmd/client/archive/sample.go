@@ -17,6 +17,7 @@ import (
 	"github.com/countersign/countersign/cmd/client/records"
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/rules/record"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"sigs.k8s.io/yaml"
 )
 
@@ -60,13 +61,8 @@ type Sample struct {
 func NewSample(ctx context.Context, dir fs.FS, head string, selector Selector) (*Sample, error) {
 	s := &Sample{selector: selector}
 	var err error
-	var policies records.Policies
-	s.Verification, err = Verify(ctx, dir, head, func(r *record.Record, problem error) error {
-		row := records.RowOf(r)
-		if policies.Compare(r, &row); selector.selects(r, s.Rows) {
-			if problem != nil {
-				row.Problem = problem.Error()
-			}
+	s.Verification, err = Verify(ctx, dir, head, func(r *record.Record, row records.Row) error {
+		if selector.selects(r, s.Rows) {
 			s.Rows, s.Records = append(s.Rows, row), append(s.Records, r)
 		}
 		return nil
@@ -79,10 +75,47 @@ func NewSample(ctx context.Context, dir fs.FS, head string, selector Selector) (
 	case len(s.Rows) == 0:
 		return nil, fmt.Errorf("the archive has no event with %s\nList its events: kubectl countersign audit list DIR --kind all", selector)
 	}
-	for i := range s.Rows {
-		s.links.Complete(&s.Rows[i])
+	for i, r := range s.Records {
+		if s.links.Complete(&s.Rows[i]); r.Switch != nil && !r.Switch.Canceled {
+			s.Rows[i].Changes = s.changes(dir, r)
+		}
 	}
 	return s, nil
+}
+
+// changes compares the two revisions of a switch or a start, with the same function that showed the changes to its approvers.
+func (s *Sample) changes(dir fs.FS, r *record.Record) (lines []string) {
+	from, to := s.revision(dir, r, r.Switch.From), s.revision(dir, r, r.Switch.To)
+	switch {
+	case to == nil:
+		return []string{"The archive has no revision " + short(r.Switch.To) + " that this program can read."}
+	case from == nil && r.Switch.From != "":
+		lines = []string{"The archive lacks the earlier revision " + short(r.Switch.From) + ", so everything appears as new."}
+	}
+	return append(lines, revision.Lines(revision.Diff(from, to, nil))...)
+}
+
+// revision returns a revision from the evidence of a record, or else from the record of its promotion. The verification keeps
+// no content, so this reads that record again. The digest proves what it finds. It returns nil if it finds nothing.
+func (s *Sample) revision(dir fs.FS, r *record.Record, digest string) *revision.Revision {
+	content, wanted := records.Revisions(r)[digest], s.links.Approval(digest)
+	all, _ := segments(dir)
+	for _, file := range all {
+		if content == nil && file.first <= wanted && wanted <= file.last {
+			_ = file.read(dir, func(number int64, line []byte) error {
+				if number == wanted {
+					promotion, _ := record.Parse(line)
+					content = records.Revisions(promotion)[digest]
+				}
+				return nil
+			})
+		}
+	}
+	stored, err := revision.Decode(content)
+	if err != nil {
+		return nil
+	}
+	return &stored.Revision
 }
 
 // Print writes the sample in one of Formats, like List.Print.
@@ -121,13 +154,16 @@ func (d *document) object(title string, value any) {
 }
 
 func (d *document) describe(row records.Row, r *record.Record) {
+	if len(row.Changes) > 0 {
+		d.Sections = append(d.Sections, section{Title: fmt.Sprintf("What record %d changed", row.Record), Text: row.Changes})
+	}
 	outcome := ""
 	if row.Canceled {
 		outcome = "canceled, so no traffic moved"
 	}
 	d.facts(fmt.Sprintf("Record %d: %s", row.Record, row.Event),
 		"NOT VALID", row.Problem, "Release", strings.Trim(row.Namespace+"/"+row.Name, "/"), "UID", row.UID, "Epoch", number(row.Epoch),
-		"Time", clock(row.Time), "Recorded", clock(r.Time), "Outcome", outcome, "From", row.From, "To", row.To, "Object", row.Object, "Images", join(row.Images),
+		"Time", clock(row.Time), "Recorded", clock(r.Time), "Outcome", outcome, "From", row.From, "To", row.To, "Object", row.Object, "Approval", labeled("record", number(row.Approval)), "Images", join(row.Images),
 		"By", row.Actor(), "Message", row.Message, "Tickets", join(row.Tickets), "Break-glass", row.BreakGlassID, "Emergency", row.Review())
 	switch {
 	case r.Switch != nil && r.Switch.Evidence != nil:
@@ -136,9 +172,6 @@ func (d *document) describe(row records.Row, r *record.Record) {
 		d.facts("Review", "Reviewer", r.Review.User, "Time", clock(r.Review.Time))
 		d.keys(r.Review.Keys)
 	case r.Control != nil && r.Control.Policy != nil:
-		if len(row.Changes) > 0 {
-			d.Sections = append(d.Sections, section{Title: "Changes since the previous record of this policy", Text: row.Changes})
-		}
 		d.object("Policy "+r.Control.Name, r.Control.Policy)
 	case r.Inventory != nil:
 		var active, others [][]string

@@ -76,9 +76,10 @@ func (w webhook) promotion(rel record.Release, epoch int64, from string, at time
 	}
 	worker := v1alpha1.Workload{Kind: v1alpha1.PartWorker, Name: "mailer"}
 	text := must(digest.Canonical(map[string]any{
-		"kind": "countersign.dev/digest/v1", "cluster": cluster, "namespace": rel.Namespace, "name": rel.Name, "uid": rel.UID, "sequence": fmt.Sprint(epoch),
-		"template":  map[string]any{"spec": map[string]any{"containers": []any{map[string]any{"name": "api", "image": image, "env": env}}}},
-		"workloads": []v1alpha1.Workload{worker},
+		"kind": "countersign.dev/revision/v1", "cluster": cluster, "namespace": rel.Namespace, "name": rel.Name, "uid": rel.UID, "number": fmt.Sprint(epoch),
+		"workloads": []any{worker, map[string]any{
+			"kind": v1alpha1.BlueGreen, "template": map[string]any{"spec": map[string]any{"containers": []any{map[string]any{"name": "api", "image": image, "env": env}}}},
+		}},
 	}))
 	to, commit := record.Hash(text), strings.Repeat("9f2c", 10)
 	return &record.Record{Time: at, Type: record.TypeSwitch, ID: fmt.Sprint(rel.UID, "/switch/", epoch), Release: rel, Switch: &record.Switch{

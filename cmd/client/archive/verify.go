@@ -202,7 +202,7 @@ type chain struct {
 	Verification
 	history
 	anchor string
-	each   func(*record.Record, error) error
+	each   func(*record.Record, records.Row) error
 	// ends has the hash of the last record of each segment. It shows whether overlapping segments agree.
 	ends     map[int64]string
 	previous string // the hash of the previous line
@@ -211,10 +211,10 @@ type chain struct {
 }
 
 // Verify reads an archive once. The head is the hash of a record from another source, or empty. The optional function
-// receives each record with its problem, except repeated ones.
+// receives each record with its row, except repeated ones.
 //
 // A broken chain is an error. A record with invalid content is one of the Problems, so that it hides no other record.
-func Verify(ctx context.Context, dir fs.FS, head string, each func(r *record.Record, problem error) error) (*Verification, error) {
+func Verify(ctx context.Context, dir fs.FS, head string, each func(*record.Record, records.Row) error) (*Verification, error) {
 	if head != "" && !hashFormat.MatchString(head) {
 		return nil, errors.New("the head must be sha256: and 64 lower-case hex digits, as audit export prints it")
 	}
@@ -345,5 +345,9 @@ func (c *chain) add(e *entry) error {
 	if c.each == nil || !isNew && problem == nil {
 		return nil
 	}
-	return c.each(r, problem)
+	row := c.links.Row(r)
+	if problem != nil {
+		row.Problem = problem.Error()
+	}
+	return c.each(r, row)
 }

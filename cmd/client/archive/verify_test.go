@@ -166,7 +166,7 @@ func TestATrueArchiveIsValidAndSaysWhatItCannotShow(t *testing.T) {
 		"a late repetition":                  {reordered(keysAt, firstAt, secondAt, rollbackAt, emergencyAt, secondAt, inventoryAt), "", []string{"Verified 7 records"}},
 		"an inventory before its switch":     {reordered(keysAt, firstAt, inventoryAt, emergencyAt), "", []string{"Verified 4 records"}},
 		"an inventory without its switch":    {reordered(keysAt, firstAt, inventoryAt), "", []string{"record 3 disagrees with the switches of shop/api", "Verified 3 records"}},
-		"a rollback to an unknown revision":  {reordered(keysAt, secondAt, rollbackAt), "", []string{"no record shows", "which no recent record approves", "Verified 3 records"}},
+		"a rollback to an unknown revision":  {reordered(keysAt, secondAt, rollbackAt), "", []string{"no record shows", "which no record approves", "Verified 3 records"}},
 		"a Release that is older":            {reordered(keysAt, secondAt), "", []string{"no record shows that switch", "Verified 2 records"}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -5,24 +5,29 @@ package records
 
 import (
 	"crypto/sha256"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/jsondiff"
 	"github.com/countersign/countersign/controllers/rules/record"
 )
 
 // window is how many events of a Release Links remembers. The operator repeats only its latest ones.
 const window = 32
 
-// Links connects the records of one event: a switch with its cancellation, a use of break-glass with its review, and a record with its
-// repetition after a crash. Its memory grows only with Releases, cancellations and reviews. The zero value is ready.
+// Links connects the records of one event: a switch with its cancellation, a use of break-glass with its review, a rollback with the
+// approval of its target, and a record with its repetition after a crash. It keeps no content of revisions. The zero value is ready.
 type Links struct {
-	recent   map[string][][16]byte // by UID
-	canceled map[switchID]bool
-	reviews  map[string]review // by the ID of the use, so one review covers its steps and its switch
+	recent    map[string][][16]byte // by UID
+	canceled  map[switchID]bool
+	reviews   map[string]review                       // by the ID of the use, so one review covers its steps and its switch
+	approvals map[string]int64                        // the number of the record that promoted a revision, by its digest
+	policies  map[string]*v1alpha1.ApprovalPolicySpec // the latest content, also after the deletion
 	// anchored has the links that the records up to number anchor make, or is nil.
 	anchored *Links
 	anchor   int64
@@ -42,6 +47,7 @@ type review struct {
 func (l *Links) Add(r *record.Record) bool {
 	if l.recent == nil {
 		l.recent, l.canceled, l.reviews = map[string][][16]byte{}, map[switchID]bool{}, map[string]review{}
+		l.approvals, l.policies = map[string]int64{}, map[string]*v1alpha1.ApprovalPolicySpec{}
 	}
 	uid := r.Release.UID
 	if r.ID != "" && uid != "" {
@@ -62,11 +68,51 @@ func (l *Links) Add(r *record.Record) bool {
 		if v, has := l.reviews[r.BreakGlassID]; has && wrote(v.user, s.Evidence) {
 			delete(l.reviews, r.BreakGlassID)
 		}
+		if r.Type == record.TypeSwitch {
+			for digest := range Revisions(r) {
+				l.approvals[digest] = r.Number
+			}
+		}
 	}
 	if v := r.Review; v != nil {
 		l.reviews[r.BreakGlassID] = review{v.User, v.Time}
 	}
 	return true
+}
+
+// Revisions returns the content of the revisions in the evidence of a record, by their digests. The first promotion after
+// an adoption has two, because its approvers also saw what ran before, and made that the rollback target.
+func Revisions(r *record.Record) map[string][]byte {
+	if r == nil || r.Switch == nil || r.Switch.Evidence == nil {
+		return nil
+	}
+	content := []byte(r.Switch.Evidence.Content)
+	all := map[string][]byte{record.Hash(content): content}
+	var first struct{ Adopted json.RawMessage }
+	if r.Switch.From == "" && json.Unmarshal(content, &first) == nil && first.Adopted != nil {
+		all[record.Hash(first.Adopted)] = first.Adopted
+	}
+	return all
+}
+
+// Approval returns the number of the latest record so far that promoted a digest, or 0.
+func (l *Links) Approval(digest string) int64 { return l.approvals[digest] }
+
+// Row returns the row of the record that Add took last, with the facts from earlier records.
+func (l *Links) Row(r *record.Record) Row {
+	row := RowOf(r)
+	if s := r.Switch; s != nil && s.Evidence == nil && !s.Canceled {
+		row.Approval = l.Approval(s.To)
+	}
+	if c := r.Control; c != nil && c.Policy != nil {
+		if before := l.policies[c.Name]; before != nil {
+			for _, change := range jsondiff.Compare("", before, c.Policy) {
+				row.Changes, row.Message = append(row.Changes, change.String()), "Policy "+c.Name+" was changed"
+			}
+		}
+		l.policies[c.Name] = c.Policy
+	}
+	return row
 }
 
 // wrote reports whether the evidence names the user as an author, also under another account.

@@ -4,7 +4,7 @@
 // Package records turns the records of a chain into the rows of a list, and counts them. It reads nothing and
 // verifies nothing:
 //
-//	for _, r := range chain { if links.Add(r) { rows = append(rows, RowOf(r)) } }
+//	for _, r := range chain { if links.Add(r) { rows = append(rows, links.Row(r)) } }
 //	for _, row := range rows { links.Complete(&row); totals.Add(row) }
 package records
 
@@ -40,7 +40,12 @@ type Row struct {
 	Images    []string `json:"images,omitempty"`
 	Authors   []string `json:"authors,omitempty"`
 	Approvers []string `json:"approvers,omitempty"`
-	Tickets   []string `json:"tickets,omitempty"`
+	// UnknownAuthor completes "It is unknown who changed", or is empty. Tests are the checks before the switch, each with its result.
+	UnknownAuthor string   `json:"unknownAuthor,omitempty"`
+	Tests         []string `json:"tests,omitempty"`
+	// Approval is the number of the record that promoted the target of a rollback or an undo. It is 0 if the archive lacks it.
+	Approval int64    `json:"approval,omitempty"`
+	Tickets  []string `json:"tickets,omitempty"`
 	// Unattested is true for a promotion that lacks an attestation. Then Authors can lack people who wrote the code.
 	Unattested bool `json:"unattested,omitempty"`
 	// WaitSeconds is the time from the opening of the vote to the last approval. It is nil without approvals.
@@ -60,13 +65,13 @@ type Row struct {
 	Undo bool `json:"undo,omitempty"`
 	// Keys are the IDs of the keys that the record announces.
 	Keys []string `json:"keys,omitempty"`
-	// Changes are the differences from the previous record of a policy. Policies.Compare sets them.
+	// Changes are the differences from the previous record of a policy. In a sample, a switch has those between its revisions.
 	Changes []string `json:"changes,omitempty"`
 	// Problem says why the record failed the verification.
 	Problem string `json:"problem,omitempty"`
 }
 
-// RowOf returns the row of a record. Links.Complete adds the facts from later records.
+// RowOf returns the row of a record. Links adds the facts from other records.
 func RowOf(r *record.Record) Row {
 	row := Row{Record: r.Number, Time: r.Time, Type: r.Type, Event: string(r.Type), Namespace: r.Release.Namespace, Name: r.Release.Name, UID: r.Release.UID}
 	row.By, row.UnknownPerson = strings.Join(r.By, ", "), r.UnknownPerson
@@ -105,7 +110,10 @@ func (row *Row) describeSwitch(s *record.Switch) {
 	if e == nil {
 		return
 	}
-	row.Authors = e.Authors
+	row.Authors, row.UnknownAuthor = e.Authors, e.UnknownAuthor
+	for _, check := range e.Checks {
+		row.Tests = append(row.Tests, check.Name+" "+strings.ToLower(check.State))
+	}
 	row.Unattested = slices.ContainsFunc(e.Provenance, func(p v1alpha1.Provenance) bool { return p.Problem != "" }) ||
 		!slices.ContainsFunc(e.Provenance, func(p v1alpha1.Provenance) bool { return !p.Vendor })
 	var last time.Time

@@ -102,7 +102,7 @@ type Switch struct {
 	StartTime time.Time `json:"startTime"`
 	// Message is the cause of a switch without approvals.
 	Message string `json:"message,omitempty"`
-	// Images are those of the target. A rollback can lack images of workers, which the promotion of its target has.
+	// Images are those of the target, with its steps and checks. A rollback or a restore has at most 32.
 	Images []string `json:"images,omitempty"`
 	// Evidence is set for the reasons Promote and BreakGlass.
 	Evidence *Evidence `json:"evidence,omitempty"`

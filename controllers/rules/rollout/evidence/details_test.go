@@ -4,6 +4,7 @@
 package evidence
 
 import (
+	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
@@ -12,6 +13,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/record"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
@@ -118,5 +120,15 @@ func TestWaitingRecordsAreBounded(t *testing.T) {
 	all := w.store()
 	if len(all) != MaxWaiting+2 || all[MaxWaiting-1].Details.Overflow || !all[MaxWaiting].Details.Overflow || !all[MaxWaiting+1].Details.Overflow {
 		t.Errorf("%d records wait, and the last one has %+v", len(all), all[len(all)-1].Details)
+	}
+}
+
+func TestRecordHasTheImagesOfSteps(t *testing.T) {
+	var r revision.Revision
+	pod := func(image string) string { return `{"spec":{"containers":[{"name":"main","image":"` + image + `"}]}}` }
+	err := json.Unmarshal([]byte(`{"images":["app:1@sha256:a"],"workloads":[{"kind":"Worker","name":"mail","template":`+pod("app:1")+`}],`+
+		`"spec":{"steps":[{"name":"migrate","job":{"template":`+pod("migrate@sha256:b")+`}}]}}`), &r)
+	if got := strings.Join(imagesOf(&revision.Stored{Revision: r}), " "); err != nil || got != "app:1@sha256:a migrate@sha256:b" {
+		t.Errorf("the images are %s: %v", got, err)
 	}
 }

@@ -4,7 +4,6 @@
 package evidence
 
 import (
-	"cmp"
 	"errors"
 	"slices"
 
@@ -14,7 +13,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/rules/record"
 	"github.com/countersign/countersign/controllers/rules/revision"
-	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
 )
 
 // evidence returns who wrote, tested and approved the candidate. An undo has none, because its promotion has it.
@@ -124,19 +123,18 @@ func (t *tracker) breakGlass(id string) *record.BreakGlass {
 	return nil
 }
 
-// maxImages keeps the record of a rollback small enough for the status.
+// maxImages keeps the record of a rollback small enough for the status. The record of its approval has all images.
 const maxImages = 32
 
-// images returns the images of the workloads of a revision, each once.
-func (t *tracker) images(digest string) (images []string) {
-	stored := cmp.Or(t.Stored(digest), &revision.Stored{})
-	for i := range stored.Workloads {
-		pod := stored.Render(&stored.Workloads[i]).Pod().Spec
-		for _, c := range slices.Concat(pod.Containers, pod.InitContainers) {
-			if image := text.Clip(c.Image, 512); len(images) < maxImages && !slices.Contains(images, image) {
-				images = append(images, image)
-			}
-		}
+// imagesOf returns all images of a revision, also those of its steps and checks.
+func imagesOf(stored *revision.Stored) []string {
+	if stored == nil {
+		return nil
 	}
-	return images
+	images := speccheck.Images(stored.Spec, stored.Images)
+	for i := range stored.Workloads {
+		images = append(images, speccheck.Images(v1alpha1.ReleaseSpec{Template: *stored.Workloads[i].Pod()}, stored.Images)...)
+	}
+	slices.Sort(images)
+	return slices.Compact(images)
 }

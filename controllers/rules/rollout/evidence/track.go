@@ -103,7 +103,9 @@ func Track(w *world.World, d effect.Decision, verifier *receipt.Verifier) effect
 	sw := t.now.Switch
 	begins := sw != nil && firstEpoch(sw) != firstEpoch(t.was.Switch)
 	if begins && (sw.Reason == v1alpha1.SwitchRollback || sw.Reason == v1alpha1.SwitchRestore) {
-		t.wait(t.switched(sw))
+		r := t.switched(sw)
+		r.Switch.Images = slices.DeleteFunc(r.Switch.Images[:min(len(r.Switch.Images), maxImages)], func(image string) bool { return len(image) > 512 })
+		t.wait(r)
 	}
 	t.vetoes()
 	t.rotations(d.Actions)
@@ -211,7 +213,7 @@ func (t *tracker) switched(sw *v1alpha1.SwitchStatus) record.Record {
 	r := t.about(record.TypeSwitch, "")
 	r.ID, r.BreakGlassID, r.Switch = SwitchID(&t.Release, sw), breakGlassID(sw), &record.Switch{
 		Epoch: firstEpoch(sw), Reason: sw.Reason, From: t.from(), To: sw.To.Digest, StartTime: sw.StartTime.UTC(),
-		Message: sw.Message, Images: t.images(sw.To.Digest),
+		Message: sw.Message, Images: imagesOf(t.Stored(sw.To.Digest)),
 	}
 	switch c := t.was.Candidate; {
 	case sw.Request == v1alpha1.ByApply:
@@ -226,7 +228,7 @@ func (t *tracker) switched(sw *v1alpha1.SwitchStatus) record.Record {
 func (t *tracker) started(start *effect.VerifyGate) (r record.Record, err error) {
 	c, reason := t.now.Candidate, start.Reason
 	r = t.about(record.TypeStart, fmt.Sprintf("start/%s/%s", c.Digest, reason))
-	r.Switch = &record.Switch{Reason: reason, From: t.from(), To: c.Digest, StartTime: t.Now, Images: t.images(c.Digest)}
+	r.Switch = &record.Switch{Reason: reason, From: t.from(), To: c.Digest, StartTime: t.Now, Images: imagesOf(t.Stored(c.Digest))}
 	if g := start.BreakGlass; g != nil {
 		r.ID, r.BreakGlassID = r.ID+"/"+g.ID, g.ID
 	} else if back := t.now.RolledBack; reason == v1alpha1.SwitchUndo {
