@@ -19,6 +19,7 @@ linters:
             - k8s.io/api/
             - k8s.io/apimachinery/pkg/api
             - k8s.io/apimachinery/pkg/labels
+            - k8s.io/apimachinery/pkg/runtime$ # RawExtension
             - k8s.io/apimachinery/pkg/util/intstr
             - k8s.io/apimachinery/pkg/util/json
             - k8s.io/apimachinery/pkg/util/sets

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/client/records"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -148,6 +149,9 @@ func TestApplyOfTheAdoptedVersionRollsBackWithAWorker(t *testing.T) {
 			s.mustApply(t, "dev", s.web(t, "v1", "settings-red"))
 			if last := s.awaitActive(t, target).Status.History[0]; last.Reason != v1alpha1.SwitchRollback || last.Request != v1alpha1.ByApply {
 				t.Errorf("the last switch is %+v, want a rollback by an apply", last)
+			}
+			if all := s.awaitRecorded(t, "Promote Rollback"); all[1].Switch.To != target || records.Revisions(all[0])[target] == nil {
+				t.Errorf("the record of the promotion lacks the target of the rollback %+v", all[1].Switch)
 			}
 			s.wantsServed(t, "v1", "red")
 			s.awaitField(t, "deployments", "shop-mail-active", "status.availableReplicas", int64(1))

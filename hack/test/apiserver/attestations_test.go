@@ -145,7 +145,7 @@ func TestAuthorsOfCodeCannotApprove(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.awaitActive(t, third)
-	if err := s.patch(t, "alice", fieldsOf{"metadata": fieldsOf{"annotations": fieldsOf{v1alpha1.RollbackAnnotation: nil, v1alpha1.UndoAnnotation: fourth}}}); err != nil {
+	if err := s.patch(t, "carol", fieldsOf{"metadata": fieldsOf{"annotations": fieldsOf{v1alpha1.RollbackAnnotation: nil, v1alpha1.UndoAnnotation: fourth}}}); err != nil {
 		t.Fatal(err)
 	}
 	if commits := s.awaitActive(t, fourth).Status.Active.Commits; commits["countersign.local/demoapp@sha256:"+builtDigest(3)] != strings.Repeat("3", 40) {
