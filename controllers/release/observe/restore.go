@@ -38,7 +38,7 @@ func ownStatus(rel *v1alpha1.Release) v1alpha1.ReleaseStatus {
 //
 //guard:i1
 func (o *Observer) restore(ctx context.Context, w *world.World) error {
-	if st := &w.Release.Status; st.Active != nil || st.Switch != nil {
+	if st := &w.Release.Status; st.Active != nil || st.Switch != nil || w.Colorless() && w.Left.Digest != "" {
 		return nil
 	}
 	if err := o.awaitBackup(ctx, w); err != nil {

@@ -233,7 +233,7 @@ func TestReleaseLeavesGitAndReturns(t *testing.T) {
 			!slices.ContainsFunc(pods, func(pod string) bool { return strings.HasPrefix(pod, "shop-blue-") && slices.Contains(now, pod) }) {
 			t.Errorf("the Pods are %v, want %v", now, pods)
 		}
-		if sw := s.awaitRecord(t, rel.Status.Active.Digest); sw.Reason != v1alpha1.SwitchRestore || !strings.Contains(sw.Message, "The Release returned to revision sha256:") {
+		if sw := s.awaitRecord(t, rel.Status.Active.Digest).Switch; sw.Reason != v1alpha1.SwitchRestore || !strings.Contains(sw.Message, "The Release returned to revision sha256:") {
 			t.Errorf("the AuditRecord has %+v", sw)
 		}
 	})
