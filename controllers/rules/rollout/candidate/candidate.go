@@ -6,6 +6,11 @@
 //
 //	pick -> deploy -> compute the digest -> test -> (people approve) -> grow to its full size
 //	                                         +-> halt
+//
+// The digest covers the Pod template after admission. So a candidate that starts after its approval gets its Deployment at zero
+// replicas, and runs only while the gate is open.
+//
+// A Release without Services has no colors, because two colors would both consume from a queue. Its template runs as a worker.
 package candidate
 
 import (
@@ -95,7 +100,7 @@ func Advance(invalid *effect.Wait, flow traffic.Flow, active serving.State) Stat
 	c := Follow(flow, active)
 	c.invalid = invalid != nil
 	c.pick()
-	c.nameKeys()
+
 	c.abort()
 	c.retry()
 	c.undo()
