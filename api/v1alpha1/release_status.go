@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 )
 
 // ReleaseStatus is the state of a Release that the operator observed and recorded.
@@ -133,11 +134,15 @@ type ReleaseStatus struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=64
 	OutdatedSecrets []string `json:"outdatedSecrets,omitempty"`
-	// unrecorded lists the records that the operator still has to add to the AuditRecords, each as
-	// JSON, earliest first. Promotions wait for them. Usually unset.
+	// unrecorded lists the records that the operator still has to store as AuditRecords, earliest
+	// first. Each has the format of the archive. Promotions wait for them. Usually unset.
 	// +optional
 	// +listType=atomic
-	Unrecorded []string `json:"unrecorded,omitempty"`
+	Unrecorded []runtime.RawExtension `json:"unrecorded,omitempty"`
+	// serviceUIDs has the UID of each Service of the active revision, by its name. If a Service
+	// loses its UID, the operator writes an AuditRecord. Unset without an active revision.
+	// +optional
+	ServiceUIDs map[string]string `json:"serviceUIDs,omitempty"`
 	// history lists the last five switches and recent repairs, latest first. The AuditRecords
 	// keep earlier switches, and the evidence.
 	// +optional
@@ -221,6 +226,10 @@ type Revision struct {
 	// rollback to it.
 	// +optional
 	Approvers []string `json:"approvers,omitempty"`
+	// breakGlassID identifies the use of break-glass that promoted the revision. Unset if it had
+	// all approvals.
+	// +optional
+	BreakGlassID string `json:"breakGlassID,omitempty"`
 	// services lists the Services that route to the revision.
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
@@ -377,6 +386,10 @@ type RolledBackStatus struct {
 	Revision `json:",inline"`
 	// time is when all Services selected the restored revision.
 	Time metav1.Time `json:"time"`
+	// requested is true if somebody requested the rollback. The authors of the revision then cannot
+	// undo it. Unset for an automatic rollback.
+	// +optional
+	Requested bool `json:"requested,omitempty"`
 	// undoDeadline is until when a person can undo the rollback with the annotation
 	// countersign.dev/undo. Unset if nobody can.
 	// +optional
@@ -648,7 +661,7 @@ const (
 	SwitchPromote SwitchReason = "Promote"
 	// SwitchBreakGlass: someone on call promoted the candidate with break-glass.
 	SwitchBreakGlass SwitchReason = "BreakGlass"
-	// SwitchUndo: a person undid the rollback of an approved revision.
+	// SwitchUndo: a person undid a rollback.
 	SwitchUndo SwitchReason = "Undo"
 	// SwitchRestore: a cluster administrator confirmed a revision from a backup. Its color keeps the traffic.
 	SwitchRestore SwitchReason = "Restore"
@@ -692,8 +705,12 @@ type SwitchStatus struct {
 	// the reason is BreakGlass.
 	// +optional
 	BreakGlass *BreakGlassUse `json:"breakGlass,omitempty"`
-	// askedBy is the user who requested a rollback or its undoing, or who confirmed a restore. It
-	// is "an apply" if somebody applied the previous revision. Unset if there was no such request.
+	// request is how somebody requested a rollback: Rollback, Abort or Apply. Unset for an automatic
+	// rollback, and for other switches.
+	// +optional
+	Request RollbackRequest `json:"request,omitempty"`
+	// askedBy is the user who requested a rollback or its undoing with an annotation, or who confirmed
+	// a restore. Unset without such a request, and if the webhook did not see the user.
 	// +optional
 	AskedBy string `json:"askedBy,omitempty"`
 	// startTime is when the operator recorded the decision.
@@ -832,8 +849,12 @@ type HistoryEntry struct {
 	// the reason is BreakGlass.
 	// +optional
 	BreakGlass *BreakGlassUse `json:"breakGlass,omitempty"`
-	// askedBy is the user who requested a rollback or its undoing, or who confirmed a restore. It
-	// is "an apply" if somebody applied the previous revision. Unset if there was no such request.
+	// request is how somebody requested a rollback: Rollback, Abort or Apply. Unset for an automatic
+	// rollback, and for other switches.
+	// +optional
+	Request RollbackRequest `json:"request,omitempty"`
+	// askedBy is the user who requested a rollback or its undoing with an annotation, or who confirmed
+	// a restore. Unset without such a request, and if the webhook did not see the user.
 	// +optional
 	AskedBy string `json:"askedBy,omitempty"`
 	// time is when all Services selected the color.

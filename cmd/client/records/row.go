@@ -4,7 +4,7 @@
 // Package records turns the records of a chain into the rows of a list, and counts them. It reads nothing and
 // verifies nothing:
 //
-//	for _, r := range chain { if links.Add(r) { rows = append(rows, RowOf(r)) } }
+//	for _, r := range chain { if links.Add(r) { rows = append(rows, links.Row(r)) } }
 //	for _, row := range rows { links.Complete(&row); totals.Add(row) }
 package records
 
@@ -22,7 +22,7 @@ import (
 // Row is a record in a list.
 type Row struct {
 	Record int64 `json:"record"`
-	// Time is when a switch started, or else when the operator wrote the record.
+	// Time is when the event of a Release began, or else when the operator wrote the record.
 	Time time.Time   `json:"time"`
 	Type record.Type `json:"type"`
 	// Event is the reason of a switch, the kind of a control record, or else the type.
@@ -33,37 +33,48 @@ type Row struct {
 	Epoch     int64  `json:"epoch,omitempty"`
 	From      string `json:"from,omitempty"`
 	To        string `json:"to,omitempty"`
+	// Object is the name of the Secret that rotated, or of the Service that was lost.
+	Object string `json:"object,omitempty"`
 	// Canceled is true if the switch moved no traffic.
 	Canceled  bool     `json:"canceled,omitempty"`
 	Images    []string `json:"images,omitempty"`
 	Authors   []string `json:"authors,omitempty"`
 	Approvers []string `json:"approvers,omitempty"`
-	Tickets   []string `json:"tickets,omitempty"`
+	// UnknownAuthor completes "It is unknown who changed", or is empty. Tests are the checks before the switch, each with its result.
+	UnknownAuthor string   `json:"unknownAuthor,omitempty"`
+	Tests         []string `json:"tests,omitempty"`
+	// Approval is the number of the record that promoted the target of a rollback or an undo. It is 0 if the archive lacks it.
+	Approval int64    `json:"approval,omitempty"`
+	Tickets  []string `json:"tickets,omitempty"`
 	// Unattested is true for a promotion that lacks an attestation. Then Authors can lack people who wrote the code.
 	Unattested bool `json:"unattested,omitempty"`
 	// WaitSeconds is the time from the opening of the vote to the last approval. It is nil without approvals.
 	WaitSeconds *int64 `json:"waitSeconds,omitempty"`
-	// By is the user who requested a switch, used break-glass or reviewed it.
-	By      string `json:"by,omitempty"`
-	Message string `json:"message,omitempty"`
+	// By has the accounts that caused the event. UnknownPerson is true if a program acted, or nobody saw the write.
+	By            string `json:"by,omitempty"`
+	UnknownPerson bool   `json:"unknownPerson,omitempty"`
+	Message       string `json:"message,omitempty"`
 	// BreakGlassID identifies the use of break-glass that the record is about.
 	BreakGlassID string `json:"breakGlassID,omitempty"`
-	// Emergency is true if break-glass started a switch or steps. The next three fields describe its review.
+	// Emergency is true if break-glass started a switch, Pods or steps, or promoted the revision of an undo. The next three fields describe its review.
 	Emergency  bool      `json:"emergency,omitempty"`
 	DueTime    time.Time `json:"dueTime,omitzero"`
 	Reviewer   string    `json:"reviewer,omitempty"`
 	ReviewTime time.Time `json:"reviewTime,omitzero"`
+	// Undo is true for the start and the switch of an undo. Its person is not the user of the break-glass, and may also be the reviewer.
+	Undo bool `json:"undo,omitempty"`
 	// Keys are the IDs of the keys that the record announces.
 	Keys []string `json:"keys,omitempty"`
-	// Changes are the differences from the previous record of a policy. Policies.Compare sets them.
+	// Changes are the differences from the previous record of a policy. In a sample, a switch has those between its revisions.
 	Changes []string `json:"changes,omitempty"`
 	// Problem says why the record failed the verification.
 	Problem string `json:"problem,omitempty"`
 }
 
-// RowOf returns the row of a record. Links.Complete adds the facts from later records.
+// RowOf returns the row of a record. Links adds the facts from other records.
 func RowOf(r *record.Record) Row {
 	row := Row{Record: r.Number, Time: r.Time, Type: r.Type, Event: string(r.Type), Namespace: r.Release.Namespace, Name: r.Release.Name, UID: r.Release.UID}
+	row.By, row.UnknownPerson = strings.Join(r.By, ", "), r.UnknownPerson
 	switch row.BreakGlassID = r.BreakGlassID; {
 	case r.Switch != nil:
 		row.describeSwitch(r.Switch)
@@ -71,6 +82,11 @@ func RowOf(r *record.Record) Row {
 		row.By = r.Review.User
 	case r.Deletion != nil:
 		row.From = r.Deletion.Digest
+	case r.Details != nil:
+		row.Time, row.To, row.Object = r.Details.Time, r.Details.Digest, r.Details.Name
+		if r.Details.Overflow {
+			row.Message = "Too many records waited for the API server, so this one stands for all further events of its type"
+		}
 	case r.Control != nil:
 		row.Event, row.Message, row.Keys = string(r.Control.Kind), describeControl(r.Control), ids(r.Control.Keys)
 	case r.Inventory != nil:
@@ -81,19 +97,23 @@ func RowOf(r *record.Record) Row {
 }
 
 func (row *Row) describeSwitch(s *record.Switch) {
-	if row.Type == record.TypeSwitch {
-		row.Event = string(s.Reason)
+	if row.Event = string(s.Reason); row.Type == record.TypeStart {
+		row.Event = "Start"
 	}
 	if !s.StartTime.IsZero() {
 		row.Time = s.StartTime
 	}
 	row.Epoch, row.From, row.To, row.Canceled, row.Images = s.Epoch, s.From, s.To, s.Canceled, s.Images
-	row.By, row.Message, row.Emergency = s.AskedBy, s.Message, s.Reason == v1alpha1.SwitchBreakGlass
+	row.Message, row.Emergency = s.Message, s.Reason == v1alpha1.SwitchBreakGlass || row.BreakGlassID != ""
+	row.Undo = s.Reason == v1alpha1.SwitchUndo
 	e := s.Evidence
 	if e == nil {
 		return
 	}
-	row.Authors = e.Authors
+	row.Authors, row.UnknownAuthor = e.Authors, e.UnknownAuthor
+	for _, check := range e.Checks {
+		row.Tests = append(row.Tests, check.Name+" "+strings.ToLower(check.State))
+	}
 	row.Unattested = slices.ContainsFunc(e.Provenance, func(p v1alpha1.Provenance) bool { return p.Problem != "" }) ||
 		!slices.ContainsFunc(e.Provenance, func(p v1alpha1.Provenance) bool { return !p.Vendor })
 	var last time.Time
@@ -146,6 +166,17 @@ func ids(keys []receipt.Key) (all []string) {
 		all = append(all, k.ID)
 	}
 	return all
+}
+
+// Actor says who caused the event. It is empty if the operator acted by itself.
+func (row Row) Actor() string {
+	switch {
+	case !row.UnknownPerson:
+		return row.By
+	case row.By == "":
+		return "an unknown person"
+	}
+	return "an unknown person through " + row.By
 }
 
 // Review describes the review of an emergency. It is empty for other rows, and for a switch that moved no traffic.

@@ -2762,6 +2762,13 @@ spec:
                   scale subresource.
                 maxLength: 256
                 type: string
+              serviceUIDs:
+                additionalProperties:
+                  type: string
+                description: |-
+                  serviceUIDs has the UID of each Service of the active revision, by its name. If a Service
+                  loses its UID, the operator writes an AuditRecord. Unset without an active revision.
+                type: object
               steps:
                 description: steps lists the steps that the operator started for the
                   latest revision that ran any.
@@ -2927,10 +2934,11 @@ spec:
                 type: string
               unrecorded:
                 description: |-
-                  unrecorded lists the records that the operator still has to add to the AuditRecords, each as
-                  JSON, earliest first. Promotions wait for them. Usually unset.
+                  unrecorded lists the records that the operator still has to store as AuditRecords, earliest
+                  first. Each has the format of the archive. Promotions wait for them. Usually unset.
                 items:
-                  type: string
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
                 type: array
                 x-kubernetes-list-type: atomic
               url:

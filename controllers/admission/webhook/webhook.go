@@ -1,8 +1,8 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package webhook has the admission webhooks for Releases and ApprovalPolicies. For example, when
-// somebody runs
+// Package webhook has the admission webhooks for Releases, for ApprovalPolicies and for the objects around them.
+// For example, when somebody runs
 //
 //	kubectl annotate release shop approvals.countersign.dev/alice="sha256:..."
 //
@@ -102,7 +102,7 @@ func Register(mgr manager.Manager, w Webhook) error {
 	mgr.GetWebhookServer().Register(OtherWorkloadsPath, newLimiter(2, 1).limit(&admission.Webhook{Handler: admission.HandlerFunc(w.warnOfOthers)}))
 	releases := newLimiter(maxSmallRequests, maxLargeRequests)
 	mgr.GetWebhookServer().Register(Path, releases.limit(&admission.Webhook{Handler: &w}))
-	mgr.GetWebhookServer().Register(PolicyPath, releases.limit(&admission.Webhook{Handler: &PolicyWebhook{Reader: w.Reader, Now: w.Now}}))
+	mgr.GetWebhookServer().Register(PolicyPath, releases.limit(&admission.Webhook{Handler: &PolicyWebhook{Reader: w.Reader, Now: w.Now, Signer: w.Signer, Logins: w.Logins, Cluster: w.Cluster}}))
 	return nil
 }
 

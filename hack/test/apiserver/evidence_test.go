@@ -5,40 +5,49 @@ package apiserver
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/client/records"
 	audited "github.com/countersign/countersign/controllers/rules/record"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 )
+
+// auditRecords returns the records with a label, and the first word of each summary.
+func (s *shop) auditRecords(t *testing.T, selector string) (all []*audited.Record, words []string, err error) {
+	list, err := s.admin.resource("auditrecords", "").List(within(t), metav1.ListOptions{LabelSelector: selector})
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, item := range list.Items {
+		var stored v1alpha1.AuditRecord
+		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(item.Object, &stored); err != nil {
+			return nil, nil, err
+		}
+		line, _ := audited.Unpack(stored.Data)
+		r, err := audited.Parse(line)
+		if err != nil {
+			return nil, nil, err
+		}
+		all, words = append(all, r), append(words, strings.Fields(stored.Summary)[0])
+	}
+	return all, words, nil
+}
 
 // awaitRecorded waits until the records of the shop have these summaries, and returns them.
 func (s *shop) awaitRecorded(t *testing.T, want string) (all []*audited.Record) {
 	t.Helper()
 	eventually(t, "the records are "+want, func() string {
-		list, err := s.admin.resource("auditrecords", "").List(within(t), metav1.ListOptions{LabelSelector: v1alpha1.RecordNamespaceLabel + "=" + s.namespace})
-		if err != nil {
-			return err.Error()
-		}
 		var got []string
-		all = nil
-		for _, item := range list.Items {
-			var stored v1alpha1.AuditRecord
-			if err := runtime.DefaultUnstructuredConverter.FromUnstructured(item.Object, &stored); err != nil {
-				return err.Error()
-			}
-			line, _ := audited.Unpack(stored.Data)
-			r, err := audited.Parse(line)
-			if err != nil {
-				return err.Error()
-			}
-			all, got = append(all, r), append(got, strings.Fields(stored.Summary)[0])
-		}
-		if strings.Join(got, " ") != want {
-			return fmt.Sprint(got)
+		var err error
+		if all, got, err = s.auditRecords(t, v1alpha1.RecordNamespaceLabel+"="+s.namespace); strings.Join(got, " ") != want {
+			return fmt.Sprint(got, err)
 		}
 		return ""
 	})
@@ -98,7 +107,201 @@ func TestRefusedRecordsDelayOnlyPromotions(t *testing.T) {
 		}
 		at = to
 	}
-	if e := all[3].Switch.Evidence; all[2].Switch.AskedBy != email("bob") || len(e.Seats) != 2 || fmt.Sprint(e.Authors) != "["+email("dev")+"]" {
+	if e := all[3].Switch.Evidence; !slices.Equal(all[2].By, []string{email("bob")}) || all[2].UnknownPerson || len(e.Seats) != 2 || fmt.Sprint(e.Authors) != "["+email("dev")+"]" {
 		t.Errorf("the rollback is %+v, and the evidence of the promotion %+v", all[2].Switch, e)
+	}
+}
+
+// I22: Under a policy that starts nothing before its approval, break-glass runs code that may never reach a switch.
+func TestBreakGlassStartsNoPodWithoutItsRecord(t *testing.T) {
+	together(t)
+	s := onCallShop(t)
+	s.requires(t, fieldsOf{"approvalBeforeStart": true}, s.manifest(t, "v1"), "add the digest, as in NAME@sha256:")
+	s.mustApply(t, "dev", s.manifest(t, "v1"+someDigest, set("spec.template.spec.nodeSelector", fieldsOf{"example.com/none": "yes"})))
+	digest := s.await(t, "it asks for votes", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseAwaitingApproval }).Status.Candidate.Digest
+	binding := s.refuseRecords(t)
+	if err := s.breakGlass(t, "erin", digest+";INC-1;checkout is down"); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitNoStart(t, "blue")
+
+	s.delete(t, binding)
+	s.await(t, "the Pods start", func(*v1alpha1.Release) bool { return s.replicasOf(t, "blue") > 0 })
+	r := s.awaitRecorded(t, "Start")[0]
+	e := r.Switch.Evidence
+	if g := e.BreakGlass; g.User != email("erin") || g.Ticket != "INC-1" || g.Reason != "checkout is down" || audited.Hash([]byte(e.Content)) != digest ||
+		r.BreakGlassID != s.release(t).Status.Reviews[0].ID {
+		t.Errorf("the record is %+v, with %+v", r, g)
+	}
+}
+
+func (s *shop) replicasOf(t *testing.T, color string) int64 {
+	t.Helper()
+	d, err := s.admin.resource("deployments", s.namespace).Get(within(t), "shop-"+color, metav1.GetOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	n, _, _ := unstructured.NestedInt64(d.Object, "spec", "replicas")
+	return n
+}
+
+func (s *shop) awaitNoReplicas(t *testing.T, color string) {
+	t.Helper()
+	s.await(t, color+" has no replicas", func(*v1alpha1.Release) bool { return s.replicasOf(t, color) == 0 })
+}
+
+// awaitNoStart waits until the operator has tried to store the record of a start, and checks that the color has no Pods.
+func (s *shop) awaitNoStart(t *testing.T, color string) {
+	t.Helper()
+	s.await(t, "it waits for the record", func(r *v1alpha1.Release) bool {
+		return strings.Contains(r.Status.WaitingFor, "the audit record of its start")
+	})
+	if n := s.replicasOf(t, color); n != 0 {
+		t.Fatalf("%s has %d replicas without a record", color, n)
+	}
+}
+
+// I22: The policy lets candidates start without votes, and an undo still starts its Pods behind a record.
+func TestUndoStartsNoPodWithoutItsRecord(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	first := s.promote(t, "v1").Status.Active.Digest
+	s.awaitStable(t)
+	second := s.promote(t, "v2", set("spec.abortScaleDownDelaySeconds", int64(0))).Status.Active.Digest
+	if err := s.annotate(t, "bob", v1alpha1.RollbackAnnotation, second); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitActive(t, first)
+	s.awaitRecorded(t, "Promote Promote Rollback")
+	s.awaitNoReplicas(t, "green")
+	binding := s.refuseRecords(t)
+	if err := s.annotate(t, "alice", v1alpha1.UndoAnnotation, second); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitNoStart(t, "green")
+	s.delete(t, binding)
+	s.awaitActive(t, second)
+	if r := s.awaitRecorded(t, "Promote Promote Rollback Start Undo")[3]; r.Switch.Reason != v1alpha1.SwitchUndo || r.Switch.To != second || !slices.Equal(r.By, []string{email("alice")}) {
+		t.Errorf("the record of the start is %+v, with %+v", r, r.Switch)
+	}
+}
+
+// A namespace administrator can create an account with any name, and act through it.
+func TestRollbackByAProgramNamesNoPerson(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	first := s.promote(t, "v1").Status.Active.Digest
+	s.awaitStable(t)
+	s.promote(t, "v2")
+	s.mustApply(t, "bot", s.manifest(t, "v1"))
+	if h := s.awaitActive(t, first).Status.History[0]; h.Request != v1alpha1.ByApply || h.AskedBy != "" {
+		t.Errorf("the history has %+v", h)
+	}
+	if r := s.awaitRecorded(t, "Promote Promote Rollback")[2]; !r.UnknownPerson || !slices.Contains(r.By, s.people["bot"].name) {
+		t.Errorf("the record is %+v", r)
+	}
+}
+
+// I22: A rotation and a veto take effect while the API server refuses records. Their repeats add no record.
+func TestRotationsAndVetoesAreRecordedAfterwards(t *testing.T) {
+	together(t)
+	s := openRotatingShop(t)
+	s.trust(t, v1alpha1.RotateSecrets)
+	first := s.promoteUntilStable(t, s.configuredManifest(t, "v1"))
+	binding, began := s.refuseRecords(t), time.Now()
+	for _, token := range []string{"2", "3"} {
+		s.writeKey(t, "bot", "token", token)
+		s.awaitSecret(t, "blue", "token="+token+" url=good")
+	}
+	want := "Promote Rotation Veto"
+	if waiting := len(s.release(t).Status.Unrecorded); waiting == 2 && began.UTC().Hour() != time.Now().UTC().Hour() {
+		want = "Promote Rotation Rotation Veto"
+	}
+	s.mustApply(t, "dev", s.configuredManifest(t, "v2"))
+	second := s.awaitTested(t)
+	for _, vote := range []string{v1alpha1.RejectPrefix + second, "", v1alpha1.RejectPrefix + second} {
+		s.mustVote(t, "bob", vote)
+		s.await(t, "the status follows the vote", func(r *v1alpha1.Release) bool { return (r.Status.Candidate.VetoTime != nil) == (vote != "") })
+	}
+
+	s.delete(t, binding)
+	s.await(t, "no record waits", func(r *v1alpha1.Release) bool { return len(r.Status.Unrecorded) == 0 })
+	all := s.awaitRecorded(t, want)
+	if r := all[1]; r.Details.Name != "password" || r.Details.Digest != first || !slices.Equal(r.By, []string{s.people["bot"].name}) || !r.UnknownPerson {
+		t.Errorf("the record of the rotation is %+v, with %+v", r, r.Details)
+	}
+	if r := all[len(all)-1]; r.Details.Digest != second || !slices.Equal(r.By, []string{email("bob")}) || r.UnknownPerson {
+		t.Errorf("the record of the veto is %+v, with %+v", r, r.Details)
+	}
+}
+
+func TestLostServiceIsRecorded(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	active := s.promote(t, "v1").Status.Active.Digest
+	if err := s.admin.resource("services", s.namespace).Delete(within(t), "shop", metav1.DeleteOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	if r := s.awaitRecorded(t, "Promote ServiceLoss")[1]; r.Details.Name != "shop" || r.Details.Digest != active || !r.UnknownPerson {
+		t.Errorf("the record is %+v, with %+v", r, r.Details)
+	}
+}
+
+// Security rolls back a revision that only break-glass promoted. Its author must not give it the traffic again.
+func TestUndoOfAnEmergency(t *testing.T) {
+	together(t)
+	s := onCallShop(t)
+	first := s.promote(t, "v1").Status.Active.Digest
+	s.awaitStable(t)
+	s.mustApply(t, "dev", s.manifest(t, "v2", set("spec.abortScaleDownDelaySeconds", int64(0))))
+	second := s.awaitTested(t)
+	if err := s.breakGlass(t, "erin", second+";INC-2;checkout is down"); err != nil {
+		t.Fatal(err)
+	}
+	id := s.awaitActive(t, second).Status.Reviews[0].ID
+	if err := s.annotate(t, "bob", v1alpha1.RollbackAnnotation, second); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitActive(t, first)
+	s.awaitNoReplicas(t, "green")
+	refused(t, "the author", s.annotate(t, "dev", v1alpha1.UndoAnnotation, second), "only break-glass promoted it", "a person who is not an author")
+	if err := s.annotate(t, "erin", v1alpha1.UndoAnnotation, second); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitActive(t, second)
+	all := s.awaitRecorded(t, "Promote BreakGlass Rollback Start Undo")
+	if row := records.RowOf(all[4]); row.Event != "Undo" || !row.Emergency || row.BreakGlassID != id || row.By != email("erin") {
+		t.Errorf("the last row is %+v", row)
+	}
+}
+
+func TestRecordOfAPolicyNamesWhoChangedIt(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	s.install(t, []*unstructured.Unstructured{object(t, "apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRole\nmetadata: {name: owner-of-"+s.namespace+"}\n"+
+		"rules: [{apiGroups: [countersign.dev], resources: [approvalpolicies], resourceNames: ["+s.namespace+"], verbs: [patch]}]"),
+		object(t, "apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRoleBinding\nmetadata: {name: owner-of-"+s.namespace+"}\n"+
+			"roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: owner-of-"+s.namespace+"}\n"+
+			"subjects: [{kind: User, name: "+email("dana")+"}, {kind: ServiceAccount, name: bot, namespace: "+s.namespace+"}]")})
+	for who, user := range map[string]string{"dana": email("dana"), "bot": s.people["bot"].name} {
+		patch := fmt.Appendf(nil, `{"spec":{"changeFreeze":{"reason":%q}}}`, who)
+		eventually(t, who+" changes the policy", func() string {
+			if _, err := s.people[who].resource("approvalpolicies", "").Patch(within(t), s.namespace, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
+				return err.Error()
+			}
+			return ""
+		})
+		eventually(t, "the record names "+who, func() string {
+			all, _, err := s.auditRecords(t, v1alpha1.RecordTypeLabel+"="+string(audited.TypeControl))
+			for _, r := range all {
+				if c := r.Control; c.Name == s.namespace && c.Policy != nil && c.Policy.ChangeFreeze != nil && c.Policy.ChangeFreeze.Reason == who {
+					if !slices.Equal(r.By, []string{user}) || r.UnknownPerson != (who == "bot") {
+						t.Errorf("the record is %+v", r)
+					}
+					return ""
+				}
+			}
+			return fmt.Sprint("there is no record: ", err)
+		})
 	}
 }

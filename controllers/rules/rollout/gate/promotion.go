@@ -60,7 +60,7 @@ func (g *Ruling) promotion() *effect.Move {
 	m := &effect.Move{Reason: reason, NewPods: true, BreakGlass: g.BreakGlass, To: to}
 	if back := g.candidate.RolledBack; reason == v1alpha1.SwitchUndo {
 		m.AskedBy, m.Message = back.AskedBy, back.AskedBy+" undid the rollback"
-		m.To.Approvers, m.To.Commits = back.Approvers, back.Commits
+		m.To.Approvers, m.To.Commits, m.To.BreakGlassID = back.Approvers, back.Commits, back.BreakGlassID
 		m.To.Restart = back.Restart.DeepCopy() // or its last request would count again
 	}
 	return m

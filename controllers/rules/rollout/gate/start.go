@@ -14,8 +14,8 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
 )
 
-// Closed reports whether the candidate starts after its approval, and must not run now. A gate that is only
-// not verified ends no Pods, because each new leader begins that way.
+// Closed reports whether the candidate starts after its approval, and must not run now. It ignores the
+// self-test, because a new leader has not run it yet. Otherwise, each restart would stop approved Pods.
 //
 //guard:i21
 func Closed(flow traffic.Flow, active serving.State, cand candidate.State) bool {
@@ -32,7 +32,7 @@ func Closed(flow traffic.Flow, active serving.State, cand candidate.State) bool 
 //guard:i21
 func (g *Ruling) MayStart() bool {
 	return g.candidate.Workable() && g.prepared() && g.Copied(g.candidate.Status.Config) && g.Stored(g.candidate.Status.Digest) != nil &&
-		g.Method() != "" && g.Gate.Intact &&
+		g.Method() != "" && g.Gate.Intact && !g.Audit.StartFailed &&
 		!(g.candidate.Held() && g.candidate.OwnSteps() == nil && g.awaitsRecords())
 }
 
@@ -58,7 +58,7 @@ func (g *Ruling) Verification() effect.VerifyGate {
 //
 //guard:i21
 func (g *Ruling) Permit() *effect.VerifyGate {
-	if !g.StartsAfterApproval() || !g.MayStart() || !g.candidate.StepsDone() {
+	if !g.candidate.StartsBehindGate() || !g.MayStart() || !g.candidate.StepsDone() {
 		return nil
 	}
 	return new(g.Verification())

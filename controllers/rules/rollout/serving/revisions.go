@@ -64,9 +64,9 @@ func (s *State) restoreOnRequest() {
 	case by == "":
 	case content == nil:
 		s.cannotRollBack(by, active.Replaced, "somebody deleted or changed ControllerRevision "+revision.ObjectName(s.Release.Name, to.Digest)).
-			Advise("To withdraw the request: %s", s.withdrawal(by))
+			Advise("To withdraw the request: %s", s.withdrawal())
 	case w.Foreign:
-		s.cannotRollBack(by, active.Replaced, "Deployment "+w.Name+" does not belong to this Release").Advise("To withdraw the request: %s", s.withdrawal(by))
+		s.cannotRollBack(by, active.Replaced, "Deployment "+w.Name+" does not belong to this Release").Advise("To withdraw the request: %s", s.withdrawal())
 	default:
 		s.Restoring = true
 		s.restore(to, content, by)
@@ -79,8 +79,8 @@ func (s *State) cannotRollBack(by, digest, because string) *effect.Wait {
 }
 
 // withdrawal says how to withdraw the request for a rollback.
-func (s *State) withdrawal(by string) string {
-	if by == v1alpha1.AskedByApply {
+func (s *State) withdrawal() string {
+	if s.applied {
 		return "apply another revision"
 	}
 	return s.AnnotateCommand(v1alpha1.RollbackAnnotation + "-")
@@ -101,12 +101,12 @@ func (s *State) restore(to v1alpha1.Revision, content *revision.Revision, by str
 		return
 	case !s.restoreConfig(to.Config):
 		s.cannotRollBack(by, s.Active.Replaced, "a copy of a ConfigMap or Secret is gone, and the original has changed").
-			Advise("Restore the original, or withdraw the request: %s", s.withdrawal(by))
+			Advise("Restore the original, or withdraw the request: %s", s.withdrawal())
 		return
 	case !s.Copied(to.Config):
 		return
 	case w.None:
-		s.startRollback(to, s.whyRequested(by), by)
+		s.rollBackOnRequest(to)
 		return
 	case written && own.LostDigest != "" && !s.Passed(own.Time.Add(rewriteDelay)):
 		s.WakeBy(own.Time.Add(rewriteDelay))
@@ -133,7 +133,7 @@ func (s *State) restore(to v1alpha1.Revision, content *revision.Revision, by str
 		}
 		return
 	}
-	s.startRollback(to, s.whyRequested(by), by)
+	s.rollBackOnRequest(to)
 	s.Move.NewPods = true
 }
 

@@ -18,6 +18,7 @@ import (
 //
 //guard:i1
 func (t *Flow) recordBreakGlass(sw *v1alpha1.SwitchStatus, g *approval.BreakGlassRequest) {
+	sw.To.BreakGlassID = g.ID
 	sw.BreakGlass = &v1alpha1.BreakGlassUse{ID: g.ID, By: g.User, Ticket: text.Clip(g.Ticket, 64), Reason: text.Clip(g.Reason, 512)}
 	sw.Message = text.Clip(fmt.Sprintf("Break-glass by %s (%q): %q", g.User, g.Ticket, g.Reason), 1024)
 	pending := t.pendingReview(sw.To.Digest, sw.To.Authors, g)
@@ -68,8 +69,8 @@ func withContributors(authors []string, contributors []v1alpha1.Contributor) []s
 	return authors
 }
 
-// RecordStart requires a review if break-glass starts code of the candidate in one of these actions. So an abort
-// before the switch avoids no review.
+// RecordStart requires a review if break-glass starts code of the candidate in one of these actions. The review
+// is required even if somebody aborts the candidate before the switch.
 //
 //guard:i21
 func RecordStart(t Flow, c *v1alpha1.CandidateStatus, actions ...[]effect.Action) Flow {

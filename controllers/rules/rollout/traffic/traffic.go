@@ -164,7 +164,7 @@ func (t *Flow) begin(m effect.Move) {
 	}
 	t.epoch = t.nextEpoch()
 	sw := &v1alpha1.SwitchStatus{
-		Epoch: t.epoch, Reason: m.Reason, To: *m.To.DeepCopy(), Message: text.Clip(m.Message, 1024), AskedBy: m.AskedBy, StartTime: *t.MicroTime(),
+		Epoch: t.epoch, Reason: m.Reason, To: *m.To.DeepCopy(), Message: text.Clip(m.Message, 1024), Request: m.Request, AskedBy: m.AskedBy, StartTime: *t.MicroTime(),
 		OverlapSeconds: t.overlap(m),
 	}
 	if t.active != nil {
@@ -274,7 +274,7 @@ func (t *Flow) movedAway(sw *v1alpha1.SwitchStatus) *world.Service {
 //
 //guard:i22
 func (t *Flow) progress(sw *v1alpha1.SwitchStatus) (all, some bool) {
-	all, some = true, t.Colorless() && t.Audit.Unrecorded != sw.Epoch // without Services, the record is the whole switch
+	all, some = true, t.withoutServices(sw) && t.Audit.Unrecorded != sw.Epoch // without Services, the record is the whole switch
 	for i := range t.Services {
 		if svc := &t.Services[i]; t.moves(sw, svc) {
 			all = all && arrived(svc, sw)
@@ -282,6 +282,12 @@ func (t *Flow) progress(sw *v1alpha1.SwitchStatus) (all, some bool) {
 		}
 	}
 	return all, some
+}
+
+// withoutServices reports whether a switch has no Service to wait for. That also holds for a rollback after somebody has
+// replaced each Service of the active revision with one that has other ports.
+func (t *Flow) withoutServices(sw *v1alpha1.SwitchStatus) bool {
+	return t.Colorless() || sw.Reason == v1alpha1.SwitchRollback && len(sw.To.Services) == 0
 }
 
 // HasMoved reports whether some Services already select the target of the switch in progress.
@@ -441,7 +447,7 @@ func (t *Flow) forwardsUntil() time.Time {
 // or, during an overlap, to either color.
 // It is false if all Services are missing.
 func (t *Flow) endpointsFollow(sw *v1alpha1.SwitchStatus) bool {
-	followed := t.Colorless()
+	followed := t.withoutServices(sw)
 	for i := range t.Services {
 		svc := &t.Services[i]
 		if !t.moves(sw, svc) {
@@ -499,7 +505,7 @@ func (t *Flow) remember(sw *v1alpha1.SwitchStatus) {
 	}
 	entry := v1alpha1.HistoryEntry{
 		Epoch: sw.Epoch, Reason: sw.Reason, Color: sw.To.Color, Digest: sw.To.Digest,
-		BreakGlass: sw.BreakGlass.DeepCopy(), AskedBy: sw.AskedBy, Time: t.Time(),
+		BreakGlass: sw.BreakGlass.DeepCopy(), Request: sw.Request, AskedBy: sw.AskedBy, Time: t.Time(),
 	}
 	if r := t.Content(&sw.To); r != nil && len(r.Workloads) > 0 {
 		if containers := r.Render(&r.Workloads[0]).Pod().Spec.Containers; len(containers) > 0 {
