@@ -26,8 +26,8 @@ type ConfigMaps map[string]*corev1.ConfigMap
 
 // Diff says what revision b changes. a is nil for the first promotion. ConfigMaps that are not in data show only their hash.
 //
-// It compares the JSON of the two revisions, so a new field appears without any code here. What ran before an
-// adoption appears in full, because the approval makes it the rollback target. Revision b is then compared with it.
+// It compares the JSON of the two revisions, so a new field appears without any code here. It shows all fields
+// of an adopted revision, because the approval makes that revision the rollback target. It also compares b with the adopted revision.
 //
 //guard:i1
 func Diff(a, b *Revision, data ConfigMaps) (all []Section) {
