@@ -1637,6 +1637,11 @@ spec:
                     items:
                       type: string
                     type: array
+                  breakGlassID:
+                    description: |-
+                      breakGlassID identifies the use of break-glass that promoted the revision. Unset if it had
+                      all approvals.
+                    type: string
                   color:
                     description: color is the color that runs the revision.
                     type: string
@@ -2202,8 +2207,8 @@ spec:
                       type: array
                     askedBy:
                       description: |-
-                        askedBy is the user who requested a rollback or its undoing, or who confirmed a restore. It
-                        is "an apply" if somebody applied the previous revision. Unset if there was no such request.
+                        askedBy is the user who requested a rollback or its undoing with an annotation, or who confirmed
+                        a restore. Unset without such a request, and if the webhook did not see the user.
                       type: string
                     breakGlass:
                       description: |-
@@ -2255,6 +2260,11 @@ spec:
                     reason:
                       description: 'reason is why traffic moved: Promote, BreakGlass,
                         Undo, Restore, Rollback or Repair.'
+                      type: string
+                    request:
+                      description: |-
+                        request is how somebody requested a rollback: Rollback, Abort or Apply. Unset for an automatic
+                        rollback, and for other switches.
                       type: string
                     time:
                       description: time is when all Services selected the color.
@@ -2367,6 +2377,11 @@ spec:
                     items:
                       type: string
                     type: array
+                  breakGlassID:
+                    description: |-
+                      breakGlassID identifies the use of break-glass that promoted the revision. Unset if it had
+                      all approvals.
+                    type: string
                   color:
                     description: color is the color that runs the revision.
                     type: string
@@ -2622,6 +2637,11 @@ spec:
                     items:
                       type: string
                     type: array
+                  breakGlassID:
+                    description: |-
+                      breakGlassID identifies the use of break-glass that promoted the revision. Unset if it had
+                      all approvals.
+                    type: string
                   color:
                     description: color is the color that runs the revision.
                     type: string
@@ -2688,6 +2708,11 @@ spec:
                       replacedPorts lists the ports that Services had before the switch to the revision
                       changed them. A rollback restores them.
                     x-kubernetes-preserve-unknown-fields: true
+                  requested:
+                    description: |-
+                      requested is true if somebody requested the rollback. The authors of the revision then cannot
+                      undo it. Unset for an automatic rollback.
+                    type: boolean
                   restart:
                     description: restart is the last request to restart the Pods.
                       Unset if there was none.
@@ -2839,8 +2864,8 @@ spec:
                 properties:
                   askedBy:
                     description: |-
-                      askedBy is the user who requested a rollback or its undoing, or who confirmed a restore. It
-                      is "an apply" if somebody applied the previous revision. Unset if there was no such request.
+                      askedBy is the user who requested a rollback or its undoing with an annotation, or who confirmed
+                      a restore. Unset without such a request, and if the webhook did not see the user.
                     type: string
                   breakGlass:
                     description: |-
@@ -2910,6 +2935,11 @@ spec:
                   reason:
                     description: 'reason is why traffic moves: Promote, BreakGlass,
                       Undo, Restore, Rollback, Repair or EndOverlap.'
+                    type: string
+                  request:
+                    description: |-
+                      request is how somebody requested a rollback: Rollback, Abort or Apply. Unset for an automatic
+                      rollback, and for other switches.
                     type: string
                   settleTime:
                     description: |-
