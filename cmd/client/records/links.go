@@ -20,8 +20,8 @@ import (
 // window is how many events of a Release Links remembers. The operator repeats only its latest ones.
 const window = 32
 
-// Links connects the records of one event: a switch with its cancellation, a use of break-glass with its review, a rollback with the
-// approval of its target, and a record with its repetition after a crash. It keeps no content of revisions. The zero value is ready.
+// Links connects the records of one event. These are a switch and its cancellation, a use of break-glass and its review, or a rollback
+// and the approval of its target. It also finds repetitions after a crash. It keeps no content of revisions. The zero value is ready.
 type Links struct {
 	recent    map[string][][16]byte // by UID
 	canceled  map[switchID]bool

@@ -13,8 +13,8 @@
 // for the one that routes a Service. Without the index, the API server would have to evaluate a
 // policy once for each Release.
 //
-// From its first promotion on, the Services of a Release are also in the list promoted. Whoever creates a Service with
-// such a name, it gets no selector from them: the webhook removes it, and policy no-foreign-endpoints refuses it. The
+// From its first promotion on, the Services of a Release are also in the list promoted. If somebody creates such a Service
+// again, the webhook removes its selector. Without the webhook, policy no-foreign-endpoints refuses the Service. The
 // operator then routes the Service, if it has the approved ports. The index does not have the active color, because that
 // would cost a write for each switch, and an outdated color could be that of the next candidate.
 //

@@ -9,7 +9,7 @@
 //	                                               Hash               Digest
 //
 // A revision has two identities. Hash identifies what people wrote, so the operator can tell at once whether an
-// apply is new, is active, or goes back one step. Digest is what people vote on. It also covers what only becomes
+// apply is new, is active, or is a rollback. Digest is what people vote on. It also covers what only becomes
 // known later: the number of the candidate, the images behind the tags, and the Pod template after admission.
 //
 // The digest covers the UID of the Release and the number, so a vote is valid for one candidate only. It does not cover

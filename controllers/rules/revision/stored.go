@@ -14,7 +14,6 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/gowebpki/jcs"
-	"k8s.io/utils/ptr"
 )
 
 // Stored is a revision with its canonical JSON, and the digest of that text.
@@ -83,7 +82,7 @@ func (s *Stored) Status() v1alpha1.Revision {
 	st := v1alpha1.Revision{
 		Digest: s.Digest, RevisionHash: s.Hash(), RevisionNumber: s.Number, SpecHash: s.SpecHash, Sources: s.Sources, Config: s.Config, Images: s.Images,
 		Irreversible: spec.Irreversible, ObservationSeconds: spec.ObservationSeconds, OverlapSeconds: spec.OverlapSeconds,
-		ScaleDownDelaySeconds: ptr.Deref(spec.ScaleDownDelaySeconds, 3600), ReadinessGraceSeconds: ptr.Deref(spec.ReadinessGraceSeconds, 15),
+		ScaleDownDelaySeconds: *cmp.Or(spec.ScaleDownDelaySeconds, new(int32(3600))), ReadinessGraceSeconds: *cmp.Or(spec.ReadinessGraceSeconds, new(int32(15))),
 		MinReadySeconds: spec.MinReadySeconds, ProgressDeadlineSeconds: spec.ProgressDeadlineSeconds,
 	}
 	if spec.Checks != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 )
 
-// What runs when a Release arrives is a revision like any other. The operator stores it at once, with copies of its
+// The workloads that a new Release adopts are a revision like any other. The operator stores it at once, with copies of its
 // ConfigMaps and Secrets, so later changes of these do not reach it. The digest of the first candidate includes that
 // revision if the two differ. So it becomes the rollback target only through an approval that showed it.
 
@@ -74,7 +74,7 @@ func (s *State) noteCopy(hash string) {
 	}
 }
 
-// arrivedProblems says why the operator cannot run the revision that arrived. Nobody has validated the template of a ReplicaSet.
+// arrivedProblems says why the operator cannot run the revision that arrived. The webhook does not validate the template of a ReplicaSet.
 //
 //guard:i1
 func (s *State) arrivedProblems(unsealed error) []string {

@@ -59,7 +59,7 @@ func (w *World) RestoredColor() (color v1alpha1.Color) {
 }
 
 // Restored returns the revision that the Deployment of a backup runs, without its ConfigMaps, Secrets and Services. If the
-// backup lacks that revision, the objects say what runs. Checks and settings then have their defaults, because nobody
+// backup lacks that revision, it comes from the running objects. Checks and settings then have their defaults, because nobody
 // may have approved those of the spec.
 //
 //guard:i1

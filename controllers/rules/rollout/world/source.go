@@ -41,7 +41,7 @@ type Source struct {
 	RanHash string
 	// HasJob is true while a Job of a CronJob runs.
 	HasJob bool
-	// Unchanged is true if a CronJob ran until the operator suspended it, and nobody has changed its spec since.
+	// Unchanged is true if a CronJob ran until the operator suspended it, and its spec is still the same.
 	Unchanged bool
 }
 
