@@ -214,6 +214,9 @@ func (u *Result) keepsJob(job world.Job) bool {
 	if back := u.candidate.RolledBack; back != nil && back.Digest == job.Digest && job.TestFailed {
 		return true // its logs explain the rollback
 	}
+	if job.Suspended && !u.candidate.MayContinue() {
+		return false // nothing would start it, and the operator creates it again when the candidate continues
+	}
 	c := u.candidate.Status
 	if c == nil || c.Digest == "" || c.Digest != job.Digest || c.Halted != nil && !job.Done {
 		return false
