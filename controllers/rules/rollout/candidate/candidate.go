@@ -267,8 +267,23 @@ func Deployed(c *v1alpha1.CandidateStatus, w world.Workload) bool {
 //
 //guard:i2
 func (c *State) Workable() bool {
-	return c.MayContinue() && !c.traffic.Busy() && c.traffic.Fenced() && !c.serving.KeepsPrevious() &&
-		!c.traffic.Narrows() && !c.traffic.LateSwitch() && !c.serving.Restoring && !c.serving.Reverting && !c.traffic.Reachable(c.Status.Color)
+	return c.MayContinue() && !c.traffic.Busy() && !c.serving.KeepsPrevious() &&
+		!c.traffic.Narrows() && !c.serving.Restoring && !c.serving.Reverting && c.Occupied() == nil
+}
+
+// Occupied says why traffic can still reach the color of the candidate, or is nil.
+//
+//guard:i2
+func (c *State) Occupied() *effect.Wait {
+	switch {
+	case !c.traffic.Fenced():
+		return effect.WaitFor("the canceled switch to be invalidated")
+	case c.traffic.LateSwitch():
+		return effect.WaitFor("the endpoints of the canceled switch to drain")
+	case c.traffic.Reachable(c.Status.Color):
+		return effect.WaitFor("the traffic to leave %s", c.Status.Color)
+	}
+	return nil
 }
 
 // Reverts reports whether the candidate is the rollback target, and that rollback is not aborted.
@@ -365,13 +380,30 @@ func (c *State) stoppedSince() time.Time {
 	return time.Time{}
 }
 
+// Delay says why the operator does not deploy a workable candidate yet, or is nil.
+//
+//guard:i1
+func (c *State) Delay() *effect.Wait {
+	switch {
+	case c.Status != nil && c.Yields():
+		return effect.WaitFor("room for the active Pods of %s%s", c.serving.Active.Color, c.Cause(c.serving.Active.Color))
+	case c.Collecting():
+		return effect.WaitFor("more changes of the same apply")
+	case c.AwaitsAdoption():
+		return effect.WaitFor("Deployment %s to finish its rollout (or adopt it as it is: kubectl rollout pause deployment/%[1]s -n %s)", c.Source.Name, c.Release.Namespace)
+	case c.serving.Undetermined():
+		return effect.WaitFor("a ready Pod of Deployment %s that reports its images", c.serving.Adopted.Name)
+	}
+	return nil
+}
+
 // prepare deploys the candidate to the idle color. When all its Pods are available, the
 // preview Services select it.
 //
 //guard:i1
 func (c *State) prepare() {
 	st := c.Status
-	if !c.Workable() || c.AwaitsAdoption() || c.serving.Undetermined() || c.Collecting() || c.Yields() {
+	if !c.Workable() || c.Delay() != nil {
 		if st != nil {
 			st.ProgressTime = nil
 		}

@@ -7,18 +7,15 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 )
 
-// ImageMismatch is a container that does not run the approved image digest. The zero value stands for a Pod that
-// the operator has not seen yet.
-type ImageMismatch struct{ Pod, Container, Image string }
-
-// WrongImage returns nil if all Pods of the candidate run the approved image digests.
+// OtherImage says which Pod of the candidate does not run the approved image digests. It is nil if all do.
 //
 //guard:i1
-func (c *State) WrongImage() *ImageMismatch {
+func (c *State) OtherImage() *effect.Wait {
 	w := c.Workload(c.Status.Color)
 	pinned := w.NamedByDigest()
 	if len(pinned) == 0 {
@@ -32,12 +29,12 @@ func (c *State) WrongImage() *ImageMismatch {
 		seen++
 		for _, image := range pinned {
 			if id := pod.Images[image.Container]; !strings.HasSuffix(id, image.Digest) {
-				return &ImageMismatch{Pod: pod.Name, Container: image.Container, Image: id}
+				return effect.WaitFor("the approved image in container %s of Pod %s, which runs %q", image.Container, pod.Name, id)
 			}
 		}
 	}
 	if seen < c.Size() {
-		return &ImageMismatch{}
+		return effect.WaitFor("the image digests of the Pods")
 	}
 	return nil
 }

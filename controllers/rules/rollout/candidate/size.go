@@ -106,3 +106,8 @@ func (c *State) podsAvailable() string {
 	}
 	return fmt.Sprintf("All Pods of %s are available", c.Status.Color)
 }
+
+// Growth waits for the Pods that the candidate gets after its approval.
+func (c *State) Growth() *effect.Wait {
+	return effect.WaitFor("the candidate to scale up to %d Pods", c.FullSize())
+}

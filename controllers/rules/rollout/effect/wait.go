@@ -45,6 +45,20 @@ func NewWait(reason, problem string, args ...any) *Wait {
 	return &Wait{Reason: reason, Problem: fmt.Sprintf(problem, args...)}
 }
 
+// WaitFor is a Wait that needs no fix. Its problem completes the words "waiting for", and no stage reports it: the function
+// that holds the Release back returns it.
+func WaitFor(what string, args ...any) *Wait {
+	return NewWait(v1alpha1.ReasonProgressing, what, args...)
+}
+
+// Phrase returns the problem. It is empty for nil.
+func (w *Wait) Phrase() string {
+	if w == nil {
+		return ""
+	}
+	return w.Problem
+}
+
 // Advise adds a sentence to the advice.
 func (w *Wait) Advise(advice string, args ...any) *Wait {
 	w.Advice = text.Sentences(w.Advice, fmt.Sprintf(advice, args...))
@@ -108,4 +122,12 @@ func (s *Stage) BlockUngoverned() {
 	}
 	s.Block(v1alpha1.ReasonNamespaceNotGoverned, "The object %s has labels of Countersign, but the operator did not create it", s.Planted).
 		Advise("Delete it: kubectl delete %s -n %s", s.Planted, s.Release.Namespace)
+}
+
+// Leftover waits for a Pod of an earlier revision in a color. It is nil if there is none.
+func (s *Stage) Leftover(c v1alpha1.Color) *Wait {
+	if pod := s.Workload(c).Leftover(); pod != nil {
+		return WaitFor("Pod %s to end", pod.Name)
+	}
+	return nil
 }

@@ -4,11 +4,13 @@
 package gate
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
@@ -18,13 +20,15 @@ import (
 // OnlyTooSmall reports whether the candidate can be promoted as soon as it has its full size.
 //
 //guard:i1
-func (g *Ruling) OnlyTooSmall() bool { return g.candidate.Workable() && g.Obstacle() == TooSmall }
+func (g *Ruling) OnlyTooSmall() bool {
+	return g.candidate.Workable() && g.candidate.Status.Size != v1alpha1.FullSize && g.beforeSteps() == nil && g.candidate.StepsDone()
+}
 
 // Promote asks for a switch to the candidate if there is no obstacle.
 //
 //guard:i1
 func Promote(g Ruling, cand candidate.State) Ruling {
-	if g.candidate = cand; cand.Workable() && g.Obstacle() == NoObstacle {
+	if g.candidate = cand; cand.Workable() && g.Obstacle() == nil {
 		g.Move = g.promotion()
 		if g.Move.Reason == v1alpha1.SwitchPromote {
 			g.Note(false, effect.NoticeReleaseApproved, fmt.Sprintf("%s approved %s", text.List(g.Move.To.Approvers), text.Short(cand.Status.Digest)))
@@ -77,73 +81,81 @@ func approversOf(verdict approval.Verdict) (users []string) {
 	return slices.Compact(users)
 }
 
-// Obstacle keeps a workable candidate from being promoted.
-type Obstacle int
-
-// Obstacles, in the order in which Ruling.Obstacle tests them.
-const (
-	NoObstacle Obstacle = iota
-	NotPrepared
-	CopiesMissing
-	PodsMissing
-	NotTested
-	NotApproved
-	GateNotVerified
-	OtherImage
-	EarlierPods
-	PreviewsIncomplete
-	NoRollbackTarget
-	ServicesNotOwned
-	RecordsPending
-	CanceledOften
-	StepsPending
-	TooSmall
-)
-
-// Obstacle is the first obstacle to the promotion of a workable candidate. It is the one
+// Obstacle is the first obstacle to the promotion of a workable candidate, or nil. It is the one
 // place where the gate opens.
 //
 //guard:i1
-func (g *Ruling) Obstacle() Obstacle {
+func (g *Ruling) Obstacle() *effect.Wait {
+	switch earlier := g.beforeSteps(); {
+	case earlier != nil:
+		return earlier
+	case !g.candidate.StepsDone():
+		return effect.WaitFor("the steps")
+	case g.candidate.Status.Size != v1alpha1.FullSize:
+		return g.candidate.Growth()
+	}
+	return nil
+}
+
+// beforeSteps is the first obstacle that also keeps the first step from starting, or nil.
+//
+//guard:i1
+func (g *Ruling) beforeSteps() *effect.Wait {
 	c := g.candidate.Status
 	w := g.Workload(c.Color)
 	switch {
 	case !g.prepared():
-		return NotPrepared
-	case !g.Copied(c.Config) || g.Stored(c.Digest) == nil:
-		return CopiesMissing
+		return effect.WaitFor("the candidate to be prepared")
+	case !g.Copied(c.Config):
+		return effect.WaitFor("the copies of ConfigMaps and Secrets")
+	case g.Stored(c.Digest) == nil:
+		return effect.WaitFor("ControllerRevision %s", revision.ObjectName(g.Release.Name, c.Digest))
 	case g.candidate.Held() && g.Method() == "":
-		return NotApproved
+		return g.Unapproved()
 	case g.candidate.Held() && g.awaitsRecords():
-		return RecordsPending
+		return g.unrecorded()
 	case g.candidate.Held() || !w.Complete(g.candidate.Enough()):
-		return PodsMissing
+		return effect.WaitFor("the Pods of %s", c.Color)
 	case c.TestTime == nil || !g.candidate.Passes():
-		return NotTested
+		return effect.WaitFor("the checks before the switch")
 	case g.Method() == "":
-		return NotApproved
+		return g.Unapproved()
 	case !g.Gate.Intact:
-		return GateNotVerified
-	case g.candidate.WrongImage() != nil:
-		return OtherImage
-	case w.Leftover() != nil:
-		return EarlierPods
-	case !g.PreviewsComplete(g.Spec().Services, c.Color, g.candidate.Size()):
-		return PreviewsIncomplete
-	case g.serving.WaitsForCopy(c.Color.Other()):
-		return NoRollbackTarget
-	case !g.traffic.OwnsServices():
-		return ServicesNotOwned
-	case g.awaitsRecords():
-		return RecordsPending
-	case g.traffic.BacksOff():
-		return CanceledOften
-	case !g.candidate.StepsDone():
-		return StepsPending
-	case c.Size != v1alpha1.FullSize:
-		return TooSmall
+		return effect.WaitFor("the gate to be verified")
 	}
-	return NoObstacle
+	if pods := cmp.Or(g.candidate.OtherImage(), g.Leftover(c.Color)); pods != nil {
+		return pods
+	}
+	switch other := c.Color.Other(); {
+	case !g.PreviewsComplete(g.Spec().Services, c.Color, g.candidate.Size()):
+		return effect.WaitFor("the endpoints of the preview Services")
+	case g.serving.WaitsForCopy(other):
+		return cmp.Or(g.Leftover(other),
+			effect.WaitFor("the Pods of Deployment %s, the copy of Deployment %s for a rollback", world.WorkloadName(g.Release.Name, other), g.serving.Adopted.Name))
+	case !g.traffic.OwnsServices():
+		return effect.WaitFor("the operator to take ownership of the Services and their EndpointSlices (delete those that do not get the label %s)", v1alpha1.ReleaseLabel)
+	case g.awaitsRecords():
+		return g.unrecorded()
+	case g.traffic.BacksOff():
+		return effect.WaitFor("the next try. %s", g.traffic.Switch.Message)
+	}
+	return nil
+}
+
+// Unapproved says what people still have to do.
+func (g *Ruling) Unapproved() *effect.Wait {
+	if pending := g.traffic.PendingReviews; len(pending) > 0 {
+		return effect.NewWait(v1alpha1.ReasonReviewPending, "a review of the break-glass by %s (%q)", pending[0].By, pending[0].Ticket)
+	}
+	return effect.NewWait(v1alpha1.ReasonAwaitingApproval, "approval")
+}
+
+// unrecorded says why awaitsRecords is true.
+func (g *Ruling) unrecorded() *effect.Wait {
+	if g.Audit.Behind {
+		return effect.WaitFor("%s", text.Sentences("the audit record of an earlier change", g.Audit.Failure))
+	}
+	return effect.WaitFor("room for its audit record. %s", g.Audit.Full)
 }
 
 // portsReplacedBy lists the current ports of the Services whose ports a revision changes.

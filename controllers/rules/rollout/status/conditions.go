@@ -91,23 +91,17 @@ func (r *report) setIfTrue(kind string, c finding) {
 }
 
 func (r *report) ready() finding {
-	switch {
-	case r.rollbackRefused() != "":
-		return no(v1alpha1.ReasonWriteRefused, r.stalled().message)
-	case r.st.Phase == v1alpha1.PhaseRollingBack:
+	stalled := r.stalled()
+	switch outage := r.unavailable() && r.firstFault() == nil && r.rollbackRefused() == ""; {
+	case r.st.Phase == v1alpha1.PhaseRollingBack && r.rollbackRefused() == "":
 		return no(v1alpha1.ReasonRollingBack, r.st.Switch.Message)
-	case r.firstFault() != nil:
-		return no(r.firstFault().Reason, r.firstFault().String())
-	case r.unavailable() && r.Colorless():
+	case outage && r.Colorless():
 		return r.partsAvailable()
-	case r.unavailable():
+	case outage:
 		return no(v1alpha1.ReasonUnavailable, fmt.Sprintf("No Pod of the active revision in %s is ready. Check its Pods: %s",
 			r.st.Active.Color, r.PodsCommand(r.st.Active.Color)))
-	case r.st.Active != nil && r.st.Active.Failed != "":
-		return no(v1alpha1.ReasonRollbackImpossible, r.failedMessage())
-	}
-	if s := r.stalled(); s.status == metav1.ConditionTrue {
-		return no(s.reason, s.message)
+	case stalled.status == metav1.ConditionTrue:
+		return no(stalled.reason, stalled.message)
 	}
 	switch parts := r.serving.Parts; {
 	case r.st.Phase == v1alpha1.PhaseObserving && parts.Waits != "":
@@ -159,10 +153,6 @@ func (r *report) unlessFirst(c finding) finding {
 	return c
 }
 
-func (r *report) failedMessage() string {
-	return text.Clip(r.st.Active.Failed, 700) + ". The operator could not roll back. Apply a fixed template"
-}
-
 func (r *report) reconciling() finding {
 	switch r.st.Phase {
 	case v1alpha1.PhaseRollingBack:
@@ -186,7 +176,7 @@ func (r *report) stalled() finding {
 	case r.firstFault() != nil:
 		return yes(r.firstFault().Reason, r.firstFault().String())
 	case r.st.Active != nil && r.st.Active.Failed != "":
-		return yes(v1alpha1.ReasonRollbackImpossible, r.failedMessage())
+		return yes(v1alpha1.ReasonRollbackImpossible, text.Clip(r.st.Active.Failed, 700)+". The operator could not roll back. Apply a fixed template")
 	case c != nil && c.Halted != nil:
 		return yes(c.Halted.Reason, c.Halted.Message)
 	case r.gate.Verdict.Outcome == approval.Rejected:

@@ -11,9 +11,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/gate"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
@@ -109,8 +107,8 @@ func (r *report) nextStep() string {
 		return "a new version, or " + text.List(r.gate.Verdict.Vetoes) + " to withdraw the veto"
 	}
 	if idle := r.candidate.Idle(); r.serving.Restoring {
-		if w := r.Workload(idle); w.Total == w.Updated && r.leftoverPhrase(idle) != "" {
-			return r.leftoverPhrase(idle)
+		if w := r.Workload(idle); w.Total == w.Updated && r.Leftover(idle) != nil {
+			return r.Leftover(idle).Problem
 		}
 		instead := ""
 		if c != nil && c.Halted == nil && !r.serving.Reverting {
@@ -135,22 +133,13 @@ func (r *report) nextStep() string {
 		return "spec.paused to be set to false"
 	case v1alpha1.PhasePreparing:
 		if c != nil && r.candidate.Grown() && c.ReadyTime == nil {
-			return r.growth()
+			return r.candidate.Growth().Problem
 		}
-		if c != nil && r.candidate.Yields() {
-			return fmt.Sprintf("room for the active Pods of %s%s", r.st.Active.Color, r.Cause(r.st.Active.Color))
-		}
-		if r.candidate.Collecting() {
-			return "more changes of the same apply"
-		}
-		if r.AwaitsAdoption() {
-			return fmt.Sprintf("Deployment %s to finish its rollout (or adopt it as it is: kubectl rollout pause deployment/%[1]s -n %s)", r.Source.Name, r.Release.Namespace)
-		}
-		if r.serving.Undetermined() {
-			return "a ready Pod of Deployment " + r.st.Adopted.Name + " that reports its images"
+		if delay := r.candidate.Delay(); delay != nil {
+			return delay.Problem
 		}
 		if c != nil && r.Workload(c.Color).Complete(r.candidate.Size()) {
-			return cmp.Or(r.imagePhrase(), r.leftoverPhrase(c.Color), "the Pods of "+string(c.Color))
+			return cmp.Or(r.candidate.OtherImage().Phrase(), r.Leftover(c.Color).Phrase(), "the Pods of "+string(c.Color))
 		}
 		if c != nil {
 			return "the Pods of " + string(c.Color) + r.Cause(c.Color)
@@ -174,7 +163,7 @@ func (r *report) nextStep() string {
 		case r.Workload(a.Color).Ready > 0 && r.Cause(a.Color) != "":
 			return fmt.Sprintf("more Pods of %s%s", a.Color, r.Cause(a.Color))
 		case len(r.st.Reviews) > 0:
-			return r.unapproved()
+			return r.gate.Unapproved().Problem
 		case r.firstFault() != nil:
 			return r.firstFault().Problem
 		case r.serving.Parts.Down != "" && !r.unavailable():
@@ -187,12 +176,8 @@ func (r *report) nextStep() string {
 // missing says which approvals are missing, or what else blocks the promotion.
 func (r *report) missing() string {
 	switch {
-	case r.gate.Method() != "" && !r.traffic.Fenced():
-		return "the canceled switch to be invalidated"
-	case r.gate.Method() != "" && r.traffic.LateSwitch():
-		return "the endpoints of the canceled switch to drain"
-	case r.gate.Method() != "" && r.traffic.Reachable(r.st.Candidate.Color):
-		return "the traffic to leave " + string(r.st.Candidate.Color)
+	case r.gate.Method() != "" && r.candidate.Occupied() != nil:
+		return r.candidate.Occupied().Problem
 	case r.gateUnverified() && r.Gate.Untested:
 		return "the gate to be verified (" + v1alpha1.ReasonGateNotVerified + ")"
 	case r.gateUnverified():
@@ -200,7 +185,7 @@ func (r *report) missing() string {
 	case r.gate.AwaitsAttestations():
 		return "the operator to read the ConfigMaps with the label " + v1alpha1.AttestationLabel
 	case r.gate.Method() != "" || r.gate.Verdict.Outcome == approval.Approved:
-		return r.waitsFor(r.gate.Obstacle())
+		return r.gate.Obstacle().Phrase()
 	case r.gate.Verdict.Reason == v1alpha1.ReasonNoPolicy:
 		return "an ApprovalPolicy with rules for this namespace"
 	case r.gate.Verdict.Outcome == approval.Blocked:
@@ -220,7 +205,7 @@ func (r *report) missing() string {
 		return "more people who may approve: " + r.seats()
 	}
 	if len(r.st.Reviews) > 0 {
-		return r.seats() + "; " + r.unapproved()
+		return r.seats() + "; " + r.gate.Unapproved().Problem
 	}
 	return r.seats()
 }
@@ -279,85 +264,6 @@ func haltedBy(reason string) string {
 		return "admission removed an image digest"
 	}
 	return reason
-}
-
-// waitsFor is an obstacle as a phrase for the column WAITING-FOR.
-func (r *report) waitsFor(o gate.Obstacle) string {
-	c := r.st.Candidate
-	switch o {
-	case gate.NotPrepared:
-		return "the candidate to be prepared"
-	case gate.CopiesMissing:
-		if r.Copied(c.Config) {
-			return "ControllerRevision " + revision.ObjectName(r.Release.Name, c.Digest)
-		}
-		return "the copies of ConfigMaps and Secrets"
-	case gate.PodsMissing:
-		return "the Pods of " + string(c.Color)
-	case gate.NotTested:
-		return "the checks before the switch"
-	case gate.NotApproved:
-		return r.unapproved()
-	case gate.GateNotVerified:
-		return "the gate to be verified"
-	case gate.OtherImage:
-		return r.imagePhrase()
-	case gate.EarlierPods:
-		return r.leftoverPhrase(c.Color)
-	case gate.PreviewsIncomplete:
-		return "the endpoints of the preview Services"
-	case gate.NoRollbackTarget:
-		other := c.Color.Other()
-		return cmp.Or(r.leftoverPhrase(other),
-			fmt.Sprintf("the Pods of Deployment %s, the copy of Deployment %s for a rollback", world.WorkloadName(r.Release.Name, other), r.st.Adopted.Name))
-	case gate.ServicesNotOwned:
-		return "the operator to take ownership of the Services and their EndpointSlices (delete those that do not get the label " +
-			v1alpha1.ReleaseLabel + ")"
-	case gate.RecordsPending:
-		if r.Audit.Behind {
-			return text.Sentences("the audit record of an earlier change", r.Audit.Failure)
-		}
-		return text.Sentences("room for its audit record", r.Audit.Full)
-	case gate.CanceledOften:
-		return "the next try. " + r.st.Switch.Message
-	case gate.StepsPending:
-		return "the steps"
-	case gate.TooSmall:
-		return r.growth()
-	}
-	return ""
-}
-
-// imagePhrase says which Pod of the candidate does not run the approved image, or is empty.
-func (r *report) imagePhrase() string {
-	switch wrong := r.candidate.WrongImage(); {
-	case wrong == nil:
-		return ""
-	case wrong.Pod == "":
-		return "the image digests of the Pods"
-	default:
-		return fmt.Sprintf("the approved image in container %s of Pod %s, which runs %q", wrong.Container, wrong.Pod, wrong.Image)
-	}
-}
-
-// leftoverPhrase names a Pod of an earlier revision in a color, or is empty.
-func (r *report) leftoverPhrase(c v1alpha1.Color) string {
-	if pod := r.Workload(c).Leftover(); pod != nil {
-		return fmt.Sprintf("Pod %s to end", pod.Name)
-	}
-	return ""
-}
-
-func (r *report) growth() string {
-	return fmt.Sprintf("the candidate to scale up to %d Pods", r.candidate.FullSize())
-}
-
-// unapproved says what people still have to do.
-func (r *report) unapproved() string {
-	if len(r.st.Reviews) > 0 {
-		return fmt.Sprintf("a review of the break-glass by %s (%q)", r.st.Reviews[0].By, r.st.Reviews[0].Ticket)
-	}
-	return "approval"
 }
 
 // marked warns about a candidate that was rolled back, or cannot be.
