@@ -55,10 +55,10 @@ type ApprovalPolicyList struct {
 }
 
 // ApprovalPolicySpec defines the required approvals, the change windows and the change freeze.
-// +kubebuilder:validation:XValidation:rule="self.?otherWorkloads.?action.orValue('Report') != 'Refuse' || self.?requirements.?approvalBeforeStart.orValue(false)",message="otherWorkloads.action is Refuse, but candidates would start without approval: set requirements.approvalBeforeStart to true"
+// +kubebuilder:validation:XValidation:rule="self.?otherWorkloads.?action.orValue('Report') != 'Refuse' || self.?requirements.?start.orValue(”) == 'AfterApproval'",message="otherWorkloads.action is Refuse, but candidates would start without approval: set requirements.start to AfterApproval"
 // +kubebuilder:validation:XValidation:rule="!has(self.breakGlass) || !has(self.breakGlass.reviewWithin) || (duration(self.breakGlass.reviewWithin) >= duration('1m') && duration(self.breakGlass.reviewWithin) <= duration('720h'))",message="breakGlass.reviewWithin must be from 1m to 720h, for example 48h"
-// +kubebuilder:validation:XValidation:rule="(has(self.rules) && self.rules.size() > 0) || (has(self.withoutApproval) && self.withoutApproval) || has(self.requirements) || has(self.windows) || has(self.changeFreeze) || has(self.people) || has(self.breakGlass) || has(self.trustedPrograms) || has(self.otherWorkloads) || (has(self.unknownAuthorPolicy) && self.unknownAuthorPolicy == 'Refuse')",message="the policy requires nothing: add rules, or a restriction such as requirements, windows or changeFreeze"
-// +kubebuilder:validation:XValidation:rule="!has(self.withoutApproval) || !self.withoutApproval || !has(self.rules) || self.rules.size() == 0",message="a policy with rules always requires their approvals: remove withoutApproval"
+// +kubebuilder:validation:XValidation:rule="(has(self.rules) && self.rules.size() > 0) || self.?promotion.orValue(”) == 'WithoutApproval' || has(self.requirements) || has(self.windows) || has(self.changeFreeze) || has(self.people) || has(self.breakGlass) || has(self.trustedPrograms) || has(self.otherWorkloads) || (has(self.unknownAuthorPolicy) && self.unknownAuthorPolicy == 'Refuse')",message="the policy requires nothing: add rules, or a restriction such as requirements, windows or changeFreeze"
+// +kubebuilder:validation:XValidation:rule="self.?promotion.orValue(”) != 'WithoutApproval' || !has(self.rules) || self.rules.size() == 0",message="a policy with rules always requires their approvals: remove promotion"
 // +kubebuilder:validation:XValidation:rule="!has(self.validFor) || (duration(self.validFor) >= duration('1m') && duration(self.validFor) <= duration('720h'))",message="validFor must be from 1m to 720h, for example 24h"
 type ApprovalPolicySpec struct {
 	// namespaces lists the namespaces that the policy covers, by name. A star matches
@@ -82,11 +82,11 @@ type ApprovalPolicySpec struct {
 	// +kubebuilder:validation:MaxItems=16
 	Rules []ApprovalRule `json:"rules,omitempty"`
 
-	// withoutApproval promotes candidates without any approval, as soon as their checks have
-	// passed. It is for namespaces such as staging. If another policy with rules covers the
-	// same namespace, its approvals are still required. Defaults to false.
+	// promotion is AfterApproval or WithoutApproval. WithoutApproval promotes candidates as soon as
+	// their checks have passed, and is for namespaces such as staging. If another policy with rules
+	// covers the same namespace, its approvals are still required. Defaults to AfterApproval.
 	// +optional
-	WithoutApproval bool `json:"withoutApproval,omitempty"`
+	Promotion Promotion `json:"promotion,omitempty"`
 
 	// validFor is how long an approval counts for the rules of this policy, from 1m to
 	// 720h after the vote. Defaults to 24h.
@@ -184,10 +184,10 @@ type Requirements struct {
 	// +kubebuilder:validation:items:MaxLength=253
 	CheckTemplates []string `json:"checkTemplates,omitempty"`
 
-	// approvalBeforeStart keeps the Pods and Jobs of a candidate from starting until it is approved.
-	// All images then need a digest. Defaults to false.
+	// start is BeforeApproval or AfterApproval. AfterApproval keeps the Pods and Jobs of a candidate
+	// from starting until it is approved. All images then need a digest. Defaults to BeforeApproval.
 	// +optional
-	ApprovalBeforeStart bool `json:"approvalBeforeStart,omitempty"`
+	Start Start `json:"start,omitempty"`
 
 	// attestations requires signed statements about who wrote the images and manifests. By default,
 	// only the users who apply a revision count as its authors.
@@ -201,6 +201,25 @@ type Requirements struct {
 	// +kubebuilder:validation:Maximum=86400
 	MinObservationSeconds int32 `json:"minObservationSeconds,omitempty"`
 }
+
+// Promotion is whether a policy without rules allows promotions.
+// +kubebuilder:validation:Enum=AfterApproval;WithoutApproval
+type Promotion string
+
+// Start is when the Pods and Jobs of a candidate may start.
+// +kubebuilder:validation:Enum=BeforeApproval;AfterApproval
+type Start string
+
+// Approvers is how a rule finds the people who may approve.
+// +kubebuilder:validation:Enum=Listed;RBAC
+type Approvers string
+
+// The values of Promotion, Start and Approvers that are not their defaults.
+const (
+	WithoutApproval    Promotion = "WithoutApproval"
+	StartAfterApproval Start     = "AfterApproval"
+	ByRBAC             Approvers = "RBAC"
+)
 
 // UnknownAuthorPolicy defines what happens when the author of a revision is unknown.
 // +kubebuilder:validation:Enum=RequireExtraApproval;Refuse
@@ -283,9 +302,9 @@ type Exclusion struct {
 }
 
 // ApprovalRule requires a number of approvals from the people that users, groups and
-// rbac define. Authors of a revision cannot approve it. To exclude people who wrote the
+// approvers define. Authors of a revision cannot approve it. To exclude people who wrote the
 // code in its images, name groups that do not include them.
-// +kubebuilder:validation:XValidation:rule="(has(self.users) && self.users.size() > 0) || (has(self.groups) && self.groups.size() > 0) || (has(self.rbac) && self.rbac)",message="the rule names no approvers: add users or groups, or set rbac to true"
+// +kubebuilder:validation:XValidation:rule="(has(self.users) && self.users.size() > 0) || (has(self.groups) && self.groups.size() > 0) || self.?approvers.orValue(”) == 'RBAC'",message="the rule names no approvers: add users or groups, or set approvers to RBAC"
 type ApprovalRule struct {
 	// name identifies the rule in messages and in the status.
 	// +required
@@ -314,13 +333,14 @@ type ApprovalRule struct {
 	// +kubebuilder:validation:items:MinLength=1
 	// +kubebuilder:validation:items:MaxLength=253
 	Groups []string `json:"groups,omitempty"`
-	// rbac also accepts approvals from users whom RBAC grants the verb approve. The
+	// approvers is Listed or RBAC. Listed accepts only the people in users and groups. RBAC also
+	// accepts users whom RBAC grants the verb approve. The
 	// resource is approvalrules in the API group countersign.dev, with the name
 	// POLICY.RULE, in the namespace of the Release. Countersign checks this when a user
 	// votes, and again before it switches traffic. A role that allows everything, such
-	// as cluster-admin, is not sufficient. Defaults to false.
+	// as cluster-admin, is not sufficient. Defaults to Listed.
 	// +optional
-	RBAC bool `json:"rbac,omitempty"`
+	Approvers Approvers `json:"approvers,omitempty"`
 	// canVeto allows the people of this rule to block a candidate. Their rejection
 	// blocks it until they withdraw the rejection. Defaults to false.
 	// +optional

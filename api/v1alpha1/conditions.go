@@ -70,7 +70,7 @@ const (
 	ReasonUnsatisfiable = "Unsatisfiable"
 	// ReasonPaused: the release is paused, because spec.paused is true.
 	//
-	// On: Ready=True.
+	// On: Paused=True, Ready=True.
 	// Next: set spec.paused to false when the release may continue.
 	// Run: kubectl patch release RELEASE -n NAMESPACE --type=merge -p '{"spec":{"paused":false}}'
 	ReasonPaused = "Paused"
@@ -84,10 +84,11 @@ const (
 
 // Reasons of Ready.
 const (
-	// ReasonServing: the newest revision serves traffic.
+	// ReasonServing: the active revision serves traffic. On Released, it is also the newest revision in the spec.
 	//
-	// On: Ready=True.
-	// Next: nothing.
+	// On: Available=True, Ready=True, Released=True.
+	// Next: nothing. While the phase is Observing, the operator rolls back if a check fails, unless the
+	//   revision is marked irreversible.
 	// Run: kubectl describe release RELEASE -n NAMESPACE
 	ReasonServing = "Serving"
 	// ReasonNothingPromoted: no revision has been promoted yet.
@@ -97,10 +98,10 @@ const (
 	//   other.
 	// Run: kubectl describe release RELEASE -n NAMESPACE
 	ReasonNothingPromoted = "NothingPromoted"
-	// ReasonUnavailable: the active revision has no ready Pods.
+	// ReasonUnavailable: the active revision has no ready Pods, or a Service has no ready endpoints of it.
 	//
 	// On: Available=False, Ready=False, Stalled=True.
-	// Next: look at the active Pods. If the revision is the cause, a rollback is the fastest fix.
+	// Next: look at the active Pods and the Service. If the revision is the cause, a rollback is the fastest fix.
 	// Run: kubectl get pods -n NAMESPACE -l countersign.dev/release=RELEASE
 	ReasonUnavailable = "Unavailable"
 	// ReasonScaledToZero: the active revision has no Pods, because the Release is scaled to zero.
@@ -119,12 +120,14 @@ const (
 	// Next: fix the field that the message names, and apply the Release again.
 	// Run: kubectl edit release RELEASE -n NAMESPACE
 	ReasonInvalidSpec = "InvalidSpec"
-	// ReasonServiceMissing: a Service in spec.services does not exist.
+	// ReasonObjectMissing: a Service in spec.services does not exist. Or the template refers to a ConfigMap or
+	// Secret that does not exist, lacks a key, or cannot be read.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
-	// Next: apply the manifest of the Service, or write one.
-	// Run: kubectl create service clusterip SERVICE -n NAMESPACE --tcp=80:8080 --dry-run=client -o yaml
-	ReasonServiceMissing = "ServiceMissing"
+	// Next: apply the manifest of the object that the message names. For a ConfigMap or Secret, you can
+	//   also mark the reference as optional.
+	// Run: kubectl get services,configmaps,secrets -n NAMESPACE
+	ReasonObjectMissing = "ObjectMissing"
 	// ReasonPortNotServed: a Service would send traffic to a port that the candidate does not serve.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
@@ -163,28 +166,21 @@ const (
 	// Next: ask the platform team to fix the cause in the message. The operator retries automatically.
 	// Run: kubectl logs -n countersign-system deployment/countersign-operator --all-pods --since=15m
 	ReasonReadFailed = "ReadFailed"
-	// ReasonServiceForeign: a Service belongs to another Release, or the name for a preview Service
-	// is taken.
+	// ReasonNameTaken: the Release needs a name that another object has: for a Service, a preview Service, a
+	// Deployment, a CronJob, or the copy of a ConfigMap or Secret.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
-	// Next: name another Service, or ask the owner of the Release that the message names. Do not
-	//   delete the Service: it can carry production traffic.
-	// Run: kubectl get service SERVICE -n NAMESPACE -o jsonpath='{.metadata.labels}'
-	ReasonServiceForeign = "ServiceForeign"
+	// Next: choose another name, or ask the owner of that object. Delete it only if nobody uses it, because
+	//   a Service can carry production traffic.
+	// Run: kubectl get services,deployments,cronjobs,configmaps -n NAMESPACE -L countersign.dev/release
+	ReasonNameTaken = "NameTaken"
 	// ReasonNamespaceNotGoverned: the admission policies do not protect the namespace yet, or
-	// it has objects with Countersign's labels from before that time.
+	// it has objects with Countersign's labels from before that time, or too many Releases.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
 	// Next: do what the message says. If the label is missing, look for a refusal in the operator's log.
 	// Run: kubectl get namespace NAMESPACE -L countersign.dev/governed
 	ReasonNamespaceNotGoverned = "NamespaceNotGoverned"
-	// ReasonNamespaceFull: the namespace has too many Releases, so the API server cannot protect
-	// the endpoints of another Service.
-	//
-	// On: Ready=False, Released=False, Stalled=True.
-	// Next: create the Release in another namespace, or delete unused Releases.
-	// Run: kubectl get releases -n NAMESPACE --sort-by=.metadata.creationTimestamp
-	ReasonNamespaceFull = "NamespaceFull"
 	// ReasonServiceUnsupported: the operator cannot manage a Service as it is configured now.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
@@ -214,41 +210,11 @@ const (
 	// Next: fix what the message names. Or restore the template that these Pods run, and promote that first.
 	// Run: kubectl get deployment DEPLOYMENT -n NAMESPACE -o yaml
 	ReasonAdoptedUnusable = "AdoptedUnusable"
-	// ReasonWorkloadForeign: the Release needs a Deployment name that is already taken.
+	// ReasonDrifted: somebody changed the active Deployment, or changed or deleted a copy that the active or
+	// previous revision uses. The operator cannot restore it.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
-	// Next: create the Release under another name. Delete the existing Deployment only if it is
-	//   unused.
-	// Run: kubectl get deployment DEPLOYMENT -n NAMESPACE --show-labels
-	ReasonWorkloadForeign = "WorkloadForeign"
-	// ReasonConfigMissing: the template refers to a ConfigMap or Secret that does not exist, lacks
-	// a key, or cannot be read.
-	//
-	// On: Ready=False, Released=False, Stalled=True.
-	// Next: create the ConfigMap or Secret, add the key, or mark the reference as optional.
-	// Run: kubectl get configmaps,secrets -n NAMESPACE
-	ReasonConfigMissing = "ConfigMissing"
-	// ReasonConfigForeign: the operator cannot copy a ConfigMap or Secret, because another object
-	// has the name of the copy.
-	//
-	// On: Ready=False, Released=False, Stalled=True.
-	// Next: delete that object with the command in the message.
-	// Run: kubectl get configmaps,secrets -n NAMESPACE -l '!countersign.dev/release'
-	ReasonConfigForeign = "ConfigForeign"
-	// ReasonConfigLost: somebody changed or deleted the copy of a ConfigMap or Secret that the
-	// active or previous revision uses. The operator cannot restore it, because the original has
-	// changed too.
-	//
-	// On: Ready=False, Released=False, Stalled=True.
-	// Next: restore the original, or promote a new revision, which gets its own copies. If the
-	//   active revision is affected, you can also roll back.
-	// Run: kubectl annotate release RELEASE -n NAMESPACE --overwrite countersign.dev/rollback="$(kubectl get release RELEASE -n NAMESPACE -o jsonpath='{.status.active.digest}')"
-	ReasonConfigLost = "ConfigLost"
-	// ReasonDrifted: somebody changed the template of the active Deployment, so new Pods run an
-	// unapproved template.
-	//
-	// On: Ready=False, Released=False, Stalled=True.
-	// Next: undo the change with the command in the message, or promote a new revision. Then find
+	// Next: do what the message says: restore the original, promote a new revision, or roll back. Then find
 	//   out who made the change.
 	// Run: kubectl get deployment RELEASE-COLOR -n NAMESPACE -o yaml --show-managed-fields
 	ReasonDrifted = "Drifted"
@@ -306,25 +272,13 @@ const (
 	//   unknown authors, objects that are older than the policy need RequireExtraApproval for one promotion.
 	// Run: kubectl apply -f ACTIVE.yaml && kubectl apply -f RELEASE.yaml
 	ReasonAuthorsUnknown = "AuthorsUnknown"
-	// ReasonImageNotPinned: a policy requires image digests, and an image in the template has none.
+	// ReasonRequirementNotMet: the revision lacks an image digest, a Pod Security level, a CheckTemplate or an
+	// observation time that a policy requires. With previewReplicas 0, images need digests too.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
-	// Next: add the digest to the image.
-	// Run: kubectl get release RELEASE -n NAMESPACE -o jsonpath='{..image}'
-	ReasonImageNotPinned = "ImageNotPinned"
-	// ReasonPodSecurity: a policy requires a Pod Security level that the revision does not meet.
-	//
-	// On: Ready=False, Released=False, Stalled=True.
-	// Next: change the fields that the message names. The operator has not started any Pods of this
-	//   revision.
+	// Next: change the fields that the message names. The operator starts no Pods of this revision.
 	// Run: kubectl edit release RELEASE -n NAMESPACE
-	ReasonPodSecurity = "PodSecurity"
-	// ReasonChecksRequired: a policy requires a CheckTemplate, or a longer observation than the revision has.
-	//
-	// On: Ready=False, Released=False, Stalled=True.
-	// Next: add what the message names.
-	// Run: kubectl edit release RELEASE -n NAMESPACE
-	ReasonChecksRequired = "ChecksRequired"
+	ReasonRequirementNotMet = "RequirementNotMet"
 	// ReasonProgressDeadlineExceeded: the candidate did not become ready and pass its checks in
 	// time.
 	//
@@ -379,12 +333,6 @@ const (
 
 // Reasons of the other conditions.
 const (
-	// ReasonReleased: the newest revision in the spec is active.
-	//
-	// On: Released=True.
-	// Next: nothing.
-	// Run: kubectl describe release RELEASE -n NAMESPACE
-	ReasonReleased = "Released"
 	// ReasonAdoptedServing: the earlier Pods keep serving, because no revision has been promoted
 	// yet.
 	//
@@ -392,18 +340,6 @@ const (
 	// Next: nothing. The first revision needs approvals.
 	// Run: kubectl describe release RELEASE -n NAMESPACE
 	ReasonAdoptedServing = "AdoptedServing"
-	// ReasonActiveServing: the active revision has ready endpoints.
-	//
-	// On: Available=True.
-	// Next: nothing.
-	// Run: kubectl describe release RELEASE -n NAMESPACE
-	ReasonActiveServing = "ActiveServing"
-	// ReasonNoReadyEndpoints: a Service has no ready endpoints of the active revision.
-	//
-	// On: Available=False.
-	// Next: look at the active Pods and at the Service.
-	// Run: kubectl get endpointslices -n NAMESPACE -l kubernetes.io/service-name=SERVICE
-	ReasonNoReadyEndpoints = "NoReadyEndpoints"
 	// ReasonChecksInconclusive: a check could not reach a result.
 	//
 	// On: Available=True, Ready=False, Ready=True.
@@ -430,13 +366,6 @@ const (
 	// Next: nothing. The operator switches to the candidate when its checks have passed.
 	// Run: kubectl get release RELEASE -n NAMESPACE --watch
 	ReasonRollbackUndone = "RollbackUndone"
-	// ReasonObserving: the operator observes the active revision after its promotion or a rollback.
-	//
-	// On: Ready=True.
-	// Next: nothing. If a check fails, the operator rolls back automatically, unless the revision
-	//   is marked irreversible.
-	// Run: kubectl get release RELEASE -n NAMESPACE --watch
-	ReasonObserving = "Observing"
 	// ReasonBreakGlass: somebody on call promotes the candidate with break-glass.
 	//
 	// On: Approved=True.
@@ -458,10 +387,4 @@ const (
 	// Next: review it now, as for ReviewPending. Until then, approvals cannot promote a candidate.
 	// Run: kubectl annotate release RELEASE -n NAMESPACE --overwrite reviews.countersign.dev/YOU=ID
 	ReasonReviewOverdue = "ReviewOverdue"
-	// ReasonPausedBySpec: spec.paused is true.
-	//
-	// On: Paused=True.
-	// Next: set spec.paused to false when the release may continue.
-	// Run: kubectl patch release RELEASE -n NAMESPACE --type=merge -p '{"spec":{"paused":false}}'
-	ReasonPausedBySpec = "PausedBySpec"
 )

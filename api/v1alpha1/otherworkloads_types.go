@@ -6,7 +6,7 @@ package v1alpha1
 // OtherWorkloads defines what happens to Pods that belong to no Release.
 type OtherWorkloads struct {
 	// action is Report or Refuse. Report warns at kubectl apply and lists the Pods. Refuse also keeps
-	// them from starting, and needs requirements.approvalBeforeStart. Defaults to Report.
+	// them from starting, and needs requirements.start: AfterApproval. Defaults to Report.
 	// +optional
 	Action OtherWorkloadsAction `json:"action,omitempty"`
 	// except lists the Pods that may run without a Release, such as a database. Defaults to none.

@@ -34,6 +34,7 @@ type Worker struct {
 	// workloadRef names the Deployment whose template, strategy and minReadySeconds the worker uses.
 	// The operator pauses that Deployment, so a change of it only makes a candidate.
 	// +required
+	// +kubebuilder:validation:XValidation:rule="self.?kind.orValue('Deployment') == 'Deployment'",message="kind must be Deployment: name a CronJob in spec.cronJobs"
 	WorkloadRef *WorkloadRef `json:"workloadRef,omitempty"`
 
 	// Template, Strategy and MinReadySeconds are not in the API. A reader copies them from the Deployment in
@@ -58,6 +59,7 @@ type CronJob struct {
 	// workloadRef names the CronJob whose spec the Release runs. The operator suspends that CronJob, so a
 	// change of it only makes a candidate.
 	// +required
+	// +kubebuilder:validation:XValidation:rule="self.?kind.orValue('CronJob') == 'CronJob'",message="kind must be CronJob: name a Deployment in spec.workers"
 	WorkloadRef *WorkloadRef `json:"workloadRef,omitempty"`
 
 	// Spec is not in the API. A reader copies it from the CronJob in WorkloadRef.

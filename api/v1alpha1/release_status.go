@@ -51,6 +51,11 @@ type ReleaseStatus struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=256
 	WaitingFor string `json:"waitingFor,omitempty"`
+	// waitingReason is for tools: the reason of the condition Ready, while the Release waits for
+	// something. Unset if it waits for nothing. A field selector can test it.
+	// +optional
+	// +kubebuilder:validation:MaxLength=64
+	WaitingReason string `json:"waitingReason,omitempty"`
 	// warnings lists risks that do not stop the Release. Each names the object and the fix.
 	// +optional
 	// +listType=atomic
@@ -493,11 +498,13 @@ type CandidateStatus struct {
 	// observedGeneration is the generation of the spec that the digest covers.
 	ObservedGeneration int64 `json:"observedGeneration"`
 	// authors lists the users whose changes since the last promotion need approval. The
-	// people who wrote the code in the images are in contributors.
+	// people who wrote the code in the images are in contributors. A list of more than 64
+	// can lack names, so nobody can approve the candidate.
 	// +optional
 	Authors []string `json:"authors,omitempty"`
 	// contributors lists the authors that attestations have named since the last promotion. They
-	// cannot approve, even if somebody deletes the attestation.
+	// cannot approve, even if somebody deletes the attestation. A list of more than 1000 can lack
+	// names, so nobody can approve the candidate.
 	// +optional
 	Contributors []Contributor `json:"contributors,omitempty"`
 	// provenance has the attested changes of each image and of the manifests. Unset if no policy

@@ -28,7 +28,7 @@ import (
 // +kubebuilder:printcolumn:name="URL",type=string,priority=1,JSONPath=`.status.url`
 // +kubebuilder:selectablefield:JSONPath=`.spec.workloadRef.name`
 // +kubebuilder:selectablefield:JSONPath=`.status.phase`
-// +kubebuilder:selectablefield:JSONPath=`.status.waitingFor`
+// +kubebuilder:selectablefield:JSONPath=`.status.waitingReason`
 // +kubebuilder:validation:XValidation:rule="self.metadata.name.size() <= 40",message="the name of a Release can have at most 40 characters: choose a shorter name"
 type Release struct {
 	metav1.TypeMeta `json:",inline"`
@@ -89,6 +89,7 @@ type ReleaseSpec struct {
 	// that Deployment, so a change of its template starts no Pod and only makes a candidate. Its
 	// Pods serve until the first promotion. If unset, set template.
 	// +optional
+	// +kubebuilder:validation:XValidation:rule="self.?kind.orValue('Deployment') == 'Deployment'",message="kind must be Deployment: name a CronJob in spec.cronJobs"
 	WorkloadRef *WorkloadRef `json:"workloadRef,omitempty"`
 
 	// template is the Pod template of the application, with the same fields as in a Deployment.
@@ -222,6 +223,10 @@ type ReleaseSpec struct {
 
 // WorkloadRef names the Deployment or CronJob that a Release uses as a template.
 type WorkloadRef struct {
+	// kind is CronJob in cronJobs, and Deployment elsewhere. If unset, it follows from that place.
+	// +optional
+	// +kubebuilder:validation:Enum=Deployment;CronJob
+	Kind string `json:"kind,omitempty"`
 	// name is the name of the object in the Release's namespace.
 	// +required
 	// +kubebuilder:validation:MinLength=1

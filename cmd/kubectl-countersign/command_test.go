@@ -355,12 +355,12 @@ func TestRights(t *testing.T) {
 	}{
 		{"no right to write", v1alpha1.ApprovalRule{Users: []string{"bob@example.com"}}, func(authorizationv1.ResourceAttributes) bool { return false },
 			[]string{"You (bob@example.com)\n  You may not write Releases in namespace shop"}},
-		{"a role", v1alpha1.ApprovalRule{RBAC: true}, func(what authorizationv1.ResourceAttributes) bool {
+		{"a role", v1alpha1.ApprovalRule{Approvers: v1alpha1.ByRBAC}, func(what authorizationv1.ResourceAttributes) bool {
 			return what.Resource == "approvalrules" || what.Verb == "patch"
 		},
 			[]string{"You can approve this candidate", "carol@example.com"}},
-		{"no role", v1alpha1.ApprovalRule{RBAC: true}, func(authorizationv1.ResourceAttributes) bool { return false }, []string{"You cannot approve it: no rule names bob@example.com"}},
-		{"sec/73 everything", v1alpha1.ApprovalRule{RBAC: true}, func(what authorizationv1.ResourceAttributes) bool { return what.Namespace == "shop" },
+		{"no role", v1alpha1.ApprovalRule{Approvers: v1alpha1.ByRBAC}, func(authorizationv1.ResourceAttributes) bool { return false }, []string{"You cannot approve it: no rule names bob@example.com"}},
+		{"sec/73 everything", v1alpha1.ApprovalRule{Approvers: v1alpha1.ByRBAC}, func(what authorizationv1.ResourceAttributes) bool { return what.Namespace == "shop" },
 			[]string{"You cannot approve it: bob@example.com may do everything in namespace shop", "--clusterrole=release-approver"}},
 	} {
 		t.Run(row.name, func(t *testing.T) {

@@ -18,5 +18,5 @@ spec:
   rules:
   - name: approver
     requiredApprovals: 1
-    rbac: true
+    approvers: RBAC
     canVeto: true

@@ -22,7 +22,7 @@ func (s *sim) basePolicy() *v1alpha1.ApprovalPolicy {
 		Rules:      []v1alpha1.ApprovalRule{{Name: "qa", RequiredApprovals: 1, Groups: []string{"qa"}}},
 		BreakGlass: forOnCall(),
 	}}
-	p.Spec.Requirements.ApprovalBeforeStart = s.parts.start.on && s.parts.start.byPolicy
+	p.Spec.Requirements.Start = startAfterApproval(s.parts.start.on && s.parts.start.byPolicy)
 	return p
 }
 
@@ -44,7 +44,7 @@ const longest = 3 * time.Hour
 // vary makes a policy stricter or less strict.
 func (s *sim) vary(spec *v1alpha1.ApprovalPolicySpec) {
 	if s.parts.start.chance(150) {
-		spec.Requirements.ApprovalBeforeStart = !spec.Requirements.ApprovalBeforeStart
+		spec.Requirements.Start = startAfterApproval(spec.Requirements.Start == "")
 	}
 	switch s.rng.IntN(11) {
 	case 0:
@@ -135,4 +135,11 @@ func (s *sim) extraPolicy() {
 	}
 	_, err := s.server.create(policyOwner, p)
 	s.must(err)
+}
+
+func startAfterApproval(required bool) v1alpha1.Start {
+	if required {
+		return v1alpha1.StartAfterApproval
+	}
+	return ""
 }

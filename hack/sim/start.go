@@ -58,7 +58,7 @@ func (s *sim) withdrawAll() {
 // defers reports whether a candidate may start only after its approval.
 func defers(rel *v1alpha1.Release, policies []*v1alpha1.ApprovalPolicy) bool {
 	zero := rel.Spec.PreviewReplicas != nil && *rel.Spec.PreviewReplicas == 0
-	return zero || slices.ContainsFunc(policies, func(p *v1alpha1.ApprovalPolicy) bool { return p.Spec.Requirements.ApprovalBeforeStart })
+	return zero || slices.ContainsFunc(policies, func(p *v1alpha1.ApprovalPolicy) bool { return p.Spec.Requirements.Start == v1alpha1.StartAfterApproval })
 }
 
 // opinion is what people had said at some moment.

@@ -29,7 +29,7 @@ const rowsInList = 25
 
 // waiting lets the API server leave out the Releases that wait for nothing. The phase cannot do that,
 // because a Stable Release can also need attention.
-var waiting = fields.OneTermNotEqualSelector("status.waitingFor", "")
+var waiting = fields.OneTermNotEqualSelector("status.waitingReason", "")
 
 // scope is the part of the cluster that a list covers.
 type scope struct {

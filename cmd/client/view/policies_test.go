@@ -64,7 +64,7 @@ func TestLinesOfAStrictPolicy(t *testing.T) {
 		OtherWorkloads: v1alpha1.OtherWorkloads{Action: v1alpha1.RefuseOthers},
 	})
 	for _, text := range []string{PoliciesOf(w.Policies, "shop", w.Now).Text(Style{}), ReportOf(w).Text(Style{})} {
-		contains(t, text, "qa: 1 approval from members of qa", "requirements.approvalBeforeStart: true", "requirements.checkTemplates: healthy, errors",
+		contains(t, text, "qa: 1 approval from members of qa", "requirements.start: AfterApproval", "requirements.checkTemplates: healthy, errors",
 			"otherWorkloads.action: Refuse", "people[alice].users: a, b")
 	}
 }

@@ -140,7 +140,7 @@ func TestExplainAfterRoleWasRemoved(t *testing.T) {
 	at := metav1.Now()
 	w := World{Now: at.Time, Person: &Person{}, Policies: []v1alpha1.ApprovalPolicy{{ObjectMeta: metav1.ObjectMeta{Name: "prod"}, Spec: v1alpha1.ApprovalPolicySpec{
 		Namespaces: []string{"shop"}, ValidFor: metav1.Duration{Duration: time.Hour},
-		Rules: []v1alpha1.ApprovalRule{{Name: "owner", RequiredApprovals: 1, RBAC: true}},
+		Rules: []v1alpha1.ApprovalRule{{Name: "owner", RequiredApprovals: 1, Approvers: v1alpha1.ByRBAC}},
 	}}}}
 	w.Release.Namespace = "shop"
 	w.Release.Annotations = map[string]string{v1alpha1.VotePrefix + "bob": digest, v1alpha1.ReceiptPrefix + "bob": receipt.Format("bob", digest, envelope)}

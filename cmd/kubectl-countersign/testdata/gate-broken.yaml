@@ -145,7 +145,7 @@ status:
   - lastTransitionTime: "2026-12-27T10:39:36Z"
     message: Revision sha256:38e560692f34 in blue serves traffic
     observedGeneration: 4
-    reason: ActiveServing
+    reason: Serving
     status: "True"
     type: Available
   - lastTransitionTime: "2026-12-27T10:39:45Z"

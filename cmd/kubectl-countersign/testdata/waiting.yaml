@@ -141,7 +141,7 @@ status:
   - lastTransitionTime: "2026-12-27T10:39:36Z"
     message: Revision sha256:38e560692f34 in blue serves traffic
     observedGeneration: 2
-    reason: ActiveServing
+    reason: Serving
     status: "True"
     type: Available
   - lastTransitionTime: "2026-12-27T10:39:38Z"

@@ -11,7 +11,7 @@ spec:
   rules:
   - name: owner
     requiredApprovals: 1
-    rbac: true
+    approvers: RBAC
     canVeto: true
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -23,7 +23,7 @@ spec:
   # applications that are older than this policy.
   unknownAuthorPolicy: Refuse
   requirements:
-    approvalBeforeStart: true
+    start: AfterApproval
     imageDigests: true
     podSecurity: restricted
     checkTemplates: [healthy]

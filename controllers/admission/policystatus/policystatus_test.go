@@ -24,7 +24,7 @@ func TestConditionValid(t *testing.T) {
 		spec    v1alpha1.ApprovalPolicySpec
 		mistake string
 	}{
-		"rules":             {v1alpha1.ApprovalPolicySpec{ValidFor: hour, Rules: []v1alpha1.ApprovalRule{{Name: "qa", RequiredApprovals: 2, RBAC: true}}}, ""},
+		"rules":             {v1alpha1.ApprovalPolicySpec{ValidFor: hour, Rules: []v1alpha1.ApprovalRule{{Name: "qa", RequiredApprovals: 2, Approvers: v1alpha1.ByRBAC}}}, ""},
 		"only requirements": {v1alpha1.ApprovalPolicySpec{Requirements: v1alpha1.Requirements{ImageDigests: true}}, ""},
 		"a change freeze":   {v1alpha1.ApprovalPolicySpec{ChangeFreeze: &v1alpha1.ChangeFreeze{Reason: "INC-1"}}, ""},
 		"too few people": {v1alpha1.ApprovalPolicySpec{ValidFor: hour, Rules: []v1alpha1.ApprovalRule{{Name: "qa", RequiredApprovals: 2, Users: []string{"bob"}}}},

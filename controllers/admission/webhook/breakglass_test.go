@@ -210,7 +210,7 @@ func TestReviews(t *testing.T) {
 // promotion.
 func TestReviewByRBAC(t *testing.T) {
 	p := breakGlassPolicy()
-	p.Spec.Rules = []v1alpha1.ApprovalRule{{Name: "owner", RequiredApprovals: 1, RBAC: true}}
+	p.Spec.Rules = []v1alpha1.ApprovalRule{{Name: "owner", RequiredApprovals: 1, Approvers: v1alpha1.ByRBAC}}
 	for name, tc := range map[string]struct {
 		reason, user, refused string
 		access                Permitter

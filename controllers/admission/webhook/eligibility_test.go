@@ -75,7 +75,7 @@ func TestGroupsInReceipts(t *testing.T) {
 // A receipt records all groups only if RBAC allows the user to approve.
 func TestGroupsWithoutPermission(t *testing.T) {
 	w := webhook(t, policyWith(func(s *v1alpha1.ApprovalPolicySpec) {
-		s.Rules = append(s.Rules, v1alpha1.ApprovalRule{Name: "owner", RequiredApprovals: 1, RBAC: true})
+		s.Rules = append(s.Rules, v1alpha1.ApprovalRule{Name: "owner", RequiredApprovals: 1, Approvers: v1alpha1.ByRBAC})
 	})...)
 	w.Access = allowed{qa: {"prod.other"}}
 	was := stored(t)

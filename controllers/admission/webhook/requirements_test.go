@@ -38,7 +38,7 @@ func TestRequirementsOfPolicies(t *testing.T) {
 		"Level": {reason: "Pods that meet the level are allowed", change: image("shop:2"),
 			policies: policyWith(func(s *v1alpha1.ApprovalPolicySpec) { s.Requirements.PodSecurity = "baseline" })},
 		"WithoutApproval": {reason: "no approver is missing if the policy needs none", change: image("shop:2"),
-			policies: policyWith(func(s *v1alpha1.ApprovalPolicySpec) { s.Rules, s.WithoutApproval = nil, true })},
+			policies: policyWith(func(s *v1alpha1.ApprovalPolicySpec) { s.Rules, s.Promotion = nil, v1alpha1.WithoutApproval })},
 		"Claim": {reason: "a volume for a single Pod would block the next revision", change: func(r *v1alpha1.Release) {
 			r.Spec.Template.Spec.Volumes = []corev1.Volume{{Name: "data", VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data"}}}}
 		}, warns: "Both colors use PersistentVolumeClaim data at the same time"},
@@ -53,7 +53,7 @@ func TestRequirementsOfPolicies(t *testing.T) {
 		"TagWithoutPreview": {reason: "previewReplicas 0 needs digests, although it is no part of the revision", refused: "Image",
 			change: func(r *v1alpha1.Release) { r.Spec.PreviewReplicas = new(int32(0)) }, says: []string{"previewReplicas is 0", "add the digest"}},
 		"PreviewOverridden": {reason: "a policy overrides previewReplicas", warns: "spec.previewReplicas has no effect",
-			policies: policyWith(func(s *v1alpha1.ApprovalPolicySpec) { s.Requirements.ApprovalBeforeStart = true }),
+			policies: policyWith(func(s *v1alpha1.ApprovalPolicySpec) { s.Requirements.Start = v1alpha1.StartAfterApproval }),
 			change:   func(r *v1alpha1.Release) { image(pinned)(r); r.Spec.PreviewReplicas = new(int32(1)) }},
 		"Digest": {reason: "sec/10: an image digest is allowed", policies: digests, change: image(pinned)},
 		"TagIsThere": {reason: "a Release with an image tag can be annotated", policies: digests,
@@ -92,7 +92,7 @@ func (a allowed) Unrestricted(_ context.Context, who access.Person, _ string) (b
 
 func TestRulesByRBAC(t *testing.T) {
 	policies := policyWith(func(s *v1alpha1.ApprovalPolicySpec) {
-		s.Rules = []v1alpha1.ApprovalRule{{Name: "owner", RequiredApprovals: 1, RBAC: true}}
+		s.Rules = []v1alpha1.ApprovalRule{{Name: "owner", RequiredApprovals: 1, Approvers: v1alpha1.ByRBAC}}
 	})
 	many := make([]string, maxGroups+1)
 	for i := range many {

@@ -31,7 +31,11 @@ func TestTagInAWorkloadRefWarns(t *testing.T) {
 		"a tag and no policy": {"shop:2", false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			policies := policyWith(func(s *v1alpha1.ApprovalPolicySpec) { s.Requirements.ApprovalBeforeStart = tc.required })
+			policies := policyWith(func(s *v1alpha1.ApprovalPolicySpec) {
+				if tc.required {
+					s.Requirements.Start = v1alpha1.StartAfterApproval
+				}
+			})
 			w := DeploymentWebhook{Reader: webhook(t, policies...).Reader, OperatorUser: "operator"}
 			response := w.Handle(t.Context(), admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{
 				Operation: admissionv1.Update, Namespace: "shop", Name: "shop", DryRun: new(true), OldObject: deployment("shop:1"), Object: deployment(tc.image),

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package access asks the API server whether RBAC allows a person to approve releases. Approval
-// rules with rbac: true need this. For example, rule qa of policy prod accepts users with this
+// rules with approvers: RBAC need this. For example, rule qa of policy prod accepts users with this
 // permission:
 //
 //	rules:

@@ -184,7 +184,7 @@ func (s Subject) unattested(policies []Policy) string {
 		return ""
 	case len(s.Provenance) == 0:
 		return "the operator has not read the attestations yet"
-	case slices.ContainsFunc(s.Contributors, func(c v1alpha1.Contributor) bool { return c.Account == "" }):
+	case len(s.Contributors) > MaxContributors:
 		return "the attestations name more authors than the status can hold; apply the active revision, then release fewer changes at once"
 	}
 	for _, p := range s.Provenance {

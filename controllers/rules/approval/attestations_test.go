@@ -4,6 +4,7 @@
 package approval_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -54,7 +55,7 @@ func TestAttestationsDecideWhoCounts(t *testing.T) {
 		"no substitute":                 {attesting(), writtenBy(missing), []string{"alice", "bob", "carol"}, v1alpha1.ReasonAttestationMissing},
 		"nothing was read":              {attesting(), approval.Subject{Digest: candidate, Authors: []string{"dev"}, AuthorsKnown: true}, []string{"bob"}, v1alpha1.ReasonAttestationMissing},
 		"a policy without approvals":    {attesting(func(p *approval.Policy) { p.Rules, p.WithoutApproval = nil, true }), writtenBy(missing), nil, v1alpha1.ReasonAttestationMissing},
-		"too many authors":              {attesting(), writtenBy(fine, ""), []string{"bob"}, v1alpha1.ReasonAttestationMissing},
+		"too many authors":              {attesting(), writtenBy(fine, slices.Repeat([]string{"github:eve"}, approval.MaxContributors+1)...), []string{"bob"}, v1alpha1.ReasonAttestationMissing},
 		"uncut":                         {attesting(), writtenBy(uncut), []string{"bob"}, v1alpha1.ReasonAwaitingApproval},
 		"uncut is never refused":        {attesting(refuses), writtenBy(uncut), []string{"bob", "carol"}, v1alpha1.ReasonQuorumMet},
 		"an unknown author":             {attesting(), writtenBy(fine, "unknown"), []string{"bob"}, v1alpha1.ReasonAwaitingApproval},

@@ -4,6 +4,7 @@
 package approval_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -128,5 +129,21 @@ func TestOnlyNamedUsersArePeople(t *testing.T) {
 	}
 	if got := approval.ChangedByProgram(rule, []string{"dev", "system:certificate", "ci"}); !got.Is(v1alpha1.CauseProgram) || got.Name != "ci" {
 		t.Errorf("the status says %q", got)
+	}
+}
+
+// The status cuts a longer list off, so a voter could be an author whom it does not name.
+func TestNobodyApprovesWithTooManyAuthors(t *testing.T) {
+	for n, blocked := range map[int]bool{approval.MaxAuthors: false, approval.MaxAuthors + 1: true} {
+		c := &v1alpha1.CandidateStatus{Digest: candidate}
+		for i := range n {
+			c.Authors = append(c.Authors, fmt.Sprint("dev", i))
+		}
+		subject := approval.SubjectOf(&v1alpha1.ReleaseStatus{}, c)
+		subject.AuthorsKnown = true
+		policies := []approval.Policy{policy("prod", approval.Rule{Name: "qa", RequiredApprovals: 1, Users: []string{"bob"}})}
+		if got := approval.Evaluate(policies, subject, []approval.Vote{yes("bob")}, noon()); (got.Reason == v1alpha1.ReasonAuthorsUnknown) != blocked {
+			t.Errorf("with %d authors, the verdict is %+v", n, got)
+		}
 	}
 }

@@ -136,7 +136,7 @@ func (b *ballot) whyNotReady() (Outcome, string, string) {
 //
 //guard:i6
 func (s Subject) authorsKnown() bool {
-	return s.AuthorsKnown && len(s.Authors) > 0 && !slices.Contains(s.Authors, "")
+	return s.AuthorsKnown && !s.tooManyAuthors && len(s.Authors) > 0 && !slices.Contains(s.Authors, "")
 }
 
 // unjudged returns a verdict for votes that cannot be judged yet, and gives each of them the

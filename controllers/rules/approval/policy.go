@@ -107,7 +107,7 @@ func AcceptsVotes(policies []Policy) bool {
 func FromSpec(name string, spec v1alpha1.ApprovalPolicySpec) Policy {
 	p := Policy{
 		Name:            name,
-		WithoutApproval: spec.WithoutApproval,
+		WithoutApproval: spec.Promotion == v1alpha1.WithoutApproval,
 		ValidFor:        spec.ValidFor.Duration,
 		// An unknown value counts as the strictest one.
 		RefuseUnknownAuthor: spec.UnknownAuthorPolicy != "" && spec.UnknownAuthorPolicy != v1alpha1.RequireExtraApproval,
@@ -119,11 +119,11 @@ func FromSpec(name string, spec v1alpha1.ApprovalPolicySpec) Policy {
 
 		Attestations:          spec.Requirements.Attestations,
 		CheckTemplates:        spec.Requirements.CheckTemplates,
-		ApprovalBeforeStart:   spec.Requirements.ApprovalBeforeStart,
+		ApprovalBeforeStart:   spec.Requirements.Start == v1alpha1.StartAfterApproval,
 		MinObservationSeconds: spec.Requirements.MinObservationSeconds,
 	}
 	for _, r := range spec.Rules {
-		p.Rules = append(p.Rules, Rule{Name: r.Name, RequiredApprovals: int(r.RequiredApprovals), Users: r.Users, Groups: r.Groups, RBAC: r.RBAC, CanVeto: r.CanVeto})
+		p.Rules = append(p.Rules, Rule{Name: r.Name, RequiredApprovals: int(r.RequiredApprovals), Users: r.Users, Groups: r.Groups, RBAC: r.Approvers == v1alpha1.ByRBAC, CanVeto: r.CanVeto})
 	}
 	if spec.ChangeFreeze != nil {
 		p.ChangeFreeze = spec.ChangeFreeze.Reason
@@ -207,7 +207,7 @@ func excess(policies []*v1alpha1.ApprovalPolicy) []Policy {
 	few := []Policy{{Name: ExcessName}}
 	for _, p := range policies {
 		few = append(few, FromSpec(p.Name, v1alpha1.ApprovalPolicySpec{
-			WithoutApproval: true, ChangeFreeze: p.Spec.ChangeFreeze, Requirements: p.Spec.Requirements,
+			Promotion: v1alpha1.WithoutApproval, ChangeFreeze: p.Spec.ChangeFreeze, Requirements: p.Spec.Requirements,
 		}))
 	}
 	return few

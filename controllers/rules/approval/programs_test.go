@@ -14,7 +14,10 @@ import (
 func TestTrustedPrograms(t *testing.T) {
 	rules := []v1alpha1.ApprovalRule{{Name: "qa", RequiredApprovals: 1, Groups: []string{"qa"}}}
 	trusting := func(rules []v1alpha1.ApprovalRule, users ...string) (p v1alpha1.ApprovalPolicy) {
-		p.Spec = v1alpha1.ApprovalPolicySpec{Namespaces: []string{"shop"}, Rules: rules, WithoutApproval: rules == nil}
+		p.Spec = v1alpha1.ApprovalPolicySpec{Namespaces: []string{"shop"}, Rules: rules}
+		if rules == nil {
+			p.Spec.Promotion = v1alpha1.WithoutApproval
+		}
 		for _, user := range users {
 			p.Spec.TrustedPrograms = append(p.Spec.TrustedPrograms, v1alpha1.TrustedProgram{User: user, May: []v1alpha1.ProgramAction{v1alpha1.RotateSecrets}})
 		}
@@ -22,7 +25,7 @@ func TestTrustedPrograms(t *testing.T) {
 	}
 	restricting := func(users ...string) v1alpha1.ApprovalPolicy {
 		p := trusting(nil, users...)
-		p.Spec.WithoutApproval = false
+		p.Spec.Promotion = ""
 		return p
 	}
 	type policies = []v1alpha1.ApprovalPolicy

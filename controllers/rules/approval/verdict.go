@@ -24,17 +24,22 @@ type Subject struct {
 	Provenance   []v1alpha1.Provenance
 	// AuthorsKnown is true if Authors is complete. Otherwise the candidate is blocked.
 	AuthorsKnown bool
+	// tooManyAuthors is true if the status could not hold all authors.
+	tooManyAuthors bool
 	// UnknownAuthor is a change of the revision whose author is unknown, or nil.
 	UnknownAuthor *v1alpha1.UnknownAuthor
 	// People says which authors and voters are people.
 	People identity.Rule
 }
 
+// The status of a candidate lists this many authors and contributors. A longer list can lack names, so no approval counts.
+const MaxAuthors, MaxContributors = 64, 1000
+
 // SubjectOf returns a candidate of a Release as a Subject, without knowing whether its authors are complete.
 //
 //guard:i6
 func SubjectOf(st *v1alpha1.ReleaseStatus, c *v1alpha1.CandidateStatus) Subject {
-	s := Subject{Digest: c.Digest, Authors: slices.Clone(c.Authors), UnknownAuthor: c.UnknownAuthor}
+	s := Subject{Digest: c.Digest, Authors: slices.Clone(c.Authors), UnknownAuthor: c.UnknownAuthor, tooManyAuthors: len(c.Authors) > MaxAuthors}
 	s.Contributors, s.Provenance = c.Contributors, c.Provenance
 	for digest, revision := range st.Rejected {
 		if revision == c.RevisionHash {

@@ -109,7 +109,7 @@ func TestHundredsOfAuthorsFitIntoTheStatus(t *testing.T) {
 	if again := r.Contributors(contributors); !slices.Equal(again, contributors) {
 		t.Error("the next decision changes the contributors")
 	}
-	if all := many(6).Contributors(contributors); len(all) != 1001 || all[1000].Account != "" {
+	if all := many(6).Contributors(contributors); len(all) != 1001 || all[1000].Account == "" {
 		t.Errorf("%d contributors do not say that some are missing", len(all))
 	}
 	if all := many(0).Contributors(nil); len(all) != 1 || all[0].Account != attestation.UnknownAuthor {

@@ -13,14 +13,14 @@ import (
 
 // The limits of the status. Records have the full lists.
 const (
-	maxContributors, maxTitles = 1000, 200
-	maxChanges, maxPerSubject  = 60, 20
-	maxNames                   = 8
-	titleLength                = 100
+	maxTitles                 = 200
+	maxChanges, maxPerSubject = 60, 20
+	maxNames                  = 8
+	titleLength               = 100
 )
 
-// Contributors adds the authors of all changes to those of earlier decisions. If there are too many, an empty
-// account replaces the rest, and no approval counts.
+// Contributors adds the authors of all changes to those of earlier decisions. If there are too many, it keeps
+// one more than the limit, and no approval counts.
 //
 //guard:i6
 func (r Result) Contributors(earlier []v1alpha1.Contributor) []v1alpha1.Contributor {
@@ -33,10 +33,8 @@ func (r Result) Contributors(earlier []v1alpha1.Contributor) []v1alpha1.Contribu
 			for _, author := range change.Authors {
 				c := v1alpha1.Contributor{Account: line(strings.ToLower(author), 253), Commit: line(change.Commit, 12)}
 				switch {
-				case known[c.Account] || c.Account == "" || len(all) > maxContributors:
+				case known[c.Account] || c.Account == "" || len(all) > approval.MaxContributors:
 					continue
-				case len(all) == maxContributors:
-					c = v1alpha1.Contributor{}
 				case len(all) < maxTitles:
 					c.Title = line(change.Title, titleLength)
 				}

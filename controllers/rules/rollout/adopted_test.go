@@ -241,7 +241,7 @@ func TestTakeOver(t *testing.T) {
 			w.wantsTraffic(green) // by labels that only the operator can write
 			w.wants(v1alpha1.PhaseHalted)
 			w.wantsStalled(v1alpha1.ReasonRolledBack, "No Pod of blue is ready")
-			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionTrue, v1alpha1.ReasonActiveServing)
+			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionTrue, v1alpha1.ReasonServing)
 			w.pass(2 * time.Hour)
 			w.wantsActions("Scale blue 0", "DeleteReplicaSet")
 			w.colors[blue].missing = 0

@@ -317,7 +317,7 @@ func TestConfigFaults(t *testing.T) {
 		"a missing object": func(t *testing.T) {
 			w := newModel(t, withConfig, func(w *model) { delete(w.config, password) })
 			w.run()
-			w.wantsStalled(v1alpha1.ReasonConfigMissing, "kubectl create secret generic password -n prod")
+			w.wantsStalled(v1alpha1.ReasonObjectMissing, "kubectl create secret generic password -n prod")
 			w.wantsWaiting("Secret password does not exist")
 			if len(w.copies) > 0 || w.rel.Status.Candidate != nil {
 				t.Error("there is a candidate although its configuration is missing")
@@ -336,7 +336,7 @@ func TestConfigFaults(t *testing.T) {
 			w.approveBoth()
 			w.run()
 			w.wantsTraffic(blue)
-			w.wantsStalled(v1alpha1.ReasonConfigMissing, "settings")
+			w.wantsStalled(v1alpha1.ReasonObjectMissing, "settings")
 			w.config[settings] = "sha256:s1"
 			w.run()
 			w.wantsTraffic(green)
@@ -363,7 +363,7 @@ func TestConfigFaults(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 			w.wantsConfig(blue, "sha256:s1", "hmac-sha256:p1")
-			w.wantsReady(metav1.ConditionFalse, v1alpha1.ReasonConfigMissing)
+			w.wantsReady(metav1.ConditionFalse, v1alpha1.ReasonObjectMissing)
 		},
 		"a foreign object has the name of a copy": func(t *testing.T) {
 			w := newModel(t, withConfig)
@@ -371,7 +371,7 @@ func TestConfigFaults(t *testing.T) {
 			ref := v1alpha1.ConfigRef{Kind: v1alpha1.ConfigMap, Name: s.Config.Wanted[0].Copy}
 			w.copies[ref] = &world.Copy{ConfigRef: ref, UID: "theirs", Foreign: true, Hash: "sha256:s1"}
 			w.run()
-			w.wantsStalled(v1alpha1.ReasonConfigForeign, "kubectl delete configmap "+ref.Name)
+			w.wantsStalled(v1alpha1.ReasonNameTaken, "kubectl delete configmap "+ref.Name)
 			if w.colors[blue].exists {
 				t.Error("the operator creates Pods that would use the foreign object")
 			}
@@ -398,7 +398,7 @@ func TestConfigFaults(t *testing.T) {
 			w.config[settings] = "sha256:s2"
 			delete(w.copies, w.copiesOf(blue)[0])
 			w.run()
-			w.wantsStalled(v1alpha1.ReasonConfigLost, "settings for blue")
+			w.wantsStalled(v1alpha1.ReasonDrifted, "settings for blue")
 			w.approveBoth()
 			w.run()
 			w.wantsTraffic(green) // a new revision fixes it
@@ -407,11 +407,11 @@ func TestConfigFaults(t *testing.T) {
 			w := stable(t, withConfig)
 			w.copies[w.copiesOf(blue)[0]].Foreign = true
 			w.run()
-			w.wantsStalled(v1alpha1.ReasonConfigForeign, "settings")
+			w.wantsStalled(v1alpha1.ReasonNameTaken, "settings")
 			w.wantsNoNotice(effect.NoticeConfigRestored)
 			w.config[settings] = "sha256:s2"
 			w.run()
-			w.wantsStalled(v1alpha1.ReasonConfigLost, "settings for blue")
+			w.wantsStalled(v1alpha1.ReasonDrifted, "settings for blue")
 		},
 		"a copy of the previous revision is deleted": func(t *testing.T) {
 			w := stable(t, withConfig, withChecks)
@@ -421,7 +421,7 @@ func TestConfigFaults(t *testing.T) {
 			w.run()
 			delete(w.copies, w.copiesOf(blue)[0])
 			w.run()
-			w.wantsStalled(v1alpha1.ReasonConfigLost, "a rollback to it can fail")
+			w.wantsStalled(v1alpha1.ReasonDrifted, "a rollback to it can fail")
 			w.outcomes["live"] = v1alpha1.CheckFailed
 			w.run()
 			w.wantsTraffic(blue) // a rollback has no preconditions

@@ -99,7 +99,7 @@ func TestDefects(t *testing.T) {
 		},
 		"D25 a release is not complete before all traffic has switched": func(t *testing.T) {
 			w := stable(t)
-			w.wantsCondition(v1alpha1.ConditionReleased, metav1.ConditionTrue, v1alpha1.ReasonReleased)
+			w.wantsCondition(v1alpha1.ConditionReleased, metav1.ConditionTrue, v1alpha1.ReasonServing)
 			w.edit("v2")
 			w.step()
 			w.wantsCondition(v1alpha1.ConditionReleased, metav1.ConditionFalse, v1alpha1.ReasonProgressing)
@@ -112,7 +112,7 @@ func TestDefects(t *testing.T) {
 			w.wantsCondition(v1alpha1.ConditionReconciling, metav1.ConditionTrue, v1alpha1.ReasonProgressing)
 			w.lag = false
 			w.run()
-			w.wantsCondition(v1alpha1.ConditionReleased, metav1.ConditionTrue, v1alpha1.ReasonReleased)
+			w.wantsCondition(v1alpha1.ConditionReleased, metav1.ConditionTrue, v1alpha1.ReasonServing)
 		},
 	})
 }

@@ -20,7 +20,7 @@ func TestFaults(t *testing.T) {
 		breaks       func(*model)
 		fixes        func(*model)
 	}{
-		"a Service is missing": {v1alpha1.ReasonServiceMissing, "Create it",
+		"a Service is missing": {v1alpha1.ReasonObjectMissing, "Create it",
 			func(w *model) { delete(w.services, "admin") }, func(w *model) { w.addService("admin") }},
 		"a Service has too many ports to change them": {v1alpha1.ReasonServiceUnsupported, "has more than 16 ports, so a rollback could not restore them after a change. Apply its earlier manifest again",
 			func(w *model) {
@@ -28,13 +28,13 @@ func TestFaults(t *testing.T) {
 				w.services["admin"].ports = manyPorts(17).Served()
 				w.applyPorts("admin", manyPorts(16)...)
 			}, func(w *model) { w.applyPorts("admin", manyPorts(17)...) }},
-		"sec/86 a Service belongs to another Release": {v1alpha1.ReasonServiceForeign, "belongs to Release other. Use another Service",
+		"sec/86 a Service belongs to another Release": {v1alpha1.ReasonNameTaken, "belongs to Release other. Use another Service",
 			func(w *model) { w.services["admin"].owner = "other" }, func(w *model) { w.services["admin"].owner = "" }},
 		"a Service has no selector to switch": {v1alpha1.ReasonServiceUnsupported, "has no ports",
 			func(w *model) { w.services["admin"].unsupported = "has no ports" }, func(w *model) { w.services["admin"].unsupported = "" }},
-		"sec/86 the preview's name is taken": {v1alpha1.ReasonServiceForeign, "Set services[].previewName to another name",
+		"sec/86 the preview's name is taken": {v1alpha1.ReasonNameTaken, "Set services[].previewName to another name",
 			func(w *model) { w.addService("admin-preview") }, func(w *model) { delete(w.services, "admin-preview") }},
-		"the Deployment's name is taken": {v1alpha1.ReasonWorkloadForeign, "kubectl delete deployment shop-green",
+		"the Deployment's name is taken": {v1alpha1.ReasonNameTaken, "kubectl delete deployment shop-green",
 			func(w *model) {
 				w.touch(&w.colors[green].version, func() { *w.colors[green] = color{exists: true, foreign: true} })
 			},
@@ -199,7 +199,7 @@ func TestDrift(t *testing.T) {
 			w.approve("bob")
 			w.run()
 			w.wantsTraffic(blue)
-			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonObserving)
+			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
 		},
 		"the operator waits for a Deployment that is being deleted": func(t *testing.T) {
 			w := stable(t)
@@ -237,7 +237,7 @@ func TestPause(t *testing.T) {
 	w.wants(v1alpha1.PhasePaused)
 	w.wantsActions()
 	w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonPaused)
-	w.wantsCondition(v1alpha1.ConditionPaused, metav1.ConditionTrue, v1alpha1.ReasonPausedBySpec)
+	w.wantsCondition(v1alpha1.ConditionPaused, metav1.ConditionTrue, v1alpha1.ReasonPaused)
 	w.wantsWaiting("spec.paused")
 	w.pass(1000 * time.Hour)
 	w.wants(v1alpha1.PhasePaused)

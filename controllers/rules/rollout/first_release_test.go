@@ -66,14 +66,14 @@ func TestFirstRelease(t *testing.T) {
 			w.run()
 			w.wantsActions("Shift blue epoch 1")
 			w.wants(v1alpha1.PhaseObserving)
-			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonObserving)
+			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
 			w.wantsTraffic(blue)
 			w.pass(599 * time.Second)
 			w.wants(v1alpha1.PhaseObserving)
 			w.pass(time.Second)
 			w.wants(v1alpha1.PhaseStable)
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
-			w.wantsCondition(v1alpha1.ConditionReleased, metav1.ConditionTrue, v1alpha1.ReasonReleased)
+			w.wantsCondition(v1alpha1.ConditionReleased, metav1.ConditionTrue, v1alpha1.ReasonServing)
 			w.wantsCondition(v1alpha1.ConditionReconciling, "", "")
 			for _, n := range []string{"CandidateDetected", "CandidateReady", "ChecksPassed", "ApprovalCounted", "ReleaseApproved", "TrafficSwitched", "TrafficSettled", "ReleaseFinished"} {
 				w.wantsNotice(n)
@@ -198,7 +198,7 @@ func TestFirstRelease(t *testing.T) {
 			w.colors[blue].missing = 0
 			w.run()
 			w.wants(v1alpha1.PhaseObserving)
-			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonObserving)
+			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
 			w.wantsActions()
 		},
 		"after a permanent failure, a fixed revision can be released": func(t *testing.T) {

@@ -58,7 +58,7 @@ func TestForeignEndpoints(t *testing.T) {
 			w.wantsActions("DeletePod rogue")
 			w.wantsNotice(effect.NoticePodDeleted)
 			w.run()
-			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionTrue, v1alpha1.ReasonActiveServing)
+			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionTrue, v1alpha1.ReasonServing)
 		},
 		"sec/187 the last ready Pod is not deleted": func(t *testing.T) {
 			w := stable(t)

@@ -50,7 +50,7 @@ func (i *inspection) findFaults() {
 			policy, problems = approval.LacksTemplates(i.Policies, *i.Spec(), i.CheckTemplates)
 		}
 		for _, problem := range problems {
-			i.Block(v1alpha1.ReasonChecksRequired, "Policy %s requires more tests: %s", policy, problem)
+			i.Block(v1alpha1.ReasonRequirementNotMet, "Policy %s requires more tests: %s", policy, problem)
 		}
 	}
 	if images := speccheck.MovingTags(*i.Spec()); len(images) > 0 && approval.RequiresImageDigests(i.Policies) == "" {
@@ -77,7 +77,7 @@ func (i *inspection) findFaults() {
 	}
 	if w := i.Workload(i.IdleColor(i.active, i.Release.Status.Candidate)); w.Foreign {
 		i.WakeBy(i.Now.Add(world.PollInterval))
-		i.Block(v1alpha1.ReasonWorkloadForeign, "Deployment %s exists and does not belong to this Release", w.Name).
+		i.Block(v1alpha1.ReasonNameTaken, "Deployment %s exists and does not belong to this Release", w.Name).
 			Advise("Give the Release another name, or delete the Deployment if nobody uses it: kubectl delete deployment %s -n %s", w.Name, i.Release.Namespace)
 	}
 }
@@ -89,12 +89,12 @@ func (i *inspection) findImageFaults() {
 	policy := approval.RequiresImageDigests(i.Policies)
 	if policy == "" {
 		for _, problem := range speccheck.UnresolvedTags(*i.Spec()) {
-			i.Block(v1alpha1.ReasonImageNotPinned, "With previewReplicas 0, images need digests: %s", problem)
+			i.Block(v1alpha1.ReasonRequirementNotMet, "With previewReplicas 0, images need digests: %s", problem)
 		}
 		return
 	}
 	for _, problem := range speccheck.UnpinnedImages(*i.Spec()) {
-		i.Block(v1alpha1.ReasonImageNotPinned, "Policy %s requires image digests: %s", policy, problem)
+		i.Block(v1alpha1.ReasonRequirementNotMet, "Policy %s requires image digests: %s", policy, problem)
 	}
 }
 
@@ -108,7 +108,7 @@ func (i *inspection) findSecurityFaults() {
 		return
 	}
 	for _, problem := range speccheck.InsecurePods(*i.Spec(), level) {
-		i.Block(v1alpha1.ReasonPodSecurity, "Policy %s does not allow these Pods: %s", policy, problem)
+		i.Block(v1alpha1.ReasonRequirementNotMet, "Policy %s does not allow these Pods: %s", policy, problem)
 	}
 }
 
@@ -128,12 +128,12 @@ func (i *inspection) findConfigFaults() {
 		if i.Source.Name != "" || len(i.PartSources)+len(i.CheckTemplates) > 0 { // only the status says what such a Release uses, so no watch reports the object
 			i.WakeBy(i.Now.Add(sourcePoll))
 		}
-		i.Block(v1alpha1.ReasonConfigMissing, "%s", problem)
+		i.Block(v1alpha1.ReasonObjectMissing, "%s", problem)
 	}
 	for _, c := range i.Config.Wanted {
 		if have := i.CopyOf(c); have != nil && have.Foreign {
 			i.WakeBy(i.Now.Add(world.PollInterval))
-			i.Block(v1alpha1.ReasonConfigForeign, "%s %s does not belong to this Release, but has the name of the copy of %s", c.Kind, c.Copy, c.Name).
+			i.Block(v1alpha1.ReasonNameTaken, "%s %s does not belong to this Release, but has the name of the copy of %s", c.Kind, c.Copy, c.Name).
 				Advise("Delete it: kubectl delete %s %s -n %s", strings.ToLower(string(c.Kind)), c.Copy, i.Release.Namespace)
 		}
 	}
@@ -151,15 +151,15 @@ func (i *inspection) findServiceFaults(svc *world.Service) {
 	case svc.Preview.ForeignEndpoints != "":
 		i.Report(effect.Blocker, i.ForeignEndpoints(preview, svc.Preview.ForeignEndpoints))
 	case !svc.Exists:
-		missing := i.Block(v1alpha1.ReasonServiceMissing, "Service %s in spec.services does not exist", name).Advise("Create it in namespace %s", i.Release.Namespace)
+		missing := i.Block(v1alpha1.ReasonObjectMissing, "Service %s in spec.services does not exist", name).Advise("Create it in namespace %s", i.Release.Namespace)
 		if i.active.Routes(name) {
 			missing.Advice += " with the ports that it had. With other ports, it gets no traffic until the next promotion"
 		}
 	case svc.Owner != "" && svc.Owner != i.Release.Name:
-		i.Block(v1alpha1.ReasonServiceForeign, "Service %s in spec.services belongs to Release %s", name, svc.Owner).
+		i.Block(v1alpha1.ReasonNameTaken, "Service %s in spec.services belongs to Release %s", name, svc.Owner).
 			Advise("Use another Service, or ask the owner of that Release")
 	case !svc.Listed && i.IndexFull:
-		i.Block(v1alpha1.ReasonNamespaceFull, "Namespace %s has too many Releases, so the operator cannot protect the endpoints of Service %s", i.Release.Namespace, name).
+		i.Block(v1alpha1.ReasonNamespaceNotGoverned, "Namespace %s has too many Releases, so the operator cannot protect the endpoints of Service %s", i.Release.Namespace, name).
 			Advise("Create the Release in another namespace")
 	case svc.Unsupported != "":
 		i.Block(v1alpha1.ReasonServiceUnsupported, "Service %s in spec.services %s", name, svc.Unsupported)
@@ -167,7 +167,7 @@ func (i *inspection) findServiceFaults(svc *world.Service) {
 		i.Block(v1alpha1.ReasonServiceUnsupported, "Service %s has more than %d ports, so a rollback could not restore them after a change", name, v1alpha1.MaxServicePorts).
 			Advise("Apply its earlier manifest again. To change the ports, use a new Service")
 	case svc.Preview.Foreign && !svc.Preview.Available:
-		i.Block(v1alpha1.ReasonServiceForeign, "Service %s cannot be the preview of Service %s, because it has another owner or cannot select Pods", preview, name).Advise(otherPreview)
+		i.Block(v1alpha1.ReasonNameTaken, "Service %s cannot be the preview of Service %s, because it has another owner or cannot select Pods", preview, name).Advise(otherPreview)
 	}
 }
 

@@ -16,16 +16,16 @@ func TestFaultsOfAService(t *testing.T) {
 	tables.Step(t, WithAdminService, step, []Row{
 		{"none", AsIs, NoEffect},
 		{"no owner yet", NoOwner, NoEffect},
-		{"another owner", OtherOwner, "block ServiceForeign"},
-		{"missing", ServiceGone, "block ServiceMissing"},
+		{"another owner", OtherOwner, "block NameTaken"},
+		{"missing", ServiceGone, "block ObjectMissing"},
 		{"its preview is an active Service", func(p *Case) { p.Services[0].Preview.Name = "admin" }, "block InvalidSpec"},
 		{"its preview is shared", func(p *Case) { p.Services[0].Preview.Name = "admin-preview" }, "block InvalidSpec"},
-		{"its preview is foreign", func(p *Case) { p.Services[0].Preview.Foreign = true }, "block ServiceForeign"},
+		{"its preview is foreign", func(p *Case) { p.Services[0].Preview.Foreign = true }, "block NameTaken"},
 		{"foreign endpoints", func(p *Case) { p.Services[0].ForeignEndpoints = "endpointslice/x" }, "block ForeignEndpoints"},
 		{"foreign endpoints of the preview", func(p *Case) { p.Services[0].Preview.ForeignEndpoints = "endpointslice/x" }, "block ForeignEndpoints"},
 		{"not listed yet", func(p *Case) { p.Services[0].Listed = false }, NoEffect},
 		{"listed in a full index", func(p *Case) { p.IndexFull = true }, NoEffect},
-		{"no room in the index", func(p *Case) { p.Services[0].Listed, p.IndexFull = false, true }, "block NamespaceFull"},
+		{"no room in the index", func(p *Case) { p.Services[0].Listed, p.IndexFull = false, true }, "block NamespaceNotGoverned"},
 		{"unsupported", func(p *Case) { p.Services[0].Unsupported = "has no ports" }, "block ServiceUnsupported"},
 		{"other ports than its manifest", PortsInManifest, NoEffect},
 		{"too many other ports", All(PortsInManifest, func(p *Case) { p.Services[0].Ports = make([]corev1.ServicePort, 17) }), "block ServiceUnsupported"},
@@ -50,8 +50,8 @@ func TestFaultsOfATemplate(t *testing.T) {
 		p.Release.Spec.Template.Spec.HostPID, p.Release.Spec.Template.Spec.Containers[0].Image = true, "app:1"
 	}, step, []Row{
 		{"no requirements", NewSpec, NoEffect},
-		{"digests are required", All(NewSpec, func(p *Case) { p.Policies[0].RequireImageDigests = true }), "block ImageNotPinned"},
-		{"Pod security is required", All(NewSpec, func(p *Case) { p.Policies[0].PodSecurity = "baseline" }), "block PodSecurity"},
+		{"digests are required", All(NewSpec, func(p *Case) { p.Policies[0].RequireImageDigests = true }), "block RequirementNotMet"},
+		{"Pod security is required", All(NewSpec, func(p *Case) { p.Policies[0].PodSecurity = "baseline" }), "block RequirementNotMet"},
 	})
 }
 

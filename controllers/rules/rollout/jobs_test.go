@@ -415,7 +415,7 @@ func TestImagesOfJobs(t *testing.T) {
 	w.rel.Spec.Template.Spec.Containers[0].Image = pinned
 	w.respec(func(*v1alpha1.ReleaseSpec) { withJob(w) })
 	w.run()
-	w.wantsStalled(v1alpha1.ReasonImageNotPinned, "spec.checks.beforeSwitch[name=e2e].job.template.spec.containers[name=test].image")
+	w.wantsStalled(v1alpha1.ReasonRequirementNotMet, "spec.checks.beforeSwitch[name=e2e].job.template.spec.containers[name=test].image")
 	w.respec(func(s *v1alpha1.ReleaseSpec) {
 		s.Checks.BeforeSwitch[0].Job.Template.Raw = []byte(strings.ReplaceAll(testTemplate, "test:1", pinned))
 	})

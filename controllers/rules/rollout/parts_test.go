@@ -135,7 +135,7 @@ func TestAForeignObjectBlocksThePromotionOfAPart(t *testing.T) {
 	w.parts.objects[invoices] = &world.Part{ID: invoices, Workload: world.Workload{Name: "shop-invoices-active", Foreign: true}}
 	w.editParts("v1")
 	w.run()
-	w.wantsStalled(v1alpha1.ReasonWorkloadForeign, "kubectl delete cronjob shop-invoices-active")
+	w.wantsStalled(v1alpha1.ReasonNameTaken, "kubectl delete cronjob shop-invoices-active")
 }
 
 func TestSizeAndSuspendNeedNoApproval(t *testing.T) {

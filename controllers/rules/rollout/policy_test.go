@@ -90,11 +90,11 @@ func TestRequirementsAfterTheVotes(t *testing.T) {
 		policy            approval.Policy
 		condition, reason string
 	}{
-		"approvalBeforeStart":   {approval.Policy{ApprovalBeforeStart: true}, v1alpha1.ConditionStalled, v1alpha1.ReasonImageNotPinned},
-		"imageDigests":          {approval.Policy{RequireImageDigests: true}, v1alpha1.ConditionStalled, v1alpha1.ReasonImageNotPinned},
-		"podSecurity":           {approval.Policy{PodSecurity: "restricted"}, v1alpha1.ConditionStalled, v1alpha1.ReasonPodSecurity},
-		"checkTemplates":        {approval.Policy{CheckTemplates: []string{"healthy"}}, v1alpha1.ConditionStalled, v1alpha1.ReasonChecksRequired},
-		"minObservationSeconds": {approval.Policy{MinObservationSeconds: 86400}, v1alpha1.ConditionStalled, v1alpha1.ReasonChecksRequired},
+		"approvalBeforeStart":   {approval.Policy{ApprovalBeforeStart: true}, v1alpha1.ConditionStalled, v1alpha1.ReasonRequirementNotMet},
+		"imageDigests":          {approval.Policy{RequireImageDigests: true}, v1alpha1.ConditionStalled, v1alpha1.ReasonRequirementNotMet},
+		"podSecurity":           {approval.Policy{PodSecurity: "restricted"}, v1alpha1.ConditionStalled, v1alpha1.ReasonRequirementNotMet},
+		"checkTemplates":        {approval.Policy{CheckTemplates: []string{"healthy"}}, v1alpha1.ConditionStalled, v1alpha1.ReasonRequirementNotMet},
+		"minObservationSeconds": {approval.Policy{MinObservationSeconds: 86400}, v1alpha1.ConditionStalled, v1alpha1.ReasonRequirementNotMet},
 		"attestations":          {approval.Policy{Attestations: &v1alpha1.Attestations{Images: []string{"*"}}}, v1alpha1.ConditionApproved, v1alpha1.ReasonAttestationMissing},
 		"people":                {approval.Policy{Persons: []approval.Person{{Users: []string{"bob", "dev"}}}}, v1alpha1.ConditionApproved, v1alpha1.ReasonAwaitingApproval},
 	} {
@@ -395,7 +395,7 @@ func TestPodSecurity(t *testing.T) {
 		s.Template.Spec.HostPID = true
 	})
 	w.run()
-	w.wantsStalled(v1alpha1.ReasonPodSecurity, "host namespaces (hostPID=true)")
+	w.wantsStalled(v1alpha1.ReasonRequirementNotMet, "host namespaces (hostPID=true)")
 	w.wantsActions()
 	w.release("v3")
 	w.wantsTraffic(green)
@@ -408,7 +408,7 @@ func TestRequiredChecks(t *testing.T) {
 	w.run()
 	w.wants(v1alpha1.PhaseStable)
 	w.release("v2")
-	w.wantsStalled(v1alpha1.ReasonChecksRequired, "Policy prod requires more tests: spec.checks does not use CheckTemplate healthy")
+	w.wantsStalled(v1alpha1.ReasonRequirementNotMet, "Policy prod requires more tests: spec.checks does not use CheckTemplate healthy")
 	w.wantsTraffic(blue)
 }
 
@@ -424,7 +424,7 @@ func TestImages(t *testing.T) {
 			w.wants(v1alpha1.PhaseStable) // the active revision was promoted earlier
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Template = tagged("v2") })
 			w.run()
-			w.wantsStalled(v1alpha1.ReasonImageNotPinned, "containers[name=app].image")
+			w.wantsStalled(v1alpha1.ReasonRequirementNotMet, "containers[name=app].image")
 			w.edit(pinned)
 			w.run()
 			w.approve("bob")
@@ -436,7 +436,7 @@ func TestImages(t *testing.T) {
 			w.policy(demanded)
 			w.settle()
 			w.wantsTraffic(blue)
-			w.wantsStalled(v1alpha1.ReasonImageNotPinned, "Policy prod requires image digests")
+			w.wantsStalled(v1alpha1.ReasonRequirementNotMet, "Policy prod requires image digests")
 		},
 		"sec/10 the running images must be the approved ones": func(t *testing.T) {
 			w := stable(t)

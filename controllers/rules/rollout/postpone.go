@@ -92,7 +92,7 @@ func foundAgain(was, next v1alpha1.ReleaseStatus) bool {
 func onlyCandidateDiffers(was, next v1alpha1.ReleaseStatus) bool {
 	same := next
 	same.Conditions, same.Phase, same.WaitingFor, same.URL, same.ObservedGeneration = was.Conditions, was.Phase, was.WaitingFor, was.URL, was.ObservedGeneration
-	same.WorkloadObservedGeneration = was.WorkloadObservedGeneration
+	same.WorkloadObservedGeneration, same.WaitingReason = was.WorkloadObservedGeneration, was.WaitingReason
 	same.Candidate, same.RevisionNumber, same.Checks = was.Candidate, was.RevisionNumber, was.Checks
 	same.Votes, same.Approvals = was.Votes, was.Approvals
 	return equality.Semantic.DeepEqual(was, same) && !equality.Semantic.DeepEqual(was, next)

@@ -132,11 +132,11 @@ func TestPromotion(t *testing.T) {
 			w.colors[blue].missing = 3
 			w.run()
 			w.wantsReady(metav1.ConditionFalse, v1alpha1.ReasonUnavailable)
-			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionFalse, v1alpha1.ReasonNoReadyEndpoints)
+			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionFalse, v1alpha1.ReasonUnavailable)
 			w.approve("bob")
 			w.run()
 			w.wantsTraffic(green)
-			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonObserving)
+			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
 		},
 		"sec/05 A, B, A needs votes again": func(t *testing.T) {
 			w := stable(t)

@@ -29,7 +29,7 @@ func (w *model) wantsReverted(digest string) {
 		w.t.Fatalf("want a rollback by an apply to %s, but the last switch is %+v, and the candidate is %+v", digest, h, st.Candidate)
 	}
 	w.wantsTraffic(st.Active.Color)
-	w.wantsCondition(v1alpha1.ConditionReleased, metav1.ConditionTrue, v1alpha1.ReasonReleased)
+	w.wantsCondition(v1alpha1.ConditionReleased, metav1.ConditionTrue, v1alpha1.ReasonServing)
 }
 
 // wantsApprovalFor applies an image, which must become an ordinary candidate.

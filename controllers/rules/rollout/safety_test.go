@@ -55,7 +55,7 @@ func TestRollbackGoesToSomethingBetter(t *testing.T) {
 			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionFalse, v1alpha1.ReasonCheckFailed)
 			delete(w.sick, green)
 			w.run()
-			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonObserving)
+			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
 			w.pass(599 * time.Second) // the observation begins again
 			w.wants(v1alpha1.PhaseObserving)
 			w.pass(time.Second)

@@ -60,7 +60,7 @@ func TestServicesOfTheTeam(t *testing.T) {
 			w := newModel(t, (*model).deleteShop)
 			w.run()
 			w.wantsActions("AddFinalizer")
-			w.wantsStalled(v1alpha1.ReasonServiceMissing, "Service shop in spec.services does not exist. Create it in namespace prod")
+			w.wantsStalled(v1alpha1.ReasonObjectMissing, "Service shop in spec.services does not exist. Create it in namespace prod")
 			w.addService("shop")
 			w.run()
 			w.wantsActions("Unroute shop", "ApplyDeployment blue 3", "RoutePreview shop-preview blue")
@@ -204,7 +204,7 @@ func TestServiceIsCreatedAgain(t *testing.T) {
 			w.deleteShop()
 			w.run()
 			w.wantsActions()
-			w.wantsStalled(v1alpha1.ReasonServiceMissing, "Create it in namespace prod with the ports that it had")
+			w.wantsStalled(v1alpha1.ReasonObjectMissing, "Create it in namespace prod with the ports that it had")
 			w.createShopAgain()
 			w.wantsActions("Shift blue epoch 2")
 			w.wantsTraffic(blue)
@@ -375,7 +375,7 @@ func TestServiceIsListedFirst(t *testing.T) {
 		"the namespace has too many": func(t *testing.T) {
 			w := newModel(t, func(w *model) { w.unlisted, w.full = true, true })
 			w.run()
-			w.wantsCondition(v1alpha1.ConditionStalled, metav1.ConditionTrue, v1alpha1.ReasonNamespaceFull)
+			w.wantsCondition(v1alpha1.ConditionStalled, metav1.ConditionTrue, v1alpha1.ReasonNamespaceNotGoverned)
 		},
 	})
 }

@@ -149,7 +149,7 @@ func TestApprovalBeforeStart(t *testing.T) {
 			for says, change := range map[string]func(*model){"Policy prod": approvalFirst, "previewReplicas 0": func(w *model) { w.preview(0) }} {
 				w := newModel(t, change, func(w *model) { w.rel.Spec.Template = tagged("v1") })
 				w.run()
-				w.wantsStalled(v1alpha1.ReasonImageNotPinned, says)
+				w.wantsStalled(v1alpha1.ReasonRequirementNotMet, says)
 				w.wantsNothingStarted(blue)
 			}
 		},
@@ -281,6 +281,6 @@ func TestNewPolicyRequiresATemplateOfTheCandidate(t *testing.T) {
 	w.policy(func(p *approval.Policy) { p.CheckTemplates = []string{"errors"} })
 	w.approve("bob")
 	w.run()
-	w.wantsStalled(v1alpha1.ReasonChecksRequired, "CheckTemplate errors")
+	w.wantsStalled(v1alpha1.ReasonRequirementNotMet, "CheckTemplate errors")
 	w.wantsTraffic(blue)
 }

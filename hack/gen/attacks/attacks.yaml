@@ -1116,7 +1116,7 @@ rules:
     defense: controllers/rules/rollout
   - id: sec/86
     attacker: any
-    attack: follows the advice of reason ServiceForeign and deletes a production Service or Release
+    attack: follows the advice of reason NameTaken and deletes a production Service or Release
     outcome: the message suggests another Service, or to ask the owner of the Release
     defense: controllers/rules/rollout; docs/troubleshooting.md
   - id: sec/135

@@ -86,10 +86,10 @@ var edits = map[string][]edit{
 	}, {
 		from: "    requiredApprovals: 1\n", to: "    requiredApprovals: {{ .Values.firstPolicy.approvals }}\n", times: 1,
 	}, {
-		from: "    rbac: true\n", to: `    {{- with .Values.firstPolicy.groups }}
+		from: "    approvers: RBAC\n", to: `    {{- with .Values.firstPolicy.groups }}
     groups: {{ toJson . }}
     {{- else }}
-    rbac: true
+    approvers: RBAC
     {{- end }}
 `, times: 1,
 	}},

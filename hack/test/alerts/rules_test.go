@@ -124,8 +124,8 @@ countersign_release_phase{` + release + `,phase="Halted",pod="a"} 1x60`, 50, -1,
 countersign_release_phase{` + release + `,phase="Halted",pod="a"} 1x60`, 14, 16, "kubectl describe release shop -n prod", ""},
 	{"HaltedIsNotStalled", "CountersignStalled", `countersign_release_stalled{` + release + `,reason="CheckFailed",pod="a"} 1x60
 countersign_release_phase{` + release + `,phase="Halted",pod="a"} 1x60`, 50, -1, "", ""},
-	{"Stalled", "CountersignStalled", `countersign_release_stalled{` + release + `,reason="ServiceMissing",pod="a"} 1x60
-countersign_release_phase{` + release + `,phase="Preparing",pod="a"} 1x60`, 9, 11, "kubectl describe release shop -n prod", "Release prod/shop cannot continue (ServiceMissing)"},
+	{"Stalled", "CountersignStalled", `countersign_release_stalled{` + release + `,reason="ObjectMissing",pod="a"} 1x60
+countersign_release_phase{` + release + `,phase="Preparing",pod="a"} 1x60`, 9, 11, "kubectl describe release shop -n prod", "Release prod/shop cannot continue (ObjectMissing)"},
 	{"StalledByTheGate", "CountersignStalled", `countersign_release_stalled{` + release + `,reason="GateBroken",pod="a"} 1x60`, 50, -1, "", ""},
 	{"NothingToGoBackTo", "CountersignServingFails", `countersign_release_stalled{` + release + `,reason="RollbackImpossible",pod="a"} 1x60`, 0, 2, "kubectl describe release shop -n prod", ""},
 	{"Irreversible", "CountersignServingFails", `countersign_release_stalled{` + release + `,reason="Irreversible",pod="a"} 1x60`, 0, 2, "kubectl describe release shop -n prod", ""},

@@ -285,7 +285,7 @@ func TestAdoptionRunsNoCronJobThatThePolicyRefuses(t *testing.T) {
 	together(t)
 	s := openRunningChart(t)
 	s.runInvoices(t)()
-	refuse := `{"spec":{"otherWorkloads":{"action":"Refuse"},"requirements":{"approvalBeforeStart":true}}}`
+	refuse := `{"spec":{"otherWorkloads":{"action":"Refuse"},"requirements":{"start":"AfterApproval"}}}`
 	if _, err := s.admin.resource("approvalpolicies", "").Patch(within(t), s.namespace, types.MergePatchType, []byte(refuse), metav1.PatchOptions{}); err != nil {
 		t.Fatal(err)
 	}

@@ -156,7 +156,7 @@ func TestAuthorsOfCodeCannotApprove(t *testing.T) {
 // TestOnlyBreakGlassStartsWithoutAnAttestation checks a policy under which nothing runs before its approval.
 func TestOnlyBreakGlassStartsWithoutAnAttestation(t *testing.T) {
 	together(t)
-	s := openAttestedShop(t, "approvalBeforeStart: true,")
+	s := openAttestedShop(t, "start: AfterApproval,")
 	s.attest(t, "one", s.envelope(t, 1, "github:alice"))
 	digest := s.deploy(t, 1)
 	s.awaitApproved(t, v1alpha1.ReasonAwaitingApproval)

@@ -158,7 +158,7 @@ func TestRecreatedReleaseNeedsNewVotes(t *testing.T) {
 func TestReviewByRBAC(t *testing.T) {
 	together(t)
 	s := onCallShop(t)
-	s.repolicy(t, `[{"op":"replace","path":"/spec/rules","value":[{"name":"owner","requiredApprovals":1,"rbac":true}]}]`)
+	s.repolicy(t, `[{"op":"replace","path":"/spec/rules","value":[{"name":"owner","requiredApprovals":1,"approvers":"RBAC"}]}]`)
 	s.mustApply(t, "dev", s.manifest(t, "v1"))
 	digest := s.awaitTested(t)
 	if err := s.breakGlass(t, "erin", digest+";INC-1;checkout is down"); err != nil {

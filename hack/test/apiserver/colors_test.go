@@ -166,7 +166,7 @@ func TestObjectsInheritLabels(t *testing.T) {
 	t.Run("a missing Secret may be one that a Pod creates", func(t *testing.T) {
 		s.await(t, "the status names spec.config.live", func(r *v1alpha1.Release) bool {
 			c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionStalled)
-			return c != nil && c.Reason == v1alpha1.ReasonConfigMissing && strings.Contains(c.Message, "spec.config.live")
+			return c != nil && c.Reason == v1alpha1.ReasonObjectMissing && strings.Contains(c.Message, "spec.config.live")
 		})
 	})
 	labeled(object(t, "apiVersion: v1\nkind: Secret\nmetadata: {name: settings, namespace: "+s.namespace+"}\nstringData: {a: b}"))

@@ -250,7 +250,7 @@ func TestOtherWorkloadsAreReportedAndThenRefused(t *testing.T) {
 	doctor("has Pods that no Release runs: deployment/redis. They can change without approval")
 	running := s.list(t, "pods")[0].GetName()
 
-	s.repolicy(t, `[{"op":"add","path":"/spec/requirements","value":{"approvalBeforeStart":true}},
+	s.repolicy(t, `[{"op":"add","path":"/spec/requirements","value":{"start":"AfterApproval"}},
 		{"op":"add","path":"/spec/otherWorkloads","value":{"action":"Refuse","except":[{"name":"db","images":["`+dbImage+`"]}]}}]`)
 	eventually(t, "a Pod is refused", func() string {
 		pod := object(t, otherPod("registry/evil", "", "", ""))

@@ -47,7 +47,7 @@ func TestPolicyAtTheGate(t *testing.T) {
 	together(t)
 	s := openShop(t)
 	s.operator.logOnFailure(t)
-	s.repolicy(t, `[{"op":"replace","path":"/spec/rules","value":[{"name":"owner","requiredApprovals":1,"rbac":true}]},{"op":"add","path":"/spec/changeFreeze","value":{"reason":"INC-1"}}]`)
+	s.repolicy(t, `[{"op":"replace","path":"/spec/rules","value":[{"name":"owner","requiredApprovals":1,"approvers":"RBAC"}]},{"op":"add","path":"/spec/changeFreeze","value":{"reason":"INC-1"}}]`)
 	s.grant(t, "dana")
 	s.mustApply(t, "dev", s.manifest(t, "v1"))
 	digest := s.awaitTested(t)

@@ -80,13 +80,13 @@ func TestApprovalPolicySchema(t *testing.T) {
 		"the maximum number of namespaces": set("spec.namespaces", names(64)),
 		"break-glass":                      set("spec.breakGlass", map[string]any{"groups": []any{"sre"}}),
 		"reviewWithin at its bounds":       set("spec.breakGlass", map[string]any{"groups": []any{"sre"}, "reviewWithin": "720h"}),
-		"a rule by RBAC":                   all(first("spec.rules", "groups", nil), first("spec.rules", "rbac", true)),
+		"a rule by RBAC":                   all(first("spec.rules", "groups", nil), first("spec.rules", "approvers", "RBAC")),
 		"only a change freeze":             all(drop("spec.rules"), set("spec.changeFreeze.reason", "INC-1: the database is being moved")),
 		"windows alone":                    all(drop("spec.rules"), windows("allow", window("0 9 * * 1-5", "8h"))),
 		"windows at their bounds":          all(windows("allow", window("0 9 * * *", "1m"), window("0 9 * * *", "744h")), set("spec.windows.timeZone", "America/Argentina/Buenos_Aires")),
 		"exclusions of both kinds":         windows("exclude", window("0 9 * * *", "1m"), window("0 9 * * *", "744h"), map[string]any{"from": "2026-12-21T00:00:00+01:00", "to": "2027-01-04T00:00:00Z"}),
 		"the maximum number of windows":    all(windows("allow", many(16, window("0 9 * * *", "8h"))...), set("spec.windows.exclude", many(32, window("0 9 * * *", "8h")))),
-		"no approval":                      all(drop("spec.rules"), set("spec.withoutApproval", true)),
+		"no approval":                      all(drop("spec.rules"), set("spec.promotion", "WithoutApproval")),
 		"an unknown author refused":        set("spec.unknownAuthorPolicy", "Refuse"),
 		"images by digest":                 set("spec.requirements.imageDigests", true),
 		"only requirements":                all(drop("spec.rules"), set("spec.requirements.minObservationSeconds", int64(300))),
@@ -102,7 +102,7 @@ func TestApprovalPolicySchema(t *testing.T) {
 }
 
 const (
-	namesNobody     = "the rule names no approvers: add users or groups, or set rbac to true"
+	namesNobody     = "the rule names no approvers: add users or groups, or set approvers to RBAC"
 	requiresNothing = "the policy requires nothing: add rules, or a restriction such as requirements, windows or changeFreeze"
 	either          = "an exclusion needs either schedule and duration, or from and to"
 )
@@ -133,7 +133,7 @@ func policyCases() []schemaCase {
 		{"no rules", set("spec.rules", []any{}), requiresNothing},
 		{"rules left out", drop("spec.rules"), requiresNothing},
 		{"no rules and an empty change freeze", all(drop("spec.rules"), set("spec.changeFreeze.reason", "")), "spec.changeFreeze.reason"},
-		{"rules without an effect", set("spec.withoutApproval", true), "a policy with rules always requires their approvals: remove withoutApproval"},
+		{"rules without an effect", set("spec.promotion", "WithoutApproval"), "a policy with rules always requires their approvals: remove promotion"},
 		{"a trusted program with a star", set("spec.trustedPrograms", []any{map[string]any{"user": "system:*", "may": []any{"RestartPods"}}}), "write one exact user"},
 		{"a change freeze with a line break", set("spec.changeFreeze.reason", "a\nb"), "spec.changeFreeze.reason"},
 		{"a change freeze with a control character", set("spec.changeFreeze.reason", "a\x1b[2J"), "spec.changeFreeze.reason"},
@@ -171,7 +171,7 @@ func policyCases() []schemaCase {
 		{"a rule without approvers", rule("groups", nil), namesNobody},
 		{"a rule with empty groups", rule("groups", []any{}), namesNobody},
 		{"a rule with empty users", all(rule("groups", nil), rule("users", []any{})), namesNobody},
-		{"a rule not by RBAC", all(rule("groups", nil), rule("rbac", false)), namesNobody},
+		{"a rule not by RBAC", all(rule("groups", nil), rule("approvers", "Listed")), namesNobody},
 		{"a rule without a name", rule("name", nil), "name: Required value"},
 		{"a rule's name with a space", rule("name", "the qa"), "spec.rules[0].name"},
 		{"a rule of zero seats", rule("requiredApprovals", int64(0)), "spec.rules[0].requiredApprovals"},
@@ -181,7 +181,7 @@ func policyCases() []schemaCase {
 		{"too long a group", rule("groups", []any{long}), "spec.rules[0].groups[0]"},
 		{"too many groups", rule("groups", names(65)), "must have at most 64 items"},
 		{"too many users", rule("users", names(65)), "must have at most 64 items"},
-		{"Refuse without approvalBeforeStart", set("spec.otherWorkloads.action", "Refuse"), "set requirements.approvalBeforeStart to true"},
+		{"Refuse with a start before the approval", set("spec.otherWorkloads.action", "Refuse"), "set requirements.start to AfterApproval"},
 		{"an exception for a tag", set("spec.otherWorkloads.except", []any{fieldsOf{"name": "db", "images": []any{"postgres:17"}}}), "write IMAGE@sha256:DIGEST"},
 		{"validFor too short", set("spec.validFor", "59s"), "validFor must be from 1m to 720h, for example 24h"},
 		{"validFor too long", set("spec.validFor", "721h"), "validFor must be from 1m to 720h, for example 24h"},
@@ -244,7 +244,7 @@ func TestReleaseSchema(t *testing.T) {
 		"more previews than replicas":                set("spec.previewReplicas", int64(10000)),
 		"no scale-down delay":                        set("spec.scaleDownDelaySeconds", int64(0)),
 		"the maximum number of Services":             servicesAre(objects(8, nil)...),
-		"an adopted Deployment":                      all(drop("spec.template"), set("spec.workloadRef", map[string]any{"name": "legacy.shop"})),
+		"an adopted Deployment":                      all(drop("spec.template"), set("spec.workloadRef", map[string]any{"kind": "Deployment", "name": "legacy.shop"})),
 		"no grace at all":                            set("spec.readinessGraceSeconds", int64(0)),
 	})
 	refusals := tryCases(t, w, o, slices.Concat(releaseCases(), portCases(), partCases()), admitted)

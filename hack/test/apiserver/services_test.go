@@ -5,6 +5,7 @@ package apiserver
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -80,7 +81,7 @@ func (s *shop) otherPorts(t *testing.T) {
 func (s *shop) serviceIsCreatedAgain(t *testing.T) {
 	before := s.release(t)
 	s.deleteService(t)
-	s.awaitStalled(t, v1alpha1.ReasonServiceMissing)
+	s.awaitStalled(t, v1alpha1.ReasonObjectMissing)
 	s.applyService(t, 80)
 	rel := s.await(t, "the new Service selects the active revision", func(r *v1alpha1.Release) bool {
 		return r.Status.Epoch > before.Status.Epoch && r.Status.Switch.SettleTime != nil
@@ -113,7 +114,7 @@ func TestServiceIsMissing(t *testing.T) {
 	s := openShop(t)
 	s.deleteService(t)
 	s.mustApply(t, "dev", s.manifest(t, "v1"))
-	says := standing(s.awaitStalled(t, v1alpha1.ReasonServiceMissing))
+	says := standing(s.awaitStalled(t, v1alpha1.ReasonObjectMissing))
 	if want := "Create it in namespace " + s.namespace; !strings.Contains(says, want) {
 		t.Errorf("%s; want %q in it", says, want)
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/revision"
@@ -141,24 +142,17 @@ func (c *State) addResetAuthors(active, earlier []v1alpha1.ConfigCopy, git world
 //guard:i6
 func (c *State) addAuthors(names []string) (fits bool) {
 	all := union(c.Status.Authors, names)
-	if len(all) > authorLimit {
+	if len(all) > approval.MaxAuthors {
 		return false
 	}
 	c.Status.Authors = all
 	return true
 }
 
-// authorLimit is how many authors the status can hold.
-const authorLimit = 64
-
-// allAuthors is the sorted union of both. If there are too many, an empty name replaces the
-// rest. It makes the authors unknown, so that none of them can approve.
+// allAuthors is the sorted union of both. If there are too many, it keeps one more than the limit, so that nobody can approve.
 func allAuthors(a, b []string) []string {
 	all := union(a, b)
-	if len(all) > authorLimit {
-		all = union(all[:authorLimit-1], []string{""})
-	}
-	return all
+	return all[:min(len(all), approval.MaxAuthors+1)]
 }
 
 // union returns the names of both, sorted and without duplicates. It returns nil if there are none.

@@ -82,7 +82,7 @@ func TestAuthorOfAReset(t *testing.T) {
 		}
 	}
 	var crowd []string
-	for i := range authorLimit {
+	for i := range approval.MaxAuthors {
 		crowd = append(crowd, fmt.Sprint(i))
 	}
 	tables.Answer(t, reset, ask, []Row{
@@ -117,7 +117,7 @@ func TestNumberOfAChangedCandidate(t *testing.T) {
 }
 
 func manyAuthors(p *Case) {
-	for i := range authorLimit + 1 {
+	for i := range approval.MaxAuthors + 1 {
 		p.Status.Candidate.Authors = append(p.Status.Candidate.Authors, fmt.Sprint(i))
 	}
 }

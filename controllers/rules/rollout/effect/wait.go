@@ -15,7 +15,7 @@ import (
 
 // Wait is why a Release does not get on, or a risk. The stage that finds the cause also writes the sentences:
 //
-//	s.Block(v1alpha1.ReasonServiceForeign, "Service %s belongs to Release %s", name, owner).Advise("Use another Service")
+//	s.Block(v1alpha1.ReasonNameTaken, "Service %s belongs to Release %s", name, owner).Advise("Use another Service")
 //
 // Code reads only Reason and Severity.
 type Wait struct {
@@ -108,7 +108,7 @@ func (s *Stage) ForeignEndpoints(service, object string) *Wait {
 
 // ForeignPart is an object of others with the name that a worker or CronJob needs.
 func (s *Stage) ForeignPart(kind, name string) *Wait {
-	return NewWait(v1alpha1.ReasonWorkloadForeign, "%s %s exists and does not belong to this Release", kind, name).
+	return NewWait(v1alpha1.ReasonNameTaken, "%s %s exists and does not belong to this Release", kind, name).
 		Advise("Give the part another name, or delete the object if nobody uses it: kubectl delete %s %s -n %s", strings.ToLower(kind), name, s.Release.Namespace)
 }
 

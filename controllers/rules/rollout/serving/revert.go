@@ -4,7 +4,6 @@
 package serving
 
 import (
-	"slices"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -62,7 +61,7 @@ func (s *State) rollBackOnRequest(to v1alpha1.Revision) {
 		return
 	}
 	why := "Somebody applied the previous revision"
-	if authors := slices.DeleteFunc(slices.Clone(s.Release.Status.Candidate.Authors), func(name string) bool { return name == "" }); len(authors) > 0 {
+	if authors := s.Release.Status.Candidate.Authors; len(authors) > 0 {
 		why += " (changes by " + text.Clip(text.List(authors), 512) + ")"
 	}
 	if unknown := s.Release.Status.Candidate.UnknownAuthor; unknown != nil {

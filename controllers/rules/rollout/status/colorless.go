@@ -39,5 +39,5 @@ func (r *report) partsAvailable() finding {
 		return no(v1alpha1.ReasonUnavailable, fmt.Sprintf("No Pod of worker %s is available. Check its Pods: kubectl get pods -n %s -l %s=%s,%s=%[1]s",
 			name, r.Release.Namespace, v1alpha1.ReleaseLabel, r.Release.Name, v1alpha1.PartLabel))
 	}
-	return yes(v1alpha1.ReasonActiveServing, fmt.Sprintf("Revision %s is active", text.Short(r.st.Active.Digest)))
+	return yes(v1alpha1.ReasonServing, fmt.Sprintf("Revision %s is active", text.Short(r.st.Active.Digest)))
 }

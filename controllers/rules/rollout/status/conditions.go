@@ -76,6 +76,9 @@ func Unread(rel *v1alpha1.Release, why string, now time.Time) effect.Decision {
 }
 
 func (r *report) set(kind string, c finding) {
+	if kind == v1alpha1.ConditionReady && r.st.WaitingFor != "" {
+		r.st.WaitingReason = c.reason
+	}
 	meta.SetStatusCondition(&r.st.Conditions, metav1.Condition{
 		Type: kind, Status: c.status, Reason: c.reason, Message: text.Clip(c.message, 1024),
 		ObservedGeneration: r.Release.Generation, LastTransitionTime: r.Time(),
@@ -126,7 +129,7 @@ func (r *report) ready() finding {
 		if why := r.serving.Checks.Inconclusive(r.st.Active.Digest); why != "" {
 			return yes(v1alpha1.ReasonChecksInconclusive, why+". The observation continues until every check passes")
 		}
-		return yes(v1alpha1.ReasonObserving, "The newest revision "+r.Serves()+" and is under observation")
+		return yes(v1alpha1.ReasonServing, "The newest revision "+r.Serves()+" and is under observation")
 	case v1alpha1.PhaseTesting:
 		if why := r.candidate.Checks.Inconclusive(r.st.Candidate.Digest); why != "" {
 			return no(v1alpha1.ReasonChecksInconclusive, why)
@@ -228,7 +231,7 @@ func (r *report) blockedMessage() string {
 
 func (r *report) paused() finding {
 	if r.Spec().Paused {
-		return yes(v1alpha1.ReasonPausedBySpec, "spec.paused is true, so the operator prepares and promotes no candidate. Rollbacks still work")
+		return yes(v1alpha1.ReasonPaused, "spec.paused is true, so the operator prepares and promotes no candidate. Rollbacks still work")
 	}
 	return finding{}
 }
@@ -236,9 +239,9 @@ func (r *report) paused() finding {
 func (r *report) released() finding {
 	if a := r.st.Active; a != nil && a.RevisionHash == r.RevisionHash && len(r.Problems) == 0 && r.st.Phase != v1alpha1.PhaseSwitching {
 		if r.ScaledToZero() {
-			return yes(v1alpha1.ReasonReleased, "The newest revision is active, but scaled to zero")
+			return yes(v1alpha1.ReasonServing, "The newest revision is active, but scaled to zero")
 		}
-		return yes(v1alpha1.ReasonReleased, "The newest revision "+r.Serves())
+		return yes(v1alpha1.ReasonServing, "The newest revision "+r.Serves())
 	}
 	if s := r.stalled(); s.status == metav1.ConditionTrue {
 		return no(s.reason, s.message)
@@ -268,12 +271,12 @@ func (r *report) available() finding {
 	for i := range r.Services {
 		svc := &r.Services[i]
 		if r.Usable(svc) && r.st.Active.Routes(svc.Name) && svc.Endpoints.Of(a.Color) <= svc.Endpoints.Leaving {
-			return no(v1alpha1.ReasonNoReadyEndpoints, fmt.Sprintf("Service %s has no ready endpoint in %s", svc.Name, a.Color))
+			return no(v1alpha1.ReasonUnavailable, fmt.Sprintf("Service %s has no ready endpoint in %s", svc.Name, a.Color))
 		}
 	}
 	for _, ref := range r.Spec().Services {
 		if svc := r.Service(ref.Name); a.RevisionHash == r.RevisionHash && svc != nil && svc.Exists && !a.Routes(ref.Name) {
-			return no(v1alpha1.ReasonNoReadyEndpoints, fmt.Sprintf("Service %s gets no traffic, because somebody created it again with "+
+			return no(v1alpha1.ReasonUnavailable, fmt.Sprintf("Service %s gets no traffic, because somebody created it again with "+
 				"ports that are not approved. Change the template of the Release, and get that approved", ref.Name))
 		}
 	}
@@ -286,7 +289,7 @@ func (r *report) available() finding {
 	if why := r.serving.Checks.Inconclusive(a.Digest); why != "" && a.CompletionTime != nil {
 		return yes(v1alpha1.ReasonChecksInconclusive, why+". The observation ended without a result, because a newer revision waited")
 	}
-	return yes(v1alpha1.ReasonActiveServing, fmt.Sprintf("Revision %s in %s serves traffic", text.Short(a.Digest), a.Color))
+	return yes(v1alpha1.ReasonServing, fmt.Sprintf("Revision %s in %s serves traffic", text.Short(a.Digest), a.Color))
 }
 
 // EarlierPods says which Pods from before this Release serve traffic: those of a deleted

@@ -150,7 +150,7 @@ func (u *Result) keepCopies(content *v1alpha1.Revision) {
 			if a := u.serving.Active; a != nil && a.Color == content.Color {
 				harm = "new Pods cannot start. Promote a new revision, or restore the original"
 			}
-			u.Alarm(v1alpha1.ReasonConfigLost, "Somebody changed or deleted %s %s, the copy of %s for %s", c.Kind, c.Copy, c.Name, content.Color).
+			u.Alarm(v1alpha1.ReasonDrifted, "Somebody changed or deleted %s %s, the copy of %s for %s", c.Kind, c.Copy, c.Name, content.Color).
 				Advise("The original has changed too, so %s", harm)
 		}
 	}
