@@ -1283,6 +1283,13 @@ spec:
                         workloadRef names the CronJob whose spec the Release runs. The operator suspends that CronJob, so a
                         change of it only makes a candidate.
                       properties:
+                        kind:
+                          description: kind is CronJob in cronJobs, and Deployment
+                            elsewhere. If unset, it follows from that place.
+                          enum:
+                          - Deployment
+                          - CronJob
+                          type: string
                         name:
                           description: name is the name of the object in the Release's
                             namespace.
@@ -1293,6 +1300,9 @@ spec:
                       required:
                       - name
                       type: object
+                      x-kubernetes-validations:
+                      - message: 'kind must be CronJob: name a Deployment in spec.workers'
+                        rule: self.?kind.orValue('CronJob') == 'CronJob'
                   required:
                   - name
                   - workloadRef
@@ -1542,6 +1552,13 @@ spec:
                         workloadRef names the Deployment whose template, strategy and minReadySeconds the worker uses.
                         The operator pauses that Deployment, so a change of it only makes a candidate.
                       properties:
+                        kind:
+                          description: kind is CronJob in cronJobs, and Deployment
+                            elsewhere. If unset, it follows from that place.
+                          enum:
+                          - Deployment
+                          - CronJob
+                          type: string
                         name:
                           description: name is the name of the object in the Release's
                             namespace.
@@ -1552,6 +1569,9 @@ spec:
                       required:
                       - name
                       type: object
+                      x-kubernetes-validations:
+                      - message: 'kind must be Deployment: name a CronJob in spec.cronJobs'
+                        rule: self.?kind.orValue('Deployment') == 'Deployment'
                   required:
                   - name
                   - workloadRef
@@ -1567,6 +1587,13 @@ spec:
                   that Deployment, so a change of its template starts no Pod and only makes a candidate. Its
                   Pods serve until the first promotion. If unset, set template.
                 properties:
+                  kind:
+                    description: kind is CronJob in cronJobs, and Deployment elsewhere.
+                      If unset, it follows from that place.
+                    enum:
+                    - Deployment
+                    - CronJob
+                    type: string
                   name:
                     description: name is the name of the object in the Release's namespace.
                     maxLength: 253
@@ -1576,6 +1603,9 @@ spec:
                 required:
                 - name
                 type: object
+                x-kubernetes-validations:
+                - message: 'kind must be Deployment: name a CronJob in spec.cronJobs'
+                  rule: self.?kind.orValue('Deployment') == 'Deployment'
             type: object
             x-kubernetes-validations:
             - message: 'services[].previewName is the name of an active Service: choose
@@ -1639,6 +1669,11 @@ spec:
                     items:
                       type: string
                     type: array
+                  breakGlassID:
+                    description: |-
+                      breakGlassID identifies the use of break-glass that promoted the revision. Unset if it had
+                      all approvals.
+                    type: string
                   color:
                     description: color is the color that runs the revision.
                     type: string
@@ -1897,7 +1932,8 @@ spec:
                   authors:
                     description: |-
                       authors lists the users whose changes since the last promotion need approval. The
-                      people who wrote the code in the images are in contributors.
+                      people who wrote the code in the images are in contributors. A list of more than 64
+                      can lack names, so nobody can approve the candidate.
                     items:
                       type: string
                     type: array
@@ -1910,7 +1946,8 @@ spec:
                   contributors:
                     description: |-
                       contributors lists the authors that attestations have named since the last promotion. They
-                      cannot approve, even if somebody deletes the attestation.
+                      cannot approve, even if somebody deletes the attestation. A list of more than 1000 can lack
+                      names, so nobody can approve the candidate.
                     items:
                       description: Contributor is an author that an attestation names.
                       properties:
@@ -2204,8 +2241,8 @@ spec:
                       type: array
                     askedBy:
                       description: |-
-                        askedBy is the user who requested a rollback or its undoing, or who confirmed a restore. It
-                        is "an apply" if somebody applied the previous revision. Unset if there was no such request.
+                        askedBy is the user who requested a rollback or its undoing with an annotation, or who confirmed
+                        a restore. Unset without such a request, and if the webhook did not see the user.
                       type: string
                     breakGlass:
                       description: |-
@@ -2257,6 +2294,11 @@ spec:
                     reason:
                       description: 'reason is why traffic moved: Promote, BreakGlass,
                         Undo, Restore, Rollback or Repair.'
+                      type: string
+                    request:
+                      description: |-
+                        request is how somebody requested a rollback: Rollback, Abort or Apply. Unset for an automatic
+                        rollback, and for other switches.
                       type: string
                     time:
                       description: time is when all Services selected the color.
@@ -2369,6 +2411,11 @@ spec:
                     items:
                       type: string
                     type: array
+                  breakGlassID:
+                    description: |-
+                      breakGlassID identifies the use of break-glass that promoted the revision. Unset if it had
+                      all approvals.
+                    type: string
                   color:
                     description: color is the color that runs the revision.
                     type: string
@@ -2624,6 +2671,11 @@ spec:
                     items:
                       type: string
                     type: array
+                  breakGlassID:
+                    description: |-
+                      breakGlassID identifies the use of break-glass that promoted the revision. Unset if it had
+                      all approvals.
+                    type: string
                   color:
                     description: color is the color that runs the revision.
                     type: string
@@ -2690,6 +2742,11 @@ spec:
                       replacedPorts lists the ports that Services had before the switch to the revision
                       changed them. A rollback restores them.
                     x-kubernetes-preserve-unknown-fields: true
+                  requested:
+                    description: |-
+                      requested is true if somebody requested the rollback. The authors of the revision then cannot
+                      undo it. Unset for an automatic rollback.
+                    type: boolean
                   restart:
                     description: restart is the last request to restart the Pods.
                       Unset if there was none.
@@ -2841,8 +2898,8 @@ spec:
                 properties:
                   askedBy:
                     description: |-
-                      askedBy is the user who requested a rollback or its undoing, or who confirmed a restore. It
-                      is "an apply" if somebody applied the previous revision. Unset if there was no such request.
+                      askedBy is the user who requested a rollback or its undoing with an annotation, or who confirmed
+                      a restore. Unset without such a request, and if the webhook did not see the user.
                     type: string
                   breakGlass:
                     description: |-
@@ -2912,6 +2969,11 @@ spec:
                   reason:
                     description: 'reason is why traffic moves: Promote, BreakGlass,
                       Undo, Restore, Rollback, Repair or EndOverlap.'
+                    type: string
+                  request:
+                    description: |-
+                      request is how somebody requested a rollback: Rollback, Abort or Apply. Unset for an automatic
+                      rollback, and for other switches.
                     type: string
                   settleTime:
                     description: |-
@@ -2987,6 +3049,12 @@ spec:
                 description: waitingFor says in a few words what must happen next.
                 maxLength: 256
                 type: string
+              waitingReason:
+                description: |-
+                  waitingReason is for tools: the reason of the condition Ready, while the Release waits for
+                  something. Unset if it waits for nothing. A field selector can test it.
+                maxLength: 64
+                type: string
               warnings:
                 description: warnings lists risks that do not stop the Release. Each
                   names the object and the fix.
@@ -3020,7 +3088,7 @@ spec:
     selectableFields:
     - jsonPath: .spec.workloadRef.name
     - jsonPath: .status.phase
-    - jsonPath: .status.waitingFor
+    - jsonPath: .status.waitingReason
     served: true
     storage: true
     subresources:

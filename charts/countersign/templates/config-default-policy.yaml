@@ -27,7 +27,7 @@ spec:
     {{- with .Values.firstPolicy.groups }}
     groups: {{ toJson . }}
     {{- else }}
-    rbac: true
+    approvers: RBAC
     {{- end }}
     canVeto: true
 {{- end }}

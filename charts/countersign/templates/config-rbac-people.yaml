@@ -29,7 +29,7 @@ kind: ClusterRole
 metadata:
   name: release-approver
 rules:
-# This role allows people to approve for policy rules with rbac: true. To allow only some rules,
+# This role allows people to approve for policy rules with approvers: RBAC. To allow only some rules,
 # create a role with resourceNames: [<policy>.<rule>].
 - apiGroups: [countersign.dev]
   resources: [approvalrules]

@@ -129,7 +129,7 @@ spec:
                   action:
                     description: |-
                       action is Report or Refuse. Report warns at kubectl apply and lists the Pods. Refuse also keeps
-                      them from starting, and needs requirements.approvalBeforeStart. Defaults to Report.
+                      them from starting, and needs requirements.start: AfterApproval. Defaults to Report.
                     enum:
                     - Report
                     - Refuse
@@ -234,15 +234,19 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
+              promotion:
+                description: |-
+                  promotion is AfterApproval or WithoutApproval. WithoutApproval promotes candidates as soon as
+                  their checks have passed, and is for namespaces such as staging. If another policy with rules
+                  covers the same namespace, its approvals are still required. Defaults to AfterApproval.
+                enum:
+                - AfterApproval
+                - WithoutApproval
+                type: string
               requirements:
                 description: requirements are conditions that each revision must meet.
                   By default, there are none.
                 properties:
-                  approvalBeforeStart:
-                    description: |-
-                      approvalBeforeStart keeps the Pods and Jobs of a candidate from starting until it is approved.
-                      All images then need a digest. Defaults to false.
-                    type: boolean
                   attestations:
                     description: |-
                       attestations requires signed statements about who wrote the images and manifests. By default,
@@ -324,6 +328,14 @@ spec:
                     - baseline
                     - restricted
                     type: string
+                  start:
+                    description: |-
+                      start is BeforeApproval or AfterApproval. AfterApproval keeps the Pods and Jobs of a candidate
+                      from starting until it is approved. All images then need a digest. Defaults to BeforeApproval.
+                    enum:
+                    - BeforeApproval
+                    - AfterApproval
+                    type: string
                 type: object
               rules:
                 description: |-
@@ -333,9 +345,21 @@ spec:
                 items:
                   description: |-
                     ApprovalRule requires a number of approvals from the people that users, groups and
-                    rbac define. Authors of a revision cannot approve it. To exclude people who wrote the
+                    approvers define. Authors of a revision cannot approve it. To exclude people who wrote the
                     code in its images, name groups that do not include them.
                   properties:
+                    approvers:
+                      description: |-
+                        approvers is Listed or RBAC. Listed accepts only the people in users and groups. RBAC also
+                        accepts users whom RBAC grants the verb approve. The
+                        resource is approvalrules in the API group countersign.dev, with the name
+                        POLICY.RULE, in the namespace of the Release. Countersign checks this when a user
+                        votes, and again before it switches traffic. A role that allows everything, such
+                        as cluster-admin, is not sufficient. Defaults to Listed.
+                      enum:
+                      - Listed
+                      - RBAC
+                      type: string
                     canVeto:
                       description: |-
                         canVeto allows the people of this rule to block a candidate. Their rejection
@@ -359,14 +383,6 @@ spec:
                       minLength: 1
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                       type: string
-                    rbac:
-                      description: |-
-                        rbac also accepts approvals from users whom RBAC grants the verb approve. The
-                        resource is approvalrules in the API group countersign.dev, with the name
-                        POLICY.RULE, in the namespace of the Release. Countersign checks this when a user
-                        votes, and again before it switches traffic. A role that allows everything, such
-                        as cluster-admin, is not sufficient. Defaults to false.
-                      type: boolean
                     requiredApprovals:
                       description: requiredApprovals is the number of people who must
                         approve under this rule.
@@ -391,9 +407,10 @@ spec:
                   type: object
                   x-kubernetes-validations:
                   - message: 'the rule names no approvers: add users or groups, or
-                      set rbac to true'
+                      set approvers to RBAC'
                     rule: (has(self.users) && self.users.size() > 0) || (has(self.groups)
-                      && self.groups.size() > 0) || (has(self.rbac) && self.rbac)
+                      && self.groups.size() > 0) || self.?approvers.orValue(”) ==
+                      'RBAC'
                 maxItems: 16
                 type: array
                 x-kubernetes-list-map-keys:
@@ -562,20 +579,14 @@ spec:
                 - message: 'windows is empty: add allow or exclude'
                   rule: (has(self.allow) && self.allow.size() > 0) || (has(self.exclude)
                     && self.exclude.size() > 0)
-              withoutApproval:
-                description: |-
-                  withoutApproval promotes candidates without any approval, as soon as their checks have
-                  passed. It is for namespaces such as staging. If another policy with rules covers the
-                  same namespace, its approvals are still required. Defaults to false.
-                type: boolean
             required:
             - namespaces
             type: object
             x-kubernetes-validations:
             - message: 'otherWorkloads.action is Refuse, but candidates would start
-                without approval: set requirements.approvalBeforeStart to true'
+                without approval: set requirements.start to AfterApproval'
               rule: self.?otherWorkloads.?action.orValue('Report') != 'Refuse' ||
-                self.?requirements.?approvalBeforeStart.orValue(false)
+                self.?requirements.?start.orValue(”) == 'AfterApproval'
             - message: breakGlass.reviewWithin must be from 1m to 720h, for example
                 48h
               rule: '!has(self.breakGlass) || !has(self.breakGlass.reviewWithin) ||
@@ -583,15 +594,15 @@ spec:
                 <= duration(''720h''))'
             - message: 'the policy requires nothing: add rules, or a restriction such
                 as requirements, windows or changeFreeze'
-              rule: (has(self.rules) && self.rules.size() > 0) || (has(self.withoutApproval)
-                && self.withoutApproval) || has(self.requirements) || has(self.windows)
+              rule: (has(self.rules) && self.rules.size() > 0) || self.?promotion.orValue(”)
+                == 'WithoutApproval' || has(self.requirements) || has(self.windows)
                 || has(self.changeFreeze) || has(self.people) || has(self.breakGlass)
                 || has(self.trustedPrograms) || has(self.otherWorkloads) || (has(self.unknownAuthorPolicy)
                 && self.unknownAuthorPolicy == 'Refuse')
             - message: 'a policy with rules always requires their approvals: remove
-                withoutApproval'
-              rule: '!has(self.withoutApproval) || !self.withoutApproval || !has(self.rules)
-                || self.rules.size() == 0'
+                promotion'
+              rule: self.?promotion.orValue(”) != 'WithoutApproval' || !has(self.rules)
+                || self.rules.size() == 0
             - message: validFor must be from 1m to 720h, for example 24h
               rule: '!has(self.validFor) || (duration(self.validFor) >= duration(''1m'')
                 && duration(self.validFor) <= duration(''720h''))'
