@@ -25,7 +25,7 @@ func TestAPolicyRecordShowsWhatChanged(t *testing.T) {
 		`{` + rule + `}`: `- requirements.attestations.publicKeys: ["key"]`,
 		`{"rules":[{"name":"qa","requiredApprovals":1,"users":["bob"]}]}`:       "~ rules[qa].requiredApprovals: 2 -> 1",
 		`{"rules":[{"name":"qa","requiredApprovals":2,"users":["eve","bob"]}]}`: `~ rules[qa].users: ["bob"] -> ["eve","bob"]`,
-		`{"promotion":"WithoutApproval",` + rule + `}`:                          `+ promotion: "WithoutApproval"`,
+		`{"promotion":"WithoutApproval",` + rule + `}`:                          "+ promotion: WithoutApproval",
 	} {
 		// Neither another policy nor a deletion in between hides the change.
 		lines, _ := linked([]*record.Record{

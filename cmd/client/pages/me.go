@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/view"
 	"k8s.io/apimachinery/pkg/util/sets"
 )
@@ -30,7 +31,7 @@ func (v *visit) me(ctx context.Context) error {
 			rule := fmt.Sprintf("%s/%s, in %s", p.Name, r.Name, strings.Join(p.Spec.Namespaces, ", "))
 			if slices.Contains(r.Users, v.person.User) || sets.New(r.Groups...).HasAny(v.person.Groups...) {
 				page.Rules = append(page.Rules, rule)
-			} else if r.RBAC {
+			} else if r.Approvers == v1alpha1.ByRBAC {
 				page.Rules = append(page.Rules, rule+" (only where you have a role to approve)")
 			}
 		}

@@ -60,7 +60,7 @@ func TestLinesOfAStrictPolicy(t *testing.T) {
 		Namespaces: []string{"shop"}, ValidFor: metav1.Duration{Duration: time.Hour},
 		Rules:          []v1alpha1.ApprovalRule{{Name: "qa", RequiredApprovals: 1, Groups: []string{"qa"}}},
 		People:         []v1alpha1.Person{{Name: "alice", Users: []string{"a", "b"}}},
-		Requirements:   v1alpha1.Requirements{ApprovalBeforeStart: true, CheckTemplates: []string{"healthy", "errors"}},
+		Requirements:   v1alpha1.Requirements{Start: v1alpha1.StartAfterApproval, CheckTemplates: []string{"healthy", "errors"}},
 		OtherWorkloads: v1alpha1.OtherWorkloads{Action: v1alpha1.RefuseOthers},
 	})
 	for _, text := range []string{PoliciesOf(w.Policies, "shop", w.Now).Text(Style{}), ReportOf(w).Text(Style{})} {
