@@ -31,6 +31,8 @@ func eachField(path string, v reflect.Value, visit func(path string, set func())
 		}
 	case kind == reflect.Bool:
 		visit(path, func() { v.SetBool(true) })
+	case v.Type() == reflect.TypeFor[v1alpha1.Approvers]():
+		visit(path, func() { v.SetString(string(v1alpha1.ByRBAC)) })
 	case v.CanInt():
 		visit(path, func() { v.SetInt(7) })
 	default:

@@ -5,7 +5,6 @@ package apiserver
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
