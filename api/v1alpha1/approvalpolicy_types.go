@@ -55,10 +55,10 @@ type ApprovalPolicyList struct {
 }
 
 // ApprovalPolicySpec defines the required approvals, the change windows and the change freeze.
-// +kubebuilder:validation:XValidation:rule="self.?otherWorkloads.?action.orValue('Report') != 'Refuse' || self.?requirements.?start.orValue(”) == 'AfterApproval'",message="otherWorkloads.action is Refuse, but candidates would start without approval: set requirements.start to AfterApproval"
+// +kubebuilder:validation:XValidation:rule="self.?otherWorkloads.?action.orValue('Report') != 'Refuse' || self.?requirements.?start.orValue('BeforeApproval') == 'AfterApproval'",message="otherWorkloads.action is Refuse, but candidates would start without approval: set requirements.start to AfterApproval"
 // +kubebuilder:validation:XValidation:rule="!has(self.breakGlass) || !has(self.breakGlass.reviewWithin) || (duration(self.breakGlass.reviewWithin) >= duration('1m') && duration(self.breakGlass.reviewWithin) <= duration('720h'))",message="breakGlass.reviewWithin must be from 1m to 720h, for example 48h"
-// +kubebuilder:validation:XValidation:rule="(has(self.rules) && self.rules.size() > 0) || self.?promotion.orValue(”) == 'WithoutApproval' || has(self.requirements) || has(self.windows) || has(self.changeFreeze) || has(self.people) || has(self.breakGlass) || has(self.trustedPrograms) || has(self.otherWorkloads) || (has(self.unknownAuthorPolicy) && self.unknownAuthorPolicy == 'Refuse')",message="the policy requires nothing: add rules, or a restriction such as requirements, windows or changeFreeze"
-// +kubebuilder:validation:XValidation:rule="self.?promotion.orValue(”) != 'WithoutApproval' || !has(self.rules) || self.rules.size() == 0",message="a policy with rules always requires their approvals: remove promotion"
+// +kubebuilder:validation:XValidation:rule="(has(self.rules) && self.rules.size() > 0) || self.?promotion.orValue('AfterApproval') == 'WithoutApproval' || has(self.requirements) || has(self.windows) || has(self.changeFreeze) || has(self.people) || has(self.breakGlass) || has(self.trustedPrograms) || has(self.otherWorkloads) || (has(self.unknownAuthorPolicy) && self.unknownAuthorPolicy == 'Refuse')",message="the policy requires nothing: add rules, or a restriction such as requirements, windows or changeFreeze"
+// +kubebuilder:validation:XValidation:rule="self.?promotion.orValue('AfterApproval') != 'WithoutApproval' || !has(self.rules) || self.rules.size() == 0",message="a policy with rules always requires their approvals: remove promotion"
 // +kubebuilder:validation:XValidation:rule="!has(self.validFor) || (duration(self.validFor) >= duration('1m') && duration(self.validFor) <= duration('720h'))",message="validFor must be from 1m to 720h, for example 24h"
 type ApprovalPolicySpec struct {
 	// namespaces lists the namespaces that the policy covers, by name. A star matches
@@ -305,7 +305,7 @@ type Exclusion struct {
 // ApprovalRule requires a number of approvals from the people that users, groups and
 // approvers define. Authors of a revision cannot approve it. To exclude people who wrote the
 // code in its images, name groups that do not include them.
-// +kubebuilder:validation:XValidation:rule="(has(self.users) && self.users.size() > 0) || (has(self.groups) && self.groups.size() > 0) || self.?approvers.orValue(”) == 'RBAC'",message="the rule names no approvers: add users or groups, or set approvers to RBAC"
+// +kubebuilder:validation:XValidation:rule="(has(self.users) && self.users.size() > 0) || (has(self.groups) && self.groups.size() > 0) || self.?approvers.orValue('Listed') == 'RBAC'",message="the rule names no approvers: add users or groups, or set approvers to RBAC"
 type ApprovalRule struct {
 	// name identifies the rule in messages and in the status.
 	// +required
