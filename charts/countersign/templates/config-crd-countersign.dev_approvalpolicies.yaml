@@ -411,8 +411,8 @@ spec:
                   - message: 'the rule names no approvers: add users or groups, or
                       set approvers to RBAC'
                     rule: (has(self.users) && self.users.size() > 0) || (has(self.groups)
-                      && self.groups.size() > 0) || self.?approvers.orValue(”) ==
-                      'RBAC'
+                      && self.groups.size() > 0) || self.?approvers.orValue('Listed')
+                      == 'RBAC'
                 maxItems: 16
                 type: array
                 x-kubernetes-list-map-keys:
@@ -588,7 +588,7 @@ spec:
             - message: 'otherWorkloads.action is Refuse, but candidates would start
                 without approval: set requirements.start to AfterApproval'
               rule: self.?otherWorkloads.?action.orValue('Report') != 'Refuse' ||
-                self.?requirements.?start.orValue(”) == 'AfterApproval'
+                self.?requirements.?start.orValue('BeforeApproval') == 'AfterApproval'
             - message: breakGlass.reviewWithin must be from 1m to 720h, for example
                 48h
               rule: '!has(self.breakGlass) || !has(self.breakGlass.reviewWithin) ||
@@ -596,15 +596,15 @@ spec:
                 <= duration(''720h''))'
             - message: 'the policy requires nothing: add rules, or a restriction such
                 as requirements, windows or changeFreeze'
-              rule: (has(self.rules) && self.rules.size() > 0) || self.?promotion.orValue(”)
+              rule: (has(self.rules) && self.rules.size() > 0) || self.?promotion.orValue('AfterApproval')
                 == 'WithoutApproval' || has(self.requirements) || has(self.windows)
                 || has(self.changeFreeze) || has(self.people) || has(self.breakGlass)
                 || has(self.trustedPrograms) || has(self.otherWorkloads) || (has(self.unknownAuthorPolicy)
                 && self.unknownAuthorPolicy == 'Refuse')
             - message: 'a policy with rules always requires their approvals: remove
                 promotion'
-              rule: self.?promotion.orValue(”) != 'WithoutApproval' || !has(self.rules)
-                || self.rules.size() == 0
+              rule: self.?promotion.orValue('AfterApproval') != 'WithoutApproval'
+                || !has(self.rules) || self.rules.size() == 0
             - message: validFor must be from 1m to 720h, for example 24h
               rule: '!has(self.validFor) || (duration(self.validFor) >= duration(''1m'')
                 && duration(self.validFor) <= duration(''720h''))'
