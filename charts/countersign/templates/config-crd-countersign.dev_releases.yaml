@@ -1283,6 +1283,13 @@ spec:
                         workloadRef names the CronJob whose spec the Release runs. The operator suspends that CronJob, so a
                         change of it only makes a candidate.
                       properties:
+                        kind:
+                          description: kind is CronJob in cronJobs, and Deployment
+                            elsewhere. If unset, it follows from that place.
+                          enum:
+                          - Deployment
+                          - CronJob
+                          type: string
                         name:
                           description: name is the name of the object in the Release's
                             namespace.
@@ -1293,6 +1300,9 @@ spec:
                       required:
                       - name
                       type: object
+                      x-kubernetes-validations:
+                      - message: 'kind must be CronJob: name a Deployment in spec.workers'
+                        rule: self.?kind.orValue('CronJob') == 'CronJob'
                   required:
                   - name
                   - workloadRef
@@ -1542,6 +1552,13 @@ spec:
                         workloadRef names the Deployment whose template, strategy and minReadySeconds the worker uses.
                         The operator pauses that Deployment, so a change of it only makes a candidate.
                       properties:
+                        kind:
+                          description: kind is CronJob in cronJobs, and Deployment
+                            elsewhere. If unset, it follows from that place.
+                          enum:
+                          - Deployment
+                          - CronJob
+                          type: string
                         name:
                           description: name is the name of the object in the Release's
                             namespace.
@@ -1552,6 +1569,9 @@ spec:
                       required:
                       - name
                       type: object
+                      x-kubernetes-validations:
+                      - message: 'kind must be Deployment: name a CronJob in spec.cronJobs'
+                        rule: self.?kind.orValue('Deployment') == 'Deployment'
                   required:
                   - name
                   - workloadRef
@@ -1567,6 +1587,13 @@ spec:
                   that Deployment, so a change of its template starts no Pod and only makes a candidate. Its
                   Pods serve until the first promotion. If unset, set template.
                 properties:
+                  kind:
+                    description: kind is CronJob in cronJobs, and Deployment elsewhere.
+                      If unset, it follows from that place.
+                    enum:
+                    - Deployment
+                    - CronJob
+                    type: string
                   name:
                     description: name is the name of the object in the Release's namespace.
                     maxLength: 253
@@ -1576,6 +1603,9 @@ spec:
                 required:
                 - name
                 type: object
+                x-kubernetes-validations:
+                - message: 'kind must be Deployment: name a CronJob in spec.cronJobs'
+                  rule: self.?kind.orValue('Deployment') == 'Deployment'
             type: object
             x-kubernetes-validations:
             - message: 'services[].previewName is the name of an active Service: choose
@@ -1902,7 +1932,8 @@ spec:
                   authors:
                     description: |-
                       authors lists the users whose changes since the last promotion need approval. The
-                      people who wrote the code in the images are in contributors.
+                      people who wrote the code in the images are in contributors. A list of more than 64
+                      can lack names, so nobody can approve the candidate.
                     items:
                       type: string
                     type: array
@@ -1915,7 +1946,8 @@ spec:
                   contributors:
                     description: |-
                       contributors lists the authors that attestations have named since the last promotion. They
-                      cannot approve, even if somebody deletes the attestation.
+                      cannot approve, even if somebody deletes the attestation. A list of more than 1000 can lack
+                      names, so nobody can approve the candidate.
                     items:
                       description: Contributor is an author that an attestation names.
                       properties:
@@ -3017,6 +3049,12 @@ spec:
                 description: waitingFor says in a few words what must happen next.
                 maxLength: 256
                 type: string
+              waitingReason:
+                description: |-
+                  waitingReason is for tools: the reason of the condition Ready, while the Release waits for
+                  something. Unset if it waits for nothing. A field selector can test it.
+                maxLength: 64
+                type: string
               warnings:
                 description: warnings lists risks that do not stop the Release. Each
                   names the object and the fix.
@@ -3050,7 +3088,7 @@ spec:
     selectableFields:
     - jsonPath: .spec.workloadRef.name
     - jsonPath: .status.phase
-    - jsonPath: .status.waitingFor
+    - jsonPath: .status.waitingReason
     served: true
     storage: true
     subresources:

@@ -31,6 +31,8 @@ func eachField(path string, v reflect.Value, visit func(path string, set func())
 		}
 	case kind == reflect.Bool:
 		visit(path, func() { v.SetBool(true) })
+	case v.Type() == reflect.TypeFor[v1alpha1.Approvers]():
+		visit(path, func() { v.SetString(string(v1alpha1.ByRBAC)) })
 	case v.CanInt():
 		visit(path, func() { v.SetInt(7) })
 	default:
@@ -60,11 +62,11 @@ func TestLinesOfAStrictPolicy(t *testing.T) {
 		Namespaces: []string{"shop"}, ValidFor: metav1.Duration{Duration: time.Hour},
 		Rules:          []v1alpha1.ApprovalRule{{Name: "qa", RequiredApprovals: 1, Groups: []string{"qa"}}},
 		People:         []v1alpha1.Person{{Name: "alice", Users: []string{"a", "b"}}},
-		Requirements:   v1alpha1.Requirements{ApprovalBeforeStart: true, CheckTemplates: []string{"healthy", "errors"}},
+		Requirements:   v1alpha1.Requirements{Start: v1alpha1.StartAfterApproval, CheckTemplates: []string{"healthy", "errors"}},
 		OtherWorkloads: v1alpha1.OtherWorkloads{Action: v1alpha1.RefuseOthers},
 	})
 	for _, text := range []string{PoliciesOf(w.Policies, "shop", w.Now).Text(Style{}), ReportOf(w).Text(Style{})} {
-		contains(t, text, "qa: 1 approval from members of qa", "requirements.approvalBeforeStart: true", "requirements.checkTemplates: healthy, errors",
+		contains(t, text, "qa: 1 approval from members of qa", "requirements.start: AfterApproval", "requirements.checkTemplates: healthy, errors",
 			"otherWorkloads.action: Refuse", "people[alice].users: a, b")
 	}
 }

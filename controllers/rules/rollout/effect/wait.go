@@ -15,7 +15,7 @@ import (
 
 // Wait is why a Release does not get on, or a risk. The stage that finds the cause also writes the sentences:
 //
-//	s.Block(v1alpha1.ReasonServiceForeign, "Service %s belongs to Release %s", name, owner).Advise("Use another Service")
+//	s.Block(v1alpha1.ReasonNameTaken, "Service %s belongs to Release %s", name, owner).Advise("Use another Service")
 //
 // Code reads only Reason and Severity.
 type Wait struct {
@@ -43,6 +43,20 @@ const (
 // NewWait formats the problem like fmt.Sprintf.
 func NewWait(reason, problem string, args ...any) *Wait {
 	return &Wait{Reason: reason, Problem: fmt.Sprintf(problem, args...)}
+}
+
+// WaitFor is a Wait that needs no fix. Its problem completes the words "waiting for", and no stage reports it: the function
+// that holds the Release back returns it.
+func WaitFor(what string, args ...any) *Wait {
+	return NewWait(v1alpha1.ReasonProgressing, what, args...)
+}
+
+// Phrase returns the problem. It is empty for nil.
+func (w *Wait) Phrase() string {
+	if w == nil {
+		return ""
+	}
+	return w.Problem
 }
 
 // Advise adds a sentence to the advice.
@@ -94,7 +108,7 @@ func (s *Stage) ForeignEndpoints(service, object string) *Wait {
 
 // ForeignPart is an object of others with the name that a worker or CronJob needs.
 func (s *Stage) ForeignPart(kind, name string) *Wait {
-	return NewWait(v1alpha1.ReasonWorkloadForeign, "%s %s exists and does not belong to this Release", kind, name).
+	return NewWait(v1alpha1.ReasonNameTaken, "%s %s exists and does not belong to this Release", kind, name).
 		Advise("Give the part another name, or delete the object if nobody uses it: kubectl delete %s %s -n %s", strings.ToLower(kind), name, s.Release.Namespace)
 }
 
@@ -108,4 +122,12 @@ func (s *Stage) BlockUngoverned() {
 	}
 	s.Block(v1alpha1.ReasonNamespaceNotGoverned, "The object %s has labels of Countersign, but the operator did not create it", s.Planted).
 		Advise("Delete it: kubectl delete %s -n %s", s.Planted, s.Release.Namespace)
+}
+
+// Leftover waits for a Pod of an earlier revision in a color. It is nil if there is none.
+func (s *Stage) Leftover(c v1alpha1.Color) *Wait {
+	if pod := s.Workload(c).Leftover(); pod != nil {
+		return WaitFor("Pod %s to end", pod.Name)
+	}
+	return nil
 }
