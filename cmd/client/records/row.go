@@ -82,7 +82,7 @@ func RowOf(r *record.Record) Row {
 		row.By = r.Review.User
 	case r.Deletion != nil:
 		if row.From = r.Deletion.Digest; r.Deletion.Unprotected {
-			row.Message = "The application left for good, and is no longer protected"
+			row.Message = "A person ended the protection of the application"
 		}
 	case r.Details != nil:
 		row.Time, row.To, row.Object = r.Details.Time, r.Details.Digest, r.Details.Name

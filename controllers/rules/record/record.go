@@ -176,7 +176,7 @@ type Review struct {
 // Deletion is the end of a Release that had an active revision.
 type Deletion struct {
 	Digest string `json:"digest"`
-	// Unprotected is true if the person in Record.By made the application leave for good. Otherwise, what still serves stays protected.
+	// Unprotected is true if the person in Record.By ended the protection of the application. Otherwise, what still serves stays protected.
 	Unprotected bool `json:"unprotected,omitempty"`
 }
 
