@@ -187,6 +187,11 @@ func TestIndexKeepsWhatADeletedReleaseLeaves(t *testing.T) {
 	}
 	wants("after the promotion", nil, "map[admin:shop shop:shop] shop ")
 	wants("after the deletion", vanish(), "map[admin:shop shop:shop] shop d1")
+	api := release("api", "shop")
+	api.Finalizers, api.Status.Active = []string{v1alpha1.Finalizer}, &v1alpha1.ActiveStatus{}
+	t.Run("sec/824 another Release that names its Service frees nothing", func(t *testing.T) {
+		wants("during the deletion of the other Release", errors.Join(c.Create(t.Context(), api), c.Delete(t.Context(), api)), "map[admin:shop shop:shop] shop d1")
+	})
 	shop = release("shop")
 	wants("while the Release returns", c.Create(t.Context(), shop), "map[admin:shop shop:shop] shop d1")
 	err := c.Delete(t.Context(), shop)

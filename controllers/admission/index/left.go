@@ -10,6 +10,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
@@ -30,9 +31,8 @@ var lost = predicate.Funcs{
 //
 //guard:i17
 func keepLeft(ctx context.Context, c client.Reader, have, next *v1alpha1.ReleaseIndex, releases []v1alpha1.Release) error {
-	left, services := map[string]v1alpha1.LeftRevision{}, map[string]string{}
+	left, services := map[string]v1alpha1.LeftRevision{}, sets.KeySet(have.Services)
 	maps.Copy(left, have.Left)
-	maps.Copy(services, have.Services)
 	for i := range releases {
 		switch rel, a := &releases[i], releases[i].Status.Active; {
 		case a == nil:
@@ -41,22 +41,22 @@ func keepLeft(ctx context.Context, c client.Reader, have, next *v1alpha1.Release
 		default:
 			left[rel.Name] = v1alpha1.LeftRevision{Digest: a.Digest, Color: a.Color, TemplateHash: a.TemplateHash, PortHashes: a.PromotedPorts()}
 			for _, ref := range rel.RoutedServices() {
-				services[ref.Name] = rel.Name
+				services.Insert(ref.Name)
 			}
 		}
 	}
-	next.Left = map[string]v1alpha1.LeftRevision{}
-	for name, release := range services {
-		revision, deleted := left[release]
-		if !deleted {
-			continue
-		}
+	if next.Left = map[string]v1alpha1.LeftRevision{}; len(left) == 0 {
+		return nil
+	}
+	for _, name := range sets.List(services) {
 		svc := &corev1.Service{}
 		if err := c.Get(ctx, client.ObjectKey{Namespace: have.Namespace, Name: name}, svc); client.IgnoreNotFound(err) != nil && !apierrors.IsRequestEntityTooLargeError(err) {
 			return err
 		}
-		color := v1alpha1.Color(svc.Spec.Selector[v1alpha1.ColorLabel])
-		if svc.Labels[v1alpha1.ReleaseLabel] != release || svc.Labels[v1alpha1.RoleLabel] != v1alpha1.RoleActive || color != v1alpha1.Blue && color != v1alpha1.Green {
+		// Only the label says whose Service this is, because each Release can name any Service in its spec.
+		release, color := svc.Labels[v1alpha1.ReleaseLabel], v1alpha1.Color(svc.Spec.Selector[v1alpha1.ColorLabel])
+		revision, deleted := left[release]
+		if !deleted || svc.Labels[v1alpha1.RoleLabel] != v1alpha1.RoleActive || color != v1alpha1.Blue && color != v1alpha1.Green {
 			continue
 		}
 		next.Left[release], next.Services[name] = revision, release

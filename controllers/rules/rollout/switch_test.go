@@ -443,6 +443,9 @@ func TestServiceDeletionIsAllowed(t *testing.T) {
 			w.run()
 			w.approve("bob")
 			w.run()
+			w.wants(v1alpha1.PhaseAwaitingApproval) // bob may have written these ports
+			w.approve("carol")
+			w.run()
 			w.wantsTraffic(green)
 			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionTrue, v1alpha1.ReasonServing)
 		},

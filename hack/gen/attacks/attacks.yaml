@@ -888,6 +888,16 @@ rules:
     attack: asks that the deletion ends the protection
     outcome: only a person who may delete the Release can ask for that, and the AuditRecord names the person
     defense: policy requests-name-their-sender; webhook
+  - id: sec/824
+    attacker: pipeline that may delete the Release
+    attack: names the last Service of a deleted Release in another Release, and deletes that one too
+    outcome: the protection stays, because only the label of a Service says which Release it belongs to
+    defense: controllers/admission/index
+  - id: sec/825
+    attacker: pipeline that may delete the Release
+    attack: replaces a Service while its Release is deleted, so that the next approval covers other ports unseen
+    outcome: the Release returns to the approved ports, the diff shows the others, and their author is unknown
+    defense: controllers/rules/rollout/serving; controllers/rules/rollout/world
 
 - rule: A rollback restores only approved Pods, and needs approvals for more than one step.
   attacks:

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -311,5 +312,22 @@ func TestServiceIsReplacedWithoutItsRelease(t *testing.T) {
 		s.mustApply(t, "dev", s.manifest(t, "v1", both))
 		s.await(t, "the status names the Service", func(r *v1alpha1.Release) bool { return strings.Contains(standing(r), "ports that are not approved") })
 		s.awaitSelector(t, map[string]string{v1alpha1.ReleaseLabel: shopName, v1alpha1.ColorLabel: v1alpha1.ColorNone})
+	})
+	t.Run("sec/825 the next candidate changes these ports, and their author is unknown", func(t *testing.T) {
+		s.mustApply(t, "dev", s.manifest(t, "v2", both))
+		s.awaitTested(t)
+		st := s.await(t, "the status names the Service", func(r *v1alpha1.Release) bool {
+			c := r.Status.Candidate
+			return c != nil && c.UnknownAuthor != nil && c.UnknownAuthor.Name == shopName
+		}).Status
+		for digest, want := range map[string]bool{st.Active.Digest: false, st.Candidate.Digest: true} {
+			o, err := s.admin.resource("controllerrevisions", s.namespace).Get(within(t), revision.ObjectName(shopName, digest), metav1.GetOptions{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if services := fmt.Sprint(o.Object["data"].(map[string]any)["services"]); strings.Contains(services, "targetPort:9090") != want {
+				t.Errorf("revision %s has the Services %s", digest, services)
+			}
+		}
 	})
 }

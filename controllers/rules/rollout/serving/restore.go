@@ -33,7 +33,7 @@ func Restore(flow traffic.Flow) State {
 		s.Block(v1alpha1.ReasonInvalidSpec, "The operator cannot compute a digest of this revision: %v", err)
 		return s
 	}
-	returns := s.Left.Color == to.Color && s.Left.TemplateHash == to.TemplateHash
+	returns := s.returns()
 	confirmed := returns || s.Restore.Confirmed == to.Digest
 	if returns { // a Service that somebody has created again needs the ports that people approved
 		maps.Copy(to.PortHashes, s.Left.PortHashes)
@@ -81,6 +81,11 @@ func Restore(flow traffic.Flow) State {
 	return s
 }
 
+// returns reports whether the restored color runs what a deleted Release with this name has left.
+func (s *State) returns() bool {
+	return s.Left.Color == s.Restore.Color && s.Left.TemplateHash == s.Workload(s.Restore.Color).TemplateHash
+}
+
 // deleteMisadopted reports whether the Deployment in a workloadRef owns ReplicaSets of a color or worker. A backup has no owners,
 // and its selector matches them. They serve until the restored Deployment has as many Pods of its own.
 //
@@ -113,7 +118,14 @@ func (s *State) deleteMisadopted() (found bool) {
 func (s *State) revisionInBackup() (restored *revision.Stored, to v1alpha1.Revision, err error) {
 	r, w := s.Restored(), s.Workload(s.Restore.Color)
 	services, removed := s.servicesInBackup(r.Spec.Services)
+	approved := r.Services
 	r.Config, r.Services = s.Restore.Config, s.ServedPorts(r.Spec.Services)
+	for i, served := range r.Services { // the next diff has to show the ports of a Service that somebody has replaced meanwhile
+		j := slices.IndexFunc(approved, func(svc revision.Service) bool { return svc.Name == served.Name })
+		if j >= 0 && s.returns() && s.Left.PortHashes[served.Name] != digest.Ports(served.Ports) {
+			r.Services[i] = approved[j]
+		}
+	}
 	for _, ref := range services {
 		if !v1alpha1.HasService(r.Spec.Services, ref.Name) {
 			r.Services = append(r.Services, revision.Service{Name: ref.Name, Ports: digest.ApprovedPorts(s.ApprovedPorts(ref))})

@@ -58,7 +58,7 @@ func (w *World) ChangedConfig(active *v1alpha1.ActiveStatus) (changed []ConfigCh
 		}
 		changed = append(changed, ConfigChange{ref, before.Hash, c.Absent})
 	}
-	return append(changed, w.changedPorts()...)
+	return append(changed, w.changedPorts(active)...)
 }
 
 // NewConfig returns the copies that the next approval covers: those of the spec, and those of the revision that arrived.

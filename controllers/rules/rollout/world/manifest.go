@@ -7,6 +7,7 @@ import (
 	"maps"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/servicespec"
 )
 
@@ -38,13 +39,19 @@ func (w *World) AwaitsPorts(svc *Service) bool {
 	return svc.Manifest.Ports != nil && v1alpha1.HasService(w.Spec().Services, svc.Name)
 }
 
-// changedPorts returns the Services that await ports. The same rules find their authors as for a ConfigMap.
+// changedPorts returns the Services that await ports. The same rules find their authors as for a ConfigMap. It also
+// returns those that somebody has created again with other ports. No record has their earlier hash, so their author is unknown.
 //
 //guard:i6
-func (w *World) changedPorts() (changed []ConfigChange) {
+func (w *World) changedPorts(active *v1alpha1.ActiveStatus) (changed []ConfigChange) {
 	for i := range w.Services {
-		if svc := &w.Services[i]; w.AwaitsPorts(svc) {
-			changed = append(changed, ConfigChange{ConfigRef: v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}, Was: servicespec.Hash(svc.Ports)})
+		svc := &w.Services[i]
+		ref, promoted := v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}, active.PromotedPorts()[svc.Name]
+		switch {
+		case promoted != "" && svc.Exists && !active.Routes(svc.Name) && v1alpha1.HasService(w.Spec().Services, svc.Name) && promoted != digest.Ports(svc.Ports):
+			changed = append(changed, ConfigChange{ConfigRef: ref, Was: "replaced"})
+		case w.AwaitsPorts(svc):
+			changed = append(changed, ConfigChange{ConfigRef: ref, Was: servicespec.Hash(svc.Ports)})
 		}
 	}
 	return changed
