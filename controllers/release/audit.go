@@ -46,7 +46,7 @@ type ledger struct {
 	mu     sync.Mutex
 	stored evidence.Stored
 	// start is the record of a start that the operator could not store. It tries again in the background, because each try
-	// of a reconcile would keep a rollback waiting.
+	// of a reconcile would keep a rollback waiting. It gives up when the policies change, because the gate then decides again.
 	start *record.Record
 	// busy is true while the operator stores records in the background.
 	busy bool
@@ -62,7 +62,7 @@ func (r *Reconciler) readAudit(w *world.World) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	w.Audit = l.stored.Audit(&w.Release)
-	if l.start != nil && slices.Contains(l.stored, l.start.ID) {
+	if l.start != nil && (slices.Contains(l.stored, l.start.ID) || evidence.Outdated(l.start, w.Policies)) {
 		l.start = nil
 	}
 	if l.start != nil {

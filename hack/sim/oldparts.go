@@ -23,7 +23,10 @@ func (s *sim) runOldParts() {
 	app.adopts = &v1alpha1.ReleaseSpec{Workers: []v1alpha1.Worker{s.worker("mail", good)}, CronJobs: []v1alpha1.CronJob{s.cronJob("invoices")}}
 	s.applySources(dave, app.adopts)
 	worker, cronJob := keyOf(app.manifests[app.adopts.Workers[0].WorkloadRef.Name]), keyOf(app.manifests[app.adopts.CronJobs[0].WorkloadRef.Name])
-	inStorage(s, cronJob, func(c *batchv1.CronJob) { c.Status.LastScheduleTime = &metav1.Time{Time: s.clock} })
+	ran := s.server.get(cronJob).(*batchv1.CronJob).DeepCopy()
+	ran.Status.LastScheduleTime = &metav1.Time{Time: s.clock}
+	_, err := s.server.updateStatus("cronjob-controller", ran)
+	s.must(err)
 	old := s.server.get(worker).(*appsv1.Deployment).DeepCopy()
 	if app.rng.IntN(4) > 0 {
 		old.Spec.Template.Spec.Containers[0].Image = s.newImage(good)

@@ -5,6 +5,7 @@ package evidence
 
 import (
 	"errors"
+	"reflect"
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -84,6 +85,17 @@ func (t *tracker) addPolicies(e *record.Evidence) {
 		policy.Persons = nil
 		e.PolicyContents = append(e.PolicyContents, policy)
 	}
+}
+
+// Outdated reports whether a record has other policies in its evidence than these.
+//
+//guard:i22
+func Outdated(r *record.Record, policies []approval.Policy) bool {
+	e := r.Switch.Evidence
+	return e != nil && !slices.EqualFunc(e.PolicyContents, policies, func(had, has approval.Policy) bool {
+		has.Persons = nil
+		return reflect.DeepEqual(had, has)
+	})
 }
 
 // addResults leaves out the messages of Jobs, because logs can hold secrets.
