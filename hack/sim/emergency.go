@@ -52,6 +52,9 @@ func (s *sim) review(u user) {
 
 // breakGlassAtEnd promotes a revision without votes, also one with steps or a late start. Then somebody reviews that.
 func (s *sim) breakGlassAtEnd() {
+	if c := s.release().Status.Candidate; c != nil && c.UnknownAuthor != nil {
+		s.promoteHealthy() // the next candidate would inherit that author, and the webhook would refuse break-glass
+	}
 	image, key := s.newImage(good), v1alpha1.BreakGlassPrefix+"slot-of-"+olga.name
 	s.apply(image, 0)
 	s.rest("before an emergency")
