@@ -165,7 +165,11 @@ func (a *Actor) respec(ctx context.Context, rel *v1alpha1.Release, m effect.Appl
 	}
 	change(&d.Spec)
 	sent := d.Spec.DeepCopy()
-	patch := unchangedSpec(rel, m.Generation).Set(sent, "spec")
+	patch := unchangedSpec(rel, m.Generation)
+	if d.UID != "" { // a Deployment that was created again counts its generations from the start
+		patch = patch.Test(d.UID, "metadata", "uid")
+	}
+	patch = patch.Set(sent, "spec")
 	if m.RevisionNumber > 0 {
 		var err error
 		if patch, err = a.withMetadata(ctx, rel, patch); err != nil {
