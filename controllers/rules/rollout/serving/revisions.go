@@ -62,6 +62,7 @@ func (s *State) restoreOnRequest() {
 	by, to := s.requester(), *s.restorable()
 	switch content, w := s.Content(&to), s.Workload(active.Color.Other()); {
 	case by == "":
+		s.keepRestored(to, w)
 	case content == nil:
 		s.cannotRollBack(by, active.Replaced, "somebody deleted or changed ControllerRevision "+revision.ObjectName(s.Release.Name, to.Digest)).
 			Advise("To withdraw the request: %s", s.withdrawal())
@@ -70,6 +71,19 @@ func (s *State) restoreOnRequest() {
 	default:
 		s.Restoring = true
 		s.restore(to, content, by)
+	}
+}
+
+// keepRestored makes a revision the previous one again, if the operator has deployed it for a request that was then
+// withdrawn. The observation still needs its Pods.
+//
+//guard:i3
+func (s *State) keepRestored(to v1alpha1.Revision, w world.Workload) {
+	if c := s.Release.Status.Candidate; c != nil && c.Digest != "" && c.RevisionHash == to.RevisionHash {
+		return // these are the Pods of the candidate
+	}
+	if s.Observing() && s.Previous == nil && to.Color != s.Active.Color && w.Exists && w.RevisionHash == to.RevisionHash && s.Unchanged(to) {
+		s.Previous, s.Active.Retired = &v1alpha1.PreviousStatus{Revision: to}, nil
 	}
 }
 
