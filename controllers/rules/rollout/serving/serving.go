@@ -373,6 +373,9 @@ func (s *State) stop() {
 //
 //guard:i2
 func (s *State) retire() {
+	if s.Active == nil && s.settled() && s.traffic.Fenced() && !s.traffic.LateSwitch() {
+		s.Previous = nil // the first promotion was canceled, and the next one records its own rollback target
+	}
 	previous := s.Previous
 	if s.Active == nil || previous == nil || !s.settled() || s.Observing() || s.Restoring || s.Colorless() {
 		return

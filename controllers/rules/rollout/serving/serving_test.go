@@ -197,7 +197,7 @@ func TestRetiringTheIdleColor(t *testing.T) {
 		{"a rollback needs it", Restoring, NoEffect},
 		{"a candidate needs it", WithCandidate, NoEffect},
 		{"a halted candidate within the delay", All(WithCandidate, Aborted), "wake 5s"},
-		{"a halted candidate after a canceled first promotion", All(WithPrevious, WithCandidate, Aborted, NoActive, func(p *Case) { p.Status.Previous.Color = Blue }), "wake 5s"},
+		{"a halted candidate after a canceled first promotion", All(WithPrevious, WithCandidate, Aborted, NoActive, func(p *Case) { p.Status.Previous.Color = Blue }), "wake 5s, -previous"},
 		{"a halted candidate after the delay", All(WithCandidate, Aborted, func(p *Case) { p.Release.Spec.AbortScaleDownDelaySeconds = new(int32(5)) }), "Scale(green 0)"},
 		{"terminating", GreenTerminating, NoEffect},
 		{"foreign", GreenForeign, NoEffect},
