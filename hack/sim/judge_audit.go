@@ -4,6 +4,7 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -184,7 +185,8 @@ func (o *oracle) undoRecorded(r record, now *appsv1.Deployment) {
 	if !isOperator(r.actor) || *now.Spec.Replicas == 0 || was != nil && *now.Spec.Replicas <= *was.Spec.Replicas {
 		return
 	}
-	st := &o.sim.operatorNamed(r.actor).run.read.Status
+	run := o.sim.operatorNamed(r.actor).run
+	st := &cmp.Or(run.wrote, run.read).Status
 	if back := st.RolledBack; back != nil && st.Candidate != nil && st.Candidate.Digest == back.Digest && !st.Switch.InFlight() &&
 		now.Spec.Template.Labels[v1alpha1.RevisionLabel] == back.RevisionHash && !o.archive.started[startID{back.Digest, v1alpha1.SwitchUndo}] {
 		o.sim.violate("I22", "%s gets Pods of the revision that was rolled back, without the record of an undo", r.key)

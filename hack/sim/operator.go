@@ -72,6 +72,8 @@ type run struct {
 	began time.Duration
 	// read is the Release in the cache when the run began.
 	read *v1alpha1.Release
+	// wrote is the Release with the status that the run has committed, or nil.
+	wrote *v1alpha1.Release
 	// opinion and at are the votes and the clock when the run began.
 	opinion
 	at time.Time

@@ -235,6 +235,9 @@ func (o *oracle) observeRelease(r record) {
 		o.authors[r.actor] = true
 	case r.verb == verbStatus:
 		if isOperator(r.actor) {
+			if by := o.sim.operatorNamed(r.actor); by != nil && by.run != nil {
+				by.run.wrote = r.after.(*v1alpha1.Release)
+			}
 			o.sized(r.after.(*v1alpha1.Release))
 			o.status(r.actor, r.before.(*v1alpha1.Release), r.after.(*v1alpha1.Release))
 		}

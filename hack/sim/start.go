@@ -4,6 +4,7 @@
 package sim
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -121,7 +122,7 @@ func (o *oracle) podsStart(r record) {
 		return // the copy of an adopted Deployment starts no new code
 	}
 	o.sim.seen.add("candidates started after their approval")
-	digest := onOffer(rel)
+	digest := onOffer(cmp.Or(by.run.wrote, rel)) // an undo changes the digest in the commit before its start
 	if latest := o.sim.release(); latest != nil && o.revisions[onOffer(latest)] == hash && digest == "" {
 		digest = onOffer(latest)
 	}
