@@ -100,13 +100,17 @@ func (s *State) converge(wanted []v1alpha1.Workload, objects []world.Part) {
 //guard:i19
 func (s *State) keepSchedules() {
 	arrived := s.Stored(s.Release.Status.Arrived)
+	if s.Arrived == nil && s.Release.Status.Arrived == "" && len(s.Problems) == 0 {
+		arrived = &revision.Stored{} // no source has run, so the CronJobs of earlier sources end
+	}
 	if arrived == nil || s.Ungoverned || s.Unlisted {
 		return
 	}
 	s.active, s.content = &v1alpha1.ActiveStatus{CompletionTime: s.TimePtr()}, &arrived.Revision
 	wanted := slices.DeleteFunc(arrived.Parts(), func(p v1alpha1.Workload) bool {
 		source, have := s.SourceOfPart(p.Name), s.Part(world.IDOf(p))
-		return !source.CronJob || source.Ran == nil || !source.Held() || have.UID != "" && have.Epoch != "0" || s.OtherWorkloads.Judge(&p.Pod().Spec).Refused()
+		ran := p.Kind == v1alpha1.PartCronJob && p.Source == source.Name && source.CronJob && source.Ran != nil // the spec can name other sources by now
+		return !ran || !source.Held() || have.UID != "" && have.Epoch != "0" || s.OtherWorkloads.Judge(&p.Pod().Spec).Refused()
 	})
 	s.converge(wanted, slices.DeleteFunc(slices.Clone(s.Parts), func(have world.Part) bool { return have.Epoch != "0" }))
 }
