@@ -109,7 +109,7 @@ func (s *State) keepSchedules() {
 	s.active, s.content = &v1alpha1.ActiveStatus{CompletionTime: s.TimePtr()}, &arrived.Revision
 	wanted := slices.DeleteFunc(arrived.Parts(), func(p v1alpha1.Workload) bool {
 		source, have := s.SourceOfPart(p.Name), s.Part(world.IDOf(p))
-		ran := p.Kind == v1alpha1.PartCronJob && p.Source == source.Name && source.CronJob && source.Ran != nil // the spec can name other sources by now
+		ran := p.Kind == v1alpha1.PartCronJob && p.Source == source.Name && source.CronJob && source.Ran != nil // the spec can have changed its sources
 		return !ran || !source.Held() || have.UID != "" && have.Epoch != "0" || s.OtherWorkloads.Judge(&p.Pod().Spec).Refused()
 	})
 	s.converge(wanted, slices.DeleteFunc(slices.Clone(s.Parts), func(have world.Part) bool { return have.Epoch != "0" }))
