@@ -4,17 +4,21 @@
 package apiserver
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/records"
+	facts "github.com/countersign/countersign/controllers/rules/rollout/world"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
 )
 
 // runningChart is a namespace in which Deployment shop serves before there is a Release.
@@ -192,6 +196,11 @@ func TestAdoptionOutlivesAPrunedConfigMap(t *testing.T) {
 		t.Errorf("the Release is stalled: %s", standing(rel))
 	}
 	s.delete(t, s.settings(t, "settings-red", "red"))
+	// No watch reports a ConfigMap that the spec no longer names, so the operator can need until its next poll.
+	_ = wait.PollUntilContextTimeout(t.Context(), 100*time.Millisecond, facts.PollInterval, true, func(ctx context.Context) (bool, error) {
+		_, err := s.admin.resource("configmaps", s.namespace).Get(ctx, "settings-red", metav1.GetOptions{})
+		return err == nil, nil
+	})
 	s.awaitField(t, "configmaps", "settings-red", "data.value", "red")
 	s.await(t, "the status names the ConfigMap whose record of authors the tool has deleted", func(r *v1alpha1.Release) bool {
 		return strings.Contains(standing(r), "ConfigMap settings-red is new or has changed")
