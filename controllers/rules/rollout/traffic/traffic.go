@@ -287,7 +287,11 @@ func (t *Flow) progress(sw *v1alpha1.SwitchStatus) (all, some bool) {
 // withoutServices reports whether a switch has no Service to wait for. That also holds for a rollback after somebody has
 // replaced each Service of the active revision with one that has other ports.
 func (t *Flow) withoutServices(sw *v1alpha1.SwitchStatus) bool {
-	return t.Colorless() || sw.Reason == v1alpha1.SwitchRollback && len(sw.To.Services) == 0
+	awaited := func(ref v1alpha1.RoutedService) bool {
+		svc := t.Service(ref.Name)
+		return svc == nil || !svc.Exists || t.moves(sw, svc)
+	}
+	return t.Colorless() || sw.Reason == v1alpha1.SwitchRollback && !slices.ContainsFunc(sw.To.Services, awaited)
 }
 
 // HasMoved reports whether some Services already select the target of the switch in progress.
