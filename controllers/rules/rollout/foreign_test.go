@@ -60,6 +60,15 @@ func TestForeignEndpoints(t *testing.T) {
 			w.run()
 			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionTrue, v1alpha1.ReasonServing)
 		},
+		"a Pod that a backup has restored without its ReplicaSet does not stop the candidate": func(t *testing.T) {
+			w := stable(t)
+			w.edit("v2")
+			w.run()
+			w.colors[green].leftovers = []world.Pod{{Name: "restored", Ready: true}}
+			w.did = nil
+			w.step()
+			w.wantsActions("DeletePod restored")
+		},
 		"sec/187 the last ready Pod is not deleted": func(t *testing.T) {
 			w := stable(t)
 			w.colors[blue].missing = 1

@@ -34,7 +34,7 @@ import (
 // previous is the revision of this repository that demo-install upgrades from. It has the current
 // names of the API, and its keys end with the installation. Replace it with a tag
 // after the first version is published.
-const previous = "365addda36183a225771dae95c16bbb004a0a797"
+const previous = "ab249d78c94ac301f5d42ca50e2f9dd90d592308"
 
 const (
 	previousTag = "previous"

@@ -94,14 +94,17 @@ func (u *Result) warnOfSelectors() {
 	u.WakeBy(u.Now.Add(world.AutoscalerInterval)) // no watch reports its fix
 }
 
-// deleteOutdatedPods deletes Pods of the active and the previous revision that run something else. The
-// admission policies prevent such Pods, so somebody changed or created them while a policy was missing.
+// deleteOutdatedPods deletes Pods of the active and the previous revision that run something else. Somebody changed or
+// created them while an admission policy was missing. A backup can also have a Pod without its ReplicaSet, for which
+// the candidate would wait forever.
 func (u *Result) deleteOutdatedPods() {
 	if a := u.serving.Active; a != nil {
 		u.deleteOutdatedPod(a.Revision)
 	}
-	if previous := u.serving.Previous; previous != nil {
+	if previous, c := u.serving.Previous, u.candidate.Status; previous != nil {
 		u.deleteOutdatedPod(previous.Revision)
+	} else if u.candidate.Workable() && u.Workload(c.Color).OutdatedPod(world.Pod.Ownerless) != nil {
+		u.deleteOutdatedPod(v1alpha1.Revision{Color: c.Color, TemplateHash: c.TemplateHash})
 	}
 }
 

@@ -106,6 +106,9 @@ type Pod struct {
 // Serves reports whether the Pod gets the traffic of its color.
 func (p Pod) Serves() bool { return p.Ready && !p.Terminating }
 
+// Ownerless reports whether no ReplicaSet controls the Pod.
+func (p Pod) Ownerless() bool { return p.RevisionHash == "" }
+
 // Colorless reports whether the Release has only workers and CronJobs. A switch then only changes the status.
 func (w *World) Colorless() bool { return w.Spec().Colorless() }
 
