@@ -41,6 +41,9 @@ func (s *sim) settleDown() {
 	if s.parts.zero.chance(400) && !s.parts.app.colorless {
 		s.releaseAtZero()
 	}
+	if s.seed%11 == 4 {
+		s.stopCandidate(s.seed%2 == 0)
+	}
 	if s.seed%13 == 1 {
 		s.breakGlassAtEnd()
 	}

@@ -97,3 +97,19 @@ func (s *sim) partsLeft() {
 		s.violate("I17", "%s still has the operator's labels", keyOf(o))
 	}
 }
+
+// stopCandidate stops a candidate with a veto, or leaves its checks without data until its deadline. Both are rare in
+// the random phase. The next revision must be promoted as usual.
+func (s *sim) stopCandidate(veto bool) {
+	s.apply(s.newImage(good), 0)
+	if !veto {
+		s.goBlind(noData, 10*time.Minute)
+	}
+	s.rest("before anybody votes")
+	if digest := onOffer(s.release()); veto && digest != "" {
+		slot, _ := s.slotOf(s.release(), dave) // an author always has a veto
+		s.cast(dave, slot, v1alpha1.RejectPrefix+digest)
+		s.rest("after a veto")
+	}
+	s.promoteHealthy()
+}

@@ -205,8 +205,8 @@ func (s *sim) partsAtRest(rel *v1alpha1.Release) {
 	if lostCopy && slices.ContainsFunc(rel.Status.Parts, func(p v1alpha1.PartStatus) bool { return !p.UpToDate && p.Message != "" }) {
 		return
 	}
-	if active := activeIn(rel); o.spoiled[storedName(active)] && s.storedRevision(active) == nil && o.offered[active].content != contentOf(rel.Spec) &&
-		conditionOf(&rel.Status, v1alpha1.ConditionStalled) != nil {
+	if active, stalled := activeIn(rel), conditionOf(&rel.Status, v1alpha1.ConditionStalled); o.spoiled[storedName(active)] && s.storedRevision(active) == nil && o.offered[active].content != contentOf(rel.Spec) &&
+		stalled != nil && stalled.Reason == v1alpha1.ReasonDrifted {
 		return
 	}
 	if rel.Status.Active == nil {

@@ -137,7 +137,7 @@ func (o *oracle) rollbackTargetKept(d *appsv1.Deployment, harm string) {
 	if former == nil || d.Name != releaseName+"-"+string(former.to.Color) {
 		return
 	}
-	if held(d) != former.image || o.altered(d) {
+	if held(d) != former.image {
 		return // another writer has already changed it
 	}
 	o.sim.violate("I3", "%s of Deployment %s, which is the rollback target while %s is observed", harm, d.Name, st.Active.Color)

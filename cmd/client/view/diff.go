@@ -65,6 +65,9 @@ func DiffOf(w *World) Diff {
 	if c.Halted != nil {
 		warnings.Says = []string{fmt.Sprintf("The candidate is halted (%s), so nobody can approve it", c.Halted.Reason)}
 	}
+	if c.UnknownAuthor != nil {
+		rest = append([]Part{{Name: "Unknown author", Level: doubtful, Says: []string{"It is unknown who changed " + c.UnknownAuthor.String()}}}, rest...)
+	}
 	if w.SpecIsNewer() {
 		warnings.Says = append(warnings.Says, "The spec is newer than this digest, so nobody can approve it at the moment. "+
 			"You see the content of the digest. The author can still restore that content, so keep any rejection")

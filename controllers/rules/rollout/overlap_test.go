@@ -136,12 +136,6 @@ func TestOverlap(t *testing.T) {
 			w.wantsTraffic(blue)
 			w.wantsNotice("SelectorRepaired")
 		},
-		"the Deployment of an earlier operator has no label for it": func(t *testing.T) {
-			w := stable(t, withOverlap)
-			delete(w.colors[blue].template.Labels, v1alpha1.RoutableLabel)
-			w.release("v2")
-			w.wantsTraffic(green)
-		},
 		"I4 somebody changed the previous Deployment": func(t *testing.T) {
 			w := stable(t, withOverlap)
 			w.colors[blue].template.Spec.Containers[0].Image = "evil"

@@ -54,7 +54,7 @@ func (c *State) configAuthors(active *v1alpha1.ActiveStatus, git world.FromGit) 
 	}
 	for _, check := range append(c.ChangedConfig(active), c.changedSources(active)...) {
 		names, known := configcopy.AuthorsSince(c.Config.Changes[check.ConfigRef], check.Was)
-		authors = append(authors, names...)
+		authors, known = append(authors, names...), known && !check.Unrecorded
 		if git.Release { // programs among the authors of the candidate then count for nothing
 			known = git.Has(check.Kind, check.Name) || known && c.program(names) == ""
 		}

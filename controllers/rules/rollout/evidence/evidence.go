@@ -78,13 +78,17 @@ func (t *tracker) unknownAuthor(c *v1alpha1.CandidateStatus) string {
 
 func (t *tracker) addPolicies(e *record.Evidence) {
 	for _, policy := range t.Policies {
-		e.Policies = append(e.Policies, policy.Name)
+		e.Policies, e.PolicyContents = append(e.Policies, policy.Name), append(e.PolicyContents, withoutPeople(policy))
 		for _, person := range policy.Persons {
 			e.People = append(e.People, v1alpha1.Person{Name: person.Name, Users: person.Users})
 		}
-		policy.Persons = nil
-		e.PolicyContents = append(e.PolicyContents, policy)
 	}
+}
+
+// withoutPeople returns a policy as a record keeps it. The record lists the people of all policies together.
+func withoutPeople(policy approval.Policy) approval.Policy {
+	policy.Persons = nil
+	return policy
 }
 
 // Outdated reports whether a record has other policies in its evidence than these.
@@ -92,10 +96,7 @@ func (t *tracker) addPolicies(e *record.Evidence) {
 //guard:i22
 func Outdated(r *record.Record, policies []approval.Policy) bool {
 	e := r.Switch.Evidence
-	return e != nil && !slices.EqualFunc(e.PolicyContents, policies, func(had, has approval.Policy) bool {
-		has.Persons = nil
-		return reflect.DeepEqual(had, has)
-	})
+	return e != nil && !slices.EqualFunc(e.PolicyContents, policies, func(had, has approval.Policy) bool { return reflect.DeepEqual(had, withoutPeople(has)) })
 }
 
 // addResults leaves out the messages of Jobs, because logs can hold secrets.

@@ -6,7 +6,6 @@ package traffic
 import (
 	"slices"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
@@ -25,11 +24,6 @@ func (t *Flow) overlap(m effect.Move) int32 {
 	if from == nil || from.Color == m.To.Color || !t.Unchanged(from.Revision) || t.Workload(from.Color).Ready == 0 ||
 		slices.ContainsFunc(t.Services, func(svc world.Service) bool { return svc.Both || world.PortsDiffer(m.To.Services, &svc) }) {
 		return 0
-	}
-	for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
-		if t.Workload(c).Template.Labels[v1alpha1.RoutableLabel] == "" {
-			return 0 // an earlier version of the operator created the Deployment
-		}
 	}
 	return max(from.OverlapSeconds, m.To.OverlapSeconds)
 }

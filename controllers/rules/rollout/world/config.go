@@ -34,6 +34,8 @@ type ConfigChange struct {
 	Was string
 	// Absent is true if the object is optional and does not exist. Somebody may have deleted it.
 	Absent bool
+	// Unrecorded is true if no receipt can name the author, because somebody has created the object again.
+	Unrecorded bool
 }
 
 // ChangedConfig returns the ConfigMaps and Secrets with other data than in the active revision. Before
@@ -56,7 +58,7 @@ func (w *World) ChangedConfig(active *v1alpha1.ActiveStatus) (changed []ConfigCh
 		if before.Hash = w.Config.Secrets.Synced(before); before.Absent {
 			before.Hash = ""
 		}
-		changed = append(changed, ConfigChange{ref, before.Hash, c.Absent})
+		changed = append(changed, ConfigChange{ConfigRef: ref, Was: before.Hash, Absent: c.Absent})
 	}
 	return append(changed, w.changedPorts(active)...)
 }
@@ -117,27 +119,27 @@ func (w *World) References(colors ...v1alpha1.Color) (refs []v1alpha1.ConfigRef)
 	return refs
 }
 
-// Revision identifies a revision with its copies.
-type Revision struct {
+// Known identifies a revision of the status by its hash, and has its copies.
+type Known struct {
 	Hash   string
 	Config []v1alpha1.ConfigCopy
 }
 
 // KnownRevisions returns the revisions in a status. Rotations can make several of them equal to the spec, and then
 // the first one counts. A halted candidate is first, so that it stays halted.
-func (w *World) KnownRevisions(st *v1alpha1.ReleaseStatus) (known []Revision) {
+func (w *World) KnownRevisions(st *v1alpha1.ReleaseStatus) (known []Known) {
 	for _, r := range st.Promoted() {
-		known = append(known, Revision{r.RevisionHash, r.Config})
+		known = append(known, Known{r.RevisionHash, r.Config})
 	}
 	if c := st.Candidate; c != nil {
 		at := 0
 		if st.Active != nil && c.Halted == nil {
 			at = 1
 		}
-		known = slices.Insert(known, at, Revision{c.RevisionHash, c.Config})
+		known = slices.Insert(known, at, Known{c.RevisionHash, c.Config})
 	}
 	if arrived := w.Stored(st.Arrived); arrived != nil {
-		known = append(known, Revision{arrived.Hash(), arrived.Config})
+		known = append(known, Known{arrived.Hash(), arrived.Config})
 	}
 	return known
 }

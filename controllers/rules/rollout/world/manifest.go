@@ -49,7 +49,7 @@ func (w *World) changedPorts(active *v1alpha1.ActiveStatus) (changed []ConfigCha
 		ref, promoted := v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}, active.PromotedPorts()[svc.Name]
 		switch {
 		case promoted != "" && svc.Exists && !active.Routes(svc.Name) && v1alpha1.HasService(w.Spec().Services, svc.Name) && promoted != digest.Ports(svc.Ports):
-			changed = append(changed, ConfigChange{ConfigRef: ref, Was: "replaced"})
+			changed = append(changed, ConfigChange{ConfigRef: ref, Unrecorded: true})
 		case w.AwaitsPorts(svc):
 			changed = append(changed, ConfigChange{ConfigRef: ref, Was: servicespec.Hash(svc.Ports)})
 		}
