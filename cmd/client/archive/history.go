@@ -4,6 +4,7 @@
 package archive
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -115,9 +116,7 @@ func (h *history) follow(r *record.Record) error {
 	case r.Inventory != nil:
 		var first error
 		for _, active := range r.Inventory.Active {
-			if err := h.followInventory(r, active); first == nil {
-				first = err
-			}
+			first = cmp.Or(first, h.followInventory(r, active))
 		}
 		return first
 	}

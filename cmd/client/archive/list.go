@@ -41,16 +41,8 @@ func (q Query) title() string {
 	title := map[string]string{
 		"changes": "Changes", "emergencies": "Emergency changes", "control": "Changes of the control", "inventory": "Inventories", "all": "Records",
 	}[q.Kind]
-	if q.Namespace != "" {
-		title += " in namespace " + q.Namespace
-	}
-	if !q.From.IsZero() {
-		title += " from " + clock(q.From) + " UTC"
-	}
-	if !q.Before.IsZero() {
-		title += " before " + clock(q.Before) + " UTC"
-	}
-	return title
+	const layout = time.DateTime + " UTC"
+	return title + labeled(" in namespace", q.Namespace) + labeled(" from", timeIn(layout, q.From)) + labeled(" before", timeIn(layout, q.Before))
 }
 
 func (q Query) covers(row records.Row) bool {

@@ -14,12 +14,12 @@ package archive
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"regexp"
-	"runtime"
 	"strconv"
 	"strings"
 	"sync"
@@ -242,9 +242,7 @@ func Verify(ctx context.Context, dir fs.FS, head string, each func(*record.Recor
 			break
 		}
 	}
-	if earlier := c.flush(ctx); earlier != nil {
-		err = earlier
-	}
+	err = cmp.Or(c.flush(ctx), err) // the lines that wait in the batch come before the line that ended the reading
 	if err == nil && head != "" && c.AnchoredAt == 0 {
 		err = Damage{c.Last, "the archive ends here, and no record has the hash of --head. Later records are missing, or the chain was changed"}
 	}
@@ -262,15 +260,11 @@ func Verify(ctx context.Context, dir fs.FS, head string, each func(*record.Recor
 }
 
 func (c *chain) flush(ctx context.Context) error {
-	batch, workers := c.batch, runtime.GOMAXPROCS(0)
+	batch := c.batch
 	c.batch, c.bytes = nil, 0
 	var running sync.WaitGroup
-	for first := range workers {
-		running.Go(func() {
-			for i := first; i < len(batch); i += workers {
-				batch[i].check()
-			}
-		})
+	for i := range batch {
+		running.Go(batch[i].check)
 	}
 	running.Wait()
 	for i := range batch {
@@ -324,18 +318,15 @@ func (c *chain) add(e *entry) error {
 		c.note("Record %d continues the chain of cluster %s in cluster %s.", r.Number, c.Cluster, r.Cluster)
 	}
 	c.Last, c.Head, c.Cluster = r.Number, e.hash, r.Cluster
-	isNew, problem := c.links.Add(r), e.problem
+	isNew := c.links.Add(r)
 	if e.hash == c.anchor {
 		c.AnchoredAt = r.Number
 		c.links.Anchor(r.Number)
 	}
-	if err := c.checkKeys(r, e.signers); problem == nil {
-		problem = err
-	}
+	// Each check runs also after an earlier problem, because it remembers the record for the later ones.
+	problem := cmp.Or(e.problem, c.checkKeys(r, e.signers))
 	if isNew {
-		if err := c.follow(r); problem == nil {
-			problem = err
-		}
+		problem = cmp.Or(problem, c.follow(r))
 	}
 	if c.Records++; problem == nil {
 		c.Verified++
