@@ -385,15 +385,15 @@ func TestRights(t *testing.T) {
 	}
 }
 
-// TestOlderOperator checks that the plugin mentions status fields that are missing.
-func TestOlderOperator(t *testing.T) {
+// TestUnprocessedRelease checks that the plugin says when the status is older than the spec.
+func TestUnprocessedRelease(t *testing.T) {
 	s := sit(t, scene(t, "waiting"))
 	rel := s.release(t)
-	rel.Status.Candidate.Size, rel.Generation = "", rel.Generation+1
+	rel.Generation++
 	if err := s.client.Update(context.Background(), rel); err != nil {
 		t.Fatal(err)
 	}
-	s.wants(t, nil, "status shop", true, "status.candidate.size is missing", "older than this plugin", "has not processed the latest spec yet")
+	s.wants(t, nil, "status shop", true, "has not processed the latest spec yet")
 	rel = s.release(t)
 	rel.Status = v1alpha1.ReleaseStatus{}
 	rel.Generation = 1

@@ -39,11 +39,15 @@ type releasePage struct {
 }
 
 func (v *visit) release(ctx context.Context) error {
-	comment := ""
-	if v.Host != nil {
-		comment = v.Host.TakeDraft(v.w, v.r)
+	return v.readRelease(ctx, "", v.draft())
+}
+
+// draft returns the comment that the person typed before their login expired, or an empty string.
+func (v *visit) draft() string {
+	if v.Host == nil {
+		return ""
 	}
-	return v.readRelease(ctx, "", comment)
+	return v.Host.TakeDraft(v.w, v.r)
 }
 
 // readRelease reads everything that the page shows, and shows it.

@@ -73,11 +73,7 @@ func (v *visit) severalLink() string {
 
 // several shows the Releases that the person chose in the inbox.
 func (v *visit) several(ctx context.Context) error {
-	var page severalPage
-	if v.Host != nil {
-		page.Comment = v.Host.TakeDraft(v.w, v.r)
-	}
-	return v.showSeveral(ctx, page)
+	return v.showSeveral(ctx, severalPage{Comment: v.draft()})
 }
 
 func (v *visit) showSeveral(ctx context.Context, page severalPage) error {

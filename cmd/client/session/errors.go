@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -38,13 +39,10 @@ func roleFor(verb, resource string) string {
 
 // Explain adds the next step to an error of the API server.
 func (s *Session) Explain(err error, verb, resource string) error {
-	message := ""
-	if err != nil {
-		message = err.Error()
-	}
-	switch {
-	case err == nil:
+	if err == nil {
 		return nil
+	}
+	switch message := err.Error(); {
 	case Uninstalled(err):
 		return errors.New("Countersign is not installed on this cluster\nInstall it, or choose another cluster: kubectl config get-contexts")
 	case apierrors.IsUnauthorized(err) || strings.Contains(message, "getting credentials"):
@@ -84,25 +82,10 @@ func Uninstalled(err error) bool {
 // missing returns the error for a Release that does not exist. It lists the others,
 // because most wrong names are typing errors.
 func (s *Session) missing(ctx context.Context, name string) error {
-	var names []string
-	for rel, err := range s.Releases(ctx, nil) {
-		if err != nil {
-			names = nil // the count would be wrong
-			break
-		}
-		names = append(names, rel.Name)
-	}
+	const shown = 8
+	names, _ := s.Names(ctx) // the list is only a hint
 	if len(names) == 0 {
 		return fmt.Errorf("Release %s %w in namespace %s\nSearch all namespaces: kubectl get releases -A", name, ErrNotFound, s.Namespace)
 	}
-	return fmt.Errorf("Release %s %w in namespace %s\nReleases in this namespace: %s", name, ErrNotFound, s.Namespace, few(names))
-}
-
-// few joins the first names, and counts the rest.
-func few(names []string) string {
-	const most = 8
-	if len(names) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
-	}
-	return strings.Join(names, ", ")
+	return fmt.Errorf("Release %s %w in namespace %s\nReleases in this namespace: %s", name, ErrNotFound, s.Namespace, view.Few(names, shown))
 }

@@ -38,12 +38,9 @@ func (s *Session) Others(ctx context.Context, w *view.World) (*view.Others, erro
 	if err := s.Client.List(ctx, &corev1.PodList{}, client.InNamespace(s.Namespace), client.Limit(1)); apierrors.IsForbidden(err) {
 		return hidden("Pods")
 	}
-	var releases []string
-	for rel, err := range s.Releases(ctx, nil) {
-		if err != nil {
-			return nil, err
-		}
-		releases = append(releases, rel.Name)
+	releases, err := s.Names(ctx)
+	if err != nil {
+		return nil, err
 	}
 	options := &client.ListOptions{Namespace: s.Namespace, LabelSelector: otherworkloads.Selector(releases), Limit: podsAtOnce}
 	for range podPages {

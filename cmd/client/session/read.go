@@ -8,6 +8,7 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"slices"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -77,10 +78,9 @@ func (s *Session) World(ctx context.Context, name string) (*view.World, error) {
 // serviceNames returns the Services of the spec and of the active revision. They differ
 // if the candidate adds or removes a Service.
 func serviceNames(rel *v1alpha1.Release) map[string]bool {
-	names := map[string]bool{}
-	refs := rel.Spec.Services
+	names, refs := map[string]bool{}, rel.Spec.Services
 	if a := rel.Status.Active; a != nil {
-		refs = append(refs[:len(refs):len(refs)], a.ServiceRefs()...)
+		refs = slices.Concat(refs, a.ServiceRefs())
 	}
 	for _, ref := range refs {
 		names[ref.Name], names[ref.PreviewServiceName()] = true, true
@@ -220,6 +220,17 @@ func (s *Session) Releases(ctx context.Context, selector fields.Selector) iter.S
 	}
 }
 
+// Names returns the names of all Releases, or nil after an error.
+func (s *Session) Names(ctx context.Context) (names []string, _ error) {
+	for rel, err := range s.Releases(ctx, nil) {
+		if err != nil {
+			return nil, err
+		}
+		names = append(names, rel.Name)
+	}
+	return names, nil
+}
+
 // Count returns the number of Releases. It reads only the first.
 func (s *Session) Count(ctx context.Context) (int, error) {
 	var list v1alpha1.ReleaseList
@@ -232,13 +243,22 @@ func (s *Session) MayList(ctx context.Context) (bool, error) {
 	return s.may(ctx, authorizationv1.ResourceAttributes{Namespace: s.Namespace, Verb: "list", Group: v1alpha1.GroupVersion.Group, Resource: "releases"})
 }
 
-// Voters returns the logins and the names that can vote. Both are empty if the user cannot read the admission policy.
+// votesPolicy is the admission policy for votes.
+const votesPolicy = "votes-are-personal.countersign.dev"
+
+// Voters returns the logins and the names that can vote. Each is empty if the user cannot read it from the admission policy.
 func (s *Session) Voters(ctx context.Context) (identity.Logins, identity.Rule) {
 	votes := &admissionregistrationv1.ValidatingAdmissionPolicy{}
-	if s.Client.Get(ctx, client.ObjectKey{Name: view.VotesPolicy}, votes) != nil {
+	if s.Client.Get(ctx, client.ObjectKey{Name: votesPolicy}, votes) != nil {
 		return nil, identity.Rule{}
 	}
-	return view.AcceptedLogins(votes), view.PeopleOf(votes)
+	expressions := map[string]string{}
+	for _, v := range votes.Spec.Variables {
+		expressions[v.Name] = v.Expression
+	}
+	logins, _ := identity.ParseLogins(expressions["logins"])
+	people, _ := identity.FromVariables(expressions)
+	return logins, people
 }
 
 // OperatorStopped reports whether the operator has no available Pod. It is false if the user cannot read its Deployment.

@@ -153,11 +153,7 @@ func (s Session) In(namespace string) *Session {
 // identify returns the user that the API server authenticated.
 func (s *Session) identify(ctx context.Context) (*view.Person, error) {
 	var self authenticationv1.SelfSubjectReview
-	err := s.Client.Create(ctx, &self)
-	if Uninstalled(err) {
-		return nil, fmt.Errorf("the API server cannot identify you, because it is older than Kubernetes 1.28\nUse kubectl annotate to vote\nDetails: %w", err)
-	}
-	if err != nil {
+	if err := s.Client.Create(ctx, &self); err != nil {
 		return nil, s.Explain(err, "create", "selfsubjectreviews")
 	}
 	return &view.Person{User: self.Status.UserInfo.Username, Groups: self.Status.UserInfo.Groups, Extra: self.Status.UserInfo.Extra}, nil

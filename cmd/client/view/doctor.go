@@ -9,7 +9,6 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/identity"
-	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 )
@@ -89,7 +88,7 @@ func CheckupOf(g *Gate) (c Checkup) {
 	c.selfTest(g)
 	c.namespace(g)
 	c.podSecurity(g)
-	c.others(g)
+	c.others(g.Others)
 	c.records(g.Records)
 	c.login(g)
 	return c
@@ -125,7 +124,7 @@ func (c *Checkup) processes(g *Gate) {
 		}
 	}
 	if broken == 0 {
-		c.find(GuardProcesses, StateIntact, "%s available", plural(len(g.Processes), "Deployment"))
+		c.find(GuardProcesses, StateIntact, "%s available", Plural(len(g.Processes), "Deployment"))
 	}
 }
 
@@ -201,27 +200,4 @@ func (c Checkup) Text(style Style) string {
 	levels := map[string]Level{StateIntact: good, StateBroken: bad, StateUnknown: doubtful, StateOpen: doubtful}
 	list(p, "", c.Findings, func(f Finding) []cell { return cells(cell{f.State, levels[f.State]}, f.Guard, f.Says) })
 	return p.String()
-}
-
-// VotesPolicy is the admission policy for votes.
-const VotesPolicy = "votes-are-personal.countersign.dev"
-
-// AcceptedLogins returns the logins in VotesPolicy, or nil if it has no valid list.
-func AcceptedLogins(votes *admissionregistrationv1.ValidatingAdmissionPolicy) (accepted identity.Logins) {
-	for _, v := range votes.Spec.Variables {
-		if v.Name == "logins" {
-			accepted, _ = identity.ParseLogins(v.Expression)
-		}
-	}
-	return accepted
-}
-
-// PeopleOf returns the rule for people in VotesPolicy, or the zero value if it has no valid one.
-func PeopleOf(votes *admissionregistrationv1.ValidatingAdmissionPolicy) identity.Rule {
-	expressions := map[string]string{}
-	for _, v := range votes.Spec.Variables {
-		expressions[v.Name] = v.Expression
-	}
-	rule, _ := identity.FromVariables(expressions)
-	return rule
 }

@@ -4,6 +4,7 @@
 package view
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -45,10 +46,9 @@ func (h History) Text(style Style) string {
 // Details says who caused a switch.
 func Details(e v1alpha1.HistoryEntry) string {
 	switch {
-	case e.BreakGlass != nil && e.BreakGlass.ReviewedBy != "":
-		return fmt.Sprintf("break-glass by %s (%q: %q), reviewed by %s", e.BreakGlass.By, e.BreakGlass.Ticket, e.BreakGlass.Reason, e.BreakGlass.ReviewedBy)
 	case e.BreakGlass != nil:
-		return fmt.Sprintf("break-glass by %s (%q: %q), not reviewed yet", e.BreakGlass.By, e.BreakGlass.Ticket, e.BreakGlass.Reason)
+		review := cmp.Or(unlessEmpty(e.BreakGlass.ReviewedBy, "reviewed by %s"), "not reviewed yet")
+		return fmt.Sprintf("break-glass by %s (%q: %q), %s", e.BreakGlass.By, e.BreakGlass.Ticket, e.BreakGlass.Reason, review)
 	case e.Reason == v1alpha1.SwitchUndo:
 		return "rollback undone by " + e.AskedBy
 	case e.Reason == v1alpha1.SwitchRestore && e.AskedBy != "":
@@ -57,10 +57,8 @@ func Details(e v1alpha1.HistoryEntry) string {
 		return "requested by " + e.AskedBy
 	case len(e.Approvers) > 0:
 		return "approved by " + strings.Join(e.Approvers, ", ")
-	case e.Message != "":
-		return e.Message
 	}
-	return "automatic"
+	return cmp.Or(e.Message, "automatic")
 }
 
 // Image returns the last part of an image's name, unless the style is wide.

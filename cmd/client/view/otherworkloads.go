@@ -3,10 +3,7 @@
 
 package view
 
-import (
-	"fmt"
-	"strings"
-)
+import "cmp"
 
 // GuardOthers is the line of doctor about workloads that belong to no Release.
 const GuardOthers = "other workloads"
@@ -25,41 +22,17 @@ type Others struct {
 	Unread string
 }
 
-// State is the state of the guard. Other workloads never break it, because they stop no promotion.
-func (o *Others) State() string {
+// others never reports a broken guard, because other workloads stop no promotion.
+func (c *Checkup) others(o *Others) {
 	switch {
+	case o == nil:
 	case len(o.Names) > 0:
-		return StateOpen
+		refused := unlessEmpty(o.RefusedBy, "They keep running, but ApprovalPolicy %s refuses their replacements. See docs/application.md")
+		c.find(GuardOthers, StateOpen, "Namespace %s has Pods that no Release runs: %s. %s", o.Namespace, Few(o.Names, othersShown),
+			cmp.Or(o.Unread, refused, "They can change without approval. See docs/application.md"))
 	case o.Unread != "":
-		return StateUnknown
-	}
-	return StateIntact
-}
-
-// Says is the line of doctor.
-func (o *Others) Says() string {
-	names := strings.Join(o.Names[:min(len(o.Names), othersShown)], ", ")
-	if more := len(o.Names) - othersShown; more > 0 {
-		names += fmt.Sprintf(" and %d more", more)
-	}
-	const found = "Namespace %s has Pods that no Release runs: %s. %s"
-	switch {
-	case names != "" && o.Unread != "":
-		return fmt.Sprintf(found, o.Namespace, names, o.Unread)
-	case names != "" && o.RefusedBy != "":
-		return fmt.Sprintf(found, o.Namespace, names, "They keep running, but ApprovalPolicy "+o.RefusedBy+" refuses their replacements. See docs/application.md")
-	case names != "":
-		return fmt.Sprintf(found, o.Namespace, names, "They can change without approval. See docs/application.md")
-	case o.Unread != "":
-		return o.Unread
-	case o.RefusedBy != "":
-		return fmt.Sprintf("namespace %s has none, and ApprovalPolicy %s refuses them", o.Namespace, o.RefusedBy)
-	}
-	return fmt.Sprintf("namespace %s has none, and no policy refuses them", o.Namespace)
-}
-
-func (c *Checkup) others(g *Gate) {
-	if g.Others != nil {
-		c.find(GuardOthers, g.Others.State(), "%s", g.Others.Says())
+		c.find(GuardOthers, StateUnknown, "%s", o.Unread)
+	default:
+		c.find(GuardOthers, StateIntact, "namespace %s has none, and %s refuses them", o.Namespace, cmp.Or(unlessEmpty(o.RefusedBy, "ApprovalPolicy %s"), "no policy"))
 	}
 }

@@ -21,12 +21,9 @@ type PolicySummary struct {
 }
 
 func PoliciesOf(policies []v1alpha1.ApprovalPolicy, namespace string, now time.Time) Policies {
-	p := Policies{Namespace: namespace}
 	applicable := approval.Applicable(policies, namespace)
-	p.Policies = summaries(policies, namespace, now)
 	closed, _ := approval.Closed(applicable, now)
-	p.ChangeFreeze, p.Closed = approval.ChangeFreeze(applicable).String(), closed.String()
-	return p
+	return Policies{Namespace: namespace, Policies: summaries(policies, namespace, now), ChangeFreeze: approval.ChangeFreeze(applicable).String(), Closed: closed.String()}
 }
 
 // Policies is the report of kubectl countersign policies.
@@ -97,7 +94,7 @@ func ruleText(policy string, r approval.Rule) string {
 	if r.RBAC {
 		byRBAC = []string{approval.RuleID(policy, r.Name)}
 	}
-	says := fmt.Sprintf("%s: %s from %s", r.Name, plural(r.RequiredApprovals, "approval"), people(r.Users, r.Groups, byRBAC))
+	says := fmt.Sprintf("%s: %s from %s", r.Name, Plural(r.RequiredApprovals, "approval"), people(r.Users, r.Groups, byRBAC))
 	if r.CanVeto {
 		says += " (each can veto)"
 	}
@@ -106,12 +103,5 @@ func ruleText(policy string, r approval.Rule) string {
 
 // hours omits zero minutes and seconds: 24h instead of 24h0m0s.
 func hours(d time.Duration) string {
-	s := d.String()
-	if strings.HasSuffix(s, "m0s") {
-		s = strings.TrimSuffix(s, "0s")
-	}
-	if strings.HasSuffix(s, "h0m") {
-		s = strings.TrimSuffix(s, "0m")
-	}
-	return s
+	return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(d.String())
 }

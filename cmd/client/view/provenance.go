@@ -23,14 +23,8 @@ func (c Commit) ID() string { return fmt.Sprintf("%.12s", c.Commit) }
 
 // People names the authors and reviewers.
 func (c Commit) People() string {
-	by := "no known author"
-	if len(c.Authors) > 0 {
-		by = "by " + strings.Join(c.Authors, ", ")
-	}
-	if len(c.Reviewers) == 0 {
-		return by + "; no known reviewer"
-	}
-	return by + "; reviewed by " + strings.Join(c.Reviewers, ", ")
+	by := cmp.Or(unlessEmpty(strings.Join(c.Authors, ", "), "by %s"), "no known author")
+	return by + "; " + cmp.Or(unlessEmpty(strings.Join(c.Reviewers, ", "), "reviewed by %s"), "no known reviewer")
 }
 
 // link matches https addresses of visible ASCII characters. It refuses a username, which can look like a host.
@@ -87,7 +81,7 @@ func commitsOf(p v1alpha1.Provenance) Part {
 	}
 	switch {
 	case p.Omitted > 0:
-		part.Says = []string{"The list omits " + plural(int(p.Omitted), "earlier commit") + ", which an approval also covers. To see them, run in that repository: git log " + p.Commit}
+		part.Says = []string{"The list omits " + Plural(int(p.Omitted), "earlier commit") + ", which an approval also covers. To see them, run in that repository: git log " + p.Commit}
 	case len(p.Changes) == 0:
 		part.Says = []string{"There are no new commits"}
 	}
@@ -147,7 +141,7 @@ func latest(rel *v1alpha1.Release, parts []Part) []Part {
 	for i, part := range parts {
 		if more := len(part.Commits) - commitsInStatus; more > 0 {
 			parts[i].Commits = part.Commits[:commitsInStatus]
-			parts[i].Says = slices.Insert(part.Says, 0, "To see "+plural(more, "more commit")+": "+Line(rel, "diff"))
+			parts[i].Says = slices.Insert(part.Says, 0, "To see "+Plural(more, "more commit")+": "+Line(rel, "diff"))
 		}
 	}
 	return parts

@@ -10,7 +10,6 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/receipt"
-	"github.com/secure-systems-lab/go-securesystemslib/dsse"
 )
 
 // verifiedVotes returns the votes that the operator verified, with the groups from their
@@ -27,30 +26,22 @@ func verifiedVotes(rel *v1alpha1.Release) (votes []approval.Vote) {
 		if err != nil || !v.Counted {
 			vote.Invalid = v.Why
 		}
-		if annotation, err := receipt.Parse(rel.Annotations[v1alpha1.ReceiptPrefix+v.Slot]); err == nil {
-			var signed receipt.Statement
-			if decodeUnverified(annotation.Envelope, &signed) == nil && signed.User == v.User {
-				vote.Groups, vote.Permitted = signed.Groups, signed.Permitted
-			}
+		if signed, ok := unverifiedStatement(rel.Annotations[v1alpha1.ReceiptPrefix+v.Slot]); ok && signed.User == v.User {
+			vote.Groups, vote.Permitted = signed.Groups, signed.Permitted
 		}
 		votes = append(votes, vote)
 	}
 	return votes
 }
 
-// decodeUnverified decodes an envelope without verifying its signature.
-func decodeUnverified(envelope string, into any) error {
-	raw, err := base64.RawURLEncoding.DecodeString(envelope)
+// unverifiedStatement decodes a receipt without verifying its signature.
+func unverifiedStatement(text string) (signed receipt.Statement, ok bool) {
+	annotation, err := receipt.Parse(text)
 	if err != nil {
-		return err
+		return signed, false
 	}
-	var e dsse.Envelope
-	if err := json.Unmarshal(raw, &e); err != nil {
-		return err
-	}
-	payload, err := e.DecodeB64Payload()
-	if err != nil {
-		return err
-	}
-	return json.Unmarshal(payload, into)
+	var envelope struct{ Payload []byte } // DSSE and package json both use base64 for bytes
+	raw, err := base64.RawURLEncoding.DecodeString(annotation.Envelope)
+	ok = err == nil && json.Unmarshal(raw, &envelope) == nil && json.Unmarshal(envelope.Payload, &signed) == nil
+	return signed, ok
 }

@@ -428,22 +428,12 @@ func (w *World) next(r *Report) (commands []Command) {
 	return commands
 }
 
-// missingFields returns a note for each status field that an older operator does not set.
-func missingFields(rel *v1alpha1.Release) (notes []string) {
-	missing := func(field string) {
-		notes = append(notes, "status."+field+" is missing, so some details are not shown. The operator or its CustomResourceDefinition is older than this plugin. Update both: kubectl apply --server-side -k config/default")
+// missingFields returns a note if the status does not describe the latest spec yet.
+func missingFields(rel *v1alpha1.Release) []string {
+	if seen := rel.Status.ObservedGeneration; seen == 0 || seen >= rel.Generation {
+		return nil
 	}
-	st := &rel.Status
-	switch c := st.Candidate; {
-	case st.ObservedGeneration == 0 && len(st.Conditions) > 0:
-		missing("observedGeneration")
-	case c != nil && c.Digest != "" && c.Halted == nil && c.Size == "":
-		missing("candidate.size")
-	}
-	if st.ObservedGeneration != 0 && st.ObservedGeneration < rel.Generation {
-		notes = append(notes, "The operator has not processed the latest spec yet. If this does not change, check that the operator is running: kubectl get deployments -n countersign-system")
-	}
-	return notes
+	return []string{"The operator has not processed the latest spec yet. If this does not change, check that the operator is running: kubectl get deployments -n countersign-system"}
 }
 
 // Overview is the output of kubectl countersign status without a name. It lists the

@@ -113,22 +113,17 @@ func (p *page) section(title string) {
 // table aligns the columns of the rows. The last cell of a row does not widen its column,
 // because it can be a long sentence.
 func (p *page) table(rows [][]cell) {
-	var widths []int
+	widths := map[int]int{}
 	for _, row := range rows {
 		for i, c := range row[:max(0, len(row)-1)] {
-			if i == len(widths) {
-				widths = append(widths, 0)
-			}
 			widths[i] = max(widths[i], utf8.RuneCountInString(printable(c.text)))
 		}
 	}
 	for _, row := range rows {
 		var line strings.Builder
 		for i, c := range row {
-			line.WriteString("  " + p.paint(c))
-			if i < len(row)-1 {
-				line.WriteString(strings.Repeat(" ", widths[i]-utf8.RuneCountInString(printable(c.text))))
-			}
+			padding := max(0, widths[i]-utf8.RuneCountInString(printable(c.text)))
+			line.WriteString("  " + p.paint(c) + strings.Repeat(" ", padding))
 		}
 		p.text.WriteString(strings.TrimRight(line.String(), " ") + "\n")
 	}
@@ -190,7 +185,16 @@ func clock(t time.Time) string {
 	return t.UTC().Format("2006-01-02 15:04:05 UTC")
 }
 
-func plural(n int, what string) string {
+// Few joins the first names, and counts the rest.
+func Few(names []string, most int) string {
+	if len(names) > most {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	}
+	return strings.Join(names, ", ")
+}
+
+// Plural returns a number with its noun, for example 1 Release or 2 Releases.
+func Plural(n int, what string) string {
 	if n == 1 {
 		return fmt.Sprintf("1 %s", what)
 	}

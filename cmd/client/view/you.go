@@ -141,7 +141,7 @@ func (w *World) effect(policies []approval.Policy, v approval.Verdict, validFor 
 	case closed.Reason != "" && opens.After(w.Now.Add(validFor)):
 		return "Your approval would expire before the next change window. Approve after " + clock(opens.Add(-validFor))
 	case !v.QuorumMet:
-		return "After yours, the release needs " + plural(v.Total-v.Filled, "more approval")
+		return "After yours, the release needs " + Plural(v.Total-v.Filled, "more approval")
 	case v.Reason == v1alpha1.ReasonAttestationMissing:
 		return last + " as soon as the missing attestation arrives"
 	case len(w.status().Reviews) > 0:
