@@ -5,6 +5,7 @@ package command
 
 import (
 	"bytes"
+	"cmp"
 	"crypto"
 	"crypto/sha256"
 	"crypto/x509"
@@ -104,10 +105,7 @@ func (p *plugin) attest(cmd *cobra.Command, o attestOptions) error {
 		p.say("%s", bytes.Join(envelopes, []byte("\n")))
 		return nil
 	}
-	if o.name == "" {
-		o.name = fmt.Sprintf("attestation-%.6x", subjects.Sum(nil))
-	}
-	c := attestation.ConfigMap(o.name, envelopes...)
+	c := attestation.ConfigMap(cmp.Or(o.name, fmt.Sprintf("attestation-%.6x", subjects.Sum(nil))), envelopes...)
 	c.Namespace = o.namespace
 	return p.print((*configMap)(c))
 }
@@ -128,9 +126,14 @@ func (p *plugin) statements(o *attestOptions) (statements []attestation.Statemen
 		}
 		return append(statements, s), nil
 	}
-	raw, err := p.read(o.manifests)
+	var raw []byte
+	if o.manifests == "-" {
+		raw, err = io.ReadAll(p.In)
+	} else {
+		raw, err = os.ReadFile(o.manifests)
+	}
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("read %s: %w", o.manifests, err)
 	}
 	releases, err := manifests.Read(bytes.NewReader(raw), o.namespace)
 	for _, r := range releases {
@@ -169,17 +172,4 @@ type configMap corev1.ConfigMap
 func (c *configMap) Text(view.Style) string {
 	raw, _ := yaml.Marshal(c) // it has only strings and bytes
 	return string(raw)
-}
-
-// read returns the content of a file, or the standard input for the name "-".
-func (p *plugin) read(file string) (raw []byte, err error) {
-	if file == "-" {
-		raw, err = io.ReadAll(p.In)
-	} else {
-		raw, err = os.ReadFile(file)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", file, err)
-	}
-	return raw, nil
 }

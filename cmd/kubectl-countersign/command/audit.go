@@ -4,6 +4,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -115,28 +116,26 @@ func (p *plugin) auditListCommand() *cobra.Command {
 	return o.addTo(cmd)
 }
 
-// period returns the first moment of a period, and the first one after it.
+// period returns the first moment of a period, and the first one after it. A zero time means no limit.
 func period(from, to string) (start, end time.Time, err error) {
-	moment := func(text string) (time.Time, time.Duration, error) {
-		if day, err := time.Parse(time.DateOnly, text); err == nil {
-			return day, 24 * time.Hour, nil
-		}
-		if t, err := time.Parse(time.RFC3339, text); err == nil {
-			return t, time.Second, nil
-		}
-		return time.Time{}, 0, fmt.Errorf("%q is not a date: write it like 2027-12-31 or 2027-12-31T18:00:00Z", text)
-	}
-	if from != "" {
-		if start, _, err = moment(from); err != nil {
-			return start, end, err
-		}
-	}
-	if to == "" {
-		return start, end, nil
-	}
-	last, length, err := moment(to)
-	if end = last.Add(length); err == nil && !start.Before(end) {
+	start, _, fromErr := span(from)
+	_, end, toErr := span(to)
+	if err = cmp.Or(fromErr, toErr); err == nil && to != "" && !start.Before(end) {
 		err = errors.New("--to is before --from")
+	}
+	return start, end, err
+}
+
+// span returns the start and the end of the day or the second in a flag.
+func span(text string) (start, end time.Time, err error) {
+	if day, err := time.Parse(time.DateOnly, text); err == nil {
+		return day, day.Add(24 * time.Hour), nil
+	}
+	if t, err := time.Parse(time.RFC3339, text); err == nil {
+		return t, t.Add(time.Second), nil
+	}
+	if text != "" {
+		err = fmt.Errorf("%q is not a date: write it like 2027-12-31 or 2027-12-31T18:00:00Z", text)
 	}
 	return start, end, err
 }

@@ -4,6 +4,7 @@
 package command
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
@@ -32,28 +33,25 @@ func (p *plugin) breakGlassCommand() *cobra.Command {
 
 func (p *plugin) reviewCommand() *cobra.Command {
 	var id string
-	cmd := p.about("review", "Confirm that you have looked at a use of break-glass by another person", func(cmd *cobra.Command, s *session.Session, name string) error {
-		w, err := s.World(cmd.Context(), name)
-		if err != nil {
-			return err
-		}
+	cmd := p.about("review", "Confirm that you have looked at a use of break-glass by another person", withWorld(func(ctx context.Context, s *session.Session, w *view.World) error {
 		rel := &w.Release
-		person, err := s.WhoAmI(cmd.Context())
+		person, err := s.WhoAmI(ctx)
 		if err != nil {
 			return err
 		}
-		i := slices.IndexFunc(rel.Status.Reviews, func(r v1alpha1.PendingReview) bool {
-			return r.By != person.User && !slices.Contains(r.Authors, person.User) && (id == "" || id == r.ID)
+		named := slices.DeleteFunc(slices.Clone(rel.Status.Reviews), func(r v1alpha1.PendingReview) bool { return id != "" && id != r.ID })
+		if len(named) == 0 {
+			return fmt.Errorf("Release %s has no use of break-glass that %s can review\nSee its state: %s", rel.Name, person.User, view.Line(rel, "status"))
+		}
+		i := slices.IndexFunc(named, func(r v1alpha1.PendingReview) bool {
+			return r.By != person.User && !slices.Contains(r.Authors, person.User)
 		})
-		if i < 0 && slices.ContainsFunc(rel.Status.Reviews, func(r v1alpha1.PendingReview) bool { return id == "" || id == r.ID }) {
+		if i < 0 {
 			return fmt.Errorf("%s used this break-glass or is an author, so they cannot review it\nAsk another person to run: %s", person.User, view.Line(rel, "review"))
 		}
-		if i < 0 {
-			return fmt.Errorf("Release %s has no use of break-glass that %s can review\nSee its state: %s", name, person.User, view.Line(rel, "status"))
-		}
-		r := rel.Status.Reviews[i]
+		r := named[i]
 		if id == "" {
-			if err := s.Changes(cmd.Context(), w, w.Before(r), r.Digest); err != nil {
+			if err := s.Changes(ctx, w, w.Before(r), r.Digest); err != nil {
 				return err
 			}
 			p.say("%s\n%s", view.ReviewOf(w, r).Text(p.style()), view.Review(r))
@@ -61,12 +59,12 @@ func (p *plugin) reviewCommand() *cobra.Command {
 				return err
 			}
 		}
-		if err := s.Review(cmd.Context(), rel, person.User, r.ID); err != nil {
+		if err := s.Review(ctx, rel, person.User, r.ID); err != nil {
 			return err
 		}
 		p.say("%s reviewed the break-glass for %s by %s (%s: %s).", person.User, p.style().Digest(r.Digest), r.By, r.Ticket, r.Reason)
 		return nil
-	})
+	}))
 	cmd.Flags().StringVar(&id, "id", "", "ID of the use of break-glass that you reviewed. Without it, the plugin asks you to confirm")
 	return cmd
 }

@@ -4,7 +4,7 @@
 package command
 
 import (
-	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -16,7 +16,6 @@ import (
 	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/spf13/cobra"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 )
 
@@ -66,7 +65,9 @@ func New(streams genericiooptions.IOStreams, terminal Terminal, connect session.
 		p.voteCommand(session.VerbApprove, "Approve the candidate"),
 		p.voteCommand(session.VerbReject, "Reject the candidate (blocks it if you have a veto)"), p.withdrawCommand(), p.commentCommand(),
 		p.breakGlassCommand(), p.reviewCommand(), p.webCommand(), p.auditCommand(), p.attestCommand(),
-		p.rollbackCommand(), p.undoCommand(), p.restartCommand(), p.abortCommand(), p.retryCommand(), p.restoreCommand(),
+		p.rollbackCommand(), p.undoCommand(), p.restartCommand(), p.restoreCommand(),
+		p.candidateCommand("abort", "Abort the candidate", v1alpha1.AbortAnnotation),
+		p.candidateCommand("retry", "Retry a halted candidate without changes", v1alpha1.RetryAnnotation),
 		p.pauseCommand("pause", "Pause a Release (rollbacks still work)", true),
 		p.pauseCommand("resume", "Resume a paused Release", false),
 	)
@@ -80,32 +81,49 @@ func (p *plugin) style() view.Style {
 }
 
 func (p *plugin) print(r report) error {
-	var raw []byte
-	var err error
 	switch p.output {
 	case "json":
-		var text bytes.Buffer
-		encoder := json.NewEncoder(&text)
+		encoder := json.NewEncoder(p.Out)
 		encoder.SetEscapeHTML(false) // keeps <, > and & readable
 		encoder.SetIndent("", "  ")
-		err = encoder.Encode(r)
-		raw = text.Bytes()
+		return encoder.Encode(r)
 	case "yaml":
-		raw, err = yaml.Marshal(r)
-	default:
-		raw = []byte(r.Text(p.style()))
+		raw, err := yaml.Marshal(r)
+		if err != nil {
+			return fmt.Errorf("write the report: %w", err)
+		}
+		_, err = p.Out.Write(raw)
+		return err
 	}
-	if err != nil {
-		return fmt.Errorf("write the report: %w", err)
-	}
-	_, err = p.Out.Write(raw)
+	_, err := fmt.Fprint(p.Out, r.Text(p.style()))
 	return err
 }
 
 func (p *plugin) say(format string, args ...any) { _, _ = fmt.Fprintf(p.Out, format+"\n", args...) }
 
+// action is what a command does with one Release. T is the name of the Release, or what the plugin has read about it.
+type action[T any] func(context.Context, *session.Session, T) error
+
+// withRelease reads the Release for an action.
+func withRelease(run action[*v1alpha1.Release]) action[string] {
+	return reading((*session.Session).Release, run)
+}
+
+// withWorld reads the Release and the objects around it for an action.
+func withWorld(run action[*view.World]) action[string] { return reading((*session.Session).World, run) }
+
+func reading[T any](read func(*session.Session, context.Context, string) (T, error), run action[T]) action[string] {
+	return func(ctx context.Context, s *session.Session, name string) error {
+		found, err := read(s, ctx, name)
+		if err != nil {
+			return err
+		}
+		return run(ctx, s, found)
+	}
+}
+
 // about returns a command whose only argument is the name of a Release.
-func (p *plugin) about(use, short string, run func(cmd *cobra.Command, s *session.Session, name string) error) *cobra.Command {
+func (p *plugin) about(use, short string, run action[string]) *cobra.Command {
 	return &cobra.Command{
 		Use: use + " RELEASE", Short: short, ValidArgsFunction: p.names,
 		Args: func(_ *cobra.Command, args []string) error {
@@ -114,14 +132,17 @@ func (p *plugin) about(use, short string, run func(cmd *cobra.Command, s *sessio
 			}
 			return nil
 		},
-		RunE: func(cmd *cobra.Command, args []string) error {
-			s, err := p.open(cmd.Context())
-			if err != nil {
-				return err
-			}
-			return run(cmd, s, nameOf(args[0]))
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return p.run(cmd.Context(), args[0], run) },
 	}
+}
+
+// run connects to the cluster, and runs an action on the Release that an argument names.
+func (p *plugin) run(ctx context.Context, argument string, run action[string]) error {
+	s, err := p.open(ctx)
+	if err != nil {
+		return err
+	}
+	return run(ctx, s, nameOf(argument))
 }
 
 // nameOf accepts both shop and release/shop, as kubectl get -o name prints it.
@@ -142,13 +163,9 @@ func (p *plugin) names(cmd *cobra.Command, args []string, _ string) ([]string, c
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveError
 	}
-	var list v1alpha1.ReleaseList
-	if err := s.Client.List(cmd.Context(), &list, client.InNamespace(s.Namespace)); err != nil {
+	names, err := s.Names(cmd.Context())
+	if err != nil {
 		return nil, cobra.ShellCompDirectiveError
-	}
-	var names []string
-	for i := range list.Items {
-		names = append(names, list.Items[i].Name)
 	}
 	return names, cobra.ShellCompDirectiveNoFileComp
 }

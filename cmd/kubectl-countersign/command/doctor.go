@@ -51,13 +51,10 @@ func (p *plugin) doctorCommand() *cobra.Command {
 				return err
 			}
 			checkup := view.CheckupOf(gate)
-			if err := p.print(checkup); err != nil {
+			if err := p.print(checkup); err != nil || checkup.Intact() {
 				return err
 			}
-			if !checkup.Intact() {
-				return ErrBroken
-			}
-			return nil
+			return ErrBroken
 		},
 	}
 	cmd.Flags().StringVar(&system, "system-namespace", systemNamespace, "Namespace of the operator")

@@ -15,30 +15,25 @@ import (
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/fields"
-	"k8s.io/apimachinery/pkg/watch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 func (p *plugin) statusCommand() *cobra.Command {
 	var follow, partial bool
 	var chosen selection
+	once := withWorld(func(_ context.Context, _ *session.Session, w *view.World) error { return p.print(view.ReportOf(w)) })
 	cmd := &cobra.Command{
 		Use: "status [RELEASE...]", Short: "Show the state of one Release, or list several", ValidArgsFunction: p.moreNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch one := chosen.isOne(args); {
-			case !one && follow:
+			case one && follow:
+				return p.run(cmd.Context(), args[0], p.watch)
+			case one:
+				return p.run(cmd.Context(), args[0], once)
+			case follow:
 				return errors.New("--watch requires the name of one Release\nUsage: kubectl countersign status RELEASE --watch")
-			case !one:
-				return p.overview(cmd, &chosen, args, partial)
 			}
-			s, err := p.open(cmd.Context())
-			if err != nil {
-				return err
-			}
-			if follow {
-				return p.watch(cmd.Context(), s, nameOf(args[0]))
-			}
-			return p.status(cmd.Context(), s, nameOf(args[0]))
+			return p.overview(cmd, &chosen, args, partial)
 		},
 	}
 	chosen.addFlags(cmd)
@@ -47,108 +42,83 @@ func (p *plugin) statusCommand() *cobra.Command {
 	return cmd
 }
 
-func (p *plugin) status(ctx context.Context, s *session.Session, name string) error {
-	w, err := s.World(ctx, name)
-	if err != nil {
-		return err
-	}
-	return p.print(view.ReportOf(w))
-}
-
 // watch prints the status after each change until the context ends. The API server ends
 // each watch after some minutes, so watch starts a new one.
 func (p *plugin) watch(ctx context.Context, s *session.Session, name string) error {
-	last := ""
-	for ctx.Err() == nil {
-		events, err := s.Client.Watch(ctx, &v1alpha1.ReleaseList{}, client.InNamespace(s.Namespace),
-			client.MatchingFieldsSelector{Selector: fields.OneTermEqualSelector("metadata.name", name)})
-		if err != nil {
-			return s.Explain(err, "watch", "releases")
-		}
-		last, err = p.follow(ctx, s, name, last, events.ResultChan())
-		events.Stop()
-		if err != nil {
+	for last := ""; ; {
+		switch err := p.follow(ctx, s, name, &last); {
+		case ctx.Err() != nil:
+			return nil // the user pressed Ctrl+C
+		case err != nil:
 			return err
+		}
+	}
+}
+
+// follow prints the status after each event until the API server ends the watch.
+func (p *plugin) follow(ctx context.Context, s *session.Session, name string, last *string) error {
+	events, err := s.Client.Watch(ctx, &v1alpha1.ReleaseList{}, client.InNamespace(s.Namespace),
+		client.MatchingFieldsSelector{Selector: fields.OneTermEqualSelector("metadata.name", name)})
+	if err != nil {
+		return s.Explain(err, "watch", "releases")
+	}
+	defer events.Stop()
+	for open := true; open; {
+		if err := p.again(ctx, s, name, last); err != nil {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case _, open = <-events.ResultChan():
 		}
 	}
 	return nil
 }
 
-// follow prints the status after each event until the API server ends the watch.
-func (p *plugin) follow(ctx context.Context, s *session.Session, name, last string, events <-chan watch.Event) (string, error) {
-	for {
-		var err error
-		if last, err = p.again(ctx, s, name, last); err != nil {
-			return last, err
-		}
-		select {
-		case <-ctx.Done():
-			return last, nil
-		case _, open := <-events:
-			if !open {
-				return last, nil
-			}
-		}
-	}
-}
-
 // again prints the status unless it equals the last one, as after a change of labels.
-func (p *plugin) again(ctx context.Context, s *session.Session, name, last string) (string, error) {
+func (p *plugin) again(ctx context.Context, s *session.Session, name string, last *string) error {
 	w, err := s.World(ctx, name)
-	if ctx.Err() != nil {
-		return last, nil // the user pressed Ctrl+C
-	}
 	if err != nil {
-		return last, err
+		return err
 	}
 	status := view.ReportOf(w)
 	raw, err := json.Marshal(status)
-	if err != nil || string(raw) == last {
-		return last, err
-	}
 	switch {
-	case last != "" && p.terminal.Color:
+	case err != nil || string(raw) == *last:
+		return err
+	case *last == "":
+	case p.terminal.Color:
 		_, _ = fmt.Fprint(p.Out, "\x1b[H\x1b[2J") // clear the screen
-	case last != "":
+	default:
 		p.say("---")
 	}
-	return string(raw), p.print(status)
+	*last = string(raw)
+	return p.print(status)
 }
 
 func (p *plugin) explainCommand() *cobra.Command {
-	return p.about("explain", "Show why each vote counts or not, and who can still approve", func(cmd *cobra.Command, s *session.Session, name string) error {
-		w, err := s.World(cmd.Context(), name)
-		if err != nil {
-			return err
-		}
-		if err := s.People(cmd.Context(), w); err != nil {
+	return p.about("explain", "Show why each vote counts or not, and who can still approve", withWorld(func(ctx context.Context, s *session.Session, w *view.World) error {
+		if err := s.People(ctx, w); err != nil {
 			return err
 		}
 		return p.print(view.ReportOf(w))
-	})
+	}))
 }
 
 func (p *plugin) diffCommand() *cobra.Command {
-	return p.about("diff", "Compare the candidate with the active revision, and verify its digest", func(cmd *cobra.Command, s *session.Session, name string) error {
-		w, err := s.World(cmd.Context(), name)
-		if err != nil {
-			return err
-		}
-		if err := s.Contents(cmd.Context(), w); err != nil {
+	return p.about("diff", "Compare the candidate with the active revision, and verify its digest", withWorld(func(ctx context.Context, s *session.Session, w *view.World) error {
+		if err := s.Contents(ctx, w); err != nil {
 			return err
 		}
 		return p.print(view.DiffOf(w))
-	})
+	}))
 }
 
 func (p *plugin) historyCommand() *cobra.Command {
-	return p.about("history", "Show past switches, and the revisions that you can roll back to", func(cmd *cobra.Command, s *session.Session, name string) error {
-		rel, err := s.Release(cmd.Context(), name)
-		if err != nil {
-			return err
-		}
+	return p.about("history", "Show past switches, and the revisions that you can roll back to", withRelease(func(_ context.Context, _ *session.Session, rel *v1alpha1.Release) error {
 		return p.print(view.HistoryOf(&view.World{Release: *rel}))
-	})
+	}))
 }
 
 func (p *plugin) policiesCommand() *cobra.Command {

@@ -26,41 +26,33 @@ func (p *plugin) ask(ctx context.Context, s *session.Session, rel *v1alpha1.Rele
 }
 
 func (p *plugin) rollbackCommand() *cobra.Command {
-	var irreversible bool
-	cmd := p.about("rollback", "Roll back to the previous revision (needs no approval)", func(cmd *cobra.Command, s *session.Session, name string) error {
-		rel, err := s.Release(cmd.Context(), name)
+	o := &several{batch: session.Batch{Verb: session.VerbRollback}}
+	cmd := p.about("rollback", "Roll back to the previous revision (needs no approval)", withRelease(func(ctx context.Context, s *session.Session, rel *v1alpha1.Release) error {
+		request, target, err := session.RollbackOf(rel, o.irreversible, s.Now())
 		if err != nil {
 			return err
 		}
-		request, target, err := session.RollbackOf(rel, irreversible, s.Now())
-		if err != nil {
-			return err
-		}
-		return p.ask(cmd.Context(), s, rel, v1alpha1.RollbackAnnotation, request,
+		return p.ask(ctx, s, rel, v1alpha1.RollbackAnnotation, request,
 			fmt.Sprintf("Requested a rollback from %s to %s.", p.style().Digest(rel.Status.Active.Digest), p.style().Digest(target)))
-	})
-	cmd.Flags().BoolVar(&irreversible, "irreversible", false, "Roll back even if the active revision is marked irreversible")
-	return p.forSeveral(cmd, &several{batch: session.Batch{Verb: session.VerbRollback}, irreversible: &irreversible})
+	}))
+	cmd.Flags().BoolVar(&o.irreversible, "irreversible", false, "Roll back even if the active revision is marked irreversible")
+	return p.forSeveral(cmd, o)
 }
 
 func (p *plugin) undoCommand() *cobra.Command {
-	return p.about("undo", "Undo the last rollback (needs no new approvals)", func(cmd *cobra.Command, s *session.Session, name string) error {
-		rel, err := s.Release(cmd.Context(), name)
-		if err != nil {
-			return err
-		}
+	return p.about("undo", "Undo the last rollback (needs no new approvals)", withRelease(func(ctx context.Context, s *session.Session, rel *v1alpha1.Release) error {
 		if why := rel.Status.WhyNoUndo(s.Now()); why != "" {
-			return fmt.Errorf("you cannot undo a rollback of Release %s\n%s\nSee its state: %s", name, why, view.Line(rel, "status"))
+			return fmt.Errorf("you cannot undo a rollback of Release %s\n%s\nSee its state: %s", rel.Name, why, view.Line(rel, "status"))
 		}
 		r := rel.Status.RolledBack
 		if r.AskedBy != "" && rel.Status.Candidate.Halted != nil {
-			if err := withdrawUndo(cmd.Context(), s, rel); err != nil {
+			if err := withdrawUndo(ctx, s, rel); err != nil {
 				return err
 			}
 		}
-		return p.ask(cmd.Context(), s, rel, v1alpha1.UndoAnnotation, r.Digest,
+		return p.ask(ctx, s, rel, v1alpha1.UndoAnnotation, r.Digest,
 			fmt.Sprintf("Requested to undo the rollback. Revision %s gets the traffic again when its checks have passed.", p.style().Digest(r.Digest)))
-	})
+	}))
 }
 
 // withdrawUndo removes a request whose try has failed. The operator must see that before a new one counts.
@@ -79,57 +71,37 @@ func withdrawUndo(ctx context.Context, s *session.Session, rel *v1alpha1.Release
 }
 
 func (p *plugin) restartCommand() *cobra.Command {
-	return p.about("restart", "Restart the Pods of the active revision", func(cmd *cobra.Command, s *session.Session, name string) error {
-		rel, err := s.Release(cmd.Context(), name)
-		if err != nil {
-			return err
-		}
+	return p.about("restart", "Restart the Pods of the active revision", withRelease(func(ctx context.Context, s *session.Session, rel *v1alpha1.Release) error {
 		a := rel.Status.Active
 		if a == nil {
-			return fmt.Errorf("Release %s has no active revision, so there are no Pods to restart\nSee its state: %s", name, view.Line(rel, "status"))
+			return fmt.Errorf("Release %s has no active revision, so there are no Pods to restart\nSee its state: %s", rel.Name, view.Line(rel, "status"))
 		}
-		return p.ask(cmd.Context(), s, rel, v1alpha1.RestartAnnotation, a.RestartRequest(), fmt.Sprintf("Requested a restart of the %s Pods.", a.Color))
-	})
-}
-
-func (p *plugin) abortCommand() *cobra.Command {
-	return p.candidateCommand("abort", "Abort the candidate", v1alpha1.AbortAnnotation)
-}
-
-func (p *plugin) retryCommand() *cobra.Command {
-	return p.candidateCommand("retry", "Retry a halted candidate without changes", v1alpha1.RetryAnnotation)
+		return p.ask(ctx, s, rel, v1alpha1.RestartAnnotation, a.RestartRequest(), fmt.Sprintf("Requested a restart of the %s Pods.", a.Color))
+	}))
 }
 
 // candidateCommand sends a request about the candidate. The webhook refuses requests that
 // are not possible in the current phase.
 func (p *plugin) candidateCommand(verb, short, key string) *cobra.Command {
-	return p.about(verb, short, func(cmd *cobra.Command, s *session.Session, name string) error {
-		rel, err := s.Release(cmd.Context(), name)
-		if err != nil {
-			return err
-		}
+	return p.about(verb, short, withRelease(func(ctx context.Context, s *session.Session, rel *v1alpha1.Release) error {
 		c := rel.Status.Candidate
 		if c == nil {
-			return fmt.Errorf("Release %s has no candidate\nSee its state: %s", name, view.Line(rel, "status"))
+			return fmt.Errorf("Release %s has no candidate\nSee its state: %s", rel.Name, view.Line(rel, "status"))
 		}
-		return p.ask(cmd.Context(), s, rel, key, c.Name(), fmt.Sprintf("Requested to %s candidate %s.", verb, p.style().Digest(c.Name())))
-	})
+		return p.ask(ctx, s, rel, key, c.Name(), fmt.Sprintf("Requested to %s candidate %s.", verb, p.style().Digest(c.Name())))
+	}))
 }
 
 func (p *plugin) pauseCommand(verb, short string, paused bool) *cobra.Command {
-	return p.about(verb, short, func(cmd *cobra.Command, s *session.Session, name string) error {
-		rel, err := s.Release(cmd.Context(), name)
-		if err != nil {
-			return err
-		}
+	return p.about(verb, short, withRelease(func(ctx context.Context, s *session.Session, rel *v1alpha1.Release) error {
 		if rel.Spec.Paused == paused {
-			p.say("spec.paused of Release %s is already %t.", name, paused)
+			p.say("spec.paused of Release %s is already %t.", rel.Name, paused)
 			return nil
 		}
-		if err := s.Patch(cmd.Context(), rel, map[string]any{"spec": map[string]any{"paused": paused}}); err != nil {
+		if err := s.Patch(ctx, rel, map[string]any{"spec": map[string]any{"paused": paused}}); err != nil {
 			return err
 		}
-		p.say("spec.paused of Release %s is now %t.\nIf a GitOps tool manages the Release, make the same change in Git.", name, paused)
+		p.say("spec.paused of Release %s is now %t.\nIf a GitOps tool manages the Release, make the same change in Git.", rel.Name, paused)
 		return nil
-	})
+	}))
 }

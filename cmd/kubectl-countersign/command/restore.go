@@ -59,7 +59,11 @@ func (p *plugin) restore(ctx context.Context, s *session.Session, selector field
 		p.say("No Release waits for the confirmation of a restore.")
 		return nil
 	}
-	if err := errors.Join(table.Flush(), p.confirmRestore(yes)); err != nil {
+	err := table.Flush()
+	if !yes {
+		err = errors.Join(err, p.confirm("These revisions become active without votes. Do they come from your backup?", "--yes", "Check that these revisions come from your backup, then add --yes"))
+	}
+	if err != nil {
 		return err
 	}
 	var failed []error
@@ -70,11 +74,4 @@ func (p *plugin) restore(ctx context.Context, s *session.Session, selector field
 	}
 	p.say("Confirmed %d of %d restores.", len(waiting)-len(failed), len(waiting))
 	return errors.Join(failed...)
-}
-
-func (p *plugin) confirmRestore(yes bool) error {
-	if yes {
-		return nil
-	}
-	return p.confirm("These revisions become active without votes. Do they come from your backup?", "--yes", "Check that these revisions come from your backup, then add --yes")
 }

@@ -21,8 +21,7 @@ type several struct {
 	// digests are the candidates that the user has reviewed.
 	digests []string
 	// yes and irreversible are flags of a rollback.
-	yes          bool
-	irreversible *bool
+	yes, irreversible bool
 }
 
 // forSeveral lets a command take several names, a selector and several clusters. If the command can run already,
@@ -103,7 +102,7 @@ func (o *several) add(ctx context.Context, clusters []*found) {
 		for i := range c.releases {
 			rel := &c.releases[i]
 			if s := c.session.In(rel.Namespace); o.batch.Verb == session.VerbRollback {
-				o.batch.AddRollback(s, c.context, rel, *o.irreversible)
+				o.batch.AddRollback(s, c.context, rel, o.irreversible)
 			} else {
 				o.batch.AddVote(ctx, s, c.context, rel.Name)
 			}
@@ -146,7 +145,7 @@ var wording = map[session.Verb]struct{ ask, did, next, verb string }{
 // confirmBatch lists the Releases, and asks the only question.
 func (p *plugin) confirmBatch(b *session.Batch) error {
 	_, _ = fmt.Fprint(p.Out, b.Members().Text(p.style()))
-	what := releases(b.Count(view.StateReady))
+	what := view.Plural(b.Count(view.StateReady), "Release")
 	if b.Verb == session.VerbRollback {
 		return p.confirm("Roll back "+what+"?", "--yes", "Check the list, then add --yes")
 	}
@@ -160,7 +159,7 @@ func (p *plugin) confirmBatch(b *session.Batch) error {
 func (p *plugin) conclude(b *session.Batch) error {
 	words, done, failed := wording[b.Verb], b.Count(view.StateDone), b.Count(view.StateFailed)
 	if done > 0 {
-		p.say("%s %s.", words.did, releases(done))
+		p.say("%s %s.", words.did, view.Plural(done, "Release"))
 	}
 	switch {
 	case failed > 0 && done > 0:
@@ -175,11 +174,4 @@ func (p *plugin) conclude(b *session.Batch) error {
 		p.say("%s: kubectl countersign %s %s -n %s", words.next, words.verb, b.Items[0].Name, b.Items[0].Namespace)
 	}
 	return nil
-}
-
-func releases(n int) string {
-	if n == 1 {
-		return "1 Release"
-	}
-	return fmt.Sprintf("%d Releases", n)
 }

@@ -5,6 +5,7 @@ package command
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -37,13 +38,13 @@ func (p *plugin) confirm(question, flag, advice string) error {
 
 // withdrawCommand needs no question for one Release, and also removes a vote on an earlier candidate.
 func (p *plugin) withdrawCommand() *cobra.Command {
-	cmd := p.about("withdraw", "Withdraw your vote", func(cmd *cobra.Command, s *session.Session, name string) error {
-		rel, slot, err := s.OwnVote(cmd.Context(), name)
+	cmd := p.about("withdraw", "Withdraw your vote", func(ctx context.Context, s *session.Session, name string) error {
+		rel, slot, err := s.OwnVote(ctx, name)
 		if err != nil {
 			return err
 		}
 		voted := rel.Annotations[v1alpha1.VotePrefix+slot]
-		if err := s.Withdraw(cmd.Context(), rel, slot); err != nil {
+		if err := s.Withdraw(ctx, rel, slot); err != nil {
 			return err
 		}
 		p.say("Your vote on Release %s is withdrawn (slot %s).", name, slot)
@@ -59,15 +60,15 @@ func (p *plugin) withdrawCommand() *cobra.Command {
 
 func (p *plugin) commentCommand() *cobra.Command {
 	var message string
-	cmd := p.about("comment", "Add a comment to your vote", func(cmd *cobra.Command, s *session.Session, name string) error {
+	cmd := p.about("comment", "Add a comment to your vote", func(ctx context.Context, s *session.Session, name string) error {
 		if message == "" {
 			return fmt.Errorf("a comment is required\nUsage: kubectl countersign comment %s -n %s -m \"...\"", name, s.Namespace)
 		}
-		rel, slot, err := s.OwnVote(cmd.Context(), name)
+		rel, slot, err := s.OwnVote(ctx, name)
 		if err != nil {
 			return err
 		}
-		if err := s.Annotate(cmd.Context(), rel, map[string]any{v1alpha1.CommentPrefix + slot: message}); err != nil {
+		if err := s.Annotate(ctx, rel, map[string]any{v1alpha1.CommentPrefix + slot: message}); err != nil {
 			return err
 		}
 		p.say("Added the comment to your vote on Release %s (slot %s).", name, slot)

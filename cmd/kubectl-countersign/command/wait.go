@@ -26,18 +26,18 @@ import (
 func (p *plugin) waitCommand() *cobra.Command {
 	var state string
 	var timeout time.Duration
-	cmd := p.about("wait", "Wait until the newest revision is tested, released or stable", func(cmd *cobra.Command, s *session.Session, name string) error {
+	cmd := p.about("wait", "Wait until the newest revision is tested, released or stable", func(ctx context.Context, s *session.Session, name string) error {
 		if state != "tested" && state != "released" && state != "stable" {
 			return fmt.Errorf("unknown state %q: use tested, released or stable", state)
 		}
-		ctx, last := cmd.Context(), ""
+		limit, last := ctx, "" // the limit interrupts no request, so that the error can say what the Release waits for
 		if timeout > 0 {
 			var cancel context.CancelFunc
-			ctx, cancel = context.WithTimeout(ctx, timeout)
+			limit, cancel = context.WithTimeout(ctx, timeout)
 			defer cancel()
 		}
-		err := wait.PollUntilContextCancel(ctx, time.Second, true, func(context.Context) (bool, error) {
-			missing, err := missingFor(cmd.Context(), s, name, state)
+		err := wait.PollUntilContextCancel(limit, time.Second, true, func(context.Context) (bool, error) {
+			missing, err := missingFor(ctx, s, name, state)
 			if missing != "" && missing != last {
 				p.say("Waiting for %s", missing)
 			}
@@ -50,7 +50,7 @@ func (p *plugin) waitCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if rel, err := s.Release(cmd.Context(), name); err == nil && state == "tested" && (&view.World{Release: *rel}).Unstarted() {
+		if rel, err := s.Release(ctx, name); err == nil && state == "tested" && (&view.World{Release: *rel}).Unstarted() {
 			state = "ready for votes. It is not tested, because it starts after the approval"
 		}
 		p.say("The newest revision of Release %s is %s.", name, state)
