@@ -61,7 +61,7 @@ func DiffOf(w *World) Diff {
 	}
 	d.Candidate, d.Proposed, d.Authors = c.Digest, true, c.Authors
 	changes, unseen := w.Compare(d.Active, c.Digest)
-	warnings, rest := Part{Name: "Warnings", Level: bad}, []Part{{Name: "Notes", Says: append(missingFields(rel), w.Unread...)}}
+	warnings, rest := Part{Name: "Warnings", Level: bad}, []Part{{Name: "Notes", Says: append(unprocessedSpec(rel), w.Unread...)}}
 	if c.Halted != nil {
 		warnings.Says = []string{fmt.Sprintf("The candidate is halted (%s), so nobody can approve it", c.Halted.Reason)}
 	}

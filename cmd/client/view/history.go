@@ -21,7 +21,7 @@ type History struct {
 }
 
 func HistoryOf(w *World) History {
-	return History{Name: w.Release.Name, Namespace: w.Release.Namespace, Switches: w.status().History, Notes: slices.Concat(missingFields(&w.Release), w.Unread, w.undo())}
+	return History{Name: w.Release.Name, Namespace: w.Release.Namespace, Switches: w.status().History, Notes: slices.Concat(unprocessedSpec(&w.Release), w.Unread, w.undo())}
 }
 
 // Text prints the report.

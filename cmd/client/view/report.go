@@ -139,7 +139,7 @@ func ReportOf(w *World) Report {
 	r := Report{
 		Summary: SummaryOf(w), URL: st.URL, Colors: w.colors(), Checks: st.Checks, Observation: w.observation(), Ahead: w.Ahead(),
 		Steps: w.stepStates(), Parts: w.partStates(), Provenance: w.provenance(), now: w.Now,
-		Notes: slices.Concat(missingFields(rel), w.Unread, st.Warnings, w.pending(), w.undo()),
+		Notes: slices.Concat(unprocessedSpec(rel), w.Unread, st.Warnings, w.pending(), w.undo()),
 	}
 	r.Because, _ = mainReason(rel)
 	if a := st.Active; a != nil && a.CompletionTime != nil && len(a.AfterSwitch) > 0 {
@@ -428,8 +428,8 @@ func (w *World) next(r *Report) (commands []Command) {
 	return commands
 }
 
-// missingFields returns a note if the status does not describe the latest spec yet.
-func missingFields(rel *v1alpha1.Release) []string {
+// unprocessedSpec returns a note if the status does not describe the latest spec yet.
+func unprocessedSpec(rel *v1alpha1.Release) []string {
 	if seen := rel.Status.ObservedGeneration; seen == 0 || seen >= rel.Generation {
 		return nil
 	}
