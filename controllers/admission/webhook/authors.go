@@ -15,6 +15,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/identity"
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
+	authenticationv1 "k8s.io/api/authentication/v1"
 )
 
 // maxAuthors is how many authors the status of a Release can hold.
@@ -49,7 +50,9 @@ func (w *Webhook) checkSpec(_ context.Context, r *request) error {
 //guard:i6
 func (w *Webhook) recordAuthors(ctx context.Context, r *request) error {
 	if !r.revisionChanged {
-		r.restoreAuthors()
+		// A kubectl replace with a manifest that does not have these annotations must not remove them.
+		r.keep(v1alpha1.AuthorsAnnotation)
+		r.keep(v1alpha1.AuthorsReceiptAnnotation)
 		return nil
 	}
 	if !receipt.SafeUser(r.user) {
@@ -63,7 +66,7 @@ func (w *Webhook) recordAuthors(ctx context.Context, r *request) error {
 	if err != nil {
 		return err
 	}
-	authors := slices.Compact(slices.Sorted(slices.Values(append(previous.Names, r.author()...))))
+	authors := slices.Compact(slices.Sorted(slices.Values(append(previous.Names, author(r.req.UserInfo, r.logins)...))))
 	if len(authors) > maxAuthors && !r.restoresActive(revision) {
 		return refuse("TooManyAuthors", "You cannot change Release %s: it has %d authors since its last promotion, which is the limit.\nFirst get the current candidate approved. Details: %s", r.new.Name, maxAuthors, r.describe())
 	}
@@ -80,7 +83,7 @@ func (w *Webhook) signAuthors(ctx context.Context, r *request, revision string, 
 	}
 	statement := receipt.Authors{
 		Cluster: w.Cluster, Namespace: r.new.Namespace, Name: r.new.Name, Revision: revision,
-		Authors: authors, At: w.Now(), Nonce: string(r.req.UID), DryRun: r.dryRun(),
+		Authors: authors, At: w.Now(), Nonce: string(r.req.UID), DryRun: dryRun(r.req),
 	}
 	if r.old != nil {
 		statement.UID = string(r.old.UID)
@@ -97,35 +100,20 @@ func (w *Webhook) signAuthors(ctx context.Context, r *request, revision string, 
 // author returns the user as an author. It returns nothing if the request does not prove who sent it.
 //
 //guard:i6
-func (r *request) author() []string {
+func author(user authenticationv1.UserInfo, logins identity.Logins) []string {
 	switch {
-	case !r.identified():
+	case !identified(user, logins):
 		return nil
-	case !identity.OfKubernetes(r.user) && !r.logins.Prove(r.req.UserInfo.Extra):
-		return []string{r.user, receipt.CertificateAuthor}
+	case !identity.OfKubernetes(user.Username) && !logins.Prove(user.Extra):
+		return []string{user.Username, receipt.CertificateAuthor}
 	}
-	return []string{r.user}
+	return []string{user.Username}
 }
 
 // restoresActive reports whether a change returns to the spec of the active revision. That is always
 // possible, so that nobody can lock others out of a Release by many small changes.
 func (r *request) restoresActive(revision string) bool {
 	return r.old != nil && r.old.Status.Active != nil && r.old.Status.Active.OfSpec(revision)
-}
-
-// restoreAuthors keeps the recorded authors. A kubectl replace with a manifest that does not have
-// these annotations must not remove them.
-//
-//guard:i6
-func (r *request) restoreAuthors() {
-	for _, key := range []string{v1alpha1.AuthorsAnnotation, v1alpha1.AuthorsReceiptAnnotation} {
-		was, had := r.before(key)
-		now, has := r.new.Annotations[key]
-		if was != now || had != has {
-			r.restore(key)
-			r.warn("Annotation %s was kept, because only Countersign may change it", key)
-		}
-	}
 }
 
 // previousAuthors returns the authors of earlier changes that are not promoted yet.
@@ -141,7 +129,7 @@ func (w *Webhook) previousAuthors(r *request, revision string) (receipt.Record, 
 	}
 	// The active revision is already approved, so restoring its spec needs no record of the
 	// authors. This is also how people recover from an invalid record.
-	if active := r.old.Status.Active; active != nil && active.OfSpec(revision) {
+	if r.restoresActive(revision) {
 		return receipt.Record{Names: r.namedAuthors()}, nil
 	}
 	return receipt.Record{}, refuse("AuthorsUnknown",
@@ -184,5 +172,3 @@ func nothingPending(was *v1alpha1.Release) bool {
 	revision, err := digest.SpecHash(was.Spec)
 	return err == nil && s.Candidate == nil && s.Active != nil && s.Active.OfSpec(revision) && s.ObservedGeneration == was.Generation
 }
-
-func (r *request) dryRun() bool { return r.req.DryRun != nil && *r.req.DryRun }

@@ -6,7 +6,6 @@ package webhook
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"net/http"
@@ -68,11 +67,8 @@ func (w *Webhook) checkRestorer(ctx context.Context, r *request) (named bool, er
 // policies leave these requests to the webhook, because they cannot read ApprovalPolicies and Releases.
 func (w *Webhook) handleBackup(ctx context.Context, req admission.Request) admission.Response {
 	response, reason := admission.Allowed(""), ""
-	err := w.checkBackup(ctx, req)
-	if no, is := errors.AsType[*refusal](err); is {
-		response, reason = admission.Denied(no.message), no.reason
-	} else if err != nil {
-		response, reason = admission.Errored(http.StatusInternalServerError, err), "Error"
+	if err := w.checkBackup(ctx, req); err != nil {
+		response, reason = deny(err, http.StatusInternalServerError, "Error")
 	}
 	count("backup", req, response, reason)
 	return response
@@ -142,7 +138,7 @@ func (w *Webhook) restoreRelease(ctx context.Context, r *request) error {
 		return w.recordAuthors(ctx, r)
 	}
 	if !named { // the user may have edited the manifest
-		authors = append(authors, r.author()...)
+		authors = append(authors, author(r.req.UserInfo, r.logins)...)
 	}
 	return w.signAuthors(ctx, r, specHash, authors)
 }

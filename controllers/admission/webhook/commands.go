@@ -60,7 +60,7 @@ func (w *Webhook) recordCommands(ctx context.Context, r *request) error {
 		now, has := r.new.Annotations[cmd.key]
 		switch {
 		case had && has && was == now:
-			r.restoreRequester(by)
+			r.keep(by)
 		case !has && had && !r.people.IsPerson(r.user) && r.old.Annotations[by] != r.user:
 			r.restore(cmd.key)
 			r.restore(by)
@@ -148,17 +148,6 @@ func (w *Webhook) checkUndo(ctx context.Context, r *request) error {
 		return refuse("Ineligible", "%s", explained("You cannot undo the rollback of Release "+r.new.Name, why))
 	}
 	return nil
-}
-
-// restoreRequester keeps the recorded user of a command.
-//
-//guard:i6
-func (r *request) restoreRequester(key string) {
-	was, had := r.before(key)
-	if now, has := r.new.Annotations[key]; was != now || had != has {
-		r.restore(key)
-		r.warn("Annotation %s was kept, because only Countersign may change it", key)
-	}
 }
 
 // rollbackFrom returns the request for a rollback to the previous revision, if there is one.

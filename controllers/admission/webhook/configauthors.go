@@ -5,15 +5,13 @@ package webhook
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
-	"maps"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/identity"
 	"github.com/countersign/countersign/controllers/rules/receipt"
+	"gomodules.xyz/jsonpatch/v2"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/validation"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -40,27 +38,28 @@ type ConfigWebhook struct {
 // Handle reviews one request. If it cannot record a change, it removes the earlier record. That record
 // would name its author again as soon as somebody restores the data.
 func (w *ConfigWebhook) Handle(ctx context.Context, req admission.Request) admission.Response {
-	now, was, err := decodeConfig(req)
-	if err != nil {
+	var was, now client.Object = &corev1.ConfigMap{}, &corev1.ConfigMap{}
+	if req.Kind.Kind == string(v1alpha1.Secret) {
+		was, now = &corev1.Secret{}, &corev1.Secret{}
+	}
+	if err := decode(req, req.Kind.Kind, was, now); err != nil {
 		return allowConfig(ctx, req, admission.Allowed(""), err)
 	}
 	text, err := w.receipt(ctx, req, now, was)
-	response, err := withAuthors(now.GetAnnotations(), text, err)
-	return allowConfig(ctx, req, response, err)
+	patch, err := withAuthors(now, editable(now.GetAnnotations()), text, err)
+	return allowConfig(ctx, req, admission.Patched("", patch...), err)
 }
 
-// withAuthors allows a request, and sets the annotation with the signed changes. After an error, it removes that annotation.
-func withAuthors(annotations map[string]string, text string, err error) (admission.Response, error) {
-	r := request{annotations: map[string]string{}, new: &v1alpha1.Release{}}
-	r.new.Annotations = annotations
-	maps.Copy(r.annotations, annotations)
-	r.annotations[v1alpha1.ConfigAuthorsAnnotation] = text
-	err = errors.Join(err, validation.ValidateAnnotationsSize(r.annotations))
+// withAuthors adds the signed changes to annotations, and returns the patch that gives an object these annotations.
+// After an error, it removes the signed changes instead.
+func withAuthors(o client.Object, annotations map[string]string, text string, err error) ([]jsonpatch.Operation, error) {
+	annotations[v1alpha1.ConfigAuthorsAnnotation] = text
+	err = errors.Join(err, validation.ValidateAnnotationsSize(annotations))
 	//guard:i6
 	if err != nil || text == "" {
-		delete(r.annotations, v1alpha1.ConfigAuthorsAnnotation)
+		delete(annotations, v1alpha1.ConfigAuthorsAnnotation)
 	}
-	return admission.Patched("", r.patch()...), err
+	return patchAnnotations(o.GetAnnotations(), annotations), err
 }
 
 // allowConfig counts a response. err says why the change has no record.
@@ -88,14 +87,15 @@ func (w *ConfigWebhook) receipt(ctx context.Context, req admission.Request, now,
 	if err != nil {
 		return "", err
 	}
-	had, kept := "", ""
-	if was != nil {
+	had, kept := "", was.GetAnnotations()[v1alpha1.ConfigAuthorsAnnotation]
+	var before *corev1.Secret
+	if len(req.OldObject.Raw) > 0 {
 		if had, err = hasher.Of(was); err != nil {
 			return "", err
 		}
-		kept = was.GetAnnotations()[v1alpha1.ConfigAuthorsAnnotation]
+		before, _ = was.(*corev1.Secret)
 	}
-	if r := (request{req: req}); had == hash || r.dryRun() {
+	if had == hash || dryRun(req) {
 		return kept, nil
 	}
 	if had != "" {
@@ -103,30 +103,7 @@ func (w *ConfigWebhook) receipt(ctx context.Context, req admission.Request, now,
 	}
 	change := configcopy.Change{Hash: hasher.ForReceipt(hash)}
 	if secret, is := now.(*corev1.Secret); is {
-		before, _ := was.(*corev1.Secret)
 		change.Keys, change.OtherKeys = hasher.ChangedKeys(before, secret)
 	}
 	return w.sign(ctx, req, kind, kept, had, change)
-}
-
-// decodeConfig returns the object of a request, and the previous one if there is one.
-func decodeConfig(req admission.Request) (now, was client.Object, err error) {
-	blank := func() client.Object {
-		if req.Kind.Kind == string(v1alpha1.Secret) {
-			return &corev1.Secret{}
-		}
-		return &corev1.ConfigMap{}
-	}
-	now = blank()
-	if err := json.Unmarshal(req.Object.Raw, now); err != nil {
-		return nil, nil, fmt.Errorf("decode the %s: %w", req.Kind.Kind, err)
-	}
-	if len(req.OldObject.Raw) == 0 {
-		return now, nil, nil
-	}
-	was = blank()
-	if err := json.Unmarshal(req.OldObject.Raw, was); err != nil {
-		return nil, nil, fmt.Errorf("decode the previous %s: %w", req.Kind.Kind, err)
-	}
-	return now, was, nil
 }

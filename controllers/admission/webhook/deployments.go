@@ -9,7 +9,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/process/footprint"
@@ -21,7 +20,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/validation"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -54,41 +52,35 @@ type DeploymentWebhook struct {
 func (w *DeploymentWebhook) Handle(ctx context.Context, req admission.Request) admission.Response {
 	ref := v1alpha1.ConfigRef{Kind: cmp.Or(v1alpha1.ConfigKind(req.Kind.Kind), v1alpha1.Deployment), Name: req.Name}
 	now, was, creates := blankSource(ref.Kind), blankSource(ref.Kind), len(req.OldObject.Raw) == 0
-	err := json.Unmarshal(req.Object.Raw, now)
-	if !creates {
-		err = errors.Join(err, json.Unmarshal(req.OldObject.Raw, was))
-	}
+	err := decode(req, string(ref.Kind), was, now)
 	byOperator := req.UserInfo.Username == w.OperatorUser
 	if err != nil || byOperator && ref.Kind == v1alpha1.Deployment || req.Namespace == v1alpha1.ProbeNamespace {
 		return allowConfig(ctx, req, admission.Allowed(""), err)
 	}
-	r := request{req: req, annotations: map[string]string{}, new: &v1alpha1.Release{}}
-	r.new.Annotations = now.GetAnnotations()
-	maps.Copy(r.annotations, r.new.Annotations)
+	annotations := editable(now.GetAnnotations())
 	release := was.GetLabels()[v1alpha1.TemplateOfLabel]
 	var lookup error
 	if byOperator {
 		release = now.GetLabels()[v1alpha1.TemplateOfLabel]
 	} else if creates {
-		delete(r.annotations, v1alpha1.RestartRequestAnnotation) // a backup has the request of another user
+		delete(annotations, v1alpha1.RestartRequestAnnotation) // a backup has the request of another user
 		release, lookup = releaseOf(ctx, w.Live, req.Namespace, ref)
 	}
 	operations := hold(now, release)
 	if cronJob, is := now.(*batchv1.CronJob); is {
-		operations = append(operations, r.recordSchedule(cronJob, was, release)...)
+		operations = append(operations, recordSchedule(annotations, cronJob, was, release)...)
 	}
-	text, changed, err := w.receipt(ctx, &r, ref.Kind, now, was)
-	r.annotations[v1alpha1.ConfigAuthorsAnnotation] = text
-	if err = errors.Join(err, validation.ValidateAnnotationsSize(r.annotations)); err != nil || text == "" {
-		delete(r.annotations, v1alpha1.ConfigAuthorsAnnotation)
-	}
+	text, changed, err := w.receipt(ctx, req, ref.Kind, now, was)
+	patch, err := withAuthors(now, annotations, text, err)
+	response := admission.Patched("", append(patch, operations...)...)
 	if state, _, held := pause(was); release != "" && held && (changed || ref.Kind == v1alpha1.Deployment && len(operations) > 0) {
-		r.warn("%s %s stays %s, because Release %s runs its template after approval. Progress: kubectl get release %[4]s -n %s", ref.Kind, req.Name, state, release, req.Namespace)
+		response = response.WithWarnings(fmt.Sprintf("%s %s stays %s, because Release %s runs its template after approval. Progress: kubectl get release %[4]s -n %s", ref.Kind, req.Name, state, release, req.Namespace))
 	}
 	if release != "" && changed {
-		lookup = errors.Join(lookup, w.warnOfTags(ctx, &r, release, now))
+		warnings, err := w.warnOfTags(ctx, req.Namespace, release, now)
+		response, lookup = response.WithWarnings(warnings...), errors.Join(lookup, err)
 	}
-	return allowConfig(ctx, req, admission.Patched("", append(r.patch(), operations...)...).WithWarnings(r.warnings...), errors.Join(err, lookup))
+	return allowConfig(ctx, req, response, errors.Join(err, lookup))
 }
 
 // blankSource returns an empty Deployment or CronJob.
@@ -102,21 +94,21 @@ func blankSource(kind v1alpha1.ConfigKind) client.Object {
 // receipt returns the receipt that the object gets, and whether the request changes its content.
 //
 //guard:i6
-func (w *DeploymentWebhook) receipt(ctx context.Context, r *request, kind v1alpha1.ConfigKind, now, was client.Object) (text string, changed bool, err error) {
+func (w *DeploymentWebhook) receipt(ctx context.Context, req admission.Request, kind v1alpha1.ConfigKind, now, was client.Object) (text string, changed bool, err error) {
 	after, before := digest.SourceContent(now), digest.SourceContent(was)
 	if footprint.Of(after) > maxHashed || footprint.Of(before) > maxHashed {
 		return "", false, errors.New("the template is too large")
 	}
 	hash, err := digest.SourceHash(after)
 	had, kept := "", was.GetAnnotations()[v1alpha1.ConfigAuthorsAnnotation]
-	if len(r.req.OldObject.Raw) > 0 && err == nil {
+	if len(req.OldObject.Raw) > 0 && err == nil {
 		had, err = digest.SourceHash(before)
 	}
-	if err != nil || had == hash || r.dryRun() {
+	if err != nil || had == hash || dryRun(req) {
 		return kept, had != hash, err
 	}
 	recorder := ConfigWebhook{Signer: w.Signer, Logins: w.Logins, Cluster: w.Cluster, Reader: w.Reader}
-	text, err = recorder.sign(ctx, r.req, kind, kept, had, configcopy.Change{Hash: hash})
+	text, err = recorder.sign(ctx, req, kind, kept, had, configcopy.Change{Hash: hash})
 	return text, true, err
 }
 
@@ -133,8 +125,7 @@ func pause(o client.Object) (state, path string, held bool) {
 //guard:i1
 func hold(o client.Object, release string) (operations []jsonpatch.Operation) {
 	if o.GetLabels()[v1alpha1.TemplateOfLabel] != release {
-		labels := map[string]string{}
-		maps.Copy(labels, o.GetLabels())
+		labels := editable(o.GetLabels())
 		if labels[v1alpha1.TemplateOfLabel] = release; release == "" {
 			delete(labels, v1alpha1.TemplateOfLabel)
 		}
@@ -152,7 +143,7 @@ func hold(o client.Object, release string) (operations []jsonpatch.Operation) {
 // the field then: the returned patch takes the field from each manager whose value hold overwrites.
 //
 //guard:i19
-func (r *request) recordSchedule(now *batchv1.CronJob, was client.Object, release string) (operations []jsonpatch.Operation) {
+func recordSchedule(annotations map[string]string, now *batchv1.CronJob, was client.Object, release string) (operations []jsonpatch.Operation) {
 	for i, entry := range now.ManagedFields {
 		var fields struct {
 			Spec map[string]json.RawMessage `json:"f:spec"`
@@ -168,10 +159,10 @@ func (r *request) recordSchedule(now *batchv1.CronJob, was client.Object, releas
 	}
 	switch suspended := ptr.Deref(now.Spec.Suspend, false); {
 	case !suspended && release != "":
-		r.annotations[v1alpha1.ScheduledAnnotation] = "true"
+		annotations[v1alpha1.ScheduledAnnotation] = "true"
 		return operations
 	case !suspended || applied.Spec.Suspend || len(operations) > 0:
-		delete(r.annotations, v1alpha1.ScheduledAnnotation)
+		delete(annotations, v1alpha1.ScheduledAnnotation)
 	}
 	return nil
 }

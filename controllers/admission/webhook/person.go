@@ -6,6 +6,7 @@ package webhook
 import (
 	"github.com/countersign/countersign/controllers/rules/identity"
 	"github.com/countersign/countersign/controllers/rules/receipt"
+	authenticationv1 "k8s.io/api/authentication/v1"
 )
 
 // usernames explains which usernames a receipt can record.
@@ -33,7 +34,8 @@ func (r *request) checkPerson(do string) error {
 // certificates do, but people who can approve certificates can have one in another person's name.
 //
 //guard:i6
-func (r *request) identified() bool {
-	extra := r.req.UserInfo.Extra
-	return identity.OfKubernetes(r.user) || len(extra[identity.CredentialID]) > 0 || r.logins.Prove(extra)
+func identified(user authenticationv1.UserInfo, logins identity.Logins) bool {
+	return identity.OfKubernetes(user.Username) || len(user.Extra[identity.CredentialID]) > 0 || logins.Prove(user.Extra)
 }
+
+func (r *request) identified() bool { return identified(r.req.UserInfo, r.logins) }

@@ -17,7 +17,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/rules/record"
 	admissionv1 "k8s.io/api/admission/v1"
-	"k8s.io/apimachinery/pkg/util/json"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
@@ -53,8 +52,8 @@ func (w *PolicyWebhook) Handle(ctx context.Context, req admission.Request) admis
 //guard:i1
 func (w *PolicyWebhook) handle(ctx context.Context, req admission.Request) (admission.Response, string) {
 	var was, now v1alpha1.ApprovalPolicy
-	if err := json.Unmarshal(req.Object.Raw, &now); err != nil {
-		return admission.Errored(http.StatusBadRequest, fmt.Errorf("decode the ApprovalPolicy: %w", err)), "Malformed"
+	if err := decode(req, "ApprovalPolicy", &was, &now); err != nil {
+		return admission.Errored(http.StatusBadRequest, err), "Malformed"
 	}
 	var others v1alpha1.ApprovalPolicyList
 	if err := w.Reader.List(ctx, &others); err != nil {
@@ -65,9 +64,6 @@ func (w *PolicyWebhook) handle(ctx context.Context, req admission.Request) (admi
 	}
 	var had []string
 	if len(req.OldObject.Raw) > 0 {
-		if err := json.Unmarshal(req.OldObject.Raw, &was); err != nil {
-			return admission.Errored(http.StatusBadRequest, fmt.Errorf("decode the previous ApprovalPolicy: %w", err)), "Malformed"
-		}
 		had = approval.Problems(approval.FromSpec(was.Name, was.Spec), w.Now())
 	}
 	policy := approval.FromSpec(now.Name, now.Spec)
@@ -102,16 +98,15 @@ func (w *PolicyWebhook) handle(ctx context.Context, req admission.Request) (admi
 //
 //guard:i22
 func (w *PolicyWebhook) sign(ctx context.Context, req admission.Request, was, now *v1alpha1.ApprovalPolicy) admission.Response {
-	r := request{req: req, user: req.UserInfo.Username, logins: w.Logins}
 	text := was.Annotations[v1alpha1.ConfigAuthorsAnnotation]
 	var err error
-	if (was.Generation == 0 || record.PolicyHash(&was.Spec) != record.PolicyHash(&now.Spec)) && !r.dryRun() {
+	if (was.Generation == 0 || record.PolicyHash(&was.Spec) != record.PolicyHash(&now.Spec)) && !dryRun(req) {
 		now.UID, now.Generation = was.UID, was.Generation+1 // the API server sets these after admission
-		text, err = w.Signer.AddConfigAuthors(ctx, text, r.user, receipt.ConfigAuthors{
+		text, err = w.Signer.AddConfigAuthors(ctx, text, req.UserInfo.Username, receipt.ConfigAuthors{
 			Cluster: w.Cluster, Kind: receipt.PolicyKind, Name: now.Name, Was: record.PolicyVersion(was),
-			Change: configcopy.Change{Hash: record.PolicyVersion(now), Authors: r.author()},
+			Change: configcopy.Change{Hash: record.PolicyVersion(now), Authors: author(req.UserInfo, w.Logins)},
 		})
 	}
-	response, _ := withAuthors(now.Annotations, text, err)
-	return response
+	patch, _ := withAuthors(now, editable(now.Annotations), text, err)
+	return admission.Patched("", patch...)
 }

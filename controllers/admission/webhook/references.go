@@ -33,12 +33,10 @@ func referenceLabel(ref v1alpha1.ConfigRef) string {
 
 // labelReferences returns the patch that gives a Release these labels, and removes the outdated ones.
 func labelReferences(r *request) []jsonpatch.Operation {
-	labels := map[string]string{}
-	for key, value := range r.new.Labels {
-		if !strings.HasPrefix(key, "deployments.countersign.dev/") && !strings.HasPrefix(key, "cronjobs.countersign.dev/") {
-			labels[key] = value
-		}
-	}
+	labels := editable(r.new.Labels)
+	maps.DeleteFunc(labels, func(key, _ string) bool {
+		return strings.HasPrefix(key, "deployments.countersign.dev/") || strings.HasPrefix(key, "cronjobs.countersign.dev/")
+	})
 	for _, ref := range r.new.Spec.References() {
 		if key := referenceLabel(ref.ConfigRef); ref.Part != "" && key != "" {
 			labels[key] = "true"

@@ -5,6 +5,7 @@ package webhook
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"maps"
 	"reflect"
@@ -14,9 +15,12 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/receipt"
 	"gomodules.xyz/jsonpatch/v2"
 	authorizationv1 "k8s.io/api/authorization/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/json"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 )
 
@@ -42,35 +46,47 @@ type request struct {
 }
 
 func newRequest(req admission.Request) (*request, error) {
-	was, now, err := outlines(req)
+	was, now := outline{raw: req.OldObject.Raw}, outline{raw: req.Object.Raw}
+	err := decode(req, "Release", &was, &now)
 	if err != nil {
 		return nil, err
 	}
 	if err := checkSize(req, was, now); err != nil {
 		return nil, err
 	}
-	r := &request{req: req, user: req.UserInfo.Username, new: &v1alpha1.Release{}, updates: map[authorizationv1.ResourceAttributes]bool{}}
-	if err := json.Unmarshal(now.raw, r.new); err != nil {
-		return nil, fmt.Errorf("decode the Release: %w", err)
+	r := &request{req: req, user: req.UserInfo.Username, old: &v1alpha1.Release{}, new: &v1alpha1.Release{}, updates: map[authorizationv1.ResourceAttributes]bool{}}
+	if err := decode(req, "Release", r.old, r.new); err != nil {
+		return nil, err
 	}
-	if r.new.Namespace == "" {
-		r.new.Namespace = req.Namespace
-	}
-	r.annotations = maps.Clone(r.new.Annotations)
-	if r.annotations == nil {
-		r.annotations = map[string]string{}
-	}
+	r.new.Namespace = cmp.Or(r.new.Namespace, req.Namespace)
+	r.annotations = editable(r.new.Annotations)
 	if len(was.raw) == 0 {
-		r.specChanged, r.revisionChanged = true, true
+		r.old, r.specChanged, r.revisionChanged = nil, true, true
 		return r, nil
-	}
-	r.old = &v1alpha1.Release{}
-	if err := json.Unmarshal(was.raw, r.old); err != nil {
-		return nil, fmt.Errorf("decode the previous Release: %w", err)
 	}
 	r.specChanged, r.revisionChanged, err = compare(was.Spec, now.Spec)
 	return r, err
 }
+
+// decode reads the object of a request into now, and the previous object into was. If the request creates the object,
+// was stays as it is.
+func decode(req admission.Request, kind string, was, now any) error {
+	if err := json.Unmarshal(req.Object.Raw, now); err != nil {
+		return fmt.Errorf("decode the %s: %w", kind, err)
+	}
+	if len(req.OldObject.Raw) == 0 {
+		return nil
+	}
+	if err := json.Unmarshal(req.OldObject.Raw, was); err != nil {
+		return fmt.Errorf("decode the previous %s: %w", kind, err)
+	}
+	return nil
+}
+
+// editable returns a copy of labels or annotations that is never nil.
+func editable(entries map[string]string) map[string]string { return labels.Merge(entries, nil) }
+
+func dryRun(req admission.Request) bool { return ptr.Deref(req.DryRun, false) }
 
 // notCovered are the fields of the spec that approvals do not cover.
 var notCovered = [...]string{"replicas", "previewReplicas", "abortScaleDownDelaySeconds", "paused"}
@@ -124,26 +140,30 @@ func (r *request) before(key string) (string, bool) {
 }
 
 // changed returns the slots whose annotation with this prefix the request adds, changes or removes.
-func (r *request) changed(prefix string) (slots []string) {
-	seen := map[string]bool{}
-	collect := func(annotations map[string]string) {
-		for key := range annotations {
-			if slot, ok := strings.CutPrefix(key, prefix); ok && !seen[slot] {
-				seen[slot] = true
-				was, had := r.before(key)
-				now, has := r.new.Annotations[key]
-				if was != now || had != has {
-					slots = append(slots, slot)
-				}
-			}
-		}
-	}
-	collect(r.new.Annotations)
+func (r *request) changed(prefix string) []string {
+	slots := receipt.Slots(r.new.Annotations, prefix)
 	if r.old != nil {
-		collect(r.old.Annotations)
+		slots = append(slots, receipt.Slots(r.old.Annotations, prefix)...)
 	}
 	slices.Sort(slots)
-	return slots
+	return slices.DeleteFunc(slices.Compact(slots), func(slot string) bool { return !r.changes(prefix + slot) })
+}
+
+// changes reports whether the request adds, changes or removes an annotation.
+func (r *request) changes(key string) bool {
+	was, had := r.before(key)
+	now, has := r.new.Annotations[key]
+	return was != now || had != has
+}
+
+// keep restores an annotation that only Countersign may change, and warns the user who changed it.
+//
+//guard:i6
+func (r *request) keep(key string) {
+	if r.changes(key) {
+		r.restore(key)
+		r.warn("Annotation %s was kept, because only Countersign may change it", key)
+	}
 }
 
 // dropped reports whether the request removes an annotation.
@@ -232,22 +252,18 @@ func explained(refused string, why approval.Explanation) string {
 // items formats a list with one item per line.
 func items(lines []string) string { return "\n- " + strings.Join(lines, "\n- ") }
 
-// patch returns the operations that change the annotations of the request into r.annotations.
-func (r *request) patch() (operations []jsonpatch.Operation) {
-	have := r.new.Annotations
-	if len(have) == 0 {
-		if len(r.annotations) > 0 {
-			operations = append(operations, jsonpatch.NewOperation("add", "/metadata/annotations", r.annotations))
-		}
-		return operations
+// patchAnnotations returns the operations that change the annotations of an object from have to want.
+func patchAnnotations(have, want map[string]string) (operations []jsonpatch.Operation) {
+	if len(have) == 0 && len(want) > 0 {
+		return []jsonpatch.Operation{jsonpatch.NewOperation("add", "/metadata/annotations", want)}
 	}
-	for _, key := range slices.Sorted(maps.Keys(r.annotations)) {
-		if value, has := have[key]; !has || value != r.annotations[key] {
-			operations = append(operations, jsonpatch.NewOperation("add", pointer(key), r.annotations[key]))
+	for _, key := range slices.Sorted(maps.Keys(want)) {
+		if value, has := have[key]; !has || value != want[key] {
+			operations = append(operations, jsonpatch.NewOperation("add", pointer(key), want[key]))
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(have)) {
-		if _, wanted := r.annotations[key]; !wanted {
+		if _, wanted := want[key]; !wanted {
 			operations = append(operations, jsonpatch.NewOperation("remove", pointer(key), nil))
 		}
 	}

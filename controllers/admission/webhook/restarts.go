@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -53,17 +52,15 @@ func (w *RestartWebhook) Handle(ctx context.Context, req admission.Request) admi
 	if may, err := w.mayRestart(ctx, req, &was); marks == "" || !may {
 		return allowConfig(ctx, req, admission.Allowed(""), err)
 	}
-	r := request{annotations: map[string]string{}, new: &v1alpha1.Release{}}
-	r.new.Annotations = now.Annotations
-	maps.Copy(r.annotations, now.Annotations)
 	next := restart.Parse(was.Annotations)
 	if next.Marks != marks {
 		next = restart.Request{User: req.UserInfo.Username, Time: w.Now().UnixMicro(), Marks: marks}
 	}
-	r.annotations[v1alpha1.RestartRequestAnnotation] = next.String()
-	r.warn("The template of Deployment %s stays as it was. Countersign restarts the approved Pods instead", req.Name)
-	operations := append(r.patch(), jsonpatch.NewOperation("replace", "/spec/template", raw.Spec.Template))
-	return allowConfig(ctx, req, admission.Patched("", operations...).WithWarnings(r.warnings...), nil)
+	annotations := editable(now.Annotations)
+	annotations[v1alpha1.RestartRequestAnnotation] = next.String()
+	operations := append(patchAnnotations(now.Annotations, annotations), jsonpatch.NewOperation("replace", "/spec/template", raw.Spec.Template))
+	warning := fmt.Sprintf("The template of Deployment %s stays as it was. Countersign restarts the approved Pods instead", req.Name)
+	return allowConfig(ctx, req, admission.Patched("", operations...).WithWarnings(warning), nil)
 }
 
 //guard:i2
@@ -75,9 +72,6 @@ func (w *RestartWebhook) mayRestart(ctx context.Context, req admission.Request, 
 	if referenced && w.People.IsPerson(user) {
 		return true, nil
 	}
-	var list v1alpha1.ApprovalPolicyList
-	if err := w.Reader.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
-		return false, fmt.Errorf("list ApprovalPolicies: %w", err)
-	}
-	return slices.Contains(approval.TrustedTo(approval.Applicable(list.Items, req.Namespace), v1alpha1.RestartPods), user), nil
+	policies, err := policiesOf(ctx, w.Reader, req.Namespace)
+	return slices.Contains(approval.TrustedTo(policies, v1alpha1.RestartPods), user), err
 }

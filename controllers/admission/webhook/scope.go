@@ -41,9 +41,8 @@ func (w *ConfigWebhook) sign(ctx context.Context, req admission.Request, kind v1
 	if err != nil {
 		return "", err
 	}
-	r := request{req: req, user: req.UserInfo.Username, logins: w.Logins}
-	change.Authors = r.author()
-	return w.Signer.AddConfigAuthors(ctx, earlier, r.user, receipt.ConfigAuthors{Cluster: in, Namespace: req.Namespace, Kind: kind, Name: req.Name, Was: was, Change: change})
+	change.Authors = author(req.UserInfo, w.Logins)
+	return w.Signer.AddConfigAuthors(ctx, earlier, req.UserInfo.Username, receipt.ConfigAuthors{Cluster: in, Namespace: req.Namespace, Kind: kind, Name: req.Name, Was: was, Change: change})
 }
 
 // scope returns the receipt.Scope of a namespace. It fails if the namespace is not governed.

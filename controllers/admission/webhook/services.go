@@ -6,7 +6,6 @@ package webhook
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"maps"
 	"reflect"
 
@@ -38,10 +37,7 @@ type ServiceWebhook struct {
 func (w ServiceWebhook) Handle(ctx context.Context, req admission.Request) admission.Response {
 	var was, sent corev1.Service
 	var options metav1.UpdateOptions
-	err := json.Unmarshal(req.Object.Raw, &sent)
-	if len(req.OldObject.Raw) > 0 {
-		err = errors.Join(err, json.Unmarshal(req.OldObject.Raw, &was))
-	}
+	err := decode(req, "Service", &was, &sent)
 	owned := was.Labels[v1alpha1.ReleaseLabel] != ""
 	if err != nil || !owned && len(was.Spec.Selector) > 0 { // never take the Pods from a Service
 		return allowConfig(ctx, req, admission.Allowed(""), err)
@@ -92,7 +88,7 @@ func (w ServiceWebhook) holdBack(ctx context.Context, namespace string, svc *cor
 //
 //guard:i6
 func (w ServiceWebhook) signPorts(ctx context.Context, req admission.Request, now servicespec.Admitted) error {
-	if r := (request{req: req}); now.Was == now.Now || r.dryRun() {
+	if now.Was == now.Now || dryRun(req) {
 		return nil
 	}
 	earlier := now.Annotations[v1alpha1.ConfigAuthorsAnnotation]

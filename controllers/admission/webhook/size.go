@@ -14,6 +14,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 )
@@ -42,11 +43,6 @@ type outline struct {
 	} `json:"metadata"`
 	Spec   json.RawMessage `json:"spec"`
 	Status json.RawMessage `json:"status"`
-}
-
-func outlineOf(raw []byte) (outline, error) {
-	o := outline{raw: raw}
-	return o, json.Unmarshal(raw, &o)
 }
 
 // size returns the size of the Release without its status. A request can have any status, because
@@ -112,24 +108,8 @@ func (w *Webhook) checkNumber(ctx context.Context, r *request) error {
 	if err := w.Live.List(ctx, &first, client.InNamespace(r.new.Namespace), client.Limit(1)); err != nil {
 		return fmt.Errorf("count the Releases of namespace %s: %w", r.new.Namespace, err)
 	}
-	number := len(first.Items)
-	if first.RemainingItemCount != nil {
-		number += int(*first.RemainingItemCount)
-	}
-	if number >= MaxReleases {
+	if number := len(first.Items) + int(ptr.Deref(first.RemainingItemCount, 0)); number >= MaxReleases {
 		return refuse("TooMany", "You cannot create another Release, because namespace %s has %d, which is the limit.\nDelete the Releases that nobody needs, or use another namespace.", r.new.Namespace, number)
 	}
 	return nil
-}
-
-func outlines(req admission.Request) (was, now outline, err error) {
-	if now, err = outlineOf(req.Object.Raw); err != nil {
-		return was, now, fmt.Errorf("decode the Release: %w", err)
-	}
-	if len(req.OldObject.Raw) > 0 {
-		if was, err = outlineOf(req.OldObject.Raw); err != nil {
-			return was, now, fmt.Errorf("decode the previous Release: %w", err)
-		}
-	}
-	return was, now, nil
 }

@@ -38,8 +38,8 @@ func warnOfPreviews(r *request, policies []approval.Policy) {
 	}
 }
 
-// warnOfTags warns if a tag in the object of a workloadRef will stop the candidate, because a policy requires digests.
-func (w *DeploymentWebhook) warnOfTags(ctx context.Context, r *request, release string, source client.Object) error {
+// warnOfTags returns a warning if a tag in the object of a workloadRef will stop the candidate, because a policy requires digests.
+func (w *DeploymentWebhook) warnOfTags(ctx context.Context, namespace, release string, source client.Object) ([]string, error) {
 	var tagged []corev1.Container
 	switch o := source.(type) {
 	case *appsv1.Deployment:
@@ -48,14 +48,11 @@ func (w *DeploymentWebhook) warnOfTags(ctx context.Context, r *request, release 
 		tagged = speccheck.Tagged(o.Spec.JobTemplate.Spec.Template.Spec)
 	}
 	if len(tagged) == 0 {
-		return nil
+		return nil, nil
 	}
-	var list v1alpha1.ApprovalPolicyList
-	if err := w.Reader.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
-		return fmt.Errorf("list ApprovalPolicies: %w", err)
+	policies, err := policiesOf(ctx, w.Reader, namespace)
+	if policy := approval.RequiresImageDigests(policies); policy != "" {
+		return []string{fmt.Sprintf("Release %s cannot run image %q, because policy %s requires digests: write NAME@sha256:<64 hex digits>", release, tagged[0].Image, policy)}, nil
 	}
-	if policy := approval.RequiresImageDigests(approval.Applicable(list.Items, r.req.Namespace)); policy != "" {
-		r.warn("Release %s cannot run image %q, because policy %s requires digests: write NAME@sha256:<64 hex digits>", release, tagged[0].Image, policy)
-	}
-	return nil
+	return nil, err
 }

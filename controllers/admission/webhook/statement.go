@@ -201,7 +201,7 @@ func (r *request) checkSlot(k kind, s receipt.Statement) error {
 //guard:i6
 func (w *Webhook) sign(ctx context.Context, r *request, k kind, s receipt.Statement) error {
 	s.Cluster, s.Namespace, s.Name, s.UID = w.Cluster, r.old.Namespace, r.old.Name, string(r.old.UID)
-	s.User, s.At, s.Nonce, s.DryRun = r.user, w.Now(), string(r.req.UID), r.dryRun()
+	s.User, s.At, s.Nonce, s.DryRun = r.user, w.Now(), string(r.req.UID), dryRun(r.req)
 	envelope, err := w.Signer.Sign(ctx, k.Kind, s)
 	if err != nil {
 		return fmt.Errorf("slot %s: %w", s.Slot, err)

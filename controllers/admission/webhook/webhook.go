@@ -121,9 +121,7 @@ func logRefusal(ctx context.Context, req admission.Request, reason string) {
 	var was struct {
 		Status v1alpha1.ReleaseStatus `json:"status"`
 	}
-	if json.Unmarshal(req.OldObject.Raw, &was) != nil {
-		was.Status = v1alpha1.ReleaseStatus{} // the request creates the Release
-	}
+	_ = json.Unmarshal(req.OldObject.Raw, &was) // a request that creates the Release has none
 	rel := v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: req.Namespace, Name: req.Name}, Status: was.Status}
 	log.FromContext(ctx).WithValues(rel.LogValues()...).Info("Refused a write", "user", req.UserInfo.Username, "reason", reason)
 }
@@ -133,11 +131,8 @@ func (w *Webhook) handle(ctx context.Context, req admission.Request) (admission.
 		return admission.Allowed(""), ""
 	}
 	r, err := newRequest(req)
-	if no := (*refusal)(nil); errors.As(err, &no) {
-		return admission.Denied(no.message), no.reason
-	}
 	if err != nil {
-		return admission.Errored(http.StatusBadRequest, err), "Malformed"
+		return deny(err, http.StatusBadRequest, "Malformed")
 	}
 	r.logins, r.people = w.Logins, w.People
 	if r.isSelfTest(v1alpha1.ProbeUser) { // only the admission policies may refuse its requests
@@ -154,14 +149,10 @@ func (w *Webhook) handle(ctx context.Context, req admission.Request) (admission.
 	}
 	for _, step := range steps {
 		if err := step(ctx, r); err != nil {
-			var no *refusal
-			if errors.As(err, &no) {
-				return admission.Denied(no.message), no.reason
-			}
-			return admission.Errored(http.StatusInternalServerError, err), "Error"
+			return deny(err, http.StatusInternalServerError, "Error")
 		}
 	}
-	operations := slices.Concat(r.patch(), w.ensureFinalizer(r), defaultReplicas(r), labelReferences(r))
+	operations := slices.Concat(patchAnnotations(r.new.Annotations, r.annotations), w.ensureFinalizer(r), defaultReplicas(r), labelReferences(r))
 	return admission.Patched("", operations...).WithWarnings(r.warnings...), ""
 }
 
@@ -180,16 +171,21 @@ func (w *Webhook) addLink(_ context.Context, r *request) error {
 //
 //guard:i6
 func (r *request) isSelfTest(user string) bool {
-	return r.user == user && r.new.Namespace == v1alpha1.ProbeNamespace && r.dryRun()
+	return r.user == user && r.new.Namespace == v1alpha1.ProbeNamespace && dryRun(r.req)
 }
 
 // policies returns the policies that apply to the Release.
 func (w *Webhook) policies(ctx context.Context, r *request) ([]approval.Policy, error) {
+	return policiesOf(ctx, w.Reader, r.new.Namespace)
+}
+
+// policiesOf returns the policies that cover a namespace.
+func policiesOf(ctx context.Context, cache client.Reader, namespace string) ([]approval.Policy, error) {
 	var list v1alpha1.ApprovalPolicyList
-	if err := w.Reader.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
+	if err := cache.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("list ApprovalPolicies: %w", err)
 	}
-	return approval.Applicable(list.Items, r.new.Namespace), nil
+	return approval.Applicable(list.Items, namespace), nil
 }
 
 // refusal is an error with a message for the user.
@@ -203,4 +199,13 @@ func (r *refusal) Error() string { return r.message }
 
 func refuse(reason, format string, args ...any) error {
 	return &refusal{reason: reason, message: fmt.Sprintf(format, args...)}
+}
+
+// deny answers a request that has failed, and returns the reason for the log and the metrics. A refusal has a reason of
+// its own, so code and reason apply only to other errors.
+func deny(err error, code int32, reason string) (admission.Response, string) {
+	if no, is := errors.AsType[*refusal](err); is {
+		return admission.Denied(no.message), no.reason
+	}
+	return admission.Errored(code, err), reason
 }
