@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -27,22 +26,6 @@ const CredentialID = "authentication.kubernetes.io/credential-id"
 // configuration adds the key countersign.dev/login. It is the text in the admission policies, where
 // it is an expression in CEL.
 const DefaultLogins = `{"` + CredentialID + `":"JTI=","countersign.dev/login":""}`
-
-// loginsOfPlatforms are the additional proofs of the chart value platform. Templates cannot import them, so
-// charts/countersign/templates/_logins.tpl has them, too.
-var loginsOfPlatforms = map[string]Logins{
-	"eks":          {"arn": "arn:"},
-	"gke":          {"iam.gke.io/user-assertion": "", "user-assertion.cloud.google.com": ""},
-	"aks":          {"oid": ""},
-	"certificates": {CredentialID: ""},
-}
-
-// PlatformLogins returns the proofs for a value of platform. An unknown one adds nothing to the default.
-func PlatformLogins(name string) Logins {
-	p := Logins{CredentialID: "JTI=", "countersign.dev/login": ""}
-	maps.Copy(p, loginsOfPlatforms[name])
-	return p
-}
 
 // safeLogin are the keys and prefixes that mean the same in JSON and in CEL.
 var safeLogin = regexp.MustCompile(`^[A-Za-z0-9._/:=@-]{0,128}$`)
@@ -66,10 +49,7 @@ func ParseLogins(text string) (Logins, error) {
 
 // String returns the text that the admission policies have.
 func (l Logins) String() string {
-	text, err := json.Marshal(l) // sorts the keys
-	if err != nil {
-		return "{}"
-	}
+	text, _ := json.Marshal(l) // it sorts the keys, and strings never fail
 	return string(text)
 }
 

@@ -4,10 +4,6 @@
 package identity
 
 import (
-	"fmt"
-	"maps"
-	"os"
-	"slices"
 	"strings"
 	"testing"
 
@@ -61,26 +57,6 @@ func TestParseLogins(t *testing.T) {
 		if p, err := ParseLogins(text); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%s: got %v, %v, want %q", text, p, err, says)
 		}
-	}
-}
-
-// The chart has the same platforms.
-func TestLoginsOfPlatforms(t *testing.T) {
-	raw, err := os.ReadFile("../../../charts/countersign/templates/_logins.tpl")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for name, proofs := range loginsOfPlatforms {
-		var entries []string
-		for _, key := range slices.Sorted(maps.Keys(proofs)) {
-			entries = append(entries, fmt.Sprintf("%q %q", key, proofs[key]))
-		}
-		if want := fmt.Sprintf("%q (dict %s)", name, strings.Join(entries, " ")); !strings.Contains(string(raw), want) {
-			t.Errorf("the chart lacks %s", want)
-		}
-	}
-	if got := PlatformLogins("").String(); got != DefaultLogins {
-		t.Errorf("the default is %s, not %s", got, DefaultLogins)
 	}
 }
 

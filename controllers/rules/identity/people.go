@@ -4,7 +4,6 @@
 package identity
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
 	"strings"
@@ -13,17 +12,6 @@ import (
 // DefaultPeople matches email addresses, also after a prefix such as oidc:. It allows no slash and no second
 // colon, because the name of a pipeline can end with a branch that looks like an address.
 const DefaultPeople = `([^:/@]+:)?[^:/@]+@[^:/@]+`
-
-// peopleOfPlatforms replace DefaultPeople for the chart value platform. Templates cannot import them, so
-// charts/countersign/templates/_logins.tpl has them, too.
-var peopleOfPlatforms = map[string]string{
-	// Only IAM Identity Center can create roles with this name. Pipelines use other roles, or IAM users.
-	"eks":          DefaultPeople + `|arn:[a-z-]+:sts::[0-9]+:assumed-role/AWSReservedSSO_[^/]+/[^/]+`,
-	"certificates": DefaultPeople + `|[^:/]+`,
-}
-
-// PlatformPeople returns the default of --people for a value of platform.
-func PlatformPeople(name string) string { return cmp.Or(peopleOfPlatforms[name], DefaultPeople) }
 
 // Rule says which users are people. The zero value is for readers who cannot know the rule of the
 // cluster: it excludes only the users who are programs everywhere.

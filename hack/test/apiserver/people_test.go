@@ -8,6 +8,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/identity/identitytest"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/rest"
 )
@@ -42,7 +43,7 @@ func TestPipelineIsAProgram(t *testing.T) {
 func TestPolicyAndGoAgreeOnPeople(t *testing.T) {
 	s := authorsStage(t)
 	defer s.awaitPolicies(t) // until the default applies again
-	for _, flags := range [][2]string{{identity.DefaultPeople, ""}, {identity.PlatformPeople("eks"), ""}, {`.+@acme\.com|system:.+|.+\.gserviceaccount\.com`, `ci-.*|robot`}} {
+	for _, flags := range [][2]string{{identity.DefaultPeople, ""}, {identitytest.PlatformPeople("eks"), ""}, {`.+@acme\.com|system:.+|.+\.gserviceaccount\.com`, `ci-.*|robot`}} {
 		rule, err := identity.ParseRule(flags[0], flags[1])
 		if err != nil {
 			t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/identity/identitytest"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/rest"
@@ -38,7 +39,7 @@ func TestPlatformLogins(t *testing.T) {
 		"certificates": {{"client certificate", certificate, true}, impersonated},
 	} {
 		t.Run("platform "+platform, func(t *testing.T) {
-			accepted := identity.PlatformLogins(platform).String()
+			accepted := identitytest.PlatformLogins(platform).String()
 			for _, policy := range []string{votesPolicy, requestsPolicy} {
 				s.tampered(t, "validatingadmissionpolicies", "", policy, func(o *unstructured.Unstructured) {
 					variables, _, _ := unstructured.NestedSlice(o.Object, "spec", "variables")

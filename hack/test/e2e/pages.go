@@ -20,7 +20,7 @@ import (
 	"github.com/countersign/countersign/cmd/client/pages"
 	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/command"
-	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/identity/identitytest"
 	"github.com/countersign/countersign/hack/cluster/local"
 	"github.com/countersign/countersign/hack/test/harness"
 	"github.com/spf13/cobra"
@@ -37,7 +37,7 @@ func servePages(ctx context.Context, c *local.Cluster, user string) (address str
 	if err != nil {
 		return "", err
 	}
-	listener, handler, address, err := command.ListenLocally(s, pages.Options{Cluster: c.Name(), SystemNamespace: harness.Namespace, Logins: identity.PlatformLogins("")}, 0)
+	listener, handler, address, err := command.ListenLocally(s, pages.Options{Cluster: c.Name(), SystemNamespace: harness.Namespace, Logins: identitytest.PlatformLogins("")}, 0)
 	if err == nil {
 		go func() { _ = command.Serve(ctx, listener, handler) }()
 	}
