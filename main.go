@@ -448,9 +448,9 @@ func (p *process) watchConfiguration(ctx context.Context, t *selftest.Tester) er
 func (p *process) certificates(ctx context.Context) (*certs.Certificates, error) {
 	o := certs.Options{
 		Namespace: p.options.namespace, SecretName: certificateSecret,
-		DNSNames:              []string{webhookService + "." + p.options.namespace + ".svc"},
-		WebhookConfigurations: []string{webhookConfiguration},
-		ReadOnly:              !p.options.controller,
+		DNSNames:             []string{webhookService + "." + p.options.namespace + ".svc"},
+		WebhookConfiguration: webhookConfiguration,
+		ReadOnly:             !p.options.controller,
 	}
 	if p.options.webhookURL != "" {
 		o.DNSNames = append(o.DNSNames, "localhost")

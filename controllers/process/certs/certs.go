@@ -14,17 +14,16 @@
 package certs
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
 	"net/http"
-	"strings"
 	"sync"
 	"time"
 
-	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -32,7 +31,7 @@ import (
 )
 
 const (
-	// checkPeriod is how often the webhook checks the Secret and the webhook configurations. Then it
+	// checkPeriod is how often the webhook checks the Secret and the webhook configuration. Then it
 	// notices a renewed certificate, or a caBundle that somebody changed.
 	checkPeriod = 10 * time.Second
 	// retryDelay is how often it checks them after a failure. The replica is not ready during this time.
@@ -51,11 +50,10 @@ type Options struct {
 	// DNSNames and IPs are the addresses at which the API server calls the webhook.
 	DNSNames []string
 	IPs      []net.IP
-	// WebhookConfigurations are the names of the MutatingWebhookConfigurations that call the
-	// webhook.
-	WebhookConfigurations []string
+	// WebhookConfiguration is the name of the MutatingWebhookConfiguration that calls the webhook.
+	WebhookConfiguration string
 	// ReadOnly is true in the webhook's own process, which has no permission to write. The operator
-	// keeps the Secret and the configurations up to date.
+	// keeps the Secret and the configuration up to date.
 	ReadOnly bool
 	// Now returns the time. Defaults to time.Now.
 	Now func() time.Time
@@ -74,7 +72,7 @@ type Certificates struct {
 }
 
 // Ensure creates or renews the certificate, and writes its CA to the webhook
-// configurations. With ReadOnly, it waits for the operator to do so.
+// configuration. With ReadOnly, it waits for the operator to do so.
 //
 // The client must not read Secrets from a cache, because the operator has no permission to list
 // them.
@@ -124,12 +122,10 @@ func (c *Certificates) NeedLeaderElection() bool { return false }
 // error.
 func (c *Certificates) Start(ctx context.Context) error {
 	for {
-		timer := time.NewTimer(c.pause())
 		select {
 		case <-ctx.Done():
-			timer.Stop()
 			return nil
-		case <-timer.C:
+		case <-time.After(c.pause()):
 		}
 		if err := c.refresh(ctx); err != nil && ctx.Err() == nil {
 			log.FromContext(ctx).Error(err, "Could not refresh the webhook's certificate")
@@ -148,7 +144,7 @@ func (c *Certificates) pause() time.Duration {
 	return checkPeriod
 }
 
-// refresh loads the certificate. It uses a new one only after the webhook configurations trust its
+// refresh loads the certificate. It uses a new one only after the webhook configuration trusts its
 // CA, so that no call fails.
 func (c *Certificates) refresh(ctx context.Context) error {
 	data, err := c.secret(ctx)
@@ -159,42 +155,18 @@ func (c *Certificates) refresh(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("read serving certificate: %w", err)
 	}
-	var missing error
-	for _, name := range c.options.WebhookConfigurations {
-		err := c.trust(ctx, name, data[authorityCert])
-		if apierrors.IsNotFound(err) || errors.Is(err, errNoWebhooks) {
-			missing = fmt.Errorf("the MutatingWebhookConfiguration %s is missing or has no webhooks; apply config/webhook", name)
-			continue
-		}
-		if err != nil {
-			return fmt.Errorf("trust the certificate in MutatingWebhookConfiguration %s: %w", name, err)
-		}
+	name := c.options.WebhookConfiguration
+	if err = c.trust(ctx, name, data[authorityCert]); apierrors.IsNotFound(err) || errors.Is(err, errNoWebhooks) {
+		err = fmt.Errorf("the MutatingWebhookConfiguration %s is missing or has no webhooks; apply config/webhook", name)
+	} else if err != nil {
+		return fmt.Errorf("trust the certificate in MutatingWebhookConfiguration %s: %w", name, err)
 	}
-	c.record(&leaf, missing)
+	c.record(&leaf, err)
 	return nil
 }
 
 func (c *Certificates) record(leaf *tls.Certificate, fault error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if leaf != nil {
-		c.leaf = leaf
-	}
-	c.fault = fault
-}
-
-// UseURL changes a configuration so that the API server calls the webhook at a URL, such as
-// https://127.0.0.1:9443, instead of a Service.
-func UseURL(configuration *admissionregistrationv1.MutatingWebhookConfiguration, base string) {
-	for i := range configuration.Webhooks {
-		clientConfig := &configuration.Webhooks[i].ClientConfig
-		if service := clientConfig.Service; service != nil {
-			path := ""
-			if service.Path != nil {
-				path = *service.Path
-			}
-			url := strings.TrimSuffix(base, "/") + path
-			clientConfig.URL, clientConfig.Service = &url, nil
-		}
-	}
+	c.leaf, c.fault = cmp.Or(leaf, c.leaf), fault
 }

@@ -40,7 +40,7 @@ func configuration(webhooks ...string) *admissionregistrationv1.MutatingWebhookC
 func options(now *time.Time) Options {
 	return Options{
 		Namespace: secretKey.Namespace, SecretName: secretKey.Name, DNSNames: []string{"webhook.svc"},
-		WebhookConfigurations: []string{"countersign"}, Now: func() time.Time { return *now },
+		WebhookConfiguration: "countersign", Now: func() time.Time { return *now },
 	}
 }
 
@@ -277,18 +277,6 @@ func TestCertificateWrites(t *testing.T) {
 				t.Errorf("got %v, want %q", err, tc.want)
 			}
 		})
-	}
-}
-
-func TestUseURL(t *testing.T) {
-	c := configuration("a", "b")
-	c.Webhooks[1].ClientConfig.Service.Path = nil
-	UseURL(c, "https://127.0.0.1:9443/")
-	if got := c.Webhooks[0].ClientConfig; got.Service != nil || *got.URL != "https://127.0.0.1:9443/mutate" {
-		t.Errorf("got %+v", got)
-	}
-	if got := c.Webhooks[1].ClientConfig; *got.URL != "https://127.0.0.1:9443" {
-		t.Errorf("got %s", *got.URL)
 	}
 }
 

@@ -14,7 +14,6 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"math/big"
 	"net"
 	"slices"
 	"time"
@@ -151,13 +150,8 @@ func newLeaf(ca *x509.Certificate, caKey *ecdsa.PrivateKey, h hosts, now time.Ti
 	return encodeCerts([]*x509.Certificate{leaf}), key, err
 }
 
-// issue creates a certificate for key, signed with the parent's key.
+// issue creates a certificate for key, signed with the parent's key. Package x509 gives it a random serial number.
 func issue(template, parent *x509.Certificate, key, parentKey *ecdsa.PrivateKey) (*x509.Certificate, error) {
-	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 120))
-	if err != nil {
-		return nil, fmt.Errorf("generate serial number: %w", err)
-	}
-	template.SerialNumber = serial
 	der, err := x509.CreateCertificate(rand.Reader, template, parent, key.Public(), parentKey)
 	if err != nil {
 		return nil, fmt.Errorf("issue certificate: %w", err)

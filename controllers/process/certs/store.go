@@ -31,25 +31,6 @@ func (c *Certificates) secret(ctx context.Context) (map[string][]byte, error) {
 	return secret.Data, nil
 }
 
-func (c *Certificates) trust(ctx context.Context, name string, bundle []byte) error {
-	if !c.options.ReadOnly {
-		return c.ensureTrust(ctx, name, bundle)
-	}
-	var configuration admissionregistrationv1.MutatingWebhookConfiguration
-	if err := c.client.Get(ctx, client.ObjectKey{Name: name}, &configuration); err != nil {
-		return err
-	}
-	if len(configuration.Webhooks) == 0 {
-		return errNoWebhooks
-	}
-	for i := range configuration.Webhooks {
-		if !bytes.Equal(configuration.Webhooks[i].ClientConfig.CABundle, bundle) {
-			return errUntrusted
-		}
-	}
-	return nil
-}
-
 // ensureSecret creates or updates the Secret and returns its data. If replicas write at the same
 // time, all use the data of the first one.
 func (c *Certificates) ensureSecret(ctx context.Context) (map[string][]byte, error) {
@@ -84,8 +65,8 @@ func (c *Certificates) ensureSecret(ctx context.Context) (map[string][]byte, err
 	return nil, fmt.Errorf("write Secret %s: other clients changed it %d times", key, attempts)
 }
 
-// ensureTrust writes the CA bundle to all webhooks of a configuration.
-func (c *Certificates) ensureTrust(ctx context.Context, name string, bundle []byte) error {
+// trust writes the CA bundle to all webhooks of a configuration. With ReadOnly, it fails if one has another bundle.
+func (c *Certificates) trust(ctx context.Context, name string, bundle []byte) error {
 	for range attempts {
 		var configuration admissionregistrationv1.MutatingWebhookConfiguration
 		if err := c.client.Get(ctx, client.ObjectKey{Name: name}, &configuration); err != nil {
@@ -102,6 +83,9 @@ func (c *Certificates) ensureTrust(ctx context.Context, name string, bundle []by
 		}
 		if !changed {
 			return nil
+		}
+		if c.options.ReadOnly {
+			return errUntrusted
 		}
 		patch := client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})
 		if err := c.client.Patch(ctx, &configuration, patch); !apierrors.IsConflict(err) {

@@ -12,10 +12,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	webhookmanifest "github.com/countersign/countersign/config/webhook"
-	"github.com/countersign/countersign/controllers/process/certs"
 	"github.com/countersign/countersign/hack/cluster/build"
 	"github.com/countersign/countersign/hack/cluster/identity"
 	"github.com/countersign/countersign/hack/cluster/local"
@@ -130,7 +130,7 @@ func applyWebhook(ctx context.Context, c Cluster, url, fieldManager string) erro
 	if err := yaml.UnmarshalStrict(webhookmanifest.Configuration, &configuration); err != nil {
 		return fmt.Errorf("read config/webhook: %w", err)
 	}
-	certs.UseURL(&configuration, url)
+	useURL(&configuration, url)
 	manifest, err := yaml.Marshal(&configuration)
 	if err != nil {
 		return err
@@ -208,4 +208,14 @@ func (p *Process) LogTail() string {
 		return err.Error()
 	}
 	return fmt.Sprintf("the end of the %s's log:\n%s", p.Name, raw[max(0, len(raw)-6000):])
+}
+
+// useURL changes a configuration so that the API server calls the webhook at a URL, such as
+// https://127.0.0.1:9443, instead of a Service.
+func useURL(configuration *admissionregistrationv1.MutatingWebhookConfiguration, base string) {
+	for i := range configuration.Webhooks {
+		if c := &configuration.Webhooks[i].ClientConfig; c.Service != nil {
+			c.URL, c.Service = new(strings.TrimSuffix(base, "/")+*cmp.Or(c.Service.Path, new(""))), nil
+		}
+	}
 }
