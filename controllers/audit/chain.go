@@ -216,6 +216,11 @@ func (c *Chain) announce(ctx context.Context, used []receipt.Key) error {
 	return c.write(ctx, control(record.Control{Kind: record.ControlKeys, Keys: all}))
 }
 
+// announceCurrent records the current keys if one of them is new.
+func (c *Chain) announceCurrent(ctx context.Context) error {
+	return c.inTurn(ctx, func() error { return c.announce(ctx, c.keys()) })
+}
+
 func (c *Chain) keys() []receipt.Key {
 	if c.Keys == nil {
 		return nil

@@ -17,6 +17,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/rules/record"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	toolscache "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -140,7 +141,7 @@ func (k *Keeper) watchPolicies(ctx context.Context) error {
 
 // findDeleted records the policies that were deleted while no operator ran.
 func (k *Keeper) findDeleted(ctx context.Context) error {
-	if err := k.Chain.inTurn(ctx, func() error { return k.Chain.announce(ctx, k.Chain.keys()) }); err != nil {
+	if err := k.Chain.announceCurrent(ctx); err != nil {
 		return err
 	}
 	for subject := range k.Chain.snapshot().latest {
@@ -149,7 +150,7 @@ func (k *Keeper) findDeleted(ctx context.Context) error {
 			continue
 		}
 		err := k.Cache.Get(ctx, client.ObjectKey{Name: name}, &v1alpha1.ApprovalPolicy{})
-		if err != nil && client.IgnoreNotFound(err) == nil {
+		if apierrors.IsNotFound(err) {
 			err = k.notePolicy(ctx, policyChange{name: name})
 		}
 		if err != nil {
@@ -216,7 +217,7 @@ func (k *Keeper) recordControl(ctx context.Context) error {
 			return err
 		}
 	}
-	return k.Chain.inTurn(ctx, func() error { return k.Chain.announce(ctx, k.Chain.keys()) })
+	return k.Chain.announceCurrent(ctx)
 }
 
 // gateHistory says since when the gate has its state, and since when the process observes it.

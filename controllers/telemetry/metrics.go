@@ -5,6 +5,7 @@ package telemetry
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/prometheus/client_golang/prometheus"
@@ -122,9 +123,10 @@ func measureSwitch(had, sw *v1alpha1.SwitchStatus) {
 	if sw == nil {
 		return
 	}
-	patched := had != nil && had.Epoch == sw.Epoch && had.PatchTime != nil
-	settled := had != nil && had.Epoch == sw.Epoch && had.SettleTime != nil
-	if sw.PatchTime != nil && !patched {
+	if had == nil || had.Epoch != sw.Epoch {
+		had = &v1alpha1.SwitchStatus{}
+	}
+	if sw.PatchTime != nil && had.PatchTime == nil {
 		switches.WithLabelValues(string(sw.Reason), "patch").Observe(sw.PatchTime.Sub(sw.StartTime.Time).Seconds())
 		switch {
 		case sw.Reason == v1alpha1.SwitchRollback && sw.AskedBy != "":
@@ -135,7 +137,7 @@ func measureSwitch(had, sw *v1alpha1.SwitchStatus) {
 			breakGlass.Inc()
 		}
 	}
-	if sw.SettleTime != nil && !settled {
+	if sw.SettleTime != nil && had.SettleTime == nil {
 		switches.WithLabelValues(string(sw.Reason), "settle").Observe(sw.SettleTime.Sub(sw.StartTime.Time).Seconds())
 	}
 }
@@ -197,24 +199,17 @@ func (r *Reporter) forget(name types.NamespacedName) {
 	showIf(outdated, name, 0)
 }
 
-func overdueReviews(rel *v1alpha1.Release) float64 {
-	n := 0
+func overdueReviews(rel *v1alpha1.Release) (n float64) {
 	for i := range rel.Status.Reviews {
-		if rel.Status.Reviews[i].Overdue {
+		if rel.Status.Reviews[i].Overdue && rel.DeletionTimestamp == nil {
 			n++
 		}
 	}
-	if rel.DeletionTimestamp != nil {
-		return 0
-	}
-	return float64(n)
+	return n
 }
 
 func hadVote(votes []v1alpha1.VoteStatus, v v1alpha1.VoteStatus) bool {
-	for _, h := range votes {
-		if h.Slot == v.Slot && h.User == v.User && h.Decision == v.Decision && h.Counted == v.Counted {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(votes, func(h v1alpha1.VoteStatus) bool {
+		return h.Slot == v.Slot && h.User == v.User && h.Decision == v.Decision && h.Counted == v.Counted
+	})
 }

@@ -122,7 +122,7 @@ func switchStages(before, now *v1alpha1.ReleaseStatus) []stage {
 	case sw == nil:
 		return nil
 	case begun(before, now):
-		if had != nil && sw.Reason == v1alpha1.SwitchRollback && going(had, had.To.RevisionNumber) {
+		if sw.Reason == v1alpha1.SwitchRollback && had.InFlight() {
 			return []stage{{v1alpha1.PhaseSwitching, had.To.RevisionNumber, had.StartTime.Time, sw.StartTime.Time, failed, false}}
 		}
 		return nil

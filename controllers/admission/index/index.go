@@ -77,9 +77,6 @@ func Setup(mgr ctrl.Manager, c client.Client, live client.Reader) error {
 		UpdateFunc: func(_ context.Context, e event.UpdateEvent, q queue) { later(e.ObjectNew, q) },
 		DeleteFunc: func(_ context.Context, e event.DeleteEvent, q queue) { later(e.Object, q) },
 	}
-	itself := func(_ context.Context, namespace client.Object) []reconcile.Request {
-		return []reconcile.Request{request(namespace.GetName())}
-	}
 	r := &Reconciler{Client: c, Live: live, Now: time.Now}
 	if err := r.setUpCount(mgr); err != nil {
 		return err
@@ -103,6 +100,11 @@ func Setup(mgr ctrl.Manager, c client.Client, live client.Reader) error {
 			RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](5*time.Millisecond, time.Minute),
 		}).
 		Complete(r)
+}
+
+// itself finds the request for a namespace.
+func itself(_ context.Context, namespace client.Object) []reconcile.Request {
+	return []reconcile.Request{request(namespace.GetName())}
 }
 
 func request(namespace string) reconcile.Request {

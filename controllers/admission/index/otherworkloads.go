@@ -39,9 +39,7 @@ func Collectors() []prometheus.Collector { return []prometheus.Collector{others}
 func (r *Reconciler) setUpCount(mgr ctrl.Manager) error {
 	return ctrl.NewControllerManagedBy(mgr).
 		Named("otherworkloads").
-		Watches(&corev1.Namespace{}, handler.EnqueueRequestsFromMapFunc(func(_ context.Context, namespace client.Object) []reconcile.Request {
-			return []reconcile.Request{request(namespace.GetName())}
-		})).
+		Watches(&corev1.Namespace{}, handler.EnqueueRequestsFromMapFunc(itself)).
 		Watches(&v1alpha1.ApprovalPolicy{}, handler.EnqueueRequestsFromMapFunc(r.byPolicy)).
 		Complete(reconcile.Func(r.count))
 }

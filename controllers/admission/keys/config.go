@@ -29,7 +29,11 @@ func ConfigKey(ctx context.Context, c client.Reader, namespace string) ([]byte, 
 	if err := c.Get(ctx, name, &secret); err != nil {
 		return nil, fmt.Errorf("get Secret %s: %w", name, err)
 	}
-	return configKeyOf(&secret)
+	if key := secret.Data[configEntry]; len(key) >= configcopy.KeySize {
+		return key, nil
+	}
+	return nil, fmt.Errorf("Secret %s has no key of %d bytes in %s; restore it from your backup, or delete it, "+
+		"after which every Release that uses Secrets needs new approvals", name, configcopy.KeySize, configEntry)
 }
 
 // EnsureConfigKey returns the key. The first call creates it in an immutable Secret. EnsureConfigKey never replaces a
@@ -42,32 +46,12 @@ func EnsureConfigKey(ctx context.Context, c client.Client, namespace string) ([]
 		if !apierrors.IsNotFound(err) {
 			return key, err
 		}
-		if err := createConfigKey(ctx, c, name); err != nil && !apierrors.IsAlreadyExists(err) {
+		key = make([]byte, configcopy.KeySize)
+		_, _ = rand.Read(key) // it never returns an error
+		secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: ConfigKeyName}, Immutable: new(true), Data: map[string][]byte{configEntry: key}}
+		if err := c.Create(ctx, secret); client.IgnoreAlreadyExists(err) != nil {
 			return nil, fmt.Errorf("create Secret %s: %w", name, err)
 		}
 	}
 	return nil, fmt.Errorf("Secret %s keeps disappearing", name)
-}
-
-func configKeyOf(secret *corev1.Secret) ([]byte, error) {
-	if key := secret.Data[configEntry]; len(key) >= configcopy.KeySize {
-		return key, nil
-	}
-	return nil, fmt.Errorf(
-		"Secret %s/%s has no key of %d bytes in %s; restore it from your backup, or delete it, "+
-			"after which every Release that uses Secrets needs new approvals",
-		secret.Namespace, secret.Name, configcopy.KeySize, configEntry)
-}
-
-func createConfigKey(ctx context.Context, c client.Client, name client.ObjectKey) error {
-	key := make([]byte, configcopy.KeySize)
-	if _, err := rand.Read(key); err != nil {
-		return fmt.Errorf("generate a key: %w", err)
-	}
-	immutable := true
-	return c.Create(ctx, &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: name.Namespace, Name: name.Name},
-		Immutable:  &immutable,
-		Data:       map[string][]byte{configEntry: key},
-	})
 }

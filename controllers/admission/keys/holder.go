@@ -93,11 +93,8 @@ func (h *Holder) refresh(ctx context.Context) error {
 func (h *Holder) Check(*http.Request) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	switch {
-	case h.fault != nil:
-		return h.fault
-	case !h.loaded:
+	if h.fault == nil && !h.loaded {
 		return errors.New("the keys for receipts are not loaded yet")
 	}
-	return nil
+	return h.fault
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 )
 
@@ -23,13 +24,12 @@ var ErrForeign = errors.New("another user changed it")
 //
 //guard:i6
 func (r *Ring) maintain(ctx context.Context) error {
-	r.mu.Lock()
-	set := r.set
-	r.mu.Unlock()
+	set := receipt.KeySet{Keys: r.Keys()}
 	configMap, err := r.compare(ctx, set)
 	switch {
 	case apierrors.IsNotFound(err):
-		r.report(nil, eventRestored, "Somebody deleted ConfigMap %s. The operator restored it", receipt.KeysConfigMap)
+		r.report(&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: r.Namespace, Name: receipt.KeysConfigMap}},
+			eventRestored, "Somebody deleted ConfigMap %s. The operator restored it", receipt.KeysConfigMap)
 		return r.create(ctx, set)
 	case err != nil && !errors.Is(err, ErrForeign):
 		return err
@@ -74,12 +74,7 @@ func (r *Ring) compare(ctx context.Context, set receipt.KeySet) (*corev1.ConfigM
 func (r *Ring) cleanUp(ctx context.Context, set receipt.KeySet, configMap *corev1.ConfigMap) error {
 	current := set.Current()
 	private, err := readPrivate(ctx, r.Client, r.Namespace, current.Slot)
-	if err == nil {
-		if receipt.NewKey(publicOf(private), current.Slot, r.Now()).ID != current.ID {
-			err = errNoKey
-		}
-	}
-	if errors.Is(err, errNoKey) {
+	if errors.Is(err, errNoKey) || err == nil && receipt.KeyID(publicOf(private)) != current.ID {
 		return r.rotate(ctx, set, configMap, r.Now().Add(r.Overlap), "the Secret of the previous key was missing")
 	}
 	if err != nil {
@@ -124,12 +119,7 @@ func (r *Ring) rotate(ctx context.Context, set receipt.KeySet, configMap *corev1
 }
 
 func (r *Ring) report(about *corev1.ConfigMap, reason, format string, args ...any) {
-	if r.Recorder == nil {
-		return
+	if r.Recorder != nil {
+		r.Recorder.Eventf(about, nil, corev1.EventTypeNormal, reason, "Rotate", format, args...)
 	}
-	if about == nil {
-		about = &corev1.ConfigMap{}
-		about.Namespace, about.Name = r.Namespace, receipt.KeysConfigMap
-	}
-	r.Recorder.Eventf(about, nil, corev1.EventTypeNormal, reason, "Rotate", format, args...)
 }

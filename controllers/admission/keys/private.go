@@ -4,6 +4,7 @@
 package keys
 
 import (
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"crypto/rand"
@@ -14,7 +15,6 @@ import (
 
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -37,16 +37,12 @@ func readPrivate(ctx context.Context, c client.Reader, namespace, slot string) (
 	key := secretKey(namespace, slot)
 	var secret corev1.Secret
 	if err := c.Get(ctx, key, &secret); err != nil {
-		if apierrors.IsNotFound(err) {
-			return nil, fmt.Errorf("get Secret %s: %w", key, errNoKey)
-		}
-		return nil, fmt.Errorf("get Secret %s: %w", key, err)
+		return nil, fmt.Errorf("get Secret %s: %w", key, cmp.Or(client.IgnoreNotFound(err), errNoKey))
 	}
 	if block, _ := pem.Decode(secret.Data[privateEntry]); block != nil {
-		if parsed, err := x509.ParsePKCS8PrivateKey(block.Bytes); err == nil {
-			if private, ok := parsed.(ed25519.PrivateKey); ok {
-				return private, nil
-			}
+		parsed, _ := x509.ParsePKCS8PrivateKey(block.Bytes) // after an error, it is no Ed25519 key
+		if private, ok := parsed.(ed25519.PrivateKey); ok {
+			return private, nil
 		}
 	}
 	return nil, fmt.Errorf("read Secret %s: %w", key, errNoKey)

@@ -77,7 +77,7 @@ func (r *Ring) Load(ctx context.Context) error {
 		case !apierrors.IsNotFound(err):
 			return err
 		}
-		if err := r.createFirst(ctx); err != nil && !apierrors.IsAlreadyExists(err) {
+		if err := r.createFirst(ctx); client.IgnoreAlreadyExists(err) != nil {
 			return err
 		}
 	}
@@ -173,9 +173,7 @@ func (r *Ring) Check(*http.Request) error {
 
 // Verify checks whether another user changed the ConfigMap.
 func (r *Ring) Verify(ctx context.Context) error {
-	r.mu.Lock()
-	set := r.set
-	r.mu.Unlock()
+	set := receipt.KeySet{Keys: r.Keys()}
 	if len(set.Keys) == 0 {
 		return errors.New("the keys for receipts are not loaded yet")
 	}

@@ -44,12 +44,10 @@ func checkPair(ctx context.Context, private ed25519.PrivateKey, public ...ed2551
 // every calls f until ctx ends. The result of f is the time until the next call.
 func every(ctx context.Context, f func() (pause time.Duration)) {
 	for {
-		timer := time.NewTimer(f())
 		select {
 		case <-ctx.Done():
-			timer.Stop()
 			return
-		case <-timer.C:
+		case <-time.After(f()):
 		}
 	}
 }

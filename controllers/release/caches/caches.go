@@ -28,7 +28,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/selection"
 	"k8s.io/apimachinery/pkg/types"
 	toolscache "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
@@ -52,11 +51,10 @@ const outlined = "only an outline"
 // the label of a Release. A Release can wait for any Service, ConfigMap or Secret, so the cache
 // contains all of these, but only few of their fields.
 func Options() (cache.Options, error) {
-	ours, err := labels.NewRequirement(v1alpha1.ReleaseLabel, selection.Exists, nil)
+	selector, err := labels.Parse(v1alpha1.ReleaseLabel)
 	if err != nil {
 		return cache.Options{}, fmt.Errorf("selector of %s: %w", v1alpha1.ReleaseLabel, err)
 	}
-	selector := labels.NewSelector().Add(*ours)
 	return cache.Options{
 		DefaultTransform: transform(func(client.Object) {}),
 		ByObject: map[client.Object]cache.ByObject{

@@ -163,10 +163,7 @@ func Trouble(p *corev1.Pod) string {
 		}
 	}
 	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
-		ended := s.State.Terminated
-		if ended == nil {
-			ended = s.LastTerminationState.Terminated
-		}
+		ended := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated)
 		switch waits := s.State.Waiting; {
 		case ended != nil && ended.ExitCode != 0 && ended.Message != "" && !isStep(p): // that of a step has its logs
 			return fmt.Sprintf("its container %s ended with exit code %d and the message %q", s.Name, ended.ExitCode, plain(ended.Message, 160))

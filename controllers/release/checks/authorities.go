@@ -8,7 +8,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
-	"maps"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
@@ -75,7 +74,7 @@ func (a *authorities) read(ctx context.Context, of authority) ([]byte, error) {
 	case v1alpha1.ConfigMap:
 		var m corev1.ConfigMap
 		err = a.reader.Get(ctx, key, &m)
-		data = maps.Clone(m.BinaryData)
+		data = m.BinaryData
 		if text, is := m.Data[of.ca.KeyName()]; is {
 			data = map[string][]byte{of.ca.KeyName(): []byte(text)}
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"k8s.io/apimachinery/pkg/util/sets"
 )
 
 // errNotReady is neither a success nor a failure. The operator watches the readiness of Pods
@@ -62,13 +63,10 @@ func outcome(run Run, errs []error, now []Target) error {
 	}
 	var failed []ofPod
 	var other error
-	still := make(map[Target]bool, len(now))
-	for _, target := range now {
-		still[target] = true
-	}
+	still := sets.New(now...)
 	for i, target := range asked(run) {
 		switch {
-		case !still[target]:
+		case !still.Has(target):
 			other = errPodsChanged
 		case isFailure(errs[i]) && run.Check.Prometheus != nil:
 			return errs[i] // it is about all Pods

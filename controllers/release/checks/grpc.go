@@ -4,6 +4,7 @@
 package checks
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -105,8 +106,5 @@ func (h health) refusal(t Target, code codes.Code) error {
 // statusName returns the name of a known status. It does not repeat other numbers from the
 // server.
 func statusName(s grpc_health_v1.HealthCheckResponse_ServingStatus) string {
-	if name, is := grpc_health_v1.HealthCheckResponse_ServingStatus_name[int32(s)]; is {
-		return name
-	}
-	return "in an unknown state"
+	return cmp.Or(grpc_health_v1.HealthCheckResponse_ServingStatus_name[int32(s)], "in an unknown state")
 }

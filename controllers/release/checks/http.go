@@ -4,10 +4,12 @@
 package checks
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"strconv"
@@ -73,10 +75,11 @@ func httpQuestion(c v1alpha1.HTTPCheck, config *tls.Config) question {
 
 //guard:i8
 func (x exchange) ask(ctx context.Context, t Target) error {
-	req, err := x.request(ctx, t)
+	req, err := http.NewRequestWithContext(ctx, cmp.Or(x.Method, http.MethodGet), x.scheme+"://"+address(t)+x.Path, strings.NewReader(x.Body))
 	if err != nil {
 		return unclearf("the HTTP request is invalid; check method, path and httpHeaders")
 	}
+	setHeaders(req, x.HTTPHeaders)
 	resp, err := send(x.client, req)
 	if err != nil {
 		return podError(t, err)
@@ -89,23 +92,6 @@ func (x exchange) ask(ctx context.Context, t Target) error {
 	return x.judge(t, resp.StatusCode, body)
 }
 
-func (x exchange) request(ctx context.Context, t Target) (*http.Request, error) {
-	method := x.Method
-	if method == "" {
-		method = http.MethodGet
-	}
-	var body io.Reader
-	if x.Body != "" {
-		body = strings.NewReader(x.Body)
-	}
-	req, err := http.NewRequestWithContext(ctx, method, x.scheme+"://"+address(t)+x.Path, body)
-	if err != nil {
-		return nil, err
-	}
-	setHeaders(req, x.HTTPHeaders)
-	return req, nil
-}
-
 func setHeaders(req *http.Request, headers []v1alpha1.HTTPHeader) {
 	req.Header.Set("User-Agent", userAgent)
 	given := http.Header{}
@@ -116,9 +102,7 @@ func setHeaders(req *http.Request, headers []v1alpha1.HTTPHeader) {
 		}
 		given.Add(h.Name, h.Value)
 	}
-	for name, values := range given {
-		req.Header[name] = values
-	}
+	maps.Copy(req.Header, given)
 }
 
 // judge compares an answer with the check. Its error does not repeat the body.

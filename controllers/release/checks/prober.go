@@ -13,6 +13,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -205,17 +206,11 @@ func seconds(n int32) time.Duration { return time.Duration(n) * time.Second }
 
 // pause waits, and reports whether ctx is still active.
 func pause(ctx context.Context, d time.Duration) bool {
-	if d <= 0 {
-		return ctx.Err() == nil
-	}
-	timer := time.NewTimer(d)
-	defer timer.Stop()
 	select {
 	case <-ctx.Done():
-		return false
-	case <-timer.C:
-		return true
+	case <-time.After(d):
 	}
+	return ctx.Err() == nil
 }
 
 // round sends a request to each target, and counts the result. If compare is true and the result allows a rollback,
@@ -253,31 +248,16 @@ func (p *Prober) round(ctx context.Context, release types.NamespacedName, st *ru
 // askAll returns the result of each Pod that a run sends requests to.
 func (p *Prober) askAll(ctx context.Context, release types.NamespacedName, run Run) []error {
 	targets := asked(run)
-	errs := make([]error, len(targets))
-	if len(errs) == 0 {
+	if len(targets) == 0 {
 		return nil
 	}
 	ask, err := p.question(ctx, release, run)
 	if err != nil {
-		for i := range errs {
-			errs[i] = err
-		}
-		return errs
+		return slices.Repeat([]error{err}, len(targets))
 	}
 	ask = p.limiter.limit(withTimeout(ask, run), release, run)
-	next := make(chan int)
-	var wg sync.WaitGroup
-	for range min(maxRequests, len(errs)) {
-		wg.Go(func() {
-			for i := range next {
-				errs[i] = ask(ctx, targets[i])
-			}
-		})
-	}
-	for i := range errs {
-		next <- i
-	}
-	close(next)
-	wg.Wait()
+	errs := make([]error, len(targets))
+	// Each Pod needs a result even after ctx has ended, because a missing error would count as a success.
+	workqueue.ParallelizeUntil(context.WithoutCancel(ctx), maxRequests, len(targets), func(i int) { errs[i] = ask(ctx, targets[i]) })
 	return errs
 }

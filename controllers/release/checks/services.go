@@ -4,6 +4,7 @@
 package checks
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"net/netip"
@@ -42,10 +43,7 @@ func (s *services) dialer(ctx context.Context, at *url.URL) (dialer, error) {
 	if err != nil {
 		return nil, err
 	}
-	port := at.Port()
-	if port == "" {
-		port = map[string]string{"http": "80", "https": "443"}[at.Scheme]
-	}
+	port := cmp.Or(at.Port(), map[string]string{"http": "80", "https": "443"}[at.Scheme])
 	to := net.JoinHostPort(ip.String(), port)
 	return func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return connect(ctx, network, to)

@@ -244,13 +244,8 @@ func MayReview(policies []Policy, subject Subject, by, user string, groups []str
 	if account, is := e.author(user); is {
 		return false, Explanation{Reason: fmt.Sprintf("%s changed this release%s", user, alias(user, account)), Advice: "ask another person to review it"}
 	}
-	for _, where := range e.places {
-		if where.broken == "" && where.admits(user, groups, permitted) {
-			return true, Explanation{}
-		}
+	if len(e.places) > 0 && !slices.Contains(e.admission(user, groups, permitted), true) {
+		return false, e.unnamed(user)
 	}
-	if len(e.places) == 0 {
-		return true, Explanation{}
-	}
-	return false, e.unnamed(user)
+	return true, Explanation{}
 }

@@ -84,7 +84,5 @@ func Opening(policies []Policy, at time.Time) string {
 }
 
 func byName(policies []Policy) []Policy {
-	sorted := slices.Clone(policies)
-	slices.SortStableFunc(sorted, func(a, b Policy) int { return cmp.Compare(a.Name, b.Name) })
-	return sorted
+	return slices.SortedStableFunc(slices.Values(policies), func(a, b Policy) int { return cmp.Compare(a.Name, b.Name) })
 }

@@ -3,7 +3,11 @@
 
 package approval
 
-import "github.com/countersign/countersign/controllers/rules/identity"
+import (
+	"slices"
+
+	"github.com/countersign/countersign/controllers/rules/identity"
+)
 
 // Eligibility reports whether a user could fill a seat for the subject, regardless of other votes.
 // permitted are the IDs of the rules that RBAC allows the user to approve under.
@@ -29,12 +33,10 @@ func Eligibility(policies []Policy, subject Subject, user string, groups []strin
 	if why := e.excluded(user); why.Reason != "" {
 		return false, why
 	}
-	for _, where := range e.places {
-		if where.broken == "" && where.admits(user, groups, permitted) {
-			return true, Explanation{}
-		}
+	if !slices.Contains(e.admission(user, groups, permitted), true) {
+		return false, e.unnamed(user)
 	}
-	return false, e.unnamed(user)
+	return true, Explanation{}
 }
 
 // LacksRole reports whether the user could fill a seat if RBAC allowed them to approve.

@@ -165,7 +165,7 @@ func (b *ballot) classify() {
 	b.admitted = make([][]bool, len(b.votes))
 	for _, i := range proven {
 		if v := &b.votes[i]; v.Decision == Approve {
-			b.admitted[i] = b.admission(v.Vote)
+			b.admitted[i] = b.admission(v.User, v.Groups, v.Permitted)
 			if v.Why = b.whyIneligible(i); v.Why == "" {
 				b.approvals = append(b.approvals, i)
 			}
@@ -177,10 +177,10 @@ func (b *ballot) classify() {
 // admission returns whether the voter matches the rule, by place.
 //
 //guard:i6
-func (b *ballot) admission(v Vote) []bool {
-	admitted := make([]bool, len(b.places))
-	for at, where := range b.places {
-		admitted[at] = where.broken == "" && where.admits(v.User, v.Groups, v.Permitted)
+func (e *electorate) admission(user string, groups, permitted []string) []bool {
+	admitted := make([]bool, len(e.places))
+	for at, where := range e.places {
+		admitted[at] = where.broken == "" && where.admits(user, groups, permitted)
 	}
 	return admitted
 }

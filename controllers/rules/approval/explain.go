@@ -5,6 +5,7 @@ package approval
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -82,10 +83,8 @@ func (b *ballot) whyIneligible(i int) string {
 	if why := b.excluded(v.User); why.Reason != "" {
 		return why.String()
 	}
-	for at := range b.places {
-		if b.admitted[i][at] {
-			return ""
-		}
+	if slices.Contains(b.admitted[i], true) {
+		return ""
 	}
 	return b.unnamed(v.User).String() + "; if a policy has added this voter since the vote, withdraw it and cast it again"
 }

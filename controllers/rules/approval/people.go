@@ -41,9 +41,7 @@ func merge(policies []Policy) persons {
 	for i := range policies {
 		for _, person := range policies[i].Persons {
 			for _, user := range person.Users {
-				if next[user] == "" {
-					next[user] = user
-				}
+				next[user] = cmp.Or(next[user], user)
 				next[next.last(user)] = next.last(person.Users[0])
 			}
 		}
@@ -65,20 +63,10 @@ func merge(policies []Policy) persons {
 }
 
 // of returns an ID of the person, which all their accounts share.
-func (p persons) of(user string) string {
-	if key, ok := p.key[user]; ok {
-		return key
-	}
-	return user
-}
+func (p persons) of(user string) string { return cmp.Or(p.key[user], user) }
 
 // nameOf returns the person's name for messages, or the account if they have none.
-func (p persons) nameOf(user string) string {
-	if name, ok := p.name[p.of(user)]; ok {
-		return name
-	}
-	return user
-}
+func (p persons) nameOf(user string) string { return cmp.Or(p.name[p.of(user)], user) }
 
 // place is a rule with its seats. The policy ExcessName has one that nobody can fill.
 type place struct {

@@ -139,13 +139,12 @@ func FromSpec(name string, spec v1alpha1.ApprovalPolicySpec) Policy {
 
 // normal sorts all lists. The result shares no memory with the argument.
 func normal(p Policy) Policy {
-	p.Rules = slices.Clone(p.Rules)
+	p.Rules, p.Persons = slices.Concat(p.Rules), slices.Concat(p.Persons) // empty lists become nil
 	for i := range p.Rules {
 		p.Rules[i].Users = set(p.Rules[i].Users)
 		p.Rules[i].Groups = set(p.Rules[i].Groups)
 	}
 	slices.SortStableFunc(p.Rules, func(a, b Rule) int { return cmp.Compare(a.Name, b.Name) })
-	p.Persons = slices.Clone(p.Persons)
 	for i := range p.Persons {
 		p.Persons[i].Users = set(p.Persons[i].Users)
 	}
@@ -158,12 +157,6 @@ func normal(p Policy) Policy {
 	}
 	if p.BreakGlass != nil {
 		p.BreakGlass = &BreakGlass{Groups: set(p.BreakGlass.Groups), ReviewWithin: p.BreakGlass.ReviewWithin}
-	}
-	if len(p.Rules) == 0 {
-		p.Rules = nil
-	}
-	if len(p.Persons) == 0 {
-		p.Persons = nil
 	}
 	return p
 }
@@ -262,11 +255,9 @@ func matches(pattern, namespace string) bool {
 	parts := strings.Split(rest, "*")
 	last := len(parts) - 1
 	for _, part := range parts[:last] {
-		i := strings.Index(tail, part)
-		if i < 0 {
+		if _, tail, ok = strings.Cut(tail, part); !ok {
 			return false
 		}
-		tail = tail[i+len(part):]
 	}
 	return strings.HasSuffix(tail, parts[last])
 }

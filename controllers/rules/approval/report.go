@@ -83,14 +83,14 @@ func (f *filling) count() (filled, total int) {
 
 // who names the people who could still approve.
 func (m Missing) who() string {
-	groups := make([]string, 0, len(m.Groups))
+	names := slices.Clone(m.Users)
 	for _, g := range m.Groups {
-		groups = append(groups, "a member of "+g)
+		names = append(names, "a member of "+g)
 	}
 	for _, id := range m.ByRBAC {
-		groups = append(groups, "a user with the RBAC permission to approve approvalrules/"+id)
+		names = append(names, "a user with the RBAC permission to approve approvalrules/"+id)
 	}
-	if names := append(slices.Clone(m.Users), groups...); len(names) > 0 {
+	if len(names) > 0 {
 		if last := len(names) - 1; last > 0 && last < maxListed {
 			names = append(names[:last-1], names[last-1]+" or "+names[last])
 		}
@@ -169,11 +169,7 @@ func (b *ballot) rejectedMessage() string {
 	var by []string
 	for i := range b.votes {
 		if v := &b.votes[i]; v.Counted && v.Decision == Reject {
-			role := v.Rule
-			if role == "" {
-				role = "an author"
-			}
-			by = append(by, fmt.Sprintf("%s (%s)", v.User, role))
+			by = append(by, fmt.Sprintf("%s (%s)", v.User, cmp.Or(v.Rule, "an author")))
 		}
 	}
 	return fmt.Sprintf("rejected by %s; it stays blocked until they withdraw the vote or the release changes", list(set(by)))

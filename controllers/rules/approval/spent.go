@@ -4,6 +4,8 @@
 package approval
 
 import (
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -32,10 +34,7 @@ func VoteDigests(st *v1alpha1.ReleaseStatus) (digests []string) {
 	if st.Previous != nil {
 		digests = append(digests, st.Previous.Digest)
 	}
-	for digest := range st.Rejected {
-		digests = append(digests, digest)
-	}
-	return digests
+	return slices.AppendSeq(digests, maps.Keys(st.Rejected))
 }
 
 // BreakGlassDigests returns the digests that a break-glass request can be about.

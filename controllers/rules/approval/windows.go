@@ -78,21 +78,24 @@ func (w Windows) calendar() (c calendar, problem string) {
 		return c, fmt.Sprintf("windows.timeZone %q is not in the time zone database; write one such as Europe/Berlin, or leave it out for UTC", w.TimeZone)
 	}
 	c.zone = zone
-	for i, window := range w.Allow {
+	if c.allow, problem = spans("windows.allow", w.Allow); problem == "" {
+		c.exclude, problem = spans("windows.exclude", w.Exclude)
+	}
+	return c, problem
+}
+
+// spans parses the windows in a field.
+//
+//guard:i1
+func spans(field string, windows []Window) (all []span, problem string) {
+	for i, window := range windows {
 		s, problem := window.span()
 		if problem != "" {
-			return c, fmt.Sprintf("windows.allow[%d]%s", i, problem)
+			return nil, fmt.Sprintf("%s[%d]%s", field, i, problem)
 		}
-		c.allow = append(c.allow, s)
+		all = append(all, s)
 	}
-	for i, window := range w.Exclude {
-		s, problem := window.span()
-		if problem != "" {
-			return c, fmt.Sprintf("windows.exclude[%d]%s", i, problem)
-		}
-		c.exclude = append(c.exclude, s)
-	}
-	return c, ""
+	return all, ""
 }
 
 const (

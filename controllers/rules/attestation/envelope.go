@@ -18,6 +18,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"regexp"
 	"slices"
 
@@ -222,8 +223,6 @@ func Envelopes(c *corev1.ConfigMap) map[string][]byte {
 	for key, value := range c.Data {
 		values[key] = []byte(value)
 	}
-	for key, value := range c.BinaryData {
-		values[key] = value
-	}
+	maps.Copy(values, c.BinaryData)
 	return values
 }

@@ -97,10 +97,7 @@ func (h Hasher) Of(object any) (string, error) {
 //
 //guard:i8
 func (h Hasher) ForReceipt(dataHash string) string {
-	sum := hmac.New(sha256.New, h.key)
-	writeText(sum, kindReceipt)
-	writeText(sum, dataHash)
-	return hex.EncodeToString(sum.Sum(nil))
+	return hex.EncodeToString(h.mac(kindReceipt, dataHash))
 }
 
 // writeText writes the length before the text, so that two different sequences never give the same

@@ -78,9 +78,7 @@ func (g sourceSet) add(at string, template corev1.PodTemplateSpec) {
 		if p.optional {
 			return
 		}
-		if s.Required == "" {
-			s.Required = p.field
-		}
+		s.Required = cmp.Or(s.Required, p.field)
 		for _, key := range p.keys {
 			s.Keys = append(s.Keys, Key{key, p.field})
 		}

@@ -12,6 +12,7 @@
 package placement
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -37,12 +38,8 @@ func Separate(t *corev1.PodTemplateSpec, own, other string) {
 	if !t.Spec.HostNetwork {
 		return
 	}
-	if t.Spec.Affinity == nil {
-		t.Spec.Affinity = &corev1.Affinity{}
-	}
-	if t.Spec.Affinity.PodAntiAffinity == nil {
-		t.Spec.Affinity.PodAntiAffinity = &corev1.PodAntiAffinity{}
-	}
+	t.Spec.Affinity = cmp.Or(t.Spec.Affinity, &corev1.Affinity{})
+	t.Spec.Affinity.PodAntiAffinity = cmp.Or(t.Spec.Affinity.PodAntiAffinity, &corev1.PodAntiAffinity{})
 	required := &t.Spec.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution
 	*required = append(*required, corev1.PodAffinityTerm{
 		TopologyKey:   corev1.LabelHostname,

@@ -70,10 +70,7 @@ func FormatAuthors(names []string) (string, error) {
 			return "", fmt.Errorf("username %q has characters that are not allowed", name)
 		}
 	}
-	if names == nil {
-		names = []string{}
-	}
-	raw, err := json.Marshal(names)
+	raw, err := json.Marshal(append([]string{}, names...)) // an empty list is [], not null
 	return string(raw), err
 }
 

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
@@ -228,9 +227,5 @@ func clip(s string) string {
 	if len(s) <= MaxComment {
 		return s
 	}
-	s = s[:MaxComment]
-	for !utf8.ValidString(s) && len(s) > 0 {
-		s = s[:len(s)-1]
-	}
-	return s
+	return strings.ToValidUTF8(s[:MaxComment], "")
 }

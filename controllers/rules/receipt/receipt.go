@@ -72,10 +72,8 @@ func (a Authors) check() error {
 	if len(a.Authors) == 0 {
 		return errors.New("authors are missing")
 	}
-	for _, name := range a.Authors {
-		if !SafeUser(name) {
-			return errors.New("an author has unsupported characters")
-		}
+	if slices.ContainsFunc(a.Authors, func(name string) bool { return !SafeUser(name) }) {
+		return errors.New("an author has unsupported characters")
 	}
 	return nil
 }
@@ -92,11 +90,4 @@ func complete(fields map[string]string) error {
 
 func seconds(t time.Time) time.Time { return t.UTC().Truncate(time.Second) }
 
-func sorted(names []string) []string {
-	if len(names) == 0 {
-		return nil
-	}
-	names = slices.Clone(names)
-	slices.Sort(names)
-	return slices.Compact(names)
-}
+func sorted(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }

@@ -4,6 +4,7 @@
 package notify
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -66,10 +67,7 @@ func (s *Sender) compose(rel *v1alpha1.Release, n effect.Notice) (message, error
 		WaitingFor: rel.Status.WaitingFor, URL: rel.Status.URL, Tested: tested, Steps: steps,
 		Message: n.Message, Meaning: explained.Means, Next: explained.NextFor(rel.Namespace, rel.Name),
 	})
-	if err != nil {
-		return m, fmt.Errorf("compose the notification: %w", err)
-	}
-	if err := e.Validate(); err != nil {
+	if err := cmp.Or(err, e.Validate()); err != nil {
 		return m, fmt.Errorf("compose the notification: %w", err)
 	}
 	m.body, err = json.Marshal(e)
