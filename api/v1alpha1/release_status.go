@@ -4,6 +4,7 @@
 package v1alpha1
 
 import (
+	"cmp"
 	"strconv"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -636,10 +637,7 @@ const (
 // Name returns the value by which requests identify the candidate: its digest or,
 // before it has one, its revision number.
 func (c *CandidateStatus) Name() string {
-	if c.Digest != "" {
-		return c.Digest
-	}
-	return strconv.FormatInt(c.RevisionNumber, 10)
+	return cmp.Or(c.Digest, strconv.FormatInt(c.RevisionNumber, 10))
 }
 
 // HaltedStatus says why a candidate was halted.
@@ -652,11 +650,9 @@ type HaltedStatus struct {
 	Time metav1.Time `json:"time"`
 }
 
-// Retryable reports whether the same revision may be tried again. It may not after a
-// rollback or a rejection.
+// Retryable reports whether the same revision may be tried again. It may not after a rollback.
 func (h *HaltedStatus) Retryable() bool {
-	return h.Reason == ReasonCheckFailed || h.Reason == ReasonProgressDeadlineExceeded || h.Reason == ReasonAborted ||
-		h.Reason == ReasonImageDigestLost || h.Reason == ReasonStepFailed
+	return h.Reason != ReasonRolledBack
 }
 
 // SwitchReason is the reason for a switch of traffic.

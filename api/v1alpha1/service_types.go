@@ -4,11 +4,13 @@
 package v1alpha1
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
+	"k8s.io/utils/ptr"
 )
 
 // ServiceRef names a Service that routes traffic to the active color.
@@ -73,10 +75,7 @@ func (s ServiceRef) Serves(port corev1.ServicePort) bool {
 
 // PreviewServiceName returns the name of the preview Service.
 func (s ServiceRef) PreviewServiceName() string {
-	if s.PreviewName != "" {
-		return s.PreviewName
-	}
-	return s.Name + "-preview"
+	return cmp.Or(s.PreviewName, s.Name+"-preview")
 }
 
 func (s ServiceRef) named(name string) bool { return s.Name == name }
@@ -147,15 +146,9 @@ type ServicePort struct {
 
 // asServed returns the port with the defaults that the API server fills in.
 func (p ServicePort) asServed() corev1.ServicePort {
-	out := corev1.ServicePort{Name: p.Name, Port: p.Port, Protocol: p.Protocol, TargetPort: intstr.FromInt32(p.Port)}
-	if p.TargetPort != nil {
-		out.TargetPort = *p.TargetPort
-	}
+	out := corev1.ServicePort{Name: p.Name, Port: p.Port, Protocol: cmp.Or(p.Protocol, corev1.ProtocolTCP), TargetPort: ptr.Deref(p.TargetPort, intstr.FromInt32(p.Port))}
 	if p.AppProtocol != "" {
 		out.AppProtocol = &p.AppProtocol
-	}
-	if out.Protocol == "" {
-		out.Protocol = corev1.ProtocolTCP
 	}
 	return out
 }
@@ -183,13 +176,11 @@ const MaxServicePorts = 16
 // PortsOf converts the ports of a Service to those of a revision. It omits their node ports.
 func PortsOf(served []corev1.ServicePort) (ports ServicePorts) {
 	for _, p := range served {
-		port := ServicePort{Name: p.Name, Port: p.Port, Protocol: p.Protocol}
+		port := ServicePort{Name: p.Name, Port: p.Port, Protocol: p.Protocol, AppProtocol: ptr.Deref(p.AppProtocol, "")}
 		if p.TargetPort != (intstr.IntOrString{}) {
 			port.TargetPort = &p.TargetPort
 		}
-		if p.AppProtocol != nil {
-			port.AppProtocol = *p.AppProtocol
-		}
+
 		ports = append(ports, port)
 	}
 	return ports

@@ -4,7 +4,6 @@
 package release
 
 import (
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -43,7 +42,7 @@ func (m *memory) of(rel *v1alpha1.Release) *learned {
 	if l, has := m.releases.Load(key); has && l.(*learned).uid == rel.UID {
 		return l.(*learned)
 	}
-	l := &learned{uid: rel.UID}
+	l := &learned{uid: rel.UID, written: map[v1alpha1.Color]world.Written{}, parts: map[world.PartID]string{}}
 	m.releases.Store(key, l)
 	return l
 }
@@ -85,21 +84,6 @@ func (m *memory) committed(w *world.World, postponed bool) {
 		l.postponed = time.Time{}
 	} else if l.postponed.IsZero() {
 		l.postponed = w.Now
-	}
-}
-
-// wrote remembers the writes of Deployments.
-func (m *memory) wrote(rel *v1alpha1.Release, actor *act.Actor) {
-	l := m.of(rel)
-	if l.outdated = actor.Outdated; l.written == nil {
-		l.written = actor.Written
-	} else {
-		maps.Copy(l.written, actor.Written)
-	}
-	if l.parts == nil {
-		l.parts = actor.PartsWritten
-	} else {
-		maps.Copy(l.parts, actor.PartsWritten)
 	}
 }
 

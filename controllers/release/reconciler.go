@@ -168,11 +168,12 @@ func (r *Reconciler) apply(ctx context.Context, rel *v1alpha1.Release, w *world.
 	r.memory.committed(w, postponed)
 	r.Checks.Sync(client.ObjectKeyFromObject(rel), decision.Checks)
 	rel.Labels = w.Release.Labels // they can come from spec.workloadRef
-	actor := &act.Actor{Client: r.Client, Live: r.Live, Hasher: r.Hasher, Now: r.Now}
+	learned := r.memory.of(rel)
+	actor := &act.Actor{Client: r.Client, Live: r.Live, Hasher: r.Hasher, Now: r.Now, Written: learned.written, PartsWritten: learned.parts}
 	actor.Append = func(ctx context.Context, a effect.Append) error { return r.appendNow(ctx, rel, a) }
 	err := actor.Do(ctx, rel, decision.Actions)
 	r.followUp(ctx, rel, &decision, err)
-	r.memory.wrote(rel, actor)
+	learned.outdated = actor.Outdated
 	notices := decision.Notices
 	if act.IsRefused(err) {
 		notices = append(slices.Clone(notices), effect.WriteRefused(err.Error()))

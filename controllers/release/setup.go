@@ -173,24 +173,14 @@ func releaseLogger(base logr.Logger) func(*reconcile.Request) logr.Logger {
 }
 
 func serviceNames(o client.Object) []string {
-	rel, ok := o.(*v1alpha1.Release)
-	if !ok {
-		return nil
-	}
 	var names []string
-	for _, s := range rel.RoutedServices() {
+	for _, s := range o.(*v1alpha1.Release).RoutedServices() {
 		names = append(names, s.Name, s.PreviewServiceName())
 	}
 	return names
 }
 
-func configNames(o client.Object) []string {
-	rel, ok := o.(*v1alpha1.Release)
-	if !ok {
-		return nil
-	}
-	return caches.Config(rel)
-}
+func configNames(o client.Object) []string { return caches.Config(o.(*v1alpha1.Release)) }
 
 func itself(_ context.Context, release client.Object) []reconcile.Request {
 	return []reconcile.Request{{NamespacedName: client.ObjectKeyFromObject(release)}}
@@ -274,30 +264,28 @@ func (r *Reconciler) byPolicy(ctx context.Context, o client.Object) []reconcile.
 // that.
 var listed = handler.Funcs{
 	CreateFunc: func(_ context.Context, e event.CreateEvent, queue requestQueue) {
-		addListed(queue, &v1alpha1.ReleaseIndex{}, e.Object)
+		addListed(queue, &v1alpha1.ReleaseIndex{}, e.Object.(*v1alpha1.ReleaseIndex))
 	},
 	UpdateFunc: func(_ context.Context, e event.UpdateEvent, queue requestQueue) {
-		addListed(queue, e.ObjectOld, e.ObjectNew)
+		addListed(queue, e.ObjectOld.(*v1alpha1.ReleaseIndex), e.ObjectNew.(*v1alpha1.ReleaseIndex))
 	},
 }
 
 // addListed adds the Releases that are, or whose Services are, in the newer index only.
-func addListed(queue requestQueue, before, after client.Object) {
-	for release := range after.(*v1alpha1.ReleaseIndex).Releases {
-		if !before.(*v1alpha1.ReleaseIndex).Releases[release] {
-			queue.Add(reconcile.Request{NamespacedName: types.NamespacedName{Namespace: after.GetNamespace(), Name: release}})
+func addListed(queue requestQueue, before, after *v1alpha1.ReleaseIndex) {
+	add := func(isNew bool, release string) {
+		if isNew {
+			queue.Add(reconcile.Request{NamespacedName: types.NamespacedName{Namespace: after.Namespace, Name: release}})
 		}
 	}
-	for release, left := range after.(*v1alpha1.ReleaseIndex).Left { // its deletion waits for this
-		if before.(*v1alpha1.ReleaseIndex).Left[release].Digest != left.Digest {
-			queue.Add(reconcile.Request{NamespacedName: types.NamespacedName{Namespace: after.GetNamespace(), Name: release}})
-		}
+	for release := range after.Releases {
+		add(!before.Releases[release], release)
 	}
-	known := before.(*v1alpha1.ReleaseIndex).Services
-	for service, release := range after.(*v1alpha1.ReleaseIndex).Services {
-		if known[service] != release {
-			queue.Add(reconcile.Request{NamespacedName: types.NamespacedName{Namespace: after.GetNamespace(), Name: release}})
-		}
+	for release, left := range after.Left { // its deletion waits for this
+		add(before.Left[release].Digest != left.Digest, release)
+	}
+	for service, release := range after.Services {
+		add(before.Services[service] != release, release)
 	}
 }
 

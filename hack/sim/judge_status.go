@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/countersign/countersign/api/kstatus"
+	"github.com/countersign/countersign/api/kstatustest"
 	"github.com/countersign/countersign/api/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
@@ -21,7 +21,7 @@ func (o *oracle) status(actor string, before, after *v1alpha1.Release) {
 	for _, c := range now.Conditions {
 		o.sim.seen.reasons[c.Type+"="+c.Reason]++
 	}
-	for _, problem := range kstatus.Problems(now) {
+	for _, problem := range kstatustest.Problems(now) {
 		o.sim.violate("kstatus", "%s", problem)
 	}
 	if c := conditionOf(now, v1alpha1.ConditionApproved); c != nil && c.Reason == v1alpha1.ReasonRejected {

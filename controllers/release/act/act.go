@@ -62,7 +62,7 @@ type Actor struct {
 	Now    func() time.Time
 	// Append stores records for auditors.
 	Append func(context.Context, effect.Append) error
-	// Written gets the Pod templates that Do writes.
+	// Written gets the Pod templates that Do writes. Neither it nor PartsWritten may be nil.
 	Written map[v1alpha1.Color]world.Written
 	// PartsWritten gets the world.Fingerprint of each part that Do writes.
 	PartsWritten map[world.PartID]string
@@ -96,9 +96,7 @@ func independent(action effect.Action) bool {
 	switch action := action.(type) {
 	case effect.Delete:
 		return action.Kind == effect.Pod
-	case effect.AlignSelector, effect.DisownFields, effect.StoreRevision, effect.RestoreOriginal, effect.Scale, effect.Restart, effect.RotateSecret:
-		return true
-	case effect.ApplyPart:
+	case effect.AlignSelector, effect.DisownFields, effect.StoreRevision, effect.RestoreOriginal, effect.Scale, effect.Restart, effect.RotateSecret, effect.ApplyPart:
 		return true
 	}
 	return false

@@ -93,7 +93,7 @@ func newCluster(t *testing.T, objects ...client.Object) *cluster {
 				return w.List(ctx, l, opts...)
 			},
 		}).Build()
-	c.actor = act.Actor{Client: c, Live: c, Now: time.Now}
+	c.actor = act.Actor{Client: c, Live: c, Now: time.Now, Written: map[v1alpha1.Color]world.Written{}, PartsWritten: map[world.PartID]string{}}
 	return c
 }
 

@@ -40,9 +40,6 @@ func (a *Actor) applyPart(ctx context.Context, rel *v1alpha1.Release, p effect.A
 	if err != nil {
 		return err
 	}
-	if a.PartsWritten == nil {
-		a.PartsWritten = map[world.PartID]string{}
-	}
 	a.PartsWritten[p.Seen.PartID] = world.Fingerprint(p.Sent, world.StoredHash(object))
 	return nil
 }

@@ -29,7 +29,7 @@ func TestALateWriteOfAPartFails(t *testing.T) {
 			object := newPart(caches.BlankPart(rel, seen.PartID), rel, write(1, "v1"), nil)
 			object.SetUID("uid")
 			object.SetGeneration(1)
-			a := &Actor{Client: fake.NewClientBuilder().WithObjects(object).Build()}
+			a := &Actor{Client: fake.NewClientBuilder().WithObjects(object).Build(), PartsWritten: map[world.PartID]string{}}
 			if fenced {
 				if err := a.applyPart(t.Context(), rel, effect.ApplyPart{Seen: seen, Epoch: 3}); err != nil {
 					t.Fatal(err)

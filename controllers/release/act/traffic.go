@@ -11,6 +11,7 @@ import (
 	"strconv"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/servicespec"
@@ -219,7 +220,7 @@ func (a *Actor) fence(ctx context.Context, rel *v1alpha1.Release, f effect.Fence
 
 func (a *Actor) routePreview(ctx context.Context, rel *v1alpha1.Release, pv effect.RoutePreview) error {
 	svc := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: pv.Preview}}
-	selector, ports := servicespec.Join(pv.Keys, selectorOf(rel.Name, string(pv.Color))), previewPorts(pv.Ports)
+	selector, ports := servicespec.Join(pv.Keys, selectorOf(rel.Name, string(pv.Color))), digest.ApprovedPorts(pv.Ports) // only one Service can have a node port
 	if pv.TakeOver != "" {
 		seen := world.Seen{Service: pv.Preview, Selector: pv.Selector, ResourceVersion: pv.TakeOver}
 		own, _ := servicespec.Split(pv.Selector)
@@ -246,17 +247,6 @@ func (a *Actor) routePreview(ctx context.Context, rel *v1alpha1.Release, pv effe
 		return fmt.Errorf("create preview Service %s/%s: %w", rel.Namespace, pv.Preview, err)
 	}
 	return nil
-}
-
-// previewPorts returns the ports of the active Service without their node ports, which only one
-// Service can have.
-func previewPorts(ports []corev1.ServicePort) []corev1.ServicePort {
-	out := make([]corev1.ServicePort, len(ports))
-	for i, p := range ports {
-		p.NodePort = 0
-		out[i] = p
-	}
-	return out
 }
 
 // markService sets or removes the label that allows people to delete a Service.

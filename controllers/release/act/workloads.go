@@ -6,7 +6,6 @@ package act
 import (
 	"context"
 	"fmt"
-	"maps"
 	"strconv"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -14,6 +13,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/placement"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/servicespec"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 	appsv1 "k8s.io/api/apps/v1"
 	autoscalingv1 "k8s.io/api/autoscaling/v1"
@@ -35,17 +35,12 @@ const keptReplicaSets = 0
 func deployment(rel *v1alpha1.Release, m effect.ApplyDeployment) *appsv1.Deployment {
 	labels := selectorOf(rel.Name, string(m.Color))
 	template := m.Template.DeepCopy()
-	if template.Labels == nil {
-		template.Labels = map[string]string{}
-	}
-
-	maps.Copy(template.Labels, labels)
+	template.Labels = servicespec.Join(template.Labels, labels)
 	template.Labels[v1alpha1.RevisionLabel], template.Labels[v1alpha1.RoutableLabel] = m.RevisionHash, "true"
 	placement.Separate(template, world.WorkloadName(rel.Name, m.Color), world.WorkloadName(rel.Name, m.Color.Other()))
 	if m.Restarts > 0 {
 		annotate(template, v1alpha1.RestartsAnnotation, m.Restarts)
 	}
-	kept, deadline := int32(keptReplicaSets), m.ProgressDeadlineSeconds
 	strategy := replacing("0%")
 	if m.EndOld {
 		strategy = replacing("100%")
@@ -56,12 +51,11 @@ func deployment(rel *v1alpha1.Release, m effect.ApplyDeployment) *appsv1.Deploym
 		},
 		Spec: appsv1.DeploymentSpec{
 			Replicas: &m.Replicas, Selector: &metav1.LabelSelector{MatchLabels: labels}, Template: *template,
-			MinReadySeconds: m.MinReadySeconds, RevisionHistoryLimit: &kept,
-			Strategy: strategy,
+			MinReadySeconds: m.MinReadySeconds, RevisionHistoryLimit: new(int32(keptReplicaSets)), Strategy: strategy,
 		},
 	}
-	if deadline > m.MinReadySeconds {
-		d.Spec.ProgressDeadlineSeconds = &deadline
+	if m.ProgressDeadlineSeconds > m.MinReadySeconds {
+		d.Spec.ProgressDeadlineSeconds = &m.ProgressDeadlineSeconds
 	}
 	return d
 }
@@ -107,9 +101,6 @@ func (a *Actor) wrote(m effect.ApplyDeployment, sent, stored *corev1.PodTemplate
 	after, err := digest.TemplateHash(*stored)
 	if err != nil {
 		return err
-	}
-	if a.Written == nil {
-		a.Written = map[v1alpha1.Color]world.Written{}
 	}
 	a.Written[m.Color] = world.Written{
 		Sent: before, Stored: after, LostDigest: speccheck.LostDigest(sent.Spec, stored.Spec), Digest: m.Digest, RevisionNumber: m.RevisionNumber, Time: a.Now(),
@@ -194,10 +185,7 @@ func workload(rel *v1alpha1.Release, c v1alpha1.Color) *appsv1.Deployment {
 }
 
 func annotate(template *corev1.PodTemplateSpec, key string, number int64) {
-	if template.Annotations == nil {
-		template.Annotations = map[string]string{}
-	}
-	template.Annotations[key] = strconv.FormatInt(number, 10)
+	metav1.SetMetaDataAnnotation(&template.ObjectMeta, key, strconv.FormatInt(number, 10))
 }
 
 func (a *Actor) setFinalizer(ctx context.Context, rel *v1alpha1.Release, present bool) error {

@@ -128,7 +128,7 @@ func unreadable(err error) bool {
 //
 //guard:i14
 func (o *Observer) copies(ctx context.Context, w *world.World) error {
-	rel, needed := &w.Release, neededCopies(w)
+	rel, needed := &w.Release, w.NeededCopies(&w.Release.Status)
 	for _, kind := range []v1alpha1.ConfigKind{v1alpha1.ConfigMap, v1alpha1.Secret} {
 		list := &metav1.PartialObjectMetadataList{}
 		list.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind(string(kind) + "List"))
@@ -141,7 +141,7 @@ func (o *Observer) copies(ctx context.Context, w *world.World) error {
 			if !configcopy.IsCopyName(rel.Name, ref.Name) {
 				continue // another object with the Release's label
 			}
-			if err := o.addCopy(ctx, w, &list.Items[i], ref, needed[ref]); err != nil {
+			if err := o.addCopy(ctx, w, &list.Items[i], ref, needed.Has(ref)); err != nil {
 				return err
 			}
 			delete(needed, ref)

@@ -15,9 +15,9 @@ import (
 	"github.com/countersign/countersign/controllers/rules/attestation"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/revision"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -114,20 +114,7 @@ func (m *Memory) put(o client.Object, ref v1alpha1.ConfigRef, contents Contents)
 	m.known[at] = entry{versionOf(o), contents}
 }
 
-// neededCopies returns the copies that the spec and all revisions in the status use.
-func neededCopies(w *world.World) map[v1alpha1.ConfigRef]bool {
-	needed := map[v1alpha1.ConfigRef]bool{}
-	config := w.NewConfig()
-	for _, known := range w.KnownRevisions(&w.Release.Status) {
-		config = slices.Concat(config, known.Config)
-	}
-	for _, c := range config {
-		needed[v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Copy}] = true
-	}
-	return needed
-}
-
-func sortedRefs(set map[v1alpha1.ConfigRef]bool) []v1alpha1.ConfigRef {
+func sortedRefs(set sets.Set[v1alpha1.ConfigRef]) []v1alpha1.ConfigRef {
 	return slices.SortedFunc(maps.Keys(set), func(a, b v1alpha1.ConfigRef) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
 	})

@@ -21,6 +21,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -139,9 +140,7 @@ func fill(w *world.Workload, d *appsv1.Deployment) {
 	w.Template = d.Spec.Template
 	w.Restarts = v1alpha1.ParseNumber(d.Spec.Template.Annotations[v1alpha1.RestartsAnnotation])
 	w.RestartRequest = restart.Parse(d.Annotations)
-	if d.Spec.Replicas != nil {
-		w.Replicas = *d.Spec.Replicas
-	}
+	w.Replicas = ptr.Deref(d.Spec.Replicas, 0)
 	w.Settled = d.Status.ObservedGeneration >= d.Generation
 	w.Total, w.Updated = d.Status.Replicas, d.Status.UpdatedReplicas
 	w.Ready, w.Available = d.Status.ReadyReplicas, d.Status.AvailableReplicas
@@ -164,11 +163,9 @@ func expected(st *v1alpha1.ReleaseStatus, color v1alpha1.Color) bool {
 func podsOf(pods []corev1.Pod, color v1alpha1.Color) []world.Pod {
 	var out []world.Pod
 	for i := range pods {
-		p := &pods[i]
-		if p.Labels[v1alpha1.ColorLabel] != string(color) {
-			continue
+		if p := &pods[i]; p.Labels[v1alpha1.ColorLabel] == string(color) {
+			out = append(out, podOf(p))
 		}
-		out = append(out, podOf(p))
 	}
 	slices.SortFunc(out, func(a, b world.Pod) int { return cmp.Compare(a.Name, b.Name) })
 	return out

@@ -13,7 +13,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/countersign/countersign/api/kstatus"
+	"github.com/countersign/countersign/api/kstatustest"
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/rollout"
@@ -225,7 +225,7 @@ func lint(t tester, d effect.Decision) {
 		texts["condition "+c.Type] = c.Message
 		coverage.condition(c)
 	}
-	for _, problem := range kstatus.Problems(&d.Status) {
+	for _, problem := range kstatustest.Problems(&d.Status) {
 		t.Errorf("kstatus: %s", problem)
 	}
 	for _, n := range d.Notices {

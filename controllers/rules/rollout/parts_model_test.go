@@ -85,7 +85,7 @@ func (w *model) writePart(action effect.Action) bool {
 			}
 		}
 		p := w.parts.objects[id]
-		p.Labeled, p.Epoch, p.Hash, p.Suspended, p.Replicas = true, fmt.Sprint(a.Epoch), a.Sent, a.Suspend, world.OrDefault(a.Replicas, p.Replicas)
+		p.Labeled, p.Epoch, p.Hash, p.Suspended, p.Replicas = true, fmt.Sprint(a.Epoch), a.Sent, a.Suspend, *cmp.Or(a.Replicas, &p.Replicas)
 		if a.Content != nil {
 			if p.Template = *a.Content.Pod().DeepCopy(); w.admit != nil {
 				w.admit(&p.Template)

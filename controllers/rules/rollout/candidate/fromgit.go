@@ -9,6 +9,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"k8s.io/utils/ptr"
 )
 
 // fromGit returns the part of the candidate whose authors an attestation names. If the old Pods have another template,
@@ -44,8 +45,5 @@ func (c *State) unknownProgram(git world.FromGit) *v1alpha1.UnknownAuthor {
 
 // program returns the first user who is no person, or an empty string.
 func (c *State) program(users []string) string {
-	if i := slices.IndexFunc(users, func(user string) bool { return !c.People.IsPerson(user) }); i >= 0 {
-		return users[i]
-	}
-	return ""
+	return ptr.Deref(world.Find(users, func(user *string) bool { return !c.People.IsPerson(*user) }), "")
 }

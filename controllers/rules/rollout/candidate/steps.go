@@ -111,12 +111,9 @@ func (c *State) nextStep() *v1alpha1.Step {
 	if c.Undoing() {
 		return nil
 	}
-	for i, step := range c.Spec().Steps {
-		if !slices.ContainsFunc(c.OwnSteps(), func(s v1alpha1.StepStatus) bool { return s.Name == step.Name && s.State == v1alpha1.StepSucceeded }) {
-			return &c.Spec().Steps[i]
-		}
-	}
-	return nil
+	return world.Find(c.Spec().Steps, func(step *v1alpha1.Step) bool {
+		return !slices.ContainsFunc(c.OwnSteps(), func(s v1alpha1.StepStatus) bool { return s.Name == step.Name && s.State == v1alpha1.StepSucceeded })
+	})
 }
 
 // StepsDone reports whether no step keeps the candidate from its promotion.
@@ -130,12 +127,9 @@ func (c *State) Stepping() bool { return len(c.OwnSteps()) > 0 && !c.StepsDone()
 //
 //guard:i20
 func (c *State) UnfinishedStep(except string) *world.Job {
-	for i := range c.Jobs {
-		if job := &c.Jobs[i]; job.Step != "" && !job.Foreign && !job.Done && (!job.Suspended || !job.Leaving) && job.Name != except {
-			return job
-		}
-	}
-	return nil
+	return world.Find(c.Jobs, func(job *world.Job) bool {
+		return job.Step != "" && !job.Foreign && !job.Done && (!job.Suspended || !job.Leaving) && job.Name != except
+	})
 }
 
 // RunSteps advances the steps of the candidate. verify is nil unless the gate is open for them. After the last step,

@@ -19,6 +19,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
+	"k8s.io/utils/ptr"
 )
 
 // PodChecks are those checks that connect to Pods.
@@ -116,20 +117,14 @@ func (l *List) Set(c v1alpha1.CheckStatus) {
 
 // Find returns a copy of the result of a check, or nil.
 func (l List) Find(digest, name string) *v1alpha1.CheckStatus {
-	if i := slices.IndexFunc(l, func(c v1alpha1.CheckStatus) bool { return c.Name == name && c.Digest == digest }); i >= 0 {
-		return l[i].DeepCopy()
-	}
-	return nil
+	return world.Find(l, func(c *v1alpha1.CheckStatus) bool { return c.Name == name && c.Digest == digest }).DeepCopy()
 }
 
 // OfJob returns the result of the check that records a Job, or nil.
 func (l List) OfJob(job world.Job) *v1alpha1.CheckStatus {
-	for i, c := range l {
-		if c.Job != nil && job.Runs(world.Task{Check: c.Name, Digest: c.Digest}, *c.Job) {
-			return &l[i]
-		}
-	}
-	return nil
+	return world.Find(l, func(c *v1alpha1.CheckStatus) bool {
+		return c.Job != nil && job.Runs(world.Task{Check: c.Name, Digest: c.Digest}, *c.Job)
+	})
 }
 
 // Failed says which check of a revision failed. It is empty if none did.
@@ -150,41 +145,25 @@ func (l List) Inconclusive(digest string) string {
 
 // First returns the first result of a revision with a state, or nil.
 func (l List) First(digest string, state v1alpha1.CheckState) *v1alpha1.CheckStatus {
-	for i := range l {
-		if l[i].Digest == digest && l[i].State == state {
-			return &l[i]
-		}
-	}
-	return nil
+	return world.Find(l, func(c *v1alpha1.CheckStatus) bool { return c.Digest == digest && c.State == state })
 }
 
 // Passed reports whether every declared check passed. A missing result counts as not passed.
 func (l List) Passed(digest string, declared []v1alpha1.Check) bool {
-	for _, d := range declared {
-		passed := slices.ContainsFunc(l, func(c v1alpha1.CheckStatus) bool {
-			return c.Name == d.Name && c.Digest == digest && c.State == v1alpha1.CheckPassed
-		})
-		if !passed {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(declared, func(d v1alpha1.Check) bool {
+		c := l.Find(digest, d.Name)
+		return c == nil || c.State != v1alpha1.CheckPassed
+	})
 }
 
 // BeforeSwitch returns the checks of the candidate.
 func BeforeSwitch(spec *v1alpha1.ReleaseSpec) []v1alpha1.Check {
-	if spec.Checks == nil {
-		return nil
-	}
-	return spec.Checks.BeforeSwitch
+	return ptr.Deref(spec.Checks, v1alpha1.Checks{}).BeforeSwitch
 }
 
 // AfterSwitch returns a copy of the checks of the observation.
 func AfterSwitch(spec *v1alpha1.ReleaseSpec) []v1alpha1.Check {
-	if spec.Checks == nil {
-		return nil
-	}
-	return slices.Clone(spec.Checks.AfterSwitch)
+	return slices.Clone(ptr.Deref(spec.Checks, v1alpha1.Checks{}).AfterSwitch)
 }
 
 // Declares reports whether a container of a Pod declares a port.

@@ -32,6 +32,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/utils/ptr"
 )
 
 // Stored has the IDs of the latest records that this process has stored for a Release.
@@ -196,10 +197,7 @@ func breakGlassID(sw *v1alpha1.SwitchStatus) string {
 }
 
 func digestOf(active *v1alpha1.ActiveStatus) string {
-	if active == nil {
-		return ""
-	}
-	return active.Digest
+	return ptr.Deref(active, v1alpha1.ActiveStatus{}).Digest
 }
 
 // from returns the digest at which the last recorded switch ended. The rollback of a half-finished promotion begins at its target.

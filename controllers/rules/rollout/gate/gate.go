@@ -25,6 +25,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/serving"
 	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"k8s.io/utils/ptr"
 )
 
 // Ruling is the result of the votes and break-glass requests for the candidate.
@@ -208,19 +209,22 @@ func (g *Ruling) Method() v1alpha1.SwitchReason {
 //
 //guard:i7
 func (g *Ruling) ValidUntil() time.Time {
-	var reason v1alpha1.SwitchReason
 	if g.Move != nil {
-		reason = g.Move.Reason
-	} else if sw := g.traffic.Moving(); sw != nil {
-		reason = sw.Reason
+		return g.openUntil(g.Move.Reason)
 	}
-	if reason == v1alpha1.SwitchPromote {
+	return g.openUntil(ptr.Deref(g.traffic.Moving(), v1alpha1.SwitchStatus{}).Reason)
+}
+
+// openUntil is when the votes, the request to undo or the break-glass expire. Zero means never.
+//
+//guard:i7
+func (g *Ruling) openUntil(reason v1alpha1.SwitchReason) time.Time {
+	switch back := g.candidate.RolledBack; {
+	case reason == v1alpha1.SwitchPromote:
 		return g.Verdict.ValidUntil
-	}
-	if back := g.candidate.RolledBack; reason == v1alpha1.SwitchUndo && back != nil && back.UndoDeadline != nil {
+	case reason == v1alpha1.SwitchUndo && back != nil && back.UndoDeadline != nil:
 		return back.UndoDeadline.Time
-	}
-	if g.BreakGlass != nil {
+	case g.BreakGlass != nil:
 		return approval.BreakGlassExpiry(g.Policies, *g.BreakGlass)
 	}
 	return g.Now

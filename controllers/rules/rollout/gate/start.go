@@ -40,16 +40,9 @@ func (g *Ruling) MayStart() bool {
 //
 //guard:i21
 func (g *Ruling) Verification() effect.VerifyGate {
-	v := effect.VerifyGate{Reason: g.Method(), Policies: g.Policies, Config: g.candidate.Status.Config}
-	switch v.Reason {
-	case v1alpha1.SwitchBreakGlass:
-		v.BreakGlass, v.ValidUntil = g.BreakGlass, approval.BreakGlassExpiry(g.Policies, *g.BreakGlass)
-	case v1alpha1.SwitchUndo:
-		if deadline := g.candidate.RolledBack.UndoDeadline; deadline != nil {
-			v.ValidUntil = deadline.Time
-		}
-	default:
-		v.ValidUntil = g.Verdict.ValidUntil
+	v := effect.VerifyGate{Reason: g.Method(), Policies: g.Policies, Config: g.candidate.Status.Config, ValidUntil: g.openUntil(g.Method())}
+	if v.Reason == v1alpha1.SwitchBreakGlass {
+		v.BreakGlass = g.BreakGlass
 	}
 	return v
 }

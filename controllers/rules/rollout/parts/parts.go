@@ -33,6 +33,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/utils/ptr"
 )
 
 // recheckDelay is when the operator looks at a part after a write. A write that changes nothing causes no event.
@@ -133,12 +134,7 @@ func (s *State) reportLost() {
 
 // recorded returns what the status says about a part.
 func (s *State) recorded(id world.PartID) v1alpha1.PartStatus {
-	for _, st := range s.Release.Status.Parts {
-		if st.Kind == id.Kind && st.Name == id.Name {
-			return st
-		}
-	}
-	return v1alpha1.PartStatus{}
+	return ptr.Deref(world.Find(s.Release.Status.Parts, func(st *v1alpha1.PartStatus) bool { return st.Kind == id.Kind && st.Name == id.Name }), v1alpha1.PartStatus{})
 }
 
 // follow takes the next step for one part of the active revision.
@@ -156,7 +152,7 @@ func (s *State) follow(p *v1alpha1.Workload) v1alpha1.PartStatus {
 		s.apply(p, have, &st)
 	}
 	if p.Kind == v1alpha1.PartWorker && !have.Exists {
-		st.Replicas = world.OrDefault(s.replicas(id), 1)
+		st.Replicas = ptr.Deref(s.replicas(id), 1)
 	}
 	s.judge(p, have, &st)
 	st.Message = text.Clip(st.Message, 256)

@@ -4,12 +4,14 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"k8s.io/apimachinery/pkg/api/meta"
 )
 
@@ -18,13 +20,10 @@ func (r *report) notify() {
 	st := &r.st
 	before := r.Release.Status
 	for _, v := range st.Votes {
-		if had := voteIn(before.Votes, v.Slot); had != nil && had.Counted == v.Counted && had.User == v.User && had.Decision == v.Decision {
+		if had := world.Find(before.Votes, func(had *v1alpha1.VoteStatus) bool { return had.Slot == v.Slot }); had != nil && had.Counted == v.Counted && had.User == v.User && had.Decision == v.Decision {
 			continue
 		}
-		who := v.User
-		if who == "" {
-			who = "slot " + v.Slot
-		}
+		who := cmp.Or(v.User, "slot "+v.Slot)
 		if v.Counted {
 			if st.Candidate != nil && st.Candidate.Halted != nil {
 				continue // reported earlier, before the candidate was halted
@@ -46,15 +45,6 @@ func (r *report) notify() {
 	if st.Candidate == nil || st.Candidate.Halted == nil || st.Candidate.Halted.Reason != s.Reason {
 		r.Note(true, effect.NoticeStalled, s.Message)
 	}
-}
-
-func voteIn(votes []v1alpha1.VoteStatus, slot string) *v1alpha1.VoteStatus {
-	for i := range votes {
-		if votes[i].Slot == slot {
-			return &votes[i]
-		}
-	}
-	return nil
 }
 
 // maxWarnings is the limit of the status.

@@ -19,15 +19,15 @@ func (r *report) runsSteps() bool {
 // stepPhrase names the step that the Release waits for, in any phase. It is empty if there is none.
 func (r *report) stepPhrase() string {
 	if own := r.candidate.OwnSteps(); len(own) > 0 {
-		switch step := own[len(own)-1]; {
-		case step.State == v1alpha1.StepPending && r.candidate.StepsOpen && step.Message != "":
-			return fmt.Sprintf("step %s to start (%s)", step.Name, step.Message)
+		step, detail := own[len(own)-1], ""
+		if step.Message != "" {
+			detail = " (" + step.Message + ")"
+		}
+		switch {
 		case step.State == v1alpha1.StepPending && r.candidate.StepsOpen:
-			return fmt.Sprintf("step %s to start", step.Name)
-		case step.State == v1alpha1.StepRunning && step.Message != "":
-			return fmt.Sprintf("step %s to finish (%s)", step.Name, step.Message)
+			return "step " + step.Name + " to start" + detail
 		case step.State == v1alpha1.StepRunning:
-			return fmt.Sprintf("step %s to finish", step.Name)
+			return "step " + step.Name + " to finish" + detail
 		}
 	}
 	if job := r.candidate.UnfinishedStep(""); job != nil && (!job.Suspended || r.candidate.StepsOpen) {

@@ -95,14 +95,14 @@ func (r *report) nextStep() string {
 		return observation
 	case v1alpha1.PhaseHalted:
 		if c.Halted != nil && c.Halted.Retryable() && len(r.gate.Verdict.Vetoes) == 0 {
-			why := haltedBy(c.Halted.Reason)
+			why := haltedBy[c.Halted.Reason]
 			if c.Halted.Reason == v1alpha1.ReasonProgressDeadlineExceeded {
 				why += r.Cause(c.Color)
 			}
 			return "a new version or a retry (" + why + ")"
 		}
 		if c.Halted != nil && !c.Halted.Retryable() {
-			return "a new version (" + haltedBy(c.Halted.Reason) + ")"
+			return "a new version (" + haltedBy[c.Halted.Reason] + ")"
 		}
 		return "a new version, or " + text.List(r.gate.Verdict.Vetoes) + " to withdraw the veto"
 	}
@@ -247,23 +247,14 @@ func (r *report) changeFreeze() string {
 	return fmt.Sprintf("the change freeze of policy %s (%s)", policies[0].Name, policies[0].ChangeFreeze)
 }
 
-// haltedBy is why a candidate was halted, in words.
-func haltedBy(reason string) string {
-	switch reason {
-	case v1alpha1.ReasonRolledBack:
-		return "rolled back"
-	case v1alpha1.ReasonAborted:
-		return "aborted"
-	case v1alpha1.ReasonCheckFailed:
-		return "check failed"
-	case v1alpha1.ReasonProgressDeadlineExceeded:
-		return "not ready in time"
-	case v1alpha1.ReasonStepFailed:
-		return "step failed"
-	case v1alpha1.ReasonImageDigestLost:
-		return "admission removed an image digest"
-	}
-	return reason
+// haltedBy has the reasons why the operator halts a candidate, in words.
+var haltedBy = map[string]string{
+	v1alpha1.ReasonRolledBack:               "rolled back",
+	v1alpha1.ReasonAborted:                  "aborted",
+	v1alpha1.ReasonCheckFailed:              "check failed",
+	v1alpha1.ReasonProgressDeadlineExceeded: "not ready in time",
+	v1alpha1.ReasonStepFailed:               "step failed",
+	v1alpha1.ReasonImageDigestLost:          "admission removed an image digest",
 }
 
 // marked warns about a candidate that was rolled back, or cannot be.

@@ -138,15 +138,11 @@ func (t *Flow) allowDeletion() {
 
 // OwnsServices reports whether the Release owns all Services of the spec.
 func (t *Flow) OwnsServices() bool {
-	if t.takingOwnership {
-		return false // a misrouted Service is corrected first
-	}
-	for _, ref := range t.Spec().Services {
-		if svc := t.Service(ref.Name); svc == nil || !t.Usable(svc) || svc.Owner != t.Release.Name || !svc.Listed || svc.Unguarded {
-			return false
-		}
-	}
-	return true
+	// While the operator takes ownership, it corrects a misrouted Service.
+	return !t.takingOwnership && !slices.ContainsFunc(t.Spec().Services, func(ref v1alpha1.ServiceRef) bool {
+		svc := t.Service(ref.Name)
+		return svc == nil || !t.Usable(svc) || svc.Owner != t.Release.Name || !svc.Listed || svc.Unguarded
+	})
 }
 
 // selectorAdvice says how to keep a selector from matching the candidate.

@@ -262,12 +262,7 @@ func (t *Flow) renumber(sw *v1alpha1.SwitchStatus) {
 
 // movedAway returns a Service that somebody changed after a switch, or nil.
 func (t *Flow) movedAway(sw *v1alpha1.SwitchStatus) *world.Service {
-	for i := range t.Services {
-		if svc := &t.Services[i]; t.moves(sw, svc) && svc.Epoch >= sw.Epoch && !selects(svc, sw) {
-			return svc
-		}
-	}
-	return nil
+	return world.Find(t.Services, func(svc *world.Service) bool { return t.moves(sw, svc) && svc.Epoch >= sw.Epoch && !selects(svc, sw) })
 }
 
 // progress reports whether all, and whether some, Services of a switch select the target.
@@ -392,15 +387,7 @@ func (t *Flow) unfenced() *v1alpha1.SwitchStatus {
 // Fenced reports whether a canceled switch can no longer happen.
 func (t *Flow) Fenced() bool {
 	sw := t.unfenced()
-	if sw == nil {
-		return true
-	}
-	for i := range t.Services {
-		if t.behind(sw, &t.Services[i]) {
-			return false
-		}
-	}
-	return true
+	return sw == nil || world.Find(t.Services, func(svc *world.Service) bool { return t.behind(sw, svc) }) == nil
 }
 
 // behind reports whether a slow process can still carry out an older switch than this one in a

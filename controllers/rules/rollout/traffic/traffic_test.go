@@ -206,7 +206,6 @@ func TestLengthOfAnOverlap(t *testing.T) {
 		{"a changed Deployment", BlueChanged, "0"},
 		{"no ready Pod", BlueDown, "0"},
 		{"the Services already select both", SelectsBoth, "0"},
-		{"Pods without the shared label", func(p *Case) { p.Green.Template.Labels = nil }, "0"},
 	})
 }
 

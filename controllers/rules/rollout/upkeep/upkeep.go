@@ -60,7 +60,9 @@ func Plan(flow traffic.Flow, active serving.State, cand candidate.State, ruling 
 	if u.Refused != "" {
 		u.Alarm(v1alpha1.ReasonWriteRefused, "The API server refuses a write of the operator").Advise("%s", u.Refused)
 	}
-	u.keepConfig()
+	for _, r := range u.running() {
+		u.keepCopies(r)
+	}
 	u.rotate()
 	u.reportSecrets()
 	u.restartIdle()
@@ -98,12 +100,10 @@ func (u *Result) warnOfSelectors() {
 // created them while an admission policy was missing. A backup can also have a Pod without its ReplicaSet, for which
 // the candidate would wait forever.
 func (u *Result) deleteOutdatedPods() {
-	if a := u.serving.Active; a != nil {
-		u.deleteOutdatedPod(a.Revision)
+	for _, r := range u.running() {
+		u.deleteOutdatedPod(r)
 	}
-	if previous, c := u.serving.Previous, u.candidate.Status; previous != nil {
-		u.deleteOutdatedPod(previous.Revision)
-	} else if u.candidate.Workable() && u.Workload(c.Color).OutdatedPod(world.Pod.Ownerless) != nil {
+	if c := u.candidate.Status; u.serving.Previous == nil && u.candidate.Workable() && u.Workload(c.Color).OutdatedPod(world.Pod.Ownerless) != nil {
 		u.deleteOutdatedPod(v1alpha1.Revision{Color: c.Color, TemplateHash: c.TemplateHash})
 	}
 }
@@ -127,18 +127,20 @@ func (u *Result) deleteOutdatedPod(content v1alpha1.Revision) {
 	u.Note(true, effect.NoticePodDeleted, fmt.Sprintf("Pod %s did not run the revision and the images of Deployment %s. The operator deletes it", pod.Name, w.Name))
 }
 
-// keepConfig restores changed or deleted copies of the active and the previous revision. It
-// reports a copy that it cannot restore, because the original has changed.
-func (u *Result) keepConfig() {
+// running returns the active and the previous revision, as far as they exist.
+func (u *Result) running() (all []v1alpha1.Revision) {
 	if a := u.serving.Active; a != nil {
-		u.keepCopies(&a.Revision)
+		all = append(all, a.Revision)
 	}
 	if previous := u.serving.Previous; previous != nil {
-		u.keepCopies(&previous.Revision)
+		all = append(all, previous.Revision)
 	}
+	return all
 }
 
-func (u *Result) keepCopies(content *v1alpha1.Revision) {
+// keepCopies restores changed or deleted copies of a revision. It reports a copy that it cannot restore, because the
+// original has changed.
+func (u *Result) keepCopies(content v1alpha1.Revision) {
 	for _, c := range content.Config {
 		have := u.CopyOf(c)
 		switch {
@@ -168,17 +170,10 @@ func (u *Result) collect(st *v1alpha1.ReleaseStatus) {
 	if u.candidate.UnfinishedStep("") != nil { // it may use the copies of a candidate that is gone
 		return
 	}
-	used := slices.Concat(u.References(v1alpha1.Blue, v1alpha1.Green), u.PartCopies)
-	config := u.NewConfig()
-	for _, r := range u.KnownRevisions(st) {
-		config = slices.Concat(config, r.Config)
-	}
-	for _, c := range config {
-		used = append(used, v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Copy})
-	}
+	used := u.NeededCopies(st).Insert(u.References(v1alpha1.Blue, v1alpha1.Green)...).Insert(u.PartCopies...)
 	for _, have := range u.Config.Copies {
 		switch {
-		case have.Foreign || slices.Contains(used, have.ConfigRef):
+		case have.Foreign || used.Has(have.ConfigRef):
 		case have.Unused:
 			u.Do(effect.Delete{Ref: effect.CopyRef(have)})
 		default:

@@ -8,6 +8,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"k8s.io/apimachinery/pkg/util/sets"
 )
 
 // Config describes the ConfigMaps and Secrets of a Release.
@@ -88,12 +89,7 @@ type Copy struct {
 
 // CopyOf returns the object with the name of a copy, or nil.
 func (w *World) CopyOf(c v1alpha1.ConfigCopy) *Copy {
-	for i := range w.Config.Copies {
-		if have := &w.Config.Copies[i]; have.ConfigRef == (v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Copy}) {
-			return have
-		}
-	}
-	return nil
+	return Find(w.Config.Copies, func(have *Copy) bool { return have.Kind == c.Kind && have.Name == c.Copy })
 }
 
 // CopyUsable reports whether a copy exists, has the expected data and is in use.
@@ -142,6 +138,17 @@ func (w *World) KnownRevisions(st *v1alpha1.ReleaseStatus) (known []Known) {
 		known = append(known, Known{arrived.Hash(), arrived.Config})
 	}
 	return known
+}
+
+// NeededCopies returns the copies that the next approval covers, and those of the revisions in a status.
+func (w *World) NeededCopies(st *v1alpha1.ReleaseStatus) sets.Set[v1alpha1.ConfigRef] {
+	needed := sets.New[v1alpha1.ConfigRef]()
+	for _, known := range append(w.KnownRevisions(st), Known{Config: w.NewConfig()}) {
+		for _, c := range known.Config {
+			needed.Insert(v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Copy})
+		}
+	}
+	return needed
 }
 
 // RotatingCopies returns the rotating copies of all known revisions, each once.

@@ -4,7 +4,6 @@
 package world
 
 import (
-	"slices"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -60,16 +59,10 @@ func (j *Job) Runs(t Task, run v1alpha1.JobStatus) bool {
 
 // JobNamed returns the Job with a name, or nil.
 func (w *World) JobNamed(name string) *Job {
-	if i := slices.IndexFunc(w.Jobs, func(j Job) bool { return j.Name == name }); i >= 0 {
-		return &w.Jobs[i]
-	}
-	return nil
+	return Find(w.Jobs, func(j *Job) bool { return j.Name == name })
 }
 
 // JobOf returns the Job that the status names for a Task, or nil.
 func (w *World) JobOf(t Task, run v1alpha1.JobStatus) *Job {
-	if job := w.JobNamed(run.Name); job != nil && job.Runs(t, run) {
-		return job
-	}
-	return nil
+	return Find(w.Jobs, func(j *Job) bool { return j.Runs(t, run) })
 }

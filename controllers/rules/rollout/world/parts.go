@@ -4,10 +4,9 @@
 package world
 
 import (
-	"slices"
-
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/digest"
+	"k8s.io/utils/ptr"
 )
 
 // PartID identifies a worker or CronJob of a Release. Another revision can give its name to the other kind.
@@ -28,12 +27,7 @@ func (id PartID) String() string {
 }
 
 // ObjectKind is the kind of the object that runs the part.
-func (id PartID) ObjectKind() string {
-	if id.Kind == v1alpha1.PartWorker {
-		return "Deployment"
-	}
-	return "CronJob"
-}
+func (id PartID) ObjectKind() string { return string(id.Kind.ObjectKind()) }
 
 // Part is the Deployment or CronJob that runs a part, or a foreign object with its name.
 type Part struct {
@@ -62,8 +56,5 @@ func Fingerprint(sent, stored string) string { return sent + "/" + stored }
 
 // Part returns the object of a part. It is the zero value if there is none.
 func (w *World) Part(id PartID) Part {
-	if i := slices.IndexFunc(w.Parts, func(p Part) bool { return p.ID == id }); i >= 0 {
-		return w.Parts[i]
-	}
-	return Part{}
+	return ptr.Deref(Find(w.Parts, func(p *Part) bool { return p.ID == id }), Part{})
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 )
 
 // The ports in the manifest of a Service belong to the revision. The operator writes them in
@@ -25,12 +26,7 @@ func (w *World) ApprovedPorts(ref v1alpha1.RoutedService) []corev1.ServicePort {
 
 // portsIn returns the ports that a revision lists for a Service, or nil.
 func portsIn(refs []v1alpha1.RoutedService, name string) []corev1.ServicePort {
-	for _, r := range refs {
-		if r.Name == name {
-			return r.SwitchedPorts.Served()
-		}
-	}
-	return nil
+	return ptr.Deref(Find(refs, func(r *v1alpha1.RoutedService) bool { return r.Name == name }), v1alpha1.RoutedService{}).SwitchedPorts.Served()
 }
 
 // PortsDiffer reports whether a Service has other ports than a revision lists for it. It ignores what the API
@@ -45,16 +41,8 @@ func PortsDiffer(refs []v1alpha1.RoutedService, svc *Service) bool {
 // SamePorts compares ports without nodePort, which the API server chooses.
 func SamePorts(a, b []corev1.ServicePort) bool {
 	return slices.EqualFunc(a, b, func(x, y corev1.ServicePort) bool {
-		return x.Name == y.Name && x.Port == y.Port && x.TargetPort == y.TargetPort && x.Protocol == y.Protocol && appProtocol(x) == appProtocol(y)
+		return x.Name == y.Name && x.Port == y.Port && x.TargetPort == y.TargetPort && x.Protocol == y.Protocol && ptr.Deref(x.AppProtocol, "") == ptr.Deref(y.AppProtocol, "")
 	})
-}
-
-// appProtocol is the appProtocol of a port, or empty.
-func appProtocol(p corev1.ServicePort) string {
-	if p.AppProtocol == nil {
-		return ""
-	}
-	return *p.AppProtocol
 }
 
 // byPort sorts ports, because their order in a Service has no meaning.

@@ -27,10 +27,7 @@ type RevisionObject struct {
 // RevisionObject returns the object that has the name for a digest, or nil.
 func (w *World) RevisionObject(digest string) *RevisionObject {
 	name := revision.ObjectName(w.Release.Name, digest)
-	if i := slices.IndexFunc(w.Revisions, func(o RevisionObject) bool { return o.Name == name }); i >= 0 {
-		return &w.Revisions[i]
-	}
-	return nil
+	return Find(w.Revisions, func(o *RevisionObject) bool { return o.Name == name })
 }
 
 // Stored returns the stored revision with a digest, or nil.

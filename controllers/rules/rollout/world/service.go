@@ -4,7 +4,6 @@
 package world
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -142,12 +141,7 @@ func SelectorOfBoth(release string) map[string]string {
 
 // Service returns the Service with a name, or nil if it was not read.
 func (w *World) Service(name string) *Service {
-	for i := range w.Services {
-		if w.Services[i].Name == name {
-			return &w.Services[i]
-		}
-	}
-	return nil
+	return Find(w.Services, func(svc *Service) bool { return svc.Name == name })
 }
 
 // InUse reports whether a Service selects the color by any labels, or still has endpoints in it.
@@ -234,17 +228,10 @@ func (w *World) PreviewsComplete(services []v1alpha1.ServiceRef, c v1alpha1.Colo
 
 // MatchesCandidate reports whether a selector would match Pods with these labels and those of the operator.
 func (w *World) MatchesCandidate(selector, by map[string]string) bool {
-	labels := maps.Clone(by)
-	if labels == nil {
-		labels = map[string]string{}
-	}
-	labels[v1alpha1.ReleaseLabel], labels[v1alpha1.RevisionLabel], labels[v1alpha1.RoutableLabel] = w.Release.Name, w.RevisionHash, "true"
-	for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
-		if labels[v1alpha1.ColorLabel] = string(c); Matches(selector, labels) {
-			return true
-		}
-	}
-	return false
+	own := labels.Merge(by, labels.Set{v1alpha1.ReleaseLabel: w.Release.Name, v1alpha1.RevisionLabel: w.RevisionHash, v1alpha1.RoutableLabel: "true"})
+	return slices.ContainsFunc([]v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green}, func(c v1alpha1.Color) bool {
+		return Matches(selector, labels.Merge(own, labels.Set{v1alpha1.ColorLabel: string(c)}))
+	})
 }
 
 // Matches reports whether the selector of a Service matches these labels. An empty selector matches nothing.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/restart"
+	"k8s.io/utils/ptr"
 )
 
 // Source is a Deployment from which a Release takes its Pod template. The operator pauses it. Kubernetes creates no
@@ -53,10 +54,7 @@ type PartSource struct {
 
 // SourceOfPart returns the source of a part of the spec. It is the zero value if the part has no usable one.
 func (w *World) SourceOfPart(name string) Source {
-	if i := slices.IndexFunc(w.PartSources, func(s PartSource) bool { return s.Part == name }); i >= 0 {
-		return w.PartSources[i].Source
-	}
-	return Source{}
+	return ptr.Deref(Find(w.PartSources, func(s *PartSource) bool { return s.Part == name }), PartSource{}).Source
 }
 
 // OldPodsRemain reports whether the Deployment that a worker comes from may still run Pods of its own.

@@ -225,13 +225,9 @@ func (w Workload) WithRoom() int32 { return w.Replicas - w.WithoutRoom() }
 //guard:i1
 func (w Workload) Leftover() *Pod { return w.OutdatedPod(func(pod Pod) bool { return !pod.Ended }) }
 
-// OutdatedPod is the first of some Pods that strangers returns, or nil.
+// OutdatedPod is the first of some Pods that OutdatedPods returns, or nil.
 func (w Workload) OutdatedPod(some func(Pod) bool) *Pod {
-	strangers := w.OutdatedPods()
-	if i := slices.IndexFunc(strangers, some); i >= 0 {
-		return &strangers[i]
-	}
-	return nil
+	return Find(w.OutdatedPods(), func(pod *Pod) bool { return some(*pod) })
 }
 
 // OutdatedPods are the Pods that do not run the revision and the images of the workload. A first Pod that

@@ -15,6 +15,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/identity"
 	"github.com/countersign/countersign/controllers/rules/otherworkloads"
 	"github.com/countersign/countersign/controllers/rules/provenance"
+	"k8s.io/utils/ptr"
 )
 
 // World is the complete input of Decide.
@@ -188,12 +189,12 @@ func (w *World) ScaledToZero() bool { return w.Replicas() == 0 && !w.Colorless()
 //
 //guard:i21
 func (w *World) StartsAfterApproval() bool {
-	return !w.Colorless() && (OrDefault(w.Spec().PreviewReplicas, 1) == 0 || approval.RequiresApprovalBeforeStart(w.Policies) != "")
+	return !w.Colorless() && (ptr.Deref(w.Spec().PreviewReplicas, 1) == 0 || approval.RequiresApprovalBeforeStart(w.Policies) != "")
 }
 
 // AbortDelay is spec.abortScaleDownDelaySeconds. With its default and that of terminationGracePeriodSeconds, even
 // a Pod that ignores SIGTERM has ended after 40 seconds.
-func (w *World) AbortDelay() int32 { return OrDefault(w.Spec().AbortScaleDownDelaySeconds, 10) }
+func (w *World) AbortDelay() int32 { return ptr.Deref(w.Spec().AbortScaleDownDelaySeconds, 10) }
 
 // Deleting reports whether somebody has deleted the Release.
 func (w *World) Deleting() bool { return w.Release.DeletionTimestamp != nil }
@@ -208,12 +209,14 @@ func (w *World) LeavesBy() string {
 	return w.Release.Annotations[v1alpha1.LeaveAnnotation+v1alpha1.RequesterSuffix]
 }
 
-// OrDefault returns the value of an optional field.
-func OrDefault(v *int32, d int32) int32 {
-	if v == nil {
-		return d
+// Find returns the first element of a list that matches, or nil.
+func Find[T any](list []T, matches func(*T) bool) *T {
+	for i := range list {
+		if matches(&list[i]) {
+			return &list[i]
+		}
 	}
-	return *v
+	return nil
 }
 
 // Evaluate counts the votes on a candidate.

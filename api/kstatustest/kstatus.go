@@ -1,10 +1,10 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package kstatus has the rules for conditions that tools such as Flux rely on. Tests check every
+// Package kstatustest has the rules for conditions that tools such as Flux rely on. Tests check every
 // status of the operator against them. The rules are those of Flux's own checker,
 // github.com/fluxcd/pkg/runtime/conditions/check.
-package kstatus
+package kstatustest
 
 import (
 	"fmt"
