@@ -327,7 +327,7 @@ type ActiveStatus struct {
 	// +optional
 	Restored bool `json:"restored,omitempty"`
 	// observedSeconds is the number of seconds for which the operator saw the revision healthy.
-	// The operator updates it a few times during the observation. A failure resets it to 0.
+	// The operator updates it in the middle of the observation, and at its end. A failure resets it to 0.
 	// +optional
 	ObservedSeconds int32 `json:"observedSeconds,omitempty"`
 	// observedTime is when the operator last updated observedSeconds. Unset while time does not

@@ -1734,7 +1734,7 @@ spec:
                   observedSeconds:
                     description: |-
                       observedSeconds is the number of seconds for which the operator saw the revision healthy.
-                      The operator updates it a few times during the observation. A failure resets it to 0.
+                      The operator updates it in the middle of the observation, and at its end. A failure resets it to 0.
                     format: int32
                     type: integer
                   observedTime:

@@ -41,7 +41,7 @@ func TestPostponedWrites(t *testing.T) {
 			w.wantsWrites("AwaitingApproval Switching Observing")
 			w.wantsTraffic(blue)
 		},
-		"a second revision needs three writes, and its observation four": func(t *testing.T) {
+		"a second revision needs three writes, and its observation two": func(t *testing.T) {
 			w := postponing(t, withChecks)
 			w.release("v2")
 			w.wantsWrites("AwaitingApproval Switching Observing")

@@ -224,10 +224,10 @@ func TestUnwatchedTimeDoesNotCount(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"as observation": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
-			w.pass(180 * time.Second)
+			w.pass(330 * time.Second)
 			w.restartOperator(time.Hour)
 			w.run()
-			w.pass(449 * time.Second) // the last checkpoint was at 150 seconds
+			w.pass(299 * time.Second) // the last checkpoint was at 300 seconds
 			w.wants(v1alpha1.PhaseObserving)
 			w.pass(time.Second)
 			w.wants(v1alpha1.PhaseStable)

@@ -19,7 +19,7 @@ const (
 	observation = 600 * time.Second
 	// firstCheckpoint is when the operator first writes the observed time into the status. A contender without
 	// checkpoints is measured for as long.
-	firstCheckpoint = observation / 4
+	firstCheckpoint = observation / 2
 )
 
 // sample is the usage of the processes at one moment.

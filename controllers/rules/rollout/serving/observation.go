@@ -229,9 +229,9 @@ func (s *State) alarmIrreversible(why string) {
 	alarm.Advise("The revision is marked irreversible, so the operator does not roll back automatically. Apply a fixed template, or roll back: %s", s.rollbackCommand())
 }
 
-// An observation has about this many checkpoints, with at least a minute between them. A restart of the
-// operator loses the time since the last one.
-const checkpoints = 4
+// An observation has about this many checkpoints, with at least a minute between them. Each is a write of the status,
+// and a restart of the operator loses the time since the last one.
+const checkpoints = 2
 
 // count adds up the time in which the operator sees a healthy revision, and ends the observation when that is enough.
 //
