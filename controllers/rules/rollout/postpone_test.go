@@ -46,7 +46,7 @@ func TestPostponedWrites(t *testing.T) {
 			w.release("v2")
 			w.wantsWrites("AwaitingApproval Switching Observing")
 			w.pass(600 * time.Second)
-			w.wantsWrites("Observing Observing Observing Stable")
+			w.wantsWrites("Observing Stable")
 		},
 		"slow Pods show after five seconds, with the digest and the time of the change": func(t *testing.T) {
 			w := postponing(t)
