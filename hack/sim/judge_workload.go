@@ -29,9 +29,6 @@ func (o *oracle) observeDeployment(r record) {
 		}
 		return
 	}
-	if d, is := r.after.(*appsv1.Deployment); is && (r.before == nil || harmOf(r.before.(*appsv1.Deployment), r) == changeOfTemplate) {
-		defer func() { o.ownTemplate[d.Name] = &d.Spec.Template }()
-	}
 	if o.podsStart(r); r.before == nil {
 		if rel := o.sim.release(); rel != nil && rel.Status.Candidate == nil {
 			o.sim.seen.add("candidates deployed before their record")
@@ -141,14 +138,6 @@ func (o *oracle) rollbackTargetKept(d *appsv1.Deployment, harm string) {
 		return // another writer has already changed it
 	}
 	o.sim.violate("I3", "%s of Deployment %s, which is the rollback target while %s is observed", harm, d.Name, st.Active.Color)
-}
-
-// altered reports whether another writer has changed the template since the operator wrote it. A valid
-// number of a restart is no change.
-func (o *oracle) altered(d *appsv1.Deployment) bool {
-	own, number := o.ownTemplate[d.Name], d.Spec.Template.Annotations[v1alpha1.RestartsAnnotation]
-	return own != nil && (!equality.Semantic.DeepEqual(own.Spec, d.Spec.Template.Spec) ||
-		number != own.Annotations[v1alpha1.RestartsAnnotation] && number != "" && v1alpha1.ParseNumber(number) == 0)
 }
 
 // afterStep checks the state of the cluster after each step.
