@@ -5,6 +5,7 @@ package sim
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -28,6 +29,9 @@ func (o *oracle) observeDeployment(r record) {
 			o.tampered[r.key.Name] = r.version
 		}
 		return
+	}
+	if d, is := r.after.(*appsv1.Deployment); is && (r.before == nil || harmOf(r.before.(*appsv1.Deployment), r) == changeOfTemplate) {
+		defer func() { o.ownTemplate[d.Name] = &d.Spec.Template }()
 	}
 	if o.podsStart(r); r.before == nil {
 		if rel := o.sim.release(); rel != nil && rel.Status.Candidate == nil {
@@ -56,7 +60,7 @@ func (o *oracle) observeDeployment(r record) {
 	if by, version := o.use(was, r); by != "" && !o.excused(r.actor, version, kindService) && !o.excused(r.actor, version, kindSlice) {
 		o.sim.violate("I2", "%s of Deployment %s, although %s", harm, was.Name, by)
 	}
-	o.rollbackTargetKept(was, harm)
+	o.rollbackTargetKept(was, r, harm)
 }
 
 const changeOfTemplate, scalingToZero = "change of the template", "scaling to zero"
@@ -121,7 +125,7 @@ func (o *oracle) endpointsOf(service, deployment string) (n int) {
 // rollbackTargetKept checks I3: the rollback target stays unchanged during the observation. It does
 // not read the target from the status, because the operator clears it there before it overwrites
 // the Deployment.
-func (o *oracle) rollbackTargetKept(d *appsv1.Deployment, harm string) {
+func (o *oracle) rollbackTargetKept(d *appsv1.Deployment, r record, harm string) {
 	rel := o.sim.release()
 	if rel == nil || rel.DeletionTimestamp != nil {
 		return
@@ -134,10 +138,23 @@ func (o *oracle) rollbackTargetKept(d *appsv1.Deployment, harm string) {
 	if former == nil || d.Name != releaseName+"-"+string(former.to.Color) {
 		return
 	}
-	if held(d) != former.image {
+	if held(d) != former.image || o.putsBack(d, r) {
 		return // another writer has already changed it
 	}
 	o.sim.violate("I3", "%s of Deployment %s, which is the rollback target while %s is observed", harm, d.Name, st.Active.Color)
+}
+
+// putsBack reports whether a write restores the operator's own template, after a write without admission has changed
+// more than its image. A rollback needs that write. A valid number of a restart is no change.
+func (o *oracle) putsBack(d *appsv1.Deployment, r record) bool {
+	own, number := o.ownTemplate[d.Name], d.Spec.Template.Annotations[v1alpha1.RestartsAnnotation]
+	now, exists := r.after.(*appsv1.Deployment)
+	if own == nil || !exists || *now.Spec.Replicas == 0 && *d.Spec.Replicas > 0 ||
+		!equality.Semantic.DeepEqual(own.Spec, now.Spec.Template.Spec) || !maps.Equal(own.Labels, now.Spec.Template.Labels) {
+		return false
+	}
+	return !equality.Semantic.DeepEqual(own.Spec, d.Spec.Template.Spec) ||
+		number != own.Annotations[v1alpha1.RestartsAnnotation] && number != "" && v1alpha1.ParseNumber(number) == 0
 }
 
 // afterStep checks the state of the cluster after each step.

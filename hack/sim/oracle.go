@@ -65,6 +65,8 @@ type oracle struct {
 	rollbacks map[int64]int64
 	// tampered is the version at which another writer last changed a Deployment.
 	tampered map[string]int64
+	// ownTemplate is the template that the operator last wrote to a Deployment.
+	ownTemplate map[string]*corev1.PodTemplateSpec
 	// editedAt is the version of the last change of the Release.
 	editedAt int64
 	// lostAt is the version at which the Release last lost a Service.
@@ -156,7 +158,7 @@ type move struct {
 
 func newOracle(s *sim) *oracle {
 	o := &oracle{sim: s, foreign: map[string]int64{}, writtenAt: map[string]int64{}, deletedPorts: map[string]corev1.ServicePort{}, tampered: map[string]int64{}}
-
+	o.ownTemplate = map[string]*corev1.PodTemplateSpec{}
 	o.configAt, o.held, o.copies = map[v1alpha1.ConfigRef]int64{}, map[v1alpha1.ConfigRef]map[string]bool{}, map[v1alpha1.ConfigRef]copied{}
 	o.truth = truth{clock: s.clock, health: map[string]*health{}}
 	o.everOffered, o.createdAt, o.stepLog = map[string]offer{}, map[types.UID]int64{}, newStepLog()
