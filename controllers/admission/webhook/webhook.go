@@ -92,7 +92,7 @@ func Register(mgr manager.Manager, w Webhook) error {
 		}
 		w.Access = authorizer
 	}
-	config := &ConfigWebhook{Signer: w.Signer, Logins: w.Logins, Cluster: w.Cluster, Reader: w.Reader, Key: w.ConfigKey}
+	config := &ConfigWebhook{Signer: w.Signer, Logins: w.Logins, Cluster: w.Cluster, Reader: w.Reader, Key: w.ConfigKey, OperatorUser: w.OperatorUser}
 	mgr.GetWebhookServer().Register(ConfigPath, newLimiter(2, 1).limit(&admission.Webhook{Handler: config}))
 	mgr.GetWebhookServer().Register(RestartPath, newLimiter(2, 1).limit(&admission.Webhook{Handler: &RestartWebhook{Reader: w.Reader, People: w.People, Now: w.Now}}))
 	mgr.GetWebhookServer().Register(BackupPath, newLimiter(2, 1).limit(&admission.Webhook{Handler: admission.HandlerFunc(w.handleBackup)}))

@@ -202,6 +202,10 @@ func TestAdoptionOutlivesAPrunedConfigMap(t *testing.T) {
 		return err == nil, nil
 	})
 	s.awaitField(t, "configmaps", "settings-red", "data.value", "red")
+	restored, err := s.admin.resource("configmaps", s.namespace).Get(within(t), "settings-red", metav1.GetOptions{})
+	if err != nil || restored.GetAnnotations()[v1alpha1.ConfigAuthorsAnnotation] != "" {
+		t.Fatalf("the restored ConfigMap names the operator as its author: %v, %v", restored, err)
+	}
 	s.await(t, "the status names the ConfigMap whose record of authors the tool has deleted", func(r *v1alpha1.Release) bool {
 		return strings.Contains(standing(r), "ConfigMap settings-red is new or has changed")
 	})
