@@ -26,9 +26,8 @@ linters:
             - k8s.io/apimachinery/pkg/util/validation
             - k8s.io/apimachinery/pkg/util/yaml
             - k8s.io/pod-security-admission
-                        - k8s.io/utils/lru
+            - k8s.io/utils/lru
             - k8s.io/utils/ptr
-
           deny:
             - {pkg: crypto/rand, desc: "rules use no randomness"}
             - {pkg: math/rand, desc: "rules use no randomness"}
