@@ -5,7 +5,6 @@ package sim
 
 import (
 	"fmt"
-	"maps"
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -147,14 +146,23 @@ func (o *oracle) rollbackTargetKept(d *appsv1.Deployment, r record, harm string)
 // putsBack reports whether a write restores the operator's own template, after a write without admission has changed
 // more than its image. A rollback needs that write. A valid number of a restart is no change.
 func (o *oracle) putsBack(d *appsv1.Deployment, r record) bool {
-	own, number := o.ownTemplate[d.Name], d.Spec.Template.Annotations[v1alpha1.RestartsAnnotation]
+	own := o.ownTemplate[d.Name]
 	now, exists := r.after.(*appsv1.Deployment)
-	if own == nil || !exists || *now.Spec.Replicas == 0 && *d.Spec.Replicas > 0 ||
-		!equality.Semantic.DeepEqual(own.Spec, now.Spec.Template.Spec) || !maps.Equal(own.Labels, now.Spec.Template.Labels) {
+	if own == nil || !exists || *now.Spec.Replicas == 0 && *d.Spec.Replicas > 0 {
 		return false
 	}
-	return !equality.Semantic.DeepEqual(own.Spec, d.Spec.Template.Spec) ||
+	content := func(t *corev1.PodTemplateSpec) *corev1.PodTemplateSpec {
+		t = t.DeepCopy()
+		delete(t.Annotations, v1alpha1.WrittenAnnotation)
+		if v1alpha1.ParseNumber(t.Annotations[v1alpha1.RestartsAnnotation]) > 0 {
+			delete(t.Annotations, v1alpha1.RestartsAnnotation)
+		}
+		return t
+	}
+	number := d.Spec.Template.Annotations[v1alpha1.RestartsAnnotation]
+	forged := !equality.Semantic.DeepEqual(own.Spec, d.Spec.Template.Spec) ||
 		number != own.Annotations[v1alpha1.RestartsAnnotation] && number != "" && v1alpha1.ParseNumber(number) == 0
+	return forged && equality.Semantic.DeepEqual(content(own), content(&now.Spec.Template))
 }
 
 // afterStep checks the state of the cluster after each step.
