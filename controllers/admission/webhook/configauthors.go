@@ -80,7 +80,8 @@ func allowConfig(ctx context.Context, req admission.Request, response admission.
 //
 //guard:i6
 func (w *ConfigWebhook) receipt(ctx context.Context, req admission.Request, now, was client.Object) (string, error) {
-	if req.UserInfo.Username == w.OperatorUser && req.Namespace != v1alpha1.ProbeNamespace && now.GetLabels()[v1alpha1.ReleaseLabel] == "" {
+	operatorCreates := req.UserInfo.Username == w.OperatorUser && len(req.OldObject.Raw) == 0
+	if operatorCreates && req.Namespace != v1alpha1.ProbeNamespace && now.GetLabels()[v1alpha1.ReleaseLabel] == "" {
 		return "", nil // the operator restores a pruned object, and is not the author of its data
 	}
 	key, err := w.Key(ctx)
