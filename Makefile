@@ -20,7 +20,7 @@ export GOFLAGS     := $(filter-out -trimpath -buildvcs=false,$(shell go env GOFL
 demo demo-helm demo-app demo-audit cluster: export COUNTERSIGN_KUBERNETES ?= packaged
 
 .DEFAULT_GOAL := help
-.PHONY: demo demo-helm demo-app demo-audit cluster build check test verify generate sim mutants test-gitops docs-test soak outage flood bench publish help
+.PHONY: demo demo-helm demo-app demo-audit cluster build check test verify generate sim mutants upgrades test-gitops docs-test soak outage flood bench publish help
 
 ##@ Try it
 
@@ -81,6 +81,9 @@ sim: ## Run the simulation with SEEDS seeds (default 2000).
 
 mutants: ## Break each guard and each expression of the policies in turn, and check that a test fails. FLAGS=--help lists options.
 	hack/run mutants $(FLAGS)
+
+upgrades: ## Play SEEDS (default 100) random stories of Helm upgrades, and compare each result with plain Kubernetes.
+	COUNTERSIGN_KUBERNETES=newest hack/run test/upgrades --seeds $(if $(filter file,$(origin SEEDS)),100,$(SEEDS)) $(FLAGS)
 
 test-gitops: ## Sync a Release through its life with the code of Argo CD and Flux.
 	hack/run test/gitops

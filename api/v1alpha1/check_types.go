@@ -34,7 +34,7 @@ type Checks struct {
 // Check is one test. It runs every periodSeconds against every Pod of the color. A run
 // succeeds if every Pod answers as expected. A job runs only once.
 // +kubebuilder:validation:XValidation:rule="!has(self.timeoutSeconds) || !has(self.periodSeconds) || self.timeoutSeconds <= self.periodSeconds",message="timeoutSeconds must not be longer than periodSeconds"
-// +kubebuilder:validation:XValidation:rule="[has(self.http), has(self.tcp), has(self.grpc), has(self.prometheus), has(self.templateRef), has(self.job)].exists_one(x, x)",message="a check needs exactly one of http, tcp, grpc, prometheus, templateRef and job"
+// +kubebuilder:validation:XValidation:rule="[has(self.http), has(self.tcp), has(self.grpc), self.?readinessProbe.orValue(false), has(self.prometheus), has(self.templateRef), has(self.job)].exists_one(x, x)",message="a check needs exactly one of http, tcp, grpc, readinessProbe, prometheus, templateRef and job"
 type Check struct {
 	// name identifies the check among the others.
 	// +required
@@ -51,6 +51,10 @@ type Check struct {
 	// grpc queries each Pod with the gRPC health protocol (grpc.health.v1).
 	// +optional
 	GRPC *GRPCCheck `json:"grpc,omitempty"`
+	// readinessProbe, if true, sends the request of the Pods' own readiness probe. If that probe runs a command, or if
+	// there is none, the check connects to the first port of the Pods. Defaults to false.
+	// +optional
+	ReadinessProbe bool `json:"readinessProbe,omitempty"`
 	// prometheus queries a Prometheus in the cluster about the color, once per run. If
 	// the result is not exactly one number, the run is inconclusive. For a Prometheus
 	// with a login, with headers or outside the cluster, use templateRef.

@@ -30,7 +30,7 @@ type CheckTemplate struct {
 }
 
 // CheckTemplateSpec defines the test of a CheckTemplate. If it changes, candidates that use it need new approvals.
-// +kubebuilder:validation:XValidation:rule="[has(self.http), has(self.tcp), has(self.grpc), has(self.prometheus), has(self.job)].exists_one(x, x)",message="a CheckTemplate needs exactly one of http, tcp, grpc, prometheus and job"
+// +kubebuilder:validation:XValidation:rule="[has(self.http), has(self.tcp), has(self.grpc), self.?readinessProbe.orValue(false), has(self.prometheus), has(self.job)].exists_one(x, x)",message="a CheckTemplate needs exactly one of http, tcp, grpc, readinessProbe, prometheus and job"
 // +kubebuilder:validation:XValidation:rule="!has(self.timeoutSeconds) || self.timeoutSeconds <= (has(self.periodSeconds) ? self.periodSeconds : 5)",message="timeoutSeconds must not be longer than periodSeconds, which defaults to 5"
 // +kubebuilder:validation:XValidation:rule="!has(self.job) || !has(self.periodSeconds) && !has(self.timeoutSeconds) && !has(self.successThreshold) && !has(self.failureThreshold)",message="a job runs once: remove periodSeconds, timeoutSeconds and the thresholds, and use job.timeoutSeconds or job.backoffLimit"
 type CheckTemplateSpec struct {
@@ -43,6 +43,10 @@ type CheckTemplateSpec struct {
 	// grpc queries each Pod with the gRPC health protocol, as in a check.
 	// +optional
 	GRPC *GRPCCheck `json:"grpc,omitempty"`
+	// readinessProbe, if true, sends the request of the Pods' own readiness probe. If that probe runs a command, or if
+	// there is none, the check connects to the first port of the Pods. Defaults to false.
+	// +optional
+	ReadinessProbe bool `json:"readinessProbe,omitempty"`
 	// job runs a Job in the namespace of the Release, as in a check.
 	// +optional
 	Job *JobCheck `json:"job,omitempty"`
@@ -122,7 +126,7 @@ func (c *Checks) Resolve(templates map[string]*CheckTemplate) *Checks {
 // Fill returns a check with the test of the template, and with the times and thresholds that the template sets.
 func (t *CheckTemplateSpec) Fill(c Check) Check {
 	t = t.DeepCopy()
-	c.HTTP, c.TCP, c.GRPC, c.Prometheus, c.Job = t.HTTP, t.TCP, t.GRPC, t.Prometheus, t.Job
+	c.HTTP, c.TCP, c.GRPC, c.ReadinessProbe, c.Prometheus, c.Job = t.HTTP, t.TCP, t.GRPC, t.ReadinessProbe, t.Prometheus, t.Job
 	c.InitialDelaySeconds = cmp.Or(t.InitialDelaySeconds, c.InitialDelaySeconds)
 	c.PeriodSeconds, c.TimeoutSeconds = cmp.Or(t.PeriodSeconds, c.PeriodSeconds), cmp.Or(t.TimeoutSeconds, c.TimeoutSeconds)
 	c.SuccessThreshold, c.FailureThreshold = cmp.Or(t.SuccessThreshold, c.SuccessThreshold), cmp.Or(t.FailureThreshold, c.FailureThreshold)
@@ -143,7 +147,7 @@ func (c *Checks) byTemplate() (some []*Check) {
 	}
 	for _, stage := range [][]Check{c.BeforeSwitch, c.AfterSwitch} {
 		for i := range stage {
-			if port, _ := stage[i].Port(); stage[i].TemplateRef != nil && port == nil && stage[i].Prometheus == nil && stage[i].Job == nil {
+			if port, _ := stage[i].Port(); stage[i].TemplateRef != nil && port == nil && !stage[i].ReadinessProbe && stage[i].Prometheus == nil && stage[i].Job == nil {
 				some = append(some, &stage[i])
 			}
 		}

@@ -340,9 +340,10 @@ const (
 	// Next: nothing. The first revision needs approvals.
 	// Run: kubectl describe release RELEASE -n NAMESPACE
 	ReasonAdoptedServing = "AdoptedServing"
-	// ReasonChecksInconclusive: a check could not reach a result.
+	// ReasonChecksInconclusive: a check could not reach a result. The Release stalls if its observation has not ended after
+	// observationSeconds plus progressDeadlineSeconds.
 	//
-	// On: Available=True, Ready=False, Ready=True.
+	// On: Available=True, Ready=False, Ready=True, Released=False, Stalled=True.
 	// Next: fix the source that the check reads. The message of the check says what is missing,
 	//   such as data in Prometheus.
 	// Run: kubectl get release RELEASE -n NAMESPACE -o jsonpath='{.status.checks}'

@@ -8,6 +8,7 @@ import (
 	"encoding/hex"
 	"iter"
 	"slices"
+	"strconv"
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -22,7 +23,7 @@ type Worker struct {
 	// name identifies the worker among the workers and CronJobs of the Release.
 	// +required
 	// +kubebuilder:validation:MinLength=1
-	// +kubebuilder:validation:MaxLength=40
+	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`
 	Name string `json:"name"`
 	// replicas is the number of Pods. Changes need no approval. Defaults to the replicas of the
@@ -50,7 +51,7 @@ type CronJob struct {
 	// name identifies the CronJob among the workers and CronJobs of the Release.
 	// +required
 	// +kubebuilder:validation:MinLength=1
-	// +kubebuilder:validation:MaxLength=40
+	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`
 	Name string `json:"name"`
 	// suspend stops new Jobs from starting. Changes need no approval. Defaults to false.
@@ -94,6 +95,9 @@ type PartStatus struct {
 	// suspended is true if a CronJob starts no Jobs.
 	// +optional
 	Suspended bool `json:"suspended,omitempty"`
+	// runRequest is the value of countersign.dev/run for which the operator last created a Job. Unset if there was none.
+	// +optional
+	RunRequest int64 `json:"runRequest,omitempty"`
 	// message says what is wrong. Unset if nothing is.
 	// +optional
 	Message string `json:"message,omitempty"`
@@ -223,13 +227,25 @@ func (s *ReleaseSpec) MainAsWorker() {
 const maxPartName = 52
 
 // PartName returns the name of the Deployment or CronJob that runs a part, for example shop-mail-active. Charts
-// already use shop-mail. A name that would be too long gets a hash instead of its end.
+// already use shop-mail.
 func PartName(release, part string) string {
-	const suffix, digits = "-active", 8
-	name := release + "-" + part
-	if len(name)+len(suffix) > maxPartName {
-		sum := sha256.Sum256([]byte(release + "/" + part))
-		name = strings.TrimRight(name[:maxPartName-len(suffix)-digits-1], "-.") + "-" + hex.EncodeToString(sum[:])[:digits]
+	return ShortName(release+"-"+part, release+"/"+part, "-active", maxPartName)
+}
+
+// RunName returns the name of the Job for a value of RunAnnotation.
+func RunName(release, part string, request int64) string {
+	return PartName(release, part) + "-" + strconv.FormatInt(request, 10)
+}
+
+// MaxName is Kubernetes' limit for the name of a Service, and for the value of a label.
+const MaxName = 63
+
+// ShortName returns a name with a suffix. If the result would be longer than limit, a hash of id replaces the end of the name.
+func ShortName(name, id, suffix string, limit int) string {
+	const digits = 8
+	if len(name)+len(suffix) > limit {
+		sum := sha256.Sum256([]byte(id))
+		name = strings.TrimRight(name[:limit-len(suffix)-digits-1], "-.") + "-" + hex.EncodeToString(sum[:])[:digits]
 	}
 	return name + suffix
 }

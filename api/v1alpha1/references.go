@@ -13,6 +13,10 @@ const ScheduledAnnotation = "countersign.dev/scheduled"
 // before its first promotion, the operator resumes the CronJob, unless somebody has changed it since.
 const SuspendedAtAnnotation = "countersign.dev/suspended-at-generation"
 
+// RunAnnotation on the CronJob in a workloadRef asks the operator to run the approved Job once. Its value is the current time,
+// in seconds since 1970.
+const RunAnnotation = "countersign.dev/run"
+
 // Reference is a Deployment or CronJob in a workloadRef.
 // +kubebuilder:object:generate=false
 type Reference struct {

@@ -240,8 +240,8 @@ type Revision struct {
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	Services []RoutedService `json:"services,omitempty"`
-	// removedServices lists those of these Services that the approved spec no longer
-	// names. They route to the active revision until somebody deletes them.
+	// removedServices lists those of these Services that the approved spec does not name, because it has removed them,
+	// or because they are newer. They route to the active revision until somebody deletes them.
 	// +optional
 	RemovedServices []string `json:"removedServices,omitempty"`
 	// portHashes has a hash of the approved ports of each of these Services. If somebody
@@ -672,6 +672,8 @@ const (
 	SwitchRollback SwitchReason = "Rollback"
 	// SwitchRepair: someone else changed a selector, and the operator restores it.
 	SwitchRepair SwitchReason = "Repair"
+	// SwitchJoin: the spec lists a new Service, and the operator routes it to the active color.
+	SwitchJoin SwitchReason = "Join"
 	// SwitchEndOverlap: the Services selected both colors for overlapSeconds, and now select
 	// only the active one.
 	SwitchEndOverlap SwitchReason = "EndOverlap"
@@ -686,7 +688,7 @@ type SwitchStatus struct {
 	// new epoch, because somebody changed a Service.
 	// +optional
 	FirstEpoch int64 `json:"firstEpoch,omitempty"`
-	// reason is why traffic moves: Promote, BreakGlass, Undo, Restore, Rollback, Repair or EndOverlap.
+	// reason is why traffic moves: Promote, BreakGlass, Undo, Restore, Rollback, Repair, Join or EndOverlap.
 	Reason SwitchReason `json:"reason"`
 	// from is the color that had the traffic. Unset for the first switch.
 	// +optional
@@ -833,7 +835,7 @@ type JobStatus struct {
 type HistoryEntry struct {
 	// epoch is the number of the switch.
 	Epoch int64 `json:"epoch"`
-	// reason is why traffic moved: Promote, BreakGlass, Undo, Restore, Rollback or Repair.
+	// reason is why traffic moved: Promote, BreakGlass, Undo, Restore, Rollback, Repair or Join.
 	Reason SwitchReason `json:"reason"`
 	// color is the color that got the traffic.
 	Color Color `json:"color"`

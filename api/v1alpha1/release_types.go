@@ -29,7 +29,7 @@ import (
 // +kubebuilder:selectablefield:JSONPath=`.spec.workloadRef.name`
 // +kubebuilder:selectablefield:JSONPath=`.status.phase`
 // +kubebuilder:selectablefield:JSONPath=`.status.waitingReason`
-// +kubebuilder:validation:XValidation:rule="self.metadata.name.size() <= 40",message="the name of a Release can have at most 40 characters: choose a shorter name"
+// +kubebuilder:validation:XValidation:rule="self.metadata.name.size() <= 63",message="the name of a Release can have at most 63 characters: choose a shorter name"
 type Release struct {
 	metav1.TypeMeta `json:",inline"`
 	// metadata is the standard object metadata.

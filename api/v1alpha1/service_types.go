@@ -19,12 +19,12 @@ type ServiceRef struct {
 	// name is the name of the Service in the Release's namespace.
 	// +required
 	// +kubebuilder:validation:MinLength=1
-	// +kubebuilder:validation:MaxLength=55
+	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:Pattern=`^[a-z]([-a-z0-9]*[a-z0-9])?$`
 	Name string `json:"name"`
 	// previewName is the name of the Service that routes to the candidate. If it does not exist,
 	// the operator creates it with the ports of the active Service. Defaults to the name of the
-	// active Service with the suffix -preview, for example shop-preview.
+	// active Service with the suffix -preview, for example shop-preview. The operator shortens a name that would be too long.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=63
@@ -75,7 +75,7 @@ func (s ServiceRef) Serves(port corev1.ServicePort) bool {
 
 // PreviewServiceName returns the name of the preview Service.
 func (s ServiceRef) PreviewServiceName() string {
-	return cmp.Or(s.PreviewName, s.Name+"-preview")
+	return cmp.Or(s.PreviewName, ShortName(s.Name, s.Name, "-preview", MaxName))
 }
 
 func (s ServiceRef) named(name string) bool { return s.Name == name }

@@ -13,6 +13,8 @@ import (
 
 // Step is a task that runs once for each revision, after the approval and before the switch. An example is
 // the migration of a database. It must be safe to repeat, because Kubernetes can start a Pod twice.
+// +kubebuilder:validation:XValidation:rule="(has(self.command) || has(self.args)) != (has(self.job) && has(self.job.template))",message="a step needs either command or args, which run in the Pod template of a workload, or job.template"
+// +kubebuilder:validation:XValidation:rule="has(self.command) || has(self.args) || !has(self.worker) && !has(self.container)",message="worker and container say where command or args run: remove them, or remove job.template"
 type Step struct {
 	// name identifies the step among the others.
 	// +required
@@ -20,9 +22,29 @@ type Step struct {
 	// +kubebuilder:validation:MaxLength=40
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`
 	Name string `json:"name"`
-	// job is the Job of the step.
-	// +required
-	Job StepJob `json:"job"`
+	// command replaces the command and the arguments of a container in the Pod template of the application. So the step has
+	// the image, the configuration and the init containers of each revision. If unset, the container keeps its command.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=1
+	Command []string `json:"command,omitempty"`
+	// args replaces the arguments of that container. If both command and args are unset, set job.template.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=1
+	Args []string `json:"args,omitempty"`
+	// worker names the worker whose Pod template runs the command. If unset, that is the template of the Release or of
+	// its workloadRef.
+	// +optional
+	// +kubebuilder:validation:MaxLength=63
+	Worker string `json:"worker,omitempty"`
+	// container names the container that runs the command. The other containers run as its sidecars. Defaults to the first one.
+	// +optional
+	// +kubebuilder:validation:MaxLength=63
+	Container string `json:"container,omitempty"`
+	// job has the limits of the Job, and its Pod template if the step has neither command nor args. If unset, the limits have their defaults.
+	// +optional
+	Job StepJob `json:"job,omitzero"`
 }
 
 // StepJob is the Job of a step. The step succeeds if the containers of its template succeed. Injected
@@ -31,9 +53,10 @@ type StepJob struct {
 	// template is the PodTemplateSpec of the Job, with at most 32 KiB. restartPolicy can be Never (the
 	// default) or OnFailure. Its containers get the same environment variables as those of a check.
 	// Approvals also cover the ConfigMaps and Secrets that the template refers to. Unknown fields are rejected.
-	// +required
+	// If unset, the step needs command or args.
+	// +optional
 	// +kubebuilder:pruning:PreserveUnknownFields
-	Template runtime.RawExtension `json:"template"`
+	Template runtime.RawExtension `json:"template,omitzero"`
 	// timeoutSeconds is the number of seconds in which the Job must complete, including all retries.
 	// After that, Kubernetes stops the Job and the step fails. If unset, the step has no deadline.
 	// +optional
@@ -52,6 +75,9 @@ type StepJob struct {
 	// +kubebuilder:validation:Maximum=604800
 	TTLSecondsAfterFinished int32 `json:"ttlSecondsAfterFinished,omitempty"`
 }
+
+// IsCommand reports whether the step runs in the Pod template of a workload.
+func (s *Step) IsCommand() bool { return len(s.Command)+len(s.Args) > 0 }
 
 // Fields returns the same memory as a JobCheck, for code that treats the Jobs of checks and steps alike. The two
 // types differ only in their defaults and limits.
@@ -100,11 +126,11 @@ type StepStatus struct {
 	CompletionTime *metav1.Time `json:"completionTime,omitempty"`
 }
 
-// Jobs returns the Jobs of the steps and of the checks, each with the path of its field in a Release.
+// Jobs returns the Jobs of the steps and of the checks that have their own template, each with the path of its field in a Release.
 func (s *ReleaseSpec) Jobs() iter.Seq2[string, *JobCheck] {
 	return func(yield func(string, *JobCheck) bool) {
 		for i := range s.Steps {
-			if step := &s.Steps[i]; !yield("spec.steps[name="+step.Name+"].job", step.Job.Fields()) {
+			if step := &s.Steps[i]; !step.IsCommand() && !yield("spec.steps[name="+step.Name+"].job", step.Job.Fields()) {
 				return
 			}
 		}

@@ -259,8 +259,35 @@ webhooks:
     operations: [CREATE, UPDATE]
     resources: [cronjobs]
     scope: Namespaced
+# The same webhook makes the Deployment in a workloadRef show the Pods that serve in its place. If it does not
+# answer, the Deployment shows its own Pods.
+- name: deployment-status.countersign.dev
+  admissionReviewVersions: [v1]
+  clientConfig:
+    service:
+      namespace: countersign-system
+      name: countersign-webhook
+      path: /mutate-apps-v1-deployment
+      port: 443
+  failurePolicy: Ignore
+  matchPolicy: Equivalent
+  reinvocationPolicy: Never
+  sideEffects: None
+  timeoutSeconds: 1
+  namespaceSelector:
+    matchLabels:
+      countersign.dev/governed: "true"
+  objectSelector:
+    matchExpressions:
+    - {key: countersign.dev/template-of, operator: Exists}
+  rules:
+  - apiGroups: [apps]
+    apiVersions: ["*"]
+    operations: [UPDATE]
+    resources: [deployments/status]
+    scope: Namespaced
 # This webhook warns about workloads that belong to no Release. It comes last, so that it sees the label
-# countersign.dev/template-of. It refuses nothing: the policy no-unapproved-pods does that.
+# countersign.dev/template-of. It refuses only a change that would end running Pods without a replacement.
 - name: other-workloads.countersign.dev
   admissionReviewVersions: [v1]
   clientConfig:
@@ -284,7 +311,8 @@ webhooks:
   # Controllers read no warnings, and their Pods must not wait for the webhook.
   - name: a-manifest-changes
     expression: >-
-      !object.metadata.?ownerReferences.orValue([]).exists(r, r.?controller.orValue(false)) &&
+      (!object.metadata.?ownerReferences.orValue([]).exists(r, r.?controller.orValue(false)) ||
+      request.kind.kind == 'Job' && object.metadata.?annotations[?'cronjob.kubernetes.io/instantiate'].hasValue()) &&
       !request.userInfo.username.endsWith(':countersign-operator') && request.namespace != 'countersign-probe' &&
       (oldObject == null || object.spec != oldObject.spec)
   rules:

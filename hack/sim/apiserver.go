@@ -12,12 +12,16 @@ import (
 	"time"
 
 	jsonpatch "github.com/evanphx/json-patch/v5"
+	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/mirror"
 )
 
 // Verbs in the history of writes.
@@ -212,6 +216,10 @@ func (s *apiServer) replaceStatus(actor string, have, next client.Object) (clien
 	}
 	only := have.DeepCopyObject().(client.Object)
 	copyStatus(next, only)
+	if d, is := only.(*appsv1.Deployment); is && d.Labels[v1alpha1.TemplateOfLabel] != "" { // its status subresource also takes annotations
+		d.Annotations = next.GetAnnotations()
+		d.Status = mirror.Status(d, have.(*appsv1.Deployment).Status, d.CreationTimestamp.Time) // as the webhook does
+	}
 	return s.put(actor, verbStatus, have, only)
 }
 

@@ -64,7 +64,7 @@ func (o *oracle) committed(actor string, rel *v1alpha1.Release, now *v1alpha1.Re
 		c.requested = sw.Request != ""
 		o.rollback(rel, c)
 		o.requestedBy(rel, sw)
-	case v1alpha1.SwitchRepair, v1alpha1.SwitchEndOverlap:
+	case v1alpha1.SwitchRepair, v1alpha1.SwitchJoin, v1alpha1.SwitchEndOverlap:
 		if now.Active == nil || c.to.Digest != now.Active.Digest {
 			o.sim.violate("I1", "a switch with reason %s selects %s, but %+v is active", sw.Reason, c.to.Digest, now.Active)
 		}

@@ -22,7 +22,7 @@ func routesTo(svc *corev1.Service, c v1alpha1.Color) bool {
 
 // keepsActive reports whether a switch selects the revision that is active already.
 func (c *commitment) keepsActive() bool {
-	return c.reason == v1alpha1.SwitchRepair || c.reason == v1alpha1.SwitchEndOverlap
+	return c.reason == v1alpha1.SwitchRepair || c.reason == v1alpha1.SwitchJoin || c.reason == v1alpha1.SwitchEndOverlap
 }
 
 // overlaps checks I4: a Service selects both colors only if both run promoted revisions. That of

@@ -534,6 +534,11 @@ spec:
                     != ''authorization'')'
                 - message: 'the check accepts any result: write min, max or both'
                   rule: has(self.min) || has(self.max)
+              readinessProbe:
+                description: |-
+                  readinessProbe, if true, sends the request of the Pods' own readiness probe. If that probe runs a command, or if
+                  there is none, the check connects to the first port of the Pods. Defaults to false.
+                type: boolean
               stage:
                 description: |-
                   stage is where a Release must use the template if a policy requires it: BeforeSwitch or
@@ -574,10 +579,10 @@ spec:
                 type: integer
             type: object
             x-kubernetes-validations:
-            - message: a CheckTemplate needs exactly one of http, tcp, grpc, prometheus
-                and job
-              rule: '[has(self.http), has(self.tcp), has(self.grpc), has(self.prometheus),
-                has(self.job)].exists_one(x, x)'
+            - message: a CheckTemplate needs exactly one of http, tcp, grpc, readinessProbe,
+                prometheus and job
+              rule: '[has(self.http), has(self.tcp), has(self.grpc), self.?readinessProbe.orValue(false),
+                has(self.prometheus), has(self.job)].exists_one(x, x)'
             - message: timeoutSeconds must not be longer than periodSeconds, which
                 defaults to 5
               rule: '!has(self.timeoutSeconds) || self.timeoutSeconds <= (has(self.periodSeconds)

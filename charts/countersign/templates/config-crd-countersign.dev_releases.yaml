@@ -596,6 +596,11 @@ spec:
                           - message: 'the check accepts any result: write min, max
                               or both'
                             rule: has(self.min) || has(self.max)
+                        readinessProbe:
+                          description: |-
+                            readinessProbe, if true, sends the request of the Pods' own readiness probe. If that probe runs a command, or if
+                            there is none, the check connects to the first port of the Pods. Defaults to false.
+                          type: boolean
                         successThreshold:
                           default: 1
                           description: |-
@@ -649,10 +654,11 @@ spec:
                       - message: timeoutSeconds must not be longer than periodSeconds
                         rule: '!has(self.timeoutSeconds) || !has(self.periodSeconds)
                           || self.timeoutSeconds <= self.periodSeconds'
-                      - message: a check needs exactly one of http, tcp, grpc, prometheus,
-                          templateRef and job
-                        rule: '[has(self.http), has(self.tcp), has(self.grpc), has(self.prometheus),
-                          has(self.templateRef), has(self.job)].exists_one(x, x)'
+                      - message: a check needs exactly one of http, tcp, grpc, readinessProbe,
+                          prometheus, templateRef and job
+                        rule: '[has(self.http), has(self.tcp), has(self.grpc), self.?readinessProbe.orValue(false),
+                          has(self.prometheus), has(self.templateRef), has(self.job)].exists_one(x,
+                          x)'
                     maxItems: 16
                     type: array
                     x-kubernetes-list-map-keys:
@@ -1158,6 +1164,11 @@ spec:
                           - message: 'the check accepts any result: write min, max
                               or both'
                             rule: has(self.min) || has(self.max)
+                        readinessProbe:
+                          description: |-
+                            readinessProbe, if true, sends the request of the Pods' own readiness probe. If that probe runs a command, or if
+                            there is none, the check connects to the first port of the Pods. Defaults to false.
+                          type: boolean
                         successThreshold:
                           default: 1
                           description: |-
@@ -1211,10 +1222,11 @@ spec:
                       - message: timeoutSeconds must not be longer than periodSeconds
                         rule: '!has(self.timeoutSeconds) || !has(self.periodSeconds)
                           || self.timeoutSeconds <= self.periodSeconds'
-                      - message: a check needs exactly one of http, tcp, grpc, prometheus,
-                          templateRef and job
-                        rule: '[has(self.http), has(self.tcp), has(self.grpc), has(self.prometheus),
-                          has(self.templateRef), has(self.job)].exists_one(x, x)'
+                      - message: a check needs exactly one of http, tcp, grpc, readinessProbe,
+                          prometheus, templateRef and job
+                        rule: '[has(self.http), has(self.tcp), has(self.grpc), self.?readinessProbe.orValue(false),
+                          has(self.prometheus), has(self.templateRef), has(self.job)].exists_one(x,
+                          x)'
                     maxItems: 16
                     type: array
                     x-kubernetes-list-map-keys:
@@ -1270,7 +1282,7 @@ spec:
                     name:
                       description: name identifies the CronJob among the workers and
                         CronJobs of the Release.
-                      maxLength: 40
+                      maxLength: 63
                       minLength: 1
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                       type: string
@@ -1417,7 +1429,7 @@ spec:
                     name:
                       description: name is the name of the Service in the Release's
                         namespace.
-                      maxLength: 55
+                      maxLength: 63
                       minLength: 1
                       pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                       type: string
@@ -1440,7 +1452,7 @@ spec:
                       description: |-
                         previewName is the name of the Service that routes to the candidate. If it does not exist,
                         the operator creates it with the ports of the active Service. Defaults to the name of the
-                        active Service with the suffix -preview, for example shop-preview.
+                        active Service with the suffix -preview, for example shop-preview. The operator shortens a name that would be too long.
                       maxLength: 63
                       minLength: 1
                       pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
@@ -1466,8 +1478,33 @@ spec:
                     Step is a task that runs once for each revision, after the approval and before the switch. An example is
                     the migration of a database. It must be safe to repeat, because Kubernetes can start a Pod twice.
                   properties:
+                    args:
+                      description: args replaces the arguments of that container.
+                        If both command and args are unset, set job.template.
+                      items:
+                        type: string
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    command:
+                      description: |-
+                        command replaces the command and the arguments of a container in the Pod template of the application. So the step has
+                        the image, the configuration and the init containers of each revision. If unset, the container keeps its command.
+                      items:
+                        type: string
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    container:
+                      description: container names the container that runs the command.
+                        The other containers run as its sidecars. Defaults to the
+                        first one.
+                      maxLength: 63
+                      type: string
                     job:
-                      description: job is the Job of the step.
+                      description: job has the limits of the Job, and its Pod template
+                        if the step has neither command nor args. If unset, the limits
+                        have their defaults.
                       properties:
                         backoffLimit:
                           description: backoffLimit is the number of retries after
@@ -1481,6 +1518,7 @@ spec:
                             template is the PodTemplateSpec of the Job, with at most 32 KiB. restartPolicy can be Never (the
                             default) or OnFailure. Its containers get the same environment variables as those of a check.
                             Approvals also cover the ConfigMaps and Secrets that the template refers to. Unknown fields are rejected.
+                            If unset, the step needs command or args.
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
                         timeoutSeconds:
@@ -1499,8 +1537,6 @@ spec:
                           maximum: 604800
                           minimum: 60
                           type: integer
-                      required:
-                      - template
                       type: object
                     name:
                       description: name identifies the step among the others.
@@ -1508,10 +1544,24 @@ spec:
                       minLength: 1
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                       type: string
+                    worker:
+                      description: |-
+                        worker names the worker whose Pod template runs the command. If unset, that is the template of the Release or of
+                        its workloadRef.
+                      maxLength: 63
+                      type: string
                   required:
-                  - job
                   - name
                   type: object
+                  x-kubernetes-validations:
+                  - message: a step needs either command or args, which run in the
+                      Pod template of a workload, or job.template
+                    rule: (has(self.command) || has(self.args)) != (has(self.job)
+                      && has(self.job.template))
+                  - message: 'worker and container say where command or args run:
+                      remove them, or remove job.template'
+                    rule: has(self.command) || has(self.args) || !has(self.worker)
+                      && !has(self.container)
                 maxItems: 8
                 type: array
                 x-kubernetes-list-map-keys:
@@ -1535,7 +1585,7 @@ spec:
                     name:
                       description: name identifies the worker among the workers and
                         CronJobs of the Release.
-                      maxLength: 40
+                      maxLength: 63
                       minLength: 1
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                       type: string
@@ -1764,8 +1814,8 @@ spec:
                     type: integer
                   removedServices:
                     description: |-
-                      removedServices lists those of these Services that the approved spec no longer
-                      names. They route to the active revision until somebody deletes them.
+                      removedServices lists those of these Services that the approved spec does not name, because it has removed them,
+                      or because they are newer. They route to the active revision until somebody deletes them.
                     items:
                       type: string
                     type: array
@@ -2293,7 +2343,7 @@ spec:
                       type: string
                     reason:
                       description: 'reason is why traffic moved: Promote, BreakGlass,
-                        Undo, Restore, Rollback or Repair.'
+                        Undo, Restore, Rollback, Repair or Join.'
                       type: string
                     request:
                       description: |-
@@ -2350,6 +2400,12 @@ spec:
                       description: replicas is the number of Pods that a worker should
                         have.
                       format: int32
+                      type: integer
+                    runRequest:
+                      description: runRequest is the value of countersign.dev/run
+                        for which the operator last created a Job. Unset if there
+                        was none.
+                      format: int64
                       type: integer
                     suspended:
                       description: suspended is true if a CronJob starts no Jobs.
@@ -2477,8 +2533,8 @@ spec:
                     type: integer
                   removedServices:
                     description: |-
-                      removedServices lists those of these Services that the approved spec no longer
-                      names. They route to the active revision until somebody deletes them.
+                      removedServices lists those of these Services that the approved spec does not name, because it has removed them,
+                      or because they are newer. They route to the active revision until somebody deletes them.
                     items:
                       type: string
                     type: array
@@ -2732,8 +2788,8 @@ spec:
                     type: integer
                   removedServices:
                     description: |-
-                      removedServices lists those of these Services that the approved spec no longer
-                      names. They route to the active revision until somebody deletes them.
+                      removedServices lists those of these Services that the approved spec does not name, because it has removed them,
+                      or because they are newer. They route to the active revision until somebody deletes them.
                     items:
                       type: string
                     type: array
@@ -2968,7 +3024,7 @@ spec:
                     type: string
                   reason:
                     description: 'reason is why traffic moves: Promote, BreakGlass,
-                      Undo, Restore, Rollback, Repair or EndOverlap.'
+                      Undo, Restore, Rollback, Repair, Join or EndOverlap.'
                     type: string
                   request:
                     description: |-
@@ -3082,9 +3138,9 @@ spec:
         - spec
         type: object
         x-kubernetes-validations:
-        - message: 'the name of a Release can have at most 40 characters: choose a
+        - message: 'the name of a Release can have at most 63 characters: choose a
             shorter name'
-          rule: self.metadata.name.size() <= 40
+          rule: self.metadata.name.size() <= 63
     selectableFields:
     - jsonPath: .spec.workloadRef.name
     - jsonPath: .status.phase

@@ -121,7 +121,7 @@ spec:
   - expression: "!variables.isJob || !variables.ofCronJob || variables.allowed || variables.scheduled || request.operation == 'DELETE'"
     messageExpression: >-
       'You cannot ' + request.operation.lowerAscii() + ' Job ' + variables.name + ', because only the schedule of Release ' +
-      variables.release + ' starts such Jobs: to run a Job of your own, remove the labels countersign.dev/* from it and its template'
+      variables.release + ' starts such Jobs: to run the approved Job once, use kubectl countersign run ' + variables.release + ' --cronjob NAME'
   - expression: "!variables.isJob || variables.ofCronJob || variables.allowed"
     messageExpression: >-
       'You cannot ' + request.operation.lowerAscii() + ' Job ' + variables.name + ', which tests a candidate, or has ' +

@@ -34,7 +34,7 @@ rules:
   resources: [deployments]
   verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [apps]
-  resources: [deployments/scale]
+  resources: [deployments/scale, deployments/status]
   verbs: [patch]
 # The old Pods of the Deployment in spec.workloadRef, and ReplicaSets that are older than the label of a namespace.
 - apiGroups: [apps]

@@ -12,12 +12,14 @@ import (
 	"strings"
 	"time"
 
+	batchv1 "k8s.io/api/batch/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/receipt"
-	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // fieldManager owns the fields that the plugin writes. It begins with kubectl, so that
@@ -138,6 +140,24 @@ func (s *Session) Patch(ctx context.Context, rel *v1alpha1.Release, patch map[st
 	}
 	err = s.Client.Patch(ctx, target, client.RawPatch(types.MergePatchType, raw), options...)
 	return s.Explain(err, "patch", "releases")
+}
+
+// RunOnce asks the operator to run the approved Job of a CronJob, and returns the name of that Job. part can be empty if the
+// Release has one CronJob. The request is an annotation of the team's own CronJob, so it needs the right to patch that.
+func (s *Session) RunOnce(ctx context.Context, rel *v1alpha1.Release, part string) (job string, err error) {
+	all := rel.Spec.CronJobs
+	i := slices.IndexFunc(all, func(c v1alpha1.CronJob) bool { return c.Name == part || part == "" && len(all) == 1 })
+	if i < 0 {
+		return "", fmt.Errorf("--cronjob must name an entry in spec.cronJobs of Release %s\nTo see them: kubectl get release %[1]s -n %s -o jsonpath='{.spec.cronJobs[*].name}'", rel.Name, rel.Namespace)
+	}
+	if !slices.ContainsFunc(rel.Status.Parts, func(p v1alpha1.PartStatus) bool { return p.Name == all[i].Name && p.UpToDate }) {
+		return "", fmt.Errorf("the operator does not run CronJob %s yet\nSee what it waits for: %s", all[i].Name, view.Line(rel, "status"))
+	}
+	now, source := s.Now().Unix(), &batchv1.CronJob{}
+	source.Namespace, source.Name = rel.Namespace, all[i].WorkloadRef.Name
+	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:"%d"}}}`, v1alpha1.RunAnnotation, now)
+	err = s.Client.Patch(ctx, source, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(fieldManager))
+	return v1alpha1.RunName(rel.Name, all[i].Name, now), s.Explain(err, "patch", "cronjobs")
 }
 
 // Review confirms that the user has reviewed the use of break-glass with an ID.

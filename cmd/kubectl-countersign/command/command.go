@@ -65,7 +65,7 @@ func New(streams genericiooptions.IOStreams, terminal Terminal, connect session.
 		p.voteCommand(session.VerbApprove, "Approve the candidate"),
 		p.voteCommand(session.VerbReject, "Reject the candidate (blocks it if you have a veto)"), p.withdrawCommand(), p.commentCommand(),
 		p.breakGlassCommand(), p.reviewCommand(), p.webCommand(), p.auditCommand(), p.attestCommand(),
-		p.rollbackCommand(), p.undoCommand(), p.restartCommand(), p.restoreCommand(),
+		p.rollbackCommand(), p.undoCommand(), p.restartCommand(), p.runCommand(), p.restoreCommand(),
 		p.candidateCommand("abort", "Abort the candidate", v1alpha1.AbortAnnotation),
 		p.candidateCommand("retry", "Retry a halted candidate without changes", v1alpha1.RetryAnnotation),
 		p.pauseCommand("pause", "Pause a Release (rollbacks still work)", true),

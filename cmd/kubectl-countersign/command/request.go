@@ -80,6 +80,19 @@ func (p *plugin) restartCommand() *cobra.Command {
 	}))
 }
 
+func (p *plugin) runCommand() *cobra.Command {
+	var name string
+	cmd := p.about("run", "Run the approved Job of a CronJob once", withRelease(func(ctx context.Context, s *session.Session, rel *v1alpha1.Release) error {
+		job, err := s.RunOnce(ctx, rel, name)
+		if err == nil {
+			p.say("Requested Job %s.\nRead its logs: kubectl logs job/%[1]s -n %s", job, rel.Namespace)
+		}
+		return err
+	}))
+	cmd.Flags().StringVar(&name, "cronjob", "", "Name of the entry in spec.cronJobs. Optional if the Release has only one")
+	return cmd
+}
+
 // candidateCommand sends a request about the candidate. The webhook refuses requests that
 // are not possible in the current phase.
 func (p *plugin) candidateCommand(verb, short, key string) *cobra.Command {

@@ -50,4 +50,5 @@ kind: CheckTemplate
 metadata:
   name: healthy
 spec:
-  http: {port: http, path: /healthz}
+  readinessProbe: true
+  timeoutSeconds: 5

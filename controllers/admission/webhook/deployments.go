@@ -9,21 +9,25 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"time"
+
+	"gomodules.xyz/jsonpatch/v2"
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/process/footprint"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/mirror"
 	"github.com/countersign/countersign/controllers/rules/receipt"
-	"gomodules.xyz/jsonpatch/v2"
-	appsv1 "k8s.io/api/apps/v1"
-	batchv1 "k8s.io/api/batch/v1"
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 )
 
 // DeploymentPath is the URL path of the webhook for Deployments and CronJobs.
@@ -33,7 +37,7 @@ const DeploymentPath = "/mutate-apps-v1-deployment"
 const maxHashed = 512 << 10
 
 // DeploymentWebhook records who changes a Deployment or CronJob in a governed namespace, and keeps those in a workloadRef
-// paused or suspended. It records the authors of all of them, because Helm creates them before their Release. It never
+// paused or suspended. It keeps their status as package mirror says. It records the authors of all of them, because Helm creates them before their Release. It never
 // refuses a request.
 type DeploymentWebhook struct {
 	// Live finds the Release that names a new object.
@@ -44,6 +48,7 @@ type DeploymentWebhook struct {
 	Logins       identity.Logins
 	Cluster      string
 	OperatorUser string
+	Now          func() time.Time
 }
 
 // Handle reviews one request. If it cannot record a change, it removes the earlier record, as ConfigWebhook does.
@@ -54,8 +59,15 @@ func (w *DeploymentWebhook) Handle(ctx context.Context, req admission.Request) a
 	now, was, creates := blankSource(ref.Kind), blankSource(ref.Kind), len(req.OldObject.Raw) == 0
 	err := decode(req, string(ref.Kind), was, now)
 	byOperator := req.UserInfo.Username == w.OperatorUser
-	if err != nil || byOperator && ref.Kind == v1alpha1.Deployment || req.Namespace == v1alpha1.ProbeNamespace {
+	if err != nil || req.Namespace == v1alpha1.ProbeNamespace {
 		return allowConfig(ctx, req, admission.Allowed(""), err)
+	}
+	if d, is := now.(*appsv1.Deployment); is && req.SubResource == "status" {
+		status := mirror.Status(d, was.(*appsv1.Deployment).Status, w.Now())
+		return admission.Patched("", jsonpatch.NewOperation("add", "/status", status))
+	}
+	if byOperator && ref.Kind == v1alpha1.Deployment {
+		return allowConfig(ctx, req, admission.Allowed(""), nil)
 	}
 	annotations := editable(now.GetAnnotations())
 	release := was.GetLabels()[v1alpha1.TemplateOfLabel]
@@ -77,8 +89,12 @@ func (w *DeploymentWebhook) Handle(ctx context.Context, req admission.Request) a
 		response = response.WithWarnings(fmt.Sprintf("%s %s stays %s, because Release %s runs its template after approval. Progress: kubectl get release %[4]s -n %s", ref.Kind, req.Name, state, release, req.Namespace))
 	}
 	if release != "" && changed {
-		warnings, err := w.warnOfTags(ctx, req.Namespace, release, now)
+		warnings, err := w.warnOfSource(ctx, req.Namespace, release, now)
 		response, lookup = response.WithWarnings(warnings...), errors.Join(lookup, err)
+	}
+	if release != "" && annotations[v1alpha1.ScheduledAnnotation] != "" && patchesNothing(req, now, was) {
+		response = response.WithWarnings(fmt.Sprintf("This patch changes nothing, because CronJob %s is always suspended, and Release %s runs a copy. To suspend that copy: kubectl annotate cronjob %[1]s -n %[3]s %s-",
+			req.Name, release, req.Namespace, v1alpha1.ScheduledAnnotation))
 	}
 	return allowConfig(ctx, req, response, errors.Join(err, lookup))
 }
@@ -165,4 +181,10 @@ func recordSchedule(annotations map[string]string, now *batchv1.CronJob, was cli
 		delete(annotations, v1alpha1.ScheduledAnnotation)
 	}
 	return nil
+}
+
+// patchesNothing reports whether kubectl patch leaves an object as it is. Admission does not see the patch itself.
+func patchesNothing(req admission.Request, now, was client.Object) bool {
+	var options metav1.UpdateOptions
+	return json.Unmarshal(req.Options.Raw, &options) == nil && options.FieldManager == "kubectl-patch" && equality.Semantic.DeepEqual(now, was)
 }

@@ -9,14 +9,16 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/otherworkloads"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/otherworkloads"
 )
 
 // OtherWorkloadsPath is the URL path of the webhook for workloads that belong to no Release.
@@ -45,8 +47,30 @@ func (w *anyWorkload) pod() *corev1.PodSpec {
 	return &w.Spec.PodSpec
 }
 
-// warnOfOthers warns about a workload that belongs to no Release. It refuses nothing, because Helm creates
-// Deployments and CronJobs before their Release.
+// isHook reports whether Helm or Argo CD runs the workload in each sync. People start the tests of a chart themselves.
+func (w *anyWorkload) isHook() bool {
+	helm := w.Metadata.Annotations["helm.sh/hook"]
+	return helm != "" && !strings.HasPrefix(helm, "test") || w.Metadata.Annotations["argocd.argoproj.io/hook"] != ""
+}
+
+// replacesPods reports whether a request changes the Pods of a StatefulSet or DaemonSet. Kubernetes ends such a Pod before
+// it creates the new one.
+func replacesPods(req admission.Request, now *anyWorkload) bool {
+	var was anyWorkload
+	return (req.Kind.Kind == "StatefulSet" || req.Kind.Kind == "DaemonSet") && len(req.OldObject.Raw) <= maxJudged &&
+		json.Unmarshal(req.OldObject.Raw, &was) == nil && !equality.Semantic.DeepEqual(was.Spec.Template, now.Spec.Template)
+}
+
+// releaseOfRun returns the Release whose CronJob somebody runs by hand, or an empty string.
+func (w *Webhook) releaseOfRun(ctx context.Context, namespace string, job *anyWorkload) (release string) {
+	if owner := metav1.GetControllerOfNoCopy(&job.Metadata); owner != nil && owner.Kind == "CronJob" {
+		release, _ = releaseOf(ctx, w.Live, namespace, v1alpha1.ConfigRef{Kind: v1alpha1.CronJobKind, Name: owner.Name}) // it is only for a warning
+	}
+	return release
+}
+
+// warnOfOthers warns about a workload that belongs to no Release. It cannot refuse a Deployment or CronJob, because Helm
+// creates these before their Release. It refuses only a change that would end running Pods without a replacement.
 func (w *Webhook) warnOfOthers(ctx context.Context, req admission.Request) admission.Response {
 	allowed := admission.Allowed("")
 	var o anyWorkload
@@ -72,7 +96,12 @@ func (w *Webhook) warnOfOthers(ctx context.Context, req admission.Request) admis
 		result = "it starts no Pod (ApprovalPolicy " + verdict.RefusedBy + ")"
 	}
 	const ask = "ask the platform team for an exception"
-	switch {
+	switch release := w.releaseOfRun(ctx, req.Namespace, &o); {
+	case verdict.Refused() && replacesPods(req, &o):
+		return admission.Denied(fmt.Sprintf("You cannot change the Pods of %s: Kubernetes would end the running ones, and the ApprovalPolicies refuse the new ones.\n"+
+			"First ask the platform team for an exception in spec.otherWorkloads that allows the new Pods.", what))
+	case release != "":
+		return allowed.WithWarnings(fmt.Sprintf("%s has the newest template of its CronJob, so %s. To run the approved Job: kubectl countersign run %s -n %s", what, result, release, req.Namespace))
 	case verdict.Insecure != "":
 		return allowed.WithWarnings(fmt.Sprintf("%s has an exception, but starts no Pod, because it does not meet the Pod Security level of the ApprovalPolicies: %.400s", what, verdict.Insecure))
 	case verdict.Exception != "":
@@ -80,8 +109,10 @@ func (w *Webhook) warnOfOthers(ctx context.Context, req admission.Request) admis
 			what, result, verdict.Exception, verdict.Value, verdict.Field))
 	case adoptable:
 		return allowed.WithWarnings(fmt.Sprintf("%s belongs to no Release yet, so %s. Name it in a workloadRef of a Release, or %s", what, result, ask))
+	case o.isHook():
+		return allowed.WithWarnings(fmt.Sprintf("%s is a hook that belongs to no Release, so %s. A hook does not wait for the promotion: make it a step of a Release, or %s", what, result, ask))
 	case req.Kind.Kind == "Job":
 		return allowed.WithWarnings(fmt.Sprintf("%s belongs to no Release, so %s. Make it a step of a Release, or %s", what, result, ask))
 	}
-	return allowed.WithWarnings(fmt.Sprintf("%s belongs to no Release, so %s. Run it as a part of a Release, or %s", what, result, ask))
+	return allowed.WithWarnings(fmt.Sprintf("%s belongs to no Release, so %s. A Release can run only Deployments and CronJobs: use one of these, or %s", what, result, ask))
 }

@@ -56,6 +56,7 @@ func (w *Webhook) checkRequirements(ctx context.Context, r *request) error {
 		return err
 	}
 	warnOfVolumeClaims(r)
+	w.warnOfEarlyStart(ctx, r, policies)
 	if images := speccheck.MovingTags(r.new.Spec); len(images) > 0 {
 		r.warn("Approvals do not cover what these tags mean, because no Pod of the candidate resolves them. Add their digests: %s", strings.Join(images, ", "))
 	}

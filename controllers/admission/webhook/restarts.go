@@ -26,7 +26,7 @@ import (
 const RestartPath = "/mutate-apps-v1-restart"
 
 // RestartWebhook turns a change that only restarts Pods into a request to the operator, and leaves the template as it was.
-// It does that for trusted programs and, in the Deployment in spec.workloadRef, for people. It refuses nothing:
+// It does that for trusted programs and, in the Deployment of a workloadRef or of a worker, for people. It refuses nothing:
 // workloads-run-as-approved refuses other changes of a color, and other changes of the referenced Deployment make a candidate.
 type RestartWebhook struct {
 	// Reader lists the ApprovalPolicies.
@@ -69,7 +69,7 @@ func (w *RestartWebhook) mayRestart(ctx context.Context, req admission.Request, 
 	if !referenced && d.Labels[v1alpha1.ReleaseLabel] == "" || !receipt.SafeUser(user) {
 		return false, nil
 	}
-	if referenced && w.People.IsPerson(user) {
+	if (referenced || d.Labels[v1alpha1.PartLabel] != "") && restart.ByHand(w.People, user) {
 		return true, nil
 	}
 	policies, err := policiesOf(ctx, w.Reader, req.Namespace)

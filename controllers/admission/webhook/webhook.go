@@ -97,7 +97,7 @@ func Register(mgr manager.Manager, w Webhook) error {
 	mgr.GetWebhookServer().Register(RestartPath, newLimiter(2, 1).limit(&admission.Webhook{Handler: &RestartWebhook{Reader: w.Reader, People: w.People, Now: w.Now}}))
 	mgr.GetWebhookServer().Register(BackupPath, newLimiter(2, 1).limit(&admission.Webhook{Handler: admission.HandlerFunc(w.handleBackup)}))
 	mgr.GetWebhookServer().Register(ServicePath, newLimiter(4, 1).limit(&admission.Webhook{Handler: ServiceWebhook{config, w.Live}}))
-	deployments := &DeploymentWebhook{Live: w.Live, Reader: w.Reader, Signer: w.Signer, Logins: w.Logins, Cluster: w.Cluster, OperatorUser: w.OperatorUser}
+	deployments := &DeploymentWebhook{Live: w.Live, Reader: w.Reader, Signer: w.Signer, Logins: w.Logins, Cluster: w.Cluster, OperatorUser: w.OperatorUser, Now: w.Now}
 	mgr.GetWebhookServer().Register(DeploymentPath, newLimiter(2, 1).limit(&admission.Webhook{Handler: deployments}))
 	mgr.GetWebhookServer().Register(OtherWorkloadsPath, newLimiter(2, 1).limit(&admission.Webhook{Handler: admission.HandlerFunc(w.warnOfOthers)}))
 	releases := newLimiter(maxSmallRequests, maxLargeRequests)

@@ -96,7 +96,8 @@ func independent(action effect.Action) bool {
 	switch action := action.(type) {
 	case effect.Delete:
 		return action.Kind == effect.Pod
-	case effect.AlignSelector, effect.DisownFields, effect.StoreRevision, effect.RestoreOriginal, effect.Scale, effect.Restart, effect.RotateSecret, effect.ApplyPart:
+	case effect.AlignSelector, effect.DisownFields, effect.StoreRevision, effect.RestoreOriginal, effect.Scale, effect.Restart, effect.RotateSecret, effect.ApplyPart,
+		effect.ShowPods, effect.RunOnce:
 		return true
 	}
 	return false
@@ -158,6 +159,10 @@ func (a *Actor) do(ctx context.Context, rel *v1alpha1.Release, action effect.Act
 		return a.fence(ctx, rel, action)
 	case effect.PauseSource:
 		return a.pauseSource(ctx, rel, action)
+	case effect.ShowPods:
+		return a.showPods(ctx, rel, action)
+	case effect.RunOnce:
+		return a.runOnce(ctx, rel, action)
 	case effect.OrphanSource:
 		return a.orphanSource(ctx, rel, action)
 	case effect.RemoveAnnotations:

@@ -109,3 +109,24 @@ func partPatch(rel *v1alpha1.Release, p effect.ApplyPart, owners []metav1.OwnerR
 	}
 	return patch
 }
+
+// runOnce creates the same Job as kubectl create job --from=cronjob.
+//
+//guard:i19
+func (a *Actor) runOnce(ctx context.Context, rel *v1alpha1.Release, r effect.RunOnce) error {
+	c := caches.BlankPart(rel, r.Seen.PartID).(*batchv1.CronJob)
+	if err := a.Client.Get(ctx, client.ObjectKeyFromObject(c), c); err != nil {
+		return fmt.Errorf("get CronJob %s/%s: %w", c.Namespace, c.Name, err)
+	}
+	if string(c.UID) != r.Seen.UID || c.Generation != r.Seen.Generation {
+		return Changed("CronJob " + c.Name)
+	}
+	job := &batchv1.Job{ObjectMeta: c.Spec.JobTemplate.ObjectMeta, Spec: c.Spec.JobTemplate.Spec}
+	job.Namespace, job.Name = rel.Namespace, r.Job
+	job.OwnerReferences = []metav1.OwnerReference{{APIVersion: "batch/v1", Kind: effect.CronJob, Name: c.Name, UID: c.UID, Controller: new(true)}}
+	metav1.SetMetaDataAnnotation(&job.ObjectMeta, "cronjob.kubernetes.io/instantiate", "manual")
+	if err := a.Client.Create(ctx, job); client.IgnoreAlreadyExists(err) != nil {
+		return fmt.Errorf("create Job %s/%s: %w", job.Namespace, job.Name, err)
+	}
+	return nil
+}

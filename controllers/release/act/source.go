@@ -5,14 +5,17 @@ package act
 
 import (
 	"context"
+	"fmt"
 	"strconv"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	batchv1 "k8s.io/api/batch/v1"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/mirror"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 // sourceNamed returns a Deployment or CronJob that has only its name.
@@ -34,6 +37,7 @@ func (a *Actor) pauseSource(ctx context.Context, rel *v1alpha1.Release, p effect
 	labeled := map[string]any{"resourceVersion": o.GetResourceVersion(), "labels": map[string]any{v1alpha1.TemplateOfLabel: rel.Name}}
 	cronJob, is := o.(*batchv1.CronJob)
 	if !is {
+		labeled["annotations"] = map[string]any{mirror.Annotation: nil} // only Kubernetes may say that it has seen the pause
 		return a.patch(ctx, o, merge{"metadata": labeled, "spec": map[string]any{"paused": true}})
 	}
 	if !ptr.Deref(cronJob.Spec.Suspend, false) {
@@ -54,6 +58,9 @@ func (a *Actor) pauseSource(ctx context.Context, rel *v1alpha1.Release, p effect
 func (a *Actor) orphanSource(ctx context.Context, rel *v1alpha1.Release, o effect.OrphanSource) error {
 	p := Patch{}.Test(rel.Name, "metadata", "labels", v1alpha1.TemplateOfLabel).Drop("metadata", "labels", v1alpha1.TemplateOfLabel)
 	pause := "paused"
+	if o.Shown {
+		p = p.Drop("metadata", "annotations", mirror.Annotation)
+	}
 	if o.Unchanged {
 		p, pause = p.Drop("metadata", "annotations", v1alpha1.SuspendedAtAnnotation), "suspend"
 	}
@@ -61,4 +68,13 @@ func (a *Actor) orphanSource(ctx context.Context, rel *v1alpha1.Release, o effec
 		p = p.Test(o.Generation, "metadata", "generation").Drop("spec", pause)
 	}
 	return client.IgnoreNotFound(a.patch(ctx, sourceNamed(rel, o.Name, o.CronJob), p))
+}
+
+// showPods uses the status subresource, so the generation of the Deployment stays the same.
+func (a *Actor) showPods(ctx context.Context, rel *v1alpha1.Release, s effect.ShowPods) error {
+	patch := merge{"metadata": map[string]any{"annotations": map[string]any{mirror.Annotation: s.Pods.String()}}}
+	if err := a.Client.Status().Patch(ctx, sourceNamed(rel, s.Name, false), patch, direct); client.IgnoreNotFound(err) != nil {
+		return fmt.Errorf("patch the status of Deployment %s/%s: %w", rel.Namespace, s.Name, err)
+	}
+	return nil
 }

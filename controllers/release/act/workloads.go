@@ -37,7 +37,10 @@ func deployment(rel *v1alpha1.Release, m effect.ApplyDeployment) *appsv1.Deploym
 	template := m.Template.DeepCopy()
 	template.Labels = servicespec.Join(template.Labels, labels)
 	template.Labels[v1alpha1.RevisionLabel], template.Labels[v1alpha1.RoutableLabel] = m.RevisionHash, "true"
-	placement.Separate(template, world.WorkloadName(rel.Name, m.Color), world.WorkloadName(rel.Name, m.Color.Other()))
+	label := func(c v1alpha1.Color) string {
+		return v1alpha1.ShortName(rel.Name, rel.Name, "-"+string(c), v1alpha1.MaxName)
+	}
+	placement.Separate(template, label(m.Color), label(m.Color.Other()))
 	if m.Restarts > 0 {
 		annotate(template, v1alpha1.RestartsAnnotation, m.Restarts)
 	}

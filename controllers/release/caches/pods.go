@@ -23,6 +23,7 @@ const (
 	troubleKey = "trouble"
 	failedKey  = "failed"
 	placeKey   = "unplaced"
+	initKey    = "init"
 )
 
 // imageBytes limits cached image names. No node can run an image with a longer name.
@@ -31,7 +32,7 @@ const imageBytes = 512
 func trimPod(p *corev1.Pod) {
 	owners, images, trouble := controller(p), Images(p), Trouble(p)
 	failed, started := Unready(p)
-	unplaced := Unplaced(p)
+	unplaced, initializes := Unplaced(p), InitContainer(p)
 	test, logs := testText(p), Logs(p)
 	notes := partNotes(p, p.Spec)
 	crashes, restarted := Crashes(p)
@@ -51,6 +52,9 @@ func trimPod(p *corev1.Pod) {
 	}
 	if failed {
 		p.Annotations[failedKey] = "true"
+	}
+	if initializes != "" {
+		p.Annotations[initKey] = initializes
 	}
 	if unplaced {
 		p.Annotations[placeKey] = "true"
@@ -145,6 +149,19 @@ func Unplaced(p *corev1.Pod) bool {
 		return c.Status == corev1.ConditionFalse &&
 			(c.Type == corev1.PodScheduled && c.Reason == corev1.PodReasonUnschedulable || c.Type == corev1.PodReadyToStartContainers && claims)
 	})
+}
+
+// InitContainer names the init container that a Pod waits for, or is empty. Sidecars run too, but the one that blocks is the last.
+func InitContainer(p *corev1.Pod) (name string) {
+	if cached(p) {
+		return p.Annotations[initKey]
+	}
+	for _, s := range p.Status.InitContainerStatuses {
+		if s.State.Running != nil && !podIs(p, corev1.PodInitialized) {
+			name = s.Name
+		}
+	}
+	return name
 }
 
 // Trouble says what keeps a Pod from doing its work, or what ended it. It is empty if nothing

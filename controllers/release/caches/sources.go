@@ -8,8 +8,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/process/footprint"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -17,6 +15,10 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/process/footprint"
+	"github.com/countersign/countersign/controllers/rules/mirror"
 )
 
 // Sources returns a cache of the Deployments and CronJobs that Releases name in a workloadRef, and its reader. A selector cannot
@@ -51,13 +53,13 @@ func SourceKinds() []client.Object { return []client.Object{&appsv1.Deployment{}
 // trimSource keeps the spec and the record of its authors.
 func trimSource(o client.Object) {
 	inherited := o.GetLabels() // the colors inherit them
-	annotations := pick(o.GetAnnotations(), v1alpha1.ConfigAuthorsAnnotation, v1alpha1.RestartRequestAnnotation, v1alpha1.ScheduledAnnotation)
+	annotations := pick(o.GetAnnotations(), v1alpha1.ConfigAuthorsAnnotation, v1alpha1.RestartRequestAnnotation, v1alpha1.ScheduledAnnotation, v1alpha1.RunAnnotation, mirror.Annotation)
 	identity(o)
 	o.SetLabels(inherited)
 	o.SetAnnotations(annotations)
 	switch o := o.(type) {
 	case *appsv1.Deployment:
-		if o.Status.Conditions = nil; footprint.Of(*o) <= 2*wholeBytes {
+		if footprint.Of(*o) <= 2*wholeBytes {
 			return
 		}
 		*o = appsv1.Deployment{ObjectMeta: o.ObjectMeta}

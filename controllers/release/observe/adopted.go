@@ -59,10 +59,7 @@ func (o *Observer) arrived(ctx context.Context, w *world.World) error {
 	if w.Arrived = a; len(was.Images) > 0 && slices.Contains(was.Sources, sources[0]) {
 		a.Images = was.Images
 	}
-	if err := o.arrivedImages(ctx, w); err != nil {
-		return err
-	}
-	return o.strangers(ctx, w)
+	return o.arrivedImages(ctx, w)
 }
 
 // arrivedImages reads which images the old Pods run for their tags. A part that has not run yet has the content of the
@@ -93,32 +90,43 @@ func (o *Observer) arrivedImages(ctx context.Context, w *world.World) error {
 	return nil
 }
 
-// strangers finds a workload that would lose its traffic if a Service selected only the old Pods. It looks only until the
-// operator has narrowed that selector.
-func (o *Observer) strangers(ctx context.Context, w *world.World) error {
-	old := &w.AdoptedDeployment
-	for _, svc := range w.Services {
-		if svc.Owner != "" || !world.Matches(svc.Selector, old.Template.Labels) {
-			continue
+// strangers finds a workload that would lose its traffic if a Service selected only the old Pods, or only the active
+// color. It looks only until the operator owns that Service.
+func (o *Observer) strangers(ctx context.Context, w *world.World) (err error) {
+	old, active := &w.AdoptedDeployment, w.Release.Status.Active
+	for i := range w.Services {
+		switch svc := &w.Services[i]; {
+		case w.New(active, svc):
+			svc.Stranger, err = o.stranger(ctx, w, svc, w.Workload(active.Color).Template.Spec, v1alpha1.ReleaseLabel+"!="+w.Release.Name)
+			if svc.Stranger == "" && err == nil {
+				svc.Stranger, err = o.stranger(ctx, w, svc, w.Workload(active.Color).Template.Spec, v1alpha1.PartLabel)
+			}
+		case w.Arrived != nil && old.Stranger == "" && svc.Owner == "" && world.Matches(svc.Selector, old.Template.Labels):
+			old.Stranger, err = o.stranger(ctx, w, svc, old.Template.Spec, fmt.Sprintf("%s!=%s,!%s", servicespec.HashLabel, old.PodTemplateHash, v1alpha1.ReleaseLabel))
 		}
-		others, err := labels.Parse(fmt.Sprintf("%s,%s!=%s,!%s", labels.Set(svc.Selector), servicespec.HashLabel, old.PodTemplateHash, v1alpha1.ReleaseLabel))
-		if err != nil {
-			continue // the API server has validated these labels
-		}
-		pods, err := o.somePods(ctx, w, others)
 		if err != nil {
 			return err
 		}
-		for i := range pods {
-			pod := &pods[i]
-			owner := cmp.Or(metav1.GetControllerOfNoCopy(pod), &metav1.OwnerReference{Kind: "Pod", Name: pod.Name})
-			ofSource := slices.ContainsFunc(w.Source.ReplicaSets, func(set world.ReplicaSet) bool { return set.UID == string(owner.UID) })
-			if !ofSource && owner.Kind != "Job" && IsReady(pod) && pod.DeletionTimestamp == nil && (declares(pod.Spec, svc.Ports) || !declares(old.Template.Spec, svc.Ports)) {
-				old.Stranger = otherworkloads.Name(pod)
-			}
-		}
 	}
 	return nil
+}
+
+// stranger names a workload among the Pods that both a Service and another selector match. serves is the Pod that the Service keeps.
+func (o *Observer) stranger(ctx context.Context, w *world.World, svc *world.Service, serves corev1.PodSpec, among string) (string, error) {
+	others, err := labels.Parse(fmt.Sprintf("%s,%s", labels.Set(svc.Selector), among))
+	if err != nil {
+		return "", nil // the API server has validated these labels
+	}
+	pods, err := o.somePods(ctx, w, others)
+	for i := range pods {
+		pod := &pods[i]
+		owner := cmp.Or(metav1.GetControllerOfNoCopy(pod), &metav1.OwnerReference{Kind: "Pod", Name: pod.Name})
+		ofSource := slices.ContainsFunc(w.Source.ReplicaSets, func(set world.ReplicaSet) bool { return set.UID == string(owner.UID) })
+		if !ofSource && owner.Kind != "Job" && IsReady(pod) && pod.DeletionTimestamp == nil && (declares(pod.Spec, svc.Ports) || !declares(serves, svc.Ports)) {
+			return otherworkloads.Name(pod), nil
+		}
+	}
+	return "", err
 }
 
 // declares reports whether a Pod declares a target port of a Service. Charts often give a worker the labels of their web

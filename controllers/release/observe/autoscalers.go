@@ -7,13 +7,15 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 // The list of autoscalers is only for a warning, so it gets little memory and time.
@@ -45,10 +47,14 @@ func (o *Observer) autoscaler(ctx context.Context, rel *v1alpha1.Release, w *wor
 			if target.Kind == "Deployment" && target.Name == w.Source.Name && (ignored || slices.ContainsFunc(a.Spec.Metrics, countsPods)) {
 				return a.Name, nil
 			}
+			if target.Kind == "Release" && target.Name == rel.Name && !ignored {
+				return "Release/" + a.Name, nil
+			}
 		}
 		return "", nil
 	})
-	w.Autoscaler = world.Autoscaler{Name: name, Ignored: ignored}
+	name, unsized := strings.CutPrefix(name, "Release/")
+	w.Autoscaler = world.Autoscaler{Name: name, Ignored: ignored, Unsized: unsized}
 }
 
 // countsPods reports whether the size that a metric asks for depends on the selected Pods. It does not for a total that

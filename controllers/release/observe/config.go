@@ -11,16 +11,18 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/controllers/rules/configcopy"
-	"github.com/countersign/countersign/controllers/rules/revision"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/validate/content"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/revision"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 // config reads the ConfigMaps and Secrets of the template, and their copies. The cache has only
@@ -31,6 +33,34 @@ func (o *Observer) config(ctx context.Context, w *world.World) error {
 	missing, _, err := o.resolve(ctx, w, w.Release.Spec, &r)
 	w.RevisionHash, w.Config.Wanted, w.Config.Missing = r.Hash(), r.Config, missing
 	_, w.Config.Live = configcopy.Split(w.Release.Spec)
+	return err
+}
+
+// stepsLeftBehind reads the spec as the previous revision, if only its steps differ from that revision. This happens after
+// helm rollback if the Release is not in the chart. A rollback runs no steps, so they must not make it a candidate.
+//
+//guard:i1
+func (o *Observer) stepsLeftBehind(ctx context.Context, w *world.World) error {
+	st := &w.Release.Status
+	if st.Active == nil {
+		return nil
+	}
+	from, to := &st.Active.Revision, w.Stored(st.RollbackTarget())
+	if st.RolledBack != nil {
+		from, to = &st.RolledBack.Revision, w.Stored(st.Active.Digest)
+	}
+	if to == nil || from.SpecHash != w.SpecHash || to.SpecHash == w.SpecHash || from.RevisionHash == w.RevisionHash {
+		return nil
+	}
+	back, spec := *w, o.spec
+	back.Release.Spec.Steps, spec.Steps = to.Spec.Steps, to.Spec.Steps
+	if back.SpecHash, _ = digest.SpecHash(spec); back.SpecHash != to.SpecHash {
+		return nil
+	}
+	err := o.config(ctx, &back)
+	if back.RevisionHash == to.Hash() {
+		*w = back
+	}
 	return err
 }
 

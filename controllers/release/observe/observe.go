@@ -25,6 +25,8 @@ import (
 	"slices"
 	"time"
 
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/checks"
 	"github.com/countersign/countersign/controllers/rules/approval"
@@ -35,7 +37,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // Observer reads a World.
@@ -65,6 +66,8 @@ type Observer struct {
 	// index is the ReleaseIndex of the current Read, and scope is what receipts in its namespace must name.
 	index *v1alpha1.ReleaseIndex
 	scope string
+	// spec is that of the current Read, without the content of other objects.
+	spec v1alpha1.ReleaseSpec
 }
 
 // Read reads the state of a Release. Missing objects are part of the result. An error
@@ -74,7 +77,7 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 	if err := o.namespace(ctx, &w); err != nil {
 		return w, err
 	}
-	w.Release.Status = ownStatus(rel)
+	w.Release.Status, o.spec = ownStatus(rel), rel.Spec
 	missing, err := o.checkTemplates(ctx, &w)
 	if err != nil {
 		return w, err
@@ -89,6 +92,7 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 	} else if problem != "" {
 		missing = append(missing, problem)
 	}
+	speccheck.UseProbes(w.Spec().Checks, w.Spec().Template.Spec) // checkTemplates has copied the checks
 	unusable, err := o.partSources(ctx, &w)
 	if err != nil {
 		return w, err
@@ -107,7 +111,7 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 	w.OtherWorkloads = otherworkloads.RulesOf(policies.Items, rel.Namespace)
 	// Each read needs what the earlier ones have found.
 	for _, read := range []func(context.Context, *world.World) error{
-		o.revisions, o.workloads, o.services, o.rotatingCopies, o.config, o.arrived, o.earlierSecrets, o.copies, o.attestations, o.formerSources, o.budgets, o.restore,
+		o.revisions, o.workloads, o.services, o.rotatingCopies, o.config, o.stepsLeftBehind, o.arrived, o.strangers, o.earlierSecrets, o.copies, o.attestations, o.formerSources, o.budgets, o.restore,
 	} {
 		if err := read(ctx, &w); err != nil {
 			return w, err

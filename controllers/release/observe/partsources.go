@@ -8,12 +8,14 @@ import (
 	"context"
 	"slices"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/digest"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/mirror"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 // partSources reads the objects in the workloadRefs of workers and CronJobs, and puts their content into the Release of the
@@ -60,7 +62,7 @@ func (o *Observer) partSources(ctx context.Context, w *world.World) (problems []
 // oldPods reads the ReplicaSets of the Deployment of a worker. A paused Deployment gets no new ones, so one empty
 // answer is enough for each generation.
 func (o *Observer) oldPods(ctx context.Context, d *appsv1.Deployment, source *world.Source) error {
-	empty, quiet := v1alpha1.ConfigRef{Kind: "EmptySource", Name: d.Name}, source.Held() && source.Settled && d.Status.Replicas == 0
+	empty, quiet := v1alpha1.ConfigRef{Kind: "EmptySource", Name: d.Name}, source.Held() && source.Settled && mirror.OwnPods(d) == 0
 	if _, known := o.Memory.get(d, empty, nil); known && quiet {
 		return nil
 	}

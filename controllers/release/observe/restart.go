@@ -17,5 +17,5 @@ func restartRequest(w *world.World, color *world.Workload) restart.Request {
 	if !color.Exists {
 		return restart.Request{}
 	}
-	return w.NewestRestart(v1alpha1.ParseNumber(color.Template.Annotations[v1alpha1.WrittenAnnotation]), color.RestartRequest, w.Source.RestartRequest)
+	return w.NewestRestart(v1alpha1.ParseNumber(color.Template.Annotations[v1alpha1.WrittenAnnotation]), false, color.RestartRequest, w.Source.RestartRequest)
 }

@@ -8,21 +8,25 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/process/footprint"
-	"github.com/countersign/countersign/controllers/rules/configcopy"
-	"github.com/countersign/countersign/controllers/rules/digest"
-	"github.com/countersign/countersign/controllers/rules/restart"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/process/footprint"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/mirror"
+	"github.com/countersign/countersign/controllers/rules/restart"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 // source reads the Deployment in spec.workloadRef, and puts its template, replicas and labels into the Release of the World.
@@ -43,7 +47,7 @@ func (o *Observer) source(ctx context.Context, w *world.World) (problem string, 
 	w.Config.Changes[v1alpha1.ConfigRef{Kind: v1alpha1.Deployment, Name: d.Name}] = ofTemplate(changes)
 	rel.Labels = labels.Merge(d.Labels, rel.Labels)
 	rel.Spec.Template, rel.Spec.Replicas = d.Spec.Template, cmp.Or(rel.Spec.Replicas, d.Spec.Replicas)
-	if st := rel.Status; st.Active != nil && st.Adopted == nil && w.Source.Held() && d.Status.Replicas == 0 {
+	if st := rel.Status; st.Active != nil && st.Adopted == nil && w.Source.Held() && mirror.OwnPods(d) == 0 {
 		return "", nil
 	}
 	serving, err := o.replicaSets(ctx, d, &w.Source, rel.Status.Adopted)
@@ -117,15 +121,18 @@ func (o *Observer) sources() client.Reader { return cmp.Or(o.Sources, o.Client) 
 
 func sourceOf(object client.Object, rel *v1alpha1.Release, hash string) world.Source {
 	s := world.Source{
-		Name: object.GetName(), Hash: hash, UID: string(object.GetUID()), Generation: object.GetGeneration(),
+		Name: object.GetName(), Hash: hash, UID: string(object.GetUID()), Generation: object.GetGeneration(), CreationTime: object.GetCreationTimestamp().Time,
 		Labeled: object.GetLabels()[v1alpha1.TemplateOfLabel] == rel.Name,
 	}
 	switch o := object.(type) {
 	case *appsv1.Deployment:
 		s.Paused, s.Settled, s.RollsOut = o.Spec.Paused, o.Status.ObservedGeneration >= o.Generation, o.Status.UpdatedReplicas != o.Status.Replicas
 		s.Recreates, s.RestartRequest = o.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType, restart.Parse(o.Annotations)
+		s.Replicas, s.Shown = ptr.Deref(o.Spec.Replicas, 1), mirror.Parse(o.Annotations)
+		s.Shows = equality.Semantic.DeepEqual(o.Status, mirror.Status(o, o.Status, time.Time{}))
 	case *batchv1.CronJob:
 		s.CronJob, s.Paused, s.Settled, s.HasJob = true, ptr.Deref(o.Spec.Suspend, false), true, len(o.Status.Active) > 0
+		s.RunRequest = v1alpha1.ParseNumber(o.Annotations[v1alpha1.RunAnnotation])
 		s.Unchanged = o.Annotations[v1alpha1.ScheduledAnnotation] != "" && v1alpha1.ParseNumber(o.Annotations[v1alpha1.SuspendedAtAnnotation]) == o.Generation
 	}
 	return s

@@ -188,7 +188,7 @@ func podOf(p *corev1.Pod) world.Pod {
 		pod.RevisionHash = "" // somebody created it with the labels of a revision
 	}
 	if !pod.Ready && !pod.Terminating {
-		pod.Unplaced = caches.Unplaced(p)
+		pod.Unplaced, pod.InitContainer = caches.Unplaced(p), caches.InitContainer(p)
 		failed, started := caches.Unready(p)
 		if pod.Trouble, pod.Failed = caches.Trouble(p), failed; started != nil {
 			pod.StartTime = started.Time

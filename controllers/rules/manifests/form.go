@@ -22,12 +22,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/digest"
-	"github.com/countersign/countersign/controllers/rules/servicespec"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/servicespec"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
 )
 
 // SubjectName is the name under which an attestation has the manifests of a Release.
@@ -78,6 +80,7 @@ func normal(in Input) form {
 		hideChecksums(template)
 	}
 	hideChecksums(&spec.Template)
+	speccheck.UseProbes(spec.Checks, corev1.PodSpec{}) // the form already has the probes
 	addSpecDefaults(spec)
 	normalJobs(spec)
 	f := form{Spec: digest.ApprovedSpec(*spec), Objects: map[string]object{}}

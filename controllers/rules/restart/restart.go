@@ -18,9 +18,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/identity"
 )
 
 // Request is a request to restart Pods, in the annotation RestartRequestAnnotation.
@@ -81,4 +83,10 @@ func split(template *corev1.PodTemplateSpec) (bare *corev1.PodTemplateSpec, mark
 		})
 	}
 	return bare, marks
+}
+
+// ByHand reports whether a person sends the requests of a user. Argo CD's server sends them when somebody presses its
+// button, and it syncs no manifests. Tenants can give an account that name, but they can also restart a Release.
+func ByHand(people identity.Rule, user string) bool {
+	return people.IsPerson(user) || identity.OfKubernetes(user) && strings.HasSuffix(user, "argocd-server")
 }

@@ -70,6 +70,7 @@ func (w *model) readAdopted(s *world.World) {
 		Name: "legacy", Hash: w.hashOf(w.rel.Spec.Template),
 		Labeled: w.source.held, Paused: w.source.held, Settled: true, RollsOut: w.source.rollsOut, Recreates: w.source.recreates,
 	}
+	s.Source.Shown, s.Source.Shows = w.shown[s.Source.Name], true
 	if a := &s.AdoptedDeployment; w.adopted.exists {
 		s.Source.ReplicaSets = []world.ReplicaSet{{Name: "legacy-1", Replicas: w.adopted.replicas, TemplateHash: w.hashOf(w.adopted.template)}}
 		if w.rel.Status.Active == nil {

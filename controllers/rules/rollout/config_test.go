@@ -512,7 +512,9 @@ func TestOneApplyMakesOneRevision(t *testing.T) {
 	w.wantsActions()
 	w.rel.Spec.Template = configured("v2")
 	w.step()
-	w.wantsWaiting("the Pods of green")
+	w.now = w.now.Add(5 * time.Second) // another ConfigMap can still follow
+	w.step()
+	w.wantsActions()
 	w.run()
 	w.wants(v1alpha1.PhaseAwaitingApproval)
 	if n := w.rel.Status.Candidate.RevisionNumber; n != 2 || strings.Count(strings.Join(w.reported, " "), "CandidateDetected") != 1 {

@@ -47,10 +47,13 @@ func TestInconclusive(t *testing.T) {
 			w := secondObserved(t, withChecks)
 			w.outcomes["live"] = v1alpha1.CheckInconclusive
 			w.run()
-			w.pass(3600 * time.Second)
+			w.pass(1199 * time.Second)
+			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonChecksInconclusive)
+			w.pass(time.Second)
+			w.wantsCondition(v1alpha1.ConditionStalled, metav1.ConditionTrue, v1alpha1.ReasonChecksInconclusive)
+			w.pass(2400 * time.Second)
 			w.wants(v1alpha1.PhaseObserving)
 			w.wantsTraffic(green)
-			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonChecksInconclusive)
 			w.outcomes["live"] = v1alpha1.CheckPassed
 			w.run()
 			w.pass(599 * time.Second)

@@ -45,6 +45,9 @@ func (i *inspection) findFaults() {
 	if i.active == nil || i.active.RevisionHash != i.RevisionHash { // a policy can be newer than the active revision
 		i.findImageFaults()
 		i.findSecurityFaults()
+		if warning := speccheck.EarlyStart(*i.Spec()); warning != "" && approval.StartsEarly(i.Policies) {
+			i.Warn("%s", warning)
+		}
 		policy, problems := approval.LacksObservation(i.Policies, *i.Spec())
 		if policy == "" {
 			policy, problems = approval.LacksTemplates(i.Policies, *i.Spec(), i.CheckTemplates)

@@ -66,7 +66,10 @@ func (w *model) step() bool {
 	idle = !w.probe(d.Checks) && idle
 	for _, a := range d.Actions {
 		w.permitted(s, d, a)
-		if !w.carry(a) {
+		if show, is := a.(effect.ShowPods); is {
+			w.shown = maps.Collect(maps.All(w.shown))
+			w.shown[show.Name] = show.Pods
+		} else if !w.carry(a) {
 			break
 		}
 	}

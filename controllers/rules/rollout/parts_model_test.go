@@ -41,6 +41,7 @@ func newPartsModel() partsModel {
 func (w *model) readParts(s *world.World) {
 	for _, content := range s.Spec().Parts() {
 		source := world.Source{Name: "shop-" + content.Name, CronJob: content.Kind == v1alpha1.PartCronJob, Labeled: true, Paused: true, Settled: true}
+		source.Shown, source.Shows = w.shown[source.Name], true
 		source.Hash, _ = digest.SourceHash(content)
 		ref := source.Ref().ConfigRef
 		if changes := w.parts.changes[ref]; len(changes) == 0 || changes[len(changes)-1].Hash != source.Hash {

@@ -8,11 +8,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 // The status is late by at most startWait while a candidate starts, and by at most switchWait after a promotion.
@@ -83,7 +85,7 @@ func foundAgain(was, next v1alpha1.ReleaseStatus) bool {
 		return recorded.Digest == "" && equality.Semantic.DeepEqual(withoutProgress(*recorded), withoutProgress(*c))
 	}
 	// Only the status remembers the images of tags, and since when a candidate waits for more changes.
-	return len(c.Images) == 0 && (next.Active == nil || !next.Active.OfSpec(c.SpecHash))
+	return len(c.Images) == 0 && !candidate.Collects(c, next.Active)
 }
 
 // onlyCandidateDiffers ignores the fields that each decision computes again.

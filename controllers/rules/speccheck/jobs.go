@@ -4,12 +4,15 @@
 package speccheck
 
 import (
+	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // jobProblems returns the mistakes that a Job can have before and after the switch.
@@ -30,10 +33,61 @@ func jobProblems(field string, c v1alpha1.Check) (problems []string) {
 
 // stepsProblems returns the mistakes in the Jobs of steps.
 func stepsProblems(spec v1alpha1.ReleaseSpec) (problems []string) {
-	for i, step := range spec.Steps {
-		problems = append(problems, jobPodProblems(fmt.Sprintf("spec.steps[name=%s]", step.Name), spec.Steps[i].Job.Fields())...)
+	for i := range spec.Steps {
+		field := fmt.Sprintf("spec.steps[name=%s]", spec.Steps[i].Name)
+		if job, problem := StepJob(spec, &spec.Steps[i]); problem != "" {
+			problems = append(problems, field+problem)
+		} else if job != nil {
+			problems = append(problems, jobPodProblems(field, job)...)
+		}
 	}
 	return problems
+}
+
+// neverReady is a readiness gate that nobody sets. The Pod of a command has the labels of the application, so that
+// NetworkPolicies let it reach the database. This gate keeps Services from sending it traffic.
+const neverReady = "countersign.dev/never-ready"
+
+// StepJob returns the Job of a step, with the Pod template of its workload if the step is a command. job is nil if the
+// caller has not read that workload. A problem continues the path of the step.
+//
+//guard:i20
+func StepJob(spec v1alpha1.ReleaseSpec, step *v1alpha1.Step) (job *v1alpha1.JobCheck, problem string) {
+	if job = step.Job.Fields().DeepCopy(); !step.IsCommand() {
+		return job, ""
+	}
+	spec.MainAsWorker()
+	template := spec.Template.DeepCopy()
+	if step.Worker != "" || spec.Colorless() {
+		i := slices.IndexFunc(spec.Workers, func(w v1alpha1.Worker) bool { return w.Name == cmp.Or(step.Worker, v1alpha1.MainWorker) })
+		if i < 0 {
+			return nil, fmt.Sprintf(".worker is %q; write the name of an entry in spec.workers", step.Worker)
+		}
+		template = spec.Workers[i].Template.DeepCopy()
+	}
+	pod := &template.Spec
+	i := slices.IndexFunc(pod.Containers, func(c corev1.Container) bool { return cmp.Or(step.Container, c.Name) == c.Name })
+	switch {
+	case len(pod.Containers) == 0:
+		return nil, ""
+	case i < 0:
+		return nil, fmt.Sprintf(".container is %q; write the name of a container, such as %s", step.Container, pod.Containers[0].Name)
+	}
+	c := pod.Containers[i]
+	if c.Args = step.Args; len(step.Command) > 0 {
+		c.Command = step.Command
+	}
+	c.Ports, c.Lifecycle, c.StartupProbe, c.ReadinessProbe, c.LivenessProbe = nil, nil, nil, nil, nil
+	for _, sidecar := range slices.Delete(pod.Containers, i, i+1) { // such as the proxy of a database, which ends with the command
+		sidecar.RestartPolicy, sidecar.Ports, sidecar.StartupProbe, sidecar.ReadinessProbe, sidecar.LivenessProbe = new(corev1.ContainerRestartPolicyAlways), nil, nil, nil, nil
+		pod.InitContainers = append(pod.InitContainers, sidecar)
+	}
+	pod.Containers, pod.RestartPolicy, pod.TopologySpreadConstraints = []corev1.Container{c}, corev1.RestartPolicyNever, nil
+	if pod.ReadinessGates = []corev1.PodReadinessGate{{ConditionType: neverReady}}; pod.Affinity != nil {
+		pod.Affinity.PodAntiAffinity = nil // the Pods of the application may already use all nodes
+	}
+	job.Template.Raw, _ = json.Marshal(template) // it came from JSON
+	return job, ""
 }
 
 // jobPodProblems returns the mistakes in the Pod template of a check or step.

@@ -11,8 +11,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // maxPartBytes limits the size of a worker or CronJob, because the operator stores each version of it.
@@ -148,4 +150,15 @@ func MovingTags(spec v1alpha1.ReleaseSpec) (images []string) {
 		}
 	}
 	return images
+}
+
+// EarlyStart returns a warning if a candidate runs init containers before its approval, or an empty string. Charts often
+// migrate a database there. The caller has to check that no policy holds the start back.
+func EarlyStart(spec v1alpha1.ReleaseSpec) string {
+	i := slices.IndexFunc(spec.Template.Spec.InitContainers, func(c corev1.Container) bool { return c.RestartPolicy == nil }) // others are sidecars
+	if i < 0 || spec.Colorless() || ptr.Deref(spec.PreviewReplicas, 1) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("Init container %s runs before people approve a candidate. If it changes data, set spec.previewReplicas: 0 in the Release, which needs image digests",
+		spec.Template.Spec.InitContainers[i].Name)
 }

@@ -201,14 +201,23 @@ func (c *State) pick() {
 	c.refreshDigest()
 }
 
-// Collecting reports whether the candidate still waits for more changes, because the Release itself is unchanged.
-// One kubectl apply writes ConfigMaps, Secrets, the Deployment and then the Release, and that should make one revision.
+// Collecting reports whether the candidate still waits for more changes. One apply writes ConfigMaps, Secrets, Deployments
+// and the Release in any order. Each state in between would replace the previous Pods by a mix that nobody wrote.
 //
 //guard:i1
 func (c *State) Collecting() bool {
-	st, a := c.Status, c.serving.Active
-	return st != nil && st.Digest == "" && st.Halted == nil && a != nil && st.SpecHash == a.SpecHash && !c.Passed(st.StartTime.Add(c.collectFor()))
+	st := c.Status
+	return st != nil && st.Digest == "" && st.Halted == nil && Collects(st, c.serving.Active) && !c.Passed(st.StartTime.Add(c.collectFor()))
 }
+
+// Collects reports whether a change of another object than the Release can follow, or has caused the candidate.
+func Collects(c *v1alpha1.CandidateStatus, active *v1alpha1.ActiveStatus) bool {
+	return active != nil && (c.SpecHash == active.SpecHash || len(c.Sources)+len(c.Config) > 0)
+}
+
+// applyFor is how long the candidate waits after the last change. A tool may pause for five seconds between two writes,
+// and the status records the start in whole seconds.
+const applyFor = 7 * time.Second
 
 // revertFor is how long a slow helm rollback may take from its ConfigMaps and Secrets to its template.
 const revertFor = 30 * time.Second
@@ -222,7 +231,7 @@ func (c *State) collectFor() time.Duration {
 	if active != nil && previous != nil && slices.Equal(c.Status.Config, previous.Config) && !slices.Equal(c.Status.Config, active.Config) {
 		return revertFor
 	}
-	return serving.CollectFor
+	return applyFor
 }
 
 // Idle is the color for the next candidate.
@@ -429,6 +438,9 @@ func (c *State) prepare() {
 	if c.scalable = c.StartsBehindGate(); w.Replicas != c.Size() && !c.scalable {
 		c.Scale(st.Color, c.Size())
 	}
+	if st.ProgressTime != nil && w.Replicas < c.Size() && w.Ready > 0 { // Pods that an autoscaler adds have their own time to start
+		st.ProgressTime = c.TimePtr()
+	}
 	if c.Held() || !w.Complete(c.Size()) {
 		return
 	}
@@ -600,7 +612,7 @@ func (c *State) enforceDeadline() {
 		next = retryByAnnotation + fmt.Sprintf(". To see what is wrong: kubectl describe pods -n %s -l %s", c.Release.Namespace, c.SelectorOf(st.Color))
 	}
 	c.halt(v1alpha1.ReasonProgressDeadlineExceeded, text.Sentences(fmt.Sprintf(
-		"The candidate in %s was not ready and tested%s within %d seconds%s", st.Color, c.OnAllPods(), limit, c.Cause(st.Color)), why, next))
+		"The candidate in %s was not ready and tested%s within %d seconds%s", st.Color, c.OnAllPods(), limit, c.CauseOrInit(st.Color)), why, next))
 }
 
 func (c *State) halt(reason, message string) {

@@ -8,11 +8,13 @@ import (
 	"fmt"
 	"slices"
 
+	batchv1 "k8s.io/api/batch/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	batchv1 "k8s.io/api/batch/v1"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
 )
 
 // followSteps records the results of steps, also of those whose candidate is gone. It halts the candidate if one of
@@ -156,8 +158,9 @@ func RunSteps(c State, verify effect.Action) State {
 //guard:i20
 func (c *State) runStep(step *v1alpha1.Step, verify effect.Action) {
 	st := c.Status
+	job, _ := speccheck.StepJob(*c.Spec(), step) // a problem blocks the candidate
 	plan := effect.JobPlan{CreateJob: effect.CreateJob{
-		Task: world.Task{Step: step.Name, Digest: st.Digest}, Spec: step.Job.Fields(), Color: st.Color, Services: c.Spec().Services, Config: st.Config, Images: st.Images,
+		Task: world.Task{Step: step.Name, Digest: st.Digest}, Spec: job, Color: st.Color, Services: c.Spec().Services, Config: st.Config, Images: st.Images,
 	}}
 	run := c.NewJob(plan, 0)
 	if c.UnfinishedStep(run.Name) != nil {

@@ -6,11 +6,13 @@ package effect
 import (
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/mirror"
 	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	corev1 "k8s.io/api/core/v1"
 )
 
 // Action is one write to the API server. Only this package has implementations.
@@ -167,14 +169,20 @@ type PauseSource struct {
 	Generation int64
 }
 
-// OrphanSource removes that label. Resume also resumes the Deployment or CronJob.
+// ShowPods tells the Deployment in a workloadRef what its status shows.
+type ShowPods struct {
+	Name string
+	Pods mirror.Pods
+}
+
+// OrphanSource removes the label of the Release, and ends ShowPods. Resume also resumes the Deployment or CronJob.
 type OrphanSource struct {
 	Name       string
 	CronJob    bool
 	Generation int64
 	Resume     bool
-	// Unchanged is that of the world.Source.
-	Unchanged bool
+	// Unchanged is that of the world.Source. Shown is true after ShowPods.
+	Unchanged, Shown bool
 }
 
 // EndSource returns the action for a Deployment or CronJob that a Release no longer uses. It stays paused if it would
@@ -182,7 +190,9 @@ type OrphanSource struct {
 //
 //guard:i17
 func EndSource(s world.Source, active *v1alpha1.ActiveStatus) OrphanSource {
-	return OrphanSource{Name: s.Name, CronJob: s.CronJob, Generation: s.Generation, Resume: s.RunsItsTemplate() || s.Unchanged && active == nil, Unchanged: s.Unchanged}
+	return OrphanSource{
+		Name: s.Name, CronJob: s.CronJob, Generation: s.Generation, Resume: s.RunsItsTemplate() || s.Unchanged && active == nil, Unchanged: s.Unchanged, Shown: s.Shown.Generation > 0,
+	}
 }
 
 // AddFinalizer and RemoveFinalizer change the finalizer of the Release.
@@ -213,6 +223,7 @@ func (RoutePreview) isAction()      {}
 func (ShiftTraffic) isAction()      {}
 func (Fence) isAction()             {}
 func (PauseSource) isAction()       {}
+func (ShowPods) isAction()          {}
 func (OrphanSource) isAction()      {}
 func (AddFinalizer) isAction()      {}
 func (RemoveFinalizer) isAction()   {}

@@ -44,4 +44,11 @@ func DeletePart(p world.Part) Delete {
 	return Delete{Ref: Ref{Kind: p.ID.ObjectKind(), Name: p.Name, UID: p.UID, ResourceVersion: p.ResourceVersion}}
 }
 
+// RunOnce creates a Job from the CronJob of a part, unless that CronJob has changed since it was read.
+type RunOnce struct {
+	Seen SeenPart
+	Job  string
+}
+
 func (ApplyPart) isAction() {}
+func (RunOnce) isAction()   {}

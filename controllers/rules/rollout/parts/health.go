@@ -35,7 +35,7 @@ func (s *State) judge(p *v1alpha1.Workload, have world.Part, st *v1alpha1.PartSt
 	case h.Loops:
 		st.Message = cmp.Or(h.Trouble, "its Pods keep crashing")
 	case h.Unsteady() || st.AvailableReplicas < st.Replicas:
-		st.Message = h.Trouble
+		st.Message = cmp.Or(h.Trouble, h.Initializes)
 	}
 	if h.Loops || st.Replicas > 0 && !slices.ContainsFunc(have.Pods, world.Pod.Serves) {
 		s.Down = cmp.Or(s.Down, "Worker "+p.Name+" has no working Pod"+because(st.Message))

@@ -154,6 +154,7 @@ func (s *State) follow(p *v1alpha1.Workload) v1alpha1.PartStatus {
 	if p.Kind == v1alpha1.PartWorker && !have.Exists {
 		st.Replicas = ptr.Deref(s.replicas(id), 1)
 	}
+	s.runOnce(p, have, &st)
 	s.judge(p, have, &st)
 	st.Message = text.Clip(st.Message, 256)
 	return st

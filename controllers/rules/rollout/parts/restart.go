@@ -6,6 +6,7 @@ package parts
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
@@ -21,7 +22,7 @@ func (s *State) lastRestart(id world.PartID, have world.Part) int64 {
 		return 0
 	}
 	mark := max(have.Restarts, restartMark(s.active.Restart))
-	r := s.NewestRestart(mark, have.RestartRequest, s.SourceOfPart(id.Name).RestartRequest)
+	r := s.NewestRestart(mark, true, have.RestartRequest, s.SourceOfPart(id.Name).RestartRequest)
 	if r.User == "" || s.RotationPending(s.active.Config) {
 		return mark
 	}
@@ -46,4 +47,24 @@ func (s *State) Restarted(r *v1alpha1.RestartStatus) bool {
 		have := s.Part(world.PartID{Kind: st.Kind, Name: st.Name})
 		return st.Kind == v1alpha1.PartWorker && (have.Restarts < restartMark(r) || !st.UpToDate || st.AvailableReplicas < st.Replicas)
 	})
+}
+
+// runWithin is how far the time in a request for a run may differ from now. An older request may come from a backup.
+const runWithin = 5 * time.Minute
+
+// runOnce starts the approved Job of a CronJob on request, also if the CronJob is suspended. The name of the Job follows
+// from the request, and the status records the request when the Job exists.
+//
+//guard:i19
+func (s *State) runOnce(p *v1alpha1.Workload, have world.Part, st *v1alpha1.PartStatus) {
+	st.RunRequest = s.recorded(world.IDOf(*p)).RunRequest
+	request := s.SourceOfPart(p.Name).RunRequest
+	if p.Kind != v1alpha1.PartCronJob || request == st.RunRequest || st.Written == "" || s.Now.Sub(time.Unix(request, 0)).Abs() > runWithin {
+		return
+	}
+	if job := v1alpha1.RunName(s.Release.Name, p.Name, request); s.JobNamed(job) != nil {
+		st.RunRequest = request
+	} else {
+		s.Do(effect.RunOnce{Seen: effect.See(have.ID, have), Job: job})
+	}
 }

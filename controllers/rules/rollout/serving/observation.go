@@ -246,6 +246,7 @@ func (s *State) count() {
 		s.checkpoint(until)
 		active.ObservedTime = nil
 		s.endForNewerRevision()
+		s.reportInconclusive()
 		return
 	}
 	if active.ObservedTime == nil {
@@ -321,6 +322,20 @@ func (s *State) endForNewerRevision() {
 		if s.WakeBy(deadline); s.Passed(deadline) {
 			s.endObservation()
 		}
+	}
+}
+
+// reportInconclusive asks people to decide if a check has no result long after the observation should have ended. Both
+// colors keep running, because nothing has shown that either is better.
+func (s *State) reportInconclusive() {
+	active := s.Active
+	why := s.Checks.Inconclusive(active.Digest)
+	if why == "" || !s.Observing() {
+		return
+	}
+	deadline := active.StartTime.Add(world.Seconds(active.ObservationSeconds + active.ProgressDeadlineSeconds))
+	if s.WakeBy(deadline); s.Passed(deadline) {
+		s.Alarm(v1alpha1.ReasonChecksInconclusive, "The observation is overdue. %s", why).Advise("Fix what the check reads, apply a revision with another check, or roll back")
 	}
 }
 

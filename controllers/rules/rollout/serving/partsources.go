@@ -5,8 +5,11 @@ package serving
 
 import (
 	"slices"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/revision"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 // warnOfMissedRuns names a CronJob that used to run, and that the operator has suspended but does not run.
@@ -26,22 +29,42 @@ func (s *State) runsPart(name string) bool {
 	return slices.ContainsFunc(s.Parts.Status, func(p v1alpha1.PartStatus) bool { return p.Name == name })
 }
 
+// arrivesWithin is how long a tool may take from the creation of a worker's Deployment to its entry in the Release.
+const arrivesWithin = time.Minute
+
 // endOldWorkers deletes the ReplicaSets of the Deployments that the workers of the active revision come from. So a
 // wrong name in the spec stops no Pod without an approval.
 //
+// Helm creates a new worker before it writes the Release, and Kubernetes starts its Pods at once. These Pods belong to
+// the change that waits for approval, so they end too.
+//
 //guard:i19
 func (s *State) endOldWorkers() {
-	if s.Active == nil || s.busy() {
+	if s.busy() {
 		return
 	}
-	content := s.Content(&s.Active.Revision)
+	var content *revision.Revision
+	if s.Active != nil {
+		content = s.Content(&s.Active.Revision)
+	}
 	for _, source := range s.PartSources {
 		worker := content.Workload(v1alpha1.PartWorker, source.Part)
-		if worker == nil || worker.Source != source.Name || source.CronJob || !source.Held() || !s.OldPodsRemain(worker) || !source.Recreates && !s.tookOver(worker.Name) {
-			continue
+		promoted := worker != nil && worker.Source == source.Name
+		switch {
+		case source.CronJob || !source.Held() || len(source.ReplicaSets) == 0 && !source.Ending:
+		case s.isNew(source.Source), promoted && (source.Recreates || s.tookOver(worker.Name)):
+			s.endOldPods(source.Source, true)
+		case s.Active != nil && !promoted && len(source.ReplicaSets) > 0:
+			s.Warn("Deployment %s ran before it became worker %s, so its old Pods keep running until the next promotion", source.Name, source.Part)
 		}
-		s.endOldPods(source.Source, true)
 	}
+}
+
+// isNew reports whether somebody has just added a Deployment to an application that already ran. If the whole application
+// is new, its workers run beside its other Pods until the first promotion.
+func (s *State) isNew(source world.Source) bool {
+	young := func(of world.Source) bool { return !s.Passed(of.CreationTime.Add(arrivesWithin)) }
+	return young(source) && (s.Active != nil && source.CreationTime.After(s.Release.CreationTimestamp.Time) || s.Source.Name != "" && !young(s.Source))
 }
 
 // tookOver reports whether a worker is available, and no automatic rollback can remove it any more.

@@ -5,9 +5,9 @@ package serving
 
 import (
 	"testing"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	. "github.com/countersign/countersign/controllers/rules/rollout/internal/stagetest"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
@@ -42,13 +42,23 @@ func TestEndingTheOldPodsOfWorkers(t *testing.T) {
 	}
 	starting := func(p *Case) { p.Status.Parts[0].AvailableReplicas = 1 }
 	recreates := func(p *Case) { p.PartSources[0].Recreates = true }
+	unapproved := func(p *Case) { p.Revisions[0].Stored.Workloads = nil }
+	aged := func(seconds time.Duration) func(*Case) {
+		return func(p *Case) { p.PartSources[0].CreationTime = Ago(seconds).Time }
+	}
 	const deleted = "DeleteReplicaSet, wake 2s"
+	const warned = "warn Deployment shop-mail ran before it became worker mail, so its old Pods keep running until the next promotion"
 	tables.Step(t, All(withPartSource, available), func(_ *Case, s *State) { s.endOldWorkers() }, []Row{
 		{"the worker is available", AsIs, deleted},
 		{"the worker starts", starting, NoEffect},
 		{"with Recreate, they end first", All(starting, recreates), deleted},
 		{"a rollback would remove the worker", All(WithPrevious, Observed), NoEffect},
-		{"nobody approved this Deployment", All(recreates, func(p *Case) { p.Revisions[0].Stored.Workloads[0].Source = "other" }), NoEffect},
+		{"nobody approved this Deployment", All(recreates, func(p *Case) { p.Revisions[0].Stored.Workloads[0].Source = "other" }), warned},
+		{"it came with the same upgrade", All(unapproved, aged(59)), deleted},
+		{"it ran for a minute before its entry", All(unapproved, aged(60)), warned},
+		{"it came with the Release", All(unapproved, aged(5), func(p *Case) { p.Release.CreationTimestamp = *Ago(4) }), warned},
+		{"it came with the Release of a running application", All(NoActive, aged(5), func(p *Case) { p.Source.Name = "shop" }), deleted},
+		{"the whole application is new", All(NoActive, aged(5), func(p *Case) { p.Source.Name, p.Source.CreationTime = "shop", Ago(5).Time }), NoEffect},
 		{"it is not paused yet", func(p *Case) { p.PartSources[0].Paused = false }, NoEffect},
 		{"their Pods are ending", func(p *Case) { p.PartSources[0].ReplicaSets, p.PartSources[0].Ending = nil, true }, "wake 2s"},
 		{"they are gone", func(p *Case) { p.PartSources[0].ReplicaSets = nil }, NoEffect},

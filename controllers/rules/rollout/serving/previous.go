@@ -8,13 +8,15 @@ import (
 	"fmt"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/util/intstr"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
 )
 
 // health is what the operator knows about the previous revision.
@@ -157,18 +159,8 @@ func (s *State) borrow(c v1alpha1.Check, pod corev1.PodSpec) effect.CheckRun {
 
 // asCheck converts an HTTP readiness probe. No check of a spec can have its name.
 func asCheck(p *corev1.Probe) v1alpha1.Check {
-	get := &v1alpha1.HTTPCheck{Port: p.HTTPGet.Port, Path: cmp.Or(p.HTTPGet.Path, "/")}
-	if get.Path[0] != '/' {
-		get.Path = "/" + get.Path
-	}
-	for _, h := range p.HTTPGet.HTTPHeaders {
-		get.HTTPHeaders = append(get.HTTPHeaders, v1alpha1.HTTPHeader{Name: h.Name, Value: h.Value})
-	}
-	if p.HTTPGet.Scheme == corev1.URISchemeHTTPS {
-		get.TLS = &v1alpha1.CheckTLS{InsecureSkipVerify: true} // like the kubelet
-	}
-	// A service mesh answers strangers with 403, so only a server error counts.
-	get.Statuses = []v1alpha1.StatusRange{noServerError}
+	get := speccheck.HTTPProbe(p.HTTPGet)
+	get.Statuses = []v1alpha1.StatusRange{noServerError} // a service mesh answers strangers with 403
 	return v1alpha1.Check{Name: "readinessProbe", HTTP: get, PeriodSeconds: watchPeriod, TimeoutSeconds: 1, FailureThreshold: 2}
 }
 

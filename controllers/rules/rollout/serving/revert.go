@@ -10,7 +10,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 )
 
-// CollectFor is how long a candidate waits for more changes of the same apply. Its start is recorded in whole
+// CollectFor is how long a rollback waits for more changes of the same apply. Its start is recorded in whole
 // seconds, so it waits at least one second.
 const CollectFor = 2 * time.Second
 

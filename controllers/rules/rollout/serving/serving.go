@@ -117,6 +117,7 @@ func Watch(flow traffic.Flow) State {
 	s.keepArrived()
 	s.watchRevert()
 	s.observe()
+	s.join()
 	s.repair()
 	s.endOverlap()
 	s.storeActive()
@@ -296,9 +297,11 @@ func (s *State) RollbackTarget() *v1alpha1.Revision {
 //
 //guard:i14
 func (s *State) startRollback(to v1alpha1.Revision, why string, request v1alpha1.RollbackRequest) {
-	if active := s.Active; active != nil {
+	if active, approved := s.Active, to.Services; active != nil {
 		to.Services, to.PortHashes = s.rollbackServices(to.Services), maps.Clone(active.PortHashes)
-		to.RemovedServices = slices.DeleteFunc(slices.Clone(to.RemovedServices), func(name string) bool { return !slices.Contains(active.RemovedServices, name) })
+		to.RemovedServices = slices.DeleteFunc(slices.Clone(active.RemovedServices), func(name string) bool {
+			return v1alpha1.HasService(approved, name) && !slices.Contains(to.RemovedServices, name)
+		})
 	}
 	s.restorePorts(&to)
 	warning := ""
@@ -357,6 +360,7 @@ func Keep(s State, slot effect.Slot, promotion *effect.Move) State {
 	s.endOldWorkers()
 	s.restart()
 	s.keepActive()
+	s.showPods()
 	return s
 }
 
@@ -471,6 +475,29 @@ func (s *State) recreate() {
 		}
 	case active.Irreversible:
 		s.alarmIrreversible("Somebody deleted the active Deployment")
+	}
+}
+
+// join routes new Services to the active color. People have not approved them, so they count as removed from the active
+// revision: they follow each switch, and their names are free again when somebody deletes them.
+//
+//guard:i1
+func (s *State) join() {
+	active := s.Active
+	// Without a ready Pod, the endpoints never follow the last switch.
+	if active == nil || s.busy() || !s.traffic.Fenced() || s.traffic.Overlapping() || s.traffic.JustLeft(active.Color.Other()) || !s.settled() && s.ReadyPods() > 0 {
+		return
+	}
+	var names []string
+	for _, ref := range s.Spec().Services {
+		if svc := s.Service(ref.Name); svc != nil && svc.Listed && s.Joins(active, svc) {
+			if names = append(names, ref.Name); !active.Routes(ref.Name) {
+				active.Services, active.RemovedServices = append(active.Services, v1alpha1.RoutedService{ServiceRef: ref}), append(active.RemovedServices, ref.Name)
+			}
+		}
+	}
+	if len(names) > 0 {
+		s.ask(effect.Move{Reason: v1alpha1.SwitchJoin, To: active.Revision, Message: "The spec lists the new Service " + text.List(names)})
 	}
 }
 

@@ -142,7 +142,7 @@ func (r *report) nextStep() string {
 			return cmp.Or(r.candidate.OtherImage().Phrase(), r.Leftover(c.Color).Phrase(), "the Pods of "+string(c.Color))
 		}
 		if c != nil {
-			return "the Pods of " + string(c.Color) + r.Cause(c.Color)
+			return "the Pods of " + string(c.Color) + r.CauseOrInit(c.Color)
 		}
 	case v1alpha1.PhaseTesting:
 		if alarm := r.candidate.First(effect.Alarm); alarm != nil {

@@ -37,7 +37,7 @@ func Own(t Flow, routes effect.Routes, request *effect.Move) Flow {
 func (t *Flow) takeOwnership(adopted *v1alpha1.AdoptedStatus) {
 	for i := range t.Services {
 		svc := &t.Services[i]
-		if !t.Usable(svc) || !v1alpha1.HasService(t.Spec().Services, svc.Name) || t.active.Routes(svc.Name) || svc.Unrouted && svc.Owner != "" {
+		if !t.Usable(svc) || !v1alpha1.HasService(t.Spec().Services, svc.Name) || t.active.Routes(svc.Name) || t.Joins(t.active, svc) || svc.Unrouted && svc.Owner != "" {
 			continue
 		}
 		if t.narrow(adopted, svc) {
@@ -129,7 +129,7 @@ func (t *Flow) allowDeletion() {
 	}
 	for i := range t.Services {
 		svc := &t.Services[i]
-		removed := slices.Contains(t.active.RemovedServices, svc.Name)
+		removed := slices.Contains(t.active.RemovedServices, svc.Name) && (svc.Deletable || !v1alpha1.HasService(t.Spec().Services, svc.Name))
 		if svc.Owner == t.Release.Name && svc.Deletable != removed {
 			t.DoLater(effect.MarkService{Seen: svc.Seen(), Deletable: removed})
 		}
@@ -147,6 +147,9 @@ func (t *Flow) OwnsServices() bool {
 
 // selectorAdvice says how to keep a selector from matching the candidate.
 func (t *Flow) selectorAdvice(svc *world.Service) string {
+	if svc.Stranger != "" {
+		return fmt.Sprintf("It also selects %s, which would lose its traffic. Give the Service a selector that matches only one of them", svc.Stranger)
+	}
 	if t.MatchesCandidate(svc.Selector, nil) {
 		return fmt.Sprintf("Remove the labels of the operator from the selector, and use labels of the current Pods: kubectl edit service %s -n %s",
 			svc.Name, t.Release.Namespace)

@@ -18,12 +18,13 @@ import (
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	corev1 "k8s.io/api/core/v1"
 )
 
 // Flow is the state of the switch in this decision.
@@ -195,7 +196,7 @@ func (t *Flow) nextEpoch() int64 {
 }
 
 // moves reports whether a switch changes a Service. A Service that was added to the spec later
-// selects nothing until the next promotion.
+// changes only if it has joined the active revision.
 func (t *Flow) moves(sw *v1alpha1.SwitchStatus, svc *world.Service) bool {
 	return t.Usable(svc) && t.MayRoute(t.active, svc) && (v1alpha1.HasService(sw.To.Services, svc.Name) || t.active.Routes(svc.Name))
 }
@@ -477,7 +478,7 @@ func (t *Flow) land(sw *v1alpha1.SwitchStatus) {
 	if sw.Reason == v1alpha1.SwitchPromote {
 		message += fmt.Sprintf(". %s approved revision %d", text.List(sw.To.Approvers), sw.To.RevisionNumber)
 	}
-	t.Note(sw.Reason != v1alpha1.SwitchPromote && sw.Reason != v1alpha1.SwitchEndOverlap, effect.NoticeTrafficSwitched, text.Clip(message, 1024))
+	t.Note(!slices.Contains([]v1alpha1.SwitchReason{v1alpha1.SwitchPromote, v1alpha1.SwitchEndOverlap, v1alpha1.SwitchJoin}, sw.Reason), effect.NoticeTrafficSwitched, text.Clip(message, 1024))
 	if sw.Reason == v1alpha1.SwitchRepair {
 		t.Note(true, effect.NoticeSelectorRepaired, sw.Message)
 	}

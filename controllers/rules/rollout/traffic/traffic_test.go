@@ -67,10 +67,11 @@ func TestTakingOwnership(t *testing.T) {
 		{"foreign endpoints", func(p *Case) { p.Services[0].ForeignEndpoints = "endpointslice/x" }, NoEffect},
 		{"it selects other Pods", All(selectsApp("old"), func(p *Case) { p.Services[0].Endpoints.Other = 1 }), "TakeOwnership(shop)"},
 		{"it selects other Pods and is owned", All(selectsApp("old"), owned), NoEffect},
-		{"it would select the candidate", selectsApp("shop"), "TakeOwnership(shop Unroute)"},
+		{"it joins the active color", selectsApp("shop"), NoEffect},
+		{"it would select the first candidate", All(selectsApp("shop"), NoActive), "TakeOwnership(shop Unroute)"},
 		{"it would select the candidate while orphaned Pods run", All(selectsApp("shop"), NoActive, WithCandidate, GreenForeign),
 			"TakeOwnership(shop Unroute)"},
-		{"it would select the candidate and has other endpoints", All(selectsApp("shop"), func(p *Case) { p.Services[0].Endpoints.Other = 1 }),
+		{"it would select the candidate and has other endpoints", All(selectsApp("shop"), func(p *Case) { p.Services[0].Endpoints.Other, p.Services[0].Stranger = 1, "deployment/spot" }),
 			"block SelectorConflict, wake 30s"},
 		{"the adopted selector would select the candidate", All(Adopting, func(p *Case) {
 			p.Release.Spec.Template.Labels, p.Services[0].Endpoints = p.Services[0].Selector, world.Endpoints{}
@@ -91,7 +92,8 @@ func TestTakingOwnership(t *testing.T) {
 func TestAllowingTheDeletionOfAService(t *testing.T) {
 	step := func(p *Case, s *Flow) { s.allowDeletion() }
 	tables.Step(t, func(p *Case) { p.Status.Active.RemovedServices = []string{"shop"} }, step, []Row{
-		{"its removal was approved", AsIs, "MarkService(shop Deletable)"},
+		{"its removal was approved", func(p *Case) { p.Release.Spec.Services = nil }, "MarkService(shop Deletable)"},
+		{"it has joined, and the spec names it", AsIs, NoEffect},
 		{"already labeled", func(p *Case) { p.Services[0].Deletable = true }, NoEffect},
 		{"another owner", OtherOwner, NoEffect},
 		{"no active revision", NoActive, NoEffect},

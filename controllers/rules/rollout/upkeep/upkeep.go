@@ -86,6 +86,9 @@ func (u *Result) warnOfSelectors() {
 	switch a := u.Autoscaler; {
 	case a.Name == "":
 		return
+	case a.Unsized:
+		u.Warn("HorizontalPodAutoscaler %s cannot read the scale of the Release, because spec.replicas is unset", a.Name).
+			Advise("Set it once: kubectl scale release %s -n %s --replicas=%d", u.Release.Name, u.Release.Namespace, u.Replicas())
 	case a.Ignored:
 		u.Warn("HorizontalPodAutoscaler %s has no effect, because the Release has its own spec.replicas", a.Name).
 			Advise("Remove that field, or make Release %s its scaleTargetRef", u.Release.Name)

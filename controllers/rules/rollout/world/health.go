@@ -28,8 +28,8 @@ type Health struct {
 	Starting string
 	// Loops is true if one is in a crash loop. Hangs is true if one did not become ready in time.
 	Loops, Hangs bool
-	// Trouble is what Kubernetes says about them, or empty.
-	Trouble string
+	// Trouble is what Kubernetes says about them, or empty. Initializes says which init container has not finished.
+	Trouble, Initializes string
 	// Until is when time alone changes the result, or zero.
 	Until time.Time
 }
@@ -50,6 +50,9 @@ func (w *World) Health(of Workload, startSeconds int32, since time.Time) (h Heal
 			continue
 		}
 		recovers := pod.Crashes > 0 && pod.RestartTime.After(since) && !passed(pod.RestartTime.Add(recoveryTime))
+		if pod.InitContainer != "" {
+			h.Initializes = "its init container " + pod.InitContainer + " has not finished"
+		}
 		if !pod.StartTime.IsZero() {
 			h.Starting, h.Hangs = cmp.Or(h.Starting, pod.Name), passed(w.DeadlineAfter(pod.StartTime, startSeconds)) || h.Hangs
 		}

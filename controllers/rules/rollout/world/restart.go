@@ -16,15 +16,16 @@ import (
 const clockSkew = time.Minute
 
 // NewestRestart returns the newer of the requests on a Deployment of the operator and on its source. A request must be
-// newer than fulfilled, and from a user who may make it there. Otherwise the result is the zero value.
+// newer than fulfilled, and from a user who may make it there. Otherwise the result is the zero value. worker is true
+// if the Deployment of the operator runs a worker.
 //
 //guard:i2
-func (w *World) NewestRestart(fulfilled int64, own, ofSource restart.Request) (newest restart.Request) {
+func (w *World) NewestRestart(fulfilled int64, worker bool, own, ofSource restart.Request) (newest restart.Request) {
 	for i, r := range []restart.Request{own, ofSource} {
 		if r.Time <= max(fulfilled, newest.Time) || r.Time > w.Now.Add(clockSkew).UnixMicro() {
 			continue
 		}
-		if onSource := i == 1; onSource && w.People.IsPerson(r.User) || slices.Contains(approval.TrustedTo(w.Policies, v1alpha1.RestartPods), r.User) {
+		if onSource := i == 1; (onSource || worker) && restart.ByHand(w.People, r.User) || slices.Contains(approval.TrustedTo(w.Policies, v1alpha1.RestartPods), r.User) {
 			newest = r
 		}
 	}

@@ -6,10 +6,11 @@ package world
 import (
 	"slices"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/digest"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/digest"
 )
 
 // Service is an active Service and its preview.
@@ -46,6 +47,8 @@ type Service struct {
 	// Unguarded is true until Kubernetes has copied the label of the Release to all its EndpointSlices.
 	// People can still write the others.
 	Unguarded bool
+	// Stranger names a workload outside the colors whose Pods it selects. The operator looks for one only if the Service is New.
+	Stranger string
 	// Headless is true when it has no cluster IP.
 	Headless bool
 	Manifest Manifest
@@ -165,8 +168,23 @@ func (w *World) Usable(svc *Service) bool {
 //
 //guard:i1
 func (w *World) MayRoute(active *v1alpha1.ActiveStatus, svc *Service) bool {
-	return svc.Owner == w.Release.Name ||
+	return svc.Owner == w.Release.Name || w.Joins(active, svc) ||
 		active != nil && !slices.Contains(active.RemovedServices, svc.Name) && active.PortHashes[svc.Name] == digest.Ports(svc.Ports)
+}
+
+// New reports whether the spec lists a Service that people have never approved, and whose selector matches the Pods
+// of the application. Until the operator routes it, such a Service can reach a candidate.
+func (w *World) New(active *v1alpha1.ActiveStatus, svc *Service) bool {
+	return active != nil && svc.Owner == "" && svc.Color == "" && w.Usable(svc) && v1alpha1.HasService(w.Spec().Services, svc.Name) && active.PromotedPorts()[svc.Name] == "" &&
+		(Matches(svc.Selector, w.Workload(active.Color).Template.Labels) || w.MatchesCandidate(svc.Selector, w.Spec().Template.Labels))
+}
+
+// Joins reports whether the operator routes a new Service to the active color without an approval. Anybody can create a
+// Service that selects these Pods. But if the Service also selects another workload, that workload would lose its traffic.
+//
+//guard:i1
+func (w *World) Joins(active *v1alpha1.ActiveStatus, svc *Service) bool {
+	return w.New(active, svc) && svc.Stranger == "" && svc.ForeignEndpoints == ""
 }
 
 // MayServe reports whether a color may have traffic. It does if its revision was promoted,

@@ -5,10 +5,13 @@ package world
 
 import (
 	"slices"
+	"time"
+
+	"k8s.io/utils/ptr"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/mirror"
 	"github.com/countersign/countersign/controllers/rules/restart"
-	"k8s.io/utils/ptr"
 )
 
 // Source is a Deployment from which a Release takes its Pod template. The operator pauses it. Kubernetes creates no
@@ -20,6 +23,8 @@ type Source struct {
 	CronJob    bool
 	UID        string
 	Generation int64
+	// CreationTime is when somebody created the object.
+	CreationTime time.Time
 	// Gone is true if the Deployment does not exist.
 	Gone bool
 	// Labeled is true when it has v1alpha1.TemplateOfLabel with the name of the Release.
@@ -28,6 +33,13 @@ type Source struct {
 	Settled bool
 	// RollsOut is true while it has Pods of another template.
 	RollsOut bool
+	// Replicas is the number in the spec of a Deployment. Shown is what the operator last told it to show in its status,
+	// and Shows is true if the status agrees.
+	Replicas int32
+	Shown    mirror.Pods
+	Shows    bool
+	// RunRequest is when somebody last asked for one run of a CronJob, in seconds since 1970, or 0.
+	RunRequest int64
 	// RestartRequest is the last request to restart its Pods.
 	RestartRequest restart.Request
 	// Recreates is true if its strategy is Recreate.

@@ -96,8 +96,8 @@ type Pod struct {
 	// Crashes is how often a container has ended, if it last ended with an error. RestartTime is since when it runs again.
 	Crashes     int32
 	RestartTime time.Time
-	// Trouble is why it is not ready, or empty if unknown.
-	Trouble string
+	// Trouble is why it is not ready, or empty if unknown. InitContainer names the one that still runs, which is no trouble.
+	Trouble, InitContainer string
 	// Images that its containers run, by container: as the Pod names them if that has a
 	// digest, or else as the kubelet reports them. Empty before a container starts.
 	Images map[string]string
@@ -182,6 +182,14 @@ func (w *World) Cause(c v1alpha1.Color) string {
 		return ": " + text.Clip(trouble, 384)
 	}
 	return ""
+}
+
+// CauseOrInit is like Cause, but also names an init container that has not finished.
+func (w *World) CauseOrInit(c v1alpha1.Color) string {
+	if initializes := w.Health(w.Workload(c), 0, w.Now).Initializes; initializes != "" && w.Cause(c) == "" {
+		return ": " + initializes
+	}
+	return w.Cause(c)
 }
 
 // WhyNotReady says why the Pods cannot take a rollback, after the word "it".

@@ -122,6 +122,8 @@ type Autoscaler struct {
 	Name string
 	// Ignored is true if it has no effect at all, because the Release has its own replicas.
 	Ignored bool
+	// Unsized is true if it scales the Release instead, which has no replicas of its own. Kubernetes cannot read such a scale.
+	Unsized bool
 }
 
 // Written is a write of a Pod template. Other admission controllers can change it.

@@ -1,0 +1,92 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package mirror makes the Deployment in a workloadRef show the Pods of the application. That Deployment is paused and has
+// no Pods, so Kubernetes reports 0/3 for ever. Then kubectl rollout status, kstatus and alerts take it for broken.
+//
+//	operator:    writes the annotation countersign.dev/pods, through the status subresource
+//	webhook:     replaces each status that somebody writes by the result of Status
+//
+// The Deployment controller writes its own status once after each change. The webhook turns that into a write that changes
+// nothing, so the controller becomes quiet. The operator never writes the status itself. So while the webhook is down, the
+// Deployment shows 0/3 again, and nothing fights.
+package mirror
+
+import (
+	"encoding/json"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+)
+
+// Annotation has the JSON of Pods. A write through the status subresource does not change the generation.
+const Annotation = "countersign.dev/pods"
+
+// Pods is what a Deployment shows.
+type Pods struct {
+	// Generation is that of the Deployment, as the status of the Release has seen it. It is 0 without the annotation.
+	Generation int64 `json:"generation"`
+	// Own is true while the Deployment shows its own Pods, because the operator runs none in its place.
+	Own       bool  `json:"own,omitempty"`
+	Total     int32 `json:"total,omitempty"`
+	Ready     int32 `json:"ready,omitempty"`
+	Available int32 `json:"available,omitempty"`
+}
+
+func (p Pods) String() string {
+	text, _ := json.Marshal(p) // numbers always have an encoding
+	return string(text)
+}
+
+// Parse returns the Pods in the annotations of a Deployment. It returns the zero value if they are missing or invalid.
+func Parse(annotations map[string]string) (p Pods) {
+	if json.Unmarshal([]byte(annotations[Annotation]), &p) != nil || p.Available < 0 || p.Ready < p.Available || p.Total < p.Ready {
+		return Pods{}
+	}
+	return p
+}
+
+// OwnPods returns how many Pods of its own the status of a Deployment reports.
+func OwnPods(d *appsv1.Deployment) int32 {
+	if p := Parse(d.Annotations); p.Generation > 0 && !p.Own {
+		return 0
+	}
+	return d.Status.Replicas
+}
+
+// Status returns the status that a Deployment gets instead of d.Status. Conditions keep their times from the earlier
+// status unless they change. The result has observed a generation when both Kubernetes and the operator have.
+func Status(d *appsv1.Deployment, earlier appsv1.DeploymentStatus, now time.Time) appsv1.DeploymentStatus {
+	p, st, wanted := Parse(d.Annotations), d.Status, ptr.Deref(d.Spec.Replicas, 1)
+	if p.Generation <= 0 {
+		return st
+	}
+	if !p.Own {
+		st.Replicas, st.ReadyReplicas, st.AvailableReplicas, st.UnavailableReplicas = p.Total, p.Ready, p.Available, max(0, wanted-p.Available)
+	}
+	st.ObservedGeneration, st.UpdatedReplicas = min(st.ObservedGeneration, p.Generation), st.Replicas
+	available, reason := corev1.ConditionTrue, "MinimumReplicasAvailable"
+	if st.AvailableReplicas < wanted-wanted/4 { // as with the default of maxUnavailable
+		available, reason = corev1.ConditionFalse, "MinimumReplicasUnavailable"
+	}
+	st.Conditions = []appsv1.DeploymentCondition{
+		{Type: appsv1.DeploymentAvailable, Status: available, Reason: reason},
+		{Type: appsv1.DeploymentProgressing, Status: corev1.ConditionTrue, Reason: "NewReplicaSetAvailable"}, // kstatus looks for this reason
+	}
+	for i := range st.Conditions {
+		c := &st.Conditions[i]
+		c.Message = "The status shows the Pods that serve for Release " + d.Labels[v1alpha1.TemplateOfLabel] + ". A newer template can wait for approval."
+		c.LastUpdateTime, c.LastTransitionTime = metav1.NewTime(now), metav1.NewTime(now)
+		for _, was := range earlier.Conditions {
+			if was.Type == c.Type && was.Status == c.Status {
+				c.LastUpdateTime, c.LastTransitionTime = was.LastUpdateTime, was.LastTransitionTime
+			}
+		}
+	}
+	return st
+}

@@ -1,0 +1,41 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package serving
+
+import (
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/mirror"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+)
+
+// showPods tells each Deployment in a workloadRef which Pods serve in its place. These writes come last, because
+// nothing depends on them.
+func (s *State) showPods() {
+	for _, source := range s.AllSources() {
+		if source.CronJob || !source.Held() {
+			continue
+		}
+		w := s.Part(world.PartID{Kind: v1alpha1.PartWorker, Name: source.Part}).Workload
+		promoted := s.Active != nil && (source.Part == "" || w.Exists && !w.Foreign)
+		if promoted && source.Part == "" {
+			w = s.Workload(s.Active.Color)
+		}
+		pods := mirror.Pods{Generation: source.Generation, Own: !promoted}
+		if promoted {
+			pods.Total, pods.Ready, pods.Available = share(w.Total, w, source), share(w.Ready, w, source), share(min(w.Ready, w.Available), w, source)
+			pods.Total = max(pods.Total, pods.Ready)
+		}
+		if pods != source.Shown || !source.Shows {
+			s.Last = append(s.Last, effect.ShowPods{Name: source.Name, Pods: pods})
+			s.WakeBy(s.Now.Add(world.PollInterval)) // without the webhook, the write changes no status
+		}
+	}
+}
+
+// share converts a number of Pods of a workload to the size of its source. The sizes differ if the Release has its own
+// replicas, and tools call a Deployment ready only with exactly the number in its spec.
+func share(n int32, of world.Workload, source world.PartSource) int32 {
+	return int32(int64(min(n, of.Replicas)) * int64(source.Replicas) / int64(max(1, of.Replicas)))
+}

@@ -1,0 +1,70 @@
+{{- /* An ordinary application. Only its last object knows about Countersign. */ -}}
+{{- define "container" -}}
+name: app, image: "countersign.local/demoapp:{{ .Tag }}", envFrom: [{configMapRef: {name: {{ .ConfigMap }}}}]
+{{- end -}}
+{apiVersion: v1, kind: ConfigMap, metadata: {name: {{ .ConfigMap }}}, data: {SETTING: {{ .Setting }}}}
+---
+{apiVersion: v1, kind: Service, metadata: {name: shop}, spec: {selector: {app: shop}, ports: [{name: http, port: {{ .ServicePort }}, targetPort: http}]}}
+{{- range .Services }}
+---
+{apiVersion: v1, kind: Service, metadata: {name: {{ . }}}, spec: {selector: {app: shop}, ports: [{name: http, port: {{ $.ServicePort }}, targetPort: http}]}}
+{{- end }}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: shop}
+spec:
+  replicas: {{ .Replicas }}
+  selector: {matchLabels: {app: shop}}
+  template:
+    metadata: {labels: {app: shop}, annotations: {checksum: {{ .Setting }}}}
+    spec:
+      containers:
+      - { {{ template "container" . }}, ports: [{name: http, containerPort: {{ .ContainerPort }}}], readinessProbe: {tcpSocket: {port: http}}}
+{{- range .Workers }}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: {{ . }}}
+spec:
+  replicas: {{ $.Replicas }}
+  selector: {matchLabels: {app: {{ . }}}}
+  template:
+    metadata: {labels: {app: {{ . }}}, annotations: {checksum: {{ $.Setting }}}}
+    spec: {containers: [{ {{ template "container" $ }}, args: [work]}]}
+{{- end }}
+{{- range .CronJobs }}
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata: {name: {{ . }}}
+spec:
+  schedule: "0 0 29 2 *"
+  {{- if $.Suspend }}
+  suspend: true
+  {{- end }}
+  jobTemplate:
+    spec:
+      template:
+        metadata: {labels: {app: {{ . }}}, annotations: {checksum: {{ $.Setting }}}}
+        spec: {restartPolicy: Never, containers: [{ {{ template "container" $ }}, args: [report]}]}
+{{- end }}
+{{- if .Release }}
+---
+apiVersion: countersign.dev/v1alpha1
+kind: Release
+metadata: {name: shop}
+spec:
+  workloadRef: {name: shop}
+  observationSeconds: 1
+  services: [{name: shop}{{ range .Services }}, {name: {{ . }}}{{ end }}]
+  {{- with .Workers }}
+  workers: [{{ range . }}{name: {{ . }}, workloadRef: {name: {{ . }}}}, {{ end }}]
+  {{- end }}
+  {{- with .CronJobs }}
+  cronJobs: [{{ range . }}{name: {{ . }}, workloadRef: {name: {{ . }}}{{ if $.SuspendInRelease }}, suspend: {{ $.Suspend }}{{ end }}}, {{ end }}]
+  {{- end }}
+  {{- with .Steps }}
+  steps: [{{ range . }}{name: {{ . }}, args: [migrate]}, {{ end }}]
+  {{- end }}
+{{- end }}
