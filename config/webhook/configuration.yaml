@@ -277,9 +277,9 @@ webhooks:
   namespaceSelector:
     matchLabels:
       countersign.dev/governed: "true"
-  objectSelector:
-    matchExpressions:
-    - {key: countersign.dev/template-of, operator: Exists}
+  matchConditions:
+  - name: is-in-a-workloadref
+    expression: "oldObject.metadata.?labels[?'countersign.dev/template-of'].hasValue()"
   rules:
   - apiGroups: [apps]
     apiVersions: ["*"]

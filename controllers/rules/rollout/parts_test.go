@@ -164,10 +164,10 @@ func TestARestartRestartsTheWorkersOnce(t *testing.T) {
 	w.wantsStarts("")
 
 	w.now = w.now.Add(time.Second)
-	w.parts.objects[mail].RestartRequest = restart.Request{User: "reloader", Time: w.now.UnixMicro()}
+	w.parts.objects[mail].RestartRequest = restart.Request{User: "system:serviceaccount:tools:reloader", Time: w.now.UnixMicro()}
 	w.run()
 	w.wantsStarts("") // no policy trusts it yet
-	w.policies[0].Programs = []v1alpha1.TrustedProgram{{User: "reloader", May: []v1alpha1.ProgramAction{v1alpha1.RestartPods}}}
+	w.policies[0].Programs = []v1alpha1.TrustedProgram{{User: "system:serviceaccount:tools:reloader", May: []v1alpha1.ProgramAction{v1alpha1.RestartPods}}}
 	w.run()
 	w.wantsStarts("mail v1")
 }
@@ -210,6 +210,9 @@ func TestARunningJobFinishesWithItsCopies(t *testing.T) {
 	}
 }
 
+// collects is how long a candidate waits for more changes.
+const collects = 7 * time.Second
+
 func TestAWorkerFailsTheRevision(t *testing.T) {
 	for name, row := range map[string]struct {
 		// ail describes the Pods, from the time of the promotion. after is when the rollback comes, or -1 for never.
@@ -225,7 +228,7 @@ func TestAWorkerFailsTheRevision(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := stableWithParts(t)
-			since := w.now
+			since := w.now.Add(collects)
 			w.parts.ails["v2"] = func(pod *world.Pod) { row.ail(pod, since) }
 			w.releaseParts("v2")
 			if row.after < 0 {
@@ -270,7 +273,7 @@ func TestARollbackThatCannotHelpAWorkerDoesNotHappen(t *testing.T) {
 
 func TestOneCrashOnlyDelaysTheObservation(t *testing.T) {
 	w := stableWithParts(t)
-	since := w.now
+	since := w.now.Add(collects)
 	w.parts.ails["v2"] = func(pod *world.Pod) { pod.Crashes, pod.RestartTime = 1, since }
 	w.releaseParts("v2")
 	w.pass(629 * time.Second)
@@ -319,4 +322,11 @@ func TestANewerRevisionWaitsWhileAWorkerCanStillFail(t *testing.T) {
 	w.pass(time.Second)
 	w.wantsTraffic(blue)
 	w.wantsStarts("mail v2, invoices v2, mail v1, invoices v1")
+}
+
+func TestTheStatusNamesAnInitContainerThatWaits(t *testing.T) {
+	w := stableWithParts(t)
+	w.parts.ails["v2"] = func(pod *world.Pod) { pod.Ready, pod.InitContainer = false, "wait" }
+	w.releaseParts("v2")
+	w.wantsWaiting("worker mail to become available: its init container wait has not finished")
 }

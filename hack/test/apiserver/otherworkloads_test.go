@@ -257,6 +257,11 @@ func TestOtherWorkloadsAreReportedAndThenRefused(t *testing.T) {
 	for _, kind := range []string{"StatefulSet", "Job", "CronJob"} {
 		warns(otherWorkload(kind, "made", "{app: made}", "registry/app:v1"), kind+" made belongs to no Release", dryRun...)
 	}
+	warns(transform(otherWorkload("Job", "hook", "{app: hook}", "registry/app:v1"), set("metadata.annotations", fieldsOf{"helm.sh/hook": "pre-upgrade"})), "no Release, so it runs without approval. A hook does not wait for the promotion", dryRun...)
+	queue := func(version string) *unstructured.Unstructured {
+		return object(t, transform(otherWorkload("StatefulSet", "queue", "{app: queue}", "registry/queue:"+version), all(set("metadata.namespace", s.namespace), set("spec.replicas", int64(0)))))
+	}
+	s.mustApply(t, "dev", queue("v1"))
 	warns(otherPod("registry/app:v1", "", "", ""), "Pod made belongs to no Release, so it runs without approval", dryRun...)
 	warns(redis, "")
 	plugin := buildPlugin(t, s)
@@ -282,6 +287,8 @@ func TestOtherWorkloadsAreReportedAndThenRefused(t *testing.T) {
 		return ""
 	})
 	warns(otherWorkload("Deployment", "evil", "{app: evil}", "registry/evil"), "Deployment evil belongs to no Release yet, so it starts no Pod")
+	refused(t, "a change that would end the Pods of a StatefulSet", s.apply(t, "dev", queue("v2")), "You cannot change the Pods of StatefulSet queue")
+	s.mustApply(t, "dev", queue("v1"))
 	db := otherWorkload("StatefulSet", "db", "{app: db}", dbImage)
 	warns(transform(db, first("spec.template.spec.containers", "args", []any{"sh"})), `no Release, so it starts no Pod (ApprovalPolicy `+s.namespace+`). Exception db lacks "sh" in commands`, dryRun...)
 	warns(transform(db, set("spec.template.spec.hostPID", true)), "StatefulSet db has an exception, but starts no Pod, because it does not meet the Pod Security level", dryRun...)

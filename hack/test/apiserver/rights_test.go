@@ -69,6 +69,7 @@ var rights = map[string][]string{
 		"cluster: list,watch /nodes",
 		"cluster: list,watch networking.k8s.io/servicecidrs",
 		"cluster: patch apps/deployments/scale",
+		"cluster: patch apps/deployments/status",
 		"cluster: patch countersign.dev/approvalpolicies/status",
 		"cluster: patch,update countersign.dev/releases/status",
 		"cluster: update countersign.dev/releases/finalizers",

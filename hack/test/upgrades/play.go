@@ -39,6 +39,8 @@ type play struct {
 	previous          *values
 	// revisions are the values of each revision of Helm.
 	revisions []values
+	// generation is that of the Release after the last write.
+	generation int64
 	// warm are the Pods that a rollback has to use. offered is the digest of the last candidate.
 	warm    sets.Set[string]
 	offered string
@@ -132,7 +134,10 @@ func (p *play) write(ctx context.Context, v values, back bool) (err error) {
 	if p.written, p.revisions = &v, append(p.revisions, v); err != nil {
 		return fail(difference, "%v", err)
 	}
-	return nil
+	var rel v1alpha1.Release // the cache can still have the stable Release from before
+	err = p.as["dev"].Get(ctx, client.ObjectKey{Namespace: p.namespace, Name: "shop"}, &rel)
+	p.generation = rel.Generation
+	return client.IgnoreNotFound(err)
 }
 
 // allow gives the twin some values, and lets the Services select their Pods.
@@ -283,8 +288,7 @@ func (s *snapshot) selected() sets.Set[string] {
 
 // atGate fails until a new candidate waits for votes.
 func (p *play) atGate(s, _ *snapshot) *failure {
-	rel := s.release()
-	if st := rel.Status; st.Phase != v1alpha1.PhaseAwaitingApproval || st.Candidate.Digest == p.offered || st.ObservedGeneration != rel.Generation {
+	if st := s.release().Status; st.Phase != v1alpha1.PhaseAwaitingApproval || st.Candidate.Digest == p.offered || st.ObservedGeneration != p.generation {
 		return fail(stalled, "no new candidate waits for votes")
 	}
 	return nil
@@ -316,9 +320,13 @@ func (p *play) vote(ctx context.Context, rel *v1alpha1.Release, prefix string) e
 func (p *play) settle(ctx context.Context) error {
 	_, err := p.await(ctx, func(s, twin *snapshot) *failure {
 		rel := s.release()
-		stable := rel.Status.Phase == v1alpha1.PhaseStable && rel.Status.ObservedGeneration == rel.Generation && meta.IsStatusConditionTrue(rel.Status.Conditions, v1alpha1.ConditionReady)
+		stable := rel.Status.Phase == v1alpha1.PhaseStable && rel.Status.ObservedGeneration == p.generation &&
+			meta.IsStatusConditionTrue(rel.Status.Conditions, v1alpha1.ConditionReady) && meta.IsStatusConditionTrue(rel.Status.Conditions, v1alpha1.ConditionReleased)
 		if p.written.Release && !stable || !p.written.Release && rel.Name != "" {
 			return fail(stalled, "the Release is neither stable nor gone")
+		}
+		if pods := strings.Join(twin.facts()["Service shop"], ""); !strings.Contains(pods, p.approved.webCode()) {
+			return fail(difference, "the twin does not run the approved values")
 		}
 		return cmp.Or(bounds{least: p.approved.Replicas, workers: p.approved.Workers}.broken(twin), p.differs(s, twin))
 	})

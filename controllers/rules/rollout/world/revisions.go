@@ -8,10 +8,12 @@ import (
 	"maps"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/revision"
-	"k8s.io/apimachinery/pkg/api/equality"
 )
 
 // RevisionObject is a ControllerRevision with the name of a stored revision.
@@ -84,9 +86,30 @@ func (w *World) Newest() revision.Revision {
 	objects := revision.Objects{Sources: w.Sources(), Config: w.Config.Wanted}
 	for _, ref := range w.SpecServices() {
 		svc := cmp.Or(w.Service(ref.Name), &Service{})
-		objects.Services = append(objects.Services, revision.Service{Name: ref.Name, Ports: ref.ApprovedPorts(svc.Ports), PortsHash: svc.Manifest.Wanted})
+		ports := ref.ApprovedPorts(svc.Ports)
+		objects.Services = append(objects.Services, revision.Service{Name: ref.Name, Ports: ports, PortsHash: w.promotedHash(ref.Name, ports, svc.Manifest.Wanted)})
 	}
 	return revision.Resolve(w.Owner(), *w.Spec(), w.SpecHash, objects)
+}
+
+// promotedHash returns the PortsHash that some ports have in the active revision or in its rollback target, or else
+// recorded. A Service that Helm deletes and creates again has lost the record of its earlier ports. Without this, a
+// return to such a revision would look like a new one, and need votes.
+//
+//guard:i1
+func (w *World) promotedHash(service string, ports []corev1.ServicePort, recorded string) string {
+	st := &w.Release.Status
+	if st.Active == nil {
+		return recorded
+	}
+	for _, digest := range []string{st.Active.Digest, st.RollbackTarget()} {
+		for _, was := range cmp.Or(w.Stored(digest), &revision.Stored{}).Services {
+			if was.Name == service && SamePorts(byPort(was.Ports), byPort(ports)) {
+				return was.PortsHash
+			}
+		}
+	}
+	return recorded
 }
 
 // ServedPorts returns Services with the ports that they have now.
