@@ -43,6 +43,15 @@ func TestInconclusive(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
+		"an overdue observation without a previous revision is also reported beside a newer one": func(t *testing.T) {
+			w := observing(t, withChecks)
+			w.outcomes["live"] = v1alpha1.CheckInconclusive
+			w.run()
+			w.pass(1200 * time.Second)
+			w.edit("v2")
+			w.run()
+			w.wantsCondition(v1alpha1.ConditionReleased, metav1.ConditionFalse, v1alpha1.ReasonChecksInconclusive)
+		},
 		"after the switch, it neither rolls back nor finishes the observation": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
 			w.outcomes["live"] = v1alpha1.CheckInconclusive
