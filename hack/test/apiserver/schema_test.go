@@ -234,7 +234,7 @@ func TestReleaseSchema(t *testing.T) {
 	maps.Copy(admitted, goodParts())
 	maps.Copy(admitted, map[string]func(*unstructured.Unstructured){
 		"as it is":                                   func(*unstructured.Unstructured) {},
-		"the longest name":                           set("metadata.name", strings.Repeat("n", 40)),
+		"the longest name":                           set("metadata.name", strings.Repeat("n", 63)),
 		"a preview with another name":                servicesAre(service("a", "a-next"), service("a-preview", "b-next")),
 		"timeout as long as period":                  checks("beforeSwitch", check(map[string]any{"periodSeconds": int64(3), "timeoutSeconds": int64(3)})),
 		"timeout as long as period after the switch": checks("afterSwitch", check(map[string]any{"periodSeconds": int64(3), "timeoutSeconds": int64(3)})),
@@ -259,14 +259,18 @@ func releaseCases() []schemaCase {
 		return oneCheck("http", map[string]any{"port": int64(80), "path": path})
 	}
 	return append(checkCases(), []schemaCase{
-		{"too long a name", set("metadata.name", strings.Repeat("n", 41)), "the name of a Release can have at most 40 characters: choose a shorter name"},
+		{"too long a name", set("metadata.name", strings.Repeat("n", 64)), "the name of a Release can have at most 63 characters: choose a shorter name"},
 		{"no template", drop("spec.template"), "set either spec.workloadRef"},
 		{"a template and a workloadRef", set("spec.workloadRef", map[string]any{"name": "shop"}), "set either spec.workloadRef"},
 		{"no Services", set("spec.services", []any{}), "spec.services: Invalid value"},
 		{"too many Services", servicesAre(objects(9, nil)...), "must have at most 8 items"},
 		{"a Service twice", servicesAre(service("a", ""), service("a", "")), "Duplicate value"},
 		{"an invalid Service name", servicesAre(service("A_b", "")), "spec.services[0].name"},
-		{"too long a name of a Service", servicesAre(service(strings.Repeat("s", 56), "")), "spec.services[0].name"},
+		{"too long a name of a Service", servicesAre(service(strings.Repeat("s", 64), "")), "spec.services[0].name"},
+		{"a step that runs nothing", set("spec.steps", []any{fieldsOf{"name": "a"}}),
+			"a step needs either command or args, which run in the Pod template of a workload, or job.template"},
+		{"a container without a command", set("spec.steps", []any{fieldsOf{"name": "a", "container": "app", "job": fieldsOf{"template": fieldsOf{}}}}),
+			"worker and container say where command or args run: remove them, or remove job.template"},
 		{"a preview that is the Service", servicesAre(service("a", "a")), "services[].previewName must differ from services[].name"},
 		{"a preview that is another Service", servicesAre(service("a", "b"), service("b", "")), "services[].previewName is the name of an active Service: choose another name, or remove it to get <name>-preview"},
 		{"sec/165 two Services with one preview", servicesAre(service("a", "p"), service("b", "p")), "two Services have the same preview Service: give each its own services[].previewName"},
