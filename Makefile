@@ -85,8 +85,8 @@ mutants: ## Break each guard and each expression of the policies in turn, and ch
 upgrades: ## Play SEEDS (default 100) random stories of Helm upgrades, and compare each result with plain Kubernetes.
 	COUNTERSIGN_KUBERNETES=newest hack/run test/upgrades --seeds $(if $(filter file,$(origin SEEDS)),100,$(SEEDS)) $(FLAGS)
 
-test-gitops: ## Sync a Release through its life with the code of Argo CD and Flux.
-	hack/run test/gitops
+test-gitops: ## Run the controllers of Argo CD and Flux on a real cluster, under load (root on Linux). ONLY=flux/,veto plays the scenarios with these words.
+	hack/run test/gitops -only "$(ONLY)" $(FLAGS)
 
 docs-test: ## Run the commands of README.md and docs/ on a real cluster (root on Linux).
 	hack/run test/docs $(FLAGS)

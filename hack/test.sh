@@ -66,7 +66,6 @@ real_cluster() {
 
 with_operator() {
   step "operator on an API server" api_server -args -operator=yes
-  step "engines of GitOps" hack/run test/gitops
   step "web pages" hack/test/web/test.sh
 }
 
@@ -90,7 +89,6 @@ computing() {
 echo "--- building the programs"
 hack/run cluster build
 for program in . ./cmd/kubectl-countersign ./cmd/countersign-web; do go run -exec=true "$program"; done
-for engine in argocd flux; do go -C "hack/test/gitops/$engine" run -exec=true .; done
 go -C hack/gen/chart run -exec=true helm.sh/helm/v4/cmd/helm
 echo "--- programs built in $SECONDS s"
 

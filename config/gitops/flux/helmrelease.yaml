@@ -1,9 +1,8 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# Installs a chart with a Release. The HelmRelease is Ready as soon as the candidate only waits for
-# people. If it waited for approvals, the installation could exceed its timeout, and Flux would
-# remove it.
+# Installs a chart with a Release. Helm does not wait for a candidate or for people, and the Release
+# never fails an upgrade. Otherwise a remediation could roll back or uninstall the application.
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata:
@@ -11,15 +10,10 @@ metadata:
   namespace: shop
 spec:
   interval: 10m
-  timeout: 10m # time to start and check a candidate
   chartRef:
     kind: OCIRepository
     name: shop
-  healthCheckExprs: # as in ready-while-people-decide.yaml
+  healthCheckExprs:
   - apiVersion: countersign.dev/v1alpha1
     kind: Release
-    failed: >-
-      status.?conditions.orValue([]).exists(c, c.type == 'Stalled' && c.status == 'True') ||
-      status.?conditions.orValue([]).exists(c, c.type == 'Ready' && c.reason in ['RollingBack', 'Unavailable'])
-    current: >-
-      status.?phase.orValue('') in ['AwaitingApproval', 'Paused', 'Observing', 'Stable']
+    current: "true"

@@ -1,8 +1,9 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# The Kustomization is Ready as soon as the candidate only waits for people. Kustomizations that
-# depend on it do not wait for approvals. It fails if the Release needs a fix.
+# For a Kustomization with wait: true. While Flux waits, it applies no revert, and it has only four
+# workers for all teams. So it must not wait for a candidate or for people. The Kustomization fails
+# if the Release needs a fix.
 apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
 metadata:
@@ -10,10 +11,11 @@ metadata:
   namespace: flux-system
 spec:
   interval: 10m
+  retryInterval: 1m
   path: ./shop
   prune: true
   wait: true
-  timeout: 10m # time to start and check a candidate
+  timeout: 5m
   sourceRef:
     kind: GitRepository
     name: shop
@@ -23,14 +25,4 @@ spec:
     failed: >-
       status.?conditions.orValue([]).exists(c, c.type == 'Stalled' && c.status == 'True') ||
       status.?conditions.orValue([]).exists(c, c.type == 'Ready' && c.reason in ['RollingBack', 'Unavailable'])
-    current: >-
-      status.?phase.orValue('') in ['AwaitingApproval', 'Paused', 'Observing', 'Stable']
-  # The Deployment of a workloadRef runs no Pods, so Flux would wait for it forever. Omit this without one.
-  - apiVersion: apps/v1
-    kind: Deployment
-    failed: >-
-      !('countersign.dev/template-of' in metadata.?labels.orValue({})) &&
-      status.?conditions.orValue([]).exists(c, c.?reason.orValue('') == 'ProgressDeadlineExceeded')
-    current: >-
-      'countersign.dev/template-of' in metadata.?labels.orValue({}) ||
-      [status.?replicas, status.?updatedReplicas, status.?availableReplicas].all(n, n.orValue(0) == spec.replicas)
+    current: "true"

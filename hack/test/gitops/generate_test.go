@@ -40,11 +40,3 @@ func TestNoActionVotes(t *testing.T) {
 		}
 	}
 }
-
-func TestReportShowsWhatIsMarked(t *testing.T) {
-	var out strings.Builder
-	rest := report(strings.NewReader("=== RUN TestEngines\n--- PASS"+reportMark+"one\n"+reportMark+"two\nPASS\n"), &out)
-	if out.String() != "one\ntwo\n" || rest != "=== RUN TestEngines\nPASS\n" {
-		t.Errorf("%q is shown and %q is not", out.String(), rest)
-	}
-}

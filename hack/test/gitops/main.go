@@ -1,99 +1,189 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Command gitops tests a Release with the code of real GitOps tools, on a real API server with the
-// operator. The tools sync the Release in all phases of its life. The command prints a line for
-// each tool and phase.
+// Command gitops runs the controllers of Argo CD and Flux against Countersign, on a real cluster.
 //
-//	hack/run test/gitops          # build the tools and run TestEngines
-//	hack/run test/gitops -write   # generate files in config/gitops
+//	hack/run test/gitops                    # play all scenarios
+//	hack/run test/gitops -only flux/,veto   # play those whose names contain one of these words
+//	hack/run test/gitops -write             # only generate config/gitops/argocd/argocd-cm.yaml
 //
-// The tools are separate modules, argocd and flux, because they need many other libraries.
+// Each scenario has its own namespace and its own Git repository. It commits manifests, and votes as
+// people do. Meanwhile a client sends requests to the application. The scenario fails if a request is
+// lost, or if a version answers before people have approved it.
+//
+// The module in the folder tools pins the controllers, so this command does not import them. They run as
+// processes with their default flags. This command starts itself a second time inside the cluster's
+// network, where the controllers, the Git server and the client all reach each other.
 package main
 
 import (
-	"bufio"
+	"cmp"
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
+	"syscall"
+	"time"
 
-	"github.com/countersign/countersign/hack/cluster/build"
+	"github.com/countersign/countersign/hack/cluster/local"
+	"github.com/countersign/countersign/hack/test/harness"
 )
 
-// reportMark is the prefix of the lines that TestEngines reports.
-const reportMark = "report: "
+// logs gets the logs of the controllers, and the objects of each failed scenario.
+const logs = "bin/gitops-logs"
+
+var (
+	write    = flag.Bool("write", false, "only generate "+configMapFile)
+	only     = flag.String("only", "", "play only the scenarios whose names contain one of these words, separated by commas")
+	parallel = flag.Int("parallel", 12, "number of scenarios that play at once")
+	workDir  = flag.String("inside", "", "used by this command itself: the directory with the built controllers")
+)
 
 func main() {
-	write := flag.Bool("write", false, "only generate files in config/gitops")
 	flag.Parse()
-	do := run
-	if *write {
-		do = writeConfigMap
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	defer stop()
+	var err error
+	switch {
+	case *write:
+		err = writeConfigMap()
+	case *workDir != "":
+		err = inside(ctx, *workDir)
+	default:
+		err = outside(ctx)
 	}
-	if err := do(); err != nil {
+	if err != nil && !errors.Is(err, errReported) {
 		fmt.Fprintln(os.Stderr, "gitops:", err)
+	}
+	if err != nil {
 		os.Exit(1)
 	}
 }
 
-func run() error {
-	programs, err := os.MkdirTemp("", "countersign-engines-")
+// errReported means that the output already says what failed.
+var errReported = errors.New("a scenario failed")
+
+// outside builds the controllers, starts a cluster with Countersign, and runs this command in it.
+func outside(ctx context.Context) (err error) {
+	if _, err := selected(*only); err != nil {
+		return err
+	}
+	if local.BestForm() != local.Real {
+		return errors.New("this test runs containers, which needs root on Linux; run: sudo make test-gitops")
+	}
+	dir, err := os.MkdirTemp("", "countersign-gitops-")
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(programs)
-	// Build both before the tests, which have a time limit. The first build takes long.
-	if _, err := build.Ensure(context.Background(), build.Fake, build.Newest, os.Stderr); err != nil {
-		return fmt.Errorf("build the cluster's programs: %w", err)
+	defer os.RemoveAll(dir)
+	if err := errors.Join(os.RemoveAll(logs), installPackages(ctx)); err != nil {
+		return err
 	}
-	for _, engine := range []string{"argocd", "flux"} {
-		fmt.Fprintf(os.Stderr, "building %s, which takes some minutes the first time\n", engine)
-		if err := build.Program(context.Background(), "hack/test/gitops/"+engine, ".", filepath.Join(programs, engine)); err != nil {
-			return fmt.Errorf("build engine %s: %w", engine, err)
+	if err := buildControllers(ctx, dir); err != nil {
+		return err
+	}
+	name := cmp.Or(os.Getenv(local.NameVariable), "test") + "-gitops"
+	down := func() error {
+		_, err := local.Down(context.WithoutCancel(ctx), name, io.Discard)
+		return err
+	}
+	if err := down(); err != nil {
+		return err
+	}
+	c, _, err := local.Up(ctx, local.UpOptions{Name: name, Form: local.Real, Progress: os.Stderr})
+	if err != nil {
+		return err
+	}
+	defer func() { err = cmp.Or(down(), err) }()
+	if err := harness.Deploy(ctx, c, os.Stderr); err != nil {
+		return err
+	}
+	if err := installControllers(ctx, c, dir); err != nil {
+		return err
+	}
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	cmd := exec.CommandContext(ctx, self, append(os.Args[1:], "-inside", dir)...)
+	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
+	if err = c.Run(cmd); err != nil && cmd.ProcessState.ExitCode() == 1 {
+		return errReported
+	}
+	return err
+}
+
+// selected returns the scenarios whose names contain one of the words.
+func selected(words string) (chosen []scenario, err error) {
+	var names []string
+	for _, s := range scenarios() {
+		names = append(names, s.name())
+		if slices.ContainsFunc(strings.Split(words, ","), func(word string) bool { return strings.Contains(s.name(), word) }) {
+			chosen = append(chosen, s)
 		}
 	}
-	test := command("go", "-C", "hack", "test", "-count=1", "-v", "-parallel=4", "-timeout=20m", "-run=^TestEngines$", "./test/apiserver/")
-	test.Env = append(os.Environ(), "COUNTERSIGN_ENGINES="+programs)
-	test.Stdout = nil
-	out, err := test.StdoutPipe()
+	if len(chosen) == 0 {
+		return nil, fmt.Errorf("no scenario matches %q; the scenarios are: %s", words, strings.Join(names, " "))
+	}
+	return chosen, nil
+}
+
+// inside starts the controllers, and plays the scenarios.
+func inside(ctx context.Context, dir string) error {
+	chosen, err := selected(*only)
 	if err != nil {
 		return err
 	}
-	if err := test.Start(); err != nil {
-		return fmt.Errorf("start the test: %w", err)
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	w, err := newWorld(ctx, dir)
+	if err != nil {
+		return err
 	}
-	log := report(out, os.Stdout)
-	if err := test.Wait(); err != nil {
-		fmt.Fprint(os.Stderr, log)
-		return fmt.Errorf("TestEngines: %w", err)
+	if err := w.startControllers(ctx, cancel); err != nil {
+		return err
+	}
+	var (
+		all                sync.WaitGroup
+		mu                 sync.Mutex
+		failed, sent, lost int
+	)
+	slots, begin := make(chan struct{}, *parallel), time.Now()
+	for _, scenario := range chosen {
+		slots <- struct{}{}
+		all.Go(func() {
+			defer func() { <-slots }()
+			start := time.Now()
+			s := w.play(ctx, scenario)
+			mu.Lock()
+			defer mu.Unlock()
+			sent, lost = sent+s.sent, lost+s.lost
+			verdict := "ok    "
+			if s.err != nil {
+				verdict, failed = "FAILED", failed+1
+			}
+			fmt.Printf("%s %-42s %3.0f s, %4d requests\n", verdict, scenario.name(), time.Since(start).Seconds(), s.sent)
+			if s.err != nil {
+				fmt.Printf("       %v\n       see %s\n", s.err, filepath.Join(logs, s.namespace+".log"))
+			}
+		})
+	}
+	all.Wait()
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	fmt.Printf("The scenarios took %.0f s, and sent %d requests.\n", time.Since(begin).Seconds(), sent)
+	fmt.Printf("gitops: controllers=%d scenarios=%d failed=%d lost=%d\n", controllers, len(chosen), failed, lost)
+	if failed > 0 {
+		return errReported
 	}
 	return nil
-}
-
-// command returns a command whose output goes to stderr.
-func command(name string, args ...string) *exec.Cmd {
-	c := exec.Command(name, args...)
-	c.Stdout, c.Stderr = os.Stderr, os.Stderr
-	return c
-}
-
-// report prints the marked lines and returns the others.
-func report(in io.Reader, out io.Writer) (rest string) {
-	var others strings.Builder
-	lines := bufio.NewScanner(in)
-	lines.Buffer(nil, 1<<20)
-	for lines.Scan() {
-		// The output of a test may follow other output on the same line.
-		if _, line, marked := strings.Cut(lines.Text(), reportMark); marked {
-			fmt.Fprintln(out, line)
-		} else {
-			fmt.Fprintln(&others, lines.Text())
-		}
-	}
-	return others.String()
 }

@@ -1,0 +1,100 @@
+# Copyright The Countersign Authors.
+# SPDX-License-Identifier: Apache-2.0
+
+# The manifests that a scenario commits. This is a Go template for the type app.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{.ConfigName}}
+  {{- if .Waves}}
+  annotations: {argocd.argoproj.io/sync-wave: "-1"}
+  {{- end}}
+data: { {{- with .Setting}}VERSION: {{.}}, {{end}}TEAM: shop}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: shop, labels: {team: shop}}
+spec:
+  replicas: {{or .Replicas 1}}
+  {{- with .DeploymentField}}
+  {{.}}
+  {{- end}}
+  selector: {matchLabels: {app: shop}}
+  template:
+    metadata: {labels: {app: shop}}
+    spec:
+      containers:
+      - name: app
+        image: countersign.local/demoapp:{{.Image}}
+        imagePullPolicy: Never
+        envFrom: [{configMapRef: {name: {{.ConfigName}}}}]
+        ports: [{name: http, containerPort: 8080}]
+        readinessProbe: {httpGet: {path: /readyz, port: http}, periodSeconds: 2, timeoutSeconds: 5}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: shop}
+spec: {selector: {app: shop}, ports: [{name: http, port: 80, targetPort: http}]}
+{{- if .SecondService}}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: admin}
+spec: {selector: {app: shop}, ports: [{name: http, port: 80, targetPort: http}]}
+{{- end}}
+{{- if .Worker}}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: shop-mail}
+spec:
+  selector: {matchLabels: {app: mail}}
+  template:
+    metadata: {labels: {app: mail}}
+    spec:
+      containers: [{name: app, image: "countersign.local/demoapp:{{.Image}}", imagePullPolicy: Never, args: [work]}]
+{{- end}}
+{{- if .CronJob}}
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata: {name: shop-invoices}
+spec:
+  schedule: "0 3 1 1 *"
+  jobTemplate:
+    spec:
+      template:
+        spec:
+          restartPolicy: Never
+          containers: [{name: app, image: "countersign.local/demoapp:{{.Image}}", imagePullPolicy: Never, args: [report]}]
+{{- end}}
+{{- if .Hook}}
+---
+apiVersion: batch/v1
+kind: Job
+metadata: {name: announce, annotations: {argocd.argoproj.io/hook: PostSync}}
+spec:
+  template:
+    spec:
+      restartPolicy: Never
+      containers: [{name: app, image: "countersign.local/demoapp:v1", imagePullPolicy: Never, args: [report]}]
+{{- end}}
+{{- if not .NoRelease}}
+---
+apiVersion: countersign.dev/v1alpha1
+kind: Release
+metadata: {name: shop, labels: {team: shop}}
+spec:
+  workloadRef: {name: shop}
+  services: [{name: shop}{{if .SecondService}}, {name: admin}{{end}}]
+  observationSeconds: {{or .Observation 2}}
+  {{- if .Checked}}
+  checks: {afterSwitch: [{name: live, http: {path: /healthz, port: 8080}}]}
+  {{- end}}
+  {{- if .Worker}}
+  workers: [{name: mail, workloadRef: {name: shop-mail}}]
+  {{- end}}
+  {{- if .CronJob}}
+  cronJobs: [{name: invoices, workloadRef: {name: shop-invoices}}]
+  {{- end}}
+{{- end}}
