@@ -5,9 +5,11 @@ package sim
 
 import (
 	"reflect"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	corev1 "k8s.io/api/core/v1"
 )
 
 // committed checks the record of a switch when the operator writes it to the status.
@@ -71,7 +73,24 @@ func (o *oracle) committed(actor string, rel *v1alpha1.Release, now *v1alpha1.Re
 		if sw.Reason == v1alpha1.SwitchEndOverlap {
 			o.overlapEnds(rel, c)
 		}
+		if sw.Reason == v1alpha1.SwitchJoin {
+			o.joins(actor, rel)
+		}
 	}
+}
+
+// joins checks I12: a Join is no repair under another name. The spec lists a Service that people have not approved, and that
+// the operator does not own yet.
+func (o *oracle) joins(actor string, rel *v1alpha1.Release) {
+	for _, ref := range rel.Spec.Services {
+		svc := o.sim.server.get(serviceKey(ref.Name))
+		approved := rel.Status.Active.Routes(ref.Name) && !slices.Contains(rel.Status.Active.RemovedServices, ref.Name)
+		if !approved && (svc != nil && !labelled(svc) || o.excused(actor, o.writtenAt[ref.Name], kindService)) {
+			o.sim.seen.add("joins")
+			return
+		}
+	}
+	o.sim.violate("I12", "the operator commits a Join, but the spec lists no new Service")
 }
 
 // continuedPromotion returns the earlier commitment if a switch only continues an unfinished promotion under

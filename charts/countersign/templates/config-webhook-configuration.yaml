@@ -197,7 +197,7 @@ webhooks:
     scope: Namespaced
 # This webhook restores what the operator wrote to a Service, so that people can apply its manifest. It also holds back the
 # selector of a Service that somebody creates again. If it does not answer, the policies only-releases-route-traffic and
-# no-foreign-endpoints refuse such a write. The operator never waits for it.
+# no-foreign-endpoints refuse such a write. For the operator, it gives up the ownership of the changed fields.
 - name: services.countersign.dev
   admissionReviewVersions: [v1]
   clientConfig:
@@ -217,11 +217,12 @@ webhooks:
   matchConditions:
   - name: may-belong-to-a-release
     expression: >-
-      oldObject == null || !has(oldObject.spec.selector) || oldObject.metadata.?labels[?'countersign.dev/release'].hasValue()
-  # Tenants can give an account this name, but not this right.
-  - name: not-the-operator
+      oldObject == null || !has(oldObject.spec.selector) || [object, oldObject].exists(o, o.metadata.?labels[?'countersign.dev/release'].hasValue())
+  # The operator asks for strict validation in each write that may wait for the webhook. An automatic rollback must
+  # not wait. Tenants can give an account the name of the operator, but not its right.
+  - name: not-urgent
     expression: >-
-      !request.userInfo.username.endsWith(':countersign-operator') ||
+      !request.userInfo.username.endsWith(':countersign-operator') || request.options.?fieldValidation.orValue('') == 'Strict' ||
       !authorizer.group('countersign.dev').resource('releaseindexes').check('update').allowed()
   rules:
   - apiGroups: [""]

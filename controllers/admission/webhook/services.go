@@ -6,12 +6,10 @@ package webhook
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"reflect"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/configcopy"
-	"github.com/countersign/countersign/controllers/rules/servicespec"
 	"gomodules.xyz/jsonpatch/v2"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -19,6 +17,10 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/servicespec"
 )
 
 // ServicePath is the URL path of the webhook for the Services of Releases.
@@ -38,6 +40,12 @@ func (w ServiceWebhook) Handle(ctx context.Context, req admission.Request) admis
 	var was, sent corev1.Service
 	var options metav1.UpdateOptions
 	err := decode(req, "Service", &was, &sent)
+	if req.UserInfo.Username == w.OperatorUser {
+		if entry := servicespec.OperatorEntry(&sent); entry > 0 { // a server-side apply of the manifest would have a conflict
+			return admission.Patched("", jsonpatch.NewOperation("remove", fmt.Sprint("/metadata/managedFields/", entry-1), nil))
+		}
+		return admission.Allowed("")
+	}
 	owned := was.Labels[v1alpha1.ReleaseLabel] != ""
 	if err != nil || !owned && len(was.Spec.Selector) > 0 { // never take the Pods from a Service
 		return allowConfig(ctx, req, admission.Allowed(""), err)

@@ -26,6 +26,7 @@ import (
 type change struct {
 	labels, annotations, selector map[string]string
 	ports                         []corev1.ServicePort
+	urgent                        bool
 }
 
 func selectorOf(release, color string) map[string]string {
@@ -64,20 +65,26 @@ func noRecords() map[string]string {
 
 // patchService patches a Service if it is still as the operator last read it.
 func (a *Actor) patchService(ctx context.Context, namespace string, seen world.Seen, c change) error {
-	return a.writeService(ctx, &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: seen.Service}}, c.patch(seen))
+	return a.writeService(ctx, &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: seen.Service}}, c.patch(seen), c.urgent)
 }
 
-// writeService patches a Service, and remembers that the operator now owns fields of it.
-func (a *Actor) writeService(ctx context.Context, svc *corev1.Service, p client.Patch) error {
-	err := a.patch(ctx, svc, p)
+// writeService patches a Service. The API server makes the operator the owner of each field that it changes, and a
+// server-side apply then has a conflict. The webhook removes that ownership within the same request. If the webhook is
+// down, or if the write is urgent and skips it, disownWritten follows.
+func (a *Actor) writeService(ctx context.Context, svc *corev1.Service, p client.Patch, urgent bool) error {
+	var options []client.PatchOption
+	if !urgent { // admission sees few options of a request, so the configuration of the webhook selects by this one
+		options = append(options, client.FieldValidation(metav1.FieldValidationStrict))
+	}
+	err := a.patch(ctx, svc, p, options...)
 	if entry := servicespec.OperatorEntry(svc); err == nil && entry > 0 {
 		a.owned = append(a.owned, effect.DisownFields{Service: svc.Name, Entry: entry})
 	}
 	return err
 }
 
-// disownWritten ends each action, because a server-side apply has a conflict while the operator owns a field. So all
-// Services of a switch move first. A failure stops nothing: the next decision sees the entry, as it does after a crash.
+// disownWritten ends each action, so all Services of a switch move first. A failure stops nothing: the next decision
+// sees the entry, as it does after a crash.
 func (a *Actor) disownWritten(ctx context.Context, namespace string) {
 	for _, d := range a.owned {
 		if err := a.disownFields(ctx, namespace, d); err != nil {
@@ -195,7 +202,7 @@ func (a *Actor) shiftTraffic(ctx context.Context, rel *v1alpha1.Release, s effec
 	var failed []error
 	for _, svc := range s.Services {
 		to := marks(rel.Name, s.Epoch, svc)
-		to.selector, to.ports = selectorOf(rel.Name, string(s.To)), s.Ports[svc.Service]
+		to.selector, to.ports, to.urgent = selectorOf(rel.Name, string(s.To)), s.Ports[svc.Service], s.Urgent
 		if s.Overlap && svc.Selector[v1alpha1.ColorLabel] == string(s.To.Other()) {
 			to.selector = world.SelectorOfBoth(rel.Name)
 		}
@@ -233,7 +240,7 @@ func (a *Actor) routePreview(ctx context.Context, rel *v1alpha1.Release, pv effe
 		if pv.Ports != nil {
 			p = p.Set(ports, "spec", "ports")
 		}
-		return a.writeService(ctx, svc, p)
+		return a.writeService(ctx, svc, p, false)
 	}
 	if svc.Spec = (corev1.ServiceSpec{Selector: selector, Ports: ports}); pv.Headless {
 		svc.Spec.ClusterIP = corev1.ClusterIPNone

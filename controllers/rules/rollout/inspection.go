@@ -16,9 +16,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// serviceLimit is the largest number of Services that one Release can switch.
-const serviceLimit = 16
-
 // sourcePoll is how often the operator looks for a missing object that the template in a workloadRef uses.
 const sourcePoll = 5 * time.Second
 
@@ -74,8 +71,8 @@ func (i *inspection) findFaults() {
 			Advise("Add it to spec.services, unless only monitoring uses it")
 		i.WakeBy(i.Now.Add(world.PollInterval)) // no watch reports its changes
 	}
-	if n := len(i.ServicesWithActive(i.active, i.SpecServices())); n > serviceLimit {
-		i.Block(v1alpha1.ReasonInvalidSpec, "The Release switches %d Services, but %d are allowed", n, serviceLimit).
+	if n := len(i.ServicesWithActive(i.active, i.SpecServices())); n > world.ServiceLimit {
+		i.Block(v1alpha1.ReasonInvalidSpec, "The Release switches %d Services, but %d are allowed", n, world.ServiceLimit).
 			Advise("This includes Services that were removed from spec.services. Delete those that you no longer need")
 	}
 	if w := i.Workload(i.IdleColor(i.active, i.Release.Status.Candidate)); w.Foreign {

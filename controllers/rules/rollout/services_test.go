@@ -56,6 +56,19 @@ func (w *model) deleteShop() {
 
 func TestServicesOfTheTeam(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
+		"new Services join the active revision, up to the limit": func(t *testing.T) {
+			w := stable(t)
+			for i := range world.ServiceLimit {
+				name := fmt.Sprint("new", i)
+				w.addService(name).selector = w.rel.Spec.Template.Labels
+				w.respec(func(s *v1alpha1.ReleaseSpec) { s.Services = []v1alpha1.ServiceRef{{Name: "shop"}, {Name: name}} })
+				w.run()
+				if joined := w.services[name].selector[v1alpha1.ColorLabel] == string(blue); joined != (i < world.ServiceLimit-1) {
+					t.Fatalf("Service %s selects %v", name, w.services[name].selector)
+				}
+			}
+			w.wantsStalled(v1alpha1.ReasonInvalidSpec, "The Release switches 17 Services")
+		},
 		"the first revision waits for a missing Service": func(t *testing.T) {
 			w := newModel(t, (*model).deleteShop)
 			w.run()

@@ -430,6 +430,23 @@ func TestServiceDeletionIsAllowed(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
+		"the only one is created again with other ports during its repair": func(t *testing.T) {
+			w := stable(t)
+			w.deleteShop()
+			w.addService("shop")
+			w.writes = 0
+			w.step()
+			if sw := w.rel.Status.Switch; sw.Reason != v1alpha1.SwitchRepair || !sw.Moving() {
+				t.Fatalf("the switch is %+v, want a repair in progress", sw)
+			}
+			w.deleteShop()
+			w.addService("shop").ports[0].TargetPort = intstr.FromInt32(9090)
+			w.writes = 9
+			w.run()
+			if got := w.services["shop"].selector[v1alpha1.ColorLabel]; got != v1alpha1.ColorNone {
+				t.Errorf("Service shop selects the color %q, and the switch is %+v", got, w.rel.Status.Switch)
+			}
+		},
 		"one of the active revision is created again with other ports": func(t *testing.T) {
 			w := stable(t, withTwoServices)
 			w.pass(600 * time.Second)

@@ -177,6 +177,38 @@ func TestApplicationEndsWithItsLastService(t *testing.T) {
 	s.awaitNothing(t, "deployments", "pods")
 }
 
+// ordinaryApp is a Deployment and a Service as teams write them, with a Release.
+const ordinaryApp = `apiVersion: apps/v1
+kind: Deployment
+metadata: {namespace: NAMESPACE, name: shop}
+spec:
+  replicas: 2
+  selector: {matchLabels: {app: shop}}
+  template:
+    metadata: {labels: {app: shop}}
+    spec:
+      containers:
+      - name: app
+        image: countersign.local/demoapp:VERSION
+        ports: [{name: http, containerPort: 8080}]
+        readinessProbe: {tcpSocket: {port: http}}
+---
+apiVersion: v1
+kind: Service
+metadata: {namespace: NAMESPACE, name: shop}
+spec:
+  selector: {app: shop}
+  ports: [{name: http, port: 80, targetPort: http}]
+---
+apiVersion: countersign.dev/v1alpha1
+kind: Release
+metadata: {namespace: NAMESPACE, name: shop}
+spec:
+  workloadRef: {name: shop}
+  services: [{name: shop}]
+  observationSeconds: 1
+`
+
 // TestHelmWithAReleaseBesideTheChart upgrades before the first promotion, so that the rollback goes to the old Pods' template.
 func TestHelmWithAReleaseBesideTheChart(t *testing.T) {
 	together(t)
@@ -199,7 +231,7 @@ func TestHelmWithAReleaseBesideTheChart(t *testing.T) {
 	s.awaitNothing(t, "pods")
 	s.helm.run(t, "install", "shop", s.chart, "--set", "tag=v1")
 	s.await(t, "the active revision serves again", func(r *v1alpha1.Release) bool {
-		return stable(r) && meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionAvailable) && r.Status.Active.Digest == target
+		return r.Status.Phase == v1alpha1.PhaseStable && meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionAvailable) && r.Status.Active.Digest == target
 	})
 }
 

@@ -11,13 +11,15 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/servicespec"
 	"github.com/countersign/countersign/hack/test/e2e/story"
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/types"
 )
 
 // portChart has a Service with a selector. Its ports and one label follow the values.
@@ -334,6 +336,30 @@ func (s *shop) wantsNarrowedFirst(t *testing.T) {
 	if narrowed, created := first("patch", "services"), first("create", "deployments"); narrowed < 0 || created < narrowed {
 		t.Errorf("request %d narrows the Service, and request %d creates a Deployment", narrowed, created)
 	}
+}
+
+// Helm 4 does not force conflicts, so no stored version of a Service may name the operator as the owner of a field.
+func TestApplyOfServiceHasNoConflictAtSwitch(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	s.promote(t, "v1")
+	s.awaitStable(t)
+	watcher, err := s.admin.resource("services", s.namespace).Watch(t.Context(), metav1.ListOptions{FieldSelector: "metadata.name=" + shopName})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer watcher.Stop()
+	s.promote(t, "v2")
+	for event := range watcher.ResultChan() {
+		svc := event.Object.(*unstructured.Unstructured)
+		if slices.ContainsFunc(svc.GetManagedFields(), func(e metav1.ManagedFieldsEntry) bool { return e.Manager == v1alpha1.FieldManager }) {
+			t.Fatalf("the operator owns fields of the Service: %v", svc.GetManagedFields())
+		}
+		if color, _, _ := unstructured.NestedString(svc.Object, "spec", "selector", v1alpha1.ColorLabel); color == "green" {
+			return
+		}
+	}
+	t.Fatal("the watch ended before the switch")
 }
 
 // The operator gives up the fields of a Service together with the switch. If a later decision did that, it would write

@@ -68,12 +68,12 @@ func buttons(s *story) {
 	}
 	s.restarts(func() { s.press("restart") })
 	s.commit(v2)
-	digest := s.candidate()
+	s.candidate()
 	s.press("abort")
 	s.stalled(v1alpha1.ReasonAborted)
 	s.shows("Degraded")
 	s.press("retry")
-	s.await("the candidate waits again", func(r v1alpha1.ReleaseStatus) bool { return r.Phase == v1alpha1.PhaseAwaitingApproval })
+	digest := s.candidate() // a retry has a new digest
 	s.press("pause")
 	s.vote("alice", digest)
 	s.vote("bob", digest)

@@ -69,6 +69,7 @@ func adoptionTimesOut(s *story) {
 	digest := s.candidate()
 	s.approve(digest, v1)
 	s.stable(digest)
+	s.patch(s.admin, s.syncer(), `{"spec": {"timeout": null, "upgrade": null}}`) // a candidate may need longer to start
 	s.commit(v2)
 	s.approveSlowly(v2)
 }

@@ -119,8 +119,9 @@ func (s *story) note(format string, args ...any) {
 }
 
 func (s *story) fail(format string, args ...any) {
-	s.note("FAILED: "+format, args...)
-	s.err = cmp.Or(s.err, fmt.Errorf(format, args...))
+	err := fmt.Errorf(format, args...)
+	s.note("FAILED: %v", err)
+	s.err = cmp.Or(s.err, err)
 	runtime.Goexit()
 }
 

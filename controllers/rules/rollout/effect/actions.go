@@ -136,6 +136,8 @@ type ShiftTraffic struct {
 	To    v1alpha1.Color
 	// Overlap makes Services that select the other color select both.
 	Overlap bool
+	// Urgent is true for a rollback that must not wait for the webhook.
+	Urgent bool
 	// Policies are those that approved the promotion. If not nil, the operator reads the policies
 	// again from the API server, and writes nothing if they differ.
 	Policies []approval.Policy

@@ -490,7 +490,7 @@ func (s *State) join() {
 	}
 	var names []string
 	for _, ref := range s.Spec().Services {
-		if svc := s.Service(ref.Name); svc != nil && svc.Listed && s.Joins(active, svc) {
+		if svc := s.Service(ref.Name); svc != nil && svc.Listed && s.Joins(active, svc) && (active.Routes(ref.Name) || len(active.Services) < world.ServiceLimit) {
 			if names = append(names, ref.Name); !active.Routes(ref.Name) {
 				active.Services, active.RemovedServices = append(active.Services, v1alpha1.RoutedService{ServiceRef: ref}), append(active.RemovedServices, ref.Name)
 			}

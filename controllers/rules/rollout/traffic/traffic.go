@@ -206,6 +206,7 @@ func (t *Flow) moves(sw *v1alpha1.SwitchStatus, svc *world.Service) bool {
 //guard:i12
 func (t *Flow) shift(sw *v1alpha1.SwitchStatus, validUntil time.Time) {
 	a := effect.ShiftTraffic{Epoch: sw.Epoch, To: sw.To.Color, Overlap: sw.OverlapSeconds > 0}
+	a.Urgent = sw.Reason == v1alpha1.SwitchRollback && sw.Request != v1alpha1.ByApply
 	_, moved := t.progress(sw)
 	a.Begun = moved && !t.Colorless()
 	if sw.Reason.Promotes() {
@@ -280,14 +281,14 @@ func (t *Flow) progress(sw *v1alpha1.SwitchStatus) (all, some bool) {
 	return all, some
 }
 
-// withoutServices reports whether a switch has no Service to wait for. That also holds for a rollback after somebody has
-// replaced each Service of the active revision with one that has other ports.
+// withoutServices reports whether a switch has no Service to wait for. That also holds for a rollback or a repair
+// after somebody has replaced each Service of the active revision with one that has other ports.
 func (t *Flow) withoutServices(sw *v1alpha1.SwitchStatus) bool {
 	awaited := func(ref v1alpha1.RoutedService) bool {
 		svc := t.Service(ref.Name)
 		return svc == nil || !svc.Exists || t.moves(sw, svc)
 	}
-	return t.Colorless() || sw.Reason == v1alpha1.SwitchRollback && !slices.ContainsFunc(sw.To.Services, awaited)
+	return t.Colorless() || !sw.Reason.Promotes() && !slices.ContainsFunc(sw.To.Services, awaited)
 }
 
 // HasMoved reports whether some Services already select the target of the switch in progress.

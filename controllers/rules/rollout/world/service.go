@@ -13,6 +13,9 @@ import (
 	"github.com/countersign/countersign/controllers/rules/digest"
 )
 
+// ServiceLimit is the largest number of Services that one Release can switch.
+const ServiceLimit = 16
+
 // Service is an active Service and its preview.
 type Service struct {
 	Name string
