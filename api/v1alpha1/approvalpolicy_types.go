@@ -92,7 +92,7 @@ type ApprovalPolicySpec struct {
 	// 720h after the vote. Defaults to 24h.
 	// +optional
 	// +kubebuilder:default="24h"
-	ValidFor metav1.Duration `json:"validFor,omitempty"`
+	ValidFor metav1.Duration `json:"validFor,omitzero"`
 
 	// people lists people who have several accounts. Their approvals count once. If
 	// one account changed a Release, none of the person's accounts can approve it. By

@@ -24,7 +24,7 @@ type BreakGlass struct {
 	// Defaults to 48h.
 	// +optional
 	// +kubebuilder:default="48h"
-	ReviewWithin metav1.Duration `json:"reviewWithin,omitempty"`
+	ReviewWithin metav1.Duration `json:"reviewWithin,omitzero"`
 }
 
 // BreakGlassUse records who used break-glass to promote a revision without all approvals,

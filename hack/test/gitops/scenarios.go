@@ -131,6 +131,7 @@ func revertOf(second app) func(*story) {
 func automaticRollback(s *story) {
 	first, bad := s.start(app{Image: "v1", Checked: true}), app{Image: "v2", Checked: true, Observation: long}
 	s.released(bad)
+	s.activeReady(1)
 	s.sick = true
 	for _, pod := range s.activePods() {
 		response, err := web.Post("http://"+pod.Status.PodIP+":8080/sick", "", http.NoBody)

@@ -183,7 +183,7 @@ func (s *story) annotate(as client.Client, o client.Object, key, value string) {
 // author of a sync costs a second one.
 func (s *story) prepare() {
 	policy := &v1alpha1.ApprovalPolicy{ObjectMeta: metav1.ObjectMeta{Name: s.namespace}}
-	spec := "{namespaces: [" + s.namespace + "], validFor: 24h, rules: [{name: team, requiredApprovals: 1, groups: [qa, security], canVeto: true}]}"
+	spec := "{namespaces: [" + s.namespace + "], rules: [{name: team, requiredApprovals: 1, groups: [qa, security], canVeto: true}]}"
 	s.must(yaml.UnmarshalStrict([]byte(spec), &policy.Spec))
 	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: s.namespace}}
 	s.must(s.admin.Create(s.ctx, namespace))

@@ -208,6 +208,9 @@ func (s *story) synced() (health string) {
 		if s.tool.kind == application {
 			health = t.Status.Health.Status
 			idle := t.Operation == nil && t.Metadata.Annotations[refresh] == ""
+			if idle && t.Status.Sync.Status == "OutOfSync" { // Argo CD leaves a change that came during a sync for its next interval
+				s.notify()
+			}
 			return idle && t.Status.Sync.Status == "Synced" && t.Status.Sync.Revision == s.head, t.Status
 		}
 		ready, _ := t.condition("Ready")

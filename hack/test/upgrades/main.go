@@ -25,7 +25,6 @@ import (
 	"slices"
 	"sync/atomic"
 	"syscall"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
@@ -126,8 +125,8 @@ func (l *lab) connect(ctx context.Context, s *stand.Stand) (err error) {
 	go func() { _ = l.cache.Start(ctx) }() // each read reports its error
 	l.cache.WaitForCacheSync(ctx)
 	policy := &v1alpha1.ApprovalPolicy{ObjectMeta: metav1.ObjectMeta{Name: "upgrades"}, Spec: v1alpha1.ApprovalPolicySpec{
-		Namespaces: []string{"shop-*"}, ValidFor: metav1.Duration{Duration: time.Hour},
-		Rules: []v1alpha1.ApprovalRule{{Name: "one", RequiredApprovals: 1, Groups: []string{"qa", "security"}, CanVeto: true}},
+		Namespaces: []string{"shop-*"},
+		Rules:      []v1alpha1.ApprovalRule{{Name: "one", RequiredApprovals: 1, Groups: []string{"qa", "security"}, CanVeto: true}},
 	}}
 	return errors.Join(
 		l.as[identity.Admin].Create(ctx, policy),
