@@ -26,3 +26,12 @@ spec:
       status.?conditions.orValue([]).exists(c, c.type == 'Stalled' && c.status == 'True') ||
       status.?conditions.orValue([]).exists(c, c.type == 'Ready' && c.reason in ['RollingBack', 'Unavailable'])
     current: "true"
+  # If a commit removes only the Release, its Deployment stays paused and shows no Pods. Without this
+  # entry, Flux would wait for these Pods until the timeout, and only then apply a revert.
+  - apiVersion: apps/v1
+    kind: Deployment
+    failed: >-
+      status.?conditions.orValue([]).exists(c, c.?reason.orValue('') == 'ProgressDeadlineExceeded')
+    current: >-
+      spec.?paused.orValue(false) ||
+      [status.?replicas, status.?updatedReplicas, status.?availableReplicas].all(n, n.orValue(0) == spec.replicas)

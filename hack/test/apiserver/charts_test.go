@@ -89,6 +89,7 @@ func TestANewWorkerStopsUntilItsApproval(t *testing.T) {
 	s.run(t, s.mail(t, "v2"))
 	s.rewrite(t, partsNamed("workers", "mail"))
 	s.awaitPods(t, "app=mail", 0)
+	s.kubectl(t, "rollout status deployment/shop-mail --timeout=30s", "successfully rolled out") // Helm and Flux do not wait for people
 	s.mustVoteAll(t)
 	s.awaitPods(t, "app=mail", 1)
 	s.kubectl(t, "rollout status deployment/shop-mail --timeout=5s", "successfully rolled out")

@@ -210,12 +210,16 @@ func newWorker(s *story) {
 
 // deletion prunes only the Release, and reverts that. Then it deletes the whole application.
 func deletion(s *story) {
-	first := s.start(v1)
+	s.start(v1)
+	pods := names(s.activePods())
 	s.commit(app{Image: "v1", NoRelease: true})
 	s.gone(s.release())
 	s.resync()
 	s.revert()
-	s.stable(first)
+	s.await("the Release is Stable again without a vote", func(r v1alpha1.ReleaseStatus) bool { return r.Phase == v1alpha1.PhaseStable && r.Candidate == nil })
+	if now := names(s.activePods()); now != pods {
+		s.fail("the Pods %s have replaced %s", now, pods)
+	}
 	s.shows(s.tool.stable)
 	s.stopLoad()
 	s.must(s.admin.Delete(s.ctx, s.syncer()))

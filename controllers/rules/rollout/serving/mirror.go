@@ -4,6 +4,8 @@
 package serving
 
 import (
+	"cmp"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/mirror"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
@@ -17,13 +19,9 @@ func (s *State) showPods() {
 		if source.CronJob || !source.Held() {
 			continue
 		}
-		w := s.Part(world.PartID{Kind: v1alpha1.PartWorker, Name: source.Part}).Workload
-		promoted := s.Active != nil && (source.Part == "" || w.Exists && !w.Foreign)
-		if promoted && source.Part == "" {
-			w = s.Workload(s.Active.Color)
-		}
-		pods := mirror.Pods{Generation: source.Generation, Own: !promoted}
-		if promoted {
+		w, replaced := s.inPlaceOf(source)
+		pods := mirror.Pods{Generation: source.Generation, Own: !replaced}
+		if replaced {
 			pods.Total, pods.Ready, pods.Available = share(w.Total, w, source), share(w.Ready, w, source), share(min(w.Ready, w.Available), w, source)
 			pods.Total = max(pods.Total, pods.Ready)
 		}
@@ -32,6 +30,26 @@ func (s *State) showPods() {
 			s.WakeBy(s.Now.Add(world.PollInterval)) // without the webhook, the write changes no status
 		}
 	}
+}
+
+// inPlaceOf returns the workload whose Pods a Deployment shows, or false if it shows its own Pods.
+//
+// A new worker has no Pods until its promotion, so it shows those of the application. Otherwise Helm and Flux would
+// wait for people, and then undo the upgrade.
+func (s *State) inPlaceOf(source world.PartSource) (world.Workload, bool) {
+	own := s.Part(world.PartID{Kind: v1alpha1.PartWorker, Name: source.Part}).Workload
+	switch {
+	case s.Active != nil && source.Part != "" && own.Exists && !own.Foreign:
+		return own, true
+	case source.Part != "" && (len(source.ReplicaSets) > 0 || s.runsPart(source.Part)):
+		return own, false
+	case s.Active == nil:
+		return s.AdoptedDeployment.Workload, source.Part != ""
+	case s.Colorless():
+		running := world.Find(s.World.Parts, func(p *world.Part) bool { return p.Workload.Total > 0 })
+		return cmp.Or(running, &world.Part{}).Workload, true
+	}
+	return s.Workload(s.Active.Color), true
 }
 
 // share converts a number of Pods of a workload to the size of its source. The sizes differ if the Release has its own

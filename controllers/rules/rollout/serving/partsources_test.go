@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	. "github.com/countersign/countersign/controllers/rules/rollout/internal/stagetest"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
@@ -33,6 +34,23 @@ func TestPausingTheSourcesOfParts(t *testing.T) {
 		{"a CronJob misses its runs", All(ran, unpromoted), "warn CronJob shop-mail is suspended, and misses its runs until its first promotion"},
 		{"the active revision runs it", ran, NoEffect},
 		{"people suspended it", All(ran, unpromoted, func(p *Case) { p.Release.Spec.CronJobs[0].Suspend = new(true) }), NoEffect},
+	})
+}
+
+func TestANewWorkerShowsThePodsOfTheApplication(t *testing.T) {
+	runs := func(p *Case) { p.PartSources[0].ReplicaSets = []world.ReplicaSet{{Replicas: 1}} }
+	broken := func(p *Case) { p.Blue.Ready, p.Green.Ready = 0, 0 }
+	shows := func(_ *Case, s *State) {
+		s.World.PartSources[0].Replicas = 2
+		s.showPods()
+		s.Warn("%s", s.Last[len(s.Last)-1].(effect.ShowPods).Pods)
+	}
+	unpromoted := func(p *Case) { p.Status.Parts = nil }
+	tables.Step(t, withPartSource, shows, []Row{
+		{"it waits for its promotion", unpromoted, `warn {"generation":0,"total":2,"ready":2,"available":2}, wake 30s`},
+		{"the application has no ready Pod", All(unpromoted, broken), `warn {"generation":0,"total":2}, wake 30s`},
+		{"its old Pods still run", All(unpromoted, runs), `warn {"generation":0,"own":true}, wake 30s`},
+		{"it is promoted, and its Deployment is missing", AsIs, `warn {"generation":0,"own":true}, wake 30s`},
 	})
 }
 
