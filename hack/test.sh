@@ -103,7 +103,7 @@ real_cluster >&3 | {
 # Beside the real cluster, two cores are too slow for the time limits of the operator's tests.
 with_operator >&3 | computing
 # On a busy machine, Helm can pause for longer than the operator waits for the rest of a change.
-step "upgrades" hack/run test/upgrades --first 3 --seeds 2 --changes 6 --shrink=false
+step "upgrades" hack/run test/upgrades --changes 6 --shrink=false 3 4 29
 
 if [ -e "$logs/failed" ]; then
   xargs tail -v -n +1 <"$logs/failed"

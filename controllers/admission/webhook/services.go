@@ -6,7 +6,6 @@ package webhook
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"reflect"
 
@@ -42,7 +41,7 @@ func (w ServiceWebhook) Handle(ctx context.Context, req admission.Request) admis
 	err := decode(req, "Service", &was, &sent)
 	if req.UserInfo.Username == w.OperatorUser {
 		if entry := servicespec.OperatorEntry(&sent); entry > 0 { // a server-side apply of the manifest would have a conflict
-			return admission.Patched("", jsonpatch.NewOperation("remove", fmt.Sprint("/metadata/managedFields/", entry-1), nil))
+			return admission.Patched("", jsonpatch.NewOperation(servicespec.Disown(entry)))
 		}
 		return admission.Allowed("")
 	}

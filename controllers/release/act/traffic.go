@@ -181,15 +181,11 @@ func (a *Actor) takeOwnership(ctx context.Context, rel *v1alpha1.Release, c effe
 	return a.patchService(ctx, rel.Namespace, c.Seen, to)
 }
 
-// disownManager is the field manager of the requests that only remove the operator's entry. So an audit log can
-// distinguish them from switches. It owns no field.
-const disownManager = "countersign-disown"
-
 // disownFields needs a request of its own, because the API server adds the entry to each request that changes a field.
 func (a *Actor) disownFields(ctx context.Context, namespace string, d effect.DisownFields) error {
-	entry := []string{"metadata", "managedFields", strconv.Itoa(d.Entry - 1)}
-	p := append(Patch{}.Test(v1alpha1.FieldManager, append(entry, "manager")...), operation{"remove", pointer(entry), nil})
-	return client.IgnoreNotFound(a.patch(ctx, &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: d.Service}}, p, client.FieldOwner(disownManager)))
+	op, path, value := servicespec.Disown(d.Entry)
+	p := Patch{{"test", path + "/manager", v1alpha1.FieldManager}, {op, path, value}}
+	return client.IgnoreNotFound(a.patch(ctx, &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: d.Service}}, p, client.FieldOwner(servicespec.DisownManager)))
 }
 
 //guard:i14

@@ -15,17 +15,20 @@ package servicespec
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/digest"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/validate/content"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/apimachinery/pkg/util/validation"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/digest"
 )
 
 // Kind is the kind of a Service in the receipts for its ports.
@@ -176,13 +179,24 @@ func Revision(svc *corev1.Service) (wanted, served string) {
 	return unlessFirst(r.Ports.Served()), unlessFirst(svc.Spec.Ports)
 }
 
-// OperatorEntry returns the position of the operator's entry in metadata.managedFields, from 1. It is 0 if there is
-// none, or no other one: the API server does not remove the last entry.
+// OperatorEntry returns the position of the operator's entry in metadata.managedFields, from 1, or 0 if there is none.
 func OperatorEntry(svc *corev1.Service) int {
-	for i, entry := range svc.ManagedFields {
-		if entry.Manager == v1alpha1.FieldManager && len(svc.ManagedFields) > 1 {
-			return i + 1
-		}
+	return 1 + slices.IndexFunc(svc.ManagedFields, func(entry metav1.ManagedFieldsEntry) bool { return entry.Manager == v1alpha1.FieldManager })
+}
+
+// DisownManager is the field manager of the requests that only remove the operator's entry. So an audit log can
+// distinguish them from switches.
+const DisownManager = "countersign-disown"
+
+// Disown returns the operation of a JSON patch that removes the operator's entry at a position. The first entry can be
+// the only one, for example after a switch has changed both the selector and the ports. Without any entry, the next
+// apply would have a conflict with all fields. So an entry that owns only a label takes its place.
+func Disown(position int) (op, path string, value any) {
+	if path = fmt.Sprint("/metadata/managedFields/", position-1); position > 1 {
+		return "remove", path, nil
 	}
-	return 0
+	return "replace", path, metav1.ManagedFieldsEntry{
+		Manager: DisownManager, Operation: metav1.ManagedFieldsOperationUpdate, APIVersion: "v1", FieldsType: "FieldsV1",
+		FieldsV1: metav1.NewFieldsV1(`{"f:metadata":{"f:labels":{"f:` + v1alpha1.ReleaseLabel + `":{}}}}`),
+	}
 }

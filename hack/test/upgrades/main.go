@@ -4,7 +4,7 @@
 // Upgrades plays random changes of a chart, and compares each result with plain Kubernetes:
 //
 //	hack/run test/upgrades --seeds 100
-//	hack/run test/upgrades --first 17 --seeds 1
+//	hack/run test/upgrades 17 29
 //
 // A seed has two namespaces on a real API server with Kubernetes' controllers. In one of them, the chart has a Release.
 // Its twin has no Countersign, and gets only the approved changes. The nodes are simulated, so a Service answers with
@@ -23,6 +23,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strconv"
 	"sync/atomic"
 	"syscall"
 
@@ -41,8 +42,8 @@ import (
 )
 
 var (
-	seeds    = flag.Uint64("seeds", 100, "number of seeds")
-	first    = flag.Uint64("first", 1, "first seed")
+	seeds = flag.Uint64("seeds", 100, "number of seeds, unless the arguments name them")
+
 	length   = flag.Int("changes", 15, "number of changes in each seed")
 	parallel = flag.Int("parallel", 5*runtime.NumCPU(), "number of seeds that run at once")
 	shrinks  = flag.Bool("shrink", true, "look for a shorter story with the first failure")
@@ -178,8 +179,15 @@ func (l *lab) playMany(ctx context.Context, stories []story, report func(result)
 
 func (l *lab) playAll(ctx context.Context) error {
 	var stories []story
-	for i := range *seeds {
-		stories = append(stories, invent(*first+i, *length))
+	for _, arg := range flag.Args() {
+		seed, err := strconv.ParseUint(arg, 10, 64)
+		if err != nil {
+			return fmt.Errorf("an argument must be the number of a seed: %w", err)
+		}
+		stories = append(stories, invent(seed, *length))
+	}
+	for i := uint64(0); flag.NArg() == 0 && i < *seeds; i++ {
+		stories = append(stories, invent(i+1, *length))
 	}
 	results := l.playMany(ctx, stories, func(r result) {
 		if r.err != nil {
@@ -202,7 +210,7 @@ func (l *lab) playAll(ctx context.Context) error {
 		}
 		totals[f.kind]++
 	}
-	line := fmt.Sprintf("upgrades: seeds=%d changes=%d differences=%d unapproved=%d stalled=%d", *seeds, changes, totals[difference], totals[unapproved], totals[stalled])
+	line := fmt.Sprintf("upgrades: seeds=%d changes=%d differences=%d unapproved=%d stalled=%d", len(stories), changes, totals[difference], totals[unapproved], totals[stalled])
 	if len(totals) > 0 {
 		return errors.New(line)
 	}
