@@ -76,7 +76,11 @@ func (o *Observer) reference(ctx context.Context, rel *v1alpha1.Release, ref v1a
 	has := object.GetLabels()
 	switch owner := cmp.Or(has[v1alpha1.ReleaseLabel], has[v1alpha1.TemplateOfLabel]); {
 	case apierrors.IsNotFound(err), err == nil && object.GetDeletionTimestamp() != nil:
-		return world.Source{Gone: true}, nil, fmt.Sprintf("%s does not exist. Create it in namespace %s, or name another one", what, rel.Namespace), nil
+		advice := "name another one"
+		if ref.Part != "" {
+			advice = "remove this entry from the Release if a rollback or an upgrade has deleted it"
+		}
+		return world.Source{Gone: true}, nil, fmt.Sprintf("%s does not exist. Create it in namespace %s, or %s", what, rel.Namespace, advice), nil
 	case unreadable(err):
 		return source, nil, fmt.Sprintf("The operator cannot read %s: %v", what, err), nil
 	case err != nil:

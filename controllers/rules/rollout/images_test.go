@@ -51,6 +51,23 @@ func TestTags(t *testing.T) {
 				t.Errorf("the status has %+v", c.Images)
 			}
 		},
+		"a candidate that is dropped and applied again keeps its digests": func(t *testing.T) {
+			w := stable(t)
+			active := w.rel.Spec.Template
+			w.named, w.colors[green].runs = tagged, inRegistry("v2", "a")
+			w.edit("v2")
+			w.run()
+			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Template = active })
+			w.run()
+			w.edit("v2")
+			w.run()
+			w.approve("bob")
+			w.run()
+			w.wantsTraffic(green)
+			if got := w.rel.Status.Active.Images; !slices.Equal(got, []string{pinned}) {
+				t.Errorf("workers and steps get the images %q, want %s", got, pinned)
+			}
+		},
 		"sec/88 until it has started there is nothing to vote on": func(t *testing.T) {
 			w := byTag(t)
 			w.colors[green].waiting = true

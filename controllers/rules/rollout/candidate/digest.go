@@ -24,6 +24,7 @@ func (c *State) refreshDigest() {
 	if !Deployed(st, w) || w.None && c.Collecting() || c.Undoing() || c.lostDigest(w) != "" || c.invalid || c.serving.First(effect.Blocker) != nil || !c.ServicesExist() {
 		return
 	}
+	c.inheritImages(w)
 	sealed, err := c.seal(w)
 	if err == nil && st.Digest != "" && sealed.Digest != st.Digest {
 		if c.MayBeVetoed() {

@@ -72,3 +72,18 @@ func (c *State) resolveTags(w world.Workload) (known bool) {
 	}
 	return len(st.Images) > 0
 }
+
+// inheritImages takes the image digests from the Deployment of an earlier candidate with the same content. The new
+// candidate keeps these Pods, so no first Pod resolves its tags. Its workers and steps need the digests too.
+//
+//guard:i1
+func (c *State) inheritImages(w world.Workload) {
+	if c.Status.Digest != "" || len(c.Status.Images) > 0 {
+		return
+	}
+	runs := map[string]string{}
+	for _, container := range slices.Concat(w.Template.Spec.InitContainers, w.Template.Spec.Containers) {
+		runs[container.Name] = container.Image
+	}
+	c.Status.Images = speccheck.PinAll(speccheck.Tagged(c.Spec().Template.Spec), runs)
+}
