@@ -46,7 +46,7 @@ func (s *State) inPlaceOf(source world.PartSource) (world.Workload, bool) {
 	case s.Active == nil:
 		return s.AdoptedDeployment.Workload, source.Part != ""
 	case s.Colorless():
-		running := world.Find(s.World.Parts, func(p *world.Part) bool { return p.Workload.Total > 0 })
+		running := world.Find(s.World.Parts, func(p *world.Part) bool { return p.Total > 0 })
 		return cmp.Or(running, &world.Part{}).Workload, true
 	}
 	return s.Workload(s.Active.Color), true
