@@ -39,8 +39,9 @@ type play struct {
 	previous          *values
 	// revisions are the values of each revision of Helm.
 	revisions []values
-	// generation is that of the Release after the last write.
+	// generation is that of the Release after the last write, and took is how long the tool needed for that write.
 	generation int64
+	took       time.Duration
 	// warm are the Pods that a rollback has to use. offered is the digest of the last candidate.
 	warm    sets.Set[string]
 	offered string
@@ -73,6 +74,7 @@ func (l *lab) run(ctx context.Context, s story) (played int, err error) {
 		now, _ := l.snapshot(ctx, p.namespace)
 		st := now.release().Status
 		f.text += fmt.Sprintf("\n  the Release is %s, and waits for %q: %v", st.Phase, st.WaitingFor, meta.FindStatusCondition(st.Conditions, v1alpha1.ConditionStalled))
+		f.text += fmt.Sprintf("\n  the last change took the tool %.1f s; the operator allows for pauses of 5 s", p.took.Seconds())
 	}
 	return played, err
 }
@@ -126,6 +128,7 @@ func (p *play) write(ctx context.Context, v values, back bool) (err error) {
 		}
 	}
 	p.locked(func() { p.bounds.least = min(p.bounds.least, v.Replicas) })
+	defer func(start time.Time) { p.took = time.Since(start) }(time.Now())
 	if p.tool == anyOrder {
 		err = apply(ctx, p.as["dev"], p.namespace, p.written, v, p.rng)
 	} else {
