@@ -13,19 +13,15 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-const examples = "config/gitops/flux"
-
-// TestExamplesAgree checks that all examples use the health checks that the tests run.
+// TestExamplesAgree checks that docs/gitops.md shows the health checks that the scenarios run.
 func TestExamplesAgree(t *testing.T) {
-	tried := expressions(t, readFile(t, filepath.Join(examples, "ready-while-people-decide.yaml")))
-	if got := expressions(t, readFile(t, filepath.Join(examples, "helmrelease.yaml"))); !reflect.DeepEqual(got, tried) {
-		t.Errorf("the HelmRelease has %v", got)
-	}
-	_, rest, _ := strings.Cut(readFile(t, "docs/gitops.md"), "### Ready")
-	_, rest, _ = strings.Cut(rest, "```yaml\n")
-	block, _, _ := strings.Cut(rest, "```")
-	if got := expressions(t, block); !reflect.DeepEqual(got, tried) {
-		t.Errorf("docs/gitops.md has %v", got)
+	for kind, file := range map[string]string{kustomization: flux.example, helmRelease: helm.example} {
+		_, rest, _ := strings.Cut(readFile(t, "docs/gitops.md"), "### Ready status of a "+kind)
+		_, rest, _ = strings.Cut(rest, "```yaml\n")
+		block, _, _ := strings.Cut(rest, "```")
+		if got, tried := expressions(t, block), expressions(t, readFile(t, examples+file)); !reflect.DeepEqual(got, tried) {
+			t.Errorf("for a %s, docs/gitops.md has %v, and %s has %v", kind, got, file, tried)
+		}
 	}
 }
 
