@@ -42,8 +42,7 @@ import (
 )
 
 var (
-	seeds = flag.Uint64("seeds", 100, "number of seeds, unless the arguments name them")
-
+	seeds    = flag.Uint64("seeds", 100, "number of seeds, unless the arguments name them")
 	length   = flag.Int("changes", 15, "number of changes in each seed")
 	parallel = flag.Int("parallel", 5*runtime.NumCPU(), "number of seeds that run at once")
 	shrinks  = flag.Bool("shrink", true, "look for a shorter story with the first failure")

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/countersign/countersign/controllers/rules/servicespec"
 )
 
 // Request is an API request from the API server's audit log.
@@ -60,7 +62,7 @@ func Requests(file string) ([]Request, error) {
 		all = append(all, Request{
 			User: e.User.Username, Verb: e.Verb, Resource: e.ObjectRef.Resource, Subresource: e.ObjectRef.Subresource,
 			Namespace: e.ObjectRef.Namespace, Name: e.ObjectRef.Name, Code: e.ResponseStatus.Code,
-			Received: e.RequestReceivedTimestamp, Done: e.StageTimestamp, Disowns: strings.Contains(e.RequestURI, "fieldManager=countersign-disown"),
+			Received: e.RequestReceivedTimestamp, Done: e.StageTimestamp, Disowns: strings.Contains(e.RequestURI, "fieldManager="+servicespec.DisownManager),
 		})
 	}
 	return all, lines.Err()
