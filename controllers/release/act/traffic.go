@@ -212,9 +212,10 @@ func (a *Actor) shiftTraffic(ctx context.Context, rel *v1alpha1.Release, s effec
 	return errors.Join(failed...)
 }
 
+// fence skips the webhook, because a rollback may follow it.
 func (a *Actor) fence(ctx context.Context, rel *v1alpha1.Release, f effect.Fence) error {
 	for _, svc := range f.Services {
-		if err := a.patchService(ctx, rel.Namespace, svc, change{annotations: epoch(f.Epoch)}); err != nil {
+		if err := a.patchService(ctx, rel.Namespace, svc, change{annotations: epoch(f.Epoch), urgent: true}); err != nil {
 			return err
 		}
 	}
