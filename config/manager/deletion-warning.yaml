@@ -20,12 +20,12 @@ spec:
   validations:
   - expression: "!dyn(oldObject).?status.?active.hasValue() || !has(oldObject.spec.services)"
     messageExpression: >-
-      'Deployment ' + oldObject.metadata.name + '-' + string(dyn(oldObject).?status.?active.?color.orValue('')) +
-      ' ends only when these Services are gone too: ' + oldObject.spec.services.map(s, s.name).join(', ')
+      'The deletion works. Deployment ' + oldObject.metadata.name + '-' + string(dyn(oldObject).?status.?active.?color.orValue('')) +
+      ' ends too, unless one of these Services still exists: ' + oldObject.spec.services.map(s, s.name).join(', ')
   - expression: "!dyn(oldObject).?status.?active.hasValue() || oldObject.metadata.?annotations[?'countersign.dev/leave'].hasValue()"
     message: >-
-      What keeps running stays protected, and only a new Release with this name can change it: to return to a plain
-      Deployment, see docs/adoption.md
+      If you uninstall the whole application, you have nothing more to do. If a workload keeps running, only a new Release
+      with this name can change it. To return to a plain Deployment, see docs/adoption.md
   - expression: "!dyn(oldObject).?status.?active.?parts.hasValue()"
     messageExpression: >-
       'The workers and CronJobs ' + oldObject.metadata.name + '-*-active keep running as long as the ' +
