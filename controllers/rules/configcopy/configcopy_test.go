@@ -244,6 +244,19 @@ func TestSplit(t *testing.T) {
 	}
 }
 
+func TestWorkerWithoutReplicasRequiresNoSecret(t *testing.T) {
+	worker := v1alpha1.Worker{WorkloadRef: &v1alpha1.WorkloadRef{Name: "mail"}, Template: pod(func(p *corev1.PodSpec) {
+		p.Volumes[0].Secret = &corev1.SecretVolumeSource{SecretName: "only-when-enabled"}
+	})}
+	for replicas, required := range []bool{false, true} {
+		worker.Replicas = new(int32(replicas))
+		copied, _ := Split(v1alpha1.ReleaseSpec{Workers: []v1alpha1.Worker{worker}})
+		if len(copied) != 1 || (copied[0].Required != "") != required {
+			t.Errorf("a worker with %d replicas uses %+v", replicas, copied)
+		}
+	}
+}
+
 // TestAzureFile checks a Secret that says which data a volume has. It cannot be copied, so its author counts as
 // unknown.
 func TestAzureFile(t *testing.T) {

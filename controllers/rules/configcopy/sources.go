@@ -29,7 +29,7 @@ type Key struct{ Name, Field string }
 // Sources returns the objects that a template uses, sorted by kind and name.
 func Sources(template corev1.PodTemplateSpec) []Source {
 	all := sourceSet{}
-	all.add("spec.template", template)
+	all.add("spec.template", template, false)
 	return all.sorted()
 }
 
@@ -39,13 +39,18 @@ func Sources(template corev1.PodTemplateSpec) []Source {
 //guard:i1
 func sources(spec v1alpha1.ReleaseSpec) []Source {
 	all := sourceSet{}
-	all.add("spec.template", spec.Template)
+	all.add("spec.template", spec.Template, false)
+	// Charts often render a worker that is turned off with zero replicas, and leave out its Secret.
+	stopped := map[*corev1.PodTemplateSpec]bool{}
+	for i, w := range spec.Workers {
+		stopped[&spec.Workers[i].Template] = w.WorkloadRef != nil && w.Replicas != nil && *w.Replicas == 0
+	}
 	for field, template := range spec.PartTemplates() {
-		all.add(field, *template)
+		all.add(field, *template, stopped[template])
 	}
 	for field, job := range spec.Jobs() {
 		if template, err := job.PodTemplate(); err == nil {
-			all.add(field+".template", template)
+			all.add(field+".template", template, false)
 		}
 	}
 	return all.sorted()
@@ -63,8 +68,8 @@ func (g sourceSet) sorted() []Source {
 	return sources
 }
 
-// add adds the references of a template. at is the path of the template in the spec.
-func (g sourceSet) add(at string, template corev1.PodTemplateSpec) {
+// add adds the references of a template. at is the path of the template in the spec. A template without Pods requires nothing.
+func (g sourceSet) add(at string, template corev1.PodTemplateSpec, noPods bool) {
 	visit(&template.Spec, at+".spec", func(p reference) {
 		if *p.name == "" {
 			return
@@ -75,7 +80,7 @@ func (g sourceSet) add(at string, template corev1.PodTemplateSpec) {
 			s = &Source{ConfigRef: ref}
 			g[ref] = s
 		}
-		if p.optional {
+		if p.optional || noPods {
 			return
 		}
 		s.Required = cmp.Or(s.Required, p.field)
