@@ -17,10 +17,10 @@ export GOFLAGS     := $(filter-out -trimpath -buildvcs=false,$(shell go env GOFL
 
 # These take Kubernetes from conda-forge if micromamba or conda is on the PATH. All others compile
 # the newest release, and COUNTERSIGN_KUBERNETES=newest makes these do the same.
-demo demo-helm demo-app demo-audit cluster: export COUNTERSIGN_KUBERNETES ?= packaged
+demo demo-helm demo-app demo-audit demo-reviews cluster: export COUNTERSIGN_KUBERNETES ?= packaged
 
 .DEFAULT_GOAL := help
-.PHONY: demo demo-helm demo-app demo-audit cluster build check test verify generate sim mutants upgrades test-gitops docs-test soak outage flood bench publish help
+.PHONY: demo demo-helm demo-app demo-audit demo-reviews cluster build check test verify generate sim mutants upgrades test-gitops docs-test soak outage flood bench publish help
 
 ##@ Try it
 
@@ -35,6 +35,9 @@ demo-app: ## Release a chart with a worker, a CronJob and a migration. Nothing o
 
 demo-audit: ## Release from Git with attestations, delete the cluster, and audit its records offline (root on Linux).
 	hack/run test/e2e demo-audit $(FLAGS)
+
+demo-reviews: ## Promote reviewed pull requests without votes, with Gitea, cosign and Flux. Unreviewed changes wait (root on Linux).
+	hack/run test/gitops -reviews
 
 cluster: ## Start a real cluster with Countersign. "hack/run cluster down" deletes it.
 	hack/run cluster up

@@ -346,6 +346,30 @@ type ApprovalRule struct {
 	// blocks it until they withdraw the rejection. Defaults to false.
 	// +optional
 	CanVeto bool `json:"canVeto,omitempty"`
+	// codeReviews lets reviews of pull requests meet this rule. Each change since the active
+	// revision then needs requiredApprovals reviews, or the rule needs votes. The Git host and the
+	// job that signs attestations become trusted. By default, only votes count.
+	// +optional
+	CodeReviews *CodeReviewers `json:"codeReviews,omitempty"`
+}
+
+// CodeReviewers are the people whose code reviews count for a rule.
+// +kubebuilder:validation:XValidation:rule="has(self.accounts) && self.accounts.size() > 0 || has(self.teams) && self.teams.size() > 0",message="codeReviews names no reviewers: add accounts or teams"
+type CodeReviewers struct {
+	// accounts lists accounts of the Git host as HOST:LOGIN#ID, for example github:alice#583231.
+	// Only the numeric ID counts, because people can change their logins. Defaults to none.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=256
+	// +kubebuilder:validation:items:MaxLength=253
+	Accounts []string `json:"accounts,omitempty"`
+	// teams lists teams of the Git host, for example github:acme/reviewers. The signing job has
+	// to name the same team, with the flag --team of attest. Defaults to none.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:items:MaxLength=253
+	Teams []string `json:"teams,omitempty"`
 }
 
 // Person is one human with several accounts.
@@ -355,7 +379,8 @@ type Person struct {
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=63
 	Name string `json:"name"`
-	// users lists the accounts of the person, by the names that the API server uses.
+	// users lists the accounts of the person: the names that the API server uses, accounts of
+	// Git hosts such as github:alice#583231, and the email addresses in their commits.
 	// +required
 	// +listType=set
 	// +kubebuilder:validation:MinItems=1

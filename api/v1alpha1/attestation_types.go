@@ -49,16 +49,29 @@ type Change struct {
 	// url is the page of the pull request or commit. Unset if the host is unknown.
 	// +optional
 	URL string `json:"url,omitempty"`
-	// authors lists the accounts that the Git host authenticated, such as github:alice, and the
+	// authors lists the accounts that the Git host authenticated, such as github:alice#583231, and the
 	// email addresses in the commits.
 	// +optional
 	Authors []string `json:"authors,omitempty"`
-	// reviewers lists the accounts that approved the pull request.
+	// reviewers lists the accounts with write access that approved the final commit of the pull request.
 	// +optional
 	Reviewers []string `json:"reviewers,omitempty"`
+	// note says why the change lacks reviewers, for example because somebody pushed it directly.
+	// +optional
+	Note string `json:"note,omitempty"`
+	// imageUpdate is set if a bot wrote the change, and only changed tags or digests in the manifests.
+	// +optional
+	ImageUpdate *ImageUpdate `json:"imageUpdate,omitempty"`
 	// tickets lists the tickets that the change names.
 	// +optional
 	Tickets []Ticket `json:"tickets,omitempty"`
+}
+
+// ImageUpdate is a change of manifests that differs only in the tags or digests of images.
+type ImageUpdate struct {
+	// images lists these images, without tag or digest. Unset if the change is for another Release.
+	// +optional
+	Images []string `json:"images,omitempty"`
 }
 
 // Ticket is a request for a change in an issue tracker.
@@ -80,6 +93,10 @@ type Provenance struct {
 	// problem says why the subject has no valid attestation. Unset if it has one.
 	// +optional
 	Problem string `json:"problem,omitempty"`
+	// votesSuffice is true if votes can promote the revision despite the problem, because the
+	// policies that require the attestation accept code reviews.
+	// +optional
+	VotesSuffice bool `json:"votesSuffice,omitempty"`
 	// repository is the address of the Git repository.
 	// +optional
 	Repository string `json:"repository,omitempty"`
@@ -110,4 +127,26 @@ type Contributor struct {
 	// title is the title of that commit. Unset if there are very many contributors.
 	// +optional
 	Title string `json:"title,omitempty"`
+}
+
+// CodeReviews says which rules the code reviews of a candidate meet.
+type CodeReviews struct {
+	// rules lists these rules as POLICY/RULE. Unset if code reviews meet no rule.
+	// +optional
+	Rules []string `json:"rules,omitempty"`
+	// problem says why a rule that accepts code reviews needs votes. Unset if reviews meet all such rules.
+	// +optional
+	Problem string `json:"problem,omitempty"`
+	// change is the first change with that problem. Unset if the problem is not about a commit.
+	// +optional
+	Change *Change `json:"change,omitempty"`
+	// changes has the reviews that count. Changes with the same reviewers share an entry.
+	// +optional
+	Changes []ReviewedChange `json:"changes,omitempty"`
+}
+
+// ReviewedChange has the code reviews that count for one change.
+type ReviewedChange struct {
+	// reviewers maps the account of each reviewer to the rules for which the review counts.
+	Reviewers map[string][]string `json:"reviewers"`
 }

@@ -227,7 +227,11 @@ type Revision struct {
 	// changes of the next candidate begin there.
 	// +optional
 	Commits map[string]string `json:"commits,omitempty"`
-	// approvers lists the people whose approvals counted when the revision was
+	// origins has the Git repository and the paths of these commits. It lacks an image or manifests
+	// that this revision had no attestation for. Code reviews count only for changes from the same origin.
+	// +optional
+	Origins map[string]string `json:"origins,omitempty"`
+	// approvers lists the people whose votes or code reviews counted when the revision was
 	// promoted. The list stays the same while the revision is active, and after a
 	// rollback to it.
 	// +optional
@@ -514,6 +518,13 @@ type CandidateStatus struct {
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	Provenance []Provenance `json:"provenance,omitempty"`
+	// codeReviews says which rules the code reviews meet, or why the candidate needs votes. Unset if
+	// no rule accepts code reviews.
+	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	// +kubebuilder:validation:Type=object
+	CodeReviews *CodeReviews `json:"codeReviews,omitempty"`
 	// unknownAuthor is a change since the last promotion whose author is unknown. The candidate
 	// then needs one more approval. Unset if all authors are known.
 	// +optional

@@ -68,7 +68,7 @@ func TestAttestPrintsAConfigMapWithoutACluster(t *testing.T) {
 	release := `{"apiVersion": "countersign.dev/v1alpha1", "kind": "Release", "metadata": {"name": "api"},
 		"spec": {"template": {"spec": {"containers": [{"name": "app", "image": "` + image + `"}]}}}}`
 	for args, want := range map[string][]string{
-		"--key attest.key --image " + image:    {"example.com:5000/shop"},
+		"--key attest.key --image " + image:    {"example.com:5000/shop:v1"},
 		"--key env://ATTEST_KEY --manifests -": {"release:shop/api", "release:shop/web"},
 	} {
 		out, err := attest(release+strings.Replace(release, `"api"`, `"web"`, 1), strings.Fields("--trust-commits -n shop "+args)...)
@@ -78,7 +78,7 @@ func TestAttestPrintsAConfigMapWithoutACluster(t *testing.T) {
 		}
 		var subjects []string
 		for _, envelope := range attestation.Envelopes(&c) {
-			s, err := attestation.Open(envelope, []crypto.PublicKey{key.Public()})
+			s, _, err := attestation.Open(envelope, []crypto.PublicKey{key.Public()})
 			if err != nil || !slices.Equal(s.Predicate.Changes[0].Authors, []string{"alice@example.com"}) || (s.Predicate.Manifests != nil) != strings.Contains(args, "--manifests") {
 				t.Fatalf("%s: got %+v, %v", args, s, err)
 			}

@@ -126,7 +126,7 @@ func TestRecipesPublishAnAttestationOfTheBuiltCommit(t *testing.T) {
 					t.Fatalf("the ConfigMap has namespace %q and %d attestations, want shop and 1", published.Namespace, len(envelopes))
 				}
 				for _, envelope := range envelopes {
-					statement, err := attestation.Open(envelope, []crypto.PublicKey{public})
+					statement, _, err := attestation.Open(envelope, []crypto.PublicKey{public})
 					if err != nil {
 						t.Fatal(err)
 					}

@@ -54,7 +54,7 @@ func BenchmarkList(b *testing.B) {
 	}
 	before, _ := usage(b)
 	b.ResetTimer()
-	list := must(NewList(b.Context(), os.DirFS(dir), l.head, Query{Kind: "changes"}))
+	list := must(NewList(b.Context(), os.DirFS(dir), Trust{Head: l.head}, Query{Kind: "changes"}))
 	defer list.Close()
 	if err := list.Print(io.Discard, io.Discard, "csv"); err != nil || list.Verified != int64(b.N) {
 		b.Fatal(err, list.Lines())

@@ -4,6 +4,8 @@
 package archive
 
 import (
+	"cmp"
+	"crypto"
 	"crypto/ed25519"
 	"encoding/base64"
 	"encoding/json"
@@ -12,6 +14,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/attestation"
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/rules/record"
 )
@@ -34,14 +37,16 @@ type witness struct {
 	// A review has to name the use, and other receipts the digest.
 	digest, use string
 	signers     []string
+	// pipelines are the keys that the auditor trusts for attestations, or nil.
+	pipelines []crypto.PublicKey
 }
 
 // checkRecord checks everything that needs no other record. It returns the public keys of the receipts.
-func checkRecord(r *record.Record) (signers []string, err error) {
+func checkRecord(r *record.Record, pipelines []crypto.PublicKey) (signers []string, err error) {
 	if err := checkShape(r); err != nil {
 		return nil, err
 	}
-	w := witness{Record: r}
+	w := witness{Record: r, pipelines: pipelines}
 	switch s := r.Switch; {
 	case r.Review != nil:
 		w.keys, w.use = r.Review.Keys, r.BreakGlassID
@@ -95,7 +100,12 @@ func (w *witness) checkEvidence(s *record.Switch) error {
 			seats += rule.RequiredApprovals
 		}
 	}
-	return w.checkApprovers(s, persons, max(seats, e.Required))
+	required := max(seats, e.Required)
+	statements, err := w.attestations(e)
+	if err == nil && len(e.Reviewed) > 0 {
+		required, err = len(e.Seats), w.checkReviews(s, statements, persons, required)
+	}
+	return cmp.Or(err, w.checkApprovers(s, persons, required))
 }
 
 func (w *witness) checkApprovers(s *record.Switch, persons people, required int) error {
@@ -201,6 +211,9 @@ func (p people) add(persons []v1alpha1.Person) {
 }
 
 func (p people) of(user string) string {
+	if _, id := attestation.SplitAccount(user); id != "" { // people can rename the login
+		user = id
+	}
 	next, linked := p[user]
 	if !linked {
 		return user

@@ -31,6 +31,8 @@ type history struct {
 	hasKeys     bool // the archive has had a record of the kind Keys
 	// excluded has the users who cannot review a use of break-glass, by its ID.
 	excluded map[string][]string
+	// commits has the latest attested changes of each revision, by its digest.
+	commits map[string]map[string]string
 }
 
 // release is the state of a Release according to the records.
@@ -58,6 +60,7 @@ type sighting struct {
 func newHistory(result *Verification) history {
 	return history{
 		result: result, releases: map[string]*release{}, announced: map[string]bool{}, unannounced: map[string]int64{}, excluded: map[string][]string{},
+		commits: map[string]map[string]string{},
 	}
 }
 
@@ -99,12 +102,16 @@ func announcedBy(r *record.Record) []receipt.Key {
 func (h *history) follow(r *record.Record) error {
 	switch {
 	case r.Switch != nil:
-		if e := r.Switch.Evidence; e != nil && e.BreakGlass != nil {
-			h.excluded[r.BreakGlassID] = append([]string{e.BreakGlass.User}, e.Authors...)
+		var gap error
+		if e := r.Switch.Evidence; e != nil {
+			if gap = h.followCommits(r); e.BreakGlass != nil {
+				h.excluded[r.BreakGlassID] = append([]string{e.BreakGlass.User}, e.Authors...)
+			}
 		}
 		if r.Type == record.TypeSwitch {
-			return h.followSwitch(r)
+			return cmp.Or(h.followSwitch(r), gap)
 		}
+		return gap
 	case r.Review != nil && slices.Contains(h.excluded[r.BreakGlassID], r.Review.User):
 		return fmt.Errorf("the reviewer %s used the break-glass, or is an author", r.Review.User)
 	case r.Control != nil:

@@ -60,13 +60,13 @@ type List struct {
 }
 
 // NewList verifies an archive, and selects its rows. The caller must close the list.
-func NewList(ctx context.Context, dir fs.FS, head string, q Query) (*List, error) {
+func NewList(ctx context.Context, dir fs.FS, trust Trust, q Query) (*List, error) {
 	file, err := os.CreateTemp("", "countersign-audit-")
 	if err != nil {
 		return nil, fmt.Errorf("create a file for the rows: %w", err)
 	}
 	l, buffer := &List{query: q, rows: file, keys: map[string]bool{}}, bufio.NewWriter(file)
-	l.Verification, err = Verify(ctx, dir, head, func(r *record.Record, row records.Row) error {
+	l.Verification, err = Verify(ctx, dir, trust, func(r *record.Record, row records.Row) error {
 		unchanged := !l.announcesKey(r) && len(row.Changes) == 0 && (r.Inventory != nil || r.Control != nil && r.Control.Repeated)
 		revokes := r.Switch != nil && r.Switch.Canceled // the row of the earlier record says so
 		if !q.covers(row) || revokes && q.Kind != "all" || unchanged && q.Kind == "control" {
@@ -195,7 +195,7 @@ func (l *List) printJSON(out io.Writer, totals records.Summary) error {
 func columns(format string) ([]string, func(records.Row) []string) {
 	if format == "csv" {
 		return strings.Fields("record time type event canceled namespace release uid epoch from to object approval images authors unknownAuthor unattested tests " +
-				"approvers tickets waitSeconds by message emergency breakGlassID dueTime reviewer reviewTime keys problem"),
+				"approvers tickets waitSeconds by message emergency breakGlassID dueTime reviewer reviewTime keys problem standard codeReviewers"),
 			func(r records.Row) []string {
 				wait := ""
 				if r.WaitSeconds != nil {
@@ -206,6 +206,7 @@ func columns(format string) ([]string, func(records.Row) []string) {
 					r.From, r.To, r.Object, number(r.Approval), join(r.Images), join(r.Authors), r.UnknownAuthor, strconv.FormatBool(r.Unattested), join(r.Tests),
 					join(r.Approvers), join(r.Tickets), wait, r.Actor(), message(r),
 					strconv.FormatBool(r.Emergency), r.BreakGlassID, stamp(r.DueTime), r.Reviewer, stamp(r.ReviewTime), join(r.Keys), r.Problem,
+					strconv.FormatBool(r.Standard), join(r.Reviewers),
 				}
 			}
 	}
@@ -246,7 +247,7 @@ func details(r records.Row) string {
 	if r.Unattested {
 		unattested = "no attestation"
 	}
-	return sentences(labeled("NOT VALID:", r.Problem), r.Object, unattested, join(tickets), labeled("break-glass", r.BreakGlassID), labeled("by", r.Actor()), text, r.Review(), labeled("keys", join(r.Keys)))
+	return sentences(labeled("NOT VALID:", r.Problem), r.Object, r.CodeReviews(), unattested, join(tickets), labeled("break-glass", r.BreakGlassID), labeled("by", r.Actor()), text, r.Review(), labeled("keys", join(r.Keys)))
 }
 
 // message returns the message of a row, with the changes of a policy.

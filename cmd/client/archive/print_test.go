@@ -18,7 +18,7 @@ import (
 
 func listed(t *testing.T, dir fs.FS, q Query, format string) string {
 	t.Helper()
-	list := must(NewList(t.Context(), dir, "", q))
+	list := must(NewList(t.Context(), dir, Trust{}, q))
 	defer list.Close()
 	var out strings.Builder
 	if err := list.Print(&out, io.Discard, format); err != nil {
@@ -30,7 +30,7 @@ func listed(t *testing.T, dir fs.FS, q Query, format string) string {
 func shown(t *testing.T, dir fs.FS, s Selector, format string) string {
 	t.Helper()
 	var out strings.Builder
-	if err := must(NewSample(t.Context(), dir, "", s)).Print(&out, io.Discard, format); err != nil {
+	if err := must(NewSample(t.Context(), dir, Trust{}, s)).Print(&out, io.Discard, format); err != nil {
 		t.Fatal(err)
 	}
 	return out.String()
@@ -132,7 +132,7 @@ func TestTextOfAuthorsRunsNowhere(t *testing.T) {
 func TestRecordsAfterTheHeadChangeNoAnchoredRow(t *testing.T) {
 	lines, _ := linked(story())
 	_, head := linked(story()[:interruptedAt+1])
-	list := must(NewList(t.Context(), filed(lines), head, Query{Kind: "changes"}))
+	list := must(NewList(t.Context(), filed(lines), Trust{Head: head}, Query{Kind: "changes"}))
 	defer list.Close()
 	var out strings.Builder
 	if err := list.Print(&out, io.Discard, ""); err != nil {

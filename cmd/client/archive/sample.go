@@ -58,10 +58,10 @@ type Sample struct {
 }
 
 // NewSample verifies an archive, and selects records.
-func NewSample(ctx context.Context, dir fs.FS, head string, selector Selector) (*Sample, error) {
+func NewSample(ctx context.Context, dir fs.FS, trust Trust, selector Selector) (*Sample, error) {
 	s := &Sample{selector: selector}
 	var err error
-	s.Verification, err = Verify(ctx, dir, head, func(r *record.Record, row records.Row) error {
+	s.Verification, err = Verify(ctx, dir, trust, func(r *record.Record, row records.Row) error {
 		if selector.selects(r, s.Rows) {
 			s.Rows, s.Records = append(s.Rows, row), append(s.Records, r)
 		}
@@ -164,7 +164,7 @@ func (d *document) describe(row records.Row, r *record.Record) {
 	d.facts(fmt.Sprintf("Record %d: %s", row.Record, row.Event),
 		"NOT VALID", row.Problem, "Release", strings.Trim(row.Namespace+"/"+row.Name, "/"), "UID", row.UID, "Epoch", number(row.Epoch),
 		"Time", clock(row.Time), "Recorded", clock(r.Time), "Outcome", outcome, "From", row.From, "To", row.To, "Object", row.Object, "Approval", labeled("record", number(row.Approval)), "Images", join(row.Images),
-		"By", row.Actor(), "Message", row.Message, "Tickets", join(row.Tickets), "Break-glass", row.BreakGlassID, "Emergency", row.Review())
+		"Code reviews", row.CodeReviews(), "By", row.Actor(), "Message", row.Message, "Tickets", join(row.Tickets), "Break-glass", row.BreakGlassID, "Emergency", row.Review())
 	switch {
 	case r.Switch != nil && r.Switch.Evidence != nil:
 		d.describeEvidence(r.Switch.Evidence)
@@ -189,7 +189,8 @@ func (d *document) describe(row records.Row, r *record.Record) {
 
 func (d *document) describeEvidence(e *record.Evidence) {
 	d.facts("Request", "Revision", number(e.RevisionNumber), "Requested", clock(e.RequestTime), "Open for votes", clock(e.GateTime),
-		"Authors", join(e.Authors), "Unknown author of", e.UnknownAuthor, "Policies", join(e.Policies), "Required approvals", strconv.Itoa(e.Required))
+		"Authors", join(e.Authors), "Unknown author of", e.UnknownAuthor, "Policies", join(e.Policies), "Required approvals", strconv.Itoa(e.Required),
+		"Rules met by code reviews", join(e.Reviewed), "Verified attestations", number(int64(len(e.Attestations))))
 	var sources, seats [][]string
 	for _, p := range e.Provenance {
 		state := strings.TrimSpace(p.Repository + " " + p.Commit)
@@ -233,6 +234,9 @@ func commits(all []v1alpha1.Provenance) (rows [][]string) {
 			}
 			f := known[c.Commit]
 			f.authors, f.reviewers, f.texts = union(f.authors, c.Authors...), union(f.reviewers, c.Reviewers...), union(f.texts, c.Title, c.URL)
+			if c.ImageUpdate != nil {
+				f.texts = union(f.texts, "only updates images")
+			}
 			for _, t := range c.Tickets {
 				f.tickets = union(f.tickets, strings.TrimSpace(t.ID+" "+t.URL))
 			}

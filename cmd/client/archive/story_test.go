@@ -14,6 +14,8 @@ import (
 	"testing/fstest"
 	"time"
 
+	"k8s.io/client-go/tools/clientcmd/api"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	rules "github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/digest"
@@ -199,7 +201,7 @@ func filed(lines []string, bounds ...int) fstest.MapFS {
 // verdict returns the error of an archive, or else its notes and result.
 func verdict(t *testing.T, dir fs.FS, head string) string {
 	t.Helper()
-	v, err := Verify(t.Context(), dir, head, nil)
+	v, err := Verify(t.Context(), dir, Trust{Head: head}, nil)
 	if err == nil {
 		err = v.Err()
 	}

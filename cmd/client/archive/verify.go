@@ -16,6 +16,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -184,10 +185,10 @@ type entry struct {
 	problem    error
 }
 
-func (e *entry) check() {
+func (e *entry) check(keys []crypto.PublicKey) {
 	e.hash = record.Hash(e.line)
 	if e.record, e.unreadable = record.Parse(e.line); e.unreadable == nil {
-		e.signers, e.problem = checkRecord(e.record)
+		e.signers, e.problem = checkRecord(e.record, keys)
 	}
 }
 
@@ -201,8 +202,8 @@ const (
 type chain struct {
 	Verification
 	history
-	anchor string
-	each   func(*record.Record, records.Row) error
+	trust Trust
+	each  func(*record.Record, records.Row) error
 	// ends has the hash of the last record of each segment. It shows whether overlapping segments agree.
 	ends     map[int64]string
 	previous string // the hash of the previous line
@@ -210,11 +211,19 @@ type chain struct {
 	bytes    int
 }
 
-// Verify reads an archive once. The head is the hash of a record from another source, or empty. The optional function
-// receives each record with its row, except repeated ones.
+// Trust is what an auditor knows from other sources than the archive. Both fields are optional.
+type Trust struct {
+	// Head is the hash of a record.
+	Head string
+	// AttestationKeys are the public keys of the pipelines. Without them, the keys in the recorded policies verify attestations.
+	AttestationKeys []crypto.PublicKey
+}
+
+// Verify reads an archive once. The optional function receives each record with its row, except repeated ones.
 //
 // A broken chain is an error. A record with invalid content is one of the Problems, so that it hides no other record.
-func Verify(ctx context.Context, dir fs.FS, head string, each func(*record.Record, records.Row) error) (*Verification, error) {
+func Verify(ctx context.Context, dir fs.FS, trust Trust, each func(*record.Record, records.Row) error) (*Verification, error) {
+	head := trust.Head
 	if head != "" && !hashFormat.MatchString(head) {
 		return nil, errors.New("the head must be sha256: and 64 lower-case hex digits, as audit export prints it")
 	}
@@ -225,7 +234,7 @@ func Verify(ctx context.Context, dir fs.FS, head string, each func(*record.Recor
 	if len(all) == 0 {
 		return nil, errors.New("the directory has no records\nCreate an archive: kubectl countersign audit export DIR")
 	}
-	c := &chain{anchor: head, each: each, ends: map[int64]string{}}
+	c := &chain{trust: trust, each: each, ends: map[int64]string{}}
 	c.history = newHistory(&c.Verification)
 	for _, s := range all {
 		c.ends[s.last] = ""
@@ -264,7 +273,7 @@ func (c *chain) flush(ctx context.Context) error {
 	c.batch, c.bytes = nil, 0
 	var running sync.WaitGroup
 	for i := range batch {
-		running.Go(batch[i].check)
+		running.Go(func() { batch[i].check(c.trust.AttestationKeys) })
 	}
 	running.Wait()
 	for i := range batch {
@@ -319,7 +328,7 @@ func (c *chain) add(e *entry) error {
 	}
 	c.Last, c.Head, c.Cluster = r.Number, e.hash, r.Cluster
 	isNew := c.links.Add(r)
-	if e.hash == c.anchor {
+	if e.hash == c.trust.Head {
 		c.AnchoredAt = r.Number
 		c.links.Anchor(r.Number)
 	}

@@ -187,11 +187,11 @@ func FuzzArchive(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, line string) {
 		dir := filed(append(slices.Clone(beginning), line))
-		_, err := Verify(t.Context(), dir, "", nil)
+		_, err := Verify(t.Context(), dir, Trust{}, nil)
 		if damage := (Damage{}); err != nil && (!errors.As(err, &damage) || damage.Record < firstAt) {
 			t.Fatalf("the error does not name the bad record: %v", err)
 		}
-		if sample, err := NewSample(t.Context(), dir, "", Selector{Record: secondAt}); err == nil {
+		if sample, err := NewSample(t.Context(), dir, Trust{}, Selector{Record: secondAt}); err == nil {
 			for _, format := range Formats {
 				if err := sample.Print(io.Discard, io.Discard, format); err != nil && format != "json" { // Go reads times that it refuses to write
 					t.Fatal(err)

@@ -40,6 +40,9 @@ type Row struct {
 	Images    []string `json:"images,omitempty"`
 	Authors   []string `json:"authors,omitempty"`
 	Approvers []string `json:"approvers,omitempty"`
+	// Reviewers have reviewed the commits, if code reviews met a rule. Standard is true if the promotion then needed no vote.
+	Reviewers []string `json:"codeReviewers,omitempty"`
+	Standard  bool     `json:"standard,omitempty"`
 	// UnknownAuthor completes "It is unknown who changed", or is empty. Tests are the checks before the switch, each with its result.
 	UnknownAuthor string   `json:"unknownAuthor,omitempty"`
 	Tests         []string `json:"tests,omitempty"`
@@ -127,6 +130,9 @@ func (row *Row) describeSwitch(s *record.Switch) {
 	}
 	for _, p := range e.Provenance {
 		for _, change := range p.Changes {
+			if len(e.Reviewed) > 0 {
+				row.Reviewers = append(row.Reviewers, change.Reviewers...)
+			}
 			for _, ticket := range change.Tickets {
 				row.Tickets = append(row.Tickets, ticket.ID)
 			}
@@ -138,7 +144,8 @@ func (row *Row) describeSwitch(s *record.Switch) {
 		row.WaitSeconds = new(max(0, int64(last.Sub(e.GateTime)/time.Second)))
 	}
 	slices.Sort(row.Tickets)
-	row.Tickets = slices.Compact(row.Tickets)
+	slices.Sort(row.Reviewers)
+	row.Tickets, row.Reviewers, row.Standard = slices.Compact(row.Tickets), slices.Compact(row.Reviewers), len(e.Reviewed) > 0 && len(e.Seats) == 0
 }
 
 func describeControl(c *record.Control) string {
@@ -179,6 +186,17 @@ func (row Row) Actor() string {
 		return "an unknown person"
 	}
 	return "an unknown person through " + row.By
+}
+
+// CodeReviews names the reviewers, if their reviews met a rule.
+func (row Row) CodeReviews() string {
+	switch reviewed := "commits reviewed by " + strings.Join(row.Reviewers, ", "); {
+	case row.Standard:
+		return "standard change, " + reviewed
+	case len(row.Reviewers) > 0:
+		return reviewed
+	}
+	return ""
 }
 
 // Review describes the review of an emergency. It is empty for other rows, and for a switch that moved no traffic.

@@ -27,6 +27,8 @@ type Summary struct {
 	Emergencies int `json:"emergencies"`
 	Unreviewed  int `json:"unreviewed"`
 	Rollbacks   int `json:"rollbacks"`
+	// Standard is the number of Releases that code reviews approved, without any vote.
+	Standard int `json:"standard"`
 	// Waited is the number of promotions that people approved. The next fields say how long these waited.
 	Waited             int   `json:"waited"`
 	MedianWaitSeconds  int64 `json:"medianWaitSeconds"`
@@ -49,6 +51,9 @@ func (t *Totals) Add(row Row) {
 		t.counts.Releases++
 	case v1alpha1.SwitchRollback:
 		t.counts.Rollbacks++
+	}
+	if row.Standard {
+		t.counts.Standard++
 	}
 	if row.WaitSeconds != nil {
 		t.waits = append(t.waits, *row.WaitSeconds)
@@ -73,6 +78,9 @@ func (t *Totals) Summary() Summary {
 // Text returns the summary in one line.
 func (s Summary) Text() string {
 	text := fmt.Sprintf("New versions: %d. Rollbacks: %d. Emergencies: %d (%d not reviewed).", s.Releases, s.Rollbacks, s.Emergencies, s.Unreviewed)
+	if s.Standard > 0 {
+		text += fmt.Sprintf(" Standard changes, which needed no hand-off: %d of %d.", s.Standard, s.Releases)
+	}
 	if s.Waited > 0 {
 		text += fmt.Sprintf(" Wait for people: %s (median), %s (longest).", time.Duration(s.MedianWaitSeconds)*time.Second, time.Duration(s.LongestWaitSeconds)*time.Second)
 	}

@@ -98,6 +98,9 @@ func ruleText(policy string, r approval.Rule) string {
 	if r.CanVeto {
 		says += " (each can veto)"
 	}
+	if who := r.CodeReviews; who != nil {
+		says += ", or as many code reviews of each commit from " + people(who.Accounts, who.Teams, nil)
+	}
 	return says
 }
 

@@ -24,6 +24,9 @@ func (c Commit) ID() string { return fmt.Sprintf("%.12s", c.Commit) }
 // People names the authors and reviewers.
 func (c Commit) People() string {
 	by := cmp.Or(unlessEmpty(strings.Join(c.Authors, ", "), "by %s"), "no known author")
+	if c.ImageUpdate != nil {
+		return by + "; it only updates images"
+	}
 	return by + "; " + cmp.Or(unlessEmpty(strings.Join(c.Reviewers, ", "), "reviewed by %s"), "no known reviewer")
 }
 
@@ -85,7 +88,7 @@ func commitsOf(p v1alpha1.Provenance) Part {
 	case len(p.Changes) == 0:
 		part.Says = []string{"There are no new commits"}
 	}
-	part.Says = append(part.Says, fmt.Sprintf("The pipeline built commit %.12s of %s", p.Commit, p.Repository))
+	part.Says = append(part.Says, fmt.Sprintf("The pipeline built commit %.12s", p.Commit)+unlessEmpty(p.Repository, " of %s"))
 	return part
 }
 
@@ -126,11 +129,29 @@ func (w *World) provenance() []Part {
 			accounts = append(accounts, cmp.Or(who.Account, "others that the status cannot hold"))
 		}
 	}
-	parts := provenanceParts(c.Provenance)
+	parts := append(codeReviews(c.CodeReviews), provenanceParts(c.Provenance)...)
 	if len(accounts) > 0 {
 		parts = append(parts, Part{Name: "Authors of commits", Says: []string{"These people cannot approve: " + strings.Join(accounts, ", ")}})
 	}
 	return parts
+}
+
+// codeReviews shows which rules the code reviews meet, and the first change that needs votes.
+func codeReviews(r *v1alpha1.CodeReviews) []Part {
+	if r == nil {
+		return nil
+	}
+	part := Part{Name: "Code reviews"}
+	if len(r.Rules) > 0 {
+		part.Says = []string{"Each commit has the reviews for " + strings.Join(r.Rules, ", ")}
+	}
+	if r.Problem != "" {
+		part.Level, part.Says = doubtful, append(part.Says, "This is not a standard change, because "+strings.TrimSuffix(r.Problem, "."))
+	}
+	if r.Change != nil {
+		part.Commits = []Commit{commitOf(*r.Change)}
+	}
+	return []Part{part}
 }
 
 // commitsInStatus is the number of commits that the command status shows for each subject.

@@ -8,15 +8,21 @@
 //	     \     /
 //	      x---y          x and y belong to M
 //
-// Anybody can write any name into a commit, so names only add authors. GitHub and GitLab
+// Anybody can write any name into a commit, so names only add authors. GitHub, GitLab and Gitea
 // know the accounts that opened a pull request and pushed to it. Where they do not, an author is unknown.
+//
+// A review can replace a vote. So a change has reviewers only if it is exactly the result of a pull request, and they approved
+// its final commit. The package asks the hosts itself: their Go clients are large, and it would use a few calls of each.
 package changes
 
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -35,9 +41,11 @@ const (
 // Options says what to read. The flags of attest describe the fields.
 type Options struct {
 	Checkout, Repository     string
-	Paths, Bots              []string
+	Paths, Bots, Teams       []string
 	TicketPattern, TicketURL string
 	TrustCommits             bool
+	// Earlier is a directory with the rendered manifests of commits, in files named COMMIT.yaml. It can be empty.
+	Earlier string
 	// Getenv returns the tokens and addresses of the Git hosts.
 	Getenv func(string) string
 }
@@ -45,59 +53,139 @@ type Options struct {
 var (
 	anyTicket = regexp.MustCompile(`\b[A-Z][A-Z0-9]+-[0-9]+\b`)
 	noTicket  = regexp.MustCompile(`^(CVE|ISO|RFC|SHA|UTF)-`)
-	// bots matches GitHub's apps, and GitLab's access tokens and service accounts.
-	bots = regexp.MustCompile(`^github:.*\[bot\]$|^gitlab:((project|group)_[0-9]+_bot|service_account_)`)
+	// bots matches GitHub's apps, Gitea's Actions and deploy keys, and GitLab's access tokens and service accounts.
+	bots = regexp.MustCompile(`^(github|gitea):.*\[bot\](#|$)|^gitlab:((project|group)_[0-9]+_bot|service_account_)`)
 )
 
-// Read returns the latest changes. Its warnings say why authors are unknown.
-func Read(ctx context.Context, o Options) (p attestation.Predicate, warnings []string, err error) {
+// Result is what Read has found.
+type Result struct {
+	attestation.Predicate
+	// Warnings say why authors are unknown.
+	Warnings []string
+	// Updates are the changes in which bots may have updated only images, by their commits.
+	Updates map[string]Update
+}
+
+// Update is a change by bots that replaces only tags and digests in the files of the repository.
+type Update struct {
+	// Authors replace those of the change, if its manifests also differ only in images.
+	Authors []string
+	// Before and After are the rendered manifests.
+	Before, After []byte
+}
+
+// Read returns the latest changes.
+func Read(ctx context.Context, o Options) (r Result, err error) {
 	pattern := anyTicket
 	if o.TicketPattern != "" {
 		if pattern, err = regexp.Compile(o.TicketPattern); err != nil {
-			return p, nil, fmt.Errorf("--ticket-pattern is no regular expression: %w", err)
+			return r, fmt.Errorf("--ticket-pattern is no regular expression: %w", err)
 		}
 	}
 	if o.TicketURL != "" && !strings.Contains(o.TicketURL, "{id}") {
-		return p, nil, fmt.Errorf("--ticket-url %s lacks {id}. Write it like https://jira.example.com/browse/{id}", o.TicketURL)
+		return r, fmt.Errorf("--ticket-url %s lacks {id}. Write it like https://jira.example.com/browse/{id}", o.TicketURL)
 	}
 	h, err := readHistory(ctx, o.Checkout, o.Paths)
 	if err != nil {
-		return p, nil, err
+		return r, err
 	}
-	p = attestation.Predicate{Repository: address(cmp.Or(o.Repository, h.origin)), Commit: h.head, Paths: o.Paths, Complete: h.complete}
-	host, commitPage := hostOf(p.Repository, o.Getenv)
+	r.Predicate = attestation.Predicate{Repository: address(cmp.Or(o.Repository, h.origin)), Commit: h.head, Paths: o.Paths, Complete: h.complete}
+	host, kind, commitPage := hostOf(r.Repository, o.Getenv)
 	switch {
 	case host != nil:
-		if err := ask(ctx, host, h); err != nil {
-			return p, nil, err
+		if err = ask(ctx, host, h); err == nil {
+			r.Teams, err = o.teams(ctx, host, kind, h)
+		}
+		if err != nil {
+			return r, err
 		}
 	case !o.TrustCommits:
-		warnings = append(warnings, "no token matches the host of the repository, so each change has an unknown author. "+
-			"Set GITHUB_TOKEN or GITLAB_TOKEN. If your Git server verifies the email addresses of committers, add --trust-commits")
+		r.Warnings = append(r.Warnings, "no token matches the host of the repository, so each change has an unknown author. "+
+			"Set GITHUB_TOKEN, GITLAB_TOKEN, or GITEA_TOKEN with GITEA_SERVER_URL. If your Git server verifies the email addresses of committers, add --trust-commits")
 	}
-	for _, c := range h.changes {
+	r.Updates = map[string]Update{}
+	for i, c := range h.changes {
 		if host == nil {
-			c.accounts, c.mergers = c.names(), c.signers()
+			c.accounts, c.mergers, c.note = c.names(), c.signers(), "no Git host was asked"
 			if !o.TrustCommits {
-				c.unknown = "no Git host was asked"
+				c.unknown = c.note
 			}
+		} else {
+			c.addOwners(host)
 		}
-		change := v1alpha1.Change{Commit: c.id, Authors: o.authors(c), Reviewers: sorted(c.reviewers), Tickets: o.tickets(c, pattern)}
+		if update, is := o.update(ctx, h, i); is {
+			r.Updates[c.id] = update
+		}
+		change := v1alpha1.Change{Commit: c.id, Authors: o.authors(c), Tickets: o.tickets(c, pattern)}
+		change.Reviewers, change.Note = o.reviewers(c)
 		subject, _, _ := strings.Cut(strings.TrimSpace(c.message), "\n")
 		change.Title, change.URL = fmt.Sprintf("%.*s", maxText, strings.TrimSpace(cmp.Or(c.title, subject))), c.url
 		if c.url == "" && commitPage != "" {
 			change.URL = commitPage + c.id
 		}
-		if c.unknown != "" && (host != nil || o.TrustCommits) {
-			warnings = append(warnings, fmt.Sprintf("commit %.12s has an unknown author: %s", c.id, c.unknown))
+		if _, updates := r.Updates[c.id]; c.unknown != "" && !updates && (host != nil || o.TrustCommits) {
+			r.Warnings = append(r.Warnings, fmt.Sprintf("commit %.12s has an unknown author: %s", c.id, c.unknown))
 		}
-		p.Changes = append(p.Changes, change)
+		r.Changes = append(r.Changes, change)
 	}
-	return p, warnings, nil
+	return r, nil
+}
+
+// addOwners notes the accounts that the host knows behind the email addresses in the commits.
+func (c *change) addOwners(host host) {
+	for _, name := range c.names() {
+		c.owners = append(c.owners, host.owner(name))
+	}
+}
+
+// teams returns the members of each team who have reviewed a change.
+func (o Options) teams(ctx context.Context, host host, kind string, h *history) (map[string][]string, error) {
+	teams := map[string][]string{}
+	for _, team := range o.Teams {
+		members := host.members(ctx, team)
+		if len(members) == 0 {
+			return nil, errors.Join(host.failure(), fmt.Errorf("--team %s has no members that the token can see. Write it like acme/reviewers", team))
+		}
+		teams[kind+":"+strings.ToLower(team)] = slices.DeleteFunc(sorted(members), func(member string) bool {
+			return !slices.ContainsFunc(h.changes, func(c *change) bool { return slices.Contains(c.reviewers, member) })
+		})
+	}
+	return teams, host.failure()
+}
+
+// reviewers returns the people who approved a change, or why none counts. A reviewer can make a bot write anything, unless the
+// owner of the pipeline vouches for that bot. Call it after authors.
+//
+//guard:i6
+func (o Options) reviewers(c *change) (accounts []string, note string) {
+	if i := slices.IndexFunc(c.accounts, func(a string) bool { return bots.MatchString(a) && !o.named(a) }); i >= 0 && c.unknown == "" {
+		return nil, "the bot " + c.accounts[i] + " wrote a part of it, and a reviewer could control that bot"
+	}
+	return o.people(c.reviewers), cmp.Or(c.unknown, c.note)
+}
+
+// update returns the change with an index, if only bots wrote it, and it replaces only versions. Call it before authors.
+//
+//guard:i6
+func (o Options) update(ctx context.Context, h *history, i int) (u Update, is bool) {
+	c := h.changes[i]
+	if o.Earlier == "" || i+1 == len(h.changes) || c.unknown != "" || len(c.accounts) == 0 || slices.Contains(c.accounts, "") || len(o.people(c.accounts)) > 0 {
+		return u, false
+	}
+	before, errBefore := os.ReadFile(filepath.Join(o.Earlier, h.changes[i+1].id+".yaml"))
+	after, errAfter := os.ReadFile(filepath.Join(o.Earlier, c.id+".yaml"))
+	u = Update{Authors: sorted(slices.Concat(c.accounts, o.people(c.mergers))), Before: before, After: after}
+	return u, errBefore == nil && errAfter == nil && h.dir.changesOnlyVersions(ctx, c, o.Paths, slices.Concat(before, []byte("\n"), after))
 }
 
 func (o Options) named(account string) bool {
-	return slices.ContainsFunc(o.Bots, func(bot string) bool { return strings.EqualFold(bot, account) || identity(bot) == account })
+	login, id := attestation.SplitAccount(account)
+	return slices.ContainsFunc(o.Bots, func(bot string) bool {
+		if _, botID := attestation.SplitAccount(bot); botID != "" {
+			return botID == id
+		}
+		return strings.EqualFold(bot, login) || identity(bot) == account
+	})
 }
 
 func (o Options) people(accounts []string) []string {
@@ -124,7 +212,7 @@ func (o Options) authors(c *change) []string {
 		}
 	}
 	accounts := authors
-	authors = sorted(slices.Concat(accounts, o.people(c.names())))
+	authors = sorted(slices.Concat(accounts, o.people(c.names()), o.people(c.owners)))
 	if len(authors) > maxNames {
 		// Invented names must not displace those of the commit itself, or the accounts.
 		authors = slices.Concat(o.people(c.signers()), accounts, authors)[:maxNames]

@@ -81,7 +81,8 @@ func (r *repository) try(o Options) (attestation.Predicate, []string, error) {
 	if o.Checkout = r.dir; o.Getenv == nil {
 		o.Getenv = func(string) string { return "" }
 	}
-	return Read(r.Context(), o)
+	found, err := Read(r.Context(), o)
+	return found.Predicate, found.Warnings, err
 }
 
 func (r *repository) change(p attestation.Predicate, title string) v1alpha1.Change {

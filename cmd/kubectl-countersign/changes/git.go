@@ -36,11 +36,14 @@ type change struct {
 	title, url string
 	// accounts wrote the change. The empty string is an account without a name.
 	accounts, mergers, reviewers []string
-	// unknown says why accounts can be incomplete.
-	unknown string
+	// owners are the accounts behind the names in its commits, as far as the host knows them.
+	owners []string
+	// unknown says why accounts can be incomplete, and note why there are no reviewers.
+	unknown, note string
 }
 
 type history struct {
+	dir                  checkout
 	head, branch, origin string
 	changes              []*change
 	complete             bool
@@ -51,9 +54,13 @@ type history struct {
 type checkout string
 
 func (dir checkout) git(ctx context.Context, args ...string) (string, error) {
+	return dir.gitWith(ctx, nil, args...)
+}
+
+func (dir checkout) gitWith(ctx context.Context, env []string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, "git", append([]string{"-C", string(dir)}, args...)...)
 	// Replacements and grafts would show another history than the one that was built.
-	cmd.Env = append(os.Environ(), "GIT_NO_REPLACE_OBJECTS=1", "GIT_GRAFT_FILE="+os.DevNull+"/none", "GIT_LITERAL_PATHSPECS=1")
+	cmd.Env = append(append(os.Environ(), env...), "GIT_NO_REPLACE_OBJECTS=1", "GIT_GRAFT_FILE="+os.DevNull+"/none", "GIT_LITERAL_PATHSPECS=1")
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
@@ -62,6 +69,60 @@ func (dir checkout) git(ctx context.Context, args ...string) (string, error) {
 	}
 	return strings.TrimSuffix(string(out), "\n"), nil
 }
+
+// merges reports whether a commit has the same files as a merge of the head into the base. It needs Git 2.38.
+//
+//guard:i6
+func (dir checkout) merges(ctx context.Context, base, head, result string) bool {
+	want, err := dir.git(ctx, "merge-tree", "--write-tree", "--end-of-options", base, head)
+	have, _ := dir.git(ctx, "rev-parse", "--verify", "--end-of-options", result+"^{tree}")
+	return err == nil && have == want
+}
+
+// renderedImage finds the version of each image in rendered manifests.
+var renderedImage = regexp.MustCompile(`image"?: *["']?[\w.:/-]*?(?::(\w[\w.-]*))?(?:@(sha256:[0-9a-f]{64}))?["']?,?\r?(?m:$)`)
+
+// changesOnlyVersions reports whether a commit only replaces tags and digests that the rendered manifests have. Equal
+// manifests do not prove that, because a bot could write something that only a later commit turns on.
+//
+//guard:i6
+func (dir checkout) changesOnlyVersions(ctx context.Context, c *change, paths []string, rendered []byte) bool {
+	versions := map[string]bool{}
+	for _, m := range renderedImage.FindAllSubmatch(rendered, -1) {
+		versions[string(m[1])], versions[strings.TrimPrefix(string(m[2]), "sha256:")] = true, true
+	}
+	diff, err := dir.git(ctx, append([]string{"diff-tree", "--patch", "--text", "--unified=0", "--no-renames", c.id + "^", c.id, "--"}, paths...)...)
+	hide := func(w string) string {
+		if versions[w] {
+			return "\x00"
+		}
+		return w
+	}
+	// Each hunk has to add the lines that it removes. A file that is new, deleted or has another mode has further headers.
+	for _, hunk := range hunkStart.Split(diff+"\n", -1) {
+		var removed, added string
+		for line := range strings.Lines(hunk) {
+			switch rest := word.ReplaceAllStringFunc(line[1:], hide); line[0] {
+			case '-':
+				removed += rest
+			case '+':
+				added += rest
+			case '\\', '\n': // the end of a file, or of an empty diff
+			default:
+				return false
+			}
+		}
+		if removed != added {
+			return false
+		}
+	}
+	return err == nil
+}
+
+var (
+	word      = regexp.MustCompile(`\w[\w.-]*`)
+	hunkStart = regexp.MustCompile(`(?m)^(diff --git .*\nindex .*\n--- .*\n\+\+\+ .*\n)?@@ .*\n`)
+)
 
 // log separates fields with NUL, the only byte that no message can contain. The placeholders ignore .mailmap, which developers write.
 func (dir checkout) log(ctx context.Context, args ...string) (commits []commit, err error) {
@@ -113,7 +174,7 @@ func readHistory(ctx context.Context, path string, paths []string) (*history, er
 	if err != nil {
 		return nil, err
 	}
-	h := &history{age: map[string]int{}}
+	h := &history{dir: dir, age: map[string]int{}}
 	for i, id := range strings.Fields(line) {
 		h.head, h.age[id] = cmp.Or(h.head, id), i+1
 	}

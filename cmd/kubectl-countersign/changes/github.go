@@ -24,86 +24,132 @@ type gitHub struct {
 
 func newGitHub(base, name, token string) *gitHub {
 	return &gitHub{
-		api:  api{token: token, advice: "GITHUB_TOKEN needs read access to the contents and pull requests of " + name},
+		api:  newAPI(token, "GITHUB_TOKEN needs read access to the contents and pull requests of "+name+". For --team, it also needs to read the members of the organization"),
 		base: base, name: name, pulls: map[string][]*request{}, activities: map[[2]string]*list[gitHubActivity]{},
 	}
 }
 
+// gitHubActor is an account in either API.
 type gitHubActor struct {
-	Login string
-	Type  string `json:"__typename"`
+	Login, Type string
+	ID          int64
 }
 
-// account adds the suffix of bots, which only the REST API has.
+// account gives each bot its suffix, which only the REST API has.
 func (a gitHubActor) account() string {
-	switch login := "github:" + strings.ToLower(a.Login); {
-	case a.Login == "" || a.Login == "ghost":
+	if a.Login == "" || a.Login == "ghost" {
 		return ""
-	case a.Type == "Bot":
-		return login + "[bot]"
-	default:
-		return login
 	}
+	if a.Type == "Bot" {
+		a.Login = strings.TrimSuffix(a.Login, "[bot]") + "[bot]"
+	}
+	return accountOf("github", a.Login, a.ID)
 }
 
 type gitHubActivity struct {
 	Before, After, Ref string
 	Timestamp          time.Time
 	Type               string `json:"activity_type"`
-	Actor              struct{ Login, Type string }
+	Actor              gitHubActor
 }
 
-const gitHubPulls = `fragment pulls on Commit { associatedPullRequests(first: 5) { nodes {
-  title url createdAt mergedAt headRefName headRefOid headRepository { nameWithOwner } baseRepository { nameWithOwner }
-  author { __typename login } mergedBy { __typename login }
-  latestOpinionatedReviews(first: 20) { nodes { state author { __typename login } } }
+// maxPulls is the number of pull requests that gitHubPulls reads for one commit.
+const maxPulls = 5
+
+// gitHubPulls gives the fields of an account the names that they have in the REST API.
+const gitHubPulls = `fragment actor on Actor { type: __typename login ... on User { id: databaseId } ... on Bot { id: databaseId } }
+fragment authors on Commit { authors(first: 20) { nodes { email user { ...actor } } } }
+fragment pulls on Commit { associatedPullRequests(first: 5) { nodes {
+  title url createdAt mergedAt headRefName headRefOid baseRefName headRepository { nameWithOwner } baseRepository { nameWithOwner }
+  author { ...actor } mergedBy { ...actor }
+  latestOpinionatedReviews(first: 20, writersOnly: true) { nodes { state submittedAt commit { oid } author { ...actor } } }
+  timelineItems(last: 1, itemTypes: [BASE_REF_CHANGED_EVENT, AUTOMATIC_BASE_CHANGE_SUCCEEDED_EVENT]) { nodes {
+    ... on BaseRefChangedEvent { createdAt } ... on AutomaticBaseChangeSucceededEvent { createdAt }
+  } }
 } } }`
 
 // gitHubObject is any field of the repository in the query: a commit, or the default branch.
 type gitHubObject struct {
-	Name                   string
-	AssociatedPullRequests nodes[struct {
-		Title, URL, HeadRefName, HeadRefOid string
-		CreatedAt, MergedAt                 time.Time
-		HeadRepository, BaseRepository      struct{ NameWithOwner string }
-		Author, MergedBy                    gitHubActor
-		LatestOpinionatedReviews            nodes[struct {
-			State  string
-			Author gitHubActor
-		}]
+	Name    string
+	Authors nodes[struct {
+		Email string
+		User  gitHubActor
 	}]
+	AssociatedPullRequests nodes[gitHubPull]
+}
+
+type gitHubPull struct {
+	Title, URL, HeadRefName, HeadRefOid, BaseRefName string
+	CreatedAt, MergedAt                              time.Time
+	HeadRepository, BaseRepository                   struct{ NameWithOwner string }
+	Author, MergedBy                                 gitHubActor
+	LatestOpinionatedReviews                         nodes[struct {
+		State       string
+		SubmittedAt time.Time
+		Commit      struct{ Oid string }
+		Author      gitHubActor
+	}]
+	TimelineItems nodes[struct{ CreatedAt time.Time }]
 }
 
 func (g *gitHub) begin(ctx context.Context, h *history) (main string) {
 	owner, name, _ := strings.Cut(g.name, "/")
+	asked := map[string]bool{}
 	for batch := range slices.Chunk(h.changes, 50) {
 		query := "query($owner: String!, $name: String!) { repository(owner: $owner, name: $name) { defaultBranchRef { name }\n"
 		for _, c := range batch {
-			query += fmt.Sprintf("c%s: object(oid: %q) { ...pulls }\n", c.id, c.id)
+			query += fmt.Sprintf("c%s: object(oid: %q) { ...pulls ...authors }\n", c.id, c.id)
+			for _, merged := range c.merged { // one commit is enough to learn the account of an address
+				if names := fmt.Sprint(merged.author, merged.coAuthors()); !asked[names] {
+					query, asked[names] = query+fmt.Sprintf("m%s: object(oid: %q) { ...authors }\n", merged.id, merged.id), true
+				}
+			}
 		}
 		var data struct{ Repository map[string]gitHubObject }
 		g.graphQL(ctx, strings.TrimSuffix(g.base, "/v3")+"/graphql", query+"} }\n"+gitHubPulls, map[string]any{"owner": owner, "name": name}, &data)
 		main = data.Repository["defaultBranchRef"].Name
+		for _, object := range data.Repository {
+			for _, author := range object.Authors.Nodes {
+				g.know(author.Email, author.User.account())
+			}
+		}
 		for _, c := range batch {
-			for _, pull := range data.Repository["c"+c.id].AssociatedPullRequests.Nodes {
+			pulls := data.Repository["c"+c.id].AssociatedPullRequests.Nodes
+			for _, pull := range pulls {
 				// Anybody can merge the same commit in a fork.
-				if pull.MergedAt.IsZero() || !strings.EqualFold(pull.BaseRepository.NameWithOwner, g.name) {
-					continue
+				if !pull.MergedAt.IsZero() && strings.EqualFold(pull.BaseRepository.NameWithOwner, g.name) {
+					g.pulls[c.id] = append(g.pulls[c.id], pull.request(len(pulls) < maxPulls))
 				}
-				r := &request{
-					title: pull.Title, url: pull.URL, merger: pull.MergedBy.account(), accounts: []string{pull.Author.account()},
-					source: pull.HeadRepository.NameWithOwner, branch: pull.HeadRefName, head: pull.HeadRefOid, opened: pull.CreatedAt, merged: pull.MergedAt,
-				}
-				for _, review := range pull.LatestOpinionatedReviews.Nodes {
-					if review.State == "APPROVED" {
-						r.reviewers = append(r.reviewers, review.Author.account())
-					}
-				}
-				g.pulls[c.id] = append(g.pulls[c.id], r)
 			}
 		}
 	}
 	return main
+}
+
+// request has no reviews unless the list of pull requests is complete. Otherwise, reviewed ones could hide the one that was merged.
+func (pull gitHubPull) request(complete bool) *request {
+	r := &request{
+		title: pull.Title, url: pull.URL, merger: pull.MergedBy.account(), accounts: []string{pull.Author.account()}, base: pull.BaseRefName,
+		source: pull.HeadRepository.NameWithOwner, branch: pull.HeadRefName, head: pull.HeadRefOid, opened: pull.CreatedAt, merged: pull.MergedAt,
+	}
+	for _, v := range pull.LatestOpinionatedReviews.Nodes {
+		if v.State == "APPROVED" && v.Commit.Oid != "" && complete {
+			r.reviews = append(r.reviews, review{v.Author.account(), v.Commit.Oid, v.SubmittedAt})
+		}
+	}
+	for _, event := range pull.TimelineItems.Nodes {
+		r.retargeted = event.CreatedAt
+	}
+	return r
+}
+
+func (g *gitHub) members(ctx context.Context, team string) (accounts []string) {
+	organization, slug, _ := strings.Cut(team, "/")
+	all := list[gitHubActor]{api: &g.api, address: g.base + "/orgs/" + url.PathEscape(organization) + "/teams/" + url.PathEscape(slug) + "/members", query: "per_page=100"}
+	for member := range all.all(ctx) {
+		accounts = append(accounts, member.account())
+	}
+	return accounts
 }
 
 // pushes lists those to one branch, or to all if it is empty.
@@ -126,10 +172,9 @@ func (g *gitHub) pushes(ctx context.Context, repository, branch string) iter.Seq
 	}
 	return func(yield func(push) bool) {
 		for a := range g.activities[key].all(ctx) {
-			actor := gitHubActor{Login: strings.TrimSuffix(a.Actor.Login, "[bot]"), Type: a.Actor.Type}
 			if !yield(push{
 				branch: strings.TrimPrefix(a.Ref, "refs/heads/"), before: commit(a.Before), after: commit(a.After),
-				account: actor.account(), time: a.Timestamp, merge: a.Type == "pr_merge" || a.Type == "merge_queue_merge",
+				account: a.Actor.account(), time: a.Timestamp, merge: a.Type == "pr_merge" || a.Type == "merge_queue_merge",
 			}) {
 				return
 			}

@@ -6,8 +6,11 @@ package changes
 import (
 	"cmp"
 	"context"
+	"encoding/json"
+	"fmt"
 	"iter"
 	"net/url"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,23 +27,33 @@ type gitLab struct {
 	merged       *list[gitLabRequest]
 	events       map[string]*list[gitLabEvent]
 	details      map[string]gitLabDetails
+	// writers are the members of the project who can push.
+	writers []string
 }
 
 func newGitLab(server, name, token string) *gitLab {
 	return &gitLab{
-		api:    api{token: token, advice: "GITLAB_TOKEN needs the scope read_api and the role Reporter in " + name + ". A job token is not enough"},
+		api:    newAPI(token, "GITLAB_TOKEN needs the scope read_api and the role Reporter in "+name+". A job token is not enough"),
 		server: server, name: name, events: map[string]*list[gitLabEvent]{}, details: map[string]gitLabDetails{},
 	}
 }
 
-type gitLabUser struct{ Username string }
+// gitLabUser is a user in either API. The REST API has the ID as a number, and GraphQL as in gid://gitlab/User/42.
+type gitLabUser struct {
+	Username string
+	ID       json.RawMessage
+	// Email and Role are set for members.
+	Email string `json:"public_email"`
+	Role  int    `json:"access_level"`
+}
 
 // account is empty for a deleted user. GitLab moves their work to the user ghost, whose name on gitlab.com is ghost1.
 func (u gitLabUser) account() string {
 	if u.Username == "" || u.Username == "ghost" || u.Username == "ghost1" {
 		return ""
 	}
-	return "gitlab:" + strings.ToLower(u.Username)
+	id, _ := strconv.ParseInt(path.Base(strings.Trim(string(u.ID), `"`)), 10, 64) // without an ID, no review counts
+	return accountOf("gitlab", u.Username, id)
 }
 
 type gitLabRequest struct {
@@ -72,17 +85,19 @@ type gitLabEvent struct {
 }
 
 const gitLabQuery = `query($path: ID!, $iids: [String!]) { project(fullPath: $path) { mergeRequests(iids: $iids, first: 20) { nodes {
-  iid approvedBy { nodes { username } }
-  notes(filter: ONLY_ACTIVITY, first: 100) { nodes { systemNoteIconName author { username } } }
+  iid notes(filter: ONLY_ACTIVITY, first: 100) { pageInfo { hasNextPage } nodes { systemNoteIconName body createdAt author { id username } } }
 } } } }`
 
 type gitLabDetails struct {
-	IID        string
-	ApprovedBy nodes[gitLabUser]
-	Notes      nodes[struct {
-		SystemNoteIconName string
-		Author             gitLabUser
-	}]
+	IID   string
+	Notes struct {
+		PageInfo struct{ HasNextPage bool }
+		Nodes    []struct {
+			SystemNoteIconName, Body string
+			CreatedAt                time.Time
+			Author                   gitLabUser
+		}
+	}
 }
 
 func (g *gitLab) project(id string) string {
@@ -97,7 +112,24 @@ func (g *gitLab) begin(ctx context.Context, h *history) string {
 	g.call(ctx, g.project(g.name), nil, false, &project)
 	g.id, g.history = project.ID, h
 	g.merged = &list[gitLabRequest]{api: &g.api, address: g.project(strconv.Itoa(g.id)) + "/merge_requests", query: "state=merged&order_by=updated_at&per_page=100"}
+	g.writers = g.developers(ctx, g.project(strconv.Itoa(g.id)))
 	return project.Main
+}
+
+// developers returns the members of a project or group with the role Developer or a higher one.
+func (g *gitLab) developers(ctx context.Context, of string) (accounts []string) {
+	const developer = 30
+	all := list[gitLabUser]{api: &g.api, address: of + "/members/all", query: "per_page=100"}
+	for member := range all.all(ctx) {
+		if g.know(member.Email, member.account()); member.Role >= developer {
+			accounts = append(accounts, member.account())
+		}
+	}
+	return accounts
+}
+
+func (g *gitLab) members(ctx context.Context, team string) []string {
+	return g.developers(ctx, g.server+"/api/v4/groups/"+url.PathEscape(team))
 }
 
 func (g *gitLab) pushes(ctx context.Context, project, branch string) iter.Seq[push] {
@@ -160,18 +192,31 @@ func (g *gitLab) requests(ctx context.Context, c *change, arrival *push) (reques
 func (g *gitLab) request(ctx context.Context, m gitLabRequest) *request {
 	r := &request{
 		title: m.Title, url: m.URL, merger: m.Merger.account(), accounts: []string{m.Author.account()},
-		branch: m.SourceBranch, head: m.SHA, opened: m.Created, merged: m.Merged,
+		branch: m.SourceBranch, base: m.TargetBranch, head: m.SHA, opened: m.Created, merged: m.Merged,
 	}
 	if m.Source != 0 {
 		r.source = strconv.Itoa(m.Source)
 	}
-	details := g.detailsOf(ctx, strconv.Itoa(m.IID))
-	for _, user := range details.ApprovedBy.Nodes {
-		r.reviewers = append(r.reviewers, user.account())
-	}
-	for _, note := range details.Notes.Nodes {
+	notes := g.detailsOf(ctx, strconv.Itoa(m.IID)).Notes
+	for _, note := range notes.Nodes {
 		if note.SystemNoteIconName == "commit" {
 			r.accounts = append(r.accounts, note.Author.account())
+		}
+		if strings.Contains(note.Body, "target branch from") && note.CreatedAt.After(r.retargeted) {
+			r.retargeted = note.CreatedAt
+		}
+	}
+	// GitLab does not say which commit an approval is for. Old versions do not say when it was given either, and then none counts.
+	var approvals struct {
+		By []struct {
+			User gitLabUser
+			Time time.Time `json:"approved_at"`
+		} `json:"approved_by"`
+	}
+	g.call(ctx, fmt.Sprint(g.project(strconv.Itoa(g.id)), "/merge_requests/", m.IID, "/approvals"), nil, true, &approvals)
+	for _, approval := range approvals.By {
+		if account := approval.User.account(); slices.Contains(g.writers, account) && !notes.PageInfo.HasNextPage {
+			r.reviews = append(r.reviews, review{account: account, time: approval.Time})
 		}
 	}
 	return r

@@ -33,11 +33,45 @@ type request struct {
 	title, url, merger string
 	// source is the repository of the branch, as the host's API names it. It is empty for a deleted fork.
 	source, branch, head string
-	opened, merged       time.Time
-	accounts, reviewers  []string
+	// base is the branch that it was merged into.
+	base           string
+	opened, merged time.Time
+	accounts       []string
+	// reviews are the approvals of people with write access. retargeted is when somebody last changed the base, and
+	// pushed is when the head arrived.
+	reviews            []review
+	retargeted, pushed time.Time
 }
 
-// host is GitHub or GitLab. After a failed request its methods return nothing, and failure returns the error.
+// review is an approval of a pull request. commit is empty if the host does not say which commit it is for.
+type review struct {
+	account, commit string
+	time            time.Time
+}
+
+// approvers returns the people who saw what was merged. With another base, the same commit shows other changes.
+//
+//guard:i6
+func (r *request) approvers() (accounts []string) {
+	for _, v := range r.reviews {
+		final := v.commit == r.head || v.commit == "" && !r.pushed.IsZero() && v.time.After(r.pushed)
+		if final && v.account != "" && v.time.After(r.retargeted) {
+			accounts = append(accounts, v.account)
+		}
+	}
+	return accounts
+}
+
+// accountOf returns an account as attestations name it, such as github:alice#583231.
+func accountOf(host, login string, id int64) string {
+	account := host + ":" + strings.ToLower(login)
+	if id > 0 {
+		account += fmt.Sprint("#", id)
+	}
+	return account
+}
+
+// host is GitHub, GitLab or Gitea. After a failed request its methods return nothing, and failure returns the error.
 type host interface {
 	// begin returns the default branch.
 	begin(ctx context.Context, h *history) string
@@ -48,12 +82,24 @@ type host interface {
 	requests(ctx context.Context, c *change, arrival *push) (requests []*request, onlyMerged bool)
 	// pushers returns everybody who pushed to a pull request, and why that list can be incomplete.
 	pushers(ctx context.Context, r *request) (accounts []string, unknown string)
+	// members returns the accounts in a team, which is named like acme/reviewers.
+	members(ctx context.Context, team string) []string
+	// owner returns the account with an email address, if the host has named one.
+	owner(address string) string
 	failure() error
 }
 
-// hostOf sends a token only to the server that it belongs to. Both CI systems set the variables for their own servers.
-func hostOf(repository string, getenv func(string) string) (h host, commitPage string) {
-	server := strings.TrimSuffix(cmp.Or(getenv("GITHUB_SERVER_URL"), "https://github.com"), "/")
+// hostOf sends a token only to the server that it belongs to. GitHub and GitLab set the variables for their own servers.
+// Gitea comes first, because its Actions also set those of GitHub. kind begins the accounts of the host.
+func hostOf(repository string, getenv func(string) string) (h host, kind, commitPage string) {
+	server := strings.TrimSuffix(getenv("GITEA_SERVER_URL"), "/")
+	if name, ok := strings.CutPrefix(repository, server+"/"); ok && server != "" {
+		if token := getenv("GITEA_TOKEN"); token != "" {
+			h = newGitea(server, name, token)
+		}
+		return h, "gitea", repository + "/commit/"
+	}
+	server = strings.TrimSuffix(cmp.Or(getenv("GITHUB_SERVER_URL"), "https://github.com"), "/")
 	if name, ok := strings.CutPrefix(repository, server+"/"); ok {
 		base := server + "/api/v3"
 		if server == "https://github.com" {
@@ -62,16 +108,16 @@ func hostOf(repository string, getenv func(string) string) (h host, commitPage s
 		if token := getenv("GITHUB_TOKEN"); token != "" {
 			h = newGitHub(cmp.Or(getenv("GITHUB_API_URL"), base), name, token)
 		}
-		return h, repository + "/commit/"
+		return h, "github", repository + "/commit/"
 	}
 	server = strings.TrimSuffix(cmp.Or(getenv("CI_SERVER_URL"), "https://gitlab.com"), "/")
 	if name, ok := strings.CutPrefix(repository, server+"/"); ok {
 		if token := getenv("GITLAB_TOKEN"); token != "" {
 			h = newGitLab(server, name, token)
 		}
-		return h, repository + "/-/commit/"
+		return h, "gitlab", repository + "/-/commit/"
 	}
-	return nil, ""
+	return nil, "", ""
 }
 
 // ask adds the accounts to each change: of its pull requests, and of the push that brought it to the branch.
@@ -99,10 +145,45 @@ func ask(ctx context.Context, host host, h *history) error {
 			pushers, unknown := host.pushers(ctx, r)
 			c.title, c.url, c.unknown = cmp.Or(c.title, r.title), cmp.Or(c.url, r.url), cmp.Or(c.unknown, unknown)
 			c.accounts, c.mergers = slices.Concat(c.accounts, r.accounts, pushers), append(c.mergers, r.merger)
-			c.reviewers = append(c.reviewers, slices.DeleteFunc(slices.Clone(r.reviewers), func(a string) bool { return a == "" })...)
+			if c.byHost && len(c.parents) == 2 && c.parents[1] != r.head { // the host has rebased the commits
+				for i := range c.merged {
+					c.merged[i].committer = c.merged[i].author
+				}
+			}
+		}
+		if c.note = "it reached the branch without a pull request, or differs from that pull request"; c.byHost {
+			c.reviewers, c.note = h.reviewers(requests, arrival.branch, host.updates(ctx, arrival.branch))
 		}
 	}
 	return host.failure()
+}
+
+// reviewers returns who approved a change that the host has merged into a branch, or why nobody did. If several pull
+// requests have brought it there, a reviewer must have approved each of them.
+//
+//guard:i6
+func (h *history) reviewers(requests []*request, branch string, updates iter.Seq[push]) (accounts []string, note string) {
+	requests = slices.DeleteFunc(slices.Clone(requests), func(r *request) bool { return r.base != branch })
+	for i, r := range requests {
+		for p := range updates {
+			if p.time.Before(r.opened) {
+				break
+			}
+			// The pull request did not show the commits that the branch had then.
+			if !p.time.After(r.merged) && p.before != "" && h.age[p.before] == 0 {
+				return nil, "somebody force-pushed to " + branch + " while its pull request was open"
+			}
+		}
+		if approvers := r.approvers(); i == 0 {
+			accounts = approvers
+		} else {
+			accounts = slices.DeleteFunc(accounts, func(a string) bool { return !slices.Contains(approvers, a) })
+		}
+	}
+	if len(accounts) == 0 {
+		note = "nobody with write access approved the final commit of its pull request"
+	}
+	return accounts, note
 }
 
 // arrival returns the push that moved the branch over the change. A force push only accounts for its own head.
@@ -123,11 +204,15 @@ func (h *history) arrival(c *change, pushes iter.Seq[push]) *push {
 const noPushes = "the host does not list all pushes to its pull request, for example in a deleted or private fork"
 
 // follow walks from the head of a pull request to the creation of its branch. Each push has to start where the previous one ended.
+// It notes in the pull request when the head arrived.
 func follow(r *request, pushes iter.Seq[push]) (accounts []string, unknown string) {
 	want := r.head
 	for p := range pushes {
 		if p.branch != r.branch || p.time.After(r.merged) && p.after != want {
 			continue
+		}
+		if p.after == r.head && r.pushed.IsZero() {
+			r.pushed = p.time
 		}
 		if p.merge {
 			unknown = "another pull request was merged into its branch"
@@ -149,6 +234,21 @@ func follow(r *request, pushes iter.Seq[push]) (accounts []string, unknown strin
 type api struct {
 	token, advice string
 	err           error
+	// owners has the accounts behind email addresses.
+	owners map[string]string
+}
+
+func newAPI(token, advice string) api {
+	return api{token: token, advice: advice, owners: map[string]string{}}
+}
+
+func (a *api) owner(address string) string { return a.owners[address] }
+
+// know remembers whose email address that is.
+func (a *api) know(email, account string) {
+	if address := identity(email); address != "" && account != "" {
+		a.owners[address] = account
+	}
 }
 
 func (a *api) failure() error {
@@ -211,16 +311,18 @@ func (a *api) graphQL(ctx context.Context, address, query string, variables map[
 	}
 }
 
-// maxPages bounds a list, at 100 items for each page. Older pushes have unknown authors.
-const maxPages = 30
+// maxPages bounds a list, at 50 or 100 items for each page. Older pushes have unknown authors.
+const maxPages = 60
 
 // list reads each page once, and only when a caller gets that far.
 type list[T any] struct {
 	api            *api
 	address, query string
 	optional       bool
-	items          []T
-	pages          int
+	// unlinked is true if the host sends no link to the next page. The list then ends with an empty page.
+	unlinked bool
+	items    []T
+	pages    int
 }
 
 func (l *list[T]) all(ctx context.Context) iter.Seq[T] {
@@ -231,7 +333,11 @@ func (l *list[T]) all(ctx context.Context) iter.Seq[T] {
 					return
 				}
 				var page []T
-				l.query = l.api.call(ctx, l.address+"?"+l.query, nil, l.optional, &page)
+				if !l.unlinked {
+					l.query = l.api.call(ctx, l.address+"?"+l.query, nil, l.optional, &page)
+				} else if l.api.call(ctx, fmt.Sprint(l.address, "?", l.query, "&page=", l.pages+1), nil, l.optional, &page); len(page) == 0 {
+					l.query = ""
+				}
 				l.items, l.pages = append(l.items, page...), l.pages+1
 			}
 			if !yield(l.items[i]) {

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"reflect"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -84,30 +85,34 @@ func TestGitHubNamesTheAccounts(t *testing.T) {
 	}
 	s := r.replay("testdata/github.json")
 	r.git("", "remote", "add", "origin", s.URL+"/acme/shop.git")
-	o := Options{Getenv: environment("GITHUB_SERVER_URL", s.URL, "GITHUB_TOKEN", "token")}
+	o := Options{Teams: []string{"acme/Reviewers"}, Getenv: environment("GITHUB_SERVER_URL", s.URL, "GITHUB_TOKEN", "token")}
 	p, _ := r.read(o)
 	r.wantAuthors(p, map[string]string{
-		"root":      "github:root root@example.com",
-		"squash":    alias + " github:alice github:dana", // Dana pushed, and the branch is deleted. Bob only merged.
-		"pushed":    alias + " github:alice github:bob",  // Bob merged on his own machine.
-		"direct":    alias + " github:erin",              // Its pull request is in a fork.
-		"bump":      alias + " github:bob",               // A bot wrote it.
-		"automatic": alias + " unknown",                  // A bot also merged it.
-		"fork":      alias + " github:dana github:frank", // Dana pushed to the fork.
-		"private":   alias + " github:frank unknown",     // The token cannot read the fork.
-		"deleted":   alias + " github:frank unknown",     // The fork is deleted.
-		"stacked":   alias + " github:alice unknown",     // Alice merged another pull request into her branch.
-		"restored":  alias + " github:alice github:dana", // Dana pushed, and deleted the branch. Alice restored it.
+		"root":      "github:owner#9 github:root root@example.com", // GitHub knows whose address that is.
+		"squash":    alias + " github:alice github:dana",           // Dana pushed, and the branch is deleted. Bob only merged.
+		"pushed":    alias + " github:alice github:bob",            // Bob merged on his own machine.
+		"direct":    alias + " github:erin",                        // Its pull request is in a fork.
+		"bump":      alias + " github:bob",                         // A bot wrote it.
+		"automatic": alias + " unknown",                            // A bot also merged it.
+		"fork":      alias + " github:dana github:frank",           // Dana pushed to the fork.
+		"private":   alias + " github:frank unknown",               // The token cannot read the fork.
+		"deleted":   alias + " github:frank unknown",               // The fork is deleted.
+		"stacked":   alias + " github:alice unknown",               // Alice merged another pull request into her branch.
+		"restored":  alias + " github:alice github:dana",           // Dana pushed, and deleted the branch. Alice restored it.
 		"forced":    alias + " github:erin unknown",
 	})
+	if want := map[string][]string{"github:acme/reviewers": {"github:bob#2"}}; !reflect.DeepEqual(p.Teams, want) {
+		t.Errorf("the teams are %v, want only the members who have reviewed", p.Teams)
+	}
+	// Carol approved an earlier commit, and Frank approved before somebody changed the base.
 	if c := r.change(p, "squash"); c.Title != "SHOP-7 Add invoices" || c.URL != "https://github.com/acme/shop/pull/1" ||
-		!slices.Equal(c.Reviewers, []string{"github:bob"}) || len(c.Tickets) != 1 || c.Tickets[0].ID != "SHOP-7" {
+		!slices.Equal(c.Reviewers, []string{"github:bob#2"}) || len(c.Tickets) != 1 || c.Tickets[0].ID != "SHOP-7" {
 		t.Errorf("got %+v", c)
 	}
 	if got := r.change(p, "direct").URL; got != s.URL+"/acme/shop/commit/"+r.ids["direct"] {
 		t.Errorf("the commit has the page %s", got)
 	}
-	if got := s.requests.Load(); got != 6 { // the pull requests, the main branch, two pages of all branches, and two forks
+	if got := s.requests.Load(); got != 7 { // the team, the pull requests, the main branch, two pages of all branches, and two forks
 		t.Errorf("%d requests", got)
 	}
 
@@ -145,10 +150,14 @@ func TestGitLabNamesTheAccounts(t *testing.T) {
 		"train":   alias + " gitlab:alice gitlab:bob",          // Only the commit names its merge request.
 		"expired": alias + " unknown",
 	})
-	if c := r.change(p, "merge"); c.Title != "SHOP-7 Add invoices" || !strings.HasSuffix(c.URL, "/-/merge_requests/1") || !slices.Equal(c.Reviewers, []string{"gitlab:bob"}) {
+	if c := r.change(p, "edited"); len(c.Reviewers) > 0 {
+		t.Errorf("%v did not review what the merge commit adds", c.Reviewers)
+	}
+	// Carol approved before the last push, Erin cannot push, and the approval of Frank has no time.
+	if c := r.change(p, "merge"); c.Title != "SHOP-7 Add invoices" || !strings.HasSuffix(c.URL, "/-/merge_requests/1") || !slices.Equal(c.Reviewers, []string{"gitlab:bob#2"}) {
 		t.Errorf("got %+v", c)
 	}
-	if got := s.requests.Load(); got != 8 { // the project, merge requests, events, details, and four commits without a known merge
+	if got := s.requests.Load(); got != 16 { // the project, members, merge requests, events, details, seven approvals, and four commits without a known merge
 		t.Errorf("%d requests", got)
 	}
 }

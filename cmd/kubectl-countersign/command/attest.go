@@ -15,21 +15,25 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
+	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
+	"sigs.k8s.io/yaml"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/changes"
 	"github.com/countersign/countersign/controllers/rules/attestation"
 	"github.com/countersign/countersign/controllers/rules/manifests"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
-	"github.com/spf13/cobra"
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/util/validation"
-	"sigs.k8s.io/yaml"
 )
 
 const (
-	createKey = "Create one: openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out attest.key"
+	createKey = "Create one: openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out attest.key\n" +
+		"For a key of cosign or in a KMS, let cosign sign the output of --statement"
 	// maxWarnings is small, because only the latest changes usually matter.
 	maxWarnings = 5
 )
@@ -38,21 +42,22 @@ type attestOptions struct {
 	changes.Options
 	key, manifests, name, namespace string
 	images                          []string
-	envelope                        bool
+	envelope, statement             bool
 }
 
 func (p *plugin) attestCommand() *cobra.Command {
 	o := attestOptions{Options: changes.Options{Getenv: os.Getenv}}
 	cmd := &cobra.Command{
-		Use: "attest --key FILE (--image IMAGE@sha256:DIGEST | --manifests FILE)", Short: "Sign who wrote an image or manifests, in a pipeline", Args: cobra.NoArgs,
+		Use: "attest (--key FILE | --statement) (--image IMAGE@sha256:DIGEST | --manifests FILE)", Short: "Sign who wrote an image or manifests, in a pipeline", Args: cobra.NoArgs,
 		Long: "Sign who wrote an image or manifests, and print a ConfigMap with that attestation.\n\n" +
 			"The command reads a Git checkout with its full history, and needs no access to a cluster.\n" +
-			"With GITHUB_TOKEN or GITLAB_TOKEN, it asks the host who opened each pull request, and who pushed to it.",
+			"With GITHUB_TOKEN, GITLAB_TOKEN, or GITEA_TOKEN and GITEA_SERVER_URL (also for Forgejo), it asks the host\n" +
+			"who opened each pull request, who pushed to it, and who approved it.",
 		RunE: func(cmd *cobra.Command, _ []string) error { return p.attest(cmd, o) },
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.key, "key", "", "File with the private key in PEM format, or env://VARIABLE")
-	f.StringArrayVar(&o.images, "image", nil, "Image that the pipeline built from the checkout, with its digest. Repeatable")
+	f.StringArrayVar(&o.images, "image", nil, "Image that the pipeline built from the checkout, with its digest. Add its tag if the manifests use tags. Repeatable")
 	f.StringVar(&o.manifests, "manifests", "", "File with the rendered manifests of Releases. Use - for standard input")
 	f.StringArrayVar(&o.Paths, "path", nil, "List only changes to this file or directory, relative to the root of the repository. Repeatable")
 	f.StringVar(&o.Checkout, "checkout", ".", "Directory of the Git checkout")
@@ -60,10 +65,16 @@ func (p *plugin) attestCommand() *cobra.Command {
 	f.StringVar(&o.TicketPattern, "ticket-pattern", "", "Regular expression that finds tickets in titles and messages. The default finds names like SHOP-42")
 	f.StringVar(&o.TicketURL, "ticket-url", "", "Page of a ticket, such as https://jira.example.com/browse/{id}")
 	f.StringArrayVar(&o.Bots, "bot", nil, "Account or email address of a bot that developers cannot control, such as github:deploy[bot]. Repeatable")
+	f.StringArrayVar(&o.Teams, "team", nil, "Team of the Git host whose reviewers a policy accepts, such as acme/reviewers. Repeatable")
+	f.StringVar(&o.Earlier, "rendered-commits", "", "Directory with the rendered manifests of the latest commits, as COMMIT.yaml. A bot's commit that only updates images then needs no review")
 	f.BoolVar(&o.TrustCommits, "trust-commits", false, "Without a token, trust the email addresses in commits, because the Git server verifies them")
 	f.StringVar(&o.name, "name", "", "Name of the ConfigMap. Defaults to attestation- and a hash of the subjects")
 	f.StringVarP(&o.namespace, "namespace", "n", "", "Namespace of the ConfigMap, and of Releases that name none")
-	f.BoolVar(&o.envelope, "envelope", false, "Print each plain DSSE envelope on one line instead, for cosign")
+	f.BoolVar(&o.envelope, "envelope", false, "Print each plain DSSE envelope on one line instead, for cosign attach")
+	f.BoolVar(&o.statement, "statement", false, "Print each unsigned statement on one line instead, so that cosign can sign it with a key in a KMS")
+	cmd.MarkFlagsMutuallyExclusive("statement", "key")
+	cmd.MarkFlagsMutuallyExclusive("statement", "envelope")
+	cmd.MarkFlagsMutuallyExclusive("rendered-commits", "image")
 	return cmd
 }
 
@@ -75,14 +86,22 @@ func (p *plugin) attest(cmd *cobra.Command, o attestOptions) error {
 	if err != nil {
 		return err
 	}
-	key, err := privateKey(o.key)
+	sign := func(s *attestation.Statement) ([]byte, error) {
+		raw, err := json.Marshal(s)
+		return raw, cmp.Or(err, s.Check())
+	}
+	if !o.statement {
+		key, err := privateKey(o.key)
+		if err != nil {
+			return err
+		}
+		sign = func(s *attestation.Statement) ([]byte, error) { return attestation.Sign(s, key) }
+	}
+	found, err := changes.Read(cmd.Context(), o.Options)
 	if err != nil {
 		return err
 	}
-	predicate, warnings, err := changes.Read(cmd.Context(), o.Options)
-	if err != nil {
-		return err
-	}
+	warnings := found.Warnings
 	if more := len(warnings) - maxWarnings; more > 0 {
 		warnings = append(warnings[:maxWarnings], fmt.Sprintf("%d earlier changes have unknown authors, too", more))
 	}
@@ -92,22 +111,47 @@ func (p *plugin) attest(cmd *cobra.Command, o attestOptions) error {
 	var envelopes [][]byte
 	subjects := sha256.New()
 	for _, s := range statements {
-		predicate.Manifests = s.Predicate.Manifests
+		predicate := found.Predicate
+		predicate.Manifests, predicate.Changes = s.Predicate.Manifests, o.withUpdates(found, s.Subject[0].Name)
 		s.Type, s.PredicateType, s.Predicate = attestation.StatementType, attestation.PredicateType, predicate
-		envelope, err := attestation.Sign(&s, key)
+		envelope, err := sign(&s)
 		if err != nil {
 			return fmt.Errorf("cannot sign the attestation of %s: %w", s.Subject[0].Name, err)
 		}
 		envelopes = append(envelopes, envelope)
 		_ = json.NewEncoder(subjects).Encode(s.Subject) // a hash never fails
 	}
-	if o.envelope {
+	if o.envelope || o.statement {
 		p.say("%s", bytes.Join(envelopes, []byte("\n")))
 		return nil
 	}
 	c := attestation.ConfigMap(cmp.Or(o.name, fmt.Sprintf("attestation-%.6x", subjects.Sum(nil))), envelopes...)
 	c.Namespace = o.namespace
 	return p.print((*configMap)(c))
+}
+
+// withUpdates returns the changes, and marks those in which a bot has changed nothing but images of one Release.
+//
+//guard:i6
+func (o attestOptions) withUpdates(found changes.Result, release string) []v1alpha1.Change {
+	form := func(rendered []byte) json.RawMessage {
+		all, _ := manifests.Read(bytes.NewReader(rendered), o.namespace) // a change without valid manifests is no update
+		for _, r := range all {
+			if r.Subject.Name == release {
+				return r.Form
+			}
+		}
+		return nil
+	}
+	all := slices.Clone(found.Changes)
+	for i, c := range all {
+		if u, is := found.Updates[c.Commit]; is {
+			if images, only := manifests.MovedImages(form(u.Before), form(u.After)); only {
+				all[i].ImageUpdate, all[i].Authors, all[i].Note = &v1alpha1.ImageUpdate{Images: images}, u.Authors, ""
+			}
+		}
+	}
+	return all
 }
 
 // statements returns one for all images, or one for each Release. They still lack the changes.
@@ -122,7 +166,8 @@ func (p *plugin) statements(o *attestOptions) (statements []attestation.Statemen
 			if parsed.Digest == "" {
 				return nil, fmt.Errorf("--image %s has no digest, and a tag can move. Write IMAGE@sha256:DIGEST with the digest that your build printed", image)
 			}
-			s.Subject = append(s.Subject, attestation.Subject{Name: parsed.Name, Digest: map[string]string{"sha256": strings.TrimPrefix(parsed.Digest, "sha256:")}})
+			name, _, _ := strings.Cut(image, "@")
+			s.Subject = append(s.Subject, attestation.Subject{Name: name, Digest: map[string]string{"sha256": strings.TrimPrefix(parsed.Digest, "sha256:")}})
 		}
 		return append(statements, s), nil
 	}

@@ -14,20 +14,35 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"github.com/countersign/countersign/cmd/client/archive"
 	"github.com/countersign/countersign/controllers/process/bucket"
-	"github.com/spf13/cobra"
+	"github.com/countersign/countersign/controllers/rules/attestation"
 )
 
 // auditOptions are the flags that list and show share.
-type auditOptions struct{ head, format string }
+type auditOptions struct {
+	archive.Trust
+	format   string
+	keyFiles []string
+}
 
 func (o *auditOptions) addTo(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().StringVar(&o.head, "head", "", "Hash of a record from an independent source, as export prints it. Without it, the result is not anchored")
+	cmd.Flags().StringVar(&o.Head, "head", "", "Hash of a record from an independent source, as export prints it. Without it, the result is not anchored")
+	cmd.Flags().StringArrayVar(&o.keyFiles, "attestation-key", nil, "File with the public key of a pipeline, in PEM format. Repeatable. Defaults to the keys in the recorded policies")
 	cmd.Flags().StringVarP(&o.format, "output", "o", "", "Output format: wide, csv, json or html. The default is a table")
 	cmd.PreRunE = func(*cobra.Command, []string) error {
 		if o.format != "" && !slices.Contains(archive.Formats, o.format) {
 			return fmt.Errorf("unknown output format %q: use %s", o.format, strings.Join(archive.Formats, ", "))
+		}
+		for _, file := range o.keyFiles {
+			text, err := os.ReadFile(file)
+			key, invalid := attestation.ParsePublicKey(string(text))
+			if err = cmp.Or(err, invalid); err != nil {
+				return fmt.Errorf("--attestation-key %s: %w", file, err)
+			}
+			o.AttestationKeys = append(o.AttestationKeys, key)
 		}
 		return nil
 	}
@@ -57,7 +72,7 @@ func (p *plugin) auditExportCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			v, err := archive.Verify(cmd.Context(), os.DirFS(args[0]), "", nil)
+			v, err := archive.Verify(cmd.Context(), os.DirFS(args[0]), archive.Trust{}, nil)
 			if err != nil {
 				return err
 			}
@@ -101,7 +116,7 @@ func (p *plugin) auditListCommand() *cobra.Command {
 			if q.From, q.Before, err = period(from, to); err != nil {
 				return err
 			}
-			list, err := archive.NewList(cmd.Context(), os.DirFS(args[0]), o.head, q)
+			list, err := archive.NewList(cmd.Context(), os.DirFS(args[0]), o.Trust, q)
 			if err != nil {
 				return err
 			}
@@ -156,7 +171,7 @@ func (p *plugin) auditShowCommand() *cobra.Command {
 			if selector.Record < 1 && selector.Epoch < 1 {
 				return fmt.Errorf("a Release with an epoch, or the number of a record, is required\nUsage: kubectl countersign audit %s", cmd.Use)
 			}
-			sample, err := archive.NewSample(cmd.Context(), os.DirFS(args[0]), o.head, selector)
+			sample, err := archive.NewSample(cmd.Context(), os.DirFS(args[0]), o.Trust, selector)
 			if err != nil {
 				return err
 			}

@@ -215,8 +215,9 @@ spec:
                       minLength: 1
                       type: string
                     users:
-                      description: users lists the accounts of the person, by the
-                        names that the API server uses.
+                      description: |-
+                        users lists the accounts of the person: the names that the API server uses, accounts of
+                        Git hosts such as github:alice#583231, and the email addresses in their commits.
                       items:
                         maxLength: 253
                         minLength: 1
@@ -365,6 +366,38 @@ spec:
                         canVeto allows the people of this rule to block a candidate. Their rejection
                         blocks it until they withdraw the rejection. Defaults to false.
                       type: boolean
+                    codeReviews:
+                      description: |-
+                        codeReviews lets reviews of pull requests meet this rule. Each change since the active
+                        revision then needs requiredApprovals reviews, or the rule needs votes. The Git host and the
+                        job that signs attestations become trusted. By default, only votes count.
+                      properties:
+                        accounts:
+                          description: |-
+                            accounts lists accounts of the Git host as HOST:LOGIN#ID, for example github:alice#583231.
+                            Only the numeric ID counts, because people can change their logins. Defaults to none.
+                          items:
+                            maxLength: 253
+                            type: string
+                          maxItems: 256
+                          type: array
+                          x-kubernetes-list-type: set
+                        teams:
+                          description: |-
+                            teams lists teams of the Git host, for example github:acme/reviewers. The signing job has
+                            to name the same team, with the flag --team of attest. Defaults to none.
+                          items:
+                            maxLength: 253
+                            type: string
+                          maxItems: 16
+                          type: array
+                          x-kubernetes-list-type: set
+                      type: object
+                      x-kubernetes-validations:
+                      - message: 'codeReviews names no reviewers: add accounts or
+                          teams'
+                        rule: has(self.accounts) && self.accounts.size() > 0 || has(self.teams)
+                          && self.teams.size() > 0
                     groups:
                       description: |-
                         groups lists the groups whose members may approve, by the names that the API

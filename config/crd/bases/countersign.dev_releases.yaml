@@ -1705,7 +1705,7 @@ spec:
                     x-kubernetes-preserve-unknown-fields: true
                   approvers:
                     description: |-
-                      approvers lists the people whose approvals counted when the revision was
+                      approvers lists the people whose votes or code reviews counted when the revision was
                       promoted. The list stays the same while the revision is active, and after a
                       rollback to it.
                     items:
@@ -1791,6 +1791,13 @@ spec:
                       count, for example because a check has no result.
                     format: date-time
                     type: string
+                  origins:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      origins has the Git repository and the paths of these commits. It lacks an image or manifests
+                      that this revision had no attestation for. Code reviews count only for changes from the same origin.
+                    type: object
                   overlapSeconds:
                     description: overlapSeconds is the approved value of spec.overlapSeconds.
                     format: int32
@@ -1985,6 +1992,12 @@ spec:
                     items:
                       type: string
                     type: array
+                  codeReviews:
+                    description: |-
+                      codeReviews says which rules the code reviews meet, or why the candidate needs votes. Unset if
+                      no rule accepts code reviews.
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
                   color:
                     description: color is the color that runs the candidate.
                     type: string
@@ -2453,7 +2466,7 @@ spec:
                     x-kubernetes-preserve-unknown-fields: true
                   approvers:
                     description: |-
-                      approvers lists the people whose approvals counted when the revision was
+                      approvers lists the people whose votes or code reviews counted when the revision was
                       promoted. The list stays the same while the revision is active, and after a
                       rollback to it.
                     items:
@@ -2510,6 +2523,13 @@ spec:
                     description: observationSeconds is the approved value of spec.observationSeconds.
                     format: int32
                     type: integer
+                  origins:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      origins has the Git repository and the paths of these commits. It lacks an image or manifests
+                      that this revision had no attestation for. Code reviews count only for changes from the same origin.
+                    type: object
                   overlapSeconds:
                     description: overlapSeconds is the approved value of spec.overlapSeconds.
                     format: int32
@@ -2708,7 +2728,7 @@ spec:
                     x-kubernetes-preserve-unknown-fields: true
                   approvers:
                     description: |-
-                      approvers lists the people whose approvals counted when the revision was
+                      approvers lists the people whose votes or code reviews counted when the revision was
                       promoted. The list stays the same while the revision is active, and after a
                       rollback to it.
                     items:
@@ -2765,6 +2785,13 @@ spec:
                     description: observationSeconds is the approved value of spec.observationSeconds.
                     format: int32
                     type: integer
+                  origins:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      origins has the Git repository and the paths of these commits. It lacks an image or manifests
+                      that this revision had no attestation for. Code reviews count only for changes from the same origin.
+                    type: object
                   overlapSeconds:
                     description: overlapSeconds is the approved value of spec.overlapSeconds.
                     format: int32

@@ -7,6 +7,7 @@ kind: Kustomization
 resources:
 - light.yaml
 - regulated.yaml
+- code-reviews.yaml
 - two-people.yaml
 - qa-and-security.yaml
 - by-rbac.yaml

@@ -8,13 +8,19 @@ import (
 	"context"
 	"crypto"
 	"crypto/sha256"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"sync"
 	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/lru"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/process/footprint"
@@ -23,12 +29,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/provenance"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
-	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/lru"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/log"
 )
 
 // Anybody can write attestations, and a rollback must not wait for them. So everything about them has a limit.
@@ -54,9 +54,10 @@ type verified struct {
 type signedValue struct {
 	// hash identifies the statement, of which anybody can make copies.
 	hash [sha256.Size]byte
-	// subjects are digests of images, or the names of Releases.
+	// subjects are digests and names of images, or the names of Releases.
 	subjects []string
-	keys     []string
+	// keys have signed it, with these signatures.
+	keys, signatures []string
 }
 
 // attestations reads the attestations about the spec. It reads and verifies only what the Memory lacks.
@@ -94,7 +95,7 @@ type attestationReader struct {
 	until    time.Time
 	keys     []string
 	keysHash [sha256.Size]byte
-	// images are the digests of the spec. release is the subject of its manifests, and ofRelease counts their attestations.
+	// images are the digests and tags of the spec. release is the subject of its manifests, and ofRelease counts their attestations.
 	images    []string
 	release   string
 	ofRelease int
@@ -116,6 +117,7 @@ func (o *Observer) attestationReader(w *world.World) *attestationReader {
 	for _, image := range speccheck.Images(w.Release.Spec, pinned) {
 		r.images = append(r.images, speccheck.ParseImage(image).Digest)
 	}
+	r.images = append(r.images, speccheck.Images(w.Release.Spec, nil)...)
 	return r
 }
 
@@ -164,7 +166,11 @@ func (r *attestationReader) add(ctx context.Context, m *metav1.PartialObjectMeta
 func (r *attestationReader) use(name string, v verified, statement func([sha256.Size]byte) (*attestation.Statement, bool)) bool {
 	for _, value := range v.values {
 		if i, twice := r.index[value.hash]; twice {
-			r.Found[i].Keys = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.Found[i].Keys, value.keys))))
+			for k, key := range value.keys {
+				if found := &r.Found[i]; !slices.Contains(found.Keys, key) {
+					found.Keys, found.Signatures = append(slices.Clip(found.Keys), key), append(slices.Clip(found.Signatures), value.signatures[k])
+				}
+			}
 			continue
 		}
 		ofImage := slices.ContainsFunc(value.subjects, func(s string) bool { return slices.Contains(r.images, s) })
@@ -179,7 +185,7 @@ func (r *attestationReader) use(name string, v verified, statement func([sha256.
 			r.ofRelease++
 		}
 		r.index[value.hash] = len(r.Found)
-		r.Found = append(r.Found, provenance.Found{ConfigMap: name, Statement: s, Keys: value.keys})
+		r.Found = append(r.Found, provenance.Found{ConfigMap: name, Statement: s, Keys: value.keys, Signatures: value.signatures})
 	}
 	if v.ignored != "" {
 		r.Ignored = append(r.Ignored, v.ignored)
@@ -201,38 +207,23 @@ func verify(c *corev1.ConfigMap, pems []string) (v verified, statements map[[sha
 	}
 	statements = map[[sha256.Size]byte]*attestation.Statement{}
 	for _, name := range slices.Sorted(maps.Keys(envelopes)) {
-		s, err := attestation.Open(envelopes[name], keys)
+		s, signatures, err := attestation.Open(envelopes[name], keys)
 		if err != nil {
 			v.ignored = cmp.Or(v.ignored, fmt.Sprintf("%.64s in ConfigMap %s, because %v", name, c.Name, err))
 			continue
 		}
-		encoded, _ := json.Marshal(s) // it comes from JSON
-		value := signedValue{hash: sha256.Sum256(encoded), keys: signers(envelopes[name], pems, keys)}
+		value := signedValue{hash: sha256.Sum256(s.Payload)}
+		for _, i := range slices.Sorted(maps.Keys(signatures)) {
+			value.keys, value.signatures = append(value.keys, pems[i]), append(value.signatures, signatures[i])
+		}
 		for _, subject := range s.Subject {
-			if strings.HasPrefix(subject.Name, releasePrefix) {
-				value.subjects = append(value.subjects, subject.Name)
-			} else {
+			if value.subjects = append(value.subjects, subject.Name); !strings.HasPrefix(subject.Name, releasePrefix) {
 				value.subjects = append(value.subjects, "sha256:"+subject.Digest["sha256"])
 			}
 		}
 		v.values, statements[value.hash] = append(v.values, value), s
 	}
 	return v, statements
-}
-
-// signers returns those keys that have signed an envelope, of which there is at least one.
-//
-//guard:i6
-func signers(envelope []byte, pems []string, keys []crypto.PublicKey) (signed []string) {
-	if len(pems) == 1 {
-		return pems
-	}
-	for i, pem := range pems {
-		if _, err := attestation.Open(envelope, keys[i:i+1]); err == nil {
-			signed = append(signed, pem)
-		}
-	}
-	return signed
 }
 
 // recent remembers the values that were used last, up to cacheBytes. The zero value is ready to use.

@@ -77,14 +77,19 @@ type contributors struct {
 	unlisted string
 }
 
-// account returns a username as an attestation would write it. The API server can add a prefix to an email address.
+// spellings returns the names by which an attestation and a policy can mean the same account: its login and its ID.
+// The API server can add a prefix to an email address.
 //
 //guard:i6
-func account(user string) string {
+func spellings(user string) []string {
 	if _, address, prefixed := strings.Cut(user, ":"); prefixed && strings.Contains(address, "@") {
 		user = address
 	}
-	return strings.ToLower(user)
+	login, id := attestation.SplitAccount(strings.ToLower(user))
+	if id == "" {
+		return []string{login}
+	}
+	return []string{login, id}
 }
 
 //guard:i6
@@ -93,20 +98,18 @@ func (p persons) contributors(all []v1alpha1.Contributor) (c contributors) {
 		return c
 	}
 	c.byAccount, c.byPerson = map[string]v1alpha1.Contributor{}, map[string]v1alpha1.Contributor{}
-	listed := map[string][]string{}
-	for user, person := range p.key {
-		listed[account(user)] = append(listed[account(user)], person)
-	}
 	for _, one := range all {
 		if one.Account == "" || one.Account == attestation.UnknownAuthor {
 			continue
 		}
-		name := account(one.Account)
-		c.byAccount[name] = one
-		for _, person := range listed[name] {
-			c.byPerson[person] = one
+		listed := false
+		for _, name := range spellings(one.Account) {
+			c.byAccount[name] = one
+			for _, person := range p.spelled[name] {
+				c.byPerson[person], listed = one, true
+			}
 		}
-		if len(listed[name]) == 0 {
+		if !listed {
 			c.unlisted = cmp.Or(c.unlisted, one.Account)
 		}
 	}
@@ -123,8 +126,12 @@ func (e *electorate) contributor(user string) (c v1alpha1.Contributor, is bool) 
 	if c, is = e.attested.byPerson[e.persons.of(user)]; is {
 		return c, true
 	}
-	c, is = e.attested.byAccount[account(user)]
-	return c, is
+	for _, name := range spellings(user) {
+		if c, is = e.attested.byAccount[name]; is {
+			return c, true
+		}
+	}
+	return c, false
 }
 
 // excludedByAttestation says why the attestations keep a user from approving.
@@ -150,13 +157,19 @@ func commitOf(c v1alpha1.Contributor) string {
 	return fmt.Sprintf("commit %s %q", c.Commit, c.Title)
 }
 
-// unknownContributor describes a commit of which the Git host could not name all authors, or is empty.
+// unknownContributor describes a commit of which the Git host could not name all authors, or an image without an
+// attestation. It is empty if there is neither.
 //
 //guard:i6
 func (s Subject) unknownContributor() string {
 	for _, c := range s.Contributors {
 		if c.Account == attestation.UnknownAuthor {
 			return "it is unknown who wrote " + commitOf(c)
+		}
+	}
+	for _, p := range s.Provenance {
+		if p.VotesSuffice && p.Subject != v1alpha1.ManifestsSubject { // the webhook has recorded who applied the manifests
+			return "it is unknown who wrote " + ShortSubject(p.Subject)
 		}
 	}
 	return ""
@@ -188,7 +201,7 @@ func (s Subject) unattested(policies []Policy) string {
 		return "the attestations name more authors than the status can hold; apply the active revision, then release fewer changes at once"
 	}
 	for _, p := range s.Provenance {
-		if p.Problem != "" {
+		if p.Problem != "" && !p.VotesSuffice {
 			return ShortSubject(p.Subject) + ": " + p.Problem
 		}
 	}
@@ -208,6 +221,9 @@ func ShortSubject(subject string) string {
 
 // attestationNotes explains why the attestations make a quorum harder to reach.
 func (b *ballot) attestationNotes() (notes string) {
+	if r := b.subject.CodeReviews; r != nil && r.Problem != "" {
+		notes = "; " + NotStandard(r)
+	}
 	if why := cmp.Or(b.subject.unknownContributor(), b.subject.uncut()); why != "" {
 		notes += "; " + why
 	}

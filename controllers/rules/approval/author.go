@@ -4,6 +4,7 @@
 package approval
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -79,3 +80,8 @@ func ChangedByProgram(rule identity.Rule, authors []string) *v1alpha1.UnknownAut
 	}
 	return nil
 }
+
+// Unknown describes a change of the subject whose author could be any approver. It is empty if there is none.
+//
+//guard:i6
+func Unknown(s Subject) string { return cmp.Or(s.unknown(), s.unknownContributor(), s.uncut()) }

@@ -20,6 +20,9 @@
 // The digest does not cover the policies, because their owners are trusted. Each call judges the
 // votes by the policies that it gets, also if people voted under other ones.
 //
+// A rule can also accept code reviews. The reviewers of one change then take the place of voters, and the same matching
+// has to fill the seats for each change. So one person fills one seat, and two colleagues can review each other's changes.
+//
 // No program can name the author of a change, because the API server authenticates only the program.
 // People could otherwise make it name another person, and approve their own change. So a change by a
 // program has an unknown author, unless attested manifests name its authors.

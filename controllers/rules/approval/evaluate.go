@@ -16,7 +16,11 @@ import (
 type ballot struct {
 	electorate
 	subject Subject
-	votes   []ExplainedVote // sorted by slot
+	// votes has the votes that people have cast, sorted by slot, and then one entry for each code review.
+	votes []ExplainedVote
+	cast  int
+	// reviews has the positions in votes of the code reviews, for each change.
+	reviews [][]int
 	// admitted says whether the voter matches the rule, by vote and place. It is false for all
 	// voters if nobody can satisfy the rule.
 	admitted [][]bool
@@ -38,6 +42,7 @@ type ballot struct {
 //     account of theirs is an author or rejects the candidate.
 //   - Each approval has a valid receipt for this digest and has not expired.
 //     Clocks may differ by one minute.
+//   - Instead of votes, a rule can have code reviews of each change (CountReviews).
 //   - No author and no voter with a veto rejects this digest. A rejection never
 //     expires, but the voter can withdraw it.
 //   - Each image and manifest has the attestations that the policies require.
@@ -50,11 +55,12 @@ func Evaluate(policies []Policy, subject Subject, votes []Vote, now time.Time) V
 		return b.unjudged(outcome, reason, message)
 	}
 	b.classify()
+	b.addReviews()
 	filling := b.fill(now)
 	b.explainApprovals(filling)
 	verdict := Verdict{
 		Outcome: Pending, Reason: v1alpha1.ReasonAwaitingApproval,
-		Seats: filling.seats(), Votes: b.votes, Missing: filling.missing(), Vetoes: b.vetoes(),
+		Seats: filling.seats(), Reviewers: b.reviewers(), Votes: b.votes[:b.cast], Missing: filling.missing(), Vetoes: b.vetoes(),
 	}
 	verdict.Filled, verdict.Total = filling.count()
 	// No policy with rules is left only if one needs no approval.
@@ -89,13 +95,13 @@ func (b *ballot) conclude(v *Verdict, policies []Policy, now time.Time) {
 	case closed.Reason != "":
 		v.Reason, v.Message, v.OpensAt, v.ValidUntil = v1alpha1.ReasonOutsideWindow, closed.String(), changes, b.until(now)
 	default:
-		v.Outcome, v.Reason, v.Message = Approved, v1alpha1.ReasonQuorumMet, approvedMessage(v.Seats)
+		v.Outcome, v.Reason, v.Message = Approved, v1alpha1.ReasonQuorumMet, v.approvedMessage()
 		v.ValidUntil = Earliest(b.until(now), changes)
 	}
 }
 
 func newBallot(policies []Policy, subject Subject, votes []Vote) *ballot {
-	b := &ballot{electorate: newElectorate(policies, subject), subject: subject, rejects: map[string]string{}}
+	b := &ballot{electorate: newElectorate(policies, subject), subject: subject, rejects: map[string]string{}, cast: len(votes)}
 	for _, v := range votes {
 		b.votes = append(b.votes, ExplainedVote{Vote: v})
 	}

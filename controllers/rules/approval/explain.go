@@ -129,7 +129,12 @@ func (b *ballot) explainApprovals(f *filling) {
 			v.Why = ahead
 		} else if !f.validAnywhere(vote) {
 			v.Why = b.expired(vote)
+		} else if len(b.reviews) > 0 { // for a vote that matchReviews leaves out
+			v.Why = "no policy lists the ID of the voter's Git account in people, so the voter could be one of the reviewers; ask the platform team to add it"
 		}
+	}
+	for _, change := range f.changes {
+		b.explainSeats(change)
 	}
 	b.explainSeats(f)
 	for _, who := range f.voters {
@@ -142,6 +147,8 @@ func (b *ballot) explainApprovals(f *filling) {
 		for _, vote := range who.votes {
 			if v := &b.votes[vote]; !v.Counted && vote == counts {
 				v.Why = reserve
+			} else if !v.Counted && counts >= b.cast {
+				v.Why = "the same person already fills a seat with a code review, and each person counts once"
 			} else if !v.Counted {
 				v.Why = fmt.Sprintf("the same person also votes as %s, and each person counts once", b.votes[counts].Slot)
 			}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/countersign/countersign/controllers/rules/attestation"
 	"github.com/countersign/countersign/controllers/rules/identity"
 )
 
@@ -15,6 +16,9 @@ import (
 type persons struct {
 	key  map[string]string // one account that represents the person, by account
 	name map[string]string // the person's name, by that account
+	// spelled has the people by each spelling of their accounts, and identified those who have an account with an ID.
+	spelled    map[string][]string
+	identified map[string]bool
 }
 
 // links has the next account of the same person for each account. The last one links to itself.
@@ -36,18 +40,28 @@ func (next links) last(user string) string {
 //
 //guard:i6
 func merge(policies []Policy) persons {
-	p := persons{key: map[string]string{}, name: map[string]string{}}
+	p := persons{key: map[string]string{}, name: map[string]string{}, spelled: map[string][]string{}, identified: map[string]bool{}}
 	next := links{}
 	for i := range policies {
 		for _, person := range policies[i].Persons {
 			for _, user := range person.Users {
 				next[user] = cmp.Or(next[user], user)
 				next[next.last(user)] = next.last(person.Users[0])
+				if _, id := attestation.SplitAccount(user); id != "" { // two entries can have one account with different logins
+					next[id] = cmp.Or(next[id], id)
+					next[next.last(id)] = next.last(user)
+				}
 			}
 		}
 	}
 	for user := range next {
 		p.key[user] = next.last(user)
+		for _, name := range spellings(user) {
+			p.spelled[name] = append(p.spelled[name], p.key[user])
+		}
+		if _, id := attestation.SplitAccount(user); id != "" {
+			p.identified[p.key[user]] = true
+		}
 	}
 	for i := range policies {
 		for _, person := range policies[i].Persons {
@@ -63,7 +77,10 @@ func merge(policies []Policy) persons {
 }
 
 // of returns an ID of the person, which all their accounts share.
-func (p persons) of(user string) string { return cmp.Or(p.key[user], user) }
+func (p persons) of(user string) string {
+	login, id := attestation.SplitAccount(user)
+	return cmp.Or(p.key[user], p.key[id], p.key[login], id, user)
+}
 
 // nameOf returns the person's name for messages, or the account if they have none.
 func (p persons) nameOf(user string) string { return cmp.Or(p.name[p.of(user)], user) }
@@ -122,7 +139,7 @@ func newElectorate(policies []Policy, subject Subject) electorate {
 	for i := range e.policies {
 		e.places = append(e.places, placesOf(i, e.policies[i])...)
 	}
-	e.attested, e.unknown = e.persons.contributors(subject.Contributors), cmp.Or(e.unknown, subject.uncut())
+	e.attested, e.unknown = e.persons.contributors(subject.Contributors), Unknown(subject)
 	e.requireExtraApproval()
 	return e
 }

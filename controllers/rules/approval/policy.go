@@ -34,6 +34,8 @@ type Rule struct {
 	RBAC bool `json:"rbac,omitempty"`
 	// CanVeto lets the same people block the candidate with a rejection.
 	CanVeto bool `json:"canVeto"`
+	// CodeReviews are the people whose code reviews can meet the rule. If it is nil, only votes count.
+	CodeReviews *v1alpha1.CodeReviewers `json:"codeReviews,omitempty"`
 }
 
 // RuleID returns the ID of a rule, which is the resource name in RBAC roles.
@@ -123,7 +125,10 @@ func FromSpec(name string, spec v1alpha1.ApprovalPolicySpec) Policy {
 		MinObservationSeconds: spec.Requirements.MinObservationSeconds,
 	}
 	for _, r := range spec.Rules {
-		p.Rules = append(p.Rules, Rule{Name: r.Name, RequiredApprovals: int(r.RequiredApprovals), Users: r.Users, Groups: r.Groups, RBAC: r.Approvers == v1alpha1.ByRBAC, CanVeto: r.CanVeto})
+		p.Rules = append(p.Rules, Rule{
+			Name: r.Name, RequiredApprovals: int(r.RequiredApprovals), Users: r.Users, Groups: r.Groups, RBAC: r.Approvers == v1alpha1.ByRBAC, CanVeto: r.CanVeto,
+			CodeReviews: r.CodeReviews,
+		})
 	}
 	if spec.ChangeFreeze != nil {
 		p.ChangeFreeze = spec.ChangeFreeze.Reason
@@ -143,6 +148,9 @@ func normal(p Policy) Policy {
 	for i := range p.Rules {
 		p.Rules[i].Users = set(p.Rules[i].Users)
 		p.Rules[i].Groups = set(p.Rules[i].Groups)
+		if r := p.Rules[i].CodeReviews; r != nil {
+			p.Rules[i].CodeReviews = &v1alpha1.CodeReviewers{Accounts: set(r.Accounts), Teams: set(r.Teams)}
+		}
 	}
 	slices.SortStableFunc(p.Rules, func(a, b Rule) int { return cmp.Compare(a.Name, b.Name) })
 	for i := range p.Persons {
@@ -222,6 +230,9 @@ func (a *amount) add(spec *v1alpha1.ApprovalPolicySpec) {
 	a.rules += len(spec.Rules)
 	for i := range spec.Rules {
 		a.names += len(spec.Rules[i].Users) + len(spec.Rules[i].Groups)
+		if r := spec.Rules[i].CodeReviews; r != nil {
+			a.names += len(r.Accounts) + len(r.Teams)
+		}
 	}
 	for i := range spec.People {
 		a.names += len(spec.People[i].Users)

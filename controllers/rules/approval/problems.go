@@ -16,7 +16,7 @@ import (
 //
 //guard:i1
 func Problems(p Policy, now time.Time) (problems []string) {
-	problems = attestationProblems(p.Attestations)
+	problems = append(attestationProblems(p.Attestations), reviewProblems(p)...)
 	for _, at := range placesOf(0, normal(p)) {
 		if at.broken != "" {
 			problems = append(problems, fmt.Sprintf("rule %s cannot be satisfied, because %s", at.rule.Name, at.broken))

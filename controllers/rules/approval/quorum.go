@@ -22,6 +22,8 @@ type filling struct {
 	at      time.Time
 	voters  []voter // sorted by earliest approval
 	holders [][]int // the voters with a seat, by place
+	// changes has the filling of each change that has code reviews. This one has the fewest seats of them.
+	changes []*filling
 }
 
 // valid reports whether an approval is valid for a place.
@@ -29,17 +31,38 @@ type filling struct {
 //guard:i6
 func (b *ballot) valid(vote, at int, now time.Time) bool {
 	v, where := &b.votes[vote], &b.places[at]
-	return b.admitted[vote][at] &&
-		!v.At.After(now.Add(ClockSkew)) &&
-		now.Before(v.At.Add(b.policies[where.policy].ValidFor))
+	review := vote >= b.cast // it is for a commit, and does not expire
+	return b.admitted[vote][at] && (review || !v.At.After(now.Add(ClockSkew)) && now.Before(v.At.Add(b.policies[where.policy].ValidFor)))
 }
 
-// fill assigns as many seats as possible. A voter who matches several rules gets the seat that
+// fill assigns the seats. With code reviews, it returns the filling of the change that lacks the most approvals.
+//
+//guard:i6
+func (b *ballot) fill(now time.Time) *filling {
+	if len(b.reviews) == 0 {
+		return b.match(now, b.approvals)
+	}
+	var changes []*filling
+	for _, reviews := range b.reviews {
+		changes = append(changes, b.matchReviews(now, reviews))
+	}
+	worst := slices.MinFunc(changes, byFilledSeats)
+	worst.changes = changes
+	return worst
+}
+
+func byFilledSeats(a, b *filling) int {
+	x, _ := a.count()
+	y, _ := b.count()
+	return x - y
+}
+
+// match assigns as many seats as possible. A voter who matches several rules gets the seat that
 // helps most. This is a maximum bipartite matching of people and seats over all policies. People
 // who approved earlier get their seats first.
-func (b *ballot) fill(now time.Time) *filling {
+func (b *ballot) match(now time.Time, approvals []int) *filling {
 	f := &filling{ballot: b, at: now, holders: make([][]int, len(b.places))}
-	f.gather()
+	f.gather(approvals)
 	for i := range f.voters {
 		f.seat(i, make([]bool, len(b.places)))
 	}
@@ -49,9 +72,9 @@ func (b *ballot) fill(now time.Time) *filling {
 // gather groups the valid approvals by person.
 //
 //guard:i6
-func (f *filling) gather() {
+func (f *filling) gather(approvals []int) {
 	byPerson := map[string]int{}
-	for _, vote := range f.ballot.approvals { // earliest first
+	for _, vote := range approvals { // earliest first
 		if !f.validAnywhere(vote) {
 			continue
 		}
@@ -138,6 +161,9 @@ func (b *ballot) until(now time.Time) time.Time {
 		if !b.fill(end).complete() {
 			return end
 		}
+	}
+	if len(b.reviews) > 0 {
+		return time.Time{} // code reviews fill all seats
 	}
 	return now
 }

@@ -154,15 +154,22 @@ func atMost(n int, sentences []string) string {
 	return strings.Join(sentences, "; ")
 }
 
-func approvedMessage(seats []Seat) string {
-	if len(seats) == 0 {
-		return "the policies require no approval"
-	}
+func (v *Verdict) approvedMessage() string {
 	var people []string
-	for _, s := range seats {
-		people = append(people, s.Person)
+	for _, s := range v.Seats {
+		if s.Slot != "" || len(v.Reviewers) == 0 {
+			people = append(people, s.Person)
+		}
 	}
-	return "every seat is filled: " + list(people)
+	switch {
+	case len(v.Seats) == 0:
+		return "the policies require no approval"
+	case len(v.Reviewers) == 0:
+		return "every seat is filled: " + list(people)
+	case len(people) == 0:
+		return "this is a standard change, which needs no votes; its commits were reviewed by " + list(v.Reviewers)
+	}
+	return "every seat is filled: " + list(people) + ", and the code reviews of " + list(v.Reviewers)
 }
 
 func (b *ballot) rejectedMessage() string {

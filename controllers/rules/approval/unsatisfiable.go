@@ -37,6 +37,7 @@ func (b *ballot) unsatisfiable() []string {
 			needed, MaxVotes)}
 	}
 	all := b.everybody()
+	all.cast = len(all.votes)
 	all.classify()
 	missing := all.fill(time.Time{}).missing()
 	for i := range missing { // all members have approved already

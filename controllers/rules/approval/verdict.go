@@ -22,6 +22,8 @@ type Subject struct {
 	// Contributors are the authors that attestations have named. Provenance is what the current ones say.
 	Contributors []v1alpha1.Contributor
 	Provenance   []v1alpha1.Provenance
+	// CodeReviews is the result of CountReviews for the candidate, or nil.
+	CodeReviews *v1alpha1.CodeReviews
 	// AuthorsKnown is true if Authors is complete. Otherwise the candidate is blocked.
 	AuthorsKnown bool
 	// tooManyAuthors is true if the status could not hold all authors.
@@ -40,7 +42,7 @@ const MaxAuthors, MaxContributors = 64, 1000
 //guard:i6
 func SubjectOf(st *v1alpha1.ReleaseStatus, c *v1alpha1.CandidateStatus) Subject {
 	s := Subject{Digest: c.Digest, Authors: slices.Clone(c.Authors), UnknownAuthor: c.UnknownAuthor, tooManyAuthors: len(c.Authors) > MaxAuthors}
-	s.Contributors, s.Provenance = c.Contributors, c.Provenance
+	s.Contributors, s.Provenance, s.CodeReviews = c.Contributors, c.Provenance, c.CodeReviews
 	for digest, revision := range st.Rejected {
 		if revision == c.RevisionHash {
 			s.EarlierDigests = append(s.EarlierDigests, digest)
@@ -79,7 +81,7 @@ type Seat struct {
 	Policy, Rule string
 	// Person is the name that a policy gives the voter, or User if there is none.
 	Person string
-	// User is the account that voted, and Slot is where its vote is.
+	// User is the account that voted, and Slot is where its vote is. Slot is empty for a code review.
 	User, Slot string
 }
 
@@ -122,6 +124,8 @@ type Verdict struct {
 	Reason string
 	// Seats are the filled seats, sorted by policy and rule.
 	Seats []Seat
+	// Reviewers are the accounts whose code review fills a seat for any change, sorted. Seats has those of one change.
+	Reviewers []string
 	// Votes are all votes, sorted by slot.
 	Votes []ExplainedVote
 	// Missing is what the policies still need, sorted by policy and rule. It is empty exactly when

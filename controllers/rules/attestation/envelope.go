@@ -5,6 +5,7 @@ package attestation
 
 import (
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"crypto"
 	"crypto/ecdsa"
@@ -22,9 +23,10 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/secure-systems-lab/go-securesystemslib/dsse"
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // UnknownAuthor is among the authors of a change if the Git host could not name everybody who wrote it.
@@ -81,7 +83,7 @@ func supported(key crypto.PublicKey) error {
 // Sign returns the statement in a DSSE envelope, as plain JSON. The same input gives the same bytes
 // (RFC 6979), so a pipeline that runs again changes nothing.
 func Sign(statement *Statement, key crypto.Signer) ([]byte, error) {
-	if err := errors.Join(supported(key.Public()), statement.check()); err != nil {
+	if err := errors.Join(supported(key.Public()), statement.Check()); err != nil {
 		return nil, err
 	}
 	payload, err := json.Marshal(statement)
@@ -97,50 +99,68 @@ func Sign(statement *Statement, key crypto.Signer) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	envelope, err := json.Marshal(dsse.Envelope{
-		PayloadType: PayloadType, Payload: base64.StdEncoding.EncodeToString(payload),
-		Signatures: []dsse.Signature{{Sig: base64.StdEncoding.EncodeToString(signature)}},
-	})
+	envelope := Envelope(payload, base64.StdEncoding.EncodeToString(signature))
 	if len(envelope) > MaxSize {
 		return nil, ErrOversized
 	}
-	return envelope, err
+	return envelope, nil
 }
 
-// Open returns the statement of an envelope that one of the keys has signed. The envelope can be
-// plain or gzipped. Anybody can write envelopes, so Open parses the statement only after it has verified the signature.
-func Open(envelope []byte, keys []crypto.PublicKey) (*Statement, error) {
-	plain, err := Plain(envelope)
+// Envelope returns a DSSE envelope as plain JSON. The signatures are in base64.
+func Envelope(payload []byte, signatures ...string) []byte {
+	e := dsse.Envelope{PayloadType: PayloadType, Payload: base64.StdEncoding.EncodeToString(payload)}
+	for _, signature := range signatures {
+		e.Signatures = append(e.Signatures, dsse.Signature{Sig: signature})
+	}
+	envelope, _ := json.Marshal(e) // it has only strings
+	return envelope
+}
+
+// envelope is a DSSE envelope. The array drops further signatures, which would each cost memory and time.
+type envelope struct {
+	PayloadType string                        `json:"payloadType"`
+	Payload     string                        `json:"payload"`
+	Signatures  [maxSignatures]dsse.Signature `json:"signatures"`
+}
+
+// Open returns the statement of an envelope that one of the keys has signed, and the signatures by the positions of
+// their keys. The envelope can be gzipped, and inside a Sigstore bundle as cosign writes it
+// (https://docs.sigstore.dev/about/bundle). Open ignores the certificates and log entries of a bundle.
+//
+// Anybody can write envelopes, so Open parses the statement only after it has verified the signature.
+func Open(raw []byte, keys []crypto.PublicKey) (*Statement, map[int]string, error) {
+	plain, err := Plain(raw)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	// The array drops further signatures, which would each cost memory and time.
-	var e struct {
-		PayloadType string                        `json:"payloadType"`
-		Payload     string                        `json:"payload"`
-		Signatures  [maxSignatures]dsse.Signature `json:"signatures"`
+	var outer struct {
+		envelope
+		InBundle *envelope `json:"dsseEnvelope"`
 	}
-	if json.Unmarshal(plain, &e) != nil || e.PayloadType != PayloadType {
-		return nil, fmt.Errorf("%w: it is no DSSE envelope with an in-toto statement", ErrDamaged)
+	err = json.Unmarshal(plain, &outer)
+	e := cmp.Or(outer.InBundle, &outer.envelope)
+	if err != nil || e.PayloadType != PayloadType {
+		return nil, nil, fmt.Errorf("%w: it is no DSSE envelope or Sigstore bundle with an in-toto statement", ErrDamaged)
 	}
 	payload, ok := fromBase64(e.Payload)
 	if !ok {
-		return nil, fmt.Errorf("%w: its payload is not base64", ErrDamaged)
+		return nil, nil, fmt.Errorf("%w: its payload is not base64", ErrDamaged)
 	}
 	if e.Signatures[0].Sig == "" {
-		return nil, ErrUnsigned
+		return nil, nil, ErrUnsigned
 	}
-	if !signed(dsse.PAE(PayloadType, payload), e.Signatures[:], keys) {
-		return nil, ErrForeign
+	signatures := valid(dsse.PAE(PayloadType, payload), e.Signatures[:], keys)
+	if len(signatures) == 0 {
+		return nil, nil, ErrForeign
 	}
-	statement := &Statement{}
+	statement := &Statement{Payload: payload}
 	if json.Unmarshal(payload, statement) != nil {
-		return nil, fmt.Errorf("%w: its payload is no statement about changes", ErrDamaged)
+		return nil, nil, fmt.Errorf("%w: its payload is no statement about changes", ErrDamaged)
 	}
-	if err := statement.check(); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
+	if err := statement.Check(); err != nil {
+		return nil, nil, fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
-	return statement, nil
+	return statement, signatures, nil
 }
 
 // fromBase64 accepts both alphabets, as DSSE requires.
@@ -152,25 +172,28 @@ func fromBase64(text string) ([]byte, bool) {
 	return raw, err == nil
 }
 
-func signed(message []byte, signatures []dsse.Signature, keys []crypto.PublicKey) bool {
-	sum := sha256.Sum256(message)
-	return slices.ContainsFunc(signatures, func(s dsse.Signature) bool {
+// valid returns the valid signatures by the positions of their keys. It encodes them again, because base64 can be padded with line breaks.
+func valid(message []byte, signatures []dsse.Signature, keys []crypto.PublicKey) map[int]string {
+	sum, found := sha256.Sum256(message), map[int]string{}
+	for _, s := range signatures {
 		signature, ok := fromBase64(s.Sig)
-		return ok && slices.ContainsFunc(keys, func(key crypto.PublicKey) bool {
-			switch key := key.(type) {
-			case *ecdsa.PublicKey:
-				return ecdsa.VerifyASN1(key, sum[:], signature)
-			case ed25519.PublicKey:
-				return ed25519.Verify(key, message, signature)
+		for i, key := range keys {
+			ec, isEC := key.(*ecdsa.PublicKey)
+			ed, isEd := key.(ed25519.PublicKey)
+			if ok && (isEC && ecdsa.VerifyASN1(ec, sum[:], signature) || isEd && ed25519.Verify(ed, message, signature)) {
+				found[i] = base64.StdEncoding.EncodeToString(signature)
 			}
-			return false
-		})
-	})
+		}
+	}
+	return found
 }
 
-func (s *Statement) check() error {
+// Check says why the operator would ignore the statement, or returns nil.
+func (s *Statement) Check() error {
 	switch {
-	case s.Type != StatementType || s.PredicateType != PredicateType:
+	case s.Type != StatementType:
+		return errors.New("its type is not " + StatementType + "; with cosign, use --statement instead of --predicate")
+	case s.PredicateType != PredicateType:
 		return errors.New("its predicate type is not " + PredicateType)
 	case len(s.Subject) == 0 || len(s.Subject) > maxSubjects:
 		return fmt.Errorf("it needs between 1 and %d subjects", maxSubjects)

@@ -66,10 +66,10 @@ func TestOnlyTheKeyThatSignedOpensAnEnvelope(t *testing.T) {
 			t.Fatalf("%T: two signatures differ, or failed: %v", key, err)
 		}
 		for _, value := range [][]byte{envelope, gzipped(envelope)} {
-			if got, err := Open(value, append(others, public)); err != nil || !reflect.DeepEqual(got, envelopeStatement()) {
+			if got, _, err := Open(value, append(others, public)); err != nil || !reflect.DeepEqual(got.Predicate, envelopeStatement().Predicate) || !reflect.DeepEqual(got.Subject, envelopeStatement().Subject) {
 				t.Errorf("%T: got %+v, %v", key, got, err)
 			}
-			if _, err := Open(value, others); !errors.Is(err, ErrForeign) {
+			if _, _, err := Open(value, others); !errors.Is(err, ErrForeign) {
 				t.Errorf("%T with other keys: %v", key, err)
 			}
 		}
@@ -117,7 +117,7 @@ func badEnvelopes() map[error][][]byte {
 func TestABadEnvelopeIsRefusedWithItsReason(t *testing.T) {
 	for want, envelopes := range badEnvelopes() {
 		for i, envelope := range envelopes {
-			if s, err := Open(envelope, []crypto.PublicKey{envelopeKey.Public()}); s != nil || !errors.Is(err, want) {
+			if s, _, err := Open(envelope, []crypto.PublicKey{envelopeKey.Public()}); s != nil || !errors.Is(err, want) {
 				t.Errorf("case %d of %q: got %v", i, want, err)
 			}
 		}
@@ -132,14 +132,14 @@ func FuzzOpen(f *testing.F) {
 	f.Add(gzipped(envelopeOf(payload, nil)))
 	keys := []crypto.PublicKey{envelopeKey.Public()}
 	f.Fuzz(func(t *testing.T, input []byte) {
-		s, err := Open(input, keys)
-		if err == nil && !reflect.DeepEqual(s, envelopeStatement()) {
+		s, _, err := Open(input, keys)
+		if err == nil && !bytes.Equal(s.Payload, payload) {
 			t.Fatalf("forged: %+v", s)
 		}
 		if err != nil && !slices.ContainsFunc([]error{ErrDamaged, ErrOversized, ErrUnsigned, ErrForeign}, func(e error) bool { return errors.Is(err, e) }) {
 			t.Fatalf("an error without a reason: %v", err)
 		}
-		if s, err := Open(envelopeOf(input, nil), keys); err == nil && (len(s.Subject) == 0 || len(s.Predicate.Changes) > MaxChanges) {
+		if s, _, err := Open(envelopeOf(input, nil), keys); err == nil && (len(s.Subject) == 0 || len(s.Predicate.Changes) > MaxChanges) {
 			t.Fatalf("out of bounds: %+v", s)
 		}
 	})

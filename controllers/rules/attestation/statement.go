@@ -12,6 +12,9 @@ package attestation
 
 import (
 	"encoding/json"
+	"regexp"
+	"slices"
+	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 )
@@ -32,9 +35,11 @@ type Statement struct {
 	Subject       []Subject `json:"subject"`
 	PredicateType string    `json:"predicateType"`
 	Predicate     Predicate `json:"predicate"`
+	// Payload has the signed bytes. Only Open sets it.
+	Payload []byte `json:"-"`
 }
 
-// Subject is an image without its tag, or release:NAMESPACE/NAME for manifests. Digest has the key sha256, with 64 hex digits.
+// Subject is an image with or without a tag, or release:NAMESPACE/NAME for manifests. Digest has the key sha256, with 64 hex digits.
 type Subject struct {
 	Name   string            `json:"name"`
 	Digest map[string]string `json:"digest"`
@@ -49,8 +54,31 @@ type Predicate struct {
 	Paths []string `json:"paths,omitempty"`
 	// Changes are the latest ones, latest first.
 	Changes []v1alpha1.Change `json:"changes"`
+	// Teams has the reviewers who belong to teams of the Git host, by names such as github:acme/reviewers.
+	Teams map[string][]string `json:"teams,omitempty"`
 	// Complete is true if the repository has no earlier change.
 	Complete bool `json:"complete,omitempty"`
 	// Manifests is the content of the Release in its normal form. Only an attestation of manifests has it.
 	Manifests json.RawMessage `json:"manifests,omitempty"`
+}
+
+// Origin identifies what a list of changes is about. Another repository, or other paths, could leave out changes.
+func (p *Predicate) Origin() string {
+	return strings.Join(append([]string{p.Repository}, slices.Sorted(slices.Values(p.Paths))...), " ")
+}
+
+var hostAccount = regexp.MustCompile(`^([a-z]+:)[^\s#@]*(#[0-9]+)$`)
+
+// SplitAccount splits an account such as github:alice#583231 into github:alice and github:#583231. People can
+// rename the first, but not the second. For any other name, it returns that name and an empty ID.
+//
+//guard:i6
+func SplitAccount(account string) (login, id string) {
+	if !strings.Contains(account, "#") { // most names, and the quorum asks often
+		return account, ""
+	}
+	if m := hostAccount.FindStringSubmatch(account); m != nil {
+		return strings.TrimSuffix(account, m[2]), m[1] + m[2]
+	}
+	return account, ""
 }

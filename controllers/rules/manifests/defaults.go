@@ -178,9 +178,9 @@ func removeVolumeDefaults(value any) {
 	}
 }
 
-// pullPolicy is the default for an image with a digest. Attested manifests have no other images.
+// pullPolicy is the default of the API server for an image.
 func pullPolicy(image string) corev1.PullPolicy {
-	if speccheck.ParseImage(image).Tag == "latest" {
+	if parsed := speccheck.ParseImage(image); parsed.Tag == "latest" || parsed.Tag == "" && !parsed.HasDigest {
 		return corev1.PullAlways
 	}
 	return corev1.PullIfNotPresent

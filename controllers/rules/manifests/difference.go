@@ -4,6 +4,7 @@
 package manifests
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -11,8 +12,11 @@ import (
 	"regexp"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/jsondiff"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
 )
 
 // Live is the normal form of a Release in the cluster.
@@ -74,4 +78,61 @@ func show(value jsondiff.Value) string {
 		return string(text[:limit]) + "..."
 	}
 	return string(text)
+}
+
+// versionLabel is the label into which many charts copy the tag of their image.
+const versionLabel = "app.kubernetes.io/version"
+
+// MovedImages returns the names of the images whose tag or digest differs between two attested forms. only is false if
+// anything else differs, also the name of an image.
+//
+//guard:i6
+func MovedImages(before, after json.RawMessage) (names []string, only bool) {
+	a, was, errA := withoutVersions(before)
+	b, now, errB := withoutVersions(after)
+	if errA != nil || errB != nil || !bytes.Equal(a, b) {
+		return nil, false
+	}
+	for i, image := range now { // both have the same containers
+		if image != was[i] {
+			names = append(names, speccheck.ParseImage(image).Name)
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(names))), true
+}
+
+// withoutVersions removes the tags and digests from a form. It also returns the images as they were.
+//
+//guard:i6
+func withoutVersions(attested json.RawMessage) (rest []byte, images []string, err error) {
+	var f form
+	if err := json.Unmarshal(attested, &f); err != nil {
+		return nil, nil, err
+	}
+	strip := func(template *corev1.PodTemplateSpec) {
+		for _, containers := range [][]corev1.Container{template.Spec.InitContainers, template.Spec.Containers} {
+			for i, c := range containers {
+				image := speccheck.ParseImage(c.Image)
+				if images, containers[i].Image = append(images, c.Image), cmp.Or(image.Name, c.Image); template.Labels[versionLabel] == image.Tag {
+					delete(template.Labels, versionLabel)
+				}
+			}
+		}
+	}
+	strip(&f.Spec.Template)
+	for _, job := range f.Spec.Jobs() {
+		if template, err := job.PodTemplate(); err == nil {
+			strip(&template)
+			job.Template.Raw, _ = json.Marshal(template) // it was JSON before
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(f.Objects)) {
+		o := f.Objects[name]
+		if strip(&o.Spec.Template); o.Spec.CronJobSpec != nil {
+			strip(&o.Spec.JobTemplate.Spec.Template)
+		}
+		f.Objects[name] = o
+	}
+	rest, err = json.Marshal(f)
+	return rest, images, err
 }

@@ -222,8 +222,6 @@ func TestBadManifestsSayWhatToDo(t *testing.T) {
 		{"a: b\n---\na: [", "prod", "document 2 of the manifests is not valid"},
 		{chart, "", "Add --namespace"},
 		{releaseText, "prod", "the manifests lack Deployment web in namespace prod"},
-		{changed(t, "v1"+pinned, "v1"), "prod", `image is "shop:v1"; add the digest`},
-		{changed(t, "purge"+pinned, "purge"), "prod", `image is "purge"; add the digest`},
 		{changed(t, "workloadRef: {name: purge}", "spec: {}"), "prod", "a worker or CronJob has no workloadRef"},
 		{changed(t, "replicas: 2", "replicas: two"), "prod", "Deployment web is not valid"},
 		{changed(t, "workloadRef: {name: web}", "template: {spek: {}}"), "prod", `spec.template is not valid: unknown field "spek"`},

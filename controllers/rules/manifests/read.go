@@ -12,18 +12,17 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/attestation"
-	"github.com/countersign/countersign/controllers/rules/configcopy"
-	"github.com/countersign/countersign/controllers/rules/digest"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	kjson "k8s.io/apimachinery/pkg/util/json"
 	"k8s.io/apimachinery/pkg/util/yaml"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/attestation"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/digest"
 )
 
 // Attested is what an attestation says about one Release. The digest of Subject is that of Form.
@@ -135,9 +134,6 @@ func (r *rendered) input(release id) (in Input, err error) {
 	in.Spec.MainAsWorker()
 	if err := r.addSources(&in.Spec, release.namespace); err != nil {
 		return in, err
-	}
-	if problems := speccheck.UnpinnedImages(in.Spec); len(problems) > 0 {
-		return in, fmt.Errorf("each image needs a digest, because somebody can move a tag:\n%s", strings.Join(problems, "\n"))
 	}
 	copied, _ := configcopy.Split(in.Spec)
 	for _, source := range copied {

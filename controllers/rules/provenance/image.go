@@ -5,13 +5,15 @@ package provenance
 
 import (
 	"path"
+	"slices"
 	"strings"
+
+	"github.com/distribution/reference"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/attestation"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
-	"github.com/distribution/reference"
 )
 
 // Image returns the subject for an image of a Pod.
@@ -58,4 +60,34 @@ func spellings(name string) []string {
 		host += ":" + port
 	}
 	return []string{name, reference.FamiliarName(full), host + "/" + reference.Path(full)}
+}
+
+// Pin adds the digests that attestations name for the tags among some images. pinned has the tags that already have a
+// digest, as NAME:TAG@DIGEST. If several attestations name a tag, a pinned digest that is among them stays, or the newest wins.
+//
+//guard:i1
+func Pin(policies []approval.Policy, images, pinned []string, read Attestations) []string {
+	pinned = slices.Clone(pinned)
+	for _, image := range images {
+		if speccheck.ParseImage(image).Tag == "" {
+			continue
+		}
+		var attested []string
+		for _, found := range read.Found {
+			trusted := func(p approval.Policy) bool { return found.SignedFor(p) && Image(image).Required(p.Attestations) }
+			for _, subject := range found.Statement.Subject {
+				if subject.Name == image && slices.ContainsFunc(policies, trusted) {
+					attested = append(attested, image+"@sha256:"+subject.Digest["sha256"])
+				}
+			}
+		}
+		switch i := slices.IndexFunc(pinned, func(p string) bool { return p == image || strings.HasPrefix(p, image+"@") }); {
+		case len(attested) == 0:
+		case i < 0:
+			pinned = append(pinned, attested[0])
+		case !slices.Contains(attested, pinned[i]):
+			pinned[i] = attested[0]
+		}
+	}
+	return pinned
 }

@@ -15,6 +15,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -39,8 +40,15 @@ type Found struct {
 	ConfigMap string
 	// Statement is shared with other decisions. Nobody may change it.
 	Statement *attestation.Statement
-	// Keys are the public keys of the policies that have signed it.
-	Keys []string
+	// Keys are the public keys of the policies that have signed it, and Signatures has the signature of each.
+	Keys, Signatures []string
+}
+
+// SignedFor reports whether a key of the policy has signed the attestation.
+//
+//guard:i6
+func (f Found) SignedFor(policy approval.Policy) bool {
+	return policy.Attestations != nil && slices.ContainsFunc(f.Keys, func(key string) bool { return slices.Contains(policy.Attestations.PublicKeys, key) })
 }
 
 // Subject is an image or the manifests of a revision.
@@ -63,97 +71,128 @@ type Subject struct {
 type Result struct {
 	// Provenance has all new changes of each subject.
 	Provenance []v1alpha1.Provenance
-	// Commits is where the changes of the next revision begin.
-	Commits map[string]string
+	// Commits is where the changes of the next revision begin. Origins has the origin of those that this revision was built from.
+	Commits, Origins map[string]string
+	// Used are the attestations that the changes come from.
+	Used []Found
 }
 
-// Trace returns the changes of each subject since the active revision, whose commits are in active.
+// Trace returns the changes of each subject since the active revision, which can be nil.
 //
 //guard:i6
-func Trace(policies []approval.Policy, subjects []Subject, read Attestations, active map[string]string) (r Result) {
+func Trace(policies []approval.Policy, subjects []Subject, read Attestations, active *v1alpha1.Revision) (r Result) {
+	active = cmp.Or(active, &v1alpha1.Revision{})
 	for _, s := range subjects {
 		requiring := slices.DeleteFunc(slices.Clone(policies), func(p approval.Policy) bool { return p.Attestations == nil || !s.Required(p.Attestations) })
-		before := maps.Clone(active)
-		maps.DeleteFunc(before, func(name, _ string) bool {
-			repository, _, _ := strings.Cut(name, "@")
-			return repository != s.Repository
-		})
-		p, head := v1alpha1.Provenance{Subject: s.Name}, ""
-		commits := slices.Compact(slices.Sorted(maps.Values(before)))
-		switch {
+		before := s.in(active.Commits)
+		p, head, origin := v1alpha1.Provenance{Subject: s.Name}, "", ""
+		switch commits := values(before); {
 		case len(requiring) == 0:
 			p.Vendor, before = true, nil
 		case s.Problem != "":
-			p.Problem = s.Problem
-		case s.Immutable && active[s.Name] != "" && len(commits) == 1: // otherwise it could replace an older image of its repository
-			p.Commit, head = active[s.Name], active[s.Name]
+			p.Problem, p.VotesSuffice = s.Problem, approval.VotesSuffice(requiring...)
+		case s.Immutable && before[s.Name] != "" && len(commits) == 1: // otherwise it could replace an older image of its repository
+			p.Commit, head, origin = before[s.Name], before[s.Name], active.Origins[s.Name]
 		default:
-			p, head = s.trace(requiring, read, commits)
+			p, head, origin = r.trace(s, requiring, read, commits)
 		}
 		if head != "" {
 			before = map[string]string{s.Name: head}
 		}
-		// Without a head, as after break-glass, the next revision lists the same changes again.
-		if r.Commits == nil && len(before) > 0 {
-			r.Commits = map[string]string{}
+		if head != "" && origin != "" {
+			r.Origins = with(r.Origins, map[string]string{s.Name: origin})
 		}
-		maps.Copy(r.Commits, before)
-		r.Provenance = append(r.Provenance, p)
+		// Without a head, as after break-glass, the next revision lists the same changes again.
+		r.Commits, r.Provenance = with(r.Commits, before), append(r.Provenance, p)
 	}
 	return r
 }
 
+// in returns the entries of a revision's Commits or Origins for all versions of the subject.
+func (s Subject) in(all map[string]string) map[string]string {
+	some := maps.Clone(all)
+	maps.DeleteFunc(some, func(name, _ string) bool {
+		repository, _, _ := strings.Cut(name, "@")
+		return repository != s.Repository
+	})
+	return some
+}
+
+func values(m map[string]string) []string { return slices.Compact(slices.Sorted(maps.Values(m))) }
+
+// with adds entries to a map. An empty map stays nil, as in a status from the API server.
+func with(m, more map[string]string) map[string]string {
+	if m == nil && len(more) > 0 {
+		m = map[string]string{}
+	}
+	maps.Copy(m, more)
+	return m
+}
+
 // trace joins all attestations of the subject. head is their latest change, or empty if one is missing or they disagree.
+// origin is empty if they disagree about it.
 //
 //guard:i6
-func (s Subject) trace(policies []approval.Policy, read Attestations, active []string) (p v1alpha1.Provenance, head string) {
+func (r *Result) trace(s Subject, policies []approval.Policy, read Attestations, active []string) (p v1alpha1.Provenance, head, origin string) {
 	p.Subject = s.Name
-	var statements []*attestation.Statement
+	var all []Found
+	var lacking []approval.Policy
 	for _, policy := range policies {
 		signed, problem := s.attested(policy, read)
-		statements, p.Problem = append(statements, signed...), cmp.Or(p.Problem, problem)
+		if all, p.Problem = append(all, signed...), cmp.Or(p.Problem, problem); problem != "" {
+			lacking = append(lacking, policy)
+		}
 	}
-	heads := map[string]bool{}
-	for _, statement := range statements {
-		changes := statement.Predicate.Changes
-		end := len(changes) - 1 // the oldest active commit: an image of a test can be newer than the one that serves
-		for end >= 0 && !slices.Contains(active, changes[end].Commit) {
+	heads, origins := map[string]bool{}, map[string]bool{}
+	for _, found := range all {
+		said := &found.Statement.Predicate
+		end := len(said.Changes) - 1 // the oldest active commit: an image of a test can be newer than the one that serves
+		for end >= 0 && !slices.Contains(active, said.Changes[end].Commit) {
 			end--
 		}
 		if end < 0 {
-			end, p.Uncut = len(changes), true
+			end, p.Uncut = len(said.Changes), true
 		}
-		p.Changes = join(p.Changes, changes[:end])
-		p.Repository, p.Commit = cmp.Or(p.Repository, statement.Predicate.Repository), cmp.Or(p.Commit, statement.Predicate.Commit)
-		head = changes[0].Commit
-		heads[head] = true
+		p.Changes = join(p.Changes, said.Changes[:end])
+		p.Repository, p.Commit = cmp.Or(p.Repository, said.Repository), cmp.Or(p.Commit, said.Commit)
+		head, origin = said.Changes[0].Commit, said.Origin()
+		heads[head], origins[origin] = true, true
+		if !slices.ContainsFunc(r.Used, func(used Found) bool { return used.Statement == found.Statement }) {
+			r.Used = append(r.Used, found)
+		}
 	}
 	if len(heads) != 1 || p.Problem != "" {
 		head = ""
 	}
-	for _, policy := range policies {
-		p.Problem = cmp.Or(p.Problem, withoutTicket(p, policy))
+	if len(origins) != 1 {
+		origin = ""
 	}
-	return p, head
+	for _, policy := range policies {
+		if problem := withoutTicket(p, policy); problem != "" {
+			p.Problem, lacking = cmp.Or(p.Problem, problem), append(lacking, policy)
+		}
+	}
+	p.VotesSuffice = approval.VotesSuffice(lacking...)
+	return p, head, origin
 }
 
-// attested returns the statements about the subject that a key of the policy has signed, or why there are none.
+// attested returns the attestations about the subject that a key of the policy has signed, or why there are none.
 //
 //guard:i6
-func (s Subject) attested(policy approval.Policy, read Attestations) (statements []*attestation.Statement, problem string) {
+func (s Subject) attested(policy approval.Policy, read Attestations) (signed []Found, problem string) {
 	for _, found := range read.Found {
 		switch about, difference := s.Matches(found.Statement); {
 		case !about:
-		case !slices.ContainsFunc(found.Keys, func(key string) bool { return slices.Contains(policy.Attestations.PublicKeys, key) }):
+		case !found.SignedFor(policy):
 			problem = cmp.Or(problem, fmt.Sprintf("no key of policy %s signed the attestation in ConfigMap %s", policy.Name, found.ConfigMap))
 		case difference != "":
 			problem = cmp.Or(problem, fmt.Sprintf("the attestation in ConfigMap %s does not match: %s", found.ConfigMap, difference))
 		default:
-			statements = append(statements, found.Statement)
+			signed = append(signed, found)
 		}
 	}
-	if len(statements) > 0 {
-		return statements, ""
+	if len(signed) > 0 {
+		return signed, ""
 	}
 	problem = cmp.Or(problem, "policy "+policy.Name+" requires an attestation, and there is none")
 	if n := len(read.Ignored); n > 0 {
@@ -179,6 +218,9 @@ func join(all, more []v1alpha1.Change) []v1alpha1.Change {
 			continue
 		}
 		all[i].Authors, all[i].Reviewers, all[i].Tickets = union(all[i].Authors, c.Authors), union(all[i].Reviewers, c.Reviewers), union(all[i].Tickets, c.Tickets)
+		if !reflect.DeepEqual(all[i].ImageUpdate, c.ImageUpdate) {
+			all[i].ImageUpdate = nil
+		}
 	}
 	return all
 }

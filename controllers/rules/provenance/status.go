@@ -4,11 +4,13 @@
 package provenance
 
 import (
+	"encoding/json"
 	"slices"
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/attestation"
 )
 
 // The limits of the status. Records have the full lists.
@@ -56,15 +58,24 @@ func (r Result) Brief() (brief []v1alpha1.Provenance) {
 		p.Omitted, p.Changes = int32(len(p.Changes)-len(changes)), nil
 		p.Subject, p.Repository, p.Problem = line(p.Subject, 512), line(p.Repository, 256), line(p.Problem, 1024)
 		for _, c := range changes {
-			short := v1alpha1.Change{Commit: c.Commit, Title: line(c.Title, titleLength), URL: link(c.URL), Authors: names(c.Authors), Reviewers: names(c.Reviewers)}
-			for _, t := range c.Tickets[:min(len(c.Tickets), maxNames/2)] {
-				short.Tickets = append(short.Tickets, v1alpha1.Ticket{ID: line(t.ID, 64), URL: link(t.URL)})
-			}
-			p.Changes = append(p.Changes, short)
+			p.Changes = append(p.Changes, shorten(c))
 		}
 		brief = append(brief, p)
 	}
 	return brief
+}
+
+func shorten(c v1alpha1.Change) v1alpha1.Change {
+	short := v1alpha1.Change{
+		Commit: c.Commit, Title: line(c.Title, titleLength), URL: link(c.URL), Authors: names(c.Authors), Reviewers: names(c.Reviewers), Note: line(c.Note, 256),
+	}
+	if c.ImageUpdate != nil {
+		short.ImageUpdate = &v1alpha1.ImageUpdate{Images: names(c.ImageUpdate.Images)}
+	}
+	for _, t := range c.Tickets[:min(len(c.Tickets), maxNames/2)] {
+		short.Tickets = append(short.Tickets, v1alpha1.Ticket{ID: line(t.ID, 64), URL: link(t.URL)})
+	}
+	return short
 }
 
 func names(all []string) (some []string) {
@@ -86,4 +97,25 @@ func link(url string) string {
 func line(s string, n int) string {
 	s = approval.OneLine(s)
 	return strings.ToValidUTF8(s[:min(len(s), n)], "")
+}
+
+// maxEvidence is how many bytes of statements an AuditRecord keeps. With more, it could exceed the limit of etcd.
+const maxEvidence = 1 << 20
+
+// Envelopes returns the attestations for an AuditRecord. It leaves out those that do not fit.
+func (r Result) Envelopes() (envelopes []json.RawMessage) {
+	for _, found := range r.fitting() {
+		envelopes = append(envelopes, attestation.Envelope(found.Statement.Payload, found.Signatures...))
+	}
+	return envelopes
+}
+
+func (r Result) fitting() []Found {
+	size := 0
+	for i, found := range r.Used {
+		if size += len(found.Statement.Payload); size > maxEvidence {
+			return r.Used[:i]
+		}
+	}
+	return r.Used
 }

@@ -11,6 +11,7 @@
 package record
 
 import (
+	"encoding/json"
 	"slices"
 	"time"
 
@@ -133,8 +134,14 @@ type Evidence struct {
 	Keys []receipt.Key `json:"keys,omitempty"`
 	// Provenance has all changes, also those that the status omits. A Problem marks a missing attestation.
 	Provenance []v1alpha1.Provenance `json:"provenance,omitempty"`
-	Checks     []Result              `json:"checks,omitempty"`
-	Steps      []Result              `json:"steps,omitempty"`
+	// Attestations are the DSSE envelopes that Provenance comes from, up to 1 MiB of statements. Commits has the latest
+	// change of each subject, where the changes of the next revision begin.
+	Attestations []json.RawMessage `json:"attestations,omitempty"`
+	Commits      map[string]string `json:"commits,omitempty"`
+	// Reviewed are the rules that code reviews met, as POLICY/RULE. Without Seats, the revision was a standard change.
+	Reviewed []string `json:"reviewed,omitempty"`
+	Checks   []Result `json:"checks,omitempty"`
+	Steps    []Result `json:"steps,omitempty"`
 }
 
 // Seat is an approval that counted.

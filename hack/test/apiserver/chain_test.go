@@ -382,7 +382,7 @@ func (s *chainStage) exportsFromBoth(t *testing.T, b *bucket.Bucket, want int64)
 	dir := t.TempDir()
 	latest, clusterErr := archive.ExportCluster(t.Context(), s.client, dir)
 	older, bucketErr := archive.ExportBucket(t.Context(), b, dir)
-	v, err := archive.Verify(t.Context(), os.DirFS(dir), "", nil)
+	v, err := archive.Verify(t.Context(), os.DirFS(dir), archive.Trust{}, nil)
 	if err := errors.Join(clusterErr, bucketErr, err); err != nil {
 		t.Fatal(err)
 	}

@@ -18,6 +18,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/record"
 	"github.com/countersign/countersign/hack/cluster/build"
@@ -25,10 +29,6 @@ import (
 	"github.com/countersign/countersign/hack/cluster/local"
 	"github.com/countersign/countersign/hack/test/e2e/story"
 	"github.com/countersign/countersign/hack/test/harness"
-	"github.com/spf13/cobra"
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // auditPolicy requires two people, and attestations of the image and of the manifests.
@@ -206,31 +206,9 @@ func writeKey(file string) (string, error) {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: public})), err
 }
 
-// imageOf returns a demo image by its digest. The node has no registry to ask, so a Pod shows it.
-func (a *auditStory) imageOf(ctx context.Context, version string) string {
-	pod := &corev1.Pod{Spec: corev1.PodSpec{RestartPolicy: corev1.RestartPolicyNever, Containers: []corev1.Container{{
-		Name: "app", Image: local.DemoImage(version), Args: []string{"report"},
-	}}}}
-	pod.Namespace, pod.Name = "kube-public", "build-"+version
-	err := errors.Join(a.Err(), a.Client.Create(ctx, pod))
-	if err == nil {
-		err = harness.Until(ctx, story.Patience, func(ctx context.Context) error {
-			if err := a.Client.Get(ctx, client.ObjectKeyFromObject(pod), pod); err != nil || pod.Status.Phase != corev1.PodSucceeded {
-				return errors.Join(err, errors.New("its Pod has not ended"))
-			}
-			return nil
-		})
-	}
-	if err != nil {
-		a.Fail("find the digest of %s: %w", version, err)
-		return ""
-	}
-	return pod.Status.ContainerStatuses[0].ImageID
-}
-
 // ship commits a version, attests it, and applies it. It returns the start of the commit's ID.
 func (a *auditStory) ship(ctx context.Context, user, version, title string) string {
-	image := a.imageOf(ctx, version)
+	image := a.DemoImage(version)
 	for file, text := range map[string]string{"main.go": "package main // " + title + "\n", "deploy/shop.yaml": fmt.Sprintf(auditManifests, image)} {
 		if err := os.WriteFile(filepath.Join(a.dir, "shop", file), []byte(text), 0o644); err != nil {
 			a.Fail("%w", err)

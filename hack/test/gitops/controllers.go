@@ -13,8 +13,16 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
+
+	"github.com/go-logr/logr"
+	"k8s.io/client-go/kubernetes/scheme"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/clientcmd"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/hack/cluster/build"
@@ -22,12 +30,6 @@ import (
 	"github.com/countersign/countersign/hack/cluster/local"
 	"github.com/countersign/countersign/hack/cluster/process"
 	"github.com/countersign/countersign/hack/test/harness"
-	"github.com/go-logr/logr"
-	"k8s.io/client-go/kubernetes/scheme"
-	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/clientcmd"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 )
 
 const (
@@ -55,6 +57,9 @@ func installPackages(ctx context.Context) error {
 }
 
 func buildControllers(ctx context.Context, dir string) error {
+	if err := installPackages(ctx); err != nil {
+		return err
+	}
 	fmt.Fprintln(os.Stderr, "building Argo CD and Flux, which takes about 20 minutes on two cores the first time")
 	for _, name := range fluxControllers {
 		if err := build.Program(ctx, toolsModule, "github.com/fluxcd/"+name, filepath.Join(dir, name)); err != nil {
@@ -155,8 +160,8 @@ func (w *world) kubeconfig(ctx context.Context, namespace, account string) (stri
 }
 
 // startControllers starts the processes, and calls ended if one of them ends. They end with this process. Their
-// ports are fixed, because the cluster has its own network.
-func (w *world) startControllers(ctx context.Context, ended func(error)) error {
+// ports are fixed, because the cluster has its own network. If some is not nil, it names the processes to start.
+func (w *world) startControllers(ctx context.Context, ended func(error), some []string) error {
 	const argo = "--redis 127.0.0.1:6379 --logformat text "
 	const controller = "argocd-application-controller " + argo + "--repo-server 127.0.0.1:8081 --repo-server-plaintext "
 	argocd := filepath.Join(w.dir, "argocd")
@@ -169,6 +174,9 @@ func (w *world) startControllers(ctx context.Context, ended func(error)) error {
 		{"kustomize-controller", "flux-system", "kustomize-controller", "", "--health-addr 127.0.0.1:9441", "9441"},
 		{"helm-controller", "flux-system", "helm-controller", "", "--health-addr 127.0.0.1:9442", "9442"},
 	} {
+		if some != nil && !slices.Contains(some, p.name) {
+			continue
+		}
 		if p.path == "" {
 			p.path, p.args = filepath.Join(w.dir, p.name), p.args+" --metrics-addr 0 --log-encoding console"
 		}

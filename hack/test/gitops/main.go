@@ -5,7 +5,8 @@
 //
 //	hack/run test/gitops                    # play all scenarios
 //	hack/run test/gitops -only flux/,veto   # play those whose names contain one of these words
-//	hack/run test/gitops -write             # only generate config/gitops/argocd/argocd-cm.yaml
+//	hack/run test/gitops -reviews           # instead, play the demo of code reviews in reviews.go
+//	hack/run test/gitops -write              # only generate config/gitops/argocd/argocd-cm.yaml
 //
 // Each scenario has its own namespace and its own Git repository. It commits manifests, and votes as
 // people do. Meanwhile a client sends requests to the application. The scenario fails if a request is
@@ -43,6 +44,7 @@ const logs = "bin/gitops-logs"
 var (
 	write    = flag.Bool("write", false, "only generate "+configMapFile)
 	only     = flag.String("only", "", "play only the scenarios whose names contain one of these words, separated by commas")
+	reviews  = flag.Bool("reviews", false, "play the demo of code reviews, with Gitea, cosign and Flux")
 	parallel = flag.Int("parallel", 12, "number of scenarios that play at once")
 	workDir  = flag.String("inside", "", "used by this command itself: the directory with the built controllers")
 )
@@ -55,6 +57,8 @@ func main() {
 	switch {
 	case *write:
 		err = writeConfigMap()
+	case *workDir != "" && *reviews:
+		err = playReviews(ctx, *workDir)
 	case *workDir != "":
 		err = inside(ctx, *workDir)
 	default:
@@ -77,17 +81,18 @@ func outside(ctx context.Context) (err error) {
 		return err
 	}
 	if local.BestForm() != local.Real {
-		return errors.New("this test runs containers, which needs root on Linux; run: sudo make test-gitops")
+		return errors.New("this command runs containers, which needs root on Linux; run it with sudo")
 	}
 	dir, err := os.MkdirTemp("", "countersign-gitops-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	if err := errors.Join(os.RemoveAll(logs), installPackages(ctx)); err != nil {
-		return err
+	prepare := buildControllers
+	if *reviews {
+		prepare = buildForReviews
 	}
-	if err := buildControllers(ctx, dir); err != nil {
+	if err := errors.Join(os.RemoveAll(logs), prepare(ctx, dir)); err != nil {
 		return err
 	}
 	name := cmp.Or(os.Getenv(local.NameVariable), "test") + "-gitops"
@@ -148,7 +153,7 @@ func inside(ctx context.Context, dir string) error {
 	if err != nil {
 		return err
 	}
-	if err := w.startControllers(ctx, cancel); err != nil {
+	if err := w.startControllers(ctx, cancel, nil); err != nil {
 		return err
 	}
 	var (

@@ -373,6 +373,10 @@ func (s *story) ask(service string) (version string, err error) {
 	if !s.get(svc) {
 		return "", fmt.Errorf("there is no Service %s", service)
 	}
+	return versionAt(svc)
+}
+
+func versionAt(svc *corev1.Service) (string, error) {
 	response, err := web.Get("http://" + svc.Spec.ClusterIP)
 	if err != nil {
 		return "", err

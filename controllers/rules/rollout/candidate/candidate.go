@@ -104,6 +104,7 @@ func Advance(invalid *effect.Wait, flow traffic.Flow, active serving.State) Stat
 	c.abort()
 	c.retry()
 	c.undo()
+	c.followTags()
 	c.trace()
 	c.followVeto()
 	c.prepare()

@@ -17,7 +17,7 @@ import (
 //
 //guard:i6
 func (c *State) fromGit() world.FromGit {
-	git := c.FromGit(c.serving.Active)
+	git := c.FromGit(c.serving.Active, c.Policies...)
 	for _, s := range c.adoptedSources() {
 		git.Objects = slices.DeleteFunc(git.Objects, func(ref v1alpha1.ConfigRef) bool { return ref == s.ConfigRef })
 	}

@@ -4,6 +4,7 @@
 package candidate
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -52,6 +53,28 @@ func (c *State) lostDigest(w world.Workload) string {
 	return speccheck.LostDigest(want.Spec, w.Template.Spec)
 }
 
+// followTags gives the tags of the candidate the digests that attestations name. If an attestation arrives late, and
+// names another digest than the first Pod ran, the candidate starts again.
+//
+//guard:i1
+func (c *State) followTags() {
+	st := c.Status
+	if st == nil || st.RevisionHash != c.RevisionHash || st.Halted != nil || c.Undoing() || c.traffic.Busy() || c.Attestations.Unread > 0 {
+		return
+	}
+	pinned, resolved := c.PinAttested(st.Images), len(st.Images) > 0 || st.Digest != ""
+	template := c.Spec().Template.DeepCopy()
+	speccheck.UsePinned(template, pinned)
+	if slices.Equal(pinned, st.Images) || !resolved && len(speccheck.Tagged(template.Spec)) > 0 { // a first Pod has to resolve the others
+		return
+	}
+	if resolved {
+		c.supersede()
+		c.Note(false, effect.NoticeCandidateDetected, fmt.Sprintf("The operator prepares revision %d, because an attestation names the digest of a tag", c.Status.RevisionNumber))
+	}
+	c.Status.Images = pinned
+}
+
 // resolveTags starts one Pod of the candidate, and records the image digests that its tags stand for. It returns false
 // until that Pod runs. The operator asks no registry, so it needs no credentials.
 func (c *State) resolveTags(w world.Workload) (known bool) {
@@ -68,7 +91,7 @@ func (c *State) resolveTags(w world.Workload) (known bool) {
 		st.Images = speccheck.PinAll(tagged, w.Pods[i].Images)
 	}
 	if len(st.Images) > 0 {
-		st.ProgressTime = c.TimePtr() // all Pods restart
+		st.Images, st.ProgressTime = c.PinAttested(st.Images), c.TimePtr() // all Pods restart
 	}
 	return len(st.Images) > 0
 }

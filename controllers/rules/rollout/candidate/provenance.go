@@ -3,7 +3,15 @@
 
 package candidate
 
-import "time"
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+)
 
 // readAgain is the delay until the operator reads more ConfigMaps with attestations.
 const readAgain = time.Second
@@ -25,4 +33,44 @@ func (c *State) trace() {
 		}
 	}
 	st.Provenance = traced.Brief()
+	st.CodeReviews = c.codeReviews()
+}
+
+// codeReviews judges the code reviews of the candidate, or returns nil if no rule accepts any. Package provenance
+// judges the images and the manifests. The cases here are about everything else that differs from the active revision.
+//
+//guard:i6
+func (c *State) codeReviews() *v1alpha1.CodeReviews {
+	if !slices.ContainsFunc(c.Policies, approval.Policy.AcceptsReviews) {
+		return nil
+	}
+	st, active, problem := c.Status, c.serving.Active, ""
+	vetoed := slices.ContainsFunc(slices.Collect(maps.Values(c.Release.Status.Rejected)), func(hash string) bool { return hash != st.RevisionHash })
+	switch {
+	case active == nil:
+		problem = "it is the first promotion"
+	case c.Spec().Irreversible:
+		problem = "it is irreversible"
+	case c.RolledBack != nil && c.RolledBack.RevisionHash == st.RevisionHash:
+		problem = "this revision was rolled back"
+	case vetoed:
+		problem = "somebody rejects an earlier candidate, whose changes it can contain"
+	}
+	if problem != "" {
+		return &v1alpha1.CodeReviews{Problem: problem}
+	}
+	reviews := c.CodeReviews(st, active, c.RolledBack)
+	if len(reviews.Rules) == 0 {
+		return reviews
+	}
+	git := c.FromGit(active, approval.TrustedForReviews(c.Policies))
+	for _, changed := range c.ChangedConfig(active) {
+		if !git.Has(changed.Kind, changed.Name) {
+			return &v1alpha1.CodeReviews{Problem: fmt.Sprintf("%s %s differs from the active revision, and no attested commit has that change", changed.Kind, changed.Name)}
+		}
+	}
+	if unknown := approval.Unknown(c.Subject(st)); unknown != "" {
+		return &v1alpha1.CodeReviews{Problem: unknown}
+	}
+	return reviews
 }

@@ -29,11 +29,14 @@ func (t *tracker) evidence(reason v1alpha1.SwitchReason, breakGlassID string) (*
 	if stored == nil {
 		return nil, errors.New("the ControllerRevision of the candidate is missing")
 	}
-	verdict := t.Evaluate(c)
+	verdict, traced := t.Evaluate(c), t.Trace(c, t.now.Active)
 	e := &record.Evidence{
 		RevisionNumber: c.RevisionNumber, Content: stored.Content, RequestTime: c.StartTime.UTC(), Required: verdict.Total,
 		Authors: slices.Clone(c.Authors), UnknownAuthor: t.unknownAuthor(c),
-		Keys: t.verifier.Trusted(), Provenance: t.Trace(c, t.now.Active).Provenance,
+		Keys: t.verifier.Trusted(), Provenance: traced.Provenance, Commits: traced.Commits, Attestations: traced.Envelopes(),
+	}
+	if len(verdict.Reviewers) > 0 && reason == v1alpha1.SwitchPromote {
+		e.Reviewed = c.CodeReviews.Rules
 	}
 	for _, contributor := range c.Contributors {
 		if contributor.Account != attestation.UnknownAuthor && contributor.Account != "" {
@@ -71,6 +74,11 @@ func (t *tracker) unknownAuthor(c *v1alpha1.CandidateStatus) string {
 	for _, contributor := range c.Contributors {
 		if contributor.Account == attestation.UnknownAuthor {
 			return "the code of commit " + contributor.Commit
+		}
+	}
+	for _, p := range c.Provenance {
+		if p.VotesSuffice && p.Subject != v1alpha1.ManifestsSubject {
+			return "the code of " + approval.ShortSubject(p.Subject)
 		}
 	}
 	return ""

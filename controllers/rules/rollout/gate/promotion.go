@@ -59,19 +59,22 @@ func (g *Ruling) promotion() *effect.Move {
 		}
 	}
 	to := g.Stored(c.Digest).Status()
-	to.Color, to.TemplateHash, to.Authors, to.Approvers, to.Commits = c.Color, c.TemplateHash, slices.Clone(c.Authors), approversOf(g.Verdict), g.Trace(c, g.serving.Active).Commits
+	traced := g.Trace(c, g.serving.Active)
+	to.Color, to.TemplateHash, to.Authors, to.Approvers = c.Color, c.TemplateHash, slices.Clone(c.Authors), approversOf(g.Verdict)
+	to.Commits, to.Origins = traced.Commits, traced.Origins
 	to.Services, to.RemovedServices, to.PortHashes, to.ReplacedPorts = services, removed, g.PortHashes(services), g.portsReplacedBy(g.SpecServices())
 	m := &effect.Move{Reason: reason, NewPods: true, BreakGlass: g.BreakGlass, To: to}
 	if back := g.candidate.RolledBack; reason == v1alpha1.SwitchUndo {
 		m.AskedBy, m.Message = back.AskedBy, back.AskedBy+" undid the rollback"
-		m.To.Approvers, m.To.Commits, m.To.BreakGlassID = back.Approvers, back.Commits, back.BreakGlassID
+		m.To.Approvers, m.To.Commits, m.To.Origins, m.To.BreakGlassID = back.Approvers, back.Commits, back.Origins, back.BreakGlassID
 		m.To.Restart = back.Restart.DeepCopy() // or its last request would count again
 	}
 	return m
 }
 
-// approversOf returns the sorted users whose approvals count.
-func approversOf(verdict approval.Verdict) (users []string) {
+// approversOf returns the sorted users whose votes count, and the first of the reviewers. The AuditRecord has all reviewers.
+func approversOf(verdict approval.Verdict) []string {
+	users := slices.Clone(verdict.Reviewers[:min(len(verdict.Reviewers), approval.MaxVotes)])
 	for _, v := range verdict.Votes {
 		if v.Counted { // a promotion has no veto
 			users = append(users, v.User)

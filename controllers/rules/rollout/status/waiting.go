@@ -213,7 +213,7 @@ func (r *report) missing() string {
 // attestation names the first subject without a valid attestation.
 func (r *report) attestation() string {
 	for _, p := range r.st.Candidate.Provenance {
-		if p.Problem != "" {
+		if p.Problem != "" && !p.VotesSuffice {
 			return "a valid attestation of " + approval.ShortSubject(p.Subject)
 		}
 	}

@@ -4,6 +4,7 @@
 package world
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -20,11 +21,31 @@ func (w *World) Trace(c *v1alpha1.CandidateStatus, active *v1alpha1.ActiveStatus
 	if !approval.RequiresAttestations(w.Policies) {
 		return provenance.Result{}
 	}
-	var commits map[string]string
-	if active != nil {
-		commits = active.Commits
+	return provenance.Trace(w.Policies, w.subjects(c), w.Attestations, &cmp.Or(active, &v1alpha1.ActiveStatus{}).Revision)
+}
+
+// PinAttested returns the pinned images of a candidate with the digests that attestations name for the tags of the spec.
+func (w *World) PinAttested(pinned []string) []string {
+	if len(w.Attestations.Found) == 0 {
+		return pinned
 	}
-	return provenance.Trace(w.Policies, w.subjects(c), w.Attestations, commits)
+	return provenance.Pin(w.Policies, speccheck.Images(w.Release.Spec, nil), pinned, w.Attestations)
+}
+
+// CodeReviews says which rules the reviews of the commits from the active revision to a candidate meet. back can be nil.
+//
+//guard:i6
+func (w *World) CodeReviews(c *v1alpha1.CandidateStatus, active *v1alpha1.ActiveStatus, back *v1alpha1.RolledBackStatus) *v1alpha1.CodeReviews {
+	of := provenance.Candidate{Subjects: w.subjects(c), Active: &active.Revision}
+	if back != nil {
+		of.RolledBack = &back.Revision
+	}
+	for _, image := range speccheck.Images(w.Release.Spec, c.Images) {
+		if speccheck.ParseImage(image).Digest == "" || slices.Contains(c.Images, image) {
+			of.Tags = append(of.Tags, image)
+		}
+	}
+	return provenance.Reviews(w.Policies, of, w.Attestations)
 }
 
 // subjects returns everything of a candidate that can have an attestation.

@@ -64,11 +64,11 @@ func (g FromGit) Has(kind v1alpha1.ConfigKind, name string) bool {
 	return slices.Contains(g.Objects, v1alpha1.ConfigRef{Kind: kind, Name: name})
 }
 
-// FromGit returns what matching attestations say about the newest revision. It ignores one that lacks the commit of the
-// active revision. Such an attestation can be old, and it does not name who chose that commit.
+// FromGit returns what the matching attestations for some policies say about the newest revision. It ignores one that lacks
+// the commit of the active revision. Such an attestation can be old, and it does not name who chose that commit.
 //
 //guard:i6
-func (w *World) FromGit(active *v1alpha1.ActiveStatus) (g FromGit) {
+func (w *World) FromGit(active *v1alpha1.ActiveStatus, policies ...approval.Policy) (g FromGit) {
 	if !w.RequiresManifests() {
 		return g
 	}
@@ -77,9 +77,7 @@ func (w *World) FromGit(active *v1alpha1.ActiveStatus) (g FromGit) {
 		since = active.Commits[v1alpha1.ManifestsSubject]
 	}
 	for _, found := range w.Attestations.Found {
-		signed := slices.ContainsFunc(w.Policies, func(p approval.Policy) bool {
-			return requiresManifests(p) && slices.ContainsFunc(found.Keys, func(key string) bool { return slices.Contains(p.Attestations.PublicKeys, key) })
-		})
+		signed := slices.ContainsFunc(policies, func(p approval.Policy) bool { return requiresManifests(p) && found.SignedFor(p) })
 		follows := since == "" || slices.ContainsFunc(found.Statement.Predicate.Changes, func(c v1alpha1.Change) bool { return c.Commit == since })
 		if !signed || !follows {
 			continue

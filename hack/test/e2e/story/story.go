@@ -14,6 +14,7 @@ package story
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os/exec"
@@ -21,10 +22,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/hack/cluster/identity"
-	"github.com/countersign/countersign/hack/cluster/local"
 	"github.com/go-logr/logr"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
@@ -32,6 +31,11 @@ import (
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/hack/cluster/identity"
+	"github.com/countersign/countersign/hack/cluster/local"
+	"github.com/countersign/countersign/hack/test/harness"
 )
 
 // Patience is how long a step waits for its condition.
@@ -248,4 +252,26 @@ func (s *Story) AwaitCandidate(after int64) *v1alpha1.Release {
 		c := rel.Status.Candidate
 		return rel.Status.Phase == v1alpha1.PhaseAwaitingApproval && c.RevisionNumber > after && c.ObservedGeneration == rel.Generation
 	})
+}
+
+// DemoImage returns a demo image by its digest. The node has no registry to ask, so a Pod shows it.
+func (s *Story) DemoImage(version string) string {
+	pod := &corev1.Pod{Spec: corev1.PodSpec{RestartPolicy: corev1.RestartPolicyNever, Containers: []corev1.Container{{
+		Name: "app", Image: local.DemoImage(version), Args: []string{"report"},
+	}}}}
+	pod.Namespace, pod.Name = "kube-public", "build-"+version
+	err := errors.Join(s.Err(), s.Client.Create(s.ctx, pod))
+	if err == nil {
+		err = harness.Until(s.ctx, Patience, func(ctx context.Context) error {
+			if err := s.Client.Get(ctx, client.ObjectKeyFromObject(pod), pod); err != nil || pod.Status.Phase != corev1.PodSucceeded {
+				return errors.Join(err, errors.New("its Pod has not ended"))
+			}
+			return nil
+		})
+	}
+	if err != nil {
+		s.Fail("find the digest of %s: %w", version, err)
+		return ""
+	}
+	return pod.Status.ContainerStatuses[0].ImageID
 }

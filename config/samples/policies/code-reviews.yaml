@@ -1,0 +1,32 @@
+# Copyright The Countersign Authors.
+# SPDX-License-Identifier: Apache-2.0
+
+# For teams that already review each pull request. A change that a colleague has reviewed is promoted without
+# a vote. Everything else waits for one colleague's vote. docs/code-reviews.md has the steps for your pipeline.
+apiVersion: countersign.dev/v1alpha1
+kind: ApprovalPolicy
+metadata:
+  name: code-reviews
+spec:
+  namespaces: ["app-*"]
+  rules:
+  - name: colleague
+    requiredApprovals: 1
+    groups: [developers]
+    canVeto: true
+    codeReviews:
+      teams: ["github:acme/developers"]
+  # Everybody who votes, with the ID of their Git account and the email addresses in their commits.
+  people:
+  - {name: alice, users: [alice@example.com, "github:alice#583231"]}
+  - {name: bob, users: [bob@example.com, "github:bob#1024025"]}
+  requirements:
+    attestations:
+      # Replace this key with the public key of your signing job.
+      publicKeys:
+      - |
+        -----BEGIN PUBLIC KEY-----
+        MCowBQYDK2VwAyEAqtyq6397oG62cL3oC2UCfFJDSWWFzaHLuUDjsuH9x08=
+        -----END PUBLIC KEY-----
+      images: ["registry.example.com/shop/*"]
+      manifests: true

@@ -1,0 +1,182 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package gitea
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/kubectl-countersign/changes"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/attestation"
+	"github.com/countersign/countersign/controllers/rules/provenance"
+)
+
+var seed = flag.Uint64("seed", 1, "seed of the history")
+
+// move changes the branch main. The author and the reviewer are different people.
+type move struct {
+	name string
+	// says is empty for a reviewed change. Otherwise it is a part of the reason why the change needs votes.
+	says string
+	play func(r *Repository, author, reviewer, style string, files func() map[string]string)
+}
+
+var moves = []move{
+	{"a reviewed pull request", "", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+		r.Open(author, "Reviewed", files()).Amend(author, "More", files()).Approve(reviewer).Merge(reviewer, style)
+	}},
+	{"a second review after a push", "", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+		r.Open(author, "Reviewed twice", files()).Approve(reviewer).Amend(author, "More", files()).Approve(reviewer).Merge(author, style)
+	}},
+	{"a reviewed revert", "", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+		added := files()
+		r.Open(reviewer, "To be reverted", added).Approve(author).Merge(author, style)
+		r.Open(author, "Revert", deleted(added)).Approve(reviewer).Merge(author, style)
+	}},
+	{"two pull requests side by side", "", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+		first, second := r.Open(author, "First", files()).Approve(reviewer), r.Open(reviewer, "Second", files()).Approve(author)
+		first.Merge(author, style)
+		second.Merge(author, strings.Replace(style, "fast-forward-only", "rebase", 1))
+	}},
+	{"a direct push", "without a pull request", func(r *Repository, author, _, _ string, files func() map[string]string) {
+		r.Push(author, "Direct", files())
+	}},
+	{"a direct push with its reviewed revert", "without a pull request", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+		added := files()
+		r.Push(author, "Direct", added)
+		r.Open(author, "Revert", deleted(added)).Approve(reviewer).Merge(author, style)
+	}},
+	{"no review", "nobody with write access approved", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+		r.Open(author, "Unreviewed", files()).Merge(reviewer, style)
+	}},
+	{"a push after the review", "the final commit", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+		r.Open(author, "Pushed later", files()).Approve(reviewer).Amend(author, "More", files()).Merge(author, style)
+	}},
+	{"a reviewer who pushed under another name", "is one of its authors", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+		p := r.Open(author, "Pushed by the reviewer", files())
+		r.checkOut(p.Branch)
+		r.Commit(author, "Disguised", files())
+		p.Git(reviewer, "push", "--quiet", "origin", "HEAD")
+		r.awaitFeed(p.Branch)
+		p.Amend(author, "More", files()).Approve(reviewer).Merge(author, style)
+	}},
+	{"a co-author", "is one of its authors", func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
+		r.Open(author, "Paired\n\nCo-authored-by: R <"+reviewer+"@example.com>", files()).Approve(reviewer).Merge(author, "merge")
+	}},
+	{"a reviewer without write access", "nobody with write access", func(r *Repository, author, _, style string, files func() map[string]string) {
+		r.Open(author, "Approved by a guest", files()).Approve("guest").Merge(author, style)
+	}},
+	{"a reviewer outside the team", "does not name its reviewer", func(r *Repository, author, _, style string, files func() map[string]string) {
+		r.Open(author, "Approved by the admin", files()).Approve(Admin).Merge(author, style)
+	}},
+	{"a direct push that is declared to be a reviewed pull request", "differs from that pull request", func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
+		p := r.Open(author, "Harmless", files()).Approve(reviewer)
+		r.Push(author, "Harmless", files())
+		head := r.Git(author, "rev-parse", "HEAD")
+		r.until(func() error {
+			return r.request(author, "POST", p.Path+"/merge", map[string]any{"Do": "manually-merged", "MergeCommitID": head}, nil)
+		})
+	}},
+	{"a review against another base", "the final commit", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+		base := "base-" + r.Git(author, "rev-parse", "HEAD")
+		r.Commit(author, "Hidden", files())
+		r.Publish(author, base)
+		p := r.OpenFor(base, author, "Harmless", files()).Approve(reviewer)
+		r.Call(author, "PATCH", p.Path, map[string]any{"base": "main"}, nil)
+		p.Merge(author, style)
+	}},
+	{"a review against commits that a force push removes", "force-pushed", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+		r.Push(author, "Hidden", files())
+		p := r.Open(author, "Harmless", files()).Approve(reviewer)
+		r.Git(author, "reset", "--quiet", "--hard", "HEAD^")
+		r.Publish(author, "main")
+		p.Merge(author, style)
+	}},
+}
+
+func deleted(files map[string]string) map[string]string {
+	gone := map[string]string{}
+	for name := range files {
+		gone[name] = ""
+	}
+	return gone
+}
+
+// TestOnlyReviewedHistoriesAreStandard plays all moves in a random order, and builds after each of them. Each earlier build
+// can be the active revision, so the builds in between never shipped.
+func TestOnlyReviewedHistoriesAreStandard(t *testing.T) {
+	if err := Find(); err != nil {
+		t.Skip(err)
+	}
+	people := []string{"dana", "alice", "bob"}
+	host, err := Start(t.Context(), t.TempDir(), people...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer host.Stop()
+	host.Call(Admin, "POST", "admin/users", map[string]any{"username": "guest", "password": password, "email": "guest@example.com", "must_change_password": false}, nil)
+	r, env := host.Repository("config", map[string]string{"first": "text"}), host.Env("bob")
+	attest := func() attestation.Predicate {
+		found, err := changes.Read(t.Context(), changes.Options{Checkout: r.Dir, Teams: []string{Team}, Getenv: func(name string) string {
+			for _, variable := range env {
+				if value, is := strings.CutPrefix(variable, name+"="); is {
+					return value
+				}
+			}
+			return ""
+		}})
+		if err != nil || r.Err() != nil {
+			t.Fatal(err, r.Err())
+		}
+		return found.Predicate
+	}
+	random, count := rand.New(rand.NewPCG(*seed, 0)), 0
+	files := func() map[string]string {
+		count++
+		return map[string]string{fmt.Sprint("file-", count): fmt.Sprint("text ", count)}
+	}
+	styles := []string{"merge", "squash", "rebase", "rebase-merge", "fast-forward-only"}
+	history := slices.Concat(moves, slices.Repeat(moves[:1], len(styles)))
+	random.Shuffle(len(history), func(i, j int) { history[i], history[j] = history[j], history[i] })
+	builds, reviewed := []attestation.Predicate{attest()}, 0
+	for i, m := range history {
+		who, style := random.Perm(len(people)), styles[random.IntN(len(styles))]
+		if m.name == moves[0].name { // each style once
+			style, reviewed = styles[reviewed%len(styles)], reviewed+1
+		}
+		m.play(r, people[who[0]], people[who[1]], style, files)
+		builds = append(builds, attest())
+		for active := range i + 1 {
+			got := judge(builds[active], builds[i+1])
+			unreviewed := slices.ContainsFunc(history[active:i+1], func(m move) bool { return m.says != "" })
+			if standard := len(got.Rules) > 0; standard == unreviewed || active == i && !strings.Contains(got.Problem, m.says) {
+				t.Errorf("from %q to %q with %s: standard is %t: %s", history[active].name, m.name, style, standard, got.Problem)
+			}
+		}
+	}
+}
+
+// judge asks the operator's rules about manifests of one build, while those of another one are active.
+func judge(active, candidate attestation.Predicate) *v1alpha1.CodeReviews {
+	const name = v1alpha1.ManifestsSubject
+	policy := approval.FromSpec("reviews", v1alpha1.ApprovalPolicySpec{
+		Rules:        []v1alpha1.ApprovalRule{{Name: "peer", RequiredApprovals: 1, Groups: []string{"qa"}, CodeReviews: &v1alpha1.CodeReviewers{Teams: []string{"gitea:" + Team}}}},
+		Requirements: v1alpha1.Requirements{Attestations: &v1alpha1.Attestations{PublicKeys: []string{"key"}, Manifests: true}},
+	})
+	policy.ValidFor = 1
+	subject := provenance.Subject{
+		Name: name, Repository: name,
+		Required: func(*v1alpha1.Attestations) bool { return true }, Matches: func(*attestation.Statement) (bool, string) { return true, "" },
+	}
+	return provenance.Reviews([]approval.Policy{policy}, provenance.Candidate{
+		Subjects: []provenance.Subject{subject},
+		Active:   &v1alpha1.Revision{Commits: map[string]string{name: active.Commit}, Origins: map[string]string{name: active.Origin()}},
+	}, provenance.Attestations{Found: []provenance.Found{{Keys: []string{"key"}, Statement: &attestation.Statement{Predicate: candidate}}}})
+}
