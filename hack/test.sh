@@ -25,6 +25,7 @@ if [ $# -gt 0 ]; then
   e2e) e2e ;;
   web) hack/test/web/test.sh -v -bench=. -benchtime=1x ;; # also writes dist/screenshots
   platforms) oldest -v && api_server -run Platform -v ;;
+  hosts) go -C hack test -count=1 -timeout=30m -v ./test/gitea && hack/test/github/schemas.sh ;;
   attacks) hack/run gen/attacks -test ;;
   properties) go test ./controllers/rules/approval -count=1 -timeout=4h -v -rapid.checks="${CHECKS:-1000000}" \
     -run '^(TestEvaluateEqualsBruteForce|TestSeatsAreHeldByDistinctGoodVoters)$' ;;

@@ -11,19 +11,22 @@ import (
 	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/x509"
+	"encoding/json"
 	"encoding/pem"
+	"fmt"
 	"os"
 	"os/exec"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/kubectl-countersign/command"
-	"github.com/countersign/countersign/controllers/rules/attestation"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 	"sigs.k8s.io/yaml"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/kubectl-countersign/command"
+	"github.com/countersign/countersign/controllers/rules/attestation"
 )
 
 var attestedDigest = strings.Repeat("3", 64)
@@ -130,5 +133,60 @@ func TestCosignVerifiesAnAttestation(t *testing.T) {
 			t.Error("cosign accepts another key")
 		}
 		foreign = envelope
+	}
+}
+
+// The manifests are the file shop.yaml. Each case is one more commit.
+func TestAttestMarksABotsUpdateOfImages(t *testing.T) {
+	const bot, shop = "bot@example.com", `apiVersion: countersign.dev/v1alpha1
+kind: Release
+metadata: {name: api}
+spec:
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/version: v1
+    spec:
+      containers:
+      - name: app
+        image: example.com/shop:v1
+        args: [v9]
+      - name: proxy
+        image: "example.com/proxy:v9"
+`
+	update := strings.ReplaceAll(shop, "v1\n", "v2\n")
+	for name, c := range map[string]struct{ author, manifests, other, images string }{
+		"a tag with its label":          {bot, update, "off", "[example.com/shop]"},
+		"another image":                 {bot, strings.Replace(shop, `v9"`, `v10"`, 1), "off", "[example.com/proxy]"},
+		"a person":                      {"alice@example.com", update, "off", ""},
+		"the name of an image":          {bot, strings.Replace(update, "com/shop", "com/evil", 1), "off", ""},
+		"a tag as an argument":          {bot, strings.Replace(update, "[v9]", "[v2]", 1), "off", ""},
+		"a file that has no effect yet": {bot, update, "on", ""},
+		"a deleted file":                {bot, update, "", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			pipeline(t, ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))
+			rendered := t.TempDir()
+			for _, state := range [][3]string{{"alice@example.com", shop, "off"}, {c.author, c.manifests, c.other}} {
+				cmd := exec.Command("sh", "-ec", `printf %s "$2" >shop.yaml; echo "$3" >other; [ "$3" ] || rm other; git add .
+					git -c user.name=A -c user.email="$1" -c maintenance.auto=false commit -m Change; cp shop.yaml "$0/$(git rev-parse HEAD).yaml"`,
+					rendered, state[0], state[1], state[2])
+				if out, err := cmd.CombinedOutput(); err != nil {
+					t.Fatalf("%v: %s", err, out)
+				}
+			}
+			out, err := attest("", "--statement", "--trust-commits", "-n", "shop", "--manifests", "shop.yaml", "--rendered-commits", rendered, "--bot", bot)
+			var s attestation.Statement
+			if err != nil || json.Unmarshal(out, &s) != nil || s.Check() != nil {
+				t.Fatalf("%v: %s", err, out)
+			}
+			images := ""
+			if u := s.Predicate.Changes[0].ImageUpdate; u != nil {
+				images = fmt.Sprint(u.Images)
+			}
+			if images != c.images {
+				t.Errorf("the update has the images %q, want %q", images, c.images)
+			}
+		})
 	}
 }

@@ -14,8 +14,6 @@ import (
 	"testing/fstest"
 	"time"
 
-	"k8s.io/client-go/tools/clientcmd/api"
-
 	"github.com/countersign/countersign/api/v1alpha1"
 	rules "github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/digest"

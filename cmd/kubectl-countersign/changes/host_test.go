@@ -169,3 +169,13 @@ func TestGitLabHasNoAccountForDeletedUsers(t *testing.T) {
 		}
 	}
 }
+
+func TestAReviewerCouldControlABot(t *testing.T) {
+	c := &change{accounts: []string{"github:bob#2", "github:github-actions[bot]#7"}, reviewers: []string{"github:mallory#3", "github:copilot[bot]#8"}}
+	if got, note := (Options{}).reviewers(c); len(got) > 0 || !strings.Contains(note, "github-actions") {
+		t.Errorf("the reviews of %v count: %s", got, note)
+	}
+	if got, _ := (Options{Bots: []string{"github:renamed#7"}}).reviewers(c); !slices.Equal(got, c.reviewers[:1]) {
+		t.Errorf("with a trusted bot, the reviews of %v count", got)
+	}
+}

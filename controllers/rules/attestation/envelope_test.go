@@ -15,13 +15,15 @@ import (
 	"encoding/json"
 	"encoding/pem"
 	"errors"
+	"os"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/secure-systems-lab/go-securesystemslib/dsse"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 var envelopeKey = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
@@ -143,4 +145,24 @@ func FuzzOpen(f *testing.F) {
 			t.Fatalf("out of bounds: %+v", s)
 		}
 	})
+}
+
+// cosign 3.1 wrote these files, with the command in docs/attestations.md.
+func TestOpenReadsTheBundleOfCosign(t *testing.T) {
+	bundle, _ := os.ReadFile("testdata/bundle.json")
+	text, _ := os.ReadFile("testdata/cosign.pub")
+	key, err := ParsePublicKey(string(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, signatures, err := Open(bundle, []crypto.PublicKey{envelopeKey.Public(), key})
+	if err != nil || s.Subject[0].Name != "registry.example.com/shop/api:1.4" {
+		t.Fatalf("got %+v, %v", s, err)
+	}
+	if _, _, err := Open(Envelope(s.Payload, signatures[1]), []crypto.PublicKey{key}); err != nil {
+		t.Errorf("the envelope for the archive is not valid: %v", err)
+	}
+	if _, _, err := Open(bundle, []crypto.PublicKey{envelopeKey.Public()}); !errors.Is(err, ErrForeign) {
+		t.Errorf("with another key: %v", err)
+	}
 }

@@ -112,8 +112,8 @@ func deleted(files map[string]string) map[string]string {
 // TestOnlyReviewedHistoriesAreStandard plays all moves in a random order, and builds after each of them. Each earlier build
 // can be the active revision, so the builds in between never shipped.
 func TestOnlyReviewedHistoriesAreStandard(t *testing.T) {
-	if err := Find(); err != nil {
-		t.Skip(err)
+	if testing.Short() {
+		t.Skip("it takes two minutes; run: make test ONLY=hosts")
 	}
 	people := []string{"dana", "alice", "bob"}
 	host, err := Start(t.Context(), t.TempDir(), people...)

@@ -148,6 +148,8 @@ func playReviews(ctx context.Context, dir string) error {
 func (d *reviewDemo) play() {
 	d.Chapter("The platform team accepts the reviews of team acme/developers. Only cosign can use the signing key")
 	d.pipeline("cosign", "generate-key-pair")
+	d.pipeline("cosign", "signing-config", "create", "--out", "offline.json") // with these two, cosign contacts no server
+	d.pipeline("cosign", "trusted-root", "create", "--out", "root.json")
 	public, err := os.ReadFile(filepath.Join(d.dir, "cosign.pub"))
 	d.must(err)
 	d.Apply(identity.Admin, "a policy: one colleague approves, by a code review or by a vote", fmt.Sprintf(reviewPolicy, d.host.Account("alice"), d.host.Account("bob"), public))
@@ -230,9 +232,9 @@ func (d *reviewDemo) pipeline(program string, args ...string) []byte {
 // attest lets cosign sign a statement, and applies the bundle.
 func (d *reviewDemo) attest(name string, args ...string) {
 	statement := d.pipeline("kubectl-countersign", append([]string{"attest", "--statement", "--team", gitea.Team}, args...)...)
-	offline, err := filepath.Abs("hack/release/offline.json")
-	d.must(errors.Join(err, os.WriteFile(filepath.Join(d.dir, "statement.json"), statement, 0o644)))
-	d.pipeline("cosign", "attest-blob", "--yes", "--key", "cosign.key", "--signing-config", offline, "--statement", "statement.json", "--bundle", "bundle.json")
+	d.must(os.WriteFile(filepath.Join(d.dir, "statement.json"), statement, 0o644))
+	d.pipeline("cosign", "attest-blob", "--yes", "--key", "cosign.key", "--signing-config", "offline.json", "--trusted-root", "root.json",
+		"--statement", "statement.json", "--bundle", "bundle.json")
 	bundle, err := os.ReadFile(filepath.Join(d.dir, "bundle.json"))
 	d.must(err)
 	d.Apply(identity.Admin, "the pipeline applies the bundle", fmt.Sprintf(
