@@ -6,6 +6,7 @@ package sim
 import (
 	"reflect"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -167,16 +168,19 @@ func specs(policies []*v1alpha1.ApprovalPolicy) map[string]v1alpha1.ApprovalPoli
 }
 
 func (o *oracle) ask(c *commitment, policies []*v1alpha1.ApprovalPolicy) question {
-	return question{policies: policies, votes: c.votes, authors: c.authors, digest: c.to.Digest, at: c.at, unknownAuthor: o.unknownAuthor(c)}
+	return question{
+		policies: policies, votes: c.votes, authors: c.authors, digest: c.to.Digest, at: c.at, unknownAuthor: o.unknownAuthor(c),
+		reviewed: o.codeReviewed(c.active, c.to.Digest),
+	}
 }
 
-// approvers checks I7: each recorded approver has a valid vote.
+// approvers checks I7: each recorded approver has a valid vote, or is a reviewer of a reviewed revision.
 func (o *oracle) approvers(sw *v1alpha1.SwitchStatus, c *commitment) {
 	if len(sw.To.Approvers) == 0 {
 		o.sim.violate("I8", "epoch %d is committed without an approver", sw.Epoch)
 	}
 	for _, name := range sw.To.Approvers {
-		stands := false
+		stands := strings.HasPrefix(name, "github:") && o.codeReviewed(c.active, c.to.Digest)
 		for _, b := range c.votes {
 			stands = stands || b.user == name && !b.rejects && b.digest == c.to.Digest
 		}

@@ -97,6 +97,8 @@ type oracle struct {
 	followers
 	stepLog
 	archive archive
+	// commitsInGit is the history of the manifests, oldest first.
+	commitsInGit []gitCommit
 	// approvedAt is the last time at which the candidate had an approval, or no Pods that need one.
 	approvedAt time.Duration
 }

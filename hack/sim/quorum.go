@@ -22,6 +22,8 @@ type question struct {
 	at       time.Time
 	// unknownAuthor is true if the author of the configuration is unknown.
 	unknownAuthor bool
+	// reviewed is true if other people have reviewed each commit. That meets the rules that accept code reviews.
+	reviewed bool
 }
 
 // seatRule is a rule with its policy's validFor.
@@ -51,8 +53,8 @@ func (q question) unmet() string {
 		for _, rule := range p.Spec.Rules {
 			who := q.persons(seatRule{rule, p.Spec.ValidFor.Duration})
 			anyone = append(anyone, who...)
-			for range rule.RequiredApprovals {
-				seats = append(seats, who)
+			if rule.CodeReviews == nil || !q.reviewed {
+				seats = append(seats, slices.Repeat([][]string{who}, int(rule.RequiredApprovals))...)
 			}
 		}
 		for range q.suspicious() {

@@ -13,7 +13,7 @@ import (
 func (o *operator) catchUp() {
 	for k := range kindCount {
 		switch {
-		case (k == kindConfigMap || k == kindSecret) && !o.sim.configured():
+		case (k == kindConfigMap || k == kindSecret) && !o.sim.configured() && len(o.sim.oracle.commitsInGit) == 0:
 		case k == kindJob && !o.sim.hasJobs(), k == kindCronJob && !o.sim.parts.app.on:
 		case k == kindReplicaSet, k == kindAudit: // the operator has no cache of them
 		case k == kindIndex: // keepIndex already delays it
@@ -42,7 +42,7 @@ func (o *operator) concerns(obj client.Object) bool {
 	case kindRelease, kindPolicy, kindIndex:
 		return true
 	case kindConfigMap, kindSecret:
-		return ours || obj.GetName() == settings.Name || obj.GetName() == password.Name
+		return ours || obj.GetName() == settings.Name || obj.GetName() == password.Name || obj.GetLabels()[v1alpha1.AttestationLabel] != ""
 	case kindSlice:
 		rel, _ := o.cache.get(o.sim.releaseKey()).(*v1alpha1.Release)
 		return ours || isForeign(obj) && rel != nil && names(rel, obj.GetLabels()[discoveryv1.LabelServiceName])

@@ -130,7 +130,7 @@ func (p *plugin) attest(cmd *cobra.Command, o attestOptions) error {
 	return p.print((*configMap)(c))
 }
 
-// withUpdates returns the changes, and marks those in which a bot has changed nothing but images of one Release.
+// withUpdates returns the changes, and marks those in which a bot has changed only images of one Release.
 //
 //guard:i6
 func (o attestOptions) withUpdates(found changes.Result, release string) []v1alpha1.Change {
