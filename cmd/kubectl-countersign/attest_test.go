@@ -156,18 +156,19 @@ spec:
 `
 	update := strings.ReplaceAll(shop, "v1\n", "v2\n")
 	for name, c := range map[string]struct{ author, manifests, other, images string }{
-		"a tag with its label":          {bot, update, "off", "[example.com/shop]"},
-		"another image":                 {bot, strings.Replace(shop, `v9"`, `v10"`, 1), "off", "[example.com/proxy]"},
-		"a person":                      {"alice@example.com", update, "off", ""},
-		"the name of an image":          {bot, strings.Replace(update, "com/shop", "com/evil", 1), "off", ""},
-		"a tag as an argument":          {bot, strings.Replace(update, "[v9]", "[v2]", 1), "off", ""},
+		"a tag with its label":          {bot, update, "host: v1", "[example.com/shop]"},
+		"another image":                 {bot, strings.Replace(shop, `v9"`, `v10"`, 1), "host: v1", "[example.com/proxy]"},
+		"a person":                      {"alice@example.com", update, "host: v1", ""},
+		"the name of an image":          {bot, strings.Replace(update, "com/shop", "com/evil", 1), "host: v1", ""},
+		"a tag as an argument":          {bot, strings.Replace(update, "[v9]", "[v2]", 1), "host: v1", ""},
 		"a file that has no effect yet": {bot, update, "on", ""},
+		"a tag in another field":        {bot, update, "host: v2", ""},
 		"a deleted file":                {bot, update, "", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			pipeline(t, ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))
 			rendered := t.TempDir()
-			for _, state := range [][3]string{{"alice@example.com", shop, "off"}, {c.author, c.manifests, c.other}} {
+			for _, state := range [][3]string{{"alice@example.com", shop, "host: v1"}, {c.author, c.manifests, c.other}} {
 				cmd := exec.Command("sh", "-ec", `printf %s "$2" >shop.yaml; echo "$3" >other; [ "$3" ] || rm other; git add .
 					git -c user.name=A -c user.email="$1" -c maintenance.auto=false commit -m Change; cp shop.yaml "$0/$(git rev-parse HEAD).yaml"`,
 					rendered, state[0], state[1], state[2])

@@ -48,6 +48,9 @@ type Options struct {
 	Earlier string
 	// Getenv returns the tokens and addresses of the Git hosts.
 	Getenv func(string) string
+
+	// members are the accounts in Teams.
+	members []string
 }
 
 var (
@@ -90,6 +93,7 @@ func Read(ctx context.Context, o Options) (r Result, err error) {
 		return r, err
 	}
 	r.Predicate = attestation.Predicate{Repository: address(cmp.Or(o.Repository, h.origin)), Commit: h.head, Paths: o.Paths, Complete: h.complete}
+	h.repository = r.Repository
 	host, kind, commitPage := hostOf(r.Repository, o.Getenv)
 	switch {
 	case host != nil:
@@ -139,13 +143,14 @@ func (c *change) addOwners(host host) {
 }
 
 // teams returns the members of each team who have reviewed a change.
-func (o Options) teams(ctx context.Context, host host, kind string, h *history) (map[string][]string, error) {
+func (o *Options) teams(ctx context.Context, host host, kind string, h *history) (map[string][]string, error) {
 	teams := map[string][]string{}
 	for _, team := range o.Teams {
 		members := host.members(ctx, team)
 		if len(members) == 0 {
 			return nil, errors.Join(host.failure(), fmt.Errorf("--team %s has no members that the token can see. Write it like acme/reviewers", team))
 		}
+		o.members = append(o.members, members...)
 		teams[kind+":"+strings.ToLower(team)] = slices.DeleteFunc(sorted(members), func(member string) bool {
 			return !slices.ContainsFunc(h.changes, func(c *change) bool { return slices.Contains(c.reviewers, member) })
 		})
@@ -160,6 +165,10 @@ func (o Options) teams(ctx context.Context, host host, kind string, h *history) 
 func (o Options) reviewers(c *change) (accounts []string, note string) {
 	if i := slices.IndexFunc(c.accounts, func(a string) bool { return bots.MatchString(a) && !o.named(a) }); i >= 0 && c.unknown == "" {
 		return nil, "the bot " + c.accounts[i] + " wrote a part of it, and a reviewer could control that bot"
+	}
+	// Anybody can create an account and a fork, so a reviewer could pose as a stranger.
+	if i := slices.IndexFunc(c.accounts, func(a string) bool { return !slices.Contains(o.members, a) && !o.named(a) }); i >= 0 && c.fork && c.unknown == "" {
+		return nil, "it comes from a fork, and its author " + c.accounts[i] + " is in no team that --team names"
 	}
 	return o.people(c.reviewers), cmp.Or(c.unknown, c.note)
 }

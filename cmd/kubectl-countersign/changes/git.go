@@ -32,6 +32,8 @@ type change struct {
 	plainMerge bool
 	// byHost is true if the host made the commit from a pull request. Its committer then only pressed a button.
 	byHost bool
+	// fork is true if a pull request of the change comes from another repository.
+	fork bool
 
 	title, url string
 	// accounts wrote the change. The empty string is an account without a name.
@@ -45,8 +47,10 @@ type change struct {
 type history struct {
 	dir                  checkout
 	head, branch, origin string
-	changes              []*change
-	complete             bool
+	// repository is the address that the attestation names.
+	repository string
+	changes    []*change
+	complete   bool
 	// age numbers the whole first-parent history, from 1 for the head.
 	age map[string]int
 }
@@ -102,7 +106,11 @@ func (dir checkout) changesOnlyVersions(ctx context.Context, c *change, paths []
 	for _, hunk := range hunkStart.Split(diff+"\n", -1) {
 		var removed, added string
 		for line := range strings.Lines(hunk) {
-			switch rest := word.ReplaceAllStringFunc(line[1:], hide); line[0] {
+			rest := line[1:]
+			if key := versionKey.FindString(rest); key != "" {
+				rest = key + word.ReplaceAllStringFunc(rest[len(key):], hide)
+			}
+			switch line[0] {
 			case '-':
 				removed += rest
 			case '+':
@@ -120,8 +128,10 @@ func (dir checkout) changesOnlyVersions(ctx context.Context, c *change, paths []
 }
 
 var (
-	word      = regexp.MustCompile(`\w[\w.-]*`)
-	hunkStart = regexp.MustCompile(`(?m)^(diff --git .*\nindex .*\n--- .*\n\+\+\+ .*\n)?@@ .*\n`)
+	// A bot can choose a tag that is also a hostname, so only the values of fields such as image and newTag may change.
+	versionKey = regexp.MustCompile(`^[\s-]*"?[\w./-]*(?i:image|tag|digest|version)"?: `)
+	word       = regexp.MustCompile(`\w[\w./-]*`)
+	hunkStart  = regexp.MustCompile(`(?m)^(diff --git .*\nindex .*\n--- .*\n\+\+\+ .*\n)?@@ .*\n`)
 )
 
 // log separates fields with NUL, the only byte that no message can contain. The placeholders ignore .mailmap, which developers write.

@@ -6,7 +6,6 @@ package changes
 import (
 	"cmp"
 	"context"
-	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"iter"
@@ -86,16 +85,13 @@ func (g *gitea) begin(ctx context.Context, h *history) string {
 	g.call(ctx, g.server+"/api/v1/repos/"+g.name, nil, false, &repository)
 	g.call(ctx, g.server+"/api/v1/orgs/"+repository.Owner.Login, nil, true, &organization)
 	g.history, g.organization, g.pulls = h, organization.ID, giteaList[giteaPull](g, "repos/"+g.name+"/pulls", "state=closed&sort=recentupdate&")
-	if g.err == nil { // after a squash or a rebase, only these references have the commits that people reviewed
-		header := "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte("token:"+g.token))
-		_, g.err = h.dir.gitWith(ctx, []string{"GIT_CONFIG_COUNT=2", "GIT_CONFIG_KEY_0=http." + g.server + "/.extraHeader", "GIT_CONFIG_VALUE_0=",
-			"GIT_CONFIG_KEY_1=http." + g.server + "/.extraHeader", "GIT_CONFIG_VALUE_1=" + header, "GIT_TERMINAL_PROMPT=0"},
-			"fetch", "--quiet", "--no-tags", "--no-recurse-submodules", "--prune", g.server+"/"+g.name+".git", "+refs/pull/*/head:"+pullRefs+"*")
+	if g.err == nil {
+		g.err = g.fetch(ctx, h)
 	}
 	return repository.Main
 }
 
-const pullRefs = "refs/countersign/pull/"
+func (g *gitea) fetch(ctx context.Context, h *history) error { return g.fetchHeads(ctx, h, "pull") }
 
 // pushes returns those to all branches of a repository, latest first.
 func (g *gitea) pushes(ctx context.Context, repository string) []push {
@@ -164,6 +160,7 @@ func (g *gitea) request(ctx context.Context, pull giteaPull) *request {
 		title: pull.Title, url: pull.URL, merger: g.account(pull.Merger), accounts: []string{g.account(pull.User)},
 		source: pull.Head.Repo.Name, branch: pull.Head.Label, base: pull.Base.Label, opened: pull.Created, merged: pull.Merged,
 	}
+	r.fork = !strings.EqualFold(r.source, g.name)
 	r.head, _ = g.history.dir.git(ctx, "rev-parse", "--verify", "--quiet", fmt.Sprint(pullRefs, pull.Number)) // without it, no merge matches
 	// A review is official if its user may approve, and it is their latest one.
 	for v := range giteaList[struct {

@@ -132,6 +132,7 @@ func (pull gitHubPull) request(complete bool) *request {
 		title: pull.Title, url: pull.URL, merger: pull.MergedBy.account(), accounts: []string{pull.Author.account()}, base: pull.BaseRefName,
 		source: pull.HeadRepository.NameWithOwner, branch: pull.HeadRefName, head: pull.HeadRefOid, opened: pull.CreatedAt, merged: pull.MergedAt,
 	}
+	r.fork = r.source != pull.BaseRepository.NameWithOwner
 	for _, v := range pull.LatestOpinionatedReviews.Nodes {
 		if v.State == "APPROVED" && v.Commit.Oid != "" && complete {
 			r.reviews = append(r.reviews, review{v.Author.account(), v.Commit.Oid, v.SubmittedAt})
@@ -142,6 +143,8 @@ func (pull gitHubPull) request(complete bool) *request {
 	}
 	return r
 }
+
+func (g *gitHub) fetch(ctx context.Context, h *history) error { return g.fetchHeads(ctx, h, "pull") }
 
 func (g *gitHub) members(ctx context.Context, team string) (accounts []string) {
 	organization, slug, _ := strings.Cut(team, "/")

@@ -128,6 +128,10 @@ func (g *gitLab) developers(ctx context.Context, of string) (accounts []string) 
 	return accounts
 }
 
+func (g *gitLab) fetch(ctx context.Context, h *history) error {
+	return g.fetchHeads(ctx, h, "merge-requests")
+}
+
 func (g *gitLab) members(ctx context.Context, team string) []string {
 	return g.developers(ctx, g.server+"/api/v4/groups/"+url.PathEscape(team))
 }
@@ -194,7 +198,7 @@ func (g *gitLab) request(ctx context.Context, m gitLabRequest) *request {
 		title: m.Title, url: m.URL, merger: m.Merger.account(), accounts: []string{m.Author.account()},
 		branch: m.SourceBranch, base: m.TargetBranch, head: m.SHA, opened: m.Created, merged: m.Merged,
 	}
-	if m.Source != 0 {
+	if r.fork = m.Source != m.Target; m.Source != 0 {
 		r.source = strconv.Itoa(m.Source)
 	}
 	notes := g.detailsOf(ctx, strconv.Itoa(m.IID)).Notes

@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -37,10 +38,12 @@ type request struct {
 	base           string
 	opened, merged time.Time
 	accounts       []string
-	// reviews are the approvals of people with write access. retargeted is when somebody last changed the base, and
-	// pushed is when the head arrived.
-	reviews            []review
-	retargeted, pushed time.Time
+	// reviews are the approvals of people with write access. retargeted is when the base last changed. The head
+	// arrived first at firstPushed, and last at pushed.
+	reviews                         []review
+	retargeted, firstPushed, pushed time.Time
+	// fork is true if the branch is in another repository.
+	fork bool
 }
 
 // review is an approval of a pull request. commit is empty if the host does not say which commit it is for.
@@ -49,13 +52,14 @@ type review struct {
 	time            time.Time
 }
 
-// approvers returns the people who saw what was merged. With another base, the same commit shows other changes.
+// approvers returns the people who saw what was merged. With another base, the same commit shows other changes, and
+// a reviewer can still have the old page open. So the commit has to be newer than its base.
 //
 //guard:i6
 func (r *request) approvers() (accounts []string) {
 	for _, v := range r.reviews {
 		final := v.commit == r.head || v.commit == "" && !r.pushed.IsZero() && v.time.After(r.pushed)
-		if final && v.account != "" && v.time.After(r.retargeted) {
+		if final && v.account != "" && (r.retargeted.IsZero() || r.firstPushed.After(r.retargeted)) {
 			accounts = append(accounts, v.account)
 		}
 	}
@@ -82,6 +86,8 @@ type host interface {
 	requests(ctx context.Context, c *change, arrival *push) (requests []*request, onlyMerged bool)
 	// pushers returns everybody who pushed to a pull request, and why that list can be incomplete.
 	pushers(ctx context.Context, r *request) (accounts []string, unknown string)
+	// fetch fetches the heads of all pull requests. After a squash or a rebase, the checkout lacks them.
+	fetch(ctx context.Context, h *history) error
 	// members returns the accounts in a team, which is named like acme/reviewers.
 	members(ctx context.Context, team string) []string
 	// owner returns the account with an email address, if the host has named one.
@@ -144,7 +150,7 @@ func ask(ctx context.Context, host host, h *history) error {
 		for _, r := range requests {
 			pushers, unknown := host.pushers(ctx, r)
 			c.title, c.url, c.unknown = cmp.Or(c.title, r.title), cmp.Or(c.url, r.url), cmp.Or(c.unknown, unknown)
-			c.accounts, c.mergers = slices.Concat(c.accounts, r.accounts, pushers), append(c.mergers, r.merger)
+			c.accounts, c.mergers, c.fork = slices.Concat(c.accounts, r.accounts, pushers), append(c.mergers, r.merger), c.fork || r.fork
 			if c.byHost && len(c.parents) == 2 && c.parents[1] != r.head { // the host has rebased the commits
 				for i := range c.merged {
 					c.merged[i].committer = c.merged[i].author
@@ -152,26 +158,26 @@ func ask(ctx context.Context, host host, h *history) error {
 			}
 		}
 		if c.note = "it reached the branch without a pull request, or differs from that pull request"; c.byHost {
-			c.reviewers, c.note = h.reviewers(requests, arrival.branch, host.updates(ctx, arrival.branch))
+			c.reviewers, c.note = h.reviewers(ctx, host, c, requests, arrival)
 		}
 	}
 	return host.failure()
 }
 
-// reviewers returns who approved a change that the host has merged into a branch, or why nobody did. If several pull
-// requests have brought it there, a reviewer must have approved each of them.
+// reviewers returns who approved a change that the host has merged, or why nobody did. If several pull
+// requests have brought it to the branch, a reviewer must have approved each of them.
 //
 //guard:i6
-func (h *history) reviewers(requests []*request, branch string, updates iter.Seq[push]) (accounts []string, note string) {
-	requests = slices.DeleteFunc(slices.Clone(requests), func(r *request) bool { return r.base != branch })
+func (h *history) reviewers(ctx context.Context, host host, c *change, requests []*request, arrival *push) (accounts []string, note string) {
+	requests = slices.DeleteFunc(slices.Clone(requests), func(r *request) bool { return r.base != arrival.branch })
 	for i, r := range requests {
-		for p := range updates {
-			if p.time.Before(r.opened) {
-				break
+		if len(r.reviews) > 0 {
+			if note = h.checkBase(ctx, host, r, arrival); note != "" {
+				return nil, note
 			}
-			// The pull request did not show the commits that the branch had then.
-			if !p.time.After(r.merged) && p.before != "" && h.age[p.before] == 0 {
-				return nil, "somebody force-pushed to " + branch + " while its pull request was open"
+			// A rebase drops merge commits, so its result can have other files. A merge queue pushes several results at once.
+			if !h.dir.merges(ctx, arrival.before, r.head, arrival.after) && !h.dir.merges(ctx, c.id+"^", r.head, c.id) {
+				return nil, "it has other files than a merge of its pull request would have"
 			}
 		}
 		if approvers := r.approvers(); i == 0 {
@@ -181,9 +187,43 @@ func (h *history) reviewers(requests []*request, branch string, updates iter.Seq
 		}
 	}
 	if len(accounts) == 0 {
-		note = "nobody with write access approved the final commit of its pull request"
+		note = "nobody with write access approved the final commit of its pull request against its final base"
 	}
 	return accounts, note
+}
+
+// checkBase says why a pull request can have shown other changes than its merge made, or is empty. A host shows the
+// difference from one merge base. So there must be exactly one, in the first-parent history. If that commit reached the branch
+// while the pull request was open, checkBase notes it as a change of the base.
+//
+//guard:i6
+func (h *history) checkBase(ctx context.Context, host host, r *request, arrival *push) string {
+	mergeBase := func() (string, error) {
+		return h.dir.git(ctx, "merge-base", "--all", "--end-of-options", arrival.before, r.head)
+	}
+	base, err := mergeBase()
+	if err != nil && host.fetch(ctx, h) == nil {
+		base, err = mergeBase()
+	}
+	age := h.age[base] // 0 for several commits
+	switch {
+	case err != nil:
+		return "the token cannot fetch the commits of its pull request"
+	case age == 0:
+		return "its pull request builds on commits of another one, so reviewers can have seen other changes; update such a branch before its review"
+	}
+	for p := range host.updates(ctx, arrival.branch) {
+		switch {
+		case p.time.Before(r.opened):
+			return ""
+		case p.time.After(r.merged) || p.before == "":
+		case h.age[p.before] == 0: // the pull request did not show the commits that the branch had then
+			return "somebody force-pushed to " + arrival.branch + " while its pull request was open"
+		case h.age[p.after] <= age && age < h.age[p.before] && p.time.After(r.opened) && p.time.After(r.retargeted):
+			r.retargeted = p.time
+		}
+	}
+	return ""
 }
 
 // arrival returns the push that moved the branch over the change. A force push only accounts for its own head.
@@ -201,7 +241,7 @@ func (h *history) arrival(c *change, pushes iter.Seq[push]) *push {
 	return nil
 }
 
-const noPushes = "the host does not list all pushes to its pull request, for example in a deleted or private fork"
+const noPushes = "the host does not list all pushes to its pull request, for example in a deleted or private fork, on a renamed branch, or by a user who hides their activity"
 
 // follow walks from the head of a pull request to the creation of its branch. Each push has to start where the previous one ended.
 // It notes in the pull request when the head arrived.
@@ -211,8 +251,8 @@ func follow(r *request, pushes iter.Seq[push]) (accounts []string, unknown strin
 		if p.branch != r.branch || p.time.After(r.merged) && p.after != want {
 			continue
 		}
-		if p.after == r.head && r.pushed.IsZero() {
-			r.pushed = p.time
+		if p.after == r.head {
+			r.firstPushed, r.pushed = p.time, cmp.Or(r.pushed, p.time)
 		}
 		if p.merge {
 			unknown = "another pull request was merged into its branch"
@@ -236,6 +276,8 @@ type api struct {
 	err           error
 	// owners has the accounts behind email addresses.
 	owners map[string]string
+	// fetched is true once fetchHeads has run.
+	fetched bool
 }
 
 func newAPI(token, advice string) api {
@@ -243,6 +285,20 @@ func newAPI(token, advice string) api {
 }
 
 func (a *api) owner(address string) string { return a.owners[address] }
+
+const pullRefs = "refs/countersign/pull/"
+
+// fetchHeads fetches the references refs/KIND/*/head once. The token stays out of the arguments and of the checkout.
+func (a *api) fetchHeads(ctx context.Context, h *history, kind string) error {
+	if a.fetched {
+		return nil
+	}
+	a.fetched = true
+	key, header := "http."+h.repository+".git.extraHeader", "Authorization: Basic "+base64.StdEncoding.EncodeToString([]byte("x-access-token:"+a.token))
+	env := []string{"GIT_TERMINAL_PROMPT=0", "GIT_CONFIG_COUNT=2", "GIT_CONFIG_KEY_0=" + key, "GIT_CONFIG_VALUE_0=", "GIT_CONFIG_KEY_1=" + key, "GIT_CONFIG_VALUE_1=" + header}
+	_, err := h.dir.gitWith(ctx, env, "fetch", "--quiet", "--no-tags", "--no-recurse-submodules", "--prune", h.repository+".git", "+refs/"+kind+"/*/head:"+pullRefs+"*")
+	return err
+}
 
 // know remembers whose email address that is.
 func (a *api) know(email, account string) {

@@ -83,6 +83,7 @@ func TestGitHubNamesTheAccounts(t *testing.T) {
 	for _, title := range []string{"direct", "bump", "automatic", "fork", "private", "deleted", "stacked", "restored", "forced"} {
 		r.commit(alias, title)
 	}
+	r.ids["squash_head"] = r.git(alias, "commit-tree", "-p", r.ids["root"], "-m", "Before the squash", r.ids["squash"]+"^{tree}")
 	s := r.replay("testdata/github.json")
 	r.git("", "remote", "add", "origin", s.URL+"/acme/shop.git")
 	o := Options{Teams: []string{"acme/Reviewers"}, Getenv: environment("GITHUB_SERVER_URL", s.URL, "GITHUB_TOKEN", "token")}
@@ -104,7 +105,7 @@ func TestGitHubNamesTheAccounts(t *testing.T) {
 	if want := map[string][]string{"github:acme/reviewers": {"github:bob#2"}}; !reflect.DeepEqual(p.Teams, want) {
 		t.Errorf("the teams are %v, want only the members who have reviewed", p.Teams)
 	}
-	// Carol approved an earlier commit, and Frank approved before somebody changed the base.
+	// Carol approved an earlier commit.
 	if c := r.change(p, "squash"); c.Title != "SHOP-7 Add invoices" || c.URL != "https://github.com/acme/shop/pull/1" ||
 		!slices.Equal(c.Reviewers, []string{"github:bob#2"}) || len(c.Tickets) != 1 || c.Tickets[0].ID != "SHOP-7" {
 		t.Errorf("got %+v", c)

@@ -272,10 +272,15 @@ func (r *Repository) Open(user, message string, files map[string]string) *Pull {
 
 // OpenFor is like Open, with another base.
 func (r *Repository) OpenFor(base, user, message string, files map[string]string) *Pull {
-	r.branches++
-	p := &Pull{Repository: r, Branch: fmt.Sprint("change-", r.branches)}
 	r.checkOut(base)
 	r.Commit(user, message, files)
+	return r.propose(base, user, message)
+}
+
+// propose opens a pull request with the commits of the checkout.
+func (r *Repository) propose(base, user, message string) *Pull {
+	r.branches++
+	p := &Pull{Repository: r, Branch: fmt.Sprint("change-", r.branches)}
 	r.Publish(user, p.Branch)
 	var created struct{ Number int }
 	title, _, _ := strings.Cut(message, "\n")

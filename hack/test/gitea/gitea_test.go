@@ -88,9 +88,30 @@ var moves = []move{
 		base := "base-" + r.Git(author, "rev-parse", "HEAD")
 		r.Commit(author, "Hidden", files())
 		r.Publish(author, base)
-		p := r.OpenFor(base, author, "Harmless", files()).Approve(reviewer)
-		r.Call(author, "PATCH", p.Path, map[string]any{"base": "main"}, nil)
-		p.Merge(author, style)
+		p := r.OpenFor(base, author, "Harmless", files())
+		r.Call(author, "PATCH", p.Path, map[string]any{"base": "main"}, nil) // while the reviewer reads the old page
+		p.Approve(reviewer).Merge(author, style)
+	}},
+	{"a merge base that hides a file", "builds on commits of another one", func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
+		hidden := files()
+		r.Commit(author, "Add", hidden)
+		base := r.Git(author, "rev-parse", "HEAD")
+		r.Commit(author, "Remove", deleted(hidden))
+		r.Commit(author, "Harmless", files())
+		r.propose("main", author, "Harmless").Approve(reviewer).Merge(author, "merge")
+		r.Git(author, "checkout", "--quiet", base)
+		r.Commit(author, "Harmless too", files())
+		r.propose("main", author, "Harmless too").Approve(reviewer).Merge(author, "squash")
+	}},
+	{"a stranger's fork", "comes from a fork", func(r *Repository, _, reviewer, _ string, files func() map[string]string) {
+		r.Call("guest", "POST", "repos/"+r.Name+"/forks", map[string]any{}, nil)
+		fork := &Repository{Host: r.Host, Name: "guest/config", Dir: r.Dir}
+		r.Commit("guest", "Written by the reviewer", files())
+		r.Git("guest", "push", "--quiet", r.URL+"/guest/config.git", "HEAD:refs/heads/fix")
+		fork.awaitFeed("fix")
+		var created struct{ Number int }
+		r.Call("guest", "POST", "repos/"+r.Name+"/pulls", map[string]any{"title": "Fix", "head": "guest:fix", "base": "main"}, &created)
+		(&Pull{Repository: r, Path: fmt.Sprint("repos/", r.Name, "/pulls/", created.Number)}).Approve(reviewer).Merge(Admin, "squash")
 	}},
 	{"a review against commits that a force push removes", "force-pushed", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
 		r.Push(author, "Hidden", files())

@@ -342,7 +342,7 @@ func (c *State) retry() {
 	c.supersede()
 	c.Status.TemplateHash = was.TemplateHash // detects changes to the Deployment since then
 	c.Status.Images = was.Images
-	c.Note(false, effect.NoticeCandidateRetried, fmt.Sprintf("%s requested a retry of revision %d. It is now revision %d and needs new approvals", by, was.RevisionNumber, c.Status.RevisionNumber))
+	c.Note(false, effect.NoticeCandidateRetried, fmt.Sprintf("%s requested a retry of revision %d. It is now revision %d, and earlier votes do not count", by, was.RevisionNumber, c.Status.RevisionNumber))
 }
 
 // followVeto stops a vetoed candidate. If its Pods have ended when the veto is withdrawn, the new ones are tested again.

@@ -91,7 +91,7 @@ func Judge(flow traffic.Flow, active serving.State, cand candidate.State) Ruling
 //
 //guard:i6
 func (g *Ruling) stillRejected() (revisions map[string]string) {
-	if sw := g.traffic.Landed; sw != nil && sw.Reason.Promotes() {
+	if sw := g.traffic.Landed; sw != nil && sw.Reason.Promotes() && sw.Reason != v1alpha1.SwitchUndo { // an author can roll back, and undo that
 		return nil
 	}
 	for _, v := range g.Votes {

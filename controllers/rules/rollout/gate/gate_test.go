@@ -112,6 +112,7 @@ func TestRejectedRevisions(t *testing.T) {
 		{"an approval", func(p *Case) { p.Votes[1].Decision = approval.Approve }, "map[d0:r0]"},
 		{"an unknown digest", func(p *Case) { p.Votes[1].Digest = "other" }, "map[d0:r0]"},
 		{"after a rollback", landed(v1alpha1.SwitchRollback), "map[d0:r0 d2:r2]"},
+		{"after the undoing of a rollback", landed(v1alpha1.SwitchUndo), "map[d0:r0 d2:r2]"},
 		{"after a promotion", landed(v1alpha1.SwitchPromote), "map[]"},
 	})
 }
