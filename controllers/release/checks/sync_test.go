@@ -146,6 +146,7 @@ func TestSync(t *testing.T) {
 			b.prober.Sync(shop, []Run{run(before, "d1", "a")})
 			b.after(0)
 			b.wants(passed)
+			b.setSick("a", true) // or the new check could pass before this test looks
 			b.prober.Sync(shop, with(run(before, "d1", "a"), func(c *v1alpha1.Check) { c.HTTP.Path = "/other" }))
 			b.wants(running)
 		},
