@@ -169,6 +169,7 @@ func policyCases() []schemaCase {
 			map[string]any{"name": "qa", "requiredApprovals": int64(1), "groups": []any{"qa"}},
 			map[string]any{"name": "qa", "requiredApprovals": int64(1), "groups": []any{"qa"}}}), "Duplicate value"},
 		{"a rule without approvers", rule("groups", nil), namesNobody},
+		{"code reviews without reviewers", rule("codeReviews", map[string]any{}), "codeReviews names no reviewers"},
 		{"a rule with empty groups", rule("groups", []any{}), namesNobody},
 		{"a rule with empty users", all(rule("groups", nil), rule("users", []any{})), namesNobody},
 		{"a rule not by RBAC", all(rule("groups", nil), rule("approvers", "Listed")), namesNobody},
