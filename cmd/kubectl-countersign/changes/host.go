@@ -217,7 +217,7 @@ func (h *history) checkBase(ctx context.Context, host host, r *request, arrival 
 		case p.time.Before(r.opened):
 			return ""
 		case p.time.After(arrival.time.Add(time.Minute)) || p.before == "" || h.age[p.after] == 0: // hosts list pushes with a delay
-		case h.age[p.before] == 0: // the pull request did not show the commits that the branch had then
+		case h.age[p.before] < h.age[p.after]: // it removed commits, which the pull request did not show and can bring back
 			return "somebody force-pushed to " + arrival.branch + " while its pull request was open"
 		case h.age[p.after] <= age && age < h.age[p.before] && p.time.After(r.opened) && p.time.After(r.retargeted):
 			r.retargeted = p.time
