@@ -86,7 +86,11 @@ func (w *DeploymentWebhook) Handle(ctx context.Context, req admission.Request) a
 	patch, err := withAuthors(now, annotations, text, err)
 	response := admission.Patched("", append(patch, operations...)...)
 	if state, _, held := pause(was); release != "" && held && (changed || ref.Kind == v1alpha1.Deployment && len(operations) > 0) {
-		response = response.WithWarnings(fmt.Sprintf("%s %s stays %s, because Release %s runs its template after approval. Progress: kubectl get release %[4]s -n %s", ref.Kind, req.Name, state, release, req.Namespace))
+		next := "Progress: kubectl get release"
+		if !changed { // kubectl rollout restart refuses a paused Deployment, and tells people to resume it
+			next = "To restart its Pods: kubectl countersign restart"
+		}
+		response = response.WithWarnings(fmt.Sprintf("%s %s stays %s, because Release %s runs its template after approval. %s %s -n %s", ref.Kind, req.Name, state, release, next, release, req.Namespace))
 	}
 	if release != "" && changed {
 		warnings, err := w.warnOfSource(ctx, req.Namespace, release, now)

@@ -46,3 +46,15 @@ func TestTagInAWorkloadRefWarns(t *testing.T) {
 		})
 	}
 }
+
+func TestResumingAWorkloadRefSaysHowToRestart(t *testing.T) {
+	d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "web", Labels: map[string]string{v1alpha1.TemplateOfLabel: "shop"}}}
+	resumed := runtime.RawExtension{Raw: encoded(t, d)}
+	d.Spec.Paused = true
+	response := (&DeploymentWebhook{OperatorUser: "operator"}).Handle(t.Context(), admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{
+		Operation: admissionv1.Update, Namespace: "prod", Name: "web", OldObject: runtime.RawExtension{Raw: encoded(t, d)}, Object: resumed,
+	}})
+	if want := "kubectl countersign restart shop -n prod"; len(response.Warnings) != 1 || !strings.HasSuffix(response.Warnings[0], want) {
+		t.Errorf("the warnings are %q, want one that ends with %q", response.Warnings, want)
+	}
+}
