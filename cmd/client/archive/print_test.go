@@ -102,6 +102,7 @@ func TestASampleShowsWhoWroteTestedAndApproved(t *testing.T) {
 		has(t, shown(t, filed(lines), Selector{Record: policyAt}, format), "unknownAuthorPolicy")
 		has(t, shown(t, filed(lines), Selector{Record: inventoryAt}, format), "postgres:18")
 	}
+	has(t, shown(t, filed(lines), Selector{Release: "shop/api", Epoch: 2}, ""), "validFor: 24h")
 }
 
 func TestTextOfAuthorsRunsNowhere(t *testing.T) {

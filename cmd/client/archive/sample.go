@@ -15,6 +15,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/records"
+	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/rules/record"
 	"github.com/countersign/countersign/controllers/rules/revision"
@@ -217,7 +218,10 @@ func (d *document) describeEvidence(e *record.Evidence) {
 	}
 	d.keys(e.Keys)
 	for _, policy := range e.PolicyContents {
-		d.object("Policy "+policy.Name+" at the switch", policy)
+		d.object("Policy "+policy.Name+" at the switch", struct {
+			approval.Policy
+			ValidFor string `json:"validFor"` // the record has nanoseconds
+		}{policy, policy.ValidFor.String()})
 	}
 	d.object("Content of the revision", json.RawMessage(e.Content))
 }

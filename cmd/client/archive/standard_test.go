@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	rules "github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/attestation"
 	"github.com/countersign/countersign/controllers/rules/record"
 )
@@ -34,9 +34,9 @@ func attested() (changes []v1alpha1.Change) {
 // signStandard gives a record an attestation by a key, and a policy that trusts this key.
 func signStandard(e *record.Evidence, key ed25519.PrivateKey, changes []v1alpha1.Change) {
 	public := pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: must(x509.MarshalPKIXPublicKey(key.Public()))})
-	e.PolicyContents = []rules.Policy{{
+	e.PolicyContents = []approval.Policy{{
 		Name: "production", Attestations: &v1alpha1.Attestations{PublicKeys: []string{string(public)}},
-		Rules: []rules.Rule{{Name: "peer", RequiredApprovals: 1, CodeReviews: &v1alpha1.CodeReviewers{Accounts: []string{danaGit}}}},
+		Rules: []approval.Rule{{Name: "peer", RequiredApprovals: 1, CodeReviews: &v1alpha1.CodeReviewers{Accounts: []string{danaGit}}}},
 	}}
 	e.Attestations = []json.RawMessage{must(attestation.Sign(&attestation.Statement{
 		Type: attestation.StatementType, PredicateType: attestation.PredicateType,

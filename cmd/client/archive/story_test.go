@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	rules "github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/rules/record"
@@ -63,7 +63,7 @@ func (w webhook) seat(rel record.Release, s receipt.Statement) record.Seat {
 	return record.Seat{Rule: "production/qa", User: s.User, Time: s.At, Receipt: w.sign(receipt.Vote, rel, s)}
 }
 
-func approval(user, digest string, at time.Time) receipt.Statement {
+func approvalBy(user, digest string, at time.Time) receipt.Statement {
 	return receipt.Statement{User: user, Digest: digest, At: at, Decision: receipt.Approve, Groups: []string{"qa"}}
 }
 
@@ -87,10 +87,10 @@ func (w webhook) promotion(rel record.Release, epoch int64, from string, at time
 		Evidence: &record.Evidence{
 			RevisionNumber: epoch, Content: string(text), RequestTime: at.Add(-time.Hour), GateTime: at.Add(-11 * time.Minute),
 			Policies: []string{"production"}, Required: 2, Authors: []string{"github:alice"}, Keys: w.keys(),
-			PolicyContents: []rules.Policy{{Name: "production", Rules: []rules.Rule{{Name: "qa", RequiredApprovals: 2}}}},
+			PolicyContents: []approval.Policy{{Name: "production", ValidFor: 24 * time.Hour, Rules: []approval.Rule{{Name: "qa", RequiredApprovals: 2}}}},
 			People:         []v1alpha1.Person{{Name: "alice", Users: []string{"alice@example.com", "github:alice"}}},
 			Seats: []record.Seat{
-				w.seat(rel, approval("bob@example.com", to, at.Add(-5*time.Minute))), w.seat(rel, approval("carol@example.com", to, at.Add(-time.Minute))),
+				w.seat(rel, approvalBy("bob@example.com", to, at.Add(-5*time.Minute))), w.seat(rel, approvalBy("carol@example.com", to, at.Add(-time.Minute))),
 			},
 			Provenance: []v1alpha1.Provenance{{Subject: image, Repository: "https://git.example.com/shop/api", Commit: commit, Changes: []v1alpha1.Change{
 				{Commit: commit, Title: "Add invoices", Authors: []string{"github:alice"}, Reviewers: []string{"github:dana"}, Tickets: []v1alpha1.Ticket{{ID: "SHOP-42"}}},

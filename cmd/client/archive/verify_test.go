@@ -74,7 +74,7 @@ func TestForgedContentNamesTheFirstBadRecord(t *testing.T) {
 	}
 	vote := func(edit func(*receipt.Statement)) func(chain) {
 		return func(all chain) {
-			s := approval("bob@example.com", all[firstAt].Switch.To, start)
+			s := approvalBy("bob@example.com", all[firstAt].Switch.To, start)
 			edit(&s)
 			all[firstAt].Switch.Evidence.Seats[0] = operator.seat(api, s)
 		}
@@ -102,7 +102,7 @@ func TestForgedContentNamesTheFirstBadRecord(t *testing.T) {
 		"a vote in another cluster":                {vote(func(s *receipt.Statement) { s.Cluster = "staging" }), firstAt, "another cluster or Release"},
 		"a vote on another digest":                 {vote(func(s *receipt.Statement) { s.Digest = record.Hash(nil) }), firstAt, "another digest"},
 		"a vote on another Release": {func(all chain) {
-			all[firstAt].Switch.Evidence.Seats[0] = operator.seat(other, approval("bob@example.com", all[firstAt].Switch.To, start))
+			all[firstAt].Switch.Evidence.Seats[0] = operator.seat(other, approvalBy("bob@example.com", all[firstAt].Switch.To, start))
 		}, firstAt, "another cluster or Release"},
 		"the content of another Release": {func(all chain) { all[firstAt].Release = other }, firstAt, "content is for another"},
 		"a forged receipt": {func(all chain) {
