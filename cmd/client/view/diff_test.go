@@ -121,7 +121,7 @@ func TestDiffSaysWhatItCannotShow(t *testing.T) {
 		"a copy has other data":           {func(w *World) { delete(w.ConfigMaps, w.status().Candidate.Config[0].Hash) }, "ConfigMap log is in its copy log-debug", []string{"Worker mail"}, []string{"level"}},
 		"there is no digest yet":          {func(w *World) { w.status().Candidate.Digest = "" }, "no digest yet", nil, []string{"Worker", "level"}},
 		"the stored active revision is missing": {func(w *World) { delete(w.Revisions, w.active()) }, "",
-			[]string{"you see all fields", "Worker steady (added)", "+ data.level: debug"}, nil},
+			[]string{"you see all fields", "Worker steady\n  + ", "+ data.level: debug"}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := application(nil)

@@ -36,6 +36,7 @@ func Diff(a, b *Revision, data ConfigMaps) (all []Section) {
 	for _, name := range append(has, slices.DeleteFunc(had, func(name string) bool { return is[name] != nil })...) {
 		s := Section{name, jsondiff.Compare("", was[name], is[name])}
 		switch one := !slices.Contains([]string{podTemplate, imageDigests, checks, parameters}, name); {
+		case len(had) == 0: // the objects of a first revision may be running already
 		case one && was[name] == nil:
 			s.Name += " (added)"
 		case one && is[name] == nil:
@@ -47,7 +48,7 @@ func Diff(a, b *Revision, data ConfigMaps) (all []Section) {
 	}
 	if b.Adopted != nil {
 		for _, s := range Diff(cmp.Or(a, &Revision{}).Adopted, b.Adopted, data) {
-			all = append(all, Section{"Rollback target: " + strings.TrimSuffix(s.Name, " (added)"), s.Changes})
+			all = append(all, Section{"Rollback target: " + s.Name, s.Changes})
 		}
 	}
 	if len(Lines(all)) == 0 {

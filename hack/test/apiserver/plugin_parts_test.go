@@ -52,7 +52,7 @@ func TestPluginShowsParts(t *testing.T) {
 	apply(strings.NewReplacer("VERSION", "v1", "SCHEDULE", "0 0 1 1 *", "STEPS", "[]").Replace(partsForPlugin))
 	p.says(t, "dev", true, words("wait shop --for tested --timeout 2m"), "It is not tested")
 	first := p.awaitTested(t)
-	p.says(t, "alice", true, words("diff shop"), "Worker main (added)", "CronJob invoices (added)", "has no Pods and is not tested", "Digest verified")
+	p.says(t, "alice", true, words("diff shop"), "Worker main\n  + ", "CronJob invoices\n  + ", "has no Pods and is not tested", "Digest verified")
 	p.mustVote(t, "alice", first)
 	p.mustVote(t, "bob", first)
 	p.awaitActive(t, first)
