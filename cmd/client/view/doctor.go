@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/identity"
 )
 
@@ -24,6 +25,8 @@ type Gate struct {
 	// PodSecurity is the level of the Pod Security Standards that Namespace enforces, or
 	// empty.
 	Namespace, PodSecurity string
+	// Policies are those that cover Namespace.
+	Policies []approval.Policy
 	// Unlabeled is true if Namespace lacks the label by which the admission policies select it.
 	Unlabeled bool
 	// Releases are those of Namespace, or the one that the user named.
@@ -166,7 +169,9 @@ func (c *Checkup) namespace(g *Gate) {
 
 // podSecurity matters because the Pods of a candidate start before anybody approves them.
 func (c *Checkup) podSecurity(g *Gate) {
-	switch {
+	switch level, policy := approval.RequiresPodSecurity(g.Policies); {
+	case level != "":
+		c.find(GuardPodSecurity, StateIntact, "ApprovalPolicy %s requires level %s for the Pods of Releases", policy, level)
 	case c.unread(g, GuardPodSecurity):
 	case g.PodSecurity == "" || g.PodSecurity == "privileged":
 		c.find(GuardPodSecurity, StateOpen, "Namespace %s does not enforce a Pod Security level. Candidates can access files and devices of their nodes before anybody approves them, "+

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/jsondiff"
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/secure-systems-lab/go-securesystemslib/dsse"
@@ -106,6 +107,15 @@ func TestUnreadableGuardIsUnknown(t *testing.T) {
 	c := CheckupOf(&Gate{Unread: map[string]string{GuardProcesses: "you may not read them", GuardSelfTest: "x", GuardPodSecurity: "x"}})
 	if text := c.Text(Style{}); !c.Intact() || strings.Contains(text, "The approval gate is intact") || !strings.Contains(text, "you may not read them") {
 		t.Errorf("an unreadable guard must be unknown:\n%s", text)
+	}
+}
+
+func TestDoctorAcceptsThePodSecurityOfAPolicy(t *testing.T) {
+	for level, want := range map[string]string{"": StateOpen, "baseline": StateIntact} {
+		var c Checkup
+		if c.podSecurity(&Gate{Policies: []approval.Policy{{Name: "prod", PodSecurity: level}}}); c.Findings[0].State != want {
+			t.Errorf("with the level %q, doctor finds %+v, want %s", level, c.Findings, want)
+		}
 	}
 }
 

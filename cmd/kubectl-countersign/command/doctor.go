@@ -11,6 +11,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/cmd/client/view"
+	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/record"
 	"github.com/spf13/cobra"
 	appsv1 "k8s.io/api/apps/v1"
@@ -95,6 +96,7 @@ func readGate(ctx context.Context, s *session.Session, system string, args []str
 	if err := s.Policies(ctx, w); err != nil {
 		return nil, err
 	}
+	g.Policies = approval.Applicable(w.Policies, s.Namespace)
 	if g.Others, err = s.Others(ctx, w); err != nil {
 		return nil, err
 	}
