@@ -11,6 +11,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export COUNTERSIGN_KUBERNETES=newest
+export GOFLAGS="${GOFLAGS:-} -vet=off" # hack/verify.sh runs go vet, which takes minutes with empty caches
 
 api_server() { go -C hack test -count=1 -timeout=70m -parallel=3 ./test/apiserver/ "$@"; }
 e2e() { COUNTERSIGN_REAL=1 go -C hack test -count=1 -timeout=70m -parallel=3 -v ./test/e2e/; }
@@ -56,7 +57,7 @@ step() {
 
 # module tests a module that does not run the operator, if the module or these files have changed.
 module() {
-  step "$1" nice -n 19 hack/unless-passed.sh "$1" "${@:2}" -- go -C "$2" test -vet=off -count=1 ./...
+  step "$1" nice -n 19 hack/unless-passed.sh "$1" "${@:2}" -- go -C "$2" test -count=1 ./...
 }
 
 real_cluster() {

@@ -31,7 +31,7 @@ workflows() { # without shellcheck and pyflakes, so that the result is the same 
   go -C hack/tools/workflows tool actionlint -shellcheck= -pyflakes= "$PWD"/config/samples/pipelines/github/*.yaml "$PWD"/.github/workflows/*.yaml
 }
 
-macos() { for module in . hack; do GOOS=darwin GOARCH=arm64 go -C "$module" vet ./...; done; }
+macos() { hack/run test/macos . hack; }
 
 api() {
   go -C hack tool controller-gen crd object:headerFile=boilerplate.go.txt paths=../api/... \
@@ -87,7 +87,7 @@ hack/unless-passed.sh celcost hack/test/celcost -- go -C hack/test/celcost vet .
 part prose_of_docs hack/tools/prose '*.md' docs
 part prose_of_go hack/tools/prose '*.go'
 part workflows hack/tools/workflows config/samples/pipelines/github .github
-part macos hack/cluster go.mod $(git grep -lE '"syscall"|x/sys/unix|^//go:build' '*.go') # only these files depend on the system
+part macos hack/test/macos hack/cluster go.mod $(git grep -lE '"syscall"|x/sys/unix|^//go:build' '*.go') # only these files depend on the system
 part api api config/crd docs/api.md hack/gen/reference/api hack/boilerplate.go.txt go.mod hack/go.mod
 part chart hack/gen/chart charts config docs/values.md
 
