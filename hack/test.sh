@@ -71,7 +71,11 @@ real_cluster() {
 with_operator() { step "operator on an API server" api_server -parallel=5 -args -operator=yes; }
 
 with_clients() {
-  step "web pages" hack/test/web/test.sh
+  if [ "$browser" = yes ]; then
+    step "web pages" hack/test/web/test.sh
+  else
+    echo "--- web pages: NOT RUN, because they need chromium and npm; install both, and run: make test ONLY=web"
+  fi
   step "upgrades" hack/run test/upgrades --changes 6 --shrink=false 3 4 29
 }
 
@@ -92,6 +96,10 @@ computing() {
   module "chart" hack/gen/chart charts config docs/values.md
   module "alerts and dashboard" hack/test/alerts controllers/release/checks/testdata config/observability docs/observability.md
 }
+
+# A step hides its output, and people have to see what gets installed. So this is not part of a step.
+browser=yes
+hack/test/web/install.sh || { [ $? = 3 ] && browser=no; } || exit 1
 
 # Build first, because the first build takes long and tests have time limits. Go keeps these
 # programs in its cache, where build.Program finds them.

@@ -5,17 +5,7 @@
 # Tests the web pages in Chromium. The arguments go to go test.
 set -euo pipefail
 cd "$(dirname "$0")"
-
-for program in chromium npm; do
-  command -v "$program" >/dev/null && continue
-  if [ ! -f /etc/debian_version ] || [ "$(id -u)" != 0 ]; then
-    echo "The tests of the web pages need $program. Install it, and run them again." >&2
-    exit 1
-  fi
-  echo "installing $program"
-  apt-get update -qq
-  DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$program" fonts-dejavu-core >/dev/null
-done
+./install.sh
 
 axe=${XDG_CACHE_HOME:-$HOME/.cache}/countersign/axe-4.14.1
 export COUNTERSIGN_AXE=$axe/node_modules/axe-core/axe.min.js
