@@ -330,3 +330,12 @@ func TestTheStatusNamesAnInitContainerThatWaits(t *testing.T) {
 	w.releaseParts("v2")
 	w.wantsWaiting("worker mail to become available: its init container wait has not finished")
 }
+
+func TestAWorkerWhosePodsTerminateIsNotAvailable(t *testing.T) {
+	w := stableWithParts(t)
+	w.parts.ails["v1"] = func(pod *world.Pod) { pod.Terminating = true } // its Deployment still counts the Pod
+	w.run()
+	if st := w.rel.Status.Parts[0]; st.Name != "mail" || st.Replicas == 0 || st.AvailableReplicas != 0 {
+		t.Errorf("the status is %+v, want worker mail without an available Pod", st)
+	}
+}

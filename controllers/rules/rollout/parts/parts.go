@@ -147,7 +147,10 @@ func (s *State) recorded(id world.PartID) v1alpha1.PartStatus {
 func (s *State) follow(p *v1alpha1.Workload) v1alpha1.PartStatus {
 	id := world.IDOf(*p)
 	have := s.Part(id)
-	st := v1alpha1.PartStatus{Kind: p.Kind, Name: p.Name, Replicas: have.Replicas, AvailableReplicas: have.Available, Suspended: have.Suspended}
+	st := v1alpha1.PartStatus{Kind: p.Kind, Name: p.Name, Replicas: have.Replicas, Suspended: have.Suspended}
+	if slices.ContainsFunc(have.Pods, world.Pod.Serves) { // the status of the Deployment can be late
+		st.AvailableReplicas = have.Available
+	}
 	if have.Foreign {
 		s.WakeBy(s.Now.Add(world.PollInterval))
 		s.Report(effect.Alarm, s.ForeignPart(id.ObjectKind(), have.Name))
