@@ -49,6 +49,30 @@ func TestAReleaseWithoutServicesPromotesAndRollsBack(t *testing.T) {
 	}
 }
 
+func TestAnEarlierRequestToUndoWaitsForTheRestOfAnApply(t *testing.T) {
+	w := stableWithParts(t, onlyParts)
+	w.promoteParts("v2")
+	w.askRollback("olga")
+	w.run()
+	w.wantsStarts("mail v2, invoices v2, mail v1, invoices v1")
+	w.ask(v1alpha1.RollbackAnnotation, "", "")
+	w.editParts("v3")
+	w.askUndo("olga")
+	w.pass(time.Minute)
+
+	w.editParts("v2") // an apply of v4 passes through this state
+	w.step()
+	w.step()
+	w.editParts("v4")
+	w.pass(time.Minute)
+	w.wantsStarts("")
+
+	w.editParts("v2")
+	w.run()
+	w.pass(time.Minute)
+	w.wantsStarts("mail v2, invoices v2")
+}
+
 func TestACrashingWorkerRollsBackAReleaseWithoutServices(t *testing.T) {
 	w := stableWithParts(t, onlyParts)
 	w.parts.ails["v2"] = func(pod *world.Pod) { pod.Ready, pod.Failed, pod.Crashes = false, true, 3 }

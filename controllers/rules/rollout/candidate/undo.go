@@ -71,6 +71,7 @@ func (c *State) undo() {
 	case obstacle != "":
 		c.Report(effect.Refusal, effect.NewWait(v1alpha1.ReasonRollbackImpossible, "The operator cannot undo the rollback, as %s requested, because %s", by, obstacle)).
 			Advise("%s", advice).Advise("To withdraw the request: %s", c.AnnotateCommand(v1alpha1.UndoAnnotation+"-"))
+	case c.justApplied():
 	default:
 		st := c.Status
 		back.AskedBy = by
@@ -80,6 +81,13 @@ func (c *State) undo() {
 		c.retest()
 		c.Note(true, effect.NoticeUndoStarted, fmt.Sprintf("%s undoes the rollback. The operator starts %s in %s again, and switches to it when its checks pass", by, text.Short(back.Digest), st.Color))
 	}
+}
+
+// justApplied reports whether the spec has only just returned to the candidate. A request to undo can be older than that.
+// The undo then waits as each candidate does: for the rest of the apply, and until the status no longer has the replaced candidate.
+func (c *State) justApplied() bool {
+	replaced := c.Release.Status.Candidate
+	return c.Collecting() || replaced != nil && replaced.RevisionHash != c.Status.RevisionHash
 }
 
 // undoObstacle says why the operator cannot undo the rollback. It is empty if the operator can.
