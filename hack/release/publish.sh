@@ -37,7 +37,9 @@ sign() { # with these two files, cosign contacts only the registry
 mkdir -p "$dist/image"
 hack/run release/image --dir "$dist" --ref "$REGISTRY/operator:$VERSION"
 tar -xf "$dist/countersign-image.tar" -C "$dist/image"
-image=$(tool crane push "${insecure[@]}" image "$REGISTRY/operator:$VERSION" | tail -1)
+# The archive lists the image twice, by its tag and by its digest, and crane cannot choose one of them.
+tool oras cp ${INSECURE:+--to-plain-http} --from-oci-layout "image:$VERSION" "$REGISTRY/operator:$VERSION"
+image=$REGISTRY/operator@$(tool crane digest "${insecure[@]}" "$REGISTRY/operator:$VERSION")
 # Others can only reproduce the digest of the build. Some container runtimes also refuse an index inside an index.
 grep -qF "\"${image#*@}\"" "$dist/image/index.json" || { echo "The registry has $image, which is not the image that was built." >&2 && exit 1; }
 tool oras attach "${plain[@]}" --artifact-type application/vnd.cyclonedx+json "$image" countersign.cdx.json:application/vnd.cyclonedx+json
