@@ -8,7 +8,6 @@ package local
 import (
 	"context"
 	"errors"
-	"io"
 	"net"
 	"os/exec"
 	"strconv"
@@ -64,5 +63,3 @@ func processStarted(pid int) string {
 func sameProcess(pid int, started string) bool {
 	return started != "" && processStarted(pid) == started
 }
-
-func ensurePackages(context.Context, io.Writer) error { return nil }

@@ -157,7 +157,7 @@ func Build(ctx context.Context, form Form, release build.Kubernetes, progress io
 		if BestForm() != Real {
 			return build.Binaries{}, errors.New("containers need root on Linux")
 		}
-		if err := ensurePackages(ctx, progress); err != nil {
+		if err := EnsurePackages(ctx, progress, "run containers", nodePackages); err != nil {
 			return build.Binaries{}, err
 		}
 	}

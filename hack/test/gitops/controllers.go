@@ -41,23 +41,13 @@ const (
 
 var fluxControllers = []string{"source-controller", "kustomize-controller", "helm-controller"}
 
-// installPackages installs Git and Redis on Debian. Argo CD needs both.
-func installPackages(ctx context.Context) error {
-	for _, name := range []string{"git", "redis-server"} {
-		if _, err := exec.LookPath(name); err == nil {
-			continue
-		}
-		fmt.Fprintln(os.Stderr, "installing", name)
-		line := "apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends " + name
-		if out, err := exec.CommandContext(ctx, "sh", "-c", line).CombinedOutput(); err != nil {
-			return fmt.Errorf("%s is not on the PATH, and apt-get cannot install it; install it yourself: %w\n%s", name, err, out)
-		}
-	}
-	return nil
+var argoPackages = []local.Package{
+	{Program: "git", Name: "git", Check: "git --version"},
+	{Program: "redis-server", Name: "redis-server", Check: "redis-server --version"},
 }
 
 func buildControllers(ctx context.Context, dir string) error {
-	if err := installPackages(ctx); err != nil {
+	if err := local.EnsurePackages(ctx, os.Stderr, "run Argo CD", argoPackages); err != nil {
 		return err
 	}
 	fmt.Fprintln(os.Stderr, "building Argo CD and Flux, which takes about 20 minutes on two cores the first time")

@@ -16,9 +16,14 @@ import (
 	"golang.org/x/term"
 )
 
-// needs are the Debian packages that a real cluster uses, each with a command that succeeds if the
-// package is installed. program is the name that people know on every distribution.
-var needs = []struct{ program, pkg, check string }{
+// Package is a Debian package that a program of this folder needs.
+type Package struct {
+	Program string // the name that people know on every distribution
+	Name    string // the name in Debian
+	Check   string // a shell command that succeeds if the package is installed
+}
+
+var nodePackages = []Package{
 	{"ip", "iproute2", "ip -V"},
 	{"iptables", "iptables", "iptables --version"},
 	{"nft", "nftables", "nft --version"},
@@ -28,13 +33,14 @@ var needs = []struct{ program, pkg, check string }{
 	{"the headers of libseccomp", "libseccomp-dev", "pkg-config --exists libseccomp"},
 }
 
-// ensurePackages installs missing packages with apt-get. It prints the command first, and asks if a
-// terminal can answer. Without apt-get, its error names the missing programs.
-func ensurePackages(ctx context.Context, progress io.Writer) error {
+// EnsurePackages installs missing packages with apt-get. It prints the command first, and asks if a
+// terminal can answer. Without apt-get, its error names the missing programs. The purpose follows
+// the word "To" in the message, for example "run containers".
+func EnsurePackages(ctx context.Context, progress io.Writer, purpose string, needs []Package) error {
 	var programs, packages []string
 	for _, n := range needs {
-		if exec.CommandContext(ctx, "sh", "-c", n.check).Run() != nil {
-			programs, packages = append(programs, n.program), append(packages, n.pkg)
+		if exec.CommandContext(ctx, "sh", "-c", n.Check).Run() != nil {
+			programs, packages = append(programs, n.Program), append(packages, n.Name)
 		}
 	}
 	if len(programs) == 0 {
@@ -45,7 +51,7 @@ func ensurePackages(ctx context.Context, progress io.Writer) error {
 		return fmt.Errorf("%s; install them with the package manager of your distribution", missing)
 	}
 	line := "apt-get update && apt-get install -y --no-install-recommends " + strings.Join(packages, " ")
-	fmt.Fprintf(progress, "To run containers, this machine needs more packages. The next step installs them:\n  %s\n", line)
+	fmt.Fprintf(progress, "To %s, this machine needs more packages. The next step installs them:\n  %s\n", purpose, line)
 	if term.IsTerminal(int(os.Stdin.Fd())) && !agrees(ctx, progress) {
 		return errors.New(missing)
 	}
