@@ -115,7 +115,7 @@ type CheckTemplateRef struct {
 // name. The schema allows no spec to have both, so the name proves where the test comes from.
 func (c *Checks) Resolve(templates map[string]*CheckTemplate) *Checks {
 	resolved := c.DeepCopy()
-	for _, check := range resolved.byTemplate() {
+	for _, check := range resolved.unresolvedChecks() {
 		if t := templates[check.TemplateRef.Name]; t != nil {
 			*check = t.Spec.Fill(*check)
 		}
@@ -126,31 +126,43 @@ func (c *Checks) Resolve(templates map[string]*CheckTemplate) *Checks {
 // Fill returns a check with the test of the template, and with the times and thresholds that the template sets.
 func (t *CheckTemplateSpec) Fill(c Check) Check {
 	t = t.DeepCopy()
-	c.HTTP, c.TCP, c.GRPC, c.ReadinessProbe, c.Prometheus, c.Job = t.HTTP, t.TCP, t.GRPC, t.ReadinessProbe, t.Prometheus, t.Job
+	c.HTTP = t.HTTP
+	c.TCP = t.TCP
+	c.GRPC = t.GRPC
+	c.ReadinessProbe = t.ReadinessProbe
+	c.Prometheus = t.Prometheus
+	c.Job = t.Job
+
 	c.InitialDelaySeconds = cmp.Or(t.InitialDelaySeconds, c.InitialDelaySeconds)
-	c.PeriodSeconds, c.TimeoutSeconds = cmp.Or(t.PeriodSeconds, c.PeriodSeconds), cmp.Or(t.TimeoutSeconds, c.TimeoutSeconds)
-	c.SuccessThreshold, c.FailureThreshold = cmp.Or(t.SuccessThreshold, c.SuccessThreshold), cmp.Or(t.FailureThreshold, c.FailureThreshold)
+	c.PeriodSeconds = cmp.Or(t.PeriodSeconds, c.PeriodSeconds)
+	c.TimeoutSeconds = cmp.Or(t.TimeoutSeconds, c.TimeoutSeconds)
+	c.SuccessThreshold = cmp.Or(t.SuccessThreshold, c.SuccessThreshold)
+	c.FailureThreshold = cmp.Or(t.FailureThreshold, c.FailureThreshold)
 	return c
 }
 
 // Templates returns the names of the CheckTemplates that the checks use, and that are not resolved.
 func (c *Checks) Templates() (names []string) {
-	for _, check := range c.byTemplate() {
+	for _, check := range c.unresolvedChecks() {
 		names = append(names, check.TemplateRef.Name)
 	}
 	return names
 }
 
-func (c *Checks) byTemplate() (some []*Check) {
+// unresolvedChecks returns the checks that name a CheckTemplate, and do not have its test yet.
+func (c *Checks) unresolvedChecks() (unresolved []*Check) {
 	if c == nil {
 		return nil
 	}
 	for _, stage := range [][]Check{c.BeforeSwitch, c.AfterSwitch} {
 		for i := range stage {
-			if port, _ := stage[i].Port(); stage[i].TemplateRef != nil && port == nil && !stage[i].ReadinessProbe && stage[i].Prometheus == nil && stage[i].Job == nil {
-				some = append(some, &stage[i])
+			check := &stage[i]
+			port, _ := check.Port()
+			hasTest := port != nil || check.ReadinessProbe || check.Prometheus != nil || check.Job != nil
+			if check.TemplateRef != nil && !hasTest {
+				unresolved = append(unresolved, check)
 			}
 		}
 	}
-	return some
+	return unresolved
 }

@@ -6,8 +6,6 @@ package v1alpha1
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"iter"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -37,12 +35,6 @@ type Worker struct {
 	// +required
 	// +kubebuilder:validation:XValidation:rule="self.?kind.orValue('Deployment') == 'Deployment'",message="kind must be Deployment: name a CronJob in spec.cronJobs"
 	WorkloadRef *WorkloadRef `json:"workloadRef,omitempty"`
-
-	// Template, Strategy and MinReadySeconds are not in the API. A reader copies them from the Deployment in
-	// WorkloadRef. Only MainAsWorker makes a worker without a WorkloadRef.
-	Template        corev1.PodTemplateSpec    `json:"-"`
-	Strategy        appsv1.DeploymentStrategy `json:"-"`
-	MinReadySeconds int32                     `json:"-"`
 }
 
 // CronJob is a scheduled task. It has no colors. It changes after a promotion, and changes back after a
@@ -62,9 +54,6 @@ type CronJob struct {
 	// +required
 	// +kubebuilder:validation:XValidation:rule="self.?kind.orValue('CronJob') == 'CronJob'",message="kind must be CronJob: name a Deployment in spec.workers"
 	WorkloadRef *WorkloadRef `json:"workloadRef,omitempty"`
-
-	// Spec is not in the API. A reader copies it from the CronJob in WorkloadRef.
-	Spec batchv1.CronJobSpec `json:"-"`
 }
 
 // PartKind says how a workload changes: Worker (in place), CronJob (for its next Job) or BlueGreen (by a switch of traffic).
@@ -130,7 +119,7 @@ type Workload struct {
 	CronJob         batchv1.CronJobSpec       `json:"cronJob,omitzero"`
 }
 
-// Pod returns the Pod template of the part.
+// Pod returns the Pod template of the workload.
 func (c *Workload) Pod() *corev1.PodTemplateSpec {
 	if c.Kind == PartCronJob {
 		return &c.CronJob.JobTemplate.Spec.Template
@@ -138,90 +127,11 @@ func (c *Workload) Pod() *corev1.PodTemplateSpec {
 	return &c.Template
 }
 
-// Parts returns the workers and then the CronJobs. They share their memory with the spec. A part is
-// empty until a reader has put the content of its workloadRef into the spec.
-func (s *ReleaseSpec) Parts() (parts []Workload) {
-	for _, w := range s.Workers {
-		parts = append(parts, Workload{Kind: PartWorker, Name: w.Name, Source: w.WorkloadRef.name(), Template: w.Template, Strategy: w.Strategy, MinReadySeconds: w.MinReadySeconds})
-	}
-	for _, c := range s.CronJobs {
-		parts = append(parts, Workload{Kind: PartCronJob, Name: c.Name, Source: c.WorkloadRef.name(), CronJob: c.Spec})
-	}
-	return parts
-}
-
-// SetPart puts the content of its workloadRef into the worker or CronJob with a name.
-func (s *ReleaseSpec) SetPart(name string, content Workload) {
-	for i := range s.Workers {
-		if w := &s.Workers[i]; w.Name == name {
-			w.Template, w.Strategy, w.MinReadySeconds = content.Template, content.Strategy, content.MinReadySeconds
-		}
-	}
-	for i := range s.CronJobs {
-		if c := &s.CronJobs[i]; c.Name == name {
-			c.Spec = content.CronJob
-		}
-	}
-}
-
-// Workloads returns the blue/green workload, if the Release has Services, and then its parts.
-func (s *ReleaseSpec) Workloads() []Workload {
-	if s.Colorless() {
-		return s.Parts()
-	}
-	return append([]Workload{{Kind: BlueGreen, Source: s.WorkloadRef.name(), Template: s.Template}}, s.Parts()...)
-}
-
-func (r *WorkloadRef) name() string {
-	if r == nil {
-		return ""
-	}
-	return r.Name
-}
-
-// PartTemplates returns the Pod templates of the workers and CronJobs, each with what messages call it.
-func (s *ReleaseSpec) PartTemplates() iter.Seq2[string, *corev1.PodTemplateSpec] {
-	return func(yield func(string, *corev1.PodTemplateSpec) bool) {
-		for i := range s.Workers {
-			if w := &s.Workers[i]; !yield(SpecOf(PartWorker, w.WorkloadRef)+".template", &w.Template) {
-				return
-			}
-		}
-		for i := range s.CronJobs {
-			if c := &s.CronJobs[i]; !yield(SpecOf(PartCronJob, c.WorkloadRef)+".jobTemplate.spec.template", &c.Spec.JobTemplate.Spec.Template) {
-				return
-			}
-		}
-	}
-}
-
-// SpecOf is what messages call the spec that has the content of a part. Without a workloadRef, it is that of the Release.
-func SpecOf(kind PartKind, ref *WorkloadRef) string {
-	if ref == nil {
-		return "spec"
-	}
-	return string(kind.ObjectKind()) + " " + ref.Name + ": spec"
-}
-
-// Colorless reports whether the Release has no Services. It then has no blue and no green Deployment, only parts.
-func (s *ReleaseSpec) Colorless() bool { return len(s.Services) == 0 }
+// HasServices reports whether the Release switches traffic. Without Services, it has no blue and no green Deployment, only parts.
+func (s *ReleaseSpec) HasServices() bool { return len(s.Services) > 0 }
 
 // MainWorker is the name of the worker that runs the template or workloadRef of a Release without Services.
 const MainWorker = "main"
-
-// MainAsWorker moves the template or workloadRef of a Release without Services to the worker MainWorker. It
-// leaves other specs as they are, and changes no memory that the spec shares with a copy.
-func (s *ReleaseSpec) MainAsWorker() {
-	if !s.Colorless() || s.WorkloadRef == nil && len(s.Template.Spec.Containers) == 0 {
-		return
-	}
-	main := Worker{Name: MainWorker, Replicas: s.Replicas, WorkloadRef: s.WorkloadRef, Template: s.Template}
-	if s.WorkloadRef == nil {
-		main.MinReadySeconds = s.MinReadySeconds
-	}
-	s.Workers = slices.Concat([]Worker{main}, s.Workers)
-	s.WorkloadRef, s.Template = nil, corev1.PodTemplateSpec{}
-}
 
 // maxPartName is Kubernetes' limit for the name of a CronJob.
 const maxPartName = 52

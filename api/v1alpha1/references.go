@@ -21,7 +21,7 @@ const RunAnnotation = "countersign.dev/run"
 // +kubebuilder:object:generate=false
 type Reference struct {
 	ConfigRef
-	// Part is the name of the worker or CronJob. It is empty for spec.workloadRef.
+	// Part is the name of the entry in spec.workers or spec.cronJobs. It is empty for spec.workloadRef.
 	Part string
 }
 

@@ -126,14 +126,14 @@ type StepStatus struct {
 	CompletionTime *metav1.Time `json:"completionTime,omitempty"`
 }
 
-// Jobs returns the Jobs of the steps and of the checks that have their own template, each with the path of its field in a Release.
-func (s *ReleaseSpec) Jobs() iter.Seq2[string, *JobCheck] {
+// StepJobs returns the Jobs of the steps that have their own template, each with the path of its field in a Release.
+func (s *ReleaseSpec) StepJobs() iter.Seq2[string, *JobCheck] {
 	return func(yield func(string, *JobCheck) bool) {
 		for i := range s.Steps {
-			if step := &s.Steps[i]; !step.IsCommand() && !yield("spec.steps[name="+step.Name+"].job", step.Job.Fields()) {
+			step := &s.Steps[i]
+			if !step.IsCommand() && !yield("spec.steps[name="+step.Name+"].job", step.Job.Fields()) {
 				return
 			}
 		}
-		s.Checks.Jobs()(yield)
 	}
 }

@@ -30,8 +30,9 @@ func (s *ReleaseSpec) UnmarshalJSON(raw []byte) error {
 		return err
 	}
 	*s = ReleaseSpec(spec.withoutMethods)
-	var err error
-	if s.Template, err = decode(spec.Template); err != nil {
+	template, err := decodeTemplate(spec.Template)
+	s.Template = template
+	if err != nil {
 		s.TemplateError = err.Error()
 	}
 	return nil
@@ -44,14 +45,14 @@ func (c *JobCheck) PodTemplate() (corev1.PodTemplateSpec, error) {
 	if n := len(c.Template.Raw); n > maxJobTemplate {
 		return corev1.PodTemplateSpec{}, fmt.Errorf("it has %d bytes, but only %d are allowed", n, maxJobTemplate)
 	}
-	return decode(c.Template.Raw)
+	return decodeTemplate(c.Template.Raw)
 }
 
-// decode refuses unknown, duplicate and wrongly cased fields. Otherwise people could read a field
+// decodeTemplate refuses unknown, duplicate and wrongly cased fields. Otherwise people could read a field
 // in the manifest that the Pods do not have. As in a Deployment, null means unset.
 //
 //guard:i1
-func decode(raw []byte) (template corev1.PodTemplateSpec, err error) {
+func decodeTemplate(raw []byte) (template corev1.PodTemplateSpec, err error) {
 	if len(raw) == 0 {
 		return template, nil
 	}

@@ -50,15 +50,16 @@ func contentIn(o client.Object) (string, *corev1.PodTemplateSpec) {
 }
 
 // workersIn returns the workers of a spec. Without Services, its template is one of them.
-func workersIn(spec *v1alpha1.ReleaseSpec) []v1alpha1.Worker {
+func workersIn(spec *fullSpec) []fullWorker {
 	if len(spec.Services) > 0 {
 		return spec.Workers
 	}
-	return append(slices.Clone(spec.Workers), v1alpha1.Worker{Name: v1alpha1.MainWorker, Replicas: spec.Replicas, Template: spec.Template})
+	main := fullWorker{Worker: v1alpha1.Worker{Name: v1alpha1.MainWorker, Replicas: spec.Replicas}, Template: spec.Template}
+	return append(slices.Clone(spec.Workers), main)
 }
 
 // partsIn describes what the parts of a spec run.
-func partsIn(spec *v1alpha1.ReleaseSpec) map[key]string {
+func partsIn(spec *fullSpec) map[key]string {
 	parts := map[key]string{}
 	for _, w := range workersIn(spec) {
 		parts[partKey(kindDeployment, w.Name)] = workerLine(&w.Template, w.Strategy)
@@ -172,7 +173,7 @@ func (o *oracle) watchWorkers(a *v1alpha1.ActiveStatus, passed time.Duration) {
 // workerFailed reports whether a worker of a revision has ever failed, or somebody has changed one without admission.
 func (o *oracle) workerFailed(digest string) bool {
 	spec := o.offered[digest].spec
-	return spec != nil && (o.starved[digest] || slices.ContainsFunc(workersIn(spec), func(w v1alpha1.Worker) bool {
+	return spec != nil && (o.starved[digest] || slices.ContainsFunc(workersIn(spec), func(w fullWorker) bool {
 		return o.examine(named(w.Template.Spec.Containers[0].Image)).failed || o.tampered[partKey(kindDeployment, w.Name).Name] > 0
 	}))
 }
@@ -243,7 +244,7 @@ func (o *oracle) partConfigured(name string, template *corev1.PodTemplateSpec, a
 }
 
 // partsSized checks that the parts follow the fields of the spec that need no approval.
-func (s *sim) partsSized(spec *v1alpha1.ReleaseSpec) {
+func (s *sim) partsSized(spec *fullSpec) {
 	for _, w := range workersIn(spec) {
 		if d := s.workerNamed(w.Name); w.Replicas != nil && *d.Spec.Replicas != *w.Replicas {
 			s.violate("I12", "Deployment %s has %d replicas, want %d", d.Name, *d.Spec.Replicas, *w.Replicas)

@@ -49,7 +49,7 @@ func (s *sim) rollBackAdoption() {
 }
 
 // partsBefore describes the parts of a spec as they ran before the Release. A part that did not run has the content of the spec.
-func (o *oracle) partsBefore(spec *v1alpha1.ReleaseSpec) map[key]string {
+func (o *oracle) partsBefore(spec *fullSpec) map[key]string {
 	parts := partsIn(spec)
 	for _, w := range spec.Workers {
 		if set := o.sim.replicaSetOf(w.WorkloadRef.Name); set != nil {
@@ -107,12 +107,12 @@ func (s *sim) schedulesAtRest(rel *v1alpha1.Release) {
 }
 
 // oldWorkersOf returns the workers of an offered revision whose sources still have old Pods.
-func (o *oracle) oldWorkersOf(digest string) []v1alpha1.Worker {
+func (o *oracle) oldWorkersOf(digest string) []fullWorker {
 	spec := o.offered[digest].spec
 	if spec == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(spec.Workers), func(w v1alpha1.Worker) bool { return o.sim.replicaSetOf(w.WorkloadRef.Name) == nil })
+	return slices.DeleteFunc(slices.Clone(spec.Workers), func(w fullWorker) bool { return o.sim.replicaSetOf(w.WorkloadRef.Name) == nil })
 }
 
 // notBesideOldWorker checks I19: a worker with the strategy Recreate does not start beside the Pods of its source.

@@ -118,7 +118,7 @@ type offer struct {
 	ports map[string]corev1.ServicePort
 	// runs is the image with its digest.
 	runs string
-	spec *v1alpha1.ReleaseSpec
+	spec *fullSpec
 	// parts describes the content of each worker and CronJob.
 	parts map[key]string
 }

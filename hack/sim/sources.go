@@ -13,6 +13,7 @@ import (
 	"github.com/countersign/countersign/controllers/admission/webhook"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -76,19 +77,38 @@ func (s *sim) settleSources() {
 	}
 }
 
+// fullSpec is a spec with the content of the manifests that its parts name. The judges do not use the operator's package
+// resolved, so that they find its mistakes.
+type fullSpec struct {
+	v1alpha1.ReleaseSpec
+	Workers  []fullWorker
+	CronJobs []fullCronJob
+}
+
+type fullWorker struct {
+	v1alpha1.Worker
+	Template corev1.PodTemplateSpec
+	Strategy appsv1.DeploymentStrategy
+}
+
+type fullCronJob struct {
+	v1alpha1.CronJob
+	Spec batchv1.CronJobSpec
+}
+
 // resolved returns a copy of a spec with the content of the manifests that its parts name.
-func (s *sim) resolved(spec *v1alpha1.ReleaseSpec) *v1alpha1.ReleaseSpec {
-	spec = spec.DeepCopy()
-	for i := range spec.Workers {
-		w := &spec.Workers[i]
+func (s *sim) resolved(spec *v1alpha1.ReleaseSpec) *fullSpec {
+	full := &fullSpec{ReleaseSpec: *spec.DeepCopy()}
+	for _, w := range full.ReleaseSpec.Workers {
 		d := s.parts.app.manifests[w.WorkloadRef.Name].(*appsv1.Deployment)
-		w.Template, w.Strategy, w.Replicas = d.Spec.Template, d.Spec.Strategy, cmp.Or(w.Replicas, ptr(int32(1)))
+		w.Replicas = cmp.Or(w.Replicas, ptr(int32(1)))
+		full.Workers = append(full.Workers, fullWorker{Worker: w, Template: d.Spec.Template, Strategy: d.Spec.Strategy})
 	}
-	for i := range spec.CronJobs {
-		c := &spec.CronJobs[i]
-		c.Spec = s.parts.app.manifests[c.WorkloadRef.Name].(*batchv1.CronJob).Spec
+	for _, c := range full.ReleaseSpec.CronJobs {
+		manifest := s.parts.app.manifests[c.WorkloadRef.Name].(*batchv1.CronJob)
+		full.CronJobs = append(full.CronJobs, fullCronJob{CronJob: c, Spec: manifest.Spec})
 	}
-	return spec
+	return full
 }
 
 // observeSource checks I19: the operator neither changes the content of a source, nor deletes it.

@@ -63,7 +63,7 @@ func (s *Session) World(ctx context.Context, name string) (*view.World, error) {
 		d := &appsv1.Deployment{}
 		if ok, err := s.optional(ctx, w, world.WorkloadName(name, c), d, "deployments"); err != nil {
 			return nil, err
-		} else if ok && !rel.Spec.Colorless() {
+		} else if ok && rel.Spec.HasServices() {
 			w.Deployments[c] = d
 		}
 	}

@@ -138,17 +138,13 @@ func ChangedConfigMaps(other, r *revision.Revision) (all []v1alpha1.ConfigCopy) 
 
 // uncovered names what a revision uses, but can change without a new digest.
 func (w *World) uncovered(r *revision.Revision) (says []string) {
-	spec, pods := r.Spec, []corev1.PodTemplateSpec{}
-	for i := range r.Workloads {
-		pod := r.Render(&r.Workloads[i]).Pod()
-		spec.Workers, pods = append(slices.Clip(spec.Workers), v1alpha1.Worker{Template: *pod}), append(pods, *pod)
-	}
-	for _, step := range spec.Steps {
-		pod, _ := step.Job.PodTemplate() // a candidate with an invalid template has no digest
-		speccheck.UsePinned(&pod, r.Images)
-		pods = append(pods, pod)
-	}
-	for _, pod := range pods {
+	spec := r.ResolvedSpec()
+	for template := range spec.PodTemplates() {
+		if template.OfCheck {
+			continue
+		}
+		pod := template.DeepCopy()
+		speccheck.UsePinned(pod, r.Images)
 		for _, c := range speccheck.Tagged(pod.Spec) {
 			says = append(says, fmt.Sprintf("The content of image %s, because its tag can move", c.Image))
 		}

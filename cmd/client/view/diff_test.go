@@ -12,7 +12,9 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	"github.com/countersign/countersign/controllers/rules/revision"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -53,20 +55,26 @@ func application(change func(*World, *revision.Revision)) *World {
 	w := &World{Now: time.Now(), Revisions: map[string]*revision.Stored{}, ConfigMaps: revision.ConfigMaps{}}
 	rel := &w.Release
 	rel.ObjectMeta = metav1.ObjectMeta{Namespace: "prod", Name: "shop", UID: "uid"}
-	resolve := func(level string, workers ...v1alpha1.Worker) *revision.Revision {
-		objects := revision.Objects{Config: []v1alpha1.ConfigCopy{w.copyOf("log", level), {Kind: v1alpha1.Secret, Name: "key", Copy: "key-" + level, Hash: "hmac-" + level}}}
-		for _, worker := range workers {
-			objects.Sources = append(objects.Sources, v1alpha1.Source{ConfigRef: v1alpha1.ConfigRef{Kind: v1alpha1.Deployment, Name: worker.Name}, Hash: worker.Template.Spec.Containers[0].Image})
-		}
-		rel.Spec.Workers = workers
-		return new(revision.Resolve(revision.Owner{Cluster: "cluster", Namespace: "prod", Name: "shop", UID: "uid"}, rel.Spec, must(digest.SpecHash(rel.Spec)), objects))
+	worker := func(name, image string) *appsv1.Deployment {
+		return &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: appsv1.DeploymentSpec{Template: podOf(image)}}
 	}
-	steady := v1alpha1.Worker{Name: "steady", Template: podOf("app@" + one)}
+	resolve := func(level string, workers ...*appsv1.Deployment) *revision.Revision {
+		objects := revision.Objects{Config: []v1alpha1.ConfigCopy{w.copyOf("log", level), {Kind: v1alpha1.Secret, Name: "key", Copy: "key-" + level, Hash: "hmac-" + level}}}
+		var deployments resolved.Objects
+		rel.Spec.Workers = nil
+		for _, worker := range workers {
+			deployments.AddSource(worker)
+			rel.Spec.Workers = append(rel.Spec.Workers, v1alpha1.Worker{Name: worker.Name, WorkloadRef: &v1alpha1.WorkloadRef{Name: worker.Name}})
+			objects.Sources = append(objects.Sources, v1alpha1.Source{ConfigRef: v1alpha1.ConfigRef{Kind: v1alpha1.Deployment, Name: worker.Name}, Hash: worker.Spec.Template.Spec.Containers[0].Image})
+		}
+		return new(revision.New(revision.Owner{Cluster: "cluster", Namespace: "prod", Name: "shop", UID: "uid"}, resolved.From(rel.Spec, deployments), must(digest.SpecHash(rel.Spec)), objects))
+	}
+	steady := worker("steady", "app@"+one)
 	rel.Spec.Steps = []v1alpha1.Step{stepOf("migrate", "app@"+one), stepOf("seed", "app@"+one), stepOf("gone", "app@"+one)}
-	active := w.store(resolve("info", steady, v1alpha1.Worker{Name: "mail", Template: podOf("app@" + one)}, v1alpha1.Worker{Name: "old", Template: podOf("app@" + one)}))
+	active := w.store(resolve("info", steady, worker("mail", "app@"+one), worker("old", "app@"+one)))
 
 	rel.Spec.Steps = []v1alpha1.Step{rel.Spec.Steps[0], stepOf("seed", "app@"+two)}
-	r := resolve("debug", steady, v1alpha1.Worker{Name: "mail", Template: podOf("app@" + two)}, v1alpha1.Worker{Name: "fresh", Template: podOf("tool:latest")})
+	r := resolve("debug", steady, worker("mail", "app@"+two), worker("fresh", "tool:latest"))
 	rel.Status = v1alpha1.ReleaseStatus{Phase: v1alpha1.PhaseAwaitingApproval, WaitingFor: "1 approval from bob or carol", Active: &v1alpha1.ActiveStatus{Revision: w.Revisions[active].Status()}}
 	if change != nil {
 		change(w, r)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/duration"
@@ -218,22 +219,50 @@ func SummaryOf(w *World) Summary {
 
 // imageChange removes the registry of the two images if it is the same, and the digest if a tag shows the change.
 func (w *World) imageChange() (from, to string) {
-	rel, c, spec := &w.Release, w.status().Candidate, w.spec()
-	switch containers := spec.Template.Spec.Containers; {
-	case len(containers) > 0 && !spec.Colorless():
-		to = containers[0].Image
-	case len(c.Images) > 0 && !spec.Colorless(): // a list does not read the Deployment in spec.workloadRef
-		to, _, _ = strings.Cut(c.Images[len(c.Images)-1], "@")
-	default:
-		return "", fmt.Sprintf("Revision %d", c.RevisionNumber)
+	st := w.status()
+	if len(st.History) > 0 {
+		from = st.History[0].Image
 	}
-	if len(rel.Status.History) > 0 {
-		from = rel.Status.History[0].Image
+	to = w.candidateImage(from)
+	if to == "" {
+		return "", fmt.Sprintf("Revision %d", st.Candidate.RevisionNumber)
 	}
 	if short := (Style{}).Image; from == "" || path.Dir(from) == path.Dir(to) && (short(from) != short(to) || strings.HasPrefix(from, to)) {
 		from, to = short(from), short(to)
 	}
 	return fmt.Sprintf("%.160s", from), fmt.Sprintf("%.160s", to)
+}
+
+// candidateImage returns the image of the first container in the colors of the candidate. It is empty if that is unknown.
+//
+// A list reads neither the stored revision nor the Deployment in spec.workloadRef. It has only the tags in the status, which
+// include those of sidecars and init containers. So it takes the one tag from the repository of the active image. If there
+// is no active image, the candidate must have only one tag.
+func (w *World) candidateImage(activeImage string) string {
+	spec := w.spec()
+	if spec.BlueGreen() == nil {
+		return ""
+	}
+	pinned := w.status().Candidate.Images
+	if containers := spec.BlueGreenTemplate().Spec.Containers; len(containers) > 0 {
+		if image := containers[0].Image; !slices.Contains(pinned, image) {
+			return image
+		}
+		tag, _, _ := strings.Cut(containers[0].Image, "@") // the operator has added the digest
+		return tag
+	}
+
+	var tags []string
+	for _, image := range pinned {
+		if activeImage == "" || speccheck.ParseImage(image).Name == speccheck.ParseImage(activeImage).Name {
+			tag, _, _ := strings.Cut(image, "@")
+			tags = append(tags, tag)
+		}
+	}
+	if len(tags) != 1 {
+		return ""
+	}
+	return tags[0]
 }
 
 // age says how old a statement is, as kubectl does.
@@ -340,7 +369,7 @@ func (w *World) colors() (all []Color) {
 		}
 		all = append(all, candidate)
 	}
-	if st.Active != nil && len(all) == 1 && !w.Release.Spec.Colorless() {
+	if st.Active != nil && len(all) == 1 && w.Release.Spec.HasServices() {
 		all = append(all, w.color(RoleIdle, st.Active.Color.Other(), "", 0, nil, ""))
 	}
 	return all
@@ -348,7 +377,7 @@ func (w *World) colors() (all []Color) {
 
 // nameOf returns the name of a color, or another text for a Release without colors.
 func (w *World) nameOf(c v1alpha1.Color, otherwise string) string {
-	if w.Release.Spec.Colorless() {
+	if !w.Release.Spec.HasServices() {
 		return otherwise
 	}
 	return string(c)

@@ -47,7 +47,7 @@ func (w *World) stepsAhead() (names []string) {
 	if c == nil || undoing(&rel.Status) {
 		return nil
 	}
-	for _, step := range w.spec().Steps {
+	for _, step := range w.spec().Written.Steps {
 		if !slices.ContainsFunc(rel.Status.Steps, func(s v1alpha1.StepStatus) bool { return s.Name == step.Name && s.Digest == c.Digest }) {
 			names = append(names, step.Name)
 		}
@@ -58,7 +58,7 @@ func (w *World) stepsAhead() (names []string) {
 // Unstarted reports whether the candidate has no Pods, because they start only after the approval.
 func (w *World) Unstarted() bool {
 	c := w.status().Candidate
-	return c != nil && (c.Size == v1alpha1.NoSize || w.spec().Colorless())
+	return c != nil && (c.Size == v1alpha1.NoSize || w.spec().BlueGreen() == nil)
 }
 
 // Ahead says what an approval of the candidate starts. It needs only the Release.
@@ -78,7 +78,7 @@ func (w *World) Ahead() (says []string) {
 	case !w.Unstarted():
 	case slices.ContainsFunc(st.Steps, func(s v1alpha1.StepStatus) bool { return s.Digest == c.Digest }):
 		says = append(says, "The candidate is not tested. Its steps have begun, and it has no other Pods")
-	case w.spec().Colorless():
+	case w.spec().BlueGreen() == nil:
 		says = append(says, "The candidate has no Pods and is not tested. It starts with the promotion")
 	default:
 		says = append(says, "The candidate has no Pods and is not tested. Its Pods start and its checks run after the approval")

@@ -12,6 +12,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	"github.com/countersign/countersign/controllers/rules/revision"
 	appsv1 "k8s.io/api/apps/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
@@ -71,14 +72,14 @@ func (w *World) Revision(digest string) *revision.Revision {
 
 // spec returns the spec of the candidate. Lists read no stored revision, so they take the spec of the Release. If that
 // is newer than the digest, they keep only its Services.
-func (w *World) spec() *v1alpha1.ReleaseSpec {
+func (w *World) spec() resolved.Spec {
 	if r := w.Revision(digest.Rejectable(&w.Release)); r != nil {
-		return &r.Spec
+		return r.ResolvedSpec()
 	}
 	if w.SpecIsNewer() {
-		return &v1alpha1.ReleaseSpec{Services: w.Release.Spec.Services}
+		return resolved.From(v1alpha1.ReleaseSpec{Services: w.Release.Spec.Services}, resolved.Objects{})
 	}
-	return &w.Release.Spec
+	return resolved.From(w.Release.Spec, resolved.Objects{})
 }
 
 // active returns the digest of the active revision, or an empty string.

@@ -39,7 +39,7 @@ func (w *Webhook) checkSpec(_ context.Context, r *request) error {
 	if r.new.Name == "" {
 		return refuse("Name", "You cannot create a Release without a name.\nWrite metadata.name instead of metadata.generateName.")
 	}
-	if problems := speccheck.Problems(r.new.Spec); len(problems) > 0 {
+	if problems := speccheck.Problems(inlineSpec(r.new)); len(problems) > 0 {
 		return refuse("Spec", "The spec of Release %s is not valid:%s", r.new.Name, items(problems))
 	}
 	return nil

@@ -28,6 +28,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/identity"
 	"github.com/countersign/countersign/controllers/rules/mirror"
 	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 )
 
 // DeploymentPath is the URL path of the webhook for Deployments and CronJobs.
@@ -93,7 +94,7 @@ func (w *DeploymentWebhook) Handle(ctx context.Context, req admission.Request) a
 		response = response.WithWarnings(fmt.Sprintf("%s %s stays %s, because Release %s runs its template after approval. %s %s -n %s", ref.Kind, req.Name, state, release, next, release, req.Namespace))
 	}
 	if release != "" && changed {
-		warnings, err := w.warnOfSource(ctx, req.Namespace, release, now)
+		warnings, err := w.warnOfSource(ctx, client.ObjectKey{Namespace: req.Namespace, Name: release}, was, now)
 		response, lookup = response.WithWarnings(warnings...), errors.Join(lookup, err)
 	}
 	if release != "" && annotations[v1alpha1.ScheduledAnnotation] != "" && patchesNothing(req, now, was) {
@@ -115,7 +116,7 @@ func blankSource(kind v1alpha1.ConfigKind) client.Object {
 //
 //guard:i6
 func (w *DeploymentWebhook) receipt(ctx context.Context, req admission.Request, kind v1alpha1.ConfigKind, now, was client.Object) (text string, changed bool, err error) {
-	after, before := digest.SourceContent(now), digest.SourceContent(was)
+	after, before := resolved.ContentOf(now), resolved.ContentOf(was)
 	if footprint.Of(after) > maxHashed || footprint.Of(before) > maxHashed {
 		return "", false, errors.New("the template is too large")
 	}

@@ -93,19 +93,16 @@ func (w *Webhook) checkParts(ctx context.Context, r *request) error {
 	ctx, cancel := context.WithTimeout(ctx, templateWait)
 	defer cancel()
 	for _, ref := range r.newReferences() {
-		if ref.Part == "" && !r.new.Spec.Colorless() {
+		if ref.Part == "" && r.new.Spec.HasServices() {
 			continue
 		}
 		if err := w.checkReference(ctx, r, ref); err != nil {
 			return err
 		}
 	}
-	var before []v1alpha1.Workload
-	if r.old != nil {
-		before = partsOf(r.old.Spec)
-	}
-	for _, part := range partsOf(r.new.Spec) {
-		if slices.ContainsFunc(before, func(was v1alpha1.Workload) bool { return was.Kind == part.Kind && was.Name == part.Name }) {
+	before := inlineSpec(r.old)
+	for _, part := range inlineSpec(r.new).Parts() {
+		if before.Workload(part.Kind, part.Name) != nil {
 			continue
 		}
 		kind, name := part.Kind.ObjectKind(), v1alpha1.PartName(r.new.Name, part.Name)
@@ -118,12 +115,6 @@ func (w *Webhook) checkParts(ctx context.Context, r *request) error {
 		}
 	}
 	return nil
-}
-
-// partsOf returns the parts of a spec, with the main worker of a Release without Services.
-func partsOf(spec v1alpha1.ReleaseSpec) []v1alpha1.Workload {
-	spec.MainAsWorker()
-	return spec.Parts()
 }
 
 // checkReference refuses an object of another Release. It warns about a missing one, and about runs that a CronJob will miss.

@@ -14,7 +14,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 	authorizationv1 "k8s.io/api/authorization/v1"
-	corev1 "k8s.io/api/core/v1"
 )
 
 // Permitter reports what RBAC allows people. Package access implements it.
@@ -41,7 +40,7 @@ func (w *Webhook) checkRequirements(ctx context.Context, r *request) error {
 		return err
 	}
 	if policy := approval.RequiresImageDigests(policies); policy != "" {
-		if problems := speccheck.UnpinnedImages(r.new.Spec); len(problems) > 0 {
+		if problems := speccheck.UnpinnedImages(inlineSpec(r.new)); len(problems) > 0 {
 			return refuse("Image", "You cannot use image tags in Release %s, because policy %s requires digests:%s", r.new.Name, policy, items(problems))
 		}
 	}
@@ -55,11 +54,7 @@ func (w *Webhook) checkRequirements(ctx context.Context, r *request) error {
 	if err := checkPodSecurity(r, policies); err != nil {
 		return err
 	}
-	warnOfVolumeClaims(r)
-	w.warnOfEarlyStart(ctx, r, policies)
-	if images := speccheck.MovingTags(r.new.Spec); len(images) > 0 {
-		r.warn("These image tags can move after the approval, because the operator pins only the tags that the Pods of a candidate run. Add their digests: %s", strings.Join(images, ", "))
-	}
+	r.warnings = append(r.warnings, templateWarnings(r.new, inlineSpec(r.old), w.specWithNewSources(ctx, r), policies)...)
 	if approval.NeedNone(policies) {
 		return nil
 	}
@@ -80,42 +75,18 @@ func (w *Webhook) checkRequirements(ctx context.Context, r *request) error {
 	return nil
 }
 
-// checkPodSecurity refuses Pods that violate the policies. Without such a policy, it warns about
-// privileged Pods, because the Pods of a candidate start before anybody approves it.
+// checkPodSecurity refuses Pods that violate the policies.
 //
 //guard:i1
 func checkPodSecurity(r *request, policies []approval.Policy) error {
 	level, policy := approval.RequiresPodSecurity(policies)
-	if level != "" {
-		if problems := speccheck.InsecurePods(r.new.Spec, level); len(problems) > 0 {
-			return refuse("PodSecurity", "Policy %s does not allow the Pods of Release %s:%s", policy, r.new.Name, items(problems))
-		}
+	if level == "" {
 		return nil
 	}
-	if approval.RequiresApprovalBeforeStart(policies) != "" || withoutPreviews(r.new) {
-		return nil
-	}
-	early := r.new.Spec // steps start after the approval
-	if early.Steps = nil; early.Colorless() {
-		return nil
-	}
-	for _, problem := range speccheck.InsecurePods(early, "baseline") {
-		r.warn("These insecure Pods start before people approve them, unless namespace %s enforces a Pod Security level: %s", r.new.Namespace, problem)
+	if problems := speccheck.InsecurePods(inlineSpec(r.new), level); len(problems) > 0 {
+		return refuse("PodSecurity", "Policy %s does not allow the Pods of Release %s:%s", policy, r.new.Name, items(problems))
 	}
 	return nil
-}
-
-// warnOfVolumeClaims warns about new volumes that a single Pod can block. Otherwise people would notice it with the
-// second revision.
-func warnOfVolumeClaims(r *request) {
-	claim := func(v corev1.Volume) bool { return v.PersistentVolumeClaim != nil }
-	if r.new.Spec.Colorless() || r.old != nil && slices.ContainsFunc(r.old.Spec.Template.Spec.Volumes, claim) {
-		return
-	}
-	if i := slices.IndexFunc(r.new.Spec.Template.Spec.Volumes, claim); i >= 0 {
-		r.warn("Both colors use PersistentVolumeClaim %s at the same time. With access mode ReadWriteOncePod, the next revision could not start (docs/comparison.md)",
-			r.new.Spec.Template.Spec.Volumes[i].PersistentVolumeClaim.ClaimName)
-	}
 }
 
 const (

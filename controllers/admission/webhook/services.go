@@ -111,7 +111,7 @@ func (w ServiceWebhook) signPorts(ctx context.Context, req admission.Request, no
 // GitOps tools delete that Deployment next, and nothing would serve until people approve. Without an answer from the
 // API server, it allows the Release.
 func (w *Webhook) checkReplacement(ctx context.Context, r *request) error {
-	if !r.creating() || r.new.Spec.WorkloadRef != nil || r.new.Spec.Colorless() || w.Live == nil {
+	if !r.creating() || r.new.Spec.WorkloadRef != nil || !r.new.Spec.HasServices() || w.Live == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, templateWait)

@@ -20,6 +20,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/process/footprint"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -267,7 +268,7 @@ func Config(rel *v1alpha1.Release) []string {
 	if index, is := rel.Annotations[outlined]; is {
 		return strings.Fields(index)
 	}
-	copied, _ := configcopy.Split(rel.Spec)
+	copied, _ := configcopy.Split(resolved.From(rel.Spec, resolved.Objects{}))
 	names := make([]string, 0, len(copied))
 	for _, s := range copied {
 		names = append(names, Key(s.Kind, s.Name))

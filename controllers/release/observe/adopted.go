@@ -37,7 +37,7 @@ func (o *Observer) arrived(ctx context.Context, w *world.World) error {
 		return nil
 	}
 
-	was, objects := cmp.Or(w.Stored(w.Release.Status.Arrived), &revision.Stored{}), revision.Objects{Sources: sources, Services: w.ServedPorts(spec.Services)}
+	was, objects := cmp.Or(w.Stored(w.Release.Status.Arrived), &revision.Stored{}), revision.Objects{Sources: sources, Services: w.ServedPorts(spec.Written.Services)}
 	for _, c := range was.Config {
 		m, err := o.metadata(ctx, w.Release.Namespace, v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Copy})
 		if err != nil {
@@ -47,8 +47,10 @@ func (o *Observer) arrived(ctx context.Context, w *world.World) error {
 			objects.Config = append(objects.Config, c)
 		}
 	}
-	a := &world.Arrived{Revision: revision.Resolve(w.Owner(), spec, w.SpecHash, objects)}
-	spec.Steps, spec.Checks = w.Spec().Steps, w.Spec().Checks // an apply of this revision has their ConfigMaps and Secrets
+	a := &world.Arrived{Revision: revision.New(w.Owner(), spec, w.SpecHash, objects)}
+	// An apply of this revision has the steps and checks of the Release, and so their ConfigMaps and Secrets.
+	spec.Written.Steps = w.Spec.Written.Steps
+	spec.Checks = w.Spec.Checks
 	var err error
 	if a.Missing, a.Pruned, err = o.resolve(ctx, w, spec, &a.Revision); err != nil {
 		return err

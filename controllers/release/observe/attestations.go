@@ -114,10 +114,10 @@ func (o *Observer) attestationReader(w *world.World) *attestationReader {
 	if c := w.Release.Status.Candidate; c != nil {
 		pinned = c.Images
 	}
-	for _, image := range speccheck.Images(w.Release.Spec, pinned) {
+	for _, image := range speccheck.Images(w.Spec, pinned) {
 		r.images = append(r.images, speccheck.ParseImage(image).Digest)
 	}
-	r.images = append(r.images, speccheck.Images(w.Release.Spec, nil)...)
+	r.images = append(r.images, speccheck.Images(w.Spec, nil)...)
 	return r
 }
 

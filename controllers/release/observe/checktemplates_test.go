@@ -24,7 +24,7 @@ func TestCheckTemplates(t *testing.T) {
 	r := newReader(t, template, configMap("settings", "one"), secret("password", "p"))
 	o := observer(r, r, &observe.Memory{}, key)
 	one := look(t, o, rel)
-	if c := one.Release.Spec.Checks.AfterSwitch[0]; c.TemplateRef == nil || c.Prometheus == nil || c.Prometheus.Query != "one" || c.Name != "latency" {
+	if c := one.Spec.Checks.AfterSwitch[0]; c.TemplateRef == nil || c.Prometheus == nil || c.Prometheus.Query != "one" || c.Name != "latency" {
 		t.Errorf("the check is %+v", c)
 	}
 	if rel.Spec.Checks.AfterSwitch[0].TemplateRef == nil {
@@ -38,7 +38,7 @@ func TestCheckTemplates(t *testing.T) {
 		t.Fatal(err)
 	}
 	two := look(t, o, rel)
-	if q := two.Release.Spec.Checks.AfterSwitch[0].Prometheus.Query; q != "two" || two.RevisionHash != one.RevisionHash {
+	if q := two.Spec.Checks.AfterSwitch[0].Prometheus.Query; q != "two" || two.RevisionHash != one.RevisionHash {
 		t.Errorf("after a change, the query is %q and the revision %s, was %s", q, two.RevisionHash, one.RevisionHash)
 	}
 	if err := r.Delete(t.Context(), template); err != nil {

@@ -21,6 +21,7 @@ import (
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
@@ -30,9 +31,9 @@ import (
 // remembers only its hash.
 func (o *Observer) config(ctx context.Context, w *world.World) error {
 	r := w.Newest()
-	missing, _, err := o.resolve(ctx, w, w.Release.Spec, &r)
+	missing, _, err := o.resolve(ctx, w, w.Spec, &r)
 	w.RevisionHash, w.Config.Wanted, w.Config.Missing = r.Hash(), r.Config, missing
-	_, w.Config.Live = configcopy.Split(w.Release.Spec)
+	_, w.Config.Live = configcopy.Split(w.Spec)
 	return err
 }
 
@@ -52,9 +53,10 @@ func (o *Observer) stepsLeftBehind(ctx context.Context, w *world.World) error {
 	if to == nil || from.SpecHash != w.SpecHash || to.SpecHash == w.SpecHash || from.RevisionHash == w.RevisionHash {
 		return nil
 	}
-	back, spec := *w, o.spec
-	back.Release.Spec.Steps, spec.Steps = to.Spec.Steps, to.Spec.Steps
-	if back.SpecHash, _ = digest.SpecHash(spec); back.SpecHash != to.SpecHash {
+	back := *w
+	back.Spec.Written.Steps = to.Spec.Steps
+	back.SpecHash, _ = digest.SpecHash(back.Spec.Written)
+	if back.SpecHash != to.SpecHash {
 		return nil
 	}
 	err := o.config(ctx, &back)
@@ -66,7 +68,7 @@ func (o *Observer) stepsLeftBehind(ctx context.Context, w *world.World) error {
 
 // resolve gives a revision the copies of the ConfigMaps and Secrets that its spec uses. It keeps the copies that the revision
 // already has, and returns those of them whose original is gone. It adds the recorded changes of each object to the World.
-func (o *Observer) resolve(ctx context.Context, w *world.World, spec v1alpha1.ReleaseSpec, r *revision.Revision) (missing []string, gone []v1alpha1.ConfigCopy, err error) {
+func (o *Observer) resolve(ctx context.Context, w *world.World, spec resolved.Spec, r *revision.Revision) (missing []string, gone []v1alpha1.ConfigCopy, err error) {
 	all, _ := configcopy.Split(spec)
 	found, kept := map[v1alpha1.ConfigRef]configcopy.Found{}, []v1alpha1.ConfigCopy(nil)
 	var sources []configcopy.Source

@@ -29,7 +29,7 @@ func (o *Observer) manifest(w *world.World, svc *corev1.Service) world.Manifest 
 
 // otherServices finds the Services that select the Pods of the template, although the Release does not switch them.
 func (o *Observer) otherServices(ctx context.Context, w *world.World) error {
-	labels := w.Spec().Template.Labels
+	labels := w.Spec.BlueGreenTemplate().Labels
 	for _, key := range slices.Sorted(maps.Keys(labels)) {
 		var list corev1.ServiceList
 		if err := o.Client.List(ctx, &list, client.InNamespace(w.Release.Namespace), caches.Selecting(key, labels[key]), client.UnsafeDisableDeepCopy); err != nil {

@@ -34,6 +34,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/identity"
 	"github.com/countersign/countersign/controllers/rules/otherworkloads"
 	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 )
@@ -65,8 +66,6 @@ type Observer struct {
 	// index is the ReleaseIndex of the current Read, and scope is what receipts in its namespace must name.
 	index *v1alpha1.ReleaseIndex
 	scope string
-	// spec is that of the current Read, without the content of other objects.
-	spec v1alpha1.ReleaseSpec
 }
 
 // Read reads the state of a Release. Missing objects are part of the result. An error
@@ -76,27 +75,10 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 	if err := o.namespace(ctx, &w); err != nil {
 		return w, err
 	}
-	w.Release.Status, o.spec = ownStatus(rel), rel.Spec
-	missing, err := o.checkTemplates(ctx, &w)
-	if err != nil {
+	w.Release.Status = ownStatus(rel)
+	if err := o.resolveSpec(ctx, &w); err != nil {
 		return w, err
 	}
-	if w.SpecHash, err = o.Memory.hash("Release", rel, func() (string, error) { return digest.SpecHash(rel.Spec) }); err != nil {
-		missing = append(missing, err.Error())
-	}
-	w.Release.Spec.MainAsWorker()
-	w.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{}
-	if problem, err := o.source(ctx, &w); err != nil {
-		return w, err
-	} else if problem != "" {
-		missing = append(missing, problem)
-	}
-	speccheck.UseProbes(w.Spec().Checks, w.Spec().Template.Spec) // checkTemplates has copied the checks
-	unusable, err := o.partSources(ctx, &w)
-	if err != nil {
-		return w, err
-	}
-	w.Problems = slices.Concat(speccheck.Problems(w.Release.Spec), missing, unusable)
 
 	var policies v1alpha1.ApprovalPolicyList
 	if err := o.Client.List(ctx, &policies, client.UnsafeDisableDeepCopy); err != nil {
@@ -119,4 +101,39 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 	keepSize(&w)
 	o.autoscaler(ctx, rel, &w)
 	return w, nil
+}
+
+// resolveSpec reads the objects that the spec names, and sets the Spec, the SpecHash and the Problems of the World.
+//
+//guard:i1
+func (o *Observer) resolveSpec(ctx context.Context, w *world.World) error {
+	written := w.Release.Spec
+	problems, err := o.readCheckTemplates(ctx, w)
+	if err != nil {
+		return err
+	}
+	w.SpecHash, err = o.Memory.hash("Release", &w.Release, func() (string, error) { return digest.SpecHash(written) })
+	if err != nil {
+		problems = append(problems, err.Error())
+	}
+
+	objects := resolved.Objects{CheckTemplates: w.CheckTemplates}
+	w.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{}
+	for _, ref := range written.References() {
+		read := o.readPartSource
+		if ref.Part == "" && written.HasServices() {
+			read = o.readBlueGreenSource
+		}
+		problem, err := read(ctx, w, ref, &objects)
+		if err != nil {
+			return err
+		}
+		if problem != "" {
+			problems = append(problems, problem)
+		}
+	}
+
+	w.Spec = resolved.From(written, objects)
+	w.Problems = slices.Concat(speccheck.Problems(w.Spec), problems)
+	return nil
 }

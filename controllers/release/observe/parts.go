@@ -13,7 +13,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/process/footprint"
 	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
@@ -29,7 +29,10 @@ func (o *Observer) parts(ctx context.Context, w *world.World, pods []corev1.Pod)
 	if err != nil {
 		return err
 	}
-	needed := w.Spec().Parts()
+	for _, part := range w.Spec.Parts() {
+		ids = append(ids, world.IDOf(part.Workload))
+	}
+	var needed []v1alpha1.Workload
 	for _, r := range w.Release.Status.Promoted() {
 		if stored := w.Stored(r.Digest); stored != nil && (r.Digest != w.Release.Status.RollbackTarget() || w.Release.Status.Switch.Moving()) {
 			needed = append(needed, stored.Parts()...)
@@ -123,7 +126,7 @@ func (o *Observer) part(ctx context.Context, w *world.World, id world.PartID, po
 		p.Template, p.HasJob = object.Spec.JobTemplate.Spec.Template, len(object.Status.Active) > 0
 		p.Suspended = object.Spec.Suspend != nil && *object.Spec.Suspend
 	}
-	p.Labeled, p.Content = owner == release, digest.SourceContent(object)
+	p.Labeled, p.Content = owner == release, resolved.ContentOf(object)
 	p.TemplateHash, _ = o.Memory.hash(v1alpha1.ConfigKind("Part"+id.Kind), object, func() (string, error) { return world.StoredHash(object), nil })
 	useCopies(w, object, p.Template.Spec)
 	w.Parts = append(w.Parts, p)

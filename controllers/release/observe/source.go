@@ -25,28 +25,30 @@ import (
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/mirror"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	"github.com/countersign/countersign/controllers/rules/restart"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// source reads the Deployment in spec.workloadRef, and puts its template, replicas and labels into the Release of the World.
-// problem says why the Release cannot use it.
+// readBlueGreenSource reads the Deployment in spec.workloadRef with its old Pods, and adds it to objects. The Release of the
+// World inherits its labels. problem says why the Release cannot use it.
 //
 //guard:i1
-func (o *Observer) source(ctx context.Context, w *world.World) (problem string, err error) {
-	rel, ref := &w.Release, w.Release.Spec.WorkloadRef
-	if ref == nil {
-		return "", nil
-	}
+func (o *Observer) readBlueGreenSource(
+	ctx context.Context, w *world.World, ref v1alpha1.Reference, objects *resolved.Objects,
+) (problem string, err error) {
+	rel := &w.Release
 	d := &appsv1.Deployment{}
-	source, changes, problem, err := o.reference(ctx, rel, v1alpha1.Reference{ConfigRef: v1alpha1.ConfigRef{Kind: v1alpha1.Deployment, Name: ref.Name}}, d)
-	if w.Source = source; problem != "" || err != nil {
+	source, changes, problem, err := o.reference(ctx, rel, ref, d)
+	w.Source = source
+	if problem != "" || err != nil {
 		return problem, err
 	}
+	objects.AddSource(d)
 	w.Source.Hash = digest.TemplateOfSource(source.Hash)
-	w.Config.Changes[v1alpha1.ConfigRef{Kind: v1alpha1.Deployment, Name: d.Name}] = ofTemplate(changes)
+	w.Config.Changes[ref.ConfigRef] = ofTemplate(changes)
 	rel.Labels = labels.Merge(d.Labels, rel.Labels)
-	rel.Spec.Template, rel.Spec.Replicas = d.Spec.Template, cmp.Or(rel.Spec.Replicas, d.Spec.Replicas)
+
 	if st := rel.Status; st.Active != nil && st.Adopted == nil && w.Source.Held() && mirror.OwnPods(d) == 0 {
 		return "", nil
 	}
@@ -91,7 +93,7 @@ func (o *Observer) reference(ctx context.Context, rel *v1alpha1.Release, ref v1a
 	remembered := v1alpha1.ConfigRef{Kind: sourceKind + ref.Kind, Name: ref.Name}
 	contents, known := o.Memory.get(object, remembered, nil)
 	if !known {
-		content := digest.SourceContent(object)
+		content := resolved.ContentOf(object)
 		if err = bounded(content); err == nil {
 			contents.hash, err = digest.SourceHash(content)
 		}
@@ -257,7 +259,9 @@ func (o *Observer) formerSources(ctx context.Context, w *world.World) error {
 //
 //guard:i2
 func keepSize(w *world.World) {
-	if active := w.Release.Status.Active; active != nil && w.Spec().WorkloadRef != nil && w.Spec().Replicas == nil && w.Workload(active.Color).Exists {
-		w.Spec().Replicas = new(w.Workload(active.Color).Replicas)
+	active := w.Release.Status.Active
+	sizeIsUnknown := w.Spec.BlueGreenSource() != "" && w.Spec.Replicas == nil
+	if sizeIsUnknown && active != nil && w.Workload(active.Color).Exists {
+		w.Spec.Replicas = new(w.Workload(active.Color).Replicas)
 	}
 }

@@ -47,8 +47,8 @@ func replicaSet(image string, replicas int32, owner *appsv1.Deployment) *appsv1.
 func TestWorkloadRef(t *testing.T) {
 	t.Run("the Deployment gives its template, and its replicas unless the Release has its own", func(t *testing.T) {
 		r, rel := newReader(t, referenced("v1", nil)), referencing()
-		if s := look(t, observer(r, r, nil, key), rel); s.Replicas() != 4 || s.Spec().Template.Spec.Containers[0].Image != "v1" || len(s.Problems) > 0 {
-			t.Errorf("the spec is %+v, with problems %q", s.Spec(), s.Problems)
+		if s := look(t, observer(r, r, nil, key), rel); s.Replicas() != 4 || s.Spec.BlueGreenTemplate().Spec.Containers[0].Image != "v1" || len(s.Problems) > 0 {
+			t.Errorf("the spec is %+v, with problems %q", s.Spec, s.Problems)
 		}
 		rel.Spec.Replicas = new(int32(2))
 		if s := look(t, observer(r, r, nil, key), rel); s.Replicas() != 2 {

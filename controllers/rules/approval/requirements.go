@@ -37,7 +37,7 @@ func RequiredTemplates(policies []Policy) (names []string) {
 //
 //guard:i6
 func LacksTemplates(policies []Policy, spec v1alpha1.ReleaseSpec, templates map[string]*v1alpha1.CheckTemplate) (policy string, problems []string) {
-	if spec.Colorless() { // it has no Pods to test
+	if !spec.HasServices() { // it has no Pods to test
 		return "", nil
 	}
 	for i := range policies {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/validation"
@@ -236,7 +237,7 @@ func TestSplit(t *testing.T) {
 	for name, row := range rows {
 		t.Run(name, func(t *testing.T) {
 			spec.Config = row.config
-			copied, live := Split(spec)
+			copied, live := Split(resolved.From(spec, resolved.Objects{}))
 			if len(copied) != row.copied || len(live) != row.live {
 				t.Errorf("copied %v, live %v", copied, live)
 			}
@@ -245,12 +246,11 @@ func TestSplit(t *testing.T) {
 }
 
 func TestWorkerWithoutReplicasRequiresNoSecret(t *testing.T) {
-	worker := v1alpha1.Worker{WorkloadRef: &v1alpha1.WorkloadRef{Name: "mail"}, Template: pod(func(p *corev1.PodSpec) {
+	worker := v1alpha1.Workload{Kind: v1alpha1.PartWorker, Source: "mail", Template: pod(func(p *corev1.PodSpec) {
 		p.Volumes[0].Secret = &corev1.SecretVolumeSource{SecretName: "only-when-enabled"}
 	})}
 	for replicas, required := range []bool{false, true} {
-		worker.Replicas = new(int32(replicas))
-		copied, _ := Split(v1alpha1.ReleaseSpec{Workers: []v1alpha1.Worker{worker}})
+		copied, _ := Split(resolved.Spec{Workloads: []resolved.Workload{{Workload: worker, Replicas: new(int32(replicas))}}})
 		if len(copied) != 1 || (copied[0].Required != "") != required {
 			t.Errorf("a worker with %d replicas uses %+v", replicas, copied)
 		}
@@ -261,7 +261,7 @@ func TestWorkerWithoutReplicasRequiresNoSecret(t *testing.T) {
 // unknown.
 func TestAzureFile(t *testing.T) {
 	spec := v1alpha1.ReleaseSpec{Template: pod(func(p *corev1.PodSpec) { p.Volumes[0].AzureFile = &corev1.AzureFileVolumeSource{SecretName: "account"} })}
-	if _, live := Split(spec); !slices.Contains(live, v1alpha1.ConfigRef{Kind: v1alpha1.Secret, Name: "account"}) {
+	if _, live := Split(resolved.From(spec, resolved.Objects{})); !slices.Contains(live, v1alpha1.ConfigRef{Kind: v1alpha1.Secret, Name: "account"}) {
 		t.Errorf("the objects that are not copied are %v", live)
 	}
 }
@@ -347,13 +347,13 @@ func TestSplitJobs(t *testing.T) {
 	spec := v1alpha1.ReleaseSpec{Checks: &v1alpha1.Checks{BeforeSwitch: []v1alpha1.Check{{Name: "smoke"}, {Name: "e2e", Job: &v1alpha1.JobCheck{
 		Template: runtime.RawExtension{Raw: []byte(`{"spec":{"containers":[{"name":"t","image":"i","envFrom":[{"secretRef":{"name":"login"}}]}]}}`)},
 	}}, {Name: "bad", Job: &v1alpha1.JobCheck{Template: runtime.RawExtension{Raw: []byte(`[]`)}}}}}}
-	copied, live := Split(spec)
+	copied, live := Split(resolved.From(spec, resolved.Objects{}))
 	const field = "spec.checks.beforeSwitch[name=e2e].job.template.spec.containers[name=t].envFrom"
 	if len(live) > 0 || len(copied) != 1 || copied[0].Name != "login" || copied[0].Required != field {
 		t.Errorf("copied are %+v, live %+v", copied, live)
 	}
 	spec.Config = &v1alpha1.ConfigSpec{Live: []v1alpha1.ConfigRef{{Kind: v1alpha1.Secret, Name: "login"}}}
-	if copied, live := Split(spec); len(copied) > 0 || len(live) != 1 {
+	if copied, live := Split(resolved.From(spec, resolved.Objects{})); len(copied) > 0 || len(live) != 1 {
 		t.Errorf("copied are %+v, live %+v", copied, live)
 	}
 }

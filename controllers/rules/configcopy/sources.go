@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -33,27 +34,26 @@ func Sources(template corev1.PodTemplateSpec) []Source {
 	return all.sorted()
 }
 
-// sources returns the objects that the templates of a spec use, including the templates of Job
-// checks. It ignores an invalid template, because package speccheck reports it.
+// sourcesOfSpec returns the objects that the Pod templates of a spec use.
 //
 //guard:i1
-func sources(spec v1alpha1.ReleaseSpec) []Source {
+func sourcesOfSpec(spec resolved.Spec) []Source {
 	all := sourceSet{}
-	all.add("spec.template", spec.Template, false)
-	// Charts often render a worker that is turned off with zero replicas, and leave out its Secret.
-	stopped := map[*corev1.PodTemplateSpec]bool{}
-	for i, w := range spec.Workers {
-		stopped[&spec.Workers[i].Template] = w.WorkloadRef != nil && w.Replicas != nil && *w.Replicas == 0
-	}
-	for field, template := range spec.PartTemplates() {
-		all.add(field, *template, stopped[template])
-	}
-	for field, job := range spec.Jobs() {
-		if template, err := job.PodTemplate(); err == nil {
-			all.add(field+".template", template, false)
-		}
+	for template := range spec.PodTemplates() {
+		all.add(template.Path, template.PodTemplateSpec, isTurnedOff(template.Workload))
 	}
 	return all.sorted()
+}
+
+// isTurnedOff reports whether a workload is a worker whose Deployment has zero replicas. Charts often render such a
+// worker, and leave out its Secret.
+//
+//guard:i1
+func isTurnedOff(workload *resolved.Workload) bool {
+	if workload == nil || workload.Source == "" {
+		return false
+	}
+	return workload.Replicas != nil && *workload.Replicas == 0
 }
 
 // sourceSet collects sources. It is a map, because a template can have thousands of references.
@@ -96,21 +96,19 @@ func compare(a, b v1alpha1.ConfigRef) int {
 
 // Split returns the objects that the templates of a spec use. The operator copies some, and Pods
 // use the others directly.
-func Split(spec v1alpha1.ReleaseSpec) (copied []Source, live []v1alpha1.ConfigRef) {
-	for _, s := range sources(spec) {
-		if !slices.Contains(liveRefs(spec), s.ConfigRef) {
+func Split(spec resolved.Spec) (copied []Source, live []v1alpha1.ConfigRef) {
+	for _, s := range sourcesOfSpec(spec) {
+		if !slices.Contains(liveRefs(spec.Written), s.ConfigRef) {
 			copied = append(copied, s)
 		} else {
 			live = append(live, s.ConfigRef)
 		}
 	}
-	volumes := spec.Template.Spec.Volumes
-	for _, template := range spec.PartTemplates() {
-		volumes = slices.Concat(volumes, template.Spec.Volumes)
-	}
-	for _, v := range volumes {
-		if v.AzureFile != nil { // its Secret says which storage account has the data
-			live = append(live, v1alpha1.ConfigRef{Kind: v1alpha1.Secret, Name: v.AzureFile.SecretName})
+	for _, workload := range spec.Workloads {
+		for _, v := range workload.Pod().Spec.Volumes {
+			if v.AzureFile != nil { // its Secret says which storage account has the data
+				live = append(live, v1alpha1.ConfigRef{Kind: v1alpha1.Secret, Name: v.AzureFile.SecretName})
+			}
 		}
 	}
 	return copied, live

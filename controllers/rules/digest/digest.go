@@ -85,14 +85,14 @@ func TemplateHash(template corev1.PodTemplateSpec) (string, error) {
 	return "sha256:" + hex.EncodeToString(sum), nil
 }
 
-// ApprovedSpec returns the part of a spec that approvals cover. Its JSON lacks the content of its workloadRefs and parts.
+// ApprovedSpec returns a spec without the fields that people can change without an approval.
 func ApprovedSpec(spec v1alpha1.ReleaseSpec) v1alpha1.ReleaseSpec {
-	spec.Replicas, spec.PreviewReplicas = nil, nil
-	spec.AbortScaleDownDelaySeconds, spec.Paused = nil, false
-	if spec.WorkloadRef != nil { // readers put the template of that Deployment here
-		spec.Template = corev1.PodTemplateSpec{}
-	}
-	spec.Workers, spec.CronJobs = slices.Clone(spec.Workers), slices.Clone(spec.CronJobs)
+	spec.Replicas = nil
+	spec.PreviewReplicas = nil
+	spec.AbortScaleDownDelaySeconds = nil
+	spec.Paused = false
+	spec.Workers = slices.Clone(spec.Workers)
+	spec.CronJobs = slices.Clone(spec.CronJobs)
 	for i := range spec.Workers {
 		spec.Workers[i].Replicas = nil
 	}

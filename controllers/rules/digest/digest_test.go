@@ -15,6 +15,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	"github.com/countersign/countersign/controllers/rules/revision"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -295,7 +296,7 @@ func digestOf(in input) (string, error) { return digestWith(in, "0123456789abcde
 
 func digestWith(in input, specHash string) (string, error) {
 	owner := revision.Owner{Cluster: in.Cluster, Namespace: in.Namespace, Name: in.Name, UID: in.UID}
-	r := revision.Resolve(owner, in.Spec, specHash, revision.Objects{Sources: in.Sources, Services: in.Services, Config: in.Config}).WithTemplate(in.Template)
+	r := revision.New(owner, resolved.From(in.Spec, resolved.Objects{}), specHash, revision.Objects{Sources: in.Sources, Services: in.Services, Config: in.Config}).WithTemplate(in.Template)
 	r.Number, r.Images = in.RevisionNumber, in.Images
 	stored, err := r.Seal()
 	if err != nil {

@@ -22,7 +22,7 @@ func addSpecDefaults(spec *v1alpha1.ReleaseSpec) {
 	spec.ObservationSeconds, spec.ProgressDeadlineSeconds = cmp.Or(spec.ObservationSeconds, 600), cmp.Or(spec.ProgressDeadlineSeconds, 600)
 	spec.ScaleDownDelaySeconds = cmp.Or(spec.ScaleDownDelaySeconds, new(int32(3600)))
 	spec.ReadinessGraceSeconds = cmp.Or(spec.ReadinessGraceSeconds, new(int32(15)))
-	for _, job := range spec.Jobs() {
+	for _, job := range jobsOf(spec) {
 		job.TTLSecondsAfterFinished = cmp.Or(job.TTLSecondsAfterFinished, 3600)
 	}
 	for _, job := range spec.Checks.Jobs() {

@@ -120,7 +120,7 @@ func withoutVersions(attested json.RawMessage) (rest []byte, images []string, er
 		}
 	}
 	strip(&f.Spec.Template)
-	for _, job := range f.Spec.Jobs() {
+	for _, job := range jobsOf(&f.Spec) {
 		if template, err := job.PodTemplate(); err == nil {
 			strip(&template)
 			job.Template.Raw, _ = json.Marshal(template) // it was JSON before

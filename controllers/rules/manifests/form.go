@@ -32,8 +32,8 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	"github.com/countersign/countersign/controllers/rules/servicespec"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
 )
 
 // SubjectName is the name under which an attestation has the manifests of a Release.
@@ -65,8 +65,7 @@ func key(kind v1alpha1.ConfigKind, name string) string { return string(kind) + "
 
 // Input is a Release with the objects that it uses.
 type Input struct {
-	// Spec has the content of its workloadRefs, after MainAsWorker.
-	Spec v1alpha1.ReleaseSpec
+	Spec resolved.Spec
 	// Config are the ConfigMaps and Secrets that the operator copies.
 	Config []v1alpha1.ConfigCopy
 	// Ports are those in the manifests of the Services, by name.
@@ -79,34 +78,18 @@ type Input struct {
 //
 //guard:i6
 func normal(in Input) form {
-	spec := in.Spec.DeepCopy()
-	for _, template := range spec.PartTemplates() {
-		hideChecksums(template)
-	}
-	hideChecksums(&spec.Template)
-	speccheck.UseProbes(spec.Checks, corev1.PodSpec{}) // the form already has the probes
-	addSpecDefaults(spec)
-	normalJobs(spec)
-	f := form{Spec: digest.ApprovedSpec(*spec), Objects: map[string]object{}}
-	if ref := spec.WorkloadRef; ref != nil {
-		f.addSource(v1alpha1.Deployment, ref, objectSpec{Template: spec.Template})
-	}
-	for _, w := range spec.Workers {
-		if w.WorkloadRef == nil { // MainAsWorker has moved the template to a field that JSON does not have
-			f.Spec.Template = w.Template
-			continue
+	f := form{Spec: normalSpec(in.Spec), Objects: map[string]object{}}
+	for _, workload := range in.Spec.Workloads {
+		if workload.Source != "" {
+			f.Objects[key(workload.Kind.ObjectKind(), workload.Source)] = normalSource(workload.Workload)
 		}
-		f.addSource(v1alpha1.Deployment, w.WorkloadRef, objectSpec{Template: w.Template, Strategy: w.Strategy, MinReadySeconds: w.MinReadySeconds})
-	}
-	for _, c := range spec.CronJobs {
-		f.addSource(v1alpha1.CronJobKind, c.WorkloadRef, objectSpec{CronJobSpec: &c.Spec})
 	}
 	for _, c := range in.Config {
 		if c.Kind == v1alpha1.ConfigMap && !c.Absent {
 			f.Objects[key(c.Kind, c.Name)] = object{Data: c.Hash}
 		}
 	}
-	for _, ref := range spec.Services {
+	for _, ref := range f.Spec.Services {
 		if ports, has := in.Ports[ref.Name]; has {
 			ports = v1alpha1.PortsOf(ports).Served()
 			slices.SortFunc(ports, func(a, b corev1.ServicePort) int {
@@ -118,14 +101,54 @@ func normal(in Input) form {
 	return f
 }
 
-func (f form) addSource(kind v1alpha1.ConfigKind, ref *v1alpha1.WorkloadRef, spec objectSpec) {
+// normalSpec returns the normal form of the Release itself.
+//
+//guard:i6
+func normalSpec(from resolved.Spec) v1alpha1.ReleaseSpec {
+	spec := from.Written.DeepCopy()
+	spec.Checks = from.Checks.DeepCopy()
+	resolved.UseProbes(spec.Checks, corev1.PodSpec{}) // the Pod template in the form already has the probes
+	hideChecksums(&spec.Template)
+
+	// Attestations list the main worker of a Release without Services like each other worker, with the workloadRef.
+	if len(from.Parts()) > len(spec.Workers)+len(spec.CronJobs) {
+		spec.Workers = slices.Insert(spec.Workers, 0, v1alpha1.Worker{Name: v1alpha1.MainWorker, WorkloadRef: spec.WorkloadRef})
+		spec.WorkloadRef = nil
+	}
+
+	addSpecDefaults(spec)
+	normalJobs(spec)
+	return digest.ApprovedSpec(*spec)
+}
+
+// normalSource returns the normal form of the Deployment or CronJob in a workloadRef.
+//
+//guard:i6
+func normalSource(workload v1alpha1.Workload) object {
+	content := workload.DeepCopy()
+	hideChecksums(content.Pod())
+	spec := objectSpec{Template: content.Template, Strategy: content.Strategy, MinReadySeconds: content.MinReadySeconds}
+	if content.Kind == v1alpha1.PartCronJob {
+		spec = objectSpec{CronJobSpec: &content.CronJob}
+	}
 	removeDefaults(&spec)
-	f.Objects[key(kind, ref.Name)] = object{Spec: spec}
+	return object{Spec: spec}
+}
+
+// jobsOf returns the Jobs of the steps and of the checks that have their own template. They share their memory with the spec.
+func jobsOf(spec *v1alpha1.ReleaseSpec) (jobs []*v1alpha1.JobCheck) {
+	for _, job := range spec.StepJobs() {
+		jobs = append(jobs, job)
+	}
+	for _, job := range spec.Checks.Jobs() {
+		jobs = append(jobs, job)
+	}
+	return jobs
 }
 
 // normalJobs gives the templates of Jobs one notation. An invalid template stays as it is.
 func normalJobs(spec *v1alpha1.ReleaseSpec) {
-	for _, job := range spec.Jobs() {
+	for _, job := range jobsOf(spec) {
 		if template, err := job.PodTemplate(); err == nil {
 			hideChecksums(&template)
 			job.Template.Raw, _ = json.Marshal(template) // it was JSON before

@@ -12,6 +12,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	corev1 "k8s.io/api/core/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"sigs.k8s.io/yaml"
@@ -244,7 +245,7 @@ func TestTheFormKnowsEachDefaultOfTheCRD(t *testing.T) {
 		if raw, _ := json.Marshal(value); json.Unmarshal(raw, &spec) != nil {
 			t.Fatalf("%s is no spec", raw)
 		}
-		return normal(Input{Spec: spec})
+		return normal(Input{Spec: resolved.From(spec, resolved.Objects{})})
 	}
 	defaults := 0
 	var visit func(schema apiextensionsv1.JSONSchemaProps, wrap func(any) any)

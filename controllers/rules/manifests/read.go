@@ -23,6 +23,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/attestation"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 )
 
 // Attested is what an attestation says about one Release. The digest of Subject is that of Form.
@@ -126,15 +127,12 @@ func (r *rendered) input(release id) (in Input, err error) {
 	if _, err := r.get(release, &rel); err != nil {
 		return in, err
 	}
-	in.Spec, in.Ports = rel.Spec, map[string][]corev1.ServicePort{}
-	if slices.ContainsFunc(in.Spec.Workers, func(w v1alpha1.Worker) bool { return w.WorkloadRef == nil }) ||
-		slices.ContainsFunc(in.Spec.CronJobs, func(c v1alpha1.CronJob) bool { return c.WorkloadRef == nil }) {
-		return in, errors.New("a worker or CronJob has no workloadRef. Add one that names its Deployment or CronJob")
-	}
-	in.Spec.MainAsWorker()
-	if err := r.addSources(&in.Spec, release.namespace); err != nil {
+	sources, err := r.readSources(rel.Spec, release.namespace)
+	if err != nil {
 		return in, err
 	}
+	in.Spec = resolved.From(rel.Spec, sources)
+	in.Ports = map[string][]corev1.ServicePort{}
 	copied, _ := configcopy.Split(in.Spec)
 	for _, source := range copied {
 		if source.Kind != v1alpha1.ConfigMap {
@@ -147,7 +145,7 @@ func (r *rendered) input(release id) (in Input, err error) {
 			in.Config = append(in.Config, v1alpha1.ConfigCopy{Kind: source.Kind, Name: source.Name, Hash: configcopy.Hasher{}.ConfigMap(&c)})
 		}
 	}
-	for _, ref := range in.Spec.Services {
+	for _, ref := range rel.Spec.Services {
 		var svc corev1.Service
 		if found, err := r.get(id{"v1", "Service", release.namespace, ref.Name}, &svc); err != nil {
 			return in, err
@@ -158,30 +156,33 @@ func (r *rendered) input(release id) (in Input, err error) {
 	return in, nil
 }
 
-// addSources puts the content of the workloadRefs into a spec. It fails for a template that the operator could not decode.
-func (r *rendered) addSources(spec *v1alpha1.ReleaseSpec, namespace string) error {
+// readSources returns the objects in the workloadRefs of a spec. It fails if one is missing, or if the API server
+// would refuse the workloads of the spec.
+func (r *rendered) readSources(spec v1alpha1.ReleaseSpec, namespace string) (sources resolved.Objects, err error) {
+	if slices.ContainsFunc(spec.Workers, func(w v1alpha1.Worker) bool { return w.WorkloadRef == nil }) ||
+		slices.ContainsFunc(spec.CronJobs, func(c v1alpha1.CronJob) bool { return c.WorkloadRef == nil }) {
+		return sources, errors.New("a worker or CronJob has no workloadRef. Add one that names its Deployment or CronJob")
+	}
 	if spec.TemplateError != "" {
-		return fmt.Errorf("spec.template is not valid: %s", spec.TemplateError)
+		return sources, fmt.Errorf("spec.template is not valid: %s", spec.TemplateError)
 	}
 	var problems []error
-	source := func(apiVersion, kind string, ref *v1alpha1.WorkloadRef, into any) v1alpha1.Workload {
-		found, err := r.get(id{apiVersion, kind, namespace, ref.Name}, into)
-		if !found {
-			problems = append(problems, cmp.Or(err, fmt.Errorf("the manifests lack %s %s in namespace %s. Render it together with the Release", kind, ref.Name, namespace)))
+	for _, ref := range spec.References() {
+		at := id{"apps/v1", string(ref.Kind), namespace, ref.Name}
+		var source any = &appsv1.Deployment{}
+		if ref.Kind == v1alpha1.CronJobKind {
+			at.apiVersion = "batch/v1"
+			source = &batchv1.CronJob{}
 		}
-		return digest.SourceContent(into)
-	}
-	if spec.WorkloadRef != nil {
-		spec.Template = source("apps/v1", "Deployment", spec.WorkloadRef, &appsv1.Deployment{}).Template
-	}
-	for i := range spec.Workers {
-		if w := &spec.Workers[i]; w.WorkloadRef != nil {
-			content := source("apps/v1", "Deployment", w.WorkloadRef, &appsv1.Deployment{})
-			w.Template, w.Strategy, w.MinReadySeconds = content.Template, content.Strategy, content.MinReadySeconds
+		switch found, err := r.get(at, source); {
+		case err != nil:
+			problems = append(problems, err)
+		case !found:
+			problems = append(problems,
+				fmt.Errorf("the manifests lack %s %s in namespace %s. Render it together with the Release", ref.Kind, ref.Name, namespace))
+		default:
+			sources.AddSource(source)
 		}
 	}
-	for i := range spec.CronJobs {
-		spec.CronJobs[i].Spec = source("batch/v1", "CronJob", spec.CronJobs[i].WorkloadRef, &batchv1.CronJob{}).CronJob
-	}
-	return errors.Join(problems...)
+	return sources, errors.Join(problems...)
 }

@@ -30,7 +30,7 @@ func stepWith(name, image string) v1alpha1.Step {
 func everything() *Revision {
 	r := &Revision{
 		Kind: kind, Owner: Owner{"cluster", "prod", "shop", "uid"}, Number: 1, SpecHash: "spec",
-		Spec: v1alpha1.ReleaseSpec{
+		Spec: Settings{
 			Services: []v1alpha1.ServiceRef{{Name: "shop"}}, Steps: []v1alpha1.Step{stepWith("migrate", "db:1"), stepWith("seed", "db:1")},
 			Checks: &v1alpha1.Checks{BeforeSwitch: []v1alpha1.Check{{Name: "smoke", PeriodSeconds: 1}}},
 		},

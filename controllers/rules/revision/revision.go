@@ -5,9 +5,9 @@
 // Approvers see this value, the digest covers it, the operator runs it, and the archive keeps it. So these four
 // cannot disagree:
 //
-//	spec, sources, ports, ConfigMaps --Resolve--> Revision --Seal--> Stored --> ControllerRevision, AuditRecord
-//	                                                 |                  |
-//	                                               Hash               Digest
+//	resolved.Spec, ports, ConfigMaps --New--> Revision --Seal--> Stored --> ControllerRevision, AuditRecord
+//	                                             |                  |
+//	                                           Hash               Digest
 //
 // Hash covers only what people wrote. So the operator can tell at once whether somebody applied a new revision,
 // the active revision or the previous revision.
@@ -26,10 +26,12 @@ import (
 	"encoding/hex"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 	corev1 "k8s.io/api/core/v1"
 )
@@ -43,8 +45,8 @@ type Revision struct {
 	// Number counts the candidates of the Release, so people vote again if somebody restores an earlier spec. It is 0
 	// for what already ran when the Release arrived, or when somebody restored it.
 	Number int64 `json:"number,string"`
-	// Spec has the Services, steps, checks and settings. Its checks have the content of their CheckTemplates.
-	Spec v1alpha1.ReleaseSpec `json:"spec"`
+	// Spec has the Services, steps, checks and settings.
+	Spec Settings `json:"spec"`
 	// Workloads are as people wrote them. The blue/green template of a candidate comes from its Deployment, so it
 	// includes changes by admission controllers.
 	Workloads []v1alpha1.Workload `json:"workloads"`
@@ -64,6 +66,10 @@ type Revision struct {
 }
 
 const kind = "countersign.dev/revision/v1"
+
+// Settings are the fields of a spec that approvals cover, without its workloads. Its checks have the content of their
+// CheckTemplates. The type has the fields of the API, so approvals cover a new field without any code here.
+type Settings v1alpha1.ReleaseSpec
 
 // Owner is the Release of a revision. All fields are required, because an approval is valid for one object only.
 type Owner struct {
@@ -88,20 +94,48 @@ type Objects struct {
 	Config   []v1alpha1.ConfigCopy
 }
 
-// Resolve returns the revision of a spec, which must have the content of its workloadRefs and CheckTemplates. specHash
-// is that of the spec without this content.
+// New returns the revision of a spec. specHash is the digest.SpecHash of what people wrote.
 //
 //guard:i1
-func Resolve(owner Owner, spec v1alpha1.ReleaseSpec, specHash string, objects Objects) Revision {
+func New(owner Owner, spec resolved.Spec, specHash string, objects Objects) Revision {
 	r := Revision{
-		Kind: kind, Owner: owner, Spec: digest.ApprovedSpec(spec), Workloads: spec.Workloads(),
-		Services: slices.Clone(objects.Services), Config: objects.Config, SpecHash: specHash, Sources: objects.Sources,
+		Kind:     kind,
+		Owner:    owner,
+		Spec:     settingsOf(spec),
+		Services: slices.Clone(objects.Services),
+		Config:   objects.Config,
+		SpecHash: specHash,
+		Sources:  objects.Sources,
 	}
-	r.Spec.Template, r.Spec.WorkloadRef, r.Spec.Workers, r.Spec.CronJobs = corev1.PodTemplateSpec{}, nil, nil, nil
+	for _, workload := range spec.Workloads {
+		r.Workloads = append(r.Workloads, workload.Workload)
+	}
 	for i := range r.Services {
 		r.Services[i].Ports = digest.ApprovedPorts(r.Services[i].Ports)
 	}
 	return r
+}
+
+//guard:i1
+func settingsOf(spec resolved.Spec) Settings {
+	settings := Settings(digest.ApprovedSpec(spec.Written))
+	settings.Checks = spec.Checks
+	// Revision.Workloads has all of these.
+	settings.Template = corev1.PodTemplateSpec{}
+	settings.WorkloadRef = nil
+	settings.Workers = nil
+	settings.CronJobs = nil
+	return settings
+}
+
+// ResolvedSpec returns the revision in the form that readers of Pod templates take. The result lacks what approvals do
+// not cover, such as the replicas.
+func (r *Revision) ResolvedSpec() resolved.Spec {
+	spec := resolved.Spec{Written: v1alpha1.ReleaseSpec(r.Spec), Checks: r.Spec.Checks}
+	for _, workload := range r.Workloads {
+		spec.Workloads = append(spec.Workloads, resolved.Workload{Workload: workload})
+	}
+	return spec
 }
 
 // Hash identifies what people wrote, with 32 lower-case hex digits. A new CheckTemplate does not change it, or each
@@ -109,17 +143,35 @@ func Resolve(owner Owner, spec v1alpha1.ReleaseSpec, specHash string, objects Ob
 //
 //guard:i1
 func (r *Revision) Hash() string {
-	sum := sha256.New()
-	fmt.Fprintf(sum, "%s %q %q %q", kind, r.UID, r.SpecHash, r.Sources)
+	sum := sha256.Sum256([]byte(r.textToHash()))
+	return hex.EncodeToString(sum[:16])
+}
+
+// The hash is a label of running Pods, so an upgrade must never change the text behind it (docs/stability.md). Version 0.1.0
+// printed Go structs there, which is why the text looks like Go. These formats keep that text if the structs change.
+const (
+	sourceFormat = `{{%q %q} %q}`
+	configFormat = ` v1alpha1.ConfigCopy{Kind:%q, Name:%q, Copy:%q, Hash:%q, Absent:%t, Rotates:%t}`
+)
+
+//guard:i1
+func (r *Revision) textToHash() string {
+	var sources []string
+	for _, s := range r.Sources {
+		sources = append(sources, fmt.Sprintf(sourceFormat, s.Kind, s.Name, s.Hash))
+	}
+
+	var text strings.Builder
+	fmt.Fprintf(&text, "%s %q %q [%s]", kind, r.UID, r.SpecHash, strings.Join(sources, " "))
 	for _, s := range r.Services {
 		if s.PortsHash != "" {
-			fmt.Fprintf(sum, " %q=%q", s.Name, s.PortsHash)
+			fmt.Fprintf(&text, " %q=%q", s.Name, s.PortsHash)
 		}
 	}
 	for _, c := range r.Config {
-		fmt.Fprintf(sum, " %#v", c)
+		fmt.Fprintf(&text, configFormat, c.Kind, c.Name, c.Copy, c.Hash, c.Absent, c.Rotates)
 	}
-	return hex.EncodeToString(sum.Sum(nil)[:16])
+	return text.String()
 }
 
 // Workload returns a workload, or nil. It is nil for a nil revision, too.

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	"github.com/countersign/countersign/controllers/rules/revision"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -24,7 +25,7 @@ func shop() *revision.Revision {
 	}
 	spec := v1alpha1.ReleaseSpec{Template: corev1.PodTemplateSpec{Spec: pod}, Services: []v1alpha1.ServiceRef{{Name: "shop"}}}
 	config := []v1alpha1.ConfigCopy{{Kind: v1alpha1.Secret, Name: "password", Copy: "copy-of-password", Hash: "h"}}
-	r := revision.Resolve(revision.Owner{Cluster: "c", Namespace: "prod", Name: "shop", UID: "u"}, spec, "s", revision.Objects{Config: config})
+	r := revision.New(revision.Owner{Cluster: "c", Namespace: "prod", Name: "shop", UID: "u"}, resolved.From(spec, resolved.Objects{}), "s", revision.Objects{Config: config})
 	r.Images = []string{"shop:v1@sha256:1"}
 	return &r
 }

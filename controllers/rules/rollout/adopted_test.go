@@ -32,7 +32,7 @@ func withAdopted(w *model) {
 	w.rel.Spec.WorkloadRef, w.source = &v1alpha1.WorkloadRef{Name: "legacy"}, &source{}
 }
 
-// source is the Deployment in spec.workloadRef. The spec of the model has its template, as in package observe.
+// source is the Deployment in spec.workloadRef. The spec of the model has its template (see resolveSpec).
 type source struct {
 	held, rollsOut, recreates bool
 	// changes are the templates that it has had, with their authors.
@@ -89,7 +89,7 @@ func (w *model) readArrived(s *world.World) {
 		return
 	}
 	a := &world.Arrived{}
-	a.Revision = revision.Resolve(s.Owner(), spec, s.SpecHash, revision.Objects{Sources: sources, Services: s.ServedPorts(spec.Services)})
+	a.Revision = revision.New(s.Owner(), spec, s.SpecHash, revision.Objects{Sources: sources, Services: s.ServedPorts(spec.Written.Services)})
 	a.Config, a.Missing = w.resolve(spec)
 	for _, was := range cmp.Or(s.Stored(w.rel.Status.Arrived), &revision.Stored{}).Config {
 		ref := v1alpha1.ConfigRef{Kind: was.Kind, Name: was.Name}
@@ -100,7 +100,7 @@ func (w *model) readArrived(s *world.World) {
 		}
 	}
 	if w.adopted.ready() > 0 {
-		a.Images = speccheck.PinAll(speccheck.Tagged(spec.Template.Spec), w.adopted.images())
+		a.Images = speccheck.PinAll(speccheck.Tagged(spec.BlueGreenTemplate().Spec), w.adopted.images())
 	}
 	s.Arrived = a
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
@@ -20,6 +21,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/mirror"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
@@ -330,18 +332,31 @@ func (w *model) pass(d time.Duration) {
 	w.run()
 }
 
+// resolveSpec returns the Release as the API server has it, and its resolved spec. With a workloadRef, the template in the
+// spec of the model stands for that of the Deployment.
+func (w *model) resolveSpec() (*v1alpha1.Release, resolved.Spec) {
+	rel := w.rel.DeepCopy()
+	objects := w.parts.sources()
+	if ref := rel.Spec.WorkloadRef; ref != nil {
+		objects.Deployments[ref.Name] = &appsv1.Deployment{Spec: appsv1.DeploymentSpec{Template: rel.Spec.Template}}
+		rel.Spec.Template = corev1.PodTemplateSpec{}
+	}
+	return rel, resolved.From(rel.Spec, objects)
+}
+
 // observe reads the world as package observe does.
 func (w *model) observe() world.World {
 	w.place()
 	w.follow()
-	specHash, err := digest.SpecHash(w.rel.Spec)
+	rel, spec := w.resolveSpec()
+	specHash, err := digest.SpecHash(rel.Spec)
 	if err != nil {
 		w.t.Fatalf("revision: %v", err)
 	}
 	s := world.World{
 		Ungoverned: w.ungoverned, Planted: w.planted, Spent: w.spent,
 		IndexFull: w.full, Orphaned: w.returned, Refused: w.refused, WatchedSince: w.since, PostponedSince: w.postponed, Written: maps.Clone(w.written),
-		Now: w.now, Release: *w.rel.DeepCopy(), SpecHash: specHash, Cluster: "c1", Problems: slices.Clone(w.problems),
+		Now: w.now, Release: *rel, Spec: spec, SpecHash: specHash, Cluster: "c1", Problems: slices.Clone(w.problems),
 		Policies: slices.Clone(w.policies), Authors: w.authors, Results: slices.Clone(w.results),
 		Blue: w.workload(blue), Green: w.workload(green), Gate: world.Gate{Intact: w.frozen == "" && !w.untested, Untested: w.untested, Why: w.frozen},
 		BreakGlassRequests: slices.Clone(w.breakGlassRequests), Reviews: slices.Clone(w.reviews),

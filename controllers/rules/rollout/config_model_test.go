@@ -11,6 +11,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
@@ -47,16 +48,16 @@ func configured(image string) corev1.PodTemplateSpec {
 
 // readConfig reads ConfigMaps and Secrets as package observe does.
 func (w *model) readConfig(s *world.World) {
-	s.Config.Wanted, s.Config.Missing = w.resolve(w.rel.Spec)
+	s.Config.Wanted, s.Config.Missing = w.resolve(s.Spec)
 	s.RevisionHash = new(s.Newest()).Hash()
-	_, s.Config.Live = configcopy.Split(w.rel.Spec)
+	_, s.Config.Live = configcopy.Split(s.Spec)
 	for _, ref := range slices.SortedFunc(maps.Keys(w.copies), func(a, b v1alpha1.ConfigRef) int { return cmp.Compare(a.Name, b.Name) }) {
 		s.Config.Copies = append(s.Config.Copies, *w.copies[ref])
 	}
 }
 
 // resolve resolves the references of a spec as package observe does.
-func (w *model) resolve(spec v1alpha1.ReleaseSpec) (wanted []v1alpha1.ConfigCopy, missing []string) {
+func (w *model) resolve(spec resolved.Spec) (wanted []v1alpha1.ConfigCopy, missing []string) {
 	sources, _ := configcopy.Split(spec)
 	found := map[v1alpha1.ConfigRef]configcopy.Found{}
 	for _, source := range sources {

@@ -469,7 +469,7 @@ func TestCopiesOnRecordAreKept(t *testing.T) {
 		"of the active": func(s *world.World) { s.Release.Status.Active = &v1alpha1.ActiveStatus{Revision: revision} },
 		"of the previous revision": func(s *world.World) {
 			s.Release.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Color: green, ScaleDownDelaySeconds: 60}}
-			s.Release.Spec.Paused = true // no candidate takes its place
+			s.Spec.Written.Paused = true // no candidate takes its place
 			s.Release.Status.Previous = &v1alpha1.PreviousStatus{Revision: revision}
 		},
 		"of the candidate": func(s *world.World) {

@@ -42,18 +42,18 @@ func (i *inspection) findFaults() {
 	if i.active == nil || i.active.RevisionHash != i.RevisionHash { // a policy can be newer than the active revision
 		i.findImageFaults()
 		i.findSecurityFaults()
-		if warning := speccheck.EarlyStart(*i.Spec()); warning != "" && approval.StartsEarly(i.Policies) {
+		if warning := speccheck.EarlyStart(i.Spec); warning != "" && approval.StartsEarly(i.Policies) {
 			i.Warn("%s", warning)
 		}
-		policy, problems := approval.LacksObservation(i.Policies, *i.Spec())
+		policy, problems := approval.LacksObservation(i.Policies, i.Spec.Written)
 		if policy == "" {
-			policy, problems = approval.LacksTemplates(i.Policies, *i.Spec(), i.CheckTemplates)
+			policy, problems = approval.LacksTemplates(i.Policies, i.Spec.Written, i.CheckTemplates)
 		}
 		for _, problem := range problems {
 			i.Block(v1alpha1.ReasonRequirementNotMet, "Policy %s requires more tests: %s", policy, problem)
 		}
 	}
-	if images := speccheck.MovingTags(*i.Spec()); len(images) > 0 && approval.RequiresImageDigests(i.Policies) == "" {
+	if images := speccheck.MovingTags(i.Spec); len(images) > 0 && approval.RequiresImageDigests(i.Policies) == "" {
 		i.Warn("The tag of image %s can move after the approval, because the operator pins only the tags that the Pods of a candidate run", images[0]).
 			Advise("Add the digest, as in NAME@sha256:<64 hex digits>")
 	}
@@ -88,12 +88,12 @@ func (i *inspection) findFaults() {
 func (i *inspection) findImageFaults() {
 	policy := approval.RequiresImageDigests(i.Policies)
 	if policy == "" {
-		for _, problem := range speccheck.UnresolvedTags(*i.Spec()) {
+		for _, problem := range speccheck.UnresolvedTags(i.Spec) {
 			i.Block(v1alpha1.ReasonRequirementNotMet, "With previewReplicas 0, images need digests: %s", problem)
 		}
 		return
 	}
-	for _, problem := range speccheck.UnpinnedImages(*i.Spec()) {
+	for _, problem := range speccheck.UnpinnedImages(i.Spec) {
 		i.Block(v1alpha1.ReasonRequirementNotMet, "Policy %s requires image digests: %s", policy, problem)
 	}
 }
@@ -107,15 +107,15 @@ func (i *inspection) findSecurityFaults() {
 	if level == "" {
 		return
 	}
-	for _, problem := range speccheck.InsecurePods(*i.Spec(), level) {
+	for _, problem := range speccheck.InsecurePods(i.Spec, level) {
 		i.Block(v1alpha1.ReasonRequirementNotMet, "Policy %s does not allow these Pods: %s", policy, problem)
 	}
 }
 
 // findPartFaults reports foreign objects with the name of a part, which could not follow a promotion.
 func (i *inspection) findPartFaults() {
-	for _, p := range i.Spec().Parts() {
-		if have := i.Part(world.IDOf(p)); have.Foreign {
+	for _, p := range i.Spec.Parts() {
+		if have := i.Part(world.IDOf(p.Workload)); have.Foreign {
 			i.WakeBy(i.Now.Add(world.PollInterval))
 			i.Report(effect.Blocker, i.ForeignPart(have.ID.ObjectKind(), have.Name))
 		}

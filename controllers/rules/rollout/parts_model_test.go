@@ -12,8 +12,11 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -29,17 +32,35 @@ type partsModel struct {
 	starts []string
 	// pinned are the copies that a running Job uses.
 	pinned []v1alpha1.ConfigRef
+	// workerTemplate is that of Deployment shop-mail, and cronJobTemplate that of CronJob shop-invoices.
+	workerTemplate, cronJobTemplate corev1.PodTemplateSpec
+}
+
+// sources returns the objects that the workers and CronJobs of the tests name.
+func (p *partsModel) sources() resolved.Objects {
+	cronJob := &batchv1.CronJob{Spec: batchv1.CronJobSpec{Schedule: "@daily"}}
+	cronJob.Spec.JobTemplate.Spec.Template = *p.cronJobTemplate.DeepCopy()
+	cronJob.Spec.JobTemplate.Spec.Template.Spec.RestartPolicy = corev1.RestartPolicyNever
+	return resolved.Objects{
+		Deployments: map[string]*appsv1.Deployment{"shop-mail": {Spec: appsv1.DeploymentSpec{Template: *p.workerTemplate.DeepCopy()}}},
+		CronJobs:    map[string]*batchv1.CronJob{"shop-invoices": cronJob},
+	}
 }
 
 func newPartsModel() partsModel {
 	return partsModel{
+		workerTemplate: template("v1"), cronJobTemplate: template("v1"),
 		changes: map[v1alpha1.ConfigRef][]configcopy.Change{}, objects: map[world.PartID]*world.Part{}, written: map[world.PartID]string{}, ails: map[string]func(*world.Pod){},
 	}
 }
 
 // readParts reads the parts as package observe does.
 func (w *model) readParts(s *world.World) {
-	for _, content := range s.Spec().Parts() {
+	for _, part := range s.Spec.Parts() {
+		content := part.Workload
+		if content.Source == "" {
+			continue
+		}
 		source := world.Source{Name: "shop-" + content.Name, CronJob: content.Kind == v1alpha1.PartCronJob, Labeled: true, Paused: true, Settled: true}
 		source.Shown, source.Shows = w.shown[source.Name], true
 		source.Hash, _ = digest.SourceHash(content)
@@ -106,8 +127,9 @@ func (w *model) offer() {
 	for _, digest := range w.rel.Status.Digests() {
 		if w.offered[digest] == nil {
 			w.offered[digest] = map[world.PartID]string{}
-			for _, p := range w.rel.Spec.Parts() {
-				w.offered[digest][world.IDOf(p)] = imageOf(*p.Pod())
+			_, spec := w.resolveSpec()
+			for _, p := range spec.Parts() {
+				w.offered[digest][world.IDOf(p.Workload)] = imageOf(*p.Pod())
 			}
 		}
 	}

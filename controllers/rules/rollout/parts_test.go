@@ -24,22 +24,20 @@ var (
 	invoices = world.PartID{Kind: v1alpha1.PartCronJob, Name: "invoices"}
 )
 
-func workers(image string) []v1alpha1.Worker {
-	return []v1alpha1.Worker{{Name: "mail", Template: template(image)}}
+func workers() []v1alpha1.Worker {
+	return []v1alpha1.Worker{{Name: "mail", WorkloadRef: &v1alpha1.WorkloadRef{Name: "shop-mail"}}}
 }
 
-func cronJobs(image string) []v1alpha1.CronJob {
-	c := v1alpha1.CronJob{Name: "invoices"}
-	c.Spec.Schedule, c.Spec.JobTemplate.Spec.Template = "@daily", template(image)
-	c.Spec.JobTemplate.Spec.Template.Spec.RestartPolicy = corev1.RestartPolicyNever
-	return []v1alpha1.CronJob{c}
+func cronJobs() []v1alpha1.CronJob {
+	return []v1alpha1.CronJob{{Name: "invoices", WorkloadRef: &v1alpha1.WorkloadRef{Name: "shop-invoices"}}}
 }
 
-func withParts(w *model) { w.rel.Spec.Workers, w.rel.Spec.CronJobs = workers("v1"), cronJobs("v1") }
+func withParts(w *model) { w.rel.Spec.Workers, w.rel.Spec.CronJobs = workers(), cronJobs() }
 
 // editParts gives the parts another image, without votes.
 func (w *model) editParts(image string) {
-	w.respec(func(s *v1alpha1.ReleaseSpec) { s.Workers, s.CronJobs = workers(image), cronJobs(image) })
+	w.parts.workerTemplate, w.parts.cronJobTemplate = template(image), template(image)
+	w.respec(func(s *v1alpha1.ReleaseSpec) { s.Workers, s.CronJobs = workers(), cronJobs() })
 }
 
 // releaseParts promotes a revision in which everything has another image.
@@ -188,7 +186,7 @@ func TestARollbackToAnAdoptedDeploymentKeepsTheParts(t *testing.T) {
 func TestARunningJobFinishesWithItsCopies(t *testing.T) {
 	w := newModel(t, withParts)
 	w.config[settings], w.config[password] = "sha256:s1", "hmac-sha256:p1"
-	w.rel.Spec.CronJobs[0].Spec.JobTemplate.Spec.Template = configured("v1")
+	w.parts.cronJobTemplate = configured("v1")
 	w.run()
 	w.approveBoth()
 	w.run()

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 	corev1 "k8s.io/api/core/v1"
 )
@@ -23,10 +24,14 @@ func TestImagesOfAllPods(t *testing.T) {
 		"checks":{"afterSwitch":[{"name":"k","job":{`+pod("app:1")+`}}]}}`), &spec); err != nil {
 		t.Fatal(err)
 	}
-	spec.Workers[0].Template.Spec.Containers = []corev1.Container{{Image: "worker"}}
-	spec.CronJobs[0].Spec.JobTemplate.Spec.Template.Spec.Containers = []corev1.Container{{Image: "cron"}}
+	all := resolved.From(spec, resolved.Objects{})
+	for i, image := range []string{"worker", "cron"} {
+		part := &all.Parts()[i]
+		part.Unread = false
+		part.Pod().Spec.Containers = []corev1.Container{{Image: image}}
+	}
 	// The Job of the check keeps its tag.
-	if got := strings.Join(speccheck.Images(spec, []string{"app:1@sha256:a"}), " "); got != "app:1 app:1@sha256:a cron init step volume worker" {
+	if got := strings.Join(speccheck.Images(all, []string{"app:1@sha256:a"}), " "); got != "app:1 app:1@sha256:a cron init step volume worker" {
 		t.Errorf("the images are %s", got)
 	}
 }

@@ -4,37 +4,38 @@
 package speccheck
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
-	"k8s.io/utils/ptr"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 )
 
-func checksProblems(spec v1alpha1.ReleaseSpec) (problems []string) {
+func checksProblems(spec resolved.Spec) (problems []string) {
 	if spec.Checks == nil {
 		return nil
 	}
+	pod := spec.BlueGreenTemplate().Spec
+	deadline := spec.Written.ProgressDeadlineSeconds
 	for _, c := range spec.Checks.BeforeSwitch {
 		field := fmt.Sprintf("spec.checks.beforeSwitch[name=%s]", c.Name)
-		problems = append(problems, checkProblems(field, c, spec.Template.Spec)...)
+		problems = append(problems, checkProblems(field, c, pod)...)
 		if c.Job != nil {
 			takes := int64(c.InitialDelaySeconds) + int64(c.Job.TimeoutSeconds)
-			problems = append(problems, durationProblems(field, "can take", takes, "initialDelaySeconds, job.timeoutSeconds", spec.ProgressDeadlineSeconds)...)
+			problems = append(problems, durationProblems(field, "can take", takes, "initialDelaySeconds, job.timeoutSeconds", deadline)...)
 			continue
 		}
 		takes := int64(c.InitialDelaySeconds) + int64(max(c.SuccessThreshold, 1)-1)*int64(c.PeriodSeconds)
-		problems = append(problems, durationProblems(field, "cannot pass before", takes, "initialDelaySeconds, periodSeconds, successThreshold", spec.ProgressDeadlineSeconds)...)
+		problems = append(problems, durationProblems(field, "cannot pass before", takes, "initialDelaySeconds, periodSeconds, successThreshold", deadline)...)
 	}
 	for _, c := range spec.Checks.AfterSwitch {
 		field := fmt.Sprintf("spec.checks.afterSwitch[name=%s]", c.Name)
-		problems = append(problems, checkProblems(field, c, spec.Template.Spec)...)
-		if limit := spec.ObservationSeconds; limit > 0 && c.InitialDelaySeconds >= limit && c.Job == nil {
+		problems = append(problems, checkProblems(field, c, pod)...)
+		if limit := spec.Written.ObservationSeconds; limit > 0 && c.InitialDelaySeconds >= limit && c.Job == nil {
 			problems = append(problems, fmt.Sprintf(
 				"%s.initialDelaySeconds is %d, but spec.observationSeconds is %d; decrease initialDelaySeconds, or increase spec.observationSeconds",
 				field, c.InitialDelaySeconds, limit))
@@ -57,7 +58,7 @@ func durationProblems(field, verb string, seconds int64, because string, deadlin
 // checkProblems returns the mistakes that a check can have before and after the switch.
 func checkProblems(field string, c v1alpha1.Check, pod corev1.PodSpec) []string {
 	problems := portProblems(field, c, pod)
-	if port, _ := AsProbe(c, pod).Port(); c.ReadinessProbe && port == nil && len(pod.Containers) > 0 {
+	if port, _ := c.Port(); c.ReadinessProbe && port == nil && len(pod.Containers) > 0 {
 		problems = append(problems, field+" uses the readiness probe of the Pods, but no container has one with a port, or declares a TCP port; add one of these")
 	}
 	if c.HTTP != nil && c.HTTP.BodyMatches != "" {
@@ -103,55 +104,6 @@ func portProblems(field string, c v1alpha1.Check, pod corev1.PodSpec) []string {
 			field, name, port.StrVal, oneOf(portNames(pod)))}
 	}
 	return nil
-}
-
-// UseProbes gives each check with readinessProbe the test that follows from a Pod. Without containers, it removes that test again.
-func UseProbes(checks *v1alpha1.Checks, pod corev1.PodSpec) {
-	checks = cmp.Or(checks, &v1alpha1.Checks{})
-	for _, stage := range [][]v1alpha1.Check{checks.BeforeSwitch, checks.AfterSwitch} {
-		for i := range stage {
-			stage[i] = AsProbe(stage[i], pod)
-		}
-	}
-}
-
-// AsProbe is UseProbes for one check. It takes the first probe that the operator can send, or else the first port.
-func AsProbe(c v1alpha1.Check, pod corev1.PodSpec) v1alpha1.Check {
-	if !c.ReadinessProbe {
-		return c
-	}
-	c.HTTP, c.TCP, c.GRPC = nil, nil, nil
-	var first *v1alpha1.TCPCheck
-	for _, container := range pod.Containers {
-		switch p := ptr.Deref(container.ReadinessProbe, corev1.Probe{}); {
-		case p.HTTPGet != nil && p.HTTPGet.Host == "":
-			c.HTTP = HTTPProbe(p.HTTPGet)
-		case p.TCPSocket != nil && p.TCPSocket.Host == "":
-			c.TCP = &v1alpha1.TCPCheck{Port: p.TCPSocket.Port}
-		case p.GRPC != nil:
-			c.GRPC = &v1alpha1.GRPCCheck{Port: intstr.FromInt32(p.GRPC.Port), Service: ptr.Deref(p.GRPC.Service, "")}
-		}
-		if port, _ := c.Port(); port != nil {
-			return c
-		}
-		if i := slices.IndexFunc(container.Ports, func(p corev1.ContainerPort) bool { return cmp.Or(p.Protocol, corev1.ProtocolTCP) == corev1.ProtocolTCP }); i >= 0 {
-			first = cmp.Or(first, &v1alpha1.TCPCheck{Port: intstr.FromInt32(container.Ports[i].ContainerPort)})
-		}
-	}
-	c.TCP = first
-	return c
-}
-
-// HTTPProbe converts the request of a probe. As for the kubelet, each certificate and each status from 200 to 399 is good.
-func HTTPProbe(probe *corev1.HTTPGetAction) *v1alpha1.HTTPCheck {
-	get := &v1alpha1.HTTPCheck{Port: probe.Port, Path: "/" + strings.TrimPrefix(probe.Path, "/"), Statuses: []v1alpha1.StatusRange{"200-399"}}
-	for _, h := range probe.HTTPHeaders {
-		get.HTTPHeaders = append(get.HTTPHeaders, v1alpha1.HTTPHeader{Name: h.Name, Value: h.Value})
-	}
-	if probe.Scheme == corev1.URISchemeHTTPS {
-		get.TLS = &v1alpha1.CheckTLS{InsecureSkipVerify: true}
-	}
-	return get
 }
 
 // PortNumber returns the number of a named TCP port, or 0.

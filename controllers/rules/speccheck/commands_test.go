@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 )
 
@@ -45,7 +46,7 @@ func TestACommandRunsInThePodTemplateOfTheApplication(t *testing.T) {
 	} {
 		spec := specOf(t, withSidecar+"steps: ["+step+"]")
 		before := spec.DeepCopy()
-		job, got := speccheck.StepJob(spec, &spec.Steps[0])
+		job, got := speccheck.StepJob(resolved.From(spec, resolved.Objects{}), &spec.Steps[0])
 		if job != nil {
 			template, _ := job.PodTemplate()
 			c, sidecar := template.Spec.Containers[0], template.Spec.InitContainers[1]
@@ -62,27 +63,27 @@ func TestACommandRunsInThePodTemplateOfTheApplication(t *testing.T) {
 
 func TestACheckUsesTheReadinessProbeOfThePods(t *testing.T) {
 	spec := specOf(t, withSidecar+"checks: {beforeSwitch: [{name: healthy, readinessProbe: true}]}")
-	check, pod := spec.Checks.BeforeSwitch[0], &spec.Template.Spec
-	if got := speccheck.AsProbe(check, *pod).HTTP; got == nil || got.Path != "/ready" || got.Port.IntVal != 8080 {
+	pod := &spec.Template.Spec
+	if got := resolved.From(spec, resolved.Objects{}).Checks.BeforeSwitch[0].HTTP; got == nil || got.Path != "/ready" || got.Port.IntVal != 8080 {
 		t.Errorf("with an HTTP probe, the check is %+v", got)
 	}
 	pod.Containers[1].ReadinessProbe = nil
-	if got := speccheck.AsProbe(check, *pod).TCP; got == nil || got.Port.IntVal != 5432 {
+	if got := resolved.From(spec, resolved.Objects{}).Checks.BeforeSwitch[0].TCP; got == nil || got.Port.IntVal != 5432 {
 		t.Errorf("without a probe, the check is %+v", got)
 	}
 	pod.Containers[0].Ports = nil
-	if got := strings.Join(speccheck.Problems(spec), ""); !strings.Contains(got, "uses the readiness probe") {
+	if got := strings.Join(speccheck.Problems(resolved.From(spec, resolved.Objects{})), ""); !strings.Contains(got, "uses the readiness probe") {
 		t.Errorf("without a port, the problems are %q", got)
 	}
 }
 
 func TestOnlyInitContainersBeforeTheApprovalGetAWarning(t *testing.T) {
 	spec := specOf(t, withSidecar)
-	if got := speccheck.EarlyStart(spec); !strings.Contains(got, "container wait") || !strings.Contains(got, "previewReplicas: 0") || !strings.Contains(got, "digests") {
+	if got := speccheck.EarlyStart(resolved.From(spec, resolved.Objects{})); !strings.Contains(got, "container wait") || !strings.Contains(got, "previewReplicas: 0") || !strings.Contains(got, "digests") {
 		t.Errorf("the warning is %q", got)
 	}
 	spec.Template.Spec.InitContainers[0].RestartPolicy = new(corev1.ContainerRestartPolicyAlways)
-	if got := speccheck.EarlyStart(spec) + speccheck.EarlyStart(specOf(t, withSidecar+"previewReplicas: 0")); got != "" {
+	if got := speccheck.EarlyStart(resolved.From(spec, resolved.Objects{})) + speccheck.EarlyStart(resolved.From(specOf(t, withSidecar+"previewReplicas: 0"), resolved.Objects{})); got != "" {
 		t.Errorf("a sidecar, or a start after the approval, gets the warning %q", got)
 	}
 }

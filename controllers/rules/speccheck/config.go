@@ -7,15 +7,15 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	"k8s.io/apimachinery/pkg/util/validation"
 )
 
 // MaxCopies is the maximum number of copies in the status of a Release.
 const MaxCopies = 64
 
-func configProblems(spec v1alpha1.ReleaseSpec) (problems []string) {
+func configProblems(spec resolved.Spec) (problems []string) {
 	copied, live := configcopy.Split(spec)
 	if len(copied) > MaxCopies {
 		problems = append(problems, fmt.Sprintf(
@@ -32,10 +32,10 @@ func configProblems(spec v1alpha1.ReleaseSpec) (problems []string) {
 				"spec.template or the template of a check uses %s %q, which is not a valid name; write lowercase letters, digits, - and .", ref.Kind, ref.Name))
 		}
 	}
-	if spec.Config == nil || lacksTemplate(spec) {
+	if spec.Written.Config == nil || spec.HasUnread() { // an unread template may use the object
 		return problems
 	}
-	for _, ref := range spec.Config.Live {
+	for _, ref := range spec.Written.Config.Live {
 		if !slices.Contains(live, ref) {
 			problems = append(problems, fmt.Sprintf(
 				"spec.config.live names %s %s, but neither spec.template nor a check uses it; remove it", ref.Kind, ref.Name))

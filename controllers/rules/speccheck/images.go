@@ -8,31 +8,33 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	"github.com/distribution/reference"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 )
 
 // UnpinnedImages returns a message for each image without a digest. Somebody could change its
 // tag after the approval. That includes the images of parts, steps and checks.
 //
 //guard:i1
-func UnpinnedImages(spec v1alpha1.ReleaseSpec) (problems []string) {
-	for at, template := range templates(spec) {
-		problems = append(problems, unpinnedImages(at, template.Spec)...)
+func UnpinnedImages(spec resolved.Spec) (problems []string) {
+	for template := range spec.PodTemplates() {
+		problems = append(problems, unpinnedImages(template.Path, template.Spec)...)
 	}
 	return slices.Clip(problems)
 }
 
-// UnresolvedTags returns a message for each tag in spec.template if previewReplicas is 0. No Pod can then show
+// UnresolvedTags returns a message for each tag in the Pod template of the colors if previewReplicas is 0. No Pod can then show
 // which image the tag means.
 //
 //guard:i21
-func UnresolvedTags(spec v1alpha1.ReleaseSpec) []string {
-	if spec.PreviewReplicas == nil || *spec.PreviewReplicas != 0 || len(spec.Template.Spec.Containers) == 0 {
+func UnresolvedTags(spec resolved.Spec) []string {
+	pod := spec.BlueGreenTemplate().Spec
+	if ptr.Deref(spec.Written.PreviewReplicas, 1) != 0 || len(pod.Containers) == 0 {
 		return nil
 	}
-	return unpinnedImages("spec.template", spec.Template.Spec)
+	return unpinnedImages(spec.BlueGreen().TemplatePath(), pod)
 }
 
 //guard:i6
@@ -163,11 +165,11 @@ func ParseImage(image string) (parsed Image) {
 // the tags that the operator has resolved. The Jobs of checks do not use them.
 //
 //guard:i6
-func Images(spec v1alpha1.ReleaseSpec, pinned []string) (images []string) {
-	for at, template := range templates(spec) {
-		if len(pinned) > 0 && !strings.HasPrefix(at, "spec.checks") {
-			template = *template.DeepCopy()
-			UsePinned(&template, pinned)
+func Images(spec resolved.Spec, pinned []string) (images []string) {
+	for template := range spec.PodTemplates() {
+		if len(pinned) > 0 && !template.OfCheck {
+			template.PodTemplateSpec = *template.DeepCopy()
+			UsePinned(&template.PodTemplateSpec, pinned)
 		}
 		for _, c := range slices.Concat(template.Spec.InitContainers, template.Spec.Containers) {
 			images = append(images, c.Image)

@@ -13,6 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 )
 
 // jobProblems returns the mistakes that a Job can have before and after the switch.
@@ -32,10 +33,10 @@ func jobProblems(field string, c v1alpha1.Check) (problems []string) {
 }
 
 // stepsProblems returns the mistakes in the Jobs of steps.
-func stepsProblems(spec v1alpha1.ReleaseSpec) (problems []string) {
-	for i := range spec.Steps {
-		field := fmt.Sprintf("spec.steps[name=%s]", spec.Steps[i].Name)
-		if job, problem := StepJob(spec, &spec.Steps[i]); problem != "" {
+func stepsProblems(spec resolved.Spec) (problems []string) {
+	for _, step := range spec.Written.Steps {
+		field := fmt.Sprintf("spec.steps[name=%s]", step.Name)
+		if job, problem := StepJob(spec, &step); problem != "" {
 			problems = append(problems, field+problem)
 		} else if job != nil {
 			problems = append(problems, jobPodProblems(field, job)...)
@@ -52,19 +53,19 @@ const neverReady = "countersign.dev/never-ready"
 // caller has not read that workload. A problem continues the path of the step.
 //
 //guard:i20
-func StepJob(spec v1alpha1.ReleaseSpec, step *v1alpha1.Step) (job *v1alpha1.JobCheck, problem string) {
-	if job = step.Job.Fields().DeepCopy(); !step.IsCommand() {
+func StepJob(spec resolved.Spec, step *v1alpha1.Step) (job *v1alpha1.JobCheck, problem string) {
+	job = step.Job.Fields().DeepCopy()
+	if !step.IsCommand() {
 		return job, ""
 	}
-	spec.MainAsWorker()
-	template := spec.Template.DeepCopy()
-	if step.Worker != "" || spec.Colorless() {
-		i := slices.IndexFunc(spec.Workers, func(w v1alpha1.Worker) bool { return w.Name == cmp.Or(step.Worker, v1alpha1.MainWorker) })
-		if i < 0 {
-			return nil, fmt.Sprintf(".worker is %q; write the name of an entry in spec.workers", step.Worker)
-		}
-		template = spec.Workers[i].Template.DeepCopy()
+	workload := spec.BlueGreen()
+	if step.Worker != "" || workload == nil {
+		workload = spec.Workload(v1alpha1.PartWorker, cmp.Or(step.Worker, v1alpha1.MainWorker))
 	}
+	if workload == nil {
+		return nil, fmt.Sprintf(".worker is %q; write the name of an entry in spec.workers", step.Worker)
+	}
+	template := workload.Template.DeepCopy()
 	pod := &template.Spec
 	i := slices.IndexFunc(pod.Containers, func(c corev1.Container) bool { return cmp.Or(step.Container, c.Name) == c.Name })
 	switch {

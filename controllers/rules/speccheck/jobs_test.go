@@ -53,7 +53,7 @@ func TestJobProblems(t *testing.T) {
 			container(`"args":["a"]`)(&c)
 			tc.change(&c)
 			spec.Checks.BeforeSwitch = append(spec.Checks.BeforeSwitch, c)
-			problems := Problems(spec)
+			problems := Problems(inline(spec))
 			if tc.want == "" && len(problems) > 0 || tc.want != "" && (len(problems) != 1 || !strings.Contains(problems[0], tc.want)) {
 				t.Errorf("got %q, want %q", problems, tc.want)
 			}
@@ -66,12 +66,12 @@ func TestJobAfterTheSwitch(t *testing.T) {
 	spec := valid()
 	job := &v1alpha1.JobCheck{TimeoutSeconds: 86400, Template: runtime.RawExtension{Raw: []byte(`{"spec":{"hostPID":true,"containers":[{"name":"test","image":"test:1"}]}}`)}}
 	spec.Checks.AfterSwitch = append(spec.Checks.AfterSwitch, v1alpha1.Check{Name: "e2e", InitialDelaySeconds: 3600, Job: job})
-	if problems := Problems(spec); len(problems) > 0 {
+	if problems := Problems(inline(spec)); len(problems) > 0 {
 		t.Errorf("got %q", problems)
 	}
-	unpinned, insecure := UnpinnedImages(spec), InsecurePods(spec, "baseline")
+	unpinned, insecure := UnpinnedImages(inline(spec)), InsecurePods(inline(spec), "baseline")
 	job.Template.Raw = []byte(`{"spec":{}}`)
-	for what, problems := range map[string][]string{"a tag": unpinned, "a privileged Pod": insecure, "no container": Problems(spec)} {
+	for what, problems := range map[string][]string{"a tag": unpinned, "a privileged Pod": insecure, "no container": Problems(inline(spec))} {
 		if !strings.Contains(strings.Join(problems, " "), "spec.checks.afterSwitch[name=e2e].job.template") {
 			t.Errorf("%s: got %q", what, problems)
 		}

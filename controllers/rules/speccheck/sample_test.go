@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 	"sigs.k8s.io/yaml"
 )
@@ -25,7 +26,7 @@ func TestSample(t *testing.T) {
 	if rel.Spec.Checks == nil || len(rel.Spec.Checks.BeforeSwitch) == 0 {
 		t.Error("it has no checks")
 	}
-	for _, problem := range speccheck.Problems(rel.Spec) {
+	for _, problem := range speccheck.Problems(resolved.From(rel.Spec, resolved.Objects{})) {
 		t.Error(problem)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/pod-security-admission/api"
 	"k8s.io/pod-security-admission/policy"
@@ -17,10 +17,10 @@ import (
 // level is baseline or restricted. Kubernetes applies the same rules in a namespace that
 // enforces the level. The operator needs its own check, because the Pods of a candidate and of
 // its Jobs start before anybody approves them.
-func InsecurePods(spec v1alpha1.ReleaseSpec, level string) (problems []string) {
-	for at, t := range templates(spec) {
-		if why := Insecure(&t, level); why != "" {
-			problems = append(problems, fmt.Sprintf("%s does not meet the Pod Security level %s: %s", at, level, why))
+func InsecurePods(spec resolved.Spec, level string) (problems []string) {
+	for template := range spec.PodTemplates() {
+		if why := Insecure(&template.PodTemplateSpec, level); why != "" {
+			problems = append(problems, fmt.Sprintf("%s does not meet the Pod Security level %s: %s", template.Path, level, why))
 		}
 	}
 	return problems

@@ -13,7 +13,7 @@ package speccheck
 import (
 	"fmt"
 
-	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -21,19 +21,20 @@ import (
 const reserved = "countersign.dev/"
 
 // Problems returns the mistakes in a spec. Each message names the field, and says how to fix it.
-func Problems(spec v1alpha1.ReleaseSpec) []string {
-	if spec.TemplateError != "" { // the other rules would only find an empty template
-		return []string{fmt.Sprintf("spec.template is not a valid Pod template (%s); fix it", spec.TemplateError)}
+func Problems(spec resolved.Spec) []string {
+	written := spec.Written
+	if written.TemplateError != "" { // the other rules would only find an empty template
+		return []string{fmt.Sprintf("spec.template is not a valid Pod template (%s); fix it", written.TemplateError)}
 	}
 	var problems []string
-	if hasTemplate(spec) {
-		problems = templateProblems("spec.template", spec.Template)
+	if blueGreen := spec.BlueGreen(); blueGreen != nil && !blueGreen.Unread {
+		problems = templateProblems(blueGreen.TemplatePath(), blueGreen.Template)
 	}
 	problems = append(problems, partsProblems(spec)...)
-	if spec.ProgressDeadlineSeconds > 0 && spec.MinReadySeconds >= spec.ProgressDeadlineSeconds {
+	if written.ProgressDeadlineSeconds > 0 && written.MinReadySeconds >= written.ProgressDeadlineSeconds {
 		problems = append(problems, fmt.Sprintf(
 			"spec.minReadySeconds is %d, but spec.progressDeadlineSeconds is only %d; decrease spec.minReadySeconds, or increase spec.progressDeadlineSeconds",
-			spec.MinReadySeconds, spec.ProgressDeadlineSeconds))
+			written.MinReadySeconds, written.ProgressDeadlineSeconds))
 	}
 	problems = append(problems, configProblems(spec)...)
 	problems = append(problems, stepsProblems(spec)...)

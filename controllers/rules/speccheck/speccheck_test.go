@@ -140,7 +140,7 @@ func TestProblems(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			spec := valid()
 			c.change(&spec)
-			problems := Problems(spec)
+			problems := Problems(inline(spec))
 			if len(c.want) == 0 {
 				if len(problems) > 0 {
 					t.Fatalf("problems with a valid spec: %q", problems)

@@ -51,7 +51,7 @@ func (s *Sender) compose(rel *v1alpha1.Release, n effect.Notice) (message, error
 	var steps []string
 	tested := false
 	if c := rel.Status.Candidate; c != nil {
-		tested = c.TestTime != nil && !rel.Spec.Colorless()
+		tested = c.TestTime != nil && rel.Spec.HasServices()
 		for _, step := range rel.Spec.Steps {
 			steps = append(steps, step.Name)
 		}

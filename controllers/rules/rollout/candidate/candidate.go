@@ -307,7 +307,7 @@ func (c *State) Reverts() bool {
 //
 //guard:i2
 func (c *State) MayContinue() bool {
-	return c.Status != nil && c.Status.Halted == nil && c.Status.VetoTime == nil && !c.Spec().Paused && !c.blocked()
+	return c.Status != nil && c.Status.Halted == nil && c.Status.VetoTime == nil && !c.Spec.Written.Paused && !c.blocked()
 }
 
 // blocked reports whether people have to fix something before the candidate can continue.
@@ -573,7 +573,7 @@ func (c *State) runChecks() {
 	if !Deployed(st, w) || !w.Complete(c.Size()) {
 		return
 	}
-	declared := checklist.BeforeSwitch(c.Spec())
+	declared := checklist.BeforeSwitch(c.Spec)
 	c.Declare(v1alpha1.StageBeforeSwitch, st.Digest, st.Attempt, declared, w, c.Size(), c.Checks)
 	c.testConnections(w)
 	c.Checks.Record(c.World, v1alpha1.StageBeforeSwitch, st.Digest, st.Attempt, declared)
@@ -598,11 +598,11 @@ func (c *State) runChecks() {
 //
 //guard:i8
 func (c *State) Passes() bool {
-	return c.First(effect.Alarm) == nil && c.PassNow(effect.StageConnect) && c.Checks.Passed(c.Status.Digest, checklist.BeforeSwitch(c.Spec()))
+	return c.First(effect.Alarm) == nil && c.PassNow(effect.StageConnect) && c.Checks.Passed(c.Status.Digest, checklist.BeforeSwitch(c.Spec))
 }
 
 func (c *State) enforceDeadline() {
-	st, limit := c.Status, c.Spec().ProgressDeadlineSeconds
+	st, limit := c.Status, c.Spec.Written.ProgressDeadlineSeconds
 	if st == nil || st.Halted != nil || st.TestTime != nil || st.ProgressTime == nil || limit <= 0 {
 		return
 	}
@@ -625,7 +625,7 @@ func (c *State) halt(reason, message string) {
 }
 
 func (c *State) checksPassed() string {
-	if n := len(checklist.BeforeSwitch(c.Spec())); n > 0 {
+	if n := len(checklist.BeforeSwitch(c.Spec)); n > 0 {
 		return fmt.Sprintf("All checks before the switch passed (%d)", n)
 	}
 	return "There are no checks before the switch"

@@ -48,7 +48,7 @@ func (c *State) lostDigest(w world.Workload) string {
 	if !w.Exists || w.RevisionHash != c.Status.RevisionHash || c.Status.RevisionHash != c.RevisionHash {
 		return ""
 	}
-	want := c.Spec().Template.DeepCopy()
+	want := new(c.Spec.BlueGreenTemplate()).DeepCopy()
 	speccheck.UsePinned(want, c.Status.Images)
 	return speccheck.LostDigest(want.Spec, w.Template.Spec)
 }
@@ -66,7 +66,7 @@ func (c *State) followTags() {
 	if slices.Equal(pinned, st.Images) {
 		return
 	}
-	template := c.Spec().Template.DeepCopy()
+	template := new(c.Spec.BlueGreenTemplate()).DeepCopy()
 	speccheck.UsePinned(template, pinned)
 	if !resolved && len(speccheck.Tagged(template.Spec)) > 0 { // a first Pod has to resolve the others
 		return
@@ -81,7 +81,7 @@ func (c *State) followTags() {
 // resolveTags starts one Pod of the candidate, and records the image digests that its tags stand for. It returns false
 // until that Pod runs. The operator asks no registry, so it needs no credentials.
 func (c *State) resolveTags(w world.Workload) (known bool) {
-	st, tagged := c.Status, speccheck.Tagged(c.Spec().Template.Spec)
+	st, tagged := c.Status, speccheck.Tagged(c.Spec.BlueGreenTemplate().Spec)
 	if len(tagged) == 0 {
 		return true
 	}
@@ -111,5 +111,5 @@ func (c *State) inheritImages(w world.Workload) {
 	for _, container := range slices.Concat(w.Template.Spec.InitContainers, w.Template.Spec.Containers) {
 		runs[container.Name] = container.Image
 	}
-	c.Status.Images = speccheck.PinAll(speccheck.Tagged(c.Spec().Template.Spec), runs)
+	c.Status.Images = speccheck.PinAll(speccheck.Tagged(c.Spec.BlueGreenTemplate().Spec), runs)
 }

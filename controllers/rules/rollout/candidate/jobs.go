@@ -27,7 +27,7 @@ func (c *State) runJobs(declared []v1alpha1.Check, w world.Workload) {
 		}
 		c.RunCheck(effect.JobPlan{Attempt: st.Attempt, Waits: c.jobWaits(d, pods), CreateJob: effect.CreateJob{
 			Task: world.Task{Check: d.Name, Digest: st.Digest}, Spec: d.Job, Stage: v1alpha1.StageBeforeSwitch,
-			Color: st.Color, Services: c.Spec().Services, Targets: pods, Config: st.Config,
+			Color: st.Color, Services: c.Spec.Written.Services, Targets: pods, Config: st.Config,
 		}}, now)
 		now.Message, now.Time = text.Clip(now.Message, 512), c.Time()
 		c.Checks.Set(*now)
@@ -44,7 +44,7 @@ func (c *State) jobWaits(d v1alpha1.Check, pods []speccheck.JobTarget) string {
 		return fmt.Sprintf("The Job starts %d seconds after the Pods are ready", d.InitialDelaySeconds)
 	case len(pods) == 0:
 		return "Some Pods to test are not ready"
-	case !c.PreviewsComplete(c.Spec().Services, c.Status.Color, c.Size()):
+	case !c.PreviewsComplete(c.Spec.Written.Services, c.Status.Color, c.Size()):
 		return "The endpoints of the preview Services are not complete"
 	}
 	return ""

@@ -60,7 +60,7 @@ func (c *State) testConnections(w world.Workload) {
 			}
 		}
 	}
-	for _, check := range checklist.PodChecks(checklist.AfterSwitch(c.Spec())) {
+	for _, check := range checklist.PodChecks(checklist.AfterSwitch(c.Spec)) {
 		check.PeriodSeconds = min(check.PeriodSeconds, 60)
 		connect(check, world.WrongAnswer)
 	}
@@ -103,7 +103,7 @@ func (c *State) routePreview(svc *world.Service, color v1alpha1.Color) {
 	}
 	keys, _ := servicespec.Split(pv.Selector)
 	switch {
-	case pv.Foreign && pv.Available && v1alpha1.HasService(c.Spec().Services, svc.Name):
+	case pv.Foreign && pv.Available && v1alpha1.HasService(c.Spec.Written.Services, svc.Name):
 		a.TakeOver = pv.ResourceVersion
 	case pv.Foreign, pv.Exists && pv.Color == color && maps.Equal(keys, a.Keys) && (pv.OfPeople || world.SamePorts(pv.Ports, a.Ports)):
 		return

@@ -49,7 +49,7 @@ func (c *State) codeReviews() *v1alpha1.CodeReviews {
 	switch {
 	case active == nil:
 		problem = "it is the first promotion"
-	case c.Spec().Irreversible:
+	case c.Spec.Written.Irreversible:
 		problem = "it is irreversible"
 	case c.RolledBack != nil && c.RolledBack.RevisionHash == st.RevisionHash:
 		problem = "this revision was rolled back"

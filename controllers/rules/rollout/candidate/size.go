@@ -23,7 +23,7 @@ func (c *State) Size() int32 {
 	if c.Held() {
 		return 0
 	}
-	preview := c.Spec().PreviewReplicas
+	preview := c.Spec.Written.PreviewReplicas
 	if c.Status == nil || c.Status.Size == v1alpha1.FullSize || preview == nil {
 		return c.FullSize()
 	}
@@ -52,7 +52,7 @@ func (c *State) chooseSize(w world.Workload) {
 	case c.Status.Size == v1alpha1.FullSize:
 	case c.StartsAfterApproval():
 		c.hold()
-	case c.Spec().PreviewReplicas == nil || runs:
+	case c.Spec.Written.PreviewReplicas == nil || runs:
 		c.grow()
 	default:
 		c.Status.Size = v1alpha1.PreviewSize
@@ -88,7 +88,7 @@ func (c *State) grow() {
 
 // Grown reports whether the candidate was tested with previewReplicas, and has its full size now.
 func (c *State) Grown() bool {
-	return c.Status.Attempt > 0 && c.Status.Size == v1alpha1.FullSize && c.Spec().PreviewReplicas != nil && !c.StartsAfterApproval()
+	return c.Status.Attempt > 0 && c.Status.Size == v1alpha1.FullSize && c.Spec.Written.PreviewReplicas != nil && !c.StartsAfterApproval()
 }
 
 // OnAllPods marks messages about the repeated checks on all Pods.

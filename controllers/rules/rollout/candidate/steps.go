@@ -113,7 +113,7 @@ func (c *State) nextStep() *v1alpha1.Step {
 	if c.Undoing() {
 		return nil
 	}
-	return world.Find(c.Spec().Steps, func(step *v1alpha1.Step) bool {
+	return world.Find(c.Spec.Written.Steps, func(step *v1alpha1.Step) bool {
 		return !slices.ContainsFunc(c.OwnSteps(), func(s v1alpha1.StepStatus) bool { return s.Name == step.Name && s.State == v1alpha1.StepSucceeded })
 	})
 }
@@ -158,9 +158,9 @@ func RunSteps(c State, verify effect.Action) State {
 //guard:i20
 func (c *State) runStep(step *v1alpha1.Step, verify effect.Action) {
 	st := c.Status
-	job, _ := speccheck.StepJob(*c.Spec(), step) // a problem blocks the candidate
+	job, _ := speccheck.StepJob(c.Spec, step) // a problem blocks the candidate
 	plan := effect.JobPlan{CreateJob: effect.CreateJob{
-		Task: world.Task{Step: step.Name, Digest: st.Digest}, Spec: job, Color: st.Color, Services: c.Spec().Services, Config: st.Config, Images: st.Images,
+		Task: world.Task{Step: step.Name, Digest: st.Digest}, Spec: job, Color: st.Color, Services: c.Spec.Written.Services, Config: st.Config, Images: st.Images,
 	}}
 	run := c.NewJob(plan, 0)
 	if c.UnfinishedStep(run.Name) != nil {
@@ -174,7 +174,7 @@ func (c *State) runStep(step *v1alpha1.Step, verify effect.Action) {
 	}
 	if n := len(c.Steps); n == 0 || c.Steps[n-1].Name != step.Name {
 		c.Steps = append(c.Steps, v1alpha1.StepStatus{
-			Name: step.Name, Digest: st.Digest, State: v1alpha1.StepPending, Job: run, Irreversible: c.Spec().Irreversible, StartTime: c.Time(),
+			Name: step.Name, Digest: st.Digest, State: v1alpha1.StepPending, Job: run, Irreversible: c.Spec.Written.Irreversible, StartTime: c.Time(),
 		})
 	}
 	now := &c.Steps[len(c.Steps)-1]

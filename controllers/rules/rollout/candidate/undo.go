@@ -105,7 +105,7 @@ func (c *State) undoObstacle(by string) (obstacle, advice string) {
 		return "somebody has vetoed the revision", ""
 	case c.Requester(v1alpha1.RollbackAnnotation, back.RollbackRequest()) != "":
 		return "the annotation " + v1alpha1.RollbackAnnotation + " still requests the rollback", "Remove it"
-	case slices.ContainsFunc(c.Spec().Services, func(ref v1alpha1.ServiceRef) bool { return now[ref.Name] != back.PortHashes[ref.Name] }):
+	case slices.ContainsFunc(c.Spec.Written.Services, func(ref v1alpha1.ServiceRef) bool { return now[ref.Name] != back.PortHashes[ref.Name] }):
 		return "a Service no longer has the approved ports", ""
 	}
 	return "", ""

@@ -14,6 +14,7 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
@@ -157,12 +158,12 @@ func (l List) Passed(digest string, declared []v1alpha1.Check) bool {
 }
 
 // BeforeSwitch returns the checks of the candidate.
-func BeforeSwitch(spec *v1alpha1.ReleaseSpec) []v1alpha1.Check {
+func BeforeSwitch(spec resolved.Spec) []v1alpha1.Check {
 	return ptr.Deref(spec.Checks, v1alpha1.Checks{}).BeforeSwitch
 }
 
 // AfterSwitch returns a copy of the checks of the observation.
-func AfterSwitch(spec *v1alpha1.ReleaseSpec) []v1alpha1.Check {
+func AfterSwitch(spec resolved.Spec) []v1alpha1.Check {
 	return slices.Clone(ptr.Deref(spec.Checks, v1alpha1.Checks{}).AfterSwitch)
 }
 

@@ -152,10 +152,5 @@ func imagesOf(stored *revision.Stored) []string {
 	if stored == nil {
 		return nil
 	}
-	images := speccheck.Images(stored.Spec, stored.Images)
-	for i := range stored.Workloads {
-		images = append(images, speccheck.Images(v1alpha1.ReleaseSpec{Template: *stored.Workloads[i].Pod()}, stored.Images)...)
-	}
-	slices.Sort(images)
-	return slices.Compact(images)
+	return speccheck.Images(stored.ResolvedSpec(), stored.Images)
 }

@@ -50,11 +50,11 @@ func (g *Ruling) awaitsRecords() bool {
 //guard:i1
 func (g *Ruling) promotion() *effect.Move {
 	c := g.candidate.Status
-	spec, reason := g.Spec(), g.Method()
+	reason := g.Method()
 	services := g.ServicesWithActive(g.serving.Active, g.SpecServices())
 	var removed []string
 	for _, ref := range services {
-		if !v1alpha1.HasService(spec.Services, ref.Name) {
+		if !v1alpha1.HasService(g.Spec.Written.Services, ref.Name) {
 			removed = append(removed, ref.Name)
 		}
 	}
@@ -130,7 +130,7 @@ func (g *Ruling) beforeSteps() *effect.Wait {
 		return pods
 	}
 	switch other := c.Color.Other(); {
-	case !g.PreviewsComplete(g.Spec().Services, c.Color, g.candidate.Size()):
+	case !g.PreviewsComplete(g.Spec.Written.Services, c.Color, g.candidate.Size()):
 		return effect.WaitFor("the endpoints of the preview Services")
 	case g.serving.WaitsForCopy(other):
 		return cmp.Or(g.Leftover(other),

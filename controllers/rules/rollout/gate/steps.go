@@ -10,7 +10,7 @@ import "github.com/countersign/countersign/controllers/rules/rollout/effect"
 //
 //guard:i20
 func (g *Ruling) StepPermit() effect.Action {
-	if len(g.Spec().Steps) == 0 || !g.MayStart() || !g.candidate.Held() && g.candidate.OwnSteps() == nil && (g.beforeSteps() != nil || g.candidate.StepsDone()) {
+	if len(g.Spec.Written.Steps) == 0 || !g.MayStart() || !g.candidate.Held() && g.candidate.OwnSteps() == nil && (g.beforeSteps() != nil || g.candidate.StepsDone()) {
 		return nil
 	}
 	return g.Verification()

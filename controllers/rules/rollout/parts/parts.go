@@ -246,10 +246,8 @@ func copiesOf(content *v1alpha1.Workload, config []v1alpha1.ConfigCopy) []v1alph
 
 // replicas returns the size of a worker in the newest spec, because it needs no approval. Nil leaves it to an autoscaler.
 func (s *State) replicas(id world.PartID) *int32 {
-	for _, w := range s.Spec().Workers {
-		if id.Kind == v1alpha1.PartWorker && w.Name == id.Name {
-			return w.Replicas
-		}
+	if worker := s.Spec.Workload(id.Kind, id.Name); worker != nil {
+		return worker.Replicas
 	}
 	return nil
 }
@@ -262,10 +260,8 @@ func (s *State) suspends(content *v1alpha1.Workload, have world.Part) bool {
 	if content.CronJob.ConcurrencyPolicy != batchv1.AllowConcurrent && s.SourceOfPart(content.Name).HasJob {
 		return true // Kubernetes does not count the last Job of the source, and starts a missed run afterwards
 	}
-	for _, c := range s.Spec().CronJobs {
-		if c.Name == content.Name && (c.Suspend != nil || c.Spec.Schedule != "") {
-			return c.Suspend != nil && *c.Suspend
-		}
+	if cronJob := s.Spec.Workload(content.Kind, content.Name); cronJob != nil && cronJob.Suspend != nil {
+		return *cronJob.Suspend
 	}
 	return have.Suspended && have.Hash != "" // without a hash, the operator was about to remove it
 }

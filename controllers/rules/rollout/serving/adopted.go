@@ -68,7 +68,7 @@ func (s *State) adopt() {
 	switch {
 	case s.busy():
 		return
-	case s.Spec().WorkloadRef == nil:
+	case s.Spec.BlueGreenSource() == "":
 		s.Adopted = nil
 		return
 	case source.Name == "" || s.AwaitsAdoption():
@@ -89,7 +89,7 @@ func (s *State) adopt() {
 		return
 	}
 	adopted.Services = []v1alpha1.AdoptedService{}
-	for _, named := range s.Spec().Services {
+	for _, named := range s.Spec.Written.Services {
 		if svc := s.Service(named.Name); svc != nil && s.Usable(svc) {
 			if selector := s.selectorBefore(svc, before); selector != nil {
 				adopted.Services = append(adopted.Services, v1alpha1.AdoptedService{Name: svc.Name, Selector: selector})
@@ -197,7 +197,7 @@ func (s *State) copyOfAdopted(c v1alpha1.Color) *v1alpha1.PreviousStatus {
 	}
 	to := s.firstTarget.Status()
 	to.Color, to.TemplateHash = c, s.Workload(c).TemplateHash
-	to.Services = slices.DeleteFunc(v1alpha1.Routed(s.Spec().Services), func(ref v1alpha1.RoutedService) bool { return s.Adopted.Selector(ref.Name) == nil })
+	to.Services = slices.DeleteFunc(v1alpha1.Routed(s.Spec.Written.Services), func(ref v1alpha1.RoutedService) bool { return s.Adopted.Selector(ref.Name) == nil })
 	to.PortHashes = s.PortHashes(to.Services)
 	return &v1alpha1.PreviousStatus{Revision: to}
 }

@@ -86,7 +86,7 @@ func (s *State) arrivedProblems(unsealed error) []string {
 		problems = append(problems, fmt.Sprintf("it uses %d ConfigMaps and Secrets, but the operator can copy only %d; combine some of them", n, speccheck.MaxCopies))
 	}
 	spec, _, _ := s.ArrivedSpec()
-	spec.Config = nil // it may name what only the candidate uses
+	spec.Written.Config = nil // it may name what only the candidate uses
 	return append(problems, speccheck.Problems(spec)...)
 }
 

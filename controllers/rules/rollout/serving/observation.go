@@ -297,7 +297,7 @@ func (s *State) checkpoint(until time.Time) {
 //guard:i3
 func (s *State) healthy() bool {
 	missing := func(svc world.Service) bool {
-		return !svc.Exists && s.Active.Routes(svc.Name) && v1alpha1.HasService(s.Spec().Services, svc.Name)
+		return !svc.Exists && s.Active.Routes(svc.Name) && v1alpha1.HasService(s.Spec.Written.Services, svc.Name)
 	}
 	return !slices.ContainsFunc(s.Services, missing) && !s.ScaledToZero() && s.settled() && !s.traffic.Overlapping() && len(s.misrouted()) == 0 &&
 		s.Active.UnreadyTime == nil && s.PassNow(v1alpha1.StageAfterSwitch)

@@ -10,14 +10,19 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"k8s.io/utils/ptr"
 )
 
 // warnOfMissedRuns names a CronJob that used to run, and that the operator has suspended but does not run.
 func (s *State) warnOfMissedRuns() {
 	for _, source := range s.PartSources {
-		if source.Ran != nil && source.Held() && (s.Active != nil || s.Stored(s.arrived) != nil) && !s.runsPart(source.Part) && slices.ContainsFunc(s.Spec().CronJobs, func(c v1alpha1.CronJob) bool {
-			return c.Name == source.Part && (c.Suspend == nil || !*c.Suspend)
-		}) {
+		cronJob := s.Spec.Workload(v1alpha1.PartCronJob, source.Part)
+		if cronJob == nil || ptr.Deref(cronJob.Suspend, false) {
+			continue
+		}
+		wasSuspendedByOperator := source.Ran != nil && source.Held()
+		hasRevisionToRun := s.Active != nil || s.Stored(s.arrived) != nil
+		if wasSuspendedByOperator && hasRevisionToRun && !s.runsPart(source.Part) {
 			s.Warn("CronJob %s is suspended, and misses its runs until its first promotion", source.Name).
 				Advise("Approve the candidate soon, or run it once: kubectl create job %s-once --from=cronjob/%[1]s -n %s", source.Name, s.Release.Namespace)
 		}

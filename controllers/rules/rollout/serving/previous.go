@@ -12,11 +12,11 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
 )
 
 // health is what the operator knows about the previous revision.
@@ -159,7 +159,7 @@ func (s *State) borrow(c v1alpha1.Check, pod corev1.PodSpec) effect.CheckRun {
 
 // asCheck converts an HTTP readiness probe. No check of a spec can have its name.
 func asCheck(p *corev1.Probe) v1alpha1.Check {
-	get := speccheck.HTTPProbe(p.HTTPGet)
+	get := resolved.HTTPProbe(p.HTTPGet)
 	get.Statuses = []v1alpha1.StatusRange{noServerError} // a service mesh answers strangers with 403
 	return v1alpha1.Check{Name: "readinessProbe", HTTP: get, PeriodSeconds: watchPeriod, TimeoutSeconds: 1, FailureThreshold: 2}
 }

@@ -491,7 +491,7 @@ func (s *State) join() {
 		return
 	}
 	var names []string
-	for _, ref := range s.Spec().Services {
+	for _, ref := range s.Spec.Written.Services {
 		if svc := s.Service(ref.Name); svc != nil && svc.Listed && s.Joins(active, svc) && (active.Routes(ref.Name) || len(active.Services) < world.ServiceLimit) {
 			if names = append(names, ref.Name); !active.Routes(ref.Name) {
 				active.Services, active.RemovedServices = append(active.Services, v1alpha1.RoutedService{ServiceRef: ref}), append(active.RemovedServices, ref.Name)

@@ -230,7 +230,7 @@ func (r *report) blockedMessage() string {
 }
 
 func (r *report) paused() finding {
-	if r.Spec().Paused {
+	if r.Spec.Written.Paused {
 		return yes(v1alpha1.ReasonPaused, "spec.paused is true, so the operator prepares and promotes no candidate. Rollbacks still work")
 	}
 	return finding{}
@@ -274,7 +274,7 @@ func (r *report) available() finding {
 			return no(v1alpha1.ReasonUnavailable, fmt.Sprintf("Service %s has no ready endpoint in %s", svc.Name, a.Color))
 		}
 	}
-	for _, ref := range r.Spec().Services {
+	for _, ref := range r.Spec.Written.Services {
 		if svc := r.Service(ref.Name); a.RevisionHash == r.RevisionHash && svc != nil && svc.Exists && !a.Routes(ref.Name) {
 			return no(v1alpha1.ReasonUnavailable, fmt.Sprintf("Service %s gets no traffic, because somebody created it again with "+
 				"ports that are not approved. Change the template of the Release, and get that approved", ref.Name))
@@ -296,7 +296,7 @@ func (r *report) available() finding {
 // Release with the same name, or those that a Service selected before. It is empty when
 // there are none.
 func (r *report) earlierPods() string {
-	for _, ref := range r.Spec().Services {
+	for _, ref := range r.Spec.Written.Services {
 		svc := r.Service(ref.Name)
 		if svc == nil || !r.Usable(svc) {
 			continue

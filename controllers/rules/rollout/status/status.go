@@ -106,7 +106,7 @@ func (r *report) phase() v1alpha1.Phase {
 		return v1alpha1.PhaseObserving
 	case c != nil && (c.Halted != nil || r.gate.Verdict.Outcome == approval.Rejected):
 		return v1alpha1.PhaseHalted
-	case c != nil && r.Spec().Paused:
+	case c != nil && r.Spec.Written.Paused:
 		return v1alpha1.PhasePaused
 	case c == nil && r.unavailable():
 		return v1alpha1.PhaseUnavailable

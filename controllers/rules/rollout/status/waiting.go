@@ -268,7 +268,7 @@ func (r *report) marked() string {
 	switch {
 	case r.rolledBackNote() != "":
 		return " (the same spec was rolled back)"
-	case r.Spec().Irreversible:
+	case r.Spec.Written.Irreversible:
 		return " (irreversible)"
 	case r.st.Active == nil && r.st.Adopted == nil && slices.ContainsFunc(r.Services, func(svc world.Service) bool { return svc.Endpoints.Other > 0 }):
 		return " (no rollback is possible: name the Deployment that serves now in spec.workloadRef)"

@@ -13,6 +13,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/attestation"
 	"github.com/countersign/countersign/controllers/rules/provenance"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 )
@@ -41,6 +42,7 @@ func TestALateAttestationExcludesAReviewer(t *testing.T) {
 		w.Policies[0].ValidFor, w.Policies[0].Rules = time.Hour, []approval.Rule{{Name: "qa", RequiredApprovals: 1, Users: []string{"alice"}}}
 		w.Reviews = []approval.BreakGlassReview{{ID: "a", User: "alice"}}
 		w.Release.Spec.Template.Spec.Containers = []corev1.Container{{Name: "app", Image: image + "@sha256:" + hash}}
+		w.Spec = resolved.From(w.Release.Spec, resolved.Objects{})
 		pending := v1alpha1.PendingReview{ID: "a", Digest: "d1", By: "erin"}
 		w.Release.Status = v1alpha1.ReleaseStatus{Candidate: &v1alpha1.CandidateStatus{Digest: "d1"}, Reviews: []v1alpha1.PendingReview{pending}}
 		tc.change(w)

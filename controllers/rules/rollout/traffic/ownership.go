@@ -37,7 +37,7 @@ func Own(t Flow, routes effect.Routes, request *effect.Move) Flow {
 func (t *Flow) takeOwnership(adopted *v1alpha1.AdoptedStatus) {
 	for i := range t.Services {
 		svc := &t.Services[i]
-		if !t.Usable(svc) || !v1alpha1.HasService(t.Spec().Services, svc.Name) || t.active.Routes(svc.Name) || t.Joins(t.active, svc) || svc.Unrouted && svc.Owner != "" {
+		if !t.Usable(svc) || !v1alpha1.HasService(t.Spec.Written.Services, svc.Name) || t.active.Routes(svc.Name) || t.Joins(t.active, svc) || svc.Unrouted && svc.Owner != "" {
 			continue
 		}
 		if t.narrow(adopted, svc) {
@@ -86,7 +86,7 @@ func (t *Flow) unroute(svc *world.Service) {
 
 // selectsCandidate reports whether a selector would match Pods of the candidate in either color.
 func (t *Flow) selectsCandidate(selector map[string]string) bool {
-	return t.MatchesCandidate(selector, t.Spec().Template.Labels)
+	return t.MatchesCandidate(selector, t.Spec.BlueGreenTemplate().Labels)
 }
 
 // hasOtherEndpoints reports whether a Service has endpoints that are not of the candidate.
@@ -129,7 +129,7 @@ func (t *Flow) allowDeletion() {
 	}
 	for i := range t.Services {
 		svc := &t.Services[i]
-		removed := slices.Contains(t.active.RemovedServices, svc.Name) && (svc.Deletable || !v1alpha1.HasService(t.Spec().Services, svc.Name))
+		removed := slices.Contains(t.active.RemovedServices, svc.Name) && (svc.Deletable || !v1alpha1.HasService(t.Spec.Written.Services, svc.Name))
 		if svc.Owner == t.Release.Name && svc.Deletable != removed {
 			t.DoLater(effect.MarkService{Seen: svc.Seen(), Deletable: removed})
 		}
@@ -139,7 +139,7 @@ func (t *Flow) allowDeletion() {
 // OwnsServices reports whether the Release owns all Services of the spec.
 func (t *Flow) OwnsServices() bool {
 	// While the operator takes ownership, it corrects a misrouted Service.
-	return !t.takingOwnership && !slices.ContainsFunc(t.Spec().Services, func(ref v1alpha1.ServiceRef) bool {
+	return !t.takingOwnership && !slices.ContainsFunc(t.Spec.Written.Services, func(ref v1alpha1.ServiceRef) bool {
 		svc := t.Service(ref.Name)
 		return svc == nil || !t.Usable(svc) || svc.Owner != t.Release.Name || !svc.Listed || svc.Unguarded
 	})

@@ -29,7 +29,7 @@ func (w *World) PinAttested(pinned []string) []string {
 	if len(w.Attestations.Found) == 0 {
 		return pinned
 	}
-	return provenance.Pin(w.Policies, speccheck.Images(w.Release.Spec, nil), pinned, w.Attestations)
+	return provenance.Pin(w.Policies, speccheck.Images(w.Spec, nil), pinned, w.Attestations)
 }
 
 // CodeReviews says which rules the reviews of the commits from the active revision to a candidate meet. back can be nil.
@@ -40,7 +40,7 @@ func (w *World) CodeReviews(c *v1alpha1.CandidateStatus, active *v1alpha1.Active
 	if back != nil {
 		of.RolledBack = &back.Revision
 	}
-	for _, image := range speccheck.Images(w.Release.Spec, c.Images) {
+	for _, image := range speccheck.Images(w.Spec, c.Images) {
 		if speccheck.ParseImage(image).Digest == "" || slices.Contains(c.Images, image) {
 			of.Tags = append(of.Tags, image)
 		}
@@ -52,7 +52,7 @@ func (w *World) CodeReviews(c *v1alpha1.CandidateStatus, active *v1alpha1.Active
 //
 //guard:i6
 func (w *World) subjects(c *v1alpha1.CandidateStatus) (subjects []provenance.Subject) {
-	for _, image := range speccheck.Images(w.Release.Spec, c.Images) {
+	for _, image := range speccheck.Images(w.Spec, c.Images) {
 		s := provenance.Image(image)
 		if !slices.ContainsFunc(subjects, func(other provenance.Subject) bool { return other.Name == s.Name }) {
 			subjects = append(subjects, s)

@@ -18,7 +18,7 @@ import (
 //
 //guard:i6
 func (w *World) Manifests() manifests.Live {
-	in := manifests.Input{Spec: w.Release.Spec, Config: w.Config.Wanted, CheckTemplates: w.CheckTemplates, Ports: map[string][]corev1.ServicePort{}}
+	in := manifests.Input{Spec: w.Spec, Config: w.Config.Wanted, CheckTemplates: w.CheckTemplates, Ports: map[string][]corev1.ServicePort{}}
 	for _, ref := range w.SpecServices() {
 		if svc := w.Service(ref.Name); svc != nil && svc.Exists {
 			in.Ports[ref.Name] = w.ApprovedPorts(ref)

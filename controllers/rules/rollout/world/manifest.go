@@ -25,7 +25,7 @@ type Manifest struct {
 
 // SpecServices are the Services of the spec, each with the ports that its manifest waits for.
 func (w *World) SpecServices() []v1alpha1.RoutedService {
-	services := v1alpha1.Routed(w.Spec().Services)
+	services := v1alpha1.Routed(w.Spec.Written.Services)
 	for i, ref := range services {
 		if svc := w.Service(ref.Name); svc != nil {
 			services[i].SwitchedPorts = svc.Manifest.Ports
@@ -36,7 +36,7 @@ func (w *World) SpecServices() []v1alpha1.RoutedService {
 
 // AwaitsPorts reports whether the next promotion gives a Service the ports of its manifest.
 func (w *World) AwaitsPorts(svc *Service) bool {
-	return svc.Manifest.Ports != nil && v1alpha1.HasService(w.Spec().Services, svc.Name)
+	return svc.Manifest.Ports != nil && v1alpha1.HasService(w.Spec.Written.Services, svc.Name)
 }
 
 // changedPorts returns the Services that await ports. The same rules find their authors as for a ConfigMap. It also
@@ -48,7 +48,7 @@ func (w *World) changedPorts(active *v1alpha1.ActiveStatus) (changed []ConfigCha
 		svc := &w.Services[i]
 		ref, promoted := v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}, active.PromotedPorts()[svc.Name]
 		switch {
-		case promoted != "" && svc.Exists && !active.Routes(svc.Name) && v1alpha1.HasService(w.Spec().Services, svc.Name) && promoted != digest.Ports(svc.Ports):
+		case promoted != "" && svc.Exists && !active.Routes(svc.Name) && v1alpha1.HasService(w.Spec.Written.Services, svc.Name) && promoted != digest.Ports(svc.Ports):
 			changed = append(changed, ConfigChange{ConfigRef: ref, Unrecorded: true})
 		case w.AwaitsPorts(svc):
 			changed = append(changed, ConfigChange{ConfigRef: ref, Was: servicespec.Hash(svc.Ports)})

@@ -6,6 +6,7 @@ package world
 import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	"k8s.io/utils/ptr"
 )
 
@@ -47,7 +48,7 @@ type Part struct {
 
 // StoredHash returns a hash of the spec of a Deployment or CronJob, without what needs no approval.
 func StoredHash(object any) string {
-	hash, _ := digest.PartHash(digest.SourceContent(object)) // the operator writes nothing without a canonical form
+	hash, _ := digest.PartHash(resolved.ContentOf(object)) // the operator writes nothing without a canonical form
 	return hash
 }
 

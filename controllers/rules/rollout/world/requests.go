@@ -65,10 +65,10 @@ func (w *World) UndoCommand(back *v1alpha1.RolledBackStatus) string {
 //
 //guard:i11
 func (w *World) IrreversibleWarning() string {
-	if !w.Spec().Irreversible {
+	if !w.Spec.Written.Irreversible {
 		return ""
 	}
-	if len(w.Spec().Steps) > 0 {
+	if len(w.Spec.Written.Steps) > 0 {
 		return "The candidate is marked irreversible: from the start of its first step, the operator does not roll back automatically"
 	}
 	return "The candidate is marked irreversible: after the switch, the operator does not roll back automatically"

@@ -6,6 +6,7 @@ package world
 import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	"github.com/countersign/countersign/controllers/rules/revision"
 	corev1 "k8s.io/api/core/v1"
 )
@@ -64,7 +65,8 @@ func (w *World) RestoredColor() (color v1alpha1.Color) {
 //
 //guard:i1
 func (w *World) Restored() revision.Revision {
-	r := revision.Resolve(w.Owner(), v1alpha1.ReleaseSpec{ObservationSeconds: 600, ProgressDeadlineSeconds: 600}, "", revision.Objects{})
+	defaults := resolved.Spec{Written: v1alpha1.ReleaseSpec{ObservationSeconds: 600, ProgressDeadlineSeconds: 600}}
+	r := revision.New(w.Owner(), defaults, "", revision.Objects{})
 	r.Workloads = []v1alpha1.Workload{{Kind: v1alpha1.BlueGreen}}
 	for _, have := range w.Parts {
 		if have.Exists && have.Labeled && have.Hash != "" {

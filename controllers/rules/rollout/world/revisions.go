@@ -13,6 +13,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	"github.com/countersign/countersign/controllers/rules/revision"
 )
 
@@ -89,7 +90,7 @@ func (w *World) Newest() revision.Revision {
 		ports := ref.ApprovedPorts(svc.Ports)
 		objects.Services = append(objects.Services, revision.Service{Name: ref.Name, Ports: ports, PortsHash: w.promotedHash(ref.Name, ports, svc.Manifest.Wanted)})
 	}
-	return revision.Resolve(w.Owner(), *w.Spec(), w.SpecHash, objects)
+	return revision.New(w.Owner(), w.Spec, w.SpecHash, objects)
 }
 
 // promotedHash returns the PortsHash that some ports have in the active revision, its rollback target or the revision
@@ -145,12 +146,19 @@ func (w *World) Content(of *v1alpha1.Revision) *revision.Revision {
 // content. ran is false if none of them ran anything. A part keeps the content that the operator first stored for it.
 //
 //guard:i19
-func (w *World) ArrivedSpec() (spec v1alpha1.ReleaseSpec, sources []v1alpha1.Source, ran bool) {
-	spec, sources = *w.Spec(), w.Sources()
-	spec.Workers, spec.CronJobs = slices.Clone(spec.Workers), slices.Clone(spec.CronJobs)
-	spec.Steps, spec.Checks, spec.Irreversible = nil, nil, false // people wrote these for the candidate
+func (w *World) ArrivedSpec() (spec resolved.Spec, sources []v1alpha1.Source, ran bool) {
+	spec = w.Spec
+	sources = w.Sources()
+
+	// People wrote these fields for the candidate.
+	spec.Written.Steps = nil
+	spec.Written.Irreversible = false
+	spec.Checks = nil
+
 	if old := w.AdoptedDeployment; old.TemplateHash != "" {
-		spec.Template, sources[0].Hash, ran = old.Template, old.TemplateHash, true
+		spec = spec.WithContent(v1alpha1.BlueGreen, "", v1alpha1.Workload{Template: old.Template})
+		sources[0].Hash = old.TemplateHash
+		ran = true
 	}
 	was := cmp.Or(w.Stored(w.Release.Status.Arrived), &revision.Stored{})
 	for _, source := range w.PartSources {
@@ -162,7 +170,7 @@ func (w *World) ArrivedSpec() (spec v1alpha1.ReleaseSpec, sources []v1alpha1.Sou
 		if first := was.Workload(content.Kind, source.Part); first != nil && first.Source == source.Name {
 			content, hash = first, was.Sources[slices.IndexFunc(was.Sources, same)].Hash
 		}
-		spec.SetPart(source.Part, *content)
+		spec = spec.WithContent(content.Kind, source.Part, *content)
 		sources[slices.IndexFunc(sources, same)].Hash, ran = hash, true
 	}
 	return spec, sources, ran

@@ -178,8 +178,8 @@ func (w *World) MayRoute(active *v1alpha1.ActiveStatus, svc *Service) bool {
 // New reports whether the spec lists a Service that people have never approved, and whose selector matches the Pods
 // of the application. Until the operator routes it, such a Service can reach a candidate.
 func (w *World) New(active *v1alpha1.ActiveStatus, svc *Service) bool {
-	return active != nil && svc.Owner == "" && svc.Color == "" && w.Usable(svc) && v1alpha1.HasService(w.Spec().Services, svc.Name) && active.PromotedPorts()[svc.Name] == "" &&
-		(Matches(svc.Selector, w.Workload(active.Color).Template.Labels) || w.MatchesCandidate(svc.Selector, w.Spec().Template.Labels))
+	return active != nil && svc.Owner == "" && svc.Color == "" && w.Usable(svc) && v1alpha1.HasService(w.Spec.Written.Services, svc.Name) && active.PromotedPorts()[svc.Name] == "" &&
+		(Matches(svc.Selector, w.Workload(active.Color).Template.Labels) || w.MatchesCandidate(svc.Selector, w.Spec.BlueGreenTemplate().Labels))
 }
 
 // Joins reports whether the operator routes a new Service to the active color without an approval. Anybody can create a
@@ -202,7 +202,7 @@ func (w *World) MayServe(active *v1alpha1.ActiveStatus, c v1alpha1.Color) bool {
 
 // Named reports whether the spec or the active revision names a Service.
 func (w *World) Named(active *v1alpha1.ActiveStatus, service string) bool {
-	return v1alpha1.HasService(w.Spec().Services, service) || active.Routes(service)
+	return v1alpha1.HasService(w.Spec.Written.Services, service) || active.Routes(service)
 }
 
 // ServicesWithActive are the given Services and all others that select the active revision. A Service
@@ -211,7 +211,7 @@ func (w *World) Named(active *v1alpha1.ActiveStatus, service string) bool {
 func (w *World) ServicesWithActive(active *v1alpha1.ActiveStatus, services []v1alpha1.RoutedService) []v1alpha1.RoutedService {
 	refs := slices.DeleteFunc(slices.Clone(services), func(r v1alpha1.RoutedService) bool {
 		svc := w.Service(r.Name)
-		return !v1alpha1.HasService(w.Spec().Services, r.Name) && (svc == nil || !svc.Exists)
+		return !v1alpha1.HasService(w.Spec.Written.Services, r.Name) && (svc == nil || !svc.Exists)
 	})
 	if active != nil {
 		for _, r := range active.Services {
@@ -226,7 +226,7 @@ func (w *World) ServicesWithActive(active *v1alpha1.ActiveStatus, services []v1a
 // ServicesExist reports whether all Services of the spec exist. Approvals cover their ports as the
 // API server stores them.
 func (w *World) ServicesExist() bool {
-	return !slices.ContainsFunc(w.Spec().Services, func(r v1alpha1.ServiceRef) bool {
+	return !slices.ContainsFunc(w.Spec.Written.Services, func(r v1alpha1.ServiceRef) bool {
 		svc := w.Service(r.Name)
 		return svc == nil || !svc.Exists
 	})

@@ -83,7 +83,7 @@ func (s Source) Ref() v1alpha1.Source {
 
 // AllSources returns the objects in the workloadRefs of the spec. That of the blue/green workload is first, and has no Part.
 func (w *World) AllSources() []PartSource {
-	if w.Spec().WorkloadRef == nil {
+	if w.Spec.BlueGreenSource() == "" {
 		return w.PartSources
 	}
 	return append([]PartSource{{Source: w.Source}}, w.PartSources...)

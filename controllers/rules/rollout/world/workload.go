@@ -110,7 +110,7 @@ func (p Pod) Serves() bool { return p.Ready && !p.Terminating }
 func (p Pod) Ownerless() bool { return p.RevisionHash == "" }
 
 // Colorless reports whether the Release has only workers and CronJobs. A switch then only changes the status.
-func (w *World) Colorless() bool { return w.Spec().Colorless() }
+func (w *World) Colorless() bool { return !w.Spec.Written.HasServices() }
 
 // In returns " in blue" or " in green" for a message, and nothing for a Release without colors.
 func (w *World) In(c v1alpha1.Color) string {

@@ -17,6 +17,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/identity"
 	"github.com/countersign/countersign/controllers/rules/otherworkloads"
 	"github.com/countersign/countersign/controllers/rules/provenance"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	"k8s.io/utils/ptr"
 )
 
@@ -31,6 +32,8 @@ type World struct {
 	PostponedSince time.Time
 	// Release as read. Decide ignores its phase and conditions.
 	Release v1alpha1.Release
+	// Spec is the spec of the Release, with the content of its workloadRefs and CheckTemplates.
+	Spec resolved.Spec
 	// RevisionHash identifies the spec of this Release with the data of its ConfigMaps and Secrets.
 	// SpecHash identifies the spec alone.
 	RevisionHash, SpecHash string
@@ -50,7 +53,7 @@ type World struct {
 	Problems []string
 	// Policies that apply to the Release.
 	Policies []approval.Policy
-	// CheckTemplates that the spec uses, by name. Release.Spec already has their content.
+	// CheckTemplates that the spec uses, by name. Spec already has their content.
 	CheckTemplates map[string]*v1alpha1.CheckTemplate
 	// Votes on the Release, verified by their receipts.
 	Votes []approval.Vote
@@ -65,9 +68,9 @@ type World struct {
 	Attestations provenance.Attestations
 	// Blue and Green are the two workloads.
 	Blue, Green Workload
-	// Source is the Deployment in spec.workloadRef. Release.Spec has its template and, by default, its replicas.
+	// Source is the Deployment in spec.workloadRef. It is the zero value if the Release has no Services.
 	Source Source
-	// PartSources are the objects in the workloadRefs of workers and CronJobs. Release.Spec has their content.
+	// PartSources are the objects in the workloadRefs of workers and CronJobs. Spec has their content.
 	PartSources []PartSource
 	// FormerSources are the Deployments and CronJobs that the Release has paused, and no longer names.
 	FormerSources []Source
@@ -173,15 +176,12 @@ type Authors struct {
 	Why string
 }
 
-// Spec is the spec of the Release.
-func (w *World) Spec() *v1alpha1.ReleaseSpec { return &w.Release.Spec }
-
 // Replicas is the number of Pods that a color with traffic should have.
 func (w *World) Replicas() int32 {
 	if w.Uninstalled() {
 		return 0
 	}
-	if r := w.Spec().Replicas; r != nil && *r >= 0 {
+	if r := w.Spec.Replicas; r != nil && *r >= 0 {
 		return *r
 	}
 	return 1
@@ -195,12 +195,12 @@ func (w *World) ScaledToZero() bool { return w.Replicas() == 0 && !w.Colorless()
 //
 //guard:i21
 func (w *World) StartsAfterApproval() bool {
-	return !w.Colorless() && (ptr.Deref(w.Spec().PreviewReplicas, 1) == 0 || approval.RequiresApprovalBeforeStart(w.Policies) != "")
+	return !w.Colorless() && (ptr.Deref(w.Spec.Written.PreviewReplicas, 1) == 0 || approval.RequiresApprovalBeforeStart(w.Policies) != "")
 }
 
 // AbortDelay is spec.abortScaleDownDelaySeconds. With its default and that of terminationGracePeriodSeconds, even
 // a Pod that ignores SIGTERM has ended after 40 seconds.
-func (w *World) AbortDelay() int32 { return ptr.Deref(w.Spec().AbortScaleDownDelaySeconds, 10) }
+func (w *World) AbortDelay() int32 { return ptr.Deref(w.Spec.Written.AbortScaleDownDelaySeconds, 10) }
 
 // Deleting reports whether somebody has deleted the Release.
 func (w *World) Deleting() bool { return w.Release.DeletionTimestamp != nil }

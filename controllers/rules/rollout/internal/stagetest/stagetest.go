@@ -28,9 +28,12 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 )
 
 // Case is a World with the results of the steps before the one under test.
@@ -49,11 +52,23 @@ type Case struct {
 	Ignored    []effect.IgnoredRequest
 }
 
-// Commit writes the status so far to the Release.
+// Commit writes the status so far to the Release, and resolves its spec.
 func (p *Case) Commit() *Case {
 	p.Status.Checks = slices.Concat(p.BeforeSwitch, p.AfterSwitch)
 	p.Release.Status = *p.Status.DeepCopy()
+	p.ResolveSpec()
 	return p
+}
+
+// ResolveSpec sets the Spec of the World. With a workloadRef, the template of the Release stands for that of the Deployment.
+func (p *Case) ResolveSpec() {
+	written := p.Release.Spec
+	var objects resolved.Objects
+	if ref := written.WorkloadRef; ref != nil {
+		objects.Deployments = map[string]*appsv1.Deployment{ref.Name: {Spec: appsv1.DeploymentSpec{Template: written.Template}}}
+		written.Template = corev1.PodTemplateSpec{}
+	}
+	p.Spec = resolved.From(written, objects)
 }
 
 // Row is a named change, and the effects that follow from it.

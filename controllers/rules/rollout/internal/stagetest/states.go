@@ -37,7 +37,7 @@ func Adopting(p *Case) {
 // Arriving resolves and stores what the old Pods run, and gives its hash to blue.
 func Arriving(p *Case) {
 	spec, sources, _ := p.ArrivedSpec()
-	p.Arrived = &world.Arrived{Revision: revision.Resolve(p.Owner(), spec, p.SpecHash, revision.Objects{Sources: sources})}
+	p.Arrived = &world.Arrived{Revision: revision.New(p.Owner(), spec, p.SpecHash, revision.Objects{Sources: sources})}
 	stored, _ := p.Arrived.Seal()
 	p.Revisions = append(p.Revisions, world.RevisionObject{Name: revision.ObjectName("shop", stored.Digest), Stored: stored})
 	p.Status.Arrived, p.Blue.RevisionHash = stored.Digest, stored.Hash()
@@ -50,6 +50,7 @@ func Arriving(p *Case) {
 func Referencing(p *Case) {
 	p.Release.Spec.WorkloadRef = &v1alpha1.WorkloadRef{Name: "old"}
 	p.Source = world.Source{Name: "old", Hash: "h2", Labeled: true, Paused: true, Settled: true}
+	p.ResolveSpec()
 }
 
 func AdoptedByTag(p *Case) {
@@ -182,7 +183,9 @@ func Stable() *Case {
 	s.Release.Status = v1alpha1.ReleaseStatus{Epoch: 1, RevisionNumber: 1, Active: &v1alpha1.ActiveStatus{
 		Revision: RevisionIn(Blue, "1"), Epoch: 1, StartTime: *Ago(120), CompletionTime: Ago(60), ObservedSeconds: 60,
 	}}
-	return &Case{World: s, Status: *s.Release.Status.DeepCopy()}
+	p := &Case{World: s, Status: *s.Release.Status.DeepCopy()}
+	p.ResolveSpec()
+	return p
 }
 
 // Revisions.

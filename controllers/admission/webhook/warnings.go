@@ -1,0 +1,154 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/resolved"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
+)
+
+// inlineSpec resolves the spec of a Release without reading other objects. It is empty for nil.
+//
+// The webhook refuses a Release only for this content. A tool can write the Release before its Deployments, so the
+// objects in workloadRefs may be about to change. Their content causes only warnings, and the operator checks it later.
+func inlineSpec(rel *v1alpha1.Release) resolved.Spec {
+	if rel == nil {
+		return resolved.Spec{}
+	}
+	return resolved.From(rel.Spec, resolved.Objects{})
+}
+
+// specWithNewSources resolves the spec of a request with the objects that the Release begins to name. People get the warnings
+// about the other objects when they change these objects. An object that the API server does not send in time stays unread.
+func (w *Webhook) specWithNewSources(ctx context.Context, r *request) resolved.Spec {
+	if w.Live == nil {
+		return inlineSpec(r.new)
+	}
+	ctx, cancel := context.WithTimeout(ctx, templateWait)
+	defer cancel()
+	var objects resolved.Objects
+	for _, ref := range r.newReferences() {
+		source := blankSource(ref.Kind)
+		if w.Live.Get(ctx, client.ObjectKey{Namespace: r.new.Namespace, Name: ref.Name}, source) == nil {
+			objects.AddSource(source)
+		}
+	}
+	return resolved.From(r.new.Spec, objects)
+}
+
+// warnOfSource returns the warnings about a change of the Deployment or CronJob in a workloadRef.
+func (w *DeploymentWebhook) warnOfSource(ctx context.Context, release client.ObjectKey, was, now client.Object) ([]string, error) {
+	policies, err := policiesOf(ctx, w.Reader, release.Namespace)
+	if err != nil {
+		return nil, err
+	}
+	rel := &v1alpha1.Release{}
+	if err := w.Live.Get(ctx, release, rel); err != nil {
+		return nil, client.IgnoreNotFound(err)
+	}
+	resolveWith := func(source client.Object) resolved.Spec {
+		var objects resolved.Objects
+		objects.AddSource(source)
+		spec := resolved.From(rel.Spec, objects)
+		// The Jobs of steps and checks had their warnings when somebody wrote the Release.
+		spec.Written.Steps = nil
+		spec.Checks = nil
+		return spec
+	}
+	return templateWarnings(rel, resolveWith(was), resolveWith(now), policies), nil
+}
+
+// templateWarnings returns the warnings about the Pod templates of a spec. before is the spec before the request.
+// People get the same warnings whether they write a template into the Release or into the object of a workloadRef.
+func templateWarnings(rel *v1alpha1.Release, before, spec resolved.Spec, policies []approval.Policy) []string {
+	return slices.Concat(
+		podSecurityWarnings(rel, spec, policies),
+		volumeClaimWarnings(before, spec),
+		earlyStartWarnings(spec, policies),
+		imageTagWarnings(rel, spec, policies),
+	)
+}
+
+// podSecurityWarnings names the Pods that violate the level of a policy. If no policy requires a level, it names the
+// privileged Pods that start before anybody approves them.
+func podSecurityWarnings(rel *v1alpha1.Release, spec resolved.Spec, policies []approval.Policy) (warnings []string) {
+	if level, policy := approval.RequiresPodSecurity(policies); level != "" {
+		for _, problem := range speccheck.InsecurePods(spec, level) {
+			warnings = append(warnings, fmt.Sprintf("Policy %s does not allow the Pods of Release %s: %s", policy, rel.Name, problem))
+		}
+		return warnings
+	}
+
+	startsAfterApproval := approval.RequiresApprovalBeforeStart(policies) != "" || withoutPreviews(rel)
+	blueGreen := spec.BlueGreen()
+	if startsAfterApproval || blueGreen == nil {
+		return nil
+	}
+	// Steps, workers and CronJobs always start after the approval.
+	startsEarly := resolved.Spec{Workloads: []resolved.Workload{*blueGreen}, Checks: spec.Checks}
+	for _, problem := range speccheck.InsecurePods(startsEarly, "baseline") {
+		warnings = append(warnings, fmt.Sprintf(
+			"These insecure Pods start before people approve them, unless namespace %s enforces a Pod Security level: %s",
+			rel.Namespace, problem))
+	}
+	return warnings
+}
+
+// volumeClaimWarnings warns when the colors get their first PersistentVolumeClaim, because a single Pod can block such a
+// volume. Otherwise people would notice that only with the second revision.
+func volumeClaimWarnings(before, spec resolved.Spec) []string {
+	claim := firstClaim(spec.BlueGreenTemplate().Spec)
+	if claim == "" || firstClaim(before.BlueGreenTemplate().Spec) != "" {
+		return nil
+	}
+	return []string{fmt.Sprintf("Both colors use PersistentVolumeClaim %s at the same time. "+
+		"With access mode ReadWriteOncePod, the next revision could not start (docs/comparison.md)", claim)}
+}
+
+// firstClaim returns the name of the first PersistentVolumeClaim of a Pod, or an empty string.
+func firstClaim(pod corev1.PodSpec) string {
+	for _, volume := range pod.Volumes {
+		if volume.PersistentVolumeClaim != nil {
+			return volume.PersistentVolumeClaim.ClaimName
+		}
+	}
+	return ""
+}
+
+// earlyStartWarnings names an init container that runs before the approval.
+func earlyStartWarnings(spec resolved.Spec, policies []approval.Policy) []string {
+	if warning := speccheck.EarlyStart(spec); warning != "" && approval.StartsEarly(policies) {
+		return []string{warning}
+	}
+	return nil
+}
+
+// imageTagWarnings names a tag that a policy does not allow. If the policies allow tags, it names those that the operator cannot pin.
+func imageTagWarnings(rel *v1alpha1.Release, spec resolved.Spec, policies []approval.Policy) []string {
+	if policy := approval.RequiresImageDigests(policies); policy != "" {
+		for template := range spec.PodTemplates() {
+			if tagged := speccheck.Tagged(template.Spec); len(tagged) > 0 {
+				return []string{fmt.Sprintf(
+					"Release %s cannot run image %q, because policy %s requires digests: write NAME@sha256:<64 hex digits>",
+					rel.Name, tagged[0].Image, policy)}
+			}
+		}
+		return nil
+	}
+	if images := speccheck.MovingTags(spec); len(images) > 0 {
+		return []string{"These image tags can move after the approval, because the operator pins only the tags " +
+			"that the Pods of a candidate run. Add their digests: " + strings.Join(images, ", ")}
+	}
+	return nil
+}

@@ -1,0 +1,80 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package resolved
+
+import (
+	"cmp"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+	"k8s.io/utils/ptr"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+)
+
+// UseProbes gives each check with readinessProbe the request that follows from a Pod. It takes the first readiness
+// probe that the operator can send, or else a connection to the first TCP port. For a Pod without containers, it
+// removes that request again.
+func UseProbes(checks *v1alpha1.Checks, pod corev1.PodSpec) {
+	if checks == nil {
+		return
+	}
+	for _, stage := range [][]v1alpha1.Check{checks.BeforeSwitch, checks.AfterSwitch} {
+		for i := range stage {
+			if stage[i].ReadinessProbe {
+				useProbe(&stage[i], pod)
+			}
+		}
+	}
+}
+
+func useProbe(check *v1alpha1.Check, pod corev1.PodSpec) {
+	check.HTTP = nil
+	check.TCP = nil
+	check.GRPC = nil
+	for _, container := range pod.Containers {
+		switch probe := ptr.Deref(container.ReadinessProbe, corev1.Probe{}); {
+		case probe.HTTPGet != nil && probe.HTTPGet.Host == "":
+			check.HTTP = HTTPProbe(probe.HTTPGet)
+			return
+		case probe.TCPSocket != nil && probe.TCPSocket.Host == "":
+			check.TCP = &v1alpha1.TCPCheck{Port: probe.TCPSocket.Port}
+			return
+		case probe.GRPC != nil:
+			check.GRPC = &v1alpha1.GRPCCheck{Port: intstr.FromInt32(probe.GRPC.Port), Service: ptr.Deref(probe.GRPC.Service, "")}
+			return
+		}
+	}
+	check.TCP = connectToFirstPort(pod)
+}
+
+// connectToFirstPort returns nil if no container declares a TCP port.
+func connectToFirstPort(pod corev1.PodSpec) *v1alpha1.TCPCheck {
+	for _, container := range pod.Containers {
+		for _, port := range container.Ports {
+			if cmp.Or(port.Protocol, corev1.ProtocolTCP) == corev1.ProtocolTCP {
+				return &v1alpha1.TCPCheck{Port: intstr.FromInt32(port.ContainerPort)}
+			}
+		}
+	}
+	return nil
+}
+
+// HTTPProbe converts the request of a probe to a check. Like the kubelet, the check accepts each certificate, and each
+// status from 200 to 399.
+func HTTPProbe(probe *corev1.HTTPGetAction) *v1alpha1.HTTPCheck {
+	check := &v1alpha1.HTTPCheck{
+		Port:     probe.Port,
+		Path:     "/" + strings.TrimPrefix(probe.Path, "/"),
+		Statuses: []v1alpha1.StatusRange{"200-399"},
+	}
+	for _, header := range probe.HTTPHeaders {
+		check.HTTPHeaders = append(check.HTTPHeaders, v1alpha1.HTTPHeader{Name: header.Name, Value: header.Value})
+	}
+	if probe.Scheme == corev1.URISchemeHTTPS {
+		check.TLS = &v1alpha1.CheckTLS{InsecureSkipVerify: true}
+	}
+	return check
+}

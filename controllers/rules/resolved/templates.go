@@ -1,0 +1,71 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package resolved
+
+import (
+	"iter"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+)
+
+// PodTemplate is a Pod template of a Spec.
+type PodTemplate struct {
+	corev1.PodTemplateSpec
+	// Path tells people where they wrote the template, such as "Deployment shop: spec.template" or
+	// "spec.steps[name=migrate].job.template".
+	Path string
+	// Workload is the workload that has the template. It is nil for the Job of a step or of a check.
+	Workload *Workload
+	// OfCheck is true for the Job of a check.
+	OfCheck bool
+}
+
+// PodTemplates returns the Pod templates of the workloads, of the steps and of the checks, in this order. It leaves out
+// Unread workloads. It also leaves out the invalid template of a Job, which package speccheck reports.
+//
+//guard:i1
+func (s Spec) PodTemplates() iter.Seq[PodTemplate] {
+	return func(yield func(PodTemplate) bool) {
+		for i := range s.Workloads {
+			workload := &s.Workloads[i]
+			if workload.Unread {
+				continue
+			}
+			if !yield(PodTemplate{PodTemplateSpec: *workload.Pod(), Path: workload.TemplatePath(), Workload: workload}) {
+				return
+			}
+		}
+		for path, job := range s.Written.StepJobs() {
+			template, err := job.PodTemplate()
+			if err == nil && !yield(PodTemplate{PodTemplateSpec: template, Path: path + ".template"}) {
+				return
+			}
+		}
+		for path, job := range s.Checks.Jobs() {
+			template, err := job.PodTemplate()
+			if err == nil && !yield(PodTemplate{PodTemplateSpec: template, Path: path + ".template", OfCheck: true}) {
+				return
+			}
+		}
+	}
+}
+
+// SpecPath tells people where they wrote the workload. It is "spec" for the Release itself, and otherwise
+// like "Deployment shop: spec".
+func (w *Workload) SpecPath() string {
+	if w.Source == "" {
+		return "spec"
+	}
+	return string(w.Kind.ObjectKind()) + " " + w.Source + ": spec"
+}
+
+// TemplatePath tells people where they wrote the Pod template of the workload.
+func (w *Workload) TemplatePath() string {
+	if w.Kind == v1alpha1.PartCronJob {
+		return w.SpecPath() + ".jobTemplate.spec.template"
+	}
+	return w.SpecPath() + ".template"
+}
