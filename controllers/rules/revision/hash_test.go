@@ -1,0 +1,59 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package revision
+
+import (
+	"reflect"
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+)
+
+func hashed() *Revision {
+	return &Revision{
+		Owner:    Owner{UID: "uid"},
+		SpecHash: "spec",
+		Sources: []v1alpha1.Source{
+			{ConfigRef: v1alpha1.ConfigRef{Kind: v1alpha1.Deployment, Name: "shop"}, Hash: "d"},
+			{ConfigRef: v1alpha1.ConfigRef{Kind: v1alpha1.CronJobKind, Name: "invoices"}, Hash: "c"},
+		},
+		Services: []Service{{Name: "shop", PortsHash: "p"}, {Name: "admin"}},
+		Config: []v1alpha1.ConfigCopy{
+			{Kind: v1alpha1.ConfigMap, Name: "größe \"1\"\n", Copy: "m", Hash: "1", Absent: true},
+			{Kind: v1alpha1.Secret, Name: "tls", Copy: "s", Hash: "2", Rotates: true},
+		},
+	}
+}
+
+// Version 0.1.0 computed these hashes. Never change them: another hash replaces all Pods, and ends all votes.
+func TestHashIsThatOfTheFirstVersion(t *testing.T) {
+	for want, r := range map[string]*Revision{"8c619f55a3ce2bec643cfb69d667e4e3": hashed(), "92c9543ec4cdff44ff833383c42b2240": {}} {
+		if got := r.Hash(); got != want {
+			t.Errorf("the hash of %+v is %s, want %s", r, got, want)
+		}
+	}
+}
+
+// The hash names each field, so it would miss a new one. Add such a field to the text only if it is set.
+func TestHashCoversEachFieldOfACopyAndOfASource(t *testing.T) {
+	for _, entryOf := range []func(*Revision) any{
+		func(r *Revision) any { return &r.Config[0] },
+		func(r *Revision) any { return &r.Sources[0] },
+	} {
+		for _, field := range reflect.VisibleFields(reflect.TypeOf(entryOf(hashed())).Elem()) {
+			r := hashed()
+			switch value := reflect.ValueOf(entryOf(r)).Elem().FieldByIndex(field.Index); {
+			case field.Anonymous:
+				continue
+			case value.Kind() == reflect.Bool:
+				value.SetBool(!value.Bool())
+			default:
+				value.SetString("other")
+			}
+			if r.Hash() == hashed().Hash() {
+				t.Errorf("the hash does not cover %s of %T", field.Name, entryOf(r))
+			}
+		}
+	}
+}
