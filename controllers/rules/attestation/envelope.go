@@ -25,6 +25,7 @@ import (
 
 	"github.com/secure-systems-lab/go-securesystemslib/dsse"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 )
@@ -64,13 +65,13 @@ func ParsePublicKey(text string) (crypto.PublicKey, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the public key is damaged: %w", err)
 	}
-	if err := supported(key); err != nil {
+	if err := checkKeyType(key); err != nil {
 		return nil, err
 	}
 	return key, nil
 }
 
-func supported(key crypto.PublicKey) error {
+func checkKeyType(key crypto.PublicKey) error {
 	if k, ok := key.(*ecdsa.PublicKey); ok && k.Curve == elliptic.P256() {
 		return nil
 	}
@@ -83,22 +84,27 @@ func supported(key crypto.PublicKey) error {
 // Sign returns the statement in a DSSE envelope, as plain JSON. The same input gives the same bytes
 // (RFC 6979), so a pipeline that runs again changes nothing.
 func Sign(statement *Statement, key crypto.Signer) ([]byte, error) {
-	if err := errors.Join(supported(key.Public()), statement.Check()); err != nil {
+	if err := errors.Join(checkKeyType(key.Public()), statement.Check()); err != nil {
 		return nil, err
 	}
 	payload, err := json.Marshal(statement)
 	if err != nil {
 		return nil, err
 	}
-	message, hash := dsse.PAE(PayloadType, payload), crypto.Hash(0)
+
+	// Ed25519 signs the message itself, and ECDSA signs its hash.
+	message := dsse.PAE(PayloadType, payload)
+	hash := crypto.Hash(0)
 	if _, ok := key.Public().(*ecdsa.PublicKey); ok {
 		sum := sha256.Sum256(message)
-		message, hash = sum[:], crypto.SHA256
+		message = sum[:]
+		hash = crypto.SHA256
 	}
 	signature, err := key.Sign(nil, message, hash)
 	if err != nil {
 		return nil, err
 	}
+
 	envelope := Envelope(payload, base64.StdEncoding.EncodeToString(signature))
 	if len(envelope) > MaxSize {
 		return nil, ErrOversized
@@ -116,8 +122,8 @@ func Envelope(payload []byte, signatures ...string) []byte {
 	return envelope
 }
 
-// envelope is a DSSE envelope. The array drops further signatures, which would each cost memory and time.
-type envelope struct {
+// limitedEnvelope is a DSSE envelope. The array drops further signatures, which would each cost memory and time.
+type limitedEnvelope struct {
 	PayloadType string                        `json:"payloadType"`
 	Payload     string                        `json:"payload"`
 	Signatures  [maxSignatures]dsse.Signature `json:"signatures"`
@@ -129,30 +135,32 @@ type envelope struct {
 //
 // Anybody can write envelopes, so Open parses the statement only after it has verified the signature.
 func Open(raw []byte, keys []crypto.PublicKey) (*Statement, map[int]string, error) {
-	plain, err := Plain(raw)
+	plain, err := Decompress(raw)
 	if err != nil {
 		return nil, nil, err
 	}
 	var outer struct {
-		envelope
-		InBundle *envelope `json:"dsseEnvelope"`
+		limitedEnvelope
+		InBundle *limitedEnvelope `json:"dsseEnvelope"`
 	}
 	err = json.Unmarshal(plain, &outer)
-	e := cmp.Or(outer.InBundle, &outer.envelope)
+	e := cmp.Or(outer.InBundle, &outer.limitedEnvelope)
 	if err != nil || e.PayloadType != PayloadType {
 		return nil, nil, fmt.Errorf("%w: it is not a DSSE envelope or Sigstore bundle with an in-toto statement", ErrDamaged)
 	}
-	payload, ok := fromBase64(e.Payload)
+	payload, ok := decodeBase64(e.Payload)
 	if !ok {
 		return nil, nil, fmt.Errorf("%w: its payload is not base64", ErrDamaged)
 	}
+
 	if e.Signatures[0].Sig == "" {
 		return nil, nil, ErrUnsigned
 	}
-	signatures := valid(dsse.PAE(PayloadType, payload), e.Signatures[:], keys)
+	signatures := verifySignatures(dsse.PAE(PayloadType, payload), e.Signatures[:], keys)
 	if len(signatures) == 0 {
 		return nil, nil, ErrForeign
 	}
+
 	statement := &Statement{Payload: payload}
 	if json.Unmarshal(payload, statement) != nil {
 		return nil, nil, fmt.Errorf("%w: its payload is not a statement about changes", ErrDamaged)
@@ -163,8 +171,8 @@ func Open(raw []byte, keys []crypto.PublicKey) (*Statement, map[int]string, erro
 	return statement, signatures, nil
 }
 
-// fromBase64 accepts both alphabets, as DSSE requires.
-func fromBase64(text string) ([]byte, bool) {
+// decodeBase64 accepts both alphabets, as DSSE requires.
+func decodeBase64(text string) ([]byte, bool) {
 	raw, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {
 		raw, err = base64.URLEncoding.DecodeString(text)
@@ -172,24 +180,41 @@ func fromBase64(text string) ([]byte, bool) {
 	return raw, err == nil
 }
 
-// valid returns the valid signatures by the positions of their keys. It encodes them again, because base64 can be padded with line breaks.
-func valid(message []byte, signatures []dsse.Signature, keys []crypto.PublicKey) map[int]string {
-	sum, found := sha256.Sum256(message), map[int]string{}
+// verifySignatures returns the valid signatures by the positions of their keys. It encodes each signature again,
+// because anybody can make the base64 of a signature longer with line breaks.
+func verifySignatures(message []byte, signatures []dsse.Signature, keys []crypto.PublicKey) map[int]string {
+	sum := sha256.Sum256(message)
+	verify := func(key crypto.PublicKey, signature []byte) bool {
+		switch key := key.(type) {
+		case *ecdsa.PublicKey:
+			return ecdsa.VerifyASN1(key, sum[:], signature)
+		case ed25519.PublicKey:
+			return ed25519.Verify(key, message, signature)
+		}
+		return false
+	}
+
+	valid := map[int]string{}
 	for _, s := range signatures {
-		signature, ok := fromBase64(s.Sig)
+		signature, ok := decodeBase64(s.Sig)
+		if !ok {
+			continue
+		}
 		for i, key := range keys {
-			ec, isEC := key.(*ecdsa.PublicKey)
-			ed, isEd := key.(ed25519.PublicKey)
-			if ok && (isEC && ecdsa.VerifyASN1(ec, sum[:], signature) || isEd && ed25519.Verify(ed, message, signature)) {
-				found[i] = base64.StdEncoding.EncodeToString(signature)
+			if verify(key, signature) {
+				valid[i] = base64.StdEncoding.EncodeToString(signature)
 			}
 		}
 	}
-	return found
+	return valid
 }
 
 // Check says why the operator would ignore the statement, or returns nil.
 func (s *Statement) Check() error {
+	lacksNameOrDigest := func(subject Subject) bool {
+		return subject.Name == "" || !sha256Hex.MatchString(subject.Digest["sha256"])
+	}
+	lacksFullID := func(change v1alpha1.Change) bool { return !commitID.MatchString(change.Commit) }
 	switch {
 	case s.Type != StatementType:
 		return errors.New("its type is not " + StatementType + "; with cosign, use --statement instead of --predicate")
@@ -197,20 +222,20 @@ func (s *Statement) Check() error {
 		return errors.New("its predicate type is not " + PredicateType)
 	case len(s.Subject) == 0 || len(s.Subject) > maxSubjects:
 		return fmt.Errorf("it needs between 1 and %d subjects", maxSubjects)
-	case slices.ContainsFunc(s.Subject, func(s Subject) bool { return s.Name == "" || !sha256Hex.MatchString(s.Digest["sha256"]) }):
+	case slices.ContainsFunc(s.Subject, lacksNameOrDigest):
 		return errors.New("a subject lacks a name or a SHA-256 digest")
 	case len(s.Predicate.Changes) == 0 || len(s.Predicate.Changes) > MaxChanges:
 		return fmt.Errorf("it needs between 1 and %d changes", MaxChanges)
-	case !commitID.MatchString(s.Predicate.Commit) ||
-		slices.ContainsFunc(s.Predicate.Changes, func(c v1alpha1.Change) bool { return !commitID.MatchString(c.Commit) }):
+	case !commitID.MatchString(s.Predicate.Commit) || slices.ContainsFunc(s.Predicate.Changes, lacksFullID):
 		return errors.New("a commit lacks its full ID")
 	}
 	return nil
 }
 
-// Plain returns an envelope without its compression, if it has any.
-func Plain(envelope []byte) ([]byte, error) {
-	if bytes.HasPrefix(envelope, []byte{0x1f, 0x8b}) {
+// Decompress returns an envelope without its compression, if it has any.
+func Decompress(envelope []byte) ([]byte, error) {
+	gzipMagic := []byte{0x1f, 0x8b}
+	if bytes.HasPrefix(envelope, gzipMagic) {
 		reader, err := gzip.NewReader(bytes.NewReader(envelope))
 		if err == nil {
 			envelope, err = io.ReadAll(io.LimitReader(reader, MaxSize+1))
@@ -227,9 +252,14 @@ func Plain(envelope []byte) ([]byte, error) {
 
 // ConfigMap returns the ConfigMap that carries plain envelopes into a cluster. The caller sets its namespace.
 func ConfigMap(name string, envelopes ...[]byte) *corev1.ConfigMap {
-	c := &corev1.ConfigMap{BinaryData: map[string][]byte{}}
-	c.APIVersion, c.Kind, c.Name = "v1", "ConfigMap", name
-	c.Labels = map[string]string{v1alpha1.AttestationLabel: "true"}
+	c := &corev1.ConfigMap{
+		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "ConfigMap"},
+		ObjectMeta: metav1.ObjectMeta{
+			Name:   name,
+			Labels: map[string]string{v1alpha1.AttestationLabel: "true"},
+		},
+		BinaryData: map[string][]byte{},
+	}
 	for i, envelope := range envelopes {
 		var packed bytes.Buffer
 		writer, _ := gzip.NewWriterLevel(&packed, gzip.BestCompression) // the level is valid, and a buffer never fails

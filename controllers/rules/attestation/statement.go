@@ -72,15 +72,17 @@ func (p *Predicate) Origin() string {
 var hostAccount = regexp.MustCompile(`^([a-z]+:)[^\s#@]*(#[0-9]+)$`)
 
 // SplitAccount splits an account such as github:alice#583231 into github:alice and github:#583231. People can
-// rename the first, but not the second. For any other name, it returns that name and an empty ID.
+// change their login, but not their ID. For any other name, SplitAccount returns that name and an empty ID.
 //
 //guard:i6
 func SplitAccount(account string) (login, id string) {
-	if !strings.Contains(account, "#") { // most names, and the quorum asks often
+	if !strings.Contains(account, "#") { // Most names have no ID, and the regular expression is slow.
 		return account, ""
 	}
 	if m := hostAccount.FindStringSubmatch(account); m != nil {
-		return strings.TrimSuffix(account, m[2]), m[1] + m[2]
+		host := m[1]   // github:
+		number := m[2] // #583231
+		return strings.TrimSuffix(account, number), host + number
 	}
 	return account, ""
 }

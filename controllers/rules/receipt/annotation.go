@@ -57,14 +57,15 @@ func Owner(s string) (user string, named bool) {
 	return fields[1], true
 }
 
-// CertificateAuthor is an additional author of changes with a client certificate. It is no person, so
-// the author counts as unknown: people who can approve certificates can have one in any name.
+// CertificateAuthor is an additional author of each change by a user with a client certificate. People who can
+// approve certificates can get a certificate in any name. CertificateAuthor is no person, so the change counts as
+// a change by an unknown author.
 const CertificateAuthor = "system:certificate"
 
 // FormatAuthors returns the value of the annotation with the authors. It is a JSON array of sorted
 // usernames, and each list has only one format.
 func FormatAuthors(names []string) (string, error) {
-	names = sorted(names)
+	names = sortedUnique(names)
 	for _, name := range names {
 		if !SafeUser(name) {
 			return "", fmt.Errorf("username %q has characters that are not allowed", name)
@@ -82,11 +83,11 @@ func ParseAuthors(s string) ([]string, error) {
 	if err := json.Unmarshal([]byte(s), &names); err != nil {
 		return nil, errors.New("the list of authors is not a JSON array of usernames")
 	}
-	again, err := FormatAuthors(names)
+	formatted, err := FormatAuthors(names)
 	if err != nil {
 		return nil, err
 	}
-	if again != s {
+	if formatted != s {
 		return nil, errors.New("the list of authors does not have the format of the webhook")
 	}
 	return slices.Clip(names), nil

@@ -45,13 +45,13 @@ const maxChanges = 16
 // AddConfigAuthors signs a change by a user, and adds it to the value of the annotation. The value has one
 // entry for each change, the newest first: v1 <user> <envelope>,v1 <user> <envelope>
 func (s *Signer) AddConfigAuthors(ctx context.Context, annotation, user string, c ConfigAuthors) (string, error) {
-	if err := c.check(); err != nil {
+	if err := c.checkFields(); err != nil {
 		return "", fmt.Errorf("sign the authors of a %s: %w", c.Kind, err)
 	}
 	if !SafeUser(user) {
 		return "", fmt.Errorf("username %q has characters that are not allowed", user)
 	}
-	envelope, err := s.sign(ctx, ConfigPayloadType, c)
+	envelope, err := s.signPayload(ctx, ConfigPayloadType, c)
 	entries := []string{version + " " + user + " " + envelope}
 	if annotation != "" {
 		entries = append(entries, strings.Split(annotation, ",")...)
@@ -59,18 +59,26 @@ func (s *Signer) AddConfigAuthors(ctx context.Context, annotation, user string, 
 	return strings.Join(entries[:min(len(entries), maxChanges)], ","), err
 }
 
-// ConfigChanges returns the recorded changes that produced the current data of an object, the oldest
-// first. The author of the first one is unknown, unless it created the object.
+// ConfigChanges returns the signed changes that produced the current data of an object, the oldest first. hash is
+// the hash of the current data. The author of the first change is unknown, unless that change created the object.
+//
+// For example, the data has the hash C. The annotation says that bob changed it from B to C, and alice from A to B.
+// The result is A without an author, B by alice, and C by bob. If alice's entry is not valid, the result is B without
+// an author, and C by bob.
 //
 // Everybody who can connect to the webhook can get a signed entry. So the admission policy
 // config-stays-as-approved lets people add only entries with their own name, and that user has to be an author.
 //
 //guard:i6
-func (v *Verifier) ConfigChanges(cluster string, kind v1alpha1.ConfigKind, object metav1.Object, hash string) (changes []configcopy.Change) {
+func (v *Verifier) ConfigChanges(cluster string, kind v1alpha1.ConfigKind, object metav1.Object, hash string) []configcopy.Change {
+	var changes []configcopy.Change
 	for entry := range strings.SplitSeq(object.GetAnnotations()[v1alpha1.ConfigAuthorsAnnotation], ",") {
-		c, err := v.configChange(entry)
-		if err != nil || c.Hash != hash || c.Cluster != cluster || c.Namespace != object.GetNamespace() || c.Kind != kind || c.Name != object.GetName() {
+		c, err := v.verifyConfigEntry(entry)
+		if err != nil || c.Hash != hash {
 			break
+		}
+		if c.Cluster != cluster || c.Namespace != object.GetNamespace() || c.Kind != kind || c.Name != object.GetName() {
+			break // The entry belongs to another object.
 		}
 		changes = append(changes, c.Change)
 		hash = c.Was
@@ -82,30 +90,35 @@ func (v *Verifier) ConfigChanges(cluster string, kind v1alpha1.ConfigKind, objec
 	return changes
 }
 
+// verifyConfigEntry returns the signed content of an entry with the form: v1 <user> <envelope>
+//
 //guard:i6
-func (v *Verifier) configChange(entry string) (c ConfigAuthors, err error) {
+func (v *Verifier) verifyConfigEntry(entry string) (c ConfigAuthors, err error) {
 	words := strings.Split(entry, " ")
 	if len(words) != 3 || words[0] != version {
 		return c, errors.New("the entry has another format")
 	}
-	payload, err := open(v.known().Trusted, ConfigPayloadType, words[2])
+	user := words[1]
+	envelope := words[2]
+
+	payload, err := openEnvelope(v.loadKeys().Trusted, ConfigPayloadType, envelope)
 	if err != nil {
 		return c, err
 	}
-	if err := decode(payload, &c); err != nil {
+	if err := decodeStrictly(payload, &c); err != nil {
 		return c, err
 	}
-	if len(c.Authors) > 0 && !slices.Contains(c.Authors, words[1]) {
+	if len(c.Authors) > 0 && !slices.Contains(c.Authors, user) {
 		return c, errors.New("the user of the entry is not an author")
 	}
-	return c, c.check()
+	return c, c.checkFields()
 }
 
 //guard:i6
-func (c ConfigAuthors) check() error {
+func (c ConfigAuthors) checkFields() error {
 	fields := map[string]string{"cluster": c.Cluster, "kind": string(c.Kind), "name": c.Name, "hash": c.Hash}
 	if c.Kind != PolicyKind {
 		fields["namespace"] = c.Namespace
 	}
-	return complete(fields)
+	return requireFields(fields)
 }

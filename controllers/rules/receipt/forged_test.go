@@ -63,7 +63,7 @@ func loose(t *testing.T) string {
 // A retired key is valid for rejections, but not for approvals.
 func TestRetiredKeys(t *testing.T) {
 	v := NewVerifier()
-	v.Use(Keys{Trusted: NewVerifier(NewSigner(key(1)).Public()).known().Trusted, Retired: trusting().known().Trusted})
+	v.Use(Keys{Trusted: NewVerifier(NewSigner(key(1)).Public()).loadKeys().Trusted, Retired: trusting().loadKeys().Trusted})
 	rejects, withdrawn := aVote(), aVote()
 	rejects.Decision, withdrawn.Decision, withdrawn.Digest = Reject, Withdrawn, ""
 	if _, err := v.Verify(Vote, signVote(t, rejects)); err != nil {
@@ -82,7 +82,7 @@ func TestRetiredKeys(t *testing.T) {
 // The signer refuses receipts that the verifier would refuse.
 func TestSignedReceiptsFit(t *testing.T) {
 	v := aVote()
-	v.Groups = []string{strings.Repeat("g", maxEnvelope)}
+	v.Groups = []string{strings.Repeat("g", maxEnvelopeBytes)}
 	if _, err := NewSigner(key(0)).Sign(t.Context(), Vote, v); err == nil {
 		t.Error("signed a receipt that is too long")
 	}

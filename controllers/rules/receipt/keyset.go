@@ -20,7 +20,8 @@ const (
 	KeysConfigMap = "countersign-trusted-keys"
 	// KeysEntry is the name of the KeySet in the ConfigMap's data.
 	KeysEntry = "keys.json"
-	// MaxKeys is how many keys a KeySet has. If a key is no longer in it, its rejections are invalid, too.
+	// MaxKeys is how many keys a KeySet can have. After a rotation has removed a key from the KeySet, even the
+	// rejections with this key are invalid.
 	MaxKeys = 16
 )
 
@@ -56,9 +57,9 @@ func (s KeySet) Current() Key { return s.Keys[0] }
 func (s KeySet) At(now time.Time) Keys {
 	var keys Keys
 	for i, k := range s.Keys {
-		public, err := k.public()
+		public, err := k.decodePublicKey()
 		switch {
-		case err != nil:
+		case err != nil: // a damaged key verifies nothing
 		case i == 0 || now.Before(*k.TrustedUntil):
 			keys.Trusted = append(keys.Trusted, public)
 		default:
@@ -68,7 +69,7 @@ func (s KeySet) At(now time.Time) Keys {
 	return keys
 }
 
-func (k Key) public() (ed25519.PublicKey, error) {
+func (k Key) decodePublicKey() (ed25519.PublicKey, error) {
 	raw, err := base64.StdEncoding.Strict().DecodeString(k.Public)
 	if err != nil || len(raw) != ed25519.PublicKeySize {
 		return nil, fmt.Errorf("key %s is not an Ed25519 key", k.ID)
@@ -79,14 +80,16 @@ func (k Key) public() (ed25519.PublicKey, error) {
 // NewKey describes a public key that was created at this time.
 func NewKey(public ed25519.PublicKey, slot string, now time.Time) Key {
 	return Key{
-		ID: KeyID(public), Public: base64.StdEncoding.EncodeToString(public),
-		Slot: slot, CreatedAt: now.UTC().Truncate(time.Second),
+		ID:        KeyID(public),
+		Public:    base64.StdEncoding.EncodeToString(public),
+		Slot:      slot,
+		CreatedAt: wholeSecondsUTC(now),
 	}
 }
 
 // Trusted returns the ID and the public part of each key that verifies approvals.
 func (v *Verifier) Trusted() (keys []Key) {
-	for _, public := range v.known().Trusted {
+	for _, public := range v.loadKeys().Trusted {
 		keys = append(keys, NewKey(public, "", time.Time{}))
 	}
 	return keys
@@ -96,8 +99,8 @@ func (v *Verifier) Trusted() (keys []Key) {
 // until their own limit if that is earlier.
 //
 //guard:i6
-func (s KeySet) Rotated(by Key, until time.Time) KeySet {
-	next := KeySet{Keys: []Key{by}}
+func (s KeySet) Rotated(newKey Key, until time.Time) KeySet {
+	next := KeySet{Keys: []Key{newKey}}
 	for _, k := range s.Keys {
 		if k.TrustedUntil == nil || k.TrustedUntil.After(until) {
 			k.TrustedUntil = &until
@@ -121,23 +124,24 @@ func ParseKeySet(text string) (KeySet, error) {
 	if _, err := decoder.Token(); err != io.EOF {
 		return KeySet{}, fmt.Errorf("%s has extra data at its end", KeysEntry)
 	}
-	return s, s.check()
+	return s, s.checkKeys()
 }
 
 //guard:i6
-func (s KeySet) check() error {
+func (s KeySet) checkKeys() error {
 	if len(s.Keys) == 0 || len(s.Keys) > MaxKeys {
 		return fmt.Errorf("there are %d keys, but there must be 1 to %d", len(s.Keys), MaxKeys)
 	}
 	for i, k := range s.Keys {
-		public, err := k.public()
+		public, err := k.decodePublicKey()
 		if err != nil {
 			return err
 		}
 		if k.ID != KeyID(public) {
 			return fmt.Errorf("key %s has the ID of another key", k.ID)
 		}
-		if (i == 0) != (k.TrustedUntil == nil) {
+		isCurrent := i == 0
+		if isCurrent != (k.TrustedUntil == nil) {
 			return errors.New("every key except the first needs trustedUntil")
 		}
 		if !slices.Contains(KeySlots, k.Slot) {

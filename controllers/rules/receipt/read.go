@@ -16,15 +16,15 @@ import (
 // MaxComment is the longest comment, in bytes.
 const MaxComment = 512
 
-// Checked is a statement in an annotation. Without a valid receipt, Err says why, and the statement
+// CheckedStatement is a statement in an annotation. Without a valid receipt, Err says why, and the statement
 // has only its slot and the fields of the annotation's value.
-type Checked struct {
+type CheckedStatement struct {
 	Statement
 	Err error
 }
 
 // Problem returns the text of Err, or an empty string.
-func (c Checked) Problem() string {
+func (c CheckedStatement) Problem() string {
 	if c.Err == nil {
 		return ""
 	}
@@ -34,22 +34,23 @@ func (c Checked) Problem() string {
 // Read returns the statements of one kind on a Release, sorted by slot, and at most kind.MaxSlots.
 //
 //guard:i6
-func Read(rel *v1alpha1.Release, kind Kind, cluster string, v *Verifier) (all []Checked) {
+func Read(rel *v1alpha1.Release, kind Kind, cluster string, v *Verifier) (all []CheckedStatement) {
 	slots := Slots(rel.Annotations, kind.Prefix)
 	for _, slot := range slots[:min(len(slots), kind.MaxSlots)] {
-		said, err := kind.Parse(rel.Annotations[kind.Prefix+slot])
-		said.Slot = slot
+		claimed, err := kind.Parse(rel.Annotations[kind.Prefix+slot])
+		claimed.Slot = slot
 		switch {
-		case err != nil:
+		case err != nil: // the value of the annotation is not valid
 		case kind.ExcessVoidsAll && len(slots) > kind.MaxSlots:
 			err = approval.Explanation{
-				Reason: fmt.Sprintf("the Release has %d %ss, but only %d are allowed, so none counts", len(slots), kind.Noun, kind.MaxSlots),
+				Reason: fmt.Sprintf("the Release has %d %ss, but only %d are allowed, so none counts",
+					len(slots), kind.Noun, kind.MaxSlots),
 				Advice: "remove those without an owner",
 			}
 		default:
-			said, err = prove(rel, kind, cluster, said, v)
+			claimed, err = verifyStatement(rel, kind, cluster, claimed, v)
 		}
-		all = append(all, Checked{said, err})
+		all = append(all, CheckedStatement{Statement: claimed, Err: err})
 	}
 	return all
 }
@@ -75,44 +76,50 @@ func (k Kind) SlotOf(rel *v1alpha1.Release, user string) (slot string, owns bool
 	return "", false
 }
 
-// prove returns the signed statement, if it matches the one in the annotation. Otherwise it returns said.
+// verifyStatement compares the statement that an annotation claims with the receipt in the same slot. It returns the
+// signed statement if both match. Otherwise it returns the claimed statement and an error.
+//
+// For example, alice approves sha256:1b2c in her slot. If somebody then changes her annotation to sha256:9f00, the
+// signature is still valid, but the error is "the receipt is for another digest".
 //
 //guard:i6
-func prove(rel *v1alpha1.Release, kind Kind, cluster string, said Statement, v *Verifier) (Statement, error) {
-	text, ok := rel.Annotations[kind.ReceiptPrefix+said.Slot]
+func verifyStatement(rel *v1alpha1.Release, kind Kind, cluster string, claimed Statement, v *Verifier) (Statement, error) {
+	text, ok := rel.Annotations[kind.ReceiptPrefix+claimed.Slot]
 	if !ok {
-		return said, fmt.Errorf("the %s has no receipt, so the webhook did not sign it", kind.Noun)
+		return claimed, fmt.Errorf("the %s has no receipt, so the webhook did not sign it", kind.Noun)
 	}
 	annotation, err := Parse(text)
 	if err != nil {
-		return said, err
+		return claimed, err
 	}
-	got, err := v.Verify(kind, annotation.Envelope)
+	signed, err := v.Verify(kind, annotation.Envelope)
 	if err != nil {
-		return said, fmt.Errorf("the receipt is not valid: %w", err)
+		return claimed, fmt.Errorf("the receipt is not valid: %w", err)
 	}
-	object, signed := releaseID{cluster, rel.Namespace, rel.Name, string(rel.UID)}, releaseID{got.Cluster, got.Namespace, got.Name, got.UID}
+
+	thisRelease := releaseID{cluster, rel.Namespace, rel.Name, string(rel.UID)}
+	signedRelease := releaseID{signed.Cluster, signed.Namespace, signed.Name, signed.UID}
 	switch {
-	case object != signed:
-		return said, fmt.Errorf("the receipt is for another Release: %s", object.difference(signed))
-	case got.Slot != said.Slot:
-		return said, fmt.Errorf("the receipt is for slot %s", got.Slot)
-	case got.Decision != said.Decision:
-		return said, fmt.Errorf("the receipt says %s", got.Decision)
-	case got.Use != said.Use:
-		return said, errors.New("the receipt is for another use of break-glass")
-	case got.Digest != said.Digest || annotation.Summary != said.Summary():
-		return said, errors.New("the receipt is for another digest")
-	case got.Ticket != said.Ticket:
-		return said, errors.New("the receipt is for another ticket")
-	case got.Reason != said.Reason:
-		return said, errors.New("the receipt is for another reason")
-	case got.User != annotation.User:
-		return said, errors.New("the receipt and its envelope name different users")
-	case got.DryRun:
-		return said, errors.New("the receipt is from a dry run")
+	case thisRelease != signedRelease:
+		return claimed, fmt.Errorf("the receipt is for another Release: %s", thisRelease.describeDifference(signedRelease))
+	case signed.Slot != claimed.Slot:
+		return claimed, fmt.Errorf("the receipt is for slot %s", signed.Slot)
+	case signed.Decision != claimed.Decision:
+		return claimed, fmt.Errorf("the receipt says %s", signed.Decision)
+	case signed.Use != claimed.Use:
+		return claimed, errors.New("the receipt is for another use of break-glass")
+	case signed.Digest != claimed.Digest || annotation.Summary != claimed.Summary():
+		return claimed, errors.New("the receipt is for another digest")
+	case signed.Ticket != claimed.Ticket:
+		return claimed, errors.New("the receipt is for another ticket")
+	case signed.Reason != claimed.Reason:
+		return claimed, errors.New("the receipt is for another reason")
+	case signed.User != annotation.User:
+		return claimed, errors.New("the receipt and its envelope name different users")
+	case signed.DryRun:
+		return claimed, errors.New("the receipt is from a dry run")
 	}
-	return got, nil
+	return signed, nil
 }
 
 // Votes returns the votes on a Release, with their comments.
@@ -124,8 +131,15 @@ func Votes(rel *v1alpha1.Release, cluster string, v *Verifier) (votes []approval
 			c.Err = approval.Explanation{Reason: c.Err.Error(), Advice: "to vote again, first withdraw the vote", Command: withdraw}
 		}
 		votes = append(votes, approval.Vote{
-			Slot: c.Slot, Decision: approval.Decision(c.Decision), Digest: c.Digest, Comment: clip(rel.Annotations[v1alpha1.CommentPrefix+c.Slot]),
-			User: c.User, Groups: c.Groups, At: c.At, Permitted: c.Permitted, Invalid: c.Problem(),
+			Slot:      c.Slot,
+			Decision:  approval.Decision(c.Decision),
+			Digest:    c.Digest,
+			Comment:   truncateComment(rel.Annotations[v1alpha1.CommentPrefix+c.Slot]),
+			User:      c.User,
+			Groups:    c.Groups,
+			At:        c.At,
+			Permitted: c.Permitted,
+			Invalid:   c.Problem(),
 		})
 	}
 	return votes
@@ -135,8 +149,15 @@ func Votes(rel *v1alpha1.Release, cluster string, v *Verifier) (votes []approval
 func BreakGlassRequests(rel *v1alpha1.Release, cluster string, v *Verifier) (requests []approval.BreakGlassRequest) {
 	for _, c := range Read(rel, BreakGlass, cluster, v) {
 		requests = append(requests, approval.BreakGlassRequest{
-			Slot: c.Slot, Digest: c.Digest, Ticket: c.Ticket, Reason: c.Reason, User: c.User, Groups: c.Groups, At: c.At, Invalid: c.Problem(),
-			ID: BreakGlassID(rel.Annotations[BreakGlass.ReceiptPrefix+c.Slot]),
+			Slot:    c.Slot,
+			Digest:  c.Digest,
+			Ticket:  c.Ticket,
+			Reason:  c.Reason,
+			User:    c.User,
+			Groups:  c.Groups,
+			At:      c.At,
+			Invalid: c.Problem(),
+			ID:      BreakGlassID(rel.Annotations[BreakGlass.ReceiptPrefix+c.Slot]),
 		})
 	}
 	return requests
@@ -146,7 +167,13 @@ func BreakGlassRequests(rel *v1alpha1.Release, cluster string, v *Verifier) (req
 func Reviews(rel *v1alpha1.Release, cluster string, v *Verifier) (reviews []approval.BreakGlassReview) {
 	for _, c := range Read(rel, BreakGlassReview, cluster, v) {
 		reviews = append(reviews, approval.BreakGlassReview{
-			Slot: c.Slot, ID: c.Use, User: c.User, Groups: c.Groups, At: c.At, Permitted: c.Permitted, Invalid: c.Problem(),
+			Slot:      c.Slot,
+			ID:        c.Use,
+			User:      c.User,
+			Groups:    c.Groups,
+			At:        c.At,
+			Permitted: c.Permitted,
+			Invalid:   c.Problem(),
 		})
 	}
 	return reviews
@@ -155,7 +182,7 @@ func Reviews(rel *v1alpha1.Release, cluster string, v *Verifier) (reviews []appr
 // releaseID identifies a Release across clusters and after it was created again.
 type releaseID struct{ cluster, namespace, name, uid string }
 
-func (i releaseID) difference(other releaseID) string {
+func (i releaseID) describeDifference(other releaseID) string {
 	switch {
 	case i.cluster != other.cluster:
 		return "it was written in another cluster"
@@ -171,59 +198,62 @@ func (i releaseID) difference(other releaseID) string {
 type Record struct {
 	// Names are the usernames.
 	Names []string
-	// Known is true if the list has a valid receipt for this Release and revision. Otherwise Names
-	// is empty and Why says what is wrong.
+	// Known is true if the list has a valid receipt for this Release and revision. Otherwise Names is empty.
 	Known bool
-	Why   string
+	// Why says what is wrong if Known is false.
+	Why string
 }
 
 // KnownAuthors returns the authors of a revision.
 func KnownAuthors(rel *v1alpha1.Release, revision, cluster string, v *Verifier) Record {
-	got, err := authors(rel, revision, cluster, v)
+	signed, err := verifyAuthors(rel, revision, cluster, v)
 	if err != nil {
 		return Record{Why: err.Error()}
 	}
-	return Record{Names: got.Authors, Known: true}
+	return Record{Names: signed.Authors, Known: true}
 }
 
+// verifyAuthors compares the annotation that lists the authors with its receipt, and returns the signed content.
+//
 //guard:i6
-func authors(rel *v1alpha1.Release, revision, cluster string, v *Verifier) (got Authors, err error) {
+func verifyAuthors(rel *v1alpha1.Release, revision, cluster string, v *Verifier) (signed Authors, err error) {
 	text, ok := rel.Annotations[v1alpha1.AuthorsAnnotation]
 	if !ok {
-		return got, fmt.Errorf("the Release has no list of the authors of this revision")
+		return signed, fmt.Errorf("the Release has no list of the authors of this revision")
 	}
 	names, err := ParseAuthors(text)
 	if err != nil {
-		return got, err
+		return signed, err
 	}
 	envelope, err := ParseAuthorsReceipt(rel.Annotations[v1alpha1.AuthorsReceiptAnnotation])
 	if err != nil {
-		return got, err
+		return signed, err
 	}
-	got, err = v.Authors(envelope)
+	signed, err = v.Authors(envelope)
 	if err != nil {
-		return got, fmt.Errorf("the receipt of the authors is not valid: %w", err)
+		return signed, fmt.Errorf("the receipt of the authors is not valid: %w", err)
 	}
-	object := releaseID{cluster, rel.Namespace, rel.Name, string(rel.UID)}
-	was := releaseID{got.Cluster, got.Namespace, got.Name, got.UID}
-	if got.UID == "" {
-		was.uid = object.uid // when a Release is created, it has no UID yet
+
+	thisRelease := releaseID{cluster, rel.Namespace, rel.Name, string(rel.UID)}
+	signedRelease := releaseID{signed.Cluster, signed.Namespace, signed.Name, signed.UID}
+	if signed.UID == "" {
+		signedRelease.uid = thisRelease.uid // when a Release is created, it has no UID yet
 	}
 	switch {
-	case object != was:
-		return got, fmt.Errorf("the receipt of the authors is for another Release: %s", object.difference(was))
-	case !slices.Equal(got.Authors, names):
-		return got, fmt.Errorf("the list of authors does not match its receipt")
-	case got.Revision != revision:
-		return got, fmt.Errorf("the receipt of the authors is for another spec")
-	case got.DryRun:
-		return got, fmt.Errorf("the receipt of the authors is from a dry run")
+	case thisRelease != signedRelease:
+		return signed, fmt.Errorf("the receipt of the authors is for another Release: %s", thisRelease.describeDifference(signedRelease))
+	case !slices.Equal(signed.Authors, names):
+		return signed, fmt.Errorf("the list of authors does not match its receipt")
+	case signed.Revision != revision:
+		return signed, fmt.Errorf("the receipt of the authors is for another spec")
+	case signed.DryRun:
+		return signed, fmt.Errorf("the receipt of the authors is from a dry run")
 	}
-	return got, nil
+	return signed, nil
 }
 
-// clip shortens a comment to the limit without splitting a character.
-func clip(s string) string {
+// truncateComment shortens a comment to the limit without splitting a character.
+func truncateComment(s string) string {
 	if len(s) <= MaxComment {
 		return s
 	}

@@ -60,15 +60,23 @@ type Authors struct {
 	DryRun bool `json:"dryRun,omitempty"`
 }
 
-func (a Authors) canonical() Authors {
-	a.At, a.Authors = seconds(a.At), sorted(a.Authors)
+// canonicalForm returns the authors in the only format that is valid.
+func (a Authors) canonicalForm() Authors {
+	a.At = wholeSecondsUTC(a.At)
+	a.Authors = sortedUnique(a.Authors)
 	return a
 }
 
 //guard:i6
-func (a Authors) check() error {
-	if err := complete(map[string]string{"cluster": a.Cluster, "namespace": a.Namespace, "name": a.Name,
-		"revision": a.Revision, "nonce": a.Nonce}); err != nil {
+func (a Authors) checkFields() error {
+	required := map[string]string{
+		"cluster":   a.Cluster,
+		"namespace": a.Namespace,
+		"name":      a.Name,
+		"revision":  a.Revision,
+		"nonce":     a.Nonce,
+	}
+	if err := requireFields(required); err != nil {
 		return err
 	}
 	if len(a.Authors) == 0 {
@@ -80,8 +88,10 @@ func (a Authors) check() error {
 	return nil
 }
 
+// requireFields returns an error for the first empty field, in the order of the names.
+//
 //guard:i6
-func complete(fields map[string]string) error {
+func requireFields(fields map[string]string) error {
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		if fields[name] == "" {
 			return fmt.Errorf("%s is missing", name)
@@ -90,6 +100,8 @@ func complete(fields map[string]string) error {
 	return nil
 }
 
-func seconds(t time.Time) time.Time { return t.UTC().Truncate(time.Second) }
+func wholeSecondsUTC(t time.Time) time.Time { return t.UTC().Truncate(time.Second) }
 
-func sorted(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
+func sortedUnique(names []string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(names)))
+}

@@ -153,7 +153,7 @@ func seal(t *testing.T, payloadType, payload string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text, err := encode(e)
+	text, err := encodeEnvelope(e)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -171,7 +171,7 @@ func edited(t *testing.T, envelope string, change func(*dsse.Envelope)) string {
 		t.Fatal(err)
 	}
 	change(&e)
-	text, err := encode(&e)
+	text, err := encodeEnvelope(&e)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -195,14 +195,14 @@ func TestVerifyRefuses(t *testing.T) {
 		"NotJSON":      base64.RawURLEncoding.EncodeToString([]byte("hello")),
 		"OtherKey":     other,
 		"OtherKind":    signAuthors(t, someAuthors()),
-		"TooLong":      strings.Repeat("A", maxEnvelope+1),
+		"TooLong":      strings.Repeat("A", maxEnvelopeBytes+1),
 		"NoSignature":  edited(t, good, func(e *dsse.Envelope) { e.Signatures = nil }),
 		"TwoSigned":    edited(t, good, func(e *dsse.Envelope) { e.Signatures = append(e.Signatures, e.Signatures[0]) }),
 		"OtherPayload": edited(t, good, func(e *dsse.Envelope) { e.Payload = base64.StdEncoding.EncodeToString([]byte(`{}`)) }),
 		"OtherType":    edited(t, good, func(e *dsse.Envelope) { e.PayloadType = AuthorsPayloadType }),
 		"Trailing":     good + base64.RawURLEncoding.EncodeToString([]byte("{}")),
 		"ClosedTwice":  base64.RawURLEncoding.EncodeToString(append(opened(t, good), '}')),
-		"Padded":       base64.RawURLEncoding.EncodeToString(append(opened(t, good), bytes.Repeat([]byte(" "), maxEnvelope)...)),
+		"Padded":       base64.RawURLEncoding.EncodeToString(append(opened(t, good), bytes.Repeat([]byte(" "), maxEnvelopeBytes)...)),
 		"OtherMember":  base64.RawURLEncoding.EncodeToString(bytes.Replace(opened(t, good), []byte("{"), []byte(`{"weight":9,`), 1)),
 		"UnknownField": seal(t, Vote.PayloadType, strings.Replace(text, `{`, `{"weight":9,`, 1)),
 		"FieldTwice":   seal(t, Vote.PayloadType, strings.Replace(text, `{`, `{"user":"bob",`, 1)),

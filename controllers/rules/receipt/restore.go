@@ -17,40 +17,45 @@ const RestoreSlot = "restore"
 
 // Restore is the confirmation that a revision comes from a backup.
 var Restore = Kind{
-	Noun: "confirmation", Prefix: "countersign.dev/", ReceiptPrefix: "receipts.countersign.dev/",
-	PayloadType: "application/vnd.countersign.restore.v1+json",
-	complete:    func(s Statement) bool { return s.Digest != "" },
+	Noun:              "confirmation",
+	Prefix:            "countersign.dev/",
+	ReceiptPrefix:     "receipts.countersign.dev/",
+	PayloadType:       "application/vnd.countersign.restore.v1+json",
+	hasRequiredFields: func(s Statement) bool { return s.Digest != "" },
 }
 
 // Confirmation returns the confirmation of a restore. It is the zero value without a valid receipt.
 //
 //guard:i1
 func Confirmation(rel *v1alpha1.Release, cluster string, v *Verifier) Statement {
-	s, err := prove(rel, Restore, cluster, Statement{Slot: RestoreSlot, Digest: rel.Annotations[v1alpha1.RestoreAnnotation]}, v)
+	claimed := Statement{Slot: RestoreSlot, Digest: rel.Annotations[v1alpha1.RestoreAnnotation]}
+	signed, err := verifyStatement(rel, Restore, cluster, claimed, v)
 	if err != nil {
 		return Statement{}
 	}
-	return s
+	return signed
 }
 
-// AuthorsInBackup returns the authors that the webhook of another cluster recorded for this spec, or nil. It has no
-// key of that cluster, so the result is only as reliable as the user who restores the Release.
+// AuthorsInBackup returns the authors that the webhook of another cluster signed for this spec, or nil. This cluster
+// has no key to verify that signature, so the result is only as reliable as the user who restores the Release.
 //
 //guard:i6
 func AuthorsInBackup(rel *v1alpha1.Release, specHash string) []string {
-	var envelope dsse.Envelope
-	var recorded Authors
 	text, _ := ParseAuthorsReceipt(rel.Annotations[v1alpha1.AuthorsReceiptAnnotation])
 	raw, err := base64.RawURLEncoding.DecodeString(text)
-	if err != nil || len(text) > maxEnvelope || json.Unmarshal(raw, &envelope) != nil {
+	var envelope dsse.Envelope
+	if err != nil || len(text) > maxEnvelopeBytes || json.Unmarshal(raw, &envelope) != nil {
 		return nil
 	}
+
 	payload, err := envelope.DecodeB64Payload()
-	if err != nil || json.Unmarshal(payload, &recorded) != nil {
+	var unverified Authors
+	if err != nil || json.Unmarshal(payload, &unverified) != nil {
 		return nil
 	}
+
 	names, err := ParseAuthors(rel.Annotations[v1alpha1.AuthorsAnnotation])
-	if err != nil || recorded.Revision != specHash || !slices.Equal(recorded.Authors, names) {
+	if err != nil || unverified.Revision != specHash || !slices.Equal(unverified.Authors, names) {
 		return nil
 	}
 	return names

@@ -43,14 +43,14 @@ func (s *Signer) Use(key ed25519.PrivateKey) { s.key.Store(&key) }
 
 // Public returns the public key, or nil if there is none.
 func (s *Signer) Public() ed25519.PublicKey {
-	key, ok := s.private()
+	key, ok := s.privateKey()
 	if !ok {
 		return nil
 	}
-	return publicOf(key)
+	return publicKeyOf(key)
 }
 
-func (s *Signer) private() (ed25519.PrivateKey, bool) {
+func (s *Signer) privateKey() (ed25519.PrivateKey, bool) {
 	if s == nil {
 		return nil, false
 	}
@@ -61,29 +61,29 @@ func (s *Signer) private() (ed25519.PrivateKey, bool) {
 	return *key, true
 }
 
-func publicOf(key ed25519.PrivateKey) ed25519.PublicKey {
+func publicKeyOf(key ed25519.PrivateKey) ed25519.PublicKey {
 	return ed25519.PublicKey(key[ed25519.PrivateKeySize-ed25519.PublicKeySize:])
 }
 
 // Sign returns a signed envelope with a statement.
 func (s *Signer) Sign(ctx context.Context, kind Kind, statement Statement) (string, error) {
-	if err := kind.check(statement); err != nil {
+	if err := kind.checkFields(statement); err != nil {
 		return "", fmt.Errorf("sign %s: %w", kind.Noun, err)
 	}
-	return s.sign(ctx, kind.PayloadType, statement.canonical())
+	return s.signPayload(ctx, kind.PayloadType, statement.canonicalForm())
 }
 
 // SignAuthors returns a signed envelope with a.
 func (s *Signer) SignAuthors(ctx context.Context, a Authors) (string, error) {
-	a = a.canonical()
-	if err := a.check(); err != nil {
+	a = a.canonicalForm()
+	if err := a.checkFields(); err != nil {
 		return "", fmt.Errorf("sign authors: %w", err)
 	}
-	return s.sign(ctx, AuthorsPayloadType, a)
+	return s.signPayload(ctx, AuthorsPayloadType, a)
 }
 
-func (s *Signer) sign(ctx context.Context, payloadType string, statement any) (string, error) {
-	key, ok := s.private()
+func (s *Signer) signPayload(ctx context.Context, payloadType string, statement any) (string, error) {
+	key, ok := s.privateKey()
 	if !ok {
 		return "", errors.New("no signing key")
 	}
@@ -91,26 +91,26 @@ func (s *Signer) sign(ctx context.Context, payloadType string, statement any) (s
 	if err != nil {
 		return "", fmt.Errorf("encode payload: %w", err)
 	}
-	envelopes, err := dsse.NewEnvelopeSigner(signingKey(key))
+	envelopeSigner, err := dsse.NewEnvelopeSigner(signingKey(key))
 	if err != nil {
 		return "", err
 	}
-	envelope, err := envelopes.SignPayload(ctx, payloadType, payload)
+	envelope, err := envelopeSigner.SignPayload(ctx, payloadType, payload)
 	if err != nil {
 		return "", fmt.Errorf("sign payload: %w", err)
 	}
-	return encode(envelope)
+	return encodeEnvelope(envelope)
 }
 
 //guard:i6
-func encode(envelope *dsse.Envelope) (string, error) {
+func encodeEnvelope(envelope *dsse.Envelope) (string, error) {
 	raw, err := json.Marshal(envelope)
 	if err != nil {
 		return "", fmt.Errorf("encode envelope: %w", err)
 	}
 	text := base64.RawURLEncoding.EncodeToString(raw)
-	if len(text) > maxEnvelope {
-		return "", fmt.Errorf("the receipt would be longer than %d bytes", maxEnvelope)
+	if len(text) > maxEnvelopeBytes {
+		return "", fmt.Errorf("the receipt would be longer than %d bytes", maxEnvelopeBytes)
 	}
 	return text, nil
 }
@@ -123,27 +123,32 @@ func (k signingKey) Sign(_ context.Context, data []byte) ([]byte, error) {
 }
 
 func (k signingKey) KeyID() (string, error) {
-	return KeyID(publicOf(ed25519.PrivateKey(k))), nil
+	return KeyID(publicKeyOf(ed25519.PrivateKey(k))), nil
 }
 
 type verifyingKey ed25519.PublicKey
 
-// valid has recently verified signatures, because each decision reads the same receipts. An entry
-// includes its key, so it is never used after that key has lost its trust.
-var valid = lru.New(4096)
+// Each decision reads the same receipts, so verifiedSignatures remembers the signatures that were valid recently.
+// An entry includes the public key. So the entry has no effect after that key is no longer trusted.
+var verifiedSignatures = lru.New(4096)
 
-type signed struct{ key, data, signature [sha256.Size]byte }
+// signatureCacheKey has the hashes of everything that a verification depends on.
+type signatureCacheKey struct{ key, data, signature [sha256.Size]byte }
 
 func (k verifyingKey) Verify(_ context.Context, data, sig []byte) error {
-	entry := signed{sha256.Sum256(k), sha256.Sum256(data), sha256.Sum256(sig)}
-	if _, known := valid.Get(entry); known {
+	entry := signatureCacheKey{
+		key:       sha256.Sum256(k),
+		data:      sha256.Sum256(data),
+		signature: sha256.Sum256(sig),
+	}
+	if _, known := verifiedSignatures.Get(entry); known {
 		return nil
 	}
 	//guard:i6
 	if len(k) != ed25519.PublicKeySize || !ed25519.Verify(ed25519.PublicKey(k), data, sig) {
 		return errors.New("wrong signature")
 	}
-	valid.Add(entry, nil)
+	verifiedSignatures.Add(entry, nil)
 	return nil
 }
 

@@ -61,8 +61,10 @@ type Statement struct {
 type Kind struct {
 	// Noun names the kind in messages.
 	Noun string
-	// Prefix and ReceiptPrefix begin the keys of the annotation and of its receipt. The slot follows.
-	Prefix, ReceiptPrefix string
+	// Prefix begins the key of the annotation. The slot follows.
+	Prefix string
+	// ReceiptPrefix begins the key of the annotation with the receipt. The slot follows.
+	ReceiptPrefix string
 	// PayloadType is signed, too, so that no receipt is valid as another kind.
 	PayloadType string
 	// MaxSlots is how many of these annotations a Release can have.
@@ -82,40 +84,56 @@ type Kind struct {
 	// for a review. Otherwise a person has only one slot.
 	SlotPerSubject bool
 
-	// complete reports whether a statement has the fields of this kind.
-	complete func(Statement) bool
+	// hasRequiredFields reports whether a statement has the fields of this kind.
+	hasRequiredFields func(Statement) bool
 }
 
 // The kinds of statements.
 var (
 	Vote = Kind{
-		Noun: "vote", Prefix: v1alpha1.VotePrefix, ReceiptPrefix: v1alpha1.ReceiptPrefix,
-		PayloadType: "application/vnd.countersign.vote.v1+json", MaxSlots: approval.MaxVotes,
-		Subjects: approval.VoteDigests, SignsWithdrawal: true, ExcessVoidsAll: true,
+		Noun:            "vote",
+		Prefix:          v1alpha1.VotePrefix,
+		ReceiptPrefix:   v1alpha1.ReceiptPrefix,
+		PayloadType:     "application/vnd.countersign.vote.v1+json",
+		MaxSlots:        approval.MaxVotes,
+		Subjects:        approval.VoteDigests,
+		SignsWithdrawal: true,
+		ExcessVoidsAll:  true,
 		Parse: func(value string) (Statement, error) {
 			decision, digest, err := approval.ParseVote(value)
 			return Statement{Digest: digest, Decision: string(decision)}, err
 		},
-		complete: func(s Statement) bool {
-			return s.Digest != "" && (s.Decision == Approve || s.Decision == Reject) || s.Digest == "" && s.Decision == Withdrawn
+		hasRequiredFields: func(s Statement) bool {
+			if s.Digest == "" {
+				return s.Decision == Withdrawn
+			}
+			return s.Decision == Approve || s.Decision == Reject
 		},
 	}
 	BreakGlass = Kind{
-		Noun: "break-glass request", Prefix: v1alpha1.BreakGlassPrefix, ReceiptPrefix: v1alpha1.BreakGlassReceiptPrefix,
-		PayloadType: "application/vnd.countersign.break-glass.v1+json", MaxSlots: 8,
-		Subjects: approval.BreakGlassDigests, SlotPerSubject: true,
+		Noun:           "break-glass request",
+		Prefix:         v1alpha1.BreakGlassPrefix,
+		ReceiptPrefix:  v1alpha1.BreakGlassReceiptPrefix,
+		PayloadType:    "application/vnd.countersign.break-glass.v1+json",
+		MaxSlots:       8,
+		Subjects:       approval.BreakGlassDigests,
+		SlotPerSubject: true,
 		Parse: func(value string) (Statement, error) {
-			said, err := approval.ParseBreakGlass(value)
-			return Statement{Digest: said.Digest, Ticket: said.Ticket, Reason: said.Reason}, err
+			request, err := approval.ParseBreakGlass(value)
+			return Statement{Digest: request.Digest, Ticket: request.Ticket, Reason: request.Reason}, err
 		},
-		complete: func(s Statement) bool { return s.Digest != "" && s.Ticket != "" && s.Reason != "" },
+		hasRequiredFields: func(s Statement) bool { return s.Digest != "" && s.Ticket != "" && s.Reason != "" },
 	}
 	BreakGlassReview = Kind{
-		Noun: "review", Prefix: v1alpha1.ReviewPrefix, ReceiptPrefix: v1alpha1.ReviewReceiptPrefix,
-		PayloadType: "application/vnd.countersign.review.v1+json", MaxSlots: 8,
-		Subjects: approval.ReviewIDs, SlotPerSubject: true,
-		Parse:    func(value string) (Statement, error) { return Statement{Use: value}, nil },
-		complete: func(s Statement) bool { return s.Use != "" },
+		Noun:              "review",
+		Prefix:            v1alpha1.ReviewPrefix,
+		ReceiptPrefix:     v1alpha1.ReviewReceiptPrefix,
+		PayloadType:       "application/vnd.countersign.review.v1+json",
+		MaxSlots:          8,
+		Subjects:          approval.ReviewIDs,
+		SlotPerSubject:    true,
+		Parse:             func(value string) (Statement, error) { return Statement{Use: value}, nil },
+		hasRequiredFields: func(s Statement) bool { return s.Use != "" },
 	}
 )
 
@@ -141,19 +159,28 @@ func BreakGlassID(receipt string) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// canonical returns the statement in the only format that is valid.
-func (s Statement) canonical() Statement {
-	s.At, s.Groups, s.Permitted = seconds(s.At), sorted(s.Groups), sorted(s.Permitted)
+// canonicalForm returns the statement in the only format that is valid.
+func (s Statement) canonicalForm() Statement {
+	s.At = wholeSecondsUTC(s.At)
+	s.Groups = sortedUnique(s.Groups)
+	s.Permitted = sortedUnique(s.Permitted)
 	return s
 }
 
 //guard:i6
-func (k Kind) check(s Statement) error {
+func (k Kind) checkFields(s Statement) error {
 	switch {
 	case !SafeUser(s.User):
 		return errors.New("user is missing or has unsupported characters")
-	case !k.complete(s):
+	case !k.hasRequiredFields(s):
 		return fmt.Errorf("it does not have the fields of a %s", k.Noun)
 	}
-	return complete(map[string]string{"cluster": s.Cluster, "namespace": s.Namespace, "name": s.Name, "uid": s.UID, "slot": s.Slot, "nonce": s.Nonce})
+	return requireFields(map[string]string{
+		"cluster":   s.Cluster,
+		"namespace": s.Namespace,
+		"name":      s.Name,
+		"uid":       s.UID,
+		"slot":      s.Slot,
+		"nonce":     s.Nonce,
+	})
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/secure-systems-lab/go-securesystemslib/dsse"
 )
 
-// maxEnvelope limits the size of an envelope. An annotation can have up to 256 KiB.
-const maxEnvelope = 64 << 10
+// maxEnvelopeBytes limits the size of an envelope. An annotation can have up to 256 KiB.
+const maxEnvelopeBytes = 64 << 10
 
 // Keys are the public keys that verify receipts.
 type Keys struct {
@@ -46,21 +46,23 @@ func (v *Verifier) Use(keys Keys) { v.keys.Store(&keys) }
 //
 //guard:i6
 func (v *Verifier) Verify(kind Kind, envelope string) (Statement, error) {
-	keys := v.known()
+	keys := v.loadKeys()
 	s, err := openCanonical[Statement](keys.Trusted, kind.PayloadType, envelope)
 	if err != nil {
-		var retired error
-		if s, retired = openCanonical[Statement](keys.Retired, kind.PayloadType, envelope); retired != nil {
+		// A rejection stays valid after its key is retired.
+		var retiredErr error
+		s, retiredErr = openCanonical[Statement](keys.Retired, kind.PayloadType, envelope)
+		if retiredErr != nil {
 			return Statement{}, err
 		}
 		if s.Decision != Reject {
 			return Statement{}, errors.New("its key is no longer trusted")
 		}
 	}
-	return s, kind.check(s)
+	return s, kind.checkFields(s)
 }
 
-func (v *Verifier) known() Keys {
+func (v *Verifier) loadKeys() Keys {
 	if v == nil {
 		return Keys{}
 	}
@@ -72,45 +74,48 @@ func (v *Verifier) known() Keys {
 
 // Authors verifies the envelope of a list of authors and returns its content.
 func (v *Verifier) Authors(envelope string) (Authors, error) {
-	authors, err := openCanonical[Authors](v.known().Trusted, AuthorsPayloadType, envelope)
+	authors, err := openCanonical[Authors](v.loadKeys().Trusted, AuthorsPayloadType, envelope)
 	if err != nil {
 		return Authors{}, err
 	}
-	return authors, authors.check()
+	return authors, authors.checkFields()
 }
+
+// canonicalPayload is the content of a receipt that has only one valid encoding.
+type canonicalPayload[T any] interface{ canonicalForm() T }
 
 // openCanonical verifies and decodes an envelope. It refuses a payload that the signer would encode
 // in another way, for example because of duplicate fields or another time zone.
 //
 //guard:i6
-func openCanonical[T interface{ canonical() T }](keys []ed25519.PublicKey, payloadType, envelope string) (content T, err error) {
-	payload, err := open(keys, payloadType, envelope)
+func openCanonical[T canonicalPayload[T]](keys []ed25519.PublicKey, payloadType, envelope string) (content T, err error) {
+	payload, err := openEnvelope(keys, payloadType, envelope)
 	if err != nil {
 		return content, err
 	}
-	if err := decode(payload, &content); err != nil {
+	if err := decodeStrictly(payload, &content); err != nil {
 		return content, err
 	}
-	again, _ := json.Marshal(content.canonical()) // after an error, it differs
-	if !bytes.Equal(again, payload) {
+	expected, _ := json.Marshal(content.canonicalForm()) // after an error, expected differs from the payload
+	if !bytes.Equal(expected, payload) {
 		return content, errors.New("the receipt is not encoded like those of the webhook")
 	}
 	return content, nil
 }
 
-// open verifies the type and the signature of an envelope and returns its payload.
+// openEnvelope verifies the type and the signature of an envelope and returns its payload.
 //
 //guard:i6
-func open(keys []ed25519.PublicKey, payloadType, envelope string) ([]byte, error) {
-	if len(envelope) > maxEnvelope {
-		return nil, fmt.Errorf("the envelope is longer than %d bytes", maxEnvelope)
+func openEnvelope(keys []ed25519.PublicKey, payloadType, envelope string) ([]byte, error) {
+	if len(envelope) > maxEnvelopeBytes {
+		return nil, fmt.Errorf("the envelope is longer than %d bytes", maxEnvelopeBytes)
 	}
 	raw, err := base64.RawURLEncoding.Strict().DecodeString(envelope)
 	if err != nil {
 		return nil, errors.New("the envelope is not base64")
 	}
 	var e dsse.Envelope
-	if err := decode(raw, &e); err != nil {
+	if err := decodeStrictly(raw, &e); err != nil {
 		return nil, err
 	}
 	if e.PayloadType != payloadType {
@@ -119,6 +124,7 @@ func open(keys []ed25519.PublicKey, payloadType, envelope string) ([]byte, error
 	if len(e.Signatures) != 1 {
 		return nil, errors.New("the envelope needs exactly one signature")
 	}
+
 	if len(keys) == 0 {
 		return nil, errors.New("no verification key is configured")
 	}
@@ -126,21 +132,21 @@ func open(keys []ed25519.PublicKey, payloadType, envelope string) ([]byte, error
 	for _, key := range keys {
 		verifiers = append(verifiers, verifyingKey(key))
 	}
-	envelopes, err := dsse.NewEnvelopeVerifier(verifiers...)
+	envelopeVerifier, err := dsse.NewEnvelopeVerifier(verifiers...)
 	if err != nil {
 		return nil, err
 	}
-	_, payload, err := envelopes.VerifyAndDecode(context.Background(), &e)
+	_, payload, err := envelopeVerifier.VerifyAndDecode(context.Background(), &e)
 	if err != nil {
 		return nil, errors.New("the signature is not from a trusted key")
 	}
 	return payload, nil
 }
 
-// decode refuses unknown fields and extra data.
+// decodeStrictly refuses unknown fields and extra data.
 //
 //guard:i6
-func decode(raw []byte, into any) error {
+func decodeStrictly(raw []byte, into any) error {
 	decoder := json.NewDecoder(bytes.NewReader(raw))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(into); err != nil {
